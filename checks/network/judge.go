@@ -34,7 +34,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 				out.Add(probed[alike]...)
 			}
 		}
-		out.Add(v.judgeServices()...)
+		out.Add(judgeServices(scope, v.Vantage, own)...)
 		alone[vantage] = v.alone
 	}
 	for _, node := range slices.Sorted(maps.Keys(heard)) {
@@ -101,22 +101,20 @@ func (g *grid) joining(node string) bool {
 type view struct {
 	checks.Vantage
 	*grid
-	own      platform.Node
-	peers    []neighbour
-	ports    []checks.Sight[ports, []outcome]
-	probed   map[string]int // the place in ports, by node
-	pinged   map[string]int // in peers
-	ends     map[socket]end // of the ports of the node that is judged
-	services map[string]checks.Sight[checks.Nothing, service]
-	alone    bool // it reaches nobody
-	narrow   int  // the MTU of its own interface, where it is too small for several nodes
+	own    platform.Node
+	peers  []neighbour
+	ports  []checks.Sight[ports, []outcome]
+	probed map[string]int // the place in ports, by node
+	pinged map[string]int // in peers
+	ends   map[socket]end // of the ports of the node that is judged
+	alone  bool           // it reaches nobody
+	narrow int            // the MTU of its own interface, where it is too small for several nodes
 }
 
 func (g *grid) view(vantage string, seen checks.Record) *view {
 	v := &view{
 		Vantage: g.scope.Vantage(vantage), grid: g, own: g.scope.Node(vantage),
 		probed: map[string]int{}, pinged: map[string]int{}, ends: map[socket]end{},
-		services: map[string]checks.Sight[checks.Nothing, service]{},
 	}
 	if g.last != nil {
 		v.peers, v.ports = g.last.peers[:0], g.last.ports[:0]
@@ -130,9 +128,6 @@ func (g *grid) view(vantage string, seen checks.Record) *view {
 	for s := range probes.In(seen) {
 		v.probed[s.Target.Node] = len(v.ports)
 		v.ports = append(v.ports, s)
-	}
-	for s := range outside.In(seen) {
-		v.services[s.Target.Name] = s
 	}
 	return v
 }
@@ -225,63 +220,6 @@ func (o owners) explain(node, address string, found []checks.Finding) []checks.F
 		found[i] = f.Needing(checks.AgreeOf(node))
 	}
 	return found
-}
-
-// judgeServices judges the services outside that the node needs, by today's list
-// and not by the one they were observed with.
-func (v *view) judgeServices() []checks.Finding {
-	if len(v.services) == 0 {
-		return nil
-	}
-	var out []checks.Finding
-	for _, o := range needed(v.scope, v.Vantage) {
-		if s, looked := v.services[o.String()]; looked {
-			out = append(out, v.judgeService(s, o))
-		} else {
-			out = append(out, external.Unknown(checks.From(v.Node), o.String(), "%s was not looked at from this node (%s)", o, o.Why))
-		}
-	}
-	return out
-}
-
-// judgeService judges whether a service outside is reachable.
-func (v *view) judgeService(s checks.Sight[checks.Nothing, service], o Outbound) checks.Finding {
-	name := o.String()
-	seen, got := s.Got()
-	what := seen.Contact.String()
-	if seen.Unresolved != "" {
-		what = "is unreachable: its name does not resolve"
-	}
-	switch {
-	case !got || s.Unseen() != checks.Unseen{}:
-		return external.Unseen(s, name)
-	case seen.State == peer.Open:
-		return external.Pass(s, name, "%s is reachable (%s)", name, o.Why)
-	case seen.Unanswered:
-		return external.Unknown(s, name, "whether %s is reachable is unknown: no name server responds (%s)", name, o.Why).
-			Needing(checks.ResolversOf(s.Vantage))
-	case what == "":
-		return external.Unknown(s, name, strangeState, seen.State)
-	}
-	verdict := external.Fail
-	if o.Optional || seen.Proxy != "" {
-		verdict = external.Warn
-	}
-	f := verdict(s, name, "%s %s (%s)", name, what, o.Why)
-	setting := `echo 'Acquire::https::Proxy "http://proxy.example.com:3128";' > /etc/apt/apt.conf.d/95proxy`
-	if v.OS.Family() == "rhel" {
-		setting = "echo 'proxy=http://proxy.example.com:3128' >> /etc/dnf/dnf.conf"
-	}
-	fix := checks.Advise(fmt.Sprintf("# open %d/tcp to %s in the outbound firewall, or set a proxy:", o.Port, o.Host)).Then(checks.RunHere(setting))
-	switch {
-	case seen.Proxy != "":
-		f = verdict(s, name, "%s is not reachable directly; the proxy %s has to let it through (%s)", name, seen.Proxy, o.Why)
-		fix = checks.RunHere(fmt.Sprintf("curl -sSI https://%s   # with HTTPS_PROXY set to that proxy", o))
-	case seen.Unresolved != "":
-		f = f.Needing(checks.ResolversOf(s.Vantage))
-		fix = checks.RunHere(fmt.Sprintf("getent ahosts %s; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve public names too: netplan or nmcli", o.Host)).Repeatable()
-	}
-	return f.Saw("%s", cmp.Or(seen.Unresolved, seen.Words, what)).Wanted("a TCP connection").Per(o.Sources...).Fix(fix)
 }
 
 // strangeState is said of a state that nothing of ours writes.

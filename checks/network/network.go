@@ -3,8 +3,6 @@
 package network
 
 import (
-	"slices"
-
 	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
@@ -22,7 +20,6 @@ var catalogue = []*checks.Check{ping, route, mtu, port, Translation, external, o
 var (
 	nodes      = &checks.Look[extent, node]{Kind: "node", Common: true, Targets: nodeTargets, Observe: observeNode}
 	probes     = &checks.Look[ports, []outcome]{Kind: "ports", Common: true, Targets: portTargets, Observe: observePorts}
-	outside    = &checks.Look[checks.Nothing, service]{Kind: "outbound", Targets: serviceTargets, Observe: observeService}
 	interfaces = &checks.Look[checks.Nothing, identity]{Kind: "interfaces", Targets: selfTarget, Observe: observeSelf}
 )
 
@@ -160,29 +157,6 @@ func address(n platform.Node) string {
 		return ""
 	}
 	return n.Address.String()
-}
-
-// serviceTargets are the services outside that this node needs.
-func serviceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing], error) {
-	var out []checks.Target[checks.Nothing]
-	for _, o := range needed(scope, scope.Self()) {
-		out = append(out, checks.Target[checks.Nothing]{Name: o.String(), Address: o.String()})
-	}
-	return out, nil
-}
-
-// needed are the services outside that a node needs, each once.
-func needed(scope checks.Scope, v checks.Vantage) []Outbound {
-	self := scope.Node(v.Node)
-	var out []Outbound
-	for _, o := range services.In(scope) {
-		wanted := self.Has(o.Components...) && (o.OS == "" || o.OS == v.OS.Family()) &&
-			(o.Until.IsZero() || v.Release.Before(o.Until))
-		if wanted && !slices.ContainsFunc(out, func(other Outbound) bool { return other.String() == o.String() }) {
-			out = append(out, o)
-		}
-	}
-	return out
 }
 
 func selfTarget(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing], error) {

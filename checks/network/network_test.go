@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/netip"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -67,77 +66,6 @@ func TestTargets(t *testing.T) {
 	self, err := selfTarget(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, []checks.Target[checks.Nothing]{{Name: "svc1.example.com", Node: "svc1.example.com"}}, self)
-	require.Equal(t, "repo.zextras.io:443 keyserver.ubuntu.com:443 archive.apache.org:443", external443(t, scope),
-		"of this system, this release, these components")
-}
-
-// external443 lists the services outside that are looked at.
-func external443(t *testing.T, scope checks.Scope) string {
-	t.Helper()
-	targets, err := serviceTargets(scope, checks.Host{})
-	require.NoError(t, err)
-	var out []string
-	for _, target := range targets {
-		require.Equal(t, target.Name, target.Address)
-		out = append(out, target.Name)
-	}
-	return strings.Join(out, " ")
-}
-
-func TestServicesByReleaseAndSystem(t *testing.T) {
-	scope := threeNodes()
-	scope.Vantages[0].Release = platform.R25_6
-	scope.Vantages[0].OS.ID = "rocky"
-	scope.Topology.Nodes[0].Components = []platform.Component{platform.ZooKeeper}
-	require.Equal(t, "repo.zextras.io:443 dl.fedoraproject.org:443 dlcdn.apache.org:443", external443(t, scope))
-}
-
-// The list of who judges holds, whatever was looked at: what is no longer on it
-// is not judged, and what is new was not looked at.
-func TestServicesOfWhoJudges(t *testing.T) {
-	every := []platform.Component{platform.Every}
-	scope := threeNodes()
-	services.Set(scope.Settings, []Outbound{
-		{Host: "mirror.example.com", Port: 443, Components: every, Why: "our mirror"},
-		{Host: "mirror.example.com", Port: 443, Components: every, Why: "the same once more"},
-		{Host: "10.0.0.99", Port: 3128, Components: every, Why: "the proxy"},
-	})
-	require.Equal(t, "mirror.example.com:443 10.0.0.99:3128", external443(t, scope))
-	seen := []checks.Observation{
-		{Kind: "outbound", Vantage: "svc1.example.com", Target: checks.Target[json.RawMessage]{Name: "repo.zextras.io:443"}, Data: json.RawMessage(`{"state":"silent"}`)},
-		{Kind: "outbound", Vantage: "svc1.example.com", Target: checks.Target[json.RawMessage]{Name: "10.0.0.99:3128"}, Data: json.RawMessage(`{"state":"open"}`)},
-	}
-	findings, _ := judge(scope, checks.NewRecord(seen))
-	require.Len(t, findings, 2)
-	require.Equal(t, checks.Unknown, findings[0].Status)
-	require.Equal(t, "mirror.example.com:443", findings[0].Target)
-	require.Equal(t, checks.Pass, findings[1].Status)
-	require.Equal(t, "10.0.0.99:3128", findings[1].Target)
-}
-
-func TestSettings(t *testing.T) {
-	_, err := checks.Assemble(Module)
-	require.NoError(t, err)
-	require.Len(t, Module.Settings, 4)
-	require.NoError(t, services.Check(services.Default))
-	every := []platform.Component{platform.Every}
-	for wrong, o := range map[string]Outbound{
-		"neither a full name nor": {Host: "mirror", Port: 443, Components: every},
-		"host \"x;y\"":            {Host: "x;y", Port: 443, Components: every},
-		"port 0":                  {Host: "mirror.example.com", Components: every},
-		"port 65536":              {Host: "mirror.example.com", Port: 65536, Components: every},
-		"no node needs it":        {Host: "mirror.example.com", Port: 443},
-		"no component \"mail\"":   {Host: "mirror.example.com", Port: 443, Components: []platform.Component{"mail"}},
-		"os \"debian\"":           {Host: "mirror.example.com", Port: 443, Components: every, OS: "debian"},
-	} {
-		require.ErrorContains(t, services.Check([]Outbound{o}), wrong)
-	}
-	for _, bad := range []string{"-5", "0", "575", "65536"} {
-		_, err := leastMTU.Decode(checkstest.Strict([]byte(bad)))
-		require.Error(t, err, bad)
-	}
-	_, err = pingRTT.Decode(checkstest.Strict([]byte(`"-1ms"`)))
-	require.Error(t, err)
 }
 
 // What cannot be read is unknown, for each check that is judged from it.

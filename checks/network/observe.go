@@ -8,11 +8,8 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"path"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -139,67 +136,6 @@ func observeSelf(ctx context.Context, host checks.Host, t checks.Target[checks.N
 		seen.Unresolved = err.Error()
 	}
 	return seen, nil
-}
-
-// A service is the result of connecting to a service outside.
-type service struct {
-	peer.Contact
-	Unresolved string `json:"unresolved,omitempty"` // why its name has no address, according to a name server
-	// Unanswered: no name server responded to the query for its name.
-	Unanswered bool   `json:"unanswered,omitempty"`
-	Proxy      string `json:"proxy,omitempty"` // that this node is configured with, if the service is unreachable
-}
-
-func observeService(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (service, error) {
-	name, _, err := net.SplitHostPort(t.Name)
-	if err != nil {
-		return service{}, err
-	}
-	looking, cancel := checks.Share(ctx, 0.9) // to report in time what did not respond
-	defer cancel()
-	var seen service
-	switch _, err = host.Network.Lookup(looking, name); {
-	case err == nil:
-		var conn net.Conn
-		if conn, err = host.Network.Dial(looking, tcp, t.Name); err == nil {
-			conn.Close()
-		}
-		seen.Contact, err = peer.Dialled(looking, err)
-	case errors.Is(ctx.Err(), context.Canceled):
-		err = ctx.Err()
-	case errors.Is(err, context.DeadlineExceeded):
-		seen.Unanswered, err = true, nil
-	case !checks.Ours(err):
-		seen.Unresolved, err = err.Error(), nil
-	}
-	if err == nil && seen.State != peer.Open {
-		seen.Proxy = proxy(host)
-	}
-	return seen, err
-}
-
-// proxySetting is a line that sets a proxy: of the environment, apt or dnf. What it
-// captures is without the password that may come before.
-var proxySetting = regexp.MustCompile(`(?im)^[\t ]*(?:(?:export[\t ]+)?https?_proxy[\t ]*=|(?:Acquire::)?https?::Proxy[\t ]|proxy[\t ]*=)[\t ]*["']?(?:[a-z0-9]+://)?(?:[^"'\s;]*@)?([^"'\s;/]+)`)
-
-// proxy is the first proxy that the node's files set, and the file. A file that
-// cannot be read sets none.
-func proxy(host checks.Host) string {
-	files := []string{"etc/environment", "etc/apt/apt.conf", "etc/dnf/dnf.conf", "etc/yum.conf"}
-	more, _ := host.Glob("etc/apt/apt.conf.d/*") // everybody may read it
-	for _, file := range append(files, more...) {
-		text, err := host.ReadFile(file)
-		if err != nil {
-			continue
-		}
-		for _, m := range proxySetting.FindAllStringSubmatch(text, -1) {
-			if strings.EqualFold(m[1], "DIRECT") || m[1] == "_none_" {
-				continue
-			}
-			return fmt.Sprintf("%s (%s)", m[1], path.Join("/", file))
-		}
-	}
-	return ""
 }
 
 const (

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -406,76 +405,6 @@ func hanging() checkstest.Network {
 		},
 		LookupFunc: resolves,
 	}
-}
-
-func TestObserveOutbound(t *testing.T) {
-	open := checkstest.Network{LookupFunc: resolves, DialFunc: func(context.Context, string, string) (net.Conn, error) {
-		here, there := net.Pipe()
-		there.Close()
-		return here, nil
-	}}
-	for name, c := range map[string]struct {
-		network checkstest.Network
-		files   map[string]string
-		want    string
-	}{
-		"open":         {open, map[string]string{"etc/environment": "https_proxy=proxy.example.com:3128\n"}, `{"state":"open"}`},
-		"no such name": {checkstest.Network{}, nil, `{"unresolved":"lookup repo.zextras.io: no such host"}`},
-		"refused":      {checkstest.Network{LookupFunc: resolves, DialFunc: refused}, nil, `{"state":"refused"}`},
-		"no name server responds": {checkstest.Network{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
-			<-ctx.Done()
-			return nil, fmt.Errorf("no name server responds: %w", context.DeadlineExceeded)
-		}}, nil, `{"unanswered":true}`},
-		"apt's proxy": {hanging(), map[string]string{
-			"etc/apt/apt.conf.d/95proxy": "// Acquire::http::Proxy \"http://old:1\";\nAcquire::https::Proxy \"http://user:secret@proxy.example.com:3128/\";\n",
-		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/apt/apt.conf.d/95proxy)"}`},
-		"the environment's proxy": {hanging(), map[string]string{
-			"etc/environment": "PATH=\"/usr/bin\"\nhttps_proxy=user:secret@proxy.example.com:3128\n",
-		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/environment)"}`},
-		"dnf's proxy": {hanging(), map[string]string{
-			"etc/dnf/dnf.conf": "[main]\nproxy = http://proxy.example.com:3128\nproxy_username=user\n",
-		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/dnf/dnf.conf)"}`},
-		"no proxy": {hanging(), map[string]string{
-			"etc/apt/apt.conf":  "Acquire::http::Proxy \"DIRECT\";\nAcquire::Retries \"3\";\n",
-			"etc/dnf/dnf.conf":  "[main]\nproxy=_none_\n",
-			"etc/environment":   "no_proxy=localhost\n# http_proxy=http://off:1\n",
-			"etc/apt/apt.conf2": "Acquire::http::Proxy \"http://not-read:1\";\n",
-		}, `{"state":"silent"}`},
-	} {
-		t.Run(name, func(t *testing.T) {
-			host := checks.Host{Files: checkstest.Files(c.files), Network: c.network}
-			seen, err := observeService(within(t, 20*time.Millisecond), host, checks.Target[checks.Nothing]{Name: "repo.zextras.io:443"})
-			require.NoError(t, err)
-			require.JSONEq(t, c.want, text(t, seen))
-		})
-	}
-}
-
-// The name is asked for once more when it is dialled: that no name server responds
-// then says nothing of the service either.
-func TestObserveOutboundLosesItsName(t *testing.T) {
-	n := hanging()
-	n.DialFunc = func(context.Context, string, string) (net.Conn, error) {
-		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "i/o timeout", Name: "repo.zextras.io", IsTimeout: true}}
-	}
-	seen, err := observeService(within(t, time.Minute), checks.Host{Network: n}, checks.Target[checks.Nothing]{Name: "repo.zextras.io:443"})
-	require.ErrorContains(t, err, "lookup repo.zextras.io: i/o timeout")
-	require.Zero(t, seen)
-}
-
-// Our own want of descriptors is not said of a service outside, nor of a name.
-func TestObserveOutboundOwnTrouble(t *testing.T) {
-	n := hanging()
-	n.LookupFunc = func(_ context.Context, name string) ([]netip.Addr, error) {
-		return nil, os.NewSyscallError("socket", syscall.EMFILE)
-	}
-	host := checks.Host{Network: n, Machine: checkstest.Machine{}}
-	seen, err := observeService(t.Context(), host, checks.Target[checks.Nothing]{Name: "repo.zextras.io:443"})
-	require.ErrorIs(t, err, syscall.EMFILE)
-	require.Zero(t, seen)
-	self, err := observeSelf(t.Context(), host, checks.Target[checks.Nothing]{Name: "svc1.example.com"})
-	require.ErrorIs(t, err, syscall.EMFILE)
-	require.Empty(t, self.Unresolved)
 }
 
 func TestObserveInterfaces(t *testing.T) {
