@@ -75,6 +75,8 @@ type Check struct {
 	// Clusters: the judge returns a Cluster together with this check, and modules
 	// that conclude need it.
 	Clusters bool
+	// Lines: a target may name a line of a file, as in "/etc/hosts:2".
+	Lines bool
 	// Metrics are what is measured on the way.
 	Metrics []*Metric
 	// Since is the first release whose looks see what the check needs, where earlier ones made

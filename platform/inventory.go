@@ -48,8 +48,7 @@ type Child struct {
 	File string `json:"file,omitempty"`
 }
 
-// A Var is a variable of a host or of a group. The value of a variable whose name
-// promises a secret is Hidden.
+// A Var is a variable of a host or of a group.
 type Var struct {
 	Key   string `json:"key"`
 	Value string `json:"value"`
@@ -79,8 +78,8 @@ type VarsFile struct {
 	Vaulted bool `json:"vaulted,omitempty"`
 }
 
-// Hidden replaces the value of a variable that is probably a secret, by its name: it is
-// put there when the inventory is read, so that the secret goes no further.
+// Hidden replaces the value of a variable that is not [Inventory.Needed], and of one whose
+// name promises a secret, even if a template leads to it.
 const Hidden = "(hidden)"
 
 // Group finds a group by its exact name.

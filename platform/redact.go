@@ -48,3 +48,12 @@ func Redact(text string) string {
 	}
 	return text
 }
+
+// sourceLogin is a password in what is mounted: curlftpfs#user:password@host, //user%password@host/share.
+var sourceLogin = regexp.MustCompile(`^((?://)?[^/:%]+[:%])(?:[^/].*)(@)`)
+
+// RedactSource leaves the password out of the source of a mount. Elsewhere the same form is
+// an address, as in mailto:reports@example.com.
+func RedactSource(source string) string {
+	return sourceLogin.ReplaceAllString(source, "${1}"+Redacted+"${2}")
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // Each text holds the word hunter2 where a secret is, and nothing else of it may go.
@@ -60,4 +61,16 @@ func FuzzRedact(f *testing.F) {
 			assert.Equal(t, once, Redact(once), "it is done in one go")
 		}
 	})
+}
+
+func TestRedactSource(t *testing.T) {
+	for source, want := range map[string]string{
+		"curlftpfs#me:p@ss/word@ftp.example.com": "curlftpfs#me:[redacted]@ftp.example.com",
+		"//me%word@nas/mail":                     "//me%[redacted]@nas/mail",
+	} {
+		require.Equal(t, want, RedactSource(source))
+	}
+	for _, source := range []string{"nas:/volume1/@mail", "me@nas:/mail", "10.0.0.1:6789,10.0.0.2:6789:/", "/dev/disk/by-path/pci-0000:00:1f.2", "tank/mail@monday"} {
+		require.Equal(t, source, RedactSource(source))
+	}
 }

@@ -11,7 +11,7 @@ import (
 // Topology is the platform that the inventory describes: its hosts in the order
 // of the file, each with the components of the groups that hold it.
 func (inv *Inventory) Topology() Topology {
-	t := Topology{Nodes: []Node{}, Inventory: inv}
+	t := Topology{Nodes: []Node{}, Inventory: inv.Needed()}
 	index := map[string]int{}
 	addresses := inv.HostVars("ansible_host")
 	for _, h := range inv.hosts() {

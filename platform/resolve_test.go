@@ -16,7 +16,7 @@ func TestTopology(t *testing.T) {
 	require.Equal(t, Node{Name: "svc1.example.com", Components: []Component{Kafka, ZooKeeper, Database, Directory, Mesh}}, top.Nodes[0])
 	require.Equal(t, Node{Name: "mbox1.example.com", Components: []Component{DBConnector, Mailstore}}, top.Nodes[3])
 	require.Equal(t, "example.com", top.Domain())
-	require.Same(t, inv, top.Inventory)
+	require.Equal(t, inv, top.Inventory)
 	require.Empty(t, top.Assumed)
 
 	inv, err = ReadInventory("testdata/rur-26.6.ini")

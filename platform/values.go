@@ -175,7 +175,7 @@ var simpleTemplate = regexp.MustCompile(`\{\{\s*([A-Za-z_]\w*)\s*\}\}`)
 func (inv *Inventory) evaluate(values map[string]Var, depth int) {
 	known := map[string]map[string]Var{}
 	for host, v := range values {
-		if v.Opaque != Templated || depth == 0 {
+		if v.Opaque != Templated || !isTemplate(v.Value) || depth == 0 {
 			continue
 		}
 		text := simpleTemplate.ReplaceAllStringFunc(v.Value, func(template string) string {

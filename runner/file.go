@@ -350,6 +350,9 @@ func (f *file) platform(line []byte) {
 			f.fault("it names more than %d nodes, which no platform has", maxNodes)
 			return
 		}
+		if inv := l.Topology.Inventory; inv != nil {
+			l.Topology.Inventory = inv.Needed() // up to 0.2.0 more of it was kept
+		}
 		f.topology, f.text = l.Topology, bytes.Clone(line)
 	}
 	f.last().Scope.Topology = f.topology

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/platform"
 )
 
 type target = checks.Target[checks.Nothing]
@@ -128,7 +129,7 @@ func parse(text string) []volume {
 		size, err := strconv.ParseUint(f[2], 10, 64)
 		free, wrong := strconv.ParseUint(f[3], 10, 64)
 		if err == nil && wrong == nil {
-			out = append(out, volume{f[0], f[1], size, free})
+			out = append(out, volume{f[0], platform.RedactSource(f[1]), size, free})
 		}
 	}
 	return out

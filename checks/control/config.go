@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
 )
 
 // settings are those of ansible.cfg that matter here. Variables of the environment, which
@@ -83,11 +84,5 @@ func (s *settings) absolute(name, folder string) string {
 // usual says whether arguments of ssh change nothing about who can log in: compression,
 // and connections that are shared.
 func usual(arguments string) bool {
-	if slices.Contains([]string{"", "ssh", "smart", "22"}, arguments) {
-		return true
-	}
-	rest := strings.ReplaceAll(arguments, "-o ", "-o")
-	return !slices.ContainsFunc(strings.Fields(rest), func(word string) bool {
-		return word != "-C" && !strings.HasPrefix(word, "-oControl") && !strings.HasPrefix(word, "-oServerAlive") && !strings.HasPrefix(word, "-oPreferredAuthentications=publickey")
-	})
+	return slices.Contains([]string{"ssh", "smart", "22"}, arguments) || platform.UsualSSH(arguments)
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io/fs"
 	"net/netip"
+	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
@@ -47,8 +48,14 @@ func observe(_ context.Context, host checks.Host, t checks.Target[checks.Nothing
 	if errors.Is(err, fs.ErrNotExist) {
 		return file{Missing: true}, nil
 	}
-	return file{Text: text}, err
+	return file{Text: uncommented(text)}, err
 }
+
+var commentText = regexp.MustCompile(`[ \t]*#[^\n]*`)
+
+// uncommented leaves out the comments, which no judge reads and in which people note
+// passwords. Each line keeps its number.
+func uncommented(text string) string { return commentText.ReplaceAllString(text, "") }
 
 // A machine is what the file must fit.
 type machine struct {
@@ -96,6 +103,7 @@ var syntax = &checks.Check{
 	Remedy:  checks.Advise("write the line as ADDRESS FQDN SHORTNAME, for example: 172.16.0.10 srv1.example.com srv1"),
 	Sources: []platform.Source{platform.Preliminaries, platform.ManPages.On("hosts(5)"), platform.ScenarioHA.On("prints the line reversed")},
 	Looks:   looks,
+	Lines:   true,
 }
 
 var localhost = &checks.Check{
@@ -146,6 +154,7 @@ var ipv6 = &checks.Check{
 	Remedy:  checks.Advise("comment the line out; `::1 ip6-localhost ip6-loopback` may stay"),
 	Sources: []platform.Source{platform.Requirements, platform.IPv6Page},
 	Looks:   looks,
+	Lines:   true,
 }
 
 var agreement = &checks.Check{

@@ -90,7 +90,7 @@ func readTemplate(host checks.Host) (manager, error) {
 		}
 		if release := map[string]string{"debian": "/etc/debian_version", "redhat": "/etc/redhat-release"}[family]; err == nil {
 			if is, err := host.Exists(release); err != nil || is {
-				m.Template, m.Text = name, text
+				m.Template, m.Text = name, uncommented(text)
 				return m, err
 			}
 		}

@@ -86,6 +86,7 @@ var values = &checks.Check{
 	Manual:  "ansible-inventory -i carbonio-inventory --list | jq ._meta.hostvars",
 	Remedy:  checks.Advise("correct the value in the inventory; in a :vars section, put comments on lines of their own"),
 	Sources: []platform.Source{valuesChecks, commentsInVars}, Looks: looks,
+	Lines: true,
 }
 
 var conflicts = &checks.Check{

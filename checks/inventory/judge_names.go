@@ -143,12 +143,6 @@ func typo(a, b string) bool {
 	return differ == 1
 }
 
-// knownKeys are the variables that the playbooks of Carbonio read.
-var knownKeys = []string{
-	"webmailHostname", "default_domain", "public_ip_address", "postgres_version",
-	"patroni_role", "ldap_role", "broker_id", "zookeeper_id",
-}
-
 // placeholders are the values that the manual's examples ask to replace. Its
 // address 1.2.3.4 is not among them: there it is used as a value.
 var placeholders = []string{
@@ -217,11 +211,11 @@ func (l *lint) known(v platform.Var) (string, bool) {
 // value of a group's variable is a part of it.
 func (l *lint) value(v platform.Var, seen map[string]bool, ofGroup bool) {
 	where := fmt.Sprintf("%s:%d %s", l.file(v.File), v.Line, v.Key)
-	if seen[where] || v.Value == platform.Hidden {
+	if seen[where] {
 		return
 	}
 	seen[where] = true
-	if !slices.Contains(knownKeys, v.Key) {
+	if !slices.Contains(platform.PlaybookVars, v.Key) {
 		l.foreignKey(where, v, ofGroup)
 		return
 	}
@@ -247,11 +241,11 @@ func (l *lint) value(v platform.Var, seen map[string]bool, ofGroup bool) {
 func (l *lint) foreignKey(where string, v platform.Var, ofGroup bool) {
 	near := ""
 	if !strings.HasPrefix(v.Key, "ansible_") {
-		near = platform.Nearest(v.Key, knownKeys)
+		near = platform.Nearest(v.Key, platform.PlaybookVars)
 	}
 	switch {
 	case ofGroup && strings.Contains(v.Value, " #"):
-		l.add(values.Warn(l, where, "the comment after %s becomes part of its value", v.Key).Saw("%s", v.Value))
+		l.add(values.Warn(l, where, "the comment after %s becomes part of its value", v.Key))
 	case near != "":
 		l.add(values.Warn(l, where, "the playbooks do not read %s: did you mean %s?", v.Key, near).Fix(checks.Advise("rename it to " + near)))
 	}

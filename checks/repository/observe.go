@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/platform"
 )
 
 // sources are the files of apt or dnf that concern Carbonio and PostgreSQL.
@@ -35,7 +34,7 @@ type sources struct {
 	Module string `json:"module,omitempty"`
 }
 
-// A source is one file. Secrets in it are left out.
+// A source is one file, as far as it is [needed].
 type source struct {
 	Path   string        `json:"path"`
 	Text   string        `json:"text,omitempty"`
@@ -177,7 +176,7 @@ func read(host checks.Host, p string) (f source, text string, concerns bool) {
 		f.Unseen = checks.Why(err)
 		return f, "", f.Unseen.Code != checks.Failed || ours
 	}
-	f.Text = platform.Redact(text)
+	f.Text = needed(p, text)
 	return f, text, ours || mention.MatchString(text)
 }
 

@@ -43,6 +43,7 @@ var suite = &checks.Check{
 	Manual:  ". /etc/os-release; echo $VERSION_CODENAME $VERSION_ID\ngrep -rE 'zextras' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null",
 	Remedy:  checks.Advise("# put the codename of this system (Ubuntu), or rhel8 or rhel9 (RHEL), in the repository's entry"),
 	Sources: []platform.Source{repositories, platform.Requirements}, Looks: looks,
+	Lines: true,
 }
 
 var channel = &checks.Check{
@@ -52,6 +53,7 @@ var channel = &checks.Check{
 	Manual:  "grep -rhoE 'repo\\.zextras\\.io/[a-z]+' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null | sort -u",
 	Remedy:  checks.Advise("# for production, replace rc with release in the repository's URL on every node, then run apt update (RHEL: dnf makecache)"),
 	Sources: []platform.Source{repositories.On("the channels"), platform.ScenarioHA}, Looks: looks,
+	Lines: true,
 }
 
 var key = &checks.Check{
@@ -61,6 +63,7 @@ var key = &checks.Check{
 	Manual:  "ls -lL /usr/share/keyrings/zextras.gpg\ngpg --show-keys /usr/share/keyrings/zextras.gpg",
 	Remedy:  checks.RunHere(keyCommand),
 	Sources: []platform.Source{repositories, platform.ManPages.On("apt-key(8)")}, Looks: looks,
+	Lines: true,
 }
 
 var pgdg = &checks.Check{

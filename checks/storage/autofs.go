@@ -67,7 +67,7 @@ func autofsMaps(host checks.Host) []autofsMap {
 
 // mapEntry reads autofs(5): [-options] location, where :/dev/sdb1 is a disk.
 func mapEntry(f []string, key string, options []string) *entry {
-	e := &entry{Options: options}
+	e := entry{Options: options}
 	for _, word := range f {
 		if o, ok := strings.CutPrefix(word, "-"); ok {
 			e.Options = append(e.Options, splitOptions(o)...)
@@ -84,5 +84,5 @@ func mapEntry(f []string, key string, options []string) *entry {
 	if e.Type == "bind" {
 		e.Type, e.Options = "none", append(e.Options, "bind")
 	}
-	return e
+	return new(e.needed())
 }

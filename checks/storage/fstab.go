@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"carbonio-check/platform"
 )
 
 // An entry says what is mounted, and how: a line of fstab(5), or a mount unit.
@@ -40,7 +42,30 @@ func parseFstab(text string, follow func(string) string) []entry {
 		if !path.IsAbs(f[1]) || known || f[2] == "swap" || f[2] == "autofs" {
 			continue
 		}
-		out = append(out, entry{f[0], f[2], splitOptions(f[3]), n, point})
+		out = append(out, entry{f[0], f[2], splitOptions(f[3]), n, point}.needed())
+	}
+	return out
+}
+
+// needed is the entry without the login to another machine.
+func (e entry) needed() entry {
+	e.Spec, e.Options = platform.RedactSource(e.Spec), neededOptions(e.Type, e.Options)
+	return e
+}
+
+// withoutLogin are the types of file systems whose options never hold a credential.
+var withoutLogin = []string{"", "auto", "none", "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "tmpfs", "overlay", "autofs", "nfs", "nfs4"}
+
+// neededOptions leaves out the values that no judge reads, where one of them may be a credential.
+func neededOptions(fstype string, options []string) []string {
+	if slices.Contains(withoutLogin, fstype) {
+		return options
+	}
+	out := slices.Clone(options)
+	for i, o := range out {
+		if name, _, valued := strings.Cut(o, "="); valued && name != "comment" && !strings.HasPrefix(name, "x-systemd.") {
+			out[i] = name + "=" + platform.Redacted
+		}
 	}
 	return out
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
 )
 
 // A mount is a line of /proc/self/mountinfo.
@@ -78,7 +79,7 @@ func parseMounts(text string) []mount {
 		}
 		out = append(out, mount{
 			Device: f[2], Root: unescape(f[3]), Point: unescape(f[4]),
-			Type: g[0], Source: unescape(g[1]), Options: distinct(options),
+			Type: g[0], Source: platform.RedactSource(unescape(g[1])), Options: neededOptions(g[0], distinct(options)),
 		})
 	}
 	return out

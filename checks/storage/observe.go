@@ -225,7 +225,7 @@ func (p plan) unit(b *boot, point string) {
 		return
 	}
 	last := p.units.dropIns(name, u)
-	e := entry{Spec: u.last("Mount.What"), Type: u.last("Mount.Type"), Options: splitOptions(u.last("Mount.Options"))}
+	e := entry{Spec: u.last("Mount.What"), Type: u.last("Mount.Type"), Options: splitOptions(u.last("Mount.Options"))}.needed()
 	where := u.last("Mount.Where")
 	switch {
 	case file == "" && (last == "" || e.Spec == b.Fstab.Spec && e.Type == b.Fstab.Type && slices.Equal(e.Options, b.Fstab.Options)): // fstab's

@@ -73,16 +73,16 @@ func (v volume) change(field int, key, to string) string {
 func (v volume) replace(with map[string]string) string {
 	b := v.Boot
 	options := slices.Clone(b.entry().Options)
-	var edits []string
+	var edits, changed []string
 	for i, o := range options {
 		if to := with[o]; to != "" {
-			options[i] = to
+			options[i], changed = to, append(changed, o, to)
 			edits = append(edits, fmt.Sprintf(`s!([[:space:],-])%s(,|[[:space:]]|$)!\1%s\2!`, o, to))
 		}
 	}
 	edit := strings.Join(edits, "; ")
 	switch {
-	case !checks.Plain(slices.Concat(b.entry().Options, options)...), b.Map != "" && !checks.Plain(b.Map):
+	case !checks.Plain(changed...), b.Map != "" && !checks.Plain(b.Map):
 		return ""
 	case b.Map != "":
 		return fmt.Sprintf("sed -i -E '%s' %s\nsystemctl reload autofs", edit, b.Map)

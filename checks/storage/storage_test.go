@@ -37,7 +37,7 @@ func TestParseMounts(t *testing.T) {
 	got := parseMounts("137 69 8:17 /my\\040mail /opt\\011\\134x ro,noatime shared:7 master:2 - fuse.sshfs a\\040b rw,ro,user_id=0\n" +
 		"no mount at all\n1 2 3 - 4\n1 1 0:1 / / rw - tmpfs tmpfs\n")
 	require.Equal(t, []mount{
-		{Device: "8:17", Root: "/my mail", Point: "/opt\t\\x", Type: "fuse.sshfs", Source: "a b", Options: []string{"ro", "noatime", "user_id=0"}},
+		{Device: "8:17", Root: "/my mail", Point: "/opt\t\\x", Type: "fuse.sshfs", Source: "a b", Options: []string{"ro", "noatime", "user_id=[redacted]"}},
 		{Device: "0:1", Root: "/", Point: "/", Type: "tmpfs", Source: "tmpfs", Options: []string{"rw"}},
 	}, got)
 }

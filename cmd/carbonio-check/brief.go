@@ -62,9 +62,8 @@ func newBrief(suite checks.Suite, inventory, config []string) (*brief, string, e
 	if err != nil {
 		return nil, "", err
 	}
-	onNodes := *inv
-	onNodes.Path = "" // what is beside the inventory is here, not there
-	b.Inventory = &onNodes
+	b.Inventory = inv.Needed()
+	b.Inventory.Path = "" // what is beside the inventory is here, not there
 	if b.Config, err = readConfigFiles(config); err != nil {
 		return nil, "", err
 	}
