@@ -2,9 +2,11 @@ package machine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -66,17 +68,34 @@ func runAs(ctx context.Context, who account, name string, args []string) (string
 	cmd.Args[0] = name
 	cmd.Dir = "/"
 	cmd.Env = append(who.env, "PATH="+strings.Join(who.path, string(filepath.ListSeparator)))
-	cmd.Stdout, cmd.Stderr = out, words
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: who.credential}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = pipeGrace
+	err = capture(cmd, who.nice, out, words)
+	return out.text.String(), verdict(ctx, name, err, out, words.last())
+}
+
+// capture runs a command, and copies all that it writes.
+func capture(cmd *exec.Cmd, nice int, out, words io.Writer) error {
+	stdout, err := newOutput(out)
+	if err != nil {
+		return err
+	}
+	stderr, err := newOutput(words)
+	if err != nil {
+		stdout.end(time.Now())
+		return cmp.Or(err, <-stdout.copied)
+	}
+	cmd.Stdout, cmd.Stderr = stdout.w, stderr.w
 	if err = cmd.Start(); err == nil {
 		// Of its session: what it has started by now is in it too. That it ended
 		// already is no error.
-		_ = syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, who.nice)
+		_ = syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, nice)
 		err = cmd.Wait()
 	}
-	return out.text.String(), verdict(ctx, name, err, out, words.last())
+	until := time.Now().Add(pipeGrace)
+	stdout.end(until)
+	stderr.end(until)
+	return cmp.Or(err, <-stdout.copied, <-stderr.copied)
 }
 
 // verdict says how a program ended, as checks.Command promises.
@@ -85,8 +104,8 @@ func verdict(ctx context.Context, name string, err error, out *head, words strin
 	switch {
 	case out.full:
 		return fmt.Errorf("%s: output larger than %d bytes", name, out.limit)
-	case err == nil, errors.Is(err, exec.ErrWaitDelay):
-		return nil // itself it ended well; a child of it still holds the output
+	case err == nil:
+		return nil
 	case ctx.Err() != nil:
 		return fmt.Errorf("%s did not finish in time: %w", name, ctx.Err())
 	case errors.As(err, &exit) && exit.Exited():
