@@ -139,6 +139,9 @@ func owner(p platform.Port) string {
 	return p.Component.Title()
 }
 
+// ownProcess holds ports only while a run lasts: for fleet --listen, or to ask a server over UDP.
+const ownProcess = "carbonio-check"
+
 func takenPorts(needs []platform.Port, sockets []checks.Listener) []taken {
 	slices.SortStableFunc(sockets, func(a, b checks.Listener) int {
 		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol), a.Address.Compare(b.Address), cmp.Compare(a.PID, b.PID))
@@ -146,7 +149,7 @@ func takenPorts(needs []platform.Port, sockets []checks.Listener) []taken {
 	var out []taken
 	for _, s := range sockets {
 		i := slices.IndexFunc(needs, func(p platform.Port) bool { return collides(p, s) })
-		if i < 0 {
+		if i < 0 || s.Process == ownProcess {
 			continue
 		}
 		port := fmt.Sprintf("%d/%s", s.Port, s.Protocol)
