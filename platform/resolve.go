@@ -13,7 +13,7 @@ import (
 func (inv *Inventory) Topology() Topology {
 	t := Topology{Nodes: []Node{}, Inventory: inv.Needed()}
 	index := map[string]int{}
-	addresses := inv.HostVars("ansible_host")
+	addresses := inv.HostVars(ansibleHost)
 	for _, h := range inv.hosts() {
 		key := strings.ToLower(h.Name)
 		i, ok := index[key]
@@ -52,12 +52,10 @@ func (inv *Inventory) hosts() []Host {
 // named takes the address that the inventory gives the node; a node may be named by
 // its address.
 func (n *Node) named(name, given string) {
-	if a, err := netip.ParseAddr(given); err == nil {
-		n.Address, n.AddressFrom = a, "ansible_host"
-		return
-	}
-	if a, err := netip.ParseAddr(name); err == nil && !n.Address.IsValid() {
+	if a, err := netip.ParseAddr(name); err == nil {
 		n.Address, n.AddressFrom = a, "inventory"
+	} else if a, err := netip.ParseAddr(given); err == nil {
+		n.Address, n.AddressFrom = a, ansibleHost
 	}
 }
 
@@ -65,16 +63,17 @@ func (n *Node) named(name, given string) {
 // needs milliseconds, one that does not must not be waited for node by node.
 const lookups = 32
 
-// Resolve fills in the addresses that nothing named yet: from /etc/hosts, as
-// HostsMap gives it, else from what lookup finds. A node stays without one when
-// neither knows it.
+// Resolve finds the addresses as the nodes find each other: in /etc/hosts, as HostsMap
+// gives it, else by lookup. Where neither knows a node, its ansible_host is taken as a guess.
 func (t Topology) Resolve(hosts map[string][]netip.Addr, lookup func(name string) ([]netip.Addr, error)) Topology {
 	t.Nodes = slices.Clone(t.Nodes)
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, lookups)
 	for i := range t.Nodes {
 		n := &t.Nodes[i]
-		if n.Address.IsValid() {
+		if n.Guessed() {
+			n.AddressFrom = guessed
+		} else if n.Address.IsValid() {
 			continue
 		}
 		if a, ok := preferred(hosts[strings.ToLower(n.Name)]); ok {
@@ -94,6 +93,29 @@ func (t Topology) Resolve(hosts map[string][]netip.Addr, lookup func(name string
 		})
 	}
 	wg.Wait()
+	return t
+}
+
+// Agreed is the platform with the address of each node that most of the views have, which
+// are of the same inventory. Guesses have no vote; of as many the first decides.
+func (t Topology) Agreed(views []Topology) Topology {
+	t.Nodes = slices.Clone(t.Nodes)
+	for i := range t.Nodes {
+		n := &t.Nodes[i]
+		votes, most := map[netip.Addr]int{}, 0
+		for _, v := range slices.Backward(views) {
+			if i >= len(v.Nodes) {
+				continue
+			}
+			seen := v.Nodes[i]
+			if seen.Name != n.Name || !seen.Address.IsValid() || seen.Guessed() {
+				continue
+			}
+			if votes[seen.Address]++; votes[seen.Address] >= most {
+				n.Address, n.AddressFrom, most = seen.Address, seen.AddressFrom, votes[seen.Address]
+			}
+		}
+	}
 	return t
 }
 

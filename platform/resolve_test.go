@@ -3,6 +3,7 @@ package platform
 import (
 	"errors"
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -54,7 +55,6 @@ func TestHostVars(t *testing.T) {
 func TestResolve(t *testing.T) {
 	addr := netip.MustParseAddr
 	top := Topology{Nodes: []Node{
-		{Name: "given.example.com", Address: addr("10.0.0.1"), AddressFrom: "ansible_host"},
 		{Name: "Hosts.example.com"},
 		{Name: "loop.example.com"},
 		{Name: "six.example.com"},
@@ -62,7 +62,6 @@ func TestResolve(t *testing.T) {
 		{Name: "zero.example.com"},
 	}}
 	hosts := map[string][]netip.Addr{
-		"given.example.com": {addr("10.0.0.99")},
 		"hosts.example.com": {addr("fd00::2"), addr("10.0.0.2")},
 		"loop.example.com":  {addr("127.0.1.1")},
 		"zero.example.com":  {addr("0.0.0.0"), addr("::1")},
@@ -79,7 +78,6 @@ func TestResolve(t *testing.T) {
 		return nil, errors.New("no such host")
 	})
 	require.Equal(t, []Node{
-		{Name: "given.example.com", Address: addr("10.0.0.1"), AddressFrom: "ansible_host"},
 		{Name: "Hosts.example.com", Address: addr("10.0.0.2"), AddressFrom: "/etc/hosts"},
 		{Name: "loop.example.com", Address: addr("10.0.0.3"), AddressFrom: "DNS"},
 		{Name: "six.example.com", Address: addr("fd00::4"), AddressFrom: "DNS"},
@@ -111,4 +109,35 @@ func TestWithoutInventory(t *testing.T) {
 	require.Empty(t, installed.Nodes[1].Components)
 	require.Contains(t, installed.Assumed, "those of its packages, those of the other nodes are unknown")
 	require.Len(t, WithoutInventory("debian", nil, many).Nodes, 1)
+}
+
+func TestManagementAddressesCountLast(t *testing.T) {
+	addr := netip.MustParseAddr
+	inv, err := ParseInventory("inventory", strings.NewReader(`[all]
+hosts.example.com ansible_host=10.9.0.1
+dns.example.com ansible_host=10.9.0.2
+neither.example.com ansible_host=10.9.0.3
+10.0.0.4 ansible_host=10.9.0.4
+`))
+	require.NoError(t, err)
+	got := inv.Topology().Resolve(map[string][]netip.Addr{"hosts.example.com": {addr("10.0.0.1")}}, func(name string) ([]netip.Addr, error) {
+		return map[string][]netip.Addr{"dns.example.com": {addr("10.0.0.2")}}[name], nil
+	})
+	require.Equal(t, []Node{
+		{Name: "hosts.example.com", Address: addr("10.0.0.1"), AddressFrom: "/etc/hosts"},
+		{Name: "dns.example.com", Address: addr("10.0.0.2"), AddressFrom: "DNS"},
+		{Name: "neither.example.com", Address: addr("10.9.0.3"), AddressFrom: "guessed from ansible_host"},
+		{Name: "10.0.0.4", Address: addr("10.0.0.4"), AddressFrom: "inventory"},
+	}, got.Nodes)
+}
+
+func TestAgreed(t *testing.T) {
+	view := func(address, from string) Topology {
+		return Topology{Nodes: []Node{{Name: "a.example.com", Address: netip.MustParseAddr(address), AddressFrom: from}}}
+	}
+	guess, right, stale := view("10.9.0.1", guessed), view("10.0.0.1", "DNS"), view("10.0.0.99", "/etc/hosts")
+	require.Equal(t, right, guess.Agreed([]Topology{guess, guess, right, {}}))
+	require.Equal(t, right, stale.Agreed([]Topology{stale, right, right}))
+	require.Equal(t, right, guess.Agreed([]Topology{right, stale}))
+	require.Equal(t, view("10.9.0.1", guessed), guess.Agreed([]Topology{guess}))
 }

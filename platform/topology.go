@@ -11,11 +11,22 @@ type Node struct {
 	Name       string      `json:"name"` // fully qualified
 	Components []Component `json:"components,omitempty"`
 	// Address is the node's address inside the platform; the zero value when
-	// nothing names one. AddressFrom says who did: "ansible_host",
-	// "/etc/hosts" or "DNS".
+	// nothing names one. AddressFrom says who did: "/etc/hosts", "DNS", "inventory"
+	// for a node that is named by its address, or see [Node.Guessed].
 	Address     netip.Addr `json:"address,omitzero"`
 	AddressFrom string     `json:"address_from,omitempty"`
 }
+
+// Where an address is from that only ansible_host gives: before /etc/hosts and DNS were asked, as
+// in observations before 0.3.0, and after neither had the name.
+const (
+	ansibleHost = "ansible_host"
+	guessed     = "guessed from " + ansibleHost
+)
+
+// Guessed says whether the address is only the one by which the control node logs in. It may
+// be of a management network, over which the nodes do not reach each other.
+func (n Node) Guessed() bool { return n.AddressFrom == ansibleHost || n.AddressFrom == guessed }
 
 // Has says whether the node holds any of the components; Every matches all nodes.
 func (n Node) Has(any ...Component) bool {
