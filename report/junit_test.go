@@ -2,6 +2,7 @@ package report
 
 import (
 	"encoding/xml"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -37,7 +38,7 @@ func checkJUnit(t *testing.T, r Report) junitReport {
 	require.Equal(t, []int{all.Tests, all.Failures, all.Errors}, []int{got.Tests, got.Failures, got.Errors})
 	gathered := 0
 	for _, g := range gather(r) {
-		gathered += len(g.findings) + len(g.consequences)
+		gathered += len(g.findings)
 	}
 	require.Equal(t, len(r.Findings), gathered, "a finding is in no case, or in two")
 	if !r.options.FailOnWarn {
@@ -60,23 +61,19 @@ func TestJUnitStatuses(t *testing.T) {
 	}
 	s.add(seen(checks.Pass, "dns.skip", "mbox2.example.com", "fine"), seen(checks.Pass, "dns.pass", "mbox2.example.com", "fine"))
 	s.add(from("svc2", seen(checks.Unknown, "dns.fail", "mbox1.example.com", "not seen")))
-	cases := checkJUnit(t, s.report(Options{})).Suites
-	require.Len(t, cases, 3, "two nodes, and what is seen from both")
-	both, one := cases[2].Cases, cases[0].Cases
-	require.Equal(t, "dns.fail[mbox1.example.com]", both[0].Name)
-	require.Equal(t, "<said> so", both[0].Failure.Message)
-	require.Contains(t, both[0].Failure.Text, "&lt;said&gt; so\nseen from: svc1.example.com and svc2.example.com\nfix: dig\n")
-	require.Equal(t, "carbonio.dns", one[0].Class)
-	require.Equal(t, "dns.pass from svc1.example.com", one[0].Name)
-	require.Equal(t, "0.012", one[0].Time)
-	require.NotNil(t, one[1].Error)
-	require.Equal(t, junitCase{Class: "carbonio.dns", Name: "dns.skip from svc1.example.com", Time: "0.012"}, one[2], "one that passed, and one that was skipped")
-	require.Contains(t, one[3].Out.Text, "warning: &lt;said&gt; so")
-	require.Nil(t, one[3].Failure)
-	require.Len(t, one, 4)
-	warned := checkJUnit(t, s.report(Options{FailOnWarn: true})).Suites[0].Cases[3]
-	require.Equal(t, "<said> so", warned.Failure.Message)
-	require.Nil(t, warned.Out)
+	cases := junitCases(t, s.report(Options{}))
+	require.Len(t, cases, 7)
+	of := func(check string) junitCase { return cases["platform carbonio.dns "+check+"[mbox1.example.com]"] }
+	require.Equal(t, junitCase{Class: "carbonio.dns", Name: "dns.pass[mbox1.example.com]", Time: "0.012"}, of("dns.pass"))
+	require.Equal(t, "<said> so", of("dns.fail").Failure.Message)
+	require.Contains(t, of("dns.fail").Failure.Text, "&lt;said&gt; so\nseen from: svc1.example.com\nfix: dig\nnot seen\nseen from: svc2.example.com\n")
+	require.NotNil(t, of("dns.unknown").Error)
+	require.NotNil(t, of("dns.skip").Skipped)
+	require.Contains(t, of("dns.warn").Out.Text, "warning: &lt;said&gt; so")
+	require.Nil(t, of("dns.warn").Failure)
+	cases = junitCases(t, s.report(Options{FailOnWarn: true}))
+	require.Equal(t, "<said> so", of("dns.warn").Failure.Message)
+	require.Nil(t, of("dns.warn").Out)
 }
 
 // What another failure explains is in its case.
@@ -84,7 +81,7 @@ func TestJUnitConsequences(t *testing.T) {
 	for name, r := range map[string]Report{"faults": faults().report(Options{}), "stopped": stopped().report(Options{})} {
 		document := render(t, JUnit, r)
 		require.Contains(t, document, "also blocks", name)
-		require.NotContains(t, document, ">blocked by", name)
+		require.Regexp(t, `<skipped .*>a consequence of `, document, name)
 		require.Equal(t, name == "stopped", strings.Contains(document, "\nstopped: "), name)
 	}
 }
@@ -111,22 +108,49 @@ func TestJUnitSuites(t *testing.T) {
 		{"os", "Ubuntu 24.04.1 LTS"},
 	}, suites[3].Properties)
 	require.Equal(t, "platform", suites[15].Name)
-	require.Equal(t, "carbonio.inventory", suites[15].Cases[0].Class)
+	require.True(t, slices.ContainsFunc(suites[15].Cases, func(c junitCase) bool { return c.Class == "carbonio.inventory" }))
 }
 
-func TestJUnitNamesAreUnique(t *testing.T) {
-	s := scenario{run: run("svc1")}
-	for _, target := range []string{"a", "a] #2", ""} {
-		s.add(seen(checks.Fail, "x.y", target, "wrong"))
-	}
-	s.add(seen(checks.Pass, "x.y", "b", ""), from("", seen(checks.Pass, "x.y", "", "")))
-	var names []string
-	for _, suite := range checkJUnit(t, s.report(Options{})).Suites {
-		for _, c := range suite.Cases {
-			names = append(names, c.Name)
+// junitCases are the cases as a CI server knows them again: by suite, class and name.
+func junitCases(t *testing.T, r Report) map[string]junitCase {
+	t.Helper()
+	cases := map[string]junitCase{}
+	for _, s := range checkJUnit(t, r).Suites {
+		for _, c := range s.Cases {
+			cases[s.Name+" "+c.Class+" "+c.Name] = c
 		}
 	}
-	require.Equal(t, []string{"x.y[a]", "x.y[a] #2]", "x.y", "x.y #2", "x.y #3"}, names)
+	return cases
+}
+
+func TestJUnitNamesDoNotDependOnTheOutcome(t *testing.T) {
+	syntax := &checks.Check{ID: "hosts.syntax", Lines: true}
+	for target, status := range map[string]checks.Status{"/etc/hosts": checks.Pass, "/etc/hosts:2": checks.Fail, "/etc/hosts:3": checks.Warn} {
+		for _, nodes := range [][]string{{"svc1"}, {"svc1", "svc2"}} {
+			s := scenario{run: run("svc1", "svc2")}
+			for _, node := range nodes {
+				file := from(node, seen(status, syntax.ID, target, "so"))
+				file.Check = syntax
+				s.add(file, from(node, seen(status, "certificate.served", "svc2.example.com:443", "so")))
+			}
+			require.Equal(t, []string{
+				"platform carbonio.hosts hosts.syntax[/etc/hosts]",
+				"svc2.example.com carbonio.certificate certificate.served[svc2.example.com:443]",
+			}, slices.Sorted(maps.Keys(junitCases(t, s.report(Options{})))))
+		}
+	}
+}
+
+func TestJUnitNamesEachLineInTheText(t *testing.T) {
+	s := scenario{run: run("svc1")}
+	for _, target := range []string{"/etc/hosts:2", "/etc/hosts:5"} {
+		f := seen(checks.Fail, "hosts.syntax", target, "wrong")
+		f.Check = &checks.Check{ID: "hosts.syntax", Lines: true}
+		s.add(f)
+	}
+	document := render(t, JUnit, s.report(Options{}))
+	require.Equal(t, 1, strings.Count(document, "<testcase"))
+	require.Regexp(t, `(?s)/etc/hosts:2: wrong.*/etc/hosts:5: wrong`, document)
 }
 
 // TestJUnitSchema validates with libxml2.

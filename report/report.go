@@ -75,6 +75,8 @@ type Result struct {
 	Passes int `json:"passes,omitempty"`
 	// Took is how long the look lasted; only JUnit has a place for it.
 	Took time.Duration `json:"-"`
+
+	lines bool // [checks.Check.Lines]
 }
 
 // Subject is the first part of the check's ID.
@@ -266,7 +268,7 @@ func publish(f checks.Finding) Result {
 	r := Result{
 		Check: f.Check.ID, Target: f.Target, Vantage: f.Vantage, Status: f.Status,
 		Message: f.Message.String(), Reason: f.Reason.String(), Evidence: map[string]string{},
-		Steps: f.Remedy.From(f.Vantage), Stopped: f.Stopped, Passes: f.Passes, Took: f.Took,
+		Steps: f.Remedy.From(f.Vantage), Stopped: f.Stopped, Passes: f.Passes, Took: f.Took, lines: f.Check.Lines,
 	}
 	r.Remedy = r.Steps.String()
 	for name, text := range f.Evidence {

@@ -10,21 +10,26 @@
     </properties>
     <testcase classname="carbonio.hosts" name="hosts.syntax[�[2J�gnp.exe]" time="0.012">
       <failure type="hosts.syntax" message="red �[31m, bell �, �2J, zero�width, ��, ]]&gt; &amp; &lt;b&gt;">red �[31m, bell �, �2J, zero�width, ��, ]]&gt; &amp; &lt;b&gt;
+seen from: svc1.example.com
 a�b: z̷̧̢̨a̶l̷g̵o
 seen: first
 second cell�
 fix: rm -rf �[8m/ # hidden
 echo fine
+the same target, another message
+seen from: svc1.example.com
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.mx[�example.com]" time="0.012">
       <system-out>warning: ends in a lone �
+seen from: svc1.example.com
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </system-out>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.mx[forged]" time="0.012">
       <error type="dns.mx" message="a status that there is none of">a status that there is none of
+seen from: svc1.example.com
 </error>
     </testcase>
   </testsuite>

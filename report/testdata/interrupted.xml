@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites name="carbonio-check" tests="5" failures="0" errors="4" time="2.140">
-  <testsuite name="svc1.example.com" hostname="svc1.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="5" failures="0" errors="4" skipped="0">
+<testsuites name="carbonio-check" tests="9" failures="0" errors="4" time="2.140">
+  <testsuite name="svc1.example.com" hostname="svc1.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="9" failures="0" errors="4" skipped="0">
     <properties>
       <property name="run" value="0123456789abcdef"></property>
       <property name="version" value="0.1.0"></property>
@@ -8,21 +8,29 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
     <testcase classname="carbonio.network" name="network.ping[svc1.example.com]" time="0.012">
       <error type="network.ping" message="could not be seen: not looked at: interrupted">could not be seen: not looked at: interrupted
+seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
       <error type="network.ping" message="could not be seen: not looked at: interrupted">could not be seen: not looked at: interrupted
+seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc3.example.com]" time="0.012">
       <error type="network.ping" message="could not be seen: not looked at: interrupted">could not be seen: not looked at: interrupted
+seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.network" name="network.ping[mbox1.example.com]" time="0.012">
       <error type="network.ping" message="could not be seen: not looked at: interrupted">could not be seen: not looked at: interrupted
+seen from: svc1.example.com
 </error>
     </testcase>
   </testsuite>

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites name="carbonio-check" tests="2" failures="0" errors="1" time="2.140">
-  <testsuite name="svc1.example.com" hostname="svc1.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="1" failures="0" errors="0" skipped="0">
+<testsuites name="carbonio-check" tests="6" failures="0" errors="1" time="2.140">
+  <testsuite name="svc1.example.com" hostname="svc1.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="0" failures="0" errors="0" skipped="0">
     <properties>
       <property name="run" value="0123456789abcdef"></property>
       <property name="version" value="0.1.0"></property>
@@ -8,9 +8,8 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax from svc1.example.com" time="0.012"></testcase>
   </testsuite>
-  <testsuite name="svc2.example.com" hostname="svc2.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="1" failures="0" errors="1" skipped="0">
+  <testsuite name="svc2.example.com" hostname="svc2.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="0" failures="0" errors="0" skipped="0">
     <properties>
       <property name="run" value="0123456789abcdef"></property>
       <property name="version" value="0.1.0"></property>
@@ -18,10 +17,6 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.nodes" time="0.012">
-      <error type="hosts.nodes" message="could not be seen: the observations of svc2.example.com are not whole">could not be seen: the observations of svc2.example.com are not whole
-</error>
-    </testcase>
   </testsuite>
   <testsuite name="svc3.example.com" hostname="svc3.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="0" failures="0" errors="0" skipped="0">
     <properties>
@@ -31,5 +26,22 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
+  </testsuite>
+  <testsuite name="platform" hostname="platform" timestamp="2026-07-01T09:30:00" time="2.140" tests="6" failures="0" errors="1" skipped="0">
+    <properties>
+      <property name="run" value="0123456789abcdef"></property>
+      <property name="version" value="0.1.0"></property>
+      <property name="release" value="26.6"></property>
+    </properties>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.nodes" time="0.012">
+      <error type="hosts.nodes" message="could not be seen: the observations of svc2.example.com are not whole">could not be seen: the observations of svc2.example.com are not whole
+seen from: svc2.example.com
+</error>
+    </testcase>
   </testsuite>
 </testsuites>

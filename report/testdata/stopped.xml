@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites name="carbonio-check" tests="3" failures="2" errors="0" time="2.140">
-  <testsuite name="svc1.example.com" hostname="svc1.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="3" failures="2" errors="0" skipped="0">
+<testsuites name="carbonio-check" tests="10" failures="2" errors="0" time="2.140">
+  <testsuite name="svc1.example.com" hostname="svc1.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="10" failures="2" errors="0" skipped="3">
     <properties>
       <property name="run" value="0123456789abcdef"></property>
       <property name="version" value="0.1.0"></property>
@@ -8,9 +8,14 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
     <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
       <failure type="network.ping" message="svc2.example.com does not respond">svc2.example.com does not respond
+seen from: svc1.example.com
 fix: # on svc2.example.com
 ip -br addr; ip route
 stopped: kafka.quorum: the quorum is lost
@@ -19,11 +24,27 @@ also blocks 1 check: kafka.brokers
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
+    <testcase classname="carbonio.kafka" name="kafka.quorum[kafka]" time="0.012">
+      <skipped type="kafka.quorum" message="the quorum is lost">a consequence of network.ping svc2.example.com
+seen from: svc1.example.com
+</skipped>
+    </testcase>
+    <testcase classname="carbonio.kafka" name="kafka.transactions[kafka]" time="0.012">
+      <skipped type="kafka.transactions" message="transactions cannot be committed">a consequence of network.ping svc2.example.com
+seen from: svc1.example.com
+</skipped>
+    </testcase>
     <testcase classname="carbonio.mesh" name="mesh.leader[mesh]" time="0.012">
       <failure type="mesh.leader" message="the mesh has no leader">the mesh has no leader
+seen from: svc1.example.com
 fix: systemctl restart service-discover
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
+    </testcase>
+    <testcase classname="carbonio.kafka" name="kafka.brokers[svc2.example.com]" time="0.012">
+      <skipped type="kafka.brokers" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+seen from: svc1.example.com
+</skipped>
     </testcase>
   </testsuite>
 </testsuites>
