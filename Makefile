@@ -22,7 +22,7 @@ PATIENT  := --timeout 6s
 PREFIX   ?= /usr/local
 MAINTAINER ?= the carbonio-check authors <carbonio-check@example.com>
 
-.PHONY: build install packages reproducible run demo test test-slow generate test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
+.PHONY: build install packages reproducible run demo test test-slow generate record test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
 
 build: ## the static binary
 	$(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
@@ -68,6 +68,9 @@ generate: ## the pages, samples and lists that are drawn from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'README|Page|Sample|^TestMan' -update
 	$(GO) test ./subjects -run 'Messages|Looks' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
+
+record: ## what release VERSION accepts and writes, to which all later ones are held: fixtures/released
+	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecord$$' -release '$(VERSION)'
 
 test-real: ## against real servers on loopback, as root on Debian or Ubuntu: it installs what is missing, minutes the first time
 	$(GO) test -tags real -count=1 -parallel 4 -timeout 30m -run '$(RUN)' ./fixtures/real/...

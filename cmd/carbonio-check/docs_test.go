@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +58,28 @@ func TestREADME(t *testing.T) {
 
 // anchor is the name that Markdown gives to the heading of a check.
 func anchor(c *checks.Check) string { return strings.ReplaceAll(c.ID, ".", "") }
+
+// Links to docs/checks.md#CHECK and to docs/sources.md have been handed out since the first release.
+func TestIndexPages(t *testing.T) {
+	var index strings.Builder
+	index.WriteString("# The checks\n\nGenerated from the catalogue.\n")
+	var sources []string
+	for _, m := range catalogue(t).Modules() {
+		for _, c := range m.Checks {
+			if now, _ := checks.Today("platform.tolerance", ""); c.ID == now {
+				index.WriteString("\n<a id=\"platformtolerance\"></a>\n")
+			}
+			fmt.Fprintf(&index, "\n## %s\n\n[%s](checks/%s.md#%s)\n", c.ID, c.Title, m.Name, anchor(c))
+			for _, s := range c.Sources {
+				sources = append(sources, fmt.Sprintf("| %s | %s |\n", s.Title, s.Address))
+			}
+		}
+	}
+	slices.Sort(sources)
+	checkstest.Golden(t, "../../docs/checks.md", index.String())
+	checkstest.Golden(t, "../../docs/sources.md", "# Sources\n\nWhere the requirements of the checks are written. Generated from the catalogue.\n\n"+
+		"| source | address |\n|---|---|\n"+strings.Join(slices.Compact(sources), ""))
+}
 
 // Each subject has a page: its checks, as explain prints them, and its settings.
 func TestSubjectPages(t *testing.T) {
