@@ -153,6 +153,9 @@ func (v view) judgeNode(n platform.Node, own []netip.Addr) checks.Finding {
 	case len(lines) == 0:
 		want := line(cmp.Or(internal(own), outer(n.Address)), n.Name)
 		f := nodes.Fail(v, n.Name, "%s is not in %s", n.Name, hostsFile).Wanted("%s", clip(want)).Fix(checks.RunHere(added(want, n.Name)))
+		if n.Guessed() && !internal(own).IsValid() {
+			f = f.With("address", "a guess, from ansible_host: not the one to add if it is of a management network")
+		}
 		return v.blame(f, n.Name).Needing(v.ownLine(n)...)
 	case len(v4) == 0:
 		return nodes.Fail(v, n.Name, "%s has no IPv4 address in %s", n.Name, hostsFile).
