@@ -54,12 +54,15 @@ func Merge(nodes []Node) (Record, error) {
 	}
 	out.Scope.Vantages = nil
 	ends := time.Time{}
-	var topologies []platform.Topology
+	var topologies, views []platform.Topology
 	for i, n := range nodes {
 		if why := astray(n, most); why != "" {
 			nodes[i].Fault, nodes[i].Cut, nodes[i].Planned = why, false, n.Planned.unusable()
 		} else {
 			topologies = append(topologies, n.Scope.Topology)
+			if n.informed() && known(n.Scope.Topology, n.Name()) { // the control node may know them by other addresses
+				views = append(views, n.Scope.Topology)
+			}
 		}
 		out.Asked = out.Asked.join(n.Asked)
 		out.Run.Interrupted = out.Run.Interrupted || n.Run.Interrupted
@@ -70,7 +73,7 @@ func Merge(nodes []Node) (Record, error) {
 			ends = e
 		}
 	}
-	out.Scope.Topology = mergeTopologies(topologies)
+	out.Scope.Topology = mergeTopologies(topologies).Agreed(views)
 	for _, n := range nodes {
 		if why := stranger(out.Scope.Topology, n); why != "" {
 			out.Notes = append(out.Notes, n.Name()+" "+why+": what it saw is not judged")
