@@ -46,6 +46,10 @@ type Finding struct {
 	// the catalogue names for the same target: from the same vantage, or one of
 	// the two being the platform's, or what a node found of itself.
 	Needs []Need
+	// Sums: it says once what its parts say one by one, and is reported only in their place.
+	Sums bool
+	// Whole is the finding that it is a part of.
+	Whole Need
 	// Stopped: something that the platform needs no longer works. It is
 	// never folded away: it keeps its status and names its cause.
 	Stopped bool
