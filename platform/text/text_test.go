@@ -1,0 +1,98 @@
+package text_test
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/platform/text"
+)
+
+var flawed = []struct{ file, has, mended string }{
+	{"\ufeffa b\n", "a byte order mark at line 1, column 1", "a b\n"},
+	{"a\r\né\u00a0b\u00a0\n", "a no-break space at line 2, column 2", "a\r\né b \n"},
+	{"a\u200b\n", "a zero-width space at line 1, column 2", "a\n"},
+	{"a\u2003b\n", "a typographic space (U+2003) at line 1, column 2", "a b\n"},
+	{"\u200ea\n", "an invisible character (U+200E) at line 1, column 1", "a\n"},
+	{"a\n\x1a", "a control character (U+001A) at line 2, column 1", "a\n"},
+	{"a\rb\r\n", "a carriage return at line 1, column 2", "a\nb\n"},
+	{"a=“b”\n# “c”\n", "a typographic quotation mark at line 1, column 3", "a=\"b\"\n# “c”\n"},
+	{"a=‘b’\n", "a typographic quotation mark at line 1, column 3", "a='b'\n"},
+	{"a–b\n", "a typographic dash at line 1, column 2", "a-b\n"},
+	{"caf\xe9\n", "a character that is not UTF-8 (Latin-1?) at line 1, column 4", "café\n"},
+	{"\xff\xfea\x00\r\x00\n\x00", "the encoding UTF-16", "a\n"},
+	{"a\x00\n\x00", "the encoding UTF-16LE", "a\n"},
+	{"\x00a\x00\n", "the encoding UTF-16BE", "a\n"},
+	{"\xff\xfe\x00\x00a\x00\x00\x00", "the encoding UTF-32", "a"},
+}
+
+func TestFlawsAreNamed(t *testing.T) {
+	for _, c := range flawed {
+		f, _ := text.Find(c.file)
+		assert.Equal(t, c.has, f.String())
+	}
+	_, found := text.Find("café\t\ufffd\r\n")
+	assert.False(t, found)
+}
+
+func TestMendMayBePastedTwice(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the commands are GNU's")
+	}
+	file := filepath.Join(t.TempDir(), "it's a file")
+	for _, locale := range []string{"C", "C.UTF-8"} {
+		for _, c := range flawed {
+			require.NoError(t, os.WriteFile(file, []byte(c.file), 0o600))
+			f, _ := text.Find(c.file)
+			said, _ := exec.Command("sh", "-c", "export LC_ALL="+locale+strings.Repeat("\n"+f.Mend(file), 2)).CombinedOutput()
+			got, _ := os.ReadFile(file)
+			assert.Equal(t, c.mended, string(got), "%s: %s", f.Mend(file), said)
+			info, _ := os.Stat(file)
+			assert.EqualValues(t, 0o600, info.Mode())
+		}
+	}
+	assert.Empty(t, text.Flaw{Encoding: "; reboot"}.Mend(file), "it may come from a file of observations")
+}
+
+func TestDecode(t *testing.T) {
+	for _, file := range []string{"aé", "\ufeffaé", "\xff\xfea\x00\xe9\x00", "\xfe\xff\x00a\x00\xe9", "a\x00\xe9\x00", "\x00a\x00\xe9"} {
+		assert.Equal(t, "aé", text.Decode(file))
+		got, err := io.ReadAll(text.NewReader(iotest.OneByteReader(strings.NewReader(file))))
+		require.NoError(t, err)
+		assert.Equal(t, "aé", string(got))
+	}
+}
+
+func TestBlanksAreThoseOfC(t *testing.T) {
+	assert.Equal(t, []string{"a\u00a0b", "c"}, text.Fields(" a\u00a0b\tc\r"))
+	assert.Equal(t, "\u00a0a", text.Trim(" \u00a0a\r\n"))
+	assert.Equal(t, "a\nb\nc\n", text.Newlines("a\r\nb\rc\n"))
+	assert.Equal(t, `a "b"`, text.Clean("\ufeffa\u00a0“b”\r"))
+}
+
+func TestLimit(t *testing.T) {
+	_, err := text.Read("f", strings.NewReader("abc"), 3)
+	require.NoError(t, err)
+	_, err = text.Read("f", strings.NewReader("abcd"), 3)
+	require.EqualError(t, err, "f is larger than 3 bytes")
+	_, err = text.ReadFile(t.TempDir(), 3)
+	require.ErrorContains(t, err, "is not a regular file")
+}
+
+func FuzzClean(f *testing.F) {
+	for _, c := range flawed {
+		f.Add(c.file)
+	}
+	f.Fuzz(func(t *testing.T, file string) {
+		flaw, found := text.Find(text.Clean(text.Decode(file)))
+		assert.False(t, found, "%s", flaw)
+	})
+}
