@@ -144,6 +144,10 @@ func hostOf(list string) string {
 // readable says that the member's CSNs were seen.
 func (m *member) readable() bool { return m.Last != nil && m.Last.NoCSN == checks.Unseen{} }
 
+// unfilled says that the server has never finished fetching the entries: who may read
+// everything sees no CSN.
+func (m *member) unfilled() bool { return m.User == root && m.readable() && len(m.Last.CSNs) == 0 }
+
 // refreshing says that the server compares all its entries with another one's and
 // fetches what differs: its CSNs stay as they are until that is done.
 func (m *member) refreshing() bool {
@@ -175,8 +179,9 @@ func (v view) judgeCSN(m *member, goal vector) checks.Finding {
 	case len(m.Last.CSNs) == 0 && m.refreshing():
 		return csn.Warn(v, m.Name, "%s is still fetching its entries", m.Name).Saw("no contextCSN").Wanted("a contextCSN for each master").
 			Fix(checks.RunOn(m.Name, syncreplLog).Repeatable())
-	case len(m.Last.CSNs) == 0 && m.User == root:
-		return csn.Fail(v, m.Name, "%s does not replicate: it has no contextCSN", m.Name).Saw("no contextCSN").Wanted("a contextCSN for each master")
+	case m.unfilled():
+		return csn.Fail(v, m.Name, "%s does not replicate: it has no contextCSN", m.Name).Saw("no contextCSN").Wanted("a contextCSN for each master").
+			Fix(whyDown(m))
 	case len(m.Last.CSNs) == 0:
 		return csn.Unknown(v, m.Name, "%s shows no contextCSN: it does not replicate, or reading it is not allowed", m.Name)
 	case len(lost) > 0:

@@ -832,7 +832,8 @@ func TestServerIDRemedy(t *testing.T) {
 			v := seeing(t, c.members...)
 			for i, m := range v.Members {
 				var got []string
-				for line := range strings.Lines(v.judgeServerID(m).Remedy.String()) {
+				renumbering := slices.DeleteFunc(v.judgeServerID(m).Remedy, func(s checks.Step) bool { return strings.Contains(s.Run+s.Advice, exports) })
+				for line := range strings.Lines(renumbering.String()) {
 					if !strings.HasPrefix(line, "# then") && strings.HasPrefix(line, "# ") || strings.HasPrefix(line, "olcServerID: ") {
 						got = append(got, strings.TrimSpace(line))
 					}

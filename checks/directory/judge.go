@@ -124,12 +124,8 @@ func (v view) judgeReachable(m *member) checks.Finding {
 	case c.State == peer.Broken:
 		return reachable.Fail(v, m.Name, "%s does not speak LDAP correctly on port 389", m.Name).Saw("%s", c.Words)
 	case c.State != peer.Open:
-		remedy := reachable.Remedy.Repeatable()
-		if c.State == peer.Mute {
-			remedy = checks.Run("systemctl restart carbonio-openldap   # it hangs: no disk space, or no threads left")
-		}
 		return reachable.Fail(v, m.Name, "%s %s", m.Name, c).Saw("%s", cmp.Or(m.NoTLS, string(c.State))).Wanted("LDAP on 389/tcp").
-			Needing(checks.PingOf(m.Name), checks.PortOf(m.Name, ldapPort, "tcp")).Fix(remedy.On(m.Name))
+			Needing(checks.PingOf(m.Name), checks.PortOf(m.Name, ldapPort, "tcp")).Fix(v.revive(m))
 	case m.NoTLS != "":
 		return reachable.Fail(v, m.Name, "%s refuses StartTLS on port 389", m.Name).Saw("%s", m.NoTLS).Wanted("StartTLS, which replication requires")
 	}
@@ -192,7 +188,7 @@ func (v view) judgeServerID(m *member) checks.Finding {
 	ids := m.ids()
 	if len(ids) != 1 || ids[0] == unowned {
 		return serverID.Fail(v, m.Name, "%s has no valid server ID", m.Name).
-			Saw("%s", strings.Join(m.Config.ServerIDs, ", ")).Wanted("one olcServerID, 1 or higher, that no other master has").Fix(v.renumber(m), m.Name)
+			Saw("%s", strings.Join(m.Config.ServerIDs, ", ")).Wanted("one olcServerID, 1 or higher, that no other master has").Fix(v.separate(m), cluster.Nodes(v.Members)...)
 	}
 	same := cluster.Ask(v.othersThan(m), func(other *member) cluster.Answer {
 		if other.Config == nil {
@@ -207,7 +203,7 @@ func (v view) judgeServerID(m *member) checks.Finding {
 			later = same.Yes[0]
 		}
 		f := serverID.Fail(v, m.Name, "%s and %s have the same server ID: each loses changes of the other", m.Name, same.Yes[0].Name).
-			Saw("%s", number(ids[0])).Wanted("a different server ID for each").Fix(v.renumber(later), later.Name)
+			Saw("%s", number(ids[0])).Wanted("a different server ID for each").Fix(v.separate(later), cluster.Nodes(v.Members)...)
 		if later != m { // one mistake, and one remedy
 			f = f.Needing(serverID.On(later.Name))
 		}
@@ -216,6 +212,13 @@ func (v view) judgeServerID(m *member) checks.Finding {
 		return cluster.Because(serverID.Unknown(v, m.Name, "%s has server ID %s; that of %s is unknown", m.Name, number(ids[0]), names(same.Unseen)), reachable, same.Unseen)
 	}
 	return serverID.Pass(v, m.Name, "%s has server ID %s, and no other master has it", m.Name, number(ids[0]))
+}
+
+// separate gives a master an ID of its own, and every server what it has missed: no count shows
+// that where each missed as much. It also restarts them, without which their links keep the old ID.
+func (v view) separate(m *member) checks.Remedy {
+	working := cluster.Ask(v.Members, (*member).works).Yes
+	return export(working).Then(v.renumber(m), v.merge(working, working))
 }
 
 // renumber makes the commands that give a master an ID that no other one has or
@@ -228,15 +231,12 @@ func (v view) renumber(m *member) checks.Remedy {
 	for slices.Contains(used, fmt.Sprintf("%03x", id)) {
 		id += len(v.Members)
 	}
-	remedy := checks.RunOn(m.Name, fmt.Sprintf("ldapmodify -x -ZZ -H ldap://%s -D cn=config -W <<EOF\ndn: cn=config\nchangetype: modify\nreplace: olcServerID\nolcServerID: %d\nEOF\n", m.Name, id)+
-		"carbonio-check directory   # what did not arrive before is still missing: directory.entries loads it")
+	remedy := checks.RunOn(m.Name, fmt.Sprintf("ldapmodify -x -ZZ -H ldap://%s -D cn=config -W <<EOF\ndn: cn=config\nchangetype: modify\nreplace: olcServerID\nolcServerID: %d\nEOF", m.Name, id))
 	if hidden := cluster.Those(v.masters(), func(o *member) bool { return o.Config == nil }); len(hidden) > 0 {
 		return checks.Advise(fmt.Sprintf("# make sure first that %s does not have ID %d", names(hidden), id)).Then(remedy)
 	}
 	return remedy
 }
-
-const syncreplLog = "journalctl -u carbonio-openldap | grep -i syncrepl"
 
 func names[M cluster.Member](members []M) string { return strings.Join(cluster.Nodes(members), ", ") }
 
@@ -267,10 +267,10 @@ func (v view) judgeEntries() checks.Finding {
 	switch {
 	case len(glued) > 0:
 		f = entries.Fail(v, all, "%s lacks entries of which it holds others below: only placeholders stand there", names(glued)).
-			Wanted("the entries themselves").With("placeholders", "%s", strings.Join(glued[0].Glue, "\n")).Fix(reload(glued, richest))
+			Wanted("the entries themselves").With("placeholders", "%s", strings.Join(glued[0].Glue, "\n")).Fix(v.complete(glued), cluster.Nodes(v.Members)...)
 	case slices.ContainsFunc(fewer, func(m *member) bool { return richest.holds()-m.holds() > int64(min(1, len(unsure))) }):
 		f = entries.Fail(v, all, "the servers agree on their last changes but hold different numbers of entries").Wanted("the same number of entries").
-			Fix(reload(fewer, richest))
+			Fix(v.complete(fewer), cluster.Nodes(v.Members)...)
 	case len(unsure) > 0:
 		f = entries.Unknown(v, all, "the number of entries on %s may include one that holds only the last changes: whether all hold the same is unknown", names(unsure))
 	case len(count.Unseen) > 0:
@@ -305,17 +305,21 @@ func (v view) judgeTolerance() (checks.Finding, []checks.Cluster) {
 	}
 	respond := cluster.Ask(v.Members, (*member).works)
 	saw := checks.Lines{checks.Say("%d of %d servers respond, %d of %d masters", len(respond.Yes), len(v.Members), len(cluster.Ask(v.masters(), (*member).works).Yes), len(v.masters()))}
+	var fix checks.Remedy
+	for _, m := range respond.No {
+		saw, fix = append(saw, checks.Say("%s %s", m.Name, m.LDAP.Contact)), fix.Then(v.revive(m))
+	}
 	for _, m := range respond.Yes {
-		if words := v.useless(m); words != "" {
-			saw = append(saw, checks.Say("%s %s", m.Name, words))
+		if why, is := v.unfit(m); is {
+			saw, fix = append(saw, why.Message), fix.Then(why.Remedy)
 		}
 	}
 	if n := len(readers.Unseen); n > 0 {
 		saw = append(saw, checks.Say("%d could not be checked", n))
 	}
 	f := v.judgeSpare(readers, writers).Saw("%s", checks.Join(saw, "; "))
-	if len(respond.No) > 0 && f.Status == checks.Fail {
-		f = f.Fix(cluster.On(respond.No, "systemctl restart carbonio-directory-server.target"))
+	if f.Status == checks.Fail {
+		f = f.Fix(fix, cluster.Nodes(v.Members)...)
 	}
 	f = cluster.Because(cluster.Because(f, reachable, v.Members), space, v.Members)
 	for _, c := range []*checks.Check{writable, agreements, csn} {
@@ -362,7 +366,7 @@ func (v view) judgeSpare(readers, writers cluster.Count[*member]) checks.Finding
 // stops marks a finding that none of some servers responds here, unless another
 // vantage sees one of them at work.
 func (v view) stops(f checks.Finding, of func(*member) bool) checks.Finding {
-	if slices.ContainsFunc(v.everywhere, func(m *member) bool { return of(m) && v.useless(m) == "" && m.works() == cluster.Yes }) {
+	if slices.ContainsFunc(v.everywhere, func(m *member) bool { return of(m) && !v.useless(m) && m.works() == cluster.Yes }) {
 		return f
 	}
 	return f.Stops()

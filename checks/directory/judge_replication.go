@@ -60,7 +60,11 @@ func (v view) judgeConfig(m *member, others []*member, foreign []string) checks.
 				commands += "\n" + mmrtoolFor(a.RID, "-d -o %s")
 			}
 		}
-		return agreements.Warn(v, m.Name, "%s replicates from servers that are not other masters of this platform: %s", m.Name, strings.Join(foreign, ", ")).
+		verdict := agreements.Warn
+		if slices.ContainsFunc(m.Last.Links, func(l link) bool { return !l.Connected && v.named(l.Provider) == nil }) {
+			verdict = agreements.Fail // it is why that link is down
+		}
+		return verdict(v, m.Name, "%s replicates from servers that are not other masters of this platform: %s", m.Name, strings.Join(foreign, ", ")).
 			Fix(checks.RunOn(m.Name, commands))
 	}
 	return agreements.Pass(v, m.Name, "%s replicates from %s", m.Name, names(sources))
@@ -145,19 +149,17 @@ func (v view) judgeMonitor(m *member) checks.Finding {
 		case l.up():
 		case l.Connected:
 			busy = append(busy, l.Provider)
-		case slices.ContainsFunc(gaps, func(g gap) bool { return g.own() && g.from[0] == v.named(l.Provider) }):
+		case len(m.Last.CSNs) > 0 && slices.ContainsFunc(gaps, func(g gap) bool { return g.own() && g.from[0] == v.named(l.Provider) }):
 			fresh = append(fresh, v.named(l.Provider).Name)
 		default:
 			down = append(down, l.Provider)
-			if p := v.named(l.Provider); p != nil {
-				needs = append(needs, reachable.On(p.Name), space.On(p.Name)) // with a full log of changes it hangs up
-			}
+			needs = append(needs, breaks(m, v.named(l.Provider))...)
 		}
 	}
 	f := monitor.Pass(v, m.Name, "%s is connected to every server it replicates from", m.Name)
 	if len(down) > 0 {
 		f = monitor.Fail(v, m.Name, "%s is not connected to %s", m.Name, strings.Join(down, ", ")).Wanted("connected, Persist").
-			Fix(checks.RunOn(m.Name, syncreplLog+"   # wrong password, certificate, or network").Repeatable()).Needing(needs...).Needing(space.On(m.Name))
+			Fix(whyDown(m)).Needing(needs...).Needing(space.On(m.Name))
 	} else if len(fresh) > 0 {
 		// slapd refuses to begin where the consumer has a state of its own and the
 		// provider none (LDAP result 53): a change on the provider gives it one.
@@ -167,6 +169,20 @@ func (v view) judgeMonitor(m *member) checks.Finding {
 		f = monitor.Warn(v, m.Name, "%s is still fetching data from %s", m.Name, strings.Join(busy, ", ")).Wanted("connected, Persist")
 	}
 	return f.Saw("%s", seen)
+}
+
+// breaks is what explains that the link of a server to a provider is down; nil is a provider
+// that is no server of the platform.
+func breaks(m, provider *member) []checks.Need {
+	if provider == nil {
+		return []checks.Need{agreements.On(m.Name)}
+	}
+	needs := []checks.Need{reachable.On(provider.Name), space.On(provider.Name)} // with a full log of changes it hangs up
+	// One without a CSN has nothing to offer either.
+	for _, end := range cluster.Those([]*member{m, provider}, (*member).unfilled) {
+		needs = append(needs, csn.On(end.Name))
+	}
+	return needs
 }
 
 const writeEverywhere = "carbonio-check directory --canary   # writes on each master and checks that it arrives everywhere"

@@ -40,24 +40,14 @@ func richest(all []*member) (most *member, fewer []*member) {
 	return most, cluster.Those(all, func(m *member) bool { return m.holds() < most.holds() })
 }
 
-// reload makes the commands that load servers anew from another one, which holds
-// more: only a server without a database fetches all entries.
-func reload(servers []*member, from *member) checks.Remedy {
-	if slices.Contains(servers, from) {
-		return entries.Remedy
+// complete gives the servers that lack entries what the others hold. Masters are left running
+// where only replicas lack any.
+func (v view) complete(lacking []*member) checks.Remedy {
+	working := cluster.Ask(v.Members, (*member).works).Yes
+	if slices.ContainsFunc(lacking, (*member).master) {
+		lacking = working
 	}
-	const dump = "/opt/zextras/data/ldap/reload"
-	export := "su - zextras -c '/opt/zextras/libexec/zmslapcat " + dump + "'"
-	for _, m := range servers {
-		export += fmt.Sprintf("\nssh %s install -d -o zextras -g zextras -m 700 %s && scp %s/ldap.bak %s:%s/", m.Name, dump, dump, m.Name, dump)
-	}
-	return checks.RunOn(from.Name, export).Then(
-		cluster.On(servers, "systemctl stop carbonio-openldap\n"+
-			"mv /opt/zextras/data/ldap/mdb/db /opt/zextras/data/ldap/mdb/db.before && install -d -o zextras -g zextras -m 700 /opt/zextras/data/ldap/mdb/db\n"+
-			"chown zextras: "+dump+"/ldap.bak && su - zextras -c '/opt/zextras/libexec/zmslapadd "+dump+"/ldap.bak'\n"+
-			"systemctl start carbonio-openldap && rm -r "+dump),
-		checks.RunOn(from.Name, "rm -r "+dump),
-	)
+	return export(working).Then(v.merge(lacking, working))
 }
 
 // known is a server as the vantage sees it that read its configuration: this one
@@ -72,26 +62,26 @@ func (v view) known(m *member) *member {
 	return m
 }
 
-// useless is why a server that responds is no spare for reading: it has nothing
-// of what the others have. Empty if it is one, or if that is unknown.
-func (v view) useless(m *member) string {
+// useless says that a server that responds is known to be no spare for reading: it has nothing
+// of what the others have, or replicates from none of them.
+func (v view) useless(m *member) bool {
 	k := v.known(m)
 	switch {
 	case len(v.Members) < 2 || k.Config == nil || k.Last == nil:
-		return ""
-	case k.User == root && k.Last.NoCSN == checks.Unseen{} && len(k.Last.CSNs) == 0:
-		return "holds no changes at all"
-	case v.alone(m) || v.inventory && slices.ContainsFunc(v.Members, func(o *member) bool { return o != m && v.replicates(k, o) }):
-		return ""
-	case !v.inventory && len(k.Config.Agreements) > 0: // perhaps with one that nobody lists
-		return ""
+		return false
+	case k.unfilled():
+		return true
+	case v.alone(m):
+		return false
+	case !v.inventory: // an agreement may be with one that nobody lists
+		return len(k.Config.Agreements) == 0
 	}
-	return "replicates from no other server"
+	return !slices.ContainsFunc(v.Members, func(o *member) bool { return o != m && v.replicates(k, o) })
 }
 
 // serves says whether a server can take over for reading.
 func (v view) serves(m *member) cluster.Answer {
-	if m.works() == cluster.Yes && v.useless(m) != "" {
+	if m.works() == cluster.Yes && v.useless(m) {
 		return cluster.No
 	}
 	return m.works()
@@ -107,6 +97,24 @@ func (v view) accepts(m *member) cluster.Answer {
 		return cluster.No
 	}
 	return v.serves(m)
+}
+
+// unfit is why a server that responds cannot take over, as its own check says it: that one does
+// not apply to every node that looks, and may not be asked for.
+func (v view) unfit(m *member) (checks.Finding, bool) {
+	k := v.known(m)
+	if v.serves(m) != cluster.No && (m.Replica || v.accepts(m) != cluster.No) {
+		return checks.Finding{}, false
+	}
+	// As the other vantage read it, but the same member of this view.
+	v.Members = slices.Clone(v.Members)
+	v.Members[slices.Index(v.Members, m)] = k
+	for _, f := range []checks.Finding{v.judgeWritable(k), v.judgeSpace(k), v.judgeAgreements(k), v.judgeCSN(k, v.goal())} {
+		if f.Status == checks.Fail {
+			return f, true
+		}
+	}
+	return checks.Finding{}, false
 }
 
 // barred are the settings because of which a server refuses changes.
@@ -134,12 +142,12 @@ func (v view) judgeWritable(m *member) checks.Finding {
 		return writable.Pass(v, m.Name, "%s is not set to read-only", m.Name)
 	}
 	return writable.Fail(v, m.Name, "%s accepts no changes: it is set to read-only", m.Name).
-		Saw("%s", strings.Join(barred, "\n")).Wanted("neither olcReadOnly nor olcRestrict").Fix(checks.RunOn(m.Name, m.unbar()))
+		Saw("%s", strings.Join(barred, "\n")).Wanted("neither olcReadOnly nor olcRestrict").Fix(checks.RunOn(m.Name, v.unbar(m)), m.Name)
 }
 
 // unbar makes the commands that allow changes again. What is set for the whole
 // server also locks cn=config: that is only changed while slapd is stopped.
-func (m *member) unbar() string {
+func (v view) unbar(m *member) string {
 	var ldif []string
 	locked := false
 	for _, b := range m.Config.Barred {
@@ -162,10 +170,10 @@ func (m *member) unbar() string {
 	text := " <<EOF\n" + strings.Join(ldif, "\n") + "EOF"
 	switch {
 	case len(ldif) == 0: // cn=monitor lasts until the next start
-		return "systemctl restart carbonio-openldap"
+		return v.slapd(m, "restart")
 	case locked:
-		return "systemctl stop carbonio-openldap\nsu zextras -s /bin/sh -c '/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config'" +
-			text + "\nsystemctl start carbonio-openldap"
+		return v.slapd(m, "stop") + "\nsu zextras -s /bin/sh -c '/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config'" +
+			text + "\n" + v.slapd(m, "start")
 	}
 	return "ldapmodify -x -ZZ -H ldap://" + m.Name + " -D cn=config -W" + text
 }
@@ -227,7 +235,7 @@ func (v view) judgeSpace(m *member) checks.Finding {
 		f = space.Warn(v, m.Name, "%s of %s is %.0f%% full", worst.name(), m.Name, worst.used())
 	}
 	if f.Status != checks.Pass {
-		f = f.Wanted("less than %g%%", usedWarn.In(v.scope)).Fix(checks.RunOn(m.Name, m.enlarge(*worst)))
+		f = f.Wanted("less than %g%%", usedWarn.In(v.scope)).Fix(checks.RunOn(m.Name, m.enlarge(*worst)), m.Name)
 	}
 	return f.Saw("%s", seen)
 }
@@ -286,7 +294,8 @@ func (v view) judgeClock() checks.Finding {
 	// With an ID that has no such change, what is changed from now on arrives.
 	var fix checks.Remedy
 	for _, m := range owners {
-		fix = fix.Then(checks.RunOn(m.Name, "timedatectl   # first the clock must be right"), v.renumber(m))
+		fix = fix.Then(checks.RunOn(m.Name, "timedatectl   # first the clock must be right"), v.renumber(m),
+			checks.RunOn(m.Name, "carbonio-check directory   # what did not arrive before is still missing: directory.entries adds it"))
 	}
 	f = f.Fix(fix).Needing(checks.ClockOf(v.Vantage)) // in whose eyes it is the future
 	for _, m := range owners {

@@ -42,7 +42,7 @@ func TestEntries(t *testing.T) {
 			f := v.judgeEntries()
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), c.want), "%s %s", f.Status, f.Message)
 			if f.Status == checks.Fail {
-				require.Contains(t, f.Remedy.String(), "# on a\nsu - zextras -c '/opt/zextras/libexec/zmslapcat ", "exported where they are")
+				require.Contains(t, f.Remedy.String(), "scp b:", "what only the poorer one holds is kept")
 			}
 		})
 	}
@@ -174,8 +174,8 @@ func TestUnbar(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := member3("a")
 			m.Config = &config{Barred: c.barred}
-			require.Contains(t, m.unbar(), c.want)
-			require.NotContains(t, m.unbar(), c.never)
+			require.Contains(t, seeing(t, m).unbar(m), c.want)
+			require.NotContains(t, seeing(t, m).unbar(m), c.never)
 		})
 	}
 }
