@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // A Text is a sentence that keeps what it is made of. So a reader knows which of its words
@@ -36,6 +37,15 @@ func (t Text) Steady() string {
 		}
 		return arg
 	}).String()
+}
+
+// Form is the sentence without any of its values: what is the same where the same is wrong with
+// another thing. One that is nothing but values keeps all but its amounts.
+func (t Text) Form() string {
+	if form := t.with(func(any) any { return word(Gap) }).String(); strings.ContainsFunc(form, unicode.IsLetter) {
+		return form
+	}
+	return t.Steady()
 }
 
 // Gap stands in a text for what differs between those that are alike.

@@ -17,7 +17,10 @@ func Changes(w io.Writer, r Report, since time.Time, changes []Change, t termina
 		return nil
 	}
 	t.Width = min(t.Width, widest)
-	p := &page{Canvas: terminal.NewCanvas(t), detail: levels[0], run: r.Run, nickname: nicknames(r)}
+	p := &page{Canvas: terminal.NewCanvas(t), detail: levels[0], wording: newWording(r)}
+	if t.Verbose {
+		p.detail = everything
+	}
 	p.Flow(0, 2, terminal.Span{Text: changed(r, changes), Style: terminal.Bold}, terminal.Span{Text: sinceThen(since) + cutShort(r.Run), Style: terminal.Dim})
 	for _, kind := range []Kind{Appeared, Changed, Settled, Still} {
 		shown := map[string]bool{}
@@ -46,7 +49,7 @@ func changed(r Report, changes []Change) string {
 	}
 	var counts []string
 	for _, kind := range kinds {
-		if n := len(of(kind, changes)); n > 0 {
+		if n := countFaults(results(of(kind, changes)), func(Result) bool { return true }); n > 0 {
 			counts = append(counts, fmt.Sprintf("%d %s", n, kind))
 		}
 	}
@@ -55,7 +58,7 @@ func changed(r Report, changes []Change) string {
 
 func sinceThen(t time.Time) string {
 	if t.IsZero() {
-		return "  in the first run"
+		return "  (first run)"
 	}
 	return "  since " + t.UTC().Format("2006-01-02 15:04 UTC")
 }
@@ -111,12 +114,13 @@ func (p *page) were(indent int, status checks.Status, changes []Change) {
 		}
 		were[i].Evidence, were[i].Steps = nil, nil // what nobody needs any more tells nothing apart
 	}
+	markOwn(were)
 	for _, r := range overTargets(overVantages(were)) {
 		e := &entry{remarks: []*remark{r}}
 		when := "  was: "
 		if at := since[r.check]; !at.IsZero() {
 			when = "  since " + at.UTC().Format(time.DateOnly) + ": "
 		}
-		p.Flow(indent, indent+4, mark(status), terminal.Span{Text: " " + r.check, Style: terminal.Bold}, times(e), terminal.Span{Text: when + p.saying(r)})
+		p.Flow(indent, indent+4, mark(status), terminal.Span{Text: " " + r.check, Style: terminal.Bold}, times(e), terminal.Span{Text: when + p.say(r)})
 	}
 }

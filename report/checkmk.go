@@ -35,7 +35,7 @@ func Checkmk(w io.Writer, r Report) error {
 		findings[f.Subject()] = append(findings[f.Subject()], f)
 	}
 	for _, subject := range subjects {
-		state, text := stateOf(r.Run, findings[subject])
+		state, text := newWording(r).stateOf(findings[subject])
 		service(state, "Carbonio "+subject, text)
 	}
 	_, err := io.WriteString(w, out.String())
@@ -44,12 +44,12 @@ func Checkmk(w io.Writer, r Report) error {
 
 // stateOf is the state of a subject with these findings, and why. What is only a consequence of
 // other subjects does not count, but if there is nothing else, the subject was not seen.
-func stateOf(run Run, findings []Result) (state int, text string) {
+func (w wording) stateOf(findings []Result) (state int, text string) {
 	var s Summary
 	for _, f := range findings {
 		s.add(f)
 	}
-	said := worst(run, findings)
+	said := w.gravest(findings)
 	if s.Waived > 0 {
 		said = append(said, fmt.Sprintf("%d waived", s.Waived))
 	}

@@ -211,7 +211,7 @@ func (v outcomes) missing(b Known) (Kind, string) {
 	_, node, _ := cutNode(b.Target)
 	lacking := slices.DeleteFunc(slices.Clone(b.Given), func(option string) bool { return slices.Contains(v.Run.given(), option) })
 	switch {
-	case o == nil && len(v.Run.Asked) > 0:
+	case o == nil && len(v.Run.Asked)+len(v.Run.Skipped) > 0:
 		return Unchecked, "not requested"
 	case o == nil:
 		return Unchecked, "this version has no such check"

@@ -112,5 +112,5 @@ func TestFixedFromSeveralNodes(t *testing.T) {
 	var b bytes.Buffer
 	_, err := Diff(&b, older.report(Options{}), newer.report(Options{}), terminal.Terminal{Width: terminal.Classic})
 	require.NoError(t, err)
-	assert.Contains(t, b.String(), "\n  ✓ network.ping  ×2  was: mbox1.example.com does not respond\n")
+	assert.Contains(t, b.String(), "\n  ✓ network.ping  ×2  was: mbox1.example.com does not respond (from svc1")
 }

@@ -103,5 +103,5 @@ func TestChangesOfTheFirstRun(t *testing.T) {
 	r := faults().report(Options{})
 	var b bytes.Buffer
 	require.NoError(t, Changes(&b, r, time.Time{}, Compare(nil, r), terminal.Terminal{Width: terminal.Classic}))
-	assert.Contains(t, b.String(), "svc1.example.com: 23 new  in the first run\n")
+	assert.Contains(t, b.String(), "svc1.example.com: 23 new  (first run)\n")
 }

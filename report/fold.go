@@ -10,11 +10,12 @@ import (
 )
 
 // An entry is what a person deals with at once: the remarks of one check that
-// are put right in the same way or, of what could not be seen, all that have one
+// are of one fault or put right in the same way or, of what could not be seen, all that have one
 // reason.
 type entry struct {
 	remarks []*remark
 	blocked []tally  // its consequences, by check
+	stops   bool     // it is why something has stopped
 	causes  []string // what explains it, of something that has stopped
 }
 
@@ -24,7 +25,7 @@ type remark struct {
 	pattern           string // the message with a gap for the target, where it names it
 	targets, vantages []string
 	facts             map[string]string // the evidence that all of them share
-	remedies          []checks.Remedy   // different ones
+	own               bool              // each of several vantages says it of itself
 	findings          []Result          // that it combines
 }
 
@@ -38,7 +39,7 @@ type tally struct {
 func (e *entry) size() int {
 	n := 0
 	for _, r := range e.remarks {
-		n += len(r.targets) * len(r.vantages)
+		n += len(r.findings)
 	}
 	return n
 }
@@ -80,67 +81,71 @@ func (e *entry) facts() map[string]string {
 	return facts
 }
 
-// vantages are those of its remarks; none when they differ.
-func (e *entry) vantages() []string {
-	for _, r := range e.remarks[1:] {
-		if !slices.Equal(r.vantages, e.remarks[0].vantages) {
-			return nil
-		}
-	}
-	return e.remarks[0].vantages
-}
-
 // oneCheck says whether all remarks are of one check.
 func (e *entry) oneCheck() bool {
 	return !slices.ContainsFunc(e.remarks, func(r *remark) bool { return r.check != e.remarks[0].check })
 }
 
-// fold makes the entries of those findings that belong, all of one status, in the
-// order of their first ones, but those that block most others first.
+// fold makes the entries of those findings that belong, all of one status, in the order of their
+// first ones; but first why a service has stopped, then those that block most others.
 func fold(findings []Result, status checks.Status, belongs func(Result) bool) []*entry {
-	type place struct{ check, target, vantage string }
-	var entries []*entry
-	byReason := map[reason]*entry{}
-	of := map[place]*entry{}
 	var own []Result
 	for _, f := range findings {
 		if f.Status == status && belongs(f) {
 			own = append(own, f)
 		}
 	}
-	remarks := overTargets(overVantages(own))
+	entries := join(overTargets(overVantages(own)), status)
+	relate(entries, findings)
+	urgency := func(e *entry) int {
+		if e.stops {
+			return len(findings) + e.blocks()
+		}
+		return e.blocks()
+	}
+	slices.SortStableFunc(entries, func(a, b *entry) int { return urgency(b) - urgency(a) })
+	return entries
+}
+
+// join makes one entry of the remarks that have one reason, or are of one fault.
+func join(remarks []*remark, status checks.Status) []*entry {
+	var entries []*entry
+	byReason, byFault := map[reason]*entry{}, map[fault]*entry{}
 	why := reasons(remarks, status)
 	for _, r := range remarks {
-		e := byReason[why(r)]
+		e := cmp.Or(byFault[r.findings[0].fault()], byReason[why(r)])
 		if e == nil {
 			e = &entry{}
-			byReason[why(r)] = e
 			entries = append(entries, e)
 		}
-		e.remarks = append(e.remarks, r)
-		for _, target := range r.targets {
-			for _, vantage := range r.vantages {
-				of[place{r.check, target, vantage}] = e
+		e.remarks, byReason[why(r)] = append(e.remarks, r), e
+		if status != checks.Unknown {
+			byFault[r.findings[0].fault()] = e
+		}
+	}
+	return entries
+}
+
+// relate tells the entries their causes and their consequences.
+func relate(entries []*entry, findings []Result) {
+	of := map[Ref]*entry{}
+	for _, e := range entries {
+		for _, f := range e.findings() {
+			of[Ref{f.Check, f.Target}] = e
+			if f.CausedBy != nil && !slices.Contains(e.causes, f.CausedBy.String()) {
+				e.causes = append(e.causes, f.CausedBy.String())
 			}
 		}
 	}
-	for _, f := range own {
-		e := of[place{f.Check, f.Target, f.Vantage}]
-		if f.CausedBy != nil && !slices.Contains(e.causes, f.CausedBy.String()) {
-			e.causes = append(e.causes, f.CausedBy.String())
-		}
-	}
 	for _, f := range findings {
-		if f.BlockedBy == nil {
-			continue
-		}
-		root := place{f.BlockedBy.Check, f.BlockedBy.Target, f.Vantage}
-		if e := cmp.Or(of[root], of[place{root.check, root.target, ""}]); e != nil {
-			e.block(f.Check)
+		switch cause := f.cause(); {
+		case cause == nil || of[*cause] == nil:
+		case f.BlockedBy != nil:
+			of[*cause].block(f.Check)
+		case f.Stopped:
+			of[*cause].stops = true
 		}
 	}
-	slices.SortStableFunc(entries, func(a, b *entry) int { return cmp.Compare(b.blocks(), a.blocks()) })
-	return entries
 }
 
 // A reason is what the remarks of one entry share.
@@ -158,7 +163,7 @@ func reasons(remarks []*remark, status checks.Status) func(*remark) reason {
 		}
 	}
 	return func(r *remark) reason {
-		why := reason{check: r.check, remedies: texts(r.remedies)}
+		why := reason{check: r.check, remedies: r.remedy()}
 		if status == checks.Unknown && given[r.message] == "" {
 			why.check, why.message = "", r.message
 		}
@@ -166,32 +171,32 @@ func reasons(remarks []*remark, status checks.Status) func(*remark) reason {
 	}
 }
 
-// texts are remedies as a text to paste.
-func texts(remedies []checks.Remedy) string { return slices.Concat(remedies...).String() }
+// remedy is that of its first finding, whichever node that is from.
+func (r *remark) remedy() string { return forAnyNode(r.findings[0]).String() }
 
-// overVantages makes one remark of what several nodes say of the same target,
-// when they say to do the same about it, each on itself or all on another.
+// overVantages makes one remark of what several nodes say alike of the same target, or each of
+// itself.
 func overVantages(findings []Result) []*remark {
-	type saying struct{ check, remedy, message, target string }
+	type saying struct {
+		fault
+		message string
+	}
 	var remarks []*remark
 	seen := map[saying]*remark{}
 	for _, f := range findings {
-		each := f.Steps.From("") // where each looked at itself
-		key := saying{f.Check, each.String(), f.Message, f.Target}
+		message := cmp.Or(f.Reason, f.Message)
+		key := saying{f.fault(), message}
+		if f.own {
+			key.message = strings.ReplaceAll(message, f.Vantage, "the node")
+		}
 		r := seen[key]
 		switch {
 		case r == nil:
-			r = &remark{
-				check: f.Check, message: cmp.Or(f.Reason, f.Message), pattern: cmp.Or(f.Pattern, f.Reason, f.Message),
-				targets: []string{f.Target}, facts: maps.Clone(f.Evidence),
-			}
-			if len(f.Steps) > 0 {
-				r.remedies = []checks.Remedy{f.Steps}
-			}
+			r = &remark{check: f.Check, message: message, pattern: cmp.Or(f.Pattern, message), targets: []string{f.Target}, facts: maps.Clone(f.Evidence)}
 			seen[key] = r
 			remarks = append(remarks, r)
-		case len(each) > 0:
-			r.remedies[0] = each
+		case f.own:
+			r.own, r.message, r.pattern, r.targets[0] = true, key.message, key.message, f.part()
 		}
 		r.vantages = append(r.vantages, f.Vantage)
 		r.findings = append(r.findings, f)
@@ -227,7 +232,7 @@ func overTargets(remarks []*remark) []*remark {
 // alike says whether nothing but the target differs.
 func alike(group []*remark) bool {
 	return !slices.ContainsFunc(group, func(r *remark) bool {
-		return !maps.Equal(r.facts, group[0].facts) || texts(r.remedies) != texts(group[0].remedies)
+		return !maps.Equal(r.facts, group[0].facts) || r.remedy() != group[0].remedy()
 	})
 }
 
@@ -238,20 +243,10 @@ func merge(group []*remark) *remark {
 		return first
 	}
 	first.message = first.pattern
-	known := map[string]bool{}
-	for _, remedy := range first.remedies {
-		known[remedy.String()] = true
-	}
 	for _, r := range group[1:] {
 		first.targets = append(first.targets, r.targets...)
 		first.findings = append(first.findings, r.findings...)
 		keepShared(first.facts, r.facts)
-		for _, remedy := range r.remedies {
-			if !known[remedy.String()] {
-				known[remedy.String()] = true
-				first.remedies = append(first.remedies, remedy)
-			}
-		}
 	}
 	return first
 }
@@ -259,4 +254,9 @@ func merge(group []*remark) *remark {
 // keepShared drops the facts that the others do not share.
 func keepShared(facts, others map[string]string) {
 	maps.DeleteFunc(facts, func(name, value string) bool { return others[name] != value })
+}
+
+// targetsAlone is the remark without its message, where the entry has said that.
+func (r *remark) targetsAlone(most int) *remark {
+	return &remark{message: names(r.targets, most), targets: []string{""}, vantages: r.vantages, own: r.own}
 }

@@ -16,14 +16,15 @@ const annotations = 10
 // annotations: an error for each cause, a warning for what will hurt or was not seen.
 func GitHub(w io.Writer, r Report) error {
 	var errs, warnings []string
+	words := newWording(r)
 	for _, s := range sections {
 		for _, e := range fold(r.Findings, s.status, s.belongs) {
-			text := saying(r.Run, e.remarks[0], mostNames)
+			text := words.located(e.remarks[0], mostNames)
 			if n := len(e.remarks); n > 1 {
 				text += fmt.Sprintf("\nand %d more", n-1)
 			}
-			if remedies := e.remarks[0].remedies; len(e.causes) == 0 && len(remedies) > 0 {
-				text += "\nfix:\n" + texts(remedies)
+			if fix := words.fix(e.findings()); len(e.causes) == 0 && fix != "" {
+				text += "\nfix:\n" + fix
 			}
 			line := " title=" + property.Replace(e.remarks[0].check) + "::" + message.Replace(text)
 			if s.status == checks.Fail {

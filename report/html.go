@@ -52,7 +52,7 @@ func HTML(w io.Writer, r Report) error { return HTMLWithTrends(w, r, nil) }
 // HTMLWithTrends also has charts of earlier runs.
 func HTMLWithTrends(w io.Writer, r Report, trends []Chart) error {
 	s := newSurvey(r)
-	return pages.Execute(w, &view{Report: r, survey: s, Trends: trends, Drawn: s.drawn(r.Platform.Nodes), nickname: nicknames(r)})
+	return pages.Execute(w, &view{Report: r, survey: s, Trends: trends, Drawn: s.drawn(r.Platform.Nodes), wording: newWording(r)})
 }
 
 // A Chart shows how a metric has developed.
@@ -74,9 +74,9 @@ type Curve struct {
 type view struct {
 	Report
 	*survey
-	Trends   []Chart
-	Drawn    []Node
-	nickname map[string]string // of the nodes
+	wording
+	Trends []Chart
+	Drawn  []Node
 }
 
 // A section has the entries of one status, or what does not count for one reason.
@@ -92,7 +92,7 @@ type article struct {
 	Status         checks.Status
 	ID             string // of the first one of its check, to link to
 	Heading, Check string
-	From, Blocks   string
+	Blocks         string
 	Evidence       []fact // that all findings share
 	Details        string // how many there are
 	Remarks        []item
@@ -138,12 +138,12 @@ func (v *view) Problems() []section {
 func (v *view) article(status checks.Status, e *entry) article {
 	first, findings, shared := e.remarks[0], e.findings(), e.facts()
 	a := article{
-		Status: status, Check: first.check, From: seenFrom(v.Run, v.nickname, e.vantages()), Evidence: newFacts(shared),
-		Sources: findings[0].Sources, Causes: e.causes, Remedy: slices.Concat(first.remedies...),
+		Status: status, Check: first.check, Evidence: newFacts(shared),
+		Sources: findings[0].Sources, Causes: e.causes, Remedy: slices.Concat(v.remedies(findings)...),
 	}
 	switch {
 	case len(e.remarks) == 1:
-		a.Heading = saying(v.Run, first, mostNames)
+		a.Heading = v.located(first, mostNames)
 	case e.oneCheck():
 		a.Heading = fmt.Sprintf("%d ×", e.size())
 	default:
@@ -178,14 +178,10 @@ func limited[T any](all []T, most int, where string, of func(T) item) []item {
 
 // remark is one of several of an entry.
 func (v *view) remark(e *entry, r *remark) item {
-	out := item{Check: r.check, Text: names(r.targets, mostNames)}
 	if e.oneCheck() {
-		out = item{Text: saying(v.Run, r, mostNames)}
+		return item{Text: v.located(r, mostNames)}
 	}
-	if e.vantages() == nil {
-		out.From = seenFrom(v.Run, v.nickname, r.vantages)
-	}
-	return out
+	return item{Check: r.check, Text: v.located(r.targetsAlone(mostNames), mostNames)}
 }
 
 // mostFindings of one entry are written: a page of many megabytes opens slowly.
@@ -195,7 +191,7 @@ const mostFindings = 500
 func (v *view) finding(f Result, shared map[string]string) item {
 	own := maps.Clone(f.Evidence)
 	maps.DeleteFunc(own, func(name, _ string) bool { _, ok := shared[name]; return ok })
-	out := item{Text: saying(v.Run, &remark{message: f.Message, targets: []string{f.Target}}, 1), Evidence: newFacts(own)}
+	out := item{Text: v.saying(&remark{message: f.Message, targets: []string{f.Target}}, 1), Evidence: newFacts(own)}
 	if len(v.Run.Vantages) > 1 {
 		out.From = f.Vantage
 	}
@@ -217,7 +213,7 @@ func (v *view) Waived() []section {
 	for _, g := range waived(v.Findings) {
 		s := section{Title: g.why.String()}
 		for i, r := range g.remarks {
-			s.Items = append(s.Items, item{Status: g.statuses[i], Check: r.check, Text: saying(v.Run, r, mostNames)})
+			s.Items = append(s.Items, item{Status: g.statuses[i], Check: r.check, Text: v.located(r, mostNames)})
 		}
 		out = append(out, s)
 	}

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -143,9 +142,6 @@ func (v *view) breaks() []link {
 	}
 	return out
 }
-
-// Short is the first label of a node's name, where that tells it from the others.
-func (v *view) Short(node string) string { return cmp.Or(v.nickname[node], node) }
 
 // heat is the class of a measured value: what was judged bad, or for times how long they are.
 func heat(status checks.Status, metric string, value float64) string {

@@ -13,6 +13,7 @@ import (
 
 // A gathering is what becomes one case of JUnit.
 type gathering struct {
+	wording
 	name         Ref
 	findings     []Result
 	consequences []Result // of those
@@ -31,11 +32,11 @@ func caseName(f Result) Ref {
 // gather sorts the findings into cases, in the order of their first ones.
 func gather(r Report) []*gathering {
 	var all []*gathering
-	by := map[Ref]*gathering{}
+	by, words := map[Ref]*gathering{}, newWording(r)
 	for _, f := range r.Findings {
 		name := caseName(f)
 		if by[name] == nil {
-			by[name] = &gathering{name: name}
+			by[name] = &gathering{wording: words, name: name}
 			all = append(all, by[name])
 		}
 		by[name].findings = append(by[name].findings, f)
@@ -144,8 +145,8 @@ func (g *gathering) details() string {
 		for _, name := range slices.Sorted(maps.Keys(f.Evidence)) {
 			fmt.Fprintf(&b, "%s: %s\n", name, f.Evidence[name])
 		}
-		if len(r.remedies) > 0 {
-			fmt.Fprintf(&b, "fix: %s\n", texts(r.remedies))
+		if fix := g.fix(r.findings); fix != "" {
+			fmt.Fprintf(&b, "fix: %s\n", fix)
 		}
 	}
 	if more := len(remarks) - mostNames; more > 0 {

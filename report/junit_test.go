@@ -108,7 +108,7 @@ func TestJUnitSuites(t *testing.T) {
 		{"os", "Ubuntu 24.04.1 LTS"},
 	}, suites[3].Properties)
 	require.Equal(t, "platform", suites[15].Name)
-	require.True(t, slices.ContainsFunc(suites[15].Cases, func(c junitCase) bool { return c.Class == "carbonio.inventory" }))
+	require.Equal(t, "carbonio.hosts", suites[15].Cases[0].Class)
 }
 
 // junitCases are the cases as a CI server knows them again: by suite, class and name.

@@ -11,7 +11,7 @@ import (
 // Markdown writes the report for a ticket or a merge request: the verdict, then each
 // cause with what was seen and its fix, ready to paste.
 func Markdown(w io.Writer, r Report) error {
-	m := markdown{run: r.Run}
+	m := markdown{wording: newWording(r)}
 	fmt.Fprintf(&m.out, "**%s**: %s\n\ncarbonio-check %s", headline(r), counts(r), escape(r.Run.Tool))
 	for _, fact := range facts(r) {
 		m.out.WriteString(" · " + escape(fact))
@@ -27,7 +27,7 @@ func Markdown(w io.Writer, r Report) error {
 
 type markdown struct {
 	out strings.Builder
-	run Run
+	wording
 }
 
 func (m *markdown) section(title string, entries []*entry) {
@@ -42,7 +42,7 @@ func (m *markdown) section(title string, entries []*entry) {
 				fmt.Fprintf(&m.out, "- and %d more\n", len(e.remarks)-i)
 				break
 			}
-			fmt.Fprintf(&m.out, "- %s\n", escape(saying(m.run, r, mostNames)))
+			fmt.Fprintf(&m.out, "- %s\n", escape(m.located(r, mostNames)))
 		}
 		for _, row := range evidence(e.facts(), checks.Fail) {
 			m.block(row.label, row.text)
@@ -50,7 +50,7 @@ func (m *markdown) section(title string, entries []*entry) {
 		if len(e.causes) > 0 {
 			fmt.Fprintf(&m.out, "\nCause: %s\n", escape(strings.Join(e.causes, ", ")))
 		} else {
-			m.block("fix", texts(e.remarks[0].remedies))
+			m.block("fix", m.fix(e.findings()))
 		}
 	}
 }

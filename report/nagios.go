@@ -17,7 +17,7 @@ const mostText = 3000
 // Nagios writes one line for Nagios and Icinga: the state, the worst causes, and
 // performance data after a bar. Evidence stays out: monitors are read by many.
 func Nagios(w io.Writer, r Report) error {
-	text := strings.Join(append([]string{headline(r) + ": " + counts(r)}, worst(r.Run, r.Findings)...), "; ")
+	text := strings.Join(append([]string{headline(r) + ": " + counts(r)}, newWording(r).gravest(r.Findings)...), "; ")
 	s := r.Summary
 	_, err := fmt.Fprintf(w, "%s - %s | causes=%d;;0 failed=%d warnings=%d unknown=%d passed=%d time=%.3fs\n",
 		[...]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}[r.NagiosCode()], plain(text),
@@ -28,12 +28,12 @@ func Nagios(w io.Writer, r Report) error {
 // NagiosError is the line of a run that was not possible.
 func NagiosError(err error) string { return "UNKNOWN - " + plain(line(err.Error())) }
 
-// worst are the worst causes among these findings.
-func worst(run Run, findings []Result) []string {
+// gravest are the worst causes among these findings.
+func (w wording) gravest(findings []Result) []string {
 	var out []string
 	for _, s := range sections {
 		for _, e := range fold(findings, s.status, s.belongs) {
-			out = append(out, e.remarks[0].check+" "+saying(run, e.remarks[0], 1))
+			out = append(out, e.remarks[0].check+" "+w.located(e.remarks[0], 1))
 		}
 	}
 	return out[:min(len(out), worstCauses)]

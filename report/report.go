@@ -36,6 +36,8 @@ type Run struct {
 	Config      []string         `json:"config,omitempty"`    // the files of the configuration
 	Vantages    []checks.Vantage `json:"vantages"`            // the observed nodes
 	Asked       []string         `json:"asked,omitempty"`     // the subjects and checks asked for; none: all
+	Skipped     []string         `json:"skipped,omitempty"`   // those that were left out: --skip
+	Inventories []string         `json:"-"`                   // all files of it, for Ansible
 	// Notes are what a reader must know of how the report was made.
 	Notes []string `json:"notes,omitempty"`
 	// Unexamined is what no check can see, and matters to whoever relies on the verdict.
@@ -76,7 +78,9 @@ type Result struct {
 	// Took is how long the look lasted; only JUnit has a place for it.
 	Took time.Duration `json:"-"`
 
-	lines bool // [checks.Check.Lines]
+	lines bool   // [checks.Check.Lines]
+	form  string // of the message of a problem: [checks.Text.Form]
+	own   bool   // [markOwn]
 }
 
 // Subject is the first part of the check's ID.
@@ -135,7 +139,7 @@ type Summary struct {
 	Skip    int `json:"skip"`
 	Unknown int `json:"unknown"`
 	// Causes are the failures that no other one explains, each check and target
-	// once, from however many nodes it was seen.
+	// once, from however many nodes it was seen, and once what several find of themselves.
 	Causes int `json:"causes"`
 	// Blocked are the skips that are a consequence of one.
 	Blocked int `json:"blocked"`
@@ -193,7 +197,6 @@ func New(run Run, nodes []platform.Node, j runner.Judgement, opts Options) Repor
 		Findings: make([]Result, len(j.Findings)), options: opts, metrics: map[string]string{},
 	}
 	r.Run.Nodes = len(nodes)
-	causes := map[Ref]bool{}
 	for i, f := range j.Findings {
 		p := publish(f)
 		r.Findings[i] = p
@@ -201,11 +204,9 @@ func New(run Run, nodes []platform.Node, j runner.Judgement, opts Options) Repor
 		for _, m := range f.Measurements {
 			r.metrics[m.Metric.Name] = m.Metric.Doc
 		}
-		if p.Waived == nil && p.Status == checks.Fail && p.CausedBy == nil {
-			causes[Ref{p.Check, p.Target}] = true
-		}
 	}
-	r.Summary.Causes = len(causes)
+	markOwn(r.Findings)
+	r.Summary.Causes = countFaults(r.Findings, func(f Result) bool { return f.Waived == nil && f.Status == checks.Fail && f.CausedBy == nil })
 	return r
 }
 
@@ -240,6 +241,7 @@ func clean(run Run) Run {
 		*s = line(*s)
 	}
 	run.Config, run.Asked, run.Notes, run.Unexamined = lines(run.Config), lines(run.Asked), lines(run.Notes), lines(run.Unexamined)
+	run.Skipped = lines(run.Skipped)
 	vantages := make([]checks.Vantage, len(run.Vantages))
 	for i, v := range run.Vantages {
 		v.Node, v.Phase, v.ReleaseFrom = line(v.Node), checks.Phase(line(string(v.Phase))), line(v.ReleaseFrom)
@@ -275,7 +277,7 @@ func publish(f checks.Finding) Result {
 		r.Evidence[name] = text.String()
 	}
 	if f.Status != checks.Pass && f.Status != checks.Skip {
-		r.Fingerprint = fingerprint(f)
+		r.Fingerprint, r.form = fingerprint(f), f.Message.Form()
 		said := f.Message
 		if r.Reason != "" {
 			said = f.Reason
@@ -322,7 +324,7 @@ func fingerprint(f checks.Finding) string {
 
 // clean makes every string of a finding safe to show.
 func (r Result) clean() Result {
-	for _, s := range []*string{&r.Check, &r.Target, &r.Vantage, &r.Message, &r.Pattern, &r.Reason, &r.Fingerprint, &r.Source} {
+	for _, s := range []*string{&r.Check, &r.Target, &r.Vantage, &r.Message, &r.Pattern, &r.Reason, &r.Fingerprint, &r.Source, &r.form} {
 		*s = line(*s)
 	}
 	r.Remedy = text(r.Remedy)

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,7 +19,7 @@ func (p *page) network(r Report) {
 	}
 	digits, longest := len(strconv.Itoa(len(nodes))), 0
 	for _, n := range nodes {
-		longest = max(longest, p.Measure(p.short(n.Name)))
+		longest = max(longest, p.Measure(p.Short(n.Name)))
 	}
 	if 2+digits+1+longest+1+len(nodes)*(digits+1) > p.Width() {
 		return // -o html draws larger ones
@@ -33,7 +32,7 @@ func (p *page) network(r Report) {
 	}
 	p.Line(2, heading...)
 	for i, from := range nodes {
-		name := p.short(from.Name)
+		name := p.Short(from.Name)
 		row := []terminal.Span{{Text: fmt.Sprintf("%*d", digits, i+1), Style: terminal.Dim}, {Text: " " + name}}
 		if fails(from) {
 			row = append(row, terminal.Span{Text: fmt.Sprintf("%*s", longest-p.Measure(name)+1, "")})
@@ -44,8 +43,6 @@ func (p *page) network(r Report) {
 		p.Line(2, row...)
 	}
 }
-
-func (p *page) short(node string) string { return cmp.Or(p.nickname[node], node) }
 
 // fails says whether something fails on the way from a node to any other.
 func (s *survey) fails(from Node, nodes []Node) bool {

@@ -132,7 +132,7 @@ func TestTTYFitsOnAScreen(t *testing.T) {
 // page80 draws findings on 80 columns, without header, verdict, overview and footer.
 func page80(t *testing.T, r Run, findings ...checks.Finding) string {
 	t.Helper()
-	page := render(t, tty(terminal.Terminal{Verbose: true}), scenario{run: r, findings: findings}.report(Options{}))
+	page := render(t, tty(terminal.Terminal{}), scenario{run: r, findings: findings}.report(Options{}))
 	blocks := strings.SplitN(page, "\n\n", 4)
 	body := blocks[3]
 	return body[:strings.LastIndex(body, "\n\n")] + "\n"
@@ -159,7 +159,7 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 	got := page80(t, run("svc1"), findings...)
 	require.Contains(t, got, "✗ hosts.nodes  ×40  … is not in /etc/hosts: mbox0, mbox1,")
 	require.Contains(t, got, "mbox15 and 24 more (.example.com)\n      fix    echo mbox0.example.com\n")
-	require.Contains(t, got, "echo mbox15.example.com\n             and 24 more lines\n")
+	require.Contains(t, got, "echo mbox16.example.com\n             # and 23 more: --verbose\n")
 }
 
 func TestTTYShowsEvidenceOfAFew(t *testing.T) {
@@ -184,7 +184,7 @@ func TestTTYFactsOfAll(t *testing.T) {
 	got := page80(t, run("svc1", "svc2"), f.Saw("NXDOMAIN"), from("svc2", f.Saw("SERVFAIL")))
 	require.NotContains(t, got, "NXDOMAIN")
 	require.Contains(t, got, "resolver   10.0.0.53")
-	require.Contains(t, got, "from       all 2 nodes")
+	require.Contains(t, got, "(from svc1 and svc2)")
 }
 
 func TestTTYCauses(t *testing.T) {
@@ -193,10 +193,10 @@ func TestTTYCauses(t *testing.T) {
 		seen(checks.Fail, "network.ping", "b", "%s does not answer", "b"),
 		from("svc2", seen(checks.Pass, "network.ping", "b", "b answers")),
 		blocked("network.port", "b:1", "network.ping", "b"),
-		from("svc2", blocked("network.port", "b:1", "network.ping", "b")), // not from there: no cause of it failed
+		from("svc2", blocked("network.port", "b:1", "network.ping", "b")), // the cause may be what another node saw
 		blocked("network.mtu", "b", "nothing.there", ""))
 	require.Less(t, strings.Index(got, "network.ping"), strings.Index(got, "clock.service"), "the cause comes first")
-	require.Contains(t, got, "also blocks 1 check: network.port\n")
+	require.Contains(t, got, "also blocks 2 checks: 2 network.port\n")
 	require.Equal(t, 1, strings.Count(got, "also blocks"), got)
 }
 
@@ -218,7 +218,7 @@ func TestTTYCommandsStayWhole(t *testing.T) {
 		seen(checks.Fail, "a.c", "", "said").Fix(checks.Advise("change the line that stands there, and then, after that, change all of the others")))
 	require.Contains(t, got, "fix    "+command+"\n")
 	require.Contains(t, got, "# RHEL: patroni.yml; remove nofailover and failover_priority, then:\n")
-	require.Contains(t, got, "fix    change the line that stands there, and then, after that, change all\n             of the others\n")
+	require.Contains(t, got, "fix    # change the line that stands there, and then, after that, change all\n             # of the others\n")
 }
 
 func TestTTYInventedNamesAreNotShort(t *testing.T) {
@@ -227,7 +227,7 @@ func TestTTYInventedNamesAreNotShort(t *testing.T) {
 	f := seen(checks.Fail, "a.b", "", "said")
 	g := f
 	g.Vantage = "svc1.example.org"
-	require.Contains(t, page80(t, r, f, g), "from   svc1.example.com and svc1.example.org\n")
+	require.Contains(t, page80(t, r, f, g), "(from svc1.example.com and svc1.example.org)")
 }
 
 // The header says of how many nodes it speaks, and from where it knows.

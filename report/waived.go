@@ -57,7 +57,7 @@ func (p *page) waived(findings []Result) {
 				p.Flow(4, 6, terminal.Span{Text: fmt.Sprintf("and %d more", len(g.remarks)-i), Style: terminal.Dim})
 				break
 			}
-			p.Flow(4, 8, mark(g.statuses[i]), terminal.Span{Text: " " + r.check + "  " + p.saying(r), Style: terminal.Dim})
+			p.Flow(4, 8, mark(g.statuses[i]), terminal.Span{Text: " " + r.check + "  " + p.say(r), Style: terminal.Dim})
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (m *markdown) waived(findings []Result) {
 		}
 		fmt.Fprintf(&m.out, "\n%s\n\n", escape(g.why.String()))
 		for k, r := range g.remarks {
-			fmt.Fprintf(&m.out, "- %s: %s %s\n", g.statuses[k], r.check, escape(saying(m.run, r, mostNames)))
+			fmt.Fprintf(&m.out, "- %s: %s %s\n", g.statuses[k], r.check, escape(m.located(r, mostNames)))
 		}
 	}
 }

@@ -12,7 +12,7 @@ func (j Judgement) Failing() (Selection, bool) {
 	var s Selection
 	for _, f := range j.Findings {
 		wrong := f.Status == checks.Fail || f.Status == checks.Unknown
-		if wrong && len(f.Check.Looks) > 0 && !slices.Contains(s.words, f.Check.ID) {
+		if wrong && f.Waived == nil && len(f.Check.Looks) > 0 && !slices.Contains(s.words, f.Check.ID) {
 			s.words = append(s.words, f.Check.ID)
 		}
 	}

@@ -30,12 +30,13 @@ const maxLine = 16 << 20
 
 // A Header is the first line of an observations file.
 type Header struct {
-	Schema string       `json:"schema"`
-	Run    Run          `json:"run"`
-	Node   string       `json:"node"`            // the node that looked
-	Asked  []string     `json:"asked,omitempty"` // the subjects and checks that were asked for; empty: everything
-	With   []string     `json:"with,omitempty"`  // the checks that those brought along
-	Scope  checks.Scope `json:"scope"`           // without the topology, which is on the next line
+	Schema  string       `json:"schema"`
+	Run     Run          `json:"run"`
+	Node    string       `json:"node"`              // the node that looked
+	Asked   []string     `json:"asked,omitempty"`   // the subjects and checks that were asked for; empty: everything
+	With    []string     `json:"with,omitempty"`    // the checks that those brought along
+	Skipped []string     `json:"skipped,omitempty"` // what was left out of them
+	Scope   checks.Scope `json:"scope"`             // without the topology, which is on the next line
 	// Looks are the kinds that were asked for their targets: "subject.kind".
 	Looks []string `json:"looks"`
 	// Settings are those that the user had set, by key, to compare with those of
@@ -132,7 +133,7 @@ func (s sealed) line(v any) error {
 func Write(w io.Writer, n Node) error {
 	s := sealed{bufio.NewWriter(w), sha256.New()}
 	head := Header{
-		Schema: Schema, Run: n.Run, Node: n.Name(), Asked: n.Asked.words, With: n.Asked.with,
+		Schema: Schema, Run: n.Run, Node: n.Name(), Asked: n.Asked.words, With: n.Asked.with, Skipped: n.Asked.skipped,
 		Scope: n.Scope, Looks: slices.Sorted(maps.Keys(n.Planned)), Settings: n.Settings,
 	}
 	head.Scope.Topology = platform.Topology{}
@@ -516,7 +517,7 @@ func readHeader(line []byte) (Node, error) {
 		return Node{}, fmt.Errorf("unreadable header: %w", err)
 	}
 	h.Scope.Vantages[0].Node = normal(h.Node)
-	for _, words := range [][]string{h.Asked, h.With} {
+	for _, words := range [][]string{h.Asked, h.With, h.Skipped} {
 		for i := range words {
 			words[i], _ = checks.Today(words[i], "")
 		}
@@ -525,7 +526,7 @@ func readHeader(line []byte) (Node, error) {
 	for _, kind := range h.Looks {
 		planned[kind] = nil
 	}
-	return Node{Run: h.Run, Asked: Selection{h.Asked, h.With}, Scope: h.Scope, Planned: planned, Settings: h.Settings}, nil
+	return Node{Run: h.Run, Asked: Selection{h.Asked, h.With, h.Skipped}, Scope: h.Scope, Planned: planned, Settings: h.Settings}, nil
 }
 
 // maxName bounds the names in a header, in bytes: DNS knows no longer one.

@@ -446,7 +446,7 @@ func verdict(j Judgement, record Record) Verdict {
 			unknown = true
 		}
 	}
-	whole := record.Asked.All()
+	whole := record.Asked.All() && len(record.Asked.skipped) == 0
 	switch {
 	case failed && whole:
 		return NotReady

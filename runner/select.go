@@ -11,8 +11,9 @@ import (
 
 // A Selection is the set of checks that a run is about. The zero value is all.
 type Selection struct {
-	words []string // as they were asked for
-	with  []string // the checks that they bring along
+	words   []string // as they were asked for
+	with    []string // the checks that they bring along
+	skipped []string // subjects and checks that are left out all the same
 }
 
 // All is the word for every subject.
@@ -22,29 +23,42 @@ const All = "all"
 // along what it is concluded from: the checks before it that hand up clusters, or are
 // concluded themselves. The error for an unknown word names the nearest known one.
 func Select(suite checks.Suite, words []string) (Selection, error) {
-	var known []string
+	words, err := today(suite, words)
+	if err != nil || len(words) == 0 || slices.Contains(words, All) {
+		return Selection{}, err
+	}
+	sel := Selection{words: words}
+	sel.with = along(suite, sel)
+	return sel, nil
+}
+
+// today are words by the names of this release, each of which must be known.
+func today(suite checks.Suite, words []string) ([]string, error) {
+	known := []string{All}
 	for _, m := range suite.Modules() {
 		known = append(known, m.Name)
 		for _, c := range m.Checks {
 			known = append(known, c.ID)
 		}
 	}
-	var sel Selection
+	var out []string
 	for _, w := range words {
-		w, _ = checks.Today(w, "")
-		switch {
-		case w == All:
-			return Selection{}, nil
-		case !slices.Contains(known, w):
-			return Selection{}, unknownWord(w, known)
+		if w, _ = checks.Today(w, ""); !slices.Contains(known, w) {
+			return nil, unknownWord(w, known)
 		}
-		sel.words = append(sel.words, w)
+		out = append(out, w)
 	}
-	if !sel.All() {
-		sel.with = along(suite, sel)
-	}
-	return sel, nil
+	return out, nil
 }
+
+// Without leaves out what the other selection asks for by name.
+func (s Selection) Without(o Selection) Selection {
+	s.skipped = union(s.skipped, o.words)
+	return s
+}
+
+// Skipped are the words for what is left out.
+func (s Selection) Skipped() []string { return s.skipped }
 
 // along are the checks that the selected ones are concluded from: those that they name,
 // or, without looks of their own, all before them that hand up clusters or are concluded
@@ -77,13 +91,13 @@ func unknownWord(w string, known []string) error {
 	if strings.Contains(w, ".") {
 		what = "check"
 	}
-	if n := platform.Nearest(w, append(known, All)); n != "" {
+	if n := platform.Nearest(w, known); n != "" {
 		return fmt.Errorf("unknown %s %q: did you mean %s?", what, w, n)
 	}
 	return fmt.Errorf("unknown %s %q: see carbonio-check list", what, w)
 }
 
-// All says whether everything is selected.
+// All says whether everything is selected, but for what is skipped.
 func (s Selection) All() bool { return len(s.words) == 0 }
 
 // Asked are the words that the user gave; none means everything.
@@ -107,13 +121,18 @@ func (s Selection) Anywhere() bool { return s.Only(anywhere...) }
 
 // Has says whether the check is selected.
 func (s Selection) Has(checkID string) bool {
-	return s.AskedFor(checkID) || slices.Contains(s.with, checkID)
+	return s.AskedFor(checkID) || slices.Contains(s.with, checkID) && !among(s.skipped, checkID)
 }
 
 // AskedFor says whether the check is selected for its own sake.
 func (s Selection) AskedFor(checkID string) bool {
+	return (s.All() || among(s.words, checkID)) && !among(s.skipped, checkID)
+}
+
+// among says whether one of the words is the check, or its subject.
+func among(words []string, checkID string) bool {
 	subject, _, _ := strings.Cut(checkID, ".")
-	return s.All() || slices.Contains(s.words, checkID) || slices.Contains(s.words, subject)
+	return slices.Contains(words, checkID) || slices.Contains(words, subject)
 }
 
 // Named says whether the check, or its subject, was asked for by its name.
@@ -121,13 +140,13 @@ func (s Selection) Named(checkID string) bool { return !s.All() && s.Has(checkID
 
 // join selects what either of the two does.
 func (s Selection) join(o Selection) Selection {
+	skipped := slices.DeleteFunc(union(s.skipped, o.skipped), func(word string) bool { return s.Has(word) || o.Has(word) })
 	if s.All() || o.All() {
-		return Selection{}
+		return Selection{skipped: skipped}
 	}
-	both := func(a, b []string) []string {
-		out := slices.Concat(a, b)
-		slices.Sort(out)
-		return slices.Compact(out)
-	}
-	return Selection{both(s.words, o.words), both(s.with, o.with)}
+	return Selection{union(s.words, o.words), union(s.with, o.with), skipped}
+}
+
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }

@@ -175,13 +175,19 @@ const betweenLooks = 10 * time.Second
 // looked is no failure, and noted.
 func (f *flags) again(ctx context.Context, node runner.Node, look func(runner.Selection) runner.Node) (runner.Record, error) {
 	record, err := f.record(node)
-	if f.retry == 0 || err != nil {
+	if f.retry == 0 && f.wait == 0 || err != nil {
 		return record, err
 	}
 	first := runner.Judge(f.suite, record).Findings
-	for range f.retry {
+	for try := 0; f.retry == 0 || try < f.retry; try++ {
+		pause := f.pause
+		if f.wait > 0 {
+			if pause = min(pause, f.wait-time.Since(node.Run.Started)); pause <= 0 {
+				break
+			}
+		}
 		failing, any := runner.Judge(f.suite, record).Failing()
-		if err != nil || !any || !wait(ctx, f.pause) {
+		if err != nil || !any || !wait(ctx, pause) {
 			break
 		}
 		node.Renew(look(failing))

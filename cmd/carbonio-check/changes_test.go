@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -63,8 +64,8 @@ func TestAnInterruptedWatch(t *testing.T) {
 		rest        checks.Status
 		says        string
 	}{
-		{true, checks.Unknown, "svc1: 1 new  in the first run, interrupted: the rest was not looked at"},
-		{false, checks.Warn, "svc1: 2 new  in the first run"},
+		{true, checks.Unknown, "svc1: 1 new  (first run), interrupted: the rest was not looked at"},
+		{false, checks.Warn, "svc1: 2 new  (first run)"},
 		{true, checks.Unknown, ""},
 	} {
 		var out bytes.Buffer
@@ -81,4 +82,21 @@ func TestAnInterruptedWatch(t *testing.T) {
 		first, _, _ := strings.Cut(out.String(), "\n")
 		assert.Equal(t, c.says, first)
 	}
+}
+
+func TestWaitEndsOnTime(t *testing.T) {
+	f := newFlags(catalogue(t))
+	f.root, f.phase, f.as, f.wait, f.pause = t.TempDir(), "preinstall", "mta1.example.com", 25*time.Second, 10*time.Second
+	node, _, err := f.look(t.Context(), &cobra.Command{}, []string{"hosts.syntax"})
+	require.NoError(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		node.Run.Started = time.Now()
+		var looks []time.Duration
+		_, err := f.again(t.Context(), node, func(runner.Selection) runner.Node {
+			looks = append(looks, time.Since(node.Run.Started))
+			return runner.Node{}
+		})
+		require.NoError(t, err)
+		assert.Equal(t, []time.Duration{10 * time.Second, 20 * time.Second, 25 * time.Second}, looks)
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -14,7 +15,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/network"
 	"carbonio-check/platform"
-	"carbonio-check/report"
 	"carbonio-check/runner"
 )
 
@@ -35,6 +35,8 @@ type flags struct {
 	failOn    string
 	verbose   bool
 	bundle    string
+	skip      []string
+	wait      time.Duration
 	retry     int
 	pause     time.Duration // before each of these
 	watch
@@ -67,9 +69,11 @@ func (f *flags) forLooking(cmd *cobra.Command) {
 	fs.StringVar(&f.phase, "phase", "", "`PHASE`: preinstall, health or upgrade (default: health when Carbonio is installed)")
 	fs.StringVar(&f.to, "to", "", "with --phase upgrade, the `RELEASE` to upgrade to")
 	f.forScope(cmd)
-	fs.DurationVar(&f.timeout, "timeout", runner.DefaultTimeout, "how long one look may take")
+	fs.StringSliceVar(&f.skip, "skip", nil, "leave out a `CHECK` or a subject (repeatable); the verdict is then PASSED or FAILED, never READY")
+	_ = cmd.RegisterFlagCompletionFunc("skip", completeChecks(f.suite))
+	fs.DurationVar(&f.timeout, "timeout", runner.DefaultTimeout, "how long one probe may take")
 	f.forDeadline(cmd)
-	fs.IntVarP(&f.parallel, "parallel", "j", runner.DefaultParallel, "how many looks to run at once, at this node and at the others")
+	fs.IntVarP(&f.parallel, "parallel", "j", runner.DefaultParallel, "how many probes to run in parallel")
 	for _, s := range f.suite.Settings() {
 		about := s.About()
 		if about.Flag == "" {
@@ -109,27 +113,26 @@ func (f *flags) forReport(cmd *cobra.Command) {
 	fs.StringArrayVarP(&f.outputs, "output", "o", []string{"tty"}, "`FORMAT[=FILE]`, repeatable: "+strings.Join(formatNames(formats), ", "))
 	fs.StringVar(&f.failOn, "fail-on", "fail", "`LEVEL` that counts against the exit status: fail, warn or, with --changes, new")
 	f.watch.forReport(cmd)
-	fs.StringVar(&f.bundle, "bundle", "", "also write the report and what it was made from to `FILE`, a .tar.gz, for whoever helps")
-	fs.BoolVar(&f.pseudonymise, "pseudonymise", false, "replace the names of accounts, each always by the same other one")
+	fs.StringVar(&f.bundle, "bundle", "", "also write the report and what it was made from to `FILE`, a .tar.gz, for support")
+	fs.BoolVar(&f.pseudonymise, "pseudonymise", false, "replace account names with consistent pseudonyms")
 	fs.BoolVar(&f.everyPass, "every-pass", false, fmt.Sprintf("list what each node says of each target, also where a check says more than %d things", checks.Listed))
 	fs.BoolVar(&f.verbose, "verbose", false, "show everything on the screen, without summaries")
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formatNames(formats), cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("fail-on", cobra.FixedCompletions(levels, cobra.ShellCompDirectiveNoFileComp))
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error { return f.monitored(cmd, run(cmd, args)) }
 }
 
 // asPlugin says whether only Nagios reads the report: it has exit codes of its own.
 func (f *flags) asPlugin() bool { return slices.Equal(f.outputs, []string{"nagios"}) }
 
-// monitored turns an error into what Nagios understands, in whose codes 2, could not
-// run, would be a critical service.
-func (f *flags) monitored(cmd *cobra.Command, err error) error {
-	if err == nil || !f.asPlugin() || errors.As(err, new(exit)) {
-		return err
-	}
-	fmt.Fprintln(out(cmd), report.NagiosError(err))
-	return exit(report.NagiosUnknown)
+// monitored says whether a command line, of which anything else may be wrong, is that of a plugin
+// of Nagios. In its codes 2, could not run, would be a critical service.
+func monitored(args []string) bool {
+	fs := pflag.NewFlagSet("", pflag.ContinueOnError)
+	fs.SetOutput(io.Discard)
+	fs.ParseErrorsAllowlist.UnknownFlags = true
+	outputs := fs.StringArrayP("output", "o", nil, "")
+	_ = fs.Parse(args) // what was read until then counts
+	return slices.Contains(*outputs, "nagios")
 }
 
 // check refuses values that no run could mean.
@@ -141,8 +144,8 @@ func (f *flags) check() error {
 		return errors.New("--fail-on new: only with --changes, which knows what is new")
 	case f.pseudonymise && f.changes:
 		return errors.New("--pseudonymise and --changes: names that are new in each run cannot be compared with the last one")
-	case f.retry < 0 || f.remind < 0:
-		return errors.New("--retry and --remind cannot be negative")
+	case f.retry < 0 || f.wait < 0 || f.remind < 0:
+		return errors.New("--retry, --wait and --remind cannot be negative")
 	case !slices.Contains([]checks.Phase{"", checks.Preinstall, checks.Health, checks.Upgrade}, checks.Phase(f.phase)):
 		return fmt.Errorf("--phase %q: want %s, %s or %s", f.phase, checks.Preinstall, checks.Health, checks.Upgrade)
 	case f.phase == string(checks.Upgrade) && f.to == "":
@@ -157,6 +160,19 @@ func (f *flags) check() error {
 		return fmt.Errorf("--parallel %d: want at least 1", f.parallel)
 	}
 	return nil
+}
+
+// selection is what the words ask for, without what is to be skipped.
+func (f *flags) selection(words []string) (runner.Selection, error) {
+	skipped, err := runner.Select(f.suite, f.skip)
+	if slices.Contains(f.skip, runner.All) {
+		err = errors.New("nothing would be left of all")
+	}
+	if err != nil {
+		return runner.Selection{}, fmt.Errorf("--skip: %w", err)
+	}
+	sel, err := runner.Select(f.suite, words)
+	return sel.Without(skipped), err
 }
 
 // readSettings are those of the configuration, here or on the control node.

@@ -70,7 +70,7 @@ func (f *flags) lookWith(ctx context.Context, words []string, show func() (runne
 	if err := f.check(); err != nil {
 		return runner.Node{}, nil, err
 	}
-	sel, err := runner.Select(f.suite, words)
+	sel, err := f.selection(words)
 	if err != nil {
 		return runner.Node{}, nil, err
 	}
@@ -110,7 +110,8 @@ func (f *flags) judged(record runner.Record) report.Report {
 		ID: record.Run.ID, Tool: record.Run.Tool, Started: record.Run.Started,
 		Duration: record.Run.Took, Interrupted: record.Run.Interrupted,
 		Release: s.Release.String(), Assumed: s.Topology.Assumed, Config: f.config,
-		Vantages: s.Vantages, Asked: record.Asked.Asked(), Notes: slices.Concat(record.Notes, s.Settings.Notes(), record.Misnamed()),
+		Vantages: s.Vantages, Asked: record.Asked.Asked(), Skipped: record.Asked.Skipped(),
+		Notes: slices.Concat(record.Notes, s.Settings.Notes(), record.Misnamed()),
 	}
 	if !s.Upgrade.IsZero() {
 		run.Upgrade = s.Upgrade.String()
@@ -118,8 +119,8 @@ func (f *flags) judged(record runner.Record) report.Report {
 			run.Unexamined = upgrade.Unexamined
 		}
 	}
-	if s.Topology.Inventory != nil {
-		run.Inventory = s.Topology.Inventory.File
+	if inv := s.Topology.Inventory; inv != nil {
+		run.Inventory, run.Inventories = inv.File, append([]string{inv.File}, inv.Others...)
 	}
 	return report.New(run, s.Topology.Nodes, runner.Judge(f.suite, record), report.Options{FailOnWarn: f.failOn == "warn"})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
+	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
@@ -56,6 +57,9 @@ func run(args []string) int {
 		return exitOK
 	case errors.As(err, &code):
 		return int(code)
+	case monitored(args):
+		fmt.Println(report.NagiosError(err))
+		return report.NagiosUnknown
 	}
 	fmt.Fprintf(os.Stderr, "carbonio-check: %s\n", terminal.Text(err.Error()))
 	return exitCannotRun
@@ -102,6 +106,7 @@ func newRoot(suite checks.Suite) *cobra.Command {
 	}
 	f.forLooking(root)
 	root.Flags().IntVar(&f.retry, "retry", 0, "look again at what failed, up to so many `TIMES`, "+f.pause.String()+" apart")
+	root.Flags().DurationVar(&f.wait, "wait", 0, "look again at what failed until it passes, for at most this `DURATION`")
 	f.forReport(root)
 	root.SetFlagErrorFunc(flagError)
 	root.AddCommand(newFleet(suite), newObserve(suite), newJudge(suite), newDiff(suite), newHistory(), newWaivers(suite), newList(suite), newExplain(suite), newS3bench(suite), newDemo(suite), newBriefVerb(suite), newListen(suite), newVersion())

@@ -208,5 +208,5 @@ func notInInventory(self, file string, t platform.Topology, given bool) error {
 	if given {
 		return fmt.Errorf("--as %s: no such node in %s", self, file)
 	}
-	return fmt.Errorf("this machine is called %s, which is not a node of %s: name its node with --as NAME, or check only the inventory and the control node with carbonio-check inventory control -i %s", self, file, file)
+	return fmt.Errorf("this machine is called %s, which is not a node of %s: if it is one, its hostname is wrong (--as NAME checks it as that node, and shows the fix); if not, check the nodes from here with carbonio-check fleet -i %[2]s, or only the inventory and the control node with carbonio-check inventory control -i %[2]s", self, file)
 }

@@ -182,7 +182,7 @@ apply to this node, or not at present, is followed by the reason.`,
 		Example:           "  carbonio-check list\n  carbonio-check list dns network\n  carbonio-check list -i inventory --as mbox1.example.com",
 		ValidArgsFunction: completeChecks(suite),
 		RunE: func(cmd *cobra.Command, words []string) error {
-			sel, err := runner.Select(suite, words)
+			sel, err := f.selection(words)
 			if err != nil {
 				return err
 			}
@@ -236,9 +236,11 @@ func newExplain(suite checks.Suite) *cobra.Command {
 		Use:               "explain CHECK…",
 		Short:             "Explain why a check matters, how to check by hand, and how to fix it",
 		Example:           "  carbonio-check explain hosts.syntax",
-		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: completeChecks(suite),
 		RunE: func(cmd *cobra.Command, words []string) error {
+			if len(words) == 0 {
+				return errors.New("explain which check? For example hosts.syntax; carbonio-check list has all")
+			}
 			sel, err := runner.Select(suite, words)
 			if err != nil {
 				return err

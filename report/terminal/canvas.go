@@ -17,6 +17,7 @@ import (
 // A Terminal is what something is drawn for.
 type Terminal struct {
 	Width   int  // in columns; 0: not known
+	Height  int  // in lines; 0: nothing scrolls away, as in a file
 	Color   bool // it shows colours
 	ASCII   bool // it shows nothing but ASCII
 	Verbose bool // nothing is summed up

@@ -38,6 +38,7 @@ func Of(w io.Writer) Terminal {
 	f, ok := file(w)
 	if ok && term.IsTerminal(int(f.Fd())) {
 		t.Width = Width(f)
+		_, t.Height, _ = term.GetSize(int(f.Fd()))
 		t.Color = os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 	} else if n, err := strconv.Atoi(os.Getenv("COLUMNS")); err == nil && n > 0 {
 		t.Width = n

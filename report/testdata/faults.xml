@@ -143,7 +143,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 seen: /etc/hosts:18, /etc/hosts:19
 want: one of these lines
-fix: keep one line for each node, and comment out the others: a name that has two addresses answers with either
+fix: # keep one line for each node, and comment out the others: a name that has two addresses answers with either
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
@@ -337,7 +337,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
     </properties>
     <testcase classname="carbonio.inventory" name="inventory.redundancy[videoServers]" time="0.000">
       <system-out>warning: videoServers has one node: meetings stop with it
-fix: name a second node in [videoServers]
+fix: # name a second node in [videoServers]
 source: Carbonio manual, Scenario HA (2025) (https://docs.zextras.com/carbonio/html/install/scenarios/scenario-ha.html)
 </system-out>
     </testcase>

@@ -42,7 +42,7 @@ seen from: svc1.example.com, svc3.example.com, mbox1.example.com, mbox2.example.
     </properties>
     <testcase classname="carbonio.inventory" name="inventory.brokers[svc3.example.com]" time="0.000">
       <failure type="inventory.brokers" message="svc3.example.com has broker_id=4, and the three must be 1, 2, 3">svc3.example.com has broker_id=4, and the three must be 1, 2, 3
-fix: broker_id=3 in [kafka]
+fix: # broker_id=3 in [kafka]
 source: Kafka documentation, operations (https://kafka.apache.org/documentation/#operations)
 </failure>
     </testcase>
