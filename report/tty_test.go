@@ -218,7 +218,7 @@ func TestTTYCommandsStayWhole(t *testing.T) {
 		seen(checks.Fail, "a.c", "", "said").Fix(checks.Advise("change the line that stands there, and then, after that, change all of the others")))
 	require.Contains(t, got, "fix    "+command+"\n")
 	require.Contains(t, got, "# RHEL: patroni.yml; remove nofailover and failover_priority, then:\n")
-	require.Contains(t, got, "fix    # change the line that stands there, and then, after that, change all\n             # of the others\n")
+	require.Contains(t, got, "fix    # change the line that stands there, and then, after that, change\n             # all of the others\n")
 }
 
 func TestTTYInventedNamesAreNotShort(t *testing.T) {
