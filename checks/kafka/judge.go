@@ -3,7 +3,6 @@ package kafka
 import (
 	"cmp"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -265,6 +264,11 @@ func (v view) judgeBroker(m member) checks.Finding {
 	switch {
 	case m.Target.Address == "":
 		return brokers.WithoutAddress(m, name, name)
+	case m.down() && !m.Contact.Reached() && v.latest != nil && v.present(m) == cluster.Unseen:
+		return brokers.Fail(m, name, "the broker on %s %s", name, m.problem()).
+			Saw("not reached at %s, while the other brokers list it as alive", m.Target.Address).Wanted("a response on port 9092, without TLS or a login").
+			Fix(resolves(name).Then(checks.RunOn(name, "ip -br address; systemctl status carbonio-kafka.service").Repeatable()), name).
+			Needing(checks.PingOf(name), checks.PortOf(name, port, "tcp"))
 	case m.down():
 		fix := checks.RunOn(name, restart+"; "+journal)
 		switch {
@@ -342,59 +346,6 @@ func (v view) judgeUnexpected() []checks.Finding {
 	return []checks.Finding{brokers.Warn(v, all, "the cluster contains brokers that the inventory does not name").
 		Saw("%s", strings.Join(names, ", ")).Wanted("the hosts of [kafka]").
 		Fix(checks.Advise("# add them to [kafka] in the inventory, or stop them"))}
-}
-
-// judgeAdvertised judges the name that clients are sent to.
-func (v view) judgeAdvertised(m member) checks.Finding {
-	name := m.Node()
-	self := m.self(m.Target)
-	switch {
-	case m.down():
-		return advertised.NotSeen(m, name, "the broker %s", m.problem())
-	case !m.responded():
-		return advertised.Unseen(m, name)
-	case self == nil:
-		return advertised.Unknown(m, name, "%s does not list itself among the brokers", name)
-	}
-	fix := checks.RunOn(name, fmt.Sprintf("sed -i '/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#' %s\n%s", name, port, properties, restart))
-	if strings.EqualFold(self.Host, name) && self.Port == port { // then it is here that the name goes wrong
-		fix = checks.RunHere("getent ahosts " + name + "   # must show the address of the broker").Repeatable()
-	}
-	listens := strconv.Itoa(int(self.Port))
-	wrong := func(f checks.Finding) checks.Finding {
-		return f.Saw("%s:%s", self.Host, listens).Wanted("%s:%s", name, strconv.Itoa(port)).Fix(fix, name)
-	}
-	literal, notName := netip.ParseAddr(self.Host)
-	other, of := v.scope.Topology.Node(self.Host)
-	switch {
-	case strings.EqualFold(self.Host, "localhost"), notName == nil && (literal.IsLoopback() || literal.IsUnspecified()):
-		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which is the client itself", name, self.Host))
-	case of && !strings.EqualFold(other.Name, name):
-		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which is another node", name, other.Name))
-	case self.Port != port:
-		return wrong(advertised.Fail(m, name, "%s sends clients to port %s, which firewalls do not open", name, listens))
-	case m.Unresolved != nil && m.Unresolved.Code != checks.Failed:
-		return advertised.Unknown(m, name, "whether %s resolves here could not be seen: %s", self.Host, m.Unresolved)
-	case m.Unresolved != nil:
-		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which does not resolve here: %s", name, self.Host, m.Unresolved)).
-			Needing(checks.NameOf(name), checks.LineOf(name))
-	case !strings.EqualFold(m.Vantage, name) && v.resolvesToSelf(m):
-		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which resolves here to this node itself", name, self.Host)).
-			With("resolves to", "%s", strings.Join(m.Resolved, ", ")).Needing(checks.NameOf(name), checks.LineOf(name))
-	case notName == nil, !strings.EqualFold(strings.TrimSuffix(self.Host, "."), name):
-		return wrong(advertised.Warn(m, name, "%s sends clients to %s, not to its full name", name, self.Host))
-	}
-	return advertised.Pass(m, name, "%s advertises its own name, which resolves here to %s", name, strings.Join(m.Resolved, ", "))
-}
-
-// resolvesToSelf says whether the advertised name resolves to the node that looks, and
-// not to the broker.
-func (v view) resolvesToSelf(m member) bool {
-	at := v.scope.Node(m.Node()).Address
-	return len(m.Resolved) > 0 && !slices.ContainsFunc(m.Resolved, func(address string) bool {
-		a, err := netip.ParseAddr(address)
-		return err == nil && (!a.IsLoopback() || a == at)
-	})
 }
 
 // reported collects what brokers report, and which reports what.

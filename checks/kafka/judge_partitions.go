@@ -20,6 +20,7 @@ type placement struct {
 	number   int32
 	minISR   int // 0: unknown
 	led      bool
+	leader   string
 	ids      []int32 // of the replicas
 	replicas []string
 	reported []string // to be in sync
@@ -64,7 +65,7 @@ func (v view) placements() []placement {
 				out = append(out, placement{
 					topic: t.Name, number: p.ID, minISR: t.MinISR, ids: p.Replicas, replicas: v.nodes(p.Replicas), reported: v.nodes(p.ISR),
 					sync: slices.DeleteFunc(v.nodes(p.ISR), isGone),
-					led:  p.Leader >= 0 && !isGone(v.node(p.Leader)),
+					led:  p.Leader >= 0 && !isGone(v.node(p.Leader)), leader: v.node(p.Leader),
 				})
 			}
 		}
@@ -96,16 +97,27 @@ func (p placement) away() []string {
 }
 
 // missing says which brokers are missing from Isr, of how many partitions each, and
-// what to look at there. One that is down has its own finding.
+// what to look at there. One that is down has its own finding; one that its leader
+// sends to the wrong place is not at fault.
 func (v view) missing(f checks.Finding, broken []placement) checks.Finding {
-	count := map[string]int{}
+	count, misleading := map[string]int{}, v.misleading()
+	var leaders []string
+	var fix checks.Remedy
 	for _, p := range broken {
+		if cause, is := misleading[p.leader]; is {
+			if !slices.Contains(leaders, p.leader) {
+				leaders, fix = append(leaders, p.leader), fix.Then(cause.Remedy)
+			}
+			continue
+		}
 		for _, node := range p.away() {
 			count[node]++
 		}
 	}
+	if len(leaders) > 0 {
+		f = f.With("led by", "%s, which the others cannot fetch from", strings.Join(leaders, ", ")).Fix(fix)
+	}
 	var said []checks.Text
-	var fix checks.Remedy
 	for _, node := range slices.Sorted(maps.Keys(count)) {
 		said = append(said, checks.Say("%s (of %d)", node, count[node]))
 		if checks.Plain(node) {
@@ -118,11 +130,15 @@ func (v view) missing(f checks.Finding, broken []placement) checks.Finding {
 	return f
 }
 
-// explained names the lost members where they explain every broken partition.
+// explained names the lost and the misleading members where they explain every broken partition.
 func (v view) explained(f checks.Finding, broken []placement) checks.Finding {
-	lost := cluster.Nodes(v.lost)
-	var missing []string
+	lost, misleading := cluster.Nodes(v.lost), v.misleading()
+	var missing, leaders []string
 	for _, p := range broken {
+		if _, is := misleading[p.leader]; is {
+			leaders = append(leaders, p.leader)
+			continue
+		}
 		away := p.away()
 		gone := cluster.Those(away, func(node string) bool { return slices.Contains(lost, node) })
 		if len(gone) == 0 || len(gone) < len(away) && len(p.sync) > 0 {
@@ -130,6 +146,7 @@ func (v view) explained(f checks.Finding, broken []placement) checks.Finding {
 		}
 		missing = append(missing, gone...)
 	}
+	f = cluster.Because(f, advertised, cluster.Those(v.responding, func(m member) bool { return slices.Contains(leaders, m.Node()) }))
 	return cluster.Because(f, brokers, cluster.Those(v.lost, func(m member) bool { return slices.Contains(missing, m.Node()) }))
 }
 
