@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -30,14 +31,16 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	nodes := l.gather(scope, seen)
 	for _, n := range nodes {
 		clock := l.judgeOffset(n)
-		out = append(append(out, judgeNode(n)...), clock)
 		if clock.Status != checks.Fail && clock.Status != checks.Warn {
 			n.unmeasured = clock.Status == checks.Unknown
 			alike = append(alike, n)
+		} else if l.doubted(n, nodes) {
+			clock = l.undecided(clock, n, nodes)
 		}
+		out = append(append(out, judgeNode(n)...), clock)
 	}
 	out = append(out, judgeZones(nodes)...)
-	return append(out, l.judgeSpread(alike)...), nil
+	return append(out, l.judgeTogether(alike)...), nil
 }
 
 // limits are how far a clock may be off.
@@ -46,6 +49,7 @@ type limits struct{ warn, fail time.Duration }
 // A node is all that one vantage saw.
 type node struct {
 	name    string
+	address netip.Addr
 	machine machine
 	basis   checks.Proof // of the look at the machine
 	unseen  string       // why that saw nothing
@@ -105,6 +109,7 @@ func (l limits) gather(scope checks.Scope, seen checks.Record) []node {
 		for i := range n.servers {
 			n.servers[i].most = cmp.Or(n.machine.Sources.MaxDistance, mostDistance[n.machine.Sources.Service], maxDistance)
 		}
+		n.address = scope.Node(name).Address
 		n.believed, n.wrong = believe(n.servers, l.warn)
 		byName[name] = n
 	}
@@ -324,9 +329,10 @@ func (l limits) judgeSpread(nodes []node) []checks.Finding {
 	if last.offset-middle > middle-first.offset {
 		far = last
 	}
-	unseen := cluster.Nodes(cluster.Those(nodes, func(n node) bool {
-		return n.unmeasured && !slices.ContainsFunc(offsets, func(o nodeOffset) bool { return o.node == n.name })
-	}))
+	compared := func(n node) bool {
+		return slices.ContainsFunc(offsets, func(o nodeOffset) bool { return o.node == n.name })
+	}
+	unseen := cluster.Nodes(cluster.Those(nodes, func(n node) bool { return n.unmeasured && !compared(n) }))
 	said := checks.Say("up to %v apart according to %s; %s is farthest from the others", rounded(spread), server, far.node)
 	var fix checks.Remedy
 	for _, n := range nodes {
@@ -349,6 +355,9 @@ func (l limits) judgeSpread(nodes []node) []checks.Finding {
 			len(offsets), rounded(spread), server, strings.Join(unseen, ", "))
 	default:
 		f = offset.Pass(basis, everyNode, "the clocks of %d nodes are within %v of each other according to %s", len(offsets), rounded(spread), server)
+		if others := cluster.Those(nodes, func(n node) bool { return !compared(n) }); len(others) > 0 {
+			f = f.With("not compared", "%s, which follow other sources", checks.Shortened(strings.Join(cluster.Nodes(others), ", ")))
+		}
 	}
 	return []checks.Finding{f}
 }
