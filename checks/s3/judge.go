@@ -22,7 +22,8 @@ const (
 	// skewWarn is a tenth of that: no healthy clock is so far off.
 	skewWarn = 90 * time.Second
 
-	skewed = "RequestTimeTooSkewed"
+	skewed   = "RequestTimeTooSkewed"
+	mismatch = "SignatureDoesNotMatch"
 )
 
 func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
@@ -176,7 +177,9 @@ func (r reached) fault(a address) (fault string, fix checks.Remedy) {
 		return fmt.Sprintf("it responds with HTTP %d", a.Status), checks.RunHere("curl -sS " + r.Target.Ask.Endpoint + "/     # then check the object storage, and the proxy in front of it").Repeatable()
 	case c == peer.Contact{}, c.State == peer.Open:
 		return "", nil
-	case c.State == peer.Refused, !c.Reached():
+	case c.State == peer.Refused:
+		return "it " + c.String(), checks.Advise("start the object storage, or the proxy in front of it, or correct the port of endpoint in the configuration")
+	case !c.Reached():
 		host, port, _ := net.SplitHostPort(a.Address)
 		return "it " + c.String(), checks.RunHere("nc -vz " + host + " " + port + "     # then allow it in the firewalls in between").Repeatable()
 	}
@@ -194,6 +197,9 @@ func (r reached) untrusted(c peer.Certificate) (fault string, fix checks.Remedy)
 	case peer.OtherName:
 		fault += ", only for " + cmp.Or(strings.Join(c.Names, ", "), c.Subject)
 		fix = checks.Advise("use a name from the certificate as the endpoint, or issue a certificate for " + r.host())
+		if r.validWithoutBucket(c) {
+			fix = checks.Run("path_style: true     # in the configuration: the certificate is valid for the endpoint, but not with this bucket's name before it")
+		}
 	case peer.UntrustedCA:
 		fault += "; it was issued by " + c.Issuer
 		if r.NoCA != "" {
@@ -204,6 +210,14 @@ func (r reached) untrusted(c peer.Certificate) (fault string, fix checks.Remedy)
 		return "", nil
 	}
 	return fault, fix
+}
+
+// validWithoutBucket says whether the bucket's name is what the certificate lacks: it has no wildcard,
+// or the name has dots, which no wildcard covers.
+func (r reached) validWithoutBucket(c peer.Certificate) bool {
+	base, virtual := strings.CutPrefix(r.host(), r.Target.Ask.Bucket+".")
+	_, domain, _ := strings.Cut(base, ".")
+	return virtual && !r.Target.Ask.PathStyle && (slices.Contains(c.Names, base) || slices.Contains(c.Names, "*."+domain))
 }
 
 // timed says whether a request from the same vantage was rejected for its time, or

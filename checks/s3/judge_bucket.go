@@ -3,6 +3,7 @@ package s3
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -16,13 +17,17 @@ var ofRound = []*checks.Check{region, credentials, bucket, lifecycle, operations
 
 // badKeys are the codes by which servers reject the keys themselves.
 var badKeys = map[string]string{
-	"InvalidAccessKeyId":    "the access key is unknown",
-	"InvalidAccessKey":      "the access key is unknown",
-	"SignatureDoesNotMatch": "the secret key does not match the access key",
-	"InvalidToken":          "the keys are not valid here",
-	"ExpiredToken":          "the keys have expired",
-	"AccountProblem":        "the account is blocked",
+	"InvalidAccessKeyId": "the access key is unknown",
+	"InvalidAccessKey":   "the access key is unknown",
+	mismatch:             "the secret key does not match the access key",
+	"InvalidToken":       "the keys are not valid here",
+	"ExpiredToken":       "the keys have expired",
+	"AccountProblem":     blocked,
+	"UserSuspended":      blocked,                                           // Ceph's
+	"InvalidTokenId":     "the keys are temporary ones, which need a token", // MinIO's
 }
+
+const blocked = "the account is blocked"
 
 // otherRegion are the codes by which servers say that the region is wrong.
 var otherRegion = []string{
@@ -40,7 +45,7 @@ type trial struct {
 // and the others depend on it.
 func (t trial) judge() []checks.Finding {
 	at := t.Target.Name
-	if len(t.Steps) > 0 && (!t.Steps[0].admitted() || t.stranger() != "") {
+	if len(t.Steps) > 0 && (!t.Steps[0].admitted() || t.stranger() != "" || t.forbidden()) {
 		return t.judgeRefusal()
 	}
 	if len(t.Steps) > 0 {
@@ -93,15 +98,23 @@ func (r round) stranger() string {
 	if len(r.Steps) == 0 {
 		return ""
 	}
-	first := r.Steps[0]
-	same := func(s step) bool { return s.refused() && s.Code == first.Code && s.Status == first.Status }
-	switch tried := cluster.Those(r.Steps, func(s step) bool { return s.Name != stepHead }); { // a HEAD has no words
-	case first.Alien && !first.failed():
-		return first.Error
-	case len(tried) > 1 && len(cluster.Those(tried, same)) == len(tried):
+	if first := r.Steps[0]; first.Alien && !first.failed() || r.alike() && !r.forbidden() {
 		return first.Error
 	}
 	return ""
+}
+
+// alike says that every request was refused in the same words.
+func (r round) alike() bool {
+	tried := cluster.Those(r.Steps, func(s step) bool { return s.Name != stepHead }) // a HEAD has no words
+	return len(tried) > 1 && !slices.ContainsFunc(tried, func(s step) bool {
+		return !s.refused() || s.Code != tried[0].Code || s.Status != tried[0].Status
+	})
+}
+
+// forbidden says that an object storage lets these keys do nothing, by a code that is not known here.
+func (r round) forbidden() bool {
+	return r.alike() && r.Steps[0].Code != "" && r.Steps[0].Status == http.StatusForbidden
 }
 
 // proves says that the server processed the request, and so had accepted its
@@ -135,13 +148,14 @@ func (t trial) judgeRefusal() []checks.Finding {
 // value if the reason is not known.
 func (t trial) cause(first step) checks.Finding {
 	b, at := t.Target.Ask, t.Target.Name
-	why := badKeys[first.Code]
 	switch {
-	case why != "":
-		return credentials.Fail(t, at, "the object storage rejects the keys: %s", why).Saw("%s", first.Error).
-			Wanted("the keys in %s and %s are accepted", b.AccessKey, b.SecretKey).
-			Fix(checks.Advise(fmt.Sprintf("# put valid keys into %s and %s, then", b.AccessKey, b.SecretKey)).
-				Then(checks.RunHere(fmt.Sprintf("aws --endpoint-url %s s3 ls s3://%s", b.Endpoint, b.Bucket))))
+	case t.PortDropped:
+		return credentials.Fail(t, at, "the keys are right, but a proxy in front of the object storage drops the port from the Host header, which is signed").
+			Saw("%s; accepted when signed without the port", first.Error).Wanted("the Host header is handed on as it is").
+			Fix(checks.Advise("# on the proxy in front of " + t.Target.Address + ", if it is nginx: in place of the line with $host").
+				Then(checks.Run("proxy_set_header Host $http_host;")))
+	case badKeys[first.Code] != "", t.forbidden():
+		return t.rejectedKeys(first)
 	case slices.Contains(otherRegion, first.Code) && first.Region != "":
 		f := region.Fail(t, at, "the bucket is in region %s, not in %s", first.Region, cmp.Or(b.Region, "us-east-1")).
 			Saw("%s", cmp.Or(b.Region, "no region configured")).Wanted("%s", first.Region)
@@ -153,6 +167,20 @@ func (t trial) cause(first step) checks.Finding {
 		return t.failing([]step{first})
 	}
 	return checks.Finding{}
+}
+
+func (t trial) rejectedKeys(first step) checks.Finding {
+	b, why := t.Target.Ask, badKeys[first.Code]
+	fix := checks.Advise(fmt.Sprintf("# put valid keys into %s and %s, then", b.AccessKey, b.SecretKey))
+	if why == blocked || why == "" {
+		fix = checks.Advise("# enable the account on the object storage, or use the keys of another one, then")
+	}
+	fix = fix.Then(checks.RunHere(fmt.Sprintf("aws --endpoint-url %s s3 ls s3://%s", b.Endpoint, b.Bucket)))
+	if first.Code == mismatch {
+		fix = fix.Then(checks.Advise("# if the keys are right, a proxy changes the request; nginx needs: proxy_set_header Host $http_host;"))
+	}
+	return credentials.Fail(t, t.Target.Name, "the object storage rejects the keys: %s", cmp.Or(why, "it forbids every request")).
+		Saw("%s", first.Error).Wanted("the keys in %s and %s are accepted", b.AccessKey, b.SecretKey).Fix(fix)
 }
 
 func (r round) step(name string) (step, bool) {
@@ -191,7 +219,7 @@ func (t trial) judgeBucket() checks.Finding {
 func (t trial) failing(failed []step) checks.Finding {
 	return bucket.Fail(t, t.Target.Name, "the object storage fails: %s", failed[0].Error).
 		Saw("%s", said(failed)).Wanted("every request is carried out").
-		Fix(checks.Advise("look at the disks and servers of the object storage: too few of them may be running, or it is still starting")).
+		Fix(checks.Advise("look at the disks and servers of the object storage: too few of them may be running, or it is still starting; SeaweedFS also fails like this when a bucket is over its quota")).
 		Needing(endpoint.On(t.Target.Address)).Stops()
 }
 
@@ -291,7 +319,7 @@ func (t trial) judgePermissions() checks.Finding {
 		f = permissions.Unknown(t, at, "could not be tested: %s", strings.Join(a.unseen, ", ")).Needing(operations.On(at))
 	case len(t.Left) > 0:
 		clean := "carbonio-check s3bench clean -c carbonio-check.yaml"
-		if t.Versioned {
+		if t.Versioned || t.Versioning != "" {
 			clean += "     # once s3:DeleteObjectVersion is allowed on " + arn + "/*"
 		}
 		f = permissions.Warn(t, at, "objects written by this run could not be removed").Needing(consistency.On(at)).Fix(checks.Run(clean))

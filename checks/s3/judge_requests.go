@@ -88,7 +88,7 @@ func (t trial) allowing() checks.Remedy {
 
 // quick are the classes of Amazon S3 from which objects can be read at once
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/storage-class-intro.html).
-var quick = []string{"STANDARD", "STANDARD_IA", "ONEZONE_IA", "INTELLIGENT_TIERING", "GLACIER_IR", "REDUCED_REDUNDANCY"}
+var quick = []string{"STANDARD", "STANDARD_IA", "ONEZONE_IA", "GLACIER_IR", "REDUCED_REDUNDANCY"}
 
 // archives are those from which an object must be restored before it can be read.
 var archives = []string{"GLACIER", "DEEP_ARCHIVE"}
@@ -117,7 +117,7 @@ func (t trial) judgeLifecycle() checks.Finding {
 	case len(risks) > 0:
 		return lifecycle.Warn(t, at, "some of the mail may be affected: %s", strings.Join(risks, "; ")).
 			Saw("%s", strings.Join(all, "\n")).Wanted("no rule deletes or archives mail").
-			Fix(t.withoutRules(false, "     # unless no mail is among these objects"))
+			Fix(t.tiers().Then(t.withoutRules(false, "     # unless no mail is among these objects")))
 	case slices.Contains(t.Unread, propertyLifecycle):
 		return lifecycle.Skip(t, at, "the lifecycle rules of the bucket could not be read with these keys")
 	case !t.Steps[0].ok() && !slices.ContainsFunc(t.Steps, step.ok):
@@ -126,6 +126,19 @@ func (t trial) judgeLifecycle() checks.Finding {
 		return lifecycle.Pass(t.Proof().Part(), at, "the lifecycle rules do not affect mail: %s", strings.Join(harmless, "; "))
 	}
 	return lifecycle.Pass(t.Proof().Part(), at, "no lifecycle rule is enabled")
+}
+
+// tiers shows, where a rule moves objects to INTELLIGENT_TIERING, whether the bucket has the optional
+// tiers from which they must be restored
+// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/restoring-objects.html).
+func (t trial) tiers() checks.Remedy {
+	for _, r := range t.Rules {
+		if slices.ContainsFunc(r.Moves, func(m store.Move) bool { return m.Class == "INTELLIGENT_TIERING" }) {
+			return checks.Run("aws --endpoint-url " + t.Target.Ask.Endpoint + " s3api list-bucket-intelligent-tiering-configurations --bucket " + t.Target.Ask.Bucket).
+				Then(checks.Advise("# INTELLIGENT_TIERING is harmless if this lists no archive tier; otherwise:"))
+		}
+	}
+	return nil
 }
 
 // A harm is what a rule does to the objects that it is for.
@@ -173,7 +186,7 @@ func objectsOf(r store.Rule) string {
 	case r.Prefix != "":
 		return "all objects below " + r.Prefix
 	case r.Limited:
-		return "objects of certain tags or sizes"
+		return "the objects that its filter selects"
 	}
 	return "all objects"
 }

@@ -64,6 +64,8 @@ type round struct {
 	Rules      []store.Rule `json:"rules,omitempty"`  // of the lifecycle
 	Unread     []string     `json:"unread,omitempty"` // properties that could not be read
 	Left       []string     `json:"left,omitempty"`   // objects of ours that could not be removed
+	// PortDropped: the signature was rejected, and one for the host without its port accepted.
+	PortDropped bool `json:"port_dropped,omitempty"`
 }
 
 // The properties of a bucket.
@@ -106,7 +108,7 @@ func (s step) denied() bool {
 
 // failed says that the server could not do what it would otherwise do.
 func (s step) failed() bool {
-	return s.Status >= http.StatusInternalServerError && s.Status != http.StatusNotImplemented && !s.Throttled && !s.Full
+	return store.ServerFault(s.Status, s.Code) && !s.Throttled && !s.Full
 }
 
 // wordless says that only a status was the answer, as to a HEAD: a server that is
@@ -209,6 +211,7 @@ func observeBucket(ctx context.Context, host checks.Host, t bucketTarget) (round
 	if s.mayWrite(ctx) {
 		s.Left = s.cleaned(ctx, s.write)
 	}
+	s.PortDropped = s.Steps[0].Code == mismatch && acceptedWithoutPort(ctx, host, t.Ask)
 	return s.round, s.ended(ctx)
 }
 

@@ -67,7 +67,17 @@ func (e *Error) Throttled() bool {
 
 // Failed: the server says that it could not do what it would otherwise do.
 func (e *Error) Failed() bool {
-	return e.Status >= http.StatusInternalServerError && e.Status != http.StatusNotImplemented && !e.Throttled() && !e.Full()
+	return ServerFault(e.Status, e.Code) && !e.Throttled() && !e.Full()
+}
+
+// ServerFault says whether an answer blames the server. What fails after the status was sent has
+// 200, and the error in the body
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_CompleteMultipartUpload.html).
+func ServerFault(status int, code string) bool {
+	if status == http.StatusOK {
+		return code == "InternalError" || code == "ServiceUnavailable"
+	}
+	return status >= http.StatusInternalServerError && status != http.StatusNotImplemented
 }
 
 // Full: there is no room, or none that we may use.
@@ -102,6 +112,8 @@ func (e *Error) Meaning() string {
 		return "ExpiredToken"
 	case strings.HasPrefix(said, "AccessDenied Forbidden: Object quota is reached"), strings.HasPrefix(said, "AccessDenied Forbidden: Bucket size quota is reached"):
 		return "QuotaExceeded"
+	case strings.HasPrefix(said, "InvalidAccessKeyId Your account is disabled"): // MinIO's
+		return "AccountProblem"
 	case said == "InvalidRequest Bad request: Date is too old":
 		return "RequestTimeTooSkewed"
 	}
