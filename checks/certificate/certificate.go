@@ -50,7 +50,7 @@ var (
 var format = &checks.Check{
 	ID:      "certificate.pem",
 	Title:   "Certificates and keys are in PEM format",
-	Why:     "Carbonio's services and zmcertmgr read PEM only. A file in another format, or one that an editor began with a byte order mark, is refused, or its first certificate is overlooked.",
+	Why:     "Carbonio's services and zmcertmgr read PEM only, by OpenSSL. It refuses a file in another format, and one that mail or an editor has changed: blank lines, indentation, UTF-16.",
 	Manual:  "file commercial.crt commercial.key commercial_ca.crt\nopenssl x509 -noout -subject -in commercial.crt",
 	Remedy:  checks.RunHere("openssl x509 -inform der -in commercial.cer -out commercial.crt"),
 	Sources: []platform.Source{platform.Certificates, platform.ScenarioHA.On("certificates in PEM format")},
@@ -59,8 +59,8 @@ var format = &checks.Check{
 
 var key = &checks.Check{
 	ID:     "certificate.key",
-	Title:  "Each private key belongs to its certificate, and has no passphrase",
-	Why:    "A service whose key does not match its certificate, or whose key waits for a passphrase, does not start.",
+	Title:  "Each private key belongs to its certificate, and its service can read it",
+	Why:    "A service does not start if its key does not match its certificate, waits for a passphrase, or is for root only: nginx and slapd run as zextras.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
 	Remedy: checks.RunHere("openssl x509 -noout -pubkey -in commercial.crt | openssl sha256     # find the key that gives the same:\n" +
 		"openssl pkey -pubout -in commercial.key | openssl sha256"),

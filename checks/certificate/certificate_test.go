@@ -207,9 +207,10 @@ func TestFilesToDeploy(t *testing.T) {
 		"PFX": {with(func(s *set) {
 			s.crt = opensslOK(t, "", "pkcs12", "-export", "-in", file("p.crt", s.crt), "-inkey", file("p.key", s.key), "-passout", "pass:x")
 		}), "fail pem, unknown key, unknown chain, unknown names, unknown expiry, unknown strength"},
-		"BOM":       {with(func(s *set) { s.crt = "\xef\xbb\xbf" + s.crt }), "fail pem, unknown key, unknown chain, unknown names, unknown expiry, unknown strength"},
-		"exchanged": {set{good.key, good.crt, good.chain}, "fail pem, fail pem, unknown key, unknown chain, unknown names, unknown expiry, unknown strength"},
-		"empty":     {set{}, "fail pem, fail pem, fail pem, unknown key, unknown chain, unknown names, unknown expiry, unknown strength"},
+		"BOM":            {with(func(s *set) { s.crt, s.key = "\ufeff"+s.crt, "\ufeff"+s.key }), ""},
+		"chain with BOM": {with(func(s *set) { s.chain = "\ufeff" + s.chain }), "fail pem"},
+		"exchanged":      {set{good.key, good.crt, good.chain}, "fail pem, fail pem, unknown key, unknown chain, unknown names, unknown expiry, unknown strength"},
+		"empty":          {set{}, "fail pem, fail pem, fail pem, unknown key, unknown chain, unknown names, unknown expiry, unknown strength"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			found := findings(t, tt.files)
@@ -223,7 +224,7 @@ func TestFilesToDeploy(t *testing.T) {
 			}
 			assert.ElementsMatch(t, strings.Split(tt.want, ", "), append(got, make([]string, max(0, 1-len(got)))...), checkstest.Render(found))
 			assert.NotContains(t, checkstest.Render(found), "PRIVATE")
-			if slices.Contains([]string{"DER", "key in DER", "chain in DER", "BOM", "encrypted key", "encrypted, as of old"}, name) {
+			if slices.Contains([]string{"DER", "key in DER", "chain in DER", "chain with BOM", "PFX", "encrypted key", "encrypted, as of old"}, name) {
 				require.NotRegexp(t, `fail certificate\.(pem|key)`, checkstest.Render(findings(t, pasted(t, found, tt.files))))
 			}
 			if !strings.Contains(tt.want, "pem") {

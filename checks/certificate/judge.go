@@ -1,6 +1,7 @@
 package certificate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,6 +75,8 @@ func judgeFiles(scope checks.Scope, s deployed, signers map[string]bool) []check
 			out = append(out, c.Unknown(s, name, "%s cannot be read", name))
 		case c == expiry && p.Use == authority:
 			out = append(out, judgeAuthority(scope, s, dated{*b.Leaf, name, p.Use, s.At}, signers[b.Leaf.Subject]))
+		case c == expiry && b.Detour != nil && b.Leaf.Ending != "":
+			out = append(out, judgeExpiry(scope, s, dated{*b.Leaf, name, p.Use, s.At}).Needing(chain.On(name)))
 		case c == expiry:
 			out = append(out, judgeExpiry(scope, s, dated{*b.Leaf, name, p.Use, s.At}))
 		case c == strength:
@@ -89,56 +92,21 @@ func judgeFiles(scope checks.Scope, s deployed, signers map[string]bool) []check
 	return out
 }
 
-// judgeFormats judges each file of a certificate.
-func judgeFormats(s deployed, b bundle) []checks.Finding {
-	name, p := s.Target.Name, s.Target.Ask
-	out := []checks.Finding{judgeFormat(s, name, b.Certificate, "certificate", "x509")}
-	if b.Unread != "" && out[0].Status == checks.Pass {
-		out[0] = format.Unknown(s, name, "a certificate in %s cannot be read: %s", name, b.Unread)
-	}
-	if p.Key != "" && b.Key != "" {
-		out = append(out, judgeFormat(s, p.Key, b.Key, "private key", "pkey"))
-	}
-	if p.Chain != "" {
-		out = append(out, judgeFormat(s, p.Chain, b.Chain, "certificate", "x509"))
-	}
-	return out
-}
-
-// judgeFormat judges a file that should hold something, which the tool of openssl converts.
-func judgeFormat(s deployed, name string, f form, what, tool string) checks.Finding {
-	switch f {
-	case missing:
-		return format.Fail(s, name, "%s does not exist", name).Fix(checks.RunHere("ls -l "+name).Repeatable(), name)
-	case empty:
-		return format.Fail(s, name, "%s is empty", name).Fix(checks.RunHere("ls -l "+name).Repeatable(), name)
-	case otherPEM:
-		return format.Fail(s, name, "%s holds no %s", name, what).Fix(checks.RunHere("grep BEGIN "+name).Repeatable(), name)
-	case marked:
-		return format.Fail(s, name, "%s begins with a byte order mark, so its first %s is overlooked", name, what).
-			Fix(checks.RunHere(`sed -i '1s/^\xEF\xBB\xBF//' `+name), name)
-	case asDER:
-		return format.Fail(s, name, "%s is in DER format", name).Wanted("PEM").
-			Fix(checks.RunHere(fmt.Sprintf("openssl %s -inform der -in %s -out %[2]s.pem && mv %[2]s.pem %[2]s", tool, name)), name)
-	case asPKCS12:
-		return format.Fail(s, name, "%s is in PKCS #12 format", name).Wanted("PEM").
-			Fix(checks.RunHere(fmt.Sprintf("openssl pkcs12 -in %s -clcerts -nokeys -out commercial.crt\nopenssl pkcs12 -in %[1]s -cacerts -nokeys -out commercial_ca.crt\nopenssl pkcs12 -in %[1]s -nocerts -nodes -out commercial.key", name)), name)
-	case noPEM:
-		return format.Fail(s, name, "%s is not in PEM format", name).Fix(checks.RunHere("file "+name).Repeatable(), name)
-	}
-	return format.Pass(s, name, "%s is in PEM format", name)
-}
-
 func judgeKey(s deployed, b bundle) checks.Finding {
 	name, file := s.Target.Name, s.Target.Ask.Key
 	switch {
 	case file == "":
 		return key.Skip(s, name, "no private key is given for %s", name)
+	case b.Barrier != nil && (b.Owner == 1 || b.NoKey.Code == checks.Denied):
+		return judgeBarrier(s, *b.Barrier)
 	case b.NoKey != checks.Unseen{}:
 		return key.Unknown(s, name, "the private key could not be seen: %s", b.NoKey)
 	case b.Key == encrypted:
 		return key.Fail(s, name, "the private key %s has a passphrase", file).
-			Fix(checks.RunHere(fmt.Sprintf("openssl pkey -in %s -out %[1]s.open && mv %[1]s.open %[1]s     # asks for the passphrase", file)), file)
+			Fix(checks.RunHere(converted(file, privateKind, "openssl pkey -in")), file)
+	case b.Key == unread:
+		return key.Unknown(s, name, "the private key %s is damaged, or of a type that carbonio-check cannot read", file).
+			Fix(checks.RunHere("openssl pkey -check -noout -in "+file).Repeatable(), file)
 	case b.Key != asPEM:
 		return key.Unknown(s, name, "the private key %s cannot be read", file).Needing(format.On(file))
 	case b.Owner == 1:
@@ -151,6 +119,21 @@ func judgeKey(s deployed, b bundle) checks.Finding {
 		Fix(checks.RunHere(fmt.Sprintf("openssl x509 -noout -pubkey -in %s | openssl sha256     # find the key that gives the same:\nopenssl pkey -pubout -in %s | openssl sha256", name, file)).Repeatable(), name, file)
 }
 
+// judgeBarrier judges a file that its reader may not read. One that is to be deployed may yet be
+// copied to where it can.
+func judgeBarrier(s deployed, b barrier) checks.Finding {
+	name, u := s.Target.Name, s.Target.Ask.Use
+	f := key.Fail(s, name, "the user zextras cannot read %s, so %s does not start again", b.File, readers[u])
+	if u == deployment {
+		f = key.Warn(s, name, "the user zextras cannot read %s, so %s cannot deploy it from there", b.File, readers[u])
+	}
+	f = f.Saw("%s", fmt.Sprintf("%s %s %s", b.Mode, b.Owner, b.At))
+	if b.Mode.IsDir() && !strings.HasPrefix(b.At, "/opt/zextras/") {
+		return f.Fix(checks.Advise("# copy the files to a folder that the user zextras may enter"))
+	}
+	return f.Fix(checks.RunHere("chown zextras:zextras "+b.At+" && chmod u+rX "+b.At), b.At)
+}
+
 func judgeChain(s deployed, b bundle) checks.Finding {
 	name, p := s.Target.Name, s.Target.Ask
 	sent := name
@@ -160,8 +143,11 @@ func judgeChain(s deployed, b bundle) checks.Finding {
 	switch {
 	case p.Use == deployment && p.Chain == "":
 		return chain.Skip(s, name, "no chain is given for %s", name)
-	case b.Leaf.Untrusted != "" && p.Chain != "" && b.Chain != asPEM:
+	case b.Leaf.Untrusted != "" && p.Chain != "" && (b.Chain != asPEM || b.OfChain.Unread != ""):
 		return chain.Unknown(s, name, "the chain %s cannot be read", p.Chain).Needing(format.On(p.Chain))
+	case b.Detour != nil:
+		return chain.Fail(s, name, "%s has a cross-signed certificate before the root of the same name: OpenSSL takes the first, and zmcertmgr refuses the chain", sent).
+			Saw("%s, signed by %s", b.Detour.Subject, b.Detour.Issuer).Fix(checks.RunHere(without(sent, b.Detour.Tail)), sent, b.Detour.Tail)
 	case b.Leaf.Untrusted != "" && b.NoCA && internal(b.Leaf.Issuer):
 		return chain.Unknown(s, name, "the certificate of Carbonio's own CA cannot be read").Needing(format.On(ownCA))
 	case b.Leaf.Untrusted != "" && b.Missing != "":
@@ -219,6 +205,9 @@ func (c dated) String() string {
 	if c.use == authority {
 		return "Carbonio's own CA"
 	}
+	if c.Ending != "" && c.at.After(c.Until) {
+		return "the CA " + c.Ending + " in the chain of " + c.name
+	}
 	return "the certificate of " + c.name
 }
 
@@ -238,7 +227,7 @@ func judgeEnd(scope checks.Scope, b checks.Basis, c dated) checks.Finding {
 	case c.at.After(c.Until):
 		f = expiry.Fail(b, c.name, "%s expired on %s", c, date)
 	case c.at.Before(c.From):
-		f = expiry.Fail(b, c.name, "%s is not valid before %s", c, day(c.From)).With("issuer", "%s", c.Issuer)
+		f = expiry.Fail(b, c.name, "%s is not valid before %s", c, checks.Amount(c.Begin(c.at))).With("issuer", "%s", c.Issuer)
 		return f.Needing(checks.ClockOf(f.Vantage)).Fix(checks.RunHere("date -u     # if the clock is right, the certificate is for later").Repeatable())
 	case left < min(failDays.In(scope), c.Life/8):
 		f = expiry.Fail(b, c.name, "%s expires in %d days, on %s", c, left, date)
@@ -248,7 +237,7 @@ func judgeEnd(scope checks.Scope, b checks.Basis, c dated) checks.Finding {
 		return expiry.Pass(b, c.name, "%s is valid until %s", c, date)
 	}
 	if c.Until.Before(c.End) {
-		f = f.With("expires first", "a CA of its chain")
+		f = f.With("expires first", "%s", cmp.Or(c.Ending, "a CA of its chain"))
 		if internal(c.Issuer) {
 			f = f.Needing(expiry.On(ownCA))
 		}

@@ -1,25 +1,18 @@
 package certificate
 
 import (
-	"bytes"
 	"context"
 	"crypto"
-	"crypto/ecdsa"
-	"crypto/ed25519"
 	"crypto/rsa"
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
-	"encoding/pem"
-	"errors"
-	"fmt"
-	"io/fs"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/platform/text"
 )
 
 // A pair is what a certificate is for, and the files that belong to it.
@@ -36,6 +29,11 @@ type bundle struct {
 	Certificate form `json:"certificate"`
 	Chain       form `json:"chain,omitempty"`
 	Key         form `json:"key,omitempty"`
+	// What more there is to say of each form.
+	OfCertificate detail   `json:"of_certificate,omitzero"`
+	OfChain       detail   `json:"of_chain,omitzero"`
+	OfKey         detail   `json:"of_key,omitzero"`
+	Barrier       *barrier `json:"barrier,omitempty"`
 	// Unread is why a certificate cannot be read by us, though it is PEM.
 	Unread string `json:"unread,omitempty"`
 	// NoKey is why the key could not be seen, where the certificate was.
@@ -46,8 +44,9 @@ type bundle struct {
 	// Members are the certificate and those that are sent with it.
 	Members []member `json:"members,omitempty"`
 	// Missing is the authority at which the chain breaks off.
-	Missing    string `json:"missing,omitempty"`
-	Disordered bool   `json:"disordered,omitempty"`
+	Missing    string  `json:"missing,omitempty"`
+	Disordered bool    `json:"disordered,omitempty"`
+	Detour     *detour `json:"detour,omitempty"`
 	// NoCA: it is not trusted, and no certificate of Carbonio's own authority could be read.
 	NoCA bool `json:"no_ca,omitempty"`
 }
@@ -70,7 +69,8 @@ func describe(sent []*x509.Certificate, name string, roots *x509.CertPool) *leaf
 		Life: int(c.NotAfter.Sub(c.NotBefore).Hours() / 24), Print: hex.EncodeToString(sum[:]),
 	}
 	const tls = x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment | x509.KeyUsageKeyAgreement
-	if out.Untrusted == "" && c.KeyUsage != 0 && c.KeyUsage&tls == 0 { // OpenSSL looks at it, crypto/x509 does not
+	forOthers := c.KeyUsage != 0 && c.KeyUsage&tls == 0 || len(c.ExtKeyUsage) > 0 && !slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
+	if out.Untrusted == "" && forOthers { // OpenSSL looks at it, crypto/x509 does not
 		out.Untrusted = "its key usage is not that of a server"
 	}
 	if out.Untrusted != "" { // what is sent beside it is no part of a path
@@ -91,60 +91,86 @@ type member struct {
 // maxMembers bounds how many certificates of a file are kept.
 const maxMembers = 20
 
-func observeFiles(_ context.Context, host checks.Host, t target) (bundle, error) {
+func observeFiles(ctx context.Context, host checks.Host, t target) (bundle, error) {
 	var b bundle
-	text, err := read(host, t.Name, &b.Certificate)
+	crt, err := read(host, t.Name)
 	if err != nil {
 		return b, err
 	}
-	found, err := peer.ParseCertificates(text)
-	if err != nil {
-		b.Unread = err.Error()
+	// encoding/pem is the reader of the mesh, and finds the owner of a key wherever it stands.
+	all, _ := peer.ParseCertificates(crt.content)
+	if t.Ask.Use == deployment { // as zmcertmgr does
+		crt.keepFirst()
 	}
-	if b.Certificate == asPEM && len(found) == 0 && err == nil {
-		b.Certificate = otherPEM
+	sent := all
+	if t.Ask.Use != mesh || len(all) == 0 {
+		sent = crt.certificates(0)
 	}
 	if t.Ask.Key != "" {
-		b.observeKey(host, t.Ask.Key, found)
-	}
-	roots := peer.Anchors(host)
-	if t.Ask.Use == directory { // only Carbonio's own nodes connect to it
-		roots, _ = peer.Roots(host)
+		b.observeKey(host, t.Ask.Key, slices.Concat(sent, all[min(len(sent), len(all)):]))
 	}
 	if t.Ask.Chain != "" {
-		if text, err = read(host, t.Ask.Chain, &b.Chain); err != nil {
+		if err := b.observeChain(host, t.Ask, sent); err != nil {
 			return b, err
 		}
-		beside, err := peer.ParseCertificates(text)
-		if b.Chain == asPEM && len(beside) == 0 && err == nil {
-			b.Chain = otherPEM
-		}
-		// zmcertmgr deploys the first certificate of the file with the chain behind it, and
-		// verifies it by the roots of the chain alone.
-		found = append(found[:min(len(found), 1)], beside...)
-		roots = x509.NewCertPool()
-		for _, c := range beside {
-			if peer.SelfSigned(c) {
-				roots.AddCert(c)
-			}
-		}
+	} else if len(sent) > 0 {
+		b.examine(sent, describe(sent, t.Ask.Name, rootsOf(host, t.Ask.Use)))
 	}
-	if len(found) > 0 && b.Certificate == asPEM {
-		b.examine(found, t.Ask.Name, roots)
-	}
-	if b.Leaf != nil && b.Leaf.Untrusted != "" {
+	untrusted := b.Leaf != nil && b.Leaf.Untrusted != ""
+	if untrusted {
 		_, own := peer.Roots(host)
 		b.NoCA = own == 0
 	}
+	if untrusted && t.Ask.Use != deployment && t.Ask.Use != mesh || b.Key == asPEM && b.Owner == 0 {
+		if crt.refuse(crt.overlooked); crt.form != asPEM {
+			b.Leaf = nil
+		}
+	}
+	if readers[t.Ask.Use] != "" {
+		b.Barrier = barrierOf(ctx, host, t.Ask.Key, t.Name, t.Ask.Chain)
+	}
+	b.Certificate, b.Unread, b.OfCertificate = crt.form, crt.Unread, detail{fault: crt.fault, Holds: crt.Holds}
 	return b, nil
 }
 
-// examine describes the certificate that is the first of its chain.
-func (b *bundle) examine(sent []*x509.Certificate, name string, roots *x509.CertPool) {
-	sent = sent[:min(len(sent), maxMembers)]
-	b.Leaf = describe(sent, name, roots)
+// rootsOf are those that the clients of a service know.
+func rootsOf(host checks.Host, u use) *x509.CertPool {
+	if u == directory { // only Carbonio's own nodes connect to it
+		roots, _ := peer.Roots(host)
+		return roots
+	}
+	return peer.Anchors(host)
+}
+
+// observeChain does as zmcertmgr: it verifies the certificate by the chain alone, gives that to
+// keytool, and deploys one behind the other.
+func (b *bundle) observeChain(host checks.Host, p pair, own []*x509.Certificate) error {
+	f, err := read(host, p.Chain)
+	if err != nil {
+		return err
+	}
+	authorities := f.certificates(1)
+	if len(own) > 0 {
+		now := time.Now()
+		way := pathOf(own[0], authorities, now)
+		b.examine(slices.Concat(own, authorities), describe(way, p.Name, way.root(authorities)))
+		if b.Missing != "" || now.After(b.Leaf.Until) && b.Leaf.Ending == way[len(way)-1].Subject.String() {
+			b.Detour = way.detour(authorities)
+			f.refuse(f.overlooked)
+		}
+	}
+	if _, mark := text.Encoding(f.content); mark && f.form == asPEM { // OpenSSL 3 takes it, keytool does not
+		f.form = marked
+	}
+	b.Chain, b.OfChain = f.form, f.detail
+	return nil
+}
+
+// examine describes a certificate and those that are sent with it.
+func (b *bundle) examine(sent []*x509.Certificate, first *leaf) {
+	b.Leaf = first
 	b.Missing, b.Disordered = follow(sent)
-	for _, c := range sent {
+	for _, c := range sent[:min(len(sent), maxMembers)] {
 		m := member{
 			Subject: c.Subject.String(), Key: c.PublicKeyAlgorithm.String(),
 			Signature: c.SignatureAlgorithm.String(), Root: peer.SelfSigned(c),
@@ -156,122 +182,15 @@ func (b *bundle) examine(sent []*x509.Certificate, name string, roots *x509.Cert
 	}
 }
 
-// follow goes from the first certificate to the authority of each. It returns the one
-// that is not there, and whether any is sent before what it signed.
-func follow(sent []*x509.Certificate) (missing string, disordered bool) {
-	at := 0
-	for range sent {
-		if peer.SelfSigned(sent[at]) {
-			break
-		}
-		next := slices.IndexFunc(sent, func(c *x509.Certificate) bool {
-			return bytes.Equal(c.RawSubject, sent[at].RawIssuer) &&
-				(len(c.SubjectKeyId) == 0 || len(sent[at].AuthorityKeyId) == 0 || bytes.Equal(c.SubjectKeyId, sent[at].AuthorityKeyId))
-		})
-		if next < 0 {
-			return sent[at].Issuer.String(), disordered
-		}
-		disordered = disordered || next < at
-		at = next
-	}
-	return "", disordered
-}
-
 // observeKey finds out which certificate a key belongs to.
 func (b *bundle) observeKey(host checks.Host, name string, found []*x509.Certificate) {
-	text, err := read(host, name, &b.Key)
+	f, err := read(host, name)
 	if err != nil {
 		b.NoKey = checks.Why(err)
 		return
 	}
-	if b.Key != asPEM {
-		return
+	if own, ok := f.publicKey().(interface{ Equal(crypto.PublicKey) bool }); ok {
+		b.Owner = 1 + slices.IndexFunc(found, func(c *x509.Certificate) bool { return own.Equal(c.PublicKey) })
 	}
-	var public crypto.PublicKey
-	public, b.Key = publicKey(text)
-	own, ok := public.(interface{ Equal(crypto.PublicKey) bool })
-	if !ok {
-		return
-	}
-	b.Owner = 1 + slices.IndexFunc(found, func(c *x509.Certificate) bool { return own.Equal(c.PublicKey) })
-}
-
-// A form is how a file holds what it holds.
-type form string
-
-const (
-	missing   form = "missing"
-	empty     form = "empty"
-	asPEM     form = "pem"
-	otherPEM  form = "other pem" // PEM of something else
-	marked    form = "marked"    // with a byte order mark
-	asDER     form = "der"
-	asPKCS12  form = "pkcs12"
-	noPEM     form = "unknown"
-	encrypted form = "encrypted" // a key with a passphrase
-	unread    form = "unread"    // a key that we cannot read
-)
-
-// read reads a file that should hold PEM. That it is not there is its form.
-func read(host checks.Host, name string, f *form) (string, error) {
-	text, err := host.ReadFile(name)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		*f = missing
-		return "", nil
-	case errors.Is(err, fs.ErrPermission):
-		return "", fmt.Errorf("%w: only root and zextras can read %s", fs.ErrPermission, name)
-	case err != nil:
-		return "", err
-	}
-	*f = formOf(text)
-	return text, nil
-}
-
-func formOf(text string) form {
-	switch {
-	case strings.TrimSpace(text) == "":
-		return empty
-	case slices.ContainsFunc([]string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}, func(mark string) bool { return strings.HasPrefix(text, mark) }):
-		return marked
-	case strings.Contains(text, "-----BEGIN "):
-		return asPEM
-	case text[0] != 0x30: // an ASN.1 sequence
-		return noPEM
-	case strings.Contains(text[:min(len(text), 9)], "\x02\x01\x03"): // version 3 (RFC 7292, 4)
-		return asPKCS12
-	}
-	return asDER
-}
-
-// publicKey is the public half of a private key in PEM format.
-func publicKey(text string) (crypto.PublicKey, form) {
-	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
-		if !strings.HasSuffix(block.Type, "PRIVATE KEY") {
-			continue // the parameters of an elliptic curve
-		}
-		if strings.HasPrefix(block.Type, "ENCRYPTED") || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED") {
-			return nil, encrypted
-		}
-		for _, parse := range []func([]byte) (any, error){
-			x509.ParsePKCS8PrivateKey,
-			func(der []byte) (any, error) { return x509.ParsePKCS1PrivateKey(der) },
-			func(der []byte) (any, error) { return x509.ParseECPrivateKey(der) },
-		} {
-			private, err := parse(block.Bytes)
-			if err != nil {
-				continue
-			}
-			switch k := private.(type) {
-			case *rsa.PrivateKey:
-				return &k.PublicKey, asPEM
-			case *ecdsa.PrivateKey:
-				return &k.PublicKey, asPEM
-			case ed25519.PrivateKey:
-				return k.Public(), asPEM
-			}
-		}
-		return nil, unread
-	}
-	return nil, otherPEM
+	b.Key, b.OfKey = f.form, f.detail
 }

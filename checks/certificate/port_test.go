@@ -209,7 +209,7 @@ func FuzzFiles(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		host := checks.Host{Files: checkstest.Files(map[string]string{"c": text, "k": text})}
 		b, err := observeFiles(t.Context(), host, target{Name: "/c", Ask: pair{deployment, "/k", "/c", public}})
-		if err == nil && b.Certificate == asPEM && !strings.Contains(text, "BEGIN CERTIFICATE") {
+		if err == nil && b.Certificate == asPEM && !strings.Contains(text, "CERTIFICATE-----") {
 			t.Error("a certificate where there is none")
 		}
 	})

@@ -23,10 +23,18 @@ func request(common, names string) string {
 	return "su - zextras -c 'zmcertmgr createcsr comm -new -subject /CN=" + common + " -subjectAltNames " + names + "'     # and have it signed"
 }
 
+// without takes the certificate out of a file whose base64 ends so.
+func without(name, tail string) string {
+	return converted(name, certificateKind, `awk '{pem = pem $0 "\n"} /^-----END/ {s = pem; gsub(/[ \t\r\n]/, "", s); if (!index(s, "`+tail+`")) printf "%s", pem; pem = ""}'`)
+}
+
 // renewal is how a certificate is renewed, and the words of files in it.
 func (c dated) renewal(scope checks.Scope) (remedy checks.Remedy, words []string) {
 	switch c.use {
 	case deployment:
+		if c.Ending != "" && c.at.Before(c.End) {
+			return checks.Advise("# get the current chain from the CA that issued the certificate"), nil
+		}
 		list := strings.Join(c.Names, ",")
 		return checks.RunHere(request(c.Common, list)), []string{c.Common, list}
 	case authority:

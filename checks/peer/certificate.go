@@ -2,6 +2,7 @@ package peer
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -28,6 +29,8 @@ type Certificate struct {
 	// Common is the subject's common name, which libldap still takes where a
 	// certificate holds no other name.
 	Common string `json:"common,omitempty"`
+	// Ending is the authority of its path that expires before it does.
+	Ending string `json:"ending,omitempty"`
 	// Untrusted is why it is not trusted, whatever the time.
 	Untrusted string `json:"untrusted,omitempty"`
 	// Misnamed says that it is not for the name that was asked for.
@@ -65,19 +68,30 @@ func Examine(chain []*x509.Certificate, name string, roots *x509.CertPool) Certi
 	}
 	c.Names = c.Names[:min(len(c.Names), maxNames)]
 	c.Misnamed = leaf.VerifyHostname(name) != nil
-	c.From, c.Until, c.Untrusted = lasting(chain, roots)
+	chain = chain[:min(len(chain), maxChain)]
+	path, err := lasting(chain, roots)
+	if expired(err) {
+		path, err = undated(chain, roots)
+	}
+	if err != nil {
+		c.From, c.Until = dates(chain)
+		c.Untrusted = err.Error()
+		return c
+	}
+	c.From, c.Until = dates(path)
+	if i := slices.IndexFunc(path, func(p *x509.Certificate) bool { return p.NotAfter.Equal(c.Until) }); i > 0 {
+		c.Ending = path[i].Subject.String()
+	}
 	return c
 }
 
 // maxChain bounds how many certificates of a chain are tried as parts of a path.
 const maxChain = 10
 
-// lasting is when a certificate is valid together with its path to a root, the path
-// that lasts longest. Without one it is why nobody vouches for the certificate at any
-// time, and when all that was presented is valid. An authority has dates of its own,
-// so each moment is tried at which a certificate of the chain begins or ends.
-func lasting(chain []*x509.Certificate, roots *x509.CertPool) (from, until time.Time, untrusted string) {
-	chain = chain[:min(len(chain), maxChain)]
+// lasting is the path from a certificate to a root that lasts longest, or why nobody vouches
+// for it at any time. An authority has dates of its own, so each moment is tried at which a
+// certificate of the chain begins or ends.
+func lasting(chain []*x509.Certificate, roots *x509.CertPool) (best []*x509.Certificate, untrusted error) {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
 	first, last := dates(chain)
 	moments := []time.Time{first.Add(last.Sub(first) / 2)}
@@ -87,21 +101,53 @@ func lasting(chain []*x509.Certificate, roots *x509.CertPool) (from, until time.
 			options.Intermediates.AddCert(c)
 		}
 	}
+	var until time.Time
 	for _, options.CurrentTime = range moments {
 		paths, err := chain[0].Verify(options)
-		if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); err != nil && (!ok || invalid.Reason != x509.Expired || untrusted == "") {
-			untrusted = err.Error()
+		if err != nil && (!expired(err) || untrusted == nil) {
+			untrusted = err
 		}
 		for _, path := range paths {
-			if begin, end := dates(path); end.After(until) {
-				from, until = begin, end
+			if _, end := dates(path); end.After(until) {
+				best, until = path, end
 			}
 		}
 	}
-	if until.IsZero() {
-		return first, last, untrusted
+	if best == nil {
+		return nil, cmp.Or(untrusted, errors.New("it was never valid"))
 	}
-	return from, until, ""
+	return best, nil
+}
+
+func expired(err error) bool {
+	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
+	return ok && invalid.Reason == x509.Expired
+}
+
+// undated is a path whose certificates are never valid all at once: an authority ended before
+// what it signed began. crypto/x509 is given copies without dates, and a moment that suits the root.
+func undated(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
+	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: chain[0].NotBefore}
+	copies, originals := make([]x509.Certificate, len(chain)), map[*x509.Certificate]*x509.Certificate{}
+	for i, c := range chain {
+		copies[i], originals[&copies[i]] = *c, c
+		copies[i].NotBefore, copies[i].NotAfter = time.Time{}, time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)
+		if !SelfSigned(c) {
+			options.Intermediates.AddCert(&copies[i])
+		}
+	}
+	paths, err := copies[0].Verify(options)
+	if invalid, _ := errors.AsType[x509.CertificateInvalidError](err); expired(err) {
+		options.CurrentTime = invalid.Cert.NotAfter
+		paths, err = copies[0].Verify(options)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, c := range paths[0] {
+		paths[0][i] = cmp.Or(originals[c], c)
+	}
+	return paths[0], nil
 }
 
 // dates are those between which all certificates are valid.
@@ -150,13 +196,21 @@ func (c Certificate) Words(at time.Time, name string) string {
 	case Expired:
 		return "expired on " + c.Until.UTC().Format(time.DateOnly)
 	case NotYetValid:
-		return "is not valid before " + c.From.UTC().Format(time.DateOnly)
+		return "is not valid before " + c.Begin(at)
 	case UntrustedCA:
 		return "is not trusted: " + c.Untrusted
 	case OtherName:
 		return "is not for " + name
 	}
 	return ""
+}
+
+// Begin is the day from which the certificate is valid, with the hour where that is near.
+func (c Certificate) Begin(at time.Time) string {
+	if c.From.Sub(at) < 24*time.Hour {
+		return c.From.UTC().Format("2006-01-02 15:04 UTC")
+	}
+	return c.From.UTC().Format(time.DateOnly)
 }
 
 // hungUp says whether the peer closed the connection.
