@@ -44,6 +44,7 @@ func Judge(t *testing.T, m *checks.Module) {
 			findings, clusters := m.Judge(c.Scope, checks.NewRecord(c.Seen))
 			Honest(t, m, findings, clusters)
 			wellSaid(t, findings, c.Seen)
+			harmlessByAnyName(t, m, suite, c, findings)
 			got := Render(findings)
 			slices.Reverse(c.Seen)
 			again, _ := m.Judge(c.Scope, checks.NewRecord(c.Seen))
@@ -63,6 +64,7 @@ func Honest(t *testing.T, m *checks.Module, findings []checks.Finding, clusters 
 		require.True(t, slices.Contains(m.Checks, f.Check), "a finding of %s, which Module.Checks of %s does not have", f.Check.ID, m.Name)
 		require.False(t, f.Defect, f.Message)
 		require.NotEmpty(t, f.Message, f.Check.ID)
+		Harmless(t, f.Check, f.Remedy)
 	}
 	for _, c := range clusters {
 		require.True(t, slices.Contains(m.Checks, c.Check), "the cluster %s is of a check that Module.Checks of %s does not have", c.Service, m.Name)
@@ -133,11 +135,14 @@ func Golden(t T, file, got string) {
 	sameText(t, file, string(want), got)
 }
 
-// Catalogue fails for a module that no suite would take.
+// Catalogue fails for a module that no suite would take, or whose remedies write over what they read.
 func Catalogue(t *testing.T, m *checks.Module) {
 	t.Helper()
 	_, err := checks.Assemble(m)
 	require.NoError(t, err)
+	for _, c := range m.Checks {
+		Harmless(t, c, c.Remedy)
+	}
 }
 
 // Observe does what the runner does, one after the other: targets, looks, and
