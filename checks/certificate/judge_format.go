@@ -110,12 +110,12 @@ var damages = map[damage]struct{ words, script string }{
 
 func judgeDamage(s deployed, p part) checks.Finding {
 	d := damages[p.Damage]
-	f, fix := format.Fail(s, p.name, "OpenSSL cannot read %s: line %s %s", p.name, fmt.Sprint(p.Line), d.words), ""
+	f, fix := format.Fail(s, p.name, "OpenSSL cannot use %s: line %s %s", p.name, fmt.Sprint(p.Line), d.words), ""
 	if d.script != "" {
 		fix = "sed -i -E --follow-symlinks '" + d.script + "' " + p.name
 	}
 	if p.Flaw != (text.Flaw{}) {
-		f = format.Fail(s, p.name, "OpenSSL cannot read %s: it has %s", p.name, p.Flaw.String())
+		f = format.Fail(s, p.name, "OpenSSL cannot use %s: it has %s", p.name, p.Flaw.String())
 		if text.Clean(string(p.Flaw.Char)) != "-" { // one dash stands for several hyphens
 			fix = cmp.Or(p.Flaw.Mend(p.name), fix)
 		}
