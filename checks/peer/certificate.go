@@ -196,7 +196,7 @@ func (c Certificate) Words(at time.Time, name string) string {
 	case Expired:
 		return "expired on " + c.Until.UTC().Format(time.DateOnly)
 	case NotYetValid:
-		return "is not valid before " + c.From.UTC().Format(time.DateOnly)
+		return "is not valid before " + c.Begin(at)
 	case UntrustedCA:
 		return "is not trusted: " + c.Untrusted
 	case OtherName:
