@@ -9,7 +9,7 @@ import (
 )
 
 // syncreplLog shows why a link is down. The lines with the reason begin with slap_client_connect
-// or do_syncrep2; those of do_syncrepl only say that it is tried again.
+// or do_syncrep2; those of do_syncrepl only give a number.
 const syncreplLog = "journalctl -u carbonio-openldap | grep -E 'syncrep|slap_client'"
 
 // whyDown finds out why a server gets no changes, which only its log says.
@@ -51,6 +51,9 @@ const (
 	exports = "/opt/zextras/data/ldap/merge"
 	mainDB  = "/opt/zextras/data/ldap/mdb/db"
 
+	// exportNow has what was written since the first export.
+	exportNow = "su - zextras -c '/opt/zextras/libexec/zmslapcat " + exports + "/now'"
+
 	// union prints every entry of several exports once: the copy that was changed last, and no
 	// placeholder where there is the entry. The order in which they first appear has parents before
 	// their children, as slapadd needs them.
@@ -77,18 +80,18 @@ func (v view) merge(into, exported []*member) (out checks.Remedy) {
 		commands := []string{"cd " + exports}
 		for _, other := range exported {
 			if other != m {
-				commands = append(commands, fmt.Sprintf("scp %s:%s/ldap.bak %[1]s.ldif", other.Name, exports))
+				commands = append(commands, fmt.Sprintf(`ssh -n %s "%s >&2 && cat %s/{now/,}ldap.bak" > %[1]s.ldif`, other.Name, exportNow, exports))
 			}
 		}
 		commands = append(commands,
 			v.slapd(m, "stop"),
-			"su - zextras -c '/opt/zextras/libexec/zmslapcat "+exports+"/now'",
+			exportNow,
 			union+" now/ldap.bak ldap.bak *.ldif > merged && chown zextras: merged",
 			"mv "+mainDB+" "+mainDB+".before-$(date +%s) && install -d -o zextras -g zextras -m 700 "+mainDB,
 			"su - zextras -c '/opt/zextras/libexec/zmslapadd "+exports+"/merged'",
 			v.slapd(m, "start"))
 		out = out.Then(checks.RunOn(m.Name, strings.Join(commands, " &&\n")))
 	}
-	return out.Then(checks.Advise("# read the lines that say \"adding\": an entry that was deleted or renamed on only one server is back, and must be deleted again\n" +
+	return out.Then(checks.Advise("# read the lines that say \"adding\": an entry that was deleted or renamed on only one server, or meanwhile, is back, and must be deleted again\n" +
 		"# once the checks pass, remove " + exports + " and " + mainDB + ".before-* on each server: they hold passwords"))
 }

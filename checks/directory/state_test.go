@@ -42,7 +42,7 @@ func TestEntries(t *testing.T) {
 			f := v.judgeEntries()
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), c.want), "%s %s", f.Status, f.Message)
 			if f.Status == checks.Fail {
-				require.Contains(t, f.Remedy.String(), "scp b:", "what only the poorer one holds is kept")
+				require.Contains(t, f.Remedy.String(), "ssh -n b ", "what only the poorer one holds is kept")
 			}
 		})
 	}
