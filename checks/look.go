@@ -32,6 +32,8 @@ type Look[Ask, Seen any] struct {
 	// Alone asks to be made after everything else, and by itself: the look loads
 	// the machine and the network, and would spoil what others measure.
 	Alone bool
+	// Optional: it only helps to explain what other looks saw. Without it no check is unknown.
+	Optional bool
 	// Repeats: what is seen repeats what was asked, which then is not recorded too.
 	Repeats bool
 	// Common: on a large platform many nodes see the same, which is then decoded once. A judge
@@ -72,6 +74,8 @@ type AnyLook interface {
 	Name() string
 	// Privilege is what of it needs root; empty: nothing.
 	Privilege() string
+	// Needed says whether its checks depend on it.
+	Needed() bool
 	// Plan lists its targets, each ready to be looked at.
 	Plan(Scope, Host) ([]Planned, error)
 	// verify says what is wrong with the look.
@@ -95,6 +99,9 @@ func (l *Look[Ask, Seen]) Name() string { return l.Kind }
 
 // Privilege is what of the look needs root; empty: nothing.
 func (l *Look[Ask, Seen]) Privilege() string { return l.Root }
+
+// Needed says whether the look's checks depend on it.
+func (l *Look[Ask, Seen]) Needed() bool { return !l.Optional }
 
 // Plan lists the look's targets, each ready to be looked at.
 func (l *Look[Ask, Seen]) Plan(scope Scope, host Host) ([]Planned, error) {
@@ -219,34 +226,48 @@ func (l *Look[Ask, Seen]) In(r Record) iter.Seq[Sight[Ask, Seen]] {
 			for n < len(all) && all[n].Vantage == all[0].Vantage {
 				n++
 			}
-			for _, s := range l.from(all[:n], r.shared) {
-				if !yield(s) {
-					return
-				}
+			if !l.from(all[:n], r.shared, yield) {
+				return
 			}
 			all = all[n:]
 		}
 	}
 }
 
-// from are the sights of one vantage, in order.
-func (l *Look[Ask, Seen]) from(all []Observation, known shared) []Sight[Ask, Seen] {
-	var out []Sight[Ask, Seen]
+// from yields the sights of one vantage, in order. A sight is large: only the targets are sorted.
+func (l *Look[Ask, Seen]) from(all []Observation, known shared, yield func(Sight[Ask, Seen]) bool) bool {
+	type target struct {
+		node, name, address string
+		sight               int
+	}
+	count := len(all)
+	for i := range all {
+		count += all[i].Alike.Count()
+	}
+	sights, targets := make([]Sight[Ask, Seen], len(all)), make([]target, 0, count)
 	for i := range all {
 		o := &all[i]
-		s := l.sight(o, known)
-		s.Vantage, s.At, s.Took, s.from = o.Vantage, o.At, o.Took, o
-		s.Target.Name, s.Target.Node, s.Target.Address = o.Target.Name, o.Target.Node, o.Target.Address
-		out = append(out, s)
+		sights[i] = l.sight(o, known)
+		sights[i].Vantage, sights[i].At, sights[i].Took = o.Vantage, o.At, o.Took
+		targets = append(targets, target{o.Target.Node, o.Target.Name, o.Target.Address, i})
 		for name, address := range o.Alike.Each() {
-			s.Target.Name, s.Target.Node, s.Target.Address = name, name, address
-			out = append(out, s)
+			targets = append(targets, target{name, name, address, i})
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Sight[Ask, Seen]) int {
-		return cmp.Or(cmp.Compare(a.Target.Node, b.Target.Node), cmp.Compare(a.Target.Name, b.Target.Name), cmp.Compare(a.Target.Address, b.Target.Address))
+	slices.SortFunc(targets, func(a, b target) int {
+		if c := strings.Compare(a.node, b.node); c != 0 {
+			return c
+		}
+		return cmp.Or(strings.Compare(a.name, b.name), strings.Compare(a.address, b.address), a.sight-b.sight)
 	})
-	return out
+	for _, t := range targets {
+		s := &sights[t.sight]
+		s.Target.Node, s.Target.Name, s.Target.Address = t.node, t.name, t.address
+		if !yield(*s) {
+			return false
+		}
+	}
+	return true
 }
 
 // sight decodes an observation. What cannot be decoded was not seen.
@@ -308,12 +329,8 @@ type Origin struct {
 	Took    time.Duration
 	got     bool
 	unseen  Unseen
-	from    *Observation // one for all nodes of which a vantage saw the same
 	first   *Observation // the first of any vantage of which the same was asked and seen
 }
-
-// Alike is equal for the nodes of which a vantage saw the same.
-func (o Origin) Alike() any { return o.from }
 
 // Unseen is why nothing, or not all, was seen; the zero value when all was.
 func (o Origin) Unseen() Unseen { return o.unseen }

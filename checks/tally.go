@@ -26,6 +26,7 @@ type statement struct {
 	check                   *Check
 	status                  Status
 	target, message, remedy string
+	whole                   Need
 }
 
 // merged is a finding of several nodes.
@@ -52,7 +53,7 @@ func (t *Tally) Add(findings ...Finding) {
 			listed = t.passes
 		}
 		switch {
-		case t.every, f.Nodes > 0: // of many nodes it is the only one already
+		case t.every, f.Sums, f.Nodes > 0: // of many nodes it is the only one already
 		case listed[f.Check] < Listed:
 			listed[f.Check]++
 		default:
@@ -67,13 +68,14 @@ func (t *Tally) Add(findings ...Finding) {
 	}
 }
 
-// Again adds to the passes that are counted those of one more target from the same vantage, and says whether
-// all that was found is such passes: anything else is of one target only.
-func (t *Tally) Again(found []Finding) bool {
-	if len(found) == 0 || slices.ContainsFunc(found, func(f Finding) bool { return f.Status != Pass || t.counted[f.Check] == nil }) {
+// Count adds passes without the cost of their findings, and says whether it did: not while they are
+// listed, and not of what was not seen whole.
+func (t *Tally) Count(c *Check, p Proof, passes int, measured ...Measurement) bool {
+	byNode := t.counted[c]
+	if byNode == nil || !p.whole {
 		return false
 	}
-	t.Add(found...)
+	count(byNode, p.vantage, &Finding{Check: c, Passes: passes, At: p.at, Took: p.took, Measurements: measured})
 	return true
 }
 
@@ -83,7 +85,7 @@ func (t *Tally) fold(c *Check, passes bool) {
 		t.counted[c] = map[string]*Finding{}
 	}
 	t.findings = slices.DeleteFunc(t.findings, func(f Finding) bool {
-		same := f.Check == c && (f.Status == Pass) == passes
+		same := f.Check == c && !f.Sums && (f.Status == Pass) == passes
 		if same {
 			t.sum(f.Vantage, &f)
 		}
@@ -92,7 +94,7 @@ func (t *Tally) fold(c *Check, passes bool) {
 }
 
 func stated(f *Finding) statement {
-	return statement{f.Check, f.Status, f.Target, f.Message.String(), f.Remedy.String()}
+	return statement{f.Check, f.Status, f.Target, f.Message.String(), f.Remedy.String(), f.Whole}
 }
 
 // sum adds a finding of a vantage to those that are alike.
@@ -101,10 +103,11 @@ func (t *Tally) sum(vantage string, f *Finding) {
 		count(t.counted[f.Check], vantage, f)
 		return
 	}
-	same := t.merged[stated(f)]
+	said := stated(f)
+	same := t.merged[said]
 	if same == nil {
 		same = &merged{Finding: *f}
-		t.merged[stated(f)], t.said = same, append(t.said, same)
+		t.merged[said], t.said = same, append(t.said, same)
 	}
 	if len(f.Needs) < len(same.Needs) { // what explains one of them only explains none
 		same.Needs = f.Needs

@@ -13,35 +13,91 @@ import (
 type causes struct {
 	findings []checks.Finding
 	failures map[checks.Need][]int // by what they are of
+	sums     map[int]int           // that are reported, by their parts
 }
 
 // explain names for every failure, and for everything unseen, the root cause that
 // explains it. A consequence is a skip; but what has stopped stays a failure, and
-// is never folded away.
-func explain(findings []checks.Finding) {
-	c := causes{findings, map[checks.Need][]int{}}
+// is never folded away. A sum that explains nothing is left out.
+func explain(findings []checks.Finding, waivers []checks.Waiver) []checks.Finding {
+	c := causes{findings, map[checks.Need][]int{}, map[int]int{}}
+	parts := c.parts(waivers)
 	for i, f := range findings {
-		if f.Status == checks.Fail {
-			n := f.Check.On(f.Target)
-			c.failures[n] = append(c.failures[n], i)
+		if !f.Sums {
+			c.note(i)
 		}
 	}
 	roots := c.roots()
 	for c.forget(roots) {
 		roots = c.roots()
 	}
+	reported := map[checks.Need]bool{}
+	for sum, own := range parts {
+		reported[findings[sum].Check.On(findings[sum].Target)] = c.sumUp(sum, own, roots)
+	}
+	roots = c.roots()
+	for i := range c.sums { // a drawing of the platform still shows which edges fail, and how
+		findings[i] = findings[i].With(string(findings[i].Status), "%s", findings[i].Message)
+	}
 	for i, root := range roots {
 		if _, explained := roots[root]; !explained { // of a ring one is left standing
 			findings[i] = consequence(findings[i], findings[root])
 		}
 	}
+	return slices.DeleteFunc(findings, func(f checks.Finding) bool { return f.Sums && !reported[f.Check.On(f.Target)] })
+}
+
+// note lets a finding explain others, if it is a failure.
+func (c causes) note(i int) {
+	if f := &c.findings[i]; f.Status == checks.Fail {
+		n := f.Check.On(f.Target)
+		c.failures[n] = append(c.failures[n], i)
+	}
+}
+
+// parts are those of each sum, but for what is worse than it, and for what a waiver names: that
+// is judged by itself. The waiver of a sum covers the parts that are of its check.
+func (c causes) parts(waivers []checks.Waiver) map[int][]int {
+	sums, out := map[checks.Need]int{}, map[int][]int{}
+	for i, f := range c.findings {
+		if f.Sums {
+			sums[f.Check.On(f.Target)] = i
+		}
+	}
+	for i, f := range c.findings {
+		at, found := sums[f.Whole]
+		if !found || f.Waived != nil || slices.ContainsFunc(waivers, func(w checks.Waiver) bool { return w.For(f) }) {
+			continue
+		}
+		sum := &c.findings[at]
+		if (sum.Status == checks.Fail || f.Status == sum.Status) && (sum.Waived == nil || sum.Check == f.Check) {
+			c.findings[i].Waived, out[at] = sum.Waived, append(out[at], i)
+		}
+	}
+	return out
+}
+
+// sumUp makes a sum the cause of the parts that nothing else explains, and says whether it did:
+// one of them must be as bad as it is.
+func (c causes) sumUp(sum int, parts []int, roots map[int]int) bool {
+	parts = slices.DeleteFunc(parts, func(i int) bool { _, explained := roots[i]; return explained })
+	if !slices.ContainsFunc(parts, func(i int) bool { return c.findings[i].Status == c.findings[sum].Status }) {
+		return false
+	}
+	for _, i := range parts {
+		c.sums[i] = sum
+	}
+	if c.findings[sum].Waived == nil {
+		c.note(sum)
+	}
+	return true
 }
 
 // roots are what explains the findings that something explains.
 func (c causes) roots() map[int]int {
 	roots := map[int]int{}
 	for i, f := range c.findings {
-		if f.Status != checks.Fail && f.Status != checks.Unknown {
+		if _, part := c.sums[i]; !part && f.Status != checks.Fail && f.Status != checks.Unknown {
 			continue
 		}
 		if root, ok := c.root(i); ok {
@@ -90,6 +146,9 @@ func (c causes) root(i int) (int, bool) {
 
 // direct is the failure that explains a finding by itself.
 func (c causes) direct(i int) (int, bool) {
+	if sum, part := c.sums[i]; part {
+		return sum, true
+	}
 	f := c.findings[i]
 	needs := f.Needs
 	for _, n := range f.Check.Needs {

@@ -39,8 +39,7 @@ func Judge(suite checks.Suite, record Record) Judgement {
 		j.module(m, answers[i])
 	}
 	warnings := j.waive()
-	explain(j.findings)
-	j.findings = append(j.findings, warnings...)
+	j.findings = append(explain(j.findings, checks.Waivers.In(record.Scope)), warnings...)
 	sorted := inOrder(suite, j.findings)
 	out := Judgement{Findings: sorted, Clusters: j.clusters, Coverage: coverage(suite, record, sorted)}
 	out.Verdict = verdict(out, record)
@@ -211,8 +210,8 @@ func (j *judging) check(m *checks.Module, c *checks.Check, said []*checks.Findin
 		if tooOld(f.Vantage) {
 			continue
 		}
-		spoke[f.Vantage] = true
-		if f.Vantage == "" {
+		spoke[f.Vantage] = spoke[f.Vantage] || !f.Sums // a sum speaks for its parts only
+		if f.Vantage == "" && !f.Sums {
 			passed = passed && f.Status == checks.Pass
 		}
 		if reasons[f.Vantage] == "" {
@@ -264,7 +263,7 @@ func judgedFrom(c *checks.Check, o *checks.Observation) bool {
 	if kind == KindPlan {
 		kind = o.Target.Name
 	}
-	return slices.ContainsFunc(c.Looks, func(l checks.AnyLook) bool { return l.Name() == kind })
+	return slices.ContainsFunc(c.Looks, func(l checks.AnyLook) bool { return l.Name() == kind && l.Needed() })
 }
 
 // blind says whether none of the looks that a check is judged from saw anything
@@ -331,7 +330,7 @@ func (j *judging) silence(m *checks.Module, c *checks.Check, v checks.Vantage) c
 func (j *judging) planned(m *checks.Module, c *checks.Check, v checks.Vantage) bool {
 	return !slices.ContainsFunc(c.Looks, func(l checks.AnyLook) bool {
 		_, asked := j.record.nodes[v.Node].Planned[m.Name+"."+l.Name()]
-		return !asked
+		return !asked && l.Needed()
 	})
 }
 

@@ -14,25 +14,18 @@ import (
 )
 
 func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
-	owners, heard, alone := newOwners(seen), newListeners(seen), map[string]bool{}
-	out, all := scope.Tally(), newGrid(scope, heard)
+	heard, alone, out := newListeners(seen), map[string]bool{}, scope.Tally()
+	v := &view{diagnosis: diagnose(newGrid(scope, heard), seen), owners: newOwners(seen), out: out}
 	for vantage, own := range seen.Each() { // there are as many sights as pairs of nodes: no more are kept than one has
-		v := all.view(vantage, own)
+		v.moveTo(vantage, own)
 		out.Add(v.judgeAlone()...)
 		out.Add(v.judgeInterface()...)
-		pinged, probed := map[likeness][]checks.Finding{}, map[likeness][]checks.Finding{} // of the first that are alike
-		for _, p := range v.peers {
-			if alike := v.alike(p.Target.Node); !out.Again(pinged[alike]) {
-				pinged[alike] = owners.explain(p.Target.Node, p.Target.Address, p.judge())
-				out.Add(pinged[alike]...)
-			}
+		for i := range v.peers {
+			v.judgePeer(&v.peers[i])
 		}
 		out.Add(v.judgeUnfollowed()...)
 		for _, s := range v.ports {
-			if alike := v.alike(s.Target.Node); !out.Again(probed[alike]) {
-				probed[alike] = owners.explain(s.Target.Node, s.Target.Address, v.judgePorts(s))
-				out.Add(probed[alike]...)
-			}
+			v.judgePorts(s)
 		}
 		out.Add(judgeServices(scope, v.Vantage, own)...)
 		alone[vantage] = v.alone
@@ -51,75 +44,79 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 			}
 		}
 	}
-	return findings, nil
+	return append(findings, v.findings()...), nil
 }
 
 // A grid is the platform, as each vantage needs to know it.
 type grid struct {
 	scope     checks.Scope
-	known     map[string]machine
-	installed bool  // Carbonio is, on some node
-	last      *view // whose lists are used again
+	machines  []*machine
+	known     map[string]*machine
+	installed bool // Carbonio is, on some node
+	results   func(checks.Sight[ports, []outcome]) results
 }
 
 // A machine is all that is known of a node, whoever looks at it.
 type machine struct {
 	platform.Node
+	index int // in the topology
 	own   checks.Vantage
 	heard *listener
-	kind  string // is equal for machines that differ in name and address only
 }
 
+// outsider is the index of what is not in the topology.
+const outsider = -1
+
 func newGrid(scope checks.Scope, heard map[string]*listener) *grid {
-	g := &grid{scope: scope, known: map[string]machine{}}
-	for _, n := range scope.Topology.Nodes {
-		g.known[n.Name] = machine{Node: n}
+	g := &grid{scope: scope, known: map[string]*machine{}, results: checks.Derived(probes, tabulate)}
+	for i, n := range scope.Topology.Nodes {
+		g.machines = append(g.machines, &machine{Node: n, index: i, heard: heard[n.Name]})
+		g.known[n.Name] = g.machines[i]
 	}
 	for _, v := range scope.Vantages {
-		g.known[v.Node] = machine{Node: g.known[v.Node].Node, own: v, heard: heard[v.Node]}
+		g.machine(v.Node).own = v
 		g.installed = g.installed || v.Phase == checks.Health
-	}
-	for name, m := range g.known {
-		m.kind = m.nameless()
-		g.known[name] = m
 	}
 	return g
 }
 
-// nameless is the whole machine but for its name and address.
-func (m machine) nameless() string {
-	m.Name, m.Address, m.own.Node = "", netip.Addr{}, ""
-	return fmt.Sprintf("%#v", m)
+func (g *grid) machine(name string) *machine {
+	if m := g.known[name]; m != nil {
+		return m
+	}
+	return &machine{Node: platform.Node{Name: name}, index: outsider}
 }
 
-// joining is [checks.Scope.Joining].
-func (g *grid) joining(node string) bool {
-	return g.installed && g.known[node].own.Phase == checks.Preinstall
+// origin is an address of the node, and where it is from.
+func (m *machine) origin(address string) string {
+	if m.AddressFrom != "" {
+		return address + " (" + m.AddressFrom + ")"
+	}
+	return address
 }
 
 // A view is what a vantage sees, and what it needs to see.
 type view struct {
 	checks.Vantage
-	*grid
-	own    platform.Node
+	*diagnosis
+	owners owners
+	out    *checks.Tally
+	own    *machine
 	peers  []neighbour
 	ports  []checks.Sight[ports, []outcome]
-	probed map[string]int // the place in ports, by node
-	pinged map[string]int // in peers
-	ends   map[socket]end // of the ports of the node that is judged
-	alone  bool           // it reaches nobody
-	narrow int            // the MTU of its own interface, where it is too small for several nodes
+	probed map[string]int  // the place in ports, by node
+	pinged map[string]int  // in peers
+	edges  []platform.Edge // to the node that was judged last
+	alone  bool            // it reaches nobody
+	narrow int             // the MTU of its own interface, where it is too small for several nodes
 }
 
-func (g *grid) view(vantage string, seen checks.Record) *view {
-	v := &view{
-		Vantage: g.scope.Vantage(vantage), grid: g, own: g.scope.Node(vantage),
-		probed: map[string]int{}, pinged: map[string]int{}, ends: map[socket]end{},
+// moveTo makes it the view of another vantage, in the same memory.
+func (v *view) moveTo(vantage string, seen checks.Record) {
+	*v = view{
+		Vantage: v.scope.Vantage(vantage), diagnosis: v.diagnosis, owners: v.owners, out: v.out, own: v.machine(v.scope.Node(vantage).Name),
+		peers: v.peers[:0], ports: v.ports[:0], probed: make(map[string]int, len(v.ports)), pinged: make(map[string]int, len(v.peers)),
 	}
-	if g.last != nil {
-		v.peers, v.ports = g.last.peers[:0], g.last.ports[:0]
-	}
-	g.last = v
 	for s := range nodes.In(seen) {
 		n, _ := s.Got()
 		v.pinged[s.Target.Node] = len(v.peers)
@@ -129,25 +126,11 @@ func (g *grid) view(vantage string, seen checks.Record) *view {
 		v.probed[s.Target.Node] = len(v.ports)
 		v.ports = append(v.ports, s)
 	}
-	return v
 }
 
-// A likeness is equal for nodes of which a vantage saw the same, and which differ in name and
-// address only: if one passes, so do the others.
-type likeness struct {
-	pinged, probed any
-	kind           string
-}
-
-func (v *view) alike(node string) likeness {
-	l := likeness{kind: v.known[node].kind}
-	if i, ok := v.pinged[node]; ok {
-		l.pinged = v.peers[i].Alike()
-	}
-	if i, ok := v.probed[node]; ok {
-		l.probed = v.ports[i].Alike()
-	}
-	return l
+// report adds the finding on some probes of a node at an address, with what may explain it.
+func (v *view) report(f checks.Finding, node, address string, probes probeSet) {
+	v.out.Add(v.attribute(v.owners.explain(node, address, f), v.own, v.machine(node), probes))
 }
 
 // A sign is what shows that a node is alive.
@@ -210,16 +193,13 @@ func newOwners(seen checks.Record) owners {
 
 // explain adds to what was found at an address that the node does not have that the nodes
 // disagree about it.
-func (o owners) explain(node, address string, found []checks.Finding) []checks.Finding {
+func (o owners) explain(node, address string, found checks.Finding) checks.Finding {
 	own, looked := o[node]
 	at, err := netip.ParseAddr(address)
 	if !looked || err != nil || own.holder(at).Name != "" {
 		return found
 	}
-	for i, f := range found {
-		found[i] = f.Needing(checks.AgreeOf(node))
-	}
-	return found
+	return found.Needing(checks.AgreeOf(node))
 }
 
 // strangeState is said of a state that nothing of ours writes.

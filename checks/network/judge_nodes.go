@@ -54,7 +54,7 @@ func (v *view) judgeAlone() []checks.Finding {
 	f := ping.Fail(checks.Together(silent...), v.Node, "%s reaches none of the %d other nodes: look at this node first", v.Node, len(others)).
 		Saw("no response from %s", strings.Join(cluster.Nodes(silent), ", ")).Wanted("a response from any of them").
 		Fix(checks.RunHere("ip -br addr; ip route\nnft list ruleset").Repeatable())
-	return []checks.Finding{f}
+	return []checks.Finding{v.attributeAlone(f, v.own)}
 }
 
 // judgeInterface is what is said of a vantage whose own interface takes only small packets:
@@ -78,24 +78,40 @@ func (p neighbour) narrowed() bool {
 	return m != nil && !m.BlackHole && !m.Hop.IsValid() && m.Bytes < leastMTU.In(p.from.scope) && m.Bytes < p.Target.Ask.MTU
 }
 
-// judge judges the node, as far as this vantage sees it.
-func (p neighbour) judge() []checks.Finding {
+// judgePeer judges a node, as far as this vantage sees it.
+func (v *view) judgePeer(p *neighbour) {
+	report := func(f checks.Finding, probes probeSet) { v.report(f, p.Target.Node, p.Target.Address, probes) }
 	if p.Target.Address == "" {
-		return []checks.Finding{
-			ping.WithoutAddress(p, p.name, p.name).With("address", "none"),
-			route.Skip(p, p.name, "no address of %s is known", p.name),
-			mtu.Skip(p, p.name, "no address of %s is known", p.name),
-		}
+		report(ping.WithoutAddress(p, p.name, p.name).With("address", "none"), 0)
+		report(route.Skip(p, p.name, "no address of %s is known", p.name), 0)
+		report(mtu.Skip(p, p.name, "no address of %s is known", p.name), 0)
+		return
 	}
-	responds := p.measured(p.judgePing()).With("address", "%s", p.address())
-	size := p.judgeMTU()
-	if p.from.narrow > 0 && p.narrowed() {
-		size = mtu.Skip(p, p.name, "the interface of %s itself carries only %d bytes", p.Vantage, p.from.narrow)
+	if !p.prompt() || !v.out.Count(ping, p.Proof(), 1, checks.Measurement{Metric: loss}, checks.Measurement{Metric: rtt, Value: p.Echo.Min.Seconds()}) {
+		probes := anyPing | everyPing | allPorts.when(!p.pinged())
+		report(p.measured(p.judgePing()).With("address", "%s", v.machine(p.name).origin(p.Target.Address)), probes)
 	}
-	if p.unfollowed() {
-		return []checks.Finding{responds, size}
+	if !p.unfollowed() {
+		report(p.judgePath(), anyPing)
 	}
-	return []checks.Finding{responds, p.judgePath(), size}
+	switch {
+	case v.narrow > 0 && p.narrowed():
+		report(mtu.Skip(p, p.name, "the interface of %s itself carries only %d bytes", p.Vantage, v.narrow), 0)
+	case !p.fullSize() || !v.out.Count(mtu, p.Proof(), 1):
+		report(p.judgeMTU(), 0)
+	}
+}
+
+// prompt says whether the node responds to every ping, and in time. The best of them counts: one
+// may have waited for ARP, or for us.
+func (p neighbour) prompt() bool {
+	limit := time.Duration(pingRTT.In(p.from.scope))
+	return p.pinged() && p.Echo.Received >= p.Echo.Sent && (limit <= 0 || p.Echo.Min <= limit)
+}
+
+// fullSize says whether packets of the size that is wanted reach the node.
+func (p neighbour) fullSize() bool {
+	return p.MTU != nil && !p.MTU.BlackHole && p.MTU.Bytes >= leastMTU.In(p.from.scope)
 }
 
 // unfollowed says whether there is nothing to say of the path: the node responds, and nobody asked.
@@ -107,14 +123,6 @@ func (v *view) judgeUnfollowed() []checks.Finding {
 		return nil
 	}
 	return []checks.Finding{route.Skip(checks.From(v.Node), v.Node, "every node responds; --trace follows the paths anyway")}
-}
-
-// address is where the node was looked for, and where that address is from.
-func (p neighbour) address() string {
-	if from := p.from.known[p.name].AddressFrom; from != "" {
-		return p.Target.Address + " (" + from + ")"
-	}
-	return p.Target.Address
 }
 
 // unseen is the finding about a part of the look that was not seen: for the
@@ -157,7 +165,7 @@ func (p neighbour) judgePing() checks.Finding {
 	case e.Received < e.Sent:
 		return ping.Warn(p, name, "%s does not respond to every ping", name).
 			Saw("%s", p.from.lost(*e)).Wanted("a response to every ping").Fix(p.measure())
-	case limit > 0 && e.Min > limit: // the best of them: one may have waited for ARP, or for us
+	case !p.prompt():
 		return ping.Warn(p, name, "the round trip to %s takes long", name).
 			Saw("%s", roundTrip(*e)).Wanted("at most %s (policy)", ms(limit)).Fix(p.measure())
 	default:
@@ -173,13 +181,17 @@ func (p neighbour) judgeSilence() checks.Finding {
 		how = fmt.Sprintf("its port %s responds", p.alive().port)
 	}
 	lost := p.from.lost(*p.Echo)
-	switch {
+	switch stop := echoStop(*p.Echo, p.from.own.Address, p.from.machine(p.name).Address); {
+	case stop.own() && p.alive().any():
+		f = ping.Warn(p, p.name, "this node's own kernel does not send pings to %s, though %s", p.name, how).Fix(stop.mend(p.Target.Address))
+	case stop.own():
+		f = ping.Fail(p, p.name, "this node's own kernel sends nothing to %s: %s", p.name, p.Echo.Stop).Fix(stop.mend(p.Target.Address))
 	case p.alive().any() && p.Echo.Stop != "":
 		f = ping.Warn(p, p.name, "ping to %s is rejected: %s according to %s, though %s", p.name, p.Echo.Stop, p.from.who(p.Echo.By), how).
 			Fix(p.from.advise(p.Echo.By, "# let ICMP through to "+p.Target.Address+": ping, tracepath and path MTU discovery need it"))
 	case p.alive().any():
 		f = ping.Warn(p, p.name, "%s blocks ping: no response, though %s", p.name, how).
-			Fix(checks.RunOn(p.name, "sysctl -w net.ipv4.icmp_echo_ignore_all=0   # and let ICMP through its firewall: ping, tracepath and path MTU discovery need it"))
+			Fix(checks.RunOn(p.name, allowPing))
 	default:
 		var end checks.Text
 		if p.Path != nil && p.Path.Stop != p.Echo.Stop { // which names the same router
@@ -260,7 +272,7 @@ func (p neighbour) judgeMTU() checks.Finding {
 		return mtu.Fail(p, name, "packets to %s larger than %d bytes are dropped silently", name, m.Bytes).
 			Fix(checks.RunHere(fmt.Sprintf("ip link set dev %s mtu %d   # until every firewall on the path lets ICMP \"fragmentation needed\" through", device, m.Bytes))).
 			Saw("%d bytes get through, larger packets do not, and no router reports it", m.Bytes).Wanted("%s", wanted)
-	case m.Bytes >= want:
+	case p.fullSize():
 		return mtu.Pass(p, name, "packets of %d bytes reach %s", m.Bytes, name)
 	case m.Bytes >= p.Target.Ask.MTU:
 		return mtu.Unknown(p, name, "packets of %d bytes reach %s; larger ones were not tried", m.Bytes, name).Wanted("%s", wanted)

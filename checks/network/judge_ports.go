@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -14,76 +15,88 @@ import (
 // A probed is a port of another node, and how its probe ended.
 type probed struct {
 	checks.Basis
-	end
-	platform.Edge
+	*result
 	*view
-	name   string // "svc1.example.com:8301/tcp"
-	at     string // the address of the node
-	alive  sign
-	listen bool // the TCP port of the same number is open
-	heard  *listener
+	Port  *platform.Port
+	To    *machine
+	name  string // "svc1.example.com:8301/tcp"
+	at    string // the address of the node
+	alive sign
 }
 
 // judgePorts judges every port that a vantage has to reach on a node, by today's
 // matrix. What is said of one port needs no other to have been seen.
-func (v *view) judgePorts(s checks.Sight[ports, []outcome]) []checks.Finding {
-	all, got := s.Got()
-	clear(v.ends)
-	for _, o := range all {
-		for _, at := range o.Ports.sockets() {
-			v.ends[at] = o.end
-		}
+func (v *view) judgePorts(s checks.Sight[ports, []outcome]) {
+	to, results := v.machine(s.Target.Node), v.results(s)
+	if len(v.edges) == 0 || !slices.Equal(v.edges[0].To.Components, to.Components) {
+		v.edges = platform.Between(v.own.Node, to.Node, v.Release)
 	}
-	to := v.known[s.Target.Node]
-	edges, alive := platform.Between(v.own, to.Node, v.Release), v.sign(s.Target.Node)
-	out, need := make([]checks.Finding, 0, len(edges)), checks.PingOf(s.Target.Node)
-	var seen checks.Basis = s.Proof().Part()
-	for _, e := range edges {
-		name := checks.PortOf(e.To.Name, e.Number, e.Port.Protocol).Target()
-		end, was := v.ends[socket{e.Number, e.Port.Protocol}]
+	doubtful := func(e platform.Edge) bool {
+		r := results.of(socket{e.Number, e.Port.Protocol})
+		return r == nil || r.Unseen.Code != "" || v.passes(r, e.Port, to) == ""
+	}
+	if s.Target.Address != "" && !slices.ContainsFunc(v.edges, doubtful) && v.out.Count(port, s.Proof().Part(), len(v.edges)) {
+		return
+	}
+	p := probed{Basis: s.Proof().Part(), view: v, To: to, at: s.Target.Address, alive: v.sign(to.Name)}
+	for _, e := range v.edges {
+		at := socket{e.Number, e.Port.Protocol}
+		p.result, p.Port, p.name = results.of(at), e.Port, checks.PortOf(to.Name, at.number, at.protocol).Target()
 		var f checks.Finding
-		switch {
-		case s.Target.Address == "":
-			f = port.Skip(s, name, "no address of %s is known", e.To.Name)
+		switch _, got := s.Got(); {
+		case p.at == "":
+			f = port.Skip(p.Basis, p.name, "no address of %s is known", to.Name)
 		case !got:
-			f = port.Unseen(s, name).Needing(need)
-		case !was:
-			f = port.Unknown(s, name, "%s was not probed (%s)", name, e.Port.Purpose)
-		case end.Unseen != checks.Unseen{}:
-			f = port.NotSeen(s, name, "%s", end.Unseen).Needing(need)
+			f = port.Unseen(p.Basis, p.name).Needing(checks.PingOf(to.Name))
+		case p.result == nil:
+			f = port.Unknown(p.Basis, p.name, "%s was not probed (%s)", p.name, e.Port.Purpose)
+		case p.Unseen != checks.Unseen{}:
+			f = port.NotSeen(p.Basis, p.name, "%s", p.Unseen).Needing(checks.PingOf(to.Name))
 		default:
-			listens := v.ends[socket{e.Number, tcp}].State == peer.Open
-			f = probed{seen, end, e, v, name, s.Target.Address, alive, listens, to.heard}.judge()
+			f = p.judge()
 		}
-		out = append(out, f)
+		v.report(f, to.Name, p.at, at.probe()|socket{at.number, tcp}.probe().when(p.result != nil && p.masked))
 	}
-	return out
+}
+
+// passes is what is said of a port that is as it should be: a format for its name and its purpose.
+// Of any other it is empty.
+func (v *view) passes(r *result, p *platform.Port, to *machine) string {
+	switch bound := to.heard.binds(r.socket); {
+	case bound && r.Reached() && to.heard.came(r.socket, v.own.Address):
+		return "%s is reachable, as both ends saw (%s)"
+	case bound:
+	case r.State == peer.Open && (r.Greeted || r.protocol == udp):
+		return "%s responds (%s)"
+	case r.State == peer.Open:
+		return "something listens on %s (expected: %s)"
+	case r.State != peer.Refused:
+	case v.installed && to.own.Phase == checks.Preinstall, v.Phase != checks.Health && to.own.Phase != checks.Health:
+		return "%s is reachable; nothing listens there yet (%s)"
+	case p.Last != 0:
+		return "%[1]s is reachable; the sidecars take ports of the range as they need them"
+	case idle[r.number] != "":
+		return "%[1]s is reachable; " + idle[r.number]
+	}
+	return ""
 }
 
 func (p probed) judge() checks.Finding {
 	purpose := p.Port.Purpose
-	switch {
-	case p.heard != nil && p.heard.bound[socket{p.Number, p.Port.Protocol}]:
+	switch passes := p.passes(p.result, p.Port, p.To); {
+	case passes != "":
+		return port.Pass(p.Basis, p.name, passes, p.name, purpose)
+	case p.To.heard.binds(p.socket):
 		return p.judgeHeard()
-	case p.State == peer.Open && (p.Greeted || p.Port.Protocol == udp):
-		return port.Pass(p.Basis, p.name, "%s responds (%s)", p.name, purpose)
-	case p.State == peer.Open:
-		return port.Pass(p.Basis, p.name, "something listens on %s (expected: %s)", p.name, purpose)
-	case greetings[p.Number] != "" && (p.State == peer.Mute || p.State == peer.HungUp || p.State == peer.Stranger || p.State == peer.Broken):
+	case greetings[p.number] != "" && (p.State == peer.Mute || p.State == peer.HungUp || p.State == peer.Stranger || p.State == peer.Broken):
 		return p.judgeStranger()
-	case p.State == peer.Refused && (p.joining(p.To.Name) || p.Phase != checks.Health && p.known[p.To.Name].own.Phase != checks.Health):
-		return port.Pass(p.Basis, p.name, "%s is reachable; nothing listens there yet (%s)", p.name, purpose)
-	case p.State == peer.Refused && p.Port.Last != 0:
-		return port.Pass(p.Basis, p.name, "%s is reachable; the sidecars take ports of the range as they need them", p.name)
-	case p.State == peer.Refused && idle[p.Number] != "":
-		return port.Pass(p.Basis, p.name, "%s is reachable; %s", p.name, idle[p.Number])
 	case p.State == peer.Refused && p.Port.Exporter: // a separate package, which mail does not need
 		return port.Warn(p.Basis, p.name, "nothing listens on %s (%s): it is not monitored", p.name, purpose).Saw("refused").Wanted("open").
-			Fix(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'; systemctl list-units --all '*exporter*'", p.Number)).Repeatable())
+			Fix(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'; systemctl list-units --all '*exporter*'", p.number)).Repeatable())
 	case p.State == peer.Refused:
 		return port.Fail(p.Basis, p.name, "nothing listens on %s (%s)", p.name, purpose).Saw("refused").Wanted("open").
 			Needing(checks.ListenerOf(p.To.Name, *p.Port)...).
-			Fix(checks.RunOn(p.To.Name, fmt.Sprintf("systemctl --failed; ss -ltnup | grep -w %d", p.Number)).Repeatable())
+			Fix(checks.RunOn(p.To.Name, fmt.Sprintf("systemctl --failed; ss -ltnup | grep -w %d", p.number)).Repeatable())
 	}
 	return p.judgeBlocked().Needing(checks.PingOf(p.To.Name))
 }
@@ -96,8 +109,8 @@ func (p probed) judgeStranger() checks.Finding {
 		how = "does not respond as expected"
 	}
 	return port.Warn(p.Basis, p.name, "%s %s (%s)", p.name, how, p.Port.Purpose).
-		Saw("%s", cmp.Or(p.Words, "no greeting")).Wanted("a greeting that begins with %s", greetings[p.Number]).
-		Fix(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'   # what listens, and whether it hangs", p.Number)).Repeatable())
+		Saw("%s", cmp.Or(p.Words, "no greeting")).Wanted("a greeting that begins with %s", greetings[p.number]).
+		Fix(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'   # what listens, and whether it hangs", p.number)).Repeatable())
 }
 
 // judgeBlocked judges a port that is unreachable. A service that listens on UDP need
@@ -107,8 +120,10 @@ func (p probed) judgeBlocked() checks.Finding {
 	quiet := p.State == peer.Silent && p.Port.Protocol == udp
 	lost := search(p.To.Name, p.at)
 	var f checks.Finding
-	switch {
-	case quiet && (p.Phase == checks.Health || p.listen):
+	switch stop := p.end.stop(p.own.Address, p.To.Address); {
+	case stop.own():
+		return port.Fail(p.Basis, p.name, "this node's own kernel sends nothing to %s (%s)", p.name, purpose).Saw("%s", p.Words).Fix(stop.mend(p.at))
+	case quiet && (p.Phase == checks.Health || p.listens):
 		return port.Skip(p.Basis, p.name, "whether the UDP port is open is not known without a response (%s)", purpose)
 	case quiet && !p.alive.any():
 		return port.Unknown(p.Basis, p.name, "no response from %s, nor from anything else on the node", p.name)
@@ -174,13 +189,13 @@ var idle = map[int]string{
 // openFirewall lets this vantage in: on the router that rejects it, or on the
 // target, with the firewall of its system (of ours, if nobody looked from there).
 func (p probed) openFirewall() checks.Remedy {
-	from := cmp.Or(address(p.own), "any")
+	from := cmp.Or(address(p.own.Node), "any")
 	ports, protocol, _ := strings.Cut(p.Port.String(), "/")
 	if p.By.IsValid() && p.By.String() != p.at {
 		return p.advise(p.By, fmt.Sprintf("# let %s through to %s, %s port %s", from, p.at, protocol, ports))
 	}
 	rule := fmt.Sprintf("ufw allow proto %s from %s to any port %s", protocol, from, strings.Replace(ports, "-", ":", 1))
-	if cmp.Or(p.known[p.To.Name].own.OS.Family(), p.OS.Family()) == "rhel" {
+	if cmp.Or(p.To.own.OS.Family(), p.OS.Family()) == "rhel" {
 		rule = fmt.Sprintf("firewall-cmd --permanent --add-port=%s/%s && firewall-cmd --reload", ports, protocol)
 	}
 	return checks.RunOn(p.To.Name, rule)

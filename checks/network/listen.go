@@ -1,7 +1,6 @@
 package network
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -198,15 +197,24 @@ func newListeners(seen checks.Record) map[string]*listener {
 	return out
 }
 
-// judgeHeard judges the probe of a port on which the node listened for this run: nothing
-// about it is left to guess.
+// binds says whether the node listened on a port for this run; one that did not listen is nil.
+func (l *listener) binds(s socket) bool { return l != nil && l.bound[s] }
+
+func (l *listener) came(s socket, from netip.Addr) bool {
+	_, found := slices.BinarySearchFunc(l.from[s], from, netip.Addr.Compare)
+	return found
+}
+
+// missed says whether the answer to a probe was not the node's, from whatever address it came.
+func (l *listener) missed(r result, from netip.Addr) bool {
+	return !l.came(r.socket, from) && (r.State == peer.Refused || len(l.from[r.socket]) == 0)
+}
+
+// judgeHeard judges the probe of a port on which the node listened for this run, and of which the
+// two ends did not see the same.
 func (p probed) judgeHeard() checks.Finding {
-	at := socket{p.Number, p.Port.Protocol}
-	came := slices.Contains(p.heard.from[at], p.own.Address)
 	switch {
-	case came && p.Reached():
-		return port.Pass(p.Basis, p.name, "%s is reachable, as both ends saw (%s)", p.name, p.Port.Purpose)
-	case came:
+	case p.To.heard.came(p.socket, p.own.Address):
 		return port.Fail(p.Basis, p.name, "what is sent to %s arrives, and what it answers is lost (%s)", p.name, p.Port.Purpose).
 			Saw("no response").Wanted("a response").Fix(checks.RunOn(p.To.Name, "ip route get "+p.own.Address.String()+"; nft list ruleset").Repeatable())
 	case p.State == peer.Refused:
@@ -218,8 +226,8 @@ func (p probed) judgeHeard() checks.Finding {
 	case !p.Reached():
 		return p.judgeBlocked().Needing(checks.PingOf(p.To.Name))
 	}
-	p.heard.unheard = append(p.heard.unheard, p.Node)
-	if len(p.heard.from[at]) > 0 {
+	p.To.heard.unheard = append(p.To.heard.unheard, p.Node)
+	if !p.To.heard.missed(*p.result, p.own.Address) {
 		return port.Pass(p.Basis, p.name, "%s is reachable, from another address (%s)", p.name, p.Port.Purpose)
 	}
 	return port.Fail(p.Basis, p.name, "another machine answers in place of %s (%s)", p.name, p.Port.Purpose).
@@ -229,7 +237,7 @@ func (p probed) judgeHeard() checks.Finding {
 // judge says whether the addresses of connections are changed on their way to the node.
 func (l *listener) judge(scope checks.Scope, node string) checks.Finding {
 	var strangers []string
-	for _, at := range slices.SortedStableFunc(maps.Keys(l.from), func(a, b socket) int { return cmp.Or(a.number-b.number, cmp.Compare(a.protocol, b.protocol)) }) {
+	for _, at := range slices.SortedStableFunc(maps.Keys(l.from), socket.compare) {
 		for _, from := range l.from[at] {
 			isNode := slices.ContainsFunc(scope.Topology.Nodes, func(n platform.Node) bool { return n.Address == from })
 			if !isNode && !slices.Contains(strangers, from.String()) {

@@ -42,7 +42,7 @@ var ping = &checks.Check{
 	Manual:  "ping -c3 mbox2.example.com",
 	Remedy:  checks.Run("ip -br addr; ip route; ping -c3 mbox2.example.com   # on both nodes"),
 	Sources: []platform.Source{platform.ScenarioHA.On("ping between all pairs"), platform.Policy.On("the round trip")},
-	Looks:   []checks.AnyLook{nodes},
+	Looks:   []checks.AnyLook{nodes, neighbours},
 	Metrics: []*checks.Metric{rtt, loss},
 }
 
@@ -74,7 +74,7 @@ var port = &checks.Check{
 	Remedy: checks.Run("ufw allow proto tcp from 10.0.0.11 to any port 8301\n" +
 		"firewall-cmd --permanent --add-port=8301/tcp && firewall-cmd --reload   # RHEL"),
 	Sources: []platform.Source{platform.Requirements.On("network"), platform.Cluster},
-	Looks:   []checks.AnyLook{nodes, probes}, // a node whose ports are all silent may be alive
+	Looks:   []checks.AnyLook{nodes, probes, neighbours}, // a node whose ports are all silent may be alive
 }
 
 // Translation is what the nodes listen for.

@@ -95,10 +95,34 @@ func Dialled(ctx context.Context, err error) (Contact, error) {
 		return Contact{State: Unreachable, Words: "no route to host"}, nil
 	case errors.Is(err, syscall.ENETUNREACH):
 		return Contact{State: Unreachable, Words: "network is unreachable"}, nil
+	case notSent(err) != "":
+		return Contact{State: Unreachable, Words: notSent(err)}, nil
 	case timedOut(err), ctx.Err() != nil:
 		return Contact{State: Silent}, nil
 	}
 	return Contact{}, err
+}
+
+// notSent is why our own kernel keeps a packet, by the errors of ip-route(8) and netfilter; empty
+// for any other error. Over IPv6 the same ones mean a missing zone, or a router's refusal.
+func notSent(err error) string {
+	call, ok := errors.AsType[*os.SyscallError](err)
+	op, dialled := errors.AsType[*net.OpError](err)
+	switch {
+	case !ok, dialled && op.Addr != nil && !isIPv4(op.Addr):
+	case call.Syscall == "connect" && errors.Is(err, syscall.EINVAL):
+		return checks.BlackholeRoute
+	case call.Syscall == "connect" && errors.Is(err, syscall.EACCES):
+		return checks.ProhibitRoute
+	case call.Syscall == "write" && errors.Is(err, syscall.EPERM):
+		return checks.OwnFirewall
+	}
+	return ""
+}
+
+func isIPv4(a net.Addr) bool {
+	at, err := netip.ParseAddrPort(a.String())
+	return err == nil && at.Addr().Is4()
 }
 
 // DialEach is the Connect of a [Network] that can only dial: it dials each of the ports.

@@ -55,7 +55,9 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error
 		if ctx.Err() != nil { // what could not be answered in time must not count as lost
 			break
 		}
-		if err := p.request(c); err != nil {
+		if err := p.request(c); errors.Is(err, unix.EPERM) && n == 0 { // of a later one it is a limit of their rate
+			return checks.Echo{Sent: count, Stop: checks.OwnFirewall}, nil
+		} else if err != nil {
 			return p.result(c), err
 		}
 	}

@@ -67,6 +67,8 @@ func noRoute(err error) string {
 		return "host unreachable"
 	case errors.Is(err, fs.ErrPermission): // ip route add prohibit
 		return prohibited
+	case errors.Is(err, unix.EINVAL):
+		return checks.BlackholeRoute
 	}
 	return ""
 }

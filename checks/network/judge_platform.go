@@ -1,0 +1,136 @@
+package network
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"carbonio-check/checks"
+)
+
+// A diagnosis is what follows from all that the nodes saw of each other.
+type diagnosis struct {
+	*grid
+	matrix    matrix
+	pingAsked bool           // else a ping was only a sign of life
+	strangers map[int]string // the hardware address of the other machine, by node
+	groups    []int
+	lossy     int // links
+	causes    []*cause
+	claims    map[edge][]claim // by the two ends
+}
+
+// A cause is a fault as a finding.
+type cause struct {
+	checks.Finding
+	fault
+	parts map[checks.Status]int
+}
+
+// A claim is what a cause explains of one link.
+type claim struct {
+	*cause
+	probes probeSet
+}
+
+// diagnose finds the causes. One node alone cannot tell its own fault from that of another.
+func diagnose(g *grid, seen checks.Record) *diagnosis {
+	d := &diagnosis{grid: g, strangers: map[int]string{}, claims: map[edge][]claim{}}
+	if len(g.scope.Vantages) < 2 {
+		return d
+	}
+	d.fill(seen)
+	d.findStrangers(seen)
+	s := d.matrix.solve()
+	d.groups = s.groups
+	for _, f := range slices.SortedStableFunc(maps.Keys(s.faults), func(a, b fault) int { return cmp.Or(int(a.kind-b.kind), a.node-b.node) }) {
+		edges := s.faults[f]
+		if f.kind == atNode && !d.losesPackets(f.node, edges) {
+			edges = without(edges, everyPing)
+		}
+		if len(edges) == 0 {
+			continue
+		}
+		c := &cause{d.describe(f, edges), f, map[checks.Status]int{}}
+		d.causes = append(d.causes, c)
+		for _, e := range edges {
+			ends := edge{from: e.from, to: e.to}
+			d.claims[ends] = append(d.claims[ends], claim{c, e.probes})
+		}
+	}
+	return d
+}
+
+// fill makes the matrix.
+func (d *diagnosis) fill(seen checks.Record) {
+	d.matrix = newMatrix(len(d.machines))
+	add := func(vantage, node string, shown func(from, to *machine) link) {
+		if from, to := d.known[vantage], d.known[node]; from != nil && to != nil {
+			l := shown(from, to)
+			d.matrix[from.index][to.index].add(l)
+			if l.failed&everyPing != 0 {
+				d.lossy++
+			}
+		}
+	}
+	for s := range nodes.In(seen) {
+		n, _ := s.Got()
+		add(s.Vantage, s.Target.Node, n.link)
+		d.pingAsked = d.pingAsked || s.Target.Ask.Pings > 1 || n.pinged() && n.Echo.Sent > 1
+	}
+	for s := range probes.In(seen) {
+		add(s.Vantage, s.Target.Node, d.results(s).link)
+	}
+	for _, l := range d.matrix.links() {
+		l.discountRefusals()
+	}
+}
+
+// attribute makes the finding on a probe a part of its cause. What remained unknown goes with
+// what failed beside it, and so does everything on a link that is dead.
+func (d *diagnosis) attribute(f checks.Finding, from, to *machine, probes probeSet) checks.Finding {
+	claims := d.claims[edge{from: from.index, to: to.index}]
+	if len(claims) == 0 || f.Status == checks.Pass || f.Status == checks.Skip {
+		return f
+	}
+	i := slices.IndexFunc(claims, func(c claim) bool { return c.probes&probes != 0 })
+	if i < 0 && (f.Status == checks.Unknown || d.matrix[from.index][to.index].dead()) {
+		i = len(claims) - 1
+	}
+	if i < 0 {
+		return f
+	}
+	claims[i].parts[f.Status]++
+	return f.PartOf(claims[i].Finding)
+}
+
+// attributeAlone makes the finding that a node reaches nobody a part of what explains most of that.
+func (d *diagnosis) attributeAlone(f checks.Finding, from *machine) checks.Finding {
+	links, most := map[*cause]int{}, 0
+	for to := range d.machines {
+		for _, c := range d.claims[edge{from: from.index, to: to}] {
+			if links[c.cause]++; links[c.cause] > most {
+				f, most = f.PartOf(c.Finding), links[c.cause]
+			}
+		}
+	}
+	return f
+}
+
+// findings are the causes that say more than one finding does, each as bad as its worst part.
+func (d *diagnosis) findings() []checks.Finding {
+	var out []checks.Finding
+	for _, c := range d.causes {
+		f, bad := c.Finding, c.parts[checks.Fail]+c.parts[checks.Warn]
+		if c.parts[checks.Fail] == 0 {
+			f.Status = checks.Warn
+		}
+		switch {
+		case c.kind == duplicate && bad == 0: // the other machine happened to disturb nothing
+			out = append(out, f)
+		case c.kind == duplicate, bad > 0 && bad+c.parts[checks.Unknown] > 1:
+			out = append(out, f.Summing())
+		}
+	}
+	return out
+}

@@ -1,0 +1,144 @@
+package network
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/runner"
+)
+
+// recorded is what real nodes saw of one fault. Those of six nodes are the artifacts of
+// TestOneFaultOfTheNetworkIsOneCause in fixtures/real.
+func recorded(t *testing.T, name string) []runner.Node {
+	t.Helper()
+	file, err := os.Open("testdata/platforms/" + name + ".json.gz")
+	require.NoError(t, err)
+	defer file.Close()
+	text, err := gzip.NewReader(file)
+	require.NoError(t, err)
+	nodes, err := new(runner.Reader).Read(name, text)
+	require.NoError(t, err)
+	return nodes
+}
+
+func judged(t *testing.T, nodes []runner.Node, settings checks.Settings) []checks.Finding {
+	t.Helper()
+	suite, err := checks.Assemble(Module)
+	require.NoError(t, err)
+	record, err := runner.Merge(nodes)
+	require.NoError(t, err)
+	record.Scope.Settings = settings
+	return runner.Judge(suite, record).Findings
+}
+
+func problems(all []checks.Finding) []checks.Finding {
+	return cluster.Those(all, func(f checks.Finding) bool {
+		return f.Status != checks.Pass && f.Status != checks.Skip && f.Waived == nil
+	})
+}
+
+func TestOneFaultIsOneCause(t *testing.T) {
+	files, err := filepath.Glob("testdata/platforms/*.json.gz")
+	require.NoError(t, err)
+	var all strings.Builder
+	for _, file := range files {
+		name := strings.TrimSuffix(filepath.Base(file), ".json.gz")
+		found := problems(judged(t, recorded(t, name), nil))
+		require.Equal(t, 1, len(found), "%s:\n%s", name, checkstest.Render(found))
+		fmt.Fprintf(&all, "-- %s --\n%s", name, checkstest.Render(found))
+	}
+	checkstest.Golden(t, "testdata/platforms/causes.txt", all.String())
+}
+
+func TestNodeThatIsGone(t *testing.T) {
+	others := cluster.Those(recorded(t, "unplugged"), func(n runner.Node) bool { return n.Name() != "mbox1.example.com" })
+	found := problems(judged(t, others, nil))
+	require.Len(t, found, 1)
+	require.Contains(t, found[0].Remedy.String(), "take it out of the inventory")
+}
+
+func TestEdgesStayAsConsequences(t *testing.T) {
+	edges := cluster.Those(judged(t, recorded(t, "firewalld"), nil), func(f checks.Finding) bool { return f.Target == "svc1.example.com:8300/tcp" })
+	require.Len(t, edges, 5)
+	for _, f := range edges {
+		require.NotEmpty(t, f.Vantage)
+		require.Equal(t, port.On("firewall on svc1.example.com"), *f.Cause)
+		require.Contains(t, f.Evidence["fail"].String(), "a firewall")
+	}
+}
+
+func TestWaiversOfEdgesAndCauses(t *testing.T) {
+	var never, past checks.Date
+	require.NoError(t, errors.Join(never.UnmarshalText([]byte("2999-01-01")), past.UnmarshalText([]byte("2020-01-01"))))
+	waiver := func(target, vantage string, until checks.Date) checks.Settings {
+		return checks.Settings{checks.Waivers.Key: []checks.Waiver{{Check: port.ID, Target: target, Vantage: vantage, Accept: checks.Fail, Until: until}}}
+	}
+	for name, c := range map[string]struct {
+		recording string
+		settings  checks.Settings
+		left      int
+	}{
+		"all edges":     {"firewalld", waiver("svc1.example.com:*", "", never), 0},
+		"some edges":    {"firewalld", waiver("svc1.example.com:8300/tcp", "", never), 1},
+		"the cause":     {"firewalld", waiver("firewall on svc1.example.com", "", never), 0},
+		"the only port": {"port", waiver("svc2.example.com:389/tcp", "", never), 0},
+		"from one node": {"port", waiver("svc2.example.com:389/tcp", "mta1.example.com", never), 1},
+		"expired":       {"port", waiver("svc2.example.com:389/tcp", "", past), 5},
+		"the sender":    {"sender", waiver("", "mta1.example.com", never), 0},
+		"maintenance":   {"unplugged", checks.Settings{checks.Windows.Key: []checks.Window{{Node: "mbox1", Until: never}}}, 0},
+	} {
+		found := problems(judged(t, recorded(t, c.recording), c.settings))
+		require.Equal(t, c.left, len(found), "%s:\n%s", name, checkstest.Render(found))
+	}
+}
+
+// Where nothing fails, only tables that contradict each other are a finding.
+func TestHardwareAddresses(t *testing.T) {
+	const other = "02:00:00:00:00:99"
+	for name, c := range map[string]struct {
+		vantage, addresses string
+		findings           int
+	}{
+		"a cloud has one for all":   {"", `\d`, 0},
+		"a bridge rewrites one":     {"", "5", 0},
+		"proxy ARP":                 {"svc1", "[56]", 0},
+		"one node has another card": {"svc1", "5", 1},
+	} {
+		nodes, entry := recorded(t, "port"), regexp.MustCompile(`[0-9a-f:]{17}( 10\.99\.8\.`+c.addresses+")")
+		for _, n := range nodes {
+			for i, o := range n.Observations {
+				n.Observations[i].Data = bytes.ReplaceAll(o.Data, []byte("silent"), []byte("refused"))
+				if o.Kind == neighbours.Kind && strings.HasPrefix(o.Vantage, c.vantage) {
+					n.Observations[i].Data = entry.ReplaceAll(o.Data, []byte(other+"$1"))
+				}
+			}
+		}
+		require.Len(t, problems(judged(t, nodes, nil)), c.findings, name)
+	}
+}
+
+// Of two nodes that are silent to each other, the one whose probes arrive drops what comes in.
+func TestListeningTellsWhichOfTwoDrops(t *testing.T) {
+	nodes := recorded(t, "drops-one")
+	svc1 := &nodes[0]
+	svc1.Observations = append(svc1.Observations, checks.Observation{
+		Subject: Module.Name, Kind: listeners.Kind, Vantage: svc1.Name(),
+		Data: json.RawMessage(`{"ports":{"udp":[8301]},"from":{"10.99.8.4":{"udp":[8301]}}}`),
+	})
+	found := problems(judged(t, []runner.Node{*svc1, nodes[3]}, nil))
+	require.Len(t, found, 1)
+	require.Equal(t, "firewall on mbox2.example.com", found[0].Target)
+}
