@@ -34,8 +34,8 @@ func lookup(ctx context.Context, resolver *net.Resolver, name string) ([]netip.A
 // A dialer connects to a name server.
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
-// resolver is the system's, but for how long it waits for a lost packet.
-func (dial dialer) resolver() *net.Resolver {
+// resolver is the system's, but for how long it waits for a lost packet or a dead server.
+func (dial dialer) resolver(servers func() []string) *net.Resolver {
 	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		datagrams, ok := conn.(*net.UDPConn)
@@ -44,16 +44,19 @@ func (dial dialer) resolver() *net.Resolver {
 		}
 		// The resolver itself would wait on, though nobody waits for it any more.
 		context.AfterFunc(ctx, func() { _ = datagrams.SetReadDeadline(time.Unix(1, 0)) })
-		return &exchange{UDPConn: datagrams, ctx: ctx}, nil
+		others := func() []string { return slices.DeleteFunc(servers(), func(s string) bool { return s == address }) }
+		return &exchange{UDPConn: datagrams, ctx: ctx, dial: dial, others: others}, nil
 	}}
 }
 
 // An exchange is one query, which is sent again until there is a response.
 type exchange struct {
 	*net.UDPConn
-	ctx   context.Context
-	query []byte
-	until time.Time
+	ctx    context.Context
+	dial   dialer
+	others func() []string // the other name servers
+	query  []byte
+	until  time.Time
 }
 
 func (e *exchange) SetDeadline(t time.Time) error {
@@ -67,7 +70,7 @@ func (e *exchange) Write(query []byte) (int, error) {
 }
 
 func (e *exchange) Read(response []byte) (int, error) {
-	for {
+	for try := 0; ; try++ {
 		next := time.Now().Add(queryAgain)
 		if !e.until.IsZero() && e.until.Before(next) {
 			next = e.until
@@ -85,5 +88,47 @@ func (e *exchange) Read(response []byte) (int, error) {
 		if _, err := e.UDPConn.Write(e.query); err != nil {
 			return 0, err
 		}
+		if others := e.others(); len(others) > 0 {
+			if n := e.askAnother(others[try%len(others)], response); n > 0 {
+				return n, nil
+			}
+		}
 	}
+}
+
+// askAnother is the length of another server's response; 0 without one. That it does not know a
+// name does not count: the first one may be slow, and the only one with the zone.
+func (e *exchange) askAnother(server string, response []byte) int {
+	const header, rcode = 12, 0x0f // RFC 1035 §4.1.1
+	ctx, cancel := context.WithTimeout(e.ctx, queryAgain)
+	defer cancel()
+	conn, err := e.dial(ctx, "udp", server)
+	if err != nil {
+		return 0
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	if _, err := conn.Write(e.query); err != nil {
+		return 0
+	}
+	n, err := conn.Read(response)
+	if err != nil || n < header || response[3]&rcode != 0 {
+		return 0
+	}
+	return n
+}
+
+// nameServers are those that the system asks: resolv.conf(5).
+func nameServers() []string {
+	const most = 3                             // MAXNS
+	text, _ := os.ReadFile("/etc/resolv.conf") // without it there is no other
+	var out []string
+	for line := range strings.Lines(string(text)) {
+		if words := strings.Fields(line); len(words) > 1 && words[0] == "nameserver" && len(out) < most {
+			if _, err := netip.ParseAddr(words[1]); err == nil {
+				out = append(out, net.JoinHostPort(words[1], "53"))
+			}
+		}
+	}
+	return out
 }

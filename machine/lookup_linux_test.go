@@ -31,7 +31,23 @@ func TestLookupLosesPackets(t *testing.T) {
 	t.Cleanup(func() { goleak.VerifyNone(t) })                             // once the name server is closed
 	ctx, cancel := context.WithTimeout(t.Context(), 4500*time.Millisecond) // before a resolver asks again
 	defer cancel()
-	found, err := lookup(ctx, resolving(t, fakedns.Answer{Records: []string{"A 192.0.2.7"}, Lose: 1}).resolver(), "repo.example.com.")
+	found, err := lookup(ctx, resolving(t, fakedns.Answer{Records: []string{"A 192.0.2.7"}, Lose: 1}).resolver(noOthers), "repo.example.com.")
+	require.NoError(t, err)
+	require.Equal(t, []netip.Addr{netip.MustParseAddr("192.0.2.7")}, found)
+}
+
+func noOthers() []string { return nil }
+
+// Nor does a first name server that is dead.
+func TestSlowLookupAsksTheNextServer(t *testing.T) {
+	dead, good := resolving(t, fakedns.Answer{Silent: true}), resolving(t, fakedns.Answer{Records: []string{"A 192.0.2.7"}})
+	both := dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address == "second" {
+			return good(ctx, network, address)
+		}
+		return dead(ctx, network, address)
+	})
+	found, err := lookup(t.Context(), both.resolver(func() []string { return []string{"second"} }), "repo.example.com.")
 	require.NoError(t, err)
 	require.Equal(t, []netip.Addr{netip.MustParseAddr("192.0.2.7")}, found)
 }
@@ -57,7 +73,7 @@ func TestLookupResponses(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := lookup(short(t), resolving(t, c.answer).resolver(), "repo.example.com.")
+			_, err := lookup(short(t), resolving(t, c.answer).resolver(noOthers), "repo.example.com.")
 			c.check(t, err)
 		})
 	}
@@ -67,6 +83,6 @@ func TestLookupResponses(t *testing.T) {
 		require.NoError(t, closed.Close())
 		return (&net.Dialer{}).DialContext(ctx, "udp", closed.LocalAddr().String())
 	}
-	_, err := lookup(short(t), dialer(nobody).resolver(), "repo.example.com.")
+	_, err := lookup(short(t), dialer(nobody).resolver(noOthers), "repo.example.com.")
 	require.ErrorIs(t, err, context.DeadlineExceeded, "nobody listens there")
 }

@@ -24,7 +24,7 @@ type Net struct {
 }
 
 // system is the resolver of this machine.
-var system = dialer((&net.Dialer{}).DialContext).resolver()
+var system = dialer((&net.Dialer{}).DialContext).resolver(nameServers)
 
 // Dial connects. A TCP port may be refused by the machine that was dialled, or
 // by a firewall in its name: errno is the same, the socket's error queue says which.
