@@ -21,12 +21,13 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		out.Add(judgeConfiguration(s))
 	}
 	all := views(scope, seen)
+	names, usual := newCensus(out, all), usualTimes(all)
 	for _, v := range all {
 		for _, r := range v.Members {
-			out.Add(v.judgeResolver(r, time.Duration(resolverTime.In(scope))))
+			out.Add(v.judgeResolver(r, time.Duration(resolverTime.In(scope)), usual[v.way(r)]))
 		}
 		out.Add(v.judgeResolvers())
-		out.Add(v.judgeNames()...)
+		names.judgeNames(v)
 		out.Add(v.judgeExchangers()...)
 		out.Add(v.judgeWebmail())
 		out.Add(v.judgeMailDomain()...)
@@ -38,23 +39,9 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	for s := range sendings.In(seen) {
 		out.Add(judgeSending(s)...)
 	}
+	names.judgeGaps(scope.Topology)
 	out.Add(judgeAcross(scope.Topology, all)...)
 	return out.Findings(), nil
-}
-
-// judgeNames judges what DNS knows of each node.
-func (v view) judgeNames() []checks.Finding {
-	ours := v.ours()
-	out := make([]checks.Finding, 0, 3*len(v.platform.Nodes))
-	for _, n := range v.platform.Nodes {
-		allowed := []string{n.Name}
-		if isPublic(n.Address) {
-			allowed = ours
-		}
-		replies, proof := v.replies("A", n.Name)
-		out = append(out, v.judgeForward(n, replies, proof), v.judgeAgreement(n, replies, proof), v.judgeNodePTR(n, allowed))
-	}
-	return out
 }
 
 // A view is all that one vantage saw of the name service.
@@ -185,7 +172,7 @@ func judgeConfiguration(s checks.Sight[checks.Nothing, resolvConf]) checks.Findi
 	return resolvers.Pass(s, resolvFile, "the system asks %s", strings.Join(conf.Servers, ", "))
 }
 
-func (v view) judgeResolver(r resolver, limit time.Duration) checks.Finding {
+func (v view) judgeResolver(r resolver, limit, usual time.Duration) checks.Finding {
 	name := r.Target.Name
 	switch {
 	case r.responds == cluster.No:
@@ -207,12 +194,45 @@ func (v view) judgeResolver(r resolver, limit time.Duration) checks.Finding {
 	if failures := r.failures(); len(failures) > 0 {
 		text = checks.Say("%s; %s", text, checks.Join(failures, ", "))
 	}
+	if r.Median > limit && r.Median < firstWait && usual <= limit { // all queries leave at once: one busy moment delays them all
+		return resolvers.Pass(r.Proof().Part(), name, "%s responds to most nodes in %s", name, usual).Saw("here %s", text)
+	}
 	if r.Median > limit {
 		return resolvers.Warn(r, name, "%s responds slowly", name).
 			Saw("%s", text).Wanted("at most %s", limit).
 			Fix(checks.RunHere(fmt.Sprintf("ping -c 3 %s; dig %s @%[1]s   # where it is far away, put a nearer resolver first, with netplan or nmcli", name, r.answers[0].Name)).Repeatable())
 	}
 	return resolvers.Pass(r.Proof().Part(), name, "%s responds in %s", name, r.Median).Saw("%s", text)
+}
+
+// way tells a resolver from others: one on loopback is another on each node, unless it only passes
+// the queries on to the same servers.
+func (v view) way(r resolver) string {
+	switch name := r.Target.Name; {
+	case stub(name) && len(v.conf.Upstream) > 0:
+		return name + " to " + strings.Join(v.conf.Upstream, " ")
+	case parse(name).IsLoopback():
+		return name + " on " + v.Vantage
+	}
+	return r.Target.Name
+}
+
+// usualTimes are the times within which each resolver responds to more than half of its nodes.
+func usualTimes(all []view) map[string]time.Duration {
+	times := map[string][]time.Duration{}
+	for _, v := range all {
+		for _, r := range v.Members {
+			if r.useful > 0 {
+				times[v.way(r)] = append(times[v.way(r)], r.Median)
+			}
+		}
+	}
+	out := map[string]time.Duration{}
+	for way, measured := range times {
+		slices.Sort(measured)
+		out[way] = measured[len(measured)/2]
+	}
+	return out
 }
 
 // behind are the servers that systemd-resolved asks, where the system asks it.

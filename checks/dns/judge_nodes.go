@@ -47,6 +47,9 @@ func (v view) judgeForward(n platform.Node, replies []reply, proof checks.Proof)
 		f = forward.Warn(proof, n.Name, "%s %s, which systemd-resolved asks as well", n.Name, v.faults(n, faulty, len(replies), true))
 	}
 	f = wanted(f).Fix(remedy(n, right, bad[0]), n.Name, bad[0].server)
+	if missing && !n.Address.IsValid() { // it may be gone
+		f = f.Needing(checks.LineOf(n.Name))
+	}
 	if !missing && n.AddressFrom == hostsFile { // which of the two is wrong is not known here
 		f = f.Needing(checks.SelfOf(n.Name), checks.LineOf(n.Name)).Fix(compare(n, bad[0].server), n.Name, bad[0].server)
 	}
@@ -190,8 +193,8 @@ func judgeAcross(t platform.Topology, views []view) []checks.Finding {
 		var proofs []checks.Proof
 		distinct := map[string]bool{}
 		for _, v := range views {
-			if v.rightAddress(n) != "" {
-				continue
+			if v.rightAddress(n) != "" { // which is the same for all
+				break
 			}
 			replies, proof := v.replies("A", n.Name)
 			if len(replies) > 0 && v.judgeForward(n, replies, proof).Status == checks.Pass {
@@ -236,8 +239,11 @@ func (v view) judgeExchangers() []checks.Finding {
 }
 
 // judgeNodePTR judges the PTR record of a node. A wrong line in /etc/hosts has no right one.
-func (v view) judgeNodePTR(n platform.Node, allowed []string) checks.Finding {
-	own := v.ownOf(n)
+func (v view) judgeNodePTR(n platform.Node, ours []string) checks.Finding {
+	own, allowed := v.ownOf(n), []string{n.Name}
+	if isPublic(n.Address) {
+		allowed = ours
+	}
 	switch {
 	case !n.Address.IsValid():
 		return reverse.Skip(checks.From(v.Vantage), n.Name, "no address of %s is known", n.Name)

@@ -3,6 +3,7 @@ package hosts
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -49,8 +50,12 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		keep[s.Vantage] = m.keep()
 		out.Add(all.judgeManaged(s))
 	}
+	unknown := all.judgeUnknown(scope.Topology)
 	for _, v := range all.views {
-		out.Add(keeping(keep[v.Vantage], append(v.judge(), v.judgeNodes(all.own)...))...)
+		out.Add(keeping(keep[v.Vantage], append(v.judge(), all.judgeNodes(v, out, unknown)...))...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(unknown)) {
+		out.Add(unknown[name])
 	}
 	out.Add(all.judgeAgreement(scope.Topology)...)
 	return out.Findings(), nil
@@ -134,15 +139,6 @@ func at(l platform.HostsLine) string { return fmt.Sprintf("%s:%d", hostsFile, l.
 // judge judges the file by itself.
 func (v view) judge() []checks.Finding {
 	return slices.Concat(v.judgeSyntax(), []checks.Finding{v.judgeLocalhost(), v.judgeSelf()}, v.judgeDuplicates(), v.judgeIPv6())
-}
-
-// judgeNodes judges what the file says of each node; own are the addresses of those that looked.
-func (v view) judgeNodes(own map[string][]netip.Addr) []checks.Finding {
-	out := make([]checks.Finding, 0, len(v.scope.Topology.Nodes))
-	for _, n := range v.scope.Topology.Nodes {
-		out = append(out, v.judgeNode(n, own[strings.ToLower(n.Name)]))
-	}
-	return out
 }
 
 // keeping has the remedies keep what they change.

@@ -12,7 +12,9 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -94,7 +96,20 @@ func (c crowd) node(i int) runner.Node {
 		}
 		add(o)
 	}
+	add(c.neighbours(i))
 	return out
+}
+
+// neighbours is the ARP table of a node, which those of the demo do not have.
+func (c crowd) neighbours(i int) checks.Observation {
+	hardware := func(node int) string { return fmt.Sprintf("02:00:00:00:%02x:%02x", node/256, node%256) }
+	var others []string
+	for j, n := range c.nodes {
+		if j != i {
+			others = append(others, hardware(j)+" "+n.Address.String())
+		}
+	}
+	return checks.Observation{Subject: "network", Kind: "neighbours", Data: fmt.Appendf(nil, `{"own":[%q],"others":%q}`, hardware(i), strings.Join(others, ", "))}
 }
 
 // among is a document with all nodes in the place of this one, and none in that of the peer.
@@ -188,8 +203,8 @@ func (c crowd) spread(value any, renamed *strings.Replacer) any {
 	return value
 }
 
-// What many nodes saw alike is judged once, and gives the findings that judging each gives:
-// those of the few that saw something else, too.
+// Counting the passes of many nodes gives the findings that listing each gives: those of the few
+// that saw something else, too.
 func TestWhatManySawIsJudgedForEach(t *testing.T) { judgedForEach(t, "a few others") }
 
 // So it is when much is wrong.
@@ -305,6 +320,7 @@ func BenchmarkJudgePlatform(b *testing.B) {
 			}
 			f := newFlags(suite)
 			for b.Loop() {
+				before := processorTime(b)
 				record, err := f.read(nil, files)
 				require.NoError(b, err)
 				record.Scope.Settings = demo.Settings()
@@ -316,9 +332,16 @@ func BenchmarkJudgePlatform(b *testing.B) {
 				b.ReportMetric(float64(r.Summary.Fail+r.Summary.Warn+r.Summary.Unknown), "others")
 				b.ReportMetric(size(b, report.JUnit, r), "MB-junit")
 				b.ReportMetric(size(b, report.JSON, r), "MB-json")
+				b.ReportMetric((processorTime(b) - before).Seconds(), "s-CPU")
 			}
 		})
 	}
+}
+
+func processorTime(b *testing.B) time.Duration {
+	var used syscall.Rusage
+	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
 
 func size(b *testing.B, write func(io.Writer, report.Report) error, r report.Report) float64 {

@@ -1,0 +1,161 @@
+package dns
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/platform"
+)
+
+// A census judges what each vantage was told of each node.
+type census struct {
+	out   *checks.Tally
+	nodes []expected
+	gaps  []*gap
+}
+
+// expected is a node as records spell it. address is empty where a record of it would not be right.
+type expected struct{ name, address string }
+
+func newCensus(out *checks.Tally, all []view) *census {
+	c := &census{out: out}
+	if len(all) == 0 {
+		return c
+	}
+	for _, n := range all[0].platform.Nodes {
+		e, own := expected{name: strings.ToLower(n.Name)}, all[0].ownOf(n)
+		if a := n.Address.String(); n.Address.IsGlobalUnicast() && !isAddress(n.Name) && (len(own) == 0 || slices.Contains(own, a)) {
+			e.address = a
+		}
+		c.nodes = append(c.nodes, e)
+	}
+	return c
+}
+
+// judgeNames judges what DNS knows of each node.
+func (c *census) judgeNames(v view) {
+	ours, seen := v.ours(), checks.Together(v.Members...)
+	both := checks.Together(seen, v.hosts.Proof())
+	lines, _ := v.hosts.Got()
+	var found []checks.Finding
+	var noA, noPTR []absence
+	for i, n := range v.platform.Nodes {
+		e := c.nodes[i]
+		resolves := v.unanimous(question{"A", e.name}, e.address)
+		if !resolves || !c.out.Count(forward, seen, 1) {
+			replies, proof := v.replies("A", n.Name)
+			if absent(replies) {
+				noA = append(noA, absence{i, len(found)})
+			}
+			found = append(found, v.judgeForward(n, replies, proof))
+		}
+		if !resolves || !slices.Equal(lines[e.name], []string{e.address}) || !c.out.Count(agreement, both, 1) {
+			replies, proof := v.replies("A", n.Name)
+			found = append(found, v.judgeAgreement(n, replies, proof))
+		}
+		if !v.unanimous(question{"PTR", e.address}, e.name) || !c.out.Count(reverse, seen, 1) {
+			if replies, _ := v.replies("PTR", e.address); absent(replies) && !isPublic(n.Address) {
+				noPTR = append(noPTR, absence{i, len(found)})
+			}
+			found = append(found, v.judgeNodePTR(n, ours))
+		}
+	}
+	c.sumUp(v, found, noA)
+	c.sumUp(v, found, noPTR)
+	c.out.Add(found...)
+}
+
+// unanimous says whether every resolver answers a question with one value alone, and one of them
+// from DNS.
+func (v view) unanimous(q question, value string) bool {
+	fromDNS := false
+	for i := range v.Members {
+		r := &v.Members[i]
+		a := r.asked[q]
+		if value == "" || a.Rcode != "NOERROR" || len(a.Values) != 1 || a.Values[0] != value {
+			return false
+		}
+		fromDNS = fromDNS || !r.ownWord(a)
+	}
+	return fromDNS
+}
+
+// absent says whether no resolver has a record.
+func absent(replies []reply) bool {
+	return len(replies) > 0 && !slices.ContainsFunc(replies, func(r reply) bool { return !r.missing() })
+}
+
+// An absence is a node without a record, and the finding that says so.
+type absence struct{ node, finding int }
+
+// A gap is the records of one type that some resolvers lack of most nodes: a zone that was never
+// filled, or resolvers that do not know it.
+type gap struct {
+	check   *checks.Check
+	servers string
+	seen    checks.Proof
+	nodes   map[int]bool
+	failed  bool
+}
+
+func (g *gap) target() string { return "nodes at " + g.servers }
+
+// sumUp makes the findings parts of a gap, if they are of most nodes.
+func (c *census) sumUp(v view, found []checks.Finding, all []absence) {
+	if len(all) < 2 || 2*len(all) <= len(c.nodes) {
+		return
+	}
+	asked := v.behind()
+	if len(asked) == 0 {
+		asked = v.Members
+	}
+	g := &gap{check: found[all[0].finding].Check, servers: strings.Join(cluster.Nodes(asked), ", "), seen: checks.Together(asked...), nodes: map[int]bool{}}
+	if i := slices.IndexFunc(c.gaps, func(o *gap) bool { return o.check == g.check && o.servers == g.servers }); i < 0 {
+		c.gaps = append(c.gaps, g)
+	} else {
+		g = c.gaps[i]
+	}
+	g.seen = checks.Together(g.seen, checks.Together(v.Members...))
+	for _, a := range all {
+		f := &found[a.finding]
+		f.Whole, f.Needs = g.check.On(g.target()), nil
+		g.nodes[a.node], g.failed = true, g.failed || f.Status == checks.Fail
+	}
+}
+
+// judgeGaps says once what each gap is, with the records that fill it.
+func (c *census) judgeGaps(t platform.Topology) {
+	for _, g := range c.gaps {
+		say, recordType := g.check.Warn, "PTR"
+		if g.failed {
+			say = g.check.Fail
+		}
+		if g.check == forward {
+			recordType = "A"
+		}
+		lines := []string{"# on the DNS server, add these records; if it has them, the nodes ask the wrong resolvers"}
+		for i, e := range c.nodes {
+			if t.Nodes[i].Guessed() && recordType == "A" {
+				e.address = ""
+			}
+			if g.nodes[i] && checks.Plain(e.name) {
+				lines = append(lines, "# "+e.record(recordType))
+			}
+		}
+		c.out.Add(say(g.seen, g.target(), "%d of the %d nodes have no %s record in DNS", len(g.nodes), len(c.nodes), recordType).
+			Saw("no record at %s", g.servers).Wanted("a record for each node").Fix(checks.Advise(strings.Join(lines, "\n"))).Summing())
+	}
+}
+
+// record is the line of a zone file.
+func (e expected) record(recordType string) string {
+	switch q, _ := wireQuestion(question{"PTR", e.address}); {
+	case !checks.Plain(e.address):
+		return e.name + ": with the address that the other nodes reach it at"
+	case recordType == "PTR":
+		return q.Name + " IN PTR " + e.name + "."
+	}
+	return e.name + ". IN A " + e.address
+}

@@ -1,0 +1,60 @@
+package dns
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// told is what is wrong when each node was told the same by one resolver, after that many milliseconds.
+func told(t *testing.T, rcode string, milliseconds ...int) []checks.Finding {
+	t.Helper()
+	var nodes []platform.Node
+	var answers []answer
+	for i := range milliseconds {
+		name, address := fmt.Sprintf("mbox%d.example.com", i+1), fmt.Sprintf("10.0.0.%d", i+1)
+		nodes = append(nodes, platform.Node{Name: name, Address: parse(address), AddressFrom: hostsFile})
+		a, ptr := answer{question: question{"A", name}, Rcode: rcode}, answer{question: question{"PTR", address}, Rcode: rcode}
+		if rcode == "NOERROR" {
+			a.Values, ptr.Values = []string{address}, []string{name}
+		}
+		answers = append(answers, a, ptr)
+	}
+	record := runner.Record{Scope: checks.Scope{Topology: platform.Topology{Nodes: nodes}}}
+	for i, n := range nodes {
+		data, err := json.Marshal(lookup{Answers: answers, Median: time.Duration(milliseconds[i]) * time.Millisecond})
+		require.NoError(t, err)
+		record.Scope.Vantages = append(record.Scope.Vantages, checks.Vantage{Node: n.Name, Phase: checks.Preinstall})
+		record.Observations = append(record.Observations, checks.Observation{
+			Subject: Module.Name, Kind: lookups.Kind, Vantage: n.Name, Target: checks.Target[json.RawMessage]{Name: "10.0.0.53"}, Data: data,
+		})
+	}
+	suite, err := checks.Assemble(Module)
+	require.NoError(t, err)
+	return cluster.Those(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail || f.Status == checks.Warn })
+}
+
+func TestZoneThatLacksTheNodesIsOneCause(t *testing.T) {
+	found := told(t, "NXDOMAIN", 1, 1, 1)
+	require.Equal(t, 2, len(found), checkstest.Render(found))
+	require.Equal(t, checks.Fail, found[0].Status)
+	require.Contains(t, found[0].Remedy.String(), "mbox3.example.com. IN A 10.0.0.3")
+	require.Equal(t, checks.Warn, found[1].Status)
+	require.Contains(t, found[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")
+}
+
+func TestResolverIsAsSlowAsMostNodesSay(t *testing.T) {
+	require.Empty(t, told(t, "NOERROR", 1, 1, 700))
+	require.Len(t, told(t, "NOERROR", 1, 700, 700), 2)
+	require.Len(t, told(t, "NOERROR", 1, 700), 1, "no majority")
+	require.Len(t, told(t, "NOERROR", 1, 1, 1200), 1, "its queries had to be sent again")
+}
