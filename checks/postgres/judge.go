@@ -9,7 +9,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/platform"
 )
@@ -70,6 +69,9 @@ func (v view) judge() ([]checks.Finding, []checks.Cluster) {
 		chances[m.Node()] = c
 		return c.able
 	})
+	if len(chances) == 0 && len(v.Members) > 1 {
+		out = append(out, replicas.Unknown(v.proof, subject, "there is no replica: every database node accepts writes").Needing(leader.On(subject)))
+	}
 	clusters := v.clusters(able)
 	return append(out, v.judgeTolerance(clusters[0], chances)), clusters
 }
@@ -122,8 +124,12 @@ func (v view) judgeMember(m member) checks.Finding {
 		return agreement.Fail(m, name, "%s belongs to another cluster", name).
 			Saw("scope %s", m.Status.Patroni.Scope).Wanted("scope %s", reference.Patroni.Scope).Fix(agreement.Remedy.On(name).Repeatable())
 	case len(v.reporting()) > 0 && !v.named(m):
-		return agreement.Fail(m, name, "Patroni on %s responds, but the cluster does not list it", name).
+		f := agreement.Fail(m, name, "Patroni on %s responds, but the cluster does not list it", name).
 			Saw("not among the members").Wanted("a member %s", m.name).Fix(agreement.Remedy.On(name).Repeatable())
+		if v.lost(m) { // its entry in the store expires
+			f = f.Needing(unlocked.On(name))
+		}
+		return f
 	case m.Cluster == nil:
 		return agreement.Unknown(m, name, "%s does not report the cluster: %s", name, m.ClusterUnseen).
 			Needing(unlocked.On(name))
@@ -132,15 +138,19 @@ func (v view) judgeMember(m member) checks.Finding {
 }
 
 // reference is the status that the others are compared with: the leader's, or else
-// the first.
-func (v view) reference() status {
-	l, _ := v.leader()
-	for _, m := range append([]member{l}, v.Members...) {
-		if m.Status != nil {
-			return *m.Status
+// the one that most members agree with.
+func (v view) reference() (out status) {
+	if l, _ := v.leader(); !l.silent() {
+		return *l.Status
+	}
+	responding, best := v.those(func(m member) bool { return !m.silent() }), 0
+	for _, m := range responding {
+		alike := cluster.Those(responding, func(o member) bool { return o.Status.System == m.Status.System && !o.differs(*m.Status) })
+		if len(alike) > best {
+			out, best = *m.Status, len(alike)
 		}
 	}
-	return status{}
+	return out
 }
 
 func (v view) reporting() []member { return v.those(func(m member) bool { return m.Cluster != nil }) }
@@ -173,7 +183,7 @@ func (v view) judgeAgreement() checks.Finding {
 		if len(v.leading().Yes) > 1 {
 			f = f.Needing(leader.On(subject))
 		}
-		return f
+		return v.becauseStoreless(f)
 	case len(twice) > 0:
 		return agreement.Fail(v.proof, subject, "the cluster lists %s twice", list(twice)).Saw("%s", saw).Wanted("every member once")
 	case len(strangers) > 0 && v.scope.Topology.Inventory == nil:
@@ -188,63 +198,6 @@ func (v view) judgeAgreement() checks.Finding {
 		return v.becauseStoreless(v.Unknown(agreement, "not every member reports the cluster%s", v.missing()).Saw("%s", saw))
 	}
 	return agreement.Pass(v.proof, subject, "every member reports the same cluster: %s", list(names))
-}
-
-// judgeLeader counts leaders by what members report of themselves: the lock in the
-// store may be a dead member's until it expires.
-func (v view) judgeLeader() checks.Finding {
-	leading, holder := v.leading(), ""
-	for _, m := range v.reporting() {
-		holder = cmp.Or(holder, m.Cluster.leader())
-	}
-	names := list(cluster.Nodes(leading.Yes))
-	absent := v.those(func(m member) bool { return m.silent() && holder != "" && strings.EqualFold(m.name, holder) })
-	switch answer := leading.ExactlyOne(); {
-	case len(leading.Yes) > 1:
-		return leader.Fail(v.proof, subject, "%s accept writes at the same time: their databases diverge", names).
-			Saw("%s", v.roles()).Wanted("one leader").
-			Fix(checks.Run(patronictl + "list\nsystemctl stop patroni   # at once, only on the node that should not lead; its own writes are lost if its data is discarded"))
-	case len(leading.Yes) == 1 && leading.Yes[0].last().Role == standbyLeader:
-		return leader.Fail(v.proof, subject, "%s leads a standby cluster: no node accepts writes", names).
-			Saw("%s", v.roles()).Wanted("a leader that accepts writes").
-			Fix(checks.RunOn(names, patronictl+"edit-config   # remove standby_cluster")).Stops()
-	case len(leading.Yes) == 1 && leading.Yes[0].sql.ReadOnly:
-		return leader.Fail(v.proof, subject, "%s is the leader, but accepts no writes: default_transaction_read_only is on", names).
-			Saw("read-only").Wanted("a leader that accepts writes").
-			Fix(checks.RunOn(names, "psql -c 'ALTER SYSTEM RESET default_transaction_read_only' -c 'SELECT pg_reload_conf()'\n"+patronictl+"show-config   # or was it set there?")).Stops()
-	case answer == cluster.Yes:
-		return leader.Pass(v.proof, subject, "%s is the leader%s", names, v.missing()).Saw("%s", v.roles())
-	case len(leading.Yes) == 1:
-		return v.Unknown(leader, "%s is a leader, but %s may be one as well", names, list(cluster.Nodes(leading.Unseen))).Saw("%s", v.roles())
-	case len(absent) > 0:
-		return v.Unknown(leader, "%s holds the leader lock but does not respond", holder)
-	case len(leading.Unseen) == len(v.Members):
-		return v.Unknown(leader, "no member reports whether it is the leader")
-	case answer == cluster.Unseen, v.scope.Topology.Inventory == nil: // without which there may be more nodes
-		return v.becauseStoreless(v.Unknown(leader, "no database node was seen to be the leader%s", v.missing()).Saw("%s", v.roles()))
-	}
-	return v.becauseStoreless(leader.Fail(v.proof, subject, "no database node is the leader%s", v.missing()).Saw("%s", v.roles()).Wanted("one leader")).Stops()
-}
-
-// roles shows what each member reports of itself.
-func (v view) roles() string {
-	var lines []string
-	for _, m := range v.Members {
-		role := "no status"
-		switch {
-		case m.Status != nil:
-			role = fmt.Sprintf("%s, %s, timeline %d", m.last().Role, m.last().State, m.last().Timeline)
-		case m.told():
-			role = fmt.Sprintf("no status from Patroni, PostgreSQL in recovery: %t", m.sql.Recovery)
-		case m.Database.State == peer.Open:
-			role = "no status from Patroni, but PostgreSQL responds"
-			if v.streams(m) == "" {
-				role += ", and streams from no other member"
-			}
-		}
-		lines = append(lines, m.Node()+": "+role)
-	}
-	return strings.Join(lines, "\n")
 }
 
 // judgePaused trusts any one member: a pause is the whole cluster's.
@@ -281,32 +234,45 @@ func (v view) judgeUnlocked(m member) checks.Finding {
 		return failing("the store that %s reads is outdated: %s holds the leader lock there, but is a replica", name, other).
 			Needing(checks.LeaderOf("mesh"))
 	case v.lost(m):
-		return failing("%s has lost the store of the leader lock", name).Needing(checks.LeaderOf("mesh"))
+		return failing("%s has lost the store of the leader lock", name).Needing(checks.LeaderOf("mesh"), checks.AgentOf(name))
 	case m.last().Unlocked, m.Cluster != nil && m.Cluster.leader() == "":
 		return failing("no member holds the leader lock, according to %s", name).Needing(leader.On(subject))
 	}
 	return unlocked.Pass(m, name, "%s can reach the store and knows who holds the leader lock", name).Saw("%s", saw)
 }
 
-// judgeVersion compares with the newest version that another node runs.
+// judgeVersion compares with the versions that the other nodes run.
 func (v view) judgeVersion(m member) checks.Finding {
 	name := m.Node()
 	own, proof := m.version()
-	newest, patroni := 0, ""
+	newest, patroni, reference := 0, "", v.reference().ServerVersion
 	for _, other := range v.Members {
-		runs, _ := other.version()
-		newest, patroni = max(newest, runs), newer(patroni, other.last().Patroni.Version)
+		if runs, _ := other.version(); runs/10000 == own/10000 {
+			newest = max(newest, runs)
+		}
+		patroni = newer(patroni, other.last().Patroni.Version)
 	}
-	if own <= 0 {
+	switch {
+	case own <= 0 && v.comingUp(name):
+		return version.Skip(m, name, "PostgreSQL on %s is not running yet", name)
+	case own <= 0:
 		return version.Unknown(m, name, "%s does not report its version of PostgreSQL", name).
 			Needing(agreement.On(name), replicas.On(name), leader.On(subject))
 	}
-	f := judgeServer(v.scope, proof, name, own, newest)
-	if runs := m.last().Patroni.Version; f.Status == checks.Pass && runs != "" && runs != patroni {
+	f, release := judgeServer(v.scope, proof, name, own, newest), v.scope.Vantage(name).Release
+	switch runs := m.last().Patroni.Version; {
+	case f.Status != checks.Fail && reference > 0 && reference/10000 != own/10000 && !outdated(release, reference):
+		return version.Fail(proof, name, "%s runs PostgreSQL %s, another node runs %s: different major versions cannot replicate", name, number(own), number(reference)).
+			Saw("%s", number(own)).Wanted("the same major version on every node").
+			Fix(checks.RunOn(name, "grep -E 'bin_dir|data_dir' /etc/patroni/config.yml   # RHEL: patroni.yml; replicas need the major version of the leader").Repeatable())
+	case f.Status == checks.Pass && runs != "" && runs != patroni:
+		restart := "systemctl restart patroni"
+		if m.last().led() {
+			restart = handOver
+		}
 		return version.Warn(m, name, "%s runs Patroni %s, another node runs %s", name, checks.Shortened(runs), checks.Shortened(patroni)).
 			Saw("%s", checks.Shortened(runs)).Wanted("%s", checks.Shortened(patroni)).
-			Fix(checks.RunOn(name, `apt-get install --only-upgrade patroni   # RHEL: dnf update patroni
-systemctl restart patroni   # of a leader: switch over first`))
+			Fix(checks.RunOn(name, "apt-get install --only-upgrade patroni   # RHEL: dnf update patroni\n"+restart))
 	}
 	return f
 }
@@ -327,7 +293,7 @@ func judgeServer(scope checks.Scope, b checks.Basis, node string, runs, newest i
 	release := scope.Vantage(node).Release
 	saw, want := number(runs), strconv.Itoa(wanted)
 	switch {
-	case runs/10000 < wanted && !release.Before(platform.R25_6):
+	case outdated(release, runs):
 		return version.Fail(b, node, "%s runs PostgreSQL %s, but Carbonio %s needs %s", node, saw, release, want).Saw("%s", saw).Wanted("%s", want).
 			Fix(checks.RunOn(node, "pg_lsclusters   # pg_upgradecluster or pg_upgrade to 16, as the release notes describe").Repeatable())
 	case runs/10000 > wanted:
@@ -337,6 +303,11 @@ func judgeServer(scope checks.Scope, b checks.Basis, node string, runs, newest i
 			Fix(checks.RunOn(node, "apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n"+patronictl+"restart carbonio-psql-cluster "+node+onRHEL), node)
 	}
 	return version.Pass(b, node, "%s runs PostgreSQL %s", node, saw)
+}
+
+// outdated says whether the release needs a newer major version.
+func outdated(release platform.Release, runs int) bool {
+	return runs/10000 < wanted && !release.Before(platform.R25_6)
 }
 
 // number writes 160004 as 16.4.

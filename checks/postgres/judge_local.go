@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -100,8 +101,15 @@ func (v view) judgeBackends(s checks.Sight[checks.Nothing, balancer], b balancer
 	if len(moving) > 0 {
 		f = haproxy.Warn(s, target, "the state of %s is changing, according to HAProxy", list(moving)).Wanted("UP or DOWN")
 	}
-	if f.Status != checks.Fail && len(servers) < len(all) {
+	l, led := v.leader()
+	switch missing := cluster.Minus(all, cluster.Nodes(servers)); {
+	case port == portPostgres && led && slices.Contains(missing, l.Node()):
+		f = haproxy.Fail(s, target, "HAProxy does not know %s, the leader", l.Node()).Wanted("%s", list(all)).Fix(v.addServers(missing, servers[0]))
+	case f.Status != checks.Fail && len(missing) > 0:
 		f = haproxy.Warn(s, target, "HAProxy does not know every %s: when those it knows fail, it has none to forward to", kind).Wanted("%s", list(all))
+		if port == portPostgres {
+			f = f.Fix(v.addServers(missing, servers[0]))
+		}
 	}
 	var lines []string
 	for _, s := range servers {
@@ -122,7 +130,7 @@ func (v view) judgeWrites(s checks.Sight[checks.Nothing, balancer], target strin
 	case len(up) == 0:
 		return haproxy.Fail(s, target, "HAProxy has no leader to forward to: it considers every database node down").
 			Wanted("the leader up").Needing(leader.On(subject)).
-			Fix(checks.RunHere("for node in " + strings.Join(v.holding(platform.Database), " ") + `; do curl -s -o /dev/null -w "$node %{http_code}\n" http://$node:8008/; done   # 200 is what HAProxy waits for`).Repeatable())
+			Fix(checks.RunHere("for node in "+strings.Join(v.holding(platform.Database), " ")+`; do curl -s -o /dev/null -w "$node %{http_code}\n" http://$node:8008/; done   # 200 is what HAProxy waits for`).Repeatable(), v.holding(platform.Database)...)
 	case len(up) > 1:
 		return haproxy.Fail(s, target, "HAProxy sends writes to %s", list(up)).Wanted("only the leader up").Needing(leader.On(subject))
 	case led && !strings.EqualFold(up[0], l.Node()):

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
 )
 
 // owned are the databases that Carbonio creates, each owned by the user of the same
@@ -37,7 +38,10 @@ func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Record
 			f = f.Stops()
 		}
 		other := (*checks.Check).Unknown
-		if said.Insecure != "" { // which is said once
+		if v.comingUp(name) && (said.Contact.State == peer.Refused || said.Refusal.Code == startingUp) {
+			f = connections.Skip(s, name, "PostgreSQL on %s is not running yet", name)
+		}
+		if said.Insecure != "" || f.Status == checks.Skip { // which is said once
 			other = (*checks.Check).Skip
 		}
 		out = append(out, f, other(slots, s, name, "%s", f.Message).Needing(connections.On(name)).Needing(f.Needs...))
@@ -57,7 +61,7 @@ func judgeRefusal(s checks.Sight[ask, server], said server) checks.Finding {
 	case !got:
 		return connections.Unseen(s, name).Needing(agreement.On(name), checks.PortOf(name, portPostgres, "tcp"))
 	case said.Contact.State != "":
-		return connections.Unknown(s, name, "PostgreSQL on %s %s", name, said.Contact).Needing(agreement.On(name), checks.PortOf(name, portPostgres, "tcp"))
+		return connections.Unknown(s, name, "PostgreSQL on %s %s", name, said.Contact).Needing(agreement.On(name), replicas.On(name), checks.PortOf(name, portPostgres, "tcp"))
 	case said.Insecure != "":
 		return connections.Unknown(s, name, "the login was not sent to %s, which cannot prove who it is: %s", name, said.Insecure).
 			Fix(checks.Advise("# give PostgreSQL a certificate; or, if the network in between can be trusted, name the node in logins.postgres_unverified"))

@@ -122,7 +122,46 @@ func (v view) leader() (member, bool) {
 // writable says whether the view has a leader that accepts writes.
 func (v view) writable() bool {
 	l, led := v.leader()
-	return led && l.last().Role != standbyLeader && !l.sql.ReadOnly
+	return led && l.last().Role != standbyLeader && !l.sql.ReadOnly && !v.waiting()
+}
+
+// waiting says whether every commit waits for a synchronous standby that is not there. The
+// leader's own word counts before the store's: Patroni lets any replica that streams confirm
+// commits while it has chosen none, and lists one that is lost for a while.
+func (v view) waiting() bool {
+	l, led := v.leader()
+	if !led || !v.enabled("synchronous_mode_strict") || !v.enabled("synchronous_mode") {
+		return false
+	}
+	senders := l.last().Replication
+	if !l.last().leads() || slices.ContainsFunc(senders, func(s sender) bool { return s.Sync == "" }) {
+		return len(v.reporting()) > 0 && len(v.standbys()) == 0
+	}
+	return !slices.ContainsFunc(senders, func(s sender) bool { return s.Sync == "sync" || s.Sync == "quorum" })
+}
+
+// down says whether Patroni reports that its PostgreSQL neither runs nor is about to.
+func (m member) down() bool {
+	state := m.last().State
+	return !m.silent() && state != running && state != streaming && !slices.Contains(changing, state)
+}
+
+// comingUp says whether the PostgreSQL of a replica is being copied or started, of which
+// postgres.replicas warns.
+func (v view) comingUp(node string) bool {
+	return slices.ContainsFunc(v.Members, func(m member) bool {
+		s := m.last()
+		return m.Node() == node && !s.led() && slices.Contains([]string{copying, "starting", "restarting"}, s.State)
+	})
+}
+
+// loopback says whether the members all advertise the same address of their API, as with
+// Carbonio's 127.0.0.1: a member that asks another one then asks itself.
+func (v view) loopback() bool {
+	return slices.ContainsFunc(v.reporting(), func(m member) bool {
+		all := m.Cluster.Members
+		return len(all) > 1 && !slices.ContainsFunc(all, func(e entry) bool { return e.API == "" || e.API != all[0].API })
+	})
 }
 
 func (v view) named(m member) bool {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"carbonio-check/checks"
@@ -27,7 +28,9 @@ func (v view) judgeTimeline() checks.Finding {
 	}
 	l, led := v.leader()
 	led = led && l.Status != nil
-	switch {
+	switch rival, forked := v.rival(); {
+	case forked:
+		return v.judgeFork(l, rival)
 	case newest == 0:
 		return v.Unknown(timeline, "no member reports its timeline")
 	case led && l.Status.Timeline > 0 && l.Status.Timeline < newest:
@@ -35,7 +38,7 @@ func (v view) judgeTimeline() checks.Finding {
 			Saw("%s", v.roles()).Wanted("a leader on timeline %s", strconv.Itoa(newest)).
 			Fix(checks.Run(patronictl + "history\npg_controldata /var/lib/postgresql/16/main | grep -i timeline   # on every database node, before any data is discarded"))
 	case len(late) > 0:
-		return timeline.Warn(v.proof, subject, "the leader has changed in the last 24 hours (failovers: %d)", len(late)).
+		return timeline.Warn(v.proof, subject, "the leader has changed in the last 24 hours (failovers: %s)", howMany(len(late), past)).
 			Saw("%s", late[max(0, len(late)-most):]).Wanted("no unplanned failover")
 	case !led || v.leading().ExactlyOne() != cluster.Yes:
 		return v.becauseStoreless(v.Unknown(timeline, "there is no single leader to compare with timeline %s", strconv.Itoa(newest))).Needing(leader.On(subject))
@@ -43,6 +46,45 @@ func (v view) judgeTimeline() checks.Finding {
 		return v.becauseStoreless(v.Unknown(timeline, "no member reports the history of failovers"))
 	}
 	return timeline.Pass(v.proof, subject, "timeline %s is the newest, and the leader has not changed in the last 24 hours%s", strconv.Itoa(newest), v.missing())
+}
+
+// howMany words the number of recent failovers: there may be more than are kept.
+func howMany(n int, past []failover) checks.Amount {
+	dated := cluster.Those(past, func(f failover) bool { return !f.at.IsZero() })
+	if len(past) >= maxFailovers && n == len(dated) {
+		return checks.Amount(strconv.Itoa(n) + " or more")
+	}
+	return checks.Amount(strconv.Itoa(n))
+}
+
+// rival is the member that began the leader's timeline according to the history, where that is
+// not the leader. Every promotion begins a timeline, so both took the same number, each while
+// the other was away. Patroni then does not rewind, and leaves the history as it is
+// (update_cluster_history in https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py).
+func (v view) rival() (member, bool) {
+	l, _ := v.leader()
+	past := failovers(l.History)
+	if len(past) == 0 || !l.last().leads() || l.last().Role == standbyLeader {
+		return member{}, false
+	}
+	last := past[len(past)-1]
+	for _, m := range v.Members {
+		if last.timeline+1 == l.last().Timeline && m.Node() != l.Node() && strings.EqualFold(m.name, last.leader) {
+			return m, true
+		}
+	}
+	return member{}, false
+}
+
+func (v view) judgeFork(l, rival member) checks.Finding {
+	name, both := rival.Node(), strconv.Itoa(l.last().Timeline)
+	fix := recopy(name)
+	if len(v.Members) > 2 {
+		fix = fix.Then(checks.Advise("# likewise reinit every replica that followed " + name + " while it led"))
+	}
+	return timeline.Fail(v.proof, subject, "%s and %s each began timeline %s: replication does not make their databases equal again", l.Node(), name, both).
+		Saw("%s leads on timeline %s, which %s began according to the history", l.Node(), both, name).
+		Wanted("a timeline that the leader began").Fix(fix, name)
 }
 
 // newest is the newest timeline that is known, whose it is, and the failovers of the
@@ -101,6 +143,8 @@ func (m member) justStarted() bool {
 func (v view) judgeReplica(m member) checks.Finding {
 	name := m.Node()
 	l, led := v.leader()
+	holder, held := v.holder()
+	rival, forked := v.rival()
 	switch s := m.last(); {
 	case m.silent(): // agreement, which the catalogue needs, explains it
 		return replicas.Unknown(m, name, "%s does not report its WAL position", name)
@@ -110,8 +154,12 @@ func (v view) judgeReplica(m member) checks.Finding {
 		return replicas.Warn(m, name, "Patroni on %s got no response from its PostgreSQL", name).Saw("%s", s.State).Wanted("%s", running).Fix(journal(name))
 	case slices.Contains(changing, s.State):
 		return replicas.Warn(m, name, "PostgreSQL on %s is changing its state: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(journal(name))
-	case s.State != running && s.State != streaming:
-		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(rebuild(name), name)
+	case m.down() && !led && held && holder.Node() == name:
+		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(unlock(name)).Needing(leader.On(subject))
+	case forked && rival.Node() == name:
+		return replicas.Fail(m, name, "%s is no true copy of %s: it began the same timeline itself", name, l.Node()).Fix(recopy(name), name).Needing(timeline.On(subject))
+	case m.down():
+		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(rejoin(name), name)
 	case !led || l.Status == nil:
 		f := replicas.Unknown(m, name, "there is no single leader to compare %s with", name)
 		return cluster.Because(f, agreement, v.those(member.silent)).Needing(leader.On(subject))
@@ -140,11 +188,11 @@ func (v view) judgeLag(m, l member, behind int64) checks.Finding {
 	switch {
 	case s.Timeline > 0 && s.Timeline < l.Status.Timeline:
 		return replicas.Fail(m, name, "%s is on timeline %s, its leader on %s", name, strconv.Itoa(s.Timeline), leads).
-			Wanted("timeline %s", leads).Fix(rebuild(name), name)
+			Wanted("timeline %s", leads).Fix(rejoin(name), name)
 	case streams == "" && m.justStarted():
 		return replicas.Warn(m, name, "PostgreSQL on %s has just started, and does not stream from %s yet", name, l.Node()).Wanted("%s", streaming).Fix(journal(name))
 	case streams == "":
-		return replicas.Fail(m, name, "%s does not stream from %s", name, l.Node()).Wanted("%s", streaming).Fix(rebuild(name), name)
+		return replicas.Fail(m, name, "%s does not stream from %s", name, l.Node()).Wanted("%s", streaming).Fix(rejoin(name), name)
 	case streams != streaming:
 		return replicas.Warn(m, name, "%s is catching up with %s: %s", name, l.Node(), streams).Wanted("%s", streaming).Fix(journal(name))
 	case l.Status.XLog.Location == 0:
@@ -153,21 +201,11 @@ func (v view) judgeLag(m, l member, behind int64) checks.Finding {
 		return replicas.Warn(m, name, "%s receives WAL, but its replay is paused", name).Wanted("replay that continues").
 			Fix(checks.RunOn(name, "psql -c 'SELECT pg_wal_replay_resume()'"))
 	case behind > limit && stuck:
-		return replicas.Fail(m, name, "%s is %s behind and makes no progress", name, size(behind)).Wanted("%s", want).
-			Fix(checks.RunOn(name, log+"; ps -o stat,etime,cmd -C postgres   # what blocks the startup process?").Repeatable())
+		return replicas.Fail(m, name, "%s is %s behind and makes no progress", name, size(behind)).Wanted("%s", want).Fix(replay(name))
 	case v.lags(m, l), behind > max(limit, int64(replicaLag.In(v.scope))<<20):
-		return replicas.Warn(m, name, "%s is %s behind, and moving", name, size(behind)).Wanted("%s", want).Fix(journal(name))
+		return replicas.Warn(m, name, "%s is %s behind, and moving", name, size(behind)).Wanted("%s", want).Fix(replay(name))
 	}
 	return replicas.Pass(checks.Together(m, l), name, "%s streams, %s behind %s", name, size(behind), l.Node())
-}
-
-// log shows what Patroni does on a node.
-const log = "journalctl -u patroni -n 50"
-
-func journal(name string) checks.Remedy { return checks.RunOn(name, log).Repeatable() }
-
-func rebuild(name string) checks.Remedy {
-	return journal(name).Then(checks.RunOn(name, patronictl+"reinit carbonio-psql-cluster "+name+"   # last resort: copies everything to it again"))
 }
 
 func position(m, l member) checks.Lines {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 )
 
 // judgeConfiguration compares what all members share with the playbook's.
@@ -58,6 +59,10 @@ func (v view) judgePending() checks.Finding {
 			s := m.Cluster.Scheduled
 			pending = append(pending, checks.Say("a switchover is scheduled for %s: from %s to %s", checks.Amount(checks.Shortened(s.At)), checks.Shortened(cmp.Or(s.From, "any")), checks.Shortened(cmp.Or(s.To, "any"))))
 			fix = fix.Then(checks.Run(patronictl + "flush carbonio-psql-cluster switchover" + onRHEL))
+			if v.loopback() {
+				pending = append(pending, checks.Say("it will not take place: with their connect_address the members cannot ask each other"))
+				fix = fix.Then(checks.Advise("# to move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over"))
+			}
 			break
 		}
 	}
@@ -73,13 +78,16 @@ func (v view) judgePending() checks.Finding {
 // judgeSynchronous says something only where commits wait for a replica, which is
 // not Carbonio's own setup.
 func (v view) judgeSynchronous() []checks.Finding {
-	_, led := v.leader()
+	l, led := v.leader()
 	switch {
+	case v.waiting():
+		others := v.those(func(m member) bool { return m.Node() != l.Node() })
+		f := replicas.Fail(v.proof, subject, "no replica is synchronous: every write waits until one is").
+			Saw("synchronous_mode_strict").Wanted("a synchronous standby").Stops().
+			Fix(cluster.On(others, log).Repeatable().Then(checks.Advise("# or, to accept writes that only the leader has: " + patronictl + "edit-config -s synchronous_mode_strict=false")))
+		return []checks.Finding{cluster.Because(cluster.Because(f, agreement, others), replicas, others)}
 	case !v.enabled("synchronous_mode") || len(v.reporting()) == 0 || !led || len(v.standbys()) > 0:
 		return nil
-	case v.enabled("synchronous_mode_strict"):
-		return []checks.Finding{replicas.Fail(v.proof, subject, "no replica is synchronous: every write waits until one is").
-			Saw("synchronous_mode_strict").Wanted("a synchronous standby").Stops()}
 	}
 	return []checks.Finding{replicas.Warn(v.proof, subject, "no replica is synchronous, although synchronous mode is on").
 		Saw("synchronous_mode").Wanted("a synchronous standby").Fix(checks.Run(patronictl + "list" + onRHEL))}

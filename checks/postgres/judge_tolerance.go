@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
 )
 
 // A chance is whether a member that does not lead could take over now; why, and what
@@ -37,6 +38,7 @@ func (v view) chance(m member, replication checks.Finding) chance {
 		{said.NoWatchdog, no("its watchdog cannot be used")},
 		{v.failsafe(), perhaps("the members continue without their store")},
 		{v.lost(m), no("it has lost the store of the leader lock")},
+		{v.waiting(), no("it is not a synchronous standby")},
 		{asynchronous && v.enabled("synchronous_mode_strict"), perhaps("it is not a synchronous standby yet")},
 		{v.neverSynchronous(l), perhaps("no replica is synchronous, and whether one ever was decides")},
 		{asynchronous, no("it is not a synchronous standby")},
@@ -137,16 +139,16 @@ func (v view) throughLeader(m member) chance {
 	return perhaps(stuck)
 }
 
-// clusters are for those who conclude. The lock is in the mesh: without it there is
-// no failover, however many database nodes work. While it is not known who leads,
+// clusters are for those who conclude. The lock is in the mesh: without it the leader
+// gives up its role, however many database nodes work. While it is not known who leads,
 // it is not known who could take over either.
 func (v view) clusters(able cluster.Count[member]) []checks.Cluster {
 	c := checks.Cluster{
 		Check: tolerance, Vantage: v.Vantage, Service: "PostgreSQL", Needs: 1,
 		Members: cluster.Nodes(v.Members), Able: cluster.Nodes(able.Yes), Unseen: cluster.Nodes(able.Unseen),
 	}
-	if v.enabled("synchronous_mode_strict") {
-		c.Needs = 2 // a write asynchronous for a second one
+	if v.enabled("synchronous_mode") && v.enabled("synchronous_mode_strict") {
+		c.Needs = 2 // a write waits for a second one
 	}
 	leading := v.leading()
 	if len(leading.Yes) != 1 || leading.ExactlyOne() != cluster.Yes && cluster.Survives(c, 1) == cluster.Yes {
@@ -154,9 +156,21 @@ func (v view) clusters(able cluster.Count[member]) []checks.Cluster {
 	} else {
 		c.Leader = leading.Yes[0].Node()
 	}
+	if !v.outlivesMesh() {
+		c.Rests = []string{"mesh"}
+		return []checks.Cluster{c}
+	}
 	failover := c
 	failover.Service, failover.Rests = "PostgreSQL failover", []string{"mesh"}
 	return []checks.Cluster{c, failover}
+}
+
+// outlivesMesh says whether failsafe mode keeps the leader at work without the mesh. For that
+// it must reach every other member, so none may be lost together with a mesh server
+// (check_failsafe_topology in https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py).
+func (v view) outlivesMesh() bool {
+	atRisk := func(m member) bool { return m.silent() || v.scope.Node(m.Node()).Has(platform.Mesh) }
+	return v.failsafe() || v.enabled("failsafe_mode") && !v.loopback() && !slices.ContainsFunc(v.Members, atRisk)
 }
 
 func (v view) judgeTolerance(c checks.Cluster, chances map[string]chance) checks.Finding {
@@ -177,6 +191,8 @@ func (v view) judgeTolerance(c checks.Cluster, chances map[string]chance) checks
 		return v.Unknown(tolerance, "no member reports its status")
 	case len(leading.Yes) != 1:
 		return v.Unknown(tolerance, "without exactly one leader it is unknown how many nodes can be lost").Needing(leader.On(subject))
+	case v.waiting():
+		return stops("PostgreSQL has stopped: every write waits for a synchronous standby")
 	case v.failsafe():
 		return stops("PostgreSQL will stop if any database node is lost as well: the members continue in failsafe mode")
 	case answer == cluster.Yes:

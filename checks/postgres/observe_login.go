@@ -66,10 +66,11 @@ type slot struct {
 }
 
 // question is everything that is asked, in one round trip. A setting of our own user
-// is nobody else's; wal_status is not in every version.
+// is nobody else's; wal_status is not in every version. Without pg_read_all_stats the
+// backend_type of others' sessions is null, but their database and user are not.
 const question = `SELECT current_setting('server_version_num'), pg_is_in_recovery(),
  coalesce((SELECT setting FROM pg_settings WHERE name = 'default_transaction_read_only' AND source NOT IN ('user', 'database', 'database user')), 'off'),
- current_setting('max_connections'), (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend');
+ current_setting('max_connections'), (SELECT count(*) FROM pg_stat_activity WHERE coalesce(backend_type = 'client backend', datid IS NOT NULL AND usesysid IS NOT NULL));
 SELECT datname, pg_get_userbyid(datdba) FROM pg_database WHERE NOT datistemplate ORDER BY datname;
 SELECT slot_name, active, coalesce(pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_receive_lsn() ELSE pg_current_wal_lsn() END, restart_lsn), 0)::bigint,
  coalesce(to_jsonb(s)->>'wal_status', '') FROM pg_replication_slots s ORDER BY slot_name LIMIT 100`

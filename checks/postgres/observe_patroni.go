@@ -137,6 +137,7 @@ type xlog struct {
 type sender struct {
 	Name  string `json:"application_name"`
 	State string `json:"state"`
+	Sync  string `json:"sync_state,omitempty"` // "async", "potential", "sync", "quorum"
 }
 
 // A topology is the cluster as a member finds it in the store.
@@ -153,13 +154,14 @@ type switchover struct {
 	To   string `json:"to,omitempty"`
 }
 
-// An entry is a member of a topology. Its api_url is omitted: with Carbonio it is
-// always loopback, and nothing must follow it.
+// An entry is a member of a topology. Its api_url is where the other members ask it: with
+// Carbonio that is loopback, and nothing here must follow it.
 type entry struct {
 	Name  string `json:"name"`
 	Role  string `json:"role"` // "leader", "replica", "sync_standby", "standby_leader", …
 	State string `json:"state"`
 	Host  string `json:"host,omitempty"`
+	API   string `json:"api_url,omitempty"`
 	Lag   lag    `json:"lag,omitempty"`
 	Tags  tags   `json:"tags,omitzero"`
 }
@@ -441,7 +443,7 @@ func (c client) cluster(ctx context.Context) (*topology, error) {
 // judged are the settings of the whole cluster that are kept.
 var judged = []string{
 	"ttl", "loop_wait", "retry_timeout", "maximum_lag_on_failover",
-	"synchronous_mode", "synchronous_mode_strict",
+	"synchronous_mode", "synchronous_mode_strict", "failsafe_mode",
 }
 
 // config keeps what is judged of the settings that all members share: there may be

@@ -104,7 +104,7 @@ func TestObserveMember(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "primary", a.Status.Role)
 	require.True(t, a.Status.leads())
-	require.Equal(t, []sender{{"svc2.example.com", "streaming"}}, a.Status.Replication)
+	require.Equal(t, []sender{{Name: "svc2.example.com", State: "streaming"}}, a.Status.Replication)
 	require.Len(t, a.Cluster.Members, 2)
 	require.False(t, a.Date.IsZero())
 	require.Equal(t, []failover{

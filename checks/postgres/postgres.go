@@ -105,7 +105,7 @@ var (
 )
 
 var agreement = &checks.Check{
-	ID:      "postgres.agreement",
+	ID:      checks.PatroniID,
 	Title:   "Every database node responds, and all report the same cluster",
 	Why:     "A node that Patroni has lost, or that belongs to another cluster, is not a replica: it cannot take over when the leader fails.",
 	Manual:  "curl -s http://svc1.example.com:8008/cluster   # compare with every other database node",
@@ -138,11 +138,11 @@ var leader = &checks.Check{
 var unreplayed = &checks.Metric{Name: "postgres_lag_bytes", Doc: "How much WAL of the leader the replica has not replayed."}
 
 var replicas = &checks.Check{
-	ID:      "postgres.replicas",
+	ID:      checks.StandbyID,
 	Title:   "Every other database node streams from the leader and keeps up",
 	Why:     "A replica that does not stream holds old data. Patroni refuses to promote a replica that is more than 1 MiB behind, and one that still has to replay what it received takes that long to take over.",
 	Manual:  patronictl + "list\npsql -c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
-	Remedy:  checks.Run("journalctl -u patroni -n 50   # on the replica\n" + patronictl + "reinit carbonio-psql-cluster   # last resort: asks for the replica, and copies everything to it again"),
+	Remedy:  checks.Run("journalctl -u patroni -n 50   # on the replica\n" + room),
 	Sources: []platform.Source{platform.Cluster.On("patroni.config.yaml: maximum_lag_on_failover 1048576"), platform.Patroni.On("patronictl")},
 	Phases:  installed, Components: near, Looks: byBoth, Needs: []*checks.Check{agreement},
 	Metrics: []*checks.Metric{unreplayed},
@@ -161,7 +161,7 @@ var paused = &checks.Check{
 var timeline = &checks.Check{
 	ID:      "postgres.timeline",
 	Title:   "The leader is on the newest timeline and has not changed recently",
-	Why:     "Each failover starts a new timeline. A leader on an older one lacks the writes of the newer; unplanned failovers are the first sign of a failing node, disk or network.",
+	Why:     "Each failover starts a new timeline. A leader on an older one lacks the writes of the newer; two nodes that each began the same one hold different rows although they replicate; unplanned failovers are the first sign of a failing node, disk or network.",
 	Manual:  patronictl + "history\ncurl -s http://svc1.example.com:8008/history",
 	Remedy:  checks.Run("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'   # on every database node: why did the leader change?"),
 	Sources: []platform.Source{platform.Policy.On("failovers within a day"), platform.Patroni},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -136,14 +137,11 @@ func TestClusters(t *testing.T) {
 	} {
 		read := checkstest.ReadCase(t, Module, name)
 		_, clusters := judge(read.Scope, checks.NewRecord(read.Seen))
-		require.Len(t, clusters, 2*len(read.Scope.Vantages), name)
+		require.Len(t, clusters, len(read.Scope.Vantages), name)
 		for i, got := range clusters {
 			want := checks.Cluster{
-				Check: tolerance, Vantage: read.Scope.Vantages[i/2].Node, Service: "PostgreSQL",
-				Members: c.members, Able: c.able, Unseen: c.unseen, Needs: 1,
-			}
-			if i%2 == 1 {
-				want.Service, want.Rests = "PostgreSQL failover", []string{"mesh"}
+				Check: tolerance, Vantage: read.Scope.Vantages[i].Node, Service: "PostgreSQL",
+				Members: c.members, Able: c.able, Unseen: c.unseen, Needs: 1, Rests: []string{"mesh"},
 			}
 			require.Equal(t, want.Members, got.Members, name)
 			require.ElementsMatch(t, want.Able, got.Able, name)
@@ -153,6 +151,58 @@ func TestClusters(t *testing.T) {
 			}
 			got.Able, got.Unseen, want.Able, want.Unseen = nil, nil, nil, nil
 			require.Equal(t, want, got, name)
+		}
+	}
+}
+
+// edited is a case in which texts are replaced, given in pairs.
+func edited(t *testing.T, name string, pairs ...string) checkstest.Case {
+	t.Helper()
+	c := checkstest.ReadCase(t, Module, name)
+	for i, o := range c.Seen {
+		c.Seen[i].Data = []byte(strings.NewReplacer(pairs...).Replace(string(o.Data)))
+	}
+	return c
+}
+
+const onLoopback = `"api_url": "http://127.0.0.1:8008/patroni", "host"`
+
+// Failsafe mode keeps the leader without the mesh only while it reaches every other member.
+func TestFailsafeMode(t *testing.T) {
+	for name, c := range map[string]struct {
+		host   string
+		beside platform.Component
+		rests  string
+	}{
+		"on nodes of their own": {`"host"`, platform.Directory, "PostgreSQL failover"},
+		"on mesh servers":       {`"host"`, platform.Mesh, "PostgreSQL"},
+		"advertising loopback":  {onLoopback, platform.Directory, "PostgreSQL"},
+	} {
+		read := edited(t, "synchronous", `"ttl"`, `"failsafe_mode": true, "ttl"`, `"host"`, c.host)
+		for i, n := range read.Scope.Topology.Nodes {
+			if n.Has(platform.Database) {
+				read.Scope.Topology.Nodes[i].Components = []platform.Component{platform.Database, c.beside}
+			}
+		}
+		_, clusters := judge(read.Scope, checks.NewRecord(read.Seen))
+		i := slices.IndexFunc(clusters, func(c checks.Cluster) bool { return len(c.Rests) > 0 })
+		require.Equal(t, c.rests, clusters[i].Service, name)
+	}
+}
+
+func TestSwitchoverOnLoopback(t *testing.T) {
+	c := edited(t, "pending", `"host"`, onLoopback)
+	findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+	require.Contains(t, checkstest.Render(findings), "it will not take place")
+}
+
+// Whether writes wait, the leader knows better than the store.
+func TestWritesWait(t *testing.T) {
+	for _, name := range []string{"synchronous-strict", "synchronous-strict-without-standby"} {
+		for state, want := range map[string]bool{"sync": false, "quorum": false, "async": true} {
+			c := edited(t, name, `"application_name"`, `"sync_state": "`+state+`", "application_name"`)
+			findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+			require.Equal(t, want, slices.ContainsFunc(findings, func(f checks.Finding) bool { return f.Stopped }), "%s: %s", name, state)
 		}
 	}
 }
@@ -184,7 +234,7 @@ func TestSeenThroughTheLeader(t *testing.T) {
 		findings, clusters := judge(read.Scope, checks.NewRecord(read.Seen))
 		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == tolerance && f.Vantage == "mbox2.example.com" })
 		require.Equal(t, c.want, findings[i].Status, name)
-		require.Equal(t, c.want == checks.Unknown, slices.Contains(clusters[2].Unseen, "svc2.example.com"), name)
+		require.Equal(t, c.want == checks.Unknown, slices.Contains(clusters[1].Unseen, "svc2.example.com"), name)
 	}
 }
 
@@ -289,6 +339,6 @@ func FuzzJudgeAnswer(f *testing.F) {
 		}
 		findings, clusters := judge(scopeOf("mbox1.example.com", true), checks.NewRecord(seen))
 		require.NotEmpty(t, findings)
-		require.Len(t, clusters, 2)
+		require.NotEmpty(t, clusters)
 	})
 }
