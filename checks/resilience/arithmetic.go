@@ -113,7 +113,7 @@ type stop struct {
 
 func (s stop) none() bool { return len(s.itself)+len(s.therefore) == 0 }
 
-// String gives "Kafka, mesh, therefore PostgreSQL failover".
+// String gives "Kafka, mesh, and therefore PostgreSQL".
 func (s stop) String() string {
 	out := strings.Join(s.itself, ", ")
 	if len(s.therefore) > 0 {

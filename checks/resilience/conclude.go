@@ -35,7 +35,7 @@ func conclude(scope checks.Scope, findings []checks.Finding, clusters []checks.C
 	}
 	out := []checks.Finding{r.summary(clusters)}
 	for _, node := range all.nodes() {
-		out = append(out, r.node(node))
+		out = append(out, r.node(node, clusters))
 	}
 	if scope.Topology.Inventory == nil {
 		return append(out, order.Skip(r.basis(), everything, "which nodes share a component is unknown without the inventory (-i)"))
@@ -98,10 +98,12 @@ func (r report) summary(clusters []checks.Cluster) checks.Finding {
 // because names the findings of a cluster's own subject that explain why it was
 // not seen whole.
 func (r report) because(f checks.Finding, clusters []checks.Cluster) checks.Finding {
+	var asked []*checks.Check // once each: every node hands up the same clusters
 	for _, c := range clusters {
-		if len(c.Unseen) == 0 {
+		if len(c.Unseen) == 0 || slices.Contains(asked, c.Check) {
 			continue
 		}
+		asked = append(asked, c.Check)
 		for _, own := range r.findings {
 			if own.Check == c.Check && own.Status != checks.Pass || subject(own.Check) == subject(c.Check) && own.Status == checks.Fail {
 				f = f.Needing(own.Check.On(own.Target))
@@ -150,7 +152,7 @@ func subject(c *checks.Check) string {
 }
 
 // node says what stops with one node more.
-func (r report) node(name string) checks.Finding {
+func (r report) node(name string, clusters []checks.Cluster) checks.Finding {
 	sure := r.optimistic().lose(name).without(r.stopped)
 	design := r.healthy().lose(name)
 	as, well := "", ""
@@ -162,8 +164,9 @@ func (r report) node(name string) checks.Finding {
 	case !sure.without(design).none():
 		return r.risk(name, as, sure, design)
 	case len(unseen) > 0:
-		return tolerance.Unknown(r.basis(), name, "what the loss of %s stops is unknown: not every member of %s was seen", name, strings.Join(unseen, ", ")).
+		f := tolerance.Unknown(r.basis(), name, "what the loss of %s stops is unknown: not every member of %s was seen", name, strings.Join(unseen, ", ")).
 			With("not seen", "%s", strings.Join(r.unseen(), "\n")).Needing(tolerance.On(everything))
+		return r.because(f, cluster.Those(clusters, func(c checks.Cluster) bool { return slices.Contains(unseen, c.Service) }))
 	case sure.none():
 		return tolerance.Pass(r.basis(), name, "losing %s%s stops none of the clusters that were looked at", name, as).
 			With("looked at", "%s", strings.Join(r.carried(name), ", "))
