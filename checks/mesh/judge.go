@@ -8,7 +8,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/checks/peer"
 	"carbonio-check/platform"
 )
 
@@ -24,13 +23,16 @@ type view struct {
 	voteless  []server                             // according to autopilot
 	joining   []server                             // of these, those that came back a moment ago
 	unhealthy []server                             // according to autopilot
+	atHome    int                                  // how many members have the address of their node
 	all       *together
 }
 
 // What the agents of all nodes report together.
 type together struct {
 	unhealthy []server // according to autopilot
-	hasLeader bool     // some node sees one
+	hasLeader bool     // some node that is not alone sees one
+	hasNone   bool     // some server that is not alone sees none
+	idle      []server // those that report themselves that they do not run, or have no leader
 	spare     int      // the least that autopilot says can be lost; -1: it was not seen
 }
 
@@ -56,12 +58,13 @@ func (v view) consul(command string) checks.Remedy {
 
 func judge(scope checks.Scope, seen checks.Record) (out []checks.Finding, clusters []checks.Cluster) {
 	views := viewsOf(scope, seen)
+	witnesses := cluster.Those(views, func(v view) bool { return !v.cutOff() })
 	for _, v := range views {
 		c := v.cluster()
 		if len(c.Members) > 0 && (v.inventory() || len(v.Members.Value) > 0) {
 			clusters = append(clusters, c)
 		}
-		out = append(out, cluster.AtWork(v.judge(views, c), func(*checks.Check) bool { return v.all.hasLeader })...)
+		out = append(out, cluster.AtWork(v.judge(witnesses, c), func(*checks.Check) bool { return v.all.hasLeader })...)
 	}
 	for s := range directory.In(seen) {
 		out = append(out, judgeLDAP(s))
@@ -84,12 +87,19 @@ func viewsOf(scope checks.Scope, seen checks.Record) []view {
 		v := newView(scope, s)
 		v.losses, v.all = lost[s.Vantage], all
 		_, leaderless := v.leaderless()
-		all.hasLeader = all.hasLeader || v.Leader.Value != "" && !leaderless
+		isServer := slices.Contains(v.servers, server(v.Vantage))
+		if isServer && (leaderless || v.Contact.State != "") {
+			all.idle = append(all.idle, server(v.Vantage))
+		}
+		if out = append(out, v); v.alone() {
+			continue
+		}
+		all.hasLeader = all.hasLeader || v.Leader.Value != "" && !leaderless && !v.unconfirmed()
+		all.hasNone = all.hasNone || isServer && leaderless
 		all.unhealthy = append(all.unhealthy, v.unhealthy...)
 		if a := v.Autopilot.Value; a != nil && !a.unknown() && (all.spare < 0 || a.FailureTolerance < all.spare) {
 			all.spare = max(a.FailureTolerance, 0)
 		}
-		out = append(out, v)
 	}
 	return out
 }
@@ -107,6 +117,11 @@ func newView(scope checks.Scope, s checks.Sight[ask, report]) view {
 	for _, m := range v.Members.Value {
 		name := v.node(m.Name)
 		v.members[name] = append(v.members[name], m)
+	}
+	for _, n := range scope.Topology.Nodes {
+		if current(v.members[n.Name]).Addr == n.Address.String() {
+			v.atHome++
+		}
 	}
 	slices.Sort(v.Peers.Value)
 	v.servers = v.meshServers()
@@ -150,43 +165,15 @@ func (v view) meshServers() []server {
 	return slices.Compact(out)
 }
 
-func (v view) judge(views []view, c checks.Cluster) []checks.Finding {
-	switch _, got := v.Got(); {
-	case v.Contact != peer.Contact{}:
-		f := agent.Fail(v, v.Vantage, "the mesh agent of this node is not running: nothing listens on %s", address).
-			Saw("connection refused").Wanted("a response")
-		return append([]checks.Finding{f}, v.unknown("the mesh agent of this node does not run")...)
-	case !got:
-		return append([]checks.Finding{agent.Unseen(v, v.Vantage)}, v.unknown("could not be seen: "+v.Unseen().String())...)
-	case !v.ofAgent():
-		f := agent.Unknown(v, v.Vantage, "what responds on %s does not speak like a mesh agent: %s", address, v.Leader.Unseen)
-		return append([]checks.Finding{f}, v.unknown("no mesh agent has responded")...)
+func (v view) judge(witnesses []view, c checks.Cluster) []checks.Finding {
+	own, blind := v.judgeAgent()
+	if blind != "" {
+		return append([]checks.Finding{own}, v.unknown(blind)...)
 	}
 	return slices.Concat(
-		[]checks.Finding{
-			agent.Pass(v, v.Vantage, "the mesh agent of this node responds"),
-			v.judgeLeader(views), v.judgePeers(views), v.judgeAutopilot(), v.judgeToken(), v.judgeTolerance(c),
-		},
-		v.judgeMembers(views), v.judgeServices(),
+		[]checks.Finding{own, v.judgeLeader(witnesses), v.judgePeers(witnesses), v.judgeAutopilot(), v.judgeToken(), v.judgeTolerance(c)},
+		v.judgeMembers(witnesses), v.judgeServices(),
 	)
-}
-
-// ofAgent says whether any answer is one that only a mesh agent gives: any other server, too,
-// refuses or sends elsewhere what it does not know.
-func (v view) ofAgent() bool {
-	return v.Leader.seen() || v.Leader.Unseen.Code == noLeader || v.Leader.Unseen.Code == noServer || v.Peers.seen() || v.Members.seen()
-}
-
-// unknown is what a node reports whose agent gives no answers.
-func (v view) unknown(why string) []checks.Finding {
-	var out []checks.Finding
-	for _, c := range []*checks.Check{leader, peers, members, autopilot, services, tolerance} {
-		out = append(out, c.Unknown(v, mesh, "%s", why).Needing(agent.On(v.Vantage)))
-	}
-	if _, got := v.Got(); !got {
-		return append(out, token.Unseen(v, v.Vantage))
-	}
-	return append(out, token.Skip(v, v.Vantage, "there is no agent to try the token with"))
 }
 
 // unseen is the finding on a request that the agent refused, as a rule because it
@@ -194,6 +181,9 @@ func (v view) unknown(why string) []checks.Finding {
 func (v view) unseen(c *checks.Check, why checks.Unseen) checks.Finding {
 	if why == (checks.Unseen{}) {
 		return c.Unknown(v, mesh, "not asked: the mesh has no leader").Needing(leader.On(mesh))
+	}
+	if v.Disowned {
+		return c.NotSeen(v, mesh, "%s", why).Needing(agent.On(v.Vantage))
 	}
 	return c.NotSeen(v, mesh, "%s", why).Needing(leader.On(mesh))
 }

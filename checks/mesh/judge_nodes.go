@@ -64,7 +64,7 @@ func (v view) judgeMembers(views []view) []checks.Finding {
 
 func (v view) judgeNode(n platform.Node, views []view) checks.Finding {
 	name := n.Name
-	reach := []checks.Need{checks.PingOf(name), checks.PortOf(name, gossipPort, "tcp")}
+	reach := []checks.Need{checks.PingOf(name), checks.PortOf(name, gossipPort, "tcp"), agent.On(name)}
 	lost, _ := v.losses.Got()
 	switch m := current(v.members[name]); {
 	case m.Name == "" && !v.inventory():
@@ -74,17 +74,14 @@ func (v view) judgeNode(n platform.Node, views []view) checks.Finding {
 	case m.Name == "":
 		return members.Fail(v, name, "%s is not in the mesh", name).Saw("no member").Wanted("alive").Needing(reach...).
 			Fix(checks.RunOn(name, "systemctl status service-discover\npending-setups -a"))
-	case m.Status != alive:
-		f := members.Fail(v, name, "%s is %s in the mesh", name, state(m.Status)).Saw("%s", state(m.Status)).Wanted("alive").Needing(reach...)
-		others := cluster.Nodes(cluster.Those(views, func(o view) bool { return o.Vantage != name && current(o.members[name]).Status == alive }))
-		if len(others) > 0 {
-			return f.With("alive for", "%s", strings.Join(others, ", ")).Fix(checks.RunOn(name, lastHour+" probe"+openPorts).Repeatable())
+	case v.astray(n, m) != "" && m.Status == alive, v.wrongAddress(n, m) != "" && (m.Status != alive || v.unreached(m)):
+		f := members.Fail(v, name, "%s is in the mesh at %s, which is %s", name, m.Addr, v.wrongAddress(n, m))
+		if m.Status != alive {
+			f = members.Fail(v, name, "%s is %s in the mesh, at %s, which is %s", name, state(m.Status), m.Addr, v.wrongAddress(n, m)).Needing(reach...)
 		}
-		return f.Fix(checks.RunOn(name, restart+openPorts))
-	case v.astray(n, m) != "":
-		return members.Fail(v, name, "%s is in the mesh at %s, which is %s", name, m.Addr, v.astray(n, m)).
-			Saw("%s %s", m.Name, m.Addr).Wanted("the address of the node").Needing(checks.SelfOf(name)).
-			Fix(checks.RunOn(name, "getent ahosts $(hostname -f)   # must show its own address and no other\ngrep -rE '(bind|advertise)_addr' /etc/zextras/service-discover").Repeatable())
+		return readdress(f, m).Needing(checks.SelfOf(name))
+	case m.Status != alive:
+		return v.judgeGone(name, m, views).Needing(reach...)
 	case lost[m.Name] >= flapping:
 		return members.Warn(v, name, "%s is flapping: it was lost %d times within the last hour", name, lost[m.Name]).
 			Saw("alive now, lost %d times", lost[m.Name]).Wanted("alive all the time").
@@ -94,8 +91,50 @@ func (v view) judgeNode(n platform.Node, views []view) checks.Finding {
 		return members.Fail(v, name, "%s runs as %s, but is %s in the inventory", name, roles[m.server()], want).
 			Saw("%s", m.Name).Wanted("%s", want).
 			Fix(checks.Advise("# correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on "+name+" as "+want), name)
+	case v.moved(n, m):
+		return readdress(members.Warn(v, name, "%s is in the mesh at %s, which is %s", name, m.Addr, v.wrongAddress(n, m)), m)
 	}
 	return members.Pass(v, name, "%s is alive in the mesh", name)
+}
+
+// judgeGone judges a member that is not alive. A node without a leader may be the one that is
+// cut off, and to restart the servers that it misses would take the majority from the rest.
+func (v view) judgeGone(name string, m member, views []view) checks.Finding {
+	f := members.Fail(v, name, "%s is %s in the mesh", name, state(m.Status)).Saw("%s", state(m.Status)).Wanted("alive")
+	others := cluster.Nodes(cluster.Those(views, func(o view) bool { return o.Vantage != name && current(o.members[name]).Status == alive }))
+	if len(others) > 0 {
+		return f.With("alive for", "%s", strings.Join(others, ", ")).Fix(checks.RunOn(name, lastHour+" probe"+openPorts).Repeatable())
+	}
+	_, leaderless := v.leaderless()
+	if m.server() && (leaderless || v.unconfirmed() || len(v.working().Yes) < v.quorum()) {
+		return f.Fix(checks.RunOn(name, "systemctl start service-discover\njournalctl -u service-discover -n 50"+openPorts))
+	}
+	return f.Fix(checks.RunOn(name, restart+openPorts+"\n"+whichAddress+"     # if it stays away: is this its address?"))
+}
+
+// readdress adds how to find where the address of a member comes from.
+func readdress(f checks.Finding, m member) checks.Finding {
+	return f.Saw("%s %s", m.Name, m.Addr).Wanted("the address of the node").
+		Fix(checks.RunOn(f.Target, "getent ahosts $(hostname -f)   # must show its own address and no other\n"+whichAddress+"   # correct it there, and restart service-discover").Repeatable())
+}
+
+// unreached says whether the leader has lost a member, which its own agent never admits.
+func (v view) unreached(m member) bool {
+	return slices.ContainsFunc(v.Services.Value.Bad, func(c healthCheck) bool { return c.Node == m.Name && c.CheckID == "serfHealth" })
+}
+
+// wrongAddress says what the address of a member is, where that is not right.
+func (v view) wrongAddress(n platform.Node, m member) string {
+	if wrong := v.astray(n, m); wrong != "" || !v.moved(n, m) {
+		return wrong
+	}
+	return "not its address " + n.Address.String()
+}
+
+// moved says whether a member has another address than its node, unlike most. Where most
+// have, the nodes are known by the addresses of another network.
+func (v view) moved(n platform.Node, m member) bool {
+	return m.Name != "" && n.Address.IsValid() && !n.Address.IsLoopback() && m.Addr != n.Address.String() && 2*v.atHome > len(v.members)
 }
 
 // astray says what is wrong with the address of a member, which all others use: such as
@@ -142,128 +181,4 @@ func (v view) forceLeave(name string) checks.Remedy {
 		return v.consul("consul members     # this name has special characters: quote it for consul force-leave").Repeatable()
 	}
 	return v.consul("consul force-leave " + name)
-}
-
-// An instance is a service on a node; without a service, the node itself.
-type instance struct{ service, node string }
-
-func (i instance) String() string {
-	if i.service == "" {
-		return i.node
-	}
-	return i.service + " on " + i.node
-}
-
-const sidecar = "-sidecar-proxy"
-
-// judgeServices judges the checks that do not pass, by service and node.
-func (v view) judgeServices() []checks.Finding {
-	health := v.Services.Value
-	if health.Count == 0 {
-		return []checks.Finding{v.unseen(services, v.Services.Unseen)}
-	}
-	bad := map[instance][]healthCheck{}
-	for _, c := range health.Bad {
-		at := instance{c.ServiceName, v.node(c.Node)}
-		bad[at] = append(bad[at], c)
-	}
-	var out []checks.Finding
-	for _, at := range slices.SortedStableFunc(maps.Keys(bad), func(a, b instance) int { return cmp.Compare(a.String(), b.String()) }) {
-		out = append(out, v.judgeInstance(at, bad[at]))
-	}
-	out = append(out, v.judgeSidecars()...)
-	if len(out) == 0 {
-		out = append(out, services.Pass(v, mesh, "no health check is critical").
-			Saw("%s of %s are passing", count(health.Count, "check"), count(len(health.Runs), "service")))
-	}
-	return out
-}
-
-func (v view) judgeInstance(at instance, all []healthCheck) checks.Finding {
-	slices.SortStableFunc(all, func(a, b healthCheck) int { return cmp.Compare(a.CheckID, b.CheckID) })
-	say, status := services.Warn, all[0].Status
-	if slices.ContainsFunc(all, func(c healthCheck) bool { return c.Status == "critical" }) {
-		say, status = services.Fail, "critical"
-	}
-	var lines []string
-	for _, c := range all {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(c.Name, c.CheckID), c.Status, c.Output)))
-	}
-	f := say(v, at.String(), "a health check of %s is in state %s", at, status).
-		Saw("%s", strings.Join(lines, "\n")).Wanted("passing").
-		Needing(members.On(at.node), checks.UnitOf(checks.MeshUnit(at.service), at.node)).
-		Fix(checks.RunOn(at.node, "systemctl list-units 'carbonio-*'").Repeatable())
-	for _, c := range all {
-		if service, is := c.maintenance(); is {
-			return maintained(services.Fail(v, at.String(), "%s is in maintenance mode", at), at, service, c)
-		}
-	}
-	if parent, ok := strings.CutSuffix(at.service, sidecar); ok && !slices.ContainsFunc(all, healthCheck.own) {
-		f = f.Needing(services.On(instance{parent, at.node}.String()))
-	}
-	if unit := unit(at.service); unit != "" {
-		f = f.Fix(checks.RunOn(at.node, fmt.Sprintf("systemctl status %s\njournalctl -u %[1]s -n 50", unit)).Repeatable())
-	}
-	return f
-}
-
-// maintained adds the reason of maintenance mode, and how to end it.
-func maintained(f checks.Finding, at instance, service string, c healthCheck) checks.Finding {
-	f = f.Saw("%s", cmp.Or(c.Notes, c.Output, "without a reason")).Wanted("passing")
-	switch {
-	case service == "":
-		return f.Fix(checks.RunOn(at.node, "consul maint -disable"))
-	case checks.Plain(service):
-		return f.Fix(checks.RunOn(at.node, "consul maint -disable -service="+service))
-	}
-	return f.Fix(checks.RunOn(at.node, "consul maint     # lists what is in maintenance mode").Repeatable())
-}
-
-// own reports whether a check is not an echo: the alias check of a sidecar fails
-// whenever that of its service does.
-func (c healthCheck) own() bool { return !strings.HasPrefix(c.Name, "Connect Sidecar Aliasing") }
-
-// units are those with another name than their service. On Ubuntu 22.04 and RHEL 8
-// they belong to zmcontrol, and systemctl says so.
-var units = map[string]string{
-	"carbonio-mailbox": "carbonio-appserver.target",
-	"carbonio-mta":     "carbonio-mta.target",
-	"carbonio-proxy":   "carbonio-proxy.target",
-}
-
-// unit is the systemd unit of a service, empty of one that is not Carbonio's; of a
-// node it is that of the agent.
-func unit(service string) string {
-	name, beside := strings.CutSuffix(service, sidecar)
-	switch {
-	case service == "":
-		return "service-discover"
-	case !strings.HasPrefix(name, "carbonio-") || !checks.Plain(name):
-		return ""
-	case beside:
-		return name + "-sidecar.service"
-	}
-	return cmp.Or(units[name], name+".service")
-}
-
-// judgeSidecars finds services without a sidecar that have one on another node.
-func (v view) judgeSidecars() []checks.Finding {
-	runs := v.Services.Value.Runs
-	var out []checks.Finding
-	for _, name := range slices.Sorted(maps.Keys(runs)) {
-		beside := runs[name+sidecar]
-		for _, node := range slices.Sorted(slices.Values(runs[name])) {
-			if len(beside) == 0 || slices.Contains(beside, node) {
-				continue
-			}
-			at := instance{name + sidecar, v.node(node)}
-			f := services.Warn(v, at.String(), "%s has no sidecar on %s, but has one on other nodes", name, at.node).
-				Saw("no sidecar").Wanted("%s%s", name, sidecar)
-			if unit := unit(at.service); unit != "" {
-				f = f.Fix(checks.RunOn(at.node, "systemctl restart "+unit+"\npending-setups -a"))
-			}
-			out = append(out, f)
-		}
-	}
-	return out
 }

@@ -22,12 +22,28 @@ func (v view) leaderless() (string, bool) {
 	if v.Leader == (answer[string]{}) {
 		return `""`, true
 	}
-	for _, why := range []checks.Unseen{v.Leader.Unseen, v.Services.Unseen, v.Autopilot.Unseen} {
-		if why.Code == noLeader {
-			return why.Words, true
-		}
+	if why, said := v.refusal(noLeader); said {
+		return why.Words, true
 	}
-	return v.Leader.Unseen.Words, v.Leader.Unseen.Code == noServer
+	return v.Leader.Unseen.String(), v.serverless()
+}
+
+// unconfirmed says whether a leader is named, but gave no answer to what was forwarded to it:
+// one that is dead is still named until the others miss it.
+func (v view) unconfirmed() bool {
+	why := v.Services.Unseen
+	return v.Leader.Value != "" && (why.Code == checks.TimedOut || strings.HasPrefix(why.Words, "HTTP 500"))
+}
+
+// judgeUnconfirmed fails where the agent says that the leader cannot be reached.
+func (v view) judgeUnconfirmed() checks.Finding {
+	name, why := v.at(v.Leader.Value).Node(), v.Services.Unseen
+	f := leader.Unknown(v, mesh, "%s is named as the leader, but did not answer a request", name)
+	if why.Code == untracked || why.Code == noServer {
+		f = leader.Fail(v, mesh, "%s is named as the leader, but requests do not reach it", name).Wanted("a response of the leader").
+			Fix(checks.RunOn(name, whyLeaderless).Repeatable())
+	}
+	return f.Saw("%s", why).Needing(members.On(name), agent.On(name))
 }
 
 // leads is the server that leads, by the address that the agent reports.
@@ -46,14 +62,21 @@ func (v view) leads() string {
 
 func (v view) judgeLeader(views []view) checks.Finding {
 	if said, ok := v.leaderless(); ok {
+		if v.all.hasLeader {
+			return leader.Fail(v, mesh, "this node is told of no leader, although others have one").Saw("%s", said).Wanted(`"IP:8300"`).
+				Fix(checks.RunHere(whyLeaderless).Repeatable())
+		}
 		f := leader.Fail(v, mesh, "the mesh has no leader").Saw("%s", said).Wanted(`"IP:8300"`).Fix(cluster.On(v.servers, whyLeaderless).Repeatable()).Stops()
 		if working := v.working(); working.AtLeast(v.quorum()) != cluster.Yes {
-			f = cluster.Because(f, members, working.No)
+			f = cluster.Because(cluster.Because(f, members, working.No), agent, working.Unseen)
 		}
 		return f
 	}
 	if !v.Leader.seen() {
 		return leader.NotSeen(v, mesh, "%s", v.Leader.Unseen)
+	}
+	if v.unconfirmed() {
+		return v.judgeUnconfirmed()
 	}
 	for _, other := range views {
 		if other.Leader.Value == "" || other.Leader.Value == v.Leader.Value {
@@ -271,7 +294,11 @@ func (v view) working() cluster.Count[server] {
 // are of no use. Where autopilot can lose fewer than are seen to vote, its word counts.
 func (v view) cluster() checks.Cluster {
 	c := checks.Cluster{Check: tolerance, Vantage: v.Vantage, Service: mesh, Members: cluster.Nodes(v.voters()), Needs: v.quorum()}
-	if _, leaderless := v.leaderless(); !leaderless {
+	_, turnsAway := v.refusal(limited)
+	switch _, leaderless := v.leaderless(); {
+	case v.cutOff(), turnsAway, !leaderless && v.unconfirmed():
+		c.Members, c.Unseen, c.Needs = cluster.Nodes(v.servers), cluster.Nodes(v.servers), len(v.servers)/2+1
+	case !leaderless:
 		working := v.working()
 		c.Able, c.Unseen = cluster.Nodes(working.Yes), cluster.Nodes(working.Unseen)
 		if v.all.spare >= 0 {
@@ -293,8 +320,10 @@ func (v view) judgeTolerance(c checks.Cluster) checks.Finding {
 	switch spare, _ := cluster.Spare(c); {
 	case leaderless:
 		return tolerance.Fail(v, mesh, "the mesh has stopped").Saw("%s", said).Needing(leader.On(mesh)).Stops()
+	case v.unconfirmed():
+		return tolerance.Unknown(v, mesh, "the leader did not answer: it is unknown how many servers can be lost").Needing(leader.On(mesh))
 	case !v.Members.seen():
-		return tolerance.Unknown(v, mesh, "which servers are alive could not be seen: %s", v.Members.Unseen)
+		return tolerance.Unknown(v, mesh, "which servers are alive could not be seen: %s", v.Members.Unseen).Needing(agent.On(v.Vantage))
 	case len(v.all.unhealthy) > 0 && v.Autopilot.Value == nil:
 		return tolerance.Skip(v, mesh, "judged on the mesh servers: only they see who is alive but not healthy")
 	case len(c.Members) == 0:

@@ -29,16 +29,19 @@ const (
 	address = "127.0.0.1:8500"
 	// gossipPort is where the agents of all nodes talk to each other.
 	gossipPort = 8301
+	// serverPort is where the servers take the requests of the agents.
+	serverPort = 8300
 	// setupsDir holds the scripts that pending-setups would run.
 	setupsDir = "/etc/zextras/pending-setups.d"
 	restart   = "systemctl restart service-discover"
 	inspect   = "systemctl status service-discover; journalctl -u service-discover -n 50"
 	lastHour  = "journalctl -u service-discover --since -1h | grep -i"
 	openPorts = "     # 8301/tcp and 8301/udp must be open in both directions, without address translation"
+	// whichAddress shows the address that a node gives the others.
+	whichAddress = "grep -rE '(bind|advertise)_addr' /etc/zextras/service-discover"
 	// whyLeaderless shows why the servers do not elect a leader.
 	whyLeaderless = "systemctl status service-discover\njournalctl -u service-discover -n 50     # most mesh servers must run and reach each other on ports 8300 and 8301"
-	// agentTimeout leaves room for servers without a leader, which take 7.2 s to
-	// report that.
+	// agentTimeout leaves room to ask for the leader again after a request that timed out.
 	agentTimeout = 12 * time.Second
 	// ldapTimeout is for a command that starts a JVM.
 	ldapTimeout = time.Minute
@@ -61,7 +64,7 @@ var (
 
 var agent = &checks.Check{
 	ID:     checks.AgentID,
-	Title:  "The mesh agent of this node responds",
+	Title:  "The mesh agent of this node responds, and reaches the mesh",
 	Why:    "Every service of the node finds the others through its own agent. Without it they cannot reach the others, and the others cannot find them.",
 	Manual: "systemctl status service-discover\ncurl -s http://127.0.0.1:8500/v1/status/leader",
 	Remedy: checks.RunHere(`systemctl restart service-discover
@@ -123,7 +126,7 @@ var services = &checks.Check{
 var tolerance = &checks.Check{
 	ID:      "mesh.tolerance",
 	Title:   "The mesh can lose one more server",
-	Why:     "The mesh works while more than half of its servers do. Without it PostgreSQL has no failover, and services cannot find each other.",
+	Why:     "The mesh works while more than half of its servers do. Without it PostgreSQL accepts no writes after 30 seconds, and services cannot find each other.",
 	Manual:  "consul members | grep server; curl -s http://127.0.0.1:8500/v1/status/peers",
 	Remedy:  checks.Run(restart + "     # on the mesh server that is down"),
 	Sources: []platform.Source{platform.ScenarioHA, platform.Consul.On("the quorum is n/2+1")},

@@ -16,7 +16,7 @@ import (
 
 // A report is what the agent of a node reports.
 type report struct {
-	// Contact is set when nothing listens; the rest is empty then.
+	// Contact is set when nothing listens or responds; the rest is empty then.
 	Contact   peer.Contact             `json:"contact,omitzero"`
 	Leader    answer[string]           `json:"leader,omitzero"` // "172.16.0.12:8300"; "" means none
 	Peers     answer[[]string]         `json:"peers,omitzero"`
@@ -24,6 +24,8 @@ type report struct {
 	Services  answer[serviceHealth]    `json:"services,omitzero"`
 	Autopilot answer[*autopilotHealth] `json:"autopilot,omitzero"` // nil: not asked, for want of a token or a leader
 	Token     credential               `json:"token,omitzero"`
+	// Disowned: the mesh does not know the agent's own token.
+	Disowned bool `json:"disowned,omitempty"`
 }
 
 // An answer is the value asked for, or why there is none.
@@ -121,29 +123,69 @@ func observeAgent(ctx context.Context, host checks.Host, t checks.Target[ask]) (
 		}
 	})
 	all.Go(func() { out.Members = list[member](ctx, c, "/v1/agent/members?segment=_all", mostMembers) })
-	electing, cancel := checks.Share(ctx, 0.3)
-	defer cancel()
-	err := c.status(ctx, "/v1/status/leader", &out.Leader.Value)
-	for err == nil && out.Leader.Value == "" && checks.Pause(electing) {
-		err = c.status(ctx, "/v1/status/leader", &out.Leader.Value)
-	}
-	no, refused := errors.AsType[*refusal](err)
+	var err error
+	out.Leader, err = askLeader(ctx, c)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return report{Contact: peer.Contact{State: peer.Refused}}, nil
-	case refused:
-		out.Leader.Unseen = no.Unseen
+	case errors.Is(err, errMute):
+		return report{Contact: peer.Contact{State: peer.Mute}}, nil
 	case err != nil:
 		return report{}, err
 	}
 	if out.Leader.Value != "" {
 		all.Go(func() { out.Services = askServices(ctx, c) })
+		all.Go(func() { out.Disowned = disowned(ctx, c) })
 		if c.token != "" {
 			all.Go(func() { out.Autopilot = askAutopilot(ctx, c) })
 		}
 	}
 	all.Wait()
+	if out.Services.Unseen.Code == checks.TimedOut { // as when the leader was lost meanwhile
+		if now := question[string](ctx, c.status, leaderPath); now.seen() {
+			out.Leader = now
+		}
+	}
 	return out, nil
+}
+
+// errMute means that the agent does not even answer what needs no server.
+var errMute = errors.New("the agent does not respond")
+
+// askLeader waits a while for an election. A request that hangs is made once more: the agent
+// may have passed it to a server that has just been lost.
+func askLeader(ctx context.Context, c client) (out answer[string], err error) {
+	ask := func() error {
+		half, cancel := checks.Share(ctx, 0.5)
+		defer cancel()
+		return c.status(half, leaderPath, &out.Value)
+	}
+	hangs := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil }
+	electing, cancel := checks.Share(ctx, 0.3)
+	defer cancel()
+	for err = ask(); err == nil && out.Value == "" && checks.Pause(electing); {
+		err = ask()
+	}
+	if hangs(err) {
+		err = ask()
+	}
+	if no, refused := errors.AsType[*refusal](err); refused {
+		return answer[string]{Unseen: no.Unseen}, nil
+	} else if !hangs(err) {
+		return out, err
+	}
+	half, cancel := checks.Share(ctx, 0.5)
+	defer cancel()
+	if _, err = c.Get(half, "http://"+address+"/", nil); hangs(err) {
+		return out, errMute
+	}
+	return answer[string]{Unseen: checks.Unseen{Code: checks.TimedOut}}, err
+}
+
+// disowned says whether the leader does not know the token that the agent uses for who shows none.
+func disowned(ctx context.Context, c client) bool {
+	no := why(c.once(ctx, "/v1/catalog/services", "", new(struct{})))
+	return no.Code == forbidden && strings.Contains(no.Words, "ACL not found")
 }
 
 // askAutopilot asks again while what it reports is about to change, for half of the
@@ -185,7 +227,7 @@ func tooMany(n, most int) checks.Unseen {
 }
 
 // list asks for a list that cannot be empty, since every agent is a member and has
-// a health check. Older agents leave things out without saying so.
+// a health check. Where neither we nor the agent have a token, things are left out without a word.
 func list[T any](ctx context.Context, c client, path string, most int) answer[[]T] {
 	var out answer[[]T]
 	err := c.read(ctx, path, &out.Value, func() bool { return len(out.Value) > 0 })
@@ -205,6 +247,8 @@ const self = "carbonio-check"
 // askServices reads the state of all checks: a list of the critical ones would be
 // empty both when all is well and when nothing may be read.
 func askServices(ctx context.Context, c client) answer[serviceHealth] {
+	wide := *c.Client
+	wide.Max, c.Client = maxHealth, &wide
 	all := list[healthCheck](ctx, c, "/v1/health/state/any", mostChecks)
 	if !all.seen() {
 		return answer[serviceHealth]{Unseen: all.Unseen}

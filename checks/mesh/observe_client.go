@@ -16,15 +16,20 @@ import (
 )
 
 const (
-	maxBody = 4 << 20 // of an answer; fifteen nodes take about 400 KiB
+	maxBody = 4 << 20 // of an answer
+	// maxHealth is for the list of all health checks, which has no pages: fifteen nodes
+	// take about 400 KiB.
+	maxHealth = 32 << 20
 	// requestTimeout keeps one request that hangs from taking the time of the
-	// others. Servers without a leader report that after 7.2 s.
+	// others. Servers without a leader report that after 7.2 s; newer ones back off, and
+	// mostly take longer than this (getWaitTime in Consul's agent/consul/rpc.go).
 	requestTimeout = 9 * time.Second
-	// statusTries is one for each server of the mesh: an agent forwards a request
+	// tries is one for each server of the mesh: an agent forwards a request
 	// to a server and, when that one is dead, returns an error and takes the next
 	// server for the next request.
-	statusTries = 3
+	tries = 3
 
+	leaderPath    = "/v1/status/leader"
 	autopilotPath = "/v1/operator/autopilot/health"
 )
 
@@ -38,6 +43,8 @@ const (
 	noLeader  checks.Code = "no-leader" // there is none to forward the request to
 	noServer  checks.Code = "no-server" // it knows no server, or none accepts its connection
 	forbidden checks.Code = "forbidden" // the token is unknown, or lacks a permission
+	untracked checks.Code = "untracked" // raft has a leader, which gossip has lost
+	limited   checks.Code = "limited"   // too many connections or requests
 )
 
 // A refusal is an error that the agent returned.
@@ -61,6 +68,10 @@ func refused(status int, text string) *refusal {
 		code = noLeader
 	case says("No known Consul servers"), says("failed to get conn"):
 		code = noServer
+	case says("Raft leader not found in server lookup mapping"):
+		code = untracked
+	case status == http.StatusTooManyRequests && (text == "" || says("rate limit")):
+		code = limited
 	case status == http.StatusForbidden:
 		code = forbidden
 	}
@@ -99,17 +110,22 @@ func (c client) operator(ctx context.Context, path string, into any) error {
 }
 
 // status asks for what needs no token.
-func (c client) status(ctx context.Context, path string, into any) (err error) {
-	for range statusTries {
-		err = c.request(ctx, path, "", into)
-		if no, ok := errors.AsType[*refusal](err); !ok || no.Status < http.StatusInternalServerError {
+func (c client) status(ctx context.Context, path string, into any) error {
+	return c.request(ctx, path, "", into)
+}
+
+// request asks again after an error that may be that of one server alone.
+func (c client) request(ctx context.Context, path, token string, into any) (err error) {
+	for range tries {
+		err = c.once(ctx, path, token, into)
+		if no, ok := errors.AsType[*refusal](err); !ok || no.Status < http.StatusInternalServerError || no.Unseen.Code == noLeader {
 			return err
 		}
 	}
 	return err
 }
 
-func (c client) request(ctx context.Context, path, token string, into any) error {
+func (c client) once(ctx context.Context, path, token string, into any) error {
 	header := http.Header{}
 	if token != "" {
 		header.Set("X-Consul-Token", token)
@@ -120,16 +136,42 @@ func (c client) request(ctx context.Context, path, token string, into any) error
 		return fmt.Errorf("%s: the response cannot be read, and reflects the token", path)
 	case err != nil:
 		return fmt.Errorf("%s: %w", path, err)
-	case answer.Status == http.StatusTooManyRequests && path == autopilotPath: // its way of reporting ill health
+	case answer.Status == http.StatusTooManyRequests && path == autopilotPath && bytes.HasPrefix(answer.Body, []byte("{")): // its way of reporting ill health
 	case answer.Status != http.StatusOK:
 		return refused(answer.Status, answer.Words(c.token))
 	case answer.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true":
 		return errHidden
 	}
-	if err := answer.JSON(into); err != nil {
+	if err := decode(answer, into); err != nil {
 		return fmt.Errorf("%s: not an answer from Consul: %w", path, err)
 	}
 	return c.redact(into)
+}
+
+// decode reads an answer. The health checks of a large mesh hold more values than a peer's
+// answer may, so they are read one by one, up to their own bound.
+func decode(answer peer.Answer, into any) error {
+	all, isHealth := into.(*[]healthCheck)
+	if !isHealth {
+		return answer.JSON(into)
+	}
+	d := json.NewDecoder(bytes.NewReader(answer.Body))
+	if first, _ := d.Token(); first != json.Delim('[') {
+		return peer.ErrNotJSON
+	}
+	for *all = nil; d.More(); {
+		var one healthCheck
+		if d.Decode(&one) != nil {
+			return peer.ErrNotJSON
+		}
+		if *all = append(*all, one); len(*all) > mostChecks {
+			return fmt.Errorf("it lists more than %d health checks", mostChecks)
+		}
+	}
+	if last, _ := d.Token(); last != json.Delim(']') {
+		return peer.ErrNotJSON
+	}
+	return nil
 }
 
 // redact takes the token out of what was decoded, however it was written: who is

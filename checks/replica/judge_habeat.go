@@ -130,7 +130,9 @@ func lostPing(s watcherSight, in watcher) checks.Finding {
 		Saw("/v1/agent/members without a token: %s", shows).Wanted("%s is listed as alive", in.Watched).
 		Fix(checks.RunHere(`consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
 token=$(env -u CONSUL_HTTP_TOKEN consul acl token read -self 2>/dev/null | awk '/AccessorID/ {print $2}')     # the agent's own, which habeat gets
-consul acl token update -merge-policies -policy-name habeat -id ${token:-00000000-0000-0000-0000-000000000002}     # or the anonymous one`))
+token=${token:-00000000-0000-0000-0000-000000000002}     # or the anonymous one
+consul acl token update -append-policy-name habeat -accessor-id $token 2>/dev/null ||
+  consul acl token update -merge-policies -policy-name habeat -id $token     # with an older Consul`))
 	if in.Sample {
 		f = f.With("token", "the one that habeat is shipped with")
 	}

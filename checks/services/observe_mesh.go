@@ -30,12 +30,12 @@ type catalog struct {
 	peer.Contact
 	Services []string `json:"services,omitempty"`
 	Sidecars []string `json:"sidecars,omitempty"` // the services that have one
-	// Hidden: the agent shows no service of the whole mesh to its own token.
+	// Hidden: what is missing may only be hidden from the agent's own token.
 	Hidden bool `json:"hidden,omitempty"`
 }
 
 // observeCatalog asks the agent what it has registered. Its own token may read all of
-// it, as a rule; where not, it leaves out what it may not read without saying so, and only
+// it, as a rule; where not, it says that it leaves something out. Without any token it does not, and only
 // that nothing else can be read either tells it from a node that registers nothing.
 func observeCatalog(ctx context.Context, host checks.Host, t checks.Target[[]definition]) (catalog, error) {
 	client := peer.NewClient(host.Network, maxCatalog, 0)
@@ -44,7 +44,8 @@ func observeCatalog(ctx context.Context, host checks.Host, t checks.Target[[]def
 		Service string
 		Proxy   struct{ DestinationServiceName string }
 	}
-	if err := get(ctx, client, "/v1/agent/services", &own); err != nil {
+	filtered, err := get(ctx, client, "/v1/agent/services", &own)
+	if err != nil {
 		if c, dialled := peer.Dialled(ctx, err); dialled == nil && c.State == peer.Refused {
 			return catalog{Contact: c}, nil
 		}
@@ -60,26 +61,29 @@ func observeCatalog(ctx context.Context, host checks.Host, t checks.Target[[]def
 	}
 	slices.Sort(out.Services)
 	slices.Sort(out.Sidecars)
-	if len(own) > 0 {
+	out.Hidden = filtered && slices.ContainsFunc(t.Ask, func(d definition) bool {
+		return !slices.Contains(out.Services, d.Name) || d.Sidecar && !slices.Contains(out.Sidecars, d.Name)
+	})
+	if len(own) > 0 || out.Hidden {
 		return out, nil
 	}
 	var all map[string][]string
-	err := get(ctx, client, "/v1/catalog/services", &all)
+	_, err = get(ctx, client, "/v1/catalog/services", &all)
 	delete(all, "consul") // anybody may read that
 	out.Hidden = len(all) == 0
 	return out, err
 }
 
-func get(ctx context.Context, client *peer.Client, path string, into any) error {
+func get(ctx context.Context, client *peer.Client, path string, into any) (filtered bool, err error) {
 	got, err := client.Get(ctx, "http://"+agentAddress+path, nil)
 	switch {
 	case err != nil:
-		return err
+		return false, err
 	case got.Status != http.StatusOK:
-		return fmt.Errorf("%s: HTTP %d: %s", path, got.Status, got.Words())
+		return false, fmt.Errorf("%s: HTTP %d: %s", path, got.Status, got.Words())
 	}
 	if err := got.JSON(into); err != nil {
-		return fmt.Errorf("%s: %w", path, err)
+		return false, fmt.Errorf("%s: %w", path, err)
 	}
-	return nil
+	return got.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true", nil
 }
