@@ -44,7 +44,7 @@ func judgeVisits(scope checks.Scope, seen checks.Record) []checks.Finding {
 			out = append(out, EveryNode.Pass(s, node, "%s was looked from", node))
 		} else {
 			file := scope.Topology.Inventory.File // without one there is no fleet
-			out = append(out, EveryNode.Unseen(s, node).Fix(checks.RunHere("ansible "+node+" -i "+file+" -u root -m ping -vvv"), node, file))
+			out = append(out, EveryNode.Unseen(s, node).Needing(checks.PingOf(node), checks.LineOf(node)).Fix(checks.RunHere("ansible "+node+" -i "+file+" -u root -m ping -vvv"), node, file))
 		}
 	}
 	return out
