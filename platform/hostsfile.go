@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"carbonio-check/platform/text"
 )
 
 // What may be wrong with a line of /etc/hosts: the values of HostsLine.Problem.
@@ -31,14 +33,14 @@ func (l HostsLine) Read() bool { return l.Problem == "" || l.Problem == HostsBad
 
 // ParseHosts reads the text of an /etc/hosts file. It refuses nothing: what is
 // wrong with a line is its Problem. A BOM and CRLF are no problem.
-func ParseHosts(text string) []HostsLine {
+func ParseHosts(file string) []HostsLine {
 	var out []HostsLine
 	n := 0
-	for raw := range strings.Lines(strings.TrimPrefix(text, bom)) {
+	for raw := range strings.Lines(text.CutMark(file)) {
 		n++
 		raw = strings.TrimRight(raw, "\r\n")
 		content, _, _ := strings.Cut(raw, "#")
-		if fields := strings.FieldsFunc(content, blank); len(fields) > 0 {
+		if fields := text.Fields(content); len(fields) > 0 {
 			out = append(out, hostsLine(n, raw, fields))
 		}
 	}
@@ -71,9 +73,6 @@ func hostsLine(n int, raw string, fields []string) HostsLine {
 	}
 	return l
 }
-
-// blank is what separates fields for the system: a no-break space does not.
-func blank(r rune) bool { return strings.ContainsRune(" \t\v\f\r", r) }
 
 // HostsMap gives the addresses of each name, in lower case and in the order of
 // the file, from the lines that the system's resolver reads.

@@ -17,11 +17,34 @@ type Inventory struct {
 	// order in which Ansible reads them.
 	Beside []VarsFile `json:"beside,omitempty"`
 	// BOM says that the file begins with a byte order mark, which Ansible does
-	// not understand.
+	// not understand in the INI form.
 	BOM bool `json:"bom,omitempty"`
 	// YAML says that the file is in that form.
 	YAML bool `json:"yaml,omitempty"`
+	// Doubled are the keys that stand twice in a mapping of YAML. Only the last one is in
+	// Groups or Beside.
+	Doubled []Doubled `json:"doubled,omitempty"`
 }
+
+// Doubled is a key that stands twice.
+type Doubled struct {
+	Kind  KeyKind `json:"kind"`
+	Key   string  `json:"key"`
+	Group string  `json:"group,omitempty"` // of a host
+	File  string  `json:"file,omitempty"`
+	First int     `json:"first"` // the line that does not count
+	Line  int     `json:"line"`
+}
+
+// KeyKind is what a key names.
+type KeyKind string
+
+// The kinds of keys.
+const (
+	GroupKey KeyKind = "group" // or its hosts, children or vars
+	HostKey  KeyKind = "host"
+	VarKey   KeyKind = "variable"
+)
 
 // A Group is one group with all that its sections say of it, in the order of the files.
 type Group struct {
@@ -39,6 +62,9 @@ type Host struct {
 	Line int    `json:"line"`
 	File string `json:"file,omitempty"`
 	Vars []Var  `json:"vars,omitempty"`
+	// Rank orders the hosts of a file in YAML as Ansible reads them. With aliases, or a key
+	// that stands twice, that is not by their lines.
+	Rank int `json:"rank,omitempty"`
 }
 
 // A Child is a group that belongs to another.

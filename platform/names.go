@@ -11,7 +11,6 @@ import (
 const (
 	maxName  = 253 // octets of a host name (RFC 1035 §2.3.4, RFC 1123 §2.1)
 	maxLabel = 63
-	bom      = "\ufeff"
 )
 
 // ValidFQDN says whether name is a fully qualified host name as the playbooks

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"carbonio-check/platform/text"
 )
 
 const (
@@ -28,57 +30,79 @@ const (
 // told: an error names the file, the line and what was expected there. Values of
 // variables never show in an error, for they may be secrets.
 func ParseInventory(file string, r io.Reader) (*Inventory, error) {
-	b, err := bounded(file, r)
+	content, err := bounded(file, r)
 	if err != nil {
 		return nil, err
 	}
 	p := newParser(file)
-	if err := p.source(file, string(b)); err != nil {
+	if err := p.source(file, content); err != nil {
 		return nil, err
 	}
 	return p.inv, p.finish()
 }
 
 // bounded reads a file that is not too large.
-func bounded(file string, r io.Reader) ([]byte, error) {
-	b, err := io.ReadAll(io.LimitReader(r, maxInventory+1))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+func bounded(file string, r io.Reader) (string, error) {
+	content, err := text.Read(file, r, maxInventory)
+	if errors.As(err, new(text.TooLarge)) {
+		return "", fmt.Errorf("%s: larger than %d MiB, too large for an inventory", file, maxInventory>>20)
 	}
-	if len(b) > maxInventory {
-		return nil, fmt.Errorf("%s: larger than %d MiB, too large for an inventory", file, maxInventory>>20)
-	}
-	return b, nil
+	return content, err
 }
 
 // source takes one file.
-func (p *parser) source(file, text string) error {
-	text, hasBOM := strings.CutPrefix(text, bom)
-	p.path, p.file, p.line, p.section, p.kind = file, "", 0, "", ""
-	if file == p.inv.File {
-		p.inv.BOM = hasBOM
-	} else {
-		p.file = file
-		p.inv.Others = append(p.inv.Others, file)
+func (p *parser) source(file, content string) error {
+	flaw, marked := text.Encoding(content)
+	if flaw.Encoding != "" {
+		return flaw.In(file)
 	}
-	form, err := formOf(file, text)
-	if err != nil {
+	content = text.Newlines(text.CutMark(content))
+	form, err := formOf(file, content)
+	switch {
+	case err != nil:
 		return fmt.Errorf("%s: %w", file, err)
+	case file == p.inv.File:
+		p.file, p.inv.YAML, p.inv.BOM = "", form == yamlForm, marked && form == iniForm
+	case marked && form == iniForm:
+		return flaw.In(file)
+	default:
+		p.file, p.inv.Others = file, append(p.inv.Others, file)
 	}
+	if err := p.content(file, form, content); err != nil {
+		return text.Explain(file, content, err, func(clean string) error { return newParser(file).content(file, form, clean) })
+	}
+	return nil
+}
+
+// pythonLines ends lines where str.splitlines does.
+var pythonLines = strings.NewReplacer("\v", "\n", "\f", "\n", "\x1c", "\n", "\x1d", "\n", "\x1e", "\n", "\u0085", "\n", "\u2028", "\n", "\u2029", "\n")
+
+func (p *parser) content(file string, form int, content string) error {
+	p.path, p.line, p.section, p.kind = file, 0, "", ""
 	if form == yamlForm {
-		p.inv.YAML = p.inv.YAML || p.file == ""
-		return p.yamlInventory(text)
+		return p.yamlInventory(content)
 	}
-	for raw := range strings.Lines(text) {
+	for line := range strings.Lines(pythonLines.Replace(content)) {
 		p.line++
-		if err := p.parse(strings.TrimSuffix(strings.TrimSuffix(raw, "\n"), "\r")); err != nil {
-			return fmt.Errorf("%s:%d: %w", file, p.line, err)
+		if err := p.parse(strings.TrimSuffix(line, "\n")); err != nil {
+			return p.placed(err)
 		}
 	}
 	return nil
 }
 
-var yamlLine = regexp.MustCompile(`^(---|%YAML|[A-Za-z_][\w.-]*:(\s|$))`)
+// placed is an error with its file and line.
+func (p *parser) placed(err error) error {
+	if e, ok := errors.AsType[lineError](err); ok {
+		return e.in(p.path)
+	}
+	return fmt.Errorf("%s:%d: %w", p.path, p.line, err)
+}
+
+var (
+	yamlLine   = regexp.MustCompile(`^(---|%YAML|\{|["']?\w[\w.-]*["']? *:(\s|$))`)
+	iniSection = regexp.MustCompile(`(?m)^\[[\w:-]+\]`)
+)
 
 // The forms of an inventory.
 const (
@@ -86,27 +110,27 @@ const (
 	yamlForm
 )
 
-// formOf is the form that Ansible reads a file in: YAML by the ending, or without one
-// by what it holds.
-func formOf(file, text string) (int, error) {
+// formOf is the form that Ansible reads a file in. It tries YAML where the ending is one of
+// YAML or there is none, and then INI.
+func formOf(file, content string) (int, error) {
 	ext := filepath.Ext(file)
 	named := slices.Contains(yamlEndings, ext)
 	switch {
-	case strings.HasPrefix(text, vaultMark):
+	case strings.HasPrefix(content, vaultMark):
 		return 0, errors.New(`encrypted with Ansible Vault: decrypt it into a file of mode 600 (ansible-vault decrypt --output PLAIN FILE) and give that one`)
-	case strings.HasPrefix(text, "#!"):
+	case strings.HasPrefix(content, "#!"):
 		return 0, errors.New(`a script that generates an inventory: give what it prints ("ansible-inventory --list -y -i FILE > inventory.yml")`)
-	case named:
+	case named && !iniSection.MatchString(content):
 		return yamlForm, nil
 	}
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
+	for line := range strings.Lines(pythonLines.Replace(content)) {
+		line = strings.TrimSpace(text.Clean(line))
 		switch {
 		case line == "" || isComment(line):
 			continue
-		case !strings.HasPrefix(line, "{") && !yamlLine.MatchString(line):
+		case !yamlLine.MatchString(line):
 			return iniForm, nil
-		case ext != "":
+		case ext != "" && !named:
 			return 0, fmt.Errorf("holds YAML or JSON, and Ansible reads a file ending in %s as INI: rename it to end in .yml", ext)
 		}
 		return yamlForm, nil
@@ -155,13 +179,13 @@ func (p *parser) parse(line string) error {
 	if len(line) > maxLine {
 		return fmt.Errorf("a line of %d bytes is longer than the limit of %d", len(line), maxLine)
 	}
-	if i := strings.IndexFunc(line, breaksLine); i >= 0 {
-		r, _ := utf8.DecodeRuneInString(line[i:])
-		return fmt.Errorf("a control character, %U, which an inventory must not contain", r)
-	}
 	line = strings.TrimSpace(line)
 	if line == "" || isComment(line) {
 		return nil
+	}
+	if i := strings.IndexFunc(line, isControl); i >= 0 {
+		r, _ := utf8.DecodeRuneInString(line[i:])
+		return fmt.Errorf("a control character, %U, which an inventory must not contain", r)
 	}
 	if !utf8.ValidString(line) {
 		return errors.New("not UTF-8: save the file in that encoding")
@@ -178,16 +202,20 @@ func (p *parser) parse(line string) error {
 	return p.host(line)
 }
 
-// breaksLine finds what Python takes for an end of line, or a terminal for an
-// order.
-func breaksLine(r rune) bool {
-	return r != '\t' && unicode.IsControl(r) || r == '\u2028' || r == '\u2029'
-}
+// isControl finds what a terminal takes for an order.
+func isControl(r rune) bool { return r != '\t' && unicode.IsControl(r) }
 
 func isComment(line string) bool { return line[0] == '#' || line[0] == ';' }
 
+const (
+	// groupName has no invisible character: Ansible would warn, and have another group than
+	// the one that people read.
+	groupName = `([^:\]\s\p{Z}\p{Cf}]+)`
+	lineEnd   = `[\s\p{Z}]*(?:#.*)?$`
+)
+
 var (
-	sectionLine = regexp.MustCompile(`^\[([^:\]\s]+)(?::(\w+))?\]\s*(?:#.*)?$`)
+	sectionLine = regexp.MustCompile(`^\[` + groupName + `(?::(\w+))?\]` + lineEnd)
 	bracketed   = regexp.MustCompile(`^\[[^\]]*(\]\s*([;#].*)?)?$`)
 )
 
@@ -300,7 +328,7 @@ func literal(text string) string {
 	return text
 }
 
-var groupLine = regexp.MustCompile(`^([^:\]\s]+)\s*(?:#.*)?$`)
+var groupLine = regexp.MustCompile(`^` + groupName + lineEnd)
 
 // child takes a line of [group:children].
 func (p *parser) child(line string) error {
@@ -339,7 +367,7 @@ func (p *parser) host(line string) error {
 	if p.section == "" {
 		p.kind = hostSection
 	}
-	p.addHosts(names, vars)
+	p.addHosts(names, vars, 0)
 	return nil
 }
 
@@ -358,10 +386,10 @@ func (p *parser) hostNames(pattern string) ([]string, []Var, error) {
 	return names, []Var{p.made("ansible_port", port)}, nil
 }
 
-func (p *parser) addHosts(names []string, vars []Var) {
+func (p *parser) addHosts(names []string, vars []Var, rank int) {
 	g := p.group()
 	for _, n := range names {
-		g.Hosts = append(g.Hosts, Host{Name: n, Line: p.line, File: p.file, Vars: vars})
+		g.Hosts = append(g.Hosts, Host{Name: n, Line: p.line, File: p.file, Vars: vars, Rank: rank})
 	}
 }
 

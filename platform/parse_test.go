@@ -118,11 +118,9 @@ func TestParseRefuses(t *testing.T) {
 		"'a b.y.z'":                           "a name cannot contain ' '",
 		"''":                                  "inv:1: expected a host name",
 		"...":                                 "inv:1: expected a host name",
-		"a\u202eb.y.z":                        `a name cannot contain '\u202e'`,
-		"a\x1b[2Jb.y.z":                       "inv:1: a control character, U+001B",
-		"# one\rx.y.z":                        "inv:1: a control character, U+000D",
-		"# one\u2028x.y.z":                    "inv:1: a control character, U+2028",
-		"\xff.y.z":                            "inv:1: not UTF-8",
+		"a\u202eb.y.z":                        "an invisible character (U+202E) at line 1, column 2",
+		"a\x1b[2Jb.y.z":                       "a control character (U+001B) at line 1, column 2",
+		"\xff.y.z":                            "not UTF-8 (Latin-1?) at line 1",
 		"[a]\nx.y.z:":                         "inv:2: expected a host name, or host:port",
 		"x.y.z:0":                             "inv:1: expected a port between 1 and 65535",
 		"x.y.z:99999":                         "inv:1: expected a port between 1 and 65535",
@@ -147,10 +145,10 @@ func TestParseRefuses(t *testing.T) {
 		"x.y.z k='$ANSIBLE_VAULT;1.1'":        "inv:1: the value of k is encrypted with Ansible Vault",
 		"$ANSIBLE_VAULT;1.1;AES256\n6130":     "inv: encrypted with Ansible Vault",
 		"#!/usr/bin/env python3\n":            "inv: a script that generates an inventory",
-		"plugin: aws_ec2":                     "inv:1: line 1: expected keys and values",
-		"all: [a]":                            "inv:1: line 1: expected keys and values",
+		"plugin: aws_ec2":                     "inv:1: expected keys and values",
+		"all: [a]":                            "inv:1: expected keys and values",
 		"all:\n  host:":                       "inv:2: expected hosts, children or vars in the group all",
-		"all:\n\thosts:":                      "inv: not YAML",
+		"all:\n\thosts:":                      "inv:2: a tab",
 		"all:\n  hosts:\n    a b:":            "inv:3: expected a host name",
 		manyGroups(maxGroups + 1):             "inv:1001: more than 1000 groups",
 		strings.Repeat("a[0:9999].y.z\n", 11): "inv:11: more than 100000 hosts",
@@ -203,7 +201,7 @@ func FuzzParseInventory(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		inv, err := ParseInventory("inv", strings.NewReader(text))
 		if err != nil {
-			require.Contains(t, err.Error(), "inv:")
+			require.Regexp(t, "^inv(:| has )", err.Error())
 			return
 		}
 		hosts := inv.hosts()

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"carbonio-check/platform/text"
 )
 
 const (
@@ -27,16 +29,19 @@ func ReadInventory(paths ...string) (*Inventory, error) {
 			return nil, err
 		}
 	}
+	if len(s.files) == 0 && s.ini != "" {
+		return nil, fmt.Errorf("%s holds no inventory: in a folder Ansible passes over files that end in .ini, so give the file itself: -i %s", strings.Join(paths, ", "), s.ini)
+	}
 	if len(s.files) == 0 {
 		return nil, fmt.Errorf("%s holds no inventory", strings.Join(paths, ", "))
 	}
 	p := newParser(s.files[0])
 	for _, file := range s.files {
-		text, err := s.read(file)
+		content, err := s.read(file)
 		if err != nil {
 			return nil, err
 		}
-		if err := p.source(file, string(text)); err != nil {
+		if err := p.source(file, content); err != nil {
 			return nil, err
 		}
 	}
@@ -56,6 +61,7 @@ func ReadInventory(paths ...string) (*Inventory, error) {
 // A source is what is read of inventories.
 type source struct {
 	files []string // the inventories themselves
+	ini   string   // one that was passed over for its ending
 	count int      // all files read
 	total int      // their bytes
 }
@@ -83,6 +89,9 @@ func (s *source) list(path string, depth int) error {
 		return err
 	}
 	for _, e := range entries {
+		if filepath.Ext(e.Name()) == ".ini" {
+			s.ini = filepath.Join(path, e.Name())
+		}
 		if ignored(e.Name()) {
 			continue
 		}
@@ -103,24 +112,17 @@ func ignored(name string) bool {
 }
 
 // read reads a file whole.
-func (s *source) read(path string) ([]byte, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+func (s *source) read(path string) (string, error) {
+	f, err := text.Open(path)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
+	content, err := bounded(path, f)
+	if s.total, s.count = s.total+len(content), s.count+1; s.total > maxTotal || s.count > maxFiles {
+		return "", fmt.Errorf("%s: an inventory of more than %d files or %d MiB", path, maxFiles, maxTotal>>20)
 	}
-	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a regular file: give an inventory in INI or YAML form", path)
-	}
-	b, err := bounded(path, f)
-	if s.total, s.count = s.total+len(b), s.count+1; s.total > maxTotal || s.count > maxFiles {
-		return nil, fmt.Errorf("%s: an inventory of more than %d files or %d MiB", path, maxFiles, maxTotal>>20)
-	}
-	return b, err
+	return content, err
 }
 
 // folderOf is where group_vars and host_vars of an inventory are.
@@ -177,7 +179,7 @@ func better(names []string, of, name string) bool {
 		if of+ending == name {
 			return false
 		}
-		if slices.Contains(names, of+ending) {
+		if _, found := slices.BinarySearch(names, of+ending); found {
 			return true
 		}
 	}
@@ -211,12 +213,12 @@ func (s *source) vars(p *parser, path string, of VarsFile, depth int) error {
 		return err
 	}
 	if !info.IsDir() {
-		text, err := s.read(path)
+		content, err := s.read(path)
 		if err != nil {
 			return err
 		}
 		of.File = path
-		if err := p.varsFile(&of, string(text)); err != nil {
+		if err := p.varsFile(&of, content); err != nil {
 			return err
 		}
 		p.inv.Beside = append(p.inv.Beside, of)

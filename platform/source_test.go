@@ -118,8 +118,8 @@ w: 2
 func TestSourcesThatAreRefused(t *testing.T) {
 	for name, c := range map[string]struct{ archive, want string }{
 		"YAML with the ending of INI": {"-- a.inv --\nall:\n  hosts:\n", "rename it to end in .yml"},
-		"no mapping in group_vars":    {"-- a --\n[g]\nh.example.com\n-- group_vars/g --\n- x\n", "group_vars/g: line 1: expected keys and values"},
-		"no YAML in host_vars":        {"-- a --\n[g]\nh.example.com\n-- host_vars/h.example.com.yml --\na: [\n", "host_vars/h.example.com.yml: not YAML"},
+		"no mapping in group_vars":    {"-- a --\n[g]\nh.example.com\n-- group_vars/g --\n- x\n", "group_vars/g:1: expected keys and values"},
+		"no YAML in host_vars":        {"-- a --\n[g]\nh.example.com\n-- host_vars/h.example.com.yml --\na: [\n", "host_vars/h.example.com.yml:2: not YAML"},
 		"aliases without end":         {"-- a.yml --\nall: {vars: {a: &a [x,x,x,x,x,x,x,x,x], b: &b [*a,*a,*a,*a,*a,*a,*a,*a], c: &c [*b,*b,*b,*b,*b,*b,*b,*b], d: &d [*c,*c,*c,*c,*c,*c,*c,*c], e: &e [*d,*d,*d,*d,*d,*d,*d,*d], f: &f [*e,*e,*e,*e,*e,*e,*e,*e], g: [*f,*f,*f,*f,*f,*f,*f,*f]}}\n", "nested too deep, or repeats itself"},
 		"a group within itself":       {"-- a.yml --\na: {children: {b: {children: {a: }}}}\n", "contains itself"},
 	} {

@@ -38,10 +38,8 @@ func (inv *Inventory) values(key string, depth int) map[string]Var {
 			inv.set(out, f.Group, v)
 		}
 	}
-	for _, h := range inv.hosts() {
-		if v, ok := lookup(h.Vars, key); ok {
-			out[h.Name] = v
-		}
+	for _, h := range inv.hostsWith(key) {
+		out[h.Name], _ = lookup(h.Vars, key)
 	}
 	for _, f := range inv.Beside {
 		if v, ok := f.lookup(key); ok && f.Host != "" {
@@ -49,6 +47,24 @@ func (inv *Inventory) values(key string, depth int) map[string]Var {
 		}
 	}
 	inv.evaluate(out, depth)
+	return out
+}
+
+// hostsWith are the lines of hosts that set a variable, in the order in which Ansible reads them.
+func (inv *Inventory) hostsWith(key string) []*Host {
+	var out []*Host
+	for _, g := range inv.Groups {
+		for i, h := range g.Hosts {
+			if _, ok := lookup(h.Vars, key); ok {
+				out = append(out, &g.Hosts[i])
+			}
+		}
+	}
+	files := map[string]int{} // the first has no name
+	for i, name := range inv.Others {
+		files[name] = i + 1
+	}
+	slices.SortStableFunc(out, func(a, b *Host) int { return cmp.Or(files[a.File]-files[b.File], a.Rank-b.Rank, a.Line-b.Line) })
 	return out
 }
 

@@ -2,10 +2,13 @@ package platform
 
 import (
 	"errors"
-	"fmt"
+	"io"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"carbonio-check/platform/text"
 )
 
 // YAMLNode is a node of a YAML document, with its line.
@@ -23,23 +26,84 @@ func ParseYAML(text []byte) (*YAMLNode, error) {
 	return document.Content[0], nil
 }
 
+// A YAMLDocument is one of the parts of a file that --- separates.
+type YAMLDocument struct {
+	Line int
+	Root *YAMLNode
+}
+
+// YAMLDocuments reads a file in UTF-8. An error names the file and the line, and comes with the
+// documents before it.
+func YAMLDocuments(file, content string) ([]YAMLDocument, error) {
+	if flaw, _ := text.Encoding(content); flaw.Encoding != "" {
+		return nil, flaw.In(file)
+	}
+	var out []YAMLDocument
+	for d := yaml.NewDecoder(strings.NewReader(content)); ; {
+		var document yaml.Node
+		switch err := d.Decode(&document); {
+		case errors.Is(err, io.EOF):
+			return out, nil
+		case err != nil:
+			if flaw, ok := text.NotUTF8(content); ok {
+				return out, flaw.In(file)
+			}
+			line, says := YAMLError(err)
+			return out, slip(content, line, says).in(file)
+		case len(document.Content) > 0:
+			out = append(out, YAMLDocument{document.Line, document.Content[0]})
+		}
+	}
+}
+
+// YAMLError is the first thing that an error of the library says, and its line if it has one.
+func YAMLError(err error) (line int, says string) {
+	if all, ok := errors.AsType[*yaml.LoadErrors](err); ok && len(all.Errors) > 0 {
+		err = all.Errors[0]
+	}
+	e, ok := errors.AsType[*yaml.LoadError](err)
+	switch {
+	case !ok:
+		return 0, err.Error()
+	case strings.Contains(e.ContextMsg, "simple key"), strings.Contains(e.ContextMsg, "quoted"): // it notices further down
+		return e.ContextMark.Line, e.Message
+	}
+	return e.Mark.Line, e.Message
+}
+
 // DecodeYAML reads a node into a value, strict about unknown keys.
 func DecodeYAML(node *YAMLNode, into any) error { return node.Load(into, yaml.WithKnownFields()) }
 
 // IsMapping says whether a node holds keys and values.
 func IsMapping(node *YAMLNode) bool { return node.Kind == yaml.MappingNode }
 
+// IsList says whether a node is a list.
+func IsList(node *YAMLNode) bool { return node.Kind == yaml.SequenceNode }
+
+// IsScalar says whether a node is one value.
+func IsScalar(node *YAMLNode) bool { return node.Kind == yaml.ScalarNode }
+
+// ListOf is a list with one entry.
+func ListOf(node *YAMLNode) *YAMLNode {
+	return &YAMLNode{Kind: yaml.SequenceNode, Line: node.Line, Content: []*YAMLNode{node}}
+}
+
+func inBrackets(node *YAMLNode) bool { return node.Style&yaml.FlowStyle != 0 }
+
+func tagged(node *YAMLNode) bool { return node.Style&yaml.TaggedStyle != 0 }
+
 // An entry is a key of a mapping and its value.
 type entry struct {
 	key   string
 	line  int
 	value *yaml.Node
+	// hides is the line of an equal key before it; 0 without one.
+	hides int
+	// word: to Python the key is a string, not a number or a truth value.
+	word bool
 }
 
-var (
-	errDeep  = errors.New("YAML that is nested too deep, or repeats itself by aliases")
-	errPairs = errors.New("expected keys and values")
-)
+var errDeep = errors.New("YAML that is nested too deep, or repeats itself by aliases")
 
 // maxNodes bounds the nodes of a document, each alias counted as what it stands for.
 const maxNodes = 1_000_000
@@ -69,8 +133,10 @@ func (t *tree) entries(node *yaml.Node, depth int) ([]entry, error) {
 		return nil, err
 	case node == nil || isNull(node):
 		return nil, nil
-	case node.Kind != yaml.MappingNode:
-		return nil, fmt.Errorf("line %d: %w", node.Line, errPairs)
+	case IsList(node):
+		return nil, lineError{node.Line, `expected keys and values, found a list: write "name:" in place of "- name"`}
+	case !IsMapping(node):
+		return nil, lineError{node.Line, `expected keys and values: each key ends with a colon, and a space before its value`}
 	case depth == 0:
 		return nil, errDeep
 	}
@@ -86,12 +152,39 @@ func (t *tree) entries(node *yaml.Node, depth int) ([]entry, error) {
 			if err != nil {
 				return nil, err
 			}
-			merged = append(more, merged...)
+			merged = append(merged, more...)
 			continue
 		}
-		own = append(own, entry{scalar(key), node.Content[i].Line, value})
+		own = append(own, entry{key: scalar(key), line: node.Content[i].Line, value: value, word: isString(key)})
 	}
-	return append(merged, own...), nil
+	return lastWins(merged, own), nil
+}
+
+// lastWins makes a dict of Python: a key has the place of its first entry, and the value of
+// its last. To replace what was merged is no mistake.
+func lastWins(merged, own []entry) []entry {
+	all := append(merged, own...)
+	out := all[:0]
+	places, lines := map[string]int{}, map[string]int{}
+	for i, e := range all {
+		if i >= len(merged) {
+			e.hides, lines[e.key] = lines[e.key], e.line
+		}
+		if at, ok := places[e.key]; ok {
+			out[at] = e
+			continue
+		}
+		places[e.key] = len(out)
+		out = append(out, e)
+	}
+	return out
+}
+
+// isString says whether Python has a string for a node.
+func isString(node *yaml.Node) bool {
+	value := scalar(node)
+	return IsScalar(node) && (!plainScalar(node) || tagged(node) ||
+		value == node.Value && !numeric(value) && !slices.Contains([]string{"True", "False"}, value))
 }
 
 // merge is what << stands for: a mapping, or a list of them of which the first wins.
@@ -100,7 +193,10 @@ func (t *tree) merge(node *yaml.Node, depth int) ([]entry, error) {
 	if err != nil || depth == 0 {
 		return nil, errDeep
 	}
-	if node.Kind != yaml.SequenceNode {
+	if IsScalar(node) {
+		return nil, lineError{node.Line, "expected keys and values after <<, or an alias of them"}
+	}
+	if !IsList(node) {
 		return t.entries(node, depth)
 	}
 	var out []entry
@@ -115,7 +211,7 @@ func (t *tree) merge(node *yaml.Node, depth int) ([]entry, error) {
 }
 
 func isNull(node *yaml.Node) bool {
-	return node.Kind == yaml.ScalarNode && plainScalar(node) && node.Style&yaml.TaggedStyle == 0 && pythonNull(node.Value)
+	return node.Kind == yaml.ScalarNode && plainScalar(node) && !tagged(node) && pythonNull(node.Value)
 }
 
 // plainScalar says whether a scalar is written without quotes, so that it may be a
@@ -126,7 +222,7 @@ func plainScalar(node *yaml.Node) bool {
 
 // scalar is a scalar as Python prints it.
 func scalar(node *yaml.Node) string {
-	if !plainScalar(node) || node.Style&yaml.TaggedStyle != 0 {
+	if !plainScalar(node) || tagged(node) {
 		return node.Value
 	}
 	return pythonScalarOf(node.Value)
@@ -185,8 +281,8 @@ func (t *tree) structure(node *yaml.Node, depth int) (string, error) {
 	if node.Tag == "!vault" {
 		return string(Vaulted), nil
 	}
-	if text := scalar(node); text != node.Value || plainScalar(node) && (text == "True" || text == "False" || numeric(text)) {
-		return text, nil
+	if !isString(node) {
+		return scalar(node), nil
 	}
 	return "'" + node.Value + "'", nil
 }

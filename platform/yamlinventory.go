@@ -1,12 +1,16 @@
 package platform
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/big"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+
+	"carbonio-check/platform/text"
 )
 
 // maxGroupDepth bounds how deep groups are written within each other.
@@ -14,38 +18,52 @@ const maxGroupDepth = 64
 
 // yamlInventory takes an inventory in YAML, as Ansible's yaml plugin does:
 // https://docs.ansible.com/ansible/latest/collections/ansible/builtin/yaml_inventory.html
-func (p *parser) yamlInventory(text string) error {
-	root, err := ParseYAML([]byte(text))
+func (p *parser) yamlInventory(content string) error {
+	root, err := ansibleYAML(p.path, content)
 	if err != nil {
-		return fmt.Errorf("%s: not YAML: %w", p.path, withoutValues(err))
+		return err
 	}
 	var t tree
 	groups, err := t.entries(root, maxGroupDepth)
 	if err != nil {
-		return fmt.Errorf("%s: %w", p.path, err)
+		return p.placed(err)
 	}
 	for _, g := range groups {
 		if err := p.yamlGroup(&t, g, maxGroupDepth); err != nil {
-			return fmt.Errorf("%s:%d: %w", p.path, p.line, err)
+			return p.placed(err)
 		}
 	}
 	return nil
 }
 
-// withoutValues is an error of the YAML library without what it quotes of the file.
-func withoutValues(err error) error {
-	text, _, _ := strings.Cut(err.Error(), "`")
-	return errors.New(strings.TrimSpace(text))
+// maxDoubled is how many keys that stand twice are told.
+const maxDoubled = 100
+
+// doubled notes a key that stands twice, once however many aliases lead to it.
+func (p *parser) doubled(e entry, kind KeyKind) {
+	d := Doubled{Kind: kind, Key: e.key, File: p.file, First: e.hides, Line: e.line}
+	if kind == HostKey {
+		d.Group = p.section
+	}
+	if e.hides > 0 && len(p.inv.Doubled) < maxDoubled && !slices.Contains(p.inv.Doubled, d) {
+		p.inv.Doubled = append(p.inv.Doubled, d)
+	}
 }
+
+var errNoWord = errors.New("a name that is a number, or yes or no, needs quotes")
 
 // yamlGroup takes a group with its hosts, variables and children.
 func (p *parser) yamlGroup(t *tree, g entry, depth int) error {
 	if p.line = g.line; depth == 0 {
 		return errDeep
 	}
-	if groupLine.FindStringSubmatch(g.key) == nil {
+	if !g.word {
+		return errNoWord
+	}
+	if !groupLine.MatchString(g.key) {
 		return errors.New("expected the name of a group")
 	}
+	p.doubled(g, GroupKey)
 	p.section, p.kind = g.key, hostSection
 	if p.group(); len(p.inv.Groups) > maxGroups {
 		return fmt.Errorf("more than %d groups", maxGroups)
@@ -62,6 +80,7 @@ func (p *parser) yamlGroup(t *tree, g entry, depth int) error {
 		default:
 			return fmt.Errorf("expected hosts, children or vars in the group %s, found %.80q", g.key, part.key)
 		}
+		p.doubled(part, GroupKey)
 		all, err := t.section(part.value)
 		if err != nil {
 			return err
@@ -88,13 +107,20 @@ func (p *parser) yamlGroup(t *tree, g entry, depth int) error {
 
 // section are the entries of hosts, children or vars. A single word stands for itself.
 func (t *tree) section(node *YAMLNode) ([]entry, error) {
-	if node.Value != "" && !isNull(node) && !IsMapping(node) {
-		return []entry{{scalar(node), node.Line, nil}}, nil
+	if node = cmp.Or(node.Alias, node); node.Value != "" && isString(node) {
+		return []entry{{key: node.Value, line: node.Line, word: true}}, nil
 	}
 	return t.entries(node, maxGroupDepth)
 }
 
 func (p *parser) yamlHost(t *tree, e entry) error {
+	if !e.word {
+		return errNoWord
+	}
+	p.doubled(e, HostKey)
+	if v := e.value; v != nil && v.Value == "" && len(v.Content) == 0 { // '' and [] are as good as nothing
+		e.value = nil
+	}
 	names, vars, err := p.hostNames(e.key)
 	if err != nil {
 		return err
@@ -108,7 +134,7 @@ func (p *parser) yamlHost(t *tree, e entry) error {
 		return err
 	}
 	p.line = e.line
-	p.addHosts(names, append(vars, more...))
+	p.addHosts(names, append(vars, more...), p.hosts)
 	return nil
 }
 
@@ -126,6 +152,7 @@ func (p *parser) yamlVars(t *tree, all []entry) ([]Var, error) {
 	var out []Var
 	for _, e := range all {
 		p.line = e.line
+		p.doubled(e, VarKey)
 		if e.value == nil {
 			out = append(out, p.made(e.key, pythonNone))
 			continue
@@ -144,25 +171,38 @@ func (p *parser) yamlVars(t *tree, all []entry) ([]Var, error) {
 }
 
 // varsFile takes a file of group_vars or host_vars.
-func (p *parser) varsFile(of *VarsFile, text string) error {
-	if strings.HasPrefix(text, vaultMark) {
+func (p *parser) varsFile(of *VarsFile, content string) error {
+	if strings.HasPrefix(content, vaultMark) {
 		of.Vaulted = true
 		return nil
 	}
-	root, err := ParseYAML([]byte(strings.TrimPrefix(text, bom)))
+	read := func(content string) (err error) {
+		of.Vars, err = p.varsIn(of.File, content)
+		return err
+	}
+	content = text.CutMark(content)
+	if err := read(content); err != nil {
+		return text.Explain(of.File, content, err, read)
+	}
+	return nil
+}
+
+func (p *parser) varsIn(file, content string) ([]Var, error) {
+	p.path, p.file, p.line = file, file, 1
+	root, err := ansibleYAML(file, content)
 	if err != nil {
-		return fmt.Errorf("%s: not YAML: %w", of.File, withoutValues(err))
+		return nil, err
 	}
 	var t tree
 	all, err := t.entries(root, maxGroupDepth)
-	if err == nil {
-		p.file = of.File
-		of.Vars, err = p.yamlVars(&t, all)
-	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", of.File, err)
+		return nil, p.placed(err)
 	}
-	return nil
+	vars, err := p.yamlVars(&t, all)
+	if err != nil {
+		return nil, p.placed(err)
+	}
+	return vars, nil
 }
 
 // What a plain scalar is in YAML 1.1, which Ansible reads: https://yaml.org/type/

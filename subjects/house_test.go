@@ -120,7 +120,9 @@ func mayImport(dir string) []string {
 	}
 	top, _, _ := strings.Cut(dir, "/")
 	switch top {
-	case "platform", "ansible":
+	case "platform":
+		return []string{"platform/text"}
+	case "ansible":
 		return nil
 	case "checks":
 		allowed := []string{"platform", "checks"}

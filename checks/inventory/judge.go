@@ -18,7 +18,7 @@ type sight = checks.Sight[file, surroundings]
 // judge reads the inventory once for the whole platform, and the secret files
 // once for each vantage. Where nobody could look it says nothing.
 func judge(scope checks.Scope, record checks.Record) ([]checks.Finding, []checks.Cluster) {
-	l := lint{inv: scope.Topology.Inventory, scope: scope, used: map[string]bool{}}
+	l := lint{inv: scope.Topology.Inventory, scope: scope, used: map[string]bool{}, evaluated: map[string]map[place]string{}}
 	if l.inv == nil {
 		l.skip(catalogue, checks.From(""), "", "no inventory given: -i FILE")
 		return l.found, nil
@@ -60,7 +60,8 @@ type lint struct {
 	// redundant is why this is a redundant inventory, for the HA playbooks; it is
 	// empty for one of a standard installation.
 	redundant string
-	used      map[string]bool // hosts that have a component, in lower case
+	used      map[string]bool             // hosts that have a component, in lower case
+	evaluated map[string]map[place]string // what Ansible makes of templates, by key
 	found     []checks.Finding
 }
 

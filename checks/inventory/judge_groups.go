@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // Releases that change what the playbooks read: the first no longer has database
@@ -38,15 +39,17 @@ func required(group string) bool {
 
 // judgeGroups judges the names of the groups.
 func (l *lint) judgeGroups() {
+	l.judgeDoubled(groups, platform.GroupKey)
 	if len(l.missing) == len(platform.Components) {
 		l.add(groups.Fail(l, l.inv.File, "%s has no Carbonio group: is it the right file?", l.inv.File).
 			Wanted("%s", section(strings.Join(cluster.Those(carbonioGroups, required), "], ["))).
 			Fix(checks.Run(`grep -rls '^\[applicationServers\]' /etc/ansible ~   # the files that may be the right one, for -i`)))
 		return
 	}
-	if l.inv.BOM {
+	if l.inv.BOM && !l.inv.YAML { // up to 0.2.0 it was noted of both forms
+		mark, _ := text.Encoding(text.Mark)
 		l.add(groups.Fail(l, l.inv.File, "%s begins with a byte order mark, and Ansible cannot read its first line", l.inv.File).
-			Fix(checks.Run(`sed -i '1s/^\xEF\xBB\xBF//' ` + quoted(l.inv.File))))
+			Fix(checks.Run(mark.Mend(l.inv.File))))
 	}
 	misspelled := map[string]string{}
 	for _, g := range l.inv.Groups {

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // judgeHosts judges the names of the hosts.
@@ -28,8 +29,7 @@ func (l *lint) judgeHosts() {
 			case !again:
 				first[h.Name] = h
 			case before.File == h.File && before.Line > 0:
-				l.add(hosts.Warn(l, h.Name+" in "+section(g.Name), "%s is listed twice in %s: should one of them be another host?", h.Name, section(g.Name)).
-					Saw("lines %d and %d", before.Line, h.Line))
+				l.listedTwice(h.Name, g.Name, before.Line, h.Line)
 				first[h.Name] = platform.Host{} // said once
 			}
 			if judged[h.Name] {
@@ -47,6 +47,7 @@ func (l *lint) judgeHosts() {
 			spelled[low] = cmp.Or(spelled[low], h.Name)
 		}
 	}
+	l.judgeDoubled(hosts, platform.HostKey)
 	l.oddDomains(domains)
 	l.sharedAddresses()
 }
@@ -151,6 +152,7 @@ var placeholders = []string{
 
 // judgeValues judges the variables.
 func (l *lint) judgeValues() {
+	l.judgeDoubled(values, platform.VarKey)
 	seen := map[string]bool{} // a range gives its variables to all its hosts
 	for _, g := range l.inv.Groups {
 		for _, v := range g.Vars {
@@ -199,12 +201,23 @@ func (l *lint) known(v platform.Var) (string, bool) {
 	if v.Opaque == "" {
 		return v.Value, true
 	}
-	for _, of := range l.inv.Values(v.Key) {
-		if of.Line == v.Line && of.File == v.File && of.Opaque == "" {
-			return of.Value, true
+	if l.evaluated[v.Key] == nil { // once: each host may have a template of its own
+		l.evaluated[v.Key] = map[place]string{}
+		all := l.inv.Values(v.Key)
+		for _, host := range slices.Sorted(maps.Keys(all)) {
+			if of := all[host]; of.Opaque == "" {
+				l.evaluated[v.Key][place{of.File, of.Line}] = of.Value
+			}
 		}
 	}
-	return "", false
+	value, ok := l.evaluated[v.Key][place{v.File, v.Line}]
+	return value, ok
+}
+
+// A place is where a variable is written.
+type place struct {
+	file string
+	line int
 }
 
 // value judges one variable where it is written. In the INI form a comment after the
@@ -215,6 +228,9 @@ func (l *lint) value(v platform.Var, seen map[string]bool, ofGroup bool) {
 		return
 	}
 	seen[where] = true
+	if l.flawed(where, v) {
+		return
+	}
 	if !slices.Contains(platform.PlaybookVars, v.Key) {
 		l.foreignKey(where, v, ofGroup)
 		return
@@ -234,6 +250,21 @@ func (l *lint) value(v platform.Var, seen map[string]bool, ofGroup bool) {
 	case problem != "":
 		l.add(report(l, where, "%s %s", v.Key, problem).Saw("%s", text))
 	}
+}
+
+// flawed judges a variable that is not what it looks like, and says whether it is one.
+func (l *lint) flawed(where string, v platform.Var) bool {
+	value, _, _ := strings.Cut(v.Value, " #")
+	part, say := "value", values.Fail
+	flaw, found := text.InLine(v.Line, value)
+	if !found {
+		part, say = "name", values.Warn
+		flaw, found = text.InLine(v.Line, v.Key)
+	}
+	if found {
+		l.add(say(l, where, "%s is part of the %s of %s", flaw.Name(), part, text.Trim(text.Clean(v.Key))).Fix(checks.Run(flaw.Mend(l.file(v.File)))))
+	}
+	return found
 }
 
 // foreignKey judges a variable that the playbooks do not read; most are

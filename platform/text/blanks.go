@@ -1,9 +1,15 @@
 package text
 
-import "strings"
+import (
+	"strings"
+	"unicode"
+)
 
 // IsBlank is isspace of C: a no-break space is no blank, though it is one to package strings.
 func IsBlank(r rune) bool { return r == ' ' || '\t' <= r && r <= '\r' }
+
+// IsInvisible says whether a character shows as a blank, or as nothing.
+func IsInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.In(r, unicode.Cc, unicode.Cf) }
 
 // Fields cuts a line into words as a C program does.
 func Fields(line string) []string { return strings.FieldsFunc(line, IsBlank) }

@@ -71,7 +71,6 @@ func inLine(n int, line string, odd func(rune) bool) (Flaw, bool) {
 func describe(r rune) (name, meant string) {
 	switch {
 	case ' ' <= r && r <= '~', r == '\t', r == '\n':
-		return "", string(r)
 	case r == '\r':
 		return "a carriage return", ""
 	case r == '\ufeff':
@@ -95,15 +94,18 @@ func describe(r rune) (name, meant string) {
 	case unicode.Is(unicode.Cf, r):
 		return fmt.Sprintf("an invisible character (%U)", r), ""
 	}
-	return "", string(r)
+	return "", ""
 }
 
 // Clean is a line as it looks: with the plain character in the place of each flaw.
 func Clean(line string) string {
 	var b strings.Builder
 	for _, r := range line {
-		_, meant := describe(r)
-		b.WriteString(meant)
+		if name, meant := describe(r); name != "" {
+			b.WriteString(meant)
+		} else {
+			b.WriteRune(r)
+		}
 	}
 	return b.String()
 }

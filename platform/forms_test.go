@@ -1,0 +1,66 @@
+package platform
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// That Ansible does the same with such files is tested in fixtures/real.
+
+func TestRefusalsNameTheirCause(t *testing.T) {
+	const vars = "all:\n  vars:\n    k: "
+	for content, want := range map[string]string{
+		vars + "{{ hunter2 }}":       `inv:3: a value that begins with {{ needs quotes`,
+		vars + "{{ hunter2 }}/a":     `inv:3: a value that begins with {{ needs quotes`,
+		vars + "!hunter2":            "inv:3: a tag that Ansible does not know",
+		vars + "*hunter2":            "inv:3: a value that begins with * needs quotes",
+		vars + "@hunter2":            "inv:3: a value that begins with @, % or ` needs quotes",
+		vars + "=":                   "inv:3: = alone needs quotes",
+		vars + "2026-02-30":          "inv:3: a date that does not exist",
+		vars + "caf\xe9":             "inv has a character that is not UTF-8 (Latin-1?) at line 3, column 11",
+		"all:\n---\nb:":              "inv:2: a second document",
+		"all:\n\t# c\n  hosts:":      "inv:2: a tab",
+		"all:\n\thosts:":             "inv:2: a tab",
+		"all:\n  hosts:\n  - a":      "inv:3: expected keys and values, found a list",
+		"all:\n\u00a0\u00a0hosts:":   "inv has a no-break space at line 2, column 1",
+		"# “a”\n[a]\nx.y.z\u00a0k=1": `inv has a no-break space at line 3, column 6; to mend it: sed -i --follow-symlinks 's/\xc2\xa0/ /g' inv`,
+		"[mtaServers\u200b]":         "inv has a zero-width space at line 1, column 12",
+		"[a]\nx.y.z k=a\u00a0b c":    "inv:2: expected key=value",
+		"\xff\xfea\x00:\x00\n\x00":   "inv has the encoding UTF-16",
+	} {
+		_, err := ParseInventory("inv", strings.NewReader(content))
+		if assert.ErrorContains(t, err, want, "%q", content) {
+			assert.NotContains(t, err.Error(), "hunter2")
+		}
+	}
+}
+
+func TestFormsThatAnsibleReads(t *testing.T) {
+	for _, content := range []string{
+		"\ufeffg:\n  hosts: b", "g:\r  hosts: b\r", "# c\r[g]\rb\r",
+		"g: {hosts: a}\ng: {hosts: b}", "g:\n  hosts: a\n  hosts: b",
+		"f: {hosts: &x {b: }}\ng: {hosts: *x}", "f: &x {hosts: a}\ng: {<<: *x, hosts: b}",
+	} {
+		for _, file := range []string{"inv", "inv.yml"} {
+			inv, err := ParseInventory(file, strings.NewReader(content))
+			if assert.NoError(t, err, "%q", content) && assert.Len(t, inv.Members("g"), 1, "%q", content) {
+				assert.Equal(t, "b", inv.Members("g")[0].Name, "%q", content)
+				assert.False(t, inv.BOM)
+			}
+		}
+	}
+}
+
+func TestFolderWithINI(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("hosts.ini", []byte("[a]\n"), 0o600))
+	_, err := ReadInventory(".")
+	assert.ErrorContains(t, err, "-i hosts.ini")
+	require.NoError(t, os.WriteFile("more", []byte("\ufeff[b]\n"), 0o600))
+	_, err = ReadInventory("hosts.ini", "more")
+	assert.ErrorContains(t, err, "more has a byte order mark")
+}
