@@ -5,15 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // maxConfig bounds a configuration file, in bytes.
@@ -50,9 +49,11 @@ func readConfigFiles(files []string) ([]configFile, error) {
 }
 
 // parseConfig reads settings: each part is one of some subject. An unknown key is an error
-// that names its line. Of two files with the same key the later one counts.
+// that names its line. Of two files with the same key the later one counts, and so it
+// is with the documents of one file.
 func parseConfig(suite checks.Suite, files []configFile) (checks.Settings, error) {
-	c := config{suite: suite, settings: map[string]checks.AnySetting{}, clamped: map[string]string{}}
+	c := config{suite: suite, settings: map[string]checks.AnySetting{}}
+	notes := map[string]string{}
 	all := checks.Settings{}
 	for _, s := range suite.Settings() {
 		if key := s.About().Key; key != "" {
@@ -60,25 +61,48 @@ func parseConfig(suite checks.Suite, files []configFile) (checks.Settings, error
 		}
 	}
 	for _, file := range files {
-		c.file, c.read = file.File, checks.Settings{}
-		root, err := platform.ParseYAML([]byte(file.Text))
+		documents, err := c.documents(file)
 		if err != nil {
-			return nil, configError(c.file, err, nil)
+			err = text.Explain(file.File, file.Text, err, func(clean string) error {
+				_, err := c.documents(configFile{file.File, clean})
+				return err
+			})
+			if len(documents) == 0 {
+				return nil, err
+			}
+			// Up to 0.2.0 anything could follow the first document.
+			all.Note(fmt.Sprintf("the configuration does not count from its document %d (after ---) on: %v", len(documents)+1, err))
 		}
-		if root == nil {
-			continue
-		}
-		if err := c.mapping("", root); err != nil {
-			return nil, err
-		}
-		if again := override(all, c.read); len(again) > 0 {
-			all.Note(fmt.Sprintf("%s replaces what an earlier file of the configuration says: %s", c.file, strings.Join(again, ", ")))
+		for i, d := range documents {
+			earlier := "file"
+			if i > 0 {
+				earlier = "file or document (---)"
+			}
+			if again := override(all, d.read); len(again) > 0 {
+				all.Note(fmt.Sprintf("%s replaces what an earlier %s of the configuration says: %s", d.file, earlier, strings.Join(again, ", ")))
+			}
+			maps.DeleteFunc(notes, func(key, _ string) bool { return d.read[key] != nil })
+			maps.Copy(notes, d.notes)
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(c.clamped)) {
-		all.Note(c.clamped[key])
+	for _, key := range slices.Sorted(maps.Keys(notes)) {
+		all.Note(notes[key])
 	}
 	return all, nil
+}
+
+// documents reads those of a file, up to the first that is wrong.
+func (c config) documents(file configFile) ([]config, error) {
+	parsed, err := platform.YAMLDocuments(file.File, file.Text)
+	var out []config
+	for _, document := range parsed {
+		c.file, c.read, c.notes = file.File, checks.Settings{}, map[string]string{}
+		if err := c.mapping("", document.Root); err != nil {
+			return out, err
+		}
+		out = append(out, c)
+	}
+	return out, err
 }
 
 // override adds the settings of a later file, and returns those that were others before.
@@ -93,13 +117,13 @@ func override(all, later checks.Settings) []string {
 	return again
 }
 
-// config is a configuration file being read.
+// config is a document of the configuration being read.
 type config struct {
 	suite    checks.Suite
 	file     string
 	settings map[string]checks.AnySetting // by key
-	read     checks.Settings              // from this file
-	clamped  map[string]string            // by key, what counts in place of a value that is out of range
+	read     checks.Settings              // from this document
+	notes    map[string]string            // by key, what counts that may not have been meant
 }
 
 // mapping reads the entries of the mapping at a key.
@@ -108,7 +132,7 @@ func (c config) mapping(at string, node *platform.YAMLNode) error {
 		if node.ShortTag() == "!!null" {
 			return nil
 		}
-		return fmt.Errorf("%s:%d: want keys and values%s", c.file, node.Line, in(at))
+		return fmt.Errorf("%s:%d: want keys and values%s, each as \"key: value\"", c.file, node.Line, in(at))
 	}
 	given := map[string]bool{}
 	for i := 0; i+1 < len(node.Content); i += 2 {
@@ -117,7 +141,7 @@ func (c config) mapping(at string, node *platform.YAMLNode) error {
 		setting := c.settings[full]
 		switch {
 		case given[full]:
-			return fmt.Errorf("%s:%d: the key %q is given twice%s", c.file, key.Line, key.Value, in(at))
+			return c.twice(at, key)
 		case setting != nil && value.ShortTag() == "!!null": // a key without a value has its default
 		case setting != nil:
 			if err := c.value(setting, value); err != nil {
@@ -150,13 +174,56 @@ func (c config) keys() []string {
 	return out
 }
 
-// unknown is the error for a key that nobody knows.
+func slotOf(s checks.AnySetting) slot {
+	about := s.About()
+	return slot{reflect.TypeOf(about.Default), about.Key, about.Unit}
+}
+
+func (c config) twice(at string, key *platform.YAMLNode) error {
+	return fmt.Errorf("%s:%d: the key %q is given twice%s", c.file, key.Line, key.Value, in(at))
+}
+
+// unknown is the error for a key that nobody knows, or that is in the wrong section.
 func (c config) unknown(at string, key *platform.YAMLNode) error {
-	var words []string
-	for _, k := range c.keys() {
-		words = append(words, strings.Split(k, ".")...)
+	sections := c.sections()
+	words := slices.Sorted(maps.Keys(sections))
+	here := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return !sections[w][at] })
+	words = append(here, words...) // of two that are as near, the first is taken
+	meant, hint := platform.Nearest(key.Value, words), nearest(key.Value, words)
+	where := "below " + strings.Join(slices.Sorted(maps.Keys(sections[meant])), " or ")
+	if sections[meant][""] {
+		where = "at the top, without indentation"
 	}
-	return fmt.Errorf("%s:%d: unknown key %q%s%s", c.file, key.Line, key.Value, in(at), nearest(key.Value, words))
+	switch {
+	case meant == "" || sections[meant][at]:
+	case meant == key.Value:
+		hint = ": it belongs " + where
+	default:
+		hint += " It belongs " + where
+	}
+	return fmt.Errorf("%s:%d: unknown key %q%s%s", c.file, key.Line, key.Value, in(at), hint)
+}
+
+// sections are those in which each key may stand; "" is the top.
+func (c config) sections() map[string]map[string]bool {
+	out := map[string]map[string]bool{}
+	add := func(key, section string) {
+		if out[key] == nil {
+			out[key] = map[string]bool{}
+		}
+		out[key][section] = true
+	}
+	for full, setting := range c.settings {
+		parts := strings.Split(full, ".")
+		for i, key := range parts {
+			add(key, strings.Join(parts[:i], "."))
+		}
+		inner, _ := slotOf(setting).inner()
+		for _, key := range inner {
+			add(key, full)
+		}
+	}
+	return out
 }
 
 func nearest(word string, known []string) string {
@@ -168,19 +235,22 @@ func nearest(word string, known []string) string {
 
 // value reads the value of a setting.
 func (c config) value(s checks.AnySetting, node *platform.YAMLNode) error {
+	node, err := c.fit(slotOf(s), node)
+	if err != nil {
+		return err
+	}
 	var read error
 	v, err := s.Decode(func(into any) error {
 		read = platform.DecodeYAML(node, into)
 		return read
 	})
-	delete(c.clamped, s.Name())
 	if out, ok := errors.AsType[checks.OutOfRange](err); ok {
-		c.clamped[s.Name()] = fmt.Sprintf("%s:%d: %v, so %v counts", c.file, node.Line, err, out.Counts)
+		c.notes[s.Name()] = fmt.Sprintf("%s:%d: %v, so %v counts", c.file, node.Line, err, out.Counts)
 		v, err = out.Counts, nil
 	}
 	switch {
 	case read != nil:
-		return configError(c.file, read, s.About().Default)
+		return c.undecoded(slotOf(s), node, read)
 	case err != nil:
 		return fmt.Errorf("%s:%d: %w", c.file, node.Line, err)
 	}
@@ -238,62 +308,18 @@ func fromFolder(folder string, v any) (any, error) {
 	return v, nil
 }
 
-var (
-	yamlLine     = regexp.MustCompile(`line (\d+)(?:: (.*?)(?:; line \d+: .*)?$)?`)
-	unknownField = regexp.MustCompile(`line (\d+): field (\S+) not found`)
-	yamlValue    = regexp.MustCompile("`[^`]*`")
-)
-
-// configError words the first of the library's errors as file:line: what. It
-// repeats no value of the file: one may be a secret in the wrong
-// place. like is a value of the type that was to be read.
-func configError(file string, err error, like any) error {
-	text := err.Error()
-	if m := unknownField.FindStringSubmatch(text); m != nil {
-		return fmt.Errorf("%s:%s: unknown key %q%s", file, m[1], m[2], nearest(m[2], fields(like)))
+// undecoded is the error of a value that has words of its own, as a waiver has. Those of the
+// library are about Go's types, and repeat the value.
+func (c config) undecoded(s slot, node *platform.YAMLNode, err error) error {
+	line, says := platform.YAMLError(err)
+	if strings.Contains(says, "!!") || strings.Contains(says, " in type ") {
+		says = s.key + ": a key or a value that does not belong here"
 	}
-	text = yamlValue.ReplaceAllString(text, "a value")
-	text = strings.Join(strings.Fields(text), " ")
-	if m := yamlLine.FindStringSubmatch(text); m != nil {
-		return fmt.Errorf("%s:%s: %s", file, m[1], cmp.Or(m[2], text))
-	}
-	return fmt.Errorf("%s: %s", file, text)
+	return fmt.Errorf("%s:%d: %s", c.file, cmp.Or(line, node.Line), says)
 }
 
-// readRegular reads a regular file of at most limit bytes: a FIFO or a device
-// named by mistake must not hang the run.
-func readRegular(file string, limit int64) ([]byte, error) {
-	info, err := os.Stat(file)
-	switch {
-	case err != nil:
-		return nil, err
-	case !info.Mode().IsRegular():
-		return nil, fmt.Errorf("%s: not a regular file", file)
-	case info.Size() > limit:
-		return nil, fmt.Errorf("%s: larger than %d bytes", file, limit)
-	}
-	return os.ReadFile(file)
-}
-
-// fields are the keys that a value of this type may hold, at any depth.
-func fields(like any) []string {
-	var keys []string
-	var walk func(t reflect.Type)
-	walk = func(t reflect.Type) {
-		switch t.Kind() {
-		case reflect.Slice, reflect.Pointer:
-			walk(t.Elem())
-		case reflect.Struct:
-			for f := range t.Fields() {
-				if key, _, _ := strings.Cut(f.Tag.Get("yaml"), ","); key != "" {
-					keys = append(keys, key)
-					walk(f.Type)
-				}
-			}
-		}
-	}
-	if like != nil {
-		walk(reflect.TypeOf(like))
-	}
-	return keys
+// readRegular reads a regular file of at most limit bytes, of which we are the reader.
+func readRegular(file string, limit int) ([]byte, error) {
+	content, err := text.ReadFile(file, limit)
+	return []byte(text.Decode(content)), err
 }
