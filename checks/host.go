@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"net/netip"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // A Host is a module's only way to the machine it runs on, and from there to
@@ -237,14 +237,7 @@ func (h Host) ReadFile(name string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, MaxFile+1))
-	if err != nil {
-		return "", err
-	}
-	if len(b) > MaxFile {
-		return "", fmt.Errorf("/%s is larger than %d bytes", name, MaxFile)
-	}
-	return string(b), nil
+	return text.Read("/"+name, f, MaxFile)
 }
 
 // Exists says whether the path is there; an error says that it cannot be told.

@@ -1,13 +1,12 @@
 package machine
 
 import (
-	"bytes"
 	"fmt"
-	"io"
 	"os"
-	"syscall"
+	"strings"
 
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // maxSecret bounds a file that holds a secret, in bytes.
@@ -29,8 +28,7 @@ func Secret(ref platform.SecretRef) (string, error) {
 }
 
 func secretFile(name string) (string, error) {
-	// Not blocking: opening a FIFO would wait for somebody to write to it.
-	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	f, err := text.Open(name)
 	if err != nil {
 		return "", err
 	}
@@ -39,21 +37,20 @@ func secretFile(name string) (string, error) {
 	switch {
 	case err != nil:
 		return "", err
-	case !info.Mode().IsRegular():
-		return "", fmt.Errorf("%s is not a regular file", name)
 	case info.Mode().Perm()&0o007 != 0:
 		return "", fmt.Errorf("%s is accessible to every user of this machine: chmod o= %s", name, name)
 	}
-	b, err := io.ReadAll(io.LimitReader(f, maxSecret+1))
-	switch {
-	case err != nil:
+	content, err := text.Read(name, f, maxSecret)
+	if err != nil {
 		return "", err
-	case len(b) > maxSecret:
-		return "", fmt.Errorf("%s is larger than %d bytes, so it is not a secret", name, maxSecret)
 	}
-	line, _, _ := bytes.Cut(b, []byte("\n"))
-	if line = bytes.TrimSpace(line); len(line) == 0 {
+	content = text.Decode(content)
+	if flaw, _ := text.Encoding(content); flaw.Encoding != "" {
+		return "", flaw.In(name)
+	}
+	line, _, _ := strings.Cut(text.Newlines(content), "\n")
+	if line = strings.TrimFunc(line, text.IsInvisible); line == "" {
 		return "", fmt.Errorf("the first line of %s is empty", name)
 	}
-	return string(line), nil
+	return line, nil
 }

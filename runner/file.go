@@ -17,6 +17,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
+	textfile "carbonio-check/platform/text"
 )
 
 // Schema names the format of an observations file: JSON Lines, a Header, the topology and what
@@ -169,12 +170,12 @@ type Reader struct {
 // errors.
 func (all *Reader) Read(name string, r io.Reader) ([]Node, error) {
 	f := file{Reader: all, name: name}
-	lines, blank := bufio.NewReader(r), 0
+	lines, blank := bufio.NewReader(textfile.NewReader(r)), 0
 	for {
 		line, err := readLine(lines, all.line[:0])
 		all.line = line
 		f.n++
-		if line = bytes.Trim(line, "\ufeff \t\r\n"); len(line) > 0 {
+		if line = bytes.Trim(line, textfile.Mark+" \t\r\n"); len(line) > 0 {
 			f.line(line)
 		} else {
 			blank++

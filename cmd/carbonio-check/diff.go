@@ -75,7 +75,10 @@ func (f *flags) diffed(file string) (diffed, error) {
 		Schema string `json:"schema"`
 	}
 	if err := json.NewDecoder(bytes.NewReader(b)).Decode(&v); err != nil {
-		return diffed{}, fmt.Errorf("%s: not the JSON of a report, of observations or of a benchmark: %w", file, err)
+		if !bytes.Contains(b, []byte(path.Dir(runner.Schema))) {
+			return diffed{}, fmt.Errorf("%s: not the JSON of a report, of observations or of a benchmark: %w", file, err)
+		}
+		v.Schema = runner.Schema // behind a login banner, which judge passes over too
 	}
 	switch path.Dir(v.Schema) { // whoever reads it looks at the version
 	case path.Dir(s3bench.Schema):
