@@ -114,6 +114,8 @@ var (
 	RFC7208       = Source{Title: "RFC 7208, SPF", Address: "https://www.rfc-editor.org/rfc/rfc7208"}
 	RFC8446       = Source{Title: "RFC 8446, TLS 1.3", Address: "https://www.rfc-editor.org/rfc/rfc8446"}
 	RFC7489       = Source{Title: "RFC 7489, DMARC", Address: "https://www.rfc-editor.org/rfc/rfc7489"}
+	RFC9989       = Source{Title: "RFC 9989, DMARC (2026)", Address: "https://www.rfc-editor.org/rfc/rfc9989"}
+	RFC5782       = Source{Title: "RFC 5782, DNS blacklists and whitelists", Address: "https://www.rfc-editor.org/rfc/rfc5782"}
 	Postfix       = Source{Title: "Postfix documentation", Address: "https://www.postfix.org/documentation.html"}
 	ClamAV        = Source{Title: "ClamAV documentation", Address: "https://docs.clamav.net/"}
 )

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/net/publicsuffix"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
@@ -225,11 +227,12 @@ func judgeSigning(s checks.Sight[signer, signing], strict bool) checks.Finding {
 }
 
 // aligned says whether DMARC counts a signature of the domain d for mail from domain
-// (RFC 7489 §3.1.1): relaxed, one may be below the other.
+// (RFC 7489 §3.1.1): relaxed, both are of one organisation.
 func aligned(d, domain string, strict bool) bool {
 	d, domain = strings.ToLower(d), strings.ToLower(domain)
-	below := strings.HasSuffix(domain, "."+d) || strings.HasSuffix(d, "."+domain)
-	return d == domain || !strict && below && strings.Contains(d, ".")
+	signs, err := publicsuffix.EffectiveTLDPlusOne(d)
+	sends, _ := publicsuffix.EffectiveTLDPlusOne(domain) // empty for a public suffix
+	return d == domain || !strict && err == nil && signs == sends
 }
 
 // strictDKIM says whether the DMARC record that the vantage sees has adkim=s.

@@ -154,7 +154,7 @@ var dmarc = &checks.Check{
 	Why:     "Without DMARC anyone can send mail in the name of the domain, and large receivers require it from bulk senders.",
 	Manual:  "dig +short TXT _dmarc.example.com",
 	Remedy:  checks.Advise(`# on the DNS server, one DMARC record, such as: _dmarc.example.com. IN TXT "v=DMARC1; p=quarantine; rua=mailto:postmaster@example.com"`).Then(checks.Run("host -t TXT _dmarc.example.com")),
-	Sources: []platform.Source{platform.Preliminaries.On("DNS: recommended"), platform.RFC7489.On("§6.3, §6.6.3")},
+	Sources: []platform.Source{platform.Preliminaries.On("DNS: recommended"), platform.RFC9989, platform.RFC7489.On("§6.3, §6.6.3")},
 	Looks:   answers,
 }
 

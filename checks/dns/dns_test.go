@@ -517,6 +517,13 @@ func TestSending(t *testing.T) {
 	record := func(spf string) map[string]fakedns.Answer {
 		return map[string]fakedns.Answer{"example.com": records("MX 10 mail.example.com.", `TXT "v=spf1 `+spf+`"`), "other.example.net": records(`TXT "v=spf1 ip4:192.0.2.0/24 mx:example.com -all"`)}
 	}
+	six := []string{"2001:DB8::25"}
+	dual := func(spf, address string) map[string]fakedns.Answer {
+		zone := record(spf)
+		zone[fakedns.Reverse(six[0])], zone[name] = records("PTR "+name+"."), records("A "+ptr, "AAAA "+address)
+		zone["near.example.com"] = records("AAAA 2001:db8::99")
+		return zone
+	}
 	for what, c := range map[string]struct {
 		relay, helo string
 		addresses   []string // nil: ptr; empty: not set
@@ -533,6 +540,11 @@ func TestSending(t *testing.T) {
 		"PTR not answered":            {zone: map[string]fakedns.Answer{fakedns.Reverse(ptr): rcode(mdns.RcodeServerFailure)}, status: checks.Unknown, says: "could not be looked up"},
 		"a name that leads away":      {zone: map[string]fakedns.Answer{name: records("A 203.0.113.9")}, status: checks.Fail, says: "does not lead back"},
 		"another HELO":                {helo: "mta1.example.com", status: checks.Warn, says: "calls itself mta1.example.com, but the name"},
+		"IPv6":                        {addresses: six, zone: dual("ip6:2001:db8::25 -all", six[0]), status: checks.Pass},
+		"IPv6 by mx":                  {addresses: six, zone: dual("mx -all", six[0]), status: checks.Pass},
+		"IPv6 by a network of a":      {addresses: six, zone: dual("a:near.example.com/32//64 -all", six[0]), status: checks.Pass},
+		"IPv6, a network of IPv4":     {addresses: six, zone: dual("a:near.example.com/24 -all", six[0]), status: checks.Fail, says: "does not allow"},
+		"IPv6 that leads away":        {addresses: six, zone: dual("mx -all", "2001:db8::26"), status: checks.Fail, says: "does not lead back"},
 		"by a":                        {zone: record("a:mail.example.com -all"), status: checks.Pass},
 		"by a network of a":           {zone: record("a:webmail.example.com/24 -all"), status: checks.Pass},
 		"by mx":                       {zone: record("ip4:192.0.2.1 mx -all"), status: checks.Pass},

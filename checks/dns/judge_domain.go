@@ -238,37 +238,46 @@ func (v view) judgeRecord(r record, domain, wanted string, names ...string) chec
 
 // dmarcTags are the values that a tag may have; a tag that is not here may have any.
 var dmarcTags = map[string]*regexp.Regexp{
-	"p": regexp.MustCompile(`^(none|quarantine|reject)$`), "sp": regexp.MustCompile(`^(none|quarantine|reject)$`),
+	"p": dmarcPolicy, "sp": dmarcPolicy, "np": dmarcPolicy,
+	"t": regexp.MustCompile(`^[yn]$`), "psd": regexp.MustCompile(`^[ynu]$`),
 	"adkim": regexp.MustCompile(`^[rs]$`), "aspf": regexp.MustCompile(`^[rs]$`),
 	"pct": regexp.MustCompile(`^(100|[0-9]{1,2})$`), "fo": regexp.MustCompile(`^[01ds](:[01ds])*$`),
 	"rua": dmarcReports, "ruf": dmarcReports,
 }
 
+var dmarcPolicy = regexp.MustCompile(`^(none|quarantine|reject)$`)
+
 var dmarcReports = regexp.MustCompile(`^[a-z][a-z0-9+.-]*:[^ ,@!]+(@[^ ,@!]+)?(![0-9]+[kmgt]?)?([ \t]*,[ \t]*[a-z][a-z0-9+.-]*:[^ ,@!]+(@[^ ,@!]+)?(![0-9]+[kmgt]?)?)*$`)
 
-// dmarcProblem says what is wrong with a DMARC record (RFC 7489 §6.3); empty when
-// nothing is.
+// dmarcProblem says what is wrong with a DMARC record (RFC 9989, and pct= of RFC 7489,
+// which older receivers follow); empty when nothing is.
 func dmarcProblem(record string) string {
-	seen := map[string]bool{}
+	seen := map[string]string{}
 	for tag := range strings.SplitSeq(record, ";") {
 		key, value, ok := strings.Cut(tag, "=")
 		key, value = strings.ToLower(strings.TrimSpace(key)), strings.ToLower(strings.TrimSpace(value))
 		valid, known := dmarcTags[key]
-		switch {
+		switch _, twice := seen[key]; {
 		case key == "" && !ok: // after the last semicolon
 		case !ok:
 			return "has an invalid tag: " + strings.TrimSpace(tag)
 		case key == "p" && !valid.MatchString(value):
 			return `has no valid policy: p= must be none, quarantine or reject`
+		case valid == dmarcPolicy && !valid.MatchString(value):
+			return "has an invalid policy, for which receivers apply none at all: " + strings.TrimSpace(tag)
 		case known && !valid.MatchString(value):
 			return "has an invalid value, which receivers ignore: " + strings.TrimSpace(tag)
-		case seen[key]:
+		case twice:
 			return "has two tags " + key + "="
 		}
-		seen[key] = true
+		seen[key] = value
 	}
-	if !seen["p"] {
+	enforces := slices.ContainsFunc([]string{seen["p"], seen["sp"], seen["np"]}, func(p string) bool { return p != "" && p != "none" })
+	switch {
+	case seen["p"] == "" && (seen["rua"] == "" || enforces): // one that only asks for reports counts as p=none
 		return `has no valid policy: p= must be none, quarantine or reject`
+	case seen["t"] == "y" && enforces:
+		return "says that its policy is only being tested (t=y): receivers apply one level less"
 	}
 	return ""
 }

@@ -477,10 +477,24 @@ func FuzzSigning(f *testing.F) {
 	})
 }
 
+func TestAligned(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{"mail.example.com", "news.example.com"}: true,
+		{"Example.co.uk", "news.example.co.uk"}:  true,
+		{"other.co.uk", "example.co.uk"}:         false,
+		{"co.uk", "example.co.uk"}:               false,
+	} {
+		require.Equal(t, want, aligned(pair[0], pair[1], false), pair)
+		require.False(t, aligned(pair[0], pair[1], true), pair)
+	}
+}
+
 func TestDMARCProblem(t *testing.T) {
 	for record, want := range map[string]string{
 		"v=DMARC1; p=none": "", "v=DMARC1;p=reject;": "", "v=DMARC1; p=quarantine; pct=50; adkim=s; aspf=r; sp=none": "",
 		"v=DMARC1; p=none; rua=mailto:a@example.com,mailto:b@example.net!10m; ruf=mailto:c@example.com; fo=1:d:s; x=y": "",
+		"v=DMARC1; p=reject; t=y": "t=y", "v=DMARC1; p=none; t=y": "", "v=DMARC1; p=reject; t=n; np=reject; psd=n": "", "v=DMARC1; p=reject; t=yes": "t=yes",
+		"v=DMARC1; p=reject; np=rejct": "np=rejct", "v=DMARC1; rua=mailto:a@example.com": "",
 		"v=DMARC1": "no valid policy", "v=DMARC1; p=": "no valid policy", "v=DMARC1; p=block": "no valid policy", "v=DMARC1; p=none; sp=x": "sp=x",
 		"v=DMARC1; p=none; rua=postmaster@example.com": "rua=postmaster@example.com", "v=DMARC1; p=none; pct=101": "pct=101",
 		"v=DMARC1; p=none; adkim=strict": "adkim=strict", "v=DMARC1; p=none; p=reject": "two tags p=", "v=DMARC1; none": "invalid tag",

@@ -523,6 +523,10 @@ func value(rr dns.RR) string {
 		if address, ok := netip.AddrFromSlice(rr.A); ok {
 			return address.Unmap().String()
 		}
+	case *dns.AAAA:
+		if address, ok := netip.AddrFromSlice(rr.AAAA); ok {
+			return address.String()
+		}
 	case *dns.PTR:
 		return unrooted(rr.Ptr)
 	case *dns.MX:

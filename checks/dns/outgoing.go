@@ -62,16 +62,7 @@ func observeSending(ctx context.Context, host checks.Host, t checks.Target[sende
 	for _, a := range seen.Addresses {
 		questions = append(questions, question{"PTR", a})
 	}
-	spf := newFollower(nil)
-	follow := func(a answer) (out []question) {
-		if a.Type != "PTR" {
-			return spf.follow(a)
-		}
-		for _, name := range a.first() {
-			out = append(out, question{"A", name})
-		}
-		return out
-	}
+	follow := asReceiver(seen.Addresses)
 	servers := conf.asked()
 	for i, server := range servers {
 		part, cancel := checks.Share(ctx, 1/float64(len(servers)-i))
@@ -83,6 +74,34 @@ func observeSending(ctx context.Context, host checks.Host, t checks.Target[sende
 		}
 	}
 	return seen, nil
+}
+
+// asReceiver returns the questions that an answer raises for a receiver of mail from the addresses.
+func asReceiver(addresses []string) func(answer) []question {
+	spf := newFollower(nil)
+	six := slices.ContainsFunc(addresses, func(a string) bool { return parse(a).Is6() })
+	return func(a answer) (out []question) {
+		if a.Type == "PTR" {
+			for _, name := range a.first() {
+				out = append(out, question{addressType(parse(a.Name)), name})
+			}
+			return out
+		}
+		for _, q := range spf.follow(a) {
+			if out = append(out, q); six && q.Type == "A" {
+				out = append(out, question{"AAAA", q.Name})
+			}
+		}
+		return out
+	}
+}
+
+// addressType is that of the records with which a sender's address is compared (RFC 7208 §5).
+func addressType(a netip.Addr) string {
+	if a.Is6() {
+		return "AAAA"
+	}
+	return "A"
 }
 
 // known are the answers of one server, names in lower case.
@@ -131,13 +150,13 @@ func judgeSending(s checks.Sight[sender, sending]) []checks.Finding {
 // judgeNames compares the names of an address with the one that the MTA gives.
 func judgeNames(s checks.Sight[sender, sending], answers *known, seen sending, address string) checks.Finding {
 	names, found := answers.values("PTR", address)
-	unseen := ""
+	kind, unseen := addressType(parse(address)), ""
 	confirmed := cluster.Those(names, func(name string) bool {
-		back, ok := answers.values("A", name)
+		back, ok := answers.values(kind, name)
 		if !ok {
 			unseen = name
 		}
-		return slices.Contains(back, address)
+		return slices.Contains(back, parse(address).String())
 	})
 	set := checks.Advise(fmt.Sprintf("# at the provider of the address, set the PTR record of %s to %s", address, seen.Helo)).
 		Then(checks.Run("dig -x " + address).Repeatable())
@@ -150,7 +169,7 @@ func judgeNames(s checks.Sight[sender, sending], answers *known, seen sending, a
 		return outgoing.Unknown(s, address, "the address of %s, the name of %s, could not be looked up", unseen, address)
 	case len(confirmed) == 0:
 		return outgoing.Fail(s, address, "mail leaves from %s, whose name %s does not lead back to it: many servers refuse it", address, strings.Join(names, ", ")).
-			Wanted("an A record of the name, with the address").Fix(set, address, seen.Helo)
+			Wanted("an %s record of the name, with the address", kind).Fix(set, address, seen.Helo)
 	case !slices.ContainsFunc(confirmed, func(name string) bool { return strings.EqualFold(name, seen.Helo) }):
 		return outgoing.Warn(s, address, "%s calls itself %s, but the name of %s is %s: some servers refuse it", s.Target.Name, seen.Helo, address, confirmed[0]).
 			Fix(carbonio.Remedy(s.Target.Name, "prov", "ms", s.Target.Name, "zimbraMtaSmtpHeloName", confirmed[0]))
@@ -179,8 +198,12 @@ func judgeAllowed(s checks.Sight[sender, sending], answers *known, address strin
 	case qualifier == "-":
 		say = outgoing.Fail
 	}
-	return say(s, address, "mail leaves from %s, which the SPF record of %s does not allow", address, domain).Saw("%s", records[0]).Wanted("ip4:%s in the record", address).
-		Fix(checks.Advise(fmt.Sprintf("# on the DNS server, add ip4:%s to the SPF record, before its last term", address)).
+	mechanism := "ip4"
+	if parse(address).Is6() {
+		mechanism = "ip6"
+	}
+	return say(s, address, "mail leaves from %s, which the SPF record of %s does not allow", address, domain).Saw("%s", records[0]).Wanted("%s:%s in the record", mechanism, address).
+		Fix(checks.Advise(fmt.Sprintf("# on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)).
 			Then(checks.Run("host -t TXT "+domain).Repeatable()), address, domain)
 }
 
@@ -265,15 +288,18 @@ func (k *known) matches(domain string, t term, a netip.Addr) (bool, error) {
 }
 
 // within says whether an address is that of a name, or in the networks of it that a term
-// names: "a:mail.example.com/24".
+// names: "a:mail.example.com/24//64".
 func (k *known) within(name string, t term, a netip.Addr) (bool, error) {
-	addresses, ok := k.values("A", name)
-	if !ok || !a.Is4() {
+	addresses, ok := k.values(addressType(a), name)
+	if !ok {
 		return false, errUnevaluated
 	}
-	bits := 32
-	if four, _, _ := strings.Cut(t.text, "//"); strings.Contains(four, "/") {
-		bits, _ = strconv.Atoi(four[strings.LastIndex(four, "/")+1:]) // of a term that was read
+	bits := a.BitLen()
+	switch four, six, dual := strings.Cut(t.text, "//"); {
+	case a.Is6() && dual:
+		bits, _ = strconv.Atoi(six) // of a term that was read
+	case a.Is4() && strings.Contains(four, "/"):
+		bits, _ = strconv.Atoi(four[strings.LastIndex(four, "/")+1:])
 	}
 	return slices.ContainsFunc(addresses, func(s string) bool {
 		p, err := parse(s).Prefix(bits)
