@@ -9,13 +9,14 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 )
 
-var outside = &checks.Look[checks.Nothing, service]{Kind: "outbound", Targets: serviceTargets, Observe: observeService}
+var outside = &checks.Look[checks.Nothing, service]{Kind: "outbound", Targets: serviceTargets, Observe: observeOutbound}
 
 // serviceTargets are the services outside that this node needs.
 func serviceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing], error) {
@@ -47,10 +48,15 @@ type service struct {
 	// Unanswered: no name server responded to the query for its name.
 	Unanswered bool   `json:"unanswered,omitempty"`
 	Proxy      string `json:"proxy,omitempty"` // that this node is configured with, if the service is unreachable
+
+	// What the node uses in its place.
+	Relay   string   `json:"relay,omitempty"` // the setting of Postfix that names one
+	List    string   `json:"list,omitempty"`  // the file that names a mirror
+	Mirrors []mirror `json:"mirrors,omitempty"`
 }
 
 func observeService(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (service, error) {
-	name, _, err := net.SplitHostPort(t.Name)
+	name, port, err := net.SplitHostPort(t.Name)
 	if err != nil {
 		return service{}, err
 	}
@@ -71,7 +77,7 @@ func observeService(ctx context.Context, host checks.Host, t checks.Target[check
 	case !checks.Ours(err):
 		seen.Unresolved, err = err.Error(), nil
 	}
-	if err == nil && seen.State != peer.Open {
+	if err == nil && seen.State != peer.Open && port != strconv.Itoa(smtpPort) { // no proxy takes mail
 		seen.Proxy = proxy(host)
 	}
 	return seen, err
@@ -114,7 +120,11 @@ func judgeServices(scope checks.Scope, v checks.Vantage, seen checks.Record) []c
 	var out []checks.Finding
 	for _, o := range needed(scope, v) {
 		if s, looked := sights[o.String()]; looked {
-			out = append(out, judgeService(v, s, o))
+			for _, f := range judgeOutbound(v, s, o) { // a mirror may be on the list itself
+				if !slices.ContainsFunc(out, func(other checks.Finding) bool { return other.Target == f.Target }) {
+					out = append(out, f)
+				}
+			}
 		} else {
 			out = append(out, external.Unknown(checks.From(v.Node), o.String(), "%s was not looked at from this node (%s)", o, o.Why))
 		}
@@ -123,16 +133,13 @@ func judgeServices(scope checks.Scope, v checks.Vantage, seen checks.Record) []c
 }
 
 // judgeService judges whether a service outside is reachable.
-func judgeService(v checks.Vantage, s checks.Sight[checks.Nothing, service], o Outbound) checks.Finding {
+func judgeService(v checks.Vantage, s checks.Origin, seen service, o Outbound) checks.Finding {
 	name := o.String()
-	seen, got := s.Got()
 	what := seen.Contact.String()
 	if seen.Unresolved != "" {
 		what = "is unreachable: its name does not resolve"
 	}
 	switch {
-	case !got || s.Unseen() != checks.Unseen{}:
-		return external.Unseen(s, name)
 	case seen.State == peer.Open:
 		return external.Pass(s, name, "%s is reachable (%s)", name, o.Why)
 	case seen.Unanswered:
@@ -146,18 +153,23 @@ func judgeService(v checks.Vantage, s checks.Sight[checks.Nothing, service], o O
 		verdict = external.Warn
 	}
 	f := verdict(s, name, "%s %s (%s)", name, what, o.Why)
-	setting := `echo 'Acquire::https::Proxy "http://proxy.example.com:3128";' > /etc/apt/apt.conf.d/95proxy`
+	setting := `Acquire::https::Proxy "http://HOST:PORT"; in /etc/apt/apt.conf.d/95proxy`
 	if v.OS.Family() == "rhel" {
-		setting = "echo 'proxy=http://proxy.example.com:3128' >> /etc/dnf/dnf.conf"
+		setting = "proxy=http://HOST:PORT in /etc/dnf/dnf.conf"
 	}
-	fix := checks.Advise(fmt.Sprintf("# open %d/tcp to %s in the outbound firewall, or set a proxy:", o.Port, o.Host)).Then(checks.RunHere(setting))
+	fix := checks.Advise(fmt.Sprintf("# open %d/tcp to %s in the outbound firewall, or set a proxy: %s", o.Port, o.Host, setting))
 	switch {
 	case seen.Proxy != "":
 		f = verdict(s, name, "%s is not reachable directly; the proxy %s has to let it through (%s)", name, seen.Proxy, o.Why)
 		fix = checks.RunHere(fmt.Sprintf("curl -sSI https://%s   # with HTTPS_PROXY set to that proxy", o))
+		if o.Port == 80 {
+			fix = checks.RunHere(fmt.Sprintf("curl -sSI http://%s   # with http_proxy set to that proxy", o))
+		}
 	case seen.Unresolved != "":
 		f = f.Needing(checks.ResolversOf(s.Vantage))
 		fix = checks.RunHere(fmt.Sprintf("getent ahosts %s; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve public names too: netplan or nmcli", o.Host)).Repeatable()
+	case o.Port == smtpPort:
+		fix = checks.Advise("# have outgoing port 25 opened, in the firewall and by the provider. If mail is to leave through a relay, waive this until zimbraMtaRelayHost is set")
 	}
-	return f.Saw("%s", cmp.Or(seen.Unresolved, seen.Words, what)).Wanted("a TCP connection").Per(o.Sources...).Fix(fix)
+	return f.Saw("%s", cmp.Or(seen.Unresolved, seen.Words, what)).Wanted("a TCP connection").Per(o.Sources...).Fix(fix, o.Host)
 }

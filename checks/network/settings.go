@@ -33,7 +33,7 @@ var traceAll = &checks.Setting[bool]{
 
 var services = &checks.Setting[[]Outbound]{
 	Key: "policy.outbound", Default: builtIn,
-	Doc:     `What a node must reach outside the platform. components: ["*"] means every node; os is ubuntu or rhel; optional: true turns a failure into a warning. A list given here replaces the built-in one.`,
+	Doc:     `What a node must reach outside the platform. components: ["*"] means every node; os is ubuntu or rhel; optional: true turns a failure into a warning. A list given here replaces the built-in one. Where the lists of apt or dnf take Carbonio from a mirror, that is asked in place of repo.zextras.io and the key server; an MTA with a relay does not need the built-in server on port 25.`,
 	Sources: []platform.Source{platform.Preliminaries, platform.Requirements.On("network"), platform.Installer.On("set-repos")},
 	Sample:  `- {host: repo.zextras.io, port: 443, components: ["*"], why: Carbonio packages}`,
 	Check: func(list []Outbound) error {
@@ -77,6 +77,7 @@ var builtIn = []Outbound{
 	{Host: "archive.apache.org", Port: 443, Components: []platform.Component{platform.Kafka}, Why: "Kafka tarball (or use the offline playbook)", Sources: []platform.Source{platform.Cluster}},
 	{Host: "dlcdn.apache.org", Port: 443, Components: []platform.Component{platform.ZooKeeper}, Why: "ZooKeeper tarball", Until: platform.R25_9, Sources: []platform.Source{platform.ClusterZooKeeper}},
 	{Host: "api.zextras.io", Port: 443, Components: []platform.Component{platform.Mailstore}, Why: "licence activation and renewal", Sources: []platform.Source{platform.License}},
+	{Host: platform.MailProvider, Port: smtpPort, Components: []platform.Component{platform.MTA}, Why: "mail to the Internet", Sources: internet},
 	{Host: "notification.zextras.io", Port: 443, Components: []platform.Component{platform.Chats}, Why: "mobile push", Optional: true, Sources: internet},
 }
 
