@@ -1,15 +1,12 @@
 package mail
 
 import (
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/platform"
 )
 
 func judge(scope checks.Scope, r checks.Record) ([]checks.Finding, []checks.Cluster) {
@@ -23,6 +20,9 @@ func judge(scope checks.Scope, r checks.Record) ([]checks.Finding, []checks.Clus
 	}
 	for s := range scanner.In(r) {
 		out = append(out, judgeScanner(scope, s))
+	}
+	for s := range screenings.In(r) {
+		out = append(out, judgeBlocklists(s))
 	}
 	for s := range messages.In(r) {
 		out = append(out, judgeFlow(s))
@@ -42,15 +42,11 @@ func judgeQueue(scope checks.Scope, s checks.Sight[checks.Nothing, queue]) check
 	worst := queues.Warn
 	var problems checks.Lines
 	var fixes []string
-	if most > deferredWarn.In(scope) {
-		text := q.deferred()
-		if !s.Proof().Whole() {
-			text = checks.Say("at least %s", text)
-		}
+	if status, text := q.undelivered(scope, s.Origin); status != checks.Pass {
 		problems, fixes = append(problems, text), append(fixes, asZextras(postqueue+" -f")+"     # tries all again at once, when the cause is removed")
-	}
-	if most > deferredFail.In(scope) {
-		worst = queues.Fail
+		if status == checks.Fail {
+			worst = queues.Fail
+		}
 	}
 	if late.Messages > 0 && wait > time.Duration(incomingWarn.In(scope)) {
 		problems = append(problems, checks.Say("new messages have waited for %s, and Postfix has not tried to deliver them", checks.Amount(strings.TrimSuffix(wait.String(), "0s"))))
@@ -67,6 +63,9 @@ func judgeQueue(scope checks.Scope, s checks.Sight[checks.Nothing, queue]) check
 	switch {
 	case len(problems) > 0:
 		f := worst(s, at, "%s", checks.Join(problems, "; ")).Saw("%s", q.text()).Fix(checks.RunOn(at, strings.Join(fixes, "\n")))
+		if q.blocked() {
+			f = f.Fix(checks.Advise("# have outgoing port 25 opened, in the firewall and by the provider, or send through a relay (zimbraMtaRelayHost)").Then(f.Remedy))
+		}
 		return f.Needing(q.causes(scope)...)
 	case q.Unread != checks.Unseen{}:
 		return queues.Unknown(s, at, "whether messages are corrupt could not be seen: %s", q.Unread)
@@ -97,30 +96,6 @@ func (q queue) text() checks.Lines {
 		lines = append(lines, checks.Say("%d× %s", r.Messages, r.Words))
 	}
 	return lines
-}
-
-// unconnected is Postfix's reason where it could not connect: "connect to
-// mbox1.example.com[10.0.0.7]:7025: Connection refused".
-var unconnected = regexp.MustCompile(`^connect to ([^\[\s]+)\[([^\]\s]+)\]:(\d+): `)
-
-// causes are what would explain that mail for nodes of the platform waits.
-func (q queue) causes(scope checks.Scope) []checks.Need {
-	var out []checks.Need
-	for _, r := range q.Reasons {
-		m := unconnected.FindStringSubmatch(r.Words)
-		if m == nil {
-			continue
-		}
-		port, _ := strconv.Atoi(m[3]) // of digits
-		i := slices.IndexFunc(scope.Topology.Nodes, func(n platform.Node) bool {
-			return strings.EqualFold(n.Name, m[1]) || n.Address.String() == m[2]
-		})
-		if i >= 0 {
-			name := scope.Topology.Nodes[i].Name
-			out = append(out, checks.PortOf(name, port, "tcp"), checks.PingOf(name))
-		}
-	}
-	return out
 }
 
 func judgeScanner(scope checks.Scope, s checks.Sight[checks.Nothing, clamd]) checks.Finding {

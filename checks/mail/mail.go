@@ -1,6 +1,6 @@
 // Package mail checks whether mail flows: what waits in the queues of Postfix,
 // whether the virus scanner has current signatures, whether an MTA relays for
-// strangers and, if asked to, whether a message arrives.
+// strangers or refuses everybody and, if asked to, whether a message arrives.
 package mail
 
 import (
@@ -20,7 +20,7 @@ var Module = &checks.Module{
 	Judge:    judge,
 }
 
-var catalogue = []*checks.Check{queues, antivirus, relay, flow}
+var catalogue = []*checks.Check{queues, antivirus, relay, blocklists, flow}
 
 // Where Postfix and ClamAV listen, and the commands of Carbonio's Postfix.
 const (
@@ -79,9 +79,10 @@ var (
 )
 
 var (
-	queued   = &checks.Look[checks.Nothing, queue]{Kind: "queue", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeQueue}
-	settings = &checks.Look[checks.Nothing, configuration]{Kind: "postfix", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeConfiguration}
-	scanner  = &checks.Look[checks.Nothing, clamd]{Kind: "clamd", Timeout: checks.CarbonioTime, Targets: onThisMTA("127.0.0.1:3310"), Observe: observeScanner}
+	queued     = &checks.Look[checks.Nothing, queue]{Kind: "queue", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeQueue}
+	settings   = &checks.Look[checks.Nothing, configuration]{Kind: "postfix", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeConfiguration}
+	scanner    = &checks.Look[checks.Nothing, clamd]{Kind: "clamd", Timeout: checks.CarbonioTime, Targets: onThisMTA("127.0.0.1:3310"), Observe: observeScanner}
+	screenings = &checks.Look[checks.Nothing, screening]{Kind: "blocklists", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeBlocklists}
 	// The timeout leaves room for postscreen, which lets a stranger wait for six seconds.
 	attempts = &checks.Look[checks.Nothing, attempt]{Kind: "relay", Timeout: 12 * time.Second, Targets: otherMTAs, Observe: observeRelay}
 	messages = &checks.Look[account, delivery]{Kind: "message", Timeout: time.Minute, Grace: flowGrace, Targets: eachMTA, Observe: observeFlow}
@@ -92,7 +93,7 @@ var deferredNow = &checks.Metric{Name: "mail_deferred_messages", Doc: "The messa
 var queues = &checks.Check{
 	ID:      "mail.queue",
 	Title:   "No mail is stuck in the queues of the MTA",
-	Why:     "Users believe that what they sent has arrived. Postfix tries again for five days, and only then tells the sender that it gave up; what is on hold or corrupt it never tries.",
+	Why:     "Users believe that what they sent has arrived. Postfix tries again for five days, and only then tells the sender that it gave up; what is on hold or corrupt it never tries. However few messages wait, it is a failure when port 25 of other servers cannot be reached, or when a mailstore, a filter or the relay has taken none for an hour.",
 	Manual:  "su - zextras -c '" + postqueue + " -p' | tail -n 50\nls " + spool + "/corrupt",
 	Remedy:  checks.RunHere("su - zextras -c '" + postqueue + " -p' | grep '(' | sort | uniq -c | sort -rn | head   # why it waits").Repeatable(),
 	Sources: []platform.Source{platform.Policy, platform.Postfix.On("postqueue.1.html"), platform.CoreUtils.On("postfix-prometheus.pl")},
@@ -119,6 +120,18 @@ var relay = &checks.Check{
 	Remedy:  checks.Run("su - zextras -c '" + carbonio.Postconf + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs mta1.example.com zimbraMtaMyNetworks'     # only the platform's own networks belong there"),
 	Sources: []platform.Source{platform.Postfix.On("SMTPD_ACCESS_README.html"), platform.Bootstrap.On("zimbraMtaMyNetworks")},
 	Phases:  installed, Looks: []checks.AnyLook{settings, attempts},
+}
+
+var ownResolver = checks.Advise("# give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
+
+var blocklists = &checks.Check{
+	ID:      "mail.blocklists",
+	Title:   "No blocklist of the MTA lists every sender",
+	Why:     "Asked through a public resolver, Spamhaus answers 127.255.255.254 for every sender, and a list that has closed down may answer anything. Postfix takes that for a listing, and refuses all mail from outside, while every service runs.",
+	Manual:  "su - zextras -c '" + carbonio.Postconf + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # for each list: no answer",
+	Remedy:  ownResolver,
+	Sources: []platform.Source{platform.RFC5782.On("§5"), platform.Postfix.On("postconf.5.html, reject_rbl_client and postscreen_dnsbl_sites")},
+	Phases:  installed, Components: mtas, Looks: []checks.AnyLook{screenings},
 }
 
 var flow = &checks.Check{

@@ -68,7 +68,7 @@ func TestObserveQueue(t *testing.T) {
 	three := line(deferred, 1000, greylisted("bob@example.org")) + line(deferred, 900, "delivery temporarily suspended: "+greylisted("eve@example.org")) + line(deferred, 950, "") + line("active", 990, "")
 	counted := queue{
 		Waiting: map[string]waiting{deferred: {3, at(900)}, "active": {1, at(990)}},
-		Reasons: []reason{{greylisted("…"), 2}},
+		Reasons: []reason{{greylisted("…"), 2, at(900)}},
 	}
 	for name, c := range map[string]struct {
 		text  string
@@ -109,7 +109,7 @@ func TestReasonsAreBounded(t *testing.T) {
 	seen, err := countQueue(text.String())
 	require.NoError(t, err)
 	require.Equal(t, 6*maxReasons, seen.Waiting[deferred].Messages)
-	require.Equal(t, reason{"mail transport unavailable", 2 * maxReasons}, seen.Reasons[0])
+	require.Equal(t, reason{"mail transport unavailable", 2 * maxReasons, time.Unix(1000, 0).UTC()}, seen.Reasons[0])
 }
 
 // A full queue of a large platform.
@@ -216,9 +216,18 @@ func TestObserveScanner(t *testing.T) {
 		}
 		got, err := observeScanner(t.Context(), host, checks.Target[checks.Nothing]{Address: c.at})
 		require.NoError(t, err, name)
+		if !got.Signatures.IsZero() {
+			got.Signatures = got.Signatures.Local()
+		}
 		require.Equal(t, c.want, fmt.Sprintf("%s %s %s running:%v disabled:%v unasked:%s",
 			got.State, got.Version, got.Signatures.Format(time.DateOnly), got.Running, got.Disabled, got.Unasked.Code), name)
 	}
+}
+
+// clamd prints the date with ctime(3).
+func TestSignaturesInLocalTime(t *testing.T) {
+	_, made := parseVersion("ClamAV 1.4.3/27434/Mon Oct 21 21:55:12 2024", time.FixedZone("NZDT", 13*3600))
+	require.Equal(t, time.Date(2024, 10, 21, 8, 55, 12, 0, time.UTC), made)
 }
 
 func FuzzCountQueue(f *testing.F) {

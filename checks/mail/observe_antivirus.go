@@ -43,17 +43,17 @@ func observeScanner(ctx context.Context, host checks.Host, t checks.Target[check
 		return seen, nil
 	}
 	version, _, err := tell(ctx, host.Network, t.Address, "VERSION")
-	seen.Version, seen.Signatures = parseVersion(version)
+	seen.Version, seen.Signatures = parseVersion(version, time.Local)
 	return seen, err
 }
 
 // parseVersion reads "ClamAV 1.4.3/27434/Mon Oct 21 08:55:12 2024": the version, and of
-// the daily signatures, if there are any, the number and the date.
-func parseVersion(text string) (string, time.Time) {
+// the daily signatures, if there are any, the number and the date, in the system's time zone.
+func parseVersion(text string, zone *time.Location) (string, time.Time) {
 	version, rest, _ := strings.Cut(text, "/")
 	_, date, _ := strings.Cut(rest, "/")
-	made, _ := time.Parse(time.ANSIC, date) // without one it is the zero value
-	return version, made
+	made, _ := time.ParseInLocation(time.ANSIC, date, zone) // without one it is the zero value
+	return version, made.UTC()
 }
 
 const (

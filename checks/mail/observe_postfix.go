@@ -28,7 +28,12 @@ func observeConfiguration(ctx context.Context, host checks.Host, _ checks.Target
 	if err != nil {
 		return configuration{}, err
 	}
-	return configuration{strings.FieldsFunc(values["mynetworks"], func(r rune) bool { return r == ',' || unicode.IsSpace(r) })}, nil
+	return configuration{words(values["mynetworks"])}, nil
+}
+
+// words splits a list of Postfix.
+func words(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
 // trusts says whether an address is in mynetworks; unseen where that depends on a file, a

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/peer"
 )
 
 // A queue is what waits on an MTA: counted, not kept.
@@ -24,6 +26,10 @@ type queue struct {
 	Corrupt int                `json:"corrupt,omitempty"`
 	// Unread is why the corrupt ones could not be counted: postqueue does not list them.
 	Unread checks.Unseen `json:"unread,omitzero"`
+	// Relay is the relayhost, where messages are deferred.
+	Relay string `json:"relay,omitempty"`
+	// Provider is how a connection to a large one ended, where the reasons say that port 25 may be blocked.
+	Provider peer.Contact `json:"provider,omitzero"`
 }
 
 // waiting is how many messages are in one queue.
@@ -32,10 +38,19 @@ type waiting struct {
 	Oldest   time.Time `json:"oldest"`
 }
 
+// with is one message more.
+func (w waiting) with(arrival time.Time) waiting {
+	if w.Messages++; w.Oldest.IsZero() || arrival.Before(w.Oldest) {
+		w.Oldest = arrival
+	}
+	return w
+}
+
 // A reason is why messages were not delivered at the last attempt.
 type reason struct {
-	Words    string `json:"words"`
-	Messages int    `json:"messages"`
+	Words    string    `json:"words"`
+	Messages int       `json:"messages"`
+	Oldest   time.Time `json:"oldest,omitzero"`
 }
 
 const (
@@ -52,13 +67,37 @@ func observeQueue(ctx context.Context, host checks.Host, _ checks.Target[checks.
 	}
 	seen, unreadable := countQueue(text)
 	seen.Corrupt, seen.Unread = countCorrupt(host)
+	if setting, value, _ := carbonio.Relay(host); setting == "relayhost" && len(seen.Reasons) > 0 { // postqueue has read the same file
+		seen.Relay = value
+	}
+	if seen.reachesNobody() {
+		seen.Provider = tryProvider(ctx, host.Network)
+	}
 	return seen, cmp.Or(err, unreadable) // with an error of the command, the last line is cut
+}
+
+// connectTime is enough for two lost packets.
+const connectTime = 5 * time.Second
+
+// tryProvider connects, and sends nothing. What says nothing of the way there is no attempt.
+func tryProvider(ctx context.Context, network checks.Network) peer.Contact {
+	dialling, cancel := context.WithTimeout(ctx, connectTime)
+	defer cancel()
+	conn, err := network.Dial(dialling, "tcp", checks.OutgoingMail().Target())
+	if err == nil {
+		conn.Close()
+	}
+	contact, err := peer.Dialled(dialling, err)
+	if err != nil || ctx.Err() != nil {
+		return peer.Contact{}
+	}
+	return contact
 }
 
 // countQueue reads what postqueue prints: a JSON object on each line.
 func countQueue(text string) (queue, error) {
 	seen := queue{Waiting: map[string]waiting{}}
-	reasons := map[string]int{}
+	reasons := map[string]waiting{}
 	for line := range strings.Lines(text) {
 		var m struct {
 			Queue      string `json:"queue_name"`
@@ -71,17 +110,14 @@ func countQueue(text string) (queue, error) {
 			seen.Reasons = most(reasons)
 			return seen, fmt.Errorf("postqueue printed a line that cannot be read: %s", checks.Shortened(strings.TrimSpace(line)))
 		}
-		w := seen.Waiting[m.Queue]
-		w.Messages++
-		if at := time.Unix(m.Arrival, 0).UTC(); w.Oldest.IsZero() || at.Before(w.Oldest) {
-			w.Oldest = at
-		}
-		seen.Waiting[m.Queue] = w
+		arrival := time.Unix(m.Arrival, 0).UTC()
+		seen.Waiting[m.Queue] = seen.Waiting[m.Queue].with(arrival)
 		if m.Queue == deferred && len(m.Recipients) > 0 && m.Recipients[0].Reason != "" {
-			reasons[anonymous(m.Recipients[0].Reason)]++
+			why := anonymous(m.Recipients[0].Reason)
+			reasons[why] = reasons[why].with(arrival)
 		}
 		if len(reasons) > maxReasons { // what is frequent was seen more than once by now
-			maps.DeleteFunc(reasons, func(_ string, n int) bool { return n == 1 })
+			maps.DeleteFunc(reasons, func(_ string, w waiting) bool { return w.Messages == 1 })
 		}
 	}
 	seen.Reasons = most(reasons)
@@ -107,10 +143,10 @@ func anonymous(words string) string {
 	return strings.ToValidUTF8(words[:min(len(words), maxReason)], "")
 }
 
-func most(reasons map[string]int) []reason {
+func most(reasons map[string]waiting) []reason {
 	var out []reason
 	for _, words := range slices.Sorted(maps.Keys(reasons)) {
-		out = append(out, reason{words, reasons[words]})
+		out = append(out, reason{words, reasons[words].Messages, reasons[words].Oldest})
 	}
 	slices.SortStableFunc(out, func(a, b reason) int { return b.Messages - a.Messages })
 	return out[:min(len(out), keptReasons)]
