@@ -67,10 +67,12 @@ func observeBlocklists(ctx context.Context, host checks.Host, _ checks.Target[ch
 	var all sync.WaitGroup
 	for i := range seen.Lists {
 		b := &seen.Lists[i]
-		if key, _, _ := strings.Cut(b.Entry, "."); len(key) >= keyLength {
-			host.Hide(key)
-		}
-		all.Go(func() { b.Answers, b.Unasked = b.ask(ctx, host.Network) })
+		all.Go(func() {
+			b.Answers, b.Unasked = b.ask(ctx, host.Network)
+			if key, _, _ := strings.Cut(b.Entry, "."); len(key) >= keyLength {
+				b.Entry, b.Unasked.Words = strings.ReplaceAll(b.Entry, key, "…"), strings.ReplaceAll(b.Unasked.Words, key, "…")
+			}
+		})
 	}
 	all.Wait()
 	return seen, err
