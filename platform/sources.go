@@ -96,6 +96,7 @@ var (
 	OpenLDAP      = Source{Title: "OpenLDAP Administrator's Guide", Address: "https://www.openldap.org/doc/admin26/"}
 	AmazonS3      = Source{Title: "Amazon S3 API reference", Address: "https://docs.aws.amazon.com/AmazonS3/latest/API/"}
 	CloudInit     = Source{Title: "cloud-init documentation, modules", Address: "https://cloudinit.readthedocs.io/en/latest/reference/modules.html"}
+	Proxmox       = Source{Title: "pve-container, how Proxmox sets up a container", Address: "https://github.com/proxmox/pve-container"}
 	Subiquity     = Source{Title: "Ubuntu Server's installer, autoinstall reference", Address: "https://canonical-subiquity.readthedocs-hosted.com/en/latest/reference/autoinstall-reference.html"}
 	Needrestart   = Source{Title: "Ubuntu, needrestart changes in 24.04: service restarts", Address: "https://discourse.ubuntu.com/t/needrestart-changes-in-ubuntu-24-04-service-restarts/44671"}
 	UbuntuUpdates = Source{Title: "Ubuntu Server documentation, automatic updates", Address: "https://documentation.ubuntu.com/server/how-to/software/automatic-updates/"}

@@ -179,10 +179,10 @@ var precedence = &checks.Check{
 
 var managed = &checks.Check{
 	ID:      "hosts.managed",
-	Title:   "cloud-init does not overwrite /etc/hosts",
-	Why:     "With manage_etc_hosts, cloud-init writes /etc/hosts from its template at every boot, or puts the node's own name on 127.0.1.1: what was corrected by hand is lost after the next reboot.",
-	Manual:  "grep -rn manage_etc_hosts /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
+	Title:   "Neither cloud-init nor Proxmox overwrites /etc/hosts",
+	Why:     "With manage_etc_hosts, cloud-init writes /etc/hosts from its template at every boot, or puts the node's own name on 127.0.1.1: what was corrected by hand is lost after the next reboot. Proxmox does the same to the lines of localhost and of the own name in its containers.",
+	Manual:  "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
 	Remedy:  checks.RunHere("echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/99-etc-hosts.cfg").Repeatable(),
-	Sources: []platform.Source{platform.CloudInit.On("Update Etc Hosts")},
+	Sources: []platform.Source{platform.CloudInit.On("Update Etc Hosts"), platform.Proxmox},
 	Looks:   []checks.AnyLook{managerLook, files},
 }

@@ -21,7 +21,7 @@ func (v view) judgeSelf() checks.Finding {
 	v4, loopback := cluster.Those(lines, isIPv4), cluster.Those(v.ownLines(), onLoopback)
 	switch {
 	case strings.EqualFold(short(name), "localhost"):
-		return self.Fail(v, name, "this node has no proper host name: it is called %s", name).Fix(checks.RunHere(v.rename()))
+		return self.Fail(v, name, "this node has no proper host name: it is called %s", name).Fix(v.rename())
 	case len(loopback) > 0:
 		return self.Fail(v, name, "the node's own name has the loopback address %s, which the mesh and carbonio-bootstrap refuse", loopback[0].Address).
 			Saw("%s", shown(loopback[0])).Wanted("%s", want).
@@ -50,14 +50,39 @@ func (v view) address() netip.Addr {
 	return netip.Addr{}
 }
 
-// rename gives the machine the name that the platform has for one of its addresses.
-func (v view) rename() string {
+// owner is the other node that has one of this machine's addresses; empty where none has.
+func (v view) owner() string {
 	for _, n := range v.scope.Topology.Nodes {
 		if slices.Contains(v.Addresses, n.Address) && platform.ValidFQDN(n.Name) && !strings.EqualFold(n.Name, v.Vantage) {
-			return "hostnamectl set-hostname " + n.Name
+			return n.Name
 		}
 	}
-	return "hostnamectl set-hostname srv1.example.com   # the node's full name, as in the inventory"
+	return ""
+}
+
+// rename gives the machine the name that the platform has for one of its addresses.
+func (v view) rename() checks.Remedy {
+	if owner := v.owner(); owner != "" {
+		return checks.RunHere("hostnamectl set-hostname " + owner)
+	}
+	return checks.Advise("# give the node its full name, as in the inventory: hostnamectl set-hostname NAME.DOMAIN")
+}
+
+// cloned says whether the machine has the address of another node, for which nobody else looked.
+func (v view) cloned() bool {
+	owner := v.owner()
+	return owner != "" && strings.EqualFold(v.Hostname, v.Vantage) &&
+		!slices.ContainsFunc(v.scope.Vantages, func(other checks.Vantage) bool { return other.Node == owner })
+}
+
+// judgeClone leaves the file alone: a line for this address would give two nodes the same.
+func (v view) judgeClone(l platform.HostsLine) checks.Finding {
+	fix := checks.Advise(fmt.Sprintf("# if this machine is %s, give it the address %s, or correct the lines of both nodes", v.Vantage, l.Address))
+	if v.scope.Vantage(v.Vantage).Phase == checks.Preinstall { // later, Carbonio knows the node by its name
+		fix = fix.Then(checks.Advise("# if it is "+v.owner()+":"), v.rename())
+	}
+	return self.Fail(v, v.Vantage, "this machine has the name of %s, but the address of %s", v.Vantage, v.owner()).
+		Saw("%s", some(v.Addresses)).Wanted("the name and the address of one node").Fix(fix, v.Vantage).Needing(agreement.On(v.Vantage))
 }
 
 // added adds the line of a node. Where its address is not known, a person has to look.
@@ -76,6 +101,8 @@ func added(want, name string) string {
 func (v view) judgeOwnLine(l platform.HostsLine, want string) checks.Finding {
 	name, a := v.Vantage, l.Address
 	switch {
+	case !slices.Contains(v.Addresses, a) && v.cloned():
+		return v.judgeClone(l)
 	case len(v.Addresses) > 0 && !slices.Contains(v.Addresses, a):
 		return self.Fail(v, name, "%s is not an address of this node, which has %s", a, some(v.Addresses)).
 			Saw("%s", shown(l)).Wanted("%s", want).Fix(checks.RunHere(rewrite(l, want))).Needing(agreement.On(name))

@@ -27,9 +27,10 @@ const (
 const (
 	byTemplate  = "template"  // the whole file is written at every boot
 	byLocalhost = "localhost" // the own name is put on a loopback address at every boot
+	byProxmox   = "proxmox"   // not of cloud-init: the lines between two marks are written at every start
 )
 
-// A manager is what cloud-init does to /etc/hosts at every boot.
+// A manager is what cloud-init or Proxmox does to /etc/hosts at every boot.
 type manager struct {
 	Mode     string `json:"mode,omitempty"`     // empty: nothing
 	Template string `json:"template,omitempty"` // the file that /etc/hosts is written from
@@ -46,7 +47,27 @@ func managerTargets(checks.Scope, checks.Host) ([]checks.Target[checks.Nothing],
 	return []checks.Target[checks.Nothing]{{Name: cloudFile}}, nil
 }
 
+// Proxmox marks its lines in the file of a container, and leaves the file alone beside this one
+// (pve-container, PVE::LXC::Setup::Base).
+const proxmoxIgnore = "/etc/.pve-ignore.hosts"
+
+var proxmoxMark = regexp.MustCompile(`(?m)^#\s*---\s*BEGIN\s*PVE`)
+
 func observeManager(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (manager, error) {
+	text, _ := host.ReadFile(hostsFile)                     // the look at the file says why not
+	container, _ := host.ReadFile("/run/systemd/container") // the marks may have been copied to another machine
+	if proxmoxMark.MatchString(text) && strings.TrimSpace(container) == "lxc" {
+		switch ignored, err := host.Exists(proxmoxIgnore); {
+		case err != nil:
+			return manager{}, err
+		case !ignored:
+			return manager{Mode: byProxmox}, nil
+		}
+	}
+	return readCloudInit(host)
+}
+
+func readCloudInit(host checks.Host) (manager, error) {
 	if disabled, err := host.Exists(cloudDisabled); disabled || err != nil {
 		return manager{}, err
 	}
@@ -115,6 +136,8 @@ func (m manager) loopback() bool {
 // keep makes a change of /etc/hosts last; empty where nothing overwrites it.
 func (m manager) keep() checks.Remedy {
 	switch {
+	case m.Mode == byProxmox:
+		return checks.RunHere("touch " + proxmoxIgnore + "   # else Proxmox changes the file at every start").Repeatable()
 	case m.Mode == byLocalhost, m.Mode == byTemplate && m.Template == "":
 		return checks.RunHere(`sed -i -E 's/^( *- *)(update[_-]etc[_-]hosts)/#\1\2/' /etc/cloud/cloud.cfg   # else cloud-init changes the file at every boot`).Repeatable()
 	case m.Mode == byTemplate:
@@ -142,6 +165,9 @@ func (all fleet) judgeManaged(s checks.Sight[checks.Nothing, manager]) checks.Fi
 		return managed.Unseen(s, hostsFile)
 	case m.Mode == "":
 		return managed.Pass(s, hostsFile, "cloud-init leaves it alone")
+	case m.Mode == byProxmox:
+		return managed.Warn(s, hostsFile, "at every start of the container Proxmox rewrites the lines between BEGIN PVE and END PVE").
+			Wanted("%s", proxmoxIgnore).Per(platform.Proxmox).Fix(m.keep())
 	}
 	i := slices.IndexFunc(all.views, func(v view) bool { return v.Vantage == s.Vantage })
 	if i < 0 {
