@@ -135,6 +135,9 @@ func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[log], err
 	self := scope.Self().Node
 	var out []checks.Target[log]
 	for _, l := range logs() {
+		if of, some := onlyOn[l.Unit]; some && !scope.Node(self).Has(of...) {
+			continue
+		}
 		if l.File != "" {
 			if there, err := host.Exists(l.File); !there && err == nil {
 				continue

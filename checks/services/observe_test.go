@@ -480,7 +480,7 @@ func TestObserveLog(t *testing.T) {
 	require.Equal(t, "1 refusing to rejoin cluster because server has been offline", look(log{Unit: agentLog}))
 	targets, err := logTargets(checkstest.Scope(checkstest.Node("a", "")), host)
 	require.NoError(t, err)
-	require.Len(t, targets, len(logs()))
+	require.Len(t, targets, len(logs())-len(onlyOn))
 	host.Machine = checkstest.Machine{User: 1000}
 	_, err = observeLog(t.Context(), host, checks.Target[log]{Ask: log{Unit: agentLog}})
 	require.ErrorIs(t, err, fs.ErrPermission)

@@ -16,9 +16,28 @@ type signature struct {
 
 const (
 	agentLog    = "service-discover"
+	patroniLog  = "patroni"
+	kafkaLog    = "carbonio-kafka"
+	slapdLog    = "carbonio-openldap"
 	mailboxLog  = "/opt/zextras/log/mailbox.log"
 	setupLog    = "/var/log/pending-setups"
 	restartMesh = "systemctl restart service-discover"
+)
+
+// onlyOn are the components whose nodes have a unit; the other journals are read everywhere.
+var onlyOn = map[string][]platform.Component{
+	patroniLog: {platform.Database}, kafkaLog: {platform.Kafka}, slapdLog: {platform.Directory, platform.Replica},
+}
+
+// Kafka has two wordings for each of these, by its version.
+const (
+	unformatted  = "Kafka does not start: its data directory has no meta.properties"
+	otherCluster = "Kafka does not start: its meta.properties is of another cluster"
+)
+
+var (
+	findKafkaData    = checks.RunHere("grep ^log.dirs /opt/kafka/config/server.properties; findmnt --real     # see that its disk is mounted before you format anything").Repeatable()
+	compareKafkaData = checks.RunHere("grep -r --include=meta.properties cluster.id /var/lib/queue     # compare with the other brokers; if all fail so, ZooKeeper has lost its data").Repeatable()
 )
 
 // signatures are those of the manual's troubleshooting pages and of the sources.
@@ -77,5 +96,35 @@ var signatures = []signature{
 		log{File: setupLog},
 		"Cannot access to bootstrap token", "the last run of pending-setups was given a wrong password of the cluster credentials",
 		checks.RunHere("pending-setups -a"), platform.PendingSetups,
+	},
+	{
+		log{Unit: patroniLog},
+		"system ID mismatch", "Patroni does not start: the data of this node's PostgreSQL are of another cluster",
+		checks.Advise("# see with patronictl list that another node leads and has the data. Only then move this node's data directory aside and start patroni, which copies it anew"), platform.Patroni,
+	},
+	{
+		log{Unit: kafkaLog},
+		"No `meta.properties` found in", unformatted,
+		findKafkaData, platform.KafkaDocs,
+	},
+	{
+		log{Unit: kafkaLog},
+		"No readable meta.properties files found", unformatted,
+		findKafkaData, platform.KafkaDocs,
+	},
+	{
+		log{Unit: kafkaLog},
+		"in meta.properties. The broker is trying to join the wrong cluster", otherCluster,
+		compareKafkaData, platform.KafkaDocs,
+	},
+	{
+		log{Unit: kafkaLog},
+		"Invalid cluster.id in", otherCluster,
+		compareKafkaData, platform.KafkaDocs,
+	},
+	{
+		log{Unit: slapdLog},
+		"Permission denied", "the directory server was denied a file or a port: after a restore as root, its files are root's",
+		checks.RunHere("find /opt/zextras/data/ldap ! -user zextras -ls     # give these back with chown zextras:zextras").Repeatable(), platform.OpenLDAP,
 	},
 }
