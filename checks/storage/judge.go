@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/packages"
 	"carbonio-check/platform"
 )
 
@@ -70,6 +71,9 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		}
 		out = append(out, p.judgeSize(scope, rooms[s.Vantage])...)
 	}
+	for s := range scratches.In(seen) {
+		out = append(out, judgeScratch(s))
+	}
 	for s := range damages.In(seen) {
 		out = append(out, judgeDamage(s)...)
 	}
@@ -91,6 +95,9 @@ func judgeRoom(scope checks.Scope, r room) []checks.Finding {
 		space, "space", percent(u.Free, u.Total), spaceFree.In(scope), u.Free < leastFree,
 		checks.Say("%s of %s free", amount(u.Free), amount(u.Total)), "du -xh --max-depth=3 %s | sort -h | tail -20",
 	}).Measured(freeSpace, float64(u.Free)/float64(u.Total)).Measured(freeBytes, float64(u.Free))}
+	if where == bootDir && len(out[0].Remedy) > 0 {
+		out[0] = out[0].Fix(packages.RemoveKernels(scope.Vantage(r.Vantage).OS))
+	}
 	if u.Inodes == 0 {
 		return append(out, inodes.Skip(r, where, "the file system of %s creates inodes as it needs them", where))
 	}

@@ -52,7 +52,7 @@ var quota = &checks.Setting[float64]{
 	Within:  checks.Clamped(0.0, 1e6),
 }
 
-var catalogue = []*checks.Check{optMount, dataDisks, optOptions, diskErrors, space, inodes, size}
+var catalogue = []*checks.Check{optMount, dataDisks, optOptions, tmpOptions, diskErrors, space, inodes, size}
 
 var (
 	layouts     = &checks.Look[checks.Nothing, layout]{Kind: "layout", Targets: layoutTargets, Observe: observeLayout}
@@ -93,6 +93,16 @@ var optOptions = &checks.Check{
 	Looks:   []checks.AnyLook{layouts},
 }
 
+var tmpOptions = &checks.Check{
+	ID:      "storage.tmp",
+	Title:   "The playbook can run its script in /tmp",
+	Why:     "The playbooks that install and upgrade Carbonio copy apply-pending-setups.sh to /tmp of each node, and run it there. With noexec, as hardening guides ask for, they stop with \"Permission denied\" after all packages are installed.",
+	Manual:  "findmnt -n -o OPTIONS -T /tmp",
+	Remedy:  remountExec(tmpDir),
+	Sources: []platform.Source{platform.Installer.On("execute-carbonio-pending-setups"), platform.UpgradePlaybook.On("execute-carbonio-pending-setups")},
+	Phases:  []checks.Phase{checks.Preinstall, checks.Upgrade}, Looks: []checks.AnyLook{scratches},
+}
+
 var diskErrors = &checks.Check{
 	ID:      "storage.errors",
 	Title:   "The kernel has found no errors on file systems, and no array lacks a disk",
@@ -110,10 +120,10 @@ var (
 )
 
 var space = &checks.Check{
-	ID:      "storage.space",
+	ID:      checks.SpaceID,
 	Title:   "The file systems have free space",
-	Why:     "A full file system stops mail delivery, databases and the mesh at once; zmcontrol itself warns below 100 MB.",
-	Manual:  "df -h / /opt /var",
+	Why:     "A full file system stops mail delivery, databases and the mesh at once; zmcontrol itself warns below 100 MB. With /boot full the next kernel stays half installed, and every later installation of a package fails.",
+	Manual:  "df -h / /opt /var /var/log /boot /usr /tmp",
 	Remedy:  checks.RunHere("du -xh --max-depth=3 / | sort -h | tail -20     # find what fills it"),
 	Sources: []platform.Source{platform.Policy.On("space_free"), platform.CoreUtils.On("zmcontrol, zimbra_disk_threshold (100 MB)")},
 	Looks:   []checks.AnyLook{filesystems},
@@ -124,7 +134,7 @@ var inodes = &checks.Check{
 	ID:      "storage.inodes",
 	Title:   "The file systems have inodes left",
 	Why:     "Every message is a file: without inodes nothing can be delivered, however much space df shows.",
-	Manual:  "df -i / /opt /var",
+	Manual:  "df -i / /opt /var /var/log /boot /usr /tmp",
 	Remedy:  checks.RunHere("du -x --inodes --max-depth=3 / | sort -n | tail -20     # find what uses them"),
 	Sources: []platform.Source{platform.Policy.On("inodes_free")},
 	Looks:   []checks.AnyLook{filesystems},
@@ -141,6 +151,7 @@ var size = &checks.Check{
 }
 
 const (
+	bootDir    = "/boot"
 	optDir     = "/opt"
 	zextrasDir = "/opt/zextras"
 	// maxFilesystems bounds the targets of a node.
@@ -159,7 +170,7 @@ func layoutTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.No
 
 // watched are the paths of a node whose file systems matter.
 func watched(node platform.Node) []string {
-	paths := []string{"/", optDir, zextrasDir, "/var"}
+	paths := []string{"/", optDir, zextrasDir, "/var", "/var/lib", "/var/log", "/var/cache", bootDir, "/usr", tmpDir}
 	if node.Has(platform.Kafka, platform.ZooKeeper) {
 		paths = append(paths, "/var/lib/queue") // data of both
 	}

@@ -27,6 +27,8 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		each(v, baseLook, architecture, one(judgeArchitecture)),
 		each(v, baseLook, minimized, one(judgeMinimized)),
 		each(v, userLook, account, one(judgeUser)),
+		each(v, leftoverLook, leftovers, one(judgeLeftovers)),
+		each(v, umaskLook, umask, one(judgeUmask)),
 		each(v, toolLook, tools, judgeTools),
 		each(v, localeLook, language, one(judgeLocale)),
 		each(v, hostnameLook, ownName, one(judgeHostname)),

@@ -19,7 +19,7 @@ var Module = &checks.Module{
 }
 
 var catalogue = []*checks.Check{
-	distribution, release, installation, architecture, minimized, account, tools, language,
+	distribution, release, installation, architecture, minimized, account, leftovers, umask, tools, language,
 	ownName, enforcement, packageManager, updates, conflicts, freePorts, cpus, memory, kernelSettings, channels,
 }
 
@@ -128,6 +128,26 @@ var account = &checks.Check{
 	Phases:  preinstall, Looks: []checks.AnyLook{userLook},
 }
 
+var leftovers = &checks.Check{
+	ID:      "system.leftovers",
+	Title:   "No configuration of an earlier installation is left",
+	Why:     "Purging the packages leaves their data. The playbook then takes the node for one that is set up, and leaves it with the old passwords and keys, or stops at \"setup of service-discover already performed\".",
+	Manual:  "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
+	Remedy:  checks.Advise("# move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
+	Sources: []platform.Source{platform.Installer.On("bootstrap_carbonio"), platform.ServiceDiscover.On("setup")},
+	Phases:  preinstall, Looks: []checks.AnyLook{leftoverLook},
+}
+
+var umask = &checks.Check{
+	ID:      "system.umask",
+	Title:   "Root's umask lets other users read what the playbook writes",
+	Why:     "The playbooks write files without a mode, among them Patroni's configuration and the key of the repository. With a umask of 027, as hardening guides ask for, only root can read them, and Patroni runs as postgres.",
+	Manual:  "ssh root@svc1.example.com umask     # 0022",
+	Remedy:  checks.RunHere("grep -ri umask /etc/login.defs /etc/pam.d /etc/profile.d /etc/*bashrc /root/.bashrc     # set 022 there until Carbonio is installed").Repeatable(),
+	Sources: []platform.Source{platform.Cluster.On("install_patroni"), platform.Installer.On("set-zextras-repos"), platform.ManPages.On("pam_umask(8)")},
+	Phases:  preinstall, Looks: []checks.AnyLook{umaskLook},
+}
+
 var tools = &checks.Check{
 	ID:     "system.tools",
 	Title:  "Python 3 and Perl are installed, and Ansible can use that Python",
@@ -150,12 +170,11 @@ var language = &checks.Check{
 }
 
 var ownName = &checks.Check{
-	ID:     "system.hostname",
-	Title:  "The hostname is the node's fully qualified name",
-	Why:    "Carbonio names the server after it in the directory, the mesh, the certificates and Kafka; the 26.6 playbook stops at FQDN MISMATCH.",
-	Manual: "uname -n; hostname -f",
-	Remedy: checks.RunHere("hostnamectl set-hostname mbox1.example.com\n" +
-		"hostname -f     # from /etc/hosts: 10.0.0.11 mbox1.example.com mbox1"),
+	ID:      "system.hostname",
+	Title:   "The hostname is the node's fully qualified name",
+	Why:     "Carbonio names the server after it in the directory, the mesh, the certificates and Kafka; the 26.6 playbook stops at FQDN MISMATCH.",
+	Manual:  "uname -n; hostname -f",
+	Remedy:  checks.Advise("# give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME").Then(checks.RunHere("hostname -f     # then prints it")),
 	Sources: []platform.Source{platform.Preliminaries, platform.InstallerDevel.On("validate_fqdn_checks")},
 	Looks:   []checks.AnyLook{hostnameLook},
 }

@@ -218,6 +218,9 @@ func size(bytes uint64) checks.Amount {
 	return checks.Amount(fmt.Sprintf("%.1f GB", float64(bytes)/gb))
 }
 
+// leastSmall is room for a kernel with its initramfs, or for the logs of an upgrade, in bytes.
+const leastSmall = 200e6
+
 // judgeSpace judges the file systems of a node: for new packages, and for /bck.
 func judgeSpace(scope checks.Scope, s checks.Sight[checks.Nothing, room]) []checks.Finding {
 	seen, got := s.Got()
@@ -231,6 +234,14 @@ func judgeSpace(scope checks.Scope, s checks.Sight[checks.Nothing, room]) []chec
 			out = append(out, space.Fail(s, d.Path, "%s: %s has only %s free", s.Vantage, d.Path, size(d.Free)).
 				Saw("%s", size(d.Free)).Wanted("%s", size(least)))
 		}
+	}
+	for _, d := range cluster.Those(seen.Small, func(d disk) bool { return d.Free < min(least, leastSmall) }) {
+		f := space.Fail(s, d.Path, "%s: %s has only %s free", s.Vantage, d.Path, size(d.Free)).Saw("%s", size(d.Free)).Wanted("%s", size(leastSmall))
+		fix := checks.RunHere("du -xah /var/log | sort -h | tail -20     # find what fills it")
+		if d.Path == "/boot" {
+			fix = packages.RemoveKernels(scope.Vantage(s.Vantage).OS)
+		}
+		out = append(out, f.Fix(fix).Needing(checks.SpaceOf(d.Path)))
 	}
 	if len(out) == 0 {
 		out = append(out, space.Pass(s, s.Vantage, "the file systems of /, /opt/zextras and /var have %s free or more", size(least)))

@@ -14,7 +14,9 @@ import (
 
 // room is what the upgrade writes on a node, and the space for it.
 type room struct {
-	Disks  []disk `json:"disks"`
+	Disks []disk `json:"disks"`
+	// Small are /boot and /var/log, where they are file systems of their own.
+	Small  []disk `json:"small,omitempty"`
 	Backup disk   `json:"backup"` // of /bck
 	// Saves is what the playbook copies there, in bytes.
 	Saves uint64 `json:"saves"`
@@ -51,10 +53,30 @@ func observeRoom(ctx context.Context, host checks.Host, _ checks.Target[checks.N
 		}
 		r.Backup.Free = usage.Free
 	}
-	var dumpErr, err error
+	var smallErr, dumpErr, err error
+	r.Small, smallErr = smallDisks(ctx, host)
 	r.Dump, r.Dumped, dumpErr = newestDump(host)
 	r.Saves, err = saved(host)
-	return r, cmp.Or(dumpErr, err)
+	return r, cmp.Or(smallErr, dumpErr, err)
+}
+
+// smallDisks tells a file system from the one above it by its size.
+func smallDisks(ctx context.Context, host checks.Host) ([]disk, error) {
+	var out []disk
+	for _, p := range []string{"/boot", "/var/log"} {
+		usage, err := host.Machine.Usage(ctx, p)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		above, aboveErr := host.Machine.Usage(ctx, path.Dir(p))
+		if err = cmp.Or(err, aboveErr); err != nil {
+			return out, err
+		}
+		if usage.Total != above.Total {
+			out = append(out, disk{p, usage.Free})
+		}
+	}
+	return out, nil
 }
 
 // saved is the size of what the playbook copies to /bck: the configuration and, of a

@@ -105,6 +105,13 @@ func TestOperations(t *testing.T) {
 	}
 }
 
+func TestSmallDisks(t *testing.T) {
+	machine := checkstest.Machine{Usages: map[string]checks.Usage{"/": {Total: 9}, "/var": {Total: 8}, "/var/log": {Total: 8}, "/boot": {Total: 2, Free: 1}}}
+	got, err := smallDisks(t.Context(), checks.Host{Machine: machine})
+	require.NoError(t, err)
+	require.Equal(t, []disk{{"/boot", 1}}, got)
+}
+
 func TestRoom(t *testing.T) {
 	files := checkstest.Files(map[string]string{"etc/zextras/a": "1234", "opt/zextras/conf/x/y": "123456", "bck/2025-12-30/ldap.bak": "dn:", "bck/2025-12-31/ldap.bak": ""})
 	at := time.Date(2025, 12, 30, 4, 0, 0, 0, time.UTC)

@@ -135,8 +135,8 @@ var backup = &checks.Check{
 var space = &checks.Check{
 	ID:     "upgrade.space",
 	Title:  "The file systems have room for the new packages",
-	Why:    "All packages are downloaded before the first is unpacked, and old and new files exist side by side. A disk that fills up meanwhile leaves packages half installed.",
-	Manual: "df -h / /opt/zextras /var",
+	Why:    "All packages are downloaded before the first is unpacked, and old and new files exist side by side. A disk that fills up meanwhile leaves packages half installed. Where /boot and /var/log are file systems of their own, each needs 200 MB.",
+	Manual: "df -h / /opt/zextras /var /boot /var/log",
 	Remedy: checks.RunHere(`apt-get clean     # RHEL: dnf clean packages
 journalctl --vacuum-size=500M`),
 	Sources: []platform.Source{platform.Policy.On("upgrade_space_gb")},

@@ -1,0 +1,11 @@
+package packages
+
+import "carbonio-check/checks"
+
+// RemoveKernels makes room in /boot. Both package managers keep the kernel that runs.
+func RemoveKernels(os checks.OS) checks.Remedy {
+	if os.Family() == "rhel" {
+		return checks.RunHere("dnf remove --oldinstallonly     # old kernels; it asks first")
+	}
+	return checks.RunHere("apt-get autoremove     # old kernels; read what else it lists before you agree\ndpkg --configure -a")
+}

@@ -1,0 +1,40 @@
+package storage
+
+import (
+	"context"
+	"slices"
+
+	"carbonio-check/checks"
+)
+
+const tmpDir = "/tmp"
+
+var scratches = &checks.Look[checks.Nothing, scratch]{Kind: "tmp", Targets: layoutTargets, Observe: observeScratch}
+
+// A scratch is the mount that holds /tmp. The playbooks do not reboot: only how it is now counts.
+type scratch struct {
+	Point  string `json:"point"`
+	NoExec bool   `json:"noexec,omitempty"`
+}
+
+func observeScratch(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (scratch, error) {
+	mounts, err := readMounts(host)
+	m, _ := holder(mounts, follow(host, tmpDir))
+	return scratch{m.Point, slices.Contains(m.Options, "noexec")}, err
+}
+
+func judgeScratch(s checks.Sight[checks.Nothing, scratch]) checks.Finding {
+	seen, got := s.Got()
+	switch {
+	case !got:
+		return tmpOptions.Unseen(s, tmpDir)
+	case seen.NoExec:
+		return tmpOptions.Fail(s, tmpDir, "/tmp is mounted noexec: the playbook cannot run its script for pending-setups there").
+			Saw("noexec on %s", seen.Point).Wanted("exec").Fix(remountExec(seen.Point), seen.Point)
+	}
+	return tmpOptions.Pass(s, tmpDir, "programs in /tmp may be run")
+}
+
+func remountExec(point string) checks.Remedy {
+	return checks.RunHere("mount -o remount,exec " + point + "     # until the next boot: run the playbook before it")
+}

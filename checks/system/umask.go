@@ -1,0 +1,101 @@
+package system
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+var umaskLook = func() *look[mask] {
+	l := of("umask", observeUmask)
+	l.Root = "root's .bashrc is read"
+	return l
+}()
+
+// A mask is a umask, and the file that sets it; without a file, none does.
+type mask struct {
+	Bits uint64 `json:"bits"`
+	File string `json:"file,omitempty"`
+}
+
+// closes says whether other users cannot read what is created with it.
+func (m mask) closes() bool { return m.Bits&0o005 != 0 }
+
+var (
+	pamUmask    = regexp.MustCompile(`(?m)^[ \t]*-?session\s[^#\n]*pam_umask\.so`)
+	pamArgument = regexp.MustCompile(pamUmask.String() + `[^#\n]*\sumask=([0-7]{1,4})\b`)
+	loginUmask  = regexp.MustCompile(`(?m)^[ \t]*UMASK[ \t]+([0-7]{1,4})\b`)
+	shellUmask  = regexp.MustCompile(`(?m)^[ \t]*umask[ \t]+([0-7]{1,4})\b`)
+	// interactive is the rest of a script, from where it returns unless a person types.
+	interactive = regexp.MustCompile(`(?ms)^(?:\[ -z "\$PS1" \] && return|case \$- in).*`)
+)
+
+// observeUmask finds the umask of a command that root runs over SSH, as Ansible does.
+// Our own umask would be that of a terminal, of sudo or of a service.
+func observeUmask(_ context.Context, host checks.Host) (mask, error) {
+	const defaults = "/etc/login.defs"
+	sessions := []string{"/etc/pam.d/common-session", "/etc/pam.d/password-auth", "/etc/pam.d/postlogin", "/etc/pam.d/sshd"}
+	scripts, err := startupScripts(host)
+	if err != nil {
+		return mask{}, err
+	}
+	texts := map[string]string{}
+	for _, file := range slices.Concat([]string{defaults}, sessions, scripts) {
+		if texts[file], err = host.ReadFile(file); err != nil && (file == defaults || !errors.Is(err, fs.ErrNotExist)) {
+			return mask{}, err
+		}
+	}
+	var last mask
+	set := func(file string, by *regexp.Regexp) {
+		if all := by.FindAllStringSubmatch(interactive.ReplaceAllString(texts[file], ""), -1); all != nil {
+			bits, _ := strconv.ParseUint(all[len(all)-1][1], 8, 16) // it matched
+			last = mask{bits, path.Join("/", file)}
+		}
+	}
+	for _, file := range sessions {
+		if pamArgument.MatchString(texts[file]) {
+			set(file, pamArgument)
+		} else if pamUmask.MatchString(texts[file]) {
+			set(defaults, loginUmask)
+		}
+	}
+	for _, file := range scripts {
+		set(file, shellUmask)
+	}
+	return last, nil
+}
+
+// startupScripts are those that bash reads when sshd starts it for a command. Only RHEL's
+// /etc/bashrc goes on to profile.d then.
+func startupScripts(host checks.Host) ([]string, error) {
+	if rhel, err := host.Exists("/etc/bashrc"); !rhel {
+		return []string{"/etc/bash.bashrc", "/root/.bashrc"}, err
+	}
+	profile, err := host.Glob("/etc/profile.d/*.sh")
+	return slices.Concat([]string{"/etc/bashrc"}, profile, []string{"/root/.bashrc"}), err
+}
+
+func judgeUmask(s sight[mask]) checks.Finding {
+	m := s.saw
+	if m.File == "" {
+		return umask.Pass(s, s.Vantage, "neither PAM nor the shell's startup files change root's umask")
+	}
+	bits := fmt.Sprintf("%03o", m.Bits)
+	if !m.closes() {
+		return umask.Pass(s, s.Vantage, "root's umask is %s", bits)
+	}
+	f := umask.Warn(s, s.Vantage, "root's umask is %s: services cannot read the files that the playbook writes without a mode", bits)
+	if s.scope.Node(s.Vantage).Has(platform.Database) && len(s.scope.Topology.With(platform.Database)) > 1 {
+		f = umask.Fail(s, s.Vantage, "root's umask is %s: Patroni cannot read the configuration that the playbook writes", bits)
+	}
+	edit := fmt.Sprintf(`sed -i -E '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s     # until Carbonio is installed; holds from the next login`, m.Bits, m.File)
+	return f.Saw("%s in %s", bits, m.File).Wanted("022").Fix(checks.RunHere(edit), m.File)
+}

@@ -1,0 +1,33 @@
+package system
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+)
+
+func TestObserveUmask(t *testing.T) {
+	const session, module = "etc/pam.d/common-session", "session optional pam_umask.so"
+	type files = map[string]string
+	for name, c := range map[string]struct {
+		files files
+		want  mask
+	}{
+		"nobody reads login.defs": {files{session: "# " + module}, mask{}},
+		"PAM does":                {files{session: module}, mask{0o027, "/etc/login.defs"}},
+		"PAM has its own":         {files{session: module + " umask=0022"}, mask{0o022, "/" + session}},
+		"for terminals only":      {files{"root/.bashrc": "[ -z \"$PS1\" ] && return\numask 077\n", "etc/profile.d/cis.sh": "umask 077"}, mask{}},
+		"RHEL reads profile.d":    {files{"etc/bashrc": "    umask 022\n", "etc/profile.d/cis.sh": "umask 077"}, mask{0o077, "/etc/profile.d/cis.sh"}},
+		"root has the last word":  {files{session: module, "root/.bashrc": "umask 022\n"}, mask{0o022, "/root/.bashrc"}},
+	} {
+		all := files{"etc/login.defs": "# UMASK 022\nUMASK\t027\n"}
+		maps.Copy(all, c.files)
+		got, err := observeUmask(t.Context(), checks.Host{Files: checkstest.Files(all)})
+		require.NoError(t, err, name)
+		require.Equal(t, c.want, got, name)
+	}
+}
