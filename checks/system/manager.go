@@ -37,7 +37,7 @@ func judgeManager(s sight[manager]) checks.Finding {
 	case len(m.Broken) > 0:
 		return packageManager.Fail(s, s.Vantage, "the installation of %s was not completed", packages.Names(m.Broken)).
 			Saw("%s", packages.States(m.Broken)).Wanted("installed").
-			Needing(checks.SpaceOf("/boot"), checks.SpaceOf("/"), checks.SpaceOf("/usr"), checks.SpaceOf("/var"))
+			Needing(checks.SpaceOf("/boot"), checks.SpaceOf("/"), checks.SpaceOf("/var"))
 	}
 	return packageManager.Pass(s, s.Vantage, pick(s.node.OS, "nothing is being installed, and no package is half installed", "nothing is being installed"))
 }

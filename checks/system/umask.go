@@ -24,7 +24,11 @@ var umaskLook = func() *look[mask] {
 type mask struct {
 	Bits uint64 `json:"bits"`
 	File string `json:"file,omitempty"`
+	// Unread: root's own script, which has the last word, may not be read.
+	Unread bool `json:"unread,omitempty"`
 }
+
+const rootScript = "/root/.bashrc"
 
 // closes says whether other users cannot read what is created with it.
 func (m mask) closes() bool { return m.Bits&0o005 != 0 }
@@ -47,17 +51,20 @@ func observeUmask(_ context.Context, host checks.Host) (mask, error) {
 	if err != nil {
 		return mask{}, err
 	}
+	var last mask
 	texts := map[string]string{}
 	for _, file := range slices.Concat([]string{defaults}, sessions, scripts) {
-		if texts[file], err = host.ReadFile(file); err != nil && (file == defaults || !errors.Is(err, fs.ErrNotExist)) {
+		switch texts[file], err = host.ReadFile(file); {
+		case file == rootScript && errors.Is(err, fs.ErrPermission):
+			last.Unread = true
+		case err != nil && (file == defaults || !errors.Is(err, fs.ErrNotExist)):
 			return mask{}, err
 		}
 	}
-	var last mask
 	set := func(file string, by *regexp.Regexp) {
 		if all := by.FindAllStringSubmatch(interactive.ReplaceAllString(texts[file], ""), -1); all != nil {
 			bits, _ := strconv.ParseUint(all[len(all)-1][1], 8, 16) // it matched
-			last = mask{bits, path.Join("/", file)}
+			last.Bits, last.File = bits, path.Join("/", file)
 		}
 	}
 	for _, file := range sessions {
@@ -77,23 +84,25 @@ func observeUmask(_ context.Context, host checks.Host) (mask, error) {
 // /etc/bashrc goes on to profile.d then.
 func startupScripts(host checks.Host) ([]string, error) {
 	if rhel, err := host.Exists("/etc/bashrc"); !rhel {
-		return []string{"/etc/bash.bashrc", "/root/.bashrc"}, err
+		return []string{"/etc/bash.bashrc", rootScript}, err
 	}
 	profile, err := host.Glob("/etc/profile.d/*.sh")
-	return slices.Concat([]string{"/etc/bashrc"}, profile, []string{"/root/.bashrc"}), err
+	return slices.Concat([]string{"/etc/bashrc"}, profile, []string{rootScript}), err
 }
 
 func judgeUmask(s sight[mask]) checks.Finding {
 	m := s.saw
-	if m.File == "" {
-		return umask.Pass(s, s.Vantage, "neither PAM nor the shell's startup files change root's umask")
-	}
 	bits := fmt.Sprintf("%03o", m.Bits)
-	if !m.closes() {
+	switch {
+	case m.Unread && !m.closes():
+		return umask.Skip(s, s.Vantage, "the system's umask is right; only root can tell whether its .bashrc sets another")
+	case m.File == "":
+		return umask.Pass(s, s.Vantage, "neither PAM nor the shell's startup files change root's umask")
+	case !m.closes():
 		return umask.Pass(s, s.Vantage, "root's umask is %s", bits)
 	}
 	f := umask.Warn(s, s.Vantage, "root's umask is %s: services cannot read the files that the playbook writes without a mode", bits)
-	if s.scope.Node(s.Vantage).Has(platform.Database) && len(s.scope.Topology.With(platform.Database)) > 1 {
+	if !m.Unread && s.scope.Node(s.Vantage).Has(platform.Database) && len(s.scope.Topology.With(platform.Database)) > 1 {
 		f = umask.Fail(s, s.Vantage, "root's umask is %s: Patroni cannot read the configuration that the playbook writes", bits)
 	}
 	edit := fmt.Sprintf(`sed -i -E '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s     # until Carbonio is installed; holds from the next login`, m.Bits, m.File)

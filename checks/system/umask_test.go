@@ -18,11 +18,11 @@ func TestObserveUmask(t *testing.T) {
 		want  mask
 	}{
 		"nobody reads login.defs": {files{session: "# " + module}, mask{}},
-		"PAM does":                {files{session: module}, mask{0o027, "/etc/login.defs"}},
-		"PAM has its own":         {files{session: module + " umask=0022"}, mask{0o022, "/" + session}},
+		"PAM does":                {files{session: module}, mask{Bits: 0o027, File: "/etc/login.defs"}},
+		"PAM has its own":         {files{session: module + " umask=0022"}, mask{Bits: 0o022, File: "/" + session}},
 		"for terminals only":      {files{"root/.bashrc": "[ -z \"$PS1\" ] && return\numask 077\n", "etc/profile.d/cis.sh": "umask 077"}, mask{}},
-		"RHEL reads profile.d":    {files{"etc/bashrc": "    umask 022\n", "etc/profile.d/cis.sh": "umask 077"}, mask{0o077, "/etc/profile.d/cis.sh"}},
-		"root has the last word":  {files{session: module, "root/.bashrc": "umask 022\n"}, mask{0o022, "/root/.bashrc"}},
+		"RHEL reads profile.d":    {files{"etc/bashrc": "    umask 022\n", "etc/profile.d/cis.sh": "umask 077"}, mask{Bits: 0o077, File: "/etc/profile.d/cis.sh"}},
+		"root has the last word":  {files{session: module, "root/.bashrc": "umask 022\n"}, mask{Bits: 0o022, File: "/root/.bashrc"}},
 	} {
 		all := files{"etc/login.defs": "# UMASK 022\nUMASK\t027\n"}
 		maps.Copy(all, c.files)
@@ -30,4 +30,9 @@ func TestObserveUmask(t *testing.T) {
 		require.NoError(t, err, name)
 		require.Equal(t, c.want, got, name)
 	}
+	got, err := observeUmask(t.Context(), checks.Host{Files: checkstest.Closed{
+		MapFS: checkstest.Files(files{"etc/login.defs": "", "root/.bashrc": ""}), Shut: func(name string) bool { return name == "root" },
+	}})
+	require.NoError(t, err)
+	require.Equal(t, mask{Unread: true}, got)
 }
