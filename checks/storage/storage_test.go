@@ -112,6 +112,8 @@ func TestTargets(t *testing.T) {
 	}
 	require.Equal(t, "/ /opt /opt/zextras/store", names(platform.Mailstore))
 	require.Equal(t, "/ /opt /var/lib/queue /opt/zextras/store", names(platform.Kafka))
+	host.Files = checkstest.Files(map[string]string{"proc/self/mountinfo": ubuntu + "142 30 252:1 / /boot rw - ext4 /dev/vda1 rw\n143 30 252:3 / /var/log rw - ext4 /dev/vda3 rw\n"})
+	require.Equal(t, "/ /opt /var/log /boot /opt/zextras/store", names(platform.Mailstore))
 
 	_, err := filesystemTargets(scopeOf(platform.Kafka), checks.Host{Files: checkstest.Files(nil)})
 	require.ErrorIs(t, err, fs.ErrNotExist)
