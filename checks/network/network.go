@@ -91,9 +91,9 @@ var Translation = &checks.Check{
 var external = &checks.Check{
 	ID:      "network.outbound",
 	Title:   "The repositories and services outside the platform that this node needs are reachable",
-	Why:     "Without the package repositories the installation stops halfway; without the licence server a licence can be neither activated nor renewed.",
-	Manual:  "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io",
-	Remedy:  checks.Advise("# open 443/tcp to this host in the outbound firewall, or set a proxy:").Then(checks.RunHere(`echo 'Acquire::https::Proxy "http://proxy.example.com:3128";' > /etc/apt/apt.conf.d/95proxy`)),
+	Why:     "Without the package repositories the installation stops halfway; without the licence server a licence can be neither activated nor renewed. Many providers block outgoing port 25: then no mail leaves an MTA that has no relay.",
+	Manual:  "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.MailProvider + " 25     # on an MTA",
+	Remedy:  checks.Advise("# open the port to this host in the outbound firewall, or set a proxy for apt or dnf"),
 	Sources: []platform.Source{platform.Preliminaries, platform.Requirements, platform.Installer.On("set-repos")},
 	Looks:   []checks.AnyLook{outside},
 }
