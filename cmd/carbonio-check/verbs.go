@@ -294,11 +294,15 @@ func paragraph(w io.Writer, name, text string) {
 
 // applies says in words when and where a check makes sense.
 func applies(c *checks.Check) string {
-	when := "always"
-	if len(c.Phases) == 1 {
-		when = map[checks.Phase]string{
+	var phases []string
+	for _, p := range c.Phases {
+		phases = append(phases, map[checks.Phase]string{
 			checks.Preinstall: "before the installation", checks.Health: "once Carbonio is installed", checks.Upgrade: "before an upgrade",
-		}[c.Phases[0]]
+		}[p])
+	}
+	when := strings.Join(phases, " and ")
+	if when == "" {
+		when = "always"
 	}
 	if len(c.Components) == 0 {
 		return when + ", on every node"
