@@ -87,6 +87,7 @@ func Compare(before []Known, after Report) []Change {
 		known[b.Key()] = b
 	}
 	var out []Change
+	restated := restated(known, after)
 	for _, f := range after.Findings {
 		seen[f.Key()] = true
 		b, was := known[f.Key()]
@@ -97,6 +98,11 @@ func Compare(before []Known, after Report) []Change {
 		case "":
 		case Fixed:
 			out = append(out, Change{Kind: kind, Result: b.Result})
+		case Appeared:
+			if !was && restated[Ref{f.Check, f.Target}] == f.Status {
+				kind = Changed
+			}
+			out = append(out, Change{Kind: kind, Result: f})
 		case Unchecked:
 			out = append(out, Change{Kind: kind, Result: b.Result, Reason: f.Message})
 		default:
@@ -110,6 +116,19 @@ func Compare(before []Known, after Report) []Change {
 		}
 		if kind, why := v.missing(b); kind != "" {
 			out = append(out, Change{Kind: kind, Result: b.Result, Reason: why})
+		}
+	}
+	return out
+}
+
+// restated are the checks and targets that sum up what was known one by one, as to an earlier
+// release, with the worst status that was known.
+func restated(known map[string]Known, after Report) map[Ref]checks.Status {
+	out := map[Ref]checks.Status{}
+	for _, f := range after.Findings {
+		part := f.unsummed()
+		if part.Status != f.Status && known[f.Key()].Status == part.Status && out[*f.BlockedBy] != checks.Fail {
+			out[*f.BlockedBy] = part.Status
 		}
 	}
 	return out

@@ -25,6 +25,9 @@ func TestCompare(t *testing.T) {
 		"it passes":                    {before: all(ping), after: all(pass("network.ping", "mbox1.example.com")), want: "fixed"},
 		"the file passes as a whole":   {before: all(seen(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed")), after: all(pass("hosts.syntax", "/etc/hosts")), want: "fixed"},
 		"one of two units is repaired": {before: all(seen(checks.Fail, "services.units", "a on svc1", "stopped")), after: all(seen(checks.Fail, "services.units", "b on svc1", "stopped")), want: "new gone"},
+		"its edges are one cause now": {
+			before: all(ping), after: all(from("", ping), blocked("network.ping", ping.Target, "network.ping", ping.Target).With("fail", "lost")), want: "changed",
+		},
 		"it is unmounted": {
 			before: all(seen(checks.Warn, "storage.space", "/mnt", "is full"), pass("storage.space", "/")),
 			after:  all(pass("storage.space", "/")), want: "gone",

@@ -53,16 +53,6 @@ func newSurvey(r Report) *survey {
 	return s
 }
 
-// unsummed is what was found of an edge, before one cause took the place of many.
-func (r Result) unsummed() Result {
-	for _, status := range checks.Statuses {
-		if said := r.Evidence[string(status)]; said != "" && r.BlockedBy != nil {
-			r.Status, r.Message = status, said
-		}
-	}
-	return r
-}
-
 // about is the node that a finding is about: the one that its target names, or else the
 // one that looked.
 func (s *survey) about(f Result) string {

@@ -97,7 +97,7 @@ func (g *gathering) testcase(opts Options) junitCase {
 	case w == inapplicable:
 		c.Skipped = outcome(f.Message, f.Message)
 	case w == consequent:
-		c.Skipped = outcome(f.Message, "a consequence of "+f.cause().String()+"\n"+witnesses(g.troubles()))
+		c.Skipped = outcome(f.unsummed().Message, "a consequence of "+f.cause().String()+"\n"+witnesses(g.troubles()))
 	case w == excused:
 		c.Skipped = outcome(f.Waived.String(), f.Waived.String()+"\n"+string(f.Status)+": "+g.details())
 	case w == failing, w == warning && opts.FailOnWarn:

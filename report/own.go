@@ -49,3 +49,13 @@ func countFaults(findings []Result, belongs func(Result) bool) int {
 	}
 	return len(all)
 }
+
+// unsummed is what was found of an edge, before one cause took the place of many.
+func (r Result) unsummed() Result {
+	for _, status := range checks.Statuses {
+		if said := r.Evidence[string(status)]; said != "" && r.BlockedBy != nil {
+			r.Status, r.Message = status, said
+		}
+	}
+	return r
+}
