@@ -2,7 +2,6 @@
 package fleet
 
 import (
-	"bufio"
 	"bytes"
 	"compress/gzip"
 	"context"
@@ -29,13 +28,14 @@ var ErrNoAnsible = errors.New("ansible-playbook is not installed here: run this 
 type Play struct {
 	Playbook  string // [Look] or [Bench]
 	Inventory []string
-	Hosts     []string // that take part in a benchmark
+	Hosts     []string // that take part in a benchmark, or are to be cleaned
 	Program   string   // the file to copy to nodes that lack it
 	ID        string   // of the run
 	Brief     any      // what the nodes are told through standard input, as JSON
 	Options   []string
 	Subjects  []string
-	Time      time.Duration // that a node may take
+	Time      time.Duration // that the run may take, or one measurement of a benchmark
+	Overtime  time.Duration // after that, for the nodes to say what they saw and to clean up
 	Nodes     int           // how many there are
 	Keep      bool          // the program on the nodes
 	Listen    bool          // on the nodes, where others must reach them
@@ -48,9 +48,6 @@ const (
 	Bench = "s3bench"
 )
 
-// Last is the end of the name of a host's last task.
-const Last = "Leave nothing behind"
-
 // What a file may say besides, by the end of its name: who came to a host, and what it
 // measured while no other did.
 const (
@@ -58,54 +55,78 @@ const (
 	Alone = " alone"
 )
 
-// An Event is a host that has begun a task, or why it has failed.
-type Event struct {
-	Host  string `json:"host"`
-	Task  string `json:"task"`
-	State string `json:"state"` // "", "failed" or "unreachable"
-	Why   string `json:"why"`
+// A Watcher is told how far a play is.
+type Watcher interface {
+	Began(host string)
+	Ended(host string)
+	Cleaning() // of hosts that did not come to their end
 }
 
-// An Outcome is what became of the hosts that took part.
-type Outcome struct {
-	Files  map[string]string // by host: the file with what it saw; beside it may be one with [Heard] or [Alone]
-	Failed map[string]string // by host: why it did not come to its end
+// longest is when ansible-playbook is ended, should the limits of its tasks not have done that.
+func (p Play) longest() time.Duration {
+	if p.Playbook == Bench { // the preparation, each alone, and all together
+		return time.Duration(p.Nodes+2)*p.Time + p.Overtime
+	}
+	return p.Time + p.Overtime
 }
 
-// Run runs the play in a folder of its own, and reports each event. The files of the outcome
-// are in that folder. A host that fails costs itself; an error is for what costs all.
-func (p Play) Run(ctx context.Context, dir string, report func(Event)) (Outcome, error) {
-	complaints, results := &tail{}, filepath.Join(dir, p.ID)
-	cmd, err := p.command(ctx, dir, p.Playbook)
+// Run runs the play in a folder of its own; no other may run on this machine. The files of the
+// outcome are in that folder. A host that fails costs itself; an error is for what costs all.
+func (p Play) Run(ctx context.Context, dir string, watcher Watcher) (Outcome, error) {
+	limited, end := context.WithCancel(ctx)
+	defer end()
+	cmd, err := p.command(limited, dir, p.Playbook)
 	if err != nil {
 		return Outcome{}, err
 	}
-	if err := errors.Join(os.Mkdir(results, 0o700), p.write(dir)); err != nil {
+	if err := p.write(dir); err != nil {
 		return Outcome{}, err
 	}
-	cmd.Stderr = complaints
-	said, err := cmd.StdoutPipe()
+	deadline := time.AfterFunc(p.longest(), end)
+	defer deadline.Stop()
+	all := hosts{}
+	var typed []string
+	err = perform(cmd, func(e event) {
+		if len(all) == 0 {
+			deadline.Reset(p.longest()) // the time for typing passwords does not count
+		}
+		switch {
+		case e.Host == "":
+			typed = e.Typed
+		case e.Host == "localhost":
+		case limited.Err() == nil || !e.failed(): // Ctrl-C ends ssh too, which is not the host's failure
+			all.note(e, watcher)
+		}
+	})
+	out := all.outcome(filepath.Join(dir, p.ID))
 	if err != nil {
-		return Outcome{}, err
+		p.endStragglers()
 	}
-	if err := cmd.Start(); err != nil {
-		return Outcome{}, err
+	p.clean(ctx, dir, all, typed, watcher)
+	out.Left = all.those(func(h *host) bool { return h.folder })
+	switch {
+	case len(all) > 0 || ctx.Err() != nil:
+		return out, nil
+	case limited.Err() != nil:
+		return out, fmt.Errorf("ansible-playbook began no task in %s", p.longest())
 	}
-	out, others := follow(said, report)
-	err = cmd.Wait()
-	if ctx.Err() != nil {
-		p.clean(context.WithoutCancel(ctx), dir)
+	return out, err
+}
+
+// perform runs ansible-playbook to its end, and notes each event.
+func perform(cmd *exec.Cmd, note func(event)) error {
+	said, stdout := io.Pipe()
+	complaints, ended := &tail{}, make(chan error, 1)
+	cmd.Stdout, cmd.Stderr = stdout, complaints
+	go func() {
+		ended <- cmd.Run()
+		stdout.Close()
+	}()
+	others := follow(said, note)
+	if err := <-ended; err != nil {
+		return fmt.Errorf("ansible-playbook: %w: %s", err, complaint(others+complaints.String()))
 	}
-	for host := range out.Failed {
-		delete(out.Files, host)
-	}
-	for host := range out.Files {
-		out.Files[host] = filepath.Join(results, filepath.Base(host))
-	}
-	if len(out.Files)+len(out.Failed) == 0 && err != nil && ctx.Err() == nil {
-		return out, fmt.Errorf("ansible-playbook: %w: %s", err, complaint(others+complaints.String()))
-	}
-	return out, nil
+	return nil
 }
 
 // command runs a playbook of the collection.
@@ -120,35 +141,24 @@ func (p Play) command(ctx context.Context, dir, playbook string) (*exec.Cmd, err
 		args = append(args, "--inventory", inventory)
 	}
 	cmd := exec.CommandContext(ctx, program, append(args, p.Ansible...)...)
-	cmd.Env = append(os.Environ(), "ANSIBLE_STDOUT_CALLBACK=carbonio.check.progress", "ANSIBLE_NOCOLOR=1", "ANSIBLE_RETRY_FILES_ENABLED=0", "ANSIBLE_KEEP_REMOTE_FILES=0", "PYTHONDONTWRITEBYTECODE=1")
+	cmd.Env = append(os.Environ(), p.mark(), "ANSIBLE_STDOUT_CALLBACK=carbonio.check.progress", "ANSIBLE_NOCOLOR=1", "ANSIBLE_RETRY_FILES_ENABLED=0", "ANSIBLE_KEEP_REMOTE_FILES=0", "PYTHONDONTWRITEBYTECODE=1")
 	cmd.Stdin = os.Stdin // for --ask-pass
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
-	cmd.WaitDelay = 10 * time.Second
-	return cmd, os.WriteFile(file, []byte("- import_playbook: carbonio.check."+playbook+"\n"), 0o600)
-}
-
-// cleaning is how long the nodes may take to remove what an interrupted run left there.
-const cleaning = 20 * time.Second
-
-// clean removes it. What cannot be reached now is removed by the next run.
-func (p Play) clean(ctx context.Context, dir string) {
-	ctx, cancel := context.WithTimeout(ctx, cleaning)
-	defer cancel()
-	if cmd, err := p.command(ctx, dir, "clean"); err == nil && !p.Keep {
-		_ = cmd.Run()
-	}
+	cmd.WaitDelay = 5 * time.Second
+	return cmd, errors.Join(p.writeVariables(dir), os.WriteFile(file, []byte("- import_playbook: carbonio.check."+playbook+"\n"), 0o600))
 }
 
 // unpack is the beginning of a program that is packed: it puts the program in its own place,
-// and runs it.
+// and runs it. By its second line remove.sh knows a copy that broke off.
 const unpack = `#!/bin/sh
-tail -n +4 "$0" | gzip -d > "$0.new" && chmod 0700 "$0.new" && mv "$0.new" "$0" && exec "$0" "$@"
+# run %s
+tail -n +5 "$0" | gzip -d > "$0.new" && chmod 0700 "$0.new" && mv "$0.new" "$0" && exec "$0" "$@"
 exit 1
 `
 
 // pack writes a program as a script that unpacks it, which is a third as large: fifteen nodes
 // take that from one control node at the same time.
-func pack(program, packed string) error {
+func pack(program, packed, run string) error {
 	from, err := os.Open(program)
 	if err != nil {
 		return err
@@ -158,19 +168,28 @@ func pack(program, packed string) error {
 	if err != nil {
 		return err
 	}
-	_, err = to.WriteString(unpack)
+	_, err = fmt.Fprintf(to, unpack, run)
 	z, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // there is such a level
 	_, copied := io.Copy(z, from)
 	return errors.Join(err, copied, z.Close(), to.Close())
 }
 
-// write writes the collection, the playbook and its variables, and the program.
+// write writes the collection and the program, and makes the folder for the results.
 func (p Play) write(dir string) error {
-	packed := filepath.Join(dir, "program")
+	return errors.Join(os.Mkdir(filepath.Join(dir, p.ID), 0o700), pack(p.Program, filepath.Join(dir, "program"), p.ID),
+		os.CopyFS(filepath.Join(dir, "collections/ansible_collections/carbonio/check"), ansible.Collection))
+}
+
+// writeVariables writes those of the playbook.
+func (p Play) writeVariables(dir string) error {
+	control, _ := os.Hostname() // without it, what an earlier run left goes when its time is over
+
 	list := func(words []string) []string { return append([]string{}, words...) } // [] rather than null
 	vars, err := json.Marshal(map[string]any{
 		"carbonio_check_brief":    p.Brief,
-		"carbonio_check_program":  packed,
+		"carbonio_check_program":  filepath.Join(dir, "program"),
+		"carbonio_check_control":  control,
+		"carbonio_check_longest":  int(p.longest().Seconds()),
 		"carbonio_check_results":  dir,
 		"carbonio_check_hosts":    list(p.Hosts),
 		"carbonio_check_options":  list(p.Options),
@@ -179,34 +198,7 @@ func (p Play) write(dir string) error {
 		"carbonio_check_keep":     p.Keep,
 		"carbonio_check_listen":   p.Listen,
 	})
-	return errors.Join(err, pack(p.Program, packed),
-		os.CopyFS(filepath.Join(dir, "collections/ansible_collections/carbonio/check"), ansible.Collection),
-		os.WriteFile(filepath.Join(dir, "vars.json"), vars, 0o600))
-}
-
-// follow reads the events up to the last, and returns what else was said.
-func follow(said io.Reader, report func(Event)) (Outcome, string) {
-	out, others := Outcome{map[string]string{}, map[string]string{}}, &tail{}
-	lines := bufio.NewReader(said)
-	for {
-		line, err := lines.ReadBytes('\n')
-		var e Event
-		switch {
-		case json.Unmarshal(line, &e) != nil || e.Host == "":
-			_, _ = others.Write(line)
-		case e.Host != "localhost":
-			e.Why = terminal.Line(e.Why)
-			if e.State == "" {
-				out.Files[e.Host] = ""
-			} else if out.Failed[e.Host] == "" {
-				out.Failed[e.Host] = e.Why
-			}
-			report(e)
-		}
-		if err != nil {
-			return out, others.String()
-		}
-	}
+	return errors.Join(err, os.WriteFile(filepath.Join(dir, "vars.json"), vars, 0o600))
 }
 
 // complaint is the line of what Ansible said that names the error: around it are warnings and

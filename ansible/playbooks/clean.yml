@@ -1,12 +1,15 @@
-# After a run that was interrupted.
-- name: Leave nothing behind
-  hosts: all
+# For the nodes on which a run did not come to its end.
+- name: Clean up
+  hosts: "{{ carbonio_check_hosts | join(',') }}"
   gather_facts: false
   strategy: ansible.builtin.free
+  any_errors_fatal: false
+  vars:
+    carbonio_check_end: 0 # it is over
+    ansible_pipelining: true
+    ansible_ssh_pipelining: true
   tasks:
-    - name: End the program, and remove its folder
-      ansible.builtin.shell:
-        cmd: pkill -f "[.]carbonio-check-$RUN"; rm -rf ~/.carbonio-check-"$RUN" /var/lib/.carbonio-check-"$RUN" /opt/.carbonio-check-"$RUN"
-      environment:
-        RUN: "{{ carbonio_check_brief.run }}"
-      changed_when: true
+    - name: Leave
+      ansible.builtin.import_role:
+        name: carbonio.check.observe
+        tasks_from: leave

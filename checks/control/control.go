@@ -4,6 +4,7 @@
 package control
 
 import (
+	"cmp"
 	"time"
 
 	"carbonio-check/checks"
@@ -73,4 +74,11 @@ var remedies = map[string]string{
 	"rhel":   "dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible\n" + fromPyPI,
 }
 
-const fromPyPI = "/usr/local/lib/ansible/bin/pip install ansible netaddr\nln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/"
+// fromPyPI takes Ansible 9, with ansible-core 2.16: no later one works with the Python 3.6 of
+// nodes with RHEL 8.
+const fromPyPI = "/usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr\nln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/"
+
+// installation is the one of these for a control node.
+func installation(v checks.Vantage) string {
+	return cmp.Or(remedies[v.OS.Family()], remedies["ubuntu"])
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -142,11 +143,21 @@ func TestElsewhere(t *testing.T) {
 // A node that Ansible did not reach is unknown, with what Ansible says.
 func TestVisits(t *testing.T) {
 	s := scope(t)
-	s.Settings = checks.Settings{Visits: map[string]string{"mbox1.example.com": "", "mbox2.example.com": "ssh: Connection refused"}}
+	s.Settings = checks.Settings{Visits: map[string]Visit{"mbox1.example.com": {}, "mbox2.example.com": {Why: "ssh: Connection refused"}}}
 	findings := checkstest.Findings(t, Module, s, controlNode().host())
 	require.Contains(t, told(findings), "pass control.nodes mbox1.example.com")
 	require.Contains(t, told(findings), "unknown control.nodes mbox2.example.com")
 	require.Contains(t, checkstest.Render(findings), "could not be seen: ssh: Connection refused")
+}
+
+// What Ansible has just found out is not tried again, nor a node that it did not go to.
+func TestLoginsAfterFleet(t *testing.T) {
+	m, s := controlNode(), scope(t)
+	m.ssh = func([]string) (string, error) { t.Error("somebody was logged in to"); return "", nil }
+	for status, visit := range map[string]Visit{"pass": {Withheld: []string{"--ssh-common-args"}}, "skip": {Why: "timed out", Silent: time.Minute}} {
+		s.Settings = checks.Settings{Visits: map[string]Visit{"MBOX1.example.com": visit}}
+		require.Contains(t, told(checkstest.Findings(t, Module, s, m.host())), status+" control.ssh mbox1.example.com")
+	}
 }
 
 // without removes the files of a folder.
@@ -211,6 +222,7 @@ func TestParseLogin(t *testing.T) {
 		"No ED25519 host key is known for mbox1 and you have requested strict checking.\nHost key verification failed.\n":              unknown,
 		"root@mbox1: Permission denied (publickey,password).\n":                                                                        refused,
 		"Load key \"/root/.ssh/id_rsa\": Permission denied\nroot@mbox1: Permission denied (publickey).\n":                              refused,
+		"Received disconnect from 10.99.8.11 port 22:2: Too many authentication failures\n":                                            exhausted,
 		"ssh: Could not resolve hostname mbox1: Name or service not known\n":                                                           nameless,
 		"ssh: Could not resolve hostname mbox1: Temporary failure in name resolution\n":                                                silenced,
 		"ssh: connect to host mbox1 port 22: Connection refused\n":                                                                     unreached,

@@ -53,15 +53,22 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 }
 
 // viewed are the machines that looked. Where one has the Carbonio collections, another that
-// has Ansible, and none of them, has it for something else.
+// has Ansible, and none of them, has it for something else; and so have all but the one that
+// carbonio-check fleet was run on.
 func viewed(scope checks.Scope, seen checks.Record) map[string]view {
 	out := map[string]view{}
-	found := false
+	found, fleet := false, ""
+	for s := range visits.In(seen) {
+		fleet = s.Vantage
+	}
 	for s := range controllers.In(seen) {
 		c, got := s.Got()
 		v := view{Sight: s, controller: c, scope: scope}
 		if got {
 			v.why = c.elsewhere(scope, s.Vantage)
+		}
+		if got && fleet != "" && fleet != s.Vantage {
+			v.why = other
 		}
 		out[s.Vantage] = v
 		found = found || v.why == "" && len(c.Collections) > 0
@@ -117,7 +124,7 @@ const (
 
 func (v view) judgeAnsible() checks.Finding {
 	e, wrong := v.Engine, next(v.scope, v.Vantage, ansible)
-	fix := cmp.Or(remedies[v.scope.Vantage(v.Vantage).OS.Family()], remedies["ubuntu"])
+	fix := installation(v.scope.Vantage(v.Vantage))
 	if e.Python != "" && compare(e.Python, leastPython) < 0 && fix == remedies["ubuntu"] {
 		fix = strings.ReplaceAll(fix, "python3", "python"+leastPython) // Ubuntu 20.04 has both
 	}

@@ -22,6 +22,10 @@ func judgeLogin(s checks.Sight[access, login], wrong verdict) checks.Finding {
 		return ssh.Unseen(s, node)
 	case l.State == in:
 		return ssh.Pass(s, node, "%s can log in to %s without a password", a.User, node)
+	case l.State == proven:
+		return ssh.Pass(s, node, "Ansible has logged in to %s, with %s", node, strings.Join(a.Others, ", "))
+	case l.State == hung:
+		return ssh.Skip(s, node, "not tried: %s did not answer Ansible (%s)", node, EveryNode.ID)
 	case len(a.Others) > 0:
 		return ssh.Unknown(s, node, "Ansible logs in to %s with %s, which carbonio-check does not use", node, strings.Join(a.Others, ", ")).Saw("%s", l.Words)
 	case l.State == nameless:
@@ -51,6 +55,14 @@ const sshServer = "systemctl status ssh sshd; journalctl -u ssh -u sshd -n 50"
 // another user.
 const unrestrict = `sed -i 's/^no-port-forwarding.*exit 142" //' /root/.ssh/authorized_keys`
 
+// nameKey finds the key that a node accepts, by offering one at a time. IdentityFile lines add up,
+// also with -i, so the configuration is left out for that (ssh_config(5)).
+func nameKey(a access) checks.Remedy {
+	try := fmt.Sprintf(`ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true`, cmp.Or(a.Port, 22), a.User, a.Host)
+	return checks.RunHere(`for key in ~/.ssh/*.pub; do ` + try + ` 2>/dev/null && printf 'Host ` + a.Host + `\n  IdentitiesOnly yes\n  IdentityFile %s\nHost *\n' "${key%.pub}" && break; done`).
+		Then(checks.Advise("# put the lines that this prints at the top of ~/.ssh/config"))
+}
+
 // judgeKeys judges a login that failed because of a key, of the node or of the user.
 func judgeKeys(s checks.Sight[access, login], l login, wrong verdict) checks.Finding {
 	node, a := s.Target.Name, s.Target.Ask
@@ -71,6 +83,9 @@ func judgeKeys(s checks.Sight[access, login], l login, wrong verdict) checks.Fin
 	case unknown:
 		return wrong(s, node, "the host key of %s is not known: Ansible asks whether to accept it", node).Saw("%s", l.Words).
 			Fix(checks.RunHere(compare), words...)
+	case exhausted:
+		return wrong(s, node, "ssh offers %s more keys than it allows attempts", node).Saw("%s", l.Words).Wanted("only the key for this node").
+			Fix(nameKey(a), words...)
 	case refused:
 		return wrong(s, node, "%s accepts no SSH key for %s", node, a.User).Saw("%s", l.Words).
 			Fix(checks.RunHere(fmt.Sprintf("ssh-copy-id %s%s@%s", option, a.User, a.Host)), words...)

@@ -22,6 +22,8 @@ type access struct {
 	Trusting bool   `json:"trusting,omitempty"` // host keys are not checked
 	// Others are settings of Ansible's that are not followed here: a jump host, a password.
 	Others []string `json:"others,omitempty"`
+	// Known is what carbonio-check fleet has just found out, where ssh could add nothing to it.
+	Known state `json:"known,omitempty"`
 }
 
 // unfollowed are variables of a host that change how Ansible logs in, besides those that
@@ -32,7 +34,7 @@ var unfollowed = []string{
 }
 
 // nodes are those of the inventory, the control node itself too where it is one: Ansible
-// logs in to it like to any other.
+// logs in to it like to any other. After carbonio-check fleet they are those that it went to.
 func nodes(scope checks.Scope, host checks.Host) ([]checks.Target[access], error) {
 	inv := scope.Topology.Inventory
 	if inv == nil {
@@ -47,12 +49,42 @@ func nodes(scope checks.Scope, host checks.Host) ([]checks.Target[access], error
 		values[key] = inv.Values(key)
 	}
 	var out []checks.Target[access]
+	came, fleet := scope.Settings[Visits].(map[string]Visit)
+	went := map[string]Visit{}
+	for name, visit := range came {
+		went[strings.ToLower(name)] = visit
+	}
 	for _, n := range scope.Topology.Nodes {
-		if a := s.access(n.Name, values); values["ansible_connection"][n.Name].Value != "local" {
+		a := s.access(n.Name, values)
+		if visit, ok := went[strings.ToLower(n.Name)]; ok {
+			a = a.after(visit)
+		} else if fleet {
+			continue
+		}
+		if values["ansible_connection"][n.Name].Value != "local" {
 			out = append(out, checks.Target[access]{Name: n.Name, Node: n.Name, Ask: a})
 		}
 	}
 	return out, nil
+}
+
+// unfollowedOptions are to the command line what unfollowed is to the inventory.
+var unfollowedOptions = []string{"--connection", "--connection-password-file", "--private-key", "--key-file", "--ssh-common-args", "--ssh-extra-args"}
+
+// after is the access to a node that Ansible has just gone to.
+func (a access) after(v Visit) access {
+	for _, option := range slices.Concat(v.Options, v.Withheld) {
+		if name, _, _ := strings.Cut(option, "="); slices.Contains(unfollowedOptions, name) {
+			a.Others = append(a.Others, name)
+		}
+	}
+	switch {
+	case v.Silent > 0:
+		a.Known = hung
+	case v.Why == "" && len(a.Others) > 0:
+		a.Known = proven
+	}
+	return a
 }
 
 // access is how Ansible logs in to a node when it is called as in the manual, with -u root.
@@ -90,8 +122,11 @@ type state string
 
 const (
 	in         state = "in"         // a command was run
+	proven     state = "proven"     // Ansible has run one, in a way that is not followed here
+	hung       state = "hung"       // Ansible has waited in vain
 	restricted state = "restricted" // the node accepts the key, and does not run the command
 	refused    state = "refused"    // no key was accepted
+	exhausted  state = "exhausted"  // the node allows fewer attempts than ssh has keys
 	unknown    state = "unknown"    // the host key is not known
 	changed    state = "changed"    // the host key is another one
 	nameless   state = "nameless"   // the name does not resolve
@@ -106,6 +141,9 @@ const (
 const attempts = 3
 
 func observeLogin(ctx context.Context, host checks.Host, t checks.Target[access]) (login, error) {
+	if t.Ask.Known != "" {
+		return login{State: t.Ask.Known}, nil
+	}
 	if !checks.Plain(t.Ask.Host, t.Ask.User) { // ssh gives them to commands of its own configuration
 		return login{}, fmt.Errorf("%q is not the name of a host", t.Ask.User+"@"+t.Ask.Host)
 	}
@@ -165,7 +203,7 @@ var endings = []struct {
 	{"host key is known for", unknown},
 	{"Host key verification failed", unknown},
 	{"Permission denied (", refused},
-	{"Too many authentication failures", refused},
+	{"Too many authentication failures", exhausted},
 	{"Temporary failure in name resolution", silenced},
 	{"Could not resolve hostname", nameless},
 	{"ssh: connect to host", unreached},

@@ -4,32 +4,41 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
+	"time"
 
 	"carbonio-check/checks"
 )
 
 // Visits is the key among the settings of what became of the nodes that carbonio-check fleet
-// went to: map[string]string, why nothing was seen from a node, or nothing. No user sets it.
+// went to: map[string]Visit. No user sets it.
 const Visits = "fleet"
 
-var visits = &checks.Look[visit, checks.Nothing]{Kind: "visit", Targets: visited, Observe: observeVisit}
+var visits = &checks.Look[Visit, checks.Nothing]{Kind: "visit", Targets: visited, Observe: observeVisit}
 
-// A visit is what became of one.
-type visit struct {
-	Why string `json:"why,omitempty"` // nothing was seen
+// A Visit is what became of one.
+type Visit struct {
+	Why    string        `json:"why,omitempty"`    // it did not come to its end
+	Task   string        `json:"task,omitempty"`   // of the playbook, in which it failed
+	Silent time.Duration `json:"silent,omitempty"` // for how long it did not answer
+	// Options are those that Ansible logged in with, as "--user=admin"; Withheld are the names
+	// of more, whose values are not kept.
+	Options  []string `json:"options,omitempty"`
+	Withheld []string `json:"withheld,omitempty"`
 }
 
-func visited(scope checks.Scope, _ checks.Host) ([]checks.Target[visit], error) {
-	came, _ := scope.Settings[Visits].(map[string]string)
-	var out []checks.Target[visit]
+func visited(scope checks.Scope, _ checks.Host) ([]checks.Target[Visit], error) {
+	came, _ := scope.Settings[Visits].(map[string]Visit)
+	var out []checks.Target[Visit]
 	for _, node := range slices.Sorted(maps.Keys(came)) {
-		out = append(out, checks.Target[visit]{Name: node, Ask: visit{came[node]}})
+		out = append(out, checks.Target[Visit]{Name: node, Ask: came[node]})
 	}
 	return out, nil
 }
 
-func observeVisit(_ context.Context, _ checks.Host, t checks.Target[visit]) (checks.Nothing, error) {
+func observeVisit(_ context.Context, _ checks.Host, t checks.Target[Visit]) (checks.Nothing, error) {
 	if t.Ask.Why != "" {
 		return checks.Nothing{}, errors.New(t.Ask.Why)
 	}
@@ -39,13 +48,49 @@ func observeVisit(_ context.Context, _ checks.Host, t checks.Target[visit]) (che
 func judgeVisits(scope checks.Scope, seen checks.Record) []checks.Finding {
 	var out []checks.Finding
 	for s := range visits.In(seen) {
-		node := s.Target.Name
-		if _, got := s.Got(); got {
-			out = append(out, EveryNode.Pass(s, node, "%s was looked from", node))
-		} else {
-			file := scope.Topology.Inventory.File // without one there is no fleet
-			out = append(out, EveryNode.Unseen(s, node).Needing(checks.PingOf(node), checks.LineOf(node)).Fix(checks.RunHere("ansible "+node+" -i "+file+" -u root -m ping -vvv"), node, file))
-		}
+		out = append(out, judgeVisit(scope, s))
 	}
 	return out
+}
+
+// oldPython is how a module of ansible-core 2.17 or newer ends in a Python that it does not support.
+var oldPython = regexp.MustCompile(`future feature annotations is not defined|requires (a minimum of )?Python`)
+
+func judgeVisit(scope checks.Scope, s checks.Sight[Visit, checks.Nothing]) checks.Finding {
+	node, v := s.Target.Name, s.Target.Ask
+	if _, got := s.Got(); got {
+		return EveryNode.Pass(s, node, "%s was looked from", node)
+	}
+	if len(v.Options)+len(v.Withheld) == 0 && scope.Topology.Inventory != nil { // release 0.2.0 did not note them
+		v.Options = []string{"--inventory=" + scope.Topology.Inventory.File, "--user=root"}
+	}
+	f := EveryNode.Unseen(s, node)
+	switch {
+	case oldPython.MatchString(v.Why):
+		return EveryNode.Unknown(s, node, "the Python of %s is too old for the Ansible of the control node", node).
+			Saw("%s", checks.Shortened(v.Why)).Wanted("ansible-core %s to 2.16, which works with the Python 3.6 of RHEL 8", leastCore).
+			Fix(checks.RunHere(installation(scope.Vantage(s.Vantage))))
+	case strings.Contains(v.Why, "No python interpreters found"):
+		return EveryNode.Unknown(s, node, "%s has no Python, which Ansible needs", node).Saw("%s", checks.Shortened(v.Why)).
+			Fix(checks.RunOn(node, "apt-get install -y python3 || dnf install -y python3"))
+	case strings.Contains(v.Why, "Platform unknown on host"): // it could not read the answer to its question for Python
+		return EveryNode.Unknown(s, node, "Ansible cannot find the Python of %s, as happens when the shell prints something at login", node).Saw("%s", checks.Shortened(v.Why)).
+			Fix(v.again(node, "-m raw -a true").Then(checks.Advise("# remove what prints this from ~/.bashrc on the node, or set ansible_python_interpreter")), node)
+	case v.Silent > 0:
+		f = EveryNode.Unknown(s, node, "%s did not answer for %s, in the task %q", node, v.Silent, v.Task)
+	}
+	return f.Needing(checks.PingOf(node), checks.LineOf(node)).
+		Fix(v.again(node, "-e ansible_pipelining=true -m ping -vvv"), node) // pipelining is what sudo's requiretty refuses
+}
+
+// again runs a module, logged in as the run was.
+func (v Visit) again(node, module string) checks.Remedy {
+	if slices.ContainsFunc(slices.Concat(v.Options, v.Withheld), func(o string) bool { return !checks.Plain(strings.TrimPrefix(o, "--")) }) {
+		return nil
+	}
+	command := strings.Join(slices.Concat([]string{"ansible", node}, v.Options), " ") + " " + module
+	if len(v.Withheld) > 0 {
+		command += "   # add " + strings.Join(v.Withheld, " and ") + ", as in this run"
+	}
+	return checks.RunHere(command)
 }

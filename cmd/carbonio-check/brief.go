@@ -20,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/control"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -35,6 +36,8 @@ type brief struct {
 	Config    []configFile        `json:"config,omitempty"`
 	Secrets   []secret            `json:"secrets,omitempty"`
 	Bucket    platform.Bucket     `json:"bucket,omitzero"` // to be measured
+	// Controlled: the control node tries the logins itself.
+	Controlled bool `json:"controlled,omitempty"`
 }
 
 // A program is this one, as the nodes compare it with theirs.
@@ -149,6 +152,9 @@ func (b *brief) secret(ref platform.SecretRef) (string, error) {
 func (b *brief) settings(suite checks.Suite) (checks.Settings, error) {
 	settings, err := parseConfig(suite, b.Config)
 	delete(settings, "certificate")
+	if err == nil && b.Controlled {
+		settings[control.Visits] = map[string]control.Visit{} // a node that has Ansible too logs in to nobody
+	}
 	return settings, err
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,9 +23,16 @@ import (
 	"carbonio-check/runner"
 )
 
-// nodeTime is how long a node may take where no --deadline is given: a healthy one needs
+// nodeTime is how long a run may take where no --deadline is given: a healthy node needs
 // seconds, and one on which Carbonio's commands hang a few minutes.
 const nodeTime = 10 * time.Minute
+
+const (
+	// overtime is for the tasks that follow the deadline: four at most, of carbonio_check_grace each.
+	overtime = time.Minute
+	// lastLook is the least time in which the control node looks at itself, however the playbook ended.
+	lastLook = 15 * time.Second
+)
 
 func newFleet(suite checks.Suite) *cobra.Command {
 	f := newFlags(suite)
@@ -59,11 +67,12 @@ unknown, and costs no other.`,
 		},
 	}
 	f.forLooking(cmd)
+	cmd.Flags().Lookup("deadline").Usage = "how long the run may take, before it cleans up (default: 10m)"
 	for _, name := range []string{"root", "as"} { // of one node
 		_ = cmd.Flags().MarkHidden(name)
 	}
 	cmd.Flags().BoolVar(&play.Listen, "listen", false, "before the installation, listen on each node where others must reach it: so each connection is seen from both ends")
-	cmd.Flags().BoolVar(&play.Keep, "keep", false, "leave the program on the nodes, so that the next run need not copy it")
+	cmd.Flags().BoolVar(&play.Keep, "keep", false, "leave the program on the nodes, so that the next run need not copy it; a run without --keep removes it")
 	f.forReport(cmd)
 	cmd.AddCommand(newFleetS3bench(suite))
 	return cmd
@@ -79,6 +88,7 @@ func (f *flags) fleet(cmd *cobra.Command, words []string, play fleet.Play) (runn
 	if err != nil {
 		return runner.Record{}, err
 	}
+	b.Controlled = true
 	dir, leave, err := workplace()
 	if err != nil {
 		return runner.Record{}, err
@@ -100,19 +110,37 @@ func (f *flags) fleet(cmd *cobra.Command, words []string, play fleet.Play) (runn
 	}
 	nodes, came := b.read(outcome)
 	if err := cmd.Context().Err(); err != nil && len(nodes) == 0 {
+		warn(cmd, leftBehind(outcome, b.Run))
 		return runner.Record{}, exit(exitInterrupted)
 	}
-	here, err := f.here(cmd.Context(), sel, came, started)
+	for host, visit := range came {
+		visit.Options, visit.Withheld = login(play.Inventory, play.Ansible)
+		came[host] = visit
+	}
+	ctx, cancel := afterwards(cmd.Context(), play.Time-time.Since(started))
+	defer cancel()
+	here, err := f.here(ctx, sel, came, started)
 	if err != nil {
 		return runner.Record{}, err
 	}
-	record, err := f.merge(join(nodes, here))
+	nodes = join(nodes, here)
+	nodes[0].Run.Interrupted = nodes[0].Run.Interrupted || cmd.Context().Err() != nil // of one is of the run
+	record, err := f.merge(nodes)
 	if err != nil {
 		return record, err
 	}
-	record.Notes = append(record.Notes, others...)
+	record.Notes = slices.Concat(record.Notes, others, leftBehind(outcome, b.Run))
 	record.Scope.Settings, err = f.settings()
 	return record, err
+}
+
+// afterwards is the context for what follows the playbook. What became of the nodes is known, and
+// is said, also when no time is left or the run was interrupted.
+func afterwards(ctx context.Context, left time.Duration) (context.Context, context.CancelFunc) {
+	if ctx.Err() != nil {
+		ctx, left = context.WithoutCancel(ctx), 0
+	}
+	return context.WithTimeout(ctx, max(left, lastLook))
 }
 
 // perform runs the playbook, and shows which nodes it still waits for.
@@ -122,17 +150,45 @@ func perform(cmd *cobra.Command, play fleet.Play, dir string) (fleet.Outcome, er
 	if progress != nil {
 		progress.Start(play.Nodes)
 	}
-	began := map[string]bool{}
-	return play.Run(cmd.Context(), dir, func(e fleet.Event) {
-		switch {
-		case progress == nil:
-		case e.State != "" || strings.HasSuffix(e.Task, fleet.Last):
-			progress.Ended(e.Host)
-		case !began[e.Host]:
-			began[e.Host] = true
-			progress.Began(e.Host)
-		}
-	})
+	play.Overtime = overtime
+	return play.Run(cmd.Context(), dir, watcher{cmd, progress, stop})
+}
+
+// A watcher tells a person how far a playbook is.
+type watcher struct {
+	cmd      *cobra.Command
+	progress runner.Progress // nil without a terminal
+	stop     func()
+}
+
+// Began shows a node.
+func (w watcher) Began(host string) {
+	if w.progress != nil {
+		w.progress.Began(host)
+	}
+}
+
+// Ended counts it.
+func (w watcher) Ended(host string) {
+	if w.progress != nil {
+		w.progress.Ended(host)
+	}
+}
+
+// Cleaning says why Ctrl-C does not end the program at once.
+func (w watcher) Cleaning() {
+	w.stop()
+	if w.cmd.Context().Err() != nil {
+		fmt.Fprintln(w.cmd.ErrOrStderr(), "interrupted: cleaning up on the nodes")
+	}
+}
+
+// leftBehind names the nodes that could not be cleaned.
+func leftBehind(outcome fleet.Outcome, run string) []string {
+	if len(outcome.Left) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("the folder .carbonio-check-%s may have stayed on %s (in the home, /var/lib or /opt): the next run removes it", run, strings.Join(outcome.Left, ", "))}
 }
 
 // ofNodes are the options that the nodes look with.
@@ -159,17 +215,20 @@ func (f *flags) ofNodes() []string {
 
 // read reads what the nodes wrote. What is not of this run, or of another node, counts for
 // nothing: a node speaks for itself alone.
-func (b *brief) read(outcome fleet.Outcome) (nodes []runner.Node, came map[string]string) {
-	came = maps.Clone(outcome.Failed)
+func (b *brief) read(outcome fleet.Outcome) (nodes []runner.Node, came map[string]control.Visit) {
+	came = map[string]control.Visit{}
 	var reader runner.Reader
 	for host, file := range outcome.Files {
 		node, err := b.readNode(&reader, host, file)
 		if err != nil {
-			came[host] = err.Error()
+			came[host] = control.Visit{Why: err.Error()}
 			continue
 		}
-		came[host] = ""
+		came[host] = control.Visit{}
 		nodes = append(nodes, node)
+	}
+	for host, failure := range outcome.Failed {
+		came[host] = control.Visit{Why: failure.Why, Task: failure.Task, Silent: failure.Silent}
 	}
 	return nodes, came
 }
@@ -194,7 +253,7 @@ func (b *brief) readNode(reader *runner.Reader, host, file string) (runner.Node,
 }
 
 // here is what this machine sees of the inventory and of the way to the nodes.
-func (f *flags) here(ctx context.Context, sel runner.Selection, came map[string]string, started time.Time) (runner.Node, error) {
+func (f *flags) here(ctx context.Context, sel runner.Selection, came map[string]control.Visit, started time.Time) (runner.Node, error) {
 	words := []string{control.EveryNode.ID}
 	for _, m := range []*checks.Module{inventory.Module, control.Module} {
 		for _, c := range m.Checks {
@@ -239,23 +298,16 @@ func workplace() (dir string, leave func(), err error) {
 	return dir, func() { _ = os.RemoveAll(dir); unlock() }, nil
 }
 
-// alone keeps a second run away: both would look at what the other one does.
+// alone keeps a second run away, whoever starts it: both would look at what the other one does.
+// The lock is an abstract socket (unix(7)), which needs no folder that all may write to, and ends
+// with the process.
 func alone() (unlock func(), err error) {
-	dir, err := os.UserCacheDir()
-	if err != nil {
-		dir = os.TempDir()
-	}
-	name := filepath.Join(dir, "carbonio-check", "fleet.lock")
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+	const name = "@carbonio-check-fleet"
+	lock, err := net.Listen("unix", name)
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return nil, errors.New("another carbonio-check fleet is running on this machine: wait for its end (ss -xlp src " + name + " shows it to root)")
+	} else if err != nil {
 		return nil, err
-	}
-	lock, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		lock.Close()
-		return nil, errors.New("another carbonio-check fleet is running: wait for its end")
 	}
 	return func() { lock.Close() }, nil
 }

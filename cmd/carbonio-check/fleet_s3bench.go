@@ -95,6 +95,7 @@ func (f *benchFlags) fleet(cmd *cobra.Command, play fleet.Play) error {
 	if err != nil {
 		return err
 	}
+	warn(cmd, leftBehind(outcome, b.Run))
 	if cmd.Context().Err() != nil {
 		return exit(exitInterrupted)
 	}
@@ -128,10 +129,13 @@ func (f *benchFlags) ofNodes() []string {
 // left is that of this machine.
 func shares(outcome fleet.Outcome, remove string) []s3bench.Share {
 	var out []s3bench.Share
-	for host, why := range outcome.Failed {
-		out = append(out, s3bench.Share{Node: host, Failed: why})
+	for host, failure := range outcome.Failed {
+		out = append(out, s3bench.Share{Node: host, Failed: failure.Why})
 	}
 	for host, file := range outcome.Files {
+		if _, failed := outcome.Failed[host]; failed {
+			continue
+		}
 		share := s3bench.Share{Node: host}
 		var err, other error
 		share.Alone, err = readBench(host, file+fleet.Alone)
@@ -192,6 +196,7 @@ func (f *benchFlags) obey(cmd *cobra.Command) error {
 	if !f.briefed {
 		return nil
 	}
+	cmd.SetErr(io.Discard) // notices would become part of the error that the control node shows
 	var err error
 	if f.brief, err = readBrief(cmd.InOrStdin()); err != nil || f.begin == 0 {
 		return err

@@ -33,7 +33,7 @@ func TestBegin(t *testing.T) {
 // A node speaks for itself alone, and one that says nothing costs no other.
 func TestShares(t *testing.T) {
 	dir := t.TempDir()
-	outcome := fleet.Outcome{Files: map[string]string{}, Failed: map[string]string{"down": "ssh: refused"}}
+	outcome := fleet.Outcome{Files: map[string]string{}, Failed: map[string]fleet.Failure{"down": {Why: "ssh: refused"}}}
 	for host, speaker := range map[string]string{"honest": "HONEST", "forger": "honest", "noisy": ""} {
 		outcome.Files[host] = filepath.Join(dir, host)
 		text, err := json.Marshal(s3bench.Result{Schema: s3bench.Schema, Node: speaker, Left: []string{"a"}, Remove: "rm -r /"})

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/control"
 	"carbonio-check/fleet"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -26,7 +27,7 @@ func TestFleetReadsWhatItAskedFor(t *testing.T) {
 	}
 	const text = "[mtaServers]\nn1\nn2\nn3\nn4 ansible_host=10.0.0.4\n"
 	b := &brief{Run: runner.NewID(), Inventory: inventory(text)}
-	outcome := fleet.Outcome{Files: map[string]string{}, Failed: map[string]string{}}
+	outcome := fleet.Outcome{Files: map[string]string{}}
 	for name, saw := range map[string]platform.Topology{
 		"n1": inventory(text).Topology(),
 		"n2": inventory(text + "[kafka]\nn2\n").Topology(),
@@ -43,8 +44,17 @@ func TestFleetReadsWhatItAskedFor(t *testing.T) {
 	}
 	nodes, came := b.read(outcome)
 	const other = "it looked at another platform than that of the control node's inventory"
-	assert.Equal(t, map[string]string{"n1": "", "n2": other, "n3": other, "n4": ""}, came)
+	assert.Equal(t, map[string]control.Visit{"n1": {}, "n2": {Why: other}, "n3": {Why: other}, "n4": {}}, came)
 	assert.Len(t, nodes, 2)
+}
+
+// Of Ansible's options those of the login are kept, without what may be a password.
+func TestFleetLoginOptions(t *testing.T) {
+	options, withheld := login([]string{"inventory"}, []string{
+		"-lmbox1", "--forks", "3", "-vbK", "-u", "admin", "--diff", "-e", "ansible_password=hush", "-e@vault.yml", "--ssh-common-args", "-J jump",
+	})
+	assert.Equal(t, []string{"--inventory=inventory", "--become", "--ask-become-pass", "--user=admin", "--extra-vars=@vault.yml"}, options)
+	assert.Equal(t, []string{"--extra-vars", "--ssh-common-args"}, withheld)
 }
 
 // A playbook is one, however many forks it has, and whoever started it.

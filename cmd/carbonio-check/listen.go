@@ -77,7 +77,9 @@ func (f *flags) listenBehind(cmd *cobra.Command) error {
 
 // listen listens, and keeps what was heard.
 func (f *flags) listen(cmd *cobra.Command, folder string) error {
-	node, _, err := f.lookWith(cmd.Context(), []string{network.Translation.ID}, func() (runner.Progress, func()) { return listens{out(cmd)}, func() {} })
+	ctx, cancel := f.limited(cmd.Context())
+	defer cancel()
+	node, _, err := f.lookWith(ctx, []string{network.Translation.ID}, func() (runner.Progress, func()) { return listens{out(cmd)}, func() {} })
 	if err != nil {
 		return err
 	}

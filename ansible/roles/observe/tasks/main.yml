@@ -2,34 +2,35 @@
   block:
     - name: Prepare
       ansible.builtin.include_tasks: prepare.yml
+      when: not carbonio_check_listen | bool
 
     - name: Observe
       ansible.builtin.command:
-        argv: "{{ [carbonio_check_place.stdout_lines[0], 'observe', '--brief', '--as', inventory_hostname, '--deadline=' ~ carbonio_check_time ~ 's'] + carbonio_check_options + carbonio_check_subjects }}"
+        argv: "{{ [carbonio_check_place.stdout_lines[0], 'observe', '--brief', '--as', inventory_hostname, '--deadline=' ~ carbonio_check_left ~ 's'] + carbonio_check_options + carbonio_check_subjects }}"
         stdin: "{{ carbonio_check_given | to_json | b64encode }}"
+        chdir: "{{ carbonio_check_place.stdout_lines[1] }}"
       # The program ends by itself, and writes what it saw until then.
-      timeout: "{{ carbonio_check_time | int + 60 }}"
+      timeout: "{{ carbonio_check_left | int + carbonio_check_grace }}"
       register: carbonio_check_seen
       changed_when: false
       failed_when: false
+      # no_log hides why it failed, so the next task says that.
+      ignore_errors: true
+      ignore_unreachable: true
       no_log: true
-
-    - name: Fetch what it saw
-      carbonio.check.keep:
-        text: "{{ carbonio_check_seen.stdout }}"
-        file: "{{ carbonio_check_results }}/{{ carbonio_check_given.run }}/{{ inventory_hostname }}"
-      when: carbonio_check_seen.stdout | default('') | length > 0
 
     - name: Say why it saw nothing
       ansible.builtin.fail:
         msg: "{{ carbonio_check_seen.stderr | default(carbonio_check_seen.msg, true) | default('carbonio-check said nothing') }}"
       when: carbonio_check_seen.rc | default(1) not in [0, 130]
+
+    - name: Fetch what it saw
+      carbonio.check.keep:
+        text: "{{ carbonio_check_seen.stdout }}"
+        file: "{{ carbonio_check_folder }}/{{ inventory_hostname }}"
   always:
-    - name: Leave nothing behind
-      ansible.builtin.file:
-        path: "{{ carbonio_check_place.stdout_lines[1] }}"
-        state: absent
+    - name: Leave
+      ansible.builtin.import_tasks: leave.yml
       when:
-        - not carbonio_check_keep
-        - not carbonio_check_listen
-        - carbonio_check_place.stdout_lines | default([]) | length > 1
+        - carbonio_check_place.rc | default(1) == 0
+        - not carbonio_check_listen | bool or carbonio_check_seen.rc | default(1) not in [0, 130]

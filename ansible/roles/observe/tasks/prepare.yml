@@ -12,8 +12,15 @@
       - "{{ carbonio_check_given.program.version }}"
       - "{{ carbonio_check_given.program.digest }}"
       - "{{ carbonio_check_given.program.architecture }}"
-      - ".carbonio-check{{ '' if carbonio_check_keep else '-' + carbonio_check_given.run }}"
-    stdin: "{{ lookup('ansible.builtin.file', 'prepare.sh') }}"
+      - "{{ carbonio_check_given.run }}"
+      - "{{ carbonio_check_longest | default(carbonio_check_time) | int + carbonio_check_patience }}"
+      - "{{ carbonio_check_control | default('any', true) }}"
+      - "{{ 'keep' if carbonio_check_keep | bool else 'remove' }}"
+    stdin: "{{ query('ansible.builtin.file', 'remove.sh', 'prepare.sh') | join('\n') }}"
+  vars:
+    # Or the node's journal gets the whole script. Unlike no_log, this hides no error.
+    ansible_no_target_syslog: true
+  timeout: "{{ [carbonio_check_to_prepare | int, carbonio_check_patience] | min }}"
   register: carbonio_check_place
   changed_when: false
 
@@ -22,4 +29,5 @@
     src: "{{ carbonio_check_program }}"
     dest: "{{ carbonio_check_place.stdout_lines[0] }}"
     mode: '0700'
+  timeout: "{{ carbonio_check_to_prepare }}"
   when: carbonio_check_place.stdout_lines | length > 2

@@ -3,17 +3,20 @@
     carbonio_check_measure: "{{ [carbonio_check_place.stdout_lines[0], 's3bench', '--brief', '--as', inventory_hostname, '--output=json'] + carbonio_check_options }}"
   block:
     - name: Prepare
-      ansible.builtin.include_tasks: prepare.yml
+      ansible.builtin.import_tasks: prepare.yml
 
     - name: Measure while no other does
       ansible.builtin.command:
         argv: "{{ carbonio_check_measure }}"
         stdin: "{{ carbonio_check_given | to_json | b64encode }}"
+        chdir: "{{ carbonio_check_place.stdout_lines[1] }}"
       throttle: 1
       timeout: "{{ carbonio_check_time }}"
       register: carbonio_check_alone
       changed_when: false
       failed_when: false
+      ignore_errors: true
+      ignore_unreachable: true
       no_log: true
 
     - name: Say why it measured nothing
@@ -31,10 +34,13 @@
       ansible.builtin.command:
         argv: "{{ carbonio_check_measure + ['--begin', carbonio_check_begin | string, '--now', now().timestamp() | string] }}"
         stdin: "{{ carbonio_check_given | to_json | b64encode }}"
+        chdir: "{{ carbonio_check_place.stdout_lines[1] }}"
       timeout: "{{ carbonio_check_time }}"
       register: carbonio_check_together
       changed_when: false
       failed_when: false
+      ignore_errors: true
+      ignore_unreachable: true
       no_log: true
 
     - name: Say why it measured nothing together with others
@@ -45,17 +51,13 @@
     - name: Fetch what it measured
       carbonio.check.keep:
         text: "{{ item.measured.stdout }}"
-        file: "{{ carbonio_check_results }}/{{ carbonio_check_given.run }}/{{ inventory_hostname }}{{ item.name }}"
+        file: "{{ carbonio_check_folder }}/{{ inventory_hostname }}{{ item.name }}"
       loop:
         - {name: ' alone', measured: "{{ carbonio_check_alone }}"}
         - {name: '', measured: "{{ carbonio_check_together }}"}
       loop_control:
         label: "{{ item.name }}"
   always:
-    - name: Leave nothing behind
-      ansible.builtin.file:
-        path: "{{ carbonio_check_place.stdout_lines[1] }}"
-        state: absent
-      when:
-        - not carbonio_check_keep
-        - carbonio_check_place.stdout_lines | default([]) | length > 1
+    - name: Leave
+      ansible.builtin.import_tasks: leave.yml
+      when: carbonio_check_place.rc | default(1) == 0

@@ -1,0 +1,18 @@
+- name: Judge on the control node
+  delegate_to: localhost
+  run_once: true
+  vars:
+    ansible_become: false
+  block:
+    - name: Judge what they saw
+      ansible.builtin.shell:
+        cmd: exec {{ ([carbonio_check_program, 'judge', '--output=tty'] + carbonio_check_config_options + [carbonio_check_folder]) | map('quote') | join(' ') }}/*
+        chdir: "{{ '.' | realpath }}"
+      register: carbonio_check_report
+      changed_when: false
+      failed_when: carbonio_check_report.rc == 2
+
+    - name: Report
+      ansible.builtin.debug:
+        var: carbonio_check_report.stdout_lines
+      failed_when: carbonio_check_fail | bool and carbonio_check_report.rc != 0
