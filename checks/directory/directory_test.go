@@ -938,7 +938,7 @@ func TestStopped(t *testing.T) {
 // Without an inventory what was seen of several servers counts all the same: only
 // that there is no other one is unknown, and with it what their loss stops.
 func TestSeveralWithoutInventory(t *testing.T) {
-	unsure := []string{"one_left", "stopped_only_from_here"}
+	unsure := []string{"one_left", "provider_with_a_size_limit", "read_only_master_seen_from_a_mailstore", "stopped_only_from_here"}
 	for _, c := range checkstest.Cases(t, Module, "testdata") {
 		if c.Scope.Topology.Inventory == nil {
 			continue
