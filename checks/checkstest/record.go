@@ -22,15 +22,19 @@ func record(t *testing.T, m *checks.Module, file string) {
 	require.NoError(t, err)
 	name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	c := &txtar.Archive{Comment: []byte("scope: " + name + "\n")}
-	var scope json.RawMessage
+	var scope map[string]json.RawMessage
 	for line := range bytes.Lines(text) {
 		var l struct {
 			checks.Observation
-			Scope json.RawMessage `json:"scope"`
+			Scope    map[string]json.RawMessage `json:"scope"`
+			Topology json.RawMessage            `json:"topology"` // a line of its own, after the header
 		}
 		require.NoError(t, json.Unmarshal(line, &l))
 		if l.Scope != nil {
 			scope = l.Scope
+		}
+		if l.Topology != nil && scope != nil {
+			scope["topology"] = l.Topology
 		}
 		if l.Subject == m.Name {
 			section := look{l.Target.Node, l.Target.Address, l.Target.Ask, l.Data, l.Unseen, l.At, l.Took}
