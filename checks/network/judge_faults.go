@@ -26,7 +26,7 @@ func (d *diagnosis) describe(f fault, edges []edge) checks.Finding {
 	switch {
 	case f.kind == down:
 		return d.describeDown(m, edges)
-	case d.losesPackets(f.node, edges):
+	case d.losing[f.node] != nil:
 		return d.describeLoss(m, edges)
 	}
 	return d.describeBlocked(m, edges)

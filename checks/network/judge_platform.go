@@ -15,7 +15,8 @@ type diagnosis struct {
 	pingAsked bool           // else a ping was only a sign of life
 	strangers map[int]string // the hardware address of the other machine, by node
 	groups    []int
-	lossy     int // links
+	lossy     int            // links
+	losing    map[int]*cause // by the node that loses packets
 	causes    []*cause
 	claims    map[edge][]claim // by the two ends
 }
@@ -35,7 +36,7 @@ type claim struct {
 
 // diagnose finds the causes. One node alone cannot tell its own fault from that of another.
 func diagnose(g *grid, seen checks.Record) *diagnosis {
-	d := &diagnosis{grid: g, strangers: map[int]string{}, claims: map[edge][]claim{}}
+	d := &diagnosis{grid: g, strangers: map[int]string{}, losing: map[int]*cause{}, claims: map[edge][]claim{}}
 	if len(g.scope.Vantages) < 2 {
 		return d
 	}
@@ -44,21 +45,29 @@ func diagnose(g *grid, seen checks.Record) *diagnosis {
 	s := d.matrix.solve()
 	d.groups = s.groups
 	for _, f := range slices.SortedStableFunc(maps.Keys(s.faults), func(a, b fault) int { return cmp.Or(int(a.kind-b.kind), a.node-b.node) }) {
-		edges := s.faults[f]
-		if f.kind == atNode && !d.losesPackets(f.node, edges) {
-			edges = without(edges, everyPing)
-		}
-		if len(edges) == 0 {
-			continue
-		}
-		c := &cause{d.describe(f, edges), f, map[checks.Status]int{}}
-		d.causes = append(d.causes, c)
-		for _, e := range edges {
-			ends := edge{from: e.from, to: e.to}
-			d.claims[ends] = append(d.claims[ends], claim{c, e.probes})
-		}
+		d.add(f, s.faults[f])
 	}
 	return d
+}
+
+// add makes a fault a cause. Pings that were lost by chance beside it are no part of it.
+func (d *diagnosis) add(f fault, edges []edge) {
+	c := &cause{fault: f, parts: map[checks.Status]int{}}
+	switch {
+	case f.kind != atNode:
+	case d.losesPackets(f.node, edges):
+		d.losing[f.node] = c
+	default:
+		edges = without(edges, everyPing)
+	}
+	if len(edges) == 0 {
+		return
+	}
+	c.Finding, d.causes = d.describe(f, edges), append(d.causes, c)
+	for _, e := range edges {
+		ends := edge{from: e.from, to: e.to}
+		d.claims[ends] = append(d.claims[ends], claim{c, e.probes})
+	}
 }
 
 // fill makes the matrix.
@@ -90,18 +99,21 @@ func (d *diagnosis) fill(seen checks.Record) {
 // what failed beside it, and so does everything on a link that is dead.
 func (d *diagnosis) attribute(f checks.Finding, from, to *machine, probes probeSet) checks.Finding {
 	claims := d.claims[edge{from: from.index, to: to.index}]
-	if len(claims) == 0 || f.Status == checks.Pass || f.Status == checks.Skip {
+	var c *cause
+	switch i := slices.IndexFunc(claims, func(c claim) bool { return c.probes&probes != 0 }); {
+	case f.Status == checks.Pass, f.Status == checks.Skip:
+	case i >= 0:
+		c = claims[i].cause
+	case len(claims) > 0 && (f.Status == checks.Unknown || d.matrix[from.index][to.index].dead()):
+		c = claims[len(claims)-1].cause
+	case f.Check == ping && f.Status == checks.Warn: // behind an ARP request that is lost, all pings wait a second
+		c = cmp.Or(d.losing[to.index], d.losing[from.index])
+	}
+	if c == nil {
 		return f
 	}
-	i := slices.IndexFunc(claims, func(c claim) bool { return c.probes&probes != 0 })
-	if i < 0 && (f.Status == checks.Unknown || d.matrix[from.index][to.index].dead()) {
-		i = len(claims) - 1
-	}
-	if i < 0 {
-		return f
-	}
-	claims[i].parts[f.Status]++
-	return f.PartOf(claims[i].Finding)
+	c.parts[f.Status]++
+	return f.PartOf(c.Finding)
 }
 
 // attributeAlone makes the finding that a node reaches nobody a part of what explains most of that.
