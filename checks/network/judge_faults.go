@@ -120,8 +120,11 @@ func (d *diagnosis) describeBlocked(m *machine, edges []edge) checks.Finding {
 		edges = direct
 	}
 	others, target := peers(m.index, edges), checks.ServiceOn("connections", m.Name)
+	answered := func(row []link) bool { return row[m.index].passed != 0 || row[m.index].stop != nobody }
 	var f checks.Finding
 	switch {
+	case len(others) > 1 && !slices.ContainsFunc(d.matrix, answered):
+		f = d.check(edges).Fail(allNodes, m.Name, "%s does not respond to any node, though it reached them: a firewall, or it has gone down since", m.Name)
 	case !slices.Contains(senders(edges), m.index):
 		f = d.check(edges).Fail(allNodes, d.closedOn(m, edges), "a firewall keeps %s from reaching %s%s", d.names(others), m.Name, d.on(edges))
 	case !slices.Contains(targets(edges), m.index):
