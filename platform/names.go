@@ -13,9 +13,9 @@ const (
 	maxLabel = 63
 )
 
-// ValidFQDN says whether name is a fully qualified host name as the playbooks
-// want it: two labels at least, letters, digits and inner hyphens, and no
-// address (the installer's inventory_values_checks).
+// ValidFQDN says whether name is a fully qualified host name (RFC 1123 §2.1): two labels at
+// least, letters, digits and inner hyphens, and no address. The installer accepts fewer:
+// [LowerCaseNames].
 func ValidFQDN(name string) bool {
 	labels := strings.Split(name, ".")
 	if _, err := netip.ParseAddr(name); err == nil || len(labels) < 2 || len(name) > maxName {

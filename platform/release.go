@@ -10,19 +10,6 @@ import (
 // Release is a Carbonio release: year, month and patch, as in 25.9.2.
 type Release struct{ Year, Month, Patch int }
 
-// The releases at which the platform changed in a way that a check can see
-// (the release notes).
-var (
-	// R25_6 drops Ubuntu 20.04 (focal) and adds 24.04 (noble) and RHEL 9.
-	R25_6 = Release{25, 6, 0}
-	// R25_9 replaces Kafka 3 with ZooKeeper by Kafka 4 with KRaft.
-	R25_9 = Release{25, 9, 0}
-	// R26_6 moves the message broker to the mesh servers and checks FQDNs.
-	R26_6 = Release{26, 6, 0}
-	// Newest is the newest release this tool knows.
-	Newest = R26_6
-)
-
 // ParseRelease reads "26.6" or "25.9.2".
 func ParseRelease(s string) (Release, error) {
 	parts := strings.Split(strings.TrimSpace(s), ".")
@@ -64,15 +51,6 @@ func (r Release) Series() Release {
 
 // Before says whether r is older than o.
 func (r Release) Before(o Release) bool { return r.Compare(o) < 0 }
-
-// Systems lists the versions of Ubuntu, and the major ones of RHEL, that the release
-// supports.
-func (r Release) Systems() (ubuntu, rhel []string) {
-	if r.Before(R25_6) {
-		return []string{"20.04", "22.04"}, []string{"8"}
-	}
-	return []string{"22.04", "24.04"}, []string{"8", "9"}
-}
 
 // IsZero says whether no release is named.
 func (r Release) IsZero() bool { return r == Release{} }

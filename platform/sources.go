@@ -71,6 +71,8 @@ var (
 	Installer        = Source{Title: "Carbonio's installer for Ansible (26.3.1)", Address: zextras + "carbonio-install-ansible"}
 	InstallerDevel   = Source{Title: "Carbonio's installer for Ansible (26.6, devel)", Address: zextras + "carbonio-install-ansible/tree/devel"}
 	UpgradePlaybook  = Source{Title: "Carbonio's upgrade for Ansible (26.3.2)", Address: zextras + "carbonio-upgrade-ansible"}
+	InstallerGates   = Source{Title: "Carbonio's installer for Ansible (26.9 and later), role confirm_installation", Address: zextras + "carbonio-install-ansible"}
+	UpgradeGates     = Source{Title: "Carbonio's upgrade for Ansible (26.9), role confirm_upgrade", Address: zextras + "carbonio-upgrade-ansible"}
 	Cluster          = Source{Title: "Carbonio's HA setup for Ansible", Address: zextras + "sps-carbonio-ha-ansible-setup"}
 	ClusterZooKeeper = Source{Title: "Carbonio's HA setup for Ansible, with ZooKeeper", Address: zextras + "sps-carbonio-ha-ansible-setup/tree/72dac676"}
 	ServiceDiscover  = Source{Title: "service-discover, the source of the mesh", Address: zextras + "service-discover"}

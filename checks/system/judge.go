@@ -22,6 +22,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		v.judgeSameOS(),
 		each(v, baseLook, release, judgeRelease),
 		v.judgeReleases(),
+		v.judgeNewer(),
 		each(v, installationLook, installation, one(judgeInstallation)),
 		v.judgeEdition(),
 		each(v, baseLook, architecture, one(judgeArchitecture)),

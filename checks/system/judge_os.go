@@ -71,12 +71,27 @@ func judgeRelease(s sight[base]) []checks.Finding {
 		return []checks.Finding{release.Skip(s, s.Vantage, "there is no /opt/zextras/.version on this node, so it is judged as Carbonio %s", r)}
 	case !s.node.ReleaseRead():
 		return []checks.Finding{release.Unknown(s, s.Vantage, "the installed release could not be read, so the node is judged as Carbonio %s: %s", r, from)}
-	case platform.Newest.Before(r.Series()):
-		return []checks.Finding{release.Warn(s, s.Vantage, "Carbonio %s is newer than %s, the newest release that this version of carbonio-check knows", r, platform.Newest).
-			Saw("%s (%s)", r, from).Wanted("%s or older", platform.Newest).
-			Fix(checks.Advise("# on the machine that judges\n# install a newer carbonio-check"))}
 	}
 	return []checks.Finding{release.Pass(s, s.Vantage, "Carbonio %s is installed (%s)", r, from)}
+}
+
+// judgeNewer says once for all nodes that their release is not known.
+func (v view) judgeNewer() []checks.Finding {
+	newest := platform.Newest
+	for s := range baseLook.In(v.seen) {
+		if r := v.scope.Vantage(s.Vantage).Release.Series(); newest.Before(r) {
+			newest = r
+		}
+	}
+	if newest == platform.Newest || !v.scope.Upgrade.IsZero() { // upgrade.path says it then
+		return nil
+	}
+	check := release
+	if !slices.ContainsFunc(v.scope.Vantages, func(n checks.Vantage) bool { return n.Phase == checks.Health }) {
+		check = distribution // the other one is for installed nodes only
+	}
+	return []checks.Finding{check.Warn(checks.Concluded(""), "Carbonio "+newest.String(), "Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows", newest, platform.Newest).
+		Fix(checks.Advise("# on the machine that judges, install a newer carbonio-check"))}
 }
 
 // judgeSameOS compares the systems of the nodes that looked: every minor version

@@ -165,7 +165,7 @@ var language = &checks.Check{
 	Why:     "Another locale changes the collation of PostgreSQL and the command output that Carbonio's scripts look for.",
 	Manual:  "cat /etc/default/locale /etc/locale.conf; locale -a | grep en_US",
 	Remedy:  checks.RunHere("localectl set-locale LANG=en_US.utf8"),
-	Sources: []platform.Source{platform.Requirements.On("locale")},
+	Sources: []platform.Source{platform.Requirements.On("locale"), platform.InstallerGates.On("validate_system_locale, from 26.12")},
 	Looks:   []checks.AnyLook{localeLook},
 }
 

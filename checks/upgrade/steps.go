@@ -10,49 +10,6 @@ import (
 	"carbonio-check/platform"
 )
 
-// A step is what an upgrade across a release leaves to the administrator, whatever the
-// state of the platform.
-type step struct {
-	at         platform.Release // a platform that runs this release has taken it
-	name       string
-	components []platform.Component // that the platform must have; none: any
-	commercial bool                 // not for the Community Edition
-	says       string
-	do         checks.Remedy
-	// on are the nodes to do it on; none: once.
-	on     platform.Component
-	source platform.Source
-}
-
-var r26_3 = platform.Release{Year: 26, Month: 3}
-
-var manualSteps = []step{
-	{
-		at: platform.R25_9, name: "memcached", components: []platform.Component{platform.Proxy}, on: platform.Proxy,
-		says:   "memcached no longer has a bind address of its own: what was set before 25.9 keeps proxies from it",
-		do:     checks.Run(`su - zextras -c 'carbonio prov -l ms $(zmhostname) zimbraMemcachedBindAddress ""'     # after the upgrade, before the reboot`),
-		source: platform.Changelog.On("25.9"),
-	},
-	{
-		at: r26_3, name: "delegated administrators", commercial: true,
-		says:   "domains with delegated administrators must be initialised again",
-		do:     checks.Advise("# after the upgrade, in the admin panel: Domains, Manage, Delegated Domain Admins, INIT DOMAIN"),
-		source: platform.Changelog.On("26.3"),
-	},
-	{
-		at: platform.R26_6, name: "quotas", commercial: true,
-		says:   "quotas are not migrated: until the vendor's script has run, every account is unlimited",
-		do:     checks.Advise("# before the upgrade, get the migration script of the Unified Quota Guide from the Partner Portal; run it right after the upgrade"),
-		source: platform.Upgrade.On("Unified Quota Model"),
-	},
-	{
-		at: platform.R26_6, name: "two-factor authentication", commercial: true,
-		says:   "SOAP logins no longer pass by two-factor authentication: scripts and monitoring that log in this way fail for accounts that have it",
-		do:     checks.Advise("# before the upgrade, give such scripts an account without two-factor authentication"),
-		source: platform.Changelog.On("26.6: CO-3809"),
-	},
-}
-
 // judgeSteps judges what the releases between the oldest node's and the new one require.
 func judgeSteps(scope checks.Scope, servers []serverSight) []checks.Finding {
 	if len(servers) == 0 {
@@ -70,9 +27,11 @@ func judgeSteps(scope checks.Scope, servers []serverSight) []checks.Finding {
 	if from.IsZero() {
 		return append(out, steps.Unknown(basis, everyNode, "no node says which release is installed, so what lies between it and %s is not known", scope.Upgrade))
 	}
-	for _, step := range manualSteps { // which rest on the releases, whatever else was seen
-		if from.Before(step.at) && !scope.Upgrade.Before(step.at) && step.applies(scope, servers) {
-			out = append(out, steps.Warn(checks.Concluded(""), step.name, "%s: %s", step.at, step.says).Fix(step.remedy(scope)).Per(step.source))
+	for _, c := range scope.Upgrade.ChangesSince(from) { // which rest on the releases, whatever else was seen
+		for _, step := range c.Steps {
+			if applies(step, scope, servers) {
+				out = append(out, steps.Warn(checks.Concluded(""), step.Name, "%s: %s", c.Release, step.Says).Fix(remedy(step, scope)).Per(step.Source))
+			}
 		}
 	}
 	if len(out) == 0 {
@@ -83,7 +42,7 @@ func judgeSteps(scope checks.Scope, servers []serverSight) []checks.Finding {
 
 // applies says whether the platform has what the step is about. Without a mailstore that
 // looked, the edition is not known, and the step is named.
-func (s step) applies(scope checks.Scope, servers []serverSight) bool {
+func applies(s platform.Step, scope checks.Scope, servers []serverSight) bool {
 	community := cluster.Ask(servers, func(o serverSight) cluster.Answer {
 		seen, got := o.Got()
 		if !got || !scope.Node(o.Vantage).Has(platform.Mailstore) {
@@ -91,16 +50,16 @@ func (s step) applies(scope checks.Scope, servers []serverSight) bool {
 		}
 		return cluster.Is(!seen.Advanced)
 	})
-	return (len(s.components) == 0 || len(scope.Topology.With(s.components...)) > 0) && !(s.commercial && len(community.Yes) > 0 && len(community.No) == 0)
+	return (s.With == "" || len(scope.Topology.With(s.With)) > 0) && !(s.Commercial && len(community.Yes) > 0 && len(community.No) == 0)
 }
 
-func (s step) remedy(scope checks.Scope) checks.Remedy {
-	if s.on == "" {
-		return s.do
+func remedy(s platform.Step, scope checks.Scope) checks.Remedy {
+	if s.Run == "" {
+		return checks.Advise("# " + s.Advice)
 	}
 	var out checks.Remedy
-	for _, n := range scope.Topology.With(s.on) {
-		out = out.Then(s.do.On(n.Name))
+	for _, n := range scope.Topology.With(s.With) {
+		out = out.Then(checks.RunOn(n.Name, s.Run))
 	}
 	return out
 }

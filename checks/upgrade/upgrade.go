@@ -78,7 +78,7 @@ var steps = &checks.Check{
 	Why:     "The playbook upgrades packages. What a release changes besides, such as quotas, Kafka's metadata or the version of PostgreSQL, it leaves to the administrator, and the release notes of every release on the way name it.",
 	Manual:  "cat /opt/zextras/.version     # then read the release notes from there on\nls -d /var/lib/postgresql/*/main\ngrep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
 	Remedy:  checks.Advise("# follow the release notes of every release on the way"),
-	Sources: []platform.Source{platform.Changelog, platform.Upgrade},
+	Sources: []platform.Source{platform.Changelog, platform.Upgrade, platform.UpgradeGates},
 	Phases:  planned, Looks: []checks.AnyLook{serverLook},
 }
 
