@@ -130,7 +130,6 @@ func (r report) halted(clusters []checks.Cluster) checks.Finding {
 			switch own.Status {
 			case checks.Fail:
 				f = f.Needing(own.Check.On(own.Target))
-				f.Vantage = own.Vantage
 			case checks.Warn:
 				warned = true
 			}
