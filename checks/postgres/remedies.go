@@ -59,7 +59,8 @@ func recopy(name string) checks.Remedy {
 	return checks.RunOn(name, `config=/etc/patroni/config.yml   # RHEL: patroni.yml
 runuser -u postgres -- pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)" &&   # keeps the rows that only this node has; needs room for all databases
 patronictl -c $config reinit carbonio-psql-cluster `+name+` --wait &&   # asks for confirmation
-CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' $config | tr -d '"') consul kv delete service/carbonio-psql-cluster/history   # the leader writes it again`)
+CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' $config | tr -d '"') consul kv delete service/carbonio-psql-cluster/history   # the leader writes it again`).
+		Then(checks.Advise("# if it has been copied anew since that failover, the first and the last line are enough"))
 }
 
 // addServers gives HAProxy the playbook's line for each database node that it lacks, below
