@@ -167,7 +167,7 @@ func judgeRegistered(s checks.Sight[[]definition, catalog]) []checks.Finding {
 	case seen.State == peer.Refused:
 		return []checks.Finding{registered.Unknown(s, node, "the mesh agent of %s is not running", node).Needing(checks.AgentOf(node))}
 	case seen.Hidden:
-		return []checks.Finding{registered.Unknown(s, node, "the mesh agent of %s shows no service: its token may not read them", node)}
+		return []checks.Finding{registered.Unknown(s, node, "the mesh agent of %s does not show every service: its token may not read them", node)}
 	}
 	var out []checks.Finding
 	for _, d := range s.Target.Ask {
