@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -124,10 +123,18 @@ func astray(n, other Node) string {
 	switch {
 	case n.Scope.Upgrade != other.Scope.Upgrade:
 		return fmt.Sprintf("it was not observed for the same upgrade as %s: observe both with the same --phase and --to", other.Name())
-	case n.informed() && other.informed() && !reflect.DeepEqual(n.Scope.Topology.Inventory.Groups, other.Scope.Topology.Inventory.Groups):
+	case n.informed() && other.informed() && !sameInventory(n.Scope.Topology.Inventory, other.Scope.Topology.Inventory):
 		return fmt.Sprintf("it was observed with another inventory than %s: observe both with the same one", other.Name())
 	}
 	return ""
+}
+
+// sameInventory compares what is written in two, and not what one release notes more than another.
+func sameInventory(a, b *platform.Inventory) bool {
+	sameHost := func(a, b platform.Host) bool { return a.Name == b.Name && slices.Equal(a.Vars, b.Vars) }
+	return a == b || slices.EqualFunc(a.Groups, b.Groups, func(a, b platform.Group) bool {
+		return a.Name == b.Name && slices.Equal(a.Vars, b.Vars) && slices.Equal(a.Children, b.Children) && slices.EqualFunc(a.Hosts, b.Hosts, sameHost)
+	})
 }
 
 // stranger is why what a node saw is no part of what the others did; empty when it

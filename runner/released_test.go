@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/platform"
 )
 
 const recordedV1 = "testdata/released-v1.json"
@@ -90,4 +91,22 @@ func TestSince(t *testing.T) {
 	assert.Equal(t, checks.Pass, got[0].Status)
 	assert.Equal(t, checks.Unknown, got[1].Status)
 	assert.Equal(t, "was not looked at by carbonio-check 0.2", got[1].Message.String())
+}
+
+// Nodes are not all upgraded at once, and 0.2.0 kept more values of an inventory, and no ranks.
+func TestOneInventoryOfTwoReleases(t *testing.T) {
+	inv, err := platform.ParseInventory("inventory", strings.NewReader("mtaServers:\n  hosts:\n    mta1: {pin: 7741}\n    mta2:\n"))
+	require.NoError(t, err)
+	now, then := inv.Topology(), inv.Topology()
+	then.Inventory = inv
+	for i := range inv.Groups[0].Hosts {
+		inv.Groups[0].Hosts[i].Rank = 0
+	}
+	var file bytes.Buffer
+	for name, topology := range map[string]platform.Topology{"mta1": now, "mta2": then} {
+		require.NoError(t, Write(&file, Node{Scope: checks.Scope{Topology: topology, Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}}}))
+	}
+	nodes, err := new(Reader).Read("both", &file)
+	require.NoError(t, err)
+	require.Empty(t, astray(nodes[0], nodes[1]))
 }
