@@ -99,6 +99,20 @@ func (d *diagnosis) describeOwn(m *machine, edges []edge) checks.Finding {
 	return f.Saw("its own kernel does not send the packets").Wanted("a response").Fix(d.unblock(edges))
 }
 
+func (d *diagnosis) describeBlackHole(f fault, edges []edge) checks.Finding {
+	m, e := d.machines[f.node], edges[0]
+	found := mtu.Fail(allNodes, "all nodes", "large packets between the nodes are dropped silently").Fix(d.between("the nodes", e))
+	switch f.kind {
+	case split:
+		found = mtu.Fail(allNodes, "groups of nodes", "large packets between groups of nodes are dropped silently").Fix(d.between("the groups", e))
+	case down, atNode:
+		found = mtu.Fail(allNodes, checks.ServiceOn("link", m.Name), "large packets between %s and %s are dropped silently", m.Name, d.names(peers(f.node, edges))).
+			Fix(checks.RunOn(m.Name, "ip link   # its interface, its switch port and any tunnel need the MTU of the other nodes").Repeatable())
+	}
+	return found.Saw("small ones get through, and no router reports it: from %s to %s, for one", d.machines[e.from].Name, d.machines[e.to].Name).
+		Wanted("%d bytes (policy)", leastMTU.In(d.scope))
+}
+
 // losesPackets says whether what fails around a node is loss. Where the whole network loses
 // packets some share an end by chance; and loss silences a port now and then, not as a rule.
 func (d *diagnosis) losesPackets(node int, edges []edge) bool {

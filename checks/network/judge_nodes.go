@@ -98,7 +98,7 @@ func (v *view) judgePeer(p *neighbour) {
 	case v.narrow > 0 && p.narrowed():
 		report(mtu.Skip(p, p.name, "the interface of %s itself carries only %d bytes", p.Vantage, v.narrow), 0)
 	case !p.fullSize() || !v.out.Count(mtu, p.Proof(), 1):
-		report(p.judgeMTU(), 0)
+		report(p.judgeMTU(), largePacket)
 	}
 }
 

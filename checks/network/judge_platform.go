@@ -2,7 +2,6 @@ package network
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"carbonio-check/checks"
@@ -40,12 +39,16 @@ func diagnose(g *grid, seen checks.Record) *diagnosis {
 	if len(g.scope.Vantages) < 2 {
 		return d
 	}
-	d.fill(seen)
+	sizes := d.fill(seen)
 	d.findStrangers(seen)
 	s := d.matrix.solve()
 	d.groups = s.groups
-	for _, f := range slices.SortedStableFunc(maps.Keys(s.faults), func(a, b fault) int { return cmp.Or(int(a.kind-b.kind), a.node-b.node) }) {
+	for _, f := range s.sorted() {
 		d.add(f, s.faults[f])
+	}
+	s = sizes.solve() // no firewall rule explains a black hole, and no MTU a closed port
+	for _, f := range s.sorted() {
+		d.claim(&cause{d.describeBlackHole(f, s.faults[f]), f, map[checks.Status]int{}}, s.faults[f])
 	}
 	return d
 }
@@ -60,38 +63,51 @@ func (d *diagnosis) add(f fault, edges []edge) {
 	default:
 		edges = without(edges, everyPing)
 	}
-	if len(edges) == 0 {
-		return
+	if len(edges) > 0 {
+		c.Finding = d.describe(f, edges)
+		d.claim(c, edges)
 	}
-	c.Finding, d.causes = d.describe(f, edges), append(d.causes, c)
+}
+
+func (d *diagnosis) claim(c *cause, edges []edge) {
+	d.causes = append(d.causes, c)
 	for _, e := range edges {
 		ends := edge{from: e.from, to: e.to}
 		d.claims[ends] = append(d.claims[ends], claim{c, e.probes})
 	}
 }
 
-// fill makes the matrix.
-func (d *diagnosis) fill(seen checks.Record) {
-	d.matrix = newMatrix(len(d.machines))
-	add := func(vantage, node string, shown func(from, to *machine) link) {
-		if from, to := d.known[vantage], d.known[node]; from != nil && to != nil {
-			l := shown(from, to)
-			d.matrix[from.index][to.index].add(l)
-			if l.failed&everyPing != 0 {
-				d.lossy++
+// fill makes the matrix, and returns that of large packets.
+func (d *diagnosis) fill(seen checks.Record) (sizes matrix) {
+	d.matrix, sizes = newMatrix(len(d.machines)), newMatrix(len(d.machines))
+	for s := range nodes.In(seen) {
+		n, _ := s.Got()
+		d.pingAsked = d.pingAsked || s.Target.Ask.Pings > 1 || n.pinged() && n.Echo.Sent > 1
+		if from, to := d.known[s.Vantage], d.known[s.Target.Node]; from != nil && to != nil {
+			d.note(from, to, s.Target.Address, n.link(from, to))
+			if n.MTU != nil {
+				sizes[from.index][to.index] = link{passed: largePacket.when(!n.MTU.BlackHole), failed: largePacket.when(n.MTU.BlackHole)}
 			}
 		}
 	}
-	for s := range nodes.In(seen) {
-		n, _ := s.Got()
-		add(s.Vantage, s.Target.Node, n.link)
-		d.pingAsked = d.pingAsked || s.Target.Ask.Pings > 1 || n.pinged() && n.Echo.Sent > 1
-	}
 	for s := range probes.In(seen) {
-		add(s.Vantage, s.Target.Node, d.results(s).link)
+		if from, to := d.known[s.Vantage], d.known[s.Target.Node]; from != nil && to != nil {
+			d.note(from, to, s.Target.Address, d.results(s).link(from, to))
+		}
 	}
 	for _, l := range d.matrix.links() {
 		l.discountRefusals()
+		if l.failed&everyPing != 0 {
+			d.lossy++
+		}
+	}
+	return sizes
+}
+
+// note adds to a link. What fails at another address than the platform's is no fault of the network.
+func (d *diagnosis) note(from, to *machine, at string, l link) {
+	if l.failed == 0 || !to.Address.IsValid() || at == to.Address.String() {
+		d.matrix[from.index][to.index].add(l)
 	}
 }
 
@@ -104,8 +120,8 @@ func (d *diagnosis) attribute(f checks.Finding, from, to *machine, probes probeS
 	case f.Status == checks.Pass, f.Status == checks.Skip:
 	case i >= 0:
 		c = claims[i].cause
-	case len(claims) > 0 && (f.Status == checks.Unknown || d.matrix[from.index][to.index].dead()):
-		c = claims[len(claims)-1].cause
+	case len(claims) > 0 && claims[0].Check != mtu && (f.Status == checks.Unknown || d.matrix[from.index][to.index].dead()):
+		c = claims[max(0, slices.IndexFunc(claims, func(c claim) bool { return c.probes&allPorts != 0 }))].cause
 	case f.Check == ping && f.Status == checks.Warn: // behind an ARP request that is lost, all pings wait a second
 		c = cmp.Or(d.losing[to.index], d.losing[from.index])
 	}
@@ -140,7 +156,7 @@ func (d *diagnosis) findings() []checks.Finding {
 		switch {
 		case c.kind == duplicate && bad == 0: // the other machine happened to disturb nothing
 			out = append(out, f)
-		case c.kind == duplicate, bad > 0 && bad+c.parts[checks.Unknown] > 1:
+		case c.kind == duplicate, bad > 1:
 			out = append(out, f.Summing())
 		}
 	}

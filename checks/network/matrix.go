@@ -17,9 +17,10 @@ import (
 type probeSet uint64
 
 const (
-	anyPing   probeSet = 1 << iota // a ping is answered
-	everyPing                      // and none is lost
-	traced                         // the probe of a path is answered
+	anyPing     probeSet = 1 << iota // a ping is answered
+	everyPing                        // and none is lost
+	traced                           // the probe of a path is answered
+	largePacket                      // it is not dropped silently; in a matrix of its own
 	firstPort
 
 	allProbes = ^probeSet(0)

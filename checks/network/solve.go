@@ -57,6 +57,10 @@ func (m matrix) solve() solution {
 	return slices.MinFunc(tried, func(a, b solution) int { return len(a.faults) - len(b.faults) })
 }
 
+func (s solution) sorted() []fault {
+	return slices.SortedStableFunc(maps.Keys(s.faults), func(a, b fault) int { return cmp.Or(int(a.kind-b.kind), a.node-b.node) })
+}
+
 // blame gives a fault those probes of each open edge that it explains.
 func (s *solution) blame(explain func(edge) (fault, probeSet)) {
 	rest := s.open[:0]
