@@ -9,7 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
+
+	"carbonio-check/platform/text"
 )
 
 // aptLists reads the files of apt in its order, as apt does: pkgSourceList::ReadMainList
@@ -38,9 +39,9 @@ func aptLists(files []source) []entry {
 }
 
 // parseList reads one-line entries: sources.list(5).
-func parseList(text string) []entry {
+func parseList(content string) []entry {
 	var out []entry
-	for i, l := range strings.Split(text, "\n") {
+	for i, l := range strings.Split(content, "\n") {
 		l, _, _ = strings.Cut(l, "\x00")
 		if l = strings.Trim(uncommented(l), " \t\r"); l != "" && len(out) <= maxEntries {
 			e := listEntry(l)
@@ -77,7 +78,7 @@ func listEntry(line string) entry {
 	}
 	kind := line[:i]
 	switch {
-	case strings.HasPrefix(kind, bom):
+	case strings.HasPrefix(kind, text.Mark):
 		return entry{Problem: byteOrderMark}
 	case kind == line || kind != "deb" && kind != "deb-src":
 		return entry{Problem: unknownType, Word: kind}
@@ -190,7 +191,7 @@ func (w *scanner) word() (string, bool) {
 var escaped = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
 
 // blank is isspace(3) in the C locale.
-func blank(c byte) bool { return c == ' ' || '\t' <= c && c <= '\r' }
+func blank(c byte) bool { return text.IsBlank(rune(c)) }
 
 // malformed is what is wrong with the words of an entry.
 func (e entry) malformed() (problem, string) {
@@ -221,10 +222,10 @@ func (e entry) malformed() (problem, string) {
 
 // parseSources reads deb822 stanzas as apt's pkgTagFile does: a comment is a whole
 // line, and a line without a colon becomes part of the name of the next field.
-func parseSources(text string) []entry {
+func parseSources(content string) []entry {
 	var kept strings.Builder
 	var numbers []int // of the lines that are kept
-	for i, l := range strings.Split(text, "\n") {
+	for i, l := range strings.Split(content, "\n") {
 		if !strings.HasPrefix(l, "#") {
 			kept.WriteString(l + "\n")
 			numbers = append(numbers, i+1)
@@ -232,20 +233,20 @@ func parseSources(text string) []entry {
 	}
 	var out []entry
 	line := 0 // of those that are kept
-	for rest := kept.String() + "\n"; strings.TrimSpace(rest) != "" && len(out) <= maxEntries; {
+	for rest := kept.String() + "\n"; text.Trim(rest) != "" && len(out) <= maxEntries; {
 		fields, behind, ok := stanza(rest)
-		text := rest[:len(rest)-len(behind)]
-		begin := strings.IndexFunc(text, func(r rune) bool { return !unicode.IsSpace(r) })
+		content := rest[:len(rest)-len(behind)]
+		begin := strings.IndexFunc(content, func(r rune) bool { return !text.IsBlank(r) })
 		if len(fields) > 0 || !ok {
 			e := entry{Problem: notField}
 			if ok {
 				e = stanzaEntry(fields)
 			}
-			e.Line = numbers[line+strings.Count(text[:max(begin, 0)], "\n")]
-			e.Raw, _, _ = strings.Cut(text[max(begin, 0):], "\n")
+			e.Line = numbers[line+strings.Count(content[:max(begin, 0)], "\n")]
+			e.Raw, _, _ = strings.Cut(content[max(begin, 0):], "\n")
 			out = append(out, e)
 		}
-		line += strings.Count(text, "\n")
+		line += strings.Count(content, "\n")
 		rest = behind
 	}
 	return out
@@ -253,38 +254,38 @@ func parseSources(text string) []entry {
 
 // stanza reads the fields up to a blank line: pkgTagSection::Scan. It is not ok where
 // the text has a line without a colon and no field behind it.
-func stanza(text string) (fields map[string]string, rest string, ok bool) {
+func stanza(content string) (fields map[string]string, rest string, ok bool) {
 	fields = map[string]string{}
 	name, start := "", 0
 	keep := func(end int) {
 		if start > 0 {
-			fields[strings.ToLower(name)] = strings.TrimSpace(text[start:end])
+			fields[strings.ToLower(name)] = text.Trim(content[start:end])
 		}
 	}
-	for at := 0; at < len(text); at++ {
-		if !blank(text[at]) {
+	for at := 0; at < len(content); at++ {
+		if !blank(content[at]) {
 			keep(at)
-			colon := strings.IndexByte(text[at:], ':')
+			colon := strings.IndexByte(content[at:], ':')
 			if colon < 0 {
 				return fields, "", false
 			}
-			name = strings.TrimSpace(text[at : at+colon])
-			for at += colon + 1; at < len(text) && blank(text[at]); at++ {
-				if text[at] == '\n' && !strings.HasPrefix(text[at+1:], " ") {
+			name = text.Trim(content[at : at+colon])
+			for at += colon + 1; at < len(content) && blank(content[at]); at++ {
+				if content[at] == '\n' && !strings.HasPrefix(content[at+1:], " ") {
 					break
 				}
 			}
 			start = at
 		}
-		end := strings.IndexByte(text[min(at, len(text)):], '\n')
+		end := strings.IndexByte(content[min(at, len(content)):], '\n')
 		if end < 0 {
 			return fields, "", false
 		}
-		for at += end; strings.HasPrefix(text[at+1:], "\r"); at++ {
+		for at += end; strings.HasPrefix(content[at+1:], "\r"); at++ {
 		}
-		if strings.HasPrefix(text[at+1:], "\n") {
+		if strings.HasPrefix(content[at+1:], "\n") {
 			keep(at)
-			return fields, strings.TrimLeft(text[at:], "\r\n"), true
+			return fields, strings.TrimLeft(content[at:], "\r\n"), true
 		}
 	}
 	return fields, "", false
@@ -297,16 +298,16 @@ func stanzaEntry(fields map[string]string) entry {
 	if !ok {
 		return entry{Problem: noTypes}
 	}
-	for t := range strings.FieldsSeq(types) {
+	for _, t := range text.Fields(types) {
 		if t != "deb" && t != "deb-src" {
 			return entry{Problem: unknownType, Word: t}
 		}
 		e.Source = e.Source && t == "deb-src"
 	}
-	e.URIs, e.Suites, e.Components = strings.Fields(fields["uris"]), strings.Fields(fields["suites"]), strings.Fields(fields["components"])
+	e.URIs, e.Suites, e.Components = text.Fields(fields["uris"]), text.Fields(fields["suites"]), text.Fields(fields["components"])
 	for name, option := range map[string]string{"architectures": "arch", "architectures-add": "arch+", "architectures-remove": "arch-"} {
 		if v, ok := fields[name]; ok {
-			e.options[option] = strings.Join(strings.Fields(v), ",")
+			e.options[option] = strings.Join(text.Fields(v), ",")
 		}
 	}
 	for _, option := range []string{"trusted", "signed-by", "check-valid-until", "valid-until-min", "valid-until-max", "check-date", "date-max-future"} {
@@ -462,14 +463,14 @@ func keys(signedBy string) []string {
 	if strings.Contains(signedBy, armour) {
 		return []string{embedded}
 	}
-	return strings.FieldsFunc(signedBy, func(r rune) bool { return r == ',' || r < 0x80 && blank(byte(r)) })
+	return strings.FieldsFunc(signedBy, func(r rune) bool { return r == ',' || text.IsBlank(r) })
 }
 
 // embeddedKey is a key in a stanza, without what keeps its lines in there.
 func embeddedKey(signedBy string) string {
 	lines := strings.Split(signedBy, "\n")
 	for i, l := range lines {
-		if lines[i] = strings.TrimSpace(l); lines[i] == "." {
+		if lines[i] = text.Trim(l); lines[i] == "." {
 			lines[i] = ""
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"carbonio-check/platform/text"
 )
 
 // A section is one of a .repo file, its options in order of the file.
@@ -18,7 +20,7 @@ type section struct {
 // ini reads a .repo file as libdnf does:
 // https://github.com/rpm-software-management/libdnf/blob/dnf-4-master/libdnf/utils/iniparser/iniparser.cpp.
 // At a line that it does not understand, dnf leaves out the whole file.
-func ini(text string) (out []section, bad problem, line int) {
+func ini(file string) (out []section, bad problem, line int) {
 	current, known := 0, map[string]int{}
 	name, value := "", []string(nil) // of the option that an indented line continues
 	end := func() {
@@ -28,7 +30,7 @@ func ini(text string) (out []section, bad problem, line int) {
 		name, value = "", nil
 	}
 	defer func() { end() }()
-	for i, l := range strings.Split(strings.TrimPrefix(text, bom), "\n") {
+	for i, l := range strings.Split(text.CutMark(file), "\n") {
 		line = i + 1
 		content := strings.Trim(l, " \t\r")
 		switch {
@@ -81,8 +83,8 @@ func sectionOf(line string) (string, problem) {
 }
 
 // parseRepo reads the repositories of a .repo file: dnf.conf(5).
-func parseRepo(text string) []entry {
-	sections, bad, at := ini(text)
+func parseRepo(content string) []entry {
+	sections, bad, at := ini(content)
 	var out []entry
 	for _, s := range sections {
 		e := entry{ID: s.id, Line: s.line, Raw: s.raw, options: options{}}
@@ -102,7 +104,7 @@ func parseRepo(text string) []entry {
 	if len(out) == 0 {
 		out = []entry{{}}
 	}
-	raw := strings.TrimRight(strings.Split(text, "\n")[at-1], "\r")
+	raw := strings.TrimRight(strings.Split(content, "\n")[at-1], "\r")
 	for i := range out {
 		out[i].Line, out[i].Raw, out[i].Problem = at, raw, bad
 	}

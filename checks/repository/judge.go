@@ -58,12 +58,13 @@ func newView(s checks.Sight[checks.Nothing, sources], scope checks.Scope) view {
 		switch f.Unseen.Code {
 		case checks.Denied:
 			v.unread = cmp.Or(v.unread, fmt.Sprintf("user %d cannot read %s: run carbonio-check as root", v.UID, f.Path))
-		case checks.Starved:
+		case checks.Starved, checks.TooLarge:
 			v.unread = cmp.Or(v.unread, fmt.Sprintf("%s could not be read: %s", f.Path, f.Unseen))
 		}
 	}
 	v.entries = v.understood(read)
 	for _, f := range read {
+		f.spoil(v.entries)
 		p := parsed{f, cluster.Those(v.entries, func(e entry) bool { return e.File == f.Path })}
 		if named(f.Path, "zextras", "carbonio") || slices.ContainsFunc(p.entries, entry.ofCarbonio) {
 			v.ours = append(v.ours, p)
@@ -132,6 +133,7 @@ func (a aptAnswer) reads(e entry) bool {
 
 // byDNF puts what dnf said of its repositories in place of what the files say.
 func (v view) byDNF(entries []entry) []entry {
+	known := strings.NewReplacer("$releasever", v.is, "${releasever}", v.is, "$basearch", "x86_64", "${basearch}", "x86_64")
 	for i := range entries {
 		e := &entries[i]
 		for name, option := range v.Main {
@@ -140,6 +142,9 @@ func (v view) byDNF(entries []entry) []entry {
 			}
 		}
 		if v.DNF == nil {
+			for j, url := range e.URIs {
+				e.URIs[j] = known.Replace(url)
+			}
 			continue
 		}
 		at := slices.IndexFunc(v.DNF.Repos, func(r dnfRepo) bool { return r.Path == e.File && r.ID == e.ID })
@@ -208,6 +213,7 @@ func (v view) judge() []checks.Finding {
 		each(v.ours, v.judgeFile, v.noFile()),
 		each(cluster.Those(v.ours, func(f parsed) bool { return f.Text != "" }), v.judgeSyntax, v.none(syntax)),
 		v.judgeOthers(),
+		v.judgeSetup(),
 		v.judgeSuites(),
 		each(v.carbonio, v.judgeChannel, v.none(channel)),
 		v.judgeKeys(),
@@ -231,11 +237,11 @@ func (v view) judgeFile(f parsed) checks.Finding {
 	switch {
 	case f.Unseen.Code == checks.Denied:
 		return file.Unknown(v, f.Path, "user %d cannot read it: run carbonio-check as root, as Ansible does", v.UID)
-	case f.Unseen.Code == checks.Starved:
+	case f.Unseen.Code == checks.Starved, f.Unseen.Code == checks.TooLarge:
 		return file.NotSeen(v, f.Path, "%s", f.Unseen)
 	case f.Unseen.Code != "":
 		return file.Fail(v, f.Path, "it cannot be read, and the playbook will write one for RELEASE instead").
-			Saw("%s", f.Unseen).Wanted("a regular file").Fix(checks.RunHere(pasted("mv %s %[1]s.bad\n", f.Path) + v.install()))
+			Saw("%s", f.Unseen).Wanted("a regular file").Fix(checks.RunHere(pasted("[ -f %s ] || mv --backup=numbered %[1]s %[1]s.bad\n", f.Path) + v.install()))
 	case strings.TrimSpace(f.Text) == "" && len(v.carbonio) > 0:
 		return file.Skip(v, f.Path, "it is empty; %s is in use", v.carbonio[0].File)
 	case strings.TrimSpace(f.Text) == "":
@@ -273,7 +279,7 @@ func (v view) install() string {
 
 // anew replaces an entry for Carbonio's own repository by that of the manual.
 func (v view) anew(e entry) string {
-	aside := pasted("mv %s %[1]s.disabled", e.File)
+	aside := setAside(e.File)
 	switch {
 	case !e.mentions("repo.zextras.io"), aside == "":
 		return ""
@@ -329,10 +335,10 @@ func (v view) aptSuite(e entry) checks.Finding {
 	if path.Ext(e.File) == ".list" {
 		f = f.Fix(checks.RunHere(cmp.Or(
 			v.changed(e, func(e *entry) { e.Suites = []string{v.is} }),
-			pasted("sed -i '%ds/ %s / %s /' %s && %s", e.Line, suites, v.is, e.File, command(v.refresh)),
+			pasted("sed -i '%ss| %s | %s |' %s && %s", lineOf(e.Raw), suites, v.is, e.File, command(v.refresh)),
 			v.anew(e))))
 	} else if named(e.File, "zextras", "carbonio") {
-		f = f.Fix(checks.RunHere(pasted("sed -i 's/^[Ss]uites:.*/Suites: %s/' %s && %s", v.is, e.File, command(v.refresh))))
+		f = f.Fix(checks.RunHere(pasted("sed -i 's|^Suites:\\s*%s\\s*$|Suites: %s|I' %s && %s", command(strings.ReplaceAll(literal(clip(suites)), " ", `\s\+`)), v.is, e.File, command(v.refresh))))
 	}
 	return f
 }
@@ -341,7 +347,7 @@ func (v view) aptSuite(e entry) checks.Finding {
 var major = regexp.MustCompile(`(?:^|[/ ])(rhel([0-9]+))(?:[/ ]|$)`)
 
 func (v view) dnfRelease(e entry) checks.Finding {
-	urls := strings.NewReplacer("$releasever", v.is, "${releasever}", v.is).Replace(strings.Join(e.URIs, " "))
+	urls := strings.Join(e.URIs, " ")
 	switch m := major.FindStringSubmatch(urls); {
 	case m == nil:
 		return suite.Skip(v, e.String(), "the URL does not say which release of the operating system it is for")
@@ -377,6 +383,9 @@ func (v view) judgePGDG() checks.Finding {
 		i := slices.IndexFunc(v.entries, func(e entry) bool { return e.ofPostgres() && !e.Disabled && !e.Source && e.Problem != "" })
 		if i >= 0 {
 			e := v.entries[i]
+			if e.Problem.undecided() {
+				return pgdg.Unknown(v, target, "%s: %s", e, e.Problem.about(e.Word))
+			}
 			return pgdg.Fail(v, target, "%s is not understood: %s", e, e.Problem.about(e.Word)).Saw("%s", clip(e.Raw)).Needing(syntax.On(e.File)).Fix(checks.RunHere(v.installPGDG()))
 		}
 		if v.unread != "" {
@@ -384,6 +393,11 @@ func (v view) judgePGDG() checks.Finding {
 		}
 		f := pgdg.Warn(v, target, "it is not configured: the playbook configures it, but a manual installation must do so itself")
 		return f.Wanted("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").Fix(checks.RunHere(v.installPGDG()))
+	}
+	for _, e := range v.postgres {
+		if f, said := v.judgeURLs(pgdg, target, e); said {
+			return f
+		}
 	}
 	if v.apt {
 		return v.aptPGDG(target)
@@ -507,10 +521,12 @@ func (v view) keepOne() string {
 			continue
 		case e.ID != "":
 			off = pasted("dnf config-manager --save --setopt=%s.enabled=0", e.ID)
+		case path.Ext(e.File) == ".list" && e.File == best.File && e.Raw == best.Raw:
+			off = keptOnce(e.File, e.Raw)
 		case path.Ext(e.File) == ".list":
-			off = commentedOut(e.File, e.Line)
-		case named(e.File, "zextras", "carbonio"):
-			off = pasted("mv %s %[1]s.disabled", e.File)
+			off = commentedOut(e.File, e.Raw)
+		case e.File != best.File && named(e.File, "zextras", "carbonio"):
+			off = setAside(e.File)
 		}
 		if off == "" {
 			return ""

@@ -10,9 +10,13 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform/text"
 )
 
 func (v view) judgeSyntax(f parsed) checks.Finding {
+	if r, ok := v.refusalIn(f.source); ok {
+		return v.stops(r)
+	}
 	active := 0
 	for _, e := range f.entries {
 		if !e.ofCarbonio() {
@@ -33,6 +37,9 @@ func (v view) judgeSyntax(f parsed) checks.Finding {
 			return syntax.Fail(v, f.Path, "line %d does not name the component main, the only one that Carbonio has", e.Line).
 				Saw("%s", clip(strings.Join(e.Components, " "))).Wanted("main").Fix(checks.RunHere(v.changed(e, func(e *entry) { e.Components = []string{"main"} })))
 		}
+		if found, said := v.judgeURLs(syntax, f.Path, e); said {
+			return found
+		}
 		active++
 	}
 	switch {
@@ -47,9 +54,6 @@ func (v view) judgeSyntax(f parsed) checks.Finding {
 // judgeOthers judges the lists that are not Carbonio's: one that apt does not understand
 // stops it altogether, and one that may not be read may be such.
 func (v view) judgeOthers() []checks.Finding {
-	if !v.apt {
-		return nil
-	}
 	var out []checks.Finding
 	done := map[string]bool{}
 	for _, f := range v.ours {
@@ -60,6 +64,14 @@ func (v view) judgeOthers() []checks.Finding {
 			out, done[f.Target] = append(out, f), true
 		}
 	}
+	for _, f := range v.Files {
+		if r, ok := v.refusalIn(f); ok && (path.Ext(f.Path) == ".repo") != v.apt {
+			add(v.stops(r))
+		}
+	}
+	if !v.apt {
+		return out
+	}
 	for _, r := range v.Refused {
 		add(v.stops(r))
 	}
@@ -67,6 +79,10 @@ func (v view) judgeOthers() []checks.Finding {
 		switch f.Unseen.Code {
 		case checks.Denied:
 			add(syntax.Unknown(v, f.Path, "user %d cannot read it, and one malformed list stops apt: run carbonio-check as root", v.UID))
+		case checks.TooLarge:
+			if v.Apt == nil {
+				add(syntax.NotSeen(v, f.Path, "%s", f.Unseen))
+			}
 		case "":
 			for _, e := range v.entries {
 				if e.File == f.Path && e.Problem != "" && path.Ext(f.Path) != ".repo" {
@@ -76,6 +92,14 @@ func (v view) judgeOthers() []checks.Finding {
 		}
 	}
 	return out
+}
+
+// refusalIn is what is wrong with a file, in whomever's entry: what apt refuses, or else a flaw.
+func (v view) refusalIn(f source) (refusal, bool) {
+	if i := slices.IndexFunc(v.Refused, func(r refusal) bool { return r.Path == f.Path }); i >= 0 {
+		return v.Refused[i], true
+	}
+	return refusal{Path: f.Path, Code: flawed, Flaw: f.Flaw}, f.Flaw != text.Flaw{}
 }
 
 // refusalOf is what was recorded of an entry with a problem.
@@ -97,10 +121,18 @@ func (v view) stops(r refusal) checks.Finding {
 	if r.Line > 0 {
 		what = fmt.Sprintf("line %d: %s", r.Line, what)
 	}
-	if r.Code == newSyntax || r.Code == tooMany {
+	if r.Code.undecided() {
 		return syntax.Unknown(v, target, "%s", what).Saw("%s", clip(r.Raw))
 	}
-	if v.apt && r.Code != notRead {
+	if r.Flaw != (text.Flaw{}) {
+		what = flawed.about(r.Flaw.String())
+	}
+	switch {
+	case r.Code == flawed:
+		what += ", which " + v.manager() + " does not read as it looks"
+	case r.Code == noMethod:
+		what += ", and apt therefore ends with an error"
+	case v.apt && r.Code != notRead:
 		what += ", and apt therefore reads no list at all"
 	}
 	f := syntax.Fail(v, target, "%s", what)
@@ -112,13 +144,33 @@ func (v view) stops(r refusal) checks.Finding {
 	}
 	fix := v.withdraw(r)
 	switch fixed := repaired(r.Raw); {
+	case r.Flaw != text.Flaw{}:
+		fix = v.refreshed(mended(r.Path, r.Flaw))
+	case r.Code == noMethod:
+		fix = cmp.Or(v.refreshed(v.rescheme(r)), fix)
 	case path.Ext(r.Path) == ".list" && r.Line > 0 && fixed != "" && r.Code != conflicting && r.Code != notRead:
 		f = f.Wanted("%s", fixed)
-		fix = cmp.Or(pasted("sed -i '%dc %s' %s && %s", r.Line, listLine(fixed), r.Path, command(v.refresh)), fix)
+		fix = cmp.Or(v.refreshed(rewritten(r.Path, r.Raw, fixed)), fix)
 	case v.ofCarbonio(r):
 		f = f.Wanted("%s", v.sample())
 	}
 	return f.Fix(checks.RunHere(fix))
+}
+
+// rescheme corrects the URL that apt has no method for.
+func (v view) rescheme(r refusal) string {
+	urls := listEntry(r.Raw).URIs
+	for _, e := range v.entries {
+		if e.File == r.Path && e.Line == r.Line {
+			urls = e.URIs
+		}
+	}
+	for _, url := range urls {
+		if meant := meantURL(url); meant != "" {
+			return reworded(r.Path, url, meant)
+		}
+	}
+	return ""
 }
 
 // ofCarbonio says whether a list that was refused is Carbonio's.
@@ -129,9 +181,9 @@ func (v view) ofCarbonio(r refusal) bool {
 // withdraw takes out what the package manager does not understand. Carbonio's own
 // is written anew.
 func (v view) withdraw(r refusal) string {
-	aside := pasted("mv %s %[1]s.disabled", r.Path)
+	aside := setAside(r.Path)
 	if path.Ext(r.Path) == ".list" && r.Line > 0 {
-		aside = commentedOut(r.Path, r.Line)
+		aside = commentedOut(r.Path, r.Raw)
 	}
 	switch {
 	case r.Path == "" || r.Code == notRead || aside == "":
@@ -151,15 +203,12 @@ func (v view) withdraw(r refusal) string {
 // without takes out an entry; where it is in a stanza, Carbonio's own is written anew.
 func (v view) without(rival string) string {
 	for _, e := range v.entries {
-		if off := commentedOut(e.File, e.Line); e.String() == rival && path.Ext(e.File) == ".list" && off != "" {
+		if off := commentedOut(e.File, e.Raw); e.String() == rival && path.Ext(e.File) == ".list" && off != "" {
 			return off + " && " + v.refresh
 		}
 	}
 	return v.install()
 }
-
-// commentedOut makes a line of a list a comment.
-func commentedOut(file string, line int) string { return pasted("sed -i '%ds/^/# /' %s", line, file) }
 
 // changed writes a one-line entry anew, with a change; empty for a stanza, and where what
 // else is in the entry is not known or not safe to paste.
@@ -178,7 +227,7 @@ func (v view) changed(e entry, change func(*entry)) string {
 		words = append(words, "["+strings.Join(given, " ")+"]")
 	}
 	words = slices.Concat(words, e.URIs, e.Suites, e.Components)
-	return pasted("sed -i '%dc %s' %s && %s", e.Line, listLine(strings.Join(words, " ")), e.File, command(v.refresh))
+	return v.refreshed(rewritten(e.File, e.Raw, strings.Join(words, " ")))
 }
 
 // forAMD64 makes an entry one for the only architecture that Carbonio has.
@@ -207,7 +256,7 @@ func (v view) enable(f parsed) string {
 // repaired is a one-line entry without what keeps apt from understanding it, as
 // comes from a page that it was copied from; empty where that is not enough.
 func repaired(raw string) string {
-	l := strings.Join(strings.Fields(typography.Replace(raw)), " ")
+	l := strings.Join(text.Fields(text.Clean(raw)), " ")
 	l = touching.ReplaceAllString(l, "$1 [")
 	if strings.Count(l, "[") == 1 && !strings.Contains(l, "]") {
 		l = strings.Replace(l, " http", "] http", 1)
@@ -232,8 +281,6 @@ func repaired(raw string) string {
 }
 
 var (
-	typography = strings.NewReplacer(bom, "", "\u201c", "", "\u201d", "", "\u201e", "", "\u2018", "", "\u2019", "", "\u00ab", "", "\u00bb", "",
-		"\u200b", "", "\u00a0", " ")
 	touching = regexp.MustCompile(`^(deb(?:-src)?)\[`)
 	glued    = regexp.MustCompile(`^(deb(?:-src)?\s+\[[^\]]*\])([^\s])`)
 )

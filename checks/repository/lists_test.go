@@ -38,12 +38,12 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"apt-no-space-after-bracket": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "] ", "]", 1)},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: there must be a blank between the closing bracket and the URL" + noList},
-			"sed -i '1c " + strings.TrimSpace(jammyLine) + "' /etc/apt/sources.list.d/zextras.list && apt update",
+			"|c " + strings.TrimSpace(jammyLine) + "' /etc/apt/sources.list.d/zextras.list && apt update",
 		},
 		"no space before the bracket": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the entry does not begin with deb or deb-src but with deb[arch=amd64" + noList},
-			"sed -i '1c " + strings.TrimSpace(jammyLine),
+			"|c " + strings.TrimSpace(jammyLine),
 		},
 		"an option without a value": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64 ", "arch ", 1)},
@@ -53,47 +53,47 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"a path with a component": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "jammy/", 1)},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the suite jammy/ ends with a slash, which makes it a path, and a path has no components" + noList},
-			"sed -i '1c " + strings.TrimSpace(jammyLine),
+			"|c " + strings.TrimSpace(jammyLine),
 		},
 		"apt-bom-list": {
-			map[string]string{zextrasList: bom + jammyLine},
-			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: it begins with a byte order mark, which the package manager takes as part of the first word" + noList},
-			"sed -i '1c " + strings.TrimSpace(jammyLine),
+			map[string]string{zextrasList: "\ufeff" + jammyLine},
+			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: it has a byte order mark at line 1, column 1" + noList},
+			`s/\xef\xbb\xbf//g`,
 		},
 		"apt-typographic-quotes": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "/usr/share/keyrings/zextras.gpg", "\u201c/usr/share/keyrings/zextras.gpg\u201d", 1)},
-			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: signed-by is neither a path nor a fingerprint of 40 hexadecimal digits: \u201c/usr/share/keyrings/zextras.gpg\u201d" + noList},
-			"sed -i '1c " + strings.TrimSpace(jammyLine),
+			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: it has a typographic quotation mark at line 1, column 27" + noList},
+			`'s/\xe2\x80\x9c`,
 		},
 		"blanks copied from a page": {
 			map[string]string{zextrasList: strings.ReplaceAll(jammyLine, " ", "\u00a0")},
-			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the entry does not begin with deb"},
-			"sed -i '1c " + strings.TrimSpace(jammyLine),
+			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: it has a no-break space at line 1, column 4" + noList},
+			`s/\xc2\xa0/ /g`,
 		},
 		"apt-another-list-malformed": {
 			map[string]string{"etc/apt/sources.list.d/docker.list": "https://download.docker.com/linux/ubuntu jammy stable\n"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: line 1: the entry does not begin with deb or deb-src but with https://download.docker.com/linux/ubuntu" + noList},
-			"sed -i '1s/^/# /' /etc/apt/sources.list.d/docker.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/docker.list && apt update",
 		},
 		"garbage in sources.list": {
 			map[string]string{"etc/apt/sources.list": "deb http://archive.ubuntu.com/ubuntu jammy main\n<<<<<<< HEAD\n"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list]: line 2: the entry does not begin with deb"},
-			"sed -i '2s/^/# /' /etc/apt/sources.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list && apt update",
 		},
 		"somebody's stanza without a type": {
 			map[string]string{"etc/apt/sources.list.d/vendor.sources": "# x\nURIs: https://vendor.example.com\n"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: line 2: there is no field Types" + noList},
-			"mv /etc/apt/sources.list.d/vendor.sources /etc/apt/sources.list.d/vendor.sources.disabled && apt update",
+			"mv --backup=numbered /etc/apt/sources.list.d/vendor.sources /etc/apt/sources.list.d/vendor.sources.disabled && apt update",
 		},
 		"two keys for one archive": {
 			map[string]string{"etc/apt/sources.list.d/zextras2.list": strings.Replace(jammyLine, "zextras.gpg", "other.gpg", 1)},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has another value of signed-by" + noList},
-			"sed -i '1s/^/# /' /etc/apt/sources.list.d/zextras2.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/zextras2.list && apt update",
 		},
 		"apt-signed-by-conflict, in the order in which apt refuses it": {
 			map[string]string{"etc/apt/sources.list.d/zextras2.list": "deb [arch=amd64] http://repo.zextras.io/release/ubuntu/ jammy main\n"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has another value of signed-by" + noList},
-			"sed -i '1s/^/# /' /etc/apt/sources.list.d/zextras2.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/zextras2.list && apt update",
 		},
 		"apt-signed-by-conflict, in the order in which apt takes it": {
 			map[string]string{"etc/apt/sources.list.d/zextras-old.list": "deb [arch=amd64] https://repo.zextras.io/release/ubuntu jammy main\n"},
@@ -101,12 +101,12 @@ func TestListsThatPeopleHad(t *testing.T) {
 				"warn repository.syntax [/etc/apt/sources.list.d/zextras.list]: /etc/apt/sources.list.d/zextras-old.list:1 names no key for the same URL and suite",
 				"warn repository.key", "warn repository.mixed [db1.example.com]: the same repository is configured more than once",
 			},
-			"sed -i '1s/^/# /' /etc/apt/sources.list.d/zextras-old.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/zextras-old.list && apt update",
 		},
 		"somebody's two keys for one archive": {
 			map[string]string{"etc/apt/sources.list.d/a.list": "deb [signed-by=/a] https://vendor.example.com x main", "etc/apt/sources.list.d/b.list": "deb https://vendor.example.com x main"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/b.list]: line 1: another entry for the same URL and suite"},
-			"sed -i '1s/^/# /' /etc/apt/sources.list.d/b.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/b.list && apt update",
 		},
 		"disabled by another word": {
 			map[string]string{zextrasList: "", "etc/apt/sources.list.d/zextras.sources": oneStanza + "Enabled: without\n"},
@@ -131,7 +131,7 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"tabs, a key elsewhere and another suite": {
 			map[string]string{zextrasList: "deb\t[signed-by=/etc/apt/keyrings/zextras.gpg]\thttps://repo.zextras.io/release/ubuntu\tfocal\tmain\n", "etc/apt/keyrings/zextras.gpg": binary},
 			[]string{"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the suite is not the one for this system"},
-			"sed -i '1c deb [signed-by=/etc/apt/keyrings/zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' /etc/apt/sources.list.d/zextras.list && apt update",
+			"|c deb [signed-by=/etc/apt/keyrings/zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' /etc/apt/sources.list.d/zextras.list && apt update",
 		},
 		"a login in the URL and another suite": {
 			map[string]string{zextrasList: "deb [signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@mirror.example.com/zextras/release focal main\n"},
@@ -147,12 +147,12 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"all but this architecture": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64", "arch-=amd64", 1)},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1 is not for amd64"},
-			"sed -i '1c " + strings.TrimSpace(jammyLine),
+			"|c " + strings.TrimSpace(jammyLine),
 		},
 		"apt-pgdg-without-main": {
 			map[string]string{pgdgList: strings.Replace(jammyPGDG, "main", "15", 1)},
 			[]string{"fail repository.pgdg [PostgreSQL's repository]: /etc/apt/sources.list.d/pgdg.list:1 does not take the component main for amd64, in which PostgreSQL 16 is"},
-			"sed -i '1c " + strings.TrimSpace(jammyPGDG) + "' /etc/apt/sources.list.d/pgdg.list && apt update",
+			"|c " + strings.TrimSpace(jammyPGDG) + "' /etc/apt/sources.list.d/pgdg.list && apt update",
 		},
 		"PGDG that apt does not understand": {
 			map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
@@ -160,7 +160,7 @@ func TestListsThatPeopleHad(t *testing.T) {
 				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: line 1: there must be a blank",
 				"fail repository.pgdg [PostgreSQL's repository]: /etc/apt/sources.list.d/pgdg.list:1 is not understood: there must be a blank",
 			},
-			"sed -i '1c " + strings.TrimSpace(jammyPGDG),
+			"|c " + strings.TrimSpace(jammyPGDG),
 		},
 		"a fingerprint that apt's keyring lacks": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "/usr/share/keyrings/zextras.gpg", "5DC7680BC4378C471A7FA80F52FD40243E584A21", 1)},
@@ -172,7 +172,7 @@ func TestListsThatPeopleHad(t *testing.T) {
 			"etc/apt/trusted.gpg.d/zextras.gpg": binary,
 		}, nil, ""},
 		"names that apt does not read": {map[string]string{"etc/apt/sources.list.d/.hidden.list": "x", "etc/apt/sources.list.d/a b.list": "x", "etc/apt/sources.list.d/docker.list.save": "x"}, nil, ""},
-		"a name with a colon":          {map[string]string{"etc/apt/sources.list.d/a:b.list": "x"}, []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1"}, "sed -i '1s/^/# /' /etc/apt/sources.list.d/a:b.list && apt update"},
+		"a name with a colon":          {map[string]string{"etc/apt/sources.list.d/a:b.list": "x"}, []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1"}, "|s/^/# /' /etc/apt/sources.list.d/a:b.list && apt update"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{
@@ -204,6 +204,7 @@ func pasteAll(t *testing.T, files map[string]string) {
 	for range 4 { // apt reads no list until the last is whole
 		bad = faults(t, jammy, checks.Host{Files: disk.Files(), Run: checkstest.Commands(nil), Machine: checkstest.Machine{}})
 		for _, f := range bad {
+			require.NotRegexp(t, `sed [^']*'[1-9]`, f.Remedy.String(), "a line is named by its number")
 			disk.Paste(t, f.Remedy.String(), "wget() { cat /usr/share/fetched; }", "gpg() { cat; }")
 		}
 	}
@@ -286,7 +287,7 @@ func TestDNFIsAsked(t *testing.T) {
 	})
 	answer := []dnfRepo{{ID: "zextras", Path: "/etc/yum.repos.d/zextras.repo", URLs: []string{"https://u:secret@repo.zextras.io/rc/rhel9", ""}, Enabled: true, Checked: true, Keys: []string{"https://k"}}}
 	look := func() string {
-		out, err := json.Marshal(answer)
+		out, err := json.Marshal(dnfSaid{Repos: answer})
 		require.NoError(t, err)
 		return checkstest.Render(faults(t, rhel9, checks.Host{Files: files, Machine: checkstest.Machine{}, Run: func(_ context.Context, name string, args ...string) (string, error) {
 			if name != "/usr/libexec/platform-python" || len(args) < 3 || args[0] != "-I" {
@@ -367,7 +368,7 @@ func TestLargeFiles(t *testing.T) {
 
 func FuzzLists(f *testing.F) {
 	f.Add(jammyLine, oneStanza, "[a]\nb=c\n d\n")
-	f.Add(bom+"deb [a=\"b] c\" d]e%20\x00", "a\n\n:\n b\r\n\r\nTypes:", "[x\n[]\n[y] z\n =\n")
+	f.Add("\ufeff"+"deb [a=\"b] c\" d]e%20\x00", "a\n\n:\n b\r\n\r\nTypes:", "[x\n[]\n[y] z\n =\n")
 	f.Fuzz(func(t *testing.T, list, stanzas, repo string) {
 		for _, e := range append(aptLists([]source{{Path: "/x.list", Text: list}, {Path: "/x.sources", Text: stanzas}}), repos([]source{{Path: "/x.repo", Text: repo}})...) {
 			require.Positive(t, e.Line)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // repoOptions are those of a .repo file whose values are judged.
@@ -13,11 +14,11 @@ var repoOptions = []string{"baseurl", "mirrorlist", "metalink", "gpgkey", "enabl
 
 // needed is the text of a list without what no judge reads, and where people note their
 // passwords: comments, and the values of other options. Each line keeps its number.
-func needed(file, text string) string {
-	lines := strings.Split(text, "\n")
+func needed(file, content string) string {
+	lines := strings.Split(content, "\n")
 	judged := true // the option that an indented line continues
 	for i, l := range lines {
-		start := len(l) - len(strings.TrimPrefix(l, bom))
+		start := len(l) - len(text.CutMark(l))
 		switch ext := path.Ext(file); {
 		case ext == ".list":
 			lines[i] = l[:min(len(uncommented(l))+1, len(l))]
@@ -40,7 +41,7 @@ func repoLine(l string, judged bool) (string, bool) {
 	case content[0] == '[':
 		return l, true
 	case l[0] != content[0]:
-		return " " + platform.Redacted, false
+		return " …", false // in brackets it would begin a section
 	case isOption && !slices.Contains(repoOptions, strings.TrimRight(key, " \t")):
 		return key + "=" + platform.Redacted, false
 	}

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // sources are the files of apt or dnf that concern Carbonio and PostgreSQL.
@@ -25,8 +27,10 @@ type sources struct {
 	// Refused are the lists, of whomever, that apt does not understand. It then reads none.
 	Refused []refusal `json:"refused,omitempty"`
 	// Apt is what apt itself said; nil where it is not there, or did not say.
-	Apt *aptAnswer `json:"apt,omitempty"`
-	DNF *dnfAnswer `json:"dnf,omitempty"`
+	Apt      *aptAnswer `json:"apt,omitempty"`
+	DNF      *dnfAnswer `json:"dnf,omitempty"`
+	AptSetup setup      `json:"apt_setup,omitzero"`
+	DNFSetup setup      `json:"dnf_setup,omitzero"`
 	// Main are the defaults in dnf.conf that a repository may leave out.
 	Main map[string]string `json:"main,omitempty"`
 	Keys []keyFile         `json:"keys,omitempty"`
@@ -39,6 +43,7 @@ type source struct {
 	Path   string        `json:"path"`
 	Text   string        `json:"text,omitempty"`
 	Unseen checks.Unseen `json:"unseen,omitzero"` // why it was not read
+	Flaw   text.Flaw     `json:"flaw,omitzero"`
 }
 
 // A keyFile is a file that an entry names as its key, or one of apt's own keyring.
@@ -96,17 +101,17 @@ func observe(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothi
 			errs = append(errs, fmt.Errorf("the files are larger than %d bytes together", maxText))
 			break
 		}
-		f, text, concerns := read(host, p)
-		size += len(text)
+		f, content, concerns := read(host, p)
+		size += len(content)
 		apt := path.Ext(p) != ".repo"
 		if concerns {
 			s.Files = append(s.Files, f)
 		}
 		if apt && f.Unseen.Code == "" {
-			lists = append(lists, source{Path: p, Text: text})
+			lists = append(lists, source{Path: p, Text: content, Flaw: f.Flaw})
 		}
 	}
-	s.ask(ctx, host, aptLists(lists))
+	s.ask(ctx, host, lists)
 	s.Keys = readKeys(host, s.Files)
 	errs = append(errs, s.readDNF(host))
 	if err := errors.Join(errs...); err != nil {
@@ -124,11 +129,11 @@ func (s *sources) readDNF(host checks.Host) error {
 	if s.Module, err = host.ReadFile(moduleFile); errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	text, mainErr := host.ReadFile(dnfFile)
+	content, mainErr := host.ReadFile(dnfFile)
 	if errors.Is(mainErr, fs.ErrNotExist) {
 		mainErr = nil
 	}
-	sections, _, _ := ini(text)
+	sections, _, _ := ini(content)
 	if i := slices.IndexFunc(sections, func(s section) bool { return s.id == "main" }); i >= 0 {
 		main := sections[i].options
 		s.Main = map[string]string{"gpgcheck": clip(main["gpgcheck"]), "repo_gpgcheck": clip(main["repo_gpgcheck"])}
@@ -168,16 +173,26 @@ var aptName = regexp.MustCompile(`^[A-Za-z0-9_:-][A-Za-z0-9_:.-]*$`)
 
 // read also returns the whole text, and says whether the file concerns us: by its name, by
 // its content, or because we may not read its content.
-func read(host checks.Host, p string) (f source, text string, concerns bool) {
-	text, err := host.ReadFile(p)
+func read(host checks.Host, p string) (f source, content string, concerns bool) {
+	content, err := host.ReadFile(p)
 	f = source{Path: p}
 	ours := named(p, "zextras", "carbonio", "pgdg")
 	if err != nil {
 		f.Unseen = checks.Why(err)
+		if info, err := fs.Stat(host.Files, p[1:]); err == nil && info.Size() > checks.MaxFile { // our limit, not the package manager's
+			f.Unseen.Code = checks.TooLarge
+		}
 		return f, "", f.Unseen.Code != checks.Failed || ours
 	}
-	f.Text = needed(p, text)
-	return f, text, ours || mention.MatchString(text)
+	f.Flaw = flawOf(p, content)
+	meant := content
+	if f.Flaw.Line == 0 && f.Flaw.Encoding != "" { // else no comment or secret would be recognised
+		if meant = text.Decode(content); strings.Contains(meant, "\x00") {
+			meant = platform.Redacted
+		}
+	}
+	f.Text = needed(p, meant)
+	return f, content, ours || mention.MatchString(meant)
 }
 
 var mention = regexp.MustCompile(`(?i)zextras|postgresql\.org|-pgdg`)
@@ -225,17 +240,17 @@ func readKey(host checks.Host, p string) keyFile {
 		k.Missing = true
 		return k
 	}
-	var text string
+	var content string
 	if err == nil {
 		k.Mode, k.Size = info.Mode(), info.Size()
-		text, err = host.ReadFile(p)
+		content, err = host.ReadFile(p)
 	}
 	if err != nil {
 		k.Unseen = checks.Why(err)
 		return k
 	}
-	k.Head = []byte(text[:min(len(text), headSize)])
-	k.Zextras = bytes.Contains(dearmor(text), zextrasID)
+	k.Head = []byte(content[:min(len(content), headSize)])
+	k.Zextras = bytes.Contains(dearmor(content), zextrasID)
 	return k
 }
 
@@ -258,12 +273,12 @@ func closed(host checks.Host, p string) string {
 var zextrasID = []byte{0x52, 0xfd, 0x40, 0x24, 0x3e, 0x58, 0x4a, 0x21}
 
 // dearmor decodes the blocks of an armoured key; any other text is as it is.
-func dearmor(text string) []byte {
-	if !strings.Contains(text, armour) {
-		return []byte(text)
+func dearmor(content string) []byte {
+	if !strings.Contains(content, armour) {
+		return []byte(content)
 	}
 	var out []byte
-	for _, block := range strings.Split(strings.ReplaceAll(text, "\r\n", "\n"), armour)[1:] {
+	for _, block := range strings.Split(strings.ReplaceAll(content, "\r\n", "\n"), armour)[1:] {
 		_, body, _ := strings.Cut(block, "\n\n") // after the headers
 		body, _, _ = strings.Cut(body, "\n=")    // before the checksum
 		body, _, _ = strings.Cut(body, "\n-")

@@ -54,6 +54,15 @@ const (
 	conflicting       problem = "conflict"
 )
 
+// The problems of an entry that apt reads, and cannot or may not be able to fetch.
+const (
+	noMethod    problem = "no-method"
+	addedMethod problem = "added-method"
+)
+
+// flawed is the problem of an entry that is not what it looks like.
+const flawed problem = "flaw"
+
 // The problems of dnf: it leaves out the file, or the section.
 const (
 	unclosedSection   problem = "unclosed-section"
@@ -92,6 +101,9 @@ var meanings = map[problem]string{
 	noTypes:           "there is no field Types",
 	badSignedBy:       "signed-by is neither a path nor a fingerprint of 40 hexadecimal digits: %s",
 	conflicting:       "another entry for the same URL and suite has another value of %s",
+	noMethod:          "apt has no method for a URL that begins with %s",
+	addedMethod:       "only apt knows whether it has the method %s, and it could not be asked",
+	flawed:            "it has %s",
 	unclosedSection:   "the section is missing its closing bracket",
 	emptySection:      "the section has no name",
 	textBehindSection: "there is text after the closing bracket of the section",
@@ -115,11 +127,11 @@ func (p problem) about(word string) string {
 	return meanings[p]
 }
 
+// undecided says whether the problem is ours, and the package manager may have none.
+func (p problem) undecided() bool { return p == newSyntax || p == tooMany || p == addedMethod }
+
 // maxEntries bounds what is read of one file. A real one has a dozen entries.
 const maxEntries = 1000
-
-// bom is the byte order mark that some editors write at the beginning of a file.
-const bom = "\ufeff"
 
 // parse reads a file of either package manager, by the extension it goes by.
 func parse(file, text string) []entry {
@@ -182,6 +194,9 @@ const (
 func (e entry) channels() []string {
 	var out []string
 	for _, raw := range e.URIs {
+		if strings.HasPrefix(raw, "#") { // meant as a comment, as repository.syntax says
+			break
+		}
 		out = append(out, channelOf(raw))
 	}
 	slices.Sort(out)

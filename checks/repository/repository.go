@@ -28,9 +28,9 @@ var file = &checks.Check{
 
 var syntax = &checks.Check{
 	ID:      "repository.syntax",
-	Title:   "apt or dnf understands Carbonio's entry, no list stops apt, and the entry is enabled",
-	Why:     "A single malformed line in any list stops apt altogether, dnf leaves out a malformed file, and both ignore a disabled entry: Carbonio is not found.",
-	Manual:  "apt-get update --print-uris   # RHEL: dnf repolist -v zextras",
+	Title:   "apt or dnf understands Carbonio's entry, no other file stops it, and the entry is enabled",
+	Why:     "A single malformed line in any list, in apt.conf or in a pin stops apt altogether, dnf leaves out a malformed file, and both ignore a disabled entry: Carbonio is not found.",
+	Manual:  "apt-get update --print-uris; apt-cache policy   # RHEL: dnf repolist -v zextras",
 	Remedy:  checks.Advise("# write the entry as the manual says under Preliminaries, Repositories: for Ubuntu in zextras.list, for RHEL in zextras.repo"),
 	Sources: []platform.Source{repositories, platform.ManPages.On("sources.list(5), dnf.conf(5)")},
 	Needs:   []*checks.Check{file}, Looks: looks,

@@ -207,11 +207,11 @@ components: main
 	require.Equal(t, 22, got[2].Line)
 	require.Equal(t, noURL, got[2].Problem, "the line without a colon takes the next field's name")
 	require.Equal(t, notField, parse("/x.sources", "Types: deb\nnonsense\n")[0].Problem)
-	require.Equal(t, noTypes, parse("/x.sources", bom+"Types: deb\nURIs: https://h/\n")[0].Problem)
+	require.Equal(t, noTypes, parse("/x.sources", "\ufeff"+"Types: deb\nURIs: https://h/\n")[0].Problem)
 }
 
 func TestParseRepo(t *testing.T) {
-	got := parse("/x.repo", bom+"# x\n[zextras] # y\nname=zextras\nbaseurl = https://a/rhel8,\n  https://b/rhel8\nenabled=1\n#repo_gpgcheck=1\ngpgcheck=0\n"+
+	got := parse("/x.repo", "\ufeff"+"# x\n[zextras] # y\nname=zextras\nbaseurl = https://a/rhel8,\n  https://b/rhel8\nenabled=1\n#repo_gpgcheck=1\ngpgcheck=0\n"+
 		"[off]\nbaseurl='https://c'\nenabled=0\nrepo_gpgcheck=1\ngpgkey=file:///k https://k\n[empty]\nname=x\n[a/b]\nbaseurl=x\n[main]\nx=y\n")
 	require.Len(t, got, 4)
 	require.Equal(t, []string{"https://a/rhel8", "https://b/rhel8"}, got[0].URIs)
