@@ -78,6 +78,7 @@ func (s *sources) ask(ctx context.Context, host checks.Host, lists []source) {
 		s.askApt(ctx, host, entries)
 	}
 	s.AptSetup.askPins(ctx, host)
+	s.AptSetup.findFlaws(host)
 	s.Refused = s.Refused[:min(len(s.Refused), maxRefused)]
 	for i, r := range s.Refused {
 		if at := slices.IndexFunc(lists, func(f source) bool { return f.Path == r.Path }); at >= 0 {

@@ -130,3 +130,12 @@ func TestNoSecretIsKeptInAnotherEncoding(t *testing.T) {
 		assert.Contains(t, checkstest.Render(faults(t, jammy, host)), "it has the encoding UTF-")
 	}
 }
+
+func TestOptionThatAptTakesAndIgnores(t *testing.T) {
+	for content, flawed := range map[string]bool{
+		"\ufeffAcquire::http::Proxy \"x\";": true, "Acquire::http::Proxy\u00a0\"x\";": true, "/* “a”\n– */ A \"–\"; // it’s\r\n": false,
+	} {
+		files := checkstest.Files(beside(map[string]string{zextrasList: jammyLine, "etc/apt/apt.conf.d/95proxy": content}))
+		assert.Equal(t, flawed, strings.Contains(checkstest.Render(faults(t, jammy, unasked(files))), "apt may ignore"), content)
+	}
+}

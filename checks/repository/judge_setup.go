@@ -40,6 +40,10 @@ func (v view) judgeSetup() []checks.Finding {
 		out = append(out, syntax.Warn(v, target, "dnf ignores a part of it").With("dnf", "%s", strings.Join(ignored, "\n")).
 			Fix(checks.RunHere("dnf repolist     # correct what it names")))
 	}
+	for _, f := range cluster.Those(s.Flawed, func(f source) bool { return !done[f.Path] }) {
+		out = append(out, syntax.Warn(v, f.Path, "it has %s, so apt may ignore what it says", f.Flaw.String()).
+			Fix(checks.RunHere(v.refreshed(mended(f.Path, f.Flaw)))))
+	}
 	return out
 }
 

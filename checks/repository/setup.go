@@ -17,6 +17,7 @@ import (
 // its pins. Of the files themselves nothing is kept: they hold the passwords of proxies.
 type setup struct {
 	Errors []complaint `json:"errors,omitempty"`
+	Flawed []source    `json:"flawed,omitempty"`
 	// Ignored is what dnf reports, and goes on without.
 	Ignored []string `json:"ignored,omitempty"`
 	// Denied are the files that it may not read for this user.
@@ -121,10 +122,9 @@ var (
 
 // withoutPriority is the file in which a pin has no priority: apt does not name it.
 func withoutPriority(host checks.Host) string {
-	parts, _ := list(host, aptPins+".d") // what cannot be read is not named
-	for _, file := range append([]string{aptPins}, parts...) {
-		content, _ := host.ReadFile(file)
-		if ext := path.Ext(file); (ext == "" || ext == ".pref") && len(pin.FindAllString(content, -1)) > len(priority.FindAllString(content, -1)) {
+	for _, file := range partsOf(host, aptPins, ".pref") {
+		content, _ := host.ReadFile(file) // what cannot be read is not named
+		if len(pin.FindAllString(content, -1)) > len(priority.FindAllString(content, -1)) {
 			return file
 		}
 	}
@@ -135,13 +135,41 @@ func withoutPriority(host checks.Host) string {
 func (s *setup) complain(host checks.Host, file, words string) {
 	c := complaint{Words: clip(words), Path: file}
 	if content, err := host.ReadFile(file); err == nil {
-		c.Flaw, _ = text.Find(comment.ReplaceAllString(content, ""))
-		if flaw, ok := text.Encoding(content); ok {
-			c.Flaw = flaw
-		}
+		c.Flaw = setupFlaw(content)
 		c.Unended = strings.HasPrefix(file, aptConf) && unended.MatchString(content)
 	}
 	s.Errors = once(s.Errors, c)
 }
 
-var comment = regexp.MustCompile(`(?m)^[ \t]*(#|//|Explanation:).*`)
+// findFlaws finds the files that apt may take without an error, and not as they are meant: an
+// option with a mark before its name is one that nothing reads.
+func (s *setup) findFlaws(host checks.Host) {
+	for _, file := range slices.Concat(partsOf(host, aptConf, ".conf"), partsOf(host, aptPins, ".pref")) {
+		content, _ := host.ReadFile(file) // apt says what may not be read
+		if flaw := setupFlaw(content); flaw != (text.Flaw{}) {
+			s.Flawed = once(s.Flawed, source{Path: file, Flaw: flaw})
+		}
+	}
+}
+
+// partsOf are a file of apt, and those of its folder that apt reads: apt.conf(5).
+func partsOf(host checks.Host, file, ext string) []string {
+	parts, _ := list(host, file+".d")
+	return append([]string{file}, slices.DeleteFunc(parts, func(p string) bool {
+		return !aptName.MatchString(path.Base(p)) || path.Ext(p) != "" && path.Ext(p) != ext
+	})...)
+}
+
+var (
+	// free is where any character may be meant: in quotes and comments.
+	free    = regexp.MustCompile(`"[^"\n]*"|(#|//|Explanation:)[^\r\n]*|/\*(?s:.*?)\*/`)
+	visible = regexp.MustCompile(`[^\n]`)
+)
+
+func setupFlaw(content string) text.Flaw {
+	flaw, found := text.Encoding(content)
+	if !found {
+		flaw, _ = text.Find(free.ReplaceAllStringFunc(content, func(s string) string { return visible.ReplaceAllString(s, " ") }))
+	}
+	return flaw
+}
