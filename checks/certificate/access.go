@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -101,9 +102,9 @@ func (a account) may(mode fs.FileMode, owner *syscall.Stat_t) bool {
 		bit = 0o1
 	}
 	switch {
-	case fmt.Sprint(owner.Uid) == a.uid:
+	case strconv.Itoa(int(owner.Uid)) == a.uid:
 		bit <<= 6
-	case slices.Contains(a.gids, fmt.Sprint(owner.Gid)):
+	case slices.Contains(a.gids, strconv.Itoa(int(owner.Gid))):
 		bit <<= 3
 	}
 	return mode&bit != 0

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
@@ -110,7 +111,7 @@ var damages = map[damage]struct{ words, script string }{
 
 func judgeDamage(s deployed, p part) checks.Finding {
 	d := damages[p.Damage]
-	f, fix := format.Fail(s, p.name, "OpenSSL cannot use %s: line %s %s", p.name, fmt.Sprint(p.Line), d.words), ""
+	f, fix := format.Fail(s, p.name, "OpenSSL cannot use %s: line %s %s", p.name, strconv.Itoa(p.Line), d.words), ""
 	if d.script != "" {
 		fix = "sed -i -E --follow-symlinks '" + d.script + "' " + p.name
 	}

@@ -131,11 +131,13 @@ func TestNoSecretIsKeptInAnotherEncoding(t *testing.T) {
 	}
 }
 
-func TestOptionThatAptTakesAndIgnores(t *testing.T) {
+func TestOptionsThatAreTakenAndIgnored(t *testing.T) {
 	for content, flawed := range map[string]bool{
 		"\ufeffAcquire::http::Proxy \"x\";": true, "Acquire::http::Proxy\u00a0\"x\";": true, "/* “a”\n– */ A \"–\"; // it’s\r\n": false,
 	} {
 		files := checkstest.Files(beside(map[string]string{zextrasList: jammyLine, "etc/apt/apt.conf.d/95proxy": content}))
 		assert.Equal(t, flawed, strings.Contains(checkstest.Render(faults(t, jammy, unasked(files))), "apt may ignore"), content)
 	}
+	files := checkstest.Files(beside(map[string]string{zextrasRepo: rhel9Repo, "etc/dnf/dnf.conf": "\ufeff[main]\nproxy\u00a0=x\n"}))
+	assert.Contains(t, checkstest.Render(faults(t, rhel9, unasked(files))), "a no-break space at line 2, column 6, so dnf may ignore")
 }

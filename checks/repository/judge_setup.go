@@ -41,7 +41,7 @@ func (v view) judgeSetup() []checks.Finding {
 			Fix(checks.RunHere("dnf repolist     # correct what it names")))
 	}
 	for _, f := range cluster.Those(s.Flawed, func(f source) bool { return !done[f.Path] }) {
-		out = append(out, syntax.Warn(v, f.Path, "it has %s, so apt may ignore what it says", f.Flaw.String()).
+		out = append(out, syntax.Warn(v, f.Path, "it has %s, so %s may ignore what it says", f.Flaw.String(), v.manager()).
 			Fix(checks.RunHere(v.refreshed(mended(f.Path, f.Flaw)))))
 	}
 	return out

@@ -129,7 +129,7 @@ func (v view) stops(r refusal) checks.Finding {
 	}
 	switch {
 	case r.Code == flawed:
-		what += ", which " + v.manager() + " does not read as it looks"
+		what += ", so " + v.manager() + " misreads it"
 	case r.Code == noMethod:
 		what += ", and apt therefore ends with an error"
 	case v.apt && r.Code != notRead:

@@ -133,6 +133,9 @@ func (s *sources) readDNF(host checks.Host) error {
 	if errors.Is(mainErr, fs.ErrNotExist) {
 		mainErr = nil
 	}
+	if flaw := setupFlaw(text.CutMark(content)); flaw != (text.Flaw{}) {
+		s.DNFSetup.Flawed = []source{{Path: dnfFile, Flaw: flaw}}
+	}
 	sections, _, _ := ini(content)
 	if i := slices.IndexFunc(sections, func(s section) bool { return s.id == "main" }); i >= 0 {
 		main := sections[i].options

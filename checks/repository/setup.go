@@ -162,7 +162,7 @@ func partsOf(host checks.Host, file, ext string) []string {
 
 var (
 	// free is where any character may be meant: in quotes and comments.
-	free    = regexp.MustCompile(`"[^"\n]*"|(#|//|Explanation:)[^\r\n]*|/\*(?s:.*?)\*/`)
+	free    = regexp.MustCompile(`"[^"\n]*"|(#|//|(?m:^;)|Explanation:)[^\r\n]*|/\*(?s:.*?)\*/`)
 	visible = regexp.MustCompile(`[^\n]`)
 )
 
