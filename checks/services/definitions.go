@@ -60,7 +60,7 @@ var words = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|#[^\n]*|//[^\n]*|(?s:/\*.*?\
 // parseDefinitions reads the blocks "service" and "services" of a file.
 func parseDefinitions(text string) []definition {
 	var out []definition
-	var within []string // the names of the blocks that are open; of a list "["
+	var within []string // the names of the blocks that are open; that of a list after "["
 	last, assigned := "", false
 	for _, w := range words.FindAllString(text, -1) {
 		switch {
@@ -68,10 +68,7 @@ func parseDefinitions(text string) []definition {
 		case w == "=":
 			assigned = true
 		case w == "{" || w == "[":
-			if w == "[" {
-				last = "["
-			}
-			if within = append(within, last); opens(within) {
+			if within = enter(within, last, w); w == "{" && opens(blocks(within)) {
 				out = append(out, definition{})
 			}
 			last, assigned = "", false
@@ -80,17 +77,37 @@ func parseDefinitions(text string) []definition {
 			last, assigned = "", false
 		case assigned:
 			if len(out) > 0 {
-				out[len(out)-1].set(inside(within), last, strings.Trim(w, `"`))
+				out[len(out)-1].set(inside(blocks(within)), last, strings.Trim(w, `"`))
 			}
 			last, assigned = "", false
 		default:
 			last = strings.Trim(w, `"`)
-			if len(out) > 0 && last == "sidecar_service" && inside(within) == "connect" {
+			if len(out) > 0 && last == "sidecar_service" && inside(blocks(within)) == "connect" {
 				out[len(out)-1].Sidecar = true
 			}
 		}
 	}
 	return slices.DeleteFunc(out, func(d definition) bool { return !checks.Plain(d.Name) })
+}
+
+// enter opens a block or a list. A block in a list has the name of the list: "checks = [{}]"
+// is "checks {}".
+func enter(within []string, name, bracket string) []string {
+	if bracket == "[" {
+		return append(within, "["+name)
+	}
+	if n := len(within); n > 0 && isList(within[n-1]) {
+		name = within[n-1][1:]
+	}
+	return append(within, name)
+}
+
+func isList(name string) bool { return strings.HasPrefix(name, "[") }
+
+// blocks are those that are open, without the lists, as deep as anything is read.
+func blocks(within []string) []string {
+	const deepest = 8
+	return slices.DeleteFunc(slices.Clone(within[:min(len(within), deepest)]), isList)
 }
 
 // opens says whether the innermost block is one service.
@@ -107,12 +124,13 @@ func inside(within []string) string {
 }
 
 func (d *definition) set(where, key, value string) {
+	check := where == "check" || where == "checks"
 	switch {
 	case where == "" && key == "name":
 		d.Name = value
-	case where == "check" && key == "http":
+	case check && key == "http":
 		d.HTTP = value
-	case where == "check" && key == "tcp":
+	case check && key == "tcp":
 		d.TCP = value
 	}
 }

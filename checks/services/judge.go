@@ -3,10 +3,12 @@ package services
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/platform"
 )
@@ -17,10 +19,10 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	for _, node := range slices.Sorted(maps.Keys(views)) {
 		v := views[node]
 		out = append(out, v.judgeUnits()...)
-		out = append(out, v.judgePlatform(), v.judgeBoot())
+		out = append(out, v.judgePlatform(), v.judgeBoot(needsInit(scope, node)))
 	}
 	for s := range healthLook.In(seen) {
-		out = append(out, views.judgeHealth(s))
+		out = append(out, views.judgeHealth(scope, s))
 	}
 	for s := range meshLook.In(seen) {
 		out = append(out, judgeRegistered(s)...)
@@ -99,27 +101,40 @@ func (all views) explain(f checks.Finding, name string) checks.Finding {
 	return f
 }
 
-func (all views) judgeHealth(s checks.Sight[endpoint, answer]) checks.Finding {
+// providers are the components behind the dependencies that a platform may be planned without.
+var providers = map[string]platform.Component{
+	"previewer_service": platform.Preview, "carbonio-preview": platform.Preview, "videoserver_service": platform.Video,
+	"carbonio-docs-connector": platform.Docs, "carbonio-docs-editor": platform.Docs,
+}
+
+// missing are the dependencies that are down, without the optional ones that the inventory
+// has no node for.
+func (a answer) missing(topology platform.Topology) (required, optional []string) {
+	for _, d := range a.Dependencies {
+		switch c, known := providers[d.Name]; {
+		case !d.Down:
+		case !d.Optional:
+			required = append(required, d.Name)
+		case !known || topology.Inventory == nil || len(topology.With(c)) > 0:
+			optional = append(optional, d.Name)
+		}
+	}
+	return required, optional
+}
+
+func (all views) judgeHealth(scope checks.Scope, s checks.Sight[endpoint, answer]) checks.Finding {
 	seen, got := s.Got()
 	name, node := s.Target.Name, s.Vantage
 	target, program := checks.ServiceOn(name, node), checks.MeshUnit(name)
 	unit := checks.UnitOf(program, node)
 	url := s.Target.Ask.URL
-	if s.Target.Ask.Details != "" {
+	if s.Target.Ask.Details != "" && !seen.NoDetails {
 		url = "http://" + s.Target.Address + s.Target.Ask.Details
 	}
 	itself := checks.RunHere("curl -si " + url + "\njournalctl -u " + program + " -n 50").Repeatable()
 	others := checks.RunHere("curl -si " + url + "\n" + list).Repeatable()
 	status := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", seen.Status, seen.Words))
-	var down, optional []string
-	for _, d := range seen.Dependencies {
-		switch {
-		case d.Down && d.Optional:
-			optional = append(optional, d.Name)
-		case d.Down:
-			down = append(down, d.Name)
-		}
-	}
+	down, optional := seen.missing(scope.Topology)
 	switch {
 	case !got || s.Unseen() != checks.Unseen{}:
 		return health.Unseen(s, target)
@@ -141,6 +156,10 @@ func (all views) judgeHealth(s checks.Sight[endpoint, answer]) checks.Finding {
 			f = all.explain(f, d)
 		}
 		return f
+	case seen.Status >= 500 && strings.HasSuffix(url, authReady):
+		return health.Fail(s, target, "the Auth module on %s is not ready, so logins fail: it has not started, or does not reach its database", node).
+			Saw("%s", status).Wanted("HTTP 200").Needing(unit, checks.DatabaseLeader()).
+			Fix(checks.RunHere("curl -si "+url+"\ngrep -E 'FATAL|PSQLException' "+mailboxLog+" | tail").Repeatable(), url)
 	case seen.Status == 429: // so preview says that it does without something
 		return health.Warn(s, target, "%s on %s works, but reports that something is missing", name, node).
 			Saw("%s", status).Wanted("HTTP 200").Fix(itself, url, name)
@@ -150,9 +169,11 @@ func (all views) judgeHealth(s checks.Sight[endpoint, answer]) checks.Finding {
 	case len(optional) > 0:
 		return health.Warn(s, target, "%s on %s works, but without %s", name, node, strings.Join(optional, " and ")).
 			Saw("%s: down", strings.Join(optional, ", ")).Wanted("all that it uses").Fix(others, url)
+	case path.Base(url) == "live":
+		return health.Pass(s, target, "%s on %s is alive; it was not asked whether it is ready", name, node)
 	}
 	f := health.Pass(s, target, "%s on %s is healthy", name, node)
-	if n := len(seen.Dependencies); n > 0 {
+	if n := len(cluster.Those(seen.Dependencies, func(d dependency) bool { return !d.Down })); n > 0 {
 		f = f.Saw("dependencies that are up: %d", n)
 	}
 	return f

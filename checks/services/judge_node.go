@@ -142,7 +142,7 @@ func judgeAlone(scope checks.Scope, all []packagesSight) []checks.Finding {
 		var on []string
 		for _, s := range all {
 			held, _ := s.Got()
-			if slices.ContainsFunc(held.Packages, func(p packages.Package) bool { return p.Name == one.pkg }) {
+			if slices.ContainsFunc(held.Packages, func(p packages.Package) bool { return anyEdition(p.Name) == one.pkg }) {
 				on = append(on, s.Vantage)
 			}
 		}

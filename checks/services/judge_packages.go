@@ -53,12 +53,19 @@ var moved = []platform.Component{platform.Database, platform.DBConnector, platfo
 func judgeComponents(scope checks.Scope, s packagesSight, held inventory) []checks.Finding {
 	node := scope.Node(s.Vantage)
 	has := func(name string) bool {
-		return slices.ContainsFunc(held.Packages, func(p packages.Package) bool { return p.Name == name })
+		return slices.ContainsFunc(held.Packages, func(p packages.Package) bool { return anyEdition(p.Name) == anyEdition(name) })
 	}
 	var out []checks.Finding
 	for _, c := range platform.Components {
-		if len(c.Packages) == 0 || slices.Contains(moved, c.Component) {
+		if len(c.Packages) == 0 || c.Component == platform.Replica || slices.Contains(moved, c.Component) {
 			continue
+		}
+		groups := "[" + string(c.Component) + "]"
+		if c.Component == platform.Directory { // a replica has the same package as a master
+			groups += " or [" + string(platform.Replica) + "]"
+			if node.Has(platform.Replica) {
+				c.Component, c.Name = platform.Replica, platform.Replica.Title()
+			}
 		}
 		target := checks.ServiceOn(c.Name, node.Name)
 		switch there := slices.ContainsFunc(c.Packages, has); {
@@ -66,11 +73,16 @@ func judgeComponents(scope checks.Scope, s packagesSight, held inventory) []chec
 			out = append(out, installation.Fail(s, target, "%s is in [%s] of the inventory, but %s is not installed there", node.Name, c.Component, c.Packages[0]).
 				Saw("not installed").Wanted("%s", c.Packages[0]).Fix(checks.Advise("# run the playbook carbonio_install again, or take "+node.Name+" out of ["+string(c.Component)+"]"), node.Name))
 		case !node.Has(c.Component) && there:
-			out = append(out, installation.Warn(s, target, "%s is installed on %s, which is not in [%s] of the inventory", c.Packages[0], node.Name, c.Component).
-				Saw("%s", c.Packages[0]).Wanted("in the inventory, or not installed").Fix(checks.Advise("# add "+node.Name+" to ["+string(c.Component)+"] of the inventory"), node.Name))
+			out = append(out, installation.Warn(s, target, "%s is installed on %s, which is not in %s of the inventory", c.Packages[0], node.Name, groups).
+				Saw("%s", c.Packages[0]).Wanted("in the inventory, or not installed").Fix(checks.Advise("# add "+node.Name+" to "+groups+" of the inventory"), node.Name))
 		}
 	}
 	return out
+}
+
+// anyEdition is the name of a package without that of its edition.
+func anyEdition(name string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(name, "-ce"), "-advanced")
 }
 
 // judgeVersions compares each package between the nodes that have it, and the same system:

@@ -19,10 +19,12 @@ const agentUnit = "service-discover"
 
 // What is said of a service that does not run, where it matters for how to start it.
 const (
-	masked   = "is masked"
-	failing  = "keeps failing"
-	stopped  = "is stopped"
-	disabled = "does not run, and is not started at boot either"
+	masked    = "is masked"
+	failing   = "keeps failing"
+	stopped   = "is stopped"
+	disabled  = "does not run, and is not started at boot either"
+	tokenless = "was not started: it has no token for the mesh"
+	waiting   = "is waiting to start"
 )
 
 const (
@@ -75,6 +77,9 @@ func newView(scope checks.Scope, s checks.Sight[checks.Nothing, running], contro
 	v := &view{Vantage: scope.Vantage(s.Vantage), units: s, control: control}
 	seen, _ := s.Got()
 	for _, u := range seen.Units {
+		if u.Name == initUnit {
+			continue // its state is that of the last boot, not of the services
+		}
 		if legacy(v.OS) && (partOf(u.Name).mail() || slices.Contains(mailTargets, u.Name)) {
 			continue // zmcontrol starts it, and a target that is there is for services.platform
 		}
@@ -86,10 +91,13 @@ func newView(scope checks.Scope, s checks.Sight[checks.Nothing, running], contro
 	listed, _ := control.Got()
 	for _, c := range listed {
 		s := v.controlled(c)
+		if s.state == down && seen.booting() {
+			s.state, s.how = starting, waiting
+		}
 		switch at := slices.IndexFunc(v.services, func(o service) bool { return o.unit == s.unit }); {
 		case at < 0:
 			v.services = append(v.services, s)
-		case s.state == down:
+		case s.state == down && s.unit != agentUnit: // of the agent systemd knows more
 			v.services[at] = s
 		}
 	}
@@ -137,8 +145,12 @@ func (r running) judge(u systemd.History) (state, string) {
 		return down, masked
 	case inCircle(u):
 		return down, failing
-	case u.Active == "failed", u.Sub == "auto-restart":
+	case u.Active == "failed" && !u.Queued, strings.HasPrefix(u.Sub, "auto-restart"):
 		return down, "has failed"
+	case u.Type == "oneshot" && u.Triggered && u.Active != "active": // "activating" as long as it works
+		return idle, ""
+	case waits(u):
+		return starting, waiting
 	case u.Active == "activating":
 		return starting, "is still starting"
 	case u.Active == "deactivating":
@@ -147,6 +159,8 @@ func (r running) judge(u systemd.History) (state, string) {
 		return runs, ""
 	case p.idle, u.Type == "oneshot", u.Triggered: // not all the time, or not on every node
 		return idle, ""
+	case u.Skipped && strings.HasSuffix(p.unit, "-sidecar"):
+		return down, tokenless
 	case r.starts(u.Name):
 		return down, stopped
 	case r.needs(p):
@@ -162,10 +176,17 @@ func (r running) needs(p part) bool {
 		slices.ContainsFunc(r.Meshed, func(m string) bool { return p.unit == m || p.unit == m+"-sidecar" })
 }
 
-// inCircle says whether systemd starts a unit again and again: it waits to do so, or did so
-// just now.
+// waits says whether a unit was started, and waits for others.
+func waits(u systemd.History) bool {
+	return u.Queued && (u.Active == "inactive" || u.Active == "failed")
+}
+
+// inCircle says whether systemd starts a unit again and again, at whichever point of the circle
+// it is. A start by hand resets the count.
 func inCircle(u systemd.History) bool {
-	return u.Restarts >= circles && (u.Sub == "auto-restart" || u.Active == "active" && u.For > 0 && u.For < circling)
+	return u.Restarts >= circles && (u.Active == "activating" ||
+		u.Active == "deactivating" && u.Result != "success" ||
+		u.Active == "active" && u.For > 0 && u.For < circling)
 }
 
 // restarts is one amount: whether a last time is known depends on the moment of the look.
@@ -181,7 +202,7 @@ func restarts(u systemd.History) checks.Text {
 func (r running) stoppedTarget(u systemd.History) string {
 	name := ""
 	for _, t := range r.Units {
-		if strings.HasSuffix(t.Name, ".target") && t.Active == "inactive" && slices.Contains(u.By, t.Name) && r.starts(t.Name) {
+		if strings.HasSuffix(t.Name, ".target") && t.Active == "inactive" && !t.Queued && slices.Contains(u.By, t.Name) && r.starts(t.Name) {
 			name = t.Name
 		}
 	}
@@ -235,11 +256,23 @@ func (v *view) judgeUnits() []checks.Finding {
 	}
 	for _, s := range v.services {
 		if s.state == starting {
-			out = append(out, units.Unknown(v.proof().Part(), checks.ServiceOn(s.unit, v.Node), "%s on %s %s: look again in a few minutes", s.unit, v.Node, s.how))
+			out = append(out, units.Unknown(v.proof().Part(), checks.ServiceOn(s.unit, v.Node), "%s on %s %s: look again in a few minutes", s.unit, v.Node, s.how).
+				Needing(v.awaited(s)...))
 		}
 	}
 	if len(out) == 0 || !v.proof().Whole() {
 		out = append(out, units.Pass(v.proof(), v.Node, "everything of Carbonio that %s needs is running: %d units", v.Node, len(alive)))
+	}
+	return out
+}
+
+// awaited are the services that keep failing, and that a waiting one may wait for.
+func (v *view) awaited(s service) []checks.Need {
+	var out []checks.Need
+	for _, o := range v.services {
+		if s.how == waiting && o.how == failing && (path.Ext(s.unit) == ".target" || s.follows(o.unit)) {
+			out = append(out, checks.UnitOf(o.unit, v.Node))
+		}
 	}
 	return out
 }
@@ -301,6 +334,8 @@ func (v *view) start(s service) checks.Remedy {
 		return checks.RunHere("su - zextras -c 'zmcontrol start'     # starts what is stopped\ntail -n 50 /var/log/carbonio.log")
 	case s.how == masked:
 		return checks.RunHere("systemctl unmask " + s.unit + " && systemctl start " + s.unit)
+	case s.how == tokenless:
+		return checks.RunHere(setup + "\nsystemctl start " + s.unit)
 	case s.how == disabled:
 		return checks.RunHere("systemctl enable --now " + s.enable)
 	case s.how == stopped:
@@ -363,9 +398,9 @@ func listed(all []systemd.History) string {
 	return strings.Join(out, " ")
 }
 
-// judgeBoot finds what runs now and would not after a reboot. What zmcontrol starts is
-// not systemd's to tell.
-func (v *view) judgeBoot() checks.Finding {
+// judgeBoot finds what runs now and would not after a reboot. What zmcontrol starts
+// depends on the init script.
+func (v *view) judgeBoot(byScript bool) checks.Finding {
 	seen, got := v.units.Got()
 	if !got {
 		return boot.Unseen(v.units, v.Node)
@@ -373,23 +408,33 @@ func (v *view) judgeBoot() checks.Finding {
 	var lost, enable []string
 	count := 0
 	for _, u := range seen.Units {
-		if u.Active != "active" || u.Type == "oneshot" || legacy(v.OS) && partOf(u.Name).mail() {
+		if u.Active != "active" || u.Type == "oneshot" || u.Name == initUnit || legacy(v.OS) && partOf(u.Name).mail() {
 			continue
 		}
 		if count++; !seen.starts(u.Name) {
 			lost, enable = append(lost, u.Name), append(enable, seen.root(u.Name))
 		}
 	}
+	var saw, fix []string
+	what := slices.Clone(lost)
+	if faults, commands := seen.initFaults(); byScript && len(faults) > 0 {
+		saw, fix, what = faults, commands, append(what, "the mail services")
+	}
+	if len(lost) > 0 {
+		slices.Sort(enable)
+		saw = append(saw, strings.Join(lost, ", ")+": wanted by no target that is started at boot")
+		fix = append(fix, "systemctl enable "+strings.Join(slices.Compact(enable), " "))
+	}
 	switch {
+	case len(what) > 0:
+		return boot.Fail(v.units, v.Node, "would not run after a reboot of %s: %s", v.Node, strings.Join(what, ", ")).
+			Saw("%s", strings.Join(saw, "\n")).Wanted("started at boot").Fix(checks.RunOn(v.Node, strings.Join(fix, "\n")), lost...)
 	case count == 0:
 		return boot.Skip(v.units, v.Node, "systemd runs nothing of Carbonio on %s", v.Node)
-	case len(lost) == 0:
-		return boot.Pass(v.units, v.Node, "everything of Carbonio that runs on %s is started at boot: %d units", v.Node, count)
+	case byScript && seen.Init == "":
+		return boot.Pass(v.units, v.Node, "the units of Carbonio that run on %s are started at boot; the init script was not looked at", v.Node)
 	}
-	slices.Sort(enable)
-	return boot.Fail(v.units, v.Node, "would not run after a reboot of %s: %s", v.Node, strings.Join(lost, ", ")).
-		Saw("%s: wanted by no target that is started at boot", strings.Join(lost, ", ")).Wanted("started at boot").
-		Fix(checks.RunOn(v.Node, "systemctl enable "+strings.Join(slices.Compact(enable), " ")), lost...)
+	return boot.Pass(v.units, v.Node, "everything of Carbonio that runs on %s is started at boot: %d units", v.Node, count)
 }
 
 // root is what to enable for a unit that is not started at boot: what wants it, and is not

@@ -21,6 +21,8 @@ type running struct {
 	// Meshed are the services that the node's packages register in the mesh: their units
 	// are needed.
 	Meshed []string `json:"meshed,omitempty"`
+	// Init is the state of the init script; empty where there is no zmcontrol, and before 0.3.0.
+	Init initState `json:"init,omitempty"`
 }
 
 // unitDirs hold units, those of packages last.
@@ -44,6 +46,13 @@ func observeUnits(ctx context.Context, host checks.Host, _ checks.Target[checks.
 			}
 		}
 	}
+	script, err := observeInit(host)
+	if err != nil {
+		return running{}, err
+	}
+	if script == initLinked || script == initUnlinked {
+		names = append(names, initUnit)
+	}
 	slices.Sort(names)
 	if names = slices.Compact(names); len(names) == 0 {
 		return running{}, errors.New("there is no unit of Carbonio below /usr/lib/systemd/system")
@@ -53,7 +62,7 @@ func observeUnits(ctx context.Context, host checks.Host, _ checks.Target[checks.
 		return running{Units: all}, err
 	}
 	defined, err := readDefinitions(host)
-	out := running{Units: all}
+	out := running{Units: all, Init: script}
 	for _, d := range defined {
 		out.Meshed = append(out.Meshed, d.Name)
 	}
@@ -76,7 +85,7 @@ type controlled struct {
 
 // controlTargets is this node where zmcontrol starts its services.
 func controlTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.Nothing], error) {
-	there, err := host.Exists("/opt/zextras/bin/zmcontrol")
+	there, err := host.Exists(zmcontrol)
 	if !there || !legacy(scope.Self().OS) || err != nil {
 		return nil, err
 	}
@@ -105,7 +114,8 @@ func lastLine(text string) string {
 	return checks.Shortened(text[strings.LastIndexByte(text, '\n')+1:])
 }
 
-var statusLine = regexp.MustCompile(`^\t(\S.*?) +(Running|Stopped)\s*$`)
+// configd, which succeeds zmcontrol, adds "(pid 3265, since …)".
+var statusLine = regexp.MustCompile(`^\t(\S.*?) +(Running|Stopped)(?: +\(.*\))?\s*$`)
 
 // parseControl reads the lines "NAME Running" of zmcontrol status. Below one that is
 // stopped its own tool says more, further to the right.

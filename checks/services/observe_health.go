@@ -20,17 +20,26 @@ const maxAnswer = 64 << 10
 // An endpoint is where a service reports its health.
 type endpoint struct {
 	URL string `json:"url"` // what the mesh asks
-	// Details is a path of the same server that names the dependencies.
+	// Details is a path of the same server that tests the dependencies.
 	Details string `json:"details,omitempty"`
 }
 
-// details are the paths at which services name their dependencies.
+// details are the paths at which services test their dependencies and name them.
 var details = map[string]string{
 	"carbonio-mailbox":          "/service/health",
 	"carbonio-files":            "/health/",
+	"carbonio-tasks":            "/rest/health/",
 	"carbonio-preview":          "/health/",
 	"carbonio-ws-collaboration": "/health",
 }
+
+// The mesh asks the Auth module at a path that passes as soon as its port is open; the other
+// one queries its database (carbonio-dockerization-tools, _helpers.tpl). Which of the closed
+// packages' services has this check is not public, so it is known by the path.
+const (
+	authLive  = "/zx/auth/health/live"
+	authReady = "/zx/auth/health/ready"
+)
 
 // healthTargets are the services that the mesh asks over HTTP. Those over HTTPS are of the
 // mailbox as well, which is asked already.
@@ -45,8 +54,12 @@ func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[endpoi
 		if err != nil || u.Scheme != "http" || u.Port() == "" {
 			continue
 		}
+		at := endpoint{d.HTTP, details[d.Name]}
+		if strings.TrimSuffix(u.Path, "/") == authLive {
+			at.Details = authReady
+		}
 		out = append(out, checks.Target[endpoint]{
-			Name: d.Name, Node: scope.Self().Node, Address: u.Host, Ask: endpoint{d.HTTP, details[d.Name]},
+			Name: d.Name, Node: scope.Self().Node, Address: u.Host, Ask: at,
 		})
 	}
 	return out, nil
@@ -59,6 +72,8 @@ type answer struct {
 	// Dependencies are those that it names.
 	Dependencies []dependency `json:"dependencies,omitempty"`
 	Words        string       `json:"said,omitempty"` // of an answer that names none
+	// NoDetails: this release has no such path, and was asked what the mesh asks.
+	NoDetails bool `json:"no_details,omitempty"`
 }
 
 // A dependency is what a service cannot do without, or can.
@@ -80,7 +95,9 @@ func observeHealth(ctx context.Context, host checks.Host, t checks.Target[endpoi
 			return got, err
 		}
 	}
-	return ask(ctx, client, t.Ask.URL)
+	got, err := ask(ctx, client, t.Ask.URL)
+	got.NoDetails = t.Ask.Details != ""
+	return got, err
 }
 
 func ask(ctx context.Context, client *peer.Client, url string) (answer, error) {
@@ -108,9 +125,12 @@ func spoken(ctx context.Context, err error) (peer.Contact, error) {
 // mostDependencies bounds how many a service may name.
 const mostDependencies = 50
 
-// parseHealth reads both forms that Carbonio's services have: files, preview and mailbox
-// name the type of a dependency, and whether it is ready; Chats whether it is healthy, and
-// in "status" whether one that is not is required ("error") or not ("warn").
+// chatsRequires are the dependencies that Chats cannot do without (DependencyType.java).
+var chatsRequires = []string{"database", "authentication_service", "profiling_service", "xmpp_server"}
+
+// parseHealth reads both forms that Carbonio's services have: most name the type of a
+// dependency, and whether it is ready; Chats only whether it is healthy, and has the status
+// "error" if any that it requires is not.
 func parseHealth(got peer.Answer) []dependency {
 	var report struct {
 		Status       string `json:"status"`
@@ -130,8 +150,13 @@ func parseHealth(got peer.Answer) []dependency {
 		if d.Name == "" || well == nil {
 			continue
 		}
-		optional := strings.EqualFold(d.Type, "OPTIONAL") || d.Type == "" && !strings.EqualFold(report.Status, "error")
+		optional := strings.EqualFold(d.Type, "OPTIONAL") || d.Type == "" && !slices.Contains(chatsRequires, d.Name)
 		out = append(out, dependency{checks.Shortened(d.Name), optional, !*well})
+	}
+	if strings.EqualFold(report.Status, "error") && !slices.ContainsFunc(out, func(d dependency) bool { return d.Down && !d.Optional }) {
+		for i := range out { // this release requires more than the one that we know
+			out[i].Optional = false
+		}
 	}
 	slices.SortStableFunc(out, func(a, b dependency) int { return strings.Compare(a.Name, b.Name) })
 	return out

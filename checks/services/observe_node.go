@@ -199,15 +199,15 @@ func search(text string, in log, since time.Time) []hit {
 	if in.File == mailboxLog {
 		text = recent(text, since)
 	}
-	out := []hit{}
+	out, lines := []hit{}, strings.SplitAfter(text, "\n")
 	for _, s := range signatures {
 		if s.log != in {
 			continue
 		}
 		h := hit{Pattern: s.pattern}
-		for line := range strings.Lines(text) {
+		for i, line := range lines {
 			if strings.Contains(line, s.pattern) {
-				h.Count, h.Last = h.Count+1, line
+				h.Count, h.Last, lines[i] = h.Count+1, line, ""
 			}
 		}
 		if h.Count > 0 {

@@ -26,50 +26,34 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/platform"
 )
 
-// Definitions as the packages write them: in several styles, with values of the same name
-// further inside.
-const (
-	filesHCL = `services {
-  check {
-    http = "http://127.78.0.2:10000/health/ready/", // asked every 5 seconds
-    method = "GET",
-  }
-  meta = { name = "not this one" }
-  connect {
-    sidecar_service {
-      proxy {
-        upstreams = [
-          { destination_name = "carbonio-files-db" /* } */ local_bind_port = 20000 },
-        ]
-      }
-    }
-  }
-
-  name = "carbonio-files"
-  port = 10000
-}`
-	exporterHCL = `service = {
-  "name" = "carbonio-prometheus-node-exporter"
-  "tags" = ["prometheus-exporter"]
-  "port" = 9100
-}
-`
-	memcachedHCL = "services {\n check { tcp = \"127.0.0.1:11211\" }\n connect { sidecar_service { } }\n name = \"carbonio-memcached\" # }\n}\n"
+var (
+	filesHCL     = carbonio.Says("hcl/carbonio-files")
+	memcachedHCL = carbonio.Says("hcl/carbonio-memcached")
 )
+
+// otherHCL has what else the syntax allows: comments, quoted keys, and a name further inside.
+const otherHCL = `service = {
+  "name" = "a" # }
+  "tags" = ["x"] /* } */
+  meta = { name = "not this one" } // {
+}
+services = [{ name = "b", checks = [{ name = "nor this", tcp = "b:1" }] }, { name = "c" }]
+`
 
 func TestParseDefinitions(t *testing.T) {
 	require.Equal(t, []definition{{Name: "carbonio-files", Sidecar: true, HTTP: "http://127.78.0.2:10000/health/ready/"}}, parseDefinitions(filesHCL))
-	require.Equal(t, []definition{{Name: "carbonio-prometheus-node-exporter"}}, parseDefinitions(exporterHCL))
+	require.Equal(t, []definition{{Name: "a"}, {Name: "b", TCP: "b:1"}, {Name: "c"}}, parseDefinitions(otherHCL))
 	require.Equal(t, []definition{{Name: "carbonio-memcached", Sidecar: true, TCP: "127.0.0.1:11211"}}, parseDefinitions(memcachedHCL))
 	require.Empty(t, parseDefinitions("datacenter = \"dc1\"\nacl { name = \"x\" }"))
 	require.Empty(t, parseDefinitions("service { name = \"x; reboot\" }"))
 }
 
 func FuzzParseDefinitions(f *testing.F) {
-	for _, text := range []string{filesHCL, exporterHCL, memcachedHCL, "}]= service {{ name = = \"", "service { name = \"a\" service { name = b"} {
+	for _, text := range []string{filesHCL, otherHCL, memcachedHCL, "}]= service {{ name = = \"", "service { name = \"a\" service { name = b"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -79,36 +63,23 @@ func FuzzParseDefinitions(f *testing.F) {
 	})
 }
 
-// The output of zmcontrol, as control.pl prints it.
-const zmcontrolStatus = "Host mbox1.example.com\n" +
-	"\tconfig service          Running\n" +
-	"\tmailbox                 Running\n" +
-	"\t --Carbonio Advanced installed.\n" +
-	"\t --Core is running\n" +
-	"\t --HA is NOT running\n" +
-	"\tservice webapp          Stopped\n" +
-	"\t\tzmmailboxd is not running.\n" +
-	"\t\tmore\n" +
-	"\tstats                   Running\n"
-
 func TestObserveControl(t *testing.T) {
 	look := func(text string, err error) ([]controlled, error) {
 		host := checks.Host{Zextras: func(context.Context, string, ...string) (string, error) { return text, err }}
 		return observeControl(t.Context(), host, checks.Target[checks.Nothing]{})
 	}
 	exit := &checks.ExitError{Name: "zmcontrol", Code: 1}
-	got, err := look(zmcontrolStatus, exit)
+	got, err := look(carbonio.Says("zmcontrol/stopped"), exit)
 	require.NoError(t, err, "it exits with 1 when a service is stopped")
+	require.Len(t, got, 9)
+	require.Equal(t, controlled{Name: "mta", Words: "zmsaslauthdctl is not running"}, got[4])
 	require.Equal(t, []controlled{
-		{Name: "config service", Runs: true},
-		{Name: "mailbox", Runs: true},
-		{Name: "service webapp", Words: "zmmailboxd is not running."},
-		{Name: "stats", Runs: true},
-	}, got)
+		{Name: "mailbox", Runs: true}, {Name: "service webapp", Runs: true}, {Name: "stats", Runs: true}, {Name: "config service", Runs: true},
+	}, parseControl(carbonio.Says("zmcontrol/mailstore")), "modules are no services")
 	for text, want := range map[string]string{
-		"Cannot determine services - exiting\n": "Cannot determine services",
-		"Host x\nTimeout after 180 seconds\n":   "gave up: Timeout after 180 seconds",
-		"":                                      "lists no service",
+		carbonio.Says("zmcontrol/no-services"): "Cannot determine services",
+		carbonio.Says("zmcontrol/timeout"):     "gave up: Timeout after 180 seconds",
+		"":                                     "lists no service",
 	} {
 		_, err := look(text, exit)
 		require.ErrorContains(t, err, want)
@@ -120,7 +91,7 @@ func TestObserveControl(t *testing.T) {
 }
 
 func FuzzParseControl(f *testing.F) {
-	f.Add(zmcontrolStatus)
+	f.Add(carbonio.Says("zmcontrol/stopped"))
 	f.Add("\t\tx\n\ta Stopped\n\t\t\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, c := range parseControl(text) {
@@ -162,7 +133,7 @@ func TestObserveUnits(t *testing.T) {
 	}
 	got, err := observeUnits(t.Context(), host, checks.Target[checks.Nothing]{})
 	require.NoError(t, err)
-	require.Equal(t, running{[]systemd.History{{Unit: systemd.Unit{Name: "carbonio-files.service", Load: "loaded", Active: "active"}, By: []string{}}}, []string{"carbonio-files"}}, got)
+	require.Equal(t, running{Units: []systemd.History{{Unit: systemd.Unit{Name: "carbonio-files.service", Load: "loaded", Active: "active"}, By: []string{}}}, Meshed: []string{"carbonio-files"}}, got)
 	_, err = observeUnits(t.Context(), checks.Host{Files: checkstest.Files(nil)}, checks.Target[checks.Nothing]{})
 	require.ErrorContains(t, err, "there is no unit of Carbonio")
 }
@@ -172,39 +143,6 @@ func to(address string) checks.Host {
 	return checks.Host{Network: checkstest.Network{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, address)
 	}}}
-}
-
-func TestObserveHealth(t *testing.T) {
-	mux := http.NewServeMux()
-	say := func(path string, status int, body string) {
-		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) {
-			w.WriteHeader(status)
-			_, _ = io.WriteString(w, body)
-		})
-	}
-	say("/health/", 500, `{"ready": false, "dependencies": [
-		{"name": "carbonio-storages", "type": "REQUIRED", "ready": false, "live": false},
-		{"name": "carbonio-preview", "type": "OPTIONAL", "ready": true, "live": true}]}`)
-	say("/warn", 200, `{"isLive": true, "status": "warn", "dependencies": [{"name": "database", "isHealthy": true}, {"name": "videoserver_service", "isHealthy": false}]}`)
-	say("/error", 200, `{"isLive": true, "status": "error", "dependencies": [{"name": "database", "isHealthy": false}]}`)
-	say("/ready", 204, "")
-	say("/page", 404, "<html>not here</html>")
-	server := httptest.NewServer(mux)
-	defer server.Close()
-	open := peer.Contact{State: peer.Open}
-	for details, want := range map[string]answer{
-		"/health/": {open, 500, []dependency{{Name: "carbonio-preview", Optional: true}, {Name: "carbonio-storages", Down: true}}, ""},
-		"/warn":    {open, 200, []dependency{{Name: "database", Optional: true}, {Name: "videoserver_service", Optional: true, Down: true}}, ""},
-		"/error":   {open, 200, []dependency{{Name: "database", Down: true}}, ""},
-		"/page":    {open, 204, nil, ""}, // an older release has no details
-		"":         {open, 204, nil, ""},
-	} {
-		got, err := observeHealth(t.Context(), to(server.Listener.Addr().String()), checks.Target[endpoint]{
-			Address: "127.78.0.2:10000", Ask: endpoint{"http://127.78.0.2:10000/ready", details},
-		})
-		require.NoError(t, err)
-		require.Equal(t, want, got, details)
-	}
 }
 
 func TestObserveHealthOfTheMute(t *testing.T) {
@@ -229,7 +167,7 @@ func TestObserveHealthOfTheMute(t *testing.T) {
 func TestHealthTargets(t *testing.T) {
 	host := checks.Host{Files: checkstest.Files(map[string]string{
 		"etc/zextras/service-discover/a.hcl": filesHCL, "etc/zextras/service-discover/b.hcl": memcachedHCL,
-		"etc/zextras/service-discover/c.hcl": `services { name = "carbonio-mailbox-admin" check { http = "https://localhost:7071/service/health/ready" } }`,
+		"etc/zextras/service-discover/c.hcl": carbonio.Says("hcl/carbonio-mailbox-admin"),
 	})}
 	got, err := healthTargets(checkstest.Scope(checkstest.Node("a", "")), host)
 	require.NoError(t, err)
@@ -376,8 +314,8 @@ func TestPortTargetsOfChats(t *testing.T) {
 
 func TestMeshedTargets(t *testing.T) {
 	host := checks.Host{Files: checkstest.Files(map[string]string{
-		"etc/zextras/service-discover/a.hcl": `services { name = "carbonio-message-broker" check { tcp = "127.78.0.18:10000" } }`,
-		"etc/zextras/service-discover/b.hcl": `services { name = "carbonio-message-dispatcher-xmpp" check { tcp = "nowhere" } }`,
+		"etc/zextras/service-discover/a.hcl": carbonio.Says("hcl/carbonio-message-broker"),
+		"etc/zextras/service-discover/b.hcl": carbonio.Says("hcl/carbonio-message-dispatcher-xmpp", "127.78.0.11:10000", "nowhere"),
 		"etc/zextras/service-discover/c.hcl": memcachedHCL,
 	})}
 	got, err := meshedTargets(checkstest.Scope(checkstest.Node("svc1", "")), host)
@@ -451,7 +389,7 @@ func TestObserveDescriptors(t *testing.T) {
 func TestObserveLog(t *testing.T) {
 	now := time.Now()
 	refused := func(ago time.Duration) string {
-		return now.Add(-ago).Format(stamp) + ",123 ERROR [qtp] [] extensions - Connection to 127.78.0.25:20000 refused.\n"
+		return carbonio.Says("mailbox/no-database", "2026-01-02 10:00:00", now.Add(-ago).Format(stamp))
 	}
 	dir := t.TempDir()
 	write := func(name, text string) {
@@ -460,10 +398,10 @@ func TestObserveLog(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	write(mailboxLog, refused(0)+strings.Repeat("x\n", tail)+refused(3*time.Hour)+refused(2*time.Minute)+"  at java.net\n"+refused(time.Minute))
-	write(setupLog+"/2026-01-01T10:00:00.log", "Cannot access to bootstrap token\n")
-	write(setupLog+"/2026-01-02T10:00:00.log", "carbonio-files: Setup script failed, keeping it\n")
+	write(setupLog+"/2026-01-01T10:00:00.log", carbonio.Says("pending-setups/wrong-password"))
+	write(setupLog+"/2026-01-02T10:00:00.log", carbonio.Says("pending-setups/failed"))
 	host := checks.Host{Files: os.DirFS(dir), Machine: checkstest.Machine{}, Run: checkstest.Commands(map[string]string{
-		"journalctl -u service-discover --since -1h -n 5000 -o short-iso -q --no-pager": "2026-01-02T10:00:00+0000 svc1 consul[1]: refusing to rejoin cluster because server has been offline for more than the configured server_rejoin_age_max\n",
+		"journalctl -u service-discover --since -1h -n 5000 -o short-iso -q --no-pager": carbonio.Says("service-discoverd/away-too-long"),
 	})}
 	look := func(l log) string {
 		got, err := observeLog(t.Context(), host, checks.Target[log]{Ask: l})

@@ -8,7 +8,7 @@ import (
 // A part is a service of Carbonio's mail, which a target of systemd starts, or zmcontrol.
 type part struct {
 	unit    string
-	control string // what zmcontrol calls it, each name between commas
+	control string // what zmcontrol and configd call it, each name between commas
 	stops   string // what stops with it
 	needs   string // the unit without which it does not run
 	// minor: its loss stops nothing that users see.
@@ -21,7 +21,7 @@ type part struct {
 // parts are those of the four targets (targets.rst of the manual; control.pl of
 // carbonio-core-utils; the units of carbonio-thirds).
 var parts = []part{
-	{unit: "carbonio-openldap", control: "directory-server", stops: "the directory on this node: logins, and whatever is started"},
+	{unit: "carbonio-openldap", control: "directory-server,directory server", stops: "the directory on this node: logins, and whatever is started"},
 	{unit: "carbonio-configd", control: "config service,zmconfigd", stops: "services that are started wait for it"},
 	{unit: "carbonio-appserver-db", stops: "the mailboxes of this node", needs: "carbonio-configd"},
 	{unit: "carbonio-appserver", control: "mailbox,service webapp", stops: "the mailboxes of this node", needs: "carbonio-appserver-db"},
@@ -36,7 +36,7 @@ var parts = []part{
 	{unit: "carbonio-stats", control: "stats", minor: true, idle: true}, // a single server may do without
 	{unit: "carbonio-milter", idle: true},
 	{unit: "carbonio-policyd", control: "cbpolicyd", idle: true},
-	{unit: "service-discover", control: "service-discover", stops: "the services of this node find no others, and are not found"},
+	{unit: "service-discover", control: "service-discover,service discover", stops: "the services of this node find no others, and are not found"},
 }
 
 // partOf is the part that a unit is, or one that is not of the mail.
@@ -68,3 +68,8 @@ func (p part) mail() bool {
 
 // noticed says whether users notice at once that it is gone.
 func (p part) noticed() bool { return p.mail() && !p.minor && !p.idle }
+
+// follows says whether it needs a unit, itself or through others.
+func (p part) follows(unit string) bool {
+	return p.needs != "" && (p.needs == unit || partOf(p.needs).follows(unit))
+}

@@ -59,9 +59,9 @@ var boot = &checks.Check{
 	ID:      "services.boot",
 	Title:   "Everything that runs would start again after a reboot",
 	Why:     "A service that somebody started by hand is missing after the next reboot, which may be a power failure at night.",
-	Manual:  "systemctl list-dependencies --plain default.target | grep carbonio",
+	Manual:  "systemctl list-dependencies --plain default.target | grep carbonio\nls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
 	Remedy:  checks.RunHere("systemctl enable carbonio.target"),
-	Sources: []platform.Source{platform.Targets, platform.Changelog.On("CO-3709, CO-3531")},
+	Sources: []platform.Source{platform.Targets, platform.Changelog.On("CO-3709, CO-3531"), platform.CarbonioCore.On("PKGBUILD")},
 	Phases:  installed, Looks: []checks.AnyLook{unitLook},
 }
 
@@ -69,7 +69,7 @@ var health = &checks.Check{
 	ID:      "services.health",
 	Title:   "The services report themselves healthy, with all that they depend on",
 	Why:     "The mesh sends no requests to a service that reports itself unhealthy, and says only that it is. The service itself names the dependency that is missing.",
-	Manual:  "curl -si http://127.0.0.1:8080/service/health     # mailbox\ncurl -si http://127.78.0.2:10000/health/           # files",
+	Manual:  "curl -si http://127.0.0.1:8080/service/health     # mailbox\ncurl -si http://127.78.0.2:10000/health/           # files\ncurl -si http://127.0.0.1:8742/zx/auth/health/ready     # logins",
 	Remedy:  checks.RunHere(list).Repeatable(),
 	Sources: []platform.Source{platform.Mailbox.On("health"), platform.FilesSource.On("health"), platform.ChatsSource.On("health")},
 	Phases:  installed, Looks: []checks.AnyLook{healthLook},

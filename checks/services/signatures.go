@@ -40,7 +40,8 @@ var (
 	compareKafkaData = checks.RunHere("grep -r --include=meta.properties cluster.id /var/lib/queue     # compare with the other brokers; if all fail so, ZooKeeper has lost its data").Repeatable()
 )
 
-// signatures are those of the manual's troubleshooting pages and of the sources.
+// signatures are those of the manual's troubleshooting pages and of the sources. A line
+// counts for the first that it contains.
 var signatures = []signature{
 	{
 		log{Unit: agentLog},
@@ -64,13 +65,43 @@ var signatures = []signature{
 	},
 	{
 		log{Unit: agentLog},
-		"server not found on LDAP", "the mesh agent does not start: the directory does not list this node as a mesh server",
-		checks.RunHere("su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service").Repeatable(), platform.ServiceDiscover,
+		"unable to query ldap: LDAP Result Code 49", "the mesh agent does not start: the directory refuses this node's password",
+		checks.RunHere("su - zextras -c 'zmlocalconfig -s zimbra_ldap_password' | sha256sum     # must be the same as on the directory master").Repeatable(), platform.ServiceDiscover,
 	},
 	{
 		log{Unit: agentLog},
-		"should resolve with LAN address", "the mesh agent does not start: the node's own name resolves to a loopback address",
-		checks.RunHere("getent ahosts $(hostname -f)     # correct /etc/hosts").Repeatable(), platform.ServiceDiscover,
+		"unable to query ldap", "the mesh agent does not start: it cannot search the directory",
+		checks.RunHere("su - zextras -c 'carbonio prov -l gas service-discover'     # the same search").Repeatable(), platform.ServiceDiscover,
+	},
+	{
+		log{Unit: agentLog},
+		"server NOT present in ldap", "the mesh agent does not start: the directory does not list this node as a mesh server",
+		checks.RunHere("carbonio-check mesh.ldap     # prints the command that adds it").Repeatable(), platform.ServiceDiscover,
+	},
+	{
+		log{Unit: agentLog},
+		"agent must NOT be present in ldap", "the mesh agent does not start: the directory lists this node as a mesh server, which it is not",
+		checks.RunHere("carbonio-check mesh.ldap     # prints the command that removes it").Repeatable(), platform.ServiceDiscover,
+	},
+	{
+		log{Unit: agentLog},
+		"unable to read ldap configuration", "the mesh agent does not start: it cannot read localconfig.xml",
+		checks.RunHere("ls -l /opt/zextras/conf/localconfig.xml     # carbonio-bootstrap writes it").Repeatable(), platform.ServiceDiscover,
+	},
+	{
+		log{Unit: agentLog},
+		"Failed to read input file", "the mesh agent does not start: it cannot read main.json",
+		checks.RunHere("ls -l /etc/zextras/service-discover/main.json     # service-discover setup writes it").Repeatable(), platform.ServiceDiscover,
+	},
+	{
+		log{Unit: agentLog},
+		"cannot find user 'service-discover'", "the mesh agent does not start: its user does not exist",
+		checks.RunHere("getent passwd service-discover; ls -lnd /var/lib/service-discover     # the user must have the ID that owns the data").Repeatable(), platform.ServiceDiscover,
+	},
+	{
+		log{Unit: agentLog},
+		"consul execute failed", "the mesh agent does not start: it cannot run /usr/bin/consul",
+		checks.RunHere("ls -l /usr/bin/consul; dpkg -S /usr/bin/consul || rpm -qf /usr/bin/consul     # reinstall that package").Repeatable(), platform.ServiceDiscover,
 	},
 	{
 		log{Unit: "carbonio-message-broker"},

@@ -25,10 +25,15 @@ type History struct {
 	// Triggered: of these some are timers, sockets or paths, so that it need not run.
 	Triggered bool `json:"triggered,omitempty"`
 	PID       int  `json:"pid,omitempty"`
+	// Queued: systemd has a job for it. A unit that was started stays inactive until all that it
+	// waits for is up.
+	Queued bool `json:"queued,omitempty"`
+	// Skipped: at its last start a condition of the unit was not met.
+	Skipped bool `json:"skipped,omitempty"`
 }
 
 // HistoryProperties are what Histories asks for.
-const HistoryProperties = unitProperties + ",Type,Result,NRestarts,ActiveEnterTimestampMonotonic,WantedBy,RequiredBy,TriggeredBy,MainPID"
+const HistoryProperties = unitProperties + ",Type,Result,NRestarts,ActiveEnterTimestampMonotonic,WantedBy,RequiredBy,TriggeredBy,MainPID,Job,ConditionResult,ConditionTimestampMonotonic"
 
 // Histories asks for units by name, in one call.
 func Histories(ctx context.Context, host checks.Host, names ...string) ([]History, error) {
@@ -40,6 +45,8 @@ func Histories(ctx context.Context, host checks.Host, names ...string) ([]Histor
 		if since, err := strconv.ParseInt(of["ActiveEnterTimestampMonotonic"], 10, 64); err == nil && since > 0 && h.Active == "active" {
 			h.For = max(0, uptime-time.Duration(since)*time.Microsecond)
 		}
+		h.Queued = of["Job"] != ""
+		h.Skipped = of["ConditionResult"] == "no" && of["ConditionTimestampMonotonic"] != "0" // 0: never tested
 		h.Triggered = of["TriggeredBy"] != ""
 		h.By = strings.Fields(of["WantedBy"] + " " + of["RequiredBy"] + " " + of["TriggeredBy"])
 		slices.Sort(h.By)

@@ -1,0 +1,219 @@
+package services
+
+import (
+	"context"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/platform"
+)
+
+// said observes and judges one check, and returns its findings with a line for each.
+func said(t *testing.T, c *checks.Check, scope checks.Scope, host checks.Host) ([]checks.Finding, string) {
+	t.Helper()
+	only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{c}, Judge: judge}
+	all, _ := judge(scope, checks.NewRecord(checkstest.Observe(t, only, scope, host)))
+	var found []checks.Finding
+	var lines []string
+	for _, f := range all {
+		if f.Check == c {
+			found, lines = append(found, f), append(lines, string(f.Status)+" "+f.Message.String())
+		}
+	}
+	return found, strings.Join(lines, "\n")
+}
+
+func healthOf(t *testing.T, scope checks.Scope, state string, oldnew ...string) ([]checks.Finding, string) {
+	t.Helper()
+	server := httptest.NewServer(carbonio.Health("carbonio-"+state, oldnew...))
+	defer server.Close()
+	name, _, _ := strings.Cut(state, ".")
+	host := to(server.Listener.Addr().String())
+	host.Files = checkstest.Files(map[string]string{definitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-" + name)})
+	return said(t, health, scope, host)
+}
+
+func TestHealthOfEachService(t *testing.T) {
+	scope := checkstest.Scope(checkstest.Node("a", ""))
+	for state, want := range map[string]string{
+		"mailbox":                      "pass .* is healthy",
+		"auth":                         "pass .* is healthy",
+		"ws-collaboration":             "pass .* is healthy",
+		"clamav-signature-provider":    "pass .* is healthy",
+		"storages":                     "pass .* is alive; it was not asked whether it is ready",
+		"files.storages-down":          "fail .* cannot do without carbonio-storages",
+		"tasks.database-down":          "fail .* cannot do without database",
+		"preview.storages-down":        "warn .* without carbonio-storages",
+		"ws-collaboration.broker-down": "warn .* without event_dispatcher",
+		"ws-collaboration.database-and-preview-down": "fail .* cannot do without database",
+		"auth.database-down":                         "fail .* logins fail.*",
+	} {
+		found, got := healthOf(t, scope, state)
+		if assert.Regexp(t, "^"+want+"$", got, state) && strings.Contains(state, "database") {
+			assert.Contains(t, found[0].Needs, checks.DatabaseLeader(), state)
+		}
+	}
+	_, got := healthOf(t, scope, "ws-collaboration.broker-down", "warn", "error")
+	assert.Regexp(t, "^fail ", got, "a release that requires more says so")
+	_, got = healthOf(t, scope, "auth", "/ready", "/other")
+	assert.Regexp(t, "^pass .* is alive;", got, "a release without that path")
+}
+
+func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {
+	for component, want := range map[platform.Component]string{platform.Video: "^warn ", platform.Files: "^pass "} {
+		scope := checkstest.Scope(checkstest.Node("a", "", platform.Chats, component))
+		scope.Topology.Inventory = &platform.Inventory{}
+		_, got := healthOf(t, scope, "ws-collaboration.video-down")
+		assert.Regexp(t, want, got)
+	}
+}
+
+func TestAdvancedModulesRunInTheMailbox(t *testing.T) {
+	for _, name := range []string{"advanced", "auth", "address-book", "license"} {
+		assert.Equal(t, "carbonio-appserver", checks.MeshUnit("carbonio-"+name))
+	}
+}
+
+// withUnits is a host with files, whose systemd shows those of the units that it is asked for.
+func withUnits(paths []string, units ...string) checks.Host {
+	files, byName := map[string]string{}, map[string]string{}
+	for _, u := range units {
+		name, _, _ := strings.Cut(strings.TrimPrefix(u, "Id="), "\n")
+		if byName[name] = u; name != "carbonio.service" { // which is generated
+			files["usr/lib/systemd/system/"+name] = ""
+		}
+	}
+	for _, p := range paths {
+		files[p] = ""
+	}
+	return checks.Host{Files: checkstest.Files(files), Run: func(_ context.Context, _ string, args ...string) (string, error) {
+		var out []string
+		for _, name := range args[2:] {
+			out = append(out, byName[name])
+		}
+		return strings.Join(out, "\n"), nil
+	}}
+}
+
+func unitIn(state, name string, changes ...string) string {
+	return carbonio.Changed(carbonio.Unit(name, "multi-user.target", carbonio.Says("systemctl/"+state)), changes...)
+}
+
+func TestUnitsInMotion(t *testing.T) {
+	const configd, circle = "carbonio-configd.service", "fail .* keeps failing: systemd has restarted it 7 times"
+	scope := checkstest.Scope(checkstest.Node("a", ""))
+	for name, c := range map[string]struct{ unit, want string }{
+		"a target that waits":       {unitIn("waiting", "carbonio.target"), "unknown .* is waiting to start.*"},
+		"started after a failure":   {unitIn("waiting", configd, "ActiveState=failed"), "unknown .* is waiting to start.*"},
+		"without a job":             {unitIn("waiting", configd, "Job="), "fail .* is stopped"},
+		"never ready":               {unitIn("never-ready", configd), circle},
+		"between two attempts":      {unitIn("between-attempts", configd), circle},
+		"killed after an attempt":   {unitIn("never-ready", configd, "ActiveState=deactivating"), circle},
+		"stopped by hand":           {unitIn("never-ready", configd, "ActiveState=deactivating", "Result=success"), "unknown .* is stopping.*"},
+		"the first attempt":         {unitIn("never-ready", configd, "NRestarts=0"), "unknown .* is still starting.*"},
+		"a timer's job at work":     {unitIn("never-ready", "carbonio-certbot.service", "NRestarts=0", "Type=oneshot", "TriggeredBy=carbonio-certbot.timer"), "pass .*"},
+		"a sidecar without a token": {unitIn("without-token", "carbonio-mta-sidecar.service"), "fail .* has no token.*"},
+		"a sidecar never started":   {unitIn("without-token", "carbonio-mta-sidecar.service", "ConditionTimestampMonotonic=0"), "fail .* is stopped"},
+	} {
+		_, got := said(t, units, scope, withUnits(nil, c.unit))
+		assert.Regexp(t, "^"+c.want+"$", got, name)
+	}
+	found, _ := said(t, units, scope, withUnits(nil,
+		unitIn("never-ready", configd, "WantedBy=carbonio.target"), unitIn("waiting", "carbonio-nginx.service"), unitIn("waiting", "carbonio.target")))
+	require.Len(t, found, 3)
+	assert.Empty(t, found[0].Needs, "what hangs is the cause")
+	for _, f := range found[1:] {
+		assert.Equal(t, []checks.Need{checks.UnitOf("carbonio-configd", "a")}, f.Needs, f.Target)
+	}
+}
+
+func onJammy(c platform.Component) checks.Scope {
+	scope := checkstest.Scope(checkstest.Node("a", "", c))
+	scope.Vantages[0].OS.Version = "22.04"
+	return scope
+}
+
+var (
+	initFiles = []string{"opt/zextras/bin/zmcontrol", "etc/init.d/carbonio", "etc/rc3.d/S99carbonio"}
+	meshAgent = carbonio.Unit("service-discover.service", "multi-user.target")
+)
+
+func TestInitScriptStartsMailAtBoot(t *testing.T) {
+	for _, c := range []struct {
+		on           platform.Component
+		files        []string
+		change, want string
+	}{
+		{platform.MTA, initFiles, "", "^pass everything"},
+		{platform.MTA, initFiles[:2], "", "^fail .* the mail services$"},
+		{platform.MTA, []string{initFiles[0], initFiles[2]}, "", "^fail .* the mail services$"},
+		{platform.MTA, initFiles, "LoadState=masked", "^fail .* the mail services$"},
+		{platform.MTA, nil, "", "^pass .* the init script was not looked at"},
+		{platform.Files, initFiles[:2], "", "^pass "},
+	} {
+		_, got := said(t, boot, onJammy(c.on), withUnits(c.files, meshAgent, unitIn("init-script", "carbonio.service", c.change)))
+		assert.Regexp(t, c.want, got, c)
+	}
+}
+
+func TestZmcontrolBesideSystemd(t *testing.T) {
+	look := func(status, agent, script string) string {
+		host := withUnits(initFiles, agent, unitIn("init-script", "carbonio.service", script))
+		host.Zextras = checkstest.Commands(map[string]string{"zmcontrol status": carbonio.Says(status)})
+		_, got := said(t, units, onJammy(platform.MTA), host)
+		return got
+	}
+	assert.Contains(t, look("zmcontrol/stopped", meshAgent, ""), "fail carbonio-postfix")
+	assert.NotContains(t, look("zmcontrol/stopped", meshAgent, "ActiveState=activating"), "fail", "the init script is still at work")
+	assert.Regexp(t, "^pass ", look("zmcontrol/mta", meshAgent, "ActiveState=failed"), "started by hand since")
+	assert.Equal(t, `fail service-discover on a keeps failing: systemd has restarted it 7 times
+fail carbonio-openldap on a is stopped
+fail carbonio-appserver on a is stopped`, look("configd/status", unitIn("between-attempts", "service-discover.service"), ""))
+	assert.Len(t, parseControl(carbonio.Says("configd/status")), 6)
+}
+
+func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
+	for name, want := range map[string]string{
+		"no-consul": "consul", "agent-listed": "lists this node", "server-not-listed": "does not list", "wrong-password": "password",
+		"directory-down": "does not respond", "directory-busy": "cannot search", "no-user": "user", "no-urls": "names no directory",
+		"no-localconfig": "localconfig.xml", "not-set-up": "main.json",
+	} {
+		hits := search(carbonio.Says("service-discoverd/"+name), log{Unit: agentLog}, time.Time{})
+		if !assert.Len(t, hits, 1, name) {
+			continue
+		}
+		for _, s := range signatures {
+			if s.pattern == hits[0].Pattern {
+				assert.Contains(t, s.means, want)
+			}
+		}
+	}
+}
+
+func TestPackagesOfAComponent(t *testing.T) {
+	for _, c := range []struct {
+		on              platform.Component
+		installed, want string
+	}{
+		{platform.Replica, "carbonio-directory-server", "^pass "},
+		{platform.Replica, "carbonio-core", "^fail .*replicaDirectoryServers.*$"},
+		{platform.Kafka, "carbonio-directory-server", "^warn .*masterDirectoryServers. or .replicaDirectoryServers.*$"},
+		{platform.Files, "carbonio-files-ce", "^pass "},
+		{platform.Video, "carbonio-videoserver-ce", "^pass "},
+	} {
+		scope := checkstest.Scope(checkstest.Node("a", "", c.on))
+		scope.Topology.Inventory = &platform.Inventory{}
+		_, got := said(t, installation, scope, checks.Host{Files: checkstest.Files(map[string]string{
+			"var/lib/dpkg/status": "Package: " + c.installed + "\nStatus: install ok installed\nVersion: 1\n",
+		})})
+		assert.Regexp(t, c.want, got, c)
+	}
+}
