@@ -3,11 +3,11 @@
 run=$1 keep=$2
 
 for parent in "$HOME" /var/lib /opt; do
-	if [ -O "$parent/.carbonio-check-$run" ]; then
+	if [ -d "$parent/.carbonio-check-$run" ]; then
 		remove "$parent/.carbonio-check-$run" || exit
 	fi
 	kept=$parent/.carbonio-check
-	if [ "$keep" != keep ] && [ -O "$kept/carbonio-check" ]; then
+	if [ "$keep" != keep ] && [ -w "$kept/carbonio-check" ]; then
 		rm -f "$kept/carbonio-check" "$kept/carbonio-check.new" "$kept/heard" || exit
 		rmdir --ignore-fail-on-non-empty "$kept"
 	fi

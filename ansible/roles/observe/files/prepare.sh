@@ -15,7 +15,7 @@ over() {
 }
 
 for folder in "$HOME"/.carbonio-check-* /var/lib/.carbonio-check-* /opt/.carbonio-check-*; do
-	[ -O "$folder" ] && over "$folder" && remove "$folder"
+	[ -d "$folder" ] && over "$folder" && remove "$folder"
 done 2>/dev/null
 
 installed=
@@ -40,7 +40,7 @@ for parent in "$HOME" /var/lib /opt; do
 	if [ -n "$installed" ]; then
 		printf '%s\n%s\n' "$installed" "$folder"
 		exit
-	elif [ -O "$kept" ] && [ -x "$kept" ] && [ "$(sha256sum < "$kept")" = "$digest  -" ]; then
+	elif [ -x "$kept" ] && [ "$(sha256sum < "$kept")" = "$digest  -" ]; then
 		printf '%s\n%s\n' "$kept" "$folder"
 		exit
 	elif echo '#!/bin/sh' > "$program" && chmod 0700 "$program" && "$program"; then
