@@ -22,7 +22,7 @@ PATIENT  := --timeout 6s
 PREFIX   ?= /usr/local
 MAINTAINER ?= the carbonio-check authors <carbonio-check@example.com>
 
-.PHONY: build install packages reproducible run demo test test-slow generate record test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
+.PHONY: build install packages reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
 
 build: ## the static binary
 	$(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
@@ -71,6 +71,10 @@ generate: ## the pages, samples and lists that are drawn from the catalogue
 
 record: ## what release VERSION accepts and writes, to which all later ones are held: fixtures/released
 	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecord$$' -release '$(VERSION)'
+
+conformance: ## record where Carbonio's playbooks in the folders PLAYBOOKS stop, and compare: fixtures/conformance
+	$(if $(PLAYBOOKS),,$(error name the folders of the collections: make conformance PLAYBOOKS=../carbonio-install-ansible))
+	$(GO) test -count=1 -timeout 30m ./fixtures/conformance -playbooks '$(abspath $(PLAYBOOKS))' $(if $(PYTHON),-python '$(PYTHON)')
 
 test-real: ## against real servers on loopback, as root on Debian or Ubuntu: it installs what is missing, minutes the first time
 	$(GO) test -tags real -count=1 -parallel 4 -timeout 30m -run '$(RUN)' ./fixtures/real/...
