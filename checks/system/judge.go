@@ -204,7 +204,7 @@ func judgeLocale(s sight[locale]) checks.Finding {
 	case !slices.ContainsFunc(s.saw.Generated, isEnglish):
 		return wrong("en_US.UTF-8 is set but not generated").Saw("locale -a does not list en_US.utf8")
 	}
-	return language.Pass(s, s.Vantage, "the system locale is en_US.UTF-8")
+	return judgeLogin(s, slices.Concat(files, s.saw.of(environment)))
 }
 
 // of is the file at a path, if it is there.
@@ -264,6 +264,10 @@ func judgeHostname(s sight[hostname]) checks.Finding {
 	case !strings.EqualFold(strings.TrimSuffix(h.FQDN, "."), node):
 		return ownName.Fail(s, node, "hostname -f prints %q, but the node is called %s", h.FQDN, node).
 			Saw("hostname -f: %s", h.FQDN).Wanted("%s", node).Fix(checks.RunHere(hosts))
+	case h.FQDN != strings.ToLower(node) && s.node.Phase == checks.Preinstall && s.node.Release.Requires(platform.ExactHostname):
+		return ownName.Fail(s, node, "hostname -f prints %q, and the installer stops unless it is exactly %s", h.FQDN, strings.ToLower(node)).
+			Per(platform.InstallerDevel.On("validate_fqdn_checks")).
+			Fix(checks.Advise("# write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").Then(checks.RunHere(strings.ToLower(set))))
 	}
 	switch {
 	case h.Static == nil || strings.EqualFold(*h.Static, node):

@@ -120,9 +120,11 @@ type locale struct {
 	Generated []string `json:"generated"`
 	// NoGenerator: there is no locale-gen, of Ubuntu's package locales.
 	NoGenerator bool `json:"no_generator,omitempty"`
+	// Login are the variables of the SSH login that looked, if it was one.
+	Login map[string]string `json:"login,omitempty"`
 }
 
-// A localeFile sets LANG and LC_… for the whole system.
+// A localeFile sets LANG, LANGUAGE and LC_… for the whole system.
 type localeFile struct {
 	Path string            `json:"path"`
 	Vars map[string]string `json:"vars"`
@@ -149,7 +151,7 @@ func observeLocale(ctx context.Context, host checks.Host) (locale, error) {
 			return locale{}, err
 		}
 		vars := assignments(text)
-		maps.DeleteFunc(vars, func(key, _ string) bool { return key != "LANG" && !strings.HasPrefix(key, "LC_") })
+		maps.DeleteFunc(vars, func(key, _ string) bool { return !isLocaleVariable(key) })
 		if name != environment || len(vars) > 0 {
 			l.Files = append(l.Files, localeFile{name, vars})
 		}
@@ -159,6 +161,9 @@ func observeLocale(ctx context.Context, host checks.Host) (locale, error) {
 		return locale{}, err
 	}
 	l.Linked = strings.Contains(links, localeUbuntu)
+	if l.Login, err = loginLocale(host); err != nil {
+		return locale{}, err
+	}
 	l.NoGenerator = find(host, "locale-gen").Path == ""
 	out, err := host.Run(ctx, "locale", "-a")
 	for name := range strings.FieldsSeq(out) {

@@ -162,8 +162,8 @@ var tools = &checks.Check{
 var language = &checks.Check{
 	ID:      "system.locale",
 	Title:   "The system locale is en_US.UTF-8, and it is generated",
-	Why:     "Another locale changes the collation of PostgreSQL and the command output that Carbonio's scripts look for.",
-	Manual:  "cat /etc/default/locale /etc/locale.conf; locale -a | grep en_US",
+	Why:     "Another locale changes the collation of PostgreSQL and the command output that Carbonio's scripts look for. From 26.12 on the installer also refuses another LANGUAGE, and another locale in its own login, to which ssh forwards that of the control node.",
+	Manual:  "cat /etc/default/locale /etc/locale.conf; locale; locale -a | grep en_US",
 	Remedy:  checks.RunHere("localectl set-locale LANG=en_US.utf8"),
 	Sources: []platform.Source{platform.Requirements.On("locale"), platform.InstallerGates.On("validate_system_locale, from 26.12")},
 	Looks:   []checks.AnyLook{localeLook},

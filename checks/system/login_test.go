@@ -1,0 +1,43 @@
+package system
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/platform"
+)
+
+func beforeInstallation(t *testing.T, r platform.Release, files map[string]string) []checks.Finding {
+	t.Helper()
+	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.1", platform.MTA))
+	scope.Vantages[0].Phase, scope.Vantages[0].Release = checks.Preinstall, r
+	return checkstest.Findings(t, Module, scope, checks.Host{
+		Files: checkstest.Files(files), Run: checkstest.Commands(map[string]string{"locale -a": "en_US.utf8\n"}), Machine: checkstest.Machine{},
+	})
+}
+
+func TestLocaleOfALogin(t *testing.T) {
+	const ssh = "SSH_CONNECTION=10.0.0.9 50000 10.0.0.1 22\x00LANG=en_US.UTF-8\x00"
+	for _, c := range []struct {
+		file, environ string
+		want          checks.Status
+	}{
+		{"LANGUAGE=en_US:en", ssh + "LC_TERMINAL=iTerm2\x00LC_ALL=\x00LC_TIME=en_US.utf8", checks.Pass},
+		{"", "LC_ALL=C", checks.Pass}, // of cron, or of a script
+		{"LANGUAGE=de", "", checks.Warn},
+		{"LANGUAGE=en_GB:en", "", checks.Warn},
+		{"", ssh + "LC_TIME=de_DE.UTF-8", checks.Warn},
+		{"", ssh + "LC_CTYPE=UTF-8", checks.Warn}, // of macOS
+	} {
+		all := beforeInstallation(t, platform.R26_9, map[string]string{"etc/default/locale": "LANG=en_US.UTF-8\n" + c.file, "proc/self/environ": c.environ})
+		assert.Equal(t, c.want, all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == language })].Status, "%q", c)
+	}
+}
+
+func TestNewerReleaseBeforeInstallation(t *testing.T) {
+	assert.Contains(t, checkstest.Render(beforeInstallation(t, platform.Release{Year: 99, Month: 3}, nil)), "warn system.os [Carbonio 99.3]")
+}
