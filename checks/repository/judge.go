@@ -23,7 +23,7 @@ func judge(scope checks.Scope, record checks.Record) ([]checks.Finding, []checks
 		views = append(views, v)
 		out = append(out, v.judge()...)
 	}
-	return append(out, drift(scope, views)...), nil
+	return byPlaybook(scope, views, append(out, drift(scope, views)...)), nil
 }
 
 // A view is one node's package sources, and what they must match.

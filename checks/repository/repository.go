@@ -79,10 +79,10 @@ var pgdg = &checks.Check{
 var mixed = &checks.Check{
 	ID:      "repository.mixed",
 	Title:   "The whole platform takes Carbonio from one channel",
-	Why:     "With two channels, the newer version of each package wins: the node, or the platform, becomes a mixture that nobody has tested.",
+	Why:     "With two channels, the newer version of each package wins: the node, or the platform, becomes a mixture that nobody has tested. From 26.9 on the playbooks that install and upgrade also stop unless all nodes have one and the same URL; they count only those with zextras in them.",
 	Manual:  "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
-	Remedy:  checks.Advise("# keep one entry for Carbonio on each node, and the same channel on all of them"),
-	Sources: []platform.Source{platform.ScenarioHA, platform.Policy}, Looks: looks,
+	Remedy:  checks.Advise("# keep one entry for Carbonio on each node, and the same URL on all of them"),
+	Sources: []platform.Source{platform.ScenarioHA, platform.InstallerGates, platform.UpgradeGates, platform.Policy}, Looks: looks,
 }
 
 var repositories = platform.Preliminaries.On("Repositories")
