@@ -2,8 +2,8 @@ package backup
 
 import (
 	"context"
-	"fmt"
 	"io/fs"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/platform"
 )
 
@@ -31,19 +32,26 @@ const (
 )
 
 func lastScan(ago time.Duration) string {
-	return fmt.Sprintf(`{"ok":true,"response":{"backupStat":{"scan":{"lastScan":%d}}}}`, time.Now().Add(-ago).UnixMilli())
+	return carbonio.Says("carbonio/backup-info", "1798675200000", strconv.FormatInt(time.Now().Add(-ago).UnixMilli(), 10))
+}
+
+func servicesWithout(names ...string) string {
+	var oldnew []string
+	for _, name := range names {
+		oldnew = append(oldnew, name+`":{"running":true`, name+`":{"running":false`)
+	}
+	return carbonio.Says("carbonio/backup-services", oldnew...)
 }
 
 // healthy is what they print where all is well.
 func healthy() map[string]string {
 	return map[string]string{
-		getServices: `{"ok":true,"response":{"services":{"module":{"could_start":false,"could_stop":true,"running":true},"smartscan-cron":{"running":true},"backup-realtime":{"running":true}}}}`,
+		getServices: servicesWithout(),
 		getInfo:     lastScan(8 * time.Hour),
-		checkDump:   `{"ok":true,"response":{}}`,
-		getPath:     `{"ok":true,"response":{"server":"9d16","values":[{"attribute":"ZxBackup_DestPath","value":"/mnt/backup/","isInherited":false}]}}`,
-		listBuckets: `{"ok":true,"response":{"values":[{"bucketName":"mail","url":"https://s3","secret":"hunter2","usage in external backup":"unused","usage in powerstore volumes":[{"server":"a"}]},` +
-			`{"bucketName":"backup","url":"https://s3","usage in external backup":[{"server":"a"}],"usage in powerstore volumes":"unused"}]}}`,
-		df: "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdc1 900000000000 500000000000\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n/opt/zextras/db /dev/sdb1 1000000000000 600000000000\n",
+		checkDump:   carbonio.Says("carbonio/ldap-dump"),
+		getPath:     carbonio.Says("carbonio/backup-path"),
+		listBuckets: carbonio.Says("carbonio/buckets-with-backup"),
+		df:          "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdc1 900000000000 500000000000\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n/opt/zextras/db /dev/sdb1 1000000000000 600000000000\n",
 	}
 }
 
@@ -78,24 +86,25 @@ func TestBackup(t *testing.T) {
 		want            string // what does not pass
 	}{
 		"healthy":                    {"", "", fresh, ""},
-		"module stopped":             {getServices, `{"ok":true,"response":{"services":{"module":{"running":false,"could_not_start_because":"no licence"}}}}`, fresh, "fail module"},
-		"no scanner":                 {getServices, `{"ok":true,"response":{"services":{"module":{"running":true},"smartscan-cron":{"running":false},"backup-realtime":{"running":false}}}}`, fresh, "fail module"},
-		"no realtime scanner":        {getServices, `{"ok":true,"response":{"services":{"module":{"running":true},"smartscan-cron":{"running":true},"backup-realtime":{"running":false}}}}`, fresh, "warn module"},
-		"another form of services":   {getServices, `{"ok":true,"response":{"list":[]}}`, fresh, "unknown module"},
+		"module stopped":             {getServices, carbonio.Says("carbonio/module-stopped"), fresh, "fail module"},
+		"no scanner":                 {getServices, servicesWithout("smartscan-cron", "backup-realtime"), fresh, "fail module"},
+		"no realtime scanner":        {getServices, servicesWithout("backup-realtime"), fresh, "warn module"},
+		"another form of services":   {getServices, carbonio.Listing(), fresh, "unknown module"},
 		"services as text":           {getServices, "services\n  module\n", fresh, "unknown module"},
 		"old SmartScan":              {getInfo, lastScan(50 * time.Hour), fresh, "fail smartscan"},
-		"SmartScan by its archive":   {getInfo, `{"ok":true,"response":{"path":"/mnt/backup"}}`, fresh, ""},
-		"nothing says when":          {getInfo, `{"ok":true,"response":{"path":"/mnt/backup"}}`, fstest.MapFS{}, "unknown smartscan, unknown ldap"},
+		"SmartScan by its archive":   {getInfo, carbonio.Says("carbonio/empty"), fresh, ""},
+		"nothing says when":          {getInfo, carbonio.Says("carbonio/empty"), fstest.MapFS{}, "unknown smartscan, unknown ldap"},
 		"old dump":                   {"", "", archives(50 * time.Hour), "fail ldap"},
-		"no dump possible":           {checkDump, `{"ok":false,"error":{"message":"invalid credentials"}}`, fresh, "warn ldap"},
+		"no dump possible":           {checkDump, carbonio.Says("carbonio/refused"), fresh, "warn ldap"},
 		"same file system":           {df, "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdb1 9 5\n/opt/zextras/store /dev/sdb1 9 5\n/opt/zextras/db /dev/sdb1 9 5\n", fresh, "warn filesystem, skip space"},
 		"beside the database":        {df, "/mnt/backup /dev/sdb1 9 5\n/opt/zextras/store /dev/sdc1 9 5\n/opt/zextras/db /dev/sdb1 9 5\n", fresh, "warn filesystem"},
 		"too small":                  {df, "/mnt/backup /dev/sdc1 300000000000 5\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n", fresh, "warn space"},
 		"not mounted":                {df, "exit 1: df: /mnt/backup: No such file or directory", fresh, "unknown filesystem, unknown space"},
-		"no path":                    {getPath, `{"ok":true,"response":{"values":[]}}`, fresh, "unknown filesystem, unknown space, unknown ldap"},
-		"one bucket":                 {listBuckets, `{"ok":true,"response":{"buckets":[{"bucketName":"x","usage in external backup":"srv1","usage in powerstore volumes":"srv1"}]}}`, fresh, "fail bucket"},
-		"one bucket under two names": {listBuckets, `{"ok":true,"response":{"values":[{"bucketName":"x","url":"u","usage in external backup":"srv1"},{"bucketName":"x","url":"u","usage in powerstore volumes":"srv1"}]}}`, fresh, "fail bucket"},
-		"appserver away":             {getServices, "Unable to communicate with server", fresh, "unknown module"},
+		"an inherited path":          {getPath, carbonio.Says("carbonio/backup-path-inherited", "/opt/zextras/backup/zextras", "/mnt/backup"), fresh, ""},
+		"no path":                    {getPath, carbonio.Listing(), fresh, "unknown filesystem, unknown space, unknown ldap"},
+		"one bucket":                 {listBuckets, carbonio.Says("carbonio/buckets", "unused", "srv1"), fresh, "fail bucket"},
+		"one bucket under two names": {listBuckets, carbonio.Says("carbonio/buckets-with-backup", "archive", "carbonio-ha"), fresh, "fail bucket"},
+		"appserver away":             {getServices, carbonio.Says("carbonio/no-mailbox"), fresh, "unknown module"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			outputs := healthy()
@@ -110,7 +119,7 @@ func TestBackup(t *testing.T) {
 				}
 			}
 			assert.Equal(t, tt.want, strings.Join(got, ", "), checkstest.Render(found))
-			assert.NotContains(t, checkstest.Render(found), "hunter2")
+			assert.NotContains(t, checkstest.Render(found), "AKIDLEAKED")
 		})
 	}
 }

@@ -83,25 +83,14 @@ const (
 )
 
 func observePlace(ctx context.Context, host checks.Host, t target) (place, error) {
-	const attribute = "ZxBackup_DestPath"
-	var r struct {
-		Values []struct {
-			Attribute string `json:"attribute"`
-			Value     string `json:"value"`
-		} `json:"values"`
-	}
-	if err := carbonio.Ask(ctx, host, &r, "config", "get", "server", t.Name, attribute); err != nil {
+	folder, err := carbonio.Config(ctx, host, "ZxBackup_DestPath", "server", t.Name)
+	if err != nil {
 		return place{}, err
 	}
-	var p place
-	for _, v := range r.Values {
-		if v.Attribute == attribute && path.IsAbs(v.Value) {
-			p.Path = path.Clean(v.Value)
-		}
+	if !path.IsAbs(folder) {
+		return place{}, errors.New("carbonio config get names no path of the backup")
 	}
-	if p.Path == "" {
-		return p, errors.New("carbonio config get names no path of the backup")
-	}
+	p := place{Path: path.Clean(folder)}
 	p.Archive, p.Dump = newest(host, p.Path)
 	// A directory that is not there has no line, and makes df fail.
 	text, err := host.Run(ctx, "df", "-B1", "--output=file,source,size,avail", p.Path, mailDir, databaseDir)

@@ -103,6 +103,23 @@ func decode(text string, into any) (err error, answered bool) {
 	return err, err == nil
 }
 
+// Config reads an attribute with "carbonio config get": of "global", or of "server" and its
+// name. What nobody has set there is inherited.
+func Config(ctx context.Context, host checks.Host, attribute string, of ...string) (string, error) {
+	var in struct {
+		Values []struct{ Attribute, Value, InheritedValue string }
+	}
+	if err := Ask(ctx, host, &in, slices.Concat([]string{"config", "get"}, of, []string{attribute})...); err != nil {
+		return "", err
+	}
+	for _, v := range in.Values {
+		if v.Attribute == attribute {
+			return cmp.Or(v.Value, v.InheritedValue), nil
+		}
+	}
+	return "", fmt.Errorf("carbonio config get does not list %s", attribute)
+}
+
 // HasZooKeeper says whether Kafka on the node keeps its metadata in ZooKeeper, as it did up
 // to Carbonio 25.6.
 func HasZooKeeper(host checks.Host) (bool, error) {

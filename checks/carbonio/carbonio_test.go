@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
 )
 
 // prints is a host whose carbonio command prints this, and ends so.
@@ -35,20 +36,20 @@ func TestAsk(t *testing.T) {
 		want  int
 		error string
 	}{
-		"an answer":             {prints("\x1b[32mworking…\x1b[0m\n"+`{"ok":true,"response":{"accountCount":912}}`, nil), 912, ""},
-		"without ok":            {prints(`{"response":{"accountCount":912}}`, nil), 912, ""},
-		"refused":               {prints(`{"ok":false,"error":{"message":"no licence"}}`, exit), 0, "carbonio: no licence"},
-		"refused as a message":  {prints(`{"ok":false,"message":"no licence"}`, nil), 0, "carbonio: no licence"},
-		"refused as a text":     {prints(`{"ok":false,"error":"no licence"}`, nil), 0, `carbonio: "no licence"`},
+		"an answer":             {prints("\x1b[32mworking…\x1b[0m\n"+carbonio.Says("carbonio/licence"), nil), 6, ""},
+		"without ok":            {prints(carbonio.Says("carbonio/licence", `"ok":true,`, ""), nil), 6, ""},
+		"refused":               {prints(carbonio.Says("carbonio/refused"), exit), 0, "carbonio: no licence"},
+		"refused as a message":  {prints(carbonio.Says("carbonio/refused", `"error":{`, "", "}}", "}"), nil), 0, "carbonio: no licence"},
+		"refused as a text":     {prints(carbonio.Says("carbonio/refused", `{"message":`, "", "}}", "}"), nil), 0, `carbonio: "no licence"`},
 		"refused without words": {prints(`{"ok":false}`, nil), 0, "carbonio: it gives no reason"},
-		"no mailbox":            {prints("Unable to communicate with server mbox1", exit), 0, ErrAway.Error()},
-		"no mailbox, as error":  {prints("", &checks.ExitError{Code: 1, Stderr: "Unable to communicate with server"}), 0, ErrAway.Error()},
+		"no mailbox":            {prints(carbonio.Says("carbonio/no-mailbox"), exit), 0, ErrAway.Error()},
+		"no mailbox, as error":  {prints("", &checks.ExitError{Code: 1, Stderr: carbonio.Says("carbonio/no-mailbox")}), 0, ErrAway.Error()},
 		"no command":            {checks.Host{Zextras: checkstest.Commands(nil)}, 0, "carbonio-advanced is not installed"},
 		"no java":               {prints("", &checks.ExitError{Code: 127}), 0, "carbonio-advanced is not installed"},
 		"Community Edition":     {ceHost, 0, "the Community Edition is installed"},
 		"a text":                {prints("accountCount 912", nil), 0, "carbonio core getLicenseInfo printed no JSON that can be read"},
-		"cut off":               {prints(`{"ok":true,"response":{"accou`, nil), 0, "printed no JSON that can be read"},
-		"another form":          {prints(`{"ok":true,"response":[1]}`, nil), 0, "printed no JSON that can be read"},
+		"cut off":               {prints(carbonio.Says("carbonio/licence")[:30], nil), 0, "printed no JSON that can be read"},
+		"another form":          {prints(carbonio.Says("carbonio/empty", "{}", "[1]"), nil), 0, "printed no JSON that can be read"},
 		"nothing":               {prints(`{"ok":true}`, nil), 0, "it has no response"},
 		"a failure":             {prints("", exit), 0, "carbonio exited with status 1"},
 	} {
@@ -64,8 +65,8 @@ func TestAsk(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(`{"ok":false,"error":{"message":"x"}}`)
-	f.Add(`working {"response":{"values":[{}]}}`)
+	f.Add(carbonio.Says("carbonio/refused"))
+	f.Add("working " + carbonio.Listing("{}"))
 	f.Fuzz(func(t *testing.T, text string) {
 		var into map[string]any
 		if err, answered := decode(text, &into); !answered {
@@ -107,6 +108,6 @@ func TestRemedy(t *testing.T) {
 }
 
 func FuzzParseServer(f *testing.F) {
-	f.Add("# name svc1.example.com\nzimbraServiceEnabled: service-discover\n")
+	f.Add(carbonio.Says("prov/mesh-server"))
 	f.Fuzz(func(_ *testing.T, text string) { _, _ = parseServer(text) })
 }

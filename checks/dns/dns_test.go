@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/dns"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakedns"
 	"carbonio-check/platform"
 )
@@ -439,8 +440,7 @@ const (
 
 // prov is what carbonio prov gd prints of a domain with a key.
 func prov(d, selector string) string {
-	return "# name example.com\nDKIMDomain: " + d + "\nDKIMPublicKey: " + selector + "._domainkey\tIN\tTXT\t( \"v=DKIM1; k=rsa; \"\n\t  \"p=" +
-		signingKey[:200] + "\"\n\t  \"" + signingKey[200:] + "\" )  ; ----- DKIM key " + selector + " for example.com\nDKIMSelector: " + selector + "\n\n"
+	return carbonio.Says("prov/domain-with-key", "SIGNER", d, "SELECTOR", selector, "KEY1", signingKey[:200], "KEY2", signingKey[200:])
 }
 
 func key(record string) fakedns.Answer {
@@ -478,7 +478,7 @@ func TestSigning(t *testing.T) {
 		"of an unknown kind":    {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": key("k=dsa; p=AAAA")}, status: checks.Warn, says: "k=dsa"},
 		"ed25519":               {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": key("k=ed25519; p=11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=")}, status: checks.Pass},
 		"cannot be looked up":   {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": rcode(mdns.RcodeServerFailure)}, status: checks.Unknown, says: "could not be looked up"},
-		"no key at all":         {prov: "# name example.com\n\n", status: checks.Warn, says: "no DKIM key is set up"},
+		"no key at all":         {prov: carbonio.Says("prov/domain"), status: checks.Warn, says: "no DKIM key is set up"},
 		"another domain":        {prov: prov("example.net", "s1"), status: checks.Warn, says: "is signed for example.net"},
 		"the domain above":      {prov: prov("com", "s1"), status: checks.Warn, says: "is signed for com"},
 		"below, relaxed":        {prov: prov("mail.example.com", "s1"), zone: map[string]fakedns.Answer{"s1._domainkey.mail.example.com": split("", signingKey)}, status: checks.Pass},

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakedns"
 )
 
@@ -467,7 +468,7 @@ func TestSPFIsBounded(t *testing.T) {
 }
 
 func FuzzSigning(f *testing.F) {
-	f.Add("# name example.com\nDKIMSelector: s1\nDKIMDomain: example.com\nDKIMPublicKey: s1._domainkey ( \"v=DKIM1; \" \"p=AA==\" )\n", "v=DKIM1; k=rsa; p=AA==")
+	f.Add(carbonio.Says("prov/domain-with-key"), "v=DKIM1; k=rsa; p=AA==")
 	f.Fuzz(func(t *testing.T, prov, record string) {
 		s, err := parseSigning(prov, "example.com")
 		if err == nil {

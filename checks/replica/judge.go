@@ -25,7 +25,9 @@ type (
 func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	unused := map[string]bool{} // nodes that know no inventory and no broker
+	unsure := map[string]bool{} // nodes that know no inventory, and whose brokers were not seen
 	for s := range endpoints.In(seen) {
+		unsure[s.Vantage] = !s.Proof().Whole() && scope.Topology.Inventory == nil
 		in, got := s.Got()
 		if unused[s.Vantage] = got && s.Proof().Whole() && len(in.Brokers) == 0 && scope.Topology.Inventory == nil; unused[s.Vantage] {
 			out = append(out, withoutReplicas(s)...)
@@ -35,12 +37,12 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	}
 	for s := range licences.In(seen) {
 		if !unused[s.Vantage] {
-			out = append(out, judgeLicence(scope, s))
+			out = append(out, ifWanted(judgeLicence(scope, s), s, unsure))
 		}
 	}
 	for s := range modules.In(seen) {
 		if !unused[s.Vantage] {
-			out = append(out, judgeModule(s))
+			out = append(out, ifWanted(judgeModule(s), s, unsure))
 		}
 	}
 	for s := range mailboxes.In(seen) {
@@ -60,6 +62,14 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		out = append(out, judgeScript(scope, s)...)
 	}
 	return out, nil
+}
+
+// ifWanted is a finding that is a failure only on a platform that should replicate.
+func ifWanted(f checks.Finding, b checks.Basis, unsure map[string]bool) checks.Finding {
+	if f.Status != checks.Fail || !unsure[f.Vantage] {
+		return f
+	}
+	return f.Check.Unknown(b, f.Target, "%s; no inventory (-i) says whether mailboxes should be replicated", f.Message)
 }
 
 // withoutReplicas is said of a node on which nobody has set replication up.
@@ -91,6 +101,8 @@ func judgeLicence(scope checks.Scope, s licenceSight) checks.Finding {
 		return licensed.Warn(s, at, "there are %d accounts, and the licence is for %d", in.Accounts, in.Seats)
 	case !in.Ends.IsZero() && days < licenceDays.In(scope):
 		return licensed.Warn(s, at, "the licence ends in %d days", days).Saw("%s", in.until())
+	case in.Quantity <= 0:
+		return licensed.Pass(s, at, "the licence includes the replication of mailboxes, and ends %s", in.until())
 	}
 	return licensed.Pass(s, at, "the licence includes the replication of %d accounts, and ends %s", in.Quantity, in.until())
 }

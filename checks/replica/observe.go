@@ -19,7 +19,7 @@ import (
 type licence struct {
 	Type     string    `json:"type,omitempty"`     // "Purchased", "Trial", "None"
 	Included *bool     `json:"included,omitempty"` // the module that replicates mailboxes; nil where it is not listed
-	Quantity int       `json:"quantity,omitempty"` // accounts that may be replicated
+	Quantity int       `json:"quantity,omitempty"` // accounts that may be replicated; 0: no limit is known
 	Expired  bool      `json:"expired,omitempty"`
 	Early    bool      `json:"early,omitempty"` // not valid yet
 	Ends     time.Time `json:"ends,omitzero"`
@@ -38,14 +38,14 @@ func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[check
 		Type, AuthenticationToken   string
 		Expired, NotYetValid        bool
 		DateEnd                     moment
-		AccountCount, LicensedUsers int
+		AccountCount, LicensedUsers quantity
 		Features                    []struct {
 			Name     string
-			Quantity int
+			Quantity quantity
 			Enabled  bool
 		}
 		Modules map[string]struct {
-			Quantity int
+			Quantity quantity
 			Licensed bool
 		}
 	}
@@ -56,17 +56,27 @@ func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[check
 	}
 	out := licence{
 		Type: in.Type, Expired: in.Expired, Early: in.NotYetValid, Ends: time.Time(in.DateEnd),
-		Accounts: in.AccountCount, Seats: in.LicensedUsers,
+		Accounts: int(in.AccountCount), Seats: int(in.LicensedUsers),
 	}
 	if m, listed := in.Modules[moduleName]; listed {
-		out.Included, out.Quantity = &m.Licensed, m.Quantity
+		out.Included, out.Quantity = &m.Licensed, int(m.Quantity)
 	}
 	for _, f := range in.Features {
 		if f.Name == featureName {
-			out.Included, out.Quantity = &f.Enabled, f.Quantity
+			out.Included, out.Quantity = &f.Enabled, int(f.Quantity)
 		}
 	}
 	return out, nil
+}
+
+// A quantity is a number of a licence: 99, "99" or "unlimited".
+type quantity int
+
+// UnmarshalJSON reads it. What is no number is 0.
+func (q *quantity) UnmarshalJSON(text []byte) error {
+	n, _ := strconv.Atoi(strings.Trim(string(text), `"`))
+	*q = quantity(n)
+	return nil
 }
 
 // A moment is a date as Carbonio's licence has it: milliseconds since 1970, or a text.
@@ -130,7 +140,7 @@ type endpoint struct {
 const maxBrokers = 32
 
 func observeBrokers(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (setting, error) {
-	text, err := carbonio.Run(ctx, host, "config", "get", "global", "brokers")
+	text, err := carbonio.Config(ctx, host, "brokers", "global")
 	if err != nil {
 		return setting{}, err
 	}
@@ -161,20 +171,16 @@ func dial(ctx context.Context, host checks.Host, address string) endpoint {
 	return e
 }
 
-// parseBrokers reads what carbonio config get global brokers prints: the name of the
-// setting, and a list of addresses and ports. Neither JSON nor a text of an error is
-// documented, so another word than these is an error.
+// parseBrokers reads the value of the setting: a list of addresses and ports.
 func parseBrokers(text string) ([]string, error) {
 	var out []string
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\r\n,\"'", r) }) {
 		_, port, err := net.SplitHostPort(word)
 		_, number := strconv.ParseUint(port, 10, 16)
-		switch {
-		case err == nil && number == nil:
-			out = append(out, word)
-		case word != "brokers" && word != "brokers:" && word != "null":
+		if err != nil || number != nil {
 			return nil, fmt.Errorf("carbonio config get global brokers printed no list of brokers: %s", checks.Shortened(strings.TrimSpace(text)))
 		}
+		out = append(out, word)
 	}
 	if len(out) > maxBrokers {
 		return nil, fmt.Errorf("carbonio config get global brokers lists %d brokers", len(out))

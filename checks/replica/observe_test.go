@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -17,6 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/platform"
 )
 
@@ -33,20 +35,23 @@ func saw[Ask, Seen any](t *testing.T, look *checks.Look[Ask, Seen], host checks.
 }
 
 func TestObserveLicence(t *testing.T) {
+	const whole = `{"type":"Purchased","included":true,"quantity":1000,"ends":"2026-12-31T00:00:00Z","accounts":6,"seats":1000}`
+	with := func(oldnew ...string) string { return carbonio.Says("carbonio/licence", oldnew...) }
 	for text, want := range map[string]string{
-		`{"type":"Purchased","dateEnd":1798675200000,"accountCount":912,"licensedUsers":1000,"authenticationToken":"t0ken-9f","features":[{"name":"ha_basic","quantity":1000,"enabled":true}]}`: `{"type":"Purchased","included":true,"quantity":1000,"ends":"2026-12-31T00:00:00Z","accounts":912,"seats":1000}`,
-		`{"type":"Trial","expired":true,"dateEnd":"2026-01-31","modules":{"ZxHA":{"licensed":false,"quantity":0}}}`:                                                                             `{"type":"Trial","included":false,"expired":true,"ends":"2026-01-31T00:00:00Z","accounts":0,"seats":0}`,
-		`{"type":"Purchased","subType":"PERPETUAL","dateEnd":0}`:                                                                                                                                `{"type":"Purchased","accounts":0,"seats":0}`,
-		`{"dateEnd":"soon"}`: `carbonio core getLicenseInfo printed no JSON that can be read: "soon" is no date that is known`,
+		with(): whole,
+		with(`"1000"`, "1000", "1798675200000", `"2026-12-31"`): whole,
+		with("1000", "unlimited", "1798675200000", "0"):         `{"type":"Purchased","included":true,"accounts":6,"seats":0}`,
+		carbonio.Says("carbonio/licence-of-modules"):            `{"type":"Trial","included":false,"expired":true,"ends":"2026-01-31T00:00:00Z","accounts":0,"seats":0}`,
+		with("1798675200000", `"soon"`):                         `carbonio core getLicenseInfo printed no JSON that can be read: "soon" is no date that is known`,
 	} {
 		var learned []string
 		host := checks.Host{
-			Zextras: checkstest.Commands(map[string]string{"carbonio --json core getLicenseInfo": `{"ok":true,"response":` + text + `}`}),
+			Zextras: checkstest.Commands(map[string]string{"carbonio --json core getLicenseInfo": text}),
 			Learned: func(s string) { learned = append(learned, s) },
 		}
 		got := saw(t, licences, host, checks.Target[checks.Nothing]{})
 		require.Equal(t, want, got)
-		if strings.Contains(text, "Token") {
+		if want == whole {
 			require.Equal(t, []string{"t0ken-9f"}, learned, "the token is hidden from every observation")
 		}
 	}
@@ -54,11 +59,11 @@ func TestObserveLicence(t *testing.T) {
 
 func TestObserveModule(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"services":{"module":{"could_start":false,"could_stop":true,"running":true}}}`:                                            `{"running":true}`,
-		`{"services":{"module":{"could_not_start_because":"not licensed","could_start":false,"could_stop":false,"running":false}}}`: `{"running":false,"because":"not licensed"}`,
-		`{"services":{}}`: "carbonio ha getServices does not say whether its module runs",
+		carbonio.Says("carbonio/module-running"): `{"running":true}`,
+		carbonio.Says("carbonio/module-stopped"): `{"running":false,"because":"not licensed"}`,
+		carbonio.Says("carbonio/empty"):          "carbonio ha getServices does not say whether its module runs",
 	} {
-		host := checks.Host{Zextras: checkstest.Commands(map[string]string{"carbonio --json ha getServices": `{"response":` + text + `}`})}
+		host := checks.Host{Zextras: checkstest.Commands(map[string]string{"carbonio --json ha getServices": text})}
 		require.Equal(t, want, saw(t, modules, host, checks.Target[namespace]{Ask: namespace{"ha"}}))
 	}
 }
@@ -70,25 +75,29 @@ func TestObserveBrokers(t *testing.T) {
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	closed.Close()
+	set := func(value string) string {
+		return carbonio.Says("carbonio/brokers", "svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092", value)
+	}
 	for text, want := range map[string]string{
-		"\n        brokers          " + open.Addr().String() + "," + closed.Addr().String() + "\n": `{"brokers":[{"address":"` + open.Addr().String() + `","contact":{"state":"open"}},{"address":"` + closed.Addr().String() + `","contact":{"state":"refused"}}]}`,
-		"brokers\n":                   "{}",
-		"":                            "{}",
-		"attribute brokers not found": "carbonio config get global brokers printed no list of brokers: attribute brokers not found",
-		strings.Repeat("a:1,", 33):    "carbonio config get global brokers lists 33 brokers",
+		set(open.Addr().String() + "," + closed.Addr().String()): `{"brokers":[{"address":"` + open.Addr().String() + `","contact":{"state":"open"}},{"address":"` + closed.Addr().String() + `","contact":{"state":"refused"}}]}`,
+		carbonio.Says("carbonio/brokers-not-set"):                "{}",
+		carbonio.Listing():              "carbonio config get does not list brokers",
+		set("svc1"):                     "carbonio config get global brokers printed no list of brokers: svc1",
+		set(strings.Repeat("a:1,", 33)): "carbonio config get global brokers lists 33 brokers",
 	} {
-		host := checks.Host{Network: checkstest.Network{}, Zextras: checkstest.Commands(map[string]string{"carbonio config get global brokers": text})}
+		host := checks.Host{Network: checkstest.Network{}, Zextras: checkstest.Commands(map[string]string{"carbonio --json config get global brokers": text})}
 		require.Equal(t, want, saw(t, endpoints, host, checks.Target[checks.Nothing]{}))
 	}
 }
 
 // listed is one account of getAccountStatus, with a replica.
 func listed(name, id string, sequence int, replicas ...string) string {
-	return fmt.Sprintf(`{"accountName":%q,"accountId":%q,"accountMailHost":%q,"paused":"false","sequence":%d,"replicas":[%s]}`, name, id, mbox1, sequence, strings.Join(replicas, ","))
+	return strings.Replace(carbonio.Account(name, id, mbox1, replicas...), "5210", strconv.Itoa(sequence), 1)
 }
 
 func held(at string, available, connected bool, priority, sequence int) string {
-	return fmt.Sprintf(`{"destination":%q,"available":%t,"canConnectToKafka":%t,"priority":%d,"sequence":%d,"itemId":7}`, at, available, connected, priority, sequence)
+	return carbonio.Says("carbonio/replica", mbox2, at, "5208", strconv.Itoa(sequence), `"priority":10`, fmt.Sprint(`"priority":`, priority),
+		`"available":true`, fmt.Sprint(`"available":`, available), `Kafka":true`, fmt.Sprintf(`Kafka":"%t"`, connected)) // either type is read
 }
 
 // carbonioOf answers the commands of the look at accounts. second is what the listing
@@ -97,9 +106,9 @@ func carbonioOf(first, second, people, exempt string) checks.Command {
 	return func(_ context.Context, _ string, args ...string) (string, error) {
 		switch line := strings.Join(args, " "); {
 		case strings.HasPrefix(line, "--json MailReplica getAccountStatus mailHost"):
-			return `{"response":{"values":[` + first + `]}}`, nil
+			return carbonio.Listing(first), nil
 		case strings.HasPrefix(line, "--json MailReplica getAccountStatus accounts 9e94f5e0-"):
-			return `{"response":{"values":[` + second + `]}}`, nil
+			return carbonio.Listing(second), nil
 		case strings.HasPrefix(line, "prov -l sa (&"):
 			return exempt, nil
 		case strings.HasPrefix(line, "prov -l sa ("):
@@ -177,29 +186,6 @@ func TestObserveAdministrators(t *testing.T) {
 	require.Equal(t, "1", saw(t, administrators, host, checks.Target[checks.Nothing]{}))
 }
 
-const habeatYML = `local:
-  whoami: "secondary"      # the role of this node
-  dc_check: "primary"
-  role: "appserver"
-  checkDownFile: "/var/tmp/appserverdown-habeat"
-  checkPromotionFile: "/var/tmp/appserverprom-habeat"
-  checkRestartReplicaFile: "/var/tmp/appserverrstopha"
-  provider: consul
-primary:
-  appserver_ip: 10.0.0.21
-  consul_ips:
-    - 10.0.0.11
-  appserver_vmname: mbox1.example.com
-secondary:
-  proxy_switch:
-    bgp:
-      activate:
-consul:
-  hostname: AGENT
-  port: PORT
-  token: "4546546-7725-ff01-07e1-b55a4b90620a"
-`
-
 func TestObserveHabeat(t *testing.T) {
 	members, status := `[{"Name":"server-svc1-example-com","Status":1},{"Name":"agent-mbox1-example-com","Status":1}]`, http.StatusOK
 	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -212,20 +198,16 @@ func TestObserveHabeat(t *testing.T) {
 	defer agent.Close()
 	address, port, err := net.SplitHostPort(agent.Listener.Addr().String())
 	require.NoError(t, err)
+	started, _, _ := strings.Cut(carbonio.Says("habeat/log", "14:55", "15:00"), "\n")
 	changed := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	files := fstest.MapFS{
-		"etc/habeat/habeat.yml": {Data: []byte(strings.NewReplacer("AGENT", address, "PORT", port).Replace(habeatYML))},
-		"var/log/habeat.log": {ModTime: changed, Data: []byte(strings.Repeat("x", tail) + `
-2026-01-01 14:55:01,101 root - INFO - -------- START Check HA habeat -----------
-2026-01-01 14:55:01,932 root - INFO - -------- STOP Check HA habeat -----------
-2026-01-01 15:00:01,120 root - INFO - -------- START Check HA habeat -----------
-Traceback (most recent call last):
-`)},
+		"etc/habeat/habeat.yml":                  {Data: []byte(carbonio.Says("habeat/habeat.yml", "127.0.0.1", address, "8500", port) + "  token: 4546546-7725-ff01-07e1-b55a4b90620a\n")},
+		"var/log/habeat.log":                     {ModTime: changed, Data: []byte(strings.Repeat("x", tail) + "\n" + carbonio.Says("habeat/log") + started + "\nTraceback (most recent call last):\n")},
 		"var/tmp/appserverprom-habeat-appserver": {ModTime: changed},
 	}
 	host := checks.Host{
 		Files: files, Run: checkstest.Commands(map[string]string{
-			"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState habeat.timer": "Id=habeat.timer\nLoadState=loaded\nActiveState=active\nSubState=waiting\nUnitFileState=enabled\n",
+			"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState habeat.timer": carbonio.Says("systemctl/habeat-timer"),
 		}),
 		Network: checkstest.Network{PingFunc: func(_ context.Context, a netip.Addr, _ int) (checks.Echo, error) {
 			require.Equal(t, "10.0.0.21", a.String())
@@ -249,7 +231,7 @@ Traceback (most recent call last):
 }
 
 func TestObserveActivate(t *testing.T) {
-	const file = "pg_server: db.example.com\npg_port: 5432\npg_password: 'x-7-secret'\ndst_hostname: mbox2.example.com\n"
+	file := carbonio.Says("activateReplica/activateReplica.yml")
 	files := fstest.MapFS{
 		"usr/local/sbin/activateReplica.pl":  {Mode: 0o700},
 		"usr/local/sbin/activateReplica.yml": {Data: []byte("pg_password: '****'\ndst_hostname: replicaServer\n"), Mode: 0o644},
@@ -289,7 +271,7 @@ func TestAccountTargets(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add("brokers svc1.example.com:9092,[::1]:9092\n", "1798675200000")
+	f.Add("svc1.example.com:9092,[::1]:9092\n", "1798675200000")
 	f.Fuzz(func(t *testing.T, text, word string) {
 		if found, err := parseBrokers(text); err == nil {
 			require.LessOrEqual(t, len(found), maxBrokers)

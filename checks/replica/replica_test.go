@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
 )
 
 const (
@@ -21,23 +22,18 @@ const (
 // BenchmarkAccounts looks at 50,000 accounts with a replica each.
 func BenchmarkAccounts(b *testing.B) {
 	const most = 50_000
-	var listed, names strings.Builder
-	listed.WriteString(`{"response":{"values":[`)
+	var accounts []string
+	var names strings.Builder
 	for i := range most {
-		if i > 0 {
-			listed.WriteString(",\n")
-		}
-		id := fmt.Sprintf("9e94f5e0-8e0d-4f61-93aa-%012x", i)
-		fmt.Fprintf(&listed, `{"accountId":"%s","accountName":"user%05d@example.com","accountMailHost":"%s","paused":false,"mailboxId":%d,"sequence":%d,"itemId":%d,"replicas":[`+
-			`{"accountId":"%s","itemId":%d,"sequence":%d,"mailboxId":%d,"destination":"%s","available":true,"priority":10,"canConnectToKafka":true}]}`,
-			id, i, mbox1, i, i+7000, i+9000, id, i+9000, i+7000, i, mbox2)
-		fmt.Fprintf(&names, "user%05d@example.com\n", i)
+		name := fmt.Sprintf("user%05d@example.com", i)
+		accounts = append(accounts, carbonio.Account(name, fmt.Sprintf("9e94f5e0-8e0d-4f61-93aa-%012x", i), mbox1, carbonio.Says("carbonio/replica")))
+		names.WriteString(name + "\n")
 	}
-	listed.WriteString(`]},"ok":true}`)
+	listed := carbonio.Listing(accounts...)
 	host := checks.Host{Zextras: func(_ context.Context, _ string, args ...string) (string, error) {
 		switch {
 		case args[0] == "--json":
-			return listed.String(), nil
+			return listed, nil
 		case strings.HasPrefix(args[3], "(&"):
 			return "", nil
 		}
@@ -55,7 +51,7 @@ func BenchmarkAccounts(b *testing.B) {
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &end))
 	took := float64(end.Utime.Nano()+end.Stime.Nano()-start.Utime.Nano()-start.Stime.Nano()) / 1e9 / float64(b.N)
 	b.ReportMetric(took, "cpu-s/op") // of which a busy machine changes little
-	b.ReportMetric(float64(listed.Len()), "bytes/listing")
+	b.ReportMetric(float64(len(listed)), "bytes/listing")
 }
 
 func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }

@@ -196,7 +196,7 @@ func payload(text string) (any, bool) {
 	if err := json.NewDecoder(strings.NewReader(text[start:])).Decode(&tree); err != nil {
 		return nil, false
 	}
-	if object, ok := tree.(map[string]any); ok && object["response"] != nil {
+	if object, ok := tree.(map[string]any); ok && (object["response"] != nil || object["ok"] == false) {
 		return object["response"], object["ok"] != false
 	}
 	return tree, true
@@ -219,12 +219,12 @@ func walkTree(tree any, path string, visit func(path string, object map[string]a
 }
 
 // field is the first value that an object has under one of the keys, whatever
-// their case: text, or "true" and "false" of a boolean.
+// their case: a text, a boolean or a number, as text.
 func field(object map[string]any, keys ...string) string {
 	for _, key := range keys {
 		for _, k := range slices.Sorted(maps.Keys(object)) {
 			switch v := object[k].(type) {
-			case string, bool:
+			case string, bool, float64:
 				if strings.EqualFold(k, key) {
 					return fmt.Sprint(v)
 				}
@@ -234,13 +234,13 @@ func field(object map[string]any, keys ...string) string {
 	return ""
 }
 
-// flag is a boolean, written as such or as a word; nil if there is none.
+// flag is a boolean, written as such, as a word or as a number; nil if there is none.
 func flag(object map[string]any, keys ...string) *bool {
 	word := field(object, keys...)
 	if word == "" {
 		return nil
 	}
-	return new(strings.EqualFold(word, "true"))
+	return new(strings.EqualFold(word, "true") || word == "1")
 }
 
 // parseVolumes reads the primary volumes from the JSON of getAllVolumes; what it

@@ -17,6 +17,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/platform"
 )
 
@@ -27,19 +28,7 @@ func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
 func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
 
 // jcfg is a part of the file as the package has it.
-const jcfg = `general: {
-	api_secret = "secret"	# String that all Janus requests must contain
-}
-media: {
-	#ipv6 = true
-	rtp_port_range = "20000-40000"
-}
-nat: {
-	# be used in 'nat_1_1_mapping', e.g.:
-	#nat_1_1_mapping = "1.2.3.4"
-	nat_1_1_mapping = "203.0.113.7"
-}
-`
+var jcfg = carbonio.Says("janus/janus.jcfg")
 
 // look observes a node with that file, whose Janus is a web server.
 func look(t *testing.T, file string, janus http.HandlerFunc) []checks.Finding {
