@@ -8,12 +8,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/network"
+	"carbonio-check/fleet"
 	"carbonio-check/runner"
 )
 
@@ -92,6 +95,26 @@ func (f *flags) listen(cmd *cobra.Command, folder string) error {
 		return err
 	}
 	return os.Rename(unfinished, filepath.Join(folder, "heard"))
+}
+
+// withHeard adds to each node who came to it, which the collection leaves in a file beside its own.
+func withHeard(nodes []runner.Node) []runner.Node {
+	var out []runner.Node
+	heard := map[string]runner.Node{}
+	for _, n := range nodes {
+		file, is := strings.CutSuffix(n.File, fleet.Heard)
+		if is && slices.ContainsFunc(nodes, func(o runner.Node) bool { return o.File == file && o.Run.ID == n.Run.ID && o.Name() == n.Name() }) {
+			heard[file] = n
+		} else {
+			out = append(out, n)
+		}
+	}
+	for i := range out {
+		if h, ok := heard[out[i].File]; ok {
+			out[i].Renew(h)
+		}
+	}
+	return out
 }
 
 // listens says that the look has begun.

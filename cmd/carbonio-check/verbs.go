@@ -141,7 +141,7 @@ func (f *flags) read(stdin io.Reader, files []string) (runner.Record, error) {
 			n.Scope.Vantages[0].Release, n.Scope.Vantages[0].ReleaseFrom = release, "--release"
 		}
 	}
-	record, err := f.merge(nodes)
+	record, err := f.merge(withHeard(nodes))
 	if err != nil {
 		return record, err
 	}
