@@ -37,7 +37,8 @@ type heard struct {
 	From  map[netip.Addr]ports `json:"from,omitempty"`
 }
 
-// listenerTargets are the ports of this node that any other must reach.
+// listenerTargets are the ports of this node that any other must reach. Once Carbonio is
+// installed there are none: a service that is down would look well, and could not start.
 func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listening], error) {
 	file, _ := scope.Settings[Listen].(string)
 	self := scope.Node(scope.Self().Node)
@@ -46,7 +47,7 @@ func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listeni
 	}
 	needed := map[socket]bool{}
 	for _, n := range scope.Topology.Nodes {
-		if n.Name == self.Name {
+		if n.Name == self.Name || scope.Self().Phase == checks.Health {
 			continue
 		}
 		for _, e := range platform.Between(n, self, scope.Release) {
@@ -236,6 +237,9 @@ func (p probed) judgeHeard() checks.Finding {
 
 // judge says whether the addresses of connections are changed on their way to the node.
 func (l *listener) judge(scope checks.Scope, node string) checks.Finding {
+	if len(l.bound) == 0 {
+		return Translation.Skip(l, node, "%s listened on no port: Carbonio is installed, or none is free", node)
+	}
 	var strangers []string
 	for _, at := range slices.SortedStableFunc(maps.Keys(l.from), socket.compare) {
 		for _, from := range l.from[at] {

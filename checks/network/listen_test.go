@@ -45,6 +45,18 @@ func (e *ears) ListenPacket(address string) (net.PacketConn, error) {
 	return c, err
 }
 
+// The port of a service that is down would look open, and the service could not start.
+func TestListenerLeavesAnInstalledNodeAlone(t *testing.T) {
+	scope := threeNodes()
+	scope.Settings = checks.Settings{Listen: "/listening"}
+	for phase, listens := range map[checks.Phase]bool{checks.Preinstall: true, checks.Health: false} {
+		scope.Vantages[0].Phase = phase
+		targets, err := listenerTargets(scope, checks.Host{})
+		require.NoError(t, err)
+		require.Equal(t, listens, len(targets[0].Ask.Ports) > 0, phase)
+	}
+}
+
 // It listens until the file is gone, answers nothing but datagrams, and knows who came.
 func TestListener(t *testing.T) {
 	dir := t.TempDir()
