@@ -76,13 +76,7 @@ func FuzzDecode(f *testing.F) {
 }
 
 func TestLocalConfig(t *testing.T) {
-	const config = `<?xml version="1.0" encoding="UTF-8"?>
-<localconfig>
-  <key name="zimbra_server_hostname">
-    <value>mbox1.example.com</value>
-  </key>
-  <key name="ldap_root_password"><value>s3 &amp; cret</value></key>
-</localconfig>`
+	config := carbonio.LocalConfig("zimbra_server_hostname", "mbox1.example.com", "ldap_root_password", "s3 &amp; cret")
 	var learned []string
 	host := checks.Host{
 		Files:   checkstest.Files(map[string]string{strings.TrimPrefix(localConfig, "/"): config}),
