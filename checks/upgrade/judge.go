@@ -21,6 +21,12 @@ func judge(scope checks.Scope, record checks.Record) ([]checks.Finding, []checks
 	servers := slices.Collect(serverLook.In(record))
 	out := judgePath(scope, servers)
 	out = append(out, judgeSteps(scope, servers)...)
+	for s := range licenceLook.In(record) {
+		out = append(out, judgeLicence(scope, s))
+	}
+	for s := range storeLook.In(record) {
+		out = append(out, judgeStores(scope, s))
+	}
 	for s := range packageLook.In(record) {
 		out = append(out, judgePackages(s)...)
 	}
@@ -60,7 +66,7 @@ func judgePath(scope checks.Scope, servers []serverSight) []checks.Finding {
 			With("not seen", "%s", strings.Join(names, "\n")))
 	}
 	if to := scope.Upgrade; platform.Newest.Before(to.Series()) {
-		out = append(out, allowed.Warn(basis, "Carbonio "+to.String(), "Carbonio %s is newer than %s, the newest release that this version of carbonio-check knows: what it requires is in its release notes", to, platform.Newest).
+		out = append(out, allowed.Warn(basis, "Carbonio "+to.String(), "Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows: what else it requires is in its release notes", to, platform.Newest).
 			Fix(checks.Advise("# on the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio "+to.String())))
 	}
 	return out

@@ -25,6 +25,11 @@ type server struct {
 	Postgres []int `json:"postgres,omitempty"`
 	// ZooKeeper: Kafka keeps its metadata there, and not in KRaft.
 	ZooKeeper bool `json:"zookeeper,omitempty"`
+	// Generator: the package config-generator is installed.
+	Generator bool `json:"generator,omitempty"`
+	// Modified are the configuration files that dpkg may ask about, and ModifiedUnseen why there may be more.
+	Modified       []string      `json:"modified,omitempty"`
+	ModifiedUnseen checks.Unseen `json:"modified_unseen,omitzero"`
 }
 
 func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (server, error) {
@@ -34,6 +39,9 @@ func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks
 		return s, err
 	}
 	s.Advanced = slices.Contains(names, "carbonio-advanced")
+	s.Generator = slices.Contains(names, generator)
+	s.Modified, err = modified(ctx, host, names)
+	s.ModifiedUnseen = checks.Why(err)
 	if s.ZooKeeper, err = carbonio.HasZooKeeper(host); err != nil {
 		return s, err
 	}

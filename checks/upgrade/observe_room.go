@@ -38,7 +38,7 @@ func observeRoom(ctx context.Context, host checks.Host, _ checks.Target[checks.N
 	var r room
 	for _, p := range []string{"/", "/opt/zextras", "/var"} {
 		usage, err := host.Machine.Usage(ctx, p)
-		if errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, fs.ErrNotExist) && p != "/" {
 			continue // a node of Kafka alone has no /opt/zextras
 		} else if err != nil {
 			return r, err

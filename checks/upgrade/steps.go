@@ -70,7 +70,7 @@ func judgeServer(scope checks.Scope, s serverSight) []checks.Finding {
 	if !got {
 		return []checks.Finding{steps.Unseen(s, s.Vantage)}
 	}
-	var out []checks.Finding
+	out := judgeIssues(scope, s, seen)
 	const major = 16
 	if len(seen.Postgres) > 0 && slices.Max(seen.Postgres) < major {
 		runs, needs := strconv.Itoa(slices.Max(seen.Postgres)), strconv.Itoa(major)

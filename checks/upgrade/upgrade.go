@@ -13,7 +13,7 @@ import (
 // Module is the subject.
 var Module = &checks.Module{
 	Name:     "upgrade",
-	Checks:   []*checks.Check{allowed, steps, installed, repositories, operations, settled, backup, space, window},
+	Checks:   []*checks.Check{allowed, steps, licensed, stores, installed, repositories, operations, settled, backup, space, window},
 	Settings: []checks.AnySetting{dumpAge, freeSpace},
 	Judge:    judge,
 	Conclude: conclude,

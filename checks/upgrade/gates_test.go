@@ -1,0 +1,72 @@
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/platform"
+)
+
+// onMailstore is what a check finds on a mailstore of 26.6.
+func onMailstore(t *testing.T, check *checks.Check, to platform.Release, files, outputs map[string]string) string {
+	t.Helper()
+	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.1", platform.Mailstore))
+	scope.Upgrade, scope.Vantages[0].Release, scope.Vantages[0].ReleaseFrom = to, platform.R26_6, "/opt/zextras/.version"
+	host := checks.Host{Files: checkstest.Files(files), Run: checkstest.Commands(outputs), Zextras: checkstest.Commands(outputs), Machine: checkstest.Machine{}}
+	return checkstest.Render(slices.DeleteFunc(checkstest.Findings(t, Module, scope, host), func(f checks.Finding) bool { return f.Check != check }))
+}
+
+// What the playbook makes of a licence is in fixtures/conformance.
+func TestLicence(t *testing.T) {
+	for want, changes := range map[string][]string{
+		`^fail.*\n.*up to 26.6, not 26.9`: {`Version":""`, `Version":"26.6"`},
+		`^pass`:                           {`Version":""`, `Version":null`},
+		`^fail.*\n.*expired`:              {`"expired":false`, `"expired":"true"`},
+		`^warn.*\n.*no carbonioVersion`:   {`"carbonioVersion":"26.6.0",`, ""},
+		`^unknown.*\n.*no release`:        {`Version":""`, `Version":"latest"`},
+	} {
+		outputs := map[string]string{"carbonio --json core getLicenseInfo": carbonio.Says("carbonio/licence", changes...)}
+		assert.Regexp(t, want, onMailstore(t, licensed, platform.R26_9, nil, outputs))
+		assert.Regexp(t, `^skip`, onMailstore(t, licensed, platform.R26_6, nil, outputs))
+	}
+}
+
+func TestStores(t *testing.T) {
+	for want, changes := range map[string][]string{
+		`^warn.*\n.*\(MinIO\) must be migrated`: {"S3", "MinIO"},
+		`^warn.*\n.*\(CUSTOM_S3\)`:              {"S3", "CUSTOM_S3"},
+		`^pass`:                                 nil,
+		`^unknown`:                              {"storeType", "kind"},
+		`^unknown.*\n.*unknown form`:            {`"values"`, `"others"`},
+	} {
+		outputs := map[string]string{"carbonio --json core listBuckets all": carbonio.Says("carbonio/buckets", changes...)}
+		assert.Regexp(t, want, onMailstore(t, stores, platform.R26_9, nil, outputs))
+		assert.Regexp(t, `^skip`, onMailstore(t, stores, platform.R26_6, nil, outputs))
+	}
+}
+
+func TestKnownIssues(t *testing.T) {
+	const file = "etc/carbonio/carbonio-prometheus/prometheus.yml"
+	found := func(pkg, text string) string {
+		return onMailstore(t, steps, platform.R26_6,
+			map[string]string{"var/lib/dpkg/status": fmt.Sprintf("Package: %s\nStatus: install ok installed\n", pkg), file: text},
+			map[string]string{"dpkg-query -W -f ${Conffiles} carbonio-prometheus": " /" + file + " d41d8cd98f00b204e9800998ecf8427e"})
+	}
+	assert.Regexp(t, `^pass`, found("carbonio-prometheus", ""))
+	assert.Regexp(t, `^warn upgrade.steps \[prometheus.yml\]`, found("carbonio-prometheus", "global:\n"))
+	assert.Regexp(t, `(?s)^fail.*install service-discover-template`, found("config-generator", ""))
+}
+
+func TestNewerRelease(t *testing.T) {
+	files := map[string]string{"var/lib/dpkg/status": "Package: carbonio-advanced\nStatus: install ok installed\n"}
+	later := platform.Release{Year: 99, Month: 3}
+	assert.Equal(t, onMailstore(t, steps, platform.Newest, files, nil), onMailstore(t, steps, later, files, nil))
+	assert.Equal(t, 1, strings.Count(onMailstore(t, allowed, later, files, nil), "is judged as"))
+}

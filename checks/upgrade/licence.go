@@ -1,0 +1,90 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/platform"
+)
+
+var licenceLook = &checks.Look[checks.Nothing, licence]{Kind: "licence", Root: checks.OwnCommands, Targets: self, Observe: observeLicence, Timeout: checks.CarbonioTime}
+
+var licensed = &checks.Check{
+	ID:      "upgrade.licence",
+	Title:   "The licence is active, and covers the new release",
+	Why:     "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the platform may be unsupported afterwards.",
+	Manual:  "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
+	Remedy:  checks.Advise("# before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
+	Sources: []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
+	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{licenceLook},
+}
+
+// A licence is what the playbook reads of it.
+type licence struct {
+	Present bool `json:"present,omitempty"` // it has a type, and that is not None
+	Expired bool `json:"expired,omitempty"`
+	// Runs is the release that is installed, and Limit the last that it covers; zero: it names none.
+	Runs  platform.Release `json:"runs,omitzero"`
+	Limit platform.Release `json:"limit,omitzero"`
+}
+
+var yearMonth = regexp.MustCompile(`\d+\.\d+`)
+
+func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (licence, error) {
+	var answer map[string]any // the types of its fields are not documented
+	if err := carbonio.Ask(ctx, host, &answer, "core", "getLicenseInfo"); err != nil {
+		return licence{}, err
+	}
+	field := func(name string) string {
+		if answer[name] == nil {
+			return ""
+		}
+		return strings.ToLower(strings.TrimSpace(fmt.Sprint(answer[name])))
+	}
+	l := licence{Present: field("type") != "" && field("type") != "none", Expired: field("expired") == "true"}
+	var err error
+	if l.Runs, err = seriesIn(field("carbonioVersion")); err != nil {
+		return licence{}, err
+	}
+	if l.Limit, err = seriesIn(field("maxCarbonioVersion")); err != nil {
+		return licence{}, err
+	}
+	return l, nil
+}
+
+// seriesIn reads a version of the licence as the playbook does, without the patch.
+func seriesIn(version string) (platform.Release, error) {
+	r, err := platform.ParseRelease(yearMonth.FindString(version))
+	if err != nil && version != "" {
+		return r, fmt.Errorf("the licence names %q, which is no release", checks.Shortened(version))
+	}
+	return r, nil
+}
+
+// judgeLicence judges what a mailstore says of the licence, which all of them share.
+func judgeLicence(scope checks.Scope, s checks.Sight[checks.Nothing, licence]) checks.Finding {
+	const target = "licence"
+	l, got := s.Got()
+	to := scope.Upgrade.Series()
+	switch {
+	case !to.Requires(platform.ValidLicence):
+		return licensed.Skip(s, target, "the playbook of %s does not ask for the licence", to)
+	case !got:
+		return licensed.Unseen(s, target).Needing(checks.UnitOf("carbonio-appserver", s.Vantage))
+	case l.Expired:
+		return licensed.Fail(s, target, "the licence has expired: the playbook stops and asks")
+	case l.Runs.IsZero() && !l.Present:
+		return licensed.Fail(s, target, "no licence is active: the playbook stops and asks")
+	case !l.Limit.IsZero() && l.Limit.Before(to) && l.Runs != to:
+		return licensed.Fail(s, target, "the licence covers Carbonio up to %s, not %s: the playbook stops and asks", l.Limit, to).
+			Saw("maxCarbonioVersion %s", l.Limit).Wanted("%s or newer", to)
+	case l.Runs.IsZero():
+		return licensed.Warn(s, target, "the licence names no carbonioVersion: the playbook takes that for no licence, and asks").
+			Fix(checks.Advise("# have Zextras confirm that it covers " + to.String() + ", then give ansible-playbook -e carbonio_version_check_force=true"))
+	}
+	return licensed.Pass(s, target, "the licence allows the upgrade to %s", to)
+}

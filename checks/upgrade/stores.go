@@ -1,0 +1,80 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/platform"
+)
+
+var storeLook = &checks.Look[checks.Nothing, []connector]{Kind: "stores", Root: checks.OwnCommands, Targets: self, Observe: observeStores, Timeout: checks.CarbonioTime}
+
+var stores = &checks.Check{
+	ID:      "upgrade.stores",
+	Title:   "No S3 connector is of a type that the new release drops",
+	Why:     "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are kept behind them.",
+	Manual:  "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
+	Remedy:  checks.Advise("# before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
+	Sources: []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
+	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{storeLook},
+}
+
+// A connector is how Carbonio reaches a bucket, without the credentials.
+type connector struct {
+	Bucket string `json:"bucket"`
+	Type   string `json:"type"`
+}
+
+func observeStores(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) ([]connector, error) {
+	var answer struct {
+		Values []struct{ BucketName, StoreType string }
+	}
+	if err := carbonio.Ask(ctx, host, &answer, "core", "listBuckets", "all"); err != nil {
+		return nil, err
+	}
+	out := []connector{}
+	for _, v := range answer.Values {
+		out = append(out, connector{checks.Shortened(v.BucketName), checks.Shortened(v.StoreType)})
+	}
+	if answer.Values == nil || slices.ContainsFunc(out, func(c connector) bool { return c.Type == "" }) {
+		return nil, errors.New("the answer of carbonio core listBuckets has an unknown form")
+	}
+	return out, nil
+}
+
+// is takes CUSTOM_S3 for CustomS3: only the spelling of the command's argument is documented.
+func (c connector) is(storeType string) bool {
+	return strings.EqualFold(strings.ReplaceAll(c.Type, "_", ""), storeType)
+}
+
+// judgeStores judges the connectors, which all mailstores share.
+func judgeStores(scope checks.Scope, s checks.Sight[checks.Nothing, []connector]) checks.Finding {
+	const target = "S3 connectors"
+	var from platform.Release
+	if v := scope.Vantage(s.Vantage); v.ReleaseRead() {
+		from = v.Release
+	}
+	var dropped, left []string
+	for _, c := range scope.Upgrade.ChangesSince(from) {
+		dropped = append(dropped, c.DroppedStores...)
+	}
+	seen, got := s.Got()
+	for _, c := range seen {
+		if slices.ContainsFunc(dropped, c.is) && len(left) < mostNamed {
+			left = append(left, c.Bucket+" ("+c.Type+")")
+		}
+	}
+	switch {
+	case len(dropped) == 0:
+		return stores.Skip(s, target, "no release on the way to %s drops a type of connector", scope.Upgrade)
+	case !got:
+		return stores.Unseen(s, target).Needing(checks.UnitOf("carbonio-appserver", s.Vantage))
+	case len(left) > 0:
+		return stores.Warn(s, target, "for Carbonio %s, %s must be migrated to Standard S3", scope.Upgrade, strings.Join(left, ", "))
+	}
+	return stores.Pass(s, target, "no connector is of a type that must be migrated")
+}
