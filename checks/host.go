@@ -223,7 +223,10 @@ const MaxFile = 1 << 20
 // ReadFile reads a small regular file of the host: "etc/hosts" or "/etc/hosts".
 // Anything else that a path may name (a FIFO would hang the run, a device never
 // ends) is an error, and so is a file above MaxFile.
-func (h Host) ReadFile(name string) (string, error) {
+func (h Host) ReadFile(name string) (string, error) { return h.ReadUpTo(name, MaxFile) }
+
+// ReadUpTo is [Host.ReadFile] with a limit of its own, in bytes.
+func (h Host) ReadUpTo(name string, limit int) (string, error) {
 	name = clean(name)
 	info, err := fs.Stat(h.Files, name)
 	if err != nil {
@@ -237,7 +240,7 @@ func (h Host) ReadFile(name string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	return text.Read("/"+name, f, MaxFile)
+	return text.Read("/"+name, f, limit)
 }
 
 // Exists says whether the path is there; an error says that it cannot be told.

@@ -2,6 +2,8 @@ package text
 
 import (
 	"fmt"
+	"reflect"
+	"sort"
 	"strings"
 )
 
@@ -30,4 +32,30 @@ func Explain(file, content string, err error, read func(content string) error) e
 		}
 	}
 	return cause.In(file)
+}
+
+// Misread finds the first flaw because of which read, which refuses nothing, makes something
+// else of a file than of the file as it looks. One in a comment, say, is none.
+func Misread(file string, read func(file string) any) (Flaw, bool) {
+	if flaw, _ := Encoding(file); flaw.Encoding != "" {
+		return flaw, true
+	}
+	if _, found := InLine(0, file); !found {
+		return Flaw{}, false
+	}
+	lines, is := strings.SplitAfter(file, "\n"), read(file)
+	differs := func(last int) bool {
+		clean := Clean(Newlines(strings.Join(lines[:last+1], "")))
+		return !reflect.DeepEqual(is, read(clean+strings.Join(lines[last+1:], "")))
+	}
+	if !differs(len(lines) - 1) {
+		return Flaw{}, false
+	}
+	i := sort.Search(len(lines), differs)
+	return InLine(i+1, lines[i])
+}
+
+// Misleads is the sentence of a finding about a flaw.
+func (f Flaw) Misleads(file, reader string) string {
+	return fmt.Sprintf("%s has %s: %s does not read what an editor shows", file, f, reader)
 }
