@@ -24,6 +24,7 @@ func TestRefusalsNameTheirCause(t *testing.T) {
 		vars + "caf\xe9":             "inv has a character that is not UTF-8 (Latin-1?) at line 3, column 11",
 		"all:\n---\nb:":              "inv:2: a second document",
 		"all:\n\t# c\n  hosts:":      "inv:2: a tab",
+		"all:\n```":                  "inv:2: a fence of Markdown",
 		"all:\n\thosts:":             "inv:2: a tab",
 		"all:\n  hosts:\n  - a":      "inv:3: expected keys and values, found a list",
 		"all:\n\u00a0\u00a0hosts:":   "inv has a no-break space at line 2, column 1",

@@ -33,6 +33,7 @@ var slips = []struct {
 }{
 	{"", tabbed, tabIndents},
 	{"", regexp.MustCompile(`[:-] +\{\{`), bareTemplate},
+	{"", regexp.MustCompile("^```"), "a fence of Markdown: remove the lines that begin with ```"},
 	{"unknown anchor", nil, "a value that begins with * needs quotes, unless an anchor (&name) before it has that name"},
 	{"alphabetic or numeric", nil, "a value that begins with * or & needs quotes"},
 	{"cannot start any token", nil, "a value that begins with @, % or ` needs quotes"},

@@ -366,7 +366,7 @@ func (f *file) outsider() {
 	case f.state == whole:
 		f.wrong(f.n, "something follows the last line of the observations of %s", f.last().Name())
 	case len(f.nodes) == 0 && len(f.errs) == 0:
-		f.wrong(f.n, "not an observations file: the first line must be the header that carbonio-check observe writes")
+		f.wrong(f.n, "not an observations file: the first line must be the header that carbonio-check observe writes, as it writes it (not formatted or sorted by jq or an editor)")
 	}
 	f.state = between
 }
@@ -503,7 +503,7 @@ const worthKnowing = 1 << 10
 func readHeader(line []byte) (Node, error) {
 	var schema struct{ Schema string }
 	if err := json.Unmarshal(line, &schema); err != nil {
-		return Node{}, fmt.Errorf("unreadable header: %w", err)
+		return Node{}, fmt.Errorf("unreadable header: %w", Altered(err))
 	}
 	if version, err := platform.VersionOf(schema.Schema, Schema); err != nil {
 		return Node{}, err
@@ -512,10 +512,10 @@ func readHeader(line []byte) (Node, error) {
 	}
 	var h Header
 	if err := json.Unmarshal(line, &h); err != nil {
-		return Node{}, fmt.Errorf("unreadable header: %w", err)
+		return Node{}, fmt.Errorf("unreadable header: %w", Altered(err))
 	}
 	if err := h.verify(); err != nil {
-		return Node{}, fmt.Errorf("unreadable header: %w", err)
+		return Node{}, fmt.Errorf("unreadable header: %w", Altered(err))
 	}
 	h.Scope.Vantages[0].Node = normal(h.Node)
 	for _, words := range [][]string{h.Asked, h.With, h.Skipped} {
@@ -545,4 +545,20 @@ func (h Header) verify() error {
 		return fmt.Errorf("the phase %q does not exist", v[0].Phase)
 	}
 	return nil
+}
+
+// Altered words an error about JSON that we wrote ourselves: those of the library are about Go's
+// types. Any other error stays as it is.
+func Altered(err error) error {
+	const why = "it was cut or changed after it was written"
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return fmt.Errorf("%s: %s has another kind of value", why, e.Field)
+	}
+	if e, ok := errors.AsType[*time.ParseError](err); ok {
+		return fmt.Errorf("%s: the time %.40q is not in the form of RFC 3339", why, e.Value)
+	}
+	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("%s: at byte %d, %w", why, e.Offset, e)
+	}
+	return err
 }

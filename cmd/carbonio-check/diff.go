@@ -2,7 +2,9 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path"
 
@@ -71,6 +73,9 @@ func (f *flags) diffed(file string) (diffed, error) {
 	if err != nil {
 		return diffed{}, err
 	}
+	if len(bytes.TrimSpace(b)) == 0 {
+		return diffed{}, fmt.Errorf("%s is empty", file)
+	}
 	var v struct {
 		Schema string `json:"schema"`
 	}
@@ -85,6 +90,9 @@ func (f *flags) diffed(file string) (diffed, error) {
 		return diffed{bench: b}, nil
 	case path.Dir(report.Schema):
 		r, err := report.Read(file, b)
+		if err != nil {
+			err = fmt.Errorf("%s: %w", file, runner.Altered(cmp.Or(errors.Unwrap(err), err)))
+		}
 		return diffed{report: r}, err
 	case path.Dir(runner.Schema):
 		record, err := f.read(nil, []string{file})

@@ -29,5 +29,9 @@ func TestFilesThatWindowsSaved(t *testing.T) {
 		require.NoError(t, os.WriteFile("powershell", []byte(powerShell(string(written))), 0o600))
 		said, err := exec.Command("carbonio-check", "diff", "notepad", "powershell").CombinedOutput()
 		assert.NoError(t, err, "%s", said)
+
+		require.NoError(t, os.WriteFile("edited", []byte(strings.Replace(string(written), `"started":`, `"started":"today","x":`, 1)), 0o600))
+		said, _ = exec.Command("carbonio-check", "diff", "notepad", "edited").CombinedOutput()
+		assert.Contains(t, string(said), `changed after it was written: the time "today"`)
 	}
 }
