@@ -36,7 +36,12 @@ func judgeSources(n node) []checks.Finding {
 			Fix(checks.Advise(fmt.Sprintf("# replace %s in %s, or correct its clock", s.Node(), n.file())), s.Node()))
 	}
 	whole := judgeAllSources(n, good, len(faults))
+	if whole.Status == checks.Pass && n.machine.Sources.Doubted != "" {
+		whole = n.judgeDoubt()
+	}
 	switch {
+	case n.unseen == "" && !n.guest() && n.machine.Sources.Flawed != "":
+		return []checks.Finding{n.judgeFlaw(len(faults) < len(n.servers))}
 	case n.unseen == "" && !n.guest() && n.misread():
 		return []checks.Finding{n.judgeConfiguration()}
 	case n.unseen == "" && (n.guest() || len(n.machine.Sources.Servers) == 0):
@@ -91,6 +96,8 @@ func judgeAllSources(n node, good []string, faults int) checks.Finding {
 		return sources.NotSeen(n.basis, n.name, "%s", n.unseen)
 	case n.guest():
 		return sources.Skip(n.basis, n.name, "in a container (%s) the clock is the host's: the time servers are configured there", n.machine.Container)
+	case conf.Unread.Code != "":
+		return sources.NotSeen(n.basis, n.name, "%s", conf.Unread)
 	case len(conf.Servers) == 0 && clocks != "":
 		return sources.Pass(n.basis, n.name, "the clock follows %s, a reference clock of this machine (%s)", clocks, conf.File)
 	case len(conf.Servers) == 0 && conf.Denied:

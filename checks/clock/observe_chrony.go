@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform/text"
 )
 
 // chronyFile is the main file: /etc/chrony/chrony.conf on Ubuntu, /etc/chrony.conf on
@@ -51,9 +52,9 @@ func (r *chronyReader) include(file string) {
 	r.depth++
 	defer func() { r.depth-- }()
 	number := 0
-	for line := range strings.Lines(r.configuration.read(r.host, file)) {
+	for line := range strings.Lines(r.configuration.read(r.host, file, ntpWords)) {
 		number++
-		f := strings.Fields(line)
+		f := text.Fields(line)
 		if len(f) == 0 || strings.ContainsAny(f[0][:1], "#!;%") { // comments are whole lines
 			continue
 		}
@@ -80,6 +81,8 @@ func (r *chronyReader) include(file string) {
 			r.directories(args, ".conf")
 		case directive == "sourcedir":
 			r.sources = append(r.sources, args)
+		default:
+			r.other(file, number, directive, args)
 		}
 	}
 }
@@ -127,9 +130,9 @@ func isNumber(value, option string) bool {
 // The options of a source up to chrony 4.7 (CPS_ParseNTPSourceAdd of cmdparse.c): those
 // that stand alone, and those that a value follows.
 var (
-	chronyFlags = strings.Fields("auto_offline burst copy iburst offline noselect prefer require trust nts xleave ipv4 ipv6")
+	chronyFlags = text.Fields("auto_offline burst copy iburst offline noselect prefer require trust nts xleave ipv4 ipv6")
 
-	chronyValues = strings.Fields("asymmetry certset extfield filter key maxdelay maxdelaydevratio maxdelayquant " +
+	chronyValues = text.Fields("asymmetry certset extfield filter key maxdelay maxdelaydevratio maxdelayquant " +
 		"maxdelayratio maxpoll maxsamples maxsources maxunreach mindelay minpoll minsamples minstratum ntsport offset port polltarget presend version")
 )
 

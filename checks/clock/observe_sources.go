@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform/text"
 )
 
 const (
@@ -71,15 +72,25 @@ type configuration struct {
 	// Refused is why the service does not take its configuration: its own word, or the
 	// line that it cannot read.
 	Refused string `json:"refused,omitempty"`
+	// Doubted is a line that chronyd may refuse, where it was not asked.
+	Doubted string `json:"doubted,omitempty"`
+	// Flawed is the file that has the Flaw.
+	Flawed string        `json:"flawed,omitempty"`
+	Flaw   text.Flaw     `json:"flaw,omitzero"`
+	Unread checks.Unseen `json:"unread,omitzero"` // why a file was not read
 
 	Denied bool `json:"denied,omitempty"` // this user may not read all of it
 }
 
-// read is the text of a file; "" where there is none.
-func (c *configuration) read(host checks.Host, file string) string {
-	text, err := host.ReadFile(file)
+// read is the text of a file; "" where there is none. words is what its service reads of it.
+func (c *configuration) read(host checks.Host, file string, words func(string) any) string {
+	content, err := host.ReadFile(file)
 	c.Denied = c.Denied || errors.Is(err, fs.ErrPermission)
-	return text
+	if errors.As(err, new(text.TooLarge)) {
+		c.Unread = checks.Why(err)
+	}
+	c.look(file, content, words)
+	return content
 }
 
 // glob lists the files that match a pattern; a bad one matches nothing.
@@ -133,7 +144,7 @@ func configured(host checks.Host, running []string) configuration {
 			}
 			c := r.read(host)
 			c.Service = r.service
-			if c.File != "" || c.Refused != "" || len(c.Ignored) > 0 {
+			if c.File != "" || c.Refused != "" || len(c.Ignored) > 0 || c.Flawed != "" || c.Unread.Code != "" {
 				return c
 			}
 			if first.Service == "" {
@@ -167,9 +178,9 @@ func enabled(host checks.Host) func(unit string) bool {
 func ntpd(host checks.Host) configuration {
 	var c configuration
 	for _, file := range []string{"etc/ntp.conf", "etc/ntpsec/ntp.conf", "etc/openntpd/ntpd.conf"} {
-		for line := range strings.Lines(c.read(host, file)) {
+		for line := range strings.Lines(c.read(host, file, ntpWords)) {
 			line, _, _ = strings.Cut(line, "#")
-			words := slices.DeleteFunc(strings.Fields(line), func(s string) bool { return s == "-4" || s == "-6" })
+			words := slices.DeleteFunc(text.Fields(line), func(s string) bool { return s == "-4" || s == "-6" })
 			if len(words) < 2 {
 				continue
 			}
@@ -201,13 +212,16 @@ func timesyncd(host checks.Host) configuration {
 	var all configuration
 	for _, file := range timesyncdFiles(host) {
 		section := ""
-		for number, line := range systemdLines(all.read(host, file)) {
+		for number, line := range systemdLines(all.read(host, file, systemdWords)) {
 			if strings.HasPrefix(line, "[") {
 				section = line
 				continue
 			}
 			key, value, _ := strings.Cut(line, "=")
-			i := slices.Index(keys, strings.TrimSpace(key))
+			if key = text.Trim(key); key == "Servers" { // its earlier name, which systemd still takes
+				key = "NTP"
+			}
+			i := slices.Index(keys, key)
 			switch {
 			case i < 0:
 			case section == "[Time]" || strings.HasPrefix(key, "#"):
@@ -217,7 +231,7 @@ func timesyncd(host checks.Host) configuration {
 			}
 		}
 	}
-	for line := range strings.Lines(all.read(host, link)) {
+	for line := range strings.Lines(all.read(host, link, systemdWords)) {
 		if list, ok := strings.CutPrefix(line, "NTP="); ok {
 			lists[0].addAll(link, list)
 		}
@@ -230,11 +244,11 @@ func timesyncd(host checks.Host) configuration {
 
 // systemdLines are the lines of a file of systemd.syntax(7), each with the number of its
 // first: those that end in a backslash go on, and comments between them are left out.
-func systemdLines(text string) func(yield func(int, string) bool) {
+func systemdLines(content string) func(yield func(int, string) bool) {
 	return func(yield func(int, string) bool) {
 		begun, first := "", 0
-		for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
-			line = strings.TrimSpace(line)
+		for i, line := range strings.Split(text.Newlines(text.CutMark(content)), "\n") {
+			line = text.Trim(line)
 			comment := strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";")
 			switch {
 			case begun != "" && comment:
@@ -246,7 +260,7 @@ func systemdLines(text string) func(yield func(int, string) bool) {
 				begun += goes + " "
 				continue
 			}
-			if !yield(first, strings.TrimSpace(begun+line)) {
+			if !yield(first, text.Trim(begun+line)) {
 				return
 			}
 			begun = ""
@@ -286,14 +300,14 @@ func byBaseName(files map[string]string) []string {
 
 // assign does as systemd does: lists add up, and an empty one clears them.
 func (c *configuration) assign(file, list string) {
-	if strings.TrimSpace(list) == "" {
+	if text.Trim(list) == "" {
 		*c = configuration{}
 	}
 	c.addAll(file, list)
 }
 
 func (c *configuration) addAll(file, list string) {
-	for name := range strings.FieldsSeq(list) {
+	for _, name := range text.Fields(list) {
 		c.add(file, name, ntpPort)
 	}
 }
@@ -310,10 +324,10 @@ func (c *configuration) ask(ctx context.Context, host checks.Host) {
 	exit, failed := errors.AsType[*checks.ExitError](err)
 	switch {
 	case err == nil:
-		c.Refused = ""
+		c.Refused, c.Doubted = "", ""
 	case failed:
 		if _, words, fatal := strings.Cut(exit.Stderr, "Fatal error : "); fatal {
-			c.Refused = checks.Shortened(strings.TrimSpace(words))
+			c.Refused = checks.Shortened(text.Trim(words))
 		}
 	}
 }
