@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // An entry says what is mounted, and how: a line of fstab(5), or a mount unit.
@@ -26,7 +27,7 @@ var fstabEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", 
 // mount point, systemd takes the first (mount -a the last).
 func parseFstab(text string, follow func(string) string) []entry {
 	var out []entry
-	n := 0
+	n, known := 0, map[string]bool{}
 	for line := range strings.Lines(text) {
 		n++
 		f := strings.FieldsFunc(strings.TrimRight(line, "\r\n"), func(r rune) bool { return r == ' ' || r == '\t' })
@@ -38,10 +39,10 @@ func parseFstab(text string, follow func(string) string) []entry {
 			f[i] = fstabEscapes.Replace(field)
 		}
 		point := follow(path.Clean(f[1]))
-		known := slices.ContainsFunc(out, func(e entry) bool { return e.point == point })
-		if !path.IsAbs(f[1]) || known || f[2] == "swap" || f[2] == "autofs" {
+		if !path.IsAbs(f[1]) || known[point] || f[2] == "swap" || f[2] == "autofs" {
 			continue
 		}
+		known[point] = true
 		out = append(out, entry{f[0], f[2], splitOptions(f[3]), n, point}.needed())
 	}
 	return out
@@ -70,13 +71,13 @@ func neededOptions(fstype string, options []string) []string {
 	return out
 }
 
-func splitOptions(text string) []string {
-	if text == "" {
+func splitOptions(list string) []string {
+	if list == "" {
 		return nil
 	}
-	options := strings.Split(text, ",")
+	options := strings.Split(list, ",")
 	for i, o := range options {
-		options[i] = strings.TrimSpace(o)
+		options[i] = text.Trim(o)
 	}
 	return options
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform/text"
 )
 
 // judgeMount judges whether /opt is a mount of the right kind that comes back.
@@ -74,6 +75,9 @@ func (p place) judgeWithoutMount(onSystem bool) checks.Finding {
 		m.Point = optDir // where it is to be
 		f := p.judgeFault(volume{m, p.Boot})
 		return f.Fix(f.Remedy.Then(checks.RunHere("mount /opt")))
+	case p.Boot.Flaw != text.Flaw{}:
+		m.Point = optDir
+		return p.judgeFlaw(volume{m, p.Boot})
 	case p.Boot.entry() != nil && p.Boot.starts() && !p.Boot.NoDisk:
 		return optMount.Fail(p, optDir, "/opt is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden", p.Boot.from()).
 			Fix(checks.RunHere("ls -A /opt     # move what is there out of the way\nmount /opt"))
@@ -108,6 +112,10 @@ func (p place) judgeBoot(v volume) checks.Finding {
 		return p.judgeFault(v)
 	case p.Container && e == nil && b.Unit == "":
 		return v.check().Skip(p, at, "in a container, the host decides whether %s is mounted again after a reboot", at)
+	case b.Flaw != text.Flaw{}:
+		return p.judgeFlaw(v)
+	case e != nil && e.noDevice():
+		return p.judgeNoDevice(v)
 	case b.NoDisk:
 		return v.check().Fail(p, at, "%s mounts %s from %s, which does not exist: the next boot will wait for it until it times out", b.from(), at, e.Spec).
 			Saw("%s", e.Spec).Wanted("%s", v.spec()).Fix(checks.RunHere(v.change(0, "What", v.spec())))

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform/text"
 )
 
 // layout is what is mounted at and around /opt, now and after a reboot.
@@ -59,6 +60,8 @@ type boot struct {
 	// links by which it may be called; empty: not known.
 	Device  string `json:"device,omitempty"`
 	Mounted string `json:"mounted,omitempty"`
+	// Flaw spoils its line of fstab.
+	Flaw text.Flaw `json:"flaw,omitzero"`
 }
 
 type unitFault string
@@ -117,7 +120,8 @@ type plan struct {
 	mounts []mount
 	units  tree
 	fstab  []entry
-	unseen checks.Unseen // why fstab is not known
+	flaws  map[string]text.Flaw // of fstab, by mount point
+	unseen checks.Unseen        // why fstab is not known
 	start  start
 }
 
@@ -135,6 +139,7 @@ func readPlan(host checks.Host, mounts []mount) plan {
 	// it so, as a service with ProtectKernelTunables.
 	sys, _ := holder(mounts, "/sys")
 	passes := inContainer(host) && sys.Point == "/sys" && slices.Contains(sys.Options, "ro")
+	p.flaws = fstabFlaws(text)
 	for _, e := range parseFstab(text, func(at string) string { return follow(host, at) }) {
 		if !passes || !strings.HasPrefix(node(e.Spec), "/dev/") {
 			p.fstab = append(p.fstab, e)
@@ -165,6 +170,9 @@ func (p plan) boot(now mount, point string) boot {
 			b.Enabled, b.Automount = p.start.units["autofs.service"], true
 		}
 	}
+	if flaw := p.flaws[point]; b.from() == fstabFile && (b.Fstab == nil || b.Fstab.Line == flaw.Line) {
+		b.Flaw = flaw
+	}
 	if e := b.entry(); e != nil {
 		b.Device, b.Mounted, b.NoDisk = p.compare(*e, now)
 	}
@@ -175,8 +183,11 @@ func (p plan) boot(now mount, point string) boot {
 // its first access is a mount.
 func (p plan) missing() []missing {
 	var points []string
+	reached := p.start.reached()
 	for _, e := range p.fstab {
-		points = append(points, e.point)
+		if e.automount() || len(e.targets()) > 0 || reached[e.point] { // a look at each of thousands takes seconds
+			points = append(points, e.point)
+		}
 	}
 	for name := range p.start.units {
 		if path.Ext(name) != ".mount" {
@@ -260,6 +271,8 @@ func (p plan) started(b *boot, point string) {
 func (p plan) compare(e entry, now mount) (device, mounted string, noDisk bool) {
 	spec := node(e.Spec)
 	switch {
+	case e.noDevice():
+		return "", p.mounted(now), true
 	case e.bind():
 		spec = follow(p.host, spec)
 		of, _ := holder(p.mounts, spec)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform/text"
 )
 
 // unitDirs are the directories of systemd.unit(5) that are the same after a reboot,
@@ -49,10 +50,10 @@ func (u unit) words(keys ...string) []string {
 }
 
 // read adds a unit file, systemd.syntax(7).
-func (u unit) read(text string) {
+func (u unit) read(content string) {
 	section, rest := "", ""
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
+	for line := range strings.Lines(text.Newlines(text.CutMark(content))) {
+		line = text.Trim(line)
 		if strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";") {
 			continue // between two halves of a line as well
 		}
@@ -66,7 +67,7 @@ func (u unit) read(text string) {
 			continue
 		}
 		key, value, ok := strings.Cut(line, "=")
-		key, value = section+"."+strings.TrimSpace(key), strings.ReplaceAll(strings.TrimSpace(value), "%%", "%")
+		key, value = section+"."+text.Trim(key), strings.ReplaceAll(text.Trim(value), "%%", "%")
 		switch {
 		case !ok:
 		case value == "":
@@ -257,4 +258,21 @@ func (s start) mounts(point string) bool {
 		}
 	}
 	return slices.ContainsFunc(s.paths, func(p string) bool { return within(strings.TrimLeft(p, "-~"), point) })
+}
+
+// reached are the directories that the boot mounts or needs, and those above them.
+func (s start) reached() map[string]bool {
+	paths := slices.Clone(s.paths)
+	for name := range s.units {
+		if ext := path.Ext(name); ext == ".mount" || ext == ".automount" {
+			paths = append(paths, unitPoint(strings.TrimSuffix(name, ext)+".mount"))
+		}
+	}
+	out := map[string]bool{}
+	for _, p := range paths {
+		for dir := path.Clean(strings.TrimLeft(p, "-~")); !out[dir]; dir = path.Dir(dir) {
+			out[dir] = true
+		}
+	}
+	return out
 }

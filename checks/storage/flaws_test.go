@@ -1,0 +1,40 @@
+package storage
+
+import (
+	"io/fs"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/platform"
+)
+
+func TestFstabThatIsNotAsItLooks(t *testing.T) {
+	judged := func(fstab string) checks.Finding {
+		found := checkstest.Findings(t, Module, scopeOf(platform.Mailstore), checks.Host{
+			Files: disks(map[string]string{"proc/self/mountinfo": ubuntu, "etc/fstab": fstab}), Machine: checkstest.Machine{},
+		})
+		return found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == optMount })]
+	}
+	const good = "UUID=0c6d /opt ext4 defaults 0 2\n"
+	for fstab, want := range map[string]string{
+		";" + good:                           "from ;UUID=0c6d, which is no device",
+		"uuid=0c6d /opt ext4 defaults 0 2\n": "from uuid=0c6d, which is no device",
+		"\ufeff" + good:                      "a byte order mark at line 1, column 1",
+		"# ours\r" + good:                    "a carriage return at line 1, column 7",
+		"UUID=0c6d\u00a0/opt ext4\n":         "a no-break space at line 1, column 10",
+		"UUID=0c6d /opt ext4 rw\u00a00 2\n":  "a no-break space at line 1, column 23",
+	} {
+		if f := judged(fstab); assert.Contains(t, f.Message.String(), want) {
+			disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": fstab})
+			disk.Paste(t, strings.TrimSuffix(f.Remedy.String(), "systemctl daemon-reload"))
+			mended, _ := fs.ReadFile(disk.Files(), "etc/fstab")
+			assert.Equal(t, checks.Pass, judged(string(mended)).Status, want)
+		}
+	}
+	assert.Equal(t, checks.Pass, judged("\ufeff# ours\r\nUUID=0c6d /opt ext4 defaults 0 2 # a\u00a0b\r\n").Status)
+}
