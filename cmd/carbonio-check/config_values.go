@@ -121,7 +121,7 @@ func (c config) fitKeys(s slot, node *platform.YAMLNode) error {
 		key := cmp.Or(pair[0].Alias, pair[0])
 		inner, known := slots[key.Value]
 		switch {
-		case key.ShortTag() == "!!merge":
+		case key.ShortTag() == "!!merge", key.ShortTag() == "!!null":
 			continue
 		case !known && holds[platform.SecretRef](s) && pair[1].Value == "": // a secret in braces
 			return c.misfit(s, node)
