@@ -184,6 +184,9 @@ func (v view) judgeCSN(m *member, goal vector) checks.Finding {
 			Fix(whyDown(m))
 	case len(m.Last.CSNs) == 0:
 		return csn.Unknown(v, m.Name, "%s shows no contextCSN: it does not replicate, or reading it is not allowed", m.Name)
+	case len(lost) > 0 && v.awaited(m, lost):
+		return csn.Warn(v, m.Name, "%s lacks changes of a server that was restarted, until it connects to it again", m.Name).
+			Saw("%s", have.listed()).Wanted("%s", goal.listed()).Measured(lagBehind, v.behind(have).Seconds()).Fix(afterRetry)
 	case len(lost) > 0:
 		return v.judgeLag(m, lost, have)
 	case len(all) > 0:
@@ -198,6 +201,16 @@ func (v view) judgeCSN(m *member, goal vector) checks.Finding {
 		return csn.Pass(v, m.Name, "nothing has been written since the masters got their server IDs").Saw("%s", checks.Amount(strings.Join(m.Last.CSNs, "\n")))
 	}
 	return csn.Pass(v, m.Name, "%s has every change that any other server has", m.Name).Saw("%s", have.listed()).Measured(lagBehind, 0)
+}
+
+// awaited says that all that a server lacks is at the other end of links that only wait for their next try.
+func (v view) awaited(m *member, lost []gap) bool {
+	for _, g := range lost {
+		if !slices.ContainsFunc(m.Last.Links, func(l link) bool { return v.waits(m, l) && v.owes(l, []gap{g}) }) {
+			return false
+		}
+	}
+	return true
 }
 
 // judgeLag says what a server lacks, and whether another one lacks something of

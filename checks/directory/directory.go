@@ -20,7 +20,7 @@ var Module = &checks.Module{
 	Judge:    judge,
 }
 
-var catalogue = []*checks.Check{reachable, serverID, agreements, writable, space, csn, clock, entries, monitor, tools, canary, tolerance}
+var catalogue = []*checks.Check{reachable, passwords, serverID, agreements, writable, space, csn, clock, entries, monitor, tools, canary, tolerance}
 
 // all is the target of what is said of all servers together.
 const all = "directory"
@@ -92,11 +92,12 @@ var (
 	canaries = &checks.Look[ask, []write]{
 		Kind: "canary", Root: ownLogin, Timeout: 20 * time.Second, Grace: canaryGrace, Targets: canaryTargets, Observe: observeCanary,
 	}
-	looks = []checks.AnyLook{servers}
+	trials = &checks.Look[trial, binds]{Kind: "passwords", Root: ownLogin, Timeout: 12 * time.Second, Targets: passwordTargets, Observe: observePasswords}
+	looks  = []checks.AnyLook{servers}
 )
 
 var reachable = &checks.Check{
-	ID:     "directory.reachable",
+	ID:     checks.DirectoryID,
 	Title:  "Every directory server responds on port 389 and offers StartTLS",
 	Why:    "Every Carbonio service looks up users and mail routes in the directory, and service-discover asks it whenever it starts: without a response it exits and is started again, every 15 seconds, until there is one. Replication between the servers requires StartTLS.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com:389 -s base -b '' contextCSN\nopenssl s_client -starttls ldap -connect svc1.example.com:389 </dev/null | openssl x509 -noout -dates\nopenssl s_client -connect svc1.example.com:636 </dev/null",
@@ -104,6 +105,16 @@ var reachable = &checks.Check{
 journalctl -u carbonio-openldap -n 50`),
 	Sources: []platform.Source{platform.Requirements.On("network"), platform.CoreUtils.On("ldap.sh: 389 and ldapi, and 636 only where ldap_url says so")},
 	Phases:  installed, Components: clients, Looks: looks,
+}
+
+var passwords = &checks.Check{
+	ID:      checks.PasswordsID,
+	Title:   "The directory accepts the passwords that each node has for it",
+	Why:     "Every node keeps its own copy of them. One that was restored from an older backup, or forgotten when they were changed, works until its services connect again, and then fails alone.",
+	Manual:  "su - zextras -c 'zmlocalconfig -s zimbra_ldap_password ldap_postfix_password ldap_amavis_password ldap_nginx_password ldap_replication_password'\nldapwhoami -x -ZZ -H ldap://svc1.example.com -D uid=zimbra,cn=admins,cn=zimbra -W",
+	Remedy:  setPasswords("zimbra_ldap_password"),
+	Sources: []platform.Source{platform.Troubleshooting.On("directory server, update credentials"), platform.Bootstrap.On("checkLdapBind")},
+	Phases:  installed, Looks: []checks.AnyLook{trials},
 }
 
 var serverID = &checks.Check{

@@ -27,6 +27,9 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		f, c := v.judge()
 		out, clusters = append(out, f...), append(clusters, c...)
 	}
+	for s := range trials.In(seen) {
+		out = append(out, judgePasswords(s))
+	}
 	for s := range programs.In(seen) {
 		out = append(out, judgeTools(scope, s)...)
 	}

@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -140,7 +141,7 @@ func (v view) judgeMonitor(m *member) checks.Finding {
 		return v.unseen(monitor, m, failed("cn=monitor lists no link"))
 	}
 	var seen checks.Lines
-	var down, fresh, busy []string
+	var down, fresh, busy, back []string
 	var needs []checks.Need
 	gaps := v.gaps(m, v.goal())
 	for _, l := range m.Last.Links {
@@ -151,6 +152,8 @@ func (v view) judgeMonitor(m *member) checks.Finding {
 			busy = append(busy, l.Provider)
 		case len(m.Last.CSNs) > 0 && slices.ContainsFunc(gaps, func(g gap) bool { return g.own() && g.from[0] == v.named(l.Provider) }):
 			fresh = append(fresh, v.named(l.Provider).Name)
+		case v.waits(m, l):
+			back = append(back, v.named(l.Provider).Name)
 		default:
 			down = append(down, l.Provider)
 			needs = append(needs, breaks(m, v.named(l.Provider))...)
@@ -167,8 +170,32 @@ func (v view) judgeMonitor(m *member) checks.Finding {
 			Wanted("connected, Persist").Fix(checks.Run(writeEverywhere))
 	} else if len(busy) > 0 {
 		f = monitor.Warn(v, m.Name, "%s is still fetching data from %s", m.Name, strings.Join(busy, ", ")).Wanted("connected, Persist")
+	} else if len(back) > 0 {
+		f = monitor.Warn(v, m.Name, "%s has not tried to connect to %s since that was restarted", m.Name, strings.Join(back, ", ")).
+			Wanted("connected, Persist").Fix(afterRetry)
 	}
 	return f.Saw("%s", seen)
+}
+
+const (
+	ldapTime = "20060102150405Z"
+	// retryTime is the minute of Carbonio's agreements (ldapenable-mmr.pl), and a little more.
+	retryTime = 70 * time.Second
+)
+
+var afterRetry = checks.Advise("# look again in a minute: the server connects by itself")
+
+// waits says that a link is down only because its provider was restarted, and is tried again soon.
+// That the next try is ahead does not tell: so it always is with a wrong password.
+func (v view) waits(m *member, l link) bool {
+	provider := v.named(l.Provider)
+	if l.Connected || provider == nil {
+		return false
+	}
+	started, noStart := time.Parse(ldapTime, provider.Started)
+	tried, noTry := time.Parse(ldapTime, l.LastConnect)
+	next, noNext := time.Parse(ldapTime, l.NextConnect)
+	return cmp.Or(noStart, noTry, noNext) == nil && !tried.After(started) && next.Sub(m.Last.At).Abs() < retryTime
 }
 
 // breaks is what explains that the link of a server to a provider is down; nil is a provider
@@ -198,7 +225,7 @@ func (l link) text() checks.Text {
 
 // dateOf is an LDAP time as people write it. For slapd, year 1 means never.
 func dateOf(stamp string) checks.Amount {
-	t, err := time.Parse("20060102150405Z", stamp)
+	t, err := time.Parse(ldapTime, stamp)
 	if err != nil || t.Year() <= 1 {
 		return "never"
 	}

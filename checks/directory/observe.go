@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -53,6 +54,8 @@ type member struct {
 	Root *bool `json:"root,omitempty"`
 	// Glue are other entries that only stand in for one that the server lacks.
 	Glue []string `json:"glue,omitempty"`
+	// Started is when the server was, as an LDAP time; empty if that is unknown.
+	Started string `json:"started,omitempty"`
 
 	session *session // during the look; nil without a connection
 }
@@ -112,6 +115,7 @@ type link struct {
 	Phase       string `json:"phase,omitempty"`        // "Persist" once it only waits for new changes
 	LastContact string `json:"last_contact,omitempty"` // LDAP time: 20261122004858Z
 	NextConnect string `json:"next_connect,omitempty"`
+	LastConnect string `json:"last_connect,omitempty"` // the last attempt, while it is not connected
 }
 
 // config is what cn=config says of replication. An agreement holds the password
@@ -162,6 +166,7 @@ func observe(ctx context.Context, host checks.Host, t checks.Target[ask]) (snaps
 			m.read()
 			m.readConfig()
 			m.readGlue()
+			m.readStart()
 			m.session.within(ctx) // it must outlive the time spent waiting for others
 		}
 	})
@@ -239,21 +244,26 @@ func (p *peers) probeLDAPS(m *member) {
 // logIn sends the password only to a server with a valid certificate.
 func (m *member) logIn(login func() (credentials, error)) {
 	l, err := login()
-	c := m.LDAP.Certificate
-	switch {
-	case err != nil:
+	if err = cmp.Or(err, m.untrusted()); err != nil {
 		m.NoLogin = failed(err.Error())
-	case c == nil:
-		m.NoLogin = failed("the password was not sent: the connection is not encrypted")
-	case m.fault(c, time.Now()) != "":
-		m.NoLogin = failed("the password was not sent: the certificate " + c.Words(time.Now(), m.Name))
-	default:
-		if err := m.session.conn.Bind(l.user, l.password); err != nil {
-			m.NoLogin = failed(fmt.Sprintf("login as %s failed: %s", l.user, m.session.why(err)))
-			return
-		}
-		m.User = l.user
+		return
 	}
+	if err := m.session.conn.Bind(l.user, l.password); err != nil {
+		m.NoLogin = failed(fmt.Sprintf("login as %s failed: %s", l.user, m.session.why(err)))
+		return
+	}
+	m.User = l.user
+}
+
+// untrusted is why no password may be sent to the server; nil if one may.
+func (m *member) untrusted() error {
+	switch c := m.LDAP.Certificate; {
+	case c == nil:
+		return errors.New("the password was not sent: the connection is not encrypted")
+	case m.fault(c, time.Now()) != "":
+		return errors.New("the password was not sent: the certificate " + c.Words(time.Now(), m.Name))
+	}
+	return nil
 }
 
 // fault is what is wrong with a certificate of the server. libldap still accepts

@@ -203,14 +203,18 @@ func (r *reading) readCSNs(s *session) {
 func (r *reading) readMonitor(s *session) {
 	var found []*ldap.Entry
 	found, r.NoMonitor = s.find("cn=Databases,cn=Monitor", ldap.ScopeWholeSubtree, "(|(objectClass=olmSyncReplInstance)(olmMDBEntries=*))",
-		"olmSRProviderURIList", "olmSRConnection", "olmSRSyncPhase", "olmSRLastContact", "olmSRNextConnect", "olmMDBEntries", "namingContexts",
+		"olmSRProviderURIList", "olmSRConnection", "olmSRSyncPhase", "olmSRLastContact", "olmSRNextConnect", "olmSRLastConnect", "olmMDBEntries", "namingContexts",
 		"olmMDBPagesMax", "olmMDBPagesUsed", "olmMDBPagesFree", "readOnly")
 	for _, e := range found {
 		if provider := e.GetAttributeValue("olmSRProviderURIList"); provider != "" {
-			r.Links = append(r.Links, link{
+			l := link{
 				Provider: provider, Connected: e.GetAttributeValue("olmSRConnection") != "", Phase: e.GetAttributeValue("olmSRSyncPhase"),
 				LastContact: e.GetAttributeValue("olmSRLastContact"), NextConnect: e.GetAttributeValue("olmSRNextConnect"),
-			})
+			}
+			if !l.Connected {
+				l.LastConnect = e.GetAttributeValue("olmSRLastConnect")
+			}
+			r.Links = append(r.Links, l)
 		}
 		contexts := e.GetAttributeValues("namingContexts")
 		if n, err := strconv.ParseInt(e.GetAttributeValue("olmMDBEntries"), 10, 64); err == nil && slices.Contains(contexts, "") {
@@ -223,6 +227,17 @@ func (r *reading) readMonitor(s *session) {
 	}
 	slices.SortStableFunc(r.Links, func(a, b link) int { return strings.Compare(a.Provider, b.Provider) })
 	slices.SortStableFunc(r.Databases, func(a, b database) int { return strings.Compare(a.Suffix, b.Suffix) })
+}
+
+// readStart reads when the server was started. Without it, no link is taken to wait for it.
+func (m *member) readStart() {
+	if m.User == "" {
+		return
+	}
+	found, _ := m.session.find("cn=Start,cn=Time,cn=Monitor", ldap.ScopeBaseObject, "(objectClass=*)", "monitorTimestamp")
+	for _, e := range found {
+		m.Started = e.GetAttributeValue("monitorTimestamp")
+	}
 }
 
 // number64 is a number of an entry; 0 if it is none, or negative.
@@ -391,6 +406,9 @@ const (
 	codeUnwilling = ldap.LDAPResultUnwillingToPerform
 	codeOther     = ldap.LDAPResultOther
 )
+
+// codeCredentials is the result code for a wrong password, and for an unknown user.
+const codeCredentials = ldap.LDAPResultInvalidCredentials
 
 // forbidden says that the login may not read what it asked for: a server
 // responds as if that did not exist.
