@@ -44,6 +44,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	for _, at := range slices.Sorted(maps.Keys(spread)) {
 		out = append(out, judgeSpread(at, spread[at]))
 	}
+	out = append(out, judgeUpgrades(scope, seen)...)
 	for s := range silences.In(seen) {
 		out = append(out, judgeSilence(s))
 	}

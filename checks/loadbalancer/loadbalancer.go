@@ -35,11 +35,12 @@ var idle = &checks.Setting[bool]{
 	Doc:  fmt.Sprintf("Hold connections through the load balancer for %s without using them, to see whether it cuts them.", idleTime),
 }
 
-var catalogue = []*checks.Check{ports, proxyProtocol, backends, timeouts}
+var catalogue = []*checks.Check{ports, proxyProtocol, backends, webSocket, timeouts}
 
 var (
 	entrances = &checks.Look[members, answer]{Kind: "port", Timeout: 12 * time.Second, Targets: portTargets, Observe: observePort}
 	spreads   = &checks.Look[members, spread]{Kind: "members", Timeout: 12 * time.Second, Targets: memberTargets, Observe: observeSpread}
+	upgrades  = &checks.Look[members, answer]{Kind: "websocket", Timeout: 12 * time.Second, Targets: upgradeTargets, Observe: chats.observe}
 	silences  = &checks.Look[members, silence]{Kind: "idle", Timeout: idleTime + 20*time.Second, Targets: idleTargets, Observe: observeSilence}
 )
 
@@ -77,6 +78,16 @@ var backends = &checks.Check{
 	Phases:  []checks.Phase{checks.Health}, Components: users, Looks: []checks.AnyLook{spreads},
 }
 
+var webSocket = &checks.Check{
+	ID:      "loadbalancer.websocket",
+	Title:   "WebSocket gets through to Chats",
+	Why:     "A load balancer that speaks HTTP, or a firewall that inspects packets, may let pages through on port 443 and not WebSocket. Mail works then, and Chats does not connect. Only what is between a mailstore and the public name is seen.",
+	Manual:  "curl -si --http1.1 -m 3 -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Protocol: xmpp' -H 'Sec-WebSocket-Key: " + sampleKey + "' https://mail.example.com" + chatsPath + "   # 101",
+	Remedy:  checks.Advise("# on the load balancer: forward port 443 in TCP mode, or pass on the headers Upgrade and Connection over HTTP/1.1; on a firewall: allow WebSocket on port 443"),
+	Sources: []platform.Source{platform.Requirements.On("network, WebSocket"), platform.ProxySource.On("nginx templates"), platform.DispatcherSource.On("mongooseim.toml")},
+	Phases:  []checks.Phase{checks.Health}, Components: users, Looks: []checks.AnyLook{upgrades},
+}
+
 var timeouts = &checks.Check{
 	ID:      "loadbalancer.timeouts",
 	Title:   "The load balancer leaves idle connections open",
@@ -96,6 +107,7 @@ type service struct {
 	greets    string         // how the server begins, where it speaks first
 	says      string         // what we say then: %s is the name
 	replies   *regexp.Regexp // how the reply begins
+	upgrades  bool           // to WebSocket
 	vital     bool           // no platform works without it; others may be left out on purpose
 }
 

@@ -150,6 +150,9 @@ func TestFaults(t *testing.T) {
 		"one is dead": {func(l *lab) {
 			maps.DeleteFunc(l.servers, func(at, _ string) bool { return strings.HasPrefix(at, "10.0.0.32:") })
 		}, []string{"fail loadbalancer.backends mail.example.com:443"}},
+		"POP3 is switched off": {func(l *lab) {
+			maps.DeleteFunc(l.servers, func(at, _ string) bool { return strings.HasSuffix(at, ":110") || strings.HasSuffix(at, ":995") })
+		}, nil},
 		"not forwarded": {
 			func(l *lab) { l.closed[443], l.closed[995], l.closed[6071] = true, true, true },
 			[]string{"fail loadbalancer.ports mail.example.com:443", "warn loadbalancer.ports mail.example.com:995"},

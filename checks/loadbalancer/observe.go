@@ -37,10 +37,13 @@ type answer struct {
 	Direct map[string]peer.Contact `json:"direct,omitempty"`
 }
 
-// observePort speaks with a service through its public name, and where that fails with
-// each of its members.
 func observePort(ctx context.Context, host checks.Host, t checks.Target[members]) (answer, error) {
-	s := on(t.Ask.Port)
+	return on(t.Ask.Port).observe(ctx, host, t)
+}
+
+// observe speaks with a service through its public name, and where that fails with
+// each of its members.
+func (s service) observe(ctx context.Context, host checks.Host, t checks.Target[members]) (answer, error) {
 	name, _, err := net.SplitHostPort(t.Address)
 	if err != nil {
 		return answer{}, err
@@ -89,7 +92,7 @@ func (s service) speak(ctx context.Context, network checks.Network, address, nam
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	seen, err := s.converse(ctx, conn, name)
-	if err == nil && s.greets == "" && (seen.State == peer.Stranger || seen.State == peer.Broken) {
+	if err == nil && s.greets == "" && !s.upgrades && (seen.State == peer.Stranger || seen.State == peer.Broken) {
 		seen.Unasked, err = unasked(ctx, network, address)
 	}
 	return seen, err
@@ -102,6 +105,9 @@ func (s service) converse(ctx context.Context, conn net.Conn, name string) (answ
 			return ended(ctx, err)
 		}
 		conn = secure
+	}
+	if s.upgrades {
+		return upgrade(ctx, conn, name)
 	}
 	in := bufio.NewReader(conn)
 	if s.greets != "" {

@@ -1,0 +1,114 @@
+package loadbalancer
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
+)
+
+const (
+	// chatsPath is the WebSocket of Chats that opens before the login. The other one,
+	// /services/chats/events, answers 401 whether or not the upgrade arrives.
+	chatsPath = "/services/messaging/ws-xmpp"
+	// The key of RFC 6455, 1.3, and what a server makes of it.
+	sampleKey    = "dGhlIHNhbXBsZSBub25jZQ==" //nolint:gosec // no secret
+	sampleAccept = "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="
+	// Masked frames without data.
+	pingFrame  = "\x89\x80mask"
+	closeFrame = "\x88\x80mask"
+
+	maxResponse = 64 << 10
+)
+
+var chats = service{port: 443, tls: true, upgrades: true}
+
+func upgradeTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[members], error) {
+	return targets(scope, func(s service) bool { return s.port == chats.port && len(scope.Topology.With(platform.Chats)) > 0 }), nil
+}
+
+// upgrade opens a WebSocket and waits for the reply to a ping: a firewall may let the
+// handshake through, and drop the frames.
+func upgrade(ctx context.Context, conn net.Conn, name string) (answer, error) {
+	request := "GET " + chatsPath + " HTTP/1.1\r\nHost: " + name + "\r\nOrigin: https://" + name + "\r\nUser-Agent: carbonio-check\r\n" +
+		"Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: xmpp\r\nSec-WebSocket-Key: " + sampleKey + "\r\n\r\n"
+	if _, err := io.WriteString(conn, request); err != nil {
+		return ended(ctx, err)
+	}
+	in := bufio.NewReader(io.LimitReader(conn, maxResponse))
+	response, err := http.ReadResponse(in, nil) //nolint:bodyclose // that would wait for all of it; the caller closes the connection
+	if err != nil {
+		seen, err := ended(ctx, err)
+		seen.Words = short([]byte(seen.Words))
+		return seen, err
+	}
+	if response.StatusCode != http.StatusSwitchingProtocols || response.Header.Get("Sec-WebSocket-Accept") != sampleAccept {
+		return answer{Contact: peer.Contact{State: peer.Stranger, Words: "HTTP " + strconv.Itoa(response.StatusCode)}}, nil
+	}
+	if _, err = io.WriteString(conn, pingFrame); err == nil {
+		_, err = in.ReadByte()
+	}
+	if err != nil {
+		return ended(ctx, err)
+	}
+	_, _ = io.WriteString(conn, closeFrame) // what matters was said
+	return answer{Contact: peer.Contact{State: peer.Open}}, nil
+}
+
+func judgeUpgrades(scope checks.Scope, seen checks.Record) []checks.Finding {
+	closed := map[string]bool{} // by vantage
+	for s := range entrances.In(seen) {
+		if a, got := s.Got(); got && s.Target.Ask.Port == chats.port {
+			closed[s.Vantage] = a.State != peer.Open
+		}
+	}
+	var out []checks.Finding
+	for s := range upgrades.In(seen) {
+		if closed[s.Vantage] {
+			out = append(out, webSocket.Skip(s, s.Target.Name, "%s does not respond to HTTPS", s.Target.Name))
+		} else {
+			out = append(out, judgeUpgrade(scope, s))
+		}
+	}
+	return out
+}
+
+// judgeUpgrade blames the load balancer only for an answer that no proxy gives itself.
+func judgeUpgrade(scope checks.Scope, s entrance) checks.Finding {
+	at := s.Target.Name
+	a, got := s.Got()
+	alive := a.alive()
+	alike := slices.DeleteFunc(slices.Sorted(maps.Keys(a.Direct)), func(name string) bool { return a.Direct[name] != a.Contact })
+	var f checks.Finding
+	switch {
+	case !got || !s.Proof().Whole():
+		return webSocket.Unseen(s, at).Needing(checks.PublicNameOf(host(at)))
+	case a.State == peer.Open:
+		return webSocket.Pass(s, at, "a WebSocket to Chats opens through %s", at)
+	case !a.Reached(): // many firewalls do not let a node connect to the platform's own public address
+		return webSocket.Unknown(s, at, "%s was not reached from this node", at).Needing(backends.On(at))
+	case len(alike) > 0 && (len(alive) > 0 || strings.HasPrefix(a.Words, "HTTP 5")):
+		f = webSocket.Fail(s, at, "no WebSocket to Chats opens through %s, nor on %s without the load balancer", at, strings.Join(alike, ", ")).
+			Fix(checks.RunOn(alike[0], "grep ws-xmpp /opt/zextras/log/nginx.log | tail     # why nginx does not reach the message dispatcher").Repeatable()).
+			Needing(checks.UnitOf("carbonio-proxy-sidecar", alike[0]), checks.PingOf(alike[0]))
+	case len(alive) > 0:
+		return webSocket.Fail(s, at, "no WebSocket to Chats opens through %s, though it does on %s without the load balancer", at, alive[0]).
+			Saw("it %s", a.says()).Wanted("HTTP 101, and a reply to a ping").Needing(backends.On(at))
+	default:
+		f = webSocket.Unknown(s, at, "whether %s lets WebSocket through is unknown: no proxy was seen to open one", at)
+	}
+	if nodes := scope.Topology.With(platform.Chats); len(nodes) > 0 { // the dispatcher is on the first
+		first := nodes[0].Name
+		f = f.Needing(checks.PingOf(first), checks.UnitOf("carbonio-message-dispatcher", first), checks.UnitOf("carbonio-message-dispatcher-http-sidecar", first))
+	}
+	return f.Saw("it %s", a.says()).Wanted("HTTP 101, and a reply to a ping")
+}
