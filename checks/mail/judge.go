@@ -18,6 +18,15 @@ func judge(scope checks.Scope, r checks.Record) ([]checks.Finding, []checks.Clus
 		}
 		out = append(out, f)
 	}
+	for s := range queries.In(r) {
+		out = append(out, judgeQuery(scope, s))
+	}
+	for s := range chain.In(r) {
+		out = append(out, judgeFilters(s)...)
+	}
+	for s := range listening.In(r) {
+		out = append(out, judgeSocket(s))
+	}
 	for s := range scanner.In(r) {
 		out = append(out, judgeScanner(scope, s))
 	}
@@ -37,8 +46,7 @@ func judgeQueue(scope checks.Scope, s checks.Sight[checks.Nothing, queue]) check
 	if !got {
 		return queues.Unseen(s, at)
 	}
-	late, held, most := q.Waiting[incoming], q.Waiting[hold].Messages, q.Waiting[deferred].Messages
-	wait := s.At.Sub(late.Oldest).Round(time.Minute)
+	held, most := q.Waiting[hold].Messages, q.Waiting[deferred].Messages
 	worst := queues.Warn
 	var problems checks.Lines
 	var fixes []string
@@ -48,9 +56,13 @@ func judgeQueue(scope checks.Scope, s checks.Sight[checks.Nothing, queue]) check
 			worst = queues.Fail
 		}
 	}
-	if late.Messages > 0 && wait > time.Duration(incomingWarn.In(scope)) {
-		problems = append(problems, checks.Say("new messages have waited for %s, and Postfix has not tried to deliver them", checks.Amount(strings.TrimSuffix(wait.String(), "0s"))))
+	if wait, late := q.Waiting[incoming].late(scope, s.At); late {
+		problems = append(problems, checks.Say("new messages have waited for %s, and Postfix has not tried to deliver them", wait))
 		fixes = append(fixes, "grep 'postfix/qmgr' /var/log/carbonio.log | tail")
+	}
+	if wait, late := q.Waiting[maildrop].late(scope, s.At); late {
+		problems = append(problems, checks.Say("messages of this node's own programs have waited in maildrop for %s: Postfix does not take them in", wait))
+		fixes = append(fixes, "grep -E 'postfix/(pickup|cleanup)' /var/log/carbonio.log | tail")
 	}
 	if held > heldWarn.In(scope) {
 		problems = append(problems, checks.Say("on hold: %d, which Postfix does not deliver until they are released", held))
@@ -66,11 +78,17 @@ func judgeQueue(scope checks.Scope, s checks.Sight[checks.Nothing, queue]) check
 		if q.blocked() {
 			f = f.Fix(checks.Advise("# have outgoing port 25 opened, in the firewall and by the provider, or send through a relay (zimbraMtaRelayHost)").Then(f.Remedy))
 		}
-		return f.Needing(q.causes(scope)...)
+		return f.Needing(q.causes(scope, at)...)
 	case q.Unread != checks.Unseen{}:
 		return queues.Unknown(s, at, "whether messages are corrupt could not be seen: %s", q.Unread)
 	}
 	return queues.Pass(s, at, "%d messages are deferred, and none is stuck", most)
+}
+
+// late is how long the oldest message has waited, and whether that is too long for a new one.
+func (w waiting) late(scope checks.Scope, now time.Time) (checks.Amount, bool) {
+	wait := now.Sub(w.Oldest).Round(time.Minute)
+	return checks.Amount(strings.TrimSuffix(wait.String(), "0s")), w.Messages > 0 && wait > time.Duration(incomingWarn.In(scope))
 }
 
 func asZextras(command string) string { return "su - zextras -c '" + command + "'" }
@@ -87,7 +105,7 @@ func (q queue) deferred() checks.Text {
 // text lists the queues and the reasons.
 func (q queue) text() checks.Lines {
 	var lines checks.Lines
-	for _, name := range []string{incoming, "active", deferred, hold} {
+	for _, name := range []string{maildrop, incoming, "active", deferred, hold} {
 		if w := q.Waiting[name]; w.Messages > 0 {
 			lines = append(lines, checks.Say("%s: %d, the oldest of %s UTC", name, w.Messages, checks.Amount(w.Oldest.Format("2006-01-02 15:04"))))
 		}

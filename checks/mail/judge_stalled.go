@@ -93,7 +93,7 @@ func (q queue) stalled(scope checks.Scope, now time.Time) (reason, bool) {
 }
 
 // causes are what would explain that mail waits.
-func (q queue) causes(scope checks.Scope) []checks.Need {
+func (q queue) causes(scope checks.Scope, mta string) []checks.Need {
 	if q.blocked() {
 		return []checks.Need{checks.OutgoingMail()}
 	}
@@ -102,6 +102,8 @@ func (q queue) causes(scope checks.Scope) []checks.Need {
 		h := r.hop()
 		if name := h.node(scope); name != "" {
 			out = append(out, checks.PortOf(name, h.port, "tcp"), checks.PingOf(name))
+		} else if h.address.IsLoopback() {
+			out = append(out, filters.On(checks.ServiceOn(net.JoinHostPort(h.name, strconv.Itoa(h.port)), mta)))
 		}
 	}
 	return out

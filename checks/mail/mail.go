@@ -1,4 +1,5 @@
 // Package mail checks whether mail flows: what waits in the queues of Postfix,
+// whether it can query the directory, whether its filters and the local sockets answer,
 // whether the virus scanner has current signatures, whether an MTA relays for
 // strangers or refuses everybody and, if asked to, whether a message arrives.
 package mail
@@ -20,15 +21,17 @@ var Module = &checks.Module{
 	Judge:    judge,
 }
 
-var catalogue = []*checks.Check{queues, antivirus, relay, blocklists, flow}
+var catalogue = []*checks.Check{queues, lookups, filters, sockets, antivirus, relay, blocklists, flow}
 
-// Where Postfix and ClamAV listen, and the commands of Carbonio's Postfix.
+// Where Postfix, the directory and ClamAV listen, and the commands of Carbonio's Postfix.
 const (
-	smtpPort  = 25
-	clamdPort = 3310
-	postqueue = "/opt/zextras/common/sbin/postqueue"
-	postsuper = "/opt/zextras/common/sbin/postsuper"
-	spool     = "/opt/zextras/data/postfix/spool"
+	smtpPort     = 25
+	ldapPort     = 389
+	clamdPort    = 3310
+	clamdAddress = "127.0.0.1:3310"
+	postqueue    = "/opt/zextras/common/sbin/postqueue"
+	postsuper    = "/opt/zextras/common/sbin/postsuper"
+	spool        = "/opt/zextras/data/postfix/spool"
 )
 
 var (
@@ -81,8 +84,11 @@ var (
 var (
 	queued     = &checks.Look[checks.Nothing, queue]{Kind: "queue", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeQueue}
 	settings   = &checks.Look[checks.Nothing, configuration]{Kind: "postfix", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeConfiguration}
-	scanner    = &checks.Look[checks.Nothing, clamd]{Kind: "clamd", Timeout: checks.CarbonioTime, Targets: onThisMTA("127.0.0.1:3310"), Observe: observeScanner}
+	scanner    = &checks.Look[checks.Nothing, clamd]{Kind: "clamd", Timeout: checks.CarbonioTime, Targets: onThisMTA(clamdAddress), Observe: observeScanner}
 	screenings = &checks.Look[checks.Nothing, screening]{Kind: "blocklists", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeBlocklists}
+	queries    = &checks.Look[checks.Nothing, query]{Kind: "lookup", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeQuery}
+	chain      = &checks.Look[checks.Nothing, []filter]{Kind: "filters", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeFilters}
+	listening  = &checks.Look[checks.Nothing, socket]{Kind: "socket", Root: "the configurations and sockets of ClamAV and MariaDB are opened", Timeout: 3 * answerTime, Targets: socketTargets, Observe: observeSocket}
 	// The timeout leaves room for postscreen, which lets a stranger wait for six seconds.
 	attempts = &checks.Look[checks.Nothing, attempt]{Kind: "relay", Timeout: 12 * time.Second, Targets: otherMTAs, Observe: observeRelay}
 	messages = &checks.Look[account, delivery]{Kind: "message", Timeout: time.Minute, Grace: flowGrace, Targets: eachMTA, Observe: observeFlow}
@@ -99,6 +105,37 @@ var queues = &checks.Check{
 	Sources: []platform.Source{platform.Policy, platform.Postfix.On("postqueue.1.html"), platform.CoreUtils.On("postfix-prometheus.pl")},
 	Phases:  installed, Components: mtas, Looks: []checks.AnyLook{queued},
 	Metrics: []*checks.Metric{deferredNow},
+}
+
+var lookups = &checks.Check{
+	ID:     "mail.lookups",
+	Title:  "Postfix can query the directory",
+	Why:    "Postfix looks up every recipient there. When it cannot, it still runs and greets, and its queue is empty: each sender is told \"451 Temporary lookup failure\", and gives up after some days.",
+	Manual: asZextras(lookUp) + "     # prints nothing",
+	Remedy: checks.RunHere(asZextras(lookUp) + "     # says why: password, certificate or network\n" +
+		"systemctl restart carbonio-postfix     # writes its tables anew from the local configuration; Ubuntu 22.04, RHEL 8: su - zextras -c 'zmmtactl restart'"),
+	Sources: []platform.Source{platform.CoreUtils.On("mtainit.sh"), platform.Postfix.On("postmap.1.html, ldap_table.5.html")},
+	Phases:  installed, Components: mtas, Looks: []checks.AnyLook{queries},
+}
+
+var filters = &checks.Check{
+	ID:      "mail.filters",
+	Title:   "The filters that Postfix passes mail through answer",
+	Why:     "While amavis, OpenDKIM or a milter does not answer, mail waits in the queue or is turned away. Each may be switched off, so those are asked that the configuration of Postfix names with a TCP port.",
+	Manual:  asZextras(carbonio.Postconf+" -n; "+carbonio.Postconf+" -P") + " | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
+	Remedy:  checks.RunHere("ss -ltnp; grep -iE 'amavis|milter' /var/log/carbonio.log | tail").Repeatable(),
+	Sources: []platform.Source{platform.MonitoringPage.On("MTA"), platform.MTASource.On("postfix_master.cf.in")},
+	Phases:  installed, Components: mtas, Looks: []checks.AnyLook{chain},
+}
+
+var sockets = &checks.Check{
+	ID:      "mail.sockets",
+	Title:   "The virus scanner and the database of the mailboxes answer on their Unix sockets",
+	Why:     "Programs of the same node connect there, such as Carbonio's tools for MariaDB. The file may be removed while the server runs, and stays when it is killed: only an answer shows that it works.",
+	Manual:  "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\nsu - zextras -c 'mysqladmin ping'     # on a mailstore",
+	Remedy:  checks.RunHere("ss -lxp | grep /run/carbonio; ls -l /run/carbonio").Repeatable(),
+	Sources: []platform.Source{platform.MonitoringPage.On("ClamAV, MariaDB"), platform.CarbonioCore.On("clamd.conf.in"), platform.CoreUtils.On("mycnf.sh")},
+	Phases:  installed, Components: []platform.Component{platform.MTA, platform.Mailstore}, Looks: []checks.AnyLook{listening},
 }
 
 var antivirus = &checks.Check{

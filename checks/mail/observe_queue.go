@@ -128,6 +128,7 @@ func countQueue(text string) (queue, error) {
 const (
 	deferred = "deferred"
 	incoming = "incoming"
+	maildrop = "maildrop" // what programs of the node hand to sendmail
 	hold     = "hold"
 )
 
