@@ -43,6 +43,7 @@ const (
 	BrokerID       = "kafka.brokers"
 	ZooID          = "zookeeper.mode"
 	AgentID        = "mesh.agent"
+	ListingID      = "mesh.ldap"
 	LeaderID       = "mesh.leader"
 	SelfID         = "hosts.self"
 	AgreeID        = "hosts.agree"
@@ -175,6 +176,9 @@ func DatabaseLeader() Need { return Need{DatabaseID, "postgres"} }
 
 // AgentOf: the mesh agent of the node works.
 func AgentOf(node string) Need { return Need{AgentID, node} }
+
+// ListingOf: the directory agrees with the role of the node in the mesh.
+func ListingOf(node string) Need { return Need{ListingID, node} }
 
 // LeaderOf: the mesh has a leader.
 func LeaderOf(mesh string) Need { return Need{LeaderID, mesh} }

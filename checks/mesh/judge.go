@@ -196,19 +196,6 @@ func count(n int, what string) checks.Amount {
 	return checks.Amount(fmt.Sprintf("%d %ss", n, what))
 }
 
-func judgeLDAP(s checks.Sight[checks.Nothing, []string]) checks.Finding {
-	name := s.Target.Name
-	switch enabled, got := s.Got(); {
-	case !got:
-		return ldap.Unseen(s, name)
-	case !slices.Contains(enabled, "service-discover"):
-		return ldap.Fail(s, name, "the directory does not list %s as a mesh server: service-discover will not start there again", name).
-			Saw("zimbraServiceEnabled: %s", cmp.Or(strings.Join(enabled, ", "), "nothing")).
-			Wanted("zimbraServiceEnabled: service-discover")
-	}
-	return ldap.Pass(s, name, "the directory lists %s as a mesh server", name)
-}
-
 func judgePending(s checks.Sight[checks.Nothing, []string]) checks.Finding {
 	switch waiting, got := s.Got(); {
 	case !got:

@@ -20,7 +20,7 @@ func (v view) judgeAgent() (f checks.Finding, blind string) {
 			Saw("no response on %s", address).Wanted("a response"), "the mesh agent of this node does not respond"
 	case v.Contact != peer.Contact{}:
 		return agent.Fail(v, v.Vantage, "the mesh agent of this node is not running: nothing listens on %s", address).
-			Saw("connection refused").Wanted("a response"), "the mesh agent of this node does not run"
+			Saw("connection refused").Wanted("a response").Needing(ldap.On(v.Vantage)), "the mesh agent of this node does not run"
 	case !got:
 		return agent.Unseen(v, v.Vantage), "could not be seen: " + v.Unseen().String()
 	case turnsAway:

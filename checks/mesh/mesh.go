@@ -56,7 +56,7 @@ var (
 
 	agents    = &checks.Look[ask, report]{Kind: "agent", Root: "the token of the mesh is read from a mesh server", Timeout: agentTimeout, Targets: agentTargets, Observe: observeAgent}
 	journals  = &checks.Look[checks.Nothing, losses]{Kind: "journal", Root: checks.OwnJournal, Targets: onThisNode("service-discover"), Observe: observeJournal}
-	directory = &checks.Look[checks.Nothing, []string]{Kind: "ldap", Root: checks.OwnCommands, Timeout: ldapTimeout, Targets: onThisNode(""), Observe: observeDirectory}
+	directory = &checks.Look[daemon, []string]{Kind: "ldap", Root: checks.OwnCommands, Timeout: ldapTimeout, Targets: listingTargets, Observe: observeDirectory}
 	setups    = &checks.Look[checks.Nothing, []string]{Kind: "setups", Targets: onThisNode(setupsDir), Observe: observeSetups}
 
 	fromAgent = []checks.AnyLook{agents}
@@ -145,13 +145,13 @@ var token = &checks.Check{
 }
 
 var ldap = &checks.Check{
-	ID:      "mesh.ldap",
-	Title:   "The directory lists this node as a mesh server",
-	Why:     "service-discover asks the directory at every start, and does not start on a server that is not listed there: the next reboot takes the server out of the mesh. Setting up a second directory master is known to remove the entry.",
+	ID:      checks.ListingID,
+	Title:   "The directory lists this node as a mesh server if it is one, and otherwise not",
+	Why:     "service-discover asks the directory at every start, and does not start on a server that is not listed there, nor on an agent that is: the next reboot takes the node out of the mesh. Setting up a second directory master is known to remove the entry.",
 	Manual:  "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",
 	Remedy:  checks.RunHere("su - zextras -c 'zmprov -l ms $(zmhostname) +zimbraServiceInstalled service-discover +zimbraServiceEnabled service-discover'"),
 	Sources: []platform.Source{platform.RedundantStatus, platform.ServiceDiscover, platform.Changelog.On("ZCT-1765")},
-	Phases:  installed, Components: []platform.Component{platform.Mesh}, Looks: []checks.AnyLook{directory},
+	Phases:  installed, Looks: []checks.AnyLook{directory},
 }
 
 var pending = &checks.Check{

@@ -32,6 +32,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 )
@@ -591,7 +592,7 @@ func TestObserveNode(t *testing.T) {
 			"etc/zextras/pending-setups.d/carbonio-files.sh":        "",
 			"etc/zextras/pending-setups.d/carbonio-tasks.sh.rpmnew": "",
 			"etc/zextras/pending-setups.d/done/carbonio-mta.sh":     "",
-			"opt/zextras/conf/localconfig.xml":                      `<localconfig><key name="zimbra_server_hostname"><value>svc1.example.com</value></key></localconfig>`,
+			"opt/zextras/conf/localconfig.xml":                      carbonio.LocalConfig("zimbra_server_hostname", "svc1.example.com"),
 		}),
 		Run: checkstest.Commands(map[string]string{
 			journal: "2026-11-22T00:10:00.000Z [INFO]  agent.server.serf.lan: serf: EventMemberFailed: agent-mbox1-example-com 172.16.0.21\n" +
@@ -599,10 +600,10 @@ func TestObserveNode(t *testing.T) {
 				"2026-11-22T00:20:00.000Z [INFO]  agent.client.serf.lan: serf: EventMemberFailed: agent-mbox1-example-com 172.16.0.21\n",
 		}),
 		Zextras: checkstest.Commands(map[string]string{
-			ldap: "# name svc1.example.com\nzimbraServiceEnabled: stats\nzimbraServiceEnabled: service-discover\n\n",
+			ldap: carbonio.Says("prov/mesh-server"),
 		}),
 	}
-	scope := checkstest.Scope(checkstest.Node("svc1.example.com", ""))
+	scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", platform.Mesh))
 	lost, err := seen(t, journals, scope, host)
 	require.NoError(t, err)
 	require.Equal(t, losses{"agent-mbox1-example-com": 2}, lost)
@@ -624,7 +625,7 @@ func TestObserveNode(t *testing.T) {
 }
 
 // seen is what a look sees of the one thing that it looks at.
-func seen[T any](t *testing.T, look *checks.Look[checks.Nothing, T], scope checks.Scope, host checks.Host) (T, error) {
+func seen[Ask, T any](t *testing.T, look *checks.Look[Ask, T], scope checks.Scope, host checks.Host) (T, error) {
 	t.Helper()
 	targets, err := look.Targets(scope, host)
 	require.NoError(t, err)

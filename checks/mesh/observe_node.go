@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/platform"
 )
 
@@ -39,10 +38,6 @@ func observeJournal(ctx context.Context, host checks.Host, _ checks.Target[check
 		lost[m[1]]++
 	}
 	return lost, nil
-}
-
-func observeDirectory(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) ([]string, error) {
-	return carbonio.EnabledServices(ctx, host)
 }
 
 func observeSetups(_ context.Context, host checks.Host, t checks.Target[checks.Nothing]) ([]string, error) {

@@ -323,6 +323,9 @@ func (v *view) judgeDown(s service) checks.Finding {
 	if strings.HasSuffix(s.unit, "-sidecar") {
 		f = f.Needing(checks.UnitOf(agentUnit, v.Node))
 	}
+	if s.unit == agentUnit && s.how == failing {
+		f = f.Needing(checks.ListingOf(v.Node))
+	}
 	return f.Fix(v.start(s), s.unit)
 }
 

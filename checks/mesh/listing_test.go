@@ -1,0 +1,40 @@
+package mesh
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/platform"
+)
+
+// The daemon starts only where the directory agrees with the role in its unit.
+func TestListingInTheDirectory(t *testing.T) {
+	only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{ldap}, Judge: judge}
+	for _, c := range []struct {
+		in           platform.Component
+		unit, listed string
+		want         checks.Status
+	}{
+		{platform.MTA, "agent", "server", checks.Fail},
+		{platform.MTA, "agent", "agent", checks.Pass},
+		{platform.Mesh, "server", "server", checks.Pass},
+		{platform.Mesh, "server", "agent", checks.Fail},
+		{platform.MTA, "server", "server", checks.Pass}, // a server that the inventory does not know
+	} {
+		scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", c.in))
+		host := checks.Host{
+			Files: checkstest.Files(map[string]string{
+				"lib/systemd/system/service-discover.service": carbonio.Says("service-discoverd/agent-unit", "agent", c.unit),
+				"opt/zextras/conf/localconfig.xml":            carbonio.LocalConfig("zimbra_server_hostname", "svc1.example.com"),
+			}),
+			Zextras: checkstest.Commands(map[string]string{"carbonio prov -l gs svc1.example.com zimbraServiceEnabled": carbonio.Says("prov/mesh-" + c.listed)}),
+		}
+		found, _ := judge(scope, checks.NewRecord(checkstest.Observe(t, only, scope, host)))
+		require.Len(t, found, 1, c)
+		require.Equal(t, c.want, found[0].Status, c)
+	}
+}
