@@ -23,6 +23,7 @@ func judgePackages(scope checks.Scope, seen checks.Record) []checks.Finding {
 	}
 	if len(all) > 0 {
 		out = append(out, judgeAlone(scope, all)...)
+		out = append(out, judgeAdded(scope, all)...)
 	}
 	if len(all) > 1 {
 		out = append(out, judgeVersions(scope, all))
