@@ -27,11 +27,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	for s := range meshLook.In(seen) {
 		out = append(out, judgeRegistered(s)...)
 	}
-	for _, look := range []*checks.Look[protocol, peer.Contact]{portLook, meshedLook} {
-		for s := range look.In(seen) {
-			out = append(out, views.judgePort(scope, s))
-		}
-	}
+	out = append(out, views.judgePorts(scope, seen)...)
 	out = append(out, judgePackages(scope, seen)...)
 	out = append(out, judgeAlike(scope, seen)...)
 	for s := range exposureLook.In(seen) {

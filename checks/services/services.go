@@ -88,11 +88,11 @@ var registered = &checks.Check{
 var ports = &checks.Check{
 	ID:      checks.AnswerID,
 	Title:   "What the components of the node listen on answers in its protocol",
-	Why:     "A service may run, accept connections and answer nobody; or another program may have taken its port.",
+	Why:     "A service may run, accept connections and answer nobody; or another program may have taken its port. POP3, IMAP, plain HTTP and the virus scanner are skipped where the directory has them switched off.",
 	Manual:  "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
 	Remedy:  checks.RunHere("ss -ltnp").Repeatable(),
 	Sources: []platform.Source{platform.Requirements.On("network"), platform.MTASource.On("postfix_master.cf.in"), platform.ProxySource.On("the templates of nginx"), platform.BrokerSource.On("rabbitmq.conf"), platform.DispatcherSource.On("mongooseim.toml")},
-	Phases:  installed, Looks: []checks.AnyLook{portLook, meshedLook},
+	Phases:  installed, Looks: []checks.AnyLook{portLook, meshedLook, switchLook},
 }
 
 var installation = &checks.Check{

@@ -1,0 +1,55 @@
+package services
+
+import (
+	"context"
+	"io/fs"
+	"net"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/platform"
+)
+
+// Nothing listens on this node: every port fails but those of the case.
+func TestPortsThatAreSwitchedOff(t *testing.T) {
+	const node = "mail.example.com"
+	scope := checkstest.Scope(checkstest.Node(node, "10.0.0.1", platform.Proxy, platform.Mailstore, platform.MTA))
+	for name, c := range map[string]struct {
+		change []string
+		err    error
+		ports  []int
+		want   checks.Status
+	}{
+		"all are on":     {},
+		"plain POP3":     {[]string{"Pop3Enabled: TRUE", "Pop3Enabled: FALSE", "Pop3ServerEnabled: TRUE", "Pop3ServerEnabled: FALSE"}, nil, []int{110, 7110}, checks.Skip},
+		"the mail proxy": {[]string{"MailEnabled: TRUE", "MailEnabled: FALSE"}, nil, []int{110, 143, 993, 995}, checks.Skip},
+		"HTTP":           {[]string{"redirect", "https"}, nil, []int{80}, checks.Skip},
+		"the scanner":    {[]string{"zimbraServiceEnabled: antivirus\n", ""}, nil, []int{3310}, checks.Skip},
+		"without root":   {nil, fs.ErrPermission, []int{80, 110, 143, 993, 995, 3310, 7110, 7143, 7993, 7995}, checks.Unknown},
+	} {
+		seen := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{ports}}, scope, checks.Host{
+			Files: checkstest.Files(map[string]string{"opt/zextras/conf/localconfig.xml": `<localconfig><key name="zimbra_server_hostname"><value>` + node + `</value></key></localconfig>`}),
+			Zextras: func(context.Context, string, ...string) (string, error) {
+				return carbonio.Says("prov/gs-switches", c.change...), c.err
+			},
+			Network: checkstest.Network{DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }},
+			Machine: checkstest.Machine{},
+		})
+		findings, _ := judge(scope, checks.NewRecord(seen))
+		want, got := map[string]checks.Status{}, map[string]checks.Status{}
+		for _, port := range c.ports {
+			want[checks.AnswerOf(node, port).Target()] = c.want
+		}
+		for _, f := range findings {
+			if f.Check == ports && f.Status != checks.Fail {
+				got[f.Target] = f.Status
+			}
+		}
+		assert.Equal(t, want, got, name)
+	}
+}
