@@ -75,8 +75,8 @@ func (v *view) passes(r *result, p *platform.Port, to *machine) string {
 		return "%s is reachable; nothing listens there yet (%s)"
 	case p.Last != 0:
 		return "%[1]s is reachable; the sidecars take ports of the range as they need them"
-	case idle[r.number] != "":
-		return "%[1]s is reachable; " + idle[r.number]
+	case r.idle != "":
+		return "%[1]s is reachable; " + r.idle
 	}
 	return ""
 }
@@ -183,6 +183,7 @@ func (v *view) advise(by netip.Addr, sentence string) checks.Remedy {
 var idle = map[int]string{
 	636:  "Carbonio uses port 389 of the directory, and listens here only if ldap_url says so", // ldap.sh
 	2888: "only the ZooKeeper leader listens there",
+	8090: "the manual has it opened, and no public part of the video server listens there",
 	8600: "the mesh serves DNS on loopback unless configured otherwise", // Consul's client_addr
 }
 

@@ -160,8 +160,9 @@ type result struct {
 	socket
 	*end
 	bit     probeSet
-	masked  bool // refused over UDP in the words in which a firewall rejects the same port of TCP
-	listens bool // the TCP port of the same number is open
+	masked  bool   // refused over UDP in the words in which a firewall rejects the same port of TCP
+	listens bool   // the TCP port of the same number is open
+	idle    string // why it need not listen, where it refuses
 }
 
 // results are those of all ports of a node.
@@ -180,6 +181,9 @@ func tabulate(outcomes []outcome) results {
 		twin := out.of(socket{r.number, tcp})
 		out[i].listens = twin != nil && twin.State == peer.Open
 		out[i].masked = twin != nil && r.State == peer.Refused && twin.Words == "port unreachable"
+		if r.State == peer.Refused {
+			out[i].idle = out.whyIdle(r.number)
+		}
 	}
 	return out
 }

@@ -1,0 +1,49 @@
+package network
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
+)
+
+func TestPortsThatNeedNotListen(t *testing.T) {
+	const from, to = "node1.example.com", "node2.example.com"
+	scope := checkstest.Scope(checkstest.Node(from, "10.0.0.1", platform.Proxy, platform.Mailstore), checkstest.Node(to, "10.0.0.2", platform.Mailstore, platform.Video))
+	scope.EveryPass = true
+	targets, err := portTargets(scope, checks.Host{})
+	require.NoError(t, err)
+	for name, c := range map[string]struct {
+		ports []int
+		state peer.State
+		want  checks.Status
+	}{
+		"the video servlet":          {[]int{8090}, peer.Refused, checks.Pass},
+		"POP3 and IMAP are off":      {[]int{7110, 7143, 7993, 7995}, peer.Refused, checks.Pass},
+		"the Community Edition":      {[]int{8735, 8742, 8743}, peer.Refused, checks.Pass},
+		"one of the advanced ports":  {[]int{8735}, peer.Refused, checks.Fail},
+		"the mailstore does not run": {[]int{7071, 7110, 8735, 8742, 8743}, peer.Refused, checks.Fail},
+		"a firewall":                 {[]int{7143, 8735, 8742, 8743}, peer.Silent, checks.Fail},
+	} {
+		open := slices.DeleteFunc(slices.Clone(targets[0].Ask[tcp]), func(n int) bool { return slices.Contains(c.ports, n) })
+		data, err := json.Marshal([]outcome{{end{Contact: peer.Contact{State: peer.Open}}, ports{tcp: open}}, {end{Contact: peer.Contact{State: c.state}}, ports{tcp: c.ports}}})
+		require.NoError(t, err)
+		findings, _ := judge(scope, checks.NewRecord([]checks.Observation{
+			{Kind: probes.Kind, Vantage: from, Data: data, Target: checks.Target[json.RawMessage]{Name: to, Node: to, Address: "10.0.0.2"}},
+		}))
+		got := map[checks.Need]checks.Status{}
+		for _, f := range findings {
+			got[f.Check.On(f.Target)] = f.Status
+		}
+		for _, n := range c.ports {
+			assert.Equal(t, c.want, got[checks.PortOf(to, n, tcp)], "%s: %d", name, n)
+		}
+	}
+}
