@@ -27,7 +27,7 @@ func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Record
 		name := s.Target.Node
 		said, _ := s.Got()
 		if said.Version > 0 {
-			if out = append(out, judgeConnections(scope, s, said), judgeSlots(scope, s, said)); !read {
+			if out = append(out, judgeConnections(scope, s, said), judgeSlots(scope, s, said), judgeCollation(s, said)); !read {
 				out = append(out, judgeOwners(s, said)...)
 			}
 			read = true
@@ -44,7 +44,10 @@ func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Record
 		if said.Insecure != "" || f.Status == checks.Skip { // which is said once
 			other = (*checks.Check).Skip
 		}
-		out = append(out, f, other(slots, s, name, "%s", f.Message).Needing(connections.On(name)).Needing(f.Needs...))
+		out = append(out, f)
+		for _, c := range []*checks.Check{slots, collation} {
+			out = append(out, other(c, s, name, "%s", f.Message).Needing(connections.On(name)).Needing(f.Needs...))
+		}
 		unseen = append(unseen, other(databases, s, name, "%s", f.Message).Needing(connections.On(name)).Needing(f.Needs...))
 	}
 	if !read {

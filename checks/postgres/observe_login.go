@@ -26,13 +26,14 @@ type server struct {
 	Insecure string       `json:"insecure,omitempty"`
 	Refusal  refusal      `json:"refusal,omitzero"`
 
-	Version     int        `json:"version,omitempty"` // 160004
-	Recovery    bool       `json:"recovery,omitempty"`
-	ReadOnly    bool       `json:"read_only,omitempty"`   // for everybody, by default_transaction_read_only
-	Limit       int        `json:"limit,omitempty"`       // max_connections
-	Connections int        `json:"connections,omitempty"` // those in use
-	Databases   []database `json:"databases,omitempty"`
-	Slots       []slot     `json:"slots,omitempty"`
+	Version     int         `json:"version,omitempty"` // 160004
+	Recovery    bool        `json:"recovery,omitempty"`
+	ReadOnly    bool        `json:"read_only,omitempty"`   // for everybody, by default_transaction_read_only
+	Limit       int         `json:"limit,omitempty"`       // max_connections
+	Connections int         `json:"connections,omitempty"` // those in use
+	Databases   []database  `json:"databases,omitempty"`
+	Slots       []slot      `json:"slots,omitempty"`
+	Collations  *collations `json:"collations,omitempty"`
 }
 
 // A refusal is an error that the server itself reported: a code of
@@ -161,7 +162,27 @@ func (w way) logIn(ctx context.Context, network *dialer, t checks.Target[ask], p
 	if err != nil {
 		return server{}, cmp.Or(ctx.Err(), err)
 	}
-	return read(results)
+	s, err := read(results)
+	if s.Version >= recordsCollation {
+		s.Collations = readCollations(ctx, conn)
+	}
+	return s, err
+}
+
+// readCollations asks by itself: older versions lack the function, and it fails for a missing locale.
+func readCollations(ctx context.Context, conn *pgconn.PgConn) *collations {
+	results, err := conn.Exec(ctx, mismatched).ReadAll()
+	if err == nil && (len(results) != 1 || len(results[0].Rows) > maxListed || slices.ContainsFunc(results[0].Rows, func(row [][]byte) bool { return len(row) != 3 })) {
+		err = errors.New("the results are not those of the query")
+	}
+	if err != nil {
+		return &collations{Unseen: checks.Why(err)}
+	}
+	c := &collations{}
+	for _, row := range results[0].Rows {
+		c.Mismatches = append(c.Mismatches, mismatch{string(row[0]), string(row[1]), string(row[2])})
+	}
+	return c
 }
 
 // configure makes a configuration that depends on nothing but its arguments: not on

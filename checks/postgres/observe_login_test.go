@@ -52,6 +52,17 @@ func rows(b *pgproto3.Backend) {
 	b.Send(&pgproto3.AuthenticationOk{})
 	b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 	_ = b.Flush()
+	reply(b, [][][]string{
+		{{"160004", "f", "on", "500", "61"}},
+		{{"core", "core"}, {"ha", "carbonio_adm"}},
+		{{"svc2_example_com", "t", "0", "reserved"}, {"old", "f", "3221225472", "extended"}},
+	})
+	reply(b, [][][]string{{{"core", "2.31", "2.35"}}})
+	_, _ = b.Receive() // Terminate
+}
+
+// reply answers one query.
+func reply(b *pgproto3.Backend, results [][][]string) {
 	if _, err := b.Receive(); err != nil {
 		return
 	}
@@ -62,11 +73,7 @@ func rows(b *pgproto3.Backend) {
 		}
 		b.Send(d)
 	}
-	for _, rows := range [][][]string{
-		{{"160004", "f", "on", "500", "61"}},
-		{{"core", "core"}, {"ha", "carbonio_adm"}},
-		{{"svc2_example_com", "t", "0", "reserved"}, {"old", "f", "3221225472", "extended"}},
-	} {
+	for _, rows := range results {
 		columns := &pgproto3.RowDescription{}
 		for range rows[0] {
 			columns.Fields = append(columns.Fields, pgproto3.FieldDescription{Name: []byte("a")})
@@ -79,7 +86,6 @@ func rows(b *pgproto3.Backend) {
 	}
 	b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 	_ = b.Flush()
-	_, _ = b.Receive() // Terminate
 }
 
 func TestObserveSQL(t *testing.T) {
@@ -87,8 +93,9 @@ func TestObserveSQL(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, server{
 		Version: 160004, ReadOnly: true, Limit: 500, Connections: 61,
-		Databases: []database{{"core", "core"}, {"ha", "carbonio_adm"}},
-		Slots:     []slot{{"svc2_example_com", true, 0, "reserved"}, {"old", false, 3 << 30, "extended"}},
+		Databases:  []database{{"core", "core"}, {"ha", "carbonio_adm"}},
+		Slots:      []slot{{"svc2_example_com", true, 0, "reserved"}, {"old", false, 3 << 30, "extended"}},
+		Collations: &collations{Mismatches: []mismatch{{"core", "2.31", "2.35"}}},
 	}, got)
 }
 

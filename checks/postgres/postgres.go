@@ -23,7 +23,7 @@ var Module = &checks.Module{
 
 var catalogue = []*checks.Check{
 	agreement, unlocked, leader, replicas, paused, timeline, configuration, unfinished,
-	service, haproxy, connections, slots, databases, version, tolerance,
+	service, haproxy, connections, slots, databases, collation, version, tolerance,
 }
 
 // subject is the target of what is said of the whole cluster.
