@@ -14,7 +14,7 @@ import (
 // Module is the subject.
 var Module = &checks.Module{Name: "control", Checks: catalogue, Judge: judge}
 
-var catalogue = []*checks.Check{ansible, collections, ssh, EveryNode}
+var catalogue = []*checks.Check{ansible, collections, sameInventory, ssh, EveryNode}
 
 var (
 	controllers = &checks.Look[place, controller]{Kind: "controller", Targets: ownMachine, Observe: observeController}

@@ -99,6 +99,7 @@ func TestControlNode(t *testing.T) {
 		"pass control.ansible control.example.com",
 		"pass control.collections community.postgresql",
 		"pass control.collections zxbot.carbonio_install",
+		"skip control.inventory carbonio-inventory",
 		"pass control.ssh mbox1.example.com",
 		"pass control.ssh mbox2.example.com",
 	}, told(findings), checkstest.Render(findings))

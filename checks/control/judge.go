@@ -29,8 +29,13 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 			out = append(out, judgeLogin(s, next(scope, s.Vantage, ssh)))
 		}
 	}
+	asked := map[string]checks.Sight[[]string, reading]{}
+	for s := range readings.In(seen) {
+		asked[s.Vantage] = s
+	}
 	for _, vantage := range slices.Sorted(maps.Keys(views)) {
 		v := views[vantage]
+		out = append(out, v.judgeReading(asked))
 		_, got := v.Got()
 		switch {
 		case !got:
