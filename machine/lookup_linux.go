@@ -11,6 +11,9 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform/text"
 )
 
 // queryAgain is when a query that got no response is sent again. Resolvers wait five
@@ -120,11 +123,11 @@ func (e *exchange) askAnother(server string, response []byte) int {
 
 // nameServers are those that the system asks: resolv.conf(5).
 func nameServers() []string {
-	const most = 3                             // MAXNS
-	text, _ := os.ReadFile("/etc/resolv.conf") // without it there is no other
+	const most = 3                                                  // MAXNS
+	content, _ := text.ReadFile("/etc/resolv.conf", checks.MaxFile) // without it there is no other
 	var out []string
-	for line := range strings.Lines(string(text)) {
-		if words := strings.Fields(line); len(words) > 1 && words[0] == "nameserver" && len(out) < most {
+	for line := range strings.Lines(content) {
+		if words := text.Fields(line); len(words) > 1 && words[0] == "nameserver" && len(out) < most {
 			if _, err := netip.ParseAddr(words[1]); err == nil {
 				out = append(out, net.JoinHostPort(words[1], "53"))
 			}

@@ -32,15 +32,16 @@ type HostsLine struct {
 func (l HostsLine) Read() bool { return l.Problem == "" || l.Problem == HostsBadName }
 
 // ParseHosts reads the text of an /etc/hosts file. It refuses nothing: what is
-// wrong with a line is its Problem. A BOM and CRLF are no problem.
+// wrong with a line is its Problem. CRLF is none, nor is a byte order mark before a
+// comment; before an address it is, to the C library too.
 func ParseHosts(file string) []HostsLine {
 	var out []HostsLine
 	n := 0
-	for raw := range strings.Lines(text.CutMark(file)) {
+	for raw := range strings.Lines(file) {
 		n++
 		raw = strings.TrimRight(raw, "\r\n")
 		content, _, _ := strings.Cut(raw, "#")
-		if fields := text.Fields(content); len(fields) > 0 {
+		if fields := text.Fields(content); len(fields) > 0 && text.Trim(content) != text.Mark {
 			out = append(out, hostsLine(n, raw, fields))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // judge decides for each vantage, and about what the vantages see differently.
@@ -151,6 +152,8 @@ func judgeConfiguration(s checks.Sight[checks.Nothing, resolvConf]) checks.Findi
 	switch {
 	case !got:
 		return resolvers.Unseen(s, resolvFile)
+	case conf.Flaw != text.Flaw{}:
+		return conf.judgeFlaw(s)
 	case len(conf.Bad) > 0:
 		return resolvers.Warn(s, resolvFile, "%s has a nameserver line that the system ignores", resolvFile).
 			Saw("%s", strings.Join(conf.Bad, "\n")).Wanted("nameserver and an address, with nothing before or glued to them").
@@ -162,6 +165,8 @@ func judgeConfiguration(s checks.Sight[checks.Nothing, resolvConf]) checks.Findi
 	case conf.Default:
 		return resolvers.Warn(s, resolvFile, "%s lists no nameserver, so the system asks %s", resolvFile, defaultServer).
 			Wanted("nameserver ADDRESS")
+	case len(conf.Beside) > 0:
+		return judgeBeside(s, conf.Beside)
 	case len(conf.Ignored) > 0:
 		return resolvers.Warn(s, resolvFile, "%s lists more than %d nameservers: the system never asks %s", resolvFile, maxServers, strings.Join(conf.Ignored, ", ")).
 			Saw("%d nameservers", len(conf.Servers)+len(conf.Ignored)).Wanted("at most %d", maxServers).
@@ -181,6 +186,9 @@ func (v view) judgeResolver(r resolver, limit, usual time.Duration) checks.Findi
 		if stub(name) { // it asks those behind it
 			f = f.Fix(checks.RunHere("resolvectl status   # the DNS servers that systemd-resolved asks have to respond").Repeatable())
 			f = v.alone(cluster.Because(f, resolvers, v.behind()))
+		}
+		if v.conf.allHidden() {
+			f = f.Needing(resolvers.On(resolvFile))
 		}
 		return f
 	case r.responds == cluster.Unseen && !r.whole():

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 const (
@@ -35,6 +36,9 @@ type resolvConf struct {
 	Ignored  []string `json:"ignored,omitempty"`  // listed after the third
 	Bad      []string `json:"bad,omitempty"`      // nameserver lines that have no effect: "line 3: …"
 	Upstream []string `json:"upstream,omitempty"` // asked by systemd-resolved behind its stub
+	// Beside are addresses after the first of a line, which alone is read.
+	Beside []string  `json:"beside,omitempty"`
+	Flaw   text.Flaw `json:"flaw,omitzero"` // that hides a server
 	// Alone: systemd-resolved says that it knows no server to ask.
 	Alone bool `json:"alone,omitempty"`
 	// Own are the IPv4 addresses of this machine's interfaces except loopback.
@@ -107,6 +111,7 @@ func readResolvConf(host checks.Host) (resolvConf, error) {
 		return resolvConf{}, err
 	}
 	conf := parseResolvConf(text)
+	conf.overlooked(text)
 	conf.Default = len(conf.Servers) == 0
 	if conf.Default {
 		conf.Servers = []string{defaultServer}

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // Module is the subject.
@@ -39,8 +40,9 @@ func targets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing]
 
 // A file is /etc/hosts. Most nodes have the same.
 type file struct {
-	Text    string `json:"text"`
-	Missing bool   `json:"missing,omitempty"`
+	Text    string    `json:"text"`
+	Missing bool      `json:"missing,omitempty"`
+	Flaw    text.Flaw `json:"flaw,omitzero"` // one that Text does not show
 }
 
 func observe(_ context.Context, host checks.Host, t checks.Target[checks.Nothing]) (file, error) {
@@ -48,7 +50,7 @@ func observe(_ context.Context, host checks.Host, t checks.Target[checks.Nothing
 	if errors.Is(err, fs.ErrNotExist) {
 		return file{Missing: true}, nil
 	}
-	return file{Text: uncommented(text)}, err
+	return file{Text: uncommented(text), Flaw: lostFlaw(text)}, err
 }
 
 var commentText = regexp.MustCompile(`[ \t]*#[^\n]*`)

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
 // judge decides about every node's file, then about whether they agree.
@@ -101,6 +102,7 @@ func newContent(text string, t platform.Topology) *content {
 			index(c.named, l, strings.ToLower)
 		}
 		if l.Problem != "" {
+			l.Names = asItLooks(l)
 			index(c.spoilt, l, meant)
 		}
 	}
@@ -154,7 +156,7 @@ func keeping(keep checks.Remedy, found []checks.Finding) []checks.Finding {
 // blame names what explains that the system does not find a name here: there is no
 // file, or the line that holds the name has a problem.
 func (v view) blame(f checks.Finding, name string) checks.Finding {
-	if v.Missing {
+	if v.Missing || v.Flaw != (text.Flaw{}) {
 		return f.Needing(syntax.On(hostsFile))
 	}
 	lines := v.spoilt[strings.ToLower(name)]
@@ -195,15 +197,14 @@ func (v view) judgeSyntax() []checks.Finding {
 	if v.Missing {
 		return []checks.Finding{syntax.Fail(v, hostsFile, "%s does not exist", hostsFile).Fix(checks.RunHere(appendLine("127.0.0.1 localhost")))}
 	}
+	if v.Flaw != (text.Flaw{}) {
+		return []checks.Finding{syntax.Fail(v, hostsFile, "%s", v.Flaw.Misleads(hostsFile, "the system")).Fix(checks.RunHere(v.Flaw.Mend(hostsFile)))}
+	}
 	var out []checks.Finding
 	for _, l := range v.lines {
 		if l.Problem != "" {
 			out = append(out, v.badLine(l))
 		}
-	}
-	if strings.HasPrefix(v.Text, "\ufeff") {
-		out = append(out, syntax.Fail(v, hostsFile, "the file begins with a byte order mark: the system ignores its first line").
-			Fix(checks.RunHere(`sed -i '1s/^\xef\xbb\xbf//' /etc/hosts`)))
 	}
 	return v.orPass(syntax, out, "the system reads all lines (%d)", len(v.lines))
 }
@@ -218,6 +219,9 @@ var problems = map[string]string{
 // badLine fails a line that hides a node, or that was meant to name a machine; any
 // other line that the system ignores may be a note without its "#".
 func (v view) badLine(l platform.HostsLine) checks.Finding {
+	if f, flawed := v.flawedLine(l); flawed {
+		return f
+	}
 	want, fix := "an address, the full name, the short name", edit(l)
 	switch l.Problem {
 	case platform.HostsReversed:
@@ -250,6 +254,9 @@ func (v view) judgeLocalhost() checks.Finding {
 	}
 	f := say(localhost, serious)(v, "localhost", "%s", checks.Join(faults, "; ")).
 		Saw("%s", cmp.Or(shown(lines...), "no localhost")).Wanted("127.0.0.1 localhost").Fix(checks.RunHere(localhostFix(missing, others)))
+	if flaw := v.hiding("localhost"); missing && flaw != (text.Flaw{}) {
+		f = f.Fix(checks.RunHere(flaw.Mend(hostsFile)))
+	}
 	return v.blame(f, "localhost")
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/platform/text"
 )
 
 const orderFile = "/etc/nsswitch.conf"
@@ -25,7 +26,8 @@ type order struct {
 	// the library looks up nothing at all, whichever database the line is about.
 	Malformed int `json:"malformed,omitempty"`
 	// Stopped: systemd-resolved does not run, so that resolve is unavailable.
-	Stopped bool `json:"stopped,omitempty"`
+	Stopped bool      `json:"stopped,omitempty"`
+	Flaw    text.Flaw `json:"flaw,omitzero"`
 }
 
 // A service is one place to look in, and the outcomes after which no other is asked.
@@ -55,11 +57,12 @@ func orderTargets(checks.Scope, checks.Host) ([]checks.Target[checks.Nothing], e
 }
 
 func observeOrder(_ context.Context, host checks.Host, t checks.Target[checks.Nothing]) (order, error) {
-	text, err := host.ReadFile(t.Name)
+	content, err := host.ReadFile(t.Name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return order{}, err
 	}
-	o := parseOrder(text)
+	o := parseOrder(content)
+	o.Flaw, _ = text.Misread(content, func(content string) any { return parseOrder(content) })
 	booted, _ := host.Exists("/run/systemd/system") // sd_booted(3); in an image nothing runs
 	running, err := host.Exists("/run/systemd/resolve/io.systemd.Resolve")
 	o.Stopped = booted && !running && err == nil && slices.ContainsFunc(o.Services, func(s service) bool { return s.Name == "resolve" })
@@ -198,6 +201,9 @@ func judgeOrder(s checks.Sight[checks.Nothing, order], domain string) checks.Fin
 	switch {
 	case !got:
 		return precedence.Unseen(s, orderFile)
+	case o.Flaw != text.Flaw{}:
+		works := fromFile(false, true) && o.answers(named{inDNS: true, dotLocal: dotLocal}) != ""
+		return say(precedence, !works)(s, orderFile, "%s", o.Flaw.Misleads(orderFile, "the system")).Fix(checks.RunHere(o.Flaw.Mend(orderFile)))
 	case o.Malformed > 0:
 		return precedence.Fail(s, orderFile, "line %s of %s is malformed: because of it the system looks up nothing at all", strconv.Itoa(o.Malformed), orderFile).
 			Fix(checks.RunHere(fmt.Sprintf("vi +%d %s", o.Malformed, orderFile)))

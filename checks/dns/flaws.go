@@ -1,0 +1,49 @@
+package dns
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform/text"
+)
+
+// overlooked finds the servers that a person reads in the file, and the C library does not.
+func (c *resolvConf) overlooked(file string) {
+	c.Flaw, _ = text.Misread(file, func(file string) any { return parseResolvConf(file).Servers })
+	for line := range strings.Lines(file) {
+		words := text.Fields(strings.ReplaceAll(line, ",", " "))
+		if len(words) < 3 || words[0] != nameserver {
+			continue
+		}
+		for _, word := range words[2:] {
+			a, err := netip.ParseAddr(word)
+			if err != nil { // a comment
+				break
+			}
+			if !slices.Contains(slices.Concat(c.Servers, c.Beside), a.String()) && len(c.Servers)+len(c.Beside) < maxServers {
+				c.Beside = append(c.Beside, a.String())
+			}
+		}
+	}
+}
+
+func judgeBeside(s checks.Basis, servers []string) checks.Finding {
+	return resolvers.Warn(s, resolvFile, "%s has several addresses on a nameserver line: the system never asks %s", resolvFile, strings.Join(servers, ", ")).
+		Wanted("one address on each line").
+		Fix(checks.RunHere(fmt.Sprintf(`printf '\nnameserver %%s\n' %s >> %s   # or with netplan or nmcli, where the file is generated`, strings.Join(servers, " "), resolvFile)), servers...)
+}
+
+// allHidden says whether a flaw leaves the system none of the servers that are listed.
+func (c resolvConf) allHidden() bool { return c.Default && c.Flaw != text.Flaw{} }
+
+func (c resolvConf) judgeFlaw(s checks.Basis) checks.Finding {
+	say := resolvers.Warn
+	if c.allHidden() {
+		say = resolvers.Fail
+	}
+	return say(s, resolvFile, "%s", c.Flaw.Misleads(resolvFile, "the system")).
+		Saw("it asks %s", strings.Join(c.Servers, ", ")).Fix(checks.RunHere(c.Flaw.Mend(resolvFile)))
+}

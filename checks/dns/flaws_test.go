@@ -1,0 +1,32 @@
+package dns
+
+import (
+	"io/fs"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+)
+
+func TestResolvConfThatIsNotAsItLooks(t *testing.T) {
+	judged := func(files fs.FS) checks.Finding {
+		only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{{Looks: []checks.AnyLook{configuration}}}}
+		seen := checkstest.Observe(t, only, checkstest.Scope(checkstest.Node("core.example.com", "")), checks.Host{Files: files})
+		return judgeConfiguration(slices.Collect(configuration.In(checks.NewRecord(seen)))[0])
+	}
+	for content, want := range map[string]string{
+		"# ours\r\nnameserver 10.0.0.1\r\nnameserver 10.0.0.2\r\n": "a carriage return at line 2, column 20",
+		"\ufeffnameserver 10.0.0.1\nnameserver 10.0.0.2\n":         "a byte order mark at line 1, column 1",
+		"nameserver 10.0.0.1\nnameserver\u00a010.0.0.2\n":          "a no-break space at line 2, column 11",
+		"\ufeff# ours\nnameserver 10.0.0.1 10.0.0.2 # 10.0.0.3":    "never asks 10.0.0.2",
+	} {
+		disk := checkstest.NewDisk(t, map[string]string{"etc/resolv.conf": content})
+		if f := judged(disk.Files()); assert.Contains(t, f.Message.String(), want) {
+			disk.Paste(t, f.Remedy.String())
+			assert.Equal(t, "the system asks 10.0.0.1, 10.0.0.2", judged(disk.Files()).Message.String())
+		}
+	}
+}
