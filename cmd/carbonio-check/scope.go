@@ -103,10 +103,14 @@ func (f *flags) releaseOf(host checks.Host) (platform.Release, string, error) {
 	return platform.Newest, checks.Assumed, nil
 }
 
+// maxHostsFile is how large an /etc/hosts may be in which the nodes are looked up, in bytes: one
+// with a list of blocked names is too large to be judged, and has their addresses all the same.
+const maxHostsFile = 8 << 20
+
 // topology reads the inventory, or makes do without one, and says which of its
 // nodes this is.
 func (f *flags) topology(ctx context.Context, host checks.Host, installed []platform.Component, sel runner.Selection) (string, platform.Topology, error) {
-	text, _ := host.ReadFile("etc/hosts") // what is wrong with it is a finding of hosts.syntax
+	text, _ := host.ReadUpTo("etc/hosts", maxHostsFile) // what is wrong with it is a finding of hosts.syntax
 	lines := platform.ParseHosts(text)
 	self := strings.ToLower(f.as)
 	switch {
