@@ -58,6 +58,8 @@ def reason(result):
         why = why or str(result.get(key) or "").strip()
     if why.startswith("Traceback"):
         why = why.splitlines()[-1]
+    if why.endswith("reached over ssh:"):  # ssh says nothing when a connection that it shares ends
+        why += " the connection was lost"
     if result.get("rc") == 127:  # why Ansible found no Python is only among its warnings
         why = "; ".join([why] + [warning(w) for w in result.get("warnings") or []])
     return why
