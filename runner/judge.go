@@ -34,7 +34,11 @@ func Judge(suite checks.Suite, record Record) Judgement {
 		at := place{o.Subject, o.Vantage}
 		j.from[at] = append(j.from[at], &record.Observations[i])
 	}
-	answers := j.answers()
+	answers, room := j.answers(), len(suite.Checks())*len(record.Scope.Vantages)
+	for _, a := range answers {
+		room += len(a.findings)
+	}
+	j.findings = make([]checks.Finding, 0, room) // they are large: growing would copy them again and again
 	for i, m := range suite.Modules() {
 		j.module(m, answers[i])
 	}
