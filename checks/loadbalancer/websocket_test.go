@@ -1,0 +1,46 @@
+package loadbalancer
+
+import (
+	"encoding/json"
+	"io"
+	"net"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
+)
+
+func TestWhoStopsAWebSocket(t *testing.T) {
+	http := func(status string) peer.Contact { return peer.Contact{State: peer.Stranger, Words: "HTTP " + status} }
+	open := peer.Contact{State: peer.Open}
+	for want, c := range map[string][3]peer.Contact{ // through the public name, and on each proxy
+		"fail.*though it does on proxy1":      {http("403"), open, open},
+		"fail.*though it does on proxy2":      {{State: peer.Mute}, {State: peer.Refused}, open},
+		"fail.*nor on proxy2 without":         {http("502"), open, http("502")},
+		"fail.*nor on proxy1, proxy2 without": {http("502"), http("502"), http("502")},
+		"unknown.*no proxy was seen":          {http("404"), http("404"), http("404")},
+		"unknown.*was not reached":            {{State: peer.Silent}, open, open},
+	} {
+		data, err := json.Marshal(answer{Contact: c[0], Direct: map[string]peer.Contact{"proxy1": c[1], "proxy2": c[2]}})
+		require.NoError(t, err)
+		seen := checks.NewRecord([]checks.Observation{{Kind: upgrades.Kind, Target: checks.Target[json.RawMessage]{Name: "mail.example.com:443"}, Data: data}})
+		assert.Regexp(t, "(?s)^"+want, checkstest.Render(judgeUpgrades(checks.Scope{}, seen)))
+	}
+}
+
+func TestAHandshakeIsNotEnough(t *testing.T) {
+	ours, firewall := net.Pipe()
+	go func() {
+		defer firewall.Close()
+		_, _ = firewall.Read(make([]byte, 1000))
+		_, _ = io.WriteString(firewall, "HTTP/1.1 101 Switching Protocols\r\nSec-WebSocket-Accept: "+sampleAccept+"\r\n\r\n")
+		_, _ = firewall.Read(make([]byte, 1000))
+	}()
+	seen, err := upgrade(t.Context(), ours, "mail.example.com")
+	require.NoError(t, err)
+	assert.Equal(t, peer.HungUp, seen.State)
+}
