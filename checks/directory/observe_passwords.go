@@ -101,7 +101,7 @@ func passwordsOf(host checks.Host, node platform.Node) (map[string]string, error
 func configuredMasters(ctx context.Context, host checks.Host) []server {
 	urls, _ := carbonio.LocalConfig(host, "ldap_master_url") // the passwords came from the same file
 	var out []server
-	for _, url := range strings.Fields(urls) {
+	for url := range strings.FieldsSeq(urls) {
 		s := server{Name: hostOf(url)}
 		if found, err := host.Network.Lookup(ctx, s.Name); err == nil && len(found) > 0 {
 			s.Address = found[0]
