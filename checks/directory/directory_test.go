@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/platform"
 )
 
@@ -244,7 +245,7 @@ func TestLogins(t *testing.T) {
 		"of the master first": {local(localConfig("ldap_root_password", "old", "ldap_master_root_password", secret)), root, ""},
 		"that is wrong":       {local(localConfig("ldap_root_password", "wr0ng")), "", "login as cn=config failed"},
 		"that is not there":   {local(localConfig("ldap_port", "389")), "", "the local configuration has no ldap_root_password"},
-		"of a broken file":    {local("<localconfig><key name='ldap_root_password'><value>wr0ng"), "", "cannot be read"},
+		"of a broken file":    {local(localConfig("ldap_root_password", "wr0ng<")), "", "cannot be read"},
 		"nowhere":             {func(l *lab) { l.scope.Vantages[0].Node = "mbox1.example.com" }, "", "no login is known"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -588,40 +589,35 @@ func TestCanaryWithoutLogin(t *testing.T) {
 	require.Equal(t, map[string]checks.Status{"canary " + one: checks.Unknown, "canary " + two: checks.Unknown}, statuses(findings))
 }
 
-// The sample of the documentation and of the program's source.
-const replchkSample = `Master: ldap://srv1.example.com:389 ServerID: 1 Code: 0 Status: In Sync CSNs:
-20251015095813.150894Z#000000#001#000000
-20251015095813.150894Z#000000#002#000000
-Master: ldap://srv2.example.com:389 ServerID:  Code: 6 Status: 0y 0M 0w 0d 0h 0m 5s behind CSNs:
-20251015095808.150894Z#000000#001#000000
-Master: ldap://srv3.example.com:389 ServerID:  Code: 4 Status: Server down
-Replica: ldap://ds-replica.example.com:389 Code: 0 Status: In Sync CSNs:
-20240129112059.968930Z#000000#000#000000
-`
-
 func TestParseReplchk(t *testing.T) {
+	const newer, older, other = "20261224101712.739892Z#000000#001#000000", "20261224101637.034830Z#000000#001#000000", "20261224100238.185989Z#000000#002#000000"
 	require.Equal(t, []status{
-		{"Master", "ldap://srv1.example.com:389", "1", 0, "In Sync", []string{"20251015095813.150894Z#000000#001#000000", "20251015095813.150894Z#000000#002#000000"}},
-		{"Master", "ldap://srv2.example.com:389", "", 6, "0y 0M 0w 0d 0h 0m 5s behind", []string{"20251015095808.150894Z#000000#001#000000"}},
-		{"Master", "ldap://srv3.example.com:389", "", 4, "Server down", nil},
-		{"Replica", "ldap://ds-replica.example.com:389", "", 0, "In Sync", []string{"20240129112059.968930Z#000000#000#000000"}},
-	}, parseReplchk(replchkSample))
+		{"Master", "ldap://svc2.example.com:389", "", 4, "Server down", nil},
+		{"Master", "ldap://svc1.example.com:389", "1", 6, "0y 0M 0w 0d 0h 0m 35", []string{newer, other}},
+		{"Master", "ldap://svc2.example.com:389", "2", 6, "0y 0M 0w 0d 0h 0m 35", []string{older, other}},
+		{"Replica", "ldap://svc3.example.com:389", "", 0, "In Sync", []string{newer, other}},
+	}, parseReplchk(carbonio.Says("zmreplchk/down")+carbonio.Says("zmreplchk/ahead")))
+}
+
+func agreementWith(node string) string {
+	return carbonio.Says("zmldapmmrtool/master", "svc2.example.com", node, "TLS: ", "TLS: critical")
 }
 
 func TestParseMMR(t *testing.T) {
 	require.Equal(t, mmr{ServerID: "1", Agreements: []agreement{{"100", "ldap://srv2.example.com:389/", "critical"}}},
-		parseMMR("Master Server ID: 1\nMaster replication agreement: 1\nrid: 100 URI: ldap://srv2.example.com:389/ TLS: critical\n"))
+		parseMMR(agreementWith("srv2.example.com")))
 	require.Equal(t, mmr{ServerID: "1", Agreements: []agreement{{"100", "ldap://srv2.example.com:389/", ""}}},
-		parseMMR("Master Server ID: 1\nMaster replication agreement: 1\nrid: 100 URI: ldap://srv2.example.com:389/ TLS: \n"))
+		parseMMR(carbonio.Says("zmldapmmrtool/master", "svc2", "srv2")))
 	require.Equal(t, mmr{Error: "No Server ID found.  This does not appear to be a multi-master server."},
-		parseMMR("Error: No Server ID found.  This does not appear to be a multi-master server.\n"))
+		parseMMR(carbonio.Says("zmldapmmrtool/single")))
 }
 
 func TestTools(t *testing.T) {
 	header := func(node, id, code string) string {
-		return "Master: ldap://" + node + ":389 ServerID: " + id + " Code: " + code + " Status: x CSNs:\n"
+		first, _, _ := strings.Cut(carbonio.Says("zmreplchk/in-sync", "svc1.example.com", node, "ID: 1", "ID: "+id, "Code: 0", "Code: "+code), "\n")
+		return first + "\n"
 	}
-	const agrees = "Master Server ID: 1\nMaster replication agreement: 1\nrid: 100 URI: ldap://" + two + ":389/ TLS: critical\n"
+	agrees := agreementWith(two)
 	well := header(one, "1", "0") + csn1 + "\n" + csn2 + "\n" + header(two, "2", "0") + csn1 + "\n" + csn2 + "\n"
 	for name, c := range map[string]struct {
 		replchk, mmr string
@@ -633,8 +629,8 @@ func TestTools(t *testing.T) {
 		"down":                {header(one, "1", "0") + csn1 + "\n" + header(two, "", "4"), agrees, map[string]checks.Status{"tools zmreplchk": checks.Fail}},
 		"one in the settings": {"", agrees, map[string]checks.Status{"tools zmreplchk": checks.Fail}},
 		"no server ID":        {header(one, "0", "0") + csn1 + "\n" + header(two, "2", "0") + csn1 + "\n", agrees, map[string]checks.Status{"tools zmreplchk": checks.Fail}},
-		"not multi-master":    {well, "Error: No Server ID found.  This does not appear to be a multi-master server.\n", map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
-		"no agreement":        {well, "Master Server ID: 1\nError: No sync replication entries found\n", map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
+		"not multi-master":    {well, carbonio.Says("zmldapmmrtool/single"), map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
+		"no agreement":        {well, carbonio.Says("zmldapmmrtool/no-agreement"), map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
 		"another's agreement": {well, strings.ReplaceAll(agrees, two, "old.example.com"), map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
 		"not a word":          {well, "", map[string]checks.Status{"tools zmldapmmrtool": checks.Unknown}},
 	} {
@@ -663,7 +659,7 @@ func TestToolsInMotion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)
-			seen := outputs{Replchk: output[[]status]{Said: out(last)}, Before: c.before, MMRTool: output[mmr]{Said: parseMMR("Master Server ID: 1\nrid: 100 URI: ldap://" + two + ":389/ TLS: critical\n")}}
+			seen := outputs{Replchk: output[[]status]{Said: out(last)}, Before: c.before, MMRTool: output[mmr]{Said: parseMMR(agreementWith(two))}}
 			require.Equal(t, c.want, statuses(judged(t, l.scope, programs, checks.Target[checks.Nothing]{Name: one}, seen, nil)))
 		})
 	}
@@ -1046,7 +1042,7 @@ func FuzzAgreement(f *testing.F) {
 }
 
 func FuzzReplchk(f *testing.F) {
-	f.Add(replchkSample)
+	f.Add(carbonio.Says("zmreplchk/ahead"))
 	f.Fuzz(func(t *testing.T, s string) {
 		require.LessOrEqual(t, len(parseReplchk(s)), maxValues)
 		parseMMR(s)

@@ -9,7 +9,6 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"fmt"
 	"io"
 	"math/big"
 	"net"
@@ -27,6 +26,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/platform"
 )
 
@@ -284,13 +284,7 @@ const (
 )
 
 // localConfig is Carbonio's, of keys and their values.
-func localConfig(words ...string) string {
-	out := "<localconfig>"
-	for pair := range slices.Chunk(words, 2) {
-		out += fmt.Sprintf("<key name=%q><value>%s</value></key>", pair[0], pair[1])
-	}
-	return out + "</localconfig>"
-}
+var localConfig = carbonio.LocalConfig
 
 func newLab(t *testing.T) *lab {
 	t.Helper()

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
 	"carbonio-check/platform"
 )
@@ -194,8 +195,8 @@ func nobody(t *testing.T) string {
 func TestObserveScanner(t *testing.T) {
 	listening := checkstest.Serve(t, fakemail.Scanner("ClamAV 1.4.3/27434/Mon Oct 21 08:55:12 2024"))
 	web, away := checkstest.Serve(t, saying("HTTP/1.1 400 Bad Request\r\n")), nobody(t)
-	services := func(names string) map[string]string {
-		return map[string]string{"carbonio prov -l gs mta1.example.com zimbraServiceEnabled": "# name mta1.example.com\n" + names}
+	services := func(name string) map[string]string {
+		return map[string]string{"carbonio prov -l gs mta1.example.com zimbraServiceEnabled": carbonio.Says("prov/mesh-agent", "svc1", "mta1", "stats", name)}
 	}
 	for name, c := range map[string]struct {
 		at       string
@@ -206,12 +207,12 @@ func TestObserveScanner(t *testing.T) {
 		"responds":        {at: listening, want: "open ClamAV 1.4.3 2024-10-21 running:false disabled:false unasked:"},
 		"another program": {at: web, want: "stranger  0001-01-01 running:false disabled:false unasked:"},
 		"starts":          {at: away, programs: []checks.Process{{Name: "clamd"}}, want: "refused  0001-01-01 running:true disabled:false unasked:"},
-		"is down":         {at: away, commands: services("zimbraServiceEnabled: antivirus\n"), want: "refused  0001-01-01 running:false disabled:false unasked:"},
-		"is disabled":     {at: away, commands: services("zimbraServiceEnabled: mta\n"), want: "refused  0001-01-01 running:false disabled:true unasked:"},
+		"is down":         {at: away, commands: services("antivirus"), want: "refused  0001-01-01 running:false disabled:false unasked:"},
+		"is disabled":     {at: away, commands: services("mta"), want: "refused  0001-01-01 running:false disabled:true unasked:"},
 		"nobody says":     {at: away, want: "refused  0001-01-01 running:false disabled:false unasked:error"},
 	} {
 		host := checks.Host{
-			Files:   checkstest.Files(map[string]string{"opt/zextras/conf/localconfig.xml": `<localconfig><key name="zimbra_server_hostname"><value>mta1.example.com</value></key></localconfig>`}),
+			Files:   checkstest.Files(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", "mta1.example.com")}),
 			Machine: checkstest.Machine{Programs: c.programs}, Network: checkstest.Network{}, Zextras: checkstest.Commands(c.commands),
 		}
 		got, err := observeScanner(t.Context(), host, checks.Target[checks.Nothing]{Address: c.at})

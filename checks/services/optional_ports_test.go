@@ -33,7 +33,7 @@ func TestPortsThatAreSwitchedOff(t *testing.T) {
 		"without root":   {nil, fs.ErrPermission, []int{80, 110, 143, 993, 995, 3310, 7110, 7143, 7993, 7995}, checks.Unknown},
 	} {
 		seen := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{ports}}, scope, checks.Host{
-			Files: checkstest.Files(map[string]string{"opt/zextras/conf/localconfig.xml": `<localconfig><key name="zimbra_server_hostname"><value>` + node + `</value></key></localconfig>`}),
+			Files: checkstest.Files(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", node)}),
 			Zextras: func(context.Context, string, ...string) (string, error) {
 				return carbonio.Says("prov/gs-switches", c.change...), c.err
 			},

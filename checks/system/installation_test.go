@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/packages"
+	"carbonio-check/fixtures/carbonio"
 )
 
 func TestObserveInstallation(t *testing.T) {
@@ -18,15 +19,15 @@ func TestObserveInstallation(t *testing.T) {
 		want  progress
 	}{
 		"complete": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": "1: INSTALLED carbonio-core\n2: CONFIGURED BEGIN\n3: CONFIGURED END\n4: CONFIGURED BEGIN\n"},
+			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Says("bootstrap/complete") + carbonio.Says("bootstrap/interrupted")},
 			progress{Core: true, Version: true, Stage: end},
 		},
 		"stopped in the directory": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": "2: CONFIGURED BEGIN\n3: CONFIGURED configSetupLdap\n"},
+			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Says("bootstrap/interrupted")},
 			progress{Core: true, Version: true, Stage: "configSetupLdap"},
 		},
 		"restored without its history": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/conf/localconfig.xml": `<localconfig><key name="zimbra_server_hostname"><value>a.example.com</value></key></localconfig>`},
+			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", "a.example.com")},
 			progress{Core: true, Version: true, Named: true},
 		},
 		"half of the packages": {

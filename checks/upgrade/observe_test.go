@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/packages"
+	"carbonio-check/fixtures/carbonio"
 )
 
 var none checks.Target[checks.Nothing]
@@ -96,10 +97,10 @@ func TestOperations(t *testing.T) {
 	ask := func(prints map[string]string) (running, error) {
 		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.Commands(prints)}, none)
 	}
-	got, err := ask(map[string]string{command: `{"ok":true,"response":{"operationList":[{"name":"doMoveMailbox"},{}]}}`})
+	got, err := ask(map[string]string{command: carbonio.Says("carbonio/operations", "[]", "[{},{}]")})
 	require.NoError(t, err)
 	require.Equal(t, running{Count: 2}, got)
-	for _, answer := range []string{`{"ok":true,"response":{}}`, `{"ok":true,"response":{"operationList":7}}`, "", `{"ok":true,"resp`} {
+	for _, answer := range []string{carbonio.Says("carbonio/empty"), carbonio.Says("carbonio/operations", "[]", "7"), "", `{"ok":true,"resp`} {
 		_, err = ask(map[string]string{command: answer})
 		require.Error(t, err, "%q is not an empty list", answer)
 	}
