@@ -72,7 +72,7 @@ func (l *lint) read() {
 	}
 	l.missing = cluster.Those(carbonioGroups, func(name string) bool { _, ok := l.inv.Group(name); return !ok })
 	l.install = !slices.ContainsFunc(l.scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
-	l.single = l.install && len(l.scope.Topology.Nodes) == 1 && !l.scope.Release.Before(platform.R26_6)
+	l.single = l.install && len(l.scope.Topology.Nodes) == 1 && l.scope.Release.Requires(platform.SingleServerGroups)
 	switch {
 	case len(l.members(platform.Kafka)) > 0:
 		l.redundant = "[kafka] has hosts"
@@ -248,7 +248,7 @@ func (l *lint) limit(c platform.Component, nodes []string) string {
 	switch {
 	case c == platform.Kafka:
 		return "topics have 2 copies: transactions wait while a broker that has one of them is down"
-	case c == platform.Proxy && !l.scope.Release.Before(r26_3):
+	case c == platform.Proxy && !l.scope.Release.Before(platform.R26_3):
 		return "memcached runs only on " + nodes[0]
 	}
 	return ""

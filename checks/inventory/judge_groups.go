@@ -13,15 +13,6 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// Releases that change what the playbooks read: the first no longer has database
-// connectors as a role of their own, the second makes [workStreamServers] mandatory, the
-// third reads default_domain and puts memcached on the first proxy.
-var (
-	r24_12 = platform.Release{Year: 24, Month: 12}
-	r25_3  = platform.Release{Year: 25, Month: 3}
-	r26_3  = platform.Release{Year: 26, Month: 3}
-)
-
 // carbonioGroups are the names of all groups that Carbonio knows.
 var carbonioGroups = func() []string {
 	var out []string
@@ -80,7 +71,7 @@ func (l *lint) judgeMissing(name, misspelled string) {
 	if l.inv.YAML {
 		within, declare = checks.Advise("# in "+l.inv.File+", within the children of all"), name+":\n  hosts:"
 	}
-	mandatory := required(name) && !(name == string(platform.Chats) && l.scope.Release.Before(r25_3))
+	mandatory := required(name) && (name != string(platform.Chats) || l.playbook().Requires(platform.ChatsGroup))
 	switch {
 	case misspelled != "" && mandatory:
 		l.add(groups.Fail(l, target, "%s is missing, and %s is not a Carbonio group: is it misspelled?", target, section(misspelled)).Fix(checks.Run(rename)))
@@ -160,7 +151,7 @@ func standard(l *lint) bool  { return l.redundant == "" }
 func redundant(l *lint) bool { return l.redundant != "" }
 func single(l *lint) bool    { return l.single }
 func withVideo(l *lint) bool {
-	return len(l.members(platform.Video)) > 0 && !l.scope.Release.Before(r25_3)
+	return len(l.members(platform.Video)) > 0 && l.playbook().Requires(platform.ChatsGroup)
 }
 
 // allSizes are the sizes without which the playbooks stop, or leave hosts out.
@@ -201,7 +192,7 @@ func (l *lint) judgeSizes() {
 	}
 	have, mailstores, target := l.members(platform.DBConnector), l.members(platform.Mailstore), section(platform.DBConnector)
 	switch {
-	case len(have) > 0 && standard(l) && l.install && l.scope.Release.Before(r24_12) && len(l.scope.Topology.Nodes) == 1:
+	case len(have) > 0 && standard(l) && l.install && l.scope.Release.Before(platform.R24_12) && len(l.scope.Topology.Nodes) == 1:
 		// The collection for a single server filled it itself, in its own example, while
 		// the connectors were a role of their own.
 	case len(have) > 0 && standard(l) && l.install:

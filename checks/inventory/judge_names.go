@@ -37,7 +37,7 @@ func (l *lint) judgeHosts() {
 			}
 			judged[h.Name] = true
 			low := strings.ToLower(h.Name)
-			if problem, want := misnamed(h.Name, spelled[low]); problem != "" {
+			if problem, want := l.misnamed(h.Name, spelled[low]); problem != "" {
 				l.add(hosts.Fail(l, h.Name, "%s %s", h.Name, problem).
 					Saw("%s:%d: %s", l.file(h.File), h.Line, h.Name).Wanted("%s", want))
 			} else {
@@ -73,7 +73,7 @@ func (l *lint) sharedAddresses() {
 
 // misnamed says what is wrong with one name; spelled is how it was written
 // earlier, if it was.
-func misnamed(name, spelled string) (problem, want string) {
+func (l *lint) misnamed(name, spelled string) (problem, want string) {
 	strange := strings.TrimLeftFunc(name, func(r rune) bool {
 		return r == '.' || r == '-' || r <= 'z' && (unicode.IsLetter(r) || unicode.IsDigit(r))
 	})
@@ -83,7 +83,7 @@ func misnamed(name, spelled string) (problem, want string) {
 	case err == nil:
 		problem = "is an address, and would become the name of the node everywhere"
 	case platform.ValidFQDN(name):
-		return "", ""
+		return l.refused(name)
 	case strange != "":
 		r, _ := utf8.DecodeRuneInString(strange)
 		problem = fmt.Sprintf("contains %c (%U), which is not allowed in a host name", r, r)
@@ -293,7 +293,10 @@ func (l *lint) problem(key, value string) (verdict, string) {
 		if !platform.ValidFQDN(value) {
 			return values.Fail, "is not a valid name such as webmail.example.com"
 		}
-		if key == "default_domain" && l.scope.Release.Before(r26_3) {
+		if problem, _ := l.refused(value); problem != "" {
+			return values.Fail, problem
+		}
+		if key == "default_domain" && l.scope.Release.Before(platform.R26_3) {
 			return values.Warn, "is not read before 26.3: the domain will be that of the directory server"
 		}
 	case "public_ip_address":
