@@ -132,7 +132,7 @@ func localhostFix(missing bool, others []platform.HostsLine) string {
 		switch {
 		case l.Address == netip.IPv6Loopback():
 			edit = "s/.*/::1 ip6-localhost ip6-loopback/"
-		case len(l.Names) == 1:
+		case len(l.Names) == 1 && holds(l, "localhost"):
 			edit = "s/^/# /"
 		}
 		edits = append(edits, fmt.Sprintf("-e '%d%s' ", l.Line, edit))

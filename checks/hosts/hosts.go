@@ -8,7 +8,6 @@ import (
 	"errors"
 	"io/fs"
 	"net/netip"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
@@ -52,12 +51,6 @@ func observe(_ context.Context, host checks.Host, t checks.Target[checks.Nothing
 	}
 	return file{Text: uncommented(text), Flaw: lostFlaw(text)}, err
 }
-
-var commentText = regexp.MustCompile(`[ \t]*#[^\n]*`)
-
-// uncommented leaves out the comments, which no judge reads and in which people note
-// passwords. Each line keeps its number.
-func uncommented(text string) string { return commentText.ReplaceAllString(text, "") }
 
 // A machine is what the file must fit.
 type machine struct {
@@ -111,8 +104,8 @@ var syntax = &checks.Check{
 var localhost = &checks.Check{
 	ID:      "hosts.localhost",
 	Title:   "localhost is 127.0.0.1, listed once, and not ::1",
-	Why:     "The playbook of 25.12 and later stops when more than one line has localhost, and localhost on ::1 disrupts services. Before 26.6 zmconfigd does not start on a mailstore without `127.0.0.1 localhost`. The package carbonio-core puts localhost back on the ::1 line: check again after the installation.",
-	Manual:  `grep -Pc '^(?!\s*#).*(?:^|\s)localhost(?:\s|$)' /etc/hosts   # at most 1` + "\n" + `grep -E '^127\.0\.0\.1\s.*\blocalhost\b' /etc/hosts`,
+	Why:     "The playbook of 25.12 and later stops unless exactly one line has the word localhost, and localhost on ::1 disrupts services. Before 26.6 zmconfigd does not start on a mailstore without `127.0.0.1 localhost`. The package carbonio-core puts localhost back on the ::1 line: check again after the installation.",
+	Manual:  `grep -Pc '^(?!\s*#).*(?:^|\s)localhost(?:\s|$)' /etc/hosts   # exactly 1` + "\n" + `grep -E '^127\.0\.0\.1\s.*\blocalhost\b' /etc/hosts`,
 	Remedy:  checks.Advise("keep only `127.0.0.1 localhost`; if IPv6 must stay, its line is `::1 ip6-localhost ip6-loopback`"),
 	Sources: []platform.Source{platform.Preliminaries, platform.Installer.On("hosts_check.yml"), platform.IPv6Page, platform.Changelog.On("CO-3608")},
 	Looks:   looks,

@@ -238,22 +238,20 @@ func (v view) badLine(l platform.HostsLine) checks.Finding {
 // comments after a name.
 var localhostWord = regexp.MustCompile(`(?:^|\s)localhost(?:\s|$)`)
 
-// r25_12 is the first release whose playbook looks at the localhost lines.
-var r25_12 = platform.Release{Year: 25, Month: 12}
-
 func (v view) judgeLocalhost() checks.Finding {
 	right := cluster.Those(v.lookup("localhost"), func(l platform.HostsLine) bool { return l.Address == netip.AddrFrom4([4]byte{127, 0, 0, 1}) })
 	missing := len(right) == 0
 	lines := cluster.Those(v.lines, func(l platform.HostsLine) bool {
 		return strings.Contains(l.Raw, "localhost") && localhostWord.MatchString(l.Raw)
 	})
-	others := cluster.Those(lines, func(l platform.HostsLine) bool { return missing || l.Line != right[0].Line })
+	kept := slices.IndexFunc(right, func(l platform.HostsLine) bool { return localhostWord.MatchString(l.Raw) })
+	others := cluster.Those(lines, func(l platform.HostsLine) bool { return kept < 0 || l.Line != right[kept].Line })
 	serious, faults := v.localhostFaults(missing, lines)
 	if len(faults) == 0 {
 		return localhost.Pass(v, "localhost", "localhost is 127.0.0.1 only")
 	}
 	f := say(localhost, serious)(v, "localhost", "%s", checks.Join(faults, "; ")).
-		Saw("%s", cmp.Or(shown(lines...), "no localhost")).Wanted("127.0.0.1 localhost").Fix(checks.RunHere(localhostFix(missing, others)))
+		Saw("%s", cmp.Or(shown(lines...), shown(right...), "no localhost")).Wanted("127.0.0.1 localhost").Fix(checks.RunHere(localhostFix(kept < 0, others)))
 	if flaw := v.hiding("localhost"); missing && flaw != (text.Flaw{}) {
 		f = f.Fix(checks.RunHere(flaw.Mend(hostsFile)))
 	}
@@ -278,8 +276,11 @@ func (v view) localhostFaults(missing bool, lines []platform.HostsLine) (serious
 	if slices.ContainsFunc(lines, func(l platform.HostsLine) bool { return l.Read() && l.Address.Is6() }) {
 		add(true, checks.Say("localhost is on an IPv6 line"), "")
 	}
+	if len(lines) == 0 && release.Requires(platform.OneLocalhost) && v.scope.Vantage(v.Vantage).Phase == checks.Preinstall {
+		add(true, checks.Say("the playbook stops unless a line has localhost as a word of its own, in lower case"), "")
+	}
 	if len(lines) > 1 {
-		add(!release.Before(r25_12), checks.Say("%d lines have localhost", len(lines)), ", and the playbook allows only one")
+		add(release.Requires(platform.OneLocalhost), checks.Say("%d lines have localhost", len(lines)), ", and the playbook allows only one")
 	}
 	return serious, faults
 }

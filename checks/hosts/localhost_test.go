@@ -1,0 +1,36 @@
+package hosts
+
+import (
+	"io/fs"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/platform"
+)
+
+func TestLocalhostAsThePlaybookCountsIt(t *testing.T) {
+	const other = "10.0.0.9 other.example.com"
+	s := scope()
+	s.Vantages[0].Release = platform.R25_12
+	for _, text := range []string{
+		other + "\n", other + "\n127.0.0.1 LOCALHOST\n", other + "\n127.0.0.1 localhost#hunter2\n",
+		other + " # not localhost hunter2\n127.0.0.1 localhost\n",
+	} {
+		disk := checkstest.NewDisk(t, map[string]string{"etc/hosts": text})
+		finding := func() checks.Finding {
+			all := checkstest.Findings(t, Module, s, checks.Host{Files: disk.Files(), Machine: core()})
+			return all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == localhost })]
+		}
+		require.NotContains(t, uncommented(text), "hunter2")
+		require.Equal(t, checks.Fail, finding().Status, text)
+		disk.Paste(t, finding().Remedy.String())
+		require.Equal(t, checks.Pass, finding().Status, text)
+		after, err := fs.ReadFile(disk.Files(), "etc/hosts")
+		require.NoError(t, err)
+		require.Regexp(t, "^"+other, string(after), "the other host keeps its line")
+	}
+}
