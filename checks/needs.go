@@ -47,6 +47,12 @@ const (
 	LeaderID       = "mesh.leader"
 	SelfID         = "hosts.self"
 	AgreeID        = "hosts.agree"
+	DirectoryID    = "directory.reachable"
+	PasswordsID    = "directory.passwords"
+	OutboundID     = "network.outbound"
+	SpaceID        = "storage.space"
+	PatroniID      = "postgres.agreement"
+	StandbyID      = "postgres.replicas"
 	TwiceID        = "hosts.duplicates"
 	OffsetID       = "clock.offset"
 	LossID         = "resilience.tolerance"
@@ -194,3 +200,18 @@ func ClockOf(node string) Need { return Need{OffsetID, node} }
 
 // AddressOf is what explains that no address of a node is known.
 func AddressOf(node string) []Need { return []Need{LineOf(node), NameOf(node)} }
+
+// DirectoryOf: the directory server of the node responds.
+func DirectoryOf(node string) Need { return Need{DirectoryID, node} }
+
+// PasswordsOf: the directory accepts the passwords that the node has for it.
+func PasswordsOf(node string) Need { return Need{PasswordsID, node} }
+
+// OutgoingMail: the node reaches port 25 on the Internet.
+func OutgoingMail() Need { return Need{OutboundID, platform.MailProvider + ":25"} }
+
+// SpaceOf: the file system that is mounted there has free space.
+func SpaceOf(point string) Need { return Need{SpaceID, point} }
+
+// PatroniOf: Patroni on the node responds, and its PostgreSQL leads or follows.
+func PatroniOf(node string) []Need { return []Need{{PatroniID, node}, {StandbyID, node}} }

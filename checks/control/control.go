@@ -82,3 +82,16 @@ const fromPyPI = "/usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr\nl
 func installation(v checks.Vantage) string {
 	return cmp.Or(remedies[v.OS.Family()], remedies["ubuntu"])
 }
+
+// Ansible needs seconds to start on a busy machine.
+var readings = &checks.Look[[]string, reading]{Kind: "reading", Timeout: 25 * time.Second, Targets: inventoryFiles, Observe: observeReading}
+
+var sameInventory = &checks.Check{
+	ID:      "control.inventory",
+	Title:   "Ansible finds the same hosts in the inventory as carbonio-check",
+	Why:     "All other checks rest on carbonio-check's own reading of the inventory. Where the Ansible of the control node refuses the file, or reads it differently, the playbooks install another platform than the one that was checked.",
+	Manual:  "ansible-inventory -i carbonio-inventory --graph",
+	Remedy:  checks.Advise("# on the control node: what Ansible reads, and its warnings").Then(checks.Run("ansible-inventory -i carbonio-inventory --graph")),
+	Sources: []platform.Source{platform.AnsibleSetup},
+	Looks:   []checks.AnyLook{controllers, readings},
+}

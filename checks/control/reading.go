@@ -8,24 +8,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
-
-// Ansible needs seconds to start on a busy machine.
-var readings = &checks.Look[[]string, reading]{Kind: "reading", Timeout: 25 * time.Second, Targets: inventoryFiles, Observe: observeReading}
-
-var sameInventory = &checks.Check{
-	ID:      "control.inventory",
-	Title:   "Ansible finds the same hosts in the inventory as carbonio-check",
-	Why:     "All other checks rest on carbonio-check's own reading of the inventory. Where the Ansible of the control node refuses the file, or reads it differently, the playbooks install another platform than the one that was checked.",
-	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("# on the control node: what Ansible reads, and its warnings").Then(checks.Run("ansible-inventory -i carbonio-inventory --graph")),
-	Sources: []platform.Source{platform.AnsibleSetup},
-	Looks:   []checks.AnyLook{controllers, readings},
-}
 
 // A reading is what ansible-inventory makes of the inventory. Its complaints are not kept: they
 // quote lines of the file, which may hold a password.

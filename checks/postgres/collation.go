@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/platform"
 )
 
 // recordsCollation is the first version that keeps the version of a database's collation.
@@ -14,16 +13,6 @@ const recordsCollation = 150000
 // mismatched finds the databases of which PostgreSQL warns at each login. One in the C locale has no version.
 const mismatched = "SELECT datname, datcollversion, pg_database_collation_actual_version(oid) FROM pg_database " +
 	"WHERE datallowconn AND datcollversion <> pg_database_collation_actual_version(oid) ORDER BY datname LIMIT 100"
-
-var collation = &checks.Check{
-	ID:      "postgres.collation",
-	Title:   "The indexes of every database were built with the collation that the system has now",
-	Why:     "A newer operating system may sort text differently. An index that was built before then misses rows, and a unique one lets duplicates in, while PostgreSQL only logs \"has a collation version mismatch\".",
-	Manual:  "psql -c '" + mismatched + "'",
-	Remedy:  reindex("", []string{"core"}),
-	Sources: []platform.Source{platform.Upgrade.On("known issues: collation version mismatch")},
-	Phases:  installed, Components: near, Looks: []checks.AnyLook{logins}, Wants: login, Since: "0.3",
-}
 
 // collations are the answer to that query.
 type collations struct {

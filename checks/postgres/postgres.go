@@ -334,3 +334,13 @@ func balanced(scope checks.Scope, name string) []int {
 
 // at names a port of a node: "mbox1.example.com:5432".
 func at(node string, port int) string { return net.JoinHostPort(node, strconv.Itoa(port)) }
+
+var collation = &checks.Check{
+	ID:      "postgres.collation",
+	Title:   "The indexes of every database were built with the collation that the system has now",
+	Why:     "A newer operating system may sort text differently. An index that was built before then misses rows, and a unique one lets duplicates in, while PostgreSQL only logs \"has a collation version mismatch\".",
+	Manual:  "psql -c '" + mismatched + "'",
+	Remedy:  reindex("", []string{"core"}),
+	Sources: []platform.Source{platform.Upgrade.On("known issues: collation version mismatch")},
+	Phases:  installed, Components: near, Looks: []checks.AnyLook{logins}, Wants: login, Since: "0.3",
+}
