@@ -9,19 +9,20 @@ import (
 	"carbonio-check/platform"
 )
 
-// settings are those of ansible.cfg that matter here. Variables of the environment, which
-// come before them, are not seen.
+// settings are those of ansible.cfg that matter here.
 type settings struct {
 	home        string
 	Collections []string // the folders that are searched for collections, in their order
+	Chosen      bool     // by a variable of the user's own environment
 	Key         string   // private_key_file
 	Trusting    bool     // host keys are not checked
 	Others      []string // settings of logins that are not followed here
 }
 
-// configured reads the first ansible.cfg that there is, as Ansible does.
-func configured(host checks.Host, folder, home string) settings {
-	for _, file := range []string{folder + "/ansible.cfg", home + "/.ansible.cfg", "/etc/ansible/ansible.cfg"} {
+// configured reads the first ansible.cfg that there is, as Ansible does; first are those to try
+// before the usual ones.
+func configured(host checks.Host, first []string, folder, home string) settings {
+	for _, file := range append(first, folder+"/ansible.cfg", home+"/.ansible.cfg", "/etc/ansible/ansible.cfg") {
 		if text, err := host.ReadFile(file); err == nil && (folder != "" || file != "/ansible.cfg") {
 			return parseConfig(text, path.Dir(file), home)
 		}
@@ -29,9 +30,11 @@ func configured(host checks.Host, folder, home string) settings {
 	return parseConfig("", "/", home)
 }
 
+const ownCollections = "/.ansible/collections"
+
 // parseConfig reads an ansible.cfg. Paths in it are relative to its folder.
 func parseConfig(text, folder, home string) settings {
-	s := settings{home: home, Collections: []string{home + "/.ansible/collections", "/usr/share/ansible/collections"}}
+	s := settings{home: home, Collections: []string{home + ownCollections, "/usr/share/ansible/collections"}}
 	section := ""
 	for line := range strings.Lines(text) {
 		if line = strings.TrimRight(line, " \t\r\n"); line == "" || strings.ContainsRune("#; \t", rune(line[0])) {

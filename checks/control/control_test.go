@@ -47,6 +47,7 @@ func controlNode() machine {
 			"root/.ansible/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json":       manifest("26.6.0", `"community.postgresql": ">=3.13.0"`),
 			"usr/lib/python3/dist-packages/ansible_collections/community/postgresql/MANIFEST.json":     manifest("2.4.2", ""),
 			"usr/share/ansible/collections/ansible_collections/community/postgresql/MANIFEST.json":     manifest("3.14.0", ""),
+			"usr/lib/python3/dist-packages/ansible_collections/ansible/utils/MANIFEST.json":            manifest("2.12.0", ""),
 			"usr/share/ansible/collections/ansible_collections/zxbot/sps_ansible_addons/MANIFEST.json": manifest("1.0.0", ""),
 		},
 		ssh: func([]string) (string, error) { return "", nil },
@@ -97,7 +98,9 @@ func TestControlNode(t *testing.T) {
 	findings := checkstest.Findings(t, Module, scope(t), controlNode().host())
 	require.ElementsMatch(t, []string{
 		"pass control.ansible control.example.com",
+		"pass control.collections ansible.utils",
 		"pass control.collections community.postgresql",
+		"pass control.collections zxbot.sps_ansible_addons",
 		"pass control.collections zxbot.carbonio_install",
 		"skip control.inventory carbonio-inventory",
 		"pass control.ssh mbox1.example.com",

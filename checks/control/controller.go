@@ -80,9 +80,9 @@ func observeController(ctx context.Context, host checks.Host, t checks.Target[pl
 // stand is what the files alone say of the controller: it is quick.
 func stand(host checks.Host, p place) (controller, settings) {
 	user, home := account(host)
-	s := configured(host, p.Folder, home)
+	s := effective(host, p.Folder, home)
 	c := controller{User: user, Collections: installed(host, s.Collections)}
-	c.Foreign = user != root && !slices.ContainsFunc(c.Collections, func(l collection) bool { return strings.HasPrefix(l.Path, home+"/") })
+	c.Foreign = user != root && !s.Chosen && !slices.ContainsFunc(c.Collections, func(l collection) bool { return strings.HasPrefix(l.Path, home+"/") })
 	for _, dir := range []string{home + "/.local/bin", "/usr/local/bin", "/usr/bin"} {
 		if there, err := host.Exists(dir + "/" + playbook); err == nil && there && c.Program == "" {
 			c.Program = dir + "/" + playbook
@@ -230,6 +230,7 @@ func read(host checks.Host, folder, name string) collection {
 			c.Version = m[1]
 		}
 	}
+	c.Needs = c.allNeeds()
 	return c
 }
 

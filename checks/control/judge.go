@@ -147,6 +147,10 @@ func (v view) judgeAnsible() checks.Finding {
 	case compare(cmp.Or(e.Core, e.Bundle), leastCore) < 0:
 		return wrong(v, v.Vantage, "ansible-core %s is too old for the Carbonio playbooks", cmp.Or(e.Core, e.Bundle)).
 			Saw("%s", v.Program).Wanted("%s or newer", leastCore).Fix(checks.RunHere(fix))
+	case e.Virtual && !e.Netaddr && v.installerNeedsNetaddr():
+		return wrong(v, v.Vantage, "the virtual environment of Ansible has no netaddr: the installer stops").
+			Saw("%s", e.Interpreter).Wanted("the Python package netaddr").Per(platform.InstallerDevel.On("ansible_controller_dependencies")).
+			Fix(checks.RunHere(e.Interpreter+" -m pip install netaddr"), e.Interpreter)
 	case e.Bundle == "":
 		return ansible.Warn(v, v.Vantage, "only ansible-core is installed: the playbooks may lack modules").
 			Saw("ansible-core %s", e.Core).Wanted("the package ansible, which contains the collections too").Fix(checks.RunHere(fix))
@@ -269,7 +273,11 @@ func (v view) judgeCollection(name string, release platform.Release, another ver
 func (v view) judgeDependency(name, least string) checks.Finding {
 	c, _ := v.used(name)
 	say := func(format string, args ...any) checks.Finding {
-		return next(v.scope, v.Vantage, collections)(v, name, format, args...).Wanted("%s or newer", least).
+		f := next(v.scope, v.Vantage, collections)(v, name, format, args...)
+		if least == anyVersion {
+			return f.Fix(checks.RunHere("ansible-galaxy collection install "+name), name)
+		}
+		return f.Wanted("%s or newer", least).
 			Fix(checks.RunHere(fmt.Sprintf("ansible-galaxy collection install '%s:>=%s' --force", name, least)), name, least)
 	}
 	switch {
@@ -277,7 +285,7 @@ func (v view) judgeDependency(name, least string) checks.Finding {
 		return say("the collection %s is not installed, and the Carbonio playbooks need it", name)
 	case c.Version == "":
 		return collections.Unknown(v, name, "the version of %s could not be seen", c.Path)
-	case least != "*" && compare(c.Version, least) < 0:
+	case least != anyVersion && compare(c.Version, least) < 0:
 		return say("the collection %s is too old for the Carbonio playbooks", name).Saw("%s in %s", c.Version, c.Path)
 	}
 	return collections.Pass(v, name, "%s %s is installed", name, c.Version)

@@ -1,0 +1,46 @@
+package control
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks/checkstest"
+)
+
+func TestUndeclaredDependency(t *testing.T) {
+	m := controlNode()
+	m.without("ansible/utils")
+	findings := checkstest.Findings(t, Module, scope(t), m.host())
+	require.Contains(t, told(findings), "fail control.collections ansible.utils")
+	require.Contains(t, checkstest.Render(findings), "ansible-galaxy collection install ansible.utils\n")
+}
+
+func TestInstallerWithoutNetaddr(t *testing.T) {
+	host := controlNode().host()
+	run := host.Run
+	host.Run = func(ctx context.Context, name string, args ...string) (string, error) {
+		out, err := run(ctx, name, args...)
+		return strings.Replace(out, `"virtual": false, "netaddr": true`, `"virtual": true`, 1), err
+	}
+	require.Contains(t, told(checkstest.Findings(t, Module, scope(t), host)), "fail control.ansible control.example.com")
+}
+
+func TestEnvironment(t *testing.T) {
+	for environ, uid := range map[string]int{
+		"ANSIBLE_COLLECTIONS_PATH=/nowhere:/srv/ci/collections":                       0,
+		"ANSIBLE_COLLECTIONS_PATH=ci/collections\x00ANSIBLE_COLLECTIONS_PATHS=/other": 1000,
+		"ANSIBLE_HOME=/srv/ci":               1000,
+		"ANSIBLE_CONFIG=/srv/ci":             0,
+		"ANSIBLE_CONFIG=/srv/ci/ansible.cfg": 0,
+	} {
+		m := controlNode()
+		m.without("root/.ansible")
+		m.uid, m.files["proc/self/environ"] = uid, "TERM=xterm\x00"+environ+"\x00"
+		m.files["srv/ci/ansible.cfg"] = "[defaults]\ncollections_path = collections\n"
+		m.files["srv/ci/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json"] = manifest("26.6.0", "")
+		require.Contains(t, told(checkstest.Findings(t, Module, scope(t), m.host())), "pass control.collections zxbot.carbonio_install", environ)
+	}
+}
