@@ -126,7 +126,7 @@ type single struct {
 var singles = []single{
 	{"carbonio-message-broker", "the message broker", "Chats does not work without it", platform.Release{}, platform.Chats},
 	{"carbonio-message-dispatcher", "the message dispatcher", "Chats does not work without it", platform.Release{}, platform.Chats},
-	{"carbonio-memcached", "memcached", "the proxies look up each login without it", r26_3, platform.Proxy},
+	{"carbonio-memcached", "memcached", "the proxies look up each login without it", platform.R26_3, platform.Proxy},
 }
 
 // judgeAlone says which node has what runs only once, by the packages of all nodes.

@@ -108,7 +108,7 @@ func newView(scope checks.Scope, s checks.Sight[checks.Nothing, running], contro
 func (v *view) controlled(c controlled) service {
 	p := partNamed(c.Name)
 	// Between 26.3 and 26.6 zmcontrol takes a memcached that runs for a stopped one (CO-3808).
-	mistaken := c.Name == "memcached" && !v.Release.Before(r26_3) && v.Release.Before(platform.R26_6)
+	mistaken := c.Name == "memcached" && !v.Release.Before(platform.R26_3) && v.Release.Before(platform.R26_6)
 	switch {
 	case c.Runs, mistaken:
 		return service{part: p, state: runs}

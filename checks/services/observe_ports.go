@@ -126,10 +126,8 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[protocol], 
 // first says whether the node is the first proxy, the only one with memcached from 26.3 on.
 func first(scope checks.Scope, node platform.Node) bool {
 	proxies := scope.Topology.With(platform.Proxy)
-	return scope.Self().Release.Before(r26_3) || len(proxies) > 0 && proxies[0].Name == node.Name
+	return scope.Self().Release.Before(platform.R26_3) || len(proxies) > 0 && proxies[0].Name == node.Name
 }
-
-var r26_3 = platform.Release{Year: 26, Month: 3}
 
 // observePort connects to a port of this node, and listens to how the server begins.
 func observePort(ctx context.Context, host checks.Host, t checks.Target[protocol]) (peer.Contact, error) {
