@@ -41,7 +41,9 @@
 #  mtu: 1500
   # What a node must reach outside the platform. components: ["*"] means every node; os is
   # ubuntu or rhel; optional: true turns a failure into a warning. A list given here
-  # replaces the built-in one.
+  # replaces the built-in one. Where the lists of apt or dnf take Carbonio from a mirror,
+  # that is asked in place of repo.zextras.io and the key server; an MTA with a relay does
+  # not need the built-in server on port 25.
 #  outbound:
 #    - {host: repo.zextras.io, port: 443, components: ["*"], why: Carbonio packages}
   # How long before a certificate expires there is a warning, but never more than a quarter

@@ -11,18 +11,6 @@ import (
 	"carbonio-check/platform"
 )
 
-var licenceLook = &checks.Look[checks.Nothing, licence]{Kind: "licence", Root: checks.OwnCommands, Targets: self, Observe: observeLicence, Timeout: checks.CarbonioTime}
-
-var licensed = &checks.Check{
-	ID:      "upgrade.licence",
-	Title:   "The licence is active, and covers the new release",
-	Why:     "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the platform may be unsupported afterwards.",
-	Manual:  "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
-	Remedy:  checks.Advise("# before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
-	Sources: []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
-	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{licenceLook},
-}
-
 // A licence is what the playbook reads of it.
 type licence struct {
 	Present bool `json:"present,omitempty"` // it has a type, and that is not None

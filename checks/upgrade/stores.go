@@ -11,18 +11,6 @@ import (
 	"carbonio-check/platform"
 )
 
-var storeLook = &checks.Look[checks.Nothing, []connector]{Kind: "stores", Root: checks.OwnCommands, Targets: self, Observe: observeStores, Timeout: checks.CarbonioTime}
-
-var stores = &checks.Check{
-	ID:      "upgrade.stores",
-	Title:   "No S3 connector is of a type that the new release drops",
-	Why:     "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are kept behind them.",
-	Manual:  "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
-	Remedy:  checks.Advise("# before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
-	Sources: []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
-	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{storeLook},
-}
-
 // A connector is how Carbonio reaches a bucket, without the credentials.
 type connector struct {
 	Bucket string `json:"bucket"`

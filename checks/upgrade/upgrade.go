@@ -156,3 +156,27 @@ var window = &checks.Check{
 // dump is the manual's own way.
 var dump = checks.Run("su - zextras -c '/opt/zextras/libexec/zmslapcat /tmp && /opt/zextras/libexec/zmslapcat -c /tmp'").
 	Then(checks.Advise("# then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine"))
+
+var licenceLook = &checks.Look[checks.Nothing, licence]{Kind: "licence", Root: checks.OwnCommands, Targets: self, Observe: observeLicence, Timeout: checks.CarbonioTime}
+
+var licensed = &checks.Check{
+	ID:      "upgrade.licence",
+	Title:   "The licence is active, and covers the new release",
+	Why:     "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the platform may be unsupported afterwards.",
+	Manual:  "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
+	Remedy:  checks.Advise("# before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
+	Sources: []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
+	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{licenceLook},
+}
+
+var storeLook = &checks.Look[checks.Nothing, []connector]{Kind: "stores", Root: checks.OwnCommands, Targets: self, Observe: observeStores, Timeout: checks.CarbonioTime}
+
+var stores = &checks.Check{
+	ID:      "upgrade.stores",
+	Title:   "No S3 connector is of a type that the new release drops",
+	Why:     "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are kept behind them.",
+	Manual:  "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
+	Remedy:  checks.Advise("# before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
+	Sources: []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
+	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{storeLook},
+}
