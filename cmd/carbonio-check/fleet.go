@@ -188,7 +188,7 @@ func leftBehind(outcome fleet.Outcome, run string) []string {
 	if len(outcome.Left) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("the folder .carbonio-check-%s may have stayed on %s (in the home, /var/lib or /opt): the next run removes it", run, strings.Join(outcome.Left, ", "))}
+	return []string{fmt.Sprintf("the folder .carbonio-check-*-%s may have stayed on %s (in the home, /var/lib or /opt): the next run removes it", run, strings.Join(outcome.Left, ", "))}
 }
 
 // ofNodes are the options that the nodes look with.

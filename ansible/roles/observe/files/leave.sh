@@ -3,8 +3,9 @@
 run=$1 keep=$2
 
 for parent in "$HOME" /var/lib /opt; do
-	if [ -d "$parent/.carbonio-check-$run" ]; then
-		remove "$parent/.carbonio-check-$run" || exit
+	folder=$parent/.carbonio-check-$(uname -n)-$run
+	if [ -d "$folder" ]; then
+		remove "$folder" || exit
 	fi
 	kept=$parent/.carbonio-check
 	if [ "$keep" != keep ] && [ -w "$kept/carbonio-check" ]; then

@@ -15,7 +15,7 @@ over() {
 }
 
 for folder in "$HOME"/.carbonio-check-* /var/lib/.carbonio-check-* /opt/.carbonio-check-*; do
-	[ -d "$folder" ] && over "$folder" && remove "$folder"
+	[ -d "$folder" ] && [ "${folder##*-}" != "$run" ] && over "$folder" && remove "$folder"
 done 2>/dev/null
 
 installed=
@@ -33,7 +33,8 @@ if [ -z "$installed" ] && [ "$(uname -m)" != "$architecture" ]; then
 fi
 # Some file systems are mounted without the permission to execute anything.
 for parent in "$HOME" /var/lib /opt; do
-	folder=$parent/.carbonio-check-$run kept=$parent/.carbonio-check/carbonio-check
+	# With the name of the node, because several may share one home.
+	folder=$parent/.carbonio-check-$(uname -n)-$run kept=$parent/.carbonio-check/carbonio-check
 	mkdir -p -m 0700 "$folder" || continue
 	echo "$((now + seconds)) $control" > "$folder/run"
 	program=$folder/carbonio-check
