@@ -121,14 +121,17 @@ func Compare(before []Known, after Report) []Change {
 	return out
 }
 
-// restated are the checks and targets that sum up what was known one by one, as to an earlier
-// release, with the worst status that was known.
+// restated are the checks and targets that sum up what a release before 0.3 knew one by one, with
+// the worst status that was known. Since then a sum in the place of an edge is a fault that has grown.
 func restated(known map[string]Known, after Report) map[Ref]checks.Status {
 	out := map[Ref]checks.Status{}
 	for _, f := range after.Findings {
-		part := f.unsummed()
-		if part.Status != f.Status && known[f.Key()].Status == part.Status && out[*f.BlockedBy] != checks.Fail {
-			out[*f.BlockedBy] = part.Status
+		if f.BlockedBy == nil || out[*f.BlockedBy] == checks.Fail {
+			continue
+		}
+		b, was := known[f.Key()]
+		if was && b.Fingerprint == "" && (f.unsummed().Status == b.Status || f.BlockedBy.Check == checks.PingID && f.Check == checks.PingID) {
+			out[*f.BlockedBy] = b.Status
 		}
 	}
 	return out

@@ -25,9 +25,6 @@ func TestCompare(t *testing.T) {
 		"it passes":                    {before: all(ping), after: all(pass("network.ping", "mbox1.example.com")), want: "fixed"},
 		"the file passes as a whole":   {before: all(seen(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed")), after: all(pass("hosts.syntax", "/etc/hosts")), want: "fixed"},
 		"one of two units is repaired": {before: all(seen(checks.Fail, "services.units", "a on svc1", "stopped")), after: all(seen(checks.Fail, "services.units", "b on svc1", "stopped")), want: "new gone"},
-		"its edges are one cause now": {
-			before: all(ping), after: all(from("", ping), blocked("network.ping", ping.Target, "network.ping", ping.Target).With("fail", "lost")), want: "changed",
-		},
 		"it is unmounted": {
 			before: all(seen(checks.Warn, "storage.space", "/mnt", "is full"), pass("storage.space", "/")),
 			after:  all(pass("storage.space", "/")), want: "gone",
@@ -116,4 +113,18 @@ func TestFixedFromSeveralNodes(t *testing.T) {
 	_, err := Diff(&b, older.report(Options{}), newer.report(Options{}), terminal.Terminal{Width: terminal.Classic})
 	require.NoError(t, err)
 	assert.Contains(t, b.String(), "\n  ✓ network.ping  ×2  was: mbox1.example.com does not respond (from svc1")
+}
+
+// A node that is lost is news, also where one way to it was broken before.
+func TestAnEdgeThatGrowsIntoASum(t *testing.T) {
+	edge := Result{Check: checks.PingID, Target: "b", Vantage: "a", Status: checks.Fail}
+	part := edge
+	part.Status, part.BlockedBy, part.Evidence = checks.Skip, &Ref{checks.PingID, "b"}, map[string]string{"fail": "does not respond"}
+	after := Report{Findings: []Result{{Check: checks.PingID, Target: "b", Status: checks.Fail}, part}}
+	for fingerprint, want := range map[string]Kind{"": Changed, "832b390e7b2abd77": Appeared} {
+		edge.Fingerprint = fingerprint
+		changes := Compare([]Known{{Result: edge}}, after)
+		require.Len(t, changes, 1)
+		assert.Equal(t, want, changes[0].Kind)
+	}
 }

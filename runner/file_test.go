@@ -260,8 +260,8 @@ func TestWhatWasNotPlannedIsUnknown(t *testing.T) {
 	n := node("n1")
 	n.Observations = nil
 	for message, planned := range map[string]Planned{
-		"was not looked at":  {},
-		"nothing to look at": {"m.look": {}},
+		"was not looked at by carbonio-check 0.2": {},
+		"nothing to look at":                      {"m.look": {}},
 		"could not be seen: the observations of n1 are incomplete: it was cut: its last line is missing": {"m.plan": {{Name: "look"}}},
 	} {
 		n.Planned = planned

@@ -229,11 +229,19 @@ func (j *judging) check(m *checks.Module, c *checks.Check, said []*checks.Findin
 		case !j.record.asked(v.Node).Has(c.ID):
 			j.findings = append(j.findings, c.Unknown(checks.From(v.Node), "", "was not requested on %s", v.Node))
 		case tooOld(v.Node):
-			j.findings = append(j.findings, c.Unknown(checks.From(v.Node), "", "was not looked at by carbonio-check %s", j.record.nodes[v.Node].Run.Tool))
+			j.findings = append(j.findings, j.notLookedAt(c, v))
 		case !spoke[v.Node] && (!spoke[""] || passed && j.blind(c, v)):
 			j.findings = append(j.findings, j.silence(m, c, v))
 		}
 	}
+}
+
+// notLookedAt names the release that looked: an earlier one is the usual reason.
+func (j *judging) notLookedAt(c *checks.Check, v checks.Vantage) checks.Finding {
+	if tool := j.record.nodes[v.Node].Run.Tool; tool != "" {
+		return c.Unknown(checks.From(v.Node), "", "was not looked at by carbonio-check %s", tool)
+	}
+	return c.Unknown(checks.From(v.Node), "", "was not looked at")
 }
 
 // asked is what was asked for on a node.
@@ -311,7 +319,7 @@ func (j *judging) silence(m *checks.Module, c *checks.Check, v checks.Vantage) c
 	if c.Wants != nil && !j.looked(c, v) {
 		return c.Skip(from, "", "%s", NotConfigured(c.Wants))
 	}
-	out := c.Unknown(from, "", "was not looked at")
+	out := j.notLookedAt(c, v)
 	if j.planned(m, c, v) {
 		out = c.Skip(from, "", "nothing to look at")
 	}
