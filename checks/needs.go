@@ -53,6 +53,7 @@ const (
 	SpaceID        = "storage.space"
 	PatroniID      = "postgres.agreement"
 	StandbyID      = "postgres.replicas"
+	VisitID        = "control.nodes"
 	TwiceID        = "hosts.duplicates"
 	OffsetID       = "clock.offset"
 	LossID         = "resilience.tolerance"

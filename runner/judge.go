@@ -449,6 +449,8 @@ func verdict(j Judgement, record Record) Verdict {
 	failed, unknown, looked := false, false, false
 	for _, f := range j.Findings {
 		switch {
+		case f.Status == checks.Pass && f.Check.ID == checks.VisitID: // fleet adds it to whatever is asked
+			looked = looked || record.Asked.Only("control")
 		case f.Waived != nil, f.Status == checks.Pass, f.Status == checks.Warn:
 			looked = true
 		case f.Status == checks.Fail:

@@ -57,7 +57,7 @@ var ssh = &checks.Check{
 
 // EveryNode says which nodes carbonio-check fleet could not look from.
 var EveryNode = &checks.Check{
-	ID:      "control.nodes",
+	ID:      checks.VisitID,
 	Title:   "carbonio-check fleet could look from every node",
 	Why:     "What a node does not say, nobody knows: the verdict on the platform is without it.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",

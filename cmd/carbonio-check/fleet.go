@@ -80,9 +80,12 @@ unknown, and costs no other.`,
 
 // fleet looks from every node, and from this one at what is needed to reach them.
 func (f *flags) fleet(cmd *cobra.Command, words []string, play fleet.Play) (runner.Record, error) {
-	sel, err := runner.Select(f.suite, words)
+	sel, err := f.selection(words)
 	if err != nil {
 		return runner.Record{}, err
+	}
+	if slices.Contains(f.skip, control.EveryNode.ID) {
+		return runner.Record{}, errors.New("--skip: control.nodes says which nodes are missing from the report: leave a node out with -- --limit")
 	}
 	b, program, err := newBrief(f.suite, f.inventory, f.config)
 	if err != nil {
@@ -194,7 +197,7 @@ func leftBehind(outcome fleet.Outcome, run string) []string {
 // ofNodes are the options that the nodes look with.
 func (f *flags) ofNodes() []string {
 	out := []string{"--timeout=" + f.timeout.String(), fmt.Sprintf("--parallel=%d", f.parallel)}
-	for name, value := range map[string]string{"phase": f.phase, "to": f.to, "release": f.release} {
+	for name, value := range map[string]string{"phase": f.phase, "to": f.to, "release": f.release, "skip": strings.Join(f.skipped(), ",")} {
 		if value != "" {
 			out = append(out, "--"+name+"="+value)
 		}
@@ -210,6 +213,18 @@ func (f *flags) ofNodes() []string {
 		}
 	}
 	slices.Sort(out)
+	return out
+}
+
+// skipped is what the nodes leave out. Of the subject control that is all but the check that
+// says which of them are missing.
+func (f *flags) skipped() []string {
+	out := slices.DeleteFunc(slices.Clone(f.skip), func(word string) bool { return word == control.Module.Name })
+	for _, c := range control.Module.Checks {
+		if slices.Contains(f.skip, control.Module.Name) && c != control.EveryNode {
+			out = append(out, c.ID)
+		}
+	}
 	return out
 }
 

@@ -141,9 +141,10 @@ type lostError struct{ error }
 func (e lostError) Error() string { return "the server closed the connection" }
 func (e lostError) Unwrap() error { return e.error }
 
-// lost counts a connection, if it is one that was lost.
+// lost counts a connection, if it is one that was lost. net/http closes one whose end it has read,
+// which may be what a request that is still being sent hears first.
 func (p *connections) lost(err error) error {
-	for _, end := range []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE} {
+	for _, end := range []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE, net.ErrClosed} {
 		if errors.Is(err, end) {
 			p.drops.Add(1)
 			return lostError{err}
