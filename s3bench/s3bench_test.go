@@ -285,7 +285,7 @@ func shorten(length string) func(http.ResponseWriter) {
 	}
 }
 
-func TestBytesAreNeverExceeded(t *testing.T) {
+func TestSlowBytesAreNeverExceeded(t *testing.T) {
 	t.Parallel()
 	for _, workload := range s3bench.Workloads {
 		t.Run(workload, func(t *testing.T) {
@@ -408,7 +408,7 @@ func TestServerDies(t *testing.T) {
 }
 
 // Streaming: 64 threads of 8 MiB take a small part of the 512 MiB they move.
-func TestMemory(t *testing.T) {
+func TestSlowMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("moves gigabytes")
 	}
@@ -455,7 +455,7 @@ func TestConfig(t *testing.T) {
 	assert.Equal(t, []int{2, 4}, s3bench.Config{Threads: []int{4, 2, 4}}.WithDefaults().Threads)
 }
 
-func TestObjectLockWhenAllowed(t *testing.T) {
+func TestSlowObjectLockWhenAllowed(t *testing.T) {
 	t.Parallel()
 	bubble(t, fakes3.Options{ObjectLock: true}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
 		c := small(s3bench.Ladder)

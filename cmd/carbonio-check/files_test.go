@@ -20,7 +20,7 @@ import (
 
 // The files that fifteen nodes have written are judged together, and the odd one out is named,
 // with what the others have.
-func TestFilesOfFifteenNodes(t *testing.T) {
+func TestSlowFilesOfFifteenNodes(t *testing.T) {
 	for finding, message := range map[string]string{
 		"services.packages all nodes": "not all nodes have carbonio-core 25.6.0-1jammy: mta2.example.com (25.3.0-1jammy)",
 		"repository.mixed all nodes":  "not all nodes take Carbonio from release: proxy2.example.com (rc)",

@@ -205,10 +205,10 @@ func (c crowd) spread(value any, renamed *strings.Replacer) any {
 
 // Counting the passes of many nodes gives the findings that listing each gives: those of the few
 // that saw something else, too.
-func TestWhatManySawIsJudgedForEach(t *testing.T) { judgedForEach(t, "a few others") }
+func TestSlowWhatManySawIsJudgedForEach(t *testing.T) { judgedForEach(t, "a few others") }
 
 // So it is when much is wrong.
-func TestSlowWhatManySawIsJudgedForEach(t *testing.T) {
+func TestSlowManyFaultsAreJudgedForEach(t *testing.T) {
 	judgedForEach(t, "no PTR records, and a fifth of the nodes is dead")
 }
 

@@ -409,7 +409,7 @@ func TestLeftoversOfAFlakyStorage(t *testing.T) {
 }
 
 // A listing without end has one in what is looked at.
-func TestLeftoversWithoutEnd(t *testing.T) {
+func TestSlowLeftoversWithoutEnd(t *testing.T) {
 	var n atomic.Int64
 	_, s := start(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 		if !r.URL.Query().Has("versions") {
