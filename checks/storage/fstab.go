@@ -50,7 +50,10 @@ func parseFstab(text string, follow func(string) string) []entry {
 
 // needed is the entry without the login to another machine.
 func (e entry) needed() entry {
-	e.Spec, e.Options = platform.RedactSource(e.Spec), neededOptions(e.Type, e.Options)
+	if !strings.HasPrefix(node(e.Spec), "/dev/") { // the label of a disk may look like a login
+		e.Spec = platform.RedactSource(e.Spec)
+	}
+	e.Options = neededOptions(e.Type, e.Options)
 	return e
 }
 
