@@ -108,6 +108,17 @@ func (o OS) Family() string {
 	return o.ID
 }
 
+// Legacy says whether zmcontrol, and not systemd, starts Carbonio's mail services on the system.
+func (o OS) Legacy() bool {
+	switch major, _, _ := strings.Cut(o.Version, "."); o.Family() {
+	case "ubuntu":
+		return major == "18" || major == "20" || major == "22"
+	case "rhel":
+		return major == "7" || major == "8"
+	}
+	return false
+}
+
 // Self is the vantage of this machine before anything was looked at.
 func (s Scope) Self() Vantage {
 	if len(s.Vantages) == 0 {

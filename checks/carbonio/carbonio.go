@@ -181,15 +181,20 @@ func Remedy(node string, words ...string) checks.Remedy {
 // EnabledServices are those that the directory has enabled on this node, by the names of
 // zimbraServiceEnabled: "mta", "antivirus".
 func EnabledServices(ctx context.Context, host checks.Host) ([]string, error) {
-	name, err := LocalConfig(host, "zimbra_server_hostname")
-	if err != nil {
-		return nil, err
-	}
-	text, err := Run(ctx, host, "prov", "-l", "gs", name, "zimbraServiceEnabled")
+	text, err := Server(ctx, host)
 	if err != nil {
 		return nil, err
 	}
 	return parseServer(text)
+}
+
+// Server is what "carbonio prov gs" prints of this node: zimbraServiceEnabled, and these attributes.
+func Server(ctx context.Context, host checks.Host, attributes ...string) (string, error) {
+	name, err := LocalConfig(host, "zimbra_server_hostname")
+	if err != nil {
+		return "", err
+	}
+	return Run(ctx, host, append([]string{"prov", "-l", "gs", name, "zimbraServiceEnabled"}, attributes...)...)
 }
 
 var enabledService = regexp.MustCompile(`(?mi)^zimbraServiceEnabled:[ \t]*(\S+)`)

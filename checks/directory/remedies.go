@@ -27,8 +27,7 @@ func (v view) slapd(m *member, verb string) string {
 	if os.ID == "" {
 		os = v.scope.Vantage(v.Vantage).OS
 	}
-	major, _, _ := strings.Cut(os.Version, ".")
-	if os.Family() == "ubuntu" && (major == "20" || major == "22") || os.Family() == "rhel" && major == "8" {
+	if os.Legacy() {
 		return "su - zextras -c 'ldap " + verb + "'"
 	}
 	return "systemctl " + verb + " carbonio-openldap"

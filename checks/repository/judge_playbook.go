@@ -16,7 +16,7 @@ import (
 // compares whole URLs, not channels. Its refusal takes the place of a milder finding; a
 // failure stays, for it names the same fault.
 func byPlaybook(scope checks.Scope, views []view, found []checks.Finding) []checks.Finding {
-	for _, refusal := range refusals(scope, views) {
+	for _, refusal := range refusals(scope, views, found) {
 		at := slices.IndexFunc(found, func(f checks.Finding) bool {
 			return f.Check == mixed && f.Vantage == refusal.Vantage
 		})
@@ -31,7 +31,7 @@ func byPlaybook(scope checks.Scope, views []view, found []checks.Finding) []chec
 }
 
 // refusals are where the playbook stops: at a node, or at the difference between them.
-func refusals(scope checks.Scope, views []view) []checks.Finding {
+func refusals(scope checks.Scope, views []view, found []checks.Finding) []checks.Finding {
 	upgrade := !scope.Upgrade.IsZero()
 	views = cluster.Those(views, func(v view) bool {
 		return v.complete() && v.known != nil && (upgrade || v.self.Phase == checks.Preinstall) &&
@@ -47,7 +47,7 @@ func refusals(scope checks.Scope, views []view) []checks.Finding {
 			out = append(out, mixed.Fail(v, v.Vantage, "the node has %d URLs for Carbonio, and the playbook stops unless there is one", len(urls)).
 				Saw("%s", some(urls)).Wanted("one entry").Fix(checks.RunHere(v.keepOne())))
 		case upgrade && len(v.carbonio) == 0:
-			out = append(out, v.withoutRepository())
+			out = append(out, v.withoutRepository(found))
 		case upgrade, slices.ContainsFunc(v.carbonio, func(e entry) bool { return hasVendorName(e.ID + e.File) }) && !v.apt: // dnf prints both
 			out = append(out, mixed.Fail(v, v.Vantage, "the playbook finds no URL of Carbonio's repository, and stops: it takes only one of HTTP or HTTPS with zextras in it").
 				Saw("%s", clip(strings.Join(v.carbonio[0].URIs, " "))).Fix(checks.Advise("# serve the mirror under a host name or a path with zextras in it, and use that URL on every node")))
@@ -62,10 +62,10 @@ func refusals(scope checks.Scope, views []view) []checks.Finding {
 }
 
 // withoutRepository is the refusal of a node that has no usable entry, which other checks explain.
-func (v view) withoutRepository() checks.Finding {
+func (v view) withoutRepository(found []checks.Finding) checks.Finding {
 	f := mixed.Fail(v, v.Vantage, "the node has no repository of Carbonio, and the playbook stops").Fix(file.Remedy)
-	for _, other := range v.judge() {
-		if other.Status == checks.Fail && (other.Check == file || other.Check == syntax) {
+	for _, other := range found {
+		if other.Vantage == v.Vantage && other.Status == checks.Fail && (other.Check == file || other.Check == syntax) {
 			f = f.Needing(other.Check.On(other.Target))
 		}
 	}

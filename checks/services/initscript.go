@@ -56,7 +56,7 @@ func (r running) booting() bool {
 
 // needsInit says whether the node has mail services that the init script starts.
 func needsInit(scope checks.Scope, node string) bool {
-	return legacy(scope.Vantage(node).OS) &&
+	return scope.Vantage(node).OS.Legacy() &&
 		scope.Node(node).Has(platform.Directory, platform.Replica, platform.MTA, platform.Proxy, platform.Mailstore)
 }
 

@@ -80,7 +80,7 @@ func newView(scope checks.Scope, s checks.Sight[checks.Nothing, running], contro
 		if u.Name == initUnit {
 			continue // its state is that of the last boot, not of the services
 		}
-		if legacy(v.OS) && (partOf(u.Name).mail() || slices.Contains(mailTargets, u.Name)) {
+		if v.OS.Legacy() && (partOf(u.Name).mail() || slices.Contains(mailTargets, u.Name)) {
 			continue // zmcontrol starts it, and a target that is there is for services.platform
 		}
 		v.services = append(v.services, seen.service(u))
@@ -371,15 +371,15 @@ func (v *view) judgePlatform() checks.Finding {
 	}
 	system := cmp.Or(v.OS.Pretty, strings.TrimSpace(v.OS.ID+" "+v.OS.Version), "this system")
 	switch {
-	case legacy(v.OS) && len(enabled) > 0:
+	case v.OS.Legacy() && len(enabled) > 0:
 		return control.Fail(v.units, v.Node, "systemd's targets for Carbonio are enabled on %s, where zmcontrol starts the services: %s", v.Node, listed(enabled)).
 			Saw("%s: %s enabled", system, listed(enabled)).Wanted("zmcontrol alone").
 			Fix(checks.RunOn(v.Node, "systemctl disable "+listed(enabled)), listed(enabled[:1]))
-	case legacy(v.OS) && len(started) > 0:
+	case v.OS.Legacy() && len(started) > 0:
 		return control.Fail(v.units, v.Node, "services on %s were started with systemctl, though zmcontrol starts them there: %s", v.Node, strings.Join(started, ", ")).
 			Saw("%s: %s active", system, strings.Join(started, ", ")).Wanted("zmcontrol alone").
 			Fix(checks.RunOn(v.Node, "systemctl stop "+strings.Join(started, " ")+" && su - zextras -c 'zmcontrol start'"), started...)
-	case legacy(v.OS):
+	case v.OS.Legacy():
 		return control.Pass(v.units, v.Node, "zmcontrol starts the mail services of %s, and systemd starts none of them", v.Node)
 	case v.OS.ID == "":
 		return control.Unknown(v.units, v.Node, "the system of %s is unknown, and with it what should start its mail services", v.Node)
@@ -411,7 +411,7 @@ func (v *view) judgeBoot(byScript bool) checks.Finding {
 	var lost, enable []string
 	count := 0
 	for _, u := range seen.Units {
-		if u.Active != "active" || u.Type == "oneshot" || u.Name == initUnit || legacy(v.OS) && partOf(u.Name).mail() {
+		if u.Active != "active" || u.Type == "oneshot" || u.Name == initUnit || v.OS.Legacy() && partOf(u.Name).mail() {
 			continue
 		}
 		if count++; !seen.starts(u.Name) {

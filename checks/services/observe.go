@@ -86,7 +86,7 @@ type controlled struct {
 // controlTargets is this node where zmcontrol starts its services.
 func controlTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.Nothing], error) {
 	there, err := host.Exists(zmcontrol)
-	if !there || !legacy(scope.Self().OS) || err != nil {
+	if !there || !scope.Self().OS.Legacy() || err != nil {
 		return nil, err
 	}
 	return thisNode(scope, host)
@@ -130,17 +130,6 @@ func parseControl(text string) []controlled {
 		}
 	}
 	return out
-}
-
-// legacy says whether zmcontrol starts Carbonio's mail services on a system.
-func legacy(os checks.OS) bool {
-	switch major, _, _ := strings.Cut(os.Version, "."); os.Family() {
-	case "ubuntu":
-		return major == "18" || major == "20" || major == "22"
-	case "rhel":
-		return major == "7" || major == "8"
-	}
-	return false
 }
 
 // An inventory is what is installed of Carbonio.

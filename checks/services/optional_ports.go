@@ -80,19 +80,15 @@ func observeSwitches(ctx context.Context, host checks.Host, t checks.Target[[]in
 
 // readSwitches returns the lines that carbonio prov prints of the attributes of some ports.
 func readSwitches(ctx context.Context, host checks.Host, ports []int) ([]string, error) {
-	name, err := carbonio.LocalConfig(host, "zimbra_server_hostname")
-	if err != nil {
-		return nil, err
-	}
-	args := []string{"prov", "-l", "gs", name, "zimbraServiceEnabled"}
+	var attributes []string
 	for _, port := range ports {
 		for _, line := range switches[port] {
-			if attribute, _, _ := strings.Cut(line, ":"); !slices.Contains(args, attribute) {
-				args = append(args, attribute)
+			if attribute, _, _ := strings.Cut(line, ":"); !slices.Contains(attributes, attribute) {
+				attributes = append(attributes, attribute)
 			}
 		}
 	}
-	text, err := carbonio.Run(ctx, host, args...)
+	text, err := carbonio.Server(ctx, host, attributes...)
 	if err == nil && !strings.Contains(text, "\nzimbraServiceEnabled: ") {
 		err = errors.New("carbonio prov gs printed no server")
 	}
