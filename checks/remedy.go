@@ -16,6 +16,8 @@ type Step struct {
 	Advice string `json:"advice,omitempty"` // for a person to read
 	// Repeatable: a machine may run it, and as often as it likes, without doing harm.
 	Repeatable bool `json:"repeatable,omitempty"`
+	// State prints what Run changes, where that may be left to a playbook: [Remedy.Mends].
+	State string `json:"-"`
 	// Here: the node is the one that looked, which [Remedy.From] names.
 	Here bool `json:"-"`
 }
@@ -64,6 +66,22 @@ func (r Remedy) Repeatable() Remedy {
 	out := slices.Clone(r)
 	for i, s := range out {
 		out[i].Repeatable = s.Run != ""
+	}
+	return out
+}
+
+// Mends marks all commands as repeatable, and as tasks for a playbook: they put the fault right on
+// their own node, stop nothing and need no decision. Run by bash -e as root without a terminal they
+// succeed, also where what they change is gone, and a second run changes and restarts nothing.
+//
+// The command state prints what they change, such as "cat /etc/hosts": a task has changed
+// something if it prints something else afterwards. It may fail.
+func (r Remedy) Mends(state string) Remedy {
+	out := r.Repeatable()
+	for i, s := range out {
+		if s.Repeatable {
+			out[i].State = state
+		}
 	}
 	return out
 }
