@@ -27,6 +27,9 @@ type Host struct {
 	// once, at low priority, and the others wait: such a look has the deadline
 	// [CarbonioTime].
 	Zextras Command
+	// Plugin runs a program that the configuration names, as a user; without one, as ours. It
+	// also looks in the folders of Nagios plugins, and refuses what others could have changed.
+	Plugin  func(user string) Command
 	Machine Machine
 	Network Network
 	// Secret fetches a credential that the configuration names by reference.

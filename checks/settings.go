@@ -2,6 +2,9 @@ package checks
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
+	"time"
 
 	"carbonio-check/platform"
 )
@@ -43,4 +46,20 @@ func optional[T comparable](check func(T) error) func(T) error {
 		}
 		return check(v)
 	}
+}
+
+// Written is the value of a setting as a person writes it in the configuration: 1000000 and
+// 90d, where Go prints 1e+06 and 2160h0m0s.
+func Written(value any) string {
+	const day = platform.Duration(24 * time.Hour)
+	switch v := value.(type) {
+	case float64:
+		return strconv.FormatFloat(v, 'f', -1, 64)
+	case platform.Duration:
+		if v > day && v%day == 0 {
+			return fmt.Sprintf("%dd", v/day)
+		}
+		return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(v.String())
+	}
+	return fmt.Sprint(value)
 }

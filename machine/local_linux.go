@@ -17,11 +17,11 @@ const Supported = true
 // to accept a connection; zero: as long as the look.
 func Local(root string, patience time.Duration) (checks.Host, error) {
 	if root == "" || filepath.Clean(root) == "/" {
-		return checks.Host{Files: os.DirFS("/"), Run: run, Zextras: newZextras(), Machine: newLocal(), Network: Net{patience}, Secret: Secret, Owner: owner}, nil
+		return checks.Host{Files: os.DirFS("/"), Run: run, Zextras: newZextras(), Plugin: plugin, Machine: newLocal(), Network: Net{patience}, Secret: Secret, Owner: owner}, nil
 	}
 	files, err := openChroot(root)
 	if err != nil {
 		return checks.Host{}, fmt.Errorf("--root: %w", err)
 	}
-	return checks.Host{Files: files, Run: runNothing, Zextras: runNothing, Machine: foreign{}, Network: Net{patience}, Secret: Secret, Owner: owner}, nil
+	return checks.Host{Files: files, Run: runNothing, Zextras: runNothing, Plugin: noPlugin, Machine: foreign{}, Network: Net{patience}, Secret: Secret, Owner: owner}, nil
 }

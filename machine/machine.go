@@ -16,7 +16,7 @@ func Files(root string) (checks.Host, error) {
 	if root == "" {
 		root = "/"
 	}
-	return checks.Host{Files: os.DirFS(root), Run: runNothing, Zextras: runNothing, Machine: foreign{}, Secret: Secret}, nil
+	return checks.Host{Files: os.DirFS(root), Run: runNothing, Zextras: runNothing, Plugin: noPlugin, Machine: foreign{}, Secret: Secret}, nil
 }
 
 // errForeign answers every question that only a running system can: the root
@@ -24,6 +24,8 @@ func Files(root string) (checks.Host, error) {
 var errForeign = errors.New("not run: --root reads another system")
 
 func runNothing(context.Context, string, ...string) (string, error) { return "", errForeign }
+
+func noPlugin(string) checks.Command { return runNothing }
 
 // foreign is the checks.Machine of a system that does not run.
 type foreign struct{}

@@ -55,14 +55,19 @@ type account struct {
 	most       int // bytes of output
 }
 
-// runAs runs a program. It gets an environment that says the same on every machine
-// and holds none of our secrets, no input, and its own session: it can neither ask on
-// the terminal nor outlive the context with its children.
+// runAs finds a program and runs it.
 func runAs(ctx context.Context, who account, name string, args []string) (string, error) {
 	program, err := find(name, who.path)
 	if err != nil {
 		return "", err
 	}
+	return execute(ctx, who, program, name, args)
+}
+
+// execute runs a program. It gets an environment that says the same on every machine
+// and holds none of our secrets, no input, and its own session: it can neither ask on
+// the terminal nor outlive the context with its children.
+func execute(ctx context.Context, who account, program, name string, args []string) (string, error) {
 	out, words := &head{limit: who.most}, &tail{limit: 8 * maxLastWords}
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Args[0] = name
@@ -70,7 +75,7 @@ func runAs(ctx context.Context, who account, name string, args []string) (string
 	cmd.Env = append(who.env, "PATH="+strings.Join(who.path, string(filepath.ListSeparator)))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: who.credential}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	err = capture(cmd, who.nice, out, words)
+	err := capture(cmd, who.nice, out, words)
 	return out.text.String(), verdict(ctx, name, err, out, words.last())
 }
 

@@ -42,7 +42,7 @@ func newZextras() checks.Command {
 		if err != nil {
 			return "", fmt.Errorf("%w: %w", err, fs.ErrNotExist)
 		}
-		credential, err := become(u)
+		credential, err := become(u, "carbonio commands run")
 		if err != nil {
 			return "", err
 		}
@@ -57,7 +57,7 @@ func newZextras() checks.Command {
 }
 
 // become is how to run a program as the user: root may, and the user itself need not.
-func become(u *user.User) (*syscall.Credential, error) {
+func become(u *user.User, whatRuns string) (*syscall.Credential, error) {
 	uid, uidErr := strconv.ParseUint(u.Uid, 10, 32)
 	gid, gidErr := strconv.ParseUint(u.Gid, 10, 32)
 	switch {
@@ -66,7 +66,7 @@ func become(u *user.User) (*syscall.Credential, error) {
 	case os.Getuid() == int(uid):
 		return nil, nil
 	case os.Getuid() != 0:
-		return nil, fmt.Errorf("carbonio commands run as zextras: run carbonio-check as root (%w)", fs.ErrPermission)
+		return nil, fmt.Errorf("%s as %s: run carbonio-check as root (%w)", whatRuns, u.Username, fs.ErrPermission)
 	}
 	groups, err := u.GroupIds()
 	if err != nil {

@@ -16,7 +16,7 @@ func TestRunAsAnotherUser(t *testing.T) {
 	}
 	nobody, err := user.Lookup("nobody")
 	require.NoError(t, err)
-	credential, err := become(nobody)
+	credential, err := become(nobody, "it runs")
 	require.NoError(t, err)
 	out, err := runAs(t.Context(), account{path: sbin, env: zextrasEnv, credential: credential, nice: carbonioNice, most: maxOutput}, "sh", []string{"-c", "while [ $(nice) != 10 ]; do :; done; id -u; echo $HOME $TERM"})
 	require.NoError(t, err)
@@ -26,10 +26,10 @@ func TestRunAsAnotherUser(t *testing.T) {
 func TestBecome(t *testing.T) {
 	self, err := user.Current()
 	require.NoError(t, err)
-	credential, err := become(self)
+	credential, err := become(self, "it runs")
 	require.NoError(t, err)
 	require.Nil(t, credential, "the user is itself")
-	_, err = become(&user.User{Uid: "S-1-5", Gid: "0"})
+	_, err = become(&user.User{Uid: "S-1-5", Gid: "0"}, "it runs")
 	require.ErrorContains(t, err, "has the IDs S-1-5")
 }
 

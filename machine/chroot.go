@@ -71,7 +71,12 @@ func (c chroot) resolve(name string, followLast bool) (string, error) {
 	if !fs.ValidPath(name) {
 		return "", fs.ErrInvalid
 	}
-	done, todo := ".", strings.Split(name, "/")
+	return c.walk(strings.Split(name, "/"), followLast)
+}
+
+// walk takes the steps of a path one by one, and those of each link that it meets.
+func (c chroot) walk(todo []string, followLast bool) (string, error) {
+	done := "."
 	for links := 0; len(todo) > 0; {
 		part := todo[0]
 		todo = todo[1:]
