@@ -70,7 +70,7 @@ var smartScan = &checks.Check{
 
 var filesystem = &checks.Check{
 	ID:      "backup.filesystem",
-	Title:   "The backup is on another file system than the mail",
+	Title:   "The backup is on a different file system from the mail",
 	Why:     "By default the backup is below /opt/zextras, beside the mail: one broken disk or file system loses both.",
 	Manual:  "su - zextras -c 'carbonio config get server $(zmhostname) ZxBackup_DestPath'\ndf -h /opt/zextras/backup/zextras /opt/zextras/store /opt/zextras/db",
 	Remedy:  checks.RunHere("lsblk -f     # mount a disk of its own at /opt/zextras/backup/zextras, with the files that are there now").Repeatable(),
@@ -100,7 +100,7 @@ var dump = &checks.Check{
 
 var bucket = &checks.Check{
 	ID:      "backup.bucket",
-	Title:   "A backup on object storage has another bucket than the mail",
+	Title:   "A backup on object storage does not share its bucket with the mail",
 	Why:     "What empties or loses the bucket, loses mail and backup together; Carbonio does not support it either.",
 	Manual:  "su - zextras -c 'carbonio core listBuckets all'",
 	Remedy:  checks.RunHere("su - zextras -c 'carbonio core listBuckets all'     # create another bucket, and move the backup there: carbonio backup migrateBackupVolume").Repeatable(),

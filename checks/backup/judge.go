@@ -33,7 +33,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	}
 	for i, f := range out {
 		if community[f.Vantage] {
-			out[i] = f.Check.Skip(checks.From(f.Vantage), f.Target, "carbonio-advanced, which has the backup, is not installed")
+			out[i] = f.Check.Skip(checks.From(f.Vantage), f.Target, "carbonio-advanced, which provides the backup, is not installed")
 		}
 	}
 	return out, nil
@@ -54,17 +54,17 @@ func judgeServices(s checks.Sight[checks.Nothing, services], all map[string]serv
 	const smart, realtime = "smartscan-cron", "backup-realtime"
 	switch {
 	case stopped("module"):
-		return start(module.Fail(s, node, "the backup of %s does not run", node), "module")
+		return start(module.Fail(s, node, "the backup of %s is not running", node), "module")
 	case stopped(smart) && stopped(realtime):
 		return start(module.Fail(s, node, "neither SmartScan nor the Realtime Scanner runs on %s: nothing is backed up", node), smart)
 	case stopped(smart):
 		return start(module.Warn(s, node, "SmartScan is not scheduled on %s", node), smart)
 	case stopped(realtime):
-		return start(module.Warn(s, node, "the Realtime Scanner does not run on %s", node), realtime)
+		return start(module.Warn(s, node, "the Realtime Scanner is not running on %s", node), realtime)
 	case all["module"].Running == nil:
 		return module.Unknown(s, node, "carbonio backup getServices does not say whether the module runs")
 	}
-	return module.Pass(s, node, "the backup of %s runs", node)
+	return module.Pass(s, node, "the backup of %s is running", node)
 }
 
 // judgeScan takes Carbonio's word for the last SmartScan, or the archive that each makes.
@@ -88,7 +88,7 @@ func judgeAge(scope checks.Scope, c *checks.Check, b checks.Basis, node, what st
 	if limit := time.Duration(maxAge.In(scope)); now.Sub(last) > limit {
 		return c.Fail(b.Proof().Part(), node, "%s is too old", what).Saw("%s UTC", date).Wanted("within the last %.0f hours", limit.Hours())
 	}
-	return c.Pass(b.Proof().Part(), node, "%s is of %s UTC", what, date) // df says nothing of it
+	return c.Pass(b.Proof().Part(), node, "%s dates from %s UTC", what, date) // df says nothing of it
 }
 
 func judgeFilesystem(s checks.Sight[checks.Nothing, place]) checks.Finding {
@@ -121,7 +121,7 @@ func judgeSpace(s checks.Sight[checks.Nothing, place]) checks.Finding {
 	mail := p.Mail[i].Size - min(p.Mail[i].Free, p.Mail[i].Size)
 	seen := checks.Say("%d GB for %d GB of mail", p.Backup.Size/1e9, mail/1e9)
 	if float64(p.Backup.Size) < share*float64(mail) {
-		return space.Warn(s, node, "the backup of %s has too small a file system", node).Saw("%s", seen).Wanted("at least 80 %%").
+		return space.Warn(s, node, "the backup file system of %s is too small", node).Saw("%s", seen).Wanted("at least 80 %%").
 			Fix(checks.RunOn(node, "df -h "+p.Path+" "+mailDir+"     # enlarge the first").Repeatable(), p.Path)
 	}
 	return space.Pass(s, node, "the backup of %s has room: %s", node, seen)

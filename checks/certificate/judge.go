@@ -30,7 +30,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	for _, v := range scope.Vantages {
 		for _, c := range []*checks.Check{key, chain, names} { // every node has the others
 			if len(of[v.Node]) > 0 && !slices.ContainsFunc(out, func(f checks.Finding) bool { return f.Check == c && f.Vantage == v.Node }) {
-				out = append(out, c.Skip(checks.From(v.Node), v.Node, "no certificate on this node to judge by it"))
+				out = append(out, c.Skip(checks.From(v.Node), v.Node, "this check applies to no certificate on this node"))
 			}
 		}
 	}
@@ -100,7 +100,7 @@ func judgeKey(s deployed, b bundle) checks.Finding {
 	case b.Barrier != nil && (b.Owner == 1 || b.NoKey.Code == checks.Denied):
 		return judgeBarrier(s, *b.Barrier)
 	case b.NoKey != checks.Unseen{}:
-		return key.Unknown(s, name, "the private key could not be seen: %s", b.NoKey)
+		return key.Unknown(s, name, "could not read the private key: %s", b.NoKey)
 	case b.Key == encrypted:
 		return key.Fail(s, name, "the private key %s has a passphrase", file).
 			Fix(checks.RunHere(converted(file, privateKind, "openssl pkey -in")), file)
@@ -123,7 +123,7 @@ func judgeKey(s deployed, b bundle) checks.Finding {
 // copied to where it can.
 func judgeBarrier(s deployed, b barrier) checks.Finding {
 	name, u := s.Target.Name, s.Target.Ask.Use
-	f := key.Fail(s, name, "the user zextras cannot read %s, so %s does not start again", b.File, readers[u])
+	f := key.Fail(s, name, "the user zextras cannot read %s, so %s will fail at its next start", b.File, readers[u])
 	if u == deployment {
 		f = key.Warn(s, name, "the user zextras cannot read %s, so %s cannot deploy it from there", b.File, readers[u])
 	}
@@ -228,7 +228,7 @@ func judgeEnd(scope checks.Scope, b checks.Basis, c dated) checks.Finding {
 		f = expiry.Fail(b, c.name, "%s expired on %s", c, date)
 	case c.at.Before(c.From):
 		f = expiry.Fail(b, c.name, "%s is not valid before %s", c, checks.Amount(c.Begin(c.at))).With("issuer", "%s", c.Issuer)
-		return f.Needing(checks.ClockOf(f.Vantage)).Fix(checks.RunHere("date -u     # if the clock is right, the certificate is for later").Repeatable())
+		return f.Needing(checks.ClockOf(f.Vantage)).Fix(checks.RunHere("date -u     # if the clock is right, wait until the certificate is valid").Repeatable())
 	case left < min(failDays.In(scope), c.Life/8):
 		f = expiry.Fail(b, c.name, "%s expires in %d days, on %s", c, left, date)
 	case left < min(warnDays.In(scope), c.Life/4):

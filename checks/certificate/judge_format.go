@@ -58,7 +58,7 @@ func exchanged(s deployed) checks.Finding {
 	crt, private := s.Target.Name, s.Target.Ask.Key
 	f := format.Fail(s, crt, "%s holds the private key, and %s the certificate", crt, private)
 	if path.Ext(crt) == ".key" {
-		return f.Fix(checks.Advise("# exchange certificate and key in the configuration"))
+		return f.Fix(checks.Advise("# swap certificate and key in the configuration"))
 	}
 	return f.Fix(checks.RunHere(fmt.Sprintf("! grep -q CERTIFICATE %s && mv %[1]s %[2]s.exchanged && mv %[2]s %[1]s && mv %[2]s.exchanged %[2]s", crt, private)), crt, private)
 }
@@ -72,7 +72,7 @@ func judgeFormat(s deployed, p part, all []part) checks.Finding {
 		return format.Fail(s, name, "%s is empty", name).Fix(checks.RunHere("ls -l "+name).Repeatable(), name)
 	case p.form == marked:
 		mark, _ := text.Encoding(text.Mark)
-		return format.Fail(s, name, "%s begins with a byte order mark, which not all of its readers take", name).Fix(checks.RunHere(mark.Mend(name)), name)
+		return format.Fail(s, name, "%s begins with a byte order mark, which some programs reject", name).Fix(checks.RunHere(mark.Mend(name)), name)
 	case p.fault != fault{}:
 		return judgeDamage(s, p)
 	case p.form == asPKCS12:
@@ -133,13 +133,13 @@ func (p part) instead() checks.Remedy {
 	case p.wanted == privateKind && p.Holds == sshKind:
 		return checks.RunHere("chmod 600 " + p.name + " && ssh-keygen -p -N '' -m PEM -f " + p.name + "     # converts RSA and ECDSA keys")
 	case p.wanted == privateKind:
-		return checks.Advise("# take the key with which the request was made: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key")
+		return checks.Advise("# use the key that the request was made with: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key")
 	case p.Holds == pkcs7Kind && p.form == asDER:
 		return checks.RunHere(converted(p.name, p.wanted, "openssl pkcs7 -print_certs -inform der -in"))
 	case p.Holds == pkcs7Kind && p.form == otherPEM:
 		return checks.RunHere(converted(p.name, p.wanted, "openssl pkcs7 -print_certs -in"))
 	}
-	return checks.Advise("# take the file that the CA sent in answer to the request")
+	return checks.Advise("# use the file that the CA sent in answer to the request")
 }
 
 // converted replaces a file by what a command makes of it, if that succeeds. The file keeps its

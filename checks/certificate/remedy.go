@@ -58,5 +58,5 @@ func (c dated) renewal(scope checks.Scope) (remedy checks.Remedy, words []string
 	if internal(c.Issuer) {
 		return checks.RunHere("su - zextras -c 'zmcertmgr createcrt -new -days 1825 && zmcertmgr deploycrt self'     # then restart the services of this node"), nil
 	}
-	return checks.RunHere("su - zextras -c 'zmcertmgr deploycrt comm /tmp/commercial.crt /tmp/commercial_ca.crt'     # the renewed one and its chain; then restart the services of this node"), nil
+	return checks.Advise("# renew it with its CA, deploy it and its chain as zextras with zmcertmgr deploycrt comm, then restart the services of this node"), nil
 }

@@ -47,10 +47,10 @@ var collections = &checks.Check{
 
 var ssh = &checks.Check{
 	ID:      "control.ssh",
-	Title:   "The control node can log in to every node as root, without a question",
+	Title:   "The control node can log in to every node as root, without a prompt",
 	Why:     "Ansible does everything through SSH. A node that asks for a password, or has an unknown host key, drops out of the run, and the others are configured without it. The keys are those of the user who runs carbonio-check: run it as the user who runs the playbooks.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
-	Remedy:  checks.Advise("# on the control node: what ssh says").Then(checks.Run("ssh -o BatchMode=yes root@svc1.example.com true")),
+	Remedy:  checks.Advise("# on the control node, log in to the node with ssh -v -o BatchMode=yes: it shows where the login fails"),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
 	Looks:   []checks.AnyLook{controllers, logins},
 }
@@ -58,10 +58,10 @@ var ssh = &checks.Check{
 // EveryNode says which nodes carbonio-check fleet could not look from.
 var EveryNode = &checks.Check{
 	ID:      checks.VisitID,
-	Title:   "carbonio-check fleet could look from every node",
-	Why:     "What a node does not say, nobody knows: the verdict on the platform is without it.",
+	Title:   "carbonio-check fleet could run its checks on every node",
+	Why:     "A node that does not report is missing from the verdict on the platform.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
-	Remedy:  checks.Advise("# on the control node: what Ansible says").Then(checks.Run("ansible svc1.example.com -i carbonio-inventory -u root -m ping -vvv")),
+	Remedy:  checks.Advise("# on the control node, run ansible -m ping -vvv for the node, with your inventory: it shows where Ansible fails"),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
 	Needs:   []*checks.Check{ssh},
 	Looks:   []checks.AnyLook{visits},
@@ -91,7 +91,7 @@ var sameInventory = &checks.Check{
 	Title:   "Ansible finds the same hosts in the inventory as carbonio-check",
 	Why:     "All other checks rest on carbonio-check's own reading of the inventory. Where the Ansible of the control node refuses the file, or reads it differently, the playbooks install another platform than the one that was checked.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("# on the control node: what Ansible reads, and its warnings").Then(checks.Run("ansible-inventory -i carbonio-inventory --graph")),
+	Remedy:  checks.Advise("# on the control node, run ansible-inventory --graph with your inventory: its warnings name the line"),
 	Sources: []platform.Source{platform.AnsibleSetup},
 	Looks:   []checks.AnyLook{controllers, readings},
 }

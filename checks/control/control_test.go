@@ -327,3 +327,15 @@ func FuzzCompare(f *testing.F) {
 	f.Add("2.16.0rc1", "2.15")
 	f.Fuzz(func(t *testing.T, a, b string) { require.Equal(t, compare(a, b), -compare(b, a)) })
 }
+
+func TestRemovalSparesAnotherVersion(t *testing.T) {
+	const file = "usr/share/copy/MANIFEST.json"
+	for version, stays := range map[string]bool{"26.3.1": false, "26.3.10": true, "26.9.0": true} {
+		disk := checkstest.NewDisk(t, map[string]string{file: manifest(version, "")})
+		for range 2 {
+			disk.Paste(t, collection{Version: "26.3.1", Path: "/usr/share/copy"}.removal())
+		}
+		_, err := fs.Stat(disk.Files(), file)
+		require.Equal(t, stays, err == nil, version)
+	}
+}

@@ -138,9 +138,9 @@ func (v view) judgeAnsible() checks.Finding {
 		return ansible.Warn(v, v.Vantage, "%s is not in the search path of %s, which has the Carbonio collections", playbook, v.User).
 			Wanted("installed, or its virtual environment activated").Fix(checks.RunHere(fix))
 	case v.controller.Unseen.Code != "":
-		return ansible.Unknown(v, v.Vantage, "the version of %s could not be seen: %s", v.Program, v.controller.Unseen)
+		return ansible.Unknown(v, v.Vantage, "could not determine the version of %s: %s", v.Program, v.controller.Unseen)
 	case e.Core == "" && e.Bundle == "":
-		return ansible.Unknown(v, v.Vantage, "the version of %s could not be seen: %s does not know it", v.Program, e.Interpreter)
+		return ansible.Unknown(v, v.Vantage, "could not determine the version of %s: %s does not report it", v.Program, e.Interpreter)
 	case compare(e.Python, leastPython) < 0:
 		return wrong(v, v.Vantage, "Ansible runs with Python %s, which is too old", e.Python).
 			Saw("%s %s", e.Interpreter, e.Python).Wanted("%s or newer", leastPython).Fix(checks.RunHere(fix))
@@ -255,18 +255,23 @@ func (v view) judgeCollection(name string, release platform.Release, another ver
 	}
 	switch {
 	case c.Name == "":
-		return collections.Fail(v, name, "the collection %s is not installed for %s", name, v.User).Fix(checks.RunHere(install), name)
+		return collections.Fail(v, name, "the Ansible collection %s is missing for %s", name, v.User).Fix(checks.RunHere(install), name)
 	case err != nil:
-		return collections.Unknown(v, name, "the version of %s could not be seen", c.Path)
+		return collections.Unknown(v, name, "could not determine the version of %s", c.Path)
 	case !release.IsZero() && (of.Year != release.Year || of.Month != release.Month):
-		return another(v, name, "%s is of Carbonio %s, not of %s", name, of.Series(), release.Series()).
+		return another(v, name, "%s is for Carbonio %s, not %s", name, of.Series(), release.Series()).
 			Saw("%s in %s", c.Version, c.Path).Wanted("%s.x", release.Series()).Fix(checks.RunHere(install), name)
 	case behind >= 0:
 		return collections.Warn(v, name, "%s is installed twice, and Ansible uses %s", name, c.Version).
 			Saw("%s in %s\n%s in %s", c.Version, c.Path, hidden[behind].Version, hidden[behind].Path).Wanted("only the newer one").
-			Fix(checks.RunHere("rm -r "+older.Path), older.Path)
+			Fix(checks.RunHere(older.removal()), older.Version, older.Path)
 	}
 	return collections.Pass(v, name, "%s %s is installed", name, c.Version)
+}
+
+// removal deletes a copy, unless another version has been installed there since.
+func (c collection) removal() string {
+	return fmt.Sprintf(`! grep -qswE 'version"?: .?%s' %s/MANIFEST.json %[2]s/galaxy.yml || rm -r %[2]s`, c.Version, c.Path)
 }
 
 // judgeDependency judges a collection that Carbonio's need, in the least version.
@@ -284,7 +289,7 @@ func (v view) judgeDependency(name, least string) checks.Finding {
 	case c.Name == "":
 		return say("the collection %s is not installed, and the Carbonio playbooks need it", name)
 	case c.Version == "":
-		return collections.Unknown(v, name, "the version of %s could not be seen", c.Path)
+		return collections.Unknown(v, name, "could not determine the version of %s", c.Path)
 	case least != anyVersion && compare(c.Version, least) < 0:
 		return say("the collection %s is too old for the Carbonio playbooks", name).Saw("%s in %s", c.Version, c.Path)
 	}

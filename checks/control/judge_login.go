@@ -78,7 +78,7 @@ func judgeKeys(s checks.Sight[access, login], l login, wrong verdict) checks.Fin
 	compare := try + "   # compare the fingerprint before you answer yes"
 	switch l.State {
 	case changed:
-		return wrong(s, node, "%s has another host key than before", node).Saw("%s", l.Words).Wanted("the key in known_hosts, unless the node was installed again").
+		return wrong(s, node, "%s presents a changed host key", node).Saw("%s", l.Words).Wanted("the key in known_hosts, unless the node was installed again").
 			Fix(checks.RunHere("ssh-keygen -R "+known+"   # only if the node was installed again\n"+compare), words...)
 	case unknown:
 		return wrong(s, node, "the host key of %s is not known: Ansible asks whether to accept it", node).Saw("%s", l.Words).

@@ -116,7 +116,7 @@ func (v view) judgeReading(seen map[string]checks.Sight[[]string, reading]) chec
 	case v.why != "" || inv == nil:
 		return sameInventory.Skip(v, v.Vantage, "%s", cmp.Or(v.why, "no inventory given: -i FILE"))
 	case !asked:
-		return sameInventory.Skip(v, inv.File, "ansible-inventory was not asked")
+		return sameInventory.Skip(v, inv.File, "ansible-inventory was not run")
 	case !got:
 		return sameInventory.Unseen(s, inv.File).Needing(ansible.On(v.Vantage))
 	case r.Absent:

@@ -59,7 +59,7 @@ var oldPython = regexp.MustCompile(`future feature annotations is not defined|re
 func judgeVisit(scope checks.Scope, s checks.Sight[Visit, checks.Nothing]) checks.Finding {
 	node, v := s.Target.Name, s.Target.Ask
 	if _, got := s.Got(); got {
-		return EveryNode.Pass(s, node, "%s was looked from", node)
+		return EveryNode.Pass(s, node, "checked from %s", node)
 	}
 	if len(v.Options)+len(v.Withheld) == 0 && scope.Topology.Inventory != nil { // release 0.2.0 did not note them
 		v.Options = []string{"--inventory=" + scope.Topology.Inventory.File, "--user=root"}

@@ -37,12 +37,12 @@ func TestPromotable(t *testing.T) {
 		"Kafka unseen": {
 			able(1, "svc3"),
 			[]checks.Finding{well},
-			"unknown replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  whether the accounts of mbox1.example.com can be promoted is unknown: not all that a promotion needs was seen\n  not seen: Kafka\n",
+			"unknown replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  could not check whether the accounts of mbox1.example.com can be promoted: some prerequisites were not checked\n  not seen: Kafka\n",
 		},
 		"the service here is stopped": {
 			able(3),
 			[]checks.Finding{well, service.Fail(here, mbox2, "stopped")},
-			"fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  no account of mbox1.example.com can be promoted now: something that a promotion needs does not work\n  needs: replica.service mbox2.example.com\n",
+			"fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  no account of mbox1.example.com can be promoted now: a prerequisite has failed\n  needs: replica.service mbox2.example.com\n",
 		},
 		"an account is cut off": {
 			able(3),

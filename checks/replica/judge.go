@@ -100,7 +100,7 @@ func judgeLicence(scope checks.Scope, s licenceSight) checks.Finding {
 	case in.Seats > 0 && in.Accounts > in.Seats:
 		return licensed.Warn(s, at, "there are %d accounts, and the licence is for %d", in.Accounts, in.Seats)
 	case !in.Ends.IsZero() && days < licenceDays.In(scope):
-		return licensed.Warn(s, at, "the licence ends in %d days", days).Saw("%s", in.until())
+		return licensed.Warn(s, at, "the licence expires in %d days", days).Saw("%s", in.until())
 	case in.Quantity <= 0:
 		return licensed.Pass(s, at, "the licence includes the replication of mailboxes, and ends %s", in.until())
 	}
@@ -164,10 +164,10 @@ func judgeBrokers(scope checks.Scope, s brokersSight) []checks.Finding {
 func judgeEndpoint(s brokersSight, e endpoint) (checks.Finding, bool) {
 	switch {
 	case e.Unseen != "":
-		return brokers.Unknown(s, e.Address, "could not be dialled: %s", e.Unseen), true
+		return brokers.Unknown(s, e.Address, "could not try to connect: %s", e.Unseen), true
 	case e.Contact.State != peer.Open:
 		return brokers.Fail(s, e.Address, "the broker %s %s", e.Address, e.Contact).
-			Fix(checks.RunHere("carbonio-check network.port kafka     # where the way to the broker ends").Repeatable()), true
+			Fix(checks.RunHere("carbonio-check network.port kafka     # shows where the connection fails").Repeatable()), true
 	}
 	return checks.Finding{}, false
 }
@@ -201,8 +201,8 @@ func judgeAdministrators(s checks.Sight[checks.Nothing, int]) checks.Finding {
 	case !got:
 		return notifications.Unseen(s, at)
 	case n == 0:
-		return notifications.Warn(s, at, "no global administrator is active: nobody is told how a replica or a promotion ended")
+		return notifications.Warn(s, at, "no global administrator is active: nobody is notified when a replication or a promotion finishes")
 	default:
-		return notifications.Pass(s, at, "%d global administrators are told", n)
+		return notifications.Pass(s, at, "%d global administrators receive notifications", n)
 	}
 }

@@ -20,7 +20,7 @@ var words = map[trouble]string{
 	cutOff:      "without a connection to Kafka",
 	paused:      "paused",
 	behind:      "behind, and receiving no changes",
-	astray:      "on a node that is no mailstore",
+	astray:      "on a node that is not a mailstore",
 	gone:        "of accounts that no longer exist there",
 	missing:     "missing",
 	tied:        "of the same priority as another one",
@@ -54,7 +54,7 @@ func (s counted) judgeAccounts() checks.Finding {
 	case broken > 0:
 		f = accounts.Fail(s, at, "accounts without a replica that could take over with all changes: %d of %d (%s)", broken, in.Accounts, brokenWords)
 	case in.Unlisted != "":
-		return accounts.Unknown(s, at, "which accounts have no replica is unknown: the directory did not list them: %s", in.Unlisted)
+		return accounts.Unknown(s, at, "could not check which accounts have no replica: the directory did not list them: %s", in.Unlisted)
 	case in.Accounts == 0:
 		return accounts.Pass(s, at, "there are no accounts on %s", at)
 	case in.Replicated == 0:
@@ -85,11 +85,11 @@ func (s counted) judgeOrphans() checks.Finding {
 	case !got:
 		return orphans.Unseen(s, at).Needing(service.On(at))
 	case in.Unlisted != "" && n == 0:
-		return orphans.Unknown(s, at, "which accounts exist is unknown: the directory did not list them: %s", in.Unlisted)
+		return orphans.Unknown(s, at, "could not check which accounts exist: the directory did not list them: %s", in.Unlisted)
 	case n == 0:
-		return orphans.Pass(s, at, "all replicas are of accounts on %s, and on mailstores", at)
+		return orphans.Pass(s, at, "every replica belongs to an account on %s, and is on a mailstore", at)
 	}
-	f := orphans.Warn(s, at, "replicas of no use: %s", said).Saw("%s", in.list(true))
+	f := orphans.Warn(s, at, "orphaned replicas: %s", said).Saw("%s", in.list(true))
 	if in.Troubles[astray] > 0 {
 		f.Status = checks.Fail // its account has none, or one less than was meant
 	}
@@ -206,9 +206,9 @@ func (p promotion) judge() checks.Finding {
 	case p.accounts.Status == checks.Fail:
 		return promotable.Fail(basis, at, "the accounts of %s cannot all be promoted now: %s", at, p.accounts.Message).Needing(accounts.On(at))
 	case p.any(checks.Fail):
-		return promotable.Fail(basis, at, "no account of %s can be promoted now: something that a promotion needs does not work", at).Needing(because...)
+		return promotable.Fail(basis, at, "no account of %s can be promoted now: a prerequisite has failed", at).Needing(because...)
 	case len(unseen) > 0 || p.any(checks.Unknown):
-		return promotable.Unknown(basis, at, "whether the accounts of %s can be promoted is unknown: not all that a promotion needs was seen", at).
+		return promotable.Unknown(basis, at, "could not check whether the accounts of %s can be promoted: some prerequisites were not checked", at).
 			With("not seen", "%s", strings.Join(unseen, "\n")).Needing(because...)
 	}
 	return promotable.Pass(basis, at, "the accounts of %s can be promoted: %s", at, p.accounts.Message).With("works", "%s", strings.Join(works, "\n"))

@@ -55,14 +55,14 @@ func judgeLastRun(s watcherSight, in watcher) checks.Finding {
 	age := s.At.Sub(in.Ran)
 	switch {
 	case in.Ran.IsZero():
-		return habeat.Unknown(s, watcherLog, "when habeat last ran is unknown: %s", in.Log).Needing(habeat.On(watcherTimer))
+		return habeat.Unknown(s, watcherLog, "could not check when habeat last ran: %s", in.Log).Needing(habeat.On(watcherTimer))
 	case age > missedRuns && in.Alive != nil && !*in.Alive:
-		return habeat.Warn(s, watcherLog, "habeat has not ended a run for %s, and %s does not respond: a promotion may be under way", long(age), in.Watched)
+		return habeat.Warn(s, watcherLog, "habeat has not finished a run for %s, and %s does not respond: a promotion may be under way", long(age), in.Watched)
 	case age > missedRuns:
-		return habeat.Fail(s, watcherLog, "habeat last ended a run %s ago", long(age)).Wanted("a run every 5 minutes").Needing(habeat.On(watcherTimer)).
+		return habeat.Fail(s, watcherLog, "habeat last finished a run %s ago", long(age)).Wanted("a run every 5 minutes").Needing(habeat.On(watcherTimer)).
 			Fix(checks.RunHere("journalctl -u habeat.service -n 50     # how its runs end").Repeatable())
 	}
-	return habeat.Pass(s.Proof().Part(), watcherLog, "habeat ended its last run %s ago", long(age))
+	return habeat.Pass(s.Proof().Part(), watcherLog, "habeat finished its last run %s ago", long(age))
 }
 
 // long is an age as a person says it.
@@ -82,12 +82,17 @@ func judgeLock(s watcherSight, in watcher, l lock) (checks.Finding, bool) {
 	age := s.At.Sub(l.Since)
 	switch {
 	case in.Alive == nil:
-		return habeat.Unknown(s, l.Path, "habeat made a lock file %s ago, and whether %s responds is unknown", long(age), in.Watched), true
+		return habeat.Unknown(s, l.Path, "habeat created a lock file %s ago; could not check whether %s responds", long(age), in.Watched), true
 	case !*in.Alive, age <= missedRuns:
 		return checks.Finding{}, false
 	}
-	return habeat.Fail(s, l.Path, "a lock file of habeat is %s old, though %s responds: habeat still takes it for lost", long(age), in.Watched).
-		Needing(habeat.On(watcherTimer), habeat.On(watcherLog)).Fix(checks.RunHere("rm "+l.Path), l.Path), true
+	return habeat.Fail(s, l.Path, "a lock file of habeat is %s old, though %s responds: habeat still treats it as down", long(age), in.Watched).
+		Needing(habeat.On(watcherTimer), habeat.On(watcherLog)).Fix(checks.RunHere(l.removal()), l.Path), true
+}
+
+// removal deletes the file, but not a newer one: that belongs to a promotion that has begun since.
+func (l lock) removal() string {
+	return fmt.Sprintf("[ ! -e %s ] || find %[1]s ! -newermt @%d -delete", l.Path, l.Since.Unix()+1)
 }
 
 // judgeWatched judges what a single lost ping would do.
@@ -97,7 +102,7 @@ func judgeWatched(scope checks.Scope, s watcherSight, in watcher) checks.Finding
 	known := func(n platform.Node) bool { return strings.EqualFold(n.Name, in.Watched) }
 	switch {
 	case scope.Topology.Inventory != nil && !slices.ContainsFunc(nodes, known), !platform.ValidFQDN(in.Watched):
-		f := habeat.Fail(s, at, "habeat watches %q, which is no mailstore's full name: it finds neither the node in the mesh nor accounts to promote", in.Watched).
+		f := habeat.Fail(s, at, "habeat watches %q, which is not the full name of a mailstore: it finds neither the node in the mesh nor accounts to promote", in.Watched).
 			Saw("appserver_vmname: %s", in.Watched)
 		if i := slices.IndexFunc(nodes, func(n platform.Node) bool { return same(in.Watched, n.Name) }); i >= 0 {
 			f = f.Wanted("appserver_vmname: %s", nodes[i].Name).
@@ -109,11 +114,11 @@ func judgeWatched(scope checks.Scope, s watcherSight, in watcher) checks.Finding
 	case in.Witness != theMesh:
 		return habeat.Skip(s, at, "after a lost ping habeat asks %s, which is not checked", in.Witness)
 	case in.Member.Unseen != "":
-		return habeat.Unknown(s, at, "what the mesh shows habeat of %s is unknown: %s", in.Watched, in.Member.Unseen).Needing(checks.AgentOf(s.Vantage))
+		return habeat.Unknown(s, at, "could not check what the mesh tells habeat about %s: %s", in.Watched, in.Member.Unseen).Needing(checks.AgentOf(s.Vantage))
 	case in.Member.Alive:
 		return habeat.Pass(s, at, "a lost ping alone promotes nothing: the mesh shows habeat that %s is alive", in.Watched)
 	case in.Alive == nil:
-		return habeat.Unknown(s, at, "the mesh does not show habeat that %s is alive, and whether it is could not be seen", in.Watched)
+		return habeat.Unknown(s, at, "the mesh does not show habeat that %s is alive; could not check whether it is", in.Watched)
 	case !*in.Alive:
 		return habeat.Skip(s, at, "%s does not respond: habeat promotes its accounts", in.Watched)
 	}
@@ -161,13 +166,15 @@ func judgePlan(scope checks.Scope, s scriptSight, p plan) checks.Finding {
 	case p.Denied:
 		return activate.NotSeen(s, p.Path, "%s", p.Unread)
 	case p.Unread != "":
-		return activate.Fail(s, p.Path, "activateReplica cannot read its file %s: %s", p.Path, p.Unread)
+		return activate.Fail(s, p.Path, "activateReplica cannot read its file %s: %s", p.Path, p.Unread).
+			Fix(checks.Advise("# restore the file, or correct its name in the job that runs activateReplica"))
 	case p.Sample:
-		return activate.Fail(s, p.Path, "the password in %s is that of the sample: activateReplica cannot read which accounts have a replica", p.Path).
-			Fix(checks.RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha     # pg_user and pg_password\nnano "+p.Path), p.Path)
+		return activate.Fail(s, p.Path, "the password in %s is still the sample password: activateReplica cannot read which accounts have a replica", p.Path).
+			Fix(checks.RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha").
+				Then(checks.Advise("# in "+p.Path+", set pg_user and pg_password to what this prints")), p.Path)
 	case scope.Topology.Inventory != nil && !slices.ContainsFunc(scope.Topology.With(platform.Mailstore), known), !platform.ValidFQDN(p.Destination):
-		return activate.Fail(s, p.Path, "%s names the destination %q, which is no mailstore's full name", p.Path, p.Destination).
-			Saw("dst_hostname: %s", p.Destination).Fix(checks.RunHere("nano "+p.Path+"     # dst_hostname"), p.Path)
+		return activate.Fail(s, p.Path, "%s names the destination %q, which is not the full name of a mailstore", p.Path, p.Destination).
+			Saw("dst_hostname: %s", p.Destination).Fix(checks.Advise("# in "+p.Path+", set dst_hostname to a name that carbonio prov gas prints"), p.Path)
 	case p.Public:
 		return activate.Warn(s, p.Path, "every user can read the passwords in %s", p.Path).Fix(checks.RunHere("chmod 600 "+p.Path), p.Path)
 	}

@@ -3,9 +3,11 @@ package replica
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -64,4 +66,15 @@ func TestCountsAreAmounts(t *testing.T) {
 	_, two := roll{Troubles: map[trouble]int{paused: 2, missing: 4}}.some(paused, missing)
 	require.Equal(t, "1 paused, 3 missing", one.String())
 	require.Equal(t, one.Steady(), two.Steady())
+}
+
+func TestRemovalSparesANewerLock(t *testing.T) {
+	disk := checkstest.NewDisk(t, map[string]string{"var/lock": ""})
+	disk.Paste(t, lock{Path: "/var/lock", Since: time.Now().Add(-time.Hour)}.removal())
+	file, err := fs.Stat(disk.Files(), "var/lock")
+	require.NoError(t, err)
+	for range 2 {
+		disk.Paste(t, lock{Path: "/var/lock", Since: file.ModTime()}.removal())
+	}
+	require.NoFileExists(t, string(disk)+"/var/lock")
 }

@@ -39,15 +39,15 @@ func judgeRest(found []checks.Finding) []checks.Finding {
 	const target = "clusters"
 	switch {
 	case len(moving) > 0:
-		return []checks.Finding{settled.Fail(basis, target, "something is still in motion, or waits to be done").Saw("%s", said(moving))}
+		return []checks.Finding{settled.Fail(basis, target, "work is still in progress or pending").Saw("%s", said(moving))}
 	case len(failed) > 0:
-		return []checks.Finding{needing(settled.Fail(basis, target, "a cluster is not whole").Saw("%s", said(failed)), failed)}
+		return []checks.Finding{needing(settled.Fail(basis, target, "a cluster is degraded").Saw("%s", said(failed)), failed)}
 	case len(unseen) > 0:
-		return []checks.Finding{needing(settled.Unknown(basis, target, "whether the clusters are at rest could not be seen").Saw("%s", said(unseen)), unseen)}
+		return []checks.Finding{needing(settled.Unknown(basis, target, "could not check whether the clusters have settled").Saw("%s", said(unseen)), unseen)}
 	case seen == 0:
 		return nil
 	}
-	return []checks.Finding{settled.Pass(basis, target, "nothing is in motion, and nothing waits to be done")}
+	return []checks.Finding{settled.Pass(basis, target, "no work is in progress or pending")}
 }
 
 func needing(f checks.Finding, all []checks.Finding) checks.Finding {
@@ -154,7 +154,7 @@ func judgeWindow(scope checks.Scope, losses []checks.Finding) checks.Finding {
 	f := window.Pass(checks.Concluded(""), everyNode, "the order of the playbook, and what stops with each node")
 	unseen := cluster.Those(losses, func(f checks.Finding) bool { return f.Status == checks.Unknown })
 	if len(unseen) > 0 || len(losses) == 0 {
-		f = needing(window.Unknown(checks.Concluded(""), everyNode, "what stops with each node is not known: not every cluster was seen"), unseen)
+		f = needing(window.Unknown(checks.Concluded(""), everyNode, "could not determine what stops with each node: some clusters were not checked"), unseen)
 	}
 	return f.Saw("%s", strings.Join(lines, "\n"))
 }

@@ -62,7 +62,7 @@ func judgePath(scope checks.Scope, servers []serverSight) []checks.Finding {
 		for _, n := range missing {
 			names = append(names, n.Name)
 		}
-		out = append(out, allowed.Unknown(basis, everyNode, "%d of %d nodes were not looked at: run carbonio-check observe on each, and judge the files together", len(missing), len(scope.Topology.Nodes)).
+		out = append(out, allowed.Unknown(basis, everyNode, "%d of %d nodes were not checked: run carbonio-check observe on each, and judge the files together", len(missing), len(scope.Topology.Nodes)).
 			With("not seen", "%s", strings.Join(names, "\n")))
 	}
 	if to := scope.Upgrade; platform.Newest.Before(to.Series()) {
@@ -92,7 +92,7 @@ func judgeNode(scope checks.Scope, s serverSight) checks.Finding {
 	case !v.ReleaseRead() && !v.Unversioned():
 		return allowed.Unknown(s, s.Vantage, "the release that is installed on %s could not be read: %s", s.Vantage, v.ReleaseFrom)
 	case v.ReleaseRead() && to.Before(v.Release):
-		return allowed.Fail(s, s.Vantage, "%s already runs Carbonio %s: there is no way back to %s", s.Vantage, v.Release, to).
+		return allowed.Fail(s, s.Vantage, "%s already runs Carbonio %s: it cannot be downgraded to %s", s.Vantage, v.Release, to).
 			Fix(checks.Run("carbonio-check all --phase upgrade --to " + v.Release.String()))
 	case !supported:
 		return allowed.Fail(s, s.Vantage, "%s runs %s, which Carbonio %s does not support", s.Vantage, system, to).
@@ -125,27 +125,27 @@ func judgePackages(s checks.Sight[checks.Nothing, packageState]) []checks.Findin
 			Saw("%s", packages.States(broken)).Needing(checks.InstallationOf(s.Vantage)))
 	}
 	if len(held) > 0 {
-		out = append(out, installed.Fail(s, "held", "%s: held back, and so left behind by the upgrade: %s", s.Vantage, packages.Names(held)).
+		out = append(out, installed.Fail(s, "held", "%s: the upgrade will skip these held packages: %s", s.Vantage, packages.Names(held)).
 			Fix(checks.RunHere("apt-mark unhold "+strings.ReplaceAll(packages.Names(held), ",", "")), strings.Split(packages.Names(held), ", ")...))
 	}
 	if len(seen.Locked) > 0 {
 		h := seen.Locked[0]
 		out = append(out, installed.Fail(s, "locked", "%s: packages are being installed or removed right now, by process %d (%s)", s.Vantage, h.PID, h.Name).
-			Fix(checks.RunHere(fmt.Sprintf("ps -fp %d     # wait until it has finished", h.PID)).Repeatable()))
+			Fix(checks.Advise("# wait until the package manager has finished")))
 	}
 	if len(seen.Undecided) > 0 {
-		out = append(out, installed.Warn(s, "configuration files", "%s: the last upgrade left new versions of configuration files, and nobody decided about them", s.Vantage).
+		out = append(out, installed.Warn(s, "configuration files", "%s: the last upgrade left new versions of configuration files that have not been merged", s.Vantage).
 			Saw("%s", strings.Join(seen.Undecided, "\n")).Fix(compare(seen.Undecided), seen.Undecided...))
 	}
 	switch {
 	case seen.RebootUnseen.Code != "":
-		out = append(out, installed.Unknown(s, "reboot", "%s: whether a reboot is pending could not be seen: %s (dnf install yum-utils)", s.Vantage, seen.RebootUnseen))
+		out = append(out, installed.Unknown(s, "reboot", "%s: could not check whether a reboot is pending: %s (dnf install yum-utils)", s.Vantage, seen.RebootUnseen))
 	case seen.Reboot:
-		out = append(out, installed.Warn(s, "reboot", "%s waits for a reboot since its last updates: what it breaks will look like the upgrade's fault", s.Vantage).
-			Fix(checks.RunHere("systemctl reboot     # one node after the other: carbonio-check resilience")))
+		out = append(out, installed.Warn(s, "reboot", "%s needs a reboot after its last updates: reboot first, to tell their effects from the upgrade's", s.Vantage).
+			Fix(checks.Advise("# reboot one node at a time; carbonio-check resilience shows what stops with each")))
 	}
 	if len(out) == 0 {
-		out = append(out, installed.Pass(s, s.Vantage, "every package is whole, none of Carbonio's is held, and nothing is left over"))
+		out = append(out, installed.Pass(s, s.Vantage, "every package is fully installed, none of Carbonio's is held, and nothing is left over"))
 	}
 	return out
 }
@@ -161,7 +161,7 @@ func compare(files []string) checks.Remedy {
 	for _, f := range files[:min(len(files), 5)] {
 		out = append(out, "diff "+f[:strings.LastIndex(f, ".")]+" "+f)
 	}
-	return checks.RunHere(strings.Join(out, "\n")).Repeatable().Then(checks.Advise("# take over what is needed, then delete the new version"))
+	return checks.RunHere(strings.Join(out, "\n")).Repeatable().Then(checks.Advise("# merge what you need, then delete the new version"))
 }
 
 func judgeRepositories(s checks.Sight[checks.Nothing, []repository]) checks.Finding {
@@ -178,7 +178,7 @@ func judgeRepositories(s checks.Sight[checks.Nothing, []repository]) checks.Find
 	for _, r := range foreign {
 		all = append(all, r.Name)
 		shared := slices.ContainsFunc(seen, func(o repository) bool { return o.File == r.File && !o.foreign() })
-		command := checks.RunHere("mv " + r.File + " " + r.File + ".disabled")
+		command := checks.RunHere("[ ! -e " + r.File + " ] || mv " + r.File + " " + r.File + ".disabled")
 		switch {
 		case r.File == "":
 			command = checks.RunHere("dnf config-manager --set-disabled " + r.Name)
@@ -189,7 +189,7 @@ func judgeRepositories(s checks.Sight[checks.Nothing, []repository]) checks.Find
 			disable, words = disable.Then(command), append(words, r.Name, cmp.Or(r.File, r.Name))
 		}
 	}
-	return repositories.Warn(s, s.Vantage, "%s: the playbook would also upgrade all that comes from %s", s.Vantage, strings.Join(all, ", ")).
+	return repositories.Warn(s, s.Vantage, "%s: the playbook would also upgrade everything from %s", s.Vantage, strings.Join(all, ", ")).
 		Fix(disable, words...)
 }
 
@@ -213,7 +213,7 @@ func judgeOperations(s checks.Sight[checks.Nothing, running]) checks.Finding {
 	case !got:
 		return operations.Unseen(s, s.Vantage)
 	case seen.Count > 0:
-		return operations.Fail(s, s.Vantage, "%s: the upgrade would cut off what Carbonio is doing (operations running: %d)", s.Vantage, seen.Count)
+		return operations.Fail(s, s.Vantage, "%s: the upgrade would interrupt running operations (%d)", s.Vantage, seen.Count)
 	}
 	return operations.Pass(s, s.Vantage, "no operation is running")
 }

@@ -25,7 +25,7 @@ func judgeSteps(scope checks.Scope, servers []serverSight) []checks.Finding {
 		out = append(out, judgeServer(scope, s)...)
 	}
 	if from.IsZero() {
-		return append(out, steps.Unknown(basis, everyNode, "no node says which release is installed, so what lies between it and %s is not known", scope.Upgrade))
+		return append(out, steps.Unknown(basis, everyNode, "could not list the steps to %s: no node reports which release is installed", scope.Upgrade))
 	}
 	for _, c := range scope.Upgrade.ChangesSince(from) { // which rest on the releases, whatever else was seen
 		for _, step := range c.Steps {

@@ -114,7 +114,7 @@ var operations = &checks.Check{
 
 var settled = &checks.Check{
 	ID:      "upgrade.settled",
-	Title:   "The clusters are at rest, and each node can be restarted without stopping more than usual",
+	Title:   "The clusters have settled, and each node can be restarted without stopping more than usual",
 	Why:     "The upgrade restarts one node after the other. A replica that still catches up, a setup that waits, or a member that is down turns the next restart into an outage.",
 	Manual:  "carbonio-check kafka zookeeper postgres directory mesh resilience",
 	Remedy:  checks.Run("carbonio-check kafka zookeeper postgres directory mesh resilience     # before the upgrade, until none of them warns"),

@@ -90,20 +90,20 @@ func (v view) judgeAddress(running server) checks.Finding {
 	case value(v.Address) == "" && public(own.Address):
 		return nat.Pass(v, v.Vantage, "%s has a public address itself", v.Vantage)
 	case value(v.Address) == "":
-		return say("%s tells users no public address: calls have no sound or picture", v.Vantage)
+		return say("%s announces no public address: calls will have no audio or video", v.Vantage)
 	case err != nil:
-		return say("the public address of %s is none", v.Vantage)
+		return say("the public address of %s is not an IP address", v.Vantage)
 	case v.wanted != "" && !listed:
-		return say("%s tells users another address than the inventory's", v.Vantage)
+		return say("%s announces an address that differs from the inventory", v.Vantage)
 	case first.IsLoopback() || first.IsUnspecified() || first.IsMulticast() || first.IsLinkLocalUnicast():
 		return say("users cannot reach the public address of %s", v.Vantage)
 	case running.State == peer.Open && !slices.Contains(running.Public, first.String()):
 		return nat.Fail(v, v.Vantage, "%s still runs with the public address that it was started with", v.Vantage).
 			Saw("%s", cmp.Or(strings.Join(running.Public, ", "), "none")).Wanted("%s", first).Fix(checks.RunHere(restart))
 	case !public(first) && v.wanted == "":
-		return nat.Warn(v, v.Vantage, "%s tells users a private address: calls work only inside the network", v.Vantage).Saw("%s", first).Wanted("a public address")
+		return nat.Warn(v, v.Vantage, "%s announces a private address: calls work only inside the network", v.Vantage).Saw("%s", first).Wanted("a public address")
 	}
-	return nat.Pass(v, v.Vantage, "%s tells users the address %s", v.Vantage, strings.Join(addresses, ","))
+	return nat.Pass(v, v.Vantage, "%s announces the address %s", v.Vantage, strings.Join(addresses, ","))
 }
 
 // judgePorts judges the range of ports of a server, also beside those of the others that
@@ -128,11 +128,11 @@ func (v view) judgePorts(configured map[string]configuration, wanted map[string]
 	first, last, ok := parsePorts(value(v.Ports))
 	switch {
 	case v.Ports == nil:
-		return say(streams.Fail, "%s takes any UDP port for calls, and only %s are forwarded", v.Vantage, all)
+		return say(streams.Fail, "%s uses any UDP port for calls, and only %s are forwarded", v.Vantage, all)
 	case !ok:
-		return say(streams.Fail, "the ports of %s are no range", v.Vantage)
+		return say(streams.Fail, "the port range of %s is not valid", v.Vantage)
 	case first < firstPort || last > lastPort:
-		return say(streams.Warn, "%s takes UDP ports that the manual does not have forwarded", v.Vantage)
+		return say(streams.Warn, "%s uses UDP ports outside the range that the manual says to forward", v.Vantage)
 	}
 	for _, other := range sharing {
 		from, to, known := parsePorts(value(configured[other].Ports))
@@ -141,10 +141,10 @@ func (v view) judgePorts(configured map[string]configuration, wanted map[string]
 			known = first == firstPort && last == lastPort
 		}
 		if other != v.Vantage && known && from <= last && first <= to {
-			return say(streams.Fail, "%s and %s take the same UDP ports behind one public address: calls reach the wrong one", v.Vantage, other)
+			return say(streams.Fail, "%s and %s use the same UDP ports behind one public address: calls reach the wrong one", v.Vantage, other)
 		}
 	}
-	return streams.Pass(v, v.Vantage, "%s takes the UDP ports %s-%s for calls", v.Vantage, strconv.Itoa(first), strconv.Itoa(last))
+	return streams.Pass(v, v.Vantage, "%s uses the UDP ports %s-%s for calls", v.Vantage, strconv.Itoa(first), strconv.Itoa(last))
 }
 
 // share is the part of the ports for one of several servers: 20000-30000 and 30001-40000
@@ -172,11 +172,11 @@ func parsePorts(text string) (first, last int, ok bool) {
 // setting is the command that sets a value of the file: what is set is replaced, and else
 // the first example in a comment, because libconfig refuses a name that is set twice.
 func setting(key string, is *string, value string) string {
-	line := fmt.Sprintf(`s/^[ \t]*%s *[=:].*/\t%[1]s = "%s"/`, key, value)
+	edit := `sed -i 's/^[ \t]*%[1]s *[=:].*/\t%[1]s = "%[2]s"/' %[3]s`
 	if is == nil {
-		line = fmt.Sprintf(`0,/^[ \t]*#[# \t]*%s *=.*/s//\t%[1]s = "%s"/`, key, value)
+		edit = `grep -q '^\s*%[1]s *[=:]' %[3]s || sed -i '0,/^[ \t]*#[# \t]*%[1]s *=.*/s//\t%[1]s = "%[2]s"/' %[3]s`
 	}
-	return "sed -i '" + line + "' " + file + "\n" + restart
+	return fmt.Sprintf(edit, key, value, file) + "\n" + restart
 }
 
 func value(s *string) string {

@@ -29,7 +29,7 @@ var (
 
 var nat = &checks.Check{
 	ID:     "video.nat",
-	Title:  "The video server tells users its public address",
+	Title:  "The video server announces its public address",
 	Why:    "The installation asks a service on the Internet for the address. Without Internet it stays empty, and where outgoing connections leave by another address it is the wrong one. Calls then connect, without sound or picture.",
 	Manual: "grep nat_1_1_mapping " + file + "\ncurl -s http://127.0.0.1:8088/janus/info | grep public-ip",
 	Remedy: checks.Advise("# in " + file + ", the address at which users reach this node: nat_1_1_mapping = \"…\"").Then(checks.RunHere(restart)),

@@ -108,6 +108,7 @@ func TestRemediesArePasted(t *testing.T) {
 				if f.Check != ports {
 					require.NotEqual(t, checks.Pass, f.Status, f.Message)
 					disk.Paste(t, f.Remedy.String())
+					disk.Paste(t, f.Remedy.String()) // a second time changes nothing
 				}
 			}
 			for _, f := range find(t, disk) {
