@@ -138,8 +138,8 @@ func TestAFindingRestsOnWhatWasSeen(t *testing.T) {
 		assert.Equal(t, want.fail == checks.Unknown, warn.Status == checks.Unknown, i)
 		assert.Equal(t, want.fail == checks.Unknown, fail.Defect, "a verdict on nothing is a defect")
 	}
-	assert.Equal(t, "could not be seen: no response within 5s", check.Pass(s[1], "x", "open").Message.String())
-	assert.Equal(t, "could not be seen: not for you", check.Unseen(s[2], "x").Message.String())
+	assert.Equal(t, "could not check: no response within 5s", check.Pass(s[1], "x", "open").Message.String())
+	assert.Equal(t, "could not check: not for you", check.Unseen(s[2], "x").Message.String())
 	assert.Equal(t, checks.Pass, check.Pass(s[1].Proof().Part(), "x", "what was seen is enough").Status)
 	assert.Equal(t, checks.Unknown, check.Pass(checks.Proof{}, "x", "nothing").Status)
 	assert.Equal(t, checks.Unknown, check.Pass(checks.From("n1"), "x", "nothing").Status)
@@ -163,7 +163,7 @@ func TestTogether(t *testing.T) {
 	assert.Equal(t, checks.Unknown, f.Status, "one was not seen")
 	assert.True(t, checks.Together(s[:2]...).Whole())
 	assert.False(t, checks.Together(s...).Whole())
-	assert.Equal(t, "could not be seen: the run was interrupted", f.Message.String())
+	assert.Equal(t, "could not check: the run was interrupted", f.Message.String())
 	assert.Empty(t, f.Vantage, "from different nodes it is the platform's")
 	assert.Equal(t, checks.Fail, check.Fail(checks.Together(s...), "x", "one is wrong").Status)
 	assert.Empty(t, check.Pass(checks.Together(s[:1]...).Platform(), "x", "p").Vantage)
@@ -369,10 +369,10 @@ func TestUnseenInWords(t *testing.T) {
 		checks.ErrNoAddress.Error():                                   {Code: checks.NoAddress},
 		"no response within 5s":                                       {Code: checks.TimedOut, Words: "5s"},
 		"no response within the time-out":                             {Code: checks.TimedOut},
-		"the deadline of the run had passed":                          {Code: checks.RunOver},
+		"the run reached its deadline":                          {Code: checks.RunOver},
 		"the run was interrupted":                                     {Code: checks.Interrupted},
 		"this machine was too busy: x":                                {Code: checks.Starved, Words: "x"},
-		"not looked at: nothing at this address had responded before": {Code: checks.HostSilent},
+		"not tried: earlier probes of this address got no response": {Code: checks.HostSilent},
 		"boom":   {Code: checks.Failed, Words: "boom"},
 		"denied": {Code: checks.Denied},
 	} {

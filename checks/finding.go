@@ -184,7 +184,7 @@ func (c *Check) Unseen(b Basis, target string) Finding {
 
 // NotSeen is the finding that something could not be seen, of which only the reason is given.
 func (c *Check) NotSeen(b Basis, target, format string, args ...any) Finding {
-	f := c.Unknown(b, target, "could not be seen: "+format, args...)
+	f := c.Unknown(b, target, "could not check: "+format, args...)
 	f.Reason = Say(format, args...)
 	return f
 }

@@ -24,7 +24,7 @@ type Code string
 const (
 	NoAddress   Code = "no-address"  // no address of the node is known
 	TimedOut    Code = "timeout"     // the deadline of this look had passed
-	RunOver     Code = "deadline"    // the deadline of the run had passed
+	RunOver     Code = "deadline"    // the run reached its deadline
 	Interrupted Code = "interrupted" // the user ended the run
 	Denied      Code = "denied"      // we lack a privilege
 	Starved     Code = "starved"     // this machine was too busy, or had no descriptors left
@@ -45,20 +45,20 @@ func (u Unseen) String() string {
 	case TimedOut:
 		return "no response within " + cmp.Or(u.Words, "the time-out")
 	case RunOver:
-		return "the deadline of the run had passed"
+		return "the run reached its deadline"
 	case Interrupted:
 		return "the run was interrupted"
 	case Starved:
 		return "this machine was too busy: " + cmp.Or(u.Words, "its own timers were late")
 	case HostSilent:
-		return "not looked at: nothing at this address had responded before"
+		return "not tried: earlier probes of this address got no response"
 	}
 	return cmp.Or(u.Words, string(u.Code))
 }
 
 // ErrAbsent is the error of a look at what the installed edition does not have. The
 // check is skipped.
-var ErrAbsent = errors.New("the Community Edition is installed, which does not have this")
+var ErrAbsent = errors.New("not available in the Community Edition")
 
 // ErrNoAddress is the error of a look at a node without a known address.
 var ErrNoAddress = errors.New("no address was found in the inventory, /etc/hosts or DNS")

@@ -88,7 +88,7 @@ func (w Waiver) Refuses(f Finding, now time.Time) string {
 	case !now.Before(w.Until.End()):
 		return "its waiver expired on " + w.Until.String()
 	case f.Stopped:
-		return "a waiver does not cover what has stopped"
+		return "a waiver does not cover an outage"
 	case slices.Index(Statuses, f.Status) > slices.Index(Statuses, w.Accept):
 		return fmt.Sprintf("worse than its waiver accepts: %s", w.Accept)
 	}

@@ -300,7 +300,7 @@ func subset() scenario {
 func notes() scenario {
 	s := scenario{run: run("svc1", "svc2", "svc3")}
 	s.run.Vantages[1].Release = platform.R25_9
-	s.run.Notes = []string{"svc2.json: the observations of svc2.example.com: it was cut: its last line is missing"}
+	s.run.Notes = []string{"svc2.json: the observations of svc2.example.com: it is truncated: its last line is missing"}
 	s.pass("hosts.syntax", 5)
 	s.add(from("svc2", unseen("hosts.nodes", "", "the observations of svc2.example.com are not whole")))
 	return s
@@ -315,7 +315,7 @@ func waivers() scenario {
 	ports.Waived = &checks.Waived{Until: day, Reason: "the relay moves <soon> | in January"}
 	mtu := seen(checks.Warn, "network.mtu", fqdn("svc3"), "the path MTU is 1400")
 	mtu.Waived = ports.Waived
-	s.add(ports, mtu, seen(checks.Warn, "system.ports", "25/tcp", "its waiver ends soon: 2027-01-31"))
+	s.add(ports, mtu, seen(checks.Warn, "system.ports", "25/tcp", "its waiver expires soon: 2027-01-31"))
 	for _, f := range []checks.Finding{
 		seen(checks.Fail, "network.ping", fqdn("svc2"), "%s does not respond", fqdn("svc2")),
 		blocked("kafka.brokers", fqdn("svc2"), "network.ping", fqdn("svc2")),

@@ -65,7 +65,7 @@ func sinceThen(t time.Time) string {
 
 func cutShort(run Run) string {
 	if run.Interrupted {
-		return ", interrupted: the rest was not looked at"
+		return ", interrupted: the rest was not checked"
 	}
 	return ""
 }

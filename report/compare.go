@@ -221,7 +221,7 @@ func (v outcomes) missing(b Known) (Kind, string) {
 		case slices.ContainsFunc(v.Findings, func(f Result) bool { return f.Target == from && f.Problem() }):
 			return "", "" // which says why the node did not look
 		}
-		return Unchecked, from + " did not look"
+		return Unchecked, from + " sent no observations"
 	}
 	o := v.of[b.place()]
 	if o == nil { // the nodes speak together, or no longer do

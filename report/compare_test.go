@@ -50,7 +50,7 @@ func TestCompare(t *testing.T) {
 		"a host less": {
 			before: all(from("old", ping), pass("network.ping", "svc2.example.com")), after: all(pass("network.ping", "svc2.example.com")), want: "gone",
 		},
-		"a node that did not look": {before: all(from("svc2", ping)), after: all(pass("network.ping", "mbox1.example.com")), want: "no longer checked: svc2.example.com did not look"},
+		"a node that did not look": {before: all(from("svc2", ping)), after: all(pass("network.ping", "mbox1.example.com")), want: "no longer checked: svc2.example.com sent no observations"},
 		"a node that is down": {
 			before: all(from("svc2", ping)), after: all(unseen("control.nodes", "svc2.example.com", "unreachable")), want: "new",
 		},

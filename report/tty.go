@@ -305,9 +305,9 @@ func (p *page) footer(r Report) {
 	if s.Fail+s.Warn+s.Unknown == 0 && !p.omitted {
 		return
 	}
-	more := "more on any of them: carbonio-check explain CHECK"
+	more := "details: carbonio-check explain CHECK"
 	if p.omitted {
-		more = "all of it: --verbose; " + more
+		more = "full report: --verbose; " + more
 	}
 	p.Blank()
 	p.Flow(0, 2, terminal.Span{Text: more, Style: terminal.Dim})

@@ -187,7 +187,7 @@ func (all *Reader) Read(name string, r io.Reader) ([]Node, error) {
 			return f.nodes, errors.Join(f.errs...)
 		case len(f.nodes) > maxNodes:
 			f.close()
-			f.wrong(f.n, "it is of more than %d nodes, which no platform has", maxNodes)
+			f.wrong(f.n, "it holds observations of more than %d nodes", maxNodes)
 			return nil, errors.Join(f.errs...)
 		case errors.Is(err, bufio.ErrTooLong):
 			f.tooLong()
@@ -295,7 +295,7 @@ func (f *file) close() {
 	if f.state == inside || f.state == torn {
 		f.doubled()
 		f.last().Cut = f.last().Fault == ""
-		f.fault("it was cut: its last line is missing")
+		f.fault("it is truncated: its last line is missing")
 		f.end()
 	}
 	f.state = between
@@ -550,9 +550,9 @@ func (h Header) verify() error {
 // Altered words an error about JSON that we wrote ourselves: those of the library are about Go's
 // types. Any other error stays as it is.
 func Altered(err error) error {
-	const why = "it was cut or changed after it was written"
+	const why = "it was truncated or changed after it was written"
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("%s: %s has another kind of value", why, e.Field)
+		return fmt.Errorf("%s: %s has a value of the wrong type", why, e.Field)
 	}
 	if e, ok := errors.AsType[*time.ParseError](err); ok {
 		return fmt.Errorf("%s: the time %.40q is not in the form of RFC 3339", why, e.Value)

@@ -107,10 +107,10 @@ func TestAFaultCostsItsNode(t *testing.T) {
 		text, fault string
 		left        int // observations that are judged
 	}{
-		"cut after a line":      {head + lines[3], "it was cut", 1},
-		"cut before any":        {head, "it was cut", 0},
-		"cut within a line":     {head + lines[3] + lines[4][:20] + "\n", "it was cut", 1},
-		"cut, and no line end":  {head + lines[3] + lines[4][:20] + "«", "it was cut", 1},
+		"cut after a line":      {head + lines[3], "it is truncated", 1},
+		"cut before any":        {head, "it is truncated", 0},
+		"cut within a line":     {head + lines[3] + lines[4][:20] + "\n", "it is truncated", 1},
+		"cut, and no line end":  {head + lines[3] + lines[4][:20] + "«", "it is truncated", 1},
 		"a line is missing":     {head + lines[4] + lines[5], "holds 1 observations, but was written with 2", 0},
 		"a value was changed":   {strings.Replace(whole, `{"a":1}`, `{"a":2}`, 1), "changed after it was written", 0},
 		"the header changed":    {strings.Replace(whole, `"preinstall"`, `"health"`, 1), "changed after it was written", 0},
@@ -145,7 +145,7 @@ func TestAFaultCostsItsNode(t *testing.T) {
 				}
 			}
 			assert.Equal(t, tt.left, seen)
-			if strings.Contains(tt.fault, "it was cut") {
+			if strings.Contains(tt.fault, "it is truncated") {
 				assert.Equal(t, 2-tt.left, unseen, "each planned look is there, seen or not")
 			} else {
 				assert.Equal(t, 1, unseen, "one stands for all")
@@ -159,7 +159,7 @@ func TestReadingIsBounded(t *testing.T) {
 	header, _, _ := strings.Cut(written(t, node("n1")), "\n")
 	for text, says := range map[string]string{
 		strings.Repeat("\n", maxTargets+2):                          "f:100001: more than 100000 of its lines are empty",
-		strings.Repeat(header+"\n", maxNodes+2):                     "f:10001: it is of more than 10000 nodes, which no platform has",
+		strings.Repeat(header+"\n", maxNodes+2):                     "f:10001: it holds observations of more than 10000 nodes",
 		written(t, node("n1")) + strings.Repeat("\n", maxTargets+2): "f:100007: more than 100000 of its lines are empty",
 	} {
 		_, err := new(Reader).Read("f", strings.NewReader(text))
@@ -175,7 +175,7 @@ func TestACutHeadIsUnknown(t *testing.T) {
 		got := Judge(suiteOf(t, module(nil, check("m.a", looking(0, nothing)))), r).Findings
 		require.Len(t, got, 1)
 		assert.Equal(t, checks.Unknown, got[0].Status)
-		assert.Contains(t, got[0].Message.String(), "it was cut")
+		assert.Contains(t, got[0].Message.String(), "it is truncated")
 	}
 }
 
@@ -260,9 +260,9 @@ func TestWhatWasNotPlannedIsUnknown(t *testing.T) {
 	n := node("n1")
 	n.Observations = nil
 	for message, planned := range map[string]Planned{
-		"was not looked at by carbonio-check 0.2": {},
-		"nothing to look at":                      {"m.look": {}},
-		"could not be seen: the observations of n1 are incomplete: it was cut: its last line is missing": {"m.plan": {{Name: "look"}}},
+		"was not checked by carbonio-check 0.2": {},
+		"nothing to check":                      {"m.look": {}},
+		"could not check: the observations of n1 are incomplete: it is truncated: its last line is missing": {"m.plan": {{Name: "look"}}},
 	} {
 		n.Planned = planned
 		text := written(t, n)
@@ -298,7 +298,7 @@ func TestWhatNobodyCanJudgeIsSaid(t *testing.T) {
 	assert.False(t, r.Partial)
 	r.Compare(suiteOf(t, module(nil, check("m.a", looking(0, nothing)))), "0.3")
 	assert.True(t, r.Partial)
-	assert.Equal(t, []string{"n1: 1 observations are none that this carbonio-check makes (0.2): not judged"}, r.Notes)
+	assert.Equal(t, []string{"n1: 1 observations are of a kind that this version does not know (0.2): not judged"}, r.Notes)
 }
 
 // The first lines of a file are no healthy platform.
@@ -321,7 +321,7 @@ func TestWhatACutFileLacksIsUnknown(t *testing.T) {
 	require.Len(t, got.Findings, 2)
 	assert.Equal(t, checks.Pass, got.Findings[0].Status)
 	assert.Equal(t, checks.Unknown, got.Findings[1].Status)
-	assert.Contains(t, got.Findings[1].Message.String(), "it was cut")
+	assert.Contains(t, got.Findings[1].Message.String(), "it is truncated")
 	assert.Equal(t, Ready, Judge(suiteOf(t, m), merged(t, strings.Join(lines, ""))).Verdict)
 }
 
@@ -375,7 +375,7 @@ func TestWhoWasToldOtherwiseIsUnknown(t *testing.T) {
 		change func(*Node) // of n1, which would be the first
 		says   string
 	}{
-		"another inventory": {func(n *Node) { n.Scope.Topology = inventory("other") }, "it was observed with another inventory than n2: observe both with the same one"},
+		"another inventory": {func(n *Node) { n.Scope.Topology = inventory("other") }, "it was observed with a different inventory than n2: observe both with the same one"},
 		"another upgrade":   {func(n *Node) { n.Scope.Upgrade = platform.Newest }, "it was not observed for the same upgrade as n2: observe both with the same --phase and --to"},
 	} {
 		nodes := []Node{node("n1"), node("n2"), node("n3")}
@@ -394,12 +394,12 @@ func TestWhoWasToldOtherwiseIsUnknown(t *testing.T) {
 			statuses[f.Vantage+" "+string(f.Status)] = f.Message.String()
 		}
 		assert.Equal(t, map[string]string{
-			"n1 unknown": "could not be seen: the observations of n1 cannot be used: " + c.says, "n2 pass": "seen", "n3 pass": "seen",
+			"n1 unknown": "could not check: the observations of n1 cannot be used: " + c.says, "n2 pass": "seen", "n3 pass": "seen",
 		}, statuses, name)
 
 		r, err := Merge(nodes[:2])
 		require.NoError(t, err)
-		assert.Contains(t, r.Notes[0], "as many nodes were observed with the inventory and the upgrade of n2", "%s: a tie is named", name)
+		assert.Contains(t, r.Notes[0], "split evenly between the inventory and upgrade of n2 and those of n1", "%s: a tie is named", name)
 		assert.True(t, r.Partial)
 	}
 }

@@ -239,9 +239,9 @@ func (j *judging) check(m *checks.Module, c *checks.Check, said []*checks.Findin
 // notLookedAt names the release that looked: an earlier one is the usual reason.
 func (j *judging) notLookedAt(c *checks.Check, v checks.Vantage) checks.Finding {
 	if tool := j.record.nodes[v.Node].Run.Tool; tool != "" {
-		return c.Unknown(checks.From(v.Node), "", "was not looked at by carbonio-check %s", tool)
+		return c.Unknown(checks.From(v.Node), "", "was not checked by carbonio-check %s", tool)
 	}
-	return c.Unknown(checks.From(v.Node), "", "was not looked at")
+	return c.Unknown(checks.From(v.Node), "", "was not checked")
 }
 
 // asked is what was asked for on a node.
@@ -321,13 +321,13 @@ func (j *judging) silence(m *checks.Module, c *checks.Check, v checks.Vantage) c
 	}
 	out := j.notLookedAt(c, v)
 	if j.planned(m, c, v) {
-		out = c.Skip(from, "", "nothing to look at")
+		out = c.Skip(from, "", "nothing to check")
 	}
 	for _, o := range j.from[place{m.Name, v.Node}] {
 		if !judgedFrom(c, o) {
 			continue
 		}
-		out = c.Unknown(from, "", "looked at, but no conclusion was drawn")
+		out = c.Unknown(from, "", "checked, but without a result")
 		if o.Unseen != nil && o.Unseen.Code == checks.Absent {
 			return c.Skip(from, "", "%s", o.Unseen)
 		} else if o.Unseen != nil {
@@ -360,10 +360,10 @@ func NotConfigured(wanted checks.AnySetting) string {
 func (j *judging) unconcluded(c *checks.Check, v checks.Vantage) checks.Finding {
 	for _, f := range j.findings {
 		if f.Check.Clusters && f.Vantage == v.Node && f.Status == checks.Unknown {
-			return c.Unknown(checks.From(v.Node), "", "no cluster could be seen")
+			return c.Unknown(checks.From(v.Node), "", "could not check any cluster")
 		}
 	}
-	return c.Skip(checks.From(v.Node), "", "nothing to look at")
+	return c.Skip(checks.From(v.Node), "", "nothing to check")
 }
 
 // Coverage says of how much a judgement speaks. It counts checks, on each node

@@ -53,10 +53,10 @@ func TestSilenceIsNeverSuccess(t *testing.T) {
 		status  checks.Status
 		message string
 	}{
-		{nil, checks.Skip, "nothing to look at"},
-		{[]checks.Observation{observation("1", nil)}, checks.Unknown, "looked at, but no conclusion was drawn"},
-		{[]checks.Observation{observation("", &checks.Unseen{Code: checks.Failed, Words: "eof"})}, checks.Unknown, "could not be seen: eof"},
-		{[]checks.Observation{plan}, checks.Unknown, "could not be seen: no list"},
+		{nil, checks.Skip, "nothing to check"},
+		{[]checks.Observation{observation("1", nil)}, checks.Unknown, "checked, but without a result"},
+		{[]checks.Observation{observation("", &checks.Unseen{Code: checks.Failed, Words: "eof"})}, checks.Unknown, "could not check: eof"},
+		{[]checks.Observation{plan}, checks.Unknown, "could not check: no list"},
 	} {
 		f := judged(t, module(nil, check("m.a", l)), scope, tt.seen...)
 		require.Len(t, f, 1)
@@ -376,6 +376,6 @@ func TestCoverage(t *testing.T) {
 	got := Judge(suite, recorded(suite, Record{Scope: scope}))
 	assert.Equal(t, Coverage{
 		Asked: 5, Looked: 2, Unseen: 1,
-		Skipped: map[string]int{"no Kafka": 1, "only once Carbonio is installed": 1},
+		Skipped: map[string]int{"no Kafka": 1, "Carbonio is not installed yet": 1},
 	}, got.Coverage)
 }

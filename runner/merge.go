@@ -109,7 +109,7 @@ func leading(nodes []Node) (most Node, tie []string) {
 	most = camps[0][0]
 	for _, other := range camps[1:] {
 		if len(other) == len(camps[0]) && other[0].informed() == most.informed() {
-			tie = append(tie, fmt.Sprintf("as many nodes were observed with the inventory and the upgrade of %s as with those of %s, by which they are judged", other[0].Name(), most.Name()))
+			tie = append(tie, fmt.Sprintf("the nodes are split evenly between the inventory and upgrade of %s and those of %s: the latter are used", other[0].Name(), most.Name()))
 		}
 	}
 	return most, tie
@@ -124,7 +124,7 @@ func astray(n, other Node) string {
 	case n.Scope.Upgrade != other.Scope.Upgrade:
 		return fmt.Sprintf("it was not observed for the same upgrade as %s: observe both with the same --phase and --to", other.Name())
 	case n.informed() && other.informed() && !sameInventory(n.Scope.Topology.Inventory, other.Scope.Topology.Inventory):
-		return fmt.Sprintf("it was observed with another inventory than %s: observe both with the same one", other.Name())
+		return fmt.Sprintf("it was observed with a different inventory than %s: observe both with the same one", other.Name())
 	}
 	return ""
 }
@@ -276,7 +276,7 @@ func (r *Record) Compare(suite checks.Suite, tool string) {
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(unreadable)) {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s: %d observations are none that this carbonio-check makes (%s): not judged", node, unreadable[node], r.nodes[node].Run.Tool))
+		r.Notes = append(r.Notes, fmt.Sprintf("%s: %d observations are of a kind that this version does not know (%s): not judged", node, unreadable[node], r.nodes[node].Run.Tool))
 		r.Partial = true
 	}
 	r.compareSettings(suite)

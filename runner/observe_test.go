@@ -171,7 +171,7 @@ func TestTargetsThatCannotBeListedAreUnknown(t *testing.T) {
 	assert.Equal(t, checks.Unplanned, seen[0].Unseen.Code)
 	findings := judged(t, module(nil, check("m.a", l)), scope, seen...)
 	assert.Equal(t, checks.Unknown, findings[0].Status)
-	assert.Equal(t, "could not be seen: no list", findings[0].Message.String())
+	assert.Equal(t, "could not check: no list", findings[0].Message.String())
 }
 
 func TestDataThatIsNoJSONIsUnseen(t *testing.T) {
@@ -276,7 +276,7 @@ func TestOnlyWhatIsAskedForIsLookedAt(t *testing.T) {
 
 func TestWhatDoesNotApplyIsSkippedAndNotLookedAt(t *testing.T) {
 	for why, c := range map[string]*checks.Check{
-		"only once Carbonio is installed":                 {Phases: []checks.Phase{checks.Health}},
+		"Carbonio is not installed yet":                 {Phases: []checks.Phase{checks.Health}},
 		"no Mailstore & Provisioning, Kafka on this node": {Components: []platform.Component{platform.Mailstore, platform.Kafka}},
 	} {
 		full := check("m.a", looking(1, func(context.Context, lookTarget) (any, error) { panic("looked at") }))
@@ -304,7 +304,7 @@ func TestBeforeAnUpgrade(t *testing.T) {
 	}{
 		{checks.Health, platform.Newest, ""},
 		{checks.Health, platform.Release{}, "only before an upgrade (--phase upgrade --to RELEASE)"},
-		{checks.Preinstall, platform.Newest, "only once Carbonio is installed"},
+		{checks.Preinstall, platform.Newest, "Carbonio is not installed yet"},
 	} {
 		v := checks.Vantage{Node: "n1", Phase: tt.phase}
 		assert.Equal(t, tt.want, NotApplicable(c, Selection{}, checks.Scope{Upgrade: tt.to}, v))

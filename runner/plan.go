@@ -178,7 +178,7 @@ func notNow(c *checks.Check, scope checks.Scope, v checks.Vantage) string {
 	case len(c.Phases) == 0, slices.Contains(c.Phases, v.Phase):
 		return ""
 	case v.Phase != checks.Health:
-		return "only once Carbonio is installed"
+		return "Carbonio is not installed yet"
 	case !upgrade:
 		return "only before the installation"
 	case scope.Upgrade.IsZero():

@@ -90,7 +90,7 @@ func TestSince(t *testing.T) {
 	require.Len(t, got, 2)
 	assert.Equal(t, checks.Pass, got[0].Status)
 	assert.Equal(t, checks.Unknown, got[1].Status)
-	assert.Equal(t, "was not looked at by carbonio-check 0.2", got[1].Message.String())
+	assert.Equal(t, "was not checked by carbonio-check 0.2", got[1].Message.String())
 }
 
 // Nodes are not all upgraded at once, and 0.2.0 kept more values of an inventory, and no ranks.

@@ -88,10 +88,10 @@ func (j *judging) outdated(w checks.Waiver, needed bool, now time.Time) (checks.
 	c, seen := j.suite.Check(w.Check), checks.Concluded("")
 	switch left := w.Until.End().Sub(now); {
 	case needed && left > 0 && left <= endsSoon:
-		return c.Warn(seen, w.Target, "its waiver ends soon: %s", w.Until).
-			Fix(checks.Advise("repair it, or set a later date: until, in the waivers of the configuration")), true
+		return c.Warn(seen, w.Target, "its waiver expires soon: %s", w.Until).
+			Fix(checks.Advise("fix it, or extend the waiver: set a later until in the configuration")), true
 	case !needed && j.judged(w):
-		return c.Warn(seen, w.Target, "its waiver covers nothing: there is no such finding").
+		return c.Warn(seen, w.Target, "its waiver matches no finding").
 			Fix(checks.Advise("remove it from the waivers of the configuration, or correct its target and vantage")), true
 	}
 	return checks.Finding{}, false

@@ -84,7 +84,7 @@ func TestWaive(t *testing.T) {
 			"what has stopped is never waived",
 			[]checks.Finding{ping.Fail(n1, "n2", "lost").Stops()},
 			waiver(nil), nil,
-			[]string{"fail n2: lost (a waiver does not cover what has stopped)"},
+			[]string{"fail n2: lost (a waiver does not cover an outage)"},
 			NotReady,
 		},
 		{
@@ -112,7 +112,7 @@ func TestWaive(t *testing.T) {
 			"a day holds to its end, and soon it ends",
 			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
 			until("2027-01-31"), nil,
-			[]string{"warn : its waiver ends soon: 2027-01-31", "waived fail n2: no answer"},
+			[]string{"warn : its waiver expires soon: 2027-01-31", "waived fail n2: no answer"},
 			Ready,
 		},
 		{
@@ -140,7 +140,7 @@ func TestWaive(t *testing.T) {
 			"one that nothing needs is a warning",
 			[]checks.Finding{fine},
 			waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }), nil,
-			[]string{"pass n1: fine", "warn n3: its waiver covers nothing: there is no such finding"},
+			[]string{"pass n1: fine", "warn n3: its waiver matches no finding"},
 			Ready,
 		},
 		{
@@ -191,7 +191,7 @@ func TestWaive(t *testing.T) {
 			got := Judge(suite, recorded(suite, Record{Scope: scope, Run: Run{Started: now}}))
 			var have []string
 			for _, f := range got.Findings {
-				if f.Message.String() == "nothing to look at" {
+				if f.Message.String() == "nothing to check" {
 					continue
 				}
 				line := string(f.Status) + " " + f.Target + ": " + f.Message.String()

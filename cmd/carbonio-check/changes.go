@@ -32,14 +32,14 @@ type watch struct {
 
 // forState adds the flag of a verb that reads what earlier runs kept.
 func (w *watch) forState(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&w.state, "state", defaultState, "`DIR` with what earlier runs found")
+	cmd.Flags().StringVar(&w.state, "state", defaultState, "`DIR` that holds the results of earlier runs")
 }
 
 func (w *watch) forReport(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.BoolVar(&w.changes, "changes", false, "show only what has changed since the last run: nothing where nothing has")
+	fs.BoolVar(&w.changes, "changes", false, "show only what has changed since the last run; print nothing if nothing has")
 	w.forState(cmd)
-	fs.DurationVar(&w.remind, "remind", 7*24*time.Hour, "with --changes, how long until what has not changed is shown again")
+	fs.DurationVar(&w.remind, "remind", 7*24*time.Hour, "with --changes, report unchanged problems again after this long")
 }
 
 // A sink is where the report of a run goes, and what it is compared with.
@@ -102,7 +102,7 @@ func (f *flags) open(cmd *cobra.Command) (*sink, error) {
 
 // incomparable says why the report is a whole one: a state that is of no use costs the
 // comparison, and nothing else.
-func (s *sink) incomparable(why error) { s.warn("nothing could be compared: " + why.Error()) }
+func (s *sink) incomparable(why error) { s.warn("cannot compare with the last run: " + why.Error()) }
 
 func (s *sink) close() {
 	s.discard()

@@ -64,7 +64,7 @@ func TestAnInterruptedWatch(t *testing.T) {
 		rest        checks.Status
 		says        string
 	}{
-		{true, checks.Unknown, "svc1: 1 new  (first run), interrupted: the rest was not looked at"},
+		{true, checks.Unknown, "svc1: 1 new  (first run), interrupted: the rest was not checked"},
 		{false, checks.Warn, "svc1: 2 new  (first run)"},
 		{true, checks.Unknown, ""},
 	} {

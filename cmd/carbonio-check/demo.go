@@ -54,8 +54,8 @@ this process; no other machine is touched.`,
 	cmd.Flags().BoolVar(&o.Broken, "broken", false, "with a handful of faults")
 	cmd.Flags().BoolVar(&o.Installed, "installed", false, "after the installation, with the clusters running")
 	cmd.Flags().BoolVar(&o.Upgrade, "upgrade", false, "after the installation, and before an upgrade")
-	cmd.Flags().StringVar(&release, "release", "", "of that Carbonio `RELEASE`, from "+demo.Releases[0].String()+" on (default: 25.6)")
-	cmd.Flags().DurationVar(&f.timeout, "timeout", demoTimeout, "how long one look may take")
+	cmd.Flags().StringVar(&release, "release", "", "Carbonio `RELEASE` to simulate, from "+demo.Releases[0].String()+" on (default: 25.6)")
+	cmd.Flags().DurationVar(&f.timeout, "timeout", demoTimeout, "how long one probe may take")
 	f.forReport(cmd)
 	return cmd
 }

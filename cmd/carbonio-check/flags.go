@@ -113,9 +113,9 @@ func (f *flags) forReport(cmd *cobra.Command) {
 	fs.StringArrayVarP(&f.outputs, "output", "o", []string{"tty"}, "`FORMAT[=FILE]`, repeatable: "+strings.Join(formatNames(formats), ", "))
 	fs.StringVar(&f.failOn, "fail-on", "fail", "`LEVEL` that counts against the exit status: fail, warn or, with --changes, new")
 	f.watch.forReport(cmd)
-	fs.StringVar(&f.bundle, "bundle", "", "also write the report and what it was made from to `FILE`, a .tar.gz, for support")
+	fs.StringVar(&f.bundle, "bundle", "", "also write the report and its observations to `FILE`, a .tar.gz, for support")
 	fs.BoolVar(&f.pseudonymise, "pseudonymise", false, "replace account names with consistent pseudonyms")
-	fs.BoolVar(&f.everyPass, "every-pass", false, fmt.Sprintf("list what each node says of each target, also where a check says more than %d things", checks.Listed))
+	fs.BoolVar(&f.everyPass, "every-pass", false, fmt.Sprintf("list every result, even if a check has more than %d", checks.Listed))
 	fs.BoolVar(&f.verbose, "verbose", false, "show everything on the screen, without summaries")
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formatNames(formats), cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("fail-on", cobra.FixedCompletions(levels, cobra.ShellCompDirectiveNoFileComp))
@@ -141,9 +141,9 @@ func (f *flags) check() error {
 	case f.failOn != "" && !slices.Contains(levels, f.failOn):
 		return fmt.Errorf("--fail-on %q: want one of %s", f.failOn, strings.Join(levels, ", "))
 	case f.failOn == failOnNew && !f.changes:
-		return errors.New("--fail-on new: only with --changes, which knows what is new")
+		return errors.New("--fail-on new: only with --changes")
 	case f.pseudonymise && f.changes:
-		return errors.New("--pseudonymise and --changes: names that are new in each run cannot be compared with the last one")
+		return errors.New("--pseudonymise and --changes: pseudonyms differ in each run, so runs cannot be compared")
 	case f.retry < 0 || f.wait < 0 || f.remind < 0:
 		return errors.New("--retry, --wait and --remind cannot be negative")
 	case !slices.Contains([]checks.Phase{"", checks.Preinstall, checks.Health, checks.Upgrade}, checks.Phase(f.phase)):
@@ -166,7 +166,7 @@ func (f *flags) check() error {
 func (f *flags) selection(words []string) (runner.Selection, error) {
 	skipped, err := runner.Select(f.suite, f.skip)
 	if slices.Contains(f.skip, runner.All) {
-		err = errors.New("nothing would be left of all")
+		err = errors.New("no check would be left")
 	}
 	if err != nil {
 		return runner.Selection{}, fmt.Errorf("--skip: %w", err)

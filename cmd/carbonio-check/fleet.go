@@ -71,7 +71,7 @@ unknown, and costs no other.`,
 	for _, name := range []string{"root", "as"} { // of one node
 		_ = cmd.Flags().MarkHidden(name)
 	}
-	cmd.Flags().BoolVar(&play.Listen, "listen", false, "before the installation, listen on each node where others must reach it: so each connection is seen from both ends")
+	cmd.Flags().BoolVar(&play.Listen, "listen", false, "before the installation, listen on the ports of each node, so that connections are tested end to end")
 	cmd.Flags().BoolVar(&play.Keep, "keep", false, "leave the program on the nodes, so that the next run need not copy it; a run without --keep removes it")
 	f.forReport(cmd)
 	cmd.AddCommand(newFleetS3bench(suite))
@@ -191,7 +191,7 @@ func leftBehind(outcome fleet.Outcome, run string) []string {
 	if len(outcome.Left) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("the folder .carbonio-check-*-%s may have stayed on %s (in the home, /var/lib or /opt): the next run removes it", run, strings.Join(outcome.Left, ", "))}
+	return []string{fmt.Sprintf("the folder .carbonio-check-*-%s may be left on %s (in the home, /var/lib or /opt): the next run removes it", run, strings.Join(outcome.Left, ", "))}
 }
 
 // ofNodes are the options that the nodes look with.
@@ -254,11 +254,11 @@ func (b *brief) readNode(reader *runner.Reader, host, file string) (runner.Node,
 	case err != nil:
 		return runner.Node{}, errors.New(strings.TrimPrefix(err.Error(), file+": "))
 	case len(nodes) != 1 || !strings.EqualFold(nodes[0].Name(), host):
-		return runner.Node{}, errors.New("it speaks for another node")
+		return runner.Node{}, errors.New("its output is from another node")
 	case nodes[0].Run.ID != b.Run:
-		return runner.Node{}, errors.New("what it wrote is of another run")
+		return runner.Node{}, errors.New("its output is from another run")
 	case !b.told(nodes[0].Scope.Topology):
-		return runner.Node{}, errors.New("it looked at another platform than that of the control node's inventory")
+		return runner.Node{}, errors.New("its output does not match the control node's inventory")
 	}
 	nodes[0].File = host
 	if heard, err := readFile(reader, nil, file+fleet.Heard); err == nil && len(heard) == 1 && heard[0].Run.ID == b.Run && heard[0].Name() == nodes[0].Name() {
@@ -320,7 +320,7 @@ func alone() (unlock func(), err error) {
 	const name = "@carbonio-check-fleet"
 	lock, err := net.Listen("unix", name)
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return nil, errors.New("another carbonio-check fleet is running on this machine: wait for its end (ss -xlp src " + name + " shows it to root)")
+		return nil, errors.New("another carbonio-check fleet is running on this machine: wait for it to finish (ss -xlp src " + name + " shows it to root)")
 	} else if err != nil {
 		return nil, err
 	}

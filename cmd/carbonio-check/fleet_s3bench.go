@@ -167,9 +167,9 @@ func readBench(host, file string) (*s3bench.Result, error) {
 	r, err := s3bench.Read(text)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("what it wrote is no result: %w", err)
+		return nil, fmt.Errorf("its output is not a benchmark result: %w", err)
 	case !strings.EqualFold(r.Node, host):
-		return nil, errors.New("it speaks for another node")
+		return nil, errors.New("its output is from another node")
 	}
 	return &r, nil
 }

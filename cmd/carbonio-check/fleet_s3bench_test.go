@@ -56,6 +56,6 @@ func TestShares(t *testing.T) {
 	require.Len(t, failed, 4)
 	require.Empty(t, failed["honest"])
 	require.Equal(t, "ssh: refused", failed["down"])
-	require.Contains(t, failed["forger"], "speaks for another node")
+	require.Contains(t, failed["forger"], "is from another node")
 	require.Contains(t, failed["noisy"], "no result")
 }

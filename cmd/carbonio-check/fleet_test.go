@@ -43,7 +43,7 @@ func TestFleetReadsWhatItAskedFor(t *testing.T) {
 		require.NoError(t, file.Close())
 	}
 	nodes, came := b.read(outcome)
-	const other = "it looked at another platform than that of the control node's inventory"
+	const other = "its output does not match the control node's inventory"
 	assert.Equal(t, map[string]control.Visit{"n1": {}, "n2": {Why: other}, "n3": {Why: other}, "n4": {}}, came)
 	assert.Len(t, nodes, 2)
 }

@@ -18,7 +18,7 @@ func newHistory() *cobra.Command {
 	var verbose bool
 	cmd := &cobra.Command{
 		Use:   "history",
-		Short: "Show earlier runs, and how what they measured has developed",
+		Short: "Show earlier runs and the trends of their measurements",
 		Long: `Show the runs that were made with --changes: how each ended, which problems come and
 go, and how round trips, clocks, disks, replication and certificates have developed.
 
@@ -44,7 +44,7 @@ or there is none.`,
 			}
 			warn(cmd, damaged)
 			if len(runs) == 0 {
-				return errors.New("there are no runs in " + w.state + " yet: carbonio-check all --changes makes them")
+				return errors.New("there are no runs in " + w.state + " yet: carbonio-check all --changes records them")
 			}
 			t := terminal.Of(out(cmd))
 			t.Verbose = verbose
@@ -52,7 +52,7 @@ or there is none.`,
 		},
 	}
 	w.forState(cmd)
-	cmd.Flags().DurationVar(&age, "max-age", 0, "only say whether the last run is older than that")
+	cmd.Flags().DurationVar(&age, "max-age", 0, "only check that the last run is not older than this")
 	cmd.Flags().BoolVar(&verbose, "verbose", false, "show every run and every trend")
 	return cmd
 }

@@ -105,8 +105,8 @@ func newRoot(suite checks.Suite) *cobra.Command {
 		},
 	}
 	f.forLooking(root)
-	root.Flags().IntVar(&f.retry, "retry", 0, "look again at what failed, up to so many `TIMES`, "+f.pause.String()+" apart")
-	root.Flags().DurationVar(&f.wait, "wait", 0, "look again at what failed until it passes, for at most this `DURATION`")
+	root.Flags().IntVar(&f.retry, "retry", 0, "retry failed checks up to this many `TIMES`, "+f.pause.String()+" apart")
+	root.Flags().DurationVar(&f.wait, "wait", 0, "retry failed checks until they pass, for at most this `DURATION`")
 	f.forReport(root)
 	root.SetFlagErrorFunc(flagError)
 	root.AddCommand(newFleet(suite), newObserve(suite), newJudge(suite), newDiff(suite), newHistory(), newWaivers(suite), newList(suite), newExplain(suite), newS3bench(suite), newDemo(suite), newBriefVerb(suite), newListen(suite), newVersion())

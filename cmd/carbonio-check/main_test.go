@@ -153,7 +153,7 @@ func TestDeadlineEndsReading(t *testing.T) {
 	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
 	said, err := exec.Command("carbonio-check", "judge", "--deadline", "10ms", pipe).CombinedOutput()
 	assert.Equal(t, 2, exitCode(err))
-	assert.Equal(t, "carbonio-check: not all was read and judged within 10ms: --deadline\n", string(said))
+	assert.Equal(t, "carbonio-check: could not read and judge everything within 10ms: --deadline\n", string(said))
 }
 
 // hanging starts carbonio-check on a root whose only time server never answers,

@@ -88,7 +88,7 @@ func newS3bench(suite checks.Suite) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	f.forBench(cmd)
-	cmd.Flags().DurationVar(&f.deadline, "deadline", 0, "how long the whole run may take, its cleaning up included (default: a minute, and twice what its steps take)")
+	cmd.Flags().DurationVar(&f.deadline, "deadline", 0, "how long the whole run may take, including cleanup (default: a minute, and twice what its steps take)")
 	f.forControl(cmd)
 	outputFlag(cmd, &f.outputs, formatNames(benchFormats))
 	cmd.AddCommand(newS3benchClean(suite))
@@ -104,9 +104,9 @@ func (f *benchFlags) forBench(cmd *cobra.Command) {
 	fs.IntSliceVar(&f.bench.Threads, "threads", []int{2, 4, 6}, "how many requests at once, step by step")
 	fs.DurationVar(&f.bench.Duration, "duration", s3bench.DefaultDuration, "how long one step may take; it ends when its rate has settled")
 	fs.Int64Var(&f.bench.Objects, "objects", s3bench.DefaultObjects, "how many requests one step may make")
-	fs.StringVar(&f.bytes, "bytes", "4GiB", "how much may be written in all")
+	fs.StringVar(&f.bytes, "bytes", "4GiB", "how much may be written in total")
 	fs.Uint64Var(&f.bench.Seed, "seed", 0, "seed of the random content (default: a new one each time)")
-	fs.BoolVar(&f.bench.AllowObjectLock, "allow-object-lock", false, "write into a bucket with object lock, where it may have to stay")
+	fs.BoolVar(&f.bench.AllowObjectLock, "allow-object-lock", false, "write into a bucket with object lock, even if the objects cannot be deleted")
 	_ = cmd.RegisterFlagCompletionFunc("workload", cobra.FixedCompletions(s3bench.Workloads, cobra.ShellCompDirectiveNoFileComp))
 }
 

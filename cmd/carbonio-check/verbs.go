@@ -111,7 +111,7 @@ func (f *flags) judgeOrEnd(ctx context.Context, stdin io.Reader, files []string)
 	case <-ctx.Done():
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return report.Report{}, nil, fmt.Errorf("not all was read and judged within %v: --deadline", f.deadline)
+		return report.Report{}, nil, fmt.Errorf("could not read and judge everything within %v: --deadline", f.deadline)
 	}
 	return report.Report{}, nil, exit(exitInterrupted)
 }
@@ -239,7 +239,7 @@ func newExplain(suite checks.Suite) *cobra.Command {
 		ValidArgsFunction: completeChecks(suite),
 		RunE: func(cmd *cobra.Command, words []string) error {
 			if len(words) == 0 {
-				return errors.New("explain which check? For example hosts.syntax; carbonio-check list has all")
+				return errors.New("explain which check? For example hosts.syntax; carbonio-check list shows them all")
 			}
 			sel, err := runner.Select(suite, words)
 			if err != nil {

@@ -14,7 +14,7 @@
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
     <testcase classname="carbonio.system" name="system.ports[25/tcp]" time="0.012">
-      <system-out>warning: its waiver ends soon: 2027-01-31
+      <system-out>warning: its waiver expires soon: 2027-01-31
 seen from: svc1.example.com
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </system-out>
@@ -41,7 +41,7 @@ seen from: svc1.example.com
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[svc2.example.com]" time="0.012">
       <skipped type="dns.forward" message="maintenance of svc2.example.com until 2026-07-01T22:00+02:00: security updates">maintenance of svc2.example.com until 2026-07-01T22:00+02:00: security updates
-unknown: could not be seen: no answer
+unknown: could not check: no answer
 seen from: svc1.example.com
 </skipped>
     </testcase>
