@@ -76,13 +76,16 @@ func (f *flags) phaseOr(installed bool) checks.Phase {
 	return checks.Preinstall
 }
 
+// thisMachine is a variable so that the commands of the manual can be tested on a node of the demo.
+var thisMachine = machine.Local
+
 // host is the machine to look at. Where none can be looked at, an inventory can
 // be judged all the same.
 func (f *flags) host(sel runner.Selection) (checks.Host, error) {
 	if sel.Only("inventory") && !machine.Supported {
 		return machine.Files(f.root)
 	}
-	return machine.Local(f.root, f.timeout)
+	return thisMachine(f.root, f.timeout)
 }
 
 // releaseOf is the release to judge a node by, and the sign that it was read from.
