@@ -190,6 +190,7 @@ func (f *fake) gives(base string, give func(dn string, attributes map[string][]s
 		for provider, conn := range f.links {
 			give("cn=Consumer", map[string][]string{"olmSRProviderURIList": {provider}, "olmSRConnection": {conn}, "olmSRSyncPhase": {"Persist"}})
 		}
+	case canaryParent: // none is left
 	case "cn=Start,cn=Time,cn=Monitor":
 		give(base, map[string][]string{"monitorTimestamp": {"20251122004800Z"}})
 	default:

@@ -91,7 +91,8 @@ type reading struct {
 	CSNs      []string      `json:"csns,omitempty"`
 	NoCSN     checks.Unseen `json:"no_csn,omitzero"`
 	Links     []link        `json:"links,omitempty"`
-	Entries   *int64        `json:"entries,omitempty"` // in the database with the empty suffix
+	Entries   *int64        `json:"entries,omitempty"`  // in the database with the empty suffix, but for Canaries
+	Canaries  []string      `json:"canaries,omitempty"` // entries that --canary wrote
 	Databases []database    `json:"databases,omitempty"`
 	NoMonitor checks.Unseen `json:"no_monitor,omitzero"`
 	// Busy says that changes arrived while the entries were counted.
@@ -343,6 +344,7 @@ func (m *member) read() {
 	}
 	r.readMonitor(s)
 	if r.Entries != nil { // counted a moment later than the changes were read
+		r.discountCanaries(s)
 		after := &reading{}
 		after.readCSNs(s)
 		r.Busy = !slices.Equal(after.CSNs, r.CSNs)

@@ -16,6 +16,7 @@ const (
 	// canaryParent is where the entries are written: Carbonio's own
 	// configuration, which every server replicates.
 	canaryParent = "cn=zimbra"
+	canaryPrefix = "carbonio-check-"
 	// pollInterval is how often the others are asked for an entry.
 	pollInterval = 25 * time.Millisecond
 	// arrivalTime is how long an entry may take: longer than a busy server needs,
@@ -88,7 +89,7 @@ func (w *write) try(ctx context.Context, m *member, all []*member) {
 		w.Error = checks.Why(err)
 		return
 	}
-	name := "carbonio-check-" + strings.ToLower(rand.Text())
+	name := canaryPrefix + strings.ToLower(rand.Text())
 	w.DN = "cn=" + name + "," + canaryParent
 	defer func() { w.remove(m, all) }()
 	if err := m.session.add(w.DN, name, "written by carbonio-check to test replication; it may be deleted"); err != nil {

@@ -229,6 +229,17 @@ func (r *reading) readMonitor(s *session) {
 	slices.SortStableFunc(r.Databases, func(a, b database) int { return strings.Compare(a.Suffix, b.Suffix) })
 }
 
+// discountCanaries takes our own entries out of the count. A server that catches up from two masters
+// at once may apply the addition of one after its deletion, and keep it: it lacks nothing for that.
+func (r *reading) discountCanaries(s *session) {
+	found, _ := s.find(canaryParent, ldap.ScopeSingleLevel, "(cn="+canaryPrefix+"*)", "cn")
+	for _, e := range found {
+		r.Canaries = append(r.Canaries, e.DN)
+	}
+	r.Canaries = bounded(r.Canaries)
+	*r.Entries -= int64(len(found))
+}
+
 // readStart reads when the server was started. Without it, no link is taken to wait for it.
 func (m *member) readStart() {
 	if m.User == "" {
