@@ -140,3 +140,18 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestBucketsAsConnectors(t *testing.T) {
+	advanced := fstest.MapFS{"usr/share/carbonio-advanced-cli/carbonio-advanced-cli.jar": {}}
+	for _, old := range []string{"exit 1: usage", "usage", carbonio.Says("carbonio/refused")} {
+		outputs := healthy()
+		outputs[listBuckets] = old
+		assert.Contains(t, checkstest.Render(look(t, outputs, advanced)), "unknown backup.bucket")
+		outputs["carbonio --json powerstore s3Connector list"] = carbonio.Says("carbonio/connectors", "unused", "srv1")
+		assert.Contains(t, checkstest.Render(look(t, outputs, advanced)), "fail backup.bucket")
+	}
+}
+
+func TestDumpIsPossibleButMissing(t *testing.T) {
+	assert.Contains(t, checkstest.Render(look(t, healthy(), fstest.MapFS{})), "no dump of the directory was found")
+}

@@ -178,12 +178,14 @@ func observeBuckets(ctx context.Context, host checks.Host, _ target) ([]store, e
 		Backup                json.RawMessage `json:"usage in external backup"`
 	}
 	var r struct{ Values, Buckets []bucket }
-	err := carbonio.Ask(ctx, host, &r, "core", "listBuckets", "all")
+	if err := carbonio.Buckets(ctx, host, &r); err != nil {
+		return nil, err
+	}
 	out := []store{}
 	for _, b := range append(r.Values, r.Buckets...) {
 		out = append(out, store{cmp.Or(b.BucketName, b.Name), b.URL, used(b.Mail), used(b.Backup)})
 	}
-	return out, err
+	return out, nil
 }
 
 // used reads "unused", or a list of who uses it.

@@ -60,9 +60,15 @@ type RefusedError struct{ Words string }
 
 func (e *RefusedError) Error() string { return "carbonio: " + e.Words }
 
-// Ask runs "carbonio --json ARGS" and decodes its response.
+// Ask runs "carbonio --json ARGS" and decodes its response. For a [json.RawMessage], "ok"
+// without a response is answer enough.
 func Ask(ctx context.Context, host checks.Host, into any, args ...string) error {
 	text, err := Run(ctx, host, append([]string{"--json"}, args...)...)
+	return response(strings.Join(args, " "), text, err, into)
+}
+
+// response decodes what a command printed before it ended with err.
+func response(command, text string, err error, into any) error {
 	refused, answered := decode(text, into)
 	switch {
 	case errors.As(refused, new(*RefusedError)): // it exits with a status, too
@@ -70,7 +76,7 @@ func Ask(ctx context.Context, host checks.Host, into any, args ...string) error 
 	case err != nil:
 		return err
 	case !answered:
-		return fmt.Errorf("carbonio %s printed no JSON that can be read: %w", strings.Join(args, " "), refused)
+		return fmt.Errorf("carbonio %s printed no JSON that can be read: %w", command, refused)
 	}
 	return nil
 }
@@ -97,6 +103,9 @@ func decode(text string, into any) (err error, answered bool) {
 		return &RefusedError{cmp.Or(e.Message, envelope.Message, string(envelope.Error), "it gives no reason")}, true
 	}
 	if len(envelope.Response) == 0 {
+		if _, raw := into.(*json.RawMessage); raw && envelope.OK != nil {
+			return nil, true
+		}
 		return errors.New("it has no response"), false
 	}
 	err = json.Unmarshal(envelope.Response, into)

@@ -46,7 +46,7 @@ func TestAsk(t *testing.T) {
 		"no mailbox, as error":  {prints("", &checks.ExitError{Code: 1, Stderr: carbonio.Says("carbonio/no-mailbox")}), 0, ErrAway.Error()},
 		"no command":            {checks.Host{Zextras: checkstest.Commands(nil)}, 0, "carbonio-advanced is not installed"},
 		"no java":               {prints("", &checks.ExitError{Code: 127}), 0, "carbonio-advanced is not installed"},
-		"Community Edition":     {ceHost, 0, "the Community Edition is installed"},
+		"Community Edition":     {ceHost, 0, checks.ErrAbsent.Error()},
 		"a text":                {prints("accountCount 912", nil), 0, "carbonio core getLicenseInfo printed no JSON that can be read"},
 		"cut off":               {prints(carbonio.Says("carbonio/licence")[:30], nil), 0, "printed no JSON that can be read"},
 		"another form":          {prints(carbonio.Says("carbonio/empty", "{}", "[1]"), nil), 0, "printed no JSON that can be read"},

@@ -109,7 +109,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	}, files)
 	assert.Equal(t, "pass node1.example.com:25 presents /opt/zextras/conf/smtpd.crt", of(found, served)["node1.example.com:25"])
 	assert.Equal(t, "skip node1.example.com:587 offers no TLS", of(found, served)["node1.example.com:587"])
-	assert.Contains(t, of(found, served)["node1.example.com:465"], "unknown could not be seen: ")
+	assert.Contains(t, of(found, served)["node1.example.com:465"], "unknown could not check: ")
 
 	found = installed(t, platform.Directory, map[string]string{"389": serveTLS(t, talks["389"], renewed), "636": serveTLS(t, nil, old)}, files)
 	assert.Equal(t, "pass node1.example.com:389 presents /opt/zextras/conf/slapd.crt", of(found, served)["node1.example.com:389"])
@@ -143,9 +143,9 @@ func TestOddTLS(t *testing.T) {
 		"an escaping name":       {serve(config(escaping, func(*tls.Config) {})), valid},
 		"byte by byte":           {func(conn net.Conn) { serve(config(ours, func(*tls.Config) {}))(slowly{conn}) }, valid},
 		"a key of 16,384 bits": {
-			serve(config(signer{cert: enormous(t), key: ours.key}, func(*tls.Config) {})), "unknown could not be seen",
+			serve(config(signer{cert: enormous(t), key: ours.key}, func(*tls.Config) {})), "unknown could not check",
 		},
-		"no TLS at all": {func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") }, "unknown could not be seen"},
+		"no TLS at all": {func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") }, "unknown could not check"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			found := installed(t, platform.Mailstore, map[string]string{"7071": checkstest.Serve(t, c.serve)}, nil)
@@ -174,12 +174,12 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 		said              talk
 		want              string
 	}{
-		"SMTP, too busy":    {"25", "mtaServers", talk{{"", "421 4.3.2 too many connections\r\n"}}, "unknown could not be seen: 421 \"4.3.2 too many connections\""},
-		"SMTP, not now":     {"25", "mtaServers", talk{talks["25"][0], talks["25"][1], {"STARTTLS\r\n", "454 not now\r\n"}}, "unknown could not be seen: 454 \"not now\""},
+		"SMTP, too busy":    {"25", "mtaServers", talk{{"", "421 4.3.2 too many connections\r\n"}}, "unknown could not check: 421 \"4.3.2 too many connections\""},
+		"SMTP, not now":     {"25", "mtaServers", talk{talks["25"][0], talks["25"][1], {"STARTTLS\r\n", "454 not now\r\n"}}, "unknown could not check: 454 \"not now\""},
 		"IMAP refuses":      {"143", "proxyServers", talk{talks["143"][0], {"a STARTTLS\r\n", "a BAD no\r\n"}}, "skip node1.example.com:143 offers no TLS"},
-		"another greeting":  {"110", "proxyServers", talk{{"", "SSH-2.0\r\n"}}, "unknown could not be seen: the greeting does not begin with +OK"},
+		"another greeting":  {"110", "proxyServers", talk{{"", "SSH-2.0\r\n"}}, "unknown could not check: the greeting does not begin with +OK"},
 		"LDAP refuses":      {"389", "masterDirectoryServers", talk{{talks["389"][0][0], "\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x01\x04\x00\x04\x00"}}, "skip node1.example.com:389 offers no TLS"},
-		"LDAP, and is none": {"389", "masterDirectoryServers", talk{{talks["389"][0][0], "HTTP/1.1 400\r\n"}}, "unknown could not be seen: the response to StartTLS is not one of LDAP"},
+		"LDAP, and is none": {"389", "masterDirectoryServers", talk{{talks["389"][0][0], "HTTP/1.1 400\r\n"}}, "unknown could not check: the response to StartTLS is not one of LDAP"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			found := installed(t, platform.Component(tt.component), map[string]string{tt.number: serveTLS(t, tt.said, signer{})}, nil)

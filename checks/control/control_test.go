@@ -151,7 +151,7 @@ func TestVisits(t *testing.T) {
 	findings := checkstest.Findings(t, Module, s, controlNode().host())
 	require.Contains(t, told(findings), "pass control.nodes mbox1.example.com")
 	require.Contains(t, told(findings), "unknown control.nodes mbox2.example.com")
-	require.Contains(t, checkstest.Render(findings), "could not be seen: ssh: Connection refused")
+	require.Contains(t, checkstest.Render(findings), "could not check: ssh: Connection refused")
 }
 
 // What Ansible has just found out is not tried again, nor a node that it did not go to.

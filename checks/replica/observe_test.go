@@ -234,7 +234,7 @@ func TestObserveActivate(t *testing.T) {
 	file := carbonio.Says("activateReplica/activateReplica.yml")
 	files := fstest.MapFS{
 		"usr/local/sbin/activateReplica.pl":  {Mode: 0o700},
-		"usr/local/sbin/activateReplica.yml": {Data: []byte("pg_password: '****'\ndst_hostname: replicaServer\n"), Mode: 0o644},
+		"usr/local/sbin/activateReplica.yml": {Data: []byte(carbonio.Says("activateReplica/activateReplica.yml", "x-7-secret", "****", "mbox2.example.com", "replicaServer")), Mode: 0o644},
 		"opt/zextras/one.yml":                {Data: []byte(file), Mode: 0o640},
 	}
 	target, err := scriptTargets(checks.Scope{}, checks.Host{Files: files})

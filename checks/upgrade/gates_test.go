@@ -41,7 +41,7 @@ func TestLicence(t *testing.T) {
 func TestStores(t *testing.T) {
 	for want, changes := range map[string][]string{
 		`^warn.*\n.*\(MinIO\) must be migrated`: {"S3", "MinIO"},
-		`^warn.*\n.*\(CUSTOM_S3\)`:              {"S3", "CUSTOM_S3"},
+		`^warn.*\n.*\(Custom_S3\)`:              {"S3", "Custom_S3"},
 		`^pass`:                                 nil,
 		`^unknown`:                              {"storeType", "kind"},
 		`^unknown.*\n.*unknown form`:            {`"values"`, `"others"`},

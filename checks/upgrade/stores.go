@@ -21,7 +21,7 @@ func observeStores(ctx context.Context, host checks.Host, _ checks.Target[checks
 	var answer struct {
 		Values []struct{ BucketName, StoreType string }
 	}
-	if err := carbonio.Ask(ctx, host, &answer, "core", "listBuckets", "all"); err != nil {
+	if err := carbonio.Buckets(ctx, host, &answer); err != nil {
 		return nil, err
 	}
 	out := []connector{}
@@ -29,12 +29,12 @@ func observeStores(ctx context.Context, host checks.Host, _ checks.Target[checks
 		out = append(out, connector{checks.Shortened(v.BucketName), checks.Shortened(v.StoreType)})
 	}
 	if answer.Values == nil || slices.ContainsFunc(out, func(c connector) bool { return c.Type == "" }) {
-		return nil, errors.New("the answer of carbonio core listBuckets has an unknown form")
+		return nil, errors.New("Carbonio's list of buckets has an unknown form, or names no types")
 	}
 	return out, nil
 }
 
-// is takes CUSTOM_S3 for CustomS3: only the spelling of the command's argument is documented.
+// is takes the admin panel's Custom_S3 for the command line's CustomS3.
 func (c connector) is(storeType string) bool {
 	return strings.EqualFold(strings.ReplaceAll(c.Type, "_", ""), storeType)
 }
