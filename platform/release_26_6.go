@@ -1,6 +1,6 @@
 package platform
 
-// R26_6 moves the message broker to the mesh servers. Its installer checks the values of the
+// R26_6 moves the message broker to the mesh servers. Its playbooks check the values of the
 // inventory, with a filter of the collection ansible.utils.
 var R26_6 = register(Changes{
 	Release: Release{26, 6, 0},

@@ -153,7 +153,7 @@ func WithoutInventory(self string, installed []Component, hosts []HostsLine) Top
 		}
 	case alone:
 		me.Components = singleServer()
-		t.Assumed = "no inventory: judged as a single server, with every component on this node"
+		t.Assumed = "no inventory given: checking this as a single-server installation"
 	default:
 		t.Assumed = "no inventory: the components of the nodes are unknown; give an inventory with -i"
 	}

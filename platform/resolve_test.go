@@ -90,7 +90,7 @@ func TestResolve(t *testing.T) {
 func TestWithoutInventory(t *testing.T) {
 	lone := ParseHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n0.0.0.0 ads.example.com\n8.8.8.8 dns.google.com\n10.0.0.9 a.dmz.example.com\n")
 	alone := WithoutInventory("core.example.com", nil, lone)
-	require.Equal(t, "no inventory: judged as a single server, with every component on this node", alone.Assumed)
+	require.Equal(t, "no inventory given: checking this as a single-server installation", alone.Assumed)
 	require.Len(t, alone.Nodes, 1)
 	require.Len(t, alone.Nodes[0].Components, len(Components)-4)
 	require.False(t, alone.Nodes[0].Has(Kafka, ZooKeeper, Replica, DBConnector))
