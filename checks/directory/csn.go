@@ -217,9 +217,9 @@ func (v view) awaited(m *member, lost []gap) bool {
 // what it has.
 func (v view) judgeLag(m *member, lost []gap, have vector) checks.Finding {
 	waited := m.Last.At.Sub(m.First.At)
-	f := csn.Fail(v, m.Name, "%s lacks changes that others have, still after %s", m.Name, waited.Round(100*time.Millisecond))
+	f := csn.Fail(v, m.Name, "%s lacks changes that others have, even after %s", m.Name, waited.Round(100*time.Millisecond))
 	if other := v.divergedFrom(have, lost); other != nil {
-		f = csn.Fail(v, m.Name, "%s and %s have diverged: each lacks changes of the other, still after %s", m.Name, other.Name, waited.Round(100*time.Millisecond))
+		f = csn.Fail(v, m.Name, "%s and %s have diverged: each lacks changes of the other, even after %s", m.Name, other.Name, waited.Round(100*time.Millisecond))
 	}
 	switch behind := v.behind(have); {
 	case waited < settleTime/2: // a moment behind is normal

@@ -576,7 +576,7 @@ func TestCanaryNotEverybodyAsked(t *testing.T) {
 	l, shared := newLab(t), &shelf{entries: map[string]bool{}}
 	l.serve(t, 0, l.well(t, 0, shared))
 	findings := l.write(t, plenty)
-	require.Contains(t, find(findings, canary)[0], "unknown "+one+": whether what was written on "+one+" arrived on "+two+" is unknown: the server refuses connections")
+	require.Contains(t, find(findings, canary)[0], "unknown "+one+": could not check whether the change made on "+one+" arrived on "+two+": the server refuses connections")
 	require.Contains(t, find(findings, canary)[1], "unknown "+two+": nothing was written")
 }
 
@@ -715,17 +715,17 @@ func TestJudgeCSN(t *testing.T) {
 	}{
 		"joined without an ID": {
 			[]*member{member3("a", csn1, csn2), member3("b", csn2, csn1), member3("c", csn1)},
-			[]string{"pass a", "pass b", "fail c: c lacks changes that others have, still after 3s; to a: has nothing of server ID 2\nto b: has nothing of server ID 2"},
+			[]string{"pass a", "pass b", "fail c: c lacks changes that others have, even after 3s; to a: has nothing of server ID 2\nto b: has nothing of server ID 2"},
 		},
 		"older": {
 			[]*member{member3("a", csn1, csn2), member3("b", csn2, csn1), member3("c", old, csn1)},
-			[]string{"pass a", "pass b", "fail c: c lacks changes that others have, still after 3s; to a: -7.205s for server ID 2\nto b: -7.205s for server ID 2"},
+			[]string{"pass a", "pass b", "fail c: c lacks changes that others have, even after 3s; to a: -7.205s for server ID 2\nto b: -7.205s for server ID 2"},
 		},
 		"parted": {
 			[]*member{member3("a", csn1, old), member3("b", csn2, "20261122004840.000000Z#000000#001#000000")},
 			[]string{
-				"fail a: a and b have diverged: each lacks changes of the other, still after 3s; to b: +17.149s for server ID 1, -7.205s for server ID 2",
-				"fail b: b and a have diverged: each lacks changes of the other, still after 3s; to a: -17.149s for server ID 1, +7.205s for server ID 2",
+				"fail a: a and b have diverged: each lacks changes of the other, even after 3s; to b: +17.149s for server ID 1, -7.205s for server ID 2",
+				"fail b: b and a have diverged: each lacks changes of the other, even after 3s; to a: -17.149s for server ID 1, +7.205s for server ID 2",
 			},
 		},
 		"an ID that nobody wrote under": {[]*member{member3("a", csn1), member3("b", csn1)}, []string{"pass a", "pass b"}},

@@ -269,13 +269,13 @@ func (v view) judgeEntries() checks.Finding {
 	f := entries.Pass(v, all, "all %d servers hold the same number of entries", len(v.Members))
 	switch {
 	case len(glued) > 0:
-		f = entries.Fail(v, all, "%s lacks entries of which it holds others below: only placeholders stand there", names(glued)).
+		f = entries.Fail(v, all, "%s lacks parent entries: it has only placeholders for them", names(glued)).
 			Wanted("the entries themselves").With("placeholders", "%s", strings.Join(glued[0].Glue, "\n")).Fix(v.complete(glued), cluster.Nodes(v.Members)...)
 	case slices.ContainsFunc(fewer, func(m *member) bool { return richest.holds()-m.holds() > int64(min(1, len(unsure))) }):
 		f = entries.Fail(v, all, "the servers agree on their last changes but hold different numbers of entries").Wanted("the same number of entries").
 			Fix(v.complete(fewer), cluster.Nodes(v.Members)...)
 	case len(unsure) > 0:
-		f = entries.Unknown(v, all, "the number of entries on %s may include one that holds only the last changes: whether all hold the same is unknown", names(unsure))
+		f = entries.Unknown(v, all, "the number of entries on %s may include one that holds only the last changes: the numbers cannot be compared", names(unsure))
 	case len(count.Unseen) > 0:
 		m := count.Unseen[0]
 		f = entries.Unknown(v, all, "the entries of %s could not be counted: %s", m.Name, m.reason(m.NoLogin, m.Last.NoMonitor, m.Last.NoCSN))
@@ -360,7 +360,7 @@ func (v view) judgeSpare(readers, writers cluster.Count[*member]) checks.Finding
 	case masters == 1:
 		return tolerance.Pass(v, all, "%d of %d servers can be lost; without the only master the directory can only be read", spare, len(v.Members))
 	case blind:
-		return tolerance.Pass(v, all, "%d of %d servers can be lost; whether each master accepts changes is only seen with a login", spare, len(v.Members))
+		return tolerance.Pass(v, all, "%d of %d servers can be lost; a login is needed to check that each master accepts changes", spare, len(v.Members))
 	default:
 		return tolerance.Pass(v, all, "%d of %d servers can be lost; changes need one of %d masters", spare, len(v.Members), len(writers.Yes))
 	}

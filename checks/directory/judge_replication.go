@@ -171,7 +171,7 @@ func (v view) judgeMonitor(m *member) checks.Finding {
 	} else if len(busy) > 0 {
 		f = monitor.Warn(v, m.Name, "%s is still fetching data from %s", m.Name, strings.Join(busy, ", ")).Wanted("connected, Persist")
 	} else if len(back) > 0 {
-		f = monitor.Warn(v, m.Name, "%s has not tried to connect to %s since that was restarted", m.Name, strings.Join(back, ", ")).
+		f = monitor.Warn(v, m.Name, "%s has not tried to connect to %s since that server was restarted", m.Name, strings.Join(back, ", ")).
 			Wanted("connected, Persist").Fix(afterRetry)
 	}
 	return f.Saw("%s", seen)
@@ -183,7 +183,7 @@ const (
 	retryTime = 70 * time.Second
 )
 
-var afterRetry = checks.Advise("# look again in a minute: the server connects by itself")
+var afterRetry = checks.Advise("# check again in a minute: the server connects by itself")
 
 // waits says that a link is down only because its provider was restarted, and is tried again soon.
 // That the next try is ahead does not tell: so it always is with a wrong password.
@@ -285,7 +285,7 @@ func (w write) judge(s checks.Sight[ask, []write]) checks.Finding {
 		f = cluster.Because(cluster.Because(f, agreements, count.No), monitor, count.No).Fix(cluster.On(count.No, syncreplLog).Repeatable())
 	case len(count.Unseen) > 0:
 		a := count.Unseen[0]
-		f = canary.Unknown(s, w.Node, "whether what was written on %s arrived on %s is unknown: %s", w.Node, a.Name, a.Unasked)
+		f = canary.Unknown(s, w.Node, "could not check whether the change made on %s arrived on %s: %s", w.Node, a.Name, a.Unasked)
 		f = cluster.Because(f, reachable, count.Unseen)
 	default:
 		f = canary.Pass(s, w.Node, "what is written on %s arrives everywhere within %s", w.Node, slowest.Round(100*time.Microsecond))

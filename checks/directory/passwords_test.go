@@ -27,7 +27,7 @@ func TestPasswords(t *testing.T) {
 		"without an inventory":          {platform.Mailstore, two, true, checks.Pass, "zimbra_ldap_password"},
 		"that of Postfix is old":        {platform.MTA, two, false, checks.Fail, "refuses ldap_postfix_password of"},
 		"that of nginx is old":          {platform.Proxy, two, false, checks.Warn, "refuses ldap_nginx_password of"},
-		"another server answers":        {platform.Mailstore, "other.example.com", false, checks.Unknown, "could not be seen"},
+		"another server answers":        {platform.Mailstore, "other.example.com", false, checks.Unknown, "could not check"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)

@@ -35,7 +35,7 @@ func TestEntries(t *testing.T) {
 		"nobody knows":         {[]*member{counted("a", 9, nil), counted("b", 8, nil)}, "unknown the number of entries on a, b"},
 		"equal, perhaps":       {[]*member{counted("a", 9, &yes), counted("b", 9, nil)}, "unknown the number of entries on b"},
 		"two are lost":         {[]*member{counted("a", 10, nil), counted("b", 8, nil)}, "fail the servers agree"},
-		"a placeholder":        {[]*member{counted("a", 9, &yes), counted("b", 9, &yes, "ou=people,dc=example,dc=com")}, "fail b lacks entries"},
+		"a placeholder":        {[]*member{counted("a", 9, &yes), counted("b", 9, &yes, "ou=people,dc=example,dc=com")}, "fail b lacks parent entries"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := seeing(t, c.members...)
@@ -95,8 +95,8 @@ func TestBehindInMotion(t *testing.T) {
 		"by little":              {ahead(103), moving("b", []string{at(90, "001"), at(50, "002")}, []string{at(98, "001"), at(50, "002")}), "pass b is receiving changes, 5s behind"},
 		"by much":                {ahead(103), moving("b", []string{at(30, "001"), at(50, "002")}, []string{at(40, "001"), at(50, "002")}), "warn b is receiving changes, but is 1m3s behind"},
 		"by far too much":        {ahead(3600), moving("b", []string{at(30, "001"), at(50, "002")}, []string{at(40, "001"), at(50, "002")}), "fail b is receiving changes, but is 59m20s behind"},
-		"standing still":         {ahead(103), moving("b", []string{at(98, "001"), at(50, "002")}, []string{at(98, "001"), at(50, "002")}), "fail b lacks changes that others have, still after 3s"},
-		"with others' changes":   {ahead(103), moving("b", []string{at(90, "001"), at(40, "002")}, []string{at(98, "001"), at(40, "002")}), "fail b lacks changes that others have, still after 3s"},
+		"standing still":         {ahead(103), moving("b", []string{at(98, "001"), at(50, "002")}, []string{at(98, "001"), at(50, "002")}), "fail b lacks changes that others have, even after 3s"},
+		"with others' changes":   {ahead(103), moving("b", []string{at(90, "001"), at(40, "002")}, []string{at(98, "001"), at(40, "002")}), "fail b lacks changes that others have, even after 3s"},
 		"what it lacked arrived": {ahead(103), moving("b", []string{at(90, "001"), at(50, "002")}, []string{at(100, "001"), at(50, "002")}), "pass b has every change"},
 	} {
 		t.Run(name, func(t *testing.T) {

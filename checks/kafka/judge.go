@@ -303,7 +303,7 @@ func (v view) judgeBroker(m member) checks.Finding {
 // judgeApart judges a broker of another cluster: who is wrong is said by the majority.
 func (v view) judgeApart(m member) checks.Finding {
 	name, home := m.Node(), v.responding[0].Cluster
-	f := brokers.Fail(m, name, "%s responds as a broker of another cluster than %s", name, strings.Join(cluster.Nodes(v.responding), ", ")).
+	f := brokers.Fail(m, name, "%s responds as a broker of a different cluster from %s", name, strings.Join(cluster.Nodes(v.responding), ", ")).
 		Saw("cluster %s", m.Cluster).Wanted("cluster %s", home)
 	switch {
 	case len(v.responding) <= len(v.apart) || !checks.Plain(home):
@@ -390,7 +390,7 @@ func (v view) judgeController() checks.Finding {
 		return controller.Fail(v, all, "there is no controller").Saw("%s", strings.Join(lines, "; ")).Wanted("one controller").
 			Fix(cluster.On(v.responding, journal).Repeatable()).Stops()
 	case len(silent) > 0:
-		f := controller.Unknown(v, all, "%s report %s as the controller; what %s reports is unknown",
+		f := controller.Unknown(v, all, "%s report %s as the controller; %s could not be asked",
 			v.of(len(lines)), names[0], strings.Join(cluster.Nodes(silent), ", "))
 		return cluster.Because(f, brokers, silent)
 	}
@@ -487,7 +487,7 @@ func (v view) judgeZooKeeper() checks.Finding {
 	modes, _ := reported(v.responding, member.mode)
 	switch {
 	case len(modes) == 0:
-		return quorum.Unknown(v, all, "whether the brokers run with KRaft is unknown: %s", v.responding[0].ConfigUnseen)
+		return quorum.Unknown(v, all, "could not check whether the brokers run with KRaft: %s", v.responding[0].ConfigUnseen)
 	case v.scope.Release.Before(platform.R25_9):
 		return quorum.Skip(v, all, "the brokers leave elections to ZooKeeper, as before 25.9")
 	}

@@ -41,7 +41,7 @@ func (v view) judgeAdvertised(m member) checks.Finding {
 	case self.Port != port:
 		return wrong(advertised.Fail(m, name, "%s sends clients to port %s, which firewalls do not open", name, listens))
 	case m.Unresolved != nil && m.Unresolved.Code != checks.Failed:
-		return advertised.Unknown(m, name, "whether %s resolves here could not be seen: %s", self.Host, m.Unresolved)
+		return advertised.Unknown(m, name, "could not check whether %s resolves here: %s", self.Host, m.Unresolved)
 	case m.Unresolved != nil:
 		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which does not resolve here: %s", name, self.Host, m.Unresolved)).
 			Needing(checks.NameOf(name), checks.LineOf(name))

@@ -301,7 +301,7 @@ func (v view) judgeTransactions() checks.Finding {
 	case len(log) == 0:
 		return transactions.Pass(v, all, "there have been no transactions yet")
 	case log[0].minISR == 0:
-		return transactions.Unknown(v, all, "how many in-sync copies the transaction log requires is unknown")
+		return transactions.Unknown(v, all, "could not check how many in-sync copies the transaction log requires")
 	}
 	want := log[0].minISR
 	if broken := cluster.Those(log, func(p placement) bool { return p.state() >= unwritable }); len(broken) > 0 {
@@ -432,9 +432,9 @@ func (v view) judgeTolerance(services []checks.Cluster) checks.Finding {
 	case survives == cluster.No:
 		return tolerance.Skip(v, all, "there is only one broker: none can be lost")
 	case v.minISRUnseen():
-		return tolerance.Unknown(v, all, "how many in-sync copies each topic requires is unknown")
+		return tolerance.Unknown(v, all, "could not check how many in-sync copies each topic requires")
 	case v.mode == withKRaft && v.latest == nil:
-		return tolerance.Unknown(v, all, "the quorum could not be seen").Needing(quorum.On(all))
+		return tolerance.Unknown(v, all, "could not check the quorum").Needing(quorum.On(all))
 	}
 	return v.hidden(tolerance)
 }
@@ -448,7 +448,7 @@ func spared(c checks.Cluster) checks.Text {
 	case survives == cluster.No:
 		return checks.Say("will stop, at least in part, if one more broker is lost")
 	case survives == cluster.Unseen:
-		return checks.Say("may stop if one more broker is lost: not all of it was seen")
+		return checks.Say("may stop if one more broker is lost: not all of it could be checked")
 	case least == 1:
 		return checks.Say("can lose any one more broker")
 	}

@@ -57,12 +57,11 @@ var brokers = &checks.Check{
 }
 
 var advertised = &checks.Check{
-	ID:     "kafka.advertised",
-	Title:  "Every Kafka broker advertises the full name of its own node",
-	Why:    "A client connects to any broker, and is then sent to the advertised names. A name that resolves to another host, or not at all, fails although every port is open.",
-	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\ngetent ahosts svc1.example.com   # on every mailstore",
-	Remedy: checks.Advise("# on that node, in " + properties + ", with its full name (and keep the CONTROLLER part, if there is one):").
-		Then(checks.Run("#   advertised.listeners=PLAINTEXT://svc1.example.com:9092\nsystemctl restart carbonio-kafka.service")),
+	ID:      "kafka.advertised",
+	Title:   "Every Kafka broker advertises the full name of its own node",
+	Why:     "A client connects to any broker, and is then sent to the advertised names. A name that resolves to another host, or not at all, fails although every port is open.",
+	Manual:  "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\ngetent ahosts svc1.example.com   # on every mailstore",
+	Remedy:  checks.Advise("# on that node, put its full name into the PLAINTEXT part of advertised.listeners in " + properties + ", then restart carbonio-kafka"),
 	Sources: []platform.Source{platform.Cluster.On("server.properties"), platform.ActiveReplica},
 	Phases:  installed, Components: clients, Looks: looks, Needs: []*checks.Check{brokers},
 }
@@ -83,7 +82,7 @@ var quorum = &checks.Check{
 	Title:   "The KRaft quorum has a leader, and every voter keeps up with it",
 	Why:     "A majority of the controllers decides on Kafka's metadata. A voter that does not keep up cannot replace one that fails; without a majority no metadata can be changed.",
 	Manual:  "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --replication",
-	Remedy:  checks.Run("nc -zv svc1.example.com 9093; journalctl -u carbonio-kafka.service -n 50   # on every broker"),
+	Remedy:  checks.Run("journalctl -u carbonio-kafka.service -n 50   # on every broker; each must reach port 9093 of the others"),
 	Sources: []platform.Source{platform.Cluster.On("server.properties"), platform.Policy.On("the time since the last fetch")},
 	Phases:  installed, Components: clients, Looks: looks,
 }
@@ -104,7 +103,7 @@ var replication = &checks.Check{
 	Title:   "Every topic has at least two copies",
 	Why:     "Carbonio keeps two copies of each topic on three brokers. A topic with one copy stops when its broker stops, and is lost with its disk.",
 	Manual:  "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe | grep 'ReplicationFactor: 1'",
-	Remedy:  checks.Run("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:9092 --reassignment-json-file reassign.json --execute   # with two replicas for each partition\ngrep default.replication.factor " + properties + "   # must be 2"),
+	Remedy:  checks.Advise("# give each partition two replicas with /opt/kafka/bin/kafka-reassign-partitions.sh, and set default.replication.factor=2 in " + properties),
 	Sources: []platform.Source{platform.Cluster.On("server.properties: default.replication.factor=2")},
 	Phases:  installed, Components: clients, Looks: looks,
 }

@@ -170,10 +170,10 @@ func judgeHeader(name string, all []entrance) checks.Finding {
 	}
 	switch {
 	case len(told) > 0:
-		return proxyProtocol.Fail(checks.Together(told...), name, "the load balancer sends the PROXY protocol to the nodes behind %s, which take it for the user's words: port %s", name, strings.Join(where, ", ")).
-			Saw("%s   (before anything was asked)", words).Wanted("no header before the user's words")
+		return proxyProtocol.Fail(checks.Together(told...), name, "the load balancer sends the PROXY protocol to the nodes behind %s, which do not expect it: port %s", name, strings.Join(where, ", ")).
+			Saw("%s   (before anything was asked)", words).Wanted("no PROXY header")
 	case len(open) > 0:
-		return proxyProtocol.Pass(checks.Together(open...), name, "%d services of %s respond to the user's words alone", len(open), name)
+		return proxyProtocol.Pass(checks.Together(open...), name, "%d services of %s show no sign of an unexpected PROXY header", len(open), name)
 	case len(unseen) > 0:
 		return proxyProtocol.Unseen(checks.Together(unseen...), name).Needing(checks.PublicNameOf(name))
 	}

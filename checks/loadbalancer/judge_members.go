@@ -52,7 +52,7 @@ func judgeSpread(at string, all []checks.Sight[members, spread]) checks.Finding 
 	case sum.Alike, len(unknown) > 0:
 		return backends.Skip(seen, at, "the nodes behind %s cannot be told apart: they do not keep TLS sessions of their own", name)
 	case len(met) == 0:
-		return backends.Skip(seen, at, "the nodes behind %s cannot be told apart: the load balancer ends TLS itself, or leads to other servers", name)
+		return backends.Skip(seen, at, "the nodes behind %s cannot be told apart: the load balancer terminates TLS, or forwards to other servers", name)
 	case len(missing) > 0:
 		return backends.Warn(seen, at, "none of %d connections through %s reaches %s: the load balancer does not use it, or keeps each client on one member", sum.Tried, at, strings.Join(missing, " or ")).
 			Saw("%s", strings.Join(met, ", ")).Wanted("%s", strings.Join(append(met, missing...), ", "))
@@ -64,7 +64,7 @@ func judgeSpread(at string, all []checks.Sight[members, spread]) checks.Finding 
 		}
 		return f
 	}
-	return backends.Pass(seen, at, "the load balancer leads to all %d nodes behind %s", len(sum.Members), at)
+	return backends.Pass(seen, at, "the load balancer forwards to all %d nodes behind %s", len(sum.Members), at)
 }
 
 // misfit is what is wrong with the certificates of some members, where others present a
@@ -120,12 +120,12 @@ func judgeSilence(s checks.Sight[members, silence]) checks.Finding {
 	case v.Through.State != peer.Open:
 		return timeouts.Skip(s, at, "%s %s", at, v.Through).Needing(ports.On(at))
 	case !v.Through.Cut:
-		return timeouts.Pass(s, at, "%s leaves an unused connection open for more than %s", at, v.Through.For)
+		return timeouts.Pass(s, at, "%s leaves an idle connection open for more than %s", at, v.Through.For)
 	case v.Direct.State != peer.Open:
-		return timeouts.Unknown(s, at, "%s ends an unused connection after %s; whether the load balancer does, or the server, is unknown", at, v.Through.For)
+		return timeouts.Unknown(s, at, "%s closes an idle connection after %s; could not tell whether the load balancer or the server does it", at, v.Through.For)
 	case !v.Direct.Cut, v.Direct.For > v.Through.For+atOnce:
-		return timeouts.Warn(s, at, "the load balancer cuts unused connections to %s after %s, which %s itself leaves open", at, v.Through.For, v.Member).
+		return timeouts.Warn(s, at, "the load balancer closes idle connections to %s after %s, which %s itself leaves open", at, v.Through.For, v.Member).
 			Saw("%s", v.Through.For).Wanted("30m0s")
 	}
-	return timeouts.Skip(s, at, "%s itself ends unused connections after %s: until then the load balancer leaves them open", v.Member, v.Direct.For)
+	return timeouts.Skip(s, at, "%s itself closes idle connections after %s: until then the load balancer leaves them open", v.Member, v.Direct.For)
 }

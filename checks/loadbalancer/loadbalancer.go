@@ -60,7 +60,7 @@ var ports = &checks.Check{
 
 var proxyProtocol = &checks.Check{
 	ID:      "loadbalancer.proxyprotocol",
-	Title:   "The load balancer sends nothing of its own before the user's words",
+	Title:   "The load balancer sends no PROXY header that the nodes do not expect",
 	Why:     "Neither Carbonio's nginx nor its Postfix is configured for the PROXY protocol. They take its header for the first words of the user: TLS fails, and the first command is an error.",
 	Manual:  "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
 	Remedy:  checks.Advise(`# on the load balancer, HAProxy: remove send-proxy and send-proxy-v2 from the server lines; others call it "PROXY protocol"`),

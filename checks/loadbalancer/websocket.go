@@ -104,7 +104,7 @@ func judgeUpgrade(scope checks.Scope, s entrance) checks.Finding {
 		return webSocket.Fail(s, at, "no WebSocket to Chats opens through %s, though it does on %s without the load balancer", at, alive[0]).
 			Saw("it %s", a.says()).Wanted("HTTP 101, and a reply to a ping").Needing(backends.On(at))
 	default:
-		f = webSocket.Unknown(s, at, "whether %s lets WebSocket through is unknown: no proxy was seen to open one", at)
+		f = webSocket.Unknown(s, at, "could not check whether %s lets WebSocket through: none could be opened on a proxy either", at)
 	}
 	if nodes := scope.Topology.With(platform.Chats); len(nodes) > 0 { // the dispatcher is on the first
 		first := nodes[0].Name

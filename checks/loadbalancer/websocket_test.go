@@ -22,7 +22,7 @@ func TestWhoStopsAWebSocket(t *testing.T) {
 		"fail.*though it does on proxy2":      {{State: peer.Mute}, {State: peer.Refused}, open},
 		"fail.*nor on proxy2 without":         {http("502"), open, http("502")},
 		"fail.*nor on proxy1, proxy2 without": {http("502"), http("502"), http("502")},
-		"unknown.*no proxy was seen":          {http("404"), http("404"), http("404")},
+		"unknown.*on a proxy either":          {http("404"), http("404"), http("404")},
 		"unknown.*was not reached":            {{State: peer.Silent}, open, open},
 	} {
 		data, err := json.Marshal(answer{Contact: c[0], Direct: map[string]peer.Contact{"proxy1": c[1], "proxy2": c[2]}})

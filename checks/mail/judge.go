@@ -61,7 +61,7 @@ func judgeQueue(scope checks.Scope, s checks.Sight[checks.Nothing, queue]) check
 		fixes = append(fixes, "grep 'postfix/qmgr' /var/log/carbonio.log | tail")
 	}
 	if wait, late := q.Waiting[maildrop].late(scope, s.At); late {
-		problems = append(problems, checks.Say("messages of this node's own programs have waited in maildrop for %s: Postfix does not take them in", wait))
+		problems = append(problems, checks.Say("messages of this node's own programs have waited in maildrop for %s: Postfix does not pick them up", wait))
 		fixes = append(fixes, "grep -E 'postfix/(pickup|cleanup)' /var/log/carbonio.log | tail")
 	}
 	if held > heldWarn.In(scope) {
@@ -80,7 +80,7 @@ func judgeQueue(scope checks.Scope, s checks.Sight[checks.Nothing, queue]) check
 		}
 		return f.Needing(q.causes(scope, at)...)
 	case q.Unread != checks.Unseen{}:
-		return queues.Unknown(s, at, "whether messages are corrupt could not be seen: %s", q.Unread)
+		return queues.Unknown(s, at, "could not check for corrupt messages: %s", q.Unread)
 	}
 	return queues.Pass(s, at, "%d messages are deferred, and none is stuck", most)
 }
@@ -97,7 +97,11 @@ func asZextras(command string) string { return "su - zextras -c '" + command + "
 func (q queue) deferred() checks.Text {
 	text := checks.Say("%d messages are deferred", q.Waiting[deferred].Messages)
 	if len(q.Reasons) > 0 {
-		text = checks.Say("%s, %d of them because: %s", text, q.Reasons[0].Messages, q.Reasons[0].Words)
+		share := checks.Amount(strconv.Itoa(q.Reasons[0].Messages))
+		if q.Reasons[0].Messages == q.Waiting[deferred].Messages {
+			share = "all"
+		}
+		text = checks.Say("%s, %s with the reason: %s", text, share, q.Reasons[0].Words)
 	}
 	return text
 }
@@ -131,11 +135,11 @@ func judgeScanner(scope checks.Scope, s checks.Sight[checks.Nothing, clamd]) che
 	case c.Disabled:
 		return antivirus.Skip(s, at, "the virus scanner is not enabled on this node")
 	case c.Unasked != checks.Unseen{}:
-		return antivirus.Unknown(s, at, "nothing listens on port %s, and whether the virus scanner is enabled on this node is not known: %s", strconv.Itoa(clamdPort), c.Unasked)
+		return antivirus.Unknown(s, at, "nothing listens on port %s, and the virus scanner may or may not be enabled on this node: %s", strconv.Itoa(clamdPort), c.Unasked)
 	case c.State != peer.Open:
 		return antivirus.Fail(s, at, "the virus scanner %s", c.Contact).Wanted("PONG")
 	case s.Unseen() != checks.Unseen{} || c.Version == "":
-		return antivirus.Unknown(s, at, "the virus scanner responds, but does not tell its version")
+		return antivirus.Unknown(s, at, "the virus scanner responds, but does not report its version")
 	case c.Signatures.IsZero():
 		return antivirus.Fail(s, at, "the virus scanner has no daily signatures").Saw("%s", c.Version).Wanted("the date of its signatures after the version").Fix(update)
 	case old > time.Duration(signaturesWarn.In(scope)):
@@ -146,7 +150,7 @@ func judgeScanner(scope checks.Scope, s checks.Sight[checks.Nothing, clamd]) che
 		return worst(s, at, "the signatures of the virus scanner are %d days old", int(old/day)).
 			Saw("%s", checks.Amount(c.Signatures.Format(time.DateOnly))).Wanted("new ones every day").Fix(update)
 	}
-	return antivirus.Pass(s, at, "%s responds, with signatures of %s", c.Version, checks.Amount(c.Signatures.Format(time.DateOnly)))
+	return antivirus.Pass(s, at, "%s responds, with signatures dated %s", c.Version, checks.Amount(c.Signatures.Format(time.DateOnly)))
 }
 
 func judgeFlow(s checks.Sight[account, delivery]) checks.Finding {
@@ -168,9 +172,9 @@ func judgeFlow(s checks.Sight[account, delivery]) checks.Finding {
 	case s.Unseen() != checks.Unseen{}:
 		return flow.Unseen(s, at).With("message", "%s", checks.Amount(d.ID))
 	case d.ID == "":
-		return flow.Fail(s, at, "%s takes no message: it %s", at, d.Contact).Needing(checks.PortOf(at, smtpPort, "tcp"), checks.PingOf(at))
+		return flow.Fail(s, at, "%s accepts no mail: it %s", at, d.Contact).Needing(checks.PortOf(at, smtpPort, "tcp"), checks.PingOf(at))
 	case d.After == 0 && d.Left != checks.Unseen{}:
-		return flow.Unknown(s, at, "whether a message through %s arrived could not be seen: %s", at, d.Left).With("message", "%s", checks.Amount(d.ID))
+		return flow.Unknown(s, at, "could not check whether a message through %s arrived: %s", at, d.Left).With("message", "%s", checks.Amount(d.ID))
 	case d.After == 0:
 		return flow.Fail(s, at, "a message through %s to %s did not arrive within %s", at, to, d.Waited.Round(time.Second)).
 			With("message", "%s", checks.Amount(d.ID)).Wanted("it arrives within seconds").Needing(queues.On(at)).

@@ -29,9 +29,9 @@ func judgeBlocklists(s checks.Sight[checks.Nothing, screening]) checks.Finding {
 		return blocklists.Warn(s, at, "%s gets the same answer for every sender from %s, which stops no spam", at, zones(broken)).
 			Saw("%s", answers(broken)).Wanted("no answer for a sender that is not listed")
 	case len(seen.Lists) == 0:
-		return blocklists.Pass(s, at, "%s asks no blocklist", at)
+		return blocklists.Pass(s, at, "%s uses no blocklist", at)
 	}
-	return blocklists.Pass(s, at, "an innocent sender is not listed by %s", zones(seen.Lists))
+	return blocklists.Pass(s, at, "a clean test address is not listed by %s", zones(seen.Lists))
 }
 
 // refusing are the lists for whose answer Postfix refuses an innocent sender: any of smtpd's,

@@ -43,7 +43,7 @@ func judgeNetworks(s checks.Sight[checks.Nothing, configuration]) checks.Finding
 		return ok && slices.ContainsFunc(anybody, n.Contains)
 	}
 	if slices.ContainsFunc(c.Networks, open) {
-		f := relay.Fail(s, at, "%s relays mail for strangers: they are in its mynetworks", at).Saw("%s", all).Wanted("the platform's own networks only")
+		f := relay.Fail(s, at, "%s is an open relay: its mynetworks includes outside addresses", at).Saw("%s", all).Wanted("the platform's own networks only")
 		own := cluster.Those(c.Networks, func(entry string) bool { return !open(entry) })
 		if slices.ContainsFunc(own, func(entry string) bool { _, ok := network(entry); return !ok }) {
 			return f
@@ -51,7 +51,7 @@ func judgeNetworks(s checks.Sight[checks.Nothing, configuration]) checks.Finding
 		// Networks only, so the brackets of IPv6 are all that a shell could take for more.
 		return f.Fix(checks.RunOn(at, asZextras("carbonio prov ms "+at+` zimbraMtaMyNetworks "`+strings.Join(own, " ")+`"`)), at)
 	}
-	return relay.Skip(s, at, "only a machine that is not in mynetworks can tell whether %s relays for strangers", at).Saw("%s", all)
+	return relay.Skip(s, at, "only a machine that is not in mynetworks can tell whether %s is an open relay", at).Saw("%s", all)
 }
 
 func judgeAttempt(s checks.Sight[checks.Nothing, attempt], of configuration) checks.Finding {
@@ -65,11 +65,11 @@ func judgeAttempt(s checks.Sight[checks.Nothing, attempt], of configuration) che
 	case a.State != peer.Open:
 		return relay.Unknown(s, at, "%s %s", at, a.Contact).Needing(checks.PortOf(at, smtpPort, "tcp"), checks.PingOf(at))
 	case a.Accepted && of.trusts(a.Source) == cluster.No && len(of.Networks) > 0:
-		return relay.Fail(s, at, "%s relays mail for strangers: it accepts a message from %s to another domain", at, a.Source).
+		return relay.Fail(s, at, "%s is an open relay: it accepts a message from %s to another domain", at, a.Source).
 			Saw("mynetworks: %s", strings.Join(of.Networks, " ")).Wanted("Relay access denied").
 			Fix(checks.RunOn(at, asZextras(carbonio.Postconf+" smtpd_relay_restrictions")+"     # must contain reject_unauth_destination").Repeatable())
 	case a.Accepted:
-		return relay.Skip(s, at, "%s relays for this node, as it does for all in its mynetworks: only a machine outside can tell whether it does for strangers", at)
+		return relay.Skip(s, at, "%s relays for this node, as it does for all in its mynetworks: only a machine outside can tell whether it is an open relay", at)
 	case strings.Contains(a.Reply, "Relay access denied"):
 		return relay.Pass(s, at, "%s does not relay for %s, which is not in its mynetworks", at, a.Source)
 	}

@@ -151,10 +151,10 @@ tail /opt/zextras/log/clamd.log`),
 
 var relay = &checks.Check{
 	ID:      "mail.relay",
-	Title:   "No MTA relays mail for strangers",
+	Title:   "No MTA is an open relay",
 	Why:     "An open relay is found within hours. It sends spam in the name of the platform, whose addresses are then blocked everywhere.",
 	Manual:  "# on a machine whose address is not in mynetworks: the answer to RCPT must be \"Relay access denied\"\nnc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
-	Remedy:  checks.Run("su - zextras -c '" + carbonio.Postconf + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs mta1.example.com zimbraMtaMyNetworks'     # only the platform's own networks belong there"),
+	Remedy:  checks.Run("su - zextras -c '" + carbonio.Postconf + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs $(zmhostname) zimbraMtaMyNetworks'     # on the MTA; only the platform's own networks belong there"),
 	Sources: []platform.Source{platform.Postfix.On("SMTPD_ACCESS_README.html"), platform.Bootstrap.On("zimbraMtaMyNetworks")},
 	Phases:  installed, Looks: []checks.AnyLook{settings, attempts},
 }

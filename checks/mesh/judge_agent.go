@@ -22,14 +22,14 @@ func (v view) judgeAgent() (f checks.Finding, blind string) {
 		return agent.Fail(v, v.Vantage, "the mesh agent of this node is not running: nothing listens on %s", address).
 			Saw("connection refused").Wanted("a response").Needing(ldap.On(v.Vantage)), "the mesh agent of this node does not run"
 	case !got:
-		return agent.Unseen(v, v.Vantage), "could not be seen: " + v.Unseen().String()
+		return agent.Unseen(v, v.Vantage), "could not check: " + v.Unseen().String()
 	case turnsAway:
 		return agent.Fail(v, v.Vantage, "the mesh agent of this node turns requests away: a limit is reached").Saw("%s", limit).Wanted("a response").
 			Fix(checks.RunHere(whoAsks).Repeatable()), "the mesh agent of this node turns requests away"
 	case !v.ofAgent():
-		return agent.Unknown(v, v.Vantage, "what responds on %s does not speak like a mesh agent: %s", address, v.Leader.Unseen), "no mesh agent has responded"
+		return agent.Unknown(v, v.Vantage, "what responds on %s does not seem to be a mesh agent: %s", address, v.Leader.Unseen), "no mesh agent has responded"
 	case v.cutOff():
-		return v.judgeCutOff(), "whether the mesh works cannot be seen from this node"
+		return v.judgeCutOff(), "the mesh cannot be checked from this node"
 	case v.Disowned:
 		return v.judgeDisowned(), ""
 	}

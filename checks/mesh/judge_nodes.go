@@ -163,7 +163,7 @@ func (v view) judgeFlapping() []checks.Finding {
 	case v.losses.Vantage == "": // it was not asked for
 		return nil
 	case !seen:
-		return []checks.Finding{members.Unknown(v, mesh, "whether a node is flapping could not be seen: %s", v.losses.Unseen())}
+		return []checks.Finding{members.Unknown(v, mesh, "could not check whether a node is flapping: %s", v.losses.Unseen())}
 	case slices.ContainsFunc(slices.Collect(maps.Values(lost)), func(n int) bool { return n >= flapping }):
 		return nil
 	}

@@ -63,7 +63,7 @@ func (v view) leads() string {
 func (v view) judgeLeader(views []view) checks.Finding {
 	if said, ok := v.leaderless(); ok {
 		if v.all.hasLeader {
-			return leader.Fail(v, mesh, "this node is told of no leader, although others have one").Saw("%s", said).Wanted(`"IP:8300"`).
+			return leader.Fail(v, mesh, "this node sees no leader, although others do").Saw("%s", said).Wanted(`"IP:8300"`).
 				Fix(checks.RunHere(whyLeaderless).Repeatable())
 		}
 		f := leader.Fail(v, mesh, "the mesh has no leader").Saw("%s", said).Wanted(`"IP:8300"`).Fix(cluster.On(v.servers, whyLeaderless).Repeatable()).Stops()
@@ -144,7 +144,7 @@ func (v view) judgePeers(views []view) checks.Finding {
 		return peers.Warn(v, mesh, "the mesh has %s: Carbonio uses 1 or 3 mesh servers", count(n, "peer")).Saw("%s", saw).
 			Fix(v.consul("consul operator raft list-peers; consul members").Repeatable())
 	case len(foreign) > 0 && !v.Members.seen(): // their addresses may be others than those of the inventory
-		return peers.Unknown(v, mesh, "whose addresses %s are is unknown: %s", join(foreign), v.Members.Unseen).Needing(agent.On(v.Vantage)).Saw("%s", saw)
+		return peers.Unknown(v, mesh, "could not check which nodes have the addresses %s: %s", join(foreign), v.Members.Unseen).Needing(agent.On(v.Vantage)).Saw("%s", saw)
 	case len(missing)+len(foreign) > 0:
 		f := peers.Fail(v, mesh, "the peers are not the mesh servers of the inventory: missing: %s; not in the inventory: %s", cmp.Or(join(missing), "none"), cmp.Or(join(foreign), "none"))
 		return cluster.Because(f, members, missing).Saw("%s", saw).Wanted("%s", join(v.servers)).Fix(v.peersRemedy(missing, foreign))
@@ -323,7 +323,7 @@ func (v view) judgeTolerance(c checks.Cluster) checks.Finding {
 	case v.unconfirmed():
 		return tolerance.Unknown(v, mesh, "the leader did not answer: it is unknown how many servers can be lost").Needing(leader.On(mesh))
 	case !v.Members.seen():
-		return tolerance.Unknown(v, mesh, "which servers are alive could not be seen: %s", v.Members.Unseen).Needing(agent.On(v.Vantage))
+		return tolerance.Unknown(v, mesh, "could not check which servers are alive: %s", v.Members.Unseen).Needing(agent.On(v.Vantage))
 	case len(v.all.unhealthy) > 0 && v.Autopilot.Value == nil:
 		return tolerance.Skip(v, mesh, "judged on the mesh servers: only they see who is alive but not healthy")
 	case len(c.Members) == 0:

@@ -132,7 +132,7 @@ func (p neighbour) unseen(c *checks.Check, reasons ...*checks.Unseen) checks.Fin
 	case why != nil:
 		return c.NotSeen(p, p.name, "%s", why)
 	case p.Unseen() == checks.Unseen{}:
-		return c.Unknown(p, p.name, "was not looked at")
+		return c.Unknown(p, p.name, "not checked")
 	}
 	return c.Unseen(p, p.name)
 }
@@ -166,7 +166,7 @@ func (p neighbour) judgePing() checks.Finding {
 		return ping.Warn(p, name, "%s does not respond to every ping", name).
 			Saw("%s", p.from.lost(*e)).Wanted("a response to every ping").Fix(p.measure())
 	case !p.prompt():
-		return ping.Warn(p, name, "the round trip to %s takes long", name).
+		return ping.Warn(p, name, "the round trip to %s is slow", name).
 			Saw("%s", roundTrip(*e)).Wanted("at most %s (policy)", ms(limit)).Fix(p.measure())
 	default:
 		return ping.Pass(p, name, "%s responds in %s", name, ms(e.Min)).Saw("%s", roundTrip(*e))

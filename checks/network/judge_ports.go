@@ -124,11 +124,11 @@ func (p probed) judgeBlocked() checks.Finding {
 	case stop.own():
 		return port.Fail(p.Basis, p.name, "this node's own kernel sends nothing to %s (%s)", p.name, purpose).Saw("%s", p.Words).Fix(stop.mend(p.at))
 	case quiet && (p.Phase == checks.Health || p.listens):
-		return port.Skip(p.Basis, p.name, "whether the UDP port is open is not known without a response (%s)", purpose)
+		return port.Skip(p.Basis, p.name, "no response, so the UDP port may be open or filtered (%s)", purpose)
 	case quiet && !p.alive.any():
 		return port.Unknown(p.Basis, p.name, "no response from %s, nor from anything else on the node", p.name)
 	case quiet && !p.Paced: // its kernel may not have been allowed one more ICMP error
-		return port.Unknown(p.Basis, p.name, "no response from %s; whether a firewall drops the packets is unknown: a node sends \"port unreachable\" only once a second (%s)", p.name, purpose)
+		return port.Unknown(p.Basis, p.name, "no response from %s; could not tell whether a firewall drops the packets: a node sends \"port unreachable\" only once a second (%s)", p.name, purpose)
 	case quiet:
 		return port.Warn(p.Basis, p.name, "no response from %s, not even \"port unreachable\": a firewall drops the packets (%s)", p.name, purpose).
 			Saw("no response").Wanted("port unreachable").Fix(p.openFirewall())

@@ -216,7 +216,7 @@ func (l *listener) missed(r result, from netip.Addr) bool {
 func (p probed) judgeHeard() checks.Finding {
 	switch {
 	case p.To.heard.came(p.socket, p.own.Address):
-		return port.Fail(p.Basis, p.name, "what is sent to %s arrives, and what it answers is lost (%s)", p.name, p.Port.Purpose).
+		return port.Fail(p.Basis, p.name, "packets to %s arrive, but its replies are lost (%s)", p.name, p.Port.Purpose).
 			Saw("no response").Wanted("a response").Fix(checks.RunOn(p.To.Name, "ip route get "+p.own.Address.String()+"; nft list ruleset").Repeatable())
 	case p.State == peer.Refused:
 		return port.Fail(p.Basis, p.name, "a firewall refuses connections to %s, on which the node listens (%s)", p.name, p.Port.Purpose).

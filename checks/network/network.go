@@ -40,7 +40,7 @@ var ping = &checks.Check{
 	Title:   "Every node responds to every other, quickly and without loss",
 	Why:     "Every Carbonio service talks to others over the network. A node that does not respond takes all its services with it; a slow or lossy link makes the mesh, the directory and the databases flap.",
 	Manual:  "ping -c3 mbox2.example.com",
-	Remedy:  checks.Run("ip -br addr; ip route; ping -c3 mbox2.example.com   # on both nodes"),
+	Remedy:  checks.Run(showNetwork + "   # on both nodes"),
 	Sources: []platform.Source{platform.ScenarioHA.On("ping between all pairs"), platform.Policy.On("the round trip")},
 	Looks:   []checks.AnyLook{nodes, neighbours},
 	Metrics: []*checks.Metric{rtt, loss},
@@ -51,7 +51,7 @@ var route = &checks.Check{
 	Title:   "The path to every node is complete",
 	Why:     "When a node does not respond, look at the last router that does.",
 	Manual:  "tracepath -n mbox2.example.com\nmtr -rwnc3 mbox2.example.com",
-	Remedy:  checks.Run("ip route get 10.0.0.12   # here, and on the last router that responded"),
+	Remedy:  checks.Run("ip route   # here, and on the last router that responded"),
 	Sources: []platform.Source{platform.ScenarioHA.On("tracepath and mtr between all pairs")},
 	Needs:   []*checks.Check{ping}, Looks: []checks.AnyLook{nodes},
 }
@@ -61,18 +61,17 @@ var mtu = &checks.Check{
 	Title:   "Full-size packets reach every node",
 	Why:     "When large packets are dropped silently, connections open and then hang with the first mail or the first large LDAP response. A smaller MTU that routers announce only costs speed, but is unexpected inside a platform.",
 	Manual:  "tracepath -n mbox2.example.com\nping -M do -s 1472 -c3 mbox2.example.com",
-	Remedy:  checks.Run(`ip link set dev eth0 mtu 1500   # or the same smaller value on every node, and policy.mtu; let ICMP "fragmentation needed" through every firewall`),
+	Remedy:  checks.Advise(`# give every node the same MTU (and set policy.mtu, if it is below 1500); let ICMP "fragmentation needed" through every firewall`),
 	Sources: []platform.Source{platform.Policy.On("the MTU")},
 	Needs:   []*checks.Check{ping}, Looks: []checks.AnyLook{nodes},
 }
 
 var port = &checks.Check{
-	ID:     checks.PortID,
-	Title:  "Every port that Carbonio uses between nodes is reachable",
-	Why:    "A port that a firewall blocks is noticed much later: as a service without a leader, a replica that lags, mail that stays in a queue. Before the installation a port that refuses connections is fine: the refusal got through.",
-	Manual: "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
-	Remedy: checks.Run("ufw allow proto tcp from 10.0.0.11 to any port 8301\n" +
-		"firewall-cmd --permanent --add-port=8301/tcp && firewall-cmd --reload   # RHEL"),
+	ID:      checks.PortID,
+	Title:   "Every port that Carbonio uses between nodes is reachable",
+	Why:     "A port that a firewall blocks is noticed much later: as a service without a leader, a replica that lags, mail that stays in a queue. Before the installation a port that refuses connections is fine: the refusal got through.",
+	Manual:  "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
+	Remedy:  checks.Advise("# open the port to the other nodes in every firewall in between (ufw allow; RHEL: firewall-cmd --add-port)"),
 	Sources: []platform.Source{platform.Requirements.On("network"), platform.Cluster},
 	Looks:   []checks.AnyLook{nodes, probes, neighbours}, // a node whose ports are all silent may be alive
 }
@@ -83,7 +82,7 @@ var Translation = &checks.Check{
 	Title:   "Connections between nodes arrive from the address of the node that makes them",
 	Why:     "PostgreSQL, the directory and Postfix's mynetworks allow addresses. Where a router puts its own in their place, they refuse the platform's own nodes, or trust everybody behind the router.",
 	Manual:  "# on svc1: tcpdump -ni any tcp port 8301\n# on mbox1: nc -zv svc1.example.com 8301",
-	Remedy:  checks.Advise("# on the router between the two: except the platform's addresses from masquerading").Then(checks.Run("iptables -t nat -S POSTROUTING; nft list ruleset")),
+	Remedy:  checks.Advise("# on the router between the two: exempt the platform's addresses from masquerading").Then(checks.Run("iptables -t nat -S POSTROUTING; nft list ruleset")),
 	Sources: []platform.Source{platform.Requirements.On("network")},
 	Looks:   []checks.AnyLook{listeners},
 }
@@ -103,7 +102,7 @@ var ownAddress = &checks.Check{
 	Title:   "The node's name resolves to a private address on one of its own interfaces",
 	Why:     "The mesh binds to the address that the node's own name resolves to, and refuses a loopback address or one that is on no interface. Internal traffic must stay on private addresses.",
 	Manual:  "ip -br addr\ngetent ahostsv4 \"$(hostname -f)\"",
-	Remedy:  checks.Advise("# in /etc/hosts, with the address of the internal interface (ip -br addr); remove the name from every other line").Then(checks.RunHere("10.0.0.12 mbox2.example.com mbox2")),
+	Remedy:  checks.Advise("# in /etc/hosts, give the node's name the address of its internal interface (ip -br addr), and remove the name from every other line"),
 	Sources: []platform.Source{platform.ServiceDiscover.On("CheckHostnameAddress"), platform.Requirements.On("network")},
 	Looks:   []checks.AnyLook{interfaces},
 }

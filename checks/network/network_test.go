@@ -87,7 +87,7 @@ func TestUnreadable(t *testing.T) {
 	require.Len(t, findings, 3+12+1+1)
 	for _, f := range findings {
 		require.Equal(t, checks.Unknown, f.Status, f.Target)
-		require.Contains(t, f.Message.String(), "could not be seen: unreadable observation", f.Check.ID)
+		require.Contains(t, f.Message.String(), "could not check: unreadable observation", f.Check.ID)
 	}
 }
 

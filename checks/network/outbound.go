@@ -126,7 +126,7 @@ func judgeServices(scope checks.Scope, v checks.Vantage, seen checks.Record) []c
 				}
 			}
 		} else {
-			out = append(out, external.Unknown(checks.From(v.Node), o.String(), "%s was not looked at from this node (%s)", o, o.Why))
+			out = append(out, external.Unknown(checks.From(v.Node), o.String(), "%s was not checked from this node (%s)", o, o.Why))
 		}
 	}
 	return out
@@ -143,7 +143,7 @@ func judgeService(v checks.Vantage, s checks.Origin, seen service, o Outbound) c
 	case seen.State == peer.Open:
 		return external.Pass(s, name, "%s is reachable (%s)", name, o.Why)
 	case seen.Unanswered:
-		return external.Unknown(s, name, "whether %s is reachable is unknown: no name server responds (%s)", name, o.Why).
+		return external.Unknown(s, name, "could not check whether %s is reachable: no name server responds (%s)", name, o.Why).
 			Needing(checks.ResolversOf(s.Vantage))
 	case what == "":
 		return external.Unknown(s, name, strangeState, seen.State)

@@ -32,7 +32,7 @@ func (o own) Dial(ctx context.Context, network, address string) (net.Conn, error
 	switch owner, err := o.owner(conn); {
 	case err != nil:
 		conn.Close()
-		return nil, fmt.Errorf("not asked: who listens on %s could not be seen: %w", address, err)
+		return nil, fmt.Errorf("not asked: could not check what listens on %s: %w", address, err)
 	case owner != "root" && owner != o.user:
 		conn.Close()
 		return nil, fmt.Errorf("not asked: the user %s listens on %s, and not %s", owner, address, o.user)

@@ -18,7 +18,7 @@ func TestOwn(t *testing.T) {
 	defer l.Close()
 	address := l.Addr().String()
 	for owner, says := range map[string]string{
-		"root": "", "service-discover": "", "nobody": "not asked: the user nobody listens on " + address + ", and not service-discover", "": "not asked: who listens on",
+		"root": "", "service-discover": "", "nobody": "not asked: the user nobody listens on " + address + ", and not service-discover", "": "not asked: could not check what listens on",
 	} {
 		host := checks.Host{Network: here{}, Owner: func(net.Conn) (string, error) {
 			if owner == "" {

@@ -55,7 +55,7 @@ func (v view) judgeLeaderless(unseen []member) checks.Finding {
 	case len(unseen) == len(v.Members):
 		return v.Unknown(leader, "no member reports whether it is the leader")
 	case len(unseen) > 0, v.scope.Topology.Inventory == nil: // without which there may be more nodes
-		return v.becauseStoreless(v.Unknown(leader, "no database node was seen to be the leader%s", v.missing()).Saw("%s", v.roles()))
+		return v.becauseStoreless(v.Unknown(leader, "no database node could be confirmed as the leader%s", v.missing()).Saw("%s", v.roles()))
 	}
 	f := leader.Fail(v.proof, subject, "no database node is the leader%s", v.missing())
 	switch {

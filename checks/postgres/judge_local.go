@@ -138,7 +138,7 @@ func (v view) judgeWrites(s checks.Sight[checks.Nothing, balancer], target strin
 	case led:
 		return haproxy.Pass(s, target, "HAProxy forwards to %s, the leader", up[0])
 	}
-	return haproxy.Unknown(s, target, "HAProxy forwards only to %s, which was not seen to be the leader", up[0]).Needing(leader.On(subject))
+	return haproxy.Unknown(s, target, "HAProxy forwards only to %s, which could not be confirmed as the leader", up[0]).Needing(leader.On(subject))
 }
 
 func judgeMasters(s checks.Sight[checks.Nothing, balancer], target string, servers []known) checks.Finding {

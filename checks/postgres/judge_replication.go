@@ -157,7 +157,7 @@ func (v view) judgeReplica(m member) checks.Finding {
 	case m.down() && !led && held && holder.Node() == name:
 		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(unlock(name)).Needing(leader.On(subject))
 	case forked && rival.Node() == name:
-		return replicas.Fail(m, name, "%s is no true copy of %s: it began the same timeline itself", name, l.Node()).Fix(recopy(name), name).Needing(timeline.On(subject))
+		return replicas.Fail(m, name, "%s is not a true copy of %s: it began the same timeline itself", name, l.Node()).Fix(recopy(name), name).Needing(timeline.On(subject))
 	case m.down():
 		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(rejoin(name), name)
 	case !led || l.Status == nil:

@@ -52,7 +52,7 @@ func (v view) judgePending() checks.Finding {
 		}
 	}
 	if led := v.those(func(m member) bool { return m.last().led() && m.last().Restart }); len(led) > 0 && len(fix) > 1 {
-		fix = fix.Then(checks.Advise("# then look again: a setting that was lowered reaches the replicas only after the leader"))
+		fix = fix.Then(checks.Advise("# then check again: a setting that was lowered reaches the replicas only after the leader"))
 	}
 	for _, m := range reporting {
 		if m.Cluster != nil && m.Cluster.Scheduled != nil {

@@ -130,7 +130,7 @@ func (v view) throughLeader(m member) chance {
 	stuck := checks.Say("Patroni on it %s", m.Contact)
 	switch lag := l.entry(m.Target).Lag; {
 	case v.streams(m) != streaming && m.Contact.State == "":
-		return perhaps("it was not seen")
+		return perhaps("it could not be checked")
 	case v.streams(m) != streaming, m.Contact.State == peer.Refused:
 		return no(stuck)
 	case !m.Contact.Reached() && lag >= 0 && int64(lag) <= v.setting("maximum_lag_on_failover"):
@@ -200,7 +200,7 @@ func (v view) judgeTolerance(c checks.Cluster, chances map[string]chance) checks
 	case answer == cluster.Unseen && len(c.Able) == 0:
 		return v.Unknown(tolerance, "%s may be a leader as well: it is unknown how many nodes can be lost", list(cluster.Nodes(leading.Unseen))).Needing(leader.On(subject))
 	case answer == cluster.Unseen:
-		f := v.Unknown(tolerance, "only %s was seen to work%s", list(c.Able), v.missing()).Saw("%s", v.chances(c, chances))
+		f := v.Unknown(tolerance, "only %s is known to work%s", list(c.Able), v.missing()).Saw("%s", v.chances(c, chances))
 		return cluster.Because(v.becauseStoreless(f), replicas, v.Members)
 	}
 	if c.Needs > 1 {

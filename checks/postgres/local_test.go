@@ -85,7 +85,7 @@ func TestJudgeHAProxy(t *testing.T) {
 		unread   string
 		want     []string // of 5432, 389, 7000
 	}{
-		"well":               {all, "", "", "", []string{"unknown HAProxy forwards only to svc1.example.com, which was not seen to be the leader", "pass 2 directory servers", "pass"}},
+		"well":               {all, "", "", "", []string{"unknown HAProxy forwards only to svc1.example.com, which could not be confirmed as the leader", "pass 2 directory servers", "pass"}},
 		"process not seen":   {held(""), "", "", "", []string{"unknown HAProxy forwards only", "pass", "pass"}},
 		"not there":          {nil, "", "", "", []string{"fail nothing listens on port 5432", "fail nothing", "fail nothing"}},
 		"pgpool":             {map[int]string{5432: "pgpool", 389: "haproxy", 7000: "haproxy"}, "", "", "", []string{"fail port 5432 of mbox1.example.com is taken by pgpool", "pass", "pass"}},
@@ -152,7 +152,7 @@ func TestHAProxyInterrupted(t *testing.T) {
 	for _, f := range got {
 		said[f.Target] = string(f.Status) + " " + f.Message.String()
 	}
-	const unseen = "unknown could not be seen: the run was interrupted"
+	const unseen = "unknown could not check: the run was interrupted"
 	require.Equal(t, map[string]string{
 		node + ":5432": "fail nothing listens on port 5432 of " + node, // which was seen
 		node + ":389":  unseen,

@@ -178,7 +178,7 @@ func wordMargin(c checks.Cluster, margin int, unseen bool) checks.Text {
 	say := checks.Say("%s can lose %d more", c.Service, margin)
 	switch {
 	case len(c.Unseen) > 0:
-		return checks.Say("%s: %d of %d members were not seen", c.Service, len(c.Unseen), len(c.Members))
+		return checks.Say("%s: %d of %d members could not be checked", c.Service, len(c.Unseen), len(c.Members))
 	case unseen:
 		return checks.Say("%s: unknown, because it stops with %s", c.Service, strings.Join(c.Rests, ", "))
 	case margin < 0:

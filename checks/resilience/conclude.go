@@ -38,7 +38,7 @@ func conclude(scope checks.Scope, findings []checks.Finding, clusters []checks.C
 		out = append(out, r.node(node, clusters))
 	}
 	if scope.Topology.Inventory == nil {
-		return append(out, order.Skip(r.basis(), everything, "which nodes share a component is unknown without the inventory (-i)"))
+		return append(out, order.Skip(r.basis(), everything, "the inventory (-i) is needed to tell which nodes share a component"))
 	}
 	return append(out, r.order(scope.Topology.Nodes))
 }
@@ -82,9 +82,9 @@ func (r report) summary(clusters []checks.Cluster) checks.Finding {
 	case !r.stopped.none():
 		f = r.halted(clusters)
 	case len(unseen) > 0:
-		f = r.because(tolerance.Unknown(r.basis(), everything, "whether a cluster has stopped is unknown: not every member was seen"), clusters)
+		f = r.because(tolerance.Unknown(r.basis(), everything, "could not tell whether a cluster has stopped: not every member was checked"), clusters)
 	default:
-		f = tolerance.Pass(r.basis(), everything, "no cluster that was looked at has stopped")
+		f = tolerance.Pass(r.basis(), everything, "none of the checked clusters has stopped")
 	}
 	if down := r.down(); len(down) > 0 {
 		f = f.With("down", "%s", strings.Join(down, "\n"))
@@ -156,27 +156,27 @@ func (r report) node(name string, clusters []checks.Cluster) checks.Finding {
 	design := r.healthy().lose(name)
 	as, well := "", ""
 	if len(r.down()) > 0 {
-		as, well = " as well", ", as on a healthy platform"
+		as, well = " too", ", as on a healthy platform"
 	}
 	unseen := r.carriedUnseen(name)
 	switch {
 	case !sure.without(design).none():
 		return r.risk(name, as, sure, design)
 	case len(unseen) > 0:
-		f := tolerance.Unknown(r.basis(), name, "what the loss of %s stops is unknown: not every member of %s was seen", name, strings.Join(unseen, ", ")).
+		f := tolerance.Unknown(r.basis(), name, "could not tell what stops if %s fails: not every member of %s was checked", name, strings.Join(unseen, ", ")).
 			With("not seen", "%s", strings.Join(r.unseen(), "\n")).Needing(tolerance.On(everything))
 		return r.because(f, cluster.Those(clusters, func(c checks.Cluster) bool { return slices.Contains(unseen, c.Service) }))
 	case sure.none():
-		return tolerance.Pass(r.basis(), name, "losing %s%s stops none of the clusters that were looked at", name, as).
+		return tolerance.Pass(r.basis(), name, "if %s fails%s, none of the checked clusters will stop", name, as).
 			With("looked at", "%s", strings.Join(r.carried(name), ", "))
 	}
-	return tolerance.Pass(r.basis(), name, "losing %s%s stops only what is not redundant by design%s: %s", name, as, well, sure).
+	return tolerance.Pass(r.basis(), name, "if %s fails%s, it takes down only what is not redundant by design%s: %s", name, as, well, sure).
 		With("by design", "%s", sure)
 }
 
 // risk is the finding that a node's loss stops more than it would by design.
 func (r report) risk(name, as string, more, design stop) checks.Finding {
-	f := tolerance.Warn(r.basis(), name, "losing %s%s stops: %s", name, as, more).
+	f := tolerance.Warn(r.basis(), name, "if %s fails%s, it takes down %s", name, as, more).
 		Saw("stops %s", more).
 		Wanted("stops %s, as on a healthy platform", cmp.Or(design.String(), "nothing"))
 	down := r.down()

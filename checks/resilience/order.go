@@ -14,7 +14,7 @@ import (
 func (r report) order(nodes []platform.Node) checks.Finding {
 	switch down := r.down(); {
 	case len(r.unseen()) > 0:
-		return order.Skip(r.basis(), everything, "only where every cluster is seen")
+		return order.Skip(r.basis(), everything, "not every cluster could be checked")
 	case len(down) > 0:
 		return order.Skip(r.basis(), everything, "first bring back %s", strings.Join(down, ", "))
 	}
@@ -34,7 +34,7 @@ next:
 		stops := cluster.Stops(nodes, round, func(node string) string { return r.lose(node).String() })
 		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(names(round), ", "), stops))
 	}
-	return order.Pass(r.basis(), everything, "%d rounds; before each, carbonio-check must find the platform whole", len(rounds)).
+	return order.Pass(r.basis(), everything, "%d rounds; before each, carbonio-check must find the platform healthy", len(rounds)).
 		Saw("%s", strings.Join(lines, "\n"))
 }
 

@@ -81,9 +81,9 @@ func (t trial) judgeOperations() checks.Finding {
 func (t trial) allowing() checks.Remedy {
 	if slices.ContainsFunc(t.Steps, func(s step) bool { return s.Status == http.StatusRequestEntityTooLarge }) {
 		return checks.Advise("# on the proxy in front of " + t.Target.Address + ", if it is nginx: in its server block").
-			Then(checks.Run("client_max_body_size 0;     # parts of an upload have 5 MiB and more"))
+			Then(checks.Advise("#   client_max_body_size 0;     # parts of an upload have 5 MiB and more"))
 	}
-	return checks.Advise("look whether a proxy in front of " + t.Target.Address + " refuses these requests; else use an object storage that carries them out")
+	return checks.Advise("# check whether a proxy in front of " + t.Target.Address + " refuses these requests; if not, use an object storage that supports them")
 }
 
 // quick are the classes of Amazon S3 from which objects can be read at once
