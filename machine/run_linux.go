@@ -12,9 +12,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"carbonio-check/checks"
 )
@@ -74,9 +77,24 @@ func execute(ctx context.Context, who account, program, name string, args []stri
 	cmd.Dir = "/"
 	cmd.Env = append(who.env, "PATH="+strings.Join(who.path, string(filepath.ListSeparator)))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: who.credential}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.Cancel = func() error { return killSession(cmd.Process.Pid) }
 	err := capture(cmd, who.nice, out, words)
 	return out.text.String(), verdict(ctx, name, err, out, words.last())
+}
+
+// killSession ends a program and its children, also those in a process group of their own, as
+// timeout(1) makes one.
+func killSession(leader int) error {
+	err := syscall.Kill(-leader, syscall.SIGKILL)
+	processes, _ := os.ReadDir("/proc")
+	for _, p := range processes {
+		if pid, err := strconv.Atoi(p.Name()); err == nil {
+			if session, _ := unix.Getsid(pid); session == leader {
+				_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended since
+			}
+		}
+	}
+	return err
 }
 
 // capture runs a command, and copies all that it writes.

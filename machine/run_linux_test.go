@@ -81,12 +81,12 @@ func TestRunDoesNotWaitForGrandchildren(t *testing.T) {
 	require.NoError(t, syscall.Kill(pid, syscall.SIGKILL), "the grandchild was not there at all")
 }
 
-func TestRunKillsTheGroup(t *testing.T) {
+func TestRunKillsTheSession(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "pid")
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		_, err := run(ctx, "sh", "-c", "sleep 60 & echo $! >"+file+"; wait")
+		_, err := run(ctx, "sh", "-c", "timeout 60 sh -c 'echo $$ >"+file+"; exec sleep 60' & wait")
 		ended <- err
 	}()
 	var pid int
