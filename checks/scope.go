@@ -296,12 +296,12 @@ type Bounds[T any] struct {
 
 // Between makes bounds, both ends included. What is not a number is outside.
 func Between[T number](low, high T) Bounds[T] {
-	words := fmt.Sprintf("%v to %v", low, high)
+	words := Written(low) + " to " + Written(high)
 	return Bounds[T]{words, func(v T) error {
 		if v >= low && v <= high {
 			return nil
 		}
-		return fmt.Errorf("%v is out of range: want %s", v, words)
+		return fmt.Errorf("%s is out of range: want %s", Written(v), words)
 	}}
 }
 

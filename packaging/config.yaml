@@ -17,24 +17,24 @@
   # (users, 0 to 1000000000)
 #  users: 0
   # How much mail each user may keep.
-  # (GB of 10^9 bytes, 0 to 1e+06)
+  # (GB of 10^9 bytes, 0 to 1000000)
 #  quota_gb: 5
   # The time servers to query when the machine's own configuration has none: a name or an
   # address, with :port if it is not 123.
 #  ntp_servers: ["ntp.ubuntu.com"]
   # How far a node's clock may be off, or differ from the others', before there is a
   # warning; time servers that differ by no more than this agree.
-  # (a duration, such as 500ms, 1ms to 1h0m0s)
+  # (a duration, such as 500ms, 1ms to 1h)
 #  clock_warn: "500ms"
   # How far a node's clock may be off, or differ from the others', before the check fails.
   # Kerberos rejects five minutes.
-  # (a duration, such as 5s, 1ms to 24h0m0s)
+  # (a duration, such as 5s, 1ms to 24h)
 #  clock_fail: "5s"
   # A resolver with a longer median response time is a warning.
-  # (a duration, such as 500ms, 1ms to 1m0s)
+  # (a duration, such as 500ms, 1ms to 1m)
 #  resolver_time: "200ms"
   # A longer round trip between two nodes is a warning; 0 turns this off.
-  # (a duration, such as 10ms, 0s to 1m0s)
+  # (a duration, such as 10ms, 0s to 1m)
 #  ping_rtt: "10ms"
   # A smaller path MTU between two nodes is a warning.
   # (bytes, 576 to 65535)
@@ -55,10 +55,10 @@
   # (days, 0 to 3650)
 #  certificate_fail: 7
   # The minimum read throughput of the object storage, in MB/s (10^6 bytes).
-  # (MB/s, 0 to 1e+06)
+  # (MB/s, 0 to 1000000)
 #  s3_throughput_mb: 100
   # The average time to the first byte of an object must be below this.
-  # (duration, 1µs to 1m0s)
+  # (duration, 1µs to 1m)
 #  s3_ttfb: "50ms"
   # How many times worse throughput or time to first byte may get with more threads: the
   # manual requires them to be stable, but gives no number.
@@ -66,19 +66,19 @@
 #  s3_stability: 2
   # How old the last SmartScan, and the last dump of the directory, may be. Both are made
   # every night.
-  # (1h0m0s to 2160h0m0s)
+  # (1h to 90d)
 #  backup_age: "36h0m0s"
   # How far a directory server that is receiving changes may be behind another one before
   # there is a warning. One that receives none while others have more fails at once.
-  # (a duration, such as 30s, 0s to 24h0m0s)
+  # (a duration, such as 30s, 0s to 24h)
 #  directory_lag_warn: "30s"
   # How far a directory server that is receiving changes may be behind another one before
   # the check fails.
-  # (a duration, such as 5m, 0s to 24h0m0s)
+  # (a duration, such as 5m, 0s to 24h)
 #  directory_lag_fail: "5m0s"
   # How far in the future the last change of the directory may be dated, by the clock of the
   # node that looks.
-  # (a duration, such as 5s, 1s to 24h0m0s)
+  # (a duration, such as 5s, 1s to 24h)
 #  directory_ahead: "5s"
   # How much of its maximum size (olcDbMaxSize) a database of a directory server may use
   # before there is a warning.
@@ -106,17 +106,17 @@
   # (a number of messages, 0 to 10000000)
 #  mail_deferred_fail: 5000
   # How long a new message may wait before Postfix first tries to deliver it.
-  # (a duration, such as 48h, 1m0s to 8760h0m0s)
+  # (a duration, such as 48h, 1m to 365d)
 #  mail_incoming: "15m0s"
   # How many messages may be on hold on an MTA before there is a warning.
   # (a number of messages, 0 to 10000000)
 #  mail_held: 0
   # How old the signatures of the virus scanner may be before there is a warning. New ones
   # are published every day, with few exceptions.
-  # (a duration, such as 48h, 1m0s to 8760h0m0s)
+  # (a duration, such as 48h, 1m to 365d)
 #  signatures_warn: "72h0m0s"
   # How old the signatures of the virus scanner may be before the check fails.
-  # (a duration, such as 48h, 1m0s to 8760h0m0s)
+  # (a duration, such as 48h, 1m to 365d)
 #  signatures_fail: "168h0m0s"
   # How many changes of a mailbox its replica may be behind before that is reported. One
   # that stands still is a failure, one that is catching up a warning.
@@ -126,11 +126,11 @@
   # (days, 0 to 3650)
 #  licence_days: 30
   # How old the newest dump of the directory may be before an upgrade.
-  # (a duration such as 24h, 1m0s to 8760h0m0s)
+  # (a duration such as 24h, 1m to 365d)
 #  dump_age: "24h0m0s"
   # How much space the file systems of /, /opt/zextras and /var must each have free before
   # an upgrade.
-  # (GB of 10^9 bytes, 0 to 1e+06)
+  # (GB of 10^9 bytes, 0 to 1000000)
 #  upgrade_space_gb: 5
 
 # The selector of the DKIM key of the mail domain. Without it, it is read from the
@@ -196,6 +196,20 @@
 # that of the MTAs is not checked.
 #loadbalancer:
 #  {proxy: mail.example.com, mta: mx.example.com}
+
+# Checks of your own: Nagios plugins, or scripts that exit as they do (0 pass, 1 warn, 2
+# fail, 3 unknown). Each has a name, a command (a list, run without a shell), and the
+# components (Ansible groups) or nodes that it runs on; title, reason, remedy and user are
+# optional. Nothing is run if group or others may write to the configuration, the program,
+# or their folders.
+#site:
+#  - name: relay
+#    command: [check_smtp, -H, relay.example.com]
+#    components: [mtaServers]
+#    user: nobody
+#    title: The relay answers
+#    reason: All outgoing mail goes through it.
+#    remedy: Call the network team.
 
 # Findings that are accepted for a while: they are shown as waived and do not count. One
 # that gets worse than accept (warn, unknown or fail) counts again, and what has stopped

@@ -120,5 +120,6 @@ var (
 	RFC9989       = Source{Title: "RFC 9989, DMARC (2026)", Address: "https://www.rfc-editor.org/rfc/rfc9989"}
 	RFC5782       = Source{Title: "RFC 5782, DNS blacklists and whitelists", Address: "https://www.rfc-editor.org/rfc/rfc5782"}
 	Postfix       = Source{Title: "Postfix documentation", Address: "https://www.postfix.org/documentation.html"}
+	Plugins       = Source{Title: "Monitoring Plugins, development guidelines", Address: "https://www.monitoring-plugins.org/doc/guidelines.html"}
 	ClamAV        = Source{Title: "ClamAV documentation", Address: "https://docs.clamav.net/"}
 )

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/checks/resilience"
 	"carbonio-check/checks/s3"
 	"carbonio-check/checks/services"
+	"carbonio-check/checks/site"
 	"carbonio-check/checks/storage"
 	"carbonio-check/checks/system"
 	"carbonio-check/checks/upgrade"
@@ -56,6 +57,7 @@ func Assemble() (checks.Suite, error) {
 		loadbalancer.Module,
 		video.Module,
 		replica.Module,
+		site.Module,
 		resilience.Module,
 		upgrade.Module,
 	)

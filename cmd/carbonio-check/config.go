@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/site"
+	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -22,6 +24,8 @@ const maxConfig = 1 << 20
 type configFile struct {
 	File string `json:"file"`
 	Text string `json:"text"`
+	// Unprotected is how others could have changed it, on the machine where it was read.
+	Unprotected string `json:"unprotected,omitempty"`
 }
 
 // readConfig reads what the user set, in one file or several.
@@ -43,7 +47,11 @@ func readConfigFiles(files []string) ([]configFile, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, configFile{file, string(b)})
+		read := configFile{File: file, Text: string(b)}
+		if err := machine.Protected(file); err != nil {
+			read.Unprotected = err.Error()
+		}
+		out = append(out, read)
 	}
 	return out, nil
 }
@@ -64,7 +72,7 @@ func parseConfig(suite checks.Suite, files []configFile) (checks.Settings, error
 		documents, err := c.documents(file)
 		if err != nil {
 			err = text.Explain(file.File, file.Text, err, func(clean string) error {
-				_, err := c.documents(configFile{file.File, clean})
+				_, err := c.documents(configFile{File: file.File, Text: clean})
 				return err
 			})
 			if len(documents) == 0 {
@@ -100,6 +108,7 @@ func (c config) documents(file configFile) ([]config, error) {
 		if err := c.mapping("", document.Root); err != nil {
 			return out, err
 		}
+		site.Distrust(c.read, file.Unprotected)
 		out = append(out, c)
 	}
 	return out, err
@@ -245,7 +254,7 @@ func (c config) value(s checks.AnySetting, node *platform.YAMLNode) error {
 		return read
 	})
 	if out, ok := errors.AsType[checks.OutOfRange](err); ok {
-		c.notes[s.Name()] = fmt.Sprintf("%s:%d: %v, so %v counts", c.file, node.Line, err, out.Counts)
+		c.notes[s.Name()] = fmt.Sprintf("%s:%d: %v, so %s counts", c.file, node.Line, err, checks.Written(out.Counts))
 		v, err = out.Counts, nil
 	}
 	switch {

@@ -162,13 +162,13 @@ func TestConfigClamped(t *testing.T) {
 		got = append(got, strings.TrimPrefix(note, file))
 	}
 	require.Equal(t, []string{
-		":2: policy.clock_fail: 48h0m0s is out of range: want 1ms to 24h0m0s, so 24h0m0s counts",
-		":3: policy.clock_warn: 0s is out of range: want 1ms to 1h0m0s, so 1ms counts",
+		":2: policy.clock_fail: 2d is out of range: want 1ms to 24h, so 24h counts",
+		":3: policy.clock_warn: 0s is out of range: want 1ms to 1h, so 1ms counts",
 		":4: policy.mtu: 0 is out of range: want 576 to 65535, so 576 counts",
-		":5: policy.ping_rtt: 10m0s is out of range: want 0s to 1m0s, so 1m0s counts",
-		":6: policy.resolver_time: 2m0s is out of range: want 1ms to 1m0s, so 1m0s counts",
+		":5: policy.ping_rtt: 10m is out of range: want 0s to 1m, so 1m counts",
+		":6: policy.resolver_time: 2m is out of range: want 1ms to 1m, so 1m counts",
 		":7: policy.s3_stability: +Inf is out of range: want 1 to 1000, so 1000 counts",
-		":9: policy.s3_ttfb: 1h0m0s is out of range: want 1µs to 1m0s, so 1m0s counts",
+		":9: policy.s3_ttfb: 1h is out of range: want 1µs to 1m, so 1m counts",
 		":10: policy.space_free: 250 is out of range: want 0 to 100, so 100 counts",
 	}, got)
 	require.Equal(t, 576, c["policy.mtu"])

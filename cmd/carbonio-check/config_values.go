@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding"
 	"fmt"
+	"path"
 	"reflect"
 	"regexp"
 	"slices"
@@ -147,7 +148,7 @@ func (c config) fitScalar(s slot, node *platform.YAMLNode) (*platform.YAMLNode, 
 	_, ownWords := into.Interface().(encoding.TextUnmarshaler)
 	switch {
 	case s.Kind() == reflect.String:
-		prose := strings.HasSuffix(s.key, ".reason") || strings.HasSuffix(s.key, ".why")
+		prose := slices.Contains([]string{".reason", ".why", ".title", ".remedy"}, path.Ext(s.key))
 		if flaw, ok := text.InLine(node.Line, node.Value); ok && !prose {
 			c.doubt(s, node, flaw.Name()+" is part of the value; to mend it: "+flaw.Mend(c.file))
 		}

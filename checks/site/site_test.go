@@ -1,0 +1,68 @@
+package site
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks/checkstest"
+)
+
+func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+
+func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+
+// The first three are from monitoring-plugins 2.3.3.
+var outputs = map[string]result{
+	"PROCS WARNING: 117 processes | procs=117;1;;0;\n": {Message: "PROCS WARNING: 117 processes", Performance: "procs=117;1;;0;"},
+	"connect to address 127.0.0.1 and port 25: Connection refused\nSMTP CRITICAL - 0.000 sec. response time|time=0.000303s;;;0.000000\n": {
+		Message: "connect to address 127.0.0.1 and port 25: Connection refused", Performance: "time=0.000303s;;;0.000000",
+	},
+	"Usage:\ncheck_smtp -H host [-p port] [-4|-6] [-e expect]\n": {Message: "Usage:"},
+
+	"\nOK|a=1\r\nlong\ntext | 'b c'=2%\nd=U\n": {Message: "OK", Performance: "a=1 'b c'=2% d=U"},
+	"\x7fELF\x00|":            {Binary: true},
+	"caf\xe9":                 {Message: "caf\ufffd"},
+	strings.Repeat("x", 5000): {Message: strings.Repeat("x", 1024) + "…"},
+}
+
+func TestParse(t *testing.T) {
+	for output, want := range outputs {
+		assert.Equal(t, want, parse(output))
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	for output := range outputs {
+		f.Add(output)
+	}
+	f.Fuzz(func(t *testing.T, output string) {
+		r := parse(output)
+		assert.True(t, utf8.ValidString(r.Message+r.Performance))
+		assert.NotContains(t, r.Message+r.Performance, "\n")
+		assert.Equal(t, r.Message, withAmounts(r.Message).String())
+	})
+}
+
+func TestWhatIsNews(t *testing.T) {
+	for nights, news := range map[[2]string]bool{
+		{"SMTP WARNING - 0.004 sec. response time", "SMTP WARNING - 12.130 sec. response time"}: false,
+		{"no dump on Thu Dec 31 23:59:01 2026", "no dump on Fri Jan 1 00:00:07 2027"}:           false,
+		{"offset -0.5s, 1 GB for 2 days", "offset 2e-05s, 980 MB for 1 day"}:                    false,
+		{"port 25: Connection refused", "port 25: No route to host"}:                            true,
+		{"relay1 is down", "relay2 is down"}:                                                    true,
+	} {
+		assert.Equal(t, news, withAmounts(nights[0]).Steady() != withAmounts(nights[1]).Steady(), nights)
+	}
+}
+
+func TestWithoutPasswords(t *testing.T) {
+	for _, args := range []string{"-P s3cr3t", "-ps3cr3t", "-a me:s3cr3t", "-a -P s3cr3t", "--authpass s3cr3t", "--api-token=s3cr3t"} {
+		assert.NotContains(t, withoutPasswords(args, strings.Fields(args)), "s3cr3t")
+	}
+	for _, args := range []string{"-H relay.example.com -p 2525", "-p /opt/zextras", "-al", "--password"} {
+		assert.Equal(t, args, withoutPasswords(args, strings.Fields(args)))
+	}
+}
