@@ -69,4 +69,5 @@ func TestNewerRelease(t *testing.T) {
 	later := platform.Release{Year: 99, Month: 3}
 	assert.Equal(t, onMailstore(t, steps, platform.Newest, files, nil), onMailstore(t, steps, later, files, nil))
 	assert.Equal(t, 1, strings.Count(onMailstore(t, allowed, later, files, nil), "is judged as"))
+	assert.Contains(t, onMailstore(t, allowed, later, nil, nil), "is judged as", "also where no node was seen")
 }

@@ -66,7 +66,7 @@ func judgePath(scope checks.Scope, servers []serverSight) []checks.Finding {
 			With("not seen", "%s", strings.Join(names, "\n")))
 	}
 	if to := scope.Upgrade; platform.Newest.Before(to.Series()) {
-		out = append(out, allowed.Warn(basis, "Carbonio "+to.String(), "Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows: what else it requires is in its release notes", to, platform.Newest).
+		out = append(out, allowed.Warn(checks.Concluded(""), "Carbonio "+to.String(), "Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows: what else it requires is in its release notes", to, platform.Newest).
 			Fix(checks.Advise("# on the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio "+to.String())))
 	}
 	return out

@@ -100,7 +100,7 @@ func TestRemediesArePasted(t *testing.T) {
 	for name, file := range map[string]string{
 		"another":          strings.NewReplacer("203.0.113.7", "198.51.100.1", "20000-40000", "10000-12000").Replace(jcfg),
 		"empty":            strings.NewReplacer("203.0.113.7", "", "20000-40000", "").Replace(jcfg),
-		"only in comments": strings.NewReplacer("\tnat_1_1_mapping = \"203.0.113.7\"", "", "\trtp_port_range", "\t#rtp_port_range").Replace(jcfg),
+		"only in comments": strings.NewReplacer("\tnat_1_1_mapping", "\t#nat_1_1_mapping", "\trtp_port_range", "\t#rtp_port_range").Replace(jcfg),
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := checkstest.NewDisk(t, map[string]string{"etc/janus/janus.jcfg": file})
