@@ -23,7 +23,7 @@ const maxConfig = 1 << 20
 // A configFile is one file of the configuration, and its text.
 type configFile struct {
 	File string `json:"file"`
-	Text string `json:"text"`
+	Text []byte `json:"text"` // base64 on its way to the nodes: Ansible would evaluate a {{ in it
 	// Unprotected is how others could have changed it, on the machine where it was read.
 	Unprotected string `json:"unprotected,omitempty"`
 }
@@ -47,7 +47,7 @@ func readConfigFiles(files []string) ([]configFile, error) {
 		if err != nil {
 			return nil, err
 		}
-		read := configFile{File: file, Text: string(b)}
+		read := configFile{File: file, Text: b}
 		if err := machine.Protected(file); err != nil {
 			read.Unprotected = err.Error()
 		}
@@ -71,8 +71,8 @@ func parseConfig(suite checks.Suite, files []configFile) (checks.Settings, error
 	for _, file := range files {
 		documents, err := c.documents(file)
 		if err != nil {
-			err = text.Explain(file.File, file.Text, err, func(clean string) error {
-				_, err := c.documents(configFile{File: file.File, Text: clean})
+			err = text.Explain(file.File, string(file.Text), err, func(clean string) error {
+				_, err := c.documents(configFile{File: file.File, Text: []byte(clean)})
 				return err
 			})
 			if len(documents) == 0 {
@@ -101,7 +101,7 @@ func parseConfig(suite checks.Suite, files []configFile) (checks.Settings, error
 
 // documents reads those of a file, up to the first that is wrong.
 func (c config) documents(file configFile) ([]config, error) {
-	parsed, err := platform.YAMLDocuments(file.File, file.Text)
+	parsed, err := platform.YAMLDocuments(file.File, string(file.Text))
 	var out []config
 	for _, document := range parsed {
 		c.file, c.read, c.notes = file.File, checks.Settings{}, map[string]string{}

@@ -37,7 +37,7 @@ func judgeByAnotherConfig(t *testing.T, seed uint64) {
 	sample, err := os.ReadFile(sampleFile)
 	require.NoError(t, err)
 	text := mutate.New(seed, 0).Text(string(sample))
-	settings, err := parseConfig(suite, []configFile{{File: "config.yaml", Text: text}})
+	settings, err := parseConfig(suite, []configFile{{File: "config.yaml", Text: []byte(text)}})
 	if err != nil {
 		require.NotContains(t, err.Error(), "panic")
 		return
