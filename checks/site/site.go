@@ -33,15 +33,12 @@ var entries = &checks.Setting[[]Entry]{
 // timeLimit leaves a plugin the time to report a time-out of its own, usually after 10 seconds.
 const timeLimit = 60 * time.Second
 
-var runs = &checks.Look[call, result]{
-	Kind: "run", Root: "a command that names a user runs as that user", Timeout: timeLimit,
-	Targets: targets, Observe: observe,
-}
+var runs = &checks.Look[call, result]{Kind: "run", Timeout: timeLimit, Targets: targets, Observe: observe}
 
 var command = &checks.Check{
 	ID:      "site.command",
 	Title:   "Each of your own commands reports OK",
-	Why:     "A platform depends on things that only its administrators know of: a relay, another product, a local rule. Each Nagios plugin or script under site: in the configuration is a target of this check.",
+	Why:     "A platform depends on things that only its administrators know of: a relay, another product, a local rule. Each Nagios plugin or script under site: in the configuration is a target of this check. One that names another user needs root.",
 	Manual:  "/usr/lib/nagios/plugins/check_smtp -H relay.example.com; echo $?",
 	Remedy:  checks.Advise("run the command by hand for its full output: it is under site: in the configuration"),
 	Sources: []platform.Source{platform.Plugins},
