@@ -136,7 +136,7 @@ var duplicates = &checks.Check{
 	Title:   "No name has two addresses, and no two nodes share one",
 	Why:     "When a name has two addresses, most programs take the first in the file and some take either: some connections go to the wrong machine.",
 	Manual:  "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
-	Remedy:  checks.RunHere("vi /etc/hosts   # keep one line for each node, and comment out the others"),
+	Remedy:  checks.Advise("keep one line for each node in /etc/hosts, and comment out the others"),
 	Sources: []platform.Source{platform.Preliminaries.On("one line for each node"), platform.ManPages.On("hosts(5)")},
 	Looks:   looks,
 }
@@ -167,7 +167,7 @@ var precedence = &checks.Check{
 	Title:   "The system reads /etc/hosts first, and then asks DNS",
 	Why:     "The hosts: line of /etc/nsswitch.conf decides where names are looked up. Without `files`, or with DNS before it, no line in /etc/hosts has any effect; without `dns`, nothing else resolves.",
 	Manual:  "grep ^hosts: /etc/nsswitch.conf\ngetent ahostsv4 $(hostname -f)",
-	Remedy:  checks.Advise("# in /etc/nsswitch.conf, files before dns: `hosts: files dns`").Then(checks.RunHere("vi /etc/nsswitch.conf")),
+	Remedy:  checks.Advise("# in /etc/nsswitch.conf, files before dns: `hosts: files dns`"),
 	Sources: []platform.Source{platform.ManPages.On("nsswitch.conf(5)"), platform.Requirements.On("each node must resolve all others")},
 	Looks:   []checks.AnyLook{orderLook},
 }

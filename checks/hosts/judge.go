@@ -18,7 +18,7 @@ import (
 // judge decides about every node's file, then about whether they agree.
 func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
 	out := scope.Tally()
-	all := fleet{own: map[string][]netip.Addr{}}
+	all := fleet{own: map[string][]netip.Addr{}, keep: map[string]checks.Remedy{}}
 	known := map[string]*content{} // most nodes have the same
 	owners := map[string]checks.Sight[checks.Nothing, machine]{}
 	for s := range machines.In(seen) {
@@ -33,7 +33,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 				known[f.Text] = newContent(f.Text, scope.Topology)
 			}
 			own, _ := owners[s.Vantage].Got()
-			v := view{s, f, own, owners[s.Vantage].Unseen(), known[f.Text], scope}
+			v := view{s, f, own, owners[s.Vantage].Unseen(), known[f.Text], scope, all.own}
 			all.views = append(all.views, v)
 			all.own[strings.ToLower(v.Vantage)] = v.Addresses
 			continue
@@ -45,15 +45,15 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 			}
 		}
 	}
-	keep := map[string]checks.Remedy{}
 	for s := range managerLook.In(seen) {
 		m, _ := s.Got()
-		keep[s.Vantage] = m.keep()
+		all.keep[s.Vantage] = m.keep()
 		out.Add(all.judgeManaged(s))
 	}
 	unknown := all.judgeUnknown(scope.Topology)
+	unlisted := all.unlisted(scope.Topology, unknown)
 	for _, v := range all.views {
-		out.Add(keeping(keep[v.Vantage], append(v.judge(), all.judgeNodes(v, out, unknown)...))...)
+		out.Add(keeping(all.keep[v.Vantage], append(v.judge(), v.judgeNodes(out, unknown, unlisted)...))...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(unknown)) {
 		out.Add(unknown[name])
@@ -65,8 +65,9 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 // A fleet is the file of every node that looked.
 type fleet struct {
 	views  []view
-	unseen []string                // the nodes whose file could not be seen
-	own    map[string][]netip.Addr // of each node's interfaces, by its name in lower case
+	unseen []string                 // the nodes whose file could not be seen
+	own    map[string][]netip.Addr  // of each node's interfaces, by its name in lower case
+	keep   map[string]checks.Remedy // what makes a change of its file last, by node
 }
 
 // A view is /etc/hosts as one node has it.
@@ -77,6 +78,14 @@ type view struct {
 	machineUnseen checks.Unseen // why not all of the machine was seen
 	*content
 	scope checks.Scope
+	own   map[string][]netip.Addr // as in the fleet
+}
+
+// node is the one that has the file.
+func (v view) node() platform.Node {
+	n := v.scope.Node(v.Vantage)
+	n.Name = v.Vantage
+	return n
 }
 
 // A content is what a file says.
@@ -85,13 +94,14 @@ type content struct {
 	// Lines by the names on them in lower case: those that the system reads, and
 	// those with a problem.
 	named, spoilt map[string][]platform.HostsLine
-	nodes         map[string]string // the platform's, by their names in lower case
-	unique        bool              // no name has two addresses, and no two nodes share one
+	nodes         map[string]string                 // the platform's, by their names in lower case
+	first         map[netip.Addr]platform.HostsLine // that the system reads for each address
+	unique        bool                              // no name has two addresses, and no two nodes share one
 }
 
 func newContent(text string, t platform.Topology) *content {
 	c := &content{
-		lines: platform.ParseHosts(text),
+		lines: platform.ParseHosts(text), first: map[netip.Addr]platform.HostsLine{},
 		named: map[string][]platform.HostsLine{}, spoilt: map[string][]platform.HostsLine{}, nodes: map[string]string{},
 	}
 	for _, n := range t.Nodes {
@@ -100,6 +110,9 @@ func newContent(text string, t platform.Topology) *content {
 	for _, l := range c.lines {
 		if l.Read() {
 			index(c.named, l, strings.ToLower)
+			if _, found := c.first[l.Address]; !found {
+				c.first[l.Address] = l
+			}
 		}
 		if l.Problem != "" {
 			l.Names = asItLooks(l)
@@ -130,6 +143,8 @@ func (c *content) isNode(name string) bool { return c.nodes[meant(name)] != "" }
 func isIPv4(l platform.HostsLine) bool { return l.Address.Is4() }
 
 func onLoopback(l platform.HostsLine) bool { return l.Address.IsLoopback() }
+
+func outside(l platform.HostsLine) bool { return isIPv4(l) && !onLoopback(l) }
 
 func holds(l platform.HostsLine, name string) bool {
 	return slices.ContainsFunc(l.Names, func(n string) bool { return strings.EqualFold(n, name) })
@@ -195,10 +210,10 @@ func (v view) orPass(c *checks.Check, findings []checks.Finding, pass string, ar
 // judgeSyntax judges the lines that the system does not read as they were meant.
 func (v view) judgeSyntax() []checks.Finding {
 	if v.Missing {
-		return []checks.Finding{syntax.Fail(v, hostsFile, "%s does not exist", hostsFile).Fix(checks.RunHere(appendLine("127.0.0.1 localhost")))}
+		return []checks.Finding{syntax.Fail(v, hostsFile, "%s does not exist", hostsFile).Fix(v.listAll(v.scope.Topology.Nodes))}
 	}
 	if v.Flaw != (text.Flaw{}) {
-		return []checks.Finding{syntax.Fail(v, hostsFile, "%s", v.Flaw.Misleads(hostsFile, "the system")).Fix(checks.RunHere(v.Flaw.Mend(hostsFile)))}
+		return []checks.Finding{syntax.Fail(v, hostsFile, "%s", v.Flaw.Misleads(hostsFile, "the system")).Fix(unflaw(hostsFile, v.Flaw))}
 	}
 	var out []checks.Finding
 	for _, l := range v.lines {
@@ -222,7 +237,7 @@ func (v view) badLine(l platform.HostsLine) checks.Finding {
 	if f, flawed := v.flawedLine(l); flawed {
 		return f
 	}
-	want, fix := "an address, the full name, the short name", edit(l)
+	want, fix := "an address, the full name, the short name", byHand(l)
 	switch l.Problem {
 	case platform.HostsReversed:
 		want = line(l.Address, l.Names...)
@@ -231,7 +246,7 @@ func (v view) badLine(l platform.HostsLine) checks.Finding {
 		want = "names of letters, digits, hyphens and dots, not ending in a dot"
 	}
 	serious := l.Problem == platform.HostsReversed || slices.ContainsFunc(l.Names, v.isNode)
-	return say(syntax, serious)(v, at(l), "%s", problems[l.Problem]).Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(checks.RunHere(fix))
+	return say(syntax, serious)(v, at(l), "%s", problems[l.Problem]).Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(fix)
 }
 
 // localhostWord is the playbook's own pattern: it skips comment lines, but not
@@ -239,7 +254,7 @@ func (v view) badLine(l platform.HostsLine) checks.Finding {
 var localhostWord = regexp.MustCompile(`(?:^|\s)localhost(?:\s|$)`)
 
 func (v view) judgeLocalhost() checks.Finding {
-	right := cluster.Those(v.lookup("localhost"), func(l platform.HostsLine) bool { return l.Address == netip.AddrFrom4([4]byte{127, 0, 0, 1}) })
+	right := cluster.Those(v.lookup("localhost"), func(l platform.HostsLine) bool { return l.Address == localAddress })
 	missing := len(right) == 0
 	lines := cluster.Those(v.lines, func(l platform.HostsLine) bool {
 		return strings.Contains(l.Raw, "localhost") && localhostWord.MatchString(l.Raw)
@@ -251,9 +266,9 @@ func (v view) judgeLocalhost() checks.Finding {
 		return localhost.Pass(v, "localhost", "localhost is 127.0.0.1 only")
 	}
 	f := say(localhost, serious)(v, "localhost", "%s", checks.Join(faults, "; ")).
-		Saw("%s", cmp.Or(shown(lines...), shown(right...), "no localhost")).Wanted("127.0.0.1 localhost").Fix(checks.RunHere(localhostFix(kept < 0, others)))
+		Saw("%s", cmp.Or(shown(lines...), shown(right...), "no localhost")).Wanted("127.0.0.1 localhost").Fix(localhostFix(kept < 0, others))
 	if flaw := v.hiding("localhost"); missing && flaw != (text.Flaw{}) {
-		f = f.Fix(checks.RunHere(flaw.Mend(hostsFile)))
+		f = f.Fix(unflaw(hostsFile, flaw))
 	}
 	return v.blame(f, "localhost")
 }
@@ -293,7 +308,7 @@ func (v view) judgeIPv6() []checks.Finding {
 		}
 		node := slices.IndexFunc(l.Names, v.isNode)
 		f := say(ipv6, node >= 0 || holds(l, "localhost"))(v, at(l), "%s has the IPv6 address %s", clip(l.Names[max(node, 0)]), l.Address).
-			Saw("%s", shown(l)).Wanted("IPv4 addresses only").Fix(checks.RunHere(comment(l)))
+			Saw("%s", shown(l)).Wanted("IPv4 addresses only").Fix(v.dropIPv6(l, l.Names[max(node, 0)]))
 		if holds(l, "localhost") {
 			f = f.Needing(localhost.On("localhost"))
 		}

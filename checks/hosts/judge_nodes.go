@@ -16,7 +16,7 @@ import (
 // judgeSelf judges the line that gives the node its own name.
 func (v view) judgeSelf() checks.Finding {
 	name := v.Vantage
-	want := line(v.address(), name)
+	want := v.wanted(v.node())
 	lines := v.lookup(name)
 	v4, loopback := cluster.Those(lines, isIPv4), cluster.Those(v.ownLines(), onLoopback)
 	switch {
@@ -24,30 +24,14 @@ func (v view) judgeSelf() checks.Finding {
 		return self.Fail(v, name, "this node has no proper host name: it is called %s", name).Fix(v.rename())
 	case len(loopback) > 0:
 		return self.Fail(v, name, "the node's own name has the loopback address %s, which the mesh and carbonio-bootstrap refuse", loopback[0].Address).
-			Saw("%s", shown(loopback[0])).Wanted("%s", want).
-			Fix(checks.RunHere(v.disown(loopback[0], want, slices.ContainsFunc(v4, func(l platform.HostsLine) bool { return !onLoopback(l) }))))
+			Saw("%s", shown(loopback[0])).Wanted("%s", want).Fix(v.listSelf())
 	case len(lines) == 0:
-		return v.blame(self.Fail(v, name, "the node's own name is not in %s", hostsFile).Wanted("%s", want).Fix(checks.RunHere(added(want, name))), name)
+		return v.blame(self.Fail(v, name, "the node's own name is not in %s", hostsFile).Wanted("%s", want).Fix(v.listSelf()), name)
 	case len(v4) == 0:
 		return self.Fail(v, name, "the node's own name has no IPv4 address").
-			Saw("%s", shown(lines[0])).Wanted("%s", want).Fix(checks.RunHere(added(want, name))).Needing(ipv6.On(at(lines[0])))
+			Saw("%s", shown(lines[0])).Wanted("%s", want).Fix(v.dropIPv6(lines[0], name)).Needing(ipv6.On(at(lines[0])))
 	}
 	return v.judgeOwnLine(v4[0], want)
-}
-
-// address is the one of this machine that the platform uses; none when that is not known.
-func (v view) address() netip.Addr {
-	stated := outer(v.scope.Node(v.Vantage).Address)
-	v4 := cluster.Those(v.Addresses, netip.Addr.Is4)
-	switch a := internal(v.Addresses); {
-	case a.IsValid():
-		return a
-	case len(v.Addresses) == 0 || slices.Contains(v4, stated):
-		return stated
-	case len(v4) == 1:
-		return v4[0]
-	}
-	return netip.Addr{}
 }
 
 // owner is the other node that has one of this machine's addresses; empty where none has.
@@ -85,18 +69,6 @@ func (v view) judgeClone(l platform.HostsLine) checks.Finding {
 		Saw("%s", some(v.Addresses)).Wanted("the name and the address of one node").Fix(fix, v.Vantage).Needing(agreement.On(v.Vantage))
 }
 
-// added adds the line of a node. Where its address is not known, a person has to look.
-func added(want, name string) string {
-	if add := appendLine(want); add != "" {
-		return add
-	}
-	named := ""
-	if checks.Plain(name) {
-		named = " of " + name
-	}
-	return "vi /etc/hosts   # add a line: the address" + named + " (ip -br -4 address there), the full name, the short name"
-}
-
 // judgeOwnLine judges the line on which the node's own name is found.
 func (v view) judgeOwnLine(l platform.HostsLine, want string) checks.Finding {
 	name, a := v.Vantage, l.Address
@@ -105,20 +77,20 @@ func (v view) judgeOwnLine(l platform.HostsLine, want string) checks.Finding {
 		return v.judgeClone(l)
 	case len(v.Addresses) > 0 && !slices.Contains(v.Addresses, a):
 		return self.Fail(v, name, "%s is not an address of this node, which has %s", a, some(v.Addresses)).
-			Saw("%s", shown(l)).Wanted("%s", want).Fix(checks.RunHere(rewrite(l, want))).Needing(agreement.On(name))
+			Saw("%s", shown(l)).Wanted("%s", want).Fix(v.readdress(v.node(), l)).Needing(agreement.On(name))
 	case !strings.EqualFold(l.Names[0], name):
 		want = line(a, append([]string{name}, l.Names...)...)
 		return self.Fail(v, name, "%s comes before the node's full name, so `hostname -f` returns it", clip(l.Names[0])).
-			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(checks.RunHere(rewrite(l, want)))
+			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(rewrite(l, want))
 	case l.Names[0] != name:
 		want = line(a, append([]string{name}, others(l, name)...)...)
 		return self.Fail(v, name, "`hostname -f` returns %s, and the playbook compares it with %s letter by letter", clip(l.Names[0]), name).
-			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(checks.RunHere(rewrite(l, want)))
+			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(rewrite(l, want))
 	case v.machineUnseen.Code != "" || len(v.Addresses) == 0:
-		return self.Unknown(v, name, "whether the line of %s is correct could not be seen: %s", name, cmp.Or(v.machineUnseen.String(), "no interface is up"))
+		return self.Unknown(v, name, "could not check the line of %s: %s", name, cmp.Or(v.machineUnseen.String(), "no interface is up"))
 	case v.renamed():
 		return self.Warn(v, name, "after a reboot this node is called %s, which is not the name on its line in %s", v.Static, hostsFile).
-			Saw("/etc/hostname: %s", v.Static).Wanted("%s", name).Fix(checks.RunHere("hostnamectl set-hostname " + name))
+			Saw("/etc/hostname: %s", v.Static).Wanted("%s", name).Fix(checks.SetHostname(v.scope.Vantage(name), v.Hostname))
 	}
 	return self.Pass(v, name, "%s is %s, an address of this node", name, a)
 }
@@ -137,39 +109,23 @@ func others(l platform.HostsLine, name string) []string {
 	return cluster.Those(l.Names, func(n string) bool { return !strings.EqualFold(n, name) && !strings.EqualFold(n, short(name)) })
 }
 
-// ownLines are the lines found for the node's full name, and for its host name in
-// the kernel, now and after a reboot, which the mesh looks up.
+// ownNames are the node's full name, and its host name in the kernel, now and after a reboot,
+// which the mesh looks up.
+func (v view) ownNames() []string {
+	return cluster.Those([]string{v.Vantage, v.Hostname, v.Static}, func(name string) bool {
+		return name != "" && !strings.EqualFold(short(name), "localhost")
+	})
+}
+
 func (v view) ownLines() []platform.HostsLine {
-	out := v.lookup(v.Vantage)
-	for _, name := range []string{v.Hostname, v.Static} {
-		if first := short(name); first != "" && !strings.EqualFold(first, "localhost") {
-			out = append(slices.Clip(out), v.lookup(name)...)
-		}
+	var out []platform.HostsLine
+	for _, name := range v.ownNames() {
+		out = append(out, v.lookup(name)...)
 	}
 	return out
 }
 
-// disown takes the node's own names out of a loopback line, and leaves localhost alone.
-// It never takes the only own line away without a new one: a node that does not know
-// its own name is worse off.
-func (v view) disown(l platform.HostsLine, want string, listed bool) string {
-	rest := cluster.Those(others(l, v.Vantage), func(n string) bool {
-		return !strings.EqualFold(n, v.Hostname) && !strings.EqualFold(n, v.Static)
-	})
-	take := comment(l)
-	if len(rest) > 0 {
-		take = rewrite(l, l.Address.String()+" "+strings.Join(rest, " "))
-	}
-	switch {
-	case listed:
-		return take
-	case len(rest) == 0 && complete(want):
-		return rewrite(l, want)
-	case complete(want):
-		return take + "\n" + appendLine(want)
-	}
-	return "ip -br -4 address\n" + edit(l) + "   # give the node's own name the address that the platform uses"
-}
+const guessed = "guessed from ansible_host: do not use it if it is on a management network"
 
 // judgeNode judges what the file says of one node. own are the addresses of the
 // node's interfaces, if it looked too.
@@ -178,15 +134,14 @@ func (v view) judgeNode(n platform.Node, own []netip.Addr) checks.Finding {
 	v4 := cluster.Those(lines, isIPv4)
 	switch {
 	case len(lines) == 0:
-		want := line(cmp.Or(internal(own), outer(n.Address)), n.Name)
-		f := nodes.Fail(v, n.Name, "%s is not in %s", n.Name, hostsFile).Wanted("%s", clip(want)).Fix(checks.RunHere(added(want, n.Name)))
-		if n.Guessed() && !internal(own).IsValid() {
-			f = f.With("address", "a guess, from ansible_host: not the one to add if it is of a management network")
+		f := nodes.Fail(v, n.Name, "%s is not in %s", n.Name, hostsFile).Wanted("%s", clip(v.wanted(n))).Fix(v.list(n))
+		if _, guess := v.addressOf(n); guess {
+			f = f.With("address", guessed)
 		}
 		return v.blame(f, n.Name).Needing(v.ownLine(n)...)
 	case len(v4) == 0:
 		return nodes.Fail(v, n.Name, "%s has no IPv4 address in %s", n.Name, hostsFile).
-			Saw("%s", shown(lines[0])).Fix(checks.RunHere(added(line(cmp.Or(internal(own), outer(n.Address)), n.Name), n.Name))).
+			Saw("%s", shown(lines[0])).Fix(v.dropIPv6(lines[0], n.Name)).
 			Needing(append(v.ownLine(n), ipv6.On(at(lines[0])))...)
 	}
 	return v.judgeLine(n, v4[0], own)
@@ -209,15 +164,15 @@ func (v view) judgeLine(n platform.Node, l platform.HostsLine, own []netip.Addr)
 	stated := n.AddressFrom == "ansible_host"
 	switch {
 	case a.IsLoopback() || a.IsUnspecified() || a.IsMulticast():
-		return v.wrong(n, l, outer(n.Address), fmt.Sprintf("%s cannot be the address of %s", a, n.Name))
+		return v.wrong(n, l, fmt.Sprintf("%s cannot be the address of %s", a, n.Name))
 	case len(own) > 0 && !slices.Contains(own, a):
-		return v.wrong(n, l, internal(own), fmt.Sprintf("%s is not an address of %s, which has %s", a, n.Name, some(own)))
+		return v.wrong(n, l, fmt.Sprintf("%s is not an address of %s, which has %s", a, n.Name, some(own)))
 	case len(own) == 0 && stated && a != n.Address:
-		return v.wrong(n, l, n.Address, fmt.Sprintf("%s is %s here and %s in the inventory", n.Name, a, n.Address))
+		return v.wrong(n, l, fmt.Sprintf("%s is %s here and %s in the inventory", n.Name, a, n.Address))
 	case !strings.EqualFold(n.Name, v.Vantage) && !strings.EqualFold(l.Names[0], n.Name): // of itself it is hosts.self that says so
 		want := line(a, append([]string{n.Name}, l.Names...)...)
 		return nodes.Warn(v, n.Name, "%s comes before the full name %s on the line of %s", clip(l.Names[0]), n.Name, a).
-			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(checks.RunHere(rewrite(l, want)))
+			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(rewrite(l, want))
 	case len(own) > 0:
 		return nodes.Pass(v, n.Name, "%s is one of its addresses", a)
 	case stated:
@@ -227,16 +182,9 @@ func (v view) judgeLine(n platform.Node, l platform.HostsLine, own []netip.Addr)
 }
 
 // wrong fails the line of a node that should have another address.
-func (v view) wrong(n platform.Node, l platform.HostsLine, a netip.Addr, message string) checks.Finding {
-	want := line(a, n.Name)
-	fix := rewrite(l, want)
-	for _, name := range l.Names { // that of another machine must not get the new address
-		if !slices.Contains(strings.Fields(want), name) {
-			fix = edit(l)
-		}
-	}
-	return nodes.Fail(v, n.Name, "%s", message).Saw("%s", shown(l)).Wanted("%s", clip(want)).
-		Fix(checks.RunHere(fix)).Needing(append(v.ownLine(n), agreement.On(n.Name))...)
+func (v view) wrong(n platform.Node, l platform.HostsLine, message string) checks.Finding {
+	return nodes.Fail(v, n.Name, "%s", message).Saw("%s", shown(l)).Wanted("%s", clip(v.wanted(n))).
+		Fix(v.readdress(n, l)).Needing(append(v.ownLine(n), agreement.On(n.Name))...)
 }
 
 func (v view) judgeDuplicates() []checks.Finding {
@@ -265,7 +213,7 @@ func (v view) namesTwice() []checks.Finding {
 			continue
 		}
 		f := say(duplicates, v.isNode(name))(v, clip(name), "%s has %d addresses: %s", clip(name), len(addresses), some(addresses)).
-			Saw("%s", strings.Join(lines, ", ")).Wanted("only one of these lines").Fix(duplicates.Remedy)
+			Saw("%s", strings.Join(lines, ", ")).Wanted("only one of these lines").Fix(v.keepOne(name))
 		if strings.EqualFold(name, v.Vantage) {
 			f = f.Needing(self.On(v.Vantage))
 		}
@@ -286,13 +234,10 @@ func (v view) shortened(name string) bool {
 // the node's gives another name.
 func (v view) addressesShared() []checks.Finding {
 	owners := map[netip.Addr][]string{} // the nodes with the address
-	first, last := map[netip.Addr]platform.HostsLine{}, map[netip.Addr]platform.HostsLine{}
+	last := map[netip.Addr]platform.HostsLine{}
 	for _, l := range v.lines {
 		if !l.Read() || !isIPv4(l) || onLoopback(l) || l.Address.IsUnspecified() {
 			continue
-		}
-		if _, ok := first[l.Address]; !ok {
-			first[l.Address] = l
 		}
 		for _, name := range l.Names {
 			if node, ok := v.nodes[strings.ToLower(name)]; ok && !slices.Contains(owners[l.Address], node) {
@@ -302,16 +247,16 @@ func (v view) addressesShared() []checks.Finding {
 	}
 	var out []checks.Finding
 	for _, a := range slices.SortedStableFunc(maps.Keys(owners), netip.Addr.Compare) {
-		switch l, own := first[a], last[a]; {
+		switch l, own := v.first[a], last[a]; {
 		case len(owners[a]) > 1:
-			f := duplicates.Fail(v, a.String(), "%s is the address of %d nodes: %s", a, len(owners[a]), some(owners[a])).Fix(checks.RunHere(edit(own)))
+			f := duplicates.Fail(v, a.String(), "%s is the address of %d nodes: %s", a, len(owners[a]), some(owners[a])).Fix(byHand(own))
 			for _, n := range owners[a] { // which of them is wrong may be known
 				f = f.Needing(nodes.On(n))
 			}
 			out = append(out, f)
 		case l.Line != own.Line:
 			out = append(out, duplicates.Warn(v, a.String(), "%s resolves to %s: its line comes before the line of %s", a, clip(l.Names[0]), owners[a][0]).
-				Saw("%s before %s", at(l), at(own)).Wanted("%s", clip(line(a, slices.Concat(own.Names, l.Names)...))).Fix(checks.RunHere(edit(l))))
+				Saw("%s before %s", at(l), at(own)).Wanted("%s", clip(line(a, slices.Concat(own.Names, l.Names)...))).Fix(byHand(l)))
 		}
 	}
 	return out
@@ -331,7 +276,6 @@ func (f fleet) judgeAgreement(t platform.Topology) []checks.Finding {
 		on := map[netip.Addr][]string{} // the nodes with each address
 		for _, v := range f.views {
 			// A loopback address is each node's own affair: hosts.self and hosts.nodes.
-			outside := func(l platform.HostsLine) bool { return isIPv4(l) && !onLoopback(l) }
 			if lines := cluster.Those(v.lookup(n.Name), outside); len(lines) > 0 {
 				on[lines[0].Address] = append(on[lines[0].Address], v.Vantage)
 			}
@@ -346,26 +290,20 @@ func (f fleet) judgeAddresses(proof checks.Proof, n platform.Node, on map[netip.
 	addresses := slices.SortedStableFunc(maps.Keys(on), netip.Addr.Compare)
 	var saw []string
 	own := f.own[strings.ToLower(n.Name)]
-	var fix checks.Remedy
 	for _, a := range addresses {
 		saw = append(saw, fmt.Sprintf("%s on %s", a, some(on[a])))
-		for _, node := range on[a][:min(len(on[a]), few)] {
-			if len(own) > 0 && !slices.Contains(own, a) {
-				fix = fix.Then(checks.RunOn(node, fmt.Sprintf("grep -nw %s %s   # correct this line: the node has %s", n.Name, hostsFile, some(own))))
-			}
-		}
 	}
 	switch {
 	case len(addresses) > 1:
 		out := agreement.Fail(proof, n.Name, "the nodes disagree about the address of %s: %s", n.Name, some(addresses)).
 			Saw("%s", strings.Join(saw, "\n"))
-		if len(fix) > 0 {
-			return out.Wanted("%s", some(own)).Fix(fix.Repeatable())
+		if fix := f.reconcile(n, own); len(fix) > 0 {
+			return out.Wanted("%s", some(own)).Fix(fix)
 		}
 		return out.Wanted("the same address on every node").
 			Fix(checks.RunOn(n.Name, "ip -br -4 address   # then correct the lines of the nodes above that have another").Repeatable())
 	case len(f.unseen) > 0:
-		return agreement.Unknown(proof, n.Name, "the files that were seen agree about %s, but the file of %s could not be seen", n.Name, some(f.unseen))
+		return agreement.Unknown(proof, n.Name, "the files that were read agree about %s, but the file of %s could not be read", n.Name, some(f.unseen))
 	case len(addresses) == 0:
 		return agreement.Skip(proof, n.Name, "no node has %s in its %s", n.Name, hostsFile)
 	}

@@ -6,24 +6,65 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/platform"
 )
 
 // judgeNodes judges what a file says of each node.
-func (f fleet) judgeNodes(v view, out *checks.Tally, unknown map[string]checks.Finding) []checks.Finding {
+func (v view) judgeNodes(out *checks.Tally, unknown map[string]checks.Finding, unlisted []platform.Node) []checks.Finding {
 	var found []checks.Finding
+	gaps, several := v.judgeGaps(unlisted)
+	if several {
+		found = append(found, gaps)
+	}
 	for _, n := range v.scope.Topology.Nodes {
 		name := strings.ToLower(n.Name)
-		if exact(v.named[name], name, f.own[name]) && out.Count(nodes, v.Proof(), 1) {
+		if exact(v.named[name], name, v.own[name]) && out.Count(nodes, v.Proof(), 1) {
 			continue
 		}
-		one := v.judgeNode(n, f.own[name])
+		one := v.judgeNode(n, v.own[name])
 		if sum, is := unknown[n.Name]; is {
 			one = one.PartOf(sum)
+		} else if several && v.lacks(n) {
+			one = one.PartOf(gaps)
 		}
 		found = append(found, one)
 	}
 	return found
+}
+
+// lacks says whether the file has nothing on another node, not even a line with a problem.
+func (v view) lacks(n platform.Node) bool {
+	name := strings.ToLower(n.Name)
+	return len(v.named[name]) == 0 && len(v.spoilt[name]) == 0 && !strings.EqualFold(name, v.Vantage)
+}
+
+// unlisted are the known nodes that some file lacks.
+func (f fleet) unlisted(t platform.Topology, unknown map[string]checks.Finding) []platform.Node {
+	return cluster.Those(t.Nodes, func(n platform.Node) bool {
+		_, gone := unknown[n.Name]
+		return !gone && slices.ContainsFunc(f.views, func(v view) bool { return v.lacks(n) })
+	})
+}
+
+// judgeGaps makes one cause of a file that lacks several nodes. The remedy is for all that any
+// file lacks, so that it is the same command on every node.
+func (v view) judgeGaps(unlisted []platform.Node) (f checks.Finding, several bool) {
+	var names []string
+	guesses := false
+	for _, n := range cluster.Those(unlisted, v.lacks) {
+		_, guess := v.addressOf(n)
+		names, guesses = append(names, n.Name), guesses || guess
+	}
+	if len(names) < 2 {
+		return f, false
+	}
+	f = nodes.Fail(v, checks.ServiceOn(hostsFile, v.Vantage), "%d other nodes are not in %s", len(names), hostsFile).
+		Saw("no line for %s", some(names)).Wanted("a line for each node").Fix(v.listAll(unlisted))
+	if guesses {
+		f = f.With("address", guessed)
+	}
+	return f.Summing(), true
 }
 
 // exact says whether a node has one line, which begins with an address of its own and its name.

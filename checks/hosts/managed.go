@@ -137,11 +137,11 @@ func (m manager) loopback() bool {
 func (m manager) keep() checks.Remedy {
 	switch {
 	case m.Mode == byProxmox:
-		return checks.RunHere("touch " + proxmoxIgnore + "   # else Proxmox changes the file at every start").Repeatable()
+		return checks.RunHere("touch " + proxmoxIgnore + "   # else Proxmox changes the file at every start").Mends("ls " + proxmoxIgnore)
 	case m.Mode == byLocalhost, m.Mode == byTemplate && m.Template == "":
-		return checks.RunHere(`sed -i -E 's/^( *- *)(update[_-]etc[_-]hosts)/#\1\2/' /etc/cloud/cloud.cfg   # else cloud-init changes the file at every boot`).Repeatable()
-	case m.Mode == byTemplate:
-		return checks.RunHere(fmt.Sprintf("cp %s %s   # cloud-init writes the file from it at every boot", hostsFile, m.Template))
+		return changing(cloudFile, `[ ! -e /etc/cloud/cloud.cfg ] || sed -i -E 's/^( *- *)(update[_-]etc[_-]hosts)/#\1\2/' /etc/cloud/cloud.cfg   # else cloud-init changes the file at every boot`)
+	case m.Mode == byTemplate && checks.Plain(m.Template):
+		return changing(m.Template, fmt.Sprintf("[ ! -e %s ] || cp %s %[1]s   # cloud-init writes the file from it at every boot", m.Template, hostsFile))
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (all fleet) judgeManaged(s checks.Sight[checks.Nothing, manager]) checks.Fi
 	}
 	i := slices.IndexFunc(all.views, func(v view) bool { return v.Vantage == s.Vantage })
 	if i < 0 {
-		return managed.Unknown(s, hostsFile, "cloud-init changes it at every boot; what is in it now could not be seen")
+		return managed.Unknown(s, hostsFile, "cloud-init changes it at every boot, and it could not be read")
 	}
 	f := managed.Warn(s, hostsFile, "at every boot cloud-init puts the node's own name on a loopback address")
 	lost := m.lost(all.views[i])

@@ -203,10 +203,10 @@ func judgeOrder(s checks.Sight[checks.Nothing, order], domain string) checks.Fin
 		return precedence.Unseen(s, orderFile)
 	case o.Flaw != text.Flaw{}:
 		works := fromFile(false, true) && o.answers(named{inDNS: true, dotLocal: dotLocal}) != ""
-		return say(precedence, !works)(s, orderFile, "%s", o.Flaw.Misleads(orderFile, "the system")).Fix(checks.RunHere(o.Flaw.Mend(orderFile)))
+		return say(precedence, !works)(s, orderFile, "%s", o.Flaw.Misleads(orderFile, "the system")).Fix(unflaw(orderFile, o.Flaw))
 	case o.Malformed > 0:
 		return precedence.Fail(s, orderFile, "line %s of %s is malformed: because of it the system looks up nothing at all", strconv.Itoa(o.Malformed), orderFile).
-			Fix(checks.RunHere(fmt.Sprintf("vi +%d %s", o.Malformed, orderFile)))
+			Fix(checks.Advise("# correct the brackets on that line of " + orderFile + ": they hold STATUS=ACTION, as in [NOTFOUND=return]"))
 	case !fromFile(false, false):
 		fault = "the system does not find names in " + hostsFile
 	case o.answers(named{inDNS: true, dotLocal: dotLocal}) == "":
@@ -218,7 +218,7 @@ func judgeOrder(s checks.Sight[checks.Nothing, order], domain string) checks.Fin
 	default:
 		return precedence.Pass(s, orderFile, "the system reads %s first, and then asks DNS", hostsFile).Saw("%s", o.text())
 	}
-	return say(precedence, serious)(s, orderFile, "%s", fault).Saw("%s", o.text()).Wanted("hosts: files dns").Fix(checks.RunHere(o.fix()))
+	return say(precedence, serious)(s, orderFile, "%s", fault).Saw("%s", o.text()).Wanted("hosts: files dns").Fix(o.fix())
 }
 
 // text is the line without its actions.
@@ -237,7 +237,7 @@ func (o order) text() string {
 }
 
 // fix puts /etc/hosts first, and keeps what else is asked before and after DNS.
-func (o order) fix() string {
+func (o order) fix() checks.Remedy {
 	names := []string{"files"}
 	keep := []string{"mymachines", "mdns4_minimal", "mdns_minimal", "resolve", "dns", "myhostname"}
 	dns := false
@@ -251,6 +251,9 @@ func (o order) fix() string {
 	if !dns {
 		names = append(names, "dns")
 	}
-	line := "hosts: " + strings.Join(names, " ")
-	return fmt.Sprintf("sed -i --follow-symlinks '/^[[:space:]]*hosts[[:space:]:]/d' %s\nprintf '\\n%%s\\n' '%s' >> %[1]s   # where authselect manages the file, change its profile too", orderFile, line)
+	fix := changing(orderFile, fmt.Sprintf(`sed -i --follow-symlinks -E 's/^\s*hosts(:|\s).*/hosts: %s/' %s   # where authselect manages the file, change its profile too`, strings.Join(names, " "), orderFile))
+	if slices.ContainsFunc(o.Services, func(s service) bool { return s.Name != "files" && !slices.Contains(keep, s.Name) }) {
+		return undecided(fix) // it drops a service that somebody may need
+	}
+	return fix
 }

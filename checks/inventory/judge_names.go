@@ -262,7 +262,7 @@ func (l *lint) flawed(where string, v platform.Var) bool {
 		flaw, found = text.InLine(v.Line, v.Key)
 	}
 	if found {
-		l.add(say(l, where, "%s is part of the %s of %s", flaw.Name(), part, text.Trim(text.Clean(v.Key))).Fix(checks.Run(flaw.Mend(l.file(v.File)))))
+		l.add(say(l, where, "%s is part of the %s of %s", flaw.Name(), part, text.Trim(text.Clean(v.Key))).Fix(checks.Run(flaw.MendAt(l.file(v.File), v.Key))))
 	}
 	return found
 }

@@ -103,6 +103,13 @@ func pick(os checks.OS, ubuntu, rhel string) string {
 	return ubuntu
 }
 
+// unlessInstalled runs a command only while no package of Carbonio is installed: after that, the
+// user, the folders and the processes of those names are Carbonio's own.
+func unlessInstalled(os checks.OS, command string) checks.Remedy {
+	list := pick(os, `dpkg -l | grep -P '^[ih]\S+ +`, `rpm -qa | grep -P '^`)
+	return checks.RunHere(list + "(carbonio-(?!check)|service-discover)' ||     # unless Carbonio is installed by now\n  " + command)
+}
+
 // one makes a judgement of a function with a single finding.
 func one[T any](judge func(sight[T]) checks.Finding) func(sight[T]) []checks.Finding {
 	return func(s sight[T]) []checks.Finding { return []checks.Finding{judge(s)} }
@@ -112,7 +119,7 @@ func judgeUser(s sight[user]) checks.Finding {
 	if u := s.saw; u.Name != "" {
 		return account.Fail(s, s.Vantage, "the user zextras already exists").
 			Saw("user %s, uid %s, home %s", u.Name, u.UID, u.Home).Wanted("no such user in /etc/passwd").
-			Fix(checks.RunHere("userdel zextras     # or, if somebody uses it: usermod -l zextras-old zextras"))
+			Fix(unlessInstalled(s.node.OS, "userdel zextras     # or, if somebody uses it: usermod -l zextras-old zextras"))
 	}
 	return account.Pass(s, s.Vantage, "no user zextras exists")
 }
@@ -135,17 +142,17 @@ func judgeTool(s sight[[]tool], t tool) checks.Finding {
 		return tools.Fail(s, t.Name, "%s does not start: %s is missing", t.Path, strings.Join(t.Missing, ", ")).
 			Fix(checks.RunHere("dnf install -y libbsd"))
 	case t.Name == "netcat" && t.Unseen.Code != "":
-		return tools.Unknown(s, t.Name, "whether %s starts could not be seen: %s", t.Path, t.Unseen)
+		return tools.Unknown(s, t.Name, "could not check whether %s starts: %s", t.Path, t.Unseen)
 	case t.Name == "netcat":
 		return tools.Pass(s, t.Name, "netcat has the libraries it needs")
 	case t.Path == "" && t.Unseen.Code != "":
-		return tools.Unknown(s, t.Name, "whether %s is installed could not be seen: %s", t.Name, t.Unseen)
+		return tools.Unknown(s, t.Name, "could not check whether %s is installed: %s", t.Name, t.Unseen)
 	case t.Path == "":
 		return tools.Fail(s, t.Name, "%s is not installed", t.Name).Fix(checks.RunHere(pick(s.node.OS, "apt-get", "dnf")+" install -y "+t.Name), t.Name)
 	case t.Name != "python3":
 		return tools.Pass(s, t.Name, "%s is installed", t.Name)
 	case t.Version == "":
-		return tools.Unknown(s, t.Name, "the version of %s could not be seen: %s", t.Path, cmp.Or(t.Unseen.String(), "it prints none"))
+		return tools.Unknown(s, t.Name, "could not read the version of %s: %s", t.Path, cmp.Or(t.Unseen.String(), "it prints none"))
 	case beforePython37(t.Version):
 		return tools.Warn(s, t.Name, "Python %s is too old for ansible-core 2.17 and newer", t.Version).
 			Saw("%s %s", t.Path, t.Version).Wanted("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
@@ -163,17 +170,9 @@ func beforePython37(version string) bool {
 }
 
 func judgeLocale(s sight[locale]) checks.Finding {
-	fix := pick(s.node.OS, "locale-gen en_US.UTF-8\nupdate-locale LANG=en_US.UTF-8",
-		"dnf install -y glibc-langpack-en\nlocalectl set-locale LANG=en_US.utf8")
-	if s.saw.NoGenerator && !isRHEL(s.node.OS) {
-		fix = "apt-get install -y locales\n" + fix
-	}
 	files := s.saw.effective(s.node.OS)
-	if len(files) > 1 { // somebody replaced the link, and the next boot makes it again
-		fix = "ln -sf ../locale.conf " + localeUbuntu + "\n" + fix
-	}
 	wrong := func(format string, args ...any) checks.Finding {
-		return language.Fail(s, s.Vantage, format, args...).Wanted("LANG=en_US.UTF-8").Fix(checks.RunHere(fix))
+		return language.Fail(s, s.Vantage, format, args...).Wanted("LANG=en_US.UTF-8").Fix(s.saw.fix(s.node.OS))
 	}
 	if len(files) == 0 {
 		return wrong("no locale is set for the system").Saw("neither %s nor %s", localeUbuntu, localeRHEL)
@@ -193,8 +192,7 @@ func judgeLocale(s sight[locale]) checks.Finding {
 	for _, f := range slices.Concat(files, s.saw.of(environment)) {
 		for _, key := range slices.Sorted(maps.Keys(f.Vars)) {
 			if value := f.Vars[key]; strings.HasPrefix(key, "LC_") && value != "" && !isEnglish(value) {
-				return wrong("%s overrides the system locale", key).Saw("%s=%s in %s", key, value, f.Path).
-					Fix(checks.RunHere(unset(key, f.Path)))
+				return wrong("%s overrides the system locale", key).Saw("%s=%s in %s", key, value, f.Path)
 			}
 		}
 	}
@@ -225,13 +223,42 @@ func (l locale) effective(os checks.OS) []localeFile {
 	return ubuntu
 }
 
-// unset takes a variable out of a file; empty, and the catalogue speaks, unless
-// both are what they seem.
-func unset(key, file string) string {
-	if strings.Trim(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" || !slices.Contains([]string{localeUbuntu, localeRHEL, environment}, file) {
-		return ""
+// fix corrects all that is wrong with the locale, of which a finding names only the first.
+func (l locale) fix(os checks.OS) checks.Remedy {
+	var commands []string
+	files := l.effective(os)
+	if len(files) > 1 { // somebody replaced the link, and the next boot makes it again
+		commands = append(commands, "ln -sf ../locale.conf "+localeUbuntu)
 	}
-	return fmt.Sprintf(`sed -i --follow-symlinks -E '/^(export )?%s=/d' %s`, key, file)
+	commands = append(commands, unset(slices.Concat(files, l.of(environment)))...)
+	if !slices.ContainsFunc(l.Generated, isEnglish) {
+		if l.NoGenerator && !isRHEL(os) {
+			commands = append(commands, "apt-get install -y locales")
+		}
+		commands = append(commands, "locale -a | grep -qx en_US.utf8 || "+pick(os, "locale-gen en_US.UTF-8", "dnf install -y glibc-langpack-en"))
+	}
+	if len(files) != 1 || !isEnglish(files[0].Vars["LANG"]) {
+		commands = append(commands, pick(os, "update-locale LANG=en_US.UTF-8", "localectl set-locale LANG=en_US.utf8"))
+	}
+	return changingLocale(commands)
+}
+
+func changingLocale(commands []string) checks.Remedy {
+	return checks.RunHere(strings.Join(commands, "\n")).Mends("locale -a; grep -E 'LANG|LC_' " + strings.Join(localeFiles, " "))
+}
+
+// unset are the commands that take what overrides the system locale out of files.
+func unset(files []localeFile) []string {
+	var commands []string
+	for _, f := range files {
+		keys := cluster.Those(slices.Sorted(maps.Keys(f.Vars)), func(key string) bool {
+			return isForeign(key, f.Vars[key]) && (key != "LANG" || f.Path == environment) && strings.Trim(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == ""
+		})
+		if len(keys) > 0 && slices.Contains(localeFiles, f.Path) {
+			commands = append(commands, fmt.Sprintf(`sed -i --follow-symlinks -E '/^\s*(export )?(%s)=/d' %s`, strings.Join(keys, "|"), f.Path))
+		}
+	}
+	return commands
 }
 
 // isEnglish accepts every spelling of the codeset that glibc takes: UTF-8, utf8.
@@ -242,56 +269,54 @@ func isEnglish(value string) bool {
 
 func judgeHostname(s sight[hostname]) checks.Finding {
 	node, h := s.Vantage, s.saw
-	set, hosts := "hostnamectl set-hostname "+node, s.inHosts(h.Addresses)
-	if !platform.ValidFQDN(node) {
-		set = "" // the catalogue's: there is no better name to offer
-	}
+	set, hosts := checks.SetHostname(s.node, h.Kernel), s.inHosts(h.Addresses)
 	switch {
 	case !strings.Contains(h.Kernel, "."):
 		return ownName.Fail(s, node, "the hostname %s is not fully qualified", h.Kernel).
-			Saw("uname -n: %s", h.Kernel).Wanted("a name with its domain, such as mbox1.example.com").Fix(checks.RunHere(set))
+			Saw("uname -n: %s", h.Kernel).Wanted("a name with its domain").Fix(set)
 	case !platform.ValidFQDN(h.Kernel):
 		return ownName.Fail(s, node, "the hostname %s is not a valid name", h.Kernel).
-			Saw("uname -n: %s", h.Kernel).Wanted("labels of letters, digits and inner hyphens").Fix(checks.RunHere(set))
+			Saw("uname -n: %s", h.Kernel).Wanted("labels of letters, digits and inner hyphens").Fix(set)
 	case !strings.EqualFold(h.Kernel, node):
 		return ownName.Fail(s, node, "the hostname is %s, but the node is called %s", h.Kernel, node).
-			Saw("uname -n: %s", h.Kernel).Wanted("%s", node).Fix(checks.RunHere(set))
+			Saw("uname -n: %s", h.Kernel).Wanted("%s", node).Fix(set)
 	case h.Refused != "":
 		return ownName.Fail(s, node, "hostname -f finds no name").
-			Saw("%s", h.Refused).Wanted("%s", node).Fix(checks.RunHere(hosts))
+			Saw("%s", h.Refused).Wanted("%s", node).Fix(hosts).Needing(checks.SelfOf(node))
 	case !s.Proof().Whole():
-		return ownName.Unknown(s, node, "the hostname is %s; what hostname -f prints could not be seen: %s", h.Kernel, s.Unseen())
+		return ownName.Unknown(s, node, "the hostname is %s, but hostname -f could not be run: %s", h.Kernel, s.Unseen())
 	case !strings.EqualFold(strings.TrimSuffix(h.FQDN, "."), node):
 		return ownName.Fail(s, node, "hostname -f prints %q, but the node is called %s", h.FQDN, node).
-			Saw("hostname -f: %s", h.FQDN).Wanted("%s", node).Fix(checks.RunHere(hosts))
+			Saw("hostname -f: %s", h.FQDN).Wanted("%s", node).Fix(hosts).Needing(checks.SelfOf(node))
 	case h.FQDN != strings.ToLower(node) && s.node.Phase == checks.Preinstall && s.node.Release.Requires(platform.ExactHostname):
 		return ownName.Fail(s, node, "hostname -f prints %q, and the installer stops unless it is exactly %s", h.FQDN, strings.ToLower(node)).
 			Per(platform.InstallerDevel.On("validate_fqdn_checks")).
-			Fix(checks.Advise("# write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").Then(checks.RunHere(strings.ToLower(set))))
+			Fix(checks.Advise("# write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").Then(checks.RunHere("hostnamectl set-hostname "+strings.ToLower(node))), node)
 	}
 	switch {
 	case h.Static == nil || strings.EqualFold(*h.Static, node):
 		return ownName.Pass(s, node, "the hostname is %s", h.Kernel)
 	case *h.Static == "":
 		return ownName.Warn(s, node, "the hostname is %s, but none is set for the next boot", h.Kernel).
-			Saw("no name in /etc/hostname").Wanted("%s", node).Fix(checks.RunHere(set))
+			Saw("no name in /etc/hostname").Wanted("%s", node).Fix(set)
 	}
 	return ownName.Fail(s, node, "the hostname is %s, but after the next boot %s", h.Kernel, *h.Static).
-		Saw("/etc/hostname: %s", *h.Static).Wanted("%s", node).Fix(checks.RunHere(set))
+		Saw("/etc/hostname: %s", *h.Static).Wanted("%s", node).Fix(set)
 }
 
 // inHosts puts the node's line before all others of /etc/hosts; hostname -f prints
 // the first name of the first line with its name.
-func (s sight[T]) inHosts(of []netip.Addr) string {
+func (s sight[T]) inHosts(of []netip.Addr) checks.Remedy {
 	address := s.scope.Node(s.Vantage).Address
-	if !address.IsValid() && len(of) == 1 {
+	if (!address.IsValid() || address.IsLoopback()) && len(of) == 1 {
 		address = of[0]
 	}
-	if !address.IsValid() || !platform.ValidFQDN(s.Vantage) {
-		return "ip -br addr     # shows the address for the first line of /etc/hosts: ADDRESS, the full name, the short name\nvi /etc/hosts"
+	if !address.IsValid() || address.IsLoopback() || !platform.ValidFQDN(s.Vantage) {
+		return checks.Advise("# make this the first line of /etc/hosts: the node's address (ip -br address), its full name, its short name")
 	}
 	short, _, _ := strings.Cut(s.Vantage, ".")
-	return fmt.Sprintf("sed -i '1i %s %s %s' /etc/hosts", address, s.Vantage, short)
+	line := fmt.Sprintf("%s %s %s", address, s.Vantage, short)
+	return checks.RunHere(fmt.Sprintf(`[ "$(hostname -f)" = %s ] || sed -i -e '1i %s' -e '/^%[2]s$/d' /etc/hosts`, s.Vantage, line)).Repeatable()
 }
 
 const permissive = "sed -i 's/^SELINUX=.*/SELINUX=permissive/' /etc/selinux/config"
@@ -369,18 +394,20 @@ type repository struct {
 
 func repositories(os checks.OS) []repository {
 	version := major(os)
-	subscribe := "subscription-manager repos --enable "
-	codeready := subscribe + "codeready-builder-for-rhel-" + version + "-x86_64-rpms"
-	switch {
-	case os.ID != "rhel" && version == "8":
-		codeready = "dnf config-manager --set-enabled powertools"
-	case os.ID != "rhel":
-		codeready = "dnf config-manager --set-enabled crb"
+	enable := func(subscribed, rebuilt string) string {
+		if os.ID != "rhel" {
+			return "dnf config-manager --set-enabled " + rebuilt
+		}
+		return "subscription-manager repos --enable " + subscribed
+	}
+	builder := "crb"
+	if version == "8" {
+		builder = "powertools"
 	}
 	return []repository{
-		{"BaseOS", subscribe + "rhel-" + version + "-for-x86_64-baseos-rpms", []string{"baseos"}},
-		{"AppStream", subscribe + "rhel-" + version + "-for-x86_64-appstream-rpms", []string{"appstream"}},
-		{"CodeReady", codeready, []string{"codeready-builder", "crb", "powertools"}},
+		{"BaseOS", enable("rhel-"+version+"-for-x86_64-baseos-rpms", "baseos"), []string{"baseos"}},
+		{"AppStream", enable("rhel-"+version+"-for-x86_64-appstream-rpms", "appstream"), []string{"appstream"}},
+		{"CodeReady", enable("codeready-builder-for-rhel-"+version+"-x86_64-rpms", builder), []string{"codeready-builder", "crb", "powertools"}},
 		{"EPEL", "dnf install -y https://dl.fedoraproject.org/pub/epel/epel-release-latest-" + version + ".noarch.rpm", []string{"epel"}},
 	}
 }
@@ -394,7 +421,7 @@ func judgeRepositories(s sight[[]string]) checks.Finding {
 	}
 	if len(missing) > 0 && s.Proof().Whole() {
 		return channels.Fail(s, s.Vantage, "not enabled: %s", strings.Join(missing, ", ")).
-			Saw("%s", strings.Join(s.saw, "\n")).Wanted("BaseOS, AppStream, CodeReady, EPEL").Fix(checks.RunHere(strings.Join(enable, "\n")))
+			Saw("%s", strings.Join(s.saw, "\n")).Wanted("BaseOS, AppStream, CodeReady, EPEL").Fix(checks.RunHere(strings.Join(enable, "\n")).Mends("dnf repolist --enabled"))
 	}
 	return channels.Pass(s, s.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
 }

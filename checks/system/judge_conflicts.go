@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"net/netip"
 	"path"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
@@ -89,18 +89,16 @@ func nodeConflicts(node checks.Vantage, seen ...checks.Sight[checks.Nothing, []s
 	for _, s := range conflicting {
 		packages, processes := cluster.Those(names[0], s.owns), cluster.Those(names[1], s.runs)
 		var saw []string
-		verdict, message, fix := conflicts.Warn, "%s is installed", ""
+		verdict, message := conflicts.Warn, "%s is installed"
 		if len(packages) > 0 {
 			saw = append(saw, "packages "+strings.Join(packages, ", "))
-			fix = pick(node.OS, "apt-get purge ", "dnf remove ") + strings.Join(packages, " ")
 		}
 		if len(processes) > 0 {
 			saw = append(saw, "processes "+strings.Join(processes, ", "))
 			verdict, message = conflicts.Fail, "%s is running on this node"
-			fix = cmp.Or(fix, "systemctl disable --now $(ps -o unit= -C "+strings.Join(processes, ",")+" | sort -u)")
 		}
 		if len(saw) > 0 {
-			out = append(out, verdict(basis, s.name, message, s.name).Saw("%s", strings.Join(saw, "; ")).Wanted("only Carbonio").Fix(checks.RunHere(fix)))
+			out = append(out, verdict(basis, s.name, message, s.name).Saw("%s", strings.Join(saw, "; ")).Wanted("only Carbonio").Fix(removal(node.OS, packages, processes)))
 		}
 	}
 	switch {
@@ -110,6 +108,17 @@ func nodeConflicts(node checks.Vantage, seen ...checks.Sight[checks.Nothing, []s
 		out = append(out, conflicts.Pass(basis, node.Node, "no conflicting software is installed"))
 	}
 	return out
+}
+
+// disable ends a pipeline that prints units, or none.
+const disable = " | xargs -r systemctl disable --now"
+
+// removal removes software by its packages; without any, it stops the units of its processes.
+func removal(os checks.OS, packages, processes []string) checks.Remedy {
+	if len(packages) > 0 {
+		return checks.RunHere(pick(os, "apt-get purge ", "dnf remove ") + strings.Join(packages, " "))
+	}
+	return unlessInstalled(os, "ps -o unit= -C "+strings.Join(processes, ",")+disable)
 }
 
 // A taken port is one that another program listens on.
@@ -122,9 +131,9 @@ type taken struct {
 func judgePorts(s sight[[]checks.Listener]) []checks.Finding {
 	var out []checks.Finding
 	for _, t := range takenPorts(s.scope.Node(s.Vantage).Listens(s.node.Release), s.saw) {
-		who, fix := t.holder()
+		who, fix := t.holder(s.node.OS)
 		out = append(out, freePorts.Fail(s, t.port, "%s (%s, %s) is in use by %s", t.port, t.need.Purpose, owner(t.need), who).
-			Saw("%s", t.addresses()).Wanted("free").Fix(checks.RunHere(fix)).Needing(t.conflict()...))
+			Saw("%s", t.addresses()).Wanted("free").Fix(fix).Needing(t.conflict()...))
 	}
 	if len(out) == 0 || !s.Proof().Whole() {
 		out = append(out, freePorts.Pass(s, s.Vantage, "every port that the node's components need is free"))
@@ -188,23 +197,26 @@ func (t taken) conflict() []checks.Need {
 	return nil
 }
 
-// holder is who holds the port, and how to stop that.
-func (t taken) holder() (who checks.Text, fix string) {
+// holder is who holds the port, and how to stop that program for as long as it does.
+func (t taken) holder(os checks.OS) (who checks.Text, fix checks.Remedy) {
 	h := t.holders[0]
-	const stop = "systemctl disable --now $(ps -o unit= -p %s)"
+	sockets := fmt.Sprintf("ss -Hlntup 'sport = :%d'", h.Port)
+	find := checks.RunHere(sockets + "     # as root; then disable the service of that process").Repeatable()
+	who = checks.Say("%s (pid %d)", cmp.Or(h.Process, "a process"), h.PID)
 	switch {
 	case h.PID == 0:
-		return checks.Say("a process that only root can see"), fmt.Sprintf(stop+"     # as root",
-			fmt.Sprintf("$(ss -Hlntup 'sport = :%d' | grep -o 'pid=[0-9]*' | cut -d= -f2 | sort -u | paste -sd,)", h.Port))
+		return checks.Say("a process that only root can see"), find
+	case !checks.Plain(h.Process):
+		return who, find
 	case h.Process == "systemd":
 		return checks.Say("systemd, for a socket unit"),
-			fmt.Sprintf("systemctl disable --now $(systemctl list-sockets --full --no-legend | awk '$1 ~ /:%d$/ {print $2}')", h.Port)
+			unlessInstalled(os, fmt.Sprintf("systemctl list-sockets --full --no-legend | awk '$1 ~ /:%d$/ {print $2}'", h.Port)+disable)
 	}
-	pid := strconv.Itoa(h.PID)
+	units := sockets + ` | grep -oP '"` + regexp.QuoteMeta(h.Process) + `",pid=\K\d+' | xargs -r ps -o unit=`
 	if h.Process == "postgres" { // on Ubuntu postgresql.service starts postgresql@16-main, which cannot be disabled
-		pid += " | sed 's/@.*//'"
+		units += " | sed 's/@.*//'"
 	}
-	return checks.Say("%s (pid %d)", cmp.Or(h.Process, "a process"), h.PID), fmt.Sprintf(stop, pid)
+	return who, unlessInstalled(os, units+disable)
 }
 
 func (t taken) addresses() string {

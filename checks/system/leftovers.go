@@ -48,7 +48,7 @@ func observeLeftovers(ctx context.Context, host checks.Host) (remains, error) {
 }
 
 func judgeLeftovers(s sight[remains]) checks.Finding {
-	var saw, moves []string
+	var saw, folders []string
 	for _, m := range marks {
 		if slices.Contains(s.saw.Paths, m.file) {
 			saw = append(saw, m.file+": "+m.effect)
@@ -56,7 +56,7 @@ func judgeLeftovers(s sight[remains]) checks.Finding {
 	}
 	for _, home := range homes {
 		if slices.Contains(s.saw.Paths, home) {
-			moves = append(moves, "mv -T --backup=numbered "+home+" "+home+".old")
+			folders = append(folders, home)
 		}
 	}
 	switch {
@@ -65,6 +65,7 @@ func judgeLeftovers(s sight[remains]) checks.Finding {
 	case len(saw) == 0:
 		return leftovers.Pass(s, s.Vantage, "no configuration of an earlier installation is left")
 	}
+	move := "for d in " + strings.Join(folders, " ") + "; do [ ! -e $d ] || mv -T --backup=numbered $d $d.old; done"
 	return leftovers.Fail(s, s.Vantage, "an earlier installation of Carbonio has left its configuration").Saw("%s", strings.Join(saw, "\n")).Wanted("none of these files").
-		Fix(checks.Advise("# unless this node is to go on with its old data; first unmount what is mounted on or below these folders").Then(checks.RunHere(strings.Join(moves, "\n"))))
+		Fix(checks.Advise("# unless this node should keep its old data; first unmount what is mounted on or below these folders").Then(unlessInstalled(s.node.OS, move)))
 }

@@ -32,17 +32,22 @@ func loginLocale(host checks.Host) (map[string]string, error) {
 
 // foreign is the first variable whose value the installer refuses; empty if there is none.
 func foreign(vars map[string]string) string {
-	notEnglish := func(language string) bool {
-		name, _, _ := strings.Cut(language, ".")
-		return name != "" && name != "en" && name != "en_US"
-	}
 	for _, key := range slices.Sorted(maps.Keys(vars)) {
-		value := vars[key]
-		if key == "LANGUAGE" && slices.ContainsFunc(strings.Split(value, ":"), notEnglish) || key != "LANGUAGE" && value != "" && !isEnglish(value) {
+		if isForeign(key, vars[key]) {
 			return key
 		}
 	}
 	return ""
+}
+
+func isForeign(key, value string) bool {
+	if key != "LANGUAGE" {
+		return value != "" && !isEnglish(value)
+	}
+	return slices.ContainsFunc(strings.Split(value, ":"), func(language string) bool {
+		name, _, _ := strings.Cut(language, ".")
+		return name != "" && name != "en" && name != "en_US"
+	})
 }
 
 // judgeLogin judges what a login gets on a system whose locale is right. It only warns: the
@@ -57,7 +62,7 @@ func judgeLogin(s sight[locale], files []localeFile) checks.Finding {
 	for _, f := range files {
 		if key := foreign(f.Vars); key != "" {
 			return language.Warn(s, s.Vantage, "%s names another language"+refused, key).
-				Saw("%s=%s in %s", key, f.Vars[key], f.Path).Wanted("no %s, or one of en_US", key).Fix(checks.RunHere(unset(key, f.Path))).Per(source)
+				Saw("%s=%s in %s", key, f.Vars[key], f.Path).Wanted("no %s, or one of en_US", key).Fix(changingLocale(unset(files))).Per(source)
 		}
 	}
 	if key := foreign(s.saw.Login); key != "" {

@@ -140,9 +140,11 @@ const (
 	environment = "/etc/environment"
 )
 
+var localeFiles = []string{localeUbuntu, localeRHEL, environment}
+
 func observeLocale(ctx context.Context, host checks.Host) (locale, error) {
 	var l locale
-	for _, name := range []string{localeUbuntu, localeRHEL, environment} {
+	for _, name := range localeFiles {
 		text, err := host.ReadFile(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue

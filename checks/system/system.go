@@ -123,7 +123,7 @@ var account = &checks.Check{
 	Title:   "No user zextras exists before the installation",
 	Why:     "The packages create the user with its home, shell and limits; one that already exists keeps its own, and the services do not start.",
 	Manual:  "grep ^zextras: /etc/passwd",
-	Remedy:  checks.RunHere("userdel zextras     # or, if somebody uses it: usermod -l zextras-old zextras"),
+	Remedy:  checks.Advise("# remove the user zextras, or rename it if somebody uses it"),
 	Sources: []platform.Source{platform.Requirements},
 	Phases:  preinstall, Looks: []checks.AnyLook{userLook},
 }
@@ -174,7 +174,7 @@ var ownName = &checks.Check{
 	Title:   "The hostname is the node's fully qualified name",
 	Why:     "Carbonio names the server after it in the directory, the mesh, the certificates and Kafka; the 26.6 playbook stops at FQDN MISMATCH.",
 	Manual:  "uname -n; hostname -f",
-	Remedy:  checks.Advise("# give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME").Then(checks.RunHere("hostname -f     # then prints it")),
+	Remedy:  checks.Advise("# give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
 	Sources: []platform.Source{platform.Preliminaries, platform.InstallerDevel.On("validate_fqdn_checks")},
 	Looks:   []checks.AnyLook{hostnameLook},
 }
@@ -210,23 +210,21 @@ var updates = &checks.Check{
 }
 
 var conflicts = &checks.Check{
-	ID:     "system.conflicts",
-	Title:  "No software is installed that conflicts with Carbonio",
-	Why:    "Carbonio brings its own mail, web and database servers and needs the node for itself; other software takes its ports, at the latest after a reboot.",
-	Manual: "systemctl list-units --type=service,socket --state=running\ndpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'",
-	Remedy: checks.RunHere("systemctl disable --now postfix\n" +
-		"apt-get purge postfix     # RHEL: dnf remove postfix"),
+	ID:      "system.conflicts",
+	Title:   "No software is installed that conflicts with Carbonio",
+	Why:     "Carbonio brings its own mail, web and database servers and needs the node for itself; other software takes its ports, at the latest after a reboot.",
+	Manual:  "systemctl list-units --type=service,socket --state=running\ndpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'",
+	Remedy:  checks.Advise("# remove its packages, or disable its service with systemctl disable --now"),
 	Sources: []platform.Source{platform.Requirements.On("only Carbonio on a node"), platform.Bootstrap, platform.Cluster.On("install_haproxy")},
 	Looks:   []checks.AnyLook{packageLook, processLook},
 }
 
 var freePorts = &checks.Check{
-	ID:     "system.ports",
-	Title:  "Every port that the node's components need is free",
-	Why:    "A service whose port is in use does not start. Under Ansible, carbonio-bootstrap prints the conflict and continues.",
-	Manual: "ss -Hlntup",
-	Remedy: checks.RunHere("ss -lntup 'sport = :25'     # as root: names the process\n" +
-		"systemctl disable --now postfix"),
+	ID:      "system.ports",
+	Title:   "Every port that the node's components need is free",
+	Why:     "A service whose port is in use does not start. Under Ansible, carbonio-bootstrap prints the conflict and continues.",
+	Manual:  "ss -Hlntup",
+	Remedy:  checks.RunHere("ss -lntup     # as root; then disable the service of the process that has the port"),
 	Sources: []platform.Source{platform.Bootstrap.On("checkPortConflicts"), platform.Requirements.On("network")},
 	Phases:  preinstall, Looks: []checks.AnyLook{socketLook},
 }

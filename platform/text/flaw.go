@@ -2,6 +2,7 @@ package text
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -132,22 +133,32 @@ func (f Flaw) String() string {
 
 // Mend is the command that takes the flaw, and all that are like it, out of a file. The file
 // keeps its owner and mode. Of an encoding that we do not know it is empty.
-func (f Flaw) Mend(file string) string {
+func (f Flaw) Mend(file string) string { return f.mend(file, "") }
+
+// MendAt is Mend for a file in which other lines may mean their typographic quotation marks and
+// dashes, as a password does: these are replaced only in the lines that have the key.
+func (f Flaw) MendAt(file, key string) string {
+	return f.mend(file, "/"+notWord.ReplaceAllString(key, ".*")+"/")
+}
+
+var notWord = regexp.MustCompile(`\W+`)
+
+func (f Flaw) mend(file, lines string) string {
 	file, next := quoted(file), quoted(file+".utf8")
 	convert := fmt.Sprintf(`cp -p %s %s && iconv -f %s -t UTF-8 %[1]s > %[2]s && sed -i 's/\r$//' %[2]s && mv %[2]s %[1]s`, file, next, f.Encoding)
 	switch { // iconv would garble a file that has been mended before
 	case slices.Contains([]string{utf16, utf16LE, utf16BE, utf32}, f.Encoding):
-		return `grep -qaP '\x00' ` + file + " && " + convert
+		return `if grep -qaP '\x00' ` + file + "; then " + convert + "; fi"
 	case f.Encoding == windows:
-		return "! iconv -f UTF-8 -t UTF-8 " + file + " >/dev/null 2>&1 && " + convert
+		return "if ! iconv -f UTF-8 -t UTF-8 " + file + " >/dev/null 2>&1; then " + convert + "; fi"
 	case f.Encoding != "":
 		return ""
 	}
-	return "sed -i --follow-symlinks '" + f.script() + "' " + file
+	return "sed -i --follow-symlinks '" + f.script(lines) + "' " + file
 }
 
-// script is for sed. What can be seen may be meant in other lines, and stays there.
-func (f Flaw) script() string {
+// script is for sed. What can be seen is replaced only in the lines of that address.
+func (f Flaw) script(lines string) string {
 	if f.Char == '\r' {
 		return `s/\r*$//; s/\r/\n/g`
 	}
@@ -157,11 +168,11 @@ func (f Flaw) script() string {
 	}
 	switch _, meant := describe(f.Char); meant {
 	case `"`:
-		return fmt.Sprintf(`%ds/\xe2\x80\x9c\|\xe2\x80\x9d\|\xe2\x80\x9e\|\xc2\xab\|\xc2\xbb/"/g`, f.Line)
+		return lines + `s/\xe2\x80\x9c\|\xe2\x80\x9d\|\xe2\x80\x9e\|\xc2\xab\|\xc2\xbb/"/g`
 	case "'":
-		return fmt.Sprintf(`%ds/\xe2\x80\x98\|\xe2\x80\x99/\x27/g`, f.Line)
+		return lines + `s/\xe2\x80\x98\|\xe2\x80\x99/\x27/g`
 	case "-":
-		return fmt.Sprintf("%ds/%s/-/g", f.Line, &char)
+		return lines + "s/" + char.String() + "/-/g"
 	case " ":
 		return "s/" + char.String() + "/ /g"
 	}

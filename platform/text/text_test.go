@@ -24,7 +24,7 @@ var flawed = []struct{ file, has, mended string }{
 	{"\u200ea\n", "an invisible character (U+200E) at line 1, column 1", "a\n"},
 	{"a\n\x1a", "a control character (U+001A) at line 2, column 1", "a\n"},
 	{"a\rb\r\n", "a carriage return at line 1, column 2", "a\nb\n"},
-	{"a=“b”\n# “c”\n", "a typographic quotation mark at line 1, column 3", "a=\"b\"\n# “c”\n"},
+	{"a=“b”\n# “c”\n", "a typographic quotation mark at line 1, column 3", "a=\"b\"\n# \"c\"\n"},
 	{"a=‘b’\n", "a typographic quotation mark at line 1, column 3", "a='b'\n"},
 	{"a–b\n", "a typographic dash at line 1, column 2", "a-b\n"},
 	{"caf\xe9\n", "a character that is not UTF-8 (Latin-1?) at line 1, column 4", "café\n"},
@@ -52,7 +52,8 @@ func TestMendMayBePastedTwice(t *testing.T) {
 		for _, c := range flawed {
 			require.NoError(t, os.WriteFile(file, []byte(c.file), 0o600))
 			f, _ := text.Find(c.file)
-			said, _ := exec.Command("sh", "-c", "export LC_ALL="+locale+strings.Repeat("\n"+f.Mend(file), 2)).CombinedOutput()
+			said, err := exec.Command("sh", "-c", "export LC_ALL="+locale+strings.Repeat("\n"+f.Mend(file), 2)).CombinedOutput()
+			require.NoError(t, err, "%s", said)
 			got, _ := os.ReadFile(file)
 			assert.Equal(t, c.mended, string(got), "%s: %s", f.Mend(file), said)
 			info, _ := os.Stat(file)
@@ -60,6 +61,18 @@ func TestMendMayBePastedTwice(t *testing.T) {
 		}
 	}
 	assert.Empty(t, text.Flaw{Encoding: "; reboot"}.Mend(file), "it may come from a file of observations")
+}
+
+func TestMendFindsALineThatHasMoved(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the commands are GNU's")
+	}
+	file := filepath.Join(t.TempDir(), "inventory")
+	f, _ := text.Find("it's=a–b\n")
+	require.NoError(t, os.WriteFile(file, []byte("password=c–d\nit's=a–b\n"), 0o600))
+	require.NoError(t, exec.Command("sh", "-c", f.MendAt(file, "it's")).Run())
+	got, _ := os.ReadFile(file)
+	assert.Equal(t, "password=c–d\nit's=a-b\n", string(got))
 }
 
 func TestDecode(t *testing.T) {

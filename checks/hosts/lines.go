@@ -3,7 +3,6 @@ package hosts
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -36,35 +35,6 @@ func short(name string) string {
 
 // unknown is the placeholder for an address that a person must fill in.
 const unknown = "ADDRESS"
-
-// harmless is what neither a shell nor sed takes for more than words.
-var harmless = regexp.MustCompile(`^[A-Za-z0-9.:_ -]+$`)
-
-// complete says whether a line may be part of a command to paste.
-func complete(want string) bool {
-	return len(want) <= wide && harmless.MatchString(want) && !strings.HasPrefix(want, unknown)
-}
-
-func rewrite(l platform.HostsLine, want string) string {
-	if !complete(want) {
-		return edit(l)
-	}
-	return fmt.Sprintf("sed -i '%ds/.*/%s/' /etc/hosts", l.Line, want)
-}
-
-func appendLine(want string) string {
-	if !complete(want) {
-		return ""
-	}
-	return fmt.Sprintf(`printf '\n%%s\n' '%s' >> /etc/hosts`, want)
-}
-
-// comment keeps the line, so that the numbers of the others stay valid.
-func comment(l platform.HostsLine) string {
-	return fmt.Sprintf("sed -i '%ds/^/# /' /etc/hosts", l.Line)
-}
-
-func edit(l platform.HostsLine) string { return fmt.Sprintf("vi +%d /etc/hosts", l.Line) }
 
 // Evidence shows few of many lines or names, and of each no more than is wide.
 const (
@@ -118,30 +88,4 @@ func outer(a netip.Addr) netip.Addr {
 		return netip.Addr{}
 	}
 	return a
-}
-
-// localhostFix edits without moving a line, so that line numbers stay valid. A file
-// full of localhost is for a person.
-func localhostFix(missing bool, others []platform.HostsLine) string {
-	if len(others) > most {
-		return "vi /etc/hosts   # keep only the line 127.0.0.1 localhost"
-	}
-	var edits, commands []string
-	for _, l := range others {
-		edit := `s/(\s)localhost(\s|$)/\1/g`
-		switch {
-		case l.Address == netip.IPv6Loopback():
-			edit = "s/.*/::1 ip6-localhost ip6-loopback/"
-		case len(l.Names) == 1 && holds(l, "localhost"):
-			edit = "s/^/# /"
-		}
-		edits = append(edits, fmt.Sprintf("-e '%d%s' ", l.Line, edit))
-	}
-	if len(edits) > 0 {
-		commands = append(commands, "sed -i -E "+strings.Join(edits, "")+"/etc/hosts")
-	}
-	if missing {
-		commands = append(commands, appendLine("127.0.0.1 localhost"))
-	}
-	return strings.Join(commands, "\n")
 }

@@ -1,0 +1,105 @@
+package hosts
+
+import (
+	"io/fs"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/runner"
+)
+
+const (
+	localLine = "127.0.0.1 localhost\n"
+	coreLine  = "10.0.0.1 core.example.com core\n"
+	mbox1Line = "10.0.0.2 mbox1.example.com mbox1\n"
+	mbox2Line = "10.0.0.3 mbox2.example.com mbox2\n"
+	nodeLines = coreLine + mbox1Line + mbox2Line
+)
+
+// causes are what a report shows of a file on core.
+func causes(t *testing.T, text string) []checks.Finding {
+	t.Helper()
+	s := scope()
+	s.Topology = checkstest.Scope(
+		checkstest.Node("core.example.com", "10.0.0.1"), checkstest.Node("mbox1.example.com", "10.0.0.2"), checkstest.Node("mbox2.example.com", "10.0.0.3"),
+	).Topology
+	s.Topology.Nodes[1].AddressFrom = "ansible_host"
+	suite, err := checks.Assemble(Module)
+	require.NoError(t, err)
+	return cluster.Those(runner.Judge(suite, runner.Record{Scope: s, Observations: view1(t, text)}).Findings, func(f checks.Finding) bool {
+		return f.Status == checks.Fail || f.Status == checks.Warn
+	})
+}
+
+// afterPasting is a file after the remedies of the findings.
+func afterPasting(t *testing.T, text string, found []checks.Finding) string {
+	t.Helper()
+	var all checks.Remedy
+	for _, f := range found {
+		all = all.Then(cluster.Those(f.Remedy, func(s checks.Step) bool { return s.Run != "" }))
+	}
+	disk := checkstest.NewDisk(t, hostsOf(text))
+	disk.Paste(t, all.String())
+	after, err := fs.ReadFile(disk.Files(), "etc/hosts")
+	require.NoError(t, err)
+	return string(after)
+}
+
+func TestSlowOnePassOfPasting(t *testing.T) {
+	const strangers = "10.0.0.12 old-mbox1.example.com\n10.0.0.13 mbox2.example.com.au # mbox2.example.com\n"
+	for name, text := range map[string]string{
+		"empty":                   "",
+		"stock Ubuntu":            localLine + "127.0.1.1\tcore\n::1\tlocalhost ip6-localhost ip6-loopback",
+		"stock RHEL":              "127.0.0.1   localhost localhost4\n::1         localhost localhost6\n",
+		"short names":             localLine + "10.0.0.1 core\n10.0.0.2 mbox1 imap\n",
+		"short names first":       localLine + " 10.0.0.1 core core.example.com\r\n10.0.0.2 mbox1 mbox1.example.com # ours\n",
+		"two faults on a line":    "127.0.1.1 localhost core.example.com core\n::1 localhost core\n",
+		"own name with localhost": "127.0.0.1 core.example.com core localhost\n" + nodeLines,
+		"localhost three times":   "127.0.0.1 db # not localhost\n" + localLine + localLine + nodeLines,
+		"reversed":                localLine + "core.example.com 10.0.0.1\nmbox1.example.com 10.0.0.2\n",
+		"wrong addresses":         localLine + "10.0.0.8 core.example.com\n10.0.0.9 mbox1.example.com mbox1\n",
+		"two addresses":           localLine + nodeLines + "10.0.0.8 core.example.com core\n",
+		"IPv6 only":               localLine + "2001:db8::1 core.example.com\n2001:db8::2 mbox1.example.com mbox1\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			found := causes(t, text)
+			require.NotEmpty(t, found)
+			after := afterPasting(t, text, found)
+			require.Empty(t, checkstest.Render(causes(t, after)), after)
+			require.Equal(t, after, afterPasting(t, after, found), "pasted again")
+			require.Equal(t, nodeLines+localLine, afterPasting(t, nodeLines+localLine, found), "corrected by hand meanwhile")
+
+			slices.Reverse(found)
+			after = afterPasting(t, strangers+text, found)
+			require.Empty(t, checkstest.Render(causes(t, after)), "in another order, after lines have moved:\n%s", after)
+			require.True(t, strings.HasPrefix(after, strangers), after)
+		})
+	}
+}
+
+func TestAFileWithoutTheOtherNodesIsOneCause(t *testing.T) {
+	found := causes(t, localLine+coreLine)
+	require.Len(t, found, 1)
+	require.Equal(t, localLine+nodeLines, afterPasting(t, localLine+coreLine, found))
+}
+
+func TestNoPlaybookWritesAGuess(t *testing.T) {
+	require.NotEmpty(t, causes(t, localLine+mbox1Line+mbox2Line)[0].Remedy[0].State)
+	require.Empty(t, causes(t, localLine+coreLine+mbox2Line)[0].Remedy[0].State, "only ansible_host gives its address")
+}
+
+func TestNoLineIsWrittenWithoutAFullName(t *testing.T) {
+	for _, name := range []string{"core", "localhost.localdomain"} {
+		s := checkstest.Scope(checkstest.Node(name, "127.0.1.1"))
+		host := checks.Host{Files: checkstest.Files(hostsOf(localLine + "127.0.1.1 " + name + "\n")), Machine: core()}
+		for _, f := range checkstest.Findings(t, Module, s, host) {
+			require.False(t, slices.ContainsFunc(f.Remedy, func(s checks.Step) bool { return s.Run != "" }), f.Remedy)
+		}
+	}
+}
