@@ -85,7 +85,7 @@ var rtc = &checks.Check{
 	Title:   "The hardware clock is set to UTC",
 	Why:     "In local time it is off by an hour or more when the machine boots after a change to or from daylight saving time.",
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
-	Remedy:  checks.RunHere("timedatectl set-local-rtc 0").Repeatable(),
+	Remedy:  checks.RunHere("timedatectl set-local-rtc 0").Mends("timedatectl show -p LocalRTC"),
 	Sources: []platform.Source{platform.ScenarioHA.On("timedatectl must show RTC in local TZ: no")},
 	Looks:   onMachine,
 }

@@ -68,7 +68,6 @@ func systemdWords(content string) any {
 // its time from somewhere.
 func (n node) judgeFlaw(mayRespond bool) checks.Finding {
 	c := n.machine.Sources
-	unit, _ := n.place()
 	verdict := sources.Fail
 	if starts := c.Refused == "" || slices.Contains(n.machine.Services, c.Service); starts && (mayRespond || len(c.Refclocks) > 0) {
 		verdict = sources.Warn
@@ -77,7 +76,7 @@ func (n node) judgeFlaw(mayRespond bool) checks.Finding {
 	if c.Refused != "" {
 		f = f.Saw("%s refuses it: %s", c.Service, c.Refused)
 	}
-	return f.Fix(checks.RunHere(c.Flaw.Mend(c.Flawed)+"\nsystemctl restart "+unit), c.Flawed)
+	return f.Fix(n.edit(c.Flawed, c.Flaw.Mend(c.Flawed)), c.Flawed)
 }
 
 // judgeDoubt is in the place of a pass, where only chronyd could tell.

@@ -93,7 +93,7 @@ func (l limits) gather(scope checks.Scope, seen checks.Record) []node {
 		a, _ := s.Got()
 		return asked{Sight: s, answer: a}
 	}) {
-		byName[v.Vantage] = node{name: v.Vantage, basis: checks.From(v.Vantage), unseen: "this machine was not looked at", servers: v.Members}
+		byName[v.Vantage] = node{name: v.Vantage, basis: checks.From(v.Vantage), unseen: "there is no observation of this machine", servers: v.Members}
 	}
 	for s := range machines.In(seen) {
 		n := byName[s.Vantage]
@@ -146,7 +146,8 @@ func judgeService(n node) checks.Finding {
 		return service.Unknown(n.basis, n.name, "no time service is visible, but this user cannot see all processes")
 	}
 	return service.Fail(n.basis, n.name, "no time service is running").
-		Saw("no process of chronyd, systemd-timesyncd or ntpd").Wanted("NTP service: active").Fix(n.start())
+		Saw("no process of chronyd, systemd-timesyncd or ntpd").Wanted("NTP service: active").
+		Fix(n.start().Mends("systemctl is-active chrony chronyd ntp ntpd systemd-timesyncd"))
 }
 
 func judgeSynchronized(n node) checks.Finding {
@@ -232,6 +233,9 @@ func judgeZones(nodes []node) []checks.Finding {
 			fix = fix.Then(checks.RunOn(name, "timedatectl set-timezone "+plainZone(zones[0])))
 		}
 	}
+	if 2*len(byZone[zones[0]]) > len(nodes) && checks.Plain(zones[0]) { // without a majority, somebody has to choose
+		fix = fix.Mends("timedatectl show -p Timezone")
+	}
 	f := timezone.Pass(platformWide(nodes), everyNode, "%d nodes are in %s", known, zones[0])
 	switch {
 	case len(differing) > 0:
@@ -310,7 +314,7 @@ func (l limits) judgeDisagreement(n node) checks.Finding {
 	case slices.Max(offsets) <= l.warn:
 		return offset.Pass(basis, n.name, "the clock is within %s of every time server", l.warn).Saw("%s", checks.Join(said, ", "))
 	}
-	return offset.Warn(basis, n.name, "the time servers disagree, so whether the clock is right is unknown").
+	return offset.Warn(basis, n.name, "could not check the clock: the time servers disagree").
 		Saw("%s", checks.Join(said, ", ")).Fix(checks.Advise("# configure at least three time servers: when two differ, neither can be trusted"))
 }
 

@@ -77,7 +77,7 @@ func (n node) judgeConfiguration() checks.Finding {
 		return verdict(n.basis, n.name, "%s %s: it cannot read its configuration", c.Service, happens).
 			Saw("%s", c.Refused).Fix(checks.RunHere(fmt.Sprintf("chronyd -p -f %s >/dev/null && systemctl restart %s   # it names the line: correct it, and paste this again", file, unit)))
 	case len(c.Missing) > 0 && c.NoDevices:
-		return sources.Unknown(n.basis, n.name, "whether %s of %s exists is unknown: this root has no devices", missing, c.File)
+		return sources.Unknown(n.basis, n.name, "could not check whether %s of %s exists: this root has no devices", missing, c.File)
 	case len(c.Missing) > 0:
 		return verdict(n.basis, n.name, "%s %s: its reference clock %s does not exist", c.Service, happens, missing).
 			Saw("in %s: %s", c.File, strings.Join(c.Refclocks, ", ")).Wanted("a device that exists (ls /dev/ptp* /dev/pps*), or time servers").
@@ -85,7 +85,7 @@ func (n node) judgeConfiguration() checks.Finding {
 	}
 	return sources.Warn(n.basis, n.name, "%s is ignored: it is outside of the section [Time]", strings.Join(c.Ignored, ", ")).
 		Saw("time servers before [Time], or below another section").Wanted("[Time], and below it the line").
-		Fix(checks.RunHere(n.withSections()))
+		Fix(n.withSections())
 }
 
 func judgeAllSources(n node, good []string, faults int) checks.Finding {
@@ -101,7 +101,7 @@ func judgeAllSources(n node, good []string, faults int) checks.Finding {
 	case len(conf.Servers) == 0 && clocks != "":
 		return sources.Pass(n.basis, n.name, "the clock follows %s, a reference clock of this machine (%s)", clocks, conf.File)
 	case len(conf.Servers) == 0 && conf.Denied:
-		return sources.Unknown(n.basis, n.name, "the configuration of %s may not be read by this user", conf.Service)
+		return sources.Unknown(n.basis, n.name, "this user cannot read the configuration of %s", conf.Service)
 	case len(conf.Servers) == 0:
 		return sources.Warn(n.basis, n.name, "no time server is configured").
 			Saw("no server in chrony.conf, ntp.conf or timesyncd.conf, none from DHCP").Wanted("at least one").

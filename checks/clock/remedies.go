@@ -2,12 +2,11 @@ package clock
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
 	"carbonio-check/platform"
 )
 
@@ -19,7 +18,7 @@ func (n node) start() checks.Remedy {
 	case n.machine.Timedatectl["CanNTP"] == "yes":
 		return checks.RunHere("timedatectl set-ntp true").Repeatable()
 	case n.machine.Sources.Service == "ntpd":
-		return checks.RunHere("systemctl enable --now " + unit)
+		return checks.RunHere(systemd.Command("enable --now", unit))
 	case n.family == "rhel":
 		return checks.RunHere("dnf install -y chrony && systemctl enable --now chronyd")
 	}
@@ -54,20 +53,29 @@ func (n node) withoutClocks() string {
 	return strings.Join(append(lines, "systemctl restart "+unit), "\n")
 }
 
+// timeSection has sed put [Time] before servers that are in another section, or in none.
+const timeSection = `/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}`
+
 // withSections has [Time] before each line that is ignored.
-func (n node) withSections() string {
-	byFile := map[string]string{}
+func (n node) withSections() checks.Remedy {
+	var files []string
+	var fix checks.Remedy
 	for _, line := range n.machine.Sources.Ignored {
-		file, number, _ := strings.Cut(line, ":")
-		if _, err := strconv.Atoi(number); err == nil && checks.Plain(file) {
-			byFile[file] += " -e '" + number + "i [Time]'"
+		if file, _, _ := strings.Cut(line, ":"); checks.Plain(file) && !slices.Contains(files, file) {
+			files, fix = append(files, file), fix.Then(n.edit(file, "sed -i -E '"+timeSection+"' "+file))
 		}
 	}
-	var lines []string
-	for _, file := range slices.Sorted(maps.Keys(byFile)) {
-		lines = append(lines, "sed -i"+byFile[file]+" "+file)
+	return fix
+}
+
+// edit runs a command on a file of the time service, and restarts that if the file has changed.
+func (n node) edit(file, command string) checks.Remedy {
+	if command == "" {
+		return nil
 	}
-	return strings.Join(append(lines, "systemctl restart systemd-timesyncd"), "\n")
+	unit, _ := n.place()
+	return checks.RunHere(fmt.Sprintf("if was=$(cksum %s); then %s\n"+`[ "$was" = "$(cksum %[1]s)" ] || systemctl restart %[3]s; fi`, file, command, unit)).
+		Mends("cat " + file)
 }
 
 // file is the one that names the sources. It may be named by others: only a plain path
@@ -91,7 +99,7 @@ func (n node) mend(s asked) checks.Remedy {
 // configure gives the node's time service a server that responds.
 func (n node) configure() checks.Remedy {
 	unit, file := n.place()
-	add := "echo 'server ntp.ubuntu.com iburst' >> " + file + "\nsystemctl restart " + unit
+	add := fmt.Sprintf("grep -q '^server ntp.ubuntu.com' %s || echo 'server ntp.ubuntu.com iburst' >> %[1]s\nsystemctl restart %s", file, unit)
 	if unit == "systemd-timesyncd" {
 		add = "mkdir -p /etc/systemd/timesyncd.conf.d\nprintf '[Time]\\nNTP=ntp.ubuntu.com\\n' > /etc/systemd/timesyncd.conf.d/carbonio.conf\nsystemctl restart systemd-timesyncd"
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"carbonio-check/checks"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -37,22 +38,31 @@ func literal(s string) string {
 // lineOf is the address of a one-line entry.
 func lineOf(raw string) command { return command(`\|^\s*` + literal(clip(raw)) + `\s*\(#.*\)\?$|`) }
 
+// edited runs sed with these arguments on a file, if that is still there.
+func edited(file, format string, words ...any) string {
+	arguments := pasted(format, words...)
+	if arguments == "" {
+		return ""
+	}
+	return pasted("[ ! -e %s ] || sed -i %s %[1]s", file, command(arguments))
+}
+
 // commentedOut makes a line of a list a comment.
-func commentedOut(file, raw string) string { return pasted("sed -i '%ss/^/# /' %s", lineOf(raw), file) }
+func commentedOut(file, raw string) string { return edited(file, "'%ss/^/# /'", lineOf(raw)) }
 
 // keptOnce makes all repetitions of a line comments.
 func keptOnce(file, raw string) string {
-	return pasted("sed -i '0,%sb; %[1]ss/^/# /' %s", lineOf(raw), file)
+	return edited(file, "'0,%sb; %[1]ss/^/# /'", lineOf(raw))
 }
 
 // rewritten puts another entry in the place of a line.
 func rewritten(file, raw, entry string) string {
-	return pasted("sed -i '%sc %s' %s", lineOf(raw), listLine(entry), file)
+	return edited(file, "'%sc %s'", lineOf(raw), listLine(entry))
 }
 
 // reworded puts another word in the place of a whole one.
 func reworded(file, word, by string) string {
-	return pasted(`sed -i 's|\([[:space:]=:,"]\)%s\([[:space:],"].*\)\?$|\1%s\2|' %s`, command(literal(word)), by, file)
+	return edited(file, `'s|\([[:space:]=:,"]\)%s\([[:space:],"].*\)\?$|\1%s\2|'`, command(literal(word)), by)
 }
 
 // setAside renames a file so that it is not read, and keeps one that was set aside before.
@@ -62,16 +72,53 @@ func setAside(file string) string {
 
 // mended takes a flaw out of every line of a file: none of them means it.
 func mended(file string, f text.Flaw) string {
-	if pasted("%s", file) == "" {
+	if f.Mend(file) == "" {
 		return ""
 	}
-	return strings.Replace(f.Mend(file), fmt.Sprintf("'%ds/", f.Line), "'s/", 1)
+	return pasted("[ ! -e %s ] || %s", file, command(strings.Replace(f.Mend(file), fmt.Sprintf("'%ds/", f.Line), "'s/", 1)))
 }
 
-// refreshed is a change, after which the package manager reads its lists again.
-func (s system) refreshed(change string) string {
-	if change == "" {
+// download writes a key. The old one stays unless a whole key has arrived.
+func download(url, file string, binary bool) string {
+	var convert command
+	if binary {
+		convert = " | gpg --dearmor"
+	}
+	return pasted("wget -O- -T 20 -t 2 \"%s\"%s > %s.new &&\ngpg --show-keys %[3]s.new && chmod 644 %[3]s.new && mv %[3]s.new %[3]s", command(url), convert, file)
+}
+
+// unlessWritten runs commands unless the file has been given an entry in the meantime.
+func unlessWritten(file, commands string) string {
+	if commands == "" {
 		return ""
 	}
-	return change + " && " + s.refresh
+	return fmt.Sprintf("grep -qsE '^(deb |baseurl)' %s || (%s)", file, commands)
+}
+
+// propose is a change that somebody has to agree to: it drops what was written, or chooses a source.
+func (s system) propose(change string) checks.Remedy { return s.refreshed(checks.RunHere(change)) }
+
+// mend is a change of files that needs no decision.
+func (s system) mend(change string, files ...string) checks.Remedy {
+	if !checks.Plain(files...) {
+		return s.propose(change)
+	}
+	return s.refreshed(checks.RunHere(change).Mends("cat " + strings.Join(files, " ")))
+}
+
+// refreshed has the package manager read its lists after a change. That is no task for a
+// playbook: it fails as long as any other list is wrong.
+func (s system) refreshed(change checks.Remedy) checks.Remedy {
+	if change == nil {
+		return nil
+	}
+	return change.Then(checks.RunHere(s.refresh).Repeatable())
+}
+
+// either is the first remedy, or without one the second.
+func either(first, second checks.Remedy) checks.Remedy {
+	if first == nil {
+		return second
+	}
+	return first
 }

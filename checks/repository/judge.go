@@ -241,11 +241,11 @@ func (v view) judgeFile(f parsed) checks.Finding {
 		return file.NotSeen(v, f.Path, "%s", f.Unseen)
 	case f.Unseen.Code != "":
 		return file.Fail(v, f.Path, "it cannot be read, and the playbook will write one for RELEASE instead").
-			Saw("%s", f.Unseen).Wanted("a regular file").Fix(checks.RunHere(pasted("[ -f %s ] || mv --backup=numbered %[1]s %[1]s.bad\n", f.Path) + v.install()))
+			Saw("%s", f.Unseen).Wanted("a regular file").Fix(v.propose(pasted("[ -f %s ] || mv --backup=numbered %[1]s %[1]s.bad\n", f.Path) + v.install()))
 	case strings.TrimSpace(f.Text) == "" && len(v.carbonio) > 0:
 		return file.Skip(v, f.Path, "it is empty; %s is in use", v.carbonio[0].File)
 	case strings.TrimSpace(f.Text) == "":
-		return file.Fail(v, f.Path, "it is empty, and the playbook will write one for RELEASE instead").Fix(checks.RunHere(v.install()))
+		return file.Fail(v, f.Path, "it is empty, and the playbook will write one for RELEASE instead").Fix(v.create())
 	}
 	return file.Pass(v, f.Path, "it exists and is readable")
 }
@@ -262,19 +262,31 @@ func (v view) noFile() checks.Finding {
 	if len(v.Ignored) > 0 {
 		f = f.Saw("only %s, which the package manager does not read", strings.Join(v.Ignored[:min(len(v.Ignored), 4)], ", "))
 	}
-	return f.Wanted("%s", v.expected).Fix(checks.RunHere(v.install()))
+	return f.Wanted("%s", v.expected).Fix(v.create())
 }
 
 // install is the manual's way to configure the repository; empty on a system
 // that has none.
-func (v view) install() string {
+func (v view) install() string { return v.write(" > ") }
+
+func (v view) write(redirect string) string {
 	switch {
 	case !v.supported():
 		return ""
 	case v.apt:
-		return keyCommand + "\n" + `echo "` + v.sample() + `" > ` + v.expected + "\n" + v.refresh
+		return download(zextrasKey, zextrasRing, true) + " &&\n" + `echo "` + v.sample() + `"` + redirect + v.expected
 	}
-	return fmt.Sprintf(repoCommand, v.is) + "\n" + v.refresh
+	return fmt.Sprintf(repoCommand, v.is) + redirect + v.expected
+}
+
+// create configures the repository where there is none. An installed node may have its packages
+// from another channel, or be meant to get no updates.
+func (v view) create() checks.Remedy {
+	change := unlessWritten(v.expected, v.write(" >> "))
+	if v.self.Phase == checks.Health {
+		return v.propose(change)
+	}
+	return v.mend(change, v.expected)
 }
 
 // anew replaces an entry for Carbonio's own repository by that of the manual.
@@ -333,12 +345,12 @@ func (v view) aptSuite(e entry) checks.Finding {
 	}
 	f := suite.Fail(v, e.String(), "the suite is not the one for this system").Saw("%s", clip(suites)).Wanted("%s", v.is)
 	if path.Ext(e.File) == ".list" {
-		f = f.Fix(checks.RunHere(cmp.Or(
+		change := cmp.Or(
 			v.changed(e, func(e *entry) { e.Suites = []string{v.is} }),
-			pasted("sed -i '%ss| %s | %s |' %s && %s", lineOf(e.Raw), suites, v.is, e.File, command(v.refresh)),
-			v.anew(e))))
+			edited(e.File, "'%ss| %s | %s |'", lineOf(e.Raw), suites, v.is))
+		f = f.Fix(either(v.mend(change, e.File), v.propose(v.anew(e))))
 	} else if named(e.File, "zextras", "carbonio") {
-		f = f.Fix(checks.RunHere(pasted("sed -i 's|^Suites:\\s*%s\\s*$|Suites: %s|I' %s && %s", command(strings.ReplaceAll(literal(clip(suites)), " ", `\s\+`)), v.is, e.File, command(v.refresh))))
+		f = f.Fix(v.mend(edited(e.File, "'s|^Suites:\\s*%s\\s*$|Suites: %s|I'", command(strings.ReplaceAll(literal(clip(suites)), " ", `\s\+`)), v.is), e.File))
 	}
 	return f
 }
@@ -355,7 +367,7 @@ func (v view) dnfRelease(e entry) checks.Finding {
 		return suite.Pass(v, e.String(), "%s, like the system", m[1])
 	default:
 		return suite.Fail(v, e.String(), "the repository is for another release of the operating system").
-			Saw("%s", m[1]).Wanted("rhel%s", v.is).Fix(checks.RunHere(pasted("sed -i 's|/%s|/rhel%s|' %s && %s", m[1], v.is, e.File, command(v.refresh))))
+			Saw("%s", m[1]).Wanted("rhel%s", v.is).Fix(v.mend(edited(e.File, "'s|/%s|/rhel%s|'", m[1], v.is), e.File))
 	}
 }
 
@@ -366,7 +378,7 @@ func (v view) judgeChannel(e entry) checks.Finding {
 	switch {
 	case slices.Contains(all, rc):
 		return channel.Warn(v, e.String(), "RC is not for production").
-			Saw("%s", url).Wanted("the release channel").Fix(checks.RunHere(pasted("sed -i 's|/rc/|/release/|' %s && %s", e.File, command(v.refresh))))
+			Saw("%s", url).Wanted("the release channel").Fix(v.propose(edited(e.File, "'s|/rc/|/release/|'")))
 	case len(other) > 0:
 		return channel.Warn(v, e.String(), "%s is neither RELEASE nor RC", clip(other[0])).Saw("%s", url).Wanted("the release channel")
 	case slices.Contains(all, release):
@@ -386,13 +398,13 @@ func (v view) judgePGDG() checks.Finding {
 			if e.Problem.undecided() {
 				return pgdg.Unknown(v, target, "%s: %s", e, e.Problem.about(e.Word))
 			}
-			return pgdg.Fail(v, target, "%s is not understood: %s", e, e.Problem.about(e.Word)).Saw("%s", clip(e.Raw)).Needing(syntax.On(e.File)).Fix(checks.RunHere(v.installPGDG()))
+			return pgdg.Fail(v, target, "%s is not understood: %s", e, e.Problem.about(e.Word)).Saw("%s", clip(e.Raw)).Needing(syntax.On(e.File)).Fix(v.propose(v.installPGDG()))
 		}
 		if v.unread != "" {
 			return pgdg.Unknown(v, target, "none was found, but %s", v.unread)
 		}
 		f := pgdg.Warn(v, target, "it is not configured: the playbook configures it, but a manual installation must do so itself")
-		return f.Wanted("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").Fix(checks.RunHere(v.installPGDG()))
+		return f.Wanted("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").Fix(v.createPGDG())
 	}
 	for _, e := range v.postgres {
 		if f, said := v.judgeURLs(pgdg, target, e); said {
@@ -416,16 +428,16 @@ func (v view) aptPGDG(target string) checks.Finding {
 		if e.mentions("-pgdg") && !slices.ContainsFunc(e.Suites, func(s string) bool { return strings.HasPrefix(s, want) }) {
 			f := pgdg.Fail(v, target, "%s is for another release of the operating system", e).
 				Saw("%s", clip(strings.Join(e.Suites, " "))).Wanted("%s", want)
-			return f.Fix(checks.RunHere(cmp.Or(v.changed(e, func(e *entry) { e.Suites = []string{want} }), v.installPGDG())))
+			return f.Fix(either(v.mend(v.changed(e, func(e *entry) { e.Suites = []string{want} }), e.File), v.propose(v.installPGDG())))
 		}
 	}
 	if e := v.postgres[0]; e.mentions("-pgdg") && !slices.ContainsFunc(v.postgres, servers) {
 		f := pgdg.Fail(v, target, "%s does not take the component main for amd64, in which PostgreSQL 16 is", e).
 			Saw("%s", clip(e.Raw)).Wanted("%s main", want)
-		return f.Fix(checks.RunHere(cmp.Or(v.changed(e, func(e *entry) {
+		return f.Fix(either(v.mend(v.changed(e, func(e *entry) {
 			forAMD64(e)
 			e.Components = []string{"main"}
-		}), v.installPGDG())))
+		}), e.File), v.propose(v.installPGDG())))
 	}
 	return pgdg.Pass(v, target, "%s", v.postgres[0])
 }
@@ -453,13 +465,22 @@ func (v view) dnfPGDG(target string) checks.Finding {
 	return pgdg.Pass(v, target, "%s", v.postgres[0])
 }
 
+// createPGDG configures it where there is none. An installed node would get another PostgreSQL
+// with its next update.
+func (v view) createPGDG() checks.Remedy {
+	if !v.apt || !v.supported() || v.self.Phase == checks.Health {
+		return v.propose(v.installPGDG())
+	}
+	add := fmt.Sprintf(`printf '\n%%s\n' '`+pgdgLine+`' >> `+pgdgFile, v.is)
+	return v.mend(unlessWritten(pgdgFile, download(postgresKey, postgresRing, true)+" &&\n"+add), pgdgFile)
+}
+
 func (v view) installPGDG() string {
 	switch {
 	case !v.supported():
 		return ""
 	case v.apt:
-		return "wget -O- " + postgresKey + ` | gpg --dearmor > /usr/share/keyrings/postgres.gpg && chmod 644 /usr/share/keyrings/postgres.gpg` + "\n" +
-			fmt.Sprintf(`echo "`+pgdgLine+`" > /etc/apt/sources.list.d/pgdg.list`, v.is) + "\napt update"
+		return download(postgresKey, postgresRing, true) + " &&\n" + fmt.Sprintf(`echo "`+pgdgLine+`" > `+pgdgFile, v.is)
 	}
 	return fmt.Sprintf("dnf -y install https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm", v.is) +
 		"\ndnf -qy module disable postgresql"
@@ -497,12 +518,12 @@ func (v view) judgeMixed() checks.Finding {
 	default:
 		return mixed.Pass(v, node, "one channel: %s", some(all))
 	}
-	return f.Saw("%s", strings.Join(saw[:min(len(saw), 6)], "\n")).Wanted("one entry").Fix(checks.RunHere(v.keepOne()))
+	return f.Saw("%s", strings.Join(saw[:min(len(saw), 6)], "\n")).Wanted("one entry").Fix(v.keepOne())
 }
 
 // keepOne disables all entries but one: of the release channel, for this system, and in
 // the file that the manual writes, as far as there is such a one.
-func (v view) keepOne() string {
+func (v view) keepOne() checks.Remedy {
 	merit := func(e entry) int {
 		n := 0
 		for i, good := range []bool{e.File == v.expected, slices.Equal(e.Suites, []string{v.is}), slices.Equal(e.channels(), []string{release})} {
@@ -513,7 +534,7 @@ func (v view) keepOne() string {
 		return n
 	}
 	best := slices.MaxFunc(v.carbonio, func(a, b entry) int { return merit(a) - merit(b) })
-	var out []string
+	var out, files []string
 	for _, e := range v.carbonio {
 		off := ""
 		switch {
@@ -529,14 +550,15 @@ func (v view) keepOne() string {
 			off = setAside(e.File)
 		}
 		if off == "" {
-			return ""
+			return nil
 		}
-		out = append(out, off)
+		out, files = append(out, off), append(files, e.File)
 	}
-	if len(out) == 0 { // several in one entry
-		return ""
+	change := strings.Join(slices.Compact(out), "\n")
+	if slices.ContainsFunc(v.carbonio, func(e entry) bool { return path.Ext(e.File) != ".list" || e.Raw != best.Raw }) {
+		return v.propose(change)
 	}
-	return strings.Join(append(slices.Compact(out), v.refresh), "\n")
+	return v.mend(change, slices.Compact(files)...)
 }
 
 // drift compares the channels of all nodes. One that did not look, or whose sources are not
@@ -572,11 +594,11 @@ func drift(scope checks.Scope, views []view) []checks.Finding {
 	case len(nodes) < 2, len(seen) < 2 && len(hidden) == 0:
 		return nil
 	case len(scope.Vantages) < 2:
-		return []checks.Finding{mixed.Skip(checks.From(""), target, "only one node looked")}
+		return []checks.Finding{mixed.Skip(checks.From(""), target, "checked from one node only")}
 	case len(seen) < 2:
-		return []checks.Finding{mixed.Unknown(proof, target, "not every node's channel could be seen").With("unseen", "%s", some(hidden)).Needing(why...)}
+		return []checks.Finding{mixed.Unknown(proof, target, "could not check the channel of every node").With("unseen", "%s", some(hidden)).Needing(why...)}
 	case len(names) == 1 && len(hidden) > 0:
-		return []checks.Finding{mixed.Unknown(proof, target, "%d nodes take Carbonio from one channel, %s, but not every node's channel could be seen", len(seen), names[0]).
+		return []checks.Finding{mixed.Unknown(proof, target, "%d nodes take Carbonio from one channel, %s; could not check the others", len(seen), names[0]).
 			With("unseen", "%s", some(hidden)).Needing(why...)}
 	case len(names) == 1:
 		return []checks.Finding{mixed.Pass(proof, target, "all %d nodes take Carbonio from one channel: %s", len(seen), names[0])}

@@ -26,7 +26,7 @@ func (v view) judgeKeys() []checks.Finding {
 				out = append(out, v.judgeFingerprint(name, e))
 			}
 			if name == embedded && e.mentions("repo.zextras.io") && !bytes.Contains(dearmor(embeddedKey(e.options["signed-by"])), zextrasID) {
-				out = append(out, key.Warn(v, e.String(), "the key in the entry is not the one that the manual names").Wanted("key %s", zextrasShort).Fix(checks.RunHere(v.anew(e))))
+				out = append(out, key.Warn(v, e.String(), "the key in the entry is not the one that the manual names").Wanted("key %s", zextrasShort).Fix(v.propose(v.anew(e))))
 			}
 			if p := keyPath(name); !done[p] {
 				done[p] = true
@@ -49,8 +49,9 @@ func (v view) judgeKeys() []checks.Finding {
 func (v view) noKey(e entry) checks.Finding {
 	switch {
 	case e.Unsigned && v.apt:
+		_, ring := e.signer()
 		return key.Warn(v, e.String(), "trusted=yes: apt installs packages without checking who signed them").
-			Wanted("signed-by=/usr/share/keyrings/zextras.gpg").Fix(checks.RunHere(v.signed(e)))
+			Wanted("signed-by=%s", ring).Fix(v.signed(e))
 	case e.Unsigned:
 		return key.Pass(v, e.String(), "dnf does not need a key, as in the playbook's own file")
 	case !v.apt:
@@ -61,19 +62,36 @@ func (v view) noKey(e entry) checks.Finding {
 		return key.Pass(v, e.String(), "the key is in the system-wide keyring, %s", in)
 	}
 	return key.Warn(v, e.String(), "the entry names no key, and the system-wide keyring does not contain that of Zextras").
-		Saw("no signed-by").Wanted("signed-by=/usr/share/keyrings/zextras.gpg").Fix(checks.RunHere(v.signed(e)))
+		Saw("no signed-by").Wanted("signed-by=/usr/share/keyrings/zextras.gpg").Fix(v.signed(e))
 }
 
-// signed is how to give Carbonio's entry its key.
-func (v view) signed(e entry) string {
+// signer is where the key of an entry is from, and where the manual puts it.
+func (e entry) signer() (url, file string) {
+	if e.ofPostgres() {
+		return postgresKey, postgresRing
+	}
+	return zextrasKey, zextrasRing
+}
+
+// rekey is a change that gives an entry the vendor's key. A mirror may sign with its own.
+func (v view) rekey(e entry, change string, files ...string) checks.Remedy {
+	if !v.apt || !e.mentions("//repo.zextras.io/", "//apt.postgresql.org/") {
+		return v.propose(change)
+	}
+	return v.mend(change, files...)
+}
+
+// signed is how to give an entry its key.
+func (v view) signed(e entry) checks.Remedy {
+	url, ring := e.signer()
 	entry := v.changed(e, func(e *entry) {
 		delete(e.options, "trusted")
-		e.options["signed-by"] = "/usr/share/keyrings/zextras.gpg"
+		e.options["signed-by"] = ring
 	})
 	if entry == "" {
-		return ""
+		return nil
 	}
-	return keyCommand + "\n" + entry
+	return v.rekey(e, download(url, ring, true)+" &&\n("+entry+")", ring, e.File)
 }
 
 // trusted is the file of the system-wide keyring that contains Zextras' key; empty if none does.
@@ -90,10 +108,10 @@ func (v view) trusted() string {
 func (v view) judgeFingerprint(name string, e entry) checks.Finding {
 	switch in := v.trusted(); {
 	case !strings.HasSuffix(strings.TrimSuffix(strings.ToUpper(name), "!"), zextrasShort):
-		return key.Unknown(v, e.String(), "the entry names its key by a fingerprint that is not that of Zextras: whether the system-wide keyring contains it was not examined")
+		return key.Unknown(v, e.String(), "the entry names its key by a fingerprint that is not that of Zextras: could not check whether the system-wide keyring contains it")
 	case in == "":
 		return key.Fail(v, e.String(), "the entry names its key by its fingerprint, and the system-wide keyring does not contain it").
-			Saw("%s", name).Wanted("signed-by=/usr/share/keyrings/zextras.gpg").Fix(checks.RunHere(v.signed(e)))
+			Saw("%s", name).Wanted("signed-by=/usr/share/keyrings/zextras.gpg").Fix(v.signed(e))
 	default:
 		return key.Pass(v, e.String(), "the key is in the system-wide keyring, %s", in)
 	}
@@ -110,7 +128,7 @@ func (v view) judgeKey(p string, e entry) checks.Finding {
 	k := v.Keys[i]
 	if bad := k.fault(v.apt); bad.message != "" {
 		return key.Fail(v, p, "%s", bad.message).Saw("%s", bad.saw).Wanted("%s", bad.want).
-			With("for", "%s", e).Fix(checks.RunHere(cmp.Or(bad.fix, fetch(p, e), v.imported())))
+			With("for", "%s", e).Fix(either(bad.fix, v.rekey(e, cmp.Or(fetch(p, e), v.imported()), p)))
 	}
 	if k.Unseen.Code != "" {
 		return key.Unknown(v, p, "the key could not be read: %s", k.Unseen)
@@ -131,7 +149,10 @@ func (v view) imported() string {
 }
 
 // A fault is what is wrong with a key; the zero value is none.
-type fault struct{ message, saw, want, fix string }
+type fault struct {
+	message, saw, want string
+	fix                checks.Remedy
+}
 
 // fault judges a key as the package manager takes it. apt reads it as its own
 // user _apt, and goes by the name of the file: binary keys from .gpg, armoured
@@ -143,29 +164,30 @@ func (k keyFile) fault(apt bool) fault {
 	armoured := bytes.HasPrefix(bytes.TrimSpace(k.Head), []byte("-----BEGIN PGP"))
 	switch {
 	case k.Missing:
-		return fault{"the key does not exist", "no such file", k.Path, ""}
+		return fault{"the key does not exist", "no such file", k.Path, nil}
 	case apt && k.Closed != "":
-		return fault{"apt's own user _apt cannot enter the directory of the key", k.Closed + " is closed to other users", "mode 0755", pasted("chmod 755 %s", k.Closed)}
+		return fault{"apt's own user _apt cannot enter the directory of the key", k.Closed + " is closed to other users", "mode 0755", checks.RunHere(pasted("chmod 755 %s", k.Closed))}
 	case k.Mode == 0: // not even seen
 		return fault{}
 	case !k.Mode.IsRegular():
-		return fault{"the key is not a regular file", k.Mode.Type().String(), "a regular file", ""}
+		return fault{"the key is not a regular file", k.Mode.Type().String(), "a regular file", nil}
 	case apt && k.Mode.Perm()&0o004 == 0:
-		return fault{"apt's own user _apt cannot read the key", fmt.Sprintf("mode %04o", k.Mode.Perm()), "mode 0644", pasted("chmod 644 %s", k.Path)}
+		open := checks.RunHere(pasted("[ ! -e %s ] || chmod 644 %[1]s", k.Path)).Mends("stat -Lc %a " + k.Path)
+		return fault{"apt's own user _apt cannot read the key", fmt.Sprintf("mode %04o", k.Mode.Perm()), "mode 0644", open}
 	case k.Size == 0:
-		return fault{"the key is empty: its download failed", "0 bytes", "an OpenPGP key", ""}
+		return fault{"the key is empty: its download failed", "0 bytes", "an OpenPGP key", nil}
 	case k.Unseen.Code != "":
 		return fault{}
 	case len(k.Head) > 12 && string(k.Head[8:12]) == "KBXf":
-		return fault{"the key is in GnuPG's keybox format, which no package manager accepts", begins, "the output of gpg --export", ""}
+		return fault{"the key is in GnuPG's keybox format, which no package manager accepts", begins, "the output of gpg --export", nil}
 	case !armoured && !binary:
-		return fault{"the file is not an OpenPGP key", begins, "an OpenPGP public key", ""}
+		return fault{"the file is not an OpenPGP key", begins, "an OpenPGP public key", nil}
 	case apt && ext != ".gpg" && ext != ".asc":
-		return fault{"apt reads keys only from files named .gpg or .asc", k.Path, "a name that ends in .gpg", ""}
+		return fault{"apt reads keys only from files named .gpg or .asc", k.Path, "a name that ends in .gpg", nil}
 	case apt && ext == ".gpg" && armoured:
-		return fault{"the key is armoured, but apt accepts only binary keys in a .gpg file", begins, "the output of gpg --dearmor", ""}
+		return fault{"the key is armoured, but apt accepts only binary keys in a .gpg file", begins, "the output of gpg --dearmor", nil}
 	case apt && ext == ".asc" && binary:
-		return fault{"the key is binary, but apt accepts only armoured keys in an .asc file", begins, "-----BEGIN PGP PUBLIC KEY BLOCK-----", ""}
+		return fault{"the key is binary, but apt accepts only armoured keys in an .asc file", begins, "-----BEGIN PGP PUBLIC KEY BLOCK-----", nil}
 	}
 	return fault{}
 }
@@ -173,19 +195,14 @@ func (k keyFile) fault(apt bool) fault {
 // fetch is how to download the key again, in the format that its name calls for;
 // empty if that is not known.
 func fetch(p string, e entry) string {
-	url := zextrasKey
-	if e.ofPostgres() {
-		url = postgresKey
-	}
+	url, _ := e.signer()
 	switch dnf := path.Ext(e.File) == ".repo"; {
 	case dnf && e.ofPostgres():
 		return "dnf -y reinstall pgdg-redhat-repo"
 	case dnf:
-		return pasted("wget "+zextrasKeyDNF+" -O %s", p)
-	case path.Ext(p) == ".asc":
-		return pasted("wget \"%s\" -O %s\nchmod 644 %[2]s", command(url), p)
-	case path.Ext(p) == ".gpg":
-		return pasted("wget -O- \"%s\" | gpg --dearmor > %s\nchmod 644 %[2]s", command(url), p)
+		return download(zextrasKeyDNF, p, false)
+	case path.Ext(p) == ".asc", path.Ext(p) == ".gpg":
+		return download(url, p, path.Ext(p) == ".gpg")
 	}
 	return ""
 }

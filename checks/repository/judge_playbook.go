@@ -45,7 +45,7 @@ func refusals(scope checks.Scope, views []view, found []checks.Finding) []checks
 			who[urls[0]] = append(who[urls[0]], v.Vantage)
 		case len(urls) > 1:
 			out = append(out, mixed.Fail(v, v.Vantage, "the node has %d URLs for Carbonio, and the playbook stops unless there is one", len(urls)).
-				Saw("%s", some(urls)).Wanted("one entry").Fix(checks.RunHere(v.keepOne())))
+				Saw("%s", some(urls)).Wanted("one entry").Fix(v.keepOne()))
 		case upgrade && len(v.carbonio) == 0:
 			out = append(out, v.withoutRepository(found))
 		case upgrade, slices.ContainsFunc(v.carbonio, func(e entry) bool { return hasVendorName(e.ID + e.File) }) && !v.apt: // dnf prints both
@@ -91,6 +91,9 @@ func (v view) playbookURLs() []string {
 	var out []string
 	expand := strings.NewReplacer("$releasever", v.is, "${releasever}", v.is)
 	for _, e := range v.carbonio {
+		if !v.apt && len(e.URIs) > 1 && slices.ContainsFunc(e.URIs, hasVendorName) {
+			return e.URIs // dnf prints them on one line, and the playbook counts them all
+		}
 		for _, uri := range e.URIs {
 			if m := webURL.FindStringSubmatch(expand.Replace(uri)); m != nil && hasVendorName(m[2]) {
 				out = append(out, m[1]+m[2])

@@ -42,7 +42,7 @@ func (v view) judgeSetup() []checks.Finding {
 	}
 	for _, f := range cluster.Those(s.Flawed, func(f source) bool { return !done[f.Path] }) {
 		out = append(out, syntax.Warn(v, f.Path, "it has %s, so %s may ignore what it says", f.Flaw.String(), v.manager()).
-			Fix(checks.RunHere(v.refreshed(mended(f.Path, f.Flaw)))))
+			Fix(v.mend(mended(f.Path, f.Flaw), f.Path)))
 	}
 	return out
 }
@@ -60,10 +60,10 @@ func (v view) judgeComplaint(target string, c complaint) checks.Finding {
 	switch {
 	case c.Unended:
 		return syntax.Fail(v, target, "a line does not end with a semicolon, and apt therefore ends with an error").With("apt", "%s", c.Words).
-			Fix(checks.RunHere(v.refreshed(pasted(`sed -i -E 's/%s/\1;/' %s`, command(unendedOption), c.Path))))
+			Fix(v.mend(edited(c.Path, `-E 's/%s/\1;/'`, command(unendedOption)), c.Path))
 	case c.Flaw != text.Flaw{}:
 		return syntax.Fail(v, target, "it has %s, and %s ends with an error", c.Flaw.String(), v.manager()).With(v.manager(), "%s", c.Words).
-			Fix(checks.RunHere(v.refreshed(mended(c.Path, c.Flaw))))
+			Fix(v.mend(mended(c.Path, c.Flaw), c.Path))
 	}
 	again := "dnf repolist"
 	if v.apt {

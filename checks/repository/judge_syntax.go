@@ -1,7 +1,6 @@
 package repository
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -29,13 +28,13 @@ func (v view) judgeSyntax(f parsed) checks.Finding {
 			continue
 		case e.Rival != "":
 			return syntax.Warn(v, f.Path, "%s names no key for the same URL and suite: apt takes both only as long as that one comes first, and else reads no list at all", e.Rival).
-				Saw("%s", clip(e.Raw)).Wanted("one entry").Fix(checks.RunHere(v.without(e.Rival)))
+				Saw("%s", clip(e.Raw)).Wanted("one entry").Fix(v.propose(v.without(e.Rival)))
 		case v.apt && e.Arches != nil && !slices.Contains(e.Arches, "amd64"):
 			return syntax.Fail(v, f.Path, "line %d is not for amd64, the only architecture that Carbonio has", e.Line).
-				Saw("%s", clip(strings.Join(e.Arches, ", "))).Wanted("amd64").Fix(checks.RunHere(v.changed(e, forAMD64)))
+				Saw("%s", clip(strings.Join(e.Arches, ", "))).Wanted("amd64").Fix(v.mend(v.changed(e, forAMD64), e.File))
 		case v.apt && e.mentions("repo.zextras.io") && len(e.Components) > 0 && !slices.Contains(e.Components, "main"):
 			return syntax.Fail(v, f.Path, "line %d does not name the component main, the only one that Carbonio has", e.Line).
-				Saw("%s", clip(strings.Join(e.Components, " "))).Wanted("main").Fix(checks.RunHere(v.changed(e, func(e *entry) { e.Components = []string{"main"} })))
+				Saw("%s", clip(strings.Join(e.Components, " "))).Wanted("main").Fix(v.mend(v.changed(e, func(e *entry) { e.Components = []string{"main"} }), e.File))
 		}
 		if found, said := v.judgeURLs(syntax, f.Path, e); said {
 			return found
@@ -46,7 +45,7 @@ func (v view) judgeSyntax(f parsed) checks.Finding {
 	case active == 0 && len(v.carbonio) > 0:
 		return syntax.Skip(v, f.Path, "it has no enabled entry; %s is in use", v.carbonio[0].File)
 	case active == 0:
-		return syntax.Fail(v, f.Path, "it has no enabled entry, only comments or disabled ones").Wanted("%s", v.sample()).Fix(checks.RunHere(v.enable(f)))
+		return syntax.Fail(v, f.Path, "it has no enabled entry, only comments or disabled ones").Wanted("%s", v.sample()).Fix(v.propose(v.enable(f)))
 	}
 	return syntax.Pass(v, f.Path, "its entry is valid and enabled")
 }
@@ -142,19 +141,19 @@ func (v view) stops(r refusal) checks.Finding {
 	if r.Apt != "" {
 		f = f.With("apt", "%s", r.Apt)
 	}
-	fix := v.withdraw(r)
+	fix := v.propose(v.withdraw(r))
 	switch fixed := repaired(r.Raw); {
 	case r.Flaw != text.Flaw{}:
-		fix = v.refreshed(mended(r.Path, r.Flaw))
+		fix = v.mend(mended(r.Path, r.Flaw), r.Path)
 	case r.Code == noMethod:
-		fix = cmp.Or(v.refreshed(v.rescheme(r)), fix)
+		fix = either(v.mend(v.rescheme(r), r.Path), fix)
 	case path.Ext(r.Path) == ".list" && r.Line > 0 && fixed != "" && r.Code != conflicting && r.Code != notRead:
 		f = f.Wanted("%s", fixed)
-		fix = cmp.Or(v.refreshed(rewritten(r.Path, r.Raw, fixed)), fix)
+		fix = either(v.mend(rewritten(r.Path, r.Raw, fixed), r.Path), fix)
 	case v.ofCarbonio(r):
 		f = f.Wanted("%s", v.sample())
 	}
-	return f.Fix(checks.RunHere(fix))
+	return f.Fix(fix)
 }
 
 // rescheme corrects the URL that apt has no method for.
@@ -191,7 +190,7 @@ func (v view) withdraw(r refusal) string {
 	case r.Code == conflicting && r.Path == v.expected: // the other one is to go
 		return v.without(r.Rival)
 	case !v.ofCarbonio(r) || r.Code == conflicting || len(v.carbonio) > 0:
-		return aside + " && " + v.refresh
+		return aside
 	case v.install() == "":
 		return ""
 	case r.Path == v.expected:
@@ -204,7 +203,7 @@ func (v view) withdraw(r refusal) string {
 func (v view) without(rival string) string {
 	for _, e := range v.entries {
 		if off := commentedOut(e.File, e.Raw); e.String() == rival && path.Ext(e.File) == ".list" && off != "" {
-			return off + " && " + v.refresh
+			return off
 		}
 	}
 	return v.install()
@@ -227,7 +226,7 @@ func (v view) changed(e entry, change func(*entry)) string {
 		words = append(words, "["+strings.Join(given, " ")+"]")
 	}
 	words = slices.Concat(words, e.URIs, e.Suites, e.Components)
-	return v.refreshed(rewritten(e.File, e.Raw, strings.Join(words, " ")))
+	return rewritten(e.File, e.Raw, strings.Join(words, " "))
 }
 
 // forAMD64 makes an entry one for the only architecture that Carbonio has.
@@ -244,10 +243,10 @@ func forAMD64(e *entry) {
 func (v view) enable(f parsed) string {
 	for _, e := range f.entries {
 		if e.ofCarbonio() && e.Disabled && e.ID != "" {
-			return pasted("dnf config-manager --save --setopt=%s.enabled=1 && %s", e.ID, command(v.refresh))
+			return pasted("dnf config-manager --save --setopt=%s.enabled=1", e.ID)
 		}
 		if e.ofCarbonio() && e.Disabled {
-			return pasted("sed -i 's/^[Ee]nabled:.*/Enabled: yes/' %s && %s", f.Path, command(v.refresh))
+			return edited(f.Path, "'s/^[Ee]nabled:.*/Enabled: yes/'")
 		}
 	}
 	return v.install()

@@ -38,7 +38,7 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"apt-no-space-after-bracket": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "] ", "]", 1)},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: there must be a blank between the closing bracket and the URL" + noList},
-			"|c " + strings.TrimSpace(jammyLine) + "' /etc/apt/sources.list.d/zextras.list && apt update",
+			"|c " + strings.TrimSpace(jammyLine) + "' /etc/apt/sources.list.d/zextras.list",
 		},
 		"no space before the bracket": {
 			map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
@@ -73,27 +73,27 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"apt-another-list-malformed": {
 			map[string]string{"etc/apt/sources.list.d/docker.list": "https://download.docker.com/linux/ubuntu jammy stable\n"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: line 1: the entry does not begin with deb or deb-src but with https://download.docker.com/linux/ubuntu" + noList},
-			"|s/^/# /' /etc/apt/sources.list.d/docker.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/docker.list",
 		},
 		"garbage in sources.list": {
 			map[string]string{"etc/apt/sources.list": "deb http://archive.ubuntu.com/ubuntu jammy main\n<<<<<<< HEAD\n"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list]: line 2: the entry does not begin with deb"},
-			"|s/^/# /' /etc/apt/sources.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list",
 		},
 		"somebody's stanza without a type": {
 			map[string]string{"etc/apt/sources.list.d/vendor.sources": "# x\nURIs: https://vendor.example.com\n"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: line 2: there is no field Types" + noList},
-			"mv --backup=numbered /etc/apt/sources.list.d/vendor.sources /etc/apt/sources.list.d/vendor.sources.disabled && apt update",
+			"mv --backup=numbered /etc/apt/sources.list.d/vendor.sources /etc/apt/sources.list.d/vendor.sources.disabled",
 		},
 		"two keys for one archive": {
 			map[string]string{"etc/apt/sources.list.d/zextras2.list": strings.Replace(jammyLine, "zextras.gpg", "other.gpg", 1)},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has another value of signed-by" + noList},
-			"|s/^/# /' /etc/apt/sources.list.d/zextras2.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/zextras2.list",
 		},
 		"apt-signed-by-conflict, in the order in which apt refuses it": {
 			map[string]string{"etc/apt/sources.list.d/zextras2.list": "deb [arch=amd64] http://repo.zextras.io/release/ubuntu/ jammy main\n"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has another value of signed-by" + noList},
-			"|s/^/# /' /etc/apt/sources.list.d/zextras2.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/zextras2.list",
 		},
 		"apt-signed-by-conflict, in the order in which apt takes it": {
 			map[string]string{"etc/apt/sources.list.d/zextras-old.list": "deb [arch=amd64] https://repo.zextras.io/release/ubuntu jammy main\n"},
@@ -101,12 +101,12 @@ func TestListsThatPeopleHad(t *testing.T) {
 				"warn repository.syntax [/etc/apt/sources.list.d/zextras.list]: /etc/apt/sources.list.d/zextras-old.list:1 names no key for the same URL and suite",
 				"warn repository.key", "warn repository.mixed [db1.example.com]: the same repository is configured more than once",
 			},
-			"|s/^/# /' /etc/apt/sources.list.d/zextras-old.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/zextras-old.list",
 		},
 		"somebody's two keys for one archive": {
 			map[string]string{"etc/apt/sources.list.d/a.list": "deb [signed-by=/a] https://vendor.example.com x main", "etc/apt/sources.list.d/b.list": "deb https://vendor.example.com x main"},
 			[]string{"fail repository.syntax [/etc/apt/sources.list.d/b.list]: line 1: another entry for the same URL and suite"},
-			"|s/^/# /' /etc/apt/sources.list.d/b.list && apt update",
+			"|s/^/# /' /etc/apt/sources.list.d/b.list",
 		},
 		"disabled by another word": {
 			map[string]string{zextrasList: "", "etc/apt/sources.list.d/zextras.sources": oneStanza + "Enabled: without\n"},
@@ -131,7 +131,7 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"tabs, a key elsewhere and another suite": {
 			map[string]string{zextrasList: "deb\t[signed-by=/etc/apt/keyrings/zextras.gpg]\thttps://repo.zextras.io/release/ubuntu\tfocal\tmain\n", "etc/apt/keyrings/zextras.gpg": binary},
 			[]string{"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the suite is not the one for this system"},
-			"|c deb [signed-by=/etc/apt/keyrings/zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' /etc/apt/sources.list.d/zextras.list && apt update",
+			"|c deb [signed-by=/etc/apt/keyrings/zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' /etc/apt/sources.list.d/zextras.list",
 		},
 		"a login in the URL and another suite": {
 			map[string]string{zextrasList: "deb [signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@mirror.example.com/zextras/release focal main\n"},
@@ -152,7 +152,7 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"apt-pgdg-without-main": {
 			map[string]string{pgdgList: strings.Replace(jammyPGDG, "main", "15", 1)},
 			[]string{"fail repository.pgdg [PostgreSQL's repository]: /etc/apt/sources.list.d/pgdg.list:1 does not take the component main for amd64, in which PostgreSQL 16 is"},
-			"|c " + strings.TrimSpace(jammyPGDG) + "' /etc/apt/sources.list.d/pgdg.list && apt update",
+			"|c " + strings.TrimSpace(jammyPGDG) + "' /etc/apt/sources.list.d/pgdg.list",
 		},
 		"PGDG that apt does not understand": {
 			map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
@@ -172,7 +172,7 @@ func TestListsThatPeopleHad(t *testing.T) {
 			"etc/apt/trusted.gpg.d/zextras.gpg": binary,
 		}, nil, ""},
 		"names that apt does not read": {map[string]string{"etc/apt/sources.list.d/.hidden.list": "x", "etc/apt/sources.list.d/a b.list": "x", "etc/apt/sources.list.d/docker.list.save": "x"}, nil, ""},
-		"a name with a colon":          {map[string]string{"etc/apt/sources.list.d/a:b.list": "x"}, []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1"}, "|s/^/# /' /etc/apt/sources.list.d/a:b.list && apt update"},
+		"a name with a colon":          {map[string]string{"etc/apt/sources.list.d/a:b.list": "x"}, []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1"}, "|s/^/# /' /etc/apt/sources.list.d/a:b.list"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{
@@ -206,6 +206,12 @@ func pasteAll(t *testing.T, files map[string]string) {
 		for _, f := range bad {
 			require.NotRegexp(t, `sed [^']*'[1-9]`, f.Remedy.String(), "a line is named by its number")
 			disk.Paste(t, f.Remedy.String(), "wget() { cat /usr/share/fetched; }", "gpg() { cat; }")
+			for _, step := range f.Remedy {
+				if step.State != "" && !strings.Contains(step.Run, "wget") {
+					disk.Paste(t, `before=$(`+step.State+")\n"+step.Run+"\n"+`[ "$before" = "$(`+step.State+`)" ]`)
+					checkstest.NewDisk(t, nil).Paste(t, step.Run) // where the file is gone
+				}
+			}
 		}
 	}
 	require.Empty(t, checkstest.Render(bad))

@@ -19,7 +19,7 @@ func TestPlaybookURLsOfDNF(t *testing.T) {
 		phase   checks.Phase
 		stops   bool
 	}{
-		{vendor + "9/ " + vendor + "$releasever", checks.Preinstall, false},
+		{vendor + "9/ " + vendor + "$releasever", checks.Preinstall, true},
 		{vendor + "9 https://zextras.example.com/release/rhel9", checks.Preinstall, true},
 		{"https://mirror.example.com/release/rhel9", checks.Preinstall, true},
 		{"https://mirror.example.com/release/rhel9", checks.Health, false}, // no playbook is run next

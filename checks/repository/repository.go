@@ -61,7 +61,7 @@ var key = &checks.Check{
 	Title:   "The key that signs the repository exists, and apt can read it",
 	Why:     "apt reads keys as its own user, _apt. If the key is readable only by root, empty or in the wrong format, apt ignores the repository.",
 	Manual:  "ls -lL /usr/share/keyrings/zextras.gpg\ngpg --show-keys /usr/share/keyrings/zextras.gpg",
-	Remedy:  checks.RunHere(keyCommand),
+	Remedy:  checks.RunHere(download(zextrasKey, zextrasRing, true)),
 	Sources: []platform.Source{repositories, platform.ManPages.On("apt-key(8)")}, Looks: looks,
 	Lines: true,
 }
@@ -81,7 +81,7 @@ var mixed = &checks.Check{
 	Title:   "The whole platform takes Carbonio from one channel",
 	Why:     "With two channels, the newer version of each package wins: the node, or the platform, becomes a mixture that nobody has tested. From 26.9 on the playbooks that install and upgrade also stop unless all nodes have one and the same URL; they count only those with zextras in them.",
 	Manual:  "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
-	Remedy:  checks.Advise("# keep one entry for Carbonio on each node, and the same URL on all of them"),
+	Remedy:  checks.Advise("# keep one entry for Carbonio on each node, with one URL, the same on all of them"),
 	Sources: []platform.Source{platform.ScenarioHA, platform.InstallerGates, platform.UpgradeGates, platform.Policy}, Looks: looks,
 }
 
@@ -92,11 +92,12 @@ const (
 	zextrasKeyDNF = "https://repo.zextras.io/repomd.xml.key"
 	postgresKey   = "https://www.postgresql.org/media/keys/ACCC4CF8.asc"
 	zextrasKey    = "https://keyserver.ubuntu.com/pks/lookup?op=get&search=0x5dc7680bc4378c471a7fa80f52fd40243e584a21"
-	keyCommand    = `wget -O- "` + zextrasKey + `" | gpg --dearmor > /usr/share/keyrings/zextras.gpg` + "\n" +
-		`chmod 644 /usr/share/keyrings/zextras.gpg`
-	aptLine     = "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://repo.zextras.io/%s/ubuntu %s main"
-	pgdgLine    = "deb [signed-by=/usr/share/keyrings/postgres.gpg] https://apt.postgresql.org/pub/repos/apt %s-pgdg main"
-	repoCommand = `printf '%%s\n' '[zextras]' 'name=zextras' 'baseurl=https://repo.zextras.io/release/rhel%s' 'enabled=1' 'repo_gpgcheck=1' 'gpgcheck=0' 'gpgkey=` + zextrasKeyDNF + `' > /etc/yum.repos.d/zextras.repo`
+	zextrasRing   = "/usr/share/keyrings/zextras.gpg"
+	postgresRing  = "/usr/share/keyrings/postgres.gpg"
+	pgdgFile      = aptDir + "/pgdg.list"
+	aptLine       = "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://repo.zextras.io/%s/ubuntu %s main"
+	pgdgLine      = "deb [signed-by=/usr/share/keyrings/postgres.gpg] https://apt.postgresql.org/pub/repos/apt %s-pgdg main"
+	repoCommand   = `printf '%%s\n' '[zextras]' 'name=zextras' 'baseurl=https://repo.zextras.io/release/rhel%s' 'enabled=1' 'repo_gpgcheck=1' 'gpgcheck=0' 'gpgkey=` + zextrasKeyDNF + `'`
 )
 
 // targets is the package manager's configuration.

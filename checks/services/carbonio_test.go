@@ -49,11 +49,11 @@ func TestHealthOfEachService(t *testing.T) {
 		"ws-collaboration":             "pass .* is healthy",
 		"clamav-signature-provider":    "pass .* is healthy",
 		"storages":                     "pass .* is alive; it was not asked whether it is ready",
-		"files.storages-down":          "fail .* cannot do without carbonio-storages",
-		"tasks.database-down":          "fail .* cannot do without database",
+		"files.storages-down":          "fail .* it needs carbonio-storages, .*",
+		"tasks.database-down":          "fail .* it needs database, .*",
 		"preview.storages-down":        "warn .* without carbonio-storages",
 		"ws-collaboration.broker-down": "warn .* without event_dispatcher",
-		"ws-collaboration.database-and-preview-down": "fail .* cannot do without database",
+		"ws-collaboration.database-and-preview-down": "fail .* it needs database, .*",
 		"auth.database-down":                         "fail .* logins fail.*",
 	} {
 		found, got := healthOf(t, scope, state)
@@ -156,7 +156,7 @@ func TestInitScriptStartsMailAtBoot(t *testing.T) {
 		{platform.MTA, initFiles[:2], "", "^fail .* the mail services$"},
 		{platform.MTA, []string{initFiles[0], initFiles[2]}, "", "^fail .* the mail services$"},
 		{platform.MTA, initFiles, "LoadState=masked", "^fail .* the mail services$"},
-		{platform.MTA, nil, "", "^pass .* the init script was not looked at"},
+		{platform.MTA, nil, "", "^pass .* the init script was not checked"},
 		{platform.Files, initFiles[:2], "", "^pass "},
 	} {
 		_, got := said(t, boot, onJammy(c.on), withUnits(c.files, meshAgent, unitIn("init-script", "carbonio.service", c.change)))

@@ -146,7 +146,7 @@ func (all views) judgeHealth(scope checks.Scope, s checks.Sight[endpoint, answer
 		return health.Fail(s, target, "%s on %s does not report its health: it %s", name, node, seen.Contact).
 			Saw("%s", seen.Contact).Wanted("a response").Needing(unit).Fix(itself, url, name)
 	case len(down) > 0:
-		f := health.Fail(s, target, "%s on %s is not ready: it cannot do without %s", name, node, strings.Join(down, " and ")).
+		f := health.Fail(s, target, "%s on %s is not ready: it needs %s, which it reports as down", name, node, strings.Join(down, " and ")).
 			Saw("%s: down", strings.Join(down, ", ")).Wanted("all that it requires").Fix(others, url)
 		for _, d := range down {
 			f = all.explain(f, d)
@@ -242,7 +242,7 @@ func (all views) judgePort(scope checks.Scope, s checks.Sight[protocol, peer.Con
 		return ports.Fail(s, name, "nothing listens on %s (%s)", name, p.Name).Saw("refused").Wanted("%s", p.Name).Needing(needs...).
 			Fix(checks.RunHere(fmt.Sprintf("systemctl --failed; ss -ltnp | grep -w %d", p.Port)).Repeatable())
 	case c.State == peer.Stranger:
-		return ports.Fail(s, name, "what listens on %s is no %s server", name, p.Name).Saw("%s", c.Words).Wanted("%s", p.Name).Fix(checks.RunHere(who + "     # another program has taken the port").Repeatable())
+		return ports.Fail(s, name, "what listens on %s is not a server for %s", name, p.Name).Saw("%s", c.Words).Wanted("%s", p.Name).Fix(checks.RunHere(who + "     # another program has taken the port").Repeatable())
 	case c.State == peer.Mute:
 		return ports.Fail(s, name, "%s accepts connections but does not answer (%s)", name, p.Name).Saw("no answer").Wanted("%s", p.Name).Needing(needs...).Fix(checks.RunHere(who + "     # what listens, and hangs").Repeatable())
 	}

@@ -48,13 +48,13 @@ func (r role) judge(scope checks.Scope, all []configured) checks.Finding {
 	case len(found) > 0:
 		return r.differ(whole, found)
 	case len(scope.Vantages) < 2:
-		return alike.Skip(checks.From(""), target, "only one node looked")
+		return alike.Skip(checks.From(""), target, "checked from one node only")
 	case hidden:
 		return unseen
 	case len(whole) == 1:
 		return alike.Skip(basis, target, "%s is the only one of the %s", whole[0].Vantage, r.nodes)
 	}
-	return alike.Pass(basis, target, "the %d %s are configured alike", len(whole), r.nodes)
+	return alike.Pass(basis, target, "the %d %s have the same configuration", len(whole), r.nodes)
 }
 
 // unseen is the finding that the nodes seen are alike, while others of the role were not
@@ -186,7 +186,7 @@ func (r role) differ(all []configured, found []difference) checks.Finding {
 	odd = slices.Compact(odd)
 	basis, target, which := checks.Together(all...).Platform(), "all "+r.nodes, some(names, fewSettings, ", ")
 	if !agreed || len(odd) == len(all) {
-		return alike.Warn(basis, target, "the %s are not configured alike: %s", r.nodes, which).
+		return alike.Warn(basis, target, "the %s differ in %s", r.nodes, which).
 			Saw("%s", some(saw, manySettings, "\n")).Wanted("the same on all of them").Fix(r.remedy(nodes[0], nodes[1], nodes), nodes...)
 	}
 	model := nodes[slices.IndexFunc(nodes, func(n string) bool { return !slices.Contains(odd, n) })]

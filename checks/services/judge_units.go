@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -256,7 +257,7 @@ func (v *view) judgeUnits() []checks.Finding {
 	}
 	for _, s := range v.services {
 		if s.state == starting {
-			out = append(out, units.Unknown(v.proof().Part(), checks.ServiceOn(s.unit, v.Node), "%s on %s %s: look again in a few minutes", s.unit, v.Node, s.how).
+			out = append(out, units.Unknown(v.proof().Part(), checks.ServiceOn(s.unit, v.Node), "%s on %s %s: check again in a few minutes", s.unit, v.Node, s.how).
 				Needing(v.awaited(s)...))
 		}
 	}
@@ -331,7 +332,7 @@ func (v *view) judgeDown(s service) checks.Finding {
 
 // start is how to start a service, with who starts it on this node.
 func (v *view) start(s service) checks.Remedy {
-	log := "\njournalctl -u " + s.unit + " -n 50"
+	log := "journalctl -u " + s.unit + " -n 50"
 	switch {
 	case v.control != nil && s.control != "" && s.unit != agentUnit:
 		return checks.RunHere("su - zextras -c 'zmcontrol start'     # starts what is stopped\ntail -n 50 /var/log/carbonio.log")
@@ -340,11 +341,36 @@ func (v *view) start(s service) checks.Remedy {
 	case s.how == tokenless:
 		return checks.RunHere(setup + "\nsystemctl start " + s.unit)
 	case s.how == disabled:
-		return checks.RunHere("systemctl enable --now " + s.enable)
+		return s.startBy("enable --now", s.enable)
 	case s.how == stopped:
-		return checks.RunHere("systemctl start " + s.unit + log)
+		return s.startBy("start", s.unit).Then(checks.RunHere(log).Repeatable())
 	}
-	return checks.RunHere("systemctl status " + s.unit + log + "     # says why; then systemctl restart " + s.unit).Repeatable()
+	return checks.RunHere("systemctl status " + s.unit + "\n" + log + "     # says why; then systemctl restart " + s.unit).Repeatable()
+}
+
+// replaceable are the units that are or start a member of a cluster, or something that another node
+// may have taken over. Whether it is safe to start one cannot be told on its own node.
+var replaceable = regexp.MustCompile(`kafka|zookeeper|ldap|directory|patroni|postgres|-db|service-discover|appserver|mailbox|habeat|message-|^carbonio\.target`)
+
+// startBy starts the service by a unit: its own, or one that wants it.
+func (s service) startBy(verb, unit string) checks.Remedy {
+	if !checks.Plain(unit) {
+		return nil
+	}
+	fix := checks.RunHere(systemd.Command(verb, unit))
+	if replaceable.MatchString(unit) || replaceable.MatchString(s.unit) {
+		return fix
+	}
+	return fix.Mends("systemctl is-enabled " + unit + "; systemctl is-active " + s.unit)
+}
+
+// enable has units started at boot.
+func (v *view) enable(units []string) checks.Remedy {
+	var commands []string
+	for _, unit := range units {
+		commands = append(commands, systemd.Command("enable", unit))
+	}
+	return checks.RunOn(v.Node, strings.Join(commands, "\n")).Mends("systemctl is-enabled " + strings.Join(units, " "))
 }
 
 // mailTargets group the mail services.
@@ -424,18 +450,18 @@ func (v *view) judgeBoot(byScript bool) checks.Finding {
 		saw, fix, what = faults, commands, append(what, "the mail services")
 	}
 	if len(lost) > 0 {
-		slices.Sort(enable)
+		enable = slices.Compact(slices.Sorted(slices.Values(enable)))
 		saw = append(saw, strings.Join(lost, ", ")+": wanted by no target that is started at boot")
-		fix = append(fix, "systemctl enable "+strings.Join(slices.Compact(enable), " "))
 	}
 	switch {
 	case len(what) > 0:
 		return boot.Fail(v.units, v.Node, "would not run after a reboot of %s: %s", v.Node, strings.Join(what, ", ")).
-			Saw("%s", strings.Join(saw, "\n")).Wanted("started at boot").Fix(checks.RunOn(v.Node, strings.Join(fix, "\n")), lost...)
+			Saw("%s", strings.Join(saw, "\n")).Wanted("started at boot").
+			Fix(v.enable(enable).Then(checks.RunOn(v.Node, strings.Join(fix, "\n"))), enable...)
 	case count == 0:
 		return boot.Skip(v.units, v.Node, "systemd runs nothing of Carbonio on %s", v.Node)
 	case byScript && seen.Init == "":
-		return boot.Pass(v.units, v.Node, "the units of Carbonio that run on %s are started at boot; the init script was not looked at", v.Node)
+		return boot.Pass(v.units, v.Node, "the units of Carbonio that run on %s are started at boot; the init script was not checked", v.Node)
 	}
 	return boot.Pass(v.units, v.Node, "everything of Carbonio that runs on %s is started at boot: %d units", v.Node, count)
 }

@@ -22,8 +22,8 @@ func TestFstabThatIsNotAsItLooks(t *testing.T) {
 	}
 	const good = "UUID=0c6d /opt ext4 defaults 0 2\n"
 	for fstab, want := range map[string]string{
-		";" + good:                           "from ;UUID=0c6d, which is no device",
-		"uuid=0c6d /opt ext4 defaults 0 2\n": "from uuid=0c6d, which is no device",
+		";" + good:                           "from ;UUID=0c6d, which is not a device",
+		"uuid=0c6d /opt ext4 defaults 0 2\n": "from uuid=0c6d, which is not a device",
 		"\ufeff" + good:                      "a byte order mark at line 1, column 1",
 		"# ours\r" + good:                    "a carriage return at line 1, column 7",
 		"UUID=0c6d\u00a0/opt ext4\n":         "a no-break space at line 1, column 10",

@@ -16,7 +16,8 @@ type entry struct {
 	Spec    string   `json:"spec"` // "UUID=…", "/dev/sdb1", "nas:/mail"
 	Type    string   `json:"type"`
 	Options []string `json:"options"`
-	Line    int      `json:"line,omitempty"` // of /etc/fstab
+	Line    int      `json:"line,omitempty"`    // of /etc/fstab
+	Written string   `json:"written,omitempty"` // the mount point, where fstab spells it otherwise: "/opt/", or a link
 	point   string
 }
 
@@ -43,7 +44,11 @@ func parseFstab(text string, follow func(string) string) []entry {
 			continue
 		}
 		known[point] = true
-		out = append(out, entry{f[0], f[2], splitOptions(f[3]), n, point}.needed())
+		e := entry{Spec: f[0], Type: f[2], Options: splitOptions(f[3]), Line: n, point: point}
+		if f[1] != point {
+			e.Written = f[1]
+		}
+		out = append(out, e.needed())
 	}
 	return out
 }

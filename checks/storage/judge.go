@@ -62,7 +62,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		}
 		switch {
 		case l.FstabUnseen != checks.Unseen{}:
-			out = append(out, dataDisks.Unknown(p, s.Vantage, "whether more is to be mounted below /opt or /var could not be seen: %s", l.FstabUnseen))
+			out = append(out, dataDisks.Unknown(p, s.Vantage, "could not check whether more should be mounted below /opt or /var: %s", l.FstabUnseen))
 		case len(l.Below)+len(l.Missing) == 0:
 			out = append(out, dataDisks.Pass(p, s.Vantage, "no disk is mounted below /opt or /var"))
 		}
@@ -199,9 +199,9 @@ func (p place) judgeDisk(where string, rooms []room, demands ...demand) checks.F
 	case float64(have) >= need*gb*tolerance:
 		return size.Pass(checks.Together(seen...), where, "%s, where %g GB are required", amount(have), need)
 	case len(rooms) == 0:
-		return size.Unknown(p, where, "the size of %s was not looked at", where)
+		return size.Unknown(p, where, "the size of %s was not checked", where)
 	case len(unseen) > 0:
-		return size.Unknown(p, where, "the size of %s could not be seen", strings.Join(unseen, ", "))
+		return size.Unknown(p, where, "could not check the size of %s", strings.Join(unseen, ", "))
 	}
 	return size.Warn(checks.Together(seen...), where, "%s: %s, where %g GB are required", strings.Join(names, ", "), amount(have), need).
 		Saw("%s%s", amount(have), roomy.room()).Wanted("%g GB (%.0f GiB)", need, need*gb/gib).With("sum", "%s", sum).

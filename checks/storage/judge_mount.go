@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
 	"carbonio-check/platform/text"
 )
 
@@ -23,7 +24,7 @@ func (p place) judgeMount() checks.Finding {
 	case m.inMemory():
 		f = optMount.Fail(p, optDir, "/opt is in memory (%s): it is empty after a reboot", m.Type)
 	case m.Type == "autofs":
-		f = optMount.Warn(p, optDir, "/opt is an automount point with nothing mounted yet: its file system could not be seen").
+		f = optMount.Warn(p, optDir, "/opt is an automount point with nothing mounted yet: could not check its file system").
 			Fix(checks.RunHere("ls /opt >/dev/null; findmnt /opt     # then check again").Repeatable())
 	case boot.Status == checks.Fail:
 		return boot
@@ -54,14 +55,15 @@ var unfit = map[string]string{
 // catalogue speaks, where the disk is not a plain word.
 func (p place) another() string {
 	dev, drop := p.Opt.Source, ""
-	if !strings.HasPrefix(dev, "/dev/") || !checks.Plain(dev) {
+	if !strings.HasPrefix(dev, "/dev/") || !checks.Plain(dev) || unfit[p.Opt.Type] == "" {
 		return ""
 	}
-	if e := p.Boot.Fstab; e != nil && e.Line > 0 {
-		drop = fmt.Sprintf("sed -i %dd /etc/fstab\n", e.Line)
+	if p.Boot.Fstab != nil {
+		drop = volume{p.Opt, p.Boot}.edit("d") + "\n"
 	}
-	return fmt.Sprintf("umount /opt\nmkfs.ext4 %s     # it deletes what is there: copy that first\n%secho \"UUID=$(blkid -s UUID -o value %[1]s) /opt ext4 defaults 0 2\" >> /etc/fstab\n"+
-		"systemctl daemon-reload && mount /opt", dev, drop)
+	return fmt.Sprintf("if findmnt -t %s -S %s -M /opt && umount /opt && mkfs.ext4 %[2]s; then     # it deletes what is there: copy that first\n"+
+		"%secho \"UUID=$(blkid -s UUID -o value %[2]s) /opt ext4 defaults 0 2\" >> /etc/fstab\n"+
+		"systemctl daemon-reload && mount /opt; fi", p.Opt.Type, dev, drop)
 }
 
 func (p place) judgeWithoutMount(onSystem bool) checks.Finding {
@@ -118,7 +120,7 @@ func (p place) judgeBoot(v volume) checks.Finding {
 		return p.judgeNoDevice(v)
 	case b.NoDisk:
 		return v.check().Fail(p, at, "%s mounts %s from %s, which does not exist: the next boot will wait for it until it times out", b.from(), at, e.Spec).
-			Saw("%s", e.Spec).Wanted("%s", v.spec()).Fix(checks.RunHere(v.change(0, "What", v.spec())))
+			Saw("%s", e.Spec).Wanted("%s", v.spec()).Fix(v.rename())
 	case (e != nil || b.Unit != "") && !b.starts():
 		return p.judgeStart(v)
 	case e != nil:
@@ -128,21 +130,21 @@ func (p place) judgeBoot(v volume) checks.Finding {
 	case v.Mount.Type == "zfs":
 		return v.check().Pass(p, at, "%s is a separate mount (%s), mounted at boot by ZFS", at, v.Mount.Source)
 	case b.FstabUnseen != checks.Unseen{}:
-		return v.check().Unknown(p, at, "%s is a separate mount, but whether it is mounted at boot could not be seen: %s", at, b.FstabUnseen)
+		return v.check().Unknown(p, at, "%s is a separate mount; could not check whether it is mounted at boot: %s", at, b.FstabUnseen)
 	case v.bound() && b.Directory == "":
 		return v.check().Fail(p, at, "%s is a bind mount now, but not after a reboot: it is not in /etc/fstab", at).
 			Saw("%s", v.Mount).Wanted("DIRECTORY %s none bind 0 0", at).
 			Fix(checks.RunHere("findmnt -o SOURCE "+at+"     # shows the DIRECTORY in brackets\nvi /etc/fstab     # add: DIRECTORY "+at+" none bind 0 0"), at)
 	}
 	return v.check().Fail(p, at, "%s is mounted now, but not after a reboot: it is not in /etc/fstab", at).
-		Saw("%s", v.Mount).Wanted("%s", v.fstabLine()).Fix(checks.RunHere(v.listed()))
+		Saw("%s", v.Mount).Wanted("%s", v.fstabLine()).Fix(v.listed())
 }
 
 // judgeMissing judges what is to be mounted, and is not.
 func (p place) judgeMissing(m missing) checks.Finding {
 	at, b, e := m.Point, m.Boot, m.Boot.entry()
 	if e == nil {
-		return dataDisks.Unknown(p, at, "nothing is mounted on %s, and whether that is right could not be seen: %s", at, b.FstabUnseen)
+		return dataDisks.Unknown(p, at, "nothing is mounted on %s; could not check whether something should be: %s", at, b.FstabUnseen)
 	}
 	f := dataDisks.Fail(p, at, "%s is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden", at, b.from()).
 		Fix(checks.RunHere("ls -A "+at+"     # move what is there out of the way\nmount "+at), at)
@@ -160,14 +162,14 @@ func (p place) judgeFault(v volume) checks.Finding {
 	switch b.Fault {
 	case elsewhere:
 		return v.check().Fail(p, at, "%s is for another directory than its name says: systemd does not mount %s", b.Unit, at).
-			Wanted("Where=%s", at).Fix(checks.RunHere(dropIn(name, "Where", at)))
+			Wanted("Where=%s", at).Fix(v.mend(v.dropIn("Where", at)))
 	case withoutIt:
 		return v.check().Fail(p, at, "%s does not say what to mount: systemd does not mount %s", b.Unit, at).
-			Wanted("What=%s", v.spec()).Fix(checks.RunHere(dropIn(name, "What", v.spec())))
+			Wanted("What=%s", v.spec()).Fix(checks.RunHere(v.dropIn("What", v.spec())))
 	}
 	fix := checks.RunHere("systemctl unmask " + quoted(name))
 	if b.Fstab == nil {
-		fix = fix.Then(checks.RunHere(v.listed()))
+		fix = fix.Then(v.listed())
 	}
 	return v.check().Fail(p, at, "%s is masked: %s is not mounted at boot, whatever /etc/fstab says", name, at).
 		Saw("%s", b.Unit).Wanted("no such mask").Fix(fix)
@@ -176,21 +178,22 @@ func (p place) judgeFault(v volume) checks.Finding {
 // judgeStart judges what nothing mounts at boot.
 func (p place) judgeStart(v volume) checks.Finding {
 	at, b, name := v.Mount.Point, v.Boot, unitName(v.Mount.Point, ".mount")
-	enable := "systemctl add-wants local-fs.target " + quoted(name)
+	enable := checks.RunHere(systemd.Command("add-wants local-fs.target", quoted(name))).Mends("ls /etc/systemd/system/local-fs.target.wants")
 	switch {
 	case b.Map != "":
-		return v.check().Fail(p, at, "%s is mounted by autofs (%s), which is not started at boot", at, b.Map).Fix(checks.RunHere("systemctl enable autofs"))
+		return v.check().Fail(p, at, "%s is mounted by autofs (%s), which is not started at boot", at, b.Map).
+			Fix(checks.RunHere(systemd.Command("enable", "autofs")).Mends("systemctl is-enabled autofs"))
 	case b.Unit != "":
-		return v.check().Fail(p, at, "%s is not enabled: %s is not mounted at boot", b.Unit, at).Fix(checks.RunHere(enable))
+		return v.check().Fail(p, at, "%s is not enabled: %s is not mounted at boot", b.Unit, at).Fix(enable)
 	case b.Fstab.automount():
 		name = unitName(at, ".automount")
 		return v.check().Fail(p, at, "%s is masked: nothing mounts %s after a reboot", name, at).Fix(checks.RunHere("systemctl unmask " + quoted(name)))
 	case b.Fstab.last("noauto", "auto"):
 		return v.check().Fail(p, at, "/etc/fstab has noauto for %s: it is not mounted at boot", at).
-			Saw("%s", strings.Join(b.Fstab.Options, ",")).Wanted("no noauto").Fix(checks.RunHere(v.replace(map[string]string{"noauto": "auto"})))
+			Saw("%s", strings.Join(b.Fstab.Options, ",")).Wanted("no noauto").Fix(v.mend(v.replace(map[string]string{"noauto": "auto"})))
 	}
 	return v.check().Fail(p, at, "/etc/fstab starts %s with %s, which no boot reaches", at, strings.Join(b.Fstab.targets(), ", ")).
-		Saw("%s", strings.Join(b.Fstab.Options, ",")).Fix(checks.RunHere(enable))
+		Saw("%s", strings.Join(b.Fstab.Options, ",")).Fix(enable)
 }
 
 // judgeSame judges whether the next boot mounts what is mounted now.
@@ -204,7 +207,7 @@ func (p place) judgeSame(v volume) checks.Finding {
 			Saw("%s: %s", e.Spec, b.Device).Wanted("%s", v.spec()).Fix(checks.RunHere(v.change(0, "What", v.spec())))
 	case !e.isType(m.Type):
 		return v.check().Fail(p, at, "the next boot mounts %s as %s (%s), but it is %s", at, e.Type, b.from(), m.Type).
-			Saw("%s", e.Type).Wanted("%s", m.Type).Fix(checks.RunHere(v.change(2, "Type", m.Type)))
+			Saw("%s", e.Type).Wanted("%s", m.Type).Fix(v.mend(v.change(2, "Type", m.Type)))
 	case e.subvolume(m) != "":
 		return v.check().Fail(p, at, "the next boot mounts another subvolume on %s (%s) than %s, which is mounted now", at, b.from(), m.Root).
 			Saw("%s", e.subvolume(m)).Wanted("subvol=%s", m.Root).Fix(checks.RunHere(v.replace(map[string]string{e.subvolume(m): "subvol=" + m.Root})))
@@ -256,16 +259,16 @@ func (p place) judgeOptions(dir string, v volume) checks.Finding {
 			Saw("%s", m).Wanted("ext4 or xfs").Fix(checks.RunHere(p.another())).Needing(optMount.On(dir))
 	case len(bad) == 0 && len(then) > 0:
 		return optOptions.Fail(p, dir, "the next boot mounts %s %s (%s)", dir, strings.Join(then, ", "), v.Boot.from()).
-			Saw("%s", strings.Join(v.Boot.entry().Options, ",")).Wanted("%s", opposites(then)).Fix(checks.RunHere(v.replace(allowing)))
+			Saw("%s", strings.Join(v.Boot.entry().Options, ",")).Wanted("%s", opposites(then)).Fix(v.mend(v.replace(allowing)))
 	case len(bad) == 0:
 		return optOptions.Pass(p, dir, "%s is mounted read-write, with exec and suid", dir)
 	}
-	fix := "mount -o remount," + opposites(bad) + " " + m.Point
-	if len(then) > 0 {
-		fix += "     # now\n" + v.replace(allowing)
+	fix := remount(m.Point, opposites(bad))
+	if len(then) > 0 { // first, because a remount takes the other options from fstab
+		fix = v.mend(v.replace(allowing)).Then(fix)
 	}
 	f := optOptions.Fail(p, dir, "%s is mounted %s", dir, strings.Join(bad, ", ")).
-		Saw("%s", strings.Join(m.Options, ",")).Wanted("%s", opposites(bad)).Fix(checks.RunHere(fix), m.Point)
+		Saw("%s", strings.Join(m.Options, ",")).Wanted("%s", opposites(bad)).Fix(fix, m.Point)
 	if bad[0] == "ro" && strings.HasPrefix(m.Type, "ext") {
 		f = f.With("note", "the kernel makes a file system read-only after an error: see dmesg")
 	}

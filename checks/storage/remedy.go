@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,11 +29,53 @@ func (v volume) fstabLine() string {
 
 // listed adds it to fstab. Empty, and the catalogue speaks, where it would not be safe
 // to paste; so with all that follow.
-func (v volume) listed() string {
+func (v volume) listed() checks.Remedy {
 	if !checks.Plain(v.spec(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
+		return nil
+	}
+	add := checks.RunHere(fmt.Sprintf(`! mountpoint -q %s || findmnt --fstab -M %[1]s || printf '\n%%s\n' '%s' >> /etc/fstab`, v.Mount.Point, v.fstabLine()) + reload)
+	if v.Mount.Point == optDir && v.lasts() { // another disk may be there for a day, and would then hold up the boot
+		add = add.Mends("cat " + fstabFile)
+	}
+	return add.Then(checks.RunHere("findmnt --verify").Repeatable())
+}
+
+const reload = "\nsystemctl daemon-reload"
+
+// lasts says whether its spec is certain to name the same after a reboot.
+func (v volume) lasts() bool { return v.bound() || v.Boot.UUID != "" }
+
+// mend leaves a change of fstab or of the unit to a playbook. A map of autofs serves other mounts too.
+func (v volume) mend(change string) checks.Remedy {
+	switch {
+	case v.Boot.Map != "":
+		return checks.RunHere(change)
+	case v.Boot.Unit != "":
+		return checks.RunHere(change).Mends("cat " + v.dropIns() + "/*")
+	}
+	return checks.RunHere(change).Mends("cat " + fstabFile)
+}
+
+// rename names what is mounted now, in place of something that cannot be mounted.
+func (v volume) rename() checks.Remedy {
+	change := v.change(0, "What", v.spec())
+	if !v.lasts() {
+		return checks.RunHere(change)
+	}
+	return v.mend(change)
+}
+
+// edit runs a script of sed on its line of fstab, wherever that is by then.
+func (v volume) edit(script string) string {
+	e := v.Boot.Fstab
+	spec, point := `[^#[:space:]]\S*`, cmp.Or(e.Written, v.Mount.Point)
+	if !checks.Plain(point) {
 		return ""
 	}
-	return "echo '" + v.fstabLine() + "' >> /etc/fstab\nsystemctl daemon-reload && findmnt --verify"
+	if checks.Plain(e.Spec) {
+		spec = regexp.QuoteMeta(e.Spec)
+	}
+	return fmt.Sprintf(`sed -i -E '\!^\s*%s\s+%s(\s|$)!{%s}' /etc/fstab`, spec, regexp.QuoteMeta(point), script) + reload
 }
 
 // spec names what is mounted by its UUID when that is known: /dev/sdb1 may be
@@ -62,11 +106,11 @@ func (v volume) change(field int, key, to string) string {
 	case !checks.Plain(to), b.Map != "" && !checks.Plain(b.Map):
 		return ""
 	case b.Unit != "":
-		return dropIn(unitName(v.Mount.Point, ".mount"), key, to)
+		return v.dropIn(key, to)
 	case b.Map != "":
 		return "vi " + b.Map + "\nsystemctl reload autofs"
 	}
-	return fmt.Sprintf(`sed -i -E '%ds|^(\s*(\S+\s+){%d})\S+|\1%s|' /etc/fstab`, b.Fstab.Line, field, to) + "\nsystemctl daemon-reload"
+	return v.edit(fmt.Sprintf(`s|^(\s*(\S+\s+){%d})\S+|\1%s|`, field, to))
 }
 
 // replace puts an option in the place of each of some.
@@ -87,18 +131,31 @@ func (v volume) replace(with map[string]string) string {
 	case b.Map != "":
 		return fmt.Sprintf("sed -i -E '%s' %s\nsystemctl reload autofs", edit, b.Map)
 	case b.Unit != "":
-		return dropIn(unitName(v.Mount.Point, ".mount"), "Options", strings.Join(options, ","))
+		return v.dropIn("Options", strings.Join(options, ","))
 	}
-	return fmt.Sprintf("sed -i -E '%d{%s}' /etc/fstab\nsystemctl daemon-reload", b.Fstab.Line, edit)
+	return v.edit(edit)
 }
 
 // dropIn is a file that has the last word on a setting of a mount unit.
-func dropIn(name, key, value string) string {
-	if !checks.Plain(value) {
+func (v volume) dropIn(key, value string) string {
+	if !checks.Plain(value, strings.ReplaceAll(v.Boot.Unit, `\`, "")) {
 		return ""
 	}
-	dir := quoted("/etc/systemd/system/" + name + ".d")
-	return fmt.Sprintf("mkdir -p %s\nprintf '[Mount]\\n%s=%s\\n' > %[1]s/zz-%[4]s.conf\nsystemctl daemon-reload", dir, key, value, strings.ToLower(key))
+	return fmt.Sprintf(`[ ! -e %s ] || { mkdir -p %s; printf '[Mount]\n%s=%s\n' > %[2]s/zz-%[5]s.conf; }`,
+		quoted(v.Boot.Unit), v.dropIns(), key, value, strings.ToLower(key)) + reload
+}
+
+func (v volume) dropIns() string {
+	return quoted("/etc/systemd/system/" + unitName(v.Mount.Point, ".mount") + ".d")
+}
+
+// remount changes options until the next boot. What is read-only may be so after an error.
+func remount(point, options string) checks.Remedy {
+	fix := checks.RunHere(fmt.Sprintf("! mountpoint -q %s || mount -o remount,%s %[1]s", point, options))
+	if strings.Contains(options, "rw") {
+		return fix
+	}
+	return fix.Mends("findmnt -no OPTIONS " + point)
 }
 
 // quoted is the name of a unit in a command: a backslash is the only mark in it

@@ -64,10 +64,9 @@ var optMount = &checks.Check{
 	Title:  "/opt of a mailstore is a separate mount, now and after a reboot",
 	Why:    "Mail is stored below /opt. On the system's disk it can fill the system; if the mount is missing after a reboot, or is of another disk, the node starts without its mail.",
 	Manual: "df -h /opt\nfindmnt -T /opt\ngrep /opt /etc/fstab\nsystemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system is stronger than fstab",
-	Remedy: checks.RunHere("lsblk -f                                   # find the disk for the mail, here /dev/sdX1\n" +
-		"mkfs.ext4 /dev/sdX1                        # only if it is empty\n" +
-		"echo \"UUID=$(blkid -s UUID -o value /dev/sdX1) /opt ext4 defaults 0 2\" >> /etc/fstab\n" +
-		"systemctl daemon-reload && mount /opt      # before anything is installed below /opt"),
+	Remedy: checks.RunHere("lsblk -f     # find the disk for the mail").Repeatable().Then(checks.Advise(
+		"# if it is empty, format it with mkfs.ext4; add it to /etc/fstab: UUID=… /opt ext4 defaults 0 2\n" +
+			"# then, before anything is installed below /opt: systemctl daemon-reload && mount /opt")),
 	Sources:    []platform.Source{platform.ScenarioHA.On("primary storage mounted on /opt"), platform.Redundant.On("primary storage mounted on /opt"), platform.ManPages.On("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)")},
 	Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{layouts},
 }

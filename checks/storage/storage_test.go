@@ -151,7 +151,7 @@ func TestObserveLayout(t *testing.T) {
 			require.Equal(t, "/dev/vdb1", l.Opt.Source)
 			require.Equal(t, "/opt", l.Zextras.Point)
 			require.Equal(t, boot{
-				Fstab: &entry{Spec: "UUID=0c6d", Type: "ext4", Options: []string{"defaults", "nofail"}, Line: 3, point: "/opt"},
+				Fstab: &entry{Spec: "UUID=0c6d", Type: "ext4", Options: []string{"defaults", "nofail"}, Line: 3, Written: "/opt/", point: "/opt"},
 				UUID:  "0c6d", Enabled: true, Device: "/dev/vdb1", Mounted: "/dev/vdb1",
 			}, l.Boot)
 		}},

@@ -83,7 +83,7 @@ func (p place) carve() string {
 	if !p.mailstore || p.installed || p.Opt.Device != p.Root.Device || !checks.Plain(group) {
 		return ""
 	}
-	return fmt.Sprintf("lvcreate --extents 100%%FREE --name opt %s     # the %s that its volume group has left\n"+
-		"mkfs.ext4 /dev/%[1]s/opt\necho '/dev/%[1]s/opt /opt ext4 defaults 0 2' >> /etc/fstab\n"+
+	return fmt.Sprintf("lvcreate --extents 100%%FREE --name opt %s &&     # the %s that its volume group has left\n"+
+		"mkfs.ext4 /dev/%[1]s/opt &&\necho '/dev/%[1]s/opt /opt ext4 defaults 0 2' >> /etc/fstab &&\n"+
 		"systemctl daemon-reload && mount /opt      # before anything is installed below /opt", group, amount(p.root.Spare))
 }

@@ -1,0 +1,24 @@
+package clock
+
+import (
+	"io/fs"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks/checkstest"
+)
+
+func TestServersGetTheirSectionOnce(t *testing.T) {
+	const file = "etc/systemd/timesyncd.conf"
+	var n node
+	n.machine.Sources.Ignored = []string{"/" + file + ":1", "/" + file + ":2"}
+	fix := n.withSections().String()
+	disk := checkstest.NewDisk(t, map[string]string{file: "# added since\nNTP=a\nNTP=b\n[time]\nFallbackNTP=c\n[Time]\nNTP=d\n"})
+	disk.Paste(t, fix+"\n[ $restarted ]", "systemctl() { restarted=yes; }")
+	disk.Paste(t, fix, "systemctl() { false; }")
+	checkstest.NewDisk(t, nil).Paste(t, fix, "systemctl() { false; }")
+	got, err := fs.ReadFile(disk.Files(), file)
+	require.NoError(t, err)
+	require.Equal(t, "# added since\n[Time]\nNTP=a\nNTP=b\n[time]\n[Time]\nFallbackNTP=c\n[Time]\nNTP=d\n", string(got))
+}
