@@ -37,7 +37,7 @@ func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	got := onScreen(t, s, 0)
 	assert.Contains(t, got, "NOT READY: 1 cause (15 failed)")
 	assert.Contains(t, got, "clock.synchronized  ×15  "+once)
-	assert.Contains(t, got, `ansible all -i inventory -u root -b -m shell -a 'echo '\''it'\'' > /etc/x'`)
+	assert.Contains(t, got, `ansible all -i inventory -u root -b -m shell -a 'executable=/bin/bash echo '\''it'\'' > /etc/x'`)
 
 	for i := range s.findings {
 		s.findings[i].Waived = &checks.Waived{Reason: "containers"}
@@ -53,8 +53,8 @@ func TestRemediesOfSeveralNodes(t *testing.T) {
 	assert.Equal(t, "# on svc1 and svc2\nreboot", fix(func(node string) checks.Remedy { return checks.RunOn(node, "reboot") }), "not at once")
 	assert.Equal(t, "# on svc1 and svc2\necho {{fqdn}}", fix(func(string) checks.Remedy { return checks.RunHere("echo {{fqdn}}").Repeatable() }))
 	assert.Equal(t, `# on the control node
-ansible svc1.example.com -i inventory -u root -b -m shell -a 'hostname svc1.example.com'
-ansible svc2.example.com -i inventory -u root -b -m shell -a 'hostname svc2.example.com'`,
+ansible svc1.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc1.example.com'
+ansible svc2.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc2.example.com'`,
 		fix(func(node string) checks.Remedy { return checks.RunHere("hostname " + node).Repeatable() }))
 }
 

@@ -10,23 +10,41 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// remedies are those of several findings, each once. What several nodes are to do alike, each
-// for itself, is one remedy.
-func (w wording) remedies(findings []Result) []checks.Remedy {
-	var all []checks.Remedy
-	nodes, looked := map[string][]string{}, map[string]bool{}
+// A sharedRemedy is what some nodes that looked are to do alike, each for itself.
+type sharedRemedy struct {
+	steps checks.Remedy // [forAnyNode]
+	nodes []string      // sorted
+}
+
+// shareRemedies are those of several findings, each once.
+func shareRemedies(findings []Result) []*sharedRemedy {
+	var all []*sharedRemedy
+	known := map[string]*sharedRemedy{}
 	for _, f := range findings {
-		each := forAnyNode(f)
-		key := each.String()
-		if len(each) > 0 && nodes[key] == nil {
-			all = append(all, each)
+		steps := forAnyNode(f)
+		if len(steps) == 0 {
+			continue
 		}
-		nodes[key], looked[f.Vantage] = append(nodes[key], f.Vantage), true
+		key := fmt.Sprint([]checks.Step(steps)) // with the marks: one node may need a decision
+		if known[key] == nil {
+			known[key] = &sharedRemedy{steps: steps}
+			all = append(all, known[key])
+		}
+		known[key].nodes = append(known[key].nodes, f.Vantage)
 	}
-	for i, r := range all {
-		on := nodes[r.String()]
-		slices.Sort(on)
-		all[i] = w.forNodes(r, slices.Compact(on), len(looked) > 1)
+	for _, r := range all {
+		slices.Sort(r.nodes)
+		r.nodes = slices.Compact(r.nodes)
+	}
+	return all
+}
+
+// remedies are those of several findings, each once, with their nodes.
+func (w wording) remedies(findings []Result) []checks.Remedy {
+	several := slices.ContainsFunc(findings, func(f Result) bool { return f.Vantage != findings[0].Vantage })
+	var all []checks.Remedy
+	for _, r := range shareRemedies(findings) {
+		all = append(all, w.forNodes(r.steps, r.nodes, several))
 	}
 	return all
 }
@@ -57,16 +75,31 @@ func (w wording) forNodes(r checks.Remedy, nodes []string, several bool) checks.
 	return r
 }
 
+// jinja is what begins a template.
+var jinja = regexp.MustCompile(`\{[{%#]`)
+
 // mangled is what Ansible would take out of a command for itself, or change: templates, options
-// of its module, and the lines of a here-document.
-var mangled = regexp.MustCompile(`\{[{%#]|<<|(^|\s)(chdir|creates|removes|executable|stdin|warn)=`)
+// of its module, the lines of a here-document, and some escapes (parsing/splitter.py).
+var mangled = regexp.MustCompile(jinja.String() + `|<<|(^|\s)(chdir|creates|removes|executable|stdin\w*|strip_empty_ends|warn)=|\\[=NUu\s]|\\x.?[^[:xdigit:]]`)
+
+// paired says whether Ansible finds the end of every quotation. It knows no comments, and takes a
+// backslash for an escape everywhere.
+func paired(commands string) bool {
+	return quotations.MatchString(strings.NewReplacer(`\'`, "", `\"`, "").Replace(commands))
+}
+
+var quotations = regexp.MustCompile(`^([^'"]|'[^']*'|"[^"]*")*$`)
+
+// isPattern says whether Ansible or a shell would take the name of a node for more than that.
+func isPattern(node string) bool {
+	return !checks.Plain(node) || strings.ContainsAny(node, ",:@") || node == "all"
+}
 
 // byAnsible says whether a remedy may run on these nodes at once, with nobody there to answer.
 func (w wording) byAnsible(r checks.Remedy, nodes []string) bool {
-	return len(w.run.Inventories) > 0 && checks.Plain(slices.Concat(nodes, w.run.Inventories)...) &&
+	return len(w.run.Inventories) > 0 && checks.Plain(w.run.Inventories...) && !slices.ContainsFunc(nodes, isPattern) &&
 		!slices.ContainsFunc(r, func(s checks.Step) bool {
-			unpaired := strings.Count(s.Run, `'`)%2+strings.Count(s.Run, `"`)%2 > 0 // as in a comment: Ansible refuses it
-			return s.Run != "" && (!s.Here || !s.Repeatable || unpaired || mangled.MatchString(s.Run))
+			return s.Run != "" && (!s.Here || !s.Repeatable || !paired(s.Run) || mangled.MatchString(s.Run))
 		})
 }
 
@@ -76,7 +109,7 @@ func (w wording) ansible(nodes []string, commands string) string {
 	if w.all(nodes) && len(nodes) == w.run.Nodes {
 		hosts = "all"
 	}
-	return fmt.Sprintf("ansible %s -i %s -u root -b -m shell -a '%s'", hosts, strings.Join(w.run.Inventories, " -i "), strings.ReplaceAll(commands, "'", `'\''`))
+	return fmt.Sprintf("ansible %s -i %s -u root -b -m shell -a 'executable=/bin/bash %s'", hosts, strings.Join(w.run.Inventories, " -i "), strings.ReplaceAll(commands, "'", `'\''`))
 }
 
 // pasteLines are the lines of remedies, all of which may be pasted: advice is a comment, and so is

@@ -78,6 +78,7 @@ type Result struct {
 	// Took is how long the look lasted; only JUnit has a place for it.
 	Took time.Duration `json:"-"`
 
+	title string // of the check
 	lines bool   // [checks.Check.Lines]
 	form  string // of the message of a problem: [checks.Text.Form]
 	own   bool   // [markOwn]
@@ -270,7 +271,7 @@ func publish(f checks.Finding) Result {
 	r := Result{
 		Check: f.Check.ID, Target: f.Target, Vantage: f.Vantage, Status: f.Status,
 		Message: f.Message.String(), Reason: f.Reason.String(), Evidence: map[string]string{},
-		Steps: f.Remedy.From(f.Vantage), Stopped: f.Stopped, Passes: f.Passes, Took: f.Took, lines: f.Check.Lines,
+		Steps: f.Remedy.From(f.Vantage), Stopped: f.Stopped, Passes: f.Passes, Took: f.Took, title: f.Check.Title, lines: f.Check.Lines,
 	}
 	r.Remedy = r.Steps.String()
 	for name, text := range f.Evidence {
@@ -324,13 +325,16 @@ func fingerprint(f checks.Finding) string {
 
 // clean makes every string of a finding safe to show.
 func (r Result) clean() Result {
-	for _, s := range []*string{&r.Check, &r.Target, &r.Vantage, &r.Message, &r.Pattern, &r.Reason, &r.Fingerprint, &r.Source, &r.form} {
+	for _, s := range []*string{&r.Check, &r.Target, &r.Vantage, &r.Message, &r.Pattern, &r.Reason, &r.Fingerprint, &r.Source, &r.form, &r.title} {
 		*s = line(*s)
 	}
 	r.Remedy = text(r.Remedy)
 	r.Steps = slices.Clone(r.Steps)
 	for i := range r.Steps {
 		s := &r.Steps[i]
+		if text(s.Run) != s.Run || text(s.State) != s.State { // it is no longer the command that was marked
+			s.Repeatable, s.State = false, ""
+		}
 		s.Node, s.Run, s.Advice = line(s.Node), text(s.Run), text(s.Advice)
 	}
 	if !slices.Contains(checks.Statuses, r.Status) {

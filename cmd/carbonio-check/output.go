@@ -36,6 +36,7 @@ var formats = []format[report.Report]{
 	{"nagios", func(w io.Writer, r report.Report, _ terminal.Terminal) error { return report.Nagios(w, r) }},
 	{"checkmk", func(w io.Writer, r report.Report, _ terminal.Terminal) error { return report.Checkmk(w, r) }},
 	{"prometheus", func(w io.Writer, r report.Report, _ terminal.Terminal) error { return report.Prometheus(w, r) }},
+	{"playbook", func(w io.Writer, r report.Report, _ terminal.Terminal) error { return report.Playbook(w, r) }},
 }
 
 func formatNames[R any](formats []format[R]) []string {

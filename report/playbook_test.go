@@ -1,0 +1,86 @@
+package report
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// playbookOf is that for findings on the nodes a, b and "a,b", and its tasks as YAML reads them: `["a"] command`.
+func playbookOf(t *testing.T, findings ...checks.Finding) (playbook string, tasks []string) {
+	t.Helper()
+	nodes := []platform.Node{{Name: "a"}, {Name: "b"}, {Name: "a,b"}}
+	playbook = render(t, Playbook, New(Run{Inventories: []string{"inventory"}}, nodes, runner.Judgement{Findings: findings}, Options{}))
+	require.True(t, strings.HasSuffix(playbook, "check again: carbonio-check fleet -i inventory\"\n"), playbook)
+	var plays []struct {
+		Tasks []struct {
+			When string
+			Vars struct{ Fix string }
+		}
+	}
+	document, err := platform.ParseYAML([]byte(playbook))
+	require.NoError(t, err, playbook)
+	require.NoError(t, document.Load(&plays))
+	all := plays[0].Tasks
+	for _, task := range all[:len(all)-1] {
+		tasks = append(tasks, strings.TrimPrefix(task.When, "inventory_hostname in ")+" "+task.Vars.Fix)
+	}
+	return playbook, tasks
+}
+
+func mending(command string) checks.Remedy { return checks.RunHere(command).Mends("cat /etc/x") }
+
+func failureOn(node, id string, fix checks.Remedy) checks.Finding {
+	return check(id).Fail(checks.Concluded(node), node, "it is wrong").Fix(fix)
+}
+
+func TestPlaybookOrder(t *testing.T) {
+	warning := failureOn("a", "system.hostname", mending("name"))
+	warning.Status = checks.Warn
+	_, tasks := playbookOf(t,
+		failureOn("a", "hosts.self", mending("one").Then(checks.RunHere("look").Repeatable(), mending("two"))),
+		failureOn("a", "system.locale", mending("locale")), failureOn("b", "system.locale", mending("locale")),
+		warning, failureOn("", "clock.timezone", mending("zone").On("b")),
+		failureOn("a", "services.units", mending("start")), failureOn("b", "services.units", checks.RunHere("start")))
+	assert.Equal(t, []string{`["a"] name`, `["a"] one`, `["a"] two`, `["a", "b"] locale`, `["b"] zone`, `["a"] start`}, tasks)
+}
+
+func TestPlaybookSaysWhySomethingIsNoTask(t *testing.T) {
+	unknown, waived := failureOn("a", "hosts.self", mending("x")), failureOn("b", "hosts.nodes", mending("waived"))
+	unknown.Status, waived.Waived = checks.Unknown, &checks.Waived{Node: "b"}
+	for why, f := range map[string]checks.Finding{
+		"what these commands show": failureOn("a", "hosts.self", checks.RunHere("x").Repeatable()),
+		"a cluster":                failureOn("a", "kafka.brokers", checks.RunHere("x")),
+		"disks or data":            failureOn("a", "storage.disks", checks.RunHere("mkfs").Then(mending("x"))),
+		"needs a decision":         failureOn("a", "hosts.self", mending("x\x1b")),
+		"not in the inventory":     failureOn("control", "hosts.self", mending("x")),
+		"a pattern":                failureOn("a,b", "hosts.self", mending("x")),
+		"under maintenance":        failureOn("", "clock.timezone", mending("x").On("b")),
+		"could not be checked":     unknown,
+	} {
+		playbook, tasks := playbookOf(t, f, waived)
+		assert.Empty(t, tasks, why)
+		assert.Regexp(t, "# Not a task: .*"+why+"(?s).*#   x", playbook)
+		assert.NotContains(t, playbook, "waived")
+	}
+}
+
+func TestPlaybookKeepsTextAsText(t *testing.T) {
+	const task, command = "\n    - shell: a\r    - shell: b\u2028    - shell: c\u0085    - shell: d", "  echo '{{ 6 * 7 }}'\n---\n# a: b"
+	f := failureOn("a", "hosts.self", checks.Advise(task).Then(mending(command)))
+	f.Message = checks.Say("%s", task)
+	playbook, tasks := playbookOf(t, f)
+	assert.Equal(t, []string{`["a"] ` + command}, tasks)
+	assert.Contains(t, playbook, "fix: !unsafe")
+}
+
+func TestPlaybookNeedsAnInventory(t *testing.T) {
+	require.ErrorContains(t, Playbook(io.Discard, Report{}), "needs an inventory")
+}
