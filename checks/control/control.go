@@ -37,7 +37,7 @@ var collections = &checks.Check{
 	ID:     "control.collections",
 	Title:  "Ansible uses the Carbonio collections of the release that is to be installed",
 	Why:    "A collection installs the packages and writes the configuration of its own release, while the repository offers the newest packages. Of several copies, Ansible uses the first in its search path, however old it is.",
-	Manual: "ansible-galaxy collection list | grep -E '^#|zxbot|community.postgresql|ansible.posix|ansible.utils'",
+	Manual: "ansible-galaxy collection list | grep -E '^#|zxbot|community.postgresql|community.general|ansible.posix|ansible.utils'",
 	Remedy: checks.Run("ansible-galaxy collection install zxbot.carbonio_install -U"),
 	Sources: []platform.Source{
 		platform.AnsibleSetup.On("Install Carbonio playbook"), platform.AnsibleUpgrade.On("the collection has the same main version"), platform.Installer.On("galaxy.yml"),

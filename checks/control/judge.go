@@ -147,15 +147,15 @@ func (v view) judgeAnsible() checks.Finding {
 	case compare(cmp.Or(e.Core, e.Bundle), leastCore) < 0:
 		return wrong(v, v.Vantage, "ansible-core %s is too old for the Carbonio playbooks", cmp.Or(e.Core, e.Bundle)).
 			Saw("%s", v.Program).Wanted("%s or newer", leastCore).Fix(checks.RunHere(fix))
-	case e.Virtual && !e.Netaddr && v.installerNeedsNetaddr():
-		return wrong(v, v.Vantage, "the virtual environment of Ansible has no netaddr: the installer stops").
+	case e.Virtual && !e.Netaddr && v.needsNetaddr():
+		return wrong(v, v.Vantage, "the virtual environment of Ansible has no netaddr: the playbook stops").
 			Saw("%s", e.Interpreter).Wanted("the Python package netaddr").Per(platform.InstallerDevel.On("ansible_controller_dependencies")).
 			Fix(checks.RunHere(e.Interpreter+" -m pip install netaddr"), e.Interpreter)
 	case e.Bundle == "":
 		return ansible.Warn(v, v.Vantage, "only ansible-core is installed: the playbooks may lack modules").
 			Saw("ansible-core %s", e.Core).Wanted("the package ansible, which contains the collections too").Fix(checks.RunHere(fix))
 	case e.Virtual && !e.Netaddr:
-		return ansible.Warn(v, v.Vantage, "the virtual environment of Ansible has no netaddr: the playbooks for redundancy stop").
+		return ansible.Warn(v, v.Vantage, "the virtual environment of Ansible has no netaddr: the playbooks need it from 26.6 on").
 			Saw("%s", e.Interpreter).Wanted("the Python package netaddr").Per(platform.Cluster.On("ansible_controller_dependencies")).
 			Fix(checks.RunHere(e.Interpreter+" -m pip install netaddr"), e.Interpreter)
 	}

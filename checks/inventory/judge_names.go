@@ -169,7 +169,7 @@ func (l *lint) judgeValues() {
 			l.value(v, seen, false)
 		}
 	}
-	if l.install {
+	if l.install || l.scope.Upgrade.Requires(platform.LowerCaseNames) {
 		l.mustHave(platform.Video, "public_ip_address", "the playbook writes it to the video server, and stops without it", platform.Installer.On("configure-videoserver"), valuesChecks)
 	}
 	if l.redundant != "" {

@@ -84,7 +84,7 @@ func TestObserveControl(t *testing.T) {
 		_, err := look(text, exit)
 		require.ErrorContains(t, err, want)
 	}
-	_, err = look("", &checks.ExitError{Name: "zmcontrol", Code: 255, Stderr: "Run as the zextras user!"})
+	_, err = look("", &checks.ExitError{Name: "zmcontrol", Code: 255, Stderr: carbonio.Says("zmcontrol/other-user")})
 	require.ErrorContains(t, err, "Run as the zextras user!")
 	_, err = look("", context.DeadlineExceeded)
 	require.ErrorIs(t, err, context.DeadlineExceeded)

@@ -29,7 +29,7 @@ func observeStores(ctx context.Context, host checks.Host, _ checks.Target[checks
 		out = append(out, connector{checks.Shortened(v.BucketName), checks.Shortened(v.StoreType)})
 	}
 	if answer.Values == nil || slices.ContainsFunc(out, func(c connector) bool { return c.Type == "" }) {
-		return nil, errors.New("Carbonio's list of buckets has an unknown form, or names no types")
+		return nil, errors.New("the list of buckets has an unknown form, or names no types")
 	}
 	return out, nil
 }
