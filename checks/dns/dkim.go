@@ -196,7 +196,7 @@ func judgeSigning(s checks.Sight[signer, signing], strict bool) checks.Finding {
 			Fix(checks.RunHere(fmt.Sprintf("su - zextras -c '/opt/zextras/libexec/zmdkimkeyutil -a -d %s'   # then add the TXT record that it prints, on the DNS server", domain)))
 	case !aligned(seen.Domain, domain, strict):
 		return dkim.Warn(s, domain, "mail of %s is signed for %s, which DMARC does not count", domain, checks.Shortened(seen.Domain)).Wanted("d=%s", domain).
-			Fix(checks.RunHere(fmt.Sprintf("su - zextras -c '/opt/zextras/libexec/zmdkimkeyutil -u -d %s'   # then add the TXT record that it prints, on the DNS server", domain)))
+			Fix(checks.RunHere(fmt.Sprintf("su - zextras -c 'carbonio prov gd %s DKIMSelector | grep -qxF \"DKIMSelector: %s\" && /opt/zextras/libexec/zmdkimkeyutil -u -d %[1]s'   # then add the TXT record that it prints, on the DNS server", domain, seen.Selector)), seen.Selector)
 	}
 	var servers []string
 	for server := range seen.Answers {
@@ -212,7 +212,7 @@ func judgeSigning(s checks.Sight[signer, signing], strict bool) checks.Finding {
 		case len(a.Values) == 0:
 			return dkim.Warn(s, domain, "%s has no TXT record: receivers cannot verify the signatures", name).Saw("%s: %s", server, a.text()).Fix(show)
 		case len(a.Values) > 1:
-			return dkim.Warn(s, domain, "%s has %d TXT records, of which receivers take either", name, len(a.Values)).Saw("%s", a.text()).Fix(show)
+			return dkim.Warn(s, domain, "%s has %d TXT records: receivers may use any of them", name, len(a.Values)).Saw("%s", a.text()).Fix(show)
 		}
 		if problem := dkimProblem(a.Values[0], seen.Key); problem != "" {
 			return dkim.Warn(s, domain, "the record of %s %s", name, problem).Saw("%s", a.Values[0]).Fix(show)

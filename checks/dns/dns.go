@@ -93,7 +93,7 @@ var forward = &checks.Check{
 	Title:   "Every node resolves to its address on every resolver",
 	Why:     "Nodes find each other by name. Postfix and carbonio-bootstrap query DNS and ignore /etc/hosts: a name that is only in /etc/hosts works for some programs and fails for others.",
 	Manual:  "dig +short video.example.com\nnslookup video.example.com",
-	Remedy:  checks.Run("dig +short mbox1.example.com   # after adding an A record for the node on the DNS server"),
+	Remedy:  checks.Advise("add an A record for the node on the DNS server"),
 	Sources: []platform.Source{platform.Requirements.On("each node must resolve all others"), platform.ScenarioHA.On("an empty answer is a DNS resolution problem"), platform.Bootstrap.On("lookupHostName")},
 	Looks:   answersHosts,
 }
@@ -163,7 +163,7 @@ var dkim = &checks.Check{
 	Title:  "The key that mail is signed with is in DNS",
 	Why:    "Receivers verify the DKIM signatures with the key in DNS. Without the right one they treat signed mail as forged, and DMARC counts only signatures of the domain itself.",
 	Manual: "su - zextras -c 'carbonio prov gd example.com DKIMSelector DKIMDomain DKIMPublicKey'\ndig +short TXT SELECTOR._domainkey.example.com",
-	Remedy: checks.Advise("# on one MTA, then the record that it prints on the DNS server").Then(checks.Run("su - zextras -c '/opt/zextras/libexec/zmdkimkeyutil -a -d example.com'")),
+	Remedy: checks.Advise("# on one MTA, as zextras: /opt/zextras/libexec/zmdkimkeyutil -a -d DOMAIN (-u replaces a key); then add the record that it prints on the DNS server"),
 	Phases: []checks.Phase{checks.Health}, Components: []platform.Component{platform.MTA},
 	Sources: []platform.Source{platform.Preliminaries.On("DKIM: recommended"), platform.RFC6376.On("§3.6.1"), platform.RFC7489.On("§3.1.1, alignment")},
 	Looks:   []checks.AnyLook{signatures, lookups},
@@ -174,7 +174,7 @@ var outgoing = &checks.Check{
 	Title:  "Every address that mail leaves from has the name that the MTA gives, and SPF allows it",
 	Why:    "Large receivers refuse mail from an address without a name that leads back to it, and take mail from an address that SPF does not allow for forged.",
 	Manual: "su - zextras -c '" + carbonio.Postconf + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",
-	Remedy: checks.Advise("# at the provider of the address, set its PTR record to the name that the MTA gives; on the DNS server, add the address to the SPF record").Then(checks.Run("dig -x 203.0.113.124")),
+	Remedy: checks.Advise("# at the provider of the address, set its PTR record to the name that the MTA gives; on the DNS server, add the address to the SPF record"),
 	Phases: []checks.Phase{checks.Health}, Components: []platform.Component{platform.MTA},
 	Sources: []platform.Source{platform.Preliminaries.On("DNS: PTR must be configured, SPF is recommended"), platform.RFC7208.On("§4.6.2")},
 	Looks:   []checks.AnyLook{sendings},
@@ -226,8 +226,18 @@ func questions(t platform.Topology) []question {
 			out = append(out, question{"TXT", name})
 		}
 	}
+	if !slices.ContainsFunc(out, question.qualified) {
+		out = append(out, question{"A", repository})
+	}
 	return out
 }
+
+// repository is a name that every node has to resolve.
+const repository = "repo.zextras.io"
+
+// qualified says whether the question is for a name with a domain. A resolver that works may
+// refuse any other.
+func (q question) qualified() bool { return q.Type != "PTR" && strings.Contains(q.Name, ".") }
 
 // mailDomain is the domain that receives the mail, or why it cannot be looked up.
 func mailDomain(t platform.Topology) (domain, problem string) {

@@ -484,7 +484,7 @@ func TestSigning(t *testing.T) {
 		"below, relaxed":        {prov: prov("mail.example.com", "s1"), zone: map[string]fakedns.Answer{"s1._domainkey.mail.example.com": split("", signingKey)}, status: checks.Pass},
 		"below, strict":         {prov: prov("mail.example.com", "s1"), zone: map[string]fakedns.Answer{"_dmarc.example.com": records(`TXT "v=DMARC1; p=none; adkim=s"`)}, status: checks.Warn, says: "DMARC does not count"},
 		"prov prints something": {prov: "ERROR: service.FAILURE\n", status: checks.Unknown, says: "printed no domain"},
-		"no prov":               {prov: "-", status: checks.Unknown, says: "could not be seen"},
+		"no prov":               {prov: "-", status: checks.Unknown, says: "could not check"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -538,13 +538,13 @@ func TestSending(t *testing.T) {
 		"through a relay":             {relay: "[relay.example.net]:587", status: checks.Skip, says: "sends through [relay.example.net]:587"},
 		"no PTR":                      {zone: map[string]fakedns.Answer{fakedns.Reverse(ptr): rcode(mdns.RcodeNameError)}, status: checks.Fail, says: "has no PTR record"},
 		"PTR not answered":            {zone: map[string]fakedns.Answer{fakedns.Reverse(ptr): rcode(mdns.RcodeServerFailure)}, status: checks.Unknown, says: "could not be looked up"},
-		"a name that leads away":      {zone: map[string]fakedns.Answer{name: records("A 203.0.113.9")}, status: checks.Fail, says: "does not lead back"},
+		"a name that leads away":      {zone: map[string]fakedns.Answer{name: records("A 203.0.113.9")}, status: checks.Fail, says: "does not resolve back"},
 		"another HELO":                {helo: "mta1.example.com", status: checks.Warn, says: "calls itself mta1.example.com, but the name"},
 		"IPv6":                        {addresses: six, zone: dual("ip6:2001:db8::25 -all", six[0]), status: checks.Pass},
 		"IPv6 by mx":                  {addresses: six, zone: dual("mx -all", six[0]), status: checks.Pass},
 		"IPv6 by a network of a":      {addresses: six, zone: dual("a:near.example.com/32//64 -all", six[0]), status: checks.Pass},
 		"IPv6, a network of IPv4":     {addresses: six, zone: dual("a:near.example.com/24 -all", six[0]), status: checks.Fail, says: "does not allow"},
-		"IPv6 that leads away":        {addresses: six, zone: dual("mx -all", "2001:db8::26"), status: checks.Fail, says: "does not lead back"},
+		"IPv6 that leads away":        {addresses: six, zone: dual("mx -all", "2001:db8::26"), status: checks.Fail, says: "does not resolve back"},
 		"by a":                        {zone: record("a:mail.example.com -all"), status: checks.Pass},
 		"by a network of a":           {zone: record("a:webmail.example.com/24 -all"), status: checks.Pass},
 		"by mx":                       {zone: record("ip4:192.0.2.1 mx -all"), status: checks.Pass},
@@ -555,9 +555,9 @@ func TestSending(t *testing.T) {
 		"not allowed, softly":         {zone: record("ip4:192.0.2.1 ~all"), status: checks.Warn, says: "does not allow"},
 		"not mentioned":               {zone: record("ip4:192.0.2.1"), status: checks.Warn, says: "does not allow"},
 		"excluded":                    {zone: record("-ip4:203.0.113.124 +ip4:203.0.113.0/24 -all"), status: checks.Fail, says: "does not allow"},
-		"who knows":                   {zone: record("exists:%{i}.example.com -all"), status: checks.Unknown, says: "could not be seen"},
-		"an include without a record": {zone: record("include:webmail.example.com -all"), status: checks.Unknown, says: "could not be seen"},
-		"no SPF":                      {zone: map[string]fakedns.Answer{"example.com": records("MX 10 mail.example.com.")}, status: checks.Unknown, says: "could not be seen"},
+		"who knows":                   {zone: record("exists:%{i}.example.com -all"), status: checks.Unknown, says: "could not check"},
+		"an include without a record": {zone: record("include:webmail.example.com -all"), status: checks.Unknown, says: "could not check"},
+		"no SPF":                      {zone: map[string]fakedns.Answer{"example.com": records("MX 10 mail.example.com.")}, status: checks.Unknown, says: "could not check"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()

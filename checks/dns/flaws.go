@@ -1,7 +1,6 @@
 package dns
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -31,9 +30,10 @@ func (c *resolvConf) overlooked(file string) {
 }
 
 func judgeBeside(s checks.Basis, servers []string) checks.Finding {
+	const split = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' `
 	return resolvers.Warn(s, resolvFile, "%s has several addresses on a nameserver line: the system never asks %s", resolvFile, strings.Join(servers, ", ")).
 		Wanted("one address on each line").
-		Fix(checks.RunHere(fmt.Sprintf(`printf '\nnameserver %%s\n' %s >> %s   # or with netplan or nmcli, where the file is generated`, strings.Join(servers, " "), resolvFile)), servers...)
+		Fix(checks.RunHere(split + resolvFile + "   # or with netplan or nmcli, where the file is generated").Repeatable())
 }
 
 // allHidden says whether a flaw leaves the system none of the servers that are listed.

@@ -3,6 +3,7 @@ package dns
 import (
 	"io/fs"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -25,7 +26,9 @@ func TestResolvConfThatIsNotAsItLooks(t *testing.T) {
 	} {
 		disk := checkstest.NewDisk(t, map[string]string{"etc/resolv.conf": content})
 		if f := judged(disk.Files()); assert.Contains(t, f.Message.String(), want) {
-			disk.Paste(t, f.Remedy.String())
+			disk.Paste(t, f.Remedy.Then(f.Remedy).String())
+			after, _ := fs.ReadFile(disk.Files(), "etc/resolv.conf")
+			assert.Equal(t, 2, strings.Count(string(after), nameserver), "pasted twice")
 			assert.Equal(t, "the system asks 10.0.0.1, 10.0.0.2", judged(disk.Files()).Message.String())
 		}
 	}

@@ -157,7 +157,7 @@ func judgeConfiguration(s checks.Sight[checks.Nothing, resolvConf]) checks.Findi
 	case len(conf.Bad) > 0:
 		return resolvers.Warn(s, resolvFile, "%s has a nameserver line that the system ignores", resolvFile).
 			Saw("%s", strings.Join(conf.Bad, "\n")).Wanted("nameserver and an address, with nothing before or glued to them").
-			Fix(checks.RunHere(fmt.Sprintf("grep -n nameserver %s\nvi %[1]s   # or, where it is generated: resolvectl status", resolvFile)))
+			Fix(checks.RunHere("grep -ni nameserver " + resolvFile + "   # correct the line, with netplan or nmcli where the file is generated").Repeatable())
 	case conf.Alone:
 		return resolvers.Fail(s, resolvFile, "systemd-resolved has no DNS server to ask: it only knows what is in /etc/hosts").
 			Saw("%s: %s", resolvedFile, noServers).Wanted("nameserver ADDRESS").
@@ -182,7 +182,7 @@ func (v view) judgeResolver(r resolver, limit, usual time.Duration) checks.Findi
 	switch {
 	case r.responds == cluster.No:
 		f := resolvers.Fail(r, name, "%s %s", name, r.complaint()).Saw("%s", checks.Join(r.failures(), ", ")).Wanted("an answer").
-			Fix(checks.RunHere(fmt.Sprintf("dig %s @%s   # without an answer here too, remove %[2]s from the network configuration (netplan or nmcli)", r.answers[0].Name, name)).Repeatable(), r.answers[0].Name, name)
+			Fix(checks.RunHere(fmt.Sprintf("dig %s @%s   # if this fails too, repair %[2]s or replace it with a resolver that answers (netplan or nmcli)", r.sample(), name)).Repeatable(), r.sample(), name)
 		if stub(name) { // it asks those behind it
 			f = f.Fix(checks.RunHere("resolvectl status   # the DNS servers that systemd-resolved asks have to respond").Repeatable())
 			f = v.alone(cluster.Because(f, resolvers, v.behind()))
@@ -196,7 +196,7 @@ func (v view) judgeResolver(r resolver, limit, usual time.Duration) checks.Findi
 	case r.useful == 0:
 		return resolvers.Unknown(r, name, "no query was sent to %s", name)
 	case r.responds == cluster.Unseen && len(v.behind()) == 0:
-		return v.alone(resolvers.Unknown(r, name, "%s answered from /etc/hosts only: whether it can ask DNS could not be seen", name))
+		return v.alone(resolvers.Unknown(r, name, "%s answered from /etc/hosts only: could not check whether it can ask DNS", name))
 	}
 	text := checks.Say("%s (median of %d)", r.Median, r.useful)
 	if failures := r.failures(); len(failures) > 0 {
@@ -208,7 +208,7 @@ func (v view) judgeResolver(r resolver, limit, usual time.Duration) checks.Findi
 	if r.Median > limit {
 		return resolvers.Warn(r, name, "%s responds slowly", name).
 			Saw("%s", text).Wanted("at most %s", limit).
-			Fix(checks.RunHere(fmt.Sprintf("ping -c 3 %s; dig %s @%[1]s   # where it is far away, put a nearer resolver first, with netplan or nmcli", name, r.answers[0].Name)).Repeatable())
+			Fix(checks.RunHere(fmt.Sprintf("ping -c 3 %s; dig %s @%[1]s   # where it is far away, put a nearer resolver first, with netplan or nmcli", name, r.sample())).Repeatable())
 	}
 	return resolvers.Pass(r.Proof().Part(), name, "%s responds in %s", name, r.Median).Saw("%s", text)
 }
@@ -275,7 +275,7 @@ func (v view) judgeResolvers() checks.Finding {
 		f := resolvers.Fail(proof, v.Vantage, "no resolver responds, so %s cannot look up names", v.Vantage)
 		return v.alone(cluster.Because(f, resolvers, members))
 	}
-	return v.alone(resolvers.Unknown(proof, v.Vantage, "whether a resolver responds could not be seen"))
+	return v.alone(resolvers.Unknown(proof, v.Vantage, "could not check whether a resolver responds"))
 }
 
 // alone names what explains that systemd-resolved cannot ask anybody.
@@ -289,6 +289,11 @@ func (v view) alone(f checks.Finding) checks.Finding {
 // useful says whether the server knew, which includes that a name does not exist.
 func (a answer) useful() bool { return a.Rcode == "NOERROR" || a.Rcode == "NXDOMAIN" }
 
+// sample is a name that the server was asked for, if possible one with a domain.
+func (r resolver) sample() string {
+	return r.answers[max(slices.IndexFunc(r.answers, answer.qualified), 0)].Name
+}
+
 // complaint says what a server does that has no useful answer.
 func (r resolver) complaint() checks.Text {
 	first := r.answers[0]
@@ -300,7 +305,7 @@ func (r resolver) complaint() checks.Text {
 	case first.Rcode == "":
 		return checks.Say("cannot be queried: %s", first.text())
 	case first.Rcode == "REFUSED":
-		return checks.Say("refuses every query: it does not serve this node")
+		return checks.Say("refuses every query, including the one for %s", r.sample())
 	}
 	return checks.Say("answers every query with %s", first.Rcode)
 }
@@ -357,7 +362,7 @@ func (v view) ownWords(recordType, name string) bool {
 func (v view) unanswered(c *checks.Check, target, recordType, name, what string) checks.Finding {
 	f := c.Unknown(checks.Together(v.Members...), target, "no resolver answers the query for %s", what)
 	if v.ownWords(recordType, name) {
-		f.Message = checks.Say("what DNS says of %s could not be seen: the answer is from /etc/hosts", what)
+		f.Message = checks.Say("could not check %s in DNS: the answer is from /etc/hosts", what)
 	}
 	f = v.alone(f)
 	for _, r := range v.Members {

@@ -17,6 +17,8 @@ func (v view) judgeForward(n platform.Node, replies []reply, proof checks.Proof)
 	switch {
 	case isAddress(n.Name):
 		return forward.Skip(proof, n.Name, "%s is an address, not a name", n.Name)
+	case !strings.Contains(n.Name, "."): // a finding of system.hostname
+		return forward.Skip(proof, n.Name, "%s has no domain, so it cannot be in DNS", n.Name)
 	case len(replies) == 0:
 		return v.unanswered(forward, n.Name, "A", n.Name, n.Name)
 	}
@@ -166,7 +168,7 @@ func (v view) judgeAgreement(n platform.Node, replies []reply, proof checks.Proo
 	case isAddress(n.Name):
 		return agreement.Skip(proof, n.Name, "%s is an address, not a name", n.Name)
 	case !got:
-		return agreement.Unknown(proof, n.Name, "/etc/hosts could not be seen: %s", cmp.Or(v.hosts.Unseen().String(), "it was not looked at"))
+		return agreement.Unknown(proof, n.Name, "could not read /etc/hosts: %s", cmp.Or(v.hosts.Unseen().String(), "it was not looked at"))
 	case len(line) == 0:
 		return agreement.Skip(proof, n.Name, "%s has no IPv4 address in /etc/hosts", n.Name)
 	case len(replies) == 0:

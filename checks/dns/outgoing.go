@@ -168,7 +168,7 @@ func judgeNames(s checks.Sight[sender, sending], answers *known, seen sending, a
 	case len(confirmed) == 0 && unseen != "":
 		return outgoing.Unknown(s, address, "the address of %s, the name of %s, could not be looked up", unseen, address)
 	case len(confirmed) == 0:
-		return outgoing.Fail(s, address, "mail leaves from %s, whose name %s does not lead back to it: many servers refuse it", address, strings.Join(names, ", ")).
+		return outgoing.Fail(s, address, "mail leaves from %s, whose name %s does not resolve back to it: many servers refuse it", address, strings.Join(names, ", ")).
 			Wanted("an %s record of the name, with the address", kind).Fix(set, address, seen.Helo)
 	case !slices.ContainsFunc(confirmed, func(name string) bool { return strings.EqualFold(name, seen.Helo) }):
 		return outgoing.Warn(s, address, "%s calls itself %s, but the name of %s is %s: some servers refuse it", s.Target.Name, seen.Helo, address, confirmed[0]).
@@ -183,7 +183,7 @@ func judgeAllowed(s checks.Sight[sender, sending], answers *known, address strin
 	domain := s.Target.Ask.Domain
 	texts, found := answers.values("TXT", domain)
 	records := cluster.Those(texts, spfVersion.MatchString)
-	f := outgoing.Unknown(s, address, "whether SPF allows %s could not be seen", address).Needing(spf.On(domain))
+	f := outgoing.Unknown(s, address, "could not check whether SPF allows %s", address).Needing(spf.On(domain))
 	if !found || len(records) != 1 {
 		return f
 	}

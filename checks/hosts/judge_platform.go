@@ -59,7 +59,7 @@ func (v view) judgeGaps(unlisted []platform.Node) (f checks.Finding, several boo
 	if len(names) < 2 {
 		return f, false
 	}
-	f = nodes.Fail(v, checks.ServiceOn(hostsFile, v.Vantage), "%d other nodes are not in %s", len(names), hostsFile).
+	f = nodes.Fail(v, checks.ServiceOn(hostsFile, v.Vantage), "%s on %s lacks %d other nodes", hostsFile, v.Vantage, len(names)).
 		Saw("no line for %s", some(names)).Wanted("a line for each node").Fix(v.listAll(unlisted))
 	if guesses {
 		f = f.With("address", guessed)

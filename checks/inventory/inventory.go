@@ -27,7 +27,7 @@ var groups = &checks.Check{
 	Title:   "The inventory declares every group that the playbooks read, with the correct name",
 	Why:     "The playbooks read each group by name. They stop at a group that is not declared, even if it has no hosts, and the hosts of a misspelled group get no component.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("# in the inventory: add the missing group, empty if it has no hosts").Then(checks.Run("[workStreamServers]")),
+	Remedy:  checks.Advise("# in the inventory: add the missing group, empty if it has no hosts"),
 	Sources: []platform.Source{platform.Installer.On("README, workstreamservers_check"), platform.Cluster.On("CHANGELOG")}, Looks: looks,
 }
 
@@ -42,30 +42,21 @@ var sizes = &checks.Check{
 }
 
 var roles = &checks.Check{
-	ID:     "inventory.roles",
-	Title:  "Databases and directory servers have their roles, and the first host of each group leads",
-	Why:    "The redundancy playbooks copy data from the first host to the others. If roles are missing, duplicated or swapped they stop, or overwrite the platform's data with an empty copy.",
-	Manual: "grep -E 'patroni_role|ldap_role' carbonio-inventory",
-	Remedy: checks.Run("[postgresServers]\n" +
-		"svc1.example.com postgres_version=16 patroni_role=primary\n" +
-		"svc2.example.com postgres_version=16 patroni_role=secondary\n" +
-		"\n" +
-		"[masterDirectoryServers]\n" +
-		"svc1.example.com ldap_role=master\n" +
-		"svc2.example.com ldap_role=mmr"),
+	ID:      "inventory.roles",
+	Title:   "Databases and directory servers have their roles, and the first host of each group leads",
+	Why:     "The redundancy playbooks copy data from the first host to the others. If roles are missing, duplicated or swapped they stop, or overwrite the platform's data with an empty copy.",
+	Manual:  "grep -E 'patroni_role|ldap_role' carbonio-inventory",
+	Remedy:  checks.Advise("in the inventory, give the first host of [postgresServers] patroni_role=primary and the others secondary; the first of [masterDirectoryServers] ldap_role=master and the others mmr"),
 	Sources: []platform.Source{platform.HAConfiguration, platform.Cluster.On("README")},
 	Needs:   []*checks.Check{groups}, Looks: looks,
 }
 
 var brokers = &checks.Check{
-	ID:     "inventory.brokers",
-	Title:  "There are three Kafka brokers, with IDs that form a quorum",
-	Why:    "The playbook writes the voters as 1, 2, 3 in the order of the group. With other IDs, another order or another number of brokers, the quorum never forms.",
-	Manual: "sed -n '/^\\[kafka\\]/,/^\\[postgres/p' carbonio-inventory",
-	Remedy: checks.Run("[kafka]\n" +
-		"svc1.example.com broker_id=1\n" +
-		"svc2.example.com broker_id=2\n" +
-		"svc3.example.com broker_id=3"),
+	ID:      "inventory.brokers",
+	Title:   "There are three Kafka brokers, with IDs that form a quorum",
+	Why:     "The playbook writes the voters as 1, 2, 3 in the order of the group. With other IDs, another order or another number of brokers, the quorum never forms.",
+	Manual:  "sed -n '/^\\[kafka\\]/,/^\\[postgres/p' carbonio-inventory",
+	Remedy:  checks.Advise("in the inventory, list three hosts in [kafka], with broker_id=1, 2 and 3 in that order; before 25.9 also three in [zookeeper_servers], each with a zookeeper_id"),
 	Sources: []platform.Source{platform.HAConfiguration, platform.Cluster.On("server.properties.j2")},
 	Needs:   []*checks.Check{groups}, Looks: looks,
 }
@@ -75,7 +66,7 @@ var hosts = &checks.Check{
 	Title:   "Every host is a fully qualified name, listed once per group and always spelled the same",
 	Why:     "Certificates, the mesh and Kafka take their names from the inventory: an address, a short name or a misspelled domain ends up in all of them.",
 	Manual:  "ansible all -i carbonio-inventory --list-hosts",
-	Remedy:  checks.Advise("correct the name in the inventory: host.example.com, as hostname -f prints it on that node"),
+	Remedy:  checks.Advise("correct the name in the inventory to what hostname -f prints on that node"),
 	Sources: []platform.Source{platform.Preliminaries.On("naming"), valuesChecks}, Looks: looks,
 }
 
@@ -103,7 +94,7 @@ var secrets = &checks.Check{
 	Title:   "The generated password files are next to the inventory, and only their owner can read them",
 	Why:     "If a file is missing, playbooks before 25.12 silently generate a new password, which does not match the platform's; later ones stop. Whoever can read the files controls the platform.",
 	Manual:  "ls -l carbonio-inventory_*",
-	Remedy:  checks.Advise("# where the playbooks run: copy the files from the folder that the platform was installed from").Then(checks.Run("chmod 600 carbonio-inventory_*")),
+	Remedy:  checks.Advise("# where the playbooks run: copy the files from the folder that the platform was installed from, with mode 600"),
 	Sources: []platform.Source{platform.HAConfiguration, platform.Cluster.On("password-checks")}, Looks: looks,
 }
 

@@ -215,7 +215,7 @@ func (l *lint) judgeRedundancy() {
 				Saw("1 node").Wanted("%d nodes", info.HA)
 		}
 		if stops := l.stopChats(); info.Component == platform.Chats && spare > 0 && len(stops) > 0 {
-			f = redundancy.Pass(l, name, "%s has %d nodes, and stops all the same with %s", name, len(nodes), strings.Join(stops, " or ")).Saw("%s", strings.Join(nodes, ", "))
+			f = redundancy.Pass(l, name, "%s has %d nodes, but still stops if %s fails", name, len(nodes), strings.Join(stops, " or ")).Saw("%s", strings.Join(nodes, ", "))
 		}
 		if note := l.limit(info.Component, nodes); note != "" {
 			f = f.With("note", "%s", note)

@@ -16,7 +16,7 @@ func (l *lint) judgeDoubled(check *checks.Check, kind platform.KeyKind) {
 			l.listedTwice(d.Key, d.Group, d.First, d.Line)
 		default:
 			where := fmt.Sprintf("%s:%d %s", l.file(d.File), d.First, d.Key)
-			l.add(check.Warn(l, where, "%s stands twice: Ansible takes the last one, and nothing of the first", d.Key).
+			l.add(check.Warn(l, where, "%s appears twice: Ansible uses the last one and ignores the first", d.Key).
 				Saw("lines %d and %d", d.First, d.Line).
 				Fix(checks.Advise(fmt.Sprintf("in %s, make one entry of those at lines %d and %d", l.file(d.File), d.First, d.Line))))
 		}

@@ -67,7 +67,7 @@ func (l *lint) judgeMissing(name, misspelled string) {
 		rename = fmt.Sprintf(`sed -i -E 's|^\[%s([]:])|[%s\1|' %s`, misspelled, name, quoted(l.inv.File))
 	}
 	var within checks.Remedy
-	declare := fmt.Sprintf(`printf '\n[%s]\n' >> %s`, name, quoted(l.inv.File))
+	declare := fmt.Sprintf(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, quoted(l.inv.File))
 	if l.inv.YAML {
 		within, declare = checks.Advise("# in "+l.inv.File+", within the children of all"), name+":\n  hosts:"
 	}
@@ -296,7 +296,7 @@ func (l *lint) rewrite(target, lines string) checks.Remedy {
 		lines = strings.ReplaceAll(strings.ReplaceAll(lines, " ", ": {"), "=", ": ")
 		lines = "hosts:\n  " + strings.ReplaceAll(lines, "\n", "}\n  ") + "}"
 	}
-	return checks.Advise(fmt.Sprintf("# in %s: %s, in this order", l.inv.File, target)).Then(checks.Run(lines))
+	return checks.Advise(fmt.Sprintf("# in %s: %s, in this order; keep the other variables of each host", l.inv.File, target)).Then(checks.Run(lines))
 }
 
 // judgeBrokers judges the ids of Kafka and, while there is one, of ZooKeeper.

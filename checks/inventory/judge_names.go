@@ -64,7 +64,8 @@ func (l *lint) sharedAddresses() {
 		at := strings.ToLower(addresses[n.Name]) + " " + cmp.Or(ports[n.Name], "22")
 		if other := first[at]; other != "" {
 			l.add(hosts.Fail(l, n.Name, "%s has the ansible_host of %s: the playbooks install both on one machine", n.Name, other).
-				Saw("%s", addresses[n.Name]).Wanted("an address for each host"))
+				Saw("%s", addresses[n.Name]).Wanted("an address for each host").
+				Fix(checks.Advise("in the inventory, correct the ansible_host of whichever of the two has another address")))
 			continue
 		}
 		first[at] = n.Name
@@ -244,7 +245,7 @@ func (l *lint) value(v platform.Var, seen map[string]bool, ofGroup bool) {
 	case after != nil && ofGroup:
 		l.add(values.Fail(l, where, "the comment after %s becomes part of its value", v.Key).
 			Saw("%s", v.Value).Wanted("%s", after[1]).Per(commentsInVars).
-			Fix(checks.Advise("# in " + l.file(v.File) + ", with the comment on a line of its own").Then(checks.Run(v.Key + "=" + after[1]))))
+			Fix(checks.Advise("# in " + l.file(v.File) + ", move the comment after " + v.Key + " to a line of its own")))
 	case slices.Contains(placeholders, text):
 		l.add(values.Fail(l, where, "%s is still the manual's placeholder, %s", v.Key, text).Saw("%s", text))
 	case problem != "":

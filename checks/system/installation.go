@@ -139,5 +139,5 @@ func (v view) judgeEdition() []checks.Finding {
 		return []checks.Finding{installation.Fail(checks.Together(seen...).Platform(), target, "carbonio-advanced is missing on %s, and installed on the other mailstores", strings.Join(without, ", ")).
 			Fix(fix, without...).Needing(half...)}
 	}
-	return []checks.Finding{installation.Pass(checks.Together(seen...).Platform(), target, "all mailstores that were looked at have the same edition")}
+	return []checks.Finding{installation.Pass(checks.Together(seen...).Platform(), target, "all mailstores that were checked have the same edition")}
 }

@@ -300,7 +300,7 @@ func judgeHostname(s sight[hostname]) checks.Finding {
 		return ownName.Warn(s, node, "the hostname is %s, but none is set for the next boot", h.Kernel).
 			Saw("no name in /etc/hostname").Wanted("%s", node).Fix(set)
 	}
-	return ownName.Fail(s, node, "the hostname is %s, but after the next boot %s", h.Kernel, *h.Static).
+	return ownName.Fail(s, node, "the hostname is %s, but will be %s after the next boot", h.Kernel, *h.Static).
 		Saw("/etc/hostname: %s", *h.Static).Wanted("%s", node).Fix(set)
 }
 

@@ -72,7 +72,7 @@ func (v view) judgeConflicts() []checks.Finding {
 		case looked:
 			out = append(out, nodeConflicts(node, packages, processes)...)
 		default:
-			out = append(out, conflicts.Unknown(packages, packages.Vantage, "the processes were not looked at"))
+			out = append(out, conflicts.Unknown(packages, packages.Vantage, "the processes were not checked"))
 		}
 	}
 	return out

@@ -43,7 +43,7 @@ func major(os checks.OS) string {
 func judgeArchitecture(s sight[base]) checks.Finding {
 	switch s.saw.Architecture {
 	case "":
-		return architecture.Unknown(s, s.Vantage, "the architecture could not be seen")
+		return architecture.Unknown(s, s.Vantage, "could not check the architecture")
 	case "amd64":
 		return architecture.Pass(s, s.Vantage, "the machine is x86_64")
 	}
@@ -164,7 +164,7 @@ func (v view) judgeSame(c *checks.Check, differ func(checks.Basis, string, strin
 	unknown := groups(slices.DeleteFunc(slices.Clone(nodes), known), what)
 	switch {
 	case len(all) < 2 && len(unknown) > 0:
-		return []checks.Finding{c.Unknown(basis, everyNode, "the %s of %s could not be seen", noun, unknown[0].names())}
+		return []checks.Finding{c.Unknown(basis, everyNode, "could not check the %s of %s", noun, unknown[0].names())}
 	case len(all) == 1:
 		return []checks.Finding{c.Pass(basis, everyNode, "all observed nodes run %s", all[0].what)}
 	}

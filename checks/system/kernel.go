@@ -56,7 +56,7 @@ func (v view) judgeKernels() []checks.Finding {
 		if nodes := like[key]; len(nodes) > 1 {
 			out = append(out, judgeKernel(nodes))
 		} else {
-			out = append(out, kernelSettings.Skip(nodes[0], nodes[0].Vantage, "no other node with its components was looked at"))
+			out = append(out, kernelSettings.Skip(nodes[0], nodes[0].Vantage, "no other node with its components was checked"))
 		}
 	}
 	return out

@@ -288,11 +288,11 @@ func judgeUpdates(s sight[automation]) []checks.Finding {
 			Saw("%s", by).Fix(checks.RunHere(pick(s.node.OS, keepCarbonio, dnfSecurity)).Repeatable()))
 	}
 	if at := s.saw.Reboot; at != "" {
-		out = append(out, updates.Warn(s, "restart of "+s.Vantage, "%s restarts by itself after updates: together with all others that do", s.Vantage).
+		out = append(out, updates.Warn(s, "restart of "+s.Vantage, "%s reboots automatically after updates, possibly at the same time as other nodes", s.Vantage).
 			Saw("at: %s", at).Fix(checks.RunHere(pick(s.node.OS, keepRunning, dnfRunning)).Repeatable()))
 	}
 	if by := s.saw.Services; by != "" {
-		out = append(out, updates.Warn(s, "services of "+s.Vantage, "%s restarts Carbonio's services by itself after updates: together with all others that do", s.Vantage).
+		out = append(out, updates.Warn(s, "services of "+s.Vantage, "%s restarts Carbonio's services automatically after updates, possibly at the same time as other nodes", s.Vantage).
 			Saw("needrestart: %s", by).Fix(checks.RunHere(keepServices).Repeatable()))
 	}
 	if len(out) == 0 {
