@@ -10,6 +10,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"syscall"
 
 	"carbonio-check/checks"
@@ -53,8 +54,8 @@ func pluginUser(name string) (*user.User, error) {
 		if u, err := user.Current(); err == nil {
 			return u, nil
 		}
-		id := fmt.Sprint(os.Getuid()) // as in a container, it has no name
-		return &user.User{Uid: id, Gid: fmt.Sprint(os.Getgid()), Username: id, HomeDir: "/"}, nil
+		id := strconv.Itoa(os.Getuid()) // as in a container, it has no name
+		return &user.User{Uid: id, Gid: strconv.Itoa(os.Getgid()), Username: id, HomeDir: "/"}, nil
 	}
 	u, err := user.Lookup(name)
 	if errors.Is(err, user.UnknownUserError(name)) {

@@ -40,7 +40,7 @@ func (w wary) Lstat(name string) (fs.FileInfo, error) {
 		return nil, err
 	}
 	name = path.Join("/", name)
-	switch mode, owner := info.Mode(), fmt.Sprint(info.Sys().(*syscall.Stat_t).Uid); {
+	switch mode, owner := info.Mode(), strconv.Itoa(int(info.Sys().(*syscall.Stat_t).Uid)); {
 	case !slices.Contains(w.trusted, owner):
 		if u, err := user.LookupId(owner); err == nil {
 			owner = u.Username
