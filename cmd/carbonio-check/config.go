@@ -185,7 +185,7 @@ func (c config) keys() []string {
 
 func slotOf(s checks.AnySetting) slot {
 	about := s.About()
-	return slot{reflect.TypeOf(about.Default), about.Key, about.Unit}
+	return slot{Type: reflect.TypeOf(about.Default), key: about.Key, unit: about.Unit}
 }
 
 func (c config) twice(at string, key *platform.YAMLNode) error {

@@ -67,11 +67,12 @@ func TestConfigSaysWhatToWrite(t *testing.T) {
 func TestConfigDoubts(t *testing.T) {
 	suite := catalogue(t)
 	for typed, want := range map[string]string{
-		"policy: {users: 1}\n---\nold: 1":                `:3: unknown key "old"`,
-		"policy: {users: 1}\n---\na: [":                  "does not count",
-		"policy: {users: 2}\n---\npolicy: {users: 1}":    "replaces",
-		"policy: {users: 1.000}":                         ":1: policy.users: 1.000 counts as 1",
-		"policy: {users: 1, ntp_servers: [a.org\u200b]}": ":1: policy.ntp_servers: a zero-width space is part of the value",
+		"policy: {users: 1}\n---\nold: 1":                      `:3: unknown key "old"`,
+		"policy: {users: 1}\n---\na: [":                        "does not count",
+		"policy: {users: 2}\n---\npolicy: {users: 1}":          "replaces",
+		"policy: {users: 1.000}":                               ":1: policy.users: 1.000 counts as 1",
+		"policy: {users: 1, ntp_servers: [a.org\u200b]}":       ":1: policy.ntp_servers: a zero-width space is part of the value; to mend it: type it again",
+		"policy: {users: 1}\nlogins: {mesh_token: {env: a–b}}": "'/env/",
 	} {
 		got, err := readConfig(suite, writeConfig(t, typed))
 		require.NoError(t, err, typed)

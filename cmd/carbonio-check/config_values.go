@@ -21,6 +21,8 @@ type slot struct {
 	reflect.Type
 	key  string // "s3.secret_key"
 	unit string
+	// listed: it is an entry of a list, whose key may be on another line.
+	listed bool
 }
 
 // inner are the slots within one, or within each entry of a list, and their keys in order.
@@ -101,7 +103,7 @@ func (c config) fitList(s slot, node *platform.YAMLNode) (*platform.YAMLNode, er
 	if !platform.IsList(node) {
 		node = platform.ListOf(node)
 	}
-	s.Type = s.Elem()
+	s.Type, s.listed = s.Elem(), true
 	for i, entry := range node.Content {
 		fitted, err := c.fit(s, entry)
 		if err != nil {
@@ -150,7 +152,7 @@ func (c config) fitScalar(s slot, node *platform.YAMLNode) (*platform.YAMLNode, 
 	case s.Kind() == reflect.String:
 		prose := slices.Contains([]string{".reason", ".why", ".title", ".remedy"}, path.Ext(s.key))
 		if flaw, ok := text.InLine(node.Line, node.Value); ok && !prose {
-			c.doubt(s, node, flaw.Name()+" is part of the value; to mend it: "+flaw.Mend(c.file))
+			c.doubt(s, node, flaw.Name()+" is part of the value; to mend it: "+c.mend(s, flaw))
 		}
 	case ownWords && !holds[platform.Duration](s):
 	case platform.DecodeYAML(node, into.Interface()) != nil:
@@ -159,6 +161,14 @@ func (c config) fitScalar(s slot, node *platform.YAMLNode) (*platform.YAMLNode, 
 		c.doubt(s, node, fmt.Sprintf("%s counts as %d", node.Value, into.Elem().Int()))
 	}
 	return node, nil
+}
+
+// mend says how to take a flaw out of a value, and leave alone the prose of other lines.
+func (c config) mend(s slot, flaw text.Flaw) string {
+	if s.listed {
+		return "type it again"
+	}
+	return flaw.MendAt(c.file, s.key[strings.LastIndex(s.key, ".")+1:])
 }
 
 // doubt notes a value that counts, and may not be what was meant.
