@@ -32,7 +32,8 @@ func TestPluginRuns(t *testing.T) {
 
 func TestPluginSaysWhyItHasNoResult(t *testing.T) {
 	for _, tt := range [][2]string{
-		{"chmod g+w bin/check", "/bin/check is writable by group or others (mode 0775)"},
+		{"chmod g+w bin/check", "/bin/check is writable by group or others: chmod go-w /"},
+		{"mv bin/check 'a;b'; chmod g+w a?b; ln -s $PWD/a?b bin/check", "it needs chmod go-w"},
 		{"chmod o+w,+t bin/check", "/bin/check is writable"},
 		{"chmod o+w bin", "/bin is writable"},
 		{"chmod o+w .", " is writable"},

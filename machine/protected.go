@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"carbonio-check/checks"
 )
 
 // Protected is an error for a file that somebody could change who is not root, our own user, the
@@ -49,7 +51,10 @@ func (w wary) Lstat(name string) (fs.FileInfo, error) {
 	case mode.Type() == fs.ModeSymlink: // its permissions mean nothing
 	case mode.IsDir() && mode&fs.ModeSticky != 0: // as in /tmp, only its owner may replace an entry
 	case mode&0o022 != 0: // with an ACL, the bits of the group are the most that it grants
-		return nil, fmt.Errorf("%s is writable by group or others (mode %04o)", name, mode.Perm())
+		if !checks.Plain(name) {
+			return nil, fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
+		}
+		return nil, fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)
 	}
 	return info, nil
 }
