@@ -50,7 +50,7 @@ type program struct {
 // A secret is what a reference refers to, or why that could not be read.
 type secret struct {
 	Ref   platform.SecretRef `json:"ref"`
-	Value string             `json:"value,omitempty"`
+	Value []byte             `json:"value,omitempty"` // in base64: Ansible would evaluate a {{ in it
 	Error string             `json:"error,omitempty"`
 }
 
@@ -126,9 +126,9 @@ func references(v reflect.Value) []platform.SecretRef {
 func fetch(refs []platform.SecretRef) []secret {
 	var out []secret
 	for _, ref := range refs {
-		s := secret{Ref: ref}
-		var err error
-		if s.Value, err = machine.Secret(ref); err != nil {
+		value, err := machine.Secret(ref)
+		s := secret{Ref: ref, Value: []byte(value)}
+		if err != nil {
 			s.Error = err.Error()
 		}
 		out = append(out, s)
@@ -142,7 +142,7 @@ func (b *brief) secret(ref platform.SecretRef) (string, error) {
 		if s.Ref == ref && s.Error != "" {
 			return "", errors.New("on the control node: " + s.Error)
 		} else if s.Ref == ref {
-			return s.Value, nil
+			return string(s.Value), nil
 		}
 	}
 	return "", fmt.Errorf("the control node did not send %s", ref)

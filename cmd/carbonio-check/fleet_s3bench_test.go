@@ -57,5 +57,5 @@ func TestShares(t *testing.T) {
 	require.Empty(t, failed["honest"])
 	require.Equal(t, "ssh: refused", failed["down"])
 	require.Contains(t, failed["forger"], "is from another node")
-	require.Contains(t, failed["noisy"], "no result")
+	require.Contains(t, failed["noisy"], "not a benchmark result")
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -78,4 +79,16 @@ func TestPlaybooks(t *testing.T) {
 		"a playbook ran at the same time (process 20): what it was changing may look like a fault",
 		"a playbook ran at the same time (process 30): what it was changing may look like a fault",
 	}, playbooks(proc))
+}
+
+func TestASecretIsNoTemplateToAnsible(t *testing.T) {
+	t.Setenv("PASSWORD", "{{ 6 * 7 }}")
+	ref := platform.SecretRef{Env: "PASSWORD"}
+	b := brief{Secrets: fetch([]platform.SecretRef{ref})}
+	sent, err := json.Marshal(b)
+	require.NoError(t, err)
+	require.NotContains(t, string(sent), "{{")
+	got, err := b.secret(ref)
+	require.NoError(t, err)
+	require.Equal(t, "{{ 6 * 7 }}", got)
 }
