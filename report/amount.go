@@ -10,6 +10,9 @@ import (
 // Amount writes what was measured as people do, by the unit with which the name of its
 // metric ends: "3.2 ms", "81 days", "93 %", "12.4 GB".
 func Amount(metric string, value float64) string {
+	if value == 0 {
+		value = 0 // not "-0"
+	}
 	switch {
 	case strings.HasSuffix(metric, "_bytes_per_second"):
 		return size(value) + "/s"

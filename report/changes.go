@@ -16,8 +16,7 @@ func Changes(w io.Writer, r Report, since time.Time, changes []Change, t termina
 	if len(changes) == 0 {
 		return nil
 	}
-	t.Width = min(t.Width, widest)
-	p := &page{Canvas: terminal.NewCanvas(t), detail: levels[0], wording: newWording(r)}
+	p := newPage(r, t, levels[0])
 	if t.Verbose {
 		p.detail = everything
 	}
@@ -49,11 +48,33 @@ func changed(r Report, changes []Change) string {
 	}
 	var counts []string
 	for _, kind := range kinds {
-		if n := countFaults(results(of(kind, changes)), func(Result) bool { return true }); n > 0 {
-			counts = append(counts, fmt.Sprintf("%d %s", n, kind))
+		found := results(of(kind, changes))
+		if kind != Appeared { // it may be from a stored run
+			markOwn(found)
+		}
+		if n := countFaults(found, func(Result) bool { return true }); n > 0 {
+			counts = append(counts, fmt.Sprintf("%d %s%s", n, kind, bySection(kind, found)))
 		}
 	}
 	return who + ": " + strings.Join(counts, ", ")
+}
+
+// bySection tells apart what is new, where it is not all of one sort: " (16 to fix, 10 warnings)".
+func bySection(kind Kind, found []Result) string {
+	var counts []string
+	for _, s := range sections {
+		switch n := countFaults(found, func(f Result) bool { return f.Status == s.status && s.belongs(f) }); {
+		case n == 0:
+		case s.status == checks.Warn:
+			counts = append(counts, many(n, "warning"))
+		default:
+			counts = append(counts, fmt.Sprintf("%d %s", n, strings.ToLower(s.title)))
+		}
+	}
+	if kind != Appeared || len(counts) < 2 {
+		return ""
+	}
+	return " (" + strings.Join(counts, ", ") + ")"
 }
 
 func sinceThen(t time.Time) string {
@@ -115,7 +136,11 @@ func (p *page) were(indent int, status checks.Status, changes []Change) {
 		were[i].Evidence, were[i].Steps = nil, nil // what nobody needs any more tells nothing apart
 	}
 	markOwn(were)
-	for _, r := range overTargets(overVantages(were)) {
+	remarks := overTargets(overVantages(were))
+	if p.detail != everything {
+		remarks = condensed(remarks)
+	}
+	for _, r := range remarks {
 		e := &entry{remarks: []*remark{r}}
 		when := "  was: "
 		if at := since[r.check]; !at.IsZero() {

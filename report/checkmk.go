@@ -67,5 +67,5 @@ func (w wording) stateOf(findings []Result) (state int, text string) {
 	case s.Pass+s.Waived > 0:
 		return nagiosOK, text
 	}
-	return NagiosUnknown, "not seen, because of " + findings[0].BlockedBy.String()
+	return NagiosUnknown, "not checked, because of " + findings[0].BlockedBy.String()
 }

@@ -24,6 +24,7 @@ func Read(name string, text []byte) (Report, error) {
 	for i, f := range r.Findings { // versions only gain fields
 		r.Findings[i] = f.Stored()
 	}
+	markOwn(r.Findings)
 	nodes := make([]Node, len(r.Platform.Nodes))
 	for i, n := range r.Platform.Nodes {
 		nodes[i].Name = line(n.Name)

@@ -103,5 +103,5 @@ func TestChangesOfTheFirstRun(t *testing.T) {
 	r := faults().report(Options{})
 	var b bytes.Buffer
 	require.NoError(t, Changes(&b, r, time.Time{}, Compare(nil, r), terminal.Terminal{Width: terminal.Classic}))
-	assert.Contains(t, b.String(), "svc1.example.com: 23 new  (first run)\n")
+	assert.Contains(t, b.String(), "svc1.example.com: 23 new (20 to fix, 2 warnings, 1 unknown)  (first run)\n")
 }

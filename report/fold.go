@@ -13,10 +13,11 @@ import (
 // are of one fault or put right in the same way or, of what could not be seen, all that have one
 // reason.
 type entry struct {
-	remarks []*remark
-	blocked []tally  // its consequences, by check
-	stops   bool     // it is why something has stopped
-	causes  []string // what explains it, of something that has stopped
+	remarks      []*remark
+	blocked      []tally  // the checks that it blocks
+	consequences []Result // those, and what it has stopped
+	stops        bool     // it is why something has stopped
+	causes       []string // what explains it, of something that has stopped
 }
 
 // A remark is what one check says, about which targets, seen from where.
@@ -25,7 +26,7 @@ type remark struct {
 	pattern           string // the message with a gap for the target, where it names it
 	targets, vantages []string
 	facts             map[string]string // the evidence that all of them share
-	own               bool              // each of several vantages says it of itself
+	similar           []string          // the nodes that it is an example for: [condensed]
 	findings          []Result          // that it combines
 }
 
@@ -138,12 +139,14 @@ func relate(entries []*entry, findings []Result) {
 		}
 	}
 	for _, f := range findings {
-		switch cause := f.cause(); {
-		case cause == nil || of[*cause] == nil:
-		case f.BlockedBy != nil:
-			of[*cause].block(f.Check)
-		case f.Stopped:
-			of[*cause].stops = true
+		cause := f.cause()
+		if cause == nil || of[*cause] == nil {
+			continue
+		}
+		e := of[*cause]
+		e.consequences, e.stops = append(e.consequences, f), e.stops || f.Stopped
+		if f.BlockedBy != nil {
+			e.block(f.Check)
 		}
 	}
 }
@@ -179,15 +182,15 @@ func (r *remark) remedy() string { return forAnyNode(r.findings[0]).String() }
 func overVantages(findings []Result) []*remark {
 	type saying struct {
 		fault
-		message string
+		target, message string
 	}
 	var remarks []*remark
 	seen := map[saying]*remark{}
 	for _, f := range findings {
 		message := cmp.Or(f.Reason, f.Message)
-		key := saying{f.fault(), message}
+		key := saying{f.fault(), f.Target, message}
 		if f.own {
-			key.message = strings.ReplaceAll(message, f.Vantage, "the node")
+			key.target, key.message = "", strings.ReplaceAll(message, f.Vantage, "the node")
 		}
 		r := seen[key]
 		switch {
@@ -196,7 +199,7 @@ func overVantages(findings []Result) []*remark {
 			seen[key] = r
 			remarks = append(remarks, r)
 		case f.own:
-			r.own, r.message, r.pattern, r.targets[0] = true, key.message, key.message, f.part()
+			r.message, r.pattern, r.targets[0] = key.message, key.message, f.part()
 		}
 		r.vantages = append(r.vantages, f.Vantage)
 		r.findings = append(r.findings, f)
@@ -258,5 +261,5 @@ func keepShared(facts, others map[string]string) {
 
 // targetsAlone is the remark without its message, where the entry has said that.
 func (r *remark) targetsAlone(most int) *remark {
-	return &remark{message: names(r.targets, most), targets: []string{""}, vantages: r.vantages, own: r.own}
+	return &remark{message: names(r.targets, most), targets: []string{""}, vantages: r.vantages, findings: r.findings}
 }

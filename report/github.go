@@ -19,8 +19,9 @@ func GitHub(w io.Writer, r Report) error {
 	words := newWording(r)
 	for _, s := range sections {
 		for _, e := range fold(r.Findings, s.status, s.belongs) {
-			text := words.located(e.remarks[0], mostNames)
-			if n := len(e.remarks); n > 1 {
+			remarks := condensed(e.remarks)
+			text := words.located(remarks[0], mostNames)
+			if n := len(remarks); n > 1 {
 				text += fmt.Sprintf("\nand %d more", n-1)
 			}
 			if fix := words.fix(e.findings()); len(e.causes) == 0 && fix != "" {
@@ -34,7 +35,7 @@ func GitHub(w io.Writer, r Report) error {
 			}
 		}
 	}
-	_, err := fmt.Fprintf(w, "%s%s::notice title=carbonio-check::%s\n", shown(errs, "::error"), shown(warnings, "::warning"), message.Replace(headline(r)+": "+counts(r)))
+	_, err := fmt.Fprintf(w, "%s%s::notice title=carbonio-check::%s\n", shown(errs, "::error"), shown(warnings, "::warning"), message.Replace(headline(r)+extent(r)+": "+counts(r)))
 	return err
 }
 

@@ -1,9 +1,8 @@
 package report
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
-	"strings"
 
 	"carbonio-check/platform"
 )
@@ -31,115 +30,85 @@ func tier(n Node) int {
 	return len(tiers) - 1
 }
 
-// The drawing is as wide as a phone, and is enlarged where there is room.
+// What fits on the first screen.
 const (
-	abreast    = 3 // nodes in a row
-	boxWidth   = 118
-	boxGap     = 12
-	lineHeight = 12
-	lineLength = 21 // characters that fit into a box
+	mostSingly = 20 // nodes of a platform, for each to have a box of its own
+	mostBoxes  = 8  // in a tier of a larger one
 )
 
-// A drawing has the nodes in tiers, and the connections between them that are broken.
-type drawing struct {
-	Width, Height int
-	Breaks        []string // SVG paths
-	Tiers         []heading
-	Boxes         []box
-}
+// Large says whether the platform has too many nodes to show each.
+func (v *view) Large() bool { return len(v.Platform.Nodes) > mostSingly }
 
-// A box is a node in the drawing.
-type box struct {
-	Node
-	X, Y, Width, Height int
-	Lines               []string // its components
-}
-
-// A heading is the title of a tier.
-type heading struct {
+// A layer is a tier with its nodes.
+type layer struct {
 	Title string
-	Y     int
+	Boxes []*box
+	More  int // nodes without a box, of which none is worse than those with one
 }
 
-// layout places the nodes, tier by tier, in rows of equal height.
-func layout(nodes []Node) drawing {
-	d := drawing{Width: abreast*(boxWidth+boxGap) - boxGap + 2}
-	for i, t := range tiers {
-		var own []box
-		for _, n := range nodes {
-			if tier(n) == i {
-				own = append(own, box{Node: n, Lines: wrap(strings.Join(n.Components, ", "), lineLength)})
-			}
-		}
-		if len(own) == 0 {
-			continue
-		}
-		d.Tiers = append(d.Tiers, heading{t.title, d.Height + 12})
-		d.Height += 24
-		for row := range slices.Chunk(own, abreast) {
-			lines := 0
-			for _, b := range row {
-				lines = max(lines, len(b.Lines))
-			}
-			for j, b := range row {
-				b.X, b.Y, b.Width, b.Height = 1+j*(boxWidth+boxGap), d.Height, boxWidth, 24+lines*lineHeight
-				d.Boxes = append(d.Boxes, b)
-			}
-			d.Height += 24 + lines*lineHeight + boxGap
-		}
-	}
-	return d
-}
-
-// wrap breaks a text into lines between its words.
-func wrap(text string, length int) []string {
-	var lines []string
-	for word := range strings.FieldsSeq(text) {
-		if last := len(lines) - 1; last >= 0 && len(lines[last])+1+len(word) <= length {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, word)
-		}
-	}
-	return lines
+// A box is a node or, on a large platform, all of a tier that have the same problems.
+type box struct {
+	*standing
+	Nodes      []string
+	Components []string
+	Cut        []string // the nodes to which a connection fails
 }
 
 // Drawing is the platform.
-func (v *view) Drawing() drawing {
-	d := layout(v.Drawn)
-	at := map[string]box{}
-	for _, b := range d.Boxes {
-		at[b.Name] = b
+func (v *view) Drawing() []layer {
+	layers, cut := make([]layer, len(tiers)), map[string][]string{}
+	for _, way := range v.breaks() {
+		cut[way.from] = append(cut[way.from], v.Short(way.to))
 	}
-	breaks := v.breaks()
-	for _, way := range breaks[:min(len(breaks), mostBreaks)] {
-		d.Breaks = append(d.Breaks, between(at[way.from], at[way.to]))
+	for _, n := range v.Platform.Nodes {
+		l, b := &layers[tier(n)], &box{v.Standing(n.Name), []string{v.Short(n.Name)}, n.Components, cut[n.Name]}
+		if i := slices.IndexFunc(l.Boxes, b.like); v.Large() && i >= 0 {
+			l.Boxes[i].Nodes = append(l.Boxes[i].Nodes, b.Nodes...)
+		} else {
+			l.Boxes = append(l.Boxes, b)
+		}
 	}
-	return d
+	for i := range layers {
+		layers[i].Title = tiers[i].title
+		if v.Large() {
+			layers[i].trim()
+		}
+	}
+	layers = slices.DeleteFunc(layers, func(l layer) bool { return l.Boxes == nil })
+	if len(layers) == 1 { // as of a single server, which is all tiers
+		layers[0].Title = many(len(v.Platform.Nodes), "node")
+	}
+	return layers
 }
 
-// Label is the name of a node, as far as it fits into its box.
-func (v *view) Label(b box) string {
-	const most = lineLength - 5
-	if name := []rune(v.Short(b.Name)); len(name) > most {
-		return string(name[:most-1]) + "…"
-	}
-	return v.Short(b.Name)
+func (b *box) like(o *box) bool {
+	return slices.Equal(b.Own, o.Own) && slices.Equal(b.Suffered, o.Suffered) && b.Silent == o.Silent && b.Waived == o.Waived &&
+		slices.Equal(b.Components, o.Components) && slices.Equal(b.Cut, o.Cut)
 }
 
-// between is the line from one node to another. It runs in the gaps between the boxes.
-func between(a, b box) string {
-	if a.Y > b.Y {
-		a, b = b, a
+// trim keeps the worst boxes.
+func (l *layer) trim() {
+	slices.SortStableFunc(l.Boxes, func(a, b *box) int {
+		return cmp.Or(slices.Index(states, a.State())-slices.Index(states, b.State()), a.urgency()-b.urgency())
+	})
+	kept := min(len(l.Boxes), mostBoxes)
+	for _, b := range l.Boxes[kept:] {
+		l.More += len(b.Nodes)
 	}
-	const half = boxGap / 2
-	from, to, below := a.X+boxWidth/2, b.X+boxWidth/2, a.Y+a.Height
-	if a.Y == b.Y {
-		return fmt.Sprintf("M%d %d v%d H%d v-%[3]d", from, below, half, to)
+	l.Boxes = l.Boxes[:kept]
+}
+
+// urgency is the number of its first problem.
+func (s *standing) urgency() int {
+	if len(s.Own) == 0 {
+		return 0
 	}
-	gap := a.X + boxWidth + half
-	if b.X < a.X || a.X == b.X && a.X > boxWidth {
-		gap = a.X - half
-	}
-	return fmt.Sprintf("M%d %d v%d H%d V%d H%d v%[3]d", from, below, half, gap, b.Y-half, to)
+	return s.Own[0].Number
+}
+
+// Legend has the states that some node is in.
+func (v *view) Legend() []state {
+	return slices.DeleteFunc(slices.Clone(states), func(s state) bool {
+		return !slices.ContainsFunc(v.Platform.Nodes, func(n Node) bool { return v.Standing(n.Name).State() == s })
+	})
 }

@@ -1,7 +1,9 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -12,27 +14,17 @@ import (
 // A td is a cell of a table, with its class in the style.
 type td struct{ Class, Text string }
 
-// Members are the nodes that belong to a cluster.
-func (v *view) Members() []string {
-	var out []string
-	for _, n := range v.Platform.Nodes {
-		if slices.ContainsFunc(v.Platform.Clusters, func(c Cluster) bool { return slices.Contains(c.Members, n.Name) }) {
-			out = append(out, n.Name)
-		}
-	}
-	return out
-}
-
-// States are what each node is to a cluster, and how far it is behind.
-func (v *view) States(c Cluster, nodes []string) []td {
+// Members are those of a cluster: what each is to it, and how far it is behind.
+func (v *view) Members(c Cluster) []td {
 	subject, _, _ := strings.Cut(c.Check, ".")
 	var out []td
-	for _, node := range nodes {
-		state := c.state(node)
-		if lag := v.lags[Ref{subject, node}]; lag != "" && slices.Contains(c.Members, node) {
-			state.Text += ", " + lag
+	for _, node := range c.Members {
+		member := c.state(node)
+		member.Text = strings.TrimSpace(v.Short(node) + " " + member.Text)
+		if lag := v.lags[Ref{subject, node}]; lag != "" {
+			member.Text += ", " + lag
 		}
-		out = append(out, state)
+		out = append(out, member)
 	}
 	return out
 }
@@ -45,16 +37,14 @@ func (c Cluster) spare() td {
 	case c.Spare < 0:
 		return td{"fail", "has stopped"}
 	case c.Spare == 0:
-		return td{"", "no node"}
+		return td{"", "none to spare"}
 	}
-	return td{"pass", many(c.Spare, "node")}
+	return td{"pass", fmt.Sprintf("can lose %d", c.Spare)}
 }
 
 // state is what a node is to the cluster.
 func (c Cluster) state(node string) td {
 	switch {
-	case !slices.Contains(c.Members, node):
-		return td{"soft", "–"}
 	case slices.Contains(c.Unseen, node):
 		return td{"unknown", "unknown"}
 	case !slices.Contains(c.Able, node):
@@ -62,7 +52,7 @@ func (c Cluster) state(node string) td {
 	case node == c.Leader:
 		return td{"pass", "leader"}
 	}
-	return td{"pass", "ready"}
+	return td{"pass", ""}
 }
 
 // Gauges are those that some node has.
@@ -86,14 +76,26 @@ func (v *view) Readings(n Node, gauges []gauge) []td {
 	return out
 }
 
-// Ways are those from a node to each other one.
-func (v *view) Ways(from Node) []td {
-	var out []td
-	for _, to := range v.Drawn {
-		out = append(out, v.way(from.Name, to.Name).td())
+// mostInMatrix nodes fit side by side on a phone.
+const mostInMatrix = 30
+
+// Matrix are the nodes that it shows: of a large platform those with most trouble in the network.
+func (v *view) Matrix() []Node {
+	nodes, trouble := v.Platform.Nodes, map[string]int{}
+	for way, p := range v.Network {
+		if p.status != checks.Pass {
+			trouble[way.from]++
+			trouble[way.to]++
+		}
 	}
-	return out
+	if len(nodes) <= mostInMatrix {
+		return nodes
+	}
+	return slices.SortedStableFunc(slices.Values(nodes), func(a, b Node) int { return trouble[b.Name] - trouble[a.Name] })[:mostInMatrix]
 }
+
+// Way is the cell of the matrix from one node to another.
+func (v *view) Way(from, to Node) td { return v.way(from.Name, to.Name).td() }
 
 // td is a path in the matrix.
 func (p *path) td() td {
@@ -114,33 +116,18 @@ func (p *path) td() td {
 	return td{"soft", "?"}
 }
 
-// mostBreaks are drawn and listed.
-const mostBreaks = 40
-
-// Broken lists the connections that the drawing shows.
+// Broken lists the connections that fail.
 func (v *view) Broken() []item {
-	return limited(v.breaks(), mostBreaks, "", func(way link) item {
+	return limited(v.breaks(), mostListed, "", func(way link) item {
 		return item{Text: fmt.Sprintf("%s → %s: %s", v.Short(way.from), v.Short(way.to), list(v.Network[way].broken, detailed))}
 	})
 }
 
-// breaks are the ways between nodes on which something fails. A node that nobody reaches
-// has none of its own: it is down.
+// breaks are the ways between nodes on which something fails.
 func (v *view) breaks() []link {
-	reached := map[string]bool{}
-	for way, p := range v.Network {
-		reached[way.to] = reached[way.to] || p.loss < 1
-	}
-	var out []link
-	for _, from := range v.Drawn {
-		for _, to := range v.Drawn {
-			way := link{from.Name, to.Name}
-			if p := v.Network[way]; p != nil && len(p.broken) > 0 && reached[to.Name] {
-				out = append(out, way)
-			}
-		}
-	}
-	return out
+	ways := slices.DeleteFunc(slices.Collect(maps.Keys(v.Network)), func(way link) bool { return !v.cut(way) })
+	slices.SortFunc(ways, func(a, b link) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
+	return ways
 }
 
 // heat is the class of a measured value: what was judged bad, or for times how long they are.

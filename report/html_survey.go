@@ -1,8 +1,6 @@
 package report
 
 import (
-	"cmp"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -14,8 +12,7 @@ import (
 type survey struct {
 	nodes   map[string]bool
 	Looked  map[string]bool    // the nodes that did
-	counts  map[string]Summary // by node: of a problem that several nodes see, one
-	counted map[Ref]bool
+	reached map[string]bool    // by some other node
 	worst   map[reading]Result // by metric and node
 	lags    map[Ref]string     // by subject and node: how far it is behind
 	most    map[Ref]float64
@@ -28,7 +25,7 @@ type reading struct{ metric, node string }
 
 func newSurvey(r Report) *survey {
 	s := &survey{
-		nodes: map[string]bool{}, Looked: map[string]bool{}, counts: map[string]Summary{}, counted: map[Ref]bool{},
+		nodes: map[string]bool{}, Looked: map[string]bool{}, reached: map[string]bool{},
 		worst: map[reading]Result{}, lags: map[Ref]string{}, most: map[Ref]float64{}, Network: map[link]*path{}, passing: map[string]bool{},
 	}
 	for _, n := range r.Platform.Nodes {
@@ -38,46 +35,22 @@ func newSurvey(r Report) *survey {
 		s.Looked[v.Node] = true
 	}
 	for _, f := range r.Findings {
-		node := s.about(f)
-		s.count(f, node)
 		s.measure(f)
-		if f.Passes > 0 && f.Subject() == "network" {
-			s.passing[f.Vantage] = true
+		if f.Subject() != "network" {
 			continue
 		}
 		f = f.unsummed()
-		if f.Subject() == "network" && f.Vantage != "" && f.Vantage != node && f.Status != checks.Skip {
-			s.travel(link{f.Vantage, node}, f)
+		switch to := s.named(f.Target); {
+		case f.Passes > 0:
+			s.passing[f.Vantage] = true
+		case to != nil && f.Vantage != "" && f.Vantage != to[0] && f.Status != checks.Skip:
+			s.travel(link{f.Vantage, to[0]}, f)
 		}
+	}
+	for way, p := range s.Network {
+		s.reached[way.to] = s.reached[way.to] || p.loss < 1
 	}
 	return s
-}
-
-// about is the node that a finding is about: the one that its target names, or else the
-// one that looked.
-func (s *survey) about(f Result) string {
-	for name := range strings.FieldsFuncSeq(f.Target, func(c rune) bool { return c == ' ' || c == ':' }) {
-		if s.nodes[name] {
-			return name
-		}
-	}
-	return f.Vantage
-}
-
-func (s *survey) count(f Result, node string) {
-	if problem := f.Problem() && f.Waived == nil; problem {
-		place := Ref{f.Check, f.Target}
-		if node == f.Vantage {
-			place.Target += " " + node // such as /opt, which each node has
-		}
-		if s.counted[place] {
-			return
-		}
-		s.counted[place] = true
-	}
-	sum := s.counts[node]
-	sum.add(f)
-	s.counts[node] = sum
 }
 
 // measure keeps the worst values.
@@ -152,45 +125,8 @@ func (s *survey) travel(way link, f Result) {
 	}
 }
 
-// A standing is what was found on a node, and the worst of it.
-type standing struct {
-	Status checks.Status
-	Words  string
-}
-
-// Standing is that of a node.
-func (s *survey) Standing(node string) standing {
-	sum := s.counts[node]
-	if sum.judged() == 0 {
-		return standing{checks.Unknown, "no observations"}
-	}
-	words := []string{many(sum.Fail, "failure"), fmt.Sprintf("%d unknown", sum.Unknown), many(sum.Warn, "warning"), fmt.Sprintf("%d waived", sum.Waived)}
-	if s.Silent(node) {
-		words = append(words, "no observations")
-	}
-	return standing{sum.worst(), cmp.Or(nonzero(words...), "no problems")}
-}
-
-// nonzero joins counts, without those that are zero.
-func nonzero(counts ...string) string {
-	return strings.Join(slices.DeleteFunc(counts, func(c string) bool { return strings.HasPrefix(c, "0 ") }), ", ")
-}
-
-// Silent says whether nothing was seen from a node, though from others.
-func (s *survey) Silent(node string) bool { return len(s.Looked) > 1 && !s.Looked[node] }
-
-// mostDrawn nodes are in the drawing and in the matrix, which grows with their square.
-const mostDrawn = 60
-
-// drawn are the nodes to draw: of a large platform those with the worst problems.
-func (s *survey) drawn(nodes []Node) []Node {
-	if len(nodes) <= mostDrawn {
-		return nodes
-	}
-	rank := func(n Node) int { return slices.Index(checks.Statuses, s.Standing(n.Name).Status) }
-	worst := map[string]bool{}
-	for _, n := range slices.SortedStableFunc(slices.Values(nodes), func(a, b Node) int { return cmp.Compare(rank(b), rank(a)) })[:mostDrawn] {
-		worst[n.Name] = true
-	}
-	return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return !worst[n.Name] })
+// cut says whether something fails on a way. A node that nobody reaches has no such way: it is down.
+func (s *survey) cut(way link) bool {
+	p := s.Network[way]
+	return p != nil && len(p.broken) > 0 && s.reached[way.to]
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
 	"regexp"
 	"strings"
@@ -116,6 +117,9 @@ func TestHTMLIsOnePageOfItsOwn(t *testing.T) {
 				}
 			}
 		}
+		for _, link := range regexp.MustCompile(`href="#(.*?)"`).FindAllStringSubmatch(page, -1) {
+			assert.True(t, ids[link[1]], "%s: %s leads nowhere", name, link[0])
+		}
 	}
 }
 
@@ -145,14 +149,44 @@ func TestHTMLStaysSmall(t *testing.T) {
 	assert.Less(t, len(render(t, HTML, s.report(Options{}))), 100_000)
 }
 
-// The lines between boxes pass through none.
-func TestLinesRunBetweenTheBoxes(t *testing.T) {
-	boxes := layout(drawn().Platform.Nodes).Boxes
-	at := map[string]box{}
-	for _, b := range boxes {
-		at[b.Name] = b
+// A node is red for a fault that lies on it: not for one that it reports, or suffers from.
+func TestWhoIsToBlame(t *testing.T) {
+	const a, b = "a.example.com", "b.example.com"
+	for name, c := range map[string]struct {
+		Result // a failure, found by a
+		a, b   state
+	}{
+		"another node's service": {Result{Check: "zookeeper.mode", Target: b}, sound, faulty},
+		"a cluster":              {Result{Check: "postgres.paused", Target: "postgres", Message: "according to " + b, Steps: checks.RunOn(a, "resume")}, sound, sound},
+		"a member of a cluster":  {Result{Check: "mesh.autopilot", Target: "mesh", Message: b + " is unhealthy", Steps: checks.RunOn(b, "restart")}, sound, faulty},
+		"its line for another":   {Result{Check: "hosts.nodes", Target: b}, faulty, sound},
+		"its file":               {Result{Check: "certificate.expiry", Target: "/opt/a.crt"}, faulty, sound},
+		"a closed port":          {Result{Check: "network.port", Target: b + ":389/tcp"}, suffering, faulty},
+		"a node that is down":    {Result{Check: "network.ping", Target: b, Measured: map[string]float64{"network_loss_ratio": 1}}, sound, faulty},
+		"the last one standing":  {Result{Check: "resilience.tolerance", Target: b}, sound, sound},
+		"waived":                 {Result{Check: "zookeeper.mode", Target: b, Waived: &Waived{}}, sound, leftOut},
+	} {
+		c.Status, c.Vantage = checks.Fail, a
+		v := newView(Report{Run: run("a", "b"), Platform: Platform{Nodes: []Node{{Name: a}, {Name: b}}}, Findings: []Result{c.Result}}, nil)
+		assert.Equal(t, []state{c.a, c.b}, []state{v.Standing(a).State(), v.Standing(b).State()}, name)
+		assert.Equal(t, c.a == sound && c.b == sound, len(v.Shared) == 1, name)
 	}
-	assert.Equal(t, between(at[fqdn("svc2")], at[fqdn("mta1")]), between(at[fqdn("mta1")], at[fqdn("svc2")]))
-	assert.Regexp(t, `^M\d+ \d+ v6 H\d+ V\d+ H\d+ v6$`, between(at[fqdn("svc2")], at[fqdn("mta1")]))
-	assert.Regexp(t, `^M\d+ \d+ v6 H\d+ v-6$`, between(at[fqdn("svc1")], at[fqdn("svc3")]))
+}
+
+func TestALargePlatformIsDrawnWorstFirst(t *testing.T) {
+	var r Report
+	for i := range 100 {
+		r.Platform.Nodes = append(r.Platform.Nodes, Node{Name: fmt.Sprint("n", i)})
+		if i >= 90 {
+			r.Findings = append(r.Findings, Result{Check: fmt.Sprint("mail.c", i), Target: fmt.Sprint("n", i), Status: checks.Fail})
+		}
+	}
+	l := newView(r, nil).Drawing()[0]
+	assert.Equal(t, []string{"n90"}, l.Boxes[0].Nodes)
+	assert.Equal(t, 100-mostBoxes, l.More)
+
+	r.Findings = r.Findings[:1]
+	rest := newView(r, nil).Drawing()[0].Boxes[1]
+	assert.Len(t, rest.Nodes, 99)
+	assert.Equal(t, leftOut, rest.State(), "a node that was not observed is not green")
 }

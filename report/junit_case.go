@@ -33,7 +33,14 @@ func caseName(f Result) Ref {
 func gather(r Report) []*gathering {
 	var all []*gathering
 	by, words := map[Ref]*gathering{}, newWording(r)
+	applies := map[string]bool{}
 	for _, f := range r.Findings {
+		applies[f.Check] = applies[f.Check] || weight(f) != inapplicable
+	}
+	for _, f := range r.Findings {
+		if f.Target == "" && weight(f) == inapplicable && applies[f.Check] {
+			continue // that a check of the MTAs is not for the other nodes is no skipped test
+		}
 		name := caseName(f)
 		if by[name] == nil {
 			by[name] = &gathering{wording: words, name: name}

@@ -182,3 +182,11 @@ func TestJUnitSchema(t *testing.T) {
 		require.False(t, valid(strings.Replace(good, change[0], change[1], 1)), what)
 	}
 }
+
+func TestJUnitSkipsACheckOnlyIfItAppliesNowhere(t *testing.T) {
+	s := scenario{run: run("svc1", "mta1")}
+	s.add(seen(checks.Skip, "mail.queue", "", "no MTA on this node"))
+	require.Contains(t, render(t, JUnit, s.report(Options{})), "<skipped")
+	s.add(from("mta1", seen(checks.Pass, "mail.queue", fqdn("mta1"), "empty")))
+	require.NotContains(t, render(t, JUnit, s.report(Options{})), "<skipped")
+}

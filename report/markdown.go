@@ -12,7 +12,7 @@ import (
 // cause with what was seen and its fix, ready to paste.
 func Markdown(w io.Writer, r Report) error {
 	m := markdown{wording: newWording(r)}
-	fmt.Fprintf(&m.out, "**%s**: %s\n\ncarbonio-check %s", headline(r), counts(r), escape(r.Run.Tool))
+	fmt.Fprintf(&m.out, "**%s**%s: %s\n\ncarbonio-check %s", headline(r), escape(extent(r)), counts(r), escape(r.Run.Tool))
 	for _, fact := range facts(r) {
 		m.out.WriteString(" · " + escape(fact))
 	}

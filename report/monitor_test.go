@@ -60,7 +60,7 @@ func TestMonitorsGetWholeLines(t *testing.T) {
 		require.Regexp(t, `^cached\(1782898202,86400\) [23] "Carbonio( [a-c]\d?)?" - [^|]+\n$`, line)
 		require.NotContains(t, line, `\n`)
 	}
-	require.Contains(t, checkmk, `3 "Carbonio c" - not seen, because of a1.b 1`)
+	require.Contains(t, checkmk, `3 "Carbonio c" - not checked, because of a1.b 1`)
 }
 
 // GitHub shows ten annotations of a kind, and says nothing of the others.

@@ -33,7 +33,7 @@ func (w wording) gravest(findings []Result) []string {
 	var out []string
 	for _, s := range sections {
 		for _, e := range fold(findings, s.status, s.belongs) {
-			out = append(out, e.remarks[0].check+" "+w.located(e.remarks[0], 1))
+			out = append(out, e.remarks[0].check+" "+w.located(condensed(e.remarks)[0], 1))
 		}
 	}
 	return out[:min(len(out), worstCauses)]

@@ -79,10 +79,10 @@ func TestEveryFormatNamesTheNode(t *testing.T) {
 	for i := range screen { // so that the screen has no room for evidence
 		s.add(from("mta2", seen(checks.Fail, fmt.Sprint("system.tool", i), "python3", "python3 is missing")))
 	}
-	const want = "python3 is missing (from mta2)"
+	const want = "python3 is missing (on mta2)"
 	assert.Contains(t, onScreen(t, s, 0), want)
 	for _, format := range []func(io.Writer, Report) error{Markdown, GitHub, Nagios, Checkmk, HTML} {
-		assert.Contains(t, render(t, format, s.report(Options{})), want)
+		assert.Contains(t, strings.ReplaceAll(render(t, format, s.report(Options{})), `<span class="soft">`, ""), want)
 	}
 }
 
@@ -108,4 +108,34 @@ func TestAShortTerminalEndsWithTheVerdict(t *testing.T) {
 func TestNoPartOfAdviceBecomesACommand(t *testing.T) {
 	s := onEachNode(func(string) checks.Remedy { return checks.Advise(strings.Repeat("reboot ", 40)) })
 	assert.Regexp(t, `fix +# reboot.*\n +# reboot.*\n +# reboot.*\n\n`, onScreen(t, s, 0))
+}
+
+// The terminal wraps long commands, so a report of few lines may not fit, nor its first fix.
+func TestALongFixLeavesTheVerdictInSight(t *testing.T) {
+	s := onEachNode(func(string) checks.Remedy { return checks.Run(strings.Repeat("x", 24*widest)) })
+	assert.Regexp(t, `\nNOT READY.*\nFIRST\n.*clock.synchronized.*\n +fix +see above\n$`, onScreen(t, s, 24))
+}
+
+func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
+	s := scenario{run: run(platformNodes...)}
+	for i, node := range platformNodes {
+		s.add(from(node, seen(checks.Fail, "hosts.syntax", fmt.Sprint("/etc/hosts:", i+1), "the name comes first")))
+	}
+	got := render(t, Nagios, s.report(Options{}))
+	assert.Contains(t, got, "1 cause (15 failed)")
+	assert.Contains(t, got, "/etc/hosts:1: the name comes first (on svc1; similar on all 15 nodes)")
+}
+
+func TestATargetWithinAWordIsNamed(t *testing.T) {
+	s := scenario{run: run("svc1")}
+	s.add(seen(checks.Fail, "site.command", "port", "no report"))
+	assert.Contains(t, onScreen(t, s, 0), "port: no report")
+}
+
+func TestRoomThatIsLeftGoesToFixes(t *testing.T) {
+	s := scenario{run: run("svc1")}
+	for i := range screen / 2 {
+		s.add(seen(checks.Fail, fmt.Sprint("system.tool", i), "", "missing").Fix(checks.Run("install it")))
+	}
+	assert.Equal(t, screen, strings.Count(onScreen(t, s, 0), "\n"))
 }

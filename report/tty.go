@@ -54,36 +54,51 @@ var levels = []detail{
 // TTY writes the report for a person: the verdict and its causes first, quiet
 // when all is well, every fix ready to paste, and no more than a screen of it.
 func TTY(w io.Writer, r Report, t terminal.Terminal) error {
-	t.Width = min(t.Width, widest)
 	entries := make([][]*entry, len(sections))
 	for i, s := range sections {
 		entries[i] = fold(r.Findings, s.status, s.belongs)
 	}
-	var p *page
-	details := levels
-	if t.Verbose {
-		details = []detail{everything}
+	p := fitted(r, entries, t)
+	out := p.Bytes()
+	if !p.fits(t) {
+		out = append(out, recall(r, entries, t).Bytes()...)
 	}
-	for i, d := range details {
-		room := screen
-		if i == len(details)-1 {
-			room = 0
-		}
-		if p = draw(r, entries, t, d, room); !p.full() {
-			break
-		}
-	}
-	if t.Height > 0 && p.Lines() >= t.Height {
-		p.recall(r, entries)
-	}
-	_, err := w.Write(p.Bytes())
+	_, err := w.Write(out)
 	return err
 }
 
-// draw draws the report, of which the entries are given by section, in some detail: all of
+// fitted is the report in as much detail as a screen holds. The room that is left goes to the
+// remedies of the next entries.
+func fitted(r Report, entries [][]*entry, t terminal.Terminal) *page {
+	drawn := func(d detail, room, remedies int) *page {
+		p := newPage(r, t, d)
+		p.room, p.owed = room, remedies
+		p.draw(r, entries)
+		return p
+	}
+	if t.Verbose {
+		return drawn(everything, 0, 1)
+	}
+	for _, d := range levels {
+		p := drawn(d, screen, 1)
+		if p.full() {
+			continue
+		}
+		for remedies := 2; p.omitted && p.owed <= 0; remedies++ {
+			more := drawn(d, screen, remedies)
+			if more.Rows(more.Width()) > screen {
+				break
+			}
+			p = more
+		}
+		return p
+	}
+	return drawn(levels[len(levels)-1], 0, 1)
+}
+
+// draw draws the report, of which the entries are given by section: all of
 // it, or until the room is full.
-func draw(r Report, entries [][]*entry, t terminal.Terminal, d detail, room int) *page {
-	p := &page{Canvas: terminal.NewCanvas(t), detail: d, room: room, wording: newWording(r)}
+func (p *page) draw(r Report, entries [][]*entry) {
 	p.header(r)
 	p.Blank()
 	p.verdict(r)
@@ -93,13 +108,12 @@ func draw(r Report, entries [][]*entry, t terminal.Terminal, d detail, room int)
 		p.section(strings.ToUpper(s.title), s.status, entries[i])
 	}
 	p.waived(r.Findings)
-	if t.Verbose {
+	if p.detail == everything {
 		p.network(r)
 	}
 	p.restarts(r)
 	p.unexamined()
 	p.footer(r)
-	return p
 }
 
 // sections are what a report tells apart, the worst first.
@@ -122,9 +136,17 @@ type page struct {
 	wording
 	detail  detail
 	room    int  // lines that it may take; 0: any number
-	fixed   bool // a remedy was drawn
+	owed    int  // how many more entries get a remedy, whatever the detail
 	omitted bool // something was left out
 }
+
+func newPage(r Report, t terminal.Terminal, d detail) *page {
+	t.Width = min(t.Width, widest)
+	return &page{Canvas: terminal.NewCanvas(t), detail: d, owed: 1, wording: newWording(r)}
+}
+
+// fits says whether all of the page is in sight, above the prompt.
+func (p *page) fits(t terminal.Terminal) bool { return t.Height == 0 || p.Rows(t.Width) < t.Height }
 
 // mark is the symbol of a status, in its colour.
 func mark(s checks.Status) terminal.Span {
@@ -286,17 +308,32 @@ func (p *page) unexamined() {
 }
 
 // recall repeats the verdict and the first thing to do, which have scrolled out of sight.
-func (p *page) recall(r Report, entries [][]*entry) {
+func recall(r Report, entries [][]*entry, t terminal.Terminal) *page {
+	least := levels[len(levels)-1]
+	p := newPage(r, t, least)
+	if p.first(r, entries); p.fits(t) {
+		return p
+	}
+	p = newPage(r, t, least)
+	p.owed = 0 // the fix would push the verdict out again
+	if p.first(r, entries) {
+		p.rows(6, []row{{label: "fix", text: "see above", style: terminal.Dim}})
+	}
+	return p
+}
+
+// first draws the verdict and the entry to begin with, and says whether there is one.
+func (p *page) first(r Report, entries [][]*entry) bool {
 	p.Blank()
 	p.answer(r)
-	p.detail, p.fixed = levels[len(levels)-1], false
 	for i, s := range sections {
 		if first := slices.IndexFunc(entries[i], func(e *entry) bool { return len(e.causes) == 0 }); first >= 0 {
 			p.Flow(0, 0, terminal.Span{Text: "FIRST", Style: terminal.Bold})
 			p.entry(s.status, entries[i][first])
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // footer says where to read on.

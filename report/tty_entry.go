@@ -39,6 +39,11 @@ func (p *page) section(title string, status checks.Status, entries []*entry) {
 
 // entry draws what is wrong, where, and what to do about it.
 func (p *page) entry(status checks.Status, e *entry) {
+	if e.size() > p.detail.remarks && e.oneCheck() {
+		short := *e
+		short.remarks = condensed(e.remarks)
+		e, p.omitted = &short, p.omitted || len(short.remarks) < len(e.remarks)
+	}
 	first := e.remarks[0]
 	switch {
 	case len(e.remarks) == 1:
@@ -52,6 +57,12 @@ func (p *page) entry(status checks.Status, e *entry) {
 			return r.check + "  " + p.located(r.targetsAlone(p.detail.names), p.detail.names)
 		})
 	}
+	p.rows(6, p.particulars(status, e))
+}
+
+// particulars are the rows below the heading of an entry. The fix is the last, so that nothing is
+// pasted along with it.
+func (p *page) particulars(status checks.Status, e *entry) []row {
 	var rows []row
 	for _, cause := range e.causes {
 		rows = append(rows, row{label: "cause", text: cause})
@@ -59,15 +70,16 @@ func (p *page) entry(status checks.Status, e *entry) {
 	if p.detail.evidence {
 		rows = append(rows, evidence(e.facts(), status)...)
 	}
-	brief := p.detail.fix == 0 && p.fixed
+	brief := p.detail.fix == 0 && p.owed <= 0
 	p.omitted = p.omitted || brief
+	if n := e.blocks(); n > 0 && !brief {
+		label, text, _ := strings.Cut(alsoBlocks(n, e.blocked), " ")
+		rows = append(rows, row{label: label, text: text})
+	}
 	if len(e.causes) == 0 && !brief {
 		rows = append(rows, p.fixes(p.remedies(e.findings()))...)
 	}
-	if n := e.blocks(); n > 0 && !brief {
-		rows = append(rows, row{text: alsoBlocks(n, e.blocked)})
-	}
-	p.rows(6, rows)
+	return rows
 }
 
 func (p *page) say(r *remark) string { return p.located(r, p.detail.names) }
@@ -126,8 +138,8 @@ func evidence(facts map[string]string, status checks.Status) []row {
 	return rows
 }
 
-// fixes makes rows of as many remedies as there is room for, and always of the first one of the
-// page. None is cut: half a remedy may do harm.
+// fixes makes rows of as many remedies as there is room for, and of one while the page owes
+// any. None is cut: half a remedy may do harm.
 func (p *page) fixes(remedies []checks.Remedy) []row {
 	if len(remedies) == 0 {
 		return nil
@@ -136,10 +148,10 @@ func (p *page) fixes(remedies []checks.Remedy) []row {
 	switch {
 	case p.detail.fix == unlimited:
 		shown = len(remedies)
-	case !p.fixed:
+	case p.owed > 0:
 		shown = 1
 	}
-	for shown < len(remedies) && len(pasteLines(remedies[:shown+1]...)) <= p.detail.fix+1 {
+	for shown < len(remedies) && height(pasteLines(remedies[:shown+1]...)) <= p.detail.fix+1 {
 		shown++
 	}
 	rows := pasteLines(remedies[:shown]...)
@@ -149,8 +161,18 @@ func (p *page) fixes(remedies []checks.Remedy) []row {
 	case more > 0:
 		rows = append(rows, row{text: fmt.Sprintf("# and %d more: --verbose", more), style: terminal.Dim})
 	}
-	p.fixed, p.omitted, rows[0].label = true, p.omitted || shown < len(remedies), "fix"
+	p.owed, p.omitted, rows[0].label = p.owed-1, p.omitted || shown < len(remedies), "fix"
 	return rows
+}
+
+// height is how many lines rows take on the widest screen: a command that names a hundred nodes
+// takes many.
+func height(rows []row) int {
+	n := 0
+	for _, r := range rows {
+		n += 1 + len(r.text)/widest
+	}
+	return n
 }
 
 // rows draws facts, aligned.

@@ -196,8 +196,8 @@ func TestTTYCauses(t *testing.T) {
 		from("svc2", blocked("network.port", "b:1", "network.ping", "b")), // the cause may be what another node saw
 		blocked("network.mtu", "b", "nothing.there", ""))
 	require.Less(t, strings.Index(got, "network.ping"), strings.Index(got, "clock.service"), "the cause comes first")
-	require.Contains(t, got, "also blocks 2 checks: 2 network.port\n")
-	require.Equal(t, 1, strings.Count(got, "also blocks"), got)
+	require.Contains(t, got, "also   blocks 2 checks: network.port\n")
+	require.Equal(t, 1, strings.Count(got, "also   blocks"), got)
 }
 
 // TestTTYCauseOnPlatform: a finding on the platform explains one of a node.
@@ -205,7 +205,7 @@ func TestTTYCauseOnPlatform(t *testing.T) {
 	got := page80(t, run("svc1"),
 		from("", seen(checks.Fail, "inventory.groups", "", "no group")),
 		blocked("dns.mx", "a", "inventory.groups", ""), blocked("dns.spf", "a", "inventory.groups", ""), blocked("dns.spf", "b", "inventory.groups", ""))
-	require.Contains(t, got, "also blocks 3 checks: 2 dns.spf, dns.mx\n")
+	require.Contains(t, got, "also   blocks 3 checks: 2 dns.spf, dns.mx\n")
 }
 
 // TestTTYCommandsStayWhole holds that what is to be pasted can be, while a

@@ -15,8 +15,9 @@ type group struct {
 	remarks  []*remark // one for each of the statuses, the worst first
 }
 
-// waived makes the groups, in the order of their first findings.
-func waived(findings []Result) []*group {
+// waived makes the groups, in the order of their first findings: condensed, unless each node is to
+// have its say.
+func waived(findings []Result, each bool) []*group {
 	var groups []*group
 	by := map[Waived]*group{}
 	for _, f := range findings {
@@ -32,6 +33,9 @@ func waived(findings []Result) []*group {
 	for _, g := range groups {
 		for _, status := range []checks.Status{checks.Fail, checks.Unknown, checks.Warn} {
 			for _, e := range fold(findings, status, func(f Result) bool { return f.Waived != nil && *f.Waived == g.why }) {
+				if !each {
+					e.remarks = condensed(e.remarks)
+				}
 				for _, r := range e.remarks {
 					g.statuses, g.remarks = append(g.statuses, status), append(g.remarks, r)
 				}
@@ -43,7 +47,7 @@ func waived(findings []Result) []*group {
 
 // waived draws what does not count, and why.
 func (p *page) waived(findings []Result) {
-	groups := waived(findings)
+	groups := waived(findings, p.detail == everything)
 	if len(groups) == 0 {
 		return
 	}
@@ -64,7 +68,7 @@ func (p *page) waived(findings []Result) {
 
 // waived lists what does not count, and why.
 func (m *markdown) waived(findings []Result) {
-	for i, g := range waived(findings) {
+	for i, g := range waived(findings, false) {
 		if i == 0 {
 			m.out.WriteString("\n## Waived\n")
 		}

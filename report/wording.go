@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"carbonio-check/checks"
 )
@@ -34,23 +35,40 @@ func (w wording) saying(r *remark, most int) string {
 		return message + ": " + names(r.targets, most)
 	case len(r.targets) > 1:
 		return names(r.targets, most) + ": " + message
-	case strings.Contains(message, target), len(w.run.Vantages) == 1 && target == w.run.Vantages[0].Node:
+	case mentions(message, target), len(w.run.Vantages) == 1 && target == w.run.Vantages[0].Node:
 		return message
 	}
 	return target + ": " + message
 }
 
-// located is the saying with the nodes that say it, unless it names them itself: in a fleet the
-// node is the first thing to know.
-func (w wording) located(r *remark, most int) string {
-	said, nodes := w.saying(r, most), w.from(r.vantages, most)
-	switch {
-	case nodes == "", len(r.vantages) == 1 && strings.Contains(said, r.vantages[0]):
-		return said
-	case r.own:
-		return said + " (on " + nodes + ")"
+// mentions says whether a text has a name, and not just as a part of a word: mbox1 is not in mbox12.
+func mentions(text, name string) bool {
+	words := func(s string) string {
+		return " " + strings.Join(strings.FieldsFunc(s, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }), " ") + " "
 	}
-	return said + " (from " + nodes + ")"
+	return strings.Contains(text, name) && (words(name) == "  " || strings.Contains(words(text), words(name)))
+}
+
+// located is the saying with its nodes: in a fleet the node is the first thing to know.
+func (w wording) located(r *remark, most int) string { return w.saying(r, most) + w.where(r, most) }
+
+// where names the nodes that make a remark, unless it names them itself: " (on all 15 nodes)".
+func (w wording) where(r *remark, most int) string {
+	var parts []string
+	switch nodes := w.from(r.vantages, most); {
+	case nodes == "", len(r.vantages) == 1 && mentions(w.saying(r, most), r.vantages[0]):
+	case r.local():
+		parts = append(parts, "on "+nodes)
+	default:
+		parts = append(parts, "from "+nodes)
+	}
+	if r.similar != nil {
+		parts = append(parts, "similar on "+w.from(r.similar, most))
+	}
+	if parts == nil {
+		return ""
+	}
+	return " (" + strings.Join(parts, "; ") + ")"
 }
 
 // from names some of several nodes that looked: so many of them.
@@ -108,9 +126,8 @@ func nicknames(r Report) map[string]string {
 // names lists the first few; a single one more is named as well. What many have
 // in common, their domain, is written once.
 func names(all []string, most int) string {
-	_, domain, _ := strings.Cut(all[0], ".")
-	domain = "." + domain
-	if len(all) <= detailed || slices.ContainsFunc(all, func(n string) bool { return !strings.HasSuffix(n, domain) }) {
+	domain := sharedDomain(all)
+	if len(all) <= detailed || domain == "" {
 		return list(all, most)
 	}
 	short := make([]string, len(all))
@@ -118,6 +135,15 @@ func names(all []string, most int) string {
 		short[i] = strings.TrimSuffix(name, domain)
 	}
 	return list(short, most) + " (" + domain + ")"
+}
+
+// sharedDomain is that of all names, with its first dot; empty where they differ.
+func sharedDomain(all []string) string {
+	_, domain, _ := strings.Cut(all[0], ".")
+	if slices.ContainsFunc(all, func(n string) bool { return !strings.HasSuffix(n, "."+domain) }) {
+		return ""
+	}
+	return "." + domain
 }
 
 func list(all []string, most int) string {
@@ -134,6 +160,9 @@ func list(all []string, most int) string {
 // alsoBlocks names the consequences of an entry, the most frequent first.
 func alsoBlocks(total int, tallies []tally) string {
 	tallies = slices.SortedStableFunc(slices.Values(tallies), func(a, b tally) int { return cmp.Compare(b.count, a.count) })
+	if len(tallies) == 1 {
+		return fmt.Sprintf("also blocks %s: %s", many(total, "check"), tallies[0].check)
+	}
 	parts := make([]string, len(tallies))
 	for i, t := range tallies {
 		parts[i] = t.check

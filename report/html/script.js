@@ -27,9 +27,19 @@ filter.addEventListener("input", () => {
   for (const group of all("section:has(article), .subject")) {
     group.hidden = !group.querySelector("article:not([hidden]), .subject > ul > li:not([hidden])");
   }
+  for (const overview of all("#platform")) overview.hidden = filter.value !== "";
   const left = all("article:not([hidden])").length;
   document.getElementById("found").textContent = filter.value ? `${left} of ${all("article").length}` : "";
 });
+
+// A link leads to its entry, also where that is folded or filtered out.
+for (const link of all('main a[href^="#"]')) {
+  link.addEventListener("click", () => {
+    filter.value = "";
+    filter.dispatchEvent(new Event("input"));
+    document.getElementById(link.hash.slice(1)).querySelector("details").open = true;
+  });
+}
 
 const unfold = document.getElementById("unfold");
 unfold.addEventListener("click", () => {

@@ -102,6 +102,11 @@ func (c *Canvas) Bytes() []byte { return c.out.Bytes() }
 // Lines is how many lines were drawn.
 func (c *Canvas) Lines() int { return bytes.Count(c.out.Bytes(), []byte{'\n'}) }
 
+// Rows is how many rows of a terminal they fill: it wraps a command that is longer than it is wide.
+func (c *Canvas) Rows(columns int) int {
+	return strings.Count(ansi.Hardwrap(c.out.String(), columns, true), "\n")
+}
+
 // Width is how many columns a line may take.
 func (c *Canvas) Width() int { return c.width }
 
