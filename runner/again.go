@@ -1,22 +1,47 @@
 package runner
 
 import (
+	"maps"
 	"slices"
 
 	"carbonio-check/checks"
 )
 
-// Failing are the checks that something is wrong with or unknown of, to be looked at again;
-// false where there are none.
-func (j Judgement) Failing() (Selection, bool) {
-	var s Selection
+// Failing are the checks to retry: those that failed or are unknown, and those that they block.
+func (j Judgement) Failing() []string {
+	var ids []string
+	wrong := false
 	for _, f := range j.Findings {
-		wrong := f.Status == checks.Fail || f.Status == checks.Unknown
-		if wrong && f.Waived == nil && len(f.Check.Looks) > 0 && !slices.Contains(s.words, f.Check.ID) {
-			s.words = append(s.words, f.Check.ID)
+		bad := f.Status == checks.Fail || f.Status == checks.Unknown
+		if f.Waived == nil && len(f.Check.Looks) > 0 && (bad || f.Cause != nil) {
+			ids, wrong = append(ids, f.Check.ID), wrong || bad
 		}
 	}
-	return s, len(s.words) > 0
+	if !wrong {
+		return nil
+	}
+	return slices.Compact(ids)
+}
+
+// Again makes only the looks of some checks. Each is as thorough as the first time, because other
+// checks are judged from it too.
+func (s Selection) Again(ids []string) Selection {
+	s.again = ids
+	return s
+}
+
+func (s Selection) looksFor(checkID string) bool {
+	return s.Has(checkID) && (s.again == nil || slices.Contains(s.again, checkID))
+}
+
+// Retried takes the looks of a retry in place of all earlier ones of their kinds: a target that is
+// gone, such as a resolver that was removed, no longer counts.
+func (n *Node) Retried(later Node) {
+	n.Observations = append(slices.DeleteFunc(n.Observations, func(o checks.Observation) bool {
+		_, again := later.Planned[o.Subject+"."+kindOf(&o)]
+		return again
+	}), later.Observations...)
+	maps.Copy(n.Planned, later.Planned)
 }
 
 // Renew takes what was seen of a target later in place of what was seen before. To a node that

@@ -527,7 +527,7 @@ func readHeader(line []byte) (Node, error) {
 	for _, kind := range h.Looks {
 		planned[kind] = nil
 	}
-	return Node{Run: h.Run, Asked: Selection{h.Asked, h.With, h.Skipped}, Scope: h.Scope, Planned: planned, Settings: h.Settings}, nil
+	return Node{Run: h.Run, Asked: Selection{words: h.Asked, with: h.With, skipped: h.Skipped}, Scope: h.Scope, Planned: planned, Settings: h.Settings}, nil
 }
 
 // maxName bounds the names in a header, in bytes: DNS knows no longer one.

@@ -271,11 +271,16 @@ func (j *judging) looked(c *checks.Check, v checks.Vantage) bool {
 // judgedFrom says whether an observation is of a look of the check, or stands for
 // one whose targets could not be listed.
 func judgedFrom(c *checks.Check, o *checks.Observation) bool {
-	kind := o.Kind
-	if kind == KindPlan {
-		kind = o.Target.Name
-	}
+	kind := kindOf(o)
 	return slices.ContainsFunc(c.Looks, func(l checks.AnyLook) bool { return l.Name() == kind && l.Needed() })
+}
+
+// kindOf is that of the look which an observation is of, or stands for.
+func kindOf(o *checks.Observation) string {
+	if o.Kind == KindPlan {
+		return o.Target.Name
+	}
+	return o.Kind
 }
 
 // blind says whether none of the looks that a check is judged from saw anything
@@ -317,7 +322,7 @@ func (j *judging) silence(m *checks.Module, c *checks.Check, v checks.Vantage) c
 	}
 	from := checks.From(v.Node)
 	if c.Wants != nil && !j.looked(c, v) {
-		return c.Skip(from, "", "%s", NotConfigured(c.Wants))
+		return c.Skip(from, "", "%s", notConfigured(c.Wants))
 	}
 	out := j.notLookedAt(c, v)
 	if j.planned(m, c, v) {
@@ -346,8 +351,8 @@ func (j *judging) planned(m *checks.Module, c *checks.Check, v checks.Vantage) b
 	})
 }
 
-// NotConfigured is the reason to skip what only the user can make possible.
-func NotConfigured(wanted checks.AnySetting) string {
+// notConfigured is the reason to skip what only the user can make possible.
+func notConfigured(wanted checks.AnySetting) string {
 	about := wanted.About()
 	if about.Flag != "" {
 		return "not configured: --" + about.Flag

@@ -327,10 +327,10 @@ func TestWhatIsNotConfigured(t *testing.T) {
 	}
 	assert.Equal(t, "not configured: --canary", say(Selection{}, with(false, platform.Mailstore)))
 	assert.Equal(t, "no Mailstore & Provisioning on this node", say(Selection{}, with(true, platform.MTA)))
-	assert.Empty(t, NotApplicable(c, named, with(true, platform.MTA), scope.Self()), "named and given: it is looked at")
-	assert.NotEmpty(t, NotApplicable(c, named, with(false, platform.MTA), scope.Self()))
+	assert.Empty(t, notApplicable(c, named, with(true, platform.MTA), scope.Self()), "named and given: it is looked at")
+	assert.NotEmpty(t, notApplicable(c, named, with(false, platform.MTA), scope.Self()))
 	key := &checks.Setting[string]{Key: "s3", Doc: "d"}
-	assert.Equal(t, "not configured: s3 in the configuration (-c)", NotConfigured(key))
+	assert.Equal(t, "not configured: s3 in the configuration (-c)", notConfigured(key))
 }
 
 // The verdict says what it is about.

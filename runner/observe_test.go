@@ -276,7 +276,7 @@ func TestOnlyWhatIsAskedForIsLookedAt(t *testing.T) {
 
 func TestWhatDoesNotApplyIsSkippedAndNotLookedAt(t *testing.T) {
 	for why, c := range map[string]*checks.Check{
-		"Carbonio is not installed yet":                 {Phases: []checks.Phase{checks.Health}},
+		"Carbonio is not installed yet":                   {Phases: []checks.Phase{checks.Health}},
 		"no Mailstore & Provisioning, Kafka on this node": {Components: []platform.Component{platform.Mailstore, platform.Kafka}},
 	} {
 		full := check("m.a", looking(1, func(context.Context, lookTarget) (any, error) { panic("looked at") }))
@@ -307,7 +307,7 @@ func TestBeforeAnUpgrade(t *testing.T) {
 		{checks.Preinstall, platform.Newest, "Carbonio is not installed yet"},
 	} {
 		v := checks.Vantage{Node: "n1", Phase: tt.phase}
-		assert.Equal(t, tt.want, NotApplicable(c, Selection{}, checks.Scope{Upgrade: tt.to}, v))
+		assert.Equal(t, tt.want, notApplicable(c, Selection{}, checks.Scope{Upgrade: tt.to}, v))
 	}
 }
 

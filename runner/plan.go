@@ -159,7 +159,7 @@ func NewPlan(ctx context.Context, suite checks.Suite, sel Selection, scope check
 func wanted(m *checks.Module, sel Selection, scope checks.Scope, v checks.Vantage) []checks.AnyLook {
 	var out []checks.AnyLook
 	for _, c := range m.Checks {
-		if !sel.Has(c.ID) || NotApplicable(c, sel, scope, v) != "" {
+		if !sel.looksFor(c.ID) || notApplicable(c, sel, scope, v) != "" {
 			continue
 		}
 		for _, l := range c.Looks {
@@ -187,9 +187,9 @@ func notNow(c *checks.Check, scope checks.Scope, v checks.Vantage) string {
 	return ""
 }
 
-// NotApplicable is why a check makes no sense from a vantage; empty when it does.
+// notApplicable is why a check makes no sense from a vantage; empty when it does.
 // What the user names and configures is looked at by whoever is asked to.
-func NotApplicable(c *checks.Check, sel Selection, scope checks.Scope, v checks.Vantage) string {
+func notApplicable(c *checks.Check, sel Selection, scope checks.Scope, v checks.Vantage) string {
 	return newMember(scope, v).notApplicable(c, sel, scope)
 }
 

@@ -14,6 +14,7 @@ type Selection struct {
 	words   []string // as they were asked for
 	with    []string // the checks that they bring along
 	skipped []string // subjects and checks that are left out all the same
+	again   []string // on a retry, the only checks whose looks are made
 }
 
 // All is the word for every subject.
@@ -144,7 +145,7 @@ func (s Selection) join(o Selection) Selection {
 	if s.All() || o.All() {
 		return Selection{skipped: skipped}
 	}
-	return Selection{union(s.words, o.words), union(s.with, o.with), skipped}
+	return Selection{words: union(s.words, o.words), with: union(s.with, o.with), skipped: skipped}
 }
 
 func union(a, b []string) []string {

@@ -1,11 +1,9 @@
 package main
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -166,64 +164,4 @@ func (f *flags) machine() string {
 	}
 	digest := sha256.Sum256([]byte("carbonio-check " + id))
 	return hex.EncodeToString(digest[:8])
-}
-
-// betweenLooks is how long to wait before looking again at what failed.
-const betweenLooks = 10 * time.Second
-
-// again looks at what failed once more, so many times: what only happened to be away while we
-// looked is no failure, and noted.
-func (f *flags) again(ctx context.Context, node runner.Node, look func(runner.Selection) runner.Node) (runner.Record, error) {
-	record, err := f.record(node)
-	if f.retry == 0 && f.wait == 0 || err != nil {
-		return record, err
-	}
-	first := runner.Judge(f.suite, record).Findings
-	for try := 0; f.retry == 0 || try < f.retry; try++ {
-		pause := f.pause
-		if f.wait > 0 {
-			if pause = min(pause, f.wait-time.Since(node.Run.Started)); pause <= 0 {
-				break
-			}
-		}
-		failing, any := runner.Judge(f.suite, record).Failing()
-		if err != nil || !any || !wait(ctx, pause) {
-			break
-		}
-		node.Renew(look(failing))
-		record, err = f.record(node)
-	}
-	if err == nil {
-		record.Notes = append(record.Notes, passedLater(first, runner.Judge(f.suite, record).Findings)...)
-	}
-	return record, err
-}
-
-// wait says whether the time passed before the run was over.
-func wait(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// passedLater names what failed at first and is right now, with what was seen then.
-func passedLater(first, last []checks.Finding) []string {
-	type key struct {
-		check           *checks.Check
-		target, vantage string
-	}
-	wrong := map[key]bool{}
-	for _, f := range last {
-		wrong[key{f.Check, f.Target, f.Vantage}] = f.Status != checks.Pass
-	}
-	var out []string
-	for _, f := range first {
-		if f.Status == checks.Fail && !wrong[key{f.Check, f.Target, f.Vantage}] {
-			out = append(out, fmt.Sprintf("%s failed, then passed: %s", f.Check.ID, f.Message))
-		}
-	}
-	return out
 }

@@ -2,9 +2,11 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -34,15 +36,16 @@ func TestWhatFailedIsLookedAtAgain(t *testing.T) {
 	f.root, f.phase, f.retry, f.pause = root, "preinstall", 3, 0
 	cmd := &cobra.Command{}
 	cmd.SetErr(io.Discard)
-	node, look, err := f.look(t.Context(), cmd, []string{"hosts.syntax", "hosts.ipv6"})
+	node, look, err := f.look(t.Context(), cmd, []string{"hosts.syntax", "system.os"})
 	require.NoError(t, err)
 	looks := 0
-	record, err := f.again(t.Context(), node, func(sel runner.Selection) runner.Node {
-		assert.Equal(t, []string{"hosts.syntax"}, sel.Asked())
+	record, err := f.again(t.Context(), io.Discard, node, func(sel runner.Selection) runner.Node {
 		if looks++; looks == 2 {
 			write("hosts", "127.0.0.1 localhost\n")
 		}
-		return look(sel)
+		later := look(sel)
+		assert.NotContains(t, later.Planned, "system.base")
+		return later
 	})
 	require.NoError(t, err)
 	assert.Equal(t, 2, looks)
@@ -65,7 +68,7 @@ func TestAnInterruptedWatch(t *testing.T) {
 		says        string
 	}{
 		{true, checks.Unknown, "svc1: 1 new  (first run), interrupted: the rest was not checked"},
-		{false, checks.Warn, "svc1: 2 new  (first run)"},
+		{false, checks.Warn, "svc1: 2 new (1 to fix, 1 warning)  (first run)"},
 		{true, checks.Unknown, ""},
 	} {
 		var out bytes.Buffer
@@ -92,11 +95,29 @@ func TestWaitEndsOnTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node.Run.Started = time.Now()
 		var looks []time.Duration
-		_, err := f.again(t.Context(), node, func(runner.Selection) runner.Node {
+		record, err := f.again(t.Context(), io.Discard, node, func(runner.Selection) runner.Node {
 			looks = append(looks, time.Since(node.Run.Started))
 			return runner.Node{}
 		})
 		require.NoError(t, err)
 		assert.Equal(t, []time.Duration{10 * time.Second, 20 * time.Second, 25 * time.Second}, looks)
+		assert.Equal(t, f.wait, record.Run.Took)
 	})
+}
+
+func TestAnInterruptedRetryKeepsWhatWasSeen(t *testing.T) {
+	f := newFlags(catalogue(t))
+	f.root, f.phase, f.as, f.retry, f.pause = t.TempDir(), "preinstall", "mta1.example.com", 1, 0
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	node, look, err := f.look(ctx, &cobra.Command{}, []string{"hosts.syntax"})
+	require.NoError(t, err)
+	seen := slices.Clone(node.Observations)
+	record, err := f.again(ctx, io.Discard, node, func(sel runner.Selection) runner.Node {
+		interrupt()
+		return look(sel)
+	})
+	require.NoError(t, err)
+	assert.True(t, record.Run.Interrupted)
+	assert.Equal(t, seen, record.Observations)
 }

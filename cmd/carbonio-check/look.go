@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"io"
 	"slices"
 	"time"
 
@@ -27,7 +28,11 @@ func (f *flags) all(cmd *cobra.Command, words []string) error {
 		return err
 	}
 	s.machine = f.machine()
-	record, err := f.again(ctx, node, again)
+	watcher := io.Discard
+	if screen, live := terminal.Live(cmd.ErrOrStderr()); live {
+		watcher = screen
+	}
+	record, err := f.again(ctx, watcher, node, again)
 	if err != nil {
 		return err
 	}

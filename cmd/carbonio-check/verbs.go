@@ -18,6 +18,7 @@ import (
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/report"
+	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
 )
 
@@ -178,7 +179,8 @@ func newList(suite checks.Suite) *cobra.Command {
 		Use:   "list [SUBJECT…]",
 		Short: "List the checks, and which apply here",
 		Long: `List the checks, one on each line, which begins with its name. A check that does not
-apply to this node, or not at present, is followed by the reason.`,
+apply to this node, or not at present, is followed by the reason. Nothing is probed, so
+a run may skip a few more.`,
 		Example:           "  carbonio-check list\n  carbonio-check list dns network\n  carbonio-check list -i inventory --as mbox1.example.com",
 		ValidArgsFunction: completeChecks(suite),
 		RunE: func(cmd *cobra.Command, words []string) error {
@@ -186,7 +188,7 @@ apply to this node, or not at present, is followed by the reason.`,
 			if err != nil {
 				return err
 			}
-			here, err := f.applicability(cmd.Context(), sel)
+			reasons, err := f.inapplicable(cmd.Context(), sel)
 			if err != nil {
 				return err
 			}
@@ -194,9 +196,9 @@ apply to this node, or not at present, is followed by the reason.`,
 				if !sel.AskedFor(c.ID) {
 					continue
 				}
-				why := here(c)
+				why := reasons[c]
 				if why != "" {
-					why = " (not here: " + why + ")"
+					why = " (not here: " + terminal.Line(why) + ")"
 				}
 				fmt.Fprintf(out(cmd), "%-26s %s%s\n", c.ID, c.Title, why)
 			}
@@ -207,28 +209,20 @@ apply to this node, or not at present, is followed by the reason.`,
 	return cmd
 }
 
-// applicability is why a check does not apply to this node, now; empty where it
-// does. Where no machine can be looked at, nothing is said.
-func (f *flags) applicability(ctx context.Context, sel runner.Selection) (func(*checks.Check) string, error) {
+// inapplicable are the checks that do not apply to this node now, and why.
+// Where no machine can be looked at, nothing is said.
+func (f *flags) inapplicable(ctx context.Context, sel runner.Selection) (map[*checks.Check]string, error) {
 	if !machine.Supported {
-		return func(*checks.Check) string { return "" }, nil
+		return map[*checks.Check]string{}, nil
 	}
 	if err := f.check(); err != nil {
 		return nil, err
 	}
-	scope, _, err := f.scope(ctx, sel)
+	scope, host, err := f.scope(ctx, sel)
 	if err != nil {
 		return nil, err
 	}
-	return func(c *checks.Check) string {
-		if why := runner.NotApplicable(c, sel, scope, scope.Self()); why != "" {
-			return why
-		}
-		if c.Wants != nil && !c.Wants.Given(scope) {
-			return runner.NotConfigured(c.Wants)
-		}
-		return ""
-	}, nil
+	return runner.Inapplicable(ctx, f.suite, sel, scope, host, runner.Options{Timeout: f.timeout})
 }
 
 func newExplain(suite checks.Suite) *cobra.Command {
