@@ -1,6 +1,6 @@
 namespace: carbonio
 name: check
-version: 0.2.0
+version: 0.3.0
 readme: README.md
 authors:
   - the carbonio-check authors

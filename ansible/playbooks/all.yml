@@ -1,7 +1,8 @@
 # Each play names its strategy and says any_errors_fatal, because ansible.cfg may say otherwise.
 # None is for localhost, which --limit leaves out.
 - name: Prepare
-  hosts: all
+  # Without hosts Ansible would skip every play, and exit with 0.
+  hosts: "{{ 'all' if groups['all'] else undef(hint='nothing was checked: the inventory is missing or has no hosts') }}"
   gather_facts: false
   strategy: ansible.builtin.linear
   any_errors_fatal: false
