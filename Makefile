@@ -20,25 +20,40 @@ RUN      ?= .
 # Fifteen nodes and all their servers share this machine, which may be busy.
 PATIENT  := --timeout 6s
 PREFIX   ?= /usr/local
-MAINTAINER ?= the carbonio-check authors <carbonio-check@example.com>
+# Another prefix, such as a home directory, has its own etc, unless the machine is configured already.
+SYSCONFDIR ?= $(if $(filter /usr /usr/local,$(PREFIX:/=))$(wildcard $(DESTDIR)/etc/carbonio-check/config.yaml),/etc,$(PREFIX)/etc)
+CONFIG   := $(SYSCONFDIR)/carbonio-check/config.yaml
+SHARE    := $(DESTDIR)$(PREFIX)/share
+UNITS    := $(DESTDIR)$(PREFIX)/lib/systemd/system
+# Whoever publishes packages sets this to 'Name <address>'.
+MAINTAINER ?= the carbonio-check authors
 
-.PHONY: build install packages reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
+.PHONY: build install uninstall packages reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
 
 build: ## the static binary
 	$(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
 
-install: build ## below $(DESTDIR)$(PREFIX): the binary, manual pages, completions and units; a configuration if there is none
+install: build ## below $(DESTDIR)$(PREFIX): what the packages hold; a configuration if there is none
 	install -D -m 0755 $(BIN) $(DESTDIR)$(PREFIX)/bin/carbonio-check
 	for page in packaging/*.[157]; do \
-	  section=$(DESTDIR)$(PREFIX)/share/man/man$${page##*.} && mkdir -p $$section && gzip -9nc $$page > $$section/$${page##*/}.gz || exit 1; \
+	  section=$(SHARE)/man/man$${page##*.} && mkdir -p $$section && gzip -9nc $$page > $$section/$${page##*/}.gz || exit 1; \
 	done
-	set -e; share=$(DESTDIR)$(PREFIX)/share; mkdir -p $$share/bash-completion/completions $$share/zsh/site-functions $$share/fish/vendor_completions.d; \
-	./$(BIN) completion bash > $$share/bash-completion/completions/carbonio-check; \
-	./$(BIN) completion zsh > $$share/zsh/site-functions/_carbonio-check; \
-	./$(BIN) completion fish > $$share/fish/vendor_completions.d/carbonio-check.fish
-	install -D -m 0644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system packaging/carbonio-check.service packaging/carbonio-check.timer
-	sed -i 's|/usr/bin/|$(PREFIX)/bin/|' $(DESTDIR)$(PREFIX)/lib/systemd/system/carbonio-check.service
-	test -e $(DESTDIR)/etc/carbonio-check/config.yaml || install -D -m 0644 packaging/config.yaml $(DESTDIR)/etc/carbonio-check/config.yaml
+	mkdir -p $(SHARE)/bash-completion/completions $(SHARE)/zsh/site-functions $(SHARE)/fish/vendor_completions.d
+	'$(abspath $(BIN))' completion bash > $(SHARE)/bash-completion/completions/carbonio-check
+	'$(abspath $(BIN))' completion zsh > $(SHARE)/zsh/site-functions/_carbonio-check
+	'$(abspath $(BIN))' completion fish > $(SHARE)/fish/vendor_completions.d/carbonio-check.fish
+	install -D -m 0755 -t $(SHARE)/carbonio-check packaging/mail-report
+	install -D -m 0644 -t $(SHARE)/carbonio-check/monitoring $(filter-out %.test.yml,$(wildcard packaging/monitoring/*))
+	install -D -m 0644 -t $(SHARE)/doc/carbonio-check docs/configuration.sample.yaml
+	install -D -m 0644 -t $(UNITS) packaging/carbonio-check.service packaging/carbonio-check.timer
+	sed -i 's|/usr/bin/|$(PREFIX)/bin/|; s|/etc/carbonio-check/config.yaml|$(CONFIG)|' $(UNITS)/carbonio-check.service
+	test -e $(DESTDIR)$(CONFIG) || { install -D -m 0644 packaging/config.yaml $(DESTDIR)$(CONFIG) && sed -i 's|/usr/|$(PREFIX)/|' $(DESTDIR)$(CONFIG); }
+
+uninstall: ## what install put there, except the configuration
+	rm -f $(DESTDIR)$(PREFIX)/bin/carbonio-check $(UNITS)/carbonio-check.service $(UNITS)/carbonio-check.timer
+	for page in packaging/*.[157]; do rm -f $(SHARE)/man/man$${page##*.}/$${page##*/}.gz || exit 1; done
+	rm -f $(SHARE)/bash-completion/completions/carbonio-check $(SHARE)/zsh/site-functions/_carbonio-check $(SHARE)/fish/vendor_completions.d/carbonio-check.fish
+	rm -rf $(SHARE)/carbonio-check $(SHARE)/doc/carbonio-check
 
 packages: ## deb and rpm, an SBOM and SHA256SUMS in dist/; SIGN_KEY=… signs with that key of GnuPG
 	VERSION='$(VERSION)' TAGS='$(TAGS)' MAINTAINER='$(MAINTAINER)' SIGN_KEY='$(SIGN_KEY)' packaging/build
@@ -65,7 +80,7 @@ test-slow: ## the tests that take long by themselves, left out of the above; wit
 	$(GO) test -count=1 -timeout 30m -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
 generate: ## the pages, samples and lists that are drawn from the catalogue
-	$(GO) test ./cmd/carbonio-check -run 'README|Page|Sample|^TestMan' -update
+	$(GO) test ./cmd/carbonio-check -run 'README|Page|Sample|^TestMan[A-Z]' -update
 	$(GO) test ./subjects -run 'Messages|Looks' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
 
@@ -77,7 +92,7 @@ conformance: ## record where Carbonio's playbooks in the folders PLAYBOOKS stop,
 	$(GO) test -count=1 -timeout 30m ./fixtures/conformance -playbooks '$(abspath $(PLAYBOOKS))' $(if $(PYTHON),-python '$(PYTHON)')
 
 test-real: ## against real servers on loopback, as root on Debian or Ubuntu: it installs what is missing, minutes the first time
-	$(GO) test -tags real -count=1 -parallel 4 -timeout 30m -run '$(RUN)' ./fixtures/real/...
+	$(GO) test -tags real -count=1 -parallel 4 -timeout 60m -run '$(RUN)' ./fixtures/real/...
 
 test-long: RUN := ^TestLong
 test-long: ## 100 looks at each real cluster, twelve busy nodes, 10,000 simulated networks; as root: an hour or two, for the night

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/platform"
 	"carbonio-check/subjects"
 )
 
@@ -148,9 +148,17 @@ func settingsTable(settings []checks.AnySetting) string {
 	return b.String()
 }
 
+// written is a duration as people write it, and any other value as it is.
+func written(v any) any {
+	if d, ok := v.(platform.Duration); ok {
+		return checks.Written(d)
+	}
+	return v
+}
+
 // shownDefault is the default in a cell of a table: what is short is shown.
 func shownDefault(about checks.About) string {
-	raw, err := json.Marshal(about.Default)
+	raw, err := json.Marshal(written(about.Default))
 	text := strings.Trim(string(raw), `"`)
 	switch {
 	case err != nil || about.Key == "" || strings.HasPrefix(text, "{") || text == "null":
@@ -163,15 +171,7 @@ func shownDefault(about checks.About) string {
 	return text
 }
 
-const (
-	sampleFile    = "../../docs/configuration.sample.yaml"
-	installedFile = "../../packaging/config.yaml"
-	installedHead = `# The configuration of carbonio-check: see carbonio-check.yaml(5).
-# Every setting is here, with its default, or an example if it has none. To change one,
-# remove the # before it, and before the name of its section.
-
-`
-)
+const sampleFile = "../../docs/configuration.sample.yaml"
 
 // The sample holds every setting, and is a configuration.
 func TestConfigurationSample(t *testing.T) {
@@ -197,14 +197,7 @@ func TestConfigurationSample(t *testing.T) {
 		}
 		b.WriteString(sample(indent, key, about))
 	}
-	text := grouped(b.String())
-	checkstest.Golden(t, sampleFile, text)
-	// What the packages install is the same, with each setting commented out.
-	_, text, _ = strings.Cut(text, "\n\n")
-	checkstest.Golden(t, installedFile, installedHead+regexp.MustCompile(`(?m)^( *[^ #\n])`).ReplaceAllString(text, "#$1"))
-	installed, err := readConfig(suite, installedFile)
-	require.NoError(t, err)
-	require.Empty(t, installed)
+	checkstest.Golden(t, sampleFile, grouped(b.String()))
 	settings, err := readConfig(suite, sampleFile)
 	require.NoError(t, err)
 	for _, s := range suite.Settings() {
@@ -252,7 +245,7 @@ func sample(indent, key string, about checks.About) string {
 	if len(facts) > 0 {
 		out += indent + "# (" + strings.Join(facts, ", ") + ")\n"
 	}
-	raw, _ := json.Marshal(about.Default)
+	raw, _ := json.Marshal(written(about.Default))
 	value := string(raw)
 	if about.Sample == "" {
 		return out + indent + key + ": " + value + "\n"

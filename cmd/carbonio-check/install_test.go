@@ -1,0 +1,56 @@
+package main
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const checkout = "../.."
+
+func contents(t *testing.T, path ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	require.NoError(t, err)
+	return string(text)
+}
+
+// The service finds its configuration below any prefix, and uninstall leaves nothing else.
+func TestInstall(t *testing.T) {
+	program, err := exec.LookPath("true") // which program is installed does not matter
+	require.NoError(t, err)
+	for prefix, etc := range map[string]string{"/usr/local": "/etc", "/home/ann/.local": "/home/ann/.local/etc"} {
+		root, config := t.TempDir(), etc+"/carbonio-check/config.yaml"
+		run := func(target string) {
+			said, err := exec.Command("make", "-C", checkout, "-o", "build", target, "BIN="+program, "DESTDIR="+root, "PREFIX="+prefix).CombinedOutput()
+			require.NoError(t, err, "%s", said)
+		}
+		run("install")
+		assert.Contains(t, contents(t, root, prefix, "lib/systemd/system/carbonio-check.service"), "="+prefix+"/bin/carbonio-check all --changes -c "+config)
+		run("uninstall")
+		left, err := exec.Command("find", root, "-type", "f").Output()
+		require.NoError(t, err)
+		assert.Equal(t, root+config+"\n", string(left))
+	}
+}
+
+func TestPackagedConfigurationStays(t *testing.T) {
+	digest := sha256.Sum256([]byte(contents(t, checkout, "packaging/config.yaml")))
+	assert.Equal(t, "b99de12c", fmt.Sprintf("%x", digest[:4]), "any change makes dpkg stop and ask everybody who has edited the file")
+}
+
+func TestOneVersion(t *testing.T) {
+	number, _, _ := strings.Cut(release, "-")
+	for file, before := range map[string]string{"Makefile": "VERSION  ?= ", "ansible/galaxy.yml": "version: ", "CHANGELOG.md": "\n## "} {
+		_, after, _ := strings.Cut(contents(t, checkout, file), before)
+		found, _, _ := strings.Cut(after, "\n")
+		assert.Equal(t, number, found, file)
+	}
+}
