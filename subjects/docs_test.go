@@ -66,7 +66,7 @@ func TestNamedTests(t *testing.T) {
 		tests.Write(text)
 		return err
 	}))
-	for page, least := range map[string]int{"security.md": 50, "verified.md": 30} {
+	for page, least := range map[string]int{"security.md": 50, "files.md": 10, "../CONTRIBUTING.md": 15} {
 		text, err := os.ReadFile(filepath.Join("../docs", page))
 		require.NoError(t, err)
 		named := regexp.MustCompile("`((?:Test|Fuzz)\\w+)([`…])").FindAllStringSubmatch(string(text), -1)

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/fixtures/demo"
+	"carbonio-check/fixtures/demo/demotest"
+	"carbonio-check/fixtures/manual"
+	"carbonio-check/machine"
+)
+
+const demoConfig = `loadbalancer: {proxy: mail.example.com, mta: mail.example.com}
+site: [{name: own, command: [hostname], components: ["*"]}]
+`
+
+// The commands of the manual check something on a mailstore of the healthy demo, and find no failure.
+func TestManualOnTheDemo(t *testing.T) {
+	commands, err := manual.Commands(os.DirFS(checkout), manual.Demo)
+	require.NoError(t, err)
+	require.NotEmpty(t, commands)
+	suite := catalogue(t)
+	t.Chdir(t.TempDir())
+	t.Cleanup(func() { thisMachine = machine.Local })
+	demotest.Bubble(t, func(t *testing.T) {
+		p := demotest.Start(t, demo.Options{Installed: true, Upgrade: true})
+		thisMachine = func(string, time.Duration) (checks.Host, error) { return p.Host("mbox2.example.com"), nil }
+		require.NoError(t, os.WriteFile("inventory", []byte(p.Inventory()), 0o600))
+		require.NoError(t, os.WriteFile("carbonio-check.yaml", []byte(demoConfig), 0o600))
+		for _, c := range commands {
+			line, file, redirected := strings.Cut(c.Shell, " > ")
+			var out bytes.Buffer
+			root := newRoot(suite)
+			root.SetArgs(strings.Fields(line)[1:])
+			root.SetOut(&out)
+			err := root.ExecuteContext(t.Context())
+			assert.Contains(t, []error{nil, exit(3)}, err, "%s\n%s", c, &out) // one node cannot see everything
+			assert.NotContains(t, out.String(), "NOTHING CHECKED", c)
+			if redirected {
+				require.NoError(t, os.WriteFile(file, out.Bytes(), 0o600))
+			}
+		}
+	})
+}
+
+// The others take minutes, and run in fixtures/real. A wrong option shows here already.
+func TestManualOptions(t *testing.T) {
+	suite := catalogue(t)
+	for _, place := range []manual.Place{manual.Server, manual.ControlNode} {
+		commands, err := manual.Commands(os.DirFS(checkout), place)
+		require.NoError(t, err)
+		for _, c := range commands {
+			line, _, _ := strings.Cut(c.Shell, "\n")
+			if words, ours := strings.CutPrefix(line, "carbonio-check "); ours {
+				cmd, args, err := newRoot(suite).Find(strings.Fields(words))
+				require.NoError(t, err, c)
+				assert.NoError(t, cmd.ParseFlags(args), c)
+			}
+		}
+	}
+}
