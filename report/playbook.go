@@ -48,6 +48,7 @@ type play struct {
 
 // A playItem is a task or, without hosts, a comment.
 type playItem struct {
+	Heading     string // of the comment, unless the one before has the same
 	Comment     string
 	Name        string
 	Hosts, Tags []string
@@ -156,11 +157,11 @@ func (p *play) task(f Result, s checks.Step, nodes []string) []playItem {
 }
 
 func (p *play) byHand(heading string, steps checks.Remedy, nodes []string) playItem {
-	lines := []string{heading}
+	var lines []string
 	for _, r := range pasteLines(p.words.forNodes(steps, nodes, false)) {
 		lines = append(lines, "  "+r.text)
 	}
-	return playItem{Comment: strings.Join(lines, "\n")}
+	return playItem{Heading: heading, Comment: strings.Join(lines, "\n")}
 }
 
 // whyManual is why steps are left to a person.
@@ -169,7 +170,7 @@ func whyManual(f Result, steps checks.Remedy) string {
 	case f.Status == checks.Unknown:
 		return "it could not be checked"
 	case !slices.ContainsFunc(steps, func(s checks.Step) bool { return !s.Repeatable }):
-		return "the fix depends on what these commands show"
+		return "somebody has to look at it and decide"
 	}
 	switch f.Subject() {
 	case "inventory", "control", "dns", "loadbalancer", "s3":

@@ -56,14 +56,14 @@ func TestPlaybookSaysWhySomethingIsNoTask(t *testing.T) {
 	unknown, waived := failureOn("a", "hosts.self", mending("x")), failureOn("b", "hosts.nodes", mending("waived"))
 	unknown.Status, waived.Waived = checks.Unknown, &checks.Waived{Node: "b"}
 	for why, f := range map[string]checks.Finding{
-		"what these commands show": failureOn("a", "hosts.self", checks.RunHere("x").Repeatable()),
-		"a cluster":                failureOn("a", "kafka.brokers", checks.RunHere("x")),
-		"disks or data":            failureOn("a", "storage.disks", checks.RunHere("mkfs").Then(mending("x"))),
-		"needs a decision":         failureOn("a", "hosts.self", mending("x\x1b")),
-		"not in the inventory":     failureOn("control", "hosts.self", mending("x")),
-		"a pattern":                failureOn("a,b", "hosts.self", mending("x")),
-		"under maintenance":        failureOn("", "clock.timezone", mending("x").On("b")),
-		"could not be checked":     unknown,
+		"look at it and decide": failureOn("a", "hosts.self", checks.RunHere("x").Repeatable()),
+		"a cluster":             failureOn("a", "kafka.brokers", checks.RunHere("x")),
+		"disks or data":         failureOn("a", "storage.disks", checks.RunHere("mkfs").Then(mending("x"))),
+		"needs a decision":      failureOn("a", "hosts.self", mending("x\x1b")),
+		"not in the inventory":  failureOn("control", "hosts.self", mending("x")),
+		"a pattern":             failureOn("a,b", "hosts.self", mending("x")),
+		"under maintenance":     failureOn("", "clock.timezone", mending("x").On("b")),
+		"could not be checked":  unknown,
 	} {
 		playbook, tasks := playbookOf(t, f, waived)
 		assert.Empty(t, tasks, why)

@@ -75,7 +75,7 @@ func mended(file string, f text.Flaw) string {
 	if f.Mend(file) == "" {
 		return ""
 	}
-	return pasted("[ ! -e %s ] || %s", file, command(strings.Replace(f.Mend(file), fmt.Sprintf("'%ds/", f.Line), "'s/", 1)))
+	return pasted("[ ! -e %s ] || %s", file, command(f.Mend(file)))
 }
 
 // download writes a key. The old one stays unless a whole key has arrived.

@@ -350,7 +350,7 @@ func (v *view) start(s service) checks.Remedy {
 
 // replaceable are the units that are or start a member of a cluster, or something that another node
 // may have taken over. Whether it is safe to start one cannot be told on its own node.
-var replaceable = regexp.MustCompile(`kafka|zookeeper|ldap|directory|patroni|postgres|-db|service-discover|appserver|mailbox|habeat|message-|^carbonio\.target`)
+var replaceable = regexp.MustCompile(`kafka|zookeeper|ldap|directory|patroni|postgres|-db|service-discover|appserver|mailbox|habeat|message-|memcached|^carbonio\.target`)
 
 // startBy starts the service by a unit: its own, or one that wants it.
 func (s service) startBy(verb, unit string) checks.Remedy {
