@@ -366,12 +366,12 @@ func TestScope(t *testing.T) {
 // Each reason in words, in one place.
 func TestUnseenInWords(t *testing.T) {
 	for want, u := range map[string]checks.Unseen{
-		checks.ErrNoAddress.Error():                                   {Code: checks.NoAddress},
-		"no response within 5s":                                       {Code: checks.TimedOut, Words: "5s"},
-		"no response within the time-out":                             {Code: checks.TimedOut},
-		"the run reached its deadline":                          {Code: checks.RunOver},
-		"the run was interrupted":                                     {Code: checks.Interrupted},
-		"this machine was too busy: x":                                {Code: checks.Starved, Words: "x"},
+		checks.ErrNoAddress.Error():                                 {Code: checks.NoAddress},
+		"no response within 5s":                                     {Code: checks.TimedOut, Words: "5s"},
+		"no response within the time-out":                           {Code: checks.TimedOut},
+		"the run reached its deadline":                              {Code: checks.RunOver},
+		"the run was interrupted":                                   {Code: checks.Interrupted},
+		"this machine was too busy: x":                              {Code: checks.Starved, Words: "x"},
 		"not tried: earlier probes of this address got no response": {Code: checks.HostSilent},
 		"boom":   {Code: checks.Failed, Words: "boom"},
 		"denied": {Code: checks.Denied},
