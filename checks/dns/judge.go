@@ -315,7 +315,7 @@ func (r resolver) failures() []checks.Text {
 	counts := map[string]int{}
 	for _, a := range r.answers {
 		if !a.useful() && (a.Rcode != "" || r.whole()) {
-			counts[cmp.Or(a.Rcode, a.text())]++
+			counts[a.failure()]++
 		}
 	}
 	var out []checks.Text

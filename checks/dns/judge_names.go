@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -40,15 +41,13 @@ func (c *census) judgeNames(v view) {
 	both := checks.Together(seen, v.hosts.Proof())
 	lines, _ := v.hosts.Got()
 	var found []checks.Finding
-	var noA, noPTR []absence
+	noA, noPTR := absences{}, absences{}
 	for i, n := range v.platform.Nodes {
 		e := c.nodes[i]
 		resolves := v.unanimous(question{"A", e.name}, e.address)
 		if !resolves || !c.out.Count(forward, seen, 1) {
 			replies, proof := v.replies("A", n.Name)
-			if absent(replies) {
-				noA = append(noA, absence{i, len(found)})
-			}
+			noA.note(replies, absence{i, len(found)})
 			found = append(found, v.judgeForward(n, replies, proof))
 		}
 		if !resolves || !slices.Equal(lines[e.name], []string{e.address}) || !c.out.Count(agreement, both, 1) {
@@ -56,14 +55,18 @@ func (c *census) judgeNames(v view) {
 			found = append(found, v.judgeAgreement(n, replies, proof))
 		}
 		if !v.unanimous(question{"PTR", e.address}, e.name) || !c.out.Count(reverse, seen, 1) {
-			if replies, _ := v.replies("PTR", e.address); absent(replies) && !isPublic(n.Address) {
-				noPTR = append(noPTR, absence{i, len(found)})
+			f := v.judgeNodePTR(n, ours)
+			if replies, _ := v.replies("PTR", e.address); f.Status != checks.Skip && !isPublic(n.Address) {
+				noPTR.note(replies, absence{i, len(found)})
 			}
-			found = append(found, v.judgeNodePTR(n, ours))
+			found = append(found, f)
 		}
 	}
-	c.sumUp(v, found, noA)
-	c.sumUp(v, found, noPTR)
+	for _, lacking := range []absences{noA, noPTR} {
+		for failure, all := range lacking { // at most one is of most nodes
+			c.sumUp(v, found, failure, all)
+		}
+	}
 	c.out.Add(found...)
 }
 
@@ -82,28 +85,51 @@ func (v view) unanimous(q question, value string) bool {
 	return fromDNS
 }
 
-// absent says whether no resolver has a record.
-func absent(replies []reply) bool {
-	return len(replies) > 0 && !slices.ContainsFunc(replies, func(r reply) bool { return !r.missing() })
-}
-
 // An absence is a node without a record, and the finding that says so.
 type absence struct{ node, finding int }
 
+// absences are kept by how the resolvers fail, such as "REFUSED"; "" where they know of no record.
+type absences map[string][]absence
+
+// note adds a node of which no resolver has a record, if all give the same reason.
+func (all absences) note(replies []reply, a absence) {
+	if len(replies) == 0 {
+		return
+	}
+	failure := replies[0].failure()
+	if !slices.ContainsFunc(replies, func(r reply) bool { return len(r.Values) > 0 || r.failure() != failure }) {
+		all[failure] = append(all[failure], a)
+	}
+}
+
+// failure is what came back in place of an answer; empty where the server knew.
+func (a answer) failure() string {
+	if a.useful() {
+		return ""
+	}
+	return cmp.Or(a.Rcode, a.text())
+}
+
 // A gap is the records of one type that some resolvers lack of most nodes: a zone that was never
-// filled, or resolvers that do not know it.
+// filled, or resolvers that do not know it, or cannot ask for it.
 type gap struct {
 	check   *checks.Check
 	servers string
+	failure string
 	seen    checks.Proof
 	nodes   map[int]bool
 	failed  bool
 }
 
-func (g *gap) target() string { return "nodes at " + g.servers }
+func (g *gap) target() string {
+	if g.failure != "" {
+		return "nodes at " + g.servers + " (" + g.failure + ")"
+	}
+	return "nodes at " + g.servers
+}
 
 // sumUp makes the findings parts of a gap, if they are of most nodes.
-func (c *census) sumUp(v view, found []checks.Finding, all []absence) {
+func (c *census) sumUp(v view, found []checks.Finding, failure string, all []absence) {
 	if len(all) < 2 || 2*len(all) <= len(c.nodes) {
 		return
 	}
@@ -111,8 +137,11 @@ func (c *census) sumUp(v view, found []checks.Finding, all []absence) {
 	if len(asked) == 0 {
 		asked = v.Members
 	}
-	g := &gap{check: found[all[0].finding].Check, servers: strings.Join(cluster.Nodes(asked), ", "), seen: checks.Together(asked...), nodes: map[int]bool{}}
-	if i := slices.IndexFunc(c.gaps, func(o *gap) bool { return o.check == g.check && o.servers == g.servers }); i < 0 {
+	g := &gap{
+		check: found[all[0].finding].Check, servers: strings.Join(cluster.Nodes(asked), ", "), failure: failure,
+		seen: checks.Together(asked...), nodes: map[int]bool{},
+	}
+	if i := slices.IndexFunc(c.gaps, func(o *gap) bool { return o.check == g.check && o.target() == g.target() }); i < 0 {
 		c.gaps = append(c.gaps, g)
 	} else {
 		g = c.gaps[i]
@@ -135,7 +164,14 @@ func (c *census) judgeGaps(t platform.Topology) {
 		if g.check == forward {
 			recordType = "A"
 		}
+		f := say(g.seen, g.target(), "%d of the %d nodes have no %s record in DNS", len(g.nodes), len(c.nodes), recordType).
+			Saw("no record at %s", g.servers)
 		lines := []string{"# on the DNS server, add these records; if it has them, the nodes ask the wrong resolvers"}
+		if g.failure != "" {
+			f = say(g.seen, g.target(), "the %s records of %d of the %d nodes cannot be looked up: %s", recordType, len(g.nodes), len(c.nodes), g.failure).
+				Saw("%s at %s", g.failure, g.servers)
+			lines = []string{"# let the resolvers serve the zone of these records, or forward it to a server that does"}
+		}
 		for i, e := range c.nodes {
 			if t.Nodes[i].Guessed() && recordType == "A" {
 				e.address = ""
@@ -144,8 +180,7 @@ func (c *census) judgeGaps(t platform.Topology) {
 				lines = append(lines, "# "+e.record(recordType))
 			}
 		}
-		c.out.Add(say(g.seen, g.target(), "%d of the %d nodes have no %s record in DNS", len(g.nodes), len(c.nodes), recordType).
-			Saw("no record at %s", g.servers).Wanted("a record for each node").Fix(checks.Advise(strings.Join(lines, "\n"))).Summing())
+		c.out.Add(f.Wanted("a record for each node").Fix(checks.Advise(strings.Join(lines, "\n"))).Summing())
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 func told(t *testing.T, rcode string, milliseconds ...int) []checks.Finding {
 	t.Helper()
 	var nodes []platform.Node
-	var answers []answer
+	answers := []answer{{question: question{"A", "repo.zextras.io"}, Rcode: "NOERROR", Values: []string{"192.0.2.1"}}}
 	for i := range milliseconds {
 		name, address := fmt.Sprintf("mbox%d.example.com", i+1), fmt.Sprintf("10.0.0.%d", i+1)
 		nodes = append(nodes, platform.Node{Name: name, Address: parse(address), AddressFrom: hostsFile})
@@ -50,6 +50,16 @@ func TestZoneThatLacksTheNodesIsOneCause(t *testing.T) {
 	require.Contains(t, found[0].Remedy.String(), "mbox3.example.com. IN A 10.0.0.3")
 	require.Equal(t, checks.Warn, found[1].Status)
 	require.Contains(t, found[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")
+}
+
+func TestZoneThatCannotBeAskedIsOneCause(t *testing.T) {
+	for _, rcode := range []string{"REFUSED", "SERVFAIL"} {
+		found := told(t, rcode, 1, 1, 1)
+		require.Equal(t, 2, len(found), checkstest.Render(found))
+		require.Equal(t, "the A records of 3 of the 3 nodes cannot be looked up: "+rcode, found[0].Message.String())
+		require.Equal(t, checks.Warn, found[1].Status)
+		require.Contains(t, found[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")
+	}
 }
 
 func TestResolverIsAsSlowAsMostNodesSay(t *testing.T) {
