@@ -304,7 +304,7 @@ var scenarios = map[string]scenario{
 		change: func(s *checks.Scope) {
 			s.Topology.Nodes[0].Address = netip.MustParseAddr("192.168.7.1")
 		},
-		want: []string{"warn dns.reverse core.example.com"},
+		want: []string{"skip dns.reverse core.example.com"},
 	},
 	"mx_null_beside_others": {
 		zones: zones(healthy(map[string]fakedns.Answer{"MX example.com": records("MX 0 .", "MX 10 mail.example.com.")})),

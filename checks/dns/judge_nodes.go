@@ -253,10 +253,22 @@ func (v view) judgeNodePTR(n platform.Node, ours []string) checks.Finding {
 		return reverse.Skip(checks.From(v.Vantage), n.Name, "%s, the address of %s in /etc/hosts, is not its own", n.Address, n.Name)
 	}
 	f := v.judgePTR(n.Name, []string{n.Address.String()}, allowed)
-	if n.AddressFrom == hostsFile && f.Status != checks.Pass {
+	switch {
+	case f.Status == checks.Pass:
+	case n.AddressFrom == hostsFile:
 		f = f.Needing(forward.On(n.Name))
+	case n.Guessed() && v.elsewhere(n):
+		f = reverse.Skip(checks.From(v.Vantage), n.Name, "%s, the ansible_host of %s, is not its address in DNS", n.Address, n.Name)
 	}
 	return f
+}
+
+// elsewhere says whether DNS has an address for a node, and not the one that was taken for it.
+func (v view) elsewhere(n platform.Node) bool {
+	replies, _ := v.replies("A", n.Name)
+	return len(replies) > 0 && !slices.ContainsFunc(replies, func(r reply) bool {
+		return r.unusable() != "" || slices.Contains(r.Values, n.Address.String())
+	})
 }
 
 // judgePTR judges the PTR records of the addresses of one name.

@@ -14,8 +14,8 @@ import (
 )
 
 func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
-	heard, alone, out := newListeners(seen), map[string]bool{}, scope.Tally()
-	v := &view{diagnosis: diagnose(newGrid(scope, heard), seen), owners: newOwners(seen), out: out}
+	heard, owners, alone, out := newListeners(seen), newOwners(seen), map[string]bool{}, scope.Tally()
+	v := &view{diagnosis: diagnose(newGrid(scope, heard, owners), seen), owners: owners, out: out}
 	for vantage, own := range seen.Each() { // there are as many sights as pairs of nodes: no more are kept than one has
 		v.moveTo(vantage, own)
 		out.Add(v.judgeAlone()...)
@@ -34,7 +34,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		out.Add(heard[node].judge(scope, node))
 	}
 	for s := range interfaces.In(seen) {
-		out.Add(judgeSelf(s, scope.Node(s.Vantage)))
+		out.Add(judgeSelf(s, v.machine(scope.Node(s.Vantage).Name).Node))
 	}
 	findings := out.Findings()
 	for i, f := range findings {
@@ -62,12 +62,14 @@ type machine struct {
 	index int // in the topology
 	own   checks.Vantage
 	heard *listener
+	// management is its ansible_host, where the node calls itself by another of its addresses.
+	management string
 }
 
 // outsider is the index of what is not in the topology.
 const outsider = -1
 
-func newGrid(scope checks.Scope, heard map[string]*listener) *grid {
+func newGrid(scope checks.Scope, heard map[string]*listener, owners owners) *grid {
 	g := &grid{scope: scope, known: map[string]*machine{}, results: checks.Derived(probes, tabulate)}
 	for i, n := range scope.Topology.Nodes {
 		g.machines = append(g.machines, &machine{Node: n, index: i, heard: heard[n.Name]})
@@ -77,8 +79,30 @@ func newGrid(scope checks.Scope, heard map[string]*listener) *grid {
 		g.machine(v.Node).own = v
 		g.installed = g.installed || v.Phase == checks.Health
 	}
+	if inv := scope.Topology.Inventory; inv != nil {
+		for _, n := range inv.Topology().Nodes {
+			g.machine(n.Name).noteManagement(n, owners[n.Name])
+		}
+	}
 	return g
 }
+
+// noteManagement compares the node as the inventory has it with what it says of itself.
+func (m *machine) noteManagement(listed platform.Node, own identity) {
+	self := own.self(listed.Address)
+	if !listed.Guessed() || own.holder(listed.Address).Name == "" || !self.IsGlobalUnicast() || self == listed.Address {
+		return
+	}
+	if m.Guessed() {
+		m.Address, m.AddressFrom = self, "its own name"
+	}
+	if m.Address != listed.Address {
+		m.management = listed.Address.String()
+	}
+}
+
+// triedAside says whether the node was tried over a network that need not join the nodes.
+func (m *machine) triedAside(address string) bool { return address != "" && address == m.management }
 
 func (g *grid) machine(name string) *machine {
 	if m := g.known[name]; m != nil {
@@ -130,7 +154,13 @@ func (v *view) moveTo(vantage string, seen checks.Record) {
 
 // report adds the finding on some probes of a node at an address, with what may explain it.
 func (v *view) report(f checks.Finding, node, address string, probes probeSet) {
-	v.out.Add(v.attribute(v.owners.explain(node, address, f), v.own, v.machine(node), probes))
+	to := v.machine(node)
+	if to.triedAside(address) && f.Status != checks.Pass && f.Status != checks.Skip {
+		v.out.Add(f.Check.Unknown(checks.From(v.Node), f.Target, "%s was only tried at its ansible_host, which is not its address in the platform", f.Target).
+			Needing(append(checks.AddressOf(node), checks.AgreeOf(node))...))
+		return
+	}
+	v.out.Add(v.attribute(v.owners.explain(node, address, f), v.own, to, probes))
 }
 
 // A sign is what shows that a node is alive.

@@ -37,7 +37,9 @@ func (v *view) judgeAlone() []checks.Finding {
 	if slices.ContainsFunc(v.peers, func(p neighbour) bool { return p.alive().any() }) {
 		return nil
 	}
-	others := cluster.Those(v.peers, func(p neighbour) bool { return p.Target.Address != "" })
+	others := cluster.Those(v.peers, func(p neighbour) bool {
+		return p.Target.Address != "" && !v.machine(p.Node()).triedAside(p.Target.Address)
+	})
 	var silent []neighbour
 	for _, p := range others {
 		switch {

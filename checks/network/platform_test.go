@@ -63,6 +63,16 @@ func TestOneFaultIsOneCause(t *testing.T) {
 	checkstest.Golden(t, "testdata/platforms/causes.txt", all.String())
 }
 
+// A healthy platform whose nodes were tried over the management network, which does not join them.
+func TestFailureAtAManagementAddressProvesNothing(t *testing.T) {
+	found := problems(judged(t, recorded(t, "healthy/management"), nil))
+	require.Len(t, found, 12*11)
+	for _, f := range found {
+		require.Equal(t, checks.Unknown, f.Status, f.Message)
+		require.Contains(t, f.Needs, checks.LineOf(f.Target))
+	}
+}
+
 func TestNodeThatIsGone(t *testing.T) {
 	others := cluster.Those(recorded(t, "unplugged"), func(n runner.Node) bool { return n.Name() != "mbox1.example.com" })
 	found := problems(judged(t, others, nil))
