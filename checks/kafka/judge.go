@@ -274,6 +274,8 @@ func (v view) judgeBroker(m member) checks.Finding {
 		switch {
 		case !m.Contact.Reached(): // it may be at work, and unreachable from here
 			fix = checks.RunOn(name, "systemctl status carbonio-kafka.service; "+journal).Repeatable()
+		case m.Contact.State == peer.Refused: // so does a firewall that rejects: a broker at work is left alone
+			fix = checks.RunOn(name, start+"; "+journal)
 		case len(m.Requires) > 0:
 			fix = checks.RunOn(name, "grep -E '^(listeners|listener.security.protocol.map|advertised.listeners)=' "+properties+"   # port 9092 must be PLAINTEXT").Repeatable()
 		}

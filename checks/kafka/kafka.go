@@ -18,6 +18,7 @@ const (
 
 	logs       = "/var/lib/queue/kafka/logs"
 	properties = "/opt/kafka/config/server.properties"
+	start      = "systemctl start carbonio-kafka.service"
 	restart    = "systemctl restart carbonio-kafka.service"
 
 	copies         = 2 // how many of each topic Carbonio keeps

@@ -790,3 +790,11 @@ func requests() [][][]byte {
 	}
 	return out
 }
+
+// A firewall that rejects looks like a port on which nothing listens.
+func TestBrokersThatRefuseOneNodeAreNotRestarted(t *testing.T) {
+	c := checkstest.ReadCase(t, Module, "stopped_only_from_here")
+	findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+	require.NotContains(t, checkstest.Render(findings), restart)
+	require.Contains(t, checkstest.Render(findings), start)
+}
