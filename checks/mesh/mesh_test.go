@@ -136,6 +136,9 @@ func TestOddNames(t *testing.T) {
 
 const secret = "11111111-2222-3333-4444-555555555555"
 
+// filtered stands for an answer from which the agent says that it has left everything out.
+const filtered = "filtered"
+
 // A consul is an agent that answers with what it holds: a body, with status 200
 // unless it begins with another one. With guarded set, only who shows the token
 // sees it all.
@@ -169,7 +172,7 @@ func (c *consul) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case !ok:
 		http.NotFound(w, r)
-	case c.guarded[r.URL.Path] && shown != secret:
+	case c.guarded[r.URL.Path] && shown != secret, body == filtered:
 		w.Header().Set("X-Consul-Results-Filtered-By-ACLs", "true")
 		_, _ = io.WriteString(w, "[]")
 	default:

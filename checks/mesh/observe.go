@@ -249,7 +249,7 @@ const self = "carbonio-check"
 func askServices(ctx context.Context, c client) answer[serviceHealth] {
 	wide := *c.Client
 	wide.Max, c.Client = maxHealth, &wide
-	all := list[healthCheck](ctx, c, "/v1/health/state/any", mostChecks)
+	all := list[healthCheck](ctx, c, healthPath, mostChecks)
 	if !all.seen() {
 		return answer[serviceHealth]{Unseen: all.Unseen}
 	}
@@ -266,6 +266,9 @@ func askServices(ctx context.Context, c client) answer[serviceHealth] {
 			}
 			out.Bad = append(out.Bad, k)
 		}
+	}
+	if len(out.Runs) == 0 && c.restricted(ctx) {
+		return answer[serviceHealth]{Unseen: why(errHidden)}
 	}
 	return answer[serviceHealth]{Value: out}
 }

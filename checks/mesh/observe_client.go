@@ -30,6 +30,7 @@ const (
 	tries = 3
 
 	leaderPath    = "/v1/status/leader"
+	healthPath    = "/v1/health/state/any"
 	autopilotPath = "/v1/operator/autopilot/health"
 )
 
@@ -102,6 +103,12 @@ func (c client) read(ctx context.Context, path string, into any, some func() boo
 		return errHidden
 	}
 	return err
+}
+
+// restricted says whether the agent leaves health checks out for our token. What was read then is
+// the answer to the agent's own, and one that has none does not say what it leaves out.
+func (c client) restricted(ctx context.Context) bool {
+	return c.token != "" && errors.Is(c.operator(ctx, healthPath, new([]healthCheck)), errHidden)
 }
 
 // operator sends our token at once: an agent's own never has the permission.

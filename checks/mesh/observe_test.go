@@ -108,3 +108,14 @@ func TestSlowObserveLargeMesh(t *testing.T) {
 	a, _ := observe(t, &consul{bodies: with(map[string]string{"/v1/health/state/any": "[" + strings.Repeat(one+",", 9_999) + one + "]"})}, platform.SecretRef{})
 	require.Equal(t, 10_000, a.Services.Value.Count, a.Services.Unseen)
 }
+
+// The anonymous token may read nodes, and ours autopilot: only the answer to ours says what is left out.
+func TestObserveServicesHiddenFromBothTokens(t *testing.T) {
+	const path = "/v1/health/state/any"
+	ofNodes := with(map[string]string{path: `[{"Node":"server-svc1-example-com","CheckID":"serfHealth","Status":"passing"}]`})
+	a, _ := observe(t, &consul{bodies: ofNodes, withToken: map[string]string{path: filtered}}, configured)
+	require.Equal(t, why(errHidden), a.Services.Unseen)
+
+	a, _ = observe(t, &consul{bodies: ofNodes}, configured)
+	require.Equal(t, 1, a.Services.Value.Count, "a mesh that has no service yet")
+}
