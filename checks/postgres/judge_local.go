@@ -105,6 +105,8 @@ func (v view) judgeBackends(s checks.Sight[checks.Nothing, balancer], b balancer
 	switch missing := cluster.Minus(all, cluster.Nodes(servers)); {
 	case port == portPostgres && led && slices.Contains(missing, l.Node()):
 		f = haproxy.Fail(s, target, "HAProxy does not know %s, the leader", l.Node()).Wanted("%s", list(all)).Fix(v.addServers(missing, servers[0]))
+	case port == portDirectory && f.Status == checks.Fail && len(missing) > 0 && !slices.ContainsFunc(servers, known.serves):
+		f = haproxy.Fail(s, target, "HAProxy considers %s down, and does not know %s", list(cluster.Nodes(servers)), list(missing)).Wanted("%s up", list(all))
 	case f.Status != checks.Fail && len(missing) > 0:
 		f = haproxy.Warn(s, target, "HAProxy does not know every %s: when those it knows fail, it has none to forward to", kind).Wanted("%s", list(all))
 		if port == portPostgres {
@@ -142,7 +144,7 @@ func (v view) judgeWrites(s checks.Sight[checks.Nothing, balancer], target strin
 }
 
 func judgeMasters(s checks.Sight[checks.Nothing, balancer], target string, servers []known) checks.Finding {
-	down := cluster.Nodes(cluster.Those(servers, func(k known) bool { return !k.up() && !k.unchecked() }))
+	down := cluster.Nodes(cluster.Those(servers, func(k known) bool { return !k.serves() }))
 	f := haproxy.Fail(s, target, "HAProxy considers %s down: if the other fails too, there is no directory", list(down)).Wanted("both up")
 	switch len(down) {
 	case 0:
@@ -174,6 +176,7 @@ func (k known) Node() string { return k.node }
 
 func (k known) up() bool        { return k.Status == "UP" }
 func (k known) unchecked() bool { return k.Status == "no check" }
+func (k known) serves() bool    { return k.up() || k.unchecked() }
 
 // behind are the backends that are nodes with the component. PostgreSQL's
 // have the names of the nodes, the directory's are numbered in the order of the

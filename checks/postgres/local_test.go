@@ -98,6 +98,7 @@ func TestJudgeHAProxy(t *testing.T) {
 		"none known":         {all, "region_one,svc", "region_one,pg", "", []string{"fail knows no database node", "pass", "pass"}},
 		"a directory down":   {all, "ldap-2,0,UP", "ldap-2,0,DOWN", "", []string{"unknown", "fail HAProxy considers svc2.example.com down", "pass"}},
 		"a directory missed": {all, "ldap-2", "other", "", []string{"unknown", "warn does not know every directory server", "pass"}},
+		"missed, other down": {all, "ldap-1,0,UP,1,L7OK,0,,\nldap_service_back,ldap-2", "ldap-1,0,DOWN,1,L4CON,0,,\nldap_service_back,other", "", []string{"unknown", "fail HAProxy considers svc1.example.com down, and does not know svc2.example.com", "pass"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := strings.ReplaceAll(statistics, c.old, c.new)
