@@ -44,6 +44,7 @@ const (
 	ZooID          = "zookeeper.mode"
 	AgentID        = "mesh.agent"
 	ListingID      = "mesh.ldap"
+	MemberID       = "mesh.members"
 	LeaderID       = "mesh.leader"
 	SelfID         = "hosts.self"
 	AgreeID        = "hosts.agree"
@@ -69,7 +70,7 @@ const (
 // Restless are the checks that warn of what is in motion, or still to be done, in a
 // cluster: replicas that catch up, setups that wait.
 var Restless = []string{
-	"directory.csn", "directory.monitor", "kafka.partitions", "kafka.quorum", "mesh.autopilot", "mesh.members",
+	"directory.csn", "directory.monitor", "kafka.partitions", "kafka.quorum", "mesh.autopilot", MemberID,
 	"mesh.pending", "postgres.paused", "postgres.pending", "postgres.replicas", ZooID,
 }
 
@@ -183,6 +184,9 @@ func DatabaseLeader() Need { return Need{DatabaseID, "postgres"} }
 
 // AgentOf: the mesh agent of the node works.
 func AgentOf(node string) Need { return Need{AgentID, node} }
+
+// MemberOf: the node is alive in the mesh.
+func MemberOf(node string) Need { return Need{MemberID, node} }
 
 // ListingOf: the directory agrees with the role of the node in the mesh.
 func ListingOf(node string) Need { return Need{ListingID, node} }

@@ -94,7 +94,7 @@ var peers = &checks.Check{
 }
 
 var members = &checks.Check{
-	ID:      "mesh.members",
+	ID:      checks.MemberID,
 	Title:   "Every node of the inventory is alive in the mesh, and no other node is in it",
 	Why:     "Services on a node that is not alive in the mesh cannot be found. A flapping node takes its services with it each time.",
 	Manual:  "consul members\njournalctl -u service-discover --since -1h | grep EventMember",

@@ -234,7 +234,7 @@ func (v view) judgeUnlocked(m member) checks.Finding {
 		return failing("the store that %s reads is outdated: %s holds the leader lock there, but is a replica", name, other).
 			Needing(checks.LeaderOf("mesh"))
 	case v.lost(m):
-		return failing("%s has lost the store of the leader lock", name).Needing(checks.LeaderOf("mesh"), checks.AgentOf(name))
+		return failing("%s has lost the store of the leader lock", name).Needing(checks.LeaderOf("mesh"), checks.AgentOf(name), checks.MemberOf(name))
 	case m.last().Unlocked, m.Cluster != nil && m.Cluster.leader() == "":
 		return failing("no member holds the leader lock, according to %s", name).Needing(leader.On(subject))
 	}
