@@ -67,6 +67,21 @@ func TestHealthOfEachService(t *testing.T) {
 	assert.Regexp(t, "^pass .* is alive;", got, "a release without that path")
 }
 
+func TestTasksOnQuarkusIsAskedWhetherItIsReady(t *testing.T) {
+	look := func(oldnew ...string) ([]checks.Finding, string) {
+		server := httptest.NewServer(carbonio.Health("carbonio-tasks.quarkus", oldnew...))
+		defer server.Close()
+		host := to(server.Listener.Addr().String())
+		host.Files = checkstest.Files(map[string]string{definitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-tasks", "/rest/health/ready/", "/q/health/live")})
+		return said(t, health, checkstest.Scope(checkstest.Node("a", "")), host)
+	}
+	_, got := look()
+	assert.Regexp(t, "^pass .* is healthy$", got)
+	found, got := look(`ready 200 {"status":"UP"`, `ready 503 {"status":"DOWN"`, `check","status":"UP"`, `check","status":"DOWN"`)
+	assert.Regexp(t, "^fail .* it needs database, ", got)
+	assert.Contains(t, found[0].Needs, checks.DatabaseLeader())
+}
+
 func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {
 	for component, want := range map[platform.Component]string{platform.Video: "^warn ", platform.Files: "^pass "} {
 		scope := checkstest.Scope(checkstest.Node("a", "", platform.Chats, component))

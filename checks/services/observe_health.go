@@ -41,6 +41,13 @@ const (
 	authReady = "/zx/auth/health/ready"
 )
 
+// Since Tasks is built on Quarkus, it has only the paths of Quarkus, and the mesh asks the one that
+// does not test its database.
+const (
+	quarkusLive  = "/q/health/live"
+	quarkusReady = "/q/health/ready"
+)
+
 // healthTargets are the services that the mesh asks over HTTP. Those over HTTPS are of the
 // mailbox as well, which is asked already.
 func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[endpoint], error) {
@@ -55,8 +62,11 @@ func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[endpoi
 			continue
 		}
 		at := endpoint{d.HTTP, details[d.Name]}
-		if strings.TrimSuffix(u.Path, "/") == authLive {
+		switch asked := strings.TrimSuffix(u.Path, "/"); {
+		case asked == authLive:
 			at.Details = authReady
+		case asked == quarkusLive && d.Name == "carbonio-tasks":
+			at.Details = quarkusReady
 		}
 		out = append(out, checks.Target[endpoint]{
 			Name: d.Name, Node: scope.Self().Node, Address: u.Host, Ask: at,
@@ -107,7 +117,7 @@ func ask(ctx context.Context, client *peer.Client, url string) (answer, error) {
 		return answer{Contact: c}, err
 	}
 	out := answer{Contact: peer.Contact{State: peer.Open}, Status: got.Status}
-	if out.Dependencies = parseHealth(got); len(out.Dependencies) == 0 && got.Status >= http.StatusMultipleChoices {
+	if out.Dependencies = append(parseHealth(got), parseQuarkus(got)...); len(out.Dependencies) == 0 && got.Status >= http.StatusMultipleChoices {
 		out.Words = got.Words()
 	}
 	return out, nil
@@ -160,4 +170,21 @@ func parseHealth(got peer.Answer) []dependency {
 	}
 	slices.SortStableFunc(out, func(a, b dependency) int { return strings.Compare(a.Name, b.Name) })
 	return out
+}
+
+// parseQuarkus finds a database that is down. Any other check of Quarkus that fails is known by
+// the HTTP status.
+func parseQuarkus(got peer.Answer) []dependency {
+	var report struct {
+		Checks []struct{ Name, Status string }
+	}
+	if got.JSON(&report) != nil {
+		return nil
+	}
+	for _, c := range report.Checks {
+		if c.Name == "Database connections health check" && c.Status == "DOWN" {
+			return []dependency{{Name: "database", Down: true}}
+		}
+	}
+	return nil
 }
