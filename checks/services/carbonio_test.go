@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -147,6 +148,16 @@ func TestUnitsInMotion(t *testing.T) {
 	assert.Empty(t, found[0].Needs, "what hangs is the cause")
 	for _, f := range found[1:] {
 		assert.Equal(t, []checks.Need{checks.UnitOf("carbonio-configd", "a")}, f.Needs, f.Target)
+	}
+}
+
+func TestExportersAreNeededOnlyWithMonitoring(t *testing.T) {
+	const exporter = "carbonio-prometheus-node-exporter"
+	host := withUnits(nil, meshAgent, unitIn("switched-off", exporter+".service"))
+	host.Files.(fstest.MapFS)[definitionsDir+"/a.hcl"] = &fstest.MapFile{Data: []byte(carbonio.Says("hcl/" + exporter))}
+	for component, want := range map[platform.Component]string{platform.Monitoring: "^warn .*exporter on a does not run", platform.Files: "^pass "} {
+		_, got := said(t, units, checkstest.Scope(checkstest.Node("a", "", component)), host)
+		assert.Regexp(t, want, got)
 	}
 }
 

@@ -77,6 +77,10 @@ func (v view) proof() checks.Proof {
 func newView(scope checks.Scope, s checks.Sight[checks.Nothing, running], control *checks.Sight[checks.Nothing, []controlled]) *view {
 	v := &view{Vantage: scope.Vantage(s.Vantage), units: s, control: control}
 	seen, _ := s.Got()
+	if len(scope.Topology.With(platform.Monitoring)) == 0 {
+		// On a single server without it the installer of 26.6 disables the exporters, and leaves their definitions.
+		seen.Meshed = cluster.Those(seen.Meshed, func(name string) bool { return !strings.HasPrefix(name, "carbonio-prometheus-") })
+	}
 	for _, u := range seen.Units {
 		if u.Name == initUnit {
 			continue // its state is that of the last boot, not of the services
