@@ -27,8 +27,9 @@ type licence struct {
 	Seats    int       `json:"seats"`
 }
 
-// The names of the module: as a feature, and as a module of older licences.
+// The names of the module: as an add-on of newer licences, as a feature, and as a module of older ones.
 const (
+	addonName   = "replica_addon"
 	featureName = "ha_basic"
 	moduleName  = "ZxHA"
 )
@@ -44,6 +45,10 @@ func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[check
 			Quantity quantity
 			Enabled  bool
 		}
+		Editions []struct {
+			Name     string
+			Quantity quantity
+		}
 		Modules map[string]struct {
 			Quantity quantity
 			Licensed bool
@@ -57,6 +62,11 @@ func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[check
 	out := licence{
 		Type: in.Type, Expired: in.Expired, Early: in.NotYetValid, Ends: time.Time(in.DateEnd),
 		Accounts: int(in.AccountCount), Seats: int(in.LicensedUsers),
+	}
+	for _, e := range in.Editions {
+		if active := e.Quantity > 0; active && e.Name == addonName { // as the admin panel reads it
+			out.Included, out.Quantity = &active, int(e.Quantity)
+		}
 	}
 	if m, listed := in.Modules[moduleName]; listed {
 		out.Included, out.Quantity = &m.Licensed, int(m.Quantity)

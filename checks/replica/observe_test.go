@@ -39,10 +39,12 @@ func TestObserveLicence(t *testing.T) {
 	with := func(oldnew ...string) string { return carbonio.Says("carbonio/licence", oldnew...) }
 	for text, want := range map[string]string{
 		with(): whole,
-		with(`"1000"`, "1000", "1798675200000", `"2026-12-31"`): whole,
-		with("1000", "unlimited", "1798675200000", "0"):         `{"type":"Purchased","included":true,"accounts":6,"seats":0}`,
-		carbonio.Says("carbonio/licence-of-modules"):            `{"type":"Trial","included":false,"expired":true,"ends":"2026-01-31T00:00:00Z","accounts":0,"seats":0}`,
-		with("1798675200000", `"soon"`):                         `carbonio core getLicenseInfo printed no JSON that can be read: "soon" is no date that is known`,
+		with(`"1000"`, "1000", "1798675200000", `"2026-12-31"`):                        whole,
+		with("1000", "unlimited", "1798675200000", "0"):                                `{"type":"Purchased","included":true,"accounts":6,"seats":0}`,
+		carbonio.Says("carbonio/licence-of-modules"):                                   `{"type":"Trial","included":false,"expired":true,"ends":"2026-01-31T00:00:00Z","accounts":0,"seats":0}`,
+		with("ha_basic", "other"):                                                      whole,
+		with("ha_basic", "other", `addon","quantity":"1000"`, `addon","quantity":"0"`): `{"type":"Purchased","ends":"2026-12-31T00:00:00Z","accounts":6,"seats":1000}`,
+		with("1798675200000", `"soon"`):                                                `carbonio core getLicenseInfo printed no JSON that can be read: "soon" is no date that is known`,
 	} {
 		var learned []string
 		host := checks.Host{
