@@ -669,7 +669,7 @@ func TestToolsRun(t *testing.T) {
 	l := newLab(t)
 	l.host.Zextras = func(_ context.Context, name string, _ ...string) (string, error) {
 		if name == replchk {
-			return "", &checks.ExitError{Name: name, Code: 255, Stderr: "Unable to bind to master (ldap://srv1:389): Please set ldap_master_root_password"}
+			return "", &checks.ExitError{Name: name, Code: 255, Stderr: strings.TrimSpace(carbonio.Says("zmreplchk/no-password"))}
 		}
 		return "", &checks.ExitError{Name: name, Code: 127, Stderr: "not found"}
 	}
