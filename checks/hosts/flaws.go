@@ -30,12 +30,12 @@ func lostFlaw(file string) text.Flaw {
 // asItLooks are the words that a person reads in a line.
 func asItLooks(l platform.HostsLine) []string {
 	line, _, _ := strings.Cut(l.Raw, "#")
-	return text.Fields(text.Clean(text.Newlines(line)))
+	return text.Fields(text.Clean(text.Newlines(text.Unreplaced(line))))
 }
 
 func flawOf(l platform.HostsLine) (text.Flaw, bool) {
 	line, _, _ := strings.Cut(l.Raw, "#")
-	return text.InLine(l.Line, line)
+	return text.InLine(l.Line, text.Unreplaced(line))
 }
 
 // hiding is the flaw because of which the system does not find a name, if there is one.

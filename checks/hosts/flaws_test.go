@@ -28,6 +28,9 @@ func TestInvisibleCharacters(t *testing.T) {
 			assert.Equal(t, checks.Pass, want.find(t, disk.Files()).Status, want.message)
 		}
 	}
+	ansi := found{check: syntax}.find(t, checkstest.Files(hostsOf("10.0.0.1\xa0core.example.com core\n")))
+	assert.Equal(t, checks.Fail, ansi.Status)
+	assert.Contains(t, ansi.Message.String(), "not UTF-8 (Latin-1?) at line 1, column 9")
 	lost := found{check: localhost}.find(t, checkstest.Files(hostsOf("\ufeff127.0.0.1 localhost\n")))
 	assert.Contains(t, lost.Needs, syntax.On("/etc/hosts:1"))
 	harmless := found{check: syntax}.find(t, checkstest.Files(hostsOf("\ufeff# ours\n"+own)))

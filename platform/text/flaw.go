@@ -98,10 +98,22 @@ func describe(r rune) (name, meant string) {
 	return "", ""
 }
 
+// latinSpace is the no-break space of a file that Windows saved as "ANSI".
+const latinSpace = "\xa0"
+
+// Unreplaced is a line that has been through JSON, which replaces each byte that is not UTF-8,
+// with such a byte in its place again: the one that an editor does not show.
+func Unreplaced(line string) string {
+	return strings.ReplaceAll(line, string(utf8.RuneError), latinSpace)
+}
+
 // Clean is a line as it looks: with the plain character in the place of each flaw.
 func Clean(line string) string {
 	var b strings.Builder
-	for _, r := range line {
+	for i, r := range line {
+		if r == utf8.RuneError && line[i] == latinSpace[0] {
+			r = ' '
+		}
 		if name, meant := describe(r); name != "" {
 			b.WriteString(meant)
 		} else {
