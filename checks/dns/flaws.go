@@ -11,7 +11,10 @@ import (
 
 // overlooked finds the servers that a person reads in the file, and the C library does not.
 func (c *resolvConf) overlooked(file string) {
-	c.Flaw, _ = text.Misread(file, func(file string) any { return parseResolvConf(file).Servers })
+	c.Flaw, _ = text.Misread(file, func(file string) any {
+		read := parseResolvConf(file)
+		return []any{read.Servers, len(read.Bad)} // a flaw before the word hides even that it is a bad line
+	})
 	for line := range strings.Lines(file) {
 		words := text.Fields(strings.ReplaceAll(line, ",", " "))
 		if len(words) < 3 || words[0] != nameserver {

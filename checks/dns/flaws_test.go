@@ -32,4 +32,11 @@ func TestResolvConfThatIsNotAsItLooks(t *testing.T) {
 			assert.Equal(t, "the system asks 10.0.0.1, 10.0.0.2", judged(disk.Files()).Message.String())
 		}
 	}
+	for content, want := range map[string]string{ // each takes a second step to mend
+		"nameserver\xa010.0.0.1\n":                         "not UTF-8 (Latin-1?) at line 1, column 11",
+		"nameserver 10.0.0.1\n\u00a0nameserver 10.0.0.2\n": "a no-break space at line 2, column 1",
+		"# caf\xe9\xa0\nnameserver 10.0.0.1\n":             "the system asks 10.0.0.1",
+	} {
+		assert.Contains(t, judged(checkstest.Files(map[string]string{"etc/resolv.conf": content})).Message.String(), want)
+	}
 }
