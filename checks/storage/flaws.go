@@ -2,6 +2,7 @@ package storage
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -28,12 +29,25 @@ func fstabFlaws(file string) map[string]text.Flaw {
 	n := 0
 	for line := range strings.Lines(file) {
 		n++
-		if flaw, found := text.Misread(line, func(line string) any { return entries(line) }); found && flaw.Encoding == "" && text.IsInvisible(flaw.Char) {
+		if flaw, found := text.Misread(line, func(line string) any { return entries(line) }); found && unmeant(flaw, line) {
 			flaw.Line = n
 			note(flaw, line)
 		}
 	}
 	return out
+}
+
+// spoiltDevice is a first field that names a device, up to its first character that is not ASCII.
+var spoiltDevice = regexp.MustCompile(`^\s*(\w*UUID=|/dev/)[[:graph:]]*[^[:ascii:]]`)
+
+// unmeant says whether nobody means the flaw of a line. A label, a path or a password may well
+// have a typographic dash, or a letter of Latin-1.
+func unmeant(flaw text.Flaw, line string) bool {
+	if flaw.Encoding != "" {
+		return flaw.Line > 0 && len(text.Fields(text.Clean(line))) != len(text.Fields(line))
+	}
+	device := spoiltDevice.FindString(line)
+	return text.IsInvisible(flaw.Char) || device != "" && !strings.Contains(device, "label/")
 }
 
 // noDevice says whether the entry is for a disk, and names neither a path nor a tag.
@@ -46,7 +60,7 @@ func (e entry) noDevice() bool {
 func (p place) judgeFlaw(v volume) checks.Finding {
 	flaw := v.Boot.Flaw
 	return v.check().Fail(p, v.Mount.Point, "%s", flaw.Misleads(fstabFile, "the next boot")).
-		Fix(checks.RunHere(flaw.Mend(fstabFile) + reload).Mends("cat " + fstabFile))
+		Fix(checks.RunHere(flaw.MendAt(fstabFile, v.Mount.Point) + reload).Mends("cat " + fstabFile))
 }
 
 func (p place) judgeNoDevice(v volume) checks.Finding {
