@@ -25,6 +25,7 @@ func TestRefusalsNameTheirCause(t *testing.T) {
 		"all:\n---\nb:":              "inv:2: a second document",
 		"all:\n\t# c\n  hosts:":      "inv:2: a tab",
 		"all:\n```":                  "inv:2: a fence of Markdown",
+		"---\n a: 1\nb: 2":           "inv:3: the line is not indented as the first",
 		"all:\n\thosts:":             "inv:2: a tab",
 		"all:\n  hosts:\n  - a":      "inv:3: expected keys and values, found a list",
 		"all:\n\u00a0\u00a0hosts:":   "inv has a no-break space at line 2, column 1",
@@ -64,4 +65,14 @@ func TestFolderWithINI(t *testing.T) {
 	require.NoError(t, os.WriteFile("more", []byte("\ufeff[b]\n"), 0o600))
 	_, err = ReadInventory("hosts.ini", "more")
 	assert.ErrorContains(t, err, "more has a byte order mark")
+}
+
+// Ansible passes over one mark, and takes a second for an indentation.
+func TestVariablesBehindTwoMarks(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("inv", []byte("[a]\nb\n"), 0o600))
+	require.NoError(t, os.Mkdir("group_vars", 0o700))
+	require.NoError(t, os.WriteFile("group_vars/all.yml", []byte("\ufeff\ufeffk: 1\nl: 2\n"), 0o600))
+	_, err := ReadInventory("inv")
+	assert.ErrorContains(t, err, "all.yml has a byte order mark at line 1, column 1")
 }

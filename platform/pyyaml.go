@@ -16,7 +16,7 @@ import (
 // ansibleYAML reads a file as Ansible does, with PyYAML, which refuses more than our library:
 // yaml/constructor.py, and parsing/yaml/constructor.py of ansible-core. An empty one is nil.
 func ansibleYAML(file, content string) (*YAMLNode, error) {
-	content = strings.ReplaceAll(text.Newlines(content), "\n"+text.Mark, "\n ") // libyaml passes over it in any line
+	content = strings.ReplaceAll("\n"+text.Newlines(content), "\n"+text.Mark, "\n ")[1:] // libyaml passes over it in any line
 	documents, err := YAMLDocuments(file, content)
 	switch {
 	case err != nil || len(documents) == 0:

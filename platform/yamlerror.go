@@ -40,6 +40,7 @@ var slips = []struct {
 	{"mapping values are not allowed", nil, `a key where none can be: look at its indentation, and at the ": " of the line before; a value that holds ": " needs quotes`},
 	{"could not find expected ':'", nil, `expected "key: value", with a space after the colon`},
 	{"did not find expected key", nil, "expected a key: the line is not indented as those before it are, or something follows a closing quote"},
+	{"did not find expected <document start>", nil, "the line is not indented as the first line is"},
 	{"did not find expected '-'", nil, "expected a dash: the line is not indented as the list before it is"},
 	{"without preceding whitespace", nil, "a comment needs a space before its #"},
 	{"incompatible YAML", nil, "only %YAML 1.1 is read: remove this line"},
