@@ -28,6 +28,10 @@ func (v view) judgeNodes(out *checks.Tally, unknown map[string]checks.Finding, u
 		} else if several && v.lacks(n) {
 			one = one.PartOf(gaps)
 		}
+		if one.Status == checks.Pass && len(v.scope.Topology.Nodes) > checks.Listed { // the tally counts only after it has had as many
+			out.Add(one)
+			continue
+		}
 		found = append(found, one)
 	}
 	return found

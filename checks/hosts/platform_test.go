@@ -2,6 +2,8 @@ package hosts
 
 import (
 	"encoding/json"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
 
@@ -29,4 +32,24 @@ func TestNodeThatOnlyTheInventoryKnows(t *testing.T) {
 	failed := cluster.Those(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail })
 	require.Equal(t, 1, len(failed), checkstest.Render(failed))
 	require.Contains(t, failed[0].Remedy.String(), "take it out of the inventory")
+}
+
+// Without an inventory every line of the own domain is a node, and a finding for each is 40 MB.
+func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
+	var all []platform.Node
+	var lines strings.Builder
+	for i := range 2 * checks.Listed {
+		n := checkstest.Node(fmt.Sprintf("m%d.example.com", i), fmt.Sprintf("10.1.%d.%d", i>>8, i&255))
+		all = append(all, n)
+		fmt.Fprintf(&lines, "%s %s m%d\n", n.Address, n.Name, i)
+	}
+	scope := checkstest.Scope(all...)
+	seen := checks.NewRecord(checkstest.Observe(t, Module, scope, checks.Host{Files: checkstest.Files(hostsOf(lines.String())), Machine: core()}))
+	out := scope.Tally()
+	for s := range files.In(seen) {
+		v := view{Sight: s, content: newContent(lines.String(), scope.Topology), scope: scope}
+		require.Zero(t, len(v.judgeNodes(out, nil, nil)))
+	}
+	require.Len(t, out.Findings(), 1)
+	require.Equal(t, len(all), out.Findings()[0].Passes)
 }
