@@ -179,5 +179,5 @@ var managed = &checks.Check{
 	Manual:  "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
 	Remedy:  checks.RunHere("echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/99-etc-hosts.cfg").Repeatable(),
 	Sources: []platform.Source{platform.CloudInit.On("Update Etc Hosts"), platform.Proxmox},
-	Looks:   []checks.AnyLook{managerLook, files},
+	Looks:   []checks.AnyLook{managerLook, files}, Since: "0.2",
 }

@@ -7,10 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform/text"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -81,13 +84,13 @@ func (f *flags) diffed(file string) (diffed, error) {
 	}
 	if err := json.NewDecoder(bytes.NewReader(b)).Decode(&v); err != nil {
 		if !bytes.Contains(b, []byte(path.Dir(runner.Schema))) {
-			return diffed{}, fmt.Errorf("%s: not the JSON of a report, of observations or of a benchmark: %w", file, err)
+			return diffed{}, notJSON(file, string(b), err)
 		}
 		v.Schema = runner.Schema // behind a login banner, which judge passes over too
 	}
 	switch path.Dir(v.Schema) { // whoever reads it looks at the version
 	case path.Dir(s3bench.Schema):
-		return diffed{bench: b}, nil
+		return diffed{bench: b}, oneBenchmark(file, b)
 	case path.Dir(report.Schema):
 		r, err := report.Read(file, b)
 		if err != nil {
@@ -99,4 +102,37 @@ func (f *flags) diffed(file string) (diffed, error) {
 		return diffed{report: f.judged(record)}, err
 	}
 	return diffed{}, fmt.Errorf("%s: schema %q: want %s, %s or %s", file, v.Schema, report.Schema, runner.Schema, s3bench.Schema)
+}
+
+// notJSON says where a file stops being JSON, and names what an editor does not show there.
+func notJSON(file, content string, err error) error {
+	if strings.HasPrefix(content, "\x1f\x8b") {
+		return fmt.Errorf("%s is compressed: gunzip it first", file)
+	}
+	if flaw, found := text.Encoding(content); found {
+		return flaw.In(file)
+	}
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		at := min(max(int(syntax.Offset)-1, 0), len(content))
+		line := strings.Count(content[:at], "\n") + 1
+		if flaw, _ := text.InLine(line, content[at:]); flaw.Column == 1 {
+			flaw.Column += utf8.RuneCountInString(content[strings.LastIndex(content[:at], "\n")+1 : at])
+			return flaw.In(file)
+		}
+		file = fmt.Sprintf("%s:%d", file, line)
+	}
+	return fmt.Errorf("%s: not the JSON of a report, of observations or of a benchmark: %w", file, err)
+}
+
+// oneBenchmark refuses a file that was edited, or appended to: only its oldest would be compared.
+func oneBenchmark(file string, b []byte) error {
+	if _, err := s3bench.Read(b); err != nil {
+		return fmt.Errorf("%s: %w", file, runner.Altered(err))
+	}
+	d := json.NewDecoder(bytes.NewReader(b))
+	var first, second struct{}
+	if d.Decode(&first) == nil && d.Decode(&second) == nil {
+		return fmt.Errorf("%s holds more than one benchmark: give each a file of its own", file)
+	}
+	return nil
 }

@@ -35,3 +35,29 @@ func TestFilesThatWindowsSaved(t *testing.T) {
 		assert.Contains(t, string(said), `changed after it was written: the time "today"`)
 	}
 }
+
+func TestDiffSaysWhyItRefuses(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const report, bench = `"schema": "carbonio-check/report/v2"`, `"schema": "carbonio-check/s3bench/v1"`
+	for content, want := range map[string]string{
+		"{\n\u00a0 " + report + "}":            "file has a no-break space at line 2, column 1; to mend it: sed",
+		"\xff\xfe\x00\x00{\x00\x00\x00":        "file has the encoding UTF-32",
+		"\x1f\x8b\x08\x00":                     "file is compressed: gunzip",
+		"{\n" + report + ",\n\"a\": \"“b”\",}": "file:3: not the JSON of a report",
+		"{" + bench + `, "took_seconds": "1"}`: "file: it was truncated or changed after it was written: took_seconds has a value",
+		"{" + bench + "}\n{" + bench + "}\n":   "file holds more than one benchmark",
+	} {
+		require.NoError(t, os.WriteFile("file", []byte(content), 0o600))
+		_, err := newFlags(catalogue(t)).diffed("file")
+		assert.ErrorContains(t, err, want, "%q", content)
+	}
+}
+
+// What an earlier release did not look at is put down to that release.
+func TestWhatTheFirstReleaseDidNotCheck(t *testing.T) {
+	judged, err := newFlags(catalogue(t)).diffed("../../runner/testdata/released-v1.json")
+	require.NoError(t, err)
+	for _, f := range judged.report.Findings {
+		assert.NotContains(t, f.Message, "without a result", f.Check)
+	}
+}
