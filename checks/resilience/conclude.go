@@ -12,6 +12,10 @@ import (
 // everything is the target of what is said of all nodes.
 const everything = "platform"
 
+// mostMembers is far more than the clusters of any platform have. The loss of each is worked out
+// with all the others, which takes hours for the thousands that a file may name.
+const mostMembers = 200
+
 // conclude says what has stopped, and for each node what stops with it. A
 // service that stops with a node of a platform on which all is well does so by
 // its design: that is said, and is no fault. One that a healthy platform keeps is
@@ -26,15 +30,20 @@ func conclude(scope checks.Scope, findings []checks.Finding, clusters []checks.C
 	slices.SortStableFunc(clusters, func(a, b checks.Cluster) int {
 		return cmp.Or(cmp.Compare(a.Check.ID, b.Check.ID), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Vantage, b.Vantage))
 	})
-	all := services(cluster.Merge(clusters))
-	r := report{services: all, stopped: all.optimistic().lose(), findings: findings, vantage: clusters[0].Vantage}
+	r := report{findings: findings, vantage: clusters[0].Vantage}
 	for _, c := range clusters {
 		if c.Vantage != r.vantage {
 			r.vantage = "" // seen together, from several nodes
 		}
 	}
+	if slices.ContainsFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) > mostMembers }) {
+		const why = "a cluster has more than %d members"
+		return []checks.Finding{tolerance.NotSeen(r.basis(), everything, why, mostMembers), order.Skip(r.basis(), everything, why, mostMembers)}
+	}
+	r.services = cluster.Merge(clusters)
+	r.stopped = r.optimistic().lose()
 	out := []checks.Finding{r.summary(clusters)}
-	for _, node := range all.nodes() {
+	for _, node := range r.nodes() {
 		out = append(out, r.node(node, clusters))
 	}
 	if scope.Topology.Inventory == nil {

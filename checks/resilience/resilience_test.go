@@ -1,6 +1,7 @@
 package resilience
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -266,4 +267,14 @@ func FuzzLose(f *testing.F) {
 		}
 		require.Len(t, p.margins(), 2)
 	})
+}
+
+func TestClusterOfThousandsIsRefused(t *testing.T) {
+	clusters := blind("mesh")
+	for i := range mostMembers {
+		clusters[0].Members = append(slices.Clip(clusters[0].Members), fmt.Sprint("node", i))
+	}
+	found := tolerated(checks.Scope{}, nil, clusters)
+	require.Len(t, found, 1)
+	require.Equal(t, checks.Unknown, found[0].Status)
 }
