@@ -106,9 +106,6 @@ func (f *flags) diffed(file string) (diffed, error) {
 
 // notJSON says where a file stops being JSON, and names what an editor does not show there.
 func notJSON(file, content string, err error) error {
-	if strings.HasPrefix(content, "\x1f\x8b") {
-		return fmt.Errorf("%s is compressed: gunzip it first", file)
-	}
 	if flaw, found := text.Encoding(content); found {
 		return flaw.In(file)
 	}

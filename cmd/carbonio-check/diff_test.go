@@ -42,7 +42,7 @@ func TestDiffSaysWhyItRefuses(t *testing.T) {
 	for content, want := range map[string]string{
 		"{\n\u00a0 " + report + "}":            "file has a no-break space at line 2, column 1; to mend it: sed",
 		"\xff\xfe\x00\x00{\x00\x00\x00":        "file has the encoding UTF-32",
-		"\x1f\x8b\x08\x00":                     "file is compressed: gunzip",
+		"\x1f\x8b\x08\x00":                     "file: it is compressed: gunzip",
 		"{\n" + report + ",\n\"a\": \"“b”\",}": "file:3: not the JSON of a report",
 		"{" + bench + `, "took_seconds": "1"}`: "file: it was truncated or changed after it was written: took_seconds has a value",
 		"{" + bench + "}\n{" + bench + "}\n":   "file holds more than one benchmark",

@@ -55,6 +55,8 @@ func NewReader(r io.Reader) io.Reader {
 	}
 	flaw, _ := Encoding(string(head))
 	switch {
+	case strings.HasPrefix(string(head), gzipped):
+		return failing{errCompressed}
 	case flaw.Encoding == utf16, flaw.Encoding == utf16LE:
 		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(b)
 	case flaw.Encoding == utf16BE:

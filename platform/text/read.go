@@ -6,6 +6,7 @@
 package text
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -50,12 +51,21 @@ func Open(name string) (*os.File, error) {
 	return f, nil
 }
 
-// ReadFile reads a regular file of at most limit bytes, as it is.
+// gzipped is how a compressed file begins.
+const gzipped = "\x1f\x8b"
+
+var errCompressed = errors.New("it is compressed: gunzip it first")
+
+// ReadFile reads a regular file of at most limit bytes, as it is; but none that is compressed.
 func ReadFile(name string, limit int) (string, error) {
 	f, err := Open(name)
 	if err != nil {
 		return "", err
 	}
 	defer f.Close()
-	return Read(name, f, limit)
+	content, err := Read(name, f, limit)
+	if strings.HasPrefix(content, gzipped) {
+		return "", fmt.Errorf("%s: %w", name, errCompressed)
+	}
+	return content, err
 }
