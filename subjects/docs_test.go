@@ -66,10 +66,10 @@ func TestNamedTests(t *testing.T) {
 		tests.Write(text)
 		return err
 	}))
-	for page, least := range map[string]int{"security.md": 50, "files.md": 10, "../CONTRIBUTING.md": 15} {
+	for page, least := range map[string]int{"security.md": 50, "files.md": 10, "playbook.md": 0, "../CONTRIBUTING.md": 15} {
 		text, err := os.ReadFile(filepath.Join("../docs", page))
 		require.NoError(t, err)
-		named := regexp.MustCompile("`((?:Test|Fuzz)\\w+)([`…])").FindAllStringSubmatch(string(text), -1)
+		named := regexp.MustCompile("(?:`|RUN=)((?:Test|Fuzz)\\w+)([`…])").FindAllStringSubmatch(string(text), -1)
 		require.Greater(t, len(named), least, page)
 		for _, name := range named {
 			function := "\nfunc " + name[1]
