@@ -2,9 +2,11 @@ package checks
 
 import (
 	"fmt"
+	"math"
 	"io"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -105,4 +107,15 @@ func isAmount(arg any) bool {
 	_, at := arg.(time.Time)
 	kind := reflect.ValueOf(arg).Kind()
 	return words || at || kind >= reflect.Int && kind <= reflect.Float64
+}
+
+// Figure is a number as people write it, never with an exponent: with so many digits, or all of
+// those before the point, and at most three behind it.
+func Figure(v float64, digits int) string {
+	decimals := 3
+	if v != 0 {
+		decimals = min(max(digits-1-int(math.Floor(math.Log10(math.Abs(v)))), 0), decimals)
+	}
+	scale := math.Pow10(decimals)
+	return strconv.FormatFloat(math.Round(v*scale)/scale+0, 'f', -1, 64) // +0 takes the sign off a zero
 }

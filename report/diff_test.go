@@ -63,6 +63,11 @@ func TestAmount(t *testing.T) {
 		"0 B":      {"postgres_lag_bytes", 0},
 		"104 MB/s": {"s3_read_bytes_per_second", 104e6},
 		"411":      {"directory_entries", 411},
+		"1200000":  {"directory_entries", 1.2e6},
+		"0 ms":     {"clock_offset_seconds", -4.5e-8},
+		"0.012 ms": {"clock_offset_seconds", 1.23e-5},
+		"1000 ms":  {"network_rtt_seconds", 0.9997},
+		"1000 MB":  {"storage_free_bytes", 999.7e6},
 	} {
 		assert.Equal(t, want, Amount(c.metric, c.value))
 	}

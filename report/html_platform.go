@@ -109,7 +109,7 @@ func (p *path) td() td {
 	case p.loss > 0:
 		return td{"warned", Amount("_ratio", p.loss)}
 	case p.rtt > 0:
-		return td{heat(p.status, roundTrip, p.rtt), rounded(1000 * p.rtt)}
+		return td{heat(p.status, roundTrip, p.rtt), checks.Figure(1000*p.rtt, 2)}
 	case p.status == checks.Pass:
 		return td{"h0", mark(checks.Pass).Text}
 	}
@@ -147,12 +147,4 @@ func heat(status checks.Status, metric string, value float64) string {
 		}
 	}
 	return fmt.Sprintf("h%d", level)
-}
-
-// rounded is a number with two digits, or all of those before the point.
-func rounded(v float64) string {
-	if math.Abs(v) >= 10 || v == 0 {
-		return fmt.Sprintf("%.0f", v)
-	}
-	return fmt.Sprintf("%.2g", v)
 }

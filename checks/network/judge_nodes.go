@@ -350,5 +350,5 @@ func roundTrip(e checks.Echo) checks.Text {
 }
 
 func ms(d time.Duration) checks.Amount {
-	return checks.Amount(fmt.Sprintf("%.3g ms", float64(d)/float64(time.Millisecond)))
+	return checks.Amount(checks.Figure(float64(d)/float64(time.Millisecond), 3) + " ms")
 }
