@@ -139,3 +139,15 @@ func TestRoomThatIsLeftGoesToFixes(t *testing.T) {
 	}
 	assert.Equal(t, screen, strings.Count(onScreen(t, s, 0), "\n"))
 }
+
+func TestManyNodesAreNamedByTheFewOthers(t *testing.T) {
+	var w wording
+	for i := range 3 * mostNames {
+		w.listed = append(w.listed, fmt.Sprint("n", i))
+	}
+	assert.Equal(t, "'all,!n0,!n1'", w.hosts(w.listed[2:]))
+	assert.Equal(t, "n0,n1", w.hosts(w.listed[:2]))
+	assert.NotContains(t, w.hosts(append([]string{"unlisted"}, w.listed[2:]...)), "all")
+	w.listed[0] = "n0:22"
+	assert.NotContains(t, w.hosts(w.listed[2:]), "all", "Ansible could not be told to leave it out")
+}

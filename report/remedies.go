@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/report/terminal"
 )
 
@@ -105,11 +106,22 @@ func (w wording) byAnsible(r checks.Remedy, nodes []string) bool {
 
 // ansible runs commands on nodes, as root like the playbooks of Carbonio.
 func (w wording) ansible(nodes []string, commands string) string {
-	hosts := strings.Join(nodes, ",")
+	return fmt.Sprintf("ansible %s -i %s -u root -b -m shell -a 'executable=/bin/bash %s'",
+		w.hosts(nodes), strings.Join(w.run.Inventories, " -i "), strings.ReplaceAll(commands, "'", `'\''`))
+}
+
+// hosts is Ansible's pattern for nodes. Of many it names the few others, such as one that is down.
+func (w wording) hosts(nodes []string) string {
 	if w.all(nodes) && len(nodes) == w.run.Nodes {
-		hosts = "all"
+		return "all"
 	}
-	return fmt.Sprintf("ansible %s -i %s -u root -b -m shell -a 'executable=/bin/bash %s'", hosts, strings.Join(w.run.Inventories, " -i "), strings.ReplaceAll(commands, "'", `'\''`))
+	if len(nodes) > mostNames && 2*len(nodes) > len(w.listed) {
+		others := cluster.Minus(w.listed, nodes)
+		if len(others)+len(nodes) == len(w.listed) && !slices.ContainsFunc(others, isPattern) {
+			return "'" + strings.Join(append([]string{"all"}, others...), ",!") + "'"
+		}
+	}
+	return strings.Join(nodes, ",")
 }
 
 // pasteLines are the lines of remedies, all of which may be pasted: advice is a comment, and so is

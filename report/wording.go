@@ -15,6 +15,7 @@ type wording struct {
 	run      Run
 	nickname map[string]string // of the nodes
 	members  []string          // the nodes of the platform that looked, sorted
+	listed   []string          // all of its nodes
 }
 
 func newWording(r Report) wording {
@@ -23,6 +24,9 @@ func newWording(r Report) wording {
 		w.members = append(w.members, v.Node)
 	}
 	slices.Sort(w.members)
+	for _, n := range r.Platform.Nodes {
+		w.listed = append(w.listed, n.Name)
+	}
 	return w
 }
 
