@@ -186,7 +186,11 @@ func (r role) differ(all []configured, found []difference) checks.Finding {
 	odd = slices.Compact(odd)
 	basis, target, which := checks.Together(all...).Platform(), "all "+r.nodes, some(names, fewSettings, ", ")
 	if !agreed || len(odd) == len(all) {
-		return alike.Warn(basis, target, "the %s differ in %s", r.nodes, which).
+		verb, last := "differs", len(nodes)-1
+		if len(names) > 1 {
+			verb = "differ"
+		}
+		return alike.Warn(basis, target, "%s %s between %s and %s", which, verb, strings.Join(nodes[:last], ", "), nodes[last]).
 			Saw("%s", some(saw, manySettings, "\n")).Wanted("the same on all of them").Fix(r.remedy(nodes[0], nodes[1], nodes), nodes...)
 	}
 	model := nodes[slices.IndexFunc(nodes, func(n string) bool { return !slices.Contains(odd, n) })]
