@@ -133,10 +133,25 @@ func restarts(host checks.Host, c aptConfig) (string, error) {
 	switch {
 	case set["restart"] == "a":
 		return "$nrconf{restart} = 'a'", nil
-	case len(set) == 0 && strings.Contains(c["dpkg::post-invoke"][i], "-m u"):
+	case set["ui"] != "" || !strings.Contains(c["dpkg::post-invoke"][i], "-m u"):
+		return "", nil
+	case set["restart"] == "":
 		return "the default of Ubuntu 24.04", nil
 	}
-	return "", nil
+	return restartsAllTheSame(host)
+}
+
+// restartsAllTheSame finds the needrestart with which Ubuntu 24.04 came out: it restarts whatever
+// its configuration says, which 3.6-7ubuntu4.1 has corrected.
+func restartsAllTheSame(host checks.Host) (string, error) {
+	script, err := host.ReadFile("usr/sbin/needrestart")
+	switch {
+	case strings.Contains(script, "$opt_r = 'a' if($opt_m eq 'u'"):
+		return "this version ignores $nrconf{restart}", nil
+	case errors.Is(err, fs.ErrNotExist):
+		return "", nil
+	}
+	return "", err
 }
 
 // carbonioCore is on every node.

@@ -47,9 +47,15 @@ func TestObserveUpdates(t *testing.T) {
 		host checks.Host
 		want automation
 	}{
-		"services on 24.04":             {restarting(" -m u", nil), automation{Services: "the default of Ubuntu 24.04"}},
-		"services on 22.04":             {restarting("", nil), automation{}},
-		"services that are listed":      {restarting(" -m u", map[string]string{mode: "$nrconf{restart} = 'l';\n"}), automation{}},
+		"services on 24.04":        {restarting(" -m u", nil), automation{Services: "the default of Ubuntu 24.04"}},
+		"services on 22.04":        {restarting("", nil), automation{}},
+		"services that are listed": {restarting(" -m u", map[string]string{mode: "$nrconf{restart} = 'l';\n"}), automation{}},
+		"a mode that needrestart 3.6-7ubuntu4 ignores": {
+			restarting(" -m u", map[string]string{
+				mode: "$nrconf{restart} = 'l';\n", "usr/sbin/needrestart": "$opt_r = 'a' if($opt_m eq 'u' && !defined($nrconf{ui}));\n",
+			}),
+			automation{Services: "this version ignores $nrconf{restart}"},
+		},
 		"services that are asked about": {restarting(" -m u", map[string]string{mode: "$nrconf{ui} = 'NeedRestart::UI::stdio';\n"}), automation{}},
 		"services by a setting":         {restarting("", map[string]string{mode: "$nrconf{restart} = 'a';\n"}), automation{Services: "$nrconf{restart} = 'a'"}},
 		"services but Carbonio's":       {restarting(" -m u", map[string]string{mode: "$nrconf{override_rc}{qr(^carbonio)} = 0;\n"}), automation{}},
