@@ -2,8 +2,8 @@ package checks
 
 import (
 	"fmt"
-	"math"
 	"io"
+	"math"
 	"reflect"
 	"slices"
 	"strconv"
