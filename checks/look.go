@@ -48,6 +48,9 @@ type Look[Ask, Seen any] struct {
 	// beside an error is what was seen before. It starts no goroutine that it
 	// does not wait for.
 	Observe func(context.Context, Host, Target[Ask]) (Seen, error)
+	// Certain says that what was seen is no time-out in other words, and so holds however busy
+	// this machine was. Without it, whatever took long while we were late is doubted.
+	Certain func(Seen) bool
 }
 
 // What several looks need root for.
@@ -92,6 +95,8 @@ type Planned struct {
 	Alone          bool
 	// Observe returns what was seen as JSON, nil when nothing was.
 	Observe func(context.Context, Host) (json.RawMessage, error)
+	// Certain is that of the look, for what Observe returned; nil where it has none.
+	Certain func(json.RawMessage) bool
 }
 
 // Name is the look's kind.
@@ -130,8 +135,16 @@ func (l *Look[Ask, Seen]) Plan(scope Scope, host Host) ([]Planned, error) {
 				return encodeSeen(seen, *new(Seen), err)
 			},
 		}
+		if l.Certain != nil {
+			out[i].Certain = l.certain
+		}
 	}
 	return out, nil
+}
+
+func (l *Look[Ask, Seen]) certain(data json.RawMessage) bool {
+	var seen Seen
+	return json.Unmarshal(data, &seen) == nil && l.Certain(seen)
 }
 
 func encodeAsk(ask any) (json.RawMessage, error) {

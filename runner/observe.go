@@ -219,6 +219,9 @@ func (ob *observer) starved(l look, o checks.Observation) bool {
 	if o.Unseen != nil && o.Unseen.Code == checks.Starved || bytes.Contains(o.Data, partly) {
 		return true
 	}
+	if o.Unseen == nil && l.Certain != nil && l.Certain(o.Data) {
+		return false
+	}
 	deadline := l.deadline(ob.opts)
 	// Half of the time is what a look leaves for a second source, and no connection takes
 	// longer than the run's time-out.

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime"
@@ -488,6 +489,9 @@ func TestATimeoutWhileWeWereLateIsLookedAtAgain(t *testing.T) {
 	assert.False(t, ob.starved(l, o), "a little late")
 	ob.late.note(begin.Add(time.Second), begin.Add(3*time.Second))
 	assert.True(t, ob.starved(l, o))
+	l.Certain = func(data json.RawMessage) bool { return string(data) == `"logged in"` }
+	assert.False(t, ob.starved(l, checks.Observation{At: begin, Took: o.Took, Data: []byte(`"logged in"`)}), "late, but it worked")
+	assert.True(t, ob.starved(l, checks.Observation{At: begin, Took: o.Took, Data: []byte(`"no response"`)}))
 	o.Took = time.Millisecond
 	assert.False(t, ob.starved(l, o), "answered before")
 	o.Took = DefaultTimeout

@@ -20,7 +20,10 @@ var (
 	controllers = &checks.Look[place, controller]{Kind: "controller", Targets: ownMachine, Observe: observeController}
 	// ssh itself gives up after connectTimeout. A key that cloud-init has restricted
 	// answers after 10 s more.
-	logins = &checks.Look[access, login]{Kind: "login", Timeout: 25 * time.Second, Targets: nodes, Observe: observeLogin}
+	logins = &checks.Look[access, login]{
+		Kind: "login", Timeout: 25 * time.Second, Targets: nodes, Observe: observeLogin,
+		Certain: func(l login) bool { return l.State == in },
+	}
 )
 
 var ansible = &checks.Check{
@@ -84,7 +87,10 @@ func installation(v checks.Vantage) string {
 }
 
 // Ansible needs seconds to start on a busy machine.
-var readings = &checks.Look[[]string, reading]{Kind: "reading", Timeout: 25 * time.Second, Targets: inventoryFiles, Observe: observeReading}
+var readings = &checks.Look[[]string, reading]{
+	Kind: "reading", Timeout: 25 * time.Second, Targets: inventoryFiles, Observe: observeReading,
+	Certain: func(reading) bool { return true }, // Ansible has come to its end
+}
 
 var sameInventory = &checks.Check{
 	ID:      "control.inventory",
