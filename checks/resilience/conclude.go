@@ -13,7 +13,7 @@ import (
 const everything = "platform"
 
 // mostMembers is far more than the clusters of any platform have. The loss of each is worked out
-// with all the others, which takes hours for the thousands that a file may name.
+// with all the others, which takes too long for the thousands that a file may name.
 const mostMembers = 200
 
 // conclude says what has stopped, and for each node what stops with it. A
