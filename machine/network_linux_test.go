@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/netsim"
 	"carbonio-check/machine/path"
 )
@@ -162,6 +163,7 @@ func TestPing(t *testing.T) {
 }
 
 func TestPingNotAllowed(t *testing.T) {
+	checkstest.Root(t)
 	netsim.Start(t, netsim.Network{}) // a new namespace allows nobody: ping_group_range is "1 0"
 	nobody(t)
 	_, err := Net{}.Ping(t.Context(), host, 1)
@@ -193,6 +195,7 @@ func allowed(t *testing.T, n netsim.Network, test func(t *testing.T)) {
 		t.Run(name, func(t *testing.T) {
 			netsim.Start(t, n)
 			if unprivileged {
+				checkstest.Root(t)
 				require.NoError(t, os.WriteFile("/proc/sys/net/ipv4/ping_group_range", []byte("0 2147483647"), 0))
 				nobody(t)
 			}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks/checkstest"
 )
 
 // installPlugin puts bin/check on PATH, in a new current directory, and has a shell change it.
@@ -69,6 +71,7 @@ func TestPluginOfAnotherUser(t *testing.T) {
 		require.ErrorIs(t, err, fs.ErrPermission)
 		return
 	}
+	checkstest.Root(t)
 	installPlugin(t, `echo 'id -un; env' >> bin/check; chown nobody bin/check`)
 	t.Setenv("SSH_AUTH_SOCK", "/run/agent")
 	_, err := plugin("")(t.Context(), "check")

@@ -2,18 +2,17 @@ package machine
 
 import (
 	"io/fs"
-	"os"
 	"os/user"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks/checkstest"
 )
 
 // Here is no Carbonio, so the user is another one.
 func TestRunAsAnotherUser(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("only root can become another user")
-	}
+	checkstest.Root(t)
 	nobody, err := user.Lookup("nobody")
 	require.NoError(t, err)
 	credential, err := become(nobody, "it runs")

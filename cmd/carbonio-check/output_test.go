@@ -7,14 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/checks/checkstest"
 	"carbonio-check/report"
 )
 
 // Root must not write where another user's link in /tmp leads.
 func TestForeignLink(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("needs root: it makes a link of somebody else")
-	}
+	checkstest.Root(t)
 	dir := filepath.Join(t.TempDir(), "tmp")
 	require.NoError(t, os.Mkdir(dir, 0o700))
 	require.NoError(t, os.Chmod(dir, 0o777|os.ModeSticky))

@@ -134,6 +134,7 @@ func router(hop byte) netip.Addr { return netip.AddrFrom4([4]byte{10, 76, hop, 1
 
 // The point of it all: no privilege.
 func TestAsNobody(t *testing.T) {
+	checkstest.Root(t)
 	netsim.Start(t, netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400})
 	const nobody = 65534 // of this thread alone, which ends with the test
 	_, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, nobody, nobody, nobody)
