@@ -11,7 +11,9 @@ export CGO_ENABLED = 0
 # Else each of the test programs sleeps for a second when it ends.
 export GORACE ?= atexit_sleep_ms=0
 RACE     := $(shell command -v gcc >/dev/null 2>&1 && echo -race)
-TEST     := $(if $(RACE),CGO_ENABLED=1 )$(GO) test $(RACE) -count=1 -timeout 30m
+# Many tests wait for sockets: with one package for each processor, these would idle.
+AT_ONCE  := -p $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
+TEST     := $(if $(RACE),CGO_ENABLED=1 )$(GO) test $(RACE) $(AT_ONCE) -count=1 -timeout 30m
 TOOL     := $(GO) tool -modfile=tools.mod
 # An installed linter that can read .golangci.yml and this version of Go will do.
 LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
@@ -77,7 +79,7 @@ test: ## unit, golden, command-line and race tests; no root, no network
 	$(TEST) -skip '^TestSlow' ./...
 
 test-slow: ## the tests that take long by themselves, left out of the above; without the race detector
-	$(GO) test -count=1 -timeout 30m -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+	$(GO) test $(AT_ONCE) -count=1 -timeout 30m -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
 generate: ## the pages, samples and lists that are drawn from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'README|Page|Sample|^TestMan[A-Z]' -update

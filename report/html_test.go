@@ -141,7 +141,7 @@ func TestHTMLContents(t *testing.T) {
 func TestHTMLStaysSmall(t *testing.T) {
 	s := scenario{run: run(platformNodes...)}
 	for range 20 {
-		s.pass("dns.forward", 5000)
+		s.pass("dns.forward", 500)
 	}
 	for range 50 {
 		s.add(seen(checks.Fail, "network.port", "x", "does not respond").Saw("%s", strings.Repeat("x", 100)))

@@ -43,12 +43,23 @@ func checkTTY(t *testing.T, r Report, on terminal.Terminal) string {
 }
 
 func TestTTYWidths(t *testing.T) {
+	for _, width := range []int{0, 1, 41, 79, 129} {
+		checkWidth(t, width)
+	}
+}
+
+func TestSlowTTYWidths(t *testing.T) {
+	for width := range 130 {
+		checkWidth(t, width)
+	}
+}
+
+func checkWidth(t *testing.T, width int) {
+	t.Helper()
 	for _, s := range scenarios() {
 		r := s.report(Options{})
-		for width := range 130 {
-			checkTTY(t, r, terminal.Terminal{Width: width})
-			checkTTY(t, r, terminal.Terminal{Width: width, ASCII: true})
-		}
+		checkTTY(t, r, terminal.Terminal{Width: width})
+		checkTTY(t, r, terminal.Terminal{Width: width, ASCII: true})
 	}
 }
 

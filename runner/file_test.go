@@ -72,7 +72,7 @@ func TestAnObservationsFileComesBackAsItWas(t *testing.T) {
 }
 
 // Whatever line a writer takes, every reader takes.
-func TestALineThatIsTooLongIsNotWritten(t *testing.T) {
+func TestSlowALineThatIsTooLongIsNotWritten(t *testing.T) {
 	n := node("n1")
 	n.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", maxLine) + `"`)
 	assert.ErrorContains(t, Write(&bytes.Buffer{}, n), "longer than")
@@ -155,7 +155,7 @@ func TestAFaultCostsItsNode(t *testing.T) {
 }
 
 // What unpacks to a thousand times its size is not read to the end.
-func TestReadingIsBounded(t *testing.T) {
+func TestSlowReadingIsBounded(t *testing.T) {
 	header, _, _ := strings.Cut(written(t, node("n1")), "\n")
 	for text, says := range map[string]string{
 		strings.Repeat("\n", maxTargets+2):                          "f:100001: more than 100000 of its lines are empty",

@@ -83,9 +83,9 @@ func unhurt(t *testing.T, server *fakes3.Server, run string) (left []string) {
 	return slices.DeleteFunc(keys, func(k string) bool { return slices.Contains(foreign, k) })
 }
 
-// small is a run of a second or so.
+// small is a run of some hundred requests: in a bubble each thread makes one in a millisecond.
 func small(workload string) s3bench.Config {
-	c := s3bench.Config{Workload: workload, Threads: []int{1, 3}, Duration: 300 * time.Millisecond, Objects: 80, Bytes: 64 << 20, Seed: 1}
+	c := s3bench.Config{Workload: workload, Threads: []int{1, 3}, Duration: 30 * time.Millisecond, Objects: 80, Bytes: 64 << 20, Seed: 1}
 	if workload == s3bench.Ladder {
 		c.Sizes = []int64{1000, 64 << 10}
 	}
@@ -141,7 +141,7 @@ func TestCannotHurt(t *testing.T) {
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
 				interrupt = cancel
-				config := small(c.workload)
+				config := small(cmp.Or(c.workload, s3bench.Ladder))
 				if c.cancel > 0 {
 					config.Duration = time.Minute // whoever cancels ends it
 				}
@@ -395,7 +395,7 @@ func TestFrozen(t *testing.T) {
 func TestServerDies(t *testing.T) {
 	t.Parallel()
 	bubble(t, fakes3.Options{}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
-		time.AfterFunc(300*time.Millisecond, func() { server.Close() })
+		time.AfterFunc(40*time.Millisecond, func() { server.Close() })
 		c := small(s3bench.Ladder)
 		c.Objects = 1000
 		began := time.Now()

@@ -330,14 +330,17 @@ func TestHostileNamesStayOutOfCommands(t *testing.T) {
 	}
 }
 
-func TestABrokenFileIsOneMistake(t *testing.T) {
+func TestABrokenFileIsOneMistake(t *testing.T)          { brokenFileIsOneMistake(t, 1000) }
+func TestSlowALargeBrokenFileIsOneMistake(t *testing.T) { brokenFileIsOneMistake(t, 20_000) }
+
+func brokenFileIsOneMistake(t *testing.T, size int) {
 	var b strings.Builder
-	for i := range 20_000 {
+	for i := range size {
 		fmt.Fprintf(&b, "what%d\nlocalhost localhost\n10.0.0.%d name\nfe80::%x name\n", i, i%256, i%65536)
 	}
 	fmt.Fprintln(&b, "core.example.com 10.0.0.1")
 	b.WriteString("10.0.0.1 x")
-	for i := range 100_000 {
+	for i := range 5 * size {
 		fmt.Fprintf(&b, " n%d", i)
 	}
 	b.WriteString(" core.example.com mbox1.example.com\n")

@@ -500,8 +500,11 @@ func TestFrozen(t *testing.T) {
 }
 
 // A connection that is lost once, whatever the request, is no fault of the storage.
-func TestOneLostConnection(t *testing.T) {
-	for last, whole := int64(1), false; !whole; last++ {
+func TestSlowOneLostConnection(t *testing.T) { loseOneConnection(t, 1) }
+func TestOneLostConnection(t *testing.T)     { loseOneConnection(t, 7) }
+
+func loseOneConnection(t *testing.T, stride int64) {
+	for last, whole := int64(1), false; !whole; last += stride {
 		synctest.Test(t, func(t *testing.T) {
 			var n atomic.Int64
 			s := start(t, fakes3.Options{InProcess: true, Intercept: func(http.ResponseWriter, *http.Request) bool {
@@ -520,9 +523,12 @@ func TestOneLostConnection(t *testing.T) {
 }
 
 // An interruption at any request leaves nothing behind.
-func TestAnInterruptionLeavesNothing(t *testing.T) {
+func TestSlowAnInterruptionLeavesNothing(t *testing.T) { interruptAnywhere(t, 1) }
+func TestAnInterruptionLeavesNothing(t *testing.T)     { interruptAnywhere(t, 5) }
+
+func interruptAnywhere(t *testing.T, stride int) {
 	t.Parallel()
-	for last := range 24 {
+	for last := 0; last < 24; last += stride {
 		ctx, cancel := context.WithCancel(t.Context())
 		var n atomic.Int64
 		s := start(t, fakes3.Options{Versioning: last%2 == 0, Intercept: func(http.ResponseWriter, *http.Request) bool {

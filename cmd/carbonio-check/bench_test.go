@@ -16,15 +16,6 @@ import (
 	"carbonio-check/runner"
 )
 
-// binary builds the program as it is shipped: static and stripped.
-func binary(b *testing.B) string {
-	b.Helper()
-	path := filepath.Join(b.TempDir(), "carbonio-check")
-	output, err := exec.Command("make", "-C", "../..", "build", "BIN="+path).CombinedOutput()
-	require.NoError(b, err, string(output))
-	return path
-}
-
 // Cold start: at most 20 ms. The size of the binary, at most 20 MB, beside it.
 func BenchmarkVersion(b *testing.B) {
 	path := binary(b)

@@ -12,31 +12,29 @@ import (
 )
 
 // The demo is reported as a platform is, and the exit code is its verdict.
-func TestDemo(t *testing.T) {
-	for words, want := range map[string]struct {
-		code  exit
-		shown string
-	}{
-		"demo":          {exitOK, `(?m)^READY`},
-		"demo --broken": {1, `(?m)^NOT READY`},
-		"demo --installed --release 26.6 --broken": {1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*kafka\.brokers`},
-	} {
-		t.Run(words, func(t *testing.T) {
-			demotest.Bubble(t, func(t *testing.T) {
-				var out, complaints strings.Builder
-				root := newRoot(catalogue(t))
-				root.SetArgs(strings.Fields(words))
-				root.SetOut(&out)
-				root.SetErr(&complaints)
-				var code exit
-				if err := root.ExecuteContext(t.Context()); err != nil {
-					require.True(t, errors.As(err, &code), err)
-				}
-				assert.Equal(t, want.code, code)
-				assert.Regexp(t, want.shown, out.String())
-				assert.Equal(t, want.code == exitOK, !strings.Contains(out.String(), "TO FIX"))
-				assert.Empty(t, complaints.String())
-			})
-		})
-	}
+func TestDemo(t *testing.T) { shown(t, "demo --broken", 1, `(?ms)^NOT READY.*TO FIX`) }
+
+func TestSlowDemos(t *testing.T) {
+	assert.NotContains(t, shown(t, "demo", exitOK, `(?m)^READY`), "TO FIX")
+	shown(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*kafka\.brokers.*TO FIX`)
+}
+
+// shown runs a command line in a bubble, and returns what it printed.
+func shown(t *testing.T, words string, want exit, pattern string) string {
+	t.Helper()
+	var out, complaints strings.Builder
+	var code exit
+	demotest.Bubble(t, func(t *testing.T) {
+		root := newRoot(catalogue(t))
+		root.SetArgs(strings.Fields(words))
+		root.SetOut(&out)
+		root.SetErr(&complaints)
+		if err := root.ExecuteContext(t.Context()); err != nil {
+			require.True(t, errors.As(err, &code), err)
+		}
+	})
+	assert.Equal(t, want, code, words)
+	assert.Regexp(t, pattern, out.String(), words)
+	assert.Empty(t, complaints.String(), words)
+	return out.String()
 }

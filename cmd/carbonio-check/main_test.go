@@ -21,31 +21,47 @@ import (
 	"carbonio-check/fixtures/fakes3"
 )
 
-// hurry has a program that was built with the race detector end at once: it would wait a second.
-const hurry = "atexit_sleep_ms=0"
-
+// The tests that start carbonio-check by its name get this test program, with its race detector.
 func TestMain(m *testing.M) {
-	os.Setenv("GORACE", hurry)
+	os.Setenv("GORACE", "atexit_sleep_ms=0") // it would wait a second when it ends
 	testscript.Main(m, map[string]func(){"carbonio-check": main})
 }
 
-// The command line, as a user meets it: testdata/script. In a script,
-// "exits 2 carbonio-check …" runs a command that must end with that status.
+// binary builds the program as it is shipped: static and stripped.
+func binary(t testing.TB) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "carbonio-check")
+	output, err := exec.Command("make", "-C", checkout, "build", "BIN="+path).CombinedOutput()
+	require.NoError(t, err, string(output))
+	return path
+}
+
+// The command line, as a user meets it. In a script, "exits 2 carbonio-check …" runs a command
+// that must end with that status. Scripts start the program some hundred times, so it is the one
+// that is shipped: with the race detector each start takes ten times as long.
 func TestScripts(t *testing.T) {
-	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
-		RequireExplicitExec: true,
-		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": exits},
-		Setup: func(env *testscript.Env) error {
-			// Nothing of the machine that runs the tests shows through.
-			for _, v := range []string{"COLUMNS", "NO_COLOR", "LC_CTYPE", "LANG"} {
-				env.Setenv(v, "")
-			}
-			env.Setenv("LC_ALL", "C.UTF-8")
-			env.Setenv("GORACE", hurry)
-			return nil
-		},
-	})
+	program := binary(t)
+	for dir, setUp := range map[string]func(*testscript.Env) error{
+		"script":  func(*testscript.Env) error { return nil },
+		"s3bench": objectStores,
+	} {
+		testscript.Run(t, testscript.Params{
+			Dir:                 filepath.Join("testdata", dir),
+			RequireExplicitExec: true,
+			Cmds: map[string]func(*testscript.TestScript, bool, []string){
+				"exits": exits, "keys": keys, "put": put, "leave": leave,
+			},
+			Setup: func(env *testscript.Env) error {
+				// Nothing of the machine that runs the tests shows through.
+				for _, v := range []string{"COLUMNS", "NO_COLOR", "LC_CTYPE", "LANG"} {
+					env.Setenv(v, "")
+				}
+				env.Setenv("LC_ALL", "C.UTF-8")
+				env.Setenv("PATH", filepath.Dir(program)+string(filepath.ListSeparator)+env.Getenv("PATH"))
+				return setUp(env)
+			},
+		})
+	}
 }
 
 func exits(ts *testscript.TestScript, neg bool, args []string) {

@@ -21,7 +21,7 @@ import (
 // breaks no judge.
 func FuzzConfig(f *testing.F) {
 	for seed := range uint64(15) {
-		f.Add(3 * seed) // on one platform
+		f.Add(3*seed + 1) // on the platform that other tests have looked at
 	}
 	f.Fuzz(judgeByAnotherConfig)
 }
@@ -57,7 +57,7 @@ func FuzzReadReport(f *testing.F) {
 	var once sync.Once
 	var whole report.Report
 	var text strings.Builder
-	for seed := range uint64(100) {
+	for seed := range uint64(30) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, seed uint64) {

@@ -25,49 +25,29 @@ import (
 	"carbonio-check/s3bench/store"
 )
 
-// The benchmark's command line, each script on an object store of its own:
-// $S3 and $OLD are healthy, $LOCKED has object lock, $NODELETE lets nobody delete, $FROZEN
-// does not respond.
-func TestS3benchScripts(t *testing.T) {
-	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/s3bench",
-		RequireExplicitExec: true,
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits": exits, "keys": keys, "put": put, "leave": leave,
-		},
-		Setup: func(env *testscript.Env) error {
-			for _, v := range []string{"COLUMNS", "NO_COLOR", "LC_CTYPE", "LANG"} {
-				env.Setenv(v, "")
-			}
-			env.Setenv("LC_ALL", "C.UTF-8")
-			env.Setenv("GORACE", hurry)
-			env.Setenv("AWS_ACCESS_KEY_ID", fakes3.AccessKey)
-			env.Setenv("AWS_SECRET_ACCESS_KEY", fakes3.SecretKey)
-			env.Setenv("BUCKET", fakes3.Bucket)
-			for name, o := range map[string]fakes3.Options{
-				"S3": {}, "OLD": {}, "TLS": {TLS: true}, "LOCKED": {ObjectLock: true},
-				"FROZEN": {Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
-					<-r.Context().Done()
-					return true
-				}},
-				"NODELETE": {Deny: func(a string) bool { return a == "s3:DeleteObject" }},
-			} {
-				server, err := fakes3.Start(o)
-				if err != nil {
-					return err
-				}
-				env.Defer(func() { server.Close() })
-				env.Setenv(name, server.URL())
-				env.Values[name] = server
-				if name == "TLS" {
-					if err := os.WriteFile(filepath.Join(env.WorkDir, "ca.pem"), server.CAPEM(), 0o600); err != nil {
-						return err
-					}
-				}
-			}
-			return nil
-		},
-	})
+// objectStores gives a script of testdata/s3bench its own: $S3 and $OLD are healthy, $LOCKED has
+// object lock, $NODELETE lets nobody delete, $FROZEN does not respond.
+func objectStores(env *testscript.Env) error {
+	env.Setenv("AWS_ACCESS_KEY_ID", fakes3.AccessKey)
+	env.Setenv("AWS_SECRET_ACCESS_KEY", fakes3.SecretKey)
+	env.Setenv("BUCKET", fakes3.Bucket)
+	for name, o := range map[string]fakes3.Options{
+		"S3": {}, "OLD": {}, "TLS": {TLS: true}, "LOCKED": {ObjectLock: true},
+		"FROZEN": {Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
+			<-r.Context().Done()
+			return true
+		}},
+		"NODELETE": {Deny: func(a string) bool { return a == "s3:DeleteObject" }},
+	} {
+		server, err := fakes3.Start(o)
+		if err != nil {
+			return err
+		}
+		env.Defer(func() { server.Close() })
+		env.Setenv(name, server.URL())
+		env.Values[name] = server
+	}
+	return os.WriteFile(filepath.Join(env.WorkDir, "ca.pem"), env.Values["TLS"].(*fakes3.Server).CAPEM(), 0o600)
 }
 
 // keys SERVER KEY… : exactly these are in the bucket.
