@@ -53,6 +53,10 @@ type Look[Ask, Seen any] struct {
 	Certain func(Seen) bool
 }
 
+// Always is [Look.Certain] of a look that only reads what programs print, and for which one that
+// gives up is an error.
+func Always[Seen any](Seen) bool { return true }
+
 // What several looks need root for.
 const (
 	OwnCommands = "Carbonio's own commands run as the user zextras" // by [Host.Zextras]

@@ -28,11 +28,26 @@ var maxAge = &checks.Setting[platform.Duration]{
 var catalogue = []*checks.Check{module, smartScan, filesystem, space, dump, bucket}
 
 var (
-	running = &checks.Look[checks.Nothing, services]{Kind: "services", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observeServices}
-	scans   = &checks.Look[checks.Nothing, scan]{Kind: "scan", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observeScan}
-	places  = &checks.Look[checks.Nothing, place]{Kind: "place", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observePlace}
-	dumps   = &checks.Look[checks.Nothing, possible]{Kind: "dump", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observeDump}
-	buckets = &checks.Look[checks.Nothing, []store]{Kind: "buckets", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observeBuckets}
+	running = &checks.Look[checks.Nothing, services]{
+		Kind: "services", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observeServices,
+		Certain: checks.Always[services],
+	}
+	scans = &checks.Look[checks.Nothing, scan]{
+		Kind: "scan", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observeScan,
+		Certain: checks.Always[scan],
+	}
+	places = &checks.Look[checks.Nothing, place]{
+		Kind: "place", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observePlace,
+		Certain: checks.Always[place],
+	}
+	dumps = &checks.Look[checks.Nothing, possible]{
+		Kind: "dump", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observeDump,
+		Certain: func(p possible) bool { return p.Refused == "" },
+	}
+	buckets = &checks.Look[checks.Nothing, []store]{
+		Kind: "buckets", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: self, Observe: observeBuckets,
+		Certain: checks.Always[[]store],
+	}
 )
 
 func self(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing], error) {

@@ -89,7 +89,7 @@ func installation(v checks.Vantage) string {
 // Ansible needs seconds to start on a busy machine.
 var readings = &checks.Look[[]string, reading]{
 	Kind: "reading", Timeout: 25 * time.Second, Targets: inventoryFiles, Observe: observeReading,
-	Certain: func(reading) bool { return true }, // Ansible has come to its end
+	Certain: checks.Always[reading], // Ansible has come to its end
 }
 
 var sameInventory = &checks.Check{

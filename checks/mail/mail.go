@@ -82,13 +82,22 @@ var (
 )
 
 var (
-	queued     = &checks.Look[checks.Nothing, queue]{Kind: "queue", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeQueue}
-	settings   = &checks.Look[checks.Nothing, configuration]{Kind: "postfix", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeConfiguration}
+	queued = &checks.Look[checks.Nothing, queue]{
+		Kind: "queue", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeQueue,
+		Certain: func(q queue) bool { return !q.reachesNobody() },
+	}
+	settings = &checks.Look[checks.Nothing, configuration]{
+		Kind: "postfix", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeConfiguration,
+		Certain: checks.Always[configuration],
+	}
 	scanner    = &checks.Look[checks.Nothing, clamd]{Kind: "clamd", Timeout: checks.CarbonioTime, Targets: onThisMTA(clamdAddress), Observe: observeScanner}
 	screenings = &checks.Look[checks.Nothing, screening]{Kind: "blocklists", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeBlocklists}
-	queries    = &checks.Look[checks.Nothing, query]{Kind: "lookup", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeQuery}
-	chain      = &checks.Look[checks.Nothing, []filter]{Kind: "filters", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeFilters}
-	listening  = &checks.Look[checks.Nothing, socket]{Kind: "socket", Root: "the configurations and sockets of ClamAV and MariaDB are opened", Timeout: 3 * answerTime, Targets: socketTargets, Observe: observeSocket}
+	queries    = &checks.Look[checks.Nothing, query]{
+		Kind: "lookup", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeQuery,
+		Certain: func(q query) bool { return !q.Failed },
+	}
+	chain     = &checks.Look[checks.Nothing, []filter]{Kind: "filters", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: onThisMTA(""), Observe: observeFilters}
+	listening = &checks.Look[checks.Nothing, socket]{Kind: "socket", Root: "the configurations and sockets of ClamAV and MariaDB are opened", Timeout: 3 * answerTime, Targets: socketTargets, Observe: observeSocket}
 	// The timeout leaves room for postscreen, which lets a stranger wait for six seconds.
 	attempts = &checks.Look[checks.Nothing, attempt]{Kind: "relay", Timeout: 12 * time.Second, Targets: otherMTAs, Observe: observeRelay}
 	messages = &checks.Look[account, delivery]{Kind: "message", Timeout: time.Minute, Grace: flowGrace, Targets: eachMTA, Observe: observeFlow}

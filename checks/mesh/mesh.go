@@ -56,8 +56,11 @@ var (
 
 	agents    = &checks.Look[ask, report]{Kind: "agent", Root: "the token of the mesh is read from a mesh server", Timeout: agentTimeout, Targets: agentTargets, Observe: observeAgent}
 	journals  = &checks.Look[checks.Nothing, losses]{Kind: "journal", Root: checks.OwnJournal, Targets: onThisNode("service-discover"), Observe: observeJournal}
-	directory = &checks.Look[daemon, []string]{Kind: "ldap", Root: checks.OwnCommands, Timeout: ldapTimeout, Targets: listingTargets, Observe: observeDirectory}
-	setups    = &checks.Look[checks.Nothing, []string]{Kind: "setups", Targets: onThisNode(setupsDir), Observe: observeSetups}
+	directory = &checks.Look[daemon, []string]{
+		Kind: "ldap", Root: checks.OwnCommands, Timeout: ldapTimeout, Targets: listingTargets, Observe: observeDirectory,
+		Certain: checks.Always[[]string],
+	}
+	setups = &checks.Look[checks.Nothing, []string]{Kind: "setups", Targets: onThisNode(setupsDir), Observe: observeSetups}
 
 	fromAgent = []checks.AnyLook{agents}
 )

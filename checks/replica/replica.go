@@ -41,13 +41,25 @@ var licenceDays = &checks.Setting[int]{
 }
 
 var (
-	licences       = &checks.Look[checks.Nothing, licence]{Kind: "licence", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: called("licence"), Observe: observeLicence}
+	licences = &checks.Look[checks.Nothing, licence]{
+		Kind: "licence", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: called("licence"), Observe: observeLicence,
+		Certain: checks.Always[licence],
+	}
 	endpoints      = &checks.Look[checks.Nothing, setting]{Kind: "brokers", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: called("brokers"), Observe: observeBrokers}
-	administrators = &checks.Look[checks.Nothing, int]{Kind: "administrators", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: called("administrators"), Observe: observeAdministrators}
-	modules        = &checks.Look[namespace, state]{Kind: "service", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: moduleTargets, Observe: observeModule}
-	mailboxes      = &checks.Look[source, roll]{Kind: "accounts", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: accountTargets, Observe: observeAccounts}
-	watchers       = &checks.Look[checks.Nothing, watcher]{Kind: "habeat", Targets: watcherTargets, Observe: observeWatcher}
-	scripts        = &checks.Look[checks.Nothing, script]{Kind: "activate", Root: "the timetables of all users are read", Targets: scriptTargets, Observe: observeScript}
+	administrators = &checks.Look[checks.Nothing, int]{
+		Kind: "administrators", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: called("administrators"), Observe: observeAdministrators,
+		Certain: checks.Always[int],
+	}
+	modules = &checks.Look[namespace, state]{
+		Kind: "service", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: moduleTargets, Observe: observeModule,
+		Certain: checks.Always[state],
+	}
+	mailboxes = &checks.Look[source, roll]{
+		Kind: "accounts", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: accountTargets, Observe: observeAccounts,
+		Certain: func(r roll) bool { return r.Unlisted == "" && len(r.Worst) == 0 },
+	}
+	watchers = &checks.Look[checks.Nothing, watcher]{Kind: "habeat", Targets: watcherTargets, Observe: observeWatcher}
+	scripts  = &checks.Look[checks.Nothing, script]{Kind: "activate", Root: "the timetables of all users are read", Targets: scriptTargets, Observe: observeScript}
 
 	installed  = []checks.Phase{checks.Health}
 	mailstores = []platform.Component{platform.Mailstore}

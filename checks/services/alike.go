@@ -9,6 +9,7 @@ import (
 
 var configurationLook = &checks.Look[platform.Component, configuration]{
 	Kind: "configuration", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: configurationTargets, Observe: observeConfiguration,
+	Certain: checks.Always[configuration],
 }
 
 // A role is a component whose nodes take over from each other.

@@ -92,6 +92,11 @@ func controlTargets(scope checks.Scope, host checks.Host) ([]checks.Target[check
 	return thisNode(scope, host)
 }
 
+// allRun: zmcontrol calls a service stopped that did not respond to it in time.
+func allRun(all []controlled) bool {
+	return !slices.ContainsFunc(all, func(c controlled) bool { return !c.Runs })
+}
+
 func observeControl(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) ([]controlled, error) {
 	text, err := host.Zextras(ctx, "zmcontrol", "status")
 	found := parseControl(text)

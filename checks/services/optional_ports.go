@@ -35,6 +35,7 @@ type switchedOff map[int]string
 
 var switchLook = &checks.Look[[]int, switchedOff]{
 	Kind: "switches", Optional: true, Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: switchTargets, Observe: observeSwitches,
+	Certain: checks.Always[switchedOff],
 }
 
 func switchTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]int], error) {

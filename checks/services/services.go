@@ -16,8 +16,11 @@ var catalogue = []*checks.Check{units, control, boot, health, registered, ports,
 var (
 	installed = []checks.Phase{checks.Health}
 
-	unitLook     = &checks.Look[checks.Nothing, running]{Kind: "units", Targets: thisNode, Observe: observeUnits}
-	controlLook  = &checks.Look[checks.Nothing, []controlled]{Kind: "zmcontrol", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: controlTargets, Observe: observeControl}
+	unitLook    = &checks.Look[checks.Nothing, running]{Kind: "units", Targets: thisNode, Observe: observeUnits}
+	controlLook = &checks.Look[checks.Nothing, []controlled]{
+		Kind: "zmcontrol", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: controlTargets, Observe: observeControl,
+		Certain: allRun,
+	}
 	healthLook   = &checks.Look[endpoint, answer]{Kind: "health", Targets: healthTargets, Observe: observeHealth}
 	meshLook     = &checks.Look[[]definition, catalog]{Kind: "catalog", Targets: meshTargets, Observe: observeCatalog}
 	portLook     = &checks.Look[protocol, peer.Contact]{Kind: "port", Timeout: greetingTime, Targets: portTargets, Observe: observePort}

@@ -33,7 +33,10 @@ var entries = &checks.Setting[[]Entry]{
 // timeLimit leaves a plugin the time to report a time-out of its own, usually after 10 seconds.
 const timeLimit = 60 * time.Second
 
-var runs = &checks.Look[call, result]{Kind: "run", Timeout: timeLimit, Targets: targets, Observe: observe}
+var runs = &checks.Look[call, result]{
+	Kind: "run", Timeout: timeLimit, Targets: targets, Observe: observe,
+	Certain: func(r result) bool { return r.Status == 0 },
+}
 
 var command = &checks.Check{
 	ID:      "site.command",

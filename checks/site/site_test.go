@@ -14,6 +14,12 @@ func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
 
+// On a busy machine a plugin may have failed by a time-out of its own.
+func TestOnlySuccessIsCertain(t *testing.T) {
+	assert.True(t, runs.Certain(result{Message: "OK"}))
+	assert.False(t, runs.Certain(result{Status: 2, Message: "CRITICAL - Socket timeout"}))
+}
+
 // The first three are from monitoring-plugins 2.3.3.
 var outputs = map[string]result{
 	"PROCS WARNING: 117 processes | procs=117;1;;0;\n": {Message: "PROCS WARNING: 117 processes", Performance: "procs=117;1;;0;"},

@@ -52,8 +52,11 @@ var (
 	serverLook     = &checks.Look[checks.Nothing, server]{Kind: "server", Targets: self, Observe: observeServer}
 	packageLook    = &checks.Look[checks.Nothing, packageState]{Kind: "packages", Targets: self, Observe: observePackages}
 	repositoryLook = &checks.Look[checks.Nothing, []repository]{Kind: "repositories", Targets: self, Observe: observeRepositories, Timeout: 20 * time.Second}
-	operationLook  = &checks.Look[checks.Nothing, running]{Kind: "operations", Root: checks.OwnCommands, Targets: self, Observe: observeOperations, Timeout: checks.CarbonioTime}
-	roomLook       = &checks.Look[checks.Nothing, room]{Kind: "room", Targets: self, Observe: observeRoom}
+	operationLook  = &checks.Look[checks.Nothing, running]{
+		Kind: "operations", Root: checks.OwnCommands, Targets: self, Observe: observeOperations, Timeout: checks.CarbonioTime,
+		Certain: checks.Always[running],
+	}
+	roomLook = &checks.Look[checks.Nothing, room]{Kind: "room", Targets: self, Observe: observeRoom}
 )
 
 // self is the node that looks.
@@ -157,7 +160,10 @@ var window = &checks.Check{
 var dump = checks.Run("su - zextras -c '/opt/zextras/libexec/zmslapcat /tmp && /opt/zextras/libexec/zmslapcat -c /tmp'").
 	Then(checks.Advise("# then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine"))
 
-var licenceLook = &checks.Look[checks.Nothing, licence]{Kind: "licence", Root: checks.OwnCommands, Targets: self, Observe: observeLicence, Timeout: checks.CarbonioTime}
+var licenceLook = &checks.Look[checks.Nothing, licence]{
+	Kind: "licence", Root: checks.OwnCommands, Targets: self, Observe: observeLicence, Timeout: checks.CarbonioTime,
+	Certain: checks.Always[licence],
+}
 
 var licensed = &checks.Check{
 	ID:      "upgrade.licence",
@@ -169,7 +175,10 @@ var licensed = &checks.Check{
 	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{licenceLook},
 }
 
-var storeLook = &checks.Look[checks.Nothing, []connector]{Kind: "stores", Root: checks.OwnCommands, Targets: self, Observe: observeStores, Timeout: checks.CarbonioTime}
+var storeLook = &checks.Look[checks.Nothing, []connector]{
+	Kind: "stores", Root: checks.OwnCommands, Targets: self, Observe: observeStores, Timeout: checks.CarbonioTime,
+	Certain: checks.Always[[]connector],
+}
 
 var stores = &checks.Check{
 	ID:      "upgrade.stores",
