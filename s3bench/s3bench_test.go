@@ -186,6 +186,22 @@ func TestLeftoversAreNamed(t *testing.T) {
 	})
 }
 
+// A budget that is spent before the last steps leaves them unmeasured, and not at zero.
+func TestSpentBudget(t *testing.T) {
+	t.Parallel()
+	bubble(t, fakes3.Options{}, func(t *testing.T, _ *fakes3.Server, s *store.Store) {
+		r, err := s3bench.Run(t.Context(), s, s3bench.Config{Sizes: []int64{64 << 10}, Threads: []int{1, 2, 4}, Duration: 30 * time.Millisecond, Bytes: 208 << 10}, nil)
+		require.NoError(t, err)
+		r.JudgeBy(s3bench.Limits{Throughput: 1, TTFB: time.Minute, Stability: 1000})
+		var page, table bytes.Buffer
+		require.NoError(t, s3bench.TTY(&page, r, terminal.Terminal{Width: 200}))
+		require.NoError(t, s3bench.CSV(&table, r))
+		assert.Contains(t, page.String(), "--bytes 832KiB")
+		assert.NotContains(t, page.String(), " 0.00 ")
+		assert.NotContains(t, table.String(), ",0,MB/s")
+	})
+}
+
 // Each answer that was not as it should be is counted, and in words.
 func TestThrottlingAndErrorsAreShown(t *testing.T) {
 	t.Parallel()
