@@ -13,11 +13,14 @@ import (
 	"carbonio-check/checks"
 )
 
+// ErrNoInventory is why there is no playbook of a run that was given none.
+var ErrNoInventory = errors.New("--output playbook needs an inventory: name it with -i")
+
 // Playbook writes the remedies as an Ansible playbook: a task for each step that
 // [checks.Remedy.Mends], and comments for all else.
 func Playbook(w io.Writer, r Report) error {
 	if len(r.Run.Inventories) == 0 {
-		return errors.New("--output playbook needs an inventory: name it with -i")
+		return ErrNoInventory
 	}
 	p := newPlay(r)
 	for _, e := range inPlayOrder(r.Findings) {

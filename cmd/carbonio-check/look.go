@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,6 +17,9 @@ import (
 
 // all is the verb without a name: look at this machine, judge, report.
 func (f *flags) all(cmd *cobra.Command, words []string) error {
+	if !f.knowsPlatform() && slices.ContainsFunc(f.outputs, isPlaybook) {
+		return report.ErrNoInventory // before a run that may take minutes
+	}
 	s, err := f.open(cmd)
 	if err != nil {
 		return err
@@ -37,6 +41,11 @@ func (f *flags) all(cmd *cobra.Command, words []string) error {
 		return err
 	}
 	return f.report(record, s)
+}
+
+func isPlaybook(output string) bool {
+	name, _, _ := strings.Cut(output, "=")
+	return name == "playbook"
 }
 
 // record is what one node saw, to be judged by the settings that it looked with.
