@@ -141,20 +141,7 @@ func (p *Problem) step(c *report.Change, seen bool, now time.Time, remind time.D
 		p.Unchecked = true
 		return p.tell(*c, now)
 	}
-	p.Unchecked = false
-	if seen && !was {
-		p.Since = now
-	}
-	if seen {
-		p.Past += there
-	} else {
-		p.Past += away
-	}
-	p.Past = p.Past[max(0, len(p.Past)-states):]
-	if p.Reported.After(now) { // the clock was set back
-		p.Reported = now
-	}
-	p.Flapping = flaps(p.Past, before)
+	p.note(seen, now)
 	due := seen && now.Sub(p.Reported) >= remind
 	switch {
 	case c != nil && c.Kind == report.Appeared && before: // worse than it ever was
@@ -171,6 +158,24 @@ func (p *Problem) step(c *report.Change, seen bool, now time.Time, remind time.D
 		return p.tell(report.Change{Kind: report.Still, Result: p.Result}, now)
 	}
 	return report.Change{}
+}
+
+// note adds a run that checked for the problem to its past.
+func (p *Problem) note(seen bool, now time.Time) {
+	p.Unchecked = false
+	if seen && !p.open() {
+		p.Since = now
+	}
+	if seen {
+		p.Past += there
+	} else {
+		p.Past += away
+	}
+	p.Past = p.Past[max(0, len(p.Past)-states):]
+	if p.Reported.After(now) { // the clock was set back
+		p.Reported = now
+	}
+	p.Flapping = flaps(p.Past, p.Flapping)
 }
 
 // tell notes that the problem is shown.

@@ -141,40 +141,47 @@ func (v view) judgeMonitor(m *member) checks.Finding {
 		return v.unseen(monitor, m, failed("cn=monitor lists no link"))
 	}
 	var seen checks.Lines
+	for _, l := range m.Last.Links {
+		seen = append(seen, l.text())
+	}
+	return v.judgeLinks(m).Saw("%s", seen)
+}
+
+// judgeLinks names the providers whose links are worst off.
+func (v view) judgeLinks(m *member) checks.Finding {
 	var down, fresh, busy, back []string
 	var needs []checks.Need
 	gaps := v.gaps(m, v.goal())
 	for _, l := range m.Last.Links {
-		seen = append(seen, l.text())
-		switch {
+		switch provider := v.named(l.Provider); {
 		case l.up():
 		case l.Connected:
 			busy = append(busy, l.Provider)
-		case len(m.Last.CSNs) > 0 && slices.ContainsFunc(gaps, func(g gap) bool { return g.own() && g.from[0] == v.named(l.Provider) }):
-			fresh = append(fresh, v.named(l.Provider).Name)
+		case len(m.Last.CSNs) > 0 && slices.ContainsFunc(gaps, func(g gap) bool { return g.own() && g.from[0] == provider }):
+			fresh = append(fresh, provider.Name)
 		case v.waits(m, l):
-			back = append(back, v.named(l.Provider).Name)
+			back = append(back, provider.Name)
 		default:
 			down = append(down, l.Provider)
-			needs = append(needs, breaks(m, v.named(l.Provider))...)
+			needs = append(needs, breaks(m, provider)...)
 		}
 	}
-	f := monitor.Pass(v, m.Name, "%s is connected to every server it replicates from", m.Name)
-	if len(down) > 0 {
-		f = monitor.Fail(v, m.Name, "%s is not connected to %s", m.Name, strings.Join(down, ", ")).Wanted("connected, Persist").
+	switch {
+	case len(down) > 0:
+		return monitor.Fail(v, m.Name, "%s is not connected to %s", m.Name, strings.Join(down, ", ")).Wanted("connected, Persist").
 			Fix(whyDown(m)).Needing(needs...).Needing(space.On(m.Name))
-	} else if len(fresh) > 0 {
+	case len(fresh) > 0:
 		// slapd refuses to begin where the consumer has a state of its own and the
 		// provider none (LDAP result 53): a change on the provider gives it one.
-		f = monitor.Warn(v, m.Name, "%s does not replicate from %s yet: each has only changes of its own, from when it was set up", m.Name, strings.Join(fresh, ", ")).
+		return monitor.Warn(v, m.Name, "%s does not replicate from %s yet: each has only changes of its own, from when it was set up", m.Name, strings.Join(fresh, ", ")).
 			Wanted("connected, Persist").Fix(checks.Run(writeEverywhere))
-	} else if len(busy) > 0 {
-		f = monitor.Warn(v, m.Name, "%s is still fetching data from %s", m.Name, strings.Join(busy, ", ")).Wanted("connected, Persist")
-	} else if len(back) > 0 {
-		f = monitor.Warn(v, m.Name, "%s has not tried to connect to %s since that server was restarted", m.Name, strings.Join(back, ", ")).
+	case len(busy) > 0:
+		return monitor.Warn(v, m.Name, "%s is still fetching data from %s", m.Name, strings.Join(busy, ", ")).Wanted("connected, Persist")
+	case len(back) > 0:
+		return monitor.Warn(v, m.Name, "%s has not tried to connect to %s since that server was restarted", m.Name, strings.Join(back, ", ")).
 			Wanted("connected, Persist").Fix(afterRetry)
 	}
-	return f.Saw("%s", seen)
+	return monitor.Pass(v, m.Name, "%s is connected to every server it replicates from", m.Name)
 }
 
 const (

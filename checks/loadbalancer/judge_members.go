@@ -20,19 +20,7 @@ func judgeSpread(at string, all []checks.Sight[members, spread]) checks.Finding 
 		}
 	}
 	name, seen := host(at), checks.Together(got...).Platform()
-	var dead, unknown, met, missing []string
-	for _, m := range sum.Members {
-		switch {
-		case m.Direct.State != peer.Open:
-			dead = append(dead, m.Name)
-		case !m.Known:
-			unknown = append(unknown, m.Name)
-		case m.Met:
-			met = append(met, m.Name)
-		default:
-			missing = append(missing, m.Name)
-		}
-	}
+	dead, unknown, met, missing := sum.sorted()
 	switch {
 	case len(got) == 0:
 		return backends.Unseen(checks.Together(all...), at).Needing(ports.On(at), ports.On(name))
@@ -65,6 +53,24 @@ func judgeSpread(at string, all []checks.Sight[members, spread]) checks.Finding 
 		return f
 	}
 	return backends.Pass(seen, at, "the load balancer forwards to all %d nodes behind %s", len(sum.Members), at)
+}
+
+// sorted names the members: those that do not respond, that cannot be told from others, that a
+// connection through the load balancer reached, and that none did.
+func (s spread) sorted() (dead, unknown, met, missing []string) {
+	for _, m := range s.Members {
+		switch {
+		case m.Direct.State != peer.Open:
+			dead = append(dead, m.Name)
+		case !m.Known:
+			unknown = append(unknown, m.Name)
+		case m.Met:
+			met = append(met, m.Name)
+		default:
+			missing = append(missing, m.Name)
+		}
+	}
+	return dead, unknown, met, missing
 }
 
 // misfit is what is wrong with the certificates of some members, where others present a

@@ -113,25 +113,16 @@ func (p probed) judgeStranger() checks.Finding {
 		Fix(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'   # what listens, and whether it hangs", p.number)).Repeatable())
 }
 
-// judgeBlocked judges a port that is unreachable. A service that listens on UDP need
-// not respond; where nothing listens the kernel does.
+// judgeBlocked judges a port that is unreachable.
 func (p probed) judgeBlocked() checks.Finding {
 	purpose := p.Port.Purpose
-	quiet := p.State == peer.Silent && p.Port.Protocol == udp
 	lost := search(p.To.Name, p.at)
 	var f checks.Finding
 	switch stop := p.end.stop(p.own.Address, p.To.Address); {
 	case stop.own():
 		return port.Fail(p.Basis, p.name, "this node's own kernel sends nothing to %s (%s)", p.name, purpose).Saw("%s", p.Words).Fix(stop.mend(p.at))
-	case quiet && (p.Phase == checks.Health || p.listens):
-		return port.Skip(p.Basis, p.name, "no response, so the UDP port may be open or filtered (%s)", purpose)
-	case quiet && !p.alive.any():
-		return port.Unknown(p.Basis, p.name, "no response from %s, nor from anything else on the node", p.name)
-	case quiet && !p.Paced: // its kernel may not have been allowed one more ICMP error
-		return port.Unknown(p.Basis, p.name, "no response from %s; could not tell whether a firewall drops the packets: a node sends \"port unreachable\" only once a second (%s)", p.name, purpose)
-	case quiet:
-		return port.Warn(p.Basis, p.name, "no response from %s, not even \"port unreachable\": a firewall drops the packets (%s)", p.name, purpose).
-			Saw("no response").Wanted("port unreachable").Fix(p.openFirewall())
+	case p.State == peer.Silent && p.Port.Protocol == udp:
+		return p.judgeQuiet()
 	case p.State == peer.Silent && !p.alive.any():
 		return port.Fail(p.Basis, p.name, "%s does not respond, nor does anything else on the node (%s)", p.name, purpose).Saw("no response").Fix(lost)
 	case p.State == peer.Silent:
@@ -151,6 +142,22 @@ func (p probed) judgeBlocked() checks.Finding {
 		return f.Wanted("open").Fix(p.openFirewall())
 	}
 	return f.Wanted("open, or refused while nothing listens").Fix(p.openFirewall())
+}
+
+// judgeQuiet judges a UDP port that is silent. A service that listens need not respond; where
+// nothing listens the kernel does.
+func (p probed) judgeQuiet() checks.Finding {
+	purpose := p.Port.Purpose
+	switch {
+	case p.Phase == checks.Health || p.listens:
+		return port.Skip(p.Basis, p.name, "no response, so the UDP port may be open or filtered (%s)", purpose)
+	case !p.alive.any():
+		return port.Unknown(p.Basis, p.name, "no response from %s, nor from anything else on the node", p.name)
+	case !p.Paced: // its kernel may not have been allowed one more ICMP error
+		return port.Unknown(p.Basis, p.name, "no response from %s; could not tell whether a firewall drops the packets: a node sends \"port unreachable\" only once a second (%s)", p.name, purpose)
+	}
+	return port.Warn(p.Basis, p.name, "no response from %s, not even \"port unreachable\": a firewall drops the packets (%s)", p.name, purpose).
+		Saw("no response").Wanted("port unreachable").Fix(p.openFirewall())
 }
 
 // noWay says whether a router, or our own kernel, knows no way to the node.

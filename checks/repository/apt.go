@@ -361,22 +361,8 @@ func (e *entry) conflict(archives map[string]options) {
 	if e.Problem != "" || e.Disabled {
 		return
 	}
-	mine := options{}
-	for _, o := range []string{"allow-insecure", "allow-weak", "allow-downgrade-to-insecure"} {
-		mine[o] = strings.TrimPrefix(aptBool(e.options[o]), "no")
-	}
-	for _, o := range []string{"trusted", "check-valid-until", "check-date"} {
-		mine[o] = ""
-		if v, ok := e.options[o]; ok {
-			mine[o] = cmp.Or(aptBool(v), "no")
-		}
-	}
-	for _, o := range []string{"valid-until-max", "valid-until-min", "date-max-future"} {
-		mine[o] = strings.TrimLeft(digits.FindString(e.options[o]), "0")
-	}
-	signedBy := e.options["signed-by"]
-	mine["signed-by"] = normalized(signedBy)
-	if signedBy != "" && mine["signed-by"] == "" {
+	mine := e.ofArchive()
+	if signedBy := e.options["signed-by"]; signedBy != "" && mine["signed-by"] == "" {
 		e.Problem, e.Word = badSignedBy, signedBy
 		return
 	}
@@ -401,6 +387,24 @@ func (e *entry) conflict(archives map[string]options) {
 			}
 		}
 	}
+}
+
+// ofArchive are the options that hold for the whole archive, in the form in which apt compares them.
+func (e *entry) ofArchive() options {
+	mine := options{"signed-by": normalized(e.options["signed-by"])}
+	for _, o := range []string{"allow-insecure", "allow-weak", "allow-downgrade-to-insecure"} {
+		mine[o] = strings.TrimPrefix(aptBool(e.options[o]), "no")
+	}
+	for _, o := range []string{"trusted", "check-valid-until", "check-date"} {
+		mine[o] = ""
+		if v, ok := e.options[o]; ok {
+			mine[o] = cmp.Or(aptBool(v), "no")
+		}
+	}
+	for _, o := range []string{"valid-until-max", "valid-until-min", "date-max-future"} {
+		mine[o] = strings.TrimLeft(digits.FindString(e.options[o]), "0")
+	}
+	return mine
 }
 
 var digits = regexp.MustCompile(`^\d*`)

@@ -122,3 +122,33 @@ func either(first, second checks.Remedy) checks.Remedy {
 	}
 	return first
 }
+
+// A command is text of our own, which a remedy may hold as it is.
+type command string
+
+// A listLine is an entry of apt, for between single quotes.
+type listLine string
+
+// What is safe to paste of a file: as a word, and between single quotes.
+const (
+	inWord  = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._:-"
+	inQuote = inWord + " []=,+@~"
+)
+
+// pasted is a remedy; empty, and the catalogue speaks, where a word from a file is not
+// safe to paste.
+func pasted(format string, words ...any) string {
+	for _, w := range words {
+		safe, text := "", ""
+		switch w := w.(type) {
+		case string:
+			safe, text = inWord, w
+		case listLine:
+			safe, text = inQuote, string(w)
+		}
+		if strings.Trim(text, safe) != "" || strings.Contains(text, platform.Redacted) {
+			return ""
+		}
+	}
+	return fmt.Sprintf(format, words...)
+}

@@ -154,14 +154,8 @@ type fault struct {
 	fix                checks.Remedy
 }
 
-// fault judges a key as the package manager takes it. apt reads it as its own
-// user _apt, and goes by the name of the file: binary keys from .gpg, armoured
-// ones from .asc, nothing from other names (apt-key's is_supported_keyring).
+// fault judges a key as the package manager takes it. apt reads it as its own user _apt.
 func (k keyFile) fault(apt bool) fault {
-	ext := path.Ext(k.Path)
-	begins := fmt.Sprintf("begins with %q", k.Head[:min(len(k.Head), 16)])
-	binary := len(k.Head) > 0 && slices.Contains([]byte{0x98, 0x99, 0xc6}, k.Head[0])
-	armoured := bytes.HasPrefix(bytes.TrimSpace(k.Head), []byte("-----BEGIN PGP"))
 	switch {
 	case k.Missing:
 		return fault{"the key does not exist", "no such file", k.Path, nil}
@@ -178,6 +172,18 @@ func (k keyFile) fault(apt bool) fault {
 		return fault{"the key is empty: its download failed", "0 bytes", "an OpenPGP key", nil}
 	case k.Unseen.Code != "":
 		return fault{}
+	}
+	return k.formFault(apt)
+}
+
+// formFault judges what the file holds. apt goes by its name: binary keys from .gpg, armoured ones
+// from .asc, nothing from other names (apt-key's is_supported_keyring).
+func (k keyFile) formFault(apt bool) fault {
+	ext := path.Ext(k.Path)
+	begins := fmt.Sprintf("begins with %q", k.Head[:min(len(k.Head), 16)])
+	binary := len(k.Head) > 0 && slices.Contains([]byte{0x98, 0x99, 0xc6}, k.Head[0])
+	armoured := bytes.HasPrefix(bytes.TrimSpace(k.Head), []byte("-----BEGIN PGP"))
+	switch {
 	case len(k.Head) > 12 && string(k.Head[8:12]) == "KBXf":
 		return fault{"the key is in GnuPG's keybox format, which no package manager accepts", begins, "the output of gpg --export", nil}
 	case !armoured && !binary:

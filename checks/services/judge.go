@@ -136,15 +136,8 @@ func (all views) judgeHealth(scope checks.Scope, s checks.Sight[endpoint, answer
 		return health.Unseen(s, target)
 	case (seen.State != peer.Open || seen.Status >= 300) && all.moving(unit):
 		return health.Skip(s, target, "%s on %s is starting", name, node)
-	case seen.State == peer.Refused:
-		return health.Fail(s, target, "%s on %s does not report its health: nothing listens on %s", name, node, s.Target.Address).
-			Saw("connection refused").Wanted("a response").Needing(unit).Fix(itself, url, name)
-	case seen.State == peer.Mute:
-		return health.Fail(s, target, "%s on %s hangs: it accepts connections but does not report its health", name, node).
-			Saw("no response").Wanted("a response within 1 second").Needing(unit).Fix(itself, url, name)
 	case seen.State != peer.Open:
-		return health.Fail(s, target, "%s on %s does not report its health: it %s", name, node, seen.Contact).
-			Saw("%s", seen.Contact).Wanted("a response").Needing(unit).Fix(itself, url, name)
+		return unanswered(s, target, seen.Contact).Needing(unit).Fix(itself, url, name)
 	case len(down) > 0:
 		f := health.Fail(s, target, "%s on %s is not ready: it needs %s, which it reports as down", name, node, strings.Join(down, " and ")).
 			Saw("%s: down", strings.Join(down, ", ")).Wanted("all that it requires").Fix(others, url)
@@ -173,6 +166,20 @@ func (all views) judgeHealth(scope checks.Scope, s checks.Sight[endpoint, answer
 		f = f.Saw("dependencies that are up: %d", n)
 	}
 	return f
+}
+
+// unanswered is the finding on a service that does not report its health.
+func unanswered(s checks.Sight[endpoint, answer], target string, how peer.Contact) checks.Finding {
+	name, node := s.Target.Name, s.Vantage
+	switch how.State {
+	case peer.Refused:
+		return health.Fail(s, target, "%s on %s does not report its health: nothing listens on %s", name, node, s.Target.Address).
+			Saw("connection refused").Wanted("a response")
+	case peer.Mute:
+		return health.Fail(s, target, "%s on %s hangs: it accepts connections but does not report its health", name, node).
+			Saw("no response").Wanted("a response within 1 second")
+	}
+	return health.Fail(s, target, "%s on %s does not report its health: it %s", name, node, how).Saw("%s", how).Wanted("a response")
 }
 
 func judgeRegistered(s checks.Sight[[]definition, catalog]) []checks.Finding {

@@ -1,0 +1,162 @@
+package checks
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+)
+
+// In yields what came of each planned look of this kind, the unseen too: by vantage, then by
+// target.
+func (l *Look[Ask, Seen]) In(r Record) iter.Seq[Sight[Ask, Seen]] {
+	return func(yield func(Sight[Ask, Seen]) bool) {
+		for all := r.byKind[l.Kind]; len(all) > 0; {
+			n := 1
+			for n < len(all) && all[n].Vantage == all[0].Vantage {
+				n++
+			}
+			if !l.from(all[:n], r.shared, yield) {
+				return
+			}
+			all = all[n:]
+		}
+	}
+}
+
+// from yields the sights of one vantage, in order. A sight is large: only the targets are sorted.
+func (l *Look[Ask, Seen]) from(all []Observation, known shared, yield func(Sight[Ask, Seen]) bool) bool {
+	type target struct {
+		node, name, address string
+		sight               int
+	}
+	count := len(all)
+	for i := range all {
+		count += all[i].Alike.Count()
+	}
+	sights, targets := make([]Sight[Ask, Seen], len(all)), make([]target, 0, count)
+	for i := range all {
+		o := &all[i]
+		sights[i] = l.sight(o, known)
+		sights[i].Vantage, sights[i].At, sights[i].Took = o.Vantage, o.At, o.Took
+		targets = append(targets, target{o.Target.Node, o.Target.Name, o.Target.Address, i})
+		for name, address := range o.Alike.Each() {
+			targets = append(targets, target{name, name, address, i})
+		}
+	}
+	slices.SortFunc(targets, func(a, b target) int {
+		if c := strings.Compare(a.node, b.node); c != 0 {
+			return c
+		}
+		return cmp.Or(strings.Compare(a.name, b.name), strings.Compare(a.address, b.address), a.sight-b.sight)
+	})
+	for _, t := range targets {
+		s := &sights[t.sight]
+		s.Target.Node, s.Target.Name, s.Target.Address = t.node, t.name, t.address
+		if !yield(*s) {
+			return false
+		}
+	}
+	return true
+}
+
+// sight decodes an observation. What cannot be decoded was not seen.
+func (l *Look[Ask, Seen]) sight(o *Observation, known shared) Sight[Ask, Seen] {
+	common := l.Common && o.Unseen == nil
+	var key [sha256.Size]byte
+	if common {
+		key = sha256.Sum256(slices.Concat([]byte(o.Kind), []byte{0}, o.Target.Ask, []byte{0}, o.Data))
+		if s, ok := known[key].(Sight[Ask, Seen]); ok {
+			return s
+		}
+	}
+	var s Sight[Ask, Seen]
+	s.first = o
+	if s.got, s.unseen = decode(o, &s.Target.Ask, &s.seen); !s.got {
+		s.seen = *new(Seen) // not half of what could not be read
+	}
+	if common {
+		if len(known) == mostShared { // of what is different everywhere, none is worth keeping
+			clear(known)
+		}
+		known[key] = s
+	}
+	return s
+}
+
+// shared are the sights that many nodes have in common, by what was asked and seen.
+type shared map[[sha256.Size]byte]any
+
+// mostShared bounds the sights that are kept for others to share.
+const mostShared = 10_000
+
+// A Sight is what came of one look, as a judge gets it.
+type Sight[Ask, Seen any] struct {
+	Target Target[Ask]
+	Origin
+	seen Seen
+}
+
+// Got is what was seen, and whether anything was. When the look was broken off
+// it is a part, of which nothing can pass.
+func (s Sight[Ask, Seen]) Got() (Seen, bool) { return s.seen, s.got }
+
+// Derived is a function of what was seen alone, made once of what many nodes saw alike.
+func Derived[Ask, Seen, T any](_ *Look[Ask, Seen], derive func(Seen) T) func(Sight[Ask, Seen]) T {
+	known := map[*Observation]T{}
+	return func(s Sight[Ask, Seen]) T {
+		if _, ok := known[s.first]; !ok {
+			known[s.first] = derive(s.seen)
+		}
+		return known[s.first]
+	}
+}
+
+// An Origin is who saw something, when, and whether all of it.
+type Origin struct {
+	Vantage string // the node that looked
+	At      time.Time
+	Took    time.Duration
+	got     bool
+	unseen  Unseen
+	first   *Observation // the first of any vantage of which the same was asked and seen
+}
+
+// Unseen is why nothing, or not all, was seen; the zero value when all was.
+func (o Origin) Unseen() Unseen { return o.unseen }
+
+// Proof makes a sight a Basis.
+func (o Origin) Proof() Proof {
+	return Proof{vantage: o.Vantage, at: o.At, took: o.Took, seen: o.got, whole: o.got && o.unseen == Unseen{}, why: o.unseen}
+}
+
+// decode reads an observation into what was asked and what was seen, and says
+// whether that is there, and why not all of it is.
+func decode(o *Observation, ask, seen any) (got bool, why Unseen) {
+	if o.Unseen != nil {
+		why = *o.Unseen
+	}
+	if len(o.Target.Ask) > 0 {
+		if err := json.Unmarshal(o.Target.Ask, ask); err != nil {
+			return false, unreadable(err)
+		}
+	}
+	switch {
+	case len(o.Data) == 0 && why == Unseen{}:
+		return false, Unseen{Defective, "the observation is empty"}
+	case len(o.Data) == 0:
+		return false, why
+	}
+	if err := json.Unmarshal(o.Data, seen); err != nil {
+		return false, unreadable(err)
+	}
+	return true, why
+}
+
+func unreadable(err error) Unseen {
+	return Unseen{Defective, fmt.Sprintf("unreadable observation: %v", err)}
+}
