@@ -42,7 +42,7 @@ func run(s Step) Remedy {
 	return Remedy{s}
 }
 
-// Advise is advice in words.
+// Advise is advice in words. Whoever shows it among commands makes it a comment: [Step.Lines].
 func Advise(sentence string) Remedy { return Remedy{{Advice: sentence}} }
 
 // Then is the remedy with more to do.
@@ -98,6 +98,14 @@ func (r Remedy) From(vantage string) Remedy {
 	return out
 }
 
+// Lines are the step as it may be pasted: its commands, or its advice as comments.
+func (s Step) Lines() []string {
+	if s.Run != "" {
+		return strings.Split(s.Run, "\n")
+	}
+	return strings.Split("# "+strings.ReplaceAll(s.Advice, "\n", "\n# "), "\n")
+}
+
 // String is the remedy as a text to paste, each node in a comment before what is for it.
 func (r Remedy) String() string {
 	var lines []string
@@ -107,7 +115,7 @@ func (r Remedy) String() string {
 			node = s.Node
 			lines = append(lines, "# on "+s.Node)
 		}
-		lines = append(lines, s.Run+s.Advice)
+		lines = append(lines, s.Lines()...)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -42,8 +42,8 @@ func TestAround(t *testing.T) {
 // A remedy names the node where it is pasted, and a name that is not a plain one is left out.
 func TestRemedy(t *testing.T) {
 	r := checks.Advise("free some space").Then(checks.RunHere("df -h"), checks.RunOn("svc2", "df -h"), checks.RunOn("$(reboot)", "df -h"))
-	assert.Equal(t, "free some space\ndf -h\n# on svc2\ndf -h\ndf -h", r.String(), "as the catalogue shows it")
-	assert.Equal(t, "free some space\n# on svc1\ndf -h\n# on svc2\ndf -h\ndf -h", r.From("svc1").String())
+	assert.Equal(t, "# free some space\ndf -h\n# on svc2\ndf -h\ndf -h", r.String(), "as the catalogue shows it")
+	assert.Equal(t, "# free some space\n# on svc1\ndf -h\n# on svc2\ndf -h\ndf -h", r.From("svc1").String())
 	assert.Equal(t, "# on each node that sees it\ndf -h", checks.RunHere("df -h").From("").String())
 	assert.Equal(t, "# on svc3\ndf -h", checks.Run("df -h").On("svc3").String())
 	assert.True(t, checks.Run("df -h").Repeatable()[0].Repeatable)

@@ -33,7 +33,6 @@ var (
 		"missing":  notConfigured,
 		"online":   func(address string) bool { return strings.HasPrefix(address, "https://") },
 		"restarts": restarts,
-		"sentence": func(advice string) string { return strings.TrimPrefix(strings.ReplaceAll(advice, "\n# ", "\n"), "# ") },
 		"spare":    Cluster.spare,
 		"subjects": sumUp,
 		"took":     took,

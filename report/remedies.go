@@ -134,10 +134,7 @@ func pasteLines(remedies ...checks.Remedy) []row {
 			node = s.Node
 			rows = append(rows, row{text: "# on " + node, style: terminal.Cyan, comment: true})
 		}
-		for line := range strings.SplitSeq(s.Run+s.Advice, "\n") {
-			if s.Run == "" && !strings.HasPrefix(line, "#") {
-				line = "# " + line
-			}
+		for _, line := range s.Lines() {
 			rows = append(rows, row{text: line, style: terminal.Cyan, paste: s.Run != "", comment: s.Run == ""})
 		}
 	}

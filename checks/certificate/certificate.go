@@ -52,7 +52,7 @@ var format = &checks.Check{
 	Title:   "Certificates and keys are in PEM format",
 	Why:     "Carbonio's services and zmcertmgr read PEM only, by OpenSSL. It refuses a file in another format, and one that mail or an editor has changed: blank lines, indentation, UTF-16.",
 	Manual:  "file commercial.crt commercial.key commercial_ca.crt\nopenssl x509 -noout -subject -in commercial.crt",
-	Remedy:  checks.Advise("# convert the file to PEM with openssl, or ask the CA for a PEM file"),
+	Remedy:  checks.Advise("convert the file to PEM with openssl, or ask the CA for a PEM file"),
 	Sources: []platform.Source{platform.Certificates, platform.ScenarioHA.On("certificates in PEM format")},
 	Looks:   []checks.AnyLook{files}, Wants: toDeploy,
 }
@@ -62,7 +62,7 @@ var key = &checks.Check{
 	Title:   "Each private key belongs to its certificate, and its service can read it",
 	Why:     "A service does not start if its key does not match its certificate, waits for a passphrase, or is for root only: nginx and slapd run as zextras.",
 	Manual:  "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
-	Remedy:  checks.Advise("# use the key that the certificate was requested with, without a passphrase and readable by the user zextras"),
+	Remedy:  checks.Advise("use the key that the certificate was requested with, without a passphrase and readable by the user zextras"),
 	Sources: []platform.Source{platform.Certificates, platform.CoreUtils.On("zmcertmgr verifycrtkey")},
 	Looks:   []checks.AnyLook{files}, Wants: toDeploy, Needs: []*checks.Check{format},
 }
@@ -72,7 +72,7 @@ var chain = &checks.Check{
 	Title:   "Each certificate is complete up to its root, in the right order",
 	Why:     "Browsers, phones and other mail servers know only roots. If an intermediate certificate is missing, some of them connect, because they remember it from elsewhere, and others do not.",
 	Manual:  "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\nopenssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
-	Remedy:  checks.Advise("# get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last"),
+	Remedy:  checks.Advise("get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last"),
 	Sources: []platform.Source{platform.Certificates, platform.CoreUtils.On("zmcertmgr verifycrtchain"), platform.RFC5246.On("§7.4.2")},
 	Looks:   []checks.AnyLook{files}, Wants: toDeploy, Needs: []*checks.Check{format, strength},
 }
@@ -82,7 +82,7 @@ var names = &checks.Check{
 	Title:   "The certificate is valid for the public name of the webmail",
 	Why:     "Browsers warn of any other name, and mobile apps refuse to connect.",
 	Manual:  "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
-	Remedy:  checks.Advise("# request a certificate for the public name with zmcertmgr createcsr comm -new, and have it signed"),
+	Remedy:  checks.Advise("request a certificate for the public name with zmcertmgr createcsr comm -new, and have it signed"),
 	Sources: []platform.Source{platform.Certificates, platform.Installer.On("webmailHostname")},
 	Looks:   []checks.AnyLook{files, ports}, Wants: toDeploy, Needs: []*checks.Check{format},
 }
@@ -106,7 +106,7 @@ var strength = &checks.Check{
 	Title:   "Keys and signatures are strong enough for today's clients",
 	Why:     "Current systems refuse RSA keys of less than 2048 bits, and signatures with SHA-1 or MD5.",
 	Manual:  "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
-	Remedy:  checks.Advise("# request a new certificate with zmcertmgr createcsr comm -new -keysize 2048 -digest sha256, and have it signed"),
+	Remedy:  checks.Advise("request a new certificate with zmcertmgr createcsr comm -new -keysize 2048 -digest sha256, and have it signed"),
 	Sources: []platform.Source{platform.CoreUtils.On("zmcertmgr: at least 2048 bits, sha256"), platform.ManPages.On("SSL_CTX_set_security_level(3), level 2")},
 	Looks:   []checks.AnyLook{files}, Wants: toDeploy, Needs: []*checks.Check{format},
 }

@@ -129,7 +129,7 @@ func judgeBarrier(s deployed, b barrier) checks.Finding {
 	}
 	f = f.Saw("%s", fmt.Sprintf("%s %s %s", b.Mode, b.Owner, b.At))
 	if b.Mode.IsDir() && !strings.HasPrefix(b.At, "/opt/zextras/") {
-		return f.Fix(checks.Advise("# copy the files to a folder that the user zextras may enter"))
+		return f.Fix(checks.Advise("copy the files to a folder that the user zextras may enter"))
 	}
 	return f.Fix(checks.RunHere("chown zextras:zextras "+b.At+" && chmod u+rX "+b.At), b.At)
 }

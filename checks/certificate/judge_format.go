@@ -58,7 +58,7 @@ func exchanged(s deployed) checks.Finding {
 	crt, private := s.Target.Name, s.Target.Ask.Key
 	f := format.Fail(s, crt, "%s holds the private key, and %s the certificate", crt, private)
 	if path.Ext(crt) == ".key" {
-		return f.Fix(checks.Advise("# swap certificate and key in the configuration"))
+		return f.Fix(checks.Advise("swap certificate and key in the configuration"))
 	}
 	return f.Fix(checks.RunHere(fmt.Sprintf("! grep -q CERTIFICATE %s && mv %[1]s %[2]s.exchanged && mv %[2]s %[1]s && mv %[2]s.exchanged %[2]s", crt, private)), crt, private)
 }
@@ -95,7 +95,7 @@ func judgeFormat(s deployed, p part, all []part) checks.Finding {
 	return format.Pass(s, name, "%s is in PEM format", name)
 }
 
-var copyAgain = checks.Advise("# copy the original again, as a file and not through the clipboard")
+var copyAgain = checks.Advise("copy the original again, as a file and not through the clipboard")
 
 // damages are what is said of a line, and the script of sed that mends it.
 var damages = map[damage]struct{ words, script string }{
@@ -133,13 +133,13 @@ func (p part) instead() checks.Remedy {
 	case p.wanted == privateKind && p.Holds == sshKind:
 		return checks.RunHere("chmod 600 " + p.name + " && ssh-keygen -p -N '' -m PEM -f " + p.name + "     # converts RSA and ECDSA keys")
 	case p.wanted == privateKind:
-		return checks.Advise("# use the key that the request was made with: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key")
+		return checks.Advise("use the key that the request was made with: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key")
 	case p.Holds == pkcs7Kind && p.form == asDER:
 		return checks.RunHere(converted(p.name, p.wanted, "openssl pkcs7 -print_certs -inform der -in"))
 	case p.Holds == pkcs7Kind && p.form == otherPEM:
 		return checks.RunHere(converted(p.name, p.wanted, "openssl pkcs7 -print_certs -in"))
 	}
-	return checks.Advise("# use the file that the CA sent in answer to the request")
+	return checks.Advise("use the file that the CA sent in answer to the request")
 }
 
 // converted replaces a file by what a command makes of it, if that succeeds. The file keeps its

@@ -33,7 +33,7 @@ func (c dated) renewal(scope checks.Scope) (remedy checks.Remedy, words []string
 	switch c.use {
 	case deployment:
 		if c.Ending != "" && c.at.Before(c.End) {
-			return checks.Advise("# get the current chain from the CA that issued the certificate"), nil
+			return checks.Advise("get the current chain from the CA that issued the certificate"), nil
 		}
 		list := strings.Join(c.Names, ",")
 		return checks.RunHere(request(c.Common, list)), []string{c.Common, list}
@@ -43,11 +43,11 @@ func (c dated) renewal(scope checks.Scope) (remedy checks.Remedy, words []string
 		if n, ok := scope.Topology.Node(c.Common); ok && n.Has(platform.Directory) {
 			master = n.Name
 		}
-		return checks.Advise("# first on the directory master, which keeps the key, so that what it signed stays valid").Then(
+		return checks.Advise("first on the directory master, which keeps the key, so that what it signed stays valid").Then(
 			checks.RunOn(master, "su - zextras -c 'zmcertmgr createca -new && zmcertmgr deployca'"),
-			checks.Advise("# then on each other node, which gets it from the directory"),
+			checks.Advise("then on each other node, which gets it from the directory"),
 			checks.Run("su - zextras -c 'mv /opt/zextras/ssl/carbonio/ca/ca.pem /tmp/ && zmcertmgr createca && zmcertmgr deployca'"),
-			checks.Advise("# then restart Carbonio, one node after the other")), nil
+			checks.Advise("then restart Carbonio, one node after the other")), nil
 	case domain:
 		return checks.RunHere("su - zextras -c '/opt/zextras/libexec/zmdomaincertmgr deploycrts'     # after uploading the renewed one in the Admin Panel\n" + reload[proxy]), nil
 	case renewed:
@@ -58,5 +58,5 @@ func (c dated) renewal(scope checks.Scope) (remedy checks.Remedy, words []string
 	if internal(c.Issuer) {
 		return checks.RunHere("su - zextras -c 'zmcertmgr createcrt -new -days 1825 && zmcertmgr deploycrt self'     # then restart the services of this node"), nil
 	}
-	return checks.Advise("# renew it with its CA, deploy it and its chain as zextras with zmcertmgr deploycrt comm, then restart the services of this node"), nil
+	return checks.Advise("renew it with its CA, deploy it and its chain as zextras with zmcertmgr deploycrt comm, then restart the services of this node"), nil
 }

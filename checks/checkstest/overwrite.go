@@ -11,12 +11,15 @@ import (
 	"carbonio-check/checks"
 )
 
-// Harmless fails on a remedy that writes over a file that it reads.
+// Harmless fails on a remedy that writes over a file that it reads, or whose advice is no words.
 func Harmless(t *testing.T, check *checks.Check, remedy checks.Remedy) {
 	t.Helper()
 	byNode := map[string]string{}
 	for _, step := range remedy {
 		byNode[step.Node] += step.Run + "\n"
+		if strings.Contains("\n"+step.Advice, "\n#") {
+			t.Errorf("%s: advice is given without #, which a report adds where it is needed: %q", check.ID, step.Advice)
+		}
 	}
 	for _, script := range byNode {
 		if file := overwritten(script); file != "" {

@@ -162,7 +162,7 @@ func judgeSynchronized(n node) checks.Finding {
 	f := synchronized.Fail(n.basis, n.name, "the kernel's clock is not synchronised").
 		Saw("System clock synchronized: no").Wanted("System clock synchronized: yes")
 	if m.Container != "" {
-		return f.Fix(checks.Advise("# on the host of the container " + n.name).
+		return f.Fix(checks.Advise("on the host of the container " + n.name).
 			Then(checks.Run("timedatectl set-ntp true   # where timedatectl shows \"NTP service: n/a\", install chrony")))
 	}
 	return f.Fix(n.step().Then(checks.RunHere("timedatectl                # until it shows System clock synchronized: yes").Repeatable()))
@@ -241,7 +241,7 @@ func judgeZones(nodes []node) []checks.Finding {
 	case len(differing) > 0:
 		f = timezone.Warn(platformWide(nodes), everyNode, "%s, the others in %s", strings.Join(differing, ", "), zones[0]).
 			Saw("%s", strings.Join(differing, "\n")).Wanted("%s", zones[0]).
-			Fix(fix.Then(checks.Advise("# or another zone, the same on every node")))
+			Fix(fix.Then(checks.Advise("or another zone, the same on every node")))
 	case len(unseen) > 0:
 		f = timezone.Unknown(platformWide(nodes), everyNode, "%d nodes are in %s; the time zone of %s is unknown", known, zones[0], strings.Join(unseen, ", "))
 	}
@@ -315,7 +315,7 @@ func (l limits) judgeDisagreement(n node) checks.Finding {
 		return offset.Pass(basis, n.name, "the clock is within %s of every time server", l.warn).Saw("%s", checks.Join(said, ", "))
 	}
 	return offset.Warn(basis, n.name, "could not check the clock: the time servers disagree").
-		Saw("%s", checks.Join(said, ", ")).Fix(checks.Advise("# configure at least three time servers: when two differ, neither can be trusted"))
+		Saw("%s", checks.Join(said, ", ")).Fix(checks.Advise("configure at least three time servers: when two differ, neither can be trusted"))
 }
 
 // judgeSpread compares the clocks of nodes by the server that most of them

@@ -33,7 +33,7 @@ func judgeSources(n node) []checks.Finding {
 	for _, s := range n.wrong {
 		bad = append(bad, sources.Warn(s, s.Node(), "%s disagrees with the majority of the time servers", s.Node()).
 			Saw("according to %s the clock is %s", s.Node(), apart(s.Best.Offset)).
-			Fix(checks.Advise(fmt.Sprintf("# replace %s in %s, or correct its clock", s.Node(), n.file())), s.Node()))
+			Fix(checks.Advise(fmt.Sprintf("replace %s in %s, or correct its clock", s.Node(), n.file())), s.Node()))
 	}
 	whole := judgeAllSources(n, good, len(faults))
 	if whole.Status == checks.Pass && n.machine.Sources.Doubted != "" {

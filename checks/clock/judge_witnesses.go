@@ -48,8 +48,8 @@ func (l limits) undecided(f checks.Finding, n node, all []node) checks.Finding {
 		}
 	}
 	return f.Fix(checks.RunHere(ask).Repeatable().Then(
-		checks.Advise("# if the clock is right, correct the time server, or replace it in "+n.file()),
-		checks.Advise("# only if the clock is wrong: "+n.step().String())))
+		checks.Advise("if the clock is right, correct the time server, or replace it in "+n.file()),
+		checks.Advise("only if the clock is wrong: "+n.step().String())))
 }
 
 // serves says that the node is a time server of the other one.
@@ -98,5 +98,5 @@ func (l limits) judgeTogether(nodes []node) []checks.Finding {
 	}
 	return []checks.Finding{offset.Warn(platformWide(nodes), everyNode, "the clocks cannot be compared: %d groups of nodes have no time server in common", len(all)).
 		Saw("%s", seen).Wanted("a time server that all nodes use").
-		Fix(checks.Advise("# configure the same time servers on every node, best three or more"))}
+		Fix(checks.Advise("configure the same time servers on every node, best three or more"))}
 }

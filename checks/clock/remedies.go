@@ -103,7 +103,7 @@ func (n node) configure() checks.Remedy {
 	if unit == "systemd-timesyncd" {
 		add = "mkdir -p /etc/systemd/timesyncd.conf.d\nprintf '[Time]\\nNTP=ntp.ubuntu.com\\n' > /etc/systemd/timesyncd.conf.d/carbonio.conf\nsystemctl restart systemd-timesyncd"
 	}
-	return checks.Advise("# allow outgoing 123/udp to the time servers in the firewall, or name one that responds:").Then(checks.RunHere(add))
+	return checks.Advise("allow outgoing 123/udp to the time servers in the firewall, or name one that responds:").Then(checks.RunHere(add))
 }
 
 // plainZone is a zone that may be part of a command.

@@ -53,7 +53,7 @@ var ssh = &checks.Check{
 	Title:   "The control node can log in to every node as root, without a prompt",
 	Why:     "Ansible does everything through SSH. A node that asks for a password, or has an unknown host key, drops out of the run, and the others are configured without it. The keys are those of the user who runs carbonio-check: run it as the user who runs the playbooks.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
-	Remedy:  checks.Advise("# on the control node, log in to the node with ssh -v -o BatchMode=yes: it shows where the login fails"),
+	Remedy:  checks.Advise("on the control node, log in to the node with ssh -v -o BatchMode=yes: it shows where the login fails"),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
 	Looks:   []checks.AnyLook{controllers, logins},
 }
@@ -64,7 +64,7 @@ var EveryNode = &checks.Check{
 	Title:   "carbonio-check fleet could run its checks on every node",
 	Why:     "A node that does not report is missing from the verdict on the platform.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
-	Remedy:  checks.Advise("# on the control node, run ansible -m ping -vvv for the node, with your inventory: it shows where Ansible fails"),
+	Remedy:  checks.Advise("on the control node, run ansible -m ping -vvv for the node, with your inventory: it shows where Ansible fails"),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
 	Needs:   []*checks.Check{ssh},
 	Looks:   []checks.AnyLook{visits},
@@ -97,7 +97,7 @@ var sameInventory = &checks.Check{
 	Title:   "Ansible finds the same hosts in the inventory as carbonio-check",
 	Why:     "All other checks rest on carbonio-check's own reading of the inventory. Where the Ansible of the control node refuses the file, or reads it differently, the playbooks install another platform than the one that was checked.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("# on the control node, run ansible-inventory --graph with your inventory: its warnings name the line"),
+	Remedy:  checks.Advise("on the control node, run ansible-inventory --graph with your inventory: its warnings name the line"),
 	Sources: []platform.Source{platform.AnsibleSetup},
 	Looks:   []checks.AnyLook{controllers, readings},
 }

@@ -60,7 +60,7 @@ const unrestrict = `sed -i 's/^no-port-forwarding.*exit 142" //' /root/.ssh/auth
 func nameKey(a access) checks.Remedy {
 	try := fmt.Sprintf(`ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true`, cmp.Or(a.Port, 22), a.User, a.Host)
 	return checks.RunHere(`for key in ~/.ssh/*.pub; do ` + try + ` 2>/dev/null && printf 'Host ` + a.Host + `\n  IdentitiesOnly yes\n  IdentityFile %s\nHost *\n' "${key%.pub}" && break; done`).
-		Then(checks.Advise("# put the lines that this prints at the top of ~/.ssh/config"))
+		Then(checks.Advise("put the lines that this prints at the top of ~/.ssh/config"))
 }
 
 // judgeKeys judges a login that failed because of a key, of the node or of the user.

@@ -75,7 +75,7 @@ func judgeVisit(scope checks.Scope, s checks.Sight[Visit, checks.Nothing]) check
 			Fix(checks.RunOn(node, "apt-get install -y python3 || dnf install -y python3"))
 	case strings.Contains(v.Why, "Platform unknown on host"): // it could not read the answer to its question for Python
 		return EveryNode.Unknown(s, node, "Ansible cannot find the Python of %s, as happens when the shell prints something at login", node).Saw("%s", checks.Shortened(v.Why)).
-			Fix(v.again(node, "-m raw -a true").Then(checks.Advise("# remove what prints this from ~/.bashrc on the node, or set ansible_python_interpreter")), node)
+			Fix(v.again(node, "-m raw -a true").Then(checks.Advise("remove what prints this from ~/.bashrc on the node, or set ansible_python_interpreter")), node)
 	case v.Silent > 0:
 		f = EveryNode.Unknown(s, node, "%s did not answer for %s, in the task %q", node, v.Silent, v.Task)
 	}

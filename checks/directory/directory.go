@@ -122,7 +122,7 @@ var serverID = &checks.Check{
 	Title:   "Every master has its own server ID",
 	Why:     "The ID says which master made a change. A master assumes that it made every change with its own ID, and never fetches those: when two masters share an ID, entries are lost permanently while everything else looks healthy.",
 	Manual:  "ldapsearch -x -ZZ -H ldap://svc1.example.com -D cn=config -W -s base -b cn=config olcServerID   # on each master",
-	Remedy:  checks.Advise("# export every master (zmslapcat), then give each an olcServerID of its own in cn=config, and restart the one that changed"),
+	Remedy:  checks.Advise("export every master (zmslapcat), then give each an olcServerID of its own in cn=config, and restart the one that changed"),
 	Sources: []platform.Source{platform.Cluster.On("install_multimaster: IDs 1 and 2"), platform.OpenLDAP.On("multi-provider")},
 	Phases:  installed, Components: directoryNodes, Looks: looks, Needs: afterReachable,
 }
@@ -132,7 +132,7 @@ var agreements = &checks.Check{
 	Title:   "Each master replicates from every other master, each replica from a master",
 	Why:     "An agreement works in one direction. If one is missing, changes made on the other side never arrive here, and nothing reports an error.",
 	Manual:  "su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'   # on each master",
-	Remedy:  checks.Advise("# on that server, add the missing agreement with zmldapenable-mmr, under a rid that zmldapmmrtool -q does not list"),
+	Remedy:  checks.Advise("on that server, add the missing agreement with zmldapenable-mmr, under a rid that zmldapmmrtool -q does not list"),
 	Sources: []platform.Source{platform.Cluster.On("install_multimaster"), platform.CoreUtils.On("ldapenable-mmr.pl")},
 	Phases:  installed, Components: directoryNodes, Looks: looks, Needs: afterReachable,
 }
@@ -142,7 +142,7 @@ var writable = &checks.Check{
 	Title:   "No master is set to read-only",
 	Why:     "A read-only master responds and replicates, so nothing looks wrong until the other master is lost: then nobody can change a password, and no account can be created or moved.",
 	Manual:  "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=config '(|(olcReadOnly=TRUE)(olcRestrict=*))' olcReadOnly olcRestrict   # on each master",
-	Remedy:  checks.Advise("# in cn=config of that server, set olcReadOnly to FALSE and delete olcRestrict"),
+	Remedy:  checks.Advise("in cn=config of that server, set olcReadOnly to FALSE and delete olcRestrict"),
 	Sources: []platform.Source{platform.OpenLDAP.On("slapd-config: olcReadOnly, olcRestrict"), platform.Cluster.On("haproxy.cfg: the second master is the backup of the first")},
 	Phases:  installed, Components: directoryNodes, Looks: looks, Needs: afterReachable, Since: "0.2",
 }
@@ -152,7 +152,7 @@ var space = &checks.Check{
 	Title:   "No database of a directory server is full",
 	Why:     "A server whose entries fill their database accepts no changes and gets none from others. One whose log of changes is full accepts them, and no other server ever gets them.",
 	Manual:  "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(olmMDBPagesMax=*)' namingContexts olmMDBPagesMax olmMDBPagesUsed olmMDBPagesFree",
-	Remedy:  checks.Advise("# in cn=config of that server, raise olcDbMaxSize of the database"),
+	Remedy:  checks.Advise("in cn=config of that server, raise olcDbMaxSize of the database"),
 	Sources: []platform.Source{platform.Policy, platform.OpenLDAP.On("slapd-mdb: maxsize; slapd-monitor: olmMDBPages")},
 	Phases:  installed, Components: directoryNodes, Looks: looks, Needs: afterReachable,
 }

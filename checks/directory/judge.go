@@ -236,7 +236,7 @@ func (v view) renumber(m *member) checks.Remedy {
 	}
 	remedy := checks.RunOn(m.Name, fmt.Sprintf("ldapmodify -x -ZZ -H ldap://%s -D cn=config -W <<EOF\ndn: cn=config\nchangetype: modify\nreplace: olcServerID\nolcServerID: %d\nEOF", m.Name, id))
 	if hidden := cluster.Those(v.masters(), func(o *member) bool { return o.Config == nil }); len(hidden) > 0 {
-		return checks.Advise(fmt.Sprintf("# make sure first that %s does not have ID %d", names(hidden), id)).Then(remedy)
+		return checks.Advise(fmt.Sprintf("make sure first that %s does not have ID %d", names(hidden), id)).Then(remedy)
 	}
 	return remedy
 }

@@ -36,7 +36,7 @@ func judgePasswords(s checks.Sight[trial, binds]) checks.Finding {
 // setPasswords ends with the command that asks, which would take a line after it for the answer.
 func setPasswords(keys ...string) checks.Remedy {
 	list := strings.Join(keys, " ")
-	return checks.Advise("# the master on which they were last changed shows the right ones: su - zextras -c 'zmlocalconfig -s "+list+"'").Then(
-		checks.Advise("# enter them when asked, and then restart Carbonio on the node"),
+	return checks.Advise("the master on which they were last changed shows the right ones: su - zextras -c 'zmlocalconfig -s "+list+"'").Then(
+		checks.Advise("enter them when asked, and then restart Carbonio on the node"),
 		checks.RunHere(`su - zextras -c 'for key in `+list+`; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done'`))
 }

@@ -190,7 +190,7 @@ const (
 	retryTime = 70 * time.Second
 )
 
-var afterRetry = checks.Advise("# check again in a minute: the server connects by itself")
+var afterRetry = checks.Advise("check again in a minute: the server connects by itself")
 
 // waits says that a link is down only because its provider was restarted, and is tried again soon.
 // That the next try is ahead does not tell: so it always is with a wrong password.

@@ -14,9 +14,9 @@ const syncreplLog = "journalctl -u carbonio-openldap | grep -E 'syncrep|slap_cli
 
 // whyDown finds out why a server gets no changes, which only its log says.
 func whyDown(m *member) checks.Remedy {
-	return checks.RunOn(m.Name, syncreplLog).Repeatable().Then(checks.Advise(`# slap_client_connect: wrong password (49), certificate, or network
-# Size limit exceeded: the other server needs olcSizeLimit: unlimited in olcDatabase={3}mdb,cn=config
-# mods check, or an undefined attribute: the schema of the other server has more`))
+	return checks.RunOn(m.Name, syncreplLog).Repeatable().Then(checks.Advise(`slap_client_connect: wrong password (49), certificate, or network
+Size limit exceeded: the other server needs olcSizeLimit: unlimited in olcDatabase={3}mdb,cn=config
+mods check, or an undefined attribute: the schema of the other server has more`))
 }
 
 // slapd is the command that starts, stops or restarts a server. Before Ubuntu 24.04 and RHEL 9
@@ -91,6 +91,6 @@ func (v view) merge(into, exported []*member) (out checks.Remedy) {
 			v.slapd(m, "start"))
 		out = out.Then(checks.RunOn(m.Name, strings.Join(commands, " &&\n")))
 	}
-	return out.Then(checks.Advise("# read the lines that say \"adding\": an entry that was deleted or renamed on only one server, or meanwhile, is back, and must be deleted again\n" +
-		"# once the checks pass, remove " + exports + " and " + mainDB + ".before-* on each server: they hold passwords"))
+	return out.Then(checks.Advise("read the lines that say \"adding\": an entry that was deleted or renamed on only one server, or meanwhile, is back, and must be deleted again\n" +
+		"once the checks pass, remove " + exports + " and " + mainDB + ".before-* on each server: they hold passwords"))
 }

@@ -167,7 +167,7 @@ func (v view) judgeWebmail() checks.Finding {
 		return webmail.Skip(checks.From(v.Vantage), "webmailHostname", "%s", problem)
 	}
 	const wanted = "a public address"
-	fix := checks.Advise(fmt.Sprintf("# on the DNS server, an A record of %s with the public address of the proxy", name)).
+	fix := checks.Advise(fmt.Sprintf("on the DNS server, an A record of %s with the public address of the proxy", name)).
 		Then(checks.Run("dig +short " + name).Repeatable())
 	a, proof, f := v.settled(webmail, name, "A", name)
 	switch {

@@ -166,18 +166,18 @@ func (c *census) judgeGaps(t platform.Topology) {
 		}
 		f := say(g.seen, g.target(), "%d of the %d nodes have no %s record in DNS", len(g.nodes), len(c.nodes), recordType).
 			Saw("no record at %s", g.servers)
-		lines := []string{"# on the DNS server, add these records; if it has them, the nodes ask the wrong resolvers"}
+		lines := []string{"on the DNS server, add these records; if it has them, the nodes ask the wrong resolvers"}
 		if g.failure != "" {
 			f = say(g.seen, g.target(), "the %s records of %d of the %d nodes cannot be looked up: %s", recordType, len(g.nodes), len(c.nodes), g.failure).
 				Saw("%s at %s", g.failure, g.servers)
-			lines = []string{"# let the resolvers serve the zone of these records, or forward it to a server that does"}
+			lines = []string{"let the resolvers serve the zone of these records, or forward it to a server that does"}
 		}
 		for i, e := range c.nodes {
 			if t.Nodes[i].Guessed() && recordType == "A" {
 				e.address = ""
 			}
 			if g.nodes[i] && checks.Plain(e.name) {
-				lines = append(lines, "# "+e.record(recordType))
+				lines = append(lines, e.record(recordType))
 			}
 		}
 		c.out.Add(f.Wanted("a record for each node").Fix(checks.Advise(strings.Join(lines, "\n"))).Summing())

@@ -148,12 +148,12 @@ func compare(n platform.Node, server string) checks.Remedy {
 
 func remedy(n platform.Node, right string, r reply) checks.Remedy {
 	ask := fmt.Sprintf("dig A %s @%s", n.Name, r.server)
-	change := checks.Advise(fmt.Sprintf("# on the DNS server, as the only A record of the name: %s. IN A %s", n.Name, right))
+	change := checks.Advise(fmt.Sprintf("on the DNS server, as the only A record of the name: %s. IN A %s", n.Name, right))
 	switch {
 	case !r.useful():
 		return checks.RunHere(ask + "   # then find out which server is authoritative for the zone, and why it does not answer").Repeatable()
 	case right == "":
-		change = checks.Advise("# on the DNS server, keep only the right A record of " + n.Name)
+		change = checks.Advise("on the DNS server, keep only the right A record of " + n.Name)
 	}
 	return change.Then(checks.RunHere(ask).Repeatable())
 }
@@ -208,7 +208,7 @@ func judgeAcross(t platform.Topology, views []view) []checks.Finding {
 		if len(distinct) > 1 {
 			out = append(out, forward.Fail(checks.Together(proofs...), n.Name, "%s resolves to different addresses on different nodes", n.Name).
 				Saw("%s", strings.Join(lines, "\n")).Wanted("the same address everywhere").
-				Fix(checks.Advise("# on each of these nodes").
+				Fix(checks.Advise("on each of these nodes").
 					Then(checks.Run(fmt.Sprintf("dig A %s; cat /etc/resolv.conf   # the resolvers need the same A record", n.Name))), n.Name))
 		}
 	}
@@ -300,7 +300,7 @@ func badPTR(proof checks.Proof, name, address string, r reply) checks.Finding {
 	if isPublic(parse(address)) {
 		say, where = reverse.Fail, "at the provider of the address"
 	}
-	fix := checks.Advise(fmt.Sprintf("# %s, set the PTR record of %s to %s", where, address, name)).Then(checks.RunHere(ask).Repeatable())
+	fix := checks.Advise(fmt.Sprintf("%s, set the PTR record of %s to %s", where, address, name)).Then(checks.RunHere(ask).Repeatable())
 	switch {
 	case !r.useful():
 		return reverse.Warn(proof, name, "the PTR record of %s (%s) cannot be looked up: %s", address, name, r.text()).

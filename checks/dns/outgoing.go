@@ -158,7 +158,7 @@ func judgeNames(s checks.Sight[sender, sending], answers *known, seen sending, a
 		}
 		return slices.Contains(back, parse(address).String())
 	})
-	set := checks.Advise(fmt.Sprintf("# at the provider of the address, set the PTR record of %s to %s", address, seen.Helo)).
+	set := checks.Advise(fmt.Sprintf("at the provider of the address, set the PTR record of %s to %s", address, seen.Helo)).
 		Then(checks.Run("dig -x " + address).Repeatable())
 	switch {
 	case !found:
@@ -203,7 +203,7 @@ func judgeAllowed(s checks.Sight[sender, sending], answers *known, address strin
 		mechanism = "ip6"
 	}
 	return say(s, address, "mail leaves from %s, which the SPF record of %s does not allow", address, domain).Saw("%s", records[0]).Wanted("%s:%s in the record", mechanism, address).
-		Fix(checks.Advise(fmt.Sprintf("# on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)).
+		Fix(checks.Advise(fmt.Sprintf("on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)).
 			Then(checks.Run("host -t TXT "+domain).Repeatable()), address, domain)
 }
 

@@ -39,9 +39,9 @@ func words(l platform.HostsLine) string {
 
 func byHand(l platform.HostsLine) checks.Remedy {
 	if !complete(words(l)) {
-		return checks.Advise("# correct this line of " + hostsFile + " in an editor")
+		return checks.Advise("correct this line of " + hostsFile + " in an editor")
 	}
-	return checks.Advise("# correct this line of " + hostsFile + " in an editor: " + words(l))
+	return checks.Advise("correct this line of " + hostsFile + " in an editor: " + words(l))
 }
 
 // edit runs a script of sed that is made of the words of a line.
@@ -86,7 +86,7 @@ func unlessListed(name string) string {
 func add(a netip.Addr, name string) checks.Remedy {
 	want := line(a, name)
 	if !complete(want) {
-		return checks.Advise("# add a line to " + hostsFile + ": the address of " + name + " (ip -br -4 address there), its full name, its short name")
+		return checks.Advise("add a line to " + hostsFile + ": the address of " + name + " (ip -br -4 address there), its full name, its short name")
 	}
 	return changing(hostsFile, unlessListed(name)+`printf '\n%s\n' '`+want+"' >> "+hostsFile)
 }

@@ -167,7 +167,7 @@ var precedence = &checks.Check{
 	Title:   "The system reads /etc/hosts first, and then asks DNS",
 	Why:     "The hosts: line of /etc/nsswitch.conf decides where names are looked up. Without `files`, or with DNS before it, no line in /etc/hosts has any effect; without `dns`, nothing else resolves.",
 	Manual:  "grep ^hosts: /etc/nsswitch.conf\ngetent ahostsv4 $(hostname -f)",
-	Remedy:  checks.Advise("# in /etc/nsswitch.conf, files before dns: `hosts: files dns`"),
+	Remedy:  checks.Advise("in /etc/nsswitch.conf, files before dns: `hosts: files dns`"),
 	Sources: []platform.Source{platform.ManPages.On("nsswitch.conf(5)"), platform.Requirements.On("each node must resolve all others")},
 	Looks:   []checks.AnyLook{orderLook},
 }

@@ -49,7 +49,7 @@ func (v view) rename() checks.Remedy {
 	if owner := v.owner(); owner != "" {
 		return checks.RunHere("hostnamectl set-hostname " + owner)
 	}
-	return checks.Advise("# give the node its full name, as in the inventory: hostnamectl set-hostname NAME.DOMAIN")
+	return checks.Advise("give the node its full name, as in the inventory: hostnamectl set-hostname NAME.DOMAIN")
 }
 
 // cloned says whether the machine has the address of another node, for which nobody else looked.
@@ -61,9 +61,9 @@ func (v view) cloned() bool {
 
 // judgeClone leaves the file alone: a line for this address would give two nodes the same.
 func (v view) judgeClone(l platform.HostsLine) checks.Finding {
-	fix := checks.Advise(fmt.Sprintf("# if this machine is %s, give it the address %s, or correct the lines of both nodes", v.Vantage, l.Address))
+	fix := checks.Advise(fmt.Sprintf("if this machine is %s, give it the address %s, or correct the lines of both nodes", v.Vantage, l.Address))
 	if v.scope.Vantage(v.Vantage).Phase == checks.Preinstall { // later, Carbonio knows the node by its name
-		fix = fix.Then(checks.Advise("# if it is "+v.owner()+":"), v.rename())
+		fix = fix.Then(checks.Advise("if it is "+v.owner()+":"), v.rename())
 	}
 	return self.Fail(v, v.Vantage, "this machine has the name of %s, but the address of %s", v.Vantage, v.owner()).
 		Saw("%s", some(v.Addresses)).Wanted("the name and the address of one node").Fix(fix, v.Vantage).Needing(agreement.On(v.Vantage))

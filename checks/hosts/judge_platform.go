@@ -86,7 +86,7 @@ func (f fleet) judgeUnknown(t platform.Topology) map[string]checks.Finding {
 		}
 		out[n.Name] = nodes.Fail(checks.Together(f.views...), n.Name, "%s is in the inventory, but no node has an address for it", n.Name).
 			Saw("no line in %s on %d nodes", hostsFile, len(f.views)).Wanted("a line on each node, and a record in DNS").
-			Fix(checks.Advise("# take it out of the inventory if it is gone; otherwise add it to DNS, and to " + hostsFile + " on each node")).Summing()
+			Fix(checks.Advise("take it out of the inventory if it is gone; otherwise add it to DNS, and to " + hostsFile + " on each node")).Summing()
 	}
 	return out
 }

@@ -206,7 +206,7 @@ func judgeOrder(s checks.Sight[checks.Nothing, order], domain string) checks.Fin
 		return say(precedence, !works)(s, orderFile, "%s", o.Flaw.Misleads(orderFile, "the system")).Fix(unflaw(orderFile, o.Flaw))
 	case o.Malformed > 0:
 		return precedence.Fail(s, orderFile, "line %s of %s is malformed: because of it the system looks up nothing at all", strconv.Itoa(o.Malformed), orderFile).
-			Fix(checks.Advise("# correct the brackets on that line of " + orderFile + ": they hold STATUS=ACTION, as in [NOTFOUND=return]"))
+			Fix(checks.Advise("correct the brackets on that line of " + orderFile + ": they hold STATUS=ACTION, as in [NOTFOUND=return]"))
 	case !fromFile(false, false):
 		fault = "the system does not find names in " + hostsFile
 	case o.answers(named{inDNS: true, dotLocal: dotLocal}) == "":

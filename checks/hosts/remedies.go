@@ -153,10 +153,10 @@ func (v view) listSelf() checks.Remedy {
 		return v.rename()
 	case !platform.ValidFQDN(n.Name):
 		a, _ := v.addressOf(n)
-		return checks.Advise(fmt.Sprintf("# first give the node its full name:\n#   hostnamectl set-hostname %s.DOMAIN\n"+
-			"# then make this its only line in %s:\n#   %s", short(n.Name), hostsFile, line(a, short(n.Name)+".DOMAIN")))
+		return checks.Advise(fmt.Sprintf("first give the node its full name:\n  hostnamectl set-hostname %s.DOMAIN\n"+
+			"then make this its only line in %s:\n  %s", short(n.Name), hostsFile, line(a, short(n.Name)+".DOMAIN")))
 	case !listed && !complete(v.wanted(n)):
-		return checks.Advise("# in " + hostsFile + ", give " + n.Name + " one line, with the address that the platform uses (ip -br -4 address)")
+		return checks.Advise("in " + hostsFile + ", give " + n.Name + " one line, with the address that the platform uses (ip -br -4 address)")
 	}
 	var fix checks.Remedy
 	if v.Hostname != "" && !strings.EqualFold(v.Hostname, n.Name) {

@@ -27,7 +27,7 @@ var groups = &checks.Check{
 	Title:   "The inventory declares every group that the playbooks read, with the correct name",
 	Why:     "The playbooks read each group by name. They stop at a group that is not declared, even if it has no hosts, and the hosts of a misspelled group get no component.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("# in the inventory: add the missing group, empty if it has no hosts"),
+	Remedy:  checks.Advise("in the inventory: add the missing group, empty if it has no hosts"),
 	Sources: []platform.Source{platform.Installer.On("README, workstreamservers_check"), platform.Cluster.On("CHANGELOG")}, Looks: looks,
 }
 
@@ -94,7 +94,7 @@ var secrets = &checks.Check{
 	Title:   "The generated password files are next to the inventory, and only their owner can read them",
 	Why:     "If a file is missing, playbooks before 25.12 silently generate a new password, which does not match the platform's; later ones stop. Whoever can read the files controls the platform.",
 	Manual:  "ls -l carbonio-inventory_*",
-	Remedy:  checks.Advise("# where the playbooks run: copy the files from the folder that the platform was installed from, with mode 600"),
+	Remedy:  checks.Advise("where the playbooks run: copy the files from the folder that the platform was installed from, with mode 600"),
 	Sources: []platform.Source{platform.HAConfiguration, platform.Cluster.On("password-checks")}, Looks: looks,
 }
 

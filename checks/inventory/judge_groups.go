@@ -69,7 +69,7 @@ func (l *lint) judgeMissing(name, misspelled string) {
 	var within checks.Remedy
 	declare := fmt.Sprintf(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, quoted(l.inv.File))
 	if l.inv.YAML {
-		within, declare = checks.Advise("# in "+l.inv.File+", within the children of all"), name+":\n  hosts:"
+		within, declare = checks.Advise("in "+l.inv.File+", within the children of all"), name+":\n  hosts:"
 	}
 	mandatory := required(name) && (name != string(platform.Chats) || l.playbook().Requires(platform.ChatsGroup))
 	switch {
@@ -296,7 +296,7 @@ func (l *lint) rewrite(target, lines string) checks.Remedy {
 		lines = strings.ReplaceAll(strings.ReplaceAll(lines, " ", ": {"), "=", ": ")
 		lines = "hosts:\n  " + strings.ReplaceAll(lines, "\n", "}\n  ") + "}"
 	}
-	return checks.Advise(fmt.Sprintf("# in %s: %s, in this order; keep the other variables of each host", l.inv.File, target)).Then(checks.Run(lines))
+	return checks.Advise(fmt.Sprintf("in %s: %s, in this order; keep the other variables of each host", l.inv.File, target)).Then(checks.Run(lines))
 }
 
 // judgeBrokers judges the ids of Kafka and, while there is one, of ZooKeeper.
@@ -390,7 +390,7 @@ func (l *lint) judgeConflicts() {
 		target := section(platform.Replica)
 		l.add(conflicts.Warn(l, target, "%s has %s although there is a second master: on a redundant platform it is empty", target, count(len(replicas))).
 			Saw("%s", strings.Join(replicas, ", ")).Per(platform.HAInstallation, platform.Redundant).
-			Fix(checks.Advise("# make the replica a master, then remove the hosts of " + target).
+			Fix(checks.Advise("make the replica a master, then remove the hosts of " + target).
 				Then(checks.Run("ansible-playbook zxbot.carbonio_ldap.carbonio_promote_mmr -i " + quoted(l.inv.File)))))
 	}
 }

@@ -245,7 +245,7 @@ func (l *lint) value(v platform.Var, seen map[string]bool, ofGroup bool) {
 	case after != nil && ofGroup:
 		l.add(values.Fail(l, where, "the comment after %s becomes part of its value", v.Key).
 			Saw("%s", v.Value).Wanted("%s", after[1]).Per(commentsInVars).
-			Fix(checks.Advise("# in " + l.file(v.File) + ", move the comment after " + v.Key + " to a line of its own")))
+			Fix(checks.Advise("in " + l.file(v.File) + ", move the comment after " + v.Key + " to a line of its own")))
 	case slices.Contains(placeholders, text):
 		l.add(values.Fail(l, where, "%s is still the manual's placeholder, %s", v.Key, text).Saw("%s", text))
 	case problem != "":

@@ -106,5 +106,5 @@ func (v view) judgeUnexpected() []checks.Finding {
 	slices.Sort(names)
 	return []checks.Finding{brokers.Warn(v, all, "the cluster contains brokers that the inventory does not name").
 		Saw("%s", strings.Join(names, ", ")).Wanted("the hosts of [kafka]").
-		Fix(checks.Advise("# add them to [kafka] in the inventory, or stop them"))}
+		Fix(checks.Advise("add them to [kafka] in the inventory, or stop them"))}
 }

@@ -143,7 +143,7 @@ func (v view) judgeZooKeeper() checks.Finding {
 		return quorum.Skip(v, all, "the brokers leave elections to ZooKeeper, as before 25.9")
 	}
 	return quorum.Warn(v, all, "Kafka still runs with ZooKeeper; Carbonio %s installs it with KRaft", v.scope.Release).
-		Saw("ZooKeeper").Wanted("KRaft, since 25.9").Fix(checks.Advise("# plan the migration with Zextras, because the playbook creates a new cluster; until then keep ZooKeeper running:").Then(checks.Run("systemctl status carbonio-zookeeper.service")))
+		Saw("ZooKeeper").Wanted("KRaft, since 25.9").Fix(checks.Advise("plan the migration with Zextras, because the playbook creates a new cluster; until then keep ZooKeeper running:").Then(checks.Run("systemctl status carbonio-zookeeper.service")))
 }
 
 // judgeVoters judges whether they keep up with their leader.
@@ -169,7 +169,7 @@ func (v view) judgeVoters(q *metadataQuorum) checks.Finding {
 		return f
 	case v.scope.Release.Before(platform.R25_9):
 		return quorum.Warn(v, all, "Kafka runs with KRaft; Carbonio %s still uses ZooKeeper", v.scope.Release).
-			Saw("KRaft").Wanted("ZooKeeper, before 25.9").Fix(checks.Advise("# check the release (--release), and which playbook installed Kafka"))
+			Saw("KRaft").Wanted("ZooKeeper, before 25.9").Fix(checks.Advise("check the release (--release), and which playbook installed Kafka"))
 	}
 	if !v.inventory() {
 		return v.unlisted(quorum)

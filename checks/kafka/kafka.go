@@ -62,7 +62,7 @@ var advertised = &checks.Check{
 	Title:   "Every Kafka broker advertises the full name of its own node",
 	Why:     "A client connects to any broker, and is then sent to the advertised names. A name that resolves to another host, or not at all, fails although every port is open.",
 	Manual:  "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\ngetent ahosts svc1.example.com   # on every mailstore",
-	Remedy:  checks.Advise("# on that node, put its full name into the PLAINTEXT part of advertised.listeners in " + properties + ", then restart carbonio-kafka"),
+	Remedy:  checks.Advise("on that node, put its full name into the PLAINTEXT part of advertised.listeners in " + properties + ", then restart carbonio-kafka"),
 	Sources: []platform.Source{platform.Cluster.On("server.properties"), platform.ActiveReplica},
 	Phases:  installed, Components: clients, Looks: looks, Needs: []*checks.Check{brokers},
 }
@@ -104,7 +104,7 @@ var replication = &checks.Check{
 	Title:   "Every topic has at least two copies",
 	Why:     "Carbonio keeps two copies of each topic on three brokers. A topic with one copy stops when its broker stops, and is lost with its disk.",
 	Manual:  "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe | grep 'ReplicationFactor: 1'",
-	Remedy:  checks.Advise("# give each partition two replicas with /opt/kafka/bin/kafka-reassign-partitions.sh, and set default.replication.factor=2 in " + properties),
+	Remedy:  checks.Advise("give each partition two replicas with /opt/kafka/bin/kafka-reassign-partitions.sh, and set default.replication.factor=2 in " + properties),
 	Sources: []platform.Source{platform.Cluster.On("server.properties: default.replication.factor=2")},
 	Phases:  installed, Components: clients, Looks: looks,
 }
@@ -125,7 +125,7 @@ var tolerance = &checks.Check{
 	Title:   "Kafka can lose one more broker",
 	Why:     "A cluster that cannot lose another broker stops at the next reboot.",
 	Manual:  "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe\n/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
-	Remedy:  checks.Advise("# restart no broker before all are back").Then(checks.Run("systemctl status carbonio-kafka.service")),
+	Remedy:  checks.Advise("restart no broker before all are back").Then(checks.Run("systemctl status carbonio-kafka.service")),
 	Sources: []platform.Source{platform.ActiveReplica, platform.Policy},
 	Phases:  installed, Components: clients, Looks: looks, Clusters: true,
 }

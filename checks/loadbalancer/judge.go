@@ -63,14 +63,14 @@ func judgeName(name string, all []entrance) []checks.Finding {
 	if a, _ := all[0].Got(); a.Unresolved != "" {
 		return []checks.Finding{
 			ports.Fail(all[0], name, "%s does not resolve", name).Saw("%s", a.Unresolved).Wanted("a public address").Needing(checks.PublicNameOf(name)).
-				Fix(checks.Advise("# on the DNS server, an A record of "+name+" with the address of the load balancer"), name),
+				Fix(checks.Advise("on the DNS server, an A record of "+name+" with the address of the load balancer"), name),
 			proxyProtocol.Skip(all[0], name, "%s does not resolve", name),
 		}
 	}
 	if lost(all) {
 		return []checks.Finding{
 			ports.Unknown(checks.Together(all...), name, "nothing at %s responds to this node, though the nodes behind it do. Many firewalls do not let a node connect to the platform's own public address: check it from outside", name).
-				Fix(checks.Advise("# on a machine outside, with the same configuration").Then(checks.Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health"))),
+				Fix(checks.Advise("on a machine outside, with the same configuration").Then(checks.Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health"))),
 			proxyProtocol.Skip(checks.Together(all...), name, "nothing at %s responds to this node", name),
 		}
 	}
@@ -138,7 +138,7 @@ func judgePort(name string, s entrance) checks.Finding {
 		f = say(s, at, "%s %s, though %s responds without the load balancer (%s)", at, a.says(), alive[0], of.purpose)
 	}
 	if a.State == peer.HungUp {
-		return f.Needing(proxyProtocol.On(name)).Fix(checks.Advise("# on the load balancer: does it consider every member down, or send the PROXY protocol (HAProxy: send-proxy) on this port?"))
+		return f.Needing(proxyProtocol.On(name)).Fix(checks.Advise("on the load balancer: does it consider every member down, or send the PROXY protocol (HAProxy: send-proxy) on this port?"))
 	}
 	return f
 }

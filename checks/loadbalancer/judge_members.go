@@ -33,10 +33,10 @@ func judgeSpread(at string, all []checks.Sight[members, spread]) checks.Finding 
 		if len(dead) > 0 {
 			f = backends.Fail(seen, at, "%d of %d connections through %s fail: the load balancer still uses %s, which does not respond", sum.Failed, sum.Tried, at, strings.Join(dead, " and "))
 		}
-		return f.Fix(checks.Advise(`# on the load balancer: check the health of each member (HAProxy: "check" on its server line)`))
+		return f.Fix(checks.Advise(`on the load balancer: check the health of each member (HAProxy: "check" on its server line)`))
 	case sum.misfit(got[0].At, name) != "":
 		return backends.Warn(seen, at, "the nodes behind %s present different certificates: %s", name, sum.misfit(got[0].At, name)).
-			Wanted("a valid certificate on each").Fix(checks.Advise("# on each of these nodes, as zextras: which certificate is deployed").Then(checks.Run("zmcertmgr viewdeployedcrt")))
+			Wanted("a valid certificate on each").Fix(checks.Advise("on each of these nodes, as zextras: which certificate is deployed").Then(checks.Run("zmcertmgr viewdeployedcrt")))
 	case sum.Alike, len(unknown) > 0:
 		return backends.Skip(seen, at, "the nodes behind %s cannot be told apart: they do not keep TLS sessions of their own", name)
 	case len(met) == 0:

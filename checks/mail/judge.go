@@ -76,7 +76,7 @@ func judgeQueue(scope checks.Scope, s checks.Sight[checks.Nothing, queue]) check
 	case len(problems) > 0:
 		f := worst(s, at, "%s", checks.Join(problems, "; ")).Saw("%s", q.text()).Fix(checks.RunOn(at, strings.Join(fixes, "\n")))
 		if q.blocked() {
-			f = f.Fix(checks.Advise("# have outgoing port 25 opened, in the firewall and by the provider, or send through a relay (zimbraMtaRelayHost)").Then(f.Remedy))
+			f = f.Fix(checks.Advise("have outgoing port 25 opened, in the firewall and by the provider, or send through a relay (zimbraMtaRelayHost)").Then(f.Remedy))
 		}
 		return f.Needing(q.causes(scope, at)...)
 	case q.Unread != checks.Unseen{}:
@@ -168,7 +168,7 @@ func judgeFlow(s checks.Sight[account, delivery]) checks.Finding {
 		return flow.Fail(s, at, "%s refuses a message to the test mailbox", at).Saw("%s", d.Reply).Wanted("250 Ok")
 	case d.ID != "" && d.After > 0 && d.Left != checks.Unseen{}:
 		return flow.Warn(s, at, "a message through %s arrived, but could not be removed: %s", at, d.Left).
-			With("message", "%s", checks.Amount(d.ID)).Fix(checks.Advise("# delete the message with the subject \"" + subject + "\" from the test mailbox"))
+			With("message", "%s", checks.Amount(d.ID)).Fix(checks.Advise("delete the message with the subject \"" + subject + "\" from the test mailbox"))
 	case s.Unseen() != checks.Unseen{}:
 		return flow.Unseen(s, at).With("message", "%s", checks.Amount(d.ID))
 	case d.ID == "":

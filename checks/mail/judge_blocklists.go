@@ -110,5 +110,5 @@ func removal(node string, lists []blocklist) checks.Remedy {
 			commands = append(commands, asZextras(`carbonio prov mcf -zimbraMtaRestriction "`+b.Restriction+" "+b.Entry+`"`))
 		}
 	}
-	return checks.Advise("# until the list answers properly, do without it, on all MTAs:").Then(checks.RunOn(node, strings.Join(commands, "\n")))
+	return checks.Advise("until the list answers properly, do without it, on all MTAs:").Then(checks.RunOn(node, strings.Join(commands, "\n")))
 }

@@ -168,7 +168,7 @@ var relay = &checks.Check{
 	Phases:  installed, Looks: []checks.AnyLook{settings, attempts},
 }
 
-var ownResolver = checks.Advise("# give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
+var ownResolver = checks.Advise("give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
 
 var blocklists = &checks.Check{
 	ID:      "mail.blocklists",

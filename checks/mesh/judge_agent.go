@@ -111,7 +111,7 @@ func (v view) judgeCutOff() checks.Finding {
 	}
 	fix := checks.RunHere("journalctl -u service-discover -n 50     # it needs 8300/tcp, 8301/tcp and 8301/udp of the servers, and their gossip key\n" + whichAddress).Repeatable()
 	if !v.all.hasLeader {
-		fix = fix.Then(checks.Advise("# or the mesh servers are down: run carbonio-check mesh on them"))
+		fix = fix.Then(checks.Advise("or the mesh servers are down: run carbonio-check mesh on them"))
 	}
 	return f.Saw("%s", cmp.Or(strings.Join(lines, "\n"), "no other mesh server")).Wanted("contact with the mesh servers").Fix(fix)
 }
@@ -123,7 +123,7 @@ func (v view) judgeDisowned() checks.Finding {
 	policy := cmp.Or(current(v.members[v.Vantage]).Name, role+strings.ReplaceAll(v.Vantage, ".", "-"))
 	return agent.Fail(v, v.Vantage, "the mesh does not know the token of this node's agent: it refuses every request that has none of its own").
 		Saw("ACL not found").Wanted("a token with the policy %s", policy).
-		Fix(checks.Advise("# with the administration token in CONSUL_HTTP_TOKEN (carbonio-check explain mesh.token):").
+		Fix(checks.Advise("with the administration token in CONSUL_HTTP_TOKEN (carbonio-check explain mesh.token):").
 			Then(checks.RunHere("token=$(consul acl token create -policy-name "+policy+" | awk '/^SecretID/ {print $2}')\n"+`consul acl set-agent-token default "${token:?}"`)), policy)
 }
 

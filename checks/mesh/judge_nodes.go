@@ -50,9 +50,9 @@ func (v view) judgeMembers(views []view) []checks.Finding {
 		case !known && v.inventory() && m.Status != left: // the mesh forgets within three days who left
 			fix := v.forceLeave(m.Name)
 			if m.Status == alive {
-				fix = checks.Advise("# add its node to the inventory; or:").Then(checks.RunOn(m.Addr, "systemctl disable --now service-discover"), fix)
+				fix = checks.Advise("add its node to the inventory; or:").Then(checks.RunOn(m.Addr, "systemctl disable --now service-discover"), fix)
 				if _, err := netip.ParseAddr(m.Addr); err != nil {
-					fix = checks.Advise("# add its node to the inventory, or disable service-discover there")
+					fix = checks.Advise("add its node to the inventory, or disable service-discover there")
 				}
 			}
 			out = append(out, members.Warn(v, m.Name, "%s is %s in the mesh, but not in the inventory", m.Name, state(m.Status)).
@@ -90,7 +90,7 @@ func (v view) judgeNode(n platform.Node, views []view) checks.Finding {
 		want := roles[n.Has(platform.Mesh)]
 		return members.Fail(v, name, "%s runs as %s, but is %s in the inventory", name, roles[m.server()], want).
 			Saw("%s", m.Name).Wanted("%s", want).
-			Fix(checks.Advise("# correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on "+name+" as "+want), name)
+			Fix(checks.Advise("correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on "+name+" as "+want), name)
 	case v.moved(n, m):
 		return readdress(members.Warn(v, name, "%s is in the mesh at %s, which is %s", name, m.Addr, v.wrongAddress(n, m)), m)
 	}

@@ -175,7 +175,7 @@ func (v view) peersRemedy(missing, foreign []server) checks.Remedy {
 		case err == nil:
 			out = out.Then(v.consul("consul operator raft remove-peer -address=" + s.Node() + "     # if it will not come back"))
 		case checks.Plain(s.Node()):
-			out = out.Then(checks.Advise("# add "+s.Node()+" to [serviceDiscoverServers] in the inventory; or:"), checks.RunOn(s.Node(), "consul leave"))
+			out = out.Then(checks.Advise("add "+s.Node()+" to [serviceDiscoverServers] in the inventory; or:"), checks.RunOn(s.Node(), "consul leave"))
 		}
 	}
 	return out

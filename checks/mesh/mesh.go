@@ -141,7 +141,7 @@ var token = &checks.Check{
 	Title:   "The mesh's administration token is found and accepted",
 	Why:     "Only with this token does the mesh report which servers have a vote and what autopilot says about them. Members and services are visible without it, because each agent has its own token.",
 	Manual:  "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg | tar xOf - consul-acl-secret.json | jq .SecretID -r",
-	Remedy:  checks.Advise("# run carbonio-check as root on a mesh server, which holds the token, or name a file with the token under logins.mesh_token in the configuration"),
+	Remedy:  checks.Advise("run carbonio-check as root on a mesh server, which holds the token, or name a file with the token under logins.mesh_token in the configuration"),
 	Sources: []platform.Source{platform.Troubleshooting.On("mesh"), platform.ServiceDiscover},
 	Phases:  installed, Looks: fromAgent,
 }

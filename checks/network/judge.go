@@ -276,7 +276,7 @@ func (i identity) line(own platform.Node) checks.Remedy {
 		return checks.RunHere("ip -br addr; getent ahostsv4 \"$(hostname -f)\"   # the address of the internal interface belongs to the name, in /etc/hosts and in the inventory").Repeatable()
 	}
 	short, _, _ := strings.Cut(own.Name, ".")
-	return checks.Advise(fmt.Sprintf("# put this line into /etc/hosts of %s, and remove the name from every other line:\n#   %s %[1]s %[3]s", own.Name, own.Address, short))
+	return checks.Advise(fmt.Sprintf("put this line into /etc/hosts of %s, and remove the name from every other line:\n  %s %[1]s %[3]s", own.Name, own.Address, short))
 }
 
 // self is the address by which the node finds itself on an interface of its

@@ -64,7 +64,7 @@ func (d *diagnosis) describeDown(m *machine, edges []edge) checks.Finding {
 		Fix(checks.RunOn(m.Name, showNetwork).Repeatable())
 	if !slices.Contains(senders(edges), m.index) {
 		f = d.check(edges).Fail(allNodes, m.Name, "%s does not respond to any node", m.Name).
-			Fix(checks.Advise("# start it, or take it out of the inventory if it is gone; if it runs:").Then(f.Remedy))
+			Fix(checks.Advise("start it, or take it out of the inventory if it is gone; if it runs:").Then(f.Remedy))
 	}
 	if m.Address.IsValid() {
 		f = f.With("address", "%s", m.origin(address(m.Node)))

@@ -190,7 +190,7 @@ func (p neighbour) judgeSilence() checks.Finding {
 		f = ping.Fail(p, p.name, "this node's own kernel sends nothing to %s: %s", p.name, p.Echo.Stop).Fix(stop.mend(p.Target.Address))
 	case p.alive().any() && p.Echo.Stop != "":
 		f = ping.Warn(p, p.name, "ping to %s is rejected: %s according to %s, though %s", p.name, p.Echo.Stop, p.from.who(p.Echo.By), how).
-			Fix(p.from.advise(p.Echo.By, "# let ICMP through to "+p.Target.Address+": ping, tracepath and path MTU discovery need it"))
+			Fix(p.from.advise(p.Echo.By, "let ICMP through to "+p.Target.Address+": ping, tracepath and path MTU discovery need it"))
 	case p.alive().any():
 		f = ping.Warn(p, p.name, "%s blocks ping: no response, though %s", p.name, how).
 			Fix(checks.RunOn(p.name, allowPing))
@@ -282,7 +282,7 @@ func (p neighbour) judgeMTU() checks.Finding {
 	at := checks.Say("this node's own interface to %s carries packets of at most %d bytes", name, m.Bytes)
 	fix := checks.RunHere(fmt.Sprintf("ip link set dev %s mtu %d   # or policy.mtu: %d, where all nodes are meant to have it", device, want, m.Bytes))
 	if m.Hop.IsValid() {
-		fix = p.from.advise(m.Hop, fmt.Sprintf("# an MTU of %d on its interface towards %s; or policy.mtu: %d, where this is intended", want, p.Target.Address, m.Bytes))
+		fix = p.from.advise(m.Hop, fmt.Sprintf("an MTU of %d on its interface towards %s; or policy.mtu: %d, where this is intended", want, p.Target.Address, m.Bytes))
 		at = checks.Say("the path to %s carries packets of at most %d bytes, according to %s", name, m.Bytes, m.Hop)
 	}
 	return mtu.Warn(p, name, "%s", at).Saw("%d bytes", m.Bytes).Wanted("%s", wanted).Fix(fix)

@@ -181,7 +181,7 @@ func (v *view) who(by netip.Addr) string {
 // advise is advice for whoever sent an ICMP message, who is rather a router than a node.
 func (v *view) advise(by netip.Addr, sentence string) checks.Remedy {
 	if who := v.who(by); checks.Plain(who) {
-		sentence = "# on " + who + "\n" + sentence
+		sentence = "on " + who + "\n" + sentence
 	}
 	return checks.Advise(sentence)
 }
@@ -200,7 +200,7 @@ func (p probed) openFirewall() checks.Remedy {
 	from := cmp.Or(address(p.own.Node), "any")
 	ports, protocol, _ := strings.Cut(p.Port.String(), "/")
 	if p.By.IsValid() && p.By.String() != p.at {
-		return p.advise(p.By, fmt.Sprintf("# let %s through to %s, %s port %s", from, p.at, protocol, ports))
+		return p.advise(p.By, fmt.Sprintf("let %s through to %s, %s port %s", from, p.at, protocol, ports))
 	}
 	rule := fmt.Sprintf("ufw allow proto %s from %s to any port %s", protocol, from, strings.Replace(ports, "-", ":", 1))
 	if cmp.Or(p.To.own.OS.Family(), p.OS.Family()) == "rhel" {

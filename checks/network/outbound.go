@@ -157,7 +157,7 @@ func judgeService(v checks.Vantage, s checks.Origin, seen service, o Outbound) c
 	if v.OS.Family() == "rhel" {
 		setting = "proxy=http://HOST:PORT in /etc/dnf/dnf.conf"
 	}
-	fix := checks.Advise(fmt.Sprintf("# open %d/tcp to %s in the outbound firewall, or set a proxy: %s", o.Port, o.Host, setting))
+	fix := checks.Advise(fmt.Sprintf("open %d/tcp to %s in the outbound firewall, or set a proxy: %s", o.Port, o.Host, setting))
 	switch {
 	case seen.Proxy != "":
 		f = verdict(s, name, "%s is not reachable directly; the proxy %s has to let it through (%s)", name, seen.Proxy, o.Why)
@@ -169,7 +169,7 @@ func judgeService(v checks.Vantage, s checks.Origin, seen service, o Outbound) c
 		f = f.Needing(checks.ResolversOf(s.Vantage))
 		fix = checks.RunHere(fmt.Sprintf("getent ahosts %s; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve public names too: netplan or nmcli", o.Host)).Repeatable()
 	case o.Port == smtpPort:
-		fix = checks.Advise("# have outgoing port 25 opened, in the firewall and by the provider. If mail is to leave through a relay, waive this until zimbraMtaRelayHost is set")
+		fix = checks.Advise("have outgoing port 25 opened, in the firewall and by the provider. If mail is to leave through a relay, waive this until zimbraMtaRelayHost is set")
 	}
 	return f.Saw("%s", cmp.Or(seen.Unresolved, seen.Words, what)).Wanted("a TCP connection").Per(o.Sources...).Fix(fix, o.Host)
 }

@@ -89,7 +89,7 @@ func judgeOutbound(v checks.Vantage, s checks.Sight[checks.Nothing, service], o 
 		instead := Outbound{Host: cmp.Or(name, m.Address), Port: port, Why: o.Why + ", by " + m.File, Optional: o.Optional || another, Sources: o.Sources}
 		f := judgeService(v, s.Origin, m.Seen, instead)
 		if len(f.Remedy) > 0 && m.Seen.Proxy == "" && m.Address != zextrasRepository {
-			f = f.Fix(checks.Advise("# see that the mirror runs and that this node may reach it, or correct its address in "+m.File), m.File)
+			f = f.Fix(checks.Advise("see that the mirror runs and that this node may reach it, or correct its address in "+m.File), m.File)
 		}
 		out = append(out, f)
 	}

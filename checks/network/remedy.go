@@ -60,7 +60,7 @@ func (d *diagnosis) unblock(edges []edge) checks.Remedy {
 
 // between is for a fault that is on no node.
 func (d *diagnosis) between(whom string, e edge) checks.Remedy {
-	out := checks.Advise("# look at what is between " + whom + ": a switch, a VLAN, a router or its firewall")
+	out := checks.Advise("look at what is between " + whom + ": a switch, a VLAN, a router or its firewall")
 	if at := address(d.machines[e.to].Node); checks.Plain(at) {
 		out = out.Then(follow(at).On(d.machines[e.from].Name))
 	}
@@ -112,7 +112,7 @@ func (d *diagnosis) runOn(nodes []int, commands string) checks.Remedy {
 		return checks.RunOn(d.machines[nodes[0]].Name, commands)
 	}
 	plain := cluster.Those(nodes, func(node int) bool { return checks.Plain(d.machines[node].Name) })
-	return checks.Advise("# on each of " + d.list(plain, len(plain))).Then(checks.Run(commands))
+	return checks.Advise("on each of " + d.list(plain, len(plain))).Then(checks.Run(commands))
 }
 
 // allow are the commands that open the firewall of a system.

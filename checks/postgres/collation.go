@@ -46,7 +46,7 @@ func judgeCollation(s checks.Sight[ask, server], said server) checks.Finding {
 	}
 	f := collation.Warn(s, name, "databases on %s have a collation version mismatch: %s", name, list(names)).Saw("%s", lines).Wanted("the same version")
 	if said.Recovery {
-		return f.Fix(checks.Advise("# a replica has the indexes of the leader: give all database nodes the same operating system release, then rebuild them on the leader"))
+		return f.Fix(checks.Advise("a replica has the indexes of the leader: give all database nodes the same operating system release, then rebuild them on the leader"))
 	}
 	return f.Fix(reindex(name, names), names...)
 }
@@ -58,5 +58,5 @@ func reindex(node string, databases []string) checks.Remedy {
 	for _, d := range databases {
 		lines = append(lines, fmt.Sprintf(`su - postgres -c 'PGDATABASE=%s psql -v ON_ERROR_STOP=1 -c "REINDEX DATABASE \"%[1]s\"" -c "ALTER DATABASE \"%[1]s\" REFRESH COLLATION VERSION"'`, d))
 	}
-	return checks.Advise("# on the leader, in a maintenance window: each table is locked while its indexes are rebuilt").Then(checks.RunOn(node, strings.Join(lines, "\n")))
+	return checks.Advise("on the leader, in a maintenance window: each table is locked while its indexes are rebuilt").Then(checks.RunOn(node, strings.Join(lines, "\n")))
 }

@@ -76,7 +76,7 @@ func (v view) judgeSplitBrain(leaders []member) checks.Finding {
 	holder, held := v.holder()
 	if !held || v.leads(holder) != cluster.Yes || slices.ContainsFunc(leaders, func(m member) bool { return !m.silent() && m.differs(v.reference()) }) {
 		return f.Fix(cluster.On(leaders, patronictl+"list"+onRHEL).Repeatable().
-			Then(checks.Advise("# decide which node has the data to keep; on the others stop Patroni, and PostgreSQL itself with pg_ctl stop -m fast")))
+			Then(checks.Advise("decide which node has the data to keep; on the others stop Patroni, and PostgreSQL itself with pg_ctl stop -m fast")))
 	}
 	var fix checks.Remedy
 	for _, m := range leaders {

@@ -67,7 +67,7 @@ func judgeRefusal(s checks.Sight[ask, server], said server) checks.Finding {
 		return connections.Unknown(s, name, "PostgreSQL on %s %s", name, said.Contact).Needing(agreement.On(name), replicas.On(name), checks.PortOf(name, portPostgres, "tcp"))
 	case said.Insecure != "":
 		return connections.Unknown(s, name, "the login was not sent to %s, whose identity could not be verified: %s", name, said.Insecure).
-			Fix(checks.Advise("# give PostgreSQL a certificate; or, if the network in between can be trusted, name the node in logins.postgres_unverified"))
+			Fix(checks.Advise("give PostgreSQL a certificate; or, if the network in between can be trusted, name the node in logins.postgres_unverified"))
 	case code == tooMany:
 		return connections.Fail(s, name, "PostgreSQL on %s refuses logins: too many connections", name).Saw("%s", said.Refusal.Words).Wanted("free connections").Fix(connections.Remedy.On(name).Repeatable())
 	case code == startingUp:

@@ -80,7 +80,7 @@ func (v view) judgeFork(l, rival member) checks.Finding {
 	name, both := rival.Node(), strconv.Itoa(l.last().Timeline)
 	fix := recopy(name)
 	if len(v.Members) > 2 {
-		fix = fix.Then(checks.Advise("# likewise reinit every replica that followed " + name + " while it led"))
+		fix = fix.Then(checks.Advise("likewise reinit every replica that followed " + name + " while it led"))
 	}
 	return timeline.Fail(v.proof, subject, "%s and %s each began timeline %s: replication does not make their databases equal again", l.Node(), name, both).
 		Saw("%s leads on timeline %s, which %s began according to the history", l.Node(), both, name).

@@ -52,7 +52,7 @@ func (v view) judgePending() checks.Finding {
 		}
 	}
 	if led := v.those(func(m member) bool { return m.last().led() && m.last().Restart }); len(led) > 0 && len(fix) > 1 {
-		fix = fix.Then(checks.Advise("# then check again: a setting that was lowered reaches the replicas only after the leader"))
+		fix = fix.Then(checks.Advise("then check again: a setting that was lowered reaches the replicas only after the leader"))
 	}
 	for _, m := range reporting {
 		if m.Cluster != nil && m.Cluster.Scheduled != nil {
@@ -61,7 +61,7 @@ func (v view) judgePending() checks.Finding {
 			fix = fix.Then(checks.Run(patronictl + "flush carbonio-psql-cluster switchover" + onRHEL))
 			if v.loopback() {
 				pending = append(pending, checks.Say("it will not take place: with their connect_address the members cannot ask each other"))
-				fix = fix.Then(checks.Advise("# to move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over"))
+				fix = fix.Then(checks.Advise("to move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over"))
 			}
 			break
 		}
@@ -84,7 +84,7 @@ func (v view) judgeSynchronous() []checks.Finding {
 		others := v.those(func(m member) bool { return m.Node() != l.Node() })
 		f := replicas.Fail(v.proof, subject, "no replica is synchronous: every write waits until one is").
 			Saw("synchronous_mode_strict").Wanted("a synchronous standby").Stops().
-			Fix(cluster.On(others, log).Repeatable().Then(checks.Advise("# or, to accept writes that only the leader has: " + patronictl + "edit-config -s synchronous_mode_strict=false")))
+			Fix(cluster.On(others, log).Repeatable().Then(checks.Advise("or, to accept writes that only the leader has: " + patronictl + "edit-config -s synchronous_mode_strict=false")))
 		return []checks.Finding{cluster.Because(cluster.Because(f, agreement, others), replicas, others)}
 	case !v.enabled("synchronous_mode") || len(v.reporting()) == 0 || !led || len(v.standbys()) > 0:
 		return nil

@@ -236,7 +236,7 @@ var databases = &checks.Check{
 	Title:   "Every database is owned by the user of the same name",
 	Why:     "A service logs in as the user of its database and alters its tables during an upgrade, which otherwise fails with: permission denied for database.",
 	Manual:  "psql -c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
-	Remedy:  checks.Advise("# on the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)"),
+	Remedy:  checks.Advise("on the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)"),
 	Sources: []platform.Source{platform.Troubleshooting.On("databases")},
 	Phases:  installed, Components: near, Looks: []checks.AnyLook{logins}, Wants: login,
 }
@@ -340,7 +340,7 @@ var collation = &checks.Check{
 	Title:   "The indexes of every database were built with the collation that the system has now",
 	Why:     "A newer operating system may sort text differently. An index that was built before then misses rows, and a unique one lets duplicates in, while PostgreSQL only logs \"has a collation version mismatch\".",
 	Manual:  "psql -c '" + mismatched + "'",
-	Remedy:  checks.Advise("# on the leader, in a maintenance window, for each of these databases: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION"),
+	Remedy:  checks.Advise("on the leader, in a maintenance window, for each of these databases: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION"),
 	Sources: []platform.Source{platform.Upgrade.On("known issues: collation version mismatch")},
 	Phases:  installed, Components: near, Looks: []checks.AnyLook{logins}, Wants: login, Since: "0.3",
 }

@@ -27,8 +27,8 @@ func journal(name string) checks.Remedy { return checks.RunOn(name, log).Repeata
 // what keeps a replica from streaming may also keep it from being copied.
 func rejoin(name string) checks.Remedy {
 	return checks.RunOn(name, log+"\n"+room).Repeatable().Then(
-		checks.Advise("# only if the disk has room and the leader accepts its login (pg_hba.conf), as a last resort that deletes its copy first:"),
-		checks.Advise("#   "+reinit+name))
+		checks.Advise("only if the disk has room and the leader accepts its login (pg_hba.conf), as a last resort that deletes its copy first:"),
+		checks.Advise("  "+reinit+name))
 }
 
 // replay shows what holds up the replay on a replica.
@@ -41,7 +41,7 @@ psql -c 'SELECT pid, backend_type, wait_event, xact_start, query FROM pg_stat_ac
 // unlock is for a member that keeps the lock while its PostgreSQL cannot start.
 func unlock(name string) checks.Remedy {
 	return checks.RunOn(name, log+"\n"+room).Repeatable().Then(checks.Advise(
-		"# Patroni keeps the lock for 5 minutes (primary_start_timeout); to let a replica take over now, with what it has received: systemctl stop patroni"))
+		"Patroni keeps the lock for 5 minutes (primary_start_timeout); to let a replica take over now, with what it has received: systemctl stop patroni"))
 }
 
 // fence ends the writes on a member. Stopping Patroni is not enough: its unit has
@@ -50,7 +50,7 @@ func fence(m member) checks.Remedy {
 	runs, _ := m.version()
 	return checks.RunOn(m.Node(), fmt.Sprintf(`systemctl stop --no-block patroni
 runuser -u postgres -- /usr/lib/postgresql/%d/bin/pg_ctl stop -m fast -D /var/lib/postgresql/%[1]d/main   # RHEL: /usr/pgsql-%[1]d/bin/pg_ctl, /var/lib/pgsql/%[1]d/data`, cmp.Or(runs/10000, wanted))).
-		Then(checks.Advise("# copy that directory before Patroni is started there again: it discards what only this node has written"))
+		Then(checks.Advise("copy that directory before Patroni is started there again: it discards what only this node has written"))
 }
 
 // recopy is for a replica that began the timeline of its leader as well. Patroni corrects the
@@ -60,7 +60,7 @@ func recopy(name string) checks.Remedy {
 runuser -u postgres -- pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)" &&   # keeps the rows that only this node has; needs room for all databases
 patronictl -c $config reinit carbonio-psql-cluster `+name+` --wait &&   # asks for confirmation
 CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' $config | tr -d '"') consul kv delete service/carbonio-psql-cluster/history   # the leader writes it again`).
-		Then(checks.Advise("# if it has been copied anew since that failover, the first and the last line are enough"))
+		Then(checks.Advise("if it has been copied anew since that failover, the first and the last line are enough"))
 }
 
 // addServers gives HAProxy the playbook's line for each database node that it lacks, below

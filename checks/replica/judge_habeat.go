@@ -167,14 +167,14 @@ func judgePlan(scope checks.Scope, s scriptSight, p plan) checks.Finding {
 		return activate.NotSeen(s, p.Path, "%s", p.Unread)
 	case p.Unread != "":
 		return activate.Fail(s, p.Path, "activateReplica cannot read its file %s: %s", p.Path, p.Unread).
-			Fix(checks.Advise("# restore the file, or correct its name in the job that runs activateReplica"))
+			Fix(checks.Advise("restore the file, or correct its name in the job that runs activateReplica"))
 	case p.Sample:
 		return activate.Fail(s, p.Path, "the password in %s is still the sample password: activateReplica cannot read which accounts have a replica", p.Path).
 			Fix(checks.RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha").
-				Then(checks.Advise("# in "+p.Path+", set pg_user and pg_password to what this prints")), p.Path)
+				Then(checks.Advise("in "+p.Path+", set pg_user and pg_password to what this prints")), p.Path)
 	case scope.Topology.Inventory != nil && !slices.ContainsFunc(scope.Topology.With(platform.Mailstore), known), !platform.ValidFQDN(p.Destination):
 		return activate.Fail(s, p.Path, "%s names the destination %q, which is not the full name of a mailstore", p.Path, p.Destination).
-			Saw("dst_hostname: %s", p.Destination).Fix(checks.Advise("# in "+p.Path+", set dst_hostname to a name that carbonio prov gas prints"), p.Path)
+			Saw("dst_hostname: %s", p.Destination).Fix(checks.Advise("in "+p.Path+", set dst_hostname to a name that carbonio prov gas prints"), p.Path)
 	case p.Public:
 		return activate.Warn(s, p.Path, "every user can read the passwords in %s", p.Path).Fix(checks.RunHere("chmod 600 "+p.Path), p.Path)
 	}

@@ -70,7 +70,7 @@ var licensed = &checks.Check{
 	Title:   "The licence includes the replication of mailboxes, and does not end soon",
 	Why:     "Without it the service that replicates does not start, and no replica can be promoted.",
 	Manual:  "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -A2",
-	Remedy:  checks.Advise("# extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions"),
+	Remedy:  checks.Advise("extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions"),
 	Sources: []platform.Source{platform.ActiveReplica.On("licensed for enabled accounts"), platform.License},
 	Phases:  installed, Components: mailstores, Looks: []checks.AnyLook{licences, endpoints},
 }
@@ -80,7 +80,7 @@ var brokers = &checks.Check{
 	Title:   "Carbonio knows the platform's Kafka brokers, and this mailstore reaches them",
 	Why:     "Each change of a mailbox goes to its replica through Kafka. Without brokers nothing is replicated; with one of three, replication stops with that one.",
 	Manual:  "su - zextras -c 'carbonio config get global brokers'\nsu - zextras -c 'carbonio MailReplica test svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092'     # before 25.9: carbonio ha test",
-	Remedy:  checks.Advise("# list every Kafka broker as HOST:9092, separated by commas, with carbonio config set global brokers"),
+	Remedy:  checks.Advise("list every Kafka broker as HOST:9092, separated by commas, with carbonio config set global brokers"),
 	Sources: []platform.Source{platform.ActiveReplica.On("port 9092 reachable from each mailstore"), platform.HAStatus},
 	Phases:  installed, Components: mailstores, Looks: []checks.AnyLook{endpoints},
 }
@@ -100,7 +100,7 @@ var accounts = &checks.Check{
 	Title:   "Each account of this mailstore has a replica that is up to date",
 	Why:     "When the mailstore is lost, an account without a replica has no mail until it is back; one whose replica is paused, cut off or behind loses its latest changes.",
 	Manual:  "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
-	Remedy:  checks.Advise("# give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up"),
+	Remedy:  checks.Advise("give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up"),
 	Sources: []platform.Source{platform.ActiveReplica.On("monitoring"), platform.UserMailReplica.On("monitoring"), platform.Policy.On("how far behind")},
 	Phases:  installed, Components: mailstores, Looks: []checks.AnyLook{mailboxes, endpoints},
 }
@@ -110,7 +110,7 @@ var orphans = &checks.Check{
 	Title:   "Each replica is of an account that exists, on a mailstore that exists",
 	Why:     "A replica on a mailstore that was removed can never be promoted; one of a deleted account only takes room, and counts for the licence.",
 	Manual:  "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # compare with carbonio prov -l gaa",
-	Remedy:  checks.Advise("# remove the orphaned replicas with carbonio MailReplica removeAccountDestination (before 25.9: carbonio ha)"),
+	Remedy:  checks.Advise("remove the orphaned replicas with carbonio MailReplica removeAccountDestination (before 25.9: carbonio ha)"),
 	Sources: []platform.Source{platform.ActiveReplica.On("deletion"), platform.HAUtils.On("purgedb.sh")},
 	Phases:  installed, Components: mailstores, Looks: []checks.AnyLook{mailboxes, endpoints},
 }
@@ -134,7 +134,7 @@ var notifications = &checks.Check{
 	Title:   "Somebody is notified when a replica is complete, and when it was promoted",
 	Why:     "Both take long, and end with a notification to the global administrators: without an active one, nobody learns how they ended.",
 	Manual:  "su - zextras -c 'carbonio prov -l sa \"(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))\"'\nsu - zextras -c 'carbonio core getNotification'",
-	Remedy:  checks.Advise("# make an active account a global administrator, in the admin panel or by its attribute zimbraIsAdminAccount"),
+	Remedy:  checks.Advise("make an active account a global administrator, in the admin panel or by its attribute zimbraIsAdminAccount"),
 	Sources: []platform.Source{platform.ActiveReplica.On("the Global Administrator is notified"), platform.Mailbox.On("SearchAccountsCommandHandler")},
 	Phases:  installed, Components: mailstores, Looks: []checks.AnyLook{administrators, endpoints},
 }
@@ -144,7 +144,7 @@ var habeat = &checks.Check{
 	Title:   "habeat would promote the replicas of its mailstore when that is lost, and not before",
 	Why:     "habeat promotes a whole mailstore at once. If its timer is stopped, or an old lock file is left, it does nothing on the day it is needed. If the mesh does not show it the mailstore, a single lost ping is enough for a promotion while the mailstore is alive.",
 	Manual:  "systemctl status habeat.timer\ntail /var/log/habeat.log\nls -l /var/tmp/appserver*\ncurl -s http://127.0.0.1:8500/v1/agent/members     # without a token, as habeat asks",
-	Remedy:  checks.Advise("# enable habeat.timer; in /etc/habeat/habeat.yml, set appserver_vmname to the full name of the mailstore, as carbonio prov gas prints it"),
+	Remedy:  checks.Advise("enable habeat.timer; in /etc/habeat/habeat.yml, set appserver_vmname to the full name of the mailstore, as carbonio prov gas prints it"),
 	Sources: []platform.Source{platform.Habeat, platform.HAPromotion},
 	Phases:  installed, Looks: []checks.AnyLook{watchers},
 }

@@ -327,7 +327,7 @@ func (v view) judgeSuites() []checks.Finding {
 		return []checks.Finding{suite.Unknown(v, v.expected, "/etc/os-release does not say which release of the operating system this is")}
 	case !v.supported():
 		return []checks.Finding{suite.Fail(v, v.is, "Carbonio %s has no packages for %s", v.self.Release, cmp.Or(v.self.OS.Pretty, v.is)).
-			Saw("%s", v.is).Wanted("%s", want).Fix(checks.Advise("# reinstall the node with " + want)).Per(platform.Requirements).Needing(checks.OSOf(v.Vantage))}
+			Saw("%s", v.is).Wanted("%s", want).Fix(checks.Advise("reinstall the node with " + want)).Per(platform.Requirements).Needing(checks.OSOf(v.Vantage))}
 	case v.apt:
 		return each(v.carbonio, v.aptSuite, v.none(suite))
 	}

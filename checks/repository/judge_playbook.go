@@ -50,7 +50,7 @@ func refusals(scope checks.Scope, views []view, found []checks.Finding) []checks
 			out = append(out, v.withoutRepository(found))
 		case upgrade, slices.ContainsFunc(v.carbonio, func(e entry) bool { return hasVendorName(e.ID + e.File) }) && !v.apt: // dnf prints both
 			out = append(out, mixed.Fail(v, v.Vantage, "the playbook finds no URL of Carbonio's repository, and stops: it takes only one of HTTP or HTTPS with zextras in it").
-				Saw("%s", clip(strings.Join(v.carbonio[0].URIs, " "))).Fix(checks.Advise("# serve the mirror under a host name or a path with zextras in it, and use that URL on every node")))
+				Saw("%s", clip(strings.Join(v.carbonio[0].URIs, " "))).Fix(checks.Advise("serve the mirror under a host name or a path with zextras in it, and use that URL on every node")))
 		default:
 			who[v.defaultURL()] = append(who[v.defaultURL()], v.Vantage)
 		}

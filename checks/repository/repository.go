@@ -22,7 +22,7 @@ var file = &checks.Check{
 	Why: "The playbook becomes root and looks for carbonio packages. If it finds none (no file, or one that is unreadable or empty) " +
 		"it silently writes a file for the RELEASE channel: a platform meant for another channel, or for a mirror, ends up mixed.",
 	Manual:  "cat /etc/apt/sources.list.d/zextras.list   # RHEL: /etc/yum.repos.d/zextras.repo\napt list 2>/dev/null | grep -c ^carbonio   # RHEL: dnf list available",
-	Remedy:  checks.Advise("# configure the repository as the manual says under Preliminaries, Repositories"),
+	Remedy:  checks.Advise("configure the repository as the manual says under Preliminaries, Repositories"),
 	Sources: []platform.Source{platform.ScenarioHA, repositories, platform.Installer.On("set-zextras-repos")}, Looks: looks,
 }
 
@@ -31,7 +31,7 @@ var syntax = &checks.Check{
 	Title:   "apt or dnf understands Carbonio's entry, no other file stops it, and the entry is enabled",
 	Why:     "A single malformed line in any list, in apt.conf or in a pin stops apt altogether, dnf leaves out a malformed file, and both ignore a disabled entry: Carbonio is not found.",
 	Manual:  "apt-get update --print-uris; apt-cache policy   # RHEL: dnf repolist -v zextras",
-	Remedy:  checks.Advise("# write the entry as the manual says under Preliminaries, Repositories: for Ubuntu in zextras.list, for RHEL in zextras.repo"),
+	Remedy:  checks.Advise("write the entry as the manual says under Preliminaries, Repositories: for Ubuntu in zextras.list, for RHEL in zextras.repo"),
 	Sources: []platform.Source{repositories, platform.ManPages.On("sources.list(5), dnf.conf(5)")},
 	Needs:   []*checks.Check{file}, Looks: looks,
 }
@@ -41,7 +41,7 @@ var suite = &checks.Check{
 	Title:   "The repository is the one for this release of the operating system",
 	Why:     "Packages built for another release do not install, or install and fail later because libraries are missing.",
 	Manual:  ". /etc/os-release; echo $VERSION_CODENAME $VERSION_ID\ngrep -rE 'zextras' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null",
-	Remedy:  checks.Advise("# put the codename of this system (Ubuntu), or rhel8 or rhel9 (RHEL), in the repository's entry"),
+	Remedy:  checks.Advise("put the codename of this system (Ubuntu), or rhel8 or rhel9 (RHEL), in the repository's entry"),
 	Sources: []platform.Source{repositories, platform.Requirements}, Looks: looks,
 	Lines: true,
 }
@@ -51,7 +51,7 @@ var channel = &checks.Check{
 	Title:   "The repository is the RELEASE channel",
 	Why:     "RC is updated continuously, untested and uncertified: the manual says that it is not suitable for production.",
 	Manual:  "grep -rhoE 'repo\\.zextras\\.io/[a-z]+' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null | sort -u",
-	Remedy:  checks.Advise("# for production, replace rc with release in the repository's URL on every node, then run apt update (RHEL: dnf makecache)"),
+	Remedy:  checks.Advise("for production, replace rc with release in the repository's URL on every node, then run apt update (RHEL: dnf makecache)"),
 	Sources: []platform.Source{repositories.On("the channels"), platform.ScenarioHA}, Looks: looks,
 	Lines: true,
 }
@@ -71,7 +71,7 @@ var pgdg = &checks.Check{
 	Title:      "PostgreSQL's own repository is configured",
 	Why:        "Carbonio needs PostgreSQL 16, and the distributions ship another version. The playbook configures the repository itself; a manual installation fails without it.",
 	Manual:     "apt-cache policy postgresql-16\ndnf -q module list --enabled postgresql   # RHEL: none",
-	Remedy:     checks.Advise("# configure apt.postgresql.org (Ubuntu), or install pgdg-redhat-repo and run dnf -qy module disable postgresql (RHEL), as the manual says under Preliminaries"),
+	Remedy:     checks.Advise("configure apt.postgresql.org (Ubuntu), or install pgdg-redhat-repo and run dnf -qy module disable postgresql (RHEL), as the manual says under Preliminaries"),
 	Sources:    []platform.Source{platform.Preliminaries.On("PostgreSQL"), platform.Installer.On("set-repos")},
 	Components: []platform.Component{platform.Database, platform.DBConnector, platform.Chats}, Looks: looks,
 }
@@ -81,7 +81,7 @@ var mixed = &checks.Check{
 	Title:   "The whole platform takes Carbonio from one channel",
 	Why:     "With two channels, the newer version of each package wins: the node, or the platform, becomes a mixture that nobody has tested. From 26.9 on the playbooks that install and upgrade also stop unless all nodes have one and the same URL; they count only those with zextras in them.",
 	Manual:  "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
-	Remedy:  checks.Advise("# keep one entry for Carbonio on each node, with one URL, the same on all of them"),
+	Remedy:  checks.Advise("keep one entry for Carbonio on each node, with one URL, the same on all of them"),
 	Sources: []platform.Source{platform.ScenarioHA, platform.InstallerGates, platform.UpgradeGates, platform.Policy}, Looks: looks,
 }
 

@@ -196,7 +196,7 @@ func (r report) risk(name, as string, more, design stop) checks.Finding {
 	others := slices.DeleteFunc(down, func(member string) bool { return strings.HasPrefix(member, name+" (") })
 	subjects := checks.Run("carbonio-check " + strings.Join(r.broken(), " ") + "   # what is wrong there, and how to fix it")
 	if len(others) == 0 {
-		return f.Fix(checks.Advise("# before anything else is done on " + name + ", repair what is broken on it").Then(subjects))
+		return f.Fix(checks.Advise("before anything else is done on " + name + ", repair what is broken on it").Then(subjects))
 	}
-	return f.Fix(checks.Advise("# before anything is done on " + name + ", bring back " + strings.Join(others, ", ")).Then(subjects))
+	return f.Fix(checks.Advise("before anything is done on " + name + ", bring back " + strings.Join(others, ", ")).Then(subjects))
 }

@@ -68,7 +68,7 @@ func (r reached) judgeEndpoint(seen checks.Record) checks.Finding {
 	if r.Unresolved != "" {
 		f := endpoint.Fail(r, at, "the name of the object storage does not resolve: %s", r.Unresolved)
 		if _, base, _ := strings.Cut(r.Target.Ask.Endpoint, "://"); !strings.HasPrefix(base, r.host()) {
-			return f.Fix(checks.Advise("# set path_style: true in the configuration, if the bucket has no host name of its own below " + base))
+			return f.Fix(checks.Advise("set path_style: true in the configuration, if the bucket has no host name of its own below " + base))
 		}
 		return f.Fix(checks.RunHere("getent ahosts " + r.host()).Repeatable())
 	}
@@ -101,14 +101,14 @@ func (r reached) judgeEndpoint(seen checks.Record) checks.Finding {
 		return endpoint.Fail(proof, at, "what responds is not the API of an object storage: %s", words).
 			Saw("%s", words).Wanted("responses of S3").
 			Fix(checks.RunHere("curl -sSi " + r.Target.Ask.Endpoint + "/     # shows what responds there").Repeatable().
-				Then(checks.Advise("# then set endpoint in the configuration to the address and port of the S3 API, not of a console or a web server")))
+				Then(checks.Advise("then set endpoint in the configuration to the address and port of the S3 API, not of a console or a web server")))
 	}
 	switch {
 	case unseen:
 		return endpoint.NotSeen(r, at, "%s", cmp.Or(r.Unseen().String(), "not every address was tried"))
 	case plain(r.Target.Ask):
 		return endpoint.Warn(r, at, "the object storage is used over plain HTTP: mail crosses the network unencrypted").
-			Saw("http").Wanted("https").Fix(checks.Advise("# set endpoint: https://" + at + " in the configuration, once the object storage has a certificate"))
+			Saw("http").Wanted("https").Fix(checks.Advise("set endpoint: https://" + at + " in the configuration, once the object storage has a certificate"))
 	case len(r.Addresses) == 1:
 		return endpoint.Pass(r, at, "the object storage responds over TLS; its certificate is valid until %s", r.until())
 	}
@@ -170,15 +170,15 @@ func (r reached) fault(a address) (fault string, fix checks.Remedy) {
 	}
 	switch c := a.Contact; {
 	case a.OtherScheme && plain(r.Target.Ask):
-		return "it speaks TLS, not plain HTTP", checks.Advise("# set endpoint: https://" + r.Target.Name + " in the configuration")
+		return "it speaks TLS, not plain HTTP", checks.Advise("set endpoint: https://" + r.Target.Name + " in the configuration")
 	case a.OtherScheme:
-		return "it speaks plain HTTP, not TLS", checks.Advise("# set endpoint: http://" + r.Target.Name + " in the configuration, or give the object storage a certificate")
+		return "it speaks plain HTTP, not TLS", checks.Advise("set endpoint: http://" + r.Target.Name + " in the configuration, or give the object storage a certificate")
 	case a.Status >= 500 && !a.Throttled:
 		return fmt.Sprintf("it responds with HTTP %d", a.Status), checks.RunHere("curl -sS " + r.Target.Ask.Endpoint + "/     # then check the object storage, and the proxy in front of it").Repeatable()
 	case c == peer.Contact{}, c.State == peer.Open:
 		return "", nil
 	case c.State == peer.Refused:
-		return "it " + c.String(), checks.Advise("# start the object storage, or the proxy in front of it, or correct the port of endpoint in the configuration")
+		return "it " + c.String(), checks.Advise("start the object storage, or the proxy in front of it, or correct the port of endpoint in the configuration")
 	case !c.Reached():
 		host, port, _ := net.SplitHostPort(a.Address)
 		return "it " + c.String(), checks.RunHere("nc -vz " + host + " " + port + "     # then allow it in the firewalls in between").Repeatable()
@@ -191,21 +191,21 @@ func (r reached) untrusted(c peer.Certificate) (fault string, fix checks.Remedy)
 	fault = "its certificate " + c.Words(r.At, r.host())
 	switch c.Fault(r.At) {
 	case peer.Expired:
-		fix = checks.Advise("# renew the certificate of the object storage")
+		fix = checks.Advise("renew the certificate of the object storage")
 	case peer.NotYetValid:
 		fix = checks.RunHere("date -u     # and on the object storage: compare the clocks").Repeatable()
 	case peer.OtherName:
 		fault += ", only for " + cmp.Or(strings.Join(c.Names, ", "), c.Subject)
-		fix = checks.Advise("# use a name from the certificate as the endpoint, or issue a certificate for " + r.host())
+		fix = checks.Advise("use a name from the certificate as the endpoint, or issue a certificate for " + r.host())
 		if r.validWithoutBucket(c) {
-			fix = checks.Advise("# set path_style: true in the configuration: the certificate is valid for the endpoint, but not with this bucket's name before it")
+			fix = checks.Advise("set path_style: true in the configuration: the certificate is valid for the endpoint, but not with this bucket's name before it")
 		}
 	case peer.UntrustedCA:
 		fault += "; it was issued by " + c.Issuer
 		if r.NoCA != "" {
 			fault += "; " + r.NoCA
 		}
-		fix = checks.Advise("# set ca_file in the configuration to the certificate of that CA; Carbonio needs the same CA in its own trust store")
+		fix = checks.Advise("set ca_file in the configuration to the certificate of that CA; Carbonio needs the same CA in its own trust store")
 	case "":
 		return "", nil
 	}

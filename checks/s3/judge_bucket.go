@@ -152,14 +152,14 @@ func (t trial) cause(first step) checks.Finding {
 	case t.PortDropped:
 		return credentials.Fail(t, at, "the keys are right, but a proxy in front of the object storage drops the port from the Host header, which is signed").
 			Saw("%s; accepted when signed without the port", first.Error).Wanted("the Host header is handed on as it is").
-			Fix(checks.Advise("# on the proxy in front of " + t.Target.Address + ", if it is nginx: in place of the line with $host").
-				Then(checks.Advise("#   proxy_set_header Host $http_host;")))
+			Fix(checks.Advise("on the proxy in front of " + t.Target.Address + ", if it is nginx: in place of the line with $host").
+				Then(checks.Advise("  proxy_set_header Host $http_host;")))
 	case badKeys[first.Code] != "", t.forbidden():
 		return t.rejectedKeys(first)
 	case slices.Contains(otherRegion, first.Code) && first.Region != "":
 		f := region.Fail(t, at, "the bucket is in region %s, not in %s", first.Region, cmp.Or(b.Region, "us-east-1")).
 			Saw("%s", cmp.Or(b.Region, "no region configured")).Wanted("%s", first.Region)
-		return f.Fix(checks.Advise("# set region: "+first.Region+" in the configuration, and in carbonio core doCreateBucket"), first.Region)
+		return f.Fix(checks.Advise("set region: "+first.Region+" in the configuration, and in carbonio core doCreateBucket"), first.Region)
 	case first.Code == "NoSuchBucket":
 		return bucket.Fail(t, at, "the bucket %s does not exist", b.Bucket).Saw("%s", first.Error).
 			Fix(checks.Run("aws --endpoint-url " + b.Endpoint + " s3 mb s3://" + b.Bucket + "     # or configure the name of the existing one"))
@@ -171,13 +171,13 @@ func (t trial) cause(first step) checks.Finding {
 
 func (t trial) rejectedKeys(first step) checks.Finding {
 	b, why := t.Target.Ask, badKeys[first.Code]
-	fix := checks.Advise(fmt.Sprintf("# put valid keys into %s and %s, then", b.AccessKey, b.SecretKey))
+	fix := checks.Advise(fmt.Sprintf("put valid keys into %s and %s, then", b.AccessKey, b.SecretKey))
 	if why == blocked || why == "" {
-		fix = checks.Advise("# enable the account on the object storage, or use the keys of another one, then")
+		fix = checks.Advise("enable the account on the object storage, or use the keys of another one, then")
 	}
 	fix = fix.Then(checks.RunHere(fmt.Sprintf("aws --endpoint-url %s s3 ls s3://%s", b.Endpoint, b.Bucket)))
 	if first.Code == mismatch {
-		fix = fix.Then(checks.Advise("# if the keys are right, a proxy changes the request; nginx needs: proxy_set_header Host $http_host;"))
+		fix = fix.Then(checks.Advise("if the keys are right, a proxy changes the request; nginx needs: proxy_set_header Host $http_host;"))
 	}
 	return credentials.Fail(t, t.Target.Name, "the object storage rejects the keys: %s", cmp.Or(why, "it forbids every request")).
 		Saw("%s", first.Error).Wanted("the keys in %s and %s are accepted", b.AccessKey, b.SecretKey).Fix(fix)
@@ -197,7 +197,7 @@ func (t trial) judgeBucket() checks.Finding {
 	at := t.Target.Name
 	if i := slices.IndexFunc(t.Steps, func(s step) bool { return s.Full }); i >= 0 {
 		return bucket.Fail(t, at, "the object storage is full: %s", t.Steps[i].Error).Saw("%s", t.Steps[i].Error).
-			Fix(checks.Advise("# free space on the object storage, or raise the quota of bucket " + t.Target.Ask.Bucket)).Stops()
+			Fix(checks.Advise("free space on the object storage, or raise the quota of bucket " + t.Target.Ask.Bucket)).Stops()
 	}
 	if failed := cluster.Those(t.Steps, func(s step) bool { return s.failed() && !optional(s.Name) && !s.wordless() }); len(failed) > 0 {
 		return t.failing(failed)
@@ -219,7 +219,7 @@ func (t trial) judgeBucket() checks.Finding {
 func (t trial) failing(failed []step) checks.Finding {
 	return bucket.Fail(t, t.Target.Name, "the object storage fails: %s", failed[0].Error).
 		Saw("%s", said(failed)).Wanted("every request is carried out").
-		Fix(checks.Advise("# look at the disks and servers of the object storage: too few of them may be running, or it is still starting; SeaweedFS also fails like this when a bucket is over its quota")).
+		Fix(checks.Advise("look at the disks and servers of the object storage: too few of them may be running, or it is still starting; SeaweedFS also fails like this when a bucket is over its quota")).
 		Needing(endpoint.On(t.Target.Address)).Stops()
 }
 
@@ -249,7 +249,7 @@ func (t trial) surprises() (rules checks.Lines, fixes checks.Remedy) {
 	}
 	if busy := cluster.Those(t.Steps, func(s step) bool { return s.Throttled }); len(busy) > 0 {
 		rules = append(rules, checks.Say("throttling: %d of %d requests were refused: %s", len(busy), len(t.Steps), busy[0].Error))
-		fixes = fixes.Then(checks.Advise("# raise the request limits of the object storage for these keys"))
+		fixes = fixes.Then(checks.Advise("raise the request limits of the object storage for these keys"))
 	}
 	return rules, fixes
 }
@@ -312,7 +312,7 @@ func (t trial) judgePermissions() checks.Finding {
 	switch {
 	case denied != "":
 		f = permissions.Fail(t, at, "the keys do not allow everything that Carbonio does: denied: %s", denied).
-			Wanted("all allowed").Fix(checks.Advise("# allow " + denied + " on " + arn + " and " + arn + "/*"))
+			Wanted("all allowed").Fix(checks.Advise("allow " + denied + " on " + arn + " and " + arn + "/*"))
 	case t.withheld() != "":
 		f = permissions.Skip(t, at, "nothing was written: %s", t.withheld())
 	case len(a.unseen) > 0:

@@ -80,10 +80,10 @@ func (t trial) judgeOperations() checks.Finding {
 // allowing is what helps against refused requests.
 func (t trial) allowing() checks.Remedy {
 	if slices.ContainsFunc(t.Steps, func(s step) bool { return s.Status == http.StatusRequestEntityTooLarge }) {
-		return checks.Advise("# on the proxy in front of " + t.Target.Address + ", if it is nginx: in its server block").
-			Then(checks.Advise("#   client_max_body_size 0;     # parts of an upload have 5 MiB and more"))
+		return checks.Advise("on the proxy in front of " + t.Target.Address + ", if it is nginx: in its server block").
+			Then(checks.Advise("  client_max_body_size 0;     # parts of an upload have 5 MiB and more"))
 	}
-	return checks.Advise("# check whether a proxy in front of " + t.Target.Address + " refuses these requests; if not, use an object storage that supports them")
+	return checks.Advise("check whether a proxy in front of " + t.Target.Address + " refuses these requests; if not, use an object storage that supports them")
 }
 
 // quick are the classes of Amazon S3 from which objects can be read at once
@@ -135,7 +135,7 @@ func (t trial) tiers() checks.Remedy {
 	for _, r := range t.Rules {
 		if slices.ContainsFunc(r.Moves, func(m store.Move) bool { return m.Class == "INTELLIGENT_TIERING" }) {
 			return checks.Run("aws --endpoint-url " + t.Target.Ask.Endpoint + " s3api list-bucket-intelligent-tiering-configurations --bucket " + t.Target.Ask.Bucket).
-				Then(checks.Advise("# INTELLIGENT_TIERING is harmless if this lists no archive tier; otherwise:"))
+				Then(checks.Advise("INTELLIGENT_TIERING is harmless if this lists no archive tier; otherwise:"))
 		}
 	}
 	return nil
@@ -205,7 +205,7 @@ func (t trial) withoutRules(all bool, unless string) checks.Remedy {
 		return checks.Run(aws + "delete-bucket-lifecycle --bucket " + name + unless)
 	}
 	return checks.Run(aws+"get-bucket-lifecycle-configuration --bucket "+name+" > lifecycle.json").Then(
-		checks.Advise("# remove these rules from lifecycle.json, then"),
+		checks.Advise("remove these rules from lifecycle.json, then"),
 		checks.Run(aws+"put-bucket-lifecycle-configuration --bucket "+name+" --lifecycle-configuration file://lifecycle.json"+unless),
 	)
 }

@@ -121,7 +121,7 @@ var endpoint = &checks.Check{
 	Title:      "The object storage is reachable, speaks S3, and has a valid TLS certificate",
 	Why:        "Every message that is opened or delivered goes through this address; a certificate that the mailstore does not trust blocks both.",
 	Manual:     "getent ahosts s3.example.com\nopenssl s_client -connect s3.example.com:9000 -servername s3.example.com </dev/null | openssl x509 -noout -dates -ext subjectAltName\ncurl -sSI https://s3.example.com:9000/",
-	Remedy:     checks.Advise("# check endpoint in the configuration; if the certificate is from a CA of your own, set ca_file there too"),
+	Remedy:     checks.Advise("check endpoint in the configuration; if the certificate is from a CA of your own, set ca_file there too"),
 	Sources:    []platform.Source{platform.HAObjectStorage, platform.ScenarioHA.On("reachable from both mailstores"), platform.Policy.On("TLS")},
 	Components: mailstores, Looks: []checks.AnyLook{endpoints, rounds}, Wants: Buckets,
 }
@@ -142,7 +142,7 @@ var region = &checks.Check{
 	Title:      "The bucket is in the configured region",
 	Why:        "The region is part of every signature: with the wrong one every request is rejected.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-location --bucket carbonio-ha",
-	Remedy:     checks.Advise("# use the region of the bucket, in the configuration and in carbonio core doCreateBucket"),
+	Remedy:     checks.Advise("use the region of the bucket, in the configuration and in carbonio core doCreateBucket"),
 	Sources:    []platform.Source{platform.CoreModule.On("region is mandatory for S3")},
 	Components: mailstores, Looks: ofBucket, Wants: Buckets,
 }
@@ -152,7 +152,7 @@ var credentials = &checks.Check{
 	Title:   "The object storage accepts the access key and the secret key",
 	Why:     "Carbonio uses the same keys for every message.",
 	Manual:  "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
-	Remedy:  checks.Advise("# issue new keys on the object storage, and store them where access_key and secret_key point"),
+	Remedy:  checks.Advise("issue new keys on the object storage, and store them where access_key and secret_key point"),
 	Sources: []platform.Source{platform.HAObjectStorage, platform.CoreModule},
 	Needs:   []*checks.Check{region}, Components: mailstores, Looks: ofBucket, Wants: Buckets,
 }
@@ -162,7 +162,7 @@ var bucket = &checks.Check{
 	Title:   "The bucket exists, accepts data, and has no rules that Carbonio does not expect",
 	Why:     "Carbonio does not create the bucket. Versioning keeps deleted mail and the space it takes, and object lock keeps it until its retention ends.",
 	Manual:  "aws --endpoint-url https://s3.example.com:9000 s3api head-bucket --bucket carbonio-ha\naws --endpoint-url https://s3.example.com:9000 s3api get-bucket-versioning --bucket carbonio-ha\naws --endpoint-url https://s3.example.com:9000 s3api get-object-lock-configuration --bucket carbonio-ha",
-	Remedy:  checks.Advise("# create a dedicated bucket, without versioning and object lock"),
+	Remedy:  checks.Advise("create a dedicated bucket, without versioning and object lock"),
 	Sources: []platform.Source{platform.CoreModule.On("the bucket must exist"), platform.Policy.On("no rules")},
 	Needs:   []*checks.Check{credentials, region}, Components: mailstores, Looks: ofBucket, Wants: Buckets,
 }
@@ -172,7 +172,7 @@ var lifecycle = &checks.Check{
 	Title:   "No lifecycle rule of the bucket deletes or archives mail",
 	Why:     "A rule that expires objects deletes mail behind Carbonio's back; one that moves them to an archive makes mail unreadable until somebody restores it. Rules that only remove uploads that were never completed, or old versions, are harmless.",
 	Manual:  "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
-	Remedy:  checks.Advise("# remove the lifecycle rules that delete or archive objects from the bucket"),
+	Remedy:  checks.Advise("remove the lifecycle rules that delete or archive objects from the bucket"),
 	Sources: []platform.Source{platform.Policy.On("no rules"), platform.AmazonS3.On("LifecycleRule")},
 	Needs:   []*checks.Check{bucket, credentials, region}, Components: mailstores, Looks: ofBucket, Wants: Buckets, Since: "0.2",
 }
@@ -182,7 +182,7 @@ var operations = &checks.Check{
 	Title:   "The object storage carries out every request that Carbonio sends",
 	Why:     "A gateway that lacks one of them, or a proxy that refuses it, loses the mail that needs it: large messages are uploaded in parts, and a proxy may limit their size.",
 	Manual:  "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
-	Remedy:  checks.Advise("# check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them"),
+	Remedy:  checks.Advise("check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them"),
 	Sources: []platform.Source{platform.Storages.On("the minimal actions"), platform.AmazonS3},
 	Needs:   []*checks.Check{bucket, credentials, region}, Components: mailstores, Looks: ofBucket, Wants: Buckets,
 }
@@ -192,7 +192,7 @@ var permissions = &checks.Check{
 	Title:   "The keys allow everything that Carbonio does",
 	Why:     "A missing permission shows only when it is needed: without DeleteObject the bucket grows forever, without AbortMultipartUpload half-written mail stays.",
 	Manual:  "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 rm s3://carbonio-ha/probe",
-	Remedy:  checks.Advise("# allow s3:PutObject, s3:GetObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucket on the bucket and on bucket/*"),
+	Remedy:  checks.Advise("allow s3:PutObject, s3:GetObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucket on the bucket and on bucket/*"),
 	Sources: []platform.Source{platform.Storages.On("the minimal actions")},
 	Needs:   []*checks.Check{bucket, credentials, region}, Components: mailstores, Looks: ofBucket, Wants: Buckets,
 }
@@ -205,7 +205,7 @@ var integrity = &checks.Check{
 	Title:   "Objects are read back exactly as written, whole and in ranges",
 	Why:     "A gateway or cache that alters, truncates or pads objects corrupts mail, and nobody notices until it is opened.",
 	Manual:  "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
-	Remedy:  checks.Advise("# bypass the proxies and caches in front of the object storage, and check again; if nothing changes, ask its vendor"),
+	Remedy:  checks.Advise("bypass the proxies and caches in front of the object storage, and check again; if nothing changes, ask its vendor"),
 	Sources: []platform.Source{platform.Policy},
 	Needs:   contents, Components: mailstores, Looks: ofBucket, Wants: Buckets,
 }
@@ -215,7 +215,7 @@ var consistency = &checks.Check{
 	Title:   "Writes and deletions are visible at once",
 	Why:     "Carbonio reads on one mailstore what another has just written; storage that shows it later causes errors for mail that exists.",
 	Manual:  "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
-	Remedy:  checks.Advise("# disable caches in front of the object storage, and sites that replicate with a delay; ask its vendor for read-after-write consistency"),
+	Remedy:  checks.Advise("disable caches in front of the object storage, and sites that replicate with a delay; ask its vendor for read-after-write consistency"),
 	Sources: []platform.Source{platform.Policy, platform.AmazonS3.On("strong read-after-write consistency")},
 	Needs:   contents, Components: mailstores, Looks: ofBucket, Wants: Buckets,
 }
@@ -225,7 +225,7 @@ var shared = &checks.Check{
 	Title:      "All mailstores use the same bucket, and see what the others wrote",
 	Why:        "After a failover a mailstore serves from the bucket what the other one stored; if it uses another bucket, it has nothing to serve.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe     # on one mailstore\naws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe -                 # on the other",
-	Remedy:     checks.Advise("# configure the same endpoint and bucket on every mailstore, then check s3.shared on all of them at once, with the verb fleet"),
+	Remedy:     checks.Advise("configure the same endpoint and bucket on every mailstore, then check s3.shared on all of them at once, with the verb fleet"),
 	Sources:    []platform.Source{platform.HAObjectStorage, platform.ScenarioHA.On("one centralised storage")},
 	Components: mailstores, Looks: []checks.AnyLook{exchanges}, Wants: Buckets,
 }
@@ -235,7 +235,7 @@ var volumes = &checks.Check{
 	Title:   "Every primary volume is centralised, and every mailstore uses the bucket",
 	Why:     "Mail on a local volume cannot be served by anybody else while its mailstore is down.",
 	Manual:  "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
-	Remedy:  checks.Advise("# on every mailstore, add the centralised volume (carbonio powerstore doCreateVolume Centralized) and make it the current one (doUpdateVolume)"),
+	Remedy:  checks.Advise("on every mailstore, add the centralised volume (carbonio powerstore doCreateVolume Centralized) and make it the current one (doUpdateVolume)"),
 	Sources: []platform.Source{platform.HAObjectStorage, platform.CoreModule, platform.Storages},
 	Phases:  installed, Components: mailstores, Looks: ofCarbonio,
 }
@@ -245,7 +245,7 @@ var ownTest = &checks.Check{
 	Title:   "Carbonio itself can use each of its buckets",
 	Why:     "Its own test writes, reads and deletes an object with the settings that Carbonio has, which may differ from those given to carbonio-check.",
 	Manual:  "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio core testS3Connection UUID'     # connection ok",
-	Remedy:  checks.Advise("# correct the endpoint and the keys of the bucket with carbonio core doUpdateBucket"),
+	Remedy:  checks.Advise("correct the endpoint and the keys of the bucket with carbonio core doUpdateBucket"),
 	Sources: []platform.Source{platform.CoreModule, platform.HAObjectStorage.On("connection ok")},
 	Phases:  installed, Components: mailstores, Looks: ofCarbonio,
 }
@@ -253,7 +253,7 @@ var ownTest = &checks.Check{
 const measure = "carbonio-check s3bench -c carbonio-check.yaml"
 
 var faster = checks.RunHere(measure + "     # again, while nothing else is running").
-	Then(checks.Advise("# then look at the network to the object storage (network.path, network.mtu), at its disks, and at what else uses it"))
+	Then(checks.Advise("then look at the network to the object storage (network.path, network.mtu), at its disks, and at what else uses it"))
 
 var rate = &checks.Metric{Name: "s3_read_bytes_per_second", Doc: "The fastest settled read of the largest objects."}
 

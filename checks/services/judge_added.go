@@ -21,7 +21,7 @@ func judgeAdded(scope checks.Scope, all []packagesSight) []checks.Finding {
 			for _, s := range lacking(scope, all, p) {
 				if v := scope.Vantage(s.Vantage); v.ReleaseRead() && !v.Release.Before(c.Release) {
 					out = append(out, installation.Warn(s, checks.ServiceOn(p.Name, s.Vantage), "%s lacks %s, which the playbooks install from %s on", s.Vantage, p.Name, c.Release).
-						Fix(checks.Advise("# run the playbook carbonio_upgrade of "+v.Release.Series().String()+": it installs new packages and sets them up")).Per(platform.Changelog.On(c.Release.String())))
+						Fix(checks.Advise("run the playbook carbonio_upgrade of "+v.Release.Series().String()+": it installs new packages and sets them up")).Per(platform.Changelog.On(c.Release.String())))
 				}
 			}
 		}

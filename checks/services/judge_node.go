@@ -43,7 +43,7 @@ func judgeExposed(scope checks.Scope, s checks.Sight[checks.Nothing, exposure]) 
 	}
 	return exposed.Warn(s, node, "internal ports of %s are open on its public address %s, unless a firewall closes them: %s", node, at, strings.Join(numbers, ", ")).
 		Saw("%s", strings.Join(saw, "\n")).Wanted("only ports for clients").
-		Fix(checks.Advise("# unless a firewall in front of the node does it:").Then(checks.RunHere(strings.Join(fix, "\n"))), numbers...)
+		Fix(checks.Advise("unless a firewall in front of the node does it:").Then(checks.RunHere(strings.Join(fix, "\n"))), numbers...)
 }
 
 // closing is the command that closes a port of an address in the firewall of the system.
@@ -149,12 +149,12 @@ func judgeAlone(scope checks.Scope, all []packagesSight) []checks.Finding {
 		switch {
 		case len(on) > 1:
 			out = append(out, alone.Warn(basis, one.name, "%s is installed on %s, though there can be only one: was it moved?", one.name, strings.Join(on, " and ")).
-				Saw("%s", strings.Join(on, ", ")).Wanted("one node").Fix(checks.Advise("# on one of "+strings.Join(on, ", ")+":").Then(checks.Run("systemctl disable --now "+one.pkg)), on...))
+				Saw("%s", strings.Join(on, ", ")).Wanted("one node").Fix(checks.Advise("on one of "+strings.Join(on, ", ")+":").Then(checks.Run("systemctl disable --now "+one.pkg)), on...))
 		case len(on) == 1:
 			out = append(out, alone.Pass(basis.Part(), one.name, "%s is only on %s: %s", one.name, on[0], one.stops).Saw("%s", on[0]))
 		case whole:
 			out = append(out, alone.Fail(basis, one.name, "%s is installed on no node: %s", one.name, one.stops).Saw("none").Wanted("one node").
-				Fix(checks.Advise("# run the playbook carbonio_install again")))
+				Fix(checks.Advise("run the playbook carbonio_install again")))
 		}
 	}
 	switch {

@@ -72,10 +72,10 @@ func judgeComponents(scope checks.Scope, s packagesSight, held inventory) []chec
 		switch there := slices.ContainsFunc(c.Packages, has); {
 		case node.Has(c.Component) && !there:
 			out = append(out, installation.Fail(s, target, "%s is in [%s] of the inventory, but %s is not installed there", node.Name, c.Component, c.Packages[0]).
-				Saw("not installed").Wanted("%s", c.Packages[0]).Fix(checks.Advise("# run the playbook carbonio_install again, or take "+node.Name+" out of ["+string(c.Component)+"]"), node.Name))
+				Saw("not installed").Wanted("%s", c.Packages[0]).Fix(checks.Advise("run the playbook carbonio_install again, or take "+node.Name+" out of ["+string(c.Component)+"]"), node.Name))
 		case !node.Has(c.Component) && there:
 			out = append(out, installation.Warn(s, target, "%s is installed on %s, which is not in %s of the inventory", c.Packages[0], node.Name, groups).
-				Saw("%s", c.Packages[0]).Wanted("in the inventory, or not installed").Fix(checks.Advise("# add "+node.Name+" to "+groups+" of the inventory"), node.Name))
+				Saw("%s", c.Packages[0]).Wanted("in the inventory, or not installed").Fix(checks.Advise("add "+node.Name+" to "+groups+" of the inventory"), node.Name))
 		}
 	}
 	return out
@@ -116,7 +116,7 @@ func judgeVersions(scope checks.Scope, all []packagesSight) checks.Finding {
 	}
 	f := installation.Warn(basis, target, "not all nodes have %s %s: %s", widest.name, widest.versions[0].version, strings.Join(odd, "; ")).
 		Saw("%s", strings.Join(saw, "\n")).Wanted("one version of each").
-		Fix(checks.Advise("# on the nodes that are behind, in the order of the release notes:").Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")))
+		Fix(checks.Advise("on the nodes that are behind, in the order of the release notes:").Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")))
 	if len(others) > 0 {
 		f = f.With("also", "%s", strings.Join(slices.Compact(others), ", "))
 	}

@@ -131,12 +131,12 @@ var signatures = []signature{
 	{
 		log{Unit: patroniLog},
 		"has a collation version mismatch", "indexes of PostgreSQL were built on a system that may sort text differently",
-		checks.Advise("# on the leader, REINDEX each database and then REFRESH its COLLATION VERSION; with logins.postgres set, postgres.collation gives the commands"), platform.Upgrade.On("known issues"),
+		checks.Advise("on the leader, REINDEX each database and then REFRESH its COLLATION VERSION; with logins.postgres set, postgres.collation gives the commands"), platform.Upgrade.On("known issues"),
 	},
 	{
 		log{Unit: patroniLog},
 		"system ID mismatch", "Patroni does not start: the data of this node's PostgreSQL are of another cluster",
-		checks.Advise("# see with patronictl list that another node leads and has the data. Only then move this node's data directory aside and start patroni, which copies it anew"), platform.Patroni,
+		checks.Advise("see with patronictl list that another node leads and has the data. Only then move this node's data directory aside and start patroni, which copies it anew"), platform.Patroni,
 	},
 	{
 		log{Unit: kafkaLog},

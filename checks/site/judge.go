@@ -118,7 +118,7 @@ func steps(remedy string) checks.Remedy {
 		case paste:
 			out = out.Then(checks.RunHere(text))
 		case text != "":
-			out = out.Then(checks.Advise(text))
+			out = out.Then(checks.Advise(strings.TrimPrefix(text, "# ")))
 		}
 	}
 	return out

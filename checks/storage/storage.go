@@ -65,8 +65,8 @@ var optMount = &checks.Check{
 	Why:    "Mail is stored below /opt. On the system's disk it can fill the system; if the mount is missing after a reboot, or is of another disk, the node starts without its mail.",
 	Manual: "df -h /opt\nfindmnt -T /opt\ngrep /opt /etc/fstab\nsystemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system is stronger than fstab",
 	Remedy: checks.RunHere("lsblk -f     # find the disk for the mail").Repeatable().Then(checks.Advise(
-		"# if it is empty, format it with mkfs.ext4; add it to /etc/fstab: UUID=… /opt ext4 defaults 0 2\n" +
-			"# then, before anything is installed below /opt: systemctl daemon-reload && mount /opt")),
+		"if it is empty, format it with mkfs.ext4; add it to /etc/fstab: UUID=… /opt ext4 defaults 0 2\n" +
+			"then, before anything is installed below /opt: systemctl daemon-reload && mount /opt")),
 	Sources:    []platform.Source{platform.ScenarioHA.On("primary storage mounted on /opt"), platform.Redundant.On("primary storage mounted on /opt"), platform.ManPages.On("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)")},
 	Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{layouts},
 }

@@ -36,5 +36,5 @@ func judgeScratch(s checks.Sight[checks.Nothing, scratch]) checks.Finding {
 }
 
 func remountExec(point string) checks.Remedy {
-	return remount(point, "exec").Then(checks.Advise("# this lasts until the next boot: run Carbonio's playbook before it"))
+	return remount(point, "exec").Then(checks.Advise("this lasts until the next boot: run Carbonio's playbook before it"))
 }

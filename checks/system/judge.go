@@ -156,7 +156,7 @@ func judgeTool(s sight[[]tool], t tool) checks.Finding {
 	case beforePython37(t.Version):
 		return tools.Warn(s, t.Name, "Python %s is too old for ansible-core 2.17 and newer", t.Version).
 			Saw("%s %s", t.Path, t.Version).Wanted("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
-			Fix(checks.Advise("# on the control node").Then(checks.Run("pip install 'ansible-core>=2.15.13,<2.17'")))
+			Fix(checks.Advise("on the control node").Then(checks.Run("pip install 'ansible-core>=2.15.13,<2.17'")))
 	}
 	return tools.Pass(s, t.Name, "Python %s is installed", t.Version)
 }
@@ -291,7 +291,7 @@ func judgeHostname(s sight[hostname]) checks.Finding {
 	case h.FQDN != strings.ToLower(node) && s.node.Phase == checks.Preinstall && s.node.Release.Requires(platform.ExactHostname):
 		return ownName.Fail(s, node, "hostname -f prints %q, and the installer stops unless it is exactly %s", h.FQDN, strings.ToLower(node)).
 			Per(platform.InstallerDevel.On("validate_fqdn_checks")).
-			Fix(checks.Advise("# write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").Then(checks.RunHere("hostnamectl set-hostname "+strings.ToLower(node))), node)
+			Fix(checks.Advise("write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").Then(checks.RunHere("hostnamectl set-hostname "+strings.ToLower(node))), node)
 	}
 	switch {
 	case h.Static == nil || strings.EqualFold(*h.Static, node):
@@ -312,7 +312,7 @@ func (s sight[T]) inHosts(of []netip.Addr) checks.Remedy {
 		address = of[0]
 	}
 	if !address.IsValid() || address.IsLoopback() || !platform.ValidFQDN(s.Vantage) {
-		return checks.Advise("# make this the first line of /etc/hosts: the node's address (ip -br address), its full name, its short name")
+		return checks.Advise("make this the first line of /etc/hosts: the node's address (ip -br address), its full name, its short name")
 	}
 	short, _, _ := strings.Cut(s.Vantage, ".")
 	line := fmt.Sprintf("%s %s %s", address, s.Vantage, short)
@@ -359,7 +359,7 @@ func judgeCPU(s sight[int]) checks.Finding {
 	case s.saw < profile.CPUs:
 		return cpus.Warn(s, s.Vantage, "the node has fewer CPUs than its components need").
 			Saw("%d", s.saw).Wanted("%d (%s)", profile.CPUs, profile.Name).
-			Fix(checks.Advise(fmt.Sprintf("# give %s %d CPUs, or set policy.profiles to what was agreed with Zextras", s.Vantage, profile.CPUs)), s.Vantage)
+			Fix(checks.Advise(fmt.Sprintf("give %s %d CPUs, or set policy.profiles to what was agreed with Zextras", s.Vantage, profile.CPUs)), s.Vantage)
 	}
 	return cpus.Pass(s, s.Vantage, "the node has %d CPUs", s.saw)
 }
@@ -371,13 +371,13 @@ func judgeMemory(s sight[uint64]) checks.Finding {
 	case s.scope.Node(s.Vantage).Has(platform.Files) && lacks(s.saw, filesFloor):
 		return memory.Fail(s, s.Vantage, "Files needs 4 GB to start, and its node at least %d GB", filesFloor).
 			Saw("%s", saw).Wanted("at least %d GB", filesFloor).Per(platform.Requirements).
-			Fix(checks.Advise(fmt.Sprintf("# give %s %g GB of memory", s.Vantage, max(profile.MemoryGB, filesFloor))), s.Vantage)
+			Fix(checks.Advise(fmt.Sprintf("give %s %g GB of memory", s.Vantage, max(profile.MemoryGB, filesFloor))), s.Vantage)
 	case profile.MemoryGB == 0:
 		return memory.Skip(s, s.Vantage, "policy.profiles has no size for the components of this node")
 	case lacks(s.saw, profile.MemoryGB):
 		return memory.Warn(s, s.Vantage, "the node has less memory than its components need").
 			Saw("%s", saw).Wanted("%g GB (%s)", profile.MemoryGB, profile.Name).
-			Fix(checks.Advise(fmt.Sprintf("# give %s %g GB of memory, or set policy.profiles to what was agreed with Zextras", s.Vantage, profile.MemoryGB)), s.Vantage)
+			Fix(checks.Advise(fmt.Sprintf("give %s %g GB of memory, or set policy.profiles to what was agreed with Zextras", s.Vantage, profile.MemoryGB)), s.Vantage)
 	}
 	return memory.Pass(s, s.Vantage, "the node has %s of memory", saw)
 }

@@ -29,7 +29,7 @@ func judgeOS(s sight[base]) checks.Finding {
 		f = distribution.Warn(s, s.Vantage, "%s is not listed as supported, though the playbooks handle it", name)
 	default:
 		f = distribution.Fail(s, s.Vantage, "%s is not supported by Carbonio %s", name, release).
-			Fix(checks.Advise("# reinstall "+s.Vantage+" with "+want), s.Vantage)
+			Fix(checks.Advise("reinstall "+s.Vantage+" with "+want), s.Vantage)
 	}
 	return f.Saw("%s", name).Wanted("%s", want)
 }
@@ -91,7 +91,7 @@ func (v view) judgeNewer() []checks.Finding {
 		check = distribution // the other one is for installed nodes only
 	}
 	return []checks.Finding{check.Warn(checks.Concluded(""), "Carbonio "+newest.String(), "Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows", newest, platform.Newest).
-		Fix(checks.Advise("# on the machine that judges, install a newer carbonio-check"))}
+		Fix(checks.Advise("on the machine that judges, install a newer carbonio-check"))}
 }
 
 // judgeSameOS compares the systems of the nodes that looked: every minor version

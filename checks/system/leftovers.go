@@ -67,5 +67,5 @@ func judgeLeftovers(s sight[remains]) checks.Finding {
 	}
 	move := "for d in " + strings.Join(folders, " ") + "; do [ ! -e $d ] || mv -T --backup=numbered $d $d.old; done"
 	return leftovers.Fail(s, s.Vantage, "an earlier installation of Carbonio has left its configuration").Saw("%s", strings.Join(saw, "\n")).Wanted("none of these files").
-		Fix(checks.Advise("# unless this node should keep its old data; first unmount what is mounted on or below these folders").Then(unlessInstalled(s.node.OS, move)))
+		Fix(checks.Advise("unless this node should keep its old data; first unmount what is mounted on or below these folders").Then(unlessInstalled(s.node.OS, move)))
 }

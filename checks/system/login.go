@@ -68,7 +68,7 @@ func judgeLogin(s sight[locale], files []localeFile) checks.Finding {
 	if key := foreign(s.saw.Login); key != "" {
 		return language.Warn(s, s.Vantage, "this SSH login has another locale than the system"+refused).
 			Saw("%s=%s", key, s.saw.Login[key]).Wanted("en_US.UTF-8").Per(source).
-			Fix(checks.Advise("# ssh forwards the locale of the machine that you come from; there, before you log in again or run the playbook:").
+			Fix(checks.Advise("ssh forwards the locale of the machine that you come from; there, before you log in again or run the playbook:").
 				Then(checks.Run(`unset LANGUAGE "${!LC_@}"; export LANG=en_US.UTF-8`)))
 	}
 	return fine

@@ -32,7 +32,7 @@ func judgeManager(s sight[manager]) checks.Finding {
 	case len(m.Busy) > 0: // and what is half installed may be whole in a moment
 		by := m.Busy[0]
 		return packageManager.Warn(s, s.Vantage, "packages are being installed or removed right now, by process %d (%s)", by.PID, by.Name).
-			Fix(checks.Advise("# wait until it has finished"))
+			Fix(checks.Advise("wait until it has finished"))
 	case len(m.Broken) > 0:
 		return packageManager.Fail(s, s.Vantage, "the installation of %s was not completed", packages.Names(m.Broken)).
 			Saw("%s", packages.States(m.Broken)).Wanted("installed").

@@ -72,7 +72,7 @@ var distribution = &checks.Check{
 	Title:   "The operating system is supported, and the same on every node",
 	Why:     "Packages exist only for the supported distributions. The playbooks distinguish nodes by component, not by operating system, and expect the same one everywhere.",
 	Manual:  "cat /etc/os-release",
-	Remedy:  checks.Advise("# reinstall the node with a supported system: Ubuntu Server 22.04 or 24.04, RHEL 8 or 9 (from Carbonio 25.6 on)"),
+	Remedy:  checks.Advise("reinstall the node with a supported system: Ubuntu Server 22.04 or 24.04, RHEL 8 or 9 (from Carbonio 25.6 on)"),
 	Sources: []platform.Source{platform.Requirements, platform.Changelog.On("25.6.0"), platform.AnsibleSetup.On("all nodes run the same supported system")},
 	Looks:   []checks.AnyLook{baseLook},
 }
@@ -83,7 +83,7 @@ var release = &checks.Check{
 	Title:   "All nodes run the same Carbonio release, and carbonio-check knows it",
 	Why:     "The services of a platform are released and tested together: nodes of different releases may not understand each other. This version of carbonio-check does not know the ports, services and requirements of a newer release.",
 	Manual:  "cat /opt/zextras/.version     # on every node",
-	Remedy:  checks.Advise("# on the nodes that are behind, in the order of the release notes").Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")),
+	Remedy:  checks.Advise("on the nodes that are behind, in the order of the release notes").Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")),
 	Sources: []platform.Source{platform.Changelog, platform.Policy.On("another patch release is a warning")},
 	Phases:  installed, Looks: []checks.AnyLook{baseLook},
 }
@@ -103,7 +103,7 @@ var architecture = &checks.Check{
 	Title:   "The machine is x86_64",
 	Why:     "The package repository holds amd64 packages only.",
 	Manual:  "uname -m",
-	Remedy:  checks.Advise("# move the node to an x86_64 machine"),
+	Remedy:  checks.Advise("move the node to an x86_64 machine"),
 	Sources: []platform.Source{platform.Requirements25, platform.Preliminaries.On("arch=amd64")},
 	Looks:   []checks.AnyLook{baseLook},
 }
@@ -123,7 +123,7 @@ var account = &checks.Check{
 	Title:   "No user zextras exists before the installation",
 	Why:     "The packages create the user with its home, shell and limits; one that already exists keeps its own, and the services do not start.",
 	Manual:  "grep ^zextras: /etc/passwd",
-	Remedy:  checks.Advise("# remove the user zextras, or rename it if somebody uses it"),
+	Remedy:  checks.Advise("remove the user zextras, or rename it if somebody uses it"),
 	Sources: []platform.Source{platform.Requirements},
 	Phases:  preinstall, Looks: []checks.AnyLook{userLook},
 }
@@ -133,7 +133,7 @@ var leftovers = &checks.Check{
 	Title:   "No configuration of an earlier installation is left",
 	Why:     "Purging the packages leaves their data. The playbook then takes the node for one that is set up, and leaves it with the old passwords and keys, or stops at \"setup of service-discover already performed\".",
 	Manual:  "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
-	Remedy:  checks.Advise("# move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
+	Remedy:  checks.Advise("move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
 	Sources: []platform.Source{platform.Installer.On("bootstrap_carbonio"), platform.ServiceDiscover.On("setup")},
 	Phases:  preinstall, Looks: []checks.AnyLook{leftoverLook},
 }
@@ -174,7 +174,7 @@ var ownName = &checks.Check{
 	Title:   "The hostname is the node's fully qualified name",
 	Why:     "Carbonio names the server after it in the directory, the mesh, the certificates and Kafka; the 26.6 playbook stops at FQDN MISMATCH.",
 	Manual:  "uname -n; hostname -f",
-	Remedy:  checks.Advise("# give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
+	Remedy:  checks.Advise("give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
 	Sources: []platform.Source{platform.Preliminaries, platform.InstallerDevel.On("validate_fqdn_checks")},
 	Looks:   []checks.AnyLook{hostnameLook},
 }
@@ -214,7 +214,7 @@ var conflicts = &checks.Check{
 	Title:   "No software is installed that conflicts with Carbonio",
 	Why:     "Carbonio brings its own mail, web and database servers and needs the node for itself; other software takes its ports, at the latest after a reboot.",
 	Manual:  "systemctl list-units --type=service,socket --state=running\ndpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'",
-	Remedy:  checks.Advise("# remove its packages, or disable its service with systemctl disable --now"),
+	Remedy:  checks.Advise("remove its packages, or disable its service with systemctl disable --now"),
 	Sources: []platform.Source{platform.Requirements.On("only Carbonio on a node"), platform.Bootstrap, platform.Cluster.On("install_haproxy")},
 	Looks:   []checks.AnyLook{packageLook, processLook},
 }
@@ -234,7 +234,7 @@ var cpus = &checks.Check{
 	Title:   "The node has the CPUs that its components need",
 	Why:     "With fewer, the services of a node start so slowly that their first setup times out.",
 	Manual:  "nproc",
-	Remedy:  checks.Advise("# give the machine more CPUs, or set policy.profiles to what was agreed with Zextras"),
+	Remedy:  checks.Advise("give the machine more CPUs, or set policy.profiles to what was agreed with Zextras"),
 	Sources: sizes,
 	Looks:   []checks.AnyLook{cpuLook},
 }
@@ -244,7 +244,7 @@ var memory = &checks.Check{
 	Title:   "The node has the memory that its components need",
 	Why:     "The Java heap, MariaDB and PostgreSQL each take a share, and some twenty services use the rest. The kernel keeps a part: 16 GB show as 15.6 GiB or less, so up to 10 % less still passes.",
 	Manual:  "free -h",
-	Remedy:  checks.Advise("# give the machine more memory, or set policy.profiles to what was agreed with Zextras"),
+	Remedy:  checks.Advise("give the machine more memory, or set policy.profiles to what was agreed with Zextras"),
 	Sources: sizes,
 	Looks:   []checks.AnyLook{memoryLook},
 }

@@ -33,7 +33,7 @@ func TestConclude(t *testing.T) {
 		other.Warn(seen, "svc1.example.com", "90 of 100 connections are used"),
 	}
 	risk := losing.Warn(seen, "svc2.example.com", "losing svc2.example.com as well stops: mesh")
-	risk.Remedy = checks.Advise("# bring back svc1.example.com")
+	risk.Remedy = checks.Advise("bring back svc1.example.com")
 	for name, findings := range map[string][]checks.Finding{
 		"at-rest":   fine,
 		"in-motion": append(fine[:3:3], copies.Warn(seen, "svc2.example.com", "svc2.example.com is 4 s behind and catching up"), risk),

@@ -74,7 +74,7 @@ func judgeIssues(scope checks.Scope, s serverSight, seen server) []checks.Findin
 	for _, q := range questions {
 		if slices.Contains(seen.Modified, q.file) {
 			out = append(out, steps.Warn(s, path.Base(q.file), "%s: %s was modified: if the new package changes it too, an upgrade by hand waits for an answer", s.Vantage, q.file).
-				Fix(checks.Advise("# "+q.answer)).Per(knownIssues))
+				Fix(checks.Advise(""+q.answer)).Per(knownIssues))
 		}
 	}
 	if seen.ModifiedUnseen.Code != "" {

@@ -67,7 +67,7 @@ func judgePath(scope checks.Scope, servers []serverSight) []checks.Finding {
 	}
 	if to := scope.Upgrade; platform.Newest.Before(to.Series()) {
 		out = append(out, allowed.Warn(checks.Concluded(""), "Carbonio "+to.String(), "Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows: what else it requires is in its release notes", to, platform.Newest).
-			Fix(checks.Advise("# on the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio "+to.String())))
+			Fix(checks.Advise("on the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio "+to.String())))
 	}
 	return out
 }
@@ -107,9 +107,9 @@ func otherSystem(os checks.OS) checks.Remedy {
 	if os.Family() == "ubuntu" {
 		return checks.RunHere("apt-get update && apt-get dist-upgrade     # Carbonio, to the newest release for this system\n" +
 			"do-release-upgrade                           # then the system").
-			Then(checks.Advise("# then put the codename of the new system into the repositories of Carbonio and PostgreSQL, and upgrade once more"))
+			Then(checks.Advise("then put the codename of the new system into the repositories of Carbonio and PostgreSQL, and upgrade once more"))
 	}
-	return checks.Advise("# install a new node with the newer system, move the data and services there, and remove this one: RHEL is not upgraded in place")
+	return checks.Advise("install a new node with the newer system, move the data and services there, and remove this one: RHEL is not upgraded in place")
 }
 
 func judgePackages(s checks.Sight[checks.Nothing, packageState]) []checks.Finding {
@@ -131,7 +131,7 @@ func judgePackages(s checks.Sight[checks.Nothing, packageState]) []checks.Findin
 	if len(seen.Locked) > 0 {
 		h := seen.Locked[0]
 		out = append(out, installed.Fail(s, "locked", "%s: packages are being installed or removed right now, by process %d (%s)", s.Vantage, h.PID, h.Name).
-			Fix(checks.Advise("# wait until the package manager has finished")))
+			Fix(checks.Advise("wait until the package manager has finished")))
 	}
 	if len(seen.Undecided) > 0 {
 		out = append(out, installed.Warn(s, "configuration files", "%s: the last upgrade left new versions of configuration files that have not been merged", s.Vantage).
@@ -142,7 +142,7 @@ func judgePackages(s checks.Sight[checks.Nothing, packageState]) []checks.Findin
 		out = append(out, installed.Unknown(s, "reboot", "%s: could not check whether a reboot is pending: %s (dnf install yum-utils)", s.Vantage, seen.RebootUnseen))
 	case seen.Reboot:
 		out = append(out, installed.Warn(s, "reboot", "%s needs a reboot after its last updates: reboot first, to tell their effects from the upgrade's", s.Vantage).
-			Fix(checks.Advise("# reboot one node at a time; carbonio-check resilience shows what stops with each")))
+			Fix(checks.Advise("reboot one node at a time; carbonio-check resilience shows what stops with each")))
 	}
 	if len(out) == 0 {
 		out = append(out, installed.Pass(s, s.Vantage, "every package is fully installed, none of Carbonio's is held, and nothing is left over"))
@@ -161,7 +161,7 @@ func compare(files []string) checks.Remedy {
 	for _, f := range files[:min(len(files), 5)] {
 		out = append(out, "diff "+f[:strings.LastIndex(f, ".")]+" "+f)
 	}
-	return checks.RunHere(strings.Join(out, "\n")).Repeatable().Then(checks.Advise("# merge what you need, then delete the new version"))
+	return checks.RunHere(strings.Join(out, "\n")).Repeatable().Then(checks.Advise("merge what you need, then delete the new version"))
 }
 
 func judgeRepositories(s checks.Sight[checks.Nothing, []repository]) checks.Finding {
@@ -183,7 +183,7 @@ func judgeRepositories(s checks.Sight[checks.Nothing, []repository]) checks.Find
 		case r.File == "":
 			command = checks.RunHere("dnf config-manager --set-disabled " + r.Name)
 		case shared:
-			command = checks.Advise("# in " + r.File + ", comment out " + r.Name)
+			command = checks.Advise("in " + r.File + ", comment out " + r.Name)
 		}
 		if !slices.Contains(disable, command[0]) {
 			disable, words = disable.Then(command), append(words, r.Name, cmp.Or(r.File, r.Name))

@@ -72,7 +72,7 @@ func judgeLicence(scope checks.Scope, s checks.Sight[checks.Nothing, licence]) c
 			Saw("maxCarbonioVersion %s", l.Limit).Wanted("%s or newer", to)
 	case l.Runs.IsZero():
 		return licensed.Warn(s, target, "the licence names no carbonioVersion: the playbook treats it as missing, and asks").
-			Fix(checks.Advise("# have Zextras confirm that it covers " + to.String() + ", then give ansible-playbook -e carbonio_version_check_force=true"))
+			Fix(checks.Advise("have Zextras confirm that it covers " + to.String() + ", then give ansible-playbook -e carbonio_version_check_force=true"))
 	}
 	return licensed.Pass(s, target, "the licence allows the upgrade to %s", to)
 }

@@ -55,7 +55,7 @@ func applies(s platform.Step, scope checks.Scope, servers []serverSight) bool {
 
 func remedy(s platform.Step, scope checks.Scope) checks.Remedy {
 	if s.Run == "" {
-		return checks.Advise("# " + s.Advice)
+		return checks.Advise(s.Advice)
 	}
 	var out checks.Remedy
 	for _, n := range scope.Topology.With(s.With) {
@@ -80,7 +80,7 @@ func judgeServer(scope checks.Scope, s serverSight) []checks.Finding {
 	}
 	if seen.ZooKeeper && !scope.Upgrade.Before(platform.R25_9) {
 		out = append(out, steps.Warn(s, "Kafka", "25.9: Kafka keeps its metadata in ZooKeeper, which KRaft replaced: the playbook does not migrate it").
-			Fix(checks.Advise("# before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage")).
+			Fix(checks.Advise("before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage")).
 			Per(platform.Cluster.On("25.9.0 replaces ZooKeeper by KRaft")))
 	}
 	return out

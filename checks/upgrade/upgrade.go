@@ -70,7 +70,7 @@ var allowed = &checks.Check{
 	Title:   "Every node can be upgraded to the release, and its operating system supports it",
 	Why:     "The packages of a release exist only for the systems that it supports, and one node that is left behind breaks the platform. Carbonio is upgraded first, then the system, then Carbonio's packages once more from the repository of the new system.",
 	Manual:  "cat /opt/zextras/.version /etc/os-release     # on every node",
-	Remedy:  checks.Advise("# upgrade the operating system first, as the manual says under Operating System Upgrade"),
+	Remedy:  checks.Advise("upgrade the operating system first, as the manual says under Operating System Upgrade"),
 	Sources: []platform.Source{platform.UpgradeSystem, platform.Changelog.On("25.6.0 drops Ubuntu 20.04")},
 	Phases:  planned, Looks: []checks.AnyLook{serverLook},
 }
@@ -80,7 +80,7 @@ var steps = &checks.Check{
 	Title:   "The releases on the way require nothing to be done by hand",
 	Why:     "The playbook upgrades packages. What a release changes besides, such as quotas, Kafka's metadata or the version of PostgreSQL, it leaves to the administrator, and the release notes of every release on the way name it.",
 	Manual:  "cat /opt/zextras/.version     # then read the release notes from there on\nls -d /var/lib/postgresql/*/main\ngrep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
-	Remedy:  checks.Advise("# follow the release notes of every release on the way"),
+	Remedy:  checks.Advise("follow the release notes of every release on the way"),
 	Sources: []platform.Source{platform.Changelog, platform.Upgrade, platform.UpgradeGates},
 	Phases:  planned, Looks: []checks.AnyLook{serverLook},
 }
@@ -100,7 +100,7 @@ var repositories = &checks.Check{
 	Title:   "Only the repositories of the system, Carbonio and PostgreSQL are enabled",
 	Why:     "The playbook upgrades all packages of all enabled repositories, not only Carbonio's: other software is upgraded too, untested, in the middle of it.",
 	Manual:  "apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u     # RHEL: dnf repolist --enabled",
-	Remedy:  checks.Advise("# disable the repositories that the playbook must not upgrade from, and enable them again afterwards"),
+	Remedy:  checks.Advise("disable the repositories that the playbook must not upgrade from, and enable them again afterwards"),
 	Sources: []platform.Source{platform.Upgrade},
 	Phases:  planned, Looks: []checks.AnyLook{repositoryLook},
 }
@@ -158,7 +158,7 @@ var window = &checks.Check{
 
 // dump is the manual's own way.
 var dump = checks.Run("su - zextras -c '/opt/zextras/libexec/zmslapcat /tmp && /opt/zextras/libexec/zmslapcat -c /tmp'").
-	Then(checks.Advise("# then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine"))
+	Then(checks.Advise("then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine"))
 
 var licenceLook = &checks.Look[checks.Nothing, licence]{
 	Kind: "licence", Root: checks.OwnCommands, Targets: self, Observe: observeLicence, Timeout: checks.CarbonioTime,
@@ -170,7 +170,7 @@ var licensed = &checks.Check{
 	Title:   "The licence is active, and covers the new release",
 	Why:     "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the platform may be unsupported afterwards.",
 	Manual:  "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
-	Remedy:  checks.Advise("# before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
+	Remedy:  checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
 	Sources: []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
 	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{licenceLook},
 }
@@ -185,7 +185,7 @@ var stores = &checks.Check{
 	Title:   "No S3 connector is of a type that the new release drops",
 	Why:     "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are kept behind them.",
 	Manual:  "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
-	Remedy:  checks.Advise("# before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
+	Remedy:  checks.Advise("before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
 	Sources: []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
 	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{storeLook},
 }

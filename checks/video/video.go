@@ -32,7 +32,7 @@ var nat = &checks.Check{
 	Title:  "The video server announces its public address",
 	Why:    "The installation asks a service on the Internet for the address. Without Internet it stays empty, and where outgoing connections leave by another address it is the wrong one. Calls then connect, without sound or picture.",
 	Manual: "grep nat_1_1_mapping " + file + "\ncurl -s http://127.0.0.1:8088/janus/info | grep public-ip",
-	Remedy: checks.Advise("# in " + file + ", the address at which users reach this node: nat_1_1_mapping = \"…\"").Then(checks.RunHere(restart)),
+	Remedy: checks.Advise("in " + file + ", the address at which users reach this node: nat_1_1_mapping = \"…\"").Then(checks.RunHere(restart)),
 	Sources: []platform.Source{
 		platform.VideoSource.On("PKGBUILD"), platform.VideoNote, platform.InstallerDevel.On("public_ip_address"), platform.Janus.On("nat_1_1_mapping"),
 	},
@@ -54,7 +54,7 @@ var streams = &checks.Check{
 	Title:   "Each video server has UDP ports of its own, and all of them are forwarded",
 	Why:     "Sound and picture use ports from a range. Two servers behind one public address need a half each: a load balancer cannot know which of them a port belongs to, and every second call stays silent.",
 	Manual:  "grep rtp_port_range " + file + "   # on each video server",
-	Remedy:  checks.Advise("# in " + file + ": rtp_port_range = \"20000-40000\"").Then(checks.RunHere(restart)),
+	Remedy:  checks.Advise("in " + file + ": rtp_port_range = \"20000-40000\"").Then(checks.RunHere(restart)),
 	Sources: []platform.Source{platform.FullRedundant.On("UDP video streaming"), platform.Requirements.On("network")},
 	Phases:  phases, Components: node, Looks: []checks.AnyLook{files},
 }

@@ -311,7 +311,7 @@ func (v view) judgeBrokers() checks.Finding {
 		return f
 	case len(strange) > 0:
 		return brokers.Warn(v, ensemble, "registered, but not in the inventory: %s", strings.Join(strange, ", ")).Saw("brokers %s", saw).
-			Fix(checks.Advise("# add them to [kafka] in the inventory, or stop them"))
+			Fix(checks.Advise("add them to [kafka] in the inventory, or stop them"))
 	}
 	return brokers.Pass(v, ensemble, "every broker of the inventory is registered").Saw("brokers %s", saw)
 }

@@ -63,7 +63,7 @@ var tolerance = &checks.Check{
 	Title:   "ZooKeeper can lose one more server",
 	Why:     "ZooKeeper works while a majority of its servers works. With none to spare, the next reboot stops it.",
 	Manual:  "echo srvr | nc svc1.example.com 2181 | grep Mode   # on every server",
-	Remedy:  checks.Advise("# restart no server before all are back").Then(checks.Run("systemctl status carbonio-zookeeper.service")),
+	Remedy:  checks.Advise("restart no server before all are back").Then(checks.Run("systemctl status carbonio-zookeeper.service")),
 	Sources: []platform.Source{platform.ClusterZooKeeper.On("zoo.cfg"), platform.Policy},
 	Phases:  installed, Components: members, Looks: looks, Clusters: true,
 }
