@@ -1,10 +1,11 @@
 package checks
 
 import (
+	"bytes"
 	"cmp"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"hash/maphash"
 	"iter"
 	"slices"
 	"strings"
@@ -67,10 +68,10 @@ func (l *Look[Ask, Seen]) from(all []Observation, known shared, yield func(Sight
 // sight decodes an observation. What cannot be decoded was not seen.
 func (l *Look[Ask, Seen]) sight(o *Observation, known shared) Sight[Ask, Seen] {
 	common := l.Common && o.Unseen == nil
-	var key [sha256.Size]byte
+	var key sightKey
 	if common {
-		key = sha256.Sum256(slices.Concat([]byte(o.Kind), []byte{0}, o.Target.Ask, []byte{0}, o.Data))
-		if s, ok := known[key].(Sight[Ask, Seen]); ok {
+		key = sightKey{o.Kind, maphash.Bytes(seed, o.Target.Ask), maphash.Bytes(seed, o.Data)}
+		if s, ok := known[key].(Sight[Ask, Seen]); ok && bytes.Equal(s.first.Target.Ask, o.Target.Ask) && bytes.Equal(s.first.Data, o.Data) {
 			return s
 		}
 	}
@@ -89,7 +90,15 @@ func (l *Look[Ask, Seen]) sight(o *Observation, known shared) Sight[Ask, Seen] {
 }
 
 // shared are the sights that many nodes have in common, by what was asked and seen.
-type shared map[[sha256.Size]byte]any
+type shared map[sightKey]any
+
+// A sightKey holds hashes, which different sights may have in common.
+type sightKey struct {
+	kind      string
+	ask, data uint64
+}
+
+var seed = maphash.MakeSeed()
 
 // mostShared bounds the sights that are kept for others to share.
 const mostShared = 10_000

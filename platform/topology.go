@@ -90,11 +90,11 @@ func (t Topology) Domain() string {
 			return v.Value
 		}
 	}
-	nodes := append(t.With(Directory), t.Nodes...)
-	if len(nodes) == 0 {
+	if len(t.Nodes) == 0 {
 		return ""
 	}
-	_, domain, _ := strings.Cut(nodes[0].Name, ".")
+	first := max(0, slices.IndexFunc(t.Nodes, func(n Node) bool { return n.Has(Directory) }))
+	_, domain, _ := strings.Cut(t.Nodes[first].Name, ".")
 	return domain
 }
 

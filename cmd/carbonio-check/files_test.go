@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/checks"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/report"
@@ -47,5 +49,33 @@ func TestSlowFilesOfFifteenNodes(t *testing.T) {
 			require.GreaterOrEqual(t, j, 0)
 			assert.Equal(t, message, r.Findings[j].Message)
 		})
+	}
+}
+
+// Many files are read side by side, and none is lost or out of its place.
+func TestManyFilesKeepTheirOrder(t *testing.T) {
+	var files, want, missing []string
+	dir := t.TempDir()
+	for i := range 2*leastShare + 1 {
+		name := fmt.Sprintf("node%d.example.com", i)
+		files = append(files, filepath.Join(dir, name))
+		if i%leastShare == 1 {
+			missing = append(missing, files[i])
+			continue
+		}
+		var text bytes.Buffer
+		require.NoError(t, runner.Write(&text, runner.Node{Scope: checks.Scope{Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}}}))
+		require.NoError(t, os.WriteFile(files[i], text.Bytes(), 0o600))
+		want = append(want, name)
+	}
+	nodes, errs := readFiles(nil, files)
+	var got []string
+	for _, n := range nodes {
+		got = append(got, n.Name())
+	}
+	assert.Equal(t, want, got)
+	require.Len(t, errs, len(missing))
+	for i, file := range missing {
+		assert.ErrorContains(t, errs[i], file)
 	}
 }

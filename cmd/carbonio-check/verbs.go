@@ -10,6 +10,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -120,16 +121,7 @@ func (f *flags) judgeOrEnd(ctx context.Context, stdin io.Reader, files []string)
 // read reads observations, and what today's flags say of how to judge them. A
 // file that cannot be read costs itself, unless it is the only one.
 func (f *flags) read(stdin io.Reader, files []string) (runner.Record, error) {
-	var nodes []runner.Node
-	var unreadable []error
-	var reader runner.Reader
-	for _, name := range files {
-		some, err := readFile(&reader, stdin, name)
-		if err != nil {
-			unreadable = append(unreadable, err)
-		}
-		nodes = append(nodes, some...)
-	}
+	nodes, unreadable := readFiles(stdin, files)
 	if len(nodes) == 0 {
 		return runner.Record{}, errors.Join(unreadable...)
 	}
@@ -155,6 +147,27 @@ func (f *flags) read(stdin io.Reader, files []string) (runner.Record, error) {
 	}
 	record.Compare(f.suite, version())
 	return record, nil
+}
+
+// leastShare is how many files are worth a reader of their own: each reader decodes once more what
+// the nodes have in common.
+const leastShare = 100
+
+// readFiles reads a share of the files on each processor, and keeps their order.
+func readFiles(stdin io.Reader, files []string) ([]runner.Node, []error) {
+	nodes, errs := make([][]runner.Node, len(files)), make([]error, len(files))
+	share := max(leastShare, len(files)/runtime.GOMAXPROCS(0)+1)
+	var readers sync.WaitGroup
+	for first := 0; first < len(files); first += share {
+		readers.Go(func() {
+			var reader runner.Reader
+			for i := first; i < min(first+share, len(files)); i++ {
+				nodes[i], errs[i] = readFile(&reader, stdin, files[i])
+			}
+		})
+	}
+	readers.Wait()
+	return slices.Concat(nodes...), slices.DeleteFunc(errs, func(err error) bool { return err == nil })
 }
 
 func readFile(reader *runner.Reader, stdin io.Reader, name string) ([]runner.Node, error) {
