@@ -115,12 +115,17 @@ w: 2
 	require.Equal(t, "k", more.Vars[0].Key, "a merge stands for what it names")
 }
 
+func TestSlowAliasesWithoutEnd(t *testing.T) {
+	dir := extracted(t, "-- a.yml --\nall: {vars: {a: &a [x,x,x,x,x,x,x,x,x], b: &b [*a,*a,*a,*a,*a,*a,*a,*a], c: &c [*b,*b,*b,*b,*b,*b,*b,*b], d: &d [*c,*c,*c,*c,*c,*c,*c,*c], e: &e [*d,*d,*d,*d,*d,*d,*d,*d], f: &f [*e,*e,*e,*e,*e,*e,*e,*e], g: [*f,*f,*f,*f,*f,*f,*f,*f]}}\n")
+	_, err := ReadInventory(filepath.Join(dir, "a.yml"))
+	require.ErrorContains(t, err, "nested too deep, or repeats itself")
+}
+
 func TestSourcesThatAreRefused(t *testing.T) {
 	for name, c := range map[string]struct{ archive, want string }{
 		"YAML with the ending of INI": {"-- a.inv --\nall:\n  hosts:\n", "rename it to end in .yml"},
 		"no mapping in group_vars":    {"-- a --\n[g]\nh.example.com\n-- group_vars/g --\n- x\n", "group_vars/g:1: expected keys and values"},
 		"no YAML in host_vars":        {"-- a --\n[g]\nh.example.com\n-- host_vars/h.example.com.yml --\na: [\n", "host_vars/h.example.com.yml:2: not YAML"},
-		"aliases without end":         {"-- a.yml --\nall: {vars: {a: &a [x,x,x,x,x,x,x,x,x], b: &b [*a,*a,*a,*a,*a,*a,*a,*a], c: &c [*b,*b,*b,*b,*b,*b,*b,*b], d: &d [*c,*c,*c,*c,*c,*c,*c,*c], e: &e [*d,*d,*d,*d,*d,*d,*d,*d], f: &f [*e,*e,*e,*e,*e,*e,*e,*e], g: [*f,*f,*f,*f,*f,*f,*f,*f]}}\n", "nested too deep, or repeats itself"},
 		"a group within itself":       {"-- a.yml --\na: {children: {b: {children: {a: }}}}\n", "contains itself"},
 	} {
 		t.Run(name, func(t *testing.T) {

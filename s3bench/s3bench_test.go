@@ -59,11 +59,11 @@ func start(t testing.TB, o fakes3.Options) (*fakes3.Server, *store.Store) {
 	return server, s
 }
 
-// bubble calls f in a bubble of testing/synctest, with a server that takes a millisecond for
+// bubble calls f in a bubble of testing/synctest, with a server that takes three milliseconds for
 // each answer: there a busy machine changes nothing, and who waits costs nothing.
 func bubble(t *testing.T, o fakes3.Options, f func(*testing.T, *fakes3.Server, *store.Store)) {
 	t.Helper()
-	o.InProcess, o.Latency = true, time.Millisecond
+	o.InProcess, o.Latency = true, 3*time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
 		server, s := start(t, o)
 		f(t, server, s)
@@ -83,7 +83,7 @@ func unhurt(t *testing.T, server *fakes3.Server, run string) (left []string) {
 	return slices.DeleteFunc(keys, func(k string) bool { return slices.Contains(foreign, k) })
 }
 
-// small is a run of some hundred requests: in a bubble each thread makes one in a millisecond.
+// small is a run of some hundred requests.
 func small(workload string) s3bench.Config {
 	c := s3bench.Config{Workload: workload, Threads: []int{1, 3}, Duration: 30 * time.Millisecond, Objects: 80, Bytes: 64 << 20, Seed: 1}
 	if workload == s3bench.Ladder {

@@ -448,7 +448,7 @@ func TestSPF(t *testing.T) {
 }
 
 // However many are included, they cannot make us ask without end.
-func TestSPFIsBounded(t *testing.T) {
+func TestSlowSPFIsBounded(t *testing.T) {
 	zone := fakedns.Zone{}
 	var b strings.Builder
 	for i := range 10 {

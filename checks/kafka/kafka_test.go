@@ -433,7 +433,7 @@ func TestPortRequires(t *testing.T) {
 }
 
 // Megabytes of small things are not turned into gigabytes of them, nor judged.
-func TestObserveMany(t *testing.T) {
+func TestSlowObserveMany(t *testing.T) {
 	answer := kmsg.NewPtrMetadataResponse()
 	answer.SetVersion(8)
 	answer.ClusterID = new("double")

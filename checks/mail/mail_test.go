@@ -99,7 +99,7 @@ func TestObserveQueue(t *testing.T) {
 }
 
 // What is frequent is found among more different reasons than are held at once.
-func TestReasonsAreBounded(t *testing.T) {
+func TestSlowReasonsAreBounded(t *testing.T) {
 	var text strings.Builder
 	for i := range 4 * maxReasons {
 		text.WriteString(line(deferred, 1000, fmt.Sprintf("lost connection %d", i)))

@@ -445,7 +445,7 @@ func TestObserveReflected(t *testing.T) {
 
 // A few megabytes of nothing are not turned into gigabytes of it: what is above the
 // bounds is refused, and what is below them takes a hundred megabytes at most.
-func TestObserveMany(t *testing.T) {
+func TestSlowObserveMany(t *testing.T) {
 	for n, words := range map[int]string{1 << 20: "more than 200000 values", 90_000: "90000 entries, more than 5000"} {
 		many := "[" + strings.Repeat("{},", n-1) + "{}]"
 		bodies := with(map[string]string{"/v1/agent/members": many, "/v1/health/state/any": many, autopilotPath: `{"Servers":` + many + `}`})

@@ -357,7 +357,7 @@ func TestNodesThatDidNotLook(t *testing.T) {
 }
 
 // Whatever a file holds, it is read in a moment, and with bounds.
-func TestLargeFiles(t *testing.T) {
+func TestSlowLargeFiles(t *testing.T) {
 	for _, unit := range []string{
 		"x\n", "[", "#", "[#", "deb [a=b", "deb a b c\n", "Types: deb\nURIs: a:\nSuites: b\nComponents: c\n\n", "a:b\n", "\n", "a\n\n", "[a]\n", " x\n", "[a]\nb=c\n d\n", "Types: deb\nURIs: " + strings.Repeat("a: ", 2000) + "\nSuites: " + strings.Repeat("b ", 2000) + "\nComponents: c\n\n",
 	} {

@@ -39,6 +39,7 @@ func objectStores(env *testscript.Env) error {
 		}},
 		"NODELETE": {Deny: func(a string) bool { return a == "s3:DeleteObject" }},
 	} {
+		o.Latency = 5 * time.Millisecond // or a benchmark takes all processors from the other tests
 		server, err := fakes3.Start(o)
 		if err != nil {
 			return err
