@@ -138,10 +138,10 @@ func TestHTMLContents(t *testing.T) {
 }
 
 // What passed is counted, not listed: a page opens at once, however large the platform.
-func TestHTMLStaysSmall(t *testing.T) {
+func TestSlowHTMLStaysSmall(t *testing.T) {
 	s := scenario{run: run(platformNodes...)}
 	for range 20 {
-		s.pass("dns.forward", 500)
+		s.pass("dns.forward", 5000)
 	}
 	for range 50 {
 		s.add(seen(checks.Fail, "network.port", "x", "does not respond").Saw("%s", strings.Repeat("x", 100)))

@@ -53,14 +53,25 @@ func judgeByAnotherConfig(t *testing.T, seed uint64) {
 // FuzzReadReport changes the report of the broken demo, as whoever sends one might. What can be
 // read can be compared and shown.
 func FuzzReadReport(f *testing.F) {
-	suite := catalogue(f)
-	var once sync.Once
-	var whole report.Report
-	var text strings.Builder
 	for seed := range uint64(30) {
 		f.Add(seed)
 	}
-	f.Fuzz(func(t *testing.T, seed uint64) {
+	f.Fuzz(readChangedReport(f))
+}
+
+func TestSlowReadReport(t *testing.T) {
+	read := readChangedReport(t)
+	for seed := range uint64(100) {
+		read(t, seed)
+	}
+}
+
+func readChangedReport(tb testing.TB) func(*testing.T, uint64) {
+	suite := catalogue(tb)
+	var once sync.Once
+	var whole report.Report
+	var text strings.Builder
+	return func(t *testing.T, seed uint64) {
 		once.Do(func() {
 			whole = newFlags(suite).judged(demotest.Record(t, suite, demo.Options{Broken: true}))
 			whole.Findings = whole.Problems()
@@ -73,5 +84,5 @@ func FuzzReadReport(f *testing.F) {
 		_, _ = report.Diff(io.Discard, r, whole, terminal.Terminal{Width: terminal.Classic})
 		_, _ = report.Diff(io.Discard, whole, r, terminal.Terminal{Width: terminal.Classic})
 		require.NoError(t, report.TTY(io.Discard, r, terminal.Terminal{Width: terminal.Classic}))
-	})
+	}
 }
