@@ -39,11 +39,31 @@ type Module struct {
 	Settings []AnySetting
 	// Judge decides from what was seen, by whomever. It is pure: the same
 	// arguments give the same findings.
-	Judge func(Scope, Record) ([]Finding, []Cluster)
+	Judge func(Scope, Observations) ([]Finding, []Cluster)
 	// Conclude judges from what was found before it, by this Judge too: the findings of
 	// the run, before consequences are folded, and their clusters. It adds to them.
 	Conclude func(Scope, []Finding, []Cluster) []Finding
+
+	// Local is set if each node checks its own machine. A report then blames the node that made a finding,
+	// whatever its target: a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.
+	Local bool
+	// RunsAnywhere is set if the checks also work on a machine outside the platform, such as Ansible's control node.
+	RunsAnywhere bool
+	// RemedyScope says how far the module's remedies reach. The playbook cites it when it leaves one to a person.
+	RemedyScope RemedyScope
 }
+
+// A RemedyScope is the part of the platform that a module's remedies change.
+type RemedyScope int
+
+// The remedy scopes. The zero value is a change to the node's own configuration.
+const (
+	RemedyOnNode      RemedyScope = iota
+	RemedyOutsideNode             // the inventory, a DNS zone, a load balancer or a bucket
+	RemedyInNetwork               // firewalls and routes
+	RemedyInCluster               // a service that several nodes run together
+	RemedyOnStorage               // disks and the data on them
+)
 
 // A Check is an entry of the catalogue. It is documentation: list, explain, the
 // reports and the reference page are drawn from it.
@@ -60,7 +80,11 @@ type Check struct {
 	Components []platform.Component
 	// Looks are what the check is judged from. When only this check is asked
 	// for, only those are made. A check without any is concluded.
-	Looks []AnyLook
+	Probes []AnyProbe
+	// Looks is the name that Probes had in 0.3.0. Set either one; [Assemble] copies it to the other.
+	//
+	// Deprecated: Use Probes.
+	Looks []AnyProbe
 	// Needs are checks of the same subject without which this one cannot pass on
 	// the same target. When one of them failed there, a failure here is its
 	// consequence.
@@ -82,6 +106,11 @@ type Check struct {
 	// Since is the first release whose looks see what the check needs, where earlier ones made
 	// the same looks: what they did not look for must not pass for what is not there.
 	Since string
+	// Local is [Module.Local] for a single check.
+	Local bool
+
+	// assembledProbes is the value of Probes and Looks after the last call of Assemble.
+	assembledProbes []AnyProbe
 }
 
 // Phase is the moment in the life of a node.

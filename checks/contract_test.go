@@ -34,7 +34,7 @@ type seen struct {
 }
 
 // ports is a look of the tests.
-var ports = &checks.Look[ask, seen]{
+var ports = &checks.Probe[ask, seen]{
 	Kind: "port", Timeout: 3 * time.Second,
 	Targets: func(s checks.Scope, _ checks.Host) ([]checks.Target[ask], error) {
 		if len(s.Vantages) == 0 {
@@ -53,11 +53,11 @@ var ports = &checks.Look[ask, seen]{
 	},
 }
 
-func entry(id string, looks ...checks.AnyLook) *checks.Check {
-	return &checks.Check{ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("r"), Sources: []platform.Source{platform.Policy}, Looks: looks}
+func entry(id string, looks ...checks.AnyProbe) *checks.Check {
+	return &checks.Check{ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("r"), Sources: []platform.Source{platform.Policy}, Probes: looks}
 }
 
-func judge(checks.Scope, checks.Record) ([]checks.Finding, []checks.Cluster) { return nil, nil }
+func judge(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) { return nil, nil }
 
 func TestALookIsTypedFromEndToEnd(t *testing.T) {
 	plan, err := ports.Plan(checkstest.Scope(checkstest.Node("svc1", "10.0.0.1")), checks.Host{})
@@ -72,15 +72,15 @@ func TestALookIsTypedFromEndToEnd(t *testing.T) {
 	require.ErrorContains(t, err, "nobody looks")
 
 	o := checks.Observation{Subject: "m", Kind: "port", Target: plan[0].Target, Vantage: "svc2", Data: data}
-	for s := range ports.In(checks.NewRecord([]checks.Observation{o, {Kind: "other"}})) {
-		got, ok := s.Got()
+	for s := range ports.Results(checks.NewObservations([]checks.Observation{o, {Kind: "other"}})) {
+		got, ok := s.Data()
 		assert.True(t, ok)
 		assert.True(t, got.Open)
 		assert.Equal(t, 9092, s.Target.Ask.Port)
 		assert.Equal(t, "svc2", s.Vantage)
-		assert.Zero(t, s.Unseen())
+		assert.Zero(t, s.ProbeError())
 	}
-	for range ports.In(checks.NewRecord([]checks.Observation{o, o})) {
+	for range ports.Results(checks.NewObservations([]checks.Observation{o, o})) {
 		break // a judge may stop
 	}
 }
@@ -101,12 +101,12 @@ func TestWhatWasSeenBeforeAnErrorIsAPart(t *testing.T) {
 }
 
 // sights are what a judge gets of these observations.
-func sights(all ...checks.Observation) []checks.Sight[ask, seen] {
-	var out []checks.Sight[ask, seen]
+func sights(all ...checks.Observation) []checks.ProbeResult[ask, seen] {
+	var out []checks.ProbeResult[ask, seen]
 	for i := range all {
 		all[i].Kind = "port"
 	}
-	for s := range ports.In(checks.NewRecord(all)) {
+	for s := range ports.Results(checks.NewObservations(all)) {
 		out = append(out, s)
 	}
 	return out
@@ -117,8 +117,8 @@ var check = entry("m.port", ports)
 // Nothing passes that was not seen whole, and nothing fails that was not seen.
 func TestAFindingRestsOnWhatWasSeen(t *testing.T) {
 	whole := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{"open":true}`)}
-	part := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{"open":true}`), Unseen: &checks.Unseen{Code: checks.TimedOut, Words: "5s"}}
-	none := checks.Observation{Vantage: "n1", Unseen: &checks.Unseen{Code: checks.Denied, Words: "not for you"}}
+	part := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{"open":true}`), Unseen: &checks.ProbeError{Code: checks.CodeTimeout, Words: "5s"}}
+	none := checks.Observation{Vantage: "n1", Unseen: &checks.ProbeError{Code: checks.CodePermissionDenied, Words: "not for you"}}
 	empty := checks.Observation{Vantage: "n1"}
 	altered := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{"open":"perhaps"}`)}
 	foreign := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{}`)}
@@ -139,12 +139,12 @@ func TestAFindingRestsOnWhatWasSeen(t *testing.T) {
 		assert.Equal(t, want.fail == checks.Unknown, fail.Defect, "a verdict on nothing is a defect")
 	}
 	assert.Equal(t, "could not check: no response within 5s", check.Pass(s[1], "x", "open").Message.String())
-	assert.Equal(t, "could not check: not for you", check.Unseen(s[2], "x").Message.String())
-	assert.Equal(t, checks.Pass, check.Pass(s[1].Proof().Part(), "x", "what was seen is enough").Status)
-	assert.Equal(t, checks.Unknown, check.Pass(checks.Proof{}, "x", "nothing").Status)
-	assert.Equal(t, checks.Unknown, check.Pass(checks.From("n1"), "x", "nothing").Status)
-	assert.Equal(t, checks.Skip, check.Skip(checks.From("n1"), "x", "does not apply").Status)
-	assert.Equal(t, checks.Pass, check.Pass(checks.Concluded("n1"), "x", "fine").Status)
+	assert.Equal(t, "could not check: not for you", check.UnknownFromProbe(s[2], "x").Message.String())
+	assert.Equal(t, checks.Pass, check.Pass(s[1].Proof().AcceptPartial(), "x", "what was seen is enough").Status)
+	assert.Equal(t, checks.Unknown, check.Pass(checks.Provenance{}, "x", "nothing").Status)
+	assert.Equal(t, checks.Unknown, check.Pass(checks.Unobserved("n1"), "x", "nothing").Status)
+	assert.Equal(t, checks.Skip, check.Skip(checks.Unobserved("n1"), "x", "does not apply").Status)
+	assert.Equal(t, checks.Pass, check.Pass(checks.Inferred("n1"), "x", "fine").Status)
 }
 
 func TestTogether(t *testing.T) {
@@ -152,40 +152,40 @@ func TestTogether(t *testing.T) {
 	s := sights(
 		checks.Observation{Vantage: "n1", At: at, Took: time.Second, Data: json.RawMessage(`{}`)},
 		checks.Observation{Vantage: "n1", At: at.Add(time.Hour), Took: time.Minute, Data: json.RawMessage(`{}`)},
-		checks.Observation{Vantage: "n2", Unseen: &checks.Unseen{Code: checks.Interrupted}},
+		checks.Observation{Vantage: "n2", Unseen: &checks.ProbeError{Code: checks.CodeInterrupted}},
 	)
-	f := check.Pass(checks.Together(s[:2]...), "x", "both")
+	f := check.Pass(checks.Combine(s[:2]...), "x", "both")
 	assert.Equal(t, checks.Pass, f.Status)
 	assert.Equal(t, "n1", f.Vantage)
 	assert.Equal(t, at.Add(time.Hour), f.At)
 	assert.Equal(t, time.Minute, f.Took)
-	f = check.Pass(checks.Together(s...), "x", "all")
+	f = check.Pass(checks.Combine(s...), "x", "all")
 	assert.Equal(t, checks.Unknown, f.Status, "one was not seen")
-	assert.True(t, checks.Together(s[:2]...).Whole())
-	assert.False(t, checks.Together(s...).Whole())
+	assert.True(t, checks.Combine(s[:2]...).IsComplete())
+	assert.False(t, checks.Combine(s...).IsComplete())
 	assert.Equal(t, "could not check: the run was interrupted", f.Message.String())
 	assert.Empty(t, f.Vantage, "from different nodes it is the platform's")
-	assert.Equal(t, checks.Fail, check.Fail(checks.Together(s...), "x", "one is wrong").Status)
-	assert.Empty(t, check.Pass(checks.Together(s[:1]...).Platform(), "x", "p").Vantage)
-	assert.True(t, check.Pass(checks.Together[checks.Proof](), "x", "of nobody").Defect)
+	assert.Equal(t, checks.Fail, check.Fail(checks.Combine(s...), "x", "one is wrong").Status)
+	assert.Empty(t, check.Pass(checks.Combine(s[:1]...).PlatformWide(), "x", "p").Vantage)
+	assert.True(t, check.Pass(checks.Combine[checks.Provenance](), "x", "of nobody").Defect)
 }
 
 func TestAFindingIsMadeInSteps(t *testing.T) {
-	base := check.Fail(checks.Concluded("n1"), "x", "%d of %d", 1, 2)
-	f := base.Saw("a").Wanted("b").With("c", "d").Fix(checks.Run("do")).Per(platform.Policy).Needing(checks.PingOf("svc1"), check.On("y"))
+	base := check.Fail(checks.Inferred("n1"), "x", "%d of %d", 1, 2)
+	f := base.Got("a").Want("b").WithEvidence("c", "d").WithRemedy(checks.Run("do")).WithSources(platform.Policy).CausedBy(checks.PingRef("svc1"), check.Ref("y"))
 	assert.Equal(t, "1 of 2", f.Message.String())
-	assert.Equal(t, map[string]checks.Text{"seen": checks.Say("a"), "want": checks.Say("b"), "c": checks.Say("d")}, f.Evidence)
+	assert.Equal(t, map[string]checks.Text{"seen": checks.Textf("a"), "want": checks.Textf("b"), "c": checks.Textf("d")}, f.Evidence)
 	assert.Equal(t, "do", f.Remedy.String())
 	assert.Equal(t, []platform.Source{platform.Policy}, f.Sources)
 	assert.Equal(t, "network.ping svc1", f.Needs[0].String())
 	assert.Equal(t, "m.port y", f.Needs[1].String())
 	assert.Empty(t, base.Evidence, "steps leave what they start from as it is")
 	assert.Empty(t, base.Needs)
-	assert.True(t, base.Stops().Stopped)
-	assert.False(t, check.Pass(checks.Concluded("n1"), "x", "p").Stops().Stopped, "what passes has not stopped")
-	assert.Equal(t, "m.port", check.On("").String())
-	without := check.WithoutAddress(checks.From("n1"), "x", "svc1")
-	assert.Equal(t, []checks.Need{checks.LineOf("svc1"), checks.NameOf("svc1")}, without.Needs)
+	assert.True(t, base.AsOutage().Stopped)
+	assert.False(t, check.Pass(checks.Inferred("n1"), "x", "p").AsOutage().Stopped, "what passes has not stopped")
+	assert.Equal(t, "m.port", check.Ref("").String())
+	without := check.UnknownAddress(checks.Unobserved("n1"), "x", "svc1")
+	assert.Equal(t, []checks.FindingRef{checks.HostsEntryRef("svc1"), checks.DNSForwardRef("svc1")}, without.Needs)
 }
 
 func TestARemedyNamesItsNode(t *testing.T) {
@@ -196,18 +196,18 @@ func TestARemedyNamesItsNode(t *testing.T) {
 }
 
 func TestNeedsNameTheirTargets(t *testing.T) {
-	for want, n := range map[string]checks.Need{
-		"network.port svc1:9092/tcp": checks.PortOf("svc1", 9092, "tcp"),
-		"network.ping svc1":          checks.PingOf("svc1"),
-		"hosts.nodes svc1":           checks.LineOf("svc1"),
-		"hosts.self svc1":            checks.SelfOf("svc1"),
-		"dns.forward svc1":           checks.NameOf("svc1"),
-		"dns.resolvers svc1":         checks.ResolversOf("svc1"),
-		"system.os svc1":             checks.OSOf("svc1"),
-		"kafka.brokers svc1":         checks.BrokerOf("svc1"),
-		"zookeeper.mode svc1":        checks.ZooKeeperOf("svc1"),
-		"mesh.agent svc1":            checks.AgentOf("svc1"),
-		"mesh.leader mesh":           checks.LeaderOf("mesh"),
+	for want, n := range map[string]checks.FindingRef{
+		"network.port svc1:9092/tcp": checks.PortRef("svc1", 9092, "tcp"),
+		"network.ping svc1":          checks.PingRef("svc1"),
+		"hosts.nodes svc1":           checks.HostsEntryRef("svc1"),
+		"hosts.self svc1":            checks.HostsSelfRef("svc1"),
+		"dns.forward svc1":           checks.DNSForwardRef("svc1"),
+		"dns.resolvers svc1":         checks.ResolversRef("svc1"),
+		"system.os svc1":             checks.OSRef("svc1"),
+		"kafka.brokers svc1":         checks.KafkaBrokerRef("svc1"),
+		"zookeeper.mode svc1":        checks.ZooKeeperRef("svc1"),
+		"mesh.agent svc1":            checks.MeshAgentRef("svc1"),
+		"mesh.leader mesh":           checks.MeshLeaderRef("mesh"),
 	} {
 		assert.Equal(t, want, n.String())
 		assert.Equal(t, want, n.Check()+" "+n.Target())
@@ -235,16 +235,16 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 		"m.a: has no Remedy":                         func(m *checks.Module) { m.Checks[0].Remedy = nil },
 		"m.a: has no source":                         func(m *checks.Module) { m.Checks[0].Sources = nil },
 		"m.a: a source lacks its title":              func(m *checks.Module) { m.Checks[0].Sources = []platform.Source{{Title: "t"}} },
-		"m.a: has no Looks: what is it judged from?": func(m *checks.Module) { m.Checks[0].Looks = nil },
+		"m.a: has no Looks: what is it judged from?": func(m *checks.Module) { m.Checks[0].Probes = nil },
 		"m.a: needs itself, in a ring":               func(m *checks.Module) { m.Checks[0].Needs, m.Checks[1].Needs = m.Checks[1:], m.Checks[:1] },
 		"m.a: needs a check that m does not":         func(m *checks.Module) { m.Checks[0].Needs = []*checks.Check{entry("m.c", ports)} },
 		"m.a: wants a setting that m does not":       func(m *checks.Module) { m.Checks[0].Wants = setting },
-		`two looks are of kind "port"`:               func(m *checks.Module) { m.Checks[1].Looks = []checks.AnyLook{&other} },
-		`a look cannot be of kind ""`:                func(m *checks.Module) { m.Checks[1].Looks = []checks.AnyLook{&checks.Look[ask, seen]{}} },
-		`a look cannot be of kind "plan"`:            func(m *checks.Module) { m.Checks[1].Looks = []checks.AnyLook{&checks.Look[ask, seen]{Kind: "plan"}} },
-		`the look "x" lacks Targets`:                 func(m *checks.Module) { m.Checks[1].Looks = []checks.AnyLook{&checks.Look[ask, seen]{Kind: "x"}} },
+		`two looks are of kind "port"`:               func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&other} },
+		`a look cannot be of kind ""`:                func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{}} },
+		`a look cannot be of kind "plan"`:            func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "plan"}} },
+		`the look "x" lacks Targets`:                 func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "x"}} },
 		`the look "x" lacks Observe`: func(m *checks.Module) {
-			m.Checks[1].Looks = []checks.AnyLook{&checks.Look[ask, seen]{Kind: "x", Targets: ports.Targets}}
+			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "x", Targets: ports.Targets}}
 		},
 		`m.a: the metric "x" does not begin with "m_"`: func(m *checks.Module) { m.Checks[0].Metrics = []*checks.Metric{{Name: "x", Doc: "d"}} },
 		"m.a: the metric m_x has no Doc":               func(m *checks.Module) { m.Checks[0].Metrics = []*checks.Metric{{Name: "m_x"}} },
@@ -288,10 +288,10 @@ func TestASuiteKnowsItsParts(t *testing.T) {
 	assert.Nil(t, s.Check("m.x"))
 	assert.Same(t, m, s.Module(a))
 	assert.Nil(t, s.Module(check))
-	assert.Equal(t, []checks.AnySetting{setting, checks.Waivers, checks.Windows}, s.Settings(), "one that two share is one")
-	assert.Len(t, m.Looks(), 1)
+	assert.Equal(t, []checks.AnySetting{setting, checks.Waivers, checks.MaintenanceWindows}, s.Settings(), "one that two share is one")
+	assert.Len(t, m.Probes(), 1)
 	of := func(subject, kind, data string) error {
-		return s.Readable(checks.Observation{Subject: subject, Kind: kind, Data: json.RawMessage(data)})
+		return s.ValidateData(checks.Observation{Subject: subject, Kind: kind, Data: json.RawMessage(data)})
 	}
 	require.NoError(t, of("m", "port", `{"open":true}`))
 	require.ErrorContains(t, of("m", "port", `{"open":3}`), "unreadable")
@@ -299,36 +299,36 @@ func TestASuiteKnowsItsParts(t *testing.T) {
 	require.ErrorContains(t, of("x", "port", `{}`), "x has no look")
 
 	newer := checks.Observation{Subject: "m", Kind: "port", Data: json.RawMessage(`{"open":true,"tls":true}`)}
-	require.NoError(t, s.Readable(newer), "a newer version may say more")
-	require.ErrorContains(t, s.Exact(newer), `unknown field "tls"`)
+	require.NoError(t, s.ValidateData(newer), "a newer version may say more")
+	require.ErrorContains(t, s.ValidateFields(newer), `unknown field "tls"`)
 	newer.Data = json.RawMessage(`{"open":true}`)
-	require.NoError(t, s.Exact(newer))
+	require.NoError(t, s.ValidateFields(newer))
 	newer.Target.Ask = json.RawMessage(`{"prot":1}`)
-	require.ErrorContains(t, s.Exact(newer), `unknown field "prot"`)
+	require.ErrorContains(t, s.ValidateFields(newer), `unknown field "prot"`)
 	newer.Kind = "prot"
-	require.ErrorContains(t, s.Exact(newer), `m has no look "prot"`)
+	require.ErrorContains(t, s.ValidateFields(newer), `m has no look "prot"`)
 }
 
 func TestSettings(t *testing.T) {
 	mtu := &checks.Setting[int]{Key: "policy.mtu", Default: 1500, Doc: "d", Unit: "bytes", Within: checks.Between(576, 65535)}
 	canary := &checks.Setting[bool]{Flag: "canary", Doc: "d"}
 	s := checks.Scope{Settings: checks.Settings{}}
-	assert.Equal(t, 1500, mtu.In(s))
+	assert.Equal(t, 1500, mtu.Value(s))
 	assert.False(t, mtu.Given(s))
 	mtu.Set(s.Settings, 9000)
 	canary.Set(s.Settings, true)
-	assert.Equal(t, 9000, mtu.In(s))
+	assert.Equal(t, 9000, mtu.Value(s))
 	assert.True(t, mtu.Given(s))
-	assert.True(t, canary.In(s))
+	assert.True(t, canary.Value(s))
 	assert.Equal(t, "--canary", canary.Name())
 	assert.Equal(t, "bytes", mtu.About().Unit)
 
-	v, err := mtu.Decode(checkstest.Strict([]byte("1400")))
+	v, err := mtu.Decode(checkstest.StrictDecoder([]byte("1400")))
 	require.NoError(t, err)
 	assert.Equal(t, 1400, v)
-	_, err = mtu.Decode(checkstest.Strict([]byte("-5")))
+	_, err = mtu.Decode(checkstest.StrictDecoder([]byte("-5")))
 	require.EqualError(t, err, "policy.mtu: -5 is out of range: want 576 to 65535")
-	_, err = mtu.Decode(checkstest.Strict([]byte(`"big"`)))
+	_, err = mtu.Decode(checkstest.StrictDecoder([]byte(`"big"`)))
 	require.Error(t, err)
 
 	login := checks.LoginSetting("logins.x", "d", "s")
@@ -345,8 +345,8 @@ func TestSettings(t *testing.T) {
 		require.ErrorContains(t, err, "want 0 to 100", "what is no number is outside")
 	}
 	assert.Equal(t, "0 to 100", share.About().Bounds)
-	require.NoError(t, checks.Profiles.Check(platform.Profiles))
-	require.Error(t, checks.Profiles.Check([]platform.Profile{{MemoryGB: math.NaN()}}))
+	require.NoError(t, checks.SizingProfiles.Check(platform.Profiles))
+	require.Error(t, checks.SizingProfiles.Check([]platform.Profile{{MemoryGB: math.NaN()}}))
 }
 
 func TestScope(t *testing.T) {
@@ -365,40 +365,40 @@ func TestScope(t *testing.T) {
 
 // Each reason in words, in one place.
 func TestUnseenInWords(t *testing.T) {
-	for want, u := range map[string]checks.Unseen{
-		checks.ErrNoAddress.Error():                                 {Code: checks.NoAddress},
-		"no response within 5s":                                     {Code: checks.TimedOut, Words: "5s"},
-		"no response within the time-out":                           {Code: checks.TimedOut},
-		"the run reached its deadline":                              {Code: checks.RunOver},
-		"the run was interrupted":                                   {Code: checks.Interrupted},
-		"this machine was too busy: x":                              {Code: checks.Starved, Words: "x"},
-		"not tried: earlier probes of this address got no response": {Code: checks.HostSilent},
-		"boom":   {Code: checks.Failed, Words: "boom"},
-		"denied": {Code: checks.Denied},
+	for want, u := range map[string]checks.ProbeError{
+		checks.ErrNoAddress.Error():                                 {Code: checks.CodeNoAddress},
+		"no response within 5s":                                     {Code: checks.CodeTimeout, Words: "5s"},
+		"no response within the time-out":                           {Code: checks.CodeTimeout},
+		"the run reached its deadline":                              {Code: checks.CodeRunDeadline},
+		"the run was interrupted":                                   {Code: checks.CodeInterrupted},
+		"this machine was too busy: x":                              {Code: checks.CodeOverloaded, Words: "x"},
+		"not tried: earlier probes of this address got no response": {Code: checks.CodeHostUnresponsive},
+		"boom":   {Code: checks.CodeOther, Words: "boom"},
+		"denied": {Code: checks.CodePermissionDenied},
 	} {
 		assert.Equal(t, want, u.String())
 	}
 }
 
 func TestWhyAnErrorIsNothingSeen(t *testing.T) {
-	for code, err := range map[checks.Code]error{
-		checks.NoAddress:   fmt.Errorf("look: %w", checks.ErrNoAddress),
-		checks.Interrupted: context.Canceled,
-		checks.TimedOut:    fmt.Errorf("read: %w", context.DeadlineExceeded),
-		checks.Starved:     &net.OpError{Op: "dial", Err: os.NewSyscallError("socket", syscall.EMFILE)},
-		checks.Denied:      &fs.PathError{Op: "open", Path: "x", Err: syscall.EACCES},
-		checks.Failed:      errors.New("boom"),
+	for code, err := range map[checks.ErrorCode]error{
+		checks.CodeNoAddress:        fmt.Errorf("look: %w", checks.ErrNoAddress),
+		checks.CodeInterrupted:      context.Canceled,
+		checks.CodeTimeout:          fmt.Errorf("read: %w", context.DeadlineExceeded),
+		checks.CodeOverloaded:       &net.OpError{Op: "dial", Err: os.NewSyscallError("socket", syscall.EMFILE)},
+		checks.CodePermissionDenied: &fs.PathError{Op: "open", Path: "x", Err: syscall.EACCES},
+		checks.CodeOther:            errors.New("boom"),
 	} {
-		assert.Equal(t, code, checks.Why(err).Code, err)
+		assert.Equal(t, code, checks.ClassifyError(err).Code, err)
 	}
-	assert.Zero(t, checks.Why(nil))
-	denied := checks.Why(fmt.Errorf("%w: try as root", &fs.PathError{Op: "open", Path: "etc/shadow", Err: syscall.EACCES}))
+	assert.Zero(t, checks.ClassifyError(nil))
+	denied := checks.ClassifyError(fmt.Errorf("%w: try as root", &fs.PathError{Op: "open", Path: "etc/shadow", Err: syscall.EACCES}))
 	assert.Equal(t, "open /etc/shadow: permission denied: try as root", denied.Words)
 }
 
 func TestReadFile(t *testing.T) {
 	h := checks.Host{Files: fstest.MapFS{
-		"etc/hosts": {Data: []byte("x")}, "big": {Data: make([]byte, checks.MaxFile+1)}, "etc": {Mode: fs.ModeDir},
+		"etc/hosts": {Data: []byte("x")}, "big": {Data: make([]byte, checks.MaxFileSize+1)}, "etc": {Mode: fs.ModeDir},
 	}}
 	text, err := h.ReadFile("/etc/hosts")
 	require.NoError(t, err)
@@ -427,13 +427,13 @@ func TestErrors(t *testing.T) {
 
 func TestMeasured(t *testing.T) {
 	m := &checks.Metric{Name: "m_x"}
-	f := check.Pass(checks.Concluded("n1"), "x", "fine").Measured(m, math.NaN()).Measured(m, math.Inf(1)).Measured(m, 2)
+	f := check.Pass(checks.Inferred("n1"), "x", "fine").WithMeasurement(m, math.NaN()).WithMeasurement(m, math.Inf(1)).WithMeasurement(m, 2)
 	assert.Equal(t, []checks.Measurement{{Metric: m, Value: 2}}, f.Measurements, "what is no number was not measured")
 }
 
 // What is in a folder that may not be read is not nothing.
 func TestGlob(t *testing.T) {
-	h := checks.Host{Files: checkstest.Closed{
+	h := checks.Host{Files: checkstest.DenyingFS{
 		MapFS: fstest.MapFS{"etc/cron.d/mail": {}, "var/spool/cron/root": {}}, Shut: func(name string) bool { return name == "var/spool/cron" },
 	}}
 	found, err := h.Glob("/etc/cron.d/*")

@@ -45,16 +45,19 @@ type Finding struct {
 	// Needs are the findings that would explain this one, besides those that
 	// the catalogue names for the same target: from the same vantage, or one of
 	// the two being the platform's, or what a node found of itself.
-	Needs []Need
+	Needs []FindingRef
 	// Sums: it says once what its parts say one by one, and is reported only in their place.
 	Sums bool
 	// Whole is the finding that it is a part of.
-	Whole Need
+	Whole FindingRef
 	// Stopped: something that the platform needs no longer works. It is
 	// never folded away: it keeps its status and names its cause.
 	Stopped bool
 	// Cause is the root cause that explains the finding; the runner sets it.
-	Cause *Need
+	Cause *FindingRef
+	// Original is the status and message that the judge gave the finding. The runner sets it when it turns the
+	// finding into a consequence of Cause.
+	Original *OriginalVerdict
 	// Waived is why the finding does not count; the runner sets it.
 	Waived *Waived
 	// Passes is how many targets it is the pass of, where they are counted ([Tally]); 0: its own.
@@ -68,37 +71,47 @@ type Finding struct {
 	Took   time.Duration
 }
 
-// A Basis is what a finding rests on: a Sight, or a Proof over several.
-type Basis interface{ Proof() Proof }
+// An OriginalVerdict is a finding's own status and message, before the runner attributed it to a root cause.
+type OriginalVerdict struct {
+	Status  Status
+	Message Text
+	// Grouped is set if the finding was replaced by its group (see [Finding.AsGroup]).
+	Grouped bool
+}
 
-// A Proof says from where and when something was seen, and whether all of it
+// A Basis is what a finding rests on: a Sight, or a Proof over several.
+type Basis interface{ Proof() Provenance }
+
+// A Provenance says from where and when something was seen, and whether all of it
 // was. The zero value proves nothing. It is made only by sights, [Together], [From]
 // and [Concluded].
-type Proof struct {
+type Provenance struct {
 	vantage     string
 	at          time.Time
 	took        time.Duration
 	seen, whole bool
-	why         Unseen // why it is not whole
+	why         ProbeError // why it is not whole
 }
 
 // Proof makes a Proof a Basis.
-func (p Proof) Proof() Proof { return p }
+func (p Provenance) Proof() Provenance { return p }
 
-// From is the basis of what is said from a vantage without having looked: only
+// Unobserved is the basis of what is said from a vantage without having looked: only
 // Skip and Unknown may rest on it.
-func From(vantage string) Proof { return Proof{vantage: vantage} }
+func Unobserved(vantage string) Provenance { return Provenance{vantage: vantage} }
 
-// Concluded is the basis of what is concluded from clusters that other subjects
+// Inferred is the basis of what is concluded from clusters that other subjects
 // saw.
-func Concluded(vantage string) Proof { return Proof{vantage: vantage, seen: true, whole: true} }
+func Inferred(vantage string) Provenance {
+	return Provenance{vantage: vantage, seen: true, whole: true}
+}
 
-// Together is the proof of what is said of several at once: seen where any of
+// Combine is the proof of what is said of several at once: seen where any of
 // them was, whole where all of them were. It is the whole platform's word when
 // they look from different nodes.
-func Together[B Basis](all ...B) Proof {
+func Combine[B Basis](all ...B) Provenance {
 	if len(all) == 0 {
-		return Proof{}
+		return Provenance{}
 	}
 	out := all[0].Proof()
 	for _, b := range all[1:] {
@@ -118,18 +131,18 @@ func Together[B Basis](all ...B) Proof {
 	return out
 }
 
-// Whole says whether all of it was seen.
-func (p Proof) Whole() bool { return p.whole }
+// IsComplete says whether all of it was seen.
+func (p Provenance) IsComplete() bool { return p.whole }
 
-// Part is the proof of something that the part seen is enough for: that one of
+// AcceptPartial is the proof of something that the part seen is enough for: that one of
 // several answers was whole, though another look beside it broke off.
-func (p Proof) Part() Proof {
+func (p Provenance) AcceptPartial() Provenance {
 	p.whole = p.seen
 	return p
 }
 
-// Platform makes the proof the whole platform's word, whoever looked.
-func (p Proof) Platform() Proof {
+// PlatformWide makes the proof the whole platform's word, whoever looked.
+func (p Provenance) PlatformWide() Provenance {
 	p.vantage = ""
 	return p
 }
@@ -142,9 +155,9 @@ func (c *Check) Pass(b Basis, target, format string, args ...any) Finding {
 	case !p.seen:
 		return c.unproven(p, Pass, target)
 	case !p.whole:
-		return c.NotSeen(p, target, "%s", p.why)
+		return c.CouldNotCheck(p, target, "%s", p.why)
 	}
-	return c.finding(p, Pass, target, format, args)
+	return c.finding(p, Pass, target, format, args...)
 }
 
 // Warn is the finding that something works and will hurt.
@@ -152,7 +165,7 @@ func (c *Check) Warn(b Basis, target, format string, args ...any) Finding {
 	if p := b.Proof(); !p.seen {
 		return c.unproven(p, Warn, target)
 	}
-	return c.finding(b.Proof(), Warn, target, format, args)
+	return c.finding(b.Proof(), Warn, target, format, args...)
 }
 
 // Fail is the finding that something was seen and is wrong.
@@ -160,105 +173,109 @@ func (c *Check) Fail(b Basis, target, format string, args ...any) Finding {
 	if p := b.Proof(); !p.seen {
 		return c.unproven(p, Fail, target)
 	}
-	return c.finding(b.Proof(), Fail, target, format, args)
+	return c.finding(b.Proof(), Fail, target, format, args...)
 }
 
 // Skip is the finding that a check does not apply, and why.
 func (c *Check) Skip(b Basis, target, format string, args ...any) Finding {
-	return c.finding(b.Proof(), Skip, target, format, args)
+	return c.finding(b.Proof(), Skip, target, format, args...)
 }
 
 // Unknown is the finding that something could not be seen, and why.
 func (c *Check) Unknown(b Basis, target, format string, args ...any) Finding {
-	return c.finding(b.Proof(), Unknown, target, format, args)
+	return c.finding(b.Proof(), Unknown, target, format, args...)
 }
 
-// Unseen is the finding that something could not be seen, for the reason that
+// UnknownFromProbe is the finding that something could not be seen, for the reason that
 // the basis itself gives; or that it is not there to be seen, which is no fault.
-func (c *Check) Unseen(b Basis, target string) Finding {
-	if why := b.Proof().why; why.Code == Absent {
+func (c *Check) UnknownFromProbe(b Basis, target string) Finding {
+	if why := b.Proof().why; why.Code == CodeNotInEdition {
 		return c.Skip(b, target, "%s", why)
 	}
-	return c.NotSeen(b, target, "%s", b.Proof().why)
+	return c.CouldNotCheck(b, target, "%s", b.Proof().why)
 }
 
-// NotSeen is the finding that something could not be seen, of which only the reason is given.
-func (c *Check) NotSeen(b Basis, target, format string, args ...any) Finding {
+// CouldNotCheck is the finding that something could not be seen, of which only the reason is given.
+func (c *Check) CouldNotCheck(b Basis, target, format string, args ...any) Finding {
 	f := c.Unknown(b, target, "could not check: "+format, args...)
-	f.Reason = Say(format, args...)
+	f.Reason = Textf(format, args...)
 	return f
 }
 
-// WithoutAddress is the finding about a node without a known address.
-func (c *Check) WithoutAddress(b Basis, target, node string) Finding {
+// UnknownAddress is the finding about a node without a known address.
+func (c *Check) UnknownAddress(b Basis, target, node string) Finding {
 	return c.Unknown(b, target, "%s has no address in the inventory, /etc/hosts or DNS", node).
-		Needing(AddressOf(node)...)
+		CausedBy(AddressRefs(node)...)
 }
 
 // unproven is the finding in place of a verdict on what nobody saw.
-func (c *Check) unproven(p Proof, s Status, target string) Finding {
-	f := c.finding(p, Unknown, target, "%s", []any{Defect("%s says %s of what was not seen", c.ID, s)})
+func (c *Check) unproven(p Provenance, s Status, target string) Finding {
+	f := c.finding(p, Unknown, target, "%s", DefectMessage("%s says %s of what was not seen", c.ID, s))
 	f.Defect = true
 	return f
 }
 
-func (c *Check) finding(p Proof, s Status, target, format string, args []any) Finding {
+func (c *Check) finding(p Provenance, s Status, target, format string, args ...any) Finding {
 	return Finding{
 		Check: c, Target: target, Vantage: p.vantage, Status: s,
-		Message: Say(format, args...), At: p.at, Took: p.took,
+		Message: Textf(format, args...), At: p.at, Took: p.took,
 	}
 }
 
-// Saw adds what was seen to the evidence.
-func (f Finding) Saw(format string, args ...any) Finding { return f.With("seen", format, args...) }
+// Got adds what was seen to the evidence.
+func (f Finding) Got(format string, args ...any) Finding {
+	return f.WithEvidence("seen", format, args...)
+}
 
-// Wanted adds what should have been seen to the evidence.
-func (f Finding) Wanted(format string, args ...any) Finding { return f.With("want", format, args...) }
+// Want adds what should have been seen to the evidence.
+func (f Finding) Want(format string, args ...any) Finding {
+	return f.WithEvidence("want", format, args...)
+}
 
-// With adds a fact to the evidence.
-func (f Finding) With(name, format string, args ...any) Finding {
+// WithEvidence adds a fact to the evidence.
+func (f Finding) WithEvidence(name, format string, args ...any) Finding {
 	f.Evidence = maps.Clone(f.Evidence)
 	if f.Evidence == nil {
 		f.Evidence = map[string]Text{}
 	}
-	f.Evidence[name] = Say(format, args...)
+	f.Evidence[name] = Textf(format, args...)
 	return f
 }
 
-// Fix says what to do about exactly this finding. The words that a file or a server
+// WithRemedy says what to do about exactly this finding. The words that a file or a server
 // wrote, and that stand in the remedy, are named: somebody pastes it into the shell
 // of root, so with one that is not [Plain] the remedy of the catalogue stays.
-func (f Finding) Fix(remedy Remedy, words ...string) Finding {
-	if Plain(words...) {
+func (f Finding) WithRemedy(remedy Remedy, words ...string) Finding {
+	if IsShellSafe(words...) {
 		f.Remedy = remedy
 	}
 	return f
 }
 
-// Plain says whether words may be part of a command as they are: they are of letters,
+// IsShellSafe says whether words may be part of a command as they are: they are of letters,
 // digits and marks that no shell takes for anything, and are no options.
-func Plain(words ...string) bool {
+func IsShellSafe(words ...string) bool {
 	const marks = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_/:@+,=%"
 	return !slices.ContainsFunc(words, func(w string) bool {
 		return w == "" || w[0] == '-' || strings.Trim(w, marks) != ""
 	})
 }
 
-// Per names the sources of exactly this requirement.
-func (f Finding) Per(sources ...platform.Source) Finding {
+// WithSources names the sources of exactly this requirement.
+func (f Finding) WithSources(sources ...platform.Source) Finding {
 	f.Sources = sources
 	return f
 }
 
-// Needing names findings that would explain this one.
-func (f Finding) Needing(needs ...Need) Finding {
+// CausedBy names findings that would explain this one.
+func (f Finding) CausedBy(needs ...FindingRef) Finding {
 	f.Needs = append(slices.Clip(f.Needs), needs...)
 	return f
 }
 
-// Stops marks the finding as one of something that does not work any more. Of
+// AsOutage marks the finding as one of something that does not work any more. Of
 // what is not a failure it says nothing.
-func (f Finding) Stops() Finding {
+func (f Finding) AsOutage() Finding {
 	f.Stopped = f.Status == Fail
 	return f
 }
@@ -278,9 +295,9 @@ type Measurement struct {
 	Value  float64
 }
 
-// Measured adds what was measured, in the unit of the metric. A value that is no number
+// WithMeasurement adds what was measured, in the unit of the metric. A value that is no number
 // was not measured.
-func (f Finding) Measured(m *Metric, value float64) Finding {
+func (f Finding) WithMeasurement(m *Metric, value float64) Finding {
 	if !math.IsNaN(value) && !math.IsInf(value, 0) {
 		f.Measurements = append(slices.Clip(f.Measurements), Measurement{m, value})
 	}

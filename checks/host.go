@@ -44,9 +44,9 @@ type Host struct {
 	Owner func(net.Conn) (string, error)
 }
 
-// Hide is for a credential that a look found by itself, such as in a local
+// RegisterSecret is for a credential that a look found by itself, such as in a local
 // configuration, before it is used: no observation shows it, whoever repeats it.
-func (h Host) Hide(secret string) {
+func (h Host) RegisterSecret(secret string) {
 	if h.Learned != nil {
 		h.Learned(secret)
 	}
@@ -58,9 +58,9 @@ func (h Host) Hide(secret string) {
 // status than 0 is an *ExitError, and its output is returned all the same.
 type Command func(ctx context.Context, name string, args ...string) (string, error)
 
-// CarbonioTime is the deadline of a look that runs commands of Carbonio: each starts a
+// CarbonioCommandTimeout is the deadline of a look that runs commands of Carbonio: each starts a
 // JVM, for seconds on a busy mail server, and waits for others.
-const CarbonioTime = 60 * time.Second
+const CarbonioCommandTimeout = 60 * time.Second
 
 // An ExitError is a program's own failure.
 type ExitError struct {
@@ -84,15 +84,15 @@ type Machine interface {
 	UID() int                  // the user we run as
 	CPUs(ctx context.Context) (int, error)
 	Memory(ctx context.Context) (uint64, error) // bytes
-	Usage(ctx context.Context, path string) (Usage, error)
+	Usage(ctx context.Context, path string) (DiskUsage, error)
 	Listeners(ctx context.Context) ([]Listener, error)
 	Processes(ctx context.Context) ([]Process, error)
 	Interfaces() ([]Interface, error)
-	Clock() (Clock, error)
+	Clock() (KernelClock, error)
 }
 
-// Usage is what statfs says of the file system that holds a path.
-type Usage struct {
+// DiskUsage is what statfs says of the file system that holds a path.
+type DiskUsage struct {
 	Total      uint64 `json:"total"` // bytes
 	Free       uint64 `json:"free"`  // bytes an ordinary user may still take
 	Inodes     uint64 `json:"inodes"`
@@ -122,8 +122,8 @@ type Interface struct {
 	Addresses []netip.Prefix `json:"addresses"`
 }
 
-// Clock is the state of the kernel's clock: adjtimex(2).
-type Clock struct {
+// KernelClock is the state of the kernel's clock: adjtimex(2).
+type KernelClock struct {
 	Synchronized bool          `json:"synchronized"`
 	MaxError     time.Duration `json:"max_error"`
 }
@@ -139,22 +139,22 @@ type Network interface {
 	// Lookup asks the system's resolver, as any program on the machine would. That
 	// no name server responds is context.DeadlineExceeded: it says nothing of the name.
 	Lookup(ctx context.Context, name string) ([]netip.Addr, error)
-	Ping(ctx context.Context, address netip.Addr, count int) (Echo, error)
+	Ping(ctx context.Context, address netip.Addr, count int) (PingResult, error)
 	// Trace finds the routers on the way, without privileges.
-	Trace(ctx context.Context, address netip.Addr) (Path, error)
+	Trace(ctx context.Context, address netip.Addr) (TraceResult, error)
 	// PathMTU finds the largest packet that crosses whole, not above limit.
-	PathMTU(ctx context.Context, address netip.Addr, limit int) (MTU, error)
+	PathMTU(ctx context.Context, address netip.Addr, limit int) (PathMTU, error)
 }
 
-// Listening is what a Network has that can also be reached.
-type Listening interface {
+// ListeningNetwork is what a Network has that can also be reached.
+type ListeningNetwork interface {
 	Listen(address string) (net.Listener, error)         // over TCP
 	ListenPacket(address string) (net.PacketConn, error) // over UDP
 }
 
-// Stamped is what a connection over UDP may be: it knows when the kernel took in what was
+// TimestampedConn is what a connection over UDP may be: it knows when the kernel took in what was
 // read last, by the clock on the wall. Zero: nothing was read, or it is not known.
-type Stamped interface{ Received() time.Time }
+type TimestampedConn interface{ Received() time.Time }
 
 // A RejectedError is a dial that an ICMP message ended: the word of a router,
 // of a firewall, or of our own kernel.
@@ -170,8 +170,8 @@ func (e *RejectedError) Error() string {
 
 func (e *RejectedError) Unwrap() error { return e.Err }
 
-// Echo is what came back of a few pings.
-type Echo struct {
+// PingResult is what came back of a few pings.
+type PingResult struct {
 	Sent     int           `json:"sent"`
 	Received int           `json:"received"`
 	Min      time.Duration `json:"min,omitempty"`
@@ -185,7 +185,7 @@ type Echo struct {
 
 // Rounded has the times in tenths of a millisecond, and no shorter one: below that is what the
 // two machines need themselves, and of many nodes the same is seen then.
-func (e Echo) Rounded() Echo {
+func (e PingResult) Rounded() PingResult {
 	const tenth = 100 * time.Microsecond
 	if e.Received > 0 {
 		e.Min, e.Avg, e.Max = max(tenth, e.Min.Round(tenth)), max(tenth, e.Avg.Round(tenth)), max(tenth, e.Max.Round(tenth))
@@ -193,8 +193,8 @@ func (e Echo) Rounded() Echo {
 	return e
 }
 
-// Path is the way to an address, as far as it shows itself.
-type Path struct {
+// TraceResult is the way to an address, as far as it shows itself.
+type TraceResult struct {
 	Hops    []Hop `json:"hops"`    // by distance, silent ones included, up to the last that answered
 	Reached bool  `json:"reached"` // the address itself answered
 	// Stop is why the path ends: "", "no reply", "host unreachable",
@@ -209,8 +209,8 @@ type Hop struct {
 	RTT     time.Duration `json:"rtt,omitempty"`
 }
 
-// MTU is the largest packet that crosses a path whole, headers included.
-type MTU struct {
+// PathMTU is the largest packet that crosses a path whole, headers included.
+type PathMTU struct {
 	Bytes int `json:"bytes"`
 	// Hop is the router that said so; without one larger packets vanish (a
 	// black hole), or nothing is smaller than the limit.
@@ -219,14 +219,14 @@ type MTU struct {
 	BlackHole bool `json:"black_hole,omitempty"`
 }
 
-// MaxFile is the largest file a module reads, in bytes. The files looked at are
+// MaxFileSize is the largest file a module reads, in bytes. The files looked at are
 // a few kilobytes; a larger one is a mistake, or an attempt.
-const MaxFile = 1 << 20
+const MaxFileSize = 1 << 20
 
 // ReadFile reads a small regular file of the host: "etc/hosts" or "/etc/hosts".
 // Anything else that a path may name (a FIFO would hang the run, a device never
 // ends) is an error, and so is a file above MaxFile.
-func (h Host) ReadFile(name string) (string, error) { return h.ReadUpTo(name, MaxFile) }
+func (h Host) ReadFile(name string) (string, error) { return h.ReadUpTo(name, MaxFileSize) }
 
 // ReadUpTo is [Host.ReadFile] with a limit of its own, in bytes.
 func (h Host) ReadUpTo(name string, limit int) (string, error) {

@@ -25,12 +25,12 @@ type accounts struct {
 // largest look to come costs in time and memory.
 func BenchmarkLargeLook(b *testing.B) {
 	const most = 50_000
-	look := &checks.Look[checks.Nothing, accounts]{
+	look := &checks.Probe[checks.NoParams, accounts]{
 		Kind: "accounts",
-		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.Nothing], error) {
-			return []checks.Target[checks.Nothing]{{Name: "accounts"}}, nil
+		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
+			return []checks.Target[checks.NoParams]{{Name: "accounts"}}, nil
 		},
-		Observe: func(context.Context, checks.Host, checks.Target[checks.Nothing]) (accounts, error) {
+		Observe: func(context.Context, checks.Host, checks.Target[checks.NoParams]) (accounts, error) {
 			seen := accounts{Accounts: make([]account, 0, most)}
 			for i := range most + 1 {
 				if len(seen.Accounts) == most {
@@ -54,8 +54,8 @@ func BenchmarkLargeLook(b *testing.B) {
 			b.Fatal(err)
 		}
 		size = len(data)
-		for s := range look.In(checks.NewRecord([]checks.Observation{{Kind: "accounts", Data: data}})) {
-			if seen, ok := s.Got(); !ok || len(seen.Accounts) != most || !seen.Cut {
+		for s := range look.Results(checks.NewObservations([]checks.Observation{{Kind: "accounts", Data: data}})) {
+			if seen, ok := s.Data(); !ok || len(seen.Accounts) != most || !seen.Cut {
 				b.Fatal("not all of them arrived")
 			}
 		}

@@ -5,13 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"time"
 )
 
-// A Look is how targets of one kind are looked at. Ask is what the look needs to
+// A Probe is how targets of one kind are looked at. Ask is what the look needs to
 // know of a target beyond its name and address, Seen is what it sees; both are
 // plain data that survives JSON. [Nothing] stands in where there is no Ask.
-type Look[Ask, Seen any] struct {
+type Probe[Ask, Seen any] struct {
 	// Kind is the subject's own word for it, unique within the subject: "port".
 	Kind string
 	// Timeout is the deadline of a look that needs more than the run's --timeout
@@ -47,18 +48,18 @@ type Look[Ask, Seen any] struct {
 	Certain func(Seen) bool
 }
 
-// Always is [Look.Certain] of a look that only reads what programs print, and for which one that
+// AlwaysConclusive is [Look.Certain] of a look that only reads what programs print, and for which one that
 // gives up is an error.
-func Always[Seen any](Seen) bool { return true }
+func AlwaysConclusive[Seen any](Seen) bool { return true }
 
 // What several looks need root for.
 const (
-	OwnCommands = "Carbonio's own commands run as the user zextras" // by [Host.Zextras]
-	OwnJournal  = "the journal of the system is read"
+	RootForCarbonioCommands = "Carbonio's own commands run as the user zextras" // by [Host.Zextras]
+	RootForJournal          = "the journal of the system is read"
 )
 
-// Nothing is the Ask of a look that needs to know nothing more.
-type Nothing struct{}
+// NoParams is the Ask of a look that needs to know nothing more.
+type NoParams struct{}
 
 // A Target is one thing to look at. Name and Address together are unique within
 // a look.
@@ -69,8 +70,8 @@ type Target[Ask any] struct {
 	Ask     Ask    `json:"ask,omitzero"`
 }
 
-// AnyLook is a Look of whatever types; only a *Look is one.
-type AnyLook interface {
+// AnyProbe is a Look of whatever types; only a *Look is one.
+type AnyProbe interface {
 	// Name is the look's kind.
 	Name() string
 	// Privilege is what of it needs root; empty: nothing.
@@ -78,41 +79,51 @@ type AnyLook interface {
 	// Needed says whether its checks depend on it.
 	Needed() bool
 	// Plan lists its targets, each ready to be looked at.
-	Plan(Scope, Host) ([]Planned, error)
+	Plan(Scope, Host) ([]PlannedProbe, error)
 	// verify says what is wrong with the look.
 	verify() error
 	// blank is what an observation is decoded into: the Ask and the Seen.
 	blank() (ask, seen any)
 }
 
-// Planned is a look at one target that is still to be made.
-type Planned struct {
+// PlannedProbe is a look at one target that is still to be made.
+type PlannedProbe struct {
 	Kind           string
 	Target         Target[json.RawMessage]
 	Timeout, Grace time.Duration
 	Alone          bool
 	// Observe returns what was seen as JSON, nil when nothing was.
 	Observe func(context.Context, Host) (json.RawMessage, error)
+	// Run is like Observe, and also reports whether the data is incomplete because this machine was overloaded.
+	Run func(context.Context, Host) (ProbeOutput, error)
 	// Certain is that of the look, for what Observe returned; nil where it has none.
 	Certain func(json.RawMessage) bool
 }
 
+// A ProbeOutput is the data that one run of a probe collected.
+type ProbeOutput struct {
+	// JSON is the encoded data, or nil if there is none.
+	JSON json.RawMessage
+	// Overloaded is set if the data holds a [ProbeError] with [CodeOverloaded] for one of its parts.
+	Overloaded bool
+}
+
 // Name is the look's kind.
-func (l *Look[Ask, Seen]) Name() string { return l.Kind }
+func (l *Probe[Ask, Seen]) Name() string { return l.Kind }
 
 // Privilege is what of the look needs root; empty: nothing.
-func (l *Look[Ask, Seen]) Privilege() string { return l.Root }
+func (l *Probe[Ask, Seen]) Privilege() string { return l.Root }
 
 // Needed says whether the look's checks depend on it.
-func (l *Look[Ask, Seen]) Needed() bool { return !l.Optional }
+func (l *Probe[Ask, Seen]) Needed() bool { return !l.Optional }
 
 // Plan lists the look's targets, each ready to be looked at.
-func (l *Look[Ask, Seen]) Plan(scope Scope, host Host) ([]Planned, error) {
+func (l *Probe[Ask, Seen]) Plan(scope Scope, host Host) ([]PlannedProbe, error) {
 	targets, err := l.Targets(scope, host)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]Planned, len(targets))
+	out := make([]PlannedProbe, len(targets))
 	unique := map[[2]string]bool{}
 	for i, t := range targets {
 		ask, err := encodeAsk(t.Ask)
@@ -120,18 +131,23 @@ func (l *Look[Ask, Seen]) Plan(scope Scope, host Host) ([]Planned, error) {
 			err = plannable(unique, t.Name, t.Address, ask)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s %s: %w", l.Kind, Shortened(t.Name), err)
+			return nil, fmt.Errorf("%s %s: %w", l.Kind, TruncateDetail(t.Name), err)
 		}
 		if l.Repeats {
 			ask = nil
 		}
-		out[i] = Planned{
+		out[i] = PlannedProbe{
 			Kind: l.Kind, Timeout: l.Timeout, Grace: l.Grace, Alone: l.Alone,
 			Target: Target[json.RawMessage]{Name: t.Name, Node: t.Node, Address: t.Address, Ask: ask},
 			Observe: func(ctx context.Context, host Host) (json.RawMessage, error) {
 				seen, err := l.Observe(ctx, host, t)
 				return encodeSeen(seen, *new(Seen), err)
 			},
+		}
+		out[i].Run = func(ctx context.Context, host Host) (ProbeOutput, error) {
+			seen, err := l.Observe(ctx, host, t)
+			encoded, err := encodeSeen(seen, *new(Seen), err)
+			return ProbeOutput{encoded, encoded != nil && containsOverloadError(reflect.ValueOf(seen))}, err
 		}
 		if l.Certain != nil {
 			out[i].Certain = l.certain
@@ -140,13 +156,13 @@ func (l *Look[Ask, Seen]) Plan(scope Scope, host Host) ([]Planned, error) {
 	return out, nil
 }
 
-func (l *Look[Ask, Seen]) certain(data json.RawMessage) bool {
+func (l *Probe[Ask, Seen]) certain(data json.RawMessage) bool {
 	var seen Seen
 	return json.Unmarshal(data, &seen) == nil && l.Certain(seen)
 }
 
 func encodeAsk(ask any) (json.RawMessage, error) {
-	if _, none := ask.(Nothing); none {
+	if _, none := ask.(NoParams); none {
 		return nil, nil
 	}
 	return json.Marshal(ask)
@@ -163,7 +179,7 @@ func plannable(unique map[[2]string]bool, name, address string, ask json.RawMess
 	key := [2]string{name, address}
 	switch {
 	case unique[key]:
-		return errors.New(Defect("the target is listed twice"))
+		return errors.New(DefectMessage("the target is listed twice"))
 	case len(name)+len(address) > mostName:
 		return fmt.Errorf("the name is longer than %d bytes", mostName)
 	case len(ask) > mostAsk:
@@ -187,7 +203,7 @@ func encodeSeen(seen, zero any, err error) (json.RawMessage, error) {
 	return raw, err
 }
 
-func (l *Look[Ask, Seen]) verify() error {
+func (l *Probe[Ask, Seen]) verify() error {
 	switch {
 	case l.Kind == "" || l.Kind == "plan": // a "plan" stands for looks that could not be planned
 		return fmt.Errorf("a look cannot be of kind %q", l.Kind)
@@ -199,4 +215,4 @@ func (l *Look[Ask, Seen]) verify() error {
 	return nil
 }
 
-func (l *Look[Ask, Seen]) blank() (ask, seen any) { return new(Ask), new(Seen) }
+func (l *Probe[Ask, Seen]) blank() (ask, seen any) { return new(Ask), new(Seen) }

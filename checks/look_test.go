@@ -22,7 +22,7 @@ func TestTargetsAreBoundedAndUnique(t *testing.T) {
 		"port a: what is asked takes 1048578 bytes, more than 1048576":                     {{Name: "a", Ask: long}},
 		"port " + long[:mostWords] + "…: the name is longer than 4096 bytes":               {{Name: long}},
 	} {
-		l := Look[string, int]{Kind: "port", Targets: func(Scope, Host) ([]Target[string], error) { return targets, nil }}
+		l := Probe[string, int]{Kind: "port", Targets: func(Scope, Host) ([]Target[string], error) { return targets, nil }}
 		planned, err := l.Plan(Scope{}, Host{})
 		if why == "" {
 			require.NoError(t, err)
@@ -35,7 +35,7 @@ func TestTargetsAreBoundedAndUnique(t *testing.T) {
 
 // A server may say a lot; what it says is cut between two characters.
 func TestAReasonIsShort(t *testing.T) {
-	why := Why(errors.New("x" + strings.Repeat("é", mostWords)))
+	why := ClassifyError(errors.New("x" + strings.Repeat("é", mostWords)))
 	require.LessOrEqual(t, len(why.Words), mostWords+len("…"))
 	require.True(t, utf8.ValidString(why.Words))
 	require.True(t, strings.HasSuffix(why.Words, "é…"))
@@ -44,7 +44,7 @@ func TestAReasonIsShort(t *testing.T) {
 func TestShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left := func(ctx context.Context) time.Duration {
-			part, cancel := Share(ctx, 0.5)
+			part, cancel := WithTimeFraction(ctx, 0.5)
 			defer cancel()
 			deadline, ok := part.Deadline()
 			require.True(t, ok)

@@ -9,78 +9,80 @@ import (
 	"carbonio-check/platform"
 )
 
-// A Need names a finding that would explain another one: a check on a target. It
+// A FindingRef names a finding that would explain another one: a check on a target. It
 // is made by [Check.On] and, across subjects, by the constructors here, which the
 // subject that owns the check uses too.
-type Need struct{ check, target string }
+type FindingRef struct{ check, target string }
 
 // Check is the ID of the check.
-func (n Need) Check() string { return n.check }
+func (n FindingRef) Check() string { return n.check }
 
 // Target is the target of the finding.
-func (n Need) Target() string { return n.target }
+func (n FindingRef) Target() string { return n.target }
 
 // String gives "network.ping mbox2.example.com".
-func (n Need) String() string {
+func (n FindingRef) String() string {
 	if n.target == "" {
 		return n.check
 	}
 	return n.check + " " + n.target
 }
 
-// On names the finding of a check on a target.
-func (c *Check) On(target string) Need { return Need{c.ID, target} }
+// Ref names the finding of a check on a target.
+func (c *Check) Ref(target string) FindingRef { return FindingRef{c.ID, target} }
 
 // The checks that others need, by their IDs.
 const (
-	PingID         = "network.ping"
-	PortID         = "network.port"
-	LineID         = "hosts.nodes"
-	NameID         = "dns.forward"
-	PublicID       = "dns.public"
-	ServerID       = "dns.resolvers"
-	OSID           = "system.os"
-	BrokerID       = "kafka.brokers"
-	ZooID          = "zookeeper.mode"
-	AgentID        = "mesh.agent"
-	ListingID      = "mesh.ldap"
-	MemberID       = "mesh.members"
-	LeaderID       = "mesh.leader"
-	SelfID         = "hosts.self"
-	AgreeID        = "hosts.agree"
-	DirectoryID    = "directory.reachable"
-	PasswordsID    = "directory.passwords"
-	OutboundID     = "network.outbound"
-	SpaceID        = "storage.space"
-	PatroniID      = "postgres.agreement"
-	StandbyID      = "postgres.replicas"
-	VisitID        = "control.nodes"
-	TwiceID        = "hosts.duplicates"
-	OffsetID       = "clock.offset"
-	LossID         = "resilience.tolerance"
-	StoreID        = "s3.carbonio"
-	InstallationID = "system.installation"
-	UnitID         = "services.units"
-	AnswerID       = "services.ports"
-	DatabaseID     = "postgres.leader"
-	WindowID       = "upgrade.window"
-	OrderID        = "resilience.order"
+	NetworkPingID         = "network.ping"
+	NetworkPortID         = "network.port"
+	HostsNodesID          = "hosts.nodes"
+	DNSForwardID          = "dns.forward"
+	DNSPublicID           = "dns.public"
+	DNSResolversID        = "dns.resolvers"
+	SystemOSID            = "system.os"
+	KafkaBrokersID        = "kafka.brokers"
+	ZooKeeperModeID       = "zookeeper.mode"
+	MeshAgentID           = "mesh.agent"
+	MeshLDAPID            = "mesh.ldap"
+	MeshMembersID         = "mesh.members"
+	MeshLeaderID          = "mesh.leader"
+	HostsSelfID           = "hosts.self"
+	HostsAgreeID          = "hosts.agree"
+	DirectoryReachableID  = "directory.reachable"
+	DirectoryPasswordsID  = "directory.passwords"
+	NetworkOutboundID     = "network.outbound"
+	StorageSpaceID        = "storage.space"
+	PostgresAgreementID   = "postgres.agreement"
+	PostgresReplicasID    = "postgres.replicas"
+	ControlNodesID        = "control.nodes"
+	HostsDuplicatesID     = "hosts.duplicates"
+	ClockOffsetID         = "clock.offset"
+	ResilienceToleranceID = "resilience.tolerance"
+	S3CarbonioID          = "s3.carbonio"
+	SystemInstallationID  = "system.installation"
+	ServicesUnitsID       = "services.units"
+	ServicesPortsID       = "services.ports"
+	PostgresLeaderID      = "postgres.leader"
+	UpgradeWindowID       = "upgrade.window"
+	ResilienceOrderID     = "resilience.order"
 )
 
-// Restless are the checks that warn of what is in motion, or still to be done, in a
+// TransientCheckIDs are the checks that warn of what is in motion, or still to be done, in a
 // cluster: replicas that catch up, setups that wait.
-var Restless = []string{
-	"directory.csn", "directory.monitor", "kafka.partitions", "kafka.quorum", "mesh.autopilot", MemberID,
-	"mesh.pending", "postgres.paused", "postgres.pending", "postgres.replicas", ZooID,
+var TransientCheckIDs = []string{
+	"directory.csn", "directory.monitor", "kafka.partitions", "kafka.quorum", "mesh.autopilot", MeshMembersID,
+	"mesh.pending", "postgres.paused", "postgres.pending", "postgres.replicas", ZooKeeperModeID,
 }
 
-// ServiceOn is the target of a finding on a service of a node: "carbonio-files on
+// ServiceTarget is the target of a finding on a service of a node: "carbonio-files on
 // filesdocs1.example.com".
-func ServiceOn(service, node string) string { return service + " on " + node }
+func ServiceTarget(service, node string) string { return service + " on " + node }
 
-// UnitOf: the service runs on the node, which looked itself. It is the name of the unit,
+// UnitRef: the service runs on the node, which looked itself. It is the name of the unit,
 // without its suffix.
-func UnitOf(service, node string) Need { return Need{UnitID, ServiceOn(service, node)} }
+func UnitRef(service, node string) FindingRef {
+	return FindingRef{ServicesUnitsID, ServiceTarget(service, node)}
+}
 
 // unitsOf are the units of services that the mesh knows by another name.
 var unitsOf = map[string]string{
@@ -101,8 +103,8 @@ var unitsOf = map[string]string{
 	"carbonio-message-dispatcher-xmpp":   "carbonio-message-dispatcher",
 }
 
-// MeshUnit is the unit of a service of the mesh; without a service, that of the agent.
-func MeshUnit(service string) string {
+// UnitOfMeshService is the unit of a service of the mesh; without a service, that of the agent.
+func UnitOfMeshService(service string) string {
 	name, beside := strings.CutSuffix(service, "-sidecar-proxy")
 	if beside {
 		return name + "-sidecar"
@@ -110,9 +112,9 @@ func MeshUnit(service string) string {
 	return cmp.Or(unitsOf[name], name)
 }
 
-// ListenerOf: the unit that listens on a port of a node runs there; nothing where it is
+// PortOwnerRefs: the unit that listens on a port of a node runs there; nothing where it is
 // none of Carbonio's.
-func ListenerOf(node string, p platform.Port) []Need {
+func PortOwnerRefs(node string, p platform.Port) []FindingRef {
 	unit := map[platform.Component]string{
 		platform.Directory: "carbonio-openldap", platform.Replica: "carbonio-openldap",
 		platform.MTA: "carbonio-postfix", platform.Proxy: "carbonio-nginx", platform.Mailstore: "carbonio-appserver",
@@ -132,91 +134,99 @@ func ListenerOf(node string, p platform.Port) []Need {
 	if unit == "" || p.Exporter {
 		return nil
 	}
-	return []Need{UnitOf(unit, node)}
+	return []FindingRef{UnitRef(unit, node)}
 }
 
-// AnswerOf: what listens on the TCP port of the node answers, as the node itself saw.
-func AnswerOf(node string, port int) Need { return Need{AnswerID, PortOf(node, port, "tcp").target} }
+// LocalPortRef: what listens on the TCP port of the node answers, as the node itself saw.
+func LocalPortRef(node string, port int) FindingRef {
+	return FindingRef{ServicesPortsID, PortRef(node, port, "tcp").target}
+}
 
-// Of says whether the need is of a node, or of something on it: what a node found of
+// IsAboutNode says whether the need is of a node, or of something on it: what a node found of
 // itself explains what others see of it.
-func (n Need) Of(node string) bool {
+func (n FindingRef) IsAboutNode(node string) bool {
 	return n.target == node || strings.HasSuffix(n.target, " on "+node) || strings.HasPrefix(n.target, node+":")
 }
 
-// PingOf: the node responds to ping.
-func PingOf(node string) Need { return Need{PingID, node} }
+// PingRef: the node responds to ping.
+func PingRef(node string) FindingRef { return FindingRef{NetworkPingID, node} }
 
-// PortOf: the port of the node can be reached. protocol is "tcp" or "udp".
-func PortOf(node string, port int, protocol string) Need {
-	return Need{PortID, net.JoinHostPort(node, strconv.Itoa(port)) + "/" + protocol}
+// PortRef: the port of the node can be reached. protocol is "tcp" or "udp".
+func PortRef(node string, port int, protocol string) FindingRef {
+	return FindingRef{NetworkPortID, net.JoinHostPort(node, strconv.Itoa(port)) + "/" + protocol}
 }
 
-// LineOf: the node has its line in /etc/hosts.
-func LineOf(node string) Need { return Need{LineID, node} }
+// HostsEntryRef: the node has its line in /etc/hosts.
+func HostsEntryRef(node string) FindingRef { return FindingRef{HostsNodesID, node} }
 
-// AgreeOf: all nodes have the same address for the node.
-func AgreeOf(node string) Need { return Need{AgreeID, node} }
+// HostsAgreementRef: all nodes have the same address for the node.
+func HostsAgreementRef(node string) FindingRef { return FindingRef{HostsAgreeID, node} }
 
-// OnceOf: the node has only one address in /etc/hosts.
-func OnceOf(node string) Need { return Need{TwiceID, node} }
+// HostsDuplicateRef: the node has only one address in /etc/hosts.
+func HostsDuplicateRef(node string) FindingRef { return FindingRef{HostsDuplicatesID, node} }
 
-// NameOf: the node resolves in DNS.
-func NameOf(node string) Need { return Need{NameID, node} }
+// DNSForwardRef: the node resolves in DNS.
+func DNSForwardRef(node string) FindingRef { return FindingRef{DNSForwardID, node} }
 
-// PublicNameOf: the public name of the webmail resolves.
-func PublicNameOf(name string) Need { return Need{PublicID, name} }
+// PublicNameRef: the public name of the webmail resolves.
+func PublicNameRef(name string) FindingRef { return FindingRef{DNSPublicID, name} }
 
-// ResolversOf: the node has a resolver that answers.
-func ResolversOf(node string) Need { return Need{ServerID, node} }
+// ResolversRef: the node has a resolver that answers.
+func ResolversRef(node string) FindingRef { return FindingRef{DNSResolversID, node} }
 
-// OSOf: the operating system of the node is supported.
-func OSOf(node string) Need { return Need{OSID, node} }
+// OSRef: the operating system of the node is supported.
+func OSRef(node string) FindingRef { return FindingRef{SystemOSID, node} }
 
-// BrokerOf: the Kafka broker of the node works.
-func BrokerOf(node string) Need { return Need{BrokerID, node} }
+// KafkaBrokerRef: the Kafka broker of the node works.
+func KafkaBrokerRef(node string) FindingRef { return FindingRef{KafkaBrokersID, node} }
 
-// ZooKeeperOf: the ZooKeeper server of the node works.
-func ZooKeeperOf(node string) Need { return Need{ZooID, node} }
+// ZooKeeperRef: the ZooKeeper server of the node works.
+func ZooKeeperRef(node string) FindingRef { return FindingRef{ZooKeeperModeID, node} }
 
-// DatabaseLeader: PostgreSQL has a leader.
-func DatabaseLeader() Need { return Need{DatabaseID, "postgres"} }
+// PostgresLeaderRef: PostgreSQL has a leader.
+func PostgresLeaderRef() FindingRef { return FindingRef{PostgresLeaderID, "postgres"} }
 
-// AgentOf: the mesh agent of the node works.
-func AgentOf(node string) Need { return Need{AgentID, node} }
+// MeshAgentRef: the mesh agent of the node works.
+func MeshAgentRef(node string) FindingRef { return FindingRef{MeshAgentID, node} }
 
-// MemberOf: the node is alive in the mesh.
-func MemberOf(node string) Need { return Need{MemberID, node} }
+// MeshMemberRef: the node is alive in the mesh.
+func MeshMemberRef(node string) FindingRef { return FindingRef{MeshMembersID, node} }
 
-// ListingOf: the directory agrees with the role of the node in the mesh.
-func ListingOf(node string) Need { return Need{ListingID, node} }
+// MeshLDAPRef: the directory agrees with the role of the node in the mesh.
+func MeshLDAPRef(node string) FindingRef { return FindingRef{MeshLDAPID, node} }
 
-// LeaderOf: the mesh has a leader.
-func LeaderOf(mesh string) Need { return Need{LeaderID, mesh} }
+// MeshLeaderRef: the mesh has a leader.
+func MeshLeaderRef(mesh string) FindingRef { return FindingRef{MeshLeaderID, mesh} }
 
-// SelfOf: the node's own name is on the line of its own address.
-func SelfOf(node string) Need { return Need{SelfID, node} }
+// HostsSelfRef: the node's own name is on the line of its own address.
+func HostsSelfRef(node string) FindingRef { return FindingRef{HostsSelfID, node} }
 
-// InstallationOf: the installation of the node was completed.
-func InstallationOf(node string) Need { return Need{InstallationID, node} }
+// InstallationRef: the installation of the node was completed.
+func InstallationRef(node string) FindingRef { return FindingRef{SystemInstallationID, node} }
 
-// ClockOf: the clock of the node is right.
-func ClockOf(node string) Need { return Need{OffsetID, node} }
+// ClockOffsetRef: the clock of the node is right.
+func ClockOffsetRef(node string) FindingRef { return FindingRef{ClockOffsetID, node} }
 
-// AddressOf is what explains that no address of a node is known.
-func AddressOf(node string) []Need { return []Need{LineOf(node), NameOf(node)} }
+// AddressRefs is what explains that no address of a node is known.
+func AddressRefs(node string) []FindingRef {
+	return []FindingRef{HostsEntryRef(node), DNSForwardRef(node)}
+}
 
-// DirectoryOf: the directory server of the node responds.
-func DirectoryOf(node string) Need { return Need{DirectoryID, node} }
+// DirectoryRef: the directory server of the node responds.
+func DirectoryRef(node string) FindingRef { return FindingRef{DirectoryReachableID, node} }
 
-// PasswordsOf: the directory accepts the passwords that the node has for it.
-func PasswordsOf(node string) Need { return Need{PasswordsID, node} }
+// DirectoryPasswordsRef: the directory accepts the passwords that the node has for it.
+func DirectoryPasswordsRef(node string) FindingRef { return FindingRef{DirectoryPasswordsID, node} }
 
-// OutgoingMail: the node reaches port 25 on the Internet.
-func OutgoingMail() Need { return Need{OutboundID, platform.MailProvider + ":25"} }
+// OutboundSMTPRef: the node reaches port 25 on the Internet.
+func OutboundSMTPRef() FindingRef {
+	return FindingRef{NetworkOutboundID, platform.MailProvider + ":25"}
+}
 
-// SpaceOf: the file system that is mounted there has free space.
-func SpaceOf(point string) Need { return Need{SpaceID, point} }
+// FreeSpaceRef: the file system that is mounted there has free space.
+func FreeSpaceRef(point string) FindingRef { return FindingRef{StorageSpaceID, point} }
 
-// PatroniOf: Patroni on the node responds, and its PostgreSQL leads or follows.
-func PatroniOf(node string) []Need { return []Need{{PatroniID, node}, {StandbyID, node}} }
+// PatroniRefs: Patroni on the node responds, and its PostgreSQL leads or follows.
+func PatroniRefs(node string) []FindingRef {
+	return []FindingRef{{PostgresAgreementID, node}, {PostgresReplicasID, node}}
+}

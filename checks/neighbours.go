@@ -2,8 +2,8 @@ package checks
 
 import "net/netip"
 
-// Neighbouring is what a Network has that knows hardware addresses.
-type Neighbouring interface {
+// NeighbourTable is what a Network has that knows hardware addresses.
+type NeighbourTable interface {
 	// Neighbours are the hardware addresses of this machine, and those that its kernel has
 	// learnt for the addresses of others.
 	Neighbours() (own []string, others map[netip.Addr]string, err error)
@@ -11,7 +11,7 @@ type Neighbouring interface {
 
 // Why this machine's own kernel does not send a packet, as observations have it.
 const (
-	OwnFirewall    = "blocked by the local firewall"
-	BlackholeRoute = "blackhole route"
-	ProhibitRoute  = "prohibited by the local kernel"
+	StopLocalFirewall  = "blocked by the local firewall"
+	StopBlackholeRoute = "blackhole route"
+	StopProhibitRoute  = "prohibited by the local kernel"
 )

@@ -20,26 +20,26 @@ type Observation struct {
 	At      time.Time               `json:"at"`
 	Took    time.Duration           `json:"took"` // nanoseconds
 	Data    json.RawMessage         `json:"data,omitempty"`
-	Unseen  *Unseen                 `json:"unseen,omitempty"` // why nothing, or not all, was seen
+	Unseen  *ProbeError             `json:"unseen,omitempty"` // why nothing, or not all, was seen
 	// Alike are other nodes of which the same was asked and seen, as of most in a large
 	// platform. At is then when the first was looked at, Took the longest.
-	Alike Nodes `json:"alike,omitempty"`
+	Alike NodeList `json:"alike,omitempty"`
 }
 
-// Nodes are nodes at their addresses: "NAME ADDRESS, NAME ADDRESS". There may be as many as
+// NodeList are nodes at their addresses: "NAME ADDRESS, NAME ADDRESS". There may be as many as
 // pairs in the platform, and one string takes less time and memory than a list.
-type Nodes string
+type NodeList string
 
 // Count is how many they are.
-func (n Nodes) Count() int {
+func (n NodeList) Count() int {
 	if n == "" {
 		return 0
 	}
 	return 1 + strings.Count(string(n), ", ")
 }
 
-// Each yields the names and addresses.
-func (n Nodes) Each() iter.Seq2[string, string] {
+// All yields the names and addresses.
+func (n NodeList) All() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		for rest := string(n); rest != ""; {
 			var one string
@@ -51,16 +51,16 @@ func (n Nodes) Each() iter.Seq2[string, string] {
 	}
 }
 
-// A Record is what was seen of one subject, from every vantage.
-type Record struct {
+// A Observations is what was seen of one subject, from every vantage.
+type Observations struct {
 	byKind map[string][]Observation
 	shared shared
 }
 
-// NewRecord makes a record of the observations of one subject. They are put in
+// NewObservations makes a record of the observations of one subject. They are put in
 // order, by vantage and target: what a judge says never depends on who was first.
-func NewRecord(seen []Observation) Record {
-	r := Record{Grouped(seen, func(o *Observation) string { return o.Kind }), shared{}}
+func NewObservations(seen []Observation) Observations {
+	r := Observations{GroupObservations(seen, func(o *Observation) string { return o.Kind }), shared{}}
 	for _, all := range r.byKind {
 		slices.SortStableFunc(all, func(a, b Observation) int {
 			return cmp.Or(cmp.Compare(a.Vantage, b.Vantage), cmp.Compare(a.Target.Node, b.Target.Node),
@@ -70,8 +70,8 @@ func NewRecord(seen []Observation) Record {
 	return r
 }
 
-// Grouped puts observations together that are alike. They are large, and moved once.
-func Grouped(seen []Observation, by func(*Observation) string) map[string][]Observation {
+// GroupObservations puts observations together that are alike. They are large, and moved once.
+func GroupObservations(seen []Observation, by func(*Observation) string) map[string][]Observation {
 	count, out := map[string]int{}, map[string][]Observation{}
 	for i := range seen {
 		count[by(&seen[i])]++
@@ -86,9 +86,9 @@ func Grouped(seen []Observation, by func(*Observation) string) map[string][]Obse
 	return out
 }
 
-// Each yields every vantage, with what was seen from there.
-func (r Record) Each() iter.Seq2[string, Record] {
-	return func(yield func(string, Record) bool) {
+// ByVantage yields every vantage, with what was seen from there.
+func (r Observations) ByVantage() iter.Seq2[string, Observations] {
+	return func(yield func(string, Observations) bool) {
 		rest := maps.Clone(r.byKind) // each sorted by vantage
 		for {
 			first, any := "", false
@@ -100,7 +100,7 @@ func (r Record) Each() iter.Seq2[string, Record] {
 			if !any {
 				return
 			}
-			own := Record{map[string][]Observation{}, r.shared}
+			own := Observations{map[string][]Observation{}, r.shared}
 			for kind, all := range rest {
 				n := 0
 				for n < len(all) && all[n].Vantage == first {

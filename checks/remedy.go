@@ -50,8 +50,8 @@ func (r Remedy) Then(more ...Remedy) Remedy {
 	return slices.Concat(append([]Remedy{r}, more...)...)
 }
 
-// On is the same remedy for a node, where none is named yet.
-func (r Remedy) On(node string) Remedy {
+// OnNode is the same remedy for a node, where none is named yet.
+func (r Remedy) OnNode(node string) Remedy {
 	out := slices.Clone(r)
 	for i, s := range out {
 		if s.Run != "" && s.Node == "" {
@@ -70,13 +70,13 @@ func (r Remedy) Repeatable() Remedy {
 	return out
 }
 
-// Mends marks all commands as repeatable, and as tasks for a playbook: they put the fault right on
+// Automatable marks all commands as repeatable, and as tasks for a playbook: they put the fault right on
 // their own node, stop nothing and need no decision. Run by bash -e as root without a terminal they
 // succeed, also where what they change is gone, and a second run changes and restarts nothing.
 //
 // The command state prints what they change, such as "cat /etc/hosts": a task has changed
 // something if it prints something else afterwards. It may fail.
-func (r Remedy) Mends(state string) Remedy {
+func (r Remedy) Automatable(state string) Remedy {
 	out := r.Repeatable()
 	for i, s := range out {
 		if s.Repeatable {
@@ -86,9 +86,9 @@ func (r Remedy) Mends(state string) Remedy {
 	return out
 }
 
-// From is the remedy with the name of the node that looked, where that one is meant; without a
+// ForVantage is the remedy with the name of the node that looked, where that one is meant; without a
 // name it is for several.
-func (r Remedy) From(vantage string) Remedy {
+func (r Remedy) ForVantage(vantage string) Remedy {
 	out := slices.Clone(r)
 	for i, s := range out {
 		if s.Here {
@@ -111,7 +111,7 @@ func (r Remedy) String() string {
 	var lines []string
 	node := ""
 	for _, s := range r {
-		if s.Node != node && (s.Node == eachNode || Plain(s.Node)) {
+		if s.Node != node && (s.Node == eachNode || IsShellSafe(s.Node)) {
 			node = s.Node
 			lines = append(lines, "# on "+s.Node)
 		}

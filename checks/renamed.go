@@ -12,10 +12,10 @@ var renamed = map[title]title{
 	{"repository.mixed", "the platform"}: {"repository.mixed", "all nodes"},
 }
 
-// Today gives the names of this release for a subject or a check, and for a target of it, which
+// CurrentName gives the names of this release for a subject or a check, and for a target of it, which
 // may be empty. Whoever reads a name that an earlier release may have written, or a user for
 // one, asks it at once: behind the readers there are only today's names.
-func Today(check, target string) (string, string) {
+func CurrentName(check, target string) (string, string) {
 	if now, ok := renamed[title{check, target}]; ok {
 		return now.check, now.target
 	}

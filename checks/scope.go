@@ -28,19 +28,23 @@ type Scope struct {
 	Settings Settings `json:"-"`
 	// EveryPass asks for each pass, however many there are.
 	EveryPass bool `json:"-"`
+	// Inputs holds the values that the command hands to modules; see [Input].
+	Inputs Inputs `json:"-"`
+	// Notes are remarks about the configuration that the report must show.
+	Notes []string `json:"-"`
 	// asked says which checks were asked for, while the looks are planned.
 	asked func(id string) bool
 }
 
-// Asking is the scope of a run that was asked for some checks only.
-func (s Scope) Asking(asked func(id string) bool) Scope {
+// WithSelection is the scope of a run that was asked for some checks only.
+func (s Scope) WithSelection(asked func(id string) bool) Scope {
 	s.asked = asked
 	return s
 }
 
-// Asked says whether the check was asked for, so that a look several checks are judged from
+// IsSelected says whether the check was asked for, so that a look several checks are judged from
 // does no more than those need.
-func (s Scope) Asked(id string) bool { return s.asked == nil || s.asked(id) }
+func (s Scope) IsSelected(id string) bool { return s.asked == nil || s.asked(id) }
 
 // Settings are values that a user set, by the key of their Setting.
 type Settings map[string]any
@@ -68,24 +72,24 @@ type Vantage struct {
 	OS          OS               `json:"os"`
 }
 
-// Assumed is how the ReleaseFrom of a release begins that was not read anywhere: it is all
+// ReleaseFromDefault is how the ReleaseFrom of a release begins that was not read anywhere: it is all
 // of it where there is none, as before the installation, and why follows where
 // there is one that cannot be read. AssumedOld is that of a node without one on which Kafka
 // still needs ZooKeeper.
 const (
-	Assumed    = "the newest known"
-	AssumedOld = Assumed + " with ZooKeeper"
+	ReleaseFromDefault          = "the newest known"
+	ReleaseFromZooKeeperDefault = ReleaseFromDefault + " with ZooKeeper"
 )
 
-// ReleaseRead says whether the release of the node was read there, or given.
-func (v Vantage) ReleaseRead() bool {
-	return !v.Release.IsZero() && v.ReleaseFrom != "" && !strings.HasPrefix(v.ReleaseFrom, Assumed)
+// HasKnownRelease says whether the release of the node was read there, or given.
+func (v Vantage) HasKnownRelease() bool {
+	return !v.Release.IsZero() && v.ReleaseFrom != "" && !strings.HasPrefix(v.ReleaseFrom, ReleaseFromDefault)
 }
 
-// Unversioned says whether the node has no file with its release: it comes with
+// LacksVersionFile says whether the node has no file with its release: it comes with
 // carbonio-core, which not every node has.
-func (v Vantage) Unversioned() bool {
-	return v.ReleaseFrom == "" || v.ReleaseFrom == Assumed || v.ReleaseFrom == AssumedOld
+func (v Vantage) LacksVersionFile() bool {
+	return v.ReleaseFrom == "" || v.ReleaseFrom == ReleaseFromDefault || v.ReleaseFrom == ReleaseFromZooKeeperDefault
 }
 
 // OS is what /etc/os-release says.
@@ -108,8 +112,8 @@ func (o OS) Family() string {
 	return o.ID
 }
 
-// Legacy says whether zmcontrol, and not systemd, starts Carbonio's mail services on the system.
-func (o OS) Legacy() bool {
+// UsesZmcontrol says whether zmcontrol, and not systemd, starts Carbonio's mail services on the system.
+func (o OS) UsesZmcontrol() bool {
 	switch major, _, _ := strings.Cut(o.Version, "."); o.Family() {
 	case "ubuntu":
 		return major == "18" || major == "20" || major == "22"
@@ -137,17 +141,17 @@ func (s Scope) Vantage(node string) Vantage {
 	return Vantage{Node: node, Release: s.Release}
 }
 
-// Members are the vantages that are nodes of the platform: the machine that the playbooks are
+// PlatformVantages are the vantages that are nodes of the platform: the machine that the playbooks are
 // run from is none. Where none is one, they are all.
-func (s Scope) Members() []Vantage {
-	return MembersOf(s.Vantages, func(node string) bool {
+func (s Scope) PlatformVantages() []Vantage {
+	return FilterPlatformVantages(s.Vantages, func(node string) bool {
 		_, is := s.Topology.Node(node)
 		return is
 	})
 }
 
-// MembersOf are the vantages that are nodes, as [Scope.Members].
-func MembersOf(vantages []Vantage, isNode func(string) bool) []Vantage {
+// FilterPlatformVantages are the vantages that are nodes, as [Scope.Members].
+func FilterPlatformVantages(vantages []Vantage, isNode func(string) bool) []Vantage {
 	out := slices.DeleteFunc(slices.Clone(vantages), func(v Vantage) bool { return !isNode(v.Node) })
 	if len(out) == 0 {
 		return vantages
@@ -155,9 +159,9 @@ func MembersOf(vantages []Vantage, isNode func(string) bool) []Vantage {
 	return out
 }
 
-// Joining says whether a node looked on which Carbonio is not installed yet, while it is on
+// IsJoining says whether a node looked on which Carbonio is not installed yet, while it is on
 // others: nobody can expect a service there.
-func (s Scope) Joining(node string) bool {
+func (s Scope) IsJoining(node string) bool {
 	return s.Vantage(node).Phase == Preinstall &&
 		slices.ContainsFunc(s.Vantages, func(v Vantage) bool { return v.Phase == Health })
 }
@@ -198,7 +202,7 @@ type AnySetting interface {
 	// Name is the key, or the flag of a setting that has none.
 	Name() string
 	// About describes it.
-	About() About
+	About() SettingInfo
 	// Decode reads a value and checks it. decode is that of a
 	// YAML or JSON value, and strict.
 	Decode(decode func(into any) error) (any, error)
@@ -208,15 +212,15 @@ type AnySetting interface {
 	verify() error
 }
 
-// About is the documentation of a setting.
-type About struct {
+// SettingInfo is the documentation of a setting.
+type SettingInfo struct {
 	Key, Flag, Doc, Unit, Bounds, Sample string
 	Default                              any
 	Sources                              []platform.Source
 }
 
-// In is the value in a scope.
-func (s *Setting[T]) In(scope Scope) T {
+// Value is the value in a scope.
+func (s *Setting[T]) Value(scope Scope) T {
 	if v, ok := scope.Settings[s.Name()].(T); ok {
 		return v
 	}
@@ -236,8 +240,8 @@ func (s *Setting[T]) Name() string {
 }
 
 // About describes the setting.
-func (s *Setting[T]) About() About {
-	return About{s.Key, s.Flag, s.Doc, s.Unit, s.Within.words, s.Sample, s.Default, s.Sources}
+func (s *Setting[T]) About() SettingInfo {
+	return SettingInfo{s.Key, s.Flag, s.Doc, s.Unit, s.Within.words, s.Sample, s.Default, s.Sources}
 }
 
 // Decode reads a value and checks it.
@@ -259,7 +263,7 @@ func (s *Setting[T]) Decode(decode func(into any) error) (any, error) {
 
 // Given says whether the user set it to anything but the default.
 func (s *Setting[T]) Given(scope Scope) bool {
-	a, errA := json.Marshal(s.In(scope))
+	a, errA := json.Marshal(s.Value(scope))
 	b, errB := json.Marshal(s.Default)
 	return errA == nil && errB == nil && string(a) != string(b)
 }
@@ -296,12 +300,12 @@ type Bounds[T any] struct {
 
 // Between makes bounds, both ends included. What is not a number is outside.
 func Between[T number](low, high T) Bounds[T] {
-	words := Written(low) + " to " + Written(high)
+	words := FormatSetting(low) + " to " + FormatSetting(high)
 	return Bounds[T]{words, func(v T) error {
 		if v >= low && v <= high {
 			return nil
 		}
-		return fmt.Errorf("%s is out of range: want %s", Written(v), words)
+		return fmt.Errorf("%s is out of range: want %s", FormatSetting(v), words)
 	}}
 }
 
@@ -313,14 +317,14 @@ func Clamped[T number](low, high T) Bounds[T] {
 	return Bounds[T]{bounds.words, func(v T) error {
 		err := bounds.check(v)
 		if err != nil && v >= 0 {
-			return OutOfRange{err, min(max(v, low), high)}
+			return OutOfRangeError{err, min(max(v, low), high)}
 		}
 		return err
 	}}
 }
 
-// OutOfRange is the error for a value in place of which the nearest bound counts.
-type OutOfRange struct {
+// OutOfRangeError is the error for a value in place of which the nearest bound counts.
+type OutOfRangeError struct {
 	error
 	Counts any
 }

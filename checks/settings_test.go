@@ -12,10 +12,10 @@ import (
 
 func TestWritten(t *testing.T) {
 	for want, value := range map[string]any{"1000000": 1e6, "2.5": 2.5, "576": 576, "90d": platform.Duration(2160 * time.Hour)} {
-		assert.Equal(t, want, checks.Written(value))
+		assert.Equal(t, want, checks.FormatSetting(value))
 	}
 	for _, want := range []string{"0s", "500ms", "30s", "10m", "1m30s", "1h30m", "24h", "36h"} {
 		d, _ := time.ParseDuration(want)
-		assert.Equal(t, want, checks.Written(platform.Duration(d)))
+		assert.Equal(t, want, checks.FormatSetting(platform.Duration(d)))
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// In yields what came of each planned look of this kind, the unseen too: by vantage, then by
+// Results yields what came of each planned look of this kind, the unseen too: by vantage, then by
 // target.
-func (l *Look[Ask, Seen]) In(r Record) iter.Seq[Sight[Ask, Seen]] {
-	return func(yield func(Sight[Ask, Seen]) bool) {
+func (l *Probe[Ask, Seen]) Results(r Observations) iter.Seq[ProbeResult[Ask, Seen]] {
+	return func(yield func(ProbeResult[Ask, Seen]) bool) {
 		for all := r.byKind[l.Kind]; len(all) > 0; {
 			n := 1
 			for n < len(all) && all[n].Vantage == all[0].Vantage {
@@ -30,7 +30,7 @@ func (l *Look[Ask, Seen]) In(r Record) iter.Seq[Sight[Ask, Seen]] {
 }
 
 // from yields the sights of one vantage, in order. A sight is large: only the targets are sorted.
-func (l *Look[Ask, Seen]) from(all []Observation, known shared, yield func(Sight[Ask, Seen]) bool) bool {
+func (l *Probe[Ask, Seen]) from(all []Observation, known shared, yield func(ProbeResult[Ask, Seen]) bool) bool {
 	type target struct {
 		node, name, address string
 		sight               int
@@ -39,13 +39,13 @@ func (l *Look[Ask, Seen]) from(all []Observation, known shared, yield func(Sight
 	for i := range all {
 		count += all[i].Alike.Count()
 	}
-	sights, targets := make([]Sight[Ask, Seen], len(all)), make([]target, 0, count)
+	sights, targets := make([]ProbeResult[Ask, Seen], len(all)), make([]target, 0, count)
 	for i := range all {
 		o := &all[i]
 		sights[i] = l.sight(o, known)
 		sights[i].Vantage, sights[i].At, sights[i].Took = o.Vantage, o.At, o.Took
 		targets = append(targets, target{o.Target.Node, o.Target.Name, o.Target.Address, i})
-		for name, address := range o.Alike.Each() {
+		for name, address := range o.Alike.All() {
 			targets = append(targets, target{name, name, address, i})
 		}
 	}
@@ -66,16 +66,16 @@ func (l *Look[Ask, Seen]) from(all []Observation, known shared, yield func(Sight
 }
 
 // sight decodes an observation. What cannot be decoded was not seen.
-func (l *Look[Ask, Seen]) sight(o *Observation, known shared) Sight[Ask, Seen] {
+func (l *Probe[Ask, Seen]) sight(o *Observation, known shared) ProbeResult[Ask, Seen] {
 	common := l.Common && o.Unseen == nil
 	var key sightKey
 	if common {
 		key = sightKey{o.Kind, maphash.Bytes(seed, o.Target.Ask), maphash.Bytes(seed, o.Data)}
-		if s, ok := known[key].(Sight[Ask, Seen]); ok && bytes.Equal(s.first.Target.Ask, o.Target.Ask) && bytes.Equal(s.first.Data, o.Data) {
+		if s, ok := known[key].(ProbeResult[Ask, Seen]); ok && bytes.Equal(s.first.Target.Ask, o.Target.Ask) && bytes.Equal(s.first.Data, o.Data) {
 			return s
 		}
 	}
-	var s Sight[Ask, Seen]
+	var s ProbeResult[Ask, Seen]
 	s.first = o
 	if s.got, s.unseen = decode(o, &s.Target.Ask, &s.seen); !s.got {
 		s.seen = *new(Seen) // not half of what could not be read
@@ -103,21 +103,21 @@ var seed = maphash.MakeSeed()
 // mostShared bounds the sights that are kept for others to share.
 const mostShared = 10_000
 
-// A Sight is what came of one look, as a judge gets it.
-type Sight[Ask, Seen any] struct {
+// A ProbeResult is what came of one look, as a judge gets it.
+type ProbeResult[Ask, Seen any] struct {
 	Target Target[Ask]
 	Origin
 	seen Seen
 }
 
-// Got is what was seen, and whether anything was. When the look was broken off
+// Data is what was seen, and whether anything was. When the look was broken off
 // it is a part, of which nothing can pass.
-func (s Sight[Ask, Seen]) Got() (Seen, bool) { return s.seen, s.got }
+func (s ProbeResult[Ask, Seen]) Data() (Seen, bool) { return s.seen, s.got }
 
-// Derived is a function of what was seen alone, made once of what many nodes saw alike.
-func Derived[Ask, Seen, T any](_ *Look[Ask, Seen], derive func(Seen) T) func(Sight[Ask, Seen]) T {
+// MemoizeByData is a function of what was seen alone, made once of what many nodes saw alike.
+func MemoizeByData[Ask, Seen, T any](_ *Probe[Ask, Seen], derive func(Seen) T) func(ProbeResult[Ask, Seen]) T {
 	known := map[*Observation]T{}
-	return func(s Sight[Ask, Seen]) T {
+	return func(s ProbeResult[Ask, Seen]) T {
 		if _, ok := known[s.first]; !ok {
 			known[s.first] = derive(s.seen)
 		}
@@ -131,21 +131,21 @@ type Origin struct {
 	At      time.Time
 	Took    time.Duration
 	got     bool
-	unseen  Unseen
+	unseen  ProbeError
 	first   *Observation // the first of any vantage of which the same was asked and seen
 }
 
-// Unseen is why nothing, or not all, was seen; the zero value when all was.
-func (o Origin) Unseen() Unseen { return o.unseen }
+// ProbeError is why nothing, or not all, was seen; the zero value when all was.
+func (o Origin) ProbeError() ProbeError { return o.unseen }
 
 // Proof makes a sight a Basis.
-func (o Origin) Proof() Proof {
-	return Proof{vantage: o.Vantage, at: o.At, took: o.Took, seen: o.got, whole: o.got && o.unseen == Unseen{}, why: o.unseen}
+func (o Origin) Proof() Provenance {
+	return Provenance{vantage: o.Vantage, at: o.At, took: o.Took, seen: o.got, whole: o.got && o.unseen == ProbeError{}, why: o.unseen}
 }
 
 // decode reads an observation into what was asked and what was seen, and says
 // whether that is there, and why not all of it is.
-func decode(o *Observation, ask, seen any) (got bool, why Unseen) {
+func decode(o *Observation, ask, seen any) (got bool, why ProbeError) {
 	if o.Unseen != nil {
 		why = *o.Unseen
 	}
@@ -155,8 +155,8 @@ func decode(o *Observation, ask, seen any) (got bool, why Unseen) {
 		}
 	}
 	switch {
-	case len(o.Data) == 0 && why == Unseen{}:
-		return false, Unseen{Defective, "the observation is empty"}
+	case len(o.Data) == 0 && why == ProbeError{}:
+		return false, ProbeError{CodeDefect, "the observation is empty"}
 	case len(o.Data) == 0:
 		return false, why
 	}
@@ -166,6 +166,6 @@ func decode(o *Observation, ask, seen any) (got bool, why Unseen) {
 	return true, why
 }
 
-func unreadable(err error) Unseen {
-	return Unseen{Defective, fmt.Sprintf("unreadable observation: %v", err)}
+func unreadable(err error) ProbeError {
+	return ProbeError{CodeDefect, fmt.Sprintf("unreadable observation: %v", err)}
 }

@@ -14,7 +14,7 @@ type Suite struct {
 	modules []*Module
 	checks  map[string]*Check
 	of      map[*Check]*Module
-	looks   map[[2]string]AnyLook // by subject and kind
+	looks   map[[2]string]AnyProbe // by subject and kind
 }
 
 // Assemble verifies modules, and is the only way to a Suite. A catalogue with a
@@ -24,7 +24,7 @@ type Suite struct {
 // a setting without a key, given twice, or with a default outside its bounds; a
 // metric that is given twice.
 func Assemble(modules ...*Module) (Suite, error) {
-	s := Suite{modules: modules, checks: map[string]*Check{}, of: map[*Check]*Module{}, looks: map[[2]string]AnyLook{}}
+	s := Suite{modules: modules, checks: map[string]*Check{}, of: map[*Check]*Module{}, looks: map[[2]string]AnyProbe{}}
 	var errs []error
 	names, settings, metrics := map[string]bool{}, map[string]AnySetting{}, map[string]*Metric{}
 	errs = append(errs, common.verifySettings(settings)...)
@@ -41,6 +41,7 @@ func Assemble(modules ...*Module) (Suite, error) {
 				errs = append(errs, fmt.Errorf("%s: the ID is given twice", c.ID))
 			}
 			s.checks[c.ID], s.of[c] = c, m
+			c.syncProbeFields()
 			errs = append(errs, c.verify(m)...)
 			errs = append(errs, c.verifyMetrics(m, metrics)...)
 		}
@@ -117,10 +118,10 @@ func (c *Check) verify(m *Module) []error {
 			wrong("a source lacks its title or address")
 		}
 	}
-	if m.Conclude == nil && len(c.Looks) == 0 {
+	if m.Conclude == nil && len(c.Probes) == 0 {
 		wrong("has no Looks: what is it judged from?")
 	}
-	if m.Judge == nil && len(c.Looks) > 0 {
+	if m.Judge == nil && len(c.Probes) > 0 {
 		wrong("has Looks, which nobody judges")
 	}
 	if len(c.From) > 0 && m.Conclude == nil {
@@ -165,9 +166,9 @@ func (c *Check) reaches(to *Check, steps int) bool {
 
 // verifyLooks says what is wrong with the looks that a module's checks name, and adds them to
 // the known ones.
-func (m *Module) verifyLooks(known map[[2]string]AnyLook) []error {
+func (m *Module) verifyLooks(known map[[2]string]AnyProbe) []error {
 	var errs []error
-	for _, l := range m.Looks() {
+	for _, l := range m.Probes() {
 		if err := l.verify(); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", m.Name, err))
 		}
@@ -180,11 +181,11 @@ func (m *Module) verifyLooks(known map[[2]string]AnyLook) []error {
 	return errs
 }
 
-// Looks are those that the module's checks are judged from, each once.
-func (m *Module) Looks() []AnyLook {
-	var out []AnyLook
+// Probes are those that the module's checks are judged from, each once.
+func (m *Module) Probes() []AnyProbe {
+	var out []AnyProbe
 	for _, c := range m.Checks {
-		for _, l := range c.Looks {
+		for _, l := range c.syncProbeFields() {
 			if !slices.Contains(out, l) {
 				out = append(out, l)
 			}
@@ -224,30 +225,30 @@ func (s Suite) Settings() []AnySetting {
 	return out
 }
 
-// Known says why an observation is of no look of the suite.
-func (s Suite) Known(o Observation) error {
+// ValidateKind says why an observation is of no look of the suite.
+func (s Suite) ValidateKind(o Observation) error {
 	_, err := s.look(o)
 	return err
 }
 
-// Readable says why an observation is none that a module of the suite could
+// ValidateData says why an observation is none that a module of the suite could
 // have made.
-func (s Suite) Readable(o Observation) error {
+func (s Suite) ValidateData(o Observation) error {
 	l, err := s.look(o)
 	if err != nil {
 		return err
 	}
 	ask, seen := l.blank()
-	if _, why := decode(&o, ask, seen); why.Code == Defective {
+	if _, why := decode(&o, ask, seen); why.Code == CodeDefect {
 		return errors.New(why.Words)
 	}
 	return nil
 }
 
-// Exact is an error for an observation with a field that its look does not have.
+// ValidateFields is an error for an observation with a field that its look does not have.
 // In a file it may be of a newer version; in a recorded case it is misspelt, or
 // nobody reads it any more.
-func (s Suite) Exact(o Observation) error {
+func (s Suite) ValidateFields(o Observation) error {
 	l, err := s.look(o)
 	if err != nil {
 		return err
@@ -266,7 +267,7 @@ func exact(text json.RawMessage, into any) error {
 }
 
 // look is the one that an observation says it is of.
-func (s Suite) look(o Observation) (AnyLook, error) {
+func (s Suite) look(o Observation) (AnyProbe, error) {
 	l := s.looks[[2]string{o.Subject, o.Kind}]
 	if l == nil {
 		return nil, fmt.Errorf("%s has no look %q", o.Subject, o.Kind)

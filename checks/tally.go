@@ -4,8 +4,8 @@ import (
 	"slices"
 )
 
-// Listed is how many passes of one check are listed, from all nodes together: each of twenty nodes.
-const Listed = 5_000
+// MaxListedFindings is how many passes of one check are listed, from all nodes together: each of twenty nodes.
+const MaxListedFindings = 5_000
 
 // A Tally collects what a judge says. Between a thousand nodes are a million ways, so of a check
 // that passes more than [Listed] times it keeps how often it does from each node, and the largest
@@ -26,7 +26,7 @@ type statement struct {
 	check                   *Check
 	status                  Status
 	target, message, remedy string
-	whole                   Need
+	whole                   FindingRef
 }
 
 // merged is a finding of several nodes.
@@ -36,8 +36,8 @@ type merged struct {
 	nodes int
 }
 
-// Tally begins one.
-func (s Scope) Tally() *Tally {
+// NewTally begins one.
+func (s Scope) NewTally() *Tally {
 	return &Tally{
 		every: s.EveryPass, passes: map[*Check]int{}, counted: map[*Check]map[string]*Finding{},
 		others: map[*Check]int{}, merged: map[statement]*merged{},
@@ -54,10 +54,10 @@ func (t *Tally) Add(findings ...Finding) {
 		}
 		switch {
 		case t.every, f.Sums, f.Nodes > 0: // of many nodes it is the only one already
-		case listed[f.Check] < Listed:
+		case listed[f.Check] < MaxListedFindings:
 			listed[f.Check]++
 		default:
-			if listed[f.Check] == Listed {
+			if listed[f.Check] == MaxListedFindings {
 				t.fold(f.Check, f.Status == Pass)
 				listed[f.Check]++
 			}
@@ -68,9 +68,9 @@ func (t *Tally) Add(findings ...Finding) {
 	}
 }
 
-// Count adds passes without the cost of their findings, and says whether it did: not while they are
+// CountPasses adds passes without the cost of their findings, and says whether it did: not while they are
 // listed, and not of what was not seen whole.
-func (t *Tally) Count(c *Check, p Proof, passes int, measured ...Measurement) bool {
+func (t *Tally) CountPasses(c *Check, p Provenance, passes int, measured ...Measurement) bool {
 	byNode := t.counted[c]
 	if byNode == nil || !p.whole {
 		return false
@@ -143,7 +143,7 @@ func (t *Tally) Findings() []Finding {
 	out := t.findings
 	for _, byNode := range t.counted {
 		for _, f := range byNode {
-			f.Message = Say("%d targets pass", f.Passes)
+			f.Message = Textf("%d targets pass", f.Passes)
 			out = append(out, *f)
 		}
 	}
@@ -154,7 +154,7 @@ func (t *Tally) Findings() []Finding {
 			if same.nodes == 2 {
 				others = "node"
 			}
-			f = f.With("from", "%s and %d other %s", f.Vantage, same.nodes-1, others)
+			f = f.WithEvidence("from", "%s and %d other %s", f.Vantage, same.nodes-1, others)
 			f.Vantage, f.Nodes = "", same.nodes
 		}
 		out = append(out, f)

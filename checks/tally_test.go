@@ -16,63 +16,63 @@ func TestTally(t *testing.T) {
 	often, seldom := &checks.Check{ID: "m.often"}, &checks.Check{ID: "m.seldom"}
 	add := func(all *checks.Tally, passes int) {
 		for i := range passes {
-			f := often.Pass(checks.Concluded(fmt.Sprintf("n%d", i%2)), fmt.Sprint(i), "fine")
+			f := often.Pass(checks.Inferred(fmt.Sprintf("n%d", i%2)), fmt.Sprint(i), "fine")
 			f.Took = time.Duration(i)
-			all.Add(f.Measured(metric, float64(i)))
+			all.Add(f.WithMeasurement(metric, float64(i)))
 		}
-		all.Add(often.Fail(checks.Concluded("n1"), "x", "broken"), seldom.Pass(checks.Concluded("n1"), "y", "fine"))
+		all.Add(often.Fail(checks.Inferred("n1"), "x", "broken"), seldom.Pass(checks.Inferred("n1"), "y", "fine"))
 	}
-	few := checks.Scope{}.Tally()
-	add(few, checks.Listed)
-	require.Len(t, few.Findings(), checks.Listed+2)
+	few := checks.Scope{}.NewTally()
+	add(few, checks.MaxListedFindings)
+	require.Len(t, few.Findings(), checks.MaxListedFindings+2)
 
-	many := checks.Scope{}.Tally()
-	add(many, checks.Listed+3)
+	many := checks.Scope{}.NewTally()
+	add(many, checks.MaxListedFindings+3)
 	all := many.Findings()
 	require.Len(t, all, 4)
 	require.Equal(t, checks.Fail, all[0].Status)
 	require.Equal(t, seldom, all[1].Check)
 	counted := map[string]checks.Finding{all[2].Vantage: all[2], all[3].Vantage: all[3]}
-	require.Equal(t, checks.Listed/2+2, counted["n0"].Passes)
-	require.Equal(t, checks.Listed/2+1, counted["n1"].Passes)
-	require.Equal(t, fmt.Sprintf("%d targets pass", checks.Listed/2+2), counted["n0"].Message.String())
-	require.Equal(t, []checks.Measurement{{Metric: metric, Value: checks.Listed + 2}}, counted["n0"].Measurements, "the largest")
+	require.Equal(t, checks.MaxListedFindings/2+2, counted["n0"].Passes)
+	require.Equal(t, checks.MaxListedFindings/2+1, counted["n1"].Passes)
+	require.Equal(t, fmt.Sprintf("%d targets pass", checks.MaxListedFindings/2+2), counted["n0"].Message.String())
+	require.Equal(t, []checks.Measurement{{Metric: metric, Value: checks.MaxListedFindings + 2}}, counted["n0"].Measurements, "the largest")
 
-	again := checks.Scope{}.Tally() // as the runner adds up what a judge has counted
+	again := checks.Scope{}.NewTally() // as the runner adds up what a judge has counted
 	again.Add(all...)
 	require.Len(t, again.Findings(), 4)
 
 	// What several nodes say of a target is said once, whose remedy it may be; anything else is something else.
-	alike := checks.Scope{}.Tally()
-	for i := range 3 * checks.Listed {
-		node, target := fmt.Sprintf("n%d", i/(checks.Listed/10)), fmt.Sprint(i%(checks.Listed/10))
-		f := often.Warn(checks.Concluded(node), target, "slow").Fix(checks.RunHere("restart it"))
+	alike := checks.Scope{}.NewTally()
+	for i := range 3 * checks.MaxListedFindings {
+		node, target := fmt.Sprintf("n%d", i/(checks.MaxListedFindings/10)), fmt.Sprint(i%(checks.MaxListedFindings/10))
+		f := often.Warn(checks.Inferred(node), target, "slow").WithRemedy(checks.RunHere("restart it"))
 		if i == 0 {
-			f = f.Needing(seldom.On(target))
+			f = f.CausedBy(seldom.Ref(target))
 		}
 		alike.Add(f)
 	}
-	alike.Add(often.Warn(checks.Concluded("n0"), "7", "slow").Fix(checks.Run("stop it")))
+	alike.Add(often.Warn(checks.Inferred("n0"), "7", "slow").WithRemedy(checks.Run("stop it")))
 	all = alike.Findings()
-	require.Len(t, all, checks.Listed/10+1)
+	require.Len(t, all, checks.MaxListedFindings/10+1)
 	require.Equal(t, "n0 and 29 other nodes", all[7].Evidence["from"].String())
 	require.Empty(t, all[7].Vantage)
 	require.Empty(t, all[0].Needs, "what explains the word of one node does not explain that of thirty")
-	require.Equal(t, "n0", all[checks.Listed/10].Vantage)
+	require.Equal(t, "n0", all[checks.MaxListedFindings/10].Vantage)
 
 	// Of two nodes the other is one, and what was said once for many is never summed up again.
-	two := checks.Scope{}.Tally()
-	for i := range checks.Listed + 2 {
-		two.Add(often.Warn(checks.Concluded(fmt.Sprintf("n%d", i%2)), fmt.Sprint(i/2), "slow"))
+	two := checks.Scope{}.NewTally()
+	for i := range checks.MaxListedFindings + 2 {
+		two.Add(often.Warn(checks.Inferred(fmt.Sprintf("n%d", i%2)), fmt.Sprint(i/2), "slow"))
 	}
-	again = checks.Scope{}.Tally()
+	again = checks.Scope{}.NewTally()
 	for range 3 {
 		again.Add(two.Findings()...)
 	}
 	require.Equal(t, "n0 and 1 other node", two.Findings()[0].Evidence["from"].String())
-	require.Len(t, again.Findings(), 3*(checks.Listed/2+1))
+	require.Len(t, again.Findings(), 3*(checks.MaxListedFindings/2+1))
 
-	every := checks.Scope{EveryPass: true}.Tally()
-	add(every, checks.Listed+3)
-	require.Len(t, every.Findings(), checks.Listed+5)
+	every := checks.Scope{EveryPass: true}.NewTally()
+	add(every, checks.MaxListedFindings+3)
+	require.Len(t, every.Findings(), checks.MaxListedFindings+5)
 }

@@ -19,10 +19,15 @@ type Text struct {
 	args   []any
 }
 
-// Say makes a text, as [fmt.Sprintf] does. A number, a duration, a time and an [Amount] are
+// Textf makes a text, as [fmt.Sprintf] does. A number, a duration, a time and an [Amount] are
 // amounts: what differs from one night to the next without anything having changed. A number
 // that is a name, such as a port or the status of HTTP, is given as a string.
-func Say(format string, args ...any) Text { return Text{format, args} }
+func Textf(format string, args ...any) Text {
+	if false {
+		_ = fmt.Sprintf(format, args...) // never runs; it makes go vet check the formats of all callers
+	}
+	return Text{format, args}
+}
 
 // An Amount is a quantity in words: "3.2 GB".
 type Amount string
@@ -30,9 +35,9 @@ type Amount string
 // String is the sentence.
 func (t Text) String() string { return fmt.Sprintf(t.format, t.args...) }
 
-// Steady is the sentence without its amounts: the same in every run in which nothing else has
+// WithoutAmounts is the sentence without its amounts: the same in every run in which nothing else has
 // changed.
-func (t Text) Steady() string {
+func (t Text) WithoutAmounts() string {
 	return t.with(func(arg any) any {
 		if isAmount(arg) {
 			return word("#")
@@ -41,25 +46,25 @@ func (t Text) Steady() string {
 	}).String()
 }
 
-// Form is the sentence without any of its values: what is the same where the same is wrong with
+// WithoutValues is the sentence without any of its values: what is the same where the same is wrong with
 // another thing. One that is nothing but values keeps all but its amounts.
-func (t Text) Form() string {
-	if form := t.with(func(any) any { return word(Gap) }).String(); strings.ContainsFunc(form, unicode.IsLetter) {
+func (t Text) WithoutValues() string {
+	if form := t.with(func(any) any { return word(Placeholder) }).String(); strings.ContainsFunc(form, unicode.IsLetter) {
 		return form
 	}
-	return t.Steady()
+	return t.WithoutAmounts()
 }
 
-// Gap stands in a text for what differs between those that are alike.
-const Gap = "…"
+// Placeholder stands in a text for what differs between those that are alike.
+const Placeholder = "…"
 
-// Around is the sentence with a gap in place of a name: what is said of several targets alike.
-func (t Text) Around(name string) string {
+// WithoutName is the sentence with a gap in place of a name: what is said of several targets alike.
+func (t Text) WithoutName(name string) string {
 	return t.with(func(arg any) any {
 		switch arg.(type) {
 		case string, fmt.Stringer, error:
 			if !isAmount(arg) && len(name) > 2 { // a shorter one would be found within words
-				return word(strings.ReplaceAll(fmt.Sprint(arg), name, Gap))
+				return word(strings.ReplaceAll(fmt.Sprint(arg), name, Placeholder))
 			}
 		}
 		return arg
@@ -73,8 +78,8 @@ func (t Text) with(other func(arg any) any) Text {
 		switch arg := arg.(type) {
 		case Text:
 			args[i] = arg.with(other)
-		case Lines:
-			args[i] = Join(arg, "\n").with(other)
+		case TextLines:
+			args[i] = JoinTexts(arg, "\n").with(other)
 		default:
 			args[i] = other(arg)
 		}
@@ -82,14 +87,14 @@ func (t Text) with(other func(arg any) any) Text {
 	return Text{t.format, args}
 }
 
-// Lines are texts below each other.
-type Lines []Text
+// TextLines are texts below each other.
+type TextLines []Text
 
 // String is a line for each.
-func (l Lines) String() string { return Join(l, "\n").String() }
+func (l TextLines) String() string { return JoinTexts(l, "\n").String() }
 
-// Join is the texts in one, with a separator between them.
-func Join(texts []Text, separator string) Text {
+// JoinTexts is the texts in one, with a separator between them.
+func JoinTexts(texts []Text, separator string) Text {
 	args := make([]any, len(texts))
 	for i, text := range texts {
 		args[i] = text
@@ -109,9 +114,9 @@ func isAmount(arg any) bool {
 	return words || at || kind >= reflect.Int && kind <= reflect.Float64
 }
 
-// Figure is a number as people write it, never with an exponent: with so many digits, or all of
+// FormatNumber is a number as people write it, never with an exponent: with so many digits, or all of
 // those before the point, and at most three behind it.
-func Figure(v float64, digits int) string {
+func FormatNumber(v float64, digits int) string {
 	decimals := 3
 	if v != 0 {
 		decimals = min(max(digits-1-int(math.Floor(math.Log10(math.Abs(v)))), 0), decimals)

@@ -12,7 +12,7 @@ import (
 
 // Numbers that move from night to night are no news; addresses, names and versions are.
 func TestSteady(t *testing.T) {
-	say := checks.Say
+	say := checks.Textf
 	night := time.Date(2026, 12, 24, 3, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		a, b checks.Text
@@ -22,35 +22,35 @@ func TestSteady(t *testing.T) {
 		{say("%s free", checks.Amount("12 GB")), say("%s free", checks.Amount("9.5 GB")), true},
 		{say("%v behind since %s", time.Minute, night), say("%v behind since %s", time.Hour, night.AddDate(0, 0, 1)), true},
 		{say("slow: %s", say("%v", time.Second)), say("slow: %s", say("%v", time.Minute)), true},
-		{say("%s", checks.Lines{say("svc1: %#x", 6)}), say("%s", checks.Lines{say("svc1: %#x", 7)}), true},
+		{say("%s", checks.TextLines{say("svc1: %#x", 6)}), say("%s", checks.TextLines{say("svc1: %#x", 7)}), true},
 		{say("runs PostgreSQL %s", "16.1"), say("runs PostgreSQL %s", "16.2"), false},
 		{say("%s does not respond", "svc1"), say("%s does not respond", "svc2"), false},
-		{say("%s", checks.Lines{say("port %s", "389")}), say("%s", checks.Lines{say("port %s", "636")}), false},
+		{say("%s", checks.TextLines{say("port %s", "389")}), say("%s", checks.TextLines{say("port %s", "636")}), false},
 	} {
-		assert.Equal(t, c.same, c.a.Steady() == c.b.Steady(), "%s | %s", c.a, c.b)
+		assert.Equal(t, c.same, c.a.WithoutAmounts() == c.b.WithoutAmounts(), "%s | %s", c.a, c.b)
 	}
 }
 
 func TestAround(t *testing.T) {
-	text := checks.Say("%s: %s", "svc1", checks.Say("port %s of svc1 is closed for %d s", "svc1:25", 12))
+	text := checks.Textf("%s: %s", "svc1", checks.Textf("port %s of svc1 is closed for %d s", "svc1:25", 12))
 	assert.Equal(t, "svc1: port svc1:25 of svc1 is closed for 12 s", text.String())
-	assert.Equal(t, "…: port …:25 of svc1 is closed for 12 s", text.Around("svc1"))
-	assert.Equal(t, "after 1s: … refused", checks.Say("after %s: %v", time.Second, errors.New("svc1 refused")).Around("svc1"))
-	assert.Equal(t, "/: full", checks.Say("%s: full", "/").Around("/"), "so short a name is found within words")
+	assert.Equal(t, "…: port …:25 of svc1 is closed for 12 s", text.WithoutName("svc1"))
+	assert.Equal(t, "after 1s: … refused", checks.Textf("after %s: %v", time.Second, errors.New("svc1 refused")).WithoutName("svc1"))
+	assert.Equal(t, "/: full", checks.Textf("%s: full", "/").WithoutName("/"), "so short a name is found within words")
 }
 
 // A remedy names the node where it is pasted, and a name that is not a plain one is left out.
 func TestRemedy(t *testing.T) {
 	r := checks.Advise("free some space").Then(checks.RunHere("df -h"), checks.RunOn("svc2", "df -h"), checks.RunOn("$(reboot)", "df -h"))
 	assert.Equal(t, "# free some space\ndf -h\n# on svc2\ndf -h\ndf -h", r.String(), "as the catalogue shows it")
-	assert.Equal(t, "# free some space\n# on svc1\ndf -h\n# on svc2\ndf -h\ndf -h", r.From("svc1").String())
-	assert.Equal(t, "# on each node that sees it\ndf -h", checks.RunHere("df -h").From("").String())
-	assert.Equal(t, "# on svc3\ndf -h", checks.Run("df -h").On("svc3").String())
+	assert.Equal(t, "# free some space\n# on svc1\ndf -h\n# on svc2\ndf -h\ndf -h", r.ForVantage("svc1").String())
+	assert.Equal(t, "# on each node that sees it\ndf -h", checks.RunHere("df -h").ForVantage("").String())
+	assert.Equal(t, "# on svc3\ndf -h", checks.Run("df -h").OnNode("svc3").String())
 	assert.True(t, checks.Run("df -h").Repeatable()[0].Repeatable)
 }
 
 // The name is found also within an error.
 func TestAroundAnError(t *testing.T) {
-	said := checks.Say("%s after %s: %v", "svc1:25", time.Second, errors.New("svc1 refused"))
-	assert.Equal(t, "…:25 after 1s: … refused", said.Around("svc1"))
+	said := checks.Textf("%s after %s: %v", "svc1:25", time.Second, errors.New("svc1 refused"))
+	assert.Equal(t, "…:25 after 1s: … refused", said.WithoutName("svc1"))
 }

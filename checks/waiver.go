@@ -14,20 +14,32 @@ import (
 
 // Waivers is the setting of the findings that are accepted for a while.
 var Waivers = &Setting[[]Waiver]{
-	Key:    "waivers",
-	Doc:    "Findings that are accepted for a while: they are shown as waived and do not count. One that gets worse than accept (warn, unknown or fail) counts again, and what has stopped always does. A waiver covers its finding alone, not the consequences. target and vantage, the node that looked, are optional; * stands for anything.",
-	Sample: "- check: storage.space\n  target: /opt*\n  vantage: mbox1.example.com\n  accept: fail\n  reason: the new disks arrive in January\n  until: 2027-01-31",
+	Key: "waivers",
+	Doc: "Findings that are accepted for a while: they are shown as waived and do not count. One that gets " +
+		"worse than accept (warn, unknown or fail) counts again, and what has stopped always does. A waiver " +
+		"covers its finding alone, not the consequences. target and vantage, the node that looked, are " +
+		"optional; * stands for anything.",
+	Sample: "- check: storage.space\n" +
+		"  target: /opt*\n" +
+		"  vantage: mbox1.example.com\n" +
+		"  accept: fail\n" +
+		"  reason: the new disks arrive in January\n" +
+		"  until: 2027-01-31",
 }
 
-// Windows is the setting of the nodes that are under maintenance.
-var Windows = &Setting[[]Window]{
-	Key:    "maintenance",
-	Doc:    "Nodes that are being worked on: what is found by or about them, and its consequences, is shown and does not count; what has stopped always does. Without from, the maintenance has begun.",
-	Sample: "- node: svc2.example.com\n  from: 2027-01-15T22:00+01:00\n  until: 2027-01-16T02:00+01:00\n  reason: security updates",
+// MaintenanceWindows is the setting of the nodes that are under maintenance.
+var MaintenanceWindows = &Setting[[]MaintenanceWindow]{
+	Key: "maintenance",
+	Doc: "Nodes that are being worked on: what is found by or about them, and its consequences, is shown and " +
+		"does not count; what has stopped always does. Without from, the maintenance has begun.",
+	Sample: "- node: svc2.example.com\n" +
+		"  from: 2027-01-15T22:00+01:00\n" +
+		"  until: 2027-01-16T02:00+01:00\n" +
+		"  reason: security updates",
 }
 
 // common are the settings that are of no subject, but of what is made of the findings of all.
-var common = &Module{Name: "checks", Settings: []AnySetting{Waivers, Windows}}
+var common = &Module{Name: "checks", Settings: []AnySetting{Waivers, MaintenanceWindows}}
 
 // A Waiver accepts the findings of a check until a certain date. Patterns are those of
 // [path.Match], in which * also stands for a slash; an empty one matches anything.
@@ -49,7 +61,7 @@ func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 		return err
 	}
 	w.Line = node.Line
-	w.Check, w.Target = Today(w.Check, w.Target)
+	w.Check, w.Target = CurrentName(w.Check, w.Target)
 	_, badTarget := path.Match(w.Target, "")
 	_, badVantage := path.Match(w.Vantage, "")
 	switch {
@@ -74,16 +86,16 @@ func because(what, reason string, until Date) error {
 	return nil
 }
 
-// From says whether the waiver is for what is seen from a node.
-func (w Waiver) From(vantage string) bool { return like(w.Vantage, vantage) }
+// MatchesVantage says whether the waiver is for what is seen from a node.
+func (w Waiver) MatchesVantage(vantage string) bool { return like(w.Vantage, vantage) }
 
-// For says whether the waiver is for a finding, whether or not it covers it.
-func (w Waiver) For(f Finding) bool {
-	return w.Check == f.Check.ID && like(w.Target, cmp.Or(f.Target, f.Vantage)) && w.From(f.Vantage)
+// Matches says whether the waiver is for a finding, whether or not it covers it.
+func (w Waiver) Matches(f Finding) bool {
+	return w.Check == f.Check.ID && like(w.Target, cmp.Or(f.Target, f.Vantage)) && w.MatchesVantage(f.Vantage)
 }
 
-// Refuses is why the waiver does not cover a finding that it is for; empty where it does.
-func (w Waiver) Refuses(f Finding, now time.Time) string {
+// RefusalReason is why the waiver does not cover a finding that it is for; empty where it does.
+func (w Waiver) RefusalReason(f Finding, now time.Time) string {
 	switch {
 	case !now.Before(w.Until.End()):
 		return "its waiver expired on " + w.Until.String()
@@ -101,8 +113,8 @@ func like(pattern, text string) bool {
 	return match || pattern == "" || pattern == text
 }
 
-// A Window is the time in which a node is under maintenance.
-type Window struct {
+// A MaintenanceWindow is the time in which a node is under maintenance.
+type MaintenanceWindow struct {
 	Node   string `json:"node" yaml:"node"` // also its short name
 	From   Date   `json:"from,omitzero" yaml:"from"`
 	Until  Date   `json:"until" yaml:"until"`
@@ -110,8 +122,8 @@ type Window struct {
 }
 
 // UnmarshalYAML refuses a window that is not complete: the reader of YAML adds the line.
-func (w *Window) UnmarshalYAML(node *platform.YAMLNode) error {
-	type window Window
+func (w *MaintenanceWindow) UnmarshalYAML(node *platform.YAMLNode) error {
+	type window MaintenanceWindow
 	if err := platform.DecodeYAML(node, (*window)(w)); err != nil {
 		return err
 	}
@@ -124,14 +136,14 @@ func (w *Window) UnmarshalYAML(node *platform.YAMLNode) error {
 	return because("maintenance", w.Reason, w.Until)
 }
 
-// Of says whether the window is for a node.
-func (w Window) Of(node string) bool {
+// AppliesTo says whether the window is for a node.
+func (w MaintenanceWindow) AppliesTo(node string) bool {
 	short, _, _ := strings.Cut(node, ".")
 	return strings.EqualFold(w.Node, node) || strings.EqualFold(w.Node, short)
 }
 
-// Open says whether the maintenance is under way.
-func (w Window) Open(now time.Time) bool {
+// IsActive says whether the maintenance is under way.
+func (w MaintenanceWindow) IsActive(now time.Time) bool {
 	return !now.Before(w.From.Start()) && now.Before(w.Until.End())
 }
 

@@ -34,7 +34,7 @@ func (n Net) Connect(ctx context.Context, address netip.Addr, ports []int) []err
 	defer a.close()
 	for i, port := range ports {
 		a.errs[i] = a.begin(i, address, port)
-		for checks.Ours(a.errs[i]) && len(a.begun) > 0 { // what ends gives back its descriptor
+		for checks.IsResourceExhausted(a.errs[i]) && len(a.begun) > 0 { // what ends gives back its descriptor
 			a.wait(ctx)
 			a.errs[i] = a.begin(i, address, port)
 		}

@@ -111,7 +111,7 @@ func TestConnectWithoutDescriptors(t *testing.T) {
 		require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit))
 		lacking := 0
 		for _, err := range errs {
-			if checks.Ours(err) {
+			if checks.IsResourceExhausted(err) {
 				lacking++
 			}
 		}

@@ -89,11 +89,11 @@ func (local) Memory(ctx context.Context) (uint64, error) {
 
 // Usage asks statfs, which no signal ends on a mount whose server is gone: when
 // the context ends first, the call is left behind.
-func (l local) Usage(ctx context.Context, path string) (checks.Usage, error) {
+func (l local) Usage(ctx context.Context, path string) (checks.DiskUsage, error) {
 	select {
 	case l.statfs <- struct{}{}:
 	case <-ctx.Done():
-		return checks.Usage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxStuck, ctx.Err())
+		return checks.DiskUsage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxStuck, ctx.Err())
 	}
 	type answer struct {
 		stat *disk.UsageStat
@@ -107,12 +107,12 @@ func (l local) Usage(ctx context.Context, path string) (checks.Usage, error) {
 	}()
 	select {
 	case <-ctx.Done():
-		return checks.Usage{}, fmt.Errorf("statfs %s does not return (a dead mount?): %w", path, ctx.Err())
+		return checks.DiskUsage{}, fmt.Errorf("statfs %s does not return (a dead mount?): %w", path, ctx.Err())
 	case a := <-answers:
 		if a.err != nil {
-			return checks.Usage{}, fmt.Errorf("statfs %s: %w", path, a.err)
+			return checks.DiskUsage{}, fmt.Errorf("statfs %s: %w", path, a.err)
 		}
-		return checks.Usage{Total: a.stat.Total, Free: a.stat.Free, Inodes: a.stat.InodesTotal, InodesFree: a.stat.InodesFree}, nil
+		return checks.DiskUsage{Total: a.stat.Total, Free: a.stat.Free, Inodes: a.stat.InodesTotal, InodesFree: a.stat.InodesFree}, nil
 	}
 }
 
@@ -193,13 +193,13 @@ func (local) Interfaces() ([]checks.Interface, error) {
 }
 
 // Clock asks the kernel, and sets nothing: adjtimex with no modes only reads.
-func (local) Clock() (checks.Clock, error) {
+func (local) Clock() (checks.KernelClock, error) {
 	var t unix.Timex
 	state, err := unix.Adjtimex(&t)
 	if err != nil {
-		return checks.Clock{}, fmt.Errorf("adjtimex: %w", err)
+		return checks.KernelClock{}, fmt.Errorf("adjtimex: %w", err)
 	}
-	return checks.Clock{
+	return checks.KernelClock{
 		Synchronized: state != unix.TIME_ERROR && t.Status&unix.STA_UNSYNC == 0,
 		MaxError:     time.Duration(t.Maxerror) * time.Microsecond,
 	}, nil

@@ -123,8 +123,8 @@ func (e *exchange) askAnother(server string, response []byte) int {
 
 // nameServers are those that the system asks: resolv.conf(5).
 func nameServers() []string {
-	const most = 3                                                  // MAXNS
-	content, _ := text.ReadFile("/etc/resolv.conf", checks.MaxFile) // without it there is no other
+	const most = 3                                                      // MAXNS
+	content, _ := text.ReadFile("/etc/resolv.conf", checks.MaxFileSize) // without it there is no other
 	var out []string
 	for line := range strings.Lines(content) {
 		if words := text.Fields(line); len(words) > 1 && words[0] == "nameserver" && len(out) < most {

@@ -35,10 +35,10 @@ func (foreign) Architecture() string                   { return "" }
 func (foreign) UID() int                               { return os.Getuid() } // it is we who read the files
 func (foreign) CPUs(context.Context) (int, error)      { return 0, errForeign }
 func (foreign) Memory(context.Context) (uint64, error) { return 0, errForeign }
-func (foreign) Clock() (checks.Clock, error)           { return checks.Clock{}, errForeign }
+func (foreign) Clock() (checks.KernelClock, error)     { return checks.KernelClock{}, errForeign }
 
-func (foreign) Usage(context.Context, string) (checks.Usage, error) {
-	return checks.Usage{}, errForeign
+func (foreign) Usage(context.Context, string) (checks.DiskUsage, error) {
+	return checks.DiskUsage{}, errForeign
 }
 
 func (foreign) Listeners(context.Context) ([]checks.Listener, error) { return nil, errForeign }

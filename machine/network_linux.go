@@ -147,22 +147,22 @@ func (Net) Lookup(ctx context.Context, name string) ([]netip.Addr, error) {
 }
 
 // Ping sends ICMP echo requests. Silence is no error; ctx ends the wait for it.
-func (Net) Ping(ctx context.Context, address netip.Addr, count int) (checks.Echo, error) {
+func (Net) Ping(ctx context.Context, address netip.Addr, count int) (checks.PingResult, error) {
 	return path.Ping(ctx, address, count)
 }
 
 // Trace finds the routers on the way.
-func (Net) Trace(ctx context.Context, address netip.Addr) (checks.Path, error) {
+func (Net) Trace(ctx context.Context, address netip.Addr) (checks.TraceResult, error) {
 	return path.Trace(ctx, address)
 }
 
 // PathMTU finds the largest packet that crosses whole. Where the target drops
 // UDP in silence, or may send no more ICMP errors (which looks like a black hole), an
 // echo request of that size may still come back: replies are not limited.
-func (Net) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.MTU, error) {
+func (Net) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.PathMTU, error) {
 	mtu, err := path.MTU(ctx, address, limit)
 	if (errors.Is(err, path.ErrSilent) || mtu.BlackHole) && crosses(ctx, address, limit) {
-		return checks.MTU{Bytes: limit}, nil
+		return checks.PathMTU{Bytes: limit}, nil
 	}
 	return mtu, err
 }

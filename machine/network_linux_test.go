@@ -129,7 +129,7 @@ func TestReceived(t *testing.T) {
 	conn, err := Net{}.Dial(t.Context(), "udp", server.LocalAddr().String())
 	require.NoError(t, err)
 	defer conn.Close()
-	stamped := conn.(checks.Stamped)
+	stamped := conn.(checks.TimestampedConn)
 	require.Zero(t, stamped.Received())
 	before := time.Now()
 	_, err = server.WriteTo([]byte("now"), conn.LocalAddr())
@@ -158,12 +158,12 @@ func TestPing(t *testing.T) {
 		require.LessOrEqual(t, echo.Avg, echo.Max)
 		echo, err = Net{}.Ping(short(t), dead, 3)
 		require.NoError(t, err)
-		require.Equal(t, checks.Echo{Sent: 3}, echo)
+		require.Equal(t, checks.PingResult{Sent: 3}, echo)
 	})
 }
 
 func TestPingNotAllowed(t *testing.T) {
-	checkstest.Root(t)
+	checkstest.SkipUnlessRoot(t)
 	netsim.Start(t, netsim.Network{}) // a new namespace allows nobody: ping_group_range is "1 0"
 	nobody(t)
 	_, err := Net{}.Ping(t.Context(), host, 1)
@@ -185,7 +185,7 @@ func TestPingWithoutRoute(t *testing.T) {
 	netsim.Start(t, netsim.Network{})
 	echo, err := Net{}.Ping(t.Context(), netip.MustParseAddr("192.0.2.1"), 3)
 	require.NoError(t, err)
-	require.Equal(t, checks.Echo{Sent: 3, Stop: "network unreachable"}, echo)
+	require.Equal(t, checks.PingResult{Sent: 3, Stop: "network unreachable"}, echo)
 }
 
 // allowed runs a test with a raw socket, and as an ordinary user with a datagram socket.
@@ -195,7 +195,7 @@ func allowed(t *testing.T, n netsim.Network, test func(t *testing.T)) {
 		t.Run(name, func(t *testing.T) {
 			netsim.Start(t, n)
 			if unprivileged {
-				checkstest.Root(t)
+				checkstest.SkipUnlessRoot(t)
 				require.NoError(t, os.WriteFile("/proc/sys/net/ipv4/ping_group_range", []byte("0 2147483647"), 0))
 				nobody(t)
 			}
@@ -209,7 +209,7 @@ func TestPingImpostor(t *testing.T) {
 	allowed(t, netsim.Network{Impostor: netip.MustParseAddr("10.77.1.99")}, func(t *testing.T) {
 		echo, err := Net{}.Ping(short(t), dead, 3)
 		require.NoError(t, err)
-		require.Equal(t, checks.Echo{Sent: 3}, echo)
+		require.Equal(t, checks.PingResult{Sent: 3}, echo)
 		echo, err = Net{}.Ping(t.Context(), host, 3)
 		require.NoError(t, err)
 		require.Equal(t, 3, echo.Received)
@@ -223,7 +223,7 @@ func TestPingNotDelivered(t *testing.T) {
 		allowed(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: code}, func(t *testing.T) {
 			echo, err := Net{}.Ping(t.Context(), host, 3)
 			require.NoError(t, err)
-			require.Equal(t, checks.Echo{Sent: 3, Stop: reason, By: netip.MustParseAddr("10.76.2.1")}, echo)
+			require.Equal(t, checks.PingResult{Sent: 3, Stop: reason, By: netip.MustParseAddr("10.76.2.1")}, echo)
 		})
 	}
 }
@@ -233,7 +233,7 @@ func TestPingGarbage(t *testing.T) {
 	allowed(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: 1, Garbage: 4}, func(t *testing.T) {
 		echo, err := Net{}.Ping(short(t), host, 1)
 		require.NoError(t, err)
-		require.Equal(t, checks.Echo{Sent: 1, Stop: "host unreachable", By: netip.MustParseAddr("10.76.2.1")}, echo)
+		require.Equal(t, checks.PingResult{Sent: 1, Stop: "host unreachable", By: netip.MustParseAddr("10.76.2.1")}, echo)
 	})
 }
 
@@ -244,7 +244,7 @@ func TestPingHalfWay(t *testing.T) {
 	defer cancel()
 	echo, err := Net{}.Ping(ctx, dead, 3)
 	require.NoError(t, err)
-	require.Equal(t, checks.Echo{Sent: 1}, echo)
+	require.Equal(t, checks.PingResult{Sent: 1}, echo)
 }
 
 func TestPingInterrupted(t *testing.T) {
@@ -260,7 +260,7 @@ func TestPathMTUByPing(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, NoUDP: true})
 	mtu, err := Net{}.PathMTU(short(t), host, 1500)
 	require.NoError(t, err)
-	require.Equal(t, checks.MTU{Bytes: 1500}, mtu)
+	require.Equal(t, checks.PathMTU{Bytes: 1500}, mtu)
 }
 
 // A host that may send no more ICMP errors does not make a black hole of the path.
@@ -268,7 +268,7 @@ func TestPathMTUOfALimitedHost(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, Limited: 1280})
 	mtu, err := Net{}.PathMTU(short(t), host, 1500)
 	require.NoError(t, err)
-	require.Equal(t, checks.MTU{Bytes: 1500}, mtu)
+	require.Equal(t, checks.PathMTU{Bytes: 1500}, mtu)
 }
 
 func TestPathMTUUnknown(t *testing.T) {

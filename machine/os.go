@@ -85,7 +85,7 @@ func Release(host checks.Host) (platform.Release, string, error) {
 func Installed(ctx context.Context, host checks.Host) ([]platform.Component, error) {
 	ctx, cancel := context.WithTimeout(ctx, packageTimeout)
 	defer cancel()
-	names, err := packages.Installed(ctx, host)
+	names, err := packages.InstalledNames(ctx, host)
 	if err != nil {
 		return nil, fmt.Errorf("the installed Carbonio packages: %w", err)
 	}
@@ -93,7 +93,7 @@ func Installed(ctx context.Context, host checks.Host) ([]platform.Component, err
 }
 
 func components(installed []string) []platform.Component {
-	if !slices.ContainsFunc(installed, packages.OfCarbonio) {
+	if !slices.ContainsFunc(installed, packages.IsCarbonioName) {
 		return nil
 	}
 	has := func(name string) bool { // the Community Edition calls some of them otherwise

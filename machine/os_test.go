@@ -15,13 +15,13 @@ func TestReadOS(t *testing.T) {
 	noble := checks.OS{ID: "ubuntu", Version: "24.04", Codename: "noble", Like: "debian", Pretty: "Ubuntu 24.04.1 LTS"}
 	text := "PRETTY_NAME=\"Ubuntu 24.04.1 LTS\"\nNAME=\"Ubuntu\"\nVERSION_ID=\"24.04\"\nVERSION_CODENAME=noble\r\nID=ubuntu\nID_LIKE='debian'\n"
 	for _, name := range []string{"etc/os-release", "usr/lib/os-release"} {
-		got, err := ReadOS(checks.Host{Files: checkstest.Files(map[string]string{name: text})})
+		got, err := ReadOS(checks.Host{Files: checkstest.FakeFiles(map[string]string{name: text})})
 		require.NoError(t, err)
 		require.Equal(t, noble, got)
 	}
-	_, err := ReadOS(checks.Host{Files: checkstest.Files(nil)})
+	_, err := ReadOS(checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.ErrorIs(t, err, fs.ErrNotExist)
-	_, err = ReadOS(checks.Host{Files: checkstest.Files(map[string]string{"etc/os-release": "NAME=x\n=\n\"\nID="})})
+	_, err = ReadOS(checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/os-release": "NAME=x\n=\n\"\nID="})})
 	require.ErrorContains(t, err, "does not say which distribution")
 }
 
@@ -63,21 +63,21 @@ func TestComponents(t *testing.T) {
 
 func TestInstalled(t *testing.T) {
 	host := checks.Host{
-		Files: checkstest.Files(nil),
-		Run:   checkstest.Commands(map[string]string{`rpm -qa --qf %{NAME} %{VERSION}-%{RELEASE}\n`: "carbonio-mta 4.4.1-1\nbash 5.1.8-9\n"}),
+		Files: checkstest.FakeFiles(nil),
+		Run:   checkstest.FakeCommands(map[string]string{`rpm -qa --qf %{NAME} %{VERSION}-%{RELEASE}\n`: "carbonio-mta 4.4.1-1\nbash 5.1.8-9\n"}),
 	}
 	got, err := Installed(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []platform.Component{platform.MTA}, got)
 
-	host.Run = checkstest.Commands(nil)
+	host.Run = checkstest.FakeCommands(nil)
 	_, err = Installed(t.Context(), host)
 	require.ErrorContains(t, err, "the installed Carbonio packages")
 }
 
 func TestRelease(t *testing.T) {
 	of := func(files map[string]string) (platform.Release, string, error) {
-		return Release(checks.Host{Files: checkstest.Files(files)})
+		return Release(checks.Host{Files: checkstest.FakeFiles(files)})
 	}
 	const file = "opt/zextras/.version"
 	r, from, err := of(map[string]string{file: "25.3.1\n"})

@@ -71,7 +71,7 @@ func TestPluginOfAnotherUser(t *testing.T) {
 		require.ErrorIs(t, err, fs.ErrPermission)
 		return
 	}
-	checkstest.Root(t)
+	checkstest.SkipUnlessRoot(t)
 	installPlugin(t, `echo 'id -un; env' >> bin/check; chown nobody bin/check`)
 	t.Setenv("SSH_AUTH_SOCK", "/run/agent")
 	_, err := plugin("")(t.Context(), "check")

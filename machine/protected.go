@@ -51,7 +51,7 @@ func (w wary) Lstat(name string) (fs.FileInfo, error) {
 	case mode.Type() == fs.ModeSymlink: // its permissions mean nothing
 	case mode.IsDir() && mode&fs.ModeSticky != 0: // as in /tmp, only its owner may replace an entry
 	case mode&0o022 != 0: // with an ACL, the bits of the group are the most that it grants
-		if !checks.Plain(name) {
+		if !checks.IsShellSafe(name) {
 			return nil, fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
 		}
 		return nil, fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)

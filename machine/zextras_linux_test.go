@@ -12,7 +12,7 @@ import (
 
 // Here is no Carbonio, so the user is another one.
 func TestRunAsAnotherUser(t *testing.T) {
-	checkstest.Root(t)
+	checkstest.SkipUnlessRoot(t)
 	nobody, err := user.Lookup("nobody")
 	require.NoError(t, err)
 	credential, err := become(nobody, "it runs")

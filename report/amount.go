@@ -23,11 +23,11 @@ func Amount(metric string, value float64) string {
 	case strings.HasSuffix(metric, "_ratio"):
 		return fmt.Sprintf("%.0f %%", 100*value)
 	case !strings.HasSuffix(metric, "_seconds"):
-		return checks.Figure(value, 6)
+		return checks.FormatNumber(value, 6)
 	case math.Abs(value) >= 2*86400:
 		return fmt.Sprintf("%.0f days", value/86400)
 	case math.Abs(value) < 1:
-		return checks.Figure(1000*value, 3) + " ms"
+		return checks.FormatNumber(1000*value, 3) + " ms"
 	}
 	return time.Duration(value * float64(time.Second)).Round(time.Second).String()
 }
@@ -36,9 +36,9 @@ func Amount(metric string, value float64) string {
 func size(n float64) string {
 	for _, unit := range []string{"B", "kB", "MB", "GB"} {
 		if math.Abs(n) < 1000 {
-			return checks.Figure(n, 3) + " " + unit
+			return checks.FormatNumber(n, 3) + " " + unit
 		}
 		n /= 1000
 	}
-	return checks.Figure(n, 3) + " TB"
+	return checks.FormatNumber(n, 3) + " TB"
 }

@@ -14,7 +14,7 @@ var localSubjects = []string{"hosts", "system", "storage", "repository", "clock"
 // local says whether a finding is about the node that reports it.
 func (r Result) local() bool {
 	file := strings.HasPrefix(r.Target, "/") && r.Subject() != "inventory"
-	return r.Vantage != "" && (file || r.Check == checks.OutboundID || slices.Contains(localSubjects, r.Subject()))
+	return r.Vantage != "" && (file || r.Check == checks.NetworkOutboundID || slices.Contains(localSubjects, r.Subject()))
 }
 
 // named are the nodes that a text names.

@@ -75,7 +75,7 @@ func (s *scenario) pass(id string, n int) {
 // seen is a finding from svc1.
 func seen(status checks.Status, id, target, format string, args ...any) checks.Finding {
 	f := checks.Finding{
-		Check: check(id), Target: target, Vantage: fqdn("svc1"), Status: status, Message: checks.Say(format, args...),
+		Check: check(id), Target: target, Vantage: fqdn("svc1"), Status: status, Message: checks.Textf(format, args...),
 		Took: 12 * time.Millisecond,
 	}
 	if status == checks.Fail || status == checks.Warn {
@@ -86,7 +86,7 @@ func seen(status checks.Status, id, target, format string, args ...any) checks.F
 
 // unseen is a finding of svc1 that could not see something.
 func unseen(id, target, why string) checks.Finding {
-	f := check(id).NotSeen(checks.Concluded(fqdn("svc1")), target, "%s", why)
+	f := check(id).CouldNotCheck(checks.Inferred(fqdn("svc1")), target, "%s", why)
 	f.Took = 12 * time.Millisecond
 	return f
 }
@@ -94,7 +94,7 @@ func unseen(id, target, why string) checks.Finding {
 // blocked is a consequence.
 func blocked(id, target, byCheck, byTarget string) checks.Finding {
 	f := seen(checks.Skip, id, target, "blocked by %s %s", byCheck, byTarget)
-	cause := check(byCheck).On(byTarget)
+	cause := check(byCheck).Ref(byTarget)
 	f.Cause = &cause
 	return f
 }
@@ -162,19 +162,19 @@ func faults() scenario {
 	s.pass("inventory.groups", 9)
 	s.add(checks.Finding{
 		Check: check("inventory.redundancy"), Target: "videoServers", Status: checks.Warn,
-		Message: checks.Say("%s has one node: meetings stop with it", "videoServers"), Sources: []platform.Source{platform.ScenarioHA},
+		Message: checks.Textf("%s has one node: meetings stop with it", "videoServers"), Sources: []platform.Source{platform.ScenarioHA},
 		Remedy: checks.Advise("name a second node in [videoServers]"),
 	})
 	s.add(seen(checks.Fail, "hosts.syntax", "/etc/hosts:4", "the name stands before the address: the system skips the line").
-		Saw("svc1.example.com 172.16.0.11").Wanted("172.16.0.11 svc1.example.com svc1").
-		Fix(checks.Run("sed -i '4s/.*/172.16.0.11 svc1.example.com svc1/' /etc/hosts")))
+		Got("svc1.example.com 172.16.0.11").Want("172.16.0.11 svc1.example.com svc1").
+		WithRemedy(checks.Run("sed -i '4s/.*/172.16.0.11 svc1.example.com svc1/' /etc/hosts")))
 	for _, node := range platformNodes[1:] {
 		s.add(seen(checks.Fail, "hosts.nodes", fqdn(node), "%s is not in /etc/hosts", fqdn(node)).
-			Wanted("ADDRESS %s %s", fqdn(node), node).Fix(checks.Run("echo 'ADDRESS " + fqdn(node) + " " + node + "' >> /etc/hosts")))
+			Want("ADDRESS %s %s", fqdn(node), node).WithRemedy(checks.Run("echo 'ADDRESS " + fqdn(node) + " " + node + "' >> /etc/hosts")))
 	}
 	s.add(seen(checks.Fail, "hosts.duplicates", "wsc2.example.com", "%s has 2 addresses: 172.16.0.24 and 172.16.0.25", "wsc2.example.com").
-		Saw("/etc/hosts:18, /etc/hosts:19").Wanted("one of these lines").
-		Fix(checks.Advise("keep one line for each node, and comment out the others: a name that has two addresses answers with either")))
+		Got("/etc/hosts:18, /etc/hosts:19").Want("one of these lines").
+		WithRemedy(checks.Advise("keep one line for each node, and comment out the others: a name that has two addresses answers with either")))
 	s.pass("hosts.localhost", 4)
 	s.pass("system.os", 12)
 	for _, p := range []struct {
@@ -182,8 +182,8 @@ func faults() scenario {
 		program string
 	}{{25, "master"}, {80, "nginx"}, {443, "nginx"}} {
 		s.add(seen(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", p.port), "port %s is held by %s", fmt.Sprintf("%d/tcp", p.port), p.program).
-			Saw("0.0.0.0:%d held by %s", p.port, p.program).Wanted("free before the installation").
-			Fix(checks.Run("systemctl disable --now postfix nginx")))
+			Got("0.0.0.0:%d held by %s", p.port, p.program).Want("free before the installation").
+			WithRemedy(checks.Run("systemctl disable --now postfix nginx")))
 	}
 	s.add(seen(checks.Skip, "system.rhel-repositories", "", "not RHEL"))
 	s.pass("dns.forward", 26)
@@ -191,8 +191,8 @@ func faults() scenario {
 	s.add(blocked("dns.reverse", fqdn("svc2"), "network.ping", fqdn("svc2")))
 	s.pass("network.ping", 13)
 	s.add(seen(checks.Fail, "network.ping", fqdn("svc2"), "%s does not answer (3 of 3 lost), the path stops at 10.0.0.1", fqdn("svc2")).
-		Saw("0 of 3 answered").Wanted("3 of 3").With("address", "172.16.0.12").With("path", "1  10.0.0.1  0.4 ms\n2  no answer").
-		Fix(checks.Run("ip -br addr                # on svc2\nping -c 3 10.0.0.1         # on svc2")))
+		Got("0 of 3 answered").Want("3 of 3").WithEvidence("address", "172.16.0.12").WithEvidence("path", "1  10.0.0.1  0.4 ms\n2  no answer").
+		WithRemedy(checks.Run("ip -br addr                # on svc2\nping -c 3 10.0.0.1         # on svc2")))
 	for _, port := range []string{"389/tcp", "5432/tcp", "8008/tcp", "8300/tcp", "8301/tcp", "8301/udp", "8302/tcp", "8302/udp", "9092/tcp"} {
 		s.add(blocked("network.port", fqdn("svc2")+":"+port, "network.ping", fqdn("svc2")))
 	}
@@ -200,8 +200,8 @@ func faults() scenario {
 	s.pass("clock.offset", 6)
 	s.pass("repository.file", 6)
 	s.add(seen(checks.Warn, "repository.channel", "/etc/apt/sources.list.d/zextras.list", "zextras.list uses rc: not for production").
-		Saw("deb https://repo.zextras.io/rc/ubuntu noble main").Wanted("release").With("line", "1").
-		Fix(checks.Run("sed -i 's#/rc/#/release/#' /etc/apt/sources.list.d/zextras.list")))
+		Got("deb https://repo.zextras.io/rc/ubuntu noble main").Want("release").WithEvidence("line", "1").
+		WithRemedy(checks.Run("sed -i 's#/rc/#/release/#' /etc/apt/sources.list.d/zextras.list")))
 	return s
 }
 
@@ -238,24 +238,24 @@ func fleet() scenario {
 	}
 	s.add(checks.Finding{
 		Check: check("inventory.brokers"), Target: "svc3.example.com", Status: checks.Fail, Sources: []platform.Source{platform.KafkaDocs},
-		Message: checks.Say("%s has broker_id=4, and the three must be 1, 2, 3", fqdn("svc3")), Remedy: checks.Advise("broker_id=3 in [kafka]"),
+		Message: checks.Textf("%s has broker_id=4, and the three must be 1, 2, 3", fqdn("svc3")), Remedy: checks.Advise("broker_id=3 in [kafka]"),
 	})
 	for _, v := range platformNodes {
 		s.add(from(v, seen(checks.Pass, "hosts.syntax", "/etc/hosts", "readable")))
 		s.add(from(v, seen(checks.Fail, "hosts.nodes", fqdn("wsc2"), "%s is not in /etc/hosts", fqdn("wsc2")).
-			Saw("no line").With("line of", "%s", v).Fix(checks.Run("echo '172.16.0.25 wsc2.example.com wsc2' >> /etc/hosts"))))
+			Got("no line").WithEvidence("line of", "%s", v).WithRemedy(checks.Run("echo '172.16.0.25 wsc2.example.com wsc2' >> /etc/hosts"))))
 		if v == "svc2" {
 			continue
 		}
 		s.add(from(v, seen(checks.Fail, "network.ping", fqdn("svc2"), "%s does not answer", fqdn("svc2")).
-			Saw("0 of 3 answered").Fix(checks.Run("ip -br addr    # on svc2"))))
+			Got("0 of 3 answered").WithRemedy(checks.Run("ip -br addr    # on svc2"))))
 		s.add(from(v, blocked("network.port", fqdn("svc2")+":8301/tcp", "network.ping", fqdn("svc2"))))
 	}
 	s.add(from("mbox1", seen(checks.Fail, "storage.opt-mount", "/opt", "/opt is not a mount of its own").
-		Saw("/dev/sda1 /").Wanted("a file system for /opt").Fix(checks.Run("mount /dev/sdb1 /opt"))))
+		Got("/dev/sda1 /").Want("a file system for /opt").WithRemedy(checks.Run("mount /dev/sdb1 /opt"))))
 	for _, v := range []string{"mta1", "mta2", "proxy1"} {
-		s.add(from(v, seen(checks.Warn, "clock.offset", "ntp.example.com", "the clock is 240 ms off").Fix(checks.Run("chronyc makestep")).
-			Measured(&checks.Metric{Name: "clock_offset_seconds", Doc: "How far the clock is ahead."}, 0.24)))
+		s.add(from(v, seen(checks.Warn, "clock.offset", "ntp.example.com", "the clock is 240 ms off").WithRemedy(checks.Run("chronyc makestep")).
+			WithMeasurement(&checks.Metric{Name: "clock_offset_seconds", Doc: "How far the clock is ahead."}, 0.24)))
 	}
 	s.add(from("wsc1", unseen("clock.service", "", "timedatectl did not answer within 5 s")))
 	return s
@@ -265,16 +265,16 @@ func fleet() scenario {
 func stopped() scenario {
 	s := scenario{run: run("svc1")}
 	s.pass("hosts.syntax", 5)
-	s.add(seen(checks.Fail, "network.ping", fqdn("svc2"), "%s does not respond", fqdn("svc2")).Fix(checks.RunOn(fqdn("svc2"), "ip -br addr; ip route")))
+	s.add(seen(checks.Fail, "network.ping", fqdn("svc2"), "%s does not respond", fqdn("svc2")).WithRemedy(checks.RunOn(fqdn("svc2"), "ip -br addr; ip route")))
 	for _, f := range []checks.Finding{
 		seen(checks.Fail, "kafka.quorum", "kafka", "the quorum is lost"),
 		seen(checks.Fail, "kafka.transactions", "kafka", "transactions cannot be committed"),
 	} {
-		cause := check("network.ping").On(fqdn("svc2"))
+		cause := check("network.ping").Ref(fqdn("svc2"))
 		f.Stopped, f.Cause = true, &cause
 		s.add(f)
 	}
-	s.add(seen(checks.Fail, "mesh.leader", "mesh", "the mesh has no leader").Fix(checks.Run("systemctl restart service-discover")).Stops())
+	s.add(seen(checks.Fail, "mesh.leader", "mesh", "the mesh has no leader").WithRemedy(checks.Run("systemctl restart service-discover")).AsOutage())
 	s.add(blocked("kafka.brokers", fqdn("svc2"), "network.ping", fqdn("svc2")))
 	return s
 }
@@ -311,7 +311,7 @@ func waivers() scenario {
 	s := scenario{run: run("svc1"), verdict: runner.Ready}
 	day, night := date("2027-01-31"), date("2026-07-01T22:00+02:00")
 	s.pass("hosts.syntax", 5)
-	ports := seen(checks.Fail, "system.ports", "25/tcp", "port 25/tcp is held by master").Fix(checks.Run("systemctl disable --now postfix"))
+	ports := seen(checks.Fail, "system.ports", "25/tcp", "port 25/tcp is held by master").WithRemedy(checks.Run("systemctl disable --now postfix"))
 	ports.Waived = &checks.Waived{Until: day, Reason: "the relay moves <soon> | in January"}
 	mtu := seen(checks.Warn, "network.mtu", fqdn("svc3"), "the path MTU is 1400")
 	mtu.Waived = ports.Waived
@@ -340,7 +340,7 @@ func hostile() scenario {
 	s.run.Assumed = "\x1b]0;owned\x07assumed"
 	s.add(
 		seen(checks.Fail, "hosts.syntax", "\x1b[2J\u202egnp.exe", "red \x1b[31m, bell \a, \u009b2J, zero\u200bwidth, \xff\xfe, ]]> & <b>").
-			Saw("first\r\nsecond\tcell\x00").With("a\u2066b", "z̷̧̢̨̛̛̛̛a̶l̷g̵o").Fix(checks.Run("rm -rf \x1b[8m/ # hidden\necho fine")),
+			Got("first\r\nsecond\tcell\x00").WithEvidence("a\u2066b", "z̷̧̢̨̛̛̛̛a̶l̷g̵o").WithRemedy(checks.Run("rm -rf \x1b[8m/ # hidden\necho fine")),
 		seen(checks.Fail, "hosts.syntax", "\x1b[2J\u202egnp.exe", "the same target, another message"),
 		seen(checks.Warn, "dns.mx", "\ufeffexample.com", "ends in a lone \xc3"),
 		seen("passed", "dns.mx", "forged", "a status that there is none of"),

@@ -130,7 +130,7 @@ func restated(known map[string]Known, after Report) map[Ref]checks.Status {
 			continue
 		}
 		b, was := known[f.Key()]
-		if was && b.Fingerprint == "" && (f.unsummed().Status == b.Status || f.BlockedBy.Check == checks.PingID && f.Check == checks.PingID) {
+		if was && b.Fingerprint == "" && (f.unsummed().Status == b.Status || f.BlockedBy.Check == checks.NetworkPingID && f.Check == checks.NetworkPingID) {
 			out[*f.BlockedBy] = b.Status
 		}
 	}

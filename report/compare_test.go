@@ -106,7 +106,7 @@ func TestFixedFromSeveralNodes(t *testing.T) {
 	older, newer := scenario{run: run("svc1", "svc2")}, scenario{run: run("svc1", "svc2")}
 	for _, node := range []string{"svc1", "svc2"} {
 		ping := from(node, seen(checks.Fail, "network.ping", "mbox1.example.com", "mbox1.example.com does not respond"))
-		older.add(ping.Fix(checks.RunHere("ip route get " + node)))
+		older.add(ping.WithRemedy(checks.RunHere("ip route get " + node)))
 		newer.add(from(node, seen(checks.Pass, "network.ping", "mbox1.example.com", "responds")))
 	}
 	var b bytes.Buffer
@@ -117,10 +117,10 @@ func TestFixedFromSeveralNodes(t *testing.T) {
 
 // A node that is lost is news, also where one way to it was broken before.
 func TestAnEdgeThatGrowsIntoASum(t *testing.T) {
-	edge := Result{Check: checks.PingID, Target: "b", Vantage: "a", Status: checks.Fail}
+	edge := Result{Check: checks.NetworkPingID, Target: "b", Vantage: "a", Status: checks.Fail}
 	part := edge
-	part.Status, part.BlockedBy, part.Evidence = checks.Skip, &Ref{checks.PingID, "b"}, map[string]string{"fail": "does not respond"}
-	after := Report{Findings: []Result{{Check: checks.PingID, Target: "b", Status: checks.Fail}, part}}
+	part.Status, part.BlockedBy, part.Evidence = checks.Skip, &Ref{checks.NetworkPingID, "b"}, map[string]string{"fail": "does not respond"}
+	after := Report{Findings: []Result{{Check: checks.NetworkPingID, Target: "b", Status: checks.Fail}, part}}
 	for fingerprint, want := range map[string]Kind{"": Changed, "832b390e7b2abd77": Appeared} {
 		edge.Fingerprint = fingerprint
 		changes := Compare([]Known{{Result: edge}}, after)

@@ -19,15 +19,15 @@ func TestDiff(t *testing.T) {
 	before.add(
 		seen(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed"),
 		seen(checks.Warn, "clock.offset", "svc1", "off by 0.6 s"),
-		seen(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Saw("%s of %s free (%d %%)", checks.Amount("12 GB"), checks.Amount("100 GB"), 12),
-		seen(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Saw("10.0.0.1"),
+		seen(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Got("%s of %s free (%d %%)", checks.Amount("12 GB"), checks.Amount("100 GB"), 12),
+		seen(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Got("10.0.0.1"),
 		seen(checks.Fail, "dns.forward", "svc2", "does not resolve"),
 		seen(checks.Pass, "dns.resolvers", "10.0.0.53", "responds"))
 	after.add(
 		seen(checks.Pass, "hosts.syntax", "/etc/hosts:4", "good"),
 		seen(checks.Fail, "clock.offset", "svc1", "off by 6 s"),
-		seen(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Saw("%s of %s free (%d %%)", checks.Amount("11.5 GB"), checks.Amount("100 GB"), 11),
-		seen(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Saw("10.0.0.2"),
+		seen(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Got("%s of %s free (%d %%)", checks.Amount("11.5 GB"), checks.Amount("100 GB"), 11),
+		seen(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Got("10.0.0.2"),
 		seen(checks.Unknown, "dns.resolvers", "10.0.0.53", "could not be seen"),
 		blocked("dns.forward", "svc2", "dns.resolvers", "10.0.0.53"))
 	var b bytes.Buffer

@@ -109,7 +109,7 @@ func (p *path) td() td {
 	case p.loss > 0:
 		return td{"warned", Amount("_ratio", p.loss)}
 	case p.rtt > 0:
-		return td{heat(p.status, roundTrip, p.rtt), checks.Figure(1000*p.rtt, 2)}
+		return td{heat(p.status, roundTrip, p.rtt), checks.FormatNumber(1000*p.rtt, 2)}
 	case p.status == checks.Pass:
 		return td{"h0", mark(checks.Pass).Text}
 	}

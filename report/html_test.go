@@ -25,15 +25,15 @@ func drawn() Report {
 	for _, from1 := range []string{"svc1", "svc2", "mta1", "mbox1"} {
 		for i, to := range []string{"svc1", "svc2", "mta1", "mbox1"} {
 			if from1 != to {
-				s.add(from(from1, seen(checks.Pass, "network.ping", fqdn(to), "responds").Measured(rtt, []float64{0.0004, 0.004, 0.04, 0.4}[i])))
+				s.add(from(from1, seen(checks.Pass, "network.ping", fqdn(to), "responds").WithMeasurement(rtt, []float64{0.0004, 0.004, 0.04, 0.4}[i])))
 			}
 		}
-		s.add(from(from1, seen(checks.Fail, "network.ping", fqdn("svc3"), "%s does not respond", fqdn("svc3")).Measured(loss, 1)))
+		s.add(from(from1, seen(checks.Fail, "network.ping", fqdn("svc3"), "%s does not respond", fqdn("svc3")).WithMeasurement(loss, 1)))
 	}
 	s.add(
 		from("mta1", seen(checks.Fail, "network.port", fqdn("svc2")+":389/tcp", "%s does not respond", fqdn("svc2")+":389/tcp")),
-		seen(checks.Warn, "clock.offset", fqdn("svc1"), "the clock is slow").Measured(&checks.Metric{Name: offset}, -0.3),
-		seen(checks.Fail, "postgres.replicas", fqdn("svc2"), "%s is behind", fqdn("svc2")).Measured(&checks.Metric{Name: "postgres_lag_bytes"}, 3<<30),
+		seen(checks.Warn, "clock.offset", fqdn("svc1"), "the clock is slow").WithMeasurement(&checks.Metric{Name: offset}, -0.3),
+		seen(checks.Fail, "postgres.replicas", fqdn("svc2"), "%s is behind", fqdn("svc2")).WithMeasurement(&checks.Metric{Name: "postgres_lag_bytes"}, 3<<30),
 	)
 	r := s.report(Options{})
 	data := []string{platform.Database.Title(), platform.Directory.Title(), platform.Kafka.Title()}
@@ -83,7 +83,7 @@ func TestHTMLIsOnePageOfItsOwn(t *testing.T) {
 	s := scenario{run: run(hostile, "svc1")}
 	s.run.Notes, s.run.Unexamined = []string{hostile}, []string{hostile}
 	s.add(
-		from(hostile, seen(checks.Fail, "dns.mx", hostile, "%s", hostile).Saw("%s", hostile).With(hostile, "%s", hostile).Fix(checks.Run(hostile).Then(checks.Advise(hostile)))),
+		from(hostile, seen(checks.Fail, "dns.mx", hostile, "%s", hostile).Got("%s", hostile).WithEvidence(hostile, "%s", hostile).WithRemedy(checks.Run(hostile).Then(checks.Advise(hostile)))),
 		from(hostile, seen(checks.Pass, "dns.mx", hostile, "%s", hostile)), blocked("dns.forward", hostile, "dns.mx", hostile),
 	)
 	markup := s.report(Options{})
@@ -144,7 +144,7 @@ func TestSlowHTMLStaysSmall(t *testing.T) {
 		s.pass("dns.forward", 5000)
 	}
 	for range 50 {
-		s.add(seen(checks.Fail, "network.port", "x", "does not respond").Saw("%s", strings.Repeat("x", 100)))
+		s.add(seen(checks.Fail, "network.port", "x", "does not respond").Got("%s", strings.Repeat("x", 100)))
 	}
 	assert.Less(t, len(render(t, HTML, s.report(Options{}))), 100_000)
 }

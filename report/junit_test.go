@@ -57,7 +57,7 @@ func TestJUnitAddsUp(t *testing.T) {
 func TestJUnitStatuses(t *testing.T) {
 	s := scenario{run: run("svc1", "svc2")}
 	for _, status := range []checks.Status{checks.Pass, checks.Fail, checks.Unknown, checks.Skip, checks.Warn} {
-		s.add(seen(status, "dns."+string(status), "mbox1.example.com", "<said>\tso").Fix(checks.Run("dig")))
+		s.add(seen(status, "dns."+string(status), "mbox1.example.com", "<said>\tso").WithRemedy(checks.Run("dig")))
 	}
 	s.add(seen(checks.Pass, "dns.skip", "mbox2.example.com", "fine"), seen(checks.Pass, "dns.pass", "mbox2.example.com", "fine"))
 	s.add(from("svc2", seen(checks.Unknown, "dns.fail", "mbox1.example.com", "not seen")))

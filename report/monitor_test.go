@@ -97,10 +97,10 @@ func TestPrometheusMeasured(t *testing.T) {
 	free := &checks.Metric{Name: "storage_free_bytes", Doc: "The free space."}
 	s := scenario{run: run("svc1")}
 	for i := range 1200 {
-		s.add(seen(checks.Pass, "network.ping", fmt.Sprint(i), "responds").Measured(rtt, 0.001))
+		s.add(seen(checks.Pass, "network.ping", fmt.Sprint(i), "responds").WithMeasurement(rtt, 0.001))
 	}
 	for range 2 {
-		s.add(seen(checks.Pass, "storage.space", `/a"b`, "free").Measured(free, 1.5e9))
+		s.add(seen(checks.Pass, "storage.space", `/a"b`, "free").WithMeasurement(free, 1.5e9))
 	}
 	out := render(t, Prometheus, s.report(Options{}))
 	require.Equal(t, 1, strings.Count(out, "\ncarbonio_check_storage_free_bytes{target=\"/a\\\"b\",vantage=\"svc1.example.com\"} 1.5e+09\n"), out)
@@ -111,7 +111,7 @@ func TestPrometheusMeasured(t *testing.T) {
 // Nothing that a server said is markup, or ends a block.
 func TestMarkdownIsText(t *testing.T) {
 	s := scenario{run: run("svc1")}
-	s.add(seen(checks.Fail, "a.b", "x", "<script> *bold* [link](http://x) @all").Saw("```\n# a heading").Fix(checks.Run("echo ````")))
+	s.add(seen(checks.Fail, "a.b", "x", "<script> *bold* [link](http://x) @all").Got("```\n# a heading").WithRemedy(checks.Run("echo ````")))
 	out := render(t, Markdown, s.report(Options{}))
 	require.Contains(t, out, `\<script\> \*bold\* \[link\](http://x) \@all`)
 	require.Contains(t, out, "\n````\n```\n# a heading\n````\n")

@@ -23,7 +23,7 @@ func TestObservationsSchema(t *testing.T) {
 		Planned: runner.Planned{"network.ports": {{Name: "mbox1:9092", Node: "mbox1", Address: "10.0.0.7:9092"}}},
 		Observations: []checks.Observation{{
 			Subject: "network", Kind: "ports", Vantage: fqdn("svc1"), At: time.Unix(0, 0).UTC(), Took: time.Second, Target: target,
-			Data: json.RawMessage(`{"open":true}`), Unseen: &checks.Unseen{Code: checks.TimedOut, Words: "5s"},
+			Data: json.RawMessage(`{"open":true}`), Unseen: &checks.ProbeError{Code: checks.CodeTimeout, Words: "5s"},
 		}},
 	}
 	var b bytes.Buffer

@@ -19,7 +19,7 @@ func onEachNode(remedy func(node string) checks.Remedy) scenario {
 	s.run.Inventories = []string{"inventory"}
 	for _, node := range platformNodes {
 		name := fqdn(node)
-		s.add(check("clock.synchronized").Fail(checks.Concluded(name), name, "the clock of %s is not synchronised", name).Fix(remedy(name)))
+		s.add(check("clock.synchronized").Fail(checks.Inferred(name), name, "the clock of %s is not synchronised", name).WithRemedy(remedy(name)))
 	}
 	return s
 }
@@ -60,14 +60,14 @@ ansible svc2.example.com -i inventory -u root -b -m shell -a 'executable=/bin/ba
 
 func TestOtherWordsAreAnotherCause(t *testing.T) {
 	s := onEachNode(func(string) checks.Remedy { return nil })
-	s.findings[0].Message = checks.Say("the clock stands still")
+	s.findings[0].Message = checks.Textf("the clock stands still")
 	assert.Equal(t, 2, s.report(Options{}).Summary.Causes)
 }
 
 func TestOneTargetIsOneEntryWhateverItsRemedies(t *testing.T) {
 	s := scenario{run: run(platformNodes...)}
 	for _, node := range platformNodes[1:] {
-		s.add(from(node, seen(checks.Fail, "network.port", "svc1.example.com:389/tcp", "closed to "+node)).Fix(checks.RunOn("svc1", "ufw allow from "+node)))
+		s.add(from(node, seen(checks.Fail, "network.port", "svc1.example.com:389/tcp", "closed to %s", node)).WithRemedy(checks.RunOn("svc1", "ufw allow from "+node)))
 	}
 	got := render(t, Markdown, s.report(Options{}))
 	assert.Equal(t, 1, strings.Count(got, "###"))
@@ -135,7 +135,7 @@ func TestATargetWithinAWordIsNamed(t *testing.T) {
 func TestRoomThatIsLeftGoesToFixes(t *testing.T) {
 	s := scenario{run: run("svc1")}
 	for i := range screen / 2 {
-		s.add(seen(checks.Fail, fmt.Sprint("system.tool", i), "", "missing").Fix(checks.Run("install it")))
+		s.add(seen(checks.Fail, fmt.Sprint("system.tool", i), "", "missing").WithRemedy(checks.Run("install it")))
 	}
 	assert.Equal(t, screen, strings.Count(onScreen(t, s, 0), "\n"))
 }

@@ -45,7 +45,7 @@ func newPlatform(nodes []platform.Node, clusters []checks.Cluster) Platform {
 		out.Nodes[i] = one
 	}
 	for _, c := range cluster.Merge(clusters) {
-		spare, _ := cluster.Spare(c)
+		spare, _ := cluster.FailureTolerance(c)
 		out.Clusters = append(out.Clusters, Cluster{
 			Service: line(c.Service), Check: line(c.Check.ID), Leader: line(c.Leader),
 			Members: lines(c.Members), Able: lines(c.Able), Unseen: lines(c.Unseen), Spare: spare,

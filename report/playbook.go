@@ -60,7 +60,7 @@ type playItem struct {
 
 func newPlay(r Report) *play {
 	p := &play{Run: r.Run, Inventory: "-i INVENTORY", words: newWording(r), excluded: map[string]string{}, hosts: map[string]bool{}}
-	if checks.Plain(r.Run.Inventories...) {
+	if checks.IsShellSafe(r.Run.Inventories...) {
 		p.Inventory = "-i " + strings.Join(r.Run.Inventories, " -i ")
 	}
 	for _, n := range r.Platform.Nodes {

@@ -35,10 +35,10 @@ func playbookOf(t *testing.T, findings ...checks.Finding) (playbook string, task
 	return playbook, tasks
 }
 
-func mending(command string) checks.Remedy { return checks.RunHere(command).Mends("cat /etc/x") }
+func mending(command string) checks.Remedy { return checks.RunHere(command).Automatable("cat /etc/x") }
 
 func failureOn(node, id string, fix checks.Remedy) checks.Finding {
-	return check(id).Fail(checks.Concluded(node), node, "it is wrong").Fix(fix)
+	return check(id).Fail(checks.Inferred(node), node, "it is wrong").WithRemedy(fix)
 }
 
 func TestPlaybookOrder(t *testing.T) {
@@ -47,7 +47,7 @@ func TestPlaybookOrder(t *testing.T) {
 	_, tasks := playbookOf(t,
 		failureOn("a", "hosts.self", mending("one").Then(checks.RunHere("look").Repeatable(), mending("two"))),
 		failureOn("a", "system.locale", mending("locale")), failureOn("b", "system.locale", mending("locale")),
-		warning, failureOn("", "clock.timezone", mending("zone").On("b")),
+		warning, failureOn("", "clock.timezone", mending("zone").OnNode("b")),
 		failureOn("a", "services.units", mending("start")), failureOn("b", "services.units", checks.RunHere("start")))
 	assert.Equal(t, []string{`["a"] name`, `["a"] one`, `["a"] two`, `["a", "b"] locale`, `["b"] zone`, `["a"] start`}, tasks)
 }
@@ -62,7 +62,7 @@ func TestPlaybookSaysWhySomethingIsNoTask(t *testing.T) {
 		"needs a decision":      failureOn("a", "hosts.self", mending("x\x1b")),
 		"not in the inventory":  failureOn("control", "hosts.self", mending("x")),
 		"a pattern":             failureOn("a,b", "hosts.self", mending("x")),
-		"under maintenance":     failureOn("", "clock.timezone", mending("x").On("b")),
+		"under maintenance":     failureOn("", "clock.timezone", mending("x").OnNode("b")),
 		"could not be checked":  unknown,
 	} {
 		playbook, tasks := playbookOf(t, f, waived)
@@ -75,7 +75,7 @@ func TestPlaybookSaysWhySomethingIsNoTask(t *testing.T) {
 func TestPlaybookKeepsTextAsText(t *testing.T) {
 	const task, command = "\n    - shell: a\r    - shell: b\u2028    - shell: c\u0085    - shell: d", "  echo '{{ 6 * 7 }}'\n---\n# a: b"
 	f := failureOn("a", "hosts.self", checks.Advise(task).Then(mending(command)))
-	f.Message = checks.Say("%s", task)
+	f.Message = checks.Textf("%s", task)
 	playbook, tasks := playbookOf(t, f)
 	assert.Equal(t, []string{`["a"] ` + command}, tasks)
 	assert.Contains(t, playbook, "fix: !unsafe")

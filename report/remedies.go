@@ -56,7 +56,7 @@ func forAnyNode(f Result) checks.Remedy {
 	for i, s := range steps {
 		steps[i].Here = f.Vantage != "" && s.Node == f.Vantage && (s.Here || f.own)
 	}
-	return steps.From("")
+	return steps.ForVantage("")
 }
 
 // forNodes names them again. Where several nodes are concerned, Ansible saves logging in to each.
@@ -93,12 +93,12 @@ var quotations = regexp.MustCompile(`^([^'"]|'[^']*'|"[^"]*")*$`)
 
 // isPattern says whether Ansible or a shell would take the name of a node for more than that.
 func isPattern(node string) bool {
-	return !checks.Plain(node) || strings.ContainsAny(node, ",:@") || node == "all"
+	return !checks.IsShellSafe(node) || strings.ContainsAny(node, ",:@") || node == "all"
 }
 
 // byAnsible says whether a remedy may run on these nodes at once, with nobody there to answer.
 func (w wording) byAnsible(r checks.Remedy, nodes []string) bool {
-	return len(w.run.Inventories) > 0 && checks.Plain(w.run.Inventories...) && !slices.ContainsFunc(nodes, isPattern) &&
+	return len(w.run.Inventories) > 0 && checks.IsShellSafe(w.run.Inventories...) && !slices.ContainsFunc(nodes, isPattern) &&
 		!slices.ContainsFunc(r, func(s checks.Step) bool {
 			return s.Run != "" && (!s.Here || !s.Repeatable || !paired(s.Run) || mangled.MatchString(s.Run))
 		})
@@ -116,7 +116,7 @@ func (w wording) hosts(nodes []string) string {
 		return "all"
 	}
 	if len(nodes) > mostNames && 2*len(nodes) > len(w.listed) {
-		others := cluster.Minus(w.listed, nodes)
+		others := cluster.Difference(w.listed, nodes)
 		if len(others)+len(nodes) == len(w.listed) && !slices.ContainsFunc(others, isPattern) {
 			return "'" + strings.Join(append([]string{"all"}, others...), ",!") + "'"
 		}

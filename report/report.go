@@ -92,10 +92,10 @@ func (r Result) Subject() string {
 
 // Today is a result that an earlier release may have written, by the names of this one.
 func (r Result) Today() Result {
-	r.Check, r.Target = checks.Today(r.Check, r.Target)
+	r.Check, r.Target = checks.CurrentName(r.Check, r.Target)
 	for _, ref := range []**Ref{&r.BlockedBy, &r.CausedBy} {
 		if *ref != nil {
-			check, target := checks.Today((*ref).Check, (*ref).Target)
+			check, target := checks.CurrentName((*ref).Check, (*ref).Target)
 			*ref = &Ref{check, target}
 		}
 	}
@@ -271,19 +271,19 @@ func publish(f checks.Finding) Result {
 	r := Result{
 		Check: f.Check.ID, Target: f.Target, Vantage: f.Vantage, Status: f.Status,
 		Message: f.Message.String(), Reason: f.Reason.String(), Evidence: map[string]string{},
-		Steps: f.Remedy.From(f.Vantage), Stopped: f.Stopped, Passes: f.Passes, Took: f.Took, title: f.Check.Title, lines: f.Check.Lines,
+		Steps: f.Remedy.ForVantage(f.Vantage), Stopped: f.Stopped, Passes: f.Passes, Took: f.Took, title: f.Check.Title, lines: f.Check.Lines,
 	}
 	r.Remedy = r.Steps.String()
 	for name, text := range f.Evidence {
 		r.Evidence[name] = text.String()
 	}
 	if f.Status != checks.Pass && f.Status != checks.Skip {
-		r.Fingerprint, r.form = fingerprint(f), f.Message.Form()
+		r.Fingerprint, r.form = fingerprint(f), f.Message.WithoutValues()
 		said := f.Message
 		if r.Reason != "" {
 			said = f.Reason
 		}
-		if pattern := said.Around(f.Target); pattern != said.String() {
+		if pattern := said.WithoutName(f.Target); pattern != said.String() {
 			r.Pattern = pattern
 		}
 	}
@@ -316,9 +316,9 @@ func publish(f checks.Finding) Result {
 // fingerprint is of all that a finding says, without the amounts.
 func fingerprint(f checks.Finding) string {
 	h := sha256.New()
-	fmt.Fprintln(h, f.Message.Steady())
+	fmt.Fprintln(h, f.Message.WithoutAmounts())
 	for _, name := range slices.Sorted(maps.Keys(f.Evidence)) {
-		fmt.Fprintln(h, name, f.Evidence[name].Steady())
+		fmt.Fprintln(h, name, f.Evidence[name].WithoutAmounts())
 	}
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }

@@ -104,11 +104,11 @@ func TestNewSanitisesEverything(t *testing.T) {
 	run := Run{ID: bad, Tool: bad, Release: bad, Inventory: bad, Assumed: bad, Asked: []string{bad}, Notes: []string{bad}, Vantages: []checks.Vantage{{
 		Node: bad, Phase: bad, ReleaseFrom: bad, OS: checks.OS{ID: bad, Version: bad, Codename: bad, Like: bad, Pretty: bad},
 	}}}
-	cause := check(bad).On(bad)
+	cause := check(bad).Ref(bad)
 	nodes := []platform.Node{{Name: bad, Components: []platform.Component{bad}}}
 	clusters := []checks.Cluster{{Check: check(bad), Service: bad, Leader: bad, Members: []string{bad}, Able: []string{bad}, Unseen: []string{bad}}}
 	r := New(run, nodes, runner.Judgement{Clusters: clusters, Findings: []checks.Finding{{
-		Check: check(bad), Target: bad, Vantage: bad, Status: bad, Message: checks.Say(bad), Reason: checks.Say(bad), Evidence: map[string]checks.Text{bad: checks.Say(bad)},
+		Check: check(bad), Target: bad, Vantage: bad, Status: bad, Message: checks.Textf(bad), Reason: checks.Textf(bad), Evidence: map[string]checks.Text{bad: checks.Textf(bad)},
 		Remedy: checks.RunOn(bad, bad).Then(checks.Advise(bad)), Sources: []platform.Source{{Title: bad, Address: "https://example.com", Detail: bad}}, Cause: &cause,
 		Waived: &checks.Waived{Reason: bad, Node: bad},
 	}}, Coverage: runner.Coverage{Skipped: map[string]int{bad: 1}}}, Options{})
@@ -182,13 +182,13 @@ func FuzzReport(f *testing.F) {
 // hostileReport has the three strings in every place.
 func hostileReport(a, b, c string) Report {
 	s := scenario{run: run("svc1", "svc2")}
-	cause := check(a).On(b)
+	cause := check(a).Ref(b)
 	s.run.Assumed, s.run.Vantages[1].Node, s.run.Vantages[1].OS.Pretty = a, b, c
 	for _, status := range []checks.Status{checks.Fail, checks.Warn, checks.Unknown, checks.Skip, checks.Pass} {
 		for i, text := range []string{a, b, c, a, b} {
 			s.add(
-				checks.Finding{Check: check(a), Target: b, Vantage: c, Status: status, Message: checks.Say("%s", text)}.Saw("%s", b).With(c, "%s", a).Fix(checks.Run(c).Then(checks.Advise(c))),
-				checks.Finding{Check: check("x.y"), Target: fmt.Sprint(b, i), Vantage: b, Status: status, Message: checks.Say("%s%s", text, b), Cause: &cause},
+				checks.Finding{Check: check(a), Target: b, Vantage: c, Status: status, Message: checks.Textf("%s", text)}.Got("%s", b).WithEvidence(c, "%s", a).WithRemedy(checks.Run(c).Then(checks.Advise(c))),
+				checks.Finding{Check: check("x.y"), Target: fmt.Sprint(b, i), Vantage: b, Status: status, Message: checks.Textf("%s%s", text, b), Cause: &cause},
 			)
 		}
 	}

@@ -47,7 +47,7 @@ func facts(r Report) []string {
 // members are the vantages that are nodes of the platform, if any is: the machine that the
 // playbooks are run from is none.
 func (r Report) members() []checks.Vantage {
-	return checks.MembersOf(r.Run.Vantages, func(node string) bool {
+	return checks.FilterPlatformVantages(r.Run.Vantages, func(node string) bool {
 		return slices.ContainsFunc(r.Platform.Nodes, func(n Node) bool { return n.Name == node })
 	})
 }

@@ -281,9 +281,9 @@ func (p *page) restarts(r Report) {
 
 // restarts are a summary, then each turn.
 func restarts(r Report) []string {
-	asked := slices.ContainsFunc(r.Run.Asked, func(word string) bool { return strings.HasPrefix(checks.OrderID, word) })
+	asked := slices.ContainsFunc(r.Run.Asked, func(word string) bool { return strings.HasPrefix(checks.ResilienceOrderID, word) })
 	i := slices.IndexFunc(r.Findings, func(f Result) bool {
-		return f.Status == checks.Pass && (f.Check == checks.WindowID || f.Check == checks.OrderID && asked)
+		return f.Status == checks.Pass && (f.Check == checks.UpgradeWindowID || f.Check == checks.ResilienceOrderID && asked)
 	})
 	if i < 0 {
 		return nil

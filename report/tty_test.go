@@ -99,7 +99,7 @@ func TestTTYUpgrade(t *testing.T) {
 	} {
 		s := scenario{run: run("svc1"), verdict: verdict}
 		s.run.Upgrade, s.run.Unexamined = "26.6", []string{"whether backups can be restored"}
-		s.add(seen(checks.Pass, checks.WindowID, "all nodes", "the order").Saw("1. svc1: Kafka\n2. svc2: nothing stops"))
+		s.add(seen(checks.Pass, checks.UpgradeWindowID, "all nodes", "the order").Got("1. svc1: Kafka\n2. svc2: nothing stops"))
 		got := render(t, tty(terminal.Terminal{Width: 120}), s.report(Options{}))
 		require.Contains(t, got, "\n"+want)
 		require.Contains(t, got, "\nRESTARTS  the order\n  1. svc1: Kafka\n  2. svc2: nothing stops\n")
@@ -123,7 +123,7 @@ func TestTTYFitsOnAScreen(t *testing.T) {
 	for _, status := range []checks.Status{checks.Fail, checks.Warn, checks.Unknown} {
 		for i := range 60 {
 			f := seen(status, fmt.Sprintf("subject%d.check%d", i%12, i), fqdn("svc2"), "%s is wrong in way %d of many, and it takes a while to say so in words", fqdn("svc2"), i).
-				Saw("this").Wanted("that").Fix(checks.RunOn(fqdn("svc2"), fmt.Sprintf("command %d\nanother\nand another\nand more", i)))
+				Got("this").Want("that").WithRemedy(checks.RunOn(fqdn("svc2"), fmt.Sprintf("command %d\nanother\nand another\nand more", i)))
 			s.add(f)
 		}
 	}
@@ -153,7 +153,7 @@ func TestTTYGroupsByRemedy(t *testing.T) {
 	var findings []checks.Finding
 	for i := range 40 {
 		findings = append(findings, seen(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", 1000+i), "port %d is held by program%d", 1000+i, i).
-			Fix(checks.Run("systemctl disable --now everything")))
+			WithRemedy(checks.Run("systemctl disable --now everything")))
 	}
 	got := page80(t, run("svc1"), findings...)
 	require.Equal(t, 1, strings.Count(got, "✗ system.ports  ×40"), got)
@@ -165,7 +165,7 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 	var findings []checks.Finding
 	for i := range 40 {
 		name := fmt.Sprintf("mbox%d.example.com", i)
-		findings = append(findings, seen(checks.Fail, "hosts.nodes", name, "%s is not in /etc/hosts", name).Fix(checks.Run("echo "+name)))
+		findings = append(findings, seen(checks.Fail, "hosts.nodes", name, "%s is not in /etc/hosts", name).WithRemedy(checks.Run("echo "+name)))
 	}
 	got := page80(t, run("svc1"), findings...)
 	require.Contains(t, got, "✗ hosts.nodes  ×40  … is not in /etc/hosts: mbox0, mbox1,")
@@ -175,8 +175,8 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 
 func TestTTYShowsEvidenceOfAFew(t *testing.T) {
 	got := page80(t, run("svc1"),
-		seen(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed").Saw("a 1").Wanted("1 a").Fix(checks.Run("edit")),
-		seen(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed").Saw("b 2").Wanted("2 b").Fix(checks.Run("edit")))
+		seen(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed").Got("a 1").Want("1 a").WithRemedy(checks.Run("edit")),
+		seen(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed").Got("b 2").Want("2 b").WithRemedy(checks.Run("edit")))
 	require.Equal(t, `TO FIX
   ✗ hosts.syntax  ×2
       /etc/hosts:4: reversed
@@ -191,8 +191,8 @@ func TestTTYShowsEvidenceOfAFew(t *testing.T) {
 
 // TestTTYFactsOfAll holds that no node's evidence stands for another's.
 func TestTTYFactsOfAll(t *testing.T) {
-	f := seen(checks.Fail, "dns.forward", "a.example.com", "%s has no address", "a.example.com").With("resolver", "10.0.0.53")
-	got := page80(t, run("svc1", "svc2"), f.Saw("NXDOMAIN"), from("svc2", f.Saw("SERVFAIL")))
+	f := seen(checks.Fail, "dns.forward", "a.example.com", "%s has no address", "a.example.com").WithEvidence("resolver", "10.0.0.53")
+	got := page80(t, run("svc1", "svc2"), f.Got("NXDOMAIN"), from("svc2", f.Got("SERVFAIL")))
 	require.NotContains(t, got, "NXDOMAIN")
 	require.Contains(t, got, "resolver   10.0.0.53")
 	require.Contains(t, got, "(from svc1 and svc2)")
@@ -224,9 +224,9 @@ func TestTTYCauseOnPlatform(t *testing.T) {
 func TestTTYCommandsStayWhole(t *testing.T) {
 	command := "sed -i 's/one thing, and: another/" + strings.Repeat("x", 60) + "/' /etc/hosts   # here, too"
 	got := page80(t, run("svc1"),
-		seen(checks.Fail, "a.b", "", "said").Fix(checks.Run(command)),
-		seen(checks.Fail, "a.d", "", "said").Fix(checks.Run("grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:")),
-		seen(checks.Fail, "a.c", "", "said").Fix(checks.Advise("change the line that stands there, and then, after that, change all of the others")))
+		seen(checks.Fail, "a.b", "", "said").WithRemedy(checks.Run(command)),
+		seen(checks.Fail, "a.d", "", "said").WithRemedy(checks.Run("grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:")),
+		seen(checks.Fail, "a.c", "", "said").WithRemedy(checks.Advise("change the line that stands there, and then, after that, change all of the others")))
 	require.Contains(t, got, "fix    "+command+"\n")
 	require.Contains(t, got, "# RHEL: patroni.yml; remove nofailover and failover_priority, then:\n")
 	require.Contains(t, got, "fix    # change the line that stands there, and then, after that, change\n             # all of the others\n")

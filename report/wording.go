@@ -35,7 +35,7 @@ func newWording(r Report) wording {
 func (w wording) saying(r *remark, most int) string {
 	target, message := r.targets[0], r.message
 	switch {
-	case len(r.targets) > 1 && strings.Contains(message, checks.Gap):
+	case len(r.targets) > 1 && strings.Contains(message, checks.Placeholder):
 		return message + ": " + names(r.targets, most)
 	case len(r.targets) > 1:
 		return names(r.targets, most) + ": " + message

@@ -13,7 +13,7 @@ func (j Judgement) Failing() []string {
 	wrong := false
 	for _, f := range j.Findings {
 		bad := f.Status == checks.Fail || f.Status == checks.Unknown
-		if f.Waived == nil && len(f.Check.Looks) > 0 && (bad || f.Cause != nil) {
+		if f.Waived == nil && len(f.Check.Probes) > 0 && (bad || f.Cause != nil) {
 			ids, wrong = append(ids, f.Check.ID), wrong || bad
 		}
 	}

@@ -20,7 +20,7 @@ func TestWhatIsBlockedIsRetriedWithItsCause(t *testing.T) {
 func TestARetryReplacesItsLooksWhole(t *testing.T) {
 	look, targets := looking(0, nothing), []lookTarget{{Name: "stays"}, {Name: "goes"}}
 	look.Targets = func(s checks.Scope, _ checks.Host) ([]lookTarget, error) {
-		assert.True(t, s.Asked("m.b"), "it is judged from the same look")
+		assert.True(t, s.IsSelected("m.b"), "it is judged from the same look")
 		return targets, nil
 	}
 	observe := func(sel Selection) Node {

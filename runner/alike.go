@@ -16,7 +16,7 @@ func asNode(name, node, address string) string {
 	return name + " " + address
 }
 
-func joined(nodes []string) checks.Nodes { return checks.Nodes(strings.Join(nodes, ", ")) }
+func joined(nodes []string) checks.NodeList { return checks.NodeList(strings.Join(nodes, ", ")) }
 
 // unlisted is a plan of which nothing was seen: one target stands for all of a look.
 func (p Planned) unlisted() Planned {
@@ -47,7 +47,7 @@ func (p Planned) unusable() Planned {
 }
 
 func (p Planned) line() plannedLine {
-	out := plannedLine{Planned{}, map[string]checks.Nodes{}}
+	out := plannedLine{Planned{}, map[string]checks.NodeList{}}
 	for kind, targets := range p {
 		var nodes []string
 		out.Planned[kind] = []Target{}
@@ -80,7 +80,7 @@ func (l plannedLine) targets() Planned {
 	out := Planned{}
 	maps.Copy(out, l.Planned)
 	for kind, nodes := range l.Nodes {
-		for name, address := range nodes.Each() {
+		for name, address := range nodes.All() {
 			out[kind] = append(out[kind], Target{name, name, address})
 		}
 	}

@@ -12,15 +12,15 @@ import (
 // does what a node found of itself; what many say is explained by what as many found.
 type causes struct {
 	findings []checks.Finding
-	failures map[checks.Need][]int // by what they are of
-	sums     map[int]int           // that are reported, by their parts
+	failures map[checks.FindingRef][]int // by what they are of
+	sums     map[int]int                 // that are reported, by their parts
 }
 
 // explain names for every failure, and for everything unseen, the root cause that
 // explains it. A consequence is a skip; but what has stopped stays a failure, and
 // is never folded away. A sum that explains nothing is left out.
 func explain(findings []checks.Finding, waivers []checks.Waiver) []checks.Finding {
-	c := causes{findings, map[checks.Need][]int{}, map[int]int{}}
+	c := causes{findings, map[checks.FindingRef][]int{}, map[int]int{}}
 	parts := c.parts(waivers)
 	for i, f := range findings {
 		if !f.Sums {
@@ -31,26 +31,26 @@ func explain(findings []checks.Finding, waivers []checks.Waiver) []checks.Findin
 	for c.forget(roots) {
 		roots = c.roots()
 	}
-	reported := map[checks.Need]bool{}
+	reported := map[checks.FindingRef]bool{}
 	for sum, own := range parts {
-		reported[findings[sum].Check.On(findings[sum].Target)] = c.sumUp(sum, own, roots)
+		reported[findings[sum].Check.Ref(findings[sum].Target)] = c.sumUp(sum, own, roots)
 	}
 	roots = c.roots()
 	for i := range c.sums { // a drawing of the platform still shows which edges fail, and how
-		findings[i] = findings[i].With(string(findings[i].Status), "%s", findings[i].Message)
+		findings[i] = findings[i].WithEvidence(string(findings[i].Status), "%s", findings[i].Message)
 	}
 	for i, root := range roots {
 		if _, explained := roots[root]; !explained { // of a ring one is left standing
 			findings[i] = consequence(findings[i], findings[root])
 		}
 	}
-	return slices.DeleteFunc(findings, func(f checks.Finding) bool { return f.Sums && !reported[f.Check.On(f.Target)] })
+	return slices.DeleteFunc(findings, func(f checks.Finding) bool { return f.Sums && !reported[f.Check.Ref(f.Target)] })
 }
 
 // note lets a finding explain others, if it is a failure.
 func (c causes) note(i int) {
 	if f := &c.findings[i]; f.Status == checks.Fail {
-		n := f.Check.On(f.Target)
+		n := f.Check.Ref(f.Target)
 		c.failures[n] = append(c.failures[n], i)
 	}
 }
@@ -58,15 +58,15 @@ func (c causes) note(i int) {
 // parts are those of each sum, but for what is worse than it, and for what a waiver names: that
 // is judged by itself. The waiver of a sum covers the parts that are of its check.
 func (c causes) parts(waivers []checks.Waiver) map[int][]int {
-	sums, out := map[checks.Need]int{}, map[int][]int{}
+	sums, out := map[checks.FindingRef]int{}, map[int][]int{}
 	for i, f := range c.findings {
 		if f.Sums {
-			sums[f.Check.On(f.Target)] = i
+			sums[f.Check.Ref(f.Target)] = i
 		}
 	}
 	for i, f := range c.findings {
 		at, found := sums[f.Whole]
-		if !found || f.Waived != nil || slices.ContainsFunc(waivers, func(w checks.Waiver) bool { return w.For(f) }) {
+		if !found || f.Waived != nil || slices.ContainsFunc(waivers, func(w checks.Waiver) bool { return w.Matches(f) }) {
 			continue
 		}
 		sum := &c.findings[at]
@@ -152,12 +152,12 @@ func (c causes) direct(i int) (int, bool) {
 	f := c.findings[i]
 	needs := f.Needs
 	for _, n := range f.Check.Needs {
-		needs = append(slices.Clip(needs), n.On(f.Target))
+		needs = append(slices.Clip(needs), n.Ref(f.Target))
 	}
 	for _, n := range needs {
 		for _, failure := range c.failures[n] {
 			v := c.findings[failure].Vantage
-			if failure != i && (v == f.Vantage || v == "" || f.Vantage == "" && len(c.failures[n]) >= f.Nodes || n.Of(v)) {
+			if failure != i && (v == f.Vantage || v == "" || f.Vantage == "" && len(c.failures[n]) >= f.Nodes || n.IsAboutNode(v)) {
 				return failure, true
 			}
 		}
@@ -167,14 +167,14 @@ func (c causes) direct(i int) (int, bool) {
 
 // consequence is a finding that another one explains, and that counts no more than it.
 func consequence(f, root checks.Finding) checks.Finding {
-	cause := root.Check.On(root.Target)
+	cause := root.Check.Ref(root.Target)
 	f.Cause = &cause
 	if f.Stopped {
 		return f
 	}
 	f.Waived = root.Waived
 	f.Status = checks.Skip
-	f.Message = checks.Say("blocked by %s", cause)
+	f.Message = checks.Textf("blocked by %s", cause)
 	f.Remedy, f.Sources = nil, nil
 	return f
 }

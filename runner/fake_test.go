@@ -13,12 +13,12 @@ import (
 )
 
 // A target of the tests' looks asks nothing.
-type lookTarget = checks.Target[checks.Nothing]
+type lookTarget = checks.Target[checks.NoParams]
 
 type lookFunc func(context.Context, lookTarget) (any, error)
 
 // looking is a look of kind "look" with n targets that all do observe.
-func looking(n int, observe lookFunc) *checks.Look[checks.Nothing, any] {
+func looking(n int, observe lookFunc) *checks.Probe[checks.NoParams, any] {
 	targets := make([]lookTarget, n)
 	for i := range targets {
 		targets[i] = lookTarget{Name: fmt.Sprintf("t%d", i)}
@@ -26,8 +26,8 @@ func looking(n int, observe lookFunc) *checks.Look[checks.Nothing, any] {
 	return lookingAt(targets, observe)
 }
 
-func lookingAt(targets []lookTarget, observe lookFunc) *checks.Look[checks.Nothing, any] {
-	return &checks.Look[checks.Nothing, any]{
+func lookingAt(targets []lookTarget, observe lookFunc) *checks.Probe[checks.NoParams, any] {
+	return &checks.Probe[checks.NoParams, any]{
 		Kind:    "look",
 		Targets: func(checks.Scope, checks.Host) ([]lookTarget, error) { return targets, nil },
 		Observe: func(ctx context.Context, _ checks.Host, t lookTarget) (any, error) { return observe(ctx, t) },
@@ -35,7 +35,7 @@ func lookingAt(targets []lookTarget, observe lookFunc) *checks.Look[checks.Nothi
 }
 
 // at gives all targets one address, or as many as there are.
-func at(n int, address func(i int) string, observe lookFunc) *checks.Look[checks.Nothing, any] {
+func at(n int, address func(i int) string, observe lookFunc) *checks.Probe[checks.NoParams, any] {
 	targets := make([]lookTarget, n)
 	for i := range targets {
 		targets[i] = lookTarget{Name: fmt.Sprintf("t%d", i), Address: address(i)}
@@ -48,16 +48,16 @@ func nothing(context.Context, lookTarget) (any, error) { return 1, nil }
 var source = platform.Source{Title: "the source", Address: "https://example.com"}
 
 // check is an entry of the catalogue.
-func check(id string, look checks.AnyLook, needs ...*checks.Check) *checks.Check {
+func check(id string, look checks.AnyProbe, needs ...*checks.Check) *checks.Check {
 	return &checks.Check{
 		ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("the remedy"), Sources: []platform.Source{source},
-		Looks: []checks.AnyLook{look}, Needs: needs,
+		Probes: []checks.AnyProbe{look}, Needs: needs,
 	}
 }
 
 // module makes one of a judge; nil judges nothing.
-func module(judge func(checks.Scope, checks.Record) []checks.Finding, all ...*checks.Check) *checks.Module {
-	return &checks.Module{Name: "m", Checks: all, Judge: func(s checks.Scope, r checks.Record) ([]checks.Finding, []checks.Cluster) {
+func module(judge func(checks.Scope, checks.Observations) []checks.Finding, all ...*checks.Check) *checks.Module {
+	return &checks.Module{Name: "m", Checks: all, Judge: func(s checks.Scope, r checks.Observations) ([]checks.Finding, []checks.Cluster) {
 		if judge == nil {
 			return nil, nil
 		}
@@ -66,8 +66,8 @@ func module(judge func(checks.Scope, checks.Record) []checks.Finding, all ...*ch
 }
 
 // said is a judge that always says the same.
-func said(findings ...checks.Finding) func(checks.Scope, checks.Record) []checks.Finding {
-	return func(checks.Scope, checks.Record) []checks.Finding { return findings }
+func said(findings ...checks.Finding) func(checks.Scope, checks.Observations) []checks.Finding {
+	return func(checks.Scope, checks.Observations) []checks.Finding { return findings }
 }
 
 func suiteOf(t testing.TB, modules ...*checks.Module) checks.Suite {
@@ -80,7 +80,7 @@ func suiteOf(t testing.TB, modules ...*checks.Module) checks.Suite {
 var scope = checks.Scope{Vantages: []checks.Vantage{{Node: "n1", Phase: checks.Preinstall}}}
 
 // run looks at all targets of a look.
-func run(ctx context.Context, t testing.TB, l checks.AnyLook, opts Options) []checks.Observation {
+func run(ctx context.Context, t testing.TB, l checks.AnyProbe, opts Options) []checks.Observation {
 	t.Helper()
 	suite := suiteOf(t, module(nil, check("m.a", l)))
 	plan := NewPlan(ctx, suite, Selection{}, scope, checks.Host{}, time.Second)
@@ -98,7 +98,7 @@ func judged(t testing.TB, m *checks.Module, scope checks.Scope, seen ...checks.O
 func recorded(suite checks.Suite, r Record) Record {
 	planned := Planned{}
 	for _, m := range suite.Modules() {
-		for _, l := range m.Looks() {
+		for _, l := range m.Probes() {
 			planned[m.Name+"."+l.Name()] = nil
 		}
 	}
@@ -110,4 +110,4 @@ func recorded(suite checks.Suite, r Record) Record {
 }
 
 // from is the basis of a finding that a node saw.
-func from(node string) checks.Proof { return checks.Concluded(node) }
+func from(node string) checks.Provenance { return checks.Inferred(node) }

@@ -48,8 +48,8 @@ type (
 	}
 	// What the file must hold. Nodes are the targets that are a node at its address.
 	plannedLine struct {
-		Planned Planned                 `json:"planned"`
-		Nodes   map[string]checks.Nodes `json:"nodes,omitempty"`
+		Planned Planned                    `json:"planned"`
+		Nodes   map[string]checks.NodeList `json:"nodes,omitempty"`
 	}
 )
 

@@ -141,7 +141,7 @@ func TestAFaultCostsItsNode(t *testing.T) {
 					seen++
 				default:
 					unseen++
-					assert.Equal(t, checks.Missing, o.Unseen.Code)
+					assert.Equal(t, checks.CodeObservationMissing, o.Unseen.Code)
 				}
 			}
 			assert.Equal(t, tt.left, seen)
@@ -195,7 +195,7 @@ func TestNodesThatAreAlike(t *testing.T) {
 	text := written(t, n)
 	assert.Equal(t, 2, strings.Count(text, `{"subject"`))
 	var names []string
-	for s := range l.In(checks.NewRecord(read(t, text)[0].Observations)) {
+	for s := range l.Results(checks.NewObservations(read(t, text)[0].Observations)) {
 		names = append(names, s.Target.Name+" "+s.Target.Address)
 	}
 	assert.Equal(t, []string{"mbox1 10.0.0.1", "mbox2 10.0.0.1", "mbox3 10.0.0.1", "mbox4 10.0.0.1", "mbox5 10.0.0.1"}, names)
@@ -287,7 +287,7 @@ func TestTheLooksAtTwoAddressesAreTwo(t *testing.T) {
 	r := merged(t, text[:strings.Index(text, `{"trailer"`)])
 	require.Len(t, r.Observations, 2)
 	assert.Equal(t, "10.0.0.1:1", r.Observations[1].Target.Address)
-	assert.Equal(t, checks.Missing, r.Observations[1].Unseen.Code)
+	assert.Equal(t, checks.CodeObservationMissing, r.Observations[1].Unseen.Code)
 }
 
 // What this carbonio-check could not have seen is not dropped in silence.
@@ -305,12 +305,12 @@ func TestWhatNobodyCanJudgeIsSaid(t *testing.T) {
 func TestWhatACutFileLacksIsUnknown(t *testing.T) {
 	l := looking(0, nothing)
 	a := check("m.a", l)
-	m := &checks.Module{Name: "m", Checks: []*checks.Check{a}, Judge: func(_ checks.Scope, r checks.Record) (out []checks.Finding, _ []checks.Cluster) {
-		for s := range l.In(r) {
-			if _, ok := s.Got(); ok {
+	m := &checks.Module{Name: "m", Checks: []*checks.Check{a}, Judge: func(_ checks.Scope, r checks.Observations) (out []checks.Finding, _ []checks.Cluster) {
+		for s := range l.Results(r) {
+			if _, ok := s.Data(); ok {
 				out = append(out, a.Pass(s, s.Target.Name, "seen"))
 			} else {
-				out = append(out, a.Unseen(s, s.Target.Name))
+				out = append(out, a.UnknownFromProbe(s, s.Target.Name))
 			}
 		}
 		return out, nil
@@ -361,8 +361,8 @@ func TestMerge(t *testing.T) {
 func TestWhoWasToldOtherwiseIsUnknown(t *testing.T) {
 	l := looking(0, nothing)
 	a := check("m.a", l)
-	suite := suiteOf(t, &checks.Module{Name: "m", Checks: []*checks.Check{a}, Judge: func(_ checks.Scope, r checks.Record) (out []checks.Finding, _ []checks.Cluster) {
-		for s := range l.In(r) {
+	suite := suiteOf(t, &checks.Module{Name: "m", Checks: []*checks.Check{a}, Judge: func(_ checks.Scope, r checks.Observations) (out []checks.Finding, _ []checks.Cluster) {
+		for s := range l.Results(r) {
 			out = append(out, a.Pass(s, s.Target.Name, "seen"))
 		}
 		return out, nil
@@ -461,7 +461,7 @@ func TestOtherSettingsAreSaid(t *testing.T) {
 	nodes := []Node{node("n1"), node("n2")}
 	nodes[0].Settings = Given(suite, lax)
 	r := merged(t, written(t, nodes...))
-	assert.Equal(t, 1500, mtu.In(r.Scope), "none is taken from a file")
+	assert.Equal(t, 1500, mtu.Value(r.Scope), "none is taken from a file")
 	r.Compare(suite, "0.3")
 	require.Len(t, r.Notes, 1)
 	assert.Equal(t, "n1 was observed with settings other than those used to judge: policy.mtu", r.Notes[0])

@@ -19,7 +19,7 @@ func Inapplicable(ctx context.Context, suite checks.Suite, sel Selection, scope 
 			continue
 		}
 		made.failed = append(made.failed, checks.Observation{
-			Subject: l.subject, Kind: l.Kind, Target: l.Target, Vantage: self, Unseen: &checks.Unseen{Code: checks.Interrupted},
+			Subject: l.subject, Kind: l.Kind, Target: l.Target, Vantage: self, Unseen: &checks.ProbeError{Code: checks.CodeInterrupted},
 		})
 	}
 	record, err := Merge([]Node{{Asked: sel, Scope: scope, Planned: plan.Planned(), Observations: Observe(ctx, made, host, self, opts)}})

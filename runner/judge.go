@@ -25,7 +25,7 @@ type Judgement struct {
 // what does not apply is skipped with its reason, silence is unknown, and what
 // another finding explains names it.
 func Judge(suite checks.Suite, record Record) Judgement {
-	j := judging{suite: suite, record: record, bySubject: checks.Grouped(record.Observations, func(o *checks.Observation) string { return o.Subject }), from: map[place][]*checks.Observation{}, vantages: map[string]bool{"": true}}
+	j := judging{suite: suite, record: record, bySubject: checks.GroupObservations(record.Observations, func(o *checks.Observation) string { return o.Subject }), from: map[place][]*checks.Observation{}, vantages: map[string]bool{"": true}}
 	for _, v := range record.Scope.Vantages {
 		j.vantages[v.Node] = true
 		j.members = append(j.members, newMember(record.Scope, v))
@@ -43,7 +43,7 @@ func Judge(suite checks.Suite, record Record) Judgement {
 		j.module(m, answers[i])
 	}
 	warnings := j.waive()
-	j.findings = append(explain(j.findings, checks.Waivers.In(record.Scope)), warnings...)
+	j.findings = append(explain(j.findings, checks.Waivers.Value(record.Scope)), warnings...)
 	sorted := inOrder(suite, j.findings)
 	out := Judgement{Findings: sorted, Clusters: j.clusters, Coverage: coverage(suite, record, sorted)}
 	out.Verdict = verdict(out, record)
@@ -106,7 +106,7 @@ func (j *judging) answers() []answer {
 // module takes the findings of a module: those of the selected checks, each with
 // something to say for every vantage.
 func (j *judging) module(m *checks.Module, judged answer) {
-	all := j.record.Scope.Tally()
+	all := j.record.Scope.NewTally()
 	for _, f := range j.conclude(m, judged) {
 		switch {
 		case f.Check == nil || j.suite.Module(f.Check) != m:
@@ -139,7 +139,7 @@ func (j *judging) ask(m *checks.Module) (out answer) {
 		}
 	}()
 	if m.Judge != nil {
-		out.findings, out.clusters = m.Judge(j.scope(m), checks.NewRecord(j.bySubject[m.Name]))
+		out.findings, out.clusters = m.Judge(j.scope(m), checks.NewObservations(j.bySubject[m.Name]))
 	}
 	return out
 }
@@ -148,7 +148,7 @@ func (j *judging) ask(m *checks.Module) (out answer) {
 func (j *judging) scope(m *checks.Module) checks.Scope {
 	scope := j.record.Scope
 	if !slices.Contains(anywhere, m.Name) {
-		scope.Vantages = scope.Members()
+		scope.Vantages = scope.PlatformVantages()
 	}
 	return scope
 }
@@ -179,7 +179,7 @@ func (j *judging) conclude(m *checks.Module, said answer) (out []checks.Finding)
 func panicked(m *checks.Module, p any) []checks.Finding {
 	var out []checks.Finding
 	for _, c := range m.Checks {
-		f := c.Unknown(checks.Proof{}, "", "%s", checks.Defect("panic: %v", p))
+		f := c.Unknown(checks.Provenance{}, "", "%s", checks.DefectMessage("panic: %v", p))
 		f.Defect = true
 		out = append(out, f)
 	}
@@ -189,7 +189,7 @@ func panicked(m *checks.Module, p any) []checks.Finding {
 // defect shows what a judge must not say, under the module's first check,
 // whatever was asked for.
 func (j *judging) defect(m *checks.Module, format string, args ...any) {
-	f := m.Checks[0].Unknown(checks.Proof{}, "", "%s", checks.Defect(format, args...))
+	f := m.Checks[0].Unknown(checks.Provenance{}, "", "%s", checks.DefectMessage(format, args...))
 	f.Defect = true
 	j.findings = append(j.findings, f)
 }
@@ -225,9 +225,9 @@ func (j *judging) check(m *checks.Module, c *checks.Check, said []*checks.Findin
 	for _, v := range scope.Vantages {
 		switch why := reasons[v.Node]; {
 		case why != "":
-			j.findings = append(j.findings, c.Skip(checks.From(v.Node), "", "%s", why))
+			j.findings = append(j.findings, c.Skip(checks.Unobserved(v.Node), "", "%s", why))
 		case !j.record.asked(v.Node).Has(c.ID):
-			j.findings = append(j.findings, c.Unknown(checks.From(v.Node), "", "was not requested on %s", v.Node))
+			j.findings = append(j.findings, c.Unknown(checks.Unobserved(v.Node), "", "was not requested on %s", v.Node))
 		case tooOld(v.Node):
 			j.findings = append(j.findings, j.notLookedAt(c, v))
 		case !spoke[v.Node] && (!spoke[""] || passed && j.blind(c, v)):
@@ -239,9 +239,9 @@ func (j *judging) check(m *checks.Module, c *checks.Check, said []*checks.Findin
 // notLookedAt names the release that looked: an earlier one is the usual reason.
 func (j *judging) notLookedAt(c *checks.Check, v checks.Vantage) checks.Finding {
 	if tool := j.record.nodes[v.Node].Run.Tool; tool != "" {
-		return c.Unknown(checks.From(v.Node), "", "was not checked by carbonio-check %s", tool)
+		return c.Unknown(checks.Unobserved(v.Node), "", "was not checked by carbonio-check %s", tool)
 	}
-	return c.Unknown(checks.From(v.Node), "", "was not checked")
+	return c.Unknown(checks.Unobserved(v.Node), "", "was not checked")
 }
 
 // asked is what was asked for on a node.
@@ -272,7 +272,7 @@ func (j *judging) looked(c *checks.Check, v checks.Vantage) bool {
 // one whose targets could not be listed.
 func judgedFrom(c *checks.Check, o *checks.Observation) bool {
 	kind := kindOf(o)
-	return slices.ContainsFunc(c.Looks, func(l checks.AnyLook) bool { return l.Name() == kind && l.Needed() })
+	return slices.ContainsFunc(c.Probes, func(l checks.AnyProbe) bool { return l.Name() == kind && l.Needed() })
 }
 
 // kindOf is that of the look which an observation is of, or stands for.
@@ -298,7 +298,7 @@ func (j *judging) blind(c *checks.Check, v checks.Vantage) bool {
 // complete fills in from the catalogue what a finding need not repeat.
 func complete(f checks.Finding) checks.Finding {
 	if !slices.Contains(checks.Statuses, f.Status) {
-		f.Message = checks.Say("%s", checks.Defect("the status %q of: %s", f.Status, f.Message))
+		f.Message = checks.Textf("%s", checks.DefectMessage("the status %q of: %s", f.Status, f.Message))
 		f.Status, f.Defect = checks.Unknown, true
 	}
 	f.Stopped = f.Stopped && f.Status == checks.Fail
@@ -320,7 +320,7 @@ func (j *judging) silence(m *checks.Module, c *checks.Check, v checks.Vantage) c
 	if concluded(c) {
 		return j.unconcluded(c, v)
 	}
-	from := checks.From(v.Node)
+	from := checks.Unobserved(v.Node)
 	if c.Wants != nil && !j.looked(c, v) {
 		return c.Skip(from, "", "%s", notConfigured(c.Wants))
 	}
@@ -333,10 +333,10 @@ func (j *judging) silence(m *checks.Module, c *checks.Check, v checks.Vantage) c
 			continue
 		}
 		out = c.Unknown(from, "", "checked, but without a result")
-		if o.Unseen != nil && o.Unseen.Code == checks.Absent {
+		if o.Unseen != nil && o.Unseen.Code == checks.CodeNotInEdition {
 			return c.Skip(from, "", "%s", o.Unseen)
 		} else if o.Unseen != nil {
-			return c.NotSeen(from, "", "%s", o.Unseen)
+			return c.CouldNotCheck(from, "", "%s", o.Unseen)
 		}
 	}
 	return out
@@ -345,7 +345,7 @@ func (j *judging) silence(m *checks.Module, c *checks.Check, v checks.Vantage) c
 // planned says whether every look that a check is judged from was asked, on a
 // node, what there is to look at.
 func (j *judging) planned(m *checks.Module, c *checks.Check, v checks.Vantage) bool {
-	return !slices.ContainsFunc(c.Looks, func(l checks.AnyLook) bool {
+	return !slices.ContainsFunc(c.Probes, func(l checks.AnyProbe) bool {
 		_, asked := j.record.nodes[v.Node].Planned[m.Name+"."+l.Name()]
 		return !asked && l.Needed()
 	})
@@ -365,10 +365,10 @@ func notConfigured(wanted checks.AnySetting) string {
 func (j *judging) unconcluded(c *checks.Check, v checks.Vantage) checks.Finding {
 	for _, f := range j.findings {
 		if f.Check.Clusters && f.Vantage == v.Node && f.Status == checks.Unknown {
-			return c.Unknown(checks.From(v.Node), "", "could not check any cluster")
+			return c.Unknown(checks.Unobserved(v.Node), "", "could not check any cluster")
 		}
 	}
-	return c.Skip(checks.From(v.Node), "", "nothing to check")
+	return c.Skip(checks.Unobserved(v.Node), "", "nothing to check")
 }
 
 // Coverage says of how much a judgement speaks. It counts checks, on each node
@@ -454,7 +454,7 @@ func verdict(j Judgement, record Record) Verdict {
 	failed, unknown, looked := false, false, false
 	for _, f := range j.Findings {
 		switch {
-		case f.Status == checks.Pass && f.Check.ID == checks.VisitID: // fleet adds it to whatever is asked
+		case f.Status == checks.Pass && f.Check.ID == checks.ControlNodesID: // fleet adds it to whatever is asked
 			looked = looked || record.Asked.Only("control")
 		case f.Waived != nil, f.Status == checks.Pass, f.Status == checks.Warn:
 			looked = true

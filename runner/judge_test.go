@@ -41,13 +41,13 @@ func TestSelect(t *testing.T) {
 }
 
 // observation is of the look of the tests.
-func observation(data string, unseen *checks.Unseen) checks.Observation {
+func observation(data string, unseen *checks.ProbeError) checks.Observation {
 	return checks.Observation{Subject: "m", Kind: "look", Vantage: "n1", Target: target("t"), Data: json.RawMessage(data), Unseen: unseen}
 }
 
 func TestSilenceIsNeverSuccess(t *testing.T) {
 	l := looking(1, nothing)
-	plan := checks.Observation{Subject: "m", Kind: KindPlan, Vantage: "n1", Target: target("look"), Unseen: &checks.Unseen{Code: checks.Unplanned, Words: "no list"}}
+	plan := checks.Observation{Subject: "m", Kind: KindPlan, Vantage: "n1", Target: target("look"), Unseen: &checks.ProbeError{Code: checks.CodePlanningFailed, Words: "no list"}}
 	for _, tt := range []struct {
 		seen    []checks.Observation
 		status  checks.Status
@@ -55,7 +55,7 @@ func TestSilenceIsNeverSuccess(t *testing.T) {
 	}{
 		{nil, checks.Skip, "nothing to check"},
 		{[]checks.Observation{observation("1", nil)}, checks.Unknown, "checked, but without a result"},
-		{[]checks.Observation{observation("", &checks.Unseen{Code: checks.Failed, Words: "eof"})}, checks.Unknown, "could not check: eof"},
+		{[]checks.Observation{observation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})}, checks.Unknown, "could not check: eof"},
 		{[]checks.Observation{plan}, checks.Unknown, "could not check: no list"},
 	} {
 		f := judged(t, module(nil, check("m.a", l)), scope, tt.seen...)
@@ -78,15 +78,15 @@ func TestConsequencesNameTheRootCause(t *testing.T) {
 		port.Unknown(n1, "mbox1", "not tried"),
 		port.Pass(n1, "mbox2", "open"),
 		port.Fail(n1, "mbox3", "closed"),
-		cluster.Fail(n1, "kafka", "no leader").Needing(port.On("mbox3")),
+		cluster.Fail(n1, "kafka", "no leader").CausedBy(port.Ref("mbox3")),
 		port.Fail(n2, "mbox1", "closed from here too"),
-		cluster.Fail(from(""), "all", "behind").Needing(port.On("mbox1")),
-		cluster.Fail(n1, "quorum", "the quorum is lost").Needing(port.On("mbox3")).Stops(),
+		cluster.Fail(from(""), "all", "behind").CausedBy(port.Ref("mbox1")),
+		cluster.Fail(n1, "quorum", "the quorum is lost").CausedBy(port.Ref("mbox3")).AsOutage(),
 		name.Fail(n2, "n2", "it says so itself"),
 		ping.Fail(n1, "n2", "no answer"),
-		name.Fail(n2, checks.ServiceOn("files", "n2"), "its own service has failed"),
-		port.Fail(n1, "n2:1", "closed").Needing(name.On("files on n2")),
-		port.Fail(n1, "n22:1", "closed").Needing(name.On("files on n22")),
+		name.Fail(n2, checks.ServiceTarget("files", "n2"), "its own service has failed"),
+		port.Fail(n1, "n2:1", "closed").CausedBy(name.Ref("files on n2")),
+		port.Fail(n1, "n22:1", "closed").CausedBy(name.Ref("files on n22")),
 	), name, ping, port, cluster)
 	scope := checks.Scope{Vantages: []checks.Vantage{{Node: "n1"}, {Node: "n2"}}}
 	got := map[string]string{}
@@ -123,10 +123,10 @@ func TestARingOfNeedsHidesNothing(t *testing.T) {
 	a, b, c := check("m.a", l), check("m.b", l), check("m.c", l)
 	failed := 0
 	for _, f := range judged(t, module(said(
-		a.Fail(from("n1"), "x", "a").Needing(b.On("x")),
-		b.Fail(from("n1"), "x", "b").Needing(c.On("x")),
-		c.Fail(from("n1"), "x", "c").Needing(a.On("x")),
-		a.Fail(from("n1"), "y", "its own cause").Needing(a.On("y")),
+		a.Fail(from("n1"), "x", "a").CausedBy(b.Ref("x")),
+		b.Fail(from("n1"), "x", "b").CausedBy(c.Ref("x")),
+		c.Fail(from("n1"), "x", "c").CausedBy(a.Ref("x")),
+		a.Fail(from("n1"), "y", "its own cause").CausedBy(a.Ref("y")),
 	), a, b, c), scope) {
 		if f.Status == checks.Fail {
 			failed++
@@ -141,7 +141,7 @@ func TestFindingsAreCompletedFromTheCatalogueAndSorted(t *testing.T) {
 	n1 := from("n1")
 	var got []string
 	for _, f := range judged(t, module(said(
-		b.Pass(n1, "mbox10", "p"), b.Fail(n1, "mbox9", "f").Fix(checks.Run("its own")).Per(platform.Policy),
+		b.Pass(n1, "mbox10", "p"), b.Fail(n1, "mbox9", "f").WithRemedy(checks.Run("its own")).WithSources(platform.Policy),
 		a.Warn(n1, "z", "w"), a.Pass(n1, "y", "p"),
 	), a, b), scope) {
 		words := []string{f.Check.ID, f.Target, f.Remedy.String()}
@@ -161,12 +161,12 @@ func TestWhatAJudgeMustNotSayIsADefect(t *testing.T) {
 	for name, f := range map[string]checks.Finding{
 		"another subject's check":      foreign.Fail(from("n1"), "x", "wrong"),
 		"no check":                     {Status: checks.Pass, Vantage: "n1", Target: "x"},
-		"another check's metric":       other.Fail(from("n1"), "x", "wrong").Measured(&checks.Metric{Name: "m_x"}, 1),
+		"another check's metric":       other.Fail(from("n1"), "x", "wrong").WithMeasurement(&checks.Metric{Name: "m_x"}, 1),
 		"a node that did not look":     other.Pass(from("n9"), "x", "right"),
 		"a status that does not exist": {Check: other, Status: "splendid", Vantage: "n1", Target: "x", Stopped: true},
 	} {
 		m := suite.Modules()[0]
-		m.Judge = func(checks.Scope, checks.Record) ([]checks.Finding, []checks.Cluster) {
+		m.Judge = func(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
 			return []checks.Finding{f}, nil
 		}
 		got := Judge(suite, recorded(suite, Record{Scope: scope, Asked: Selection{words: []string{"m.b"}}}))
@@ -184,7 +184,7 @@ func TestAPassOfThePlatformHidesNoBlindNode(t *testing.T) {
 	l := looking(0, nothing)
 	a := check("m.a", l)
 	both := checks.Scope{Vantages: []checks.Vantage{{Node: "n1"}, {Node: "n2"}}}
-	blind := observation("", &checks.Unseen{Code: checks.Failed, Words: "eof"})
+	blind := observation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})
 	blind.Vantage = "n2"
 	for _, tt := range []struct {
 		platform checks.Finding
@@ -202,7 +202,7 @@ func TestAPassOfThePlatformHidesNoBlindNode(t *testing.T) {
 // concluding is a module that judges from what the others found.
 func concluding(conclude func([]checks.Finding, []checks.Cluster) []checks.Finding, all ...*checks.Check) *checks.Module {
 	for _, c := range all {
-		c.Looks = nil
+		c.Probes = nil
 	}
 	return &checks.Module{Name: "c", Checks: all, Conclude: func(_ checks.Scope, f []checks.Finding, c []checks.Cluster) []checks.Finding {
 		return conclude(f, c)
@@ -213,7 +213,7 @@ func TestAConcluderSeesWhatTheOthersFound(t *testing.T) {
 	l := looking(0, nothing)
 	a, b := check("m.a", l), check("m.b", l)
 	a.Clusters = true
-	m := &checks.Module{Name: "m", Checks: []*checks.Check{a, b}, Judge: func(checks.Scope, checks.Record) ([]checks.Finding, []checks.Cluster) {
+	m := &checks.Module{Name: "m", Checks: []*checks.Check{a, b}, Judge: func(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
 		return []checks.Finding{a.Fail(from("n1"), "x", "wrong")}, []checks.Cluster{{Check: a, Service: "s"}, {Check: check("z.z", l)}, {}}
 	}}
 	all := check("c.all", nil)
@@ -242,10 +242,10 @@ func TestAConcluderSeesWhatTheOthersFound(t *testing.T) {
 func TestJudgedAndConcluded(t *testing.T) {
 	l := looking(0, nothing)
 	a, own, all := check("m.a", l), check("c.own", l), check("c.all", nil)
-	a.Clusters, all.Looks = true, nil
+	a.Clusters, all.Probes = true, nil
 	c := &checks.Module{
 		Name: "c", Checks: []*checks.Check{own, all},
-		Judge: func(checks.Scope, checks.Record) ([]checks.Finding, []checks.Cluster) {
+		Judge: func(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
 			return []checks.Finding{own.Pass(from("n1"), "x", "seen")}, nil
 		},
 		Conclude: func(_ checks.Scope, before []checks.Finding, _ []checks.Cluster) []checks.Finding {

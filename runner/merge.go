@@ -85,7 +85,7 @@ func Merge(nodes []Node) (Record, error) {
 		return Record{}, errors.New("none of the observed nodes can be judged: " + strings.Join(out.Notes, "; "))
 	}
 	out.Run.Took = ends.Sub(out.Run.Started)
-	out.Scope.Release = majority(out.Scope.Members())
+	out.Scope.Release = majority(out.Scope.PlatformVantages())
 	return out, nil
 }
 
@@ -187,7 +187,7 @@ func (r *Record) missing(n Node) {
 			there[key] = map[Target]bool{}
 		}
 		there[key][Target{o.Target.Name, o.Target.Node, o.Target.Address}] = true
-		for name, address := range o.Alike.Each() {
+		for name, address := range o.Alike.All() {
 			there[key][Target{name, name, address}] = true
 		}
 	}
@@ -199,7 +199,7 @@ func (r *Record) missing(n Node) {
 			}
 			o := checks.Observation{
 				Subject: subject, Kind: kind, Target: target(t.Name), Vantage: n.Name(), At: n.Run.Started,
-				Unseen: &checks.Unseen{Code: checks.Missing, Words: "the observations of " + n.Name() + " " + how + ": " + n.Fault},
+				Unseen: &checks.ProbeError{Code: checks.CodeObservationMissing, Words: "the observations of " + n.Name() + " " + how + ": " + n.Fault},
 			}
 			o.Target.Node, o.Target.Address = t.Node, t.Address
 			r.Observations = append(r.Observations, o)
@@ -267,9 +267,9 @@ func mergeTopologies(all []platform.Topology) platform.Topology {
 func (r *Record) Compare(suite checks.Suite, tool string) {
 	unreadable := map[string]int{}
 	for _, o := range r.Observations {
-		readable := suite.Readable
+		readable := suite.ValidateData
 		if r.nodes[o.Vantage].Run.Tool == tool { // it writes what it reads
-			readable = suite.Known
+			readable = suite.ValidateKind
 		}
 		if o.Kind != KindPlan && readable(o) != nil {
 			unreadable[o.Vantage]++

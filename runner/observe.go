@@ -163,7 +163,7 @@ func (ob *observer) look(ctx context.Context, l look, h *hostSlots) checks.Obser
 	case ctx.Err() != nil:
 		o.Unseen = ended(ctx)
 	case l.address() != "" && h.dead():
-		o.Unseen = &checks.Unseen{Code: checks.HostSilent}
+		o.Unseen = &checks.ProbeError{Code: checks.CodeHostUnresponsive}
 	default:
 		o = ob.observe(ctx, l, o)
 		h.note(o.Took < l.deadline(ob.opts) || ob.starved(l, o))
@@ -203,20 +203,20 @@ func (ob *observer) again(ctx context.Context, plan Plan, seen []checks.Observat
 // doubted is an observation that says nothing: we were late ourselves.
 func (ob *observer) doubted(o checks.Observation) checks.Observation {
 	by := ob.late.worst(o.At, o.At.Add(o.Took))
-	if by > 0 && (o.Unseen == nil || o.Unseen.Code == checks.TimedOut) {
-		o.Data, o.Unseen = nil, &checks.Unseen{Code: checks.Starved, Words: fmt.Sprintf("its own timers were %v late", by.Round(time.Millisecond))}
+	if by > 0 && (o.Unseen == nil || o.Unseen.Code == checks.CodeTimeout) {
+		o.Data, o.Unseen = nil, &checks.ProbeError{Code: checks.CodeOverloaded, Words: fmt.Sprintf("its own timers were %v late", by.Round(time.Millisecond))}
 	}
 	return o
 }
 
 // partly is how a look records that it lacked descriptors or memory for a part.
-var partly = []byte(`"code":"` + checks.Starved + `"`)
+var partly = []byte(`"code":"` + checks.CodeOverloaded + `"`)
 
 // starved says whether a look came to nothing, or to less, for a reason that may be ours: it
 // said so, or it waited for most of its time while our own timers were late, once by
 // much or all the time by a little.
 func (ob *observer) starved(l look, o checks.Observation) bool {
-	if o.Unseen != nil && o.Unseen.Code == checks.Starved || bytes.Contains(o.Data, partly) {
+	if o.Unseen != nil && o.Unseen.Code == checks.CodeOverloaded || bytes.Contains(o.Data, partly) {
 		return true
 	}
 	if o.Unseen == nil && l.Certain != nil && l.Certain(o.Data) {
@@ -304,7 +304,7 @@ func (ob *observer) observe(ctx context.Context, l look, o checks.Observation) c
 	defer cancel()
 	defer context.AfterFunc(parent, cancel)()
 	if end, ends := parent.Deadline(); ends {
-		ctx = checks.Ending(ctx, end.Add(-putBack/10)) // it still has to say what it could not put back
+		ctx = checks.WithRunDeadline(ctx, end.Add(-putBack/10)) // it still has to say what it could not put back
 	}
 
 	data, err := guard(ctx, putBack+grace, func() (json.RawMessage, error) { return l.Observe(ctx, ob.host) })
@@ -314,12 +314,12 @@ func (ob *observer) observe(ctx context.Context, l look, o checks.Observation) c
 	case err != nil && parent.Err() != nil:
 		o.Unseen = ended(parent)
 	case errors.Is(err, context.DeadlineExceeded) && deadline < l.deadline(ob.opts):
-		o.Unseen = &checks.Unseen{Code: checks.RunOver}
+		o.Unseen = &checks.ProbeError{Code: checks.CodeRunDeadline}
 	case err != nil:
 		why := unseen(err, deadline)
 		o.Unseen = &why
 	case len(data) > MaxObservation:
-		o.Data, o.Unseen = nil, &checks.Unseen{Code: checks.TooLarge, Words: fmt.Sprintf("what was seen takes %d bytes, more than %d", len(data), MaxObservation)}
+		o.Data, o.Unseen = nil, &checks.ProbeError{Code: checks.CodeTooLarge, Words: fmt.Sprintf("what was seen takes %d bytes, more than %d", len(data), MaxObservation)}
 	}
 	ob.secrets.redact(&o)
 	return o
@@ -362,23 +362,23 @@ func guard[T any](ctx context.Context, grace time.Duration, f func() (T, error))
 
 // unseen is the reason for an error; a deadline of ours names its
 // length.
-func unseen(err error, deadline time.Duration) checks.Unseen {
+func unseen(err error, deadline time.Duration) checks.ProbeError {
 	if errors.Is(err, errPanic) {
-		return checks.Unseen{Code: checks.Defective, Words: checks.Defect("%v", err)}
+		return checks.ProbeError{Code: checks.CodeDefect, Words: checks.DefectMessage("%v", err)}
 	}
-	why := checks.Why(err)
-	if why.Code == checks.TimedOut {
+	why := checks.ClassifyError(err)
+	if why.Code == checks.CodeTimeout {
 		why.Words = deadline.String()
 	}
 	return why
 }
 
 // ended is the end of a whole run.
-func ended(ctx context.Context) *checks.Unseen {
+func ended(ctx context.Context) *checks.ProbeError {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return &checks.Unseen{Code: checks.RunOver}
+		return &checks.ProbeError{Code: checks.CodeRunDeadline}
 	}
-	return &checks.Unseen{Code: checks.Interrupted}
+	return &checks.ProbeError{Code: checks.CodeInterrupted}
 }
 
 // hostSlots bound the looks at one address. When the first look that was let in

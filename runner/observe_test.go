@@ -85,7 +85,7 @@ func TestWhatWasSeenBeforeTheDeadlineIsKept(t *testing.T) {
 			<-ctx.Done()
 			return "half", ctx.Err()
 		}), Options{Timeout: time.Second})
-		assert.Equal(t, checks.Unseen{Code: checks.TimedOut, Words: "1s"}, *seen[0].Unseen)
+		assert.Equal(t, checks.ProbeError{Code: checks.CodeTimeout, Words: "1s"}, *seen[0].Unseen)
 		assert.JSONEq(t, `"half"`, string(seen[0].Data))
 	})
 }
@@ -105,11 +105,11 @@ func TestALookMayHaveADeadlineOfItsOwn(t *testing.T) {
 func TestARunEndsWithWhatIsPutBack(t *testing.T) {
 	for deadline, want := range map[time.Duration]struct {
 		looked, putBack time.Duration
-		code            checks.Code
+		code            checks.ErrorCode
 	}{
-		4 * time.Second: {3 * time.Second, 900 * time.Millisecond, checks.RunOver},
-		time.Hour:       {10 * time.Second, 8 * time.Second, checks.TimedOut},
-		0:               {10 * time.Second, 8 * time.Second, checks.TimedOut},
+		4 * time.Second: {3 * time.Second, 900 * time.Millisecond, checks.CodeRunDeadline},
+		time.Hour:       {10 * time.Second, 8 * time.Second, checks.CodeTimeout},
+		0:               {10 * time.Second, 8 * time.Second, checks.CodeTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var looked, putBack time.Duration
@@ -117,7 +117,7 @@ func TestARunEndsWithWhatIsPutBack(t *testing.T) {
 				began := time.Now()
 				<-ctx.Done()
 				looked, began = time.Since(began), time.Now()
-				late, cancel := checks.Afterwards(ctx, 8*time.Second)
+				late, cancel := checks.CleanupContext(ctx, 8*time.Second)
 				defer cancel()
 				<-late.Done()
 				putBack = time.Since(began)
@@ -147,11 +147,11 @@ func TestAPanicIsOneUnknown(t *testing.T) {
 		return 1, nil
 	})
 	seen := run(t.Context(), t, l, Options{})
-	assert.Equal(t, checks.Defective, seen[0].Unseen.Code)
+	assert.Equal(t, checks.CodeDefect, seen[0].Unseen.Code)
 	assert.Contains(t, seen[0].Unseen.String(), "panic: boom")
 	assert.Nil(t, seen[1].Unseen)
 
-	findings := judged(t, module(func(checks.Scope, checks.Record) []checks.Finding { panic("judge") }, check("m.a", l)), scope, seen...)
+	findings := judged(t, module(func(checks.Scope, checks.Observations) []checks.Finding { panic("judge") }, check("m.a", l)), scope, seen...)
 	require.Len(t, findings, 1)
 	assert.Equal(t, checks.Unknown, findings[0].Status)
 	assert.True(t, findings[0].Defect)
@@ -169,7 +169,7 @@ func TestTargetsThatCannotBeListedAreUnknown(t *testing.T) {
 	l.Targets = func(checks.Scope, checks.Host) ([]lookTarget, error) { return nil, errors.New("no list") }
 	seen := run(t.Context(), t, l, Options{})
 	require.Len(t, seen, 1)
-	assert.Equal(t, checks.Unplanned, seen[0].Unseen.Code)
+	assert.Equal(t, checks.CodePlanningFailed, seen[0].Unseen.Code)
 	findings := judged(t, module(nil, check("m.a", l)), scope, seen...)
 	assert.Equal(t, checks.Unknown, findings[0].Status)
 	assert.Equal(t, "could not check: no list", findings[0].Message.String())
@@ -186,7 +186,7 @@ func TestWhatIsTooLargeForAFileIsUnseenAtOnce(t *testing.T) {
 	seen := run(t.Context(), t, looking(1, func(context.Context, lookTarget) (any, error) {
 		return strings.Repeat("x", MaxObservation), nil
 	}), Options{})
-	assert.Equal(t, checks.TooLarge, seen[0].Unseen.Code)
+	assert.Equal(t, checks.CodeTooLarge, seen[0].Unseen.Code)
 	assert.Empty(t, seen[0].Data)
 }
 
@@ -202,7 +202,7 @@ func TestADeadHostCostsOneTimeout(t *testing.T) {
 		skipped := 0
 		for _, o := range seen {
 			require.NotNil(t, o.Unseen)
-			if o.Unseen.Code == checks.HostSilent {
+			if o.Unseen.Code == checks.CodeHostUnresponsive {
 				skipped++
 			}
 		}
@@ -241,7 +241,7 @@ func TestAnInterruptedRunTellsWhatItDidNotSee(t *testing.T) {
 		for _, o := range seen {
 			if o.Unseen != nil {
 				told++
-				assert.Equal(t, checks.Interrupted, o.Unseen.Code)
+				assert.Equal(t, checks.CodeInterrupted, o.Unseen.Code)
 			}
 		}
 		assert.GreaterOrEqual(t, told, 2)
@@ -262,7 +262,7 @@ func TestTheEndOfTheRunIsNobodysTimeout(t *testing.T) {
 			return nil, ctx.Err()
 		}), Options{Timeout: 3 * time.Second})
 		require.NotNil(t, seen[0].Unseen)
-		assert.Equal(t, checks.RunOver, seen[0].Unseen.Code)
+		assert.Equal(t, checks.CodeRunDeadline, seen[0].Unseen.Code)
 	})
 }
 
@@ -393,12 +393,12 @@ func TestALookThatWantsToBeAloneIs(t *testing.T) {
 func TestOurOwnWantIsLookedAtAgain(t *testing.T) {
 	// A part of a look may have lacked something too, whatever the look makes of it.
 	type part struct {
-		Unseen checks.Unseen `json:"unseen,omitzero"`
+		Unseen checks.ProbeError `json:"unseen,omitzero"`
 	}
 	var times atomic.Int32
 	seen := run(t.Context(), t, looking(1, func(context.Context, lookTarget) (any, error) {
 		if times.Add(1) == 1 {
-			return part{checks.Why(syscall.EMFILE)}, nil
+			return part{checks.ClassifyError(syscall.EMFILE)}, nil
 		}
 		return part{}, nil
 	}), Options{})
@@ -418,7 +418,7 @@ func TestOurOwnWantIsLookedAtAgain(t *testing.T) {
 				assert.Nil(t, seen[0].Unseen)
 				return
 			}
-			assert.Equal(t, checks.Starved, seen[0].Unseen.Code)
+			assert.Equal(t, checks.CodeOverloaded, seen[0].Unseen.Code)
 		})
 	}
 }
@@ -464,7 +464,7 @@ func TestLateness(t *testing.T) {
 // much: what a server on it did not say in time says nothing of the server.
 func TestALittleLateAllTheTime(t *testing.T) {
 	ob := observer{opts: Options{}.withDefaults(), late: &lateness{}}
-	l := look{subject: "m", Planned: checks.Planned{Kind: "look"}}
+	l := look{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	o := checks.Observation{At: begin, Took: DefaultTimeout / 2}
 	for at := time.Duration(0); at < o.Took/5; at += 100 * time.Millisecond {
@@ -481,7 +481,7 @@ func TestALittleLateAllTheTime(t *testing.T) {
 // again: the first look says nothing.
 func TestATimeoutWhileWeWereLateIsLookedAtAgain(t *testing.T) {
 	ob := observer{opts: Options{}.withDefaults(), late: &lateness{}}
-	l := look{subject: "m", Planned: checks.Planned{Kind: "look"}}
+	l := look{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	o := checks.Observation{At: begin, Took: DefaultTimeout * 9 / 10}
 	assert.False(t, ob.starved(l, o), "nobody was late")
@@ -510,11 +510,11 @@ func TestWhatIsNotRepeatedIsDoubted(t *testing.T) {
 		begin := time.Now()
 		ob := observer{opts: Options{}.withDefaults(), late: &lateness{}}
 		ob.late.note(begin.Add(time.Second), begin.Add(3*time.Second))
-		l := look{subject: "m", Planned: checks.Planned{Kind: "look", Grace: tt.grace}}
+		l := look{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look", Grace: tt.grace}}
 		seen := []checks.Observation{{At: begin, Took: DefaultTimeout, Data: []byte(`"no response"`)}}
 		ob.again(tt.ctx, Plan{looks: []look{l}}, seen)
 		require.NotNil(t, seen[0].Unseen, name)
-		assert.Equal(t, checks.Starved, seen[0].Unseen.Code, name)
+		assert.Equal(t, checks.CodeOverloaded, seen[0].Unseen.Code, name)
 		assert.Empty(t, seen[0].Data, name)
 	}
 }

@@ -24,7 +24,7 @@ type Plan struct {
 
 type look struct {
 	subject string
-	checks.Planned
+	checks.PlannedProbe
 }
 
 // Len is the number of looks.
@@ -105,13 +105,13 @@ func (p Plan) names() []string {
 func NewPlan(ctx context.Context, suite checks.Suite, sel Selection, scope checks.Scope, host checks.Host, timeout time.Duration) Plan {
 	type listed struct {
 		subject string
-		look    checks.AnyLook
-		targets []checks.Planned
+		look    checks.AnyProbe
+		targets []checks.PlannedProbe
 		err     error
 	}
 	var all []*listed
 	var wg sync.WaitGroup
-	scope = scope.Asking(sel.Has)
+	scope = scope.WithSelection(sel.Has)
 	late := watchLateness()
 	defer late.stop()
 	for _, m := range suite.Modules() {
@@ -121,7 +121,7 @@ func NewPlan(ctx context.Context, suite checks.Suite, sel Selection, scope check
 			list := func() {
 				ctx, cancel := context.WithTimeout(ctx, timeout)
 				defer cancel()
-				one.targets, one.err = guard(ctx, grace, func() ([]checks.Planned, error) { return l.Plan(scope, host) })
+				one.targets, one.err = guard(ctx, grace, func() ([]checks.PlannedProbe, error) { return l.Plan(scope, host) })
 			}
 			wg.Go(func() {
 				began := time.Now()
@@ -139,8 +139,8 @@ func NewPlan(ctx context.Context, suite checks.Suite, sel Selection, scope check
 		p.kinds = append(p.kinds, one.subject+"."+one.look.Name())
 		if one.err != nil {
 			why := unseen(one.err, timeout)
-			if why.Code != checks.Defective {
-				why.Code = checks.Unplanned
+			if why.Code != checks.CodeDefect {
+				why.Code = checks.CodePlanningFailed
 			}
 			p.failed = append(p.failed, checks.Observation{
 				Subject: one.subject, Kind: KindPlan, Vantage: scope.Self().Node,
@@ -156,13 +156,13 @@ func NewPlan(ctx context.Context, suite checks.Suite, sel Selection, scope check
 
 // wanted are the looks that the module's selected and applicable checks are
 // judged from.
-func wanted(m *checks.Module, sel Selection, scope checks.Scope, v checks.Vantage) []checks.AnyLook {
-	var out []checks.AnyLook
+func wanted(m *checks.Module, sel Selection, scope checks.Scope, v checks.Vantage) []checks.AnyProbe {
+	var out []checks.AnyProbe
 	for _, c := range m.Checks {
 		if !sel.looksFor(c.ID) || notApplicable(c, sel, scope, v) != "" {
 			continue
 		}
-		for _, l := range c.Looks {
+		for _, l := range c.Probes {
 			if !slices.Contains(out, l) {
 				out = append(out, l)
 			}

@@ -16,7 +16,7 @@ func TestPseudonyms(t *testing.T) {
 	n := Node{
 		Scope:        checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{{Name: "svc1.example.com"}}}},
 		Settings:     map[string]json.RawMessage{"mailbox": json.RawMessage(`{"user":"ann@example.com"}`)},
-		Observations: []checks.Observation{{Data: text, Unseen: &checks.Unseen{Words: "no mailbox ann@example.com"}}},
+		Observations: []checks.Observation{{Data: text, Unseen: &checks.ProbeError{Words: "no mailbox ann@example.com"}}},
 	}
 	p := n.Pseudonymised([]byte("key"))
 	const ann, bob = "user-9d77c3180f", "user-3833c030dc"

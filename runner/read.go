@@ -385,7 +385,7 @@ func readHeader(line []byte) (Node, error) {
 	h.Scope.Vantages[0].Node = normal(h.Node)
 	for _, words := range [][]string{h.Asked, h.With, h.Skipped} {
 		for i := range words {
-			words[i], _ = checks.Today(words[i], "")
+			words[i], _ = checks.CurrentName(words[i], "")
 		}
 	}
 	planned := Planned{}

@@ -35,14 +35,14 @@ func observed(t *testing.T, password string, see func(password string) (told, er
 // observing is the same, with a password that the look may have found by itself.
 func observing(t *testing.T, password string, hidden bool, see func(password string) (told, error)) checks.Observation {
 	t.Helper()
-	l := &checks.Look[checks.Nothing, told]{
+	l := &checks.Probe[checks.NoParams, told]{
 		Kind: "x",
-		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.Nothing], error) {
-			return []checks.Target[checks.Nothing]{{Name: "carbonio1.example.com"}}, nil
+		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
+			return []checks.Target[checks.NoParams]{{Name: "carbonio1.example.com"}}, nil
 		},
-		Observe: func(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (told, error) {
+		Observe: func(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (told, error) {
 			if hidden {
-				host.Hide(password)
+				host.RegisterSecret(password)
 				return see(password)
 			}
 			p, err := host.Secret(platform.SecretRef{Env: "P"})
@@ -70,14 +70,14 @@ func TestALearnedPassword(t *testing.T) {
 		assert.NotContains(t, string(o.Data), form, name)
 		assert.Equal(t, "refused: [redacted]", o.Unseen.Words, name)
 	}
-	checks.Host{}.Hide(password) // where nobody keeps it
+	checks.Host{}.RegisterSecret(password) // where nobody keeps it
 }
 
 func TestAServerRepeatsThePassword(t *testing.T) {
 	for _, password := range []string{"hunter-2-<&>", `a"quote\1`, "0d4cf1b6-9d5d-4b6e-8f6e-0c9f2a1f3b7c", "пароль-123"} {
 		o := observed(t, password, func(p string) (told, error) {
 			return told{
-				peer.Contact{State: peer.Broken, Words: "no such user with " + p},
+				peer.Contact{State: peer.ConnectionBroken, Words: "no such user with " + p},
 				"h." + p,
 				[]string{"is " + p + "!"},
 				map[string]string{p: p},
@@ -86,7 +86,7 @@ func TestAServerRepeatsThePassword(t *testing.T) {
 		var got told
 		require.NoError(t, json.Unmarshal(o.Data, &got))
 		assert.Equal(t, told{
-			peer.Contact{State: peer.Broken, Words: "no such user with [redacted]"},
+			peer.Contact{State: peer.ConnectionBroken, Words: "no such user with [redacted]"},
 			"h.[redacted]",
 			[]string{"is [redacted]!"},
 			map[string]string{"[redacted]": "[redacted]"},
@@ -99,18 +99,18 @@ func TestAServerRepeatsThePassword(t *testing.T) {
 func TestAPasswordThatIsAWord(t *testing.T) {
 	for _, password := range []string{"carbonio", "carbonio1", "streaming"} {
 		o := observed(t, password, func(p string) (told, error) {
-			return told{peer.Contact{State: peer.Broken, Words: "who is " + p + "?"}, p + ".example.com", []string{p}, nil}, nil
+			return told{peer.Contact{State: peer.ConnectionBroken, Words: "who is " + p + "?"}, p + ".example.com", []string{p}, nil}, nil
 		})
 		var got told
 		require.NoError(t, json.Unmarshal(o.Data, &got))
-		assert.Equal(t, told{peer.Contact{State: peer.Broken, Words: "who is [redacted]?"}, password + ".example.com", []string{password}, nil}, got)
+		assert.Equal(t, told{peer.Contact{State: peer.ConnectionBroken, Words: "who is [redacted]?"}, password + ".example.com", []string{password}, nil}, got)
 	}
 }
 
 // Words that were cut may end within the password.
 func TestWordsThatWereCut(t *testing.T) {
 	o := observed(t, "correct-horse-7", func(p string) (told, error) {
-		return told{Contact: peer.Contact{State: peer.Broken, Words: "you sent correct-ho"}}, errors.New(strings.Repeat("x", 1020) + p)
+		return told{Contact: peer.Contact{State: peer.ConnectionBroken, Words: "you sent correct-ho"}}, errors.New(strings.Repeat("x", 1020) + p)
 	})
 	assert.Contains(t, string(o.Data), `"you sent [redacted]"`)
 	assert.Contains(t, o.Unseen.Words, "x"+platform.Redacted)

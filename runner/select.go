@@ -44,7 +44,7 @@ func today(suite checks.Suite, words []string) ([]string, error) {
 	}
 	var out []string
 	for _, w := range words {
-		if w, _ = checks.Today(w, ""); !slices.Contains(known, w) {
+		if w, _ = checks.CurrentName(w, ""); !slices.Contains(known, w) {
 			return nil, unknownWord(w, known)
 		}
 		out = append(out, w)
@@ -85,7 +85,7 @@ func along(suite checks.Suite, sel Selection) []string {
 	return out
 }
 
-func concluded(c *checks.Check) bool { return len(c.Looks) == 0 }
+func concluded(c *checks.Check) bool { return len(c.Probes) == 0 }
 
 func unknownWord(w string, known []string) error {
 	what := "subject"

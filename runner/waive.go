@@ -15,7 +15,7 @@ const endsSoon = 14 * 24 * time.Hour
 // about a node under maintenance. A finding that its waiver does not cover says why. It
 // returns a warning for each waiver that ends soon, or that nothing needs any more.
 func (j *judging) waive() []checks.Finding {
-	now, waivers := j.record.Run.Started, checks.Waivers.In(j.record.Scope)
+	now, waivers := j.record.Run.Started, checks.Waivers.Value(j.record.Scope)
 	maintained, needed := j.maintained(now), make([]bool, len(waivers))
 	for i := range j.findings {
 		f, refused := &j.findings[i], ""
@@ -23,29 +23,29 @@ func (j *judging) waive() []checks.Finding {
 			continue
 		}
 		for k, w := range waivers {
-			if !w.For(*f) {
+			if !w.Matches(*f) {
 				continue
 			}
 			needed[k] = true
-			if why := w.Refuses(*f, now); why != "" {
+			if why := w.RefusalReason(*f, now); why != "" {
 				refused = " (" + why + ")"
 			} else {
 				f.Waived = &checks.Waived{Until: w.Until, Reason: w.Reason}
 			}
 		}
 		for _, m := range maintained {
-			if !f.Stopped && (f.Vantage == m.Node || f.Check.On(f.Target).Of(m.Node)) {
+			if !f.Stopped && (f.Vantage == m.Node || f.Check.Ref(f.Target).IsAboutNode(m.Node)) {
 				f.Waived = &m
 			}
 		}
 		if f.Waived == nil {
-			f.Message = checks.Say("%s%s", f.Message, refused)
+			f.Message = checks.Textf("%s%s", f.Message, refused)
 		}
 	}
 	var warnings []checks.Finding
 	for k, w := range waivers {
 		if f, ok := j.outdated(w, needed[k], now); ok {
-			warnings = append(warnings, f.Per(platform.Policy))
+			warnings = append(warnings, f.WithSources(platform.Policy))
 		}
 	}
 	return warnings
@@ -55,8 +55,8 @@ func (j *judging) waive() []checks.Finding {
 func (j *judging) maintained(now time.Time) []checks.Waived {
 	var out []checks.Waived
 	for _, n := range j.record.Scope.Topology.Nodes {
-		for _, w := range checks.Windows.In(j.record.Scope) {
-			if w.Of(n.Name) && w.Open(now) {
+		for _, w := range checks.MaintenanceWindows.Value(j.record.Scope) {
+			if w.AppliesTo(n.Name) && w.IsActive(now) {
 				out = append(out, checks.Waived{Until: w.Until, Reason: w.Reason, Node: n.Name})
 			}
 		}
@@ -70,8 +70,8 @@ func (r Record) Misnamed() []string {
 	for _, n := range r.Scope.Topology.Nodes {
 		names = append(names, n.Name)
 	}
-	for _, w := range checks.Windows.In(r.Scope) {
-		if r.Scope.Topology.Inventory == nil || !w.Open(r.Run.Started) || slices.ContainsFunc(names, w.Of) {
+	for _, w := range checks.MaintenanceWindows.Value(r.Scope) {
+		if r.Scope.Topology.Inventory == nil || !w.IsActive(r.Run.Started) || slices.ContainsFunc(names, w.AppliesTo) {
 			continue
 		}
 		note := "maintenance of " + w.Node + ": there is no such node in the inventory"
@@ -85,14 +85,14 @@ func (r Record) Misnamed() []string {
 
 // outdated warns of a waiver that somebody should renew or remove.
 func (j *judging) outdated(w checks.Waiver, needed bool, now time.Time) (checks.Finding, bool) {
-	c, seen := j.suite.Check(w.Check), checks.Concluded("")
+	c, seen := j.suite.Check(w.Check), checks.Inferred("")
 	switch left := w.Until.End().Sub(now); {
 	case needed && left > 0 && left <= endsSoon:
 		return c.Warn(seen, w.Target, "its waiver expires soon: %s", w.Until).
-			Fix(checks.Advise("fix it, or extend the waiver: set a later until in the configuration")), true
+			WithRemedy(checks.Advise("fix it, or extend the waiver: set a later until in the configuration")), true
 	case !needed && j.judged(w):
 		return c.Warn(seen, w.Target, "its waiver matches no finding").
-			Fix(checks.Advise("remove it from the waivers of the configuration, or correct its target and vantage")), true
+			WithRemedy(checks.Advise("remove it from the waivers of the configuration, or correct its target and vantage")), true
 	}
 	return checks.Finding{}, false
 }
@@ -101,7 +101,7 @@ func (j *judging) outdated(w checks.Waiver, needed bool, now time.Time) (checks.
 // for, and nothing remained unknown.
 func (j *judging) judged(w checks.Waiver) bool {
 	for _, n := range j.record.Scope.Topology.Nodes {
-		if w.From(n.Name) && !j.vantages[n.Name] {
+		if w.MatchesVantage(n.Name) && !j.vantages[n.Name] {
 			return false
 		}
 	}

@@ -32,12 +32,12 @@ func TestWaive(t *testing.T) {
 		return []checks.Waiver{w}
 	}
 	until := func(text string) []checks.Waiver { return waiver(func(w *checks.Waiver) { w.Until = date(t, text) }) }
-	window := func(from, until string) []checks.Window {
-		w := checks.Window{Node: "n2", Until: date(t, until), Reason: "updates"}
+	window := func(from, until string) []checks.MaintenanceWindow {
+		w := checks.MaintenanceWindow{Node: "n2", Until: date(t, until), Reason: "updates"}
 		if from != "" {
 			w.From = date(t, from)
 		}
-		return []checks.Window{w}
+		return []checks.MaintenanceWindow{w}
 	}
 	fine := ping.Pass(n1, "n1", "fine")
 	down := []checks.Finding{ping.Fail(n1, "n2", "no answer"), port.Fail(n1, "n2", "closed")}
@@ -45,7 +45,7 @@ func TestWaive(t *testing.T) {
 		name     string
 		findings []checks.Finding
 		waivers  []checks.Waiver
-		windows  []checks.Window
+		windows  []checks.MaintenanceWindow
 		want     []string
 		verdict  Verdict
 	}{
@@ -62,13 +62,13 @@ func TestWaive(t *testing.T) {
 			NotReady,
 		},
 		{
-			"which have the next cause", append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").Needing(port.On("n2"))}, down...), waiver(nil), nil,
+			"which have the next cause", append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").CausedBy(port.Ref("n2"))}, down...), waiver(nil), nil,
 			[]string{"waived fail n2: no answer", "fail n2: closed", "skip kafka: blocked by m.port n2"},
 			NotReady,
 		},
 		{
 			"a waived consequence of what is not waived is a consequence",
-			append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").Needing(port.On("n2"))}, down...),
+			append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").CausedBy(port.Ref("n2"))}, down...),
 			waiver(func(w *checks.Waiver) { w.Check = "m.port" }), nil,
 			[]string{"fail n2: no answer", "skip n2: blocked by m.ping n2", "skip kafka: blocked by m.ping n2"},
 			NotReady,
@@ -82,7 +82,7 @@ func TestWaive(t *testing.T) {
 		},
 		{
 			"what has stopped is never waived",
-			[]checks.Finding{ping.Fail(n1, "n2", "lost").Stops()},
+			[]checks.Finding{ping.Fail(n1, "n2", "lost").AsOutage()},
 			waiver(nil), nil,
 			[]string{"fail n2: lost (a waiver does not cover an outage)"},
 			NotReady,
@@ -159,14 +159,14 @@ func TestWaive(t *testing.T) {
 		},
 		{
 			"maintenance covers a node and the consequences", append([]checks.Finding{
-				cluster.Fail(n1, "kafka", "behind").Needing(ping.On("n2")), ping.Fail(n2, "n1", "no answer"),
+				cluster.Fail(n1, "kafka", "behind").CausedBy(ping.Ref("n2")), ping.Fail(n2, "n1", "no answer"),
 			}, down...), nil, window("", "2027-01-31T14:00Z"),
 			[]string{"waived fail n1: no answer", "waived fail n2: no answer", "waived skip n2: blocked by m.ping n2", "waived skip kafka: blocked by m.ping n2"},
 			Ready,
 		},
 		{
 			"but not what has stopped", append([]checks.Finding{
-				cluster.Fail(n2, "kafka", "no leader").Stops(), cluster.Fail(n1, "mesh", "no leader").Needing(ping.On("n2")).Stops(),
+				cluster.Fail(n2, "kafka", "no leader").AsOutage(), cluster.Fail(n1, "mesh", "no leader").CausedBy(ping.Ref("n2")).AsOutage(),
 			}, down...), nil, window("", "2027-01-31T14:00Z"),
 			[]string{"waived fail n2: no answer", "waived skip n2: blocked by m.ping n2", "fail kafka: no leader", "fail mesh: no leader"},
 			NotReady,
@@ -186,7 +186,7 @@ func TestWaive(t *testing.T) {
 			scope := checks.Scope{Settings: checks.Settings{}, Vantages: []checks.Vantage{{Node: "n1"}, {Node: "n2"}}}
 			scope.Topology.Nodes = []platform.Node{{Name: "n1"}, {Name: "n2"}, {Name: "blind"}}
 			checks.Waivers.Set(scope.Settings, tt.waivers)
-			checks.Windows.Set(scope.Settings, tt.windows)
+			checks.MaintenanceWindows.Set(scope.Settings, tt.windows)
 			suite := suiteOf(t, module(said(tt.findings...), ping, port, cluster))
 			got := Judge(suite, recorded(suite, Record{Scope: scope, Run: Run{Started: now}}))
 			var have []string

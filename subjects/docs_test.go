@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/xslices"
 )
 
 // The page on the coverage of the manual names checks that there are, and all of those
@@ -38,21 +39,23 @@ func TestCoveragePage(t *testing.T) {
 // Every message that a judge or an entry of the catalogue may say stands in one
 // file, so that a reader can read them all at once.
 func TestMessages(t *testing.T) {
-	var b strings.Builder
-	files := sources(t)
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		subject, ok := strings.CutPrefix(name, "checks/")
-		if !ok || strings.Count(subject, "/") != 1 || strings.Contains(subject, "checkstest") {
-			continue
-		}
-		if messages := templates(t, files[name]); len(messages) > 0 {
-			fmt.Fprintf(&b, "%s\n", subject)
-			for _, m := range messages {
-				b.WriteString("  " + m + "\n")
-			}
+	byPackage := map[string][]string{}
+	for name, file := range sources(t) {
+		dir, isBelowChecks := strings.CutPrefix(filepath.Dir(name), "checks/")
+		if isBelowChecks && dir != "checkstest" {
+			byPackage[dir] = append(byPackage[dir], templates(t, file)...)
 		}
 	}
-	checkstest.Golden(t, "testdata/messages.txt", b.String())
+
+	// The list is sorted, so that moving code does not change it.
+	var list strings.Builder
+	for _, dir := range slices.Sorted(maps.Keys(byPackage)) {
+		fmt.Fprintf(&list, "%s\n", dir)
+		for _, message := range xslices.SortedUnique(byPackage[dir]) {
+			fmt.Fprintf(&list, "  %s\n", message)
+		}
+	}
+	checkstest.Golden(t, "testdata/messages.txt", list.String())
 }
 
 // Each test that a page names is there; `TestPatroni…` stands for all that begin so.

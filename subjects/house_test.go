@@ -51,7 +51,7 @@ var parsed = sync.OnceValues(func() (map[string]*ast.File, error) {
 
 // says are the functions that are given what people read, and fixes those for remedies.
 var (
-	says  = []string{"Pass", "Warn", "Fail", "Skip", "Unknown", "NotSeen", "Wanted"}
+	says  = []string{"Pass", "Warn", "Fail", "Skip", "Unknown", "CouldNotCheck", "Want"}
 	fixes = []string{"Run", "RunHere", "RunOn", "Advise"}
 	verb  = regexp.MustCompile(`%[^a-z%]*[a-z]`)
 )
@@ -100,7 +100,7 @@ func TestImports(t *testing.T) {
 			path, err := strconv.Unquote(i.Path.Value)
 			require.NoError(t, err)
 			to, ours := strings.CutPrefix(path, own)
-			if !ours || to == dir {
+			if !ours || to == dir || strings.HasPrefix(to, "internal/") && !strings.HasPrefix(to, "internal/cli/") {
 				continue
 			}
 			allowed := mayImport(dir)
@@ -147,7 +147,7 @@ func mayImport(dir string) []string {
 	case "fixtures":
 		return []string{"platform", "checks", "fixtures", "machine", "s3bench", "runner"}
 	}
-	return []string{"platform", "checks", "subjects", "machine", "runner", "report", "history", "fleet", "s3bench", "fixtures"}
+	return []string{"platform", "checks", "subjects", "machine", "runner", "report", "history", "fleet", "s3bench", "fixtures", "internal"}
 }
 
 // A check is concluded from checks that there are.
@@ -165,7 +165,7 @@ func TestConcludedFrom(t *testing.T) {
 func TestLooks(t *testing.T) {
 	var b strings.Builder
 	for _, m := range catalogue(t).Modules() {
-		for _, l := range m.Looks() {
+		for _, l := range m.Probes() {
 			fmt.Fprintf(&b, "%s.%s\n", m.Name, l.Name())
 		}
 	}
@@ -241,7 +241,7 @@ func TestRecordedCases(t *testing.T) {
 	suite := catalogue(t)
 	known := map[string]map[string]bool{} // targets that a check has somewhere, by ID
 	type needed struct {
-		need checks.Need
+		need checks.FindingRef
 		by   string
 		here map[string]bool // the nodes of the case, and what was found in it
 	}
@@ -253,10 +253,10 @@ func TestRecordedCases(t *testing.T) {
 		if len(files) == 0 { // resilience looks at nothing; inventory's cases are inventories
 			continue
 		}
-		for _, c := range checkstest.Cases(t, m, "../checks/"+m.Name+"/testdata") {
+		for _, c := range checkstest.ReadCases(t, m, "../checks/"+m.Name+"/testdata") {
 			cases++
-			findings, clusters := m.Judge(c.Scope, checks.NewRecord(c.Seen))
-			checkstest.Honest(t, m, findings, clusters)
+			findings, clusters := m.Judge(c.Scope, checks.NewObservations(c.Seen))
+			checkstest.RequireValidFindings(t, m, findings, clusters)
 			here := map[string]bool{}
 			for _, n := range c.Scope.Topology.Nodes {
 				here[strings.ToLower(n.Name)] = true

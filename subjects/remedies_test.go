@@ -85,15 +85,15 @@ func judgedElsewhere(t *testing.T, m *checks.Module) map[string]judged {
 		inv, err := platform.ParseInventory("inventory", strings.NewReader(text))
 		require.NoError(t, err)
 		scope := checks.Scope{Topology: inv.Topology(), Release: platform.Newest, Vantages: []checks.Vantage{{Node: "control", Phase: checks.Preinstall}}}
-		out[name] = judged{checkstest.Findings(t, m, scope, checks.Host{Files: fstest.MapFS{}}), text}
+		out[name] = judged{checkstest.ObserveAndJudge(t, m, scope, checks.Host{Files: fstest.MapFS{}}), text}
 	}
 	files := renamed(t, folder, "*.txtar")
 	if len(files) == 0 {
 		return out
 	}
 	maps.Copy(files, renamed(t, folder, "scopes/*"))
-	for _, c := range checkstest.Cases(t, m, string(checkstest.NewDisk(t, files))) {
-		findings, _ := m.Judge(c.Scope, checks.NewRecord(c.Seen))
+	for _, c := range checkstest.ReadCases(t, m, string(checkstest.NewDisk(t, files))) {
+		findings, _ := m.Judge(c.Scope, checks.NewObservations(c.Seen))
 		given, _, _ := strings.Cut(files[c.Name+".txtar"], "-- want --")
 		topology, err := json.Marshal(c.Scope.Topology)
 		require.NoError(t, err)

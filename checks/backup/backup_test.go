@@ -17,9 +17,9 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // The commands that a mailstore is asked with.
 const (
@@ -68,14 +68,14 @@ func archives(ago time.Duration) fstest.MapFS {
 func look(t *testing.T, outputs map[string]string, files fs.FS) []checks.Finding {
 	t.Helper()
 	run := func(ctx context.Context, name string, args ...string) (string, error) {
-		text, err := checkstest.Commands(outputs)(ctx, name, args...)
+		text, err := checkstest.FakeCommands(outputs)(ctx, name, args...)
 		if words, failed := strings.CutPrefix(text, "exit 1: "); failed {
 			return "", &checks.ExitError{Name: name, Code: 1, Stderr: words}
 		}
 		return text, err
 	}
 	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.1", platform.Mailstore))
-	return checkstest.Findings(t, Module, scope, checks.Host{Files: files, Run: run, Zextras: run})
+	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: files, Run: run, Zextras: run})
 }
 
 func TestBackup(t *testing.T) {
@@ -118,8 +118,8 @@ func TestBackup(t *testing.T) {
 					got = append(got, string(f.Status)+" "+strings.TrimPrefix(f.Check.ID, "backup."))
 				}
 			}
-			assert.Equal(t, tt.want, strings.Join(got, ", "), checkstest.Render(found))
-			assert.NotContains(t, checkstest.Render(found), "AKIDLEAKED")
+			assert.Equal(t, tt.want, strings.Join(got, ", "), checkstest.RenderFindings(found))
+			assert.NotContains(t, checkstest.RenderFindings(found), "AKIDLEAKED")
 		})
 	}
 }
@@ -146,12 +146,12 @@ func TestBucketsAsConnectors(t *testing.T) {
 	for _, old := range []string{"exit 1: usage", "usage", carbonio.Says("carbonio/refused")} {
 		outputs := healthy()
 		outputs[listBuckets] = old
-		assert.Contains(t, checkstest.Render(look(t, outputs, advanced)), "unknown backup.bucket")
+		assert.Contains(t, checkstest.RenderFindings(look(t, outputs, advanced)), "unknown backup.bucket")
 		outputs["carbonio --json powerstore s3Connector list"] = carbonio.Says("carbonio/connectors", "unused", "srv1")
-		assert.Contains(t, checkstest.Render(look(t, outputs, advanced)), "fail backup.bucket")
+		assert.Contains(t, checkstest.RenderFindings(look(t, outputs, advanced)), "fail backup.bucket")
 	}
 }
 
 func TestDumpIsPossibleButMissing(t *testing.T) {
-	assert.Contains(t, checkstest.Render(look(t, healthy(), fstest.MapFS{})), "no dump of the directory was found")
+	assert.Contains(t, checkstest.RenderFindings(look(t, healthy(), fstest.MapFS{})), "no dump of the directory was found")
 }

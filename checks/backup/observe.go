@@ -16,7 +16,7 @@ import (
 	"carbonio-check/platform"
 )
 
-type target = checks.Target[checks.Nothing]
+type target = checks.Target[checks.NoParams]
 
 // services are those of the module, by name: "module", "smartscan-cron", "backup-realtime".
 type services struct {
@@ -32,8 +32,8 @@ type service struct {
 
 func observeServices(ctx context.Context, host checks.Host, _ target) (services, error) {
 	var r services
-	err := carbonio.Ask(ctx, host, &r, "backup", "getServices")
-	if errors.Is(err, carbonio.ErrMissing) {
+	err := carbonio.RunJSON(ctx, host, &r, "backup", "getServices")
+	if errors.Is(err, carbonio.ErrCommandMissing) {
 		return services{Community: true}, nil
 	}
 	return services{Services: r.Services}, err
@@ -53,7 +53,7 @@ func observeScan(ctx context.Context, host checks.Host, _ target) (scan, error) 
 			} `json:"scan"`
 		} `json:"backupStat"`
 	}
-	err := carbonio.Ask(ctx, host, &r, "backup", "getBackupInfo")
+	err := carbonio.RunJSON(ctx, host, &r, "backup", "getBackupInfo")
 	if ms, wrong := r.Stat.Scan.Last.Int64(); wrong == nil && ms > 0 {
 		return scan{time.UnixMilli(ms).UTC()}, err
 	}
@@ -83,7 +83,7 @@ const (
 )
 
 func observePlace(ctx context.Context, host checks.Host, t target) (place, error) {
-	folder, err := carbonio.Config(ctx, host, "ZxBackup_DestPath", "server", t.Name)
+	folder, err := carbonio.ReadAttribute(ctx, host, "ZxBackup_DestPath", "server", t.Name)
 	if err != nil {
 		return place{}, err
 	}
@@ -156,11 +156,11 @@ type possible struct {
 
 func observeDump(ctx context.Context, host checks.Host, _ target) (possible, error) {
 	var r json.RawMessage
-	err := carbonio.Ask(ctx, host, &r, "backup", "check-ldap-dump")
+	err := carbonio.RunJSON(ctx, host, &r, "backup", "check-ldap-dump")
 	if refused, ok := errors.AsType[*carbonio.RefusedError](err); ok {
-		return possible{Refused: checks.Shortened(refused.Words)}, nil
+		return possible{Refused: checks.TruncateDetail(refused.Words)}, nil
 	}
-	return possible{Words: checks.Shortened(string(r))}, err
+	return possible{Words: checks.TruncateDetail(string(r))}, err
 }
 
 // A store is a bucket, and what it is used for.
@@ -178,7 +178,7 @@ func observeBuckets(ctx context.Context, host checks.Host, _ target) ([]store, e
 		Backup                json.RawMessage `json:"usage in external backup"`
 	}
 	var r struct{ Values, Buckets []bucket }
-	if err := carbonio.Buckets(ctx, host, &r); err != nil {
+	if err := carbonio.DecodeBuckets(ctx, host, &r); err != nil {
 		return nil, err
 	}
 	out := []store{}

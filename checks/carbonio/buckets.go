@@ -24,8 +24,8 @@ func ListBuckets(ctx context.Context, host checks.Host) (text string, connectors
 	return text, false, err
 }
 
-// Buckets decodes the response of [ListBuckets].
-func Buckets(ctx context.Context, host checks.Host, into any) error {
+// DecodeBuckets decodes the response of [ListBuckets].
+func DecodeBuckets(ctx context.Context, host checks.Host, into any) error {
 	text, _, err := ListBuckets(ctx, host)
 	return response("core listBuckets all", text, err, into)
 }

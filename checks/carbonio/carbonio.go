@@ -18,10 +18,10 @@ import (
 )
 
 var (
-	// ErrMissing: this node has no carbonio command.
-	ErrMissing = fmt.Errorf("the carbonio command is missing: carbonio-advanced is not installed (%w)", fs.ErrNotExist)
-	// ErrAway: the command ran, and the service that answers it did not respond.
-	ErrAway = errors.New("carbonio-appserver does not respond to the carbonio command")
+	// ErrCommandMissing: this node has no carbonio command.
+	ErrCommandMissing = fmt.Errorf("the carbonio command is missing: carbonio-advanced is not installed (%w)", fs.ErrNotExist)
+	// ErrAppserverDown: the command ran, and the service that answers it did not respond.
+	ErrAppserverDown = errors.New("carbonio-appserver does not respond to the carbonio command")
 )
 
 var escapes = regexp.MustCompile("\x1b\\[[0-9;?]*[a-zA-Z]")
@@ -36,11 +36,11 @@ func Run(ctx context.Context, host checks.Host, args ...string) (string, error) 
 	const away = "Unable to communicate with server"
 	switch {
 	case exited && !slices.Contains(args, "prov") && community(host):
-		return "", checks.ErrAbsent
+		return "", checks.ErrNotInEdition
 	case errors.Is(err, fs.ErrNotExist), exited && exit.Code == 127:
-		return "", ErrMissing
+		return "", ErrCommandMissing
 	case strings.Contains(text, away), exited && strings.Contains(exit.Stderr, away):
-		return "", ErrAway
+		return "", ErrAppserverDown
 	}
 	return text, err
 }
@@ -60,9 +60,9 @@ type RefusedError struct{ Words string }
 
 func (e *RefusedError) Error() string { return "carbonio: " + e.Words }
 
-// Ask runs "carbonio --json ARGS" and decodes its response. For a [json.RawMessage], "ok"
+// RunJSON runs "carbonio --json ARGS" and decodes its response. For a [json.RawMessage], "ok"
 // without a response is answer enough.
-func Ask(ctx context.Context, host checks.Host, into any, args ...string) error {
+func RunJSON(ctx context.Context, host checks.Host, into any, args ...string) error {
 	text, err := Run(ctx, host, append([]string{"--json"}, args...)...)
 	return response(strings.Join(args, " "), text, err, into)
 }
@@ -112,13 +112,13 @@ func decode(text string, into any) (err error, answered bool) {
 	return err, err == nil
 }
 
-// Config reads an attribute with "carbonio config get": of "global", or of "server" and its
+// ReadAttribute reads an attribute with "carbonio config get": of "global", or of "server" and its
 // name. What nobody has set there is inherited.
-func Config(ctx context.Context, host checks.Host, attribute string, of ...string) (string, error) {
+func ReadAttribute(ctx context.Context, host checks.Host, attribute string, of ...string) (string, error) {
 	var in struct {
 		Values []struct{ Attribute, Value, InheritedValue string }
 	}
-	if err := Ask(ctx, host, &in, slices.Concat([]string{"config", "get"}, of, []string{attribute})...); err != nil {
+	if err := RunJSON(ctx, host, &in, slices.Concat([]string{"config", "get"}, of, []string{attribute})...); err != nil {
 		return "", err
 	}
 	for _, v := range in.Values {
@@ -171,17 +171,17 @@ func LocalConfig(host checks.Host, key string) (string, error) {
 		}
 		value := strings.TrimSpace(k.Value)
 		if strings.Contains(key, "password") {
-			host.Hide(value)
+			host.RegisterSecret(value)
 		}
 		return value, nil
 	}
 	return "", nil
 }
 
-// Remedy is a command of Carbonio to paste on a node; none if a word of it is unknown,
+// CommandRemedy is a command of Carbonio to paste on a node; none if a word of it is unknown,
 // or not plain.
-func Remedy(node string, words ...string) checks.Remedy {
-	if !checks.Plain(words...) {
+func CommandRemedy(node string, words ...string) checks.Remedy {
+	if !checks.IsShellSafe(words...) {
 		return nil
 	}
 	return checks.RunOn(node, "su - zextras -c 'carbonio "+strings.Join(words, " ")+"'")
@@ -190,15 +190,15 @@ func Remedy(node string, words ...string) checks.Remedy {
 // EnabledServices are those that the directory has enabled on this node, by the names of
 // zimbraServiceEnabled: "mta", "antivirus".
 func EnabledServices(ctx context.Context, host checks.Host) ([]string, error) {
-	text, err := Server(ctx, host)
+	text, err := ServerAttributes(ctx, host)
 	if err != nil {
 		return nil, err
 	}
 	return parseServer(text)
 }
 
-// Server is what "carbonio prov gs" prints of this node: zimbraServiceEnabled, and these attributes.
-func Server(ctx context.Context, host checks.Host, attributes ...string) (string, error) {
+// ServerAttributes is what "carbonio prov gs" prints of this node: zimbraServiceEnabled, and these attributes.
+func ServerAttributes(ctx context.Context, host checks.Host, attributes ...string) (string, error) {
 	name, err := LocalConfig(host, "zimbra_server_hostname")
 	if err != nil {
 		return "", err
@@ -221,12 +221,12 @@ func parseServer(text string) ([]string, error) {
 	return enabled, nil
 }
 
-// Postconf prints the configuration of Carbonio's Postfix.
-const Postconf = "/opt/zextras/common/sbin/postconf"
+// PostconfPath prints the configuration of Carbonio's Postfix.
+const PostconfPath = "/opt/zextras/common/sbin/postconf"
 
-// Postfix reads parameters of Postfix's configuration, expanded, by name.
-func Postfix(ctx context.Context, host checks.Host, names ...string) (map[string]string, error) {
-	text, err := host.Zextras(ctx, Postconf, append([]string{"-x"}, names...)...)
+// PostfixParameters reads parameters of Postfix's configuration, expanded, by name.
+func PostfixParameters(ctx context.Context, host checks.Host, names ...string) (map[string]string, error) {
+	text, err := host.Zextras(ctx, PostconfPath, append([]string{"-x"}, names...)...)
 	if err != nil {
 		return nil, err
 	}

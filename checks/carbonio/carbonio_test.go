@@ -19,14 +19,14 @@ func prints(text string, err error) checks.Host {
 }
 
 // ceHost has the carbonio command of the Community Edition, which knows only prov.
-var ceHost = checks.Host{Files: checkstest.Files(nil), Zextras: prints("usage: …", &checks.ExitError{Name: "carbonio", Code: 1}).Zextras}
+var ceHost = checks.Host{Files: checkstest.FakeFiles(nil), Zextras: prints("usage: …", &checks.ExitError{Name: "carbonio", Code: 1}).Zextras}
 
 func TestCommunityEdition(t *testing.T) {
 	_, err := Run(t.Context(), ceHost, "prov", "-l", "gs", "mbox1.example.com")
 	require.ErrorContains(t, err, "exited with status 1", "prov is there in every edition")
 	_, err = Run(t.Context(), ceHost, "core", "getAllOperations")
-	require.ErrorIs(t, err, checks.ErrAbsent)
-	require.Equal(t, checks.Absent, checks.Why(err).Code)
+	require.ErrorIs(t, err, checks.ErrNotInEdition)
+	require.Equal(t, checks.CodeNotInEdition, checks.ClassifyError(err).Code)
 }
 
 func TestAsk(t *testing.T) {
@@ -42,11 +42,11 @@ func TestAsk(t *testing.T) {
 		"refused as a message":  {prints(carbonio.Says("carbonio/refused", `"error":{`, "", "}}", "}"), nil), 0, "carbonio: no licence"},
 		"refused as a text":     {prints(carbonio.Says("carbonio/refused", `{"message":`, "", "}}", "}"), nil), 0, `carbonio: "no licence"`},
 		"refused without words": {prints(`{"ok":false}`, nil), 0, "carbonio: it gives no reason"},
-		"no mailbox":            {prints(carbonio.Says("carbonio/no-mailbox"), exit), 0, ErrAway.Error()},
-		"no mailbox, as error":  {prints("", &checks.ExitError{Code: 1, Stderr: carbonio.Says("carbonio/no-mailbox")}), 0, ErrAway.Error()},
-		"no command":            {checks.Host{Zextras: checkstest.Commands(nil)}, 0, "carbonio-advanced is not installed"},
+		"no mailbox":            {prints(carbonio.Says("carbonio/no-mailbox"), exit), 0, ErrAppserverDown.Error()},
+		"no mailbox, as error":  {prints("", &checks.ExitError{Code: 1, Stderr: carbonio.Says("carbonio/no-mailbox")}), 0, ErrAppserverDown.Error()},
+		"no command":            {checks.Host{Zextras: checkstest.FakeCommands(nil)}, 0, "carbonio-advanced is not installed"},
 		"no java":               {prints("", &checks.ExitError{Code: 127}), 0, "carbonio-advanced is not installed"},
-		"Community Edition":     {ceHost, 0, checks.ErrAbsent.Error()},
+		"Community Edition":     {ceHost, 0, checks.ErrNotInEdition.Error()},
 		"a text":                {prints("accountCount 912", nil), 0, "carbonio core getLicenseInfo printed no JSON that can be read"},
 		"cut off":               {prints(carbonio.Says("carbonio/licence")[:30], nil), 0, "printed no JSON that can be read"},
 		"another form":          {prints(carbonio.Says("carbonio/empty", "{}", "[1]"), nil), 0, "printed no JSON that can be read"},
@@ -54,7 +54,7 @@ func TestAsk(t *testing.T) {
 		"a failure":             {prints("", exit), 0, "carbonio exited with status 1"},
 	} {
 		var got struct{ AccountCount int }
-		err := Ask(t.Context(), c.host, &got, "core", "getLicenseInfo")
+		err := RunJSON(t.Context(), c.host, &got, "core", "getLicenseInfo")
 		require.Equal(t, c.want, got.AccountCount, name)
 		if c.error == "" {
 			require.NoError(t, err, name)
@@ -79,7 +79,7 @@ func TestLocalConfig(t *testing.T) {
 	config := carbonio.LocalConfig("zimbra_server_hostname", "mbox1.example.com", "ldap_root_password", "s3 &amp; cret")
 	var learned []string
 	host := checks.Host{
-		Files:   checkstest.Files(map[string]string{strings.TrimPrefix(localConfig, "/"): config}),
+		Files:   checkstest.FakeFiles(map[string]string{strings.TrimPrefix(localConfig, "/"): config}),
 		Learned: func(s string) { learned = append(learned, s) },
 	}
 	for key, want := range map[string]string{"zimbra_server_hostname": "mbox1.example.com", "ldap_root_password": "s3 & cret", "ldap_port": ""} {
@@ -88,17 +88,17 @@ func TestLocalConfig(t *testing.T) {
 		require.Equal(t, want, got)
 	}
 	require.Equal(t, []string{"s3 & cret"}, learned)
-	_, err := LocalConfig(checks.Host{Files: checkstest.Files(nil)}, "x")
+	_, err := LocalConfig(checks.Host{Files: checkstest.FakeFiles(nil)}, "x")
 	require.ErrorIs(t, err, fs.ErrNotExist)
-	_, err = LocalConfig(checks.Host{Files: checkstest.Closed{}}, "x")
+	_, err = LocalConfig(checks.Host{Files: checkstest.DenyingFS{}}, "x")
 	require.ErrorContains(t, err, "run carbonio-check as root")
 	require.ErrorIs(t, err, fs.ErrPermission)
 }
 
 func TestRemedy(t *testing.T) {
-	require.Equal(t, "# on a\nsu - zextras -c 'carbonio core listBuckets all'", Remedy("a", "core", "listBuckets", "all").String())
-	require.Empty(t, Remedy("a", "core", "x'; reboot"))
-	require.Empty(t, Remedy("a", ""))
+	require.Equal(t, "# on a\nsu - zextras -c 'carbonio core listBuckets all'", CommandRemedy("a", "core", "listBuckets", "all").String())
+	require.Empty(t, CommandRemedy("a", "core", "x'; reboot"))
+	require.Empty(t, CommandRemedy("a", ""))
 }
 
 func FuzzParseServer(f *testing.F) {

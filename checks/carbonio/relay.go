@@ -8,10 +8,10 @@ import (
 	"carbonio-check/checks"
 )
 
-// Relay is the first of the settings that names where Postfix hands over outgoing mail, with
+// RelayHost is the first of the settings that names where Postfix hands over outgoing mail, with
 // its value; empty where it delivers by itself, or is not installed. It reads main.cf, which
 // unlike postconf takes no root, and does not wait for other commands of Carbonio.
-func Relay(host checks.Host) (setting, value string, err error) {
+func RelayHost(host checks.Host) (setting, value string, err error) {
 	text, err := host.ReadFile("/opt/zextras/common/conf/main.cf")
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", "", nil
@@ -22,7 +22,7 @@ func Relay(host checks.Host) (setting, value string, err error) {
 	}
 	for _, name := range []string{"relayhost", "smtp_fallback_relay", "sender_dependent_relayhost_maps"} {
 		if values[name] != "" {
-			return name, checks.Shortened(values[name]), nil
+			return name, checks.TruncateDetail(values[name]), nil
 		}
 	}
 	return "", "", err

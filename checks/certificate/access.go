@@ -41,7 +41,7 @@ func barrierOf(ctx context.Context, host checks.Host, names ...string) *barrier 
 
 // granted asks the kernel, where it can be asked: an ACL may allow what the modes do not.
 func granted(ctx context.Context, host checks.Host, name string) bool {
-	ctx, cancel := checks.Share(ctx, 0.5)
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	if host.Zextras == nil {
 		return false

@@ -21,8 +21,9 @@ var Module = &checks.Module{
 }
 
 var toDeploy = &checks.Setting[platform.CertificateFiles]{
-	Key:     "certificate",
-	Doc:     "A certificate to check before it is deployed. The files are those that `zmcertmgr verifycrt comm` gets: the chain holds the intermediate certificates, then the root.",
+	Key: "certificate",
+	Doc: "A certificate to check before it is deployed. The files are those that `zmcertmgr verifycrt comm` " +
+		"gets: the chain holds the intermediate certificates, then the root.",
 	Sample:  `{certificate: commercial.crt, key: commercial.key, chain: commercial_ca.crt}`,
 	Sources: []platform.Source{platform.Certificates},
 	Check:   platform.CertificateFiles.Check,
@@ -35,46 +36,64 @@ var (
 
 func days(key string, value int, then, part string, source platform.Source) *checks.Setting[int] {
 	return &checks.Setting[int]{
-		Key: key, Default: value, Unit: "days", Sources: []platform.Source{source}, Within: checks.Between(0, 3650),
-		Doc: "How long before a certificate expires " + then + ", but never more than " + part + " of its lifetime.",
+		Key:     key,
+		Default: value,
+		Unit:    "days",
+		Sources: []platform.Source{source},
+		Within:  checks.Between(0, 3650),
+		Doc:     "How long before a certificate expires " + then + ", but never more than " + part + " of its lifetime.",
 	}
 }
 
 var catalogue = []*checks.Check{format, key, chain, names, expiry, strength, served}
 
 var (
-	files = &checks.Look[pair, bundle]{Kind: "files", Root: "private keys are read", Targets: fileTargets, Observe: observeFiles}
-	ports = &checks.Look[port, answer]{Kind: "port", Targets: portTargets, Observe: observePort}
+	files = &checks.Probe[pair, bundle]{
+		Kind:    "files",
+		Root:    "private keys are read",
+		Targets: fileTargets,
+		Observe: observeFiles,
+	}
+	ports = &checks.Probe[port, answer]{Kind: "port", Targets: portTargets, Observe: observePort}
 )
 
 var format = &checks.Check{
-	ID:      "certificate.pem",
-	Title:   "Certificates and keys are in PEM format",
-	Why:     "Carbonio's services and zmcertmgr read PEM only, by OpenSSL. It refuses a file in another format, and one that mail or an editor has changed: blank lines, indentation, UTF-16.",
+	ID:    "certificate.pem",
+	Title: "Certificates and keys are in PEM format",
+	Why: "Carbonio's services and zmcertmgr read PEM only, by OpenSSL. It refuses a file in another format, and " +
+		"one that mail or an editor has changed: blank lines, indentation, UTF-16.",
 	Manual:  "file commercial.crt commercial.key commercial_ca.crt\nopenssl x509 -noout -subject -in commercial.crt",
 	Remedy:  checks.Advise("convert the file to PEM with openssl, or ask the CA for a PEM file"),
 	Sources: []platform.Source{platform.Certificates, platform.ScenarioHA.On("certificates in PEM format")},
-	Looks:   []checks.AnyLook{files}, Wants: toDeploy,
+	Probes:  []checks.AnyProbe{files},
+	Wants:   toDeploy,
 }
 
 var key = &checks.Check{
-	ID:      "certificate.key",
-	Title:   "Each private key belongs to its certificate, and its service can read it",
-	Why:     "A service does not start if its key does not match its certificate, waits for a passphrase, or is for root only: nginx and slapd run as zextras.",
+	ID:    "certificate.key",
+	Title: "Each private key belongs to its certificate, and its service can read it",
+	Why: "A service does not start if its key does not match its certificate, waits for a passphrase, or is for " +
+		"root only: nginx and slapd run as zextras.",
 	Manual:  "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
 	Remedy:  checks.Advise("use the key that the certificate was requested with, without a passphrase and readable by the user zextras"),
 	Sources: []platform.Source{platform.Certificates, platform.CoreUtils.On("zmcertmgr verifycrtkey")},
-	Looks:   []checks.AnyLook{files}, Wants: toDeploy, Needs: []*checks.Check{format},
+	Probes:  []checks.AnyProbe{files},
+	Wants:   toDeploy,
+	Needs:   []*checks.Check{format},
 }
 
 var chain = &checks.Check{
-	ID:      "certificate.chain",
-	Title:   "Each certificate is complete up to its root, in the right order",
-	Why:     "Browsers, phones and other mail servers know only roots. If an intermediate certificate is missing, some of them connect, because they remember it from elsewhere, and others do not.",
-	Manual:  "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\nopenssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
+	ID:    "certificate.chain",
+	Title: "Each certificate is complete up to its root, in the right order",
+	Why: "Browsers, phones and other mail servers know only roots. If an intermediate certificate is missing, " +
+		"some of them connect, because they remember it from elsewhere, and others do not.",
+	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
+		"openssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
 	Remedy:  checks.Advise("get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last"),
 	Sources: []platform.Source{platform.Certificates, platform.CoreUtils.On("zmcertmgr verifycrtchain"), platform.RFC5246.On("§7.4.2")},
-	Looks:   []checks.AnyLook{files}, Wants: toDeploy, Needs: []*checks.Check{format, strength},
+	Probes:  []checks.AnyProbe{files},
+	Wants:   toDeploy,
+	Needs:   []*checks.Check{format, strength},
 }
 
 var names = &checks.Check{
@@ -84,20 +103,28 @@ var names = &checks.Check{
 	Manual:  "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
 	Remedy:  checks.Advise("request a certificate for the public name with zmcertmgr createcsr comm -new, and have it signed"),
 	Sources: []platform.Source{platform.Certificates, platform.Installer.On("webmailHostname")},
-	Looks:   []checks.AnyLook{files, ports}, Wants: toDeploy, Needs: []*checks.Check{format},
+	Probes:  []checks.AnyProbe{files, ports},
+	Wants:   toDeploy,
+	Needs:   []*checks.Check{format},
 }
 
-var remaining = &checks.Metric{Name: "certificate_remaining_seconds", Doc: "How long the certificate is still valid; negative: since when it no longer is."}
+var remaining = &checks.Metric{
+	Name: "certificate_remaining_seconds",
+	Doc:  "How long the certificate is still valid; negative: since when it no longer is.",
+}
 
 var expiry = &checks.Check{
 	ID:    "certificate.expiry",
 	Title: "No certificate has expired, or soon will",
 	Why: "Clients refuse an expired certificate at the next connection. Carbonio's own CA is the worst case: it signs the certificates of the directory, the mailboxes and the MTAs of all nodes, " +
 		"and when it expires, all of them stop trusting each other at once. zmcertmgr does not look at it, nor at those of domains.",
-	Manual:  "su - zextras -c 'zmcertmgr checkcrtexpiration -days 30'\nopenssl x509 -noout -enddate -in /opt/zextras/conf/ca/ca.pem",
+	Manual: "su - zextras -c 'zmcertmgr checkcrtexpiration -days 30'\n" +
+		"openssl x509 -noout -enddate -in /opt/zextras/conf/ca/ca.pem",
 	Remedy:  checks.RunHere("su - zextras -c 'zmcertmgr viewdeployedcrt'     # find out who issued it, and renew it there").Repeatable(),
 	Sources: []platform.Source{platform.CoreUtils.On("zmcertmgr checkcrtexpiration"), platform.Policy.On("certificate_warn, certificate_fail")},
-	Looks:   []checks.AnyLook{files, ports}, Wants: toDeploy, Needs: []*checks.Check{format},
+	Probes:  []checks.AnyProbe{files, ports},
+	Wants:   toDeploy,
+	Needs:   []*checks.Check{format},
 	Metrics: []*checks.Metric{remaining},
 }
 
@@ -108,18 +135,23 @@ var strength = &checks.Check{
 	Manual:  "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
 	Remedy:  checks.Advise("request a new certificate with zmcertmgr createcsr comm -new -keysize 2048 -digest sha256, and have it signed"),
 	Sources: []platform.Source{platform.CoreUtils.On("zmcertmgr: at least 2048 bits, sha256"), platform.ManPages.On("SSL_CTX_set_security_level(3), level 2")},
-	Looks:   []checks.AnyLook{files}, Wants: toDeploy, Needs: []*checks.Check{format},
+	Probes:  []checks.AnyProbe{files},
+	Wants:   toDeploy,
+	Needs:   []*checks.Check{format},
 }
 
 var served = &checks.Check{
-	ID:      "certificate.served",
-	Title:   "Each service presents the certificate that is deployed",
-	Why:     "Services read their certificate when they start. After a renewal they go on presenting the old one until it expires, although every file is right.",
-	Manual:  "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\nopenssl s_client -connect mta1.example.com:25 -starttls smtp < /dev/null | openssl x509 -noout -enddate",
-	Remedy:  checks.RunHere("su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'"),
-	Sources: []platform.Source{platform.CoreUtils.On("zmcertmgr deploycrt: restart services to use the new certificates")},
-	Phases:  []checks.Phase{checks.Health}, Components: []platform.Component{platform.Proxy, platform.MTA, platform.Directory, platform.Replica, platform.Mailstore},
-	Looks: []checks.AnyLook{files, ports},
+	ID:    "certificate.served",
+	Title: "Each service presents the certificate that is deployed",
+	Why: "Services read their certificate when they start. After a renewal they go on presenting the old one " +
+		"until it expires, although every file is right.",
+	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\n" +
+		"openssl s_client -connect mta1.example.com:25 -starttls smtp < /dev/null | openssl x509 -noout -enddate",
+	Remedy:     checks.RunHere("su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'"),
+	Sources:    []platform.Source{platform.CoreUtils.On("zmcertmgr deploycrt: restart services to use the new certificates")},
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.Proxy, platform.MTA, platform.Directory, platform.Replica, platform.Mailstore},
+	Probes:     []checks.AnyProbe{files, ports},
 }
 
 // A use is what a certificate is for.
@@ -156,7 +188,7 @@ func fileTargets(scope checks.Scope, host checks.Host) ([]target, error) {
 	public, _ := scope.Topology.Webmail()
 	var out []target
 	add := func(name string, p pair) { out = append(out, target{Name: name, Node: self.Node, Ask: p}) }
-	if f := toDeploy.In(scope); f.Certificate != "" {
+	if f := toDeploy.Value(scope); f.Certificate != "" {
 		add(f.Certificate, pair{deployment, f.Key, f.Chain, public})
 	}
 	if self.Phase != checks.Health {

@@ -30,9 +30,9 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 const public = "mail.example.com"
 
@@ -222,10 +222,10 @@ func TestFilesToDeploy(t *testing.T) {
 					}
 				}
 			}
-			assert.ElementsMatch(t, strings.Split(tt.want, ", "), append(got, make([]string, max(0, 1-len(got)))...), checkstest.Render(found))
-			assert.NotContains(t, checkstest.Render(found), "PRIVATE")
+			assert.ElementsMatch(t, strings.Split(tt.want, ", "), append(got, make([]string, max(0, 1-len(got)))...), checkstest.RenderFindings(found))
+			assert.NotContains(t, checkstest.RenderFindings(found), "PRIVATE")
 			if slices.Contains([]string{"DER", "key in DER", "chain in DER", "chain with BOM", "PFX", "encrypted key", "encrypted, as of old"}, name) {
-				require.NotRegexp(t, `fail certificate\.(pem|key)`, checkstest.Render(findings(t, pasted(t, found, tt.files))))
+				require.NotRegexp(t, `fail certificate\.(pem|key)`, checkstest.RenderFindings(findings(t, pasted(t, found, tt.files))))
 			}
 			if !strings.Contains(tt.want, "pem") {
 				asOpenSSL(t, found, file("crt", tt.files.crt), file("key", tt.files.key), file("chain", tt.files.chain))
@@ -240,7 +240,7 @@ func pasted(t *testing.T, found []checks.Finding, s set) set {
 	disk := checkstest.NewDisk(t, map[string]string{"tmp/crt": s.crt, "tmp/key": s.key, "tmp/chain": s.chain})
 	for _, f := range found {
 		if f.Status == checks.Fail {
-			disk.Paste(t, f.Remedy.String(), `openssl() { command openssl "$@" -passin pass:x; }`)
+			disk.RunRemedy(t, f.Remedy.String(), `openssl() { command openssl "$@" -passin pass:x; }`)
 		}
 	}
 	for name, text := range map[string]*string{"crt": &s.crt, "key": &s.key, "chain": &s.chain} {
@@ -293,5 +293,5 @@ func findings(t *testing.T, s set) []checks.Finding {
 		{Name: string(platform.Proxy), Vars: []platform.Var{{Key: "webmailHostname", Value: public}}},
 	}}
 	toDeploy.Set(scope.Settings, platform.CertificateFiles{Certificate: "/tmp/crt", Key: "/tmp/key", Chain: "/tmp/chain"})
-	return checkstest.Findings(t, Module, scope, checks.Host{Files: checkstest.Files(map[string]string{"tmp/crt": s.crt, "tmp/key": s.key, "tmp/chain": s.chain})})
+	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(map[string]string{"tmp/crt": s.crt, "tmp/key": s.key, "tmp/chain": s.chain})})
 }

@@ -128,7 +128,7 @@ func (f *file) certificates(after int) []*x509.Certificate {
 			return nil
 		case err != nil:
 			f.Unread = err.Error()
-		case b.label == trustedLabel && after+len(out) > 0 && !peer.SelfSigned(c):
+		case b.label == trustedLabel && after+len(out) > 0 && !peer.IsSelfSigned(c):
 			f.overlooked = cmp.Or(f.overlooked, fault{Damage: unsent, Line: b.line})
 		default:
 			out = append(out, c)

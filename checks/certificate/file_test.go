@@ -56,14 +56,14 @@ func TestCausesAreNamed(t *testing.T) {
 		"the CA CN=Root in the chain of /tmp/crt expired on " + string(day(past)): {crt, key, certificates(middle, expired)},
 		early.cert.NotBefore.Format("not valid before 2006-01-02 15:04 UTC"):      {certificates(early), key, chain},
 	} {
-		assert.Contains(t, checkstest.Render(findings(t, files)), want)
+		assert.Contains(t, checkstest.RenderFindings(findings(t, files)), want)
 	}
 	for _, files := range []set{
 		{all(crt, "CERTIFICATE", trustedLabel), key, all(chain, "CERTIFICATE", "X509 CERTIFICATE")},
 		{crt, key, certificates(middle, root, cross)},
 		{crt, key, certificates(middle, expired, root)},
 	} {
-		assert.NotRegexp(t, `(?m)^(fail|warn|unknown)`, checkstest.Render(findings(t, files)))
+		assert.NotRegexp(t, `(?m)^(fail|warn|unknown)`, checkstest.RenderFindings(findings(t, files)))
 	}
 }
 
@@ -85,18 +85,18 @@ func TestServiceCanReadItsKey(t *testing.T) {
 		"with an ACL":         {file: "/nginx.key", mode: 0o640, acl: true},
 		"of Postfix":          {file: "/smtpd.key", mode: 0o600},
 	} {
-		files := checkstest.Files(map[string]string{
+		files := checkstest.FakeFiles(map[string]string{
 			"etc/passwd": "zextras:x:987:987::/opt/zextras:/bin/bash\n", "etc/group": "ssl-cert:x:110:postgres,zextras\n",
 			conf + "/nginx.crt": certificates(leaf), conf + "/nginx.key": private(t, leaf),
 			conf + "/smtpd.crt": certificates(leaf), conf + "/smtpd.key": private(t, leaf),
 		})
 		files[conf] = &fstest.MapFile{Mode: fs.ModeDir | 0o755}
 		files[conf+tt.file].Mode, files[conf+tt.file].Sys = tt.mode, &syscall.Stat_t{Uid: tt.uid, Gid: tt.gid}
-		host := checks.Host{Files: files, Zextras: checkstest.Commands(nil)}
+		host := checks.Host{Files: files, Zextras: checkstest.FakeCommands(nil)}
 		if tt.acl {
-			host.Zextras = checkstest.Commands(map[string]string{"test -r /" + conf + tt.file: ""})
+			host.Zextras = checkstest.FakeCommands(map[string]string{"test -r /" + conf + tt.file: ""})
 		}
-		got := checkstest.Render(checkstest.Findings(t, Module, scope, host))
+		got := checkstest.RenderFindings(checkstest.ObserveAndJudge(t, Module, scope, host))
 		assert.Equal(t, tt.fails, strings.Contains(got, "fail certificate.key"), name)
 		assert.Equal(t, tt.fails, strings.Contains(got, "chown zextras:zextras /"+conf+tt.file+" "), name)
 	}

@@ -13,24 +13,24 @@ import (
 
 // What is deployed is a certificate in files; what is presented, that of a port.
 type (
-	deployed  = checks.Sight[pair, bundle]
-	presented = checks.Sight[port, answer]
+	deployed  = checks.ProbeResult[pair, bundle]
+	presented = checks.ProbeResult[port, answer]
 )
 
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	of, signers := map[string][]deployed{}, signersOf(seen)
-	for s := range files.In(seen) {
+	for s := range files.Results(seen) {
 		of[s.Vantage] = append(of[s.Vantage], s)
 		out = append(out, judgeFiles(scope, s, signers)...)
 	}
-	for s := range ports.In(seen) {
+	for s := range ports.Results(seen) {
 		out = append(out, judgePort(scope, s, of[s.Vantage])...)
 	}
 	for _, v := range scope.Vantages {
 		for _, c := range []*checks.Check{key, chain, names} { // every node has the others
 			if len(of[v.Node]) > 0 && !slices.ContainsFunc(out, func(f checks.Finding) bool { return f.Check == c && f.Vantage == v.Node }) {
-				out = append(out, c.Skip(checks.From(v.Node), v.Node, "this check applies to no certificate on this node"))
+				out = append(out, c.Skip(checks.Unobserved(v.Node), v.Node, "this check applies to no certificate on this node"))
 			}
 		}
 	}
@@ -38,15 +38,15 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 }
 
 // signersOf are the issuers of all certificates of services that were seen.
-func signersOf(seen checks.Record) map[string]bool {
+func signersOf(seen checks.Observations) map[string]bool {
 	out := map[string]bool{}
-	for s := range files.In(seen) {
-		if b, _ := s.Got(); b.Leaf != nil && s.Target.Ask.Use != authority {
+	for s := range files.Results(seen) {
+		if b, _ := s.Data(); b.Leaf != nil && s.Target.Ask.Use != authority {
 			out[b.Leaf.Issuer] = true
 		}
 	}
-	for s := range ports.In(seen) {
-		if a, _ := s.Got(); a.Leaf != nil {
+	for s := range ports.Results(seen) {
+		if a, _ := s.Data(); a.Leaf != nil {
 			out[a.Leaf.Issuer] = true
 		}
 	}
@@ -63,12 +63,12 @@ func judgeFiles(scope checks.Scope, s deployed, signers map[string]bool) []check
 	if p.Use == deployment {
 		judged = append(judged, names)
 	}
-	b, got := s.Got()
+	b, got := s.Data()
 	var out []checks.Finding
 	for _, c := range judged {
 		switch {
 		case !got:
-			out = append(out, c.Unseen(s, name))
+			out = append(out, c.UnknownFromProbe(s, name))
 		case c == format:
 			out = append(out, judgeFormats(s, b)...)
 		case b.Leaf == nil:
@@ -76,7 +76,7 @@ func judgeFiles(scope checks.Scope, s deployed, signers map[string]bool) []check
 		case c == expiry && p.Use == authority:
 			out = append(out, judgeAuthority(scope, s, dated{*b.Leaf, name, p.Use, s.At}, signers[b.Leaf.Subject]))
 		case c == expiry && b.Detour != nil && b.Leaf.Ending != "":
-			out = append(out, judgeExpiry(scope, s, dated{*b.Leaf, name, p.Use, s.At}).Needing(chain.On(name)))
+			out = append(out, judgeExpiry(scope, s, dated{*b.Leaf, name, p.Use, s.At}).CausedBy(chain.Ref(name)))
 		case c == expiry:
 			out = append(out, judgeExpiry(scope, s, dated{*b.Leaf, name, p.Use, s.At}))
 		case c == strength:
@@ -97,26 +97,26 @@ func judgeKey(s deployed, b bundle) checks.Finding {
 	switch {
 	case file == "":
 		return key.Skip(s, name, "no private key is given for %s", name)
-	case b.Barrier != nil && (b.Owner == 1 || b.NoKey.Code == checks.Denied):
+	case b.Barrier != nil && (b.Owner == 1 || b.NoKey.Code == checks.CodePermissionDenied):
 		return judgeBarrier(s, *b.Barrier)
-	case b.NoKey != checks.Unseen{}:
+	case b.NoKey != checks.ProbeError{}:
 		return key.Unknown(s, name, "could not read the private key: %s", b.NoKey)
 	case b.Key == encrypted:
 		return key.Fail(s, name, "the private key %s has a passphrase", file).
-			Fix(checks.RunHere(converted(file, privateKind, "openssl pkey -in")), file)
+			WithRemedy(checks.RunHere(converted(file, privateKind, "openssl pkey -in")), file)
 	case b.Key == unread:
 		return key.Unknown(s, name, "the private key %s is damaged, or of a type that carbonio-check cannot read", file).
-			Fix(checks.RunHere("openssl pkey -check -noout -in "+file).Repeatable(), file)
+			WithRemedy(checks.RunHere("openssl pkey -check -noout -in "+file).Repeatable(), file)
 	case b.Key != asPEM:
-		return key.Unknown(s, name, "the private key %s cannot be read", file).Needing(format.On(file))
+		return key.Unknown(s, name, "the private key %s cannot be read", file).CausedBy(format.Ref(file))
 	case b.Owner == 1:
 		return key.Pass(s, name, "%s belongs to %s", file, name)
 	case b.Owner > 1:
 		return key.Fail(s, name, "the private key belongs to certificate %d of %s, but services use the first", b.Owner, name).
-			Fix(checks.RunHere("grep -c BEGIN "+name+"     # put the certificate of the server before those of its CAs").Repeatable(), name)
+			WithRemedy(checks.RunHere("grep -c BEGIN "+name+"     # put the certificate of the server before those of its CAs").Repeatable(), name)
 	}
 	return key.Fail(s, name, "%s does not belong to %s", file, name).
-		Fix(checks.RunHere(fmt.Sprintf("openssl x509 -noout -pubkey -in %s | openssl sha256     # find the key that gives the same:\nopenssl pkey -pubout -in %s | openssl sha256", name, file)).Repeatable(), name, file)
+		WithRemedy(checks.RunHere(fmt.Sprintf("openssl x509 -noout -pubkey -in %s | openssl sha256     # find the key that gives the same:\nopenssl pkey -pubout -in %s | openssl sha256", name, file)).Repeatable(), name, file)
 }
 
 // judgeBarrier judges a file that its reader may not read. One that is to be deployed may yet be
@@ -127,11 +127,11 @@ func judgeBarrier(s deployed, b barrier) checks.Finding {
 	if u == deployment {
 		f = key.Warn(s, name, "the user zextras cannot read %s, so %s cannot deploy it from there", b.File, readers[u])
 	}
-	f = f.Saw("%s", fmt.Sprintf("%s %s %s", b.Mode, b.Owner, b.At))
+	f = f.Got("%s", fmt.Sprintf("%s %s %s", b.Mode, b.Owner, b.At))
 	if b.Mode.IsDir() && !strings.HasPrefix(b.At, "/opt/zextras/") {
-		return f.Fix(checks.Advise("copy the files to a folder that the user zextras may enter"))
+		return f.WithRemedy(checks.Advise("copy the files to a folder that the user zextras may enter"))
 	}
-	return f.Fix(checks.RunHere("chown zextras:zextras "+b.At+" && chmod u+rX "+b.At), b.At)
+	return f.WithRemedy(checks.RunHere("chown zextras:zextras "+b.At+" && chmod u+rX "+b.At), b.At)
 }
 
 func judgeChain(s deployed, b bundle) checks.Finding {
@@ -144,21 +144,21 @@ func judgeChain(s deployed, b bundle) checks.Finding {
 	case p.Use == deployment && p.Chain == "":
 		return chain.Skip(s, name, "no chain is given for %s", name)
 	case b.Leaf.Untrusted != "" && p.Chain != "" && (b.Chain != asPEM || b.OfChain.Unread != ""):
-		return chain.Unknown(s, name, "the chain %s cannot be read", p.Chain).Needing(format.On(p.Chain))
+		return chain.Unknown(s, name, "the chain %s cannot be read", p.Chain).CausedBy(format.Ref(p.Chain))
 	case b.Detour != nil:
 		return chain.Fail(s, name, "%s has a cross-signed certificate before the root of the same name: OpenSSL takes the first, and zmcertmgr refuses the chain", sent).
-			Saw("%s, signed by %s", b.Detour.Subject, b.Detour.Issuer).Fix(checks.RunHere(without(sent, b.Detour.Tail)), sent, b.Detour.Tail)
+			Got("%s, signed by %s", b.Detour.Subject, b.Detour.Issuer).WithRemedy(checks.RunHere(without(sent, b.Detour.Tail)), sent, b.Detour.Tail)
 	case b.Leaf.Untrusted != "" && b.NoCA && internal(b.Leaf.Issuer):
-		return chain.Unknown(s, name, "the certificate of Carbonio's own CA cannot be read").Needing(format.On(ownCA))
+		return chain.Unknown(s, name, "the certificate of Carbonio's own CA cannot be read").CausedBy(format.Ref(ownCA))
 	case b.Leaf.Untrusted != "" && b.Missing != "":
-		return chain.Fail(s, name, "%s lacks the certificate of a CA", sent).With("missing", "%s", b.Missing)
+		return chain.Fail(s, name, "%s lacks the certificate of a CA", sent).WithEvidence("missing", "%s", b.Missing)
 	case b.Leaf.Untrusted != "":
-		return chain.Fail(s, name, "no client trusts %s", name).Saw("%s", b.Leaf.Untrusted)
+		return chain.Fail(s, name, "no client trusts %s", name).Got("%s", b.Leaf.Untrusted)
 	case b.Disordered:
 		return chain.Warn(s, name, "the certificates of %s are in the wrong order, and strict clients refuse them", sent).
-			Wanted("each one followed by that of its CA")
+			Want("each one followed by that of its CA")
 	}
-	return chain.Pass(s, name, "%s is complete up to its root", name).With("issuer", "%s", b.Leaf.Issuer)
+	return chain.Pass(s, name, "%s is complete up to its root", name).WithEvidence("issuer", "%s", b.Leaf.Issuer)
 }
 
 // judgeNames judges whether a certificate is for the public name.
@@ -172,8 +172,8 @@ func judgeNames(scope checks.Scope, b checks.Basis, where string, c *peer.Certif
 	case !c.Misnamed:
 		return names.Pass(b, where, "%s is valid for %s", where, public)
 	}
-	return names.Fail(b, where, "the certificate of %s is not valid for %s", where, public).Saw("%s", strings.Join(c.Names, ", ")).Wanted("%s", public).
-		Fix(checks.RunHere(request(public, public)), public)
+	return names.Fail(b, where, "the certificate of %s is not valid for %s", where, public).Got("%s", strings.Join(c.Names, ", ")).Want("%s", public).
+		WithRemedy(checks.RunHere(request(public, public)), public)
 }
 
 func judgeStrength(s deployed, b bundle) checks.Finding {
@@ -182,13 +182,13 @@ func judgeStrength(s deployed, b bundle) checks.Finding {
 		var f checks.Finding
 		switch {
 		case m.Key == "RSA" && m.Bits < 2048:
-			f = strength.Fail(s, name, "current clients refuse a key in %s", name).Saw("RSA, %d bits", m.Bits).Wanted("at least 2048 bits")
+			f = strength.Fail(s, name, "current clients refuse a key in %s", name).Got("RSA, %d bits", m.Bits).Want("at least 2048 bits")
 		case !m.Root && (strings.Contains(m.Signature, "SHA1") || strings.Contains(m.Signature, "MD5")):
-			f = strength.Fail(s, name, "current clients refuse a signature in %s", name).Saw("%s", m.Signature).Wanted("SHA-256 or better")
+			f = strength.Fail(s, name, "current clients refuse a signature in %s", name).Got("%s", m.Signature).Want("SHA-256 or better")
 		default:
 			continue
 		}
-		return f.With("subject", "%s", m.Subject).Fix(checks.RunHere(request(b.Leaf.Common, list)), b.Leaf.Common, list)
+		return f.WithEvidence("subject", "%s", m.Subject).WithRemedy(checks.RunHere(request(b.Leaf.Common, list)), b.Leaf.Common, list)
 	}
 	return strength.Pass(s, name, "%s has strong keys and signatures", name)
 }
@@ -214,7 +214,7 @@ func (c dated) String() string {
 // judgeExpiry judges when a certificate ends. One that lives for less than four months is
 // renewed late in its life, by certbot when a third of it is left.
 func judgeExpiry(scope checks.Scope, b checks.Basis, c dated) checks.Finding {
-	return judgeEnd(scope, b, c).Measured(remaining, c.Until.Sub(c.at).Truncate(time.Second).Seconds())
+	return judgeEnd(scope, b, c).WithMeasurement(remaining, c.Until.Sub(c.at).Truncate(time.Second).Seconds())
 }
 
 // day is a date, without its time.
@@ -227,23 +227,23 @@ func judgeEnd(scope checks.Scope, b checks.Basis, c dated) checks.Finding {
 	case c.at.After(c.Until):
 		f = expiry.Fail(b, c.name, "%s expired on %s", c, date)
 	case c.at.Before(c.From):
-		f = expiry.Fail(b, c.name, "%s is not valid before %s", c, checks.Amount(c.Begin(c.at))).With("issuer", "%s", c.Issuer)
-		return f.Needing(checks.ClockOf(f.Vantage)).Fix(checks.RunHere("date -u     # if the clock is right, wait until the certificate is valid").Repeatable())
-	case left < min(failDays.In(scope), c.Life/8):
+		f = expiry.Fail(b, c.name, "%s is not valid before %s", c, checks.Amount(c.FormatValidFrom(c.at))).WithEvidence("issuer", "%s", c.Issuer)
+		return f.CausedBy(checks.ClockOffsetRef(f.Vantage)).WithRemedy(checks.RunHere("date -u     # if the clock is right, wait until the certificate is valid").Repeatable())
+	case left < min(failDays.Value(scope), c.Life/8):
 		f = expiry.Fail(b, c.name, "%s expires in %d days, on %s", c, left, date)
-	case left < min(warnDays.In(scope), c.Life/4):
+	case left < min(warnDays.Value(scope), c.Life/4):
 		f = expiry.Warn(b, c.name, "%s expires in %d days, on %s", c, left, date)
 	default:
 		return expiry.Pass(b, c.name, "%s is valid until %s", c, date)
 	}
 	if c.Until.Before(c.End) {
-		f = f.With("expires first", "%s", cmp.Or(c.Ending, "a CA of its chain"))
+		f = f.WithEvidence("expires first", "%s", cmp.Or(c.Ending, "a CA of its chain"))
 		if internal(c.Issuer) {
-			f = f.Needing(expiry.On(ownCA))
+			f = f.CausedBy(expiry.Ref(ownCA))
 		}
 	}
 	remedy, words := c.renewal(scope)
-	return f.With("issuer", "%s", c.Issuer).Fix(remedy, words...)
+	return f.WithEvidence("issuer", "%s", c.Issuer).WithRemedy(remedy, words...)
 }
 
 // judgeAuthority judges Carbonio's own CA. Where commercial certificates are deployed for
@@ -253,13 +253,13 @@ func judgeAuthority(scope checks.Scope, b checks.Basis, c dated, signs bool) che
 	switch {
 	case f.Status == checks.Pass:
 	case signs:
-		f.Message = checks.Say("%s: it signs the certificates of other services, which then all stop trusting each other at once", f.Message)
+		f.Message = checks.Textf("%s: it signs the certificates of other services, which then all stop trusting each other at once", f.Message)
 		if c.at.After(c.Until) {
-			f = f.Stops()
+			f = f.AsOutage()
 		}
 	default:
 		f.Status = checks.Warn
-		f.Message = checks.Say("%s; no certificate that was seen is signed by it", f.Message)
+		f.Message = checks.Textf("%s; no certificate that was seen is signed by it", f.Message)
 	}
 	return f
 }
@@ -267,7 +267,7 @@ func judgeAuthority(scope checks.Scope, b checks.Basis, c dated, signs bool) che
 // judgePort judges what a port presents by what is deployed on its node.
 func judgePort(scope checks.Scope, s presented, files []deployed) []checks.Finding {
 	name, p := s.Target.Name, s.Target.Ask
-	a, got := s.Got()
+	a, got := s.Data()
 	var out []checks.Finding
 	if p.Number == 443 {
 		var c *peer.Certificate
@@ -278,13 +278,13 @@ func judgePort(scope checks.Scope, s presented, files []deployed) []checks.Findi
 	}
 	switch {
 	case !got:
-		return append(out, served.Unseen(s, name))
+		return append(out, served.UnknownFromProbe(s, name))
 	case a.Contact.State == peer.Refused:
 		return append(out, served.Skip(s, name, "nothing listens on %s", name))
 	case a.Plain:
 		return append(out, served.Skip(s, name, "%s offers no TLS", name))
 	case a.Leaf == nil:
-		return append(out, served.NotSeen(s, name, "%s %s", name, a.Contact))
+		return append(out, served.CouldNotCheck(s, name, "%s %s", name, a.Contact))
 	case p.Use == mailbox: // for its files it has a keystore
 		return append(out, judgeExpiry(scope, s, dated{*a.Leaf, name, mailbox, s.At}),
 			served.Skip(s, name, "the keystore of the mailbox is not opened: what it presents is judged by %s", expiry.ID))
@@ -295,7 +295,7 @@ func judgePort(scope checks.Scope, s presented, files []deployed) []checks.Findi
 // judgeServed looks for what is presented among the files of the service.
 func judgeServed(s presented, a answer, files []deployed) checks.Finding {
 	name := s.Target.Name
-	var others checks.Lines
+	var others checks.TextLines
 	unseen := false
 	for _, d := range files {
 		use := d.Target.Ask.Use
@@ -305,20 +305,20 @@ func judgeServed(s presented, a answer, files []deployed) checks.Finding {
 		if use != s.Target.Ask.Use {
 			continue
 		}
-		b, _ := d.Got()
+		b, _ := d.Data()
 		switch {
 		case b.Leaf == nil:
 			unseen = true
 		case b.Leaf.Print == a.Leaf.Print:
 			return served.Pass(s, name, "%s presents %s", name, d.Target.Name)
 		default:
-			others = append(others, checks.Say("%s, valid until %s", d.Target.Name, day(b.Leaf.End)))
+			others = append(others, checks.Textf("%s, valid until %s", d.Target.Name, day(b.Leaf.End)))
 		}
 	}
 	if unseen || len(others) == 0 {
 		return served.Unknown(s, name, "%s presents a certificate that may be one of the files that could not be read", name)
 	}
 	return served.Fail(s, name, "%s presents a certificate that is no longer deployed", name).
-		Saw("valid until %s", day(a.Leaf.End)).Wanted("%s", others).
-		Fix(checks.RunHere(reload[s.Target.Ask.Use]))
+		Got("valid until %s", day(a.Leaf.End)).Want("%s", others).
+		WithRemedy(checks.RunHere(reload[s.Target.Ask.Use]))
 }

@@ -44,12 +44,12 @@ func judgeFormats(s deployed, b bundle) []checks.Finding {
 	for _, p := range parts {
 		f := judgeFormat(s, p, parts)
 		if p.absent() && b.Certificate == asPKCS12 { // it is in there
-			f = f.Needing(format.On(s.Target.Name))
+			f = f.CausedBy(format.Ref(s.Target.Name))
 		}
 		out = append(out, f)
 	}
 	if len(out) > 1 && b.OfCertificate.Holds == privateKind && b.OfKey.Holds == certificateKind {
-		out[0], out[1] = exchanged(s), out[1].Needing(format.On(s.Target.Name))
+		out[0], out[1] = exchanged(s), out[1].CausedBy(format.Ref(s.Target.Name))
 	}
 	return out
 }
@@ -58,37 +58,37 @@ func exchanged(s deployed) checks.Finding {
 	crt, private := s.Target.Name, s.Target.Ask.Key
 	f := format.Fail(s, crt, "%s holds the private key, and %s the certificate", crt, private)
 	if path.Ext(crt) == ".key" {
-		return f.Fix(checks.Advise("swap certificate and key in the configuration"))
+		return f.WithRemedy(checks.Advise("swap certificate and key in the configuration"))
 	}
-	return f.Fix(checks.RunHere(fmt.Sprintf("! grep -q CERTIFICATE %s && mv %[1]s %[2]s.exchanged && mv %[2]s %[1]s && mv %[2]s.exchanged %[2]s", crt, private)), crt, private)
+	return f.WithRemedy(checks.RunHere(fmt.Sprintf("! grep -q CERTIFICATE %s && mv %[1]s %[2]s.exchanged && mv %[2]s %[1]s && mv %[2]s.exchanged %[2]s", crt, private)), crt, private)
 }
 
 func judgeFormat(s deployed, p part, all []part) checks.Finding {
 	name := p.name
 	switch {
 	case p.form == missing:
-		return format.Fail(s, name, "%s does not exist", name).Fix(checks.RunHere("ls -l "+name).Repeatable(), name)
+		return format.Fail(s, name, "%s does not exist", name).WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
 	case p.form == empty:
-		return format.Fail(s, name, "%s is empty", name).Fix(checks.RunHere("ls -l "+name).Repeatable(), name)
+		return format.Fail(s, name, "%s is empty", name).WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
 	case p.form == marked:
 		mark, _ := text.Encoding(text.Mark)
-		return format.Fail(s, name, "%s begins with a byte order mark, which some programs reject", name).Fix(checks.RunHere(mark.Mend(name)), name)
+		return format.Fail(s, name, "%s begins with a byte order mark, which some programs reject", name).WithRemedy(checks.RunHere(mark.Mend(name)), name)
 	case p.fault != fault{}:
 		return judgeDamage(s, p)
 	case p.form == asPKCS12:
 		commands, names := unpacked(p, all)
-		return format.Fail(s, name, "%s is in PKCS #12 format", name).Wanted("PEM").Fix(checks.RunHere(commands), names...)
+		return format.Fail(s, name, "%s is in PKCS #12 format", name).Want("PEM").WithRemedy(checks.RunHere(commands), names...)
 	case p.Holds != "" && p.Holds != p.wanted:
-		return format.Fail(s, name, "%s holds a %s", name, p.Holds).Wanted("a %s in PEM format", p.wanted).Fix(p.instead(), name)
+		return format.Fail(s, name, "%s holds a %s", name, p.Holds).Want("a %s in PEM format", p.wanted).WithRemedy(p.instead(), name)
 	case p.form == otherPEM:
-		return format.Fail(s, name, "%s holds no %s", name, p.wanted).Fix(checks.RunHere("grep BEGIN "+name).Repeatable(), name)
+		return format.Fail(s, name, "%s holds no %s", name, p.wanted).WithRemedy(checks.RunHere("grep BEGIN "+name).Repeatable(), name)
 	case p.form == asDER:
 		tool := map[kind]string{certificateKind: "x509", privateKind: "pkey"}[p.wanted]
-		return format.Fail(s, name, "%s is in DER format", name).Wanted("PEM").Fix(checks.RunHere(converted(name, p.wanted, "openssl "+tool+" -inform der -in")), name)
+		return format.Fail(s, name, "%s is in DER format", name).Want("PEM").WithRemedy(checks.RunHere(converted(name, p.wanted, "openssl "+tool+" -inform der -in")), name)
 	case p.form == noPEM && p.Holds != "":
-		return format.Fail(s, name, "%s lacks the lines BEGIN and END around its %s", name, p.Holds).Fix(copyAgain)
+		return format.Fail(s, name, "%s lacks the lines BEGIN and END around its %s", name, p.Holds).WithRemedy(copyAgain)
 	case p.form == noPEM:
-		return format.Fail(s, name, "%s is not in PEM format", name).Fix(checks.RunHere("file "+name).Repeatable(), name)
+		return format.Fail(s, name, "%s is not in PEM format", name).WithRemedy(checks.RunHere("file "+name).Repeatable(), name)
 	case p.Unread != "":
 		return format.Unknown(s, name, "a certificate in %s cannot be read: %s", name, p.Unread)
 	}
@@ -122,9 +122,9 @@ func judgeDamage(s deployed, p part) checks.Finding {
 		}
 	}
 	if fix == "" {
-		return f.Fix(copyAgain)
+		return f.WithRemedy(copyAgain)
 	}
-	return f.Fix(checks.RunHere(fix), p.name)
+	return f.WithRemedy(checks.RunHere(fix), p.name)
 }
 
 // instead is what to do about a file that holds something else.

@@ -37,7 +37,7 @@ type bundle struct {
 	// Unread is why a certificate cannot be read by us, though it is PEM.
 	Unread string `json:"unread,omitempty"`
 	// NoKey is why the key could not be seen, where the certificate was.
-	NoKey checks.Unseen `json:"no_key,omitzero"`
+	NoKey checks.ProbeError `json:"no_key,omitzero"`
 	// Owner is the certificate of the file that the key belongs to, counted from 1; 0: none.
 	Owner int   `json:"owner,omitempty"`
 	Leaf  *leaf `json:"leaf,omitempty"`
@@ -65,7 +65,7 @@ func describe(sent []*x509.Certificate, name string, roots *x509.CertPool) *leaf
 	c := sent[0]
 	sum := sha256.Sum256(c.Raw)
 	out := &leaf{
-		Certificate: peer.Examine(sent, name, roots), End: c.NotAfter,
+		Certificate: peer.ExamineCertificate(sent, name, roots), End: c.NotAfter,
 		Life: int(c.NotAfter.Sub(c.NotBefore).Hours() / 24), Print: hex.EncodeToString(sum[:]),
 	}
 	const tls = x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment | x509.KeyUsageKeyAgreement
@@ -118,7 +118,7 @@ func observeFiles(ctx context.Context, host checks.Host, t target) (bundle, erro
 	}
 	untrusted := b.Leaf != nil && b.Leaf.Untrusted != ""
 	if untrusted {
-		_, own := peer.Roots(host)
+		_, own := peer.TrustedRoots(host)
 		b.NoCA = own == 0
 	}
 	if untrusted && t.Ask.Use != deployment && t.Ask.Use != mesh || b.Key == asPEM && b.Owner == 0 {
@@ -136,10 +136,10 @@ func observeFiles(ctx context.Context, host checks.Host, t target) (bundle, erro
 // rootsOf are those that the clients of a service know.
 func rootsOf(host checks.Host, u use) *x509.CertPool {
 	if u == directory { // only Carbonio's own nodes connect to it
-		roots, _ := peer.Roots(host)
+		roots, _ := peer.TrustedRoots(host)
 		return roots
 	}
-	return peer.Anchors(host)
+	return peer.SelfSignedRoots(host)
 }
 
 // observeChain does as zmcertmgr: it verifies the certificate by the chain alone, gives that to
@@ -173,7 +173,7 @@ func (b *bundle) examine(sent []*x509.Certificate, first *leaf) {
 	for _, c := range sent[:min(len(sent), maxMembers)] {
 		m := member{
 			Subject: c.Subject.String(), Key: c.PublicKeyAlgorithm.String(),
-			Signature: c.SignatureAlgorithm.String(), Root: peer.SelfSigned(c),
+			Signature: c.SignatureAlgorithm.String(), Root: peer.IsSelfSigned(c),
 		}
 		if k, ok := c.PublicKey.(*rsa.PublicKey); ok {
 			m.Bits = k.N.BitLen()
@@ -186,7 +186,7 @@ func (b *bundle) examine(sent []*x509.Certificate, first *leaf) {
 func (b *bundle) observeKey(host checks.Host, name string, found []*x509.Certificate) {
 	f, err := read(host, name)
 	if err != nil {
-		b.NoKey = checks.Why(err)
+		b.NoKey = checks.ClassifyError(err)
 		return
 	}
 	if own, ok := f.publicKey().(interface{ Equal(crypto.PublicKey) bool }); ok {

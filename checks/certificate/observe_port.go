@@ -42,7 +42,7 @@ func observePort(ctx context.Context, host checks.Host, t checks.Target[port]) (
 		return a, checks.ErrNoAddress
 	}
 	conn, err := host.Network.Dial(ctx, "tcp", t.Address)
-	if a.Contact, err = peer.Dialled(ctx, err); a.Contact.State != peer.Open {
+	if a.Contact, err = peer.ClassifyDialError(ctx, err); a.Contact.State != peer.Open {
 		return a, err
 	}
 	defer conn.Close()
@@ -71,10 +71,10 @@ func observePort(ctx context.Context, host checks.Host, t checks.Target[port]) (
 		err = secure.HandshakeContext(ctx)
 	}
 	if len(chain) > 0 {
-		a.Leaf = describe(chain, t.Ask.Name, peer.Anchors(host))
+		a.Leaf = describe(chain, t.Ask.Name, peer.SelfSignedRoots(host))
 		return a, nil
 	}
-	a.Contact, err = peer.Spoken(ctx, err)
+	a.Contact, err = peer.ClassifyIOError(ctx, err)
 	return a, err
 }
 

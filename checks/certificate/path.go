@@ -20,7 +20,7 @@ type certPath []*x509.Certificate
 // (X509_STORE_CTX_get1_issuer).
 func pathOf(c *x509.Certificate, authorities []*x509.Certificate, now time.Time) certPath {
 	p := certPath{c}
-	for !peer.SelfSigned(c) && len(p) < maxMembers {
+	for !peer.IsSelfSigned(c) && len(p) < maxMembers {
 		issuers := slices.DeleteFunc(slices.Clone(authorities), func(by *x509.Certificate) bool { return !issued(by, c) || slices.Contains(p, by) })
 		if len(issuers) == 0 {
 			break
@@ -37,7 +37,7 @@ func pathOf(c *x509.Certificate, authorities []*x509.Certificate, now time.Time)
 // root is the end of the path, if that is a root among the authorities.
 func (p certPath) root(authorities []*x509.Certificate) *x509.CertPool {
 	pool := x509.NewCertPool()
-	if last := p[len(p)-1]; peer.SelfSigned(last) && slices.ContainsFunc(authorities, last.Equal) {
+	if last := p[len(p)-1]; peer.IsSelfSigned(last) && slices.ContainsFunc(authorities, last.Equal) {
 		pool.AddCert(last)
 	}
 	return pool
@@ -71,7 +71,7 @@ type detour struct {
 func (p certPath) detour(authorities []*x509.Certificate) *detour {
 	const tail = 24
 	for i, c := range p[1:] {
-		if !peer.SelfSigned(c) && slices.ContainsFunc(authorities, func(root *x509.Certificate) bool { return peer.SelfSigned(root) && issued(root, p[i]) }) {
+		if !peer.IsSelfSigned(c) && slices.ContainsFunc(authorities, func(root *x509.Certificate) bool { return peer.IsSelfSigned(root) && issued(root, p[i]) }) {
 			encoded := base64.StdEncoding.EncodeToString(c.Raw)
 			return &detour{c.Subject.String(), c.Issuer.String(), encoded[len(encoded)-tail:]}
 		}
@@ -83,7 +83,7 @@ func (p certPath) detour(authorities []*x509.Certificate) *detour {
 // that is not there, and whether any is sent before what it signed.
 func follow(sent []*x509.Certificate) (missing string, disordered bool) {
 	p := pathOf(sent[0], sent, time.Now())
-	if last := p[len(p)-1]; !peer.SelfSigned(last) {
+	if last := p[len(p)-1]; !peer.IsSelfSigned(last) {
 		missing = last.Issuer.String()
 	}
 	return missing, !slices.IsSortedFunc(p, func(a, b *x509.Certificate) int { return slices.Index(sent, a) - slices.Index(sent, b) })

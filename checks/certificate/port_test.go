@@ -69,7 +69,7 @@ func installed(t *testing.T, component platform.Component, at map[string]string,
 		}
 		return (&net.Dialer{}).DialContext(ctx, network, at[number])
 	}
-	return checkstest.Findings(t, Module, scope, checks.Host{Files: checkstest.Files(files), Network: checkstest.Network{DialFunc: dial}})
+	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(files), Network: checkstest.FakeNetwork{DialFunc: dial}})
 }
 
 // of are the findings of a check, by their targets.
@@ -191,11 +191,11 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 // An ordinary user sees no files, and that is unknown, folders too.
 func TestFilesThatMayNotBeRead(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("node1.example.com", "", platform.Proxy))
-	found := checkstest.Findings(t, Module, scope, checks.Host{Files: checkstest.Closed{}})
+	found := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.DenyingFS{}})
 	require.NotEmpty(t, found)
 	for _, f := range found {
 		if f.Check != names && f.Check != served {
-			assert.Equal(t, checks.Unknown, f.Status, checkstest.Render([]checks.Finding{f}))
+			assert.Equal(t, checks.Unknown, f.Status, checkstest.RenderFindings([]checks.Finding{f}))
 		}
 	}
 	assert.Contains(t, of(found, format), "/opt/zextras/conf/domaincerts/*.crt")
@@ -207,7 +207,7 @@ func FuzzFiles(f *testing.F) {
 	f.Add("\x30\x03\x02\x01\x03")
 	f.Add("-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\nMAA=\n-----END EC PRIVATE KEY-----\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		host := checks.Host{Files: checkstest.Files(map[string]string{"c": text, "k": text})}
+		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"c": text, "k": text})}
 		b, err := observeFiles(t.Context(), host, target{Name: "/c", Ask: pair{deployment, "/k", "/c", public}})
 		if err == nil && b.Certificate == asPEM && !strings.Contains(text, "CERTIFICATE-----") {
 			t.Error("a certificate where there is none")

@@ -12,8 +12,8 @@ import (
 	"go.uber.org/goleak"
 )
 
-// T is a test or an [Attempt].
-type T interface {
+// TestingT is a test or an [Attempt].
+type TestingT interface {
 	Errorf(format string, args ...any)
 	FailNow()
 	Helper()
@@ -54,11 +54,11 @@ func (a *Attempt) make(attempt func(*Attempt)) {
 // patience is how long a test tries to be on time.
 const patience = 20 * time.Second
 
-// Unhurried is for a test that fails when this machine is too busy: one that cannot do without
+// RetryIfOverloaded is for a test that fails when this machine is too busy: one that cannot do without
 // real time. An attempt that fails counts only if its process waited for a processor for less
 // than this long. Otherwise there is another one; and after twenty seconds the test is skipped,
 // for it has not seen what it is to judge.
-func Unhurried(t *testing.T, than time.Duration, attempt func(t *Attempt)) {
+func RetryIfOverloaded(t *testing.T, than time.Duration, attempt func(t *Attempt)) {
 	t.Helper()
 	for end := time.Now().Add(patience); ; {
 		var a Attempt

@@ -10,7 +10,7 @@ import (
 // What fails while the machine is busy is tried again, and counts once it passes.
 func TestUnhurried(t *testing.T) {
 	attempts := 0
-	Unhurried(t, 0, func(t *Attempt) { // nobody waits for less than no time
+	RetryIfOverloaded(t, 0, func(t *Attempt) { // nobody waits for less than no time
 		attempts++
 		require.Equal(t, 3, attempts)
 	})

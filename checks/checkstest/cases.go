@@ -40,23 +40,23 @@ var moment = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
 // A look is one section of a case.
 type look struct {
-	Node    string          `json:"node,omitempty"`
-	Address string          `json:"address,omitempty"`
-	Ask     json.RawMessage `json:"ask,omitempty"`
-	Data    json.RawMessage `json:"data,omitempty"`
-	Unseen  *checks.Unseen  `json:"unseen,omitempty"`
-	At      time.Time       `json:"at,omitzero"`
-	Took    time.Duration   `json:"took,omitempty"`
+	Node    string             `json:"node,omitempty"`
+	Address string             `json:"address,omitempty"`
+	Ask     json.RawMessage    `json:"ask,omitempty"`
+	Data    json.RawMessage    `json:"data,omitempty"`
+	Unseen  *checks.ProbeError `json:"unseen,omitempty"`
+	At      time.Time          `json:"at,omitzero"`
+	Took    time.Duration      `json:"took,omitempty"`
 }
 
 // codes are the reasons that a case may give.
-var codes = []checks.Code{
-	checks.NoAddress, checks.TimedOut, checks.RunOver, checks.Interrupted, checks.Denied, checks.Starved,
-	checks.HostSilent, checks.TooLarge, checks.Missing, checks.Unplanned, checks.Defective, checks.Absent, checks.Failed,
+var codes = []checks.ErrorCode{
+	checks.CodeNoAddress, checks.CodeTimeout, checks.CodeRunDeadline, checks.CodeInterrupted, checks.CodePermissionDenied, checks.CodeOverloaded,
+	checks.CodeHostUnresponsive, checks.CodeTooLarge, checks.CodeObservationMissing, checks.CodePlanningFailed, checks.CodeDefect, checks.CodeNotInEdition, checks.CodeOther,
 }
 
-// Cases reads all cases of a folder.
-func Cases(t *testing.T, m *checks.Module, folder string) []Case {
+// ReadCases reads all cases of a folder.
+func ReadCases(t *testing.T, m *checks.Module, folder string) []Case {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
 	require.NoError(t, err)
@@ -79,11 +79,11 @@ func readCase(t *testing.T, m *checks.Module, file string) Case {
 	a, err := txtar.ParseFile(file)
 	require.NoError(t, err)
 	c := Case{Name: strings.TrimSuffix(filepath.Base(file), ".txtar"), file: file, text: a}
-	scope, ok := strings.CutPrefix(strings.TrimSpace(string(a.Comment)), "scope: ")
+	_, scope, ok := strings.Cut("\n"+strings.TrimSpace(string(a.Comment)), "\nscope: ")
 	require.True(t, ok, "%s: want \"scope: NAME\" on the first line", file)
 	text, err := os.ReadFile(filepath.Join(filepath.Dir(file), "scopes", scope+".json"))
 	require.NoError(t, err)
-	require.NoError(t, Strict(text)(&c.Scope), scope)
+	require.NoError(t, StrictDecoder(text)(&c.Scope), scope)
 	require.NoError(t, existing(c.Scope), "scope %s", scope)
 	for i := range c.Scope.Vantages {
 		v := &c.Scope.Vantages[i]
@@ -134,7 +134,7 @@ func settings(t *testing.T, m *checks.Module, text []byte) checks.Settings {
 			return s.Name() == key
 		})
 		require.True(t, i >= 0, "Module.Settings of %s has no %s", m.Name, key)
-		v, err := m.Settings[i].Decode(Strict(value))
+		v, err := m.Settings[i].Decode(StrictDecoder(value))
 		require.NoError(t, err, key)
 		out[key] = v
 	}
@@ -147,7 +147,7 @@ func observation(t *testing.T, m *checks.Module, file string, f txtar.File) chec
 	require.Len(t, words, 3, "%s: want \"-- VANTAGE KIND TARGET --\", not %q", file, f.Name)
 	var l look
 	if len(bytes.TrimSpace(f.Data)) > 0 {
-		require.NoError(t, Strict(f.Data)(&l), "%s: %s", file, f.Name)
+		require.NoError(t, StrictDecoder(f.Data)(&l), "%s: %s", file, f.Name)
 	}
 	if l.Unseen != nil {
 		require.True(t, slices.Contains(codes, l.Unseen.Code), "%s: %s: there is no reason %q", file, f.Name, l.Unseen.Code)
@@ -162,9 +162,9 @@ func observation(t *testing.T, m *checks.Module, file string, f txtar.File) chec
 	}
 }
 
-// Want compares what was found with the case's section "want", or rewrites that
+// CompareWithWant compares what was found with the case's section "want", or rewrites that
 // under -update.
-func (c Case) Want(t *testing.T, got string) {
+func (c Case) CompareWithWant(t *testing.T, got string) {
 	t.Helper()
 	i := slices.IndexFunc(c.text.Files, func(f txtar.File) bool { return f.Name == "want" })
 	if *update {

@@ -24,47 +24,47 @@ var (
 	recorded = flag.String("record", "", "make a case of this observations `FILE` first, under its name")
 )
 
-// Judge is the table test of a judge: it judges every testdata/NAME.txtar and
+// RunCases is the table test of a judge: it judges every testdata/NAME.txtar and
 // compares the findings with the section "want", which -update rewrites.
-func Judge(t *testing.T, m *checks.Module) {
+func RunCases(t *testing.T, m *checks.Module) {
 	t.Helper()
 	suite, err := checks.Assemble(m)
 	require.NoError(t, err)
 	if *recorded != "" {
 		record(t, m, *recorded)
 	}
-	cases := Cases(t, m, "testdata")
-	t.Run("hostile", func(t *testing.T) { Pasteable(t, m, cases) })
+	cases := ReadCases(t, m, "testdata")
+	t.Run("hostile", func(t *testing.T) { RequireNoInjection(t, m, cases) })
 	for _, c := range cases {
 		t.Run(c.Name, func(t *testing.T) {
 			for _, o := range c.Seen {
-				require.NoError(t, suite.Readable(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
-				require.NoError(t, suite.Exact(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
+				require.NoError(t, suite.ValidateData(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
+				require.NoError(t, suite.ValidateFields(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
 			}
-			findings, clusters := m.Judge(c.Scope, checks.NewRecord(c.Seen))
-			Honest(t, m, findings, clusters)
+			findings, clusters := m.Judge(c.Scope, checks.NewObservations(c.Seen))
+			RequireValidFindings(t, m, findings, clusters)
 			wellSaid(t, findings, c.Seen)
 			harmlessByAnyName(t, m, suite, c, findings)
-			got := Render(findings)
+			got := RenderFindings(findings)
 			slices.Reverse(c.Seen)
-			again, _ := m.Judge(c.Scope, checks.NewRecord(c.Seen))
-			Same(t, paragraphs(got), paragraphs(Render(again)), "the order of observations changes the findings")
-			c.Want(t, got)
+			again, _ := m.Judge(c.Scope, checks.NewObservations(c.Seen))
+			AssertSameItems(t, paragraphs(got), paragraphs(RenderFindings(again)), "the order of observations changes the findings")
+			c.CompareWithWant(t, got)
 		})
 	}
 }
 
 func paragraphs(s string) []string { return strings.Split(strings.TrimSuffix(s, "\n"), "\n\n") }
 
-// Honest fails on what a judge must not return, whatever it saw.
-func Honest(t *testing.T, m *checks.Module, findings []checks.Finding, clusters []checks.Cluster) {
+// RequireValidFindings fails on what a judge must not return, whatever it saw.
+func RequireValidFindings(t *testing.T, m *checks.Module, findings []checks.Finding, clusters []checks.Cluster) {
 	t.Helper()
 	for _, f := range findings {
 		require.NotNil(t, f.Check, "%s: a finding of no check: %s", m.Name, f.Message)
 		require.True(t, slices.Contains(m.Checks, f.Check), "a finding of %s, which Module.Checks of %s does not have", f.Check.ID, m.Name)
 		require.False(t, f.Defect, f.Message)
 		require.NotEmpty(t, f.Message, f.Check.ID)
-		Harmless(t, f.Check, f.Remedy)
+		RequireHarmlessRemedy(t, f.Check, f.Remedy)
 	}
 	for _, c := range clusters {
 		require.True(t, slices.Contains(m.Checks, c.Check), "the cluster %s is of a check that Module.Checks of %s does not have", c.Service, m.Name)
@@ -97,9 +97,9 @@ func wellSaid(t *testing.T, findings []checks.Finding, seen []checks.Observation
 	}
 }
 
-// Render writes findings as a person can compare them, in their order, one
+// RenderFindings writes findings as a person can compare them, in their order, one
 // paragraph each.
-func Render(findings []checks.Finding) string {
+func RenderFindings(findings []checks.Finding) string {
 	var b strings.Builder
 	for i, f := range findings {
 		if i > 0 {
@@ -114,7 +114,7 @@ func Render(findings []checks.Finding) string {
 			fmt.Fprintf(&b, "  %s: %s\n", k, strings.ReplaceAll(f.Evidence[k].String(), "\n", "\n    "))
 		}
 		if len(f.Remedy) > 0 {
-			fmt.Fprintf(&b, "  fix: %s\n", strings.ReplaceAll(f.Remedy.From(f.Vantage).String(), "\n", "\n    "))
+			fmt.Fprintf(&b, "  fix: %s\n", strings.ReplaceAll(f.Remedy.ForVantage(f.Vantage).String(), "\n", "\n    "))
 		}
 		for _, n := range f.Needs {
 			fmt.Fprintf(&b, "  needs: %s\n", n)
@@ -124,7 +124,7 @@ func Render(findings []checks.Finding) string {
 }
 
 // Golden compares got with the file, or writes it under -update.
-func Golden(t T, file, got string) {
+func Golden(t TestingT, file, got string) {
 	t.Helper()
 	if *update {
 		require.NoError(t, os.WriteFile(file, []byte(got), 0o644))
@@ -135,13 +135,13 @@ func Golden(t T, file, got string) {
 	sameText(t, file, string(want), got)
 }
 
-// Catalogue fails for a module that no suite would take, or whose remedies write over what they read.
-func Catalogue(t *testing.T, m *checks.Module) {
+// RequireValidModule fails for a module that no suite would take, or whose remedies write over what they read.
+func RequireValidModule(t *testing.T, m *checks.Module) {
 	t.Helper()
 	_, err := checks.Assemble(m)
 	require.NoError(t, err)
 	for _, c := range m.Checks {
-		Harmless(t, c, c.Remedy)
+		RequireHarmlessRemedy(t, c, c.Remedy)
 	}
 }
 
@@ -152,7 +152,7 @@ func Observe(t *testing.T, m *checks.Module, scope checks.Scope, host checks.Hos
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	var seen []checks.Observation
-	for _, look := range m.Looks() {
+	for _, look := range m.Probes() {
 		plan, err := look.Plan(scope, host)
 		require.NoError(t, err)
 		planned := map[[2]string]bool{}
@@ -163,7 +163,7 @@ func Observe(t *testing.T, m *checks.Module, scope checks.Scope, host checks.Hos
 			o := checks.Observation{Subject: m.Name, Kind: p.Kind, Target: p.Target, Vantage: scope.Self().Node, At: time.Now()}
 			var err error
 			if o.Data, err = p.Observe(ctx, host); err != nil {
-				why := checks.Why(err)
+				why := checks.ClassifyError(err)
 				o.Unseen = &why
 			}
 			seen = append(seen, o)
@@ -172,19 +172,19 @@ func Observe(t *testing.T, m *checks.Module, scope checks.Scope, host checks.Hos
 	return seen
 }
 
-// Findings looks and judges.
-func Findings(t *testing.T, m *checks.Module, scope checks.Scope, host checks.Host) []checks.Finding {
+// ObserveAndJudge looks and judges.
+func ObserveAndJudge(t *testing.T, m *checks.Module, scope checks.Scope, host checks.Host) []checks.Finding {
 	t.Helper()
-	Catalogue(t, m)
+	RequireValidModule(t, m)
 	seen := Observe(t, m, scope, host)
-	findings, clusters := m.Judge(scope, checks.NewRecord(seen))
-	Honest(t, m, findings, clusters)
+	findings, clusters := m.Judge(scope, checks.NewObservations(seen))
+	RequireValidFindings(t, m, findings, clusters)
 	wellSaid(t, findings, seen)
 	return findings
 }
 
-// Strict decodes JSON, and refuses a field that is not there.
-func Strict(text []byte) func(into any) error {
+// StrictDecoder decodes JSON, and refuses a field that is not there.
+func StrictDecoder(text []byte) func(into any) error {
 	return func(into any) error {
 		d := json.NewDecoder(strings.NewReader(string(text)))
 		d.DisallowUnknownFields()

@@ -33,9 +33,9 @@ func (d Disk) Files() fs.FS { return os.DirFS(string(d)) }
 // operand is a file that a command is given, and not a path within what it writes.
 var operand = regexp.MustCompile(`(^|[\s>'"])(/(?:etc|usr|opt|tmp|var)/)`)
 
-// Paste runs a remedy as a shell does, on the files of the disk. Services and package
+// RunRemedy runs a remedy as a shell does, on the files of the disk. Services and package
 // managers do nothing; programs are definitions of other functions of the shell.
-func (d Disk) Paste(t *testing.T, remedy string, programs ...string) {
+func (d Disk) RunRemedy(t *testing.T, remedy string, programs ...string) {
 	t.Helper()
 	const quiet = "set -e\nsystemctl() { :; }\napt() { :; }\napt-get() { :; }\ndnf() { :; }\n"
 	script := quiet + operand.ReplaceAllString(strings.Join(append(programs, remedy), "\n"), "${1}"+string(d)+"${2}")

@@ -15,8 +15,8 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// Files makes a file system of path and content; paths have no leading slash.
-func Files(files map[string]string) fstest.MapFS {
+// FakeFiles makes a file system of path and content; paths have no leading slash.
+func FakeFiles(files map[string]string) fstest.MapFS {
 	out := fstest.MapFS{}
 	for name, content := range files {
 		out[name] = &fstest.MapFile{Data: []byte(content), Mode: 0o644}
@@ -24,14 +24,14 @@ func Files(files map[string]string) fstest.MapFS {
 	return out
 }
 
-// Closed is a file system of which not all may be read: no file that is Shut, and nothing in a
+// DenyingFS is a file system of which not all may be read: no file that is Shut, and nothing in a
 // folder that is. Without Shut that is everything.
-type Closed struct {
+type DenyingFS struct {
 	fstest.MapFS
 	Shut func(name string) bool
 }
 
-func (c Closed) deny(op, name, shut string) error {
+func (c DenyingFS) deny(op, name, shut string) error {
 	if c.Shut == nil || c.Shut(shut) {
 		return &fs.PathError{Op: op, Path: name, Err: fs.ErrPermission}
 	}
@@ -39,7 +39,7 @@ func (c Closed) deny(op, name, shut string) error {
 }
 
 // Open opens a file that is not shut.
-func (c Closed) Open(name string) (fs.File, error) {
+func (c DenyingFS) Open(name string) (fs.File, error) {
 	if err := c.deny("open", name, name); err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (c Closed) Open(name string) (fs.File, error) {
 }
 
 // Stat describes what is in no folder that is shut.
-func (c Closed) Stat(name string) (fs.FileInfo, error) {
+func (c DenyingFS) Stat(name string) (fs.FileInfo, error) {
 	if err := c.deny("stat", name, path.Dir(name)); err != nil {
 		return nil, err
 	}
@@ -55,16 +55,16 @@ func (c Closed) Stat(name string) (fs.FileInfo, error) {
 }
 
 // ReadDir lists a folder that is not shut.
-func (c Closed) ReadDir(name string) ([]fs.DirEntry, error) {
+func (c DenyingFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	if err := c.deny("open", name, name); err != nil {
 		return nil, err
 	}
 	return c.MapFS.ReadDir(name)
 }
 
-// Commands makes a checks.Command of command lines ("timedatectl show") and
+// FakeCommands makes a checks.Command of command lines ("timedatectl show") and
 // what they print; any other program is not there.
-func Commands(outputs map[string]string) checks.Command {
+func FakeCommands(outputs map[string]string) checks.Command {
 	return func(_ context.Context, name string, args ...string) (string, error) {
 		line := strings.Join(append([]string{name}, args...), " ")
 		if out, ok := outputs[line]; ok {
@@ -74,59 +74,59 @@ func Commands(outputs map[string]string) checks.Command {
 	}
 }
 
-// Machine is a checks.Machine that gives what it holds.
-type Machine struct {
+// FakeMachine is a checks.Machine that gives what it holds.
+type FakeMachine struct {
 	Name       string
 	Arch       string
 	User       int
 	Cores      int
 	Bytes      uint64
-	Usages     map[string]checks.Usage
+	Usages     map[string]checks.DiskUsage
 	Sockets    []checks.Listener
 	Programs   []checks.Process
 	Links      []checks.Interface
-	ClockState checks.Clock
+	ClockState checks.KernelClock
 	Err        error // given by every method that may fail
 }
 
 // The methods of checks.Machine.
-func (m Machine) Hostname() (string, error)              { return m.Name, m.Err }
-func (m Machine) Architecture() string                   { return m.Arch }
-func (m Machine) UID() int                               { return m.User }
-func (m Machine) CPUs(context.Context) (int, error)      { return m.Cores, m.Err }
-func (m Machine) Memory(context.Context) (uint64, error) { return m.Bytes, m.Err }
-func (m Machine) Clock() (checks.Clock, error)           { return m.ClockState, m.Err }
-func (m Machine) Interfaces() ([]checks.Interface, error) {
+func (m FakeMachine) Hostname() (string, error)              { return m.Name, m.Err }
+func (m FakeMachine) Architecture() string                   { return m.Arch }
+func (m FakeMachine) UID() int                               { return m.User }
+func (m FakeMachine) CPUs(context.Context) (int, error)      { return m.Cores, m.Err }
+func (m FakeMachine) Memory(context.Context) (uint64, error) { return m.Bytes, m.Err }
+func (m FakeMachine) Clock() (checks.KernelClock, error)     { return m.ClockState, m.Err }
+func (m FakeMachine) Interfaces() ([]checks.Interface, error) {
 	return m.Links, m.Err
 }
 
-func (m Machine) Listeners(context.Context) ([]checks.Listener, error) {
+func (m FakeMachine) Listeners(context.Context) ([]checks.Listener, error) {
 	return m.Sockets, m.Err
 }
 
-func (m Machine) Processes(context.Context) ([]checks.Process, error) {
+func (m FakeMachine) Processes(context.Context) ([]checks.Process, error) {
 	return m.Programs, m.Err
 }
 
-func (m Machine) Usage(_ context.Context, path string) (checks.Usage, error) {
+func (m FakeMachine) Usage(_ context.Context, path string) (checks.DiskUsage, error) {
 	if u, ok := m.Usages[path]; ok {
 		return u, m.Err
 	}
-	return checks.Usage{}, fmt.Errorf("statfs %s: %w", path, os.ErrNotExist)
+	return checks.DiskUsage{}, fmt.Errorf("statfs %s: %w", path, os.ErrNotExist)
 }
 
-// Network is a checks.Network of functions; a nil one dials for real, or
+// FakeNetwork is a checks.Network of functions; a nil one dials for real, or
 // answers that it cannot.
-type Network struct {
+type FakeNetwork struct {
 	DialFunc   func(ctx context.Context, network, address string) (net.Conn, error)
 	LookupFunc func(ctx context.Context, name string) ([]netip.Addr, error)
-	PingFunc   func(ctx context.Context, address netip.Addr, count int) (checks.Echo, error)
-	TraceFunc  func(ctx context.Context, address netip.Addr) (checks.Path, error)
-	MTUFunc    func(ctx context.Context, address netip.Addr, limit int) (checks.MTU, error)
+	PingFunc   func(ctx context.Context, address netip.Addr, count int) (checks.PingResult, error)
+	TraceFunc  func(ctx context.Context, address netip.Addr) (checks.TraceResult, error)
+	MTUFunc    func(ctx context.Context, address netip.Addr, limit int) (checks.PathMTU, error)
 }
 
 // Dial connects for real unless DialFunc says otherwise.
-func (n Network) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (n FakeNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if n.DialFunc == nil {
 		return (&net.Dialer{}).DialContext(ctx, network, address)
 	}
@@ -134,12 +134,12 @@ func (n Network) Dial(ctx context.Context, network, address string) (net.Conn, e
 }
 
 // Connect dials each port.
-func (n Network) Connect(ctx context.Context, address netip.Addr, ports []int) []error {
+func (n FakeNetwork) Connect(ctx context.Context, address netip.Addr, ports []int) []error {
 	return peer.DialEach(ctx, n.Dial, address, ports)
 }
 
 // Lookup calls LookupFunc.
-func (n Network) Lookup(ctx context.Context, name string) ([]netip.Addr, error) {
+func (n FakeNetwork) Lookup(ctx context.Context, name string) ([]netip.Addr, error) {
 	if n.LookupFunc == nil {
 		return nil, fmt.Errorf("lookup %s: no such host", name)
 	}
@@ -147,25 +147,25 @@ func (n Network) Lookup(ctx context.Context, name string) ([]netip.Addr, error) 
 }
 
 // Ping calls PingFunc.
-func (n Network) Ping(ctx context.Context, a netip.Addr, count int) (checks.Echo, error) {
+func (n FakeNetwork) Ping(ctx context.Context, a netip.Addr, count int) (checks.PingResult, error) {
 	if n.PingFunc == nil {
-		return checks.Echo{}, os.ErrPermission
+		return checks.PingResult{}, os.ErrPermission
 	}
 	return n.PingFunc(ctx, a, count)
 }
 
 // Trace calls TraceFunc.
-func (n Network) Trace(ctx context.Context, a netip.Addr) (checks.Path, error) {
+func (n FakeNetwork) Trace(ctx context.Context, a netip.Addr) (checks.TraceResult, error) {
 	if n.TraceFunc == nil {
-		return checks.Path{}, os.ErrPermission
+		return checks.TraceResult{}, os.ErrPermission
 	}
 	return n.TraceFunc(ctx, a)
 }
 
 // PathMTU calls MTUFunc.
-func (n Network) PathMTU(ctx context.Context, a netip.Addr, limit int) (checks.MTU, error) {
+func (n FakeNetwork) PathMTU(ctx context.Context, a netip.Addr, limit int) (checks.PathMTU, error) {
 	if n.MTUFunc == nil {
-		return checks.MTU{}, os.ErrPermission
+		return checks.PathMTU{}, os.ErrPermission
 	}
 	return n.MTUFunc(ctx, a, limit)
 }

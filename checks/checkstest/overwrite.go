@@ -11,8 +11,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// Harmless fails on a remedy that writes over a file that it reads, or whose advice is no words.
-func Harmless(t *testing.T, check *checks.Check, remedy checks.Remedy) {
+// RequireHarmlessRemedy fails on a remedy that writes over a file that it reads, or whose advice is no words.
+func RequireHarmlessRemedy(t *testing.T, check *checks.Check, remedy checks.Remedy) {
 	t.Helper()
 	byNode := map[string]string{}
 	for _, step := range remedy {
@@ -47,9 +47,9 @@ func harmlessByAnyName(t *testing.T, m *checks.Module, suite checks.Suite, c Cas
 	maps.DeleteFunc(pairs, func(_ [2]string, isFile bool) bool { return !isFile })
 	for pair := range pairs {
 		if renamed, ok := c.replaced(t, suite, pair[0], path.Join(path.Dir(pair[0]), pair[1])); ok {
-			again, _ := m.Judge(renamed.Scope, checks.NewRecord(renamed.Seen))
+			again, _ := m.Judge(renamed.Scope, checks.NewObservations(renamed.Seen))
 			for _, f := range again {
-				Harmless(t, f.Check, f.Remedy)
+				RequireHarmlessRemedy(t, f.Check, f.Remedy)
 			}
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 )
 
-// Same fails on what a list lacks and on what it has too much, whatever the order.
-func Same(t testing.TB, want, got []string, about ...string) {
+// AssertSameItems fails on what a list lacks and on what it has too much, whatever the order.
+func AssertSameItems(t testing.TB, want, got []string, about ...string) {
 	t.Helper()
 	left := map[string]int{}
 	for _, w := range want {
@@ -32,7 +32,7 @@ func Same(t testing.TB, want, got []string, about ...string) {
 }
 
 // sameText fails with the lines in which a text differs from that of a file.
-func sameText(t T, file, want, got string) {
+func sameText(t TestingT, file, want, got string) {
 	t.Helper()
 	if want != got {
 		t.Errorf("%s", diff.Diff(file, []byte(want), "now", []byte(got)))

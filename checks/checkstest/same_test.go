@@ -19,12 +19,12 @@ func (f *failing) Error(args ...any) { f.said += fmt.Sprintln(args...) }
 // Only what differs is said, and how often.
 func TestSame(t *testing.T) {
 	var f failing
-	Same(&f, []string{"a", "b", "b", "c"}, []string{"c", "b", "a", "d", "d", "b"})
+	AssertSameItems(&f, []string{"a", "b", "b", "c"}, []string{"c", "b", "a", "d", "d", "b"})
 	require.Equal(t, "too much: d\ntoo much: d\n", f.said)
 	f.said = ""
-	Same(&f, []string{"a", "b", "b"}, []string{"b", "c"}, "of letters")
+	AssertSameItems(&f, []string{"a", "b", "b"}, []string{"b", "c"}, "of letters")
 	require.Equal(t, "of letters\ntoo much: c\nmissing: a\nmissing: b\n", f.said)
 	f.said = ""
-	Same(&f, []string{"a", "b"}, []string{"b", "a"})
+	AssertSameItems(&f, []string{"a", "b"}, []string{"b", "a"})
 	require.Empty(t, f.said)
 }

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// Root skips a test that becomes another user, or makes a file of one, where it cannot: without
+// SkipUnlessRoot skips a test that becomes another user, or makes a file of one, where it cannot: without
 // root, and in a user namespace that has no other user, as that of unshare -r.
-func Root(t *testing.T) {
+func SkipUnlessRoot(t *testing.T) {
 	t.Helper()
 	ids, _ := os.ReadFile("/proc/self/uid_map") // other systems have no namespaces
 	ranges := strings.Fields(string(ids))       // of each: the first ID inside, that outside, how many

@@ -27,9 +27,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 func TestConfigured(t *testing.T) {
 	for name, test := range map[string]struct {
@@ -97,7 +97,7 @@ func TestConfigured(t *testing.T) {
 		}, `/etc/chrony.conf: a` + many(" s%d", maxServers-1)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			require.Equal(t, test.want, show(configured(checks.Host{Files: checkstest.Files(test.files)}, nil)))
+			require.Equal(t, test.want, show(configured(checks.Host{Files: checkstest.FakeFiles(test.files)}, nil)))
 		})
 	}
 }
@@ -135,7 +135,7 @@ func show(c configuration) string {
 
 // The configuration is that of the service that runs, whatever others left.
 func TestConfiguredOfTheServiceThatRuns(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"etc/chrony/chrony.conf":     "server a.example.com\n",
 		"etc/ntp.conf":               "server b.example.com\n",
 		"etc/systemd/timesyncd.conf": "[Time]\n",
@@ -154,7 +154,7 @@ func TestConfiguredOfTheServiceThatRuns(t *testing.T) {
 
 // Where chronyd is installed, its own word on its configuration counts.
 func TestConfigurationOfChronyd(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{"etc/chrony.conf": "server a.example.com newoption\n"})}
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/chrony.conf": "server a.example.com newoption\n"})}
 	c := configured(host, []string{"chronyd"})
 	require.Equal(t, "line 1 of /etc/chrony.conf", c.Refused)
 	for said, want := range map[string]string{
@@ -169,7 +169,7 @@ func TestConfigurationOfChronyd(t *testing.T) {
 		asked.ask(t.Context(), host)
 		require.Equal(t, want, asked.Refused)
 	}
-	host.Run = checkstest.Commands(map[string]string{"chronyd -p -f /etc/chrony.conf": "server a.example.com newoption\n"})
+	host.Run = checkstest.FakeCommands(map[string]string{"chronyd -p -f /etc/chrony.conf": "server a.example.com newoption\n"})
 	c.ask(t.Context(), host)
 	require.Empty(t, c.Refused, "a newer chronyd knows the option")
 }
@@ -180,7 +180,7 @@ func FuzzConfigured(f *testing.F) {
 	f.Add("server -4\nserver 127.127.\npool\x00\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, file := range []string{"etc/chrony.conf", "etc/ntp.conf", "etc/systemd/timesyncd.conf"} {
-			c := configured(checks.Host{Files: checkstest.Files(map[string]string{file: text})}, nil)
+			c := configured(checks.Host{Files: checkstest.FakeFiles(map[string]string{file: text})}, nil)
 			require.LessOrEqual(t, len(c.Servers), maxServers)
 			for _, s := range c.Servers {
 				require.NotEmpty(t, s.Name)
@@ -195,7 +195,7 @@ func TestTargets(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []target{{Name: "core.example.com", Node: "core.example.com"}}, own)
 	names := func(files map[string]string) string {
-		all, err := targets(scope, checks.Host{Files: checkstest.Files(files), Machine: checkstest.Machine{}})
+		all, err := targets(scope, checks.Host{Files: checkstest.FakeFiles(files), Machine: checkstest.FakeMachine{}})
 		require.NoError(t, err)
 		var out []string
 		for _, target := range all {
@@ -212,58 +212,58 @@ func TestTargets(t *testing.T) {
 
 func TestSettings(t *testing.T) {
 	for _, value := range []string{`["ntp.example.com", "10.0.0.1:1123", "::1", "[::1]:1123"]`, `[]`} {
-		_, err := ntpServers.Decode(checkstest.Strict([]byte(value)))
+		_, err := ntpServers.Decode(checkstest.StrictDecoder([]byte(value)))
 		require.NoError(t, err, value)
 	}
 	for _, value := range []string{`["ntp.example.com:0"]`, `["ntp.example.com:http"]`, `[""]`, `[":123"]`, `["ntp 1"]`, `["[::1]"]`} {
-		_, err := ntpServers.Decode(checkstest.Strict([]byte(value)))
+		_, err := ntpServers.Decode(checkstest.StrictDecoder([]byte(value)))
 		require.ErrorContains(t, err, "want a name or an address", value)
 	}
 	for _, value := range []string{`"0s"`, `"-5s"`, `"200h"`} {
-		_, err := clockWarn.Decode(checkstest.Strict([]byte(value)))
+		_, err := clockWarn.Decode(checkstest.StrictDecoder([]byte(value)))
 		require.ErrorContains(t, err, "out of range", value)
-		_, err = clockFail.Decode(checkstest.Strict([]byte(value)))
+		_, err = clockFail.Decode(checkstest.StrictDecoder([]byte(value)))
 		require.ErrorContains(t, err, "out of range", value)
 	}
 }
 
-type target = checks.Target[checks.Nothing]
+type target = checks.Target[checks.NoParams]
 
 const timedatectlLine = "timedatectl show -p NTPSynchronized -p NTP -p CanNTP -p Timezone -p LocalRTC"
 
 func TestObserveMachine(t *testing.T) {
-	files := checkstest.Files(map[string]string{
+	files := checkstest.FakeFiles(map[string]string{
 		"etc/adjtime":     "0.000000 1741788390 0.000000\n1741788390\nLOCAL\n",
 		"etc/chrony.conf": "server 10.0.0.1\n",
 	})
 	files["etc/localtime"] = &fstest.MapFile{Data: []byte("/usr/share/zoneinfo/Europe/Rome"), Mode: fs.ModeSymlink | 0o777}
 	host := checks.Host{
 		Files: files,
-		Run:   checkstest.Commands(map[string]string{timedatectlLine: "Timezone=Europe/Rome\nLocalRTC=yes\nNTP=yes\nNTPSynchronized=no\nCanNTP=yes\n"}),
-		Machine: checkstest.Machine{
-			ClockState: checks.Clock{Synchronized: true, MaxError: time.Millisecond},
+		Run:   checkstest.FakeCommands(map[string]string{timedatectlLine: "Timezone=Europe/Rome\nLocalRTC=yes\nNTP=yes\nNTPSynchronized=no\nCanNTP=yes\n"}),
+		Machine: checkstest.FakeMachine{
+			ClockState: checks.KernelClock{Synchronized: true, MaxError: time.Millisecond},
 			Programs:   []checks.Process{{PID: 1, Name: "systemd"}, {PID: 7, Name: "chronyd"}, {PID: 8, Name: "chronyd"}, {PID: 9, Name: "systemd-timesyn"}, {PID: 10, Name: "sshd"}},
 		},
 	}
 	m, err := observeMachine(t.Context(), host, target{})
 	require.NoError(t, err)
 	require.Equal(t, machine{
-		Kernel:       &checks.Clock{Synchronized: true, MaxError: time.Millisecond},
+		Kernel:       &checks.KernelClock{Synchronized: true, MaxError: time.Millisecond},
 		Timedatectl:  map[string]string{"Timezone": "Europe/Rome", "LocalRTC": "yes", "NTP": "yes", "NTPSynchronized": "no", "CanNTP": "yes"},
 		Services:     []string{"chronyd", "systemd-timesyncd"},
 		AllProcesses: true,
 		Zone:         "Europe/Rome",
 		RTC:          "LOCAL",
 		Sources:      configuration{Service: "chronyd", File: "/etc/chrony.conf", Servers: []server{{"10.0.0.1", 123}}},
-		Unread:       map[string]checks.Unseen{},
+		Unread:       map[string]checks.ProbeError{},
 	}, m)
 }
 
 func TestObserveBareContainer(t *testing.T) {
 	host := checks.Host{
-		Files:   checkstest.Files(map[string]string{".dockerenv": "", "etc/localtime": "TZif2", "etc/timezone": "Etc/UTC\n"}),
-		Run:     checkstest.Commands(nil),
-		Machine: checkstest.Machine{Err: errors.New("operation not permitted")},
+		Files:   checkstest.FakeFiles(map[string]string{".dockerenv": "", "etc/localtime": "TZif2", "etc/timezone": "Etc/UTC\n"}),
+		Run:     checkstest.FakeCommands(nil),
+		Machine: checkstest.FakeMachine{Err: errors.New("operation not permitted")},
 	}
 	m, err := observeMachine(t.Context(), host, target{})
 	require.NoError(t, err)
@@ -271,21 +271,21 @@ func TestObserveBareContainer(t *testing.T) {
 	require.Equal(t, "Etc/UTC", m.Zone)
 	require.Equal(t, "UTC", m.RTC, "without /etc/adjtime")
 	require.Nil(t, m.Kernel)
-	require.Equal(t, checks.Unseen{Code: checks.Failed, Words: "operation not permitted"}, m.Unread["kernel"])
+	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "operation not permitted"}, m.Unread["kernel"])
 	require.Contains(t, m.Unread["timedatectl"].Words, "file does not exist")
 }
 
 // A bus that hangs costs timedatectl's word, not the look.
 func TestObserveMachineWithAHangingBus(t *testing.T) {
 	host := checks.Host{
-		Files: checkstest.Files(nil),
+		Files: checkstest.FakeFiles(nil),
 		Run: func(ctx context.Context, name string, _ ...string) (string, error) {
 			if name == "timedatectl" {
 				<-ctx.Done()
 			}
 			return "", context.Cause(ctx)
 		},
-		Machine: checkstest.Machine{ClockState: checks.Clock{Synchronized: true}},
+		Machine: checkstest.FakeMachine{ClockState: checks.KernelClock{Synchronized: true}},
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
@@ -293,7 +293,7 @@ func TestObserveMachineWithAHangingBus(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, ctx.Err(), "nothing left of the look's time")
 	require.True(t, m.Kernel.Synchronized)
-	require.Equal(t, checks.TimedOut, m.Unread["timedatectl"].Code)
+	require.Equal(t, checks.CodeTimeout, m.Unread["timedatectl"].Code)
 }
 
 // slack is what a busy machine may add to a measured offset.
@@ -366,12 +366,12 @@ func TestObserveServer(t *testing.T) {
 		}},
 		"garbage": {fakentp.Options{Garbage: true}, func(t *testing.T, a answer) {
 			require.Nil(t, a.Best)
-			require.Equal(t, peer.Stranger, a.Contact.State)
+			require.Equal(t, peer.WrongProtocol, a.Contact.State)
 			require.Contains(t, a.Contact.Words, "invalid mode")
 		}},
 		"forged": {fakentp.Options{Forged: true}, func(t *testing.T, a answer) {
 			require.Nil(t, a.Best)
-			require.Equal(t, peer.Stranger, a.Contact.State)
+			require.Equal(t, peer.WrongProtocol, a.Contact.State)
 			require.Contains(t, a.Contact.Words, "didn't match")
 		}},
 	} {
@@ -382,7 +382,7 @@ func TestObserveServer(t *testing.T) {
 				defer cancel()
 				ctx = short
 			}
-			a, err := ask1(t, ctx, checkstest.Network{}, start(t, test.options))
+			a, err := ask1(t, ctx, checkstest.FakeNetwork{}, start(t, test.options))
 			require.NoError(t, err)
 			test.want(t, a)
 		})
@@ -413,17 +413,17 @@ func TestInsane(t *testing.T) {
 func TestObserveServerSilent(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	a, err := ask1(t, ctx, checkstest.Network{}, start(t, fakentp.Options{Silent: true}))
+	a, err := ask1(t, ctx, checkstest.FakeNetwork{}, start(t, fakentp.Options{Silent: true}))
 	require.NoError(t, err)
 	require.NoError(t, ctx.Err())
-	require.Equal(t, answer{Contact: peer.Contact{State: peer.Silent}}, a)
+	require.Equal(t, answer{Contact: peer.Contact{State: peer.NoResponse}}, a)
 }
 
 func TestObserveServerNobodyListens(t *testing.T) {
 	s, err := fakentp.Start(fakentp.Options{})
 	require.NoError(t, err)
 	s.Close()
-	a, err := ask1(t, t.Context(), checkstest.Network{}, s.Addr())
+	a, err := ask1(t, t.Context(), checkstest.FakeNetwork{}, s.Addr())
 	require.NoError(t, err)
 	require.Equal(t, peer.Contact{State: peer.Refused}, a.Contact)
 }
@@ -432,7 +432,7 @@ func TestObserveServerNobodyListens(t *testing.T) {
 func TestObserveServerInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(20*time.Millisecond, cancel)
-	_, err := ask1(t, ctx, checkstest.Network{}, start(t, fakentp.Options{Silent: true}))
+	_, err := ask1(t, ctx, checkstest.FakeNetwork{}, start(t, fakentp.Options{Silent: true}))
 	require.ErrorIs(t, err, context.Canceled)
 }
 
@@ -442,7 +442,7 @@ func TestObserveServerThatLimitsItsRate(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	before := time.Now()
-	a, err := ask1(t, ctx, checkstest.Network{}, start(t, fakentp.Options{Limit: 1}))
+	a, err := ask1(t, ctx, checkstest.FakeNetwork{}, start(t, fakentp.Options{Limit: 1}))
 	require.NoError(t, err)
 	require.Equal(t, 1, a.Answered)
 	require.Empty(t, a.Best.Refused)
@@ -452,7 +452,7 @@ func TestObserveServerThatLimitsItsRate(t *testing.T) {
 // What the kernel says of a reply counts, not when we came to read it.
 func TestObserveServerLate(t *testing.T) {
 	server := start(t, fakentp.Options{})
-	n := checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+	n := checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
 		return &stamped{Conn: conn}, err
 	}}
@@ -485,7 +485,7 @@ func (s *stamped) Received() time.Time {
 func TestObserveServerByName(t *testing.T) {
 	_, port, _ := strings.Cut(start(t, fakentp.Options{}), ":")
 	dead := netip.MustParseAddr("127.0.0.2")
-	network := checkstest.Network{LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
+	network := checkstest.FakeNetwork{LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
 		switch name {
 		case "ntp.example.com":
 			return []netip.Addr{dead, netip.MustParseAddr("127.0.0.1")}, nil
@@ -514,7 +514,7 @@ func TestObserveServerOurFault(t *testing.T) {
 		"no descriptors": syscall.EMFILE, "a local firewall": syscall.EPERM,
 	} {
 		t.Run(name, func(t *testing.T) {
-			network := checkstest.Network{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			network := checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
 				return nil, &net.OpError{Op: "dial", Net: "udp", Err: os.NewSyscallError("socket", func() syscall.Errno {
 					var target syscall.Errno
 					_ = errors.As(cause, &target)
@@ -528,7 +528,7 @@ func TestObserveServerOurFault(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	_, err := ask1(t, ctx, checkstest.Network{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
+	_, err := ask1(t, ctx, checkstest.FakeNetwork{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}}, "ntp.example.com:123")
@@ -551,11 +551,11 @@ func TestLookAndJudge(t *testing.T) {
 	address := start(t, fakentp.Options{Offset: 90 * time.Second})
 	scope := checkstest.Scope(checkstest.Node("core.example.com", ""))
 	_, port, _ := strings.Cut(address, ":")
-	found := checkstest.Findings(t, Module, scope, checks.Host{
-		Files:   checkstest.Files(map[string]string{"etc/chrony.conf": "server 127.0.0.1 port " + port + "\n"}),
-		Run:     checkstest.Commands(nil),
-		Network: checkstest.Network{},
-		Machine: checkstest.Machine{ClockState: checks.Clock{Synchronized: true}, Programs: []checks.Process{{PID: 1, Name: "init"}, {PID: 9, Name: "chronyd"}}},
+	found := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
+		Files:   checkstest.FakeFiles(map[string]string{"etc/chrony.conf": "server 127.0.0.1 port " + port + "\n"}),
+		Run:     checkstest.FakeCommands(nil),
+		Network: checkstest.FakeNetwork{},
+		Machine: checkstest.FakeMachine{ClockState: checks.KernelClock{Synchronized: true}, Programs: []checks.Process{{PID: 1, Name: "init"}, {PID: 9, Name: "chronyd"}}},
 	})
 	verdicts := map[string]checks.Status{}
 	for _, f := range found {
@@ -575,7 +575,7 @@ func TestLookAndJudge(t *testing.T) {
 func BenchmarkOffset(b *testing.B) {
 	address := start(b, fakentp.Options{Delay: 20 * time.Millisecond})
 	for b.Loop() {
-		a, err := ask1(b, b.Context(), checkstest.Network{}, address)
+		a, err := ask1(b, b.Context(), checkstest.FakeNetwork{}, address)
 		if err != nil || a.Answered != samples {
 			b.Fatal(a, err)
 		}

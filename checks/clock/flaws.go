@@ -74,15 +74,15 @@ func (n node) judgeFlaw(mayRespond bool) checks.Finding {
 	}
 	f := verdict(n.basis, n.name, "%s", c.Flaw.Misleads(c.Flawed, c.Service))
 	if c.Refused != "" {
-		f = f.Saw("%s refuses it: %s", c.Service, c.Refused)
+		f = f.Got("%s refuses it: %s", c.Service, c.Refused)
 	}
-	return f.Fix(n.edit(c.Flawed, c.Flaw.Mend(c.Flawed)), c.Flawed)
+	return f.WithRemedy(n.edit(c.Flawed, c.Flaw.Mend(c.Flawed)), c.Flawed)
 }
 
 // judgeDoubt is in the place of a pass, where only chronyd could tell.
 func (n node) judgeDoubt() checks.Finding {
 	_, file := n.place()
 	return sources.Unknown(n.basis, n.name, "chronyd may refuse %s, and could not be asked", n.machine.Sources.Doubted).
-		Wanted("a directive of chrony.conf(5), with no comment after it").
-		Fix(checks.RunHere("chronyd -p -f " + file + " >/dev/null   # it says nothing where it takes the file").Repeatable())
+		Want("a directive of chrony.conf(5), with no comment after it").
+		WithRemedy(checks.RunHere("chronyd -p -f " + file + " >/dev/null   # it says nothing where it takes the file").Repeatable())
 }

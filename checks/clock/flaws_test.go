@@ -13,7 +13,7 @@ import (
 
 func TestFormsThatTimesyncdReads(t *testing.T) {
 	for _, content := range []string{"[Time]\nServers=a\n", "# “ours”\r[Time]\rNTP=a\r", "\ufeff[Time]\r\nNTP=a\r\n"} {
-		c := timesyncd(checks.Host{Files: checkstest.Files(map[string]string{"etc/systemd/timesyncd.conf": content})})
+		c := timesyncd(checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/systemd/timesyncd.conf": content})})
 		assert.Equal(t, configuration{File: "/etc/systemd/timesyncd.conf", Servers: []server{{"a", ntpPort}}}, c)
 	}
 }
@@ -31,13 +31,13 @@ func TestConfigurationThatIsNotAsItLooks(t *testing.T) {
 		{chrony, "# “ours”\r\nRTCsync\r\n" + good, checks.Pass, "follows SHM 0"},
 		{chrony, good + "restrict default\n", checks.Unknown, "line 2 of /etc/chrony.conf"},
 		{chrony, good + "rtcsync # ours\n", checks.Unknown, "line 2 of /etc/chrony.conf"},
-		{chrony, good + strings.Repeat("#", checks.MaxFile), checks.Unknown, "is larger than"},
+		{chrony, good + strings.Repeat("#", checks.MaxFileSize), checks.Unknown, "is larger than"},
 		{"etc/systemd/timesyncd.conf", "[Time]\nNTP\u00a0=a\n", checks.Fail, "a no-break space at line 2, column 4"},
 		{"etc/ntp.conf", "server\u00a0a\n", checks.Fail, "a no-break space at line 1, column 7"},
 	} {
-		found := checkstest.Findings(t, Module, checkstest.Scope(checkstest.Node("core.example.com", "")), checks.Host{
-			Files: checkstest.Files(map[string]string{c.file: c.content}), Run: checkstest.Commands(nil),
-			Network: checkstest.Network{}, Machine: checkstest.Machine{},
+		found := checkstest.ObserveAndJudge(t, Module, checkstest.Scope(checkstest.Node("core.example.com", "")), checks.Host{
+			Files: checkstest.FakeFiles(map[string]string{c.file: c.content}), Run: checkstest.FakeCommands(nil),
+			Network: checkstest.FakeNetwork{}, Machine: checkstest.FakeMachine{},
 		})
 		f := found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == sources })]
 		assert.Equal(t, c.status, f.Status, c.want)

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 const (
@@ -24,8 +25,8 @@ const (
 
 // judge decides. A clock that is wrong by itself is named, so only the others are
 // compared with each other.
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
-	l := limits{time.Duration(clockWarn.In(scope)), time.Duration(clockFail.In(scope))}
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	l := limits{time.Duration(clockWarn.Value(scope)), time.Duration(clockFail.Value(scope))}
 	var out []checks.Finding
 	var alike []node
 	nodes := l.gather(scope, seen)
@@ -51,9 +52,9 @@ type node struct {
 	name    string
 	address netip.Addr
 	machine machine
-	basis   checks.Proof // of the look at the machine
-	unseen  string       // why that saw nothing
-	servers []asked      // by name
+	basis   checks.Provenance // of the look at the machine
+	unseen  string            // why that saw nothing
+	servers []asked           // by name
 	// believed are the servers of the majority that agrees, wrong those that
 	// contradict it; both are empty without one.
 	believed, wrong []asked
@@ -70,7 +71,7 @@ func (n node) guest() bool { return n.machine.Container != "" && len(n.machine.S
 
 // asked is a server and the result of asking it.
 type asked struct {
-	checks.Sight[checks.Nothing, answer]
+	checks.ProbeResult[checks.NoParams, answer]
 	answer
 	most time.Duration // the largest distance that the node's time service accepts
 }
@@ -87,21 +88,21 @@ func (a asked) Node() string { return a.Target.Name }
 func (a asked) usable() bool { return a.Best != nil && a.fault().String() == "" }
 
 // gather sorts what was seen by vantage and server.
-func (l limits) gather(scope checks.Scope, seen checks.Record) []node {
+func (l limits) gather(scope checks.Scope, seen checks.Observations) []node {
 	byName := map[string]node{}
-	for _, v := range cluster.Views(seen, servers, func(s checks.Sight[checks.Nothing, answer]) asked {
-		a, _ := s.Got()
-		return asked{Sight: s, answer: a}
+	for _, v := range cluster.ViewsByVantage(seen, servers, func(s checks.ProbeResult[checks.NoParams, answer]) asked {
+		a, _ := s.Data()
+		return asked{ProbeResult: s, answer: a}
 	}) {
-		byName[v.Vantage] = node{name: v.Vantage, basis: checks.From(v.Vantage), unseen: "there is no observation of this machine", servers: v.Members}
+		byName[v.Vantage] = node{name: v.Vantage, basis: checks.Unobserved(v.Vantage), unseen: "there is no observation of this machine", servers: v.Members}
 	}
-	for s := range machines.In(seen) {
+	for s := range machines.Results(seen) {
 		n := byName[s.Vantage]
 		n.family = scope.Vantage(s.Vantage).OS.Family()
 		n.name, n.basis, n.unseen = s.Vantage, s.Proof(), ""
-		m, got := s.Got()
+		m, got := s.Data()
 		if n.machine = m; !got {
-			n.unseen = s.Unseen().String()
+			n.unseen = s.ProbeError().String()
 		}
 		byName[s.Vantage] = n
 	}
@@ -123,7 +124,7 @@ func judgeNode(n node) []checks.Finding {
 		return append(out, judgeService(n), judgeSynchronized(n), judgeRTC(n), judgeZone(n))
 	}
 	for _, c := range []*checks.Check{service, synchronized, rtc, timezone} {
-		out = append(out, c.NotSeen(n.basis, n.name, "%s", n.unseen))
+		out = append(out, c.CouldNotCheck(n.basis, n.name, "%s", n.unseen))
 	}
 	return out
 }
@@ -136,8 +137,8 @@ func judgeService(n node) checks.Finding {
 		return service.Skip(n.basis, n.name, "in a container (%s) the clock is the host's: the time service runs there", m.Container)
 	case len(rivals) > 1:
 		return service.Warn(n.basis, n.name, "%s run side by side and work against each other", strings.Join(rivals, " and ")).
-			Saw("%s", strings.Join(rivals, ", ")).Wanted("only one of them").
-			Fix(checks.RunHere("systemctl disable --now " + rivals[len(rivals)-1]))
+			Got("%s", strings.Join(rivals, ", ")).Want("only one of them").
+			WithRemedy(checks.RunHere("systemctl disable --now " + rivals[len(rivals)-1]))
 	case len(m.Services) > 0:
 		return service.Pass(n.basis, n.name, "%s is running", strings.Join(m.Services, " with "))
 	case m.Timedatectl["NTP"] == "yes":
@@ -146,8 +147,8 @@ func judgeService(n node) checks.Finding {
 		return service.Unknown(n.basis, n.name, "no time service is visible, but this user cannot see all processes")
 	}
 	return service.Fail(n.basis, n.name, "no time service is running").
-		Saw("no process of chronyd, systemd-timesyncd or ntpd").Wanted("NTP service: active").
-		Fix(n.start().Mends("systemctl is-active chrony chronyd ntp ntpd systemd-timesyncd"))
+		Got("no process of chronyd, systemd-timesyncd or ntpd").Want("NTP service: active").
+		WithRemedy(n.start().Automatable("systemctl is-active chrony chronyd ntp ntpd systemd-timesyncd"))
 }
 
 func judgeSynchronized(n node) checks.Finding {
@@ -155,17 +156,17 @@ func judgeSynchronized(n node) checks.Finding {
 	said := m.Timedatectl["NTPSynchronized"]
 	switch {
 	case m.Kernel == nil && said == "":
-		return synchronized.NotSeen(n.basis, n.name, "%s; %s", m.Unread["kernel"], m.Unread["timedatectl"])
+		return synchronized.CouldNotCheck(n.basis, n.name, "%s; %s", m.Unread["kernel"], m.Unread["timedatectl"])
 	case said == "yes", m.Kernel != nil && (m.Kernel.Synchronized || m.Kernel.MaxError > 0 && m.Kernel.MaxError < synchronizedBelow):
 		return synchronized.Pass(n.basis, n.name, "the kernel's clock is synchronised")
 	}
 	f := synchronized.Fail(n.basis, n.name, "the kernel's clock is not synchronised").
-		Saw("System clock synchronized: no").Wanted("System clock synchronized: yes")
+		Got("System clock synchronized: no").Want("System clock synchronized: yes")
 	if m.Container != "" {
-		return f.Fix(checks.Advise("on the host of the container " + n.name).
+		return f.WithRemedy(checks.Advise("on the host of the container " + n.name).
 			Then(checks.Run("timedatectl set-ntp true   # where timedatectl shows \"NTP service: n/a\", install chrony")))
 	}
-	return f.Fix(n.step().Then(checks.RunHere("timedatectl                # until it shows System clock synchronized: yes").Repeatable()))
+	return f.WithRemedy(n.step().Then(checks.RunHere("timedatectl                # until it shows System clock synchronized: yes").Repeatable()))
 }
 
 func judgeRTC(n node) checks.Finding {
@@ -175,10 +176,10 @@ func judgeRTC(n node) checks.Finding {
 	case m.Container != "":
 		return rtc.Skip(n.basis, n.name, "a container (%s) has no hardware clock", m.Container)
 	case said == "" && m.RTC == "":
-		return rtc.NotSeen(n.basis, n.name, "%s", m.Unread["rtc"])
+		return rtc.CouldNotCheck(n.basis, n.name, "%s", m.Unread["rtc"])
 	case said == "yes", said == "" && m.RTC == "LOCAL":
 		return rtc.Fail(n.basis, n.name, "the hardware clock is set to local time").
-			Saw("RTC in local TZ: yes").Wanted("RTC in local TZ: no")
+			Got("RTC in local TZ: yes").Want("RTC in local TZ: no")
 	}
 	return rtc.Pass(n.basis, n.name, "the hardware clock is set to UTC")
 }
@@ -187,7 +188,7 @@ func judgeZone(n node) checks.Finding {
 	if z := n.zone(); z != "" {
 		return timezone.Pass(n.basis, n.name, "the time zone is %s", z)
 	}
-	return timezone.NotSeen(n.basis, n.name, "%s", n.machine.Unread["zone"])
+	return timezone.CouldNotCheck(n.basis, n.name, "%s", n.machine.Unread["zone"])
 }
 
 func (n node) zone() string { return cmp.Or(n.machine.Timedatectl["Timezone"], n.machine.Zone) }
@@ -201,12 +202,12 @@ func sameZone(z string) string {
 }
 
 // platformWide is the proof of a verdict on several nodes: those that were seen.
-func platformWide(nodes []node) checks.Proof {
-	var all []checks.Proof
+func platformWide(nodes []node) checks.Provenance {
+	var all []checks.Provenance
 	for _, n := range nodes {
-		all = append(all, n.basis, checks.Together(n.servers...))
+		all = append(all, n.basis, checks.Combine(n.servers...))
 	}
-	return checks.Together(all...).Part().Platform()
+	return checks.Combine(all...).AcceptPartial().PlatformWide()
 }
 
 // judgeZones compares the nodes with what most of them have.
@@ -233,15 +234,15 @@ func judgeZones(nodes []node) []checks.Finding {
 			fix = fix.Then(checks.RunOn(name, "timedatectl set-timezone "+plainZone(zones[0])))
 		}
 	}
-	if 2*len(byZone[zones[0]]) > len(nodes) && checks.Plain(zones[0]) { // without a majority, somebody has to choose
-		fix = fix.Mends("timedatectl show -p Timezone")
+	if 2*len(byZone[zones[0]]) > len(nodes) && checks.IsShellSafe(zones[0]) { // without a majority, somebody has to choose
+		fix = fix.Automatable("timedatectl show -p Timezone")
 	}
 	f := timezone.Pass(platformWide(nodes), everyNode, "%d nodes are in %s", known, zones[0])
 	switch {
 	case len(differing) > 0:
 		f = timezone.Warn(platformWide(nodes), everyNode, "%s, the others in %s", strings.Join(differing, ", "), zones[0]).
-			Saw("%s", strings.Join(differing, "\n")).Wanted("%s", zones[0]).
-			Fix(fix.Then(checks.Advise("or another zone, the same on every node")))
+			Got("%s", strings.Join(differing, "\n")).Want("%s", zones[0]).
+			WithRemedy(fix.Then(checks.Advise("or another zone, the same on every node")))
 	case len(unseen) > 0:
 		f = timezone.Unknown(platformWide(nodes), everyNode, "%d nodes are in %s; the time zone of %s is unknown", known, zones[0], strings.Join(unseen, ", "))
 	}
@@ -253,7 +254,7 @@ func (l limits) judgeOffset(n node) checks.Finding {
 		return l.judgeDisagreement(n)
 	}
 	best := slices.MinFunc(n.believed, func(a, b asked) int { return cmp.Compare(a.Best.Delay, b.Best.Delay) })
-	basis := checks.Together(n.believed...)
+	basis := checks.Combine(n.believed...)
 	off, is := best.Best.Offset.Abs(), apart(best.Best.Offset)
 	// The way there and the way back may differ by as much as both take.
 	doubt := best.Best.Delay / 2
@@ -266,16 +267,16 @@ func (l limits) judgeOffset(n node) checks.Finding {
 		f = offset.Warn(basis, n.name, "the clock is %s", is)
 	case off > l.warn:
 		return offset.Unknown(basis, n.name, "%s took %v to respond, too long to measure the clock by", best.Node(), rounded(best.Best.Delay)).
-			Saw("%s, give or take %v", is, rounded(doubt))
+			Got("%s, give or take %v", is, rounded(doubt))
 	default:
 		f = offset.Pass(basis, n.name, "the clock is %s", is)
 	}
 	if f.Status != checks.Pass {
-		f = f.Fix(n.step())
+		f = f.WithRemedy(n.step())
 	}
-	return f.Measured(ahead, -best.Best.Offset.Seconds()).
-		Saw("%s according to %s, %v away, the nearest of %d", is, best.Node(), rounded(best.Best.Delay), len(n.believed)).
-		Wanted("within %s", limit)
+	return f.WithMeasurement(ahead, -best.Best.Offset.Seconds()).
+		Got("%s according to %s, %v away, the nearest of %d", is, best.Node(), rounded(best.Best.Delay), len(n.believed)).
+		Want("within %s", limit)
 }
 
 // step sets the clock right at once, by the service that runs, or starts one.
@@ -297,12 +298,12 @@ func (n node) step() checks.Remedy {
 func (l limits) judgeDisagreement(n node) checks.Finding {
 	var offsets []time.Duration
 	var said []checks.Text
-	for _, s := range cluster.Those(n.servers, asked.usable) {
+	for _, s := range xslices.Filter(n.servers, asked.usable) {
 		offsets = append(offsets, s.Best.Offset.Abs())
-		said = append(said, checks.Say("%s according to %s", apart(s.Best.Offset), s.Node()))
+		said = append(said, checks.Textf("%s according to %s", apart(s.Best.Offset), s.Node()))
 	}
 	clocks := strings.Join(n.machine.Sources.Refclocks, ", ")
-	basis := checks.Together(n.servers...)
+	basis := checks.Combine(n.servers...)
 	switch {
 	case len(n.servers) == 0 && clocks != "":
 		return offset.Skip(n.basis, n.name, "the clock follows %s, and no time server is configured to compare it with", clocks)
@@ -310,12 +311,12 @@ func (l limits) judgeDisagreement(n node) checks.Finding {
 		return offset.Unknown(n.basis, n.name, "no time server returned a time to compare the clock with")
 	case slices.Min(offsets) > l.fail:
 		return offset.Fail(basis, n.name, "the time servers disagree, and the clock is wrong according to all of them").
-			Saw("%s", checks.Join(said, ", ")).Wanted("within %s", l.fail).Fix(n.step())
+			Got("%s", checks.JoinTexts(said, ", ")).Want("within %s", l.fail).WithRemedy(n.step())
 	case slices.Max(offsets) <= l.warn:
-		return offset.Pass(basis, n.name, "the clock is within %s of every time server", l.warn).Saw("%s", checks.Join(said, ", "))
+		return offset.Pass(basis, n.name, "the clock is within %s of every time server", l.warn).Got("%s", checks.JoinTexts(said, ", "))
 	}
 	return offset.Warn(basis, n.name, "could not check the clock: the time servers disagree").
-		Saw("%s", checks.Join(said, ", ")).Fix(checks.Advise("configure at least three time servers: when two differ, neither can be trusted"))
+		Got("%s", checks.JoinTexts(said, ", ")).WithRemedy(checks.Advise("configure at least three time servers: when two differ, neither can be trusted"))
 }
 
 // judgeSpread compares the clocks of nodes by the server that most of them
@@ -336,22 +337,22 @@ func (l limits) judgeSpread(nodes []node) []checks.Finding {
 	compared := func(n node) bool {
 		return slices.ContainsFunc(offsets, func(o nodeOffset) bool { return o.node == n.name })
 	}
-	unseen := cluster.Nodes(cluster.Those(nodes, func(n node) bool { return n.unmeasured && !compared(n) }))
-	said := checks.Say("up to %v apart according to %s; %s is farthest from the others", rounded(spread), server, far.node)
+	unseen := cluster.NodeNames(xslices.Filter(nodes, func(n node) bool { return n.unmeasured && !compared(n) }))
+	said := checks.Textf("up to %v apart according to %s; %s is farthest from the others", rounded(spread), server, far.node)
 	var fix checks.Remedy
 	for _, n := range nodes {
 		if n.name == far.node {
-			fix = n.step().On(n.name)
+			fix = n.step().OnNode(n.name)
 		}
 	}
-	saw := checks.Say("%s %s, %s %s", first.node, apart(first.offset), last.node, apart(last.offset))
+	saw := checks.Textf("%s %s, %s %s", first.node, apart(first.offset), last.node, apart(last.offset))
 	basis := platformWide(nodes)
 	var f checks.Finding
 	switch {
 	case surely > l.fail:
-		f = offset.Fail(basis, everyNode, "the clocks of the nodes are %s", said).Fix(fix).Saw("%s", saw).Wanted("within %s", l.fail)
+		f = offset.Fail(basis, everyNode, "the clocks of the nodes are %s", said).WithRemedy(fix).Got("%s", saw).Want("within %s", l.fail)
 	case surely > l.warn:
-		f = offset.Warn(basis, everyNode, "the clocks of the nodes are %s", said).Fix(fix).Saw("%s", saw).Wanted("within %s", l.warn)
+		f = offset.Warn(basis, everyNode, "the clocks of the nodes are %s", said).WithRemedy(fix).Got("%s", saw).Want("within %s", l.warn)
 	case spread > l.warn:
 		f = offset.Unknown(basis, everyNode, "%s took too long to respond to compare the clocks of the nodes", server)
 	case len(unseen) > 0:
@@ -359,8 +360,8 @@ func (l limits) judgeSpread(nodes []node) []checks.Finding {
 			len(offsets), rounded(spread), server, strings.Join(unseen, ", "))
 	default:
 		f = offset.Pass(basis, everyNode, "the clocks of %d nodes are within %v of each other according to %s", len(offsets), rounded(spread), server)
-		if others := cluster.Those(nodes, func(n node) bool { return !compared(n) }); len(others) > 0 {
-			f = f.With("not compared", "%s, which follow other sources", checks.Shortened(strings.Join(cluster.Nodes(others), ", ")))
+		if others := xslices.Filter(nodes, func(n node) bool { return !compared(n) }); len(others) > 0 {
+			f = f.WithEvidence("not compared", "%s, which follow other sources", checks.TruncateDetail(strings.Join(cluster.NodeNames(others), ", ")))
 		}
 	}
 	return []checks.Finding{f}
@@ -378,7 +379,7 @@ type nodeOffset struct {
 func commonServer(nodes []node) (string, []nodeOffset) {
 	byServer := map[string][]nodeOffset{}
 	for _, n := range nodes {
-		for _, s := range cluster.Those(n.servers, asked.usable) {
+		for _, s := range xslices.Filter(n.servers, asked.usable) {
 			byServer[s.Node()] = append(byServer[s.Node()], nodeOffset{n.name, s.Best.Offset, s.Best.Delay / 2})
 		}
 	}

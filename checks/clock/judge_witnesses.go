@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // same says whether two usable servers are one, by name or by address. A loopback address is
@@ -28,7 +29,7 @@ func (l limits) right(n node) bool {
 // doubted says that only one server calls the node's clock wrong, and that of the other nodes
 // none confirms that server, by its own clock or by further servers.
 func (l limits) doubted(n node, all []node) bool {
-	others := cluster.Those(all, func(o node) bool { return o.name != n.name && len(o.believed) > 0 })
+	others := xslices.Filter(all, func(o node) bool { return o.name != n.name && len(o.believed) > 0 })
 	return len(n.believed) == 1 && len(others) > 0 && !slices.ContainsFunc(others, func(o node) bool {
 		return l.right(o) && o.serves(n) || (l.right(o) || len(o.believed) > 1) && slices.ContainsFunc(o.believed, n.believed[0].same)
 	})
@@ -38,16 +39,16 @@ func (l limits) doubted(n node, all []node) bool {
 // that is right would make it wrong, so a second opinion comes first.
 func (l limits) undecided(f checks.Finding, n node, all []node) checks.Finding {
 	server := n.believed[0]
-	f.Message = checks.Say("the clock and its only time server, %s, are %v apart: either of them may be wrong", server.Node(), rounded(server.Best.Offset.Abs()))
+	f.Message = checks.Textf("the clock and its only time server, %s, are %v apart: either of them may be wrong", server.Node(), rounded(server.Best.Offset.Abs()))
 	ask := "date -u   # compare with a clock that is known to be right"
 	if i := slices.IndexFunc(all, l.right); i >= 0 {
 		other := all[i].believed[0].Node()
-		f = f.With("others", "%s agrees with another server, %s", all[i].name, other)
-		if slices.Contains(n.machine.Services, "chronyd") && checks.Plain(other) && !strings.Contains(other, ":") {
+		f = f.WithEvidence("others", "%s agrees with another server, %s", all[i].name, other)
+		if slices.Contains(n.machine.Services, "chronyd") && checks.IsShellSafe(other) && !strings.Contains(other, ":") {
 			ask = "chronyd -Q 'server " + other + " iburst'   # only asks how wrong the clock is"
 		}
 	}
-	return f.Fix(checks.RunHere(ask).Repeatable().Then(
+	return f.WithRemedy(checks.RunHere(ask).Repeatable().Then(
 		checks.Advise("if the clock is right, correct the time server, or replace it in "+n.file()),
 		checks.Advise("only if the clock is wrong: "+n.step().String())))
 }
@@ -67,12 +68,12 @@ func (n node) linked(other node) bool {
 
 // groups are the nodes that are linked, directly or through others.
 func groups(nodes []node) (out [][]node) {
-	rest := cluster.Those(nodes, func(n node) bool { return len(n.believed) > 0 })
+	rest := xslices.Filter(nodes, func(n node) bool { return len(n.believed) > 0 })
 	for len(rest) > 0 {
 		group := []node{rest[0]}
 		rest = rest[1:]
 		for i := 0; i < len(group); i++ {
-			group = append(group, cluster.Those(rest, group[i].linked)...)
+			group = append(group, xslices.Filter(rest, group[i].linked)...)
 			rest = slices.DeleteFunc(rest, group[i].linked)
 		}
 		out = append(out, group)
@@ -87,16 +88,16 @@ func (l limits) judgeTogether(nodes []node) []checks.Finding {
 	if len(all) < 2 || len(spread) > 0 && spread[0].Status != checks.Pass {
 		return spread
 	}
-	var seen checks.Lines
+	var seen checks.TextLines
 	risky := false
 	for _, group := range all {
 		risky = risky || !slices.ContainsFunc(group, func(n node) bool { return len(n.believed) > 1 })
-		seen = append(seen, checks.Say("%s: %s", strings.Join(cluster.Nodes(group[0].believed), ", "), checks.Shortened(strings.Join(cluster.Nodes(group), ", "))))
+		seen = append(seen, checks.Textf("%s: %s", strings.Join(cluster.NodeNames(group[0].believed), ", "), checks.TruncateDetail(strings.Join(cluster.NodeNames(group), ", "))))
 	}
 	if !risky {
 		return spread
 	}
 	return []checks.Finding{offset.Warn(platformWide(nodes), everyNode, "the clocks cannot be compared: %d groups of nodes have no time server in common", len(all)).
-		Saw("%s", seen).Wanted("a time server that all nodes use").
-		Fix(checks.Advise("configure the same time servers on every node, best three or more"))}
+		Got("%s", seen).Want("a time server that all nodes use").
+		WithRemedy(checks.Advise("configure the same time servers on every node, best three or more"))}
 }

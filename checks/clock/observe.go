@@ -19,7 +19,7 @@ import (
 
 // machine is what a node reports about its own clock.
 type machine struct {
-	Kernel *checks.Clock `json:"kernel,omitempty"`
+	Kernel *checks.KernelClock `json:"kernel,omitempty"`
 	// Timedatectl holds NTP, NTPSynchronized, CanNTP, Timezone and LocalRTC; empty
 	// without systemd's bus.
 	Timedatectl map[string]string `json:"timedatectl,omitempty"`
@@ -32,15 +32,15 @@ type machine struct {
 	Container    string        `json:"container,omitempty"` // the kind of container; empty: none
 	Sources      configuration `json:"sources"`
 	// Unread says by field why it is empty.
-	Unread map[string]checks.Unseen `json:"unread,omitempty"`
+	Unread map[string]checks.ProbeError `json:"unread,omitempty"`
 }
 
 // observeMachine looks at the machine. Each part may fail by itself.
-func observeMachine(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (machine, error) {
-	m := machine{Container: container(ctx, host), Unread: map[string]checks.Unseen{}}
+func observeMachine(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (machine, error) {
+	m := machine{Container: container(ctx, host), Unread: map[string]checks.ProbeError{}}
 	read := func(part string, err error) {
 		if err != nil {
-			m.Unread[part] = checks.Why(err)
+			m.Unread[part] = checks.ClassifyError(err)
 		}
 	}
 	k, err := host.Machine.Clock()
@@ -63,7 +63,7 @@ func observeMachine(ctx context.Context, host checks.Host, _ checks.Target[check
 // timedatectl asks systemd, in half the time there is: a bus that hangs must not
 // prevent reading the files.
 func timedatectl(ctx context.Context, host checks.Host) (map[string]string, error) {
-	half, cancel := checks.Share(ctx, 0.5)
+	half, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	properties := []string{"NTPSynchronized", "NTP", "CanNTP", "Timezone", "LocalRTC"}
 	args := []string{"show"}
@@ -195,12 +195,12 @@ const (
 
 // observeServer asks a server several times at once. That it does not respond is
 // an observation, not an error, so the wait ends before the look's deadline.
-func observeServer(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (answer, error) {
-	asking, cancel := checks.Share(ctx, 0.9)
+func observeServer(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (answer, error) {
+	asking, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 	addresses, err := resolve(asking, host.Network, t.Address)
 	switch {
-	case err != nil && checks.Why(err).Code == checks.Failed:
+	case err != nil && checks.ClassifyError(err).Code == checks.CodeOther:
 		return answer{Unresolved: err.Error()}, nil
 	case err != nil:
 		return answer{}, err
@@ -355,7 +355,7 @@ const (
 // now is the time of what happened last. Of a reply it is when the kernel took it in: on a
 // busy machine we read it milliseconds later, half of which would count as an offset.
 func (m *matching) now() time.Time {
-	if stamped, ok := m.Conn.(checks.Stamped); ok && !stamped.Received().IsZero() {
+	if stamped, ok := m.Conn.(checks.TimestampedConn); ok && !stamped.Received().IsZero() {
 		return stamped.Received()
 	}
 	return time.Now()
@@ -384,15 +384,15 @@ func (m *matching) Read(b []byte) (int, error) {
 
 // contact is how a request without a reply ended. What is ours is returned.
 func contact(ctx context.Context, err error) (peer.Contact, error) {
-	c, unknown := peer.Dialled(ctx, err)
+	c, unknown := peer.ClassifyDialError(ctx, err)
 	_, ours := errors.AsType[*net.OpError](err)
 	switch {
 	case unknown == nil, errors.Is(ctx.Err(), context.Canceled):
 		return c, unknown
 	case errors.Is(err, net.ErrClosed): // by us, when the time was up
-		return peer.Contact{State: peer.Silent}, nil
+		return peer.Contact{State: peer.NoResponse}, nil
 	case ours:
 		return peer.Contact{}, err
 	}
-	return peer.Contact{State: peer.Stranger, Words: "time server: " + err.Error()}, nil
+	return peer.Contact{State: peer.WrongProtocol, Words: "time server: " + err.Error()}, nil
 }

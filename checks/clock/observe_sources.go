@@ -75,9 +75,9 @@ type configuration struct {
 	// Doubted is a line that chronyd may refuse, where it was not asked.
 	Doubted string `json:"doubted,omitempty"`
 	// Flawed is the file that has the Flaw.
-	Flawed string        `json:"flawed,omitempty"`
-	Flaw   text.Flaw     `json:"flaw,omitzero"`
-	Unread checks.Unseen `json:"unread,omitzero"` // why a file was not read
+	Flawed string            `json:"flawed,omitempty"`
+	Flaw   text.Flaw         `json:"flaw,omitzero"`
+	Unread checks.ProbeError `json:"unread,omitzero"` // why a file was not read
 
 	Denied bool `json:"denied,omitempty"` // this user may not read all of it
 }
@@ -87,7 +87,7 @@ func (c *configuration) read(host checks.Host, file string, words func(string) a
 	content, err := host.ReadFile(file)
 	c.Denied = c.Denied || errors.Is(err, fs.ErrPermission)
 	if errors.As(err, new(text.TooLarge)) {
-		c.Unread = checks.Why(err)
+		c.Unread = checks.ClassifyError(err)
 	}
 	c.look(file, content, words)
 	return content
@@ -318,7 +318,7 @@ func (c *configuration) ask(ctx context.Context, host checks.Host) {
 	if c.Service != "chronyd" || c.Denied {
 		return
 	}
-	half, cancel := checks.Share(ctx, 0.5)
+	half, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	_, err := host.Run(half, "chronyd", "-p", "-f", "/"+chronyFile(host))
 	exit, failed := errors.AsType[*checks.ExitError](err)
@@ -327,7 +327,7 @@ func (c *configuration) ask(ctx context.Context, host checks.Host) {
 		c.Refused, c.Doubted = "", ""
 	case failed:
 		if _, words, fatal := strings.Cut(exit.Stderr, "Fatal error : "); fatal {
-			c.Refused = checks.Shortened(text.Trim(words))
+			c.Refused = checks.TruncateDetail(text.Trim(words))
 		}
 	}
 }

@@ -18,7 +18,7 @@ func (n node) start() checks.Remedy {
 	case n.machine.Timedatectl["CanNTP"] == "yes":
 		return checks.RunHere("timedatectl set-ntp true").Repeatable()
 	case n.machine.Sources.Service == "ntpd":
-		return checks.RunHere(systemd.Command("enable --now", unit))
+		return checks.RunHere(systemd.SystemctlIfExists("enable --now", unit))
 	case n.family == "rhel":
 		return checks.RunHere("dnf install -y chrony && systemctl enable --now chronyd")
 	}
@@ -46,7 +46,7 @@ func (n node) withoutClocks() string {
 	unit, _ := n.place()
 	var lines []string
 	for _, device := range n.machine.Sources.Missing {
-		if checks.Plain(device) {
+		if checks.IsShellSafe(device) {
 			lines = append(lines, fmt.Sprintf(`sed -i '\#%s# s/^[ \t]*refclock .*/server ntp.ubuntu.com iburst/I' %s`, device, n.file()))
 		}
 	}
@@ -61,7 +61,7 @@ func (n node) withSections() checks.Remedy {
 	var files []string
 	var fix checks.Remedy
 	for _, line := range n.machine.Sources.Ignored {
-		if file, _, _ := strings.Cut(line, ":"); checks.Plain(file) && !slices.Contains(files, file) {
+		if file, _, _ := strings.Cut(line, ":"); checks.IsShellSafe(file) && !slices.Contains(files, file) {
 			files, fix = append(files, file), fix.Then(n.edit(file, "sed -i -E '"+timeSection+"' "+file))
 		}
 	}
@@ -75,13 +75,13 @@ func (n node) edit(file, command string) checks.Remedy {
 	}
 	unit, _ := n.place()
 	return checks.RunHere(fmt.Sprintf("if was=$(cksum %s); then %s\n"+`[ "$was" = "$(cksum %[1]s)" ] || systemctl restart %[3]s; fi`, file, command, unit)).
-		Mends("cat " + file)
+		Automatable("cat " + file)
 }
 
 // file is the one that names the sources. It may be named by others: only a plain path
 // is part of a remedy.
 func (n node) file() string {
-	if f := n.machine.Sources.File; checks.Plain(f) {
+	if f := n.machine.Sources.File; checks.IsShellSafe(f) {
 		return f
 	}
 	_, file := n.place()
@@ -108,7 +108,7 @@ func (n node) configure() checks.Remedy {
 
 // plainZone is a zone that may be part of a command.
 func plainZone(zone string) string {
-	if checks.Plain(zone) {
+	if checks.IsShellSafe(zone) {
 		return zone
 	}
 	return "Etc/UTC"

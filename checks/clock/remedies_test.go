@@ -15,9 +15,9 @@ func TestServersGetTheirSectionOnce(t *testing.T) {
 	n.machine.Sources.Ignored = []string{"/" + file + ":1", "/" + file + ":2"}
 	fix := n.withSections().String()
 	disk := checkstest.NewDisk(t, map[string]string{file: "# added since\nNTP=a\nNTP=b\n[time]\nFallbackNTP=c\n[Time]\nNTP=d\n"})
-	disk.Paste(t, fix+"\n[ $restarted ]", "systemctl() { restarted=yes; }")
-	disk.Paste(t, fix, "systemctl() { false; }")
-	checkstest.NewDisk(t, nil).Paste(t, fix, "systemctl() { false; }")
+	disk.RunRemedy(t, fix+"\n[ $restarted ]", "systemctl() { restarted=yes; }")
+	disk.RunRemedy(t, fix, "systemctl() { false; }")
+	checkstest.NewDisk(t, nil).RunRemedy(t, fix, "systemctl() { false; }")
 	got, err := fs.ReadFile(disk.Files(), file)
 	require.NoError(t, err)
 	require.Equal(t, "# added since\n[Time]\nNTP=a\nNTP=b\n[time]\n[Time]\nFallbackNTP=c\n[Time]\nNTP=d\n", string(got))

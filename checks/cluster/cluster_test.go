@@ -9,16 +9,17 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
-type answers = []cluster.Answer
+type answers = []cluster.Tristate
 
 // A statement on several is known only as far as it was seen.
 func TestQuantifiers(t *testing.T) {
-	const un, no, yes = cluster.Unseen, cluster.No, cluster.Yes
+	const un, no, yes = cluster.Unknown, cluster.No, cluster.Yes
 	for _, tt := range []struct {
 		said                            answers
-		every, none, one, two, majority cluster.Answer
+		every, none, one, two, majority cluster.Tristate
 	}{
 		{answers{}, un, yes, no, no, no},
 		{answers{yes, yes, yes}, yes, no, no, yes, yes},
@@ -30,30 +31,30 @@ func TestQuantifiers(t *testing.T) {
 		{answers{no, no, un}, no, un, un, no, no},
 		{answers{un, un, un}, un, un, un, un, un},
 	} {
-		c := cluster.Ask(tt.said, func(a cluster.Answer) cluster.Answer { return a })
+		c := cluster.Poll(tt.said, func(a cluster.Tristate) cluster.Tristate { return a })
 		assert.Equal(t, tt.every, c.Every(), "every of %v", tt.said)
 		assert.Equal(t, tt.none, c.None(), "none of %v", tt.said)
 		assert.Equal(t, tt.one, c.ExactlyOne(), "exactly one of %v", tt.said)
 		assert.Equal(t, tt.two, c.AtLeast(2), "two of %v", tt.said)
 		assert.Equal(t, tt.majority, c.Majority(3), "a majority of %v", tt.said)
 	}
-	assert.Equal(t, yes, cluster.Is(true))
-	assert.Equal(t, no, cluster.Is(false))
+	assert.Equal(t, yes, cluster.FromBool(true))
+	assert.Equal(t, no, cluster.FromBool(false))
 }
 
 // What a cluster can lose is counted over those who are able; those who were not
 // seen may be.
 func TestSpare(t *testing.T) {
 	c := checks.Cluster{Members: []string{"a", "b", "c"}, Able: []string{"a", "b"}, Unseen: []string{"c"}, Needs: 2}
-	least, most := cluster.Spare(c)
+	least, most := cluster.FailureTolerance(c)
 	assert.Equal(t, []int{0, 1}, []int{least, most})
 	assert.Equal(t, cluster.Yes, cluster.Survives(c, 0))
-	assert.Equal(t, cluster.Unseen, cluster.Survives(c, 1))
+	assert.Equal(t, cluster.Unknown, cluster.Survives(c, 1))
 	assert.Equal(t, cluster.No, cluster.Survives(c, 2))
-	least, most = cluster.Spare(c, "a")
+	least, most = cluster.FailureTolerance(c, "a")
 	assert.Equal(t, []int{-1, 0}, []int{least, most})
 	c.Together, c.Least = [][]string{{"a", "c"}}, 2
-	least, most = cluster.Spare(c)
+	least, most = cluster.FailureTolerance(c)
 	assert.Equal(t, []int{-1, 0}, []int{least, most}, "a set of two of which one was not seen")
 }
 
@@ -62,15 +63,15 @@ func TestAtWork(t *testing.T) {
 	leader, tolerance := &checks.Check{ID: "m.leader"}, &checks.Check{ID: "m.tolerance"}
 	said := func() []checks.Finding {
 		return []checks.Finding{
-			leader.Fail(checks.Concluded("n1"), "m", "no").Stops(),
-			leader.Fail(checks.Concluded("n1"), "other", "no").Stops(),
-			tolerance.Fail(checks.Concluded("n1"), "m", "no").Stops(),
-			leader.Pass(checks.Concluded("n2"), "m", "yes"),
+			leader.Fail(checks.Inferred("n1"), "m", "no").AsOutage(),
+			leader.Fail(checks.Inferred("n1"), "other", "no").AsOutage(),
+			tolerance.Fail(checks.Inferred("n1"), "m", "no").AsOutage(),
+			leader.Pass(checks.Inferred("n2"), "m", "yes"),
 		}
 	}
 	stopped := func(works func(*checks.Check) bool) []bool {
 		var out []bool
-		for _, f := range cluster.AtWork(said(), works) {
+		for _, f := range cluster.ClearRefutedOutages(said(), works) {
 			out = append(out, f.Stopped)
 		}
 		return out
@@ -80,16 +81,16 @@ func TestAtWork(t *testing.T) {
 }
 
 type member struct {
-	checks.Sight[checks.Nothing, int]
+	checks.ProbeResult[checks.NoParams, int]
 }
 
 func (m member) Node() string { return m.Target.Node }
 
 func TestViews(t *testing.T) {
-	look := &checks.Look[checks.Nothing, int]{
+	look := &checks.Probe[checks.NoParams, int]{
 		Kind:    "k",
-		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.Nothing], error) { return nil, nil },
-		Observe: func(context.Context, checks.Host, checks.Target[checks.Nothing]) (int, error) { return 0, nil },
+		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) { return nil, nil },
+		Observe: func(context.Context, checks.Host, checks.Target[checks.NoParams]) (int, error) { return 0, nil },
 	}
 	var all []checks.Observation
 	for _, from := range []string{"n2", "n1"} {
@@ -97,12 +98,12 @@ func TestViews(t *testing.T) {
 			all = append(all, checks.Observation{Kind: "k", Vantage: from, Target: checks.Target[json.RawMessage]{Node: of}, Data: json.RawMessage("1")})
 		}
 	}
-	views := cluster.Views(checks.NewRecord(all), look, func(s checks.Sight[checks.Nothing, int]) member { return member{s} })
+	views := cluster.ViewsByVantage(checks.NewObservations(all), look, func(s checks.ProbeResult[checks.NoParams, int]) member { return member{s} })
 	assert.Len(t, views, 2)
 	assert.Equal(t, "n1", views[0].Vantage)
-	assert.Equal(t, []string{"a", "b"}, cluster.Nodes(views[0].Members))
-	check := &checks.Check{ID: "m.mode", Looks: []checks.AnyLook{look}}
-	f := cluster.Because(check.Fail(checks.Together(views[0].Members...), "m", "no"), check, views[0].Members)
-	assert.Equal(t, []checks.Need{check.On("a"), check.On("b")}, f.Needs)
-	assert.Len(t, cluster.Those(views[0].Members, func(m member) bool { return m.Node() == "a" }), 1)
+	assert.Equal(t, []string{"a", "b"}, cluster.NodeNames(views[0].Members))
+	check := &checks.Check{ID: "m.mode", Probes: []checks.AnyProbe{look}}
+	f := cluster.CausedByMembers(check.Fail(checks.Combine(views[0].Members...), "m", "no"), check, views[0].Members)
+	assert.Equal(t, []checks.FindingRef{check.Ref("a"), check.Ref("b")}, f.Needs)
+	assert.Len(t, xslices.Filter(views[0].Members, func(m member) bool { return m.Node() == "a" }), 1)
 }

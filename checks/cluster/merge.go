@@ -20,7 +20,7 @@ func Merge(clusters []checks.Cluster) []checks.Cluster {
 		s := &all[i]
 		s.Members, s.Able, s.Rests = Union(s.Members, c.Members), Union(s.Able, c.Able), Union(s.Rests, c.Rests)
 		s.Needs, s.Least, s.Voters = max(s.Needs, c.Needs), max(s.Least, c.Least), Union(s.Voters, c.Voters)
-		failing[c.Service] = Union(failing[c.Service], Minus(Minus(c.Members, c.Able), c.Unseen))
+		failing[c.Service] = Union(failing[c.Service], Difference(Difference(c.Members, c.Able), c.Unseen))
 		if c.Leader != "" {
 			leaders[c.Service] = Union(leaders[c.Service], []string{c.Leader})
 		}
@@ -31,7 +31,7 @@ func Merge(clusters []checks.Cluster) []checks.Cluster {
 		}
 	}
 	for i, s := range all {
-		all[i].Unseen = Minus(Minus(s.Members, s.Able), failing[s.Service])
+		all[i].Unseen = Difference(Difference(s.Members, s.Able), failing[s.Service])
 		if those := leaders[s.Service]; len(those) == 1 {
 			all[i].Leader = those[0]
 		}
@@ -46,7 +46,7 @@ func Union(a, b []string) []string {
 	return slices.Compact(out)
 }
 
-// Minus is what is in a and not in b.
-func Minus(a, b []string) []string {
+// Difference is what is in a and not in b.
+func Difference(a, b []string) []string {
 	return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return slices.Contains(b, s) })
 }

@@ -5,12 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// Stops says what stops while the nodes of one turn restart: mailboxes, what no other node
+// DescribeRestartImpact says what stops while the nodes of one turn restart: mailboxes, what no other node
 // has, and what design says of each.
-func Stops(nodes, turn []platform.Node, design func(node string) string) string {
+func DescribeRestartImpact(nodes, turn []platform.Node, design func(node string) string) string {
 	var out []string
 	for _, n := range turn {
 		if n.Has(platform.Mailstore) {
@@ -21,16 +22,16 @@ func Stops(nodes, turn []platform.Node, design func(node string) string) string 
 		}
 	}
 	for _, info := range platform.Components {
-		if Without(nodes, turn, info.Component) {
+		if LeavesNoNodeWith(nodes, turn, info.Component) {
 			out = append(out, info.Name)
 		}
 	}
 	return cmp.Or(strings.Join(out, ", "), "nothing stops")
 }
 
-// Without says whether no node is left with the component while those of a turn restart.
-func Without(nodes, turn []platform.Node, c platform.Component) bool {
+// LeavesNoNodeWith says whether no node is left with the component while those of a turn restart.
+func LeavesNoNodeWith(nodes, turn []platform.Node, c platform.Component) bool {
 	has := func(n platform.Node) bool { return n.Has(c) }
-	here := Those(turn, has)
-	return len(here) > 0 && len(here) == len(Those(nodes, has))
+	here := xslices.Filter(turn, has)
+	return len(here) > 0 && len(here) == len(xslices.Filter(nodes, has))
 }

@@ -12,62 +12,80 @@ import (
 )
 
 // Module is the subject.
-var Module = &checks.Module{Name: "control", Checks: catalogue, Judge: judge}
+var Module = &checks.Module{
+	Name:         "control",
+	Checks:       catalogue,
+	Judge:        judge,
+	RunsAnywhere: true,
+	RemedyScope:  checks.RemedyOutsideNode,
+}
 
 var catalogue = []*checks.Check{ansible, collections, sameInventory, ssh, EveryNode}
 
 var (
-	controllers = &checks.Look[place, controller]{Kind: "controller", Targets: ownMachine, Observe: observeController}
+	controllers = &checks.Probe[place, controller]{
+		Kind:    "controller",
+		Targets: ownMachine,
+		Observe: observeController,
+	}
 	// ssh itself gives up after connectTimeout. A key that cloud-init has restricted
 	// answers after 10 s more.
-	logins = &checks.Look[access, login]{
-		Kind: "login", Timeout: 25 * time.Second, Targets: nodes, Observe: observeLogin,
+	logins = &checks.Probe[access, login]{
+		Kind:    "login",
+		Timeout: 25 * time.Second,
+		Targets: nodes,
+		Observe: observeLogin,
 		Certain: func(l login) bool { return l.State == in },
 	}
 )
 
 var ansible = &checks.Check{
-	ID:      "control.ansible",
-	Title:   "The control node has the complete Ansible, in a version that the playbooks support",
-	Why:     "With an older version, or with ansible-core alone, the playbooks stop half way, or run to their end and leave out what they had no module for.",
+	ID:    "control.ansible",
+	Title: "The control node has the complete Ansible, in a version that the playbooks support",
+	Why: "With an older version, or with ansible-core alone, the playbooks stop half way, or run to their end " +
+		"and leave out what they had no module for.",
 	Manual:  "ansible --version; ansible-community --version",
 	Remedy:  checks.RunHere(remedies["ubuntu"]),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
-	Looks:   []checks.AnyLook{controllers},
+	Probes:  []checks.AnyProbe{controllers},
 }
 
 var collections = &checks.Check{
-	ID:     "control.collections",
-	Title:  "Ansible uses the Carbonio collections of the release that is to be installed",
-	Why:    "A collection installs the packages and writes the configuration of its own release, while the repository offers the newest packages. Of several copies, Ansible uses the first in its search path, however old it is.",
+	ID:    "control.collections",
+	Title: "Ansible uses the Carbonio collections of the release that is to be installed",
+	Why: "A collection installs the packages and writes the configuration of its own release, while the " +
+		"repository offers the newest packages. Of several copies, Ansible uses the first in its search path, " +
+		"however old it is.",
 	Manual: "ansible-galaxy collection list | grep -E '^#|zxbot|community.postgresql|community.general|ansible.posix|ansible.utils'",
 	Remedy: checks.Run("ansible-galaxy collection install zxbot.carbonio_install -U"),
 	Sources: []platform.Source{
 		platform.AnsibleSetup.On("Install Carbonio playbook"), platform.AnsibleUpgrade.On("the collection has the same main version"), platform.Installer.On("galaxy.yml"),
 	},
-	Looks: []checks.AnyLook{controllers},
+	Probes: []checks.AnyProbe{controllers},
 }
 
 var ssh = &checks.Check{
-	ID:      "control.ssh",
-	Title:   "The control node can log in to every node as root, without a prompt",
-	Why:     "Ansible does everything through SSH. A node that asks for a password, or has an unknown host key, drops out of the run, and the others are configured without it. The keys are those of the user who runs carbonio-check: run it as the user who runs the playbooks.",
+	ID:    "control.ssh",
+	Title: "The control node can log in to every node as root, without a prompt",
+	Why: "Ansible does everything through SSH. A node that asks for a password, or has an unknown host key, " +
+		"drops out of the run, and the others are configured without it. The keys are those of the user who " +
+		"runs carbonio-check: run it as the user who runs the playbooks.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
 	Remedy:  checks.Advise("on the control node, log in to the node with ssh -v -o BatchMode=yes: it shows where the login fails"),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
-	Looks:   []checks.AnyLook{controllers, logins},
+	Probes:  []checks.AnyProbe{controllers, logins},
 }
 
 // EveryNode says which nodes carbonio-check fleet could not look from.
 var EveryNode = &checks.Check{
-	ID:      checks.VisitID,
+	ID:      checks.ControlNodesID,
 	Title:   "carbonio-check fleet could run its checks on every node",
 	Why:     "A node that does not report is missing from the verdict on the platform.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
 	Remedy:  checks.Advise("on the control node, run ansible -m ping -vvv for the node, with your inventory: it shows where Ansible fails"),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
 	Needs:   []*checks.Check{ssh},
-	Looks:   []checks.AnyLook{visits},
+	Probes:  []checks.AnyProbe{visits},
 }
 
 // remedies install the complete Ansible beside the distribution's, which may be too old,
@@ -87,17 +105,22 @@ func installation(v checks.Vantage) string {
 }
 
 // Ansible needs seconds to start on a busy machine.
-var readings = &checks.Look[[]string, reading]{
-	Kind: "reading", Timeout: 25 * time.Second, Targets: inventoryFiles, Observe: observeReading,
-	Certain: checks.Always[reading], // Ansible has come to its end
+var readings = &checks.Probe[[]string, reading]{
+	Kind:    "reading",
+	Timeout: 25 * time.Second,
+	Targets: inventoryFiles,
+	Observe: observeReading,
+	Certain: checks.AlwaysConclusive[reading], // Ansible has come to its end
 }
 
 var sameInventory = &checks.Check{
-	ID:      "control.inventory",
-	Title:   "Ansible finds the same hosts in the inventory as carbonio-check",
-	Why:     "All other checks rest on carbonio-check's own reading of the inventory. Where the Ansible of the control node refuses the file, or reads it differently, the playbooks install another platform than the one that was checked.",
+	ID:    "control.inventory",
+	Title: "Ansible finds the same hosts in the inventory as carbonio-check",
+	Why: "All other checks rest on carbonio-check's own reading of the inventory. Where the Ansible of the " +
+		"control node refuses the file, or reads it differently, the playbooks install another platform than " +
+		"the one that was checked.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
 	Remedy:  checks.Advise("on the control node, run ansible-inventory --graph with your inventory: its warnings name the line"),
 	Sources: []platform.Source{platform.AnsibleSetup},
-	Looks:   []checks.AnyLook{controllers, readings},
+	Probes:  []checks.AnyProbe{controllers, readings},
 }

@@ -15,9 +15,9 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 const (
 	inventory = "[applicationServers]\nmbox1.example.com\nmbox2.example.com ansible_host=10.0.0.22 ansible_port=2222 ansible_user=admin\n"
@@ -56,8 +56,8 @@ func controlNode() machine {
 
 func (m machine) host() checks.Host {
 	return checks.Host{
-		Files:   checkstest.Files(m.files),
-		Machine: checkstest.Machine{User: m.uid},
+		Files:   checkstest.FakeFiles(m.files),
+		Machine: checkstest.FakeMachine{User: m.uid},
 		Run: func(_ context.Context, name string, args ...string) (string, error) {
 			_, there := m.files["usr/bin/ansible-playbook"]
 			switch {
@@ -81,7 +81,7 @@ func scope(t *testing.T) checks.Scope {
 	inv.Path = "/srv/carbonio-inventory"
 	return checks.Scope{
 		Topology: inv.Topology(), Release: platform.Newest,
-		Vantages: []checks.Vantage{{Node: "control.example.com", Phase: checks.Preinstall, Release: platform.Newest, ReleaseFrom: checks.Assumed}},
+		Vantages: []checks.Vantage{{Node: "control.example.com", Phase: checks.Preinstall, Release: platform.Newest, ReleaseFrom: checks.ReleaseFromDefault}},
 	}
 }
 
@@ -89,13 +89,13 @@ func scope(t *testing.T) checks.Scope {
 func told(findings []checks.Finding) []string {
 	var out []string
 	for _, f := range findings {
-		out = append(out, string(f.Status)+" "+f.Check.On(f.Target).String())
+		out = append(out, string(f.Status)+" "+f.Check.Ref(f.Target).String())
 	}
 	return out
 }
 
 func TestControlNode(t *testing.T) {
-	findings := checkstest.Findings(t, Module, scope(t), controlNode().host())
+	findings := checkstest.ObserveAndJudge(t, Module, scope(t), controlNode().host())
 	require.ElementsMatch(t, []string{
 		"pass control.ansible control.example.com",
 		"pass control.collections ansible.utils",
@@ -105,7 +105,7 @@ func TestControlNode(t *testing.T) {
 		"skip control.inventory carbonio-inventory",
 		"pass control.ssh mbox1.example.com",
 		"pass control.ssh mbox2.example.com",
-	}, told(findings), checkstest.Render(findings))
+	}, told(findings), checkstest.RenderFindings(findings))
 }
 
 // A machine that the playbooks are not run from is skipped, with the reason, and logs in to
@@ -134,8 +134,8 @@ func TestElsewhere(t *testing.T) {
 			m, s := controlNode(), scope(t)
 			m.ssh = func([]string) (string, error) { t.Error("somebody was logged in to"); return "", nil }
 			c.change(&m, &s)
-			findings := checkstest.Findings(t, Module, s, m.host())
-			require.Len(t, findings, len(catalogue)-1, checkstest.Render(findings))
+			findings := checkstest.ObserveAndJudge(t, Module, s, m.host())
+			require.Len(t, findings, len(catalogue)-1, checkstest.RenderFindings(findings))
 			for _, f := range findings {
 				require.Equal(t, checks.Skip, f.Status)
 				require.Equal(t, c.want, f.Message.String())
@@ -148,10 +148,10 @@ func TestElsewhere(t *testing.T) {
 func TestVisits(t *testing.T) {
 	s := scope(t)
 	s.Settings = checks.Settings{Visits: map[string]Visit{"mbox1.example.com": {}, "mbox2.example.com": {Why: "ssh: Connection refused"}}}
-	findings := checkstest.Findings(t, Module, s, controlNode().host())
+	findings := checkstest.ObserveAndJudge(t, Module, s, controlNode().host())
 	require.Contains(t, told(findings), "pass control.nodes mbox1.example.com")
 	require.Contains(t, told(findings), "unknown control.nodes mbox2.example.com")
-	require.Contains(t, checkstest.Render(findings), "could not check: ssh: Connection refused")
+	require.Contains(t, checkstest.RenderFindings(findings), "could not check: ssh: Connection refused")
 }
 
 // What Ansible has just found out is not tried again, nor a node that it did not go to.
@@ -160,7 +160,7 @@ func TestLoginsAfterFleet(t *testing.T) {
 	m.ssh = func([]string) (string, error) { t.Error("somebody was logged in to"); return "", nil }
 	for status, visit := range map[string]Visit{"pass": {Withheld: []string{"--ssh-common-args"}}, "skip": {Why: "timed out", Silent: time.Minute}} {
 		s.Settings = checks.Settings{Visits: map[string]Visit{"MBOX1.example.com": visit}}
-		require.Contains(t, told(checkstest.Findings(t, Module, s, m.host())), status+" control.ssh mbox1.example.com")
+		require.Contains(t, told(checkstest.ObserveAndJudge(t, Module, s, m.host())), status+" control.ssh mbox1.example.com")
 	}
 }
 
@@ -182,7 +182,7 @@ func TestArguments(t *testing.T) {
 		calls = append(calls, strings.Join(args, " "))
 		return "", nil
 	}
-	checkstest.Findings(t, Module, scope(t), m.host())
+	checkstest.ObserveAndJudge(t, Module, scope(t), m.host())
 	require.Len(t, calls, 2)
 	for i, end := range []string{"-i /root/.ssh/carbonio -- mbox1.example.com true", "-p 2222 -i /root/.ssh/carbonio -- 10.0.0.22 true"} {
 		require.True(t, strings.HasSuffix(calls[i], end), calls[i])
@@ -333,7 +333,7 @@ func TestRemovalSparesAnotherVersion(t *testing.T) {
 	for version, stays := range map[string]bool{"26.3.1": false, "26.3.10": true, "26.9.0": true} {
 		disk := checkstest.NewDisk(t, map[string]string{file: manifest(version, "")})
 		for range 2 {
-			disk.Paste(t, collection{Version: "26.3.1", Path: "/usr/share/copy"}.removal())
+			disk.RunRemedy(t, collection{Version: "26.3.1", Path: "/usr/share/copy"}.removal())
 		}
 		_, err := fs.Stat(disk.Files(), file)
 		require.Equal(t, stays, err == nil, version)

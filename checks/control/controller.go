@@ -26,7 +26,7 @@ type controller struct {
 	Program string `json:"program,omitempty"` // ansible-playbook
 	Engine  engine `json:"engine,omitzero"`
 	// Unseen is why the engine is not known.
-	Unseen checks.Unseen `json:"unseen,omitzero"`
+	Unseen checks.ProbeError `json:"unseen,omitzero"`
 	// Collections are Carbonio's, and those that they need, in the order in which
 	// Ansible searches: of two with the same name it uses the first.
 	Collections []collection `json:"collections,omitempty"`
@@ -71,7 +71,7 @@ func observeController(ctx context.Context, host checks.Host, t checks.Target[pl
 	}
 	var err error
 	if c.Engine, err = observeEngine(ctx, host, c.Program, s.home); err != nil {
-		c.Unseen = checks.Why(err)
+		c.Unseen = checks.ClassifyError(err)
 	}
 	c.Collections = installed(host, slices.Concat(s.Collections, c.Engine.Folders))
 	return c, nil
@@ -254,9 +254,9 @@ func parseManifest(text string) (version string, needs map[string]string) {
 		if needs == nil {
 			needs = map[string]string{}
 		}
-		needs[name] = checks.Shortened(version)
+		needs[name] = checks.TruncateDetail(version)
 	}
-	return checks.Shortened(manifest.Info.Version), needs
+	return checks.TruncateDetail(manifest.Info.Version), needs
 }
 
 // compare orders versions by their numbers: 2.9.27 is before 2.15.13. What follows a

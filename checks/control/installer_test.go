@@ -13,9 +13,9 @@ import (
 func TestUndeclaredDependency(t *testing.T) {
 	m := controlNode()
 	m.without("ansible/utils")
-	findings := checkstest.Findings(t, Module, scope(t), m.host())
+	findings := checkstest.ObserveAndJudge(t, Module, scope(t), m.host())
 	require.Contains(t, told(findings), "fail control.collections ansible.utils")
-	require.Contains(t, checkstest.Render(findings), "ansible-galaxy collection install ansible.utils\n")
+	require.Contains(t, checkstest.RenderFindings(findings), "ansible-galaxy collection install ansible.utils\n")
 }
 
 func TestInstallerWithoutNetaddr(t *testing.T) {
@@ -25,7 +25,7 @@ func TestInstallerWithoutNetaddr(t *testing.T) {
 		out, err := run(ctx, name, args...)
 		return strings.Replace(out, `"virtual": false, "netaddr": true`, `"virtual": true`, 1), err
 	}
-	require.Contains(t, told(checkstest.Findings(t, Module, scope(t), host)), "fail control.ansible control.example.com")
+	require.Contains(t, told(checkstest.ObserveAndJudge(t, Module, scope(t), host)), "fail control.ansible control.example.com")
 }
 
 func TestEnvironment(t *testing.T) {
@@ -41,6 +41,6 @@ func TestEnvironment(t *testing.T) {
 		m.uid, m.files["proc/self/environ"] = uid, "TERM=xterm\x00"+environ+"\x00"
 		m.files["srv/ci/ansible.cfg"] = "[defaults]\ncollections_path = collections\n"
 		m.files["srv/ci/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json"] = manifest("26.6.0", "")
-		require.Contains(t, told(checkstest.Findings(t, Module, scope(t), m.host())), "pass control.collections zxbot.carbonio_install", environ)
+		require.Contains(t, told(checkstest.ObserveAndJudge(t, Module, scope(t), m.host())), "pass control.collections zxbot.carbonio_install", environ)
 	}
 }

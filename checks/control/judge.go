@@ -13,33 +13,33 @@ import (
 
 // A view is a machine as it saw itself.
 type view struct {
-	checks.Sight[place, controller]
+	checks.ProbeResult[place, controller]
 	controller
 	scope checks.Scope
 	why   string // the playbooks are not run from it
 }
 
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	views := viewed(scope, seen)
 	tried := map[string]bool{}
-	for s := range logins.In(seen) {
+	for s := range logins.Results(seen) {
 		if views[s.Vantage].why == "" {
 			tried[s.Vantage] = true
 			out = append(out, judgeLogin(s, next(scope, s.Vantage, ssh)))
 		}
 	}
-	asked := map[string]checks.Sight[[]string, reading]{}
-	for s := range readings.In(seen) {
+	asked := map[string]checks.ProbeResult[[]string, reading]{}
+	for s := range readings.Results(seen) {
 		asked[s.Vantage] = s
 	}
 	for _, vantage := range slices.Sorted(maps.Keys(views)) {
 		v := views[vantage]
 		out = append(out, v.judgeReading(asked))
-		_, got := v.Got()
+		_, got := v.Data()
 		switch {
 		case !got:
-			out = append(out, ansible.Unseen(v, vantage), collections.Unseen(v, vantage))
+			out = append(out, ansible.UnknownFromProbe(v, vantage), collections.UnknownFromProbe(v, vantage))
 		case v.why != "":
 			out = append(out, ansible.Skip(v, vantage, "%s", v.why), collections.Skip(v, vantage, "%s", v.why))
 		default:
@@ -49,7 +49,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		switch {
 		case tried[vantage]:
 		case !got:
-			out = append(out, ssh.Unseen(v, vantage))
+			out = append(out, ssh.UnknownFromProbe(v, vantage))
 		case v.why != "" || scope.Topology.Inventory == nil:
 			out = append(out, ssh.Skip(v, vantage, "%s", cmp.Or(v.why, "no inventory given: -i FILE")))
 		}
@@ -60,15 +60,15 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 // viewed are the machines that looked. Where one has the Carbonio collections, another that
 // has Ansible, and none of them, has it for something else; and so have all but the one that
 // carbonio-check fleet was run on.
-func viewed(scope checks.Scope, seen checks.Record) map[string]view {
+func viewed(scope checks.Scope, seen checks.Observations) map[string]view {
 	out := map[string]view{}
 	found, fleet := false, ""
-	for s := range visits.In(seen) {
+	for s := range visits.Results(seen) {
 		fleet = s.Vantage
 	}
-	for s := range controllers.In(seen) {
-		c, got := s.Got()
-		v := view{Sight: s, controller: c, scope: scope}
+	for s := range controllers.Results(seen) {
+		c, got := s.Data()
+		v := view{ProbeResult: s, controller: c, scope: scope}
 		if got {
 			v.why = c.elsewhere(scope, s.Vantage)
 		}
@@ -79,7 +79,7 @@ func viewed(scope checks.Scope, seen checks.Record) map[string]view {
 		found = found || v.why == "" && len(c.Collections) > 0
 	}
 	for vantage, v := range out {
-		if _, got := v.Got(); got && found && v.why == "" && len(v.Collections) == 0 {
+		if _, got := v.Data(); got && found && v.why == "" && len(v.Collections) == 0 {
 			v.why = other
 			out[vantage] = v
 		}
@@ -136,28 +136,28 @@ func (v view) judgeAnsible() checks.Finding {
 	switch {
 	case v.Program == "":
 		return ansible.Warn(v, v.Vantage, "%s is not in the search path of %s, which has the Carbonio collections", playbook, v.User).
-			Wanted("installed, or its virtual environment activated").Fix(checks.RunHere(fix))
+			Want("installed, or its virtual environment activated").WithRemedy(checks.RunHere(fix))
 	case v.controller.Unseen.Code != "":
 		return ansible.Unknown(v, v.Vantage, "could not determine the version of %s: %s", v.Program, v.controller.Unseen)
 	case e.Core == "" && e.Bundle == "":
 		return ansible.Unknown(v, v.Vantage, "could not determine the version of %s: %s does not report it", v.Program, e.Interpreter)
 	case compare(e.Python, leastPython) < 0:
 		return wrong(v, v.Vantage, "Ansible runs with Python %s, which is too old", e.Python).
-			Saw("%s %s", e.Interpreter, e.Python).Wanted("%s or newer", leastPython).Fix(checks.RunHere(fix))
+			Got("%s %s", e.Interpreter, e.Python).Want("%s or newer", leastPython).WithRemedy(checks.RunHere(fix))
 	case compare(cmp.Or(e.Core, e.Bundle), leastCore) < 0:
 		return wrong(v, v.Vantage, "ansible-core %s is too old for the Carbonio playbooks", cmp.Or(e.Core, e.Bundle)).
-			Saw("%s", v.Program).Wanted("%s or newer", leastCore).Fix(checks.RunHere(fix))
+			Got("%s", v.Program).Want("%s or newer", leastCore).WithRemedy(checks.RunHere(fix))
 	case e.Virtual && !e.Netaddr && v.needsNetaddr():
 		return wrong(v, v.Vantage, "the virtual environment of Ansible has no netaddr: the playbook stops").
-			Saw("%s", e.Interpreter).Wanted("the Python package netaddr").Per(platform.InstallerDevel.On("ansible_controller_dependencies")).
-			Fix(checks.RunHere(e.Interpreter+" -m pip install netaddr"), e.Interpreter)
+			Got("%s", e.Interpreter).Want("the Python package netaddr").WithSources(platform.InstallerDevel.On("ansible_controller_dependencies")).
+			WithRemedy(checks.RunHere(e.Interpreter+" -m pip install netaddr"), e.Interpreter)
 	case e.Bundle == "":
 		return ansible.Warn(v, v.Vantage, "only ansible-core is installed: the playbooks may lack modules").
-			Saw("ansible-core %s", e.Core).Wanted("the package ansible, which contains the collections too").Fix(checks.RunHere(fix))
+			Got("ansible-core %s", e.Core).Want("the package ansible, which contains the collections too").WithRemedy(checks.RunHere(fix))
 	case e.Virtual && !e.Netaddr:
 		return ansible.Warn(v, v.Vantage, "the virtual environment of Ansible has no netaddr: the playbooks need it from 26.6 on").
-			Saw("%s", e.Interpreter).Wanted("the Python package netaddr").Per(platform.Cluster.On("ansible_controller_dependencies")).
-			Fix(checks.RunHere(e.Interpreter+" -m pip install netaddr"), e.Interpreter)
+			Got("%s", e.Interpreter).Want("the Python package netaddr").WithSources(platform.Cluster.On("ansible_controller_dependencies")).
+			WithRemedy(checks.RunHere(e.Interpreter+" -m pip install netaddr"), e.Interpreter)
 	}
 	return ansible.Pass(v, v.Vantage, "Ansible %s with ansible-core %s and Python %s is installed", e.Bundle, e.Core, e.Python)
 }
@@ -232,7 +232,7 @@ func (v view) release() (platform.Release, verdict) {
 		return v.scope.Upgrade, collections.Fail
 	case self.Phase == checks.Health:
 		return platform.Release{}, collections.Warn
-	case self.ReleaseRead():
+	case self.HasKnownRelease():
 		return self.Release, collections.Fail
 	}
 	c, _ := v.used(carbonio + "install")
@@ -255,16 +255,16 @@ func (v view) judgeCollection(name string, release platform.Release, another ver
 	}
 	switch {
 	case c.Name == "":
-		return collections.Fail(v, name, "the Ansible collection %s is missing for %s", name, v.User).Fix(checks.RunHere(install), name)
+		return collections.Fail(v, name, "the Ansible collection %s is missing for %s", name, v.User).WithRemedy(checks.RunHere(install), name)
 	case err != nil:
 		return collections.Unknown(v, name, "could not determine the version of %s", c.Path)
 	case !release.IsZero() && (of.Year != release.Year || of.Month != release.Month):
 		return another(v, name, "%s is for Carbonio %s, not %s", name, of.Series(), release.Series()).
-			Saw("%s in %s", c.Version, c.Path).Wanted("%s.x", release.Series()).Fix(checks.RunHere(install), name)
+			Got("%s in %s", c.Version, c.Path).Want("%s.x", release.Series()).WithRemedy(checks.RunHere(install), name)
 	case behind >= 0:
 		return collections.Warn(v, name, "%s is installed twice, and Ansible uses %s", name, c.Version).
-			Saw("%s in %s\n%s in %s", c.Version, c.Path, hidden[behind].Version, hidden[behind].Path).Wanted("only the newer one").
-			Fix(checks.RunHere(older.removal()), older.Version, older.Path)
+			Got("%s in %s\n%s in %s", c.Version, c.Path, hidden[behind].Version, hidden[behind].Path).Want("only the newer one").
+			WithRemedy(checks.RunHere(older.removal()), older.Version, older.Path)
 	}
 	return collections.Pass(v, name, "%s %s is installed", name, c.Version)
 }
@@ -280,10 +280,10 @@ func (v view) judgeDependency(name, least string) checks.Finding {
 	say := func(format string, args ...any) checks.Finding {
 		f := next(v.scope, v.Vantage, collections)(v, name, format, args...)
 		if least == anyVersion {
-			return f.Fix(checks.RunHere("ansible-galaxy collection install "+name), name)
+			return f.WithRemedy(checks.RunHere("ansible-galaxy collection install "+name), name)
 		}
-		return f.Wanted("%s or newer", least).
-			Fix(checks.RunHere(fmt.Sprintf("ansible-galaxy collection install '%s:>=%s' --force", name, least)), name, least)
+		return f.Want("%s or newer", least).
+			WithRemedy(checks.RunHere(fmt.Sprintf("ansible-galaxy collection install '%s:>=%s' --force", name, least)), name, least)
 	}
 	switch {
 	case c.Name == "":
@@ -291,7 +291,7 @@ func (v view) judgeDependency(name, least string) checks.Finding {
 	case c.Version == "":
 		return collections.Unknown(v, name, "could not determine the version of %s", c.Path)
 	case least != anyVersion && compare(c.Version, least) < 0:
-		return say("the collection %s is too old for the Carbonio playbooks", name).Saw("%s in %s", c.Version, c.Path)
+		return say("the collection %s is too old for the Carbonio playbooks", name).Got("%s in %s", c.Version, c.Path)
 	}
 	return collections.Pass(v, name, "%s %s is installed", name, c.Version)
 }

@@ -10,16 +10,16 @@ import (
 
 // judgeLogin judges the login to one node. What keeps every client out is a failure, which a
 // finding about the node explains; wrong is how bad a wrong key is.
-func judgeLogin(s checks.Sight[access, login], wrong verdict) checks.Finding {
-	l, got := s.Got()
+func judgeLogin(s checks.ProbeResult[access, login], wrong verdict) checks.Finding {
+	l, got := s.Data()
 	node, a := s.Target.Name, s.Target.Ask
 	port := cmp.Or(a.Port, 22)
 	say := func(format string, args ...any) checks.Finding {
-		return ssh.Fail(s, node, format, args...).Saw("%s", l.Words)
+		return ssh.Fail(s, node, format, args...).Got("%s", l.Words)
 	}
 	switch {
 	case !got:
-		return ssh.Unseen(s, node)
+		return ssh.UnknownFromProbe(s, node)
 	case l.State == in:
 		return ssh.Pass(s, node, "%s can log in to %s without a password", a.User, node)
 	case l.State == proven:
@@ -27,23 +27,23 @@ func judgeLogin(s checks.Sight[access, login], wrong verdict) checks.Finding {
 	case l.State == hung:
 		return ssh.Skip(s, node, "not tried: %s did not answer Ansible (%s)", node, EveryNode.ID)
 	case len(a.Others) > 0:
-		return ssh.Unknown(s, node, "Ansible logs in to %s with %s, which carbonio-check does not use", node, strings.Join(a.Others, ", ")).Saw("%s", l.Words)
+		return ssh.Unknown(s, node, "Ansible logs in to %s with %s, which carbonio-check does not use", node, strings.Join(a.Others, ", ")).Got("%s", l.Words)
 	case l.State == nameless:
-		return say("%s does not resolve on %s", a.Host, s.Vantage).Needing(checks.AddressOf(node)...).
-			Fix(checks.RunHere("getent ahosts "+a.Host+"   # nothing: it needs a line in /etc/hosts, or a record in DNS").Repeatable(), a.Host)
+		return say("%s does not resolve on %s", a.Host, s.Vantage).CausedBy(checks.AddressRefs(node)...).
+			WithRemedy(checks.RunHere("getent ahosts "+a.Host+"   # nothing: it needs a line in /etc/hosts, or a record in DNS").Repeatable(), a.Host)
 	case l.State == unreached:
-		return say("there is no SSH connection to %s", node).Needing(checks.PortOf(node, port, "tcp"), checks.PingOf(node)).
-			Fix(checks.RunOn(node, sshServer).Repeatable())
+		return say("there is no SSH connection to %s", node).CausedBy(checks.PortRef(node, port, "tcp"), checks.PingRef(node)).
+			WithRemedy(checks.RunOn(node, sshServer).Repeatable())
 	case l.State == dropped:
-		return say("the SSH server of %s ends the connection", node).Needing(checks.PortOf(node, port, "tcp")).
-			Fix(checks.RunOn(node, sshServer).Repeatable())
+		return say("the SSH server of %s ends the connection", node).CausedBy(checks.PortRef(node, port, "tcp")).
+			WithRemedy(checks.RunOn(node, sshServer).Repeatable())
 	case l.State == restricted:
-		return wrong(s, node, "%s can log in to %s, but not run commands there", a.User, node).Saw("%s", l.Words).
-			Fix(checks.RunOn(node, unrestrict))
+		return wrong(s, node, "%s can log in to %s, but not run commands there", a.User, node).Got("%s", l.Words).
+			WithRemedy(checks.RunOn(node, unrestrict))
 	case l.State == silenced:
-		return ssh.Unknown(s, node, "no name server responds for %s", a.Host).Saw("%s", l.Words).Needing(checks.ResolversOf(s.Vantage))
+		return ssh.Unknown(s, node, "no name server responds for %s", a.Host).Got("%s", l.Words).CausedBy(checks.ResolversRef(s.Vantage))
 	case l.State == unclear:
-		return ssh.Unknown(s, node, "ssh could not be used to log in to %s", node).Saw("%s", l.Words)
+		return ssh.Unknown(s, node, "ssh could not be used to log in to %s", node).Got("%s", l.Words)
 	}
 	return judgeKeys(s, l, wrong)
 }
@@ -64,7 +64,7 @@ func nameKey(a access) checks.Remedy {
 }
 
 // judgeKeys judges a login that failed because of a key, of the node or of the user.
-func judgeKeys(s checks.Sight[access, login], l login, wrong verdict) checks.Finding {
+func judgeKeys(s checks.ProbeResult[access, login], l login, wrong verdict) checks.Finding {
 	node, a := s.Target.Name, s.Target.Ask
 	option, known := "", a.Host
 	if a.Port > 0 && a.Port != 22 {
@@ -78,17 +78,17 @@ func judgeKeys(s checks.Sight[access, login], l login, wrong verdict) checks.Fin
 	compare := try + "   # compare the fingerprint before you answer yes"
 	switch l.State {
 	case changed:
-		return wrong(s, node, "%s presents a changed host key", node).Saw("%s", l.Words).Wanted("the key in known_hosts, unless the node was installed again").
-			Fix(checks.RunHere("ssh-keygen -R "+known+"   # only if the node was installed again\n"+compare), words...)
+		return wrong(s, node, "%s presents a changed host key", node).Got("%s", l.Words).Want("the key in known_hosts, unless the node was installed again").
+			WithRemedy(checks.RunHere("ssh-keygen -R "+known+"   # only if the node was installed again\n"+compare), words...)
 	case unknown:
-		return wrong(s, node, "the host key of %s is not known: Ansible asks whether to accept it", node).Saw("%s", l.Words).
-			Fix(checks.RunHere(compare), words...)
+		return wrong(s, node, "the host key of %s is not known: Ansible asks whether to accept it", node).Got("%s", l.Words).
+			WithRemedy(checks.RunHere(compare), words...)
 	case exhausted:
-		return wrong(s, node, "ssh offers %s more keys than it allows attempts", node).Saw("%s", l.Words).Wanted("only the key for this node").
-			Fix(nameKey(a), words...)
+		return wrong(s, node, "ssh offers %s more keys than it allows attempts", node).Got("%s", l.Words).Want("only the key for this node").
+			WithRemedy(nameKey(a), words...)
 	case refused:
-		return wrong(s, node, "%s accepts no SSH key for %s", node, a.User).Saw("%s", l.Words).
-			Fix(checks.RunHere(fmt.Sprintf("ssh-copy-id %s%s@%s", option, a.User, a.Host)), words...)
+		return wrong(s, node, "%s accepts no SSH key for %s", node, a.User).Got("%s", l.Words).
+			WithRemedy(checks.RunHere(fmt.Sprintf("ssh-copy-id %s%s@%s", option, a.User, a.Host)), words...)
 	}
-	return ssh.Unknown(s, node, "%s", checks.Defect("the login to %s ended as %q", node, l.State))
+	return ssh.Unknown(s, node, "%s", checks.DefectMessage("the login to %s ended as %q", node, l.State))
 }

@@ -49,7 +49,7 @@ func nodes(scope checks.Scope, host checks.Host) ([]checks.Target[access], error
 		values[key] = inv.Values(key)
 	}
 	var out []checks.Target[access]
-	came, fleet := scope.Settings[Visits].(map[string]Visit)
+	came, fleet := FleetVisits.Value(scope)
 	went := map[string]Visit{}
 	for name, visit := range came {
 		went[strings.ToLower(name)] = visit
@@ -144,7 +144,7 @@ func observeLogin(ctx context.Context, host checks.Host, t checks.Target[access]
 	if t.Ask.Known != "" {
 		return login{State: t.Ask.Known}, nil
 	}
-	if !checks.Plain(t.Ask.Host, t.Ask.User) { // ssh gives them to commands of its own configuration
+	if !checks.IsShellSafe(t.Ask.Host, t.Ask.User) { // ssh gives them to commands of its own configuration
 		return login{}, fmt.Errorf("%q is not the name of a host", t.Ask.User+"@"+t.Ask.Host)
 	}
 	for attempt := 1; ; attempt++ {
@@ -157,7 +157,7 @@ func observeLogin(ctx context.Context, host checks.Host, t checks.Target[access]
 			return login{}, err
 		}
 		l := parseLogin(exited.Code, said, exited.Stderr)
-		if l.State != dropped || attempt == attempts || !checks.Pause(ctx) {
+		if l.State != dropped || attempt == attempts || !checks.WaitBeforeRetry(ctx) {
 			return l, nil
 		}
 	}
@@ -227,15 +227,15 @@ const (
 func parseLogin(status int, said, node string) login {
 	if status != ownFailure && !strings.HasPrefix(node, noLog) {
 		lines := strings.Fields(said) // what the node prints instead
-		return login{restricted, checks.Shortened(cmp.Or(strings.Join(lines, " "), node))}
+		return login{restricted, checks.TruncateDetail(cmp.Or(strings.Join(lines, " "), node))}
 	}
 	for _, e := range endings {
 		for line := range strings.Lines(said) {
 			if strings.Contains(line, e.words) {
-				return login{e.state, checks.Shortened(strings.Trim(line, "@ \t\r\n"))}
+				return login{e.state, checks.TruncateDetail(strings.Trim(line, "@ \t\r\n"))}
 			}
 		}
 	}
 	last := strings.TrimSpace(said)
-	return login{unclear, checks.Shortened(cmp.Or(strings.TrimSpace(last[strings.LastIndexByte(last, '\n')+1:]), node))}
+	return login{unclear, checks.TruncateDetail(cmp.Or(strings.TrimSpace(last[strings.LastIndexByte(last, '\n')+1:]), node))}
 }

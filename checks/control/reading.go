@@ -106,19 +106,19 @@ func parseGraph(out string) map[string][]string {
 }
 
 // judgeReading compares what the Ansible of a machine has read with the inventory.
-func (v view) judgeReading(seen map[string]checks.Sight[[]string, reading]) checks.Finding {
+func (v view) judgeReading(seen map[string]checks.ProbeResult[[]string, reading]) checks.Finding {
 	inv := v.scope.Topology.Inventory
 	s, asked := seen[v.Vantage]
-	r, got := s.Got()
-	switch _, known := v.Got(); {
+	r, got := s.Data()
+	switch _, known := v.Data(); {
 	case !known:
-		return sameInventory.Unseen(v, v.Vantage)
+		return sameInventory.UnknownFromProbe(v, v.Vantage)
 	case v.why != "" || inv == nil:
 		return sameInventory.Skip(v, v.Vantage, "%s", cmp.Or(v.why, "no inventory given: -i FILE"))
 	case !asked:
 		return sameInventory.Skip(v, inv.File, "ansible-inventory was not run")
 	case !got:
-		return sameInventory.Unseen(s, inv.File).Needing(ansible.On(v.Vantage))
+		return sameInventory.UnknownFromProbe(s, inv.File).CausedBy(ansible.Ref(v.Vantage))
 	case r.Absent:
 		return sameInventory.Skip(s, inv.File, "the inventory is not on this machine")
 	}
@@ -127,7 +127,7 @@ func (v view) judgeReading(seen map[string]checks.Sight[[]string, reading]) chec
 		return sameInventory.Pass(s, inv.File, "Ansible finds the same hosts in each Carbonio group")
 	}
 	return next(v.scope, v.Vantage, sameInventory)(s, inv.File, "%s", problem).
-		Fix(checks.RunHere("ansible-inventory --graph -i "+strings.Join(s.Target.Ask, " -i ")+"   # its warnings name the line").Repeatable(), s.Target.Ask...)
+		WithRemedy(checks.RunHere("ansible-inventory --graph -i "+strings.Join(s.Target.Ask, " -i ")+"   # its warnings name the line").Repeatable(), s.Target.Ask...)
 }
 
 // differs is the first difference; empty without one.

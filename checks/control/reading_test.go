@@ -44,11 +44,11 @@ func TestAnsibleIsAskedAboutTheInventory(t *testing.T) {
 			}
 			return m.host().Run(ctx, name, args...)
 		}
-		found := checkstest.Findings(t, Module, scope(t), host)
+		found := checkstest.ObserveAndJudge(t, Module, scope(t), host)
 		f := found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == sameInventory })]
 		assert.Equal(t, c.status, f.Status, want)
 		assert.Contains(t, f.Message.String(), want)
-		assert.NotContains(t, checkstest.Render(found), "hunter2")
+		assert.NotContains(t, checkstest.RenderFindings(found), "hunter2")
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // csnForm is a change sequence number: the time, a count within that moment, the
@@ -45,7 +46,7 @@ func number(sid string) string {
 
 // masters are the servers that accept changes.
 func (v snapshot) masters() []*member {
-	return cluster.Those(v.Members, (*member).master)
+	return xslices.Filter(v.Members, (*member).master)
 }
 
 func (m *member) master() bool { return !m.Replica }
@@ -92,7 +93,7 @@ func (v snapshot) gaps(m *member, goal vector) []gap {
 	had, have := v.vector(m.First.CSNs), v.vector(m.Last.CSNs)
 	for _, sid := range slices.Sorted(maps.Keys(goal)) {
 		if have[sid] < goal[sid] {
-			out = append(out, gap{sid, have[sid], had[sid] < have[sid] || m.refreshing(), cluster.Those(v.Members, func(other *member) bool {
+			out = append(out, gap{sid, have[sid], had[sid] < have[sid] || m.refreshing(), xslices.Filter(v.Members, func(other *member) bool {
 				return other.readable() && v.vector(other.Last.CSNs)[sid] > have[sid]
 			})})
 		}
@@ -142,7 +143,7 @@ func hostOf(list string) string {
 }
 
 // readable says that the member's CSNs were seen.
-func (m *member) readable() bool { return m.Last != nil && m.Last.NoCSN == checks.Unseen{} }
+func (m *member) readable() bool { return m.Last != nil && m.Last.NoCSN == checks.ProbeError{} }
 
 // unfilled says that the server has never finished fetching the entries: who may read
 // everything sees no CSN.
@@ -173,34 +174,34 @@ func (v view) judgeCSN(m *member, goal vector) checks.Finding {
 		return v.unseen(csn, m, m.Last.NoCSN)
 	}
 	have, all := v.vector(m.Last.CSNs), v.gaps(m, goal)
-	lost := cluster.Those(all, func(g gap) bool { return !g.own() })
-	hidden := cluster.Those(v.Members, func(other *member) bool { return !other.readable() })
+	lost := xslices.Filter(all, func(g gap) bool { return !g.own() })
+	hidden := xslices.Filter(v.Members, func(other *member) bool { return !other.readable() })
 	switch {
 	case len(m.Last.CSNs) == 0 && m.refreshing():
-		return csn.Warn(v, m.Name, "%s is still fetching its entries", m.Name).Saw("no contextCSN").Wanted("a contextCSN for each master").
-			Fix(checks.RunOn(m.Name, syncreplLog).Repeatable())
+		return csn.Warn(v, m.Name, "%s is still fetching its entries", m.Name).Got("no contextCSN").Want("a contextCSN for each master").
+			WithRemedy(checks.RunOn(m.Name, syncreplLog).Repeatable())
 	case m.unfilled():
-		return csn.Fail(v, m.Name, "%s does not replicate: it has no contextCSN", m.Name).Saw("no contextCSN").Wanted("a contextCSN for each master").
-			Fix(whyDown(m))
+		return csn.Fail(v, m.Name, "%s does not replicate: it has no contextCSN", m.Name).Got("no contextCSN").Want("a contextCSN for each master").
+			WithRemedy(whyDown(m))
 	case len(m.Last.CSNs) == 0:
 		return csn.Unknown(v, m.Name, "%s shows no contextCSN: it does not replicate, or reading it is not allowed", m.Name)
 	case len(lost) > 0 && v.awaited(m, lost):
 		return csn.Warn(v, m.Name, "%s lacks changes of a server that was restarted, until it connects to it again", m.Name).
-			Saw("%s", have.listed()).Wanted("%s", goal.listed()).Measured(lagBehind, v.behind(have).Seconds()).Fix(afterRetry)
+			Got("%s", have.listed()).Want("%s", goal.listed()).WithMeasurement(lagBehind, v.behind(have).Seconds()).WithRemedy(afterRetry)
 	case len(lost) > 0:
 		return v.judgeLag(m, lost, have)
 	case len(all) > 0:
 		g := all[0]
 		return csn.Warn(v, m.Name, "%s has no changes of server ID %s: %s made them when it was set up, or they were never replicated", m.Name, number(g.sid), g.from[0].Name).
-			Saw("%s", have.listed()).Wanted("%s", goal.listed()).
-			Fix(checks.Run(writeEverywhere))
+			Got("%s", have.listed()).Want("%s", goal.listed()).
+			WithRemedy(checks.Run(writeEverywhere))
 	case len(hidden) > 0:
-		return cluster.Because(csn.Unknown(v, m.Name, "%s has every change that was seen; those of %s are unknown", m.Name, names(hidden)), reachable, hidden).
-			Saw("%s", have.listed())
+		return cluster.CausedByMembers(csn.Unknown(v, m.Name, "%s has every change that was seen; those of %s are unknown", m.Name, names(hidden)), reachable, hidden).
+			Got("%s", have.listed())
 	case len(goal) == 0:
-		return csn.Pass(v, m.Name, "nothing has been written since the masters got their server IDs").Saw("%s", checks.Amount(strings.Join(m.Last.CSNs, "\n")))
+		return csn.Pass(v, m.Name, "nothing has been written since the masters got their server IDs").Got("%s", checks.Amount(strings.Join(m.Last.CSNs, "\n")))
 	}
-	return csn.Pass(v, m.Name, "%s has every change that any other server has", m.Name).Saw("%s", have.listed()).Measured(lagBehind, 0)
+	return csn.Pass(v, m.Name, "%s has every change that any other server has", m.Name).Got("%s", have.listed()).WithMeasurement(lagBehind, 0)
 }
 
 // awaited says that all that a server lacks is at the other end of links that only wait for their next try.
@@ -225,32 +226,32 @@ func (v view) judgeLag(m *member, lost []gap, have vector) checks.Finding {
 	case waited < settleTime/2: // a moment behind is normal
 		return v.unseen(csn, m, failed("it lacks changes that others have, and could not be read again"))
 	case slices.ContainsFunc(lost, func(g gap) bool { return !g.moved }):
-	case behind <= time.Duration(lagWarn.In(v.scope)):
+	case behind <= time.Duration(lagWarn.Value(v.scope)):
 		f = csn.Pass(v, m.Name, "%s is receiving changes, %s behind", m.Name, behind.Round(100*time.Millisecond))
-	case behind <= time.Duration(lagFail.In(v.scope)):
+	case behind <= time.Duration(lagFail.Value(v.scope)):
 		f = csn.Warn(v, m.Name, "%s is receiving changes, but is %s behind", m.Name, behind.Round(100*time.Millisecond))
 	default:
 		f = csn.Fail(v, m.Name, "%s is receiving changes, but is %s behind", m.Name, behind.Round(100*time.Millisecond))
 	}
-	f = f.Saw("%s", have.listed()).Wanted("%s", v.goal().listed()).Measured(lagBehind, v.behind(have).Seconds())
-	var lag checks.Lines
+	f = f.Got("%s", have.listed()).Want("%s", v.goal().listed()).WithMeasurement(lagBehind, v.behind(have).Seconds())
+	var lag checks.TextLines
 	for _, other := range v.Members {
 		if words := v.lag(have, other); words != "" {
-			lag = append(lag, checks.Say("to %s: %s", other.Name, words))
-			f = f.Needing(reachable.On(other.Name))
+			lag = append(lag, checks.Textf("to %s: %s", other.Name, words))
+			f = f.CausedBy(reachable.Ref(other.Name))
 		}
 	}
 	if slices.ContainsFunc(m.Last.Links, func(l link) bool { return !l.Connected && v.owes(l, lost) }) {
-		f = f.Needing(monitor.On(m.Name))
+		f = f.CausedBy(monitor.Ref(m.Name))
 	}
-	f = f.With("lag", "%s", lag).Needing(serverID.On(m.Name), agreements.On(m.Name), space.On(m.Name))
+	f = f.WithEvidence("lag", "%s", lag).CausedBy(serverID.Ref(m.Name), agreements.Ref(m.Name), space.Ref(m.Name))
 	for _, g := range lost {
-		f = cluster.Because(f, space, g.from) // its log of changes may be full
+		f = cluster.CausedByMembers(f, space, g.from) // its log of changes may be full
 	}
 	if f.Status == checks.Pass {
 		return f
 	}
-	return f.Fix(checks.RunOn(m.Name, syncreplLog).Repeatable())
+	return f.WithRemedy(checks.RunOn(m.Name, syncreplLog).Repeatable())
 }
 
 // behind is how long before the last change of another server the last one of

@@ -26,19 +26,19 @@ import (
 
 func TestMain(m *testing.M) { checkstest.Main(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // judged judges what one look saw.
-func judged[Ask, Seen any](t *testing.T, scope checks.Scope, look *checks.Look[Ask, Seen], target checks.Target[Ask], seen any, err error) []checks.Finding {
+func judged[Ask, Seen any](t *testing.T, scope checks.Scope, look *checks.Probe[Ask, Seen], target checks.Target[Ask], seen any, err error) []checks.Finding {
 	t.Helper()
 	findings, clusters := judge(scope, record(t, look.Kind, target, seen, err))
-	checkstest.Honest(t, Module, findings, clusters)
+	checkstest.RequireValidFindings(t, Module, findings, clusters)
 	return findings
 }
 
-func record[Ask any](t *testing.T, kind string, target checks.Target[Ask], seen any, err error) checks.Record {
+func record[Ask any](t *testing.T, kind string, target checks.Target[Ask], seen any, err error) checks.Observations {
 	t.Helper()
 	o := checks.Observation{Subject: Module.Name, Kind: kind, Vantage: one, At: time.Now()}
 	o.Target = checks.Target[json.RawMessage]{Name: target.Name, Node: target.Node, Ask: raw(t, target.Ask)}
@@ -46,10 +46,10 @@ func record[Ask any](t *testing.T, kind string, target checks.Target[Ask], seen 
 		o.Data = raw(t, seen)
 	}
 	if err != nil {
-		why := checks.Why(err)
+		why := checks.ClassifyError(err)
 		o.Unseen = &why
 	}
-	return checks.NewRecord([]checks.Observation{o})
+	return checks.NewObservations([]checks.Observation{o})
 }
 
 func raw(t *testing.T, v any) json.RawMessage {
@@ -62,7 +62,7 @@ func raw(t *testing.T, v any) json.RawMessage {
 // seeing is a view of members, all that the inventory has.
 func seeing(t *testing.T, members ...*member) view {
 	t.Helper()
-	for s := range servers.In(record(t, servers.Kind, checks.Target[ask]{Name: all}, snapshot{Members: members}, nil)) {
+	for s := range servers.Results(record(t, servers.Kind, checks.Target[ask]{Name: all}, snapshot{Members: members}, nil)) {
 		return viewOf(checks.Scope{Topology: platform.Topology{Inventory: &platform.Inventory{}}}, s)
 	}
 	return view{}
@@ -74,7 +74,7 @@ func TestTargets(t *testing.T) {
 	require.True(t, l.target(t).Ask.Installed)
 	tools, err := programTargets(l.scope, l.host)
 	require.NoError(t, err)
-	require.Equal(t, []checks.Target[checks.Nothing]{{Name: one, Node: one}}, tools)
+	require.Equal(t, []checks.Target[checks.NoParams]{{Name: one, Node: one}}, tools)
 
 	canaries, err := canaryTargets(l.scope, l.host)
 	require.NoError(t, err)
@@ -110,7 +110,7 @@ func TestWell(t *testing.T) {
 	l.serve(t, 0, l.well(t, 0, nil))
 	l.serve(t, 1, l.well(t, 1, nil))
 	seen, findings := l.look(t, plenty)
-	require.Empty(t, statuses(findings), checkstest.Render(findings))
+	require.Empty(t, statuses(findings), checkstest.RenderFindings(findings))
 	require.Equal(t, 1, seen.Rounds, "what agrees is read once")
 	require.Equal(t, root, seen.Members[0].User)
 	require.Equal(t, agreement{"100", "ldap://" + two + ":389/", "critical"}, seen.Members[0].Config.Agreements[0])
@@ -132,7 +132,7 @@ func TestCatchesUp(t *testing.T) {
 	l.serve(t, 0, ahead)
 	l.serve(t, 1, behind)
 	seen, findings := l.look(t, plenty)
-	require.Empty(t, statuses(findings), checkstest.Render(findings))
+	require.Empty(t, statuses(findings), checkstest.RenderFindings(findings))
 	require.Equal(t, 3, seen.Rounds)
 }
 
@@ -144,8 +144,8 @@ func TestStaysBehind(t *testing.T) {
 	l.serve(t, 0, ahead)
 	l.serve(t, 1, behind)
 	_, findings := l.look(t, plenty)
-	require.Equal(t, map[string]checks.Status{"csn " + two: checks.Fail}, statuses(findings), checkstest.Render(findings))
-	require.Contains(t, checkstest.Render(findings), "to "+one+": -3.100s for server ID 2")
+	require.Equal(t, map[string]checks.Status{"csn " + two: checks.Fail}, statuses(findings), checkstest.RenderFindings(findings))
+	require.Contains(t, checkstest.RenderFindings(findings), "to "+one+": -3.100s for server ID 2")
 }
 
 // Neither shows in the changes: where nobody writes, both servers have them all.
@@ -158,7 +158,7 @@ func TestLinkDownAndEntriesLost(t *testing.T) {
 	l.serve(t, 0, poor)
 	l.serve(t, 1, l.well(t, 1, nil))
 	_, findings := l.look(t, plenty)
-	require.Equal(t, map[string]checks.Status{"monitor " + one: checks.Fail, "entries " + all: checks.Fail}, statuses(findings), checkstest.Render(findings))
+	require.Equal(t, map[string]checks.Status{"monitor " + one: checks.Fail, "entries " + all: checks.Fail}, statuses(findings), checkstest.RenderFindings(findings))
 }
 
 // Without StartTLS the changes are still seen, and no password is sent.
@@ -197,7 +197,7 @@ func TestCertificates(t *testing.T) {
 			l.serve(t, 0, f)
 			l.serve(t, 1, l.well(t, 1, nil))
 			seen, findings := l.look(t, plenty)
-			require.Equal(t, c.want, statuses(findings)["reachable "+one], checkstest.Render(findings))
+			require.Equal(t, c.want, statuses(findings)["reachable "+one], checkstest.RenderFindings(findings))
 			require.Equal(t, c.want == "", seen.Members[0].User == root, "the password goes to who proves who it is")
 			require.Equal(t, c.want == "", len(f.bound) > 0)
 		})
@@ -214,19 +214,19 @@ func (l *lab) certified(t *testing.T, ca authorityOf, from, until time.Time, com
 // Nobody knows who signs here, so nobody is blamed; and nobody is trusted.
 func TestNoAuthorityKnown(t *testing.T) {
 	l := newLab(t)
-	l.host.Files = checkstest.Files(nil)
+	l.host.Files = checkstest.FakeFiles(nil)
 	l.serve(t, 0, l.well(t, 0, nil))
 	l.serve(t, 1, l.well(t, 1, nil))
 	seen, findings := l.look(t, plenty)
 	require.Empty(t, seen.Members[0].User)
-	require.Empty(t, statuses(findings)["reachable "+one], checkstest.Render(findings))
+	require.Empty(t, statuses(findings)["reachable "+one], checkstest.RenderFindings(findings))
 	require.Equal(t, checks.Unknown, statuses(findings)["serverid "+one])
 }
 
 func TestLogins(t *testing.T) {
 	local := func(config string) func(l *lab) {
 		return func(l *lab) {
-			l.host.Files = checkstest.Files(map[string]string{"opt/zextras/conf/ca/ca.pem": l.ca.pem, "opt/zextras/conf/localconfig.xml": config})
+			l.host.Files = checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": l.ca.pem, "opt/zextras/conf/localconfig.xml": config})
 		}
 	}
 	for name, c := range map[string]struct {
@@ -293,8 +293,8 @@ func TestHostile(t *testing.T) {
 			l.at["10.0.0.1:389"] = checkstest.Serve(t, c.serve)
 			l.serve(t, 1, l.well(t, 1, nil))
 			seen, findings := l.lookBriefly(t, timeout)
-			require.Equal(t, checks.Fail, statuses(findings)["reachable "+one], checkstest.Render(findings))
-			require.Contains(t, checkstest.Render(findings), c.want)
+			require.Equal(t, checks.Fail, statuses(findings)["reachable "+one], checkstest.RenderFindings(findings))
+			require.Contains(t, checkstest.RenderFindings(findings), c.want)
 			require.NotNil(t, seen.Members[1].Last)
 			require.Equal(t, checks.Fail, statuses(findings)["tolerance "+all])
 		})
@@ -312,7 +312,7 @@ func TestFlood(t *testing.T) {
 	})
 	l.serve(t, 1, l.well(t, 1, nil))
 	_, findings := l.lookBriefly(t, plenty)
-	require.Contains(t, checkstest.Render(findings), "seen: "+errFlood.Error())
+	require.Contains(t, checkstest.RenderFindings(findings), "seen: "+errFlood.Error())
 	const underWay = 32 << 20 // in the buffers of both ends, at the most
 	require.Eventually(t, func() bool { return sent.Load() > 0 }, 10*time.Second, time.Millisecond)
 	require.Less(t, sent.Load(), int64(maxBytes+underWay))
@@ -360,7 +360,7 @@ func TestNotAsked(t *testing.T) {
 				"serverid " + one: checks.Unknown, "agreements " + one: checks.Unknown, "csn " + one: checks.Unknown, "monitor " + one: checks.Unknown,
 				"serverid " + two: checks.Unknown, "csn " + two: checks.Unknown,
 				"space " + one: checks.Unknown, "writable " + one: checks.Unknown,
-			}, statuses(findings), checkstest.Render(findings))
+			}, statuses(findings), checkstest.RenderFindings(findings))
 		})
 	}
 }
@@ -382,7 +382,7 @@ func TestSilentBesideOneThatCatchesUp(t *testing.T) {
 	l.serve(t, 0, ahead)
 	l.serve(t, 1, behind)
 	l.at["10.0.0.3:389"] = checkstest.Serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
-	checkstest.Unhurried(t, hurry, func(a *checkstest.Attempt) {
+	checkstest.RetryIfOverloaded(t, hurry, func(a *checkstest.Attempt) {
 		began := time.Now()
 		seen, findings := l.look(t, 4*time.Second)
 		require.Less(a, time.Since(began), 4*time.Second)
@@ -410,7 +410,7 @@ func TestLDAPS(t *testing.T) {
 				l.at["10.0.0.1:636"] = checkstest.Serve(t, c.serve)
 			}
 			_, findings := l.look(t, plenty)
-			require.Contains(t, checkstest.Render(findings), c.want)
+			require.Contains(t, checkstest.RenderFindings(findings), c.want)
 		})
 	}
 }
@@ -497,7 +497,7 @@ func TestCanary(t *testing.T) {
 	l.serve(t, 0, l.well(t, 0, shared))
 	l.serve(t, 1, l.well(t, 1, shared))
 	findings := l.write(t, plenty)
-	require.Empty(t, statuses(findings), checkstest.Render(findings))
+	require.Empty(t, statuses(findings), checkstest.RenderFindings(findings))
 	require.Len(t, find(findings, canary), 2)
 	require.Empty(t, shared.entries, "nothing is left")
 	require.Equal(t, 2, shared.deleted)
@@ -506,7 +506,7 @@ func TestCanary(t *testing.T) {
 // What does not arrive is removed all the same.
 func TestCanaryDoesNotArrive(t *testing.T) {
 	t.Parallel()
-	checkstest.Unhurried(t, hurry, func(a *checkstest.Attempt) {
+	checkstest.RetryIfOverloaded(t, hurry, func(a *checkstest.Attempt) {
 		l, here, there := newLab(t), &shelf{entries: map[string]bool{}}, &shelf{entries: map[string]bool{}}
 		l.serve(t, 0, l.well(t, 0, here))
 		l.serve(t, 1, l.well(t, 1, there))
@@ -546,7 +546,7 @@ func TestCanaryStays(t *testing.T) {
 	findings := l.write(t, plenty)
 	require.Equal(t, map[string]checks.Status{"canary " + one: checks.Fail, "canary " + two: checks.Fail}, statuses(findings))
 	for dn := range shared.entries {
-		require.Contains(t, checkstest.Render(findings), "-W '"+dn+"'")
+		require.Contains(t, checkstest.RenderFindings(findings), "-W '"+dn+"'")
 	}
 }
 
@@ -558,7 +558,7 @@ func TestCanaryRemovedElsewhere(t *testing.T) {
 	l.serve(t, 0, stubborn)
 	l.serve(t, 1, l.well(t, 1, shared))
 	findings := l.write(t, plenty)
-	require.Empty(t, statuses(findings), checkstest.Render(findings))
+	require.Empty(t, statuses(findings), checkstest.RenderFindings(findings))
 	require.Empty(t, shared.entries)
 }
 
@@ -582,7 +582,7 @@ func TestCanaryNotEverybodyAsked(t *testing.T) {
 
 func TestCanaryWithoutLogin(t *testing.T) {
 	l, shared := newLab(t), &shelf{entries: map[string]bool{}}
-	l.host.Files = checkstest.Files(nil)
+	l.host.Files = checkstest.FakeFiles(nil)
 	l.serve(t, 0, l.well(t, 0, shared))
 	l.serve(t, 1, l.well(t, 1, shared))
 	findings := l.write(t, plenty)
@@ -637,8 +637,8 @@ func TestTools(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)
 			seen := outputs{Replchk: output[[]status]{Said: parseReplchk(c.replchk)}, MMRTool: output[mmr]{Said: parseMMR(c.mmr)}}
-			findings := judged(t, l.scope, programs, checks.Target[checks.Nothing]{Name: one}, seen, nil)
-			require.Equal(t, c.want, statuses(findings), checkstest.Render(findings))
+			findings := judged(t, l.scope, programs, checks.Target[checks.NoParams]{Name: one}, seen, nil)
+			require.Equal(t, c.want, statuses(findings), checkstest.RenderFindings(findings))
 		})
 	}
 }
@@ -660,7 +660,7 @@ func TestToolsInMotion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)
 			seen := outputs{Replchk: output[[]status]{Said: out(last)}, Before: c.before, MMRTool: output[mmr]{Said: parseMMR(agreementWith(two))}}
-			require.Equal(t, c.want, statuses(judged(t, l.scope, programs, checks.Target[checks.Nothing]{Name: one}, seen, nil)))
+			require.Equal(t, c.want, statuses(judged(t, l.scope, programs, checks.Target[checks.NoParams]{Name: one}, seen, nil)))
 		})
 	}
 }
@@ -674,14 +674,14 @@ func TestToolsRun(t *testing.T) {
 		return "", &checks.ExitError{Name: name, Code: 127, Stderr: "not found"}
 	}
 	look := func() map[string]checks.Status {
-		var target checks.Target[checks.Nothing]
+		var target checks.Target[checks.NoParams]
 		seen, err := observePrograms(t.Context(), l.host, target)
 		require.NoError(t, err)
 		return statuses(judged(t, l.scope, programs, target, seen, nil))
 	}
 	require.Equal(t, map[string]checks.Status{"tools zmreplchk": checks.Fail, "tools zmldapmmrtool": checks.Unknown}, look())
 
-	l.host.Zextras = checkstest.Commands(nil)
+	l.host.Zextras = checkstest.FakeCommands(nil)
 	require.Equal(t, map[string]checks.Status{"tools zmreplchk": checks.Unknown, "tools zmldapmmrtool": checks.Unknown}, look())
 
 	l.host.Zextras = func(context.Context, string, ...string) (string, error) { return "", syscall.EMFILE }
@@ -763,12 +763,12 @@ func TestJudgeCSN(t *testing.T) {
 // A link that is down explains a lag only behind who is at its other end.
 func TestLagNeeds(t *testing.T) {
 	a, b, c := member3("a", csn1, csn2), member3("b", csn1, csn2), member3("c", csn1)
-	needs := func(l ...link) []checks.Need {
+	needs := func(l ...link) []checks.FindingRef {
 		c.Last.Links = l
 		v := seeing(t, a, b, c, down("d", false))
 		return v.judgeCSN(v.Members[2], v.goal()).Needs
 	}
-	monitor := monitor.On("c")
+	monitor := monitor.Ref("c")
 	require.Contains(t, needs(link{Provider: "ldap://a:389/"}), monitor)
 	require.NotContains(t, needs(link{Provider: "ldap://d:389/"}), monitor)
 	require.NotContains(t, needs(link{Provider: "ldap://a:389/", Connected: true}), monitor)
@@ -847,11 +847,11 @@ func up(node string, replica bool) *member {
 }
 
 func down(node string, replica bool) *member {
-	return &member{server: server{Name: node, Replica: replica}, LDAP: port{Contact: peer.Contact{State: peer.Silent}}}
+	return &member{server: server{Name: node, Replica: replica}, LDAP: port{Contact: peer.Contact{State: peer.NoResponse}}}
 }
 
 func unasked(node string, replica bool) *member {
-	return &member{server: server{Name: node, Replica: replica}, LDAP: port{Unseen: checks.Unseen{Code: checks.Starved}}}
+	return &member{server: server{Name: node, Replica: replica}, LDAP: port{Unseen: checks.ProbeError{Code: checks.CodeOverloaded}}}
 }
 
 func TestTolerance(t *testing.T) {
@@ -923,7 +923,7 @@ func TestStopped(t *testing.T) {
 			for vantage, members := range map[string][]*member{one: c.here, two: c.there} {
 				seen = append(seen, checks.Observation{Kind: servers.Kind, Vantage: vantage, Data: raw(t, snapshot{Members: members})})
 			}
-			findings, _ := judge(newLab(t).scope, checks.NewRecord(seen))
+			findings, _ := judge(newLab(t).scope, checks.NewObservations(seen))
 			i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == tolerance && f.Vantage == one })
 			require.Equal(t, checks.Fail, findings[i].Status)
 			require.Equal(t, c.stopped, findings[i].Stopped, findings[i].Message)
@@ -935,20 +935,20 @@ func TestStopped(t *testing.T) {
 // that there is no other one is unknown, and with it what their loss stops.
 func TestSeveralWithoutInventory(t *testing.T) {
 	unsure := []string{"one_left", "provider_with_a_size_limit", "read_only_master_seen_from_a_mailstore", "stopped_only_from_here"}
-	for _, c := range checkstest.Cases(t, Module, "testdata") {
+	for _, c := range checkstest.ReadCases(t, Module, "testdata") {
 		if c.Scope.Topology.Inventory == nil {
 			continue
 		}
-		known, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+		known, _ := judge(c.Scope, checks.NewObservations(c.Seen))
 		want := statuses(known)
 		if slices.Contains(unsure, c.Name) {
 			want["tolerance "+all] = checks.Unknown
 		}
 		c.Scope.Topology.Inventory = nil
-		findings, clusters := judge(c.Scope, checks.NewRecord(c.Seen))
+		findings, clusters := judge(c.Scope, checks.NewObservations(c.Seen))
 		require.Equal(t, want, statuses(findings), c.Name)
 		require.Empty(t, clusters, c.Name)
-		require.NotContains(t, checkstest.Render(findings), "STOPPED", c.Name)
+		require.NotContains(t, checkstest.RenderFindings(findings), "STOPPED", c.Name)
 	}
 }
 
@@ -999,7 +999,7 @@ func agrees(i int) func(view) checks.Finding {
 func TestNothingSeen(t *testing.T) {
 	l := newLab(t)
 	findings, clusters := judge(l.scope, record(t, servers.Kind, l.target(t), nil, context.DeadlineExceeded))
-	checkstest.Honest(t, Module, findings, clusters)
+	checkstest.RequireValidFindings(t, Module, findings, clusters)
 	for _, f := range findings {
 		require.Equal(t, checks.Unknown, f.Status, f.Message)
 	}
@@ -1065,8 +1065,8 @@ func FuzzJudge(f *testing.F) {
 			seen = append(seen, checks.Observation{Subject: Module.Name, Kind: kind, Vantage: one, Data: data})
 		}
 		scope := checkstest.Scope(checkstest.Node(one, "10.0.0.1", platform.Directory), checkstest.Node(two, "", platform.Directory))
-		findings, clusters := judge(scope, checks.NewRecord(seen))
-		checkstest.Honest(t, Module, findings, clusters)
+		findings, clusters := judge(scope, checks.NewObservations(seen))
+		checkstest.RequireValidFindings(t, Module, findings, clusters)
 	})
 }
 
@@ -1105,7 +1105,7 @@ func FuzzResponses(f *testing.F) {
 			server.tls = nil
 			l.serve(t, i, server)
 		}
-		l.host.Network = checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+		l.host.Network = checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if l.at[address] == "" {
 				return nil, l.fails
 			}

@@ -293,12 +293,12 @@ func newLab(t *testing.T) *lab {
 	l.scope = checkstest.Scope(checkstest.Node(one, "10.0.0.1", platform.Directory), checkstest.Node(two, "10.0.0.2", platform.Directory))
 	l.scope.Topology.Inventory = &platform.Inventory{}
 	l.host = checks.Host{
-		Files: checkstest.Files(map[string]string{
+		Files: checkstest.FakeFiles(map[string]string{
 			"opt/zextras/conf/ca/ca.pem":       l.ca.pem,
 			"opt/zextras/conf/localconfig.xml": localConfig("ldap_root_password", secret),
 		}),
-		Machine: checkstest.Machine{},
-		Network: checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+		Machine: checkstest.FakeMachine{},
+		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if at := l.at[address]; at != "" {
 				return (&net.Dialer{}).DialContext(ctx, network, at)
 			}

@@ -11,14 +11,15 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	var clusters []checks.Cluster
 	var views []view
 	var everywhere []*member
-	for s := range servers.In(seen) {
+	for s := range servers.Results(seen) {
 		v := viewOf(scope, s)
 		views, everywhere = append(views, v), append(everywhere, v.Members...)
 	}
@@ -27,13 +28,13 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		f, c := v.judge()
 		out, clusters = append(out, f...), append(clusters, c...)
 	}
-	for s := range trials.In(seen) {
+	for s := range trials.Results(seen) {
 		out = append(out, judgePasswords(s))
 	}
-	for s := range programs.In(seen) {
+	for s := range programs.Results(seen) {
 		out = append(out, judgeTools(scope, s)...)
 	}
-	for s := range canaries.In(seen) {
+	for s := range canaries.Results(seen) {
 		out = append(out, judgeCanary(scope, s)...)
 	}
 	return out, clusters
@@ -43,7 +44,7 @@ var unread = failed("nothing was read")
 
 // A view is what one vantage saw of all servers.
 type view struct {
-	checks.Sight[ask, snapshot]
+	checks.ProbeResult[ask, snapshot]
 	snapshot
 	// inventory says whether there is one. Without it the members are those that
 	// happen to be known, as a rule one: they are not the whole directory.
@@ -54,7 +55,7 @@ type view struct {
 }
 
 func unlisted(c *checks.Check, b checks.Basis, target string) checks.Finding {
-	return cluster.Unlisted(c, b, target, "a directory server")
+	return cluster.UnknownWithoutInventory(c, b, target, "a directory server")
 }
 
 // single is the finding where a server is the only one, or the only master, as far
@@ -68,13 +69,13 @@ func (v view) single(c *checks.Check, m *member, words string) checks.Finding {
 
 // viewOf makes a view of a sight. If the look saw nothing, it saw none of the
 // servers of the platform.
-func viewOf(scope checks.Scope, s checks.Sight[ask, snapshot]) view {
-	seen, _ := s.Got()
+func viewOf(scope checks.Scope, s checks.ProbeResult[ask, snapshot]) view {
+	seen, _ := s.Data()
 	seen.Members = slices.DeleteFunc(seen.Members, func(m *member) bool { return m == nil })
 	if len(seen.Members) == 0 {
 		seen.Members = membersOf(serversOf(scope.Topology))
 		for _, m := range seen.Members {
-			m.LDAP.Unseen = cmp.Or(s.Unseen(), checks.Unseen{Code: checks.Defective, Words: "the observation lists no server"})
+			m.LDAP.Unseen = cmp.Or(s.ProbeError(), checks.ProbeError{Code: checks.CodeDefect, Words: "the observation lists no server"})
 		}
 	}
 	for _, m := range seen.Members {
@@ -83,7 +84,7 @@ func viewOf(scope checks.Scope, s checks.Sight[ask, snapshot]) view {
 		}
 		m.First, m.Last = cmp.Or(m.First, m.Last), cmp.Or(m.Last, m.First, &reading{NoCSN: unread})
 	}
-	return view{Sight: s, snapshot: seen, inventory: scope.Topology.Inventory != nil, scope: scope}
+	return view{ProbeResult: s, snapshot: seen, inventory: scope.Topology.Inventory != nil, scope: scope}
 }
 
 func (v view) judge() (out []checks.Finding, clusters []checks.Cluster) {
@@ -112,25 +113,25 @@ func (v view) judge() (out []checks.Finding, clusters []checks.Cluster) {
 }
 
 // works says whether the server responded to a request, in whatever way.
-func (m *member) works() cluster.Answer {
-	if m.LDAP.Unseen != (checks.Unseen{}) {
-		return cluster.Unseen
+func (m *member) works() cluster.Tristate {
+	if m.LDAP.Unseen != (checks.ProbeError{}) {
+		return cluster.Unknown
 	}
-	return cluster.Is(m.LDAP.Contact.State == peer.Open)
+	return cluster.FromBool(m.LDAP.Contact.State == peer.Open)
 }
 
 func (v view) judgeReachable(m *member) checks.Finding {
 	c := m.LDAP.Contact
 	switch {
-	case m.works() == cluster.Unseen:
+	case m.works() == cluster.Unknown:
 		return v.unseen(reachable, m)
-	case c.State == peer.Broken:
-		return reachable.Fail(v, m.Name, "%s does not speak LDAP correctly on port 389", m.Name).Saw("%s", c.Words)
+	case c.State == peer.ConnectionBroken:
+		return reachable.Fail(v, m.Name, "%s does not speak LDAP correctly on port 389", m.Name).Got("%s", c.Words)
 	case c.State != peer.Open:
-		return reachable.Fail(v, m.Name, "%s %s", m.Name, c).Saw("%s", cmp.Or(m.NoTLS, string(c.State))).Wanted("LDAP on 389/tcp").
-			Needing(checks.PingOf(m.Name), checks.PortOf(m.Name, ldapPort, "tcp")).Fix(v.revive(m))
+		return reachable.Fail(v, m.Name, "%s %s", m.Name, c).Got("%s", cmp.Or(m.NoTLS, string(c.State))).Want("LDAP on 389/tcp").
+			CausedBy(checks.PingRef(m.Name), checks.PortRef(m.Name, ldapPort, "tcp")).WithRemedy(v.revive(m))
 	case m.NoTLS != "":
-		return reachable.Fail(v, m.Name, "%s refuses StartTLS on port 389", m.Name).Saw("%s", m.NoTLS).Wanted("StartTLS, which replication requires")
+		return reachable.Fail(v, m.Name, "%s refuses StartTLS on port 389", m.Name).Got("%s", m.NoTLS).Want("StartTLS, which replication requires")
 	}
 	return v.judgeCertificate(m)
 }
@@ -144,38 +145,38 @@ func (v view) judgeCertificate(m *member) checks.Finding {
 		f := reachable.Warn(v, m.Name, "other servers may reject the certificate of %s", m.Name)
 		if fault == peer.Expired || fault == peer.NotYetValid {
 			f = reachable.Fail(v, m.Name, "the certificate of %s is not valid now: replication over TLS stops at the next connection", m.Name).
-				Fix(checks.RunOn(m.Name, "su - zextras -c 'zmcertmgr createcrt self -new -days 1825 && zmcertmgr deploycrt self'   # or deploy the renewed commercial certificate"))
+				WithRemedy(checks.RunOn(m.Name, "su - zextras -c 'zmcertmgr createcrt self -new -days 1825 && zmcertmgr deploycrt self'   # or deploy the renewed commercial certificate"))
 		}
-		if fault == peer.OtherName {
-			f = f.With("names", "%s", cmp.Or(strings.Join(c.Names, ", "), c.Common))
+		if fault == peer.NameMismatch {
+			f = f.WithEvidence("names", "%s", cmp.Or(strings.Join(c.Names, ", "), c.Common))
 		}
-		return f.Saw("%s", c.Words(v.At, m.Name)).With("subject", "%s", c.Subject).With("issuer", "%s", c.Issuer)
+		return f.Got("%s", c.DescribeFault(v.At, m.Name)).WithEvidence("subject", "%s", c.Subject).WithEvidence("issuer", "%s", c.Issuer)
 	}
 	f := reachable.Pass(v, m.Name, "%s responds on port 389 and offers StartTLS", m.Name)
 	if m.LDAP.Certificate != nil {
-		f = f.With("certificate", "valid until %s", checks.Amount(m.LDAP.Certificate.Until.Format(time.DateOnly)))
+		f = f.WithEvidence("certificate", "valid until %s", checks.Amount(m.LDAP.Certificate.Until.Format(time.DateOnly)))
 	}
 	const unused = "%s; Carbonio does not use it" // unless ldap_url says so
 	switch tls := m.LDAPS; {
-	case tls.Unseen != checks.Unseen{}:
-		return f.With("636", unused, tls.Unseen)
-	case tls.Contact.State == peer.HungUp || tls.Contact.State == peer.Broken:
-		return reachable.Warn(v, m.Name, "%s listens on port 636 but does not speak TLS there", m.Name).Saw("%s", tls.Contact)
+	case tls.Unseen != checks.ProbeError{}:
+		return f.WithEvidence("636", unused, tls.Unseen)
+	case tls.Contact.State == peer.HungUp || tls.Contact.State == peer.ConnectionBroken:
+		return reachable.Warn(v, m.Name, "%s listens on port 636 but does not speak TLS there", m.Name).Got("%s", tls.Contact)
 	case tls.Certificate == nil:
-		return f.With("636", unused, tls.Contact)
+		return f.WithEvidence("636", unused, tls.Contact)
 	}
-	return f.With("636", "TLS")
+	return f.WithEvidence("636", "TLS")
 }
 
 // unseen is the finding on a server that did not show what a check needs.
-func (v view) unseen(c *checks.Check, m *member, reasons ...checks.Unseen) checks.Finding {
-	if m.LDAP.Unseen.Code == checks.NoAddress {
-		return c.WithoutAddress(v, m.Name, m.Name)
+func (v view) unseen(c *checks.Check, m *member, reasons ...checks.ProbeError) checks.Finding {
+	if m.LDAP.Unseen.Code == checks.CodeNoAddress {
+		return c.UnknownAddress(v, m.Name, m.Name)
 	}
-	return c.NotSeen(v, m.Name, "%s", m.reason(reasons...))
+	return c.CouldNotCheck(v, m.Name, "%s", m.reason(reasons...))
 }
 
-func (m *member) reason(reasons ...checks.Unseen) checks.Unseen {
+func (m *member) reason(reasons ...checks.ProbeError) checks.ProbeError {
 	return cmp.Or(m.closed(), cmp.Or(reasons...), unread)
 }
 
@@ -191,13 +192,13 @@ func (v view) judgeServerID(m *member) checks.Finding {
 	ids := m.ids()
 	if len(ids) != 1 || ids[0] == unowned {
 		return serverID.Fail(v, m.Name, "%s has no valid server ID", m.Name).
-			Saw("%s", strings.Join(m.Config.ServerIDs, ", ")).Wanted("one olcServerID, 1 or higher, that no other master has").Fix(v.separate(m), cluster.Nodes(v.Members)...)
+			Got("%s", strings.Join(m.Config.ServerIDs, ", ")).Want("one olcServerID, 1 or higher, that no other master has").WithRemedy(v.separate(m), cluster.NodeNames(v.Members)...)
 	}
-	same := cluster.Ask(v.othersThan(m), func(other *member) cluster.Answer {
+	same := cluster.Poll(v.othersThan(m), func(other *member) cluster.Tristate {
 		if other.Config == nil {
-			return cluster.Unseen
+			return cluster.Unknown
 		}
-		return cluster.Is(slices.Contains(other.ids(), ids[0]))
+		return cluster.FromBool(slices.Contains(other.ids(), ids[0]))
 	})
 	switch same.None() {
 	case cluster.No:
@@ -206,13 +207,13 @@ func (v view) judgeServerID(m *member) checks.Finding {
 			later = same.Yes[0]
 		}
 		f := serverID.Fail(v, m.Name, "%s and %s have the same server ID: each loses changes of the other", m.Name, same.Yes[0].Name).
-			Saw("%s", number(ids[0])).Wanted("a different server ID for each").Fix(v.separate(later), cluster.Nodes(v.Members)...)
+			Got("%s", number(ids[0])).Want("a different server ID for each").WithRemedy(v.separate(later), cluster.NodeNames(v.Members)...)
 		if later != m { // one mistake, and one remedy
-			f = f.Needing(serverID.On(later.Name))
+			f = f.CausedBy(serverID.Ref(later.Name))
 		}
 		return f
-	case cluster.Unseen:
-		return cluster.Because(serverID.Unknown(v, m.Name, "%s has server ID %s; that of %s is unknown", m.Name, number(ids[0]), names(same.Unseen)), reachable, same.Unseen)
+	case cluster.Unknown:
+		return cluster.CausedByMembers(serverID.Unknown(v, m.Name, "%s has server ID %s; that of %s is unknown", m.Name, number(ids[0]), names(same.Unseen)), reachable, same.Unseen)
 	}
 	return serverID.Pass(v, m.Name, "%s has server ID %s, and no other master has it", m.Name, number(ids[0]))
 }
@@ -220,7 +221,7 @@ func (v view) judgeServerID(m *member) checks.Finding {
 // separate gives a master an ID of its own, and every server what it has missed: no count shows
 // that where each missed as much. It also restarts them, without which their links keep the old ID.
 func (v view) separate(m *member) checks.Remedy {
-	working := cluster.Ask(v.Members, (*member).works).Yes
+	working := cluster.Poll(v.Members, (*member).works).Yes
 	return export(working).Then(v.renumber(m), v.merge(working, working))
 }
 
@@ -235,22 +236,24 @@ func (v view) renumber(m *member) checks.Remedy {
 		id += len(v.Members)
 	}
 	remedy := checks.RunOn(m.Name, fmt.Sprintf("ldapmodify -x -ZZ -H ldap://%s -D cn=config -W <<EOF\ndn: cn=config\nchangetype: modify\nreplace: olcServerID\nolcServerID: %d\nEOF", m.Name, id))
-	if hidden := cluster.Those(v.masters(), func(o *member) bool { return o.Config == nil }); len(hidden) > 0 {
+	if hidden := xslices.Filter(v.masters(), func(o *member) bool { return o.Config == nil }); len(hidden) > 0 {
 		return checks.Advise(fmt.Sprintf("make sure first that %s does not have ID %d", names(hidden), id)).Then(remedy)
 	}
 	return remedy
 }
 
-func names[M cluster.Member](members []M) string { return strings.Join(cluster.Nodes(members), ", ") }
+func names[M cluster.Member](members []M) string {
+	return strings.Join(cluster.NodeNames(members), ", ")
+}
 
 func (v view) judgeEntries() checks.Finding {
-	count := cluster.Ask(v.Members, func(m *member) cluster.Answer {
+	count := cluster.Poll(v.Members, func(m *member) cluster.Tristate {
 		if m.works() == cluster.Yes && m.readable() && m.Last.Entries != nil {
 			return cluster.Yes
 		}
-		return cluster.Unseen
+		return cluster.Unknown
 	})
-	var seen checks.Lines
+	var seen checks.TextLines
 	var unsure, glued []*member
 	for _, m := range count.Yes {
 		if !maps.Equal(v.vector(m.Last.CSNs), v.vector(count.Yes[0].Last.CSNs)) || m.Last.Busy {
@@ -263,17 +266,17 @@ func (v view) judgeEntries() checks.Finding {
 		if len(m.Glue) > 0 {
 			glued = append(glued, m)
 		}
-		seen = append(seen, checks.Say("%d on %s", n, m.Name))
+		seen = append(seen, checks.Textf("%d on %s", n, m.Name))
 	}
 	richest, fewer := richest(count.Yes)
 	f := entries.Pass(v, all, "all %d servers hold the same number of entries", len(v.Members))
 	switch {
 	case len(glued) > 0:
 		f = entries.Fail(v, all, "%s lacks parent entries: it has only placeholders for them", names(glued)).
-			Wanted("the entries themselves").With("placeholders", "%s", strings.Join(glued[0].Glue, "\n")).Fix(v.complete(glued), cluster.Nodes(v.Members)...)
+			Want("the entries themselves").WithEvidence("placeholders", "%s", strings.Join(glued[0].Glue, "\n")).WithRemedy(v.complete(glued), cluster.NodeNames(v.Members)...)
 	case slices.ContainsFunc(fewer, func(m *member) bool { return richest.holds()-m.holds() > int64(min(1, len(unsure))) }):
-		f = entries.Fail(v, all, "the servers agree on their last changes but hold different numbers of entries").Wanted("the same number of entries").
-			Fix(v.complete(fewer), cluster.Nodes(v.Members)...)
+		f = entries.Fail(v, all, "the servers agree on their last changes but hold different numbers of entries").Want("the same number of entries").
+			WithRemedy(v.complete(fewer), cluster.NodeNames(v.Members)...)
 	case len(unsure) > 0:
 		f = entries.Unknown(v, all, "the number of entries on %s may include one that holds only the last changes: the numbers cannot be compared", names(unsure))
 	case len(count.Unseen) > 0:
@@ -281,10 +284,10 @@ func (v view) judgeEntries() checks.Finding {
 		f = entries.Unknown(v, all, "the entries of %s could not be counted: %s", m.Name, m.reason(m.NoLogin, m.Last.NoMonitor, m.Last.NoCSN))
 	}
 	if len(seen) > 0 {
-		f = f.Saw("%s", seen).Measured(mostEntries, float64(richest.holds()))
+		f = f.Got("%s", seen).WithMeasurement(mostEntries, float64(richest.holds()))
 	}
 	for _, m := range v.Members {
-		f = f.Needing(reachable.On(m.Name), serverID.On(m.Name))
+		f = f.CausedBy(reachable.Ref(m.Name), serverID.Ref(m.Name))
 	}
 	return f
 }
@@ -292,7 +295,7 @@ func (v view) judgeEntries() checks.Finding {
 // judgeTolerance judges whether another server can be lost. One server is enough
 // to read, one master to write.
 func (v view) judgeTolerance() (checks.Finding, []checks.Cluster) {
-	readers, writers := cluster.Ask(v.Members, v.serves), cluster.Ask(v.masters(), v.accepts)
+	readers, writers := cluster.Poll(v.Members, v.serves), cluster.Poll(v.masters(), v.accepts)
 	clusters := []checks.Cluster{v.cluster("directory", v.Members, readers)}
 	if len(v.masters()) < len(v.Members) || len(writers.Yes) != len(readers.Yes) {
 		clusters = append(clusters, v.cluster("directory writes", v.masters(), writers))
@@ -306,11 +309,11 @@ func (v view) judgeTolerance() (checks.Finding, []checks.Cluster) {
 	case len(v.Members) == 1:
 		return tolerance.Skip(v, all, "there is only one directory server: none can be lost"), clusters
 	}
-	respond := cluster.Ask(v.Members, (*member).works)
-	saw := checks.Lines{checks.Say("%d of %d servers respond, %d of %d masters", len(respond.Yes), len(v.Members), len(cluster.Ask(v.masters(), (*member).works).Yes), len(v.masters()))}
+	respond := cluster.Poll(v.Members, (*member).works)
+	saw := checks.TextLines{checks.Textf("%d of %d servers respond, %d of %d masters", len(respond.Yes), len(v.Members), len(cluster.Poll(v.masters(), (*member).works).Yes), len(v.masters()))}
 	var fix checks.Remedy
 	for _, m := range respond.No {
-		saw, fix = append(saw, checks.Say("%s %s", m.Name, m.LDAP.Contact)), fix.Then(v.revive(m))
+		saw, fix = append(saw, checks.Textf("%s %s", m.Name, m.LDAP.Contact)), fix.Then(v.revive(m))
 	}
 	for _, m := range respond.Yes {
 		if why, is := v.unfit(m); is {
@@ -318,29 +321,29 @@ func (v view) judgeTolerance() (checks.Finding, []checks.Cluster) {
 		}
 	}
 	if n := len(readers.Unseen); n > 0 {
-		saw = append(saw, checks.Say("%d could not be checked", n))
+		saw = append(saw, checks.Textf("%d could not be checked", n))
 	}
-	f := v.judgeSpare(readers, writers).Saw("%s", checks.Join(saw, "; "))
+	f := v.judgeSpare(readers, writers).Got("%s", checks.JoinTexts(saw, "; "))
 	if f.Status == checks.Fail {
-		f = f.Fix(fix, cluster.Nodes(v.Members)...)
+		f = f.WithRemedy(fix, cluster.NodeNames(v.Members)...)
 	}
-	f = cluster.Because(cluster.Because(f, reachable, v.Members), space, v.Members)
+	f = cluster.CausedByMembers(cluster.CausedByMembers(f, reachable, v.Members), space, v.Members)
 	for _, c := range []*checks.Check{writable, agreements, csn} {
-		f = cluster.Because(f, c, writers.No)
+		f = cluster.CausedByMembers(f, c, writers.No)
 	}
-	return cluster.Because(f, csn, readers.No), clusters
+	return cluster.CausedByMembers(f, csn, readers.No), clusters
 }
 
-func (v view) cluster(service string, members []*member, count cluster.Count[*member]) checks.Cluster {
+func (v view) cluster(service string, members []*member, count cluster.PollResult[*member]) checks.Cluster {
 	return checks.Cluster{
 		Check: tolerance, Vantage: v.Vantage, Service: service, Needs: 1,
-		Members: cluster.Nodes(members), Able: cluster.Nodes(count.Yes), Unseen: cluster.Nodes(count.Unseen),
+		Members: cluster.NodeNames(members), Able: cluster.NodeNames(count.Yes), Unseen: cluster.NodeNames(count.Unseen),
 	}
 }
 
 // judgeSpare judges what is left to read from and to write to. Two that work are
 // enough without an inventory as well; of fewer it is unknown who else there is.
-func (v view) judgeSpare(readers, writers cluster.Count[*member]) checks.Finding {
+func (v view) judgeSpare(readers, writers cluster.PollResult[*member]) checks.Finding {
 	masters := len(v.masters())
 	blind := slices.ContainsFunc(writers.Yes, func(m *member) bool { return v.known(m).Config == nil })
 	two, other := readers.AtLeast(2), writers.AtLeast(min(2, masters))
@@ -355,7 +358,7 @@ func (v view) judgeSpare(readers, writers cluster.Count[*member]) checks.Finding
 		return tolerance.Fail(v, all, "only one directory server is left: losing it stops everything")
 	case other == cluster.No:
 		return tolerance.Fail(v, all, "only one master accepts changes: without it the directory can only be read")
-	case two == cluster.Unseen || other == cluster.Unseen:
+	case two == cluster.Unknown || other == cluster.Unknown:
 		return tolerance.Unknown(v, all, "not every server could be checked: %s", names(readers.Unseen))
 	case masters == 1:
 		return tolerance.Pass(v, all, "%d of %d servers can be lost; without the only master the directory can only be read", spare, len(v.Members))
@@ -372,5 +375,5 @@ func (v view) stops(f checks.Finding, of func(*member) bool) checks.Finding {
 	if slices.ContainsFunc(v.everywhere, func(m *member) bool { return of(m) && !v.useless(m) && m.works() == cluster.Yes }) {
 		return f
 	}
-	return f.Stops()
+	return f.AsOutage()
 }

@@ -7,14 +7,14 @@ import (
 	"carbonio-check/checks"
 )
 
-func judgePasswords(s checks.Sight[trial, binds]) checks.Finding {
+func judgePasswords(s checks.ProbeResult[trial, binds]) checks.Finding {
 	node := s.Target.Name
-	seen, got := s.Got()
+	seen, got := s.Data()
 	switch {
 	case !got:
-		f := passwords.Unseen(s, node)
+		f := passwords.UnknownFromProbe(s, node)
 		for _, m := range s.Target.Ask.Masters {
-			f = f.Needing(reachable.On(m.Name), checks.PortOf(m.Name, ldapPort, "tcp"), checks.PingOf(m.Name))
+			f = f.CausedBy(reachable.Ref(m.Name), checks.PortRef(m.Name, ldapPort, "tcp"), checks.PingRef(m.Name))
 		}
 		return f
 	case len(seen.Accepted)+len(seen.Refused) == 0:
@@ -29,8 +29,8 @@ func judgePasswords(s checks.Sight[trial, binds]) checks.Finding {
 		}
 	}
 	return verdict(s, node, "the directory refuses %s of %s: %s", strings.Join(seen.Refused, ", "), node, stops).
-		Saw("invalid credentials (49), from %s", seen.Master).Wanted("the login is accepted").
-		Fix(setPasswords(seen.Refused...), seen.Refused...)
+		Got("invalid credentials (49), from %s", seen.Master).Want("the login is accepted").
+		WithRemedy(setPasswords(seen.Refused...), seen.Refused...)
 }
 
 // setPasswords ends with the command that asks, which would take a line after it for the answer.

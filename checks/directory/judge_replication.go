@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 func (v view) judgeAgreements(m *member) checks.Finding {
@@ -20,38 +21,38 @@ func (v view) judgeAgreements(m *member) checks.Finding {
 		return v.unseen(agreements, m, m.NoConfig)
 	}
 	others := v.othersThan(m)
-	var seen checks.Lines
+	var seen checks.TextLines
 	var foreign []string
 	for _, a := range m.Config.Agreements {
-		seen = append(seen, checks.Say("rid %s from %s", a.RID, a.Provider))
+		seen = append(seen, checks.Textf("rid %s from %s", a.RID, a.Provider))
 		if !slices.Contains(others, v.named(a.Provider)) {
 			foreign = append(foreign, a.Provider)
 		}
 	}
-	return v.judgeConfig(m, others, foreign).Saw("%s", seen)
+	return v.judgeConfig(m, others, foreign).Got("%s", seen)
 }
 
 // judgeConfig judges the agreements of a server with the other masters, and with
 // those that are none.
 func (v view) judgeConfig(m *member, others []*member, foreign []string) checks.Finding {
-	sources := cluster.Those(others, func(other *member) bool { return v.replicates(m, other) })
-	missing := cluster.Those(others, func(other *member) bool { return !v.replicates(m, other) })
+	sources := xslices.Filter(others, func(other *member) bool { return v.replicates(m, other) })
+	missing := xslices.Filter(others, func(other *member) bool { return !v.replicates(m, other) })
 	twice := m.Config.duplicate()
 	switch {
 	case m.Replica && len(sources) == 0 && len(foreign) > 0 && !v.inventory:
 		return unlisted(agreements, v, m.Name)
 	case m.Replica && len(sources) == 0:
-		return agreements.Fail(v, m.Name, "%s replicates from no master", m.Name).Wanted("an agreement with a master").
-			Fix(checks.RunOn(m.Name, "su - zextras -c /opt/zextras/libexec/zmldapenablereplica"))
+		return agreements.Fail(v, m.Name, "%s replicates from no master", m.Name).Want("an agreement with a master").
+			WithRemedy(checks.RunOn(m.Name, "su - zextras -c /opt/zextras/libexec/zmldapenablereplica"))
 	case !m.Replica && len(missing) > 0:
-		return agreements.Fail(v, m.Name, "%s does not replicate from %s", m.Name, names(missing)).Wanted("an agreement with each other master").
-			Fix(checks.RunOn(m.Name, m.Config.agreeWith(missing)))
+		return agreements.Fail(v, m.Name, "%s does not replicate from %s", m.Name, names(missing)).Want("an agreement with each other master").
+			WithRemedy(checks.RunOn(m.Name, m.Config.agreeWith(missing)))
 	case twice != "":
-		return agreements.Fail(v, m.Name, "%s has two agreements with rid %s", m.Name, twice).Wanted("a different rid for each").
-			Fix(checks.RunOn(m.Name, mmrtoolFor(twice, "-u -o %s -r "+strconv.Itoa(m.Config.freeRIDs(1)[0]))))
+		return agreements.Fail(v, m.Name, "%s has two agreements with rid %s", m.Name, twice).Want("a different rid for each").
+			WithRemedy(checks.RunOn(m.Name, mmrtoolFor(twice, "-u -o %s -r "+strconv.Itoa(m.Config.freeRIDs(1)[0]))))
 	case !m.Replica && !m.Config.Multi:
-		return agreements.Fail(v, m.Name, "%s accepts no changes: it replicates, but olcMirrorMode is not set", m.Name).Wanted("olcMirrorMode: TRUE").
-			Fix(checks.RunOn(m.Name, "ldapmodify -x -ZZ -H ldap://"+m.Name+" -D cn=config -W <<EOF\ndn: olcDatabase={3}mdb,cn=config\nchangetype: modify\nreplace: olcMirrorMode\nolcMirrorMode: TRUE\nEOF"))
+		return agreements.Fail(v, m.Name, "%s accepts no changes: it replicates, but olcMirrorMode is not set", m.Name).Want("olcMirrorMode: TRUE").
+			WithRemedy(checks.RunOn(m.Name, "ldapmodify -x -ZZ -H ldap://"+m.Name+" -D cn=config -W <<EOF\ndn: olcDatabase={3}mdb,cn=config\nchangetype: modify\nreplace: olcMirrorMode\nolcMirrorMode: TRUE\nEOF"))
 	case len(foreign) > 0 && !v.inventory: // which may be masters all the same
 		return unlisted(agreements, v, m.Name)
 	case len(foreign) > 0:
@@ -66,7 +67,7 @@ func (v view) judgeConfig(m *member, others []*member, foreign []string) checks.
 			verdict = agreements.Fail // it is why that link is down
 		}
 		return verdict(v, m.Name, "%s replicates from servers that are not other masters of this platform: %s", m.Name, strings.Join(foreign, ", ")).
-			Fix(checks.RunOn(m.Name, commands))
+			WithRemedy(checks.RunOn(m.Name, commands))
 	}
 	return agreements.Pass(v, m.Name, "%s replicates from %s", m.Name, names(sources))
 }
@@ -76,7 +77,7 @@ func (v view) alone(m *member) bool { return !m.Replica && len(v.masters()) == 1
 
 // othersThan are the masters that a server may replicate from.
 func (v snapshot) othersThan(m *member) []*member {
-	return cluster.Those(v.masters(), func(other *member) bool { return other != m })
+	return xslices.Filter(v.masters(), func(other *member) bool { return other != m })
 }
 
 // replicates says whether a server has an agreement with another one.
@@ -131,26 +132,26 @@ func (v view) judgeMonitor(m *member) checks.Finding {
 		return v.single(monitor, m, "master: it replicates from no other")
 	case m.works() != cluster.Yes:
 		return v.unseen(monitor, m)
-	case m.Last.NoMonitor != checks.Unseen{} || m.User == "":
+	case m.Last.NoMonitor != checks.ProbeError{} || m.User == "":
 		return v.unseen(monitor, m, m.NoLogin, m.Last.NoMonitor)
 	case len(m.Last.Links) == 0 && v.alone(m):
 		return unlisted(monitor, v, m.Name)
 	case len(m.Last.Links) == 0 && m.Config != nil && len(m.Config.Agreements) == 0:
-		return monitor.Fail(v, m.Name, "%s has no replication link", m.Name).Needing(agreements.On(m.Name))
+		return monitor.Fail(v, m.Name, "%s has no replication link", m.Name).CausedBy(agreements.Ref(m.Name))
 	case len(m.Last.Links) == 0:
 		return v.unseen(monitor, m, failed("cn=monitor lists no link"))
 	}
-	var seen checks.Lines
+	var seen checks.TextLines
 	for _, l := range m.Last.Links {
 		seen = append(seen, l.text())
 	}
-	return v.judgeLinks(m).Saw("%s", seen)
+	return v.judgeLinks(m).Got("%s", seen)
 }
 
 // judgeLinks names the providers whose links are worst off.
 func (v view) judgeLinks(m *member) checks.Finding {
 	var down, fresh, busy, back []string
-	var needs []checks.Need
+	var needs []checks.FindingRef
 	gaps := v.gaps(m, v.goal())
 	for _, l := range m.Last.Links {
 		switch provider := v.named(l.Provider); {
@@ -168,18 +169,18 @@ func (v view) judgeLinks(m *member) checks.Finding {
 	}
 	switch {
 	case len(down) > 0:
-		return monitor.Fail(v, m.Name, "%s is not connected to %s", m.Name, strings.Join(down, ", ")).Wanted("connected, Persist").
-			Fix(whyDown(m)).Needing(needs...).Needing(space.On(m.Name))
+		return monitor.Fail(v, m.Name, "%s is not connected to %s", m.Name, strings.Join(down, ", ")).Want("connected, Persist").
+			WithRemedy(whyDown(m)).CausedBy(needs...).CausedBy(space.Ref(m.Name))
 	case len(fresh) > 0:
 		// slapd refuses to begin where the consumer has a state of its own and the
 		// provider none (LDAP result 53): a change on the provider gives it one.
 		return monitor.Warn(v, m.Name, "%s does not replicate from %s yet: each has only changes of its own, from when it was set up", m.Name, strings.Join(fresh, ", ")).
-			Wanted("connected, Persist").Fix(checks.Run(writeEverywhere))
+			Want("connected, Persist").WithRemedy(checks.Run(writeEverywhere))
 	case len(busy) > 0:
-		return monitor.Warn(v, m.Name, "%s is still fetching data from %s", m.Name, strings.Join(busy, ", ")).Wanted("connected, Persist")
+		return monitor.Warn(v, m.Name, "%s is still fetching data from %s", m.Name, strings.Join(busy, ", ")).Want("connected, Persist")
 	case len(back) > 0:
 		return monitor.Warn(v, m.Name, "%s has not tried to connect to %s since that server was restarted", m.Name, strings.Join(back, ", ")).
-			Wanted("connected, Persist").Fix(afterRetry)
+			Want("connected, Persist").WithRemedy(afterRetry)
 	}
 	return monitor.Pass(v, m.Name, "%s is connected to every server it replicates from", m.Name)
 }
@@ -207,14 +208,14 @@ func (v view) waits(m *member, l link) bool {
 
 // breaks is what explains that the link of a server to a provider is down; nil is a provider
 // that is no server of the platform.
-func breaks(m, provider *member) []checks.Need {
+func breaks(m, provider *member) []checks.FindingRef {
 	if provider == nil {
-		return []checks.Need{agreements.On(m.Name)}
+		return []checks.FindingRef{agreements.Ref(m.Name)}
 	}
-	needs := []checks.Need{reachable.On(provider.Name), space.On(provider.Name)} // with a full log of changes it hangs up
+	needs := []checks.FindingRef{reachable.Ref(provider.Name), space.Ref(provider.Name)} // with a full log of changes it hangs up
 	// One without a CSN has nothing to offer either.
-	for _, end := range cluster.Those([]*member{m, provider}, (*member).unfilled) {
-		needs = append(needs, csn.On(end.Name))
+	for _, end := range xslices.Filter([]*member{m, provider}, (*member).unfilled) {
+		needs = append(needs, csn.Ref(end.Name))
 	}
 	return needs
 }
@@ -223,11 +224,11 @@ const writeEverywhere = "carbonio-check directory --canary   # writes on each ma
 
 // text is "ldap://srv2:389/ connected, Persist, last contact 2026-11-22 00:48:58".
 func (l link) text() checks.Text {
-	state := checks.Say("not connected, next try %s", dateOf(l.NextConnect))
+	state := checks.Textf("not connected, next try %s", dateOf(l.NextConnect))
 	if l.Connected {
-		state = checks.Say("connected")
+		state = checks.Textf("connected")
 	}
-	return checks.Say("%s %s, %s, last contact %s", l.Provider, state, l.Phase, dateOf(l.LastContact))
+	return checks.Textf("%s %s, %s, last contact %s", l.Provider, state, l.Phase, dateOf(l.LastContact))
 }
 
 // dateOf is an LDAP time as people write it. For slapd, year 1 means never.
@@ -239,10 +240,10 @@ func dateOf(stamp string) checks.Amount {
 	return checks.Amount(t.Format(time.DateTime))
 }
 
-func judgeCanary(scope checks.Scope, s checks.Sight[ask, []write]) []checks.Finding {
-	writes, _ := s.Got()
+func judgeCanary(scope checks.Scope, s checks.ProbeResult[ask, []write]) []checks.Finding {
+	writes, _ := s.Data()
 	if len(writes) == 0 {
-		return []checks.Finding{canary.Unseen(s, all)}
+		return []checks.Finding{canary.UnknownFromProbe(s, all)}
 	}
 	var out []checks.Finding
 	for _, w := range writes {
@@ -255,50 +256,50 @@ func judgeCanary(scope checks.Scope, s checks.Sight[ask, []write]) []checks.Find
 	return out
 }
 
-func (a arrival) arrived() cluster.Answer {
-	if a.Unasked != (checks.Unseen{}) {
-		return cluster.Unseen
+func (a arrival) arrived() cluster.Tristate {
+	if a.Unasked != (checks.ProbeError{}) {
+		return cluster.Unknown
 	}
-	return cluster.Is(a.After > 0)
+	return cluster.FromBool(a.After > 0)
 }
 
-func (w write) judge(s checks.Sight[ask, []write]) checks.Finding {
-	count := cluster.Ask(w.Arrivals, arrival.arrived)
-	var times checks.Lines
+func (w write) judge(s checks.ProbeResult[ask, []write]) checks.Finding {
+	count := cluster.Poll(w.Arrivals, arrival.arrived)
+	var times checks.TextLines
 	slowest := time.Duration(0)
 	for _, a := range count.Yes {
-		times = append(times, checks.Say("%s after %s", a.Name, a.After.Round(100*time.Microsecond)))
+		times = append(times, checks.Textf("%s after %s", a.Name, a.After.Round(100*time.Microsecond)))
 		slowest = max(slowest, a.After)
 	}
 	var f checks.Finding
 	switch {
-	case w.Left != checks.Unseen{}:
-		return canary.Fail(s, w.Node, "the entry written on %s could not be removed", w.Node).Saw("%s", w.Left).With("entry", "%s", checks.Amount(w.DN)).
-			Fix(checks.Run(fmt.Sprintf("ldapdelete -x -ZZ -H ldap://%s:389 -D cn=config -W '%s'", w.Node, w.DN)))
-	case s.Unseen() != checks.Unseen{}:
-		return canary.Unseen(s, w.Node)
+	case w.Left != checks.ProbeError{}:
+		return canary.Fail(s, w.Node, "the entry written on %s could not be removed", w.Node).Got("%s", w.Left).WithEvidence("entry", "%s", checks.Amount(w.DN)).
+			WithRemedy(checks.Run(fmt.Sprintf("ldapdelete -x -ZZ -H ldap://%s:389 -D cn=config -W '%s'", w.Node, w.DN)))
+	case s.ProbeError() != checks.ProbeError{}:
+		return canary.UnknownFromProbe(s, w.Node)
 	case slices.Contains([]uint16{codeReferral, codeUnwilling, codeOther}, w.Refused):
-		return canary.Fail(s, w.Node, "%s refuses changes", w.Node).Saw("%s", w.Error).Wanted("the change is accepted").
-			Needing(writable.On(w.Node), space.On(w.Node), agreements.On(w.Node))
-	case w.Error != checks.Unseen{}:
+		return canary.Fail(s, w.Node, "%s refuses changes", w.Node).Got("%s", w.Error).Want("the change is accepted").
+			CausedBy(writable.Ref(w.Node), space.Ref(w.Node), agreements.Ref(w.Node))
+	case w.Error != checks.ProbeError{}:
 		return canary.Unknown(s, w.Node, "nothing was written on %s: %s", w.Node, w.Error)
 	case len(w.Arrivals) == 0:
 		return canary.Skip(s, w.Node, "there is no other server to replicate to")
 	case len(count.No) > 0 && !slices.ContainsFunc(count.No, func(a arrival) bool { return !a.Moved }):
 		f = canary.Warn(s, w.Node, "%s had not received what was written on %s after %s, but was receiving changes", names(count.No), w.Node, w.Waited.Round(100*time.Millisecond))
-		f = cluster.Because(f, csn, count.No).Fix(checks.Run("carbonio-check directory --canary   # again, once less is being written"))
+		f = cluster.CausedByMembers(f, csn, count.No).WithRemedy(checks.Run("carbonio-check directory --canary   # again, once less is being written"))
 	case len(count.No) > 0:
 		f = canary.Fail(s, w.Node, "what was written on %s did not arrive on %s within %s", w.Node, names(count.No), w.Waited.Round(100*time.Millisecond))
-		f = cluster.Because(cluster.Because(f, agreements, count.No), monitor, count.No).Fix(cluster.On(count.No, syncreplLog).Repeatable())
+		f = cluster.CausedByMembers(cluster.CausedByMembers(f, agreements, count.No), monitor, count.No).WithRemedy(cluster.RunOnEach(count.No, syncreplLog).Repeatable())
 	case len(count.Unseen) > 0:
 		a := count.Unseen[0]
 		f = canary.Unknown(s, w.Node, "could not check whether the change made on %s arrived on %s: %s", w.Node, a.Name, a.Unasked)
-		f = cluster.Because(f, reachable, count.Unseen)
+		f = cluster.CausedByMembers(f, reachable, count.Unseen)
 	default:
 		f = canary.Pass(s, w.Node, "what is written on %s arrives everywhere within %s", w.Node, slowest.Round(100*time.Microsecond))
 	}
 	if len(times) > 0 {
-		f = f.Saw("%s", times)
+		f = f.Got("%s", times)
 	}
 	return f
 }

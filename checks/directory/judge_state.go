@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // count is how many entries a server holds, without those that only stand in for
@@ -37,13 +38,13 @@ func richest(all []*member) (most *member, fewer []*member) {
 		return nil, nil
 	}
 	most = slices.MaxFunc(all, func(a, b *member) int { return cmp.Compare(a.holds(), b.holds()) })
-	return most, cluster.Those(all, func(m *member) bool { return m.holds() < most.holds() })
+	return most, xslices.Filter(all, func(m *member) bool { return m.holds() < most.holds() })
 }
 
 // complete gives the servers that lack entries what the others hold. Masters are left running
 // where only replicas lack any.
 func (v view) complete(lacking []*member) checks.Remedy {
-	working := cluster.Ask(v.Members, (*member).works).Yes
+	working := cluster.Poll(v.Members, (*member).works).Yes
 	if slices.ContainsFunc(lacking, (*member).master) {
 		lacking = working
 	}
@@ -80,7 +81,7 @@ func (v view) useless(m *member) bool {
 }
 
 // serves says whether a server can take over for reading.
-func (v view) serves(m *member) cluster.Answer {
+func (v view) serves(m *member) cluster.Tristate {
 	if m.works() == cluster.Yes && v.useless(m) {
 		return cluster.No
 	}
@@ -89,7 +90,7 @@ func (v view) serves(m *member) cluster.Answer {
 
 // accepts says whether a master can take over for writing. Where nobody has a
 // login that shows it, one that responds is taken to.
-func (v view) accepts(m *member) cluster.Answer {
+func (v view) accepts(m *member) cluster.Tristate {
 	k := v.known(m)
 	full := k.Last != nil && slices.ContainsFunc(k.Last.Databases, v.full) // it refuses them, or keeps them to itself
 	shadow := k.Config != nil && len(k.Config.Agreements) > 0 && !k.Config.Multi
@@ -142,7 +143,7 @@ func (v view) judgeWritable(m *member) checks.Finding {
 		return writable.Pass(v, m.Name, "%s is not set to read-only", m.Name)
 	}
 	return writable.Fail(v, m.Name, "%s accepts no changes: it is set to read-only", m.Name).
-		Saw("%s", strings.Join(barred, "\n")).Wanted("neither olcReadOnly nor olcRestrict").Fix(checks.RunOn(m.Name, v.unbar(m)), m.Name)
+		Got("%s", strings.Join(barred, "\n")).Want("neither olcReadOnly nor olcRestrict").WithRemedy(checks.RunOn(m.Name, v.unbar(m)), m.Name)
 }
 
 // unbar makes the commands that allow changes again. What is set for the whole
@@ -207,20 +208,20 @@ func (d database) left() int64 {
 }
 
 func (v view) full(d database) bool {
-	return d.Max > 0 && (d.left() < pages || d.used() >= usedFail.In(v.scope))
+	return d.Max > 0 && (d.left() < pages || d.used() >= usedFail.Value(v.scope))
 }
 
 func (v view) judgeSpace(m *member) checks.Finding {
 	switch {
-	case m.works() != cluster.Yes, m.Last.NoMonitor != checks.Unseen{}, m.User == "":
+	case m.works() != cluster.Yes, m.Last.NoMonitor != checks.ProbeError{}, m.User == "":
 		return v.unseen(space, m, m.NoLogin, m.Last.NoMonitor)
 	case len(m.Last.Databases) == 0:
 		return v.unseen(space, m, failed("cn=monitor does not list the size of any database"))
 	}
-	var seen checks.Lines
+	var seen checks.TextLines
 	var worst *database
 	for i, d := range m.Last.Databases {
-		seen = append(seen, checks.Say("%s: %.0f%% of %d pages", d.name(), d.used(), d.Max))
+		seen = append(seen, checks.Textf("%s: %.0f%% of %d pages", d.name(), d.used(), d.Max))
 		if worst == nil || d.left()*worst.Max < worst.left()*d.Max {
 			worst = &m.Last.Databases[i]
 		}
@@ -231,13 +232,13 @@ func (v view) judgeSpace(m *member) checks.Finding {
 		f = space.Fail(v, m.Name, "%s of %s is full: changes made there reach no other server", worst.name(), m.Name)
 	case v.full(*worst):
 		f = space.Fail(v, m.Name, "%s of %s is full: it accepts no changes, and none arrive from others", worst.name(), m.Name)
-	case worst.used() >= usedWarn.In(v.scope):
+	case worst.used() >= usedWarn.Value(v.scope):
 		f = space.Warn(v, m.Name, "%s of %s is %.0f%% full", worst.name(), m.Name, worst.used())
 	}
 	if f.Status != checks.Pass {
-		f = f.Wanted("less than %g%%", usedWarn.In(v.scope)).Fix(checks.RunOn(m.Name, m.enlarge(*worst)), m.Name)
+		f = f.Want("less than %g%%", usedWarn.Value(v.scope)).WithRemedy(checks.RunOn(m.Name, m.enlarge(*worst)), m.Name)
 	}
-	return f.Saw("%s", seen)
+	return f.Got("%s", seen)
 }
 
 // enlarge makes the commands that double a database. Carbonio numbers the log of
@@ -255,7 +256,7 @@ func (m *member) enlarge(d database) string {
 // judgeClock judges whether a change is dated in the future, by the clock of who
 // looked: slapd gives later changes earlier numbers then.
 func (v view) judgeClock() checks.Finding {
-	readable := cluster.Those(v.Members, (*member).readable)
+	readable := xslices.Filter(v.Members, (*member).readable)
 	if len(readable) == 0 {
 		return clock.Unknown(v, all, "no last change could be read: %s", v.Members[0].reason(v.Members[0].Last.NoCSN))
 	}
@@ -268,15 +269,15 @@ func (v view) judgeClock() checks.Finding {
 	ahead := vector{}
 	for _, m := range readable {
 		for sid, csn := range v.vector(m.Last.CSNs) {
-			if timeOf(csn).Sub(m.Last.At) > time.Duration(aheadFail.In(v.scope)) {
+			if timeOf(csn).Sub(m.Last.At) > time.Duration(aheadFail.Value(v.scope)) {
 				ahead[sid] = max(ahead[sid], csn)
 			}
 		}
 	}
-	owners := cluster.Those(v.masters(), func(m *member) bool {
+	owners := xslices.Filter(v.masters(), func(m *member) bool {
 		return slices.ContainsFunc(v.known(m).ids(), func(sid string) bool { return ahead[sid] != "" })
 	})
-	hidden := cluster.Those(v.masters(), func(m *member) bool { return v.known(m).Config == nil })
+	hidden := xslices.Filter(v.masters(), func(m *member) bool { return v.known(m).Config == nil })
 	switch {
 	case len(ahead) == 0:
 		return clock.Pass(v, all, "no change is dated in the future")
@@ -284,22 +285,22 @@ func (v view) judgeClock() checks.Finding {
 		return clock.Pass(v, all, "no master has the server ID of a change that is dated in the future")
 	}
 	var ids []string
-	var seen checks.Lines
+	var seen checks.TextLines
 	for _, sid := range slices.Sorted(maps.Keys(ahead)) {
 		ids = append(ids, number(sid))
-		seen = append(seen, checks.Say("server ID %s: %s UTC", number(sid), checks.Amount(timeOf(ahead[sid]).Format(time.DateTime))))
+		seen = append(seen, checks.Textf("server ID %s: %s UTC", number(sid), checks.Amount(timeOf(ahead[sid]).Format(time.DateTime))))
 	}
 	f := clock.Fail(v, all, "the last change of server ID %s is dated in the future: until then, others ignore what is changed there", strings.Join(ids, ", ")).
-		Saw("%s", seen).Wanted("at the latest %s UTC", checks.Amount(readable[0].Last.At.UTC().Format(time.DateTime)))
+		Got("%s", seen).Want("at the latest %s UTC", checks.Amount(readable[0].Last.At.UTC().Format(time.DateTime)))
 	// With an ID that has no such change, what is changed from now on arrives.
 	var fix checks.Remedy
 	for _, m := range owners {
 		fix = fix.Then(checks.RunOn(m.Name, "timedatectl   # first the clock must be right"), v.renumber(m),
 			checks.RunOn(m.Name, "carbonio-check directory   # what did not arrive before is still missing: directory.entries adds it"))
 	}
-	f = f.Fix(fix).Needing(checks.ClockOf(v.Vantage)) // in whose eyes it is the future
+	f = f.WithRemedy(fix).CausedBy(checks.ClockOffsetRef(v.Vantage)) // in whose eyes it is the future
 	for _, m := range owners {
-		f = f.Needing(checks.ClockOf(m.Name))
+		f = f.CausedBy(checks.ClockOffsetRef(m.Name))
 	}
 	return f
 }

@@ -40,15 +40,15 @@ type snapshot struct {
 // A member is what one server showed.
 type member struct {
 	server
-	LDAP     port          `json:"ldap"`
-	LDAPS    port          `json:"ldaps"`
-	NoTLS    string        `json:"no_starttls,omitempty"` // why the connection is not encrypted
-	User     string        `json:"user,omitempty"`        // the login it was read with; empty: anonymously
-	NoLogin  checks.Unseen `json:"no_login,omitzero"`     // why anonymously
-	First    *reading      `json:"first,omitempty"`
-	Last     *reading      `json:"last,omitempty"` // the last that succeeded; at least the first
-	Config   *config       `json:"config,omitempty"`
-	NoConfig checks.Unseen `json:"no_config,omitzero"`
+	LDAP     port              `json:"ldap"`
+	LDAPS    port              `json:"ldaps"`
+	NoTLS    string            `json:"no_starttls,omitempty"` // why the connection is not encrypted
+	User     string            `json:"user,omitempty"`        // the login it was read with; empty: anonymously
+	NoLogin  checks.ProbeError `json:"no_login,omitzero"`     // why anonymously
+	First    *reading          `json:"first,omitempty"`
+	Last     *reading          `json:"last,omitempty"` // the last that succeeded; at least the first
+	Config   *config           `json:"config,omitempty"`
+	NoConfig checks.ProbeError `json:"no_config,omitzero"`
 	// Root says whether the database stores an entry of the empty name, which
 	// holds nothing but the CSNs; nil if that is unknown.
 	Root *bool `json:"root,omitempty"`
@@ -63,38 +63,38 @@ type member struct {
 // A port is the outcome of connecting to a port of a server.
 type port struct {
 	Contact     peer.Contact      `json:"contact,omitzero"`
-	Unseen      checks.Unseen     `json:"unseen,omitzero"` // why it was not tried; not the fault of the server
+	Unseen      checks.ProbeError `json:"unseen,omitzero"` // why it was not tried; not the fault of the server
 	Certificate *peer.Certificate `json:"certificate,omitempty"`
 }
 
 func (p *port) ended(c peer.Contact, err error) {
 	if p.Contact = c; err != nil {
-		p.Unseen = checks.Why(err)
+		p.Unseen = checks.ClassifyError(err)
 	}
 }
 
 // closed is why nothing can be asked of a server; the zero value if it can.
-func (m *member) closed() checks.Unseen {
+func (m *member) closed() checks.ProbeError {
 	switch {
-	case m.LDAP.Unseen != checks.Unseen{}:
+	case m.LDAP.Unseen != checks.ProbeError{}:
 		return m.LDAP.Unseen
 	case m.LDAP.Contact.State != peer.Open:
 		return failed("the server " + m.LDAP.Contact.String())
 	}
-	return checks.Unseen{}
+	return checks.ProbeError{}
 }
 
 // A reading is the state of replication at one moment.
 type reading struct {
 	At time.Time `json:"at"`
 	// CSNs are the values of contextCSN in the root DSE, in the server's order.
-	CSNs      []string      `json:"csns,omitempty"`
-	NoCSN     checks.Unseen `json:"no_csn,omitzero"`
-	Links     []link        `json:"links,omitempty"`
-	Entries   *int64        `json:"entries,omitempty"`  // in the database with the empty suffix, but for Canaries
-	Canaries  []string      `json:"canaries,omitempty"` // entries that --canary wrote
-	Databases []database    `json:"databases,omitempty"`
-	NoMonitor checks.Unseen `json:"no_monitor,omitzero"`
+	CSNs      []string          `json:"csns,omitempty"`
+	NoCSN     checks.ProbeError `json:"no_csn,omitzero"`
+	Links     []link            `json:"links,omitempty"`
+	Entries   *int64            `json:"entries,omitempty"`  // in the database with the empty suffix, but for Canaries
+	Canaries  []string          `json:"canaries,omitempty"` // entries that --canary wrote
+	Databases []database        `json:"databases,omitempty"`
+	NoMonitor checks.ProbeError `json:"no_monitor,omitzero"`
 	// Busy says that changes arrived while the entries were counted.
 	Busy bool `json:"busy,omitempty"`
 }
@@ -151,7 +151,7 @@ func observe(ctx context.Context, host checks.Host, t checks.Target[ask]) (snaps
 	if t.Ask.Installed && t.Ask.Login.User == "" {
 		share = 0.5 // zmlocalconfig has to finish within it
 	}
-	opening, cancel := checks.Share(ctx, share)
+	opening, cancel := checks.WithTimeFraction(ctx, share)
 	defer cancel()
 	p := newPeers(ctx, opening, host, t.Ask)
 	defer p.close()
@@ -190,7 +190,7 @@ type peers struct {
 
 func newPeers(life, opening context.Context, host checks.Host, a ask) *peers {
 	p := &peers{network: host.Network, login: loginOf(host, a), life: life, opening: opening}
-	p.roots, p.Authorities = peer.Roots(host)
+	p.roots, p.Authorities = peer.TrustedRoots(host)
 	p.Members = membersOf(a.Servers)
 	return p
 }
@@ -262,15 +262,15 @@ func (m *member) untrusted() error {
 	case c == nil:
 		return errors.New("the password was not sent: the connection is not encrypted")
 	case m.fault(c, time.Now()) != "":
-		return errors.New("the password was not sent: the certificate " + c.Words(time.Now(), m.Name))
+		return errors.New("the password was not sent: the certificate " + c.DescribeFault(time.Now(), m.Name))
 	}
 	return nil
 }
 
 // fault is what is wrong with a certificate of the server. libldap still accepts
 // the common name if there is no other name.
-func (s server) fault(c *peer.Certificate, at time.Time) peer.Fault {
-	if c == nil || c.Fault(at) == peer.OtherName && c.Bare(s.Name) {
+func (s server) fault(c *peer.Certificate, at time.Time) peer.CertificateFault {
+	if c == nil || c.Fault(at) == peer.NameMismatch && c.HasOnlyCommonName(s.Name) {
 		return ""
 	}
 	return c.Fault(at)
@@ -279,7 +279,7 @@ func (s server) fault(c *peer.Certificate, at time.Time) peer.Fault {
 // settle reads the servers again while they differ, for a limited time; longer
 // while one that is behind has not moved at all.
 func (p *peers) settle(ctx context.Context) {
-	ctx, cancel := checks.Share(ctx, 0.95) // to return in time what was seen
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.95) // to return in time what was seen
 	defer cancel()
 	ctx, cancel = context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -351,7 +351,7 @@ func (m *member) read() {
 	}
 	if m.First == nil {
 		m.First, m.Last = r, r
-	} else if s.lost == nil && r.NoCSN == (checks.Unseen{}) {
+	} else if s.lost == nil && r.NoCSN == (checks.ProbeError{}) {
 		m.Last = r
 	}
 }
@@ -377,10 +377,12 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // survive, deferred, makes a panic over what one server sent an error of that
 // server alone.
-func survive(why *checks.Unseen) {
+func survive(why *checks.ProbeError) {
 	if p := recover(); p != nil {
-		*why = checks.Unseen{Code: checks.Defective, Words: checks.Defect("panic: %v", p)}
+		*why = checks.ProbeError{Code: checks.CodeDefect, Words: checks.DefectMessage("panic: %v", p)}
 	}
 }
 
-func failed(words string) checks.Unseen { return checks.Unseen{Code: checks.Failed, Words: words} }
+func failed(words string) checks.ProbeError {
+	return checks.ProbeError{Code: checks.CodeOther, Words: words}
+}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 const (
@@ -30,21 +30,21 @@ const (
 
 // A write is an entry written on one master, and whether the others got it.
 type write struct {
-	Node  string        `json:"node"`
-	DN    string        `json:"dn,omitempty"`
-	Error checks.Unseen `json:"error,omitzero"` // why nothing was written
+	Node  string            `json:"node"`
+	DN    string            `json:"dn,omitempty"`
+	Error checks.ProbeError `json:"error,omitzero"` // why nothing was written
 	// Refused is the result code (RFC 4511, 4.1.9) with which the server refused.
-	Refused  uint16        `json:"refused,omitempty"`
-	Arrivals []arrival     `json:"arrivals,omitempty"`
-	Waited   time.Duration `json:"waited,omitempty"` // for those that never had it
-	Left     checks.Unseen `json:"left,omitzero"`    // why it could not be removed
+	Refused  uint16            `json:"refused,omitempty"`
+	Arrivals []arrival         `json:"arrivals,omitempty"`
+	Waited   time.Duration     `json:"waited,omitempty"` // for those that never had it
+	Left     checks.ProbeError `json:"left,omitzero"`    // why it could not be removed
 }
 
 // An arrival is the entry on one of the other servers.
 type arrival struct {
 	server
-	After   time.Duration `json:"after,omitempty"`  // the write; zero: it never arrived
-	Unasked checks.Unseen `json:"unasked,omitzero"` // why it could not be asked
+	After   time.Duration     `json:"after,omitempty"`  // the write; zero: it never arrived
+	Unasked checks.ProbeError `json:"unasked,omitzero"` // why it could not be asked
 	// Moved says that other changes of that master arrived meanwhile: it is behind.
 	Moved bool `json:"moved,omitempty"`
 }
@@ -54,9 +54,9 @@ type arrival struct {
 // the look by its grace period.
 func observeCanary(ctx context.Context, host checks.Host, t checks.Target[ask]) ([]write, error) {
 	end, _ := ctx.Deadline()
-	life, cancel := checks.Afterwards(ctx, time.Until(end)+canaryGrace-time.Second)
+	life, cancel := checks.CleanupContext(ctx, time.Until(end)+canaryGrace-time.Second)
 	defer cancel()
-	opening, stop := checks.Share(ctx, 0.25)
+	opening, stop := checks.WithTimeFraction(ctx, 0.25)
 	defer stop()
 	p := newPeers(life, opening, host, t.Ask)
 	defer p.close()
@@ -73,7 +73,7 @@ func observeCanary(ctx context.Context, host checks.Host, t checks.Target[ask]) 
 	parallel(len(out), func(i int) {
 		m, w := masters[i], &out[i]
 		defer survive(&w.Left)
-		if w.Node, w.Error = m.Name, cmp.Or(m.closed(), m.NoLogin); w.Error == (checks.Unseen{}) {
+		if w.Node, w.Error = m.Name, cmp.Or(m.closed(), m.NoLogin); w.Error == (checks.ProbeError{}) {
 			w.try(ctx, m, p.Members)
 		}
 	})
@@ -86,7 +86,7 @@ func observeCanary(ctx context.Context, host checks.Host, t checks.Target[ask]) 
 // try writes an entry on a master, waits for it to arrive, and removes it.
 func (w *write) try(ctx context.Context, m *member, all []*member) {
 	if err := ctx.Err(); err != nil {
-		w.Error = checks.Why(err)
+		w.Error = checks.ClassifyError(err)
 		return
 	}
 	name := canaryPrefix + strings.ToLower(rand.Text())
@@ -99,8 +99,8 @@ func (w *write) try(ctx context.Context, m *member, all []*member) {
 		}
 		return
 	}
-	written, others := time.Now(), cluster.Those(all, func(other *member) bool { return other != m })
-	ctx, cancel := checks.Share(ctx, 0.95)
+	written, others := time.Now(), xslices.Filter(all, func(other *member) bool { return other != m })
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.95)
 	defer cancel()
 	ctx, cancel = context.WithTimeout(ctx, arrivalTime)
 	defer cancel()
@@ -116,10 +116,10 @@ func (a *arrival) await(ctx context.Context, m *member, dn, sid string) {
 	a.server = server{Name: m.Name}
 	defer survive(&a.Unasked)
 	began, had := time.Now(), ""
-	if a.Unasked = cmp.Or(m.closed(), m.NoLogin); a.Unasked == (checks.Unseen{}) {
+	if a.Unasked = cmp.Or(m.closed(), m.NoLogin); a.Unasked == (checks.ProbeError{}) {
 		had = m.session.lastOf(sid)
 	}
-	for a.Unasked == (checks.Unseen{}) {
+	for a.Unasked == (checks.ProbeError{}) {
 		there, err := m.session.has(dn)
 		switch {
 		case err != nil:

@@ -68,7 +68,7 @@ func observePasswords(ctx context.Context, host checks.Host, t checks.Target[tri
 	}
 	var first error
 	for i, master := range masters {
-		turn, cancel := checks.Share(ctx, 0.9/float64(len(masters)-i))
+		turn, cancel := checks.WithTimeFraction(ctx, 0.9/float64(len(masters)-i))
 		seen, err := bindEach(turn, host, master, secrets)
 		cancel()
 		if err == nil {

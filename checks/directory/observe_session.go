@@ -77,7 +77,7 @@ func (p *peers) open(m *member, to *port, number uint16) *session {
 		return nil
 	}
 	raw, err := p.network.Dial(p.opening, "tcp", netip.AddrPortFrom(m.Address, number).String())
-	if to.ended(peer.Dialled(p.opening, err)); err != nil {
+	if to.ended(peer.ClassifyDialError(p.opening, err)); err != nil {
 		return nil
 	}
 	s := &session{raw: &capped{Conn: raw, left: maxBytes}}
@@ -112,21 +112,21 @@ func (s *session) cause(err error) error {
 // contact is the outcome of a conversation.
 func (s *session) contact(err error) (peer.Contact, error) {
 	if err = s.cause(err); err != nil && strings.Contains(err.Error(), "ldap: connection timed out") { // the library's own timeout
-		return peer.Contact{State: peer.Mute}, nil
+		return peer.Contact{State: peer.AcceptsButSilent}, nil
 	}
-	return peer.Spoken(s.ctx, err)
+	return peer.ClassifyIOError(s.ctx, err)
 }
 
 // why is the reason that a request failed.
-func (s *session) why(err error) checks.Unseen {
+func (s *session) why(err error) checks.ProbeError {
 	if refused(err) {
-		return checks.Why(err)
+		return checks.ClassifyError(err)
 	}
 	c, ours := s.contact(err)
-	if c.State == peer.Mute {
-		return checks.Unseen{Code: checks.TimedOut}
+	if c.State == peer.AcceptsButSilent {
+		return checks.ProbeError{Code: checks.CodeTimeout}
 	}
-	return checks.Why(cmp.Or(ours, s.cause(err)))
+	return checks.ClassifyError(cmp.Or(ours, s.cause(err)))
 }
 
 // startTLSRequest is the StartTLS request, as message 1 (RFC 4511, 4.14).
@@ -170,18 +170,18 @@ func (s *session) handshake(name string, roots *x509.CertPool) (net.Conn, *peer.
 	if err := conn.HandshakeContext(s.ctx); err != nil {
 		return nil, nil, fmt.Errorf("TLS handshake: %w", err)
 	}
-	c := peer.Examine(conn.ConnectionState().PeerCertificates, name, roots)
+	c := peer.ExamineCertificate(conn.ConnectionState().PeerCertificates, name, roots)
 	return conn, &c, nil
 }
 
 // find searches, or says why it could not.
-func (s *session) find(base string, scope int, filter string, attributes ...string) ([]*ldap.Entry, checks.Unseen) {
+func (s *session) find(base string, scope int, filter string, attributes ...string) ([]*ldap.Entry, checks.ProbeError) {
 	result, err := s.conn.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, maxFound, 0, false, filter, attributes, nil))
 	switch {
 	case err == nil && base == "" && len(result.Entries) == 0, forbidden(err):
-		return nil, checks.Unseen{Code: checks.Denied, Words: cmp.Or(base, "the root DSE") + " cannot be read with this login"}
+		return nil, checks.ProbeError{Code: checks.CodePermissionDenied, Words: cmp.Or(base, "the root DSE") + " cannot be read with this login"}
 	case err == nil:
-		return result.Entries, checks.Unseen{}
+		return result.Entries, checks.ProbeError{}
 	case !refused(err):
 		s.lost = err
 	}
@@ -300,7 +300,7 @@ func (m *member) readConfig() {
 	}
 	found, why := m.session.find("cn=config", ldap.ScopeWholeSubtree, "(|(objectClass=olcGlobal)(olcSyncrepl=*)(olcReadOnly=TRUE)(olcRestrict=*))",
 		"olcServerID", "olcSyncrepl", "olcMirrorMode", "olcMultiProvider", "olcReadOnly", "olcRestrict", "olcSuffix")
-	if m.NoConfig = why; why != (checks.Unseen{}) {
+	if m.NoConfig = why; why != (checks.ProbeError{}) {
 		return
 	}
 	c := &config{}

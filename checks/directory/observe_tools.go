@@ -33,9 +33,9 @@ type outputs struct {
 
 // An output is what a program printed, parsed as its source explains.
 type output[T any] struct {
-	Said   T             `json:"said,omitzero"`
-	Failed string        `json:"failed,omitempty"` // its last words, if it failed
-	Unseen checks.Unseen `json:"unseen,omitzero"`  // why it did not run
+	Said   T                 `json:"said,omitzero"`
+	Failed string            `json:"failed,omitempty"` // its last words, if it failed
+	Unseen checks.ProbeError `json:"unseen,omitzero"`  // why it did not run
 }
 
 // A status is one server in the output of zmreplchk.
@@ -61,7 +61,7 @@ type mmr struct {
 	Error      string      `json:"error,omitempty"` // it exits with 0 all the same
 }
 
-func observePrograms(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (outputs, error) {
+func observePrograms(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (outputs, error) {
 	var o outputs
 	parallel(2, func(i int) {
 		if i == 0 {
@@ -94,7 +94,7 @@ func run[T any](ctx context.Context, host checks.Host, parse func(string) T, pro
 	case exited:
 		o.Failed = cmp.Or(exit.Stderr, exit.Error())
 	case err != nil:
-		o.Unseen = checks.Why(err)
+		o.Unseen = checks.ClassifyError(err)
 	}
 	return o
 }

@@ -35,10 +35,10 @@ func TestPasswords(t *testing.T) {
 				TLS:      l.ca.issue(t, time.Now().Add(-time.Hour), time.Now().AddDate(0, 1, 0), c.certified, c.certified),
 				Accounts: map[string]string{"uid=zimbra,cn=admins,cn=zimbra": "of-today", "uid=zmamavis,cn=appaccts,cn=zimbra": "of-today"},
 			}.Talk)
-			l.host.Files = checkstest.Files(map[string]string{"opt/zextras/conf/ca/ca.pem": l.ca.pem, "opt/zextras/conf/localconfig.xml": localConfig(
+			l.host.Files = checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": l.ca.pem, "opt/zextras/conf/localconfig.xml": localConfig(
 				"zimbra_ldap_password", "of-today", "ldap_amavis_password", "of-today", "ldap_postfix_password", "of-old", "ldap_nginx_password", "of-old",
 				"ldap_master_url", "ldap://"+one+":389 ldap://"+two+":389")})
-			l.host.Network = checkstest.Network{DialFunc: l.host.Network.Dial, LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
+			l.host.Network = checkstest.FakeNetwork{DialFunc: l.host.Network.Dial, LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
 				return []netip.Addr{l.scope.Node(name).Address}, nil
 			}}
 			scope := checkstest.Scope(checkstest.Node("node1.example.com", "10.0.0.9", c.node))
@@ -47,9 +47,9 @@ func TestPasswords(t *testing.T) {
 			}
 			seen := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{passwords}}, scope, l.host)
 			require.NotContains(t, string(seen[0].Data), "of-")
-			findings, _ := judge(scope, checks.NewRecord(seen))
+			findings, _ := judge(scope, checks.NewObservations(seen))
 			require.Equal(t, c.want, findings[0].Status)
-			require.Contains(t, checkstest.Render(findings), c.says)
+			require.Contains(t, checkstest.RenderFindings(findings), c.says)
 		})
 	}
 }

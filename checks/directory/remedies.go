@@ -27,7 +27,7 @@ func (v view) slapd(m *member, verb string) string {
 	if os.ID == "" {
 		os = v.scope.Vantage(v.Vantage).OS
 	}
-	if os.Legacy() {
+	if os.UsesZmcontrol() {
 		return "su - zextras -c 'ldap " + verb + "'"
 	}
 	return "systemctl " + verb + " carbonio-openldap"
@@ -36,11 +36,11 @@ func (v view) slapd(m *member, verb string) string {
 // revive is what to do about a server that does not respond. Only one that was seen to hang is
 // restarted: one that was not reached may be at work for all others.
 func (v view) revive(m *member) checks.Remedy {
-	status := reachable.Remedy.On(m.Name).Repeatable()
+	status := reachable.Remedy.OnNode(m.Name).Repeatable()
 	switch c := m.LDAP.Contact; {
-	case c.State == peer.Mute:
+	case c.State == peer.AcceptsButSilent:
 		return checks.RunOn(m.Name, v.slapd(m, "restart")+"   # it hangs: no disk space, or no threads left")
-	case !c.Reached() && m.Address.IsValid():
+	case !c.ReachedHost() && m.Address.IsValid():
 		return checks.RunHere(fmt.Sprintf("ip route get %s; ping -c 3 %[1]s   # the network may be at fault, not the server", m.Address.WithZone(""))).Repeatable().Then(status)
 	}
 	return status

@@ -10,7 +10,7 @@ import (
 )
 
 func TestServersThatWereNotReachedAreNotRestarted(t *testing.T) {
-	for _, state := range []peer.State{peer.Unreachable, peer.Silent, peer.Rejected} {
+	for _, state := range []peer.ContactState{peer.Unreachable, peer.NoResponse, peer.Rejected} {
 		a, b := down("a", false), down("b", false)
 		a.LDAP.Contact.State, b.LDAP.Contact.State = state, state
 		f, _ := seeing(t, a, b).judgeTolerance()
@@ -26,7 +26,7 @@ func TestDeadProviderIsOneCause(t *testing.T) {
 		a.Config, a.Last.Links = &config{Multi: true, Agreements: all}, []link{{Provider: dead.Provider}}
 		v := seeing(t, a, member3("b", csn1))
 		require.Equal(t, checks.Fail, v.judgeAgreements(v.Members[0]).Status)
-		require.Contains(t, v.judgeMonitor(v.Members[0]).Needs, agreements.On("a"))
+		require.Contains(t, v.judgeMonitor(v.Members[0]).Needs, agreements.Ref("a"))
 	}
 }
 

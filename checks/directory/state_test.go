@@ -63,7 +63,7 @@ func TestGlueIsRead(t *testing.T) {
 	seen, findings := l.look(t, plenty)
 	require.False(t, *seen.Members[0].Root)
 	require.True(t, *seen.Members[1].Root)
-	require.Empty(t, statuses(findings), checkstest.Render(findings))
+	require.Empty(t, statuses(findings), checkstest.RenderFindings(findings))
 
 	l = newLab(t)
 	b = l.well(t, 1, nil)
@@ -71,7 +71,7 @@ func TestGlueIsRead(t *testing.T) {
 	l.serve(t, 0, l.well(t, 0, nil))
 	l.serve(t, 1, b)
 	_, findings = l.look(t, plenty)
-	require.Equal(t, map[string]checks.Status{"entries " + all: checks.Fail}, statuses(findings), checkstest.Render(findings))
+	require.Equal(t, map[string]checks.Status{"entries " + all: checks.Fail}, statuses(findings), checkstest.RenderFindings(findings))
 }
 
 // A server that is behind and receiving changes is in motion; one that receives
@@ -141,7 +141,7 @@ func TestBulkLoad(t *testing.T) {
 	l.serve(t, 0, ahead)
 	l.serve(t, 1, behind)
 	_, findings := l.look(t, plenty)
-	require.Empty(t, statuses(findings), checkstest.Render(findings))
+	require.Empty(t, statuses(findings), checkstest.RenderFindings(findings))
 	require.Contains(t, find(findings, csn)[1], "is receiving changes")
 }
 
@@ -153,10 +153,10 @@ func TestReadOnly(t *testing.T) {
 	l.serve(t, 0, l.well(t, 0, nil))
 	l.serve(t, 1, barred)
 	_, findings := l.look(t, plenty)
-	require.Equal(t, map[string]checks.Status{"writable " + two: checks.Fail, "tolerance " + all: checks.Fail}, statuses(findings), checkstest.Render(findings))
+	require.Equal(t, map[string]checks.Status{"writable " + two: checks.Fail, "tolerance " + all: checks.Fail}, statuses(findings), checkstest.RenderFindings(findings))
 	require.Contains(t, find(findings, tolerance)[0], "only one master accepts changes")
-	require.Contains(t, checkstest.Render(findings), "dn: olcdatabase={3}mdb,cn=config\n    changetype: modify\n    delete: olcReadOnly")
-	require.NotContains(t, checkstest.Render(findings), "slapmodify")
+	require.Contains(t, checkstest.RenderFindings(findings), "dn: olcdatabase={3}mdb,cn=config\n    changetype: modify\n    delete: olcReadOnly")
+	require.NotContains(t, checkstest.RenderFindings(findings), "slapmodify")
 }
 
 // Where the setting is for the whole server it locks cn=config too.
@@ -190,11 +190,11 @@ func TestFull(t *testing.T) {
 	l.serve(t, 0, full)
 	l.serve(t, 1, behind)
 	_, findings := l.look(t, plenty)
-	require.Equal(t, checks.Fail, statuses(findings)["space "+one], checkstest.Render(findings))
+	require.Equal(t, checks.Fail, statuses(findings)["space "+one], checkstest.RenderFindings(findings))
 	require.Contains(t, find(findings, space)[0], "cn=accesslog of "+one+" is full: changes made there reach no other server")
 	for _, f := range findings {
 		if f.Check == csn && f.Target == two {
-			require.Contains(t, f.Needs, space.On(one))
+			require.Contains(t, f.Needs, space.Ref(one))
 		}
 	}
 }
@@ -303,14 +303,14 @@ func TestCanaryRefused(t *testing.T) {
 		l.serve(t, 0, l.well(t, 0, shared))
 		l.serve(t, 1, refusing)
 		findings := l.write(t, plenty)
-		require.Equal(t, map[string]checks.Status{"canary " + two: want}, statuses(findings), checkstest.Render(findings))
+		require.Equal(t, map[string]checks.Status{"canary " + two: want}, statuses(findings), checkstest.RenderFindings(findings))
 	}
 }
 
 // What is receiving other changes of the same master has not lost this one.
 func TestCanaryUnderLoad(t *testing.T) {
 	t.Parallel()
-	checkstest.Unhurried(t, hurry, func(a *checkstest.Attempt) {
+	checkstest.RetryIfOverloaded(t, hurry, func(a *checkstest.Attempt) {
 		l, here, there := newLab(t), &shelf{entries: map[string]bool{}}, &shelf{entries: map[string]bool{}}
 		loading := l.well(t, 1, there)
 		loading.csns = func(asked int) []string {
@@ -319,7 +319,7 @@ func TestCanaryUnderLoad(t *testing.T) {
 		l.serve(t, 0, l.well(t, 0, here))
 		l.serve(t, 1, loading)
 		findings := l.write(t, 5*time.Second)
-		require.Equal(a, map[string]checks.Status{"canary " + one: checks.Warn, "canary " + two: checks.Fail}, statuses(findings), checkstest.Render(findings))
+		require.Equal(a, map[string]checks.Status{"canary " + one: checks.Warn, "canary " + two: checks.Fail}, statuses(findings), checkstest.RenderFindings(findings))
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -47,7 +47,7 @@ func signers(scope checks.Scope, _ checks.Host) ([]checks.Target[signer], error)
 	if problem != "" || self.Phase != checks.Health || !scope.Node(self.Node).Has(platform.MTA) {
 		return nil, nil
 	}
-	return []checks.Target[signer]{{Name: domain, Node: self.Node, Ask: signer{domain, dkimSelector.In(scope)}}}, nil
+	return []checks.Target[signer]{{Name: domain, Node: self.Node, Ask: signer{domain, dkimSelector.Value(scope)}}}, nil
 }
 
 // observeSigning asks the directory for the key, without its private part, and every
@@ -69,7 +69,7 @@ func observeSigning(ctx context.Context, host checks.Host, t checks.Target[signe
 	}
 	seen.Answers = map[string]answer{}
 	for i, server := range conf.asked() {
-		part, cancel := checks.Share(ctx, 1/float64(maxServers-i))
+		part, cancel := checks.WithTimeFraction(ctx, 1/float64(maxServers-i))
 		answers, err := ask(part, host.Network, net.JoinHostPort(server, "53"), []question{{"TXT", seen.record()}}, func(answer) []question { return nil })
 		cancel()
 		if err != nil {
@@ -151,7 +151,7 @@ func dkimProblem(record, key string) string {
 	case slices.Contains(strings.Split(tags["t"], ":"), "y"):
 		return "says that the key is only being tested (t=y): receivers treat the mail as unsigned"
 	case tags["s"] != "" && !slices.ContainsFunc(strings.Split(tags["s"], ":"), func(s string) bool { return s == "*" || s == "email" }):
-		return "is not for mail: s=" + checks.Shortened(tags["s"])
+		return "is not for mail: s=" + checks.TruncateDetail(tags["s"])
 	case kind == "ed25519":
 		if len(der) != ed25519.PublicKeySize {
 			return "has a key that cannot be decoded"
@@ -159,7 +159,7 @@ func dkimProblem(record, key string) string {
 	case kind == "" || kind == "rsa":
 		return rsaProblem(der)
 	default:
-		return "has a key of a kind that receivers do not know: k=" + checks.Shortened(kind)
+		return "has a key of a kind that receivers do not know: k=" + checks.TruncateDetail(kind)
 	}
 	return ""
 }
@@ -181,28 +181,28 @@ func rsaProblem(der []byte) string {
 
 // judgeSigning judges the key of the mail domain as one MTA sees it. strict says
 // whether the DMARC record of the domain wants exactly its name in the signatures.
-func judgeSigning(s checks.Sight[signer, signing], strict bool) checks.Finding {
-	seen, got := s.Got()
+func judgeSigning(s checks.ProbeResult[signer, signing], strict bool) checks.Finding {
+	seen, got := s.Data()
 	domain := s.Target.Ask.Domain
 	show := checks.RunHere(fmt.Sprintf("su - zextras -c 'carbonio prov gd %s DKIMPublicKey'   # on the DNS server, this record", domain)).Repeatable()
 	if seen.Set {
 		show = checks.Run("dig +short TXT " + seen.record()).Repeatable()
 	}
 	switch {
-	case !got || s.Unseen() != checks.Unseen{}:
-		return dkim.Unseen(s, domain)
+	case !got || s.ProbeError() != checks.ProbeError{}:
+		return dkim.UnknownFromProbe(s, domain)
 	case seen.Selector == "":
 		return dkim.Warn(s, domain, "no DKIM key is set up for %s: its mail is not signed", domain).
-			Fix(checks.RunHere(fmt.Sprintf("su - zextras -c '/opt/zextras/libexec/zmdkimkeyutil -a -d %s'   # then add the TXT record that it prints, on the DNS server", domain)))
+			WithRemedy(checks.RunHere(fmt.Sprintf("su - zextras -c '/opt/zextras/libexec/zmdkimkeyutil -a -d %s'   # then add the TXT record that it prints, on the DNS server", domain)))
 	case !aligned(seen.Domain, domain, strict):
-		return dkim.Warn(s, domain, "mail of %s is signed for %s, which DMARC does not count", domain, checks.Shortened(seen.Domain)).Wanted("d=%s", domain).
-			Fix(checks.RunHere(fmt.Sprintf("su - zextras -c 'carbonio prov gd %s DKIMSelector | grep -qxF \"DKIMSelector: %s\" && /opt/zextras/libexec/zmdkimkeyutil -u -d %[1]s'   # then add the TXT record that it prints, on the DNS server", domain, seen.Selector)), seen.Selector)
+		return dkim.Warn(s, domain, "mail of %s is signed for %s, which DMARC does not count", domain, checks.TruncateDetail(seen.Domain)).Want("d=%s", domain).
+			WithRemedy(checks.RunHere(fmt.Sprintf("su - zextras -c 'carbonio prov gd %s DKIMSelector | grep -qxF \"DKIMSelector: %s\" && /opt/zextras/libexec/zmdkimkeyutil -u -d %[1]s'   # then add the TXT record that it prints, on the DNS server", domain, seen.Selector)), seen.Selector)
 	}
 	var servers []string
 	for server := range seen.Answers {
 		servers = append(servers, server)
 	}
-	name, unseen := checks.Shortened(seen.record()), ""
+	name, unseen := checks.TruncateDetail(seen.record()), ""
 	for _, server := range distinct(servers) {
 		a := seen.Answers[server]
 		switch {
@@ -210,20 +210,20 @@ func judgeSigning(s checks.Sight[signer, signing], strict bool) checks.Finding {
 			unseen = server + ": " + a.text()
 			continue
 		case len(a.Values) == 0:
-			return dkim.Warn(s, domain, "%s has no TXT record: receivers cannot verify the signatures", name).Saw("%s: %s", server, a.text()).Fix(show)
+			return dkim.Warn(s, domain, "%s has no TXT record: receivers cannot verify the signatures", name).Got("%s: %s", server, a.text()).WithRemedy(show)
 		case len(a.Values) > 1:
-			return dkim.Warn(s, domain, "%s has %d TXT records: receivers may use any of them", name, len(a.Values)).Saw("%s", a.text()).Fix(show)
+			return dkim.Warn(s, domain, "%s has %d TXT records: receivers may use any of them", name, len(a.Values)).Got("%s", a.text()).WithRemedy(show)
 		}
 		if problem := dkimProblem(a.Values[0], seen.Key); problem != "" {
-			return dkim.Warn(s, domain, "the record of %s %s", name, problem).Saw("%s", a.Values[0]).Fix(show)
+			return dkim.Warn(s, domain, "the record of %s %s", name, problem).Got("%s", a.Values[0]).WithRemedy(show)
 		}
 		unseen = "" // one good answer is enough
 		break
 	}
 	if unseen != "" || len(servers) == 0 {
-		return dkim.Unknown(s, domain, "the record of %s could not be looked up", name).Saw("%s", unseen).Needing(checks.ResolversOf(s.Vantage))
+		return dkim.Unknown(s, domain, "the record of %s could not be looked up", name).Got("%s", unseen).CausedBy(checks.ResolversRef(s.Vantage))
 	}
-	return dkim.Pass(s, domain, "the key %s of %s is in DNS", checks.Shortened(seen.Selector), domain)
+	return dkim.Pass(s, domain, "the key %s of %s is in DNS", checks.TruncateDetail(seen.Selector), domain)
 }
 
 // aligned says whether DMARC counts a signature of the domain d for mail from domain
@@ -240,7 +240,7 @@ func (v view) strictDKIM(domain string) bool {
 	for _, name := range dmarcNames(domain) {
 		replies, _ := v.replies("TXT", name)
 		for _, r := range replies {
-			for _, text := range cluster.Those(r.Values, dmarcRecord.version.MatchString) {
+			for _, text := range xslices.Filter(r.Values, dmarcRecord.version.MatchString) {
 				return strings.EqualFold(dkimTags(text)["adkim"], "s")
 			}
 		}

@@ -28,23 +28,23 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, dns.Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, dns.Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, dns.Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, dns.Module) }
 
 // What other subjects need of this one is what they call it.
 func TestNeeds(t *testing.T) {
-	for _, need := range []checks.Need{checks.NameOf(core), checks.ResolversOf("10.0.0.53"), checks.ResolversOf(core)} {
+	for _, need := range []checks.FindingRef{checks.DNSForwardRef(core), checks.ResolversRef("10.0.0.53"), checks.ResolversRef(core)} {
 		i := slices.IndexFunc(dns.Module.Checks, func(c *checks.Check) bool { return c.ID == need.Check() })
 		require.GreaterOrEqual(t, i, 0, need)
-		require.Equal(t, need, dns.Module.Checks[i].On(need.Target()))
+		require.Equal(t, need, dns.Module.Checks[i].Ref(need.Target()))
 	}
 }
 
 // A file that cannot be read names no server to ask.
 func TestUnreadableFiles(t *testing.T) {
 	pipe := fstest.MapFS{"etc/resolv.conf": {Mode: fs.ModeNamedPipe}, "etc/hosts": {Mode: fs.ModeNamedPipe}}
-	for _, look := range dns.Module.Looks() {
+	for _, look := range dns.Module.Probes() {
 		plan, err := look.Plan(scope(), checks.Host{Files: pipe})
 		if look.Name() == "resolver" {
 			require.ErrorContains(t, err, "not a regular file")
@@ -493,13 +493,13 @@ func TestSigning(t *testing.T) {
 			s.Topology.Nodes[0].Components = []platform.Component{platform.MTA}
 			s.Settings["dkim_selector"] = c.set
 			host := checks.Host{
-				Files: checkstest.Files(map[string]string{"etc/hosts": hosts, "etc/resolv.conf": resolv}), Machine: checkstest.Machine{},
-				Network: network(t, zones(healthy(c.zone))), Zextras: checkstest.Commands(map[string]string{provLine: cmp.Or(c.prov, prov("example.com", "s1"))}),
+				Files: checkstest.FakeFiles(map[string]string{"etc/hosts": hosts, "etc/resolv.conf": resolv}), Machine: checkstest.FakeMachine{},
+				Network: network(t, zones(healthy(c.zone))), Zextras: checkstest.FakeCommands(map[string]string{provLine: cmp.Or(c.prov, prov("example.com", "s1"))}),
 			}
 			if c.prov == "-" {
-				host.Run = checkstest.Commands(nil)
+				host.Run = checkstest.FakeCommands(nil)
 			}
-			for _, f := range checkstest.Findings(t, dns.Module, s, host) {
+			for _, f := range checkstest.ObserveAndJudge(t, dns.Module, s, host) {
 				if f.Check.ID == "dns.dkim" {
 					require.Equal(t, c.status, f.Status, f.Message)
 					require.Contains(t, f.Message.String(), c.says)
@@ -570,13 +570,13 @@ func TestSending(t *testing.T) {
 			s.Settings["mail_addresses"] = c.addresses
 			link := checks.Interface{Addresses: []netip.Prefix{netip.PrefixFrom(netip.MustParseAddr(cmp.Or(c.own, "10.0.0.1")), 24)}}
 			host := checks.Host{
-				Files:   checkstest.Files(map[string]string{"etc/hosts": hosts, "etc/resolv.conf": resolv}),
-				Machine: checkstest.Machine{Links: []checks.Interface{link}}, Network: network(t, zones(healthy(c.zone))),
-				Zextras: checkstest.Commands(map[string]string{
+				Files:   checkstest.FakeFiles(map[string]string{"etc/hosts": hosts, "etc/resolv.conf": resolv}),
+				Machine: checkstest.FakeMachine{Links: []checks.Interface{link}}, Network: network(t, zones(healthy(c.zone))),
+				Zextras: checkstest.FakeCommands(map[string]string{
 					"/opt/zextras/common/sbin/postconf -x relayhost smtp_helo_name": "relayhost = " + c.relay + "\nsmtp_helo_name = " + cmp.Or(c.helo, name) + "\n",
 				}),
 			}
-			for _, f := range checkstest.Findings(t, dns.Module, s, host) {
+			for _, f := range checkstest.ObserveAndJudge(t, dns.Module, s, host) {
 				if f.Check.ID == "dns.outgoing" {
 					require.Equal(t, c.status, f.Status, f.Message)
 					require.Contains(t, f.Message.String(), c.says)
@@ -616,7 +616,7 @@ func TestScenarios(t *testing.T) {
 			if sc.change != nil {
 				sc.change(&s)
 			}
-			findings, _ := dns.Module.Judge(s, checks.NewRecord(observe(t, s, sc)))
+			findings, _ := dns.Module.Judge(s, checks.NewObservations(observe(t, s, sc)))
 			var got []string
 			for _, f := range findings {
 				if f.Status == checks.Fail || f.Status == checks.Warn {
@@ -624,14 +624,14 @@ func TestScenarios(t *testing.T) {
 					if len(remedy) == 0 {
 						remedy = f.Check.Remedy
 					}
-					require.Regexp(t, `^(# on |# at the provider|dig )`, remedy.From(f.Vantage).String(), f.Message)
+					require.Regexp(t, `^(# on |# at the provider|dig )`, remedy.ForVantage(f.Vantage).String(), f.Message)
 				}
 				if f.Status != checks.Pass {
 					got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s %s", f.Status, f.Check.ID, f.Target)))
 				}
 			}
-			require.ElementsMatch(t, sc.want, got, "%s", checkstest.Render(findings))
-			checkstest.Honest(t, dns.Module, findings, nil)
+			require.ElementsMatch(t, sc.want, got, "%s", checkstest.RenderFindings(findings))
+			checkstest.RequireValidFindings(t, dns.Module, findings, nil)
 		})
 	}
 }
@@ -643,12 +643,12 @@ func observe(t *testing.T, s checks.Scope, sc scenario) []checks.Observation {
 	if sc.zones == nil {
 		sc.zones = zones(healthy(nil))
 	}
-	host := checks.Host{Files: checkstest.Files(files), Network: network(t, sc.zones)}
+	host := checks.Host{Files: checkstest.FakeFiles(files), Network: network(t, sc.zones)}
 	if sc.own != "" {
-		host.Machine = checkstest.Machine{Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(sc.own)}}}}
+		host.Machine = checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(sc.own)}}}}
 	}
 	var seen []checks.Observation
-	for _, look := range dns.Module.Looks() {
+	for _, look := range dns.Module.Probes() {
 		plan, err := look.Plan(s, host)
 		require.NoError(t, err)
 		for _, p := range plan {
@@ -663,7 +663,7 @@ func observe(t *testing.T, s checks.Scope, sc scenario) []checks.Observation {
 }
 
 // network leads "10.0.0.53:53" to a server of its zone; what has none is silent.
-func network(t testing.TB, zones map[string]fakedns.Zone) checkstest.Network {
+func network(t testing.TB, zones map[string]fakedns.Zone) checkstest.FakeNetwork {
 	servers := map[string]string{}
 	start := func(name string, zone fakedns.Zone) {
 		server, err := fakedns.Start(zone)
@@ -675,7 +675,7 @@ func network(t testing.TB, zones map[string]fakedns.Zone) checkstest.Network {
 		start(net.JoinHostPort(name, "53"), zone)
 	}
 	start("", fakedns.Zone{"*": {Silent: true}})
-	return checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+	return checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 		to, ok := servers[address]
 		if !ok {
 			to = servers[""]

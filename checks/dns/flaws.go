@@ -35,8 +35,8 @@ func (c *resolvConf) overlooked(file string) {
 func judgeBeside(s checks.Basis, servers []string) checks.Finding {
 	const split = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' `
 	return resolvers.Warn(s, resolvFile, "%s has several addresses on a nameserver line: the system never asks %s", resolvFile, strings.Join(servers, ", ")).
-		Wanted("one address on each line").
-		Fix(checks.RunHere(split + resolvFile + "   # or with netplan or nmcli, where the file is generated").Repeatable())
+		Want("one address on each line").
+		WithRemedy(checks.RunHere(split + resolvFile + "   # or with netplan or nmcli, where the file is generated").Repeatable())
 }
 
 // allHidden says whether a flaw leaves the system none of the servers that are listed.
@@ -48,5 +48,5 @@ func (c resolvConf) judgeFlaw(s checks.Basis) checks.Finding {
 		say = resolvers.Fail
 	}
 	return say(s, resolvFile, "%s", c.Flaw.Misleads(resolvFile, "the system")).
-		Saw("it asks %s", strings.Join(c.Servers, ", ")).Fix(checks.RunHere(c.Flaw.Mend(resolvFile)))
+		Got("it asks %s", strings.Join(c.Servers, ", ")).WithRemedy(checks.RunHere(c.Flaw.Mend(resolvFile)))
 }

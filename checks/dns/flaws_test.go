@@ -14,9 +14,9 @@ import (
 
 func TestResolvConfThatIsNotAsItLooks(t *testing.T) {
 	judged := func(files fs.FS) checks.Finding {
-		only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{{Looks: []checks.AnyLook{configuration}}}}
+		only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{{Probes: []checks.AnyProbe{configuration}}}}
 		seen := checkstest.Observe(t, only, checkstest.Scope(checkstest.Node("core.example.com", "")), checks.Host{Files: files})
-		return judgeConfiguration(slices.Collect(configuration.In(checks.NewRecord(seen)))[0])
+		return judgeConfiguration(slices.Collect(configuration.Results(checks.NewObservations(seen)))[0])
 	}
 	for content, want := range map[string]string{
 		"# ours\r\nnameserver 10.0.0.1\r\nnameserver 10.0.0.2\r\n": "a carriage return at line 2, column 20",
@@ -26,7 +26,7 @@ func TestResolvConfThatIsNotAsItLooks(t *testing.T) {
 	} {
 		disk := checkstest.NewDisk(t, map[string]string{"etc/resolv.conf": content})
 		if f := judged(disk.Files()); assert.Contains(t, f.Message.String(), want) {
-			disk.Paste(t, f.Remedy.Then(f.Remedy).String())
+			disk.RunRemedy(t, f.Remedy.Then(f.Remedy).String())
 			after, _ := fs.ReadFile(disk.Files(), "etc/resolv.conf")
 			assert.Equal(t, 2, strings.Count(string(after), nameserver), "pasted twice")
 			assert.Equal(t, "the system asks 10.0.0.1, 10.0.0.2", judged(disk.Files()).Message.String())
@@ -37,6 +37,6 @@ func TestResolvConfThatIsNotAsItLooks(t *testing.T) {
 		"nameserver 10.0.0.1\n\u00a0nameserver 10.0.0.2\n": "a no-break space at line 2, column 1",
 		"# caf\xe9\xa0\nnameserver 10.0.0.1\n":             "the system asks 10.0.0.1",
 	} {
-		assert.Contains(t, judged(checkstest.Files(map[string]string{"etc/resolv.conf": content})).Message.String(), want)
+		assert.Contains(t, judged(checkstest.FakeFiles(map[string]string{"etc/resolv.conf": content})).Message.String(), want)
 	}
 }

@@ -11,21 +11,22 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
 // judge decides for each vantage, and about what the vantages see differently.
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
-	out := scope.Tally()
-	for s := range configuration.In(seen) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	out := scope.NewTally()
+	for s := range configuration.Results(seen) {
 		out.Add(judgeConfiguration(s))
 	}
 	all := views(scope, seen)
 	names, usual := newCensus(out, all), usualTimes(all)
 	for _, v := range all {
 		for _, r := range v.Members {
-			out.Add(v.judgeResolver(r, time.Duration(resolverTime.In(scope)), usual[v.way(r)]))
+			out.Add(v.judgeResolver(r, time.Duration(resolverTime.Value(scope)), usual[v.way(r)]))
 		}
 		out.Add(v.judgeResolvers())
 		names.judgeNames(v)
@@ -33,11 +34,11 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		out.Add(v.judgeWebmail())
 		out.Add(v.judgeMailDomain()...)
 	}
-	for s := range signatures.In(seen) {
+	for s := range signatures.Results(seen) {
 		i := slices.IndexFunc(all, func(v view) bool { return v.Vantage == s.Vantage })
 		out.Add(judgeSigning(s, i >= 0 && all[i].strictDKIM(s.Target.Ask.Domain)))
 	}
-	for s := range sendings.In(seen) {
+	for s := range sendings.Results(seen) {
 		out.Add(judgeSending(s)...)
 	}
 	names.judgeGaps(scope.Topology)
@@ -49,18 +50,18 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 type view struct {
 	cluster.View[resolver]
 	conf     resolvConf
-	hosts    checks.Sight[[]string, hostsLines]
+	hosts    checks.ProbeResult[[]string, hostsLines]
 	platform platform.Topology
 	own      map[string][]string // the addresses of the interfaces of each node that looked, by name in lower case
 }
 
 // A resolver is one server as a vantage saw it.
 type resolver struct {
-	checks.Sight[[]question, lookup]
+	checks.ProbeResult[[]question, lookup]
 	lookup
 	*responses
 	// responds: it gave a useful answer to something that it does not know by itself.
-	responds cluster.Answer
+	responds cluster.Tristate
 	local    localNames
 }
 
@@ -86,7 +87,7 @@ func newResponses(l lookup) *responses {
 }
 
 // whole says whether the look was not broken off: only then does silence count.
-func (r resolver) whole() bool { return r.Unseen() == checks.Unseen{} }
+func (r resolver) whole() bool { return r.ProbeError() == checks.ProbeError{} }
 
 // ownWord says whether a server on this machine answered from /etc/hosts, or from what
 // else it knows of the machine: that says nothing about DNS. Before version 248
@@ -96,29 +97,29 @@ func (r resolver) ownWord(a answer) bool {
 		stub(r.Target.Name) && (a.Type == "A" || a.Type == "PTR") && r.local.has(a.Name)
 }
 
-func views(scope checks.Scope, seen checks.Record) []view {
+func views(scope checks.Scope, seen checks.Observations) []view {
 	var out []view
 	own := map[string][]string{}
 	confs := map[string]resolvConf{}
-	for s := range configuration.In(seen) {
-		confs[s.Vantage], _ = s.Got()
+	for s := range configuration.Results(seen) {
+		confs[s.Vantage], _ = s.Data()
 		own[strings.ToLower(s.Vantage)] = confs[s.Vantage].Own
 	}
-	files := map[string]checks.Sight[[]string, hostsLines]{}
+	files := map[string]checks.ProbeResult[[]string, hostsLines]{}
 	local := map[string]localNames{}
-	names, responses := checks.Derived(hosts, hostsLines.names), checks.Derived(lookups, newResponses)
-	for s := range hosts.In(seen) {
+	names, responses := checks.MemoizeByData(hosts, hostsLines.names), checks.MemoizeByData(lookups, newResponses)
+	for s := range hosts.Results(seen) {
 		files[s.Vantage] = s
 		local[s.Vantage] = localNames{names(s), append([]string{strings.ToLower(s.Vantage)}, own[strings.ToLower(s.Vantage)]...)}
 	}
-	member := func(s checks.Sight[[]question, lookup]) resolver {
-		r := resolver{Sight: s, local: local[s.Vantage]}
-		r.lookup, _ = s.Got()
+	member := func(s checks.ProbeResult[[]question, lookup]) resolver {
+		r := resolver{ProbeResult: s, local: local[s.Vantage]}
+		r.lookup, _ = s.Data()
 		r.responses = responses(s)
 		r.responds = r.response()
 		return r
 	}
-	for _, v := range cluster.Views(seen, lookups, member) {
+	for _, v := range cluster.ViewsByVantage(seen, lookups, member) {
 		out = append(out, view{v, confs[v.Vantage], files[v.Vantage], scope.Topology, own})
 	}
 	return out
@@ -147,30 +148,30 @@ func (h hostsLines) names() map[string]bool {
 	return out
 }
 
-func judgeConfiguration(s checks.Sight[checks.Nothing, resolvConf]) checks.Finding {
-	conf, got := s.Got()
+func judgeConfiguration(s checks.ProbeResult[checks.NoParams, resolvConf]) checks.Finding {
+	conf, got := s.Data()
 	switch {
 	case !got:
-		return resolvers.Unseen(s, resolvFile)
+		return resolvers.UnknownFromProbe(s, resolvFile)
 	case conf.Flaw != text.Flaw{}:
 		return conf.judgeFlaw(s)
 	case len(conf.Bad) > 0:
 		return resolvers.Warn(s, resolvFile, "%s has a nameserver line that the system ignores", resolvFile).
-			Saw("%s", strings.Join(conf.Bad, "\n")).Wanted("nameserver and an address, with nothing before or glued to them").
-			Fix(checks.RunHere("grep -ni nameserver " + resolvFile + "   # correct the line, with netplan or nmcli where the file is generated").Repeatable())
+			Got("%s", strings.Join(conf.Bad, "\n")).Want("nameserver and an address, with nothing before or glued to them").
+			WithRemedy(checks.RunHere("grep -ni nameserver " + resolvFile + "   # correct the line, with netplan or nmcli where the file is generated").Repeatable())
 	case conf.Alone:
 		return resolvers.Fail(s, resolvFile, "systemd-resolved has no DNS server to ask: it only knows what is in /etc/hosts").
-			Saw("%s: %s", resolvedFile, noServers).Wanted("nameserver ADDRESS").
-			Fix(checks.RunHere("resolvectl status   # then add the DNS servers of the network, with netplan or nmcli").Repeatable())
+			Got("%s: %s", resolvedFile, noServers).Want("nameserver ADDRESS").
+			WithRemedy(checks.RunHere("resolvectl status   # then add the DNS servers of the network, with netplan or nmcli").Repeatable())
 	case conf.Default:
 		return resolvers.Warn(s, resolvFile, "%s lists no nameserver, so the system asks %s", resolvFile, defaultServer).
-			Wanted("nameserver ADDRESS")
+			Want("nameserver ADDRESS")
 	case len(conf.Beside) > 0:
 		return judgeBeside(s, conf.Beside)
 	case len(conf.Ignored) > 0:
 		return resolvers.Warn(s, resolvFile, "%s lists more than %d nameservers: the system never asks %s", resolvFile, maxServers, strings.Join(conf.Ignored, ", ")).
-			Saw("%d nameservers", len(conf.Servers)+len(conf.Ignored)).Wanted("at most %d", maxServers).
-			Fix(checks.RunHere(fmt.Sprintf("grep -n nameserver %s   # keep at most %d, with netplan or nmcli where the file is generated", resolvFile, maxServers)).Repeatable())
+			Got("%d nameservers", len(conf.Servers)+len(conf.Ignored)).Want("at most %d", maxServers).
+			WithRemedy(checks.RunHere(fmt.Sprintf("grep -n nameserver %s   # keep at most %d, with netplan or nmcli where the file is generated", resolvFile, maxServers)).Repeatable())
 	case len(conf.Upstream) > 0:
 		return resolvers.Pass(s, resolvFile, "systemd-resolved asks %s", strings.Join(conf.Upstream, ", "))
 	}
@@ -181,36 +182,36 @@ func (v view) judgeResolver(r resolver, limit, usual time.Duration) checks.Findi
 	name := r.Target.Name
 	switch {
 	case r.responds == cluster.No:
-		f := resolvers.Fail(r, name, "%s %s", name, r.complaint()).Saw("%s", checks.Join(r.failures(), ", ")).Wanted("an answer").
-			Fix(checks.RunHere(fmt.Sprintf("dig %s @%s   # if this fails too, repair %[2]s or replace it with a resolver that answers (netplan or nmcli)", r.sample(), name)).Repeatable(), r.sample(), name)
+		f := resolvers.Fail(r, name, "%s %s", name, r.complaint()).Got("%s", checks.JoinTexts(r.failures(), ", ")).Want("an answer").
+			WithRemedy(checks.RunHere(fmt.Sprintf("dig %s @%s   # if this fails too, repair %[2]s or replace it with a resolver that answers (netplan or nmcli)", r.sample(), name)).Repeatable(), r.sample(), name)
 		if stub(name) { // it asks those behind it
-			f = f.Fix(checks.RunHere("resolvectl status   # the DNS servers that systemd-resolved asks have to respond").Repeatable())
-			f = v.alone(cluster.Because(f, resolvers, v.behind()))
+			f = f.WithRemedy(checks.RunHere("resolvectl status   # the DNS servers that systemd-resolved asks have to respond").Repeatable())
+			f = v.alone(cluster.CausedByMembers(f, resolvers, v.behind()))
 		}
 		if v.conf.allHidden() {
-			f = f.Needing(resolvers.On(resolvFile))
+			f = f.CausedBy(resolvers.Ref(resolvFile))
 		}
 		return f
-	case r.responds == cluster.Unseen && !r.whole():
-		return resolvers.Unseen(r, name)
+	case r.responds == cluster.Unknown && !r.whole():
+		return resolvers.UnknownFromProbe(r, name)
 	case r.useful == 0:
 		return resolvers.Unknown(r, name, "no query was sent to %s", name)
-	case r.responds == cluster.Unseen && len(v.behind()) == 0:
+	case r.responds == cluster.Unknown && len(v.behind()) == 0:
 		return v.alone(resolvers.Unknown(r, name, "%s answered from /etc/hosts only: could not check whether it can ask DNS", name))
 	}
-	text := checks.Say("%s (median of %d)", r.Median, r.useful)
+	text := checks.Textf("%s (median of %d)", r.Median, r.useful)
 	if failures := r.failures(); len(failures) > 0 {
-		text = checks.Say("%s; %s", text, checks.Join(failures, ", "))
+		text = checks.Textf("%s; %s", text, checks.JoinTexts(failures, ", "))
 	}
 	if r.Median > limit && r.Median < firstWait && usual <= limit { // all queries leave at once: one busy moment delays them all
-		return resolvers.Pass(r.Proof().Part(), name, "%s responds to most nodes in %s", name, usual).Saw("here %s", text)
+		return resolvers.Pass(r.Proof().AcceptPartial(), name, "%s responds to most nodes in %s", name, usual).Got("here %s", text)
 	}
 	if r.Median > limit {
 		return resolvers.Warn(r, name, "%s responds slowly", name).
-			Saw("%s", text).Wanted("at most %s", limit).
-			Fix(checks.RunHere(fmt.Sprintf("ping -c 3 %s; dig %s @%[1]s   # where it is far away, put a nearer resolver first, with netplan or nmcli", name, r.sample())).Repeatable())
+			Got("%s", text).Want("at most %s", limit).
+			WithRemedy(checks.RunHere(fmt.Sprintf("ping -c 3 %s; dig %s @%[1]s   # where it is far away, put a nearer resolver first, with netplan or nmcli", name, r.sample())).Repeatable())
 	}
-	return resolvers.Pass(r.Proof().Part(), name, "%s responds in %s", name, r.Median).Saw("%s", text)
+	return resolvers.Pass(r.Proof().AcceptPartial(), name, "%s responds in %s", name, r.Median).Got("%s", text)
 }
 
 // way tells a resolver from others: one on loopback is another on each node, unless it only passes
@@ -245,10 +246,10 @@ func usualTimes(all []view) map[string]time.Duration {
 
 // behind are the servers that systemd-resolved asks, where the system asks it.
 func (v view) behind() []resolver {
-	return cluster.Those(v.Members, func(r resolver) bool { return slices.Contains(v.conf.Upstream, r.Target.Name) })
+	return xslices.Filter(v.Members, func(r resolver) bool { return slices.Contains(v.conf.Upstream, r.Target.Name) })
 }
 
-func (r resolver) response() cluster.Answer {
+func (r resolver) response() cluster.Tristate {
 	others := func(a answer) bool { return !r.ownWord(a) }
 	switch {
 	case slices.ContainsFunc(r.answers, func(a answer) bool { return others(a) && a.useful() }):
@@ -256,7 +257,7 @@ func (r resolver) response() cluster.Answer {
 	case r.whole() && slices.ContainsFunc(r.answers, others):
 		return cluster.No
 	}
-	return cluster.Unseen
+	return cluster.Unknown
 }
 
 // judgeResolvers judges whether the node can look up names at all: others need
@@ -266,14 +267,14 @@ func (v view) judgeResolvers() checks.Finding {
 	if len(members) == 0 {
 		members = v.Members
 	}
-	count := cluster.Ask(members, func(r resolver) cluster.Answer { return r.responds })
-	proof := checks.Together(members...).Part()
+	count := cluster.Poll(members, func(r resolver) cluster.Tristate { return r.responds })
+	proof := checks.Combine(members...).AcceptPartial()
 	switch count.AtLeast(1) {
 	case cluster.Yes:
 		return resolvers.Pass(proof, v.Vantage, "%d of %d resolvers respond", len(count.Yes), len(members))
 	case cluster.No:
 		f := resolvers.Fail(proof, v.Vantage, "no resolver responds, so %s cannot look up names", v.Vantage)
-		return v.alone(cluster.Because(f, resolvers, members))
+		return v.alone(cluster.CausedByMembers(f, resolvers, members))
 	}
 	return v.alone(resolvers.Unknown(proof, v.Vantage, "could not check whether a resolver responds"))
 }
@@ -283,7 +284,7 @@ func (v view) alone(f checks.Finding) checks.Finding {
 	if !v.conf.Alone {
 		return f
 	}
-	return f.Needing(resolvers.On(resolvFile))
+	return f.CausedBy(resolvers.Ref(resolvFile))
 }
 
 // useful says whether the server knew, which includes that a name does not exist.
@@ -299,15 +300,15 @@ func (r resolver) complaint() checks.Text {
 	first := r.answers[0]
 	switch {
 	case slices.ContainsFunc(r.answers, func(a answer) bool { return a.text() != first.text() }):
-		return checks.Say("answers no query")
+		return checks.Textf("answers no query")
 	case first.silent():
-		return checks.Say("%s (waited %s)", first.Contact, r.Waited)
+		return checks.Textf("%s (waited %s)", first.Contact, r.Waited)
 	case first.Rcode == "":
-		return checks.Say("cannot be queried: %s", first.text())
+		return checks.Textf("cannot be queried: %s", first.text())
 	case first.Rcode == "REFUSED":
-		return checks.Say("refuses every query, including the one for %s", r.sample())
+		return checks.Textf("refuses every query, including the one for %s", r.sample())
 	}
-	return checks.Say("answers every query with %s", first.Rcode)
+	return checks.Textf("answers every query with %s", first.Rcode)
 }
 
 // failures counts what came back instead of an answer: "3 of 36: timeout".
@@ -320,7 +321,7 @@ func (r resolver) failures() []checks.Text {
 	}
 	var out []checks.Text
 	for _, failure := range slices.Sorted(maps.Keys(counts)) {
-		out = append(out, checks.Say("%d of %d: %s", counts[failure], len(r.answers), failure))
+		out = append(out, checks.Textf("%d of %d: %s", counts[failure], len(r.answers), failure))
 	}
 	return out
 }
@@ -334,20 +335,20 @@ type reply struct {
 // replies are those of DNS: of the live resolvers, without what a server on this
 // machine knows by itself. The proof is whole when no look was broken off before the
 // answer.
-func (v view) replies(recordType, name string) ([]reply, checks.Proof) {
+func (v view) replies(recordType, name string) ([]reply, checks.Provenance) {
 	var out []reply
-	proofs := make([]checks.Proof, len(v.Members))
+	proofs := make([]checks.Provenance, len(v.Members))
 	for i, r := range v.Members {
 		proofs[i] = r.Proof()
 		a, asked := r.asked[question{recordType, strings.ToLower(name)}]
 		if r.responds != cluster.No && r.useful > 0 && asked && (a.Rcode != "" || r.whole() && a.waitedFor()) {
-			proofs[i] = proofs[i].Part()
+			proofs[i] = proofs[i].AcceptPartial()
 			if !r.ownWord(a) {
 				out = append(out, reply{r.Target.Name, a})
 			}
 		}
 	}
-	return out, checks.Together(proofs...)
+	return out, checks.Combine(proofs...)
 }
 
 // ownWords says whether a server on this machine has the name from /etc/hosts.
@@ -360,15 +361,15 @@ func (v view) ownWords(recordType, name string) bool {
 
 // unanswered is the finding for a question to which no resolver had an answer.
 func (v view) unanswered(c *checks.Check, target, recordType, name, what string) checks.Finding {
-	f := c.Unknown(checks.Together(v.Members...), target, "no resolver answers the query for %s", what)
+	f := c.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", what)
 	if v.ownWords(recordType, name) {
-		f.Message = checks.Say("could not check %s in DNS: the answer is from /etc/hosts", what)
+		f.Message = checks.Textf("could not check %s in DNS: the answer is from /etc/hosts", what)
 	}
 	f = v.alone(f)
 	for _, r := range v.Members {
-		f = f.Needing(resolvers.On(r.Target.Name))
+		f = f.CausedBy(resolvers.Ref(r.Target.Name))
 		if !r.whole() {
-			f.Message = checks.Say("%s could not be looked up: %s", what, r.Unseen())
+			f.Message = checks.Textf("%s could not be looked up: %s", what, r.ProbeError())
 		}
 	}
 	return f
@@ -394,7 +395,7 @@ func (a answer) waitedFor() bool {
 }
 
 // silent says whether nothing came back at all.
-func (a answer) silent() bool { return a.Contact.State == peer.Silent && !a.Truncated }
+func (a answer) silent() bool { return a.Contact.State == peer.NoResponse && !a.Truncated }
 
 // text is what came back, or why nothing did, in a few words.
 func (a answer) text() string {
@@ -416,7 +417,7 @@ func (a answer) text() string {
 		return "not waited for"
 	}
 	failure := "the server " + a.Contact.String()
-	if a.Contact.State == peer.Silent {
+	if a.Contact.State == peer.NoResponse {
 		failure = "timeout"
 	}
 	if a.Truncated {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -18,14 +18,14 @@ func (v view) judgeMailDomain() []checks.Finding {
 	domain, problem := mailDomain(v.platform)
 	if why := onlyAnsibleKnows(v.platform, platform.Directory, "default_domain"); why != "" {
 		for _, c := range []*checks.Check{mx, spf, dmarc} {
-			out = append(out, c.Unknown(checks.From(v.Vantage), "mail domain", "%s", why))
+			out = append(out, c.Unknown(checks.Unobserved(v.Vantage), "mail domain", "%s", why))
 		}
 		return out
 	}
 	if problem != "" {
 		for _, c := range []*checks.Check{mx, spf, dmarc} {
-			out = append(out, c.Skip(checks.From(v.Vantage), "mail domain", "%s", problem).
-				Fix(checks.Advise("set default_domain in [masterDirectoryServers:vars] of the inventory")))
+			out = append(out, c.Skip(checks.Unobserved(v.Vantage), "mail domain", "%s", problem).
+				WithRemedy(checks.Advise("set default_domain in [masterDirectoryServers:vars] of the inventory")))
 		}
 		return out
 	}
@@ -35,7 +35,7 @@ func (v view) judgeMailDomain() []checks.Finding {
 		v.judgeRecord(dmarcRecord, domain, "v=DMARC1; p=… in a TXT record of _dmarc."+domain, dmarcNames(domain)...),
 	} {
 		if f.Status == checks.Fail || f.Status == checks.Warn {
-			f = f.Fix(forDomain(f.Check.Remedy, domain))
+			f = f.WithRemedy(forDomain(f.Check.Remedy, domain))
 		}
 		out = append(out, f)
 	}
@@ -53,14 +53,14 @@ func forDomain(remedy checks.Remedy, domain string) checks.Remedy {
 
 // settled is the resolvers' answer to a question about the mail domain; when there
 // is none, or several, it is a finding instead.
-func (v view) settled(c *checks.Check, target, recordType, name string) (answer, checks.Proof, *checks.Finding) {
+func (v view) settled(c *checks.Check, target, recordType, name string) (answer, checks.Provenance, *checks.Finding) {
 	all, proof := v.replies(recordType, name)
-	proof = proof.Part() // one answer is enough
-	useful := cluster.Those(all, reply.useful)
+	proof = proof.AcceptPartial() // one answer is enough
+	useful := xslices.Filter(all, reply.useful)
 	if len(useful) == 0 {
 		f := v.unanswered(c, target, recordType, name, "the "+recordType+" record of "+name)
 		if len(all) > 0 {
-			f = f.Saw("%s", list(all))
+			f = f.Got("%s", list(all))
 		}
 		return answer{}, proof, &f
 	}
@@ -71,7 +71,7 @@ func (v view) settled(c *checks.Check, target, recordType, name string) (answer,
 		return answer{}, proof, &f
 	case differing(useful) > 0:
 		f := c.Warn(proof, target, "the resolvers disagree about the %s record of %s", recordType, name).
-			Saw("%s", list(useful)).Wanted("the same answer from every resolver")
+			Got("%s", list(useful)).Want("the same answer from every resolver")
 		return answer{}, proof, &f
 	}
 	return first, proof, nil
@@ -83,9 +83,9 @@ func (v view) judgeMX(domain string) checks.Finding {
 	case f != nil:
 		return *f
 	case a.Rcode == "NXDOMAIN":
-		return mx.Fail(proof, domain, "the mail domain %s does not exist in DNS (NXDOMAIN)", domain).Wanted("an MX record")
+		return mx.Fail(proof, domain, "the mail domain %s does not exist in DNS (NXDOMAIN)", domain).Want("an MX record")
 	case len(a.Values) == 0:
-		return mx.Fail(proof, domain, "%s has no MX record", domain).Saw("%s", a.text()).Wanted("an MX record")
+		return mx.Fail(proof, domain, "%s has no MX record", domain).Got("%s", a.text()).Want("an MX record")
 	}
 	all := strings.Join(a.Values, ", ")
 	var worst checks.Finding
@@ -99,9 +99,9 @@ func (v view) judgeMX(domain string) checks.Finding {
 		}
 	}
 	if worst.Status != checks.Pass {
-		return worst.With("MX", "%s", all)
+		return worst.WithEvidence("MX", "%s", all)
 	}
-	return mx.Pass(proof, domain, "mail for %s goes to %s", domain, checks.Join(messages, ", ")).Saw("%s", all)
+	return mx.Pass(proof, domain, "mail for %s goes to %s", domain, checks.JoinTexts(messages, ", ")).Got("%s", all)
 }
 
 // judgeExchanger judges one target of the MX records. A private address is no
@@ -120,10 +120,10 @@ func (v view) judgeExchanger(domain, name string, only bool) checks.Finding {
 	case f != nil:
 		return *f
 	case a.unusable() != "":
-		return mx.Fail(proof, domain, "the mail exchanger %s of %s %s", name, domain, a.unusable()).Saw("%s", saw).Wanted("an A record")
+		return mx.Fail(proof, domain, "the mail exchanger %s of %s %s", name, domain, a.unusable()).Got("%s", saw).Want("an A record")
 	case len(a.Aliases) > 0:
 		return mx.Warn(proof, domain, "the mail exchanger %s of %s is an alias, which some mail servers refuse", name, domain).
-			Saw("%s", saw).Wanted("an A record of its own")
+			Got("%s", saw).Want("an A record of its own")
 	case !slices.ContainsFunc(a.Values, public):
 		return mx.Pass(proof, domain, "%s (%s, seen from inside)", name, a.text())
 	}
@@ -151,7 +151,7 @@ func (v view) publicAddresses(name string) []string {
 	var out []string
 	for _, r := range replies {
 		if len(r.Aliases) == 0 {
-			out = append(out, cluster.Those(r.first(), public)...)
+			out = append(out, xslices.Filter(r.first(), public)...)
 		}
 	}
 	return distinct(out)
@@ -161,10 +161,10 @@ func (v view) publicAddresses(name string) []string {
 func (v view) judgeWebmail() checks.Finding {
 	name, problem := v.platform.Webmail()
 	if why := onlyAnsibleKnows(v.platform, platform.Proxy, "webmailHostname"); why != "" {
-		return webmail.Unknown(checks.From(v.Vantage), "webmailHostname", "%s", why)
+		return webmail.Unknown(checks.Unobserved(v.Vantage), "webmailHostname", "%s", why)
 	}
 	if problem != "" {
-		return webmail.Skip(checks.From(v.Vantage), "webmailHostname", "%s", problem)
+		return webmail.Skip(checks.Unobserved(v.Vantage), "webmailHostname", "%s", problem)
 	}
 	const wanted = "a public address"
 	fix := checks.Advise(fmt.Sprintf("on the DNS server, an A record of %s with the public address of the proxy", name)).
@@ -172,14 +172,14 @@ func (v view) judgeWebmail() checks.Finding {
 	a, proof, f := v.settled(webmail, name, "A", name)
 	switch {
 	case f != nil && f.Status == checks.Warn:
-		return f.Fix(fix)
+		return f.WithRemedy(fix)
 	case f != nil:
 		return *f
 	case a.unusable() != "":
-		return webmail.Fail(proof, name, "%s %s", name, a.unusable()).Saw("%s", a.text()).Wanted("%s", wanted).Fix(fix)
-	case len(cluster.Those(a.Values, public)) < len(a.Values):
-		return webmail.Warn(proof, name, "from this node, %s resolves to an address that is not public", name).Saw("%s", a.text()).Wanted("%s", wanted).
-			Fix(checks.Run("dig +short " + name + " @1.1.1.1   # if this returns a public address, all is well: internal DNS serves its own addresses").Repeatable())
+		return webmail.Fail(proof, name, "%s %s", name, a.unusable()).Got("%s", a.text()).Want("%s", wanted).WithRemedy(fix)
+	case len(xslices.Filter(a.Values, public)) < len(a.Values):
+		return webmail.Warn(proof, name, "from this node, %s resolves to an address that is not public", name).Got("%s", a.text()).Want("%s", wanted).
+			WithRemedy(checks.Run("dig +short " + name + " @1.1.1.1   # if this returns a public address, all is well: internal DNS serves its own addresses").Repeatable())
 	}
 	return webmail.Pass(proof, name, "%s resolves to %s", name, a.text())
 }
@@ -206,7 +206,7 @@ type record struct {
 
 var (
 	spfRecord   = record{spf, "SPF", spfVersion, view.evaluateSPF}
-	dmarcRecord = record{dmarc, "DMARC", regexp.MustCompile(`^[vV][ \t]*=[ \t]*DMARC1[ \t]*(;|$)`), func(_ view, _, text string) (checks.Text, string) { return checks.Say("%s", dmarcProblem(text)), "" }}
+	dmarcRecord = record{dmarc, "DMARC", regexp.MustCompile(`^[vV][ \t]*=[ \t]*DMARC1[ \t]*(;|$)`), func(_ view, _, text string) (checks.Text, string) { return checks.Textf("%s", dmarcProblem(text)), "" }}
 )
 
 // judgeRecord judges the records of a kind: those of the first of the names that has
@@ -217,23 +217,23 @@ func (v view) judgeRecord(r record, domain, wanted string, names ...string) chec
 		if f != nil {
 			return *f
 		}
-		records := cluster.Those(a.Values, r.version.MatchString)
+		records := xslices.Filter(a.Values, r.version.MatchString)
 		if len(records) == 0 {
 			continue
 		}
 		saw := strings.Join(records, "\n")
 		if len(records) > 1 {
-			return r.Warn(proof, domain, "%s has %d %s records: receivers then ignore them all", name, len(records), r.kind).Saw("%s", saw).Wanted("one record")
+			return r.Warn(proof, domain, "%s has %d %s records: receivers then ignore them all", name, len(records), r.kind).Got("%s", saw).Want("one record")
 		}
 		switch problem, unseen := r.problem(v, name, records[0]); {
 		case problem.String() != "":
-			return r.Warn(proof, domain, "the %s record of %s %s", r.kind, name, problem).Saw("%s", saw)
+			return r.Warn(proof, domain, "the %s record of %s %s", r.kind, name, problem).Got("%s", saw)
 		case unseen != "":
-			return r.Unknown(proof, domain, "the %s record of %s refers to %s, which could not be looked up", r.kind, name, unseen).Saw("%s", saw)
+			return r.Unknown(proof, domain, "the %s record of %s refers to %s, which could not be looked up", r.kind, name, unseen).Got("%s", saw)
 		}
-		return r.Pass(proof, domain, "%s has one %s record", name, r.kind).Saw("%s", saw)
+		return r.Pass(proof, domain, "%s has one %s record", name, r.kind).Got("%s", saw)
 	}
-	return r.Warn(checks.Together(v.Members...), domain, "%s has no %s record", domain, r.kind).Wanted("%s", wanted)
+	return r.Warn(checks.Combine(v.Members...), domain, "%s has no %s record", domain, r.kind).Want("%s", wanted)
 }
 
 // dmarcTags are the values that a tag may have; a tag that is not here may have any.

@@ -37,24 +37,24 @@ func newCensus(out *checks.Tally, all []view) *census {
 
 // judgeNames judges what DNS knows of each node.
 func (c *census) judgeNames(v view) {
-	ours, seen := v.ours(), checks.Together(v.Members...)
-	both := checks.Together(seen, v.hosts.Proof())
-	lines, _ := v.hosts.Got()
+	ours, seen := v.ours(), checks.Combine(v.Members...)
+	both := checks.Combine(seen, v.hosts.Proof())
+	lines, _ := v.hosts.Data()
 	var found []checks.Finding
 	noA, noPTR := absences{}, absences{}
 	for i, n := range v.platform.Nodes {
 		e := c.nodes[i]
 		resolves := v.unanimous(question{"A", e.name}, e.address)
-		if !resolves || !c.out.Count(forward, seen, 1) {
+		if !resolves || !c.out.CountPasses(forward, seen, 1) {
 			replies, proof := v.replies("A", n.Name)
 			noA.note(replies, absence{i, len(found)})
 			found = append(found, v.judgeForward(n, replies, proof))
 		}
-		if !resolves || !slices.Equal(lines[e.name], []string{e.address}) || !c.out.Count(agreement, both, 1) {
+		if !resolves || !slices.Equal(lines[e.name], []string{e.address}) || !c.out.CountPasses(agreement, both, 1) {
 			replies, proof := v.replies("A", n.Name)
 			found = append(found, v.judgeAgreement(n, replies, proof))
 		}
-		if !v.unanimous(question{"PTR", e.address}, e.name) || !c.out.Count(reverse, seen, 1) {
+		if !v.unanimous(question{"PTR", e.address}, e.name) || !c.out.CountPasses(reverse, seen, 1) {
 			f := v.judgeNodePTR(n, ours)
 			if replies, _ := v.replies("PTR", e.address); f.Status != checks.Skip && !isPublic(n.Address) {
 				noPTR.note(replies, absence{i, len(found)})
@@ -116,7 +116,7 @@ type gap struct {
 	check   *checks.Check
 	servers string
 	failure string
-	seen    checks.Proof
+	seen    checks.Provenance
 	nodes   map[int]bool
 	failed  bool
 }
@@ -138,18 +138,18 @@ func (c *census) sumUp(v view, found []checks.Finding, failure string, all []abs
 		asked = v.Members
 	}
 	g := &gap{
-		check: found[all[0].finding].Check, servers: strings.Join(cluster.Nodes(asked), ", "), failure: failure,
-		seen: checks.Together(asked...), nodes: map[int]bool{},
+		check: found[all[0].finding].Check, servers: strings.Join(cluster.NodeNames(asked), ", "), failure: failure,
+		seen: checks.Combine(asked...), nodes: map[int]bool{},
 	}
 	if i := slices.IndexFunc(c.gaps, func(o *gap) bool { return o.check == g.check && o.target() == g.target() }); i < 0 {
 		c.gaps = append(c.gaps, g)
 	} else {
 		g = c.gaps[i]
 	}
-	g.seen = checks.Together(g.seen, checks.Together(v.Members...))
+	g.seen = checks.Combine(g.seen, checks.Combine(v.Members...))
 	for _, a := range all {
 		f := &found[a.finding]
-		f.Whole, f.Needs = g.check.On(g.target()), nil
+		f.Whole, f.Needs = g.check.Ref(g.target()), nil
 		g.nodes[a.node], g.failed = true, g.failed || f.Status == checks.Fail
 	}
 }
@@ -165,29 +165,29 @@ func (c *census) judgeGaps(t platform.Topology) {
 			recordType = "A"
 		}
 		f := say(g.seen, g.target(), "%d of the %d nodes have no %s record in DNS", len(g.nodes), len(c.nodes), recordType).
-			Saw("no record at %s", g.servers)
+			Got("no record at %s", g.servers)
 		lines := []string{"on the DNS server, add these records; if it has them, the nodes ask the wrong resolvers"}
 		if g.failure != "" {
 			f = say(g.seen, g.target(), "the %s records of %d of the %d nodes cannot be looked up: %s", recordType, len(g.nodes), len(c.nodes), g.failure).
-				Saw("%s at %s", g.failure, g.servers)
+				Got("%s at %s", g.failure, g.servers)
 			lines = []string{"let the resolvers serve the zone of these records, or forward it to a server that does"}
 		}
 		for i, e := range c.nodes {
 			if t.Nodes[i].Guessed() && recordType == "A" {
 				e.address = ""
 			}
-			if g.nodes[i] && checks.Plain(e.name) {
+			if g.nodes[i] && checks.IsShellSafe(e.name) {
 				lines = append(lines, e.record(recordType))
 			}
 		}
-		c.out.Add(f.Wanted("a record for each node").Fix(checks.Advise(strings.Join(lines, "\n"))).Summing())
+		c.out.Add(f.Want("a record for each node").WithRemedy(checks.Advise(strings.Join(lines, "\n"))).AsGroup())
 	}
 }
 
 // record is the line of a zone file.
 func (e expected) record(recordType string) string {
 	switch q, _ := wireQuestion(question{"PTR", e.address}); {
-	case !checks.Plain(e.address):
+	case !checks.IsShellSafe(e.address):
 		return e.name + ": with the address that the other nodes reach it at"
 	case recordType == "PTR":
 		return q.Name + " IN PTR " + e.name + "."

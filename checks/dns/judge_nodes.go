@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 // judgeForward judges the A record of a node, by the replies of every resolver.
-func (v view) judgeForward(n platform.Node, replies []reply, proof checks.Proof) checks.Finding {
+func (v view) judgeForward(n platform.Node, replies []reply, proof checks.Provenance) checks.Finding {
 	switch {
 	case isAddress(n.Name):
 		return forward.Skip(proof, n.Name, "%s is an address, not a name", n.Name)
@@ -32,11 +32,11 @@ func (v view) judgeForward(n platform.Node, replies []reply, proof checks.Proof)
 		}
 	}
 	wanted := func(f checks.Finding) checks.Finding {
-		return f.Saw("%s", list(replies)).Wanted("%s from every resolver", cmp.Or(right, strings.Join(v.ownOf(n), " or "), "the same address"))
+		return f.Got("%s", list(replies)).Want("%s from every resolver", cmp.Or(right, strings.Join(v.ownOf(n), " or "), "the same address"))
 	}
 	switch other := differing(replies); {
 	case len(bad) == 0 && right == "" && other > 0:
-		return wanted(forward.Fail(proof, n.Name, "the resolvers return different addresses for %s", n.Name)).Fix(remedy(n, right, replies[other]), n.Name, replies[other].server)
+		return wanted(forward.Fail(proof, n.Name, "the resolvers return different addresses for %s", n.Name)).WithRemedy(remedy(n, right, replies[other]), n.Name, replies[other].server)
 	case len(bad) == 0:
 		return forward.Pass(proof, n.Name, "%s resolves to %s", n.Name, replies[0].text())
 	}
@@ -48,12 +48,12 @@ func (v view) judgeForward(n platform.Node, replies []reply, proof checks.Proof)
 	case missing && len(bad) < len(replies) && slices.ContainsFunc(v.conf.Servers, stub):
 		f = forward.Warn(proof, n.Name, "%s %s, which systemd-resolved asks as well", n.Name, v.faults(n, faulty, len(replies), true))
 	}
-	f = wanted(f).Fix(remedy(n, right, bad[0]), n.Name, bad[0].server)
+	f = wanted(f).WithRemedy(remedy(n, right, bad[0]), n.Name, bad[0].server)
 	if missing && !n.Address.IsValid() { // it may be gone
-		f = f.Needing(checks.LineOf(n.Name))
+		f = f.CausedBy(checks.HostsEntryRef(n.Name))
 	}
 	if !missing && n.AddressFrom == hostsFile { // which of the two is wrong is not known here
-		f = f.Needing(checks.SelfOf(n.Name), checks.LineOf(n.Name)).Fix(compare(n, bad[0].server), n.Name, bad[0].server)
+		f = f.CausedBy(checks.HostsSelfRef(n.Name), checks.HostsEntryRef(n.Name)).WithRemedy(compare(n, bad[0].server), n.Name, bad[0].server)
 	}
 	return f
 }
@@ -134,7 +134,7 @@ func (v view) faults(n platform.Node, faulty map[string][]string, replies int, m
 
 // line are the IPv4 addresses of the node in /etc/hosts, and whether it is there.
 func (v view) line(n platform.Node) ([]string, bool) {
-	seen, _ := v.hosts.Got()
+	seen, _ := v.hosts.Data()
 	line, ok := seen[strings.ToLower(n.Name)]
 	return line, ok
 }
@@ -159,16 +159,16 @@ func remedy(n platform.Node, right string, r reply) checks.Remedy {
 }
 
 // judgeAgreement compares /etc/hosts with DNS.
-func (v view) judgeAgreement(n platform.Node, replies []reply, proof checks.Proof) checks.Finding {
+func (v view) judgeAgreement(n platform.Node, replies []reply, proof checks.Provenance) checks.Finding {
 	line, _ := v.line(n)
-	dns := cluster.Those(replies, func(r reply) bool { return len(r.Values) > 0 })
+	dns := xslices.Filter(replies, func(r reply) bool { return len(r.Values) > 0 })
 	other := slices.IndexFunc(dns, func(r reply) bool { return !slices.Equal(r.Values, line) })
-	_, got := v.hosts.Got()
+	_, got := v.hosts.Data()
 	switch {
 	case isAddress(n.Name):
 		return agreement.Skip(proof, n.Name, "%s is an address, not a name", n.Name)
 	case !got:
-		return agreement.Unknown(proof, n.Name, "could not read /etc/hosts: %s", cmp.Or(v.hosts.Unseen().String(), "it was not looked at"))
+		return agreement.Unknown(proof, n.Name, "could not read /etc/hosts: %s", cmp.Or(v.hosts.ProbeError().String(), "it was not looked at"))
 	case len(line) == 0:
 		return agreement.Skip(proof, n.Name, "%s has no IPv4 address in /etc/hosts", n.Name)
 	case len(replies) == 0:
@@ -176,14 +176,14 @@ func (v view) judgeAgreement(n platform.Node, replies []reply, proof checks.Proo
 	case len(dns) == 0:
 		return agreement.Skip(proof, n.Name, "no DNS server returns an address for %s", n.Name)
 	}
-	proof = checks.Together(proof.Part(), v.hosts.Proof()) // one answer is enough
+	proof = checks.Combine(proof.AcceptPartial(), v.hosts.Proof()) // one answer is enough
 	if other < 0 {
 		return agreement.Pass(proof, n.Name, "/etc/hosts and DNS agree on %s", strings.Join(line, ", "))
 	}
 	return agreement.Fail(proof, n.Name, "/etc/hosts and DNS have different addresses for %s", n.Name).
-		Saw("/etc/hosts: %s\n%s", strings.Join(line, ", "), list(dns)).Wanted("the same address in both").
-		Fix(compare(n, dns[other].server), n.Name, dns[other].server).
-		Needing(checks.SelfOf(n.Name), checks.LineOf(n.Name), checks.OnceOf(n.Name))
+		Got("/etc/hosts: %s\n%s", strings.Join(line, ", "), list(dns)).Want("the same address in both").
+		WithRemedy(compare(n, dns[other].server), n.Name, dns[other].server).
+		CausedBy(checks.HostsSelfRef(n.Name), checks.HostsEntryRef(n.Name), checks.HostsDuplicateRef(n.Name))
 }
 
 // judgeAcross finds nodes that have different addresses on different nodes where
@@ -192,7 +192,7 @@ func judgeAcross(t platform.Topology, views []view) []checks.Finding {
 	var out []checks.Finding
 	for _, n := range t.Nodes {
 		var lines []string
-		var proofs []checks.Proof
+		var proofs []checks.Provenance
 		distinct := map[string]bool{}
 		for _, v := range views {
 			if v.rightAddress(n) != "" { // which is the same for all
@@ -206,9 +206,9 @@ func judgeAcross(t platform.Topology, views []view) []checks.Finding {
 			}
 		}
 		if len(distinct) > 1 {
-			out = append(out, forward.Fail(checks.Together(proofs...), n.Name, "%s resolves to different addresses on different nodes", n.Name).
-				Saw("%s", strings.Join(lines, "\n")).Wanted("the same address everywhere").
-				Fix(checks.Advise("on each of these nodes").
+			out = append(out, forward.Fail(checks.Combine(proofs...), n.Name, "%s resolves to different addresses on different nodes", n.Name).
+				Got("%s", strings.Join(lines, "\n")).Want("the same address everywhere").
+				WithRemedy(checks.Advise("on each of these nodes").
 					Then(checks.Run(fmt.Sprintf("dig A %s; cat /etc/resolv.conf   # the resolvers need the same A record", n.Name))), n.Name))
 		}
 	}
@@ -248,17 +248,17 @@ func (v view) judgeNodePTR(n platform.Node, ours []string) checks.Finding {
 	}
 	switch {
 	case !n.Address.IsValid():
-		return reverse.Skip(checks.From(v.Vantage), n.Name, "no address of %s is known", n.Name)
+		return reverse.Skip(checks.Unobserved(v.Vantage), n.Name, "no address of %s is known", n.Name)
 	case n.AddressFrom == hostsFile && len(own) > 0 && !slices.Contains(own, n.Address.String()):
-		return reverse.Skip(checks.From(v.Vantage), n.Name, "%s, the address of %s in /etc/hosts, is not its own", n.Address, n.Name)
+		return reverse.Skip(checks.Unobserved(v.Vantage), n.Name, "%s, the address of %s in /etc/hosts, is not its own", n.Address, n.Name)
 	}
 	f := v.judgePTR(n.Name, []string{n.Address.String()}, allowed)
 	switch {
 	case f.Status == checks.Pass:
 	case n.AddressFrom == hostsFile:
-		f = f.Needing(forward.On(n.Name))
+		f = f.CausedBy(forward.Ref(n.Name))
 	case n.Guessed() && v.elsewhere(n):
-		f = reverse.Skip(checks.From(v.Vantage), n.Name, "%s, the ansible_host of %s, is not its address in DNS", n.Address, n.Name)
+		f = reverse.Skip(checks.Unobserved(v.Vantage), n.Name, "%s, the ansible_host of %s, is not its address in DNS", n.Address, n.Name)
 	}
 	return f
 }
@@ -273,7 +273,7 @@ func (v view) elsewhere(n platform.Node) bool {
 
 // judgePTR judges the PTR records of the addresses of one name.
 func (v view) judgePTR(name string, addresses, allowed []string) checks.Finding {
-	var proofs []checks.Proof
+	var proofs []checks.Provenance
 	for _, address := range addresses {
 		replies, proof := v.replies("PTR", address)
 		if len(replies) == 0 {
@@ -284,17 +284,17 @@ func (v view) judgePTR(name string, addresses, allowed []string) checks.Finding 
 				return slices.ContainsFunc(allowed, func(own string) bool { return strings.EqualFold(s, own) })
 			})
 			if !named {
-				return badPTR(proof, name, address, r).Saw("%s", list(replies)).Wanted("%s", name)
+				return badPTR(proof, name, address, r).Got("%s", list(replies)).Want("%s", name)
 			}
 		}
-		proofs = append(proofs, proof.Part()) // one answer is enough
+		proofs = append(proofs, proof.AcceptPartial()) // one answer is enough
 	}
-	return reverse.Pass(checks.Together(proofs...), name, "the PTR record of %s is correct", strings.Join(addresses, ", "))
+	return reverse.Pass(checks.Combine(proofs...), name, "the PTR record of %s is correct", strings.Join(addresses, ", "))
 }
 
 // badPTR fails only a public address without a record: the manual requires one
 // there, for internal addresses it is our wish.
-func badPTR(proof checks.Proof, name, address string, r reply) checks.Finding {
+func badPTR(proof checks.Provenance, name, address string, r reply) checks.Finding {
 	ask := fmt.Sprintf("dig -x %s @%s", address, r.server)
 	say, where := reverse.Warn, "on the DNS server"
 	if isPublic(parse(address)) {
@@ -304,9 +304,9 @@ func badPTR(proof checks.Proof, name, address string, r reply) checks.Finding {
 	switch {
 	case !r.useful():
 		return reverse.Warn(proof, name, "the PTR record of %s (%s) cannot be looked up: %s", address, name, r.text()).
-			Fix(checks.RunHere(ask+"   # then find out which server is authoritative for the reverse zone, and why it does not answer").Repeatable(), r.server)
+			WithRemedy(checks.RunHere(ask+"   # then find out which server is authoritative for the reverse zone, and why it does not answer").Repeatable(), r.server)
 	case len(r.Values) > 0:
-		return reverse.Warn(proof, name, "the PTR record of %s (%s) is a different name", address, name).Fix(fix, name, r.server)
+		return reverse.Warn(proof, name, "the PTR record of %s (%s) is a different name", address, name).WithRemedy(fix, name, r.server)
 	}
-	return say(proof, name, "%s (%s) has no PTR record", address, name).Fix(fix, name, r.server)
+	return say(proof, name, "%s (%s) has no PTR record", address, name).WithRemedy(fix, name, r.server)
 }

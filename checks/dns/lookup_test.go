@@ -30,7 +30,7 @@ func serve(t testing.TB, zone fakedns.Zone) string {
 	return server.Addr()
 }
 
-var silent = peer.Contact{State: peer.Silent}
+var silent = peer.Contact{State: peer.NoResponse}
 
 func none(answer) []question { return nil }
 
@@ -43,7 +43,7 @@ func askOne(t *testing.T, server string, within time.Duration, recordType, name 
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 	start := time.Now()
-	answers, err := ask(ctx, checkstest.Network{}, server, []question{{recordType, name}}, none)
+	answers, err := ask(ctx, checkstest.FakeNetwork{}, server, []question{{recordType, name}}, none)
 	require.NoError(t, err)
 	require.Less(t, time.Since(start), within+ample, "ask outlived its context")
 	require.Len(t, answers, 1)
@@ -163,7 +163,7 @@ func TestAskLateQuestion(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	questions := []question{{"MX", "example.com"}, {"A", "a.example.com"}}
-	answers, err := ask(ctx, checkstest.Network{}, server, questions, newFollower(questions).follow)
+	answers, err := ask(ctx, checkstest.FakeNetwork{}, server, questions, newFollower(questions).follow)
 	require.NoError(t, err)
 	require.Len(t, answers, 3)
 	require.Equal(t, "NOERROR", answers[0].Rcode)
@@ -176,7 +176,7 @@ func TestAskLateQuestion(t *testing.T) {
 // A truncated answer whose server has no TCP says both.
 func TestAskTruncatedRefused(t *testing.T) {
 	server := serve(t, fakedns.Zone{"*": {Truncate: true}})
-	network := checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+	network := checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 		if network == "tcp" {
 			address = "127.0.0.1:1"
 		}
@@ -204,7 +204,7 @@ func TestAskFollowsAndEnds(t *testing.T) {
 		return newFollower([]question{{"MX", "example.com"}}).follow(a)
 	}
 	start := time.Now()
-	answers, err := ask(ctx, checkstest.Network{}, server, []question{{"A", "silent.example.com"}, {"MX", "example.com"}}, then)
+	answers, err := ask(ctx, checkstest.FakeNetwork{}, server, []question{{"A", "silent.example.com"}, {"MX", "example.com"}}, then)
 	require.ErrorIs(t, err, context.Canceled)
 	require.Less(t, time.Since(start), 5*time.Second/2)
 	var got []string
@@ -226,8 +226,8 @@ func TestAskThousands(t *testing.T) {
 	for i := range 2000 {
 		questions = append(questions, question{"A", fmt.Sprintf("n%d.example.com", i)})
 	}
-	checkstest.Unhurried(t, 100*time.Millisecond, func(t *checkstest.Attempt) {
-		answers, err := ask(context.Background(), checkstest.Network{}, server, questions, none)
+	checkstest.RetryIfOverloaded(t, 100*time.Millisecond, func(t *checkstest.Attempt) {
+		answers, err := ask(context.Background(), checkstest.FakeNetwork{}, server, questions, none)
 		require.NoError(t, err)
 		for _, a := range answers {
 			require.Equal(t, []string{"10.0.0.1"}, a.Values, a.text())
@@ -428,7 +428,7 @@ func TestSPF(t *testing.T) {
 	} {
 		t.Run(record, func(t *testing.T) {
 			questions := append(spfQuestions("example.com", record), question{"TXT", "example.com"}, question{"A", "example.com"})
-			answers, err := ask(t.Context(), checkstest.Network{}, server, questions, newFollower(nil).follow)
+			answers, err := ask(t.Context(), checkstest.FakeNetwork{}, server, questions, newFollower(nil).follow)
 			require.NoError(t, err)
 			r := resolver{responses: &responses{asked: map[question]answer{}, useful: 1, answers: answers}}
 			for _, a := range answers {
@@ -461,7 +461,7 @@ func TestSlowSPFIsBounded(t *testing.T) {
 		asked += len(f.follow(answer{question: question{"TXT", fmt.Sprintf("y%d.example.net", i)}, Values: []string{"v=spf1" + b.String()}}))
 	}
 	require.Equal(t, maxSPFQuestions, asked)
-	answers, err := ask(t.Context(), checkstest.Network{}, serve(t, zone), []question{{"TXT", "example.com"}}, newFollower(nil).follow)
+	answers, err := ask(t.Context(), checkstest.FakeNetwork{}, serve(t, zone), []question{{"TXT", "example.com"}}, newFollower(nil).follow)
 	require.NoError(t, err)
 	require.LessOrEqual(t, len(answers), 1+maxSPFQuestions)
 	require.Greater(t, len(answers), 10)
@@ -536,7 +536,7 @@ func BenchmarkDNS56(b *testing.B) {
 		questions = append(questions, question{"A", fmt.Sprintf("n%d.example.com", i)})
 	}
 	for b.Loop() {
-		answers, err := ask(b.Context(), checkstest.Network{}, server, questions, none)
+		answers, err := ask(b.Context(), checkstest.FakeNetwork{}, server, questions, none)
 		require.NoError(b, err)
 		for _, a := range answers {
 			if len(a.Values) != 1 {
@@ -550,7 +550,7 @@ func BenchmarkDNS56(b *testing.B) {
 func TestAskWithoutDescriptors(t *testing.T) {
 	for _, protocol := range []string{"udp", "tcp"} {
 		server := serve(t, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}, Truncate: true}})
-		network := checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+		network := checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if network == protocol {
 				return nil, syscall.EMFILE
 			}

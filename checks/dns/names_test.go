@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -40,12 +40,12 @@ func told(t *testing.T, rcode string, milliseconds ...int) []checks.Finding {
 	}
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	return cluster.Those(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail || f.Status == checks.Warn })
+	return xslices.Filter(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail || f.Status == checks.Warn })
 }
 
 func TestZoneThatLacksTheNodesIsOneCause(t *testing.T) {
 	found := told(t, "NXDOMAIN", 1, 1, 1)
-	require.Equal(t, 2, len(found), checkstest.Render(found))
+	require.Equal(t, 2, len(found), checkstest.RenderFindings(found))
 	require.Equal(t, checks.Fail, found[0].Status)
 	require.Contains(t, found[0].Remedy.String(), "mbox3.example.com. IN A 10.0.0.3")
 	require.Equal(t, checks.Warn, found[1].Status)
@@ -55,7 +55,7 @@ func TestZoneThatLacksTheNodesIsOneCause(t *testing.T) {
 func TestZoneThatCannotBeAskedIsOneCause(t *testing.T) {
 	for _, rcode := range []string{"REFUSED", "SERVFAIL"} {
 		found := told(t, rcode, 1, 1, 1)
-		require.Equal(t, 2, len(found), checkstest.Render(found))
+		require.Equal(t, 2, len(found), checkstest.RenderFindings(found))
 		require.Equal(t, "the A records of 3 of the 3 nodes cannot be looked up: "+rcode, found[0].Message.String())
 		require.Equal(t, checks.Warn, found[1].Status)
 		require.Contains(t, found[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")

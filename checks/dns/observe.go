@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -52,7 +52,7 @@ type hostsLines map[string][]string
 // asked are the servers that know what DNS has: those behind systemd-resolved instead of
 // its stub.
 func (c resolvConf) asked() []string {
-	servers := cluster.Those(c.Servers, func(s string) bool { return len(c.Upstream) == 0 || !stub(s) })
+	servers := xslices.Filter(c.Servers, func(s string) bool { return len(c.Upstream) == 0 || !stub(s) })
 	servers = distinct(slices.Concat(servers, c.Upstream))
 	return servers[:min(len(servers), maxServers)]
 }
@@ -82,7 +82,7 @@ func observeHosts(_ context.Context, host checks.Host, t checks.Target[[]string]
 	return seen, nil
 }
 
-func observeConfiguration(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (resolvConf, error) {
+func observeConfiguration(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (resolvConf, error) {
 	conf, err := readResolvConf(host)
 	if host.Machine == nil {
 		return conf, err
@@ -147,7 +147,7 @@ func parseResolvConf(text string) (conf resolvConf) {
 		switch {
 		case !found || !strings.ContainsAny(value[:min(len(value), 1)], " \t") || !ok:
 			if len(conf.Bad) < maxValues {
-				conf.Bad = append(conf.Bad, fmt.Sprintf("line %d: %s", i+1, checks.Shortened(line)))
+				conf.Bad = append(conf.Bad, fmt.Sprintf("line %d: %s", i+1, checks.TruncateDetail(line)))
 			}
 		case n >= maxServers:
 			if !slices.Contains(conf.Servers, server) && !slices.Contains(conf.Ignored, server) && len(conf.Ignored) < maxValues {

@@ -18,8 +18,8 @@ import (
 	"github.com/miekg/dns"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
 const (
@@ -164,7 +164,7 @@ func (f *follower) follow(a answer) []question {
 		}
 	}
 	if a.Type == "TXT" {
-		for _, text := range cluster.Those(a.Values, spfVersion.MatchString) {
+		for _, text := range xslices.Filter(a.Values, spfVersion.MatchString) {
 			out = append(out, spfQuestions(a.Name, text)...)
 		}
 		out = out[:max(0, min(len(out), maxSPFQuestions-f.spf))]
@@ -174,7 +174,7 @@ func (f *follower) follow(a answer) []question {
 }
 
 // unreadable is how an attempt ended when what came back was no DNS reply.
-var unreadable = peer.Contact{State: peer.Stranger, Words: "DNS server"}
+var unreadable = peer.Contact{State: peer.WrongProtocol, Words: "DNS server"}
 
 // A query is a question that is being asked.
 type query struct {
@@ -214,7 +214,7 @@ type exchange struct {
 // for every question, in the order of asking: without a reply it says why, unless
 // the error does.
 func ask(ctx context.Context, network checks.Network, server string, questions []question, follow func(answer) []question) ([]answer, error) {
-	ctx, cancel := checks.Share(ctx, 0.95)
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.95)
 	defer cancel()
 	x := &exchange{
 		ctx: ctx, network: network, server: server, follow: follow,
@@ -223,14 +223,14 @@ func ask(ctx context.Context, network checks.Network, server string, questions [
 	for _, q := range questions {
 		x.add(q)
 	}
-	contact, err := peer.Dialled(ctx, x.run())
+	contact, err := peer.ClassifyDialError(ctx, x.run())
 	if contact.State == peer.Open { // and yet some got no reply
-		contact.State = peer.Silent
+		contact.State = peer.NoResponse
 	}
 	x.tcp.Wait()
 	for _, q := range x.waiting {
 		// what another answer raised in the end was not waited for, and that says nothing
-		if late := contact.State == peer.Silent && q.sends < 2; q.Contact.State != peer.Stranger && !late {
+		if late := contact.State == peer.NoResponse && q.sends < 2; q.Contact.State != peer.WrongProtocol && !late {
 			q.Contact = contact
 		}
 	}
@@ -463,7 +463,7 @@ func (x *exchange) askTCP(q *query) {
 	defer func() { <-x.streams }()
 	conn, err := x.network.Dial(x.ctx, "tcp", x.server)
 	if err != nil {
-		q.Contact, q.err = peer.Dialled(x.ctx, err)
+		q.Contact, q.err = peer.ClassifyDialError(x.ctx, err)
 		return
 	}
 	defer conn.Close()
@@ -474,7 +474,7 @@ func (x *exchange) askTCP(q *query) {
 		packet, err = stream.ReadMsgHeader(nil)
 	}
 	if packet == nil {
-		q.Contact, q.err = peer.Spoken(x.ctx, err)
+		q.Contact, q.err = peer.ClassifyIOError(x.ctx, err)
 	} else if m, err := unpack(packet); err != nil || !q.answeredBy(m) {
 		q.Contact = unreadable
 	} else {

@@ -12,7 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -37,23 +37,23 @@ func senders(scope checks.Scope, _ checks.Host) ([]checks.Target[sender], error)
 	if problem != "" || self.Phase != checks.Health || !scope.Node(self.Node).Has(platform.MTA) {
 		return nil, nil
 	}
-	return []checks.Target[sender]{{Name: self.Node, Node: self.Node, Ask: sender{domain, mailAddresses.In(scope)}}}, nil
+	return []checks.Target[sender]{{Name: self.Node, Node: self.Node, Ask: sender{domain, mailAddresses.Value(scope)}}}, nil
 }
 
 // observeSending asks Postfix for its name, and the first server that responds for what a
 // receiver looks up.
 func observeSending(ctx context.Context, host checks.Host, t checks.Target[sender]) (sending, error) {
-	values, err := carbonio.Postfix(ctx, host, "relayhost", "smtp_helo_name")
+	values, err := carbonio.PostfixParameters(ctx, host, "relayhost", "smtp_helo_name")
 	if err != nil {
 		return sending{}, err
 	}
 	seen := sending{Relay: values["relayhost"], Helo: values["smtp_helo_name"], Addresses: t.Ask.Addresses}
-	conf, err := observeConfiguration(ctx, host, checks.Target[checks.Nothing]{})
+	conf, err := observeConfiguration(ctx, host, checks.Target[checks.NoParams]{})
 	if err != nil {
 		return seen, err
 	}
 	if len(seen.Addresses) == 0 {
-		seen.Addresses = cluster.Those(conf.Own, public)
+		seen.Addresses = xslices.Filter(conf.Own, public)
 	}
 	if seen.Relay != "" || len(seen.Addresses) == 0 {
 		return seen, nil
@@ -65,7 +65,7 @@ func observeSending(ctx context.Context, host checks.Host, t checks.Target[sende
 	follow := asReceiver(seen.Addresses)
 	servers := conf.asked()
 	for i, server := range servers {
-		part, cancel := checks.Share(ctx, 1/float64(len(servers)-i))
+		part, cancel := checks.WithTimeFraction(ctx, 1/float64(len(servers)-i))
 		seen.Server = server
 		seen.Answers, err = ask(part, host.Network, net.JoinHostPort(server, "53"), questions, follow)
 		cancel()
@@ -117,14 +117,14 @@ func (k *known) values(kind, name string) ([]string, bool) {
 }
 
 // judgeSending judges each address that an MTA sends from, as a receiver does.
-func judgeSending(s checks.Sight[sender, sending]) []checks.Finding {
-	seen, got := s.Got()
+func judgeSending(s checks.ProbeResult[sender, sending]) []checks.Finding {
+	seen, got := s.Data()
 	at := s.Target.Name
 	switch {
-	case !got || s.Unseen() != checks.Unseen{}:
-		return []checks.Finding{outgoing.Unseen(s, at)}
+	case !got || s.ProbeError() != checks.ProbeError{}:
+		return []checks.Finding{outgoing.UnknownFromProbe(s, at)}
 	case seen.Relay != "":
-		return []checks.Finding{outgoing.Skip(s, at, "%s sends through %s, whose address receivers see", at, checks.Shortened(seen.Relay))}
+		return []checks.Finding{outgoing.Skip(s, at, "%s sends through %s, whose address receivers see", at, checks.TruncateDetail(seen.Relay))}
 	case len(seen.Addresses) == 0:
 		return []checks.Finding{outgoing.Skip(s, at, "%s has no public address of its own, and mail_addresses is not set", at)}
 	}
@@ -148,10 +148,10 @@ func judgeSending(s checks.Sight[sender, sending]) []checks.Finding {
 }
 
 // judgeNames compares the names of an address with the one that the MTA gives.
-func judgeNames(s checks.Sight[sender, sending], answers *known, seen sending, address string) checks.Finding {
+func judgeNames(s checks.ProbeResult[sender, sending], answers *known, seen sending, address string) checks.Finding {
 	names, found := answers.values("PTR", address)
 	kind, unseen := addressType(parse(address)), ""
-	confirmed := cluster.Those(names, func(name string) bool {
+	confirmed := xslices.Filter(names, func(name string) bool {
 		back, ok := answers.values(kind, name)
 		if !ok {
 			unseen = name
@@ -162,28 +162,28 @@ func judgeNames(s checks.Sight[sender, sending], answers *known, seen sending, a
 		Then(checks.Run("dig -x " + address).Repeatable())
 	switch {
 	case !found:
-		return outgoing.Unknown(s, address, "the PTR record of %s could not be looked up", address).Needing(checks.ResolversOf(s.Vantage))
+		return outgoing.Unknown(s, address, "the PTR record of %s could not be looked up", address).CausedBy(checks.ResolversRef(s.Vantage))
 	case len(names) == 0:
-		return outgoing.Fail(s, address, "mail leaves from %s, which has no PTR record: many servers refuse it", address).Fix(set, address, seen.Helo)
+		return outgoing.Fail(s, address, "mail leaves from %s, which has no PTR record: many servers refuse it", address).WithRemedy(set, address, seen.Helo)
 	case len(confirmed) == 0 && unseen != "":
 		return outgoing.Unknown(s, address, "the address of %s, the name of %s, could not be looked up", unseen, address)
 	case len(confirmed) == 0:
 		return outgoing.Fail(s, address, "mail leaves from %s, whose name %s does not resolve back to it: many servers refuse it", address, strings.Join(names, ", ")).
-			Wanted("an %s record of the name, with the address", kind).Fix(set, address, seen.Helo)
+			Want("an %s record of the name, with the address", kind).WithRemedy(set, address, seen.Helo)
 	case !slices.ContainsFunc(confirmed, func(name string) bool { return strings.EqualFold(name, seen.Helo) }):
 		return outgoing.Warn(s, address, "%s calls itself %s, but the name of %s is %s: some servers refuse it", s.Target.Name, seen.Helo, address, confirmed[0]).
-			Fix(carbonio.Remedy(s.Target.Name, "prov", "ms", s.Target.Name, "zimbraMtaSmtpHeloName", confirmed[0]))
+			WithRemedy(carbonio.CommandRemedy(s.Target.Name, "prov", "ms", s.Target.Name, "zimbraMtaSmtpHeloName", confirmed[0]))
 	}
 	return outgoing.Pass(s, address, "%s is %s, as %s calls itself, and SPF allows it", address, seen.Helo, s.Target.Name)
 }
 
 // judgeAllowed judges whether the domain lets the address send. The record itself is the
 // business of dns.spf.
-func judgeAllowed(s checks.Sight[sender, sending], answers *known, address string) checks.Finding {
+func judgeAllowed(s checks.ProbeResult[sender, sending], answers *known, address string) checks.Finding {
 	domain := s.Target.Ask.Domain
 	texts, found := answers.values("TXT", domain)
-	records := cluster.Those(texts, spfVersion.MatchString)
-	f := outgoing.Unknown(s, address, "could not check whether SPF allows %s", address).Needing(spf.On(domain))
+	records := xslices.Filter(texts, spfVersion.MatchString)
+	f := outgoing.Unknown(s, address, "could not check whether SPF allows %s", address).CausedBy(spf.Ref(domain))
 	if !found || len(records) != 1 {
 		return f
 	}
@@ -194,7 +194,7 @@ func judgeAllowed(s checks.Sight[sender, sending], answers *known, address strin
 	case qualifier == "+":
 		return outgoing.Pass(s, address, "SPF allows %s", address)
 	case err != nil:
-		return f.Saw("%s", err)
+		return f.Got("%s", err)
 	case qualifier == "-":
 		say = outgoing.Fail
 	}
@@ -202,8 +202,8 @@ func judgeAllowed(s checks.Sight[sender, sending], answers *known, address strin
 	if parse(address).Is6() {
 		mechanism = "ip6"
 	}
-	return say(s, address, "mail leaves from %s, which the SPF record of %s does not allow", address, domain).Saw("%s", records[0]).Wanted("%s:%s in the record", mechanism, address).
-		Fix(checks.Advise(fmt.Sprintf("on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)).
+	return say(s, address, "mail leaves from %s, which the SPF record of %s does not allow", address, domain).Got("%s", records[0]).Want("%s:%s in the record", mechanism, address).
+		WithRemedy(checks.Advise(fmt.Sprintf("on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)).
 			Then(checks.Run("host -t TXT "+domain).Repeatable()), address, domain)
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // What a receiver does for an SPF record before it gives up (RFC 7208 §4.6.4).
@@ -172,11 +172,11 @@ func spfQuestions(domain, record string) []question {
 // redirect beside it (RFC 7208 §5.1).
 func untilAll(terms []term) []term {
 	if i := slices.IndexFunc(terms, func(t term) bool { return t.name == "all" }); i >= 0 {
-		return cluster.Those(terms[:i+1], func(t term) bool { return t.name != "redirect" })
+		return xslices.Filter(terms[:i+1], func(t term) bool { return t.name != "redirect" })
 	}
 	// redirect is evaluated when everything else is done
-	last := cluster.Those(terms, func(t term) bool { return t.name == "redirect" })
-	return append(cluster.Those(terms, func(t term) bool { return t.name != "redirect" }), last...)
+	last := xslices.Filter(terms, func(t term) bool { return t.name == "redirect" })
+	return append(xslices.Filter(terms, func(t term) bool { return t.name != "redirect" }), last...)
 }
 
 // An evaluation of an SPF record is that of a receiver for a message that matches no
@@ -194,7 +194,7 @@ type evaluation struct {
 // fail keeps the first problem.
 func (e *evaluation) fail(format string, args ...any) {
 	if e.problem.String() == "" {
-		e.problem = checks.Say(format, args...)
+		e.problem = checks.Textf(format, args...)
 	}
 }
 
@@ -236,7 +236,7 @@ func (e *evaluation) term(domain string, t term) {
 		return
 	}
 	replies, _ := e.v.replies(recordType, name)
-	useful := cluster.Those(replies, reply.useful)
+	useful := xslices.Filter(replies, reply.useful)
 	switch {
 	case len(useful) == 0:
 		e.unseen = name
@@ -250,12 +250,12 @@ func (e *evaluation) term(domain string, t term) {
 // include evaluates the record of another domain.
 func (e *evaluation) include(name string, t term) {
 	replies, _ := e.v.replies("TXT", name)
-	useful := cluster.Those(replies, reply.useful)
+	useful := xslices.Filter(replies, reply.useful)
 	if len(useful) == 0 {
 		e.unseen = name
 		return
 	}
-	records := cluster.Those(useful[0].Values, spfVersion.MatchString)
+	records := xslices.Filter(useful[0].Values, spfVersion.MatchString)
 	switch {
 	case slices.Contains(e.path, strings.ToLower(name)):
 		e.fail("includes itself: %s", strings.Join(append(slices.Clone(e.path), name), " → "))
@@ -287,11 +287,11 @@ func (v view) evaluateSPF(domain, text string) (problem checks.Text, unseen stri
 	case e.problem.String() != "":
 		return e.problem, ""
 	case e.anyone != "":
-		return checks.Say("allows anyone to send mail for the domain: %s", e.anyone), ""
+		return checks.Textf("allows anyone to send mail for the domain: %s", e.anyone), ""
 	case e.unseen != "":
 		return checks.Text{}, e.unseen
 	case !e.some && spfNobody.MatchString(text):
-		return checks.Say("allows nobody to send mail for the domain"), ""
+		return checks.Textf("allows nobody to send mail for the domain"), ""
 	}
 	return checks.Text{}, ""
 }

@@ -23,13 +23,13 @@ func complete(want string) bool {
 }
 
 func changing(file, commands string) checks.Remedy {
-	return checks.RunHere(commands).Mends("cat " + file)
+	return checks.RunHere(commands).Automatable("cat " + file)
 }
 
 func unflaw(file string, flaw text.Flaw) checks.Remedy { return changing(file, flaw.Mend(file)) }
 
 // undecided is the same remedy, for a person to paste: no playbook runs it.
-func undecided(r checks.Remedy) checks.Remedy { return r.Mends("") }
+func undecided(r checks.Remedy) checks.Remedy { return r.Automatable("") }
 
 // words are those of a line, without its comment.
 func words(l platform.HostsLine) string {

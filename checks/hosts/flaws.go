@@ -58,5 +58,5 @@ func (v view) flawedLine(l platform.HostsLine) (checks.Finding, bool) {
 		return v.isNode(name) || name == "localhost" && len(v.lookup(name)) == 0
 	})
 	return say(syntax, serious)(v, at(l), "%s", flaw.Misleads(hostsFile, "the system")).
-		Saw("%s", shown(l)).Fix(unflaw(hostsFile, flaw)), true
+		Got("%s", shown(l)).WithRemedy(unflaw(hostsFile, flaw)), true
 }

@@ -20,19 +20,19 @@ func TestInvisibleCharacters(t *testing.T) {
 		{files: hostsOf("\xff\xfe:\x00:\x001\x00 \x00a\x00\n\x00"), check: syntax, message: "the encoding UTF-16"},
 		{files: nsswitch("# “ours”\nhosts: files\u00a0dns\n"), check: precedence, message: "a no-break space at line 2, column 13"},
 	} {
-		f := want.find(t, checkstest.Files(want.files))
+		f := want.find(t, checkstest.FakeFiles(want.files))
 		assert.Equal(t, checks.Fail, f.Status, want.message)
 		if assert.Contains(t, f.Message.String(), want.message) {
 			disk := checkstest.NewDisk(t, want.files)
-			disk.Paste(t, f.Remedy.String())
+			disk.RunRemedy(t, f.Remedy.String())
 			assert.Equal(t, checks.Pass, want.find(t, disk.Files()).Status, want.message)
 		}
 	}
-	ansi := found{check: syntax}.find(t, checkstest.Files(hostsOf("10.0.0.1\xa0core.example.com core\n")))
+	ansi := found{check: syntax}.find(t, checkstest.FakeFiles(hostsOf("10.0.0.1\xa0core.example.com core\n")))
 	assert.Equal(t, checks.Fail, ansi.Status)
 	assert.Contains(t, ansi.Message.String(), "not UTF-8 (Latin-1?) at line 1, column 9")
-	lost := found{check: localhost}.find(t, checkstest.Files(hostsOf("\ufeff127.0.0.1 localhost\n")))
-	assert.Contains(t, lost.Needs, syntax.On("/etc/hosts:1"))
-	harmless := found{check: syntax}.find(t, checkstest.Files(hostsOf("\ufeff# ours\n"+own)))
+	lost := found{check: localhost}.find(t, checkstest.FakeFiles(hostsOf("\ufeff127.0.0.1 localhost\n")))
+	assert.Contains(t, lost.Needs, syntax.Ref("/etc/hosts:1"))
+	harmless := found{check: syntax}.find(t, checkstest.FakeFiles(hostsOf("\ufeff# ours\n"+own)))
 	assert.Equal(t, checks.Pass, harmless.Status)
 }

@@ -20,9 +20,9 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 func scope() checks.Scope {
 	return checks.Scope{
@@ -34,8 +34,8 @@ func scope() checks.Scope {
 	}
 }
 
-func core() checkstest.Machine {
-	return checkstest.Machine{Name: "core.example.com", Links: []checks.Interface{
+func core() checkstest.FakeMachine {
+	return checkstest.FakeMachine{Name: "core.example.com", Links: []checks.Interface{
 		{Name: "lo", Loopback: true, Addresses: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/8"), netip.MustParsePrefix("10.9.9.9/32")}},
 		{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix("10.0.0.1/24")}},
 	}}
@@ -43,15 +43,15 @@ func core() checkstest.Machine {
 
 // What other subjects need of this one is what they call it.
 func TestNeeds(t *testing.T) {
-	require.Equal(t, checks.LineOf("core.example.com"), nodes.On("core.example.com"))
-	require.Equal(t, checks.SelfOf("core.example.com"), self.On("core.example.com"))
+	require.Equal(t, checks.HostsEntryRef("core.example.com"), nodes.Ref("core.example.com"))
+	require.Equal(t, checks.HostsSelfRef("core.example.com"), self.Ref("core.example.com"))
 }
 
 func TestNothingSeen(t *testing.T) { require.Empty(t, judged(t, nil)) }
 
 func TestObserve(t *testing.T) {
 	const text = "127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.2 mbox1.example.com mbox1\n"
-	host := checks.Host{Files: checkstest.Files(map[string]string{"etc/hosts": text}), Machine: core()}
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/hosts": text}), Machine: core()}
 	seen := checkstest.Observe(t, Module, scope(), host)
 	require.Len(t, seen, 4)
 	require.JSONEq(t, `{"text":"127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.2 mbox1.example.com mbox1\n"}`, string(seen[0].Data))
@@ -213,11 +213,11 @@ var founds = map[string]found{
 // find is the finding on a machine that has these files.
 func (w found) find(t *testing.T, files fs.FS) checks.Finding {
 	t.Helper()
-	m := checkstest.Machine{Name: cmp.Or(w.kernel, "core.example.com"), Links: []checks.Interface{{Name: "eth0"}}}
+	m := checkstest.FakeMachine{Name: cmp.Or(w.kernel, "core.example.com"), Links: []checks.Interface{{Name: "eth0"}}}
 	for a := range strings.FieldsSeq(cmp.Or(w.addresses, "10.0.0.1/24")) {
 		m.Links[0].Addresses = append(m.Links[0].Addresses, netip.MustParsePrefix(a))
 	}
-	findings := checkstest.Findings(t, Module, scope(), checks.Host{Files: files, Machine: m})
+	findings := checkstest.ObserveAndJudge(t, Module, scope(), checks.Host{Files: files, Machine: m})
 	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == w.check })
 	require.GreaterOrEqual(t, i, 0)
 	return findings[i]
@@ -227,13 +227,13 @@ func (w found) find(t *testing.T, files fs.FS) checks.Finding {
 func TestRemediesArePasted(t *testing.T) {
 	pasted := map[*checks.Check]int{}
 	for name, want := range founds {
-		f := want.find(t, checkstest.Files(want.files))
+		f := want.find(t, checkstest.FakeFiles(want.files))
 		command := f.Remedy.String()
 		if f.Status == checks.Pass || f.Remedy[0].Run == "" || strings.HasPrefix(command, "hostnamectl ") {
 			continue
 		}
 		disk := checkstest.NewDisk(t, want.files)
-		disk.Paste(t, command)
+		disk.RunRemedy(t, command)
 		again := want.find(t, disk.Files())
 		require.NotEqual(t, checks.Fail, again.Status, "%s: %s: %s", name, command, again.Message)
 		require.NotEqual(t, f.Message.String(), again.Message.String(), "%s: %s", name, command)
@@ -247,8 +247,8 @@ func TestRemediesArePasted(t *testing.T) {
 func TestWhatIsFound(t *testing.T) {
 	for name, want := range founds {
 		t.Run(name, func(t *testing.T) {
-			f := want.find(t, checkstest.Files(want.files))
-			remedy := f.Remedy.From(f.Vantage).String()
+			f := want.find(t, checkstest.FakeFiles(want.files))
+			remedy := f.Remedy.ForVantage(f.Vantage).String()
 			require.Equal(t, want.status, f.Status, f.Message)
 			require.Contains(t, f.Message.String(), want.message)
 			require.Contains(t, remedy, want.remedy)
@@ -280,7 +280,7 @@ func FuzzOrder(f *testing.F) {
 }
 
 func TestObserveWhatCannotBeRead(t *testing.T) {
-	blind := checkstest.Machine{Err: errors.New("no such luck")}
+	blind := checkstest.FakeMachine{Err: errors.New("no such luck")}
 	for name, c := range map[string]struct {
 		host       checks.Host
 		errorLike  string
@@ -289,11 +289,11 @@ func TestObserveWhatCannotBeRead(t *testing.T) {
 		"no file":       {checks.Host{Files: fstest.MapFS{}, Machine: core()}, "", checks.Fail},
 		"a directory":   {checks.Host{Files: fstest.MapFS{"etc/hosts": {Mode: fs.ModeDir}}, Machine: core()}, "not a regular file", checks.Unknown},
 		"a pipe":        {checks.Host{Files: fstest.MapFS{"etc/hosts": {Mode: fs.ModeNamedPipe}}, Machine: core()}, "not a regular file", checks.Unknown},
-		"no interfaces": {checks.Host{Files: checkstest.Files(map[string]string{"etc/hosts": "10.0.0.1 core.example.com"}), Machine: blind}, "no such luck", checks.Pass},
+		"no interfaces": {checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/hosts": "10.0.0.1 core.example.com"}), Machine: blind}, "no such luck", checks.Pass},
 	} {
 		t.Run(name, func(t *testing.T) {
 			seen := checkstest.Observe(t, Module, scope(), c.host)
-			why := checks.Unseen{}
+			why := checks.ProbeError{}
 			for _, o := range seen[:2] {
 				why = *cmp.Or(o.Unseen, &why)
 			}
@@ -347,7 +347,7 @@ func brokenFileIsOneMistake(t *testing.T, size int) {
 	findings := judged(t, view1(t, b.String()))
 	require.Less(t, len(findings), 4*most+10)
 	for _, f := range findings {
-		require.Less(t, len(checkstest.Render([]checks.Finding{f})), 4096)
+		require.Less(t, len(checkstest.RenderFindings([]checks.Finding{f})), 4096)
 		if f.Check == syntax && f.Status == checks.Fail {
 			return
 		}
@@ -403,8 +403,8 @@ func FuzzJudge(f *testing.F) {
 // judged is what is found of what was seen.
 func judged(t *testing.T, seen []checks.Observation) []checks.Finding {
 	t.Helper()
-	findings, clusters := judge(scope(), checks.NewRecord(seen))
-	checkstest.Honest(t, Module, findings, clusters)
+	findings, clusters := judge(scope(), checks.NewObservations(seen))
+	checkstest.RequireValidFindings(t, Module, findings, clusters)
 	return findings
 }
 

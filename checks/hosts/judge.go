@@ -10,30 +10,30 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
 // judge decides about every node's file, then about whether they agree.
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
-	out := scope.Tally()
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	out := scope.NewTally()
 	all := fleet{own: map[string][]netip.Addr{}, keep: map[string]checks.Remedy{}}
 	known := map[string]*content{} // most nodes have the same
-	owners := map[string]checks.Sight[checks.Nothing, machine]{}
-	for s := range machines.In(seen) {
+	owners := map[string]checks.ProbeResult[checks.NoParams, machine]{}
+	for s := range machines.Results(seen) {
 		owners[s.Vantage] = s
 	}
-	for s := range orderLook.In(seen) {
+	for s := range orderLook.Results(seen) {
 		out.Add(judgeOrder(s, scope.Topology.Domain()))
 	}
-	for s := range files.In(seen) {
-		if f, got := s.Got(); got {
+	for s := range files.Results(seen) {
+		if f, got := s.Data(); got {
 			if known[f.Text] == nil {
 				known[f.Text] = newContent(f.Text, scope.Topology)
 			}
-			own, _ := owners[s.Vantage].Got()
-			v := view{s, f, own, owners[s.Vantage].Unseen(), known[f.Text], scope, all.own}
+			own, _ := owners[s.Vantage].Data()
+			v := view{s, f, own, owners[s.Vantage].ProbeError(), known[f.Text], scope, all.own}
 			all.views = append(all.views, v)
 			all.own[strings.ToLower(v.Vantage)] = v.Addresses
 			continue
@@ -41,12 +41,12 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		all.unseen = append(all.unseen, s.Vantage)
 		for _, c := range catalogue {
 			if !slices.Contains([]*checks.Check{agreement, precedence, managed}, c) {
-				out.Add(c.Unseen(s, hostsFile))
+				out.Add(c.UnknownFromProbe(s, hostsFile))
 			}
 		}
 	}
-	for s := range managerLook.In(seen) {
-		m, _ := s.Got()
+	for s := range managerLook.Results(seen) {
+		m, _ := s.Data()
 		all.keep[s.Vantage] = m.keep()
 		out.Add(all.judgeManaged(s))
 	}
@@ -72,10 +72,10 @@ type fleet struct {
 
 // A view is /etc/hosts as one node has it.
 type view struct {
-	checks.Sight[checks.Nothing, file]
+	checks.ProbeResult[checks.NoParams, file]
 	file
 	machine
-	machineUnseen checks.Unseen // why not all of the machine was seen
+	machineUnseen checks.ProbeError // why not all of the machine was seen
 	*content
 	scope checks.Scope
 	own   map[string][]netip.Addr // as in the fleet
@@ -162,7 +162,7 @@ func (v view) judge() []checks.Finding {
 func keeping(keep checks.Remedy, found []checks.Finding) []checks.Finding {
 	for i, f := range found {
 		if len(f.Remedy) > 0 {
-			found[i] = f.Fix(f.Remedy.Then(keep))
+			found[i] = f.WithRemedy(f.Remedy.Then(keep))
 		}
 	}
 	return found
@@ -172,11 +172,11 @@ func keeping(keep checks.Remedy, found []checks.Finding) []checks.Finding {
 // file, or the line that holds the name has a problem.
 func (v view) blame(f checks.Finding, name string) checks.Finding {
 	if v.Missing || v.Flaw != (text.Flaw{}) {
-		return f.Needing(syntax.On(hostsFile))
+		return f.CausedBy(syntax.Ref(hostsFile))
 	}
 	lines := v.spoilt[strings.ToLower(name)]
 	for _, l := range lines[:min(len(lines), most)] {
-		f = f.Needing(syntax.On(at(l)))
+		f = f.CausedBy(syntax.Ref(at(l)))
 	}
 	return f
 }
@@ -210,10 +210,10 @@ func (v view) orPass(c *checks.Check, findings []checks.Finding, pass string, ar
 // judgeSyntax judges the lines that the system does not read as they were meant.
 func (v view) judgeSyntax() []checks.Finding {
 	if v.Missing {
-		return []checks.Finding{syntax.Fail(v, hostsFile, "%s does not exist", hostsFile).Fix(v.listAll(v.scope.Topology.Nodes))}
+		return []checks.Finding{syntax.Fail(v, hostsFile, "%s does not exist", hostsFile).WithRemedy(v.listAll(v.scope.Topology.Nodes))}
 	}
 	if v.Flaw != (text.Flaw{}) {
-		return []checks.Finding{syntax.Fail(v, hostsFile, "%s", v.Flaw.Misleads(hostsFile, "the system")).Fix(unflaw(hostsFile, v.Flaw))}
+		return []checks.Finding{syntax.Fail(v, hostsFile, "%s", v.Flaw.Misleads(hostsFile, "the system")).WithRemedy(unflaw(hostsFile, v.Flaw))}
 	}
 	var out []checks.Finding
 	for _, l := range v.lines {
@@ -246,7 +246,7 @@ func (v view) badLine(l platform.HostsLine) checks.Finding {
 		want = "names of letters, digits, hyphens and dots, not ending in a dot"
 	}
 	serious := l.Problem == platform.HostsReversed || slices.ContainsFunc(l.Names, v.isNode)
-	return say(syntax, serious)(v, at(l), "%s", problems[l.Problem]).Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(fix)
+	return say(syntax, serious)(v, at(l), "%s", problems[l.Problem]).Got("%s", shown(l)).Want("%s", clip(want)).WithRemedy(fix)
 }
 
 // localhostWord is the playbook's own pattern: it skips comment lines, but not
@@ -254,21 +254,21 @@ func (v view) badLine(l platform.HostsLine) checks.Finding {
 var localhostWord = regexp.MustCompile(`(?:^|\s)localhost(?:\s|$)`)
 
 func (v view) judgeLocalhost() checks.Finding {
-	right := cluster.Those(v.lookup("localhost"), func(l platform.HostsLine) bool { return l.Address == localAddress })
+	right := xslices.Filter(v.lookup("localhost"), func(l platform.HostsLine) bool { return l.Address == localAddress })
 	missing := len(right) == 0
-	lines := cluster.Those(v.lines, func(l platform.HostsLine) bool {
+	lines := xslices.Filter(v.lines, func(l platform.HostsLine) bool {
 		return strings.Contains(l.Raw, "localhost") && localhostWord.MatchString(l.Raw)
 	})
 	kept := slices.IndexFunc(right, func(l platform.HostsLine) bool { return localhostWord.MatchString(l.Raw) })
-	others := cluster.Those(lines, func(l platform.HostsLine) bool { return kept < 0 || l.Line != right[kept].Line })
+	others := xslices.Filter(lines, func(l platform.HostsLine) bool { return kept < 0 || l.Line != right[kept].Line })
 	serious, faults := v.localhostFaults(missing, lines)
 	if len(faults) == 0 {
 		return localhost.Pass(v, "localhost", "localhost is 127.0.0.1 only")
 	}
-	f := say(localhost, serious)(v, "localhost", "%s", checks.Join(faults, "; ")).
-		Saw("%s", cmp.Or(shown(lines...), shown(right...), "no localhost")).Wanted("127.0.0.1 localhost").Fix(localhostFix(kept < 0, others))
+	f := say(localhost, serious)(v, "localhost", "%s", checks.JoinTexts(faults, "; ")).
+		Got("%s", cmp.Or(shown(lines...), shown(right...), "no localhost")).Want("127.0.0.1 localhost").WithRemedy(localhostFix(kept < 0, others))
 	if flaw := v.hiding("localhost"); missing && flaw != (text.Flaw{}) {
-		f = f.Fix(unflaw(hostsFile, flaw))
+		f = f.WithRemedy(unflaw(hostsFile, flaw))
 	}
 	return v.blame(f, "localhost")
 }
@@ -280,22 +280,22 @@ func (v view) localhostFaults(missing bool, lines []platform.HostsLine) (serious
 	add := func(matters bool, fault checks.Text, consequence string) {
 		if matters {
 			serious = true
-			fault = checks.Say("%s%s", fault, consequence)
+			fault = checks.Textf("%s%s", fault, consequence)
 		}
 		faults = append(faults, fault)
 	}
 	if missing {
 		add(v.scope.Node(v.Vantage).Has(platform.Mailstore) && release.Before(platform.R26_6),
-			checks.Say("there is no line `127.0.0.1 localhost`"), ", without which zmconfigd does not start on a mailstore")
+			checks.Textf("there is no line `127.0.0.1 localhost`"), ", without which zmconfigd does not start on a mailstore")
 	}
 	if slices.ContainsFunc(lines, func(l platform.HostsLine) bool { return l.Read() && l.Address.Is6() }) {
-		add(true, checks.Say("localhost is on an IPv6 line"), "")
+		add(true, checks.Textf("localhost is on an IPv6 line"), "")
 	}
 	if len(lines) == 0 && release.Requires(platform.OneLocalhost) && v.scope.Vantage(v.Vantage).Phase == checks.Preinstall {
-		add(true, checks.Say("the playbook stops unless a line has localhost as a word of its own, in lower case"), "")
+		add(true, checks.Textf("the playbook stops unless a line has localhost as a word of its own, in lower case"), "")
 	}
 	if len(lines) > 1 {
-		add(release.Requires(platform.OneLocalhost), checks.Say("%d lines have localhost", len(lines)), ", and the playbook allows only one")
+		add(release.Requires(platform.OneLocalhost), checks.Textf("%d lines have localhost", len(lines)), ", and the playbook allows only one")
 	}
 	return serious, faults
 }
@@ -308,12 +308,12 @@ func (v view) judgeIPv6() []checks.Finding {
 		}
 		node := slices.IndexFunc(l.Names, v.isNode)
 		f := say(ipv6, node >= 0 || holds(l, "localhost"))(v, at(l), "%s has the IPv6 address %s", clip(l.Names[max(node, 0)]), l.Address).
-			Saw("%s", shown(l)).Wanted("IPv4 addresses only").Fix(v.dropIPv6(l, l.Names[max(node, 0)]))
+			Got("%s", shown(l)).Want("IPv4 addresses only").WithRemedy(v.dropIPv6(l, l.Names[max(node, 0)]))
 		if holds(l, "localhost") {
-			f = f.Needing(localhost.On("localhost"))
+			f = f.CausedBy(localhost.Ref("localhost"))
 		}
 		if onLoopback(l) && holds(l, v.Vantage) {
-			f = f.Needing(self.On(v.Vantage))
+			f = f.CausedBy(self.Ref(v.Vantage))
 		}
 		out = append(out, f)
 	}

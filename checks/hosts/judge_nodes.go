@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -18,18 +18,18 @@ func (v view) judgeSelf() checks.Finding {
 	name := v.Vantage
 	want := v.wanted(v.node())
 	lines := v.lookup(name)
-	v4, loopback := cluster.Those(lines, isIPv4), cluster.Those(v.ownLines(), onLoopback)
+	v4, loopback := xslices.Filter(lines, isIPv4), xslices.Filter(v.ownLines(), onLoopback)
 	switch {
 	case strings.EqualFold(short(name), "localhost"):
-		return self.Fail(v, name, "this node has no proper host name: it is called %s", name).Fix(v.rename())
+		return self.Fail(v, name, "this node has no proper host name: it is called %s", name).WithRemedy(v.rename())
 	case len(loopback) > 0:
 		return self.Fail(v, name, "the node's own name has the loopback address %s, which the mesh and carbonio-bootstrap refuse", loopback[0].Address).
-			Saw("%s", shown(loopback[0])).Wanted("%s", want).Fix(v.listSelf())
+			Got("%s", shown(loopback[0])).Want("%s", want).WithRemedy(v.listSelf())
 	case len(lines) == 0:
-		return v.blame(self.Fail(v, name, "the node's own name is not in %s", hostsFile).Wanted("%s", want).Fix(v.listSelf()), name)
+		return v.blame(self.Fail(v, name, "the node's own name is not in %s", hostsFile).Want("%s", want).WithRemedy(v.listSelf()), name)
 	case len(v4) == 0:
 		return self.Fail(v, name, "the node's own name has no IPv4 address").
-			Saw("%s", shown(lines[0])).Wanted("%s", want).Fix(v.dropIPv6(lines[0], name)).Needing(ipv6.On(at(lines[0])))
+			Got("%s", shown(lines[0])).Want("%s", want).WithRemedy(v.dropIPv6(lines[0], name)).CausedBy(ipv6.Ref(at(lines[0])))
 	}
 	return v.judgeOwnLine(v4[0], want)
 }
@@ -66,7 +66,7 @@ func (v view) judgeClone(l platform.HostsLine) checks.Finding {
 		fix = fix.Then(checks.Advise("if it is "+v.owner()+":"), v.rename())
 	}
 	return self.Fail(v, v.Vantage, "this machine has the name of %s, but the address of %s", v.Vantage, v.owner()).
-		Saw("%s", some(v.Addresses)).Wanted("the name and the address of one node").Fix(fix, v.Vantage).Needing(agreement.On(v.Vantage))
+		Got("%s", some(v.Addresses)).Want("the name and the address of one node").WithRemedy(fix, v.Vantage).CausedBy(agreement.Ref(v.Vantage))
 }
 
 // judgeOwnLine judges the line on which the node's own name is found.
@@ -77,20 +77,20 @@ func (v view) judgeOwnLine(l platform.HostsLine, want string) checks.Finding {
 		return v.judgeClone(l)
 	case len(v.Addresses) > 0 && !slices.Contains(v.Addresses, a):
 		return self.Fail(v, name, "%s is not an address of this node, which has %s", a, some(v.Addresses)).
-			Saw("%s", shown(l)).Wanted("%s", want).Fix(v.readdress(v.node(), l)).Needing(agreement.On(name))
+			Got("%s", shown(l)).Want("%s", want).WithRemedy(v.readdress(v.node(), l)).CausedBy(agreement.Ref(name))
 	case !strings.EqualFold(l.Names[0], name):
 		want = line(a, append([]string{name}, l.Names...)...)
 		return self.Fail(v, name, "%s comes before the node's full name, so `hostname -f` returns it", clip(l.Names[0])).
-			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(rewrite(l, want))
+			Got("%s", shown(l)).Want("%s", clip(want)).WithRemedy(rewrite(l, want))
 	case l.Names[0] != name:
 		want = line(a, append([]string{name}, others(l, name)...)...)
 		return self.Fail(v, name, "`hostname -f` returns %s, and the playbook compares it with %s letter by letter", clip(l.Names[0]), name).
-			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(rewrite(l, want))
+			Got("%s", shown(l)).Want("%s", clip(want)).WithRemedy(rewrite(l, want))
 	case v.machineUnseen.Code != "" || len(v.Addresses) == 0:
 		return self.Unknown(v, name, "could not check the line of %s: %s", name, cmp.Or(v.machineUnseen.String(), "no interface is up"))
 	case v.renamed():
 		return self.Warn(v, name, "after a reboot this node is called %s, which is not the name on its line in %s", v.Static, hostsFile).
-			Saw("/etc/hostname: %s", v.Static).Wanted("%s", name).Fix(checks.SetHostname(v.scope.Vantage(name), v.Hostname))
+			Got("/etc/hostname: %s", v.Static).Want("%s", name).WithRemedy(checks.SetHostnameRemedy(v.scope.Vantage(name), v.Hostname))
 	}
 	return self.Pass(v, name, "%s is %s, an address of this node", name, a)
 }
@@ -106,13 +106,13 @@ func (v view) renamed() bool {
 
 // others are the names on a line that are not the node's, in whatever case.
 func others(l platform.HostsLine, name string) []string {
-	return cluster.Those(l.Names, func(n string) bool { return !strings.EqualFold(n, name) && !strings.EqualFold(n, short(name)) })
+	return xslices.Filter(l.Names, func(n string) bool { return !strings.EqualFold(n, name) && !strings.EqualFold(n, short(name)) })
 }
 
 // ownNames are the node's full name, and its host name in the kernel, now and after a reboot,
 // which the mesh looks up.
 func (v view) ownNames() []string {
-	return cluster.Those([]string{v.Vantage, v.Hostname, v.Static}, func(name string) bool {
+	return xslices.Filter([]string{v.Vantage, v.Hostname, v.Static}, func(name string) bool {
 		return name != "" && !strings.EqualFold(short(name), "localhost")
 	})
 }
@@ -131,29 +131,29 @@ const guessed = "guessed from ansible_host: do not use it if it is on a manageme
 // node's interfaces, if it looked too.
 func (v view) judgeNode(n platform.Node, own []netip.Addr) checks.Finding {
 	lines := v.lookup(n.Name)
-	v4 := cluster.Those(lines, isIPv4)
+	v4 := xslices.Filter(lines, isIPv4)
 	switch {
 	case len(lines) == 0:
-		f := nodes.Fail(v, n.Name, "%s is not in %s", n.Name, hostsFile).Wanted("%s", clip(v.wanted(n))).Fix(v.list(n))
+		f := nodes.Fail(v, n.Name, "%s is not in %s", n.Name, hostsFile).Want("%s", clip(v.wanted(n))).WithRemedy(v.list(n))
 		if _, guess := v.addressOf(n); guess {
-			f = f.With("address", guessed)
+			f = f.WithEvidence("address", guessed)
 		}
-		return v.blame(f, n.Name).Needing(v.ownLine(n)...)
+		return v.blame(f, n.Name).CausedBy(v.ownLine(n)...)
 	case len(v4) == 0:
 		return nodes.Fail(v, n.Name, "%s has no IPv4 address in %s", n.Name, hostsFile).
-			Saw("%s", shown(lines[0])).Fix(v.dropIPv6(lines[0], n.Name)).
-			Needing(append(v.ownLine(n), ipv6.On(at(lines[0])))...)
+			Got("%s", shown(lines[0])).WithRemedy(v.dropIPv6(lines[0], n.Name)).
+			CausedBy(append(v.ownLine(n), ipv6.Ref(at(lines[0])))...)
 	}
 	return v.judgeLine(n, v4[0], own)
 }
 
 // ownLine is what explains the line of this node itself: of another it explains nothing, whose
 // file is another one.
-func (v view) ownLine(n platform.Node) []checks.Need {
+func (v view) ownLine(n platform.Node) []checks.FindingRef {
 	if !strings.EqualFold(n.Name, v.Vantage) {
 		return nil
 	}
-	return []checks.Need{self.On(n.Name)}
+	return []checks.FindingRef{self.Ref(n.Name)}
 }
 
 // judgeLine judges the line of a node. The node's own interfaces weigh more than
@@ -172,7 +172,7 @@ func (v view) judgeLine(n platform.Node, l platform.HostsLine, own []netip.Addr)
 	case !strings.EqualFold(n.Name, v.Vantage) && !strings.EqualFold(l.Names[0], n.Name): // of itself it is hosts.self that says so
 		want := line(a, append([]string{n.Name}, l.Names...)...)
 		return nodes.Warn(v, n.Name, "%s comes before the full name %s on the line of %s", clip(l.Names[0]), n.Name, a).
-			Saw("%s", shown(l)).Wanted("%s", clip(want)).Fix(rewrite(l, want))
+			Got("%s", shown(l)).Want("%s", clip(want)).WithRemedy(rewrite(l, want))
 	case len(own) > 0:
 		return nodes.Pass(v, n.Name, "%s is one of its addresses", a)
 	case stated:
@@ -183,8 +183,8 @@ func (v view) judgeLine(n platform.Node, l platform.HostsLine, own []netip.Addr)
 
 // wrong fails the line of a node that should have another address.
 func (v view) wrong(n platform.Node, l platform.HostsLine, message string) checks.Finding {
-	return nodes.Fail(v, n.Name, "%s", message).Saw("%s", shown(l)).Wanted("%s", clip(v.wanted(n))).
-		Fix(v.readdress(n, l)).Needing(append(v.ownLine(n), agreement.On(n.Name))...)
+	return nodes.Fail(v, n.Name, "%s", message).Got("%s", shown(l)).Want("%s", clip(v.wanted(n))).
+		WithRemedy(v.readdress(n, l)).CausedBy(append(v.ownLine(n), agreement.Ref(n.Name))...)
 }
 
 func (v view) judgeDuplicates() []checks.Finding {
@@ -213,9 +213,9 @@ func (v view) namesTwice() []checks.Finding {
 			continue
 		}
 		f := say(duplicates, v.isNode(name))(v, clip(name), "%s has %d addresses: %s", clip(name), len(addresses), some(addresses)).
-			Saw("%s", strings.Join(lines, ", ")).Wanted("only one of these lines").Fix(v.keepOne(name))
+			Got("%s", strings.Join(lines, ", ")).Want("only one of these lines").WithRemedy(v.keepOne(name))
 		if strings.EqualFold(name, v.Vantage) {
-			f = f.Needing(self.On(v.Vantage))
+			f = f.CausedBy(self.Ref(v.Vantage))
 		}
 		out = append(out, f)
 	}
@@ -249,14 +249,14 @@ func (v view) addressesShared() []checks.Finding {
 	for _, a := range slices.SortedStableFunc(maps.Keys(owners), netip.Addr.Compare) {
 		switch l, own := v.first[a], last[a]; {
 		case len(owners[a]) > 1:
-			f := duplicates.Fail(v, a.String(), "%s is the address of %d nodes: %s", a, len(owners[a]), some(owners[a])).Fix(byHand(own))
+			f := duplicates.Fail(v, a.String(), "%s is the address of %d nodes: %s", a, len(owners[a]), some(owners[a])).WithRemedy(byHand(own))
 			for _, n := range owners[a] { // which of them is wrong may be known
-				f = f.Needing(nodes.On(n))
+				f = f.CausedBy(nodes.Ref(n))
 			}
 			out = append(out, f)
 		case l.Line != own.Line:
 			out = append(out, duplicates.Warn(v, a.String(), "%s resolves to %s: its line comes before the line of %s", a, clip(l.Names[0]), owners[a][0]).
-				Saw("%s before %s", at(l), at(own)).Wanted("%s", clip(line(a, slices.Concat(own.Names, l.Names)...))).Fix(byHand(l)))
+				Got("%s before %s", at(l), at(own)).Want("%s", clip(line(a, slices.Concat(own.Names, l.Names)...))).WithRemedy(byHand(l)))
 		}
 	}
 	return out
@@ -268,15 +268,15 @@ func (f fleet) judgeAgreement(t platform.Topology) []checks.Finding {
 	case 0:
 		return nil
 	case 1:
-		return []checks.Finding{agreement.Skip(checks.From(""), hostsFile, "only one node's file was seen: nothing to compare")}
+		return []checks.Finding{agreement.Skip(checks.Unobserved(""), hostsFile, "only one node's file was seen: nothing to compare")}
 	}
 	var out []checks.Finding
-	proof := checks.Together(f.views...).Platform()
+	proof := checks.Combine(f.views...).PlatformWide()
 	for _, n := range t.Nodes {
 		on := map[netip.Addr][]string{} // the nodes with each address
 		for _, v := range f.views {
 			// A loopback address is each node's own affair: hosts.self and hosts.nodes.
-			if lines := cluster.Those(v.lookup(n.Name), outside); len(lines) > 0 {
+			if lines := xslices.Filter(v.lookup(n.Name), outside); len(lines) > 0 {
 				on[lines[0].Address] = append(on[lines[0].Address], v.Vantage)
 			}
 		}
@@ -286,7 +286,7 @@ func (f fleet) judgeAgreement(t platform.Topology) []checks.Finding {
 }
 
 // judgeAddresses judges the addresses that a node has on others.
-func (f fleet) judgeAddresses(proof checks.Proof, n platform.Node, on map[netip.Addr][]string) checks.Finding {
+func (f fleet) judgeAddresses(proof checks.Provenance, n platform.Node, on map[netip.Addr][]string) checks.Finding {
 	addresses := slices.SortedStableFunc(maps.Keys(on), netip.Addr.Compare)
 	var saw []string
 	own := f.own[strings.ToLower(n.Name)]
@@ -296,12 +296,12 @@ func (f fleet) judgeAddresses(proof checks.Proof, n platform.Node, on map[netip.
 	switch {
 	case len(addresses) > 1:
 		out := agreement.Fail(proof, n.Name, "the nodes disagree about the address of %s: %s", n.Name, some(addresses)).
-			Saw("%s", strings.Join(saw, "\n"))
+			Got("%s", strings.Join(saw, "\n"))
 		if fix := f.reconcile(n, own); len(fix) > 0 {
-			return out.Wanted("%s", some(own)).Fix(fix)
+			return out.Want("%s", some(own)).WithRemedy(fix)
 		}
-		return out.Wanted("the same address on every node").
-			Fix(checks.RunOn(n.Name, "ip -br -4 address   # then correct the lines of the nodes above that have another").Repeatable())
+		return out.Want("the same address on every node").
+			WithRemedy(checks.RunOn(n.Name, "ip -br -4 address   # then correct the lines of the nodes above that have another").Repeatable())
 	case len(f.unseen) > 0:
 		return agreement.Unknown(proof, n.Name, "the files that were read agree about %s, but the file of %s could not be read", n.Name, some(f.unseen))
 	case len(addresses) == 0:

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -19,16 +19,16 @@ func (v view) judgeNodes(out *checks.Tally, unknown map[string]checks.Finding, u
 	}
 	for _, n := range v.scope.Topology.Nodes {
 		name := strings.ToLower(n.Name)
-		if exact(v.named[name], name, v.own[name]) && out.Count(nodes, v.Proof(), 1) {
+		if exact(v.named[name], name, v.own[name]) && out.CountPasses(nodes, v.Proof(), 1) {
 			continue
 		}
 		one := v.judgeNode(n, v.own[name])
 		if sum, is := unknown[n.Name]; is {
-			one = one.PartOf(sum)
+			one = one.InGroup(sum)
 		} else if several && v.lacks(n) {
-			one = one.PartOf(gaps)
+			one = one.InGroup(gaps)
 		}
-		if one.Status == checks.Pass && len(v.scope.Topology.Nodes) > checks.Listed { // the tally counts only after it has had as many
+		if one.Status == checks.Pass && len(v.scope.Topology.Nodes) > checks.MaxListedFindings { // the tally counts only after it has had as many
 			out.Add(one)
 			continue
 		}
@@ -45,7 +45,7 @@ func (v view) lacks(n platform.Node) bool {
 
 // unlisted are the known nodes that some file lacks.
 func (f fleet) unlisted(t platform.Topology, unknown map[string]checks.Finding) []platform.Node {
-	return cluster.Those(t.Nodes, func(n platform.Node) bool {
+	return xslices.Filter(t.Nodes, func(n platform.Node) bool {
 		_, gone := unknown[n.Name]
 		return !gone && slices.ContainsFunc(f.views, func(v view) bool { return v.lacks(n) })
 	})
@@ -56,19 +56,19 @@ func (f fleet) unlisted(t platform.Topology, unknown map[string]checks.Finding) 
 func (v view) judgeGaps(unlisted []platform.Node) (f checks.Finding, several bool) {
 	var names []string
 	guesses := false
-	for _, n := range cluster.Those(unlisted, v.lacks) {
+	for _, n := range xslices.Filter(unlisted, v.lacks) {
 		_, guess := v.addressOf(n)
 		names, guesses = append(names, n.Name), guesses || guess
 	}
 	if len(names) < 2 {
 		return f, false
 	}
-	f = nodes.Fail(v, checks.ServiceOn(hostsFile, v.Vantage), "%s on %s lacks %d other nodes", hostsFile, v.Vantage, len(names)).
-		Saw("no line for %s", some(names)).Wanted("a line for each node").Fix(v.listAll(unlisted))
+	f = nodes.Fail(v, checks.ServiceTarget(hostsFile, v.Vantage), "%s on %s lacks %d other nodes", hostsFile, v.Vantage, len(names)).
+		Got("no line for %s", some(names)).Want("a line for each node").WithRemedy(v.listAll(unlisted))
 	if guesses {
-		f = f.With("address", guessed)
+		f = f.WithEvidence("address", guessed)
 	}
-	return f.Summing(), true
+	return f.AsGroup(), true
 }
 
 // exact says whether a node has one line, which begins with an address of its own and its name.
@@ -84,9 +84,9 @@ func (f fleet) judgeUnknown(t platform.Topology) map[string]checks.Finding {
 		if len(f.views) < 2 || looked || n.Address.IsValid() || slices.ContainsFunc(f.views, func(v view) bool { return len(v.lookup(n.Name)) > 0 }) {
 			continue
 		}
-		out[n.Name] = nodes.Fail(checks.Together(f.views...), n.Name, "%s is in the inventory, but no node has an address for it", n.Name).
-			Saw("no line in %s on %d nodes", hostsFile, len(f.views)).Wanted("a line on each node, and a record in DNS").
-			Fix(checks.Advise("take it out of the inventory if it is gone; otherwise add it to DNS, and to " + hostsFile + " on each node")).Summing()
+		out[n.Name] = nodes.Fail(checks.Combine(f.views...), n.Name, "%s is in the inventory, but no node has an address for it", n.Name).
+			Got("no line in %s on %d nodes", hostsFile, len(f.views)).Want("a line on each node, and a record in DNS").
+			WithRemedy(checks.Advise("take it out of the inventory if it is gone; otherwise add it to DNS, and to " + hostsFile + " on each node")).AsGroup()
 	}
 	return out
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -74,7 +74,7 @@ func clip(s string) string {
 
 // internal is the private IPv4 address of a node; none when it has several.
 func internal(addresses []netip.Addr) netip.Addr {
-	private := cluster.Those(addresses, func(a netip.Addr) bool { return a.Is4() && a.IsPrivate() })
+	private := xslices.Filter(addresses, func(a netip.Addr) bool { return a.Is4() && a.IsPrivate() })
 	if len(private) != 1 {
 		return netip.Addr{}
 	}

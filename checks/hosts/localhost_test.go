@@ -22,12 +22,12 @@ func TestLocalhostAsThePlaybookCountsIt(t *testing.T) {
 	} {
 		disk := checkstest.NewDisk(t, map[string]string{"etc/hosts": text})
 		finding := func() checks.Finding {
-			all := checkstest.Findings(t, Module, s, checks.Host{Files: disk.Files(), Machine: core()})
+			all := checkstest.ObserveAndJudge(t, Module, s, checks.Host{Files: disk.Files(), Machine: core()})
 			return all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == localhost })]
 		}
 		require.NotContains(t, uncommented(text), "hunter2")
 		require.Equal(t, checks.Fail, finding().Status, text)
-		disk.Paste(t, finding().Remedy.String())
+		disk.RunRemedy(t, finding().Remedy.String())
 		require.Equal(t, checks.Pass, finding().Status, text)
 		after, err := fs.ReadFile(disk.Files(), "etc/hosts")
 		require.NoError(t, err)

@@ -43,8 +43,8 @@ var (
 	cloudSetting = regexp.MustCompile(`(?m)^manage_etc_hosts[ \t]*:[ \t]*['"]?([A-Za-z0-9]+)`)
 )
 
-func managerTargets(checks.Scope, checks.Host) ([]checks.Target[checks.Nothing], error) {
-	return []checks.Target[checks.Nothing]{{Name: cloudFile}}, nil
+func managerTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
+	return []checks.Target[checks.NoParams]{{Name: cloudFile}}, nil
 }
 
 // Proxmox marks its lines in the file of a container, and leaves the file alone beside this one
@@ -53,7 +53,7 @@ const proxmoxIgnore = "/etc/.pve-ignore.hosts"
 
 var proxmoxMark = regexp.MustCompile(`(?m)^#\s*---\s*BEGIN\s*PVE`)
 
-func observeManager(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (manager, error) {
+func observeManager(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (manager, error) {
 	text, _ := host.ReadFile(hostsFile)                     // the look at the file says why not
 	container, _ := host.ReadFile("/run/systemd/container") // the marks may have been copied to another machine
 	if proxmoxMark.MatchString(text) && strings.TrimSpace(container) == "lxc" {
@@ -137,10 +137,10 @@ func (m manager) loopback() bool {
 func (m manager) keep() checks.Remedy {
 	switch {
 	case m.Mode == byProxmox:
-		return checks.RunHere("touch " + proxmoxIgnore + "   # else Proxmox changes the file at every start").Mends("ls " + proxmoxIgnore)
+		return checks.RunHere("touch " + proxmoxIgnore + "   # else Proxmox changes the file at every start").Automatable("ls " + proxmoxIgnore)
 	case m.Mode == byLocalhost, m.Mode == byTemplate && m.Template == "":
 		return changing(cloudFile, `[ ! -e /etc/cloud/cloud.cfg ] || sed -i -E 's/^( *- *)(update[_-]etc[_-]hosts)/#\1\2/' /etc/cloud/cloud.cfg   # else cloud-init changes the file at every boot`)
-	case m.Mode == byTemplate && checks.Plain(m.Template):
+	case m.Mode == byTemplate && checks.IsShellSafe(m.Template):
 		return changing(m.Template, fmt.Sprintf("[ ! -e %s ] || cp %s %[1]s   # cloud-init writes the file from it at every boot", m.Template, hostsFile))
 	}
 	return nil
@@ -158,16 +158,16 @@ func (m manager) lost(v view) []string {
 }
 
 // judgeManaged judges whether the next boot leaves the lines of the nodes as they are.
-func (all fleet) judgeManaged(s checks.Sight[checks.Nothing, manager]) checks.Finding {
-	m, got := s.Got()
+func (all fleet) judgeManaged(s checks.ProbeResult[checks.NoParams, manager]) checks.Finding {
+	m, got := s.Data()
 	switch {
 	case !got:
-		return managed.Unseen(s, hostsFile)
+		return managed.UnknownFromProbe(s, hostsFile)
 	case m.Mode == "":
 		return managed.Pass(s, hostsFile, "cloud-init leaves it alone")
 	case m.Mode == byProxmox:
 		return managed.Warn(s, hostsFile, "at every start of the container Proxmox rewrites the lines between BEGIN PVE and END PVE").
-			Wanted("%s", proxmoxIgnore).Per(platform.Proxmox).Fix(m.keep())
+			Want("%s", proxmoxIgnore).WithSources(platform.Proxmox).WithRemedy(m.keep())
 	}
 	i := slices.IndexFunc(all.views, func(v view) bool { return v.Vantage == s.Vantage })
 	if i < 0 {
@@ -182,5 +182,5 @@ func (all fleet) judgeManaged(s checks.Sight[checks.Nothing, manager]) checks.Fi
 	default:
 		return managed.Pass(s, hostsFile, "cloud-init writes it from a template with the lines of all nodes")
 	}
-	return f.Wanted("manage_etc_hosts: false").Fix(m.keep())
+	return f.Want("manage_etc_hosts: false").WithRemedy(m.keep())
 }

@@ -12,7 +12,7 @@ import (
 func TestContainerOfProxmox(t *testing.T) {
 	files := map[string]string{"etc/hosts": "# --- BEGIN PVE ---\n10.0.0.2 mbox1.example.com mbox1\n# --- END PVE ---\n"}
 	look := func(disk checkstest.Disk) manager {
-		m, err := observeManager(t.Context(), checks.Host{Files: disk.Files()}, checks.Target[checks.Nothing]{})
+		m, err := observeManager(t.Context(), checks.Host{Files: disk.Files()}, checks.Target[checks.NoParams]{})
 		require.NoError(t, err)
 		return m
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
 
@@ -52,11 +52,11 @@ var databases = []string{
 // maxServices are kept of a line.
 const maxServices = 32
 
-func orderTargets(checks.Scope, checks.Host) ([]checks.Target[checks.Nothing], error) {
-	return []checks.Target[checks.Nothing]{{Name: orderFile}}, nil
+func orderTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
+	return []checks.Target[checks.NoParams]{{Name: orderFile}}, nil
 }
 
-func observeOrder(_ context.Context, host checks.Host, t checks.Target[checks.Nothing]) (order, error) {
+func observeOrder(_ context.Context, host checks.Host, t checks.Target[checks.NoParams]) (order, error) {
 	content, err := host.ReadFile(t.Name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return order{}, err
@@ -190,8 +190,8 @@ func (o order) answers(n named) string {
 }
 
 // judgeOrder judges whether /etc/hosts goes first, and DNS is asked for the rest.
-func judgeOrder(s checks.Sight[checks.Nothing, order], domain string) checks.Finding {
-	o, got := s.Got()
+func judgeOrder(s checks.ProbeResult[checks.NoParams, order], domain string) checks.Finding {
+	o, got := s.Data()
 	dotLocal := strings.HasSuffix("."+strings.ToLower(domain), ".local")
 	fromFile := func(own, inDNS bool) bool {
 		return slices.Contains([]string{"files", "resolve"}, o.answers(named{inFile: true, inDNS: inDNS, own: own, dotLocal: dotLocal}))
@@ -200,13 +200,13 @@ func judgeOrder(s checks.Sight[checks.Nothing, order], domain string) checks.Fin
 	var fault string
 	switch {
 	case !got:
-		return precedence.Unseen(s, orderFile)
+		return precedence.UnknownFromProbe(s, orderFile)
 	case o.Flaw != text.Flaw{}:
 		works := fromFile(false, true) && o.answers(named{inDNS: true, dotLocal: dotLocal}) != ""
-		return say(precedence, !works)(s, orderFile, "%s", o.Flaw.Misleads(orderFile, "the system")).Fix(unflaw(orderFile, o.Flaw))
+		return say(precedence, !works)(s, orderFile, "%s", o.Flaw.Misleads(orderFile, "the system")).WithRemedy(unflaw(orderFile, o.Flaw))
 	case o.Malformed > 0:
 		return precedence.Fail(s, orderFile, "line %s of %s is malformed: because of it the system looks up nothing at all", strconv.Itoa(o.Malformed), orderFile).
-			Fix(checks.Advise("correct the brackets on that line of " + orderFile + ": they hold STATUS=ACTION, as in [NOTFOUND=return]"))
+			WithRemedy(checks.Advise("correct the brackets on that line of " + orderFile + ": they hold STATUS=ACTION, as in [NOTFOUND=return]"))
 	case !fromFile(false, false):
 		fault = "the system does not find names in " + hostsFile
 	case o.answers(named{inDNS: true, dotLocal: dotLocal}) == "":
@@ -216,9 +216,9 @@ func judgeOrder(s checks.Sight[checks.Nothing, order], domain string) checks.Fin
 	case !fromFile(true, true):
 		serious, fault = false, "myhostname answers for the node's own name before "+hostsFile+" is read"
 	default:
-		return precedence.Pass(s, orderFile, "the system reads %s first, and then asks DNS", hostsFile).Saw("%s", o.text())
+		return precedence.Pass(s, orderFile, "the system reads %s first, and then asks DNS", hostsFile).Got("%s", o.text())
 	}
-	return say(precedence, serious)(s, orderFile, "%s", fault).Saw("%s", o.text()).Wanted("hosts: files dns").Fix(o.fix())
+	return say(precedence, serious)(s, orderFile, "%s", fault).Got("%s", o.text()).Want("hosts: files dns").WithRemedy(o.fix())
 }
 
 // text is the line without its actions.
@@ -241,7 +241,7 @@ func (o order) fix() checks.Remedy {
 	names := []string{"files"}
 	keep := []string{"mymachines", "mdns4_minimal", "mdns_minimal", "resolve", "dns", "myhostname"}
 	dns := false
-	for _, s := range cluster.Those(o.Services, func(s service) bool { return slices.Contains(keep, s.Name) }) {
+	for _, s := range xslices.Filter(o.Services, func(s service) bool { return slices.Contains(keep, s.Name) }) {
 		dns = dns || s.Name == "dns"
 		if s.Name == "myhostname" && !dns {
 			continue

@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -29,8 +29,8 @@ func TestNodeThatOnlyTheInventoryKnows(t *testing.T) {
 	}
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	failed := cluster.Those(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail })
-	require.Equal(t, 1, len(failed), checkstest.Render(failed))
+	failed := xslices.Filter(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail })
+	require.Equal(t, 1, len(failed), checkstest.RenderFindings(failed))
 	require.Contains(t, failed[0].Remedy.String(), "take it out of the inventory")
 }
 
@@ -38,16 +38,16 @@ func TestNodeThatOnlyTheInventoryKnows(t *testing.T) {
 func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
 	var all []platform.Node
 	var lines strings.Builder
-	for i := range 2 * checks.Listed {
+	for i := range 2 * checks.MaxListedFindings {
 		n := checkstest.Node(fmt.Sprintf("m%d.example.com", i), fmt.Sprintf("10.1.%d.%d", i>>8, i&255))
 		all = append(all, n)
 		fmt.Fprintf(&lines, "%s %s m%d\n", n.Address, n.Name, i)
 	}
 	scope := checkstest.Scope(all...)
-	seen := checks.NewRecord(checkstest.Observe(t, Module, scope, checks.Host{Files: checkstest.Files(hostsOf(lines.String())), Machine: core()}))
-	out := scope.Tally()
-	for s := range files.In(seen) {
-		v := view{Sight: s, content: newContent(lines.String(), scope.Topology), scope: scope}
+	seen := checks.NewObservations(checkstest.Observe(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(hostsOf(lines.String())), Machine: core()}))
+	out := scope.NewTally()
+	for s := range files.Results(seen) {
+		v := view{ProbeResult: s, content: newContent(lines.String(), scope.Topology), scope: scope}
 		require.Zero(t, len(v.judgeNodes(out, nil, nil)))
 	}
 	require.Len(t, out.Findings(), 1)

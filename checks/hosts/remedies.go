@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -17,7 +17,7 @@ var localAddress = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 // guess where only ansible_host gives it, which may be of a management network.
 func (v view) addressOf(n platform.Node) (a netip.Addr, guess bool) {
 	own := v.own[strings.ToLower(n.Name)]
-	v4 := cluster.Those(own, netip.Addr.Is4)
+	v4 := xslices.Filter(own, netip.Addr.Is4)
 	switch stated := outer(n.Address); {
 	case len(v4) == 1:
 		return v4[0], false
@@ -96,7 +96,7 @@ func (v view) readdress(n platform.Node, l platform.HostsLine) checks.Remedy {
 func (f fleet) reconcile(n platform.Node, own []netip.Addr) checks.Remedy {
 	var fix checks.Remedy
 	for _, v := range f.views {
-		if lines := cluster.Those(v.lookup(n.Name), outside); len(own) > 0 && len(lines) > 0 && !slices.Contains(own, lines[0].Address) {
+		if lines := xslices.Filter(v.lookup(n.Name), outside); len(own) > 0 && len(lines) > 0 && !slices.Contains(own, lines[0].Address) {
 			for _, step := range v.readdress(n, lines[0]).Then(f.keep[v.Vantage]) {
 				step.Node, step.Here = v.Vantage, false // advice too
 				fix = append(fix, step)
@@ -110,8 +110,8 @@ func (f fleet) reconcile(n platform.Node, own []netip.Addr) checks.Remedy {
 func (v view) keepOne(name string) checks.Remedy {
 	n := v.scope.Node(v.nodes[name])
 	a, _ := v.addressOf(n)
-	lines := cluster.Those(v.named[name], isIPv4)
-	wrong := cluster.Those(lines, func(l platform.HostsLine) bool { return l.Address != a })
+	lines := xslices.Filter(v.named[name], isIPv4)
+	wrong := xslices.Filter(lines, func(l platform.HostsLine) bool { return l.Address != a })
 	doubtful := func(l platform.HostsLine) bool {
 		return len(others(l, name)) > 0 || slices.Contains(v.own[name], l.Address)
 	}
@@ -147,7 +147,7 @@ func (v view) listSelf() checks.Remedy {
 	n := v.node()
 	listed := slices.ContainsFunc(v.lookup(n.Name), outside)
 	switch {
-	case !checks.Plain(n.Name):
+	case !checks.IsShellSafe(n.Name):
 		return nil
 	case strings.EqualFold(short(n.Name), "localhost"):
 		return v.rename()
@@ -160,7 +160,7 @@ func (v view) listSelf() checks.Remedy {
 	}
 	var fix checks.Remedy
 	if v.Hostname != "" && !strings.EqualFold(v.Hostname, n.Name) {
-		fix = checks.SetHostname(v.scope.Vantage(v.Vantage), v.Hostname)
+		fix = checks.SetHostnameRemedy(v.scope.Vantage(v.Vantage), v.Hostname)
 	}
 	if listed {
 		return fix.Then(v.disown())
@@ -175,8 +175,8 @@ func (v view) disown() checks.Remedy {
 		return slices.ContainsFunc(names, func(own string) bool { return strings.EqualFold(own, name) })
 	}
 	var fix checks.Remedy
-	for _, l := range cluster.Those(v.lines, onLoopback) {
-		switch own := cluster.Those(l.Names, isOwn); {
+	for _, l := range xslices.Filter(v.lines, onLoopback) {
+		switch own := xslices.Filter(l.Names, isOwn); {
 		case len(own) == 0 || len(fix) >= few:
 		case len(own) == len(l.Names):
 			fix = fix.Then(comment(l))

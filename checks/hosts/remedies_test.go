@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/runner"
 )
 
@@ -32,7 +32,7 @@ func causes(t *testing.T, text string) []checks.Finding {
 	s.Topology.Nodes[1].AddressFrom = "ansible_host"
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	return cluster.Those(runner.Judge(suite, runner.Record{Scope: s, Observations: view1(t, text)}).Findings, func(f checks.Finding) bool {
+	return xslices.Filter(runner.Judge(suite, runner.Record{Scope: s, Observations: view1(t, text)}).Findings, func(f checks.Finding) bool {
 		return f.Status == checks.Fail || f.Status == checks.Warn
 	})
 }
@@ -42,10 +42,10 @@ func afterPasting(t *testing.T, text string, found []checks.Finding) string {
 	t.Helper()
 	var all checks.Remedy
 	for _, f := range found {
-		all = all.Then(cluster.Those(f.Remedy, func(s checks.Step) bool { return s.Run != "" }))
+		all = all.Then(xslices.Filter(f.Remedy, func(s checks.Step) bool { return s.Run != "" }))
 	}
 	disk := checkstest.NewDisk(t, hostsOf(text))
-	disk.Paste(t, all.String())
+	disk.RunRemedy(t, all.String())
 	after, err := fs.ReadFile(disk.Files(), "etc/hosts")
 	require.NoError(t, err)
 	return string(after)
@@ -71,13 +71,13 @@ func TestSlowOnePassOfPasting(t *testing.T) {
 			found := causes(t, text)
 			require.NotEmpty(t, found)
 			after := afterPasting(t, text, found)
-			require.Empty(t, checkstest.Render(causes(t, after)), after)
+			require.Empty(t, checkstest.RenderFindings(causes(t, after)), after)
 			require.Equal(t, after, afterPasting(t, after, found), "pasted again")
 			require.Equal(t, nodeLines+localLine, afterPasting(t, nodeLines+localLine, found), "corrected by hand meanwhile")
 
 			slices.Reverse(found)
 			after = afterPasting(t, strangers+text, found)
-			require.Empty(t, checkstest.Render(causes(t, after)), "in another order, after lines have moved:\n%s", after)
+			require.Empty(t, checkstest.RenderFindings(causes(t, after)), "in another order, after lines have moved:\n%s", after)
 			require.True(t, strings.HasPrefix(after, strangers), after)
 		})
 	}
@@ -97,8 +97,8 @@ func TestNoPlaybookWritesAGuess(t *testing.T) {
 func TestNoLineIsWrittenWithoutAFullName(t *testing.T) {
 	for _, name := range []string{"core", "localhost.localdomain"} {
 		s := checkstest.Scope(checkstest.Node(name, "127.0.1.1"))
-		host := checks.Host{Files: checkstest.Files(hostsOf(localLine + "127.0.1.1 " + name + "\n")), Machine: core()}
-		for _, f := range checkstest.Findings(t, Module, s, host) {
+		host := checks.Host{Files: checkstest.FakeFiles(hostsOf(localLine + "127.0.1.1 " + name + "\n")), Machine: core()}
+		for _, f := range checkstest.ObserveAndJudge(t, Module, s, host) {
 			require.False(t, slices.ContainsFunc(f.Remedy, func(s checks.Step) bool { return s.Run != "" }), f.Remedy)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 // scopeOf reads an inventory; its first line says the release and the phase.
 func scopeOf(t *testing.T, file string) checks.Scope {
@@ -78,9 +78,9 @@ func TestJudge(t *testing.T) {
 		name := strings.TrimSuffix(file, filepath.Ext(file))
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			scope := scopeOf(t, file)
-			findings := checkstest.Findings(t, Module, scope, host(secretSuffixes...))
+			findings := checkstest.ObserveAndJudge(t, Module, scope, host(secretSuffixes...))
 			unique(t, findings)
-			checkstest.Golden(t, name+".golden", checkstest.Render(findings))
+			checkstest.Golden(t, name+".golden", checkstest.RenderFindings(findings))
 		})
 	}
 }
@@ -101,7 +101,7 @@ func TestHealthyIsQuiet(t *testing.T) {
 		scope := scopeOf(t, "testdata/"+name+".ini")
 		for _, phase := range []checks.Phase{checks.Preinstall, checks.Health} {
 			scope.Vantages[0].Phase = phase
-			for _, f := range checkstest.Findings(t, Module, scope, host(secretSuffixes...)) {
+			for _, f := range checkstest.ObserveAndJudge(t, Module, scope, host(secretSuffixes...)) {
 				require.Contains(t, []checks.Status{checks.Pass, checks.Skip}, f.Status, "%s %s: %+v", name, phase, f)
 			}
 		}
@@ -111,7 +111,7 @@ func TestHealthyIsQuiet(t *testing.T) {
 func TestWithoutInventory(t *testing.T) {
 	var scope checks.Scope
 	require.Empty(t, checkstest.Observe(t, Module, scope, checks.Host{}))
-	findings := checkstest.Findings(t, Module, scope, checks.Host{})
+	findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{})
 	require.Len(t, findings, len(catalogue))
 	for _, f := range findings {
 		require.Equal(t, checks.Skip, f.Status)
@@ -123,7 +123,7 @@ func TestWithoutInventory(t *testing.T) {
 func TestJudgeOfTheFleet(t *testing.T) {
 	scope := scopeOf(t, "testdata/healthy-ha-25.6.ini")
 	find := func(seen ...checks.Observation) []checks.Finding {
-		findings, _ := judge(scope, checks.NewRecord(seen))
+		findings, _ := judge(scope, checks.NewObservations(seen))
 		unique(t, findings)
 		return findings
 	}
@@ -140,7 +140,7 @@ func TestJudgeOfTheFleet(t *testing.T) {
 	}
 
 	// Whoever did not come to look takes nothing from what the other saw.
-	other.Data, other.Unseen = nil, &checks.Unseen{Code: checks.Interrupted}
+	other.Data, other.Unseen = nil, &checks.ProbeError{Code: checks.CodeInterrupted}
 	halves := find(other, one)
 	require.Len(t, halves, len(both))
 	for _, f := range halves {
@@ -175,13 +175,13 @@ func TestSecrets(t *testing.T) {
 		"group-readable":              {"standard-single-26.6", "control", checks.Preinstall, with(host(), all[0], 0o640, "x"), []string{"warn _postgrespassword"}},
 		"empty":                       {"standard-single-26.6", "control", checks.Preinstall, with(host(), all[0], 0o600, ""), []string{"fail _postgrespassword"}},
 		"inventory elsewhere":         {"standard-single-26.6", "control", checks.Health, checks.Host{Files: fstest.MapFS{}}, []string{"skip "}},
-		"unreadable":                  {"standard-single-26.6", "control", checks.Health, checks.Host{Files: checkstest.Closed{}}, []string{"unknown "}},
+		"unreadable":                  {"standard-single-26.6", "control", checks.Health, checks.Host{Files: checkstest.DenyingFS{}}, []string{"unknown "}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scope := scopeOf(t, "testdata/"+c.inventory+".ini")
 			scope.Vantages = []checks.Vantage{{Node: c.vantage, Phase: c.phase}}
 			var got []string
-			for _, f := range checkstest.Findings(t, Module, scope, c.host) {
+			for _, f := range checkstest.ObserveAndJudge(t, Module, scope, c.host) {
 				if f.Check == secrets {
 					require.Equal(t, c.vantage, f.Vantage)
 					got = append(got, string(f.Status)+" "+strings.TrimPrefix(f.Target, "carbonio-inventory"))
@@ -196,7 +196,7 @@ func TestSecrets(t *testing.T) {
 func TestBOM(t *testing.T) {
 	scope := scopeOf(t, "testdata/healthy-ha-25.6.ini")
 	scope.Topology.Inventory.BOM = true
-	findings := checkstest.Findings(t, Module, scope, host())
+	findings := checkstest.ObserveAndJudge(t, Module, scope, host())
 	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Status == checks.Fail })
 	require.Equal(t, groups, findings[i].Check)
 	require.Contains(t, findings[i].Message.String(), "byte order mark")

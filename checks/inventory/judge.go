@@ -9,26 +9,26 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-type sight = checks.Sight[file, surroundings]
+type sight = checks.ProbeResult[file, surroundings]
 
 // judge reads the inventory once for the whole platform, and the secret files
 // once for each vantage. Where nobody could look it says nothing.
-func judge(scope checks.Scope, record checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, record checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	l := lint{inv: scope.Topology.Inventory, scope: scope, used: map[string]bool{}, evaluated: map[string]map[place]string{}}
 	if l.inv == nil {
-		l.skip(catalogue, checks.From(""), "", "no inventory given: -i FILE")
+		l.skip(catalogue, checks.Unobserved(""), "", "no inventory given: -i FILE")
 		return l.found, nil
 	}
-	sights := slices.Collect(folder.In(record))
-	seen := cluster.Those(sights, func(s sight) bool { _, got := s.Got(); return got })
+	sights := slices.Collect(folder.Results(record))
+	seen := xslices.Filter(sights, func(s sight) bool { _, got := s.Data(); return got })
 	if len(seen) == 0 {
 		return nil, nil
 	}
-	l.Basis = checks.Together(seen...).Platform()
+	l.Basis = checks.Combine(seen...).PlatformWide()
 	l.read()
 	l.passUnless(l.judgeGroups, groups, "every group is declared with the correct name")
 	if len(l.missing) == len(platform.Components) {
@@ -70,7 +70,7 @@ func (l *lint) read() {
 	for _, n := range l.scope.Topology.Nodes {
 		l.used[strings.ToLower(n.Name)] = len(n.Components) > 0
 	}
-	l.missing = cluster.Those(carbonioGroups, func(name string) bool { _, ok := l.inv.Group(name); return !ok })
+	l.missing = xslices.Filter(carbonioGroups, func(name string) bool { _, ok := l.inv.Group(name); return !ok })
 	l.install = !slices.ContainsFunc(l.scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
 	l.single = l.install && len(l.scope.Topology.Nodes) == 1 && l.scope.Release.Requires(platform.SingleServerGroups)
 	switch {
@@ -104,7 +104,7 @@ func (l *lint) form(f checks.Finding) checks.Finding {
 	if l.redundant == "" {
 		return f
 	}
-	return f.With("form", "redundant, because %s", l.redundant)
+	return f.WithEvidence("form", "redundant, because %s", l.redundant)
 }
 
 // members are the names of the hosts of a group.
@@ -134,15 +134,15 @@ func section[T ~string](group T) string { return "[" + string(group) + "]" }
 // the inventory does not need them.
 func (l *lint) judgeSecrets(s sight) {
 	name := path.Base(l.inv.File)
-	seen, got := s.Got()
+	seen, got := s.Data()
 	none := !slices.ContainsFunc(seen.Secrets, secret.exists)
 	_, isNode := l.scope.Topology.Node(s.Vantage)
 	installed := s.Vantage != "" && l.scope.Vantage(s.Vantage).Phase == checks.Health
 	switch {
 	case !got:
-		l.add(secrets.Unseen(s, name))
+		l.add(secrets.UnknownFromProbe(s, name))
 	case seen.Unseen.Code != "":
-		l.add(secrets.NotSeen(s, name, "%s", seen.Unseen))
+		l.add(secrets.CouldNotCheck(s, name, "%s", seen.Unseen))
 	case !seen.Visible:
 		l.add(secrets.Skip(s, name, "neither the inventory nor the files next to it are on this machine"))
 	case none && !installed:
@@ -172,7 +172,7 @@ func (f secret) judge(s sight, name string) checks.Finding {
 	tighten := checks.RunHere("chmod 600 " + quoted(s.Target.Ask.Path+f.Suffix))
 	switch {
 	case f.Unseen.Code != "":
-		return secrets.NotSeen(s, name, "%s", f.Unseen)
+		return secrets.CouldNotCheck(s, name, "%s", f.Unseen)
 	case !f.Present && f.Suffix == replicaSecret:
 		return secrets.Warn(s, name, "%s is missing: if Patroni is already installed, its playbook would generate a password that does not match the platform's", name)
 	case !f.Present:
@@ -180,11 +180,11 @@ func (f secret) judge(s sight, name string) checks.Finding {
 	case f.Size == 0:
 		return secrets.Fail(s, name, "%s is empty", name)
 	case f.Mode&0o004 != 0:
-		return secrets.Fail(s, name, "every user of this machine can read %s", name).Saw("%s", mode).Wanted("mode 0600").Fix(tighten)
+		return secrets.Fail(s, name, "every user of this machine can read %s", name).Got("%s", mode).Want("mode 0600").WithRemedy(tighten)
 	case f.Mode&0o040 != 0:
-		return secrets.Warn(s, name, "the group of %s can read it", name).Saw("%s", mode).Wanted("mode 0600").Fix(tighten)
+		return secrets.Warn(s, name, "the group of %s can read it", name).Got("%s", mode).Want("mode 0600").WithRemedy(tighten)
 	}
-	return secrets.Pass(s, name, "%s exists, and only its owner can read it", name).Saw("%s", mode)
+	return secrets.Pass(s, name, "%s exists, and only its owner can read it", name).Got("%s", mode)
 }
 
 // judgeRedundancy is the manual's table of the redundant scenario for this
@@ -202,23 +202,23 @@ func (l *lint) judgeRedundancy() {
 		if info.Quorum {
 			spare /= 2
 		}
-		f := redundancy.Pass(l, name, "%s has %d nodes and can lose %d", name, len(nodes), spare).Saw("%s", strings.Join(nodes, ", "))
+		f := redundancy.Pass(l, name, "%s has %d nodes and can lose %d", name, len(nodes), spare).Got("%s", strings.Join(nodes, ", "))
 		switch {
 		case len(nodes) == 0 || info.HA == 0, info.Component == platform.ZooKeeper && l.kraft():
 			continue
 		case info.HA == 1:
-			f = redundancy.Pass(l, name, "%s is not redundant by design", name).Saw("%s", strings.Join(nodes, ", "))
+			f = redundancy.Pass(l, name, "%s is not redundant by design", name).Got("%s", strings.Join(nodes, ", "))
 		case spare == 0 && fixedSize:
 			continue
 		case spare == 0:
 			f = redundancy.Warn(l, name, "%s runs only on %s, and stops with it", name, nodes[0]).
-				Saw("1 node").Wanted("%d nodes", info.HA)
+				Got("1 node").Want("%d nodes", info.HA)
 		}
 		if stops := l.stopChats(); info.Component == platform.Chats && spare > 0 && len(stops) > 0 {
-			f = redundancy.Pass(l, name, "%s has %d nodes, but still stops if %s fails", name, len(nodes), strings.Join(stops, " or ")).Saw("%s", strings.Join(nodes, ", "))
+			f = redundancy.Pass(l, name, "%s has %d nodes, but still stops if %s fails", name, len(nodes), strings.Join(stops, " or ")).Got("%s", strings.Join(nodes, ", "))
 		}
 		if note := l.limit(info.Component, nodes); note != "" {
-			f = f.With("note", "%s", note)
+			f = f.WithEvidence("note", "%s", note)
 		}
 		l.add(f)
 	}

@@ -17,13 +17,13 @@ func (l *lint) judgeDoubled(check *checks.Check, kind platform.KeyKind) {
 		default:
 			where := fmt.Sprintf("%s:%d %s", l.file(d.File), d.First, d.Key)
 			l.add(check.Warn(l, where, "%s appears twice: Ansible uses the last one and ignores the first", d.Key).
-				Saw("lines %d and %d", d.First, d.Line).
-				Fix(checks.Advise(fmt.Sprintf("in %s, make one entry of those at lines %d and %d", l.file(d.File), d.First, d.Line))))
+				Got("lines %d and %d", d.First, d.Line).
+				WithRemedy(checks.Advise(fmt.Sprintf("in %s, make one entry of those at lines %d and %d", l.file(d.File), d.First, d.Line))))
 		}
 	}
 }
 
 func (l *lint) listedTwice(host, group string, first, second int) {
 	l.add(hosts.Warn(l, host+" in "+section(group), "%s is listed twice in %s: should one of them be another host?", host, section(group)).
-		Saw("lines %d and %d", first, second))
+		Got("lines %d and %d", first, second))
 }

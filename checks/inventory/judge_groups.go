@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -33,14 +33,14 @@ func (l *lint) judgeGroups() {
 	l.judgeDoubled(groups, platform.GroupKey)
 	if len(l.missing) == len(platform.Components) {
 		l.add(groups.Fail(l, l.inv.File, "%s has no Carbonio group: is it the right file?", l.inv.File).
-			Wanted("%s", section(strings.Join(cluster.Those(carbonioGroups, required), "], ["))).
-			Fix(checks.Run(`grep -rls '^\[applicationServers\]' /etc/ansible ~   # the files that may be the right one, for -i`)))
+			Want("%s", section(strings.Join(xslices.Filter(carbonioGroups, required), "], ["))).
+			WithRemedy(checks.Run(`grep -rls '^\[applicationServers\]' /etc/ansible ~   # the files that may be the right one, for -i`)))
 		return
 	}
 	if l.inv.BOM && !l.inv.YAML { // up to 0.2.0 it was noted of both forms
 		mark, _ := text.Encoding(text.Mark)
 		l.add(groups.Fail(l, l.inv.File, "%s begins with a byte order mark, and Ansible cannot read its first line", l.inv.File).
-			Fix(checks.Run(mark.Mend(l.inv.File))))
+			WithRemedy(checks.Run(mark.Mend(l.inv.File))))
 	}
 	misspelled := map[string]string{}
 	for _, g := range l.inv.Groups {
@@ -74,15 +74,15 @@ func (l *lint) judgeMissing(name, misspelled string) {
 	mandatory := required(name) && (name != string(platform.Chats) || l.playbook().Requires(platform.ChatsGroup))
 	switch {
 	case misspelled != "" && mandatory:
-		l.add(groups.Fail(l, target, "%s is missing, and %s is not a Carbonio group: is it misspelled?", target, section(misspelled)).Fix(checks.Run(rename)))
+		l.add(groups.Fail(l, target, "%s is missing, and %s is not a Carbonio group: is it misspelled?", target, section(misspelled)).WithRemedy(checks.Run(rename)))
 	case misspelled != "":
-		l.add(groups.Warn(l, target, "%s is not a Carbonio group: did you mean %s?", section(misspelled), target).Fix(checks.Run(rename)))
+		l.add(groups.Warn(l, target, "%s is not a Carbonio group: did you mean %s?", section(misspelled), target).WithRemedy(checks.Run(rename)))
 	case mandatory:
 		l.add(groups.Fail(l, target, "%s is missing: the playbooks stop when they read it", target).
-			Fix(within.Then(checks.Run(declare + "   # and its hosts below it, if it has any"))))
+			WithRemedy(within.Then(checks.Run(declare + "   # and its hosts below it, if it has any"))))
 	case name == string(platform.ZooKeeper) && l.redundant != "" && l.kraft():
 		l.add(groups.Warn(l, target, "%s is missing: the manual keeps it, empty, for older playbooks", target).
-			Fix(within.Then(checks.Run(declare))).Per(platform.RedundantInstall, withoutZooKeeper))
+			WithRemedy(within.Then(checks.Run(declare))).WithSources(platform.RedundantInstall, withoutZooKeeper))
 	}
 }
 
@@ -104,8 +104,8 @@ func (l *lint) judgeForeign(g platform.Group) {
 	}
 	l.add(groups.Warn(l, section(g.Name), "%s is in %s%s but in no Carbonio group: the playbooks run on it, but give it no component",
 		without[0], section(g.Name), hint).
-		Saw("%s", strings.Join(without, ", ")).
-		Fix(checks.Advise("move the hosts to the groups of their components, or out of this inventory")))
+		Got("%s", strings.Join(without, ", ")).
+		WithRemedy(checks.Advise("move the hosts to the groups of their components, or out of this inventory")))
 }
 
 // A size is how many hosts a group may have.
@@ -178,7 +178,7 @@ func installer(part string) []platform.Source {
 // counted is the finding about a group with another number of hosts than wanted.
 func (l *lint) counted(say verdict, group platform.Component, why, want string) checks.Finding {
 	n, target := count(len(l.members(group))), section(group)
-	return l.form(say(l, target, "%s has %s: %s", target, n, why).Saw("%s", n).Wanted("%s", want))
+	return l.form(say(l, target, "%s has %s: %s", target, n, why).Got("%s", n).Want("%s", want))
 }
 
 // judgeSizes judges the number of hosts in each group, and whether connectors
@@ -187,7 +187,7 @@ func (l *lint) judgeSizes() {
 	before := len(l.found)
 	for _, r := range allSizes {
 		if r.when(l) && !r.fits(len(l.members(r.group))) {
-			l.add(l.counted(sizes.Fail, r.group, r.why, r.want()).Per(r.sources...))
+			l.add(l.counted(sizes.Fail, r.group, r.why, r.want()).WithSources(r.sources...))
 		}
 	}
 	have, mailstores, target := l.members(platform.DBConnector), l.members(platform.Mailstore), section(platform.DBConnector)
@@ -197,21 +197,21 @@ func (l *lint) judgeSizes() {
 		// the connectors were a role of their own.
 	case len(have) > 0 && standard(l) && l.install:
 		l.add(l.counted(sizes.Fail, platform.DBConnector, "the standard playbook stops unless it is empty", empty).
-			Per(installer("dbconnectors_checks")...).Fix(checks.Advise("empty " + target + " for the standard installation, and fill it again for the redundancy playbooks")))
+			WithSources(installer("dbconnectors_checks")...).WithRemedy(checks.Advise("empty " + target + " for the standard installation, and fill it again for the redundancy playbooks")))
 	case len(have) > 0 && redundant(l) && !slices.Equal(slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(mailstores))):
 		l.add(l.form(sizes.Warn(l, target, "%s differs from [applicationServers]: the manual puts the connectors on the mailstores", target).
-			Saw("%s", strings.Join(have, ", ")).Wanted("%s", strings.Join(mailstores, ", ")).Per(connectorsPlace...)))
+			Got("%s", strings.Join(have, ", ")).Want("%s", strings.Join(mailstores, ", ")).WithSources(connectorsPlace...)))
 	}
 	if len(l.members(platform.Syslog)) > 1 && !l.single {
 		l.add(l.counted(sizes.Warn, platform.Syslog, "the platform logs only to the first", count(1)).
-			Per(installer("execute-master-directory-bootstrap")...))
+			WithSources(installer("execute-master-directory-bootstrap")...))
 	}
 	if len(l.found) > before {
 		return
 	}
 	f := l.form(sizes.Pass(l, l.inv.File, "every group has as many hosts as the playbooks expect"))
 	if l.redundant != "" && l.install {
-		f = f.With("note", "the standard playbook runs first and stops on a redundant inventory: it expects one database, one directory server, and no hosts in [dbsConnectorServers]")
+		f = f.WithEvidence("note", "the standard playbook runs first and stops on a redundant inventory: it expects one database, one directory server, and no hosts in [dbsConnectorServers]")
 	}
 	l.add(f)
 }
@@ -235,8 +235,8 @@ func (l *lint) rolesOf(group platform.Component, key, lead, follow string) check
 		return *f
 	}
 	seen := listed(members, key, has)
-	leaders := cluster.Those(members, func(h string) bool { return has[h] == lead })
-	odd := cluster.Those(members, func(h string) bool { return has[h] != lead && has[h] != follow })
+	leaders := xslices.Filter(members, func(h string) bool { return has[h] == lead })
+	odd := xslices.Filter(members, func(h string) bool { return has[h] != lead && has[h] != follow })
 	var problem string
 	switch {
 	case len(odd) > 0:
@@ -251,10 +251,10 @@ func (l *lint) rolesOf(group platform.Component, key, lead, follow string) check
 	case leaders[0] != members[0]:
 		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", lead, leaders[0], target)
 	default:
-		return roles.Pass(l, target, "%s is the %s and the first host in %s", members[0], lead, target).Saw("%s", seen)
+		return roles.Pass(l, target, "%s is the %s and the first host in %s", members[0], lead, target).Got("%s", seen)
 	}
 	if len(leaders) == 1 { // it stays the leader, and goes first
-		members = slices.Insert(cluster.Those(members, func(h string) bool { return h != leaders[0] }), 0, leaders[0])
+		members = slices.Insert(xslices.Filter(members, func(h string) bool { return h != leaders[0] }), 0, leaders[0])
 	}
 	roleOf := map[string]string{}
 	for _, h := range members {
@@ -262,7 +262,7 @@ func (l *lint) rolesOf(group platform.Component, key, lead, follow string) check
 	}
 	roleOf[members[0]] = lead
 	want := listed(members, key, roleOf)
-	return roles.Fail(l, target, "%s", problem).Saw("%s", seen).Wanted("%s", want).Fix(l.rewrite(target, want))
+	return roles.Fail(l, target, "%s", problem).Got("%s", seen).Want("%s", want).WithRemedy(l.rewrite(target, want))
 }
 
 // opaque is the finding about a variable that only Ansible knows of one of the hosts;
@@ -312,8 +312,8 @@ func (l *lint) judgeBrokers() {
 	default:
 		l.add(l.ids(platform.Kafka, "broker_id", true))
 		if len(l.members(platform.ZooKeeper)) > 0 {
-			l.add(l.counted(brokers.Warn, platform.ZooKeeper, "since 25.9 Kafka does not need ZooKeeper", empty).Per(withoutZooKeeper).
-				Fix(checks.Advise("remove the hosts of " + section(platform.ZooKeeper) + ", and keep the empty group in the inventory")))
+			l.add(l.counted(brokers.Warn, platform.ZooKeeper, "since 25.9 Kafka does not need ZooKeeper", empty).WithSources(withoutZooKeeper).
+				WithRemedy(checks.Advise("remove the hosts of " + section(platform.ZooKeeper) + ", and keep the empty group in the inventory")))
 		}
 	}
 }
@@ -328,7 +328,7 @@ func (l *lint) ids(group platform.Component, key string, ordered bool) checks.Fi
 	seen := cmp.Or(listed(members, key, has), empty)
 	if len(members) != 3 {
 		return brokers.Fail(l, target, "%s has %s: the playbook configures exactly three", target, count(len(members))).
-			Saw("%s", seen).Wanted("%s", count(3))
+			Got("%s", seen).Want("%s", count(3))
 	}
 	if f := l.opaque(brokers, members, key, target); f != nil {
 		return *f
@@ -352,7 +352,7 @@ func (l *lint) ids(group platform.Component, key string, ordered bool) checks.Fi
 		byID[id] = h
 	}
 	if problem == "" {
-		return brokers.Pass(l, target, "%s has three hosts with distinct IDs", target).Saw("%s", seen)
+		return brokers.Pass(l, target, "%s has three hosts with distinct IDs", target).Got("%s", seen)
 	}
 	// A broker that runs has its ID on its disk: where 1, 2 and 3 are all taken,
 	// the hosts keep their IDs and change places.
@@ -360,7 +360,7 @@ func (l *lint) ids(group platform.Component, key string, ordered bool) checks.Fi
 		members = []string{byID[1], byID[2], byID[3]}
 	}
 	want := listed(members, key, map[string]string{members[0]: "1", members[1]: "2", members[2]: "3"})
-	return brokers.Fail(l, target, "%s", problem).Saw("%s", seen).Wanted("%s", want).Fix(l.rewrite(target, want))
+	return brokers.Fail(l, target, "%s", problem).Got("%s", seen).Want("%s", want).WithRemedy(l.rewrite(target, want))
 }
 
 // An exclusion is a pair of groups that no host may share.
@@ -383,14 +383,14 @@ func (l *lint) judgeConflicts() {
 		i := slices.IndexFunc(exclusions, func(x exclusion) bool { return x.when(l) && n.Has(x.a) && n.Has(x.b) })
 		if i >= 0 {
 			x := exclusions[i]
-			l.add(conflicts.Fail(l, n.Name, "%s is in both %s and %s: %s", n.Name, section(x.a), section(x.b), x.why).Per(x.sources...))
+			l.add(conflicts.Fail(l, n.Name, "%s is in both %s and %s: %s", n.Name, section(x.a), section(x.b), x.why).WithSources(x.sources...))
 		}
 	}
 	if replicas := l.members(platform.Replica); len(l.members(platform.Directory)) > 1 && len(replicas) > 0 {
 		target := section(platform.Replica)
 		l.add(conflicts.Warn(l, target, "%s has %s although there is a second master: on a redundant platform it is empty", target, count(len(replicas))).
-			Saw("%s", strings.Join(replicas, ", ")).Per(platform.HAInstallation, platform.Redundant).
-			Fix(checks.Advise("make the replica a master, then remove the hosts of " + target).
+			Got("%s", strings.Join(replicas, ", ")).WithSources(platform.HAInstallation, platform.Redundant).
+			WithRemedy(checks.Advise("make the replica a master, then remove the hosts of " + target).
 				Then(checks.Run("ansible-playbook zxbot.carbonio_ldap.carbonio_promote_mmr -i " + quoted(l.inv.File)))))
 	}
 }

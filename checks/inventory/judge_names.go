@@ -39,7 +39,7 @@ func (l *lint) judgeHosts() {
 			low := strings.ToLower(h.Name)
 			if problem, want := l.misnamed(h.Name, spelled[low]); problem != "" {
 				l.add(hosts.Fail(l, h.Name, "%s %s", h.Name, problem).
-					Saw("%s:%d: %s", l.file(h.File), h.Line, h.Name).Wanted("%s", want))
+					Got("%s:%d: %s", l.file(h.File), h.Line, h.Name).Want("%s", want))
 			} else {
 				_, domain, _ := strings.Cut(low, ".")
 				domains[domain] = append(domains[domain], h.Name)
@@ -64,8 +64,8 @@ func (l *lint) sharedAddresses() {
 		at := strings.ToLower(addresses[n.Name]) + " " + cmp.Or(ports[n.Name], "22")
 		if other := first[at]; other != "" {
 			l.add(hosts.Fail(l, n.Name, "%s has the ansible_host of %s: the playbooks install both on one machine", n.Name, other).
-				Saw("%s", addresses[n.Name]).Wanted("an address for each host").
-				Fix(checks.Advise("in the inventory, correct the ansible_host of whichever of the two has another address")))
+				Got("%s", addresses[n.Name]).Want("an address for each host").
+				WithRemedy(checks.Advise("in the inventory, correct the ansible_host of whichever of the two has another address")))
 			continue
 		}
 		first[at] = n.Name
@@ -115,7 +115,7 @@ func (l *lint) oddDomains(domains map[string][]string) {
 		host := domains[d][0]
 		short, _, _ := strings.Cut(host, ".")
 		l.add(hosts.Warn(l, host, "only %s is in %s, %s are in %s: is it misspelled?", host, d, count(len(domains[common[i]])), common[i]).
-			Saw("%s", host).Wanted("%s.%s", short, common[i]))
+			Got("%s", host).Want("%s.%s", short, common[i]))
 	}
 }
 
@@ -183,7 +183,7 @@ func (l *lint) mustHave(group platform.Component, key, why string, sources ...pl
 	has := l.inv.Values(key)
 	for _, h := range l.members(group) {
 		if _, ok := has[h]; !ok {
-			l.add(values.Fail(l, h+" "+key, "%s has no %s: %s", h, key, why).Per(sources...))
+			l.add(values.Fail(l, h+" "+key, "%s has no %s: %s", h, key, why).WithSources(sources...))
 		}
 	}
 }
@@ -244,12 +244,12 @@ func (l *lint) value(v platform.Var, seen map[string]bool, ofGroup bool) {
 		l.add(values.Unknown(l, where, "the value of %s is %s, which only Ansible can read", v.Key, v.Opaque))
 	case after != nil && ofGroup:
 		l.add(values.Fail(l, where, "the comment after %s becomes part of its value", v.Key).
-			Saw("%s", v.Value).Wanted("%s", after[1]).Per(commentsInVars).
-			Fix(checks.Advise("in " + l.file(v.File) + ", move the comment after " + v.Key + " to a line of its own")))
+			Got("%s", v.Value).Want("%s", after[1]).WithSources(commentsInVars).
+			WithRemedy(checks.Advise("in " + l.file(v.File) + ", move the comment after " + v.Key + " to a line of its own")))
 	case slices.Contains(placeholders, text):
-		l.add(values.Fail(l, where, "%s is still the manual's placeholder, %s", v.Key, text).Saw("%s", text))
+		l.add(values.Fail(l, where, "%s is still the manual's placeholder, %s", v.Key, text).Got("%s", text))
 	case problem != "":
-		l.add(report(l, where, "%s %s", v.Key, problem).Saw("%s", text))
+		l.add(report(l, where, "%s %s", v.Key, problem).Got("%s", text))
 	}
 }
 
@@ -263,7 +263,7 @@ func (l *lint) flawed(where string, v platform.Var) bool {
 		flaw, found = text.InLine(v.Line, v.Key)
 	}
 	if found {
-		l.add(say(l, where, "%s is part of the %s of %s", flaw.Name(), part, text.Trim(text.Clean(v.Key))).Fix(checks.Run(flaw.MendAt(l.file(v.File), v.Key))))
+		l.add(say(l, where, "%s is part of the %s of %s", flaw.Name(), part, text.Trim(text.Clean(v.Key))).WithRemedy(checks.Run(flaw.MendAt(l.file(v.File), v.Key))))
 	}
 	return found
 }
@@ -279,7 +279,7 @@ func (l *lint) foreignKey(where string, v platform.Var, ofGroup bool) {
 	case ofGroup && strings.Contains(v.Value, " #"):
 		l.add(values.Warn(l, where, "the comment after %s becomes part of its value", v.Key))
 	case near != "":
-		l.add(values.Warn(l, where, "the playbooks do not read %s: did you mean %s?", v.Key, near).Fix(checks.Advise("rename it to " + near)))
+		l.add(values.Warn(l, where, "the playbooks do not read %s: did you mean %s?", v.Key, near).WithRemedy(checks.Advise("rename it to " + near)))
 	}
 }
 

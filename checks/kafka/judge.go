@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -29,7 +30,7 @@ const (
 )
 
 // judge decides.
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	var clusters []checks.Cluster
 	works := false // with as many brokers as it needs, according to some node
@@ -37,7 +38,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		for _, m := range v.Members {
 			f := v.judgeBroker(m)
 			if v.mode != withKRaft { // it only knows the ZooKeeper of its own node
-				f = f.Needing(checks.ZooKeeperOf(m.Node()))
+				f = f.CausedBy(checks.ZooKeeperRef(m.Node()))
 			}
 			out = append(out, f, v.judgeAdvertised(m))
 		}
@@ -46,18 +47,18 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 			out = append(out, v.judgeController(), v.judgeQuorum(), v.judgePartitions(), v.judgeReplication(), v.judgeTransactions())
 		} else {
 			for _, c := range []*checks.Check{controller, quorum, partitions, replication, transactions} {
-				out = append(out, cluster.Because(c.Unknown(v, all, "no broker responds"), brokers, v.Members))
+				out = append(out, cluster.CausedByMembers(c.Unknown(v, all, "no broker responds"), brokers, v.Members))
 			}
 		}
 		services := v.clusters()
 		out = append(out, v.judgeTolerance(services))
 		if v.inventory() {
 			clusters = append(clusters, services...)
-			least, _ := cluster.Spare(services[0])
+			least, _ := cluster.FailureTolerance(services[0])
 			works = works || least >= 0
 		}
 	}
-	return cluster.AtWork(out, func(c *checks.Check) bool { return c == tolerance && works }), clusters
+	return cluster.ClearRefutedOutages(out, func(c *checks.Check) bool { return c == tolerance && works }), clusters
 }
 
 // A view is the cluster as one vantage sees it.
@@ -76,7 +77,7 @@ type view struct {
 
 // A member is a broker of the platform, and what was seen of it.
 type member struct {
-	checks.Sight[expected, broker]
+	checks.ProbeResult[expected, broker]
 	broker
 }
 
@@ -88,10 +89,10 @@ func (m member) responded() bool { return m.Cluster != "" }
 func (m member) down() bool      { return m.Contact != peer.Contact{} }
 
 // views groups what was seen by vantage.
-func views(scope checks.Scope, seen checks.Record) []view {
+func views(scope checks.Scope, seen checks.Observations) []view {
 	var out []view
-	for _, of := range cluster.Views(seen, eachBroker, func(s checks.Sight[expected, broker]) member {
-		said, _ := s.Got()
+	for _, of := range cluster.ViewsByVantage(seen, eachBroker, func(s checks.ProbeResult[expected, broker]) member {
+		said, _ := s.Data()
 		return member{s, said}
 	}) {
 		v := view{View: of, scope: scope}
@@ -107,7 +108,7 @@ func views(scope checks.Scope, seen checks.Record) []view {
 			v.mode = withKRaft
 		}
 		v.names = v.named()
-		v.lost = cluster.Those(v.Members, func(m member) bool { return v.present(m) == cluster.No || m.down() && v.latest == nil })
+		v.lost = xslices.Filter(v.Members, func(m member) bool { return v.present(m) == cluster.No || m.down() && v.latest == nil })
 		v.placed = v.placements()
 		out = append(out, v)
 	}
@@ -117,13 +118,13 @@ func views(scope checks.Scope, seen checks.Record) []view {
 // split tells the cluster from others under its name: it is the one that most of
 // those that responded belong to, and of two as large that of the first node.
 func (v *view) split() {
-	all := cluster.Those(v.Members, member.responded)
+	all := xslices.Filter(v.Members, member.responded)
 	for _, m := range all {
-		if same := cluster.Those(all, func(o member) bool { return o.Cluster == m.Cluster }); len(same) > len(v.responding) {
+		if same := xslices.Filter(all, func(o member) bool { return o.Cluster == m.Cluster }); len(same) > len(v.responding) {
 			v.responding = same
 		}
 	}
-	v.apart = cluster.Those(all, func(m member) bool { return m.Cluster != v.responding[0].Cluster })
+	v.apart = xslices.Filter(all, func(m member) bool { return m.Cluster != v.responding[0].Cluster })
 }
 
 // isApart says whether a member belongs to another cluster.
@@ -133,26 +134,28 @@ func (v view) isApart(m member) bool {
 
 // Proof makes a view a basis: that of a verdict on the whole cluster, which those
 // that responded are enough for, and of these the ones that were seen whole.
-func (v view) Proof() checks.Proof {
-	for _, some := range [][]member{cluster.Those(v.responding, member.whole), v.responding, v.Members} {
+func (v view) Proof() checks.Provenance {
+	for _, some := range [][]member{xslices.Filter(v.responding, member.whole), v.responding, v.Members} {
 		if len(some) > 0 {
-			return checks.Together(some...)
+			return checks.Combine(some...)
 		}
 	}
-	return checks.Proof{}
+	return checks.Provenance{}
 }
 
-func (m member) whole() bool { return m.Proof().Whole() }
+func (m member) whole() bool { return m.Proof().IsComplete() }
 
 func (v view) inventory() bool { return v.scope.Topology.Inventory != nil }
 
-func (v view) unlisted(c *checks.Check) checks.Finding { return cluster.Unlisted(c, v, all, "Kafka") }
+func (v view) unlisted(c *checks.Check) checks.Finding {
+	return cluster.UnknownWithoutInventory(c, v, all, "Kafka")
+}
 
 // present says whether the member responds, and the others list it as alive. One
 // that is unreachable from here may still work: that it does not is known only
 // where controllers respond, and the others do not list it.
-func (v view) present(m member) cluster.Answer {
-	others := cluster.Those(v.responding, func(o member) bool { return o.Node() != m.Node() })
+func (v view) present(m member) cluster.Tristate {
+	others := xslices.Filter(v.responding, func(o member) bool { return o.Node() != m.Node() })
 	listed := slices.ContainsFunc(others, func(o member) bool {
 		return slices.ContainsFunc(o.Brokers, func(l listed) bool {
 			return l.ID == m.ID && m.responded() || v.node(l.ID) == m.Node() && m.down()
@@ -161,34 +164,34 @@ func (v view) present(m member) cluster.Answer {
 	twin := slices.ContainsFunc(others, func(o member) bool { return o.ID == m.ID && m.ID >= 0 }) && v.node(m.ID) != m.Node()
 	switch {
 	case len(m.Requires) > 0: // it may work for who can log in
-		return cluster.Unseen
-	case m.down() && m.Contact.Reached(), v.isApart(m), m.down() && v.latest != nil && !listed:
+		return cluster.Unknown
+	case m.down() && m.Contact.ReachedHost(), v.isApart(m), m.down() && v.latest != nil && !listed:
 		return cluster.No
 	case !m.responded(), m.ID < 0, !m.whole(), twin:
-		return cluster.Unseen
+		return cluster.Unknown
 	}
-	return cluster.Is(listed || len(others) == 0)
+	return cluster.FromBool(listed || len(others) == 0)
 }
 
 // stops marks a failure as one of what has stopped, unless it rests on a broker
 // that is perhaps only unreachable from here.
 func (v view) stops(f checks.Finding) checks.Finding {
-	if slices.ContainsFunc(v.lost, func(m member) bool { return v.present(m) == cluster.Unseen }) {
+	if slices.ContainsFunc(v.lost, func(m member) bool { return v.present(m) == cluster.Unknown }) {
 		return f
 	}
-	return f.Stops()
+	return f.AsOutage()
 }
 
 // works says whether the member is present and, where it votes on the metadata, keeps
 // up with the leader.
-func (v view) works(m member) cluster.Answer {
+func (v view) works(m member) cluster.Tristate {
 	q, present := v.latest, v.present(m)
 	follows := func(r voter) bool { return v.node(r.ID) == m.Node() && q.keepsUp(r) }
 	switch {
 	case present == cluster.No, v.mode != withKRaft:
 		return present
 	case q == nil && !v.quorumLost, v.electing():
-		return cluster.Unseen
+		return cluster.Unknown
 	case q == nil, q.Leader < 0, slices.Contains(v.voters(), m.Node()) && !slices.ContainsFunc(q.Voters, follows):
 		return cluster.No
 	}
@@ -199,9 +202,9 @@ func (v view) works(m member) cluster.Answer {
 // its settings or its quorum, or has an authorizer, may leave topics out without an
 // error; nothing is hidden where no broker stores what it does not list.
 func (v view) complete() bool {
-	denied := func(u *checks.Unseen) bool { return u != nil && u.Code == checks.Denied }
-	shows := cluster.Those(v.responding, func(m member) bool { return !denied(m.ConfigUnseen) && !denied(m.QuorumUnseen) })
-	stored := cluster.Those(shows, func(m member) bool { return m.DirsUnseen == nil && m.Hidden == 0 })
+	denied := func(u *checks.ProbeError) bool { return u != nil && u.Code == checks.CodePermissionDenied }
+	shows := xslices.Filter(v.responding, func(m member) bool { return !denied(m.ConfigUnseen) && !denied(m.QuorumUnseen) })
+	stored := xslices.Filter(shows, func(m member) bool { return m.DirsUnseen == nil && m.Hidden == 0 })
 	return slices.ContainsFunc(shows, func(m member) bool { return !m.Authorizer }) || len(stored) == len(v.Members)
 }
 
@@ -225,7 +228,9 @@ func (v view) named() map[int32]string {
 			names[l.ID] = l.Host
 		}
 	}
-	reports := func(id int32) []member { return cluster.Those(v.responding, func(m member) bool { return m.ID == id }) }
+	reports := func(id int32) []member {
+		return xslices.Filter(v.responding, func(m member) bool { return m.ID == id })
+	}
 	for _, m := range v.Members {
 		if id, err := strconv.ParseInt(m.Target.Ask.ID, 10, 32); err == nil && (!m.responded() || m.ID < 0 || v.isApart(m)) {
 			names[int32(id)] = m.Node()
@@ -253,7 +258,7 @@ func (v view) nodes(ids []int32) []string {
 }
 
 // of gives "2 of 3 brokers".
-func (v view) of(n int) checks.Text { return checks.Say("%d of %d brokers", n, len(v.Members)) }
+func (v view) of(n int) checks.Text { return checks.Textf("%d of %d brokers", n, len(v.Members)) }
 
 // reported collects what brokers report, and which reports what.
 func reported(members []member, what func(member) string) (values, lines []string) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // judgeAdvertised judges the name that clients are sent to.
@@ -17,9 +17,9 @@ func (v view) judgeAdvertised(m member) checks.Finding {
 	self := m.self(m.Target)
 	switch {
 	case m.down():
-		return advertised.NotSeen(m, name, "the broker %s", m.problem())
+		return advertised.CouldNotCheck(m, name, "the broker %s", m.problem())
 	case !m.responded():
-		return advertised.Unseen(m, name)
+		return advertised.UnknownFromProbe(m, name)
 	case self == nil:
 		return advertised.Unknown(m, name, "%s does not list itself among the brokers", name)
 	}
@@ -29,7 +29,7 @@ func (v view) judgeAdvertised(m member) checks.Finding {
 	}
 	listens := strconv.Itoa(int(self.Port))
 	wrong := func(f checks.Finding) checks.Finding {
-		return f.Saw("%s:%s", self.Host, listens).Wanted("%s:%s", name, strconv.Itoa(port)).Fix(fix, name)
+		return f.Got("%s:%s", self.Host, listens).Want("%s:%s", name, strconv.Itoa(port)).WithRemedy(fix, name)
 	}
 	literal, notName := netip.ParseAddr(self.Host)
 	other, of := v.scope.Topology.Node(self.Host)
@@ -40,14 +40,14 @@ func (v view) judgeAdvertised(m member) checks.Finding {
 		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which is another node", name, other.Name))
 	case self.Port != port:
 		return wrong(advertised.Fail(m, name, "%s sends clients to port %s, which firewalls do not open", name, listens))
-	case m.Unresolved != nil && m.Unresolved.Code != checks.Failed:
+	case m.Unresolved != nil && m.Unresolved.Code != checks.CodeOther:
 		return advertised.Unknown(m, name, "could not check whether %s resolves here: %s", self.Host, m.Unresolved)
 	case m.Unresolved != nil:
 		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which does not resolve here: %s", name, self.Host, m.Unresolved)).
-			Needing(checks.NameOf(name), checks.LineOf(name))
+			CausedBy(checks.DNSForwardRef(name), checks.HostsEntryRef(name))
 	case !strings.EqualFold(m.Vantage, name) && v.resolvesToSelf(m):
 		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which resolves here to this node itself", name, self.Host)).
-			With("resolves to", "%s", strings.Join(m.Resolved, ", ")).Needing(checks.NameOf(name), checks.LineOf(name))
+			WithEvidence("resolves to", "%s", strings.Join(m.Resolved, ", ")).CausedBy(checks.DNSForwardRef(name), checks.HostsEntryRef(name))
 	}
 	f := v.judgeDestination(m, *self)
 	if f.Status == checks.Pass || f.Status == checks.Unknown {
@@ -90,7 +90,7 @@ func (m member) astray() bool {
 func (v view) judgeDestination(m member, self listed) checks.Finding {
 	name, there := m.Node(), strings.Join(m.Resolved, ", ")
 	guessed := v.scope.Node(name).Guessed()
-	leads := cluster.Those(v.placed, func(p placement) bool { return p.leader == name && len(p.replicas) > 1 })
+	leads := xslices.Filter(v.placed, func(p placement) bool { return p.leader == name && len(p.replicas) > 1 })
 	followed := slices.ContainsFunc(leads, func(p placement) bool { return len(p.reported) > 1 })
 	switch own := self.own(name); {
 	case own && !m.astray():
@@ -98,7 +98,7 @@ func (v view) judgeDestination(m member, self listed) checks.Finding {
 	case own && guessed:
 		return advertised.Unknown(m, name, "%s resolves here to %s; the broker was only asked at its ansible_host, %s", name, there, m.Target.Address)
 	case own:
-		return advertised.Fail(m, name, "%s resolves here to %s, but the broker is at %s", name, there, m.Target.Address).Needing(checks.AddressOf(name)...)
+		return advertised.Fail(m, name, "%s resolves here to %s, but the broker is at %s", name, there, m.Target.Address).CausedBy(checks.AddressRefs(name)...)
 	case m.astray() && !followed && (len(leads) > 0 || !guessed):
 		return advertised.Fail(m, name, "%s sends clients to %s, but is at %s", name, there, m.Target.Address)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // A placement is where the copies of one partition are, and which of them are in
@@ -56,7 +57,7 @@ func (p placement) state() int {
 // placements are all partitions. Where brokers differ the worst counts: one that
 // is cut off reports an old state.
 func (v view) placements() []placement {
-	gone := cluster.Nodes(cluster.Those(v.lost, member.down))
+	gone := cluster.NodeNames(xslices.Filter(v.lost, member.down))
 	isGone := func(node string) bool { return slices.Contains(gone, node) }
 	var out []placement
 	for _, m := range v.current() {
@@ -79,8 +80,8 @@ func (v view) placements() []placement {
 // current are the brokers that list all who are present. One that does not described
 // the cluster before another one had come back.
 func (v view) current() []member {
-	present := cluster.Those(v.responding, func(m member) bool { return v.present(m) == cluster.Yes })
-	current := cluster.Those(v.responding, func(m member) bool {
+	present := xslices.Filter(v.responding, func(m member) bool { return v.present(m) == cluster.Yes })
+	current := xslices.Filter(v.responding, func(m member) bool {
 		return !slices.ContainsFunc(present, func(o member) bool {
 			return !slices.ContainsFunc(m.Brokers, func(l listed) bool { return l.ID == o.ID })
 		})
@@ -93,7 +94,7 @@ func (v view) current() []member {
 
 // away are the replicas that are missing from Isr.
 func (p placement) away() []string {
-	return cluster.Those(p.replicas, func(node string) bool { return !slices.Contains(p.sync, node) })
+	return xslices.Filter(p.replicas, func(node string) bool { return !slices.Contains(p.sync, node) })
 }
 
 // missing says which brokers are missing from Isr, of how many partitions each, and
@@ -115,24 +116,24 @@ func (v view) missing(f checks.Finding, broken []placement) checks.Finding {
 		}
 	}
 	if len(leaders) > 0 {
-		f = f.With("led by", "%s, which the others cannot fetch from", strings.Join(leaders, ", ")).Fix(fix)
+		f = f.WithEvidence("led by", "%s, which the others cannot fetch from", strings.Join(leaders, ", ")).WithRemedy(fix)
 	}
 	var said []checks.Text
 	for _, node := range slices.Sorted(maps.Keys(count)) {
-		said = append(said, checks.Say("%s (of %d)", node, count[node]))
-		if checks.Plain(node) {
+		said = append(said, checks.Textf("%s (of %d)", node, count[node]))
+		if checks.IsShellSafe(node) {
 			fix = fix.Then(checks.RunOn(node, "systemctl status carbonio-kafka.service; "+journal).Repeatable())
 		}
 	}
 	if len(said) > 0 {
-		f = f.With("missing from Isr", "%s", checks.Join(said, ", ")).Fix(fix)
+		f = f.WithEvidence("missing from Isr", "%s", checks.JoinTexts(said, ", ")).WithRemedy(fix)
 	}
 	return f
 }
 
 // explained names the lost and the misleading members where they explain every broken partition.
 func (v view) explained(f checks.Finding, broken []placement) checks.Finding {
-	lost, misleading := cluster.Nodes(v.lost), v.misleading()
+	lost, misleading := cluster.NodeNames(v.lost), v.misleading()
 	var missing, leaders []string
 	for _, p := range broken {
 		if _, is := misleading[p.leader]; is {
@@ -140,14 +141,14 @@ func (v view) explained(f checks.Finding, broken []placement) checks.Finding {
 			continue
 		}
 		away := p.away()
-		gone := cluster.Those(away, func(node string) bool { return slices.Contains(lost, node) })
+		gone := xslices.Filter(away, func(node string) bool { return slices.Contains(lost, node) })
 		if len(gone) == 0 || len(gone) < len(away) && len(p.sync) > 0 {
 			return f
 		}
 		missing = append(missing, gone...)
 	}
-	f = cluster.Because(f, advertised, cluster.Those(v.responding, func(m member) bool { return slices.Contains(leaders, m.Node()) }))
-	return cluster.Because(f, brokers, cluster.Those(v.lost, func(m member) bool { return slices.Contains(missing, m.Node()) }))
+	f = cluster.CausedByMembers(f, advertised, xslices.Filter(v.responding, func(m member) bool { return slices.Contains(leaders, m.Node()) }))
+	return cluster.CausedByMembers(f, brokers, xslices.Filter(v.lost, func(m member) bool { return slices.Contains(missing, m.Node()) }))
 }
 
 // hidden is the finding where the brokers may have left topics out.
@@ -171,16 +172,16 @@ func (v view) stale() bool {
 
 // outdated is the finding in place of a pass then.
 func (v view) outdated(c *checks.Check) checks.Finding {
-	return c.Unknown(v, all, "no controller responds: what the brokers report may be out of date").Needing(quorum.On(all), controller.On(all))
+	return c.Unknown(v, all, "no controller responds: what the brokers report may be out of date").CausedBy(quorum.Ref(all), controller.Ref(all))
 }
 
 // judgePartitions judges whether all partitions can be read and written.
 func (v view) judgePartitions() checks.Finding {
-	broken := cluster.Those(v.placed, func(p placement) bool { return p.state() != healthy })
-	offline := cluster.Those(v.responding, func(m member) bool { return len(m.Offline) > 0 })
+	broken := xslices.Filter(v.placed, func(p placement) bool { return p.state() != healthy })
+	offline := xslices.Filter(v.responding, func(m member) bool { return len(m.Offline) > 0 })
 	switch {
 	case len(broken) == 0 && len(offline) > 0:
-		return v.offline(partitions.Fail(v, all, "log directories are offline on %s", strings.Join(cluster.Nodes(offline), ", ")), offline)
+		return v.offline(partitions.Fail(v, all, "log directories are offline on %s", strings.Join(cluster.NodeNames(offline), ", ")), offline)
 	case len(broken) == 0 && !v.complete():
 		return v.hidden(partitions)
 	case len(broken) == 0 && v.stale():
@@ -192,15 +193,15 @@ func (v view) judgePartitions() checks.Finding {
 	}
 	var said []checks.Text
 	for state := leaderless; state > healthy; state-- {
-		if these := cluster.Those(broken, func(p placement) bool { return p.state() == state }); len(these) > 0 {
-			said = append(said, checks.Say(states[state], len(these)))
+		if these := xslices.Filter(broken, func(p placement) bool { return p.state() == state }); len(these) > 0 {
+			said = append(said, checks.Textf(states[state], len(these)))
 		}
 	}
 	stopped := slices.ContainsFunc(broken, func(p placement) bool {
 		return p.state() == leaderless || p.state() == unwritable && p.topic != transactionLog
 	})
-	f := partitions.Fail(v, all, "not all of %d partitions are healthy: %s", len(v.placed), checks.Join(said, ", ")).
-		Saw("%s", byTopic(broken)).Wanted("every replica in sync")
+	f := partitions.Fail(v, all, "not all of %d partitions are healthy: %s", len(v.placed), checks.JoinTexts(said, ", ")).
+		Got("%s", byTopic(broken)).Want("every replica in sync")
 	if stopped {
 		f = v.stops(f)
 	}
@@ -214,8 +215,8 @@ func (v view) offline(f checks.Finding, members []member) checks.Finding {
 		said = append(said, m.Node()+": "+strings.Join(m.Offline, ", "))
 	}
 	if len(said) > 0 {
-		f = f.With("offline log directories", "%s", strings.Join(said, "; ")).
-			Fix(cluster.On(members, "grep ^log.dirs= "+properties+"; df -h "+logs+"; "+journal).Repeatable())
+		f = f.WithEvidence("offline log directories", "%s", strings.Join(said, "; ")).
+			WithRemedy(cluster.RunOnEach(members, "grep ^log.dirs= "+properties+"; df -h "+logs+"; "+journal).Repeatable())
 	}
 	return f
 }
@@ -225,14 +226,14 @@ func byTopic(placed []placement) checks.Text {
 	const most = 5
 	var out []checks.Text
 	for len(placed) > 0 {
-		others := cluster.Those(placed, func(p placement) bool { return p.topic != placed[0].topic })
-		out = append(out, checks.Say("%s (%d)", placed[0].topic, len(placed)-len(others)))
+		others := xslices.Filter(placed, func(p placement) bool { return p.topic != placed[0].topic })
+		out = append(out, checks.Textf("%s (%d)", placed[0].topic, len(placed)-len(others)))
 		placed = others
 	}
 	if len(out) > most {
-		out = append(out[:most], checks.Say("and %d more topics", len(out)-most))
+		out = append(out[:most], checks.Textf("and %d more topics", len(out)-most))
 	}
-	return checks.Join(out, ", ")
+	return checks.JoinTexts(out, ", ")
 }
 
 // judgeReplication judges how many copies there are, in sync or not.
@@ -243,16 +244,16 @@ func (v view) judgeReplication() checks.Finding {
 	case v.inventory() && len(v.Members) == 1:
 		return replication.Skip(v, all, "there is only one broker: nothing can be replicated")
 	}
-	if single := cluster.Those(v.placed, func(p placement) bool { return len(p.replicas) < copies }); len(single) > 0 {
+	if single := xslices.Filter(v.placed, func(p placement) bool { return len(p.replicas) < copies }); len(single) > 0 {
 		return replication.Fail(v, all, "%d of %d partitions have only one copy", len(single), len(v.placed)).
-			Saw("%s", byTopic(single)).Wanted("%d copies", copies).Fix(v.reassignment(single))
+			Got("%s", byTopic(single)).Want("%d copies", copies).WithRemedy(v.reassignment(single))
 	}
 	for _, m := range v.responding {
 		for _, setting := range []string{defaultRF, txnRF} {
 			if n, err := strconv.Atoi(m.Defaults[setting]); err == nil && n < copies {
 				return replication.Warn(v, all, "new topics will have only one copy").
-					Saw("%s=%d on %s", setting, n, m.Node()).Wanted("%s=%d", setting, copies).
-					Fix(checks.RunOn(m.Node(), fmt.Sprintf("sed -i '/^%s=/d' %s; echo %[1]s=%[3]d >> %[2]s\n%[4]s", setting, properties, copies, restart)))
+					Got("%s=%d on %s", setting, n, m.Node()).Want("%s=%d", setting, copies).
+					WithRemedy(checks.RunOn(m.Node(), fmt.Sprintf("sed -i '/^%s=/d' %s; echo %[1]s=%[3]d >> %[2]s\n%[4]s", setting, properties, copies, restart)))
 			}
 		}
 	}
@@ -271,7 +272,7 @@ func (v view) reassignment(single []placement) checks.Remedy {
 		ids = append(ids, m.ID)
 	}
 	slices.Sort(ids)
-	if len(single) > most || len(ids) < copies || ids[0] < 0 || !checks.Plain(v.responding[0].Node()) {
+	if len(single) > most || len(ids) < copies || ids[0] < 0 || !checks.IsShellSafe(v.responding[0].Node()) {
 		return nil
 	}
 	var lines []string
@@ -280,7 +281,7 @@ func (v view) reassignment(single []placement) checks.Remedy {
 		if len(p.ids) > 0 {
 			i = slices.Index(ids, p.ids[0])
 		}
-		if i < 0 || !checks.Plain(p.topic) {
+		if i < 0 || !checks.IsShellSafe(p.topic) {
 			return nil
 		}
 		lines = append(lines, fmt.Sprintf(`{"topic":%q,"partition":%d,"replicas":[%d,%d]}`, p.topic, p.number, ids[i], ids[(i+1)%len(ids)]))
@@ -294,7 +295,7 @@ func (v view) reassignment(single []placement) checks.Remedy {
 // judgeTransactions judges whether they can be committed, and how many more brokers
 // that can lose.
 func (v view) judgeTransactions() checks.Finding {
-	log := cluster.Those(v.placed, func(p placement) bool { return p.topic == transactionLog })
+	log := xslices.Filter(v.placed, func(p placement) bool { return p.topic == transactionLog })
 	switch {
 	case len(log) == 0 && !v.complete():
 		return v.hidden(transactions)
@@ -304,9 +305,9 @@ func (v view) judgeTransactions() checks.Finding {
 		return transactions.Unknown(v, all, "could not check how many in-sync copies the transaction log requires")
 	}
 	want := log[0].minISR
-	if broken := cluster.Those(log, func(p placement) bool { return p.state() >= unwritable }); len(broken) > 0 {
+	if broken := xslices.Filter(log, func(p placement) bool { return p.state() >= unwritable }); len(broken) > 0 {
 		f := transactions.Fail(v, all, "transactions have stopped in %d of %d partitions of their log", len(broken), len(log)).
-			Saw("fewer than %d replicas in sync", want).Wanted("%d in sync", want)
+			Got("fewer than %d replicas in sync", want).Want("%d in sync", want)
 		return v.explained(v.stops(v.missing(f, broken)), broken)
 	}
 	if v.stale() {
@@ -339,9 +340,9 @@ func (p placement) service() string {
 // clusters are what Kafka needs to keep working: Kafka first, then the services
 // that require more than one copy in sync.
 func (v view) clusters() []checks.Cluster {
-	count := cluster.Ask(v.Members, v.works)
+	count := cluster.Poll(v.Members, v.works)
 	strangers, working := v.strangers()
-	members, able, unseen := append(cluster.Nodes(v.Members), strangers...), append(cluster.Nodes(count.Yes), working...), cluster.Nodes(count.Unseen)
+	members, able, unseen := append(cluster.NodeNames(v.Members), strangers...), append(cluster.NodeNames(count.Yes), working...), cluster.NodeNames(count.Unseen)
 	needs, rests, voters := 1, []string{"ZooKeeper"}, v.voters()
 	if v.mode == withKRaft {
 		needs, rests = cmp.Or(len(voters), len(v.Members))/2+1, nil
@@ -381,7 +382,7 @@ func (v view) clusters() []checks.Cluster {
 // strangers are the brokers and voters that the inventory does not name, as the
 // cluster counts them too, and of these the ones that work.
 func (v view) strangers() (all, working []string) {
-	known, alive, voters := cluster.Nodes(v.Members), map[string]bool{}, v.voters()
+	known, alive, voters := cluster.NodeNames(v.Members), map[string]bool{}, v.voters()
 	for _, m := range v.responding {
 		for _, l := range m.Brokers {
 			alive[v.node(l.ID)] = !slices.Contains(voters, v.node(l.ID))
@@ -408,49 +409,49 @@ func (v view) strangers() (all, working []string) {
 func (v view) judgeTolerance(services []checks.Cluster) checks.Finding {
 	var words []checks.Text
 	for _, c := range services {
-		words = append(words, checks.Say("%s %s", c.Service, spared(c)))
+		words = append(words, checks.Textf("%s %s", c.Service, spared(c)))
 	}
-	said := checks.Join(words, "; ")
+	said := checks.JoinTexts(words, "; ")
 	if !v.inventory() {
 		return v.unlisted(tolerance)
 	}
 	kafka := services[0]
-	unseen := cluster.Those(v.Members, func(m member) bool { return v.present(m) == cluster.Unseen })
+	unseen := xslices.Filter(v.Members, func(m member) bool { return v.present(m) == cluster.Unknown })
 	switch survives := cluster.Survives(kafka, 1); {
 	case survives == cluster.Yes:
 		return tolerance.Pass(v, all, "%s", said)
 	case survives == cluster.No && len(v.Members) > 1:
-		f := tolerance.Fail(v, all, "Kafka %s", spared(kafka)).Saw("%s", said).Wanted("able to lose one more broker").
-			Fix(cluster.On(v.lost, "systemctl status carbonio-kafka.service   # restart no broker before all are back").Repeatable())
-		if _, most := cluster.Spare(kafka); most < 0 {
+		f := tolerance.Fail(v, all, "Kafka %s", spared(kafka)).Got("%s", said).Want("able to lose one more broker").
+			WithRemedy(cluster.RunOnEach(v.lost, "systemctl status carbonio-kafka.service   # restart no broker before all are back").Repeatable())
+		if _, most := cluster.FailureTolerance(kafka); most < 0 {
 			f = v.stops(f)
 		}
-		f = cluster.Because(f, brokers, v.lost)
-		return f.Needing(controller.On(all), quorum.On(all), partitions.On(all), replication.On(all))
+		f = cluster.CausedByMembers(f, brokers, v.lost)
+		return f.CausedBy(controller.Ref(all), quorum.Ref(all), partitions.Ref(all), replication.Ref(all))
 	case len(unseen) > 0:
-		return cluster.Because(tolerance.Unknown(v, all, "not every broker could be checked"), brokers, unseen)
+		return cluster.CausedByMembers(tolerance.Unknown(v, all, "not every broker could be checked"), brokers, unseen)
 	case survives == cluster.No:
 		return tolerance.Skip(v, all, "there is only one broker: none can be lost")
 	case v.minISRUnseen():
 		return tolerance.Unknown(v, all, "could not check how many in-sync copies each topic requires")
 	case v.mode == withKRaft && v.latest == nil:
-		return tolerance.Unknown(v, all, "could not check the quorum").Needing(quorum.On(all))
+		return tolerance.Unknown(v, all, "could not check the quorum").CausedBy(quorum.Ref(all))
 	}
 	return v.hidden(tolerance)
 }
 
 // spared says how many more brokers a service can lose.
 func spared(c checks.Cluster) checks.Text {
-	least, most := cluster.Spare(c)
+	least, most := cluster.FailureTolerance(c)
 	switch survives := cluster.Survives(c, 1); {
 	case most < 0:
-		return checks.Say("stopped working, at least in part")
+		return checks.Textf("stopped working, at least in part")
 	case survives == cluster.No:
-		return checks.Say("will stop, at least in part, if one more broker is lost")
-	case survives == cluster.Unseen:
-		return checks.Say("may stop if one more broker is lost: not all of it could be checked")
+		return checks.Textf("will stop, at least in part, if one more broker is lost")
+	case survives == cluster.Unknown:
+		return checks.Textf("may stop if one more broker is lost: not all of it could be checked")
 	case least == 1:
-		return checks.Say("can lose any one more broker")
+		return checks.Textf("can lose any one more broker")
 	}
-	return checks.Say("can lose any %d more brokers", least)
+	return checks.Textf("can lose any %d more brokers", least)
 }

@@ -34,9 +34,9 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 type target = checks.Target[expected]
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // scope is a platform of three brokers, of which we stand on the first.
 func scope() checks.Scope {
@@ -144,7 +144,7 @@ func settings(r *kmsg.DescribeConfigsRequest, self, roles string) kmsg.Response 
 
 // hostOf is a host that dials where the addresses of the platform are.
 func hostOf(at func(address string) string) checks.Host {
-	return checks.Host{Network: checkstest.Network{
+	return checks.Host{Network: checkstest.FakeNetwork{
 		DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, network, at(address))
 		},
@@ -251,18 +251,18 @@ func TestObserveQuorum(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error)
 		lost   any
-		code   checks.Code
+		code   checks.ErrorCode
 		why    string
 	}{
 		"refused": {func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
 			return ballot(r, kerr.ClusterAuthorizationFailed.Code), nil
-		}, nil, checks.Denied, "CLUSTER_AUTHORIZATION_FAILED"},
+		}, nil, checks.CodePermissionDenied, "CLUSTER_AUTHORIZATION_FAILED"},
 		"no leader": {func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
 			return ballot(r, kerr.NotLeaderForPartition.Code), nil
-		}, true, checks.Failed, "NOT_LEADER"},
-		"hung up":     {func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return nil, io.EOF }, nil, checks.Failed, "closes the connection"},
-		"no answer":   {func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return nil, nil }, true, checks.TimedOut, ""},
-		"not a topic": {func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return r.ResponseKind(), nil }, nil, checks.Failed, "the response is empty"},
+		}, true, checks.CodeOther, "NOT_LEADER"},
+		"hung up":     {func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return nil, io.EOF }, nil, checks.CodeOther, "closes the connection"},
+		"no answer":   {func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return nil, nil }, true, checks.CodeTimeout, ""},
+		"not a topic": {func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return r.ResponseKind(), nil }, nil, checks.CodeOther, "the response is empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster, host := double(t, roles)
@@ -458,7 +458,7 @@ func TestSlowObserveMany(t *testing.T) {
 // testing/synctest nobody waits for it.
 func serve(f func(net.Conn)) checks.Host {
 	host := hostOf(nil)
-	network := host.Network.(checkstest.Network)
+	network := host.Network.(checkstest.FakeNetwork)
 	network.DialFunc = pipe.Dial(f)
 	host.Network = network
 	return host
@@ -665,7 +665,7 @@ func TestClusters(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := checkstest.ReadCase(t, Module, name)
-			_, got := judge(c.Scope, checks.NewRecord(c.Seen))
+			_, got := judge(c.Scope, checks.NewObservations(c.Seen))
 			require.Len(t, got, len(want))
 			for i, w := range want {
 				require.ElementsMatch(t, w.Together, got[i].Together)
@@ -687,9 +687,9 @@ func TestClusters(t *testing.T) {
 // perhaps only unreachable from here is unseen, and may be all that is needed.
 func TestInSyncAsReported(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "quorum_unseen")
-	_, well := judge(c.Scope, checks.NewRecord(c.Seen))
+	_, well := judge(c.Scope, checks.NewObservations(c.Seen))
 	c.Seen[2].Data = json.RawMessage(`{"contact": {"state": "silent"}}`)
-	_, got := judge(c.Scope, checks.NewRecord(c.Seen))
+	_, got := judge(c.Scope, checks.NewObservations(c.Seen))
 	require.Equal(t, well[0].Together, got[0].Together)
 	require.Contains(t, got[0].Unseen, "svc3.example.com")
 }
@@ -701,7 +701,7 @@ func TestMinISRUnseen(t *testing.T) {
 	for i, o := range c.Seen { // one broker that reports it is enough
 		c.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"min_isr"`), []byte(`"not_reported"`))
 		var findings []checks.Finding
-		findings, clusters = judge(c.Scope, checks.NewRecord(c.Seen))
+		findings, clusters = judge(c.Scope, checks.NewObservations(c.Seen))
 		at := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == tolerance })
 		want := checks.Pass
 		if i == len(c.Seen)-1 {
@@ -717,7 +717,7 @@ func TestMinISRUnseen(t *testing.T) {
 // Without an inventory one broker may be any part of a cluster.
 func TestNoClusterWithoutInventory(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "no_inventory")
-	_, clusters := judge(c.Scope, checks.NewRecord(c.Seen))
+	_, clusters := judge(c.Scope, checks.NewObservations(c.Seen))
 	require.Empty(t, clusters)
 }
 
@@ -794,7 +794,7 @@ func requests() [][][]byte {
 // A firewall that rejects looks like a port on which nothing listens.
 func TestBrokersThatRefuseOneNodeAreNotRestarted(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "stopped_only_from_here")
-	findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
-	require.NotContains(t, checkstest.Render(findings), restart)
-	require.Contains(t, checkstest.Render(findings), start)
+	findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
+	require.NotContains(t, checkstest.RenderFindings(findings), restart)
+	require.Contains(t, checkstest.RenderFindings(findings), start)
 }

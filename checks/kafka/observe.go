@@ -37,19 +37,19 @@ type broker struct {
 	// Hidden counts the partitions in its log directories whose topics it did not list.
 	Hidden int `json:"hidden,omitempty"`
 	// Offline are the log directories that it can no longer use.
-	Offline    []string       `json:"offline,omitempty"`
-	DirsUnseen *checks.Unseen `json:"dirs_unseen,omitempty"`
+	Offline    []string           `json:"offline,omitempty"`
+	DirsUnseen *checks.ProbeError `json:"dirs_unseen,omitempty"`
 	// Defaults are the broker's settings for new topics, as it prints them.
 	Defaults map[string]string `json:"defaults,omitempty"`
 	// ConfigUnseen is why the settings and the broker's own id are unknown.
-	ConfigUnseen *checks.Unseen  `json:"config_unseen,omitempty"`
-	Quorum       *metadataQuorum `json:"quorum,omitempty"`
-	QuorumUnseen *checks.Unseen  `json:"quorum_unseen,omitempty"`
+	ConfigUnseen *checks.ProbeError `json:"config_unseen,omitempty"`
+	Quorum       *metadataQuorum    `json:"quorum,omitempty"`
+	QuorumUnseen *checks.ProbeError `json:"quorum_unseen,omitempty"`
 	// Lost: the broker asked the controller on our behalf, and got no response.
 	Lost bool `json:"lost,omitempty"`
 	// Resolved is what the broker's advertised name resolves to here.
-	Resolved   []string       `json:"resolved,omitempty"`
-	Unresolved *checks.Unseen `json:"unresolved,omitempty"`
+	Resolved   []string           `json:"resolved,omitempty"`
+	Unresolved *checks.ProbeError `json:"unresolved,omitempty"`
 }
 
 func (b broker) kraft() bool { return b.Roles != "" }
@@ -95,11 +95,11 @@ func observe(ctx context.Context, host checks.Host, t checks.Target[expected]) (
 	if t.Address == "" {
 		return broker{}, checks.ErrNoAddress
 	}
-	ctx, cancel := checks.Share(ctx, 0.9) // to say in time that it did not respond
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9) // to say in time that it did not respond
 	defer cancel()
 	conn, err := host.Network.Dial(ctx, "tcp", t.Address)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return broker{Contact: c}, err
 	}
 	defer conn.Close()
@@ -144,9 +144,9 @@ func undescribed(ctx context.Context, network checks.Network, address string, er
 	if failed || refused {
 		return broker{Contact: peer.Contact{State: peer.Open, Words: err.Error()}}, nil
 	}
-	c := peer.Contact{State: peer.Stranger, Words: "Kafka broker: " + err.Error()}
+	c := peer.Contact{State: peer.WrongProtocol, Words: "Kafka broker: " + err.Error()}
 	if !errors.Is(err, errStranger) {
-		if c, err = peer.Spoken(ctx, err); err != nil || c.State == peer.Mute {
+		if c, err = peer.ClassifyIOError(ctx, err); err != nil || c.State == peer.AcceptsButSilent {
 			return broker{Contact: c}, err
 		}
 	}
@@ -157,10 +157,10 @@ func undescribed(ctx context.Context, network checks.Network, address string, er
 // and while replicas that are alive catch up, for a good half of the time: after a
 // restart they are out of sync for about two seconds, and all else takes milliseconds.
 func settled(ctx context.Context, w *wire, t checks.Target[expected]) (broker, error) {
-	ctx, cancel := checks.Share(ctx, 0.6)
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.6)
 	defer cancel()
 	seen, err := metadata(w)
-	for err == nil && (seen.self(t) == nil || seen.moves()) && checks.Pause(ctx) {
+	for err == nil && (seen.self(t) == nil || seen.moves()) && checks.WaitBeforeRetry(ctx) {
 		seen, err = metadata(w)
 	}
 	return seen, err
@@ -186,13 +186,13 @@ func (b broker) moves() bool {
 }
 
 // unseen is why one request of several got no answer; nil when it did.
-func unseen(err error) *checks.Unseen {
+func unseen(err error) *checks.ProbeError {
 	if err == nil {
 		return nil
 	}
-	why := checks.Why(err)
+	why := checks.ClassifyError(err)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) {
-		why.Code = checks.Denied
+		why.Code = checks.CodePermissionDenied
 	}
 	return &why
 }
@@ -307,7 +307,7 @@ func (b *broker) askDirs(w *wire) (take func()) {
 		for _, d := range answer.Dirs {
 			switch refused := kerr.ErrorForCode(d.ErrorCode); {
 			case errors.Is(refused, kerr.KafkaStorageError):
-				b.Offline = append(b.Offline, checks.Shortened(d.Dir))
+				b.Offline = append(b.Offline, checks.TruncateDetail(d.Dir))
 			case refused != nil:
 				err = cmp.Or(err, refused)
 			}
@@ -366,7 +366,7 @@ func (b *broker) askQuorum(w *wire) (take func(context.Context)) {
 	}}
 	wait := w.ask(request, answer)
 	return func(ctx context.Context) {
-		half, cancel := checks.Share(ctx, 0.5)
+		half, cancel := checks.WithTimeFraction(ctx, 0.5)
 		defer cancel()
 		defer context.AfterFunc(half, func() { w.conn.Close() })()
 		read := func(wait func() error) (err error) {
@@ -376,7 +376,7 @@ func (b *broker) askQuorum(w *wire) (take func(context.Context)) {
 			return err
 		}
 		err := read(wait)
-		for (kerr.IsRetriable(err) || b.elected()) && checks.Pause(half) {
+		for (kerr.IsRetriable(err) || b.elected()) && checks.WaitBeforeRetry(half) {
 			*answer = kmsg.NewDescribeQuorumResponse()
 			if again := read(w.ask(request, answer)); half.Err() == nil {
 				err = again

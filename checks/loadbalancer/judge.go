@@ -15,12 +15,12 @@ import (
 )
 
 // An entrance is a service as one vantage found it through its public name.
-type entrance = checks.Sight[members, answer]
+type entrance = checks.ProbeResult[members, answer]
 
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	type from struct{ vantage, name string }
 	byName := map[from][]entrance{}
-	for s := range entrances.In(seen) {
+	for s := range entrances.Results(seen) {
 		at := from{s.Vantage, host(s.Target.Name)}
 		byName[at] = append(byName[at], s)
 	}
@@ -28,7 +28,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	for _, v := range scope.Vantages {
 		if public(scope, platform.Proxy) == "" && public(scope, platform.MTA) == "" {
 			for _, c := range []*checks.Check{ports, proxyProtocol, backends} {
-				out = append(out, c.Skip(checks.From(v.Node), "", "no public name is known: neither webmailHostname in the inventory nor loadbalancer in the configuration"))
+				out = append(out, c.Skip(checks.Unobserved(v.Node), "", "no public name is known: neither webmailHostname in the inventory nor loadbalancer in the configuration"))
 			}
 		}
 		for _, at := range slices.SortedStableFunc(maps.Keys(byName), func(a, b from) int { return cmp.Compare(a.name, b.name) }) {
@@ -37,15 +37,15 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 			}
 		}
 	}
-	spread := map[string][]checks.Sight[members, spread]{}
-	for s := range spreads.In(seen) {
+	spread := map[string][]checks.ProbeResult[members, spread]{}
+	for s := range spreads.Results(seen) {
 		spread[s.Target.Name] = append(spread[s.Target.Name], s)
 	}
 	for _, at := range slices.Sorted(maps.Keys(spread)) {
 		out = append(out, judgeSpread(at, spread[at]))
 	}
 	out = append(out, judgeUpgrades(scope, seen)...)
-	for s := range silences.In(seen) {
+	for s := range silences.Results(seen) {
 		out = append(out, judgeSilence(s))
 	}
 	return out, nil
@@ -60,18 +60,18 @@ func host(target string) string {
 // judgeName judges all services of a public name, as one vantage found them.
 func judgeName(name string, all []entrance) []checks.Finding {
 	slices.SortStableFunc(all, func(a, b entrance) int { return cmp.Compare(a.Target.Ask.Port, b.Target.Ask.Port) })
-	if a, _ := all[0].Got(); a.Unresolved != "" {
+	if a, _ := all[0].Data(); a.Unresolved != "" {
 		return []checks.Finding{
-			ports.Fail(all[0], name, "%s does not resolve", name).Saw("%s", a.Unresolved).Wanted("a public address").Needing(checks.PublicNameOf(name)).
-				Fix(checks.Advise("on the DNS server, an A record of "+name+" with the address of the load balancer"), name),
+			ports.Fail(all[0], name, "%s does not resolve", name).Got("%s", a.Unresolved).Want("a public address").CausedBy(checks.PublicNameRef(name)).
+				WithRemedy(checks.Advise("on the DNS server, an A record of "+name+" with the address of the load balancer"), name),
 			proxyProtocol.Skip(all[0], name, "%s does not resolve", name),
 		}
 	}
 	if lost(all) {
 		return []checks.Finding{
-			ports.Unknown(checks.Together(all...), name, "nothing at %s responds to this node, though the nodes behind it do. Many firewalls do not let a node connect to the platform's own public address: check it from outside", name).
-				Fix(checks.Advise("on a machine outside, with the same configuration").Then(checks.Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health"))),
-			proxyProtocol.Skip(checks.Together(all...), name, "nothing at %s responds to this node", name),
+			ports.Unknown(checks.Combine(all...), name, "nothing at %s responds to this node, though the nodes behind it do. Many firewalls do not let a node connect to the platform's own public address: check it from outside", name).
+				WithRemedy(checks.Advise("on a machine outside, with the same configuration").Then(checks.Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health"))),
+			proxyProtocol.Skip(checks.Combine(all...), name, "nothing at %s responds to this node", name),
 		}
 	}
 	var out []checks.Finding
@@ -86,8 +86,8 @@ func judgeName(name string, all []entrance) []checks.Finding {
 func lost(all []entrance) bool {
 	alive := false
 	for _, s := range all {
-		a, got := s.Got()
-		if !got || a.State != peer.Silent && a.State != peer.Unreachable && a.State != peer.Rejected {
+		a, got := s.Data()
+		if !got || a.State != peer.NoResponse && a.State != peer.Unreachable && a.State != peer.Rejected {
 			return false
 		}
 		alive = alive || len(a.alive()) > 0
@@ -108,17 +108,17 @@ func (a answer) alive() []string {
 
 func judgePort(name string, s entrance) checks.Finding {
 	at, of := s.Target.Name, on(s.Target.Ask.Port)
-	a, got := s.Got()
+	a, got := s.Data()
 	alive := a.alive()
 	say := ports.Warn
-	if of.vital || a.Reached() && a.State != peer.Refused {
+	if of.vital || a.ReachedHost() && a.State != peer.Refused {
 		say = ports.Fail
 	}
 	switch {
 	case !got:
-		return ports.Unseen(s, at).Needing(checks.PublicNameOf(name))
+		return ports.UnknownFromProbe(s, at).CausedBy(checks.PublicNameRef(name))
 	case a.Unasked != "":
-		return ports.Fail(s, at, "%s (%s) replies to a command that was not sent", at, of.purpose).Saw("%s", a.Unasked).Needing(proxyProtocol.On(name))
+		return ports.Fail(s, at, "%s (%s) replies to a command that was not sent", at, of.purpose).Got("%s", a.Unasked).CausedBy(proxyProtocol.Ref(name))
 	case a.State == peer.Open:
 		return ports.Pass(s, at, "%s responds (%s)", at, of.purpose)
 	case len(alive) == 0 && len(a.Direct) > 0 && !of.vital:
@@ -127,10 +127,10 @@ func judgePort(name string, s entrance) checks.Finding {
 		f := ports.Fail(s, at, "%s %s, nor does any node behind it respond (%s)", at, a.says(), of.purpose)
 		behind := slices.Sorted(maps.Keys(a.Direct))
 		for _, node := range behind {
-			f = f.Needing(checks.PortOf(node, of.port, "tcp"), checks.PingOf(node))
+			f = f.CausedBy(checks.PortRef(node, of.port, "tcp"), checks.PingRef(node))
 		}
-		return f.Fix(checks.RunOn(behind[0], fmt.Sprintf("ss -ltnp 'sport = :%d'", of.port)).Repeatable())
-	case of.port == 6071 && (!a.Reached() || a.State == peer.Refused):
+		return f.WithRemedy(checks.RunOn(behind[0], fmt.Sprintf("ss -ltnp 'sport = :%d'", of.port)).Repeatable())
+	case of.port == 6071 && (!a.ReachedHost() || a.State == peer.Refused):
 		return ports.Skip(s, at, "%s is not forwarded: the admin panel is for the internal network only", at)
 	}
 	f := say(s, at, "%s %s (%s)", at, a.says(), of.purpose)
@@ -138,14 +138,14 @@ func judgePort(name string, s entrance) checks.Finding {
 		f = say(s, at, "%s %s, though %s responds without the load balancer (%s)", at, a.says(), alive[0], of.purpose)
 	}
 	if a.State == peer.HungUp {
-		return f.Needing(proxyProtocol.On(name)).Fix(checks.Advise("on the load balancer: does it consider every member down, or send the PROXY protocol (HAProxy: send-proxy) on this port?"))
+		return f.CausedBy(proxyProtocol.Ref(name)).WithRemedy(checks.Advise("on the load balancer: does it consider every member down, or send the PROXY protocol (HAProxy: send-proxy) on this port?"))
 	}
 	return f
 }
 
 // says is how the service responded, in words.
 func (a answer) says() string {
-	if a.State == peer.Stranger {
+	if a.State == peer.WrongProtocol {
 		return "does not respond as expected: " + cmp.Or(a.Words, "no words")
 	}
 	return a.String()
@@ -157,7 +157,7 @@ func judgeHeader(name string, all []entrance) checks.Finding {
 	var where []string
 	words := ""
 	for _, s := range all {
-		switch a, got := s.Got(); {
+		switch a, got := s.Data(); {
 		case !got:
 			unseen = append(unseen, s)
 		case a.Unasked != "":
@@ -170,12 +170,12 @@ func judgeHeader(name string, all []entrance) checks.Finding {
 	}
 	switch {
 	case len(told) > 0:
-		return proxyProtocol.Fail(checks.Together(told...), name, "the load balancer sends the PROXY protocol to the nodes behind %s, which do not expect it: port %s", name, strings.Join(where, ", ")).
-			Saw("%s   (before anything was asked)", words).Wanted("no PROXY header")
+		return proxyProtocol.Fail(checks.Combine(told...), name, "the load balancer sends the PROXY protocol to the nodes behind %s, which do not expect it: port %s", name, strings.Join(where, ", ")).
+			Got("%s   (before anything was asked)", words).Want("no PROXY header")
 	case len(open) > 0:
-		return proxyProtocol.Pass(checks.Together(open...), name, "%d services of %s show no sign of an unexpected PROXY header", len(open), name)
+		return proxyProtocol.Pass(checks.Combine(open...), name, "%d services of %s show no sign of an unexpected PROXY header", len(open), name)
 	case len(unseen) > 0:
-		return proxyProtocol.Unseen(checks.Together(unseen...), name).Needing(checks.PublicNameOf(name))
+		return proxyProtocol.UnknownFromProbe(checks.Combine(unseen...), name).CausedBy(checks.PublicNameRef(name))
 	}
-	return proxyProtocol.Skip(checks.Together(all...), name, "no service of %s responds", name).Needing(ports.On(all[0].Target.Name))
+	return proxyProtocol.Skip(checks.Combine(all...), name, "no service of %s responds", name).CausedBy(ports.Ref(all[0].Target.Name))
 }

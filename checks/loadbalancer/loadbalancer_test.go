@@ -33,9 +33,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // A lab is two proxies and two MTAs behind a load balancer that takes turns.
 type lab struct {
@@ -120,16 +120,16 @@ func (l *lab) look(t *testing.T) []string {
 		checkstest.Node("wsc1.example.com", "10.0.0.41", platform.Chats),
 	)
 	names.Set(scope.Settings, platform.PublicNames{Proxy: "mail.example.com", MTA: "mx.example.com"})
-	findings := checkstest.Findings(t, Module, scope, checks.Host{Files: checkstest.Files(nil), Network: checkstest.Network{DialFunc: l.dial, LookupFunc: l.lookup}})
-	failed := map[checks.Need]bool{}
+	findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(nil), Network: checkstest.FakeNetwork{DialFunc: l.dial, LookupFunc: l.lookup}})
+	failed := map[checks.FindingRef]bool{}
 	for _, f := range findings {
-		failed[f.Check.On(f.Target)] = f.Status == checks.Fail
+		failed[f.Check.Ref(f.Target)] = f.Status == checks.Fail
 	}
 	var out []string
 	for _, f := range findings {
-		explained := slices.ContainsFunc(f.Needs, func(n checks.Need) bool { return failed[n] })
+		explained := slices.ContainsFunc(f.Needs, func(n checks.FindingRef) bool { return failed[n] })
 		if (f.Status == checks.Fail || f.Status == checks.Warn || f.Status == checks.Unknown) && !explained {
-			out = append(out, string(f.Status)+" "+f.Check.On(f.Target).String())
+			out = append(out, string(f.Status)+" "+f.Check.Ref(f.Target).String())
 		}
 	}
 	return out

@@ -49,17 +49,17 @@ func (s service) observe(ctx context.Context, host checks.Host, t checks.Target[
 		return answer{}, err
 	}
 	if _, err := host.Network.Lookup(ctx, name); err != nil {
-		if ctx.Err() != nil || checks.Ours(err) || errors.Is(err, context.DeadlineExceeded) {
+		if ctx.Err() != nil || checks.IsResourceExhausted(err) || errors.Is(err, context.DeadlineExceeded) {
 			return answer{}, cmp.Or(ctx.Err(), err)
 		}
 		return answer{Unresolved: err.Error()}, nil
 	}
-	through, cancel := checks.Share(ctx, 0.6)
+	through, cancel := checks.WithTimeFraction(ctx, 0.6)
 	defer cancel()
 	var seen answer
 	for try := 1; ; try++ {
 		seen, err = s.speak(through, host.Network, t.Address, name)
-		if err != nil || seen.State == peer.Open || seen.Unasked != "" || !seen.Reached() || try == tries || !wait(through, again) {
+		if err != nil || seen.State == peer.Open || seen.Unasked != "" || !seen.ReachedHost() || try == tries || !wait(through, again) {
 			break
 		}
 	}
@@ -71,7 +71,7 @@ func (s service) observe(ctx context.Context, host checks.Host, t checks.Target[
 		if m.Address == "" {
 			continue
 		}
-		directly, cancel := checks.Share(ctx, 0.4)
+		directly, cancel := checks.WithTimeFraction(ctx, 0.4)
 		at, err := s.speak(directly, host.Network, m.Address, name)
 		cancel()
 		if err != nil {
@@ -86,13 +86,13 @@ func (s service) observe(ctx context.Context, host checks.Host, t checks.Target[
 func (s service) speak(ctx context.Context, network checks.Network, address, name string) (answer, error) {
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return answer{Contact: c}, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	seen, err := s.converse(ctx, conn, name)
-	if err == nil && s.greets == "" && !s.upgrades && (seen.State == peer.Stranger || seen.State == peer.Broken) {
+	if err == nil && s.greets == "" && !s.upgrades && (seen.State == peer.WrongProtocol || seen.State == peer.ConnectionBroken) {
 		seen.Unasked, err = unasked(ctx, network, address)
 	}
 	return seen, err
@@ -133,16 +133,16 @@ func (s service) converse(ctx context.Context, conn net.Conn, name string) (answ
 	if next, _, err := in.ReadLine(); s.greets != "" && err == nil && s.replies.Match(next) {
 		return answer{Contact: peer.Contact{State: peer.Open}, Unasked: words}, nil // it was the reply to a line before ours
 	}
-	return answer{Contact: peer.Contact{State: peer.Stranger, Words: words}}, nil
+	return answer{Contact: peer.Contact{State: peer.WrongProtocol, Words: words}}, nil
 }
 
 // ended is how a conversation ended with an error. What a server says in plain words
 // where TLS was meant begins the error of its record.
 func ended(ctx context.Context, err error) (answer, error) {
 	if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok {
-		return answer{Contact: peer.Contact{State: peer.Stranger, Words: short(plain.RecordHeader[:])}}, nil
+		return answer{Contact: peer.Contact{State: peer.WrongProtocol, Words: short(plain.RecordHeader[:])}}, nil
 	}
-	c, err := peer.Spoken(ctx, cmp.Or(ctx.Err(), err))
+	c, err := peer.ClassifyIOError(ctx, cmp.Or(ctx.Err(), err))
 	return answer{Contact: c}, err
 }
 
@@ -154,7 +154,7 @@ func unasked(ctx context.Context, network checks.Network, address string) (strin
 	defer cancel()
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		_, err = peer.Dialled(ctx, err)
+		_, err = peer.ClassifyDialError(ctx, err)
 		return "", err
 	}
 	defer conn.Close()

@@ -59,7 +59,7 @@ func observeSilence(ctx context.Context, host checks.Host, t checks.Target[membe
 func (s service) hold(ctx context.Context, network checks.Network, address, name string) (held, error) {
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return held{Contact: c}, err
 	}
 	defer conn.Close()
@@ -77,6 +77,6 @@ func (s service) hold(ctx context.Context, network checks.Network, address, name
 	for err == nil {
 		_, err = conn.Read(make([]byte, 512))
 	}
-	c, err := peer.Spoken(ctx, err)
-	return held{peer.Contact{State: peer.Open}, time.Since(begun).Round(time.Second), c.State != peer.Mute}, err
+	c, err := peer.ClassifyIOError(ctx, err)
+	return held{peer.Contact{State: peer.Open}, time.Since(begun).Round(time.Second), c.State != peer.AcceptsButSilent}, err
 }

@@ -67,7 +67,7 @@ type visit struct {
 func (s service) visit(ctx context.Context, network checks.Network, address, name string, shown ticket) (visit, error) {
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return visit{Contact: c}, err
 	}
 	defer conn.Close()
@@ -96,18 +96,18 @@ func observeSpread(ctx context.Context, host checks.Host, t checks.Target[member
 	if err != nil {
 		return spread{}, err
 	}
-	roots, _ := peer.Roots(host)
+	roots, _ := peer.TrustedRoots(host)
 	var seen spread
 	var tickets []ticket
 	for _, m := range t.Ask.Nodes {
 		if m.Address == "" {
 			return spread{}, checks.ErrNoAddress
 		}
-		directly, cancel := checks.Share(ctx, 0.3)
+		directly, cancel := checks.WithTimeFraction(ctx, 0.3)
 		first, err := s.visit(directly, host.Network, m.Address, name, ticket{})
 		own := share{Name: m.Name, Direct: first.Contact}
 		if err == nil && first.State == peer.Open {
-			own.Certificate = peer.Examine(first.chain, name, roots)
+			own.Certificate = peer.ExamineCertificate(first.chain, name, roots)
 			for i, other := range tickets {
 				v, _ := s.visit(directly, host.Network, m.Address, name, other) // a failure is no resumption
 				seen.Alike = seen.Alike || v.resumed && seen.Members[i].Known

@@ -52,7 +52,7 @@ func upgrade(ctx context.Context, conn net.Conn, name string) (answer, error) {
 		return seen, err
 	}
 	if response.StatusCode != http.StatusSwitchingProtocols || response.Header.Get("Sec-WebSocket-Accept") != sampleAccept {
-		return answer{Contact: peer.Contact{State: peer.Stranger, Words: "HTTP " + strconv.Itoa(response.StatusCode)}}, nil
+		return answer{Contact: peer.Contact{State: peer.WrongProtocol, Words: "HTTP " + strconv.Itoa(response.StatusCode)}}, nil
 	}
 	if _, err = io.WriteString(conn, pingFrame); err == nil {
 		_, err = in.ReadByte()
@@ -64,15 +64,15 @@ func upgrade(ctx context.Context, conn net.Conn, name string) (answer, error) {
 	return answer{Contact: peer.Contact{State: peer.Open}}, nil
 }
 
-func judgeUpgrades(scope checks.Scope, seen checks.Record) []checks.Finding {
+func judgeUpgrades(scope checks.Scope, seen checks.Observations) []checks.Finding {
 	closed := map[string]bool{} // by vantage
-	for s := range entrances.In(seen) {
-		if a, got := s.Got(); got && s.Target.Ask.Port == chats.port {
+	for s := range entrances.Results(seen) {
+		if a, got := s.Data(); got && s.Target.Ask.Port == chats.port {
 			closed[s.Vantage] = a.State != peer.Open
 		}
 	}
 	var out []checks.Finding
-	for s := range upgrades.In(seen) {
+	for s := range upgrades.Results(seen) {
 		if closed[s.Vantage] {
 			out = append(out, webSocket.Skip(s, s.Target.Name, "%s does not respond to HTTPS", s.Target.Name))
 		} else {
@@ -85,30 +85,30 @@ func judgeUpgrades(scope checks.Scope, seen checks.Record) []checks.Finding {
 // judgeUpgrade blames the load balancer only for an answer that no proxy gives itself.
 func judgeUpgrade(scope checks.Scope, s entrance) checks.Finding {
 	at := s.Target.Name
-	a, got := s.Got()
+	a, got := s.Data()
 	alive := a.alive()
 	alike := slices.DeleteFunc(slices.Sorted(maps.Keys(a.Direct)), func(name string) bool { return a.Direct[name] != a.Contact })
 	var f checks.Finding
 	switch {
-	case !got || !s.Proof().Whole():
-		return webSocket.Unseen(s, at).Needing(checks.PublicNameOf(host(at)))
+	case !got || !s.Proof().IsComplete():
+		return webSocket.UnknownFromProbe(s, at).CausedBy(checks.PublicNameRef(host(at)))
 	case a.State == peer.Open:
 		return webSocket.Pass(s, at, "a WebSocket to Chats opens through %s", at)
-	case !a.Reached(): // many firewalls do not let a node connect to the platform's own public address
-		return webSocket.Unknown(s, at, "%s was not reached from this node", at).Needing(backends.On(at))
+	case !a.ReachedHost(): // many firewalls do not let a node connect to the platform's own public address
+		return webSocket.Unknown(s, at, "%s was not reached from this node", at).CausedBy(backends.Ref(at))
 	case len(alike) > 0 && (len(alive) > 0 || strings.HasPrefix(a.Words, "HTTP 5")):
 		f = webSocket.Fail(s, at, "no WebSocket to Chats opens through %s, nor on %s without the load balancer", at, strings.Join(alike, ", ")).
-			Fix(checks.RunOn(alike[0], "grep ws-xmpp /opt/zextras/log/nginx.log | tail     # why nginx does not reach the message dispatcher").Repeatable()).
-			Needing(checks.UnitOf("carbonio-proxy-sidecar", alike[0]), checks.PingOf(alike[0]))
+			WithRemedy(checks.RunOn(alike[0], "grep ws-xmpp /opt/zextras/log/nginx.log | tail     # why nginx does not reach the message dispatcher").Repeatable()).
+			CausedBy(checks.UnitRef("carbonio-proxy-sidecar", alike[0]), checks.PingRef(alike[0]))
 	case len(alive) > 0:
 		return webSocket.Fail(s, at, "no WebSocket to Chats opens through %s, though it does on %s without the load balancer", at, alive[0]).
-			Saw("it %s", a.says()).Wanted("HTTP 101, and a reply to a ping").Needing(backends.On(at))
+			Got("it %s", a.says()).Want("HTTP 101, and a reply to a ping").CausedBy(backends.Ref(at))
 	default:
 		f = webSocket.Unknown(s, at, "could not check whether %s lets WebSocket through: none could be opened on a proxy either", at)
 	}
 	if nodes := scope.Topology.With(platform.Chats); len(nodes) > 0 { // the dispatcher is on the first
 		first := nodes[0].Name
-		f = f.Needing(checks.PingOf(first), checks.UnitOf("carbonio-message-dispatcher", first), checks.UnitOf("carbonio-message-dispatcher-http-sidecar", first))
+		f = f.CausedBy(checks.PingRef(first), checks.UnitRef("carbonio-message-dispatcher", first), checks.UnitRef("carbonio-message-dispatcher-http-sidecar", first))
 	}
-	return f.Saw("it %s", a.says()).Wanted("HTTP 101, and a reply to a ping")
+	return f.Got("it %s", a.says()).Want("HTTP 101, and a reply to a ping")
 }

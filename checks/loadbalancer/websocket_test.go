@@ -15,20 +15,22 @@ import (
 )
 
 func TestWhoStopsAWebSocket(t *testing.T) {
-	http := func(status string) peer.Contact { return peer.Contact{State: peer.Stranger, Words: "HTTP " + status} }
+	http := func(status string) peer.Contact {
+		return peer.Contact{State: peer.WrongProtocol, Words: "HTTP " + status}
+	}
 	open := peer.Contact{State: peer.Open}
 	for want, c := range map[string][3]peer.Contact{ // through the public name, and on each proxy
 		"fail.*though it does on proxy1":      {http("403"), open, open},
-		"fail.*though it does on proxy2":      {{State: peer.Mute}, {State: peer.Refused}, open},
+		"fail.*though it does on proxy2":      {{State: peer.AcceptsButSilent}, {State: peer.Refused}, open},
 		"fail.*nor on proxy2 without":         {http("502"), open, http("502")},
 		"fail.*nor on proxy1, proxy2 without": {http("502"), http("502"), http("502")},
 		"unknown.*on a proxy either":          {http("404"), http("404"), http("404")},
-		"unknown.*was not reached":            {{State: peer.Silent}, open, open},
+		"unknown.*was not reached":            {{State: peer.NoResponse}, open, open},
 	} {
 		data, err := json.Marshal(answer{Contact: c[0], Direct: map[string]peer.Contact{"proxy1": c[1], "proxy2": c[2]}})
 		require.NoError(t, err)
-		seen := checks.NewRecord([]checks.Observation{{Kind: upgrades.Kind, Target: checks.Target[json.RawMessage]{Name: "mail.example.com:443"}, Data: data}})
-		assert.Regexp(t, "(?s)^"+want, checkstest.Render(judgeUpgrades(checks.Scope{}, seen)))
+		seen := checks.NewObservations([]checks.Observation{{Kind: upgrades.Kind, Target: checks.Target[json.RawMessage]{Name: "mail.example.com:443"}, Data: data}})
+		assert.Regexp(t, "(?s)^"+want, checkstest.RenderFindings(judgeUpgrades(checks.Scope{}, seen)))
 	}
 }
 

@@ -25,11 +25,11 @@ import (
 func verdicts(t *testing.T, check *checks.Check, host checks.Host) (out []checks.Status) {
 	t.Helper()
 	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA))
-	plan, err := check.Looks[0].Plan(scope, host)
+	plan, err := check.Probes[0].Plan(scope, host)
 	require.NoError(t, err)
 	data, err := plan[0].Observe(t.Context(), host) // checkstest.Observe would not wait for a silent server
-	why := checks.Why(err)
-	findings, _ := judge(scope, checks.NewRecord([]checks.Observation{{Kind: plan[0].Kind, Target: plan[0].Target, At: time.Now(), Data: data, Unseen: &why}}))
+	why := checks.ClassifyError(err)
+	findings, _ := judge(scope, checks.NewObservations([]checks.Observation{{Kind: plan[0].Kind, Target: plan[0].Target, At: time.Now(), Data: data, Unseen: &why}}))
 	for _, f := range findings {
 		out = append(out, f.Status)
 	}
@@ -39,7 +39,7 @@ func verdicts(t *testing.T, check *checks.Check, host checks.Host) (out []checks
 func TestMaildrop(t *testing.T) {
 	for arrival, want := range map[int64]checks.Status{1: checks.Warn, time.Now().Unix(): checks.Pass} {
 		listed := said.Says("postqueue/maildrop", "1798107107", strconv.FormatInt(arrival, 10))
-		host := checks.Host{Files: checkstest.Files(nil), Zextras: checkstest.Commands(map[string]string{postqueue + " -j": listed})}
+		host := checks.Host{Files: checkstest.FakeFiles(nil), Zextras: checkstest.FakeCommands(map[string]string{postqueue + " -j": listed})}
 		assert.Equal(t, []checks.Status{want}, verdicts(t, queues, host))
 	}
 }
@@ -85,11 +85,11 @@ func TestFilters(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			assert.Equal(t, c.want, verdicts(t, filters, checks.Host{
 				Run: func(context.Context, string, ...string) (string, error) { return "Id=a.service\n" + c.unit, nil },
-				Zextras: checkstest.Commands(map[string]string{
-					carbonio.Postconf + " -x content_filter smtpd_milters non_smtpd_milters": said.Says("postconf/filters"),
-					carbonio.Postconf + " -Px */*/content_filter */*/smtpd_milters":          said.Says("postconf/with-opendkim"),
+				Zextras: checkstest.FakeCommands(map[string]string{
+					carbonio.PostconfPath + " -x content_filter smtpd_milters non_smtpd_milters": said.Says("postconf/filters"),
+					carbonio.PostconfPath + " -Px */*/content_filter */*/smtpd_milters":          said.Says("postconf/with-opendkim"),
 				}),
-				Network: checkstest.Network{DialFunc: func(_ context.Context, _, address string) (net.Conn, error) {
+				Network: checkstest.FakeNetwork{DialFunc: func(_ context.Context, _, address string) (net.Conn, error) {
 					talk := c.amavis
 					if address == "localhost:8465" {
 						talk = c.opendkim

@@ -119,10 +119,10 @@ func open(t *testing.T, mta fakemail.Server, s *store) office {
 	certified.Close()
 	imap, smtp := checkstest.Serve(t, func(c net.Conn) { s.serve(c, config) }), checkstest.Serve(t, mta.Talk)
 	return office{s, checks.Host{
-		Files:   checkstest.Files(map[string]string{"opt/zextras/conf/ca/ca.pem": string(ca)}),
-		Machine: checkstest.Machine{Name: "mta1.example.com"},
+		Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": string(ca)}),
+		Machine: checkstest.FakeMachine{Name: "mta1.example.com"},
 		Secret:  func(platform.SecretRef) (string, error) { return `a "secret"\`, nil },
-		Network: checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if address == "example.com:993" {
 				address = imap
 			}
@@ -191,7 +191,7 @@ func TestFlowFails(t *testing.T) {
 	t.Run("another certificate", func(t *testing.T) {
 		s := &store{messages: map[string][]string{"INBOX": {}}}
 		o := open(t, fakemail.Server{Port: 25, Take: sent}, s)
-		o.host.Files = checkstest.Files(nil)
+		o.host.Files = checkstest.FakeFiles(nil)
 		got, err := observeFlow(t.Context(), o.host, o.to)
 		require.NoError(t, err)
 		require.Contains(t, got.Closed.Words, "the certificate of example.com is not trusted")

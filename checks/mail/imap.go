@@ -51,10 +51,10 @@ func openMailbox(ctx context.Context, host checks.Host, a account) (*mailbox, er
 		raw.Close()
 		return nil, fmt.Errorf("TLS handshake with %s: %w", a.Server, err)
 	}
-	roots, _ := peer.Roots(host)
-	if c := peer.Examine(conn.ConnectionState().PeerCertificates, a.name(), roots); c.Fault(time.Now()) != "" {
+	roots, _ := peer.TrustedRoots(host)
+	if c := peer.ExamineCertificate(conn.ConnectionState().PeerCertificates, a.name(), roots); c.Fault(time.Now()) != "" {
 		conn.Close()
-		return nil, fmt.Errorf("the certificate of %s %s", a.Server, c.Words(time.Now(), a.name()))
+		return nil, fmt.Errorf("the certificate of %s %s", a.Server, c.DescribeFault(time.Now(), a.name()))
 	}
 	m := &mailbox{conn: conn, in: textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxSession))), next: map[string]string{}}
 	if err := m.begin(a.User, password); err != nil {
@@ -139,7 +139,7 @@ func (m *mailbox) command(line string) (string, error) {
 		}
 		if end, done := strings.CutPrefix(line, tag); done {
 			if !strings.HasPrefix(end, "OK") {
-				return "", refusal(checks.Shortened(end))
+				return "", refusal(checks.TruncateDetail(end))
 			}
 			return out.String(), nil
 		}

@@ -9,25 +9,25 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
-func judgeBlocklists(s checks.Sight[checks.Nothing, screening]) checks.Finding {
+func judgeBlocklists(s checks.ProbeResult[checks.NoParams, screening]) checks.Finding {
 	at := s.Target.Name
-	seen, got := s.Got()
-	broken := cluster.Those(seen.Lists, func(b blocklist) bool { return len(b.Answers) > 0 })
-	unasked := cluster.Those(seen.Lists, func(b blocklist) bool { return b.Unasked != checks.Unseen{} })
+	seen, got := s.Data()
+	broken := xslices.Filter(seen.Lists, func(b blocklist) bool { return len(b.Answers) > 0 })
+	unasked := xslices.Filter(seen.Lists, func(b blocklist) bool { return b.Unasked != checks.ProbeError{} })
 	switch refusing := seen.refusing(); {
 	case !got:
-		return blocklists.Unseen(s, at)
+		return blocklists.UnknownFromProbe(s, at)
 	case len(refusing) > 0:
 		return blocklists.Fail(s, at, "%s refuses all mail from outside: through its resolver, every sender is listed by %s", at, zones(refusing)).
-			Saw("%s", answers(refusing)).Wanted("no answer for a sender that is not listed").Fix(removal(at, refusing).Then(ownResolver))
+			Got("%s", answers(refusing)).Want("no answer for a sender that is not listed").WithRemedy(removal(at, refusing).Then(ownResolver))
 	case len(unasked) > 0:
-		return blocklists.Unknown(s, at, "%s could not be asked: %s", zones(unasked), unasked[0].Unasked).Needing(checks.ResolversOf(at))
+		return blocklists.Unknown(s, at, "%s could not be asked: %s", zones(unasked), unasked[0].Unasked).CausedBy(checks.ResolversRef(at))
 	case len(broken) > 0:
 		return blocklists.Warn(s, at, "%s gets the same answer for every sender from %s, which stops no spam", at, zones(broken)).
-			Saw("%s", answers(broken)).Wanted("no answer for a sender that is not listed")
+			Got("%s", answers(broken)).Want("no answer for a sender that is not listed")
 	case len(seen.Lists) == 0:
 		return blocklists.Pass(s, at, "%s uses no blocklist", at)
 	}
@@ -86,10 +86,10 @@ func zones(lists []blocklist) string {
 	return strings.Join(out, ", ")
 }
 
-func answers(lists []blocklist) checks.Lines {
-	var out checks.Lines
+func answers(lists []blocklist) checks.TextLines {
+	var out checks.TextLines
 	for _, b := range lists {
-		out = append(out, checks.Say("%s %s: %s", cmp.Or(b.Restriction, "postscreen_dnsbl_sites"), b.Entry, b.Answers[0]))
+		out = append(out, checks.Textf("%s %s: %s", cmp.Or(b.Restriction, "postscreen_dnsbl_sites"), b.Entry, b.Answers[0]))
 	}
 	return out
 }
@@ -102,7 +102,7 @@ func removal(node string, lists []blocklist) checks.Remedy {
 	var commands []string
 	for _, b := range lists {
 		switch {
-		case !quotable.MatchString(b.Entry), b.Restriction != "" && !checks.Plain(b.Restriction):
+		case !quotable.MatchString(b.Entry), b.Restriction != "" && !checks.IsShellSafe(b.Restriction):
 			return nil
 		case b.Restriction == "":
 			commands = append(commands, asZextras(`carbonio prov mcf -zimbraMtaPostscreenDnsblSites "`+b.Entry+`"`))

@@ -93,17 +93,17 @@ func (q queue) stalled(scope checks.Scope, now time.Time) (reason, bool) {
 }
 
 // causes are what would explain that mail waits.
-func (q queue) causes(scope checks.Scope, mta string) []checks.Need {
+func (q queue) causes(scope checks.Scope, mta string) []checks.FindingRef {
 	if q.blocked() {
-		return []checks.Need{checks.OutgoingMail()}
+		return []checks.FindingRef{checks.OutboundSMTPRef()}
 	}
-	var out []checks.Need
+	var out []checks.FindingRef
 	for _, r := range q.Reasons {
 		h := r.hop()
 		if name := h.node(scope); name != "" {
-			out = append(out, checks.PortOf(name, h.port, "tcp"), checks.PingOf(name))
+			out = append(out, checks.PortRef(name, h.port, "tcp"), checks.PingRef(name))
 		} else if h.address.IsLoopback() {
-			out = append(out, filters.On(checks.ServiceOn(net.JoinHostPort(h.name, strconv.Itoa(h.port)), mta)))
+			out = append(out, filters.Ref(checks.ServiceTarget(net.JoinHostPort(h.name, strconv.Itoa(h.port)), mta)))
 		}
 	}
 	return out
@@ -112,17 +112,17 @@ func (q queue) causes(scope checks.Scope, mta string) []checks.Need {
 // undelivered is what is wrong with the deferred messages, and how bad; a pass has no text.
 func (q queue) undelivered(scope checks.Scope, s checks.Origin) (checks.Status, checks.Text) {
 	text, count := q.deferred(), q.Waiting[deferred].Messages
-	if !s.Proof().Whole() {
-		text = checks.Say("at least %s", text)
+	if !s.Proof().IsComplete() {
+		text = checks.Textf("at least %s", text)
 	}
 	switch r, stalled := q.stalled(scope, s.At); {
 	case q.blocked():
-		return checks.Fail, checks.Say("no mail leaves for the Internet: %d messages are deferred, and port 25 of other mail servers cannot be reached", count)
+		return checks.Fail, checks.Textf("no mail leaves for the Internet: %d messages are deferred, and port 25 of other mail servers cannot be reached", count)
 	case stalled:
-		return checks.Fail, checks.Say("mail has not been delivered for more than an hour: %d messages wait because: %s", r.Messages, r.Words)
-	case count > deferredFail.In(scope):
+		return checks.Fail, checks.Textf("mail has not been delivered for more than an hour: %d messages wait because: %s", r.Messages, r.Words)
+	case count > deferredFail.Value(scope):
 		return checks.Fail, text
-	case count > deferredWarn.In(scope):
+	case count > deferredWarn.Value(scope):
 		return checks.Warn, text
 	}
 	return checks.Pass, checks.Text{}

@@ -24,7 +24,7 @@ type query struct {
 }
 
 // observeQuery tells "not found" from an error by the words: postmap exits with 1 for both.
-func observeQuery(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (query, error) {
+func observeQuery(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (query, error) {
 	_, err := host.Zextras(ctx, postmap, "-q", noDomain, domains)
 	exit, exited := errors.AsType[*checks.ExitError](err)
 	switch {
@@ -37,18 +37,18 @@ func observeQuery(ctx context.Context, host checks.Host, _ checks.Target[checks.
 	return query{}, err
 }
 
-func judgeQuery(scope checks.Scope, s checks.Sight[checks.Nothing, query]) checks.Finding {
+func judgeQuery(scope checks.Scope, s checks.ProbeResult[checks.NoParams, query]) checks.Finding {
 	at := s.Target.Name
-	var causes []checks.Need
+	var causes []checks.FindingRef
 	for _, n := range scope.Topology.With(platform.Directory) {
-		causes = append(causes, checks.DirectoryOf(n.Name), checks.PortOf(n.Name, ldapPort, "tcp"), checks.PingOf(n.Name))
+		causes = append(causes, checks.DirectoryRef(n.Name), checks.PortRef(n.Name, ldapPort, "tcp"), checks.PingRef(n.Name))
 	}
-	switch q, got := s.Got(); {
+	switch q, got := s.Data(); {
 	case !got:
-		return lookups.Unseen(s, at).Needing(causes...)
+		return lookups.UnknownFromProbe(s, at).CausedBy(causes...)
 	case q.Failed:
 		return lookups.Fail(s, at, "Postfix on %s cannot query the directory, and accepts no mail without it", at).
-			Saw("%s: query error", domains).Wanted("an answer").Needing(checks.PasswordsOf(at)).Needing(causes...).Stops()
+			Got("%s: query error", domains).Want("an answer").CausedBy(checks.DirectoryPasswordsRef(at)).CausedBy(causes...).AsOutage()
 	}
 	return lookups.Pass(s, at, "the directory answers the queries of Postfix")
 }

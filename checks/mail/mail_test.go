@@ -25,9 +25,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // A look is made at what stands on the node itself, and at the other MTAs.
 func TestTargets(t *testing.T) {
@@ -43,7 +43,7 @@ func TestTargets(t *testing.T) {
 		scope := checkstest.Scope(nodes...)
 		scope.Vantages[0].Node = node
 		var got []string
-		for _, look := range []checks.AnyLook{queued, settings, scanner, attempts} {
+		for _, look := range []checks.AnyProbe{queued, settings, scanner, attempts} {
 			plan, err := look.Plan(scope, checks.Host{})
 			require.NoError(t, err)
 			for _, p := range plan {
@@ -84,11 +84,11 @@ func TestObserveQueue(t *testing.T) {
 		"JSON of another":    {"{}\n", nil, queue{Waiting: map[string]waiting{}}, "cannot be read: {}"},
 		"the system is down": {"", &checks.ExitError{Name: postqueue, Code: 69, Stderr: "mail system is down"}, queue{}, "mail system is down"},
 	} {
-		host := checks.Host{Files: checkstest.Files(nil), Zextras: func(_ context.Context, name string, args ...string) (string, error) {
+		host := checks.Host{Files: checkstest.FakeFiles(nil), Zextras: func(_ context.Context, name string, args ...string) (string, error) {
 			require.Equal(t, "/opt/zextras/common/sbin/postqueue -j", strings.Join(append([]string{name}, args...), " "))
 			return c.text, c.err
 		}}
-		got, err := observeQueue(t.Context(), host, checks.Target[checks.Nothing]{})
+		got, err := observeQueue(t.Context(), host, checks.Target[checks.NoParams]{})
 		if c.error == "" {
 			require.NoError(t, err, name)
 		} else {
@@ -133,10 +133,10 @@ func (unreadable) Open(name string) (fs.File, error) {
 func TestCountCorrupt(t *testing.T) {
 	folder := "opt/zextras/data/postfix/spool/corrupt"
 	for want, files := range map[string]fs.FS{
-		"0 error":  checkstest.Files(map[string]string{folder: "a file"}),
+		"0 error":  checkstest.FakeFiles(map[string]string{folder: "a file"}),
 		"0 denied": unreadable{},
-		"0 ":       checkstest.Files(nil),
-		"2 ":       checkstest.Files(map[string]string{folder + "/87697A4229F": "", folder + "/7CC7DA4229D": ""}),
+		"0 ":       checkstest.FakeFiles(nil),
+		"2 ":       checkstest.FakeFiles(map[string]string{folder + "/87697A4229F": "", folder + "/7CC7DA4229D": ""}),
 	} {
 		n, why := countCorrupt(checks.Host{Files: files})
 		require.Equal(t, want, fmt.Sprintf("%d %s", n, why.Code))
@@ -144,14 +144,14 @@ func TestCountCorrupt(t *testing.T) {
 }
 
 func TestObserveConfiguration(t *testing.T) {
-	host := checks.Host{Zextras: checkstest.Commands(map[string]string{
+	host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{
 		"/opt/zextras/common/sbin/postconf -x mynetworks": "mynetworks = 127.0.0.0/8, [::1]/128 10.0.0.0/24\n",
 	})}
-	got, err := observeConfiguration(t.Context(), host, checks.Target[checks.Nothing]{})
+	got, err := observeConfiguration(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"127.0.0.0/8", "[::1]/128", "10.0.0.0/24"}, got.Networks)
-	host.Zextras = checkstest.Commands(map[string]string{"/opt/zextras/common/sbin/postconf -x mynetworks": "?"})
-	_, err = observeConfiguration(t.Context(), host, checks.Target[checks.Nothing]{})
+	host.Zextras = checkstest.FakeCommands(map[string]string{"/opt/zextras/common/sbin/postconf -x mynetworks": "?"})
+	_, err = observeConfiguration(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.Error(t, err)
 }
 
@@ -165,16 +165,16 @@ func TestObserveRelay(t *testing.T) {
 	}{
 		"refuses":       {fakemail.Server{Port: 25, Refuses: denied, Take: sent}.Talk, attempt{Contact: peer.Contact{State: peer.Open}, Source: self, Reply: denied}},
 		"relays":        {fakemail.Server{Port: 25, Take: sent}.Talk, attempt{Contact: peer.Contact{State: peer.Open}, Source: self, Accepted: true}},
-		"is no MTA":     {saying("HTTP/1.1 400 Bad Request\r\n"), attempt{Contact: peer.Contact{State: peer.Stranger, Words: "mail server"}, Source: self}},
-		"never ends":    {saying(strings.Repeat("220-and\r\n", mostReplies/8)), attempt{Contact: peer.Contact{State: peer.Stranger, Words: "mail server"}, Source: self}},
+		"is no MTA":     {saying("HTTP/1.1 400 Bad Request\r\n"), attempt{Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, Source: self}},
+		"never ends":    {saying(strings.Repeat("220-and\r\n", mostReplies/8)), attempt{Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, Source: self}},
 		"hangs up":      {saying(""), attempt{Contact: peer.Contact{State: peer.HungUp}, Source: self}},
 		"is overloaded": {saying("421 4.3.2 All server ports are busy\r\n"), attempt{Contact: peer.Contact{State: peer.Open}, Source: self, Reply: "421 4.3.2 All server ports are busy"}},
 	} {
-		got, err := observeRelay(t.Context(), checks.Host{Machine: checkstest.Machine{Name: "mbox1.example.com"}, Network: checkstest.Network{}}, checks.Target[checks.Nothing]{Address: checkstest.Serve(t, c.server)})
+		got, err := observeRelay(t.Context(), checks.Host{Machine: checkstest.FakeMachine{Name: "mbox1.example.com"}, Network: checkstest.FakeNetwork{}}, checks.Target[checks.NoParams]{Address: checkstest.Serve(t, c.server)})
 		require.NoError(t, err, name)
 		require.Equal(t, c.want, got, name)
 	}
-	_, err := observeRelay(t.Context(), checks.Host{}, checks.Target[checks.Nothing]{})
+	_, err := observeRelay(t.Context(), checks.Host{}, checks.Target[checks.NoParams]{})
 	require.ErrorIs(t, err, checks.ErrNoAddress)
 }
 
@@ -212,10 +212,10 @@ func TestObserveScanner(t *testing.T) {
 		"nobody says":     {at: away, want: "refused  0001-01-01 running:false disabled:false unasked:error"},
 	} {
 		host := checks.Host{
-			Files:   checkstest.Files(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", "mta1.example.com")}),
-			Machine: checkstest.Machine{Programs: c.programs}, Network: checkstest.Network{}, Zextras: checkstest.Commands(c.commands),
+			Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", "mta1.example.com")}),
+			Machine: checkstest.FakeMachine{Programs: c.programs}, Network: checkstest.FakeNetwork{}, Zextras: checkstest.FakeCommands(c.commands),
 		}
-		got, err := observeScanner(t.Context(), host, checks.Target[checks.Nothing]{Address: c.at})
+		got, err := observeScanner(t.Context(), host, checks.Target[checks.NoParams]{Address: c.at})
 		require.NoError(t, err, name)
 		if !got.Signatures.IsZero() {
 			got.Signatures = got.Signatures.Local()

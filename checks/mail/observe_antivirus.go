@@ -21,14 +21,14 @@ type clamd struct {
 	Signatures time.Time `json:"signatures,omitzero"`
 
 	// Where it does not listen: whether it runs, and whether the node is to have one.
-	Running  bool          `json:"running,omitempty"`
-	Disabled bool          `json:"disabled,omitempty"`
-	Unasked  checks.Unseen `json:"unasked,omitzero"` // why it is not known whether it is to
+	Running  bool              `json:"running,omitempty"`
+	Disabled bool              `json:"disabled,omitempty"`
+	Unasked  checks.ProbeError `json:"unasked,omitzero"` // why it is not known whether it is to
 }
 
 // observeScanner asks for a sign of life, and for the version, each over a connection
 // of its own, as clamd wants it.
-func observeScanner(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (clamd, error) {
+func observeScanner(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (clamd, error) {
 	pong, contact, err := tell(ctx, host.Network, t.Address, "PING")
 	seen := clamd{Contact: contact}
 	switch {
@@ -39,7 +39,7 @@ func observeScanner(ctx context.Context, host checks.Host, t checks.Target[check
 	case contact.State != peer.Open:
 		return seen, nil
 	case pong != "PONG":
-		seen.Contact = peer.Contact{State: peer.Stranger, Words: "virus scanner"}
+		seen.Contact = peer.Contact{State: peer.WrongProtocol, Words: "virus scanner"}
 		return seen, nil
 	}
 	version, _, err := tell(ctx, host.Network, t.Address, "VERSION")
@@ -68,7 +68,7 @@ func tell(ctx context.Context, network checks.Network, address, command string) 
 	defer cancel()
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return "", c, err
 	}
 	defer conn.Close()
@@ -77,7 +77,7 @@ func tell(ctx context.Context, network checks.Network, address, command string) 
 	if _, err = io.WriteString(conn, "n"+command+"\n"); err == nil {
 		line, err = bufio.NewReader(io.LimitReader(conn, maxAnswer)).ReadString('\n')
 	}
-	c, err := peer.Spoken(ctx, err)
+	c, err := peer.ClassifyIOError(ctx, err)
 	return strings.TrimSpace(line), c, err
 }
 
@@ -91,7 +91,7 @@ func (c clamd) absent(ctx context.Context, host checks.Host) clamd {
 		return c
 	}
 	enabled, err := carbonio.EnabledServices(ctx, host)
-	c.Unasked = checks.Why(err)
+	c.Unasked = checks.ClassifyError(err)
 	c.Disabled = err == nil && !slices.Contains(enabled, "antivirus")
 	return c
 }

@@ -14,7 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // A screening is the blocklists that Postfix asks about a sender.
@@ -29,8 +29,8 @@ type blocklist struct {
 	Restriction string `json:"restriction,omitempty"` // of smtpd; empty: it is one of postscreen's
 	Entry       string `json:"entry"`                 // "zen.spamhaus.org=127.0.0.[2..11]*2"
 	// Answers are for senders that nobody lists: a list that works has none.
-	Answers []netip.Addr  `json:"answers,omitempty"`
-	Unasked checks.Unseen `json:"unasked,omitzero"`
+	Answers []netip.Addr      `json:"answers,omitempty"`
+	Unasked checks.ProbeError `json:"unasked,omitzero"`
 }
 
 // parts are those of "zone=filter*weight" (postconf(5), postscreen_dnsbl_sites).
@@ -53,8 +53,8 @@ const (
 	keyLength = 24
 )
 
-func observeBlocklists(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (screening, error) {
-	values, err := carbonio.Postfix(ctx, host, append([]string{"postscreen_dnsbl_sites", "postscreen_dnsbl_action", "postscreen_dnsbl_threshold"}, restrictions...)...)
+func observeBlocklists(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (screening, error) {
+	values, err := carbonio.PostfixParameters(ctx, host, append([]string{"postscreen_dnsbl_sites", "postscreen_dnsbl_action", "postscreen_dnsbl_threshold"}, restrictions...)...)
 	if err != nil {
 		return screening{}, err
 	}
@@ -101,7 +101,7 @@ func parseScreening(values map[string]string) screening {
 
 // ask asks the node's resolver, as Postfix does, about a sender that must not be listed (RFC 5782
 // §5). A list of reserved addresses has that one too, so then about a second: a root server, or IANA.
-func (b blocklist) ask(ctx context.Context, network checks.Network) ([]netip.Addr, checks.Unseen) {
+func (b blocklist) ask(ctx context.Context, network checks.Network) ([]netip.Addr, checks.ProbeError) {
 	senders := []string{"1.0.0.127", "4.0.41.198"}
 	if strings.HasPrefix(b.Restriction, "reject_rhsbl_") {
 		senders = []string{"invalid", "iana.org"}
@@ -111,12 +111,12 @@ func (b blocklist) ask(ctx context.Context, network checks.Network) ([]netip.Add
 	for _, sender := range senders {
 		found, err := network.Lookup(ctx, sender+"."+zone+".")
 		if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound {
-			return nil, checks.Unseen{}
+			return nil, checks.ProbeError{}
 		} else if err != nil {
-			return nil, checks.Why(err)
+			return nil, checks.ClassifyError(err)
 		}
-		answers = cluster.Those(found, netip.Addr.Is4)
+		answers = xslices.Filter(found, netip.Addr.Is4)
 	}
 	slices.SortFunc(answers, netip.Addr.Compare)
-	return answers, checks.Unseen{}
+	return answers, checks.ProbeError{}
 }

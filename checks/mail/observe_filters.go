@@ -22,8 +22,8 @@ type filter struct {
 	Address string `json:"address"`
 	Milter  bool   `json:"milter,omitempty"` // otherwise it speaks SMTP or LMTP
 	peer.Contact
-	Starting bool          `json:"starting,omitempty"` // according to systemd, where it does not answer
-	Unseen   checks.Unseen `json:"unseen,omitzero"`
+	Starting bool              `json:"starting,omitempty"` // according to systemd, where it does not answer
+	Unseen   checks.ProbeError `json:"unseen,omitzero"`
 }
 
 var (
@@ -52,12 +52,12 @@ func loopback(address string) bool {
 }
 
 // observeFilters asks Postfix which filters it uses, because each may be switched off.
-func observeFilters(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) ([]filter, error) {
-	main, err := carbonio.Postfix(ctx, host, "content_filter", "smtpd_milters", "non_smtpd_milters")
+func observeFilters(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) ([]filter, error) {
+	main, err := carbonio.PostfixParameters(ctx, host, "content_filter", "smtpd_milters", "non_smtpd_milters")
 	if err != nil {
 		return nil, err
 	}
-	master, err := host.Zextras(ctx, carbonio.Postconf, "-Px", "*/*/content_filter", "*/*/smtpd_milters")
+	master, err := host.Zextras(ctx, carbonio.PostconfPath, "-Px", "*/*/content_filter", "*/*/smtpd_milters")
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (f *filter) ask(ctx context.Context, host checks.Host) {
 		talk = negotiate
 	}
 	contact, err := converse(ctx, host.Network, "tcp", f.Address, talk)
-	f.Contact, f.Unseen = contact, checks.Why(err)
+	f.Contact, f.Unseen = contact, checks.ClassifyError(err)
 	f.Starting = contact.State != peer.Open && f.program().starting(ctx, host)
 }
 
@@ -142,19 +142,19 @@ const (
 
 // greet begins a conversation and ends it, without a message.
 func greet(ctx context.Context, conn net.Conn) (peer.Contact, error) {
-	contact, err := expect(ctx, conn, peer.SMTP, "mail filter")
+	contact, err := expect(ctx, conn, peer.SMTPGreeting, "mail filter")
 	_, _ = io.WriteString(conn, "QUIT\r\n") // what matters was said
 	return contact, err
 }
 
 func negotiate(ctx context.Context, conn net.Conn) (peer.Contact, error) {
 	if _, err := io.WriteString(conn, milterOptions); err != nil {
-		return peer.Spoken(ctx, err)
+		return peer.ClassifyIOError(ctx, err)
 	}
 	reply, err := bufio.NewReader(conn).Peek(len(milterQuit))
 	if err == nil && (reply[0] != 0 || reply[4] != 'O') {
-		return peer.Contact{State: peer.Stranger, Words: "milter"}, nil
+		return peer.Contact{State: peer.WrongProtocol, Words: "milter"}, nil
 	}
 	_, _ = io.WriteString(conn, milterQuit) // what matters was said
-	return peer.Spoken(ctx, err)
+	return peer.ClassifyIOError(ctx, err)
 }

@@ -52,14 +52,14 @@ func (a account) address() string {
 
 // A delivery is the way of one message.
 type delivery struct {
-	Closed       checks.Unseen `json:"closed,omitzero"` // why the mailbox could not be opened: nothing was sent
-	peer.Contact               // of the MTA
-	Reply        string        `json:"reply,omitempty"` // with which the MTA refused the message
-	ID           string        `json:"id,omitempty"`    // of the message, once it was sent
-	Folder       string        `json:"folder,omitempty"`
-	After        time.Duration `json:"after,omitempty"`  // sending; zero: it did not arrive
-	Waited       time.Duration `json:"waited,omitempty"` // for one that did not
-	Left         checks.Unseen `json:"left,omitzero"`    // why it could not be removed
+	Closed       checks.ProbeError `json:"closed,omitzero"` // why the mailbox could not be opened: nothing was sent
+	peer.Contact                   // of the MTA
+	Reply        string            `json:"reply,omitempty"` // with which the MTA refused the message
+	ID           string            `json:"id,omitempty"`    // of the message, once it was sent
+	Folder       string            `json:"folder,omitempty"`
+	After        time.Duration     `json:"after,omitempty"`  // sending; zero: it did not arrive
+	Waited       time.Duration     `json:"waited,omitempty"` // for one that did not
+	Left         checks.ProbeError `json:"left,omitzero"`    // why it could not be removed
 }
 
 // How our messages are known: by the subject, and proved by the message ID.
@@ -76,11 +76,11 @@ func observeFlow(ctx context.Context, host checks.Host, t checks.Target[account]
 	if t.Address == "" {
 		return delivery{}, checks.ErrNoAddress
 	}
-	opening, cancel := checks.Share(ctx, 0.25)
+	opening, cancel := checks.WithTimeFraction(ctx, 0.25)
 	defer cancel()
 	box, err := openMailbox(opening, host, t.Ask)
 	if err != nil {
-		return delivery{Closed: checks.Why(err)}, ctx.Err()
+		return delivery{Closed: checks.ClassifyError(err)}, ctx.Err()
 	}
 	defer box.close()
 	id := ours + strings.ToLower(rand.Text())
@@ -90,8 +90,8 @@ func observeFlow(ctx context.Context, host checks.Host, t checks.Target[account]
 	}
 	began := time.Now()
 	seen.await(ctx, box, began)
-	if seen.After == 0 && seen.Left == (checks.Unseen{}) { // it is still under way
-		late, stop := checks.Afterwards(ctx, flowGrace-3*imapTime)
+	if seen.After == 0 && seen.Left == (checks.ProbeError{}) { // it is still under way
+		late, stop := checks.CleanupContext(ctx, flowGrace-3*imapTime)
 		defer stop()
 		seen.await(late, box, began)
 	}
@@ -112,7 +112,7 @@ func (d *delivery) await(ctx context.Context, box *mailbox, began time.Time) {
 			d.Folder, d.After = folder, time.Since(began)
 			err = box.remove(number)
 		}
-		if d.Left = checks.Why(err); err != nil || number != "" || !checks.Pause(ctx) {
+		if d.Left = checks.ClassifyError(err); err != nil || number != "" || !checks.WaitBeforeRetry(ctx) {
 			return
 		}
 	}
@@ -122,7 +122,7 @@ func (d *delivery) await(ctx context.Context, box *mailbox, began time.Time) {
 func send(ctx context.Context, host checks.Host, mta, to, id string) (delivery, error) {
 	conn, err := host.Network.Dial(ctx, "tcp", mta)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return delivery{Contact: c}, err
 	}
 	defer conn.Close()

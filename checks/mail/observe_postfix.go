@@ -23,8 +23,8 @@ type configuration struct {
 	Networks []string `json:"networks"`
 }
 
-func observeConfiguration(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (configuration, error) {
-	values, err := carbonio.Postfix(ctx, host, "mynetworks")
+func observeConfiguration(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (configuration, error) {
+	values, err := carbonio.PostfixParameters(ctx, host, "mynetworks")
 	if err != nil {
 		return configuration{}, err
 	}
@@ -38,13 +38,13 @@ func words(list string) []string {
 
 // trusts says whether an address is in mynetworks; unseen where that depends on a file, a
 // table or an exclusion (postconf(5)).
-func (c configuration) trusts(a netip.Addr) cluster.Answer {
+func (c configuration) trusts(a netip.Addr) cluster.Tristate {
 	answer := cluster.No
 	for _, entry := range c.Networks {
 		network, ok := network(entry)
 		switch {
 		case !ok:
-			answer = cluster.Unseen
+			answer = cluster.Unknown
 		case network.Contains(a):
 			return cluster.Yes
 		}
@@ -75,15 +75,15 @@ const stranger = "postmaster@example.net"
 
 // observeRelay asks whether a message may be sent, and takes the request back: there is
 // no DATA.
-func observeRelay(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (attempt, error) {
+func observeRelay(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (attempt, error) {
 	if t.Address == "" {
 		return attempt{}, checks.ErrNoAddress
 	}
-	ctx, cancel := checks.Share(ctx, 0.95)
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.95)
 	defer cancel()
 	conn, err := host.Network.Dial(ctx, "tcp", t.Address)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return attempt{Contact: c}, err
 	}
 	defer conn.Close()
@@ -105,12 +105,12 @@ func observeRelay(ctx context.Context, host checks.Host, t checks.Target[checks.
 // answered is how a conversation with an MTA ended, and the reply with which it refused.
 func answered(ctx context.Context, err error) (c peer.Contact, reply string, ours error) {
 	if refused, ok := errors.AsType[*textproto.Error](err); ok {
-		return peer.Contact{State: peer.Open}, checks.Shortened(fmt.Sprintf("%d %s", refused.Code, refused.Msg)), nil
+		return peer.Contact{State: peer.Open}, checks.TruncateDetail(fmt.Sprintf("%d %s", refused.Code, refused.Msg)), nil
 	}
 	if errors.As(err, new(textproto.ProtocolError)) {
-		return peer.Contact{State: peer.Stranger, Words: "mail server"}, "", nil
+		return peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, "", nil
 	}
-	c, err = peer.Spoken(ctx, err)
+	c, err = peer.ClassifyIOError(ctx, err)
 	return c, "", err
 }
 

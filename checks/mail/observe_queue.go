@@ -25,7 +25,7 @@ type queue struct {
 	Reasons []reason           `json:"reasons,omitempty"` // of what is deferred, the most frequent first
 	Corrupt int                `json:"corrupt,omitempty"`
 	// Unread is why the corrupt ones could not be counted: postqueue does not list them.
-	Unread checks.Unseen `json:"unread,omitzero"`
+	Unread checks.ProbeError `json:"unread,omitzero"`
 	// Relay is the relayhost, where messages are deferred.
 	Relay string `json:"relay,omitempty"`
 	// Provider is how a connection to a large one ended, where the reasons say that port 25 may be blocked.
@@ -60,14 +60,14 @@ const (
 	maxCorrupt  = 1000 // counted
 )
 
-func observeQueue(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (queue, error) {
+func observeQueue(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (queue, error) {
 	text, err := host.Zextras(ctx, postqueue, "-j")
 	if text == "" && err != nil {
 		return queue{}, err
 	}
 	seen, unreadable := countQueue(text)
 	seen.Corrupt, seen.Unread = countCorrupt(host)
-	if setting, value, _ := carbonio.Relay(host); setting == "relayhost" && len(seen.Reasons) > 0 { // postqueue has read the same file
+	if setting, value, _ := carbonio.RelayHost(host); setting == "relayhost" && len(seen.Reasons) > 0 { // postqueue has read the same file
 		seen.Relay = value
 	}
 	if seen.reachesNobody() {
@@ -83,11 +83,11 @@ const connectTime = 5 * time.Second
 func tryProvider(ctx context.Context, network checks.Network) peer.Contact {
 	dialling, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
-	conn, err := network.Dial(dialling, "tcp", checks.OutgoingMail().Target())
+	conn, err := network.Dial(dialling, "tcp", checks.OutboundSMTPRef().Target())
 	if err == nil {
 		conn.Close()
 	}
-	contact, err := peer.Dialled(dialling, err)
+	contact, err := peer.ClassifyDialError(dialling, err)
 	if err != nil || ctx.Err() != nil {
 		return peer.Contact{}
 	}
@@ -108,7 +108,7 @@ func countQueue(text string) (queue, error) {
 		}
 		if err := json.Unmarshal([]byte(line), &m); err != nil || m.Queue == "" || len(seen.Waiting) > 10 {
 			seen.Reasons = most(reasons)
-			return seen, fmt.Errorf("postqueue printed a line that cannot be read: %s", checks.Shortened(strings.TrimSpace(line)))
+			return seen, fmt.Errorf("postqueue printed a line that cannot be read: %s", checks.TruncateDetail(strings.TrimSpace(line)))
 		}
 		arrival := time.Unix(m.Arrival, 0).UTC()
 		seen.Waiting[m.Queue] = seen.Waiting[m.Queue].with(arrival)
@@ -154,21 +154,21 @@ func most(reasons map[string]waiting) []reason {
 }
 
 // countCorrupt counts the files that Postfix set aside because it cannot read them.
-func countCorrupt(host checks.Host) (int, checks.Unseen) {
+func countCorrupt(host checks.Host) (int, checks.ProbeError) {
 	folder, err := host.Files.Open(strings.TrimPrefix(spool, "/") + "/corrupt")
 	if errors.Is(err, fs.ErrNotExist) {
-		return 0, checks.Unseen{}
+		return 0, checks.ProbeError{}
 	} else if err != nil {
-		return 0, checks.Why(err)
+		return 0, checks.ClassifyError(err)
 	}
 	defer folder.Close()
 	list, ok := folder.(fs.ReadDirFile)
 	if !ok {
-		return 0, checks.Why(fmt.Errorf("%s/corrupt is not a folder", spool))
+		return 0, checks.ClassifyError(fmt.Errorf("%s/corrupt is not a folder", spool))
 	}
 	found, err := list.ReadDir(maxCorrupt)
 	if errors.Is(err, io.EOF) {
 		err = nil
 	}
-	return len(found), checks.Why(err)
+	return len(found), checks.ClassifyError(err)
 }

@@ -40,7 +40,7 @@ func converse(ctx context.Context, network checks.Network, kind, address string,
 	if errors.Is(err, fs.ErrNotExist) {
 		return peer.Contact{State: peer.Refused}, nil
 	} else if err != nil {
-		return peer.Dialled(ctx, err)
+		return peer.ClassifyDialError(ctx, err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
@@ -50,7 +50,7 @@ func converse(ctx context.Context, network checks.Network, kind, address string,
 // expect reads the line with which a server of some kind begins.
 func expect(ctx context.Context, conn net.Conn, begins, kind string) (peer.Contact, error) {
 	_, contact, err := peer.ReadGreeting(ctx, bufio.NewReader(conn), begins)
-	if contact.State == peer.Stranger {
+	if contact.State == peer.WrongProtocol {
 		contact.Words = kind
 	}
 	return contact, err

@@ -46,17 +46,17 @@ type socket struct {
 	Away bool `json:"away,omitempty"`
 }
 
-func socketTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing], error) {
-	var out []checks.Target[checks.Nothing]
+func socketTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+	var out []checks.Target[checks.NoParams]
 	for _, l := range locals {
 		if self := scope.Node(scope.Self().Node); self.Has(l.component) {
-			out = append(out, checks.Target[checks.Nothing]{Name: l.name, Node: self.Name})
+			out = append(out, checks.Target[checks.NoParams]{Name: l.name, Node: self.Name})
 		}
 	}
 	return out, nil
 }
 
-func observeSocket(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (socket, error) {
+func observeSocket(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (socket, error) {
 	l := localNamed(t.Name)
 	text, err := host.ReadFile(l.file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -86,7 +86,7 @@ func observeSocket(ctx context.Context, host checks.Host, t checks.Target[checks
 
 func pingClamd(ctx context.Context, conn net.Conn) (peer.Contact, error) {
 	if _, err := io.WriteString(conn, "nPING\n"); err != nil {
-		return peer.Spoken(ctx, err)
+		return peer.ClassifyIOError(ctx, err)
 	}
 	return expect(ctx, conn, "PONG", "virus scanner")
 }
@@ -96,18 +96,18 @@ func pingClamd(ctx context.Context, conn net.Conn) (peer.Contact, error) {
 func greetMariaDB(ctx context.Context, conn net.Conn) (peer.Contact, error) {
 	head, err := bufio.NewReader(conn).Peek(5)
 	if err == nil && (head[3] != 0 || head[4] != 10) {
-		return peer.Contact{State: peer.Stranger, Words: "database that takes connections"}, nil
+		return peer.Contact{State: peer.WrongProtocol, Words: "database that takes connections"}, nil
 	}
-	return peer.Spoken(ctx, err)
+	return peer.ClassifyIOError(ctx, err)
 }
 
-func judgeSocket(s checks.Sight[checks.Nothing, socket]) checks.Finding {
+func judgeSocket(s checks.ProbeResult[checks.NoParams, socket]) checks.Finding {
 	l, node := localNamed(s.Target.Name), s.Target.Node
-	at := checks.ServiceOn(l.name, node)
+	at := checks.ServiceTarget(l.name, node)
 	var f checks.Finding
-	switch seen, got := s.Got(); {
+	switch seen, got := s.Data(); {
 	case !got:
-		f = sockets.Unseen(s, at)
+		f = sockets.UnknownFromProbe(s, at)
 	case seen.Path == "":
 		f = sockets.Skip(s, at, "no socket of %s is configured", l.name)
 	case seen.State == peer.Open:
@@ -117,13 +117,13 @@ func judgeSocket(s checks.Sight[checks.Nothing, socket]) checks.Finding {
 	case seen.Starting:
 		f = sockets.Unknown(s, at, "%s is still starting", l.name)
 	case seen.State == peer.Refused:
-		f = sockets.Fail(s, at, "%s does not listen on %s", l.name, seen.Path).Fix(l.restart())
+		f = sockets.Fail(s, at, "%s does not listen on %s", l.name, seen.Path).WithRemedy(l.restart())
 	default:
 		f = sockets.Fail(s, at, "%s on %s %s", l.name, seen.Path, seen.Contact)
 	}
-	f = f.Needing(checks.UnitOf(l.unit, node))
+	f = f.CausedBy(checks.UnitRef(l.unit, node))
 	if l.component == platform.Mailstore { // for zmcontrol the database is a part of the mailbox
-		f = f.Needing(checks.UnitOf("carbonio-appserver", node))
+		f = f.CausedBy(checks.UnitRef("carbonio-appserver", node))
 	}
 	return f
 }

@@ -24,8 +24,8 @@ func TestSocketOfTheScanner(t *testing.T) {
 		checks.Unknown: {"unix": syscall.EACCES},
 	} {
 		assert.Equal(t, []checks.Status{want}, verdicts(t, sockets, checks.Host{
-			Files: checkstest.Files(map[string]string{"opt/zextras/conf/clamd.conf": said.Says("conf/clamd.conf")}), Run: checkstest.Commands(nil),
-			Network: checkstest.Network{DialFunc: func(ctx context.Context, kind, address string) (net.Conn, error) {
+			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/clamd.conf": said.Says("conf/clamd.conf")}), Run: checkstest.FakeCommands(nil),
+			Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, kind, address string) (net.Conn, error) {
 				if errs[kind] != nil {
 					return nil, &net.OpError{Op: "dial", Net: kind, Addr: &net.UnixAddr{Name: address}, Err: os.NewSyscallError("connect", errs[kind])}
 				}

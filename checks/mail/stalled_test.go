@@ -48,12 +48,12 @@ func TestWhyMailWaits(t *testing.T) {
 			listed[postqueue+" -j"] += line(deferred, int(now.Add(-c.age).Unix()), r)
 		}
 		q, err := observeQueue(t.Context(), checks.Host{
-			Files: checkstest.Files(map[string]string{"opt/zextras/common/conf/main.cf": "relayhost = " + c.relay}), Zextras: checkstest.Commands(listed),
-			Network: checkstest.Network{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/common/conf/main.cf": "relayhost = " + c.relay}), Zextras: checkstest.FakeCommands(listed),
+			Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
 				conn, _ := net.Pipe()
 				return conn, c.provider
 			}},
-		}, checks.Target[checks.Nothing]{})
+		}, checks.Target[checks.NoParams]{})
 		require.NoError(t, err, name)
 		got, _ := q.undelivered(scope, checks.Origin{At: now})
 		require.Equal(t, c.want, got, name)

@@ -8,22 +8,23 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 // A view is the mesh as the agent of one node sees it.
 type view struct {
-	checks.Sight[ask, report]
+	checks.ProbeResult[ask, report]
 	report
 	scope     checks.Scope
-	losses    checks.Sight[checks.Nothing, losses] // from the log of the same node
-	names     map[string]string                    // of nodes, by the names of their members in lower case
-	members   map[string][]member                  // by node, or by their own name when no node is called so
-	servers   []server                             // of the inventory; without one, of the mesh
-	voteless  []server                             // according to autopilot
-	joining   []server                             // of these, those that came back a moment ago
-	unhealthy []server                             // according to autopilot
-	atHome    int                                  // how many members have the address of their node
+	losses    checks.ProbeResult[checks.NoParams, losses] // from the log of the same node
+	names     map[string]string                           // of nodes, by the names of their members in lower case
+	members   map[string][]member                         // by node, or by their own name when no node is called so
+	servers   []server                                    // of the inventory; without one, of the mesh
+	voteless  []server                                    // according to autopilot
+	joining   []server                                    // of these, those that came back a moment ago
+	unhealthy []server                                    // according to autopilot
+	atHome    int                                         // how many members have the address of their node
 	all       *together
 }
 
@@ -45,7 +46,7 @@ type server string
 
 func (s server) Node() string { return string(s) }
 
-func join(servers []server) string { return strings.Join(cluster.Nodes(servers), ", ") }
+func join(servers []server) string { return strings.Join(cluster.NodeNames(servers), ", ") }
 
 // consul is a command that takes the administration token, on a server that has it.
 func (v view) consul(command string) checks.Remedy {
@@ -56,34 +57,34 @@ func (v view) consul(command string) checks.Remedy {
 	return checks.RunOn(v.servers[0].Node(), command)
 }
 
-func judge(scope checks.Scope, seen checks.Record) (out []checks.Finding, clusters []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) (out []checks.Finding, clusters []checks.Cluster) {
 	views := viewsOf(scope, seen)
-	witnesses := cluster.Those(views, func(v view) bool { return !v.cutOff() })
+	witnesses := xslices.Filter(views, func(v view) bool { return !v.cutOff() })
 	for _, v := range views {
 		c := v.cluster()
 		if len(c.Members) > 0 && (v.inventory() || len(v.Members.Value) > 0) {
 			clusters = append(clusters, c)
 		}
-		out = append(out, cluster.AtWork(v.judge(witnesses, c), func(*checks.Check) bool { return v.all.hasLeader })...)
+		out = append(out, cluster.ClearRefutedOutages(v.judge(witnesses, c), func(*checks.Check) bool { return v.all.hasLeader })...)
 	}
-	for s := range directory.In(seen) {
+	for s := range directory.Results(seen) {
 		out = append(out, judgeLDAP(s))
 	}
-	for s := range setups.In(seen) {
+	for s := range setups.Results(seen) {
 		out = append(out, judgePending(s))
 	}
 	return out, clusters
 }
 
 // viewsOf are the views of all nodes, in the order of their names.
-func viewsOf(scope checks.Scope, seen checks.Record) []view {
-	lost := map[string]checks.Sight[checks.Nothing, losses]{}
-	for s := range journals.In(seen) {
+func viewsOf(scope checks.Scope, seen checks.Observations) []view {
+	lost := map[string]checks.ProbeResult[checks.NoParams, losses]{}
+	for s := range journals.Results(seen) {
 		lost[s.Vantage] = s
 	}
 	all := &together{spare: -1}
 	var out []view
-	for s := range agents.In(seen) {
+	for s := range agents.Results(seen) {
 		v := newView(scope, s)
 		v.losses, v.all = lost[s.Vantage], all
 		_, leaderless := v.leaderless()
@@ -104,9 +105,9 @@ func viewsOf(scope checks.Scope, seen checks.Record) []view {
 	return out
 }
 
-func newView(scope checks.Scope, s checks.Sight[ask, report]) view {
-	said, _ := s.Got()
-	v := view{Sight: s, report: said, scope: scope, names: map[string]string{}, members: map[string][]member{}}
+func newView(scope checks.Scope, s checks.ProbeResult[ask, report]) view {
+	said, _ := s.Data()
+	v := view{ProbeResult: s, report: said, scope: scope, names: map[string]string{}, members: map[string][]member{}}
 	for _, n := range scope.Topology.Nodes {
 		// The names that the setup gives.
 		dashed := strings.ReplaceAll(strings.ToLower(n.Name), ".", "-")
@@ -178,14 +179,14 @@ func (v view) judge(witnesses []view, c checks.Cluster) []checks.Finding {
 
 // unseen is the finding on a request that the agent refused, as a rule because it
 // forwards it to the leader. One that was not made has no reason.
-func (v view) unseen(c *checks.Check, why checks.Unseen) checks.Finding {
-	if why == (checks.Unseen{}) {
-		return c.Unknown(v, mesh, "not asked: the mesh has no leader").Needing(leader.On(mesh))
+func (v view) unseen(c *checks.Check, why checks.ProbeError) checks.Finding {
+	if why == (checks.ProbeError{}) {
+		return c.Unknown(v, mesh, "not asked: the mesh has no leader").CausedBy(leader.Ref(mesh))
 	}
 	if v.Disowned {
-		return c.NotSeen(v, mesh, "%s", why).Needing(agent.On(v.Vantage))
+		return c.CouldNotCheck(v, mesh, "%s", why).CausedBy(agent.Ref(v.Vantage))
 	}
-	return c.NotSeen(v, mesh, "%s", why).Needing(leader.On(mesh))
+	return c.CouldNotCheck(v, mesh, "%s", why).CausedBy(leader.Ref(mesh))
 }
 
 // count gives "1 peer", "3 peers".
@@ -196,13 +197,13 @@ func count(n int, what string) checks.Amount {
 	return checks.Amount(fmt.Sprintf("%d %ss", n, what))
 }
 
-func judgePending(s checks.Sight[checks.Nothing, []string]) checks.Finding {
-	switch waiting, got := s.Got(); {
+func judgePending(s checks.ProbeResult[checks.NoParams, []string]) checks.Finding {
+	switch waiting, got := s.Data(); {
 	case !got:
-		return pending.Unseen(s, s.Vantage)
+		return pending.UnknownFromProbe(s, s.Vantage)
 	case len(waiting) > 0:
 		return pending.Warn(s, s.Vantage, "setup scripts waiting to be run on this node: %d", len(waiting)).
-			Saw("%s", strings.Join(waiting, ", ")).Wanted("none")
+			Got("%s", strings.Join(waiting, ", ")).Want("none")
 	}
 	return pending.Pass(s, s.Vantage, "no setup script is waiting on this node")
 }

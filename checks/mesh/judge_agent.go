@@ -6,26 +6,26 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
 // judgeAgent judges the agent of the node; blind is why nothing can be said of the mesh
 // from there.
 func (v view) judgeAgent() (f checks.Finding, blind string) {
 	limit, turnsAway := v.refusal(limited)
-	switch _, got := v.Got(); {
-	case v.Contact.State == peer.Mute:
+	switch _, got := v.Data(); {
+	case v.Contact.State == peer.AcceptsButSilent:
 		return agent.Fail(v, v.Vantage, "the mesh agent of this node %s", v.Contact).
-			Saw("no response on %s", address).Wanted("a response"), "the mesh agent of this node does not respond"
+			Got("no response on %s", address).Want("a response"), "the mesh agent of this node does not respond"
 	case v.Contact != peer.Contact{}:
 		return agent.Fail(v, v.Vantage, "the mesh agent of this node is not running: nothing listens on %s", address).
-			Saw("connection refused").Wanted("a response").Needing(ldap.On(v.Vantage)), "the mesh agent of this node does not run"
+			Got("connection refused").Want("a response").CausedBy(ldap.Ref(v.Vantage)), "the mesh agent of this node does not run"
 	case !got:
-		return agent.Unseen(v, v.Vantage), "could not check: " + v.Unseen().String()
+		return agent.UnknownFromProbe(v, v.Vantage), "could not check: " + v.ProbeError().String()
 	case turnsAway:
-		return agent.Fail(v, v.Vantage, "the mesh agent of this node turns requests away: a limit is reached").Saw("%s", limit).Wanted("a response").
-			Fix(checks.RunHere(whoAsks).Repeatable()), "the mesh agent of this node turns requests away"
+		return agent.Fail(v, v.Vantage, "the mesh agent of this node turns requests away: a limit is reached").Got("%s", limit).Want("a response").
+			WithRemedy(checks.RunHere(whoAsks).Repeatable()), "the mesh agent of this node turns requests away"
 	case !v.ofAgent():
 		return agent.Unknown(v, v.Vantage, "what responds on %s does not seem to be a mesh agent: %s", address, v.Leader.Unseen), "no mesh agent has responded"
 	case v.cutOff():
@@ -40,13 +40,13 @@ const whoAsks = `ss -Htnp state established 'dport = :8500' | awk '{print $NF}' 
 grep -rE 'http_max_conns_per_client|rpc_rate|request_limits' /etc/zextras/service-discover`
 
 // refusal is the first answer that was refused for one of the reasons.
-func (v view) refusal(codes ...checks.Code) (checks.Unseen, bool) {
-	for _, why := range []checks.Unseen{v.Leader.Unseen, v.Services.Unseen, v.Autopilot.Unseen, v.Members.Unseen} {
+func (v view) refusal(codes ...checks.ErrorCode) (checks.ProbeError, bool) {
+	for _, why := range []checks.ProbeError{v.Leader.Unseen, v.Services.Unseen, v.Autopilot.Unseen, v.Members.Unseen} {
 		if slices.Contains(codes, why.Code) {
 			return why, true
 		}
 	}
-	return checks.Unseen{}, false
+	return checks.ProbeError{}, false
 }
 
 // ofAgent says whether any answer is one that only a mesh agent gives: any other server, too,
@@ -58,18 +58,18 @@ func (v view) ofAgent() bool {
 // serverless says whether no server told the agent who leads, which each does at once, also
 // where none does.
 func (v view) serverless() bool {
-	return v.Leader.Unseen.Code == noServer || v.Leader.Unseen.Code == checks.TimedOut
+	return v.Leader.Unseen.Code == noServer || v.Leader.Unseen.Code == checks.CodeTimeout
 }
 
 // alone says whether the agent sees no member but itself, although there are other servers.
 func (v view) alone() bool {
-	if !slices.ContainsFunc(v.servers, func(s server) bool { return s.Node() != v.Vantage && !v.scope.Joining(s.Node()) }) {
+	if !slices.ContainsFunc(v.servers, func(s server) bool { return s.Node() != v.Vantage && !v.scope.IsJoining(s.Node()) }) {
 		return false
 	}
 	if !v.Members.seen() { // no token is valid on a server that has never had a peer
 		return v.Peers.seen() && len(v.Peers.Value) == 0
 	}
-	return len(cluster.Those(v.Members.Value, func(m member) bool { return m.Status == alive })) == 1
+	return len(xslices.Filter(v.Members.Value, func(m member) bool { return m.Status == alive })) == 1
 }
 
 // cutOff says whether the agent is apart from the mesh, so that its word on the others counts
@@ -80,7 +80,7 @@ func (v view) cutOff() bool {
 	most := func(servers []server) bool { return 2*len(servers) > len(v.servers) }
 	switch {
 	case v.all.hasLeader:
-		return v.serverless() || v.alone() || leaderless && !most(cluster.Those(v.servers, v.serves))
+		return v.serverless() || v.alone() || leaderless && !most(xslices.Filter(v.servers, v.serves))
 	case most(v.all.idle), v.all.hasNone && !v.alone():
 		return false
 	}
@@ -96,15 +96,15 @@ func (v view) judgeCutOff() checks.Finding {
 		f = agent.Fail(v, v.Vantage, "the mesh agent of this node does not reach most of the mesh servers")
 	}
 	if m := current(v.members[v.Vantage]); v.wrongAddress(v.scope.Node(v.Vantage), m) != "" {
-		f = f.With("advertises", "%s, which is %s", m.Addr, v.wrongAddress(v.scope.Node(v.Vantage), m))
+		f = f.WithEvidence("advertises", "%s, which is %s", m.Addr, v.wrongAddress(v.scope.Node(v.Vantage), m))
 	}
-	others := cluster.Those(v.servers, func(s server) bool { return s.Node() != v.Vantage })
+	others := xslices.Filter(v.servers, func(s server) bool { return s.Node() != v.Vantage })
 	var lines []string
 	if !v.Leader.seen() {
 		lines = append(lines, v.Leader.Unseen.String())
 	}
 	for _, s := range others {
-		f = f.Needing(checks.PingOf(s.Node()), checks.PortOf(s.Node(), serverPort, "tcp"), checks.PortOf(s.Node(), gossipPort, "tcp"))
+		f = f.CausedBy(checks.PingRef(s.Node()), checks.PortRef(s.Node(), serverPort, "tcp"), checks.PortRef(s.Node(), gossipPort, "tcp"))
 		if m := current(v.members[s.Node()]); m.Name != "" {
 			lines = append(lines, s.Node()+": "+state(m.Status))
 		}
@@ -113,7 +113,7 @@ func (v view) judgeCutOff() checks.Finding {
 	if !v.all.hasLeader {
 		fix = fix.Then(checks.Advise("or the mesh servers are down: run carbonio-check mesh on them"))
 	}
-	return f.Saw("%s", cmp.Or(strings.Join(lines, "\n"), "no other mesh server")).Wanted("contact with the mesh servers").Fix(fix)
+	return f.Got("%s", cmp.Or(strings.Join(lines, "\n"), "no other mesh server")).Want("contact with the mesh servers").WithRemedy(fix)
 }
 
 // judgeDisowned gives the agent a token as the setup does, which names the policy after the
@@ -122,8 +122,8 @@ func (v view) judgeDisowned() checks.Finding {
 	role := map[bool]string{true: "server-", false: "agent-"}[v.Target.Ask.Server]
 	policy := cmp.Or(current(v.members[v.Vantage]).Name, role+strings.ReplaceAll(v.Vantage, ".", "-"))
 	return agent.Fail(v, v.Vantage, "the mesh does not know the token of this node's agent: it refuses every request that has none of its own").
-		Saw("ACL not found").Wanted("a token with the policy %s", policy).
-		Fix(checks.Advise("with the administration token in CONSUL_HTTP_TOKEN (carbonio-check explain mesh.token):").
+		Got("ACL not found").Want("a token with the policy %s", policy).
+		WithRemedy(checks.Advise("with the administration token in CONSUL_HTTP_TOKEN (carbonio-check explain mesh.token):").
 			Then(checks.RunHere("token=$(consul acl token create -policy-name "+policy+" | awk '/^SecretID/ {print $2}')\n"+`consul acl set-agent-token default "${token:?}"`)), policy)
 }
 
@@ -131,10 +131,10 @@ func (v view) judgeDisowned() checks.Finding {
 func (v view) unknown(why string) []checks.Finding {
 	var out []checks.Finding
 	for _, c := range []*checks.Check{leader, peers, members, autopilot, services, tolerance} {
-		out = append(out, c.Unknown(v, mesh, "%s", why).Needing(agent.On(v.Vantage)))
+		out = append(out, c.Unknown(v, mesh, "%s", why).CausedBy(agent.Ref(v.Vantage)))
 	}
-	if _, got := v.Got(); !got {
-		return append(out, token.Unseen(v, v.Vantage))
+	if _, got := v.Data(); !got {
+		return append(out, token.UnknownFromProbe(v, v.Vantage))
 	}
 	return append(out, token.Skip(v, v.Vantage, "the token cannot be tried through this agent"))
 }

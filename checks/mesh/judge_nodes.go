@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -46,7 +47,7 @@ func (v view) judgeMembers(views []view) []checks.Finding {
 		switch {
 		case known && m.Status == failed && current(v.members[v.node(m.Name)]).Status == alive:
 			out = append(out, members.Warn(v, m.Name, "%s is stale: its node is alive in the mesh under another name", m.Name).
-				Saw("%s", state(m.Status)).Wanted("%s", state(left)).Fix(v.forceLeave(m.Name)))
+				Got("%s", state(m.Status)).Want("%s", state(left)).WithRemedy(v.forceLeave(m.Name)))
 		case !known && v.inventory() && m.Status != left: // the mesh forgets within three days who left
 			fix := v.forceLeave(m.Name)
 			if m.Status == alive {
@@ -56,7 +57,7 @@ func (v view) judgeMembers(views []view) []checks.Finding {
 				}
 			}
 			out = append(out, members.Warn(v, m.Name, "%s is %s in the mesh, but not in the inventory", m.Name, state(m.Status)).
-				Saw("%s %s", m.Name, m.Addr).Wanted("only nodes of the inventory").Fix(fix))
+				Got("%s %s", m.Name, m.Addr).Want("only nodes of the inventory").WithRemedy(fix))
 		}
 	}
 	return out
@@ -64,33 +65,33 @@ func (v view) judgeMembers(views []view) []checks.Finding {
 
 func (v view) judgeNode(n platform.Node, views []view) checks.Finding {
 	name := n.Name
-	reach := []checks.Need{checks.PingOf(name), checks.PortOf(name, gossipPort, "tcp"), agent.On(name)}
-	lost, _ := v.losses.Got()
+	reach := []checks.FindingRef{checks.PingRef(name), checks.PortRef(name, gossipPort, "tcp"), agent.Ref(name)}
+	lost, _ := v.losses.Data()
 	switch m := current(v.members[name]); {
 	case m.Name == "" && !v.inventory():
 		return members.Skip(v, name, "not in the mesh, and there is no inventory to say whether it should be")
-	case m.Name == "" && v.scope.Joining(name):
+	case m.Name == "" && v.scope.IsJoining(name):
 		return members.Skip(v, name, "%s is joining the platform: Carbonio is not installed there yet", name)
 	case m.Name == "":
-		return members.Fail(v, name, "%s is not in the mesh", name).Saw("no member").Wanted("alive").Needing(reach...).
-			Fix(checks.RunOn(name, "systemctl status service-discover\npending-setups -a"))
+		return members.Fail(v, name, "%s is not in the mesh", name).Got("no member").Want("alive").CausedBy(reach...).
+			WithRemedy(checks.RunOn(name, "systemctl status service-discover\npending-setups -a"))
 	case v.astray(n, m) != "" && m.Status == alive, v.wrongAddress(n, m) != "" && (m.Status != alive || v.unreached(m)):
 		f := members.Fail(v, name, "%s is in the mesh at %s, which is %s", name, m.Addr, v.wrongAddress(n, m))
 		if m.Status != alive {
-			f = members.Fail(v, name, "%s is %s in the mesh, at %s, which is %s", name, state(m.Status), m.Addr, v.wrongAddress(n, m)).Needing(reach...)
+			f = members.Fail(v, name, "%s is %s in the mesh, at %s, which is %s", name, state(m.Status), m.Addr, v.wrongAddress(n, m)).CausedBy(reach...)
 		}
-		return readdress(f, m).Needing(checks.SelfOf(name))
+		return readdress(f, m).CausedBy(checks.HostsSelfRef(name))
 	case m.Status != alive:
-		return v.judgeGone(name, m, views).Needing(reach...)
+		return v.judgeGone(name, m, views).CausedBy(reach...)
 	case lost[m.Name] >= flapping:
 		return members.Warn(v, name, "%s is flapping: it was lost %d times within the last hour", name, lost[m.Name]).
-			Saw("alive now, lost %d times", lost[m.Name]).Wanted("alive all the time").
-			Fix(checks.RunOn(name, lastHour+"E 'probe|refute'     # look for 8301/udp, load or address translation").Repeatable())
+			Got("alive now, lost %d times", lost[m.Name]).Want("alive all the time").
+			WithRemedy(checks.RunOn(name, lastHour+"E 'probe|refute'     # look for 8301/udp, load or address translation").Repeatable())
 	case v.inventory() && m.server() != n.Has(platform.Mesh):
 		want := roles[n.Has(platform.Mesh)]
 		return members.Fail(v, name, "%s runs as %s, but is %s in the inventory", name, roles[m.server()], want).
-			Saw("%s", m.Name).Wanted("%s", want).
-			Fix(checks.Advise("correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on "+name+" as "+want), name)
+			Got("%s", m.Name).Want("%s", want).
+			WithRemedy(checks.Advise("correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on "+name+" as "+want), name)
 	case v.moved(n, m):
 		return readdress(members.Warn(v, name, "%s is in the mesh at %s, which is %s", name, m.Addr, v.wrongAddress(n, m)), m)
 	}
@@ -100,22 +101,22 @@ func (v view) judgeNode(n platform.Node, views []view) checks.Finding {
 // judgeGone judges a member that is not alive. A node without a leader may be the one that is
 // cut off, and to restart the servers that it misses would take the majority from the rest.
 func (v view) judgeGone(name string, m member, views []view) checks.Finding {
-	f := members.Fail(v, name, "%s is %s in the mesh", name, state(m.Status)).Saw("%s", state(m.Status)).Wanted("alive")
-	others := cluster.Nodes(cluster.Those(views, func(o view) bool { return o.Vantage != name && current(o.members[name]).Status == alive }))
+	f := members.Fail(v, name, "%s is %s in the mesh", name, state(m.Status)).Got("%s", state(m.Status)).Want("alive")
+	others := cluster.NodeNames(xslices.Filter(views, func(o view) bool { return o.Vantage != name && current(o.members[name]).Status == alive }))
 	if len(others) > 0 {
-		return f.With("alive for", "%s", strings.Join(others, ", ")).Fix(checks.RunOn(name, lastHour+" probe"+openPorts).Repeatable())
+		return f.WithEvidence("alive for", "%s", strings.Join(others, ", ")).WithRemedy(checks.RunOn(name, lastHour+" probe"+openPorts).Repeatable())
 	}
 	_, leaderless := v.leaderless()
 	if m.server() && (leaderless || v.unconfirmed() || len(v.working().Yes) < v.quorum()) {
-		return f.Fix(checks.RunOn(name, "systemctl start service-discover\njournalctl -u service-discover -n 50"+openPorts))
+		return f.WithRemedy(checks.RunOn(name, "systemctl start service-discover\njournalctl -u service-discover -n 50"+openPorts))
 	}
-	return f.Fix(checks.RunOn(name, restart+openPorts+"\n"+whichAddress+"     # if it stays away: is this its address?"))
+	return f.WithRemedy(checks.RunOn(name, restart+openPorts+"\n"+whichAddress+"     # if it stays away: is this its address?"))
 }
 
 // readdress adds how to find where the address of a member comes from.
 func readdress(f checks.Finding, m member) checks.Finding {
-	return f.Saw("%s %s", m.Name, m.Addr).Wanted("the address of the node").
-		Fix(checks.RunOn(f.Target, "getent ahosts $(hostname -f)   # must show its own address and no other\n"+whichAddress+"   # correct it there, and restart service-discover").Repeatable())
+	return f.Got("%s %s", m.Name, m.Addr).Want("the address of the node").
+		WithRemedy(checks.RunOn(f.Target, "getent ahosts $(hostname -f)   # must show its own address and no other\n"+whichAddress+"   # correct it there, and restart service-discover").Repeatable())
 }
 
 // unreached says whether the leader has lost a member, which its own agent never admits.
@@ -158,12 +159,12 @@ func (v view) astray(n platform.Node, m member) string {
 // judgeFlapping judges whether nodes come and go, where no finding about one of them
 // says so.
 func (v view) judgeFlapping() []checks.Finding {
-	lost, seen := v.losses.Got()
+	lost, seen := v.losses.Data()
 	switch {
 	case v.losses.Vantage == "": // it was not asked for
 		return nil
 	case !seen:
-		return []checks.Finding{members.Unknown(v, mesh, "could not check whether a node is flapping: %s", v.losses.Unseen())}
+		return []checks.Finding{members.Unknown(v, mesh, "could not check whether a node is flapping: %s", v.losses.ProbeError())}
 	case slices.ContainsFunc(slices.Collect(maps.Values(lost)), func(n int) bool { return n >= flapping }):
 		return nil
 	}
@@ -177,7 +178,7 @@ func state(status int) string {
 
 // forceLeave is what makes the mesh forget a member.
 func (v view) forceLeave(name string) checks.Remedy {
-	if !checks.Plain(name) {
+	if !checks.IsShellSafe(name) {
 		return v.consul("consul members     # this name has special characters: quote it for consul force-leave").Repeatable()
 	}
 	return v.consul("consul force-leave " + name)

@@ -47,10 +47,10 @@ func (v view) judgeServices() []checks.Finding {
 	// Consul's agent/consul/rpc.go). Autopilot answers only to one.
 	case len(health.Runs) == 0 && v.Autopilot.Value == nil:
 		out = append(out, services.Unknown(v, mesh, "the agent shows no check of any service: it may not be allowed to read them").
-			Saw("%s of nodes", count(health.Count, "check")))
+			Got("%s of nodes", count(health.Count, "check")))
 	case len(out) == 0:
 		out = append(out, services.Pass(v, mesh, "no health check is critical").
-			Saw("%s of %s are passing", count(health.Count, "check"), count(len(health.Runs), "service")))
+			Got("%s of %s are passing", count(health.Count, "check"), count(len(health.Runs), "service")))
 	}
 	return out
 }
@@ -66,9 +66,9 @@ func (v view) judgeInstance(at instance, all []healthCheck) checks.Finding {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(c.Name, c.CheckID), c.Status, c.Output)))
 	}
 	f := say(v, at.String(), "a health check of %s is in state %s", at, status).
-		Saw("%s", strings.Join(lines, "\n")).Wanted("passing").
-		Needing(members.On(at.node), checks.UnitOf(checks.MeshUnit(at.service), at.node)).
-		Fix(checks.RunOn(at.node, "systemctl list-units 'carbonio-*'").Repeatable())
+		Got("%s", strings.Join(lines, "\n")).Want("passing").
+		CausedBy(members.Ref(at.node), checks.UnitRef(checks.UnitOfMeshService(at.service), at.node)).
+		WithRemedy(checks.RunOn(at.node, "systemctl list-units 'carbonio-*'").Repeatable())
 	for _, c := range all {
 		if service, is := c.maintenance(); is {
 			return maintained(services.Fail(v, at.String(), "%s is in maintenance mode", at), at, service, c)
@@ -76,29 +76,29 @@ func (v view) judgeInstance(at instance, all []healthCheck) checks.Finding {
 	}
 	if at.service == patroni {
 		if strings.Contains(all[0].Output, ": 503 ") { // for some seconds in every failover
-			f = services.Warn(v, at.String(), "PostgreSQL on %s does not have the role with which Patroni last registered it", at.node).Saw("%s", lines[0]).Wanted("passing")
+			f = services.Warn(v, at.String(), "PostgreSQL on %s does not have the role with which Patroni last registered it", at.node).Got("%s", lines[0]).Want("passing")
 		}
-		f = f.Needing(checks.PatroniOf(at.node)...)
+		f = f.CausedBy(checks.PatroniRefs(at.node)...)
 	}
 	if parent, ok := strings.CutSuffix(at.service, sidecar); ok && !slices.ContainsFunc(all, healthCheck.own) {
-		f = f.Needing(services.On(instance{parent, at.node}.String()))
+		f = f.CausedBy(services.Ref(instance{parent, at.node}.String()))
 	}
 	if unit := unit(at.service); unit != "" {
-		f = f.Fix(checks.RunOn(at.node, fmt.Sprintf("systemctl status %s\njournalctl -u %[1]s -n 50", unit)).Repeatable())
+		f = f.WithRemedy(checks.RunOn(at.node, fmt.Sprintf("systemctl status %s\njournalctl -u %[1]s -n 50", unit)).Repeatable())
 	}
 	return f
 }
 
 // maintained adds the reason of maintenance mode, and how to end it.
 func maintained(f checks.Finding, at instance, service string, c healthCheck) checks.Finding {
-	f = f.Saw("%s", cmp.Or(c.Notes, c.Output, "without a reason")).Wanted("passing")
+	f = f.Got("%s", cmp.Or(c.Notes, c.Output, "without a reason")).Want("passing")
 	switch {
 	case service == "":
-		return f.Fix(checks.RunOn(at.node, "consul maint -disable"))
-	case checks.Plain(service):
-		return f.Fix(checks.RunOn(at.node, "consul maint -disable -service="+service))
+		return f.WithRemedy(checks.RunOn(at.node, "consul maint -disable"))
+	case checks.IsShellSafe(service):
+		return f.WithRemedy(checks.RunOn(at.node, "consul maint -disable -service="+service))
 	}
-	return f.Fix(checks.RunOn(at.node, "consul maint     # lists what is in maintenance mode").Repeatable())
+	return f.WithRemedy(checks.RunOn(at.node, "consul maint     # lists what is in maintenance mode").Repeatable())
 }
 
 // own reports whether a check is not an echo: the alias check of a sidecar fails
@@ -121,7 +121,7 @@ func unit(service string) string {
 	switch {
 	case service == "":
 		return "service-discover"
-	case !strings.HasPrefix(name, "carbonio-") || !checks.Plain(name):
+	case !strings.HasPrefix(name, "carbonio-") || !checks.IsShellSafe(name):
 		return ""
 	case beside:
 		return name + "-sidecar.service"
@@ -141,9 +141,9 @@ func (v view) judgeSidecars() []checks.Finding {
 			}
 			at := instance{name + sidecar, v.node(node)}
 			f := services.Warn(v, at.String(), "%s has no sidecar on %s, but has one on other nodes", name, at.node).
-				Saw("no sidecar").Wanted("%s%s", name, sidecar)
+				Got("no sidecar").Want("%s%s", name, sidecar)
 			if unit := unit(at.service); unit != "" {
-				f = f.Fix(checks.RunOn(at.node, "systemctl restart "+unit+"\npending-setups -a"))
+				f = f.WithRemedy(checks.RunOn(at.node, "systemctl restart "+unit+"\npending-setups -a"))
 			}
 			out = append(out, f)
 		}

@@ -37,21 +37,21 @@ func observeDirectory(ctx context.Context, host checks.Host, _ checks.Target[dae
 
 const unlist = "su - zextras -c 'zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover' && systemctl start service-discover"
 
-func judgeLDAP(s checks.Sight[daemon, []string]) checks.Finding {
+func judgeLDAP(s checks.ProbeResult[daemon, []string]) checks.Finding {
 	name := s.Target.Name
-	enabled, got := s.Got()
+	enabled, got := s.Data()
 	saw := cmp.Or(strings.Join(enabled, ", "), "nothing")
 	switch listed := slices.Contains(enabled, "service-discover"); {
 	case !got:
-		return ldap.Unseen(s, name)
+		return ldap.UnknownFromProbe(s, name)
 	case s.Target.Ask.Agent && listed:
 		return ldap.Fail(s, name, "the directory lists %s as a mesh server, but it has only an agent: service-discover will not start there again", name).
-			Saw("zimbraServiceEnabled: %s", saw).Wanted("no service-discover").Fix(checks.RunHere(unlist))
+			Got("zimbraServiceEnabled: %s", saw).Want("no service-discover").WithRemedy(checks.RunHere(unlist))
 	case s.Target.Ask.Agent:
 		return ldap.Pass(s, name, "%s has a mesh agent, and the directory does not list it as a server", name)
 	case !listed:
 		return ldap.Fail(s, name, "the directory does not list %s as a mesh server: service-discover will not start there again", name).
-			Saw("zimbraServiceEnabled: %s", saw).Wanted("zimbraServiceEnabled: service-discover")
+			Got("zimbraServiceEnabled: %s", saw).Want("zimbraServiceEnabled: service-discover")
 	}
 	return ldap.Pass(s, name, "the directory lists %s as a mesh server", name)
 }

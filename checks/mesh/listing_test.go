@@ -27,13 +27,13 @@ func TestListingInTheDirectory(t *testing.T) {
 	} {
 		scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", c.in))
 		host := checks.Host{
-			Files: checkstest.Files(map[string]string{
+			Files: checkstest.FakeFiles(map[string]string{
 				"lib/systemd/system/service-discover.service": carbonio.Says("service-discoverd/agent-unit", "agent", c.unit),
 				"opt/zextras/conf/localconfig.xml":            carbonio.LocalConfig("zimbra_server_hostname", "svc1.example.com"),
 			}),
-			Zextras: checkstest.Commands(map[string]string{"carbonio prov -l gs svc1.example.com zimbraServiceEnabled": carbonio.Says("prov/mesh-" + c.listed)}),
+			Zextras: checkstest.FakeCommands(map[string]string{"carbonio prov -l gs svc1.example.com zimbraServiceEnabled": carbonio.Says("prov/mesh-" + c.listed)}),
 		}
-		found, _ := judge(scope, checks.NewRecord(checkstest.Observe(t, only, scope, host)))
+		found, _ := judge(scope, checks.NewObservations(checkstest.Observe(t, only, scope, host)))
 		require.Len(t, found, 1, c)
 		require.Equal(t, c.want, found[0].Status, c)
 	}

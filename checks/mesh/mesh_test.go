@@ -37,9 +37,9 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // How much the mesh can lose, for those who add up: by vantage.
 func TestClusters(t *testing.T) {
@@ -64,7 +64,7 @@ func TestClusters(t *testing.T) {
 		}},
 	} {
 		c := checkstest.ReadCase(t, Module, file)
-		_, got := judge(c.Scope, checks.NewRecord(c.Seen))
+		_, got := judge(c.Scope, checks.NewObservations(c.Seen))
 		for i := range got {
 			assert.Contains(t, c.Scope.Vantages, c.Scope.Vantage(got[i].Vantage), file)
 			for _, list := range []*[]string{&got[i].Members, &got[i].Able, &got[i].Unseen} {
@@ -86,7 +86,7 @@ func TestClusters(t *testing.T) {
 func TestCutOff(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "quorum-lost")
 	stopped := func() (n int) {
-		findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+		findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
 		for _, f := range findings {
 			if f.Stopped {
 				n++
@@ -112,14 +112,14 @@ func TestClusterOfNobody(t *testing.T) {
 		c.Scope.Topology.Inventory = nil
 		c.Scope.Topology.Nodes = c.Scope.Topology.Nodes[:1]
 		c.Seen = slices.DeleteFunc(c.Seen, func(o checks.Observation) bool { return name == "tokens" && o.Vantage != "svc3.example.com" })
-		_, got := judge(c.Scope, checks.NewRecord(c.Seen))
+		_, got := judge(c.Scope, checks.NewObservations(c.Seen))
 		require.Empty(t, got, name)
 	}
 }
 
 func TestSetting(t *testing.T) {
 	for text, wrong := range map[string]string{`{}`: "", `{"file": "/root/mesh.token"}`: "", `{"env": "A", "file": "/b"}`: "want one of"} {
-		_, err := meshToken.Decode(checkstest.Strict([]byte(text)))
+		_, err := meshToken.Decode(checkstest.StrictDecoder([]byte(text)))
 		if wrong == "" {
 			require.NoError(t, err, text)
 		} else {
@@ -233,7 +233,7 @@ func lookAs(t *testing.T, ctx context.Context, listener, owner string, ref platf
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	host := checks.Host{
 		Owner: func(net.Conn) (string, error) { return owner, nil },
-		Network: checkstest.Network{DialFunc: func(ctx context.Context, network, to string) (net.Conn, error) {
+		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, to string) (net.Conn, error) {
 			require.Equal(t, address, to, "nobody else is to be asked")
 			return (&net.Dialer{}).DialContext(ctx, network, listener)
 		}},
@@ -378,7 +378,7 @@ func TestObserveOurselves(t *testing.T) {
 func TestObserveNoLeader(t *testing.T) {
 	for said, want := range map[string]answer[string]{
 		`""`:                          {},
-		`500 No known Consul servers`: {Unseen: checks.Unseen{Code: noServer, Words: "HTTP 500: No known Consul servers"}},
+		`500 No known Consul servers`: {Unseen: checks.ProbeError{Code: noServer, Words: "HTTP 500: No known Consul servers"}},
 	} {
 		a, asked := observe(t, &consul{bodies: with(map[string]string{"/v1/status/leader": said})}, configured)
 		require.Equal(t, want, a.Leader)
@@ -407,13 +407,13 @@ func TestObserveRefusals(t *testing.T) {
 		"/v1/agent/members":             "<html>",
 		"/v1/health/state/any":          "500 No cluster leader",
 	})}, configured)
-	require.Equal(t, checks.Unseen{Code: forbidden, Words: "HTTP 403: ACL not found, said [redacted]"}, a.Autopilot.Unseen)
-	require.Equal(t, checks.Unseen{Code: checks.Failed, Words: "HTTP 302: elsewhere"}, a.Peers.Unseen)
-	require.Equal(t, checks.Unseen{
-		Code:  checks.Failed,
+	require.Equal(t, checks.ProbeError{Code: forbidden, Words: "HTTP 403: ACL not found, said [redacted]"}, a.Autopilot.Unseen)
+	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "HTTP 302: elsewhere"}, a.Peers.Unseen)
+	require.Equal(t, checks.ProbeError{
+		Code:  checks.CodeOther,
 		Words: "/v1/agent/members?segment=_all: not an answer from Consul: it is not the expected JSON",
 	}, a.Members.Unseen)
-	require.Equal(t, checks.Unseen{Code: noLeader, Words: "HTTP 500: No cluster leader"}, a.Services.Unseen)
+	require.Equal(t, checks.ProbeError{Code: noLeader, Words: "HTTP 500: No cluster leader"}, a.Services.Unseen)
 
 	a, _ = observe(t, &consul{bodies: with(map[string]string{"/v1/operator/autopilot/health": "403 Permission denied"})}, configured)
 	require.Equal(t, forbidden, a.Autopilot.Unseen.Code)
@@ -517,8 +517,8 @@ func TestTokenOfServer(t *testing.T) {
 	require.NoError(t, err)
 	key := filepath.Join(t.TempDir(), "password")
 	host := checks.Host{
-		Machine: checkstest.Machine{},
-		Files:   checkstest.Files(map[string]string{passphrase[1:]: "x", credentials[1:]: "x"}),
+		Machine: checkstest.FakeMachine{},
+		Files:   checkstest.FakeFiles(map[string]string{passphrase[1:]: "x", credentials[1:]: "x"}),
 		Run: func(ctx context.Context, name string, args ...string) (string, error) {
 			for i, a := range args {
 				args[i] = strings.NewReplacer(passphrase, key, credentials, here).Replace(a)
@@ -541,7 +541,7 @@ func TestTokenOfServer(t *testing.T) {
 func TestFindToken(t *testing.T) {
 	server := ask{Server: true}
 	none := func(words string) credential {
-		return credential{Unseen: checks.Unseen{Code: checks.Failed, Words: words}}
+		return credential{Unseen: checks.ProbeError{Code: checks.CodeOther, Words: words}}
 	}
 	there := map[string]string{passphrase[1:]: "x", credentials[1:]: "x"}
 	archive := func(name, content string) string {
@@ -558,9 +558,9 @@ func TestFindToken(t *testing.T) {
 		want credential
 	}{
 		"an agent":            {checks.Host{}, ask{}, credential{Elsewhere: true}},
-		"not root":            {checks.Host{Machine: checkstest.Machine{User: 1000}}, server, credential{Unseen: checks.Unseen{Code: checks.Denied, Words: "permission denied: only root can read " + passphrase}}},
-		"no file":             {checks.Host{Files: checkstest.Files(nil)}, server, none(passphrase + " does not exist")},
-		"no gpg":              {checks.Host{Files: checkstest.Files(there), Run: checkstest.Commands(nil)}, server, none("gpg: file does not exist")},
+		"not root":            {checks.Host{Machine: checkstest.FakeMachine{User: 1000}}, server, credential{Unseen: checks.ProbeError{Code: checks.CodePermissionDenied, Words: "permission denied: only root can read " + passphrase}}},
+		"no file":             {checks.Host{Files: checkstest.FakeFiles(nil)}, server, none(passphrase + " does not exist")},
+		"no gpg":              {checks.Host{Files: checkstest.FakeFiles(there), Run: checkstest.FakeCommands(nil)}, server, none("gpg: file does not exist")},
 		"not an archive":      {gives(there, "nonsense"), server, none(credentials + " is not an archive")},
 		"another archive":     {gives(there, archive("other.json", "{}")), server, none(secretFile + " is not in " + credentials)},
 		"no secret":           {gives(there, archive(secretFile, "{}")), server, none(secretFile + " in " + credentials + " holds no SecretID")},
@@ -570,7 +570,7 @@ func TestFindToken(t *testing.T) {
 		"configured first":    {checks.Host{Secret: func(platform.SecretRef) (string, error) { return secret, nil }}, ask{Token: platform.SecretRef{File: "/root/t"}, Server: true}, credential{From: "/root/t"}},
 	} {
 		if c.host.Machine == nil {
-			c.host.Machine = checkstest.Machine{}
+			c.host.Machine = checkstest.FakeMachine{}
 		}
 		got, said := findToken(t.Context(), c.host, c.ask)
 		assert.Equal(t, c.want, said, name)
@@ -581,7 +581,7 @@ func TestFindToken(t *testing.T) {
 // gives is a host whose gpg prints this.
 func gives(files map[string]string, printed string) checks.Host {
 	return checks.Host{
-		Files: checkstest.Files(files),
+		Files: checkstest.FakeFiles(files),
 		Run:   func(context.Context, string, ...string) (string, error) { return printed, nil },
 	}
 }
@@ -590,19 +590,19 @@ func TestObserveNode(t *testing.T) {
 	journal := "journalctl -u service-discover --since -1h -n 3000 -o cat -q --no-pager"
 	ldap := "carbonio prov -l gs svc1.example.com zimbraServiceEnabled"
 	host := checks.Host{
-		Machine: checkstest.Machine{},
-		Files: checkstest.Files(map[string]string{
+		Machine: checkstest.FakeMachine{},
+		Files: checkstest.FakeFiles(map[string]string{
 			"etc/zextras/pending-setups.d/carbonio-files.sh":        "",
 			"etc/zextras/pending-setups.d/carbonio-tasks.sh.rpmnew": "",
 			"etc/zextras/pending-setups.d/done/carbonio-mta.sh":     "",
 			"opt/zextras/conf/localconfig.xml":                      carbonio.LocalConfig("zimbra_server_hostname", "svc1.example.com"),
 		}),
-		Run: checkstest.Commands(map[string]string{
+		Run: checkstest.FakeCommands(map[string]string{
 			journal: "2026-11-22T00:10:00.000Z [INFO]  agent.server.serf.lan: serf: EventMemberFailed: agent-mbox1-example-com 172.16.0.21\n" +
 				"2026-11-22T00:10:00.000Z [INFO]  agent.server.serf.wan: serf: EventMemberFailed: server-svc2-example-com.dc1 172.16.0.12\n" +
 				"2026-11-22T00:20:00.000Z [INFO]  agent.client.serf.lan: serf: EventMemberFailed: agent-mbox1-example-com 172.16.0.21\n",
 		}),
-		Zextras: checkstest.Commands(map[string]string{
+		Zextras: checkstest.FakeCommands(map[string]string{
 			ldap: carbonio.Says("prov/mesh-server"),
 		}),
 	}
@@ -617,7 +617,7 @@ func TestObserveNode(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"carbonio-files.sh"}, got)
 
-	host.Machine, host.Files = checkstest.Machine{User: 1000}, checkstest.Files(nil)
+	host.Machine, host.Files = checkstest.FakeMachine{User: 1000}, checkstest.FakeFiles(nil)
 	_, err = seen(t, journals, scope, host)
 	require.ErrorIs(t, err, fs.ErrPermission)
 	_, err = seen(t, directory, scope, host)
@@ -628,7 +628,7 @@ func TestObserveNode(t *testing.T) {
 }
 
 // seen is what a look sees of the one thing that it looks at.
-func seen[Ask, T any](t *testing.T, look *checks.Look[Ask, T], scope checks.Scope, host checks.Host) (T, error) {
+func seen[Ask, T any](t *testing.T, look *checks.Probe[Ask, T], scope checks.Scope, host checks.Host) (T, error) {
 	t.Helper()
 	targets, err := look.Targets(scope, host)
 	require.NoError(t, err)

@@ -30,11 +30,11 @@ type report struct {
 
 // An answer is the value asked for, or why there is none.
 type answer[T any] struct {
-	Value  T             `json:"value,omitempty"`
-	Unseen checks.Unseen `json:"unseen,omitzero"`
+	Value  T                 `json:"value,omitempty"`
+	Unseen checks.ProbeError `json:"unseen,omitzero"`
 }
 
-func (a answer[T]) seen() bool { return a.Unseen == checks.Unseen{} }
+func (a answer[T]) seen() bool { return a.Unseen == checks.ProbeError{} }
 
 // A member is a node in the gossip pool.
 type member struct {
@@ -111,7 +111,7 @@ type healthCheck struct {
 // requests that need it take seconds to fail, and are not made. What is in motion is looked
 // at again.
 func observeAgent(ctx context.Context, host checks.Host, t checks.Target[ask]) (report, error) {
-	c := client{Client: peer.NewClient(peer.Own(host, "service-discover"), maxBody, requestTimeout)}
+	c := client{HTTPClient: peer.NewHTTPClient(peer.LocalServiceNetwork(host, "service-discover"), maxBody, requestTimeout)}
 	defer c.Close()
 	var out report
 	c.token, out.Token = findToken(ctx, host, t.Ask)
@@ -129,7 +129,7 @@ func observeAgent(ctx context.Context, host checks.Host, t checks.Target[ask]) (
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return report{Contact: peer.Contact{State: peer.Refused}}, nil
 	case errors.Is(err, errMute):
-		return report{Contact: peer.Contact{State: peer.Mute}}, nil
+		return report{Contact: peer.Contact{State: peer.AcceptsButSilent}}, nil
 	case err != nil:
 		return report{}, err
 	}
@@ -141,7 +141,7 @@ func observeAgent(ctx context.Context, host checks.Host, t checks.Target[ask]) (
 		}
 	}
 	all.Wait()
-	if out.Services.Unseen.Code == checks.TimedOut { // as when the leader was lost meanwhile
+	if out.Services.Unseen.Code == checks.CodeTimeout { // as when the leader was lost meanwhile
 		if now := question[string](ctx, c.status, leaderPath); now.seen() {
 			out.Leader = now
 		}
@@ -156,14 +156,14 @@ var errMute = errors.New("the agent does not respond")
 // may have passed it to a server that has just been lost.
 func askLeader(ctx context.Context, c client) (out answer[string], err error) {
 	ask := func() error {
-		half, cancel := checks.Share(ctx, 0.5)
+		half, cancel := checks.WithTimeFraction(ctx, 0.5)
 		defer cancel()
 		return c.status(half, leaderPath, &out.Value)
 	}
 	hangs := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil }
-	electing, cancel := checks.Share(ctx, 0.3)
+	electing, cancel := checks.WithTimeFraction(ctx, 0.3)
 	defer cancel()
-	for err = ask(); err == nil && out.Value == "" && checks.Pause(electing); {
+	for err = ask(); err == nil && out.Value == "" && checks.WaitBeforeRetry(electing); {
 		err = ask()
 	}
 	if hangs(err) {
@@ -174,12 +174,12 @@ func askLeader(ctx context.Context, c client) (out answer[string], err error) {
 	} else if !hangs(err) {
 		return out, err
 	}
-	half, cancel := checks.Share(ctx, 0.5)
+	half, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	if _, err = c.Get(half, "http://"+address+"/", nil); hangs(err) {
 		return out, errMute
 	}
-	return answer[string]{Unseen: checks.Unseen{Code: checks.TimedOut}}, err
+	return answer[string]{Unseen: checks.ProbeError{Code: checks.CodeTimeout}}, err
 }
 
 // disowned says whether the leader does not know the token that the agent uses for who shows none.
@@ -191,7 +191,7 @@ func disowned(ctx context.Context, c client) bool {
 // askAutopilot asks again while what it reports is about to change, for half of the
 // time.
 func askAutopilot(ctx context.Context, c client) answer[*autopilotHealth] {
-	half, cancel := checks.Share(ctx, 0.5)
+	half, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	for {
 		out := question[*autopilotHealth](ctx, c.operator, autopilotPath)
@@ -202,7 +202,7 @@ func askAutopilot(ctx context.Context, c client) answer[*autopilotHealth] {
 				a.Servers[i].Joining = time.Since(s.StableSince).Abs() < joining
 			}
 		}
-		if !out.Value.moves() || !checks.Pause(half) {
+		if !out.Value.moves() || !checks.WaitBeforeRetry(half) {
 			return out
 		}
 	}
@@ -222,8 +222,8 @@ const (
 	mostServers = 100
 )
 
-func tooMany(n, most int) checks.Unseen {
-	return checks.Unseen{Code: checks.TooLarge, Words: fmt.Sprintf("%d entries, more than %d", n, most)}
+func tooMany(n, most int) checks.ProbeError {
+	return checks.ProbeError{Code: checks.CodeTooLarge, Words: fmt.Sprintf("%d entries, more than %d", n, most)}
 }
 
 // list asks for a list that cannot be empty, since every agent is a member and has
@@ -247,8 +247,8 @@ const self = "carbonio-check"
 // askServices reads the state of all checks: a list of the critical ones would be
 // empty both when all is well and when nothing may be read.
 func askServices(ctx context.Context, c client) answer[serviceHealth] {
-	wide := *c.Client
-	wide.Max, c.Client = maxHealth, &wide
+	wide := *c.HTTPClient
+	wide.Max, c.HTTPClient = maxHealth, &wide
 	all := list[healthCheck](ctx, c, healthPath, mostChecks)
 	if !all.seen() {
 		return answer[serviceHealth]{Unseen: all.Unseen}
@@ -259,8 +259,8 @@ func askServices(ctx context.Context, c client) answer[serviceHealth] {
 			out.Runs[k.ServiceName] = append(out.Runs[k.ServiceName], k.Node)
 		}
 		if k.Status != "passing" && k.ServiceName != self {
-			k.Output = peer.Answer{Body: []byte(k.Output)}.Words()
-			k.Notes = peer.Answer{Body: []byte(k.Notes)}.Words()
+			k.Output = peer.HTTPResponse{Body: []byte(k.Output)}.ErrorText()
+			k.Notes = peer.HTTPResponse{Body: []byte(k.Notes)}.ErrorText()
 			if _, maintained := k.maintenance(); !maintained {
 				k.Notes = ""
 			}

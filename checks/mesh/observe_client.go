@@ -35,35 +35,35 @@ const (
 )
 
 type client struct {
-	*peer.Client
+	*peer.HTTPClient
 	token string
 }
 
 // Why an agent refuses, besides the reasons that any server may have.
 const (
-	noLeader  checks.Code = "no-leader" // there is none to forward the request to
-	noServer  checks.Code = "no-server" // it knows no server, or none accepts its connection
-	forbidden checks.Code = "forbidden" // the token is unknown, or lacks a permission
-	untracked checks.Code = "untracked" // raft has a leader, which gossip has lost
-	limited   checks.Code = "limited"   // too many connections or requests
+	noLeader  checks.ErrorCode = "no-leader" // there is none to forward the request to
+	noServer  checks.ErrorCode = "no-server" // it knows no server, or none accepts its connection
+	forbidden checks.ErrorCode = "forbidden" // the token is unknown, or lacks a permission
+	untracked checks.ErrorCode = "untracked" // raft has a leader, which gossip has lost
+	limited   checks.ErrorCode = "limited"   // too many connections or requests
 )
 
 // A refusal is an error that the agent returned.
 type refusal struct {
 	Status int
-	Unseen checks.Unseen
+	Unseen checks.ProbeError
 }
 
 func (r *refusal) Error() string { return r.Unseen.Words }
 
 // errHidden means that the agent left something out of its answer.
-var errHidden = &refusal{http.StatusForbidden, checks.Unseen{Code: checks.Denied, Words: "the agent leaves out what its token may not read"}}
+var errHidden = &refusal{http.StatusForbidden, checks.ProbeError{Code: checks.CodePermissionDenied, Words: "the agent leaves out what its token may not read"}}
 
 // refused classifies an error by the texts in Consul's source: most of them share
 // one status.
 func refused(status int, text string) *refusal {
 	says := func(part string) bool { return strings.Contains(text, part) }
-	code := checks.Failed
+	code := checks.CodeOther
 	switch {
 	case says("No cluster leader"):
 		code = noLeader
@@ -76,15 +76,15 @@ func refused(status int, text string) *refusal {
 	case status == http.StatusForbidden:
 		code = forbidden
 	}
-	return &refusal{status, checks.Unseen{Code: code, Words: strings.TrimSuffix(fmt.Sprintf("HTTP %d: %s", status, text), ": ")}}
+	return &refusal{status, checks.ProbeError{Code: code, Words: strings.TrimSuffix(fmt.Sprintf("HTTP %d: %s", status, text), ": ")}}
 }
 
 // why is the reason behind an error.
-func why(err error) checks.Unseen {
+func why(err error) checks.ProbeError {
 	if no, ok := errors.AsType[*refusal](err); ok {
 		return no.Unseen
 	}
-	return checks.Why(err)
+	return checks.ClassifyError(err)
 }
 
 // read asks for what an answer may leave out without saying so, depending on the
@@ -145,7 +145,7 @@ func (c client) once(ctx context.Context, path, token string, into any) error {
 		return fmt.Errorf("%s: %w", path, err)
 	case answer.Status == http.StatusTooManyRequests && path == autopilotPath && bytes.HasPrefix(answer.Body, []byte("{")): // its way of reporting ill health
 	case answer.Status != http.StatusOK:
-		return refused(answer.Status, answer.Words(c.token))
+		return refused(answer.Status, answer.ErrorText(c.token))
 	case answer.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true":
 		return errHidden
 	}
@@ -157,10 +157,10 @@ func (c client) once(ctx context.Context, path, token string, into any) error {
 
 // decode reads an answer. The health checks of a large mesh hold more values than a peer's
 // answer may, so they are read one by one, up to their own bound.
-func decode(answer peer.Answer, into any) error {
+func decode(answer peer.HTTPResponse, into any) error {
 	all, isHealth := into.(*[]healthCheck)
 	if !isHealth {
-		return answer.JSON(into)
+		return answer.DecodeJSON(into)
 	}
 	d := json.NewDecoder(bytes.NewReader(answer.Body))
 	if first, _ := d.Token(); first != json.Delim('[') {

@@ -25,7 +25,7 @@ const maxLines = "3000"
 
 var memberFailed = regexp.MustCompile(`serf\.lan: serf: EventMemberFailed: (\S+)`)
 
-func observeJournal(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (losses, error) {
+func observeJournal(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (losses, error) {
 	if host.Machine.UID() != 0 {
 		return nil, fmt.Errorf("%w: only root can read the log of service-discover", fs.ErrPermission)
 	}
@@ -40,7 +40,7 @@ func observeJournal(ctx context.Context, host checks.Host, _ checks.Target[check
 	return lost, nil
 }
 
-func observeSetups(_ context.Context, host checks.Host, t checks.Target[checks.Nothing]) ([]string, error) {
+func observeSetups(_ context.Context, host checks.Host, t checks.Target[checks.NoParams]) ([]string, error) {
 	waiting := []string{}
 	entries, err := fs.ReadDir(host.Files, strings.TrimPrefix(t.Name, "/"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -58,7 +58,7 @@ func observeSetups(_ context.Context, host checks.Host, t checks.Target[checks.N
 type credential struct {
 	From string `json:"from,omitempty"`
 	// Unseen is why there is none.
-	Unseen checks.Unseen `json:"unseen,omitzero"`
+	Unseen checks.ProbeError `json:"unseen,omitzero"`
 	// Elsewhere: the node is no mesh server, and the configuration names no token.
 	Elsewhere bool `json:"elsewhere,omitempty"`
 }
@@ -86,7 +86,7 @@ func findToken(ctx context.Context, host checks.Host, a ask) (secret string, fro
 		secret, err = decrypt(ctx, host)
 	}
 	if err != nil {
-		return "", credential{Unseen: checks.Why(err)}
+		return "", credential{Unseen: checks.ClassifyError(err)}
 	}
 	return secret, from
 }

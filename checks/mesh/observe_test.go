@@ -24,7 +24,7 @@ import (
 func slowly(t *testing.T, say func(path string) string) (out report) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		host := checks.Host{Network: checkstest.Network{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+		host := checks.Host{Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
 			ours, its := net.Pipe()
 			go func() {
 				if r, err := http.ReadRequest(bufio.NewReader(its)); err == nil {
@@ -53,14 +53,14 @@ func response(body string) string {
 
 func TestObserveAgentHangs(t *testing.T) {
 	for _, said := range []string{"", "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n\"1"} {
-		require.Equal(t, report{Contact: peer.Contact{State: peer.Mute}}, slowly(t, func(string) string { return said }))
+		require.Equal(t, report{Contact: peer.Contact{State: peer.AcceptsButSilent}}, slowly(t, func(string) string { return said }))
 	}
 }
 
 func TestObserveServersHang(t *testing.T) {
 	a := slowly(t, func(path string) string { return response(map[string]string{"/": "Consul Agent"}[path]) })
 	require.Zero(t, a.Contact)
-	require.Equal(t, checks.TimedOut, a.Leader.Unseen.Code)
+	require.Equal(t, checks.CodeTimeout, a.Leader.Unseen.Code)
 }
 
 // After a request that timed out, the leader is asked for again.
@@ -86,7 +86,7 @@ func TestObserveAfterTimeout(t *testing.T) {
 
 // The texts are those of Consul's agent/structs/errors.go, and of its go-connlimit.
 func TestObserveReasons(t *testing.T) {
-	for said, want := range map[string]checks.Code{
+	for said, want := range map[string]checks.ErrorCode{
 		"500 rpc error making call: Raft leader not found in server lookup mapping":            untracked,
 		"429 Your IP is issuing too many concurrent connections, please rate limit your calls": limited,
 		"429 ": limited,

@@ -13,10 +13,10 @@ import (
 	"carbonio-check/platform"
 )
 
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
-	heard, owners, alone, out := newListeners(seen), newOwners(seen), map[string]bool{}, scope.Tally()
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	heard, owners, alone, out := newListeners(seen), newOwners(seen), map[string]bool{}, scope.NewTally()
 	v := &view{diagnosis: diagnose(newGrid(scope, heard, owners), seen), owners: owners, out: out}
-	for vantage, own := range seen.Each() { // there are as many sights as pairs of nodes: no more are kept than one has
+	for vantage, own := range seen.ByVantage() { // there are as many sights as pairs of nodes: no more are kept than one has
 		v.moveTo(vantage, own)
 		out.Add(v.judgeAlone()...)
 		out.Add(v.judgeInterface()...)
@@ -33,14 +33,14 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	for _, node := range slices.Sorted(maps.Keys(heard)) {
 		out.Add(heard[node].judge(scope, node))
 	}
-	for s := range interfaces.In(seen) {
+	for s := range interfaces.Results(seen) {
 		out.Add(judgeSelf(s, v.machine(scope.Node(s.Vantage).Name).Node))
 	}
 	findings := out.Findings()
 	for i, f := range findings {
 		for _, node := range []string{f.Vantage, f.Target} {
 			if f.Check == ping && f.Vantage != f.Target && alone[node] {
-				findings[i] = findings[i].Needing(ping.On(node))
+				findings[i] = findings[i].CausedBy(ping.Ref(node))
 			}
 		}
 	}
@@ -53,7 +53,7 @@ type grid struct {
 	machines  []*machine
 	known     map[string]*machine
 	installed bool // Carbonio is, on some node
-	results   func(checks.Sight[ports, []outcome]) results
+	results   func(checks.ProbeResult[ports, []outcome]) results
 }
 
 // A machine is all that is known of a node, whoever looks at it.
@@ -70,7 +70,7 @@ type machine struct {
 const outsider = -1
 
 func newGrid(scope checks.Scope, heard map[string]*listener, owners owners) *grid {
-	g := &grid{scope: scope, known: map[string]*machine{}, results: checks.Derived(probes, tabulate)}
+	g := &grid{scope: scope, known: map[string]*machine{}, results: checks.MemoizeByData(probes, tabulate)}
 	for i, n := range scope.Topology.Nodes {
 		g.machines = append(g.machines, &machine{Node: n, index: i, heard: heard[n.Name]})
 		g.known[n.Name] = g.machines[i]
@@ -127,7 +127,7 @@ type view struct {
 	out    *checks.Tally
 	own    *machine
 	peers  []neighbour
-	ports  []checks.Sight[ports, []outcome]
+	ports  []checks.ProbeResult[ports, []outcome]
 	probed map[string]int  // the place in ports, by node
 	pinged map[string]int  // in peers
 	edges  []platform.Edge // to the node that was judged last
@@ -136,17 +136,17 @@ type view struct {
 }
 
 // moveTo makes it the view of another vantage, in the same memory.
-func (v *view) moveTo(vantage string, seen checks.Record) {
+func (v *view) moveTo(vantage string, seen checks.Observations) {
 	*v = view{
 		Vantage: v.scope.Vantage(vantage), diagnosis: v.diagnosis, owners: v.owners, out: v.out, own: v.machine(v.scope.Node(vantage).Name),
 		peers: v.peers[:0], ports: v.ports[:0], probed: make(map[string]int, len(v.ports)), pinged: make(map[string]int, len(v.peers)),
 	}
-	for s := range nodes.In(seen) {
-		n, _ := s.Got()
+	for s := range nodes.Results(seen) {
+		n, _ := s.Data()
 		v.pinged[s.Target.Node] = len(v.peers)
-		v.peers = append(v.peers, neighbour{Sight: s, node: n, from: v, name: s.Target.Name})
+		v.peers = append(v.peers, neighbour{ProbeResult: s, node: n, from: v, name: s.Target.Name})
 	}
-	for s := range probes.In(seen) {
+	for s := range probes.Results(seen) {
 		v.probed[s.Target.Node] = len(v.ports)
 		v.ports = append(v.ports, s)
 	}
@@ -156,8 +156,8 @@ func (v *view) moveTo(vantage string, seen checks.Record) {
 func (v *view) report(f checks.Finding, node, address string, probes probeSet) {
 	to := v.machine(node)
 	if to.triedAside(address) && f.Status != checks.Pass && f.Status != checks.Skip {
-		v.out.Add(f.Check.Unknown(checks.From(v.Node), f.Target, "%s was only tried at its ansible_host, which is not its address in the platform", f.Target).
-			Needing(append(checks.AddressOf(node), checks.AgreeOf(node))...))
+		v.out.Add(f.Check.Unknown(checks.Unobserved(v.Node), f.Target, "%s was only tried at its ansible_host, which is not its address in the platform", f.Target).
+			CausedBy(append(checks.AddressRefs(node), checks.HostsAgreementRef(node))...))
 		return
 	}
 	v.out.Add(v.attribute(v.owners.explain(node, address, f), v.own, to, probes))
@@ -168,7 +168,7 @@ type sign struct {
 	icmp bool   // it responded to a ping or to the probes of a trace
 	port socket // the first of its ports that responded; the zero value: none did
 	lost int    // how many of its ports did not, where none did and each was seen
-	seen checks.Proof
+	seen checks.Provenance
 }
 
 func (s sign) any() bool { return s.icmp || s.port != socket{} }
@@ -181,22 +181,22 @@ func (v *view) sign(node string) sign {
 		s = sign{icmp: n.responded() || n.reached()}.of(n.Ports, v.peers[i].Proof())
 	}
 	if i, ok := v.probed[node]; ok {
-		outcomes, _ := v.ports[i].Got()
+		outcomes, _ := v.ports[i].Data()
 		s = s.of(outcomes, v.ports[i].Proof())
 	}
 	return s
 }
 
 // of adds ports of the node.
-func (s sign) of(outcomes []outcome, seen checks.Proof) sign {
+func (s sign) of(outcomes []outcome, seen checks.Provenance) sign {
 	s.seen = seen
 	certain := true
 	for _, o := range outcomes {
 		found := o.Ports.sockets()
 		switch {
-		case o.Reached() && len(found) > 0:
+		case o.ReachedHost() && len(found) > 0:
 			s.port = cmp.Or(s.port, found[0])
-		case o.Unseen == checks.Unseen{} && (o.State == peer.Silent || o.noWay()):
+		case o.Unseen == checks.ProbeError{} && (o.State == peer.NoResponse || o.noWay()):
 			s.lost += len(found)
 		default: // unseen, or the word of a firewall
 			certain = false
@@ -211,10 +211,10 @@ func (s sign) of(outcomes []outcome, seen checks.Proof) sign {
 // owners are the nodes that looked at their own interfaces, by name.
 type owners map[string]identity
 
-func newOwners(seen checks.Record) owners {
+func newOwners(seen checks.Observations) owners {
 	out := owners{}
-	for s := range interfaces.In(seen) {
-		if i, got := s.Got(); got {
+	for s := range interfaces.Results(seen) {
+		if i, got := s.Data(); got {
 			out[s.Vantage] = i
 		}
 	}
@@ -229,18 +229,18 @@ func (o owners) explain(node, address string, found checks.Finding) checks.Findi
 	if !looked || err != nil || own.holder(at).Name != "" {
 		return found
 	}
-	return found.Needing(checks.AgreeOf(node))
+	return found.CausedBy(checks.HostsAgreementRef(node))
 }
 
 // strangeState is said of a state that nothing of ours writes.
 const strangeState = "%q is not a known outcome of a connection: the file was changed, or was written by a newer version"
 
 // judgeSelf judges what this node's own name resolves to.
-func judgeSelf(s checks.Sight[checks.Nothing, identity], own platform.Node) checks.Finding {
-	i, got := s.Got()
+func judgeSelf(s checks.ProbeResult[checks.NoParams, identity], own platform.Node) checks.Finding {
+	i, got := s.Data()
 	name := s.Target.Name
-	if !got || s.Unseen() != (checks.Unseen{}) {
-		return ownAddress.Unseen(s, name)
+	if !got || s.ProbeError() != (checks.ProbeError{}) {
+		return ownAddress.UnknownFromProbe(s, name)
 	}
 	self := i.self(own.Address)
 	loop := slices.IndexFunc(i.Resolved, func(a netip.Addr) bool { return a.IsLoopback() || i.holder(a).Loopback })
@@ -249,10 +249,10 @@ func judgeSelf(s checks.Sight[checks.Nothing, identity], own platform.Node) chec
 	switch {
 	case len(i.Resolved) == 0:
 		f = ownAddress.Fail(s, name, "%s does not resolve on the node itself: %s", name, cmp.Or(i.Unresolved, "no address")).
-			Needing(checks.SelfOf(name))
+			CausedBy(checks.HostsSelfRef(name))
 	case loop >= 0:
 		f = ownAddress.Fail(s, name, "%s resolves to the loopback address %s, on which the mesh refuses to start", name, i.Resolved[loop]).
-			Needing(checks.SelfOf(name))
+			CausedBy(checks.HostsSelfRef(name))
 	case !self.IsValid():
 		f = ownAddress.Fail(s, name, "%s resolves to %s, which is on no interface of the node", name, list(i.Resolved))
 	case own.Address.IsValid() && i.holder(own.Address).Name == "":
@@ -265,8 +265,8 @@ func judgeSelf(s checks.Sight[checks.Nothing, identity], own platform.Node) chec
 	default:
 		return ownAddress.Pass(s, name, "%s resolves to %s on %s", name, self, i.holder(self).Name)
 	}
-	return f.Saw("%s resolves to %s; %s", name, cmp.Or(list(i.Resolved), "nothing"), i).
-		Wanted("the name resolves to a private address on an interface of the node").Fix(fix, name)
+	return f.Got("%s resolves to %s; %s", name, cmp.Or(list(i.Resolved), "nothing"), i).
+		Want("the name resolves to a private address on an interface of the node").WithRemedy(fix, name)
 }
 
 // line is what /etc/hosts has to say of the node, or how to find out where none of its

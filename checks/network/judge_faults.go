@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // describe says what a fault is, and how to mend it.
@@ -20,7 +20,7 @@ func (d *diagnosis) describe(f fault, edges []edge) checks.Finding {
 	case everywhere:
 		return d.describeEverywhere(edges)
 	}
-	if own := cluster.Those(edges, func(e edge) bool { return e.from == f.node && d.stop(e).own() }); len(own) > 0 {
+	if own := xslices.Filter(edges, func(e edge) bool { return e.from == f.node && d.stop(e).own() }); len(own) > 0 {
 		return d.describeOwn(m, own)
 	}
 	switch {
@@ -33,7 +33,7 @@ func (d *diagnosis) describe(f fault, edges []edge) checks.Finding {
 }
 
 // allNodes is whose word a cause is.
-var allNodes = checks.Concluded("")
+var allNodes = checks.Inferred("")
 
 // check is that of a cause: one that was asked for.
 func (d *diagnosis) check(edges []edge) *checks.Check {
@@ -54,22 +54,22 @@ func (d *diagnosis) describeDuplicate(m *machine, edges []edge) checks.Finding {
 	if hardware := d.strangers[m.index]; hardware != "" {
 		other += " (" + hardware + ")"
 	}
-	return d.check(edges).Fail(allNodes, checks.ServiceOn("address", m.Name), "%s, the address of %s, is also that of %s", m.Address, m.Name, other).
-		Saw("it answers in place of the node to %s", checks.Amount(d.names(misled))).Wanted("one machine for each address").
-		Fix(checks.RunOn(m.Name, fmt.Sprintf(`arping -D -c3 -I "$(ip -o addr show to %s | awk '{print $2}')" %[1]s   # whoever replies needs another address`, m.Address)).Repeatable(), address(m.Node))
+	return d.check(edges).Fail(allNodes, checks.ServiceTarget("address", m.Name), "%s, the address of %s, is also that of %s", m.Address, m.Name, other).
+		Got("it answers in place of the node to %s", checks.Amount(d.names(misled))).Want("one machine for each address").
+		WithRemedy(checks.RunOn(m.Name, fmt.Sprintf(`arping -D -c3 -I "$(ip -o addr show to %s | awk '{print $2}')" %[1]s   # whoever replies needs another address`, m.Address)).Repeatable(), address(m.Node))
 }
 
 func (d *diagnosis) describeDown(m *machine, edges []edge) checks.Finding {
 	f := d.check(edges).Fail(allNodes, m.Name, "%s is cut off: it reaches no other node, and none reaches it", m.Name).
-		Fix(checks.RunOn(m.Name, showNetwork).Repeatable())
+		WithRemedy(checks.RunOn(m.Name, showNetwork).Repeatable())
 	if !slices.Contains(senders(edges), m.index) {
 		f = d.check(edges).Fail(allNodes, m.Name, "%s does not respond to any node", m.Name).
-			Fix(checks.Advise("start it, or take it out of the inventory if it is gone; if it runs:").Then(f.Remedy))
+			WithRemedy(checks.Advise("start it, or take it out of the inventory if it is gone; if it runs:").Then(f.Remedy))
 	}
 	if m.Address.IsValid() {
-		f = f.With("address", "%s", m.origin(address(m.Node)))
+		f = f.WithEvidence("address", "%s", m.origin(address(m.Node)))
 	}
-	return f.Saw("no response to %s", count(len(peers(m.index, edges)), "node")).Wanted("a response")
+	return f.Got("no response to %s", count(len(peers(m.index, edges)), "node")).Want("a response")
 }
 
 func (d *diagnosis) describeSplit(edges []edge) checks.Finding {
@@ -82,58 +82,58 @@ func (d *diagnosis) describeSplit(edges []edge) checks.Finding {
 		lines = append(lines, d.list(group, 12))
 	}
 	return d.check(edges).Fail(allNodes, "groups of nodes", "the nodes fall into %d groups that do not reach each other%s", len(lines), d.on(edges)).
-		Saw("%s", strings.Join(lines, "\n")).Wanted("one network").Fix(d.between("the groups", edges[0]))
+		Got("%s", strings.Join(lines, "\n")).Want("one network").WithRemedy(d.between("the groups", edges[0]))
 }
 
 func (d *diagnosis) describeEverywhere(edges []edge) checks.Finding {
 	return d.check(edges).Fail(allNodes, "all nodes", "no node reaches another%s", d.on(edges)).
-		Saw("%s", d.blocked(edges)).Wanted("a response").Fix(d.unblock(edges))
+		Got("%s", d.blocked(edges)).Want("a response").WithRemedy(d.unblock(edges))
 }
 
 func (d *diagnosis) describeOwn(m *machine, edges []edge) checks.Finding {
 	others := d.names(targets(edges))
-	f := d.check(edges).Fail(allNodes, checks.ServiceOn("firewall", m.Name), "the firewall of %s blocks what it sends to %s%s", m.Name, others, d.on(edges))
+	f := d.check(edges).Fail(allNodes, checks.ServiceTarget("firewall", m.Name), "the firewall of %s blocks what it sends to %s%s", m.Name, others, d.on(edges))
 	if d.stop(edges[0]) == ownRoute {
-		f = d.check(edges).Fail(allNodes, checks.ServiceOn("route", m.Name), "%s has no usable route to %s", m.Name, others)
+		f = d.check(edges).Fail(allNodes, checks.ServiceTarget("route", m.Name), "%s has no usable route to %s", m.Name, others)
 	}
-	return f.Saw("its own kernel does not send the packets").Wanted("a response").Fix(d.unblock(edges))
+	return f.Got("its own kernel does not send the packets").Want("a response").WithRemedy(d.unblock(edges))
 }
 
 func (d *diagnosis) describeBlackHole(f fault, edges []edge) checks.Finding {
 	m, e := d.machines[f.node], edges[0]
-	found := mtu.Fail(allNodes, "all nodes", "large packets between the nodes are dropped silently").Fix(d.between("the nodes", e))
+	found := mtu.Fail(allNodes, "all nodes", "large packets between the nodes are dropped silently").WithRemedy(d.between("the nodes", e))
 	switch f.kind {
 	case split:
-		found = mtu.Fail(allNodes, "groups of nodes", "large packets between groups of nodes are dropped silently").Fix(d.between("the groups", e))
+		found = mtu.Fail(allNodes, "groups of nodes", "large packets between groups of nodes are dropped silently").WithRemedy(d.between("the groups", e))
 	case down, atNode:
-		found = mtu.Fail(allNodes, checks.ServiceOn("link", m.Name), "large packets between %s and %s are dropped silently", m.Name, d.names(peers(f.node, edges))).
-			Fix(checks.RunOn(m.Name, "ip link   # its interface, its switch port and any tunnel need the MTU of the other nodes").Repeatable())
+		found = mtu.Fail(allNodes, checks.ServiceTarget("link", m.Name), "large packets between %s and %s are dropped silently", m.Name, d.names(peers(f.node, edges))).
+			WithRemedy(checks.RunOn(m.Name, "ip link   # its interface, its switch port and any tunnel need the MTU of the other nodes").Repeatable())
 	}
-	return found.Saw("small ones get through, and no router reports it: from %s to %s, for one", d.machines[e.from].Name, d.machines[e.to].Name).
-		Wanted("%d bytes (policy)", leastMTU.In(d.scope))
+	return found.Got("small ones get through, and no router reports it: from %s to %s, for one", d.machines[e.from].Name, d.machines[e.to].Name).
+		Want("%d bytes (policy)", leastMTU.Value(d.scope))
 }
 
 // losesPackets says whether what fails around a node is loss. Where the whole network loses
 // packets some share an end by chance; and loss silences a port now and then, not as a rule.
 func (d *diagnosis) losesPackets(node int, edges []edge) bool {
-	lossy := cluster.Those(edges, func(e edge) bool { return e.probes&everyPing != 0 })
+	lossy := xslices.Filter(edges, func(e edge) bool { return e.probes&everyPing != 0 })
 	return len(peers(node, lossy)) > 1 && 3*len(lossy) >= d.lossy && 2*len(lossy) >= len(edges)
 }
 
 func (d *diagnosis) describeLoss(m *machine, edges []edge) checks.Finding {
 	others := peers(m.index, edges)
 	at := address(d.machines[others[0]].Node)
-	return d.check(edges).Fail(allNodes, checks.ServiceOn("packet loss", m.Name), "packets from and to %s are lost", m.Name).
-		Saw("loss between it and %s", checks.Amount(d.names(others))).Wanted("a response to every ping").
-		Fix(checks.RunOn(m.Name, "ip -s link; ping -c50 -i0.2 "+at+"   # then look at its cable and its switch port").Repeatable(), at)
+	return d.check(edges).Fail(allNodes, checks.ServiceTarget("packet loss", m.Name), "packets from and to %s are lost", m.Name).
+		Got("loss between it and %s", checks.Amount(d.names(others))).Want("a response to every ping").
+		WithRemedy(checks.RunOn(m.Name, "ip -s link; ping -c50 -i0.2 "+at+"   # then look at its cable and its switch port").Repeatable(), at)
 }
 
 // describeBlocked is of a node that has contact to others, and is at one end of what fails.
 func (d *diagnosis) describeBlocked(m *machine, edges []edge) checks.Finding {
-	if direct := cluster.Those(edges, func(e edge) bool { return !d.matrix.unanswerable(e) }); len(direct) > 0 {
+	if direct := xslices.Filter(edges, func(e edge) bool { return !d.matrix.unanswerable(e) }); len(direct) > 0 {
 		edges = direct
 	}
-	others, target := peers(m.index, edges), checks.ServiceOn("connections", m.Name)
+	others, target := peers(m.index, edges), checks.ServiceTarget("connections", m.Name)
 	answered := func(row []link) bool { return row[m.index].passed != 0 || row[m.index].stop != nobody }
 	var f checks.Finding
 	switch {
@@ -153,7 +153,7 @@ func (d *diagnosis) describeBlocked(m *machine, edges []edge) checks.Finding {
 	if slices.ContainsFunc(edges, func(e edge) bool { return e.from == m.index && d.stop(e) == nobody && !d.matrix.cut(e) }) {
 		fix = checks.RunOn(m.Name, showFirewall+"   # whether it drops what it sends, or the answers; if not:").Repeatable().Then(fix)
 	}
-	return f.Saw("%s", d.blocked(edges)).Wanted("a response").Fix(fix)
+	return f.Got("%s", d.blocked(edges)).Want("a response").WithRemedy(fix)
 }
 
 // closedOn is the target of a firewall's finding: the port, where it is one that nobody reaches.
@@ -161,9 +161,9 @@ func (d *diagnosis) closedOn(m *machine, edges []edge) string {
 	closed := union(edges)
 	reached := slices.ContainsFunc(d.matrix, func(row []link) bool { return row[m.index].passed&closed != 0 })
 	if s := closed.sockets(); !reached && len(s) == 1 && closed == s[0].probe() {
-		return checks.PortOf(m.Name, s[0].number, s[0].protocol).Target()
+		return checks.PortRef(m.Name, s[0].number, s[0].protocol).Target()
 	}
-	return checks.ServiceOn("firewall", m.Name)
+	return checks.ServiceTarget("firewall", m.Name)
 }
 
 // few is how many nodes or ports a sentence names.
@@ -176,11 +176,11 @@ func (d *diagnosis) on(edges []edge) checks.Text {
 	case d.passed(edges) == 0:
 		return checks.Text{}
 	case n == 0:
-		return checks.Say(" by ping")
+		return checks.Textf(" by ping")
 	case n > few:
-		return checks.Say(" on %d ports", n)
+		return checks.Textf(" on %d ports", n)
 	}
-	return checks.Say(" on %s", failed.String())
+	return checks.Textf(" on %s", failed.String())
 }
 
 // blocked lists what fails, and what gets through where that is less.

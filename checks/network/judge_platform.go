@@ -34,7 +34,7 @@ type claim struct {
 }
 
 // diagnose finds the causes. One node alone cannot tell its own fault from that of another.
-func diagnose(g *grid, seen checks.Record) *diagnosis {
+func diagnose(g *grid, seen checks.Observations) *diagnosis {
 	d := &diagnosis{grid: g, strangers: map[int]string{}, losing: map[int]*cause{}, claims: map[edge][]claim{}}
 	if len(g.scope.Vantages) < 2 {
 		return d
@@ -78,10 +78,10 @@ func (d *diagnosis) claim(c *cause, edges []edge) {
 }
 
 // fill makes the matrix, and returns that of large packets.
-func (d *diagnosis) fill(seen checks.Record) (sizes matrix) {
+func (d *diagnosis) fill(seen checks.Observations) (sizes matrix) {
 	d.matrix, sizes = newMatrix(len(d.machines)), newMatrix(len(d.machines))
-	for s := range nodes.In(seen) {
-		n, _ := s.Got()
+	for s := range nodes.Results(seen) {
+		n, _ := s.Data()
 		d.pingAsked = d.pingAsked || s.Target.Ask.Pings > 1 || n.pinged() && n.Echo.Sent > 1
 		if from, to := d.known[s.Vantage], d.known[s.Target.Node]; from != nil && to != nil {
 			d.note(from, to, s.Target.Address, n.link(from, to))
@@ -90,7 +90,7 @@ func (d *diagnosis) fill(seen checks.Record) (sizes matrix) {
 			}
 		}
 	}
-	for s := range probes.In(seen) {
+	for s := range probes.Results(seen) {
 		if from, to := d.known[s.Vantage], d.known[s.Target.Node]; from != nil && to != nil {
 			d.note(from, to, s.Target.Address, d.results(s).link(from, to))
 		}
@@ -129,7 +129,7 @@ func (d *diagnosis) attribute(f checks.Finding, from, to *machine, probes probeS
 		return f
 	}
 	c.parts[f.Status]++
-	return f.PartOf(c.Finding)
+	return f.InGroup(c.Finding)
 }
 
 // attributeAlone makes the finding that a node reaches nobody a part of what explains most of that.
@@ -138,7 +138,7 @@ func (d *diagnosis) attributeAlone(f checks.Finding, from *machine) checks.Findi
 	for to := range d.machines {
 		for _, c := range d.claims[edge{from: from.index, to: to}] {
 			if links[c.cause]++; links[c.cause] > most {
-				f, most = f.PartOf(c.Finding), links[c.cause]
+				f, most = f.InGroup(c.Finding), links[c.cause]
 			}
 		}
 	}
@@ -157,7 +157,7 @@ func (d *diagnosis) findings() []checks.Finding {
 		case c.kind == duplicate && bad == 0: // the other machine happened to disturb nothing
 			out = append(out, f)
 		case c.kind == duplicate, bad > 1:
-			out = append(out, f.Summing())
+			out = append(out, f.AsGroup())
 		}
 	}
 	return out

@@ -26,7 +26,7 @@ type probed struct {
 
 // judgePorts judges every port that a vantage has to reach on a node, by today's
 // matrix. What is said of one port needs no other to have been seen.
-func (v *view) judgePorts(s checks.Sight[ports, []outcome]) {
+func (v *view) judgePorts(s checks.ProbeResult[ports, []outcome]) {
 	to, results := v.machine(s.Target.Node), v.results(s)
 	if len(v.edges) == 0 || !slices.Equal(v.edges[0].To.Components, to.Components) {
 		v.edges = platform.Between(v.own.Node, to.Node, v.Release)
@@ -35,23 +35,23 @@ func (v *view) judgePorts(s checks.Sight[ports, []outcome]) {
 		r := results.of(socket{e.Number, e.Port.Protocol})
 		return r == nil || r.Unseen.Code != "" || v.passes(r, e.Port, to) == ""
 	}
-	if s.Target.Address != "" && !slices.ContainsFunc(v.edges, doubtful) && v.out.Count(port, s.Proof().Part(), len(v.edges)) {
+	if s.Target.Address != "" && !slices.ContainsFunc(v.edges, doubtful) && v.out.CountPasses(port, s.Proof().AcceptPartial(), len(v.edges)) {
 		return
 	}
-	p := probed{Basis: s.Proof().Part(), view: v, To: to, at: s.Target.Address, alive: v.sign(to.Name)}
+	p := probed{Basis: s.Proof().AcceptPartial(), view: v, To: to, at: s.Target.Address, alive: v.sign(to.Name)}
 	for _, e := range v.edges {
 		at := socket{e.Number, e.Port.Protocol}
-		p.result, p.Port, p.name = results.of(at), e.Port, checks.PortOf(to.Name, at.number, at.protocol).Target()
+		p.result, p.Port, p.name = results.of(at), e.Port, checks.PortRef(to.Name, at.number, at.protocol).Target()
 		var f checks.Finding
-		switch _, got := s.Got(); {
+		switch _, got := s.Data(); {
 		case p.at == "":
 			f = port.Skip(p.Basis, p.name, "no address of %s is known", to.Name)
 		case !got:
-			f = port.Unseen(p.Basis, p.name).Needing(checks.PingOf(to.Name))
+			f = port.UnknownFromProbe(p.Basis, p.name).CausedBy(checks.PingRef(to.Name))
 		case p.result == nil:
 			f = port.Unknown(p.Basis, p.name, "%s was not probed (%s)", p.name, e.Port.Purpose)
-		case p.Unseen != checks.Unseen{}:
-			f = port.NotSeen(p.Basis, p.name, "%s", p.Unseen).Needing(checks.PingOf(to.Name))
+		case p.Unseen != checks.ProbeError{}:
+			f = port.CouldNotCheck(p.Basis, p.name, "%s", p.Unseen).CausedBy(checks.PingRef(to.Name))
 		default:
 			f = p.judge()
 		}
@@ -63,7 +63,7 @@ func (v *view) judgePorts(s checks.Sight[ports, []outcome]) {
 // Of any other it is empty.
 func (v *view) passes(r *result, p *platform.Port, to *machine) string {
 	switch bound := to.heard.binds(r.socket); {
-	case bound && r.Reached() && to.heard.came(r.socket, v.own.Address):
+	case bound && r.ReachedHost() && to.heard.came(r.socket, v.own.Address):
 		return "%s is reachable, as both ends saw (%s)"
 	case bound:
 	case r.State == peer.Open && (r.Greeted || r.protocol == udp):
@@ -88,29 +88,29 @@ func (p probed) judge() checks.Finding {
 		return port.Pass(p.Basis, p.name, passes, p.name, purpose)
 	case p.To.heard.binds(p.socket):
 		return p.judgeHeard()
-	case greetings[p.number] != "" && (p.State == peer.Mute || p.State == peer.HungUp || p.State == peer.Stranger || p.State == peer.Broken):
+	case greetings[p.number] != "" && (p.State == peer.AcceptsButSilent || p.State == peer.HungUp || p.State == peer.WrongProtocol || p.State == peer.ConnectionBroken):
 		return p.judgeStranger()
 	case p.State == peer.Refused && p.Port.Exporter: // a separate package, which mail does not need
-		return port.Warn(p.Basis, p.name, "nothing listens on %s (%s): it is not monitored", p.name, purpose).Saw("refused").Wanted("open").
-			Fix(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'; systemctl list-units --all '*exporter*'", p.number)).Repeatable())
+		return port.Warn(p.Basis, p.name, "nothing listens on %s (%s): it is not monitored", p.name, purpose).Got("refused").Want("open").
+			WithRemedy(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'; systemctl list-units --all '*exporter*'", p.number)).Repeatable())
 	case p.State == peer.Refused:
-		return port.Fail(p.Basis, p.name, "nothing listens on %s (%s)", p.name, purpose).Saw("refused").Wanted("open").
-			Needing(checks.ListenerOf(p.To.Name, *p.Port)...).
-			Fix(checks.RunOn(p.To.Name, fmt.Sprintf("systemctl --failed; ss -ltnup | grep -w %d", p.number)).Repeatable())
+		return port.Fail(p.Basis, p.name, "nothing listens on %s (%s)", p.name, purpose).Got("refused").Want("open").
+			CausedBy(checks.PortOwnerRefs(p.To.Name, *p.Port)...).
+			WithRemedy(checks.RunOn(p.To.Name, fmt.Sprintf("systemctl --failed; ss -ltnup | grep -w %d", p.number)).Repeatable())
 	}
-	return p.judgeBlocked().Needing(checks.PingOf(p.To.Name))
+	return p.judgeBlocked().CausedBy(checks.PingRef(p.To.Name))
 }
 
 // judgeStranger judges a port on which something listens that does not begin as its
 // protocol demands.
 func (p probed) judgeStranger() checks.Finding {
 	how := p.Contact.String()
-	if p.State == peer.Stranger {
+	if p.State == peer.WrongProtocol {
 		how = "does not respond as expected"
 	}
 	return port.Warn(p.Basis, p.name, "%s %s (%s)", p.name, how, p.Port.Purpose).
-		Saw("%s", cmp.Or(p.Words, "no greeting")).Wanted("a greeting that begins with %s", greetings[p.number]).
-		Fix(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'   # what listens, and whether it hangs", p.number)).Repeatable())
+		Got("%s", cmp.Or(p.Words, "no greeting")).Want("a greeting that begins with %s", greetings[p.number]).
+		WithRemedy(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'   # what listens, and whether it hangs", p.number)).Repeatable())
 }
 
 // judgeBlocked judges a port that is unreachable.
@@ -120,28 +120,28 @@ func (p probed) judgeBlocked() checks.Finding {
 	var f checks.Finding
 	switch stop := p.end.stop(p.own.Address, p.To.Address); {
 	case stop.own():
-		return port.Fail(p.Basis, p.name, "this node's own kernel sends nothing to %s (%s)", p.name, purpose).Saw("%s", p.Words).Fix(stop.mend(p.at))
-	case p.State == peer.Silent && p.Port.Protocol == udp:
+		return port.Fail(p.Basis, p.name, "this node's own kernel sends nothing to %s (%s)", p.name, purpose).Got("%s", p.Words).WithRemedy(stop.mend(p.at))
+	case p.State == peer.NoResponse && p.Port.Protocol == udp:
 		return p.judgeQuiet()
-	case p.State == peer.Silent && !p.alive.any():
-		return port.Fail(p.Basis, p.name, "%s does not respond, nor does anything else on the node (%s)", p.name, purpose).Saw("no response").Fix(lost)
-	case p.State == peer.Silent:
-		f = port.Fail(p.Basis, p.name, "%s does not respond: a firewall drops the packets (%s)", p.name, purpose).Saw("no response")
+	case p.State == peer.NoResponse && !p.alive.any():
+		return port.Fail(p.Basis, p.name, "%s does not respond, nor does anything else on the node (%s)", p.name, purpose).Got("no response").WithRemedy(lost)
+	case p.State == peer.NoResponse:
+		f = port.Fail(p.Basis, p.name, "%s does not respond: a firewall drops the packets (%s)", p.name, purpose).Got("no response")
 	case p.State == peer.Rejected && p.noWay():
-		return port.Fail(p.Basis, p.name, "%s is unreachable: %s, according to %s (%s)", p.name, p.Words, p.who(p.By), purpose).Fix(lost)
+		return port.Fail(p.Basis, p.name, "%s is unreachable: %s, according to %s (%s)", p.name, p.Words, p.who(p.By), purpose).WithRemedy(lost)
 	case p.State == peer.Rejected:
-		f = port.Fail(p.Basis, p.name, "a firewall on %s rejects %s (%s)", p.who(p.By), p.name, purpose).Saw("%s", p.Words)
+		f = port.Fail(p.Basis, p.name, "a firewall on %s rejects %s (%s)", p.who(p.By), p.name, purpose).Got("%s", p.Words)
 	case p.State == peer.Unreachable && p.alive.any(): // firewalld's REJECT, where the kernel reports no more
-		f = port.Fail(p.Basis, p.name, "%s is rejected: %s, though the node responds (%s)", p.name, p.Words, purpose).Saw("%s", p.Words)
+		f = port.Fail(p.Basis, p.name, "%s is rejected: %s, though the node responds (%s)", p.name, p.Words, purpose).Got("%s", p.Words)
 	case p.State == peer.Unreachable:
-		return port.Fail(p.Basis, p.name, "%s is unreachable: %s (%s)", p.name, p.Words, purpose).Fix(lost)
+		return port.Fail(p.Basis, p.name, "%s is unreachable: %s (%s)", p.name, p.Words, purpose).WithRemedy(lost)
 	default:
 		return port.Unknown(p.Basis, p.name, strangeState, p.State)
 	}
 	if p.Phase == checks.Health {
-		return f.Wanted("open").Fix(p.openFirewall())
+		return f.Want("open").WithRemedy(p.openFirewall())
 	}
-	return f.Wanted("open, or refused while nothing listens").Fix(p.openFirewall())
+	return f.Want("open, or refused while nothing listens").WithRemedy(p.openFirewall())
 }
 
 // judgeQuiet judges a UDP port that is silent. A service that listens need not respond; where
@@ -157,7 +157,7 @@ func (p probed) judgeQuiet() checks.Finding {
 		return port.Unknown(p.Basis, p.name, "no response from %s; could not tell whether a firewall drops the packets: a node sends \"port unreachable\" only once a second (%s)", p.name, purpose)
 	}
 	return port.Warn(p.Basis, p.name, "no response from %s, not even \"port unreachable\": a firewall drops the packets (%s)", p.name, purpose).
-		Saw("no response").Wanted("port unreachable").Fix(p.openFirewall())
+		Got("no response").Want("port unreachable").WithRemedy(p.openFirewall())
 }
 
 // noWay says whether a router, or our own kernel, knows no way to the node.
@@ -180,7 +180,7 @@ func (v *view) who(by netip.Addr) string {
 
 // advise is advice for whoever sent an ICMP message, who is rather a router than a node.
 func (v *view) advise(by netip.Addr, sentence string) checks.Remedy {
-	if who := v.who(by); checks.Plain(who) {
+	if who := v.who(by); checks.IsShellSafe(who) {
 		sentence = "on " + who + "\n" + sentence
 	}
 	return checks.Advise(sentence)

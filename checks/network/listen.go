@@ -18,11 +18,16 @@ import (
 	"carbonio-check/platform"
 )
 
-// Listen is the key among the settings of a file: while it is there, the node listens where
-// others must reach it and nothing does yet. Only carbonio-check fleet --listen sets it.
-const Listen = "listen"
+// ListenFile is the path of a marker file. While the file exists, the node listens on the ports that other nodes
+// must reach and that no service uses yet. Only carbonio-check fleet --listen sets it.
+var ListenFile = checks.Input[string]{Name: "listen"}
 
-var listeners = &checks.Look[listening, heard]{Kind: "listener", Timeout: 30 * time.Minute, Targets: listenerTargets, Observe: observeListener}
+var listeners = &checks.Probe[listening, heard]{
+	Kind:    "listener",
+	Timeout: 30 * time.Minute,
+	Targets: listenerTargets,
+	Observe: observeListener,
+}
 
 // A listening is where to listen, and until which file is gone.
 type listening struct {
@@ -40,7 +45,7 @@ type heard struct {
 // listenerTargets are the ports of this node that any other must reach. Once Carbonio is
 // installed there are none: a service that is down would look well, and could not start.
 func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listening], error) {
-	file, _ := scope.Settings[Listen].(string)
+	file, _ := ListenFile.Value(scope)
 	self := scope.Node(scope.Self().Node)
 	if file == "" {
 		return nil, nil
@@ -80,7 +85,7 @@ type ear struct {
 // observeListener listens where nobody does, accepts connections and closes them, and returns
 // each datagram to its sender: nothing else is ever answered.
 func observeListener(ctx context.Context, host checks.Host, t checks.Target[listening]) (heard, error) {
-	local, ok := host.Network.(checks.Listening)
+	local, ok := host.Network.(checks.ListeningNetwork)
 	switch {
 	case !ok:
 		return heard{}, errors.New("nothing can listen here")
@@ -177,10 +182,10 @@ type listener struct {
 	unheard []string
 }
 
-func newListeners(seen checks.Record) map[string]*listener {
+func newListeners(seen checks.Observations) map[string]*listener {
 	out := map[string]*listener{}
-	for s := range listeners.In(seen) {
-		h, got := s.Got()
+	for s := range listeners.Results(seen) {
+		h, got := s.Data()
 		if !got {
 			continue
 		}
@@ -217,22 +222,22 @@ func (p probed) judgeHeard() checks.Finding {
 	switch {
 	case p.To.heard.came(p.socket, p.own.Address):
 		return port.Fail(p.Basis, p.name, "packets to %s arrive, but its replies are lost (%s)", p.name, p.Port.Purpose).
-			Saw("no response").Wanted("a response").Fix(checks.RunOn(p.To.Name, "ip route get "+p.own.Address.String()+"; nft list ruleset").Repeatable())
+			Got("no response").Want("a response").WithRemedy(checks.RunOn(p.To.Name, "ip route get "+p.own.Address.String()+"; nft list ruleset").Repeatable())
 	case p.State == peer.Refused:
 		return port.Fail(p.Basis, p.name, "a firewall refuses connections to %s, on which the node listens (%s)", p.name, p.Port.Purpose).
-			Saw("refused").Wanted("open").Fix(p.openFirewall())
-	case p.State == peer.Silent && p.alive.any():
+			Got("refused").Want("open").WithRemedy(p.openFirewall())
+	case p.State == peer.NoResponse && p.alive.any():
 		return port.Fail(p.Basis, p.name, "%s does not respond: a firewall drops the packets (%s)", p.name, p.Port.Purpose).
-			Saw("no response").Wanted("a response").Fix(p.openFirewall())
-	case !p.Reached():
-		return p.judgeBlocked().Needing(checks.PingOf(p.To.Name))
+			Got("no response").Want("a response").WithRemedy(p.openFirewall())
+	case !p.ReachedHost():
+		return p.judgeBlocked().CausedBy(checks.PingRef(p.To.Name))
 	}
 	p.To.heard.unheard = append(p.To.heard.unheard, p.Node)
 	if !p.To.heard.missed(*p.result, p.own.Address) {
 		return port.Pass(p.Basis, p.name, "%s is reachable, from another address (%s)", p.name, p.Port.Purpose)
 	}
 	return port.Fail(p.Basis, p.name, "another machine answers in place of %s (%s)", p.name, p.Port.Purpose).
-		Saw("the node listened, and nothing came").Wanted("the node itself").Fix(checks.RunHere("ip route get " + p.at + "; arping -c3 " + p.at).Repeatable())
+		Got("the node listened, and nothing came").Want("the node itself").WithRemedy(checks.RunHere("ip route get " + p.at + "; arping -c3 " + p.at).Repeatable())
 }
 
 // judge says whether the addresses of connections are changed on their way to the node.
@@ -255,5 +260,5 @@ func (l *listener) judge(scope checks.Scope, node string) checks.Finding {
 		return Translation.Pass(l, node, "connections to %s arrive from the addresses of the nodes", node)
 	}
 	return Translation.Warn(l, node, "a router changes the address of connections to %s", node).
-		Saw("%s came as %s", strings.Join(from, ", "), strings.Join(strangers, ", ")).Wanted("the addresses of the nodes")
+		Got("%s came as %s", strings.Join(from, ", "), strings.Join(strangers, ", ")).Want("the addresses of the nodes")
 }

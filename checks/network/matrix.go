@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -56,7 +56,7 @@ func (s socket) probe() probeSet {
 
 // sockets are the ports of the set.
 func (p probeSet) sockets() []socket {
-	return cluster.Those(ruleSockets, func(s socket) bool { return p&s.probe() != 0 })
+	return xslices.Filter(ruleSockets, func(s socket) bool { return p&s.probe() != 0 })
 }
 
 // when is the set, or none.
@@ -205,14 +205,14 @@ func (all results) link(from, to *machine) link {
 		bound := to.heard.binds(r.socket)
 		switch {
 		case r.Unseen.Code != "", r.masked && !bound:
-		case bound && r.Reached() && to.heard.missed(r, from.Address):
+		case bound && r.ReachedHost() && to.heard.missed(r, from.Address):
 			refused := r.State == peer.Refused
 			l.add(link{passed: r.bit.when(!refused), failed: r.bit.when(refused), unheard: true})
-		case r.Reached():
+		case r.ReachedHost():
 			l.passed |= r.bit
 		case bound && to.heard.came(r.socket, from.Address): // the port is open, and the way back is not
 			l.arrives = true
-		case r.State == peer.Silent && r.protocol == udp: // a service need not respond
+		case r.State == peer.NoResponse && r.protocol == udp: // a service need not respond
 			l.failed |= r.bit.when(bound || r.Paced && !r.listens && from.own.Phase != checks.Health)
 		default:
 			l.add(link{failed: r.bit, stop: r.stop(from.Address, to.Address)})
@@ -225,9 +225,9 @@ func (all results) link(from, to *machine) link {
 // ARP requests were not answered.
 func (e end) stop(from, to netip.Addr) stop {
 	switch {
-	case e.Words == checks.OwnFirewall:
+	case e.Words == checks.StopLocalFirewall:
 		return ownFirewall
-	case e.Words == checks.BlackholeRoute, e.Words == checks.ProhibitRoute:
+	case e.Words == checks.StopBlackholeRoute, e.Words == checks.StopProhibitRoute:
 		return ownRoute
 	case !e.By.IsValid():
 		return nobody
@@ -242,8 +242,8 @@ func (e end) stop(from, to netip.Addr) stop {
 }
 
 // echoStop is who stopped pings.
-func echoStop(e checks.Echo, from, to netip.Addr) stop {
-	if e.Stop != "" && e.Stop != checks.OwnFirewall && !e.By.IsValid() {
+func echoStop(e checks.PingResult, from, to netip.Addr) stop {
+	if e.Stop != "" && e.Stop != checks.StopLocalFirewall && !e.By.IsValid() {
 		return ownRoute
 	}
 	return end{Contact: peer.Contact{State: peer.Rejected, By: e.By, Words: e.Stop}}.stop(from, to)

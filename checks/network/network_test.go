@@ -16,9 +16,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // threeNodes is a platform, of which we stand on the first node and the last has
 // no address.
@@ -43,13 +43,13 @@ func TestTargets(t *testing.T) {
 		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: extent{Pings: pings, MTU: 1400, Trace: true}},
 	}, others)
 	only := func(asked ...string) extent {
-		others, err := nodeTargets(scope.Asking(func(id string) bool { return slices.Contains(asked, id) }), checks.Host{})
+		others, err := nodeTargets(scope.WithSelection(func(id string) bool { return slices.Contains(asked, id) }), checks.Host{})
 		require.NoError(t, err)
 		return others[0].Ask
 	}
 	open := ports{tcp: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}}
-	require.Equal(t, extent{Pings: 1}, only(checks.PortID), "a sign of life")
-	require.Equal(t, extent{Pings: pings, Ports: open}, only(checks.PingID))
+	require.Equal(t, extent{Pings: 1}, only(checks.NetworkPortID), "a sign of life")
+	require.Equal(t, extent{Pings: pings, Ports: open}, only(checks.NetworkPingID))
 	require.Equal(t, extent{Trace: true, Ports: open}, only(pathID))
 	traceAll.Set(scope.Settings, false)
 	require.Equal(t, extent{Pings: 1, Ports: open}, only(pathID), "the path of those that do not respond")
@@ -65,7 +65,7 @@ func TestTargets(t *testing.T) {
 	}, probes, "no 2888: KRaft since 25.9")
 	self, err := selfTarget(scope, checks.Host{})
 	require.NoError(t, err)
-	require.Equal(t, []checks.Target[checks.Nothing]{{Name: "svc1.example.com", Node: "svc1.example.com"}}, self)
+	require.Equal(t, []checks.Target[checks.NoParams]{{Name: "svc1.example.com", Node: "svc1.example.com"}}, self)
 }
 
 // What cannot be read is unknown, for each check that is judged from it.
@@ -78,7 +78,7 @@ func TestUnreadable(t *testing.T) {
 	}
 	scope := threeNodes()
 	services.Set(scope.Settings, services.Default[:1])
-	findings, _ := judge(scope, checks.NewRecord([]checks.Observation{
+	findings, _ := judge(scope, checks.NewObservations([]checks.Observation{
 		raw("node", "svc2.example.com", `{"echo":"three"}`),
 		raw("ports", "svc2.example.com", `{"state":"open"}`),
 		raw("outbound", "repo.zextras.io:443", `[]`),
@@ -97,11 +97,11 @@ func TestWholeRound(t *testing.T) {
 	n.DialFunc = refused
 	n.LookupFunc = resolves
 	host := checks.Host{
-		Files: checkstest.Files(nil), Network: n,
-		Machine: checkstest.Machine{Links: []checks.Interface{{Name: "eth0", MTU: 1500, Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/24")}}}},
+		Files: checkstest.FakeFiles(nil), Network: n,
+		Machine: checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", MTU: 1500, Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/24")}}}},
 	}
 	byStatus := map[checks.Status]int{}
-	for _, f := range checkstest.Findings(t, Module, threeNodes(), host) {
+	for _, f := range checkstest.ObserveAndJudge(t, Module, threeNodes(), host) {
 		byStatus[f.Status]++
 	}
 	// svc2: ping, MTU and 12 ports. mbox1 has no address: unknown once, and 7 skips

@@ -36,13 +36,13 @@ type extent struct {
 // A node is what was seen of another node. What is nil was not looked at, or
 // could not be seen, and why.
 type node struct {
-	Echo       *checks.Echo   `json:"echo,omitempty"`
-	EchoUnseen *checks.Unseen `json:"echo_unseen,omitempty"`
-	Path       *checks.Path   `json:"path,omitempty"`
-	PathUnseen *checks.Unseen `json:"path_unseen,omitempty"`
-	MTU        *checks.MTU    `json:"mtu,omitempty"`
-	MTUUnseen  *checks.Unseen `json:"mtu_unseen,omitempty"`
-	Ports      []outcome      `json:"ports,omitempty"`
+	Echo       *checks.PingResult  `json:"echo,omitempty"`
+	EchoUnseen *checks.ProbeError  `json:"echo_unseen,omitempty"`
+	Path       *checks.TraceResult `json:"path,omitempty"`
+	PathUnseen *checks.ProbeError  `json:"path_unseen,omitempty"`
+	MTU        *checks.PathMTU     `json:"mtu,omitempty"`
+	MTUUnseen  *checks.ProbeError  `json:"mtu_unseen,omitempty"`
+	Ports      []outcome           `json:"ports,omitempty"`
 }
 
 // observeNode looks at a node as far as it was asked to, at everything at once. If the node
@@ -62,7 +62,7 @@ func observeNode(ctx context.Context, host checks.Host, t checks.Target[extent])
 		way, err := host.Network.Trace(ctx, address)
 		seen.Path, seen.PathUnseen = part(way, err)
 	}
-	half, cancel := checks.Share(ctx, 0.5)
+	half, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	if t.Ask.Pings > 0 {
 		together.Go(func() { echo(half, t.Ask.Pings) })
@@ -101,9 +101,9 @@ func observeNode(ctx context.Context, host checks.Host, t checks.Target[extent])
 }
 
 // part is a part of a look, or why it was not seen.
-func part[T any](seen T, err error) (*T, *checks.Unseen) {
+func part[T any](seen T, err error) (*T, *checks.ProbeError) {
 	if err != nil {
-		why := checks.Why(err)
+		why := checks.ClassifyError(err)
 		return nil, &why
 	}
 	return &seen, nil
@@ -123,14 +123,14 @@ type identity struct {
 	Unresolved string             `json:"unresolved,omitempty"` // why the name does not resolve
 }
 
-func observeSelf(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (identity, error) {
+func observeSelf(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (identity, error) {
 	found, err := host.Machine.Interfaces()
 	if err != nil {
 		return identity{}, err
 	}
 	seen := identity{Interfaces: found}
 	if seen.Resolved, err = host.Network.Lookup(ctx, t.Name); err != nil {
-		if ctx.Err() != nil || checks.Ours(err) {
+		if ctx.Err() != nil || checks.IsResourceExhausted(err) {
 			return seen, cmp.Or(ctx.Err(), err)
 		}
 		seen.Unresolved = err.Error()
@@ -151,7 +151,7 @@ const (
 )
 
 // greetings is how a server begins whose protocol has it speak first, by port.
-var greetings = map[int]string{22: peer.SSH, 25: peer.SMTP, 7025: peer.LMTP, 7110: peer.POP3, 7143: peer.IMAP}
+var greetings = map[int]string{22: peer.SSHGreeting, 25: peer.SMTPGreeting, 7025: peer.LMTPGreeting, 7110: peer.POP3Greeting, 7143: peer.IMAPGreeting}
 
 // ports are numbers, by protocol: "tcp", "udp".
 type ports map[string][]int
@@ -182,8 +182,8 @@ type end struct {
 	// Greeted: the server began as its protocol demands.
 	Greeted bool `json:"greeted,omitempty"`
 	// Paced: silent over UDP, though asked again as slowly as ICMP errors are sent.
-	Paced  bool          `json:"paced,omitempty"`
-	Unseen checks.Unseen `json:"unseen,omitzero"`
+	Paced  bool              `json:"paced,omitempty"`
+	Unseen checks.ProbeError `json:"unseen,omitzero"`
 }
 
 // An outcome is an end, and the ports whose probes ended so.
@@ -200,7 +200,7 @@ func observePorts(ctx context.Context, host checks.Host, t checks.Target[ports])
 	if err != nil {
 		return nil, checks.ErrNoAddress
 	}
-	probing, cancel := checks.Share(ctx, 0.9)
+	probing, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 	sockets := t.Ask.sockets()
 	p := prober{network: host.Network, address: t.Address, next: time.Now()}
@@ -215,10 +215,10 @@ func observePorts(ctx context.Context, host checks.Host, t checks.Target[ports])
 		}
 	}
 	for i, err := range host.Network.Connect(probing, address, numbers) {
-		ends[plain[i]].Contact, errs[plain[i]] = peer.Dialled(probing, err)
+		ends[plain[i]].Contact, errs[plain[i]] = peer.ClassifyDialError(probing, err)
 	}
 	all.Wait()
-	if _, ok := ctx.Deadline(); ok && probing.Err() != nil && !slices.ContainsFunc(ends, func(e end) bool { return e.Reached() }) {
+	if _, ok := ctx.Deadline(); ok && probing.Err() != nil && !slices.ContainsFunc(ends, func(e end) bool { return e.ReachedHost() }) {
 		<-ctx.Done() // the run takes a node for alive when a look at it ends in time
 	}
 	return outcomes(sockets, ends, errs), cmp.Or(errs...)
@@ -233,7 +233,7 @@ func outcomes(sockets []socket, ends []end, errs []error) []outcome {
 			if op, ok := errors.AsType[*net.OpError](err); ok {
 				err = op.Err // without the address, which differs from port to port
 			}
-			e.Unseen = checks.Why(err)
+			e.Unseen = checks.ClassifyError(err)
 		}
 		at := slices.IndexFunc(out, func(o outcome) bool { return o.end == e })
 		if at < 0 {
@@ -257,19 +257,19 @@ type prober struct {
 func (p *prober) probe(ctx context.Context, s socket) (end, error) {
 	address := net.JoinHostPort(p.address, strconv.Itoa(s.number))
 	if s.protocol == tcp {
-		line, c, err := peer.Greeting(ctx, p.network, address, greetings[s.number])
+		line, c, err := peer.FetchGreeting(ctx, p.network, address, greetings[s.number])
 		return end{Contact: c, Greeted: line != ""}, err
 	}
 	conn, err := p.network.Dial(ctx, s.protocol, address)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return end{Contact: c}, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	paced, err := p.exchange(ctx, conn)
-	c, err := peer.Dialled(ctx, err)
-	return end{Contact: c, Paced: paced >= pacedEnough && c.State == peer.Silent}, err
+	c, err := peer.ClassifyDialError(ctx, err)
+	return end{Contact: c, Paced: paced >= pacedEnough && c.State == peer.NoResponse}, err
 }
 
 // exchange sends what no service minds, an empty datagram, and waits for a response or

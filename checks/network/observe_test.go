@@ -36,7 +36,7 @@ func text(t *testing.T, seen any) string {
 }
 
 // lookAt looks at svc2.
-func lookAt(ctx context.Context, t *testing.T, n checkstest.Network, trace bool) string {
+func lookAt(ctx context.Context, t *testing.T, n checkstest.FakeNetwork, trace bool) string {
 	t.Helper()
 	seen, err := observeNode(ctx, checks.Host{Network: n}, checks.Target[extent]{Address: "10.0.0.12", Ask: extent{Pings: pings, MTU: 1500, Trace: trace}})
 	require.NoError(t, err)
@@ -44,16 +44,16 @@ func lookAt(ctx context.Context, t *testing.T, n checkstest.Network, trace bool)
 }
 
 // healthy is a network on which everything answers.
-func healthy() checkstest.Network {
-	return checkstest.Network{
-		PingFunc: func(_ context.Context, _ netip.Addr, count int) (checks.Echo, error) {
-			return checks.Echo{Sent: count, Received: count, Min: time.Millisecond, Avg: 2 * time.Millisecond, Max: 3 * time.Millisecond}, nil
+func healthy() checkstest.FakeNetwork {
+	return checkstest.FakeNetwork{
+		PingFunc: func(_ context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
+			return checks.PingResult{Sent: count, Received: count, Min: time.Millisecond, Avg: 2 * time.Millisecond, Max: 3 * time.Millisecond}, nil
 		},
-		TraceFunc: func(_ context.Context, a netip.Addr) (checks.Path, error) {
-			return checks.Path{Hops: []checks.Hop{{TTL: 1, Address: a, RTT: 1}}, Reached: true}, nil
+		TraceFunc: func(_ context.Context, a netip.Addr) (checks.TraceResult, error) {
+			return checks.TraceResult{Hops: []checks.Hop{{TTL: 1, Address: a, RTT: 1}}, Reached: true}, nil
 		},
-		MTUFunc: func(_ context.Context, _ netip.Addr, limit int) (checks.MTU, error) {
-			return checks.MTU{Bytes: limit}, nil
+		MTUFunc: func(_ context.Context, _ netip.Addr, limit int) (checks.PathMTU, error) {
+			return checks.PathMTU{Bytes: limit}, nil
 		},
 	}
 }
@@ -80,10 +80,12 @@ func TestObserveSilentNodeByItsPorts(t *testing.T) {
 	require.NoError(t, err)
 	defer l.Close()
 	n := healthy()
-	n.PingFunc = func(_ context.Context, _ netip.Addr, count int) (checks.Echo, error) {
-		return checks.Echo{Sent: count}, nil
+	n.PingFunc = func(_ context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
+		return checks.PingResult{Sent: count}, nil
 	}
-	n.TraceFunc = func(context.Context, netip.Addr) (checks.Path, error) { return checks.Path{Stop: noReply}, nil }
+	n.TraceFunc = func(context.Context, netip.Addr) (checks.TraceResult, error) {
+		return checks.TraceResult{Stop: noReply}, nil
+	}
 	at := ports{tcp: []int{local(l.Addr())}}
 	seen, err := observeNode(within(t, time.Minute), checks.Host{Network: n}, checks.Target[extent]{Address: "127.0.0.1", Ask: extent{Pings: 1, MTU: 1500, Ports: at}})
 	require.NoError(t, err)
@@ -94,15 +96,15 @@ func TestObserveSilentNodeByItsPorts(t *testing.T) {
 func TestObserveDeadNode(t *testing.T) {
 	n := healthy()
 	var waited time.Time
-	n.PingFunc = func(ctx context.Context, _ netip.Addr, count int) (checks.Echo, error) {
+	n.PingFunc = func(ctx context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
 		<-ctx.Done()
 		waited, _ = ctx.Deadline()
-		return checks.Echo{Sent: count}, nil
+		return checks.PingResult{Sent: count}, nil
 	}
-	n.TraceFunc = func(ctx context.Context, _ netip.Addr) (checks.Path, error) {
+	n.TraceFunc = func(ctx context.Context, _ netip.Addr) (checks.TraceResult, error) {
 		until, _ := ctx.Deadline()
 		require.True(t, until.After(waited), "the ping leaves time for the path")
-		return checks.Path{Stop: "no reply"}, nil
+		return checks.TraceResult{Stop: "no reply"}, nil
 	}
 	n.MTUFunc = nil
 	require.JSONEq(t, `{"echo":{"sent":3,"received":0},"path":{"hops":null,"reached":false,"stop":"no reply"}}`,
@@ -133,7 +135,7 @@ func TestObserveWithoutAddress(t *testing.T) {
 }
 
 // probeAll probes ports of an address.
-func probeAll(ctx context.Context, t *testing.T, n checkstest.Network, address string, ask ports) (string, error) {
+func probeAll(ctx context.Context, t *testing.T, n checkstest.FakeNetwork, address string, ask ports) (string, error) {
 	t.Helper()
 	seen, err := observePorts(ctx, checks.Host{Network: n}, checks.Target[ports]{Address: address, Ask: ask})
 	return text(t, seen), err
@@ -146,11 +148,11 @@ func TestObserveTCP(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
 	at := ports{tcp: []int{local(l.Addr())}} // nobody accepts: the kernel does
-	got, err := probeAll(within(t, time.Minute), t, checkstest.Network{}, "127.0.0.1", at)
+	got, err := probeAll(within(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"open","ports":{"tcp":`+text(t, at[tcp])+`}}]`, got)
 	require.NoError(t, l.Close())
-	got, err = probeAll(within(t, time.Minute), t, checkstest.Network{}, "127.0.0.1", at)
+	got, err = probeAll(within(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"refused","ports":{"tcp":`+text(t, at[tcp])+`}}]`, got)
 }
@@ -160,7 +162,7 @@ func TestObserveUDP(t *testing.T) {
 	require.NoError(t, err)
 	at := ports{udp: []int{local(conn.LocalAddr())}}
 	port := text(t, at[udp])
-	got, err := probeAll(within(t, 50*time.Millisecond), t, checkstest.Network{}, "127.0.0.1", at)
+	got, err := probeAll(within(t, 50*time.Millisecond), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"silent","ports":{"udp":`+port+`}}]`, got)
 	require.NoError(t, conn.SetReadDeadline(time.Now().Add(time.Minute)))
@@ -176,12 +178,12 @@ func TestObserveUDP(t *testing.T) {
 			_, _ = conn.WriteTo([]byte("who is there?"), from)
 		}
 	}()
-	got, err = probeAll(within(t, time.Minute), t, checkstest.Network{}, "127.0.0.1", at)
+	got, err = probeAll(within(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"open","ports":{"udp":`+port+`}}]`, got)
 	<-done
 	require.NoError(t, conn.Close())
-	got, err = probeAll(t.Context(), t, checkstest.Network{}, "127.0.0.1", at)
+	got, err = probeAll(t.Context(), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"refused","ports":{"udp":`+port+`}}]`, got)
 }
@@ -235,7 +237,7 @@ func TestObserveUDPAtTheKernelsPace(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k.since = time.Now()
 			var err error
-			got, err = probeAll(within(t, 5*time.Second), t, checkstest.Network{DialFunc: k.dial}, "10.0.0.12", ports{udp: ask})
+			got, err = probeAll(within(t, 5*time.Second), t, checkstest.FakeNetwork{DialFunc: k.dial}, "10.0.0.12", ports{udp: ask})
 			require.NoError(t, err)
 		})
 		return got
@@ -261,16 +263,16 @@ func TestObserveGreetings(t *testing.T) {
 }
 
 // to is a network on which one server replaces everybody.
-func to(address string) checkstest.Network {
-	return checkstest.Network{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
+func to(address string) checkstest.FakeNetwork {
+	return checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, address)
 	}}
 }
 
 // failing is a network on which every dial fails like that; nil: at the end of
 // its time.
-func failing(err error) checkstest.Network {
-	return checkstest.Network{
+func failing(err error) checkstest.FakeNetwork {
+	return checkstest.FakeNetwork{
 		DialFunc: func(ctx context.Context, _, address string) (net.Conn, error) {
 			err := err
 			if err == nil {
@@ -363,17 +365,17 @@ func TestInterrupted(t *testing.T) {
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer conn.Close()
-	stuck := checkstest.Network{LookupFunc: func(ctx context.Context, name string) ([]netip.Addr, error) {
+	stuck := checkstest.FakeNetwork{LookupFunc: func(ctx context.Context, name string) ([]netip.Addr, error) {
 		<-ctx.Done()
 		return nil, &net.DNSError{Err: "operation was canceled", Name: name}
 	}}
-	repo := checks.Target[checks.Nothing]{Name: "repo.zextras.io:443"}
+	repo := checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"}
 	for name, look := range map[string]func(context.Context) (any, error){
 		"tcp": func(ctx context.Context) (any, error) {
 			return observePorts(ctx, checks.Host{Network: failing(nil)}, checks.Target[ports]{Address: "10.0.0.12", Ask: ports{tcp: make([]int, 40)}})
 		},
 		"udp": func(ctx context.Context) (any, error) {
-			return observePorts(ctx, checks.Host{Network: checkstest.Network{}}, checks.Target[ports]{Address: "127.0.0.1", Ask: ports{udp: []int{local(conn.LocalAddr())}}})
+			return observePorts(ctx, checks.Host{Network: checkstest.FakeNetwork{}}, checks.Target[ports]{Address: "127.0.0.1", Ask: ports{udp: []int{local(conn.LocalAddr())}}})
 		},
 		"lookup": func(ctx context.Context) (any, error) {
 			return observeService(ctx, checks.Host{Network: stuck}, repo)
@@ -382,7 +384,7 @@ func TestInterrupted(t *testing.T) {
 			return observeService(ctx, checks.Host{Network: hanging()}, repo)
 		},
 		"own name": func(ctx context.Context) (any, error) {
-			return observeSelf(ctx, checks.Host{Network: stuck, Machine: checkstest.Machine{}}, repo)
+			return observeSelf(ctx, checks.Host{Network: stuck, Machine: checkstest.FakeMachine{}}, repo)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -397,8 +399,8 @@ func TestInterrupted(t *testing.T) {
 }
 
 // hanging is a network on which every dial takes all its time.
-func hanging() checkstest.Network {
-	return checkstest.Network{
+func hanging() checkstest.FakeNetwork {
+	return checkstest.FakeNetwork{
 		DialFunc: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
@@ -408,16 +410,16 @@ func hanging() checkstest.Network {
 }
 
 func TestObserveInterfaces(t *testing.T) {
-	target := checks.Target[checks.Nothing]{Name: "svc1.example.com"}
+	target := checks.Target[checks.NoParams]{Name: "svc1.example.com"}
 	host := checks.Host{
-		Machine: checkstest.Machine{Links: []checks.Interface{{Name: "eth0", MTU: 1500, Addresses: []netip.Prefix{netip.MustParsePrefix("10.0.0.11/24")}}}},
-		Network: checkstest.Network{},
+		Machine: checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", MTU: 1500, Addresses: []netip.Prefix{netip.MustParsePrefix("10.0.0.11/24")}}}},
+		Network: checkstest.FakeNetwork{},
 	}
 	seen, err := observeSelf(t.Context(), host, target)
 	require.NoError(t, err)
 	require.JSONEq(t, `{"interfaces":[{"name":"eth0","mtu":1500,"addresses":["10.0.0.11/24"]}],"unresolved":"lookup svc1.example.com: no such host"}`, text(t, seen))
 
-	host.Machine = checkstest.Machine{Err: errors.New("netlink: no")}
+	host.Machine = checkstest.FakeMachine{Err: errors.New("netlink: no")}
 	_, err = observeSelf(t.Context(), host, target)
 	require.ErrorContains(t, err, "netlink")
 }

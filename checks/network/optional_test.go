@@ -22,7 +22,7 @@ func TestPortsThatNeedNotListen(t *testing.T) {
 	require.NoError(t, err)
 	for name, c := range map[string]struct {
 		ports []int
-		state peer.State
+		state peer.ContactState
 		want  checks.Status
 	}{
 		"the video servlet":          {[]int{8090}, peer.Refused, checks.Pass},
@@ -30,20 +30,20 @@ func TestPortsThatNeedNotListen(t *testing.T) {
 		"the Community Edition":      {[]int{8735, 8742, 8743}, peer.Refused, checks.Pass},
 		"one of the advanced ports":  {[]int{8735}, peer.Refused, checks.Fail},
 		"the mailstore does not run": {[]int{7071, 7110, 8735, 8742, 8743}, peer.Refused, checks.Fail},
-		"a firewall":                 {[]int{7143, 8735, 8742, 8743}, peer.Silent, checks.Fail},
+		"a firewall":                 {[]int{7143, 8735, 8742, 8743}, peer.NoResponse, checks.Fail},
 	} {
 		open := slices.DeleteFunc(slices.Clone(targets[0].Ask[tcp]), func(n int) bool { return slices.Contains(c.ports, n) })
 		data, err := json.Marshal([]outcome{{end{Contact: peer.Contact{State: peer.Open}}, ports{tcp: open}}, {end{Contact: peer.Contact{State: c.state}}, ports{tcp: c.ports}}})
 		require.NoError(t, err)
-		findings, _ := judge(scope, checks.NewRecord([]checks.Observation{
+		findings, _ := judge(scope, checks.NewObservations([]checks.Observation{
 			{Kind: probes.Kind, Vantage: from, Data: data, Target: checks.Target[json.RawMessage]{Name: to, Node: to, Address: "10.0.0.2"}},
 		}))
-		got := map[checks.Need]checks.Status{}
+		got := map[checks.FindingRef]checks.Status{}
 		for _, f := range findings {
-			got[f.Check.On(f.Target)] = f.Status
+			got[f.Check.Ref(f.Target)] = f.Status
 		}
 		for _, n := range c.ports {
-			assert.Equal(t, c.want, got[checks.PortOf(to, n, tcp)], "%s: %d", name, n)
+			assert.Equal(t, c.want, got[checks.PortRef(to, n, tcp)], "%s: %d", name, n)
 		}
 	}
 }

@@ -16,13 +16,17 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-var outside = &checks.Look[checks.Nothing, service]{Kind: "outbound", Targets: serviceTargets, Observe: observeOutbound}
+var outside = &checks.Probe[checks.NoParams, service]{
+	Kind:    "outbound",
+	Targets: serviceTargets,
+	Observe: observeOutbound,
+}
 
 // serviceTargets are the services outside that this node needs.
-func serviceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing], error) {
-	var out []checks.Target[checks.Nothing]
+func serviceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+	var out []checks.Target[checks.NoParams]
 	for _, o := range needed(scope, scope.Self()) {
-		out = append(out, checks.Target[checks.Nothing]{Name: o.String(), Address: o.String()})
+		out = append(out, checks.Target[checks.NoParams]{Name: o.String(), Address: o.String()})
 	}
 	return out, nil
 }
@@ -31,7 +35,7 @@ func serviceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.N
 func needed(scope checks.Scope, v checks.Vantage) []Outbound {
 	self := scope.Node(v.Node)
 	var out []Outbound
-	for _, o := range services.In(scope) {
+	for _, o := range services.Value(scope) {
 		wanted := self.Has(o.Components...) && (o.OS == "" || o.OS == v.OS.Family()) &&
 			(o.Until.IsZero() || v.Release.Before(o.Until))
 		if wanted && !slices.ContainsFunc(out, func(other Outbound) bool { return other.String() == o.String() }) {
@@ -55,12 +59,12 @@ type service struct {
 	Mirrors []mirror `json:"mirrors,omitempty"`
 }
 
-func observeService(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (service, error) {
+func observeService(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (service, error) {
 	name, port, err := net.SplitHostPort(t.Name)
 	if err != nil {
 		return service{}, err
 	}
-	looking, cancel := checks.Share(ctx, 0.9) // to report in time what did not respond
+	looking, cancel := checks.WithTimeFraction(ctx, 0.9) // to report in time what did not respond
 	defer cancel()
 	var seen service
 	switch _, err = host.Network.Lookup(looking, name); {
@@ -69,12 +73,12 @@ func observeService(ctx context.Context, host checks.Host, t checks.Target[check
 		if conn, err = host.Network.Dial(looking, tcp, t.Name); err == nil {
 			conn.Close()
 		}
-		seen.Contact, err = peer.Dialled(looking, err)
+		seen.Contact, err = peer.ClassifyDialError(looking, err)
 	case errors.Is(ctx.Err(), context.Canceled):
 		err = ctx.Err()
 	case errors.Is(err, context.DeadlineExceeded):
 		seen.Unanswered, err = true, nil
-	case !checks.Ours(err):
+	case !checks.IsResourceExhausted(err):
 		seen.Unresolved, err = err.Error(), nil
 	}
 	if err == nil && seen.State != peer.Open && port != strconv.Itoa(smtpPort) { // no proxy takes mail
@@ -109,9 +113,9 @@ func proxy(host checks.Host) string {
 
 // judgeServices judges the services outside that the node needs, by today's list
 // and not by the one they were observed with.
-func judgeServices(scope checks.Scope, v checks.Vantage, seen checks.Record) []checks.Finding {
-	sights := map[string]checks.Sight[checks.Nothing, service]{}
-	for s := range outside.In(seen) {
+func judgeServices(scope checks.Scope, v checks.Vantage, seen checks.Observations) []checks.Finding {
+	sights := map[string]checks.ProbeResult[checks.NoParams, service]{}
+	for s := range outside.Results(seen) {
 		sights[s.Target.Name] = s
 	}
 	if len(sights) == 0 {
@@ -126,7 +130,7 @@ func judgeServices(scope checks.Scope, v checks.Vantage, seen checks.Record) []c
 				}
 			}
 		} else {
-			out = append(out, external.Unknown(checks.From(v.Node), o.String(), "%s was not checked from this node (%s)", o, o.Why))
+			out = append(out, external.Unknown(checks.Unobserved(v.Node), o.String(), "%s was not checked from this node (%s)", o, o.Why))
 		}
 	}
 	return out
@@ -144,7 +148,7 @@ func judgeService(v checks.Vantage, s checks.Origin, seen service, o Outbound) c
 		return external.Pass(s, name, "%s is reachable (%s)", name, o.Why)
 	case seen.Unanswered:
 		return external.Unknown(s, name, "could not check whether %s is reachable: no name server responds (%s)", name, o.Why).
-			Needing(checks.ResolversOf(s.Vantage))
+			CausedBy(checks.ResolversRef(s.Vantage))
 	case what == "":
 		return external.Unknown(s, name, strangeState, seen.State)
 	}
@@ -166,10 +170,10 @@ func judgeService(v checks.Vantage, s checks.Origin, seen service, o Outbound) c
 			fix = checks.RunHere(fmt.Sprintf("curl -sSI http://%s   # with http_proxy set to that proxy", o))
 		}
 	case seen.Unresolved != "":
-		f = f.Needing(checks.ResolversOf(s.Vantage))
+		f = f.CausedBy(checks.ResolversRef(s.Vantage))
 		fix = checks.RunHere(fmt.Sprintf("getent ahosts %s; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve public names too: netplan or nmcli", o.Host)).Repeatable()
 	case o.Port == smtpPort:
 		fix = checks.Advise("have outgoing port 25 opened, in the firewall and by the provider. If mail is to leave through a relay, waive this until zimbraMtaRelayHost is set")
 	}
-	return f.Saw("%s", cmp.Or(seen.Unresolved, seen.Words, what)).Wanted("a TCP connection").Per(o.Sources...).Fix(fix, o.Host)
+	return f.Got("%s", cmp.Or(seen.Unresolved, seen.Words, what)).Want("a TCP connection").WithSources(o.Sources...).WithRemedy(fix, o.Host)
 }

@@ -26,23 +26,23 @@ const smtpPort = 25
 
 // A mirror is where the node's lists take Carbonio from, and the result of connecting to it.
 type mirror struct {
-	packages.Origin
+	packages.RepositoryOrigin
 	Seen service `json:"seen"`
 }
 
 // observeOutbound connects to a service, unless the node is configured to use something else.
-func observeOutbound(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (service, error) {
+func observeOutbound(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (service, error) {
 	switch t.Name {
-	case checks.OutgoingMail().Target():
-		if setting, _, err := carbonio.Relay(host); setting != "" || err != nil {
+	case checks.OutboundSMTPRef().Target():
+		if setting, _, err := carbonio.RelayHost(host); setting != "" || err != nil {
 			return service{Relay: setting}, err
 		}
 	case zextrasRepository, keyServer:
-		origins, err := packages.Origins(host)
+		origins, err := packages.RepositoryOrigins(host)
 		if err != nil {
 			return service{}, err
 		}
-		i := slices.IndexFunc(origins, func(o packages.Origin) bool { return o.Address != zextrasRepository })
+		i := slices.IndexFunc(origins, func(o packages.RepositoryOrigin) bool { return o.Address != zextrasRepository })
 		if i >= 0 && t.Name == keyServer {
 			return service{List: origins[i].File}, nil
 		} else if i >= 0 {
@@ -53,17 +53,17 @@ func observeOutbound(ctx context.Context, host checks.Host, t checks.Target[chec
 	return observeService(ctx, host, t)
 }
 
-func observeMirrors(ctx context.Context, host checks.Host, origins []packages.Origin) ([]mirror, error) {
+func observeMirrors(ctx context.Context, host checks.Host, origins []packages.RepositoryOrigin) ([]mirror, error) {
 	var out []mirror
 	for _, o := range origins {
 		if o.Address != "" {
-			out = append(out, mirror{Origin: o})
+			out = append(out, mirror{RepositoryOrigin: o})
 		}
 	}
 	var all errgroup.Group
 	for i := range out {
 		all.Go(func() (err error) {
-			out[i].Seen, err = observeService(ctx, host, checks.Target[checks.Nothing]{Name: out[i].Address})
+			out[i].Seen, err = observeService(ctx, host, checks.Target[checks.NoParams]{Name: out[i].Address})
 			return err
 		})
 	}
@@ -71,11 +71,11 @@ func observeMirrors(ctx context.Context, host checks.Host, origins []packages.Or
 }
 
 // judgeOutbound judges a service, or what the node uses in its place.
-func judgeOutbound(v checks.Vantage, s checks.Sight[checks.Nothing, service], o Outbound) []checks.Finding {
-	seen, got := s.Got()
+func judgeOutbound(v checks.Vantage, s checks.ProbeResult[checks.NoParams, service], o Outbound) []checks.Finding {
+	seen, got := s.Data()
 	switch {
-	case !got || s.Unseen() != checks.Unseen{}:
-		return []checks.Finding{external.Unseen(s, o.String())}
+	case !got || s.ProbeError() != checks.ProbeError{}:
+		return []checks.Finding{external.UnknownFromProbe(s, o.String())}
 	case seen.Relay != "":
 		return []checks.Finding{external.Skip(s, o.String(), "this MTA sends through a relay (%s)", seen.Relay)}
 	case seen.List == "":
@@ -89,7 +89,7 @@ func judgeOutbound(v checks.Vantage, s checks.Sight[checks.Nothing, service], o 
 		instead := Outbound{Host: cmp.Or(name, m.Address), Port: port, Why: o.Why + ", by " + m.File, Optional: o.Optional || another, Sources: o.Sources}
 		f := judgeService(v, s.Origin, m.Seen, instead)
 		if len(f.Remedy) > 0 && m.Seen.Proxy == "" && m.Address != zextrasRepository {
-			f = f.Fix(checks.Advise("see that the mirror runs and that this node may reach it, or correct its address in "+m.File), m.File)
+			f = f.WithRemedy(checks.Advise("see that the mirror runs and that this node may reach it, or correct its address in "+m.File), m.File)
 		}
 		out = append(out, f)
 	}

@@ -35,7 +35,7 @@ func TestOutboundOfAnMTA(t *testing.T) {
 	} {
 		scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA))
 		scope.Vantages[0].OS.ID = "ubuntu"
-		host := checks.Host{Files: checkstest.Files(map[string]string{c.file: c.text}), Network: checkstest.Network{
+		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{c.file: c.text}), Network: checkstest.FakeNetwork{
 			LookupFunc: resolves,
 			DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 				if slices.Contains(c.closed, address) {
@@ -47,7 +47,7 @@ func TestOutboundOfAnMTA(t *testing.T) {
 		}}
 		seen := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{external}}, scope, host)
 		var got []string
-		for _, f := range judgeServices(scope, scope.Self(), checks.NewRecord(seen)) {
+		for _, f := range judgeServices(scope, scope.Self(), checks.NewObservations(seen)) {
 			if f.Status != checks.Pass {
 				got = append(got, fmt.Sprintf("%s %s", f.Status, f.Target))
 			}

@@ -60,7 +60,7 @@ func TestServicesOfWhoJudges(t *testing.T) {
 		{Kind: "outbound", Vantage: "svc1.example.com", Target: checks.Target[json.RawMessage]{Name: "repo.zextras.io:443"}, Data: json.RawMessage(`{"state":"silent"}`)},
 		{Kind: "outbound", Vantage: "svc1.example.com", Target: checks.Target[json.RawMessage]{Name: "10.0.0.99:3128"}, Data: json.RawMessage(`{"state":"open"}`)},
 	}
-	findings, _ := judge(scope, checks.NewRecord(seen))
+	findings, _ := judge(scope, checks.NewObservations(seen))
 	require.Len(t, findings, 2)
 	require.Equal(t, checks.Unknown, findings[0].Status)
 	require.Equal(t, "mirror.example.com:443", findings[0].Target)
@@ -86,28 +86,28 @@ func TestSettings(t *testing.T) {
 		require.ErrorContains(t, services.Check([]Outbound{o}), wrong)
 	}
 	for _, bad := range []string{"-5", "0", "575", "65536"} {
-		_, err := leastMTU.Decode(checkstest.Strict([]byte(bad)))
+		_, err := leastMTU.Decode(checkstest.StrictDecoder([]byte(bad)))
 		require.Error(t, err, bad)
 	}
-	_, err = pingRTT.Decode(checkstest.Strict([]byte(`"-1ms"`)))
+	_, err = pingRTT.Decode(checkstest.StrictDecoder([]byte(`"-1ms"`)))
 	require.Error(t, err)
 }
 
 func TestObserveOutbound(t *testing.T) {
-	open := checkstest.Network{LookupFunc: resolves, DialFunc: func(context.Context, string, string) (net.Conn, error) {
+	open := checkstest.FakeNetwork{LookupFunc: resolves, DialFunc: func(context.Context, string, string) (net.Conn, error) {
 		here, there := net.Pipe()
 		there.Close()
 		return here, nil
 	}}
 	for name, c := range map[string]struct {
-		network checkstest.Network
+		network checkstest.FakeNetwork
 		files   map[string]string
 		want    string
 	}{
 		"open":         {open, map[string]string{"etc/environment": "https_proxy=proxy.example.com:3128\n"}, `{"state":"open"}`},
-		"no such name": {checkstest.Network{}, nil, `{"unresolved":"lookup repo.zextras.io: no such host"}`},
-		"refused":      {checkstest.Network{LookupFunc: resolves, DialFunc: refused}, nil, `{"state":"refused"}`},
-		"no name server responds": {checkstest.Network{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
+		"no such name": {checkstest.FakeNetwork{}, nil, `{"unresolved":"lookup repo.zextras.io: no such host"}`},
+		"refused":      {checkstest.FakeNetwork{LookupFunc: resolves, DialFunc: refused}, nil, `{"state":"refused"}`},
+		"no name server responds": {checkstest.FakeNetwork{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
 			<-ctx.Done()
 			return nil, fmt.Errorf("no name server responds: %w", context.DeadlineExceeded)
 		}}, nil, `{"unanswered":true}`},
@@ -128,8 +128,8 @@ func TestObserveOutbound(t *testing.T) {
 		}, `{"state":"silent"}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			host := checks.Host{Files: checkstest.Files(c.files), Network: c.network}
-			seen, err := observeService(within(t, 20*time.Millisecond), host, checks.Target[checks.Nothing]{Name: "repo.zextras.io:443"})
+			host := checks.Host{Files: checkstest.FakeFiles(c.files), Network: c.network}
+			seen, err := observeService(within(t, 20*time.Millisecond), host, checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"})
 			require.NoError(t, err)
 			require.JSONEq(t, c.want, text(t, seen))
 		})
@@ -143,7 +143,7 @@ func TestObserveOutboundLosesItsName(t *testing.T) {
 	n.DialFunc = func(context.Context, string, string) (net.Conn, error) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "i/o timeout", Name: "repo.zextras.io", IsTimeout: true}}
 	}
-	seen, err := observeService(within(t, time.Minute), checks.Host{Network: n}, checks.Target[checks.Nothing]{Name: "repo.zextras.io:443"})
+	seen, err := observeService(within(t, time.Minute), checks.Host{Network: n}, checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"})
 	require.ErrorContains(t, err, "lookup repo.zextras.io: i/o timeout")
 	require.Zero(t, seen)
 }
@@ -154,11 +154,11 @@ func TestObserveOutboundOwnTrouble(t *testing.T) {
 	n.LookupFunc = func(_ context.Context, name string) ([]netip.Addr, error) {
 		return nil, os.NewSyscallError("socket", syscall.EMFILE)
 	}
-	host := checks.Host{Network: n, Machine: checkstest.Machine{}}
-	seen, err := observeService(t.Context(), host, checks.Target[checks.Nothing]{Name: "repo.zextras.io:443"})
+	host := checks.Host{Network: n, Machine: checkstest.FakeMachine{}}
+	seen, err := observeService(t.Context(), host, checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"})
 	require.ErrorIs(t, err, syscall.EMFILE)
 	require.Zero(t, seen)
-	self, err := observeSelf(t.Context(), host, checks.Target[checks.Nothing]{Name: "svc1.example.com"})
+	self, err := observeSelf(t.Context(), host, checks.Target[checks.NoParams]{Name: "svc1.example.com"})
 	require.ErrorIs(t, err, syscall.EMFILE)
 	require.Empty(t, self.Unresolved)
 }

@@ -16,7 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/runner"
 )
 
@@ -45,7 +45,7 @@ func judged(t *testing.T, nodes []runner.Node, settings checks.Settings) []check
 }
 
 func problems(all []checks.Finding) []checks.Finding {
-	return cluster.Those(all, func(f checks.Finding) bool {
+	return xslices.Filter(all, func(f checks.Finding) bool {
 		return f.Status != checks.Pass && f.Status != checks.Skip && f.Waived == nil
 	})
 }
@@ -57,8 +57,8 @@ func TestOneFaultIsOneCause(t *testing.T) {
 	for _, file := range files {
 		name := strings.TrimSuffix(filepath.Base(file), ".json.gz")
 		found := problems(judged(t, recorded(t, name), nil))
-		require.Equal(t, 1, len(found), "%s:\n%s", name, checkstest.Render(found))
-		fmt.Fprintf(&all, "-- %s --\n%s", name, checkstest.Render(found))
+		require.Equal(t, 1, len(found), "%s:\n%s", name, checkstest.RenderFindings(found))
+		fmt.Fprintf(&all, "-- %s --\n%s", name, checkstest.RenderFindings(found))
 	}
 	checkstest.Golden(t, "testdata/platforms/causes.txt", all.String())
 }
@@ -69,23 +69,23 @@ func TestFailureAtAManagementAddressProvesNothing(t *testing.T) {
 	require.Len(t, found, 12*11)
 	for _, f := range found {
 		require.Equal(t, checks.Unknown, f.Status, f.Message)
-		require.Contains(t, f.Needs, checks.LineOf(f.Target))
+		require.Contains(t, f.Needs, checks.HostsEntryRef(f.Target))
 	}
 }
 
 func TestNodeThatIsGone(t *testing.T) {
-	others := cluster.Those(recorded(t, "unplugged"), func(n runner.Node) bool { return n.Name() != "mbox1.example.com" })
+	others := xslices.Filter(recorded(t, "unplugged"), func(n runner.Node) bool { return n.Name() != "mbox1.example.com" })
 	found := problems(judged(t, others, nil))
 	require.Len(t, found, 1)
 	require.Contains(t, found[0].Remedy.String(), "take it out of the inventory")
 }
 
 func TestEdgesStayAsConsequences(t *testing.T) {
-	edges := cluster.Those(judged(t, recorded(t, "firewalld"), nil), func(f checks.Finding) bool { return f.Target == "svc1.example.com:8300/tcp" })
+	edges := xslices.Filter(judged(t, recorded(t, "firewalld"), nil), func(f checks.Finding) bool { return f.Target == "svc1.example.com:8300/tcp" })
 	require.Len(t, edges, 5)
 	for _, f := range edges {
 		require.NotEmpty(t, f.Vantage)
-		require.Equal(t, port.On("firewall on svc1.example.com"), *f.Cause)
+		require.Equal(t, port.Ref("firewall on svc1.example.com"), *f.Cause)
 		require.Contains(t, f.Evidence["fail"].String(), "a firewall")
 	}
 }
@@ -108,10 +108,10 @@ func TestWaiversOfEdgesAndCauses(t *testing.T) {
 		"from one node": {"port", waiver("svc2.example.com:389/tcp", "mta1.example.com", never), 1},
 		"expired":       {"port", waiver("svc2.example.com:389/tcp", "", past), 5},
 		"the sender":    {"sender", waiver("", "mta1.example.com", never), 0},
-		"maintenance":   {"unplugged", checks.Settings{checks.Windows.Key: []checks.Window{{Node: "mbox1", Until: never}}}, 0},
+		"maintenance":   {"unplugged", checks.Settings{checks.MaintenanceWindows.Key: []checks.MaintenanceWindow{{Node: "mbox1", Until: never}}}, 0},
 	} {
 		found := problems(judged(t, recorded(t, c.recording), c.settings))
-		require.Equal(t, c.left, len(found), "%s:\n%s", name, checkstest.Render(found))
+		require.Equal(t, c.left, len(found), "%s:\n%s", name, checkstest.RenderFindings(found))
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -20,7 +20,7 @@ const (
 // or the route there, and only they know where it is kept.
 func (s stop) mend(address string) checks.Remedy {
 	switch {
-	case !checks.Plain(address):
+	case !checks.IsShellSafe(address):
 		return nil
 	case s == ownRoute:
 		return checks.RunHere("ip route show table all match " + address + "; ip rule   # add the route that is missing, or delete the one that blocks").Repeatable()
@@ -47,7 +47,7 @@ func (d *diagnosis) unblock(edges []edge) checks.Remedy {
 	var out checks.Remedy
 	if len(own) > 0 {
 		e := own[0]
-		out = d.stop(e).mend(address(d.machines[e.to].Node)).On(d.machines[e.from].Name)
+		out = d.stop(e).mend(address(d.machines[e.to].Node)).OnNode(d.machines[e.from].Name)
 	}
 	if len(routed) > 0 {
 		out = out.Then(d.between("the nodes", routed[0]))
@@ -61,8 +61,8 @@ func (d *diagnosis) unblock(edges []edge) checks.Remedy {
 // between is for a fault that is on no node.
 func (d *diagnosis) between(whom string, e edge) checks.Remedy {
 	out := checks.Advise("look at what is between " + whom + ": a switch, a VLAN, a router or its firewall")
-	if at := address(d.machines[e.to].Node); checks.Plain(at) {
-		out = out.Then(follow(at).On(d.machines[e.from].Name))
+	if at := address(d.machines[e.to].Node); checks.IsShellSafe(at) {
+		out = out.Then(follow(at).OnNode(d.machines[e.from].Name))
 	}
 	return out
 }
@@ -72,7 +72,7 @@ func (d *diagnosis) between(whom string, e edge) checks.Remedy {
 func (d *diagnosis) reconnect(e edge) checks.Remedy {
 	from, to := d.machines[e.from], d.machines[e.to]
 	_, known := d.matrix.stopper(e)
-	if at := address(from.Node); known && checks.Plain(at) {
+	if at := address(from.Node); known && checks.IsShellSafe(at) {
 		return checks.RunOn(to.Name, showFirewall+"   # delete the rule that blocks "+at).Repeatable()
 	}
 	return checks.RunOn(to.Name, showNetwork).Then(checks.RunOn(from.Name, showNetwork)).Repeatable()
@@ -82,7 +82,7 @@ func (d *diagnosis) reconnect(e edge) checks.Remedy {
 func (d *diagnosis) openFirewalls(edges []edge) checks.Remedy {
 	var from []string
 	for _, node := range senders(edges) {
-		if at := address(d.machines[node].Node); checks.Plain(at) {
+		if at := address(d.machines[node].Node); checks.IsShellSafe(at) {
 			from = append(from, at)
 		}
 	}
@@ -111,7 +111,7 @@ func (d *diagnosis) runOn(nodes []int, commands string) checks.Remedy {
 	if len(nodes) == 1 {
 		return checks.RunOn(d.machines[nodes[0]].Name, commands)
 	}
-	plain := cluster.Those(nodes, func(node int) bool { return checks.Plain(d.machines[node].Name) })
+	plain := xslices.Filter(nodes, func(node int) bool { return checks.IsShellSafe(d.machines[node].Name) })
 	return checks.Advise("on each of " + d.list(plain, len(plain))).Then(checks.Run(commands))
 }
 

@@ -13,14 +13,18 @@ import (
 )
 
 var pingRTT = &checks.Setting[platform.Duration]{
-	Key: "policy.ping_rtt", Default: platform.Duration(10 * time.Millisecond), Unit: "a duration, such as 10ms",
+	Key:     "policy.ping_rtt",
+	Default: platform.Duration(10 * time.Millisecond),
+	Unit:    "a duration, such as 10ms",
 	Doc:     "A longer round trip between two nodes is a warning; 0 turns this off.",
 	Sources: []platform.Source{platform.Policy},
 	Within:  checks.Clamped(0, platform.Duration(time.Minute)),
 }
 
 var leastMTU = &checks.Setting[int]{
-	Key: "policy.mtu", Default: 1500, Unit: "bytes",
+	Key:     "policy.mtu",
+	Default: 1500,
+	Unit:    "bytes",
 	Doc:     "A smaller path MTU between two nodes is a warning.",
 	Sources: []platform.Source{platform.Policy.On("that of Ethernet")},
 	Within:  checks.Clamped(576, 65535),
@@ -32,7 +36,8 @@ var traceAll = &checks.Setting[bool]{
 }
 
 var services = &checks.Setting[[]Outbound]{
-	Key: "policy.outbound", Default: builtIn,
+	Key:     "policy.outbound",
+	Default: builtIn,
 	Doc:     `What a node must reach outside the platform. components: ["*"] means every node; os is ubuntu or rhel; optional: true turns a failure into a warning. A list given here replaces the built-in one. Where the lists of apt or dnf take Carbonio from a mirror, that is asked in place of repo.zextras.io and the key server; an MTA with a relay does not need the built-in server on port 25.`,
 	Sources: []platform.Source{platform.Preliminaries, platform.Requirements.On("network"), platform.Installer.On("set-repos")},
 	Sample:  `- {host: repo.zextras.io, port: 443, components: ["*"], why: Carbonio packages}`,

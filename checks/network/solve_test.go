@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -82,7 +82,7 @@ func (s *simulation) sever(f fault, from, to []int, by stop) {
 func (s *simulation) plant() {
 	x, all := s.spare[:1], s.Perm(len(s.matrix))
 	s.spare = s.spare[1:]
-	others := cluster.Those(all, func(node int) bool { return node != x[0] })
+	others := xslices.Filter(all, func(node int) bool { return node != x[0] })
 	some, here := others[:2+s.IntN(len(others)-2)], fault{atNode, x[0]}
 	common := []socket{{22, tcp}, {8301, tcp}, {8301, udp}, {20000, tcp}}[s.IntN(4)].probe()
 	ports := common | probeSet(s.Uint64())&allPorts

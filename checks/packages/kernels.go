@@ -2,8 +2,8 @@ package packages
 
 import "carbonio-check/checks"
 
-// RemoveKernels makes room in /boot. Both package managers keep the kernel that runs.
-func RemoveKernels(os checks.OS) checks.Remedy {
+// RemoveOldKernelsRemedy makes room in /boot. Both package managers keep the kernel that runs.
+func RemoveOldKernelsRemedy(os checks.OS) checks.Remedy {
 	if os.Family() == "rhel" {
 		return checks.RunHere("dnf remove --oldinstallonly     # old kernels; it asks first")
 	}

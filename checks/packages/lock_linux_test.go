@@ -31,11 +31,11 @@ func TestRealLock(t *testing.T) {
 	require.NoError(t, err)
 	host := checks.Host{Files: withProc{os.DirFS(root)}}
 	require.NoError(t, syscall.FcntlFlock(file.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK}))
-	got, err := Locked(host)
+	got, err := LockHolders(host)
 	require.NoError(t, err)
-	require.Equal(t, []Holder{{os.Getpid(), "packages.test"}}, got)
+	require.Equal(t, []LockHolder{{os.Getpid(), "packages.test"}}, got)
 	require.NoError(t, file.Close())
-	got, err = Locked(host)
+	got, err = LockHolders(host)
 	require.NoError(t, err)
 	require.Empty(t, got)
 }

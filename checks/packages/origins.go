@@ -13,8 +13,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// An Origin is where a list of apt or dnf takes Carbonio's packages from.
-type Origin struct {
+// An RepositoryOrigin is where a list of apt or dnf takes Carbonio's packages from.
+type RepositoryOrigin struct {
 	// Address is "host:port"; empty where the list names none, as for a folder of this machine.
 	Address string `json:"address,omitempty"`
 	File    string `json:"file"`
@@ -39,12 +39,12 @@ var listFormats = map[string]struct{ between, uris *regexp.Regexp }{
 	".repo":    {regexp.MustCompile(`(?m)^\[`), regexp.MustCompile(`(?m)^(?:baseurl|mirrorlist|metalink)[ \t]*=(.*(?:\n[ \t].*)*)`)},
 }
 
-// Origins are those of the entries that are enabled, each address once. Whether the package
+// RepositoryOrigins are those of the entries that are enabled, each address once. Whether the package
 // manager understands the rest of an entry is not looked at.
-func Origins(host checks.Host) ([]Origin, error) {
+func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
 	apt, aptErr := host.Glob("etc/apt/sources.list.d/*")
 	dnf, dnfErr := host.Glob("etc/yum.repos.d/*")
-	var out []Origin
+	var out []RepositoryOrigin
 	for _, file := range slices.Concat([]string{"etc/apt/sources.list"}, apt, dnf) {
 		if _, read := listFormats[path.Ext(file)]; !read {
 			continue
@@ -55,8 +55,8 @@ func Origins(host checks.Host) ([]Origin, error) {
 		}
 		for _, uri := range carbonioURIs(path.Base(file), text) {
 			address := addressOf(uri)
-			if len(out) < mostOrigins && !slices.ContainsFunc(out, func(o Origin) bool { return o.Address == address }) {
-				out = append(out, Origin{address, "/" + file})
+			if len(out) < mostOrigins && !slices.ContainsFunc(out, func(o RepositoryOrigin) bool { return o.Address == address }) {
+				out = append(out, RepositoryOrigin{address, "/" + file})
 			}
 		}
 	}

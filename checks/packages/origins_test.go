@@ -24,7 +24,7 @@ func TestOrigins(t *testing.T) {
 		{apt + "zextras.sources", "URIs: http://a.example.com\n# off\nEnabled: no\n\nURIs: http://b.example.com\n https://c.example.com\nSuites: noble\n", []string{"b.example.com:80", "c.example.com:443"}},
 		{dnf + "all.repo", "[zextras]\nbaseurl=https://a.example.com/rhel$releasever\ngpgkey=https://repo.zextras.io/key\n[zextras-rc]\nbaseurl=https://b.example.com\nenabled=0\n[epel]\nbaseurl=https://c.example.com\n", []string{"a.example.com:443"}},
 	} {
-		origins, err := Origins(checks.Host{Files: checkstest.Files(map[string]string{c.file: c.text})})
+		origins, err := RepositoryOrigins(checks.Host{Files: checkstest.FakeFiles(map[string]string{c.file: c.text})})
 		require.NoError(t, err)
 		var got []string
 		for _, o := range origins {
@@ -32,8 +32,8 @@ func TestOrigins(t *testing.T) {
 		}
 		require.Equal(t, c.want, got, c.text)
 	}
-	_, err := Origins(checks.Host{Files: checkstest.Closed{
-		MapFS: checkstest.Files(map[string]string{apt + "zextras.list": ""}), Shut: func(name string) bool { return strings.HasSuffix(name, "zextras.list") },
+	_, err := RepositoryOrigins(checks.Host{Files: checkstest.DenyingFS{
+		MapFS: checkstest.FakeFiles(map[string]string{apt + "zextras.list": ""}), Shut: func(name string) bool { return strings.HasSuffix(name, "zextras.list") },
 	}})
 	require.Error(t, err)
 }

@@ -34,12 +34,14 @@ type Package struct {
 
 const installed = "installed"
 
-// Whole says whether the installation of the package came to its end. Triggers that wait
+// IsFullyInstalled says whether the installation of the package came to its end. Triggers that wait
 // run with the next installation, whatever that is of.
-func (p Package) Whole() bool { return p.State == installed || strings.HasPrefix(p.State, "triggers-") }
+func (p Package) IsFullyInstalled() bool {
+	return p.State == installed || strings.HasPrefix(p.State, "triggers-")
+}
 
-// Names are those of packages: "nginx, perl".
-func Names(all []Package) string {
+// JoinNames are those of packages: "nginx, perl".
+func JoinNames(all []Package) string {
 	var out []string
 	for _, p := range all {
 		out = append(out, p.Name)
@@ -47,8 +49,8 @@ func Names(all []Package) string {
 	return strings.Join(out, ", ")
 }
 
-// States are the lines "nginx: half-configured".
-func States(all []Package) string {
+// FormatStates are the lines "nginx: half-configured".
+func FormatStates(all []Package) string {
 	var out []string
 	for _, p := range all {
 		out = append(out, p.Name+": "+p.State)
@@ -56,15 +58,15 @@ func States(all []Package) string {
 	return strings.Join(out, "\n")
 }
 
-// OfCarbonio says whether a package, or a unit of systemd, of that name is one of
+// IsCarbonioName says whether a package, or a unit of systemd, of that name is one of
 // Carbonio's own. That of this program is not.
-func OfCarbonio(name string) bool {
+func IsCarbonioName(name string) bool {
 	return strings.HasPrefix(name, "carbonio") && name != "carbonio-check" || strings.HasPrefix(name, "service-discover")
 }
 
-// Installed lists the names of the packages that dpkg, else rpm, holds, sorted.
+// InstalledNames lists the names of the packages that dpkg, else rpm, holds, sorted.
 // A removed package with only its configuration left is not among them.
-func Installed(ctx context.Context, host checks.Host) ([]string, error) {
+func InstalledNames(ctx context.Context, host checks.Host) ([]string, error) {
 	all, err := List(ctx, host)
 	var names []string
 	for _, p := range all {
@@ -95,13 +97,13 @@ func List(ctx context.Context, host checks.Host) ([]Package, error) {
 	return all, nil
 }
 
-// Unusual lists the packages that are held, or not whole. rpm knows neither.
-func Unusual(host checks.Host) ([]Package, error) {
+// HeldOrIncomplete lists the packages that are held, or not whole. rpm knows neither.
+func HeldOrIncomplete(host checks.Host) ([]Package, error) {
 	all, err := fromDpkg(host.Files)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	return slices.DeleteFunc(all, func(p Package) bool { return p.Whole() && p.Want != "hold" }), err
+	return slices.DeleteFunc(all, func(p Package) bool { return p.IsFullyInstalled() && p.Want != "hold" }), err
 }
 
 func fromDpkg(files fs.FS) ([]Package, error) {

@@ -37,8 +37,8 @@ Status: install ok installed
 `
 
 func TestDpkg(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{dpkgStatus: status})}
-	got, err := Installed(t.Context(), host)
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatus: status})}
+	got, err := InstalledNames(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []string{"bash", "nginx-core", "zlib1g"}, got)
 	all, err := List(t.Context(), host)
@@ -48,42 +48,42 @@ func TestDpkg(t *testing.T) {
 
 func TestUnusual(t *testing.T) {
 	const held = "\nPackage: carbonio-mta\nStatus: hold ok installed\n"
-	got, err := Unusual(checks.Host{Files: checkstest.Files(map[string]string{dpkgStatus: status + held})})
+	got, err := HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatus: status + held})})
 	require.NoError(t, err)
 	require.Equal(t, []Package{{"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"carbonio-mta", "", "hold", installed}}, got)
-	got, err = Unusual(checks.Host{Files: checkstest.Files(nil)})
+	got, err = HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.NoError(t, err, "rpm knows neither")
 	require.Empty(t, got)
 }
 
 func TestOfCarbonio(t *testing.T) {
 	for name, want := range map[string]bool{"carbonio-mta": true, "service-discover-agent": true, "bash": false, "carbonio-check": false} {
-		require.Equal(t, want, OfCarbonio(name), name)
+		require.Equal(t, want, IsCarbonioName(name), name)
 	}
 }
 
 func TestDpkgUnreadable(t *testing.T) {
-	_, err := Installed(t.Context(), checks.Host{Files: fstest.MapFS{dpkgStatus: {Mode: fs.ModeNamedPipe}}})
+	_, err := InstalledNames(t.Context(), checks.Host{Files: fstest.MapFS{dpkgStatus: {Mode: fs.ModeNamedPipe}}})
 	require.ErrorContains(t, err, "not a regular file")
-	host := checks.Host{Files: checkstest.Files(map[string]string{dpkgStatus: strings.Repeat("x", 2<<20)})}
-	_, err = Installed(t.Context(), host)
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatus: strings.Repeat("x", 2<<20)})}
+	_, err = InstalledNames(t.Context(), host)
 	require.ErrorContains(t, err, "token too long")
 }
 
 func TestRPM(t *testing.T) {
 	host := checks.Host{
-		Files: checkstest.Files(nil),
-		Run:   checkstest.Commands(map[string]string{`rpm -qa --qf %{NAME} %{VERSION}-%{RELEASE}\n`: "kernel 5.14.0-1\nkernel 5.14.0-2\nbash 5.1.8-9\n"}),
+		Files: checkstest.FakeFiles(nil),
+		Run:   checkstest.FakeCommands(map[string]string{`rpm -qa --qf %{NAME} %{VERSION}-%{RELEASE}\n`: "kernel 5.14.0-1\nkernel 5.14.0-2\nbash 5.1.8-9\n"}),
 	}
-	got, err := Installed(t.Context(), host)
+	got, err := InstalledNames(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []string{"bash", "kernel"}, got)
 	all, err := List(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []Package{{"bash", "5.1.8-9", "", installed}, {"kernel", "5.14.0-1", "", installed}, {"kernel", "5.14.0-2", "", installed}}, all)
 
-	host.Run = checkstest.Commands(nil)
-	_, err = Installed(t.Context(), host)
+	host.Run = checkstest.FakeCommands(nil)
+	_, err = InstalledNames(t.Context(), host)
 	require.True(t, errors.Is(err, fs.ErrNotExist), "neither dpkg nor rpm: %v", err)
 }
 
@@ -102,7 +102,7 @@ func FuzzReadStatus(f *testing.F) {
 func FuzzHolding(f *testing.F) {
 	f.Add("1: POSIX  ADVISORY  WRITE 4711 fe:00:7 0 EOF\n")
 	f.Fuzz(func(t *testing.T, locks string) {
-		for _, h := range holding(checks.Host{Files: checkstest.Files(nil)}, locks, 7) {
+		for _, h := range holding(checks.Host{Files: checkstest.FakeFiles(nil)}, locks, 7) {
 			require.Contains(t, locks, fmt.Sprint(h.PID))
 		}
 	})

@@ -39,22 +39,22 @@ type Certificate struct {
 	None bool `json:"none,omitempty"`
 }
 
-// Fault is what is wrong with a certificate.
-type Fault string
+// CertificateFault is what is wrong with a certificate.
+type CertificateFault string
 
 // The faults; the zero value is none.
 const (
-	Expired       Fault = "expired"
-	NotYetValid   Fault = "not yet valid"
-	OtherName     Fault = "other name"
-	UntrustedCA   Fault = "untrusted"
-	NoCertificate Fault = "none"
+	Expired       CertificateFault = "expired"
+	NotYetValid   CertificateFault = "not yet valid"
+	NameMismatch  CertificateFault = "other name"
+	UntrustedCA   CertificateFault = "untrusted"
+	NoCertificate CertificateFault = "none"
 )
 
-// Examine describes the certificate that a server showed for a name, and whether
+// ExamineCertificate describes the certificate that a server showed for a name, and whether
 // the roots vouch for it at any time within its dates. Its dates are those of its whole
 // path: it ends with the first of its authorities.
-func Examine(chain []*x509.Certificate, name string, roots *x509.CertPool) Certificate {
+func ExamineCertificate(chain []*x509.Certificate, name string, roots *x509.CertPool) Certificate {
 	if len(chain) == 0 {
 		return Certificate{None: true}
 	}
@@ -132,7 +132,7 @@ func undated(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certifica
 	for i, c := range chain {
 		copies[i], originals[&copies[i]] = *c, c
 		copies[i].NotBefore, copies[i].NotAfter = time.Time{}, time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)
-		if !SelfSigned(c) {
+		if !IsSelfSigned(c) {
 			options.Intermediates.AddCert(&copies[i])
 		}
 	}
@@ -164,15 +164,15 @@ func dates(chain []*x509.Certificate) (from, until time.Time) {
 	return from, until
 }
 
-// Bare says whether the certificate holds no name but a common one, which is
+// HasOnlyCommonName says whether the certificate holds no name but a common one, which is
 // the name asked for.
-func (c Certificate) Bare(name string) bool {
+func (c Certificate) HasOnlyCommonName(name string) bool {
 	return len(c.Names) == 0 && strings.EqualFold(c.Common, name)
 }
 
 // Fault says what is wrong with the certificate at a time: the first of the
 // dates, the authority and the name.
-func (c Certificate) Fault(at time.Time) Fault {
+func (c Certificate) Fault(at time.Time) CertificateFault {
 	switch {
 	case c.None:
 		return NoCertificate
@@ -183,30 +183,30 @@ func (c Certificate) Fault(at time.Time) Fault {
 	case c.Untrusted != "":
 		return UntrustedCA
 	case c.Misnamed:
-		return OtherName
+		return NameMismatch
 	}
 	return ""
 }
 
-// Words say what is wrong with the certificate at a time: "expired on 2026-03-01"; empty where nothing is.
-func (c Certificate) Words(at time.Time, name string) string {
+// DescribeFault say what is wrong with the certificate at a time: "expired on 2026-03-01"; empty where nothing is.
+func (c Certificate) DescribeFault(at time.Time, name string) string {
 	switch c.Fault(at) {
 	case NoCertificate:
 		return "is missing: the server presents none"
 	case Expired:
 		return "expired on " + c.Until.UTC().Format(time.DateOnly)
 	case NotYetValid:
-		return "is not valid before " + c.Begin(at)
+		return "is not valid before " + c.FormatValidFrom(at)
 	case UntrustedCA:
 		return "is not trusted: " + c.Untrusted
-	case OtherName:
+	case NameMismatch:
 		return "is not for " + name
 	}
 	return ""
 }
 
-// Begin is the day from which the certificate is valid, with the hour where that is near.
-func (c Certificate) Begin(at time.Time) string {
+// FormatValidFrom is the day from which the certificate is valid, with the hour where that is near.
+func (c Certificate) FormatValidFrom(at time.Time) string {
 	if c.From.Sub(at) < 24*time.Hour {
 		return c.From.UTC().Format("2006-01-02 15:04 UTC")
 	}
@@ -234,9 +234,9 @@ func SystemRoots() *x509.CertPool {
 	return roots
 }
 
-// Roots are the authorities that the system and Carbonio trust, and how many
+// TrustedRoots are the authorities that the system and Carbonio trust, and how many
 // files of the latter there were to read.
-func Roots(h checks.Host) (roots *x509.CertPool, carbonio int) {
+func TrustedRoots(h checks.Host) (roots *x509.CertPool, carbonio int) {
 	roots = SystemRoots()
 	for _, text := range authorities(h) {
 		if roots.AppendCertsFromPEM([]byte(text)) {
@@ -246,15 +246,15 @@ func Roots(h checks.Host) (roots *x509.CertPool, carbonio int) {
 	return roots, carbonio
 }
 
-// Anchors are those of the Roots that sign themselves. Carbonio keeps the intermediate
+// SelfSignedRoots are those of the Roots that sign themselves. Carbonio keeps the intermediate
 // certificates of a commercial one beside them (CCU zmcertmgr installCA), which its own
 // nodes then know, and no other client does.
-func Anchors(h checks.Host) *x509.CertPool {
+func SelfSignedRoots(h checks.Host) *x509.CertPool {
 	anchors := SystemRoots()
 	for _, text := range authorities(h) {
 		found, _ := ParseCertificates(text) // what cannot be read is no anchor
 		for _, c := range found {
-			if SelfSigned(c) {
+			if IsSelfSigned(c) {
 				anchors.AddCert(c)
 			}
 		}
@@ -277,8 +277,8 @@ func authorities(h checks.Host) []string {
 	return out
 }
 
-// SelfSigned says whether a certificate names itself as its authority.
-func SelfSigned(c *x509.Certificate) bool { return bytes.Equal(c.RawIssuer, c.RawSubject) }
+// IsSelfSigned says whether a certificate names itself as its authority.
+func IsSelfSigned(c *x509.Certificate) bool { return bytes.Equal(c.RawIssuer, c.RawSubject) }
 
 // ParseCertificates reads the certificates of a text in PEM format, and says why one of
 // them cannot be read.

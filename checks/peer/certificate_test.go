@@ -62,60 +62,60 @@ func TestCertificates(t *testing.T) {
 	leaf, _ := issue(t, 100, 200, ca, caKey, func(*x509.Certificate) {})
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
-	c := peer.Examine([]*x509.Certificate{leaf}, "svc1.example.com", roots)
+	c := peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", roots)
 	assert.Equal(t, []string{"svc1.example.com", "10.0.0.1"}, c.Names)
-	for at, want := range map[int]peer.Fault{50: peer.NotYetValid, 150: "", 250: peer.Expired} {
+	for at, want := range map[int]peer.CertificateFault{50: peer.NotYetValid, 150: "", 250: peer.Expired} {
 		assert.Equal(t, want, c.Fault(day(at)), "day %d", at)
 	}
 	for at, want := range map[int]string{50: "is not valid before 2026-04-11", 150: "", 250: "expired on 2026-07-20"} {
-		assert.Equal(t, want, c.Words(day(at), "svc1.example.com"))
+		assert.Equal(t, want, c.DescribeFault(day(at), "svc1.example.com"))
 	}
-	assert.Equal(t, "is not for svc2.example.com", peer.Examine([]*x509.Certificate{leaf}, "svc2.example.com", roots).Words(day(150), "svc2.example.com"))
-	assert.Contains(t, peer.Examine([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool()).Words(day(150), ""), "is not trusted: x509: ")
-	assert.Equal(t, "is missing: the server presents none", peer.Examine(nil, "", roots).Words(day(150), ""))
-	assert.Equal(t, peer.OtherName, peer.Examine([]*x509.Certificate{leaf}, "svc2.example.com", roots).Fault(day(150)))
-	assert.Equal(t, peer.UntrustedCA, peer.Examine([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool()).Fault(day(150)))
-	assert.Equal(t, peer.NoCertificate, peer.Examine(nil, "svc1.example.com", roots).Fault(day(150)))
+	assert.Equal(t, "is not for svc2.example.com", peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc2.example.com", roots).DescribeFault(day(150), "svc2.example.com"))
+	assert.Contains(t, peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool()).DescribeFault(day(150), ""), "is not trusted: x509: ")
+	assert.Equal(t, "is missing: the server presents none", peer.ExamineCertificate(nil, "", roots).DescribeFault(day(150), ""))
+	assert.Equal(t, peer.NameMismatch, peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc2.example.com", roots).Fault(day(150)))
+	assert.Equal(t, peer.UntrustedCA, peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool()).Fault(day(150)))
+	assert.Equal(t, peer.NoCertificate, peer.ExamineCertificate(nil, "svc1.example.com", roots).Fault(day(150)))
 
 	// An authority that was renewed has other dates than what it issued before.
 	renewed, renewedKey := authority(t, 190, 1000)
 	old, _ := issue(t, 100, 200, renewed, renewedKey, func(*x509.Certificate) {})
 	pool := x509.NewCertPool()
 	pool.AddCert(renewed)
-	assert.Empty(t, peer.Examine([]*x509.Certificate{old}, "svc1.example.com", pool).Fault(day(195)))
+	assert.Empty(t, peer.ExamineCertificate([]*x509.Certificate{old}, "svc1.example.com", pool).Fault(day(195)))
 
 	// An authority that ends first takes what it signed with it.
 	dying, dyingKey := authority(t, 0, 160)
 	orphan, _ := issue(t, 100, 200, dying, dyingKey, func(*x509.Certificate) {})
 	pool = x509.NewCertPool()
 	pool.AddCert(dying)
-	c = peer.Examine([]*x509.Certificate{orphan}, "svc1.example.com", pool)
+	c = peer.ExamineCertificate([]*x509.Certificate{orphan}, "svc1.example.com", pool)
 	assert.Empty(t, c.Fault(day(155)))
-	assert.Equal(t, "expired on 2026-06-10", c.Words(day(170), "svc1.example.com"))
+	assert.Equal(t, "expired on 2026-06-10", c.DescribeFault(day(170), "svc1.example.com"))
 
 	// A chain ends with the first of its certificates that does.
 	middle, middleKey := issue(t, 120, 150, ca, caKey, func(c *x509.Certificate) { c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign })
 	below, _ := issue(t, 100, 200, middle, middleKey, func(*x509.Certificate) {})
-	c = peer.Examine([]*x509.Certificate{below, middle}, "svc1.example.com", roots)
+	c = peer.ExamineCertificate([]*x509.Certificate{below, middle}, "svc1.example.com", roots)
 	assert.Empty(t, c.Fault(day(130)))
 	assert.Equal(t, peer.Expired, c.Fault(day(160)))
 	assert.Equal(t, peer.NotYetValid, c.Fault(day(110)))
 
 	bare, _ := issue(t, 100, 200, ca, caKey, func(c *x509.Certificate) { c.DNSNames, c.IPAddresses = nil, nil })
-	c = peer.Examine([]*x509.Certificate{bare}, "svc1.example.com", roots)
-	assert.True(t, c.Bare("svc1.example.com"))
-	assert.False(t, c.Bare("svc2.example.com"))
+	c = peer.ExamineCertificate([]*x509.Certificate{bare}, "svc1.example.com", roots)
+	assert.True(t, c.HasOnlyCommonName("svc1.example.com"))
+	assert.False(t, c.HasOnlyCommonName("svc2.example.com"))
 	assert.True(t, c.Misnamed)
 }
 
 func TestRoots(t *testing.T) {
 	ca, _ := authority(t, 0, 1000)
 	text := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw}))
-	roots, ours := peer.Roots(checks.Host{Files: checkstest.Files(map[string]string{"opt/zextras/conf/ca/ca.pem": text, "opt/zextras/conf/ca/ca.key": "none"})})
+	roots, ours := peer.TrustedRoots(checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": text, "opt/zextras/conf/ca/ca.key": "none"})})
 	assert.Equal(t, 1, ours)
-	leaf := peer.Examine([]*x509.Certificate{ca}, "x", roots)
+	leaf := peer.ExamineCertificate([]*x509.Certificate{ca}, "x", roots)
 	assert.Empty(t, leaf.Untrusted)
-	_, ours = peer.Roots(checks.Host{})
+	_, ours = peer.TrustedRoots(checks.Host{})
 	assert.Zero(t, ours)
 }
 
@@ -124,5 +124,5 @@ func serve(t *testing.T, f http.HandlerFunc) (checks.Network, string) {
 	t.Helper()
 	s := httptest.NewServer(f)
 	t.Cleanup(s.Close)
-	return checkstest.Network{}, s.URL
+	return checkstest.FakeNetwork{}, s.URL
 }

@@ -26,19 +26,19 @@ const (
 	maxWords = 200
 )
 
-// A Client speaks HTTP with a server that nothing is expected of: it follows
+// A HTTPClient speaks HTTP with a server that nothing is expected of: it follows
 // nobody elsewhere, goes through no proxy, and bounds what it reads in bytes and
 // in elements.
-type Client struct {
+type HTTPClient struct {
 	// Max bounds the body of an answer, in bytes.
 	Max  int64
 	http *http.Client
 }
 
-// NewClient makes a client that dials as the host does. timeout is for one
+// NewHTTPClient makes a client that dials as the host does. timeout is for one
 // exchange; zero leaves that to the context.
-func NewClient(network checks.Network, maxBody int64, timeout time.Duration) *Client {
-	return &Client{maxBody, &http.Client{
+func NewHTTPClient(network checks.Network, maxBody int64, timeout time.Duration) *HTTPClient {
+	return &HTTPClient{maxBody, &http.Client{
 		Transport: &http.Transport{
 			DialContext:            network.Dial,
 			DisableCompression:     true,
@@ -50,10 +50,10 @@ func NewClient(network checks.Network, maxBody int64, timeout time.Duration) *Cl
 }
 
 // Close closes the connections that are idle.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *HTTPClient) Close() { c.http.CloseIdleConnections() }
 
-// An Answer is what came back, whole.
-type Answer struct {
+// An HTTPResponse is what came back, whole.
+type HTTPResponse struct {
 	Status int
 	Header http.Header
 	Body   []byte
@@ -64,10 +64,10 @@ type Answer struct {
 const closedIdle = "http: server closed idle connection"
 
 // Get asks once. header may be nil. The error is without the address asked for.
-func (c *Client) Get(ctx context.Context, url string, header http.Header) (Answer, error) {
+func (c *HTTPClient) Get(ctx context.Context, url string, header http.Header) (HTTPResponse, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return Answer{}, err
+		return HTTPResponse{}, err
 	}
 	if header != nil {
 		req.Header = header
@@ -80,29 +80,29 @@ func (c *Client) Get(ctx context.Context, url string, header http.Header) (Answe
 		if err.Error() == closedIdle {
 			err = io.EOF
 		}
-		return Answer{}, err
+		return HTTPResponse{}, err
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, c.Max+1))
 	switch {
 	case err != nil:
-		return Answer{}, fmt.Errorf("the response ends early: %w", err)
+		return HTTPResponse{}, fmt.Errorf("the response ends early: %w", err)
 	case int64(len(body)) > c.Max:
-		return Answer{}, fmt.Errorf("the response is larger than %d bytes", c.Max)
+		return HTTPResponse{}, fmt.Errorf("the response is larger than %d bytes", c.Max)
 	}
-	return Answer{resp.StatusCode, resp.Header, body}, nil
+	return HTTPResponse{resp.StatusCode, resp.Header, body}, nil
 }
 
 // ErrNotJSON is the error of an answer that is not the JSON expected.
 var ErrNotJSON = errors.New("it is not the expected JSON")
 
-// JSON reads an answer into a value, when it holds no more values than can be
+// DecodeJSON reads an answer into a value, when it holds no more values than can be
 // borne.
-func (a Answer) JSON(into any) error { return DecodeJSON(a.Body, into) }
+func (a HTTPResponse) DecodeJSON(into any) error { return DecodeJSON(a.Body, into) }
 
-// Words is the beginning of what a server says of an error, in one line and
+// ErrorText is the beginning of what a server says of an error, in one line and
 // without the secrets.
-func (a Answer) Words(secrets ...string) string {
+func (a HTTPResponse) ErrorText(secrets ...string) string {
 	text := string(a.Body)
 	for _, s := range secrets {
 		if s != "" {

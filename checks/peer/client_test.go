@@ -37,12 +37,12 @@ func (g gone) Close() error {
 
 // A server that hangs up at once is the same, whichever of reading and writing sees it first.
 func TestClientOfOneWhoHangsUp(t *testing.T) {
-	client := peer.NewClient(checkstest.Network{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+	client := peer.NewHTTPClient(checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
 		return gone{closed: make(chan struct{})}, nil
 	}}, 1, time.Minute)
 	defer client.Close()
 	_, err := client.Get(t.Context(), "http://127.0.0.1/", nil)
-	contact, ours := peer.Spoken(t.Context(), err)
+	contact, ours := peer.ClassifyIOError(t.Context(), err)
 	require.NoError(t, ours)
 	require.Equal(t, peer.Contact{State: peer.HungUp}, contact)
 }
@@ -70,12 +70,12 @@ func TestAClientReadsNoMoreThanItCanBear(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			network, url := serve(t, tt.answer)
-			c := peer.NewClient(network, 1<<20, time.Minute)
+			c := peer.NewHTTPClient(network, 1<<20, time.Minute)
 			defer c.Close()
 			a, err := c.Get(t.Context(), url, http.Header{"X-Token": {"s"}})
 			var v []map[string]any
 			if err == nil {
-				err = a.JSON(&v)
+				err = a.DecodeJSON(&v)
 			}
 			if tt.err == "" {
 				require.NoError(t, err)
@@ -91,7 +91,7 @@ func TestAClientsErrors(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	c := peer.NewClient(checkstest.Network{}, 1, 0)
+	c := peer.NewHTTPClient(checkstest.FakeNetwork{}, 1, 0)
 	_, err = c.Get(t.Context(), "http://"+l.Addr().String()+"/secret", nil)
 	require.ErrorContains(t, err, "refused")
 	assert.NotContains(t, err.Error(), "/secret")
@@ -104,7 +104,7 @@ func TestAClientsErrors(t *testing.T) {
 // What a server says of an error is one line, short, and without our secrets.
 func TestWordsOfAServer(t *testing.T) {
 	of := func(body string, secrets ...string) string {
-		return peer.Answer{Body: []byte(body)}.Words(secrets...)
+		return peer.HTTPResponse{Body: []byte(body)}.ErrorText(secrets...)
 	}
 	assert.Equal(t, "bad token [redacted]", of("  bad token hunter2\nmore", "hunter2", ""))
 	assert.Len(t, of(strings.Repeat("x", 1000)), 200)

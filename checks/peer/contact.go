@@ -16,34 +16,34 @@ import (
 // A Contact is how an attempt to speak with somebody ended. The zero value means
 // that nothing was attempted.
 type Contact struct {
-	State State `json:"state,omitempty"`
+	State ContactState `json:"state,omitempty"`
 	// By is who sent the ICMP message that rejected the attempt.
 	By netip.Addr `json:"by,omitzero"`
 	// Words are the peer's, the router's or the kernel's own.
 	Words string `json:"words,omitempty"`
 }
 
-// State is how far an attempt came.
-type State string
+// ContactState is how far an attempt came.
+type ContactState string
 
 // The states.
 const (
-	Open        State = "open"        // the connection was accepted, or the peer responded
-	Refused     State = "refused"     // the machine itself refused: nothing listens
-	Silent      State = "silent"      // nothing came back
-	Rejected    State = "rejected"    // an ICMP message came back instead
-	Unreachable State = "unreachable" // our own kernel knows no way
-	Mute        State = "mute"        // accepts connections, but does not respond
-	HungUp      State = "hung-up"     // accepts connections, and closes them without a response
-	Stranger    State = "stranger"    // responds, in another protocol: Words say which is missing
-	Broken      State = "broken"      // the connection broke off: Words say how
+	Open             ContactState = "open"        // the connection was accepted, or the peer responded
+	Refused          ContactState = "refused"     // the machine itself refused: nothing listens
+	NoResponse       ContactState = "silent"      // nothing came back
+	Rejected         ContactState = "rejected"    // an ICMP message came back instead
+	Unreachable      ContactState = "unreachable" // our own kernel knows no way
+	AcceptsButSilent ContactState = "mute"        // accepts connections, but does not respond
+	HungUp           ContactState = "hung-up"     // accepts connections, and closes them without a response
+	WrongProtocol    ContactState = "stranger"    // responds, in another protocol: Words say which is missing
+	ConnectionBroken ContactState = "broken"      // the connection broke off: Words say how
 )
 
-// Reached says whether the machine itself gave a sign: a firewall in between, or
+// ReachedHost says whether the machine itself gave a sign: a firewall in between, or
 // nobody, did not.
-func (c Contact) Reached() bool {
+func (c Contact) ReachedHost() bool {
 	switch c.State {
-	case Open, Refused, Mute, HungUp, Stranger, Broken:
+	case Open, Refused, AcceptsButSilent, HungUp, WrongProtocol, ConnectionBroken:
 		return true
 	}
 	return false
@@ -55,27 +55,27 @@ func (c Contact) String() string {
 	switch c.State {
 	case Refused:
 		return "refuses connections: nothing listens on the port"
-	case Silent:
+	case NoResponse:
 		return "does not respond"
 	case Rejected:
 		return fmt.Sprintf("is unreachable according to %s: %s", c.By, c.Words)
 	case Unreachable:
 		return "is unreachable: " + c.Words
-	case Mute:
+	case AcceptsButSilent:
 		return "accepts connections but does not respond"
 	case HungUp:
 		return "accepts connections and closes them without a response"
-	case Stranger:
+	case WrongProtocol:
 		return "responds, but not as a " + c.Words
-	case Broken:
+	case ConnectionBroken:
 		return "drops the connection: " + c.Words
 	}
 	return ""
 }
 
-// Dialled is how a dial ended. An error of our own making, such as too many open
+// ClassifyDialError is how a dial ended. An error of our own making, such as too many open
 // files or the end of the run, says nothing of the peer and is returned.
-func Dialled(ctx context.Context, err error) (Contact, error) {
+func ClassifyDialError(ctx context.Context, err error) (Contact, error) {
 	var icmp *checks.RejectedError
 	var unnamed *net.DNSError
 	switch {
@@ -83,7 +83,7 @@ func Dialled(ctx context.Context, err error) (Contact, error) {
 		return Contact{State: Open}, nil
 	case errors.Is(ctx.Err(), context.Canceled):
 		return Contact{}, ctx.Err()
-	case checks.Ours(err), errors.As(err, &unnamed): // without an address, nobody was dialled
+	case checks.IsResourceExhausted(err), errors.As(err, &unnamed): // without an address, nobody was dialled
 		return Contact{}, err
 	case errors.As(err, &icmp):
 		return Contact{State: Rejected, By: icmp.By, Words: icmp.Reason}, nil
@@ -98,7 +98,7 @@ func Dialled(ctx context.Context, err error) (Contact, error) {
 	case notSent(err) != "":
 		return Contact{State: Unreachable, Words: notSent(err)}, nil
 	case timedOut(err), ctx.Err() != nil:
-		return Contact{State: Silent}, nil
+		return Contact{State: NoResponse}, nil
 	}
 	return Contact{}, err
 }
@@ -111,11 +111,11 @@ func notSent(err error) string {
 	switch {
 	case !ok, dialled && op.Addr != nil && !isIPv4(op.Addr):
 	case call.Syscall == "connect" && errors.Is(err, syscall.EINVAL):
-		return checks.BlackholeRoute
+		return checks.StopBlackholeRoute
 	case call.Syscall == "connect" && errors.Is(err, syscall.EACCES):
-		return checks.ProhibitRoute
+		return checks.StopProhibitRoute
 	case call.Syscall == "write" && errors.Is(err, syscall.EPERM):
-		return checks.OwnFirewall
+		return checks.StopLocalFirewall
 	}
 	return ""
 }
@@ -142,25 +142,25 @@ func DialEach(ctx context.Context, dial func(ctx context.Context, network, addre
 	return errs
 }
 
-// Spoken is how a conversation over a connection that was accepted ended, when
+// ClassifyIOError is how a conversation over a connection that was accepted ended, when
 // it ended with an error. What is ours is returned, as by [Dialled].
-func Spoken(ctx context.Context, err error) (Contact, error) {
+func ClassifyIOError(ctx context.Context, err error) (Contact, error) {
 	switch {
 	case err == nil:
 		return Contact{State: Open}, nil
 	case errors.Is(ctx.Err(), context.Canceled):
 		return Contact{}, ctx.Err()
-	case checks.Ours(err):
+	case checks.IsResourceExhausted(err):
 		return Contact{}, err
 	case timedOut(err), ctx.Err() != nil:
-		return Contact{State: Mute}, nil
+		return Contact{State: AcceptsButSilent}, nil
 	case hungUp(err):
 		return Contact{State: HungUp}, nil
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err // without our own address and port, which are others each time
 	}
-	return Contact{State: Broken, Words: err.Error()}, nil
+	return Contact{State: ConnectionBroken, Words: err.Error()}, nil
 }
 
 func timedOut(err error) bool {

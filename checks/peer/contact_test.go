@@ -30,7 +30,7 @@ func TestContacts(t *testing.T) {
 	for _, tt := range []struct {
 		ctx   context.Context
 		err   error
-		want  peer.State
+		want  peer.ContactState
 		words string
 	}{
 		{ctx, nil, peer.Open, ""},
@@ -38,12 +38,12 @@ func TestContacts(t *testing.T) {
 		{ctx, op(syscall.ECONNRESET), peer.Refused, "refuses connections: nothing listens on the port"},
 		{ctx, op(syscall.EHOSTUNREACH), peer.Unreachable, "is unreachable: no route to host"},
 		{ctx, op(syscall.ENETUNREACH), peer.Unreachable, "is unreachable: network is unreachable"},
-		{ctx, op(syscall.ETIMEDOUT), peer.Silent, "does not respond"},
-		{ctx, os.ErrDeadlineExceeded, peer.Silent, "does not respond"},
-		{late, errors.New("whatever"), peer.Silent, "does not respond"},
+		{ctx, op(syscall.ETIMEDOUT), peer.NoResponse, "does not respond"},
+		{ctx, os.ErrDeadlineExceeded, peer.NoResponse, "does not respond"},
+		{late, errors.New("whatever"), peer.NoResponse, "does not respond"},
 		{ctx, rejected, peer.Rejected, "is unreachable according to 10.0.0.1: port unreachable"},
 	} {
-		c, err := peer.Dialled(tt.ctx, tt.err)
+		c, err := peer.ClassifyDialError(tt.ctx, tt.err)
 		require.NoError(t, err)
 		assert.Equal(t, tt.want, c.State, tt.err)
 		assert.Equal(t, tt.words, c.String())
@@ -51,30 +51,30 @@ func TestContacts(t *testing.T) {
 	for _, tt := range []struct {
 		ctx   context.Context
 		err   error
-		want  peer.State
+		want  peer.ContactState
 		words string
 	}{
 		{ctx, nil, peer.Open, ""},
 		{ctx, io.EOF, peer.HungUp, "accepts connections and closes them without a response"},
-		{late, errors.New("x"), peer.Mute, "accepts connections but does not respond"},
-		{ctx, errors.New("garbage"), peer.Broken, "drops the connection: garbage"},
-		{ctx, &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: 40123}, Err: errors.New("garbage")}, peer.Broken, "drops the connection: garbage"},
+		{late, errors.New("x"), peer.AcceptsButSilent, "accepts connections but does not respond"},
+		{ctx, errors.New("garbage"), peer.ConnectionBroken, "drops the connection: garbage"},
+		{ctx, &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: 40123}, Err: errors.New("garbage")}, peer.ConnectionBroken, "drops the connection: garbage"},
 	} {
-		c, err := peer.Spoken(tt.ctx, tt.err)
+		c, err := peer.ClassifyIOError(tt.ctx, tt.err)
 		require.NoError(t, err)
 		assert.Equal(t, tt.want, c.State, tt.err)
 		assert.Equal(t, tt.words, c.String())
 	}
-	for _, ours := range []func(context.Context, error) (peer.Contact, error){peer.Dialled, peer.Spoken} {
+	for _, ours := range []func(context.Context, error) (peer.Contact, error){peer.ClassifyDialError, peer.ClassifyIOError} {
 		_, err := ours(gone, op(syscall.ECONNREFUSED))
 		require.ErrorIs(t, err, context.Canceled)
 		_, err = ours(ctx, op(syscall.EMFILE))
 		require.ErrorIs(t, err, syscall.EMFILE)
 	}
-	_, err := peer.Dialled(ctx, errors.New("no such network"))
+	_, err := peer.ClassifyDialError(ctx, errors.New("no such network"))
 	require.Error(t, err, "what nobody knows is not the peer's fault")
-	stranger := peer.Contact{State: peer.Stranger, Words: "ZooKeeper server"}
+	stranger := peer.Contact{State: peer.WrongProtocol, Words: "ZooKeeper server"}
 	assert.Equal(t, "responds, but not as a ZooKeeper server", stranger.String())
-	assert.True(t, stranger.Reached())
-	assert.False(t, peer.Contact{State: peer.Silent}.Reached())
+	assert.True(t, stranger.ReachedHost())
+	assert.False(t, peer.Contact{State: peer.NoResponse}.ReachedHost())
 }

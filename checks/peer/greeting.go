@@ -14,13 +14,13 @@ import (
 
 // How the greeting of a protocol begins.
 const (
-	SSH  = "SSH-" // RFC 4253
-	SMTP = "220"  // RFC 5321; postscreen sends "220-" first, and the rest seconds later
-	LMTP = "220"  // RFC 2033
-	POP3 = "+OK"  // RFC 1939
-	IMAP = "* OK" // RFC 9051
-	// XMPP waits for the client's stream (RFC 6120).
-	XMPP = "<stream:stream"
+	SSHGreeting  = "SSH-" // RFC 4253
+	SMTPGreeting = "220"  // RFC 5321; postscreen sends "220-" first, and the rest seconds later
+	LMTPGreeting = "220"  // RFC 2033
+	POP3Greeting = "+OK"  // RFC 1939
+	IMAPGreeting = "* OK" // RFC 9051
+	// XMPPGreeting waits for the client's stream (RFC 6120).
+	XMPPGreeting = "<stream:stream"
 )
 
 // declaration is what some servers of XMPP have before the stream, and some have not.
@@ -36,13 +36,13 @@ const (
 	maxLine  = 100
 )
 
-// Greeting connects to an address and reads the greeting, again where the server may only be
+// FetchGreeting connects to an address and reads the greeting, again where the server may only be
 // busy. The line is what it greeted with, and empty unless it began as it must; then the
 // contact says how it ended, and what a [Stranger] said instead.
-func Greeting(ctx context.Context, network checks.Network, address, begins string) (line string, c Contact, err error) {
+func FetchGreeting(ctx context.Context, network checks.Network, address, begins string) (line string, c Contact, err error) {
 	for try := 1; ; try++ {
 		line, c, err = once(ctx, network, address, begins)
-		if try == tries || err != nil || c.State != HungUp && c.State != Stranger && c.State != Broken {
+		if try == tries || err != nil || c.State != HungUp && c.State != WrongProtocol && c.State != ConnectionBroken {
 			return line, c, err
 		}
 		select {
@@ -56,7 +56,7 @@ func Greeting(ctx context.Context, network checks.Network, address, begins strin
 func once(ctx context.Context, network checks.Network, address, begins string) (string, Contact, error) {
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := Dialled(ctx, err)
+		c, err := ClassifyDialError(ctx, err)
 		return "", c, err
 	}
 	defer conn.Close()
@@ -72,17 +72,17 @@ func ReadGreeting(ctx context.Context, in *bufio.Reader, begins string) (line st
 		part, _, err := in.ReadLine() // of a line that is too long, the next part
 		switch {
 		case err != nil && first == "":
-			c, err := Spoken(ctx, cmp.Or(ctx.Err(), err))
+			c, err := ClassifyIOError(ctx, cmp.Or(ctx.Err(), err))
 			return "", c, err
 		case err != nil:
-			return "", Contact{State: Stranger, Words: kept(first)}, nil
+			return "", Contact{State: WrongProtocol, Words: kept(first)}, nil
 		case strings.HasPrefix(strings.TrimPrefix(string(part), declaration), begins):
 			return kept(string(part)), Contact{State: Open}, nil
 		}
 		first = cmp.Or(first, string(part))
 		read += len(part) + 1
 	}
-	return "", Contact{State: Stranger, Words: kept(first)}, nil
+	return "", Contact{State: WrongProtocol, Words: kept(first)}, nil
 }
 
 // kept is as much of a line as is kept of it.

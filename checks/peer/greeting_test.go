@@ -29,25 +29,25 @@ func TestAsk(t *testing.T) {
 	}{
 		"LMTP":       {"220 mbox1.example.com LMTP ready\r\n", "220 mbox1.example.com LMTP ready", peer.Contact{State: peer.Open}},
 		"postscreen": {"220-mta1.example.com ESMTP\r\n", "220-mta1.example.com ESMTP", peer.Contact{State: peer.Open}},
-		"busy":       {"421 4.3.2 too many connections\r\n", "", peer.Contact{State: peer.Stranger, Words: "421 4.3.2 too many connections"}},
-		"HTTP":       {"HTTP/1.1 400 Bad Request\r\n\r\n", "", peer.Contact{State: peer.Stranger, Words: "HTTP/1.1 400 Bad Request"}},
+		"busy":       {"421 4.3.2 too many connections\r\n", "", peer.Contact{State: peer.WrongProtocol, Words: "421 4.3.2 too many connections"}},
+		"HTTP":       {"HTTP/1.1 400 Bad Request\r\n\r\n", "", peer.Contact{State: peer.WrongProtocol, Words: "HTTP/1.1 400 Bad Request"}},
 		"hangs up":   {"", "", peer.Contact{State: peer.HungUp}},
-		"a flood":    {strings.Repeat("x", 1<<16), "", peer.Contact{State: peer.Stranger, Words: strings.Repeat("x", 100)}},
-		"binary":     {"\xff\xfe\x00\n", "", peer.Contact{State: peer.Stranger, Words: "\x00"}},
+		"a flood":    {strings.Repeat("x", 1<<16), "", peer.Contact{State: peer.WrongProtocol, Words: strings.Repeat("x", 100)}},
+		"binary":     {"\xff\xfe\x00\n", "", peer.Contact{State: peer.WrongProtocol, Words: "\x00"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			at := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.WriteString(conn, c.says) })
-			line, got, err := peer.Greeting(within(t, time.Minute), checkstest.Network{}, at, peer.LMTP)
+			line, got, err := peer.FetchGreeting(within(t, time.Minute), checkstest.FakeNetwork{}, at, peer.LMTPGreeting)
 			require.NoError(t, err)
 			require.Equal(t, c.line, line)
 			require.Equal(t, c.want, got)
 		})
 	}
 	at := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
-	_, got, err := peer.Greeting(within(t, 50*time.Millisecond), checkstest.Network{}, at, peer.LMTP)
+	_, got, err := peer.FetchGreeting(within(t, 50*time.Millisecond), checkstest.FakeNetwork{}, at, peer.LMTPGreeting)
 	require.NoError(t, err)
-	require.Equal(t, peer.Contact{State: peer.Mute}, got)
+	require.Equal(t, peer.Contact{State: peer.AcceptsButSilent}, got)
 }
 
 // A server that hangs up because many nodes connect at once is not a wrong one.
@@ -63,7 +63,7 @@ func TestAskABusyServer(t *testing.T) {
 		}
 		_, _ = io.WriteString(conn, says)
 	})
-	line, got, err := peer.Greeting(within(t, time.Minute), checkstest.Network{}, at, peer.SSH)
+	line, got, err := peer.FetchGreeting(within(t, time.Minute), checkstest.FakeNetwork{}, at, peer.SSHGreeting)
 	require.NoError(t, err)
 	require.Equal(t, "SSH-2.0-OpenSSH_9.6p1", line)
 	require.Equal(t, peer.Contact{State: peer.Open}, got)

@@ -8,10 +8,10 @@ import (
 	"carbonio-check/checks"
 )
 
-// Own is the network for a service of this machine that is told a secret. It connects only to
+// LocalServiceNetwork is the network for a service of this machine that is told a secret. It connects only to
 // what root or the service's own user runs: while a service does not run, any user may listen
 // in its place.
-func Own(host checks.Host, user string) checks.Network {
+func LocalServiceNetwork(host checks.Host, user string) checks.Network {
 	if host.Owner == nil {
 		return host.Network
 	}

@@ -26,7 +26,7 @@ func TestOwn(t *testing.T) {
 			}
 			return owner, nil
 		}}
-		conn, err := Own(host, "service-discover").Dial(t.Context(), "tcp", address)
+		conn, err := LocalServiceNetwork(host, "service-discover").Dial(t.Context(), "tcp", address)
 		if says == "" {
 			require.NoError(t, err)
 			conn.Close()

@@ -16,8 +16,8 @@ const mismatched = "SELECT datname, datcollversion, pg_database_collation_actual
 
 // collations are the answer to that query.
 type collations struct {
-	Mismatches []mismatch    `json:"mismatches,omitempty"`
-	Unseen     checks.Unseen `json:"unseen,omitzero"`
+	Mismatches []mismatch        `json:"mismatches,omitempty"`
+	Unseen     checks.ProbeError `json:"unseen,omitzero"`
 }
 
 type mismatch struct {
@@ -26,29 +26,29 @@ type mismatch struct {
 	Actual   string `json:"actual"`
 }
 
-func judgeCollation(s checks.Sight[ask, server], said server) checks.Finding {
+func judgeCollation(s checks.ProbeResult[ask, server], said server) checks.Finding {
 	name := s.Target.Node
 	switch c := said.Collations; {
 	case said.Version < recordsCollation:
 		return collation.Skip(s, name, "before version 15 PostgreSQL does not record the version of a database's collation")
 	case c == nil:
 		return collation.Unknown(s, name, "%s was not asked for its collations", name)
-	case c.Unseen != checks.Unseen{}:
-		return collation.NotSeen(s, name, "%s", c.Unseen)
+	case c.Unseen != checks.ProbeError{}:
+		return collation.CouldNotCheck(s, name, "%s", c.Unseen)
 	case len(c.Mismatches) == 0:
 		return collation.Pass(s, name, "no database on %s has a collation version mismatch", name)
 	}
 	var names []string
-	var lines checks.Lines
+	var lines checks.TextLines
 	for _, m := range said.Collations.Mismatches {
 		names = append(names, m.Database)
-		lines = append(lines, checks.Say("%s: built with %s, the system has %s", m.Database, m.Recorded, m.Actual))
+		lines = append(lines, checks.Textf("%s: built with %s, the system has %s", m.Database, m.Recorded, m.Actual))
 	}
-	f := collation.Warn(s, name, "databases on %s have a collation version mismatch: %s", name, list(names)).Saw("%s", lines).Wanted("the same version")
+	f := collation.Warn(s, name, "databases on %s have a collation version mismatch: %s", name, list(names)).Got("%s", lines).Want("the same version")
 	if said.Recovery {
-		return f.Fix(checks.Advise("a replica has the indexes of the leader: give all database nodes the same operating system release, then rebuild them on the leader"))
+		return f.WithRemedy(checks.Advise("a replica has the indexes of the leader: give all database nodes the same operating system release, then rebuild them on the leader"))
 	}
-	return f.Fix(reindex(name, names), names...)
+	return f.WithRemedy(reindex(name, names), names...)
 }
 
 // reindex records the new version only of a database whose indexes were rebuilt. With -d, psql

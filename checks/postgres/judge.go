@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -21,7 +22,7 @@ const wanted = 16
 var playbook = map[string]int64{"ttl": 30, "loop_wait": 10, "retry_timeout": 10, "maximum_lag_on_failover": maxLag}
 
 // judge decides for each vantage separately.
-func judge(scope checks.Scope, seen checks.Record) (out []checks.Finding, clusters []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) (out []checks.Finding, clusters []checks.Cluster) {
 	all := views(scope, seen)
 	writable := false // according to some node
 	for _, v := range all {
@@ -30,7 +31,7 @@ func judge(scope checks.Scope, seen checks.Record) (out []checks.Finding, cluste
 	for _, vantage := range scope.Vantages {
 		if v, looked := all[vantage.Node]; looked {
 			findings, found := v.judge()
-			findings = cluster.AtWork(findings, func(*checks.Check) bool { return writable })
+			findings = cluster.ClearRefutedOutages(findings, func(*checks.Check) bool { return writable })
 			out, clusters = append(out, findings...), append(clusters, found...)
 		} else if !clustered(scope) {
 			out = append(out, judgeSingle(scope, vantage.Node, seen)...)
@@ -40,12 +41,12 @@ func judge(scope checks.Scope, seen checks.Record) (out []checks.Finding, cluste
 			out = append(out, skipHAProxy(scope, vantage.Node))
 		}
 	}
-	for s := range services.In(seen) {
+	for s := range services.Results(seen) {
 		if clustered(scope) {
 			out = append(out, judgeService(s))
 		}
 	}
-	for s := range balancers.In(seen) {
+	for s := range balancers.Results(seen) {
 		v := all[s.Vantage]
 		v.scope = scope // also where no member was looked at
 		for _, port := range balanced(scope, s.Target.Name) {
@@ -58,7 +59,7 @@ func judge(scope checks.Scope, seen checks.Record) (out []checks.Finding, cluste
 func (v view) judge() ([]checks.Finding, []checks.Cluster) {
 	out := append([]checks.Finding{v.judgeAgreement(), v.judgeLeader(), v.judgePaused(), v.judgeTimeline(), v.judgeConfiguration(), v.judgePending()}, v.judgeSynchronous()...)
 	chances := map[string]chance{}
-	able := cluster.Ask(v.Members, func(m member) cluster.Answer {
+	able := cluster.Poll(v.Members, func(m member) cluster.Tristate {
 		out = append(out, v.judgeMember(m), v.judgeUnlocked(m), v.judgeVersion(m))
 		if v.leads(m) == cluster.Yes {
 			return cluster.Yes
@@ -70,7 +71,7 @@ func (v view) judge() ([]checks.Finding, []checks.Cluster) {
 		return c.able
 	})
 	if len(chances) == 0 && len(v.Members) > 1 {
-		out = append(out, replicas.Unknown(v.proof, subject, "there is no replica: every database node accepts writes").Needing(leader.On(subject)))
+		out = append(out, replicas.Unknown(v.proof, subject, "there is no replica: every database node accepts writes").CausedBy(leader.Ref(subject)))
 	}
 	clusters := v.clusters(able)
 	return append(out, v.judgeTolerance(clusters[0], chances)), clusters
@@ -78,15 +79,15 @@ func (v view) judge() ([]checks.Finding, []checks.Cluster) {
 
 // judgeSingle judges a platform on which no cluster is known. Whether there is one
 // that only we do not know of, the units of a database node tell.
-func judgeSingle(scope checks.Scope, vantage string, seen checks.Record) []checks.Finding {
+func judgeSingle(scope checks.Scope, vantage string, seen checks.Observations) []checks.Finding {
 	hidden := false
-	for s := range services.In(seen) {
-		units, _ := s.Got()
-		hidden = hidden || s.Vantage == vantage && slices.ContainsFunc(units, func(u systemd.Unit) bool { return u.Name == unitPatroni && u.Load != systemd.Missing })
+	for s := range services.Results(seen) {
+		units, _ := s.Data()
+		hidden = hidden || s.Vantage == vantage && slices.ContainsFunc(units, func(u systemd.Unit) bool { return u.Name == unitPatroni && u.Load != systemd.LoadNotFound })
 	}
 	var out []checks.Finding
 	for _, c := range catalogue {
-		switch nothing := checks.From(vantage); {
+		switch nothing := checks.Unobserved(vantage); {
 		case c == version || c.Wants != nil: // of these, the login tells
 		case hidden:
 			out = append(out, c.Unknown(nothing, subject, "Patroni is installed on %s, but without an inventory the other members of its cluster are unknown", vantage))
@@ -96,8 +97,8 @@ func judgeSingle(scope checks.Scope, vantage string, seen checks.Record) []check
 			out = append(out, c.Skip(nothing, "", "the inventory has fewer than two database nodes: PostgreSQL runs without Patroni"))
 		}
 	}
-	for s := range logins.In(seen) {
-		if said, _ := s.Got(); s.Vantage == vantage && said.Version > 0 {
+	for s := range logins.Results(seen) {
+		if said, _ := s.Data(); s.Vantage == vantage && said.Version > 0 {
 			out = append(out, judgeServer(scope, s, s.Target.Node, said.Version, 0))
 		}
 	}
@@ -109,32 +110,32 @@ func (v view) judgeMember(m member) checks.Finding {
 	name := m.Node()
 	switch reference := v.reference(); {
 	case m.Target.Address == "":
-		return agreement.WithoutAddress(m, name, name)
+		return agreement.UnknownAddress(m, name, name)
 	case m.silent() && m.Contact.State != "":
 		return agreement.Fail(m, name, "Patroni on %s %s", name, m.Contact).
-			Saw("%s", m.Contact).Wanted("a response on port %s", strconv.Itoa(portPatroni)).
-			Fix(checks.RunOn(name, "systemctl status patroni; "+log).Repeatable()).
-			Needing(checks.PingOf(name), checks.PortOf(name, portPatroni, "tcp"))
+			Got("%s", m.Contact).Want("a response on port %s", strconv.Itoa(portPatroni)).
+			WithRemedy(checks.RunOn(name, "systemctl status patroni; "+log).Repeatable()).
+			CausedBy(checks.PingRef(name), checks.PortRef(name, portPatroni, "tcp"))
 	case m.silent():
-		return agreement.Unseen(m, name)
+		return agreement.UnknownFromProbe(m, name)
 	case reference.System != "" && m.Status.System != "" && m.Status.System != reference.System:
 		return agreement.Fail(m, name, "%s holds a different database from the other nodes", name).
-			Saw("system identifier %s", m.Status.System).Wanted("%s", reference.System).Fix(agreement.Remedy.On(name).Repeatable())
+			Got("system identifier %s", m.Status.System).Want("%s", reference.System).WithRemedy(agreement.Remedy.OnNode(name).Repeatable())
 	case m.Status.Patroni.Scope != reference.Patroni.Scope:
 		return agreement.Fail(m, name, "%s belongs to another cluster", name).
-			Saw("scope %s", m.Status.Patroni.Scope).Wanted("scope %s", reference.Patroni.Scope).Fix(agreement.Remedy.On(name).Repeatable())
+			Got("scope %s", m.Status.Patroni.Scope).Want("scope %s", reference.Patroni.Scope).WithRemedy(agreement.Remedy.OnNode(name).Repeatable())
 	case len(v.reporting()) > 0 && !v.named(m):
 		f := agreement.Fail(m, name, "Patroni on %s responds, but the cluster does not list it", name).
-			Saw("not among the members").Wanted("a member %s", m.name).Fix(agreement.Remedy.On(name).Repeatable())
+			Got("not among the members").Want("a member %s", m.name).WithRemedy(agreement.Remedy.OnNode(name).Repeatable())
 		if v.lost(m) { // its entry in the store expires
-			f = f.Needing(unlocked.On(name))
+			f = f.CausedBy(unlocked.Ref(name))
 		}
 		return f
 	case m.Cluster == nil:
 		return agreement.Unknown(m, name, "%s does not report the cluster: %s", name, m.ClusterUnseen).
-			Needing(unlocked.On(name))
+			CausedBy(unlocked.Ref(name))
 	}
-	return agreement.Pass(m, name, "%s responds as a member of %s", name, m.Status.Patroni.Scope).With("version", "Patroni %s", m.Status.Patroni.Version)
+	return agreement.Pass(m, name, "%s responds as a member of %s", name, m.Status.Patroni.Scope).WithEvidence("version", "Patroni %s", m.Status.Patroni.Version)
 }
 
 // reference is the status that the others are compared with: the leader's, or else
@@ -145,7 +146,7 @@ func (v view) reference() (out status) {
 	}
 	responding, best := v.those(func(m member) bool { return !m.silent() }), 0
 	for _, m := range responding {
-		alike := cluster.Those(responding, func(o member) bool { return o.Status.System == m.Status.System && !o.differs(*m.Status) })
+		alike := xslices.Filter(responding, func(o member) bool { return o.Status.System == m.Status.System && !o.differs(*m.Status) })
 		if len(alike) > best {
 			out, best = *m.Status, len(alike)
 		}
@@ -170,32 +171,32 @@ func (v view) judgeAgreement() checks.Finding {
 		lines = append(lines, fmt.Sprintf("%s: %s; leader: %s", m.Node(), list(names), cmp.Or(m.Cluster.leader(), "none")))
 	}
 	saw, names := strings.Join(lines, "\n"), reporting[0].Cluster.names()
-	twice := slices.Compact(cluster.Those(names, func(name string) bool {
+	twice := slices.Compact(xslices.Filter(names, func(name string) bool {
 		first, _ := slices.BinarySearch(names, name)
 		return slices.Contains(names[first+1:], name)
 	}))
-	strangers := cluster.Those(names, func(name string) bool {
+	strangers := xslices.Filter(names, func(name string) bool {
 		return !slices.ContainsFunc(v.Members, func(m member) bool { return strings.EqualFold(m.name, name) })
 	})
 	switch {
 	case len(reports) > 1:
-		f := agreement.Fail(v.proof, subject, "the members report different clusters").Saw("%s", saw).Wanted("the same from every member")
+		f := agreement.Fail(v.proof, subject, "the members report different clusters").Got("%s", saw).Want("the same from every member")
 		if len(v.leading().Yes) > 1 {
-			f = f.Needing(leader.On(subject))
+			f = f.CausedBy(leader.Ref(subject))
 		}
 		return v.becauseStoreless(f)
 	case len(twice) > 0:
-		return agreement.Fail(v.proof, subject, "the cluster lists %s twice", list(twice)).Saw("%s", saw).Wanted("every member once")
+		return agreement.Fail(v.proof, subject, "the cluster lists %s twice", list(twice)).Got("%s", saw).Want("every member once")
 	case len(strangers) > 0 && v.scope.Topology.Inventory == nil:
-		return v.Unknown(agreement, "without an inventory only a part of the cluster was asked, which also lists %s", list(strangers)).Saw("%s", saw)
+		return v.Unknown(agreement, "without an inventory only a part of the cluster was asked, which also lists %s", list(strangers)).Got("%s", saw)
 	case len(strangers) > 0:
 		return agreement.Warn(v.proof, subject, "the cluster has a member that is not in the inventory: %s", list(strangers)).
-			Saw("%s", saw).Wanted("only members that are in the inventory").
-			Fix(checks.Run(patronictl + "list   # add the node to postgresServers, or stop Patroni there"))
+			Got("%s", saw).Want("only members that are in the inventory").
+			WithRemedy(checks.Run(patronictl + "list   # add the node to postgresServers, or stop Patroni there"))
 	case len(names) == 0:
 		return v.Unknown(agreement, "no member reports who belongs to the cluster")
 	case len(reporting) < len(v.Members):
-		return v.becauseStoreless(v.Unknown(agreement, "not every member reports the cluster%s", v.missing()).Saw("%s", saw))
+		return v.becauseStoreless(v.Unknown(agreement, "not every member reports the cluster%s", v.missing()).Got("%s", saw))
 	}
 	return agreement.Pass(v.proof, subject, "every member reports the same cluster: %s", list(names))
 }
@@ -205,8 +206,8 @@ func (v view) judgePaused() checks.Finding {
 	reporting := v.those(func(m member) bool { return m.Status != nil || m.Cluster != nil })
 	switch pausing := v.pausing(); {
 	case len(pausing) > 0:
-		return paused.Fail(v.proof, subject, "automatic failover is paused, according to %s", list(cluster.Nodes(pausing))).
-			Saw("maintenance mode").Wanted("automatic failover")
+		return paused.Fail(v.proof, subject, "automatic failover is paused, according to %s", list(cluster.NodeNames(pausing))).
+			Got("maintenance mode").Want("automatic failover")
 	case len(reporting) == 0:
 		return v.Unknown(paused, "no member reports whether automatic failover is paused")
 	}
@@ -218,27 +219,27 @@ func (v view) judgePaused() checks.Finding {
 func (v view) judgeUnlocked(m member) checks.Finding {
 	name := m.Node()
 	if m.silent() {
-		return unlocked.Unknown(m, name, "%s reports nothing about the store", name).Needing(agreement.On(name))
+		return unlocked.Unknown(m, name, "%s reports nothing about the store", name).CausedBy(agreement.Ref(name))
 	}
-	saw := checks.Say("this version of Patroni does not report when it last saw the store")
+	saw := checks.Textf("this version of Patroni does not report when it last saw the store")
 	if age, known := m.storeAge(); known {
-		saw = checks.Say("store last seen %v before the response", age)
+		saw = checks.Textf("store last seen %v before the response", age)
 	}
 	failing := func(format string, args ...any) checks.Finding {
-		return unlocked.Fail(m, name, format, args...).Saw("%s", saw).Wanted("seen within %v, and the lock held", v.ttl()).Fix(unlocked.Remedy.On(name).Repeatable())
+		return unlocked.Fail(m, name, format, args...).Got("%s", saw).Want("seen within %v, and the lock held", v.ttl()).WithRemedy(unlocked.Remedy.OnNode(name).Repeatable())
 	}
 	switch other := v.misled(m); {
 	case m.last().Failsafe:
-		return failing("%s has lost the store of the leader lock; the members continue in failsafe mode", name).Needing(checks.LeaderOf("mesh"))
+		return failing("%s has lost the store of the leader lock; the members continue in failsafe mode", name).CausedBy(checks.MeshLeaderRef("mesh"))
 	case other != "":
 		return failing("the store that %s reads is outdated: %s holds the leader lock there, but is a replica", name, other).
-			Needing(checks.LeaderOf("mesh"))
+			CausedBy(checks.MeshLeaderRef("mesh"))
 	case v.lost(m):
-		return failing("%s has lost the store of the leader lock", name).Needing(checks.LeaderOf("mesh"), checks.AgentOf(name), checks.MemberOf(name))
+		return failing("%s has lost the store of the leader lock", name).CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(name), checks.MeshMemberRef(name))
 	case m.last().Unlocked, m.Cluster != nil && m.Cluster.leader() == "":
-		return failing("no member holds the leader lock, according to %s", name).Needing(leader.On(subject))
+		return failing("no member holds the leader lock, according to %s", name).CausedBy(leader.Ref(subject))
 	}
-	return unlocked.Pass(m, name, "%s can reach the store and knows who holds the leader lock", name).Saw("%s", saw)
+	return unlocked.Pass(m, name, "%s can reach the store and knows who holds the leader lock", name).Got("%s", saw)
 }
 
 // judgeVersion compares with the versions that the other nodes run.
@@ -257,22 +258,22 @@ func (v view) judgeVersion(m member) checks.Finding {
 		return version.Skip(m, name, "PostgreSQL on %s is not running yet", name)
 	case own <= 0:
 		return version.Unknown(m, name, "%s does not report its version of PostgreSQL", name).
-			Needing(agreement.On(name), replicas.On(name), leader.On(subject))
+			CausedBy(agreement.Ref(name), replicas.Ref(name), leader.Ref(subject))
 	}
 	f, release := judgeServer(v.scope, proof, name, own, newest), v.scope.Vantage(name).Release
 	switch runs := m.last().Patroni.Version; {
 	case f.Status != checks.Fail && reference > 0 && reference/10000 != own/10000 && !outdated(release, reference):
 		return version.Fail(proof, name, "%s runs PostgreSQL %s, another node runs %s: different major versions cannot replicate", name, number(own), number(reference)).
-			Saw("%s", number(own)).Wanted("the same major version on every node").
-			Fix(checks.RunOn(name, "grep -E 'bin_dir|data_dir' /etc/patroni/config.yml   # RHEL: patroni.yml; replicas need the major version of the leader").Repeatable())
+			Got("%s", number(own)).Want("the same major version on every node").
+			WithRemedy(checks.RunOn(name, "grep -E 'bin_dir|data_dir' /etc/patroni/config.yml   # RHEL: patroni.yml; replicas need the major version of the leader").Repeatable())
 	case f.Status == checks.Pass && runs != "" && runs != patroni:
 		restart := "systemctl restart patroni"
 		if m.last().led() {
 			restart = handOver
 		}
-		return version.Warn(m, name, "%s runs Patroni %s, another node runs %s", name, checks.Shortened(runs), checks.Shortened(patroni)).
-			Saw("%s", checks.Shortened(runs)).Wanted("%s", checks.Shortened(patroni)).
-			Fix(checks.RunOn(name, "apt-get install --only-upgrade patroni   # RHEL: dnf update patroni\n"+restart))
+		return version.Warn(m, name, "%s runs Patroni %s, another node runs %s", name, checks.TruncateDetail(runs), checks.TruncateDetail(patroni)).
+			Got("%s", checks.TruncateDetail(runs)).Want("%s", checks.TruncateDetail(patroni)).
+			WithRemedy(checks.RunOn(name, "apt-get install --only-upgrade patroni   # RHEL: dnf update patroni\n"+restart))
 	}
 	return f
 }
@@ -294,13 +295,13 @@ func judgeServer(scope checks.Scope, b checks.Basis, node string, runs, newest i
 	saw, want := number(runs), strconv.Itoa(wanted)
 	switch {
 	case outdated(release, runs):
-		return version.Fail(b, node, "%s runs PostgreSQL %s, but Carbonio %s needs %s", node, saw, release, want).Saw("%s", saw).Wanted("%s", want).
-			Fix(checks.RunOn(node, "pg_lsclusters   # pg_upgradecluster or pg_upgrade to 16, as the release notes describe").Repeatable())
+		return version.Fail(b, node, "%s runs PostgreSQL %s, but Carbonio %s needs %s", node, saw, release, want).Got("%s", saw).Want("%s", want).
+			WithRemedy(checks.RunOn(node, "pg_lsclusters   # pg_upgradecluster or pg_upgrade to 16, as the release notes describe").Repeatable())
 	case runs/10000 > wanted:
-		return version.Warn(b, node, "%s runs PostgreSQL %s, which is newer than Carbonio supports", node, saw).Saw("%s", saw).Wanted("%s", want)
+		return version.Warn(b, node, "%s runs PostgreSQL %s, which is newer than Carbonio supports", node, saw).Got("%s", saw).Want("%s", want)
 	case newest > runs:
-		return version.Warn(b, node, "%s runs PostgreSQL %s, another node runs %s", node, saw, number(newest)).Saw("%s", saw).Wanted("%s", number(newest)).
-			Fix(checks.RunOn(node, "apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n"+patronictl+"restart carbonio-psql-cluster "+node+onRHEL), node)
+		return version.Warn(b, node, "%s runs PostgreSQL %s, another node runs %s", node, saw, number(newest)).Got("%s", saw).Want("%s", number(newest)).
+			WithRemedy(checks.RunOn(node, "apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n"+patronictl+"restart carbonio-psql-cluster "+node+onRHEL), node)
 	}
 	return version.Pass(b, node, "%s runs PostgreSQL %s", node, saw)
 }

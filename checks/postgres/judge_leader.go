@@ -14,7 +14,7 @@ import (
 // store may be a dead member's until it expires.
 func (v view) judgeLeader() checks.Finding {
 	leading := v.leading()
-	names := list(cluster.Nodes(leading.Yes))
+	names := list(cluster.NodeNames(leading.Yes))
 	switch {
 	case len(leading.Yes) == 0:
 		return v.judgeLeaderless(leading.Unseen)
@@ -22,16 +22,16 @@ func (v view) judgeLeader() checks.Finding {
 		return v.judgeSplitBrain(leading.Yes)
 	case leading.Yes[0].last().Role == standbyLeader:
 		return leader.Fail(v.proof, subject, "%s leads a standby cluster: no node accepts writes", names).
-			Saw("%s", v.roles()).Wanted("a leader that accepts writes").
-			Fix(checks.RunOn(names, patronictl+"edit-config   # remove standby_cluster")).Stops()
+			Got("%s", v.roles()).Want("a leader that accepts writes").
+			WithRemedy(checks.RunOn(names, patronictl+"edit-config   # remove standby_cluster")).AsOutage()
 	case leading.Yes[0].sql.ReadOnly:
 		return leader.Fail(v.proof, subject, "%s is the leader, but accepts no writes: default_transaction_read_only is on", names).
-			Saw("read-only").Wanted("a leader that accepts writes").
-			Fix(checks.RunOn(names, "psql -c 'ALTER SYSTEM RESET default_transaction_read_only' -c 'SELECT pg_reload_conf()'\n"+patronictl+"show-config   # or was it set there?")).Stops()
+			Got("read-only").Want("a leader that accepts writes").
+			WithRemedy(checks.RunOn(names, "psql -c 'ALTER SYSTEM RESET default_transaction_read_only' -c 'SELECT pg_reload_conf()'\n"+patronictl+"show-config   # or was it set there?")).AsOutage()
 	case len(leading.Unseen) > 0:
-		return v.Unknown(leader, "%s is a leader, but %s may be one as well", names, list(cluster.Nodes(leading.Unseen))).Saw("%s", v.roles())
+		return v.Unknown(leader, "%s is a leader, but %s may be one as well", names, list(cluster.NodeNames(leading.Unseen))).Got("%s", v.roles())
 	}
-	return leader.Pass(v.proof, subject, "%s is the leader%s", names, v.missing()).Saw("%s", v.roles())
+	return leader.Pass(v.proof, subject, "%s is the leader%s", names, v.missing()).Got("%s", v.roles())
 }
 
 // holder is the member that holds the leader lock; false when none does, or the members
@@ -55,27 +55,27 @@ func (v view) judgeLeaderless(unseen []member) checks.Finding {
 	case len(unseen) == len(v.Members):
 		return v.Unknown(leader, "no member reports whether it is the leader")
 	case len(unseen) > 0, v.scope.Topology.Inventory == nil: // without which there may be more nodes
-		return v.becauseStoreless(v.Unknown(leader, "no database node could be confirmed as the leader%s", v.missing()).Saw("%s", v.roles()))
+		return v.becauseStoreless(v.Unknown(leader, "no database node could be confirmed as the leader%s", v.missing()).Got("%s", v.roles()))
 	}
 	f := leader.Fail(v.proof, subject, "no database node is the leader%s", v.missing())
 	switch {
 	case len(v.pausing()) > 0:
-		f = f.Needing(paused.On(subject)).Fix(paused.Remedy)
+		f = f.CausedBy(paused.Ref(subject)).WithRemedy(paused.Remedy)
 	case held && holder.down():
 		f = leader.Fail(v.proof, subject, "%s holds the leader lock, but its PostgreSQL is not running: %s", holder.Node(), holder.last().State).
-			Fix(unlock(holder.Node()))
+			WithRemedy(unlock(holder.Node()))
 	}
-	return v.becauseStoreless(f).Saw("%s", v.roles()).Wanted("one leader").Stops()
+	return v.becauseStoreless(f).Got("%s", v.roles()).Want("one leader").AsOutage()
 }
 
 // judgeSplitBrain stops the leaders that do not hold the lock. Of leaders of different
 // databases the lock does not say which is the right one.
 func (v view) judgeSplitBrain(leaders []member) checks.Finding {
-	f := leader.Fail(v.proof, subject, "%s accept writes at the same time: their databases diverge", list(cluster.Nodes(leaders))).
-		Saw("%s", v.roles()).Wanted("one leader")
+	f := leader.Fail(v.proof, subject, "%s accept writes at the same time: their databases diverge", list(cluster.NodeNames(leaders))).
+		Got("%s", v.roles()).Want("one leader")
 	holder, held := v.holder()
 	if !held || v.leads(holder) != cluster.Yes || slices.ContainsFunc(leaders, func(m member) bool { return !m.silent() && m.differs(v.reference()) }) {
-		return f.Fix(cluster.On(leaders, patronictl+"list"+onRHEL).Repeatable().
+		return f.WithRemedy(cluster.RunOnEach(leaders, patronictl+"list"+onRHEL).Repeatable().
 			Then(checks.Advise("decide which node has the data to keep; on the others stop Patroni, and PostgreSQL itself with pg_ctl stop -m fast")))
 	}
 	var fix checks.Remedy
@@ -84,7 +84,7 @@ func (v view) judgeSplitBrain(leaders []member) checks.Finding {
 			fix = fix.Then(fence(m))
 		}
 	}
-	return f.With("lock", "held by %s", holder.Node()).Fix(fix)
+	return f.WithEvidence("lock", "held by %s", holder.Node()).WithRemedy(fix)
 }
 
 // roles shows what each member reports of itself.

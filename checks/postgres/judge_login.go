@@ -17,15 +17,15 @@ var owned = []string{
 
 // judgeLogins judges what each node said to the login. Every node holds the same
 // databases: one of them is enough for the owners.
-func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Record) []checks.Finding {
+func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Observations) []checks.Finding {
 	var out, unseen []checks.Finding
 	read := false
-	for s := range logins.In(seen) {
+	for s := range logins.Results(seen) {
 		if s.Vantage != vantage {
 			continue
 		}
 		name := s.Target.Node
-		said, _ := s.Got()
+		said, _ := s.Data()
 		if said.Version > 0 {
 			if out = append(out, judgeConnections(scope, s, said), judgeSlots(scope, s, said), judgeCollation(s, said)); !read {
 				out = append(out, judgeOwners(s, said)...)
@@ -35,7 +35,7 @@ func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Record
 		}
 		f := judgeRefusal(s, said)
 		if l, led := v.leader(); led && l.Node() == name {
-			f = f.Stops()
+			f = f.AsOutage()
 		}
 		other := (*checks.Check).Unknown
 		if v.comingUp(name) && (said.Contact.State == peer.Refused || said.Refusal.Code == startingUp) {
@@ -46,9 +46,9 @@ func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Record
 		}
 		out = append(out, f)
 		for _, c := range []*checks.Check{slots, collation} {
-			out = append(out, other(c, s, name, "%s", f.Message).Needing(connections.On(name)).Needing(f.Needs...))
+			out = append(out, other(c, s, name, "%s", f.Message).CausedBy(connections.Ref(name)).CausedBy(f.Needs...))
 		}
-		unseen = append(unseen, other(databases, s, name, "%s", f.Message).Needing(connections.On(name)).Needing(f.Needs...))
+		unseen = append(unseen, other(databases, s, name, "%s", f.Message).CausedBy(connections.Ref(name)).CausedBy(f.Needs...))
 	}
 	if !read {
 		out = append(out, unseen...)
@@ -57,51 +57,51 @@ func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Record
 }
 
 // judgeRefusal judges a login that did not succeed.
-func judgeRefusal(s checks.Sight[ask, server], said server) checks.Finding {
+func judgeRefusal(s checks.ProbeResult[ask, server], said server) checks.Finding {
 	name := s.Target.Node
-	_, got := s.Got()
+	_, got := s.Data()
 	switch code := said.Refusal.Code; {
 	case !got:
-		return connections.Unseen(s, name).Needing(agreement.On(name), checks.PortOf(name, portPostgres, "tcp"))
+		return connections.UnknownFromProbe(s, name).CausedBy(agreement.Ref(name), checks.PortRef(name, portPostgres, "tcp"))
 	case said.Contact.State != "":
-		return connections.Unknown(s, name, "PostgreSQL on %s %s", name, said.Contact).Needing(agreement.On(name), replicas.On(name), checks.PortOf(name, portPostgres, "tcp"))
+		return connections.Unknown(s, name, "PostgreSQL on %s %s", name, said.Contact).CausedBy(agreement.Ref(name), replicas.Ref(name), checks.PortRef(name, portPostgres, "tcp"))
 	case said.Insecure != "":
 		return connections.Unknown(s, name, "the login was not sent to %s, whose identity could not be verified: %s", name, said.Insecure).
-			Fix(checks.Advise("give PostgreSQL a certificate; or, if the network in between can be trusted, name the node in logins.postgres_unverified"))
+			WithRemedy(checks.Advise("give PostgreSQL a certificate; or, if the network in between can be trusted, name the node in logins.postgres_unverified"))
 	case code == tooMany:
-		return connections.Fail(s, name, "PostgreSQL on %s refuses logins: too many connections", name).Saw("%s", said.Refusal.Words).Wanted("free connections").Fix(connections.Remedy.On(name).Repeatable())
+		return connections.Fail(s, name, "PostgreSQL on %s refuses logins: too many connections", name).Got("%s", said.Refusal.Words).Want("free connections").WithRemedy(connections.Remedy.OnNode(name).Repeatable())
 	case code == startingUp:
-		return connections.Warn(s, name, "PostgreSQL on %s does not accept logins at the moment", name).Saw("%s", said.Refusal.Words).Wanted("logins").Fix(journal(name))
+		return connections.Warn(s, name, "PostgreSQL on %s does not accept logins at the moment", name).Got("%s", said.Refusal.Words).Want("logins").WithRemedy(journal(name))
 	case said.Refusal.denied():
-		return connections.Unknown(s, name, "PostgreSQL on %s does not accept the login that the configuration names", name).Saw("%s", said.Refusal.Words)
+		return connections.Unknown(s, name, "PostgreSQL on %s does not accept the login that the configuration names", name).Got("%s", said.Refusal.Words)
 	}
-	return connections.Fail(s, name, "PostgreSQL on %s refuses logins", name).Saw("%s: %s", said.Refusal.Code, said.Refusal.Words).Wanted("logins").Fix(journal(name))
+	return connections.Fail(s, name, "PostgreSQL on %s refuses logins", name).Got("%s: %s", said.Refusal.Code, said.Refusal.Words).Want("logins").WithRemedy(journal(name))
 }
 
-func judgeConnections(scope checks.Scope, s checks.Sight[ask, server], said server) checks.Finding {
-	name, most := s.Target.Node, fullness.In(scope)
-	saw := checks.Say("%d of %d connections", said.Connections, said.Limit)
+func judgeConnections(scope checks.Scope, s checks.ProbeResult[ask, server], said server) checks.Finding {
+	name, most := s.Target.Node, fullness.Value(scope)
+	saw := checks.Textf("%d of %d connections", said.Connections, said.Limit)
 	switch {
 	case said.Limit == 0: // by an older carbonio-check
 		return connections.Unknown(s, name, "%s was not asked for its connections", name)
 	case said.Connections*100 > said.Limit*most:
-		return connections.Warn(s, name, "PostgreSQL on %s uses %s", name, saw).Saw("%s", saw).Wanted("at most %d %%", most).
-			Fix(connections.Remedy.On(name).Repeatable())
+		return connections.Warn(s, name, "PostgreSQL on %s uses %s", name, saw).Got("%s", saw).Want("at most %d %%", most).
+			WithRemedy(connections.Remedy.OnNode(name).Repeatable())
 	}
 	return connections.Pass(s, name, "PostgreSQL on %s accepts logins and uses %s", name, saw)
 }
 
 // judgeSlots judges the slots of one server by the worst of them. On a replica
 // Patroni keeps the same slots, unused, and moves them on.
-func judgeSlots(scope checks.Scope, s checks.Sight[ask, server], said server) checks.Finding {
-	name, most := s.Target.Node, int64(slotWAL.In(scope))<<20
-	var lines checks.Lines
+func judgeSlots(scope checks.Scope, s checks.ProbeResult[ask, server], said server) checks.Finding {
+	name, most := s.Target.Node, int64(slotWAL.Value(scope))<<20
+	var lines checks.TextLines
 	var lost, idle []string
 	for _, slot := range said.Slots {
 		state := map[bool]string{true: "used", false: "not used"}[slot.Active]
-		line := checks.Say("%s: %s, keeps %s", slot.Name, state, size(slot.Kept))
+		line := checks.Textf("%s: %s, keeps %s", slot.Name, state, size(slot.Kept))
 		if slot.Status != "" {
-			line = checks.Say("%s %s", line, slot.Status)
+			line = checks.Textf("%s %s", line, slot.Status)
 		}
 		lines = append(lines, line)
 		switch {
@@ -112,18 +112,18 @@ func judgeSlots(scope checks.Scope, s checks.Sight[ask, server], said server) ch
 		}
 	}
 	if len(lines) == 0 {
-		lines = checks.Lines{checks.Say("no slot")}
+		lines = checks.TextLines{checks.Textf("no slot")}
 	}
 	switch {
 	case said.Limit == 0:
 		return slots.Unknown(s, name, "%s was not asked for its replication slots", name)
 	case len(lost) > 0:
-		return slots.Fail(s, name, "WAL that a replica still needs is removed on %s, or will be: %s", name, list(lost)).Saw("%s", lines).Wanted("reserved").
-			Fix(checks.RunOn(name, "psql -c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'   # which replica is it? It must be copied again").Repeatable())
+		return slots.Fail(s, name, "WAL that a replica still needs is removed on %s, or will be: %s", name, list(lost)).Got("%s", lines).Want("reserved").
+			WithRemedy(checks.RunOn(name, "psql -c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'   # which replica is it? It must be copied again").Repeatable())
 	case len(idle) > 0:
-		return slots.Warn(s, name, "a replication slot on %s keeps WAL that nobody fetches: %s", name, list(idle)).Saw("%s", lines).Wanted("at most %s", size(most)).Fix(slots.Remedy.On(name).Repeatable())
+		return slots.Warn(s, name, "a replication slot on %s keeps WAL that nobody fetches: %s", name, list(idle)).Got("%s", lines).Want("at most %s", size(most)).WithRemedy(slots.Remedy.OnNode(name).Repeatable())
 	}
-	return slots.Pass(s, name, "no replication slot on %s keeps WAL that nobody fetches (slots: %d)", name, len(said.Slots)).Saw("%s", lines)
+	return slots.Pass(s, name, "no replication slot on %s keeps WAL that nobody fetches (slots: %d)", name, len(said.Slots)).Got("%s", lines)
 }
 
 func judgeOwners(b checks.Basis, s server) []checks.Finding {
@@ -134,14 +134,14 @@ func judgeOwners(b checks.Basis, s server) []checks.Finding {
 			continue
 		}
 		if n++; d.Owner != d.Name {
-			out = append(out, databases.Fail(b, d.Name, "the database %s is owned by %s", d.Name, d.Owner).Saw("%s", d.Owner).Wanted("%s", d.Name).
-				Fix(checks.Run(fmt.Sprintf(`psql -c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'   # on the leader`, d.Name))))
+			out = append(out, databases.Fail(b, d.Name, "the database %s is owned by %s", d.Name, d.Owner).Got("%s", d.Owner).Want("%s", d.Name).
+				WithRemedy(checks.Run(fmt.Sprintf(`psql -c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'   # on the leader`, d.Name))))
 		}
 	}
 	switch {
 	case n == 0:
-		out = append(out, databases.Warn(b, subject, "PostgreSQL has no Carbonio database").Saw("none").Wanted("%s", list(owned)).
-			Fix(checks.Run("carbonio-mailbox-db-bootstrap carbonio_adm 127.0.0.1   # on a database connector; likewise carbonio-files-db-bootstrap, …")))
+		out = append(out, databases.Warn(b, subject, "PostgreSQL has no Carbonio database").Got("none").Want("%s", list(owned)).
+			WithRemedy(checks.Run("carbonio-mailbox-db-bootstrap carbonio_adm 127.0.0.1   # on a database connector; likewise carbonio-files-db-bootstrap, …")))
 	case len(out) == 0:
 		out = append(out, databases.Pass(b, subject, "all Carbonio databases (%d) are owned by the user of the same name", n))
 	}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
 // A view is the cluster as one vantage sees it: a firewall may hide another part
@@ -17,47 +18,47 @@ type view struct {
 	cluster.View[member]
 	scope checks.Scope
 	// proof is what a verdict on the whole cluster rests on: all that was seen.
-	proof checks.Proof
+	proof checks.Provenance
 }
 
 // A member is what was seen of one database node.
 type member struct {
-	checks.Sight[checks.Nothing, answer]
+	checks.ProbeResult[checks.NoParams, answer]
 	answer
-	name  string       // what Patroni calls it
-	sql   server       // what PostgreSQL reports itself; empty: not asked, or no response
-	login checks.Proof // of sql
+	name  string            // what Patroni calls it
+	sql   server            // what PostgreSQL reports itself; empty: not asked, or no response
+	login checks.Provenance // of sql
 }
 
 func (m member) Node() string { return m.Target.Node }
 
 // views are the clusters by the vantage that sees them.
-func views(scope checks.Scope, seen checks.Record) map[string]view {
+func views(scope checks.Scope, seen checks.Observations) map[string]view {
 	type key struct{ vantage, node string }
-	asked := map[key]checks.Sight[ask, server]{}
-	for s := range logins.In(seen) {
+	asked := map[key]checks.ProbeResult[ask, server]{}
+	for s := range logins.Results(seen) {
 		asked[key{s.Vantage, s.Target.Node}] = s
 	}
 	out := map[string]view{}
-	for _, c := range cluster.Views(seen, members, func(s checks.Sight[checks.Nothing, answer]) member {
-		said, _ := s.Got()
+	for _, c := range cluster.ViewsByVantage(seen, members, func(s checks.ProbeResult[checks.NoParams, answer]) member {
+		said, _ := s.Data()
 		login := asked[key{s.Vantage, s.Target.Node}]
-		sql, _ := login.Got()
-		return member{Sight: s, answer: said, sql: sql, login: login.Proof()}
+		sql, _ := login.Data()
+		return member{ProbeResult: s, answer: said, sql: sql, login: login.Proof()}
 	}) {
 		v := view{View: c, scope: scope}
-		var seen []checks.Proof
+		var seen []checks.Provenance
 		for i, m := range v.Members {
 			v.Members[i].name = v.called(m)
-			if _, got := m.Got(); got {
+			if _, got := m.Data(); got {
 				seen = append(seen, m.Proof())
 			}
 			if m.told() {
 				seen = append(seen, m.login)
 			}
 		}
-		if v.proof = checks.Together(seen...); len(seen) == 0 {
-			v.proof = checks.Together(v.Members...)
+		if v.proof = checks.Combine(seen...); len(seen) == 0 {
+			v.proof = checks.Combine(v.Members...)
 		}
 		out[c.Vantage] = v
 	}
@@ -77,14 +78,14 @@ func (v view) called(m member) string {
 	return m.Node()
 }
 
-func (v view) those(holds func(member) bool) []member { return cluster.Those(v.Members, holds) }
+func (v view) those(holds func(member) bool) []member { return xslices.Filter(v.Members, holds) }
 
 // silent: Patroni reported no status; told: PostgreSQL reported something.
 func (m member) silent() bool { return m.Status == nil }
 func (m member) told() bool   { return m.sql.Version > 0 }
 
 // version is that of PostgreSQL, and the proof of it; zero when it is not reported.
-func (m member) version() (int, checks.Proof) {
+func (m member) version() (int, checks.Provenance) {
 	if m.Status != nil && m.Status.ServerVersion > 0 {
 		return m.Status.ServerVersion, m.Proof()
 	}
@@ -95,7 +96,7 @@ func (m member) version() (int, checks.Proof) {
 // PostgreSQL. While Patroni is silent, or did not get a word from its PostgreSQL, it
 // may still do so, unless PostgreSQL denies it, does not run, or receives what
 // another member writes.
-func (v view) leads(m member) cluster.Answer {
+func (v view) leads(m member) cluster.Tristate {
 	s := m.last()
 	switch {
 	case s.leads(), m.told() && !m.sql.Recovery:
@@ -103,12 +104,12 @@ func (v view) leads(m member) cluster.Answer {
 	case m.told(), m.sql.Contact.State == peer.Refused, m.Database.State == peer.Refused, v.streams(m) == streaming:
 		return cluster.No
 	case m.silent(), s.led() && slices.Contains(changing, s.State):
-		return cluster.Unseen
+		return cluster.Unknown
 	}
 	return cluster.No
 }
 
-func (v view) leading() cluster.Count[member] { return cluster.Ask(v.Members, v.leads) }
+func (v view) leading() cluster.PollResult[member] { return cluster.Poll(v.Members, v.leads) }
 
 // leader is the one that was seen to lead; false when none was, or several.
 func (v view) leader() (member, bool) {
@@ -247,18 +248,18 @@ func (v view) pausing() []member {
 // members that are silent would explain. It is named as a Check's method, by which
 // the list of all messages finds them.
 func (v view) Unknown(c *checks.Check, format string, args ...any) checks.Finding {
-	return cluster.Because(c.Unknown(v.proof, subject, format, args...), agreement, v.those(member.silent))
+	return cluster.CausedByMembers(c.Unknown(v.proof, subject, format, args...), agreement, v.those(member.silent))
 }
 
 // becauseStoreless explains a finding by the members that lost the store.
 func (v view) becauseStoreless(f checks.Finding) checks.Finding {
-	return cluster.Because(f, unlocked, v.those(v.lost))
+	return cluster.CausedByMembers(f, unlocked, v.those(v.lost))
 }
 
 // missing names the members that a verdict was made without: "; no status from svc2".
 func (v view) missing() string {
 	if silent := v.those(member.silent); len(silent) > 0 {
-		return "; no status from " + list(cluster.Nodes(silent))
+		return "; no status from " + list(cluster.NodeNames(silent))
 	}
 	return ""
 }

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // recent is how long a failover is worth a warning (ours: a check that runs every
@@ -20,10 +21,10 @@ const recent = 24 * time.Hour
 func (v view) judgeTimeline() checks.Finding {
 	newest, whose, past := v.newest()
 	latest := slices.MaxFunc(v.Members, func(a, b member) int { return a.At.Compare(b.At) })
-	var late checks.Lines
+	var late checks.TextLines
 	for _, f := range past {
 		if !f.at.IsZero() && latest.At.Sub(f.at) < recent {
-			late = append(late, checks.Say("%s: timeline %s, leader: %s", checks.Amount(f.at.UTC().Format(time.RFC3339)), strconv.Itoa(f.timeline+1), cmp.Or(f.leader, "?")))
+			late = append(late, checks.Textf("%s: timeline %s, leader: %s", checks.Amount(f.at.UTC().Format(time.RFC3339)), strconv.Itoa(f.timeline+1), cmp.Or(f.leader, "?")))
 		}
 	}
 	l, led := v.leader()
@@ -35,13 +36,13 @@ func (v view) judgeTimeline() checks.Finding {
 		return v.Unknown(timeline, "no member reports its timeline")
 	case led && l.Status.Timeline > 0 && l.Status.Timeline < newest:
 		return timeline.Fail(v.proof, subject, "the leader %s is on timeline %s, which is older than timeline %s of %s", l.Node(), strconv.Itoa(l.Status.Timeline), strconv.Itoa(newest), whose).
-			Saw("%s", v.roles()).Wanted("a leader on timeline %s", strconv.Itoa(newest)).
-			Fix(checks.Run(patronictl + "history\npg_controldata /var/lib/postgresql/16/main | grep -i timeline   # on every database node, before any data is discarded"))
+			Got("%s", v.roles()).Want("a leader on timeline %s", strconv.Itoa(newest)).
+			WithRemedy(checks.Run(patronictl + "history\npg_controldata /var/lib/postgresql/16/main | grep -i timeline   # on every database node, before any data is discarded"))
 	case len(late) > 0:
 		return timeline.Warn(v.proof, subject, "the leader has changed in the last 24 hours (failovers: %s)", howMany(len(late), past)).
-			Saw("%s", late[max(0, len(late)-most):]).Wanted("no unplanned failover")
+			Got("%s", late[max(0, len(late)-most):]).Want("no unplanned failover")
 	case !led || v.leading().ExactlyOne() != cluster.Yes:
-		return v.becauseStoreless(v.Unknown(timeline, "there is no single leader to compare with timeline %s", strconv.Itoa(newest))).Needing(leader.On(subject))
+		return v.becauseStoreless(v.Unknown(timeline, "there is no single leader to compare with timeline %s", strconv.Itoa(newest))).CausedBy(leader.Ref(subject))
 	case len(past) == 0 && len(v.those(func(m member) bool { return !m.silent() && m.HistoryUnseen == nil })) == 0:
 		return v.becauseStoreless(v.Unknown(timeline, "no member reports the history of failovers"))
 	}
@@ -50,7 +51,7 @@ func (v view) judgeTimeline() checks.Finding {
 
 // howMany words the number of recent failovers: there may be more than are kept.
 func howMany(n int, past []failover) checks.Amount {
-	dated := cluster.Those(past, func(f failover) bool { return !f.at.IsZero() })
+	dated := xslices.Filter(past, func(f failover) bool { return !f.at.IsZero() })
 	if len(past) >= maxFailovers && n == len(dated) {
 		return checks.Amount(strconv.Itoa(n) + " or more")
 	}
@@ -83,8 +84,8 @@ func (v view) judgeFork(l, rival member) checks.Finding {
 		fix = fix.Then(checks.Advise("likewise reinit every replica that followed " + name + " while it led"))
 	}
 	return timeline.Fail(v.proof, subject, "%s and %s each began timeline %s: replication does not make their databases equal again", l.Node(), name, both).
-		Saw("%s leads on timeline %s, which %s began according to the history", l.Node(), both, name).
-		Wanted("a timeline that the leader began").Fix(fix, name)
+		Got("%s leads on timeline %s, which %s began according to the history", l.Node(), both, name).
+		Want("a timeline that the leader began").WithRemedy(fix, name)
 }
 
 // newest is the newest timeline that is known, whose it is, and the failovers of the
@@ -149,22 +150,22 @@ func (v view) judgeReplica(m member) checks.Finding {
 	case m.silent(): // agreement, which the catalogue needs, explains it
 		return replicas.Unknown(m, name, "%s does not report its WAL position", name)
 	case s.State == copying:
-		return replicas.Warn(m, name, "%s is being copied from the leader, and cannot take over yet", name).Saw("%s", s.State).Wanted("%s", running).Fix(journal(name))
+		return replicas.Warn(m, name, "%s is being copied from the leader, and cannot take over yet", name).Got("%s", s.State).Want("%s", running).WithRemedy(journal(name))
 	case s.State == unasked:
-		return replicas.Warn(m, name, "Patroni on %s got no response from its PostgreSQL", name).Saw("%s", s.State).Wanted("%s", running).Fix(journal(name))
+		return replicas.Warn(m, name, "Patroni on %s got no response from its PostgreSQL", name).Got("%s", s.State).Want("%s", running).WithRemedy(journal(name))
 	case slices.Contains(changing, s.State):
-		return replicas.Warn(m, name, "PostgreSQL on %s is changing its state: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(journal(name))
+		return replicas.Warn(m, name, "PostgreSQL on %s is changing its state: %s", name, s.State).Got("%s", s.State).Want("%s", running).WithRemedy(journal(name))
 	case m.down() && !led && held && holder.Node() == name:
-		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(unlock(name)).Needing(leader.On(subject))
+		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Got("%s", s.State).Want("%s", running).WithRemedy(unlock(name)).CausedBy(leader.Ref(subject))
 	case forked && rival.Node() == name:
-		return replicas.Fail(m, name, "%s is not a true copy of %s: it began the same timeline itself", name, l.Node()).Fix(recopy(name), name).Needing(timeline.On(subject))
+		return replicas.Fail(m, name, "%s is not a true copy of %s: it began the same timeline itself", name, l.Node()).WithRemedy(recopy(name), name).CausedBy(timeline.Ref(subject))
 	case m.down():
-		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Saw("%s", s.State).Wanted("%s", running).Fix(rejoin(name), name)
+		return replicas.Fail(m, name, "PostgreSQL on %s is not running: %s", name, s.State).Got("%s", s.State).Want("%s", running).WithRemedy(rejoin(name), name)
 	case !led || l.Status == nil:
 		f := replicas.Unknown(m, name, "there is no single leader to compare %s with", name)
-		return cluster.Because(f, agreement, v.those(member.silent)).Needing(leader.On(subject))
+		return cluster.CausedByMembers(f, agreement, v.those(member.silent)).CausedBy(leader.Ref(subject))
 	}
-	return v.judgePosition(m, l).Saw("%s", position(m, l))
+	return v.judgePosition(m, l).Got("%s", position(m, l))
 }
 
 // judgePosition compares what the replica has replayed with what the leader had
@@ -176,7 +177,7 @@ func (v view) judgePosition(m, l member) checks.Finding {
 	if l.Status.XLog.Location == 0 {
 		return f
 	}
-	return f.Measured(unreplayed, float64(behind))
+	return f.WithMeasurement(unreplayed, float64(behind))
 }
 
 func (v view) judgeLag(m, l member, behind int64) checks.Finding {
@@ -184,38 +185,38 @@ func (v view) judgeLag(m, l member, behind int64) checks.Finding {
 	stuck := m.Later != nil && m.Later.XLog.Replayed == m.Status.XLog.Replayed
 	limit := v.setting("maximum_lag_on_failover")
 	leads := strconv.Itoa(l.Status.Timeline)
-	want := checks.Say("at most %s behind", size(limit))
+	want := checks.Textf("at most %s behind", size(limit))
 	switch {
 	case s.Timeline > 0 && s.Timeline < l.Status.Timeline:
 		return replicas.Fail(m, name, "%s is on timeline %s, its leader on %s", name, strconv.Itoa(s.Timeline), leads).
-			Wanted("timeline %s", leads).Fix(rejoin(name), name)
+			Want("timeline %s", leads).WithRemedy(rejoin(name), name)
 	case streams == "" && m.justStarted():
-		return replicas.Warn(m, name, "PostgreSQL on %s has just started, and does not stream from %s yet", name, l.Node()).Wanted("%s", streaming).Fix(journal(name))
+		return replicas.Warn(m, name, "PostgreSQL on %s has just started, and does not stream from %s yet", name, l.Node()).Want("%s", streaming).WithRemedy(journal(name))
 	case streams == "":
-		return replicas.Fail(m, name, "%s does not stream from %s", name, l.Node()).Wanted("%s", streaming).Fix(rejoin(name), name)
+		return replicas.Fail(m, name, "%s does not stream from %s", name, l.Node()).Want("%s", streaming).WithRemedy(rejoin(name), name)
 	case streams != streaming:
-		return replicas.Warn(m, name, "%s is catching up with %s: %s", name, l.Node(), streams).Wanted("%s", streaming).Fix(journal(name))
+		return replicas.Warn(m, name, "%s is catching up with %s: %s", name, l.Node(), streams).Want("%s", streaming).WithRemedy(journal(name))
 	case l.Status.XLog.Location == 0:
 		return replicas.Unknown(m, name, "%s does not report how much WAL it has written", l.Node())
 	case s.XLog.Paused:
-		return replicas.Warn(m, name, "%s receives WAL, but its replay is paused", name).Wanted("replay that continues").
-			Fix(checks.RunOn(name, "psql -c 'SELECT pg_wal_replay_resume()'"))
+		return replicas.Warn(m, name, "%s receives WAL, but its replay is paused", name).Want("replay that continues").
+			WithRemedy(checks.RunOn(name, "psql -c 'SELECT pg_wal_replay_resume()'"))
 	case behind > limit && stuck:
-		return replicas.Fail(m, name, "%s is %s behind and makes no progress", name, size(behind)).Wanted("%s", want).Fix(replay(name))
-	case v.lags(m, l), behind > max(limit, int64(replicaLag.In(v.scope))<<20):
-		return replicas.Warn(m, name, "%s is %s behind, and moving", name, size(behind)).Wanted("%s", want).Fix(replay(name))
+		return replicas.Fail(m, name, "%s is %s behind and makes no progress", name, size(behind)).Want("%s", want).WithRemedy(replay(name))
+	case v.lags(m, l), behind > max(limit, int64(replicaLag.Value(v.scope))<<20):
+		return replicas.Warn(m, name, "%s is %s behind, and moving", name, size(behind)).Want("%s", want).WithRemedy(replay(name))
 	}
-	return replicas.Pass(checks.Together(m, l), name, "%s streams, %s behind %s", name, size(behind), l.Node())
+	return replicas.Pass(checks.Combine(m, l), name, "%s streams, %s behind %s", name, size(behind), l.Node())
 }
 
-func position(m, l member) checks.Lines {
+func position(m, l member) checks.TextLines {
 	s := m.last()
-	saw := checks.Lines{
-		checks.Say("%s: timeline %s, received %d, replayed %d", m.Node(), strconv.Itoa(s.Timeline), s.XLog.Received, s.XLog.Replayed),
-		checks.Say("%s: timeline %s, written %d", l.Node(), strconv.Itoa(l.Status.Timeline), l.Status.XLog.Location),
+	saw := checks.TextLines{
+		checks.Textf("%s: timeline %s, received %d, replayed %d", m.Node(), strconv.Itoa(s.Timeline), s.XLog.Received, s.XLog.Replayed),
+		checks.Textf("%s: timeline %s, written %d", l.Node(), strconv.Itoa(l.Status.Timeline), l.Status.XLog.Location),
 	}
 	if l.entry(m.Target).Lag == unknownLag {
-		saw = append(saw, checks.Say("lag in the cluster's own list: unknown"))
+		saw = append(saw, checks.Textf("lag in the cluster's own list: unknown"))
 	}
 	return saw
 }

@@ -25,15 +25,15 @@ func (v view) judgeConfiguration() checks.Finding {
 	}
 	if len(differ) > 0 {
 		return configuration.Warn(v.proof, subject, "Patroni's settings differ from those of the playbook: %s", list(differ)).
-			Saw("%s", strings.Join(saw, "\n")).Wanted("%s", strings.Join(want, "\n"))
+			Got("%s", strings.Join(saw, "\n")).Want("%s", strings.Join(want, "\n"))
 	}
-	return configuration.Pass(v.proof, subject, "Patroni's settings are those of the playbook").Saw("%s", strings.Join(saw, "\n"))
+	return configuration.Pass(v.proof, subject, "Patroni's settings are those of the playbook").Got("%s", strings.Join(saw, "\n"))
 }
 
 // judgePending warns of what will interrupt the service, or has yet to. Carbonio's members
 // advertise loopback, so patronictl would restart the node that it runs on, whichever it names.
 func (v view) judgePending() checks.Finding {
-	var pending checks.Lines
+	var pending checks.TextLines
 	var fix checks.Remedy
 	var nodes []string
 	reporting := slices.Concat( // the leader is restarted last
@@ -44,10 +44,10 @@ func (v view) judgePending() checks.Finding {
 		nodes = append(nodes, m.Node())
 		switch s := m.last(); {
 		case s.Scheduled != nil:
-			pending = append(pending, checks.Say("PostgreSQL on %s will be restarted at %s", m.Node(), checks.Amount(checks.Shortened(s.Scheduled.Schedule))))
+			pending = append(pending, checks.Textf("PostgreSQL on %s will be restarted at %s", m.Node(), checks.Amount(checks.TruncateDetail(s.Scheduled.Schedule))))
 			fix = fix.Then(checks.RunOn(m.Node(), patronictl+"flush carbonio-psql-cluster "+m.Node()+" restart"+onRHEL))
 		case s.Restart:
-			pending = append(pending, checks.Say("PostgreSQL on %s applies changed settings only after a restart", m.Node()))
+			pending = append(pending, checks.Textf("PostgreSQL on %s applies changed settings only after a restart", m.Node()))
 			fix = fix.Then(checks.RunOn(m.Node(), patronictl+"restart carbonio-psql-cluster "+m.Node()+" --pending   # asks for confirmation"))
 		}
 	}
@@ -57,10 +57,10 @@ func (v view) judgePending() checks.Finding {
 	for _, m := range reporting {
 		if m.Cluster != nil && m.Cluster.Scheduled != nil {
 			s := m.Cluster.Scheduled
-			pending = append(pending, checks.Say("a switchover is scheduled for %s: from %s to %s", checks.Amount(checks.Shortened(s.At)), checks.Shortened(cmp.Or(s.From, "any")), checks.Shortened(cmp.Or(s.To, "any"))))
+			pending = append(pending, checks.Textf("a switchover is scheduled for %s: from %s to %s", checks.Amount(checks.TruncateDetail(s.At)), checks.TruncateDetail(cmp.Or(s.From, "any")), checks.TruncateDetail(cmp.Or(s.To, "any"))))
 			fix = fix.Then(checks.Run(patronictl + "flush carbonio-psql-cluster switchover" + onRHEL))
 			if v.loopback() {
-				pending = append(pending, checks.Say("it will not take place: with their connect_address the members cannot ask each other"))
+				pending = append(pending, checks.Textf("it will not take place: with their connect_address the members cannot ask each other"))
 				fix = fix.Then(checks.Advise("to move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over"))
 			}
 			break
@@ -68,7 +68,7 @@ func (v view) judgePending() checks.Finding {
 	}
 	switch {
 	case len(pending) > 0:
-		return unfinished.Warn(v.proof, subject, "%s", checks.Join(pending, ", ")).Saw("%s", pending).Wanted("nothing").Fix(fix, nodes...)
+		return unfinished.Warn(v.proof, subject, "%s", checks.JoinTexts(pending, ", ")).Got("%s", pending).Want("nothing").WithRemedy(fix, nodes...)
 	case len(reporting) == 0:
 		return v.Unknown(unfinished, "no member reports what is scheduled")
 	}
@@ -83,12 +83,12 @@ func (v view) judgeSynchronous() []checks.Finding {
 	case v.waiting():
 		others := v.those(func(m member) bool { return m.Node() != l.Node() })
 		f := replicas.Fail(v.proof, subject, "no replica is synchronous: every write waits until one is").
-			Saw("synchronous_mode_strict").Wanted("a synchronous standby").Stops().
-			Fix(cluster.On(others, log).Repeatable().Then(checks.Advise("or, to accept writes that only the leader has: " + patronictl + "edit-config -s synchronous_mode_strict=false")))
-		return []checks.Finding{cluster.Because(cluster.Because(f, agreement, others), replicas, others)}
+			Got("synchronous_mode_strict").Want("a synchronous standby").AsOutage().
+			WithRemedy(cluster.RunOnEach(others, log).Repeatable().Then(checks.Advise("or, to accept writes that only the leader has: " + patronictl + "edit-config -s synchronous_mode_strict=false")))
+		return []checks.Finding{cluster.CausedByMembers(cluster.CausedByMembers(f, agreement, others), replicas, others)}
 	case !v.enabled("synchronous_mode") || len(v.reporting()) == 0 || !led || len(v.standbys()) > 0:
 		return nil
 	}
 	return []checks.Finding{replicas.Warn(v.proof, subject, "no replica is synchronous, although synchronous mode is on").
-		Saw("synchronous_mode").Wanted("a synchronous standby").Fix(checks.Run(patronictl + "list" + onRHEL))}
+		Got("synchronous_mode").Want("a synchronous standby").WithRemedy(checks.Run(patronictl + "list" + onRHEL))}
 }

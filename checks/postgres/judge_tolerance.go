@@ -12,13 +12,13 @@ import (
 // A chance is whether a member that does not lead could take over now; why, and what
 // to do about it, where that is not sure.
 type chance struct {
-	able cluster.Answer
+	able cluster.Tristate
 	why  checks.Text
 	fix  checks.Remedy
 }
 
-func no(why any) chance      { return chance{able: cluster.No, why: checks.Say("%s", why)} }
-func perhaps(why any) chance { return chance{able: cluster.Unseen, why: checks.Say("%s", why)} }
+func no(why any) chance      { return chance{able: cluster.No, why: checks.Textf("%s", why)} }
+func perhaps(why any) chance { return chance{able: cluster.Unknown, why: checks.Textf("%s", why)} }
 
 // chance judges by Patroni's own rules: is_healthiest_node in
 // https://github.com/patroni/patroni/blob/v4.0.4/patroni/ha.py. The first that applies decides.
@@ -34,7 +34,7 @@ func (v view) chance(m member, replication checks.Finding) chance {
 		{len(v.pausing()) > 0, no("automatic failover is paused")},
 		{len(v.reporting()) > 0 && !v.named(m), no("it is not a member of this cluster")},
 		{!m.silent() && m.differs(v.reference()), no("it is not a member of this cluster")},
-		{said.Tags.nofailover() || listed.Tags.nofailover(), chance{cluster.No, checks.Say("its tags exclude it: nofailover"), untag}},
+		{said.Tags.nofailover() || listed.Tags.nofailover(), chance{cluster.No, checks.Textf("its tags exclude it: nofailover"), untag}},
 		{said.NoWatchdog, no("its watchdog cannot be used")},
 		{v.failsafe(), perhaps("the members continue without their store")},
 		{v.lost(m), no("it has lost the store of the leader lock")},
@@ -127,13 +127,13 @@ func (v view) lags(m, l member) bool {
 // perhaps only we cannot reach. Where its node was reached, its Patroni is stuck.
 func (v view) throughLeader(m member) chance {
 	l, _ := v.leader()
-	stuck := checks.Say("Patroni on it %s", m.Contact)
+	stuck := checks.Textf("Patroni on it %s", m.Contact)
 	switch lag := l.entry(m.Target).Lag; {
 	case v.streams(m) != streaming && m.Contact.State == "":
 		return perhaps("it could not be checked")
 	case v.streams(m) != streaming, m.Contact.State == peer.Refused:
 		return no(stuck)
-	case !m.Contact.Reached() && lag >= 0 && int64(lag) <= v.setting("maximum_lag_on_failover"):
+	case !m.Contact.ReachedHost() && lag >= 0 && int64(lag) <= v.setting("maximum_lag_on_failover"):
 		return chance{able: cluster.Yes}
 	}
 	return perhaps(stuck)
@@ -142,10 +142,10 @@ func (v view) throughLeader(m member) chance {
 // clusters are for those who conclude. The lock is in the mesh: without it the leader
 // gives up its role, however many database nodes work. While it is not known who leads,
 // it is not known who could take over either.
-func (v view) clusters(able cluster.Count[member]) []checks.Cluster {
+func (v view) clusters(able cluster.PollResult[member]) []checks.Cluster {
 	c := checks.Cluster{
 		Check: tolerance, Vantage: v.Vantage, Service: "PostgreSQL", Needs: 1,
-		Members: cluster.Nodes(v.Members), Able: cluster.Nodes(able.Yes), Unseen: cluster.Nodes(able.Unseen),
+		Members: cluster.NodeNames(v.Members), Able: cluster.NodeNames(able.Yes), Unseen: cluster.NodeNames(able.Unseen),
 	}
 	if v.enabled("synchronous_mode") && v.enabled("synchronous_mode_strict") {
 		c.Needs = 2 // a write waits for a second one
@@ -175,11 +175,11 @@ func (v view) outlivesMesh() bool {
 
 func (v view) judgeTolerance(c checks.Cluster, chances map[string]chance) checks.Finding {
 	leading := v.leading()
-	spare, _ := cluster.Spare(c)
+	spare, _ := cluster.FailureTolerance(c)
 	stops := func(format string, args ...any) checks.Finding {
-		f := tolerance.Fail(v.proof, subject, format, args...).Saw("%s", v.chances(c, chances)).Wanted("at least two that lead or can take over").Needing(paused.On(subject), replicas.On(subject))
+		f := tolerance.Fail(v.proof, subject, format, args...).Got("%s", v.chances(c, chances)).Want("at least two that lead or can take over").CausedBy(paused.Ref(subject), replicas.Ref(subject))
 		for _, m := range v.Members {
-			f = f.Needing(agreement.On(m.Node()), unlocked.On(m.Node()), replicas.On(m.Node()))
+			f = f.CausedBy(agreement.Ref(m.Node()), unlocked.Ref(m.Node()), replicas.Ref(m.Node()))
 			if fix := chances[m.Node()].fix; len(fix) > 0 {
 				f.Remedy = fix
 			}
@@ -190,18 +190,18 @@ func (v view) judgeTolerance(c checks.Cluster, chances map[string]chance) checks
 	case len(v.those(member.silent)) == len(v.Members):
 		return v.Unknown(tolerance, "no member reports its status")
 	case len(leading.Yes) != 1:
-		return v.Unknown(tolerance, "without exactly one leader it is unknown how many nodes can be lost").Needing(leader.On(subject))
+		return v.Unknown(tolerance, "without exactly one leader it is unknown how many nodes can be lost").CausedBy(leader.Ref(subject))
 	case v.waiting():
 		return stops("PostgreSQL has stopped: every write waits for a synchronous standby")
 	case v.failsafe():
 		return stops("PostgreSQL will stop if any database node is lost as well: the members continue in failsafe mode")
 	case answer == cluster.Yes:
 		return tolerance.Pass(v.proof, subject, "%d of %d database nodes work: %d more can be lost", len(c.Able), len(c.Members), spare)
-	case answer == cluster.Unseen && len(c.Able) == 0:
-		return v.Unknown(tolerance, "%s may be a leader as well: it is unknown how many nodes can be lost", list(cluster.Nodes(leading.Unseen))).Needing(leader.On(subject))
-	case answer == cluster.Unseen:
-		f := v.Unknown(tolerance, "only %s is known to work%s", list(c.Able), v.missing()).Saw("%s", v.chances(c, chances))
-		return cluster.Because(v.becauseStoreless(f), replicas, v.Members)
+	case answer == cluster.Unknown && len(c.Able) == 0:
+		return v.Unknown(tolerance, "%s may be a leader as well: it is unknown how many nodes can be lost", list(cluster.NodeNames(leading.Unseen))).CausedBy(leader.Ref(subject))
+	case answer == cluster.Unknown:
+		f := v.Unknown(tolerance, "only %s is known to work%s", list(c.Able), v.missing()).Got("%s", v.chances(c, chances))
+		return cluster.CausedByMembers(v.becauseStoreless(f), replicas, v.Members)
 	}
 	if c.Needs > 1 {
 		return stops("writes will wait for ever if any of %s is lost as well: synchronous_mode_strict is on", list(c.Able))
@@ -210,11 +210,11 @@ func (v view) judgeTolerance(c checks.Cluster, chances map[string]chance) checks
 }
 
 // chances says who of the members leads or can take over, and why the others cannot.
-func (v view) chances(c checks.Cluster, chances map[string]chance) checks.Lines {
-	lines := checks.Lines{checks.Say("%d of %d database nodes lead or can take over", len(c.Able), len(c.Members))}
+func (v view) chances(c checks.Cluster, chances map[string]chance) checks.TextLines {
+	lines := checks.TextLines{checks.Textf("%d of %d database nodes lead or can take over", len(c.Able), len(c.Members))}
 	for _, m := range v.Members {
 		if why := chances[m.Node()].why; why.String() != "" {
-			lines = append(lines, checks.Say("%s: %s", m.Node(), why))
+			lines = append(lines, checks.Textf("%s: %s", m.Node(), why))
 		}
 	}
 	return lines

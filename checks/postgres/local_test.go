@@ -45,7 +45,7 @@ func TestObserveHAProxy(t *testing.T) {
 	defer s.Close()
 	any4 := netip.MustParseAddr("0.0.0.0")
 	host := checks.Host{
-		Machine: checkstest.Machine{Sockets: []checks.Listener{
+		Machine: checkstest.FakeMachine{Sockets: []checks.Listener{
 			{Protocol: "tcp", Address: any4, Port: 5432, Process: "haproxy"},
 			{Protocol: "tcp", Address: any4, Port: 5432, Process: "haproxy"}, // another thread's
 			{Protocol: "udp", Address: any4, Port: 389},
@@ -53,7 +53,7 @@ func TestObserveHAProxy(t *testing.T) {
 			{Protocol: "tcp", Address: any4, Port: 22, Process: "sshd"},
 			{Protocol: "tcp", Address: any4, Port: 7000},
 		}},
-		Network: checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			require.Equal(t, "127.0.0.1:7000", address)
 			return (&net.Dialer{}).DialContext(ctx, network, s.Listener.Addr().String())
 		}},
@@ -120,7 +120,7 @@ func TestJudgeHAProxy(t *testing.T) {
 				require.Contains(t, f.Message.String(), says)
 			}
 			if name == "a directory down" {
-				require.Equal(t, []checks.Need{checks.PortOf("svc2.example.com", portDirectory, "tcp"), checks.PingOf("svc2.example.com")}, got[1].Needs)
+				require.Equal(t, []checks.FindingRef{checks.PortRef("svc2.example.com", portDirectory, "tcp"), checks.PingRef("svc2.example.com")}, got[1].Needs)
 			}
 		})
 	}
@@ -132,11 +132,11 @@ func TestHAProxyInterrupted(t *testing.T) {
 	const node = "mbox1.example.com"
 	ctx, cancel := context.WithCancel(t.Context())
 	host := checks.Host{
-		Machine: checkstest.Machine{Sockets: []checks.Listener{
+		Machine: checkstest.FakeMachine{Sockets: []checks.Listener{
 			{Protocol: "tcp", Address: localhost[0], Port: 389, Process: "haproxy"},
 			{Protocol: "tcp", Address: localhost[0], Port: 7000, Process: "haproxy"},
 		}},
-		Network: checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			cancel()
 			return nil, context.Canceled
 		}},
@@ -145,8 +145,8 @@ func TestHAProxyInterrupted(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 	raw, err := json.Marshal(seen)
 	require.NoError(t, err)
-	got, _ := judge(scopeOf(node, true), checks.NewRecord([]checks.Observation{{
-		Subject: Module.Name, Kind: "haproxy", Vantage: node, Data: raw, Unseen: &checks.Unseen{Code: checks.Interrupted},
+	got, _ := judge(scopeOf(node, true), checks.NewObservations([]checks.Observation{{
+		Subject: Module.Name, Kind: "haproxy", Vantage: node, Data: raw, Unseen: &checks.ProbeError{Code: checks.CodeInterrupted},
 		Target: checks.Target[json.RawMessage]{Name: node, Node: node},
 	}}))
 	said := map[string]string{}
@@ -199,7 +199,7 @@ func TestObserveUnits(t *testing.T) {
 		{Name: "postgresql.service", Load: "loaded", File: "disabled", Active: "inactive", Sub: "dead"},
 		{Name: "postgresql-16.service", Load: "not-found", File: "", Active: "inactive", Sub: "dead"},
 	}, got)
-	_, err = observeUnits(t.Context(), checks.Host{Run: checkstest.Commands(nil)}, target{})
+	_, err = observeUnits(t.Context(), checks.Host{Run: checkstest.FakeCommands(nil)}, target{})
 	require.ErrorIs(t, err, fs.ErrNotExist)
 	_, err = observeUnits(t.Context(), checks.Host{Run: func(context.Context, string, ...string) (string, error) { return "", nil }}, target{})
 	require.EqualError(t, err, "systemctl show lists no unit")
@@ -228,12 +228,12 @@ func TestService(t *testing.T) {
 		"Patroni stopped":      {change("ActiveState=active", "ActiveState=failed"), checks.Fail, "patroni.service is failed"},
 		"no Patroni":           {shown(showUbuntu)[1:], checks.Fail, "patroni.service is not installed"},
 	} {
-		f := only(t, services.In(seenOf(t, node, "service", node, c.units)), judgeService)
+		f := only(t, services.Results(seenOf(t, node, "service", node, c.units)), judgeService)
 		require.Equal(t, c.want, f.Status, name)
 		require.Contains(t, f.Message.String(), c.says, name)
 	}
-	unseen := checks.NewRecord([]checks.Observation{{Kind: "service", Unseen: &checks.Unseen{Code: checks.Failed}}})
-	require.Equal(t, checks.Unknown, only(t, services.In(unseen), judgeService).Status)
+	unseen := checks.NewObservations([]checks.Observation{{Kind: "service", Unseen: &checks.ProbeError{Code: checks.CodeOther}}})
+	require.Equal(t, checks.Unknown, only(t, services.Results(unseen), judgeService).Status)
 }
 
 // only judges the one sight of a record.

@@ -101,7 +101,7 @@ func TestLoginWays(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var named atomic.Int64
-			host := checks.Host{Files: c.files, Network: checkstest.Network{}, Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil }}
+			host := checks.Host{Files: c.files, Network: checkstest.FakeNetwork{}, Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil }}
 			got, err := observeLogin(within(t, time.Minute), host, checks.Target[ask]{
 				Node: "svc1.example.com", Address: encrypted(t, c.own, nil, &named), Ask: ask{Login: platform.Login{User: "carbonio_adm"}, Unverified: c.allowed},
 			})
@@ -128,7 +128,7 @@ func TestLoginOverSocket(t *testing.T) {
 	encrypted(t, nil, listener, &named)
 	owner := "nobody"
 	host := checks.Host{
-		Network: checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if network == "unix" {
 				address = strings.ReplaceAll(address, socket, file)
 			}
@@ -166,7 +166,7 @@ func TestARefusedPasswordIsSentOnce(t *testing.T) {
 			_ = b.Flush()
 		})
 		host := checks.Host{
-			Network: checkstest.Network{DialFunc: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return (&net.Dialer{}).DialContext(ctx, "tcp", refusing)
 			}},
 			Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil },

@@ -61,7 +61,7 @@ func observeHAProxy(ctx context.Context, host checks.Host, _ target) (balancer, 
 	if _, listens := b.Ports[portStats]; !listens {
 		return b, nil
 	}
-	ctx, cancel := checks.Share(ctx, 0.9)
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 	c := newClient(host.Network, at("127.0.0.1", portStats))
 	defer c.Close()

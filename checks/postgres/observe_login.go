@@ -94,13 +94,13 @@ func observeLogin(ctx context.Context, host checks.Host, t checks.Target[ask]) (
 	if err != nil {
 		return server{}, fmt.Errorf("password: %w", err)
 	}
-	ctx, cancel := checks.Share(ctx, 0.9)
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 	var s server
 	for _, w := range ways(host, t) {
 		network := host.Network
 		if w.socket != "" {
-			network = peer.Own(host, "postgres")
+			network = peer.LocalServiceNetwork(host, "postgres")
 		}
 		s, err = w.logIn(ctx, &dialer{Network: network}, t, password)
 		elsewhere := w.socket != "" && (err != nil || s.Contact.State != "" || s.Refusal.Code == notAllowed) // a refused password is not tried again
@@ -125,7 +125,7 @@ func ways(host checks.Host, t checks.Target[ask]) []way {
 	if t.Ask.Socket != "" {
 		out = append(out, way{socket: t.Ask.Socket, last: true})
 	}
-	roots, _ := peer.Roots(host)
+	roots, _ := peer.TrustedRoots(host)
 	out = append(out, way{tls: &tls.Config{RootCAs: roots, ServerName: t.Node}})
 	if t.Ask.Unverified {
 		out = append(out, way{tls: &tls.Config{InsecureSkipVerify: true}}, way{last: true}) //nolint:gosec // the administrator allows it
@@ -145,14 +145,14 @@ func (w way) logIn(ctx context.Context, network *dialer, t checks.Target[ask], p
 	switch {
 	case err == nil:
 	case answered:
-		return server{Refusal: refusal{said.Code, checks.Shortened(said.Message)}}, nil
+		return server{Refusal: refusal{said.Code, checks.TruncateDetail(said.Message)}}, nil
 	case !network.accepted.Load():
-		contact, err := peer.Dialled(ctx, err)
+		contact, err := peer.ClassifyDialError(ctx, err)
 		return server{Contact: contact}, err
 	case ctx.Err() != nil:
 		return server{}, ctx.Err()
 	case !w.last:
-		return server{Insecure: checks.Shortened(errors.Unwrap(err).Error())}, nil
+		return server{Insecure: checks.TruncateDetail(errors.Unwrap(err).Error())}, nil
 	default:
 		return server{}, errors.Unwrap(err) // without the user's name
 	}
@@ -176,7 +176,7 @@ func readCollations(ctx context.Context, conn *pgconn.PgConn) *collations {
 		err = errors.New("the results are not those of the query")
 	}
 	if err != nil {
-		return &collations{Unseen: checks.Why(err)}
+		return &collations{Unseen: checks.ClassifyError(err)}
 	}
 	c := &collations{}
 	for _, row := range results[0].Rows {

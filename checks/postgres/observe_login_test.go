@@ -40,7 +40,7 @@ func answerOne(conn net.Conn, play script) {
 
 func logIn(t *testing.T, ctx context.Context, address string) (server, error) {
 	t.Helper()
-	host := checks.Host{Network: checkstest.Network{}, Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil }}
+	host := checks.Host{Network: checkstest.FakeNetwork{}, Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil }}
 	return observeLogin(ctx, host, checks.Target[ask]{
 		Name: "svc1.example.com", Node: "svc1.example.com", Address: address,
 		Ask: ask{Login: platform.Login{User: "carbonio_adm", Password: platform.SecretRef{Env: "PASSWORD"}}, Unverified: true},

@@ -56,8 +56,8 @@ type answer struct {
 	Date time.Time `json:"date,omitzero"`
 	// ClusterUnseen and HistoryUnseen are why a member that reported its status did
 	// not report the rest.
-	ClusterUnseen *checks.Unseen `json:"cluster_unseen,omitempty"`
-	HistoryUnseen *checks.Unseen `json:"history_unseen,omitempty"`
+	ClusterUnseen *checks.ProbeError `json:"cluster_unseen,omitempty"`
+	HistoryUnseen *checks.ProbeError `json:"history_unseen,omitempty"`
 }
 
 // A status is what a member reports of itself. Patroni 2 and 3 call the leader
@@ -235,7 +235,7 @@ func observeMember(ctx context.Context, host checks.Host, t target) (answer, err
 	if t.Address == "" {
 		return answer{}, checks.ErrNoAddress
 	}
-	ctx, cancel := checks.Share(ctx, 0.9)
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 	c, rest := newClient(host.Network, t.Address), newClient(host.Network, t.Address)
 	defer c.Close()
@@ -277,11 +277,11 @@ func observeMember(ctx context.Context, host checks.Host, t target) (answer, err
 	return a, nil
 }
 
-func reason(err error) *checks.Unseen {
+func reason(err error) *checks.ProbeError {
 	if err == nil {
 		return nil
 	}
-	why := checks.Why(err)
+	why := checks.ClassifyError(err)
 	return &why
 }
 
@@ -339,7 +339,7 @@ func (a answer) entry(t target) entry {
 // A client asks an HTTP server, and knows how far its connections came: the error of
 // a request alone does not show it.
 type client struct {
-	*peer.Client
+	*peer.HTTPClient
 	*dialer
 	base string
 }
@@ -374,18 +374,18 @@ func (c *conn) Read(p []byte) (int, error) {
 
 func newClient(network checks.Network, address string) client {
 	d := &dialer{Network: network}
-	return client{peer.NewClient(d, maxBody, 0), d, "http://" + address}
+	return client{peer.NewHTTPClient(d, maxBody, 0), d, "http://" + address}
 }
 
 // ended is how the only request of a client ended that failed. Where there was a
 // response, only of no use, the error stays.
 func (c client) ended(ctx context.Context, failed error) (peer.Contact, error) {
 	if !c.accepted.Load() {
-		return peer.Dialled(ctx, failed)
+		return peer.ClassifyDialError(ctx, failed)
 	}
-	contact, err := peer.Spoken(ctx, failed)
+	contact, err := peer.ClassifyIOError(ctx, failed)
 	switch {
-	case contact.State != peer.Broken:
+	case contact.State != peer.ConnectionBroken:
 		return contact, err
 	case !c.received.Load(): // net/http has errors of its own for this
 		return peer.Contact{State: peer.HungUp}, nil
@@ -393,7 +393,7 @@ func (c client) ended(ctx context.Context, failed error) (peer.Contact, error) {
 	return peer.Contact{}, failed
 }
 
-func (c client) get(ctx context.Context, path string) (peer.Answer, error) {
+func (c client) get(ctx context.Context, path string) (peer.HTTPResponse, error) {
 	a, err := c.Get(ctx, c.base+path, nil)
 	if err == nil && a.Status != http.StatusOK {
 		err = fmt.Errorf("HTTP status %d", a.Status)
@@ -409,7 +409,7 @@ func fetch[T any](ctx context.Context, c client, path string) (T, http.Header, e
 	case err == nil && strings.TrimSpace(string(a.Body)) == "null": // which would be read without an error
 		err = peer.ErrNotJSON
 	case err == nil:
-		err = a.JSON(&v)
+		err = a.DecodeJSON(&v)
 	}
 	if err != nil {
 		return *new(T), nil, fmt.Errorf("%s: %w", path, err)
@@ -484,7 +484,7 @@ func (c client) again(ctx context.Context, rest client) (*status, *topology) {
 // reached. It is asked whether it encrypts, the one question before a login
 // (https://www.postgresql.org/docs/16/protocol-flow.html#PROTOCOL-FLOW-SSL).
 func observeDatabase(ctx context.Context, responded <-chan bool, network checks.Network, patroni string) peer.Contact {
-	half, cancel := checks.Share(ctx, 0.5)
+	half, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	select {
 	case ok := <-responded:
@@ -498,7 +498,7 @@ func observeDatabase(ctx context.Context, responded <-chan bool, network checks.
 		return peer.Contact{}
 	}
 	conn, err := network.Dial(ctx, "tcp", at(node, portPostgres))
-	contact, _ := peer.Dialled(ctx, err) // of our own weakness: nothing is said
+	contact, _ := peer.ClassifyDialError(ctx, err) // of our own weakness: nothing is said
 	if err != nil {
 		return contact
 	}
@@ -509,9 +509,9 @@ func observeDatabase(ctx context.Context, responded <-chan bool, network checks.
 	if err == nil {
 		_, err = io.ReadFull(conn, said)
 	}
-	contact, _ = peer.Spoken(ctx, err)
+	contact, _ = peer.ClassifyIOError(ctx, err)
 	if err == nil && !strings.Contains("SNE", string(said)) {
-		contact = peer.Contact{State: peer.Stranger, Words: "PostgreSQL server"}
+		contact = peer.Contact{State: peer.WrongProtocol, Words: "PostgreSQL server"}
 	}
 	return contact
 }

@@ -51,7 +51,7 @@ func patroni(t *testing.T, answers map[string]string) string {
 
 func look(t *testing.T, ctx context.Context, address string) (answer, error) {
 	t.Helper()
-	data, err := observeMember(ctx, checks.Host{Network: checkstest.Network{DialFunc: withoutPostgreSQL}},
+	data, err := observeMember(ctx, checks.Host{Network: checkstest.FakeNetwork{DialFunc: withoutPostgreSQL}},
 		target{Name: "svc1.example.com", Node: "svc1.example.com", Address: address})
 	raw, failed := json.Marshal(data)
 	require.NoError(t, failed)
@@ -175,13 +175,13 @@ func TestObserveBadly(t *testing.T) {
 			}
 			require.NoError(t, err)
 			require.Equal(t, c.cluster == "", a.Cluster != nil)
-			for want, got := range map[string]*checks.Unseen{"cluster " + c.cluster: a.ClusterUnseen, "history " + c.history: a.HistoryUnseen} {
+			for want, got := range map[string]*checks.ProbeError{"cluster " + c.cluster: a.ClusterUnseen, "history " + c.history: a.HistoryUnseen} {
 				_, want, _ = strings.Cut(want, " ")
 				if want == "" {
 					require.Nil(t, got)
 					continue
 				}
-				require.Equal(t, &checks.Unseen{Code: checks.Failed, Words: want}, got)
+				require.Equal(t, &checks.ProbeError{Code: checks.CodeOther, Words: want}, got)
 			}
 		})
 	}
@@ -216,7 +216,7 @@ func TestSilence(t *testing.T) {
 	})
 	a, err := look(t, ctx, hanging)
 	require.NoError(t, err)
-	require.Equal(t, answer{Contact: peer.Contact{State: peer.Mute}}, a)
+	require.Equal(t, answer{Contact: peer.Contact{State: peer.AcceptsButSilent}}, a)
 
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -247,7 +247,7 @@ func TestSilence(t *testing.T) {
 // the connection before the request is written.
 func TestHungUpEarly(t *testing.T) {
 	early := errors.New("http: server closed idle connection")
-	c := newClient(checkstest.Network{}, "10.0.0.1:8008")
+	c := newClient(checkstest.FakeNetwork{}, "10.0.0.1:8008")
 	c.accepted.Store(true)
 	contact, err := c.ended(t.Context(), early)
 	require.NoError(t, err)
@@ -264,7 +264,7 @@ func TestSilenceOfTheWay(t *testing.T) {
 		dial func() error
 		want peer.Contact
 	}{
-		{nil, peer.Contact{State: peer.Silent}},
+		{nil, peer.Contact{State: peer.NoResponse}},
 		{func() error { return &net.OpError{Op: "dial", Err: syscall.EHOSTUNREACH} }, peer.Contact{State: peer.Unreachable, Words: "no route to host"}},
 		{func() error {
 			return &checks.RejectedError{By: router, Reason: "port unreachable", Err: syscall.ECONNREFUSED}
@@ -275,7 +275,7 @@ func TestSilenceOfTheWay(t *testing.T) {
 	} {
 		var ctx context.Context
 		host := checks.Host{
-			Network: checkstest.Network{DialFunc: func(dialling context.Context, _, _ string) (net.Conn, error) {
+			Network: checkstest.FakeNetwork{DialFunc: func(dialling context.Context, _, _ string) (net.Conn, error) {
 				if c.dial != nil {
 					return nil, c.dial()
 				}
@@ -335,8 +335,8 @@ func TestStoreHangs(t *testing.T) {
 	require.NoError(t, ctx.Err(), "it waited for its deadline to end it")
 	require.NotNil(t, a.Status)
 	require.Nil(t, a.Cluster)
-	require.Equal(t, &checks.Unseen{Code: checks.TimedOut}, a.ClusterUnseen)
-	require.Equal(t, &checks.Unseen{Code: checks.TimedOut}, a.HistoryUnseen)
+	require.Equal(t, &checks.ProbeError{Code: checks.CodeTimeout}, a.ClusterUnseen)
+	require.Equal(t, &checks.ProbeError{Code: checks.CodeTimeout}, a.HistoryUnseen)
 }
 
 // A promised context says when it will end, and lasts longer: what a look does in
@@ -360,7 +360,7 @@ func TestStatusHangs(t *testing.T) {
 	defer s.Close()
 	a, err := look(t, promised{within(t, time.Minute), time.Now().Add(time.Second)}, s.Listener.Addr().String())
 	require.NoError(t, err)
-	require.Equal(t, peer.Contact{State: peer.Mute}, a.Contact)
+	require.Equal(t, peer.Contact{State: peer.AcceptsButSilent}, a.Contact)
 	require.NotNil(t, a.Cluster)
 }
 
@@ -411,7 +411,7 @@ func TestReplicaJoins(t *testing.T) {
 func TestObserveDatabase(t *testing.T) {
 	for says, want := range map[string]peer.Contact{
 		"S": {State: peer.Open}, "N": {State: peer.Open}, "E": {State: peer.Open},
-		"H": {State: peer.Stranger, Words: "PostgreSQL server"}, "": {State: peer.HungUp},
+		"H": {State: peer.WrongProtocol, Words: "PostgreSQL server"}, "": {State: peer.HungUp},
 	} {
 		address := checkstest.Serve(t, func(c net.Conn) {
 			asked := make([]byte, 8)
@@ -419,7 +419,7 @@ func TestObserveDatabase(t *testing.T) {
 				_, _ = io.WriteString(c, says)
 			}
 		})
-		network := checkstest.Network{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		network := checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, network, address)
 		}}
 		responded := make(chan bool, 1)

@@ -15,10 +15,11 @@ import (
 
 // Module is the subject.
 var Module = &checks.Module{
-	Name:     "postgres",
-	Checks:   catalogue,
-	Settings: []checks.AnySetting{login, unverified, replicaLag, fullness, slotWAL},
-	Judge:    judge,
+	Name:        "postgres",
+	Checks:      catalogue,
+	Settings:    []checks.AnySetting{login, unverified, replicaLag, fullness, slotWAL},
+	Judge:       judge,
+	RemedyScope: checks.RemedyInCluster,
 }
 
 var catalogue = []*checks.Check{
@@ -61,28 +62,40 @@ var login = checks.LoginSetting("logins.postgres",
 // unverified names what the password may be sent to although it has not proved who it
 // is: Carbonio's PostgreSQL has no certificate.
 var unverified = &checks.Setting[[]string]{
-	Key:     "logins.postgres_unverified",
-	Doc:     "The database nodes that may be logged in to over the network although their certificate cannot be verified, or without TLS. To all others the login is sent only over TLS with a certificate that is valid for the node's name, or over the local socket.",
+	Key: "logins.postgres_unverified",
+	Doc: "The database nodes that may be logged in to over the network although their certificate cannot be " +
+		"verified, or without TLS. To all others the login is sent only over TLS with a certificate that is " +
+		"valid for the node's name, or over the local socket.",
 	Sample:  "[svc1.example.com, svc2.example.com]",
 	Sources: []platform.Source{platform.Policy},
 }
 
 var replicaLag = &checks.Setting[int]{
-	Key: "policy.postgres_lag", Default: 16, Unit: "MiB",
-	Doc:     "How far a replica that makes progress may be behind before there is a warning; what Patroni's own maximum_lag_on_failover excludes from a failover always is one.",
-	Sources: []platform.Source{platform.Policy}, Within: checks.Between(1, 1<<20),
+	Key:     "policy.postgres_lag",
+	Default: 16,
+	Unit:    "MiB",
+	Doc: "How far a replica that makes progress may be behind before there is a warning; what Patroni's own " +
+		"maximum_lag_on_failover excludes from a failover always is one.",
+	Sources: []platform.Source{platform.Policy},
+	Within:  checks.Between(1, 1<<20),
 }
 
 var fullness = &checks.Setting[int]{
-	Key: "policy.postgres_connections", Default: 80, Unit: "per cent",
+	Key:     "policy.postgres_connections",
+	Default: 80,
+	Unit:    "per cent",
 	Doc:     "The share of PostgreSQL's connections that may be in use before there is a warning.",
-	Sources: []platform.Source{platform.Policy}, Within: checks.Between(1, 100),
+	Sources: []platform.Source{platform.Policy},
+	Within:  checks.Between(1, 100),
 }
 
 var slotWAL = &checks.Setting[int]{
-	Key: "policy.postgres_slot", Default: 1024, Unit: "MiB",
+	Key:     "policy.postgres_slot",
+	Default: 1024,
+	Unit:    "MiB",
 	Doc:     "The WAL that a replication slot which nobody uses may keep before there is a warning.",
-	Sources: []platform.Source{platform.Policy}, Within: checks.Between(1, 1<<20),
+	Sources: []platform.Source{platform.Policy},
+	Within:  checks.Between(1, 1<<20),
 }
 
 // An ask is the login, and what it may be sent over.
@@ -92,184 +105,253 @@ type ask struct {
 	Unverified bool   `json:"unverified,omitempty"` // the administrator allows it
 }
 
-type target = checks.Target[checks.Nothing]
+type target = checks.Target[checks.NoParams]
 
 var (
-	members   = &checks.Look[checks.Nothing, answer]{Kind: "member", Targets: memberTargets, Observe: observeMember}
-	logins    = &checks.Look[ask, server]{Kind: "sql", Targets: loginTargets, Observe: observeLogin}
-	services  = &checks.Look[checks.Nothing, []systemd.Unit]{Kind: "service", Targets: serviceTargets, Observe: observeUnits}
-	balancers = &checks.Look[checks.Nothing, balancer]{Kind: "haproxy", Targets: balancerTargets, Observe: observeHAProxy}
+	members = &checks.Probe[checks.NoParams, answer]{
+		Kind:    "member",
+		Targets: memberTargets,
+		Observe: observeMember,
+	}
+	logins   = &checks.Probe[ask, server]{Kind: "sql", Targets: loginTargets, Observe: observeLogin}
+	services = &checks.Probe[checks.NoParams, []systemd.Unit]{
+		Kind:    "service",
+		Targets: serviceTargets,
+		Observe: observeUnits,
+	}
+	balancers = &checks.Probe[checks.NoParams, balancer]{
+		Kind:    "haproxy",
+		Targets: balancerTargets,
+		Observe: observeHAProxy,
+	}
 
-	byPatroni = []checks.AnyLook{members}
-	byBoth    = []checks.AnyLook{members, logins}
+	byPatroni = []checks.AnyProbe{members}
+	byBoth    = []checks.AnyProbe{members, logins}
 )
 
 var agreement = &checks.Check{
-	ID:      checks.PatroniID,
-	Title:   "Every database node responds, and all report the same cluster",
-	Why:     "A node that Patroni has lost, or that belongs to another cluster, is not a replica: it cannot take over when the leader fails.",
-	Manual:  "curl -s http://svc1.example.com:8008/cluster   # compare with every other database node",
-	Remedy:  checks.Run("systemctl status patroni; journalctl -u patroni -n 50\n" + patronictl + "list" + onRHEL),
-	Sources: []platform.Source{platform.Cluster.On("patroni.config.yaml"), platform.Patroni},
-	Phases:  installed, Components: near, Looks: byPatroni,
+	ID:    checks.PostgresAgreementID,
+	Title: "Every database node responds, and all report the same cluster",
+	Why: "A node that Patroni has lost, or that belongs to another cluster, is not a replica: it cannot take " +
+		"over when the leader fails.",
+	Manual:     "curl -s http://svc1.example.com:8008/cluster   # compare with every other database node",
+	Remedy:     checks.Run("systemctl status patroni; journalctl -u patroni -n 50\n" + patronictl + "list" + onRHEL),
+	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml"), platform.Patroni},
+	Phases:     installed,
+	Components: near,
+	Probes:     byPatroni,
 }
 
 var unlocked = &checks.Check{
-	ID:     "postgres.unlocked",
-	Title:  "Every member can reach the store of the leader lock, and one of them holds the lock",
-	Why:    "Patroni keeps the lock in the mesh. A leader that cannot renew it becomes read-only after 30 seconds, and no other node takes over: Carbonio loses its databases although PostgreSQL itself is healthy.",
+	ID:    "postgres.unlocked",
+	Title: "Every member can reach the store of the leader lock, and one of them holds the lock",
+	Why: "Patroni keeps the lock in the mesh. A leader that cannot renew it becomes read-only after 30 seconds, " +
+		"and no other node takes over: Carbonio loses its databases although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
 	Remedy: checks.Run(`consul members; journalctl -u service-discover -n 50
 grep -A4 ^consul: /etc/patroni/config.yml   # RHEL: patroni.yml; is the token still valid?`),
-	Sources: []platform.Source{platform.Cluster.On("patroni.config.yaml: consul, ttl 30"), platform.Patroni},
-	Phases:  installed, Components: near, Looks: byPatroni,
+	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml: consul, ttl 30"), platform.Patroni},
+	Phases:     installed,
+	Components: near,
+	Probes:     byPatroni,
 }
 
 var leader = &checks.Check{
-	ID:      checks.DatabaseID,
-	Title:   "Exactly one database node is the leader",
-	Why:     "Without a leader nothing can be written, and HAProxy refuses every connection. With two, each accepts writes that the other never sees.",
-	Manual:  patronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
-	Remedy:  checks.Run(patronictl + "list" + onRHEL + "\njournalctl -u patroni -n 50   # on every database node: why does none of them take the lock?"),
-	Sources: []platform.Source{platform.RedundantStatus, platform.Patroni},
-	Phases:  installed, Components: near, Looks: byBoth,
+	ID:    checks.PostgresLeaderID,
+	Title: "Exactly one database node is the leader",
+	Why: "Without a leader nothing can be written, and HAProxy refuses every connection. With two, each accepts " +
+		"writes that the other never sees.",
+	Manual:     patronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
+	Remedy:     checks.Run(patronictl + "list" + onRHEL + "\njournalctl -u patroni -n 50   # on every database node: why does none of them take the lock?"),
+	Sources:    []platform.Source{platform.RedundantStatus, platform.Patroni},
+	Phases:     installed,
+	Components: near,
+	Probes:     byBoth,
 }
 
-var unreplayed = &checks.Metric{Name: "postgres_lag_bytes", Doc: "How much WAL of the leader the replica has not replayed."}
+var unreplayed = &checks.Metric{
+	Name: "postgres_lag_bytes",
+	Doc:  "How much WAL of the leader the replica has not replayed.",
+}
 
 var replicas = &checks.Check{
-	ID:      checks.StandbyID,
-	Title:   "Every other database node streams from the leader and keeps up",
-	Why:     "A replica that does not stream holds old data. Patroni refuses to promote a replica that is more than 1 MiB behind, and one that still has to replay what it received takes that long to take over.",
-	Manual:  patronictl + "list\npsql -c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
-	Remedy:  checks.Run("journalctl -u patroni -n 50   # on the replica\n" + room),
-	Sources: []platform.Source{platform.Cluster.On("patroni.config.yaml: maximum_lag_on_failover 1048576"), platform.Patroni.On("patronictl")},
-	Phases:  installed, Components: near, Looks: byBoth, Needs: []*checks.Check{agreement},
-	Metrics: []*checks.Metric{unreplayed},
+	ID:    checks.PostgresReplicasID,
+	Title: "Every other database node streams from the leader and keeps up",
+	Why: "A replica that does not stream holds old data. Patroni refuses to promote a replica that is more than " +
+		"1 MiB behind, and one that still has to replay what it received takes that long to take over.",
+	Manual:     patronictl + "list\npsql -c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
+	Remedy:     checks.Run("journalctl -u patroni -n 50   # on the replica\n" + room),
+	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml: maximum_lag_on_failover 1048576"), platform.Patroni.On("patronictl")},
+	Phases:     installed,
+	Components: near,
+	Probes:     byBoth,
+	Needs:      []*checks.Check{agreement},
+	Metrics:    []*checks.Metric{unreplayed},
 }
 
 var paused = &checks.Check{
-	ID:      "postgres.paused",
-	Title:   "Automatic failover is not paused",
-	Why:     "While Patroni is paused it only watches: when the leader fails, no other node takes over until someone intervenes.",
-	Manual:  patronictl + "list   # reports Maintenance mode: on",
-	Remedy:  checks.Run(patronictl + "resume --wait" + onRHEL),
-	Sources: []platform.Source{platform.Patroni.On("pause")},
-	Phases:  installed, Components: near, Looks: byPatroni,
+	ID:    "postgres.paused",
+	Title: "Automatic failover is not paused",
+	Why: "While Patroni is paused it only watches: when the leader fails, no other node takes over until " +
+		"someone intervenes.",
+	Manual:     patronictl + "list   # reports Maintenance mode: on",
+	Remedy:     checks.Run(patronictl + "resume --wait" + onRHEL),
+	Sources:    []platform.Source{platform.Patroni.On("pause")},
+	Phases:     installed,
+	Components: near,
+	Probes:     byPatroni,
 }
 
 var timeline = &checks.Check{
-	ID:      "postgres.timeline",
-	Title:   "The leader is on the newest timeline and has not changed recently",
-	Why:     "Each failover starts a new timeline. A leader on an older one lacks the writes of the newer; two nodes that each began the same one hold different rows although they replicate; unplanned failovers are the first sign of a failing node, disk or network.",
-	Manual:  patronictl + "history\ncurl -s http://svc1.example.com:8008/history",
-	Remedy:  checks.Run("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'   # on every database node: why did the leader change?"),
-	Sources: []platform.Source{platform.Policy.On("failovers within a day"), platform.Patroni},
-	Phases:  installed, Components: near, Looks: byPatroni,
+	ID:    "postgres.timeline",
+	Title: "The leader is on the newest timeline and has not changed recently",
+	Why: "Each failover starts a new timeline. A leader on an older one lacks the writes of the newer; two " +
+		"nodes that each began the same one hold different rows although they replicate; unplanned failovers " +
+		"are the first sign of a failing node, disk or network.",
+	Manual:     patronictl + "history\ncurl -s http://svc1.example.com:8008/history",
+	Remedy:     checks.Run("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'   # on every database node: why did the leader change?"),
+	Sources:    []platform.Source{platform.Policy.On("failovers within a day"), platform.Patroni},
+	Phases:     installed,
+	Components: near,
+	Probes:     byPatroni,
 }
 
 var configuration = &checks.Check{
-	ID:      "postgres.configuration",
-	Title:   "Patroni's settings are those that the playbook gives it",
-	Why:     "A shorter ttl or retry_timeout turns a moment without the mesh into a failover, a longer one delays it; with a larger maximum_lag_on_failover a failover may lose more writes.",
-	Manual:  "curl -s http://svc1.example.com:8008/config",
-	Remedy:  checks.Run(patronictl + "edit-config   # ttl: 30, loop_wait: 10, retry_timeout: 10, maximum_lag_on_failover: 1048576; asks for confirmation"),
-	Sources: []platform.Source{platform.Cluster.On("patroni.config.yaml"), platform.Patroni.On("dynamic configuration")},
-	Phases:  installed, Components: near, Looks: byPatroni,
+	ID:    "postgres.configuration",
+	Title: "Patroni's settings are those that the playbook gives it",
+	Why: "A shorter ttl or retry_timeout turns a moment without the mesh into a failover, a longer one delays " +
+		"it; with a larger maximum_lag_on_failover a failover may lose more writes.",
+	Manual:     "curl -s http://svc1.example.com:8008/config",
+	Remedy:     checks.Run(patronictl + "edit-config   # ttl: 30, loop_wait: 10, retry_timeout: 10, maximum_lag_on_failover: 1048576; asks for confirmation"),
+	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml"), platform.Patroni.On("dynamic configuration")},
+	Phases:     installed,
+	Components: near,
+	Probes:     byPatroni,
 }
 
 var unfinished = &checks.Check{
-	ID:      "postgres.pending",
-	Title:   "No restart of PostgreSQL is pending, and nothing is scheduled",
-	Why:     "A scheduled restart or switchover interrupts every connection. A setting that waits for a restart takes effect at the next failover, when nobody expects it.",
-	Manual:  patronictl + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
-	Remedy:  checks.Run(patronictl + "list" + onRHEL),
-	Sources: []platform.Source{platform.Patroni.On("scheduled_switchover, scheduled_restart, pending_restart")},
-	Phases:  installed, Components: near, Looks: byPatroni, Since: "0.2",
+	ID:    "postgres.pending",
+	Title: "No restart of PostgreSQL is pending, and nothing is scheduled",
+	Why: "A scheduled restart or switchover interrupts every connection. A setting that waits for a restart " +
+		"takes effect at the next failover, when nobody expects it.",
+	Manual:     patronictl + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
+	Remedy:     checks.Run(patronictl + "list" + onRHEL),
+	Sources:    []platform.Source{platform.Patroni.On("scheduled_switchover, scheduled_restart, pending_restart")},
+	Phases:     installed,
+	Components: near,
+	Probes:     byPatroni,
+	Since:      "0.2",
 }
 
 var connections = &checks.Check{
-	ID:      "postgres.connections",
-	Title:   "PostgreSQL on every database node accepts logins, and has connections to spare",
-	Why:     "When all connections are taken, every further login is refused, although Patroni and HAProxy still report a healthy leader: they keep theirs.",
-	Manual:  "psql -c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
-	Remedy:  checks.Run("psql -c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'   # who holds them?"),
-	Sources: []platform.Source{platform.Policy, platform.HAConfiguration},
-	Phases:  installed, Components: near, Looks: []checks.AnyLook{logins}, Wants: login, Since: "0.2",
+	ID:    "postgres.connections",
+	Title: "PostgreSQL on every database node accepts logins, and has connections to spare",
+	Why: "When all connections are taken, every further login is refused, although Patroni and HAProxy still " +
+		"report a healthy leader: they keep theirs.",
+	Manual:     "psql -c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
+	Remedy:     checks.Run("psql -c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'   # who holds them?"),
+	Sources:    []platform.Source{platform.Policy, platform.HAConfiguration},
+	Phases:     installed,
+	Components: near,
+	Probes:     []checks.AnyProbe{logins},
+	Wants:      login,
+	Since:      "0.2",
 }
 
 var slots = &checks.Check{
-	ID:      "postgres.slots",
-	Title:   "No replication slot keeps WAL that nobody fetches",
-	Why:     "A slot keeps the WAL that its replica has not received yet. One that nobody uses any more fills the disk, and PostgreSQL stops.",
-	Manual:  "psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
-	Remedy:  checks.Run("psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'   # bring its replica back, or drop the slot if no replica needs it any more"),
-	Sources: []platform.Source{platform.Policy, platform.Cluster.On("patroni.config.yaml: use_slots true")},
-	Phases:  installed, Components: near, Looks: []checks.AnyLook{logins}, Wants: login, Since: "0.2",
+	ID:    "postgres.slots",
+	Title: "No replication slot keeps WAL that nobody fetches",
+	Why: "A slot keeps the WAL that its replica has not received yet. One that nobody uses any more fills the " +
+		"disk, and PostgreSQL stops.",
+	Manual:     "psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
+	Remedy:     checks.Run("psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'   # bring its replica back, or drop the slot if no replica needs it any more"),
+	Sources:    []platform.Source{platform.Policy, platform.Cluster.On("patroni.config.yaml: use_slots true")},
+	Phases:     installed,
+	Components: near,
+	Probes:     []checks.AnyProbe{logins},
+	Wants:      login,
+	Since:      "0.2",
 }
 
 var service = &checks.Check{
-	ID:     "postgres.service",
-	Title:  "PostgreSQL is started by Patroni, not by systemd",
-	Why:    "A PostgreSQL that systemd starts at boot runs outside the cluster: Patroni cannot start its own, or writes are accepted that are not replicated.",
-	Manual: "systemctl is-enabled postgresql.service postgresql-16.service patroni.service\nsystemctl is-active postgresql@16-main.service patroni.service",
+	ID:    "postgres.service",
+	Title: "PostgreSQL is started by Patroni, not by systemd",
+	Why: "A PostgreSQL that systemd starts at boot runs outside the cluster: Patroni cannot start its own, or " +
+		"writes are accepted that are not replicated.",
+	Manual: "systemctl is-enabled postgresql.service postgresql-16.service patroni.service\n" +
+		"systemctl is-active postgresql@16-main.service patroni.service",
 	Remedy: checks.RunHere(`systemctl disable --now postgresql.service   # RHEL: postgresql-16.service
 systemctl enable --now patroni.service`),
-	Sources: []platform.Source{platform.Cluster.On("install_patroni")},
-	Phases:  installed, Components: []platform.Component{platform.Database}, Looks: []checks.AnyLook{services},
+	Sources:    []platform.Source{platform.Cluster.On("install_patroni")},
+	Phases:     installed,
+	Components: []platform.Component{platform.Database},
+	Probes:     []checks.AnyProbe{services},
 }
 
 var haproxy = &checks.Check{
-	ID:     "postgres.haproxy",
-	Title:  "HAProxy on this node listens and forwards to the right servers",
-	Why:    "Carbonio's services reach PostgreSQL and the directory through HAProxy on their own node. It must know all servers of both, and send writes only to the leader.",
-	Manual: "ss -lnt 'sport = :5432 or sport = :389 or sport = :7000'\ncurl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,18",
+	ID:    "postgres.haproxy",
+	Title: "HAProxy on this node listens and forwards to the right servers",
+	Why: "Carbonio's services reach PostgreSQL and the directory through HAProxy on their own node. It must " +
+		"know all servers of both, and send writes only to the leader.",
+	Manual: "ss -lnt 'sport = :5432 or sport = :389 or sport = :7000'\n" +
+		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,18",
 	Remedy: checks.RunHere(`haproxy -c -f /etc/haproxy/haproxy.cfg
 journalctl -u haproxy -n 50   # why does its check fail?`).Repeatable(),
 	Sources: []platform.Source{platform.Cluster.On("haproxy.cfg")},
 	// The statistics show which server is up; the members report which should be.
-	Phases: installed, Looks: []checks.AnyLook{balancers, members},
+	Phases: installed,
+	Probes: []checks.AnyProbe{balancers, members},
 }
 
 var databases = &checks.Check{
-	ID:      "postgres.databases",
-	Title:   "Every database is owned by the user of the same name",
-	Why:     "A service logs in as the user of its database and alters its tables during an upgrade, which otherwise fails with: permission denied for database.",
-	Manual:  "psql -c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
-	Remedy:  checks.Advise("on the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)"),
-	Sources: []platform.Source{platform.Troubleshooting.On("databases")},
-	Phases:  installed, Components: near, Looks: []checks.AnyLook{logins}, Wants: login,
+	ID:    "postgres.databases",
+	Title: "Every database is owned by the user of the same name",
+	Why: "A service logs in as the user of its database and alters its tables during an upgrade, which " +
+		"otherwise fails with: permission denied for database.",
+	Manual:     "psql -c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
+	Remedy:     checks.Advise("on the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)"),
+	Sources:    []platform.Source{platform.Troubleshooting.On("databases")},
+	Phases:     installed,
+	Components: near,
+	Probes:     []checks.AnyProbe{logins},
+	Wants:      login,
 }
 
 var version = &checks.Check{
-	ID:      "postgres.version",
-	Title:   "Every database node runs the same PostgreSQL version, and the one that the release needs",
-	Why:     "Carbonio supports one major version of PostgreSQL. Nodes with different major versions cannot replicate; with different minor versions a failover also changes the version.",
-	Manual:  "psql -c 'SHOW server_version'\nls /usr/lib/postgresql /usr/pgsql-*",
-	Remedy:  checks.Run("apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" + patronictl + "restart carbonio-psql-cluster   # asks for confirmation"),
-	Sources: []platform.Source{platform.Changelog.On("25.6.0"), platform.HAConfiguration},
-	Phases:  installed, Components: near, Looks: byBoth,
+	ID:    "postgres.version",
+	Title: "Every database node runs the same PostgreSQL version, and the one that the release needs",
+	Why: "Carbonio supports one major version of PostgreSQL. Nodes with different major versions cannot " +
+		"replicate; with different minor versions a failover also changes the version.",
+	Manual:     "psql -c 'SHOW server_version'\nls /usr/lib/postgresql /usr/pgsql-*",
+	Remedy:     checks.Run("apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" + patronictl + "restart carbonio-psql-cluster   # asks for confirmation"),
+	Sources:    []platform.Source{platform.Changelog.On("25.6.0"), platform.HAConfiguration},
+	Phases:     installed,
+	Components: near,
+	Probes:     byBoth,
 }
 
 var tolerance = &checks.Check{
-	ID:      "postgres.tolerance",
-	Title:   "PostgreSQL can lose one more database node",
-	Why:     "With only one node left, the next failure or reboot stops Carbonio.",
-	Manual:  patronictl + "list",
-	Remedy:  checks.Run("systemctl start patroni   # on the node that is missing\n" + patronictl + "list" + onRHEL),
-	Sources: []platform.Source{platform.HAConfiguration.On("two database nodes")},
-	Phases:  installed, Components: near, Looks: byBoth, Clusters: true,
+	ID:         "postgres.tolerance",
+	Title:      "PostgreSQL can lose one more database node",
+	Why:        "With only one node left, the next failure or reboot stops Carbonio.",
+	Manual:     patronictl + "list",
+	Remedy:     checks.Run("systemctl start patroni   # on the node that is missing\n" + patronictl + "list" + onRHEL),
+	Sources:    []platform.Source{platform.HAConfiguration.On("two database nodes")},
+	Phases:     installed,
+	Components: near,
+	Probes:     byBoth,
+	Clusters:   true,
 }
 
 func memberTargets(scope checks.Scope, _ checks.Host) ([]target, error) {
-	return databaseNodes(scope, clustered(scope), portPatroni, checks.Nothing{}), nil
+	return databaseNodes(scope, clustered(scope), portPatroni, checks.NoParams{}), nil
 }
 
 func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[ask], error) {
-	who := login.In(scope)
+	who := login.Value(scope)
 	targets := databaseNodes(scope, who.User != "" && host.Secret != nil, portPostgres, ask{Login: who})
 	for i, t := range targets {
-		targets[i].Ask.Unverified = slices.ContainsFunc(unverified.In(scope), func(name string) bool { return strings.EqualFold(name, t.Node) })
+		targets[i].Ask.Unverified = slices.ContainsFunc(unverified.Value(scope), func(name string) bool { return strings.EqualFold(name, t.Node) })
 		if host.Files == nil || !strings.EqualFold(t.Node, scope.Self().Node) {
 			continue
 		}
@@ -336,11 +418,16 @@ func balanced(scope checks.Scope, name string) []int {
 func at(node string, port int) string { return net.JoinHostPort(node, strconv.Itoa(port)) }
 
 var collation = &checks.Check{
-	ID:      "postgres.collation",
-	Title:   "The indexes of every database were built with the collation that the system has now",
-	Why:     "A newer operating system may sort text differently. An index that was built before then misses rows, and a unique one lets duplicates in, while PostgreSQL only logs \"has a collation version mismatch\".",
-	Manual:  "psql -c '" + mismatched + "'",
-	Remedy:  checks.Advise("on the leader, in a maintenance window, for each of these databases: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION"),
-	Sources: []platform.Source{platform.Upgrade.On("known issues: collation version mismatch")},
-	Phases:  installed, Components: near, Looks: []checks.AnyLook{logins}, Wants: login, Since: "0.3",
+	ID:    "postgres.collation",
+	Title: "The indexes of every database were built with the collation that the system has now",
+	Why: "A newer operating system may sort text differently. An index that was built before then misses rows, " +
+		"and a unique one lets duplicates in, while PostgreSQL only logs \"has a collation version mismatch\".",
+	Manual:     "psql -c '" + mismatched + "'",
+	Remedy:     checks.Advise("on the leader, in a maintenance window, for each of these databases: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION"),
+	Sources:    []platform.Source{platform.Upgrade.On("known issues: collation version mismatch")},
+	Phases:     installed,
+	Components: near,
+	Probes:     []checks.AnyProbe{logins},
+	Wants:      login,
+	Since:      "0.3",
 }

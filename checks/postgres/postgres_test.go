@@ -18,9 +18,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // scopeOf is a platform of two database nodes, seen from one of its nodes.
 func scopeOf(self string, inventory bool) checks.Scope {
@@ -38,11 +38,11 @@ func scopeOf(self string, inventory bool) checks.Scope {
 }
 
 // seenOf is a record of one look.
-func seenOf(t *testing.T, vantage, kind, node string, data any) checks.Record {
+func seenOf(t *testing.T, vantage, kind, node string, data any) checks.Observations {
 	t.Helper()
 	raw, err := json.Marshal(data)
 	require.NoError(t, err)
-	return checks.NewRecord([]checks.Observation{{
+	return checks.NewObservations([]checks.Observation{{
 		Subject: Module.Name, Kind: kind, Vantage: vantage, Data: raw,
 		Target: checks.Target[json.RawMessage]{Name: node, Node: node},
 	}})
@@ -70,7 +70,7 @@ func TestTargets(t *testing.T) {
 			"sql svc1.example.com 10.0.0.1:5432", "sql svc2.example.com 10.0.0.2:5432", "service svc1.example.com ")},
 	} {
 		var got []string
-		for _, look := range Module.Looks() {
+		for _, look := range Module.Probes() {
 			plan, err := look.Plan(c.scope, c.host)
 			require.NoError(t, err)
 			for _, p := range plan {
@@ -84,7 +84,7 @@ func TestTargets(t *testing.T) {
 }
 
 func TestLoginSetting(t *testing.T) {
-	require.Empty(t, login.In(scopeOf("svc1.example.com", true)))
+	require.Empty(t, login.Value(scopeOf("svc1.example.com", true)))
 	for text, wrong := range map[string]string{
 		`{"user": "carbonio_adm", "password": {"file": "/root/pg"}}`: "",
 		`{}`:                            "",
@@ -92,7 +92,7 @@ func TestLoginSetting(t *testing.T) {
 		`{"password": {"env": "PG"}}`:   "logins.postgres: user is missing",
 		`{"user": "x", "pass": "word"}`: "unknown field",
 	} {
-		_, err := login.Decode(checkstest.Strict([]byte(text)))
+		_, err := login.Decode(checkstest.StrictDecoder([]byte(text)))
 		if wrong == "" {
 			require.NoError(t, err, text)
 			continue
@@ -104,7 +104,7 @@ func TestLoginSetting(t *testing.T) {
 func TestOneDatabaseNode(t *testing.T) {
 	scope := scopeOf("svc1.example.com", true)
 	scope.Topology.Nodes = scope.Topology.Nodes[:1]
-	findings, clusters := judge(scope, checks.NewRecord(nil))
+	findings, clusters := judge(scope, checks.NewObservations(nil))
 	require.Empty(t, clusters)
 	said := map[*checks.Check]checks.Status{}
 	for _, f := range findings {
@@ -136,7 +136,7 @@ func TestClusters(t *testing.T) {
 		"replica-gone-of-two":      {two, two[:1], nil},
 	} {
 		read := checkstest.ReadCase(t, Module, name)
-		_, clusters := judge(read.Scope, checks.NewRecord(read.Seen))
+		_, clusters := judge(read.Scope, checks.NewObservations(read.Seen))
 		require.Len(t, clusters, len(read.Scope.Vantages), name)
 		for i, got := range clusters {
 			want := checks.Cluster{
@@ -184,7 +184,7 @@ func TestFailsafeMode(t *testing.T) {
 				read.Scope.Topology.Nodes[i].Components = []platform.Component{platform.Database, c.beside}
 			}
 		}
-		_, clusters := judge(read.Scope, checks.NewRecord(read.Seen))
+		_, clusters := judge(read.Scope, checks.NewObservations(read.Seen))
 		i := slices.IndexFunc(clusters, func(c checks.Cluster) bool { return len(c.Rests) > 0 })
 		require.Equal(t, c.rests, clusters[i].Service, name)
 	}
@@ -192,8 +192,8 @@ func TestFailsafeMode(t *testing.T) {
 
 func TestSwitchoverOnLoopback(t *testing.T) {
 	c := edited(t, "pending", `"host"`, onLoopback)
-	findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
-	require.Contains(t, checkstest.Render(findings), "it will not take place")
+	findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
+	require.Contains(t, checkstest.RenderFindings(findings), "it will not take place")
 }
 
 // Whether writes wait, the leader knows better than the store.
@@ -201,7 +201,7 @@ func TestWritesWait(t *testing.T) {
 	for _, name := range []string{"synchronous-strict", "synchronous-strict-without-standby"} {
 		for state, want := range map[string]bool{"sync": false, "quorum": false, "async": true} {
 			c := edited(t, name, `"application_name"`, `"sync_state": "`+state+`", "application_name"`)
-			findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+			findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
 			require.Equal(t, want, slices.ContainsFunc(findings, func(f checks.Finding) bool { return f.Stopped }), "%s: %s", name, state)
 		}
 	}
@@ -231,7 +231,7 @@ func TestSeenThroughTheLeader(t *testing.T) {
 				read.Seen[i].Data = []byte(c.contact)
 			}
 		}
-		findings, clusters := judge(read.Scope, checks.NewRecord(read.Seen))
+		findings, clusters := judge(read.Scope, checks.NewObservations(read.Seen))
 		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == tolerance && f.Vantage == "mbox2.example.com" })
 		require.Equal(t, c.want, findings[i].Status, name)
 		require.Equal(t, c.want == checks.Unknown, slices.Contains(clusters[1].Unseen, "svc2.example.com"), name)
@@ -246,7 +246,7 @@ func TestNoLeaderFromHereOnly(t *testing.T) {
 		o.Vantage = "mbox2.example.com"
 		c.Seen = append(c.Seen, o)
 	}
-	findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+	findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
 	said := map[string]checks.Finding{}
 	for _, f := range findings {
 		if f.Check == leader {
@@ -263,7 +263,7 @@ func TestPartOfACluster(t *testing.T) {
 	for name, want := range map[string]*checks.Check{"no-leader": leader, "a-stranger": agreement} {
 		c := checkstest.ReadCase(t, Module, name)
 		c.Scope.Topology.Inventory = nil
-		findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+		findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
 		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == want && f.Target == subject })
 		require.Equal(t, checks.Unknown, findings[i].Status, name)
 		require.NotContains(t, findings[i].Message.String(), "not in the inventory")
@@ -275,10 +275,10 @@ func TestBrokenOff(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "well-patroni-4")
 	for i, o := range c.Seen {
 		if o.Kind == members.Kind {
-			c.Seen[i].Unseen = &checks.Unseen{Code: checks.Interrupted}
+			c.Seen[i].Unseen = &checks.ProbeError{Code: checks.CodeInterrupted}
 		}
 	}
-	findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+	findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
 	for _, f := range findings {
 		if f.Target == subject && f.Check != databases {
 			require.Equal(t, checks.Unknown, f.Status, f.Check.ID)
@@ -295,7 +295,7 @@ func TestOneDatabaseNodeOfMany(t *testing.T) {
 	targets, err := serviceTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, targets, 1)
-	for load, want := range map[string]checks.Status{"loaded": checks.Unknown, systemd.Missing: checks.Skip} {
+	for load, want := range map[string]checks.Status{"loaded": checks.Unknown, systemd.LoadNotFound: checks.Skip} {
 		findings, _ := judge(scope, seenOf(t, node, "service", node, []systemd.Unit{{Name: unitPatroni, Load: load}}))
 		require.NotEmpty(t, findings)
 		for _, f := range findings {
@@ -312,7 +312,7 @@ func TestNeverSynchronous(t *testing.T) {
 		for i, o := range c.Seen {
 			c.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"version": "4.0.4"`), []byte(`"version": "`+version+`"`))
 		}
-		findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+		findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
 		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == tolerance })
 		require.Equal(t, want, findings[i].Status, version)
 	}
@@ -337,7 +337,7 @@ func FuzzJudgeAnswer(f *testing.F) {
 		for i, name := range []string{"svc1.example.com", "svc2.example.com"} {
 			seen[i].Target = checks.Target[json.RawMessage]{Name: name, Node: name, Address: "10.0.0.1:8008"}
 		}
-		findings, clusters := judge(scopeOf("mbox1.example.com", true), checks.NewRecord(seen))
+		findings, clusters := judge(scopeOf("mbox1.example.com", true), checks.NewObservations(seen))
 		require.NotEmpty(t, findings)
 		require.NotEmpty(t, clusters)
 	})

@@ -71,7 +71,7 @@ func (v view) addServers(missing []string, below known) checks.Remedy {
 	var lines []string
 	for _, name := range missing {
 		host := l.entry(target{Node: name, Address: v.scope.Node(name).At(portPatroni)}).Host
-		if !checks.Plain(name, host, below.Name) || strings.Contains(below.Name, "/") {
+		if !checks.IsShellSafe(name, host, below.Name) || strings.Contains(below.Name, "/") {
 			return nil
 		}
 		lines = append(lines, fmt.Sprintf(`grep -q '^\s*server\s\+%s\s' %s || sed -i '/^\s*server\s\+%s\s/a\    server %[1]s %[4]s maxconn 500 check port 8008' %[2]s`,

@@ -99,7 +99,7 @@ func (n *number) UnmarshalJSON(text []byte) error {
 
 func observeAccounts(ctx context.Context, host checks.Host, t checks.Target[source]) (roll, error) {
 	if !platform.ValidFQDN(t.Name) { // it is part of a filter
-		return roll{}, fmt.Errorf("%s is no name of a mailstore", checks.Shortened(t.Name))
+		return roll{}, fmt.Errorf("%s is no name of a mailstore", checks.TruncateDetail(t.Name))
 	}
 	var all, exempt map[string]bool
 	var allErr, exemptErr error
@@ -116,7 +116,7 @@ func observeAccounts(ctx context.Context, host checks.Host, t checks.Target[sour
 	}
 	out := roll{Troubles: map[trouble]int{}}
 	if err := errors.Join(allErr, exemptErr); err != nil {
-		out.Unlisted, all = checks.Why(err).String(), nil
+		out.Unlisted, all = checks.ClassifyError(err).String(), nil
 	}
 	for _, s := range listed {
 		a := t.Ask.examine(t.Name, s, all)
@@ -146,7 +146,7 @@ func listing(ctx context.Context, host checks.Host, command, condition, value st
 	var in struct {
 		Values []status `json:"values"`
 	}
-	err := carbonio.Ask(ctx, host, &in, command, "getAccountStatus", condition, value)
+	err := carbonio.RunJSON(ctx, host, &in, command, "getAccountStatus", condition, value)
 	for _, s := range in.Values {
 		for _, r := range s.Replicas {
 			if r.Available == nil && err == nil {

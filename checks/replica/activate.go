@@ -44,7 +44,7 @@ var schedules = []string{
 // scheduled is a line that runs the script, with its file.
 var scheduled = regexp.MustCompile(`(?m)^[^#\n]*activateReplica\.pl[ \t]+["']?(/[^\s"';&|]+)`)
 
-func observeScript(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (script, error) {
+func observeScript(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (script, error) {
 	var out script
 	files := map[string]bool{}
 	for _, pattern := range schedules {
@@ -96,7 +96,7 @@ func readPlan(host checks.Host, file string) plan {
 		return strings.TrimSpace(s)
 	}
 	for _, key := range []string{"pg_password", "local_ldap_password", "ldap_password"} {
-		host.Hide(word(key))
+		host.RegisterSecret(word(key))
 	}
 	p.Destination = word("dst_hostname")
 	p.Sample = strings.Trim(word("pg_password"), "*") == "" || word("pg_password") == "secure!password"

@@ -11,9 +11,9 @@ import (
 
 // A promotion rests on what others found from the same node.
 func TestPromotable(t *testing.T) {
-	here, elsewhere := checks.Concluded(mbox2), checks.Concluded(mbox1)
+	here, elsewhere := checks.Inferred(mbox2), checks.Inferred(mbox1)
 	kafka := &checks.Check{ID: "kafka.tolerance", Clusters: true}
-	store := &checks.Check{ID: checks.StoreID}
+	store := &checks.Check{ID: checks.S3CarbonioID}
 	three := []string{"svc1", "svc2", "svc3"}
 	able := func(n int, unseen ...string) checks.Cluster {
 		return checks.Cluster{Check: kafka, Vantage: mbox2, Service: "Kafka", Needs: 2, Members: three, Able: three[:n], Unseen: unseen}
@@ -52,6 +52,6 @@ func TestPromotable(t *testing.T) {
 		"not replicated": {able(3), []checks.Finding{accounts.Skip(here, "", "no brokers")}, ""},
 	} {
 		got := conclude(checks.Scope{}, c.others, []checks.Cluster{c.cluster, {Service: "ZooKeeper", Members: three, Needs: 2}})
-		require.Equal(t, c.want, checkstest.Render(got), name)
+		require.Equal(t, c.want, checkstest.RenderFindings(got), name)
 	}
 }

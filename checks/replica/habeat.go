@@ -71,13 +71,13 @@ func (c configuration) word(section, key string) string {
 	return ""
 }
 
-func observeWatcher(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (watcher, error) {
+func observeWatcher(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (watcher, error) {
 	conf, err := readYAML(host, t.Name)
 	if err != nil {
 		return watcher{}, err
 	}
 	token := conf.word("consul", "token")
-	host.Hide(token)
+	host.RegisterSecret(token)
 	watched := conf.word("local", "dc_check")
 	w := watcher{
 		Role: conf.word("local", "role"), Self: conf.word("local", "whoami"), Sample: token == sampleToken,
@@ -201,11 +201,11 @@ const maxMembers = 4 << 20 // bytes of the mesh's list
 // file says, and for a name with dashes for dots (modules/provider/consul.py). Whoever is
 // not in the list counts as lost.
 func askMesh(ctx context.Context, host checks.Host, agent, watched string) member {
-	client := peer.NewClient(host.Network, maxMembers, 0)
+	client := peer.NewHTTPClient(host.Network, maxMembers, 0)
 	defer client.Close()
 	answer, err := client.Get(ctx, "http://"+agent+"/v1/agent/members", nil)
 	if err != nil {
-		return member{Unseen: checks.Why(err).String()}
+		return member{Unseen: checks.ClassifyError(err).String()}
 	}
 	var list []struct {
 		Name   string
@@ -214,7 +214,7 @@ func askMesh(ctx context.Context, host checks.Host, agent, watched string) membe
 	if answer.Status != http.StatusOK {
 		return member{Status: answer.Status}
 	}
-	if err := answer.JSON(&list); err != nil {
+	if err := answer.DecodeJSON(&list); err != nil {
 		return member{Unseen: err.Error()}
 	}
 	out := member{Listed: len(list)}

@@ -16,49 +16,49 @@ import (
 const kafkaPort = 9092
 
 type (
-	licenceSight = checks.Sight[checks.Nothing, licence]
-	brokersSight = checks.Sight[checks.Nothing, setting]
-	moduleSight  = checks.Sight[namespace, state]
+	licenceSight = checks.ProbeResult[checks.NoParams, licence]
+	brokersSight = checks.ProbeResult[checks.NoParams, setting]
+	moduleSight  = checks.ProbeResult[namespace, state]
 )
 
 // judge decides.
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	unused := map[string]bool{} // nodes that know no inventory and no broker
 	unsure := map[string]bool{} // nodes that know no inventory, and whose brokers were not seen
-	for s := range endpoints.In(seen) {
-		unsure[s.Vantage] = !s.Proof().Whole() && scope.Topology.Inventory == nil
-		in, got := s.Got()
-		if unused[s.Vantage] = got && s.Proof().Whole() && len(in.Brokers) == 0 && scope.Topology.Inventory == nil; unused[s.Vantage] {
+	for s := range endpoints.Results(seen) {
+		unsure[s.Vantage] = !s.Proof().IsComplete() && scope.Topology.Inventory == nil
+		in, got := s.Data()
+		if unused[s.Vantage] = got && s.Proof().IsComplete() && len(in.Brokers) == 0 && scope.Topology.Inventory == nil; unused[s.Vantage] {
 			out = append(out, withoutReplicas(s)...)
 			continue
 		}
 		out = append(out, judgeBrokers(scope, s)...)
 	}
-	for s := range licences.In(seen) {
+	for s := range licences.Results(seen) {
 		if !unused[s.Vantage] {
 			out = append(out, ifWanted(judgeLicence(scope, s), s, unsure))
 		}
 	}
-	for s := range modules.In(seen) {
+	for s := range modules.Results(seen) {
 		if !unused[s.Vantage] {
 			out = append(out, ifWanted(judgeModule(s), s, unsure))
 		}
 	}
-	for s := range mailboxes.In(seen) {
+	for s := range mailboxes.Results(seen) {
 		if !unused[s.Vantage] {
 			out = append(out, counted{s}.judgeAccounts(), counted{s}.judgeOrphans())
 		}
 	}
-	for s := range administrators.In(seen) {
+	for s := range administrators.Results(seen) {
 		if !unused[s.Vantage] {
 			out = append(out, judgeAdministrators(s))
 		}
 	}
-	for s := range watchers.In(seen) {
+	for s := range watchers.Results(seen) {
 		out = append(out, judgeWatcher(scope, s)...)
 	}
-	for s := range scripts.In(seen) {
+	for s := range scripts.Results(seen) {
 		out = append(out, judgeScript(scope, s)...)
 	}
 	return out, nil
@@ -76,7 +76,7 @@ func ifWanted(f checks.Finding, b checks.Basis, unsure map[string]bool) checks.F
 func withoutReplicas(s brokersSight) []checks.Finding {
 	var out []checks.Finding
 	for _, c := range catalogue {
-		if slices.Contains(c.Looks, checks.AnyLook(endpoints)) {
+		if slices.Contains(c.Probes, checks.AnyProbe(endpoints)) {
 			out = append(out, c.Skip(s, "", "mailboxes are not replicated: Carbonio has no brokers"))
 		}
 	}
@@ -85,22 +85,22 @@ func withoutReplicas(s brokersSight) []checks.Finding {
 
 func judgeLicence(scope checks.Scope, s licenceSight) checks.Finding {
 	at := s.Target.Name
-	in, got := s.Got()
+	in, got := s.Data()
 	days := int(in.Ends.Sub(s.At) / (24 * time.Hour))
 	switch {
 	case !got:
-		return licensed.Unseen(s, at)
+		return licensed.UnknownFromProbe(s, at)
 	case in.Expired, !in.Ends.IsZero() && in.Ends.Before(s.At):
-		return licensed.Fail(s, at, "the licence has expired").Saw("%s", in.until())
+		return licensed.Fail(s, at, "the licence has expired").Got("%s", in.until())
 	case in.Early:
 		return licensed.Fail(s, at, "the licence is not valid yet")
 	case in.Included == nil || !*in.Included:
 		return licensed.Fail(s, at, "the licence does not include the replication of mailboxes").
-			Saw("a licence of type %q without %s", in.Type, featureName).Wanted("%s enabled", featureName)
+			Got("a licence of type %q without %s", in.Type, featureName).Want("%s enabled", featureName)
 	case in.Seats > 0 && in.Accounts > in.Seats:
 		return licensed.Warn(s, at, "there are %d accounts, and the licence is for %d", in.Accounts, in.Seats)
-	case !in.Ends.IsZero() && days < licenceDays.In(scope):
-		return licensed.Warn(s, at, "the licence expires in %d days", days).Saw("%s", in.until())
+	case !in.Ends.IsZero() && days < licenceDays.Value(scope):
+		return licensed.Warn(s, at, "the licence expires in %d days", days).Got("%s", in.until())
 	case in.Quantity <= 0:
 		return licensed.Pass(s, at, "the licence includes the replication of mailboxes, and ends %s", in.until())
 	}
@@ -118,18 +118,18 @@ func (l licence) until() checks.Amount {
 // mailstore does not reach.
 func judgeBrokers(scope checks.Scope, s brokersSight) []checks.Finding {
 	at := s.Target.Name
-	in, got := s.Got()
+	in, got := s.Data()
 	nodes := scope.Topology.With(platform.Kafka)
 	want := make([]string, len(nodes))
 	for i, n := range nodes {
 		want[i] = fmt.Sprintf("%s:%d", n.Name, kafkaPort)
 	}
-	fix := carbonio.Remedy(s.Vantage, "config", "set", "global", "brokers", strings.Join(want, ","))
+	fix := carbonio.CommandRemedy(s.Vantage, "config", "set", "global", "brokers", strings.Join(want, ","))
 	switch {
-	case !got || !s.Proof().Whole():
-		return []checks.Finding{brokers.Unseen(s, at)}
+	case !got || !s.Proof().IsComplete():
+		return []checks.Finding{brokers.UnknownFromProbe(s, at)}
 	case len(in.Brokers) == 0:
-		return []checks.Finding{brokers.Fail(s, at, "Carbonio has no brokers: no mailbox is replicated").Wanted("%s", strings.Join(want, "\n")).Fix(fix)}
+		return []checks.Finding{brokers.Fail(s, at, "Carbonio has no brokers: no mailbox is replicated").Want("%s", strings.Join(want, "\n")).WithRemedy(fix)}
 	}
 	var out []checks.Finding
 	var has, missing, strangers []string
@@ -140,7 +140,7 @@ func judgeBrokers(scope checks.Scope, s brokersSight) []checks.Finding {
 			strangers = append(strangers, e.Address)
 		}
 		if f, bad := judgeEndpoint(s, e); bad && i >= 0 {
-			out = append(out, f.Needing(checks.PortOf(nodes[i].Name, kafkaPort, "tcp"), checks.BrokerOf(nodes[i].Name)))
+			out = append(out, f.CausedBy(checks.PortRef(nodes[i].Name, kafkaPort, "tcp"), checks.KafkaBrokerRef(nodes[i].Name)))
 		} else if bad {
 			out = append(out, f)
 		}
@@ -153,11 +153,11 @@ func judgeBrokers(scope checks.Scope, s brokersSight) []checks.Finding {
 	f := brokers.Pass(s, at, "Carbonio knows %d brokers", len(has))
 	switch {
 	case len(missing) > 0:
-		f = brokers.Warn(s, at, "Carbonio does not know the broker %s: if the others are lost, replication stops", strings.Join(missing, ", ")).Fix(fix)
+		f = brokers.Warn(s, at, "Carbonio does not know the broker %s: if the others are lost, replication stops", strings.Join(missing, ", ")).WithRemedy(fix)
 	case len(strangers) > 0:
-		f = brokers.Warn(s, at, "Carbonio has a broker that is not in the inventory: %s", strings.Join(strangers, ", ")).Fix(fix)
+		f = brokers.Warn(s, at, "Carbonio has a broker that is not in the inventory: %s", strings.Join(strangers, ", ")).WithRemedy(fix)
 	}
-	return append(out, f.Saw("%s", strings.Join(has, "\n")).Wanted("%s", strings.Join(want, "\n")))
+	return append(out, f.Got("%s", strings.Join(has, "\n")).Want("%s", strings.Join(want, "\n")))
 }
 
 // judgeEndpoint is what is wrong with the way to a broker.
@@ -167,7 +167,7 @@ func judgeEndpoint(s brokersSight, e endpoint) (checks.Finding, bool) {
 		return brokers.Unknown(s, e.Address, "could not try to connect: %s", e.Unseen), true
 	case e.Contact.State != peer.Open:
 		return brokers.Fail(s, e.Address, "the broker %s %s", e.Address, e.Contact).
-			Fix(checks.RunHere("carbonio-check network.port kafka     # shows where the connection fails").Repeatable()), true
+			WithRemedy(checks.RunHere("carbonio-check network.port kafka     # shows where the connection fails").Repeatable()), true
 	}
 	return checks.Finding{}, false
 }
@@ -180,26 +180,26 @@ func (e endpoint) isOf(n platform.Node) bool {
 
 func judgeModule(s moduleSight) checks.Finding {
 	at := s.Target.Name
-	in, got := s.Got()
+	in, got := s.Data()
 	switch {
 	case !got:
-		return service.Unseen(s, at)
+		return service.UnknownFromProbe(s, at)
 	case in.Running:
 		return service.Pass(s, at, "the service that replicates mailboxes is running")
 	}
-	f := service.Fail(s, at, "the service that replicates mailboxes is not running").Needing(licensed.On("licence"), brokers.On("brokers")).
-		Fix(carbonio.Remedy(at, s.Target.Ask.Command, "doStartService", "module"))
+	f := service.Fail(s, at, "the service that replicates mailboxes is not running").CausedBy(licensed.Ref("licence"), brokers.Ref("brokers")).
+		WithRemedy(carbonio.CommandRemedy(at, s.Target.Ask.Command, "doStartService", "module"))
 	if in.Because != "" {
-		f = f.Saw("could_not_start_because %s", in.Because)
+		f = f.Got("could_not_start_because %s", in.Because)
 	}
 	return f
 }
 
-func judgeAdministrators(s checks.Sight[checks.Nothing, int]) checks.Finding {
+func judgeAdministrators(s checks.ProbeResult[checks.NoParams, int]) checks.Finding {
 	at := s.Target.Name
-	switch n, got := s.Got(); {
+	switch n, got := s.Data(); {
 	case !got:
-		return notifications.Unseen(s, at)
+		return notifications.UnknownFromProbe(s, at)
 	case n == 0:
 		return notifications.Warn(s, at, "no global administrator is active: nobody is notified when a replication or a promotion finishes")
 	default:

@@ -12,17 +12,17 @@ import (
 )
 
 type (
-	watcherSight = checks.Sight[checks.Nothing, watcher]
-	scriptSight  = checks.Sight[checks.Nothing, script]
+	watcherSight = checks.ProbeResult[checks.NoParams, watcher]
+	scriptSight  = checks.ProbeResult[checks.NoParams, script]
 )
 
 // missedRuns is when habeat, which runs every five minutes, has missed a few (habeat.timer).
 const missedRuns = 20 * time.Minute
 
 func judgeWatcher(scope checks.Scope, s watcherSight) []checks.Finding {
-	in, got := s.Got()
+	in, got := s.Data()
 	if !got {
-		return []checks.Finding{habeat.Unseen(s, s.Target.Name)}
+		return []checks.Finding{habeat.UnknownFromProbe(s, s.Target.Name)}
 	}
 	out := []checks.Finding{judgeTimer(s, in), judgeLastRun(s, in)}
 	if in.Role != promoter {
@@ -40,13 +40,13 @@ func judgeTimer(s watcherSight, in watcher) checks.Finding {
 	fix := checks.RunHere("systemctl enable --now " + watcherTimer)
 	switch {
 	case in.Timer.Active == "":
-		return habeat.Unseen(s, watcherTimer)
+		return habeat.UnknownFromProbe(s, watcherTimer)
 	case in.Timer.Active != "active":
-		return habeat.Fail(s, watcherTimer, "%s is %s: habeat does not run, and promotes nothing", watcherTimer, in.Timer.Active).Fix(fix)
+		return habeat.Fail(s, watcherTimer, "%s is %s: habeat does not run, and promotes nothing", watcherTimer, in.Timer.Active).WithRemedy(fix)
 	case in.Timer.File != "enabled":
-		return habeat.Warn(s, watcherTimer, "%s is %s: habeat will not run after the next boot", watcherTimer, in.Timer.File).Fix(fix)
+		return habeat.Warn(s, watcherTimer, "%s is %s: habeat will not run after the next boot", watcherTimer, in.Timer.File).WithRemedy(fix)
 	}
-	return habeat.Pass(s.Proof().Part(), watcherTimer, "%s is active", watcherTimer)
+	return habeat.Pass(s.Proof().AcceptPartial(), watcherTimer, "%s is active", watcherTimer)
 }
 
 // judgeLastRun judges when habeat last came to its end. While its mailstore is down, it may
@@ -55,14 +55,14 @@ func judgeLastRun(s watcherSight, in watcher) checks.Finding {
 	age := s.At.Sub(in.Ran)
 	switch {
 	case in.Ran.IsZero():
-		return habeat.Unknown(s, watcherLog, "could not check when habeat last ran: %s", in.Log).Needing(habeat.On(watcherTimer))
+		return habeat.Unknown(s, watcherLog, "could not check when habeat last ran: %s", in.Log).CausedBy(habeat.Ref(watcherTimer))
 	case age > missedRuns && in.Alive != nil && !*in.Alive:
 		return habeat.Warn(s, watcherLog, "habeat has not finished a run for %s, and %s does not respond: a promotion may be under way", long(age), in.Watched)
 	case age > missedRuns:
-		return habeat.Fail(s, watcherLog, "habeat last finished a run %s ago", long(age)).Wanted("a run every 5 minutes").Needing(habeat.On(watcherTimer)).
-			Fix(checks.RunHere("journalctl -u habeat.service -n 50     # how its runs end").Repeatable())
+		return habeat.Fail(s, watcherLog, "habeat last finished a run %s ago", long(age)).Want("a run every 5 minutes").CausedBy(habeat.Ref(watcherTimer)).
+			WithRemedy(checks.RunHere("journalctl -u habeat.service -n 50     # how its runs end").Repeatable())
 	}
-	return habeat.Pass(s.Proof().Part(), watcherLog, "habeat finished its last run %s ago", long(age))
+	return habeat.Pass(s.Proof().AcceptPartial(), watcherLog, "habeat finished its last run %s ago", long(age))
 }
 
 // long is an age as a person says it.
@@ -87,7 +87,7 @@ func judgeLock(s watcherSight, in watcher, l lock) (checks.Finding, bool) {
 		return checks.Finding{}, false
 	}
 	return habeat.Fail(s, l.Path, "a lock file of habeat is %s old, though %s responds: habeat still treats it as down", long(age), in.Watched).
-		Needing(habeat.On(watcherTimer), habeat.On(watcherLog)).Fix(checks.RunHere(l.removal()), l.Path), true
+		CausedBy(habeat.Ref(watcherTimer), habeat.Ref(watcherLog)).WithRemedy(checks.RunHere(l.removal()), l.Path), true
 }
 
 // removal deletes the file, but not a newer one: that belongs to a promotion that has begun since.
@@ -103,10 +103,10 @@ func judgeWatched(scope checks.Scope, s watcherSight, in watcher) checks.Finding
 	switch {
 	case scope.Topology.Inventory != nil && !slices.ContainsFunc(nodes, known), !platform.ValidFQDN(in.Watched):
 		f := habeat.Fail(s, at, "habeat watches %q, which is not the full name of a mailstore: it finds neither the node in the mesh nor accounts to promote", in.Watched).
-			Saw("appserver_vmname: %s", in.Watched)
+			Got("appserver_vmname: %s", in.Watched)
 		if i := slices.IndexFunc(nodes, func(n platform.Node) bool { return same(in.Watched, n.Name) }); i >= 0 {
-			f = f.Wanted("appserver_vmname: %s", nodes[i].Name).
-				Fix(checks.RunHere(fmt.Sprintf(`sed -i 's/\(appserver_vmname: *"*\)%s\([" ]\|$\)/\1%s\2/' %s`, in.Watched, nodes[i].Name, at)), in.Watched, nodes[i].Name, at)
+			f = f.Want("appserver_vmname: %s", nodes[i].Name).
+				WithRemedy(checks.RunHere(fmt.Sprintf(`sed -i 's/\(appserver_vmname: *"*\)%s\([" ]\|$\)/\1%s\2/' %s`, in.Watched, nodes[i].Name, at)), in.Watched, nodes[i].Name, at)
 		}
 		return f
 	case in.Self == "primary":
@@ -114,7 +114,7 @@ func judgeWatched(scope checks.Scope, s watcherSight, in watcher) checks.Finding
 	case in.Witness != theMesh:
 		return habeat.Skip(s, at, "after a lost ping habeat asks %s, which is not checked", in.Witness)
 	case in.Member.Unseen != "":
-		return habeat.Unknown(s, at, "could not check what the mesh tells habeat about %s: %s", in.Watched, in.Member.Unseen).Needing(checks.AgentOf(s.Vantage))
+		return habeat.Unknown(s, at, "could not check what the mesh tells habeat about %s: %s", in.Watched, in.Member.Unseen).CausedBy(checks.MeshAgentRef(s.Vantage))
 	case in.Member.Alive:
 		return habeat.Pass(s, at, "a lost ping alone promotes nothing: the mesh shows habeat that %s is alive", in.Watched)
 	case in.Alive == nil:
@@ -127,27 +127,27 @@ func judgeWatched(scope checks.Scope, s watcherSight, in watcher) checks.Finding
 
 // lostPing is the finding that nothing stands between a lost ping and a promotion.
 func lostPing(s watcherSight, in watcher) checks.Finding {
-	shows := checks.Say("%d members without %s", in.Member.Listed, in.Watched)
+	shows := checks.Textf("%d members without %s", in.Member.Listed, in.Watched)
 	if in.Member.Status != 0 {
-		shows = checks.Say("status %s", strconv.Itoa(in.Member.Status))
+		shows = checks.Textf("status %s", strconv.Itoa(in.Member.Status))
 	}
 	f := habeat.Fail(s, s.Target.Name, "one lost ping would promote all accounts of %s while it is alive: the mesh does not show it to habeat", in.Watched).
-		Saw("/v1/agent/members without a token: %s", shows).Wanted("%s is listed as alive", in.Watched).
-		Fix(checks.RunHere(`consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
+		Got("/v1/agent/members without a token: %s", shows).Want("%s is listed as alive", in.Watched).
+		WithRemedy(checks.RunHere(`consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
 token=$(env -u CONSUL_HTTP_TOKEN consul acl token read -self 2>/dev/null | awk '/AccessorID/ {print $2}')     # the agent's own, which habeat gets
 token=${token:-00000000-0000-0000-0000-000000000002}     # or the anonymous one
 consul acl token update -append-policy-name habeat -accessor-id $token 2>/dev/null ||
   consul acl token update -merge-policies -policy-name habeat -id $token     # with an older Consul`))
 	if in.Sample {
-		f = f.With("token", "the one that habeat is shipped with")
+		f = f.WithEvidence("token", "the one that habeat is shipped with")
 	}
 	return f
 }
 
 func judgeScript(scope checks.Scope, s scriptSight) []checks.Finding {
-	in, got := s.Got()
-	if !got || !s.Proof().Whole() {
-		return []checks.Finding{activate.Unseen(s, s.Target.Name)}
+	in, got := s.Data()
+	if !got || !s.Proof().IsComplete() {
+		return []checks.Finding{activate.UnknownFromProbe(s, s.Target.Name)}
 	}
 	f := activate.Pass(s, s.Target.Name, "activateReplica is scheduled")
 	if !in.Scheduled {
@@ -164,19 +164,19 @@ func judgePlan(scope checks.Scope, s scriptSight, p plan) checks.Finding {
 	known := func(n platform.Node) bool { return strings.EqualFold(n.Name, p.Destination) }
 	switch {
 	case p.Denied:
-		return activate.NotSeen(s, p.Path, "%s", p.Unread)
+		return activate.CouldNotCheck(s, p.Path, "%s", p.Unread)
 	case p.Unread != "":
 		return activate.Fail(s, p.Path, "activateReplica cannot read its file %s: %s", p.Path, p.Unread).
-			Fix(checks.Advise("restore the file, or correct its name in the job that runs activateReplica"))
+			WithRemedy(checks.Advise("restore the file, or correct its name in the job that runs activateReplica"))
 	case p.Sample:
 		return activate.Fail(s, p.Path, "the password in %s is still the sample password: activateReplica cannot read which accounts have a replica", p.Path).
-			Fix(checks.RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha").
+			WithRemedy(checks.RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha").
 				Then(checks.Advise("in "+p.Path+", set pg_user and pg_password to what this prints")), p.Path)
 	case scope.Topology.Inventory != nil && !slices.ContainsFunc(scope.Topology.With(platform.Mailstore), known), !platform.ValidFQDN(p.Destination):
 		return activate.Fail(s, p.Path, "%s names the destination %q, which is not the full name of a mailstore", p.Path, p.Destination).
-			Saw("dst_hostname: %s", p.Destination).Fix(checks.Advise("in "+p.Path+", set dst_hostname to a name that carbonio prov gas prints"), p.Path)
+			Got("dst_hostname: %s", p.Destination).WithRemedy(checks.Advise("in "+p.Path+", set dst_hostname to a name that carbonio prov gas prints"), p.Path)
 	case p.Public:
-		return activate.Warn(s, p.Path, "every user can read the passwords in %s", p.Path).Fix(checks.RunHere("chmod 600 "+p.Path), p.Path)
+		return activate.Warn(s, p.Path, "every user can read the passwords in %s", p.Path).WithRemedy(checks.RunHere("chmod 600 "+p.Path), p.Path)
 	}
 	return activate.Pass(s, p.Path, "new accounts get a replica on %s", p.Destination)
 }

@@ -34,7 +34,7 @@ const (
 	moduleName  = "ZxHA"
 )
 
-func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (licence, error) {
+func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (licence, error) {
 	var in struct {
 		Type, AuthenticationToken   string
 		Expired, NotYetValid        bool
@@ -54,8 +54,8 @@ func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[check
 			Licensed bool
 		}
 	}
-	err := carbonio.Ask(ctx, host, &in, "core", "getLicenseInfo")
-	host.Hide(in.AuthenticationToken)
+	err := carbonio.RunJSON(ctx, host, &in, "core", "getLicenseInfo")
+	host.RegisterSecret(in.AuthenticationToken)
 	if err != nil {
 		return licence{}, err
 	}
@@ -108,7 +108,7 @@ func (m *moment) UnmarshalJSON(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is no date that is known", checks.Shortened(word))
+	return fmt.Errorf("%q is no date that is known", checks.TruncateDetail(word))
 }
 
 // A state is that of the service that replicates.
@@ -125,14 +125,14 @@ func observeModule(ctx context.Context, host checks.Host, t checks.Target[namesp
 			Because string `json:"could_not_start_because"`
 		} `json:"services"`
 	}
-	if err := carbonio.Ask(ctx, host, &in, t.Ask.Command, "getServices"); err != nil {
+	if err := carbonio.RunJSON(ctx, host, &in, t.Ask.Command, "getServices"); err != nil {
 		return state{}, err
 	}
 	module := in.Services["module"]
 	if module.Running == nil {
 		return state{}, fmt.Errorf("carbonio %s getServices does not say whether its module runs", t.Ask.Command)
 	}
-	return state{*module.Running, checks.Shortened(module.Because)}, nil
+	return state{*module.Running, checks.TruncateDetail(module.Because)}, nil
 }
 
 // A setting is the list of brokers that Carbonio has, each as this mailstore reaches it.
@@ -149,8 +149,8 @@ type endpoint struct {
 // maxBrokers bounds how many brokers are dialled.
 const maxBrokers = 32
 
-func observeBrokers(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (setting, error) {
-	text, err := carbonio.Config(ctx, host, "brokers", "global")
+func observeBrokers(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (setting, error) {
+	text, err := carbonio.ReadAttribute(ctx, host, "brokers", "global")
 	if err != nil {
 		return setting{}, err
 	}
@@ -175,8 +175,8 @@ func dial(ctx context.Context, host checks.Host, address string) endpoint {
 		conn.Close()
 	}
 	e := endpoint{Address: address}
-	if e.Contact, err = peer.Dialled(ctx, err); err != nil {
-		e.Unseen = checks.Why(err).String()
+	if e.Contact, err = peer.ClassifyDialError(ctx, err); err != nil {
+		e.Unseen = checks.ClassifyError(err).String()
 	}
 	return e
 }
@@ -188,7 +188,7 @@ func parseBrokers(text string) ([]string, error) {
 		_, port, err := net.SplitHostPort(word)
 		_, number := strconv.ParseUint(port, 10, 16)
 		if err != nil || number != nil {
-			return nil, fmt.Errorf("carbonio config get global brokers printed no list of brokers: %s", checks.Shortened(strings.TrimSpace(text)))
+			return nil, fmt.Errorf("carbonio config get global brokers printed no list of brokers: %s", checks.TruncateDetail(strings.TrimSpace(text)))
 		}
 		out = append(out, word)
 	}
@@ -199,7 +199,7 @@ func parseBrokers(text string) ([]string, error) {
 }
 
 // observeAdministrators counts the global administrators that could read a notification.
-func observeAdministrators(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (int, error) {
+func observeAdministrators(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (int, error) {
 	names, err := search(ctx, host, "(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))")
 	return len(names), err
 }
@@ -217,7 +217,7 @@ func search(ctx context.Context, host checks.Host, filter string) (map[string]bo
 			continue
 		}
 		if !strings.Contains(name, "@") || strings.ContainsAny(name, " \t") {
-			return nil, errors.New("carbonio prov sa printed something else than accounts: " + checks.Shortened(name))
+			return nil, errors.New("carbonio prov sa printed something else than accounts: " + checks.TruncateDetail(name))
 		}
 		names[name] = true
 	}
@@ -235,7 +235,7 @@ func (f *flag) UnmarshalJSON(text []byte) error {
 	case "false", "null":
 		*f = false
 	default:
-		return fmt.Errorf("%s is neither true nor false", checks.Shortened(string(text)))
+		return fmt.Errorf("%s is neither true nor false", checks.TruncateDetail(string(text)))
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ import (
 )
 
 // saw is what a look sees on a host, as it is in an observation.
-func saw[Ask, Seen any](t *testing.T, look *checks.Look[Ask, Seen], host checks.Host, target checks.Target[Ask]) string {
+func saw[Ask, Seen any](t *testing.T, look *checks.Probe[Ask, Seen], host checks.Host, target checks.Target[Ask]) string {
 	t.Helper()
 	seen, err := look.Observe(t.Context(), host, target)
 	if err != nil {
@@ -48,10 +48,10 @@ func TestObserveLicence(t *testing.T) {
 	} {
 		var learned []string
 		host := checks.Host{
-			Zextras: checkstest.Commands(map[string]string{"carbonio --json core getLicenseInfo": text}),
+			Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json core getLicenseInfo": text}),
 			Learned: func(s string) { learned = append(learned, s) },
 		}
-		got := saw(t, licences, host, checks.Target[checks.Nothing]{})
+		got := saw(t, licences, host, checks.Target[checks.NoParams]{})
 		require.Equal(t, want, got)
 		if want == whole {
 			require.Equal(t, []string{"t0ken-9f"}, learned, "the token is hidden from every observation")
@@ -65,7 +65,7 @@ func TestObserveModule(t *testing.T) {
 		carbonio.Says("carbonio/module-stopped"): `{"running":false,"because":"not licensed"}`,
 		carbonio.Says("carbonio/empty"):          "carbonio ha getServices does not say whether its module runs",
 	} {
-		host := checks.Host{Zextras: checkstest.Commands(map[string]string{"carbonio --json ha getServices": text})}
+		host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json ha getServices": text})}
 		require.Equal(t, want, saw(t, modules, host, checks.Target[namespace]{Ask: namespace{"ha"}}))
 	}
 }
@@ -87,8 +87,8 @@ func TestObserveBrokers(t *testing.T) {
 		set("svc1"):                     "carbonio config get global brokers printed no list of brokers: svc1",
 		set(strings.Repeat("a:1,", 33)): "carbonio config get global brokers lists 33 brokers",
 	} {
-		host := checks.Host{Network: checkstest.Network{}, Zextras: checkstest.Commands(map[string]string{"carbonio --json config get global brokers": text})}
-		require.Equal(t, want, saw(t, endpoints, host, checks.Target[checks.Nothing]{}))
+		host := checks.Host{Network: checkstest.FakeNetwork{}, Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json config get global brokers": text})}
+		require.Equal(t, want, saw(t, endpoints, host, checks.Target[checks.NoParams]{}))
 	}
 }
 
@@ -185,7 +185,7 @@ func TestOnlyTheWorstAreKept(t *testing.T) {
 
 func TestObserveAdministrators(t *testing.T) {
 	host := checks.Host{Zextras: carbonioOf("", "", "", "admin@example.com\n")}
-	require.Equal(t, "1", saw(t, administrators, host, checks.Target[checks.Nothing]{}))
+	require.Equal(t, "1", saw(t, administrators, host, checks.Target[checks.NoParams]{}))
 }
 
 func TestObserveHabeat(t *testing.T) {
@@ -208,12 +208,12 @@ func TestObserveHabeat(t *testing.T) {
 		"var/tmp/appserverprom-habeat-appserver": {ModTime: changed},
 	}
 	host := checks.Host{
-		Files: files, Run: checkstest.Commands(map[string]string{
+		Files: files, Run: checkstest.FakeCommands(map[string]string{
 			"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState habeat.timer": carbonio.Says("systemctl/habeat-timer"),
 		}),
-		Network: checkstest.Network{PingFunc: func(_ context.Context, a netip.Addr, _ int) (checks.Echo, error) {
+		Network: checkstest.FakeNetwork{PingFunc: func(_ context.Context, a netip.Addr, _ int) (checks.PingResult, error) {
 			require.Equal(t, "10.0.0.21", a.String())
-			return checks.Echo{Sent: 3, Received: 2}, nil
+			return checks.PingResult{Sent: 3, Received: 2}, nil
 		}},
 	}
 	target, err := watcherTargets(checks.Scope{}, host)

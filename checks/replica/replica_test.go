@@ -56,25 +56,25 @@ func BenchmarkAccounts(b *testing.B) {
 	b.ReportMetric(float64(len(listed)), "bytes/listing")
 }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // How many replicas are paused changes every night: that alone is nothing new.
 func TestCountsAreAmounts(t *testing.T) {
 	_, one := roll{Troubles: map[trouble]int{paused: 1, missing: 3}}.some(paused, missing)
 	_, two := roll{Troubles: map[trouble]int{paused: 2, missing: 4}}.some(paused, missing)
 	require.Equal(t, "1 paused, 3 missing", one.String())
-	require.Equal(t, one.Steady(), two.Steady())
+	require.Equal(t, one.WithoutAmounts(), two.WithoutAmounts())
 }
 
 func TestRemovalSparesANewerLock(t *testing.T) {
 	disk := checkstest.NewDisk(t, map[string]string{"var/lock": ""})
-	disk.Paste(t, lock{Path: "/var/lock", Since: time.Now().Add(-time.Hour)}.removal())
+	disk.RunRemedy(t, lock{Path: "/var/lock", Since: time.Now().Add(-time.Hour)}.removal())
 	file, err := fs.Stat(disk.Files(), "var/lock")
 	require.NoError(t, err)
 	for range 2 {
-		disk.Paste(t, lock{Path: "/var/lock", Since: file.ModTime()}.removal())
+		disk.RunRemedy(t, lock{Path: "/var/lock", Since: file.ModTime()}.removal())
 	}
 	require.NoFileExists(t, string(disk)+"/var/lock")
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -61,7 +61,7 @@ const (
 // ask asks the package managers about the lists that were read: their word
 // counts more than our reading.
 func (s *sources) ask(ctx context.Context, host checks.Host, lists []source) {
-	ctx, cancel := checks.Share(ctx, asking)
+	ctx, cancel := checks.WithTimeFraction(ctx, asking)
 	defer cancel()
 	entries := aptLists(lists)
 	stopped := map[string]bool{}
@@ -112,7 +112,7 @@ func (s *sources) askApt(ctx context.Context, host checks.Host, entries []entry)
 	out, errs, err := s.AptSetup.run(ctx, host, AptLists)
 	if err != nil {
 		if configured(host, aptConf) {
-			s.AptSetup.Unasked = checks.Why(err)
+			s.AptSetup.Unasked = checks.ClassifyError(err)
 		}
 		return
 	}
@@ -169,7 +169,7 @@ func (r refusal) is(words string) bool {
 func confirmed(ours []refusal, errs []string) []refusal {
 	var out []refusal
 	for _, words := range errs {
-		meant := cluster.Those(ours, func(r refusal) bool { return r.is(words) })
+		meant := xslices.Filter(ours, func(r refusal) bool { return r.is(words) })
 		if len(meant) == 0 {
 			meant = []refusal{{Path: listed.FindString(words), Code: notUnderstood}}
 		}
@@ -208,13 +208,15 @@ func (s *sources) askDNF(ctx context.Context, host checks.Host) {
 	}
 	if err != nil {
 		if there, _ := host.Exists(dnfFile); there {
-			s.DNFSetup.Unasked = checks.Why(err)
+			s.DNFSetup.Unasked = checks.ClassifyError(err)
 		}
 		return
 	}
 	s.DNF = &dnfAnswer{said.ours()}
 	for _, words := range said.Logged {
-		denied := slices.ContainsFunc(s.Files, func(f source) bool { return f.Unseen.Code == checks.Denied && strings.Contains(words, f.Path) })
+		denied := slices.ContainsFunc(s.Files, func(f source) bool {
+			return f.Unseen.Code == checks.CodePermissionDenied && strings.Contains(words, f.Path)
+		})
 		if !denied && !hindered.MatchString(words) && !strings.Contains(words, "is missing name") { // it takes the ID
 			s.DNFSetup.Ignored = once(s.DNFSetup.Ignored, clip(platform.Redact(words)))
 		}

@@ -100,10 +100,10 @@ func (s system) propose(change string) checks.Remedy { return s.refreshed(checks
 
 // mend is a change of files that needs no decision.
 func (s system) mend(change string, files ...string) checks.Remedy {
-	if !checks.Plain(files...) {
+	if !checks.IsShellSafe(files...) {
 		return s.propose(change)
 	}
-	return s.refreshed(checks.RunHere(change).Mends("cat " + strings.Join(files, " ")))
+	return s.refreshed(checks.RunHere(change).Automatable("cat " + strings.Join(files, " ")))
 }
 
 // refreshed has the package manager read its lists after a change. That is no task for a

@@ -33,7 +33,7 @@ func beside(files map[string]string) map[string]string {
 }
 
 func unasked(files fs.FS) checks.Host {
-	return checks.Host{Files: files, Run: checkstest.Commands(nil), Machine: checkstest.Machine{}}
+	return checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}}
 }
 
 // Each slip is one finding that names it. Its remedy holds where the lines have moved, and when it
@@ -70,19 +70,19 @@ func TestSlipsAreNamedAndMended(t *testing.T) {
 		}
 		disk := checkstest.NewDisk(t, beside(map[string]string{tt.file: content}))
 		bad := slices.DeleteFunc(faults(t, system, unasked(disk.Files())), func(f checks.Finding) bool { return len(f.Needs) > 0 })
-		if !assert.Len(t, bad, 1, "%q\n%s", content, checkstest.Render(bad)) {
+		if !assert.Len(t, bad, 1, "%q\n%s", content, checkstest.RenderFindings(bad)) {
 			continue
 		}
 		assert.Contains(t, bad[0].Message.String(), tt.want)
 		require.NoError(t, os.WriteFile(filepath.Join(string(disk), tt.file), []byte("# added since\n"+content), 0o600))
-		disk.Paste(t, bad[0].Remedy.String()+"\n"+bad[0].Remedy.String())
-		assert.Empty(t, checkstest.Render(faults(t, system, unasked(disk.Files()))), bad[0].Remedy)
+		disk.RunRemedy(t, bad[0].Remedy.String()+"\n"+bad[0].Remedy.String())
+		assert.Empty(t, checkstest.RenderFindings(faults(t, system, unasked(disk.Files()))), bad[0].Remedy)
 	}
 }
 
 // The words are those of apt 2.6.
 func TestEveryErrorOfAptCounts(t *testing.T) {
-	files := checkstest.Files(beside(map[string]string{
+	files := checkstest.FakeFiles(beside(map[string]string{
 		zextrasList: jammyLine, "etc/apt/apt.conf.d/95proxy": "Acquire::http::Proxy \"http://me:secret@proxy:3128\"\n", "etc/apt/preferences.d/pin": "Pin: origin x\n",
 	}))
 	for _, tt := range []struct{ command, says, want string }{
@@ -101,7 +101,7 @@ func TestEveryErrorOfAptCounts(t *testing.T) {
 		}
 		bad := faults(t, jammy, host)
 		assert.Len(t, bad, 1)
-		assert.Regexp(t, tt.want, checkstest.Render(bad))
+		assert.Regexp(t, tt.want, checkstest.RenderFindings(bad))
 	}
 }
 
@@ -109,14 +109,14 @@ func TestWhatIsNotAskedDoesNotPass(t *testing.T) {
 	for file, content := range map[string]string{
 		"etc/apt/apt.conf.d/95proxy": "x", "etc/apt/preferences": "x", "etc/dnf/dnf.conf": "x",
 		"etc/apt/sources.list.d/s3.list": "deb s3://bucket jammy main\n",
-		"etc/apt/sources.list":           strings.Repeat("#", checks.MaxFile+1), zextrasList: strings.Repeat("#", checks.MaxFile+1),
+		"etc/apt/sources.list":           strings.Repeat("#", checks.MaxFileSize+1), zextrasList: strings.Repeat("#", checks.MaxFileSize+1),
 		zextrasRepo: strings.Replace(rhel9Repo, "rhel9", "$ours", 1),
 	} {
 		files, system := beside(map[string]string{zextrasList: jammyLine, zextrasRepo: rhel9Repo}), rhel9
 		if files[file] = content; strings.HasPrefix(file, "etc/apt") {
 			system = jammy
 		}
-		got := checkstest.Render(faults(t, system, unasked(checkstest.Files(files))))
+		got := checkstest.RenderFindings(faults(t, system, unasked(checkstest.FakeFiles(files))))
 		assert.Contains(t, got, "unknown repository.syntax", file)
 		assert.NotContains(t, got, "fail ", file)
 	}
@@ -125,9 +125,9 @@ func TestWhatIsNotAskedDoesNotPass(t *testing.T) {
 func TestNoSecretIsKeptInAnotherEncoding(t *testing.T) {
 	for _, pad := range []string{"\x00", "\x00\x00\x00"} {
 		content := "\xff\xfe" + pad[1:] + strings.Join(strings.Split("deb https://me:~@repo.zextras.io/release/ubuntu jammy main # ~\n", ""), pad) + pad
-		host := unasked(checkstest.Files(beside(map[string]string{zextrasList: content})))
+		host := unasked(checkstest.FakeFiles(beside(map[string]string{zextrasList: content})))
 		assert.NotContains(t, string(checkstest.Observe(t, Module, scope(jammy), host)[0].Data), "~")
-		assert.Contains(t, checkstest.Render(faults(t, jammy, host)), "it has the encoding UTF-")
+		assert.Contains(t, checkstest.RenderFindings(faults(t, jammy, host)), "it has the encoding UTF-")
 	}
 }
 
@@ -135,9 +135,9 @@ func TestOptionsThatAreTakenAndIgnored(t *testing.T) {
 	for content, flawed := range map[string]bool{
 		"\ufeffAcquire::http::Proxy \"x\";": true, "Acquire::http::Proxy\u00a0\"x\";": true, "/* “a”\n– */ A \"–\"; // it’s\r\n": false,
 	} {
-		files := checkstest.Files(beside(map[string]string{zextrasList: jammyLine, "etc/apt/apt.conf.d/95proxy": content}))
-		assert.Equal(t, flawed, strings.Contains(checkstest.Render(faults(t, jammy, unasked(files))), "apt may ignore"), content)
+		files := checkstest.FakeFiles(beside(map[string]string{zextrasList: jammyLine, "etc/apt/apt.conf.d/95proxy": content}))
+		assert.Equal(t, flawed, strings.Contains(checkstest.RenderFindings(faults(t, jammy, unasked(files))), "apt may ignore"), content)
 	}
-	files := checkstest.Files(beside(map[string]string{zextrasRepo: rhel9Repo, "etc/dnf/dnf.conf": "\ufeff[main]\nproxy\u00a0=x\n"}))
-	assert.Contains(t, checkstest.Render(faults(t, rhel9, unasked(files))), "a no-break space at line 2, column 6, so dnf may ignore")
+	files := checkstest.FakeFiles(beside(map[string]string{zextrasRepo: rhel9Repo, "etc/dnf/dnf.conf": "\ufeff[main]\nproxy\u00a0=x\n"}))
+	assert.Contains(t, checkstest.RenderFindings(faults(t, rhel9, unasked(files))), "a no-break space at line 2, column 6, so dnf may ignore")
 }

@@ -9,15 +9,15 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 // judge decides on every node, then on whether all take the same channel.
-func judge(scope checks.Scope, record checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, record checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	var views []view
-	for s := range configuration.In(record) {
+	for s := range configuration.Results(record) {
 		v := newView(s, scope)
 		views = append(views, v)
 		out = append(out, v.judge()...)
@@ -27,7 +27,7 @@ func judge(scope checks.Scope, record checks.Record) ([]checks.Finding, []checks
 
 // A view is one node's package sources, and what they must match.
 type view struct {
-	checks.Sight[checks.Nothing, sources]
+	checks.ProbeResult[checks.NoParams, sources]
 	sources
 	system
 	self     checks.Vantage
@@ -44,10 +44,10 @@ type parsed struct {
 	entries []entry
 }
 
-func newView(s checks.Sight[checks.Nothing, sources], scope checks.Scope) view {
-	v := view{Sight: s, self: scope.Vantage(s.Vantage)}
+func newView(s checks.ProbeResult[checks.NoParams, sources], scope checks.Scope) view {
+	v := view{ProbeResult: s, self: scope.Vantage(s.Vantage)}
 	v.system = systemOf(v.self)
-	v.sources, _ = s.Got()
+	v.sources, _ = s.Data()
 	var read []source
 	for _, f := range v.Files {
 		if (path.Ext(f.Path) == ".repo") == v.apt {
@@ -55,16 +55,16 @@ func newView(s checks.Sight[checks.Nothing, sources], scope checks.Scope) view {
 		}
 		read = append(read, f)
 		switch f.Unseen.Code {
-		case checks.Denied:
+		case checks.CodePermissionDenied:
 			v.unread = cmp.Or(v.unread, fmt.Sprintf("user %d cannot read %s: run carbonio-check as root", v.UID, f.Path))
-		case checks.Starved, checks.TooLarge:
+		case checks.CodeOverloaded, checks.CodeTooLarge:
 			v.unread = cmp.Or(v.unread, fmt.Sprintf("%s could not be read: %s", f.Path, f.Unseen))
 		}
 	}
 	v.entries = v.understood(read)
 	for _, f := range read {
 		f.spoil(v.entries)
-		p := parsed{f, cluster.Those(v.entries, func(e entry) bool { return e.File == f.Path })}
+		p := parsed{f, xslices.Filter(v.entries, func(e entry) bool { return e.File == f.Path })}
 		if named(f.Path, "zextras", "carbonio") || slices.ContainsFunc(p.entries, entry.ofCarbonio) {
 			v.ours = append(v.ours, p)
 		}
@@ -196,9 +196,9 @@ func (s system) supported() bool { return slices.Contains(s.known, s.is) }
 func (v view) judge() []checks.Finding {
 	var out []checks.Finding
 	for _, c := range catalogue {
-		switch _, got := v.Got(); {
+		switch _, got := v.Data(); {
 		case !got:
-			out = append(out, c.Unseen(v, v.Target.Name))
+			out = append(out, c.UnknownFromProbe(v, v.Target.Name))
 		case v.self.OS.ID == "":
 			out = append(out, c.Unknown(v, v.Target.Name, "the operating system is unknown, and therefore which files matter"))
 		case v.known == nil:
@@ -210,7 +210,7 @@ func (v view) judge() []checks.Finding {
 	}
 	return slices.Concat(
 		each(v.ours, v.judgeFile, v.noFile()),
-		each(cluster.Those(v.ours, func(f parsed) bool { return f.Text != "" }), v.judgeSyntax, v.none(syntax)),
+		each(xslices.Filter(v.ours, func(f parsed) bool { return f.Text != "" }), v.judgeSyntax, v.none(syntax)),
 		v.judgeOthers(),
 		v.judgeSetup(),
 		v.judgeSuites(),
@@ -234,17 +234,17 @@ func each[T any](all []T, judge func(T) checks.Finding, nothing checks.Finding) 
 
 func (v view) judgeFile(f parsed) checks.Finding {
 	switch {
-	case f.Unseen.Code == checks.Denied:
+	case f.Unseen.Code == checks.CodePermissionDenied:
 		return file.Unknown(v, f.Path, "user %d cannot read it: run carbonio-check as root, as Ansible does", v.UID)
-	case f.Unseen.Code == checks.Starved, f.Unseen.Code == checks.TooLarge:
-		return file.NotSeen(v, f.Path, "%s", f.Unseen)
+	case f.Unseen.Code == checks.CodeOverloaded, f.Unseen.Code == checks.CodeTooLarge:
+		return file.CouldNotCheck(v, f.Path, "%s", f.Unseen)
 	case f.Unseen.Code != "":
 		return file.Fail(v, f.Path, "it cannot be read, and the playbook will write one for RELEASE instead").
-			Saw("%s", f.Unseen).Wanted("a regular file").Fix(v.propose(pasted("[ -f %s ] || mv --backup=numbered %[1]s %[1]s.bad\n", f.Path) + v.install()))
+			Got("%s", f.Unseen).Want("a regular file").WithRemedy(v.propose(pasted("[ -f %s ] || mv --backup=numbered %[1]s %[1]s.bad\n", f.Path) + v.install()))
 	case strings.TrimSpace(f.Text) == "" && len(v.carbonio) > 0:
 		return file.Skip(v, f.Path, "it is empty; %s is in use", v.carbonio[0].File)
 	case strings.TrimSpace(f.Text) == "":
-		return file.Fail(v, f.Path, "it is empty, and the playbook will write one for RELEASE instead").Fix(v.create())
+		return file.Fail(v, f.Path, "it is empty, and the playbook will write one for RELEASE instead").WithRemedy(v.create())
 	}
 	return file.Pass(v, f.Path, "it exists and is readable")
 }
@@ -259,9 +259,9 @@ func (v view) noFile() checks.Finding {
 		f = file.Warn(v, v.expected, "no Carbonio repository is configured: the node gets no updates")
 	}
 	if len(v.Ignored) > 0 {
-		f = f.Saw("only %s, which the package manager does not read", strings.Join(v.Ignored[:min(len(v.Ignored), 4)], ", "))
+		f = f.Got("only %s, which the package manager does not read", strings.Join(v.Ignored[:min(len(v.Ignored), 4)], ", "))
 	}
-	return f.Wanted("%s", v.expected).Fix(v.create())
+	return f.Want("%s", v.expected).WithRemedy(v.create())
 }
 
 // install is the manual's way to configure the repository; empty on a system
@@ -327,7 +327,7 @@ func (v view) judgeSuites() []checks.Finding {
 		return []checks.Finding{suite.Unknown(v, v.expected, "/etc/os-release does not say which release of the operating system this is")}
 	case !v.supported():
 		return []checks.Finding{suite.Fail(v, v.is, "Carbonio %s has no packages for %s", v.self.Release, cmp.Or(v.self.OS.Pretty, v.is)).
-			Saw("%s", v.is).Wanted("%s", want).Fix(checks.Advise("reinstall the node with " + want)).Per(platform.Requirements).Needing(checks.OSOf(v.Vantage))}
+			Got("%s", v.is).Want("%s", want).WithRemedy(checks.Advise("reinstall the node with " + want)).WithSources(platform.Requirements).CausedBy(checks.OSRef(v.Vantage))}
 	case v.apt:
 		return each(v.carbonio, v.aptSuite, v.none(suite))
 	}
@@ -342,14 +342,14 @@ func (v view) aptSuite(e entry) checks.Finding {
 	case suites == v.is:
 		return suite.Pass(v, e.String(), "%s, like the system", suites)
 	}
-	f := suite.Fail(v, e.String(), "the suite is not the one for this system").Saw("%s", clip(suites)).Wanted("%s", v.is)
+	f := suite.Fail(v, e.String(), "the suite is not the one for this system").Got("%s", clip(suites)).Want("%s", v.is)
 	if path.Ext(e.File) == ".list" {
 		change := cmp.Or(
 			v.changed(e, func(e *entry) { e.Suites = []string{v.is} }),
 			edited(e.File, "'%ss| %s | %s |'", lineOf(e.Raw), suites, v.is))
-		f = f.Fix(either(v.mend(change, e.File), v.propose(v.anew(e))))
+		f = f.WithRemedy(either(v.mend(change, e.File), v.propose(v.anew(e))))
 	} else if named(e.File, "zextras", "carbonio") {
-		f = f.Fix(v.mend(edited(e.File, "'s|^Suites:\\s*%s\\s*$|Suites: %s|I'", command(strings.ReplaceAll(literal(clip(suites)), " ", `\s\+`)), v.is), e.File))
+		f = f.WithRemedy(v.mend(edited(e.File, "'s|^Suites:\\s*%s\\s*$|Suites: %s|I'", command(strings.ReplaceAll(literal(clip(suites)), " ", `\s\+`)), v.is), e.File))
 	}
 	return f
 }
@@ -366,24 +366,24 @@ func (v view) dnfRelease(e entry) checks.Finding {
 		return suite.Pass(v, e.String(), "%s, like the system", m[1])
 	default:
 		return suite.Fail(v, e.String(), "the repository is for another release of the operating system").
-			Saw("%s", m[1]).Wanted("rhel%s", v.is).Fix(v.mend(edited(e.File, "'s|/%s|/rhel%s|'", m[1], v.is), e.File))
+			Got("%s", m[1]).Want("rhel%s", v.is).WithRemedy(v.mend(edited(e.File, "'s|/%s|/rhel%s|'", m[1], v.is), e.File))
 	}
 }
 
 func (v view) judgeChannel(e entry) checks.Finding {
 	url := clip(strings.Join(e.URIs, " "))
 	all := e.channels()
-	other := cluster.Those(all, func(c string) bool { return c != release && c != rc && c != "" })
+	other := xslices.Filter(all, func(c string) bool { return c != release && c != rc && c != "" })
 	switch {
 	case slices.Contains(all, rc):
 		return channel.Warn(v, e.String(), "RC is not for production").
-			Saw("%s", url).Wanted("the release channel").Fix(v.propose(edited(e.File, "'s|/rc/|/release/|'")))
+			Got("%s", url).Want("the release channel").WithRemedy(v.propose(edited(e.File, "'s|/rc/|/release/|'")))
 	case len(other) > 0:
-		return channel.Warn(v, e.String(), "%s is neither RELEASE nor RC", clip(other[0])).Saw("%s", url).Wanted("the release channel")
+		return channel.Warn(v, e.String(), "%s is neither RELEASE nor RC", clip(other[0])).Got("%s", url).Want("the release channel")
 	case slices.Contains(all, release):
 		return channel.Pass(v, e.String(), "RELEASE")
 	}
-	return channel.Skip(v, e.String(), "the URL names no channel").Saw("%s", url)
+	return channel.Skip(v, e.String(), "the URL names no channel").Got("%s", url)
 }
 
 // clip bounds what a finding quotes of a file.

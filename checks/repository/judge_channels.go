@@ -14,7 +14,7 @@ import (
 // judgeMixed finds several channels, several suites, or a duplicate on a node.
 func (v view) judgeMixed() checks.Finding {
 	node, all := v.Vantage, v.channels()
-	var wrong []checks.Need
+	var wrong []checks.FindingRef
 	var saw []string
 	suites, same := map[string]bool{}, map[string]bool{}
 	for _, e := range v.carbonio {
@@ -24,7 +24,7 @@ func (v view) judgeMixed() checks.Finding {
 		for _, s := range e.Suites {
 			suites[s] = true
 			if s != v.is {
-				wrong = append(wrong, suite.On(e.String()))
+				wrong = append(wrong, suite.Ref(e.String()))
 			}
 		}
 	}
@@ -35,7 +35,7 @@ func (v view) judgeMixed() checks.Finding {
 	case len(all) > 1:
 		f = differ(all)(v, node, "the node takes Carbonio from %d channels: %s", len(all), some(all))
 	case len(suites) > 1:
-		f = mixed.Fail(v, node, "the node takes Carbonio from %d suites", len(suites)).Needing(wrong...)
+		f = mixed.Fail(v, node, "the node takes Carbonio from %d suites", len(suites)).CausedBy(wrong...)
 	case len(same) < len(v.carbonio):
 		f = mixed.Warn(v, node, "the same repository is configured more than once: the package manager warns at every update")
 	case v.unread != "":
@@ -43,7 +43,7 @@ func (v view) judgeMixed() checks.Finding {
 	default:
 		return mixed.Pass(v, node, "one channel: %s", some(all))
 	}
-	return f.Saw("%s", strings.Join(saw[:min(len(saw), 6)], "\n")).Wanted("one entry").Fix(v.keepOne())
+	return f.Got("%s", strings.Join(saw[:min(len(saw), 6)], "\n")).Want("one entry").WithRemedy(v.keepOne())
 }
 
 // keepOne disables all entries but one: of the release channel, for this system, and in
@@ -92,14 +92,14 @@ func drift(scope checks.Scope, views []view) []checks.Finding {
 	const target = "all nodes"
 	who := map[string][]string{}
 	var nodes, all, seen, hidden []string
-	var why []checks.Need
+	var why []checks.FindingRef
 	for _, at := range scope.Vantages {
 		nodes = append(nodes, at.Node)
 	}
 	looked := slices.Clip(nodes)
 	for _, n := range scope.Topology.Nodes {
 		if len(n.Components) > 0 && !slices.Contains(looked, n.Name) {
-			nodes, why = append(nodes, n.Name), append(why, checks.PingOf(n.Name))
+			nodes, why = append(nodes, n.Name), append(why, checks.PingRef(n.Name))
 		}
 	}
 	for _, n := range nodes {
@@ -114,17 +114,17 @@ func drift(scope checks.Scope, views []view) []checks.Finding {
 		}
 	}
 	names := slices.Sorted(maps.Keys(who))
-	proof := checks.Together(views...).Platform()
+	proof := checks.Combine(views...).PlatformWide()
 	switch {
 	case len(nodes) < 2, len(seen) < 2 && len(hidden) == 0:
 		return nil
 	case len(scope.Vantages) < 2:
-		return []checks.Finding{mixed.Skip(checks.From(""), target, "checked from one node only")}
+		return []checks.Finding{mixed.Skip(checks.Unobserved(""), target, "checked from one node only")}
 	case len(seen) < 2:
-		return []checks.Finding{mixed.Unknown(proof, target, "could not check the channel of every node").With("unseen", "%s", some(hidden)).Needing(why...)}
+		return []checks.Finding{mixed.Unknown(proof, target, "could not check the channel of every node").WithEvidence("unseen", "%s", some(hidden)).CausedBy(why...)}
 	case len(names) == 1 && len(hidden) > 0:
 		return []checks.Finding{mixed.Unknown(proof, target, "%d nodes take Carbonio from one channel, %s; could not check the others", len(seen), names[0]).
-			With("unseen", "%s", some(hidden)).Needing(why...)}
+			WithEvidence("unseen", "%s", some(hidden)).CausedBy(why...)}
 	case len(names) == 1:
 		return []checks.Finding{mixed.Pass(proof, target, "all %d nodes take Carbonio from one channel: %s", len(seen), names[0])}
 	}
@@ -134,11 +134,11 @@ func drift(scope checks.Scope, views []view) []checks.Finding {
 		saw, odd = append(saw, c+" on "+some(who[c])), append(odd, fmt.Sprintf("%s (%s)", some(who[c]), c))
 	}
 	return []checks.Finding{differ(all)(proof, target, "not all nodes take Carbonio from %s: %s", names[0], strings.Join(odd[1:], "; ")).
-		Saw("%s", strings.Join(saw, "\n")).Wanted("one channel on all nodes")}
+		Got("%s", strings.Join(saw, "\n")).Want("one channel on all nodes")}
 }
 
 // complete says whether every entry for Carbonio was seen.
-func (v view) complete() bool { return v.Proof().Whole() && v.self.OS.ID != "" && v.unread == "" }
+func (v view) complete() bool { return v.Proof().IsComplete() && v.self.OS.ID != "" && v.unread == "" }
 
 // unnamed is the channel of a repository whose URL names none.
 const unnamed = "unnamed"

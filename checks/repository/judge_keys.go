@@ -26,7 +26,7 @@ func (v view) judgeKeys() []checks.Finding {
 				out = append(out, v.judgeFingerprint(name, e))
 			}
 			if name == embedded && e.mentions("repo.zextras.io") && !bytes.Contains(dearmor(embeddedKey(e.options["signed-by"])), zextrasID) {
-				out = append(out, key.Warn(v, e.String(), "the key in the entry is not the one that the manual names").Wanted("key %s", zextrasShort).Fix(v.propose(v.anew(e))))
+				out = append(out, key.Warn(v, e.String(), "the key in the entry is not the one that the manual names").Want("key %s", zextrasShort).WithRemedy(v.propose(v.anew(e))))
 			}
 			if p := keyPath(name); !done[p] {
 				done[p] = true
@@ -51,18 +51,18 @@ func (v view) noKey(e entry) checks.Finding {
 	case e.Unsigned && v.apt:
 		_, ring := e.signer()
 		return key.Warn(v, e.String(), "trusted=yes: apt installs packages without checking who signed them").
-			Wanted("signed-by=%s", ring).Fix(v.signed(e))
+			Want("signed-by=%s", ring).WithRemedy(v.signed(e))
 	case e.Unsigned:
 		return key.Pass(v, e.String(), "dnf does not need a key, as in the playbook's own file")
 	case !v.apt:
 		return key.Warn(v, e.String(), "dnf is configured to check signatures, but has no key for it").
-			Wanted("gpgkey=%s", zextrasKeyDNF).Fix(checks.RunHere(pasted("dnf config-manager --save --setopt=%s.gpgkey="+zextrasKeyDNF, e.ID)))
+			Want("gpgkey=%s", zextrasKeyDNF).WithRemedy(checks.RunHere(pasted("dnf config-manager --save --setopt=%s.gpgkey="+zextrasKeyDNF, e.ID)))
 	}
 	if in := v.trusted(); in != "" {
 		return key.Pass(v, e.String(), "the key is in the system-wide keyring, %s", in)
 	}
 	return key.Warn(v, e.String(), "the entry names no key, and the system-wide keyring does not contain that of Zextras").
-		Saw("no signed-by").Wanted("signed-by=/usr/share/keyrings/zextras.gpg").Fix(v.signed(e))
+		Got("no signed-by").Want("signed-by=/usr/share/keyrings/zextras.gpg").WithRemedy(v.signed(e))
 }
 
 // signer is where the key of an entry is from, and where the manual puts it.
@@ -111,7 +111,7 @@ func (v view) judgeFingerprint(name string, e entry) checks.Finding {
 		return key.Unknown(v, e.String(), "the entry names its key by a fingerprint that is not that of Zextras: could not check whether the system-wide keyring contains it")
 	case in == "":
 		return key.Fail(v, e.String(), "the entry names its key by its fingerprint, and the system-wide keyring does not contain it").
-			Saw("%s", name).Wanted("signed-by=/usr/share/keyrings/zextras.gpg").Fix(v.signed(e))
+			Got("%s", name).Want("signed-by=/usr/share/keyrings/zextras.gpg").WithRemedy(v.signed(e))
 	default:
 		return key.Pass(v, e.String(), "the key is in the system-wide keyring, %s", in)
 	}
@@ -127,15 +127,15 @@ func (v view) judgeKey(p string, e entry) checks.Finding {
 	}
 	k := v.Keys[i]
 	if bad := k.fault(v.apt); bad.message != "" {
-		return key.Fail(v, p, "%s", bad.message).Saw("%s", bad.saw).Wanted("%s", bad.want).
-			With("for", "%s", e).Fix(either(bad.fix, v.rekey(e, cmp.Or(fetch(p, e), v.imported()), p)))
+		return key.Fail(v, p, "%s", bad.message).Got("%s", bad.saw).Want("%s", bad.want).
+			WithEvidence("for", "%s", e).WithRemedy(either(bad.fix, v.rekey(e, cmp.Or(fetch(p, e), v.imported()), p)))
 	}
 	if k.Unseen.Code != "" {
 		return key.Unknown(v, p, "the key could not be read: %s", k.Unseen)
 	}
 	if e.mentions("repo.zextras.io") && !k.Zextras {
 		return key.Warn(v, p, "the key is not the one that the manual names").
-			Wanted("key %s", zextrasShort).With("for", "%s", e).Fix(checks.RunHere(cmp.Or(fetch(p, e), v.imported())))
+			Want("key %s", zextrasShort).WithEvidence("for", "%s", e).WithRemedy(checks.RunHere(cmp.Or(fetch(p, e), v.imported())))
 	}
 	return key.Pass(v, p, "the key exists, is readable and has the right format")
 }
@@ -166,7 +166,7 @@ func (k keyFile) fault(apt bool) fault {
 	case !k.Mode.IsRegular():
 		return fault{"the key is not a regular file", k.Mode.Type().String(), "a regular file", nil}
 	case apt && k.Mode.Perm()&0o004 == 0:
-		open := checks.RunHere(pasted("[ ! -e %s ] || chmod 644 %[1]s", k.Path)).Mends("stat -Lc %a " + k.Path)
+		open := checks.RunHere(pasted("[ ! -e %s ] || chmod 644 %[1]s", k.Path)).Automatable("stat -Lc %a " + k.Path)
 		return fault{"apt's own user _apt cannot read the key", fmt.Sprintf("mode %04o", k.Mode.Perm()), "mode 0644", open}
 	case k.Size == 0:
 		return fault{"the key is empty: its download failed", "0 bytes", "an OpenPGP key", nil}

@@ -19,13 +19,13 @@ func (v view) judgePGDG() checks.Finding {
 			if e.Problem.undecided() {
 				return pgdg.Unknown(v, target, "%s: %s", e, e.Problem.about(e.Word))
 			}
-			return pgdg.Fail(v, target, "%s is not understood: %s", e, e.Problem.about(e.Word)).Saw("%s", clip(e.Raw)).Needing(syntax.On(e.File)).Fix(v.propose(v.installPGDG()))
+			return pgdg.Fail(v, target, "%s is not understood: %s", e, e.Problem.about(e.Word)).Got("%s", clip(e.Raw)).CausedBy(syntax.Ref(e.File)).WithRemedy(v.propose(v.installPGDG()))
 		}
 		if v.unread != "" {
 			return pgdg.Unknown(v, target, "none was found, but %s", v.unread)
 		}
 		f := pgdg.Warn(v, target, "it is not configured: the playbook configures it, but a manual installation must do so itself")
-		return f.Wanted("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").Fix(v.createPGDG())
+		return f.Want("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").WithRemedy(v.createPGDG())
 	}
 	for _, e := range v.postgres {
 		if f, said := v.judgeURLs(pgdg, target, e); said {
@@ -48,14 +48,14 @@ func (v view) aptPGDG(target string) checks.Finding {
 	for _, e := range v.postgres {
 		if e.mentions("-pgdg") && !slices.ContainsFunc(e.Suites, func(s string) bool { return strings.HasPrefix(s, want) }) {
 			f := pgdg.Fail(v, target, "%s is for another release of the operating system", e).
-				Saw("%s", clip(strings.Join(e.Suites, " "))).Wanted("%s", want)
-			return f.Fix(either(v.mend(v.changed(e, func(e *entry) { e.Suites = []string{want} }), e.File), v.propose(v.installPGDG())))
+				Got("%s", clip(strings.Join(e.Suites, " "))).Want("%s", want)
+			return f.WithRemedy(either(v.mend(v.changed(e, func(e *entry) { e.Suites = []string{want} }), e.File), v.propose(v.installPGDG())))
 		}
 	}
 	if e := v.postgres[0]; e.mentions("-pgdg") && !slices.ContainsFunc(v.postgres, servers) {
 		f := pgdg.Fail(v, target, "%s does not take the component main for amd64, in which PostgreSQL 16 is", e).
-			Saw("%s", clip(e.Raw)).Wanted("%s main", want)
-		return f.Fix(either(v.mend(v.changed(e, func(e *entry) {
+			Got("%s", clip(e.Raw)).Want("%s main", want)
+		return f.WithRemedy(either(v.mend(v.changed(e, func(e *entry) {
 			forAMD64(e)
 			e.Components = []string{"main"}
 		}), e.File), v.propose(v.installPGDG())))
@@ -75,13 +75,13 @@ func (v view) dnfPGDG(target string) checks.Finding {
 	switch {
 	case !slices.ContainsFunc(v.postgres, func(e entry) bool { return e.mentions("16") }):
 		return pgdg.Fail(v, target, "it is configured, but not enabled for PostgreSQL 16").
-			Saw("%s", clip(v.postgres[0].Raw)).Wanted("[pgdg16] with enabled=1").Fix(checks.RunHere("dnf config-manager --set-enabled pgdg16"))
+			Got("%s", clip(v.postgres[0].Raw)).Want("[pgdg16] with enabled=1").WithRemedy(checks.RunHere("dnf config-manager --set-enabled pgdg16"))
 	case state == "enabled":
 		return pgdg.Fail(v, target, "the system's own postgresql module is enabled and overrides this repository").
-			Saw("state=%s", state).Wanted("state=disabled in %s", moduleFile).Fix(checks.RunHere(disable))
+			Got("state=%s", state).Want("state=disabled in %s", moduleFile).WithRemedy(checks.RunHere(disable))
 	case state != "disabled" && v.is == "8":
 		return pgdg.Warn(v, target, "the system's own postgresql module is not disabled, and its default stream overrides this repository: the playbook disables the module, but a manual installation must do so itself").
-			Wanted("state=disabled in %s", moduleFile).Fix(checks.RunHere(disable))
+			Want("state=disabled in %s", moduleFile).WithRemedy(checks.RunHere(disable))
 	}
 	return pgdg.Pass(v, target, "%s", v.postgres[0])
 }

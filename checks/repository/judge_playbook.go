@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -33,7 +33,7 @@ func byPlaybook(scope checks.Scope, views []view, found []checks.Finding) []chec
 // refusals are where the playbook stops: at a node, or at the difference between them.
 func refusals(scope checks.Scope, views []view, found []checks.Finding) []checks.Finding {
 	upgrade := !scope.Upgrade.IsZero()
-	views = cluster.Those(views, func(v view) bool {
+	views = xslices.Filter(views, func(v view) bool {
 		return v.complete() && v.known != nil && (upgrade || v.self.Phase == checks.Preinstall) &&
 			cmp.Or(scope.Upgrade, v.self.Release).Requires(platform.OneRepository)
 	})
@@ -45,12 +45,12 @@ func refusals(scope checks.Scope, views []view, found []checks.Finding) []checks
 			who[urls[0]] = append(who[urls[0]], v.Vantage)
 		case len(urls) > 1:
 			out = append(out, mixed.Fail(v, v.Vantage, "the node has %d URLs for Carbonio, and the playbook stops unless there is one", len(urls)).
-				Saw("%s", some(urls)).Wanted("one entry").Fix(v.keepOne()))
+				Got("%s", some(urls)).Want("one entry").WithRemedy(v.keepOne()))
 		case upgrade && len(v.carbonio) == 0:
 			out = append(out, v.withoutRepository(found))
 		case upgrade, slices.ContainsFunc(v.carbonio, func(e entry) bool { return hasVendorName(e.ID + e.File) }) && !v.apt: // dnf prints both
 			out = append(out, mixed.Fail(v, v.Vantage, "the playbook finds no URL of Carbonio's repository, and stops: it takes only one of HTTP or HTTPS with zextras in it").
-				Saw("%s", clip(strings.Join(v.carbonio[0].URIs, " "))).Fix(checks.Advise("serve the mirror under a host name or a path with zextras in it, and use that URL on every node")))
+				Got("%s", clip(strings.Join(v.carbonio[0].URIs, " "))).WithRemedy(checks.Advise("serve the mirror under a host name or a path with zextras in it, and use that URL on every node")))
 		default:
 			who[v.defaultURL()] = append(who[v.defaultURL()], v.Vantage)
 		}
@@ -63,10 +63,10 @@ func refusals(scope checks.Scope, views []view, found []checks.Finding) []checks
 
 // withoutRepository is the refusal of a node that has no usable entry, which other checks explain.
 func (v view) withoutRepository(found []checks.Finding) checks.Finding {
-	f := mixed.Fail(v, v.Vantage, "the node has no repository of Carbonio, and the playbook stops").Fix(file.Remedy)
+	f := mixed.Fail(v, v.Vantage, "the node has no repository of Carbonio, and the playbook stops").WithRemedy(file.Remedy)
 	for _, other := range found {
 		if other.Vantage == v.Vantage && other.Status == checks.Fail && (other.Check == file || other.Check == syntax) {
-			f = f.Needing(other.Check.On(other.Target))
+			f = f.CausedBy(other.Check.Ref(other.Target))
 		}
 	}
 	return f
@@ -77,8 +77,8 @@ func differentURLs(views []view, who map[string][]string) checks.Finding {
 	for _, url := range slices.Sorted(maps.Keys(who)) {
 		saw = append(saw, clip(url)+" on "+some(who[url]))
 	}
-	return mixed.Fail(checks.Together(views...).Platform(), "all nodes", "the nodes take Carbonio from %d URLs, and the playbook stops unless all have the same", len(who)).
-		Saw("%s", strings.Join(saw, "\n")).Wanted("one URL on all nodes")
+	return mixed.Fail(checks.Combine(views...).PlatformWide(), "all nodes", "the nodes take Carbonio from %d URLs, and the playbook stops unless all have the same", len(who)).
+		Got("%s", strings.Join(saw, "\n")).Want("one URL on all nodes")
 }
 
 // webURL captures a URL without its login and its last slash, as apt update prints it.

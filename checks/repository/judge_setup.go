@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
 
@@ -37,19 +37,19 @@ func (v view) judgeSetup() []checks.Finding {
 	case s.Unasked.Code != "":
 		out = append(out, syntax.Unknown(v, target, "only %s can judge it, and could not be asked: %s", v.manager(), s.Unasked))
 	case len(ignored) > 0:
-		out = append(out, syntax.Warn(v, target, "dnf ignores a part of it").With("dnf", "%s", strings.Join(ignored, "\n")).
-			Fix(checks.RunHere("dnf repolist     # correct what it names")))
+		out = append(out, syntax.Warn(v, target, "dnf ignores a part of it").WithEvidence("dnf", "%s", strings.Join(ignored, "\n")).
+			WithRemedy(checks.RunHere("dnf repolist     # correct what it names")))
 	}
-	for _, f := range cluster.Those(s.Flawed, func(f source) bool { return !done[f.Path] }) {
+	for _, f := range xslices.Filter(s.Flawed, func(f source) bool { return !done[f.Path] }) {
 		out = append(out, syntax.Warn(v, f.Path, "it has %s, so %s may ignore what it says", f.Flaw.String(), v.manager()).
-			Fix(v.mend(mended(f.Path, f.Flaw), f.Path)))
+			WithRemedy(v.mend(mended(f.Path, f.Flaw), f.Path)))
 	}
 	return out
 }
 
 // unexplained is what dnf says of other files than those that fail by themselves.
 func (v view) unexplained(said []string) []string {
-	return cluster.Those(said, func(words string) bool {
+	return xslices.Filter(said, func(words string) bool {
 		return !slices.ContainsFunc(v.entries, func(e entry) bool {
 			return e.Problem != "" && (strings.Contains(words, e.File) || e.ID != "" && strings.Contains(words, " "+e.ID))
 		})
@@ -59,16 +59,16 @@ func (v view) unexplained(said []string) []string {
 func (v view) judgeComplaint(target string, c complaint) checks.Finding {
 	switch {
 	case c.Unended:
-		return syntax.Fail(v, target, "a line does not end with a semicolon, and apt therefore ends with an error").With("apt", "%s", c.Words).
-			Fix(v.mend(edited(c.Path, `-E 's/%s/\1;/'`, command(unendedOption)), c.Path))
+		return syntax.Fail(v, target, "a line does not end with a semicolon, and apt therefore ends with an error").WithEvidence("apt", "%s", c.Words).
+			WithRemedy(v.mend(edited(c.Path, `-E 's/%s/\1;/'`, command(unendedOption)), c.Path))
 	case c.Flaw != text.Flaw{}:
-		return syntax.Fail(v, target, "it has %s, and %s ends with an error", c.Flaw.String(), v.manager()).With(v.manager(), "%s", c.Words).
-			Fix(v.mend(mended(c.Path, c.Flaw), c.Path))
+		return syntax.Fail(v, target, "it has %s, and %s ends with an error", c.Flaw.String(), v.manager()).WithEvidence(v.manager(), "%s", c.Words).
+			WithRemedy(v.mend(mended(c.Path, c.Flaw), c.Path))
 	}
 	again := "dnf repolist"
 	if v.apt {
 		again = "apt-get update --print-uris >/dev/null && apt-cache policy >/dev/null"
 	}
-	return syntax.Fail(v, target, "%s ends with an error", v.manager()).Saw("%s", c.Words).
-		Fix(checks.RunHere(again + "     # correct what it names, and paste this again"))
+	return syntax.Fail(v, target, "%s ends with an error", v.manager()).Got("%s", c.Words).
+		WithRemedy(checks.RunHere(again + "     # correct what it names, and paste this again"))
 }

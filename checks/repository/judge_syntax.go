@@ -28,13 +28,13 @@ func (v view) judgeSyntax(f parsed) checks.Finding {
 			continue
 		case e.Rival != "":
 			return syntax.Warn(v, f.Path, "%s names no key for the same URL and suite: apt takes both only as long as that one comes first, and else reads no list at all", e.Rival).
-				Saw("%s", clip(e.Raw)).Wanted("one entry").Fix(v.propose(v.without(e.Rival)))
+				Got("%s", clip(e.Raw)).Want("one entry").WithRemedy(v.propose(v.without(e.Rival)))
 		case v.apt && e.Arches != nil && !slices.Contains(e.Arches, "amd64"):
 			return syntax.Fail(v, f.Path, "line %d is not for amd64, the only architecture that Carbonio has", e.Line).
-				Saw("%s", clip(strings.Join(e.Arches, ", "))).Wanted("amd64").Fix(v.mend(v.changed(e, forAMD64), e.File))
+				Got("%s", clip(strings.Join(e.Arches, ", "))).Want("amd64").WithRemedy(v.mend(v.changed(e, forAMD64), e.File))
 		case v.apt && e.mentions("repo.zextras.io") && len(e.Components) > 0 && !slices.Contains(e.Components, "main"):
 			return syntax.Fail(v, f.Path, "line %d does not name the component main, the only one that Carbonio has", e.Line).
-				Saw("%s", clip(strings.Join(e.Components, " "))).Wanted("main").Fix(v.mend(v.changed(e, func(e *entry) { e.Components = []string{"main"} }), e.File))
+				Got("%s", clip(strings.Join(e.Components, " "))).Want("main").WithRemedy(v.mend(v.changed(e, func(e *entry) { e.Components = []string{"main"} }), e.File))
 		}
 		if found, said := v.judgeURLs(syntax, f.Path, e); said {
 			return found
@@ -45,7 +45,7 @@ func (v view) judgeSyntax(f parsed) checks.Finding {
 	case active == 0 && len(v.carbonio) > 0:
 		return syntax.Skip(v, f.Path, "it has no enabled entry; %s is in use", v.carbonio[0].File)
 	case active == 0:
-		return syntax.Fail(v, f.Path, "it has no enabled entry, only comments or disabled ones").Wanted("%s", v.sample()).Fix(v.propose(v.enable(f)))
+		return syntax.Fail(v, f.Path, "it has no enabled entry, only comments or disabled ones").Want("%s", v.sample()).WithRemedy(v.propose(v.enable(f)))
 	}
 	return syntax.Pass(v, f.Path, "its entry is valid and enabled")
 }
@@ -76,11 +76,11 @@ func (v view) judgeOthers() []checks.Finding {
 	}
 	for _, f := range v.Files {
 		switch f.Unseen.Code {
-		case checks.Denied:
+		case checks.CodePermissionDenied:
 			add(syntax.Unknown(v, f.Path, "user %d cannot read it, and one malformed list stops apt: run carbonio-check as root", v.UID))
-		case checks.TooLarge:
+		case checks.CodeTooLarge:
 			if v.Apt == nil {
-				add(syntax.NotSeen(v, f.Path, "%s", f.Unseen))
+				add(syntax.CouldNotCheck(v, f.Path, "%s", f.Unseen))
 			}
 		case "":
 			for _, e := range v.entries {
@@ -121,7 +121,7 @@ func (v view) stops(r refusal) checks.Finding {
 		what = fmt.Sprintf("line %d: %s", r.Line, what)
 	}
 	if r.Code.undecided() {
-		return syntax.Unknown(v, target, "%s", what).Saw("%s", clip(r.Raw))
+		return syntax.Unknown(v, target, "%s", what).Got("%s", clip(r.Raw))
 	}
 	if r.Flaw != (text.Flaw{}) {
 		what = flawed.about(r.Flaw.String())
@@ -136,10 +136,10 @@ func (v view) stops(r refusal) checks.Finding {
 	}
 	f := syntax.Fail(v, target, "%s", what)
 	if r.Raw != "" {
-		f = f.Saw("%s", clip(r.Raw))
+		f = f.Got("%s", clip(r.Raw))
 	}
 	if r.Apt != "" {
-		f = f.With("apt", "%s", r.Apt)
+		f = f.WithEvidence("apt", "%s", r.Apt)
 	}
 	fix := v.propose(v.withdraw(r))
 	switch fixed := repaired(r.Raw); {
@@ -148,12 +148,12 @@ func (v view) stops(r refusal) checks.Finding {
 	case r.Code == noMethod:
 		fix = either(v.mend(v.rescheme(r), r.Path), fix)
 	case path.Ext(r.Path) == ".list" && r.Line > 0 && fixed != "" && r.Code != conflicting && r.Code != notRead:
-		f = f.Wanted("%s", fixed)
+		f = f.Want("%s", fixed)
 		fix = either(v.mend(rewritten(r.Path, r.Raw, fixed), r.Path), fix)
 	case v.ofCarbonio(r):
-		f = f.Wanted("%s", v.sample())
+		f = f.Want("%s", v.sample())
 	}
-	return f.Fix(fix)
+	return f.WithRemedy(fix)
 }
 
 // rescheme corrects the URL that apt has no method for.

@@ -181,12 +181,12 @@ func TestListsThatPeopleHad(t *testing.T) {
 			}
 			maps.Copy(files, tt.files)
 			pasteAll(t, files)
-			bad := faults(t, jammy, checks.Host{Files: checkstest.Files(files), Run: checkstest.Commands(nil), Machine: checkstest.Machine{}})
-			require.Len(t, bad, len(tt.want), "%s", checkstest.Render(bad))
+			bad := faults(t, jammy, checks.Host{Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
+			require.Len(t, bad, len(tt.want), "%s", checkstest.RenderFindings(bad))
 			for i, f := range bad {
 				require.Contains(t, string(f.Status)+" "+f.Check.ID+" ["+f.Target+"]: "+f.Message.String(), tt.want[i])
 				if i == 0 && tt.fix != "" {
-					remedy := f.Remedy.From(f.Vantage).String()
+					remedy := f.Remedy.ForVantage(f.Vantage).String()
 					require.Contains(t, remedy, tt.fix)
 					require.True(t, strings.HasPrefix(remedy, "# on db1.example.com\n"))
 				}
@@ -202,19 +202,19 @@ func pasteAll(t *testing.T, files map[string]string) {
 	require.NoError(t, os.WriteFile(filepath.Join(string(disk), "usr/share/fetched"), []byte(binary), 0o600))
 	var bad []checks.Finding
 	for range 4 { // apt reads no list until the last is whole
-		bad = faults(t, jammy, checks.Host{Files: disk.Files(), Run: checkstest.Commands(nil), Machine: checkstest.Machine{}})
+		bad = faults(t, jammy, checks.Host{Files: disk.Files(), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 		for _, f := range bad {
 			require.NotRegexp(t, `sed [^']*'[1-9]`, f.Remedy.String(), "a line is named by its number")
-			disk.Paste(t, f.Remedy.String(), "wget() { cat /usr/share/fetched; }", "gpg() { cat; }")
+			disk.RunRemedy(t, f.Remedy.String(), "wget() { cat /usr/share/fetched; }", "gpg() { cat; }")
 			for _, step := range f.Remedy {
 				if step.State != "" && !strings.Contains(step.Run, "wget") {
-					disk.Paste(t, `before=$(`+step.State+")\n"+step.Run+"\n"+`[ "$before" = "$(`+step.State+`)" ]`)
-					checkstest.NewDisk(t, nil).Paste(t, step.Run) // where the file is gone
+					disk.RunRemedy(t, `before=$(`+step.State+")\n"+step.Run+"\n"+`[ "$before" = "$(`+step.State+`)" ]`)
+					checkstest.NewDisk(t, nil).RunRemedy(t, step.Run) // where the file is gone
 				}
 			}
 		}
 	}
-	require.Empty(t, checkstest.Render(bad))
+	require.Empty(t, checkstest.RenderFindings(bad))
 }
 
 var (
@@ -225,7 +225,7 @@ var (
 // faults are the findings that are not in order.
 func faults(t *testing.T, os checks.OS, host checks.Host) []checks.Finding {
 	t.Helper()
-	return slices.DeleteFunc(checkstest.Findings(t, Module, scope(os), host), func(f checks.Finding) bool {
+	return slices.DeleteFunc(checkstest.ObserveAndJudge(t, Module, scope(os), host), func(f checks.Finding) bool {
 		return f.Status == checks.Pass || f.Status == checks.Skip
 	})
 }
@@ -233,7 +233,7 @@ func faults(t *testing.T, os checks.OS, host checks.Host) []checks.Finding {
 // Where apt is, its word counts more than our reading: what it takes is understood, and
 // what it refuses is not.
 func TestAptIsAsked(t *testing.T) {
-	files := checkstest.Files(map[string]string{
+	files := checkstest.FakeFiles(map[string]string{
 		zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary,
 	})
 	run := func(out string, code int) checks.Command {
@@ -246,7 +246,7 @@ func TestAptIsAsked(t *testing.T) {
 		}
 	}
 	look := func(out string, code int) []checks.Finding {
-		return faults(t, jammy, checks.Host{Files: files, Run: run(out, code), Machine: checkstest.Machine{}})
+		return faults(t, jammy, checks.Host{Files: files, Run: run(out, code), Machine: checkstest.FakeMachine{}})
 	}
 	const indexes = "'https://repo.zextras.io/release/ubuntu/dists/jammy/InRelease' x 0 \n" +
 		"'https://repo.zextras.io/release/ubuntu/dists/jammy/main/binary-amd64/Packages.xz' x 0 \n" +
@@ -267,7 +267,7 @@ func TestAptIsAsked(t *testing.T) {
 	bad = look("E: Type 'x' is not known on line 1 in source list /etc/apt/sources.list.d/other.list\nE: Conflicting values set for option Signed-By regarding source https://me:secret@h/ x: a != b\n", 100)
 	require.Len(t, bad, 2)
 	require.Equal(t, "/etc/apt/sources.list.d/other.list", bad[0].Target)
-	require.NotContains(t, checkstest.Render(bad), "secret")
+	require.NotContains(t, checkstest.RenderFindings(bad), "secret")
 
 	files[zextrasList].Data = []byte("deb [arch=amd64 new] https://repo.zextras.io/release/ubuntu jammy main\n")
 	require.Len(t, look("", 127), 1)
@@ -278,8 +278,8 @@ func TestAptIsAsked(t *testing.T) {
 
 // A list that apt may not read itself is one that may stop it when root asks.
 func TestUnreadableListIsUnknown(t *testing.T) {
-	files := checkstest.Files(map[string]string{zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary, "etc/apt/sources.list.d/vendor.list": "x"})
-	bad := faults(t, jammy, checks.Host{Files: checkstest.Closed{MapFS: files, Shut: func(name string) bool { return name == "etc/apt/sources.list.d/vendor.list" }}, Run: checkstest.Commands(nil), Machine: checkstest.Machine{User: 1000}})
+	files := checkstest.FakeFiles(map[string]string{zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary, "etc/apt/sources.list.d/vendor.list": "x"})
+	bad := faults(t, jammy, checks.Host{Files: checkstest.DenyingFS{MapFS: files, Shut: func(name string) bool { return name == "etc/apt/sources.list.d/vendor.list" }}, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{User: 1000}})
 	require.Equal(t, syntax, bad[0].Check)
 	require.Equal(t, checks.Unknown, bad[0].Status)
 	require.Equal(t, "/etc/apt/sources.list.d/vendor.list", bad[0].Target)
@@ -287,7 +287,7 @@ func TestUnreadableListIsUnknown(t *testing.T) {
 
 // dnf is asked by its library, and its word counts; its variables are filled in.
 func TestDNFIsAsked(t *testing.T) {
-	files := checkstest.Files(map[string]string{
+	files := checkstest.FakeFiles(map[string]string{
 		"etc/yum.repos.d/zextras.repo":        "[zextras]\nname=x\nbaseurl=https://repo.zextras.io/$channel/rhel9\nenabled=1\nrepo_gpgcheck=1\ngpgkey=https://k\n",
 		"etc/dnf/modules.d/postgresql.module": "[postgresql]\nstate=disabled\n",
 	})
@@ -295,7 +295,7 @@ func TestDNFIsAsked(t *testing.T) {
 	look := func() string {
 		out, err := json.Marshal(dnfSaid{Repos: answer})
 		require.NoError(t, err)
-		return checkstest.Render(faults(t, rhel9, checks.Host{Files: files, Machine: checkstest.Machine{}, Run: func(_ context.Context, name string, args ...string) (string, error) {
+		return checkstest.RenderFindings(faults(t, rhel9, checks.Host{Files: files, Machine: checkstest.FakeMachine{}, Run: func(_ context.Context, name string, args ...string) (string, error) {
 			if name != "/usr/libexec/platform-python" || len(args) < 3 || args[0] != "-I" {
 				return "", os.ErrNotExist
 			}
@@ -317,7 +317,7 @@ func TestRemediesFollowTheFamily(t *testing.T) {
 		"", "#", "x\n", "[zextras\n", strings.Replace(manual, "enabled=1", "enabled=0", 1), strings.Replace(manual, "release", "rc", 1), strings.Replace(manual, "rhel9", "rhel8", 1), manual + strings.Replace(strings.Replace(manual, "release", "rc", 1), "[zextras]", "[rc]", 1),
 		strings.Replace(manual, "gpgkey=https://repo.zextras.io/repomd.xml.key\n", "", 1), strings.Replace(manual, "gpgkey=https://repo.zextras.io/repomd.xml.key", "gpgkey=file:///etc/pki/it's", 1), strings.Replace(manual, "baseurl=", "baseurl ", 1), manual,
 	} {
-		bad := faults(t, rhel9, checks.Host{Files: checkstest.Files(map[string]string{"etc/yum.repos.d/zextras.repo": text}), Run: checkstest.Commands(nil), Machine: checkstest.Machine{}})
+		bad := faults(t, rhel9, checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/yum.repos.d/zextras.repo": text}), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 		require.NotEmpty(t, bad) // of PostgreSQL's repository there is none
 		for _, f := range bad {
 			remedy := f.Remedy
@@ -331,19 +331,19 @@ func TestRemediesFollowTheFamily(t *testing.T) {
 
 // A node of the inventory that did not look may take another channel, unless only one looked.
 func TestNodesThatDidNotLook(t *testing.T) {
-	files := checkstest.Files(map[string]string{zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary})
+	files := checkstest.FakeFiles(map[string]string{zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary})
 	sc := checkstest.Scope(checkstest.Node("db1.example.com", "10.0.0.1", platform.Database), checkstest.Node("db2.example.com", "10.0.0.2", platform.Mailstore), checkstest.Node("db3.example.com", "10.0.0.3", platform.Proxy))
 	var all []checks.Observation
 	sc.Vantages = nil
 	for _, n := range sc.Topology.Nodes {
 		sc.Vantages = append(sc.Vantages, checks.Vantage{Node: n.Name, Phase: checks.Preinstall, Release: platform.R26_6, OS: jammy})
 		one := checks.Scope{Topology: sc.Topology, Release: platform.R26_6, Vantages: sc.Vantages[len(sc.Vantages)-1:]}
-		all = append(all, checkstest.Observe(t, Module, one, checks.Host{Files: files, Run: checkstest.Commands(nil), Machine: checkstest.Machine{}})...)
+		all = append(all, checkstest.Observe(t, Module, one, checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})...)
 	}
 	verdict := func(n int) string {
 		part := sc
 		part.Vantages = sc.Vantages[:n]
-		findings, _ := judge(part, checks.NewRecord(all[:n]))
+		findings, _ := judge(part, checks.NewObservations(all[:n]))
 		for _, f := range findings {
 			if f.Target == "all nodes" {
 				return string(f.Status) + " " + f.Evidence["unseen"].String()
@@ -362,7 +362,7 @@ func TestSlowLargeFiles(t *testing.T) {
 		"x\n", "[", "#", "[#", "deb [a=b", "deb a b c\n", "Types: deb\nURIs: a:\nSuites: b\nComponents: c\n\n", "a:b\n", "\n", "a\n\n", "[a]\n", " x\n", "[a]\nb=c\n d\n", "Types: deb\nURIs: " + strings.Repeat("a: ", 2000) + "\nSuites: " + strings.Repeat("b ", 2000) + "\nComponents: c\n\n",
 	} {
 		for _, p := range []string{"/x.list", "/x.sources", "/x.repo"} {
-			text := strings.Repeat(unit, checks.MaxFile/8/len(unit))
+			text := strings.Repeat(unit, checks.MaxFileSize/8/len(unit))
 			if p == "/x.repo" {
 				text = "[z]\na=b\n" + text
 			}

@@ -22,8 +22,8 @@ type sources struct {
 	UID   int      `json:"uid"` // the user who looked
 	Files []source `json:"files,omitempty"`
 	// Unlisted is why there may be more of them.
-	Unlisted checks.Unseen `json:"unlisted,omitzero"`
-	Ignored  []string      `json:"ignored,omitempty"` // named after Carbonio, but not read by the package manager
+	Unlisted checks.ProbeError `json:"unlisted,omitzero"`
+	Ignored  []string          `json:"ignored,omitempty"` // named after Carbonio, but not read by the package manager
 	// Refused are the lists, of whomever, that apt does not understand. It then reads none.
 	Refused []refusal `json:"refused,omitempty"`
 	// Apt is what apt itself said; nil where it is not there, or did not say.
@@ -40,10 +40,10 @@ type sources struct {
 
 // A source is one file, as far as it is [needed].
 type source struct {
-	Path   string        `json:"path"`
-	Text   string        `json:"text,omitempty"`
-	Unseen checks.Unseen `json:"unseen,omitzero"` // why it was not read
-	Flaw   text.Flaw     `json:"flaw,omitzero"`
+	Path   string            `json:"path"`
+	Text   string            `json:"text,omitempty"`
+	Unseen checks.ProbeError `json:"unseen,omitzero"` // why it was not read
+	Flaw   text.Flaw         `json:"flaw,omitzero"`
 }
 
 // A keyFile is a file that an entry names as its key, or one of apt's own keyring.
@@ -52,11 +52,11 @@ type keyFile struct {
 	Missing bool        `json:"missing,omitempty"`
 	Mode    fs.FileMode `json:"mode,omitempty"`
 	// Closed is the first directory on the path that other users may not enter.
-	Closed  string        `json:"closed,omitempty"`
-	Size    int64         `json:"size"`
-	Head    []byte        `json:"head,omitempty"`    // the first bytes
-	Zextras bool          `json:"zextras,omitempty"` // it contains the ID of Zextras' key
-	Unseen  checks.Unseen `json:"unseen,omitzero"`   // why it was not read
+	Closed  string            `json:"closed,omitempty"`
+	Size    int64             `json:"size"`
+	Head    []byte            `json:"head,omitempty"`    // the first bytes
+	Zextras bool              `json:"zextras,omitempty"` // it contains the ID of Zextras' key
+	Unseen  checks.ProbeError `json:"unseen,omitzero"`   // why it was not read
 }
 
 const (
@@ -79,7 +79,7 @@ var dnfDirs = []string{dnfDir, "/etc/yum/repos.d", "/etc/distro.repos.d"}
 
 // observe reads the configuration of whichever package manager there is, and asks it. That
 // not everything could be listed is a fact beside what was read.
-func observe(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (sources, error) {
+func observe(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (sources, error) {
 	s := sources{UID: host.Machine.UID()}
 	paths := []string{aptFile}
 	var errs []error
@@ -118,7 +118,7 @@ func observe(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothi
 		if len(s.Files) == 0 {
 			return sources{}, err
 		}
-		s.Unlisted = checks.Why(err)
+		s.Unlisted = checks.ClassifyError(err)
 	}
 	return s, nil
 }
@@ -181,11 +181,11 @@ func read(host checks.Host, p string) (f source, content string, concerns bool) 
 	f = source{Path: p}
 	ours := named(p, "zextras", "carbonio", "pgdg")
 	if err != nil {
-		f.Unseen = checks.Why(err)
-		if info, err := fs.Stat(host.Files, p[1:]); err == nil && info.Size() > checks.MaxFile { // our limit, not the package manager's
-			f.Unseen.Code = checks.TooLarge
+		f.Unseen = checks.ClassifyError(err)
+		if info, err := fs.Stat(host.Files, p[1:]); err == nil && info.Size() > checks.MaxFileSize { // our limit, not the package manager's
+			f.Unseen.Code = checks.CodeTooLarge
 		}
-		return f, "", f.Unseen.Code != checks.Failed || ours
+		return f, "", f.Unseen.Code != checks.CodeOther || ours
 	}
 	f.Flaw = flawOf(p, content)
 	meant := content
@@ -249,7 +249,7 @@ func readKey(host checks.Host, p string) keyFile {
 		content, err = host.ReadFile(p)
 	}
 	if err != nil {
-		k.Unseen = checks.Why(err)
+		k.Unseen = checks.ClassifyError(err)
 		return k
 	}
 	k.Head = []byte(content[:min(len(content), headSize)])

@@ -26,8 +26,8 @@ func TestPlaybookURLsOfDNF(t *testing.T) {
 	} {
 		s := scope(checks.OS{ID: "rhel", Version: "9.4"})
 		s.Vantages[0].Release, s.Vantages[0].Phase = platform.R26_9, c.phase
-		files := checkstest.Files(map[string]string{"etc/yum.repos.d/zextras.repo": "[zextras]\nbaseurl=" + c.baseurl + "\n"})
-		all := checkstest.Findings(t, Module, s, checks.Host{Files: files, Run: checkstest.Commands(nil), Machine: checkstest.Machine{}})
+		files := checkstest.FakeFiles(map[string]string{"etc/yum.repos.d/zextras.repo": "[zextras]\nbaseurl=" + c.baseurl + "\n"})
+		all := checkstest.ObserveAndJudge(t, Module, s, checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 		assert.Equal(t, c.stops, slices.ContainsFunc(all, func(f checks.Finding) bool { return f.Check == mixed && f.Status == checks.Fail }), c)
 	}
 }

@@ -15,9 +15,9 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 const (
 	line   = "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://repo.zextras.io/release/ubuntu noble main\n"
@@ -34,7 +34,7 @@ func scope(os checks.OS) checks.Scope {
 var noble = checks.OS{ID: "ubuntu", Version: "24.04", Codename: "noble"}
 
 func TestObserve(t *testing.T) {
-	files := checkstest.Files(map[string]string{
+	files := checkstest.FakeFiles(map[string]string{
 		"etc/apt/sources.list":                       "deb http://archive.ubuntu.com/ubuntu noble main\n",
 		"etc/apt/sources.list.d/zextras.list":        line,
 		"etc/apt/sources.list.d/zextras.list.save":   line,
@@ -47,7 +47,7 @@ func TestObserve(t *testing.T) {
 	})
 	files["usr/share/keyrings"] = &fstest.MapFile{Mode: fs.ModeDir | 0o700}
 	files["etc/apt/sources.list.d/carbonio.list"] = &fstest.MapFile{Mode: fs.ModeNamedPipe}
-	seen := checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.Commands(nil), Machine: checkstest.Machine{User: 1000}})
+	seen := checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{User: 1000}})
 	require.Len(t, seen, 1)
 	require.Nil(t, seen[0].Unseen)
 	require.NotContains(t, string(seen[0].Data), "secret")
@@ -80,7 +80,7 @@ func TestObserveBounds(t *testing.T) {
 	for i := range maxFiles + 1 {
 		files[fmt.Sprintf("etc/apt/sources.list.d/%d.list", i)] = &fstest.MapFile{Data: []byte("deb x")}
 	}
-	seen := checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.Commands(nil), Machine: checkstest.Machine{}})
+	seen := checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 	require.Contains(t, seen[0].Unseen.Words, "more than 200 files")
 	for _, f := range find(noble, seen...) {
 		require.Equal(t, checks.Unknown, f.Status, "%+v", f)
@@ -88,7 +88,7 @@ func TestObserveBounds(t *testing.T) {
 
 	// What was read beside them counts; that there is no more does not.
 	files["etc/apt/sources.list"] = &fstest.MapFile{Data: []byte("deb https://apt.postgresql.org/pub/repos/apt noble-pgdg main\n")}
-	seen = checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.Commands(nil), Machine: checkstest.Machine{}})
+	seen = checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 	require.Nil(t, seen[0].Unseen)
 	for _, f := range find(noble, seen...) {
 		switch f.Check {
@@ -104,7 +104,7 @@ func TestObserveBounds(t *testing.T) {
 // An armoured key holds the ID in base64 only.
 func TestKeyIDInArmour(t *testing.T) {
 	const armoured = "-----BEGIN PGP PUBLIC KEY BLOCK-----\nComment: x\n\nmQINBHJlc3Qgb2YgYSBrZXkgUv1AJD5YSiEgYW5k\nIG1vcmU=\n=abcd\n-----END PGP PUBLIC KEY BLOCK-----\n"
-	files := checkstest.Files(map[string]string{"etc/apt/keyrings/zextras.asc": armoured})
+	files := checkstest.FakeFiles(map[string]string{"etc/apt/keyrings/zextras.asc": armoured})
 	require.True(t, readKey(checks.Host{Files: files}, "/etc/apt/keyrings/zextras.asc").Zextras)
 	require.NotPanics(t, func() { dearmor(armour + "no blank line") })
 }
@@ -268,7 +268,7 @@ func FuzzJudge(f *testing.F) {
 		}
 		findings := find(os, seen(t, source{Path: path, Text: text}))
 		unique(t, findings)
-		checkstest.Honest(t, Module, findings, nil)
+		checkstest.RequireValidFindings(t, Module, findings, nil)
 		for _, found := range findings {
 			require.NotContains(t, found.Remedy.String(), "$(")
 			require.NotContains(t, found.Remedy.String(), ";")
@@ -288,7 +288,7 @@ func seen(t *testing.T, f source) checks.Observation {
 
 // find judges what was seen on a system.
 func find(os checks.OS, seen ...checks.Observation) []checks.Finding {
-	findings, _ := judge(scope(os), checks.NewRecord(seen))
+	findings, _ := judge(scope(os), checks.NewObservations(seen))
 	return findings
 }
 

@@ -23,7 +23,7 @@ type setup struct {
 	// Denied are the files that it may not read for this user.
 	Denied []string `json:"denied,omitempty"`
 	// Unasked is why it did not judge the files that there are.
-	Unasked checks.Unseen `json:"unasked,omitzero"`
+	Unasked checks.ProbeError `json:"unasked,omitzero"`
 }
 
 // A complaint is an error with which a package manager ends.
@@ -104,7 +104,7 @@ func (s *setup) askPins(ctx context.Context, host checks.Host) {
 	}
 	_, errs, err := s.run(ctx, host, AptPins)
 	if err != nil {
-		s.Unasked = checks.Why(err)
+		s.Unasked = checks.ClassifyError(err)
 	}
 	for _, words := range errs {
 		file := setupFile.FindString(words)

@@ -110,11 +110,11 @@ func (v view) judgeURLs(c *checks.Check, target string, e entry) (f checks.Findi
 	f = say(v, target, "%s %s", clip(bad.url), bad.why)
 	switch {
 	case strings.IndexAny(bad.url, "#;") == 0:
-		f = f.Fix(v.mend(edited(e.File, `-E '/^baseurl/s/\s+[#;].*//'`), e.File))
+		f = f.WithRemedy(v.mend(edited(e.File, `-E '/^baseurl/s/\s+[#;].*//'`), e.File))
 	case bad.meant != "" && v.spelled(e.File, bad.url):
-		f = f.Wanted("%s", clip(bad.meant)).Fix(v.mend(reworded(e.File, bad.url, bad.meant), e.File))
+		f = f.Want("%s", clip(bad.meant)).WithRemedy(v.mend(reworded(e.File, bad.url, bad.meant), e.File))
 	case bad.meant != "":
-		f = f.Wanted("%s", clip(bad.meant))
+		f = f.Want("%s", clip(bad.meant))
 	}
 	return f, true
 }

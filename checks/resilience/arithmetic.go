@@ -24,7 +24,9 @@ func (all services) nodes() []string {
 // down names each member that was seen not to work, and what it should carry:
 // "svc1.example.com (Kafka, mesh)".
 func (all services) down() []string {
-	return all.name(func(s checks.Cluster) []string { return cluster.Minus(cluster.Minus(s.Members, s.Able), s.Unseen) })
+	return all.name(func(s checks.Cluster) []string {
+		return cluster.Difference(cluster.Difference(s.Members, s.Able), s.Unseen)
+	})
 }
 
 // unseen names each member that was not seen, and what it carries.
@@ -62,7 +64,7 @@ func (all services) carried(node string) []string {
 func (all services) broken() []string {
 	var out []string
 	for _, s := range all {
-		if len(cluster.Minus(cluster.Minus(s.Members, s.Able), s.Unseen)) > 0 {
+		if len(cluster.Difference(cluster.Difference(s.Members, s.Able), s.Unseen)) > 0 {
 			out = cluster.Union(out, []string{subject(s.Check)})
 		}
 	}
@@ -125,14 +127,14 @@ func (s stop) String() string {
 // without leaves out what the other names.
 func (s stop) without(other stop) stop {
 	named := slices.Concat(other.itself, other.therefore)
-	return stop{cluster.Minus(s.itself, named), cluster.Minus(s.therefore, named)}
+	return stop{cluster.Difference(s.itself, named), cluster.Difference(s.therefore, named)}
 }
 
 // lose is what stops without the nodes.
 func (all services) lose(nodes ...string) stop {
 	var s stop
 	for _, c := range all {
-		if least, _ := cluster.Spare(c, nodes...); least < 0 {
+		if least, _ := cluster.FailureTolerance(c, nodes...); least < 0 {
 			s.itself = append(s.itself, c.Service)
 		}
 	}
@@ -151,10 +153,10 @@ func (all services) lose(nodes ...string) stop {
 
 // margins says of each service how many nodes it can lose, those it depends on
 // counted in.
-func (all services) margins() checks.Lines {
+func (all services) margins() checks.TextLines {
 	margin, unseen := map[string]int{}, map[string]bool{}
 	for _, c := range all {
-		margin[c.Service], _ = cluster.Spare(c)
+		margin[c.Service], _ = cluster.FailureTolerance(c)
 		unseen[c.Service] = len(c.Unseen) > 0
 	}
 	for range all { // as often as a chain can be long
@@ -167,7 +169,7 @@ func (all services) margins() checks.Lines {
 			}
 		}
 	}
-	out := make(checks.Lines, 0, len(all))
+	out := make(checks.TextLines, 0, len(all))
 	for _, c := range all {
 		out = append(out, wordMargin(c, margin[c.Service], unseen[c.Service]))
 	}
@@ -175,19 +177,19 @@ func (all services) margins() checks.Lines {
 }
 
 func wordMargin(c checks.Cluster, margin int, unseen bool) checks.Text {
-	say := checks.Say("%s can lose %d more", c.Service, margin)
+	say := checks.Textf("%s can lose %d more", c.Service, margin)
 	switch {
 	case len(c.Unseen) > 0:
-		return checks.Say("%s: %d of %d members could not be checked", c.Service, len(c.Unseen), len(c.Members))
+		return checks.Textf("%s: %d of %d members could not be checked", c.Service, len(c.Unseen), len(c.Members))
 	case unseen:
-		return checks.Say("%s: unknown, because it stops with %s", c.Service, strings.Join(c.Rests, ", "))
+		return checks.Textf("%s: unknown, because it stops with %s", c.Service, strings.Join(c.Rests, ", "))
 	case margin < 0:
-		say = checks.Say("%s has stopped", c.Service)
+		say = checks.Textf("%s has stopped", c.Service)
 	case margin == 0:
-		say = checks.Say("%s can lose no more", c.Service)
+		say = checks.Textf("%s can lose no more", c.Service)
 	}
 	if len(c.Rests) > 0 {
-		say = checks.Say("%s, and stops with %s", say, strings.Join(c.Rests, ", "))
+		say = checks.Textf("%s, and stops with %s", say, strings.Join(c.Rests, ", "))
 	}
 	return say
 }

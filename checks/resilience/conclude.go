@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // everything is the target of what is said of all nodes.
@@ -38,7 +39,7 @@ func conclude(scope checks.Scope, findings []checks.Finding, clusters []checks.C
 	}
 	if slices.ContainsFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) > mostMembers }) {
 		const why = "a cluster has more than %d members"
-		return []checks.Finding{tolerance.NotSeen(r.basis(), everything, why, mostMembers), order.Skip(r.basis(), everything, why, mostMembers)}
+		return []checks.Finding{tolerance.CouldNotCheck(r.basis(), everything, why, mostMembers), order.Skip(r.basis(), everything, why, mostMembers)}
 	}
 	r.services = cluster.Merge(clusters)
 	r.stopped = r.optimistic().lose()
@@ -81,7 +82,7 @@ type report struct {
 }
 
 // basis is what a conclusion rests on: the clusters were seen by their subjects.
-func (r report) basis() checks.Proof { return checks.Concluded(r.vantage) }
+func (r report) basis() checks.Provenance { return checks.Inferred(r.vantage) }
 
 // summary says what has stopped already, and how much each service can lose.
 func (r report) summary(clusters []checks.Cluster) checks.Finding {
@@ -96,12 +97,12 @@ func (r report) summary(clusters []checks.Cluster) checks.Finding {
 		f = tolerance.Pass(r.basis(), everything, "none of the checked clusters has stopped")
 	}
 	if down := r.down(); len(down) > 0 {
-		f = f.With("down", "%s", strings.Join(down, "\n"))
+		f = f.WithEvidence("down", "%s", strings.Join(down, "\n"))
 	}
 	if len(unseen) > 0 {
-		f = f.With("not seen", "%s", strings.Join(unseen, "\n"))
+		f = f.WithEvidence("not seen", "%s", strings.Join(unseen, "\n"))
 	}
-	return f.Saw("%s", r.margins())
+	return f.Got("%s", r.margins())
 }
 
 // because names the findings of a cluster's own subject that explain why it was
@@ -115,7 +116,7 @@ func (r report) because(f checks.Finding, clusters []checks.Cluster) checks.Find
 		asked = append(asked, c.Check)
 		for _, own := range r.findings {
 			if own.Check == c.Check && own.Status != checks.Pass || subject(own.Check) == subject(c.Check) && own.Status == checks.Fail {
-				f = f.Needing(own.Check.On(own.Target))
+				f = f.CausedBy(own.Check.Ref(own.Target))
 			}
 		}
 	}
@@ -138,7 +139,7 @@ func (r report) halted(clusters []checks.Cluster) checks.Finding {
 			}
 			switch own.Status {
 			case checks.Fail:
-				f = f.Needing(own.Check.On(own.Target))
+				f = f.CausedBy(own.Check.Ref(own.Target))
 			case checks.Warn:
 				warned = true
 			}
@@ -148,7 +149,7 @@ func (r report) halted(clusters []checks.Cluster) checks.Finding {
 	case warned && len(f.Needs) == 0 && len(r.stopped.therefore) == 0:
 		f.Status = checks.Warn
 	case len(r.stopped.therefore) > 0:
-		f = f.Stops()
+		f = f.AsOutage()
 	}
 	return f
 }
@@ -173,30 +174,30 @@ func (r report) node(name string, clusters []checks.Cluster) checks.Finding {
 		return r.risk(name, as, sure, design)
 	case len(unseen) > 0:
 		f := tolerance.Unknown(r.basis(), name, "could not tell what stops if %s fails: not every member of %s was checked", name, strings.Join(unseen, ", ")).
-			With("not seen", "%s", strings.Join(r.unseen(), "\n")).Needing(tolerance.On(everything))
-		return r.because(f, cluster.Those(clusters, func(c checks.Cluster) bool { return slices.Contains(unseen, c.Service) }))
+			WithEvidence("not seen", "%s", strings.Join(r.unseen(), "\n")).CausedBy(tolerance.Ref(everything))
+		return r.because(f, xslices.Filter(clusters, func(c checks.Cluster) bool { return slices.Contains(unseen, c.Service) }))
 	case sure.none():
 		return tolerance.Pass(r.basis(), name, "if %s fails%s, none of the checked clusters will stop", name, as).
-			With("looked at", "%s", strings.Join(r.carried(name), ", "))
+			WithEvidence("looked at", "%s", strings.Join(r.carried(name), ", "))
 	}
 	return tolerance.Pass(r.basis(), name, "if %s fails%s, it takes down only what is not redundant by design%s: %s", name, as, well, sure).
-		With("by design", "%s", sure)
+		WithEvidence("by design", "%s", sure)
 }
 
 // risk is the finding that a node's loss stops more than it would by design.
 func (r report) risk(name, as string, more, design stop) checks.Finding {
 	f := tolerance.Warn(r.basis(), name, "if %s fails%s, it takes down %s", name, as, more).
-		Saw("stops %s", more).
-		Wanted("stops %s, as on a healthy platform", cmp.Or(design.String(), "nothing"))
+		Got("stops %s", more).
+		Want("stops %s, as on a healthy platform", cmp.Or(design.String(), "nothing"))
 	down := r.down()
 	if len(down) == 0 {
 		return f
 	}
-	f = f.With("down", "%s", strings.Join(down, "\n"))
+	f = f.WithEvidence("down", "%s", strings.Join(down, "\n"))
 	others := slices.DeleteFunc(down, func(member string) bool { return strings.HasPrefix(member, name+" (") })
 	subjects := checks.Run("carbonio-check " + strings.Join(r.broken(), " ") + "   # what is wrong there, and how to fix it")
 	if len(others) == 0 {
-		return f.Fix(checks.Advise("before anything else is done on " + name + ", repair what is broken on it").Then(subjects))
+		return f.WithRemedy(checks.Advise("before anything else is done on " + name + ", repair what is broken on it").Then(subjects))
 	}
-	return f.Fix(checks.Advise("before anything is done on " + name + ", bring back " + strings.Join(others, ", ")).Then(subjects))
+	return f.WithRemedy(checks.Advise("before anything is done on " + name + ", bring back " + strings.Join(others, ", ")).Then(subjects))
 }

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -31,11 +32,11 @@ next:
 	}
 	var lines []string
 	for i, round := range rounds {
-		stops := cluster.Stops(nodes, round, func(node string) string { return r.lose(node).String() })
+		stops := cluster.DescribeRestartImpact(nodes, round, func(node string) string { return r.lose(node).String() })
 		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(names(round), ", "), stops))
 	}
 	return order.Pass(r.basis(), everything, "%d rounds; before each, carbonio-check must find the platform healthy", len(rounds)).
-		Saw("%s", strings.Join(lines, "\n"))
+		Got("%s", strings.Join(lines, "\n"))
 }
 
 // bears says whether nodes can be down together: nothing stops that does not stop with one of
@@ -47,7 +48,7 @@ func (r report) bears(all, round []platform.Node) bool {
 	}
 	for _, info := range platform.Components {
 		holds := func(n platform.Node) bool { return n.Has(info.Component) }
-		if len(cluster.Those(round, holds)) > 1 && cluster.Without(all, round, info.Component) {
+		if len(xslices.Filter(round, holds)) > 1 && cluster.LeavesNoNodeWith(all, round, info.Component) {
 			return false
 		}
 	}

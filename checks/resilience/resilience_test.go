@@ -15,7 +15,7 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 // The nodes of the manual's platform that carry clusters.
 const svc1, svc2, svc3 = "svc1.example.com", "svc2.example.com", "svc3.example.com"
@@ -35,7 +35,7 @@ const mbox1 = "mbox1.example.com"
 // transactions, two databases led through the mesh, two directory masters, three
 // mesh servers.
 func manual(down ...string) []checks.Cluster {
-	up := func(members ...string) []string { return cluster.Minus(members, down) }
+	up := func(members ...string) []string { return cluster.Difference(members, down) }
 	three, two := []string{svc1, svc2, svc3}, []string{svc1, svc2}
 	inSync := [][]string{up(svc1, svc2), up(svc2, svc3), up(svc1, svc3)}
 	return []checks.Cluster{
@@ -175,8 +175,8 @@ func TestConclude(t *testing.T) {
 				checkstest.Node(svc1, "", platform.Kafka), checkstest.Node(svc2, "", platform.Kafka), checkstest.Node(svc3, "", platform.Kafka),
 			}}}
 			got := tolerated(scope, c.findings, c.clusters)
-			checkstest.Honest(t, Module, got, nil)
-			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.Render(got))
+			checkstest.RequireValidFindings(t, Module, got, nil)
+			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderFindings(got))
 			backwards := slices.Clone(c.clusters)
 			slices.Reverse(backwards)
 			for i, f := range tolerated(scope, c.findings, backwards) {

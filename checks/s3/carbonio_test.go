@@ -74,7 +74,7 @@ func withCarbonio(outputs map[string]string, failures map[string]*checks.ExitErr
 		if err := failures[line]; err != nil {
 			return outputs[line], err
 		}
-		return checkstest.Commands(outputs)(ctx, name, args...)
+		return checkstest.FakeCommands(outputs)(ctx, name, args...)
 	}}
 }
 
@@ -114,7 +114,7 @@ func TestObserveCarbonio(t *testing.T) {
 		},
 		"no carbonio command": {host: withCarbonio(nil, nil), want: "{}", error: "carbonio-advanced is not installed"},
 	} {
-		data, err := observeCarbonio(t.Context(), c.host, checks.Target[checks.Nothing]{})
+		data, err := observeCarbonio(t.Context(), c.host, checks.Target[checks.NoParams]{})
 		if c.error == "" {
 			require.NoError(t, err, name)
 		} else {

@@ -72,8 +72,8 @@ func TestDialects(t *testing.T) {
 						found = append(found, string(f.Status)+" "+f.Check.ID)
 					}
 				}
-				require.Equal(t, c.found, strings.Join(found, ", "), checkstest.Render(findings))
-				require.Contains(t, checkstest.Render(findings), c.says)
+				require.Equal(t, c.found, strings.Join(found, ", "), checkstest.RenderFindings(findings))
+				require.Contains(t, checkstest.RenderFindings(findings), c.says)
 			})
 		})
 	}
@@ -91,6 +91,6 @@ func inProcess(t *testing.T, o fakes3.Options) []checks.Finding {
 	n := network(p.server)
 	n.DialFunc = p.server.Dial
 	p.host.Network = n
-	findings, _ := judge(p.scope, checks.NewRecord(observe(t.Context(), t, p, endpoints, rounds)))
+	findings, _ := judge(p.scope, checks.NewObservations(observe(t.Context(), t, p, endpoints, rounds)))
 	return folded(findings)
 }

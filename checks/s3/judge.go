@@ -26,23 +26,23 @@ const (
 	mismatch = "SignatureDoesNotMatch"
 )
 
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
-	for s := range endpoints.In(seen) {
-		r, _ := s.Got()
+	for s := range endpoints.Results(seen) {
+		r, _ := s.Data()
 		e := reached{s, r}
 		out = append(out, e.judgeEndpoint(seen), e.judgeClock(seen))
 	}
-	for s := range rounds.In(seen) {
-		r, _ := s.Got()
+	for s := range rounds.Results(seen) {
+		r, _ := s.Data()
 		out = append(out, trial{s, r}.judge()...)
 	}
-	for s := range installations.In(seen) {
+	for s := range installations.Results(seen) {
 		out = append(out, judgeVolumes(scope, s)...)
 		out = append(out, judgeCarbonio(s)...)
 	}
 	out = append(out, judgeShared(scope, seen)...)
-	for s := range benchmarks.In(seen) {
+	for s := range benchmarks.Results(seen) {
 		out = append(out, judgeMeasurement(Limits(scope), s)...)
 	}
 	return out, nil
@@ -50,7 +50,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 
 // reached is an endpoint as one vantage sees it.
 type reached struct {
-	checks.Sight[platform.Bucket, reachability]
+	checks.ProbeResult[platform.Bucket, reachability]
 	reachability
 }
 
@@ -60,17 +60,17 @@ func (r reached) host() string {
 	return host
 }
 
-func (r reached) judgeEndpoint(seen checks.Record) checks.Finding {
+func (r reached) judgeEndpoint(seen checks.Observations) checks.Finding {
 	at := r.Target.Name
-	if _, got := r.Got(); !got {
-		return endpoint.Unseen(r, at)
+	if _, got := r.Data(); !got {
+		return endpoint.UnknownFromProbe(r, at)
 	}
 	if r.Unresolved != "" {
 		f := endpoint.Fail(r, at, "the name of the object storage does not resolve: %s", r.Unresolved)
 		if _, base, _ := strings.Cut(r.Target.Ask.Endpoint, "://"); !strings.HasPrefix(base, r.host()) {
-			return f.Fix(checks.Advise("set path_style: true in the configuration, if the bucket has no host name of its own below " + base))
+			return f.WithRemedy(checks.Advise("set path_style: true in the configuration, if the bucket has no host name of its own below " + base))
 		}
-		return f.Fix(checks.RunHere("getent ahosts " + r.host()).Repeatable())
+		return f.WithRemedy(checks.RunHere("getent ahosts " + r.host()).Repeatable())
 	}
 	var faults []string
 	var first string
@@ -92,23 +92,23 @@ func (r reached) judgeEndpoint(seen checks.Record) checks.Finding {
 	switch {
 	case len(faults) > 0 && len(faults) == len(r.Addresses):
 		return endpoint.Fail(r, at, "the object storage cannot be used: %s", first).
-			Saw("%s", strings.Join(faults, "\n")).Fix(fix)
+			Got("%s", strings.Join(faults, "\n")).WithRemedy(fix)
 	case len(faults) > 0:
 		return endpoint.Fail(r, at, "%d of the %d addresses of the object storage cannot be used", len(faults), len(r.Addresses)).
-			Saw("%s", strings.Join(faults, "\n")).Wanted("every address responds").Fix(fix)
+			Got("%s", strings.Join(faults, "\n")).Want("every address responds").WithRemedy(fix)
 	}
 	if proof, words := r.stranger(seen); words != "" {
 		return endpoint.Fail(proof, at, "what responds is not the API of an object storage: %s", words).
-			Saw("%s", words).Wanted("responses of S3").
-			Fix(checks.RunHere("curl -sSi " + r.Target.Ask.Endpoint + "/     # shows what responds there").Repeatable().
+			Got("%s", words).Want("responses of S3").
+			WithRemedy(checks.RunHere("curl -sSi " + r.Target.Ask.Endpoint + "/     # shows what responds there").Repeatable().
 				Then(checks.Advise("then set endpoint in the configuration to the address and port of the S3 API, not of a console or a web server")))
 	}
 	switch {
 	case unseen:
-		return endpoint.NotSeen(r, at, "%s", cmp.Or(r.Unseen().String(), "not every address was tried"))
+		return endpoint.CouldNotCheck(r, at, "%s", cmp.Or(r.ProbeError().String(), "not every address was tried"))
 	case plain(r.Target.Ask):
 		return endpoint.Warn(r, at, "the object storage is used over plain HTTP: mail crosses the network unencrypted").
-			Saw("http").Wanted("https").Fix(checks.Advise("set endpoint: https://" + at + " in the configuration, once the object storage has a certificate"))
+			Got("http").Want("https").WithRemedy(checks.Advise("set endpoint: https://" + at + " in the configuration, once the object storage has a certificate"))
 	case len(r.Addresses) == 1:
 		return endpoint.Pass(r, at, "the object storage responds over TLS; its certificate is valid until %s", r.until())
 	}
@@ -116,10 +116,10 @@ func (r reached) judgeEndpoint(seen checks.Record) checks.Finding {
 }
 
 // trials are the rounds of requests that the same vantage made behind the endpoint.
-func (r reached) trials(seen checks.Record) iter.Seq[trial] {
+func (r reached) trials(seen checks.Observations) iter.Seq[trial] {
 	return func(yield func(trial) bool) {
-		for s := range rounds.In(seen) {
-			tried, _ := s.Got()
+		for s := range rounds.Results(seen) {
+			tried, _ := s.Data()
 			if s.Vantage == r.Vantage && s.Target.Address == r.Target.Address && !yield(trial{s, tried}) {
 				return
 			}
@@ -129,7 +129,7 @@ func (r reached) trials(seen checks.Record) iter.Seq[trial] {
 
 // stranger says whether a request for a bucket behind the endpoint was answered by
 // something else than an object storage, and what proves it.
-func (r reached) stranger(seen checks.Record) (checks.Proof, string) {
+func (r reached) stranger(seen checks.Observations) (checks.Provenance, string) {
 	for t := range r.trials(seen) {
 		if words := t.stranger(); words != "" {
 			return t.Proof(), words
@@ -140,7 +140,7 @@ func (r reached) stranger(seen checks.Record) (checks.Proof, string) {
 
 // keysOnly says that every address fails a request without keys, such as the one for /,
 // and yet S3 answers those with keys: a proxy may have no server for the others.
-func (r reached) keysOnly(seen checks.Record) bool {
+func (r reached) keysOnly(seen checks.Observations) bool {
 	for t := range r.trials(seen) {
 		if slices.ContainsFunc(t.Steps, func(s step) bool { return s.ok() || s.Code != "" && !s.failed() }) {
 			return !slices.ContainsFunc(r.Addresses, func(a address) bool { return a.Status < http.StatusInternalServerError })
@@ -179,7 +179,7 @@ func (r reached) fault(a address) (fault string, fix checks.Remedy) {
 		return "", nil
 	case c.State == peer.Refused:
 		return "it " + c.String(), checks.Advise("start the object storage, or the proxy in front of it, or correct the port of endpoint in the configuration")
-	case !c.Reached():
+	case !c.ReachedHost():
 		host, port, _ := net.SplitHostPort(a.Address)
 		return "it " + c.String(), checks.RunHere("nc -vz " + host + " " + port + "     # then allow it in the firewalls in between").Repeatable()
 	}
@@ -188,13 +188,13 @@ func (r reached) fault(a address) (fault string, fix checks.Remedy) {
 
 // untrusted says what is wrong with a certificate, and what helps.
 func (r reached) untrusted(c peer.Certificate) (fault string, fix checks.Remedy) {
-	fault = "its certificate " + c.Words(r.At, r.host())
+	fault = "its certificate " + c.DescribeFault(r.At, r.host())
 	switch c.Fault(r.At) {
 	case peer.Expired:
 		fix = checks.Advise("renew the certificate of the object storage")
 	case peer.NotYetValid:
 		fix = checks.RunHere("date -u     # and on the object storage: compare the clocks").Repeatable()
-	case peer.OtherName:
+	case peer.NameMismatch:
 		fault += ", only for " + cmp.Or(strings.Join(c.Names, ", "), c.Subject)
 		fix = checks.Advise("use a name from the certificate as the endpoint, or issue a certificate for " + r.host())
 		if r.validWithoutBucket(c) {
@@ -222,18 +222,18 @@ func (r reached) validWithoutBucket(c peer.Certificate) bool {
 
 // timed says whether a request from the same vantage was rejected for its time, or
 // accepted, and what proves it.
-func (r reached) timed(seen checks.Record) (proof checks.Proof, refused, accepted bool) {
+func (r reached) timed(seen checks.Observations) (proof checks.Provenance, refused, accepted bool) {
 	for t := range r.trials(seen) {
 		refused = len(t.Steps) > 0 && t.Steps[0].Code == skewed
 		accepted = slices.ContainsFunc(t.Steps, step.proves)
 		if refused || accepted {
-			return checks.Together(r.Proof(), t.Proof()), refused, accepted
+			return checks.Combine(r.Proof(), t.Proof()), refused, accepted
 		}
 	}
 	return r.Proof(), false, false
 }
 
-func (r reached) judgeClock(seen checks.Record) checks.Finding {
+func (r reached) judgeClock(seen checks.Observations) checks.Finding {
 	at := r.Target.Name
 	proof, refused, accepted := r.timed(seen)
 	var worst *time.Duration
@@ -242,24 +242,24 @@ func (r reached) judgeClock(seen checks.Record) checks.Finding {
 			worst = a.Skew
 		}
 	}
-	_, got := r.Got()
+	_, got := r.Data()
 	switch {
 	case worst == nil && refused:
 		return clock.Fail(proof, at, "the object storage rejects requests because the clocks are more than 15 minutes apart").
-			Saw("%s", skewed).Wanted("less than 15 minutes apart")
+			Got("%s", skewed).Want("less than 15 minutes apart")
 	case !got:
-		return clock.Unseen(r, at)
+		return clock.UnknownFromProbe(r, at)
 	case worst == nil:
-		return clock.Unknown(r, at, "the object storage did not report its time").Needing(endpoint.On(at))
+		return clock.Unknown(r, at, "the object storage did not report its time").CausedBy(endpoint.Ref(at))
 	case worst.Abs() >= skewFail && accepted:
 		return clock.Warn(proof, at, "the clock of the object storage is %s; it accepts requests all the same, where others reject every one at 15 minutes", offset(*worst)).
-			Saw("%s", offset(*worst)).Wanted("the same time")
+			Got("%s", offset(*worst)).Want("the same time")
 	case worst.Abs() >= skewFail || refused:
 		return clock.Fail(proof, at, "the clock of the object storage is %s: it rejects requests signed here", offset(*worst)).
-			Saw("%s", offset(*worst)).Wanted("less than 15 minutes apart")
+			Got("%s", offset(*worst)).Want("less than 15 minutes apart")
 	case worst.Abs() >= skewWarn:
 		return clock.Warn(r, at, "the clock of the object storage is %s; at 15 minutes it rejects every request", offset(*worst)).
-			Saw("%s", offset(*worst)).Wanted("the same time")
+			Got("%s", offset(*worst)).Want("the same time")
 	}
 	return clock.Pass(r, at, "the clock of the object storage agrees with this node's")
 }
@@ -275,9 +275,9 @@ func offset(d time.Duration) checks.Amount {
 }
 
 // judgeMeasurement judges a benchmark by each criterion of s3bench.
-func judgeMeasurement(limits s3bench.Limits, s checks.Sight[platform.Bucket, measurement]) []checks.Finding {
+func judgeMeasurement(limits s3bench.Limits, s checks.ProbeResult[platform.Bucket, measurement]) []checks.Finding {
 	at := s.Target.Name
-	m, _ := s.Got()
+	m, _ := s.Data()
 	var verdicts []s3bench.Verdict
 	if m.Result != nil && len(m.Result.Config.Sizes) > 0 {
 		verdicts = s3bench.Judge(*m.Result, limits)
@@ -290,9 +290,9 @@ func judgeMeasurement(limits s3bench.Limits, s checks.Sight[platform.Bucket, mea
 		case m.Locked:
 			out = append(out, c.Skip(s, at, "%s", m.Refused))
 		case m.Refused != "":
-			out = append(out, c.Unknown(s, at, "could not be measured: %s", m.Refused).Needing(clock.On(s.Target.Address), endpoint.On(s.Target.Address)))
+			out = append(out, c.Unknown(s, at, "could not be measured: %s", m.Refused).CausedBy(clock.Ref(s.Target.Address), endpoint.Ref(s.Target.Address)))
 		case m.Result == nil:
-			out = append(out, c.Unseen(s, at))
+			out = append(out, c.UnknownFromProbe(s, at))
 		case i < 0:
 			out = append(out, c.Unknown(s, at, "not measured"))
 		default:
@@ -302,14 +302,14 @@ func judgeMeasurement(limits s3bench.Limits, s checks.Sight[platform.Bucket, mea
 	return out
 }
 
-func judgeVerdict(c *checks.Check, s checks.Sight[platform.Bucket, measurement], r s3bench.Result, v s3bench.Verdict) checks.Finding {
+func judgeVerdict(c *checks.Check, s checks.ProbeResult[platform.Bucket, measurement], r s3bench.Result, v s3bench.Verdict) checks.Finding {
 	var f checks.Finding
 	message := checks.Amount(v.Message) // what was measured, in words
 	switch at := s.Target.Name; {
 	case v.Verdict == s3bench.OK:
-		f = c.Pass(s, at, "%s", message).Saw("%s", checks.Amount(v.Seen)).Wanted("%s", v.Want)
+		f = c.Pass(s, at, "%s", message).Got("%s", checks.Amount(v.Seen)).Want("%s", v.Want)
 	case v.Verdict == s3bench.Below:
-		f = c.Fail(s, at, "%s", message).Saw("%s", checks.Amount(v.Seen)).Wanted("%s", v.Want)
+		f = c.Fail(s, at, "%s", message).Got("%s", checks.Amount(v.Seen)).Want("%s", v.Want)
 	case r.Stopped != "":
 		f = c.Unknown(s, at, "%s: the measurement ended early: %s", message, r.Stopped)
 	default:
@@ -317,19 +317,19 @@ func judgeVerdict(c *checks.Check, s checks.Sight[platform.Bucket, measurement],
 	}
 	switch {
 	case v.Value > 0 && c == throughput:
-		f = f.Measured(rate, v.Value*1e6)
+		f = f.WithMeasurement(rate, v.Value*1e6)
 	case v.Value > 0 && c == ttfb:
-		f = f.Measured(firstByte, v.Value/1e3)
+		f = f.WithMeasurement(firstByte, v.Value/1e3)
 	}
 	var throttled int64
 	for _, step := range r.Steps {
 		throttled += step.Throttled
 	}
 	if throttled > 0 {
-		f = f.With("throttled", "the object storage throttled %d requests", throttled)
+		f = f.WithEvidence("throttled", "the object storage throttled %d requests", throttled)
 	}
 	if len(r.Left) > 0 {
-		f = f.With("left behind", "%s", checks.Amount(strings.Join(r.Left, "\n")))
+		f = f.WithEvidence("left behind", "%s", checks.Amount(strings.Join(r.Left, "\n")))
 	}
 	return f
 }

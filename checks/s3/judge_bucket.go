@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -37,7 +37,7 @@ var otherRegion = []string{
 
 // A trial is a round of requests as one vantage made it.
 type trial struct {
-	checks.Sight[platform.Bucket, round]
+	checks.ProbeResult[platform.Bucket, round]
 	round
 }
 
@@ -59,9 +59,9 @@ func (t trial) judge() []checks.Finding {
 	for _, c := range ofRound {
 		switch {
 		case t.Unopened == "":
-			out = append(out, c.Unseen(t, at))
+			out = append(out, c.UnknownFromProbe(t, at))
 		case c == credentials:
-			out = append(out, c.NotSeen(t, at, "%s", t.Unopened))
+			out = append(out, c.CouldNotCheck(t, at, "%s", t.Unopened))
 		default:
 			out = append(out, c.Skip(t, at, "the bucket was not checked: %s", t.Unopened))
 		}
@@ -73,12 +73,12 @@ func (t trial) judge() []checks.Finding {
 // one that succeeded proves both. A proxy can deny everything without checking a
 // signature.
 func (t trial) judgeAccepted() []checks.Finding {
-	at, proof := t.Target.Name, t.Proof().Part()
+	at, proof := t.Target.Name, t.Proof().AcceptPartial()
 	if !slices.ContainsFunc(t.Steps, step.proves) {
 		refused := t.Steps[0].Error
 		return []checks.Finding{
-			region.Unknown(t, at, "no request succeeded: %s", refused).Needing(permissions.On(at), bucket.On(at)),
-			credentials.Unknown(t, at, "no request succeeded: %s", refused).Needing(permissions.On(at), bucket.On(at)),
+			region.Unknown(t, at, "no request succeeded: %s", refused).CausedBy(permissions.Ref(at), bucket.Ref(at)),
+			credentials.Unknown(t, at, "no request succeeded: %s", refused).CausedBy(permissions.Ref(at), bucket.Ref(at)),
 		}
 	}
 	signed := "the region that it reports"
@@ -106,7 +106,7 @@ func (r round) stranger() string {
 
 // alike says that every request was refused in the same words.
 func (r round) alike() bool {
-	tried := cluster.Those(r.Steps, func(s step) bool { return s.Name != stepHead }) // a HEAD has no words
+	tried := xslices.Filter(r.Steps, func(s step) bool { return s.Name != stepHead }) // a HEAD has no words
 	return len(tried) > 1 && !slices.ContainsFunc(tried, func(s step) bool {
 		return !s.refused() || s.Code != tried[0].Code || s.Status != tried[0].Status
 	})
@@ -126,9 +126,9 @@ func (s step) proves() bool { return s.ok() || s.Code == "NoSuchKey" || s.Code =
 func (t trial) judgeRefusal() []checks.Finding {
 	at, first := t.Target.Name, t.Steps[0]
 	cause := t.cause(first)
-	needs := []checks.Need{clock.On(t.Target.Address), endpoint.On(t.Target.Address)}
+	needs := []checks.FindingRef{clock.Ref(t.Target.Address), endpoint.Ref(t.Target.Address)}
 	if cause.Check != nil {
-		needs = append(needs, cause.Check.On(at))
+		needs = append(needs, cause.Check.Ref(at))
 	}
 	var out []checks.Finding
 	if cause.Check == bucket {
@@ -137,7 +137,7 @@ func (t trial) judgeRefusal() []checks.Finding {
 	for _, c := range ofRound[len(out):] {
 		f := cause
 		if c != cause.Check {
-			f = c.NotSeen(t, at, "%s", first.Error).Needing(needs...)
+			f = c.CouldNotCheck(t, at, "%s", first.Error).CausedBy(needs...)
 		}
 		out = append(out, f)
 	}
@@ -151,18 +151,18 @@ func (t trial) cause(first step) checks.Finding {
 	switch {
 	case t.PortDropped:
 		return credentials.Fail(t, at, "the keys are right, but a proxy in front of the object storage drops the port from the Host header, which is signed").
-			Saw("%s; accepted when signed without the port", first.Error).Wanted("the Host header is handed on as it is").
-			Fix(checks.Advise("on the proxy in front of " + t.Target.Address + ", if it is nginx: in place of the line with $host").
+			Got("%s; accepted when signed without the port", first.Error).Want("the Host header is handed on as it is").
+			WithRemedy(checks.Advise("on the proxy in front of " + t.Target.Address + ", if it is nginx: in place of the line with $host").
 				Then(checks.Advise("  proxy_set_header Host $http_host;")))
 	case badKeys[first.Code] != "", t.forbidden():
 		return t.rejectedKeys(first)
 	case slices.Contains(otherRegion, first.Code) && first.Region != "":
 		f := region.Fail(t, at, "the bucket is in region %s, not in %s", first.Region, cmp.Or(b.Region, "us-east-1")).
-			Saw("%s", cmp.Or(b.Region, "no region configured")).Wanted("%s", first.Region)
-		return f.Fix(checks.Advise("set region: "+first.Region+" in the configuration, and in carbonio core doCreateBucket"), first.Region)
+			Got("%s", cmp.Or(b.Region, "no region configured")).Want("%s", first.Region)
+		return f.WithRemedy(checks.Advise("set region: "+first.Region+" in the configuration, and in carbonio core doCreateBucket"), first.Region)
 	case first.Code == "NoSuchBucket":
-		return bucket.Fail(t, at, "the bucket %s does not exist", b.Bucket).Saw("%s", first.Error).
-			Fix(checks.Run("aws --endpoint-url " + b.Endpoint + " s3 mb s3://" + b.Bucket + "     # or configure the name of the existing one"))
+		return bucket.Fail(t, at, "the bucket %s does not exist", b.Bucket).Got("%s", first.Error).
+			WithRemedy(checks.Run("aws --endpoint-url " + b.Endpoint + " s3 mb s3://" + b.Bucket + "     # or configure the name of the existing one"))
 	case first.failed():
 		return t.failing([]step{first})
 	}
@@ -180,7 +180,7 @@ func (t trial) rejectedKeys(first step) checks.Finding {
 		fix = fix.Then(checks.Advise("if the keys are right, a proxy changes the request; nginx needs: proxy_set_header Host $http_host;"))
 	}
 	return credentials.Fail(t, t.Target.Name, "the object storage rejects the keys: %s", cmp.Or(why, "it forbids every request")).
-		Saw("%s", first.Error).Wanted("the keys in %s and %s are accepted", b.AccessKey, b.SecretKey).Fix(fix)
+		Got("%s", first.Error).Want("the keys in %s and %s are accepted", b.AccessKey, b.SecretKey).WithRemedy(fix)
 }
 
 func (r round) step(name string) (step, bool) {
@@ -196,21 +196,21 @@ func (r round) step(name string) (step, bool) {
 func (t trial) judgeBucket() checks.Finding {
 	at := t.Target.Name
 	if i := slices.IndexFunc(t.Steps, func(s step) bool { return s.Full }); i >= 0 {
-		return bucket.Fail(t, at, "the object storage is full: %s", t.Steps[i].Error).Saw("%s", t.Steps[i].Error).
-			Fix(checks.Advise("free space on the object storage, or raise the quota of bucket " + t.Target.Ask.Bucket)).Stops()
+		return bucket.Fail(t, at, "the object storage is full: %s", t.Steps[i].Error).Got("%s", t.Steps[i].Error).
+			WithRemedy(checks.Advise("free space on the object storage, or raise the quota of bucket " + t.Target.Ask.Bucket)).AsOutage()
 	}
-	if failed := cluster.Those(t.Steps, func(s step) bool { return s.failed() && !optional(s.Name) && !s.wordless() }); len(failed) > 0 {
+	if failed := xslices.Filter(t.Steps, func(s step) bool { return s.failed() && !optional(s.Name) && !s.wordless() }); len(failed) > 0 {
 		return t.failing(failed)
 	}
 	if !slices.ContainsFunc(t.Steps, step.ok) {
-		return bucket.NotSeen(t, at, "%s", t.Steps[0].Error).Needing(permissions.On(at))
+		return bucket.CouldNotCheck(t, at, "%s", t.Steps[0].Error).CausedBy(permissions.Ref(at))
 	}
 	if rules, fixes := t.surprises(); len(rules) > 0 {
-		return bucket.Warn(t, at, "Carbonio does not expect this: %s", checks.Join(rules, "; ")).
-			Saw("%s", rules).Wanted("no versioning, no object lock, no throttling").Fix(fixes)
+		return bucket.Warn(t, at, "Carbonio does not expect this: %s", checks.JoinTexts(rules, "; ")).
+			Got("%s", rules).Want("no versioning, no object lock, no throttling").WithRemedy(fixes)
 	}
 	if unread := strings.Join(t.unread(), ", "); unread != "" {
-		return bucket.Pass(t, at, "the bucket exists; these keys may not read its %s", unread).With("not seen", "%s", unread)
+		return bucket.Pass(t, at, "the bucket exists; these keys may not read its %s", unread).WithEvidence("not seen", "%s", unread)
 	}
 	return bucket.Pass(t, at, "the bucket exists, and has no rules that Carbonio does not expect")
 }
@@ -218,9 +218,9 @@ func (t trial) judgeBucket() checks.Finding {
 // failing is the finding about a server that could not do what it was asked twice.
 func (t trial) failing(failed []step) checks.Finding {
 	return bucket.Fail(t, t.Target.Name, "the object storage fails: %s", failed[0].Error).
-		Saw("%s", said(failed)).Wanted("every request is carried out").
-		Fix(checks.Advise("look at the disks and servers of the object storage: too few of them may be running, or it is still starting; SeaweedFS also fails like this when a bucket is over its quota")).
-		Needing(endpoint.On(t.Target.Address)).Stops()
+		Got("%s", said(failed)).Want("every request is carried out").
+		WithRemedy(checks.Advise("look at the disks and servers of the object storage: too few of them may be running, or it is still starting; SeaweedFS also fails like this when a bucket is over its quota")).
+		CausedBy(endpoint.Ref(t.Target.Address)).AsOutage()
 }
 
 // said is what the server said to some requests, a line each.
@@ -234,21 +234,21 @@ func said(steps []step) string {
 
 // surprises are the rules of the bucket and the limits of the server that Carbonio
 // does not expect, and what to do about each.
-func (t trial) surprises() (rules checks.Lines, fixes checks.Remedy) {
+func (t trial) surprises() (rules checks.TextLines, fixes checks.Remedy) {
 	aws, name := "aws --endpoint-url "+t.Target.Ask.Endpoint, t.Target.Ask.Bucket
 	// Garage gives every object a version, and keeps none.
 	versioned := t.Versioning == "Enabled" || t.Versioned && slices.Contains(t.Unread, propertyVersioning)
 	if t.Lock {
-		rules = append(rules, checks.Say("object lock: deleted mail stays until its retention ends"))
+		rules = append(rules, checks.Textf("object lock: deleted mail stays until its retention ends"))
 		fixes = checks.Run(aws + " s3 mb s3://" + name + "-2     # object lock cannot be turned off: use a new bucket without it")
 	} else if versioned {
 		fixes = checks.Run(aws + " s3api put-bucket-versioning --bucket " + name + " --versioning-configuration Status=Suspended")
 	}
 	if versioned {
-		rules = append(rules, checks.Say("versioning: deleted mail stays as old versions, and keeps taking space"))
+		rules = append(rules, checks.Textf("versioning: deleted mail stays as old versions, and keeps taking space"))
 	}
-	if busy := cluster.Those(t.Steps, func(s step) bool { return s.Throttled }); len(busy) > 0 {
-		rules = append(rules, checks.Say("throttling: %d of %d requests were refused: %s", len(busy), len(t.Steps), busy[0].Error))
+	if busy := xslices.Filter(t.Steps, func(s step) bool { return s.Throttled }); len(busy) > 0 {
+		rules = append(rules, checks.Textf("throttling: %d of %d requests were refused: %s", len(busy), len(t.Steps), busy[0].Error))
 		fixes = fixes.Then(checks.Advise("raise the request limits of the object storage for these keys"))
 	}
 	return rules, fixes
@@ -258,7 +258,7 @@ func (t trial) surprises() (rules checks.Lines, fixes checks.Remedy) {
 // that there is neither versioning nor, therefore, object lock.
 func (r round) unread() []string {
 	written, done := r.step(stepPut)
-	return cluster.Those(r.Unread, func(name string) bool { return name != propertyLifecycle && (!done || !written.ok()) })
+	return xslices.Filter(r.Unread, func(name string) bool { return name != propertyLifecycle && (!done || !written.ok()) })
 }
 
 // An audit is what a round shows of what the keys allow.
@@ -312,27 +312,27 @@ func (t trial) judgePermissions() checks.Finding {
 	switch {
 	case denied != "":
 		f = permissions.Fail(t, at, "the keys do not allow everything that Carbonio does: denied: %s", denied).
-			Wanted("all allowed").Fix(checks.Advise("allow " + denied + " on " + arn + " and " + arn + "/*"))
+			Want("all allowed").WithRemedy(checks.Advise("allow " + denied + " on " + arn + " and " + arn + "/*"))
 	case t.withheld() != "":
 		f = permissions.Skip(t, at, "nothing was written: %s", t.withheld())
 	case len(a.unseen) > 0:
-		f = permissions.Unknown(t, at, "could not be tested: %s", strings.Join(a.unseen, ", ")).Needing(operations.On(at))
+		f = permissions.Unknown(t, at, "could not be tested: %s", strings.Join(a.unseen, ", ")).CausedBy(operations.Ref(at))
 	case len(t.Left) > 0:
 		clean := "carbonio-check s3bench clean -c carbonio-check.yaml"
 		if t.Versioned || t.Versioning != "" {
 			clean += "     # once s3:DeleteObjectVersion is allowed on " + arn + "/*"
 		}
-		f = permissions.Warn(t, at, "objects written by this run could not be removed").Needing(consistency.On(at)).Fix(checks.Run(clean))
+		f = permissions.Warn(t, at, "objects written by this run could not be removed").CausedBy(consistency.Ref(at)).WithRemedy(checks.Run(clean))
 	default:
 		return permissions.Pass(t, at, "the keys allow put, get, head, list, delete and multipart uploads")
 	}
 	if len(t.Left) > 0 {
-		f = f.With("left behind", "%s", checks.Amount(strings.Join(t.Left, "\n")))
+		f = f.WithEvidence("left behind", "%s", checks.Amount(strings.Join(t.Left, "\n")))
 	}
 	if f.Status == checks.Skip {
 		return f
 	}
-	return f.Saw("%s", strings.Join(a.outcomes, "\n"))
+	return f.Got("%s", strings.Join(a.outcomes, "\n"))
 }
 
 // stale says how a step did not see what had just been done.
@@ -365,12 +365,12 @@ func (t trial) judgeCompared(c *checks.Check, good string, fault func(step) stri
 	case !taken:
 		return c.Unknown(t, at, "nothing was written")
 	case !put.ok():
-		return c.Unknown(t, at, "nothing was written: %s", put.Error).Needing(operations.On(at))
+		return c.Unknown(t, at, "nothing was written: %s", put.Error).CausedBy(operations.Ref(at))
 	case len(wrong) > 0:
 		wrong = compact(wrong)
-		return c.Fail(t, at, "%s", strings.Join(wrong, "; ")).Saw("%s", strings.Join(wrong, "\n")).Wanted("what was written")
+		return c.Fail(t, at, "%s", strings.Join(wrong, "; ")).Got("%s", strings.Join(wrong, "\n")).Want("what was written")
 	case len(unseen) > 0:
-		return c.Unknown(t, at, "could not be tested: %s", strings.Join(unseen, ", ")).Needing(operations.On(at))
+		return c.Unknown(t, at, "could not be tested: %s", strings.Join(unseen, ", ")).CausedBy(operations.Ref(at))
 	}
 	return c.Pass(t, at, "%s", good)
 }

@@ -10,21 +10,21 @@ import (
 	"carbonio-check/checks/carbonio"
 )
 
-type installationSight = checks.Sight[checks.Nothing, installation]
+type installationSight = checks.ProbeResult[checks.NoParams, installation]
 
 // judgeVolumes checks that every mailstore of the platform has volumes in the
 // buckets, and that the volumes of this one are centralised.
 func judgeVolumes(scope checks.Scope, s installationSight) []checks.Finding {
 	at := s.Target.Name
-	in, got := s.Got()
+	in, got := s.Data()
 	switch {
 	case !got:
-		return []checks.Finding{volumes.Unseen(s, at)}
+		return []checks.Finding{volumes.UnknownFromProbe(s, at)}
 	case len(mailstoresOf(scope)) < 2:
 		return []checks.Finding{volumes.Skip(s, at, "the platform has a single mailstore: its volumes need not be shared")}
 	case in.Unlisted == "" && len(in.Buckets) == 0:
 		return []checks.Finding{volumes.Warn(s, at, "Carbonio has no bucket: every mailstore keeps its mail on local volumes, and no other can take over").
-			Saw("no bucket in carbonio core listBuckets all").Wanted("a centralised volume, if the platform is to be highly available")}
+			Got("no bucket in carbonio core listBuckets all").Want("a centralised volume, if the platform is to be highly available")}
 	}
 	return append(judgeUses(scope, s, in), judgePrimaries(s, in))
 }
@@ -50,7 +50,7 @@ func judgePrimaries(s installationSight, in installation) checks.Finding {
 		}
 	}
 	for _, name := range former {
-		moves = moves.Then(carbonio.Remedy(at, "powerstore", "doVolumeToVolumeMove", name, central.Name))
+		moves = moves.Then(carbonio.CommandRemedy(at, "powerstore", "doVolumeToVolumeMove", name, central.Name))
 	}
 	const want = "centralized true for every primary volume"
 	switch {
@@ -58,13 +58,13 @@ func judgePrimaries(s installationSight, in installation) checks.Finding {
 		return volumes.Unknown(s, at, "the primary volumes could not be read: %s", in.Unread)
 	case len(current) > 0:
 		return volumes.Fail(s, at, "new mail goes to a volume that is not centralised: %s", strings.Join(current, ", ")).
-			Saw("%s", strings.Join(current, "\n")).Wanted("%s", want).
-			Fix(carbonio.Remedy(at, "powerstore", "doUpdateVolume", strings.ToUpper(central.Store), central.Name, "current_volume", "true"))
+			Got("%s", strings.Join(current, "\n")).Want("%s", want).
+			WithRemedy(carbonio.CommandRemedy(at, "powerstore", "doUpdateVolume", strings.ToUpper(central.Store), central.Name, "current_volume", "true"))
 	case len(unsaid) > 0:
 		return volumes.Unknown(s, at, "getAllVolumes does not say whether these are centralised: %s", strings.Join(unsaid, ", "))
 	case len(former) > 0:
 		return volumes.Warn(s, at, "older mail on %s is not centralised", strings.Join(former, ", ")).
-			Saw("%s", strings.Join(former, "\n")).Wanted("%s", want).Fix(moves)
+			Got("%s", strings.Join(former, "\n")).Want("%s", want).WithRemedy(moves)
 	}
 	return volumes.Pass(s, at, "new and old mail is on centralised volumes: %s", strings.Join(good, ", "))
 }
@@ -86,22 +86,22 @@ func judgeUses(scope checks.Scope, s installationSight, in installation) []check
 		for _, name := range mailstoresOf(scope) {
 			if !slices.ContainsFunc(b.Uses, func(u use) bool { return sameNode(u.Server, name) }) {
 				missing = append(missing, name)
-				fixes = fixes.Then(carbonio.Remedy(name, "powerstore", "doCreateVolume", "Centralized", b.Uses[0].Server, b.Uses[0].Volume))
+				fixes = fixes.Then(carbonio.CommandRemedy(name, "powerstore", "doCreateVolume", "Centralized", b.Uses[0].Server, b.Uses[0].Volume))
 			}
 		}
 		for _, u := range b.Uses {
 			uses = append(uses, "server: "+u.Server+"  volume: "+u.Volume)
 		}
-		f := volumes.Pass(s.Proof().Part(), at, "bucket %s is used by every mailstore", b.Name)
+		f := volumes.Pass(s.Proof().AcceptPartial(), at, "bucket %s is used by every mailstore", b.Name)
 		if len(missing) > 0 {
 			f = volumes.Fail(s, at, "bucket %s is not used by %s", b.Name, strings.Join(missing, ", ")).
-				Saw("%s", strings.Join(uses, "\n")).Wanted("every mailstore under usage in powerstore volumes").Fix(fixes)
+				Got("%s", strings.Join(uses, "\n")).Want("every mailstore under usage in powerstore volumes").WithRemedy(fixes)
 		}
 		out = append(out, f)
 	}
 	if len(out) == 0 {
 		return []checks.Finding{volumes.Fail(s, "buckets", "no bucket is used by a volume").
-			Saw("%d buckets, none with usage in powerstore volumes", len(in.Buckets))}
+			Got("%d buckets, none with usage in powerstore volumes", len(in.Buckets))}
 	}
 	return out
 }
@@ -114,10 +114,10 @@ func sameNode(said, node string) bool {
 
 func judgeCarbonio(s installationSight) []checks.Finding {
 	at := s.Target.Name
-	in, got := s.Got()
+	in, got := s.Data()
 	switch {
 	case !got:
-		return []checks.Finding{ownTest.Unseen(s, at)}
+		return []checks.Finding{ownTest.UnknownFromProbe(s, at)}
 	case in.Unlisted != "":
 		return []checks.Finding{ownTest.Unknown(s, at, "the buckets could not be listed: %s", in.Unlisted)}
 	case len(in.Buckets) == 0:
@@ -133,10 +133,10 @@ func judgeCarbonio(s installationSight) []checks.Finding {
 			out = append(out, ownTest.Unknown(s, name, "could not be tested: %s", t.Unseen))
 		case !t.OK:
 			out = append(out, ownTest.Fail(s, name, "Carbonio cannot use its bucket %s (exit status %s)", b.Name, strconv.Itoa(t.Exit)).
-				Saw("%s", cmp.Or(t.Output, "no output")).Wanted("connection ok").
-				Fix(checks.RunHere("su - zextras -c 'carbonio core testS3Connection "+b.UUID+"'     # once carbonio core doUpdateBucket has the correct endpoint and keys"), b.UUID))
+				Got("%s", cmp.Or(t.Output, "no output")).Want("connection ok").
+				WithRemedy(checks.RunHere("su - zextras -c 'carbonio core testS3Connection "+b.UUID+"'     # once carbonio core doUpdateBucket has the correct endpoint and keys"), b.UUID))
 		default: // each test is complete by itself
-			out = append(out, ownTest.Pass(s.Proof().Part(), name, "Carbonio can write, read and delete in its bucket %s", b.Name))
+			out = append(out, ownTest.Pass(s.Proof().AcceptPartial(), name, "Carbonio can write, read and delete in its bucket %s", b.Name))
 		}
 	}
 	return out

@@ -64,17 +64,17 @@ func (t trial) judgeOperations() checks.Finding {
 	switch {
 	case len(refused) > 0:
 		return operations.Fail(t, at, "requests that Carbonio sends are refused: %s", strings.Join(compact(refused), "; ")).
-			Saw("%s", evidence).Wanted("every request is carried out").Fix(t.allowing())
+			Got("%s", evidence).Want("every request is carried out").WithRemedy(t.allowing())
 	case t.withheld() != "":
 		return operations.Skip(t, at, "nothing was written: %s", t.withheld())
 	case len(unseen) > 0:
-		return operations.Unknown(t, at, "could not be tested: %s", strings.Join(unseen, ", ")).Saw("%s", evidence).
-			Needing(permissions.On(at), consistency.On(at))
+		return operations.Unknown(t, at, "could not be tested: %s", strings.Join(unseen, ", ")).Got("%s", evidence).
+			CausedBy(permissions.Ref(at), consistency.Ref(at))
 	case len(lacking) > 0:
 		return operations.Warn(t, at, "Carbonio's SDK may send requests that the object storage does not carry out (whether it does is not documented): %s", strings.Join(lacking, ", ")).
-			Saw("%s", evidence).Wanted("every request is carried out")
+			Got("%s", evidence).Want("every request is carried out")
 	}
-	return operations.Pass(t, at, "the object storage carries out every request that Carbonio sends, and those that its SDK may send").Saw("%s", evidence)
+	return operations.Pass(t, at, "the object storage carries out every request that Carbonio sends, and those that its SDK may send").Got("%s", evidence)
 }
 
 // allowing is what helps against refused requests.
@@ -113,19 +113,19 @@ func (t trial) judgeLifecycle() checks.Finding {
 	switch {
 	case len(lost) > 0:
 		return lifecycle.Fail(t, at, "mail will be lost or unreadable: %s", strings.Join(lost, "; ")).
-			Saw("%s", strings.Join(all, "\n")).Wanted("no rule deletes or archives mail").Fix(t.withoutRules(len(lost) == len(all), ""))
+			Got("%s", strings.Join(all, "\n")).Want("no rule deletes or archives mail").WithRemedy(t.withoutRules(len(lost) == len(all), ""))
 	case len(risks) > 0:
 		return lifecycle.Warn(t, at, "some of the mail may be affected: %s", strings.Join(risks, "; ")).
-			Saw("%s", strings.Join(all, "\n")).Wanted("no rule deletes or archives mail").
-			Fix(t.tiers().Then(t.withoutRules(false, "     # unless no mail is among these objects")))
+			Got("%s", strings.Join(all, "\n")).Want("no rule deletes or archives mail").
+			WithRemedy(t.tiers().Then(t.withoutRules(false, "     # unless no mail is among these objects")))
 	case slices.Contains(t.Unread, propertyLifecycle):
 		return lifecycle.Skip(t, at, "the lifecycle rules of the bucket could not be read with these keys")
 	case !t.Steps[0].ok() && !slices.ContainsFunc(t.Steps, step.ok):
-		return lifecycle.NotSeen(t, at, "%s", t.Steps[0].Error).Needing(permissions.On(at))
+		return lifecycle.CouldNotCheck(t, at, "%s", t.Steps[0].Error).CausedBy(permissions.Ref(at))
 	case len(harmless) > 0:
-		return lifecycle.Pass(t.Proof().Part(), at, "the lifecycle rules do not affect mail: %s", strings.Join(harmless, "; "))
+		return lifecycle.Pass(t.Proof().AcceptPartial(), at, "the lifecycle rules do not affect mail: %s", strings.Join(harmless, "; "))
 	}
-	return lifecycle.Pass(t.Proof().Part(), at, "no lifecycle rule is enabled")
+	return lifecycle.Pass(t.Proof().AcceptPartial(), at, "no lifecycle rule is enabled")
 }
 
 // tiers shows, where a rule moves objects to INTELLIGENT_TIERING, whether the bucket has the optional

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // overlapping is how long two markers must have existed at the same time, by the
@@ -18,16 +19,16 @@ const overlapping = 2 * time.Second
 
 // A mailstore is one that looked for the others in a bucket.
 type mailstore struct {
-	checks.Sight[peers, sharing]
+	checks.ProbeResult[peers, sharing]
 	sharing
 }
 
 // judgeShared judges each bucket from all mailstores that looked.
-func judgeShared(scope checks.Scope, seen checks.Record) []checks.Finding {
+func judgeShared(scope checks.Scope, seen checks.Observations) []checks.Finding {
 	byBucket := map[string][]mailstore{}
 	var looked []string
-	for s := range exchanges.In(seen) {
-		saw, _ := s.Got()
+	for s := range exchanges.Results(seen) {
+		saw, _ := s.Data()
 		looked = append(looked, s.Vantage)
 		byBucket[s.Target.Name] = append(byBucket[s.Target.Name], mailstore{s, saw})
 	}
@@ -47,7 +48,7 @@ func judgeShared(scope checks.Scope, seen checks.Record) []checks.Finding {
 
 // judgeAlone is the finding if only one mailstore looked at any bucket.
 func judgeAlone(m mailstore) checks.Finding {
-	if _, got := m.Got(); got && m.Unopened == "" && len(m.Target.Ask.Others) == 0 {
+	if _, got := m.Data(); got && m.Unopened == "" && len(m.Target.Ask.Others) == 0 {
 		return shared.Skip(m, m.Target.Name, "the platform has a single mailstore: nothing is shared")
 	}
 	return shared.Skip(m, m.Target.Name, "judged from all mailstores together: run carbonio-check observe on each of them at the same time, then carbonio-check judge")
@@ -55,11 +56,11 @@ func judgeAlone(m mailstore) checks.Finding {
 
 // judgeTogether judges one bucket.
 func judgeTogether(expected []string, at string, those []mailstore) checks.Finding {
-	proof := checks.Together(those...).Platform()
+	proof := checks.Combine(those...).PlatformWide()
 	met := groups(those, mailstore.met)
 	if separate := separated(met); len(separate) > 0 {
 		return shared.Fail(proof, at, "the mailstores do not use the same bucket").
-			Saw("%s", strings.Join(separate, "\n")).Wanted("each sees what the others wrote")
+			Got("%s", strings.Join(separate, "\n")).Want("each sees what the others wrote")
 	}
 	alike := groups(those, func(a, b mailstore) bool { return a.met(b) || a.alike(b) == cluster.Yes })
 	unseen := blind(expected, those)
@@ -83,16 +84,16 @@ func (m mailstore) read(written *marker) bool {
 
 // alike compares samples of what the two saw in the bucket. Some mail changes
 // between two looks, but never all of it.
-func (m mailstore) alike(other mailstore) cluster.Answer {
+func (m mailstore) alike(other mailstore) cluster.Tristate {
 	fewer := min(len(m.Sample), len(other.Sample))
-	common := len(cluster.Those(m.Sample, func(s string) bool { return slices.Contains(other.Sample, s) }))
+	common := len(xslices.Filter(m.Sample, func(s string) bool { return slices.Contains(other.Sample, s) }))
 	switch {
 	case fewer > 0 && 2*common >= fewer:
 		return cluster.Yes
 	case common == 0 && fewer > sampled/10:
 		return cluster.No
 	}
-	return cluster.Unseen
+	return cluster.Unknown
 }
 
 // separated lists the pairs that cannot share one bucket, among those that are
@@ -118,7 +119,7 @@ func (m mailstore) separate(other mailstore) string {
 	switch alike := m.alike(other); {
 	case alike == cluster.No:
 		return "see different objects"
-	case alike == cluster.Unseen && m.Failed == nil && other.Failed == nil && m.overlap(other) >= overlapping:
+	case alike == cluster.Unknown && m.Failed == nil && other.Failed == nil && m.overlap(other) >= overlapping:
 		return "wrote at the same time, but neither saw the other's object"
 	}
 	return ""
@@ -156,8 +157,8 @@ func blind(expected []string, those []mailstore) []string {
 	for _, m := range those {
 		why := m.Unopened
 		switch {
-		case m.Unseen() != checks.Unseen{}:
-			why = m.Unseen().String()
+		case m.ProbeError() != checks.ProbeError{}:
+			why = m.ProbeError().String()
 		case len(m.Sample) == 0 && m.withheld() != "":
 			why = m.withheld()
 		case m.Failed != nil:

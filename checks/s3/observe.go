@@ -54,8 +54,8 @@ type address struct {
 }
 
 func observeEndpoint(ctx context.Context, host checks.Host, t bucketTarget) (reachability, error) {
-	name, port, _ := net.SplitHostPort(t.Address) // as addressOf joined them
-	ctx, cancel := checks.Share(ctx, 0.9)         // to report in time what did not respond
+	name, port, _ := net.SplitHostPort(t.Address)    // as addressOf joined them
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9) // to report in time what did not respond
 	defer cancel()
 	var r reachability
 	roots, err := trusted(host, t.Ask)
@@ -70,7 +70,7 @@ func observeEndpoint(ctx context.Context, host checks.Host, t bucketTarget) (rea
 	switch {
 	case ctx.Err() != nil:
 		return reachability{}, ctx.Err()
-	case checks.Ours(err):
+	case checks.IsResourceExhausted(err):
 		return reachability{}, err
 	case err != nil:
 		r.Unresolved = err.Error()
@@ -114,7 +114,7 @@ type prober struct {
 func (p prober) probe(ctx context.Context, at string) (address, error) {
 	a := address{Address: at}
 	conn, err := p.network.Dial(ctx, "tcp", at)
-	if a.Contact, err = peer.Dialled(ctx, err); a.Contact.State != peer.Open {
+	if a.Contact, err = peer.ClassifyDialError(ctx, err); a.Contact.State != peer.Open {
 		return a, err
 	}
 	defer conn.Close()
@@ -127,12 +127,12 @@ func (p prober) probe(ctx context.Context, at string) (address, error) {
 		if err := secure.HandshakeContext(ctx); err != nil {
 			header, ok := errors.AsType[tls.RecordHeaderError](err)
 			a.OtherScheme = ok && string(header.RecordHeader[:]) == "HTTP/"
-			a.Contact, err = peer.Spoken(ctx, err)
+			a.Contact, err = peer.ClassifyIOError(ctx, err)
 			return a, err
 		}
-		a.Certificate, conn = new(peer.Examine(secure.ConnectionState().PeerCertificates, p.name, p.roots)), secure
+		a.Certificate, conn = new(peer.ExamineCertificate(secure.ConnectionState().PeerCertificates, p.name, p.roots)), secure
 	}
-	a.Contact, err = peer.Spoken(ctx, p.ask(ctx, conn, &a))
+	a.Contact, err = peer.ClassifyIOError(ctx, p.ask(ctx, conn, &a))
 	return a, err
 }
 

@@ -178,7 +178,7 @@ func (s *session) do(ctx context.Context, name string, f request) step {
 	if e, _ := errors.AsType[*store.Error](err); (outcome(name, err).failed() || e != nil && e.Lost()) && pause(ctx, again) {
 		wrong, err = f(ctx)
 	}
-	if checks.Ours(err) {
+	if checks.IsResourceExhausted(err) {
 		s.ours = err
 	}
 	done := outcome(name, err)
@@ -218,7 +218,7 @@ func observeBucket(ctx context.Context, host checks.Host, t bucketTarget) (round
 // cleaned removes what f wrote, even if f panics, and returns what is left.
 func (s *session) cleaned(ctx context.Context, f func(context.Context)) (left []string) {
 	defer func() {
-		late, cancel := checks.Afterwards(ctx, cleaning)
+		late, cancel := checks.CleanupContext(ctx, cleaning)
 		defer cancel()
 		left, _ = s.space.Clean(late)
 	}()

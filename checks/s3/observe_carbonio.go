@@ -61,13 +61,13 @@ type volume struct {
 	Store       string `json:"store,omitempty"` // "Local", "MinIO"
 }
 
-func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (installation, error) {
+func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (installation, error) {
 	var out installation
 	text, err := carbonio.Run(ctx, host, "--json", "core", "listBuckets", "all")
 	switch {
 	case ctx.Err() != nil:
 		return out, ctx.Err()
-	case errors.Is(err, checks.ErrAbsent), errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
+	case errors.Is(err, checks.ErrNotInEdition), errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
 		return out, err
 	case err != nil:
 		out.Unlisted = err.Error()

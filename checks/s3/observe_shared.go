@@ -122,7 +122,7 @@ func (x *exchange) sample(ctx context.Context) {
 // wait polls for markers until those of all the others were read and they had
 // time to read ours, or the time is over.
 func (x *exchange) wait(ctx context.Context) {
-	ctx, cancel := checks.Share(ctx, 0.5) // the rest is for removing the marker
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5) // the rest is for removing the marker
 	defer cancel()
 	ctx, cancel = context.WithTimeout(ctx, meetingTime)
 	defer cancel()

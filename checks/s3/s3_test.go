@@ -37,9 +37,9 @@ import (
 
 func TestMain(m *testing.M) { checkstest.Main(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 const name = "s3.example.com"
 
@@ -78,8 +78,8 @@ func at(t *testing.T, server *fakes3.Server, node string, change func(*platform.
 	p.scope.Vantages[0].Phase = checks.Preinstall
 	Buckets.Set(p.scope.Settings, []platform.Bucket{b})
 	p.host = checks.Host{
-		Files: checkstest.Files(map[string]string{"etc/s3-ca.pem": string(server.CAPEM())}),
-		Run:   checkstest.Commands(nil), Machine: checkstest.Machine{},
+		Files: checkstest.FakeFiles(map[string]string{"etc/s3-ca.pem": string(server.CAPEM())}),
+		Run:   checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{},
 		Secret:  secrets(map[platform.SecretRef]string{accessRef: fakes3.AccessKey, secretRef: fakes3.SecretKey}),
 		Network: network(server),
 	}
@@ -96,9 +96,9 @@ func secrets(known map[platform.SecretRef]string) func(platform.SecretRef) (stri
 }
 
 // network leads every name below example.com to the server.
-func network(server *fakes3.Server) checkstest.Network {
+func network(server *fakes3.Server) checkstest.FakeNetwork {
 	_, address, _ := strings.Cut(server.URL(), "://")
-	return checkstest.Network{
+	return checkstest.FakeNetwork{
 		LookupFunc: func(_ context.Context, host string) ([]netip.Addr, error) {
 			if !strings.HasSuffix(host, name) {
 				return nil, errors.New("no such host")
@@ -288,14 +288,14 @@ func TestFaults(t *testing.T) {
 	} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()
-			checkstest.Unhurried(t, stepTimeout/8, func(a *checkstest.Attempt) {
+			checkstest.RetryIfOverloaded(t, stepTimeout/8, func(a *checkstest.Attempt) {
 				p := at(t, start(t, f.options), "mbox1.example.com", f.bucket)
 				if f.place != nil {
 					f.place(&p)
 				}
-				looks := []checks.AnyLook{endpoints, rounds}
-				findings, _ := judge(p.scope, checks.NewRecord(observe(t.Context(), t, p, looks...)))
-				checkstest.Golden(a, filepath.Join("testdata", "faults", title+".golden"), settled(checkstest.Render(folded(findings))))
+				looks := []checks.AnyProbe{endpoints, rounds}
+				findings, _ := judge(p.scope, checks.NewObservations(observe(t.Context(), t, p, looks...)))
+				checkstest.Golden(a, filepath.Join("testdata", "faults", title+".golden"), settled(checkstest.RenderFindings(folded(findings))))
 			})
 		})
 	}
@@ -337,11 +337,11 @@ func folded(findings []checks.Finding) []checks.Finding {
 	cause := func(f checks.Finding) (checks.Finding, bool) {
 		needs := slices.Clone(f.Needs)
 		for _, c := range f.Check.Needs {
-			needs = append(needs, c.On(f.Target))
+			needs = append(needs, c.Ref(f.Target))
 		}
 		for _, n := range needs {
 			for _, other := range findings {
-				if other.Status == checks.Fail && other.Check.On(other.Target) == n {
+				if other.Status == checks.Fail && other.Check.Ref(other.Target) == n {
 					return other, true
 				}
 			}
@@ -356,7 +356,7 @@ func folded(findings []checks.Finding) []checks.Finding {
 		}
 		switch {
 		case explained && (f.Status == checks.Fail || f.Status == checks.Unknown):
-			out[i].Status, out[i].Remedy, out[i].Message = checks.Skip, nil, checks.Say("blocked by %s", root.Check.On(root.Target))
+			out[i].Status, out[i].Remedy, out[i].Message = checks.Skip, nil, checks.Textf("blocked by %s", root.Check.Ref(root.Target))
 		case len(f.Remedy) == 0 && (f.Status == checks.Fail || f.Status == checks.Warn):
 			out[i].Remedy = f.Check.Remedy
 		}
@@ -390,7 +390,7 @@ func TestASilentServer(t *testing.T) {
 	p := at(t, s, "mbox1.example.com", nil)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	findings, _ := judge(p.scope, checks.NewRecord(observe(ctx, t, p, Module.Looks()...)))
+	findings, _ := judge(p.scope, checks.NewObservations(observe(ctx, t, p, Module.Probes()...)))
 	require.NotEmpty(t, findings)
 	for _, f := range findings {
 		require.NotEqual(t, checks.Pass, f.Status, "%s: %s", f.Check.ID, f.Message)
@@ -398,7 +398,7 @@ func TestASilentServer(t *testing.T) {
 }
 
 // observe makes looks, through JSON and back, each with its own deadline.
-func observe(ctx context.Context, t *testing.T, p place, looks ...checks.AnyLook) []checks.Observation {
+func observe(ctx context.Context, t *testing.T, p place, looks ...checks.AnyProbe) []checks.Observation {
 	t.Helper()
 	var seen []checks.Observation
 	for _, look := range looks {
@@ -407,7 +407,7 @@ func observe(ctx context.Context, t *testing.T, p place, looks ...checks.AnyLook
 		for _, next := range plan {
 			o := checks.Observation{Subject: "s3", Kind: next.Kind, Target: next.Target, Vantage: p.scope.Self().Node, At: time.Now()}
 			if o.Data, err = next.Observe(ctx, p.host); err != nil {
-				why := checks.Why(err)
+				why := checks.ClassifyError(err)
 				o.Unseen = &why
 			}
 			seen = append(seen, o)
@@ -442,7 +442,7 @@ func TestItCannotHurt(t *testing.T) {
 			s := start(t, o)
 			foreign := plant(s)
 			p := at(t, s, "mbox1.example.com", nil, "mbox2.example.com")
-			for _, look := range Module.Looks() {
+			for _, look := range Module.Probes() {
 				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 				observe(ctx, t, p, look)
 				cancel()
@@ -488,8 +488,8 @@ func TestFrozen(t *testing.T) {
 				return false
 			}})
 			p := at(t, s, "mbox1.example.com", nil)
-			p.host.Network = checkstest.Network{DialFunc: s.Dial}
-			ctx, cancel := context.WithTimeout(checks.Ending(t.Context(), time.Now().Add(run)), look)
+			p.host.Network = checkstest.FakeNetwork{DialFunc: s.Dial}
+			ctx, cancel := context.WithTimeout(checks.WithRunDeadline(t.Context(), time.Now().Add(run)), look)
 			defer cancel()
 			began := time.Now()
 			seen := observe(ctx, t, p, rounds)
@@ -514,7 +514,7 @@ func loseOneConnection(t *testing.T, stride int64) {
 				return false
 			}})
 			p := at(t, s, "mbox1.example.com", nil)
-			p.host.Network = checkstest.Network{DialFunc: s.Dial}
+			p.host.Network = checkstest.FakeNetwork{DialFunc: s.Dial}
 			seen := observe(t.Context(), t, p, rounds)
 			require.NotRegexp(t, `"(error|unread|left)"`, string(seen[0].Data), last)
 			whole = n.Load() < last
@@ -590,11 +590,11 @@ func TestSecretsAreNotKept(t *testing.T) {
 			p := at(t, start(t, fakes3.Options{Intercept: intercept}), "mbox1.example.com", nil, "mbox2.example.com")
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
-			seen := observe(ctx, t, p, Module.Looks()...)
+			seen := observe(ctx, t, p, Module.Probes()...)
 			kept, err := json.Marshal(seen)
 			require.NoError(t, err)
-			findings, _ := judge(p.scope, checks.NewRecord(seen))
-			told := checkstest.Render(findings)
+			findings, _ := judge(p.scope, checks.NewObservations(seen))
+			told := checkstest.RenderFindings(findings)
 			for _, form := range forms {
 				inJSON, err := json.Marshal(form)
 				require.NoError(t, err)
@@ -631,7 +631,7 @@ func meet(t *testing.T, servers ...*fakes3.Server) (checks.Scope, []checks.Obser
 
 func sharedFinding(t *testing.T, scope checks.Scope, seen []checks.Observation) checks.Finding {
 	t.Helper()
-	found, _ := judge(scope, checks.NewRecord(seen))
+	found, _ := judge(scope, checks.NewObservations(seen))
 	require.Len(t, found, 1)
 	require.Equal(t, shared, found[0].Check)
 	return found[0]
@@ -639,21 +639,21 @@ func sharedFinding(t *testing.T, scope checks.Scope, seen []checks.Observation) 
 
 func TestMailstoresMeet(t *testing.T) {
 	t.Parallel()
-	checkstest.Unhurried(t, 200*time.Millisecond, func(a *checkstest.Attempt) {
+	checkstest.RetryIfOverloaded(t, 200*time.Millisecond, func(a *checkstest.Attempt) {
 		s := start(t, fakes3.Options{})
 		scope, seen := meet(t, s, s, s)
 		f := sharedFinding(t, scope, seen)
-		require.Equal(a, checks.Pass, f.Status, checkstest.Render([]checks.Finding{f}))
+		require.Equal(a, checks.Pass, f.Status, checkstest.RenderFindings([]checks.Finding{f}))
 		require.Empty(a, s.Versions(), "the notes are gone")
 	})
 }
 
 func TestMailstoresMissEachOther(t *testing.T) {
 	t.Parallel()
-	checkstest.Unhurried(t, 200*time.Millisecond, func(a *checkstest.Attempt) {
+	checkstest.RetryIfOverloaded(t, 200*time.Millisecond, func(a *checkstest.Attempt) {
 		scope, seen := meet(t, start(t, fakes3.Options{}), start(t, fakes3.Options{}))
 		f := sharedFinding(t, scope, seen)
-		require.Equal(a, checks.Fail, f.Status, checkstest.Render([]checks.Finding{f}))
+		require.Equal(a, checks.Fail, f.Status, checkstest.RenderFindings([]checks.Finding{f}))
 		require.Contains(a, f.Evidence["seen"].String(), "neither saw the other's object")
 	})
 }
@@ -696,7 +696,7 @@ func TestBuckets(t *testing.T) {
 func TestTargets(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "", platform.Mailstore), checkstest.Node("mbox2.example.com", "", platform.Mailstore))
 	names := func() (out []string) {
-		for _, look := range Module.Looks() {
+		for _, look := range Module.Probes() {
 			plan, err := look.Plan(scope, checks.Host{})
 			require.NoError(t, err)
 			for _, p := range plan {
@@ -738,19 +738,19 @@ func dialling(t *testing.T, dial func(context.Context) (net.Conn, error)) place 
 func TestOurOwnFaults(t *testing.T) {
 	for name, c := range map[string]struct {
 		dial func(context.CancelFunc) error
-		code checks.Code
+		code checks.ErrorCode
 	}{
-		"no descriptors": {func(context.CancelFunc) error { return &net.OpError{Op: "dial", Err: syscall.EMFILE} }, checks.Starved},
-		"interrupted":    {func(end context.CancelFunc) error { end(); return context.Canceled }, checks.Interrupted},
+		"no descriptors": {func(context.CancelFunc) error { return &net.OpError{Op: "dial", Err: syscall.EMFILE} }, checks.CodeOverloaded},
+		"interrupted":    {func(end context.CancelFunc) error { end(); return context.Canceled }, checks.CodeInterrupted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			p := dialling(t, func(context.Context) (net.Conn, error) { return nil, c.dial(cancel) })
-			for _, look := range []checks.AnyLook{endpoints, rounds} {
+			for _, look := range []checks.AnyProbe{endpoints, rounds} {
 				seen := observe(ctx, t, p, look)
 				require.Equal(t, c.code, seen[0].Unseen.Code)
-				findings, _ := judge(p.scope, checks.NewRecord(seen))
+				findings, _ := judge(p.scope, checks.NewObservations(seen))
 				for _, f := range findings {
 					require.Equal(t, checks.Unknown, f.Status, f.Message)
 				}
@@ -764,11 +764,11 @@ func TestContacts(t *testing.T) {
 		serve func(net.Conn)
 		want  address
 	}{
-		"mute":    {func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }, address{Contact: peer.Contact{State: peer.Mute}}},
+		"mute":    {func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }, address{Contact: peer.Contact{State: peer.AcceptsButSilent}}},
 		"hung up": {func(c net.Conn) { _, _ = c.Read(make([]byte, 1<<10)) }, address{Contact: peer.Contact{State: peer.HungUp}}},
 		"another protocol": {
 			func(c net.Conn) { _, _ = c.Read(make([]byte, 1<<10)); _, _ = io.WriteString(c, "220 mail ESMTP\r\n") },
-			address{Contact: peer.Contact{State: peer.Broken, Words: "tls: first record does not look like a TLS handshake"}},
+			address{Contact: peer.Contact{State: peer.ConnectionBroken, Words: "tls: first record does not look like a TLS handshake"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

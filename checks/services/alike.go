@@ -7,9 +7,13 @@ import (
 	"carbonio-check/platform"
 )
 
-var configurationLook = &checks.Look[platform.Component, configuration]{
-	Kind: "configuration", Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: configurationTargets, Observe: observeConfiguration,
-	Certain: checks.Always[configuration],
+var configurationLook = &checks.Probe[platform.Component, configuration]{
+	Kind:    "configuration",
+	Root:    checks.RootForCarbonioCommands,
+	Timeout: checks.CarbonioCommandTimeout,
+	Targets: configurationTargets,
+	Observe: observeConfiguration,
+	Certain: checks.AlwaysConclusive[configuration],
 }
 
 // A role is a component whose nodes take over from each other.

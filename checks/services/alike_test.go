@@ -37,8 +37,8 @@ relay_password = hunter2
 
 func alikeHost(files map[string]string, address string) checks.Host {
 	return checks.Host{
-		Files: checkstest.Files(files), Zextras: checkstest.Commands(map[string]string{"/opt/zextras/common/sbin/postconf -d": postconfDefaults}),
-		Machine: checkstest.Machine{Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(address)}}}},
+		Files: checkstest.FakeFiles(files), Zextras: checkstest.FakeCommands(map[string]string{"/opt/zextras/common/sbin/postconf -d": postconfDefaults}),
+		Machine: checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(address)}}}},
 	}
 }
 
@@ -81,7 +81,7 @@ func differences(a, b configuration) []string {
 		seen = append(seen, checks.Observation{Kind: configurationLook.Kind, Vantage: vantage, Data: data})
 	}
 	var out []string
-	for _, d := range compare(slices.Collect(configurationLook.In(checks.NewRecord(seen)))) {
+	for _, d := range compare(slices.Collect(configurationLook.Results(checks.NewObservations(seen)))) {
 		out = append(out, d.name)
 	}
 	return out

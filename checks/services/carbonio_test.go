@@ -21,7 +21,7 @@ import (
 func said(t *testing.T, c *checks.Check, scope checks.Scope, host checks.Host) ([]checks.Finding, string) {
 	t.Helper()
 	only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{c}, Judge: judge}
-	all, _ := judge(scope, checks.NewRecord(checkstest.Observe(t, only, scope, host)))
+	all, _ := judge(scope, checks.NewObservations(checkstest.Observe(t, only, scope, host)))
 	var found []checks.Finding
 	var lines []string
 	for _, f := range all {
@@ -38,7 +38,7 @@ func healthOf(t *testing.T, scope checks.Scope, state string, oldnew ...string) 
 	defer server.Close()
 	name, _, _ := strings.Cut(state, ".")
 	host := to(server.Listener.Addr().String())
-	host.Files = checkstest.Files(map[string]string{definitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-" + name)})
+	host.Files = checkstest.FakeFiles(map[string]string{definitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-" + name)})
 	return said(t, health, scope, host)
 }
 
@@ -59,7 +59,7 @@ func TestHealthOfEachService(t *testing.T) {
 	} {
 		found, got := healthOf(t, scope, state)
 		if assert.Regexp(t, "^"+want+"$", got, state) && strings.Contains(state, "database") {
-			assert.Contains(t, found[0].Needs, checks.DatabaseLeader(), state)
+			assert.Contains(t, found[0].Needs, checks.PostgresLeaderRef(), state)
 		}
 	}
 	_, got := healthOf(t, scope, "ws-collaboration.broker-down", "warn", "error")
@@ -73,14 +73,14 @@ func TestTasksOnQuarkusIsAskedWhetherItIsReady(t *testing.T) {
 		server := httptest.NewServer(carbonio.Health("carbonio-tasks.quarkus", oldnew...))
 		defer server.Close()
 		host := to(server.Listener.Addr().String())
-		host.Files = checkstest.Files(map[string]string{definitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-tasks", "/rest/health/ready/", "/q/health/live")})
+		host.Files = checkstest.FakeFiles(map[string]string{definitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-tasks", "/rest/health/ready/", "/q/health/live")})
 		return said(t, health, checkstest.Scope(checkstest.Node("a", "")), host)
 	}
 	_, got := look()
 	assert.Regexp(t, "^pass .* is healthy$", got)
 	found, got := look(`ready 200 {"status":"UP"`, `ready 503 {"status":"DOWN"`, `check","status":"UP"`, `check","status":"DOWN"`)
 	assert.Regexp(t, "^fail .* it needs database, ", got)
-	assert.Contains(t, found[0].Needs, checks.DatabaseLeader())
+	assert.Contains(t, found[0].Needs, checks.PostgresLeaderRef())
 }
 
 func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {
@@ -94,7 +94,7 @@ func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {
 
 func TestAdvancedModulesRunInTheMailbox(t *testing.T) {
 	for _, name := range []string{"advanced", "auth", "address-book", "license"} {
-		assert.Equal(t, "carbonio-appserver", checks.MeshUnit("carbonio-"+name))
+		assert.Equal(t, "carbonio-appserver", checks.UnitOfMeshService("carbonio-"+name))
 	}
 }
 
@@ -110,7 +110,7 @@ func withUnits(paths []string, units ...string) checks.Host {
 	for _, p := range paths {
 		files[p] = ""
 	}
-	return checks.Host{Files: checkstest.Files(files), Run: func(_ context.Context, _ string, args ...string) (string, error) {
+	return checks.Host{Files: checkstest.FakeFiles(files), Run: func(_ context.Context, _ string, args ...string) (string, error) {
 		var out []string
 		for _, name := range args[2:] {
 			out = append(out, byName[name])
@@ -147,7 +147,7 @@ func TestUnitsInMotion(t *testing.T) {
 	require.Len(t, found, 3)
 	assert.Empty(t, found[0].Needs, "what hangs is the cause")
 	for _, f := range found[1:] {
-		assert.Equal(t, []checks.Need{checks.UnitOf("carbonio-configd", "a")}, f.Needs, f.Target)
+		assert.Equal(t, []checks.FindingRef{checks.UnitRef("carbonio-configd", "a")}, f.Needs, f.Target)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestInitScriptStartsMailAtBoot(t *testing.T) {
 func TestZmcontrolBesideSystemd(t *testing.T) {
 	look := func(status, agent, script string) string {
 		host := withUnits(initFiles, agent, unitIn("init-script", "carbonio.service", script))
-		host.Zextras = checkstest.Commands(map[string]string{"zmcontrol status": carbonio.Says(status)})
+		host.Zextras = checkstest.FakeCommands(map[string]string{"zmcontrol status": carbonio.Says(status)})
 		_, got := said(t, units, onJammy(platform.MTA), host)
 		return got
 	}
@@ -237,7 +237,7 @@ func TestPackagesOfAComponent(t *testing.T) {
 	} {
 		scope := checkstest.Scope(checkstest.Node("a", "", c.on))
 		scope.Topology.Inventory = &platform.Inventory{}
-		_, got := said(t, installation, scope, checks.Host{Files: checkstest.Files(map[string]string{
+		_, got := said(t, installation, scope, checks.Host{Files: checkstest.FakeFiles(map[string]string{
 			"var/lib/dpkg/status": "Package: " + c.installed + "\nStatus: install ok installed\nVersion: 1\n",
 		})})
 		assert.Regexp(t, c.want, got, c)

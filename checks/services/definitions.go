@@ -45,7 +45,7 @@ func readDefinitions(host checks.Host) ([]definition, error) {
 			return nil, err
 		}
 		found := parseDefinitions(text)
-		if name := strings.TrimSuffix(e.Name(), ".hcl"); strings.TrimSpace(text) == "" && checks.Plain(name) {
+		if name := strings.TrimSuffix(e.Name(), ".hcl"); strings.TrimSpace(text) == "" && checks.IsShellSafe(name) {
 			found = []definition{{Name: name}} // the file bears its name, and lost all else, as on a full disk
 		}
 		out = append(out, found...)
@@ -87,7 +87,7 @@ func parseDefinitions(text string) []definition {
 			}
 		}
 	}
-	return slices.DeleteFunc(out, func(d definition) bool { return !checks.Plain(d.Name) })
+	return slices.DeleteFunc(out, func(d definition) bool { return !checks.IsShellSafe(d.Name) })
 }
 
 // enter opens a block or a list. A block in a list has the name of the list: "checks = [{}]"

@@ -41,11 +41,11 @@ func observeInit(host checks.Host) (initState, error) {
 }
 
 // script is the unit of the init script; empty if there is none.
-func (r running) script() systemd.History {
-	if i := slices.IndexFunc(r.Units, func(u systemd.History) bool { return u.Name == initUnit }); i >= 0 {
+func (r running) script() systemd.UnitDetails {
+	if i := slices.IndexFunc(r.Units, func(u systemd.UnitDetails) bool { return u.Name == initUnit }); i >= 0 {
 		return r.Units[i]
 	}
-	return systemd.History{}
+	return systemd.UnitDetails{}
 }
 
 // booting says whether the init script is still starting the mail services, or waits to.
@@ -56,7 +56,7 @@ func (r running) booting() bool {
 
 // needsInit says whether the node has mail services that the init script starts.
 func needsInit(scope checks.Scope, node string) bool {
-	return scope.Vantage(node).OS.Legacy() &&
+	return scope.Vantage(node).OS.UsesZmcontrol() &&
 		scope.Node(node).Has(platform.Directory, platform.Replica, platform.MTA, platform.Proxy, platform.Mailstore)
 }
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -19,9 +19,9 @@ func judgeAdded(scope checks.Scope, all []packagesSight) []checks.Finding {
 	for _, c := range platform.Releases {
 		for _, p := range c.Packages {
 			for _, s := range lacking(scope, all, p) {
-				if v := scope.Vantage(s.Vantage); v.ReleaseRead() && !v.Release.Before(c.Release) {
-					out = append(out, installation.Warn(s, checks.ServiceOn(p.Name, s.Vantage), "%s lacks %s, which the playbooks install from %s on", s.Vantage, p.Name, c.Release).
-						Fix(checks.Advise("run the playbook carbonio_upgrade of "+v.Release.Series().String()+": it installs new packages and sets them up")).Per(platform.Changelog.On(c.Release.String())))
+				if v := scope.Vantage(s.Vantage); v.HasKnownRelease() && !v.Release.Before(c.Release) {
+					out = append(out, installation.Warn(s, checks.ServiceTarget(p.Name, s.Vantage), "%s lacks %s, which the playbooks install from %s on", s.Vantage, p.Name, c.Release).
+						WithRemedy(checks.Advise("run the playbook carbonio_upgrade of "+v.Release.Series().String()+": it installs new packages and sets them up")).WithSources(platform.Changelog.On(c.Release.String())))
 				}
 			}
 		}
@@ -37,8 +37,8 @@ func lacking(scope checks.Scope, all []packagesSight, p platform.Package) []pack
 		return nil
 	}
 	without := func(of ...platform.Component) []packagesSight {
-		return cluster.Those(all, func(s packagesSight) bool {
-			return s.Proof().Whole() && scope.Node(s.Vantage).Has(of...) && !anyHolds([]packagesSight{s}, p.Name)
+		return xslices.Filter(all, func(s packagesSight) bool {
+			return s.Proof().IsComplete() && scope.Node(s.Vantage).Has(of...) && !anyHolds([]packagesSight{s}, p.Name)
 		})
 	}
 	switch {
@@ -53,7 +53,7 @@ func lacking(scope checks.Scope, all []packagesSight, p platform.Package) []pack
 
 func anyHolds(all []packagesSight, name string) bool {
 	return slices.ContainsFunc(all, func(s packagesSight) bool {
-		held, _ := s.Got()
+		held, _ := s.Data()
 		return slices.ContainsFunc(held.Packages, func(p packages.Package) bool { return p.Name == name })
 	})
 }

@@ -30,7 +30,7 @@ func TestPackagesOfARelease(t *testing.T) {
 			scope.Vantages = append(scope.Vantages, checks.Vantage{Node: node, Release: r, ReleaseFrom: "/opt/zextras/.version"})
 			seen = append(seen, checks.Observation{Kind: packagesLook.Kind, Vantage: node, Data: data})
 		}
-		for _, f := range judgePackages(scope, checks.NewRecord(seen)) {
+		for _, f := range judgePackages(scope, checks.NewObservations(seen)) {
 			if strings.Contains(f.Message.String(), "the playbooks install from") {
 				targets = append(targets, f.Target)
 			}

@@ -12,14 +12,14 @@ import (
 )
 
 // configured is a node that looked at its own configuration.
-type configured = checks.Sight[platform.Component, configuration]
+type configured = checks.ProbeResult[platform.Component, configuration]
 
 // judgeAlike compares the nodes of each role.
-func judgeAlike(scope checks.Scope, seen checks.Record) []checks.Finding {
+func judgeAlike(scope checks.Scope, seen checks.Observations) []checks.Finding {
 	var out []checks.Finding
 	for _, r := range roles {
 		var all []configured
-		for s := range configurationLook.In(seen) {
+		for s := range configurationLook.Results(seen) {
 			if s.Target.Ask == r.Component {
 				all = append(all, s)
 			}
@@ -32,10 +32,10 @@ func judgeAlike(scope checks.Scope, seen checks.Record) []checks.Finding {
 }
 
 func (r role) judge(scope checks.Scope, all []configured) checks.Finding {
-	target, basis := "all "+r.nodes, checks.Together(all...).Platform()
-	whole := slices.DeleteFunc(slices.Clone(all), func(s configured) bool { return !s.Proof().Whole() })
+	target, basis := "all "+r.nodes, checks.Combine(all...).PlatformWide()
+	whole := slices.DeleteFunc(slices.Clone(all), func(s configured) bool { return !s.Proof().IsComplete() })
 	if len(whole) == 0 {
-		return alike.Unseen(basis, target)
+		return alike.UnknownFromProbe(basis, target)
 	}
 	releases := map[platform.Release]bool{}
 	for _, s := range whole {
@@ -48,7 +48,7 @@ func (r role) judge(scope checks.Scope, all []configured) checks.Finding {
 	case len(found) > 0:
 		return r.differ(whole, found)
 	case len(scope.Vantages) < 2:
-		return alike.Skip(checks.From(""), target, "checked from one node only")
+		return alike.Skip(checks.Unobserved(""), target, "checked from one node only")
 	case hidden:
 		return unseen
 	case len(whole) == 1:
@@ -61,22 +61,22 @@ func (r role) judge(scope checks.Scope, all []configured) checks.Finding {
 // seen; false where all were. One that only joins the platform has no configuration yet.
 func (r role) unseen(scope checks.Scope, all []configured) (checks.Finding, bool) {
 	var names, reasons []string
-	var why []checks.Need
+	var why []checks.FindingRef
 	for _, n := range scope.Topology.With(r.Component) {
 		i := slices.IndexFunc(all, func(s configured) bool { return s.Vantage == n.Name })
 		switch {
-		case scope.Joining(n.Name), i >= 0 && all[i].Proof().Whole():
+		case scope.IsJoining(n.Name), i >= 0 && all[i].Proof().IsComplete():
 			continue
 		case i >= 0:
-			reasons = append(reasons, n.Name+": "+all[i].Unseen().String())
+			reasons = append(reasons, n.Name+": "+all[i].ProbeError().String())
 		default:
 			reasons = append(reasons, n.Name+": did not look")
 		}
-		names, why = append(names, n.Name), append(why, checks.PingOf(n.Name))
+		names, why = append(names, n.Name), append(why, checks.PingRef(n.Name))
 	}
-	return alike.Unknown(checks.Together(all...).Platform(), "all "+r.nodes,
+	return alike.Unknown(checks.Combine(all...).PlatformWide(), "all "+r.nodes,
 		"whether the %s are configured alike is unknown: the configuration of %s was not seen", r.nodes, strings.Join(names, " and ")).
-		With("unseen", "%s", strings.Join(reasons, "\n")).Needing(why...), len(names) > 0
+		WithEvidence("unseen", "%s", strings.Join(reasons, "\n")).CausedBy(why...), len(names) > 0
 }
 
 // A difference is a setting that not all nodes have alike.
@@ -95,7 +95,7 @@ type group struct {
 func compare(all []configured) []difference {
 	names := map[string]bool{}
 	for _, s := range all {
-		c, _ := s.Got()
+		c, _ := s.Data()
 		for name := range c {
 			names[name] = true
 		}
@@ -138,7 +138,7 @@ func (d difference) value(i int) string {
 func grouped(all []configured, name string, by func(setting) string) []group {
 	var out []group
 	for _, s := range all {
-		c, _ := s.Got()
+		c, _ := s.Data()
 		one, set := c[name]
 		value := one.Value
 		if !set {
@@ -184,18 +184,18 @@ func (r role) differ(all []configured, found []difference) checks.Finding {
 	}
 	slices.Sort(odd)
 	odd = slices.Compact(odd)
-	basis, target, which := checks.Together(all...).Platform(), "all "+r.nodes, some(names, fewSettings, ", ")
+	basis, target, which := checks.Combine(all...).PlatformWide(), "all "+r.nodes, some(names, fewSettings, ", ")
 	if !agreed || len(odd) == len(all) {
 		verb, last := "differs", len(nodes)-1
 		if len(names) > 1 {
 			verb = "differ"
 		}
 		return alike.Warn(basis, target, "%s %s between %s and %s", which, verb, strings.Join(nodes[:last], ", "), nodes[last]).
-			Saw("%s", some(saw, manySettings, "\n")).Wanted("the same on all of them").Fix(r.remedy(nodes[0], nodes[1], nodes), nodes...)
+			Got("%s", some(saw, manySettings, "\n")).Want("the same on all of them").WithRemedy(r.remedy(nodes[0], nodes[1], nodes), nodes...)
 	}
 	model := nodes[slices.IndexFunc(nodes, func(n string) bool { return !slices.Contains(odd, n) })]
 	return alike.Warn(basis, target, "%s is not configured like the other %s: %s", strings.Join(odd, " and "), r.nodes, which).
-		Saw("%s", some(saw, manySettings, "\n")).Wanted("%s", some(want, manySettings, "\n")).Fix(r.remedy(model, odd[0], odd), nodes...)
+		Got("%s", some(saw, manySettings, "\n")).Want("%s", some(want, manySettings, "\n")).WithRemedy(r.remedy(model, odd[0], odd), nodes...)
 }
 
 // some are the first of several, and how many there are besides.

@@ -11,11 +11,11 @@ import (
 	"carbonio-check/platform"
 )
 
-func judgeExposed(scope checks.Scope, s checks.Sight[checks.Nothing, exposure]) checks.Finding {
-	seen, got := s.Got()
+func judgeExposed(scope checks.Scope, s checks.ProbeResult[checks.NoParams, exposure]) checks.Finding {
+	seen, got := s.Data()
 	node := s.Vantage
-	if !got || s.Unseen() != (checks.Unseen{}) {
-		return exposed.Unseen(s, node)
+	if !got || s.ProbeError() != (checks.ProbeError{}) {
+		return exposed.UnknownFromProbe(s, node)
 	}
 	var addresses, saw, numbers []string
 	for _, a := range seen.Public {
@@ -32,7 +32,7 @@ func judgeExposed(scope checks.Scope, s checks.Sight[checks.Nothing, exposure]) 
 	case len(seen.Public) == 0:
 		return exposed.Pass(s, node, "%s has no public address", node)
 	case len(saw) == 0:
-		return exposed.Pass(s, node, "only ports for clients are open on the public address of %s", node).Saw("%s", at)
+		return exposed.Pass(s, node, "only ports for clients are open on the public address of %s", node).Got("%s", at)
 	}
 	var fix []string
 	for _, p := range numbers {
@@ -42,8 +42,8 @@ func judgeExposed(scope checks.Scope, s checks.Sight[checks.Nothing, exposure]) 
 		}
 	}
 	return exposed.Warn(s, node, "internal ports of %s are open on its public address %s, unless a firewall closes them: %s", node, at, strings.Join(numbers, ", ")).
-		Saw("%s", strings.Join(saw, "\n")).Wanted("only ports for clients").
-		Fix(checks.Advise("unless a firewall in front of the node does it:").Then(checks.RunHere(strings.Join(fix, "\n"))), numbers...)
+		Got("%s", strings.Join(saw, "\n")).Want("only ports for clients").
+		WithRemedy(checks.Advise("unless a firewall in front of the node does it:").Then(checks.RunHere(strings.Join(fix, "\n"))), numbers...)
 }
 
 // closing is the command that closes a port of an address in the firewall of the system.
@@ -62,18 +62,18 @@ func closing(system checks.OS, a netip.Addr, number, protocol string) string {
 // of them with the next wave of clients.
 const crowded = 80
 
-func judgeLimits(s checks.Sight[checks.Nothing, []descriptors]) checks.Finding {
-	seen, got := s.Got()
+func judgeLimits(s checks.ProbeResult[checks.NoParams, []descriptors]) checks.Finding {
+	seen, got := s.Data()
 	node := s.Vantage
-	if !got || s.Unseen() != (checks.Unseen{}) {
-		return limits.Unseen(s, node)
+	if !got || s.ProbeError() != (checks.ProbeError{}) {
+		return limits.UnknownFromProbe(s, node)
 	}
 	var near []string
-	var saw checks.Lines
+	var saw checks.TextLines
 	for _, d := range seen {
 		if d.Most > 0 && d.Open*100 >= d.Most*crowded {
 			near = append(near, d.Process)
-			saw = append(saw, checks.Say("%s (pid %d): %d of %d open", d.Process, d.PID, d.Open, d.Most))
+			saw = append(saw, checks.Textf("%s (pid %d): %d of %d open", d.Process, d.PID, d.Open, d.Most))
 		}
 	}
 	switch {
@@ -84,14 +84,14 @@ func judgeLimits(s checks.Sight[checks.Nothing, []descriptors]) checks.Finding {
 	}
 	slices.Sort(near)
 	return limits.Warn(s, node, "running out of file descriptors on %s: %s", node, strings.Join(slices.Compact(near), ", ")).
-		Saw("%s", saw).Wanted("less than %d %% of the limit", crowded)
+		Got("%s", saw).Want("less than %d %% of the limit", crowded)
 }
 
-func judgeLogs(s checks.Sight[log, []hit]) []checks.Finding {
-	seen, got := s.Got()
-	name := checks.ServiceOn(s.Target.Name, s.Vantage)
-	if !got || s.Unseen() != (checks.Unseen{}) {
-		return []checks.Finding{known.Unseen(s, name)}
+func judgeLogs(s checks.ProbeResult[log, []hit]) []checks.Finding {
+	seen, got := s.Data()
+	name := checks.ServiceTarget(s.Target.Name, s.Vantage)
+	if !got || s.ProbeError() != (checks.ProbeError{}) {
+		return []checks.Finding{known.UnknownFromProbe(s, name)}
 	}
 	var out []checks.Finding
 	for _, sign := range signatures {
@@ -100,7 +100,7 @@ func judgeLogs(s checks.Sight[log, []hit]) []checks.Finding {
 			continue
 		}
 		out = append(out, known.Warn(s, sign.pattern, "%s: %s (logged %s)", s.Vantage, sign.means, times(seen[i].Count)).
-			Saw("%s", checks.Amount(seen[i].Last)).With("log", "%s", s.Target.Name).Wanted("no such line").Per(sign.source).Fix(sign.fix))
+			Got("%s", checks.Amount(seen[i].Last)).WithEvidence("log", "%s", s.Target.Name).Want("no such line").WithSources(sign.source).WithRemedy(sign.fix))
 	}
 	if len(out) == 0 {
 		out = append(out, known.Pass(s, name, "%s of %s shows no known fault", s.Target.Name, s.Vantage))
@@ -133,15 +133,15 @@ var singles = []single{
 func judgeAlone(scope checks.Scope, all []packagesSight) []checks.Finding {
 	const target = "all nodes"
 	var out []checks.Finding
-	basis := checks.Together(all...).Platform()
-	whole := len(all) >= len(scope.Topology.Nodes) && basis.Whole()
+	basis := checks.Combine(all...).PlatformWide()
+	whole := len(all) >= len(scope.Topology.Nodes) && basis.IsComplete()
 	for _, one := range singles {
 		if scope.Release.Before(one.since) || len(scope.Topology.With(one.with)) == 0 {
 			continue
 		}
 		var on []string
 		for _, s := range all {
-			held, _ := s.Got()
+			held, _ := s.Data()
 			if slices.ContainsFunc(held.Packages, func(p packages.Package) bool { return anyEdition(p.Name) == one.pkg }) {
 				on = append(on, s.Vantage)
 			}
@@ -149,17 +149,17 @@ func judgeAlone(scope checks.Scope, all []packagesSight) []checks.Finding {
 		switch {
 		case len(on) > 1:
 			out = append(out, alone.Warn(basis, one.name, "%s is installed on %s, though there can be only one: was it moved?", one.name, strings.Join(on, " and ")).
-				Saw("%s", strings.Join(on, ", ")).Wanted("one node").Fix(checks.Advise("on one of "+strings.Join(on, ", ")+":").Then(checks.Run("systemctl disable --now "+one.pkg)), on...))
+				Got("%s", strings.Join(on, ", ")).Want("one node").WithRemedy(checks.Advise("on one of "+strings.Join(on, ", ")+":").Then(checks.Run("systemctl disable --now "+one.pkg)), on...))
 		case len(on) == 1:
-			out = append(out, alone.Pass(basis.Part(), one.name, "%s is only on %s: %s", one.name, on[0], one.stops).Saw("%s", on[0]))
+			out = append(out, alone.Pass(basis.AcceptPartial(), one.name, "%s is only on %s: %s", one.name, on[0], one.stops).Got("%s", on[0]))
 		case whole:
-			out = append(out, alone.Fail(basis, one.name, "%s is installed on no node: %s", one.name, one.stops).Saw("none").Wanted("one node").
-				Fix(checks.Advise("run the playbook carbonio_install again")))
+			out = append(out, alone.Fail(basis, one.name, "%s is installed on no node: %s", one.name, one.stops).Got("none").Want("one node").
+				WithRemedy(checks.Advise("run the playbook carbonio_install again")))
 		}
 	}
 	switch {
-	case len(out) == 0 && !basis.Whole():
-		out = append(out, alone.Unseen(basis, target))
+	case len(out) == 0 && !basis.IsComplete():
+		out = append(out, alone.UnknownFromProbe(basis, target))
 	case len(out) == 0:
 		out = append(out, alone.Skip(basis, target, "nothing that runs only once was seen on these nodes"))
 	}

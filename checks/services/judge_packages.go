@@ -11,13 +11,13 @@ import (
 	"carbonio-check/platform"
 )
 
-type packagesSight = checks.Sight[checks.Nothing, inventory]
+type packagesSight = checks.ProbeResult[checks.NoParams, inventory]
 
 // judgePackages judges those of each node, and compares the nodes.
-func judgePackages(scope checks.Scope, seen checks.Record) []checks.Finding {
+func judgePackages(scope checks.Scope, seen checks.Observations) []checks.Finding {
 	var out []checks.Finding
 	var all []packagesSight
-	for s := range packagesLook.In(seen) {
+	for s := range packagesLook.Results(seen) {
 		all = append(all, s)
 		out = append(out, judgeInstallation(scope, s)...)
 	}
@@ -32,10 +32,10 @@ func judgePackages(scope checks.Scope, seen checks.Record) []checks.Finding {
 }
 
 func judgeInstallation(scope checks.Scope, s packagesSight) []checks.Finding {
-	held, got := s.Got()
+	held, got := s.Data()
 	node := s.Vantage
-	if !got || s.Unseen() != (checks.Unseen{}) {
-		return []checks.Finding{installation.Unseen(s, node)}
+	if !got || s.ProbeError() != (checks.ProbeError{}) {
+		return []checks.Finding{installation.UnknownFromProbe(s, node)}
 	}
 	if scope.Topology.Inventory == nil {
 		return []checks.Finding{installation.Skip(s, node, "no inventory (-i) says which components %s should have", node)}
@@ -68,14 +68,14 @@ func judgeComponents(scope checks.Scope, s packagesSight, held inventory) []chec
 				c.Component, c.Name = platform.Replica, platform.Replica.Title()
 			}
 		}
-		target := checks.ServiceOn(c.Name, node.Name)
+		target := checks.ServiceTarget(c.Name, node.Name)
 		switch there := slices.ContainsFunc(c.Packages, has); {
 		case node.Has(c.Component) && !there:
 			out = append(out, installation.Fail(s, target, "%s is in [%s] of the inventory, but %s is not installed there", node.Name, c.Component, c.Packages[0]).
-				Saw("not installed").Wanted("%s", c.Packages[0]).Fix(checks.Advise("run the playbook carbonio_install again, or take "+node.Name+" out of ["+string(c.Component)+"]"), node.Name))
+				Got("not installed").Want("%s", c.Packages[0]).WithRemedy(checks.Advise("run the playbook carbonio_install again, or take "+node.Name+" out of ["+string(c.Component)+"]"), node.Name))
 		case !node.Has(c.Component) && there:
 			out = append(out, installation.Warn(s, target, "%s is installed on %s, which is not in %s of the inventory", c.Packages[0], node.Name, groups).
-				Saw("%s", c.Packages[0]).Wanted("in the inventory, or not installed").Fix(checks.Advise("add "+node.Name+" to "+groups+" of the inventory"), node.Name))
+				Got("%s", c.Packages[0]).Want("in the inventory, or not installed").WithRemedy(checks.Advise("add "+node.Name+" to "+groups+" of the inventory"), node.Name))
 		}
 	}
 	return out
@@ -90,7 +90,7 @@ func anyEdition(name string) string {
 // its name is a part of the version.
 func judgeVersions(scope checks.Scope, all []packagesSight) checks.Finding {
 	const target = "all nodes"
-	basis := checks.Together(all...).Platform()
+	basis := checks.Combine(all...).PlatformWide()
 	var mixed []spread
 	for _, s := range spreads(scope, all) {
 		if len(s.versions) > 1 {
@@ -115,10 +115,10 @@ func judgeVersions(scope checks.Scope, all []packagesSight) checks.Finding {
 		}
 	}
 	f := installation.Warn(basis, target, "not all nodes have %s %s: %s", widest.name, widest.versions[0].version, strings.Join(odd, "; ")).
-		Saw("%s", strings.Join(saw, "\n")).Wanted("one version of each").
-		Fix(checks.Advise("on the nodes that are behind, in the order of the release notes:").Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")))
+		Got("%s", strings.Join(saw, "\n")).Want("one version of each").
+		WithRemedy(checks.Advise("on the nodes that are behind, in the order of the release notes:").Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")))
 	if len(others) > 0 {
-		f = f.With("also", "%s", strings.Join(slices.Compact(others), ", "))
+		f = f.WithEvidence("also", "%s", strings.Join(slices.Compact(others), ", "))
 	}
 	return f
 }
@@ -138,7 +138,7 @@ type version struct {
 func spreads(scope checks.Scope, all []packagesSight) []spread {
 	var out []spread
 	for _, s := range all {
-		held, _ := s.Got()
+		held, _ := s.Data()
 		os := scope.Vantage(s.Vantage).OS
 		for _, p := range held.Packages {
 			i := slices.IndexFunc(out, func(o spread) bool { return o.name == p.Name && o.system == os.ID+os.Version })

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -61,31 +61,31 @@ const (
 // A view is what a node says of its own services.
 type view struct {
 	checks.Vantage
-	units    checks.Sight[checks.Nothing, running]
-	control  *checks.Sight[checks.Nothing, []controlled] // nil where systemd starts everything
+	units    checks.ProbeResult[checks.NoParams, running]
+	control  *checks.ProbeResult[checks.NoParams, []controlled] // nil where systemd starts everything
 	services []service
 }
 
 // proof is what is said of all services together.
-func (v view) proof() checks.Proof {
+func (v view) proof() checks.Provenance {
 	if v.control == nil {
 		return v.units.Proof()
 	}
-	return checks.Together(v.units.Proof(), v.control.Proof())
+	return checks.Combine(v.units.Proof(), v.control.Proof())
 }
 
-func newView(scope checks.Scope, s checks.Sight[checks.Nothing, running], control *checks.Sight[checks.Nothing, []controlled]) *view {
+func newView(scope checks.Scope, s checks.ProbeResult[checks.NoParams, running], control *checks.ProbeResult[checks.NoParams, []controlled]) *view {
 	v := &view{Vantage: scope.Vantage(s.Vantage), units: s, control: control}
-	seen, _ := s.Got()
+	seen, _ := s.Data()
 	if len(scope.Topology.With(platform.Monitoring)) == 0 {
 		// On a single server without it the installer of 26.6 disables the exporters, and leaves their definitions.
-		seen.Meshed = cluster.Those(seen.Meshed, func(name string) bool { return !strings.HasPrefix(name, "carbonio-prometheus-") })
+		seen.Meshed = xslices.Filter(seen.Meshed, func(name string) bool { return !strings.HasPrefix(name, "carbonio-prometheus-") })
 	}
 	for _, u := range seen.Units {
 		if u.Name == initUnit {
 			continue // its state is that of the last boot, not of the services
 		}
-		if v.OS.Legacy() && (partOf(u.Name).mail() || slices.Contains(mailTargets, u.Name)) {
+		if v.OS.UsesZmcontrol() && (partOf(u.Name).mail() || slices.Contains(mailTargets, u.Name)) {
 			continue // zmcontrol starts it, and a target that is there is for services.platform
 		}
 		v.services = append(v.services, seen.service(u))
@@ -93,7 +93,7 @@ func newView(scope checks.Scope, s checks.Sight[checks.Nothing, running], contro
 	if control == nil {
 		return v
 	}
-	listed, _ := control.Got()
+	listed, _ := control.Data()
 	for _, c := range listed {
 		s := v.controlled(c)
 		if s.state == down && seen.booting() {
@@ -124,7 +124,7 @@ func (v *view) controlled(c controlled) service {
 }
 
 // service is a service as systemd shows its unit.
-func (r running) service(u systemd.History) service {
+func (r running) service(u systemd.UnitDetails) service {
 	s := service{part: partOf(u.Name), words: fmt.Sprintf("%s (%s)", u.Active, u.Sub), enable: r.root(u.Name)}
 	if u.Result != "" && u.Result != "success" {
 		s.words += ", result " + u.Result
@@ -141,10 +141,10 @@ func (r running) service(u systemd.History) service {
 }
 
 // judge is what the state of a unit means for its service. The first case that applies counts.
-func (r running) judge(u systemd.History) (state, string) {
+func (r running) judge(u systemd.UnitDetails) (state, string) {
 	p := partOf(u.Name)
 	switch {
-	case u.Load == systemd.Missing, u.Load == "masked" && !r.needs(p):
+	case u.Load == systemd.LoadNotFound, u.Load == "masked" && !r.needs(p):
 		return idle, ""
 	case u.Load == "masked":
 		return down, masked
@@ -182,29 +182,29 @@ func (r running) needs(p part) bool {
 }
 
 // waits says whether a unit was started, and waits for others.
-func waits(u systemd.History) bool {
+func waits(u systemd.UnitDetails) bool {
 	return u.Queued && (u.Active == "inactive" || u.Active == "failed")
 }
 
 // inCircle says whether systemd starts a unit again and again, at whichever point of the circle
 // it is. A start by hand resets the count.
-func inCircle(u systemd.History) bool {
+func inCircle(u systemd.UnitDetails) bool {
 	return u.Restarts >= circles && (u.Active == "activating" ||
 		u.Active == "deactivating" && u.Result != "success" ||
 		u.Active == "active" && u.For > 0 && u.For < circling)
 }
 
 // restarts is one amount: whether a last time is known depends on the moment of the look.
-func restarts(u systemd.History) checks.Text {
+func restarts(u systemd.UnitDetails) checks.Text {
 	times := fmt.Sprintf("%d times", u.Restarts)
 	if u.For > 0 {
 		times += ", the last time " + ago(u.For)
 	}
-	return checks.Say(": systemd has restarted it %s", checks.Amount(times))
+	return checks.Textf(": systemd has restarted it %s", checks.Amount(times))
 }
 
 // stoppedTarget is the target that should start a unit, and does not run either.
-func (r running) stoppedTarget(u systemd.History) string {
+func (r running) stoppedTarget(u systemd.UnitDetails) string {
 	name := ""
 	for _, t := range r.Units {
 		if strings.HasSuffix(t.Name, ".target") && t.Active == "inactive" && !t.Queued && slices.Contains(u.By, t.Name) && r.starts(t.Name) {
@@ -226,7 +226,7 @@ func ago(d time.Duration) string {
 func (r running) starts(name string) bool { return r.reaches(name, len(r.Units)) }
 
 func (r running) reaches(name string, steps int) bool {
-	i := slices.IndexFunc(r.Units, func(u systemd.History) bool { return u.Name == name })
+	i := slices.IndexFunc(r.Units, func(u systemd.UnitDetails) bool { return u.Name == name })
 	if i < 0 { // multi-user.target, timers.target, …
 		return strings.HasSuffix(name, ".target")
 	}
@@ -237,11 +237,11 @@ func (r running) reaches(name string, steps int) bool {
 // judgeUnits says of each service that does not run what is wrong with it, and of the node
 // that all do.
 func (v *view) judgeUnits() []checks.Finding {
-	if _, got := v.units.Got(); !got {
-		return []checks.Finding{units.Unseen(v.units, v.Node)}
+	if _, got := v.units.Data(); !got {
+		return []checks.Finding{units.UnknownFromProbe(v.units, v.Node)}
 	}
-	bad := cluster.Those(v.services, func(s service) bool { return s.state == down })
-	alive := cluster.Those(v.services, func(s service) bool { return s.state == runs })
+	bad := xslices.Filter(v.services, func(s service) bool { return s.state == down })
+	alive := xslices.Filter(v.services, func(s service) bool { return s.state == runs })
 	var out []checks.Finding
 	dead := v.dead(bad, alive)
 	if len(dead) > 0 {
@@ -249,34 +249,34 @@ func (v *view) judgeUnits() []checks.Finding {
 		if len(alive) == 0 {
 			what = "nothing of Carbonio runs on %s: %d units are down"
 		}
-		out = append(out, units.Fail(v.proof().Part(), v.Node, what, v.Node, len(dead)).
-			Saw("%s", strings.Join(names(dead), ", ")).Wanted("all of them running").Fix(v.startAll()))
+		out = append(out, units.Fail(v.proof().AcceptPartial(), v.Node, what, v.Node, len(dead)).
+			Got("%s", strings.Join(names(dead), ", ")).Want("all of them running").WithRemedy(v.startAll()))
 	}
 	for _, s := range bad {
 		f := v.judgeDown(s)
 		if slices.ContainsFunc(dead, func(d service) bool { return d.unit == s.unit }) {
-			f = f.Needing(units.On(v.Node))
+			f = f.CausedBy(units.Ref(v.Node))
 		}
 		out = append(out, f)
 	}
 	for _, s := range v.services {
 		if s.state == starting {
-			out = append(out, units.Unknown(v.proof().Part(), checks.ServiceOn(s.unit, v.Node), "%s on %s %s: check again in a few minutes", s.unit, v.Node, s.how).
-				Needing(v.awaited(s)...))
+			out = append(out, units.Unknown(v.proof().AcceptPartial(), checks.ServiceTarget(s.unit, v.Node), "%s on %s %s: check again in a few minutes", s.unit, v.Node, s.how).
+				CausedBy(v.awaited(s)...))
 		}
 	}
-	if len(out) == 0 || !v.proof().Whole() {
+	if len(out) == 0 || !v.proof().IsComplete() {
 		out = append(out, units.Pass(v.proof(), v.Node, "everything of Carbonio that %s needs is running: %d units", v.Node, len(alive)))
 	}
 	return out
 }
 
 // awaited are the services that keep failing, and that a waiting one may wait for.
-func (v *view) awaited(s service) []checks.Need {
-	var out []checks.Need
+func (v *view) awaited(s service) []checks.FindingRef {
+	var out []checks.FindingRef
 	for _, o := range v.services {
 		if s.how == waiting && o.how == failing && (path.Ext(s.unit) == ".target" || s.follows(o.unit)) {
-			out = append(out, checks.UnitOf(o.unit, v.Node))
+			out = append(out, checks.UnitRef(o.unit, v.Node))
 		}
 	}
 	return out
@@ -285,12 +285,12 @@ func (v *view) awaited(s service) []checks.Need {
 // dead are the services that have one cause together: all of the node, or all of its mail
 // services, do not run.
 func (v *view) dead(bad, alive []service) []service {
-	switch mails := cluster.Those(bad, service.noticed); {
-	case !v.proof().Whole():
+	switch mails := xslices.Filter(bad, service.noticed); {
+	case !v.proof().IsComplete():
 	case len(alive) == 0 && len(bad) > 1:
 		return bad
 	case len(mails) > 1 && !slices.ContainsFunc(v.services, func(s service) bool { return s.noticed() && s.state != down }):
-		return cluster.Those(bad, func(s service) bool { return s.noticed() || slices.Contains(mailTargets, s.unit) })
+		return xslices.Filter(bad, func(s service) bool { return s.noticed() || slices.Contains(mailTargets, s.unit) })
 	}
 	return nil
 }
@@ -315,23 +315,23 @@ func (v *view) judgeDown(s service) checks.Finding {
 	if s.warns {
 		say = units.Warn
 	}
-	f := say(v.proof().Part(), checks.ServiceOn(s.unit, v.Node), "%s on %s %s%s", s.unit, v.Node, s.how, s.since).Saw("%s", s.words).Wanted("running")
+	f := say(v.proof().AcceptPartial(), checks.ServiceTarget(s.unit, v.Node), "%s on %s %s%s", s.unit, v.Node, s.how, s.since).Got("%s", s.words).Want("running")
 	if s.stops != "" {
-		f = f.With("stops", "%s", s.stops)
+		f = f.WithEvidence("stops", "%s", s.stops)
 	}
 	if s.needs != "" {
-		f = f.Needing(checks.UnitOf(s.needs, v.Node))
+		f = f.CausedBy(checks.UnitRef(s.needs, v.Node))
 	}
 	if s.target != "" {
-		f = f.Needing(checks.UnitOf(s.target, v.Node))
+		f = f.CausedBy(checks.UnitRef(s.target, v.Node))
 	}
 	if strings.HasSuffix(s.unit, "-sidecar") {
-		f = f.Needing(checks.UnitOf(agentUnit, v.Node))
+		f = f.CausedBy(checks.UnitRef(agentUnit, v.Node))
 	}
 	if s.unit == agentUnit && s.how == failing {
-		f = f.Needing(checks.ListingOf(v.Node))
+		f = f.CausedBy(checks.MeshLDAPRef(v.Node))
 	}
-	return f.Fix(v.start(s), s.unit)
+	return f.WithRemedy(v.start(s), s.unit)
 }
 
 // start is how to start a service, with who starts it on this node.
@@ -358,41 +358,41 @@ var replaceable = regexp.MustCompile(`kafka|zookeeper|ldap|directory|patroni|pos
 
 // startBy starts the service by a unit: its own, or one that wants it.
 func (s service) startBy(verb, unit string) checks.Remedy {
-	if !checks.Plain(unit) {
+	if !checks.IsShellSafe(unit) {
 		return nil
 	}
-	fix := checks.RunHere(systemd.Command(verb, unit))
+	fix := checks.RunHere(systemd.SystemctlIfExists(verb, unit))
 	if replaceable.MatchString(unit) || replaceable.MatchString(s.unit) {
 		return fix
 	}
-	return fix.Mends("systemctl is-enabled " + unit + "; systemctl is-active " + s.unit)
+	return fix.Automatable("systemctl is-enabled " + unit + "; systemctl is-active " + s.unit)
 }
 
 // enable has units started at boot.
 func (v *view) enable(units []string) checks.Remedy {
 	var commands []string
 	for _, unit := range units {
-		commands = append(commands, systemd.Command("enable", unit))
+		commands = append(commands, systemd.SystemctlIfExists("enable", unit))
 	}
-	return checks.RunOn(v.Node, strings.Join(commands, "\n")).Mends("systemctl is-enabled " + strings.Join(units, " "))
+	return checks.RunOn(v.Node, strings.Join(commands, "\n")).Automatable("systemctl is-enabled " + strings.Join(units, " "))
 }
 
 // mailTargets group the mail services.
 var mailTargets = []string{"carbonio-directory-server.target", "carbonio-appserver.target", "carbonio-proxy.target", "carbonio-mta.target"}
 
 // targets are those of the mail services that the node has.
-func targets(all running) []systemd.History {
-	return cluster.Those(all.Units, func(u systemd.History) bool { return slices.Contains(mailTargets, u.Name) })
+func targets(all running) []systemd.UnitDetails {
+	return xslices.Filter(all.Units, func(u systemd.UnitDetails) bool { return slices.Contains(mailTargets, u.Name) })
 }
 
 // judgePlatform compares who starts the mail services with who should. Carbonio's own
 // scripts leave them to systemd when one of the targets is enabled (Systemd.pm).
 func (v *view) judgePlatform() checks.Finding {
-	seen, got := v.units.Got()
+	seen, got := v.units.Data()
 	if !got {
-		return control.Unseen(v.units, v.Node)
+		return control.UnknownFromProbe(v.units, v.Node)
 	}
-	enabled := cluster.Those(targets(seen), func(u systemd.History) bool { return u.File == "enabled" })
+	enabled := xslices.Filter(targets(seen), func(u systemd.UnitDetails) bool { return u.File == "enabled" })
 	var started []string
 	for _, u := range seen.Units {
 		if partOf(u.Name).mail() && (u.Active == "active" || u.Active == "activating") {
@@ -401,15 +401,15 @@ func (v *view) judgePlatform() checks.Finding {
 	}
 	system := cmp.Or(v.OS.Pretty, strings.TrimSpace(v.OS.ID+" "+v.OS.Version), "this system")
 	switch {
-	case v.OS.Legacy() && len(enabled) > 0:
+	case v.OS.UsesZmcontrol() && len(enabled) > 0:
 		return control.Fail(v.units, v.Node, "systemd's targets for Carbonio are enabled on %s, where zmcontrol starts the services: %s", v.Node, listed(enabled)).
-			Saw("%s: %s enabled", system, listed(enabled)).Wanted("zmcontrol alone").
-			Fix(checks.RunOn(v.Node, "systemctl disable "+listed(enabled)), listed(enabled[:1]))
-	case v.OS.Legacy() && len(started) > 0:
+			Got("%s: %s enabled", system, listed(enabled)).Want("zmcontrol alone").
+			WithRemedy(checks.RunOn(v.Node, "systemctl disable "+listed(enabled)), listed(enabled[:1]))
+	case v.OS.UsesZmcontrol() && len(started) > 0:
 		return control.Fail(v.units, v.Node, "services on %s were started with systemctl, though zmcontrol starts them there: %s", v.Node, strings.Join(started, ", ")).
-			Saw("%s: %s active", system, strings.Join(started, ", ")).Wanted("zmcontrol alone").
-			Fix(checks.RunOn(v.Node, "systemctl stop "+strings.Join(started, " ")+" && su - zextras -c 'zmcontrol start'"), started...)
-	case v.OS.Legacy():
+			Got("%s: %s active", system, strings.Join(started, ", ")).Want("zmcontrol alone").
+			WithRemedy(checks.RunOn(v.Node, "systemctl stop "+strings.Join(started, " ")+" && su - zextras -c 'zmcontrol start'"), started...)
+	case v.OS.UsesZmcontrol():
 		return control.Pass(v.units, v.Node, "zmcontrol starts the mail services of %s, and systemd starts none of them", v.Node)
 	case v.OS.ID == "":
 		return control.Unknown(v.units, v.Node, "the system of %s is unknown, and with it what should start its mail services", v.Node)
@@ -417,13 +417,13 @@ func (v *view) judgePlatform() checks.Finding {
 		return control.Skip(v.units, v.Node, "no mail services on %s", v.Node)
 	case len(enabled) == 0:
 		return control.Fail(v.units, v.Node, "no target of Carbonio is enabled on %s: zmcontrol would start services beside those of systemd", v.Node).
-			Saw("%s disabled", listed(targets(seen))).Wanted("enabled").
-			Fix(checks.RunOn(v.Node, "systemctl enable "+listed(targets(seen)))).Needing(boot.On(v.Node))
+			Got("%s disabled", listed(targets(seen))).Want("enabled").
+			WithRemedy(checks.RunOn(v.Node, "systemctl enable "+listed(targets(seen)))).CausedBy(boot.Ref(v.Node))
 	}
 	return control.Pass(v.units, v.Node, "systemd starts the mail services of %s", v.Node)
 }
 
-func listed(all []systemd.History) string {
+func listed(all []systemd.UnitDetails) string {
 	var out []string
 	for _, u := range all {
 		out = append(out, u.Name)
@@ -434,14 +434,14 @@ func listed(all []systemd.History) string {
 // judgeBoot finds what runs now and would not after a reboot. What zmcontrol starts
 // depends on the init script.
 func (v *view) judgeBoot(byScript bool) checks.Finding {
-	seen, got := v.units.Got()
+	seen, got := v.units.Data()
 	if !got {
-		return boot.Unseen(v.units, v.Node)
+		return boot.UnknownFromProbe(v.units, v.Node)
 	}
 	var lost, enable []string
 	count := 0
 	for _, u := range seen.Units {
-		if u.Active != "active" || u.Type == "oneshot" || u.Name == initUnit || v.OS.Legacy() && partOf(u.Name).mail() {
+		if u.Active != "active" || u.Type == "oneshot" || u.Name == initUnit || v.OS.UsesZmcontrol() && partOf(u.Name).mail() {
 			continue
 		}
 		if count++; !seen.starts(u.Name) {
@@ -460,8 +460,8 @@ func (v *view) judgeBoot(byScript bool) checks.Finding {
 	switch {
 	case len(what) > 0:
 		return boot.Fail(v.units, v.Node, "would not run after a reboot of %s: %s", v.Node, strings.Join(what, ", ")).
-			Saw("%s", strings.Join(saw, "\n")).Wanted("started at boot").
-			Fix(v.enable(enable).Then(checks.RunOn(v.Node, strings.Join(fix, "\n"))), enable...)
+			Got("%s", strings.Join(saw, "\n")).Want("started at boot").
+			WithRemedy(v.enable(enable).Then(checks.RunOn(v.Node, strings.Join(fix, "\n"))), enable...)
 	case count == 0:
 		return boot.Skip(v.units, v.Node, "systemd runs nothing of Carbonio on %s", v.Node)
 	case byScript && seen.Init == "":
@@ -478,8 +478,8 @@ func (r running) root(name string) string {
 		if slices.Contains(mailTargets, name) {
 			break
 		}
-		i := slices.IndexFunc(r.Units, func(u systemd.History) bool {
-			return u.Name != name && slices.ContainsFunc(r.Units, func(of systemd.History) bool { return of.Name == name && slices.Contains(of.By, u.Name) })
+		i := slices.IndexFunc(r.Units, func(u systemd.UnitDetails) bool {
+			return u.Name != name && slices.ContainsFunc(r.Units, func(of systemd.UnitDetails) bool { return of.Name == name && slices.Contains(of.By, u.Name) })
 		})
 		if i < 0 {
 			break

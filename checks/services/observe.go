@@ -17,7 +17,7 @@ import (
 
 // running is what systemd says of the units of Carbonio.
 type running struct {
-	Units []systemd.History `json:"units"`
+	Units []systemd.UnitDetails `json:"units"`
 	// Meshed are the services that the node's packages register in the mesh: their units
 	// are needed.
 	Meshed []string `json:"meshed,omitempty"`
@@ -33,7 +33,7 @@ const mostUnits = 500
 
 // observeUnits asks for every unit of Carbonio that there is a file of: a pattern would
 // find only those that are loaded, and leave out what is disabled and stopped.
-func observeUnits(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (running, error) {
+func observeUnits(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (running, error) {
 	var names []string
 	for _, dir := range unitDirs {
 		entries, err := fs.ReadDir(host.Files, dir)
@@ -57,7 +57,7 @@ func observeUnits(ctx context.Context, host checks.Host, _ checks.Target[checks.
 	if names = slices.Compact(names); len(names) == 0 {
 		return running{}, errors.New("there is no unit of Carbonio below /usr/lib/systemd/system")
 	}
-	all, err := systemd.Histories(ctx, host, names[:min(len(names), mostUnits)]...)
+	all, err := systemd.ShowDetails(ctx, host, names[:min(len(names), mostUnits)]...)
 	if err != nil {
 		return running{Units: all}, err
 	}
@@ -72,8 +72,8 @@ func observeUnits(ctx context.Context, host checks.Host, _ checks.Target[checks.
 // ofCarbonio says whether a file is a unit of Carbonio that can be asked for by its name.
 func ofCarbonio(name string) bool {
 	kinds := []string{".service", ".target", ".timer", ".path", ".socket"}
-	return packages.OfCarbonio(strings.TrimSuffix(name, path.Ext(name))) &&
-		slices.Contains(kinds, path.Ext(name)) && !strings.Contains(name, "@") && checks.Plain(name)
+	return packages.IsCarbonioName(strings.TrimSuffix(name, path.Ext(name))) &&
+		slices.Contains(kinds, path.Ext(name)) && !strings.Contains(name, "@") && checks.IsShellSafe(name)
 }
 
 // A controlled is a service of zmcontrol.
@@ -84,9 +84,9 @@ type controlled struct {
 }
 
 // controlTargets is this node where zmcontrol starts its services.
-func controlTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.Nothing], error) {
+func controlTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
 	there, err := host.Exists(zmcontrol)
-	if !there || !scope.Self().OS.Legacy() || err != nil {
+	if !there || !scope.Self().OS.UsesZmcontrol() || err != nil {
 		return nil, err
 	}
 	return thisNode(scope, host)
@@ -97,7 +97,7 @@ func allRun(all []controlled) bool {
 	return !slices.ContainsFunc(all, func(c controlled) bool { return !c.Runs })
 }
 
-func observeControl(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) ([]controlled, error) {
+func observeControl(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) ([]controlled, error) {
 	text, err := host.Zextras(ctx, "zmcontrol", "status")
 	found := parseControl(text)
 	exit, exited := errors.AsType[*checks.ExitError](err)
@@ -116,7 +116,7 @@ func observeControl(ctx context.Context, host checks.Host, _ checks.Target[check
 
 func lastLine(text string) string {
 	text = strings.TrimSpace(text)
-	return checks.Shortened(text[strings.LastIndexByte(text, '\n')+1:])
+	return checks.TruncateDetail(text[strings.LastIndexByte(text, '\n')+1:])
 }
 
 // configd, which succeeds zmcontrol, adds "(pid 3265, since …)".
@@ -131,7 +131,7 @@ func parseControl(text string) []controlled {
 		if m := statusLine.FindStringSubmatch(line); m != nil {
 			out = append(out, controlled{Name: m[1], Runs: m[2] == "Running"})
 		} else if more, ok := strings.CutPrefix(line, "\t\t"); ok && len(out) > 0 && !out[len(out)-1].Runs && out[len(out)-1].Words == "" {
-			out[len(out)-1].Words = checks.Shortened(strings.TrimSpace(more))
+			out[len(out)-1].Words = checks.TruncateDetail(strings.TrimSpace(more))
 		}
 	}
 	return out
@@ -142,9 +142,9 @@ type inventory struct {
 	Packages []packages.Package `json:"packages"`
 }
 
-func observePackages(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (inventory, error) {
+func observePackages(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (inventory, error) {
 	all, err := packages.List(ctx, host)
 	return inventory{slices.DeleteFunc(all, func(p packages.Package) bool {
-		return !packages.OfCarbonio(p.Name)
+		return !packages.IsCarbonioName(p.Name)
 	})}, err
 }

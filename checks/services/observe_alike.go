@@ -139,7 +139,7 @@ func readPostfix(ctx context.Context, host checks.Host) (statements, error) {
 	if err != nil {
 		return nil, err
 	}
-	printed, err := host.Zextras(ctx, carbonio.Postconf, "-d")
+	printed, err := host.Zextras(ctx, carbonio.PostconfPath, "-d")
 	if err != nil {
 		return nil, err
 	}
@@ -265,7 +265,7 @@ func readLines(host checks.Host, name string) (map[string]int, error) {
 	defer f.Close()
 	out := map[string]int{}
 	lines := bufio.NewScanner(io.LimitReader(f, mostOfFile))
-	lines.Buffer(nil, checks.MaxFile)
+	lines.Buffer(nil, checks.MaxFileSize)
 	for lines.Scan() {
 		out[strings.TrimSpace(lines.Text())]++
 	}

@@ -95,9 +95,9 @@ type dependency struct {
 
 // observeHealth asks for the details where there are any, and else what the mesh asks.
 func observeHealth(ctx context.Context, host checks.Host, t checks.Target[endpoint]) (answer, error) {
-	ctx, cancel := checks.Share(ctx, 0.9) // to say in time that it hangs
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9) // to say in time that it hangs
 	defer cancel()
-	client := peer.NewClient(host.Network, maxAnswer, 0)
+	client := peer.NewHTTPClient(host.Network, maxAnswer, 0)
 	defer client.Close()
 	if t.Ask.Details != "" {
 		u := "http://" + t.Address + t.Ask.Details
@@ -110,7 +110,7 @@ func observeHealth(ctx context.Context, host checks.Host, t checks.Target[endpoi
 	return got, err
 }
 
-func ask(ctx context.Context, client *peer.Client, url string) (answer, error) {
+func ask(ctx context.Context, client *peer.HTTPClient, url string) (answer, error) {
 	got, err := client.Get(ctx, url, nil)
 	if err != nil {
 		c, err := spoken(ctx, err)
@@ -118,7 +118,7 @@ func ask(ctx context.Context, client *peer.Client, url string) (answer, error) {
 	}
 	out := answer{Contact: peer.Contact{State: peer.Open}, Status: got.Status}
 	if out.Dependencies = append(parseHealth(got), parseQuarkus(got)...); len(out.Dependencies) == 0 && got.Status >= http.StatusMultipleChoices {
-		out.Words = got.Words()
+		out.Words = got.ErrorText()
 	}
 	return out, nil
 }
@@ -126,10 +126,10 @@ func ask(ctx context.Context, client *peer.Client, url string) (answer, error) {
 // spoken is how a request ended that brought no answer.
 func spoken(ctx context.Context, err error) (peer.Contact, error) {
 	reset := errors.Is(err, syscall.ECONNRESET) // by a service that had accepted the connection
-	if c, dialled := peer.Dialled(ctx, err); dialled == nil && c.State == peer.Refused && !reset {
+	if c, dialled := peer.ClassifyDialError(ctx, err); dialled == nil && c.State == peer.Refused && !reset {
 		return c, nil
 	}
-	return peer.Spoken(ctx, err)
+	return peer.ClassifyIOError(ctx, err)
 }
 
 // mostDependencies bounds how many a service may name.
@@ -141,7 +141,7 @@ var chatsRequires = []string{"database", "authentication_service", "profiling_se
 // parseHealth reads both forms that Carbonio's services have: most name the type of a
 // dependency, and whether it is ready; Chats only whether it is healthy, and has the status
 // "error" if any that it requires is not.
-func parseHealth(got peer.Answer) []dependency {
+func parseHealth(got peer.HTTPResponse) []dependency {
 	var report struct {
 		Status       string `json:"status"`
 		Dependencies []struct {
@@ -151,7 +151,7 @@ func parseHealth(got peer.Answer) []dependency {
 			Healthy *bool  `json:"isHealthy"`
 		} `json:"dependencies"`
 	}
-	if got.JSON(&report) != nil { // as that of one that names none
+	if got.DecodeJSON(&report) != nil { // as that of one that names none
 		return nil
 	}
 	var out []dependency
@@ -161,7 +161,7 @@ func parseHealth(got peer.Answer) []dependency {
 			continue
 		}
 		optional := strings.EqualFold(d.Type, "OPTIONAL") || d.Type == "" && !slices.Contains(chatsRequires, d.Name)
-		out = append(out, dependency{checks.Shortened(d.Name), optional, !*well})
+		out = append(out, dependency{checks.TruncateDetail(d.Name), optional, !*well})
 	}
 	if strings.EqualFold(report.Status, "error") && !slices.ContainsFunc(out, func(d dependency) bool { return d.Down && !d.Optional }) {
 		for i := range out { // this release requires more than the one that we know
@@ -174,11 +174,11 @@ func parseHealth(got peer.Answer) []dependency {
 
 // parseQuarkus finds a database that is down. Any other check of Quarkus that fails is known by
 // the HTTP status.
-func parseQuarkus(got peer.Answer) []dependency {
+func parseQuarkus(got peer.HTTPResponse) []dependency {
 	var report struct {
 		Checks []struct{ Name, Status string }
 	}
-	if got.JSON(&report) != nil {
+	if got.DecodeJSON(&report) != nil {
 		return nil
 	}
 	for _, c := range report.Checks {

@@ -38,7 +38,7 @@ type catalog struct {
 // it, as a rule; where not, it says that it leaves something out. Without any token it does not, and only
 // that nothing else can be read either tells it from a node that registers nothing.
 func observeCatalog(ctx context.Context, host checks.Host, t checks.Target[[]definition]) (catalog, error) {
-	client := peer.NewClient(host.Network, maxCatalog, 0)
+	client := peer.NewHTTPClient(host.Network, maxCatalog, 0)
 	defer client.Close()
 	var own map[string]struct {
 		Service string
@@ -46,7 +46,7 @@ func observeCatalog(ctx context.Context, host checks.Host, t checks.Target[[]def
 	}
 	filtered, err := get(ctx, client, "/v1/agent/services", &own)
 	if err != nil {
-		if c, dialled := peer.Dialled(ctx, err); dialled == nil && c.State == peer.Refused {
+		if c, dialled := peer.ClassifyDialError(ctx, err); dialled == nil && c.State == peer.Refused {
 			return catalog{Contact: c}, nil
 		}
 		return catalog{}, err
@@ -74,15 +74,15 @@ func observeCatalog(ctx context.Context, host checks.Host, t checks.Target[[]def
 	return out, err
 }
 
-func get(ctx context.Context, client *peer.Client, path string, into any) (filtered bool, err error) {
+func get(ctx context.Context, client *peer.HTTPClient, path string, into any) (filtered bool, err error) {
 	got, err := client.Get(ctx, "http://"+agentAddress+path, nil)
 	switch {
 	case err != nil:
 		return false, err
 	case got.Status != http.StatusOK:
-		return false, fmt.Errorf("%s: HTTP %d: %s", path, got.Status, got.Words())
+		return false, fmt.Errorf("%s: HTTP %d: %s", path, got.Status, got.ErrorText())
 	}
-	if err := got.JSON(into); err != nil {
+	if err := got.DecodeJSON(into); err != nil {
 		return false, fmt.Errorf("%s: %w", path, err)
 	}
 	return got.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true", nil

@@ -34,7 +34,7 @@ type open struct {
 }
 
 // observeExposure keeps the sockets that are bound to a public address, or to all of them.
-func observeExposure(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (exposure, error) {
+func observeExposure(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (exposure, error) {
 	interfaces, err := host.Machine.Interfaces()
 	if err != nil {
 		return exposure{}, err
@@ -85,7 +85,7 @@ var daemonNames = []string{"slapd", "nginx", "java", "mariadbd", "mysqld", "clam
 var openFiles = regexp.MustCompile(`(?m)^Max open files +(\d+)`)
 
 // observeDescriptors reads proc_pid_fd(5) and proc_pid_limits(5) of each.
-func observeDescriptors(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) ([]descriptors, error) {
+func observeDescriptors(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) ([]descriptors, error) {
 	if host.Machine.UID() != 0 {
 		return nil, fmt.Errorf("%w: only root sees the files that others have open", fs.ErrPermission)
 	}
@@ -211,7 +211,7 @@ func search(text string, in log, since time.Time) []hit {
 			}
 		}
 		if h.Count > 0 {
-			h.Last = peer.Answer{Body: []byte(h.Last)}.Words()
+			h.Last = peer.HTTPResponse{Body: []byte(h.Last)}.ErrorText()
 			out = append(out, h)
 		}
 	}

@@ -46,10 +46,10 @@ const httpRequest = "GET / HTTP/1.0\r\n\r\n"
 const openStream = "<stream:stream to='carbonio' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' version='1.0'></stream:stream>"
 
 var (
-	smtp = protocol{Name: "SMTP", Begins: peer.SMTP}
-	pop3 = protocol{Name: "POP3", Begins: peer.POP3}
-	imap = protocol{Name: "IMAP", Begins: peer.IMAP}
-	xmpp = protocol{Name: "XMPP", Say: openStream, Begins: peer.XMPP}
+	smtp = protocol{Name: "SMTP", Begins: peer.SMTPGreeting}
+	pop3 = protocol{Name: "POP3", Begins: peer.POP3Greeting}
+	imap = protocol{Name: "IMAP", Begins: peer.IMAPGreeting}
+	xmpp = protocol{Name: "XMPP", Say: openStream, Begins: peer.XMPPGreeting}
 	// The server answers the header with its first method, on channel 0 (AMQP 0-9-1, 4.2.2).
 	amqp = protocol{Name: "AMQP", Say: "AMQP\x00\x00\x09\x01", Begins: "\x01\x00\x00"}
 )
@@ -62,7 +62,7 @@ func (p protocol) overTLS() protocol {
 // protocols are those of the ports that Carbonio's components answer on.
 var protocols = map[int]protocol{
 	25: smtp, 587: smtp, 465: smtp.overTLS(),
-	7025: {Name: "LMTP", Begins: peer.LMTP},
+	7025: {Name: "LMTP", Begins: peer.LMTPGreeting},
 	110:  pop3, 7110: pop3, 995: pop3.overTLS(), 7995: pop3.overTLS(),
 	143: imap, 7143: imap, 993: imap.overTLS(), 7993: imap.overTLS(),
 	389: {Name: "LDAP", Say: rootDSE, Begins: "0"},
@@ -92,7 +92,7 @@ func meshedTargets(scope checks.Scope, host checks.Host) ([]checks.Target[protoc
 			continue
 		}
 		speaks.Service, speaks.Port = d.Name, int(at.Port())
-		out = append(out, checks.Target[protocol]{Name: checks.ServiceOn(d.TCP, node), Node: node, Address: d.TCP, Ask: speaks})
+		out = append(out, checks.Target[protocol]{Name: checks.ServiceTarget(d.TCP, node), Node: node, Address: d.TCP, Ask: speaks})
 	}
 	return out, nil
 }
@@ -117,7 +117,7 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[protocol], 
 			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(p.Number))
 		}
 		out = append(out, checks.Target[protocol]{
-			Name: checks.AnswerOf(node.Name, p.Number).Target(), Node: node.Name, Address: address, Ask: speaks,
+			Name: checks.LocalPortRef(node.Name, p.Number).Target(), Node: node.Name, Address: address, Ask: speaks,
 		})
 	}
 	return out, nil
@@ -139,11 +139,11 @@ func observePort(ctx context.Context, host checks.Host, t checks.Target[protocol
 		defer cancel()
 		ctx = short
 	}
-	ctx, cancel := checks.Share(ctx, 0.9)
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 	conn, err := host.Network.Dial(ctx, "tcp", t.Address)
 	if err != nil {
-		return peer.Dialled(ctx, err)
+		return peer.ClassifyDialError(ctx, err)
 	}
 	defer conn.Close()
 	if t.Ask.TLS {
@@ -155,7 +155,7 @@ func observePort(ctx context.Context, host checks.Host, t checks.Target[protocol
 	}
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if _, err := io.WriteString(conn, t.Ask.Say); err != nil {
-		return peer.Spoken(ctx, err)
+		return peer.ClassifyIOError(ctx, err)
 	}
 	_, c, err := peer.ReadGreeting(ctx, bufio.NewReader(conn), t.Ask.Begins)
 	return c, err
@@ -165,10 +165,10 @@ func observePort(ctx context.Context, host checks.Host, t checks.Target[protocol
 func handshake(ctx context.Context, conn *tls.Conn) (peer.Contact, error) {
 	err := conn.HandshakeContext(ctx)
 	if _, stranger := errors.AsType[tls.RecordHeaderError](err); stranger {
-		return peer.Contact{State: peer.Stranger, Words: "no TLS"}, nil
+		return peer.Contact{State: peer.WrongProtocol, Words: "no TLS"}, nil
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
 		return peer.Contact{State: peer.Open}, nil
 	}
-	return peer.Spoken(ctx, err)
+	return peer.ClassifyIOError(ctx, err)
 }

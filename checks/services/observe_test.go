@@ -58,7 +58,7 @@ func FuzzParseDefinitions(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, d := range parseDefinitions(text) {
-			require.True(t, checks.Plain(d.Name))
+			require.True(t, checks.IsShellSafe(d.Name))
 		}
 	})
 }
@@ -66,7 +66,7 @@ func FuzzParseDefinitions(f *testing.F) {
 func TestObserveControl(t *testing.T) {
 	look := func(text string, err error) ([]controlled, error) {
 		host := checks.Host{Zextras: func(context.Context, string, ...string) (string, error) { return text, err }}
-		return observeControl(t.Context(), host, checks.Target[checks.Nothing]{})
+		return observeControl(t.Context(), host, checks.Target[checks.NoParams]{})
 	}
 	exit := &checks.ExitError{Name: "zmcontrol", Code: 1}
 	got, err := look(carbonio.Says("zmcontrol/stopped"), exit)
@@ -103,7 +103,7 @@ func FuzzParseControl(f *testing.F) {
 
 // zmcontrol is asked only where it starts the services.
 func TestControlTargets(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{"opt/zextras/bin/zmcontrol": "#!"})}
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/bin/zmcontrol": "#!"})}
 	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.7", platform.Mailstore))
 	for version, want := range map[string]int{"22.04": 1, "24.04": 0} {
 		scope.Vantages[0].OS.Version = version
@@ -112,7 +112,7 @@ func TestControlTargets(t *testing.T) {
 		require.Len(t, targets, want, version)
 	}
 	scope.Vantages[0].OS.Version = "22.04"
-	targets, err := controlTargets(scope, checks.Host{Files: checkstest.Files(nil)})
+	targets, err := controlTargets(scope, checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.NoError(t, err)
 	require.Empty(t, targets)
 }
@@ -120,27 +120,27 @@ func TestControlTargets(t *testing.T) {
 // Every unit that there is a file of is asked for, each once, in one call.
 func TestObserveUnits(t *testing.T) {
 	host := checks.Host{
-		Files: checkstest.Files(map[string]string{
+		Files: checkstest.FakeFiles(map[string]string{
 			"usr/lib/systemd/system/carbonio-files.service": "", "etc/systemd/system/carbonio-files.service": "",
 			"usr/lib/systemd/system/service-discover.service": "", "usr/lib/systemd/system/carbonio-x@.service": "",
 			"usr/lib/systemd/system/carbonio.target.wants/carbonio-mta.target": "", "usr/lib/systemd/system/ssh.service": "",
 			"usr/lib/systemd/system/carbonio.slice": "", "usr/lib/systemd/system/carbonio;reboot.service": "",
 			"etc/zextras/service-discover/carbonio-files.hcl": filesHCL, "etc/zextras/service-discover/main.json": "{}",
 		}),
-		Run: checkstest.Commands(map[string]string{
-			"systemctl show --property=" + systemd.HistoryProperties + " carbonio-files.service service-discover.service": "Id=carbonio-files.service\nLoadState=loaded\nActiveState=active\n",
+		Run: checkstest.FakeCommands(map[string]string{
+			"systemctl show --property=" + systemd.DetailProperties + " carbonio-files.service service-discover.service": "Id=carbonio-files.service\nLoadState=loaded\nActiveState=active\n",
 		}),
 	}
-	got, err := observeUnits(t.Context(), host, checks.Target[checks.Nothing]{})
+	got, err := observeUnits(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.NoError(t, err)
-	require.Equal(t, running{Units: []systemd.History{{Unit: systemd.Unit{Name: "carbonio-files.service", Load: "loaded", Active: "active"}, By: []string{}}}, Meshed: []string{"carbonio-files"}}, got)
-	_, err = observeUnits(t.Context(), checks.Host{Files: checkstest.Files(nil)}, checks.Target[checks.Nothing]{})
+	require.Equal(t, running{Units: []systemd.UnitDetails{{Unit: systemd.Unit{Name: "carbonio-files.service", Load: "loaded", Active: "active"}, By: []string{}}}, Meshed: []string{"carbonio-files"}}, got)
+	_, err = observeUnits(t.Context(), checks.Host{Files: checkstest.FakeFiles(nil)}, checks.Target[checks.NoParams]{})
 	require.ErrorContains(t, err, "there is no unit of Carbonio")
 }
 
 // to is a network on which one server replaces everybody.
 func to(address string) checks.Host {
-	return checks.Host{Network: checkstest.Network{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
+	return checks.Host{Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, address)
 	}}}
 }
@@ -148,12 +148,12 @@ func to(address string) checks.Host {
 func TestObserveHealthOfTheMute(t *testing.T) {
 	closed := checkstest.Serve(t, func(c net.Conn) { _, _ = c.Read(make([]byte, 1)) }) // the rest is unread: a reset
 	hung := checkstest.Serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
-	refused := checks.Host{Network: checkstest.Network{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+	refused := checks.Host{Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
 		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	}}}
-	for state, host := range map[peer.State]checks.Host{peer.HungUp: to(closed), peer.Mute: to(hung), peer.Refused: refused} {
+	for state, host := range map[peer.ContactState]checks.Host{peer.HungUp: to(closed), peer.AcceptsButSilent: to(hung), peer.Refused: refused} {
 		wait := time.Minute
-		if state == peer.Mute {
+		if state == peer.AcceptsButSilent {
 			wait = 500 * time.Millisecond
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), wait)
@@ -165,7 +165,7 @@ func TestObserveHealthOfTheMute(t *testing.T) {
 }
 
 func TestHealthTargets(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"etc/zextras/service-discover/a.hcl": filesHCL, "etc/zextras/service-discover/b.hcl": memcachedHCL,
 		"etc/zextras/service-discover/c.hcl": carbonio.Says("hcl/carbonio-mailbox-admin"),
 	})}
@@ -235,12 +235,12 @@ func TestObservePort(t *testing.T) {
 	for name, c := range map[string]struct {
 		port   int
 		server string
-		want   peer.State
+		want   peer.ContactState
 	}{
 		"SMTP": {25, plain("", "220 mta1 ESMTP\r\n"), peer.Open}, "postscreen's teaser": {25, plain("", "220-mta1 ESMTP\r\n"), peer.Open},
-		"IMAP where SMTP should be": {25, plain("", "* OK IMAP4\r\n"), peer.Stranger},
-		"SMTPS":                     {465, secure("220 mta1 ESMTP\r\n"), peer.Open}, "IMAPS where SMTPS should be": {465, secure("* OK\r\n"), peer.Stranger},
-		"SMTP where SMTPS should be": {465, plain("", "220 mta1 ESMTP\r\n"), peer.Stranger},
+		"IMAP where SMTP should be": {25, plain("", "* OK IMAP4\r\n"), peer.WrongProtocol},
+		"SMTPS":                     {465, secure("220 mta1 ESMTP\r\n"), peer.Open}, "IMAPS where SMTPS should be": {465, secure("* OK\r\n"), peer.WrongProtocol},
+		"SMTP where SMTPS should be": {465, plain("", "220 mta1 ESMTP\r\n"), peer.WrongProtocol},
 		"HTTPS":                      {443, server.Listener.Addr().String(), peer.Open},
 		"HTTP":                       {8080, plain(httpRequest, "HTTP/1.1 302 Found\r\n\r\n"), peer.Open},
 		"LDAP":                       {389, plain(rootDSE, ldap), peer.Open},
@@ -248,7 +248,7 @@ func TestObservePort(t *testing.T) {
 		"ClamAV":                     {3310, plain("PING\n", "PONG\n"), peer.Open},
 		"nobody":                     {7025, plain("", ""), peer.HungUp},
 		"XMPP through the proxy":     {5222, secure("<stream:stream from='carbonio'></stream:stream>"), peer.Open},
-		"HTTPS where XMPP should be": {5222, secure("HTTP/1.1 400 Bad Request\r\n\r\n"), peer.Stranger},
+		"HTTPS where XMPP should be": {5222, secure("HTTP/1.1 400 Bad Request\r\n\r\n"), peer.WrongProtocol},
 		"nobody behind the proxy":    {5222, secure(""), peer.HungUp},
 	} {
 		ask := protocols[c.port]
@@ -269,7 +269,7 @@ func TestObservePort(t *testing.T) {
 		require.NoError(t, err, name)
 		want := peer.Contact{State: peer.Open}
 		if c.stranger != "" {
-			want = peer.Contact{State: peer.Stranger, Words: c.stranger}
+			want = peer.Contact{State: peer.WrongProtocol, Words: c.stranger}
 		}
 		require.Equal(t, want, got, name)
 	}
@@ -277,7 +277,7 @@ func TestObservePort(t *testing.T) {
 	defer cancel()
 	got, err := observePort(ctx, to(checkstest.Serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })), checks.Target[protocol]{Address: "x", Ask: protocol{Port: 25, Begins: "220"}})
 	require.NoError(t, err)
-	require.Equal(t, peer.Mute, got.State)
+	require.Equal(t, peer.AcceptsButSilent, got.State)
 }
 
 // What a node listens on is asked at the address at which the others find it, and what is
@@ -313,7 +313,7 @@ func TestPortTargetsOfChats(t *testing.T) {
 }
 
 func TestMeshedTargets(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"etc/zextras/service-discover/a.hcl": carbonio.Says("hcl/carbonio-message-broker"),
 		"etc/zextras/service-discover/b.hcl": carbonio.Says("hcl/carbonio-message-dispatcher-xmpp", "127.78.0.11:10000", "nowhere"),
 		"etc/zextras/service-discover/c.hcl": memcachedHCL,
@@ -326,13 +326,13 @@ func TestMeshedTargets(t *testing.T) {
 }
 
 func TestObservePackages(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"var/lib/dpkg/status": "Package: carbonio-mta\nStatus: install ok half-configured\nVersion: 4.2.2-1jammy\n\nPackage: bash\nStatus: install ok installed\nVersion: 5\n",
 	})}
-	got, err := observePackages(t.Context(), host, checks.Target[checks.Nothing]{})
+	got, err := observePackages(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.NoError(t, err)
 	require.Len(t, got.Packages, 1)
-	_, err = observePackages(t.Context(), checks.Host{Files: checkstest.Files(nil), Run: checkstest.Commands(nil)}, checks.Target[checks.Nothing]{})
+	_, err = observePackages(t.Context(), checks.Host{Files: checkstest.FakeFiles(nil), Run: checkstest.FakeCommands(nil)}, checks.Target[checks.NoParams]{})
 	require.Error(t, err)
 	require.False(t, errors.Is(err, context.Canceled))
 }
@@ -360,7 +360,7 @@ func TestObserveExposure(t *testing.T) {
 		"public":          {[]checks.Interface{link("10.0.0.7/24"), link("203.0.113.7/24")}, []int{389, 443, 5432}},
 		"public, of IPv6": {[]checks.Interface{link("10.0.0.7/24", "2001:db8::7/64")}, []int{389, 443, 7071}},
 	} {
-		got, err := observeExposure(t.Context(), checks.Host{Machine: checkstest.Machine{Links: c.links, Sockets: sockets}}, checks.Target[checks.Nothing]{})
+		got, err := observeExposure(t.Context(), checks.Host{Machine: checkstest.FakeMachine{Links: c.links, Sockets: sockets}}, checks.Target[checks.NoParams]{})
 		require.NoError(t, err)
 		var at []int
 		for _, p := range got.Ports {
@@ -372,17 +372,17 @@ func TestObserveExposure(t *testing.T) {
 
 func TestObserveDescriptors(t *testing.T) {
 	host := checks.Host{
-		Files: checkstest.Files(map[string]string{
+		Files: checkstest.FakeFiles(map[string]string{
 			"proc/12/limits": "Limit                     Soft Limit           Hard Limit           Units\nMax open files            1024                 524288               files\n",
 			"proc/12/fd/0":   "", "proc/12/fd/1": "", "proc/13/limits": "", "proc/14/fd/0": "",
 		}),
-		Machine: checkstest.Machine{Programs: []checks.Process{{PID: 12, Name: "nginx"}, {PID: 13, Name: "slapd"}, {PID: 14, Name: "bash"}}},
+		Machine: checkstest.FakeMachine{Programs: []checks.Process{{PID: 12, Name: "nginx"}, {PID: 13, Name: "slapd"}, {PID: 14, Name: "bash"}}},
 	}
-	got, err := observeDescriptors(t.Context(), host, checks.Target[checks.Nothing]{})
+	got, err := observeDescriptors(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.NoError(t, err)
 	require.Equal(t, []descriptors{{"nginx", 12, 2, 1024}}, got)
-	host.Machine = checkstest.Machine{User: 1000}
-	_, err = observeDescriptors(t.Context(), host, checks.Target[checks.Nothing]{})
+	host.Machine = checkstest.FakeMachine{User: 1000}
+	_, err = observeDescriptors(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.ErrorIs(t, err, fs.ErrPermission)
 }
 
@@ -400,7 +400,7 @@ func TestObserveLog(t *testing.T) {
 	write(mailboxLog, refused(0)+strings.Repeat("x\n", tail)+refused(3*time.Hour)+refused(2*time.Minute)+"  at java.net\n"+refused(time.Minute))
 	write(setupLog+"/2026-01-01T10:00:00.log", carbonio.Says("pending-setups/wrong-password"))
 	write(setupLog+"/2026-01-02T10:00:00.log", carbonio.Says("pending-setups/failed"))
-	host := checks.Host{Files: os.DirFS(dir), Machine: checkstest.Machine{}, Run: checkstest.Commands(map[string]string{
+	host := checks.Host{Files: os.DirFS(dir), Machine: checkstest.FakeMachine{}, Run: checkstest.FakeCommands(map[string]string{
 		"journalctl -u service-discover --since -1h -n 5000 -o short-iso -q --no-pager": carbonio.Says("service-discoverd/away-too-long"),
 	})}
 	look := func(l log) string {
@@ -419,7 +419,7 @@ func TestObserveLog(t *testing.T) {
 	targets, err := logTargets(checkstest.Scope(checkstest.Node("a", "")), host)
 	require.NoError(t, err)
 	require.Len(t, targets, len(logs())-len(onlyOn))
-	host.Machine = checkstest.Machine{User: 1000}
+	host.Machine = checkstest.FakeMachine{User: 1000}
 	_, err = observeLog(t.Context(), host, checks.Target[log]{Ask: log{Unit: agentLog}})
 	require.ErrorIs(t, err, fs.ErrPermission)
 }

@@ -33,9 +33,14 @@ var switches = map[int][]string{
 // switchedOff are ports, each with the setting that closes it.
 type switchedOff map[int]string
 
-var switchLook = &checks.Look[[]int, switchedOff]{
-	Kind: "switches", Optional: true, Root: checks.OwnCommands, Timeout: checks.CarbonioTime, Targets: switchTargets, Observe: observeSwitches,
-	Certain: checks.Always[switchedOff],
+var switchLook = &checks.Probe[[]int, switchedOff]{
+	Kind:     "switches",
+	Optional: true,
+	Root:     checks.RootForCarbonioCommands,
+	Timeout:  checks.CarbonioCommandTimeout,
+	Targets:  switchTargets,
+	Observe:  observeSwitches,
+	Certain:  checks.AlwaysConclusive[switchedOff],
 }
 
 func switchTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]int], error) {
@@ -89,7 +94,7 @@ func readSwitches(ctx context.Context, host checks.Host, ports []int) ([]string,
 			}
 		}
 	}
-	text, err := carbonio.Server(ctx, host, attributes...)
+	text, err := carbonio.ServerAttributes(ctx, host, attributes...)
 	if err == nil && !strings.Contains(text, "\nzimbraServiceEnabled: ") {
 		err = errors.New("carbonio prov gs printed no server")
 	}
@@ -97,25 +102,25 @@ func readSwitches(ctx context.Context, host checks.Host, ports []int) ([]string,
 }
 
 // judgePorts does not fail a port that is closed on purpose, or may be.
-func (all views) judgePorts(scope checks.Scope, seen checks.Record) []checks.Finding {
-	asked := map[string]checks.Sight[[]int, switchedOff]{}
-	for s := range switchLook.In(seen) {
+func (all views) judgePorts(scope checks.Scope, seen checks.Observations) []checks.Finding {
+	asked := map[string]checks.ProbeResult[[]int, switchedOff]{}
+	for s := range switchLook.Results(seen) {
 		asked[s.Vantage] = s
 	}
 	var out []checks.Finding
-	for s := range portLook.In(seen) {
+	for s := range portLook.Results(seen) {
 		f, port, node := all.judgePort(scope, s), s.Target.Ask.Port, asked[s.Vantage]
-		contact, _ := s.Got()
-		switch off, known := node.Got(); {
+		contact, _ := s.Data()
+		switch off, known := node.Data(); {
 		case f.Status != checks.Fail || contact.State != peer.Refused:
 		case off[port] != "":
 			f = ports.Skip(s, f.Target, "it is switched off (%s)", off[port])
 		case !known && slices.Contains(node.Target.Ask, port):
-			f = ports.Unknown(s, f.Target, "%s, and whether it is switched off is not known: %s", f.Message, node.Unseen()).Needing(f.Needs...)
+			f = ports.Unknown(s, f.Target, "%s, and whether it is switched off is not known: %s", f.Message, node.ProbeError()).CausedBy(f.Needs...)
 		}
 		out = append(out, f)
 	}
-	for s := range meshedLook.In(seen) {
+	for s := range meshedLook.Results(seen) {
 		out = append(out, all.judgePort(scope, s))
 	}
 	return out

@@ -33,17 +33,17 @@ func TestPortsThatAreSwitchedOff(t *testing.T) {
 		"without root":   {nil, fs.ErrPermission, []int{80, 110, 143, 993, 995, 3310, 7110, 7143, 7993, 7995}, checks.Unknown},
 	} {
 		seen := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{ports}}, scope, checks.Host{
-			Files: checkstest.Files(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", node)}),
+			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", node)}),
 			Zextras: func(context.Context, string, ...string) (string, error) {
 				return carbonio.Says("prov/gs-switches", c.change...), c.err
 			},
-			Network: checkstest.Network{DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }},
-			Machine: checkstest.Machine{},
+			Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }},
+			Machine: checkstest.FakeMachine{},
 		})
-		findings, _ := judge(scope, checks.NewRecord(seen))
+		findings, _ := judge(scope, checks.NewObservations(seen))
 		want, got := map[string]checks.Status{}, map[string]checks.Status{}
 		for _, port := range c.ports {
-			want[checks.AnswerOf(node, port).Target()] = c.want
+			want[checks.LocalPortRef(node, port).Target()] = c.want
 		}
 		for _, f := range findings {
 			if f.Check == ports && f.Status != checks.Fail {

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/runner"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
-func TestJudge(t *testing.T)     { checkstest.Judge(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
+func TestJudge(t *testing.T)     { checkstest.RunCases(t, Module) }
 
 // A mailstore on which every mail service is dead is one cause, and what stops with it
 // its consequences.
@@ -20,7 +20,7 @@ func TestADeadMailstoreIsOneCause(t *testing.T) {
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
 	found := 0
-	for _, c := range checkstest.Cases(t, Module, "testdata") {
+	for _, c := range checkstest.ReadCases(t, Module, "testdata") {
 		if !strings.HasPrefix(c.Name, "dead-mailstore") {
 			continue
 		}
@@ -28,7 +28,7 @@ func TestADeadMailstoreIsOneCause(t *testing.T) {
 		var causes []string
 		for _, f := range runner.Judge(suite, runner.Record{Scope: c.Scope, Observations: c.Seen}).Findings {
 			if f.Status == checks.Fail {
-				causes = append(causes, f.Check.On(f.Target).String())
+				causes = append(causes, f.Check.Ref(f.Target).String())
 			}
 		}
 		require.Equal(t, []string{"services.units mbox1.example.com"}, causes, c.Name)

@@ -32,7 +32,7 @@ type Entry struct {
 // Distrust keeps the commands among the settings from being run, if there is a way in which
 // others could have changed their file: whoever writes there would run programs as root.
 func Distrust(settings checks.Settings, how string) {
-	all := entries.In(checks.Scope{Settings: settings})
+	all := entries.Value(checks.Scope{Settings: settings})
 	for i := range all {
 		all[i].unprotected = how
 	}

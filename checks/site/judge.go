@@ -10,10 +10,10 @@ import (
 	"carbonio-check/checks"
 )
 
-func judge(scope checks.Scope, record checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, record checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	byNode := map[string][]checks.Finding{}
-	for s := range runs.In(record) {
-		byNode[s.Vantage] = append(byNode[s.Vantage], described(judgeRun(s), entries.In(scope)))
+	for s := range runs.Results(record) {
+		byNode[s.Vantage] = append(byNode[s.Vantage], described(judgeRun(s), entries.Value(scope)))
 	}
 	out := misnamed(scope)
 	for _, v := range scope.Vantages {
@@ -23,32 +23,32 @@ func judge(scope checks.Scope, record checks.Record) ([]checks.Finding, []checks
 	return out, nil
 }
 
-func judgeRun(s checks.Sight[call, result]) checks.Finding {
+func judgeRun(s checks.ProbeResult[call, result]) checks.Finding {
 	name, program := s.Target.Name, s.Target.Ask.Program
-	r, seen := s.Got()
-	switch why := s.Unseen(); {
-	case why.Code == checks.TimedOut:
+	r, seen := s.Data()
+	switch why := s.ProbeError(); {
+	case why.Code == checks.CodeTimeout:
 		return command.Unknown(s, name, "%s did not finish within %.0f seconds and was killed", program, timeLimit.Seconds())
-	case why.Code == checks.Failed, why.Code == checks.Denied:
+	case why.Code == checks.CodeOther, why.Code == checks.CodePermissionDenied:
 		return command.Unknown(s, name, "%s", why)
 	case !seen:
-		return command.Unseen(s, name)
+		return command.UnknownFromProbe(s, name)
 	case r.Missing:
 		return command.Unknown(s, name, "%s is not installed on %s", program, s.Vantage)
 	}
 	f := judgeStatus(s, r)
 	if r.Performance != "" {
-		f = f.With("data", "%s", checks.Amount(r.Performance))
+		f = f.WithEvidence("data", "%s", checks.Amount(r.Performance))
 	}
 	return f
 }
 
-func judgeStatus(s checks.Sight[call, result], r result) checks.Finding {
+func judgeStatus(s checks.ProbeResult[call, result], r result) checks.Finding {
 	name, said := s.Target.Name, r.said()
-	exited := checks.Say("%s exited with status %s", s.Target.Ask.Program, strconv.Itoa(r.Status))
+	exited := checks.Textf("%s exited with status %s", s.Target.Ask.Program, strconv.Itoa(r.Status))
 	message := withAmounts(said)
 	if said == "" {
-		message = checks.Say("%s and no message", exited)
+		message = checks.Textf("%s and no message", exited)
 	}
 	switch r.Status {
 	case 0:
@@ -85,10 +85,10 @@ func withAmounts(said string) checks.Text {
 	var parts []checks.Text
 	from := 0
 	for _, at := range amount.FindAllStringIndex(said, -1) {
-		parts = append(parts, checks.Say("%s%s", said[from:at[0]], checks.Amount(said[at[0]:at[1]])))
+		parts = append(parts, checks.Textf("%s%s", said[from:at[0]], checks.Amount(said[at[0]:at[1]])))
 		from = at[1]
 	}
-	return checks.Join(append(parts, checks.Say("%s", said[from:])), "")
+	return checks.JoinTexts(append(parts, checks.Textf("%s", said[from:])), "")
 }
 
 // described adds the administrator's own words. They are from the configuration of whoever
@@ -99,15 +99,15 @@ func described(f checks.Finding, all []Entry) checks.Finding {
 		return f
 	}
 	if title := tidy(all[i].Title); title != "" {
-		f = f.Wanted("%s", title)
+		f = f.Want("%s", title)
 	}
 	if f.Status != checks.Warn && f.Status != checks.Fail {
 		return f
 	}
 	if reason := tidy(all[i].Reason); reason != "" {
-		f = f.With("why", "%s", reason)
+		f = f.WithEvidence("why", "%s", reason)
 	}
-	return f.Fix(steps(cmp.Or(all[i].Remedy, "run it by hand for its full output: see "+all[i].Name+" under site: in the configuration")))
+	return f.WithRemedy(steps(cmp.Or(all[i].Remedy, "run it by hand for its full output: see "+all[i].Name+" under site: in the configuration")))
 }
 
 // steps are those of a remedy: a line that begins with "$ " is to be pasted, any other is advice.
@@ -128,8 +128,8 @@ func steps(remedy string) checks.Remedy {
 // which every report would list: having no commands of one's own is no omission.
 func notRun(scope checks.Scope, vantage string, ran []checks.Finding) []checks.Finding {
 	var out []checks.Finding
-	node, from := scope.Node(vantage), checks.From(vantage)
-	for _, e := range entries.In(scope) {
+	node, from := scope.Node(vantage), checks.Unobserved(vantage)
+	for _, e := range entries.Value(scope) {
 		switch {
 		case slices.ContainsFunc(ran, func(f checks.Finding) bool { return f.Target == e.Name }):
 		case e.runsOn(node):
@@ -151,9 +151,9 @@ func misnamed(scope checks.Scope) []checks.Finding {
 	}
 	var out []checks.Finding
 	known := namesOf(scope.Topology.Nodes...)
-	for _, e := range entries.In(scope) {
+	for _, e := range entries.Value(scope) {
 		if i := slices.IndexFunc(e.Nodes, func(n string) bool { return !slices.Contains(known, strings.ToLower(n)) }); i >= 0 {
-			out = append(out, command.Unknown(checks.From(""), "nodes of "+e.Name,
+			out = append(out, command.Unknown(checks.Unobserved(""), "nodes of "+e.Name,
 				"the entry on line %d of the configuration names %s, which is not in the inventory%s", e.line, e.Nodes[i], didYouMean(e.Nodes[i], known)))
 		}
 	}

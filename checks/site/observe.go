@@ -31,7 +31,7 @@ type result struct {
 // targets name no node: commands that hang would use up the looks that it is allowed at once.
 func targets(scope checks.Scope, _ checks.Host) ([]checks.Target[call], error) {
 	var out []checks.Target[call]
-	for _, e := range entries.In(scope) {
+	for _, e := range entries.Value(scope) {
 		if e.runsOn(scope.Node(scope.Self().Node)) {
 			out = append(out, checks.Target[call]{Name: e.Name, Ask: call{e.Command[0], e}})
 		}
@@ -80,7 +80,7 @@ var measurements = regexp.MustCompile(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-\d.U]\S*)+
 
 // tidy makes one line of limited length.
 func tidy(text string) string {
-	return checks.Shortened(strings.Join(strings.Fields(strings.ToValidUTF8(text, "\ufffd")), " "))
+	return checks.TruncateDetail(strings.Join(strings.Fields(strings.ToValidUTF8(text, "\ufffd")), " "))
 }
 
 var (

@@ -10,9 +10,9 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // On a busy machine a plugin may have failed by a time-out of its own.
 func TestOnlySuccessIsCertain(t *testing.T) {
@@ -60,7 +60,7 @@ func TestWhatIsNews(t *testing.T) {
 		{"port 25: Connection refused", "port 25: No route to host"}:                            true,
 		{"relay1 is down", "relay2 is down"}:                                                    true,
 	} {
-		assert.Equal(t, news, withAmounts(nights[0]).Steady() != withAmounts(nights[1]).Steady(), nights)
+		assert.Equal(t, news, withAmounts(nights[0]).WithoutAmounts() != withAmounts(nights[1]).WithoutAmounts(), nights)
 	}
 }
 

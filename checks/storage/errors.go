@@ -15,7 +15,11 @@ import (
 	"carbonio-check/checks"
 )
 
-var damages = &checks.Look[checks.Nothing, damage]{Kind: "errors", Targets: layoutTargets, Observe: observeDamage}
+var damages = &checks.Probe[checks.NoParams, damage]{
+	Kind:    "errors",
+	Targets: layoutTargets,
+	Observe: observeDamage,
+}
 
 // A damage is what the kernel has recorded. The other file systems than ext4 record
 // nothing: XFS stops at its first error.
@@ -50,7 +54,7 @@ type array struct {
 //	      [===>......]  recovery = 17.3% (181632/1048064) finish=0.5min
 var mdArray = regexp.MustCompile(`(?m)^(md\S*) : active.*\n.*\[(\d+)/(\d+)\](?:.*\n[ \t]+.*(recovery))?`)
 
-func observeDamage(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (damage, error) {
+func observeDamage(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (damage, error) {
 	mounts, err := readMounts(host)
 	if err != nil {
 		return damage{}, err
@@ -95,29 +99,29 @@ func number(host checks.Host, file string) int {
 	return n
 }
 
-func judgeDamage(s checks.Sight[checks.Nothing, damage]) []checks.Finding {
-	d, got := s.Got()
+func judgeDamage(s checks.ProbeResult[checks.NoParams, damage]) []checks.Finding {
+	d, got := s.Data()
 	if !got {
-		return []checks.Finding{diskErrors.Unseen(s, s.Vantage)}
+		return []checks.Finding{diskErrors.UnknownFromProbe(s, s.Vantage)}
 	}
 	var out []checks.Finding
 	for _, f := range d.Files {
 		where, last := cmp.Or(f.Point, f.Source), checks.Text{}
 		if !f.Last.IsZero() {
-			last = checks.Say(", the last on %s", checks.Amount(f.Last.Format(time.DateOnly)))
+			last = checks.Textf(", the last on %s", checks.Amount(f.Last.Format(time.DateOnly)))
 		}
 		out = append(out, diskErrors.Warn(s, where, "the kernel has found errors on the file system of %s", where).
-			Saw("errors: %d%s", f.Errors, last).Fix(checks.RunHere(f.repair())))
+			Got("errors: %d%s", f.Errors, last).WithRemedy(checks.RunHere(f.repair())))
 	}
 	for _, a := range d.Arrays {
 		if a.Rebuilding {
 			out = append(out, diskErrors.Warn(s, a.Name, "the array %s is being rebuilt: until then it cannot lose another disk", a.Name).
-				Fix(checks.RunHere("cat /proc/mdstat     # how long it takes").Repeatable()))
+				WithRemedy(checks.RunHere("cat /proc/mdstat     # how long it takes").Repeatable()))
 			continue
 		}
 		lacking := strconv.Itoa(a.Missing) // no amount: another one is news
 		out = append(out, diskErrors.Fail(s, a.Name, "the array %s lacks %s of its %d disks", a.Name, lacking, a.Disks).
-			Fix(checks.RunHere("mdadm --detail /dev/"+a.Name+"     # then replace the disk: mdadm /dev/"+a.Name+" --add /dev/sdX1"), a.Name))
+			WithRemedy(checks.RunHere("mdadm --detail /dev/"+a.Name+"     # then replace the disk: mdadm /dev/"+a.Name+" --add /dev/sdX1"), a.Name))
 	}
 	switch {
 	case len(out) > 0:
@@ -134,7 +138,7 @@ func (f faulty) repair() string {
 	switch {
 	case f.Point == "/":
 		return "systemctl reboot     # it is checked at the start, because of its errors"
-	case f.Point == "" || !checks.Plain(f.Point, f.Source):
+	case f.Point == "" || !checks.IsShellSafe(f.Point, f.Source):
 		return ""
 	}
 	return fmt.Sprintf("umount %s && e2fsck -fy %s && mount %s     # after stopping what uses it: fuser -vm %s", f.Point, f.Source, f.Point, f.Point)

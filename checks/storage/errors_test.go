@@ -57,7 +57,7 @@ unused devices: <none>
 				files["proc/self/mountinfo"] += opt
 			}
 			maps.Copy(files, c.files)
-			got, err := observeDamage(t.Context(), checks.Host{Files: checkstest.Files(files)}, checks.Target[checks.Nothing]{})
+			got, err := observeDamage(t.Context(), checks.Host{Files: checkstest.FakeFiles(files)}, checks.Target[checks.NoParams]{})
 			require.NoError(t, err)
 			text, err := json.Marshal(got)
 			require.NoError(t, err)
@@ -66,6 +66,6 @@ unused devices: <none>
 	}
 
 	// Another system's files do not show it.
-	_, err := observeDamage(t.Context(), checks.Host{Files: checkstest.Files(map[string]string{"proc/self/mountinfo": root + opt})}, checks.Target[checks.Nothing]{})
+	_, err := observeDamage(t.Context(), checks.Host{Files: checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": root + opt})}, checks.Target[checks.NoParams]{})
 	require.Error(t, err)
 }

@@ -60,14 +60,14 @@ func (e entry) noDevice() bool {
 func (p place) judgeFlaw(v volume) checks.Finding {
 	flaw := v.Boot.Flaw
 	return v.check().Fail(p, v.Mount.Point, "%s", flaw.Misleads(fstabFile, "the next boot")).
-		Fix(checks.RunHere(flaw.MendAt(fstabFile, v.Mount.Point) + reload).Mends("cat " + fstabFile))
+		WithRemedy(checks.RunHere(flaw.MendAt(fstabFile, v.Mount.Point) + reload).Automatable("cat " + fstabFile))
 }
 
 func (p place) judgeNoDevice(v volume) checks.Finding {
 	at, spec := v.Mount.Point, v.Boot.entry().Spec
 	f := v.check().Fail(p, at, "%s mounts %s from %s, which is not a device: the next boot cannot mount it", v.Boot.from(), at, spec)
 	if strings.HasPrefix(spec, ";") {
-		f = f.With("note", "only # begins a comment there")
+		f = f.WithEvidence("note", "only # begins a comment there")
 	}
-	return f.Saw("%s", spec).Wanted("%s", v.spec()).Fix(v.rename())
+	return f.Got("%s", spec).Want("%s", v.spec()).WithRemedy(v.rename())
 }

@@ -15,8 +15,8 @@ import (
 
 func TestFstabThatIsNotAsItLooks(t *testing.T) {
 	judged := func(fstab string) checks.Finding {
-		found := checkstest.Findings(t, Module, scopeOf(platform.Mailstore), checks.Host{
-			Files: disks(map[string]string{"proc/self/mountinfo": ubuntu, "etc/fstab": fstab}), Machine: checkstest.Machine{},
+		found := checkstest.ObserveAndJudge(t, Module, scopeOf(platform.Mailstore), checks.Host{
+			Files: disks(map[string]string{"proc/self/mountinfo": ubuntu, "etc/fstab": fstab}), Machine: checkstest.FakeMachine{},
 		})
 		return found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == optMount })]
 	}
@@ -31,7 +31,7 @@ func TestFstabThatIsNotAsItLooks(t *testing.T) {
 	} {
 		if f := judged(fstab); assert.Contains(t, f.Message.String(), want) {
 			disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": fstab})
-			disk.Paste(t, strings.TrimSuffix(f.Remedy.String(), "systemctl daemon-reload"))
+			disk.RunRemedy(t, strings.TrimSuffix(f.Remedy.String(), "systemctl daemon-reload"))
 			mended, _ := fs.ReadFile(disk.Files(), "etc/fstab")
 			assert.Equal(t, checks.Pass, judged(string(mended)).Status, want)
 		}
@@ -42,7 +42,7 @@ func TestFstabThatIsNotAsItLooks(t *testing.T) {
 	dashed := judged("UUID=0c6d–11 /opt ext4\n" + share)
 	assert.Contains(t, dashed.Message.String(), "a typographic dash at line 1, column 10")
 	disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": "UUID=0c6d–11 /opt ext4\n" + share})
-	disk.Paste(t, strings.TrimSuffix(dashed.Remedy.String(), "systemctl daemon-reload"))
+	disk.RunRemedy(t, strings.TrimSuffix(dashed.Remedy.String(), "systemctl daemon-reload"))
 	mended, _ := fs.ReadFile(disk.Files(), "etc/fstab")
 	assert.Equal(t, "UUID=0c6d-11 /opt ext4\n"+share, string(mended))
 	assert.Contains(t, judged("/dev/disk/by–uuid/0c6d /opt ext4\n").Message.String(), "a typographic dash at line 1, column 13")

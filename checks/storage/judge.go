@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -23,34 +23,34 @@ const (
 )
 
 // A room is a file system and how full it is.
-type room = checks.Sight[disk, filesystem]
+type room = checks.ProbeResult[disk, filesystem]
 
 // A place is what is mounted at and around /opt of a node.
 type place struct {
-	checks.Sight[checks.Nothing, layout]
+	checks.ProbeResult[checks.NoParams, layout]
 	layout
 	root                 filesystem // that / is on, if it could be seen
 	mailstore, installed bool
 }
 
 // judge decides.
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	rooms := map[string][]room{}
-	for r := range filesystems.In(seen) {
+	for r := range filesystems.Results(seen) {
 		rooms[r.Vantage] = append(rooms[r.Vantage], r)
 		out = append(out, judgeRoom(scope, r)...)
 	}
-	for s := range layouts.In(seen) {
-		l, got := s.Got()
+	for s := range layouts.Results(seen) {
+		l, got := s.Data()
 		if !got {
-			out = append(out, optMount.Unseen(s, optDir), dataDisks.Unseen(s, s.Vantage), optOptions.Unseen(s, optDir), size.Unseen(s, "/"))
+			out = append(out, optMount.UnknownFromProbe(s, optDir), dataDisks.UnknownFromProbe(s, s.Vantage), optOptions.UnknownFromProbe(s, optDir), size.UnknownFromProbe(s, "/"))
 			continue
 		}
-		p := place{Sight: s, layout: l, mailstore: scope.Node(s.Vantage).Has(platform.Mailstore), installed: scope.Vantage(s.Vantage).Phase != checks.Preinstall}
+		p := place{ProbeResult: s, layout: l, mailstore: scope.Node(s.Vantage).Has(platform.Mailstore), installed: scope.Vantage(s.Vantage).Phase != checks.Preinstall}
 		for _, r := range rooms[s.Vantage] {
 			if r.Target.Ask.Device == l.Root.Device {
-				p.root, _ = r.Got()
+				p.root, _ = r.Data()
 			}
 		}
 		out = append(out, p.judgeMount(), p.judgeOptions(optDir, volume{l.Opt, l.Boot}))
@@ -61,7 +61,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 			out = append(out, p.judgeMissing(m))
 		}
 		switch {
-		case l.FstabUnseen != checks.Unseen{}:
+		case l.FstabUnseen != checks.ProbeError{}:
 			out = append(out, dataDisks.Unknown(p, s.Vantage, "could not check whether more should be mounted below /opt or /var: %s", l.FstabUnseen))
 		case len(l.Below)+len(l.Missing) == 0:
 			out = append(out, dataDisks.Pass(p, s.Vantage, "no disk is mounted below /opt or /var"))
@@ -71,10 +71,10 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		}
 		out = append(out, p.judgeSize(scope, rooms[s.Vantage])...)
 	}
-	for s := range scratches.In(seen) {
+	for s := range scratches.Results(seen) {
 		out = append(out, judgeScratch(s))
 	}
-	for s := range damages.In(seen) {
+	for s := range damages.Results(seen) {
 		out = append(out, judgeDamage(s)...)
 	}
 	return out, nil
@@ -84,26 +84,26 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 func judgeRoom(scope checks.Scope, r room) []checks.Finding {
 	const sizeless = "%s has no size of its own"
 	where := r.Target.Name
-	u, got := r.Got()
+	u, got := r.Data()
 	switch {
 	case !got:
-		return []checks.Finding{space.Unseen(r, where), inodes.Unseen(r, where)}
+		return []checks.Finding{space.UnknownFromProbe(r, where), inodes.UnknownFromProbe(r, where)}
 	case u.Total == 0:
 		return []checks.Finding{space.Skip(r, where, sizeless, where), inodes.Skip(r, where, sizeless, where)}
 	}
 	out := []checks.Finding{judgeFree(r, stock{
-		space, "space", percent(u.Free, u.Total), spaceFree.In(scope), u.Free < leastFree,
-		checks.Say("%s of %s free", amount(u.Free), amount(u.Total)), "du -xh --max-depth=3 %s | sort -h | tail -20",
-	}).Measured(freeSpace, float64(u.Free)/float64(u.Total)).Measured(freeBytes, float64(u.Free))}
+		space, "space", percent(u.Free, u.Total), spaceFree.Value(scope), u.Free < leastFree,
+		checks.Textf("%s of %s free", amount(u.Free), amount(u.Total)), "du -xh --max-depth=3 %s | sort -h | tail -20",
+	}).WithMeasurement(freeSpace, float64(u.Free)/float64(u.Total)).WithMeasurement(freeBytes, float64(u.Free))}
 	if where == bootDir && len(out[0].Remedy) > 0 {
-		out[0] = out[0].Fix(packages.RemoveKernels(scope.Vantage(r.Vantage).OS))
+		out[0] = out[0].WithRemedy(packages.RemoveOldKernelsRemedy(scope.Vantage(r.Vantage).OS))
 	}
 	if u.Inodes == 0 {
 		return append(out, inodes.Skip(r, where, "the file system of %s creates inodes as it needs them", where))
 	}
 	return append(out, judgeFree(r, stock{
-		inodes, "inodes", percent(u.InodesFree, u.Inodes), inodesFree.In(scope), u.InodesFree == 0,
-		checks.Say("%d of %d inodes free", u.InodesFree, u.Inodes), "du -x --inodes --max-depth=3 %s | sort -n | tail -20",
+		inodes, "inodes", percent(u.InodesFree, u.Inodes), inodesFree.Value(scope), u.InodesFree == 0,
+		checks.Textf("%d of %d inodes free", u.InodesFree, u.Inodes), "du -x --inodes --max-depth=3 %s | sort -n | tail -20",
 	}))
 }
 
@@ -119,8 +119,8 @@ type stock struct {
 
 func judgeFree(r room, s stock) checks.Finding {
 	where := r.Target.Name
-	seen := checks.Say("%s (%.0f %%)", s.seen, s.free)
-	u, _ := r.Got()
+	seen := checks.Textf("%s (%.0f %%)", s.seen, s.free)
+	u, _ := r.Data()
 	var f checks.Finding
 	switch {
 	case s.out:
@@ -130,8 +130,8 @@ func judgeFree(r room, s stock) checks.Finding {
 	default:
 		return s.check.Pass(r, where, "%s has %s", where, seen)
 	}
-	return f.Saw("%s%s", seen, u.room()).Wanted("%g %% free", s.least).
-		Fix(checks.RunHere(u.grow()).Then(checks.RunHere(fmt.Sprintf(s.du, where))), where)
+	return f.Got("%s%s", seen, u.room()).Want("%g %% free", s.least).
+		WithRemedy(checks.RunHere(u.grow()).Then(checks.RunHere(fmt.Sprintf(s.du, where))), where)
 }
 
 // A demand is how much is needed, in GB, and why.
@@ -145,10 +145,10 @@ type demand struct {
 // hold both.
 func (p place) judgeSize(scope checks.Scope, rooms []room) []checks.Finding {
 	node := scope.Node(p.Vantage)
-	profile := platform.ProfileFor(checks.Profiles.In(scope), node, scope.Topology)
+	profile := platform.ProfileFor(checks.SizingProfiles.Value(scope), node, scope.Topology)
 	system := demand{profile.DiskGB, fmt.Sprintf("%g GB for the system (profile %s)", profile.DiskGB, profile.Name)}
 	var mail demand
-	if n, each := users.In(scope), quota.In(scope); p.mailstore && n > 0 {
+	if n, each := users.Value(scope), quota.Value(scope); p.mailstore && n > 0 {
 		total := float64(n) * each
 		mail = demand{total, fmt.Sprintf("%d users × %g GB = %g GB of mail", n, each, total)}
 	}
@@ -158,7 +158,7 @@ func (p place) judgeSize(scope checks.Scope, rooms []room) []checks.Finding {
 	own := func(r room) bool { return r.Target.Ask.Device == p.Opt.Device || within(r.Target.Name, optDir) }
 	out := []checks.Finding{p.judgeDisk("/", slices.DeleteFunc(slices.Clone(rooms), own), system)}
 	if mail.gb > 0 {
-		out = append(out, p.judgeDisk(optDir, cluster.Those(rooms, own), mail))
+		out = append(out, p.judgeDisk(optDir, xslices.Filter(rooms, own), mail))
 	}
 	return out
 }
@@ -182,7 +182,7 @@ func (p place) judgeDisk(where string, rooms []room, demands ...demand) checks.F
 	var seen []room
 	var names, unseen []string
 	for _, r := range rooms {
-		if u, got := r.Got(); got {
+		if u, got := r.Data(); got {
 			have, seen, names = have+u.Total, append(seen, r), append(names, r.Target.Name)
 			if u.Spare > roomy.Spare {
 				roomy = u
@@ -197,15 +197,15 @@ func (p place) judgeDisk(where string, rooms []room, demands ...demand) checks.F
 	case need == 0:
 		return size.Skip(p, where, "policy.profiles has no size for the components of this node")
 	case float64(have) >= need*gb*tolerance:
-		return size.Pass(checks.Together(seen...), where, "%s, where %g GB are required", amount(have), need)
+		return size.Pass(checks.Combine(seen...), where, "%s, where %g GB are required", amount(have), need)
 	case len(rooms) == 0:
 		return size.Unknown(p, where, "the size of %s was not checked", where)
 	case len(unseen) > 0:
 		return size.Unknown(p, where, "could not check the size of %s", strings.Join(unseen, ", "))
 	}
-	return size.Warn(checks.Together(seen...), where, "%s: %s, where %g GB are required", strings.Join(names, ", "), amount(have), need).
-		Saw("%s%s", amount(have), roomy.room()).Wanted("%g GB (%.0f GiB)", need, need*gb/gib).With("sum", "%s", sum).
-		Fix(checks.RunHere(cmp.Or(p.carve(), roomy.grow())))
+	return size.Warn(checks.Combine(seen...), where, "%s: %s, where %g GB are required", strings.Join(names, ", "), amount(have), need).
+		Got("%s%s", amount(have), roomy.room()).Want("%g GB (%.0f GiB)", need, need*gb/gib).WithEvidence("sum", "%s", sum).
+		WithRemedy(checks.RunHere(cmp.Or(p.carve(), roomy.grow())))
 }
 
 func percent(part, whole uint64) float64 { return float64(part) / float64(whole) * 100 }

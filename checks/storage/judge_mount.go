@@ -20,12 +20,12 @@ func (p place) judgeMount() checks.Finding {
 	case m.Point != optDir:
 		f = p.judgeWithoutMount(onSystem)
 	case unfit[m.Type] != "":
-		f = optMount.Fail(p, optDir, "/opt is on %s, which %s: it cannot hold Carbonio", m.Type, unfit[m.Type]).Fix(checks.RunHere(p.another()))
+		f = optMount.Fail(p, optDir, "/opt is on %s, which %s: it cannot hold Carbonio", m.Type, unfit[m.Type]).WithRemedy(checks.RunHere(p.another()))
 	case m.inMemory():
 		f = optMount.Fail(p, optDir, "/opt is in memory (%s): it is empty after a reboot", m.Type)
 	case m.Type == "autofs":
 		f = optMount.Warn(p, optDir, "/opt is an automount point with nothing mounted yet: could not check its file system").
-			Fix(checks.RunHere("ls /opt >/dev/null; findmnt /opt     # then check again").Repeatable())
+			WithRemedy(checks.RunHere("ls /opt >/dev/null; findmnt /opt     # then check again").Repeatable())
 	case boot.Status == checks.Fail:
 		return boot
 	case m.remote():
@@ -37,7 +37,7 @@ func (p place) judgeMount() checks.Finding {
 	default:
 		return boot
 	}
-	return f.Saw("%s", p.Opt).Wanted("a local file system mounted on /opt")
+	return f.Got("%s", p.Opt).Want("a local file system mounted on /opt")
 }
 
 // unfit are the file systems on which Carbonio cannot be installed, and why: it
@@ -55,7 +55,7 @@ var unfit = map[string]string{
 // catalogue speaks, where the disk is not a plain word.
 func (p place) another() string {
 	dev, drop := p.Opt.Source, ""
-	if !strings.HasPrefix(dev, "/dev/") || !checks.Plain(dev) || unfit[p.Opt.Type] == "" {
+	if !strings.HasPrefix(dev, "/dev/") || !checks.IsShellSafe(dev) || unfit[p.Opt.Type] == "" {
 		return ""
 	}
 	if p.Boot.Fstab != nil {
@@ -76,17 +76,17 @@ func (p place) judgeWithoutMount(onSystem bool) checks.Finding {
 	case p.Boot.Fault == masked && p.Boot.Fstab != nil:
 		m.Point = optDir // where it is to be
 		f := p.judgeFault(volume{m, p.Boot})
-		return f.Fix(f.Remedy.Then(checks.RunHere("mount /opt")))
+		return f.WithRemedy(f.Remedy.Then(checks.RunHere("mount /opt")))
 	case p.Boot.Flaw != text.Flaw{}:
 		m.Point = optDir
 		return p.judgeFlaw(volume{m, p.Boot})
 	case p.Boot.entry() != nil && p.Boot.starts() && !p.Boot.NoDisk:
 		return optMount.Fail(p, optDir, "/opt is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden", p.Boot.from()).
-			Fix(checks.RunHere("ls -A /opt     # move what is there out of the way\nmount /opt"))
+			WithRemedy(checks.RunHere("ls -A /opt     # move what is there out of the way\nmount /opt"))
 	case onSystem && p.Zextras.Device != p.Root.Device:
 		return optMount.Warn(p, optDir, "only /opt/zextras is a separate mount (%s): /opt is part of %s", p.Zextras.Source, m.Point)
 	}
-	return optMount.Fail(p, optDir, "/opt is not a separate mount: it is part of %s (%s)", m.Point, m.Source).Fix(checks.RunHere(p.carve()))
+	return optMount.Fail(p, optDir, "/opt is not a separate mount: it is part of %s (%s)", m.Point, m.Source).WithRemedy(checks.RunHere(p.carve()))
 }
 
 // from is the file that says what the next boot mounts.
@@ -120,7 +120,7 @@ func (p place) judgeBoot(v volume) checks.Finding {
 		return p.judgeNoDevice(v)
 	case b.NoDisk:
 		return v.check().Fail(p, at, "%s mounts %s from %s, which does not exist: the next boot will wait for it until it times out", b.from(), at, e.Spec).
-			Saw("%s", e.Spec).Wanted("%s", v.spec()).Fix(v.rename())
+			Got("%s", e.Spec).Want("%s", v.spec()).WithRemedy(v.rename())
 	case (e != nil || b.Unit != "") && !b.starts():
 		return p.judgeStart(v)
 	case e != nil:
@@ -129,15 +129,15 @@ func (p place) judgeBoot(v volume) checks.Finding {
 		return v.check().Pass(p, at, "%s is a separate mount (%s), mounted at boot by %s", at, v.Mount.Source, b.Unit)
 	case v.Mount.Type == "zfs":
 		return v.check().Pass(p, at, "%s is a separate mount (%s), mounted at boot by ZFS", at, v.Mount.Source)
-	case b.FstabUnseen != checks.Unseen{}:
+	case b.FstabUnseen != checks.ProbeError{}:
 		return v.check().Unknown(p, at, "%s is a separate mount; could not check whether it is mounted at boot: %s", at, b.FstabUnseen)
 	case v.bound() && b.Directory == "":
 		return v.check().Fail(p, at, "%s is a bind mount now, but not after a reboot: it is not in /etc/fstab", at).
-			Saw("%s", v.Mount).Wanted("DIRECTORY %s none bind 0 0", at).
-			Fix(checks.RunHere("findmnt -o SOURCE "+at+"     # shows the DIRECTORY in brackets\nvi /etc/fstab     # add: DIRECTORY "+at+" none bind 0 0"), at)
+			Got("%s", v.Mount).Want("DIRECTORY %s none bind 0 0", at).
+			WithRemedy(checks.RunHere("findmnt -o SOURCE "+at+"     # shows the DIRECTORY in brackets\nvi /etc/fstab     # add: DIRECTORY "+at+" none bind 0 0"), at)
 	}
 	return v.check().Fail(p, at, "%s is mounted now, but not after a reboot: it is not in /etc/fstab", at).
-		Saw("%s", v.Mount).Wanted("%s", v.fstabLine()).Fix(v.listed())
+		Got("%s", v.Mount).Want("%s", v.fstabLine()).WithRemedy(v.listed())
 }
 
 // judgeMissing judges what is to be mounted, and is not.
@@ -147,12 +147,12 @@ func (p place) judgeMissing(m missing) checks.Finding {
 		return dataDisks.Unknown(p, at, "nothing is mounted on %s; could not check whether something should be: %s", at, b.FstabUnseen)
 	}
 	f := dataDisks.Fail(p, at, "%s is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden", at, b.from()).
-		Fix(checks.RunHere("ls -A "+at+"     # move what is there out of the way\nmount "+at), at)
+		WithRemedy(checks.RunHere("ls -A "+at+"     # move what is there out of the way\nmount "+at), at)
 	if b.NoDisk {
 		f = dataDisks.Fail(p, at, "%s is not mounted: %s mounts it from %s, which does not exist", at, b.from(), e.Spec).
-			Fix(checks.RunHere("lsblk -f     # attach the disk, or correct its name in "+b.from()+"\nls -A "+at+"     # move what is there out of the way\nmount "+at), at, b.from())
+			WithRemedy(checks.RunHere("lsblk -f     # attach the disk, or correct its name in "+b.from()+"\nls -A "+at+"     # move what is there out of the way\nmount "+at), at, b.from())
 	}
-	return f.Saw("%s", m.Holder).Wanted("%s on %s", e.Spec, at)
+	return f.Got("%s", m.Holder).Want("%s on %s", e.Spec, at)
 }
 
 // judgeFault judges a unit file that systemd does not start. It is stronger than
@@ -162,38 +162,38 @@ func (p place) judgeFault(v volume) checks.Finding {
 	switch b.Fault {
 	case elsewhere:
 		return v.check().Fail(p, at, "%s is for another directory than its name says: systemd does not mount %s", b.Unit, at).
-			Wanted("Where=%s", at).Fix(v.mend(v.dropIn("Where", at)))
+			Want("Where=%s", at).WithRemedy(v.mend(v.dropIn("Where", at)))
 	case withoutIt:
 		return v.check().Fail(p, at, "%s does not say what to mount: systemd does not mount %s", b.Unit, at).
-			Wanted("What=%s", v.spec()).Fix(checks.RunHere(v.dropIn("What", v.spec())))
+			Want("What=%s", v.spec()).WithRemedy(checks.RunHere(v.dropIn("What", v.spec())))
 	}
 	fix := checks.RunHere("systemctl unmask " + quoted(name))
 	if b.Fstab == nil {
 		fix = fix.Then(v.listed())
 	}
 	return v.check().Fail(p, at, "%s is masked: %s is not mounted at boot, whatever /etc/fstab says", name, at).
-		Saw("%s", b.Unit).Wanted("no such mask").Fix(fix)
+		Got("%s", b.Unit).Want("no such mask").WithRemedy(fix)
 }
 
 // judgeStart judges what nothing mounts at boot.
 func (p place) judgeStart(v volume) checks.Finding {
 	at, b, name := v.Mount.Point, v.Boot, unitName(v.Mount.Point, ".mount")
-	enable := checks.RunHere(systemd.Command("add-wants local-fs.target", quoted(name))).Mends("ls /etc/systemd/system/local-fs.target.wants")
+	enable := checks.RunHere(systemd.SystemctlIfExists("add-wants local-fs.target", quoted(name))).Automatable("ls /etc/systemd/system/local-fs.target.wants")
 	switch {
 	case b.Map != "":
 		return v.check().Fail(p, at, "%s is mounted by autofs (%s), which is not started at boot", at, b.Map).
-			Fix(checks.RunHere(systemd.Command("enable", "autofs")).Mends("systemctl is-enabled autofs"))
+			WithRemedy(checks.RunHere(systemd.SystemctlIfExists("enable", "autofs")).Automatable("systemctl is-enabled autofs"))
 	case b.Unit != "":
-		return v.check().Fail(p, at, "%s is not enabled: %s is not mounted at boot", b.Unit, at).Fix(enable)
+		return v.check().Fail(p, at, "%s is not enabled: %s is not mounted at boot", b.Unit, at).WithRemedy(enable)
 	case b.Fstab.automount():
 		name = unitName(at, ".automount")
-		return v.check().Fail(p, at, "%s is masked: nothing mounts %s after a reboot", name, at).Fix(checks.RunHere("systemctl unmask " + quoted(name)))
+		return v.check().Fail(p, at, "%s is masked: nothing mounts %s after a reboot", name, at).WithRemedy(checks.RunHere("systemctl unmask " + quoted(name)))
 	case b.Fstab.last("noauto", "auto"):
 		return v.check().Fail(p, at, "/etc/fstab has noauto for %s: it is not mounted at boot", at).
-			Saw("%s", strings.Join(b.Fstab.Options, ",")).Wanted("no noauto").Fix(v.mend(v.replace(map[string]string{"noauto": "auto"})))
+			Got("%s", strings.Join(b.Fstab.Options, ",")).Want("no noauto").WithRemedy(v.mend(v.replace(map[string]string{"noauto": "auto"})))
 	}
 	return v.check().Fail(p, at, "/etc/fstab starts %s with %s, which no boot reaches", at, strings.Join(b.Fstab.targets(), ", ")).
-		Saw("%s", strings.Join(b.Fstab.Options, ",")).Fix(enable)
+		Got("%s", strings.Join(b.Fstab.Options, ",")).WithRemedy(enable)
 }
 
 // judgeSame judges whether the next boot mounts what is mounted now.
@@ -204,13 +204,13 @@ func (p place) judgeSame(v volume) checks.Finding {
 		return v.check().Unknown(p, at, "nothing is mounted on the automount point %s yet", at)
 	case b.Device != b.Mounted && b.Device != "" && b.Mounted != "":
 		return v.check().Fail(p, at, "the next boot mounts %s on %s (%s), not %s, which is mounted now", e.Spec, at, b.from(), m.Source).
-			Saw("%s: %s", e.Spec, b.Device).Wanted("%s", v.spec()).Fix(checks.RunHere(v.change(0, "What", v.spec())))
+			Got("%s: %s", e.Spec, b.Device).Want("%s", v.spec()).WithRemedy(checks.RunHere(v.change(0, "What", v.spec())))
 	case !e.isType(m.Type):
 		return v.check().Fail(p, at, "the next boot mounts %s as %s (%s), but it is %s", at, e.Type, b.from(), m.Type).
-			Saw("%s", e.Type).Wanted("%s", m.Type).Fix(v.mend(v.change(2, "Type", m.Type)))
+			Got("%s", e.Type).Want("%s", m.Type).WithRemedy(v.mend(v.change(2, "Type", m.Type)))
 	case e.subvolume(m) != "":
 		return v.check().Fail(p, at, "the next boot mounts another subvolume on %s (%s) than %s, which is mounted now", at, b.from(), m.Root).
-			Saw("%s", e.subvolume(m)).Wanted("subvol=%s", m.Root).Fix(checks.RunHere(v.replace(map[string]string{e.subvolume(m): "subvol=" + m.Root})))
+			Got("%s", e.subvolume(m)).Want("subvol=%s", m.Root).WithRemedy(checks.RunHere(v.replace(map[string]string{e.subvolume(m): "subvol=" + m.Root})))
 	case b.Automount && !b.Enabled, b.Map != "":
 		return v.check().Pass(p, at, "%s is a separate mount (%s), mounted on the first access by %s", at, m.Source, b.from())
 	case b.Unit != "":
@@ -256,10 +256,10 @@ func (p place) judgeOptions(dir string, v volume) checks.Finding {
 		return optOptions.Unknown(p, dir, "nothing is mounted on the automount point %s yet", m.Point)
 	case unfit[m.Type] != "":
 		return optOptions.Fail(p, dir, "%s is on %s, which %s: it cannot hold Carbonio", dir, m.Type, unfit[m.Type]).
-			Saw("%s", m).Wanted("ext4 or xfs").Fix(checks.RunHere(p.another())).Needing(optMount.On(dir))
+			Got("%s", m).Want("ext4 or xfs").WithRemedy(checks.RunHere(p.another())).CausedBy(optMount.Ref(dir))
 	case len(bad) == 0 && len(then) > 0:
 		return optOptions.Fail(p, dir, "the next boot mounts %s %s (%s)", dir, strings.Join(then, ", "), v.Boot.from()).
-			Saw("%s", strings.Join(v.Boot.entry().Options, ",")).Wanted("%s", opposites(then)).Fix(v.mend(v.replace(allowing)))
+			Got("%s", strings.Join(v.Boot.entry().Options, ",")).Want("%s", opposites(then)).WithRemedy(v.mend(v.replace(allowing)))
 	case len(bad) == 0:
 		return optOptions.Pass(p, dir, "%s is mounted read-write, with exec and suid", dir)
 	}
@@ -268,9 +268,9 @@ func (p place) judgeOptions(dir string, v volume) checks.Finding {
 		fix = v.mend(v.replace(allowing)).Then(fix)
 	}
 	f := optOptions.Fail(p, dir, "%s is mounted %s", dir, strings.Join(bad, ", ")).
-		Saw("%s", strings.Join(m.Options, ",")).Wanted("%s", opposites(bad)).Fix(fix, m.Point)
+		Got("%s", strings.Join(m.Options, ",")).Want("%s", opposites(bad)).WithRemedy(fix, m.Point)
 	if bad[0] == "ro" && strings.HasPrefix(m.Type, "ext") {
-		f = f.With("note", "the kernel makes a file system read-only after an error: see dmesg")
+		f = f.WithEvidence("note", "the kernel makes a file system read-only after an error: see dmesg")
 	}
 	return f
 }

@@ -23,8 +23,8 @@ type layout struct {
 	// Below are the disks that are mounted below /opt, and on or below /var.
 	Below []volume `json:"below,omitempty"`
 	// Missing are the mounts that the next boot makes there, and that are not there now.
-	Missing     []missing     `json:"missing,omitempty"`
-	FstabUnseen checks.Unseen `json:"fstab_unseen,omitzero"` // others may be missing
+	Missing     []missing         `json:"missing,omitempty"`
+	FstabUnseen checks.ProbeError `json:"fstab_unseen,omitzero"` // others may be missing
 	// Container: its host mounts the file systems that it does not mount itself.
 	Container bool `json:"container,omitempty"`
 }
@@ -45,17 +45,17 @@ type missing struct {
 // boot is what the next boot mounts at a point: what a unit file says; without one,
 // a line of fstab; without that, a map of autofs.
 type boot struct {
-	Fstab       *entry        `json:"fstab,omitempty"`
-	FstabUnseen checks.Unseen `json:"fstab_unseen,omitzero"`
-	NoDisk      bool          `json:"no_disk,omitempty"` // it names a disk that does not exist
-	Unit        string        `json:"unit,omitempty"`    // the file of a systemd mount unit
-	Map         string        `json:"map,omitempty"`     // of autofs
-	Mount       *entry        `json:"mount,omitempty"`   // what the unit or the map mounts
-	Fault       unitFault     `json:"fault,omitempty"`   // why systemd does not start the unit
-	Enabled     bool          `json:"enabled,omitempty"` // at boot
-	Automount   bool          `json:"automount,omitempty"`
-	UUID        string        `json:"uuid,omitempty"`      // of what is mounted now
-	Directory   string        `json:"directory,omitempty"` // where else that is mounted, for a bind mount
+	Fstab       *entry            `json:"fstab,omitempty"`
+	FstabUnseen checks.ProbeError `json:"fstab_unseen,omitzero"`
+	NoDisk      bool              `json:"no_disk,omitempty"` // it names a disk that does not exist
+	Unit        string            `json:"unit,omitempty"`    // the file of a systemd mount unit
+	Map         string            `json:"map,omitempty"`     // of autofs
+	Mount       *entry            `json:"mount,omitempty"`   // what the unit or the map mounts
+	Fault       unitFault         `json:"fault,omitempty"`   // why systemd does not start the unit
+	Enabled     bool              `json:"enabled,omitempty"` // at boot
+	Automount   bool              `json:"automount,omitempty"`
+	UUID        string            `json:"uuid,omitempty"`      // of what is mounted now
+	Directory   string            `json:"directory,omitempty"` // where else that is mounted, for a bind mount
 	// Device and Mounted are what is mounted then, and now, each without the
 	// links by which it may be called; empty: not known.
 	Device  string `json:"device,omitempty"`
@@ -80,7 +80,7 @@ func (b boot) entry() *entry {
 	return b.Fstab
 }
 
-func observeLayout(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (layout, error) {
+func observeLayout(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (layout, error) {
 	mounts, err := readMounts(host)
 	if err != nil {
 		return layout{}, err
@@ -121,7 +121,7 @@ type plan struct {
 	units  tree
 	fstab  []entry
 	flaws  map[string]text.Flaw // of fstab, by mount point
-	unseen checks.Unseen        // why fstab is not known
+	unseen checks.ProbeError    // why fstab is not known
 	start  start
 }
 
@@ -130,7 +130,7 @@ func readPlan(host checks.Host, mounts []mount) plan {
 	p := plan{host: host, mounts: mounts, units: units, start: units.nextStart()}
 	text, err := host.ReadFile("etc/fstab")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		p.unseen = checks.Why(err)
+		p.unseen = checks.ClassifyError(err)
 	}
 	if cmdline, _ := host.ReadFile("proc/cmdline"); slices.ContainsFunc(strings.Fields(cmdline), func(w string) bool { return w == "fstab=no" || w == "fstab=0" }) {
 		return p // systemd-fstab-generator(8)
@@ -207,7 +207,7 @@ func (p plan) missing() []missing {
 		}
 		b := p.boot(holds, at)
 		e := b.entry()
-		unseen := e == nil && b.Unit == "" && b.FstabUnseen != checks.Unseen{}
+		unseen := e == nil && b.Unit == "" && b.FstabUnseen != checks.ProbeError{}
 		if unseen || e != nil && b.starts() && !(mount{Type: e.Type}).fixed() {
 			out = append(out, missing{at, holds, b})
 		}
@@ -227,7 +227,7 @@ func (p plan) unit(b *boot, point string) {
 	file, text, err := p.units.file(name, dirs)
 	switch {
 	case err != nil:
-		b.FstabUnseen = checks.Why(err)
+		b.FstabUnseen = checks.ClassifyError(err)
 		return
 	case file != "":
 		b.Unit, u = file, unit{}

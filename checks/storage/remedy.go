@@ -30,12 +30,12 @@ func (v volume) fstabLine() string {
 // listed adds it to fstab. Empty, and the catalogue speaks, where it would not be safe
 // to paste; so with all that follow.
 func (v volume) listed() checks.Remedy {
-	if !checks.Plain(v.spec(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
+	if !checks.IsShellSafe(v.spec(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
 		return nil
 	}
 	add := checks.RunHere(fmt.Sprintf(`! mountpoint -q %s || findmnt --fstab -M %[1]s || printf '\n%%s\n' '%s' >> /etc/fstab`, v.Mount.Point, v.fstabLine()) + reload)
 	if v.Mount.Point == optDir && v.lasts() { // another disk may be there for a day, and would then hold up the boot
-		add = add.Mends("cat " + fstabFile)
+		add = add.Automatable("cat " + fstabFile)
 	}
 	return add.Then(checks.RunHere("findmnt --verify").Repeatable())
 }
@@ -51,9 +51,9 @@ func (v volume) mend(change string) checks.Remedy {
 	case v.Boot.Map != "":
 		return checks.RunHere(change)
 	case v.Boot.Unit != "":
-		return checks.RunHere(change).Mends("cat " + v.dropIns() + "/*")
+		return checks.RunHere(change).Automatable("cat " + v.dropIns() + "/*")
 	}
-	return checks.RunHere(change).Mends("cat " + fstabFile)
+	return checks.RunHere(change).Automatable("cat " + fstabFile)
 }
 
 // rename names what is mounted now, in place of something that cannot be mounted.
@@ -69,10 +69,10 @@ func (v volume) rename() checks.Remedy {
 func (v volume) edit(script string) string {
 	e := v.Boot.Fstab
 	spec, point := `[^#[:space:]]\S*`, cmp.Or(e.Written, v.Mount.Point)
-	if !checks.Plain(point) {
+	if !checks.IsShellSafe(point) {
 		return ""
 	}
-	if checks.Plain(e.Spec) {
+	if checks.IsShellSafe(e.Spec) {
 		spec = regexp.QuoteMeta(e.Spec)
 	}
 	return fmt.Sprintf(`sed -i -E '\!^\s*%s\s+%s(\s|$)!{%s}' /etc/fstab`, spec, regexp.QuoteMeta(point), script) + reload
@@ -103,7 +103,7 @@ func (v volume) bound() bool {
 func (v volume) change(field int, key, to string) string {
 	b := v.Boot
 	switch {
-	case !checks.Plain(to), b.Map != "" && !checks.Plain(b.Map):
+	case !checks.IsShellSafe(to), b.Map != "" && !checks.IsShellSafe(b.Map):
 		return ""
 	case b.Unit != "":
 		return v.dropIn(key, to)
@@ -126,7 +126,7 @@ func (v volume) replace(with map[string]string) string {
 	}
 	edit := strings.Join(edits, "; ")
 	switch {
-	case !checks.Plain(changed...), b.Map != "" && !checks.Plain(b.Map):
+	case !checks.IsShellSafe(changed...), b.Map != "" && !checks.IsShellSafe(b.Map):
 		return ""
 	case b.Map != "":
 		return fmt.Sprintf("sed -i -E '%s' %s\nsystemctl reload autofs", edit, b.Map)
@@ -138,7 +138,7 @@ func (v volume) replace(with map[string]string) string {
 
 // dropIn is a file that has the last word on a setting of a mount unit.
 func (v volume) dropIn(key, value string) string {
-	if !checks.Plain(value, strings.ReplaceAll(v.Boot.Unit, `\`, "")) {
+	if !checks.IsShellSafe(value, strings.ReplaceAll(v.Boot.Unit, `\`, "")) {
 		return ""
 	}
 	return fmt.Sprintf(`[ ! -e %s ] || { mkdir -p %s; printf '[Mount]\n%s=%s\n' > %[2]s/zz-%[5]s.conf; }`,
@@ -155,13 +155,13 @@ func remount(point, options string) checks.Remedy {
 	if strings.Contains(options, "rw") {
 		return fix
 	}
-	return fix.Mends("findmnt -no OPTIONS " + point)
+	return fix.Automatable("findmnt -no OPTIONS " + point)
 }
 
 // quoted is the name of a unit in a command: a backslash is the only mark in it
 // that a shell would take for something.
 func quoted(unit string) string {
-	if checks.Plain(unit) {
+	if checks.IsShellSafe(unit) {
 		return unit
 	}
 	return "'" + unit + "'"

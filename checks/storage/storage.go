@@ -13,10 +13,12 @@ import (
 
 // Module is the subject.
 var Module = &checks.Module{
-	Name:     "storage",
-	Checks:   catalogue,
-	Settings: []checks.AnySetting{spaceFree, inodesFree, checks.Profiles, users, quota},
-	Judge:    judge,
+	Name:        "storage",
+	Checks:      catalogue,
+	Settings:    []checks.AnySetting{spaceFree, inodesFree, checks.SizingProfiles, users, quota},
+	Judge:       judge,
+	Local:       true,
+	RemedyScope: checks.RemedyOnStorage,
 }
 
 var (
@@ -55,61 +57,84 @@ var quota = &checks.Setting[float64]{
 var catalogue = []*checks.Check{optMount, dataDisks, optOptions, tmpOptions, diskErrors, space, inodes, size}
 
 var (
-	layouts     = &checks.Look[checks.Nothing, layout]{Kind: "layout", Targets: layoutTargets, Observe: observeLayout}
-	filesystems = &checks.Look[disk, filesystem]{Kind: "filesystem", Targets: filesystemTargets, Observe: observeFilesystem}
+	layouts = &checks.Probe[checks.NoParams, layout]{
+		Kind:    "layout",
+		Targets: layoutTargets,
+		Observe: observeLayout,
+	}
+	filesystems = &checks.Probe[disk, filesystem]{
+		Kind:    "filesystem",
+		Targets: filesystemTargets,
+		Observe: observeFilesystem,
+	}
 )
 
 var optMount = &checks.Check{
-	ID:     "storage.opt-mount",
-	Title:  "/opt of a mailstore is a separate mount, now and after a reboot",
-	Why:    "Mail is stored below /opt. On the system's disk it can fill the system; if the mount is missing after a reboot, or is of another disk, the node starts without its mail.",
-	Manual: "df -h /opt\nfindmnt -T /opt\ngrep /opt /etc/fstab\nsystemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system is stronger than fstab",
+	ID:    "storage.opt-mount",
+	Title: "/opt of a mailstore is a separate mount, now and after a reboot",
+	Why: "Mail is stored below /opt. On the system's disk it can fill the system; if the mount is missing after " +
+		"a reboot, or is of another disk, the node starts without its mail.",
+	Manual: "df -h /opt\n" +
+		"findmnt -T /opt\n" +
+		"grep /opt /etc/fstab\n" +
+		"systemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system is stronger than fstab",
 	Remedy: checks.RunHere("lsblk -f     # find the disk for the mail").Repeatable().Then(checks.Advise(
 		"if it is empty, format it with mkfs.ext4; add it to /etc/fstab: UUID=… /opt ext4 defaults 0 2\n" +
 			"then, before anything is installed below /opt: systemctl daemon-reload && mount /opt")),
 	Sources:    []platform.Source{platform.ScenarioHA.On("primary storage mounted on /opt"), platform.Redundant.On("primary storage mounted on /opt"), platform.ManPages.On("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)")},
-	Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{layouts},
+	Components: []platform.Component{platform.Mailstore},
+	Probes:     []checks.AnyProbe{layouts},
 }
 
 var dataDisks = &checks.Check{
-	ID:      "storage.disks",
-	Title:   "The disks below /opt and /var are mounted, and come back after a reboot as they are now",
-	Why:     "Message stores, the data of Kafka, ZooKeeper and PostgreSQL, and logs may have disks of their own. One that is missing, now or after a reboot, leaves its service without its data, or with an empty directory that it fills anew: what it writes there is hidden as soon as the disk is back.",
+	ID:    "storage.disks",
+	Title: "The disks below /opt and /var are mounted, and come back after a reboot as they are now",
+	Why: "Message stores, the data of Kafka, ZooKeeper and PostgreSQL, and logs may have disks of their own. " +
+		"One that is missing, now or after a reboot, leaves its service without its data, or with an empty " +
+		"directory that it fills anew: what it writes there is hidden as soon as the disk is back.",
 	Manual:  "findmnt -lo TARGET,SOURCE,FSTYPE,OPTIONS --real\nfindmnt --verify\ncat /etc/fstab",
 	Remedy:  checks.RunHere("findmnt --verify     # then list each disk in /etc/fstab, by its UUID: lsblk -f").Repeatable(),
 	Sources: []platform.Source{platform.ManPages.On("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)")},
-	Looks:   []checks.AnyLook{layouts}, Since: "0.2",
+	Probes:  []checks.AnyProbe{layouts},
+	Since:   "0.2",
 }
 
 var optOptions = &checks.Check{
-	ID:     "storage.opt-options",
-	Title:  "/opt is mounted read-write, with exec and suid, now and after a reboot",
-	Why:    "Every program of Carbonio runs from /opt/zextras: noexec stops all of them, nosuid disables the file capabilities that let nginx and slapd open ports below 1024, and nothing can be installed on a read-only /opt.",
+	ID:    "storage.opt-options",
+	Title: "/opt is mounted read-write, with exec and suid, now and after a reboot",
+	Why: "Every program of Carbonio runs from /opt/zextras: noexec stops all of them, nosuid disables the file " +
+		"capabilities that let nginx and slapd open ports below 1024, and nothing can be installed on a " +
+		"read-only /opt.",
 	Manual: "findmnt -n -o OPTIONS -T /opt",
 	Remedy: checks.RunHere("mount -o remount,rw,exec,suid /opt         # now\n" +
 		"vi /etc/fstab                              # and permanently: remove ro, noexec and nosuid"),
 	Sources: []platform.Source{platform.CarbonioCore.On("postinst, setcap"), platform.CoreUtils.On("postinst, setcap"), platform.ManPages.On("mount(8)")},
-	Looks:   []checks.AnyLook{layouts},
+	Probes:  []checks.AnyProbe{layouts},
 }
 
 var tmpOptions = &checks.Check{
-	ID:      "storage.tmp",
-	Title:   "The playbook can run its script in /tmp",
-	Why:     "The playbooks that install and upgrade Carbonio copy apply-pending-setups.sh to /tmp of each node, and run it there. With noexec, as hardening guides ask for, they stop with \"Permission denied\" after all packages are installed.",
+	ID:    "storage.tmp",
+	Title: "The playbook can run its script in /tmp",
+	Why: "The playbooks that install and upgrade Carbonio copy apply-pending-setups.sh to /tmp of each node, " +
+		"and run it there. With noexec, as hardening guides ask for, they stop with \"Permission denied\" after " +
+		"all packages are installed.",
 	Manual:  "findmnt -n -o OPTIONS -T /tmp",
 	Remedy:  remountExec(tmpDir),
 	Sources: []platform.Source{platform.Installer.On("execute-carbonio-pending-setups"), platform.UpgradePlaybook.On("execute-carbonio-pending-setups")},
-	Phases:  []checks.Phase{checks.Preinstall, checks.Upgrade}, Looks: []checks.AnyLook{scratches},
+	Phases:  []checks.Phase{checks.Preinstall, checks.Upgrade},
+	Probes:  []checks.AnyProbe{scratches},
 }
 
 var diskErrors = &checks.Check{
-	ID:      "storage.errors",
-	Title:   "The kernel has found no errors on file systems, and no array lacks a disk",
-	Why:     "A disk that fails shows it weeks before: the kernel records what it finds wrong on a file system, and goes on, until the day on which it makes it read-only. An array goes on with one disk less in the same way, and without a word.",
+	ID:    "storage.errors",
+	Title: "The kernel has found no errors on file systems, and no array lacks a disk",
+	Why: "A disk that fails shows it weeks before: the kernel records what it finds wrong on a file system, and " +
+		"goes on, until the day on which it makes it read-only. An array goes on with one disk less in the same " +
+		"way, and without a word.",
 	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat",
 	Remedy:  checks.RunHere("dmesg -T | grep -iE 'i/o error|ext4-fs error'     # which disk it is; then smartctl -a /dev/sdX").Repeatable(),
 	Sources: []platform.Source{platform.Ext4, platform.ManPages.On("md(4), e2fsck(8)")},
-	Looks:   []checks.AnyLook{damages},
+	Probes:  []checks.AnyProbe{damages},
 }
 
 // What is measured of a file system.
@@ -119,13 +144,15 @@ var (
 )
 
 var space = &checks.Check{
-	ID:      checks.SpaceID,
-	Title:   "The file systems have free space",
-	Why:     "A full file system stops mail delivery, databases and the mesh at once; zmcontrol itself warns below 100 MB. With /boot full the next kernel stays half installed, and every later installation of a package fails.",
+	ID:    checks.StorageSpaceID,
+	Title: "The file systems have free space",
+	Why: "A full file system stops mail delivery, databases and the mesh at once; zmcontrol itself warns below " +
+		"100 MB. With /boot full the next kernel stays half installed, and every later installation of a " +
+		"package fails.",
 	Manual:  "df -h / /opt /var /var/log /boot /usr /tmp",
 	Remedy:  checks.RunHere("du -xh --max-depth=3 / | sort -h | tail -20     # find what fills it"),
 	Sources: []platform.Source{platform.Policy.On("space_free"), platform.CoreUtils.On("zmcontrol, zimbra_disk_threshold (100 MB)")},
-	Looks:   []checks.AnyLook{filesystems},
+	Probes:  []checks.AnyProbe{filesystems},
 	Metrics: []*checks.Metric{freeSpace, freeBytes},
 }
 
@@ -136,17 +163,20 @@ var inodes = &checks.Check{
 	Manual:  "df -i / /opt /var /var/log /boot /usr /tmp",
 	Remedy:  checks.RunHere("du -x --inodes --max-depth=3 / | sort -n | tail -20     # find what uses them"),
 	Sources: []platform.Source{platform.Policy.On("inodes_free")},
-	Looks:   []checks.AnyLook{filesystems},
+	Probes:  []checks.AnyProbe{filesystems},
 }
 
 var size = &checks.Check{
-	ID:      "storage.size",
-	Title:   "The disks are as large as the components and users of the node need",
-	Why:     "Mail storage is users × quota, on top of what the system needs. The manual's example: 150 users × 5 GB = 750 GB, plus 30 GB for the system, is 780 GB. Sizes are in GB of 10^9 bytes; 5 % less still passes, because a file system keeps some space to itself. Ubuntu's installer gives the system half of the disk, and never more than 100 GiB: the rest is left in the volume group.",
+	ID:    "storage.size",
+	Title: "The disks are as large as the components and users of the node need",
+	Why: "Mail storage is users × quota, on top of what the system needs. The manual's example: 150 users × 5 " +
+		"GB = 750 GB, plus 30 GB for the system, is 780 GB. Sizes are in GB of 10^9 bytes; 5 % less still " +
+		"passes, because a file system keeps some space to itself. Ubuntu's installer gives the system half of " +
+		"the disk, and never more than 100 GiB: the rest is left in the volume group.",
 	Manual:  "df -H / /opt /var     # -H counts in GB, -h in GiB",
 	Remedy:  checks.RunHere("lsblk     # find the disk to enlarge; or agree on its size with Zextras, and set profiles, users and quota_gb in the configuration").Repeatable(),
 	Sources: []platform.Source{platform.Policy.On("profiles, users, quota_gb"), platform.Requirements.On("the sizing example"), platform.Subiquity.On("sizing-policy")},
-	Looks:   []checks.AnyLook{layouts, filesystems},
+	Probes:  []checks.AnyProbe{layouts, filesystems},
 }
 
 const (
@@ -162,9 +192,9 @@ type disk struct {
 	Device string `json:"device"` // "8:17"
 }
 
-func layoutTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing], error) {
+func layoutTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	self := scope.Self().Node
-	return []checks.Target[checks.Nothing]{{Name: self, Node: self}}, nil
+	return []checks.Target[checks.NoParams]{{Name: self, Node: self}}, nil
 }
 
 // watched are the paths of a node whose file systems matter.

@@ -17,9 +17,9 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // ubuntu is what Ubuntu 24.04 with a disk for /opt shows, shortened.
 const ubuntu = `24 30 0:22 / /proc rw,nosuid,nodev,noexec,relatime shared:12 - proc proc rw
@@ -86,7 +86,7 @@ func FuzzBoot(f *testing.F) {
 			"proc/self/mountinfo": ubuntu, "etc/auto.master": master, "etc/auto.direct": direct, "etc/systemd/system/opt.mount": unit,
 			"etc/systemd/system/default.target": unit,
 		})
-		l, err := observeLayout(t.Context(), checks.Host{Files: files}, checks.Target[checks.Nothing]{})
+		l, err := observeLayout(t.Context(), checks.Host{Files: files}, checks.Target[checks.NoParams]{})
 		require.NoError(t, err)
 		if e := l.Boot.Mount; e != nil && l.Boot.Unit != "" {
 			require.NotEmpty(t, e.Spec)
@@ -99,7 +99,7 @@ func scopeOf(c ...platform.Component) checks.Scope {
 }
 
 func TestTargets(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{"proc/self/mountinfo": ubuntu})}
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": ubuntu})}
 	names := func(c platform.Component) string {
 		targets, err := filesystemTargets(scopeOf(c), host)
 		require.NoError(t, err)
@@ -112,15 +112,15 @@ func TestTargets(t *testing.T) {
 	}
 	require.Equal(t, "/ /opt /opt/zextras/store", names(platform.Mailstore))
 	require.Equal(t, "/ /opt /var/lib/queue /opt/zextras/store", names(platform.Kafka))
-	host.Files = checkstest.Files(map[string]string{"proc/self/mountinfo": ubuntu + "142 30 252:1 / /boot rw - ext4 /dev/vda1 rw\n143 30 252:3 / /var/log rw - ext4 /dev/vda3 rw\n"})
+	host.Files = checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": ubuntu + "142 30 252:1 / /boot rw - ext4 /dev/vda1 rw\n143 30 252:3 / /var/log rw - ext4 /dev/vda3 rw\n"})
 	require.Equal(t, "/ /opt /var/log /boot /opt/zextras/store", names(platform.Mailstore))
 
-	_, err := filesystemTargets(scopeOf(platform.Kafka), checks.Host{Files: checkstest.Files(nil)})
+	_, err := filesystemTargets(scopeOf(platform.Kafka), checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.ErrorIs(t, err, fs.ErrNotExist)
 
 	here, err := layoutTargets(scopeOf(), host)
 	require.NoError(t, err)
-	require.Equal(t, []checks.Target[checks.Nothing]{{Name: "a.example.com", Node: "a.example.com"}}, here)
+	require.Equal(t, []checks.Target[checks.NoParams]{{Name: "a.example.com", Node: "a.example.com"}}, here)
 }
 
 func link(to string) *fstest.MapFile {
@@ -129,7 +129,7 @@ func link(to string) *fstest.MapFile {
 
 // disks are what udev makes of /dev/vdb1 and of the logical volume vg/opt.
 func disks(files map[string]string) fstest.MapFS {
-	out := checkstest.Files(files)
+	out := checkstest.FakeFiles(files)
 	out["dev/vdb1"] = &fstest.MapFile{}
 	out["dev/vdc"] = &fstest.MapFile{}
 	out["dev/dm-0"] = &fstest.MapFile{}
@@ -205,7 +205,7 @@ func TestObserveLayout(t *testing.T) {
 			for at, to := range test.links {
 				files[at] = link(to)
 			}
-			l, err := observeLayout(t.Context(), checks.Host{Files: files}, checks.Target[checks.Nothing]{})
+			l, err := observeLayout(t.Context(), checks.Host{Files: files}, checks.Target[checks.NoParams]{})
 			require.NoError(t, err)
 			test.want(t, l)
 		})
@@ -323,7 +323,7 @@ func TestObserveBoot(t *testing.T) {
 			for at, to := range test.links {
 				files[at] = link(to)
 			}
-			l, err := observeLayout(t.Context(), checks.Host{Files: files}, checks.Target[checks.Nothing]{})
+			l, err := observeLayout(t.Context(), checks.Host{Files: files}, checks.Target[checks.NoParams]{})
 			require.NoError(t, err)
 			test.want(t, l.Boot)
 		})
@@ -365,7 +365,7 @@ func TestObserveMissing(t *testing.T) {
 			for at, to := range test.links {
 				files[at] = link(to)
 			}
-			l, err := observeLayout(t.Context(), checks.Host{Files: files}, checks.Target[checks.Nothing]{})
+			l, err := observeLayout(t.Context(), checks.Host{Files: files}, checks.Target[checks.NoParams]{})
 			require.NoError(t, err)
 			var got []string
 			for _, m := range l.Missing {
@@ -382,8 +382,8 @@ func TestObserveMissing(t *testing.T) {
 
 func TestObserveLayoutUnseen(t *testing.T) {
 	for _, text := range []string{"", "garbage\n", "137 30 252:17 / /opt rw - ext4 /dev/vdb1 rw\n"} {
-		host := checks.Host{Files: checkstest.Files(map[string]string{"proc/self/mountinfo": text})}
-		_, err := observeLayout(t.Context(), host, checks.Target[checks.Nothing]{})
+		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": text})}
+		_, err := observeLayout(t.Context(), host, checks.Target[checks.NoParams]{})
 		require.ErrorContains(t, err, "no mount of /")
 	}
 }
@@ -396,23 +396,23 @@ func TestObserveStaleMount(t *testing.T) {
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 }
 
-type stale struct{ checkstest.Machine }
+type stale struct{ checkstest.FakeMachine }
 
-func (stale) Usage(ctx context.Context, _ string) (checks.Usage, error) {
+func (stale) Usage(ctx context.Context, _ string) (checks.DiskUsage, error) {
 	<-ctx.Done()
-	return checks.Usage{}, ctx.Err()
+	return checks.DiskUsage{}, ctx.Err()
 }
 
 // The whole way, on a healthy mailstore.
 func TestLookAndJudge(t *testing.T) {
 	scope := scopeOf(platform.Mailstore)
 	users.Set(scope.Settings, 150)
-	room := checks.Usage{Total: 900 * gb, Free: 800 * gb, Inodes: 100, InodesFree: 99}
-	for _, f := range checkstest.Findings(t, Module, scope, checks.Host{
+	room := checks.DiskUsage{Total: 900 * gb, Free: 800 * gb, Inodes: 100, InodesFree: 99}
+	for _, f := range checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
 		Files:   disks(map[string]string{"proc/self/mountinfo": ubuntu, "etc/fstab": "UUID=0c6d /opt ext4 defaults 0 2\n/dev/vdc /opt/zextras/store xfs\n", "sys/fs/ext4/vdb1/errors_count": "0\n"}),
-		Machine: checkstest.Machine{Usages: map[string]checks.Usage{"/": room, "/opt": room, "/opt/zextras/store": room}},
+		Machine: checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": room, "/opt": room, "/opt/zextras/store": room}},
 	}) {
-		require.Equal(t, checks.Pass, f.Status, checkstest.Render([]checks.Finding{f}))
+		require.Equal(t, checks.Pass, f.Status, checkstest.RenderFindings([]checks.Finding{f}))
 	}
 }
 
@@ -426,7 +426,7 @@ func TestSpare(t *testing.T) {
 		"sys/dev/block/253:5/dm/uuid": "LVM-y\n", "sys/dev/block/253:5/slaves/dm-3/dm/uuid": "LVM-y-tpool\n", "sys/dev/block/253:5/slaves/dm-3/size": "1000000000\n",
 	}
 	for device, want := range map[string]filesystem{"253:0": {Volume: "ubuntu--vg-ubuntu--lv", Spare: 700_000_000 * 512}, "253:4": {}, "253:5": {}, "8:1": {}} {
-		volume, left := spare(checks.Host{Files: checkstest.Files(sys)}, device)
+		volume, left := spare(checks.Host{Files: checkstest.FakeFiles(sys)}, device)
 		require.Equal(t, want, filesystem{Volume: volume, Spare: left}, device)
 	}
 }
@@ -434,11 +434,11 @@ func TestSpare(t *testing.T) {
 // A list of profiles that is given replaces the built-in one.
 func TestProfiles(t *testing.T) {
 	scope := scopeOf(platform.Mailstore)
-	checks.Profiles.Set(scope.Settings, []platform.Profile{{Name: "large", Components: []platform.Component{platform.Mailstore}, DiskGB: 500}})
-	room := checks.Usage{Total: 100 * gb, Free: 90 * gb}
-	for _, f := range checkstest.Findings(t, Module, scope, checks.Host{
+	checks.SizingProfiles.Set(scope.Settings, []platform.Profile{{Name: "large", Components: []platform.Component{platform.Mailstore}, DiskGB: 500}})
+	room := checks.DiskUsage{Total: 100 * gb, Free: 90 * gb}
+	for _, f := range checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
 		Files:   disks(map[string]string{"proc/self/mountinfo": ubuntu}),
-		Machine: checkstest.Machine{Usages: map[string]checks.Usage{"/": room, "/opt": room, "/opt/zextras/store": room}},
+		Machine: checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": room, "/opt": room, "/opt/zextras/store": room}},
 	}) {
 		if f.Check == size {
 			require.Equal(t, checks.Warn, f.Status)
@@ -455,11 +455,11 @@ func TestSettings(t *testing.T) {
 		quota:      {[]string{"0", "0.5"}, []string{"-5"}},
 	} {
 		for _, v := range values.good {
-			_, err := setting.Decode(checkstest.Strict([]byte(v)))
+			_, err := setting.Decode(checkstest.StrictDecoder([]byte(v)))
 			require.NoError(t, err, setting.About().Key)
 		}
 		for _, v := range values.bad {
-			_, err := setting.Decode(checkstest.Strict([]byte(v)))
+			_, err := setting.Decode(checkstest.StrictDecoder([]byte(v)))
 			require.ErrorContains(t, err, "out of range", setting.About().Key)
 		}
 	}

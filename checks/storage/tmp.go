@@ -9,7 +9,11 @@ import (
 
 const tmpDir = "/tmp"
 
-var scratches = &checks.Look[checks.Nothing, scratch]{Kind: "tmp", Targets: layoutTargets, Observe: observeScratch}
+var scratches = &checks.Probe[checks.NoParams, scratch]{
+	Kind:    "tmp",
+	Targets: layoutTargets,
+	Observe: observeScratch,
+}
 
 // A scratch is the mount that holds /tmp. The playbooks do not reboot: only how it is now counts.
 type scratch struct {
@@ -17,20 +21,20 @@ type scratch struct {
 	NoExec bool   `json:"noexec,omitempty"`
 }
 
-func observeScratch(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (scratch, error) {
+func observeScratch(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (scratch, error) {
 	mounts, err := readMounts(host)
 	m, _ := holder(mounts, follow(host, tmpDir))
 	return scratch{m.Point, slices.Contains(m.Options, "noexec")}, err
 }
 
-func judgeScratch(s checks.Sight[checks.Nothing, scratch]) checks.Finding {
-	seen, got := s.Got()
+func judgeScratch(s checks.ProbeResult[checks.NoParams, scratch]) checks.Finding {
+	seen, got := s.Data()
 	switch {
 	case !got:
-		return tmpOptions.Unseen(s, tmpDir)
+		return tmpOptions.UnknownFromProbe(s, tmpDir)
 	case seen.NoExec:
 		return tmpOptions.Fail(s, tmpDir, "/tmp is mounted noexec: the playbook cannot run its script for pending-setups there").
-			Saw("noexec on %s", seen.Point).Wanted("exec").Fix(remountExec(seen.Point), seen.Point)
+			Got("noexec on %s", seen.Point).Want("exec").WithRemedy(remountExec(seen.Point), seen.Point)
 	}
 	return tmpOptions.Pass(s, tmpDir, "programs in /tmp may be run")
 }

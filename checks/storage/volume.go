@@ -10,7 +10,7 @@ import (
 
 // A filesystem is how full one is, and how much it could grow.
 type filesystem struct {
-	checks.Usage
+	checks.DiskUsage
 	// Volume is the name of its logical volume, of LVM, where the volume group has room: Spare,
 	// in bytes.
 	Volume string `json:"volume,omitempty"`
@@ -19,7 +19,7 @@ type filesystem struct {
 
 func observeFilesystem(ctx context.Context, host checks.Host, t checks.Target[disk]) (filesystem, error) {
 	usage, err := host.Machine.Usage(ctx, t.Name)
-	f := filesystem{Usage: usage}
+	f := filesystem{DiskUsage: usage}
 	if err == nil {
 		f.Volume, f.Spare = spare(host, t.Ask.Device)
 	}
@@ -64,11 +64,11 @@ func (f filesystem) room() checks.Text {
 	if f.Spare == 0 {
 		return checks.Text{}
 	}
-	return checks.Say("; its volume group has %s left", amount(f.Spare))
+	return checks.Textf("; its volume group has %s left", amount(f.Spare))
 }
 
 func (f filesystem) grow() string {
-	if !checks.Plain(f.Volume) {
+	if !checks.IsShellSafe(f.Volume) {
 		return ""
 	}
 	return "lvextend --resizefs --extents +100%FREE /dev/mapper/" + f.Volume
@@ -80,7 +80,7 @@ func (p place) carve() string {
 	// A hyphen within the name of the group or the volume is doubled: ubuntu--vg-ubuntu--lv.
 	group, _, _ := strings.Cut(strings.ReplaceAll(p.root.Volume, "--", "\x00"), "-")
 	group = strings.ReplaceAll(group, "\x00", "-")
-	if !p.mailstore || p.installed || p.Opt.Device != p.Root.Device || !checks.Plain(group) {
+	if !p.mailstore || p.installed || p.Opt.Device != p.Root.Device || !checks.IsShellSafe(group) {
 		return ""
 	}
 	return fmt.Sprintf("lvcreate --extents 100%%FREE --name opt %s &&     # the %s that its volume group has left\n"+

@@ -9,8 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -18,11 +18,11 @@ var installationLook = of("installation", observeInstallation)
 
 // progress is how far the installation of a node has come.
 type progress struct {
-	Unfinished []packages.Package `json:"unfinished,omitempty"` // packages of Carbonio
-	Busy       []packages.Holder  `json:"busy,omitempty"`       // who is installing packages now
-	Core       bool               `json:"core,omitempty"`       // carbonio-core is installed
-	Advanced   bool               `json:"advanced,omitempty"`   // carbonio-advanced is
-	Version    bool               `json:"version,omitempty"`    // /opt/zextras/.version is there
+	Unfinished []packages.Package    `json:"unfinished,omitempty"` // packages of Carbonio
+	Busy       []packages.LockHolder `json:"busy,omitempty"`       // who is installing packages now
+	Core       bool                  `json:"core,omitempty"`       // carbonio-core is installed
+	Advanced   bool                  `json:"advanced,omitempty"`   // carbonio-advanced is
+	Version    bool                  `json:"version,omitempty"`    // /opt/zextras/.version is there
 	// Stage is the last one that carbonio-bootstrap completed: "END" is all of it.
 	Stage string `json:"stage,omitempty"`
 	// Named: the node has the name that carbonio-bootstrap gives it.
@@ -33,18 +33,18 @@ const end = "END"
 
 func observeInstallation(ctx context.Context, host checks.Host) (progress, error) {
 	var p progress
-	names, err := packages.Installed(ctx, host)
+	names, err := packages.InstalledNames(ctx, host)
 	if err != nil {
 		return p, err
 	}
 	p.Core, p.Advanced = slices.Contains(names, "carbonio-core"), slices.Contains(names, "carbonio-advanced")
-	unusual, err := packages.Unusual(host)
+	unusual, err := packages.HeldOrIncomplete(host)
 	if err != nil {
 		return p, err
 	}
-	p.Unfinished = cluster.Those(unusual, func(u packages.Package) bool { return !u.Whole() && packages.OfCarbonio(u.Name) })
+	p.Unfinished = xslices.Filter(unusual, func(u packages.Package) bool { return !u.IsFullyInstalled() && packages.IsCarbonioName(u.Name) })
 	if len(p.Unfinished) > 0 {
-		if p.Busy, err = packages.Locked(host); err != nil {
+		if p.Busy, err = packages.LockHolders(host); err != nil {
 			return p, err
 		}
 	}
@@ -88,7 +88,7 @@ var bootstrapped = []platform.Component{platform.Directory, platform.MTA, platfo
 func judgeInstallation(s sight[progress]) checks.Finding {
 	p := s.saw
 	half := func(where, fix string) checks.Finding {
-		return installation.Fail(s, s.Vantage, "the installation on %s stopped half-way: %s", s.Vantage, where).Fix(checks.RunHere(fix))
+		return installation.Fail(s, s.Vantage, "the installation on %s stopped half-way: %s", s.Vantage, where).WithRemedy(checks.RunHere(fix))
 	}
 	switch needed := s.scope.Node(s.Vantage).Has(bootstrapped...); {
 	case len(p.Busy) > 0:
@@ -98,13 +98,13 @@ func judgeInstallation(s sight[progress]) checks.Finding {
 		for _, u := range p.Unfinished {
 			saw = append(saw, u.Name+" is "+u.State)
 		}
-		return half(saw[0], "dpkg --configure -a && apt-get -f install").Saw("%s", strings.Join(saw, "\n")).Wanted("installed")
+		return half(saw[0], "dpkg --configure -a && apt-get -f install").Got("%s", strings.Join(saw, "\n")).Want("installed")
 	case p.Core && !p.Version:
 		return half("/opt/zextras/.version is missing, which comes with carbonio-core", pick(s.node.OS, "apt-get install --reinstall carbonio-core", "dnf reinstall carbonio-core"))
 	case needed && p.Core && p.Stage == "" && !p.Named:
 		return half("carbonio-bootstrap has not been run", "carbonio-bootstrap\npending-setups -a")
 	case needed && p.Stage != "" && p.Stage != end:
-		return half("carbonio-bootstrap did not get beyond "+checks.Shortened(p.Stage), "carbonio-bootstrap\npending-setups -a")
+		return half("carbonio-bootstrap did not get beyond "+checks.TruncateDetail(p.Stage), "carbonio-bootstrap\npending-setups -a")
 	}
 	return installation.Pass(s, s.Vantage, "the installation on %s was completed", s.Vantage)
 }
@@ -112,10 +112,10 @@ func judgeInstallation(s sight[progress]) checks.Finding {
 // judgeEdition compares the mailstores: only the Community Edition lacks carbonio-advanced,
 // and it does on all of them.
 func (v view) judgeEdition() []checks.Finding {
-	var seen []checks.Sight[checks.Nothing, progress]
+	var seen []checks.ProbeResult[checks.NoParams, progress]
 	var with, without []string
-	for s := range installationLook.In(v.seen) {
-		p, got := s.Got()
+	for s := range installationLook.Results(v.seen) {
+		p, got := s.Data()
 		if !got || !v.scope.Node(s.Vantage).Has(platform.Mailstore) {
 			continue
 		}
@@ -131,13 +131,13 @@ func (v view) judgeEdition() []checks.Finding {
 		return nil
 	case len(with) > 0 && len(without) > 0:
 		var fix checks.Remedy
-		var half []checks.Need
+		var half []checks.FindingRef
 		for _, node := range without {
-			half = append(half, installation.On(node))
+			half = append(half, installation.Ref(node))
 			fix = fix.Then(checks.RunOn(node, pick(v.scope.Vantage(node).OS, "apt-get install carbonio-advanced", "dnf install carbonio-advanced")))
 		}
-		return []checks.Finding{installation.Fail(checks.Together(seen...).Platform(), target, "carbonio-advanced is missing on %s, and installed on the other mailstores", strings.Join(without, ", ")).
-			Fix(fix, without...).Needing(half...)}
+		return []checks.Finding{installation.Fail(checks.Combine(seen...).PlatformWide(), target, "carbonio-advanced is missing on %s, and installed on the other mailstores", strings.Join(without, ", ")).
+			WithRemedy(fix, without...).CausedBy(half...)}
 	}
-	return []checks.Finding{installation.Pass(checks.Together(seen...).Platform(), target, "all mailstores that were checked have the same edition")}
+	return []checks.Finding{installation.Pass(checks.Combine(seen...).PlatformWide(), target, "all mailstores that were checked have the same edition")}
 }

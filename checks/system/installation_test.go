@@ -35,10 +35,10 @@ func TestObserveInstallation(t *testing.T) {
 			progress{Unfinished: []packages.Package{{Name: "carbonio-mta", Want: "install", State: "unpacked"}}},
 		},
 	} {
-		got, err := observeInstallation(t.Context(), checks.Host{Files: checkstest.Files(c.files)})
+		got, err := observeInstallation(t.Context(), checks.Host{Files: checkstest.FakeFiles(c.files)})
 		require.NoError(t, err, name)
 		require.Equal(t, c.want, got, name)
 	}
-	_, err := observeInstallation(t.Context(), checks.Host{Files: fstest.MapFS{}, Run: checkstest.Commands(nil)})
+	_, err := observeInstallation(t.Context(), checks.Host{Files: fstest.MapFS{}, Run: checkstest.FakeCommands(nil)})
 	require.Error(t, err, "no package manager")
 }

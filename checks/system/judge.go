@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 // judge decides.
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	v := view{scope, seen}
 	return slices.Concat(
 		each(v, baseLook, distribution, one(judgeOS)),
@@ -48,12 +48,12 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 // A view is all that was seen, and of what.
 type view struct {
 	scope checks.Scope
-	seen  checks.Record
+	seen  checks.Observations
 }
 
 // A sight is one side of a node.
 type sight[T any] struct {
-	checks.Sight[checks.Nothing, T]
+	checks.ProbeResult[checks.NoParams, T]
 	scope checks.Scope
 	node  checks.Vantage
 	saw   T
@@ -62,17 +62,17 @@ type sight[T any] struct {
 // each judges what was seen of every node; where nothing was, it says why.
 func each[T any](v view, from *look[T], c *checks.Check, judge func(sight[T]) []checks.Finding) []checks.Finding {
 	var out []checks.Finding
-	for s := range from.In(v.seen) {
-		saw, got := s.Got()
+	for s := range from.Results(v.seen) {
+		saw, got := s.Data()
 		node := v.scope.Vantage(s.Vantage)
 		only, limited := systems[c]
 		switch {
 		case limited && node.OS.ID == "":
 			out = append(out, c.Unknown(s, s.Vantage, "the operating system is unknown"))
 		case limited && !only.is(node.OS):
-			out = append(out, c.Skip(s, s.Vantage, only.skip))
+			out = append(out, c.Skip(s, s.Vantage, "%s", only.skip))
 		case !got:
-			out = append(out, c.Unseen(s, s.Vantage))
+			out = append(out, c.UnknownFromProbe(s, s.Vantage))
 		default:
 			out = append(out, judge(sight[T]{s, v.scope, node, saw})...)
 		}
@@ -118,8 +118,8 @@ func one[T any](judge func(sight[T]) checks.Finding) func(sight[T]) []checks.Fin
 func judgeUser(s sight[user]) checks.Finding {
 	if u := s.saw; u.Name != "" {
 		return account.Fail(s, s.Vantage, "the user zextras already exists").
-			Saw("user %s, uid %s, home %s", u.Name, u.UID, u.Home).Wanted("no such user in /etc/passwd").
-			Fix(unlessInstalled(s.node.OS, "userdel zextras     # or, if somebody uses it: usermod -l zextras-old zextras"))
+			Got("user %s, uid %s, home %s", u.Name, u.UID, u.Home).Want("no such user in /etc/passwd").
+			WithRemedy(unlessInstalled(s.node.OS, "userdel zextras     # or, if somebody uses it: usermod -l zextras-old zextras"))
 	}
 	return account.Pass(s, s.Vantage, "no user zextras exists")
 }
@@ -140,7 +140,7 @@ func judgeTool(s sight[[]tool], t tool) checks.Finding {
 	switch {
 	case len(t.Missing) > 0:
 		return tools.Fail(s, t.Name, "%s does not start: %s is missing", t.Path, strings.Join(t.Missing, ", ")).
-			Fix(checks.RunHere("dnf install -y libbsd"))
+			WithRemedy(checks.RunHere("dnf install -y libbsd"))
 	case t.Name == "netcat" && t.Unseen.Code != "":
 		return tools.Unknown(s, t.Name, "could not check whether %s starts: %s", t.Path, t.Unseen)
 	case t.Name == "netcat":
@@ -148,15 +148,15 @@ func judgeTool(s sight[[]tool], t tool) checks.Finding {
 	case t.Path == "" && t.Unseen.Code != "":
 		return tools.Unknown(s, t.Name, "could not check whether %s is installed: %s", t.Name, t.Unseen)
 	case t.Path == "":
-		return tools.Fail(s, t.Name, "%s is not installed", t.Name).Fix(checks.RunHere(pick(s.node.OS, "apt-get", "dnf")+" install -y "+t.Name), t.Name)
+		return tools.Fail(s, t.Name, "%s is not installed", t.Name).WithRemedy(checks.RunHere(pick(s.node.OS, "apt-get", "dnf")+" install -y "+t.Name), t.Name)
 	case t.Name != "python3":
 		return tools.Pass(s, t.Name, "%s is installed", t.Name)
 	case t.Version == "":
 		return tools.Unknown(s, t.Name, "could not read the version of %s: %s", t.Path, cmp.Or(t.Unseen.String(), "it prints none"))
 	case beforePython37(t.Version):
 		return tools.Warn(s, t.Name, "Python %s is too old for ansible-core 2.17 and newer", t.Version).
-			Saw("%s %s", t.Path, t.Version).Wanted("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
-			Fix(checks.Advise("on the control node").Then(checks.Run("pip install 'ansible-core>=2.15.13,<2.17'")))
+			Got("%s %s", t.Path, t.Version).Want("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
+			WithRemedy(checks.Advise("on the control node").Then(checks.Run("pip install 'ansible-core>=2.15.13,<2.17'")))
 	}
 	return tools.Pass(s, t.Name, "Python %s is installed", t.Version)
 }
@@ -172,10 +172,10 @@ func beforePython37(version string) bool {
 func judgeLocale(s sight[locale]) checks.Finding {
 	files := s.saw.effective(s.node.OS)
 	wrong := func(format string, args ...any) checks.Finding {
-		return language.Fail(s, s.Vantage, format, args...).Wanted("LANG=en_US.UTF-8").Fix(s.saw.fix(s.node.OS))
+		return language.Fail(s, s.Vantage, format, args...).Want("LANG=en_US.UTF-8").WithRemedy(s.saw.fix(s.node.OS))
 	}
 	if len(files) == 0 {
-		return wrong("no locale is set for the system").Saw("neither %s nor %s", localeUbuntu, localeRHEL)
+		return wrong("no locale is set for the system").Got("neither %s nor %s", localeUbuntu, localeRHEL)
 	}
 	for i, file := range files {
 		after := ""
@@ -184,30 +184,30 @@ func judgeLocale(s sight[locale]) checks.Finding {
 		}
 		switch lang := file.Vars["LANG"]; {
 		case lang == "":
-			return wrong("no locale is set for the system%s", after).Saw("no LANG in %s", file.Path)
+			return wrong("no locale is set for the system%s", after).Got("no LANG in %s", file.Path)
 		case !isEnglish(lang):
-			return wrong("the system locale is not en_US.UTF-8%s", after).Saw("LANG=%s in %s", lang, file.Path)
+			return wrong("the system locale is not en_US.UTF-8%s", after).Got("LANG=%s in %s", lang, file.Path)
 		}
 	}
 	for _, f := range slices.Concat(files, s.saw.of(environment)) {
 		for _, key := range slices.Sorted(maps.Keys(f.Vars)) {
 			if value := f.Vars[key]; strings.HasPrefix(key, "LC_") && value != "" && !isEnglish(value) {
-				return wrong("%s overrides the system locale", key).Saw("%s=%s in %s", key, value, f.Path)
+				return wrong("%s overrides the system locale", key).Got("%s=%s in %s", key, value, f.Path)
 			}
 		}
 	}
 	switch {
-	case !s.Proof().Whole():
-		return language.Unseen(s, s.Vantage)
+	case !s.Proof().IsComplete():
+		return language.UnknownFromProbe(s, s.Vantage)
 	case !slices.ContainsFunc(s.saw.Generated, isEnglish):
-		return wrong("en_US.UTF-8 is set but not generated").Saw("locale -a does not list en_US.utf8")
+		return wrong("en_US.UTF-8 is set but not generated").Got("locale -a does not list en_US.utf8")
 	}
 	return judgeLogin(s, slices.Concat(files, s.saw.of(environment)))
 }
 
 // of is the file at a path, if it is there.
 func (l locale) of(path string) []localeFile {
-	return cluster.Those(l.Files, func(f localeFile) bool { return f.Path == path })
+	return xslices.Filter(l.Files, func(f localeFile) bool { return f.Path == path })
 }
 
 // effective is the file that sets the locale: that of the distribution, else the other. There
@@ -244,14 +244,14 @@ func (l locale) fix(os checks.OS) checks.Remedy {
 }
 
 func changingLocale(commands []string) checks.Remedy {
-	return checks.RunHere(strings.Join(commands, "\n")).Mends("locale -a; grep -E 'LANG|LC_' " + strings.Join(localeFiles, " "))
+	return checks.RunHere(strings.Join(commands, "\n")).Automatable("locale -a; grep -E 'LANG|LC_' " + strings.Join(localeFiles, " "))
 }
 
 // unset are the commands that take what overrides the system locale out of files.
 func unset(files []localeFile) []string {
 	var commands []string
 	for _, f := range files {
-		keys := cluster.Those(slices.Sorted(maps.Keys(f.Vars)), func(key string) bool {
+		keys := xslices.Filter(slices.Sorted(maps.Keys(f.Vars)), func(key string) bool {
 			return isForeign(key, f.Vars[key]) && (key != "LANG" || f.Path == environment) && strings.Trim(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == ""
 		})
 		if len(keys) > 0 && slices.Contains(localeFiles, f.Path) {
@@ -269,39 +269,39 @@ func isEnglish(value string) bool {
 
 func judgeHostname(s sight[hostname]) checks.Finding {
 	node, h := s.Vantage, s.saw
-	set, hosts := checks.SetHostname(s.node, h.Kernel), s.inHosts(h.Addresses)
+	set, hosts := checks.SetHostnameRemedy(s.node, h.Kernel), s.inHosts(h.Addresses)
 	switch {
 	case !strings.Contains(h.Kernel, "."):
 		return ownName.Fail(s, node, "the hostname %s is not fully qualified", h.Kernel).
-			Saw("uname -n: %s", h.Kernel).Wanted("a name with its domain").Fix(set)
+			Got("uname -n: %s", h.Kernel).Want("a name with its domain").WithRemedy(set)
 	case !platform.ValidFQDN(h.Kernel):
 		return ownName.Fail(s, node, "the hostname %s is not a valid name", h.Kernel).
-			Saw("uname -n: %s", h.Kernel).Wanted("labels of letters, digits and inner hyphens").Fix(set)
+			Got("uname -n: %s", h.Kernel).Want("labels of letters, digits and inner hyphens").WithRemedy(set)
 	case !strings.EqualFold(h.Kernel, node):
 		return ownName.Fail(s, node, "the hostname is %s, but the node is called %s", h.Kernel, node).
-			Saw("uname -n: %s", h.Kernel).Wanted("%s", node).Fix(set)
+			Got("uname -n: %s", h.Kernel).Want("%s", node).WithRemedy(set)
 	case h.Refused != "":
 		return ownName.Fail(s, node, "hostname -f finds no name").
-			Saw("%s", h.Refused).Wanted("%s", node).Fix(hosts).Needing(checks.SelfOf(node))
-	case !s.Proof().Whole():
-		return ownName.Unknown(s, node, "the hostname is %s, but hostname -f could not be run: %s", h.Kernel, s.Unseen())
+			Got("%s", h.Refused).Want("%s", node).WithRemedy(hosts).CausedBy(checks.HostsSelfRef(node))
+	case !s.Proof().IsComplete():
+		return ownName.Unknown(s, node, "the hostname is %s, but hostname -f could not be run: %s", h.Kernel, s.ProbeError())
 	case !strings.EqualFold(strings.TrimSuffix(h.FQDN, "."), node):
 		return ownName.Fail(s, node, "hostname -f prints %q, but the node is called %s", h.FQDN, node).
-			Saw("hostname -f: %s", h.FQDN).Wanted("%s", node).Fix(hosts).Needing(checks.SelfOf(node))
+			Got("hostname -f: %s", h.FQDN).Want("%s", node).WithRemedy(hosts).CausedBy(checks.HostsSelfRef(node))
 	case h.FQDN != strings.ToLower(node) && s.node.Phase == checks.Preinstall && s.node.Release.Requires(platform.ExactHostname):
 		return ownName.Fail(s, node, "hostname -f prints %q, and the installer stops unless it is exactly %s", h.FQDN, strings.ToLower(node)).
-			Per(platform.InstallerDevel.On("validate_fqdn_checks")).
-			Fix(checks.Advise("write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").Then(checks.RunHere("hostnamectl set-hostname "+strings.ToLower(node))), node)
+			WithSources(platform.InstallerDevel.On("validate_fqdn_checks")).
+			WithRemedy(checks.Advise("write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").Then(checks.RunHere("hostnamectl set-hostname "+strings.ToLower(node))), node)
 	}
 	switch {
 	case h.Static == nil || strings.EqualFold(*h.Static, node):
 		return ownName.Pass(s, node, "the hostname is %s", h.Kernel)
 	case *h.Static == "":
 		return ownName.Warn(s, node, "the hostname is %s, but none is set for the next boot", h.Kernel).
-			Saw("no name in /etc/hostname").Wanted("%s", node).Fix(set)
+			Got("no name in /etc/hostname").Want("%s", node).WithRemedy(set)
 	}
 	return ownName.Fail(s, node, "the hostname is %s, but will be %s after the next boot", h.Kernel, *h.Static).
-		Saw("/etc/hostname: %s", *h.Static).Wanted("%s", node).Fix(set)
+		Got("/etc/hostname: %s", *h.Static).Want("%s", node).WithRemedy(set)
 }
 
 // inHosts puts the node's line before all others of /etc/hosts; hostname -f prints
@@ -325,13 +325,13 @@ func judgeSELinux(s sight[selinux]) checks.Finding {
 	switch {
 	case s.saw.Now == "enforcing":
 		return enforcement.Fail(s, s.Vantage, "SELinux is enforcing").
-			Saw("getenforce: Enforcing").Wanted("permissive or disabled").
-			Fix(checks.RunHere("setenforce 0\n" + permissive))
+			Got("getenforce: Enforcing").Want("permissive or disabled").
+			WithRemedy(checks.RunHere("setenforce 0\n" + permissive))
 	case s.saw.Config == "enforcing" && s.saw.Kernel != "selinux=0" && s.saw.Kernel != "enforcing=0":
 		return enforcement.Warn(s, s.Vantage, "SELinux will be enforcing after the next reboot").
-			Saw("SELINUX=enforcing in /etc/selinux/config").Wanted("SELINUX=permissive or disabled").
-			Fix(checks.RunHere(permissive))
-	case s.saw.Now == "" && s.Proof().Whole():
+			Got("SELINUX=enforcing in /etc/selinux/config").Want("SELINUX=permissive or disabled").
+			WithRemedy(checks.RunHere(permissive))
+	case s.saw.Now == "" && s.Proof().IsComplete():
 		return enforcement.Unknown(s, s.Vantage, "getenforce prints no mode")
 	}
 	return enforcement.Pass(s, s.Vantage, "SELinux is %s", s.saw.Now)
@@ -348,7 +348,7 @@ const gib = 1 << 30
 
 // profile is the least machine for the node.
 func (s sight[T]) profile() platform.Profile {
-	return platform.ProfileFor(checks.Profiles.In(s.scope), s.scope.Node(s.Vantage), s.scope.Topology)
+	return platform.ProfileFor(checks.SizingProfiles.Value(s.scope), s.scope.Node(s.Vantage), s.scope.Topology)
 }
 
 func judgeCPU(s sight[int]) checks.Finding {
@@ -358,26 +358,26 @@ func judgeCPU(s sight[int]) checks.Finding {
 		return cpus.Skip(s, s.Vantage, "policy.profiles has no size for the components of this node")
 	case s.saw < profile.CPUs:
 		return cpus.Warn(s, s.Vantage, "the node has fewer CPUs than its components need").
-			Saw("%d", s.saw).Wanted("%d (%s)", profile.CPUs, profile.Name).
-			Fix(checks.Advise(fmt.Sprintf("give %s %d CPUs, or set policy.profiles to what was agreed with Zextras", s.Vantage, profile.CPUs)), s.Vantage)
+			Got("%d", s.saw).Want("%d (%s)", profile.CPUs, profile.Name).
+			WithRemedy(checks.Advise(fmt.Sprintf("give %s %d CPUs, or set policy.profiles to what was agreed with Zextras", s.Vantage, profile.CPUs)), s.Vantage)
 	}
 	return cpus.Pass(s, s.Vantage, "the node has %d CPUs", s.saw)
 }
 
 func judgeMemory(s sight[uint64]) checks.Finding {
 	profile := s.profile()
-	saw := checks.Say("%.1f GiB", float64(s.saw)/gib)
+	saw := checks.Textf("%.1f GiB", float64(s.saw)/gib)
 	switch {
 	case s.scope.Node(s.Vantage).Has(platform.Files) && lacks(s.saw, filesFloor):
 		return memory.Fail(s, s.Vantage, "Files needs 4 GB to start, and its node at least %d GB", filesFloor).
-			Saw("%s", saw).Wanted("at least %d GB", filesFloor).Per(platform.Requirements).
-			Fix(checks.Advise(fmt.Sprintf("give %s %g GB of memory", s.Vantage, max(profile.MemoryGB, filesFloor))), s.Vantage)
+			Got("%s", saw).Want("at least %d GB", filesFloor).WithSources(platform.Requirements).
+			WithRemedy(checks.Advise(fmt.Sprintf("give %s %g GB of memory", s.Vantage, max(profile.MemoryGB, filesFloor))), s.Vantage)
 	case profile.MemoryGB == 0:
 		return memory.Skip(s, s.Vantage, "policy.profiles has no size for the components of this node")
 	case lacks(s.saw, profile.MemoryGB):
 		return memory.Warn(s, s.Vantage, "the node has less memory than its components need").
-			Saw("%s", saw).Wanted("%g GB (%s)", profile.MemoryGB, profile.Name).
-			Fix(checks.Advise(fmt.Sprintf("give %s %g GB of memory, or set policy.profiles to what was agreed with Zextras", s.Vantage, profile.MemoryGB)), s.Vantage)
+			Got("%s", saw).Want("%g GB (%s)", profile.MemoryGB, profile.Name).
+			WithRemedy(checks.Advise(fmt.Sprintf("give %s %g GB of memory, or set policy.profiles to what was agreed with Zextras", s.Vantage, profile.MemoryGB)), s.Vantage)
 	}
 	return memory.Pass(s, s.Vantage, "the node has %s of memory", saw)
 }
@@ -419,9 +419,9 @@ func judgeRepositories(s sight[[]string]) checks.Finding {
 			missing, enable = append(missing, r.name), append(enable, r.enable)
 		}
 	}
-	if len(missing) > 0 && s.Proof().Whole() {
+	if len(missing) > 0 && s.Proof().IsComplete() {
 		return channels.Fail(s, s.Vantage, "not enabled: %s", strings.Join(missing, ", ")).
-			Saw("%s", strings.Join(s.saw, "\n")).Wanted("BaseOS, AppStream, CodeReady, EPEL").Fix(checks.RunHere(strings.Join(enable, "\n")).Mends("dnf repolist --enabled"))
+			Got("%s", strings.Join(s.saw, "\n")).Want("BaseOS, AppStream, CodeReady, EPEL").WithRemedy(checks.RunHere(strings.Join(enable, "\n")).Automatable("dnf repolist --enabled"))
 	}
 	return channels.Pass(s, s.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
 }

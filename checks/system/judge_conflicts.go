@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -58,12 +58,12 @@ func (s software) runs(process string) bool { return slices.Contains(s.processes
 // Once Carbonio is installed its own Postfix and nginx run there, from
 // /opt/zextras, and the processes say nothing.
 func (v view) judgeConflicts() []checks.Finding {
-	running := map[string]checks.Sight[checks.Nothing, []string]{}
-	for s := range processLook.In(v.seen) {
+	running := map[string]checks.ProbeResult[checks.NoParams, []string]{}
+	for s := range processLook.Results(v.seen) {
 		running[s.Vantage] = s
 	}
 	var out []checks.Finding
-	for packages := range packageLook.In(v.seen) {
+	for packages := range packageLook.Results(v.seen) {
 		processes, looked := running[packages.Vantage]
 		node := v.scope.Vantage(packages.Vantage)
 		switch {
@@ -79,15 +79,15 @@ func (v view) judgeConflicts() []checks.Finding {
 }
 
 // nodeConflicts judges the packages and, where they are given, the processes.
-func nodeConflicts(node checks.Vantage, seen ...checks.Sight[checks.Nothing, []string]) []checks.Finding {
-	basis := checks.Together(seen...)
+func nodeConflicts(node checks.Vantage, seen ...checks.ProbeResult[checks.NoParams, []string]) []checks.Finding {
+	basis := checks.Combine(seen...)
 	var names [2][]string // of packages, of processes
 	for i, s := range seen {
-		names[i], _ = s.Got()
+		names[i], _ = s.Data()
 	}
 	var out []checks.Finding
 	for _, s := range conflicting {
-		packages, processes := cluster.Those(names[0], s.owns), cluster.Those(names[1], s.runs)
+		packages, processes := xslices.Filter(names[0], s.owns), xslices.Filter(names[1], s.runs)
 		var saw []string
 		verdict, message := conflicts.Warn, "%s is installed"
 		if len(packages) > 0 {
@@ -98,12 +98,12 @@ func nodeConflicts(node checks.Vantage, seen ...checks.Sight[checks.Nothing, []s
 			verdict, message = conflicts.Fail, "%s is running on this node"
 		}
 		if len(saw) > 0 {
-			out = append(out, verdict(basis, s.name, message, s.name).Saw("%s", strings.Join(saw, "; ")).Wanted("only Carbonio").Fix(removal(node.OS, packages, processes)))
+			out = append(out, verdict(basis, s.name, message, s.name).Got("%s", strings.Join(saw, "; ")).Want("only Carbonio").WithRemedy(removal(node.OS, packages, processes)))
 		}
 	}
 	switch {
-	case !basis.Whole():
-		out = append(out, conflicts.Unseen(basis, node.Node))
+	case !basis.IsComplete():
+		out = append(out, conflicts.UnknownFromProbe(basis, node.Node))
 	case len(out) == 0:
 		out = append(out, conflicts.Pass(basis, node.Node, "no conflicting software is installed"))
 	}
@@ -133,9 +133,9 @@ func judgePorts(s sight[[]checks.Listener]) []checks.Finding {
 	for _, t := range takenPorts(s.scope.Node(s.Vantage).Listens(s.node.Release), s.saw) {
 		who, fix := t.holder(s.node.OS)
 		out = append(out, freePorts.Fail(s, t.port, "%s (%s, %s) is in use by %s", t.port, t.need.Purpose, owner(t.need), who).
-			Saw("%s", t.addresses()).Wanted("free").Fix(fix).Needing(t.conflict()...))
+			Got("%s", t.addresses()).Want("free").WithRemedy(fix).CausedBy(t.conflict()...))
 	}
-	if len(out) == 0 || !s.Proof().Whole() {
+	if len(out) == 0 || !s.Proof().IsComplete() {
 		out = append(out, freePorts.Pass(s, s.Vantage, "every port that the node's components need is free"))
 	}
 	return out
@@ -188,10 +188,10 @@ func collides(p platform.Port, s checks.Listener) bool {
 }
 
 // conflict is the software that holds the port, if it has to go anyway.
-func (t taken) conflict() []checks.Need {
+func (t taken) conflict() []checks.FindingRef {
 	for _, s := range conflicting {
 		if name := t.holders[0].Process; name != "" && (s.runs(name) || s.listener == name) {
-			return []checks.Need{conflicts.On(s.name)}
+			return []checks.FindingRef{conflicts.Ref(s.name)}
 		}
 	}
 	return nil
@@ -202,14 +202,14 @@ func (t taken) holder(os checks.OS) (who checks.Text, fix checks.Remedy) {
 	h := t.holders[0]
 	sockets := fmt.Sprintf("ss -Hlntup 'sport = :%d'", h.Port)
 	find := checks.RunHere(sockets + "     # as root; then disable the service of that process").Repeatable()
-	who = checks.Say("%s (pid %d)", cmp.Or(h.Process, "a process"), h.PID)
+	who = checks.Textf("%s (pid %d)", cmp.Or(h.Process, "a process"), h.PID)
 	switch {
 	case h.PID == 0:
-		return checks.Say("a process that only root can see"), find
-	case !checks.Plain(h.Process):
+		return checks.Textf("a process that only root can see"), find
+	case !checks.IsShellSafe(h.Process):
 		return who, find
 	case h.Process == "systemd":
-		return checks.Say("systemd, for a socket unit"),
+		return checks.Textf("systemd, for a socket unit"),
 			unlessInstalled(os, fmt.Sprintf("systemctl list-sockets --full --no-legend | awk '$1 ~ /:%d$/ {print $2}'", h.Port)+disable)
 	}
 	units := sockets + ` | grep -oP '"` + regexp.QuoteMeta(h.Process) + `",pid=\K\d+' | xargs -r ps -o unit=`

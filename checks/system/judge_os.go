@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -29,9 +29,9 @@ func judgeOS(s sight[base]) checks.Finding {
 		f = distribution.Warn(s, s.Vantage, "%s is not listed as supported, though the playbooks handle it", name)
 	default:
 		f = distribution.Fail(s, s.Vantage, "%s is not supported by Carbonio %s", name, release).
-			Fix(checks.Advise("reinstall "+s.Vantage+" with "+want), s.Vantage)
+			WithRemedy(checks.Advise("reinstall "+s.Vantage+" with "+want), s.Vantage)
 	}
-	return f.Saw("%s", name).Wanted("%s", want)
+	return f.Got("%s", name).Want("%s", want)
 }
 
 // major is "9" of "9.4": minor versions of RHEL are one system.
@@ -47,16 +47,16 @@ func judgeArchitecture(s sight[base]) checks.Finding {
 	case "amd64":
 		return architecture.Pass(s, s.Vantage, "the machine is x86_64")
 	}
-	return architecture.Fail(s, s.Vantage, "Carbonio has no packages for %s", s.saw.Architecture).Saw("%s", s.saw.Architecture).Wanted("amd64")
+	return architecture.Fail(s, s.Vantage, "Carbonio has no packages for %s", s.saw.Architecture).Got("%s", s.saw.Architecture).Want("amd64")
 }
 
 func judgeMinimized(s sight[base]) checks.Finding {
 	switch {
 	case s.saw.MinimizedUnseen.Code != "":
-		return minimized.NotSeen(s, s.Vantage, "%s", s.saw.MinimizedUnseen)
+		return minimized.CouldNotCheck(s, s.Vantage, "%s", s.saw.MinimizedUnseen)
 	case s.saw.Minimized:
 		return minimized.Fail(s, s.Vantage, "this is a minimized Ubuntu").
-			Saw("/etc/update-motd.d/60-unminimize exists").Wanted("Ubuntu Server")
+			Got("/etc/update-motd.d/60-unminimize exists").Want("Ubuntu Server")
 	}
 	return minimized.Pass(s, s.Vantage, "Ubuntu Server is not minimized")
 }
@@ -67,9 +67,9 @@ func judgeRelease(s sight[base]) []checks.Finding {
 	switch {
 	case s.node.Phase != checks.Health:
 		return nil
-	case s.node.Unversioned():
+	case s.node.LacksVersionFile():
 		return []checks.Finding{release.Skip(s, s.Vantage, "there is no /opt/zextras/.version on this node, so it is judged as Carbonio %s", r)}
-	case !s.node.ReleaseRead():
+	case !s.node.HasKnownRelease():
 		return []checks.Finding{release.Unknown(s, s.Vantage, "the installed release could not be read, so the node is judged as Carbonio %s: %s", r, from)}
 	}
 	return []checks.Finding{release.Pass(s, s.Vantage, "Carbonio %s is installed (%s)", r, from)}
@@ -78,7 +78,7 @@ func judgeRelease(s sight[base]) []checks.Finding {
 // judgeNewer says once for all nodes that their release is not known.
 func (v view) judgeNewer() []checks.Finding {
 	newest := platform.Newest
-	for s := range baseLook.In(v.seen) {
+	for s := range baseLook.Results(v.seen) {
 		if r := v.scope.Vantage(s.Vantage).Release.Series(); newest.Before(r) {
 			newest = r
 		}
@@ -90,8 +90,8 @@ func (v view) judgeNewer() []checks.Finding {
 	if !slices.ContainsFunc(v.scope.Vantages, func(n checks.Vantage) bool { return n.Phase == checks.Health }) {
 		check = distribution // the other one is for installed nodes only
 	}
-	return []checks.Finding{check.Warn(checks.Concluded(""), "Carbonio "+newest.String(), "Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows", newest, platform.Newest).
-		Fix(checks.Advise("on the machine that judges, install a newer carbonio-check"))}
+	return []checks.Finding{check.Warn(checks.Inferred(""), "Carbonio "+newest.String(), "Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows", newest, platform.Newest).
+		WithRemedy(checks.Advise("on the machine that judges, install a newer carbonio-check"))}
 }
 
 // judgeSameOS compares the systems of the nodes that looked: every minor version
@@ -104,26 +104,26 @@ func (v view) judgeSameOS() []checks.Finding {
 
 // judgeReleases compares the releases of the nodes on which Carbonio is installed.
 func (v view) judgeReleases() []checks.Finding {
-	nodes := cluster.Those(v.scope.Vantages, func(n checks.Vantage) bool { return n.Phase == checks.Health && !n.Unversioned() })
+	nodes := xslices.Filter(v.scope.Vantages, func(n checks.Vantage) bool { return n.Phase == checks.Health && !n.LacksVersionFile() })
 	var newest platform.Release
 	for _, n := range nodes {
-		if n.ReleaseRead() && newest.Before(n.Release) {
+		if n.HasKnownRelease() && newest.Before(n.Release) {
 			newest = n.Release
 		}
 	}
-	behind := cluster.Those(nodes, func(n checks.Vantage) bool { return n.ReleaseRead() && n.Release != newest })
+	behind := xslices.Filter(nodes, func(n checks.Vantage) bool { return n.HasKnownRelease() && n.Release != newest })
 	differ := release.Warn
 	if slices.ContainsFunc(behind, func(n checks.Vantage) bool { return n.Release.Series() != newest.Series() }) {
 		differ = release.Fail
 	}
 	out := v.judgeSame(release, differ, "release", nodes, func(n checks.Vantage) string {
-		if !n.ReleaseRead() {
+		if !n.HasKnownRelease() {
 			return ""
 		}
 		return "Carbonio " + n.Release.String()
 	})
 	for i := range out {
-		out[i] = out[i].Fix(upgrade(behind), namesOf(behind)...)
+		out[i] = out[i].WithRemedy(upgrade(behind), namesOf(behind)...)
 	}
 	return out
 }
@@ -151,16 +151,16 @@ const everyNode = "all nodes"
 // judgeSame judges whether all nodes have the same system, or release. what gives
 // that of a node; empty: it is not known.
 func (v view) judgeSame(c *checks.Check, differ func(checks.Basis, string, string, ...any) checks.Finding, noun string, nodes []checks.Vantage, what func(checks.Vantage) string) []checks.Finding {
-	looked := cluster.Those(slices.Collect(baseLook.In(v.seen)), func(s checks.Sight[checks.Nothing, base]) bool {
-		_, got := s.Got()
+	looked := xslices.Filter(slices.Collect(baseLook.Results(v.seen)), func(s checks.ProbeResult[checks.NoParams, base]) bool {
+		_, got := s.Data()
 		return got
 	})
 	if len(nodes) < 2 || len(looked) == 0 {
 		return nil
 	}
-	basis := checks.Together(looked...).Platform()
+	basis := checks.Combine(looked...).PlatformWide()
 	known := func(n checks.Vantage) bool { return what(n) != "" }
-	all := groups(cluster.Those(nodes, known), what)
+	all := groups(xslices.Filter(nodes, known), what)
 	unknown := groups(slices.DeleteFunc(slices.Clone(nodes), known), what)
 	switch {
 	case len(all) < 2 && len(unknown) > 0:
@@ -174,7 +174,7 @@ func (v view) judgeSame(c *checks.Check, differ func(checks.Basis, string, strin
 		others = append(others, fmt.Sprintf("%s (%s)", g.names(), g.what))
 	}
 	return []checks.Finding{differ(basis, everyNode, "not all nodes run %s: %s", all[0].what, strings.Join(others[1:], "; ")).
-		Saw("%s", strings.Join(saw, "\n")).Wanted("one %s on every node", noun)}
+		Got("%s", strings.Join(saw, "\n")).Want("one %s on every node", noun)}
 }
 
 // A group is nodes that have something in common: "ubuntu 24.04".

@@ -36,11 +36,11 @@ func observeKernel(_ context.Context, host checks.Host) (map[string]string, erro
 // judgeKernels compares the nodes of each set of components.
 func (v view) judgeKernels() []checks.Finding {
 	var out []checks.Finding
-	like := map[string][]checks.Sight[checks.Nothing, map[string]string]{}
+	like := map[string][]checks.ProbeResult[checks.NoParams, map[string]string]{}
 	var order []string
-	for s := range kernelLook.In(v.seen) {
-		if _, got := s.Got(); !got {
-			out = append(out, kernelSettings.Unseen(s, s.Vantage))
+	for s := range kernelLook.Results(v.seen) {
+		if _, got := s.Data(); !got {
+			out = append(out, kernelSettings.UnknownFromProbe(s, s.Vantage))
 			continue
 		}
 		key := fmt.Sprint(v.scope.Node(s.Vantage).Components)
@@ -62,11 +62,11 @@ func (v view) judgeKernels() []checks.Finding {
 	return out
 }
 
-func judgeKernel(nodes []checks.Sight[checks.Nothing, map[string]string]) checks.Finding {
+func judgeKernel(nodes []checks.ProbeResult[checks.NoParams, map[string]string]) checks.Finding {
 	all := map[string]map[string]string{}
 	var vantages []checks.Vantage
 	for _, s := range nodes {
-		all[s.Vantage], _ = s.Got()
+		all[s.Vantage], _ = s.Data()
 		vantages = append(vantages, checks.Vantage{Node: s.Vantage})
 	}
 	target := strings.Join(namesOf(vantages), ", ")
@@ -81,11 +81,11 @@ func judgeKernel(nodes []checks.Sight[checks.Nothing, map[string]string]) checks
 			saw = append(saw, fmt.Sprintf("%s = %s on %s", name, g.what, g.names()))
 		}
 	}
-	basis := checks.Together(nodes...).Platform()
+	basis := checks.Combine(nodes...).PlatformWide()
 	if len(differ) == 0 {
 		return kernelSettings.Pass(basis, target, "%s run the same kernel, with the same settings", target)
 	}
 	slices.Sort(differ)
 	return kernelSettings.Warn(basis, target, "the kernels of %s differ: %s", target, strings.Join(differ, ", ")).
-		Saw("%s", strings.Join(saw, "\n")).Wanted("the same on all of them")
+		Got("%s", strings.Join(saw, "\n")).Want("the same on all of them")
 }

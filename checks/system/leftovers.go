@@ -29,8 +29,8 @@ type remains struct {
 }
 
 func observeLeftovers(ctx context.Context, host checks.Host) (remains, error) {
-	names, err := packages.Installed(ctx, host)
-	if err != nil || slices.ContainsFunc(names, packages.OfCarbonio) {
+	names, err := packages.InstalledNames(ctx, host)
+	if err != nil || slices.ContainsFunc(names, packages.IsCarbonioName) {
 		return remains{Installed: err == nil}, err
 	}
 	paths := slices.Clone(homes)
@@ -66,6 +66,6 @@ func judgeLeftovers(s sight[remains]) checks.Finding {
 		return leftovers.Pass(s, s.Vantage, "no configuration of an earlier installation is left")
 	}
 	move := "for d in " + strings.Join(folders, " ") + "; do [ ! -e $d ] || mv -T --backup=numbered $d $d.old; done"
-	return leftovers.Fail(s, s.Vantage, "an earlier installation of Carbonio has left its configuration").Saw("%s", strings.Join(saw, "\n")).Wanted("none of these files").
-		Fix(checks.Advise("unless this node should keep its old data; first unmount what is mounted on or below these folders").Then(unlessInstalled(s.node.OS, move)))
+	return leftovers.Fail(s, s.Vantage, "an earlier installation of Carbonio has left its configuration").Got("%s", strings.Join(saw, "\n")).Want("none of these files").
+		WithRemedy(checks.Advise("unless this node should keep its old data; first unmount what is mounted on or below these folders").Then(unlessInstalled(s.node.OS, move)))
 }

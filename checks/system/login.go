@@ -62,13 +62,13 @@ func judgeLogin(s sight[locale], files []localeFile) checks.Finding {
 	for _, f := range files {
 		if key := foreign(f.Vars); key != "" {
 			return language.Warn(s, s.Vantage, "%s names another language"+refused, key).
-				Saw("%s=%s in %s", key, f.Vars[key], f.Path).Wanted("no %s, or one of en_US", key).Fix(changingLocale(unset(files))).Per(source)
+				Got("%s=%s in %s", key, f.Vars[key], f.Path).Want("no %s, or one of en_US", key).WithRemedy(changingLocale(unset(files))).WithSources(source)
 		}
 	}
 	if key := foreign(s.saw.Login); key != "" {
 		return language.Warn(s, s.Vantage, "this SSH login has another locale than the system"+refused).
-			Saw("%s=%s", key, s.saw.Login[key]).Wanted("en_US.UTF-8").Per(source).
-			Fix(checks.Advise("ssh forwards the locale of the machine that you come from; there, before you log in again or run the playbook:").
+			Got("%s=%s", key, s.saw.Login[key]).Want("en_US.UTF-8").WithSources(source).
+			WithRemedy(checks.Advise("ssh forwards the locale of the machine that you come from; there, before you log in again or run the playbook:").
 				Then(checks.Run(`unset LANGUAGE "${!LC_@}"; export LANG=en_US.UTF-8`)))
 	}
 	return fine

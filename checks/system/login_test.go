@@ -15,8 +15,8 @@ func beforeInstallation(t *testing.T, r platform.Release, files map[string]strin
 	t.Helper()
 	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.1", platform.MTA))
 	scope.Vantages[0].Phase, scope.Vantages[0].Release = checks.Preinstall, r
-	return checkstest.Findings(t, Module, scope, checks.Host{
-		Files: checkstest.Files(files), Run: checkstest.Commands(map[string]string{"locale -a": "en_US.utf8\n"}), Machine: checkstest.Machine{},
+	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
+		Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(map[string]string{"locale -a": "en_US.utf8\n"}), Machine: checkstest.FakeMachine{},
 	})
 }
 
@@ -39,5 +39,5 @@ func TestLocaleOfALogin(t *testing.T) {
 }
 
 func TestNewerReleaseBeforeInstallation(t *testing.T) {
-	assert.Contains(t, checkstest.Render(beforeInstallation(t, platform.Release{Year: 99, Month: 3}, nil)), "warn system.os [Carbonio 99.3]")
+	assert.Contains(t, checkstest.RenderFindings(beforeInstallation(t, platform.Release{Year: 99, Month: 3}, nil)), "warn system.os [Carbonio 99.3]")
 }

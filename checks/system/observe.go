@@ -17,9 +17,9 @@ import (
 )
 
 type base struct {
-	Architecture    string        `json:"architecture"`
-	Minimized       bool          `json:"minimized"`
-	MinimizedUnseen checks.Unseen `json:"minimized_unseen,omitzero"`
+	Architecture    string            `json:"architecture"`
+	Minimized       bool              `json:"minimized"`
+	MinimizedUnseen checks.ProbeError `json:"minimized_unseen,omitzero"`
 }
 
 func observeBase(_ context.Context, host checks.Host) (base, error) {
@@ -28,11 +28,11 @@ func observeBase(_ context.Context, host checks.Host) (base, error) {
 }
 
 // why is the reason that something was not seen, where there is one.
-func why(err error) checks.Unseen {
+func why(err error) checks.ProbeError {
 	if err == nil {
-		return checks.Unseen{}
+		return checks.ProbeError{}
 	}
-	return checks.Why(err)
+	return checks.ClassifyError(err)
 }
 
 // user is the entry of zextras in /etc/passwd; without a name there is none.
@@ -66,7 +66,7 @@ type tool struct {
 	Version string   `json:"version,omitempty"`
 	Missing []string `json:"missing,omitempty"` // shared libraries
 	// Unseen is why not all of it was seen.
-	Unseen checks.Unseen `json:"unseen,omitzero"`
+	Unseen checks.ProbeError `json:"unseen,omitzero"`
 }
 
 // pythonVersion is in "Python 3.10.12".
@@ -294,7 +294,7 @@ func enforce(host checks.Host) (string, error) {
 
 // observePackages keeps the packages of the software that conflicts.
 func observePackages(ctx context.Context, host checks.Host) ([]string, error) {
-	names, err := packages.Installed(ctx, host)
+	names, err := packages.InstalledNames(ctx, host)
 	return slices.DeleteFunc(names, func(name string) bool {
 		return !slices.ContainsFunc(conflicting, func(s software) bool { return s.owns(name) })
 	}), err

@@ -11,12 +11,12 @@ import (
 	"carbonio-check/machine"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 func TestTimeouts(t *testing.T) {
-	for _, l := range Module.Looks() {
+	for _, l := range Module.Probes() {
 		plan, err := l.Plan(checkstest.Scope(checkstest.Node("mbox1.example.com", "")), checks.Host{})
 		require.NoError(t, err)
 		want := time.Duration(0)
@@ -34,9 +34,9 @@ func TestThisMachine(t *testing.T) {
 	os, err := machine.ReadOS(host)
 	require.NoError(t, err)
 	scope := checks.Scope{Vantages: []checks.Vantage{{Node: "self", Phase: checks.Preinstall, OS: os}}}
-	require.Equal(t, []string{"system.release"}, silent(checkstest.Findings(t, Module, scope, host)))
+	require.Equal(t, []string{"system.release"}, silent(checkstest.ObserveAndJudge(t, Module, scope, host)))
 	scope.Vantages[0].Phase = checks.Health
-	require.Empty(t, silent(checkstest.Findings(t, Module, scope, host)))
+	require.Empty(t, silent(checkstest.ObserveAndJudge(t, Module, scope, host)))
 }
 
 // Nor does it pass what a foreign root does not show.
@@ -45,7 +45,7 @@ func TestForeignRoot(t *testing.T) {
 	require.NoError(t, err)
 	rhel := checks.OS{ID: "rhel", Version: "9.4"}
 	scope := checks.Scope{Vantages: []checks.Vantage{{Node: "mbox1.example.com", Phase: checks.Preinstall, OS: rhel}}}
-	findings := checkstest.Findings(t, Module, scope, host)
+	findings := checkstest.ObserveAndJudge(t, Module, scope, host)
 	require.Equal(t, []string{"system.release"}, silent(findings), "it is for nodes with Carbonio")
 	for _, f := range findings {
 		if f.Check != distribution {

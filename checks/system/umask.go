@@ -106,5 +106,5 @@ func judgeUmask(s sight[mask]) checks.Finding {
 		f = umask.Fail(s, s.Vantage, "root's umask is %s: Patroni cannot read the configuration that the playbook writes", bits)
 	}
 	edit := fmt.Sprintf(`sed -i -E '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s     # until Carbonio is installed; holds from the next login`, m.Bits, m.File)
-	return f.Saw("%s in %s", bits, m.File).Wanted("022").Fix(checks.RunHere(edit), m.File)
+	return f.Got("%s in %s", bits, m.File).Want("022").WithRemedy(checks.RunHere(edit), m.File)
 }

@@ -26,12 +26,12 @@ func TestObserveUmask(t *testing.T) {
 	} {
 		all := files{"etc/login.defs": "# UMASK 022\nUMASK\t027\n"}
 		maps.Copy(all, c.files)
-		got, err := observeUmask(t.Context(), checks.Host{Files: checkstest.Files(all)})
+		got, err := observeUmask(t.Context(), checks.Host{Files: checkstest.FakeFiles(all)})
 		require.NoError(t, err, name)
 		require.Equal(t, c.want, got, name)
 	}
-	got, err := observeUmask(t.Context(), checks.Host{Files: checkstest.Closed{
-		MapFS: checkstest.Files(files{"etc/login.defs": "", "root/.bashrc": ""}), Shut: func(name string) bool { return name == "root" },
+	got, err := observeUmask(t.Context(), checks.Host{Files: checkstest.DenyingFS{
+		MapFS: checkstest.FakeFiles(files{"etc/login.defs": "", "root/.bashrc": ""}), Shut: func(name string) bool { return name == "root" },
 	}})
 	require.NoError(t, err)
 	require.Equal(t, mask{Unread: true}, got)

@@ -93,9 +93,9 @@ func withApt(ctx context.Context, host checks.Host) (automation, error) {
 		return out, err
 	}
 	// The list of packages is long, and read only where it decides.
-	held, err := packages.Unusual(host)
+	held, err := packages.HeldOrIncomplete(host)
 	if !slices.ContainsFunc(held, func(p packages.Package) bool { return p.Name == carbonioCore && p.Want == "hold" }) {
-		out.Carbonio = checks.Shortened(origins[i])
+		out.Carbonio = checks.TruncateDetail(origins[i])
 	}
 	return out, err
 }
@@ -300,15 +300,15 @@ func judgeUpdates(s sight[automation]) []checks.Finding {
 	var out []checks.Finding
 	if by := s.saw.Carbonio; by != "" {
 		out = append(out, updates.Warn(s, "upgrade of "+s.Vantage, "%s upgrades Carbonio by itself, as soon as there is a newer release", s.Vantage).
-			Saw("%s", by).Fix(checks.RunHere(pick(s.node.OS, keepCarbonio, dnfSecurity)).Repeatable()))
+			Got("%s", by).WithRemedy(checks.RunHere(pick(s.node.OS, keepCarbonio, dnfSecurity)).Repeatable()))
 	}
 	if at := s.saw.Reboot; at != "" {
 		out = append(out, updates.Warn(s, "restart of "+s.Vantage, "%s reboots automatically after updates, possibly at the same time as other nodes", s.Vantage).
-			Saw("at: %s", at).Fix(checks.RunHere(pick(s.node.OS, keepRunning, dnfRunning)).Repeatable()))
+			Got("at: %s", at).WithRemedy(checks.RunHere(pick(s.node.OS, keepRunning, dnfRunning)).Repeatable()))
 	}
 	if by := s.saw.Services; by != "" {
 		out = append(out, updates.Warn(s, "services of "+s.Vantage, "%s restarts Carbonio's services automatically after updates, possibly at the same time as other nodes", s.Vantage).
-			Saw("needrestart: %s", by).Fix(checks.RunHere(keepServices).Repeatable()))
+			Got("needrestart: %s", by).WithRemedy(checks.RunHere(keepServices).Repeatable()))
 	}
 	if len(out) == 0 {
 		out = append(out, updates.Pass(s, s.Vantage, "nothing upgrades Carbonio or restarts the node by itself"))

@@ -23,23 +23,23 @@ func TestObserveUpdates(t *testing.T) {
 	)
 	apt := func(config, state string) checks.Host {
 		return checks.Host{
-			Files: checkstest.Files(map[string]string{"usr/bin/unattended-upgrade": "", "var/lib/dpkg/status": dpkg("bash")}),
-			Run:   checkstest.Commands(map[string]string{"apt-config dump": config, aptState: state + "\n"}),
+			Files: checkstest.FakeFiles(map[string]string{"usr/bin/unattended-upgrade": "", "var/lib/dpkg/status": dpkg("bash")}),
+			Run:   checkstest.FakeCommands(map[string]string{"apt-config dump": config, aptState: state + "\n"}),
 		}
 	}
 	dnf := func(config string, more map[string]string) checks.Host {
 		files := map[string]string{dnfAutomatic: "[commands]\n" + config}
 		maps.Copy(files, more)
-		return checks.Host{Files: checkstest.Files(files), Run: checkstest.Commands(map[string]string{dnfState: "enabled\ndisabled\n"})}
+		return checks.Host{Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(map[string]string{dnfState: "enabled\ndisabled\n"})}
 	}
 	held := apt(aptRuns+anything, "enabled")
-	held.Files = checkstest.Files(map[string]string{"usr/bin/unattended-upgrade": "", "var/lib/dpkg/status": "Package: carbonio-core\nStatus: hold ok installed\n"})
+	held.Files = checkstest.FakeFiles(map[string]string{"usr/bin/unattended-upgrade": "", "var/lib/dpkg/status": "Package: carbonio-core\nStatus: hold ok installed\n"})
 	// needrestart is called as by Ubuntu 24.04, or as by 22.04, and configured.
 	restarting := func(how string, config map[string]string) checks.Host {
 		host := apt(aptRuns+"DPkg::Post-Invoke:: \"test -x /usr/lib/needrestart/apt-pinvoke && /usr/lib/needrestart/apt-pinvoke"+how+" || true\";\n", "enabled")
 		files := map[string]string{"usr/bin/unattended-upgrade": "", "etc/needrestart/needrestart.conf": "#$nrconf{restart} = 'i';\n"}
 		maps.Copy(files, config)
-		host.Files = checkstest.Files(files)
+		host.Files = checkstest.FakeFiles(files)
 		return host
 	}
 	const mode = "etc/needrestart/conf.d/mode.conf"
@@ -69,7 +69,7 @@ func TestObserveUpdates(t *testing.T) {
 		"switched off":           {apt("APT::Periodic::Unattended-Upgrade \"0\";\n"+anything, "enabled"), automation{}},
 		"all of it switched off": {apt("APT::Periodic::Enable \"0\";\n"+aptRuns+anything, "enabled"), automation{}},
 		"without its timer":      {apt(aptRuns+anything, "masked"), automation{}},
-		"without any program":    {checks.Host{Files: checkstest.Files(map[string]string{"var/lib/dpkg/status": dpkg("bash")})}, automation{}},
+		"without any program":    {checks.Host{Files: checkstest.FakeFiles(map[string]string{"var/lib/dpkg/status": dpkg("bash")})}, automation{}},
 
 		"dnf as it comes":        {dnf("upgrade_type = default\napply_updates = no\n", nil), automation{}},
 		"dnf upgrades":           {dnf("upgrade_type = default\napply_updates = yes\nreboot = when-needed\n", nil), automation{Carbonio: "upgrade_type = default", Reboot: "now"}},

@@ -10,8 +10,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// A History is a unit, how it came to where it is, and what starts it.
-type History struct {
+// A UnitDetails is a unit, how it came to where it is, and what starts it.
+type UnitDetails struct {
 	Unit
 	Type   string `json:"type,omitempty"`   // "notify", "oneshot"; empty where it is no service
 	Result string `json:"result,omitempty"` // of its last run: "success", "exit-code", "oom-kill", …
@@ -32,14 +32,14 @@ type History struct {
 	Skipped bool `json:"skipped,omitempty"`
 }
 
-// HistoryProperties are what Histories asks for.
-const HistoryProperties = unitProperties + ",Type,Result,NRestarts,ActiveEnterTimestampMonotonic,WantedBy,RequiredBy,TriggeredBy,MainPID,Job,ConditionResult,ConditionTimestampMonotonic"
+// DetailProperties are what Histories asks for.
+const DetailProperties = unitProperties + ",Type,Result,NRestarts,ActiveEnterTimestampMonotonic,WantedBy,RequiredBy,TriggeredBy,MainPID,Job,ConditionResult,ConditionTimestampMonotonic"
 
-// Histories asks for units by name, in one call.
-func Histories(ctx context.Context, host checks.Host, names ...string) ([]History, error) {
+// ShowDetails asks for units by name, in one call.
+func ShowDetails(ctx context.Context, host checks.Host, names ...string) ([]UnitDetails, error) {
 	uptime := uptime(host)
-	return show(ctx, host, HistoryProperties, func(of map[string]string) History {
-		h := History{Unit: parseUnit(of), Type: of["Type"], Result: of["Result"]}
+	return show(ctx, host, DetailProperties, func(of map[string]string) UnitDetails {
+		h := UnitDetails{Unit: parseUnit(of), Type: of["Type"], Result: of["Result"]}
 		h.Restarts, _ = strconv.Atoi(of["NRestarts"]) // none before systemd 235
 		h.PID, _ = strconv.Atoi(of["MainPID"])
 		if since, err := strconv.ParseInt(of["ActiveEnterTimestampMonotonic"], 10, 64); err == nil && since > 0 && h.Active == "active" {

@@ -2,7 +2,7 @@ package systemd
 
 import "fmt"
 
-// Command is a command of systemctl, such as "enable --now", that does nothing where its unit is gone.
-func Command(verb, unit string) string {
+// SystemctlIfExists is a command of systemctl, such as "enable --now", that does nothing where its unit is gone.
+func SystemctlIfExists(verb, unit string) string {
 	return fmt.Sprintf("if systemctl cat %s >/dev/null; then systemctl %s %[1]s; fi", unit, verb)
 }

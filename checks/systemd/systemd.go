@@ -18,8 +18,8 @@ type Unit struct {
 	Sub    string `json:"sub"`            // "running", "exited", "dead", …
 }
 
-// Missing is the load state of a unit that does not exist.
-const Missing = "not-found"
+// LoadNotFound is the load state of a unit that does not exist.
+const LoadNotFound = "not-found"
 
 // Show asks for units by name or pattern. A name that systemd does not know is [Missing];
 // a pattern finds only units that are loaded.

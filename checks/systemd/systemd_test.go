@@ -25,14 +25,14 @@ UnitFileState=
 `
 
 func TestShow(t *testing.T) {
-	host := checks.Host{Run: checkstest.Commands(map[string]string{
+	host := checks.Host{Run: checkstest.FakeCommands(map[string]string{
 		"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState carbonio-nginx.service carbonio-milter.service": listing,
 	})}
 	got, err := Show(t.Context(), host, "carbonio-nginx.service", "carbonio-milter.service")
 	require.NoError(t, err)
 	require.Equal(t, []Unit{
 		{"carbonio-nginx.service", "loaded", "enabled", "active", "running"},
-		{"carbonio-milter.service", Missing, "", "inactive", "dead"},
+		{"carbonio-milter.service", LoadNotFound, "", "inactive", "dead"},
 	}, got)
 	host.Run = func(context.Context, string, ...string) (string, error) { return "\n\nx\n", nil }
 	_, err = Show(t.Context(), host, "x")
@@ -63,12 +63,12 @@ TriggeredBy=carbonio-certbot.timer
 
 func TestHistories(t *testing.T) {
 	host := checks.Host{
-		Files: checkstest.Files(map[string]string{"proc/uptime": "100.50 380.12\n"}),
-		Run:   checkstest.Commands(map[string]string{"systemctl show --property=" + HistoryProperties + " a b": history}),
+		Files: checkstest.FakeFiles(map[string]string{"proc/uptime": "100.50 380.12\n"}),
+		Run:   checkstest.FakeCommands(map[string]string{"systemctl show --property=" + DetailProperties + " a b": history}),
 	}
-	got, err := Histories(t.Context(), host, "a", "b")
+	got, err := ShowDetails(t.Context(), host, "a", "b")
 	require.NoError(t, err)
-	require.Equal(t, []History{
+	require.Equal(t, []UnitDetails{
 		{
 			Unit: Unit{"carbonio-appserver.service", "loaded", "disabled", "active", "running"}, Type: "notify", Result: "success",
 			Restarts: 7, For: 10500 * time.Millisecond, By: []string{"carbonio-appserver.target", "carbonio.target"}, PID: 812,

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -16,10 +17,10 @@ func conclude(scope checks.Scope, findings []checks.Finding, _ []checks.Cluster)
 		return nil // nobody asked
 	}
 	of := func(ids ...string) []checks.Finding {
-		return cluster.Those(findings, func(f checks.Finding) bool { return slices.Contains(ids, f.Check.ID) })
+		return xslices.Filter(findings, func(f checks.Finding) bool { return slices.Contains(ids, f.Check.ID) })
 	}
-	losses := of(checks.LossID)
-	out := judgeRest(of(checks.Restless...))
+	losses := of(checks.ResilienceToleranceID)
+	out := judgeRest(of(checks.TransientCheckIDs...))
 	for _, f := range losses {
 		if _, node := scope.Topology.Node(f.Target); node {
 			out = append(out, judgeRestart(f, out))
@@ -31,19 +32,19 @@ func conclude(scope checks.Scope, findings []checks.Finding, _ []checks.Cluster)
 // judgeRest judges whether anything is in motion: a warning is enough to wait.
 func judgeRest(found []checks.Finding) []checks.Finding {
 	by := func(status checks.Status) []checks.Finding {
-		return cluster.Those(found, func(f checks.Finding) bool { return f.Status == status })
+		return xslices.Filter(found, func(f checks.Finding) bool { return f.Status == status })
 	}
 	moving, failed, unseen := by(checks.Warn), by(checks.Fail), by(checks.Unknown)
 	seen := len(by(checks.Pass)) + len(moving) + len(failed)
-	basis := checks.Concluded("")
+	basis := checks.Inferred("")
 	const target = "clusters"
 	switch {
 	case len(moving) > 0:
-		return []checks.Finding{settled.Fail(basis, target, "work is still in progress or pending").Saw("%s", said(moving))}
+		return []checks.Finding{settled.Fail(basis, target, "work is still in progress or pending").Got("%s", said(moving))}
 	case len(failed) > 0:
-		return []checks.Finding{needing(settled.Fail(basis, target, "a cluster is degraded").Saw("%s", said(failed)), failed)}
+		return []checks.Finding{needing(settled.Fail(basis, target, "a cluster is degraded").Got("%s", said(failed)), failed)}
 	case len(unseen) > 0:
-		return []checks.Finding{needing(settled.Unknown(basis, target, "could not check whether the clusters have settled").Saw("%s", said(unseen)), unseen)}
+		return []checks.Finding{needing(settled.Unknown(basis, target, "could not check whether the clusters have settled").Got("%s", said(unseen)), unseen)}
 	case seen == 0:
 		return nil
 	}
@@ -52,16 +53,16 @@ func judgeRest(found []checks.Finding) []checks.Finding {
 
 func needing(f checks.Finding, all []checks.Finding) checks.Finding {
 	for _, n := range all {
-		f = f.Needing(n.Check.On(n.Target))
+		f = f.CausedBy(n.Check.Ref(n.Target))
 	}
 	return f
 }
 
 // said is what findings say, each once, from however many nodes.
-func said(all []checks.Finding) checks.Lines {
-	var out checks.Lines
+func said(all []checks.Finding) checks.TextLines {
+	var out checks.TextLines
 	for _, f := range all {
-		line := checks.Say("%s: %s", f.Check.ID, f.Message)
+		line := checks.Textf("%s: %s", f.Check.ID, f.Message)
 		if !slices.ContainsFunc(out, func(o checks.Text) bool { return o.String() == line.String() }) {
 			out = append(out, line)
 		}
@@ -72,19 +73,19 @@ func said(all []checks.Finding) checks.Lines {
 // judgeRestart judges the restart of one node by what its loss would stop. rest is what
 // was found of the clusters, which explains it.
 func judgeRestart(loss checks.Finding, rest []checks.Finding) checks.Finding {
-	basis, node := checks.Concluded(loss.Vantage), loss.Target
+	basis, node := checks.Inferred(loss.Vantage), loss.Target
 	var f checks.Finding
 	switch loss.Status {
 	case checks.Pass:
 		return settled.Pass(basis, node, "%s can be restarted: %s", node, loss.Message)
 	case checks.Unknown:
-		return settled.Unknown(basis, node, "%s", loss.Message).Needing(loss.Check.On(node))
+		return settled.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
 	default:
-		f = settled.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).Fix(loss.Remedy)
+		f = settled.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).WithRemedy(loss.Remedy)
 	}
 	for _, r := range rest {
 		if r.Status == checks.Fail && r.Target != node {
-			f = f.Needing(append(r.Needs, r.Check.On(r.Target))...)
+			f = f.CausedBy(append(r.Needs, r.Check.Ref(r.Target))...)
 		}
 	}
 	return f
@@ -141,7 +142,7 @@ func judgeWindow(scope checks.Scope, losses []checks.Finding) checks.Finding {
 		for _, n := range turn {
 			names = append(names, n.Name)
 		}
-		stops := cluster.Stops(scope.Topology.Nodes, turn, func(node string) string {
+		stops := cluster.DescribeRestartImpact(scope.Topology.Nodes, turn, func(node string) string {
 			for _, f := range losses {
 				if f.Target == node {
 					return f.Evidence["by design"].String()
@@ -151,10 +152,10 @@ func judgeWindow(scope checks.Scope, losses []checks.Finding) checks.Finding {
 		})
 		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(names, " and "), stops))
 	}
-	f := window.Pass(checks.Concluded(""), everyNode, "the order of the playbook, and what stops with each node")
-	unseen := cluster.Those(losses, func(f checks.Finding) bool { return f.Status == checks.Unknown })
+	f := window.Pass(checks.Inferred(""), everyNode, "the order of the playbook, and what stops with each node")
+	unseen := xslices.Filter(losses, func(f checks.Finding) bool { return f.Status == checks.Unknown })
 	if len(unseen) > 0 || len(losses) == 0 {
-		f = needing(window.Unknown(checks.Concluded(""), everyNode, "could not determine what stops with each node: some clusters were not checked"), unseen)
+		f = needing(window.Unknown(checks.Inferred(""), everyNode, "could not determine what stops with each node: some clusters were not checked"), unseen)
 	}
-	return f.Saw("%s", strings.Join(lines, "\n"))
+	return f.Got("%s", strings.Join(lines, "\n"))
 }

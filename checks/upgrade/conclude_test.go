@@ -10,14 +10,14 @@ import (
 
 // What others say, as they say it.
 var (
-	losing  = &checks.Check{ID: checks.LossID}
+	losing  = &checks.Check{ID: checks.ResilienceToleranceID}
 	pending = &checks.Check{ID: "mesh.pending"}
 	copies  = &checks.Check{ID: "postgres.replicas"}
 	other   = &checks.Check{ID: "postgres.connections"}
 )
 
 func TestConclude(t *testing.T) {
-	seen := checks.Concluded("")
+	seen := checks.Inferred("")
 	nodes := []platform.Node{
 		checkstest.Node("svc1.example.com", "", platform.Mesh, platform.Database, platform.Directory),
 		checkstest.Node("svc2.example.com", "", platform.Mesh, platform.Database, platform.Directory),
@@ -28,7 +28,7 @@ func TestConclude(t *testing.T) {
 	}
 	fine := []checks.Finding{
 		losing.Pass(seen, "platform", "no cluster that was looked at has stopped"),
-		losing.Pass(seen, "svc1.example.com", "losing svc1.example.com stops only what is not redundant by design: Kafka transactions").With("by design", "Kafka transactions"),
+		losing.Pass(seen, "svc1.example.com", "losing svc1.example.com stops only what is not redundant by design: Kafka transactions").WithEvidence("by design", "Kafka transactions"),
 		pending.Pass(seen, "svc1.example.com", "nothing is pending"),
 		other.Warn(seen, "svc1.example.com", "90 of 100 connections are used"),
 	}
@@ -44,8 +44,8 @@ func TestConclude(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			scope := checks.Scope{Upgrade: platform.Newest, Topology: platform.Topology{Nodes: nodes}}
 			got := conclude(scope, findings, nil)
-			checkstest.Honest(t, Module, got, nil)
-			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.Render(got))
+			checkstest.RequireValidFindings(t, Module, got, nil)
+			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderFindings(got))
 		})
 	}
 }

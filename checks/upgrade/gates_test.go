@@ -19,8 +19,8 @@ func onMailstore(t *testing.T, check *checks.Check, to platform.Release, files, 
 	t.Helper()
 	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.1", platform.Mailstore))
 	scope.Upgrade, scope.Vantages[0].Release, scope.Vantages[0].ReleaseFrom = to, platform.R26_6, "/opt/zextras/.version"
-	host := checks.Host{Files: checkstest.Files(files), Run: checkstest.Commands(outputs), Zextras: checkstest.Commands(outputs), Machine: checkstest.Machine{}}
-	return checkstest.Render(slices.DeleteFunc(checkstest.Findings(t, Module, scope, host), func(f checks.Finding) bool { return f.Check != check }))
+	host := checks.Host{Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(outputs), Zextras: checkstest.FakeCommands(outputs), Machine: checkstest.FakeMachine{}}
+	return checkstest.RenderFindings(slices.DeleteFunc(checkstest.ObserveAndJudge(t, Module, scope, host), func(f checks.Finding) bool { return f.Check != check }))
 }
 
 // What the playbook makes of a licence is in fixtures/conformance.

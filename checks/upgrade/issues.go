@@ -69,16 +69,16 @@ func judgeIssues(scope checks.Scope, s serverSight, seen server) []checks.Findin
 			fix = "rpm -e --nodeps " + generator
 		}
 		out = append(out, steps.Fail(s, generator, "%s has the package %s, which conflicts with its successor and stops the upgrade", s.Vantage, generator).
-			Fix(checks.RunHere(fix+"     # right before the upgrade")).Per(knownIssues))
+			WithRemedy(checks.RunHere(fix+"     # right before the upgrade")).WithSources(knownIssues))
 	}
 	for _, q := range questions {
 		if slices.Contains(seen.Modified, q.file) {
 			out = append(out, steps.Warn(s, path.Base(q.file), "%s: %s was modified: if the new package changes it too, an upgrade by hand waits for an answer", s.Vantage, q.file).
-				Fix(checks.Advise(""+q.answer)).Per(knownIssues))
+				WithRemedy(checks.Advise(""+q.answer)).WithSources(knownIssues))
 		}
 	}
 	if seen.ModifiedUnseen.Code != "" {
-		out = append(out, steps.NotSeen(s, "configuration files", "%s", seen.ModifiedUnseen))
+		out = append(out, steps.CouldNotCheck(s, "configuration files", "%s", seen.ModifiedUnseen))
 	}
 	return out
 }

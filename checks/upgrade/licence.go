@@ -22,9 +22,9 @@ type licence struct {
 
 var yearMonth = regexp.MustCompile(`\d+\.\d+`)
 
-func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (licence, error) {
+func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (licence, error) {
 	var answer map[string]any // the types of its fields are not documented
-	if err := carbonio.Ask(ctx, host, &answer, "core", "getLicenseInfo"); err != nil {
+	if err := carbonio.RunJSON(ctx, host, &answer, "core", "getLicenseInfo"); err != nil {
 		return licence{}, err
 	}
 	field := func(name string) string {
@@ -48,31 +48,31 @@ func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[check
 func seriesIn(version string) (platform.Release, error) {
 	r, err := platform.ParseRelease(yearMonth.FindString(version))
 	if err != nil && version != "" {
-		return r, fmt.Errorf("the licence names %q, which is no release", checks.Shortened(version))
+		return r, fmt.Errorf("the licence names %q, which is no release", checks.TruncateDetail(version))
 	}
 	return r, nil
 }
 
 // judgeLicence judges what a mailstore says of the licence, which all of them share.
-func judgeLicence(scope checks.Scope, s checks.Sight[checks.Nothing, licence]) checks.Finding {
+func judgeLicence(scope checks.Scope, s checks.ProbeResult[checks.NoParams, licence]) checks.Finding {
 	const target = "licence"
-	l, got := s.Got()
+	l, got := s.Data()
 	to := scope.Upgrade.Series()
 	switch {
 	case !to.Requires(platform.ValidLicence):
 		return licensed.Skip(s, target, "the playbook of %s does not ask for the licence", to)
 	case !got:
-		return licensed.Unseen(s, target).Needing(checks.UnitOf("carbonio-appserver", s.Vantage))
+		return licensed.UnknownFromProbe(s, target).CausedBy(checks.UnitRef("carbonio-appserver", s.Vantage))
 	case l.Expired:
 		return licensed.Fail(s, target, "the licence has expired: the playbook stops and asks")
 	case l.Runs.IsZero() && !l.Present:
 		return licensed.Fail(s, target, "no licence is active: the playbook stops and asks")
 	case !l.Limit.IsZero() && l.Limit.Before(to) && l.Runs != to:
 		return licensed.Fail(s, target, "the licence covers Carbonio up to %s, not %s: the playbook stops and asks", l.Limit, to).
-			Saw("maxCarbonioVersion %s", l.Limit).Wanted("%s or newer", to)
+			Got("maxCarbonioVersion %s", l.Limit).Want("%s or newer", to)
 	case l.Runs.IsZero():
 		return licensed.Warn(s, target, "the licence names no carbonioVersion: the playbook treats it as missing, and asks").
-			Fix(checks.Advise("have Zextras confirm that it covers " + to.String() + ", then give ansible-playbook -e carbonio_version_check_force=true"))
+			WithRemedy(checks.Advise("have Zextras confirm that it covers " + to.String() + ", then give ansible-playbook -e carbonio_version_check_force=true"))
 	}
 	return licensed.Pass(s, target, "the licence allows the upgrade to %s", to)
 }

@@ -28,20 +28,20 @@ type server struct {
 	// Generator: the package config-generator is installed.
 	Generator bool `json:"generator,omitempty"`
 	// Modified are the configuration files that dpkg may ask about, and ModifiedUnseen why there may be more.
-	Modified       []string      `json:"modified,omitempty"`
-	ModifiedUnseen checks.Unseen `json:"modified_unseen,omitzero"`
+	Modified       []string          `json:"modified,omitempty"`
+	ModifiedUnseen checks.ProbeError `json:"modified_unseen,omitzero"`
 }
 
-func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (server, error) {
+func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (server, error) {
 	var s server
-	names, err := packages.Installed(ctx, host)
+	names, err := packages.InstalledNames(ctx, host)
 	if err != nil {
 		return s, err
 	}
 	s.Advanced = slices.Contains(names, "carbonio-advanced")
 	s.Generator = slices.Contains(names, generator)
 	s.Modified, err = modified(ctx, host, names)
-	s.ModifiedUnseen = checks.Why(err)
+	s.ModifiedUnseen = checks.ClassifyError(err)
 	if s.ZooKeeper, err = carbonio.HasZooKeeper(host); err != nil {
 		return s, err
 	}
@@ -77,24 +77,24 @@ func postgres(host checks.Host) ([]int, error) {
 
 // packageState is what may stop the package manager, or waits for a decision.
 type packageState struct {
-	Unusual []packages.Package `json:"unusual,omitempty"` // held, or not whole
-	Locked  []packages.Holder  `json:"locked,omitempty"`  // who is installing packages now
+	Unusual []packages.Package    `json:"unusual,omitempty"` // held, or not whole
+	Locked  []packages.LockHolder `json:"locked,omitempty"`  // who is installing packages now
 	// Undecided are new versions of configuration files, beside those that were kept.
 	Undecided []string `json:"undecided,omitempty"`
 	Reboot    bool     `json:"reboot,omitempty"` // pending
 	// RebootUnseen is why it is not known whether a reboot is pending.
-	RebootUnseen checks.Unseen `json:"reboot_unseen,omitzero"`
+	RebootUnseen checks.ProbeError `json:"reboot_unseen,omitzero"`
 }
 
-func observePackages(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (packageState, error) {
+func observePackages(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (packageState, error) {
 	var s packageState
-	unusual, err := packages.Unusual(host)
+	unusual, err := packages.HeldOrIncomplete(host)
 	s.Unusual = unusual[:min(len(unusual), mostNamed)]
 	var lockErr, fileErr, rebootErr error
-	s.Locked, lockErr = packages.Locked(host)
+	s.Locked, lockErr = packages.LockHolders(host)
 	s.Undecided, fileErr = undecided(host)
 	s.Reboot, rebootErr = rebootPending(ctx, host)
-	s.RebootUnseen = checks.Why(rebootErr)
+	s.RebootUnseen = checks.ClassifyError(rebootErr)
 	return s, errors.Join(err, lockErr, fileErr)
 }
 
@@ -164,7 +164,7 @@ type repository struct {
 	File   string `json:"file,omitempty"` // that lists it
 }
 
-func observeRepositories(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) ([]repository, error) {
+func observeRepositories(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) ([]repository, error) {
 	out, err := host.Run(ctx, "apt-get", "indextargets", "--format", "$(REPO_URI)|$(ORIGIN)|$(SOURCESENTRY)", "Created-By: Packages")
 	var all []repository
 	if errors.Is(err, fs.ErrNotExist) {
@@ -199,9 +199,9 @@ type running struct {
 	Count int `json:"count"`
 }
 
-func observeOperations(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (running, error) {
+func observeOperations(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (running, error) {
 	var answer struct{ OperationList *[]json.RawMessage }
-	err := carbonio.Ask(ctx, host, &answer, "core", "getAllOperations")
+	err := carbonio.RunJSON(ctx, host, &answer, "core", "getAllOperations")
 	switch {
 	case err != nil:
 		return running{}, err

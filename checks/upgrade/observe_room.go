@@ -34,7 +34,7 @@ type disk struct {
 
 const directoryData = "opt/zextras/data/ldap/mdb/db/data.mdb"
 
-func observeRoom(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (room, error) {
+func observeRoom(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (room, error) {
 	var r room
 	for _, p := range []string{"/", "/opt/zextras", "/var"} {
 		usage, err := host.Machine.Usage(ctx, p)

@@ -16,10 +16,10 @@ import (
 	"carbonio-check/fixtures/carbonio"
 )
 
-var none checks.Target[checks.Nothing]
+var none checks.Target[checks.NoParams]
 
 func TestServer(t *testing.T) {
-	host := checks.Host{Files: checkstest.Files(map[string]string{
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"var/lib/dpkg/status":                       "Package: carbonio-advanced\nStatus: install ok installed\n",
 		"var/lib/postgresql/12/main/PG_VERSION":     "12",
 		"var/lib/postgresql/12/main/postmaster.pid": "811",
@@ -33,7 +33,7 @@ func TestServer(t *testing.T) {
 }
 
 func TestPackages(t *testing.T) {
-	files := checkstest.Files(map[string]string{
+	files := checkstest.FakeFiles(map[string]string{
 		"var/lib/dpkg/status":                        "Package: bash\nStatus: install ok installed\n\nPackage: carbonio-mta\nStatus: hold ok installed\n",
 		"proc/4711/comm":                             "unattended-upgr\n",
 		"proc/locks":                                 "1: POSIX  ADVISORY  WRITE 4711 fe:00:398608 0 EOF\n2: POSIX  ADVISORY  READ 9 fe:00:398608 0 EOF\n2: -> POSIX  ADVISORY  WRITE 12 fe:00:398608 0 EOF\n3: FLOCK  ADVISORY  WRITE 12 fe:00:1398608 0 EOF\n",
@@ -48,12 +48,12 @@ func TestPackages(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, packageState{
 		Unusual: []packages.Package{{Name: "carbonio-mta", Want: "hold", State: "installed"}},
-		Locked:  []packages.Holder{{PID: 4711, Name: "unattended-upgr"}}, Undecided: []string{"/etc/janus/janus.jcfg.dpkg-dist"}, Reboot: true,
+		Locked:  []packages.LockHolder{{PID: 4711, Name: "unattended-upgr"}}, Undecided: []string{"/etc/janus/janus.jcfg.dpkg-dist"}, Reboot: true,
 	}, got)
 
 	for want, exit := range map[bool]error{true: &checks.ExitError{Code: 1}, false: nil} { // RHEL
 		rhel := checks.Host{
-			Files: checkstest.Files(map[string]string{"proc/locks": ""}),
+			Files: checkstest.FakeFiles(map[string]string{"proc/locks": ""}),
 			Run:   func(context.Context, string, ...string) (string, error) { return "", exit },
 		}
 		got, err := observePackages(t.Context(), rhel, none)
@@ -64,10 +64,10 @@ func TestPackages(t *testing.T) {
 
 // What we may not read is not taken for empty.
 func TestUnreadableConfiguration(t *testing.T) {
-	host := checks.Host{Files: checkstest.Closed{
-		MapFS: checkstest.Files(map[string]string{"proc/locks": "", "etc/carbonio/files/config.toml": ""}),
+	host := checks.Host{Files: checkstest.DenyingFS{
+		MapFS: checkstest.FakeFiles(map[string]string{"proc/locks": "", "etc/carbonio/files/config.toml": ""}),
 		Shut:  func(name string) bool { return name == "etc/carbonio/files" },
-	}, Run: checkstest.Commands(nil)}
+	}, Run: checkstest.FakeCommands(nil)}
 	_, err := observePackages(t.Context(), host, none)
 	require.ErrorIs(t, err, fs.ErrPermission)
 }
@@ -84,18 +84,18 @@ func TestRepositories(t *testing.T) {
 		},
 		"dnf -q repolist --enabled": {"repo id     repo name\n*epel   Extra Packages\nzextras  zextras\n", []repository{{Name: "epel"}, {Name: "zextras"}}},
 	} {
-		got, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.Commands(map[string]string{command: c.prints})}, none)
+		got, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{command: c.prints})}, none)
 		require.NoError(t, err)
 		require.Equal(t, c.want, got)
 	}
-	_, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.Commands(map[string]string{apt: ""})}, none)
+	_, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{apt: ""})}, none)
 	require.Error(t, err, "no repository at all is not a clean machine")
 }
 
 func TestOperations(t *testing.T) {
 	const command = "carbonio --json core getAllOperations"
 	ask := func(prints map[string]string) (running, error) {
-		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.Commands(prints)}, none)
+		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.FakeCommands(prints)}, none)
 	}
 	got, err := ask(map[string]string{command: carbonio.Says("carbonio/operations", "[]", "[{},{}]")})
 	require.NoError(t, err)
@@ -107,19 +107,19 @@ func TestOperations(t *testing.T) {
 }
 
 func TestSmallDisks(t *testing.T) {
-	machine := checkstest.Machine{Usages: map[string]checks.Usage{"/": {Total: 9}, "/var": {Total: 8}, "/var/log": {Total: 8}, "/boot": {Total: 2, Free: 1}}}
+	machine := checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": {Total: 9}, "/var": {Total: 8}, "/var/log": {Total: 8}, "/boot": {Total: 2, Free: 1}}}
 	got, err := smallDisks(t.Context(), checks.Host{Machine: machine})
 	require.NoError(t, err)
 	require.Equal(t, []disk{{"/boot", 1}}, got)
 }
 
 func TestRoom(t *testing.T) {
-	files := checkstest.Files(map[string]string{"etc/zextras/a": "1234", "opt/zextras/conf/x/y": "123456", "bck/2025-12-30/ldap.bak": "dn:", "bck/2025-12-31/ldap.bak": ""})
+	files := checkstest.FakeFiles(map[string]string{"etc/zextras/a": "1234", "opt/zextras/conf/x/y": "123456", "bck/2025-12-30/ldap.bak": "dn:", "bck/2025-12-31/ldap.bak": ""})
 	at := time.Date(2025, 12, 30, 4, 0, 0, 0, time.UTC)
 	files["bck/2025-12-30/ldap.bak"].ModTime = at
 	files["bck/2025-12-31/ldap.bak"].ModTime = at.Add(24 * time.Hour) // empty: the disk was full
 	files[directoryData] = &fstest.MapFile{Data: make([]byte, 100), Sys: &syscall.Stat_t{Blocks: 2}}
-	machine := checkstest.Machine{Usages: map[string]checks.Usage{"/": {Free: 1}, "/opt/zextras": {Free: 2}, "/var": {Free: 3}, "/bck": {Free: 4}}}
+	machine := checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": {Free: 1}, "/opt/zextras": {Free: 2}, "/var": {Free: 3}, "/bck": {Free: 4}}}
 	got, err := observeRoom(t.Context(), checks.Host{Files: files, Machine: machine}, none)
 	require.NoError(t, err)
 	require.Equal(t, room{

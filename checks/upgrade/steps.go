@@ -15,11 +15,11 @@ func judgeSteps(scope checks.Scope, servers []serverSight) []checks.Finding {
 	if len(servers) == 0 {
 		return nil
 	}
-	basis := checks.Together(servers...).Platform()
+	basis := checks.Combine(servers...).PlatformWide()
 	var out []checks.Finding
 	var from platform.Release
 	for _, s := range servers {
-		if v := scope.Vantage(s.Vantage); v.ReleaseRead() && (from.IsZero() || v.Release.Before(from)) {
+		if v := scope.Vantage(s.Vantage); v.HasKnownRelease() && (from.IsZero() || v.Release.Before(from)) {
 			from = v.Release
 		}
 		out = append(out, judgeServer(scope, s)...)
@@ -30,7 +30,7 @@ func judgeSteps(scope checks.Scope, servers []serverSight) []checks.Finding {
 	for _, c := range scope.Upgrade.ChangesSince(from) { // which rest on the releases, whatever else was seen
 		for _, step := range c.Steps {
 			if applies(step, scope, servers) {
-				out = append(out, steps.Warn(checks.Concluded(""), step.Name, "%s: %s", c.Release, step.Says).Fix(remedy(step, scope)).Per(step.Source))
+				out = append(out, steps.Warn(checks.Inferred(""), step.Name, "%s: %s", c.Release, step.Says).WithRemedy(remedy(step, scope)).WithSources(step.Source))
 			}
 		}
 	}
@@ -43,12 +43,12 @@ func judgeSteps(scope checks.Scope, servers []serverSight) []checks.Finding {
 // applies says whether the platform has what the step is about. Without a mailstore that
 // looked, the edition is not known, and the step is named.
 func applies(s platform.Step, scope checks.Scope, servers []serverSight) bool {
-	community := cluster.Ask(servers, func(o serverSight) cluster.Answer {
-		seen, got := o.Got()
+	community := cluster.Poll(servers, func(o serverSight) cluster.Tristate {
+		seen, got := o.Data()
 		if !got || !scope.Node(o.Vantage).Has(platform.Mailstore) {
-			return cluster.Unseen
+			return cluster.Unknown
 		}
-		return cluster.Is(!seen.Advanced)
+		return cluster.FromBool(!seen.Advanced)
 	})
 	return (s.With == "" || len(scope.Topology.With(s.With)) > 0) && !(s.Commercial && len(community.Yes) > 0 && len(community.No) == 0)
 }
@@ -66,22 +66,22 @@ func remedy(s platform.Step, scope checks.Scope) checks.Remedy {
 
 // judgeServer judges what must be replaced on a node before the upgrade, or with it.
 func judgeServer(scope checks.Scope, s serverSight) []checks.Finding {
-	seen, got := s.Got()
+	seen, got := s.Data()
 	if !got {
-		return []checks.Finding{steps.Unseen(s, s.Vantage)}
+		return []checks.Finding{steps.UnknownFromProbe(s, s.Vantage)}
 	}
 	out := judgeIssues(scope, s, seen)
 	const major = 16
 	if len(seen.Postgres) > 0 && slices.Max(seen.Postgres) < major {
 		runs, needs := strconv.Itoa(slices.Max(seen.Postgres)), strconv.Itoa(major)
 		out = append(out, steps.Fail(s, "PostgreSQL", "%s runs PostgreSQL %s, and Carbonio needs %s before it is upgraded", s.Vantage, runs, needs).
-			Saw("PostgreSQL %s", runs).Wanted("PostgreSQL %s", needs).
-			Fix(checks.RunHere(upgradePostgres(scope.Vantage(s.Vantage).OS, runs, needs))).Per(platform.Changelog.On("25.3: PostgreSQL 12 is no longer supported")))
+			Got("PostgreSQL %s", runs).Want("PostgreSQL %s", needs).
+			WithRemedy(checks.RunHere(upgradePostgres(scope.Vantage(s.Vantage).OS, runs, needs))).WithSources(platform.Changelog.On("25.3: PostgreSQL 12 is no longer supported")))
 	}
 	if seen.ZooKeeper && !scope.Upgrade.Before(platform.R25_9) {
 		out = append(out, steps.Warn(s, "Kafka", "25.9: Kafka keeps its metadata in ZooKeeper, which KRaft replaced: the playbook does not migrate it").
-			Fix(checks.Advise("before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage")).
-			Per(platform.Cluster.On("25.9.0 replaces ZooKeeper by KRaft")))
+			WithRemedy(checks.Advise("before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage")).
+			WithSources(platform.Cluster.On("25.9.0 replaces ZooKeeper by KRaft")))
 	}
 	return out
 }

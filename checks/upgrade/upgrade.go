@@ -17,6 +17,7 @@ var Module = &checks.Module{
 	Settings: []checks.AnySetting{dumpAge, freeSpace},
 	Judge:    judge,
 	Conclude: conclude,
+	Local:    true,
 }
 
 // Unexamined is what a fit platform may still fail for: no check can see it.
@@ -49,76 +50,106 @@ var (
 var (
 	planned = []checks.Phase{checks.Upgrade}
 
-	serverLook     = &checks.Look[checks.Nothing, server]{Kind: "server", Targets: self, Observe: observeServer}
-	packageLook    = &checks.Look[checks.Nothing, packageState]{Kind: "packages", Targets: self, Observe: observePackages}
-	repositoryLook = &checks.Look[checks.Nothing, []repository]{Kind: "repositories", Targets: self, Observe: observeRepositories, Timeout: 20 * time.Second}
-	operationLook  = &checks.Look[checks.Nothing, running]{
-		Kind: "operations", Root: checks.OwnCommands, Targets: self, Observe: observeOperations, Timeout: checks.CarbonioTime,
-		Certain: checks.Always[running],
+	serverLook  = &checks.Probe[checks.NoParams, server]{Kind: "server", Targets: self, Observe: observeServer}
+	packageLook = &checks.Probe[checks.NoParams, packageState]{
+		Kind:    "packages",
+		Targets: self,
+		Observe: observePackages,
 	}
-	roomLook = &checks.Look[checks.Nothing, room]{Kind: "room", Targets: self, Observe: observeRoom}
+	repositoryLook = &checks.Probe[checks.NoParams, []repository]{
+		Kind:    "repositories",
+		Targets: self,
+		Observe: observeRepositories,
+		Timeout: 20 * time.Second,
+	}
+	operationLook = &checks.Probe[checks.NoParams, running]{
+		Kind:    "operations",
+		Root:    checks.RootForCarbonioCommands,
+		Targets: self,
+		Observe: observeOperations,
+		Timeout: checks.CarbonioCommandTimeout,
+		Certain: checks.AlwaysConclusive[running],
+	}
+	roomLook = &checks.Probe[checks.NoParams, room]{Kind: "room", Targets: self, Observe: observeRoom}
 )
 
 // self is the node that looks.
-func self(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.Nothing], error) {
+func self(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	name := scope.Self().Node
-	return []checks.Target[checks.Nothing]{{Name: name, Node: name}}, nil
+	return []checks.Target[checks.NoParams]{{Name: name, Node: name}}, nil
 }
 
 var allowed = &checks.Check{
-	ID:      "upgrade.path",
-	Title:   "Every node can be upgraded to the release, and its operating system supports it",
-	Why:     "The packages of a release exist only for the systems that it supports, and one node that is left behind breaks the platform. Carbonio is upgraded first, then the system, then Carbonio's packages once more from the repository of the new system.",
+	ID:    "upgrade.path",
+	Title: "Every node can be upgraded to the release, and its operating system supports it",
+	Why: "The packages of a release exist only for the systems that it supports, and one node that is left " +
+		"behind breaks the platform. Carbonio is upgraded first, then the system, then Carbonio's packages once " +
+		"more from the repository of the new system.",
 	Manual:  "cat /opt/zextras/.version /etc/os-release     # on every node",
 	Remedy:  checks.Advise("upgrade the operating system first, as the manual says under Operating System Upgrade"),
 	Sources: []platform.Source{platform.UpgradeSystem, platform.Changelog.On("25.6.0 drops Ubuntu 20.04")},
-	Phases:  planned, Looks: []checks.AnyLook{serverLook},
+	Phases:  planned,
+	Probes:  []checks.AnyProbe{serverLook},
 }
 
 var steps = &checks.Check{
-	ID:      "upgrade.steps",
-	Title:   "The releases on the way require nothing to be done by hand",
-	Why:     "The playbook upgrades packages. What a release changes besides, such as quotas, Kafka's metadata or the version of PostgreSQL, it leaves to the administrator, and the release notes of every release on the way name it.",
-	Manual:  "cat /opt/zextras/.version     # then read the release notes from there on\nls -d /var/lib/postgresql/*/main\ngrep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
+	ID:    "upgrade.steps",
+	Title: "The releases on the way require nothing to be done by hand",
+	Why: "The playbook upgrades packages. What a release changes besides, such as quotas, Kafka's metadata or " +
+		"the version of PostgreSQL, it leaves to the administrator, and the release notes of every release on " +
+		"the way name it.",
+	Manual: "cat /opt/zextras/.version     # then read the release notes from there on\n" +
+		"ls -d /var/lib/postgresql/*/main\n" +
+		"grep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
 	Remedy:  checks.Advise("follow the release notes of every release on the way"),
 	Sources: []platform.Source{platform.Changelog, platform.Upgrade, platform.UpgradeGates},
-	Phases:  planned, Looks: []checks.AnyLook{serverLook},
+	Phases:  planned,
+	Probes:  []checks.AnyProbe{serverLook},
 }
 
 var installed = &checks.Check{
-	ID:      "upgrade.packages",
-	Title:   "The package manager can upgrade everything, and nothing is left over from the last time",
-	Why:     "A held package stays behind, a half-configured one or a lock stops the playbook on that node with the others upgraded already, and after a reboot that was put off nobody knows which change broke what.",
-	Manual:  "apt-mark showhold; dpkg --audit; ls /run/reboot-required\nfind /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
+	ID:    "upgrade.packages",
+	Title: "The package manager can upgrade everything, and nothing is left over from the last time",
+	Why: "A held package stays behind, a half-configured one or a lock stops the playbook on that node with the " +
+		"others upgraded already, and after a reboot that was put off nobody knows which change broke what.",
+	Manual: "apt-mark showhold; dpkg --audit; ls /run/reboot-required\n" +
+		"find /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
 	Remedy:  checks.RunHere("dpkg --configure -a && apt-get -f install"),
 	Sources: []platform.Source{platform.Upgrade, platform.ManPages.On("dpkg(1), apt-mark(8)")},
-	Phases:  planned, Looks: []checks.AnyLook{packageLook},
+	Phases:  planned,
+	Probes:  []checks.AnyProbe{packageLook},
 }
 
 var repositories = &checks.Check{
-	ID:      "upgrade.repositories",
-	Title:   "Only the repositories of the system, Carbonio and PostgreSQL are enabled",
-	Why:     "The playbook upgrades all packages of all enabled repositories, not only Carbonio's: other software is upgraded too, untested, in the middle of it.",
+	ID:    "upgrade.repositories",
+	Title: "Only the repositories of the system, Carbonio and PostgreSQL are enabled",
+	Why: "The playbook upgrades all packages of all enabled repositories, not only Carbonio's: other software " +
+		"is upgraded too, untested, in the middle of it.",
 	Manual:  "apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u     # RHEL: dnf repolist --enabled",
 	Remedy:  checks.Advise("disable the repositories that the playbook must not upgrade from, and enable them again afterwards"),
 	Sources: []platform.Source{platform.Upgrade},
-	Phases:  planned, Looks: []checks.AnyLook{repositoryLook},
+	Phases:  planned,
+	Probes:  []checks.AnyProbe{repositoryLook},
 }
 
 var operations = &checks.Check{
-	ID:      "upgrade.operations",
-	Title:   "No operation of Carbonio is running",
-	Why:     "The upgrade restarts every mailstore. A move of mailboxes or volumes, a backup or a restore that runs then is cut off half way.",
-	Manual:  "su - zextras -c 'carbonio core getAllOperations'",
-	Remedy:  checks.RunHere("su - zextras -c 'carbonio core getAllOperations'     # wait until it lists none").Repeatable(),
-	Sources: []platform.Source{platform.CoreModule},
-	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{operationLook},
+	ID:    "upgrade.operations",
+	Title: "No operation of Carbonio is running",
+	Why: "The upgrade restarts every mailstore. A move of mailboxes or volumes, a backup or a restore that runs " +
+		"then is cut off half way.",
+	Manual:     "su - zextras -c 'carbonio core getAllOperations'",
+	Remedy:     checks.RunHere("su - zextras -c 'carbonio core getAllOperations'     # wait until it lists none").Repeatable(),
+	Sources:    []platform.Source{platform.CoreModule},
+	Phases:     planned,
+	Components: []platform.Component{platform.Mailstore},
+	Probes:     []checks.AnyProbe{operationLook},
 }
 
 var settled = &checks.Check{
-	ID:      "upgrade.settled",
-	Title:   "The clusters have settled, and each node can be restarted without stopping more than usual",
-	Why:     "The upgrade restarts one node after the other. A replica that still catches up, a setup that waits, or a member that is down turns the next restart into an outage.",
+	ID:    "upgrade.settled",
+	Title: "The clusters have settled, and each node can be restarted without stopping more than usual",
+	Why: "The upgrade restarts one node after the other. A replica that still catches up, a setup that waits, " +
+		"or a member that is down turns the next restart into an outage.",
 	Manual:  "carbonio-check kafka zookeeper postgres directory mesh resilience",
 	Remedy:  checks.Run("carbonio-check kafka zookeeper postgres directory mesh resilience     # before the upgrade, until none of them warns"),
 	Sources: []platform.Source{platform.UpgradePlaybook.On("the order of its plays"), platform.Policy},
@@ -126,30 +157,38 @@ var settled = &checks.Check{
 }
 
 var backup = &checks.Check{
-	ID:      "upgrade.backup",
-	Title:   "The directory has been dumped recently, and /bck has room for what the playbook saves",
-	Why:     "Nothing undoes an upgrade of the directory but its dump. The playbook writes one, and a copy of the configuration, to /bck on each node: if the file system fills up, the upgrade ends there, and so does the node.",
-	Manual:  "ls -l /bck/*/ldap.bak; df -h /bck /\ndu -shc /opt/zextras/conf /opt/zextras/common/conf /etc/zextras /etc/carbonio /opt/zextras/data/ldap/mdb",
+	ID:    "upgrade.backup",
+	Title: "The directory has been dumped recently, and /bck has room for what the playbook saves",
+	Why: "Nothing undoes an upgrade of the directory but its dump. The playbook writes one, and a copy of the " +
+		"configuration, to /bck on each node: if the file system fills up, the upgrade ends there, and so does " +
+		"the node.",
+	Manual: "ls -l /bck/*/ldap.bak; df -h /bck /\n" +
+		"du -shc /opt/zextras/conf /opt/zextras/common/conf /etc/zextras /etc/carbonio /opt/zextras/data/ldap/mdb",
 	Remedy:  dump,
 	Sources: []platform.Source{platform.Upgrade.On("make a backup"), platform.UpgradePlaybook.On("pre-upgrade-cmds.yml")},
-	Phases:  planned, Looks: []checks.AnyLook{roomLook},
+	Phases:  planned,
+	Probes:  []checks.AnyProbe{roomLook},
 }
 
 var space = &checks.Check{
-	ID:     "upgrade.space",
-	Title:  "The file systems have room for the new packages",
-	Why:    "All packages are downloaded before the first is unpacked, and old and new files exist side by side. A disk that fills up meanwhile leaves packages half installed. Where /boot and /var/log are file systems of their own, each needs 200 MB.",
+	ID:    "upgrade.space",
+	Title: "The file systems have room for the new packages",
+	Why: "All packages are downloaded before the first is unpacked, and old and new files exist side by side. A " +
+		"disk that fills up meanwhile leaves packages half installed. Where /boot and /var/log are file systems " +
+		"of their own, each needs 200 MB.",
 	Manual: "df -h / /opt/zextras /var /boot /var/log",
 	Remedy: checks.RunHere(`apt-get clean     # RHEL: dnf clean packages
 journalctl --vacuum-size=500M`),
 	Sources: []platform.Source{platform.Policy.On("upgrade_space_gb")},
-	Phases:  planned, Looks: []checks.AnyLook{roomLook},
+	Phases:  planned,
+	Probes:  []checks.AnyProbe{roomLook},
 }
 
 var window = &checks.Check{
-	ID:      checks.WindowID,
-	Title:   "It is known in which order the nodes restart, and what stops meanwhile",
-	Why:     "Users notice an upgrade when what they use restarts. The playbook restarts some nodes one after the other, and others all at once, however redundant they are.",
+	ID:    checks.UpgradeWindowID,
+	Title: "It is known in which order the nodes restart, and what stops meanwhile",
+	Why: "Users notice an upgrade when what they use restarts. The playbook restarts some nodes one after the " +
+		"other, and others all at once, however redundant they are.",
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",
 	Remedy:  checks.Run("carbonio-check resilience     # what each node carries"),
 	Sources: []platform.Source{platform.UpgradePlaybook.On("playbooks/carbonio_upgrade.yml")},
@@ -160,32 +199,48 @@ var window = &checks.Check{
 var dump = checks.Run("su - zextras -c '/opt/zextras/libexec/zmslapcat /tmp && /opt/zextras/libexec/zmslapcat -c /tmp'").
 	Then(checks.Advise("then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine"))
 
-var licenceLook = &checks.Look[checks.Nothing, licence]{
-	Kind: "licence", Root: checks.OwnCommands, Targets: self, Observe: observeLicence, Timeout: checks.CarbonioTime,
-	Certain: checks.Always[licence],
+var licenceLook = &checks.Probe[checks.NoParams, licence]{
+	Kind:    "licence",
+	Root:    checks.RootForCarbonioCommands,
+	Targets: self,
+	Observe: observeLicence,
+	Timeout: checks.CarbonioCommandTimeout,
+	Certain: checks.AlwaysConclusive[licence],
 }
 
 var licensed = &checks.Check{
-	ID:      "upgrade.licence",
-	Title:   "The licence is active, and covers the new release",
-	Why:     "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the platform may be unsupported afterwards.",
-	Manual:  "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
-	Remedy:  checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
-	Sources: []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
-	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{licenceLook},
+	ID:    "upgrade.licence",
+	Title: "The licence is active, and covers the new release",
+	Why: "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, " +
+		"or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the " +
+		"platform may be unsupported afterwards.",
+	Manual:     "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
+	Remedy:     checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
+	Sources:    []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
+	Phases:     planned,
+	Components: []platform.Component{platform.Mailstore},
+	Probes:     []checks.AnyProbe{licenceLook},
 }
 
-var storeLook = &checks.Look[checks.Nothing, []connector]{
-	Kind: "stores", Root: checks.OwnCommands, Targets: self, Observe: observeStores, Timeout: checks.CarbonioTime,
-	Certain: checks.Always[[]connector],
+var storeLook = &checks.Probe[checks.NoParams, []connector]{
+	Kind:    "stores",
+	Root:    checks.RootForCarbonioCommands,
+	Targets: self,
+	Observe: observeStores,
+	Timeout: checks.CarbonioCommandTimeout,
+	Certain: checks.AlwaysConclusive[[]connector],
 }
 
 var stores = &checks.Check{
-	ID:      "upgrade.stores",
-	Title:   "No S3 connector is of a type that the new release drops",
-	Why:     "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are kept behind them.",
-	Manual:  "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
-	Remedy:  checks.Advise("before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
-	Sources: []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
-	Phases:  planned, Components: []platform.Component{platform.Mailstore}, Looks: []checks.AnyLook{storeLook},
+	ID:    "upgrade.stores",
+	Title: "No S3 connector is of a type that the new release drops",
+	Why: "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that " +
+		"connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are " +
+		"kept behind them.",
+	Manual:     "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
+	Remedy:     checks.Advise("before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
+	Sources:    []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
+	Phases:     planned,
+	Components: []platform.Component{platform.Mailstore},
+	Probes:     []checks.AnyProbe{storeLook},
 }

@@ -6,6 +6,6 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }

@@ -22,17 +22,17 @@ const (
 
 // A view is a video server as it saw itself.
 type view struct {
-	checks.Sight[checks.Nothing, configuration]
+	checks.ProbeResult[checks.NoParams, configuration]
 	configuration
 	*platform.Topology
 	wanted string // the public address of the inventory
 }
 
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	running := map[string]server{}
-	for s := range servers.In(seen) {
-		r, _ := s.Got()
+	for s := range servers.Results(seen) {
+		r, _ := s.Data()
 		running[s.Vantage] = r
 		out = append(out, judgeServer(s))
 	}
@@ -42,18 +42,18 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 		maps.DeleteFunc(wanted, func(_, v string) bool { _, err := netip.ParseAddr(v); return err != nil }) // a finding of the inventory
 	}
 	configured := map[string]configuration{}
-	for s := range files.In(seen) {
-		configured[s.Vantage], _ = s.Got()
+	for s := range files.Results(seen) {
+		configured[s.Vantage], _ = s.Data()
 	}
-	for s := range files.In(seen) {
-		c, got := s.Got()
+	for s := range files.Results(seen) {
+		c, got := s.Data()
 		v := view{s, c, &scope.Topology, wanted[s.Vantage]}
 		switch {
 		case !got:
-			out = append(out, nat.Unseen(s, s.Vantage), streams.Unseen(s, s.Vantage))
+			out = append(out, nat.UnknownFromProbe(s, s.Vantage), streams.UnknownFromProbe(s, s.Vantage))
 		case c.Missing:
-			out = append(out, nat.Fail(s, s.Vantage, "%s is missing", file).Wanted("made by the setup of the video server").
-				Fix(checks.RunHere("pending-setups -a")), streams.Skip(s, s.Vantage, "%s is missing", file).Needing(nat.On(s.Vantage)))
+			out = append(out, nat.Fail(s, s.Vantage, "%s is missing", file).Want("made by the setup of the video server").
+				WithRemedy(checks.RunHere("pending-setups -a")), streams.Skip(s, s.Vantage, "%s is missing", file).CausedBy(nat.Ref(s.Vantage)))
 		default:
 			out = append(out, v.judgeAddress(running[s.Vantage]), v.judgePorts(configured, wanted))
 		}
@@ -61,10 +61,10 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 	return out, nil
 }
 
-func judgeServer(s checks.Sight[checks.Nothing, server]) checks.Finding {
-	switch r, got := s.Got(); {
+func judgeServer(s checks.ProbeResult[checks.NoParams, server]) checks.Finding {
+	switch r, got := s.Data(); {
 	case !got:
-		return ports.Unseen(s, s.Vantage)
+		return ports.UnknownFromProbe(s, s.Vantage)
 	case r.State == peer.Open:
 		return ports.Pass(s, s.Vantage, "Janus responds on %s", s.Vantage)
 	default:
@@ -77,11 +77,11 @@ func judgeServer(s checks.Sight[checks.Nothing, server]) checks.Finding {
 func (v view) judgeAddress(running server) checks.Finding {
 	own, _ := v.Node(v.Vantage)
 	say := func(format string, args ...any) checks.Finding {
-		f := nat.Fail(v, v.Vantage, format, args...).Saw("nat_1_1_mapping = %s", quoted(v.Address)).Wanted("%s", cmp.Or(v.wanted, "the address at which users reach it"))
+		f := nat.Fail(v, v.Vantage, format, args...).Got("nat_1_1_mapping = %s", quoted(v.Address)).Want("%s", cmp.Or(v.wanted, "the address at which users reach it"))
 		if v.wanted == "" {
 			return f
 		}
-		return f.Fix(checks.RunHere(setting("nat_1_1_mapping", v.Address, v.wanted)), v.wanted)
+		return f.WithRemedy(checks.RunHere(setting("nat_1_1_mapping", v.Address, v.wanted)), v.wanted)
 	}
 	addresses := strings.Split(value(v.Address), ",")
 	first, err := netip.ParseAddr(strings.TrimSpace(addresses[0]))
@@ -99,9 +99,9 @@ func (v view) judgeAddress(running server) checks.Finding {
 		return say("users cannot reach the public address of %s", v.Vantage)
 	case running.State == peer.Open && !slices.Contains(running.Public, first.String()):
 		return nat.Fail(v, v.Vantage, "%s still runs with the public address that it was started with", v.Vantage).
-			Saw("%s", cmp.Or(strings.Join(running.Public, ", "), "none")).Wanted("%s", first).Fix(checks.RunHere(restart))
+			Got("%s", cmp.Or(strings.Join(running.Public, ", "), "none")).Want("%s", first).WithRemedy(checks.RunHere(restart))
 	case !public(first) && v.wanted == "":
-		return nat.Warn(v, v.Vantage, "%s announces a private address: calls work only inside the network", v.Vantage).Saw("%s", first).Wanted("a public address")
+		return nat.Warn(v, v.Vantage, "%s announces a private address: calls work only inside the network", v.Vantage).Got("%s", first).Want("a public address")
 	}
 	return nat.Pass(v, v.Vantage, "%s announces the address %s", v.Vantage, strings.Join(addresses, ","))
 }
@@ -122,8 +122,8 @@ func (v view) judgePorts(configured map[string]configuration, wanted map[string]
 	}
 	part := share(place, max(len(sharing), 1))
 	say := func(verdict func(checks.Basis, string, string, ...any) checks.Finding, format string, args ...any) checks.Finding {
-		return verdict(v, v.Vantage, format, args...).Saw("rtp_port_range = %s", quoted(v.Ports)).Wanted("%s", part).
-			Fix(checks.RunHere(setting("rtp_port_range", v.Ports, part)))
+		return verdict(v, v.Vantage, format, args...).Got("rtp_port_range = %s", quoted(v.Ports)).Want("%s", part).
+			WithRemedy(checks.RunHere(setting("rtp_port_range", v.Ports, part)))
 	}
 	first, last, ok := parsePorts(value(v.Ports))
 	switch {

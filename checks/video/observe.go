@@ -20,7 +20,7 @@ type configuration struct {
 	Ports   *string `json:"ports,omitempty"`   // rtp_port_range
 }
 
-func observeConfiguration(_ context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (configuration, error) {
+func observeConfiguration(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (configuration, error) {
 	text, err := host.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return configuration{Missing: true}, nil
@@ -39,7 +39,7 @@ func parse(text string) configuration {
 	var out configuration
 	for setting, value := range map[*regexp.Regexp]**string{mapping: &out.Address, portRange: &out.Ports} {
 		if m := setting.FindStringSubmatch(text); m != nil {
-			words := checks.Shortened(m[1])
+			words := checks.TruncateDetail(m[1])
 			*value = &words
 		}
 	}
@@ -56,8 +56,8 @@ type server struct {
 // maxInfo bounds what Janus says of itself, in bytes: it lists its plugins.
 const maxInfo = 64 << 10
 
-func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks.Nothing]) (server, error) {
-	client := peer.NewClient(host.Network, maxInfo, 0)
+func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (server, error) {
+	client := peer.NewHTTPClient(host.Network, maxInfo, 0)
 	defer client.Close()
 	reply, err := client.Get(ctx, "http://127.0.0.1:8088/janus/info", nil)
 	if err != nil {
@@ -68,8 +68,8 @@ func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks
 		Public string   `json:"public-ip"`
 		All    []string `json:"public-ips"` // only where there are several
 	}
-	if err := reply.JSON(&info); err != nil || info.Janus != "server_info" {
-		return server{Contact: peer.Contact{State: peer.Stranger, Words: fmt.Sprintf("Janus: HTTP status %d", reply.Status)}}, nil
+	if err := reply.DecodeJSON(&info); err != nil || info.Janus != "server_info" {
+		return server{Contact: peer.Contact{State: peer.WrongProtocol, Words: fmt.Sprintf("Janus: HTTP status %d", reply.Status)}}, nil
 	}
 	seen := server{Contact: peer.Contact{State: peer.Open}, Public: info.All}
 	if len(seen.Public) == 0 && info.Public != "" {
@@ -80,9 +80,9 @@ func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks
 
 // failed is how a request ended without a reply.
 func failed(ctx context.Context, err error) (server, error) {
-	c, ours := peer.Dialled(ctx, err)
+	c, ours := peer.ClassifyDialError(ctx, err)
 	if ours != nil {
-		c, ours = peer.Spoken(ctx, cmp.Or(ctx.Err(), err))
+		c, ours = peer.ClassifyIOError(ctx, cmp.Or(ctx.Err(), err))
 	}
 	return server{Contact: c}, ours
 }

@@ -23,9 +23,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // jcfg is a part of the file as the package has it.
 var jcfg = carbonio.Says("janus/janus.jcfg")
@@ -39,9 +39,9 @@ func look(t *testing.T, file string, janus http.HandlerFunc) []checks.Finding {
 	if file != "" {
 		files["etc/janus/janus.jcfg"] = file
 	}
-	return checkstest.Findings(t, Module, checkstest.Scope(checkstest.Node("video1.example.com", "10.0.0.51", platform.Video)), checks.Host{
-		Files: checkstest.Files(files),
-		Network: checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+	return checkstest.ObserveAndJudge(t, Module, checkstest.Scope(checkstest.Node("video1.example.com", "10.0.0.51", platform.Video)), checks.Host{
+		Files: checkstest.FakeFiles(files),
+		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			require.Equal(t, "127.0.0.1:8088", address)
 			return (&net.Dialer{}).DialContext(ctx, network, s.Listener.Addr().String())
 		}},
@@ -75,7 +75,7 @@ func TestObserve(t *testing.T) {
 			for _, f := range findings {
 				got = append(got, f.Status)
 			}
-			require.Equal(t, c.want, got, checkstest.Render(findings))
+			require.Equal(t, c.want, got, checkstest.RenderFindings(findings))
 		})
 	}
 }
@@ -107,12 +107,12 @@ func TestRemediesArePasted(t *testing.T) {
 			for _, f := range find(t, disk) {
 				if f.Check != ports {
 					require.NotEqual(t, checks.Pass, f.Status, f.Message)
-					disk.Paste(t, f.Remedy.String())
-					disk.Paste(t, f.Remedy.String()) // a second time changes nothing
+					disk.RunRemedy(t, f.Remedy.String())
+					disk.RunRemedy(t, f.Remedy.String()) // a second time changes nothing
 				}
 			}
 			for _, f := range find(t, disk) {
-				require.True(t, f.Check == ports || f.Status == checks.Pass, checkstest.Render([]checks.Finding{f}))
+				require.True(t, f.Check == ports || f.Status == checks.Pass, checkstest.RenderFindings([]checks.Finding{f}))
 			}
 			text, err := fs.ReadFile(disk.Files(), "etc/janus/janus.jcfg")
 			require.NoError(t, err)
@@ -131,7 +131,7 @@ func find(t *testing.T, disk checkstest.Disk) []checks.Finding {
 	require.NoError(t, err)
 	scope := checkstest.Scope(checkstest.Node("video1.example.com", "10.0.0.51", platform.Video))
 	scope.Topology.Inventory = inv
-	return checkstest.Findings(t, Module, scope, checks.Host{Files: disk.Files(), Network: checkstest.Network{
+	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: disk.Files(), Network: checkstest.FakeNetwork{
 		DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED },
 	}})
 }

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -25,7 +26,7 @@ const journal = "journalctl -u carbonio-zookeeper.service -n 50"
 const configured = "grep ^server /opt/zookeeper/conf/zoo.cfg; cat /var/lib/queue/zookeeper/myid   # one line for each server, and its own number"
 
 // judge decides.
-func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.Cluster) {
+func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var out []checks.Finding
 	var clusters []checks.Cluster
 	all := views(scope, seen)
@@ -40,7 +41,7 @@ func judge(scope checks.Scope, seen checks.Record) ([]checks.Finding, []checks.C
 			clusters = append(clusters, c)
 		}
 	}
-	out = cluster.AtWork(out, func(*checks.Check) bool { return led })
+	out = cluster.ClearRefutedOutages(out, func(*checks.Check) bool { return led })
 	return append(out, without(scope)...), clusters
 }
 
@@ -58,7 +59,7 @@ func without(scope checks.Scope) []checks.Finding {
 	for _, at := range scope.Vantages {
 		for _, c := range catalogue {
 			if !at.Release.Before(platform.R25_9) {
-				out = append(out, c.Skip(checks.From(at.Node), "", "Carbonio %s has no ZooKeeper: since 25.9 Kafka runs with KRaft", at.Release))
+				out = append(out, c.Skip(checks.Unobserved(at.Node), "", "Carbonio %s has no ZooKeeper: since 25.9 Kafka runs with KRaft", at.Release))
 			}
 		}
 	}
@@ -69,13 +70,13 @@ func without(scope checks.Scope) []checks.Finding {
 type view struct {
 	cluster.View[member]
 	scope   checks.Scope
-	working cluster.Count[member] // those that are part of a working ensemble
-	leaders []member              // those that claim to lead it
+	working cluster.PollResult[member] // those that are part of a working ensemble
+	leaders []member                   // those that claim to lead it
 }
 
 // A member is a server of the platform, and what it said.
 type member struct {
-	checks.Sight[checks.Nothing, server]
+	checks.ProbeResult[checks.NoParams, server]
 	server
 }
 
@@ -84,63 +85,63 @@ func (m member) Node() string { return m.Target.Node }
 
 // works says whether the server is part of a working ensemble. The client's port
 // is for the node itself: that it is silent from afar says nothing.
-func (m member) works() cluster.Answer {
+func (m member) works() cluster.Tristate {
 	c := m.Contact
 	switch {
-	case !m.Proof().Whole():
-		return cluster.Unseen
+	case !m.Proof().IsComplete():
+		return cluster.Unknown
 	case m.Mode != "":
-		return cluster.Is(m.Mode != standalone)
+		return cluster.FromBool(m.Mode != standalone)
 	case m.Idle:
 		return cluster.No
-	case c != peer.Contact{} && (c.Reached() || m.Vantage == m.Node()):
+	case c != peer.Contact{} && (c.ReachedHost() || m.Vantage == m.Node()):
 		return cluster.No
 	}
-	return cluster.Unseen
+	return cluster.Unknown
 }
 
 // views groups what was seen by who saw it. Where a server is silent from afar, or
 // its own node sees it work, what its own node saw counts: the whole sight, and its proof.
-func views(scope checks.Scope, seen checks.Record) []view {
+func views(scope checks.Scope, seen checks.Observations) []view {
 	own := map[string]member{}
-	for s := range servers.In(seen) {
+	for s := range servers.Results(seen) {
 		if s.Target.Node == s.Vantage {
 			own[s.Vantage] = newMember(s)
 		}
 	}
 	var out []view
-	for _, v := range cluster.Views(seen, servers, func(s checks.Sight[checks.Nothing, server]) member {
+	for _, v := range cluster.ViewsByVantage(seen, servers, func(s checks.ProbeResult[checks.NoParams, server]) member {
 		m := newMember(s)
-		if at, ok := own[m.Node()]; ok && (m.works() == cluster.Unseen || at.works() == cluster.Yes) {
+		if at, ok := own[m.Node()]; ok && (m.works() == cluster.Unknown || at.works() == cluster.Yes) {
 			return at
 		}
 		return m
 	}) {
-		leaders := cluster.Those(v.Members, func(m member) bool { return m.Mode == leader })
-		out = append(out, view{v, scope, cluster.Ask(v.Members, member.works), leaders})
+		leaders := xslices.Filter(v.Members, func(m member) bool { return m.Mode == leader })
+		out = append(out, view{v, scope, cluster.Poll(v.Members, member.works), leaders})
 	}
 	return out
 }
 
-func newMember(s checks.Sight[checks.Nothing, server]) member {
-	said, _ := s.Got()
+func newMember(s checks.ProbeResult[checks.NoParams, server]) member {
+	said, _ := s.Data()
 	return member{s, said}
 }
 
 // Proof makes a view a basis: that of a verdict on the whole ensemble, which those
 // that were seen are enough for, as long as they were seen whole.
-func (v view) Proof() checks.Proof {
-	got := cluster.Those(v.Members, func(m member) bool { _, got := m.Got(); return got })
+func (v view) Proof() checks.Provenance {
+	got := xslices.Filter(v.Members, func(m member) bool { _, got := m.Data(); return got })
 	if len(got) == 0 {
 		got = v.Members
 	}
-	return checks.Together(got...)
+	return checks.Combine(got...)
 }
 
 func (v view) inventory() bool { return v.scope.Topology.Inventory != nil }
 
 func (v view) unlisted(c *checks.Check) checks.Finding {
-	return cluster.Unlisted(c, v, ensemble, "ZooKeeper")
+	return cluster.UnknownWithoutInventory(c, v, ensemble, "ZooKeeper")
 }
 
 // single says whether there is one server, and it runs as such.
@@ -153,48 +154,48 @@ func (v view) judgeMode(m member) checks.Finding {
 	name := m.Node()
 	switch {
 	case m.Target.Address == "":
-		return mode.WithoutAddress(m, name, name)
-	case m.Contact != peer.Contact{} && m.works() == cluster.Unseen:
+		return mode.UnknownAddress(m, name, name)
+	case m.Contact != peer.Contact{} && m.works() == cluster.Unknown:
 		return mode.Unknown(m, name, "ZooKeeper on %s %s; its port is meant for the node itself: run carbonio-check there as well", name, m.Contact).
-			Needing(checks.PingOf(name))
+			CausedBy(checks.PingRef(name))
 	case m.Contact != peer.Contact{}:
 		fix := checks.RunOn(name, "systemctl status carbonio-zookeeper.service; "+journal).Repeatable()
-		if m.Contact.Reached() {
+		if m.Contact.ReachedHost() {
 			fix = restart("carbonio-zookeeper.service", name)
 		}
-		return mode.Fail(m, name, "ZooKeeper on %s %s", name, m.Contact).Wanted("leader or follower").Fix(fix).Needing(checks.PingOf(name))
+		return mode.Fail(m, name, "ZooKeeper on %s %s", name, m.Contact).Want("leader or follower").WithRemedy(fix).CausedBy(checks.PingRef(name))
 	case m.Idle:
 		return v.judgeIdle(m)
 	case m.Mode == standalone && len(v.Members) > 1:
 		return mode.Fail(m, name, "ZooKeeper on %s runs standalone, although there are %d others", name, len(v.Members)-1).
-			Saw(standalone).Wanted("leader or follower").
-			Fix(checks.RunOn(name, configured).Repeatable())
+			Got(standalone).Want("leader or follower").
+			WithRemedy(checks.RunOn(name, configured).Repeatable())
 	case m.Mode != "":
 		return mode.Pass(m, name, "%s runs in %s mode", name, m.Mode)
 	case m.Withheld:
 		return mode.Unknown(m, name, "ZooKeeper on %s is running, but its whitelist (4lw.commands.whitelist) does not allow srvr", name)
 	}
-	return mode.Unseen(m, name)
+	return mode.UnknownFromProbe(m, name)
 }
 
 // judgeIdle judges a server that has no leader: where that is so for want of a
 // majority, those that are gone explain it.
 func (v view) judgeIdle(m member) checks.Finding {
 	f := mode.Fail(m, m.Node(), "ZooKeeper on %s is running but serves no requests: it has no leader", m.Node()).
-		Saw("not currently serving requests").Wanted("leader or follower").Fix(checks.RunOn(m.Node(), journal).Repeatable())
-	gone := cluster.Those(v.Members, func(o member) bool { return o.works() == cluster.No && !o.Idle && o.Mode == "" })
+		Got("not currently serving requests").Want("leader or follower").WithRemedy(checks.RunOn(m.Node(), journal).Repeatable())
+	gone := xslices.Filter(v.Members, func(o member) bool { return o.works() == cluster.No && !o.Idle && o.Mode == "" })
 	if 2*len(gone) >= len(v.Members) {
-		f = cluster.Because(f, mode, gone)
+		f = cluster.CausedByMembers(f, mode, gone)
 	}
 	return f
 }
 
 // judgeLeader judges whether there is exactly one.
 func (v view) judgeLeader() checks.Finding {
-	names := strings.Join(cluster.Nodes(v.leaders), ", ")
+	names := strings.Join(cluster.NodeNames(v.leaders), ", ")
 	switch {
 	case len(v.leaders) > 1:
-		return mode.Fail(v, ensemble, "%d servers claim to be the leader", len(v.leaders)).Saw("%s", names).Wanted("one leader").Fix(cluster.On(v.leaders, configured).Repeatable())
+		return mode.Fail(v, ensemble, "%d servers claim to be the leader", len(v.leaders)).Got("%s", names).Want("one leader").WithRemedy(cluster.RunOnEach(v.leaders, configured).Repeatable())
 	case !v.inventory():
 		return v.unlisted(mode)
 	case v.single():
@@ -203,20 +204,20 @@ func (v view) judgeLeader() checks.Finding {
 		return mode.Pass(v, ensemble, "%s is the leader", names)
 	case len(v.working.Unseen) > 0:
 		f := mode.Unknown(v, ensemble, "no leader was seen, and %d of %d servers could not be checked", len(v.working.Unseen), len(v.Members))
-		return cluster.Because(f, mode, v.Members)
+		return cluster.CausedByMembers(f, mode, v.Members)
 	}
 	if n := len(v.working.Yes); n > 0 { // another one, or one that was lost a moment ago
-		f := mode.Fail(v, ensemble, "no server of the inventory is the leader, and %d follow one", n).Wanted("one leader").
-			Fix(cluster.On(v.working.Yes, configured).Repeatable())
-		return cluster.Because(f, mode, v.working.No)
+		f := mode.Fail(v, ensemble, "no server of the inventory is the leader, and %d follow one", n).Want("one leader").
+			WithRemedy(cluster.RunOnEach(v.working.Yes, configured).Repeatable())
+		return cluster.CausedByMembers(f, mode, v.working.No)
 	}
-	f := mode.Fail(v, ensemble, "no server is the leader").Wanted("one leader").Fix(cluster.On(v.Members, journal).Repeatable()).Stops()
-	return cluster.Because(f, mode, v.Members)
+	f := mode.Fail(v, ensemble, "no server is the leader").Want("one leader").WithRemedy(cluster.RunOnEach(v.Members, journal).Repeatable()).AsOutage()
+	return cluster.CausedByMembers(f, mode, v.Members)
 }
 
 // leaderless is the finding where one leader would have to be asked.
 func (v view) leaderless(c *checks.Check) checks.Finding {
-	return cluster.Because(c.Unknown(v, ensemble, "there is no single leader to ask"), mode, v.Members).Needing(mode.On(ensemble))
+	return cluster.CausedByMembers(c.Unknown(v, ensemble, "there is no single leader to ask"), mode, v.Members).CausedBy(mode.Ref(ensemble))
 }
 
 // epoch is the term of the leader under which the server's last change was
@@ -239,43 +240,43 @@ func (v view) judgeAgreement() checks.Finding {
 	first := v.leaders[0]
 	var all, apart []checks.Text
 	var differing []member
-	reporting := cluster.Ask(v.Members, func(m member) cluster.Answer {
+	reporting := cluster.Poll(v.Members, func(m member) cluster.Tristate {
 		if m.works() == cluster.Yes && !m.HasZxid {
-			return cluster.Unseen
+			return cluster.Unknown
 		}
 		return m.works()
 	})
 	for _, m := range reporting.Yes {
-		all = append(all, checks.Say("%s: %#x", m.Node(), m.Zxid))
+		all = append(all, checks.Textf("%s: %#x", m.Node(), m.Zxid))
 		said := len(apart)
 		switch {
 		case m.epoch() > first.epoch():
-			apart = append(apart, checks.Say("%s is ahead of its leader", m.Node()))
+			apart = append(apart, checks.Textf("%s is ahead of its leader", m.Node()))
 		case m.epoch() < first.epoch() && first.number() > maxDistance:
-			apart = append(apart, checks.Say("%s is at least %d changes behind", m.Node(), first.number()))
+			apart = append(apart, checks.Textf("%s is at least %d changes behind", m.Node(), first.number()))
 		case m.epoch() == first.epoch() && m.number()+maxDistance < first.number():
-			apart = append(apart, checks.Say("%s is %d changes behind", m.Node(), first.number()-m.number()))
+			apart = append(apart, checks.Textf("%s is %d changes behind", m.Node(), first.number()-m.number()))
 		}
 		if len(apart) > said {
 			differing = append(differing, m)
 		}
 	}
-	saw := checks.Join(all, ", ")
+	saw := checks.JoinTexts(all, ", ")
 	switch {
 	case len(apart) > 0:
-		return agreement.Fail(v, ensemble, "%s", checks.Join(apart, "; ")).Saw("%s", saw).
-			Wanted("within %d changes of %s (policy)", maxDistance, first.Node()).Fix(cluster.On(differing, configured+"\n"+journal).Repeatable())
+		return agreement.Fail(v, ensemble, "%s", checks.JoinTexts(apart, "; ")).Got("%s", saw).
+			Want("within %d changes of %s (policy)", maxDistance, first.Node()).WithRemedy(cluster.RunOnEach(differing, configured+"\n"+journal).Repeatable())
 	case !v.inventory():
 		return v.unlisted(agreement)
 	case len(all) == 1:
 		f := agreement.Unknown(v, ensemble, "no follower reports its last transaction (zxid)")
-		return cluster.Because(f, mode, slices.Concat(v.working.No, v.working.Unseen))
+		return cluster.CausedByMembers(f, mode, slices.Concat(v.working.No, v.working.Unseen))
 	case len(reporting.Unseen) > 0:
 		f := agreement.Unknown(v, ensemble, "%d of %d servers agree; the last transaction (zxid) of %s is unknown",
-			len(all), len(v.Members), strings.Join(cluster.Nodes(reporting.Unseen), ", ")).Saw("%s", saw)
-		return cluster.Because(f, mode, reporting.Unseen)
+			len(all), len(v.Members), strings.Join(cluster.NodeNames(reporting.Unseen), ", ")).Got("%s", saw)
+		return cluster.CausedByMembers(f, mode, reporting.Unseen)
 	}
-	return agreement.Pass(v, ensemble, "%d of %d servers agree", len(all), len(v.Members)).Saw("%s", saw)
+	return agreement.Pass(v, ensemble, "%d of %d servers agree", len(all), len(v.Members)).Got("%s", saw)
 }
 
 // judgeBrokers compares what Kafka registered with the inventory.
@@ -297,23 +298,23 @@ func (v view) judgeBrokers() checks.Finding {
 		return brokers.Unknown(v, ensemble, "the AdminServer of %s does not list the brokers (port %s): %s", leaders[0].Node(), strconv.Itoa(adminPort), leaders[0].NoBrokers)
 	}
 	registered := leaders[0].Brokers
-	missing := cluster.Those(slices.Sorted(maps.Keys(ids)), func(node string) bool { return !slices.Contains(registered, ids[node]) })
+	missing := xslices.Filter(slices.Sorted(maps.Keys(ids)), func(node string) bool { return !slices.Contains(registered, ids[node]) })
 	expected := slices.Collect(maps.Values(ids))
-	strange := cluster.Those(registered, func(id string) bool { return !slices.Contains(expected, id) })
+	strange := xslices.Filter(registered, func(id string) bool { return !slices.Contains(expected, id) })
 	saw := cmp.Or(strings.Join(registered, ", "), "none")
 	switch {
 	case len(missing) > 0:
 		f := brokers.Fail(v, ensemble, "not registered: %s", strings.Join(missing, ", ")).
-			Saw("brokers %s", saw).Wanted("%d brokers", len(ids)).Fix(restart("carbonio-kafka.service", missing...))
+			Got("brokers %s", saw).Want("%d brokers", len(ids)).WithRemedy(restart("carbonio-kafka.service", missing...))
 		for _, node := range missing {
-			f = f.Needing(checks.BrokerOf(node), mode.On(node)) // which it registers with
+			f = f.CausedBy(checks.KafkaBrokerRef(node), mode.Ref(node)) // which it registers with
 		}
 		return f
 	case len(strange) > 0:
-		return brokers.Warn(v, ensemble, "registered, but not in the inventory: %s", strings.Join(strange, ", ")).Saw("brokers %s", saw).
-			Fix(checks.Advise("add them to [kafka] in the inventory, or stop them"))
+		return brokers.Warn(v, ensemble, "registered, but not in the inventory: %s", strings.Join(strange, ", ")).Got("brokers %s", saw).
+			WithRemedy(checks.Advise("add them to [kafka] in the inventory, or stop them"))
 	}
-	return brokers.Pass(v, ensemble, "every broker of the inventory is registered").Saw("brokers %s", saw)
+	return brokers.Pass(v, ensemble, "every broker of the inventory is registered").Got("brokers %s", saw)
 }
 
 // restart is the remedy for a service on nodes.
@@ -351,11 +352,11 @@ func (v view) votes(m member) bool {
 // cluster is the ensemble as those need it who conclude. A voter that the inventory does
 // not name counts, and was not seen.
 func (v view) cluster() checks.Cluster {
-	voting := cluster.Those(v.Members, func(m member) bool { return m.Mode != observer })
+	voting := xslices.Filter(v.Members, func(m member) bool { return m.Mode != observer })
 	votes := cmp.Or(len(v.voters()), len(voting))
 	c := checks.Cluster{
-		Check: tolerance, Vantage: v.Vantage, Service: "ZooKeeper", Needs: votes/2 + 1, Members: cluster.Nodes(v.Members),
-		Able: cluster.Nodes(cluster.Those(v.working.Yes, v.votes)), Unseen: cluster.Nodes(v.working.Unseen),
+		Check: tolerance, Vantage: v.Vantage, Service: "ZooKeeper", Needs: votes/2 + 1, Members: cluster.NodeNames(v.Members),
+		Able: cluster.NodeNames(xslices.Filter(v.working.Yes, v.votes)), Unseen: cluster.NodeNames(v.working.Unseen),
 	}
 	for _, host := range v.voters() {
 		if _, known := v.scope.Topology.Node(host); !known && !slices.ContainsFunc(v.scope.Topology.Nodes, func(n platform.Node) bool { return n.Address.String() == host }) {
@@ -377,22 +378,22 @@ func (v view) judgeTolerance(c checks.Cluster) checks.Finding {
 	case !v.inventory():
 		return v.unlisted(tolerance)
 	case len(c.Unseen) > 0:
-		return cluster.Because(tolerance.Unknown(v, ensemble, "not every server could be checked"), mode, v.working.Unseen)
+		return cluster.CausedByMembers(tolerance.Unknown(v, ensemble, "not every server could be checked"), mode, v.working.Unseen)
 	case len(v.Members) == 1:
 		return tolerance.Skip(v, ensemble, "there is only one server: none can be lost")
 	}
 	var f checks.Finding
-	switch spare, _ := cluster.Spare(c); {
+	switch spare, _ := cluster.FailureTolerance(c); {
 	case spare > 0 && len(v.leaders) == 1:
 		return tolerance.Pass(v, ensemble, "ZooKeeper can lose any %d more of its %d servers", spare, len(c.Members))
 	case spare < 0:
-		f = tolerance.Fail(v, ensemble, "ZooKeeper has lost its majority").Stops()
+		f = tolerance.Fail(v, ensemble, "ZooKeeper has lost its majority").AsOutage()
 	case spare == 0:
 		f = tolerance.Fail(v, ensemble, "ZooKeeper will stop if one more server is lost")
 	default:
 		f = tolerance.Fail(v, ensemble, "ZooKeeper does not have exactly one leader among the servers of the inventory")
 	}
-	f = f.Saw("%d of %d servers work", len(c.Able), len(c.Members)).Wanted("more than %d", c.Needs).
-		Fix(cluster.On(v.working.No, "systemctl status carbonio-zookeeper.service").Repeatable())
-	return cluster.Because(f, mode, v.working.No).Needing(mode.On(ensemble))
+	f = f.Got("%d of %d servers work", len(c.Able), len(c.Members)).Want("more than %d", c.Needs).
+		WithRemedy(cluster.RunOnEach(v.working.No, "systemctl status carbonio-zookeeper.service").Repeatable())
+	return cluster.CausedByMembers(f, mode, v.working.No).CausedBy(mode.Ref(ensemble))
 }

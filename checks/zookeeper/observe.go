@@ -52,17 +52,17 @@ type server struct {
 
 // observe asks one server: for its state, by the only command that it answers
 // by default, and where that is not enough its AdminServer.
-func observe(ctx context.Context, host checks.Host, t checks.Target[checks.Nothing]) (server, error) {
+func observe(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (server, error) {
 	address, err := netip.ParseAddrPort(t.Address)
 	if err != nil {
 		return server{}, checks.ErrNoAddress
 	}
-	ctx, cancel := checks.Share(ctx, 0.9) // to say in time that it did not respond
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9) // to say in time that it did not respond
 	defer cancel()
-	half, cancel := checks.Share(ctx, 0.5) // the rest is for the second source
+	half, cancel := checks.WithTimeFraction(ctx, 0.5) // the rest is for the second source
 	defer cancel()
 	admin := adminServer{
-		peer.NewClient(host.Network, maxDocument, 0),
+		peer.NewHTTPClient(host.Network, maxDocument, 0),
 		"http://" + netip.AddrPortFrom(address.Addr(), adminPort).String() + "/commands/",
 	}
 	defer admin.client.Close()
@@ -77,7 +77,7 @@ func observe(ctx context.Context, host checks.Host, t checks.Target[checks.Nothi
 	asked.Go(func() { ids, unlisted = admin.brokers(listing) })
 	asked.Go(func() { voters = admin.voters(listing) })
 	seen, err := state(half, host.Network, t.Address)
-	for err == nil && seen.Idle && checks.Pause(half) { // an election takes less than a second, as a rule
+	for err == nil && seen.Idle && checks.WaitBeforeRetry(half) { // an election takes less than a second, as a rule
 		seen, err = state(half, host.Network, t.Address)
 	}
 	if err == nil && seen.Mode == "" && !seen.Idle {
@@ -110,7 +110,7 @@ func observe(ctx context.Context, host checks.Host, t checks.Target[checks.Nothi
 func state(ctx context.Context, network checks.Network, address string) (server, error) {
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := peer.Dialled(ctx, err)
+		c, err := peer.ClassifyDialError(ctx, err)
 		return server{Contact: c}, err
 	}
 	defer conn.Close()
@@ -120,7 +120,7 @@ func state(ctx context.Context, network checks.Network, address string) (server,
 		text, err = io.ReadAll(io.LimitReader(conn, maxAnswer))
 	}
 	if err != nil && len(text) == 0 { // a reset behind the answer does not matter
-		c, err := peer.Spoken(ctx, err)
+		c, err := peer.ClassifyIOError(ctx, err)
 		return server{Contact: c}, err
 	}
 	return parse(string(text)), nil
@@ -150,14 +150,14 @@ func parse(text string) server {
 		}
 	}
 	if s.Mode == "" {
-		return server{Contact: peer.Contact{State: peer.Stranger, Words: "ZooKeeper server"}}
+		return server{Contact: peer.Contact{State: peer.WrongProtocol, Words: "ZooKeeper server"}}
 	}
 	return s
 }
 
 // An adminServer is the HTTP side of a server (admin.serverPort).
 type adminServer struct {
-	client *peer.Client
+	client *peer.HTTPClient
 	url    string
 }
 
@@ -235,5 +235,5 @@ func (a adminServer) get(ctx context.Context, command string, into any) error {
 	case answer.Status != http.StatusOK:
 		return fmt.Errorf("the AdminServer responds with %d %s", answer.Status, http.StatusText(answer.Status))
 	}
-	return answer.JSON(into)
+	return answer.DecodeJSON(into)
 }

@@ -24,13 +24,13 @@ import (
 	"carbonio-check/platform"
 )
 
-type target = checks.Target[checks.Nothing]
+type target = checks.Target[checks.NoParams]
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestCatalogue(t *testing.T) { checkstest.Catalogue(t, Module) }
+func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.Judge(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // What changes all the time, as the last transaction does, is an amount.
 func TestAmounts(t *testing.T) {
@@ -39,13 +39,13 @@ func TestAmounts(t *testing.T) {
 		for i, o := range c.Seen {
 			c.Seen[i].Data = []byte(strings.ReplaceAll(string(o.Data), "4294967302", zxid))
 		}
-		findings, _ := judge(c.Scope, checks.NewRecord(c.Seen))
+		findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
 		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == agreement })
 		return findings[i].Evidence["seen"]
 	}
 	one, next := seen("4294967302"), seen("4294969302")
 	require.NotEqual(t, one.String(), next.String())
-	require.Equal(t, one.Steady(), next.Steady())
+	require.Equal(t, one.WithoutAmounts(), next.WithoutAmounts())
 }
 
 func TestTargets(t *testing.T) {
@@ -98,7 +98,7 @@ func double(t *testing.T, f func(net.Conn), documents map[string]string) checks.
 		}
 	}))
 	t.Cleanup(admin.Close)
-	return checks.Host{Network: checkstest.Network{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+	return checks.Host{Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 		at := map[string]string{"10.0.0.11:2181": port, "10.0.0.11:18080": admin.Listener.Addr().String()}[address]
 		if at == "" {
 			return nil, fmt.Errorf("nobody may dial %s", address)
@@ -186,7 +186,7 @@ func TestNobodyThere(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	data, err := observe(t.Context(), checks.Host{Network: checkstest.Network{}}, target{Address: l.Addr().String()})
+	data, err := observe(t.Context(), checks.Host{Network: checkstest.FakeNetwork{}}, target{Address: l.Addr().String()})
 	require.NoError(t, err)
 	text, err := json.Marshal(data)
 	require.NoError(t, err)
@@ -205,7 +205,7 @@ func TestClusters(t *testing.T) {
 	all := []string{"svc1.example.com", "svc2.example.com", "svc3.example.com"}
 	for name, able := range map[string][]string{"healthy": all, "server_down": all[1:], "no_quorum": {}, "standalone": all[1:]} {
 		c := checkstest.ReadCase(t, Module, name)
-		_, clusters := judge(c.Scope, checks.NewRecord(c.Seen))
+		_, clusters := judge(c.Scope, checks.NewObservations(c.Seen))
 		require.Len(t, clusters, 1)
 		got := clusters[0]
 		require.Equal(t, all, got.Members, name)
@@ -218,7 +218,7 @@ func TestClusters(t *testing.T) {
 func TestNoClusterWithoutInventory(t *testing.T) {
 	for _, name := range []string{"no_inventory_follower", "no_inventory_leader", "no_inventory_standalone"} {
 		c := checkstest.ReadCase(t, Module, name)
-		_, clusters := judge(c.Scope, checks.NewRecord(c.Seen))
+		_, clusters := judge(c.Scope, checks.NewObservations(c.Seen))
 		require.Empty(t, clusters, name)
 	}
 }

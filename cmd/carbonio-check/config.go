@@ -253,8 +253,8 @@ func (c config) value(s checks.AnySetting, node *platform.YAMLNode) error {
 		read = platform.DecodeYAML(node, into)
 		return read
 	})
-	if out, ok := errors.AsType[checks.OutOfRange](err); ok {
-		c.notes[s.Name()] = fmt.Sprintf("%s:%d: %v, so %s counts", c.file, node.Line, err, checks.Written(out.Counts))
+	if out, ok := errors.AsType[checks.OutOfRangeError](err); ok {
+		c.notes[s.Name()] = fmt.Sprintf("%s:%d: %v, so %s counts", c.file, node.Line, err, checks.FormatSetting(out.Counts))
 		v, err = out.Counts, nil
 	}
 	switch {

@@ -49,7 +49,7 @@ s3:
 			Endpoint: "http://10.0.0.7:9000", Bucket: "carbonio-backup",
 			AccessKey: access, SecretKey: platform.SecretRef{File: filepath.Join(filepath.Dir(file), "keys/s3")},
 		},
-	}, s3.Buckets.In(checks.Scope{Settings: c}))
+	}, s3.Buckets.Value(checks.Scope{Settings: c}))
 	require.Len(t, c, 1, "all else has its default")
 }
 
@@ -210,7 +210,7 @@ func TestConfigWaivers(t *testing.T) {
 
 	c, err := readConfig(catalogue(t), writeConfig(t, "waivers: [{check: platform.tolerance, accept: warn, reason: r, until: 2027-01-31}]"))
 	require.NoError(t, err)
-	require.Equal(t, "resilience.tolerance", checks.Waivers.In(checks.Scope{Settings: c})[0].Check, "as it is called now")
+	require.Equal(t, "resilience.tolerance", checks.Waivers.Value(checks.Scope{Settings: c})[0].Check, "as it is called now")
 }
 
 // A setting that has a flag is given on the command line: yes or no, or a word.

@@ -66,7 +66,7 @@ func TestIndexPages(t *testing.T) {
 	var sources []string
 	for _, m := range catalogue(t).Modules() {
 		for _, c := range m.Checks {
-			if now, _ := checks.Today("platform.tolerance", ""); c.ID == now {
+			if now, _ := checks.CurrentName("platform.tolerance", ""); c.ID == now {
 				index.WriteString("\n<a id=\"platformtolerance\"></a>\n")
 			}
 			fmt.Fprintf(&index, "\n## %s\n\n[%s](checks/%s.md#%s)\n", c.ID, c.Title, m.Name, anchor(c))
@@ -151,13 +151,13 @@ func settingsTable(settings []checks.AnySetting) string {
 // written is a duration as people write it, and any other value as it is.
 func written(v any) any {
 	if d, ok := v.(platform.Duration); ok {
-		return checks.Written(d)
+		return checks.FormatSetting(d)
 	}
 	return v
 }
 
 // shownDefault is the default in a cell of a table: what is short is shown.
-func shownDefault(about checks.About) string {
+func shownDefault(about checks.SettingInfo) string {
 	raw, err := json.Marshal(written(about.Default))
 	text := strings.Trim(string(raw), `"`)
 	switch {
@@ -230,7 +230,7 @@ func grouped(text string) string {
 }
 
 // sample is one setting in YAML, below its documentation.
-func sample(indent, key string, about checks.About) string {
+func sample(indent, key string, about checks.SettingInfo) string {
 	out := ""
 	for line := range strings.SplitSeq(wrap(about.Doc, 90-len(indent)), "\n") {
 		out += indent + "# " + line + "\n"

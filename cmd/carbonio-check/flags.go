@@ -115,7 +115,7 @@ func (f *flags) forReport(cmd *cobra.Command) {
 	f.watch.forReport(cmd)
 	fs.StringVar(&f.bundle, "bundle", "", "also write the report and its observations to `FILE`, a .tar.gz, for support")
 	fs.BoolVar(&f.pseudonymise, "pseudonymise", false, "replace account names with consistent pseudonyms")
-	fs.BoolVar(&f.everyPass, "every-pass", false, fmt.Sprintf("list every result, even if a check has more than %d", checks.Listed))
+	fs.BoolVar(&f.everyPass, "every-pass", false, fmt.Sprintf("list every result, even if a check has more than %d", checks.MaxListedFindings))
 	fs.BoolVar(&f.verbose, "verbose", false, "show everything on the screen, without summaries")
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formatNames(formats), cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("fail-on", cobra.FixedCompletions(levels, cobra.ShellCompDirectiveNoFileComp))

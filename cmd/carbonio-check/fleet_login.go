@@ -48,7 +48,7 @@ func login(inventories, args []string) (options, withheld []string) {
 			continue
 		}
 		fs.FuncP(o.name, o.letter, "", func(value string) error {
-			if checks.Plain(value) && (o.name != "extra-vars" || strings.HasPrefix(value, "@")) {
+			if checks.IsShellSafe(value) && (o.name != "extra-vars" || strings.HasPrefix(value, "@")) {
 				options = append(options, "--"+o.name+"="+value)
 			} else if !slices.Contains(withheld, "--"+o.name) {
 				withheld = append(withheld, "--"+o.name)

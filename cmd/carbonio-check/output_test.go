@@ -13,7 +13,7 @@ import (
 
 // Root must not write where another user's link in /tmp leads.
 func TestForeignLink(t *testing.T) {
-	checkstest.Root(t)
+	checkstest.SkipUnlessRoot(t)
 	dir := filepath.Join(t.TempDir(), "tmp")
 	require.NoError(t, os.Mkdir(dir, 0o700))
 	require.NoError(t, os.Chmod(dir, 0o777|os.ModeSticky))

@@ -21,7 +21,7 @@ func TestJudgeReleased(t *testing.T) {
 	record, err := f.read(nil, []string{recorded + ".json"})
 	require.NoError(t, err)
 	for _, o := range record.Observations {
-		require.NoError(t, suite.Readable(o), "%s.%s", o.Subject, o.Kind)
+		require.NoError(t, suite.ValidateData(o), "%s.%s", o.Subject, o.Kind)
 	}
 	now := map[string]string{}
 	for _, f := range runner.Judge(suite, record).Findings {

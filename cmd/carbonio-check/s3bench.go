@@ -147,7 +147,7 @@ func (f *bucketFlags) choose() (platform.Bucket, checks.Scope, error) {
 		b.SecretKey = reference("AWS_SECRET_ACCESS_KEY", f.secretKey)
 		return b, scope, b.Check()
 	}
-	configured := s3.Buckets.In(scope)
+	configured := s3.Buckets.Value(scope)
 	var found []platform.Bucket
 	var names []string
 	for _, b := range configured {

@@ -96,14 +96,14 @@ func (f *flags) releaseOf(host checks.Host) (platform.Release, string, error) {
 	}
 	switch r, from, err := machine.Release(host); {
 	case err != nil:
-		return platform.Newest, checks.Assumed + ", because " + err.Error(), nil
+		return platform.Newest, checks.ReleaseFromDefault + ", because " + err.Error(), nil
 	case !r.IsZero():
 		return r, from, nil
 	}
 	if old, _ := carbonio.HasZooKeeper(host); old { // a node with Kafka alone has no file with its release
-		return platform.R25_6, checks.AssumedOld, nil
+		return platform.R25_6, checks.ReleaseFromZooKeeperDefault, nil
 	}
-	return platform.Newest, checks.Assumed, nil
+	return platform.Newest, checks.ReleaseFromDefault, nil
 }
 
 // maxHostsFile is how large an /etc/hosts may be in which the nodes are looked up, in bytes: one

@@ -324,7 +324,7 @@ func applies(c *checks.Check) string {
 // privileges says what of a check another user than root does not see; empty: nothing.
 func privileges(c *checks.Check) string {
 	var out []string
-	for _, l := range c.Looks {
+	for _, l := range c.Probes {
 		if why := l.Privilege(); why != "" && !slices.Contains(out, why) {
 			out = append(out, why)
 		}

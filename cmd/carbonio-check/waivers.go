@@ -53,14 +53,14 @@ func listWaivers(w io.Writer, scope checks.Scope, now time.Time) (expired bool, 
 		what, where, reason string
 	}
 	var rows []row
-	for _, w := range checks.Waivers.In(scope) {
+	for _, w := range checks.Waivers.Value(scope) {
 		where := w.Target
 		if w.Vantage != "" {
 			where += " from " + w.Vantage
 		}
 		rows = append(rows, row{w.Until, w.Check, where, w.Reason})
 	}
-	for _, w := range checks.Windows.In(scope) {
+	for _, w := range checks.MaintenanceWindows.Value(scope) {
 		rows = append(rows, row{w.Until, "maintenance", w.Node, w.Reason})
 	}
 	if len(rows) == 0 {

@@ -30,30 +30,30 @@ var middle = []int{1500, 1450, 1400}
 // whole. A good path costs one round trip and two probes, and no more of them
 // is wanted: a Linux host words six ICMP errors at once, then one a second
 // (icmp_ratelimit), and those are what looks at UDP ports live on as well.
-func MTU(ctx context.Context, target netip.Addr, limit int) (checks.MTU, error) {
+func MTU(ctx context.Context, target netip.Addr, limit int) (checks.PathMTU, error) {
 	limit = min(max(limit, smallest), 1<<16-1)
 	s, err := open(ctx, target, true)
 	if err != nil {
-		return checks.MTU{}, err
+		return checks.PathMTU{}, err
 	}
 	defer s.close()
 	m := search{socket: s, port: firstPort + rounds*maxTTL, size: map[int]int{}}
-	best := checks.MTU{Bytes: limit}
+	best := checks.PathMTU{Bytes: limit}
 	for range steps {
 		r, err := m.burst(best.Bytes, min(floor, best.Bytes))
 		switch {
 		case err != nil:
-			return checks.MTU{}, err
+			return checks.PathMTU{}, err
 		case r.crossed == best.Bytes:
 			return best, nil
 		case r.narrow > 0:
-			best = checks.MTU{Bytes: r.narrow, Hop: r.by}
+			best = checks.PathMTU{Bytes: r.narrow, Hop: r.by}
 		case r.crossed > 0:
 			return m.blackHole(best, r.crossed)
 		case best.Bytes < limit: // what the router said counts, though the target does not respond
 			return best, nil
 		default:
-			return checks.MTU{}, ErrSilent
+			return checks.PathMTU{}, ErrSilent
 		}
 	}
 	return best, nil
@@ -61,7 +61,7 @@ func MTU(ctx context.Context, target netip.Addr, limit int) (checks.MTU, error) 
 
 // blackHole looks again before it calls a path one: a single packet may get
 // lost anywhere. It also finds out what does cross.
-func (m *search) blackHole(best checks.MTU, crossed int) (checks.MTU, error) {
+func (m *search) blackHole(best checks.PathMTU, crossed int) (checks.PathMTU, error) {
 	again := []int{best.Bytes}
 	for _, n := range middle {
 		if n < best.Bytes && n > crossed {
@@ -71,13 +71,13 @@ func (m *search) blackHole(best checks.MTU, crossed int) (checks.MTU, error) {
 	r, err := m.burst(again...)
 	switch {
 	case err != nil:
-		return checks.MTU{}, err
+		return checks.PathMTU{}, err
 	case r.crossed == best.Bytes:
 		return best, nil
 	case r.narrow > 0:
-		return checks.MTU{Bytes: r.narrow, Hop: r.by}, nil
+		return checks.PathMTU{Bytes: r.narrow, Hop: r.by}, nil
 	}
-	return checks.MTU{Bytes: max(crossed, r.crossed), BlackHole: true}, nil
+	return checks.PathMTU{Bytes: max(crossed, r.crossed), BlackHole: true}, nil
 }
 
 // A search sends probes of several sizes; each has its own port.

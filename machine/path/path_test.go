@@ -78,7 +78,7 @@ func routers(from, to int) (s string) {
 }
 
 // words gives "10.76.1.1 * reached".
-func words(t *testing.T, p checks.Path) string {
+func words(t *testing.T, p checks.TraceResult) string {
 	t.Helper()
 	var out []string
 	for i, h := range p.Hops {
@@ -103,21 +103,21 @@ func TestMTU(t *testing.T) {
 	for name, c := range map[string]struct {
 		net   netsim.Network
 		limit int
-		want  checks.MTU
+		want  checks.PathMTU
 		err   error
 	}{
-		"ethernet":              {netsim.Network{Hops: 3, RTT: time.Millisecond}, 1500, checks.MTU{Bytes: 1500}, nil},
-		"tunnel":                {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1420}, 1500, checks.MTU{Bytes: 1420, Hop: router(2)}, nil},
-		"narrower than floor":   {netsim.Network{Hops: 3, MTUHop: 1, MTU: 600}, 1500, checks.MTU{Bytes: 600, Hop: router(1)}, nil},
-		"black hole":            {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, BlackHole: true}, 1500, checks.MTU{Bytes: 1400, BlackHole: true}, nil},
-		"black hole, VXLAN":     {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1450, BlackHole: true}, 1500, checks.MTU{Bytes: 1450, BlackHole: true}, nil},
-		"tight black hole":      {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1300, BlackHole: true}, 1500, checks.MTU{Bytes: 1280, BlackHole: true}, nil},
-		"own interface":         {netsim.Network{Hops: 2}, 9000, checks.MTU{Bytes: 1500}, nil},
-		"a lie of the router":   {netsim.Network{Hops: 3, MTUHop: 2, MTU: 20}, 1500, checks.MTU{}, path.ErrSilent},
-		"host mute":             {netsim.Network{Hops: 3, NoUDP: true}, 1500, checks.MTU{}, path.ErrSilent},
-		"tunnel, and host mute": {netsim.Network{Hops: 3, NoUDP: true, MTUHop: 1, MTU: 1400}, 1500, checks.MTU{Bytes: 1400, Hop: router(1)}, nil},
-		"small limit":           {netsim.Network{Hops: 3}, 576, checks.MTU{Bytes: 576}, nil},
-		"garbage":               {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, Garbage: 50}, 1500, checks.MTU{Bytes: 1400, Hop: router(2)}, nil},
+		"ethernet":              {netsim.Network{Hops: 3, RTT: time.Millisecond}, 1500, checks.PathMTU{Bytes: 1500}, nil},
+		"tunnel":                {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1420}, 1500, checks.PathMTU{Bytes: 1420, Hop: router(2)}, nil},
+		"narrower than floor":   {netsim.Network{Hops: 3, MTUHop: 1, MTU: 600}, 1500, checks.PathMTU{Bytes: 600, Hop: router(1)}, nil},
+		"black hole":            {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, BlackHole: true}, 1500, checks.PathMTU{Bytes: 1400, BlackHole: true}, nil},
+		"black hole, VXLAN":     {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1450, BlackHole: true}, 1500, checks.PathMTU{Bytes: 1450, BlackHole: true}, nil},
+		"tight black hole":      {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1300, BlackHole: true}, 1500, checks.PathMTU{Bytes: 1280, BlackHole: true}, nil},
+		"own interface":         {netsim.Network{Hops: 2}, 9000, checks.PathMTU{Bytes: 1500}, nil},
+		"a lie of the router":   {netsim.Network{Hops: 3, MTUHop: 2, MTU: 20}, 1500, checks.PathMTU{}, path.ErrSilent},
+		"host mute":             {netsim.Network{Hops: 3, NoUDP: true}, 1500, checks.PathMTU{}, path.ErrSilent},
+		"tunnel, and host mute": {netsim.Network{Hops: 3, NoUDP: true, MTUHop: 1, MTU: 1400}, 1500, checks.PathMTU{Bytes: 1400, Hop: router(1)}, nil},
+		"small limit":           {netsim.Network{Hops: 3}, 576, checks.PathMTU{Bytes: 576}, nil},
+		"garbage":               {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, Garbage: 50}, 1500, checks.PathMTU{Bytes: 1400, Hop: router(2)}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			netsim.Start(t, c.net)
@@ -134,7 +134,7 @@ func router(hop byte) netip.Addr { return netip.AddrFrom4([4]byte{10, 76, hop, 1
 
 // The point of it all: no privilege.
 func TestAsNobody(t *testing.T) {
-	checkstest.Root(t)
+	checkstest.SkipUnlessRoot(t)
 	netsim.Start(t, netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400})
 	const nobody = 65534 // of this thread alone, which ends with the test
 	_, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, nobody, nobody, nobody)
@@ -144,7 +144,7 @@ func TestAsNobody(t *testing.T) {
 	require.Equal(t, "10.76.1.1 10.76.2.1 10.77.1.1 reached", words(t, got))
 	mtu, err := path.MTU(t.Context(), host, 1500)
 	require.NoError(t, err)
-	require.Equal(t, checks.MTU{Bytes: 1400, Hop: router(2)}, mtu)
+	require.Equal(t, checks.PathMTU{Bytes: 1400, Hop: router(2)}, mtu)
 }
 
 func TestLoopback(t *testing.T) {
@@ -153,7 +153,7 @@ func TestLoopback(t *testing.T) {
 	require.Equal(t, "127.0.0.1 reached", words(t, got))
 	mtu, err := path.MTU(t.Context(), localhost, 1500)
 	require.NoError(t, err)
-	require.Equal(t, checks.MTU{Bytes: 1500}, mtu)
+	require.Equal(t, checks.PathMTU{Bytes: 1500}, mtu)
 }
 
 // Nobody on the local network has the address: the kernel itself gives up.
@@ -186,7 +186,7 @@ func TestInterrupt(t *testing.T) {
 	_, err := path.Trace(ctx, dead)
 	require.ErrorIs(t, err, context.Canceled)
 	const soon = 10 * time.Millisecond
-	checkstest.Unhurried(t, soon/4, func(a *checkstest.Attempt) {
+	checkstest.RetryIfOverloaded(t, soon/4, func(a *checkstest.Attempt) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		time.AfterFunc(soon, cancel)
 		got, err := path.Trace(ctx, dead)

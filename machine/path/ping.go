@@ -33,17 +33,17 @@ var errPing = errors.New("this user may not send ICMP echo requests: run as root
 // Ping sends count echo requests: by a datagram socket, which an ordinary user may
 // have where net.ipv4.ping_group_range says so, else by a raw one. Only the target's
 // own replies count; what a router says of a request is kept with who said it.
-func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error) {
+func Ping(ctx context.Context, target netip.Addr, count int) (checks.PingResult, error) {
 	_, err := sourceFor(target)
 	if stop := noRoute(err); stop != "" {
-		return checks.Echo{Sent: count, Stop: stop}, nil
+		return checks.PingResult{Sent: count, Stop: stop}, nil
 	}
 	if err != nil {
-		return checks.Echo{}, err
+		return checks.PingResult{}, err
 	}
 	p, err := join()
 	if err != nil {
-		return checks.Echo{}, err
+		return checks.PingResult{}, err
 	}
 	defer p.leave()
 	c := &call{target: target, left: count, done: make(chan struct{})}
@@ -56,7 +56,7 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error
 			break
 		}
 		if err := p.request(c); errors.Is(err, unix.EPERM) && n == 0 { // of a later one it is a limit of their rate
-			return checks.Echo{Sent: count, Stop: checks.OwnFirewall}, nil
+			return checks.PingResult{Sent: count, Stop: checks.StopLocalFirewall}, nil
 		} else if err != nil {
 			return p.result(c), err
 		}
@@ -112,7 +112,7 @@ type sent struct {
 // A call is somebody who pings a target.
 type call struct {
 	target netip.Addr
-	echo   checks.Echo
+	echo   checks.PingResult
 	sum    time.Duration // of all round trips
 	left   int           // requests that were not answered yet
 	done   chan struct{} // closed when there are none
@@ -315,7 +315,7 @@ func (p *pinger) forget(c *call) {
 }
 
 // result is what came of all requests.
-func (p *pinger) result(c *call) checks.Echo {
+func (p *pinger) result(c *call) checks.PingResult {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e := c.echo

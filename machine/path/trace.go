@@ -32,13 +32,13 @@ const (
 // the unusual ones a moment later. It ends when the target and every router before it
 // answered, when those that did not are 1.5 times as late as the target was, or with the
 // context.
-func Trace(ctx context.Context, target netip.Addr) (checks.Path, error) {
+func Trace(ctx context.Context, target netip.Addr) (checks.TraceResult, error) {
 	s, err := open(ctx, target, false)
 	if stop := noRoute(err); stop != "" {
-		return checks.Path{Stop: stop}, nil
+		return checks.TraceResult{Stop: stop}, nil
 	}
 	if err != nil {
-		return checks.Path{}, err
+		return checks.TraceResult{}, err
 	}
 	defer s.close()
 	t := trace{socket: s, reached: none, stopped: none}
@@ -68,7 +68,7 @@ func noRoute(err error) string {
 	case errors.Is(err, fs.ErrPermission): // ip route add prohibit
 		return prohibited
 	case errors.Is(err, unix.EINVAL):
-		return checks.BlackholeRoute
+		return checks.StopBlackholeRoute
 	}
 	return ""
 }
@@ -173,8 +173,8 @@ func (t *trace) notDelivered(a Answer, ttl int) {
 }
 
 // path is the way as a person wants to read it.
-func (t *trace) path() checks.Path {
-	p := checks.Path{Reached: t.reached < none, Stop: t.stop}
+func (t *trace) path() checks.TraceResult {
+	p := checks.TraceResult{Reached: t.reached < none, Stop: t.stop}
 	for ttl := 1; ttl <= min(t.last(), maxTTL); ttl++ {
 		hop := t.hops[ttl]
 		hop.TTL = ttl

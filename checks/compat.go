@@ -1,0 +1,27 @@
+package checks
+
+import (
+	"slices"
+	"sync"
+)
+
+// probeFieldsMutex guards the probe fields of all checks. Checks are package-level values, and several goroutines
+// may assemble them at once.
+var probeFieldsMutex sync.Mutex
+
+// syncProbeFields makes Probes and its deprecated name Looks equal, and returns their value.
+// The field that was changed since the last call wins; if both were, Probes does.
+func (c *Check) syncProbeFields() []AnyProbe {
+	probeFieldsMutex.Lock()
+	defer probeFieldsMutex.Unlock()
+
+	switch {
+	case !slices.Equal(c.Probes, c.assembledProbes):
+		c.Looks = slices.Clone(c.Probes)
+		c.assembledProbes = slices.Clone(c.Probes)
+	case !slices.Equal(c.Looks, c.assembledProbes):
+		c.Probes = slices.Clone(c.Looks)
+		c.assembledProbes = slices.Clone(c.Looks)
+	}
+	return c.Probes
+}

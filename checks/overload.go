@@ -1,0 +1,33 @@
+package checks
+
+import "reflect"
+
+var probeErrorType = reflect.TypeFor[ProbeError]()
+
+// containsOverloadError reports whether value holds a [ProbeError] with [CodeOverloaded] at any depth.
+// A probe that makes several requests records the error of each in its data, and returns no error itself.
+func containsOverloadError(value reflect.Value) bool {
+	switch value.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		return containsOverloadError(value.Elem())
+
+	case reflect.Struct:
+		if value.Type() == probeErrorType {
+			return ErrorCode(value.FieldByName("Code").String()) == CodeOverloaded
+		}
+		for field, fieldValue := range value.Fields() {
+			isRecorded := field.IsExported() || field.Anonymous
+			if isRecorded && field.Tag.Get("json") != "-" && containsOverloadError(fieldValue) {
+				return true
+			}
+		}
+
+	case reflect.Slice, reflect.Array, reflect.Map:
+		for _, element := range value.Seq2() {
+			if containsOverloadError(element) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,42 @@
+package checks
+
+import "strings"
+
+// A TargetName is the target of a finding, split into its parts. Reports and waivers store a target as one string,
+// in one of three forms:
+//
+//	svc1.example.com                     Node
+//	carbonio-files on svc1.example.com   Service and Node
+//	svc1.example.com:7071/tcp            Node and Port
+//
+// Any other target, such as a path, is returned whole in Node. It then matches no node of the platform.
+type TargetName struct {
+	Service string // "carbonio-files"; also another thing on the node, such as "firewall" or a file
+	Node    string
+	Port    string // "7071/tcp"
+}
+
+// serviceSeparator stands between the service and the node in a target.
+const serviceSeparator = " on "
+
+// ParseTargetName splits the target of a finding. It is the only place that knows the three forms.
+func ParseTargetName(target string) TargetName {
+	if i := strings.LastIndex(target, serviceSeparator); i > 0 {
+		return TargetName{Service: target[:i], Node: target[i+len(serviceSeparator):]}
+	}
+	if node, port, _ := strings.Cut(target, ":"); port != "" {
+		return TargetName{Node: node, Port: port}
+	}
+	return TargetName{Node: target}
+}
+
+// String returns the target as reports store it. It is the inverse of [ParseTargetName].
+func (t TargetName) String() string {
+	switch {
+	case t.Service != "":
+		return t.Service + serviceSeparator + t.Node
+	case t.Port != "":
+		return t.Node + ":" + t.Port
+	}
+	return t.Node
+}

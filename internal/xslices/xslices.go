@@ -1,0 +1,44 @@
+// Package xslices holds the slice functions that the standard package slices lacks.
+// None of them changes its argument.
+package xslices
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Filter returns the elements for which keep returns true, in order. It returns nil if there are none.
+func Filter[T any](elements []T, keep func(T) bool) []T {
+	var kept []T
+	for _, element := range elements {
+		if keep(element) {
+			kept = append(kept, element)
+		}
+	}
+	return kept
+}
+
+// Map returns the result of convert for each element, in order. It returns nil for an empty slice.
+func Map[T, U any](elements []T, convert func(T) U) []U {
+	if len(elements) == 0 {
+		return nil
+	}
+
+	converted := make([]U, len(elements))
+	for i, element := range elements {
+		converted[i] = convert(element)
+	}
+	return converted
+}
+
+// All reports whether holds returns true for every element. It is true for an empty slice.
+func All[T any](elements []T, holds func(T) bool) bool {
+	return !slices.ContainsFunc(elements, func(element T) bool { return !holds(element) })
+}
+
+// SortedUnique returns the distinct elements in ascending order.
+func SortedUnique[T cmp.Ordered](elements []T) []T {
+	sorted := slices.Clone(elements)
+	slices.Sort(sorted)
+	return slices.Compact(sorted)
+}
