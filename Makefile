@@ -1,6 +1,6 @@
 # carbonio-check. Go, git and make are all it takes.
 
-VERSION  ?= 0.3.0
+VERSION  ?= $(shell sed -n 's/^version: //p' ansible/galaxy.yml)
 GO       ?= go
 BIN      := carbonio-check
 LDFLAGS  := -s -w -X main.release=$(VERSION)

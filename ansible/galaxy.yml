@@ -1,6 +1,7 @@
 namespace: carbonio
 name: check
-version: 0.3.0
+# The version of the whole project: the Makefile and the program read it from here.
+version: 0.4.0
 readme: README.md
 authors:
   - the carbonio-check authors

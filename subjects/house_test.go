@@ -147,7 +147,7 @@ func mayImport(dir string) []string {
 	case "fixtures":
 		return []string{"platform", "checks", "fixtures", "machine", "s3bench", "runner"}
 	}
-	return []string{"platform", "checks", "subjects", "machine", "runner", "report", "history", "fleet", "s3bench", "fixtures", "internal"}
+	return []string{"platform", "checks", "subjects", "machine", "runner", "report", "history", "fleet", "s3bench", "fixtures", "internal", "ansible"}
 }
 
 // A check is concluded from checks that there are.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"carbonio-check/ansible"
+
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -46,11 +48,8 @@ func TestPackagedConfigurationStays(t *testing.T) {
 	assert.Equal(t, "b99de12c", fmt.Sprintf("%x", digest[:4]), "any change makes dpkg stop and ask everybody who has edited the file")
 }
 
-func TestOneVersion(t *testing.T) {
-	number, _, _ := strings.Cut(release, "-")
-	for file, before := range map[string]string{"Makefile": "VERSION  ?= ", "ansible/galaxy.yml": "version: ", "CHANGELOG.md": "\n## "} {
-		_, after, _ := strings.Cut(contents(t, checkout, file), before)
-		found, _, _ := strings.Cut(after, "\n")
-		assert.Equal(t, number, found, file)
-	}
+func TestChangelogStartsWithThisVersion(t *testing.T) {
+	_, rest, _ := strings.Cut(contents(t, checkout, "CHANGELOG.md"), "\n## ")
+	newest, _, _ := strings.Cut(rest, "\n")
+	assert.Equal(t, ansible.Version(), newest)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"carbonio-check/ansible"
 	"carbonio-check/checks"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
@@ -375,15 +377,16 @@ func versionLine() string {
 		version(), date, runtime.Version(), runtime.GOOS, runtime.GOARCH, platform.Newest)
 }
 
-// release is set by the Makefile.
-var release = "0.3.0-dev"
+// release is the version that the Makefile sets at link time. It is empty after a plain go build.
+var release string
 
 // version is the release, and the commit it was built from where that is known.
 func version() string {
+	number := cmp.Or(release, ansible.Version()+"-dev")
 	if revision, _ := commit(); revision != "" {
-		return release + "+" + revision
+		return number + "+" + revision
 	}
-	return release
+	return number
 }
 
 // commit is what the program was built from, and the day of that commit; empty where
