@@ -51,6 +51,12 @@ type Module struct {
 	RunsAnywhere bool
 	// RemedyScope says how far the module's remedies reach. The playbook cites it when it leaves one to a person.
 	RemedyScope RemedyScope
+	// ChecksPaths is set if findings describe the network path from their vantage to the node in their target.
+	// Reports draw the connection matrix from them.
+	ChecksPaths bool
+	// BlamesNoNode is set if a node in a finding's target is not at fault, such as a healthy node that must not
+	// be lost.
+	BlamesNoNode bool
 }
 
 // A RemedyScope is the part of the platform that a module's remedies change.
@@ -108,6 +114,8 @@ type Check struct {
 	Since string
 	// Local is [Module.Local] for a single check.
 	Local bool
+	// FixFirst is set if the remedies of earlier checks depend on this one, so that the playbook starts with it.
+	FixFirst bool
 
 	// assembledProbes is the value of Probes and Looks after the last call of Assemble.
 	assembledProbes []AnyProbe

@@ -14,6 +14,7 @@ var Module = &checks.Module{
 	Settings:    []checks.AnySetting{pingRTT, leastMTU, services, traceAll},
 	Judge:       judge,
 	RemedyScope: checks.RemedyInNetwork,
+	ChecksPaths: true,
 }
 
 var catalogue = []*checks.Check{ping, route, mtu, port, Translation, external, ownAddress}

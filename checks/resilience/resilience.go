@@ -9,10 +9,11 @@ import (
 
 // Module is the subject.
 var Module = &checks.Module{
-	Name:        "resilience",
-	Checks:      []*checks.Check{tolerance, order},
-	Conclude:    conclude,
-	RemedyScope: checks.RemedyInCluster,
+	Name:         "resilience",
+	Checks:       []*checks.Check{tolerance, order},
+	Conclude:     conclude,
+	RemedyScope:  checks.RemedyInCluster,
+	BlamesNoNode: true,
 }
 
 var tolerance = &checks.Check{

@@ -200,6 +200,8 @@ var ownName = &checks.Check{
 	Remedy:  checks.Advise("give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
 	Sources: []platform.Source{platform.Preliminaries, platform.InstallerDevel.On("validate_fqdn_checks")},
 	Probes:  []checks.AnyProbe{hostnameLook},
+
+	FixFirst: true, // the remedies for /etc/hosts depend on the hostname
 }
 
 var enforcement = &checks.Check{
