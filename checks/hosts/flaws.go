@@ -10,53 +10,63 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// runOn is a comment that takes the next line with it: a carriage return ends no line.
-var runOn = regexp.MustCompile(`#[^\n]*\r[ \t]*\d`)
+// runOnCommentPattern matches a comment that swallows the next entry, because a carriage return alone does not end
+// a line.
+var runOnCommentPattern = regexp.MustCompile(`#[^\n]*\r[ \t]*\d`)
 
-// lostFlaw finds what hides lines from the system, and is not in the text that is kept.
-func lostFlaw(file string) text.Flaw {
-	if flaw, _ := text.Encoding(file); flaw.Encoding != "" {
+// findFileWideFlaw returns an encoding problem that hides lines from the system and that would be lost when the
+// comments are stripped. It returns the zero value if there is none.
+func findFileWideFlaw(content string) text.Flaw {
+	if flaw, _ := text.Encoding(content); flaw.Encoding != "" {
 		return flaw
 	}
-	at := runOn.FindStringIndex(file)
-	if at == nil {
+
+	match := runOnCommentPattern.FindStringIndex(content)
+	if match == nil {
 		return text.Flaw{}
 	}
-	begin := strings.LastIndex(file[:at[0]], "\n") + 1
-	flaw, _ := text.InLine(strings.Count(file[:begin], "\n")+1, file[begin:at[1]])
+
+	lineStart := strings.LastIndex(content[:match[0]], "\n") + 1
+	lineNumber := strings.Count(content[:lineStart], "\n") + 1
+	flaw, _ := text.InLine(lineNumber, content[lineStart:match[1]])
 	return flaw
 }
 
-// asItLooks are the words that a person reads in a line.
-func asItLooks(l platform.HostsLine) []string {
-	line, _, _ := strings.Cut(l.Raw, "#")
-	return text.Fields(text.Clean(text.Newlines(text.Unreplaced(line))))
+// visibleFields returns the fields of a line as a person sees them, without invisible characters or the comment.
+func visibleFields(line platform.HostsLine) []string {
+	entry, _, _ := strings.Cut(line.Raw, "#")
+	return text.Fields(text.Clean(text.Newlines(text.Unreplaced(entry))))
 }
 
-func flawOf(l platform.HostsLine) (text.Flaw, bool) {
-	line, _, _ := strings.Cut(l.Raw, "#")
-	return text.InLine(l.Line, text.Unreplaced(line))
+// findLineFlaw returns the first invisible or misleading character before the line's comment, if there is one.
+func findLineFlaw(line platform.HostsLine) (text.Flaw, bool) {
+	entry, _, _ := strings.Cut(line.Raw, "#")
+	return text.InLine(line.Line, text.Unreplaced(entry))
 }
 
-// hiding is the flaw because of which the system does not find a name, if there is one.
-func (v view) hiding(name string) text.Flaw {
-	for _, l := range v.spoilt[name] {
-		if flaw, found := flawOf(l); found {
+// flawHiding returns the encoding problem that keeps the system from finding name, or the zero value.
+func (f nodeFile) flawHiding(name string) text.Flaw {
+	for _, line := range f.malformedByName[name] {
+		if flaw, found := findLineFlaw(line); found {
 			return flaw
 		}
 	}
-	return v.Flaw
+	return f.Flaw
 }
 
-// flawedLine judges a bad line in which something cannot be seen.
-func (v view) flawedLine(l platform.HostsLine) (checks.Finding, bool) {
-	flaw, found := flawOf(l)
+// judgeFlawedLine returns the finding for a malformed line that contains an invisible character.
+// It returns false if the line has no such character.
+func (f nodeFile) judgeFlawedLine(line platform.HostsLine) (checks.Finding, bool) {
+	flaw, found := findLineFlaw(line)
 	if !found {
 		return checks.Finding{}, false
 	}
-	serious := slices.ContainsFunc(asItLooks(l), func(name string) bool {
-		return v.isNode(name) || name == "localhost" && len(v.lookup(name)) == 0
+
+	hidesNeededName := slices.ContainsFunc(visibleFields(line), func(name string) bool {
+		return f.isNodeName(name) || name == "localhost" && len(f.lookup(name)) == 0
 	})
-	return say(syntax, serious)(v, at(l), "%s", flaw.Misleads(hostsFile, "the system")).
-		Got("%s", shown(l)).WithRemedy(unflaw(hostsFile, flaw)), true
+	report := failOrWarn(syntaxCheck, hidesNeededName)
+	return report(f, lineLocation(line), "%s", flaw.Misleads(hostsPath, "the system")).
+		Got("%s", formatLines(line)).
+		WithRemedy(removeFlawRemedy(hostsPath, flaw)), true
 }

@@ -1,213 +1,44 @@
-// Package hosts checks /etc/hosts, from which every node of a Carbonio platform
-// learns the names of all nodes.
+// Package hosts checks /etc/hosts, from which every node of a Carbonio platform learns the addresses of all nodes.
+//
+// Four probes run on each node. They read /etc/hosts and the node's own names and addresses (observe.go), the lookup
+// order in /etc/nsswitch.conf (nsswitch.go), and the configuration of cloud-init or Proxmox, which may rewrite
+// /etc/hosts at boot (rewriter.go).
+//
+// The judge first examines each node's file alone, then compares the files of all nodes. Start reading at judge in
+// judge.go. Most findings carry a sed command that corrects the file. remedies.go decides which lines to change, and
+// sed.go builds the commands.
 package hosts
 
-import (
-	"cmp"
-	"context"
-	"errors"
-	"io/fs"
-	"net/netip"
-	"strings"
+import "carbonio-check/checks"
 
-	"carbonio-check/checks"
-	"carbonio-check/platform"
-	"carbonio-check/platform/text"
-)
-
-// Module is the subject.
+// Module is the subject "hosts".
 var Module = &checks.Module{
 	Name:   "hosts",
-	Checks: catalogue,
+	Checks: allChecks,
 	Judge:  judge,
 	Local:  true,
 }
 
-// All of it applies in both phases: packages and cloud-init also write to /etc/hosts
-// after the installation.
-var catalogue = []*checks.Check{syntax, localhost, self, nodes, duplicates, ipv6, agreement, precedence, managed}
-
-const hostsFile = "/etc/hosts"
+const hostsPath = "/etc/hosts"
 
 var (
-	files = &checks.Probe[checks.NoParams, file]{
+	hostsFileProbe = &checks.LocalProbe[hostsFileData]{
 		Kind:    "file",
 		Common:  true,
-		Targets: targets,
-		Observe: observe,
+		Targets: hostsFileTargets,
+		Observe: observeHostsFile,
 	}
-	machines = &checks.Probe[checks.NoParams, machine]{
-		Kind:    "machine",
-		Targets: machineTarget,
-		Observe: observeMachine,
+	machineProbe  = checks.NewLocalProbe("machine", observeMachine)
+	nsswitchProbe = &checks.LocalProbe[lookupOrder]{
+		Kind:    "order",
+		Targets: nsswitchTargets,
+		Observe: observeNsswitch,
 	}
-	orderLook   = &checks.Probe[checks.NoParams, order]{Kind: "order", Targets: orderTargets, Observe: observeOrder}
-	managerLook = &checks.Probe[checks.NoParams, manager]{
+	rewriterProbe = &checks.LocalProbe[hostsRewriter]{
 		Kind:    "cloud-init",
-		Targets: managerTargets,
-		Observe: observeManager,
+		Targets: rewriterTargets,
+		Observe: observeRewriter,
 	}
 )
 
-var looks = []checks.AnyProbe{files, machines}
-
-func targets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	return []checks.Target[checks.NoParams]{{Name: hostsFile, Node: scope.Self().Node}}, nil
-}
-
-// A file is /etc/hosts. Most nodes have the same.
-type file struct {
-	Text    string    `json:"text"`
-	Missing bool      `json:"missing,omitempty"`
-	Flaw    text.Flaw `json:"flaw,omitzero"` // one that Text does not show
-}
-
-func observe(_ context.Context, host checks.Host, t checks.Target[checks.NoParams]) (file, error) {
-	text, err := host.ReadFile(t.Name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return file{Missing: true}, nil
-	}
-	return file{Text: uncommented(text), Flaw: lostFlaw(text)}, err
-}
-
-// A machine is what the file must fit.
-type machine struct {
-	Hostname  string       `json:"hostname,omitempty"`  // the kernel's
-	Static    string       `json:"static,omitempty"`    // the one after a reboot, of /etc/hostname
-	Addresses []netip.Addr `json:"addresses,omitempty"` // of its interfaces except loopback
-}
-
-func machineTarget(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	self := scope.Self().Node
-	return []checks.Target[checks.NoParams]{{Name: self, Node: self}}, nil
-}
-
-func observeMachine(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (machine, error) {
-	name, nameErr := host.Machine.Hostname()
-	interfaces, err := host.Machine.Interfaces()
-	seen := machine{Hostname: name, Static: staticName(host)}
-	for _, i := range interfaces {
-		for _, p := range i.Addresses {
-			if !i.Loopback {
-				seen.Addresses = append(seen.Addresses, p.Addr().Unmap())
-			}
-		}
-	}
-	return seen, cmp.Or(err, nameErr)
-}
-
-// staticName is the host name that systemd sets at boot, the first line of
-// /etc/hostname that is no comment (hostname(5)); empty where there is none.
-func staticName(host checks.Host) string {
-	text, _ := host.ReadFile("/etc/hostname") // without it there is no name to compare
-	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-			return clip(line)
-		}
-	}
-	return ""
-}
-
-var syntax = &checks.Check{
-	ID:    "hosts.syntax",
-	Title: "The system reads every line of /etc/hosts",
-	Why: "A line that does not begin with an address is silently ignored: its names do not exist. The manual's " +
-		"HA page itself prints `core.example.com 10.176.134.101`; hosts(5) requires the address first.",
-	Manual:  "grep -nvE '^[[:space:]]*(#|$|[0-9a-fA-F.:]+[[:space:]]+[[:alnum:]])' /etc/hosts",
-	Remedy:  checks.Advise("write the line as ADDRESS FQDN SHORTNAME, for example: 172.16.0.10 srv1.example.com srv1"),
-	Sources: []platform.Source{platform.Preliminaries, platform.ManPages.On("hosts(5)"), platform.ScenarioHA.On("prints the line reversed")},
-	Probes:  looks,
-	Lines:   true,
-}
-
-var localhost = &checks.Check{
-	ID:    "hosts.localhost",
-	Title: "localhost is 127.0.0.1, listed once, and not ::1",
-	Why: "The playbook of 25.12 and later stops unless exactly one line has the word localhost, and localhost " +
-		"on ::1 disrupts services. Before 26.6 zmconfigd does not start on a mailstore without `127.0.0.1 " +
-		"localhost`. The package carbonio-core puts localhost back on the ::1 line: check again after the " +
-		"installation.",
-	Manual:  `grep -Pc '^(?!\s*#).*(?:^|\s)localhost(?:\s|$)' /etc/hosts   # exactly 1` + "\n" + `grep -E '^127\.0\.0\.1\s.*\blocalhost\b' /etc/hosts`,
-	Remedy:  checks.Advise("keep only `127.0.0.1 localhost`; if IPv6 must stay, its line is `::1 ip6-localhost ip6-loopback`"),
-	Sources: []platform.Source{platform.Preliminaries, platform.Installer.On("hosts_check.yml"), platform.IPv6Page, platform.Changelog.On("CO-3608")},
-	Probes:  looks,
-}
-
-var self = &checks.Check{
-	ID:    "hosts.self",
-	Title: "The node's own name comes first on the line of its own address",
-	Why: "The mesh and carbonio-bootstrap refuse a host name that resolves to a loopback address, as it does " +
-		"with the 127.0.1.1 line of Debian and Ubuntu. `hostname -f` returns the first name on the line: if " +
-		"that is the short name, certificates, the mesh and Kafka take the wrong name.",
-	Manual:  "hostname -f\ngetent ahostsv4 $(hostname -f)\nip -br address",
-	Remedy:  checks.Advise("write the node's own line as ADDRESS FQDN SHORTNAME, and remove its name from every 127.x line"),
-	Sources: []platform.Source{platform.Preliminaries, platform.ServiceDiscover.On("CheckHostnameAddress"), platform.Bootstrap.On("lookupHostName"), platform.InstallerDevel.On("validate_fqdn_checks.yml")},
-	Probes:  looks,
-}
-
-var nodes = &checks.Check{
-	ID:    "hosts.nodes",
-	Title: "Every node of the platform is listed with its address",
-	Why: "Every node must know the name and the address of every other; a missing or wrong line breaks the " +
-		"mesh, the directory, the database and mail to that node.",
-	Manual:  "for n in mbox1.example.com svc1.example.com; do grep -wn \"$n\" /etc/hosts || echo \"$n is missing\"; done",
-	Remedy:  checks.Advise("add the line to /etc/hosts: ADDRESS FQDN SHORTNAME"),
-	Sources: []platform.Source{platform.ScenarioHA, platform.Preliminaries},
-	Probes:  looks,
-}
-
-var duplicates = &checks.Check{
-	ID:    "hosts.duplicates",
-	Title: "No name has two addresses, and no two nodes share one",
-	Why: "When a name has two addresses, most programs take the first in the file and some take either: some " +
-		"connections go to the wrong machine.",
-	Manual:  "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
-	Remedy:  checks.Advise("keep one line for each node in /etc/hosts, and comment out the others"),
-	Sources: []platform.Source{platform.Preliminaries.On("one line for each node"), platform.ManPages.On("hosts(5)")},
-	Probes:  looks,
-}
-
-var ipv6 = &checks.Check{
-	ID:      "hosts.ipv6",
-	Title:   "/etc/hosts has no IPv6 addresses except the stock ones",
-	Why:     "Carbonio's services find each other over IPv4; nothing listens on an IPv6 address.",
-	Manual:  "grep -nE '^[[:space:]]*[0-9a-fA-F]*:' /etc/hosts",
-	Remedy:  checks.Advise("comment the line out; `::1 ip6-localhost ip6-loopback` may stay"),
-	Sources: []platform.Source{platform.Requirements, platform.IPv6Page},
-	Probes:  looks,
-	Lines:   true,
-}
-
-var agreement = &checks.Check{
-	ID:      "hosts.agree",
-	Title:   "All nodes have the same address for each node",
-	Why:     "Nodes that disagree about an address split the platform: a service is up for some and down for others.",
-	Manual:  "ansible all -i inventory -m command -a 'getent ahostsv4 mbox1.example.com'",
-	Remedy:  checks.Advise("put the same line into /etc/hosts of every node: ADDRESS FQDN SHORTNAME"),
-	Sources: []platform.Source{platform.Requirements, platform.ScenarioHA},
-	Probes:  looks,
-}
-
-var precedence = &checks.Check{
-	ID:    "hosts.precedence",
-	Title: "The system reads /etc/hosts first, and then asks DNS",
-	Why: "The hosts: line of /etc/nsswitch.conf decides where names are looked up. Without `files`, or with DNS " +
-		"before it, no line in /etc/hosts has any effect; without `dns`, nothing else resolves.",
-	Manual:  "grep ^hosts: /etc/nsswitch.conf\ngetent ahostsv4 $(hostname -f)",
-	Remedy:  checks.Advise("in /etc/nsswitch.conf, files before dns: `hosts: files dns`"),
-	Sources: []platform.Source{platform.ManPages.On("nsswitch.conf(5)"), platform.Requirements.On("each node must resolve all others")},
-	Probes:  []checks.AnyProbe{orderLook},
-}
-
-var managed = &checks.Check{
-	ID:    "hosts.managed",
-	Title: "Neither cloud-init nor Proxmox overwrites /etc/hosts",
-	Why: "With manage_etc_hosts, cloud-init writes /etc/hosts from its template at every boot, or puts the " +
-		"node's own name on 127.0.1.1: what was corrected by hand is lost after the next reboot. Proxmox does " +
-		"the same to the lines of localhost and of the own name in its containers.",
-	Manual:  "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
-	Remedy:  checks.RunHere("echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/99-etc-hosts.cfg").Repeatable(),
-	Sources: []platform.Source{platform.CloudInit.On("Update Etc Hosts"), platform.Proxmox},
-	Probes:  []checks.AnyProbe{managerLook, files},
-	Since:   "0.2",
-}
+var fileAndMachineProbes = []checks.AnyProbe{hostsFileProbe, machineProbe}

@@ -24,7 +24,7 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-func scope() checks.Scope {
+func coreScope() checks.Scope {
 	return checks.Scope{
 		Topology: platform.Topology{Nodes: []platform.Node{
 			{Name: "core.example.com"}, {Name: "mbox1.example.com", Components: []platform.Component{platform.Mailstore}},
@@ -34,199 +34,199 @@ func scope() checks.Scope {
 	}
 }
 
-func core() checkstest.FakeMachine {
+func coreMachine() checkstest.FakeMachine {
 	return checkstest.FakeMachine{Name: "core.example.com", Links: []checks.Interface{
 		{Name: "lo", Loopback: true, Addresses: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/8"), netip.MustParsePrefix("10.9.9.9/32")}},
 		{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix("10.0.0.1/24")}},
 	}}
 }
 
-// What other subjects need of this one is what they call it.
-func TestNeeds(t *testing.T) {
-	require.Equal(t, checks.HostsEntryRef("core.example.com"), nodes.Ref("core.example.com"))
-	require.Equal(t, checks.HostsSelfRef("core.example.com"), self.Ref("core.example.com"))
+// Other subjects refer to these checks through package checks, so the IDs must match.
+func TestRefsMatchCheckIDs(t *testing.T) {
+	require.Equal(t, checks.HostsEntryRef("core.example.com"), nodesCheck.Ref("core.example.com"))
+	require.Equal(t, checks.HostsSelfRef("core.example.com"), selfCheck.Ref("core.example.com"))
 }
 
-func TestNothingSeen(t *testing.T) { require.Empty(t, judged(t, nil)) }
+func TestNoObservationsGiveNoFindings(t *testing.T) { require.Empty(t, judgeAndValidate(t, nil)) }
 
 func TestObserve(t *testing.T) {
 	const text = "127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.2 mbox1.example.com mbox1\n"
-	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/hosts": text}), Machine: core()}
-	seen := checkstest.Observe(t, Module, scope(), host)
-	require.Len(t, seen, 4)
-	require.JSONEq(t, `{"text":"127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.2 mbox1.example.com mbox1\n"}`, string(seen[0].Data))
-	require.JSONEq(t, `{"hostname":"core.example.com","addresses":["10.0.0.1"]}`, string(seen[1].Data), "addresses of loopback do not count")
-	for _, f := range judged(t, seen) {
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/hosts": text}), Machine: coreMachine()}
+	observations := checkstest.Observe(t, Module, coreScope(), host)
+	require.Len(t, observations, 4)
+	require.JSONEq(t, `{"text":"127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.2 mbox1.example.com mbox1\n"}`, string(observations[0].Data))
+	require.JSONEq(t, `{"hostname":"core.example.com","addresses":["10.0.0.1"]}`, string(observations[1].Data), "addresses of loopback do not count")
+	for _, f := range judgeAndValidate(t, observations) {
 		require.Contains(t, []checks.Status{checks.Pass, checks.Skip}, f.Status, "%+v", f)
 	}
 }
 
-// A found is what one check finds on a node, and what its remedy says.
-type found struct {
-	files     map[string]string
-	addresses string // of the interface; "10.0.0.1/24" unless it says otherwise
-	kernel    string // the host name; the node's unless it says otherwise
-	check     *checks.Check
-	status    checks.Status
-	message   string
-	remedy    string // part of it
-	never     string // what the remedy must not hold
+// A findingCase describes a node, and the finding and remedy that one check must produce for it.
+type findingCase struct {
+	files          map[string]string
+	addresses      string // The interface's addresses default to "10.0.0.1/24".
+	kernelHostname string // The kernel's host name defaults to the node's full name.
+	check          *checks.Check
+	status         checks.Status
+	message        string
+	remedy         string // The remedy must contain this text.
+	notInRemedy    string // The remedy must not contain this text.
 }
 
 const (
-	good         = "127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.2 mbox1.example.com mbox1\n"
-	debianModule = "cloud_init_modules:\n - update_hostname\n - update_etc_hosts\n"
-	template     = "## template:jinja\n{# none #}\n127.0.1.1 {{fqdn}} {{hostname}}\n127.0.0.1 localhost\n"
+	validHosts        = "127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.2 mbox1.example.com mbox1\n"
+	cloudInitModules  = "cloud_init_modules:\n - update_hostname\n - update_etc_hosts\n"
+	cloudInitTemplate = "## template:jinja\n{# none #}\n127.0.1.1 {{fqdn}} {{hostname}}\n127.0.0.1 localhost\n"
 )
 
-func hostsOf(text string) map[string]string { return map[string]string{"etc/hosts": text} }
+func filesWithHosts(text string) map[string]string { return map[string]string{"etc/hosts": text} }
 
-func nsswitch(text string) map[string]string {
-	return map[string]string{"etc/hosts": good, "etc/nsswitch.conf": text}
+func filesWithNsswitch(text string) map[string]string {
+	return map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": text}
 }
 
-func cloud(files ...string) map[string]string {
-	out := map[string]string{"etc/hosts": good, "etc/debian_version": "12", "etc/cloud/templates/hosts.debian.tmpl": template}
+func filesWithCloudInit(files ...string) map[string]string {
+	out := map[string]string{"etc/hosts": validHosts, "etc/debian_version": "12", "etc/cloud/templates/hosts.debian.tmpl": cloudInitTemplate}
 	for i := 0; i < len(files); i += 2 {
 		out[files[i]] = files[i+1]
 	}
 	return out
 }
 
-var founds = map[string]found{
+var findingCases = map[string]findingCase{
 	"stock Ubuntu": {
-		files: hostsOf("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), check: self, status: checks.Fail,
+		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), check: selfCheck, status: checks.Fail,
 		message: "127.0.1.1", remedy: "10.0.0.1 core.example.com core",
 	},
-	"stock Ubuntu with two interfaces": { // which is the platform's is not known, so no line is removed
-		files: hostsOf("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), addresses: "10.0.0.1/24 192.168.7.1/24",
-		check: self, status: checks.Fail, message: "127.0.1.1", remedy: "ip -br -4 address", never: "sed",
+	"stock Ubuntu with two interfaces": { // The platform's address is not known, so no line is removed.
+		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), addresses: "10.0.0.1/24 192.168.7.1/24",
+		check: selfCheck, status: checks.Fail, message: "127.0.1.1", remedy: "ip -br -4 address", notInRemedy: "sed",
 	},
 	"stock Ubuntu with a public address": {
-		files: hostsOf("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), addresses: "203.0.113.5/24",
-		check: self, status: checks.Fail, message: "127.0.1.1", remedy: "203.0.113.5 core.example.com core",
+		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), addresses: "203.0.113.5/24",
+		check: selfCheck, status: checks.Fail, message: "127.0.1.1", remedy: "203.0.113.5 core.example.com core",
 	},
 	"only the short name": {
-		files: hostsOf("127.0.0.1 localhost\n127.0.1.1 core\n"), kernel: "core",
-		check: self, status: checks.Fail, message: "127.0.1.1", remedy: "10.0.0.1 core.example.com core",
+		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core\n"), kernelHostname: "core",
+		check: selfCheck, status: checks.Fail, message: "127.0.1.1", remedy: "10.0.0.1 core.example.com core",
 	},
 	"no line, two interfaces": {
-		files: hostsOf("127.0.0.1 localhost\n"), addresses: "10.0.0.1/24 192.168.7.1/24",
-		check: self, status: checks.Fail, message: "not in /etc/hosts", remedy: "ip -br -4 address", never: "ADDRESS",
+		files: filesWithHosts("127.0.0.1 localhost\n"), addresses: "10.0.0.1/24 192.168.7.1/24",
+		check: selfCheck, status: checks.Fail, message: "not in /etc/hosts", remedy: "ip -br -4 address", notInRemedy: "ADDRESS",
 	},
-	"upper case": { // hosts-upper-case-fqdn
-		files: hostsOf(strings.Replace(good, "core.example.com", "CORE.example.com", 1)), check: self, status: checks.Fail,
+	"upper case": { // This is the scenario hosts-upper-case-fqdn.
+		files: filesWithHosts(strings.Replace(validHosts, "core.example.com", "CORE.example.com", 1)), check: selfCheck, status: checks.Fail,
 		message: "CORE.example.com", remedy: "10.0.0.1 core.example.com core",
 	},
 	"upper-case short name first": {
-		files: hostsOf("127.0.0.1 localhost\n10.0.0.1 CORE core.example.com\n"), check: self, status: checks.Fail,
+		files: filesWithHosts("127.0.0.1 localhost\n10.0.0.1 CORE core.example.com\n"), check: selfCheck, status: checks.Fail,
 		message: "comes before", remedy: "10.0.0.1 core.example.com core",
 	},
 	"a new name after the reboot": {
-		files: map[string]string{"etc/hosts": good, "etc/hostname": "# set by hand\n\n old.example.com \n"}, check: self, status: checks.Warn,
+		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "# set by hand\n\n old.example.com \n"}, check: selfCheck, status: checks.Warn,
 		message: "after a reboot this node is called old.example.com", remedy: "hostnamectl set-hostname core.example.com",
 	},
 	"another domain after the reboot": {
-		files: map[string]string{"etc/hosts": good, "etc/hostname": "core.example.net\n"}, check: self, status: checks.Warn,
+		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core.example.net\n"}, check: selfCheck, status: checks.Warn,
 		message: "core.example.net", remedy: "hostnamectl set-hostname core.example.com",
 	},
 	"the kernel has the short name": {
-		files: map[string]string{"etc/hosts": good, "etc/hostname": "core.example.com\n"}, kernel: "core", check: self, status: checks.Pass,
+		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core.example.com\n"}, kernelHostname: "core", check: selfCheck, status: checks.Pass,
 	},
 	"resolved has stopped": {
-		files: map[string]string{"etc/hosts": good, "etc/nsswitch.conf": "hosts: files resolve\n", "run/systemd/system/x": ""}, check: precedence, status: checks.Fail,
+		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve\n", "run/systemd/system/x": ""}, check: precedenceCheck, status: checks.Fail,
 		message: "does not ask DNS", remedy: "hosts: files resolve dns",
 	},
 	"resolved has stopped, and dns follows": {
-		files: map[string]string{"etc/hosts": good, "etc/nsswitch.conf": "hosts: files resolve [!UNAVAIL=return] dns\n", "run/systemd/system/x": ""}, check: precedence, status: checks.Pass,
+		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve [!UNAVAIL=return] dns\n", "run/systemd/system/x": ""}, check: precedenceCheck, status: checks.Pass,
 	},
 	"resolved runs": {
-		files: map[string]string{"etc/hosts": good, "etc/nsswitch.conf": "hosts: files resolve\n", "run/systemd/system/x": "", "run/systemd/resolve/io.systemd.Resolve": ""}, check: precedence, status: checks.Pass,
+		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve\n", "run/systemd/system/x": "", "run/systemd/resolve/io.systemd.Resolve": ""}, check: precedenceCheck, status: checks.Pass,
 	},
 	"the static name is the short one": {
-		files: map[string]string{"etc/hosts": good, "etc/hostname": "core\n"}, check: self, status: checks.Pass,
+		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core\n"}, check: selfCheck, status: checks.Pass,
 	},
 	"the static name on 127.0.1.1": {
-		files: map[string]string{"etc/hosts": good + "127.0.1.1 old\n", "etc/hostname": "old\n"}, check: self, status: checks.Fail, message: "127.0.1.1",
+		files: map[string]string{"etc/hosts": validHosts + "127.0.1.1 old\n", "etc/hostname": "old\n"}, check: selfCheck, status: checks.Fail, message: "127.0.1.1",
 	},
 	"called localhost": {
-		files: hostsOf("127.0.0.1 localhost\n"), check: self, status: checks.Fail, message: "not in /etc/hosts",
+		files: filesWithHosts("127.0.0.1 localhost\n"), check: selfCheck, status: checks.Fail, message: "not in /etc/hosts",
 	},
-	"no nsswitch.conf":           {files: hostsOf(good), check: precedence, status: checks.Pass},
-	"no hosts line":              {files: nsswitch("passwd: files\n"), check: precedence, status: checks.Pass},
-	"files dns":                  {files: nsswitch("hosts: files dns\n"), check: precedence, status: checks.Pass},
-	"Ubuntu's line":              {files: nsswitch("hosts:          files mdns4_minimal [NOTFOUND=return] dns myhostname\n"), check: precedence, status: checks.Pass},
-	"RHEL's line":                {files: nsswitch("hosts:      files dns myhostname\n"), check: precedence, status: checks.Pass},
-	"systemd's line":             {files: nsswitch("hosts: mymachines resolve [!UNAVAIL=return] files myhostname dns\n"), check: precedence, status: checks.Pass},
-	"no files":                   {files: nsswitch("hosts: dns\n"), check: precedence, status: checks.Fail, message: "does not find names", remedy: "hosts: files dns"},
-	"dns first":                  {files: nsswitch("hosts: dns files\n"), check: precedence, status: checks.Fail, message: "before it reads", remedy: "hosts: files dns"},
-	"dns first, and returns":     {files: nsswitch("hosts: dns [NOTFOUND=return] files\n"), check: precedence, status: checks.Fail, message: "does not find names"},
-	"no dns":                     {files: nsswitch("hosts: files\n"), check: precedence, status: checks.Fail, message: "does not ask DNS"},
-	"files return":               {files: nsswitch("hosts: files [NOTFOUND=return] dns\n"), check: precedence, status: checks.Fail, message: "does not ask DNS", remedy: "hosts: files dns"},
-	"all but success return":     {files: nsswitch("hosts: files [!SUCCESS=return] dns\n"), check: precedence, status: checks.Fail, message: "does not ask DNS"},
-	"success continues":          {files: nsswitch("hosts: files [SUCCESS=continue] dns\n"), check: precedence, status: checks.Fail, message: "does not find names"},
-	"myhostname first":           {files: nsswitch("hosts: myhostname files dns\n"), check: precedence, status: checks.Warn, message: "myhostname", remedy: "hosts: files dns"},
-	"a malformed line":           {files: nsswitch("passwd: files [BOGUS=return]\nhosts: files dns\n"), check: precedence, status: checks.Fail, message: "line 1", remedy: "brackets"},
-	"a stranger's malformed":     {files: nsswitch("automount: files [BOGUS=return]\nhosts: files dns\n"), check: precedence, status: checks.Pass},
-	"a glued comma":              {files: nsswitch("hosts: files, dns\n"), check: precedence, status: checks.Fail, message: "does not find names"},
-	"a glued comment":            {files: nsswitch("hosts: files#x dns\n"), check: precedence, status: checks.Fail, message: "does not find names"},
-	"a comment":                  {files: nsswitch("hosts: files dns # as the manual has it\n"), check: precedence, status: checks.Pass},
-	"dns after a comment":        {files: nsswitch("hosts: files # dns\n"), check: precedence, status: checks.Pass},
-	"no newline at the end":      {files: nsswitch("hosts: dns"), check: precedence, status: checks.Pass},
-	"the last line counts":       {files: nsswitch("hosts: files dns\nhosts: dns\n"), check: precedence, status: checks.Fail},
-	"hostile names stay out":     {files: nsswitch("hosts: $(reboot) dns\n"), check: precedence, status: checks.Fail, remedy: "hosts: files dns", never: "reboot"},
-	"no cloud-init":              {files: hostsOf(good), check: managed, status: checks.Pass},
-	"cloud-init, not set":        {files: cloud("etc/cloud/cloud.cfg", debianModule), check: managed, status: checks.Pass},
-	"cloud-init, without module": {files: cloud("etc/cloud/cloud.cfg", "manage_etc_hosts: true\n"), check: managed, status: checks.Pass},
+	"no nsswitch.conf":           {files: filesWithHosts(validHosts), check: precedenceCheck, status: checks.Pass},
+	"no hosts line":              {files: filesWithNsswitch("passwd: files\n"), check: precedenceCheck, status: checks.Pass},
+	"files dns":                  {files: filesWithNsswitch("hosts: files dns\n"), check: precedenceCheck, status: checks.Pass},
+	"Ubuntu's line":              {files: filesWithNsswitch("hosts:          files mdns4_minimal [NOTFOUND=return] dns myhostname\n"), check: precedenceCheck, status: checks.Pass},
+	"RHEL's line":                {files: filesWithNsswitch("hosts:      files dns myhostname\n"), check: precedenceCheck, status: checks.Pass},
+	"systemd's line":             {files: filesWithNsswitch("hosts: mymachines resolve [!UNAVAIL=return] files myhostname dns\n"), check: precedenceCheck, status: checks.Pass},
+	"no files":                   {files: filesWithNsswitch("hosts: dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names", remedy: "hosts: files dns"},
+	"dns first":                  {files: filesWithNsswitch("hosts: dns files\n"), check: precedenceCheck, status: checks.Fail, message: "before it reads", remedy: "hosts: files dns"},
+	"dns first, and returns":     {files: filesWithNsswitch("hosts: dns [NOTFOUND=return] files\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names"},
+	"no dns":                     {files: filesWithNsswitch("hosts: files\n"), check: precedenceCheck, status: checks.Fail, message: "does not ask DNS"},
+	"files return":               {files: filesWithNsswitch("hosts: files [NOTFOUND=return] dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not ask DNS", remedy: "hosts: files dns"},
+	"all but success return":     {files: filesWithNsswitch("hosts: files [!SUCCESS=return] dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not ask DNS"},
+	"success continues":          {files: filesWithNsswitch("hosts: files [SUCCESS=continue] dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names"},
+	"myhostname first":           {files: filesWithNsswitch("hosts: myhostname files dns\n"), check: precedenceCheck, status: checks.Warn, message: "myhostname", remedy: "hosts: files dns"},
+	"a malformed line":           {files: filesWithNsswitch("passwd: files [BOGUS=return]\nhosts: files dns\n"), check: precedenceCheck, status: checks.Fail, message: "line 1", remedy: "brackets"},
+	"a stranger's malformed":     {files: filesWithNsswitch("automount: files [BOGUS=return]\nhosts: files dns\n"), check: precedenceCheck, status: checks.Pass},
+	"a glued comma":              {files: filesWithNsswitch("hosts: files, dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names"},
+	"a glued comment":            {files: filesWithNsswitch("hosts: files#x dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names"},
+	"a comment":                  {files: filesWithNsswitch("hosts: files dns # as the manual has it\n"), check: precedenceCheck, status: checks.Pass},
+	"dns after a comment":        {files: filesWithNsswitch("hosts: files # dns\n"), check: precedenceCheck, status: checks.Pass},
+	"no newline at the end":      {files: filesWithNsswitch("hosts: dns"), check: precedenceCheck, status: checks.Pass},
+	"the last line counts":       {files: filesWithNsswitch("hosts: files dns\nhosts: dns\n"), check: precedenceCheck, status: checks.Fail},
+	"hostile names stay out":     {files: filesWithNsswitch("hosts: $(reboot) dns\n"), check: precedenceCheck, status: checks.Fail, remedy: "hosts: files dns", notInRemedy: "reboot"},
+	"no cloud-init":              {files: filesWithHosts(validHosts), check: managedCheck, status: checks.Pass},
+	"cloud-init, not set":        {files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules), check: managedCheck, status: checks.Pass},
+	"cloud-init, without module": {files: filesWithCloudInit("etc/cloud/cloud.cfg", "manage_etc_hosts: true\n"), check: managedCheck, status: checks.Pass},
 	"cloud-init, disabled": {
-		files: cloud("etc/cloud/cloud.cfg", debianModule+"manage_etc_hosts: true\n", "etc/cloud/cloud-init.disabled", ""), check: managed, status: checks.Pass,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/cloud-init.disabled", ""), check: managedCheck, status: checks.Pass,
 	},
 	"cloud-init, from its template": {
-		files: cloud("etc/cloud/cloud.cfg", debianModule+"manage_etc_hosts: true\n"), check: managed, status: checks.Warn,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n"), check: managedCheck, status: checks.Warn,
 		message: "core.example.com, mbox1.example.com", remedy: "cp /etc/hosts /etc/cloud/templates/hosts.debian.tmpl",
 	},
 	"cloud-init, the template is right": {
-		files: cloud("etc/cloud/cloud.cfg", debianModule+"manage_etc_hosts: true\n", "etc/cloud/templates/hosts.debian.tmpl", good), check: managed, status: checks.Pass,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/templates/hosts.debian.tmpl", validHosts), check: managedCheck, status: checks.Pass,
 	},
 	"cloud-init, the own name on loopback": {
-		files: cloud("etc/cloud/cloud.cfg", debianModule+"manage_etc_hosts: true\n", "etc/cloud/templates/hosts.debian.tmpl", good+template), check: managed, status: checks.Warn,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/templates/hosts.debian.tmpl", validHosts+cloudInitTemplate), check: managedCheck, status: checks.Warn,
 		message: "loopback",
 	},
 	"cloud-init, switched off later": {
-		files: cloud("etc/cloud/cloud.cfg", debianModule+"manage_etc_hosts: true\n", "etc/cloud/cloud.cfg.d/99.cfg", "manage_etc_hosts: false\n"), check: managed, status: checks.Pass,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/cloud.cfg.d/99.cfg", "manage_etc_hosts: false\n"), check: managedCheck, status: checks.Pass,
 	},
 	"cloud-init, the user data goes first": {
-		files: cloud("etc/cloud/cloud.cfg", debianModule, "etc/cloud/cloud.cfg.d/99.cfg", "manage_etc_hosts: false\n",
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules, "etc/cloud/cloud.cfg.d/99.cfg", "manage_etc_hosts: false\n",
 			"var/lib/cloud/instance/cloud-config.txt", "#cloud-config\nmanage_etc_hosts: localhost\n"),
-		check: managed, status: checks.Warn, message: "loopback", remedy: "update[_-]etc[_-]hosts",
+		check: managedCheck, status: checks.Warn, message: "loopback", remedy: "update[_-]etc[_-]hosts",
 	},
 	"a remedy goes into the template too": {
 		files: func() map[string]string {
-			files := cloud("etc/cloud/cloud.cfg", debianModule+"manage_etc_hosts: true\n")
+			files := filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n")
 			files["etc/hosts"] = "127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"
 			return files
 		}(),
-		check: self, status: checks.Fail, message: "127.0.1.1", remedy: "cp /etc/hosts /etc/cloud/templates/hosts.debian.tmpl",
+		check: selfCheck, status: checks.Fail, message: "127.0.1.1", remedy: "cp /etc/hosts /etc/cloud/templates/hosts.debian.tmpl",
 	},
 }
 
-// find is the finding on a machine that has these files.
-func (w found) find(t *testing.T, files fs.FS) checks.Finding {
+// find returns the finding of the case's check on a machine with these files.
+func (w findingCase) find(t *testing.T, files fs.FS) checks.Finding {
 	t.Helper()
-	m := checkstest.FakeMachine{Name: cmp.Or(w.kernel, "core.example.com"), Links: []checks.Interface{{Name: "eth0"}}}
+	m := checkstest.FakeMachine{Name: cmp.Or(w.kernelHostname, "core.example.com"), Links: []checks.Interface{{Name: "eth0"}}}
 	for a := range strings.FieldsSeq(cmp.Or(w.addresses, "10.0.0.1/24")) {
 		m.Links[0].Addresses = append(m.Links[0].Addresses, netip.MustParsePrefix(a))
 	}
-	findings := checkstest.ObserveAndJudge(t, Module, scope(), checks.Host{Files: files, Machine: m})
+	findings := checkstest.ObserveAndJudge(t, Module, coreScope(), checks.Host{Files: files, Machine: m})
 	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == w.check })
 	require.GreaterOrEqual(t, i, 0)
 	return findings[i]
 }
 
-// Each remedy that can be pasted is, and the check passes then, or warns of something else.
+// Every remedy with a command is run. Afterwards the check must pass, or warn about a different problem.
 func TestRemediesArePasted(t *testing.T) {
 	pasted := map[*checks.Check]int{}
-	for name, want := range founds {
+	for name, want := range findingCases {
 		f := want.find(t, checkstest.FakeFiles(want.files))
 		command := f.Remedy.String()
 		if f.Status == checks.Pass || f.Remedy[0].Run == "" || strings.HasPrefix(command, "hostnamectl ") {
@@ -239,21 +239,21 @@ func TestRemediesArePasted(t *testing.T) {
 		require.NotEqual(t, f.Message.String(), again.Message.String(), "%s: %s", name, command)
 		pasted[want.check]++
 	}
-	for _, check := range []*checks.Check{self, precedence, managed} {
+	for _, check := range []*checks.Check{selfCheck, precedenceCheck, managedCheck} {
 		require.Greater(t, pasted[check], 2, check.ID)
 	}
 }
 
 func TestWhatIsFound(t *testing.T) {
-	for name, want := range founds {
+	for name, want := range findingCases {
 		t.Run(name, func(t *testing.T) {
 			f := want.find(t, checkstest.FakeFiles(want.files))
 			remedy := f.Remedy.ForVantage(f.Vantage).String()
 			require.Equal(t, want.status, f.Status, f.Message)
 			require.Contains(t, f.Message.String(), want.message)
 			require.Contains(t, remedy, want.remedy)
-			if want.never != "" {
-				require.NotContains(t, remedy, want.never)
+			if want.notInRemedy != "" {
+				require.NotContains(t, remedy, want.notInRemedy)
 			}
 			if f.Status != checks.Pass && f.Remedy[0].Run != "" {
 				require.Regexp(t, `^# on core.example.com\n`, remedy)
@@ -267,42 +267,42 @@ func FuzzOrder(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		o := parseOrder(text)
-		require.LessOrEqual(t, len(o.Services), maxServices)
+		o := parseNsswitch(text)
+		require.LessOrEqual(t, len(o.Services), maxNSSServices)
 		for _, s := range o.Services {
 			require.NotContains(t, s.Name, "\n")
-			for _, r := range s.Returns {
-				require.Contains(t, outcomes, r)
+			for _, r := range s.ReturnsOn {
+				require.Contains(t, nssStatuses, r)
 			}
 		}
-		require.NotContains(t, o.text(), "\n")
+		require.NotContains(t, o.describe(), "\n")
 	})
 }
 
-func TestObserveWhatCannotBeRead(t *testing.T) {
+func TestObserveUnreadableInput(t *testing.T) {
 	blind := checkstest.FakeMachine{Err: errors.New("no such luck")}
 	for name, c := range map[string]struct {
 		host       checks.Host
 		errorLike  string
-		syntaxSays checks.Status
+		wantSyntax checks.Status
 	}{
-		"no file":       {checks.Host{Files: fstest.MapFS{}, Machine: core()}, "", checks.Fail},
-		"a directory":   {checks.Host{Files: fstest.MapFS{"etc/hosts": {Mode: fs.ModeDir}}, Machine: core()}, "not a regular file", checks.Unknown},
-		"a pipe":        {checks.Host{Files: fstest.MapFS{"etc/hosts": {Mode: fs.ModeNamedPipe}}, Machine: core()}, "not a regular file", checks.Unknown},
+		"no file":       {checks.Host{Files: fstest.MapFS{}, Machine: coreMachine()}, "", checks.Fail},
+		"a directory":   {checks.Host{Files: fstest.MapFS{"etc/hosts": {Mode: fs.ModeDir}}, Machine: coreMachine()}, "not a regular file", checks.Unknown},
+		"a pipe":        {checks.Host{Files: fstest.MapFS{"etc/hosts": {Mode: fs.ModeNamedPipe}}, Machine: coreMachine()}, "not a regular file", checks.Unknown},
 		"no interfaces": {checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/hosts": "10.0.0.1 core.example.com"}), Machine: blind}, "no such luck", checks.Pass},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seen := checkstest.Observe(t, Module, scope(), c.host)
+			observations := checkstest.Observe(t, Module, coreScope(), c.host)
 			why := checks.ProbeError{}
-			for _, o := range seen[:2] {
+			for _, o := range observations[:2] {
 				why = *cmp.Or(o.Unseen, &why)
 			}
 			require.Contains(t, why.String(), c.errorLike)
-			for _, f := range judged(t, seen) {
-				if f.Check == syntax {
-					require.Equal(t, c.syntaxSays, f.Status)
+			for _, f := range judgeAndValidate(t, observations) {
+				if f.Check == syntaxCheck {
+					require.Equal(t, c.wantSyntax, f.Status)
 				}
-				if f.Check == self {
+				if f.Check == selfCheck {
 					require.NotEqual(t, checks.Pass, f.Status, "the node's addresses were not seen")
 				}
 			}
@@ -310,30 +310,30 @@ func TestObserveWhatCannotBeRead(t *testing.T) {
 	}
 }
 
-func TestLine(t *testing.T) {
+func TestFormatHostsLine(t *testing.T) {
 	a := netip.MustParseAddr("10.0.0.1")
 	for want, names := range map[string][]string{
 		"10.0.0.1 core.example.com core":      {"core.example.com"},
 		"10.0.0.1 core.example.com core mail": {"core", "mail", "core.example.com"},
 		"10.0.0.1 core":                       {"core"},
 	} {
-		require.Equal(t, want, line(a, names...))
+		require.Equal(t, want, formatHostsLine(a, names...))
 	}
-	require.Equal(t, "ADDRESS core.example.com core", line(netip.Addr{}, "core.example.com"))
+	require.Equal(t, "ADDRESS core.example.com core", formatHostsLine(netip.Addr{}, "core.example.com"))
 }
 
-// Remedies are pasted into a root shell.
+// Remedies are pasted into a root shell, so names from /etc/hosts must not inject commands.
 func TestHostileNamesStayOutOfCommands(t *testing.T) {
 	const text = "x';reboot;' 10.0.0.2\ncore.example.com$(reboot) 10.0.0.1\n10.0.0.1 `reboot` core.example.com\n127.0.0.1 core.example.com $(reboot) localhost\n"
-	for _, f := range judged(t, view1(t, text)) {
+	for _, f := range judgeAndValidate(t, coreObservations(t, text)) {
 		require.NotContains(t, f.Remedy.String(), "reboot")
 	}
 }
 
-func TestABrokenFileIsOneMistake(t *testing.T)          { brokenFileIsOneMistake(t, 1000) }
-func TestSlowALargeBrokenFileIsOneMistake(t *testing.T) { brokenFileIsOneMistake(t, 20_000) }
+func TestABrokenFileIsOneMistake(t *testing.T)          { requireBoundedFindings(t, 1000) }
+func TestSlowALargeBrokenFileIsOneMistake(t *testing.T) { requireBoundedFindings(t, 20_000) }
 
-func brokenFileIsOneMistake(t *testing.T, size int) {
+func requireBoundedFindings(t *testing.T, size int) {
 	var b strings.Builder
 	for i := range size {
 		fmt.Fprintf(&b, "what%d\nlocalhost localhost\n10.0.0.%d name\nfe80::%x name\n", i, i%256, i%65536)
@@ -344,18 +344,19 @@ func brokenFileIsOneMistake(t *testing.T, size int) {
 		fmt.Fprintf(&b, " n%d", i)
 	}
 	b.WriteString(" core.example.com mbox1.example.com\n")
-	findings := judged(t, view1(t, b.String()))
-	require.Less(t, len(findings), 4*most+10)
+
+	findings := judgeAndValidate(t, coreObservations(t, b.String()))
+	require.Less(t, len(findings), 4*maxFindingsPerCheck+10)
 	for _, f := range findings {
 		require.Less(t, len(checkstest.RenderFindings([]checks.Finding{f})), 4096)
-		if f.Check == syntax && f.Status == checks.Fail {
+		if f.Check == syntaxCheck && f.Status == checks.Fail {
 			return
 		}
 	}
 	t.Fatal("the line that matters is lost among those that do not")
 }
 
-// The pattern of the playbook, as grep -P understands it.
+// The expected counts are those that grep -P gives for the playbook's pattern.
 func TestLocalhostIsCountedAsThePlaybookDoes(t *testing.T) {
 	for text, lines := range map[string]int{
 		"127.0.0.1 localhost":                                   1,
@@ -369,7 +370,7 @@ func TestLocalhostIsCountedAsThePlaybookDoes(t *testing.T) {
 	} {
 		n := 0
 		for _, l := range platform.ParseHosts(text) {
-			if localhostWord.MatchString(l.Raw) {
+			if playbookLocalhostPattern.MatchString(l.Raw) {
 				n++
 			}
 		}
@@ -384,15 +385,16 @@ func FuzzJudge(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	safe := regexp.MustCompile(`^[A-Za-z0-9.:_ /'"%\\$+>()^|,#*&;?{}\[\]-]*$`)
 	f.Fuzz(func(t *testing.T, text string) {
 		targets := map[string]bool{}
-		for _, found := range judged(t, view1(t, text)) {
+		for _, found := range judgeAndValidate(t, coreObservations(t, text)) {
 			key := found.Check.ID + " " + found.Target + " " + found.Vantage
 			require.False(t, targets[key], "%s is listed twice", key)
 			targets[key] = true
 			for _, step := range found.Remedy {
-				require.NotContains(t, step.Run, unknown)
+				require.NotContains(t, step.Run, addressPlaceholder)
 				require.NotContains(t, step.Run, "$(")
 				require.Regexp(t, safe, step.Run)
 			}
@@ -400,20 +402,20 @@ func FuzzJudge(f *testing.F) {
 	})
 }
 
-// judged is what is found of what was seen.
-func judged(t *testing.T, seen []checks.Observation) []checks.Finding {
+// judgeAndValidate returns the findings for the observations, after checking that they are well formed.
+func judgeAndValidate(t *testing.T, observations []checks.Observation) []checks.Finding {
 	t.Helper()
-	findings, clusters := judge(scope(), checks.NewObservations(seen))
+	findings, clusters := judge(coreScope(), checks.NewObservations(observations))
 	checkstest.RequireValidFindings(t, Module, findings, clusters)
 	return findings
 }
 
-func view1(t *testing.T, text string) []checks.Observation {
+func coreObservations(t *testing.T, text string) []checks.Observation {
 	t.Helper()
-	data, err := json.Marshal(file{Text: text})
+	data, err := json.Marshal(hostsFileData{Text: text})
 	require.NoError(t, err)
 	return []checks.Observation{
-		{Subject: "hosts", Kind: "file", Target: checks.Target[json.RawMessage]{Name: hostsFile}, Vantage: "core.example.com", Data: data},
+		{Subject: "hosts", Kind: "file", Target: checks.Target[json.RawMessage]{Name: hostsPath}, Vantage: "core.example.com", Data: data},
 		{
 			Subject: "hosts", Kind: "machine", Target: checks.Target[json.RawMessage]{Name: "core.example.com"}, Vantage: "core.example.com",
 			Data: json.RawMessage(`{"hostname":"core.example.com","addresses":["10.0.0.1"]}`),

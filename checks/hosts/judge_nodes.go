@@ -1,9 +1,7 @@
 package hosts
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -13,299 +11,195 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeSelf judges the line that gives the node its own name.
-func (v view) judgeSelf() checks.Finding {
-	name := v.Vantage
-	want := v.wanted(v.node())
-	lines := v.lookup(name)
-	v4, loopback := xslices.Filter(lines, isIPv4), xslices.Filter(v.ownLines(), onLoopback)
-	switch {
-	case strings.EqualFold(short(name), "localhost"):
-		return self.Fail(v, name, "this node has no proper host name: it is called %s", name).WithRemedy(v.rename())
-	case len(loopback) > 0:
-		return self.Fail(v, name, "the node's own name has the loopback address %s, which the mesh and carbonio-bootstrap refuse", loopback[0].Address).
-			Got("%s", shown(loopback[0])).Want("%s", want).WithRemedy(v.listSelf())
-	case len(lines) == 0:
-		return v.blame(self.Fail(v, name, "the node's own name is not in %s", hostsFile).Want("%s", want).WithRemedy(v.listSelf()), name)
-	case len(v4) == 0:
-		return self.Fail(v, name, "the node's own name has no IPv4 address").
-			Got("%s", shown(lines[0])).Want("%s", want).WithRemedy(v.dropIPv6(lines[0], name)).CausedBy(ipv6.Ref(at(lines[0])))
-	}
-	return v.judgeOwnLine(v4[0], want)
-}
+const guessedAddressNote = "guessed from ansible_host: do not use it if it is on a management network"
 
-// owner is the other node that has one of this machine's addresses; empty where none has.
-func (v view) owner() string {
-	for _, n := range v.scope.Topology.Nodes {
-		if slices.Contains(v.Addresses, n.Address) && platform.ValidFQDN(n.Name) && !strings.EqualFold(n.Name, v.Vantage) {
-			return n.Name
+// judgeNodes returns the hosts.nodes findings of one file. On a large platform, passes go straight to tally instead.
+// addressless holds the group finding of each node that has no address anywhere, and unlisted holds the nodes that
+// are missing from at least one file.
+func (f nodeFile) judgeNodes(
+	tally *checks.Tally, addressless map[string]checks.Finding, unlisted []platform.Node,
+) []checks.Finding {
+	var findings []checks.Finding
+	missingGroup, lacksSeveral := f.judgeMissingNodes(unlisted)
+	if lacksSeveral {
+		findings = append(findings, missingGroup)
+	}
+
+	for _, node := range f.scope.Topology.Nodes {
+		name := strings.ToLower(node.Name)
+		addresses := f.interfaceAddresses[name]
+		if isSingleCorrectLine(f.linesByName[name], name, addresses) && tally.CountPasses(nodesCheck, f.Proof(), 1) {
+			continue
 		}
+
+		finding := f.judgeNode(node, addresses)
+		if group, found := addressless[node.Name]; found {
+			finding = finding.InGroup(group)
+		} else if lacksSeveral && f.lacksNode(node) {
+			finding = finding.InGroup(missingGroup)
+		}
+
+		// The tally starts to count passes only after it has received MaxListedFindings of them, so feed it early.
+		if finding.Status == checks.Pass && len(f.scope.Topology.Nodes) > checks.MaxListedFindings {
+			tally.Add(finding)
+			continue
+		}
+		findings = append(findings, finding)
 	}
-	return ""
+	return findings
 }
 
-// rename gives the machine the name that the platform has for one of its addresses.
-func (v view) rename() checks.Remedy {
-	if owner := v.owner(); owner != "" {
-		return checks.RunHere("hostnamectl set-hostname " + owner)
+// isSingleCorrectLine reports whether lines is exactly one line, which starts with one of addresses and then name.
+func isSingleCorrectLine(lines []platform.HostsLine, name string, addresses []netip.Addr) bool {
+	if len(lines) != 1 {
+		return false
 	}
-	return checks.Advise("give the node its full name, as in the inventory: hostnamectl set-hostname NAME.DOMAIN")
+
+	line := lines[0]
+	return isIPv4Line(line) && line.Address.IsGlobalUnicast() && line.Names[0] == name &&
+		slices.Contains(addresses, line.Address)
 }
 
-// cloned says whether the machine has the address of another node, for which nobody else looked.
-func (v view) cloned() bool {
-	owner := v.owner()
-	return owner != "" && strings.EqualFold(v.Hostname, v.Vantage) &&
-		!slices.ContainsFunc(v.scope.Vantages, func(other checks.Vantage) bool { return other.Node == owner })
-}
-
-// judgeClone leaves the file alone: a line for this address would give two nodes the same.
-func (v view) judgeClone(l platform.HostsLine) checks.Finding {
-	fix := checks.Advise(fmt.Sprintf("if this machine is %s, give it the address %s, or correct the lines of both nodes", v.Vantage, l.Address))
-	if v.scope.Vantage(v.Vantage).Phase == checks.Preinstall { // later, Carbonio knows the node by its name
-		fix = fix.Then(checks.Advise("if it is "+v.owner()+":"), v.rename())
+// judgeNode judges how the file resolves one node.
+// actual are the addresses of that node's interfaces, or nil if the node was not probed.
+func (f nodeFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Finding {
+	lines := f.lookup(node.Name)
+	if len(lines) == 0 {
+		finding := nodesCheck.Fail(f, node.Name, "%s is not in %s", node.Name, hostsPath).
+			Want("%s", truncateText(f.expectedLine(node))).
+			WithRemedy(f.addNodeRemedy(node))
+		if f.isAddressGuessed(node) {
+			finding = finding.WithEvidence("address", guessedAddressNote)
+		}
+		return f.withSyntaxCauses(finding, node.Name).CausedBy(f.selfRefIfLocal(node)...)
 	}
-	return self.Fail(v, v.Vantage, "this machine has the name of %s, but the address of %s", v.Vantage, v.owner()).
-		Got("%s", some(v.Addresses)).Want("the name and the address of one node").WithRemedy(fix, v.Vantage).CausedBy(agreement.Ref(v.Vantage))
+
+	ipv4Lines := xslices.Filter(lines, isIPv4Line)
+	if len(ipv4Lines) == 0 {
+		return nodesCheck.Fail(f, node.Name, "%s has no IPv4 address in %s", node.Name, hostsPath).
+			Got("%s", formatLines(lines[0])).
+			WithRemedy(f.dropIPv6Remedy(lines[0], node.Name)).
+			CausedBy(f.selfRefIfLocal(node)...).
+			CausedBy(ipv6Check.Ref(lineLocation(lines[0])))
+	}
+	return f.judgeNodeLine(node, ipv4Lines[0], actual)
 }
 
-// judgeOwnLine judges the line on which the node's own name is found.
-func (v view) judgeOwnLine(l platform.HostsLine, want string) checks.Finding {
-	name, a := v.Vantage, l.Address
+// selfRefIfLocal returns a reference to hosts.self if node is the local node, and nil otherwise.
+// Another node's hosts.self is about a different file, so it cannot explain a problem in this one.
+func (f nodeFile) selfRefIfLocal(node platform.Node) []checks.FindingRef {
+	if !f.isLocalNode(node.Name) {
+		return nil
+	}
+	return []checks.FindingRef{selfCheck.Ref(node.Name)}
+}
+
+// judgeNodeLine judges the IPv4 line that resolves node. The node's actual addresses count more than the inventory,
+// whose ansible_host may be on a management network. A topology address that itself came from an /etc/hosts
+// confirms nothing.
+func (f nodeFile) judgeNodeLine(node platform.Node, line platform.HostsLine, actual []netip.Addr) checks.Finding {
+	address := line.Address
+	inInventory := node.AddressFrom == "ansible_host"
+
 	switch {
-	case !slices.Contains(v.Addresses, a) && v.cloned():
-		return v.judgeClone(l)
-	case len(v.Addresses) > 0 && !slices.Contains(v.Addresses, a):
-		return self.Fail(v, name, "%s is not an address of this node, which has %s", a, some(v.Addresses)).
-			Got("%s", shown(l)).Want("%s", want).WithRemedy(v.readdress(v.node(), l)).CausedBy(agreement.Ref(name))
-	case !strings.EqualFold(l.Names[0], name):
-		want = line(a, append([]string{name}, l.Names...)...)
-		return self.Fail(v, name, "%s comes before the node's full name, so `hostname -f` returns it", clip(l.Names[0])).
-			Got("%s", shown(l)).Want("%s", clip(want)).WithRemedy(rewrite(l, want))
-	case l.Names[0] != name:
-		want = line(a, append([]string{name}, others(l, name)...)...)
-		return self.Fail(v, name, "`hostname -f` returns %s, and the playbook compares it with %s letter by letter", clip(l.Names[0]), name).
-			Got("%s", shown(l)).Want("%s", clip(want)).WithRemedy(rewrite(l, want))
-	case v.machineUnseen.Code != "" || len(v.Addresses) == 0:
-		return self.Unknown(v, name, "could not check the line of %s: %s", name, cmp.Or(v.machineUnseen.String(), "no interface is up"))
-	case v.renamed():
-		return self.Warn(v, name, "after a reboot this node is called %s, which is not the name on its line in %s", v.Static, hostsFile).
-			Got("/etc/hostname: %s", v.Static).Want("%s", name).WithRemedy(checks.SetHostnameRemedy(v.scope.Vantage(name), v.Hostname))
+	case address.IsLoopback() || address.IsUnspecified() || address.IsMulticast():
+		return f.failWrongAddress(node, line, fmt.Sprintf("%s cannot be the address of %s", address, node.Name))
+
+	case len(actual) > 0 && !slices.Contains(actual, address):
+		return f.failWrongAddress(node, line,
+			fmt.Sprintf("%s is not an address of %s, which has %s", address, node.Name, formatList(actual)))
+
+	case len(actual) == 0 && inInventory && address != node.Address:
+		return f.failWrongAddress(node, line,
+			fmt.Sprintf("%s is %s here and %s in the inventory", node.Name, address, node.Address))
+
+	// On the local node's line, the order of the names is reported by hosts.self.
+	case !f.isLocalNode(node.Name) && !strings.EqualFold(line.Names[0], node.Name):
+		want := formatLineWithNameFirst(line, node.Name)
+		return nodesCheck.Warn(f, node.Name,
+			"%s comes before the full name %s on the line of %s", truncateText(line.Names[0]), node.Name, address).
+			Got("%s", formatLines(line)).
+			Want("%s", truncateText(want)).
+			WithRemedy(replaceLineRemedy(line, want))
+
+	case len(actual) > 0:
+		return nodesCheck.Pass(f, node.Name, "%s is one of its addresses", address)
+
+	case inInventory:
+		return nodesCheck.Pass(f, node.Name, "%s is its address in the inventory", address)
 	}
-	return self.Pass(v, name, "%s is %s, an address of this node", name, a)
+	return nodesCheck.Pass(f, node.Name, "%s is listed", address)
 }
 
-// renamed says whether the node gets another name at the next boot. A short one is the
-// same as the full one that /etc/hosts has for it.
-func (v view) renamed() bool {
-	if !strings.Contains(v.Static, ".") {
-		return v.Static != "" && !strings.EqualFold(v.Static, short(v.Hostname))
-	}
-	return !strings.EqualFold(v.Static, v.Vantage) && !strings.EqualFold(v.Static, v.Hostname)
+// failWrongAddress returns the failure for a line that gives node the wrong address.
+func (f nodeFile) failWrongAddress(node platform.Node, line platform.HostsLine, message string) checks.Finding {
+	return nodesCheck.Fail(f, node.Name, "%s", message).
+		Got("%s", formatLines(line)).
+		Want("%s", truncateText(f.expectedLine(node))).
+		WithRemedy(f.correctAddressRemedy(node, line)).
+		CausedBy(f.selfRefIfLocal(node)...).
+		CausedBy(agreementCheck.Ref(node.Name))
 }
 
-// others are the names on a line that are not the node's, in whatever case.
-func others(l platform.HostsLine, name string) []string {
-	return xslices.Filter(l.Names, func(n string) bool { return !strings.EqualFold(n, name) && !strings.EqualFold(n, short(name)) })
+// lacksNode reports whether node is a remote node that appears nowhere in the file, not even on a malformed line.
+func (f nodeFile) lacksNode(node platform.Node) bool {
+	name := strings.ToLower(node.Name)
+	return len(f.linesByName[name]) == 0 && len(f.malformedByName[name]) == 0 && !f.isLocalNode(name)
 }
 
-// ownNames are the node's full name, and its host name in the kernel, now and after a reboot,
-// which the mesh looks up.
-func (v view) ownNames() []string {
-	return xslices.Filter([]string{v.Vantage, v.Hostname, v.Static}, func(name string) bool {
-		return name != "" && !strings.EqualFold(short(name), "localhost")
+// unlistedNodes returns the nodes that are missing from at least one file, except those in addressless.
+func (fleet fleetFiles) unlistedNodes(topology platform.Topology, addressless map[string]checks.Finding) []platform.Node {
+	return xslices.Filter(topology.Nodes, func(node platform.Node) bool {
+		if _, found := addressless[node.Name]; found {
+			return false
+		}
+		return slices.ContainsFunc(fleet.files, func(file nodeFile) bool { return file.lacksNode(node) })
 	})
 }
 
-func (v view) ownLines() []platform.HostsLine {
-	var out []platform.HostsLine
-	for _, name := range v.ownNames() {
-		out = append(out, v.lookup(name)...)
+// judgeMissingNodes returns one group finding for a file that lacks several nodes, or false if it lacks at most one.
+// The remedy covers every unlisted node, so that the same command works on all nodes.
+func (f nodeFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, bool) {
+	missing := xslices.Filter(unlisted, f.lacksNode)
+	if len(missing) < 2 {
+		return checks.Finding{}, false
 	}
-	return out
-}
 
-const guessed = "guessed from ansible_host: do not use it if it is on a management network"
-
-// judgeNode judges what the file says of one node. own are the addresses of the
-// node's interfaces, if it looked too.
-func (v view) judgeNode(n platform.Node, own []netip.Addr) checks.Finding {
-	lines := v.lookup(n.Name)
-	v4 := xslices.Filter(lines, isIPv4)
-	switch {
-	case len(lines) == 0:
-		f := nodes.Fail(v, n.Name, "%s is not in %s", n.Name, hostsFile).Want("%s", clip(v.wanted(n))).WithRemedy(v.list(n))
-		if _, guess := v.addressOf(n); guess {
-			f = f.WithEvidence("address", guessed)
-		}
-		return v.blame(f, n.Name).CausedBy(v.ownLine(n)...)
-	case len(v4) == 0:
-		return nodes.Fail(v, n.Name, "%s has no IPv4 address in %s", n.Name, hostsFile).
-			Got("%s", shown(lines[0])).WithRemedy(v.dropIPv6(lines[0], n.Name)).
-			CausedBy(append(v.ownLine(n), ipv6.Ref(at(lines[0])))...)
+	names := xslices.Map(missing, func(node platform.Node) string { return node.Name })
+	finding := nodesCheck.Fail(f, checks.ServiceTarget(hostsPath, f.Vantage),
+		"%s on %s lacks %d other nodes", hostsPath, f.Vantage, len(names)).
+		Got("no line for %s", formatList(names)).
+		Want("a line for each node").
+		WithRemedy(f.addNodesRemedy(unlisted))
+	if slices.ContainsFunc(missing, f.isAddressGuessed) {
+		finding = finding.WithEvidence("address", guessedAddressNote)
 	}
-	return v.judgeLine(n, v4[0], own)
+	return finding.AsGroup(), true
 }
 
-// ownLine is what explains the line of this node itself: of another it explains nothing, whose
-// file is another one.
-func (v view) ownLine(n platform.Node) []checks.FindingRef {
-	if !strings.EqualFold(n.Name, v.Vantage) {
-		return nil
+// judgeAddresslessNodes returns a group finding, keyed by node name, for each node that is in the inventory but has
+// no address there or in any /etc/hosts. Such a node has probably been removed from the platform.
+func (fleet fleetFiles) judgeAddresslessNodes(topology platform.Topology) map[string]checks.Finding {
+	findings := map[string]checks.Finding{}
+	if len(fleet.files) < 2 {
+		return findings
 	}
-	return []checks.FindingRef{self.Ref(n.Name)}
-}
 
-// judgeLine judges the line of a node. The node's own interfaces weigh more than
-// the inventory, whose ansible_host may be for administration only. An address that
-// was itself read from a file like this one confirms nothing.
-func (v view) judgeLine(n platform.Node, l platform.HostsLine, own []netip.Addr) checks.Finding {
-	a := l.Address
-	stated := n.AddressFrom == "ansible_host"
-	switch {
-	case a.IsLoopback() || a.IsUnspecified() || a.IsMulticast():
-		return v.wrong(n, l, fmt.Sprintf("%s cannot be the address of %s", a, n.Name))
-	case len(own) > 0 && !slices.Contains(own, a):
-		return v.wrong(n, l, fmt.Sprintf("%s is not an address of %s, which has %s", a, n.Name, some(own)))
-	case len(own) == 0 && stated && a != n.Address:
-		return v.wrong(n, l, fmt.Sprintf("%s is %s here and %s in the inventory", n.Name, a, n.Address))
-	case !strings.EqualFold(n.Name, v.Vantage) && !strings.EqualFold(l.Names[0], n.Name): // of itself it is hosts.self that says so
-		want := line(a, append([]string{n.Name}, l.Names...)...)
-		return nodes.Warn(v, n.Name, "%s comes before the full name %s on the line of %s", clip(l.Names[0]), n.Name, a).
-			Got("%s", shown(l)).Want("%s", clip(want)).WithRemedy(rewrite(l, want))
-	case len(own) > 0:
-		return nodes.Pass(v, n.Name, "%s is one of its addresses", a)
-	case stated:
-		return nodes.Pass(v, n.Name, "%s is its address in the inventory", a)
-	}
-	return nodes.Pass(v, n.Name, "%s is listed", a)
-}
-
-// wrong fails the line of a node that should have another address.
-func (v view) wrong(n platform.Node, l platform.HostsLine, message string) checks.Finding {
-	return nodes.Fail(v, n.Name, "%s", message).Got("%s", shown(l)).Want("%s", clip(v.wanted(n))).
-		WithRemedy(v.readdress(n, l)).CausedBy(append(v.ownLine(n), agreement.Ref(n.Name))...)
-}
-
-func (v view) judgeDuplicates() []checks.Finding {
-	var out []checks.Finding
-	if !v.unique {
-		out = append(v.namesTwice(), v.addressesShared()...)
-		v.unique = len(out) == 0
-	}
-	return v.orPass(duplicates, out, "no name has two addresses, and no two nodes share one")
-}
-
-// namesTwice finds names with several IPv4 addresses: wrong for a node, and for any
-// other name at least doubtful. localhost has its own check.
-func (v view) namesTwice() []checks.Finding {
-	var out []checks.Finding
-	for _, name := range slices.Sorted(maps.Keys(v.named)) {
-		var addresses []netip.Addr
-		var lines []string
-		for _, l := range v.named[name] {
-			if isIPv4(l) && !slices.Contains(addresses, l.Address) {
-				addresses = append(addresses, l.Address)
-				lines = append(lines, at(l))
-			}
-		}
-		if len(addresses) < 2 || name == "localhost" || v.shortened(name) {
+	for _, node := range topology.Nodes {
+		_, wasProbed := fleet.interfaceAddresses[strings.ToLower(node.Name)]
+		listsNode := func(file nodeFile) bool { return len(file.lookup(node.Name)) > 0 }
+		if wasProbed || node.Address.IsValid() || slices.ContainsFunc(fleet.files, listsNode) {
 			continue
 		}
-		f := say(duplicates, v.isNode(name))(v, clip(name), "%s has %d addresses: %s", clip(name), len(addresses), some(addresses)).
-			Got("%s", strings.Join(lines, ", ")).Want("only one of these lines").WithRemedy(v.keepOne(name))
-		if strings.EqualFold(name, v.Vantage) {
-			f = f.CausedBy(self.Ref(v.Vantage))
-		}
-		out = append(out, f)
-	}
-	return out
-}
 
-// shortened says whether each line with the name has its full form too: what is
-// wrong with it is then said of that.
-func (v view) shortened(name string) bool {
-	return !slices.ContainsFunc(v.named[name], func(l platform.HostsLine) bool {
-		return !slices.ContainsFunc(l.Names, func(n string) bool { return strings.HasPrefix(strings.ToLower(n), name+".") })
-	})
-}
-
-// addressesShared finds addresses that two nodes have, or that an earlier line than
-// the node's gives another name.
-func (v view) addressesShared() []checks.Finding {
-	owners := map[netip.Addr][]string{} // the nodes with the address
-	last := map[netip.Addr]platform.HostsLine{}
-	for _, l := range v.lines {
-		if !l.Read() || !isIPv4(l) || onLoopback(l) || l.Address.IsUnspecified() {
-			continue
-		}
-		for _, name := range l.Names {
-			if node, ok := v.nodes[strings.ToLower(name)]; ok && !slices.Contains(owners[l.Address], node) {
-				owners[l.Address], last[l.Address] = append(owners[l.Address], node), l
-			}
-		}
+		remedy := checks.Advise(
+			"take it out of the inventory if it is gone; otherwise add it to DNS, and to " + hostsPath + " on each node")
+		findings[node.Name] = nodesCheck.Fail(checks.Combine(fleet.files...), node.Name,
+			"%s is in the inventory, but no node has an address for it", node.Name).
+			Got("no line in %s on %d nodes", hostsPath, len(fleet.files)).
+			Want("a line on each node, and a record in DNS").
+			WithRemedy(remedy).
+			AsGroup()
 	}
-	var out []checks.Finding
-	for _, a := range slices.SortedStableFunc(maps.Keys(owners), netip.Addr.Compare) {
-		switch l, own := v.first[a], last[a]; {
-		case len(owners[a]) > 1:
-			f := duplicates.Fail(v, a.String(), "%s is the address of %d nodes: %s", a, len(owners[a]), some(owners[a])).WithRemedy(byHand(own))
-			for _, n := range owners[a] { // which of them is wrong may be known
-				f = f.CausedBy(nodes.Ref(n))
-			}
-			out = append(out, f)
-		case l.Line != own.Line:
-			out = append(out, duplicates.Warn(v, a.String(), "%s resolves to %s: its line comes before the line of %s", a, clip(l.Names[0]), owners[a][0]).
-				Got("%s before %s", at(l), at(own)).Want("%s", clip(line(a, slices.Concat(own.Names, l.Names)...))).WithRemedy(byHand(l)))
-		}
-	}
-	return out
-}
-
-// judgeAgreement compares the address of each node in the files of all.
-func (f fleet) judgeAgreement(t platform.Topology) []checks.Finding {
-	switch len(f.views) + len(f.unseen) {
-	case 0:
-		return nil
-	case 1:
-		return []checks.Finding{agreement.Skip(checks.Unobserved(""), hostsFile, "only one node's file was seen: nothing to compare")}
-	}
-	var out []checks.Finding
-	proof := checks.Combine(f.views...).PlatformWide()
-	for _, n := range t.Nodes {
-		on := map[netip.Addr][]string{} // the nodes with each address
-		for _, v := range f.views {
-			// A loopback address is each node's own affair: hosts.self and hosts.nodes.
-			if lines := xslices.Filter(v.lookup(n.Name), outside); len(lines) > 0 {
-				on[lines[0].Address] = append(on[lines[0].Address], v.Vantage)
-			}
-		}
-		out = append(out, f.judgeAddresses(proof, n, on))
-	}
-	return out
-}
-
-// judgeAddresses judges the addresses that a node has on others.
-func (f fleet) judgeAddresses(proof checks.Provenance, n platform.Node, on map[netip.Addr][]string) checks.Finding {
-	addresses := slices.SortedStableFunc(maps.Keys(on), netip.Addr.Compare)
-	var saw []string
-	own := f.own[strings.ToLower(n.Name)]
-	for _, a := range addresses {
-		saw = append(saw, fmt.Sprintf("%s on %s", a, some(on[a])))
-	}
-	switch {
-	case len(addresses) > 1:
-		out := agreement.Fail(proof, n.Name, "the nodes disagree about the address of %s: %s", n.Name, some(addresses)).
-			Got("%s", strings.Join(saw, "\n"))
-		if fix := f.reconcile(n, own); len(fix) > 0 {
-			return out.Want("%s", some(own)).WithRemedy(fix)
-		}
-		return out.Want("the same address on every node").
-			WithRemedy(checks.RunOn(n.Name, "ip -br -4 address   # then correct the lines of the nodes above that have another").Repeatable())
-	case len(f.unseen) > 0:
-		return agreement.Unknown(proof, n.Name, "the files that were read agree about %s, but the file of %s could not be read", n.Name, some(f.unseen))
-	case len(addresses) == 0:
-		return agreement.Skip(proof, n.Name, "no node has %s in its %s", n.Name, hostsFile)
-	}
-	return agreement.Pass(proof, n.Name, "%s is %s on every node that lists it (%d)", n.Name, addresses[0], len(on[addresses[0]]))
+	return findings
 }

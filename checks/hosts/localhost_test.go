@@ -14,7 +14,7 @@ import (
 
 func TestLocalhostAsThePlaybookCountsIt(t *testing.T) {
 	const other = "10.0.0.9 other.example.com"
-	s := scope()
+	s := coreScope()
 	s.Vantages[0].Release = platform.R25_12
 	for _, text := range []string{
 		other + "\n", other + "\n127.0.0.1 LOCALHOST\n", other + "\n127.0.0.1 localhost#hunter2\n",
@@ -22,10 +22,11 @@ func TestLocalhostAsThePlaybookCountsIt(t *testing.T) {
 	} {
 		disk := checkstest.NewDisk(t, map[string]string{"etc/hosts": text})
 		finding := func() checks.Finding {
-			all := checkstest.ObserveAndJudge(t, Module, s, checks.Host{Files: disk.Files(), Machine: core()})
-			return all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == localhost })]
+			all := checkstest.ObserveAndJudge(t, Module, s, checks.Host{Files: disk.Files(), Machine: coreMachine()})
+			return all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == localhostCheck })]
 		}
-		require.NotContains(t, uncommented(text), "hunter2")
+
+		require.NotContains(t, stripComments(text), "hunter2")
 		require.Equal(t, checks.Fail, finding().Status, text)
 		disk.RunRemedy(t, finding().Remedy.String())
 		require.Equal(t, checks.Pass, finding().Status, text)

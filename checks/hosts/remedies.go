@@ -11,202 +11,254 @@ import (
 	"carbonio-check/platform"
 )
 
-var localAddress = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+var localhostAddress = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
-// addressOf is the address of a node that the platform uses; none when that is not known. It is a
-// guess where only ansible_host gives it, which may be of a management network.
-func (v view) addressOf(n platform.Node) (a netip.Addr, guess bool) {
-	own := v.own[strings.ToLower(n.Name)]
-	v4 := xslices.Filter(own, netip.Addr.Is4)
-	switch stated := outer(n.Address); {
-	case len(v4) == 1:
-		return v4[0], false
-	case internal(own).IsValid():
-		return internal(own), false
-	case len(own) == 0 || slices.Contains(v4, stated):
-		return stated, n.Guessed()
+// expectedAddress returns the address that the platform uses for node, or the zero address if it is not known.
+// guessed is set if the address comes only from ansible_host, which may be on a management network.
+func (f nodeFile) expectedAddress(node platform.Node) (address netip.Addr, guessed bool) {
+	actual := f.interfaceAddresses[strings.ToLower(node.Name)]
+	actualIPv4 := xslices.Filter(actual, netip.Addr.Is4)
+	if len(actualIPv4) == 1 {
+		return actualIPv4[0], false
+	}
+	if private := xslices.Filter(actualIPv4, netip.Addr.IsPrivate); len(private) == 1 {
+		return private[0], false
+	}
+
+	// A loopback address in the topology was read from the very file that is wrong.
+	stated := node.Address
+	if stated.IsLoopback() {
+		stated = netip.Addr{}
+	}
+	if len(actual) == 0 || slices.Contains(actualIPv4, stated) {
+		return stated, node.Guessed()
 	}
 	return netip.Addr{}, false
 }
 
-// wanted is the line that a node should have.
-func (v view) wanted(n platform.Node) string {
-	a, _ := v.addressOf(n)
-	return line(a, n.Name)
+// isAddressGuessed reports whether only the inventory's ansible_host supports the expected address of node.
+func (f nodeFile) isAddressGuessed(node platform.Node) bool {
+	_, guessed := f.expectedAddress(node)
+	return guessed
 }
 
-// about leaves a remedy to a person if the address of one of the nodes is a guess.
-func (v view) about(r checks.Remedy, nodes ...platform.Node) checks.Remedy {
-	for _, n := range nodes {
-		if _, guess := v.addressOf(n); guess {
-			return undecided(r)
-		}
+// expectedLine returns the /etc/hosts line that node should have.
+func (f nodeFile) expectedLine(node platform.Node) string {
+	address, _ := f.expectedAddress(node)
+	return formatHostsLine(address, node.Name)
+}
+
+// manualIfGuessed returns remedy, which no playbook may run if the address of any of the nodes is only a guess.
+func (f nodeFile) manualIfGuessed(remedy checks.Remedy, nodes ...platform.Node) checks.Remedy {
+	if slices.ContainsFunc(nodes, f.isAddressGuessed) {
+		return withoutAutomation(remedy)
 	}
-	return r
+	return remedy
 }
 
-// begun is the line that has the address of a node, but the name of none.
-func (v view) begun(n platform.Node) (platform.HostsLine, bool) {
-	a, _ := v.addressOf(n)
-	l, found := v.first[a]
-	return l, found && !slices.ContainsFunc(l.Names, v.isNode)
+// findIncompleteLine returns the line that has the address of node but not the full name of any node.
+func (f nodeFile) findIncompleteLine(node platform.Node) (platform.HostsLine, bool) {
+	address, _ := f.expectedAddress(node)
+	line, found := f.firstLineByAddress[address]
+	return line, found && !slices.ContainsFunc(line.Names, f.isNodeName)
 }
 
-// list gives a node one line with both of its names.
-func (v view) list(n platform.Node) checks.Remedy {
-	a, _ := v.addressOf(n)
-	if !platform.ValidFQDN(n.Name) {
+// addNodeRemedy returns a remedy that gives node one line with its full and its short name.
+func (f nodeFile) addNodeRemedy(node platform.Node) checks.Remedy {
+	if !platform.ValidFQDN(node.Name) {
 		return nil
 	}
-	if l, found := v.begun(n); found {
-		return v.about(rewrite(l, line(a, append([]string{n.Name}, l.Names...)...)), n)
+	if line, found := f.findIncompleteLine(node); found {
+		return f.manualIfGuessed(replaceLineRemedy(line, formatLineWithNameFirst(line, node.Name)), node)
 	}
-	return v.about(add(a, n.Name), n)
+
+	address, _ := f.expectedAddress(node)
+	return f.manualIfGuessed(appendLineRemedy(address, node.Name), node)
 }
 
-// listAll does so for several. A line that is there already stays as it is.
-func (v view) listAll(nodes []platform.Node) checks.Remedy {
-	var first, last checks.Remedy
-	if v.Text == "" {
-		first = add(localAddress, "localhost")
+// addNodesRemedy returns a remedy that gives each of the nodes a line. A node that is listed already keeps its line.
+func (f nodeFile) addNodesRemedy(nodes []platform.Node) checks.Remedy {
+	var addLocalhost checks.Remedy
+	if f.Text == "" {
+		addLocalhost = appendLineRemedy(localhostAddress, "localhost")
 	}
-	var lines []string
-	for _, n := range nodes {
-		if _, begun := v.begun(n); !begun && platform.ValidFQDN(n.Name) && complete(v.wanted(n)) {
-			lines = append(lines, v.wanted(n))
-		} else if len(v.lookup(n.Name)) == 0 {
-			last = last.Then(v.list(n))
+
+	var newLines []string
+	var specialCases checks.Remedy
+	for _, node := range nodes {
+		_, hasIncompleteLine := f.findIncompleteLine(node)
+		if !hasIncompleteLine && platform.ValidFQDN(node.Name) && isUsableInCommand(f.expectedLine(node)) {
+			newLines = append(newLines, f.expectedLine(node))
+		} else if len(f.lookup(node.Name)) == 0 {
+			specialCases = specialCases.Then(f.addNodeRemedy(node))
 		}
 	}
-	return first.Then(v.about(addAll(lines), nodes...), last)
+	return addLocalhost.Then(f.manualIfGuessed(appendLinesRemedy(newLines), nodes...), specialCases)
 }
 
-// readdress gives the line of a node its address, unless another machine's name is on it too.
-func (v view) readdress(n platform.Node, l platform.HostsLine) checks.Remedy {
+// correctAddressRemedy returns a remedy that puts the right address on a node's line.
+// If the line also names another machine, the remedy is a manual edit.
+func (f nodeFile) correctAddressRemedy(node platform.Node, line platform.HostsLine) checks.Remedy {
 	switch {
-	case onLoopback(l) && strings.EqualFold(n.Name, v.Vantage):
-		return v.listSelf()
-	case len(others(l, n.Name)) > 0:
-		return byHand(l)
+	case isLoopbackLine(line) && f.isLocalNode(node.Name):
+		return f.addSelfRemedy()
+	case len(otherNamesOnLine(line, node.Name)) > 0:
+		return manualEditRemedy(line)
 	}
-	return v.about(rewrite(l, v.wanted(n)), n)
+	return f.manualIfGuessed(replaceLineRemedy(line, f.expectedLine(node)), node)
 }
 
-// reconcile corrects each file that gives a node an address which is not among its own.
-func (f fleet) reconcile(n platform.Node, own []netip.Addr) checks.Remedy {
-	var fix checks.Remedy
-	for _, v := range f.views {
-		if lines := xslices.Filter(v.lookup(n.Name), outside); len(own) > 0 && len(lines) > 0 && !slices.Contains(own, lines[0].Address) {
-			for _, step := range v.readdress(n, lines[0]).Then(f.keep[v.Vantage]) {
-				step.Node, step.Here = v.Vantage, false // advice too
-				fix = append(fix, step)
-			}
-		}
-	}
-	return fix
-}
-
-// keepOne comments out the lines of a node beside the right one, where it is known which that is.
-func (v view) keepOne(name string) checks.Remedy {
-	n := v.scope.Node(v.nodes[name])
-	a, _ := v.addressOf(n)
-	lines := xslices.Filter(v.named[name], isIPv4)
-	wrong := xslices.Filter(lines, func(l platform.HostsLine) bool { return l.Address != a })
-	doubtful := func(l platform.HostsLine) bool {
-		return len(others(l, name)) > 0 || slices.Contains(v.own[name], l.Address)
-	}
-	if len(v.own[name]) == 0 || len(wrong) == len(lines) || len(wrong) > few || slices.ContainsFunc(wrong, doubtful) {
-		return duplicates.Remedy
-	}
-	var fix checks.Remedy
-	for _, l := range wrong {
-		fix = fix.Then(comment(l))
-	}
-	return fix
-}
-
-// dropIPv6 comments out a line, and lists a node that had no other. Whether a name that is not a
-// node's is still needed, only a person knows.
-func (v view) dropIPv6(l platform.HostsLine, name string) checks.Remedy {
-	if !v.isNode(name) {
-		return undecided(comment(l))
-	}
-	n := v.scope.Node(v.nodes[meant(name)])
-	switch {
-	case slices.ContainsFunc(v.lookup(n.Name), isIPv4):
-		return comment(l)
-	case !platform.ValidFQDN(n.Name) || !complete(v.wanted(n)):
-		return byHand(l)
-	}
-	return v.about(comment(l).Then(v.list(n)), n)
-}
-
-// listSelf names the machine, takes its names off the loopback lines, and gives it one line. It
-// takes none away without a new one: a node that does not know its own name is worse off.
-func (v view) listSelf() checks.Remedy {
-	n := v.node()
-	listed := slices.ContainsFunc(v.lookup(n.Name), outside)
-	switch {
-	case !checks.IsShellSafe(n.Name):
+// correctAllFilesRemedy returns a remedy for every file that gives node an address other than its actual ones.
+// It returns nil if the actual addresses are not known.
+func (fleet fleetFiles) correctAllFilesRemedy(node platform.Node, actual []netip.Addr) checks.Remedy {
+	if len(actual) == 0 {
 		return nil
-	case strings.EqualFold(short(n.Name), "localhost"):
-		return v.rename()
-	case !platform.ValidFQDN(n.Name):
-		a, _ := v.addressOf(n)
+	}
+
+	var remedy checks.Remedy
+	for _, file := range fleet.files {
+		lines := xslices.Filter(file.lookup(node.Name), isNonLoopbackIPv4Line)
+		if len(lines) == 0 || slices.Contains(actual, lines[0].Address) {
+			continue
+		}
+
+		// Every step names the node whose file is wrong, even a step that is only advice.
+		for _, step := range file.correctAddressRemedy(node, lines[0]).Then(fleet.persistRemedies[file.Vantage]) {
+			step.Node = file.Vantage
+			step.Here = false
+			remedy = append(remedy, step)
+		}
+	}
+	return remedy
+}
+
+// keepOneLineRemedy returns a remedy that comments out the wrong lines of a name with several addresses.
+// If it is not certain which line is right, it returns the catalogue's general advice.
+func (f nodeFile) keepOneLineRemedy(name string) checks.Remedy {
+	expected, _ := f.expectedAddress(f.scope.Node(f.nodeNames[name]))
+	actual := f.interfaceAddresses[name]
+	lines := xslices.Filter(f.linesByName[name], isIPv4Line)
+	wrong := xslices.Filter(lines, func(line platform.HostsLine) bool { return line.Address != expected })
+
+	mayBeNeeded := func(line platform.HostsLine) bool {
+		return len(otherNamesOnLine(line, name)) > 0 || slices.Contains(actual, line.Address)
+	}
+	rightLineIsKnown := len(actual) > 0 && len(wrong) < len(lines)
+	if !rightLineIsKnown || len(wrong) > maxListedItems || slices.ContainsFunc(wrong, mayBeNeeded) {
+		return duplicatesCheck.Remedy
+	}
+
+	var remedy checks.Remedy
+	for _, line := range wrong {
+		remedy = remedy.Then(commentOutRemedy(line))
+	}
+	return remedy
+}
+
+// dropIPv6Remedy returns a remedy that comments out an IPv6 line, and adds an IPv4 line for a node that has none.
+// If name is not a node, only a person can know whether the line is still needed.
+func (f nodeFile) dropIPv6Remedy(line platform.HostsLine, name string) checks.Remedy {
+	if !f.isNodeName(name) {
+		return withoutAutomation(commentOutRemedy(line))
+	}
+
+	node := f.scope.Node(f.nodeNames[normalizeName(name)])
+	switch {
+	case slices.ContainsFunc(f.lookup(node.Name), isIPv4Line):
+		return commentOutRemedy(line)
+	case !platform.ValidFQDN(node.Name) || !isUsableInCommand(f.expectedLine(node)):
+		return manualEditRemedy(line)
+	}
+	return f.manualIfGuessed(commentOutRemedy(line).Then(f.addNodeRemedy(node)), node)
+}
+
+// renameMachineRemedy returns a remedy that gives the machine the name that the topology has for its address.
+func (f nodeFile) renameMachineRemedy() checks.Remedy {
+	if name := f.otherNodeAtLocalAddress(); name != "" {
+		return checks.RunHere("hostnamectl set-hostname " + name)
+	}
+	return checks.Advise("give the node its full name, as in the inventory: hostnamectl set-hostname NAME.DOMAIN")
+}
+
+// addSelfRemedy returns a remedy that sets the host name, removes the node's names from the loopback lines, and gives
+// the node one line. It never removes a name without adding a line, because a node that cannot resolve its own name
+// at all is worse off.
+func (f nodeFile) addSelfRemedy() checks.Remedy {
+	node := f.localNode()
+	isListed := slices.ContainsFunc(f.lookup(node.Name), isNonLoopbackIPv4Line)
+
+	switch {
+	case !checks.IsShellSafe(node.Name):
+		return nil
+	case isLocalhostName(node.Name):
+		return f.renameMachineRemedy()
+	case !platform.ValidFQDN(node.Name):
+		address, _ := f.expectedAddress(node)
+		short := shortHostname(node.Name)
 		return checks.Advise(fmt.Sprintf("first give the node its full name:\n  hostnamectl set-hostname %s.DOMAIN\n"+
-			"then make this its only line in %s:\n  %s", short(n.Name), hostsFile, line(a, short(n.Name)+".DOMAIN")))
-	case !listed && !complete(v.wanted(n)):
-		return checks.Advise("in " + hostsFile + ", give " + n.Name + " one line, with the address that the platform uses (ip -br -4 address)")
+			"then make this its only line in %s:\n  %s", short, hostsPath, formatHostsLine(address, short+".DOMAIN")))
+	case !isListed && !isUsableInCommand(f.expectedLine(node)):
+		return checks.Advise("in " + hostsPath + ", give " + node.Name +
+			" one line, with the address that the platform uses (ip -br -4 address)")
 	}
-	var fix checks.Remedy
-	if v.Hostname != "" && !strings.EqualFold(v.Hostname, n.Name) {
-		fix = checks.SetHostnameRemedy(v.scope.Vantage(v.Vantage), v.Hostname)
+
+	var remedy checks.Remedy
+	if f.Hostname != "" && !strings.EqualFold(f.Hostname, node.Name) {
+		remedy = checks.SetHostnameRemedy(f.scope.Vantage(f.Vantage), f.Hostname)
 	}
-	if listed {
-		return fix.Then(v.disown())
+	if isListed {
+		return remedy.Then(f.removeSelfFromLoopbackRemedy())
 	}
-	return fix.Then(v.about(v.disown().Then(v.list(n)), n))
+	return remedy.Then(f.manualIfGuessed(f.removeSelfFromLoopbackRemedy().Then(f.addNodeRemedy(node)), node))
 }
 
-// disown takes the node's own names off the loopback lines, and leaves localhost alone.
-func (v view) disown() checks.Remedy {
-	names := append(v.ownNames(), short(v.Vantage))
-	isOwn := func(name string) bool {
-		return slices.ContainsFunc(names, func(own string) bool { return strings.EqualFold(own, name) })
+// removeSelfFromLoopbackRemedy returns a remedy that removes the local node's names from the loopback lines.
+// It leaves localhost and other names in place.
+func (f nodeFile) removeSelfFromLoopbackRemedy() checks.Remedy {
+	localNames := append(f.localNames(), shortHostname(f.Vantage))
+	isLocalName := func(name string) bool {
+		return slices.ContainsFunc(localNames, func(local string) bool { return strings.EqualFold(local, name) })
 	}
-	var fix checks.Remedy
-	for _, l := range xslices.Filter(v.lines, onLoopback) {
-		switch own := xslices.Filter(l.Names, isOwn); {
-		case len(own) == 0 || len(fix) >= few:
-		case len(own) == len(l.Names):
-			fix = fix.Then(comment(l))
-		default:
-			fix = fix.Then(edit(l, without(l, own...)))
+
+	var remedy checks.Remedy
+	for _, line := range xslices.Filter(f.lines, isLoopbackLine) {
+		names := xslices.Filter(line.Names, isLocalName)
+		if len(names) == 0 || len(remedy) >= maxListedItems {
+			continue
+		}
+
+		if len(names) == len(line.Names) {
+			remedy = remedy.Then(commentOutRemedy(line))
+		} else {
+			remedy = remedy.Then(sedRemedy(line, removeNamesScript(line, names...)))
 		}
 	}
-	return fix
+	return remedy
 }
 
-// localhostFix leaves localhost on one line. A file full of it is for a person.
-func localhostFix(missing bool, others []platform.HostsLine) checks.Remedy {
-	if len(others) > most {
-		return localhost.Remedy
+// localhostRemedy returns a remedy that removes localhost from the surplus lines, and adds its line if that is missing.
+// For a file with very many surplus lines, it returns the catalogue's general advice.
+func localhostRemedy(missing bool, surplus []platform.HostsLine) checks.Remedy {
+	if len(surplus) > maxFindingsPerCheck {
+		return localhostCheck.Remedy
 	}
-	const keepFirst = `0,/^\s*127\.0\.0\.1\s([^#]*\s)?localhost(\s|$)/{//b}; `
-	var fix checks.Remedy
-	for _, l := range others {
-		switch l.Address {
+
+	const skipFirstCorrectLine = `0,/^\s*127\.0\.0\.1\s([^#]*\s)?localhost(\s|$)/{//b}; `
+	var remedy checks.Remedy
+	for _, line := range surplus {
+		script := removeNamesScript(line, "localhost")
+		switch line.Address {
 		case netip.IPv6Loopback():
-			address, _, _ := strings.Cut(words(l), " ")
-			fix = fix.Then(edit(l, `/^\s*`+address+`\s(.*\s)?localhost(\s|$)/c ::1 ip6-localhost ip6-loopback`))
-		case localAddress:
-			fix = fix.Then(edit(l, keepFirst+without(l, "localhost")))
-		default:
-			fix = fix.Then(edit(l, without(l, "localhost")))
+			address, _, _ := strings.Cut(entryText(line), " ")
+			script = `/^\s*` + address + `\s(.*\s)?localhost(\s|$)/c ::1 ip6-localhost ip6-loopback`
+		case localhostAddress:
+			script = skipFirstCorrectLine + script
 		}
+		remedy = remedy.Then(sedRemedy(line, script))
 	}
+
 	if missing {
-		fix = fix.Then(add(localAddress, "localhost"))
+		remedy = remedy.Then(appendLineRemedy(localhostAddress, "localhost"))
 	}
-	return slices.Compact(fix)
+	return slices.Compact(remedy)
 }

@@ -22,36 +22,36 @@ const (
 	nodeLines = coreLine + mbox1Line + mbox2Line
 )
 
-// causes are what a report shows of a file on core.
-func causes(t *testing.T, text string) []checks.Finding {
+// rootCauses returns the failures and warnings that a report shows if text is the /etc/hosts of node core.
+func rootCauses(t *testing.T, text string) []checks.Finding {
 	t.Helper()
-	s := scope()
+	s := coreScope()
 	s.Topology = checkstest.Scope(
 		checkstest.Node("core.example.com", "10.0.0.1"), checkstest.Node("mbox1.example.com", "10.0.0.2"), checkstest.Node("mbox2.example.com", "10.0.0.3"),
 	).Topology
 	s.Topology.Nodes[1].AddressFrom = "ansible_host"
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	return xslices.Filter(runner.Judge(suite, runner.Record{Scope: s, Observations: view1(t, text)}).Findings, func(f checks.Finding) bool {
+	return xslices.Filter(runner.Judge(suite, runner.Record{Scope: s, Observations: coreObservations(t, text)}).Findings, func(f checks.Finding) bool {
 		return f.Status == checks.Fail || f.Status == checks.Warn
 	})
 }
 
-// afterPasting is a file after the remedies of the findings.
-func afterPasting(t *testing.T, text string, found []checks.Finding) string {
+// applyRemedies returns the content of a hosts file after the commands of the findings' remedies have run.
+func applyRemedies(t *testing.T, text string, found []checks.Finding) string {
 	t.Helper()
 	var all checks.Remedy
 	for _, f := range found {
 		all = all.Then(xslices.Filter(f.Remedy, func(s checks.Step) bool { return s.Run != "" }))
 	}
-	disk := checkstest.NewDisk(t, hostsOf(text))
+	disk := checkstest.NewDisk(t, filesWithHosts(text))
 	disk.RunRemedy(t, all.String())
 	after, err := fs.ReadFile(disk.Files(), "etc/hosts")
 	require.NoError(t, err)
 	return string(after)
 }
 
-func TestSlowOnePassOfPasting(t *testing.T) {
+func TestSlowRemediesFixAFileInOnePass(t *testing.T) {
 	const strangers = "10.0.0.12 old-mbox1.example.com\n10.0.0.13 mbox2.example.com.au # mbox2.example.com\n"
 	for name, text := range map[string]string{
 		"empty":                   "",
@@ -68,36 +68,36 @@ func TestSlowOnePassOfPasting(t *testing.T) {
 		"IPv6 only":               localLine + "2001:db8::1 core.example.com\n2001:db8::2 mbox1.example.com mbox1\n",
 	} {
 		t.Run(name, func(t *testing.T) {
-			found := causes(t, text)
+			found := rootCauses(t, text)
 			require.NotEmpty(t, found)
-			after := afterPasting(t, text, found)
-			require.Empty(t, checkstest.RenderFindings(causes(t, after)), after)
-			require.Equal(t, after, afterPasting(t, after, found), "pasted again")
-			require.Equal(t, nodeLines+localLine, afterPasting(t, nodeLines+localLine, found), "corrected by hand meanwhile")
+			after := applyRemedies(t, text, found)
+			require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)), after)
+			require.Equal(t, after, applyRemedies(t, after, found), "pasted again")
+			require.Equal(t, nodeLines+localLine, applyRemedies(t, nodeLines+localLine, found), "corrected by hand meanwhile")
 
 			slices.Reverse(found)
-			after = afterPasting(t, strangers+text, found)
-			require.Empty(t, checkstest.RenderFindings(causes(t, after)), "in another order, after lines have moved:\n%s", after)
+			after = applyRemedies(t, strangers+text, found)
+			require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)), "in another order, after lines have moved:\n%s", after)
 			require.True(t, strings.HasPrefix(after, strangers), after)
 		})
 	}
 }
 
 func TestAFileWithoutTheOtherNodesIsOneCause(t *testing.T) {
-	found := causes(t, localLine+coreLine)
+	found := rootCauses(t, localLine+coreLine)
 	require.Len(t, found, 1)
-	require.Equal(t, localLine+nodeLines, afterPasting(t, localLine+coreLine, found))
+	require.Equal(t, localLine+nodeLines, applyRemedies(t, localLine+coreLine, found))
 }
 
 func TestNoPlaybookWritesAGuess(t *testing.T) {
-	require.NotEmpty(t, causes(t, localLine+mbox1Line+mbox2Line)[0].Remedy[0].State)
-	require.Empty(t, causes(t, localLine+coreLine+mbox2Line)[0].Remedy[0].State, "only ansible_host gives its address")
+	require.NotEmpty(t, rootCauses(t, localLine+mbox1Line+mbox2Line)[0].Remedy[0].State)
+	require.Empty(t, rootCauses(t, localLine+coreLine+mbox2Line)[0].Remedy[0].State, "only ansible_host gives its address")
 }
 
 func TestNoLineIsWrittenWithoutAFullName(t *testing.T) {
 	for _, name := range []string{"core", "localhost.localdomain"} {
 		s := checkstest.Scope(checkstest.Node(name, "127.0.1.1"))
-		host := checks.Host{Files: checkstest.FakeFiles(hostsOf(localLine + "127.0.1.1 " + name + "\n")), Machine: core()}
+		host := checks.Host{Files: checkstest.FakeFiles(filesWithHosts(localLine + "127.0.1.1 " + name + "\n")), Machine: coreMachine()}
 		for _, f := range checkstest.ObserveAndJudge(t, Module, s, host) {
 			require.False(t, slices.ContainsFunc(f.Remedy, func(s checks.Step) bool { return s.Run != "" }), f.Remedy)
 		}

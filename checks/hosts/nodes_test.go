@@ -20,13 +20,15 @@ func TestNodeThatOnlyTheInventoryKnows(t *testing.T) {
 		checkstest.Node("svc1.example.com", "10.0.0.1"), checkstest.Node("svc2.example.com", "10.0.0.2"), checkstest.Node("gone1.example.com", ""),
 	)}
 	record.Scope.Vantages = nil
+
 	for _, node := range []string{"svc1.example.com", "svc2.example.com"} {
 		record.Scope.Vantages = append(record.Scope.Vantages, checks.Vantage{Node: node, Phase: checks.Preinstall})
 		record.Observations = append(record.Observations, checks.Observation{
-			Subject: Module.Name, Kind: files.Kind, Vantage: node,
+			Subject: Module.Name, Kind: hostsFileProbe.Kind, Vantage: node,
 			Data: json.RawMessage(`{"text":"127.0.0.1 localhost\n10.0.0.1 svc1.example.com svc1\n10.0.0.2 svc2.example.com svc2\n"}`),
 		})
 	}
+
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
 	failed := xslices.Filter(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail })
@@ -34,7 +36,7 @@ func TestNodeThatOnlyTheInventoryKnows(t *testing.T) {
 	require.Contains(t, failed[0].Remedy.String(), "take it out of the inventory")
 }
 
-// Without an inventory every line of the own domain is a node, and a finding for each is 40 MB.
+// Without an inventory, every line in the node's domain counts as a node. A finding for each would take 40 MB.
 func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
 	var all []platform.Node
 	var lines strings.Builder
@@ -44,10 +46,10 @@ func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
 		fmt.Fprintf(&lines, "%s %s m%d\n", n.Address, n.Name, i)
 	}
 	scope := checkstest.Scope(all...)
-	seen := checks.NewObservations(checkstest.Observe(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(hostsOf(lines.String())), Machine: core()}))
+	observations := checks.NewObservations(checkstest.Observe(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(filesWithHosts(lines.String())), Machine: coreMachine()}))
 	out := scope.NewTally()
-	for s := range files.Results(seen) {
-		v := view{ProbeResult: s, content: newContent(lines.String(), scope.Topology), scope: scope}
+	for s := range hostsFileProbe.Results(observations) {
+		v := nodeFile{LocalResult: s, hostsIndex: newHostsIndex(lines.String(), scope.Topology), scope: scope}
 		require.Zero(t, len(v.judgeNodes(out, nil, nil)))
 	}
 	require.Len(t, out.Findings(), 1)

@@ -1,0 +1,80 @@
+package hosts
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// addressPlaceholder stands in a suggested line for an address that the administrator must fill in.
+const addressPlaceholder = "ADDRESS"
+
+const (
+	// maxListedItems is the number of lines, names or addresses that a finding shows before it counts the rest.
+	maxListedItems = 4
+	// maxTextBytes is the length at which a line or a name is cut off in a finding.
+	maxTextBytes = 200
+)
+
+// formatHostsLine returns an /etc/hosts line in the order that the Carbonio manual requires: the address, the full
+// name, the short name, then any other names. No name is repeated.
+func formatHostsLine(address netip.Addr, names ...string) string {
+	fields := []string{addressPlaceholder}
+	if address.IsValid() {
+		fields[0] = address.String()
+	}
+
+	firstDotted := slices.IndexFunc(names, func(name string) bool { return strings.Contains(name, ".") })
+	fullName := names[max(firstDotted, 0)]
+
+	written := map[string]bool{}
+	for _, name := range append([]string{fullName, shortHostname(fullName)}, names...) {
+		if !written[name] {
+			written[name] = true
+			fields = append(fields, name)
+		}
+	}
+	return strings.Join(fields, " ")
+}
+
+// formatLineWithNameFirst returns the text of line with fullName moved or added to the front of its names.
+func formatLineWithNameFirst(line platform.HostsLine, fullName string) string {
+	return formatHostsLine(line.Address, append([]string{fullName}, line.Names...)...)
+}
+
+// lineLocation returns the path and number of a line, such as "/etc/hosts:2".
+func lineLocation(line platform.HostsLine) string { return fmt.Sprintf("%s:%d", hostsPath, line.Line) }
+
+// formatLines returns the text of the first few lines, one below the other, and counts the rest.
+func formatLines(lines ...platform.HostsLine) string {
+	texts := xslices.Map(lines, func(line platform.HostsLine) string { return strings.TrimSpace(line.Raw) })
+	return joinTruncated(texts, "\n")
+}
+
+// formatList returns the first few names or addresses, separated by commas, and counts the rest.
+func formatList[T any](items []T) string { return joinTruncated(items, ", ") }
+
+// joinTruncated returns at most maxListedItems items joined by separator, followed by the number of omitted ones.
+func joinTruncated[T any](items []T, separator string) string {
+	var texts []string
+	for _, item := range items[:min(len(items), maxListedItems)] {
+		texts = append(texts, truncateText(fmt.Sprint(item)))
+	}
+	if omitted := len(items) - maxListedItems; omitted > 0 {
+		texts = append(texts, english.AndMore(omitted))
+	}
+	return strings.Join(texts, separator)
+}
+
+// truncateText returns s cut to maxTextBytes, with an ellipsis if anything was cut.
+func truncateText(s string) string {
+	if len(s) > maxTextBytes {
+		return strings.ToValidUTF8(s[:maxTextBytes], "") + "…"
+	}
+	return s
+}

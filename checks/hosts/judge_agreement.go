@@ -1,0 +1,75 @@
+package hosts
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// judgeAgreement returns a finding for each node on whether all files give it the same address.
+func (fleet fleetFiles) judgeAgreement(topology platform.Topology) []checks.Finding {
+	switch len(fleet.files) + len(fleet.unreadableOn) {
+	case 0:
+		return nil
+	case 1:
+		return []checks.Finding{
+			agreementCheck.Skip(checks.Unobserved(""), hostsPath, "only one node's file was seen: nothing to compare"),
+		}
+	}
+
+	var findings []checks.Finding
+	basis := checks.Combine(fleet.files...).PlatformWide()
+	for _, node := range topology.Nodes {
+		vantagesByAddress := map[netip.Addr][]string{}
+		for _, file := range fleet.files {
+			// A loopback address is a problem of a single file, which hosts.self and hosts.nodes report.
+			if lines := xslices.Filter(file.lookup(node.Name), isNonLoopbackIPv4Line); len(lines) > 0 {
+				vantagesByAddress[lines[0].Address] = append(vantagesByAddress[lines[0].Address], file.Vantage)
+			}
+		}
+		findings = append(findings, fleet.judgeAgreementOnNode(basis, node, vantagesByAddress))
+	}
+	return findings
+}
+
+// judgeAgreementOnNode judges the addresses that the files give one node.
+// vantagesByAddress maps each such address to the nodes whose file contains it.
+func (fleet fleetFiles) judgeAgreementOnNode(
+	basis checks.Provenance, node platform.Node, vantagesByAddress map[netip.Addr][]string,
+) checks.Finding {
+	addresses := slices.SortedStableFunc(maps.Keys(vantagesByAddress), netip.Addr.Compare)
+
+	switch {
+	case len(addresses) > 1:
+		evidence := xslices.Map(addresses, func(address netip.Addr) string {
+			return fmt.Sprintf("%s on %s", address, formatList(vantagesByAddress[address]))
+		})
+		finding := agreementCheck.Fail(basis, node.Name,
+			"the nodes disagree about the address of %s: %s", node.Name, formatList(addresses)).
+			Got("%s", strings.Join(evidence, "\n"))
+
+		actual := fleet.interfaceAddresses[strings.ToLower(node.Name)]
+		if remedy := fleet.correctAllFilesRemedy(node, actual); len(remedy) > 0 {
+			return finding.Want("%s", formatList(actual)).WithRemedy(remedy)
+		}
+		showAddresses := checks.RunOn(node.Name,
+			"ip -br -4 address   # then correct the lines of the nodes above that have another")
+		return finding.Want("the same address on every node").WithRemedy(showAddresses.Repeatable())
+
+	case len(fleet.unreadableOn) > 0:
+		return agreementCheck.Unknown(basis, node.Name,
+			"the files that were read agree about %s, but the file of %s could not be read",
+			node.Name, formatList(fleet.unreadableOn))
+
+	case len(addresses) == 0:
+		return agreementCheck.Skip(basis, node.Name, "no node has %s in its %s", node.Name, hostsPath)
+	}
+	return agreementCheck.Pass(basis, node.Name,
+		"%s is %s on every node that lists it (%d)", node.Name, addresses[0], len(vantagesByAddress[addresses[0]]))
+}

@@ -1,0 +1,105 @@
+package hosts
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+func (f nodeFile) judgeDuplicates() []checks.Finding {
+	var problems []checks.Finding
+	if !f.hasNoDuplicates {
+		problems = append(f.judgeAmbiguousNames(), f.judgeSharedAddresses()...)
+		f.hasNoDuplicates = len(problems) == 0
+	}
+	return f.problemsOrPass(duplicatesCheck, problems, "no name has two addresses, and no two nodes share one")
+}
+
+// judgeAmbiguousNames returns a finding for each name with several IPv4 addresses. That is a failure for a node, and
+// a warning for any other name. localhost is left to hosts.localhost.
+func (f nodeFile) judgeAmbiguousNames() []checks.Finding {
+	var findings []checks.Finding
+	for _, name := range slices.Sorted(maps.Keys(f.linesByName)) {
+		var addresses []netip.Addr
+		var locations []string
+		for _, line := range f.linesByName[name] {
+			if isIPv4Line(line) && !slices.Contains(addresses, line.Address) {
+				addresses = append(addresses, line.Address)
+				locations = append(locations, lineLocation(line))
+			}
+		}
+		if len(addresses) < 2 || name == "localhost" || f.isAlwaysBesideFullName(name) {
+			continue
+		}
+
+		report := failOrWarn(duplicatesCheck, f.isNodeName(name))
+		finding := report(f, truncateText(name),
+			"%s has %d addresses: %s", truncateText(name), len(addresses), formatList(addresses)).
+			Got("%s", strings.Join(locations, ", ")).
+			Want("only one of these lines").
+			WithRemedy(f.keepOneLineRemedy(name))
+		if f.isLocalNode(name) {
+			finding = finding.CausedBy(selfCheck.Ref(f.Vantage))
+		}
+		findings = append(findings, finding)
+	}
+	return findings
+}
+
+// isAlwaysBesideFullName reports whether every line with shortName also has its full form.
+// A duplicate is then reported only for the full name.
+func (f nodeFile) isAlwaysBesideFullName(shortName string) bool {
+	isFullForm := func(name string) bool { return strings.HasPrefix(strings.ToLower(name), shortName+".") }
+	return xslices.All(f.linesByName[shortName], func(line platform.HostsLine) bool {
+		return slices.ContainsFunc(line.Names, isFullForm)
+	})
+}
+
+// judgeSharedAddresses returns a failure for each address that belongs to several nodes, and a warning for each
+// node address to which an earlier line gives another name.
+func (f nodeFile) judgeSharedAddresses() []checks.Finding {
+	nodesByAddress := map[netip.Addr][]string{}
+	lastNodeLine := map[netip.Addr]platform.HostsLine{}
+	for _, line := range f.lines {
+		if !line.Read() || !isNonLoopbackIPv4Line(line) || line.Address.IsUnspecified() {
+			continue
+		}
+		for _, name := range line.Names {
+			node, isNode := f.nodeNames[strings.ToLower(name)]
+			if isNode && !slices.Contains(nodesByAddress[line.Address], node) {
+				nodesByAddress[line.Address] = append(nodesByAddress[line.Address], node)
+				lastNodeLine[line.Address] = line
+			}
+		}
+	}
+
+	var findings []checks.Finding
+	for _, address := range slices.SortedStableFunc(maps.Keys(nodesByAddress), netip.Addr.Compare) {
+		nodes := nodesByAddress[address]
+		nodeLine := lastNodeLine[address]
+		firstLine := f.firstLineByAddress[address]
+
+		if len(nodes) > 1 {
+			// hosts.nodes may know which of the nodes has the wrong line.
+			causes := xslices.Map(nodes, nodesCheck.Ref)
+			findings = append(findings, duplicatesCheck.Fail(f, address.String(),
+				"%s is the address of %d nodes: %s", address, len(nodes), formatList(nodes)).
+				WithRemedy(manualEditRemedy(nodeLine)).
+				CausedBy(causes...))
+		} else if firstLine.Line != nodeLine.Line {
+			merged := formatHostsLine(address, slices.Concat(nodeLine.Names, firstLine.Names)...)
+			findings = append(findings, duplicatesCheck.Warn(f, address.String(),
+				"%s resolves to %s: its line comes before the line of %s",
+				address, truncateText(firstLine.Names[0]), nodes[0]).
+				Got("%s before %s", lineLocation(firstLine), lineLocation(nodeLine)).
+				Want("%s", truncateText(merged)).
+				WithRemedy(manualEditRemedy(firstLine)))
+		}
+	}
+	return findings
+}

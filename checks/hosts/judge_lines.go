@@ -1,0 +1,171 @@
+package hosts
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+	"carbonio-check/platform/text"
+)
+
+// judgeSyntax returns a finding for each line that the system does not read as its author intended.
+func (f nodeFile) judgeSyntax() []checks.Finding {
+	if f.Missing {
+		finding := syntaxCheck.Fail(f, hostsPath, "%s does not exist", hostsPath)
+		return []checks.Finding{finding.WithRemedy(f.addNodesRemedy(f.scope.Topology.Nodes))}
+	}
+	if f.Flaw != (text.Flaw{}) {
+		finding := syntaxCheck.Fail(f, hostsPath, "%s", f.Flaw.Misleads(hostsPath, "the system"))
+		return []checks.Finding{finding.WithRemedy(removeFlawRemedy(hostsPath, f.Flaw))}
+	}
+
+	var problems []checks.Finding
+	for _, line := range f.lines {
+		if line.Problem != "" {
+			problems = append(problems, f.judgeMalformedLine(line))
+		}
+	}
+	return f.problemsOrPass(syntaxCheck, problems, "the system reads all lines (%d)", len(f.lines))
+}
+
+var syntaxProblemMessages = map[string]string{
+	platform.HostsReversed:   "the name comes before the address: the system ignores the line",
+	platform.HostsNotAddress: "the line does not begin with an address: the system ignores it",
+	platform.HostsNoName:     "there is no name after the address: the system ignores the line",
+	platform.HostsBadName:    "one of the names is not a valid host name and cannot be looked up",
+}
+
+// judgeMalformedLine returns a failure if the line hides a node or was clearly meant to name a machine.
+// Any other malformed line may be a note that lacks its "#", so it is only a warning.
+func (f nodeFile) judgeMalformedLine(line platform.HostsLine) checks.Finding {
+	if finding, flawed := f.judgeFlawedLine(line); flawed {
+		return finding
+	}
+
+	want := "an address, the full name, the short name"
+	remedy := manualEditRemedy(line)
+	switch line.Problem {
+	case platform.HostsReversed:
+		want = formatHostsLine(line.Address, line.Names...)
+		remedy = replaceLineRemedy(line, want)
+	case platform.HostsBadName:
+		want = "names of letters, digits, hyphens and dots, not ending in a dot"
+	}
+
+	serious := line.Problem == platform.HostsReversed || slices.ContainsFunc(line.Names, f.isNodeName)
+	return failOrWarn(syntaxCheck, serious)(f, lineLocation(line), "%s", syntaxProblemMessages[line.Problem]).
+		Got("%s", formatLines(line)).
+		Want("%s", truncateText(want)).
+		WithRemedy(remedy)
+}
+
+// playbookLocalhostPattern is the pattern with which Carbonio's installation playbook counts localhost lines.
+// The playbook skips comment lines, but not a comment that follows a name.
+var playbookLocalhostPattern = regexp.MustCompile(`(?:^|\s)localhost(?:\s|$)`)
+
+// playbookCountsLine reports whether the installation playbook counts line as a localhost line.
+func playbookCountsLine(line platform.HostsLine) bool {
+	return strings.Contains(line.Raw, "localhost") && playbookLocalhostPattern.MatchString(line.Raw)
+}
+
+func (f nodeFile) judgeLocalhost() checks.Finding {
+	correct := xslices.Filter(f.lookup("localhost"), func(line platform.HostsLine) bool {
+		return line.Address == localhostAddress
+	})
+	missing := len(correct) == 0
+	counted := xslices.Filter(f.lines, playbookCountsLine)
+
+	serious, problems := f.localhostProblems(missing, counted)
+	if len(problems) == 0 {
+		return localhostCheck.Pass(f, "localhost", "localhost is 127.0.0.1 only")
+	}
+
+	// The remedy keeps the first correct line that the playbook counts, and removes localhost from the others.
+	kept := slices.IndexFunc(correct, playbookCountsLine)
+	surplus := xslices.Filter(counted, func(line platform.HostsLine) bool {
+		return kept < 0 || line.Line != correct[kept].Line
+	})
+	remedy := localhostRemedy(kept < 0, surplus)
+	if flaw := f.flawHiding("localhost"); missing && flaw != (text.Flaw{}) {
+		remedy = removeFlawRemedy(hostsPath, flaw)
+	}
+
+	finding := failOrWarn(localhostCheck, serious)(f, "localhost", "%s", checks.JoinTexts(problems, "; ")).
+		Got("%s", cmp.Or(formatLines(counted...), formatLines(correct...), "no localhost")).
+		Want("127.0.0.1 localhost").
+		WithRemedy(remedy)
+	return f.withSyntaxCauses(finding, "localhost")
+}
+
+// localhostProblems returns the problems of the localhost lines, and whether any of them is serious.
+// missing is set if localhost does not resolve to 127.0.0.1. counted are the lines that the playbook counts.
+func (f nodeFile) localhostProblems(missing bool, counted []platform.HostsLine) (serious bool, problems []checks.Text) {
+	vantage := f.scope.Vantage(f.Vantage)
+	playbookWantsOne := vantage.Release.Requires(platform.OneLocalhost)
+	addProblem := func(isSerious bool, problem checks.Text, consequence string) {
+		if isSerious {
+			serious = true
+			problem = checks.Textf("%s%s", problem, consequence)
+		}
+		problems = append(problems, problem)
+	}
+
+	if missing {
+		breaksZmconfigd := f.scope.Node(f.Vantage).Has(platform.Mailstore) && vantage.Release.Before(platform.R26_6)
+		addProblem(breaksZmconfigd, checks.Textf("there is no line `127.0.0.1 localhost`"),
+			", without which zmconfigd does not start on a mailstore")
+	}
+	if slices.ContainsFunc(counted, func(line platform.HostsLine) bool { return line.Read() && line.Address.Is6() }) {
+		addProblem(true, checks.Textf("localhost is on an IPv6 line"), "")
+	}
+	if len(counted) == 0 && playbookWantsOne && vantage.Phase == checks.Preinstall {
+		problem := checks.Textf("the playbook stops unless a line has localhost as a word of its own, in lower case")
+		addProblem(true, problem, "")
+	}
+	if len(counted) > 1 {
+		addProblem(playbookWantsOne, checks.Textf("%d lines have localhost", len(counted)),
+			", and the playbook allows only one")
+	}
+	return serious, problems
+}
+
+func (f nodeFile) judgeIPv6() []checks.Finding {
+	var problems []checks.Finding
+	for _, line := range f.lines {
+		if line.Read() && line.Address.Is6() && !isStockIPv6Line(line) {
+			problems = append(problems, f.judgeIPv6Line(line))
+		}
+	}
+	return f.problemsOrPass(ipv6Check, problems, "only the stock ip6-… names have IPv6 addresses")
+}
+
+// judgeIPv6Line returns a failure if the IPv6 line names a node or localhost, and a warning otherwise.
+func (f nodeFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
+	nodeIndex := slices.IndexFunc(line.Names, f.isNodeName)
+	name := line.Names[max(nodeIndex, 0)]
+	hasLocalhost := lineHasName(line, "localhost")
+
+	report := failOrWarn(ipv6Check, nodeIndex >= 0 || hasLocalhost)
+	finding := report(f, lineLocation(line), "%s has the IPv6 address %s", truncateText(name), line.Address).
+		Got("%s", formatLines(line)).
+		Want("IPv4 addresses only").
+		WithRemedy(f.dropIPv6Remedy(line, name))
+
+	if hasLocalhost {
+		finding = finding.CausedBy(localhostCheck.Ref("localhost"))
+	}
+	if isLoopbackLine(line) && lineHasName(line, f.Vantage) {
+		finding = finding.CausedBy(selfCheck.Ref(f.Vantage))
+	}
+	return finding
+}
+
+// isStockIPv6Line reports whether line is one of the harmless IPv6 lines that Ubuntu and Debian ship.
+// Examples are `ff02::1 ip6-allnodes` and `::1 ip6-localhost ip6-loopback`, which the Carbonio manual calls correct.
+func isStockIPv6Line(line platform.HostsLine) bool {
+	return xslices.All(line.Names, func(name string) bool { return strings.HasPrefix(name, "ip6-") })
+}

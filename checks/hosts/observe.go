@@ -1,0 +1,98 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"net/netip"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform/text"
+)
+
+func hostsFileTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+	return []checks.Target[checks.NoParams]{{Name: hostsPath, Node: scope.Self().Node}}, nil
+}
+
+// hostsFileData is the recorded content of /etc/hosts. It is identical on most nodes.
+type hostsFileData struct {
+	// Text is the content of the file without its comments.
+	Text    string `json:"text"`
+	Missing bool   `json:"missing,omitempty"`
+	// Flaw is an encoding problem that cannot be detected from Text, because stripping the comments removed it.
+	Flaw text.Flaw `json:"flaw,omitzero"`
+}
+
+func observeHostsFile(
+	_ context.Context, host checks.Host, target checks.Target[checks.NoParams],
+) (hostsFileData, error) {
+	content, err := host.ReadFile(target.Name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return hostsFileData{Missing: true}, nil
+	}
+	return hostsFileData{Text: stripComments(content), Flaw: findFileWideFlaw(content)}, err
+}
+
+// stripComments returns a hosts file without its comments, because people note passwords in them.
+// Each line keeps its number, and just enough of its comment for the playbook's localhost pattern to match as before.
+func stripComments(content string) string {
+	lines := strings.Split(content, "\n")
+	for i, line := range lines {
+		stripped, _, hasComment := strings.Cut(line, "#")
+		if !hasComment {
+			continue
+		}
+
+		stripped = strings.TrimRight(stripped, " \t")
+		matchedBefore := playbookLocalhostPattern.MatchString(line)
+		if stripped != "" && matchedBefore != playbookLocalhostPattern.MatchString(stripped) {
+			if matchedBefore {
+				stripped += " # localhost"
+			} else {
+				stripped += "#" // The playbook does not count "localhost#note" as the word localhost.
+			}
+		}
+		lines[i] = stripped
+	}
+	return strings.Join(lines, "\n")
+}
+
+// machineIdentity holds the names and addresses of a node, which its line in /etc/hosts must match.
+type machineIdentity struct {
+	// Hostname is the kernel's current host name.
+	Hostname string `json:"hostname,omitempty"`
+	// StaticHostname is the name in /etc/hostname, which the node gets at the next boot.
+	StaticHostname string `json:"static,omitempty"`
+	// Addresses are the addresses of all interfaces except loopback.
+	Addresses []netip.Addr `json:"addresses,omitempty"`
+}
+
+func observeMachine(_ context.Context, host checks.Host) (machineIdentity, error) {
+	hostname, hostnameErr := host.Machine.Hostname()
+	interfaces, err := host.Machine.Interfaces()
+
+	identity := machineIdentity{Hostname: hostname, StaticHostname: readStaticHostname(host)}
+	for _, iface := range interfaces {
+		if iface.Loopback {
+			continue
+		}
+		for _, prefix := range iface.Addresses {
+			identity.Addresses = append(identity.Addresses, prefix.Addr().Unmap())
+		}
+	}
+	return identity, cmp.Or(err, hostnameErr)
+}
+
+// readStaticHostname returns the host name that systemd sets at boot, or "" if there is none.
+// That is the first line of /etc/hostname that is not a comment (hostname(5)).
+func readStaticHostname(host checks.Host) string {
+	content, _ := host.ReadFile("/etc/hostname") // Without the file there is simply no name to compare.
+	for line := range strings.Lines(content) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			return truncateText(line)
+		}
+	}
+	return ""
+}

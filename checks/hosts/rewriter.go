@@ -1,0 +1,220 @@
+package hosts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// These files configure cloud-init. The user data of an instance overrides the files in /etc/cloud
+// (cloud-init documentation, "Configuration sources").
+const (
+	cloudInitConfigPath   = "/etc/cloud/cloud.cfg"
+	cloudInitConfigDir    = "/etc/cloud/cloud.cfg.d"
+	cloudInitUserDataPath = "/var/lib/cloud/instance/cloud-config.txt"
+	cloudInitDisabledPath = "/etc/cloud/cloud-init.disabled"
+)
+
+// proxmoxIgnorePath is the file whose existence stops Proxmox from editing a container's /etc/hosts
+// (pve-container, PVE::LXC::Setup::Base).
+const proxmoxIgnorePath = "/etc/.pve-ignore.hosts"
+
+// These are the ways in which /etc/hosts is rewritten at boot. The first two are values of manage_etc_hosts.
+const (
+	rewriteFromTemplate = "template"  // cloud-init writes the whole file from a template.
+	rewriteLoopbackLine = "localhost" // cloud-init puts the node's own name on a loopback address.
+	rewriteByProxmox    = "proxmox"   // Proxmox rewrites the lines between its two marker comments.
+)
+
+// A hostsRewriter describes how cloud-init or Proxmox changes /etc/hosts at every boot.
+type hostsRewriter struct {
+	// Mode is one of the rewrite constants, or empty if nothing changes /etc/hosts.
+	Mode string `json:"mode,omitempty"`
+	// TemplatePath is the file from which cloud-init generates /etc/hosts.
+	TemplatePath string `json:"template,omitempty"`
+	// TemplateText is the content of the template without its comments.
+	TemplateText string `json:"text,omitempty"`
+}
+
+var (
+	// cloudInitModulePattern matches update_etc_hosts in a module list of cloud.cfg.
+	// Without that module, manage_etc_hosts has no effect.
+	cloudInitModulePattern = regexp.MustCompile(`(?m)^[ \t]*-[ \t]*\[?[ \t]*['"]?update[_-]etc[_-]hosts\b`)
+	manageEtcHostsPattern  = regexp.MustCompile(`(?m)^manage_etc_hosts[ \t]*:[ \t]*['"]?([A-Za-z0-9]+)`)
+	proxmoxMarkerPattern   = regexp.MustCompile(`(?m)^#\s*---\s*BEGIN\s*PVE`)
+)
+
+func rewriterTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
+	return []checks.Target[checks.NoParams]{{Name: cloudInitConfigPath}}, nil
+}
+
+func observeRewriter(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (hostsRewriter, error) {
+	content, _ := host.ReadFile(hostsPath) // hostsFileProbe reports the error if the file is unreadable.
+
+	// The Proxmox markers matter only in a container, because the file may have been copied to another machine.
+	container, _ := host.ReadFile("/run/systemd/container")
+	if proxmoxMarkerPattern.MatchString(content) && strings.TrimSpace(container) == "lxc" {
+		ignored, err := host.Exists(proxmoxIgnorePath)
+		if err != nil {
+			return hostsRewriter{}, err
+		}
+		if !ignored {
+			return hostsRewriter{Mode: rewriteByProxmox}, nil
+		}
+	}
+	return readCloudInitConfig(host)
+}
+
+// readCloudInitConfig returns how cloud-init changes /etc/hosts. The last manage_etc_hosts setting wins.
+func readCloudInitConfig(host checks.Host) (hostsRewriter, error) {
+	if disabled, err := host.Exists(cloudInitDisabledPath); disabled || err != nil {
+		return hostsRewriter{}, err
+	}
+	dropIns, err := host.Glob(cloudInitConfigDir + "/*.cfg")
+	if err != nil {
+		return hostsRewriter{}, err
+	}
+
+	moduleEnabled := false
+	setting := ""
+	for _, name := range slices.Concat([]string{cloudInitConfigPath}, dropIns, []string{cloudInitUserDataPath}) {
+		content, err := host.ReadFile(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return hostsRewriter{}, err
+		}
+
+		moduleEnabled = moduleEnabled || cloudInitModulePattern.MatchString(content)
+		if matches := manageEtcHostsPattern.FindAllStringSubmatch(content, -1); matches != nil {
+			setting = strings.ToLower(matches[len(matches)-1][1])
+		}
+	}
+	if !moduleEnabled {
+		return hostsRewriter{}, nil
+	}
+
+	switch setting {
+	case rewriteLoopbackLine:
+		return hostsRewriter{Mode: rewriteLoopbackLine}, nil
+	case "true", "1", "on", "yes", rewriteFromTemplate:
+		return readCloudInitTemplate(host)
+	}
+	return hostsRewriter{}, nil
+}
+
+// readCloudInitTemplate returns a rewriter with the hosts template for this operating system family.
+// The template stays empty if none is found.
+func readCloudInitTemplate(host checks.Host) (hostsRewriter, error) {
+	families := []struct{ name, releasePath string }{
+		{"debian", "/etc/debian_version"},
+		{"redhat", "/etc/redhat-release"},
+	}
+
+	rewriter := hostsRewriter{Mode: rewriteFromTemplate}
+	for _, family := range families {
+		templatePath := path.Join("/etc/cloud/templates", "hosts."+family.name+".tmpl")
+		content, err := host.ReadFile(templatePath)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return rewriter, err
+		}
+
+		if isThisFamily, err := host.Exists(family.releasePath); isThisFamily || err != nil {
+			rewriter.TemplatePath = templatePath
+			rewriter.TemplateText = stripComments(content)
+			return rewriter, err
+		}
+	}
+	return rewriter, nil
+}
+
+// templateHasLine reports whether a line of /etc/hosts is in the template too.
+func (r hostsRewriter) templateHasLine(line platform.HostsLine) bool {
+	return slices.ContainsFunc(platform.ParseHosts(r.TemplateText), func(other platform.HostsLine) bool {
+		return other.Read() && other.Address == line.Address && slices.Equal(other.Names, line.Names)
+	})
+}
+
+// templatePutsSelfOnLoopback reports whether the template gives the node's own name a loopback address.
+func (r hostsRewriter) templatePutsSelfOnLoopback() bool {
+	return slices.ContainsFunc(platform.ParseHosts(r.TemplateText), func(line platform.HostsLine) bool {
+		return isLoopbackLine(line) && (strings.Contains(line.Raw, "fqdn") || strings.Contains(line.Raw, "hostname"))
+	})
+}
+
+// persistRemedy returns the commands that make an edit of /etc/hosts survive a reboot, or nil if none are needed.
+func (r hostsRewriter) persistRemedy() checks.Remedy {
+	switch {
+	case r.Mode == rewriteByProxmox:
+		return checks.RunHere("touch " + proxmoxIgnorePath + "   # else Proxmox changes the file at every start").
+			Automatable("ls " + proxmoxIgnorePath)
+	case r.Mode == rewriteLoopbackLine, r.Mode == rewriteFromTemplate && r.TemplatePath == "":
+		return editFileRemedy(cloudInitConfigPath,
+			`[ ! -e /etc/cloud/cloud.cfg ] || sed -i -E 's/^( *- *)(update[_-]etc[_-]hosts)/#\1\2/' /etc/cloud/cloud.cfg   # else cloud-init changes the file at every boot`)
+	case r.Mode == rewriteFromTemplate && checks.IsShellSafe(r.TemplatePath):
+		return editFileRemedy(r.TemplatePath, fmt.Sprintf(
+			"[ ! -e %s ] || cp %s %[1]s   # cloud-init writes the file from it at every boot",
+			r.TemplatePath, hostsPath))
+	}
+	return nil
+}
+
+// nodesLostAtBoot returns the nodes that have a line in file but not in the template.
+func (r hostsRewriter) nodesLostAtBoot(file nodeFile) []string {
+	var lost []string
+	for _, node := range file.scope.Topology.Nodes {
+		if !xslices.All(file.lookup(node.Name), r.templateHasLine) {
+			lost = append(lost, node.Name)
+		}
+	}
+	return lost
+}
+
+// judgeManaged judges whether the lines of the platform's nodes survive the next boot.
+func (fleet fleetFiles) judgeManaged(result checks.LocalResult[hostsRewriter]) checks.Finding {
+	rewriter, ok := result.Data()
+	switch {
+	case !ok:
+		return managedCheck.UnknownFromProbe(result, hostsPath)
+	case rewriter.Mode == "":
+		return managedCheck.Pass(result, hostsPath, "cloud-init leaves it alone")
+	case rewriter.Mode == rewriteByProxmox:
+		return managedCheck.Warn(result, hostsPath,
+			"at every start of the container Proxmox rewrites the lines between BEGIN PVE and END PVE").
+			Want("%s", proxmoxIgnorePath).
+			WithSources(platform.Proxmox).
+			WithRemedy(rewriter.persistRemedy())
+	}
+
+	i := slices.IndexFunc(fleet.files, func(file nodeFile) bool { return file.Vantage == result.Vantage })
+	if i < 0 {
+		return managedCheck.Unknown(result, hostsPath, "cloud-init changes it at every boot, and it could not be read")
+	}
+
+	var finding checks.Finding
+	lost := rewriter.nodesLostAtBoot(fleet.files[i])
+	switch {
+	case rewriter.Mode == rewriteLoopbackLine, len(lost) == 0 && rewriter.templatePutsSelfOnLoopback():
+		finding = managedCheck.Warn(result, hostsPath,
+			"at every boot cloud-init puts the node's own name on a loopback address")
+	case len(lost) > 0:
+		finding = managedCheck.Warn(result, hostsPath,
+			"at every boot cloud-init overwrites it, and its template lacks the lines of %s", formatList(lost))
+	default:
+		return managedCheck.Pass(result, hostsPath, "cloud-init writes it from a template with the lines of all nodes")
+	}
+	return finding.Want("manage_etc_hosts: false").WithRemedy(rewriter.persistRemedy())
+}

@@ -1,0 +1,114 @@
+package hosts
+
+import (
+	"fmt"
+	"net/netip"
+	"regexp"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+	"carbonio-check/platform/text"
+)
+
+// The commands in this file find a line by its content, not by its number, because another remedy may have moved the
+// lines by the time they run. They do nothing if the line is gone. A line that is not safe inside a command gets
+// advice for a manual edit instead.
+
+// sedSafePattern matches text in which neither the shell nor sed finds a special character.
+var sedSafePattern = regexp.MustCompile(`^[A-Za-z0-9.:_ -]+$`)
+
+// isUsableInCommand reports whether a hosts line is short, safe for the shell and sed, and has a real address.
+func isUsableInCommand(line string) bool {
+	return len(line) <= maxTextBytes && sedSafePattern.MatchString(line) && !strings.HasPrefix(line, addressPlaceholder)
+}
+
+// editFileRemedy returns a remedy that runs commands to change the file at path. A playbook may run it.
+func editFileRemedy(path, commands string) checks.Remedy {
+	return checks.RunHere(commands).Automatable("cat " + path)
+}
+
+func removeFlawRemedy(path string, flaw text.Flaw) checks.Remedy {
+	return editFileRemedy(path, flaw.Mend(path))
+}
+
+// withoutAutomation returns the same remedy, marked so that only a person runs it and no playbook does.
+func withoutAutomation(remedy checks.Remedy) checks.Remedy { return remedy.Automatable("") }
+
+// entryText returns the line without its comment, and with single spaces between the fields.
+func entryText(line platform.HostsLine) string {
+	entry, _, _ := strings.Cut(line.Raw, "#")
+	return strings.Join(text.Fields(entry), " ")
+}
+
+// manualEditRemedy returns the advice to correct line in an editor. It quotes the line only if that is safe to paste.
+func manualEditRemedy(line platform.HostsLine) checks.Remedy {
+	if !isUsableInCommand(entryText(line)) {
+		return checks.Advise("correct this line of " + hostsPath + " in an editor")
+	}
+	return checks.Advise("correct this line of " + hostsPath + " in an editor: " + entryText(line))
+}
+
+// sedRemedy returns a remedy that runs script, which was built from the text of line, on /etc/hosts.
+// If that text is not safe inside a command, it returns advice for a manual edit.
+func sedRemedy(line platform.HostsLine, script string) checks.Remedy {
+	if !isUsableInCommand(entryText(line)) {
+		return manualEditRemedy(line)
+	}
+	return editFileRemedy(hostsPath, "sed -i -E '"+script+"' "+hostsPath)
+}
+
+// sedRegexpForLine returns a regular expression that matches line up to its comment. Group 1 is the comment's start.
+func sedRegexpForLine(line platform.HostsLine) string {
+	return `^\s*` + strings.ReplaceAll(regexp.QuoteMeta(entryText(line)), " ", `\s+`) + `(\s*(#|$))`
+}
+
+func replaceLineRemedy(line platform.HostsLine, replacement string) checks.Remedy {
+	if !isUsableInCommand(replacement) {
+		return manualEditRemedy(line)
+	}
+	return sedRemedy(line, "s/"+sedRegexpForLine(line)+"/"+replacement+`\1/`)
+}
+
+func commentOutRemedy(line platform.HostsLine) checks.Remedy {
+	return sedRemedy(line, "s/"+sedRegexpForLine(line)+"/# &/")
+}
+
+// removeNamesScript returns a sed script that removes names from every line with the address of line, and deletes a
+// line that has no name left. The script still applies after another edit has removed other names.
+func removeNamesScript(line platform.HostsLine, names ...string) string {
+	address, _, _ := strings.Cut(entryText(line), " ")
+
+	var substitutions strings.Builder
+	for _, name := range names {
+		fmt.Fprintf(&substitutions, `s/\s%s(\s|$)/\1/g; `, regexp.QuoteMeta(name))
+	}
+	return fmt.Sprintf(`/^\s*%s\s/{%s/^\s*\S+\s*(#|$)/d}`, regexp.QuoteMeta(address), &substitutions)
+}
+
+// unlessListedGuard returns a shell prefix that runs the following command only if name is not in /etc/hosts.
+func unlessListedGuard(name string) string {
+	return `grep -qP "^[^#]*\s\Q` + name + `\E(\s|$)" ` + hostsPath + " || "
+}
+
+// appendLineRemedy returns a remedy that adds a line for name. It works even if /etc/hosts is missing or lacks its
+// final newline.
+func appendLineRemedy(address netip.Addr, name string) checks.Remedy {
+	line := formatHostsLine(address, name)
+	if !isUsableInCommand(line) {
+		return checks.Advise("add a line to " + hostsPath + ": the address of " + name +
+			" (ip -br -4 address there), its full name, its short name")
+	}
+	return editFileRemedy(hostsPath, unlessListedGuard(name)+`printf '\n%s\n' '`+line+"' >> "+hostsPath)
+}
+
+// appendLinesRemedy returns a remedy that adds lines to /etc/hosts, which must not be empty.
+// Every line must satisfy isUsableInCommand.
+func appendLinesRemedy(lines []string) checks.Remedy {
+	if len(lines) == 0 {
+		return nil
+	}
+
+	function := "add_host() { " + unlessListedGuard("$2") + `sed -i "\$a $*" ` + hostsPath + "; }"
+	return editFileRemedy(hostsPath, strings.Join(append([]string{function}, lines...), "\nadd_host "))
+}
