@@ -6,13 +6,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestBucketCheck(t *testing.T) {
+func TestValidateBucket(t *testing.T) {
 	good := Bucket{
 		Endpoint: "https://s3.example.com:9000", Bucket: "carbonio-ha",
 		AccessKey: SecretRef{Env: "S3_ACCESS_KEY"}, SecretKey: SecretRef{File: "/root/s3.key"},
 	}
-	require.NoError(t, good.Check())
+	require.NoError(t, good.Validate())
 	require.Equal(t, "carbonio-ha at s3.example.com:9000", good.String())
+
 	for name, c := range map[string]struct {
 		change func(*Bucket)
 		want   string
@@ -35,7 +36,7 @@ func TestBucketCheck(t *testing.T) {
 	} {
 		b := good
 		c.change(&b)
-		err := b.Check()
+		err := b.Validate()
 		require.ErrorContains(t, err, c.want, name)
 		require.NotContains(t, err.Error(), "hunter2", name)
 	}

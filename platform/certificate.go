@@ -2,15 +2,17 @@ package platform
 
 import "errors"
 
-// CertificateFiles are the files of a certificate that is to be deployed, in PEM format.
+// CertificateFiles holds the paths of the PEM files of a certificate that is about to be deployed.
 type CertificateFiles struct {
 	Certificate string `yaml:"certificate" json:"certificate"`
 	Key         string `yaml:"key" json:"key,omitempty"`
-	Chain       string `yaml:"chain" json:"chain,omitempty"` // intermediate certificates and the root
+
+	// Chain is the file with the intermediate certificates and the root certificate.
+	Chain string `yaml:"chain" json:"chain,omitempty"`
 }
 
-// Check refuses files without a certificate.
-func (f CertificateFiles) Check() error {
+// Validate returns an error if the path of the certificate is missing.
+func (f CertificateFiles) Validate() error {
 	if f.Certificate == "" {
 		return errors.New("certificate is missing: want the path of a file")
 	}

@@ -1,87 +1,122 @@
 package platform
 
-import "slices"
+import (
+	"slices"
+)
 
-// Changes are what a release changes, as far as a check can see it or an administrator must
-// act on it. Each release has them in a file of its own, release_YY_M.go.
-type Changes struct {
+// ReleaseChanges lists the changes of one Carbonio release that a check can detect or that require an
+// administrator to act. Each release declares its changes in its own file, release_YY_M.go.
+type ReleaseChanges struct {
 	Release Release
-	// Ubuntu and RHEL are all supported versions, of RHEL the major ones; nil: as before.
+
+	// Ubuntu and RHEL list all supported versions, for RHEL only the major ones.
+	// They are nil if the release supports the same systems as the previous one.
 	Ubuntu, RHEL []string
-	Gates        []Gate
-	Steps        []Step
-	Packages     []Package
-	// DroppedStores are the types of S3 connectors that must be migrated, as
-	// carbonio core listBuckets names them.
+
+	Gates    []Gate
+	Steps    []UpgradeStep
+	Packages []AddedPackage
+
+	// DroppedStores lists the S3 connector types that the release no longer supports and that must be migrated.
+	// They are spelled as in the output of "carbonio core listBuckets".
 	DroppedStores []string
 }
 
-// A Gate is a condition without which the playbooks stop before they change anything.
+// A Gate is a precondition that Carbonio's playbooks test. If it fails, they stop before changing anything.
 type Gate int
 
-// The gates that not every release has.
+// These are the gates that only the playbooks of some releases have.
 const (
-	ChatsGroup         Gate = iota // [workStreamServers] exists, and has a host if [videoServers] has one
-	OneLocalhost                   // exactly one line of /etc/hosts has the word localhost
-	LowerCaseNames                 // names are in lower case, and their last label is two or more letters
-	ExactHostname                  // hostname -f prints the name in the inventory, letter for letter
-	SingleServerGroups             // a single server is neither a directory replica nor a syslog server
-	OneRepository                  // all nodes have one and the same URL of Carbonio's repository
-	ValidLicence                   // the licence is active, and covers the release
+	// GateChatsGroup requires the group [workStreamServers], with a host in it if [videoServers] has a host.
+	GateChatsGroup Gate = iota
+	// GateOneLocalhost requires that exactly one line of /etc/hosts contains the word localhost.
+	GateOneLocalhost
+	// GateLowerCaseNames requires host names in lower case whose last label is two or more letters.
+	GateLowerCaseNames
+	// GateExactHostname requires that "hostname -f" prints exactly the name that the inventory uses.
+	GateExactHostname
+	// GateSingleServerGroups requires that a single server is neither a directory replica nor a syslog server.
+	GateSingleServerGroups
+	// GateOneRepository requires that all nodes use exactly one URL, the same one, for Carbonio's repository.
+	GateOneRepository
+	// GateValidLicence requires an active licence that covers the release.
+	GateValidLicence
 )
 
-// A Step is what an upgrade across a release leaves to the administrator, whatever the
-// state of the platform.
-type Step struct {
-	Name       string
-	With       Component // that the platform must have; empty: any platform
-	Commercial bool      // not for the Community Edition
-	Says       string
-	// Either Run is to be pasted on each node with the component, or there is Advice.
+// An UpgradeStep is a manual task that every upgrade to or past a release requires,
+// regardless of the state of the platform.
+type UpgradeStep struct {
+	Name string
+
+	// With limits the step to platforms that have this component. If it is empty, the step applies to all.
+	With Component
+
+	// Commercial is true if the step does not apply to the Community Edition.
+	Commercial bool
+
+	// Says is the message that explains the change to the administrator.
+	Says string
+
+	// Run is a command to paste on each node that has the component With, and Advice is an instruction in prose.
+	// Exactly one of the two is set.
 	Run, Advice string
-	Source      Source
+
+	Source Source
 }
 
-// A Package is one that the playbooks of the commercial edition begin to install. An
-// upgrade with apt or dnf alone leaves it out.
-type Package struct {
+// An AddedPackage is a package that the playbooks of the commercial edition install from some release on.
+// An upgrade with apt or dnf alone does not install it.
+type AddedPackage struct {
 	Name string
-	With Component   // that the platform must have
-	On   []Component // it goes to the first of these that has nodes
-	Each bool        // to each of its nodes; else one is enough
+
+	// With is the component that a platform must have to need the package.
+	With Component
+
+	// On lists candidate components. The package belongs on the first of them that has any nodes.
+	On []Component
+
+	// Each is true if every node of the chosen component needs the package. Otherwise one node is enough.
+	Each bool
 }
 
 var (
-	// Releases are all that this tool knows, the oldest first.
-	Releases []Changes
-	// Newest is the last of them. A release after it changes nothing more.
+	// Releases lists the changes of every release that carbonio-check knows, oldest first.
+	Releases []ReleaseChanges
+
+	// Newest is the latest known release. Any later release is assumed to change nothing further.
 	Newest Release
 )
 
-// register adds a release, so that its file is all there is to write.
-func register(c Changes) Release {
-	Releases = append(Releases, c)
-	slices.SortFunc(Releases, func(a, b Changes) int { return a.Release.Compare(b.Release) })
+// registerRelease adds a release to Releases, updates Newest and returns the release number.
+// Adding a release therefore takes nothing but a new file.
+func registerRelease(changes ReleaseChanges) Release {
+	Releases = append(Releases, changes)
+	slices.SortFunc(Releases, func(a, b ReleaseChanges) int { return a.Release.Compare(b.Release) })
+
 	Newest = Releases[len(Releases)-1].Release.Series()
-	return c.Release
+	return changes.Release
 }
 
-// ChangesSince are those of the releases after from, up to and including r.
-func (r Release) ChangesSince(from Release) []Changes {
-	return slices.DeleteFunc(slices.Clone(Releases), func(c Changes) bool { return !from.Before(c.Release) || r.Before(c.Release) })
+// ChangesSince returns the changes of the releases after from, up to and including r.
+func (r Release) ChangesSince(from Release) []ReleaseChanges {
+	return slices.DeleteFunc(slices.Clone(Releases), func(changes ReleaseChanges) bool {
+		return !from.Before(changes.Release) || r.Before(changes.Release)
+	})
 }
 
-// Requires says whether the playbooks of the release have the gate.
-func (r Release) Requires(g Gate) bool {
-	return slices.ContainsFunc(Releases, func(c Changes) bool { return !r.Before(c.Release) && slices.Contains(c.Gates, g) })
+// Requires reports whether the playbooks of release r have the gate. A gate stays once it has been introduced.
+func (r Release) Requires(gate Gate) bool {
+	return slices.ContainsFunc(Releases, func(changes ReleaseChanges) bool {
+		return !r.Before(changes.Release) && slices.Contains(changes.Gates, gate)
+	})
 }
 
-// Systems lists the versions of Ubuntu, and the major ones of RHEL, that the release
-// supports. One that is older than all known ones has those of the oldest.
-func (r Release) Systems() (ubuntu, rhel []string) {
-	for i, c := range Releases {
-		if i == 0 || c.Ubuntu != nil && !r.Before(c.Release) {
-			ubuntu, rhel = c.Ubuntu, c.RHEL
+// SupportedSystems returns the Ubuntu versions and the major RHEL versions that release r supports.
+// If r is older than every known release, it returns those of the oldest.
+func (r Release) SupportedSystems() (ubuntu, rhel []string) {
+	for i, changes := range Releases {
+		if i == 0 || changes.Ubuntu != nil && !r.Before(changes.Release) {
+			ubuntu, rhel = changes.Ubuntu, changes.RHEL
 		}
 	}
 	return ubuntu, rhel

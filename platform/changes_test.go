@@ -8,18 +8,19 @@ import (
 
 func TestChanges(t *testing.T) {
 	var between []string
-	for _, c := range R26_6.ChangesSince(Release{25, 9, 2}) {
+	for _, c := range Release26_6.ChangesSince(Release{25, 9, 2}) {
 		between = append(between, c.Release.String())
 	}
 	assert.Equal(t, []string{"25.12", "26.3", "26.6"}, between)
-	assert.False(t, R26_6.Requires(ValidLicence))
-	assert.True(t, R26_9.Requires(ValidLicence))
-	assert.True(t, R26_9.Requires(OneLocalhost), "a gate stays")
+	assert.False(t, Release26_6.Requires(GateValidLicence))
+	assert.True(t, Release26_9.Requires(GateValidLicence))
+	assert.True(t, Release26_9.Requires(GateOneLocalhost), "a gate stays")
 }
 
 func TestUnknownReleases(t *testing.T) {
-	assert.Equal(t, Newest.ChangesSince(R25_3), Release{99, 3, 0}.ChangesSince(R25_3))
-	ubuntu, _ := Release{23, 1, 0}.Systems()
+	assert.Equal(t, Newest.ChangesSince(Release25_3), Release{99, 3, 0}.ChangesSince(Release25_3))
+
+	ubuntu, _ := Release{23, 1, 0}.SupportedSystems()
 	assert.Contains(t, ubuntu, "20.04")
 }
 

@@ -1,81 +1,195 @@
-// Package platform says what a Carbonio platform is: its components, the ports
-// they listen on, who must reach whom, what each release needs, and how an
-// Ansible inventory describes one. It is data and pure functions: no I/O but
-// reading an inventory file.
 package platform
 
-// Component is a part of Carbonio, named by its group in the Ansible inventory.
+// A Component is a role that a Carbonio node can have. Its value is the name of the Ansible inventory group.
 type Component string
 
-// The groups that the Carbonio playbooks know.
+// These are the components for which Carbonio's playbooks have an inventory group.
 const (
-	Database    Component = "postgresServers"
-	Directory   Component = "masterDirectoryServers"
-	Replica     Component = "replicaDirectoryServers"
-	Mesh        Component = "serviceDiscoverServers"
-	DBConnector Component = "dbsConnectorServers"
-	MTA         Component = "mtaServers"
-	Proxy       Component = "proxyServers"
-	Mailstore   Component = "applicationServers"
-	Files       Component = "filesServers"
-	Docs        Component = "docsServers"
-	Tasks       Component = "taskServers"
-	Preview     Component = "previewServers"
-	Video       Component = "videoServers"
-	Chats       Component = "workStreamServers"
-	Monitoring  Component = "prometheusServers"
-	Syslog      Component = "syslogServer"
-	Kafka       Component = "kafka"
-	ZooKeeper   Component = "zookeeper_servers"
-	Every       Component = "*" // every node of the platform
+	ComponentDatabase         Component = "postgresServers"
+	ComponentDirectory        Component = "masterDirectoryServers"
+	ComponentDirectoryReplica Component = "replicaDirectoryServers"
+	ComponentMesh             Component = "serviceDiscoverServers"
+	ComponentDBConnector      Component = "dbsConnectorServers"
+	ComponentMTA              Component = "mtaServers"
+	ComponentProxy            Component = "proxyServers"
+	ComponentMailstore        Component = "applicationServers"
+	ComponentFiles            Component = "filesServers"
+	ComponentDocs             Component = "docsServers"
+	ComponentTasks            Component = "taskServers"
+	ComponentPreview          Component = "previewServers"
+	ComponentVideo            Component = "videoServers"
+	ComponentChats            Component = "workStreamServers"
+	ComponentMonitoring       Component = "prometheusServers"
+	ComponentSyslog           Component = "syslogServer"
+	ComponentKafka            Component = "kafka"
+	ComponentZooKeeper        Component = "zookeeper_servers"
+
+	// ComponentAny is a wildcard that every node of the platform matches.
+	ComponentAny Component = "*"
 )
 
-// A ComponentInfo is what is known of a component.
+// A ComponentInfo describes a component.
 type ComponentInfo struct {
 	Component Component
-	Name      string   // as the manual calls it
-	Packages  []string // any of them installed means that the node holds it
-	HA        int      // nodes in the manual's HA table; 1 where it is not redundant
-	Quorum    bool     // needs a majority of its nodes, not just one
-	Sources   []Source
+
+	// Name is the name that the Carbonio manual uses for the component.
+	Name string
+
+	// Packages lists the packages that identify the component. A node has it if any of them is installed.
+	Packages []string
+
+	// HA is the component's node count in the manual's high-availability table. It is 1 if there is no redundancy.
+	HA int
+
+	// Quorum is true if the component needs a majority of its nodes to work, rather than just one.
+	Quorum bool
+
+	Sources []Source
 }
 
-// Components lists every component in the order of the manual's inventory.
+// Components describes every component, in the order of the example inventory in the Carbonio manual.
 var Components = []ComponentInfo{
-	{Kafka, "Kafka", nil, 3, true, []Source{HAConfiguration, Cluster.On("server.properties.j2")}},
-	{ZooKeeper, "ZooKeeper", nil, 3, true, []Source{HAConfiguration, ClusterZooKeeper.On("zoo.cfg")}},
-	{Database, "Database", []string{"carbonio-files-db", "carbonio-mailbox-db"}, 2, false, []Source{HAConfiguration, Installer.On("vars")}},
-	{Directory, "Directory Server", []string{"carbonio-directory-server"}, 2, false, []Source{HAConfiguration, Installer.On("vars")}},
-	{Replica, "Directory Replica", nil, 0, false, []Source{FullRedundant, Installer.On("vars")}},
-	{Mesh, "Mesh Server", []string{"service-discover-server"}, 3, true, []Source{HAInstallation, Installer.On("consul_checks")}},
-	{DBConnector, "Database Connector", nil, 2, false, []Source{HAConfiguration, Cluster.On("README")}},
-	{MTA, "MTA", []string{"carbonio-mta"}, 2, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Proxy, "Proxy", []string{"carbonio-proxy"}, 2, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Mailstore, "Mailstore & Provisioning", []string{"carbonio-appserver"}, 2, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Files, "Files", []string{"carbonio-files"}, 2, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Docs, "Docs", []string{"carbonio-docs-connector"}, 2, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Tasks, "Tasks", []string{"carbonio-tasks"}, 2, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Preview, "Preview", []string{"carbonio-preview"}, 2, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Video, "Video Server", []string{"carbonio-videoserver-advanced"}, 2, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Chats, "Chats", []string{"carbonio-ws-collaboration"}, 2, false, []Source{HAInstallation, Installer.On("vars")}},
-	{Monitoring, "Monitoring", []string{"carbonio-prometheus"}, 1, false, []Source{ScenarioHA, Installer.On("vars")}},
-	{Syslog, "Syslog", []string{"carbonio-pflogsumm"}, 1, false, []Source{HAInstallation, Installer.On("vars")}},
+	{
+		Component: ComponentKafka,
+		Name:      "Kafka",
+		HA:        3,
+		Quorum:    true,
+		Sources:   []Source{SourceManualHAConfiguration, SourceHAPlaybook.WithDetail("server.properties.j2")},
+	},
+	{
+		Component: ComponentZooKeeper,
+		Name:      "ZooKeeper",
+		HA:        3,
+		Quorum:    true,
+		Sources:   []Source{SourceManualHAConfiguration, SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg")},
+	},
+	{
+		Component: ComponentDatabase,
+		Name:      "Database",
+		Packages:  []string{"carbonio-files-db", "carbonio-mailbox-db"},
+		HA:        2,
+		Sources:   []Source{SourceManualHAConfiguration, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentDirectory,
+		Name:      "Directory Server",
+		Packages:  []string{"carbonio-directory-server"},
+		HA:        2,
+		Sources:   []Source{SourceManualHAConfiguration, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentDirectoryReplica,
+		Name:      "Directory Replica",
+		HA:        0,
+		Sources:   []Source{SourceManualScenarioFullRedundant, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentMesh,
+		Name:      "Mesh Server",
+		Packages:  []string{"service-discover-server"},
+		HA:        3,
+		Quorum:    true,
+		Sources:   []Source{SourceManualHAInstallation, SourceInstallPlaybook.WithDetail("consul_checks")},
+	},
+	{
+		Component: ComponentDBConnector,
+		Name:      "Database Connector",
+		HA:        2,
+		Sources:   []Source{SourceManualHAConfiguration, SourceHAPlaybook.WithDetail("README")},
+	},
+	{
+		Component: ComponentMTA,
+		Name:      "MTA",
+		Packages:  []string{"carbonio-mta"},
+		HA:        2,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentProxy,
+		Name:      "Proxy",
+		Packages:  []string{"carbonio-proxy"},
+		HA:        2,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentMailstore,
+		Name:      "Mailstore & Provisioning",
+		Packages:  []string{"carbonio-appserver"},
+		HA:        2,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentFiles,
+		Name:      "Files",
+		Packages:  []string{"carbonio-files"},
+		HA:        2,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentDocs,
+		Name:      "Docs",
+		Packages:  []string{"carbonio-docs-connector"},
+		HA:        2,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentTasks,
+		Name:      "Tasks",
+		Packages:  []string{"carbonio-tasks"},
+		HA:        2,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentPreview,
+		Name:      "Preview",
+		Packages:  []string{"carbonio-preview"},
+		HA:        2,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentVideo,
+		Name:      "Video Server",
+		Packages:  []string{"carbonio-videoserver-advanced"},
+		HA:        2,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentChats,
+		Name:      "Chats",
+		Packages:  []string{"carbonio-ws-collaboration"},
+		HA:        2,
+		Sources:   []Source{SourceManualHAInstallation, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentMonitoring,
+		Name:      "Monitoring",
+		Packages:  []string{"carbonio-prometheus"},
+		HA:        1,
+		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
+	},
+	{
+		Component: ComponentSyslog,
+		Name:      "Syslog",
+		Packages:  []string{"carbonio-pflogsumm"},
+		HA:        1,
+		Sources:   []Source{SourceManualHAInstallation, SourceInstallPlaybook.WithDetail("vars")},
+	},
 }
 
-// Info returns what is known of c, and whether it is a Carbonio component at all.
+// Info returns the description of c. It returns false if c is not a Carbonio component.
 func (c Component) Info() (ComponentInfo, bool) {
-	for _, i := range Components {
-		if i.Component == c {
-			return i, true
+	for _, info := range Components {
+		if info.Component == c {
+			return info, true
 		}
 	}
 	return ComponentInfo{}, false
 }
 
-// Title is the name the manual uses; the group's own name when it is unknown.
+// Title returns the name that the Carbonio manual uses for c, or the name of the inventory group if c is unknown.
 func (c Component) Title() string {
-	if i, ok := c.Info(); ok {
-		return i.Name
+	if info, ok := c.Info(); ok {
+		return info.Name
 	}
 	return string(c)
 }

@@ -5,101 +5,117 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
 
-// What may be wrong with a line of /etc/hosts: the values of HostsLine.Problem.
+// These are the problems that a line of /etc/hosts can have, as stored in [HostsLine.Problem].
 const (
-	HostsReversed   = "reversed"       // "name address", as the manual itself prints it
-	HostsNotAddress = "not an address" // the line begins with neither
-	HostsNoName     = "no name"        // an address alone
-	HostsBadName    = "bad name"       // one of the names is no host name
+	// HostsProblemReversed means that the name precedes the address, as it does in the Carbonio manual's own example.
+	HostsProblemReversed = "reversed"
+	// HostsProblemNotAddress means that neither of the first two words of the line is an IP address.
+	HostsProblemNotAddress = "not an address"
+	// HostsProblemNoName means that the line consists of an address alone.
+	HostsProblemNoName = "no name"
+	// HostsProblemBadName means that one of the names on the line is not a valid host name.
+	HostsProblemBadName = "bad name"
 )
 
 // A HostsLine is a line of /etc/hosts that is neither blank nor a comment.
 type HostsLine struct {
-	Line int    `json:"line"` // counted from 1
-	Raw  string `json:"raw"`  // as it is in the file, without the end of line
-	// Address and Names are what the line says or, when it is reversed, what it
-	// was meant to say. Names keep their order and case; bad ones are among them.
+	Line int    `json:"line"` // Line is the line number, counted from 1.
+	Raw  string `json:"raw"`  // Raw is the text of the line without its line ending.
+
+	// Address is the IP address on the line. It is also set if the line has name and address reversed.
 	Address netip.Addr `json:"address,omitzero"`
-	Names   []string   `json:"names,omitempty"`
-	Problem string     `json:"problem,omitempty"` // one of the constants above, or empty
+
+	// Names lists the host names on the line in their original order and case, including invalid names.
+	Names []string `json:"names,omitempty"`
+
+	// Problem is one of the HostsProblem constants, or empty if the line is well-formed.
+	Problem string `json:"problem,omitempty"`
 }
 
-// Read says whether the system's resolver takes the line: hosts(5) needs an
-// address first and a name after it, and looks at no name too closely.
-func (l HostsLine) Read() bool { return l.Problem == "" || l.Problem == HostsBadName }
+// IsUsedByResolver reports whether the system resolver accepts the line.
+// hosts(5) requires an address followed by a name, but the resolver does not validate the names.
+func (l HostsLine) IsUsedByResolver() bool {
+	return l.Problem == "" || l.Problem == HostsProblemBadName
+}
 
-// ParseHosts reads the text of an /etc/hosts file. It refuses nothing: what is
-// wrong with a line is its Problem. CRLF is none, nor is a byte order mark before a
-// comment; before an address it is, to the C library too.
-func ParseHosts(file string) []HostsLine {
-	var out []HostsLine
-	n := 0
-	for raw := range strings.Lines(file) {
-		n++
+// ParseHosts returns the entries in the content of an /etc/hosts file. It never fails; a malformed line has its
+// Problem set. CRLF endings and a byte order mark before a comment are harmless. A byte order mark before an
+// address makes the line invalid, as it does for the C library.
+func ParseHosts(content string) []HostsLine {
+	var lines []HostsLine
+	lineNumber := 0
+	for raw := range strings.Lines(content) {
+		lineNumber++
 		raw = strings.TrimRight(raw, "\r\n")
-		content, _, _ := strings.Cut(raw, "#")
-		if fields := text.Fields(content); len(fields) > 0 && text.Trim(content) != text.Mark {
-			out = append(out, hostsLine(n, raw, fields))
+
+		entry, _, _ := strings.Cut(raw, "#")
+		if fields := text.Fields(entry); len(fields) > 0 && text.TrimBlanks(entry) != text.ByteOrderMark {
+			lines = append(lines, parseHostsLine(lineNumber, raw, fields))
 		}
 	}
-	return out
+	return lines
 }
 
-func hostsLine(n int, raw string, fields []string) HostsLine {
-	l := HostsLine{Line: n, Raw: raw, Names: fields[1:]}
-	address, err := netip.ParseAddr(fields[0])
-	switch {
-	case err != nil:
-		l.Names = fields
-		l.Problem = HostsNotAddress
-		if len(fields) < 2 {
-			break
+// parseHostsLine returns the entry for a line of /etc/hosts whose words are fields, which must not be empty.
+func parseHostsLine(lineNumber int, raw string, fields []string) HostsLine {
+	line := HostsLine{Line: lineNumber, Raw: raw}
+
+	if address, err := netip.ParseAddr(fields[0]); err == nil {
+		line.Address = address
+		line.Names = fields[1:]
+		if len(line.Names) == 0 {
+			line.Problem = HostsProblemNoName
+		} else if !xslices.All(line.Names, isValidHostsFileName) {
+			line.Problem = HostsProblemBadName
 		}
-		if a, err := netip.ParseAddr(fields[1]); err == nil {
-			l.Address = a
-			l.Names = slices.Delete(slices.Clone(fields), 1, 2)
-			l.Problem = HostsReversed
-		}
-	case len(l.Names) == 0:
-		l.Address = address
-		l.Problem = HostsNoName
-	default:
-		l.Address = address
-		if !each(l.Names, validHostsName) {
-			l.Problem = HostsBadName
+		return line
+	}
+
+	if len(fields) >= 2 {
+		if address, err := netip.ParseAddr(fields[1]); err == nil {
+			line.Address = address
+			line.Names = slices.Delete(slices.Clone(fields), 1, 2)
+			line.Problem = HostsProblemReversed
+			return line
 		}
 	}
-	return l
+
+	line.Names = fields
+	line.Problem = HostsProblemNotAddress
+	return line
 }
 
-// HostsMap gives the addresses of each name, in lower case and in the order of
-// the file, from the lines that the system's resolver reads.
-func HostsMap(lines []HostsLine) map[string][]netip.Addr {
-	out := map[string][]netip.Addr{}
-	for _, l := range lines {
-		if !l.Read() {
+// AddressesByHostName returns the addresses of each lower-cased name in /etc/hosts, in file order.
+// It skips the lines that the system resolver ignores.
+func AddressesByHostName(lines []HostsLine) map[string][]netip.Addr {
+	addresses := map[string][]netip.Addr{}
+	for _, line := range lines {
+		if !line.IsUsedByResolver() {
 			continue
 		}
-		for _, name := range l.Names {
+
+		for _, name := range line.Names {
 			name = strings.ToLower(name)
-			if !slices.Contains(out[name], l.Address) {
-				out[name] = append(out[name], l.Address)
+			if !slices.Contains(addresses[name], line.Address) {
+				addresses[name] = append(addresses[name], line.Address)
 			}
 		}
 	}
-	return out
+	return addresses
 }
 
-// validHostsName is a host name as programs look it up: no trailing dot, no
-// address. An underscore is no host name by RFC 1123, but common and harmless.
-func validHostsName(name string) bool {
-	if _, err := netip.ParseAddr(name); err == nil || len(name) > maxName {
+// isValidHostsFileName reports whether name is a host name in the form in which programs look it up:
+// not an IP address, and without a trailing dot. Underscores violate RFC 1123, but are accepted because
+// they are common and harmless.
+func isValidHostsFileName(name string) bool {
+	if _, err := netip.ParseAddr(name); err == nil || len(name) > maxHostNameBytes {
 		return false
 	}
-	return each(strings.Split(strings.ReplaceAll(name, "_", "-"), "."), func(label string) bool {
-		return validLabel(strings.Trim(label, "-"))
-	})
+
+	labels := strings.Split(strings.ReplaceAll(name, "_", "-"), ".")
+	return xslices.All(labels, func(label string) bool { return isValidDNSLabel(strings.Trim(label, "-")) })
 }

@@ -2,169 +2,210 @@ package platform
 
 import "slices"
 
-// An Inventory is an Ansible inventory as it was written: the lint needs the lines,
-// the duplicates and the order that a merged view would lose. [Inventory.Values] is
-// what Ansible makes of it.
+// An Inventory is an Ansible inventory as it was written. It keeps line numbers, duplicates and order, because
+// the inventory checks need them. [Inventory.VarByHost] returns the merged values that Ansible would use.
 type Inventory struct {
-	// File is the first file of it, as given on the command line or found in the folder
-	// given; whatever is written elsewhere says so in its own File.
-	File   string  `json:"file"`
-	Path   string  `json:"path,omitempty"` // the same, absolute; empty when it was not read from a file
-	Groups []Group `json:"groups"`
-	// Others are the files read after the first, in that order.
+	// File is the first inventory file, as given on the command line or found in the given directory.
+	// Groups, hosts and variables from this file leave their own File field empty.
+	File string `json:"file"`
+
+	// Path is the absolute path of the first inventory file. It is empty if the inventory was not read from disk.
+	Path string `json:"path,omitempty"`
+
+	Groups []InventoryGroup `json:"groups"`
+
+	// Others lists the inventory files after the first, in the order in which they were read.
 	Others []string `json:"others,omitempty"`
-	// Beside are the files of group_vars and host_vars beside the inventory, in the
-	// order in which Ansible reads them.
+
+	// Beside lists the group_vars and host_vars files next to the inventory, in the order in which Ansible reads them.
 	Beside []VarsFile `json:"beside,omitempty"`
-	// BOM says that the file begins with a byte order mark, which Ansible does
-	// not understand in the INI form.
+
+	// BOM is true if the first file is in INI format and starts with a byte order mark, which Ansible rejects.
 	BOM bool `json:"bom,omitempty"`
-	// YAML says that the file is in that form.
+
+	// YAML is true if the first file is in YAML format rather than INI.
 	YAML bool `json:"yaml,omitempty"`
-	// Doubled are the keys that stand twice in a mapping of YAML. Only the last one is in
-	// Groups or Beside.
-	Doubled []Doubled `json:"doubled,omitempty"`
+
+	// Doubled lists the keys that occur twice in one YAML mapping. Groups and Beside hold only the last occurrence.
+	Doubled []DuplicateKey `json:"doubled,omitempty"`
 }
 
-// Doubled is a key that stands twice.
-type Doubled struct {
+// A DuplicateKey is a key that occurs twice in one YAML mapping.
+type DuplicateKey struct {
 	Kind  KeyKind `json:"kind"`
 	Key   string  `json:"key"`
-	Group string  `json:"group,omitempty"` // of a host
+	Group string  `json:"group,omitempty"` // Group is the enclosing group if the key is a host.
 	File  string  `json:"file,omitempty"`
-	First int     `json:"first"` // the line that does not count
+	First int     `json:"first"` // First is the line of the earlier occurrence, which Ansible ignores.
 	Line  int     `json:"line"`
 }
 
-// KeyKind is what a key names.
+// KeyKind tells whether a key in a YAML inventory names a group, a host or a variable.
 type KeyKind string
 
-// The kinds of keys.
+// These are the kinds of keys in a YAML inventory.
 const (
-	GroupKey KeyKind = "group" // or its hosts, children or vars
-	HostKey  KeyKind = "host"
-	VarKey   KeyKind = "variable"
+	KeyKindGroup    KeyKind = "group" // KeyKindGroup also covers a group's keys "hosts", "children" and "vars".
+	KeyKindHost     KeyKind = "host"
+	KeyKindVariable KeyKind = "variable"
 )
 
-// A Group is one group with all that its sections say of it, in the order of the files.
-type Group struct {
-	Name     string  `json:"name"`
-	Line     int     `json:"line"` // of its first section
-	File     string  `json:"file,omitempty"`
-	Hosts    []Host  `json:"hosts,omitempty"`
-	Children []Child `json:"children,omitempty"`
-	Vars     []Var   `json:"vars,omitempty"`
+// An InventoryGroup is an Ansible group with the contents of all its sections, in file order.
+type InventoryGroup struct {
+	Name     string          `json:"name"`
+	Line     int             `json:"line"` // Line is the line of the group's first section.
+	File     string          `json:"file,omitempty"`
+	Hosts    []InventoryHost `json:"hosts,omitempty"`
+	Children []ChildGroup    `json:"children,omitempty"`
+	Vars     []InventoryVar  `json:"vars,omitempty"`
 }
 
-// A Host is one host of a group, ranges expanded, in the order of the file.
-type Host struct {
-	Name string `json:"name"`
-	Line int    `json:"line"`
-	File string `json:"file,omitempty"`
-	Vars []Var  `json:"vars,omitempty"`
-	// Rank orders the hosts of a file in YAML as Ansible reads them. With aliases, or a key
-	// that stands twice, that is not by their lines.
+// An InventoryHost is one mention of a host in a group. A range such as mta[1:3] yields one for each name.
+type InventoryHost struct {
+	Name string         `json:"name"`
+	Line int            `json:"line"`
+	File string         `json:"file,omitempty"`
+	Vars []InventoryVar `json:"vars,omitempty"`
+
+	// Rank is the position at which Ansible reads the host in a YAML file.
+	// It can differ from the line order if the file has aliases or duplicate keys.
 	Rank int `json:"rank,omitempty"`
 }
 
-// A Child is a group that belongs to another.
-type Child struct {
+// A ChildGroup is the mention of a group as a member of another group.
+type ChildGroup struct {
 	Name string `json:"name"`
 	Line int    `json:"line"`
 	File string `json:"file,omitempty"`
 }
 
-// A Var is a variable of a host or of a group.
-type Var struct {
+// An InventoryVar is an Ansible variable of a host or a group.
+type InventoryVar struct {
 	Key   string `json:"key"`
 	Value string `json:"value"`
 	Line  int    `json:"line"`
 	File  string `json:"file,omitempty"`
-	// Opaque is why the value is not known here; empty when it is.
-	Opaque Opaque `json:"opaque,omitempty"`
+
+	// Opaque is the reason why only Ansible can determine the value. It is empty if the value is known.
+	Opaque OpaqueReason `json:"opaque,omitempty"`
 }
 
-// Opaque is why only Ansible knows a value.
-type Opaque string
+// An OpaqueReason explains why only Ansible can determine the value of a variable.
+type OpaqueReason string
 
-// The reasons.
+// These are the reasons why the value of an inventory variable can be unknown.
 const (
-	Templated Opaque = "a template"
-	Vaulted   Opaque = "encrypted with Ansible Vault"
+	OpaqueTemplated OpaqueReason = "a template"
+	OpaqueVaulted   OpaqueReason = "encrypted with Ansible Vault"
 )
 
-// A VarsFile is a file of variables of a group or a host, beside an inventory.
+// A VarsFile is a file in group_vars or host_vars. Either Group or Host is set.
 type VarsFile struct {
-	File   string `json:"file"`
-	Source int    `json:"source,omitempty"` // beside which of the inventories given
-	Group  string `json:"group,omitempty"`
-	Host   string `json:"host,omitempty"`
-	Vars   []Var  `json:"vars,omitempty"`
-	// Vaulted: all of it is encrypted, and may set anything.
+	File string `json:"file"`
+
+	// Source is the index, among the inventory paths given, of the inventory that the file is next to.
+	Source int `json:"source,omitempty"`
+
+	Group string         `json:"group,omitempty"`
+	Host  string         `json:"host,omitempty"`
+	Vars  []InventoryVar `json:"vars,omitempty"`
+
+	// Vaulted is true if the whole file is encrypted with Ansible Vault, so that it may set any variable.
 	Vaulted bool `json:"vaulted,omitempty"`
 }
 
-// Hidden replaces the value of a variable that is not [Inventory.Needed], and of one whose
-// name promises a secret, even if a template leads to it.
-const Hidden = "(hidden)"
+// HiddenValue replaces the value of an inventory variable that no check needs (see [Inventory.WithOnlyNeededValues]).
+// It also replaces any value whose variable name suggests a secret, even if a needed template refers to it.
+const HiddenValue = "(hidden)"
 
-// Group finds a group by its exact name.
-func (inv *Inventory) Group(name string) (Group, bool) {
-	i := slices.IndexFunc(inv.Groups, func(g Group) bool { return g.Name == name })
+// Ansible defines these two groups implicitly.
+const (
+	// allGroup is the Ansible group that contains every host.
+	allGroup = "all"
+	// ungroupedGroup is the Ansible group of the hosts that are in no other group, such as those before any section.
+	ungroupedGroup = "ungrouped"
+)
+
+// Group returns the group with exactly this name.
+func (inv *Inventory) Group(name string) (InventoryGroup, bool) {
+	i := slices.IndexFunc(inv.Groups, func(group InventoryGroup) bool { return group.Name == name })
 	if i < 0 {
-		return Group{}, false
+		return InventoryGroup{}, false
 	}
 	return inv.Groups[i], true
 }
 
-// Members are the hosts of the group and of its child groups, as Ansible's
-// groups[name] holds them: each once, those of the group itself first. All hosts are
-// in all; those of no other group are ungrouped.
-func (inv *Inventory) Members(name string) []Host {
-	groups := make(map[string]Group, len(inv.Groups))
-	for _, g := range inv.Groups {
-		groups[g.Name] = g
+// Members returns the hosts of a group and of its descendant groups, like Ansible's groups[name].
+// Each host appears once, and the group's own hosts come first. The implicit groups "all" and "ungrouped" work too.
+func (inv *Inventory) Members(name string) []InventoryHost {
+	groupsByName := make(map[string]InventoryGroup, len(inv.Groups))
+	for _, group := range inv.Groups {
+		groupsByName[group.Name] = group
 	}
-	var out []Host
-	seen, visited := map[string]bool{}, map[string]bool{name: true}
+
 	queue := []string{name}
-	if name == allGroup {
-		for _, g := range inv.Groups {
-			queue = append(queue, g.Name)
+	skipHost := map[string]bool{}
+	switch name {
+	case allGroup:
+		for _, group := range inv.Groups {
+			queue = append(queue, group.Name)
 		}
-	}
-	if name == ungrouped {
+	case ungroupedGroup:
 		queue = append(queue, allGroup)
-		for _, g := range inv.Groups {
-			for _, h := range g.Hosts {
-				seen[h.Name] = seen[h.Name] || g.Name != ungrouped && g.Name != allGroup
-			}
-		}
+		skipHost = inv.hostsInExplicitGroups()
 	}
+
+	var members []InventoryHost
+	queued := map[string]bool{name: true}
 	for ; len(queue) > 0; queue = queue[1:] {
-		g := groups[queue[0]]
-		for _, h := range g.Hosts {
-			if !seen[h.Name] {
-				seen[h.Name] = true
-				out = append(out, h)
+		group := groupsByName[queue[0]]
+		for _, host := range group.Hosts {
+			if !skipHost[host.Name] {
+				skipHost[host.Name] = true
+				members = append(members, host)
 			}
 		}
-		for _, c := range g.Children {
-			if !visited[c.Name] {
-				visited[c.Name] = true
-				queue = append(queue, c.Name)
+
+		for _, child := range group.Children {
+			if !queued[child.Name] {
+				queued[child.Name] = true
+				queue = append(queue, child.Name)
 			}
 		}
 	}
-	return out
+	return members
 }
 
-// lookup finds what variables say of a key; the last one wins, as in Ansible.
-func lookup(vars []Var, key string) (Var, bool) {
-	for _, v := range slices.Backward(vars) {
-		if v.Key == key {
-			return v, true
+// hostsInExplicitGroups returns the set of hosts that are listed in a group other than "all" and "ungrouped".
+func (inv *Inventory) hostsInExplicitGroups() map[string]bool {
+	hosts := map[string]bool{}
+	for _, group := range inv.Groups {
+		if group.Name == ungroupedGroup || group.Name == allGroup {
+			continue
+		}
+		for _, host := range group.Hosts {
+			hosts[host.Name] = true
 		}
 	}
-	return Var{}, false
+	return hosts
+}
+
+// fileReadOrder returns the position of each inventory file in reading order.
+// The first file is recorded under the empty name, which the map does not contain and so yields 0.
+func (inv *Inventory) fileReadOrder() map[string]int {
+	positions := map[string]int{}
+	for i, file := range inv.Others {
+		positions[file] = i + 1
+	}
+	return positions
+}
+
+// findLastVar returns the last variable with the key, because the last assignment wins in Ansible.
+func findLastVar(vars []InventoryVar, key string) (InventoryVar, bool) {
+	for _, variable := range slices.Backward(vars) {
+		if variable.Key == key {
+			return variable, true
+		}
+	}
+	return InventoryVar{}, false
 }

@@ -4,51 +4,62 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
+
+	"carbonio-check/internal/xslices"
+)
+
+// RFC 1035 §2.3.4 and RFC 1123 §2.1 set these limits on host names.
+const (
+	maxHostNameBytes = 253
+	maxDNSLabelBytes = 63
 )
 
 const (
-	maxName  = 253 // octets of a host name (RFC 1035 §2.3.4, RFC 1123 §2.1)
-	maxLabel = 63
+	// asciiLetters lists the letters in the order that Ansible uses for a host range such as [a:c].
+	asciiLetters  = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	decimalDigits = "0123456789"
 )
 
-// ValidFQDN says whether name is a fully qualified host name (RFC 1123 §2.1): two labels at
-// least, letters, digits and inner hyphens, and no address. The installer accepts fewer:
-// [LowerCaseNames].
-func ValidFQDN(name string) bool {
+// IsValidFQDN reports whether name is a fully qualified host name according to RFC 1123 §2.1. Such a name has
+// at least two labels of letters, digits and inner hyphens, and is not an IP address.
+// Carbonio's installer is stricter; see [GateLowerCaseNames].
+func IsValidFQDN(name string) bool {
 	labels := strings.Split(name, ".")
-	if _, err := netip.ParseAddr(name); err == nil || len(labels) < 2 || len(name) > maxName {
+	if _, err := netip.ParseAddr(name); err == nil || len(labels) < 2 || len(name) > maxHostNameBytes {
 		return false
 	}
-	last := labels[len(labels)-1]
-	return each(labels, validLabel) && strings.Trim(last, "0123456789") != ""
+
+	topLevelLabel := labels[len(labels)-1]
+	return xslices.All(labels, isValidDNSLabel) && !consistsOf(topLevelLabel, decimalDigits)
 }
 
-func validLabel(label string) bool {
-	return label != "" && len(label) <= maxLabel &&
-		label[0] != '-' && label[len(label)-1] != '-' &&
-		strings.Trim(label, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") == ""
+func isValidDNSLabel(label string) bool {
+	if label == "" || len(label) > maxDNSLabelBytes {
+		return false
+	}
+
+	hasOuterHyphen := label[0] == '-' || label[len(label)-1] == '-'
+	return !hasOuterHyphen && consistsOf(label, asciiLetters+decimalDigits+"-")
 }
 
-func each[T any](all []T, holds func(T) bool) bool {
-	return !slices.ContainsFunc(all, func(v T) bool { return !holds(v) })
-}
+// consistsOf reports whether every character of s is in allowed. It is true for the empty string.
+func consistsOf(s, allowed string) bool { return strings.Trim(s, allowed) == "" }
 
-// PublicNames are the names by which users reach the platform, each of the nodes of one
-// component. They may be the same.
+// PublicNames holds the DNS names under which users reach the proxies and the MTAs. The two may be the same.
 type PublicNames struct {
 	Proxy string `yaml:"proxy" json:"proxy,omitempty"`
 	MTA   string `yaml:"mta" json:"mta,omitempty"`
 }
 
-// Check refuses what is no name.
-func (n PublicNames) Check() error {
+// Validate returns an error if both names are empty or if one is not fully qualified.
+func (n PublicNames) Validate() error {
 	if n == (PublicNames{}) {
 		return errors.New("no name is given: want proxy, mta or both")
 	}
+
 	for _, name := range []string{n.Proxy, n.MTA} {
-		if name != "" && !ValidFQDN(name) {
+		if name != "" && !IsValidFQDN(name) {
 			return fmt.Errorf("%q is not a full name such as mail.example.com", name)
 		}
 	}

@@ -3,88 +3,107 @@ package platform
 import (
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/xslices"
 )
 
-// PlaybookVars are the variables that the playbooks of Carbonio read.
+// PlaybookVars lists the inventory variables that Carbonio's playbooks read.
 var PlaybookVars = []string{
 	"webmailHostname", "default_domain", "public_ip_address", "postgres_version",
 	"patroni_role", "ldap_role", "broker_id", "zookeeper_id",
 }
 
-// ansibleVars are those of Ansible itself whose values a look or a judge reads.
-var ansibleVars = []string{
+// neededAnsibleVars lists Ansible's built-in variables whose values a probe or a judge reads.
+var neededAnsibleVars = []string{
 	"ansible_host", "ansible_ssh_host", "ansible_port", "ansible_ssh_port", "ansible_user", "ansible_ssh_user",
 	"ansible_connection", "ansible_ssh_executable", "ansible_group_priority",
 }
 
-// sshVars hold arguments of ssh. It is only asked whether they are [UsualSSH].
-var sshVars = []string{"ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"}
+// sshArgumentVars lists the Ansible variables that hold ssh arguments.
+// Checks only need to know whether such a value satisfies [AreUsualSSHArgs], so any other value is hidden.
+var sshArgumentVars = []string{"ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"}
 
-// Needed is the inventory with only those values that a look or a judge reads. All others
-// are [Hidden]: no name tells that a variable holds no secret.
-func (inv *Inventory) Needed() *Inventory {
-	needed := inv.neededVars()
-	return inv.withVars(func(v Var) Var {
-		switch {
-		case needed[v.Key], slices.Contains(sshVars, v.Key) && UsualSSH(v.Value):
-		case strings.Contains(v.Value, " #"): // that a comment has become part of it is judged
-			v.Value = Hidden + " #"
-		default:
-			v.Value = Hidden
+// WithOnlyNeededValues returns a copy of the inventory that keeps only the values that a probe or a judge reads.
+// All other values become [HiddenValue], because any variable may hold a secret, whatever its name.
+// A check that starts to read another variable must add it to one of the lists in this file.
+func (inv *Inventory) WithOnlyNeededValues() *Inventory {
+	needed := inv.neededVarNames()
+
+	return inv.mapVars(func(variable InventoryVar) InventoryVar {
+		isHarmlessSSHArgs := slices.Contains(sshArgumentVars, variable.Key) && AreUsualSSHArgs(variable.Value)
+		if needed[variable.Key] || isHarmlessSSHArgs {
+			return variable
 		}
-		return v
+
+		// The " #" is kept because a check reports trailing comments that have become part of a value.
+		if strings.Contains(variable.Value, " #") {
+			variable.Value = HiddenValue + " #"
+		} else {
+			variable.Value = HiddenValue
+		}
+		return variable
 	})
 }
 
-// neededVars are the variables that are read, and those that their templates name.
-func (inv *Inventory) neededVars() map[string]bool {
-	named := map[string][]string{}
-	inv.withVars(func(v Var) Var {
-		for _, m := range simpleTemplate.FindAllStringSubmatch(v.Value, -1) {
-			named[v.Key] = append(named[v.Key], m[1])
+// neededVarNames returns the set of variables that checks read, plus all variables that their templates refer to.
+func (inv *Inventory) neededVarNames() map[string]bool {
+	references := map[string][]string{}
+	inv.mapVars(func(variable InventoryVar) InventoryVar {
+		for _, match := range varReferencePattern.FindAllStringSubmatch(variable.Value, -1) {
+			references[variable.Key] = append(references[variable.Key], match[1])
 		}
-		return v
+		return variable
 	})
+
 	needed := map[string]bool{}
-	for queue := slices.Concat(PlaybookVars, ansibleVars); len(queue) > 0; queue = queue[1:] {
+	for queue := slices.Concat(PlaybookVars, neededAnsibleVars); len(queue) > 0; queue = queue[1:] {
 		if key := queue[0]; !needed[key] {
 			needed[key] = true
-			queue = append(queue, named[key]...)
+			queue = append(queue, references[key]...)
 		}
 	}
 	return needed
 }
 
-// withVars is a copy of the inventory with what f makes of each variable.
-func (inv *Inventory) withVars(f func(Var) Var) *Inventory {
-	out := *inv
-	out.Groups = mapped(inv.Groups, func(g Group) Group {
-		g.Vars = mapped(g.Vars, f)
-		g.Hosts = mapped(g.Hosts, func(h Host) Host {
-			h.Vars = mapped(h.Vars, f)
-			return h
+// mapVars returns a copy of the inventory in which every variable is replaced by the result of convert.
+func (inv *Inventory) mapVars(convert func(InventoryVar) InventoryVar) *Inventory {
+	converted := *inv
+
+	converted.Groups = cloneAndMap(inv.Groups, func(group InventoryGroup) InventoryGroup {
+		group.Vars = cloneAndMap(group.Vars, convert)
+		group.Hosts = cloneAndMap(group.Hosts, func(host InventoryHost) InventoryHost {
+			host.Vars = cloneAndMap(host.Vars, convert)
+			return host
 		})
-		return g
+		return group
 	})
-	out.Beside = mapped(inv.Beside, func(file VarsFile) VarsFile {
-		file.Vars = mapped(file.Vars, f)
+
+	converted.Beside = cloneAndMap(inv.Beside, func(file VarsFile) VarsFile {
+		file.Vars = cloneAndMap(file.Vars, convert)
 		return file
 	})
-	return &out
+	return &converted
 }
 
-func mapped[T any](all []T, f func(T) T) []T {
-	out := slices.Clone(all)
-	for i := range out {
-		out[i] = f(out[i])
+// cloneAndMap returns the result of convert for each element. Unlike xslices.Map, it keeps an empty slice
+// non-nil, so that an inventory without groups is still encoded as "groups": [].
+func cloneAndMap[T any](elements []T, convert func(T) T) []T {
+	converted := slices.Clone(elements)
+	for i := range converted {
+		converted[i] = convert(converted[i])
 	}
-	return out
+	return converted
 }
 
-// UsualSSH says whether arguments of ssh leave it as it is who logs in where, and by which way.
-func UsualSSH(arguments string) bool {
-	return each(strings.Fields(strings.ReplaceAll(arguments, "-o ", "-o")), func(word string) bool {
-		return word == "-C" || strings.HasPrefix(word, "-oControl") || strings.HasPrefix(word, "-oServerAlive") ||
-			strings.HasPrefix(word, "-oPreferredAuthentications=publickey")
+// AreUsualSSHArgs reports whether ssh arguments only tune the connection, and so change neither the user,
+// nor the destination, nor the route to it.
+func AreUsualSSHArgs(arguments string) bool {
+	options := strings.Fields(strings.ReplaceAll(arguments, "-o ", "-o"))
+
+	return xslices.All(options, func(option string) bool {
+		return option == "-C" ||
+			strings.HasPrefix(option, "-oControl") ||
+			strings.HasPrefix(option, "-oServerAlive") ||
+			strings.HasPrefix(option, "-oPreferredAuthentications=publickey")
 	})
 }

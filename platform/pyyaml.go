@@ -1,3 +1,6 @@
+// This file rejects YAML that our library accepts but that PyYAML, and therefore Ansible, does not.
+// It follows yaml/constructor.py in PyYAML and parsing/yaml/constructor.py in ansible-core.
+
 package platform
 
 import (
@@ -13,145 +16,189 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// ansibleYAML reads a file as Ansible does, with PyYAML, which refuses more than our library:
-// yaml/constructor.py, and parsing/yaml/constructor.py of ansible-core. An empty one is nil.
-func ansibleYAML(file, content string) (*YAMLNode, error) {
-	content = strings.ReplaceAll("\n"+text.Newlines(content), "\n"+text.Mark, "\n ")[1:] // libyaml passes over it in any line
-	documents, err := YAMLDocuments(file, content)
-	switch {
-	case err != nil || len(documents) == 0:
+// parseYAMLLikeAnsible returns the root node of a YAML file, or nil if the file is empty.
+// It returns an error for any file that Ansible would reject.
+func parseYAMLLikeAnsible(file, content string) (*YAMLNode, error) {
+	// libyaml skips a byte order mark at the start of any line, not only the first.
+	content = strings.ReplaceAll("\n"+text.NormalizeNewlines(content), "\n"+text.ByteOrderMark, "\n ")[1:]
+
+	documents, err := ParseYAMLDocuments(file, content)
+	if err != nil || len(documents) == 0 {
 		return nil, err
-	case len(documents) > 1:
-		return nil, fmt.Errorf("%s:%d: a second document begins here, and Ansible refuses a file with more than one: remove the ---", file, documents[1].Line)
 	}
-	if wrong := cmp.Or(constructible(documents[0].Root, false, map[string]bool{}), strayTab(documents[0].Root, content)); wrong != nil {
-		return nil, wrong.in(file)
+	if len(documents) > 1 {
+		return nil, fmt.Errorf(
+			"%s:%d: a second document begins here, and Ansible refuses a file with more than one: remove the ---",
+			file, documents[1].Line,
+		)
 	}
-	return documents[0].Root, nil
+
+	root := documents[0].Root
+	if lineErr := findNodeRejectedByPyYAML(root, false, map[string]bool{}); lineErr != nil {
+		return nil, lineErr.inFile(file)
+	}
+	if lineErr := findIndentingTab(root, content); lineErr != nil {
+		return nil, lineErr.inFile(file)
+	}
+	return root, nil
 }
 
-// constructible finds the first node of which PyYAML makes no value.
-func constructible(node *YAMLNode, isKey bool, anchors map[string]bool) *lineError {
-	if node.Anchor != "" && anchors[node.Anchor] {
+// findNodeRejectedByPyYAML returns an error for the first node, at or below node, that PyYAML cannot load.
+func findNodeRejectedByPyYAML(node *YAMLNode, isKey bool, usedAnchors map[string]bool) *lineError {
+	if node.Anchor != "" && usedAnchors[node.Anchor] {
 		return &lineError{node.Line, "an anchor (&name) that was given before: Ansible wants each name once"}
 	}
-	anchors[node.Anchor] = true
-	if why := refused(node, isKey); why != "" {
-		return &lineError{node.Line, why}
+	usedAnchors[node.Anchor] = true
+
+	if reason := nodeRejectionReason(node, isKey); reason != "" {
+		return &lineError{node.Line, reason}
 	}
+
 	for i, child := range node.Content {
-		if wrong := constructible(child, IsMapping(node) && i%2 == 0, anchors); wrong != nil {
-			return wrong
+		isChildKey := IsYAMLMapping(node) && i%2 == 0
+		if lineErr := findNodeRejectedByPyYAML(child, isChildKey, usedAnchors); lineErr != nil {
+			return lineErr
 		}
 	}
 	return nil
 }
 
-// refused is why PyYAML refuses a node, whatever is in it.
-func refused(node *YAMLNode, isKey bool) string {
+// nodeRejectionReason returns the reason why PyYAML rejects the node itself, or "" if it accepts it.
+// It does not descend into the node's children.
+func nodeRejectionReason(node *YAMLNode, isKey bool) string {
 	switch {
-	case isKey && IsMapping(node):
-		return bareTemplate
-	case isKey && IsList(node):
+	case isKey && IsYAMLMapping(node):
+		return unquotedTemplateMessage
+	case isKey && IsYAMLList(node):
 		return "a key that begins with [ needs quotes"
-	case strings.Trim(node.Anchor, letters+"0123456789-_") != "":
+	case !consistsOf(node.Anchor, asciiLetters+"0123456789-_"):
 		return "the name of an anchor (&name) is of letters, digits, - and _: a value that begins with & needs quotes"
-	case inBrackets(node) && slices.ContainsFunc(node.Content, func(n *YAMLNode) bool { return plainScalar(n) && strings.HasPrefix(n.Value, ":") }):
+	case isFlowStyle(node) && slices.ContainsFunc(node.Content, startsWithUnquotedColon):
 		return "within brackets, a value that begins with a colon needs quotes"
-	case tagged(node):
-		return refusedTag(node)
-	case !IsScalar(node) || !plainScalar(node):
+	case hasExplicitTag(node):
+		return tagRejectionReason(node)
+	case !IsYAMLScalar(node) || !isPlainStyle(node):
+		return ""
+	}
+
+	switch {
 	case !isKey && (node.Value == "=" || node.Value == "<<"):
 		return node.Value + " alone needs quotes"
-	case yamlDate.MatchString(node.Value) && !isDate(node.Value):
+	case yamlTimestampPattern.MatchString(node.Value) && !isValidYAMLTimestamp(node.Value):
 		return "a date that does not exist: correct it, or put it in quotes"
-	case yamlInt.MatchString(node.Value) && strings.ContainsAny(scalar(node), "xb"):
+	case yamlIntPattern.MatchString(node.Value) && strings.ContainsAny(formatYAMLScalar(node), "xb"):
 		return "a number without digits: put it in quotes"
 	}
 	return ""
 }
 
-func refusedTag(node *YAMLNode) string {
-	var fits bool
+func startsWithUnquotedColon(node *YAMLNode) bool {
+	return isPlainStyle(node) && strings.HasPrefix(node.Value, ":")
+}
+
+// tagRejectionReason returns the reason why Ansible rejects the explicit tag of a node, or "" if it accepts the tag.
+func tagRejectionReason(node *YAMLNode) string {
+	var fitsTag bool
 	switch node.ShortTag() {
 	case "!", "!unsafe", "!!merge":
-		fits = true
+		fitsTag = true
 	case "!vault", "!vault-encrypted", "!!str", "!!python/unicode", "!!null", "!!binary":
-		fits = IsScalar(node)
+		fitsTag = IsYAMLScalar(node)
 	case "!!map", "!!python/dict", "!!set":
-		fits = IsMapping(node)
+		fitsTag = IsYAMLMapping(node)
 	case "!!seq", "!!omap", "!!pairs":
-		fits = IsList(node)
+		fitsTag = IsYAMLList(node)
 	case "!!int":
-		fits = yamlInt.MatchString(pythonScalarOf(node.Value))
+		fitsTag = yamlIntPattern.MatchString(resolvePlainScalar(node.Value))
 	case "!!float":
-		_, err := strconv.ParseFloat(strings.Replace(pythonScalarOf(node.Value), ".", "", 1), 64) // also .inf
-		fits = err == nil
+		// Removing the dot lets ParseFloat accept YAML's .inf and .nan too.
+		_, err := strconv.ParseFloat(strings.Replace(resolvePlainScalar(node.Value), ".", "", 1), 64)
+		fitsTag = err == nil
 	case "!!bool":
-		value := pythonScalarOf(strings.ToLower(node.Value))
-		fits = value == "True" || value == "False"
+		fitsTag = isPythonBool(resolvePlainScalar(strings.ToLower(node.Value)))
 	case "!!timestamp":
-		fits = isDate(node.Value)
+		fitsTag = isValidYAMLTimestamp(node.Value)
 	default:
 		return "a tag that Ansible does not know: a value that begins with ! needs quotes"
 	}
-	if fits {
+
+	if fitsTag {
 		return ""
 	}
 	return "a value that does not fit its tag, " + node.ShortTag()
 }
 
-// yamlDate is https://yaml.org/type/timestamp.html.
-var yamlDate = regexp.MustCompile(`^(?:(\d{4}-\d\d-\d\d)|(\d{4}-\d\d?-\d\d?)(?:[Tt]|[ \t]+)(\d\d?:\d\d:\d\d)(?:\.\d*)?(?:[ \t]*(?:Z|[-+]\d\d?(?::\d\d)?))?)$`)
+// yamlTimestampPattern matches a date with an optional time, as defined by https://yaml.org/type/timestamp.html.
+var yamlTimestampPattern = regexp.MustCompile(
+	`^(?:(\d{4}-\d\d-\d\d)|(\d{4}-\d\d?-\d\d?)(?:[Tt]|[ \t]+)(\d\d?:\d\d:\d\d)(?:\.\d*)?(?:[ \t]*(?:Z|[-+]\d\d?(?::\d\d)?))?)$`,
+)
 
-// isDate says whether Python's calendar has a day, or a time.
-func isDate(value string) bool {
-	m := yamlDate.FindStringSubmatch(value)
-	if m == nil {
+// isValidYAMLTimestamp reports whether value is a YAML timestamp whose date and time exist in Python's calendar.
+func isValidYAMLTimestamp(value string) bool {
+	match := yamlTimestampPattern.FindStringSubmatch(value)
+	if match == nil {
 		return false
 	}
-	t, err := time.Parse("2006-1-2 15:04:05", m[1]+m[2]+" "+cmp.Or(m[3], "0:00:00"))
-	return err == nil && t.Year() > 0
+
+	date := match[1] + match[2]
+	timeOfDay := cmp.Or(match[3], "0:00:00")
+	parsed, err := time.Parse("2006-1-2 15:04:05", date+" "+timeOfDay)
+	return err == nil && parsed.Year() > 0
 }
 
-// strayTab finds a tab at the beginning of a line that is no part of a value. YAML 1.2 allows it
-// in an empty line, before a comment and after a dash; PyYAML does not.
-func strayTab(root *YAMLNode, content string) *lineError {
-	if !strings.Contains(content, "\t") || json.Valid([]byte(content)) { // Ansible tries JSON first
+// findIndentingTab returns an error for the first tab at the start of a line that is not part of a multi-line value.
+// YAML 1.2 allows such a tab on an empty line, before a comment and after a dash, but PyYAML does not.
+func findIndentingTab(root *YAMLNode, content string) *lineError {
+	// Valid JSON may contain tabs, because Ansible tries to read a file as JSON before it uses PyYAML.
+	if !strings.Contains(content, "\t") || json.Valid([]byte(content)) {
 		return nil
 	}
-	lines, values := strings.Split(content, "\n"), leaves(nil, root)
-	var last *YAMLNode // that begins before the line
+
+	lines := strings.Split(content, "\n")
+	upcoming := appendLeafNodes(nil, root)
+
+	// previous is the last key or value that starts before the current line.
+	var previous *YAMLNode
 	for i, line := range lines {
-		for len(values) > 0 && values[0].Line <= i {
-			last, values = values[0], values[1:]
+		lineNumber := i + 1
+		for len(upcoming) > 0 && upcoming[0].Line < lineNumber {
+			previous, upcoming = upcoming[0], upcoming[1:]
 		}
-		begins := len(values) > 0 && values[0].Line == i+1
-		if tabbed.MatchString(line) && (begins || last == nil || !mayGoOn(last, lines[last.Line-1], line)) {
-			return &lineError{i + 1, tabIndents}
+		if !tabIndentPattern.MatchString(line) {
+			continue
+		}
+
+		startsNewNode := len(upcoming) > 0 && upcoming[0].Line == lineNumber
+		if startsNewNode || previous == nil || !mayContinueOnLine(previous, lines[previous.Line-1], line) {
+			return &lineError{lineNumber, tabIndentMessage}
 		}
 	}
 	return nil
 }
 
-// leaves appends the keys and values that are written; what is in brackets is one.
-func leaves(all []*YAMLNode, node *YAMLNode) []*YAMLNode {
-	if node.Value != "" || !plainScalar(node) || inBrackets(node) {
-		return append(all, node)
+// appendLeafNodes appends the keys and values that are written out at or below node, in document order.
+// A list or mapping in brackets counts as a single leaf.
+func appendLeafNodes(leaves []*YAMLNode, node *YAMLNode) []*YAMLNode {
+	if node.Value != "" || !isPlainStyle(node) || isFlowStyle(node) {
+		return append(leaves, node)
 	}
+
 	for _, child := range node.Content {
-		all = leaves(all, child)
+		leaves = appendLeafNodes(leaves, child)
 	}
-	return all
+	return leaves
 }
 
-// mayGoOn says whether a value that begins in the first line may reach a later one.
-func mayGoOn(value *YAMLNode, first, later string) bool {
+// mayContinueOnLine reports whether a YAML value that starts on firstLine could extend to laterLine.
+func mayContinueOnLine(value *YAMLNode, firstLine, laterLine string) bool {
 	switch {
-	case inBrackets(value):
-		return strings.Count(first, "[")+strings.Count(first, "{") > strings.Count(first, "]")+strings.Count(first, "}")
-	case plainScalar(value):
-		return later[0] == ' ' && !strings.Contains(first, value.Value+":")
+	case isFlowStyle(value):
+		opened := strings.Count(firstLine, "[") + strings.Count(firstLine, "{")
+		closed := strings.Count(firstLine, "]") + strings.Count(firstLine, "}")
+		return opened > closed
+	case isPlainStyle(value):
+		isKey := strings.Contains(firstLine, value.Value+":")
+		return laterLine[0] == ' ' && !isKey
 	}
-	return value.Value == "" || !strings.Contains(first, value.Value)
+	return value.Value == "" || !strings.Contains(firstLine, value.Value)
 }

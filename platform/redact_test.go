@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each text holds the word hunter2 where a secret is, and nothing else of it may go.
+// In each text, the word hunter2 stands for the secret. The rest of the text must be preserved.
 func TestRedact(t *testing.T) {
 	for text, want := range map[string]string{
 		"deb https://bob:hunter2@repo.example.com/x jammy main":                                 "deb https://[redacted]@repo.example.com/x jammy main",
@@ -35,8 +35,8 @@ func TestRedact(t *testing.T) {
 	}
 }
 
-// What is no secret is evidence, and a judge may decide by it.
-func TestRedactLeaves(t *testing.T) {
+// Text that is not a secret must be preserved, because a judge may base its verdict on it.
+func TestRedactKeepsHarmlessText(t *testing.T) {
 	for _, text := range []string{
 		"UUID=1-2 /opt ext4 defaults,compress=zstd,x-systemd.passno=2 0 2",
 		`LDAP Result Code 49 "Invalid Credentials": `,
@@ -56,21 +56,22 @@ func FuzzRedact(f *testing.F) {
 	f.Add("https://a:b@c?d password=e")
 	f.Fuzz(func(t *testing.T, text string) {
 		once := Redact(text)
-		assert.LessOrEqual(t, len(once), len(text)*(len(Redacted)+1)+1)
-		if !strings.Contains(text, Redacted) {
+		assert.LessOrEqual(t, len(once), len(text)*(len(RedactionMarker)+1)+1)
+		if !strings.Contains(text, RedactionMarker) {
 			assert.Equal(t, once, Redact(once), "it is done in one go")
 		}
 	})
 }
 
-func TestRedactSource(t *testing.T) {
+func TestRedactMountSource(t *testing.T) {
 	for source, want := range map[string]string{
 		"curlftpfs#me:p@ss/word@ftp.example.com": "curlftpfs#me:[redacted]@ftp.example.com",
 		"//me%word@nas/mail":                     "//me%[redacted]@nas/mail",
 	} {
-		require.Equal(t, want, RedactSource(source))
+		require.Equal(t, want, RedactMountSource(source))
 	}
+
 	for _, source := range []string{"nas:/volume1/@mail", "me@nas:/mail", "10.0.0.1:6789,10.0.0.2:6789:/", "/dev/disk/by-path/pci-0000:00:1f.2", "tank/mail@monday"} {
-		require.Equal(t, source, RedactSource(source))
+		require.Equal(t, source, RedactMountSource(source))
 	}
 }

@@ -7,30 +7,33 @@ import (
 	"strings"
 )
 
-// Release is a Carbonio release: year, month and patch, as in 25.9.2.
+// A Release is a Carbonio release number, which consists of year, month and patch, as in 25.9.2.
 type Release struct{ Year, Month, Patch int }
 
-// ParseRelease reads "26.6" or "25.9.2".
+// ParseRelease parses a release number such as "26.6" or "25.9.2".
 func ParseRelease(s string) (Release, error) {
 	parts := strings.Split(strings.TrimSpace(s), ".")
 	if len(parts) < 2 || len(parts) > 3 {
 		return Release{}, fmt.Errorf("release %q: want year.month, such as %s", s, Newest)
 	}
-	var n [3]int
-	for i, p := range parts {
-		v, err := strconv.Atoi(p)
-		if err != nil || v < 0 || v > 99 {
+
+	var numbers [3]int
+	for i, part := range parts {
+		number, err := strconv.Atoi(part)
+		if err != nil || number < 0 || number > 99 {
 			return Release{}, fmt.Errorf("release %q: want year.month, such as %s", s, Newest)
 		}
-		n[i] = v
+		numbers[i] = number
 	}
-	if n[1] < 1 || n[1] > 12 {
-		return Release{}, fmt.Errorf("release %q: there is no month %d", s, n[1])
+
+	release := Release{Year: numbers[0], Month: numbers[1], Patch: numbers[2]}
+	if release.Month < 1 || release.Month > 12 {
+		return Release{}, fmt.Errorf("release %q: there is no month %d", s, release.Month)
 	}
-	return Release{n[0], n[1], n[2]}, nil
+	return release, nil
 }
 
-// String gives "26.6", or "25.9.2" for a patch release.
+// String returns the release number, such as "26.6", or "25.9.2" for a patch release.
 func (r Release) String() string {
 	if r.Patch == 0 {
 		return fmt.Sprintf("%d.%d", r.Year, r.Month)
@@ -38,24 +41,28 @@ func (r Release) String() string {
 	return fmt.Sprintf("%d.%d.%d", r.Year, r.Month, r.Patch)
 }
 
-// Compare orders releases by age.
-func (r Release) Compare(o Release) int {
-	return cmp.Or(cmp.Compare(r.Year, o.Year), cmp.Compare(r.Month, o.Month), cmp.Compare(r.Patch, o.Patch))
+// Compare returns -1 if r is older than other, 0 if they are equal, and +1 if r is newer.
+func (r Release) Compare(other Release) int {
+	return cmp.Or(
+		cmp.Compare(r.Year, other.Year),
+		cmp.Compare(r.Month, other.Month),
+		cmp.Compare(r.Patch, other.Patch),
+	)
 }
 
-// Series is the release without its patches, which change no requirement.
+// Series returns the release without its patch number. Patch releases do not change the system requirements.
 func (r Release) Series() Release {
 	r.Patch = 0
 	return r
 }
 
-// Before says whether r is older than o.
-func (r Release) Before(o Release) bool { return r.Compare(o) < 0 }
+// Before reports whether r is older than other.
+func (r Release) Before(other Release) bool { return r.Compare(other) < 0 }
 
-// IsZero says whether no release is named.
+// IsZero reports whether r is the zero value, which stands for no release.
 func (r Release) IsZero() bool { return r == Release{} }
 
-// MarshalText makes a release a string in JSON and YAML.
+// MarshalText encodes the release as a string in JSON and YAML. The zero release becomes the empty string.
 func (r Release) MarshalText() ([]byte, error) {
 	if r.IsZero() {
 		return nil, nil
@@ -63,13 +70,14 @@ func (r Release) MarshalText() ([]byte, error) {
 	return []byte(r.String()), nil
 }
 
-// UnmarshalText reads what MarshalText wrote.
-func (r *Release) UnmarshalText(b []byte) error {
-	if len(b) == 0 {
+// UnmarshalText decodes a release number. The empty string yields the zero release.
+func (r *Release) UnmarshalText(encoded []byte) error {
+	if len(encoded) == 0 {
 		*r = Release{}
 		return nil
 	}
-	v, err := ParseRelease(string(b))
-	*r = v
+
+	release, err := ParseRelease(string(encoded))
+	*r = release
 	return err
 }

@@ -1,7 +1,8 @@
 package platform
 
-// R24_12 no longer has database connectors as a role of their own.
-var R24_12 = register(Changes{
-	Release: Release{24, 12, 0},
-	Ubuntu:  []string{"20.04", "22.04"}, RHEL: []string{"8"},
+// Release24_12 is Carbonio 24.12, in which the database connector is no longer a separate role.
+var Release24_12 = registerRelease(ReleaseChanges{
+	Release: Release{Year: 24, Month: 12},
+	Ubuntu:  []string{"20.04", "22.04"},
+	RHEL:    []string{"8"},
 })

@@ -1,4 +1,7 @@
 package platform
 
-// R25_12 has the first installer that reads /etc/hosts.
-var R25_12 = register(Changes{Release: Release{25, 12, 0}, Gates: []Gate{OneLocalhost}})
+// Release25_12 is Carbonio 25.12, the first release whose installer reads /etc/hosts.
+var Release25_12 = registerRelease(ReleaseChanges{
+	Release: Release{Year: 25, Month: 12},
+	Gates:   []Gate{GateOneLocalhost},
+})

@@ -1,4 +1,7 @@
 package platform
 
-// R25_3 brings Chats, which the video server needs from now on.
-var R25_3 = register(Changes{Release: Release{25, 3, 0}, Gates: []Gate{ChatsGroup}})
+// Release25_3 is Carbonio 25.3. It introduces Chats, which the video server needs from then on.
+var Release25_3 = registerRelease(ReleaseChanges{
+	Release: Release{Year: 25, Month: 3},
+	Gates:   []Gate{GateChatsGroup},
+})

@@ -1,27 +1,35 @@
 package platform
 
-// R26_6 moves the message broker to the mesh servers. Its playbooks check the values of the
-// inventory, with a filter of the collection ansible.utils.
-var R26_6 = register(Changes{
-	Release: Release{26, 6, 0},
-	Gates:   []Gate{LowerCaseNames, ExactHostname, SingleServerGroups},
-	Steps: []Step{
+// Release26_6 is Carbonio 26.6. It moves the message broker to the mesh servers.
+// Its playbooks validate the values in the inventory with a filter from the collection ansible.utils.
+var Release26_6 = registerRelease(ReleaseChanges{
+	Release: Release{Year: 26, Month: 6},
+	Gates:   []Gate{GateLowerCaseNames, GateExactHostname, GateSingleServerGroups},
+	Steps: []UpgradeStep{
 		{
-			Name: "quotas", Commercial: true,
-			Says:   "quotas are not migrated: until the vendor's script has run, every account is unlimited",
-			Advice: "before the upgrade, get the migration script of the Unified Quota Guide from the Partner Portal; run it right after the upgrade",
-			Source: Upgrade.On("Unified Quota Model"),
+			Name:       "quotas",
+			Commercial: true,
+			Says:       "quotas are not migrated: until the vendor's script has run, every account is unlimited",
+			Advice:     "before the upgrade, get the migration script of the Unified Quota Guide from the Partner Portal; run it right after the upgrade",
+			Source:     SourceManualUpgrade.WithDetail("Unified Quota Model"),
 		},
 		{
-			Name: "two-factor authentication", Commercial: true,
-			Says:   "SOAP logins no longer pass by two-factor authentication: scripts and monitoring that log in this way fail for accounts that have it",
-			Advice: "before the upgrade, give such scripts an account without two-factor authentication",
-			Source: Changelog.On("26.6: CO-3809"),
+			Name:       "two-factor authentication",
+			Commercial: true,
+			Says:       "SOAP logins no longer pass by two-factor authentication: scripts and monitoring that log in this way fail for accounts that have it",
+			Advice:     "before the upgrade, give such scripts an account without two-factor authentication",
+			Source:     SourceReleaseNotes.WithDetail("26.6: CO-3809"),
 		},
 	},
 })
 
-var _ = register(Changes{
-	Release:  Release{26, 6, 2},
-	Packages: []Package{{Name: "carbonio-storages", With: MTA, On: []Component{MTA}, Each: true}},
+// The patch release 26.6.2 adds the package carbonio-storages to every MTA.
+var _ = registerRelease(ReleaseChanges{
+	Release: Release{Year: 26, Month: 6, Patch: 2},
+	Packages: []AddedPackage{{
+		Name: "carbonio-storages",
+		With: ComponentMTA,
+		On:   []Component{ComponentMTA},
+		Each: true,
+	}},
 })

@@ -1,69 +1,82 @@
 package platform
 
-// R26_9 has one type for all S3 stores but Amazon's, and logs mail to /var/log/carbonio.log only.
-// service-discover enters its servers in the directory itself.
-var R26_9 = register(Changes{
-	Release:       Release{26, 9, 0},
-	Gates:         []Gate{OneRepository, ValidLicence},
+// Release26_9 is Carbonio 26.9. It has a single connector type for all S3 stores except Amazon's, and logs mail
+// only to /var/log/carbonio.log. From this release on, service-discover registers its servers in LDAP itself.
+var Release26_9 = registerRelease(ReleaseChanges{
+	Release:       Release{Year: 26, Month: 9},
+	Gates:         []Gate{GateOneRepository, GateValidLicence},
 	DroppedStores: []string{"CustomS3", "ScalityS3", "Ceph", "MinIO"},
-	Packages: []Package{
-		{Name: "carbonio-preview-db", With: Preview, On: []Component{DBConnector, Database}},
-		{Name: "carbonio-license-service", With: Directory, On: []Component{Directory}},
-	},
-	Steps: []Step{
+	Packages: []AddedPackage{
 		{
-			Name: "confirmation", Commercial: true,
-			Says:   "the playbook asks whether it fits the repository, and an unattended run gets no further",
-			Advice: "for an unattended run, give ansible-playbook -e carbonio_auto_confirm_repository_and_playbook=true",
-			Source: Changelog.On("26.9: Pre-flight checks"),
+			Name: "carbonio-preview-db",
+			With: ComponentPreview,
+			On:   []Component{ComponentDBConnector, ComponentDatabase},
+		},
+		{
+			Name: "carbonio-license-service",
+			With: ComponentDirectory,
+			On:   []Component{ComponentDirectory},
+		},
+	},
+	Steps: []UpgradeStep{
+		{
+			Name:       "confirmation",
+			Commercial: true,
+			Says:       "the playbook asks whether it fits the repository, and an unattended run gets no further",
+			Advice:     "for an unattended run, give ansible-playbook -e carbonio_auto_confirm_repository_and_playbook=true",
+			Source:     SourceReleaseNotes.WithDetail("26.9: Pre-flight checks"),
 		},
 		{
 			Name:   "quota API",
 			Says:   "the V1 quota API is gone, and zmcomputequotausage no longer computes anything",
 			Advice: "before the upgrade, move scripts that read quotas to the V2 API",
-			Source: Changelog.On("26.9: Quota"),
+			Source: SourceReleaseNotes.WithDetail("26.9: Quota"),
 		},
 		{
-			Name: "carbonio-webui", With: Proxy,
+			Name:   "carbonio-webui",
+			With:   ComponentProxy,
 			Says:   "the package carbonio-webui is gone: your own scripts and playbooks can no longer install it",
 			Advice: "name these in its place: carbonio-{admin-console,admin-login,auth,calendars,contacts,login,mails,search,shell}-ui",
-			Source: Changelog.On("26.9: Webui meta-package removed"),
+			Source: SourceReleaseNotes.WithDetail("26.9: Webui meta-package removed"),
 		},
 		{
-			Name: "address book", Commercial: true,
-			Says:   "the LDAP address book moves from the Mobile module to Core, and its commands with it",
-			Advice: "after the upgrade, change the scripts that manage it",
-			Source: Changelog.On("26.9: LDAP address book"),
+			Name:       "address book",
+			Commercial: true,
+			Says:       "the LDAP address book moves from the Mobile module to Core, and its commands with it",
+			Advice:     "after the upgrade, change the scripts that manage it",
+			Source:     SourceReleaseNotes.WithDetail("26.9: LDAP address book"),
 		},
 		{
-			Name: "MongooseIM", With: Chats,
+			Name:   "MongooseIM",
+			With:   ComponentChats,
 			Says:   "each upgrade writes mongooseim.toml anew, from a template",
 			Advice: "if you changed /etc/carbonio/message-dispatcher/mongooseim.toml, keep a copy, and compare after the upgrade",
-			Source: Changelog.On("26.9: Chats"),
+			Source: SourceReleaseNotes.WithDetail("26.9: Chats"),
 		},
 		{
 			Name:   "module visibility",
 			Says:   "an empty visibility attribute no longer means enabled: modules may vanish from the web client",
 			Advice: "after the upgrade, review the features of each class of service, and the visibility keys of your own extensions",
-			Source: Changelog.On("26.9: Web client"),
+			Source: SourceReleaseNotes.WithDetail("26.9: Web client"),
 		},
 		{
 			Name:   "mail log",
 			Says:   "mail is logged to /var/log/carbonio.log only: whatever reads the system's mail log gets nothing more",
 			Advice: "point log archiving, log analysis and fail2ban at /var/log/carbonio.log",
-			Source: Changelog.On("26.9: Mail logs no longer duplicated"),
+			Source: SourceReleaseNotes.WithDetail("26.9: Mail logs no longer duplicated"),
 		},
 		{
 			Name:   "free/busy",
 			Says:   "free/busy information is no longer given without a login",
 			Advice: "after the upgrade, allow it again in the settings of each domain that needs it",
-			Source: Changelog.On("26.9: Security & Auth"),
+			Source: SourceReleaseNotes.WithDetail("26.9: Security & Auth"),
 		},
 		{
-			Name: "virtual IP addresses", With: Proxy,
+			Name:   "virtual IP addresses",
+			With:   ComponentProxy,
 			Says:   "zimbraVirtualIPAddress is deprecated: it still works, with a warning",
 			Advice: "give the domains that have it a virtual host name, so that the proxy picks their certificate by SNI",
-			Source: Changelog.On("26.9: Proxy"),
+			Source: SourceReleaseNotes.WithDetail("26.9: Proxy"),
 		},
 	},
 })

@@ -4,113 +4,128 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/xslices"
 )
 
 // A Node is one machine of the platform.
 type Node struct {
-	Name       string      `json:"name"` // fully qualified
+	Name       string      `json:"name"` // Name is the fully qualified host name.
 	Components []Component `json:"components,omitempty"`
-	// Address is the node's address inside the platform; the zero value when
-	// nothing names one. AddressFrom says who did: "/etc/hosts", "DNS", "inventory"
-	// for a node that is named by its address, or see [Node.Guessed].
-	Address     netip.Addr `json:"address,omitzero"`
-	AddressFrom string     `json:"address_from,omitempty"`
+
+	// Address is the address at which the other nodes reach this node. It is the zero value if it is unknown.
+	Address netip.Addr `json:"address,omitzero"`
+
+	// AddressFrom names the origin of Address: "/etc/hosts", "DNS", or "inventory" if the inventory lists the node
+	// by its IP address. For the remaining values, see [Node.HasGuessedAddress].
+	AddressFrom string `json:"address_from,omitempty"`
 }
 
-// Where an address is from that only ansible_host gives: before /etc/hosts and DNS were asked, as
-// in observations before 0.3.0, and after neither had the name.
+// These are the values of Node.AddressFrom.
 const (
-	ansibleHost = "ansible_host"
-	guessed     = "guessed from " + ansibleHost
+	addressFromHostsFile = "/etc/hosts"
+	addressFromDNS       = "DNS"
+	addressFromInventory = "inventory"
+
+	// addressFromAnsibleHost marks an address from ansible_host for which /etc/hosts and DNS have not been tried.
+	// Observations from before version 0.3.0 also contain it.
+	addressFromAnsibleHost = ansibleHostVar
+
+	// addressGuessedFromAnsibleHost marks an address from ansible_host for a node that /etc/hosts and DNS do not know.
+	addressGuessedFromAnsibleHost = "guessed from " + ansibleHostVar
 )
 
-// Guessed says whether the address is only the one by which the control node logs in. It may
-// be of a management network, over which the nodes do not reach each other.
-func (n Node) Guessed() bool { return n.AddressFrom == ansibleHost || n.AddressFrom == guessed }
+// ansibleHostVar is the inventory variable that holds the address at which Ansible logs in to a host.
+const ansibleHostVar = "ansible_host"
 
-// Has says whether the node holds any of the components; Every matches all nodes.
-func (n Node) Has(any ...Component) bool {
-	for _, c := range any {
-		if c == Every || slices.Contains(n.Components, c) {
+// HasGuessedAddress reports whether the node's address comes only from ansible_host. The control node logs in at
+// that address, but it may belong to a management network that the nodes do not use to reach each other.
+func (n Node) HasGuessedAddress() bool {
+	return n.AddressFrom == addressFromAnsibleHost || n.AddressFrom == addressGuessedFromAnsibleHost
+}
+
+// Has reports whether the node has at least one of the components. Every node has [ComponentAny].
+func (n Node) Has(components ...Component) bool {
+	for _, component := range components {
+		if component == ComponentAny || slices.Contains(n.Components, component) {
 			return true
 		}
 	}
 	return false
 }
 
-// At is the address of a port of the node; empty when no address is known.
-func (n Node) At(port int) string {
+// AddressWithPort returns "address:port" for dialling the node, or "" if its address is unknown.
+func (n Node) AddressWithPort(port int) string {
 	if !n.Address.IsValid() {
 		return ""
 	}
 	return netip.AddrPortFrom(n.Address, uint16(port)).String()
 }
 
-// A Topology is the platform as far as it is known: its nodes and, where there
-// is one, the inventory that named them.
+// A Topology is the known nodes of a platform, with the inventory that lists them, if there is one.
 type Topology struct {
 	Nodes     []Node     `json:"nodes"`
 	Inventory *Inventory `json:"inventory,omitempty"`
-	// Assumed says why components are what they are when no inventory named
-	// them; empty when one did.
+
+	// Assumed explains to the user how the components were determined without an inventory.
+	// It is empty if there is an inventory.
 	Assumed string `json:"assumed,omitempty"`
 }
 
-// Node finds a node by its name, whatever the case.
+// Node returns the node with the given name, ignoring case.
 func (t Topology) Node(name string) (Node, bool) {
-	for _, n := range t.Nodes {
-		if strings.EqualFold(n.Name, name) {
-			return n, true
+	for _, node := range t.Nodes {
+		if strings.EqualFold(node.Name, name) {
+			return node, true
 		}
 	}
 	return Node{}, false
 }
 
-// With returns the nodes that hold any of the components, in inventory order.
-func (t Topology) With(any ...Component) []Node {
-	var out []Node
-	for _, n := range t.Nodes {
-		if n.Has(any...) {
-			out = append(out, n)
-		}
-	}
-	return out
+// NodesWith returns the nodes that have at least one of the components, in inventory order.
+func (t Topology) NodesWith(components ...Component) []Node {
+	return xslices.Filter(t.Nodes, func(node Node) bool { return node.Has(components...) })
 }
 
-// Domain returns the mail domain to look up: default_domain of the inventory
-// where it is set, else the domain of the directory server (or, without one, of
-// the first node), which is the one carbonio-bootstrap creates (the installer's README).
-// It is empty where only Ansible knows it.
-func (t Topology) Domain() string {
+// MailDomain returns the platform's mail domain. That is the inventory's default_domain if it is set. Otherwise it
+// is the DNS domain of the directory server, which carbonio-bootstrap makes the mail domain (see the installer's
+// README), or else of the first node. It returns "" if only Ansible can evaluate default_domain.
+func (t Topology) MailDomain() string {
 	if t.Inventory != nil {
-		if v, ok := t.Inventory.GroupVar(Directory, "default_domain"); ok {
-			if v.Opaque != "" {
+		if variable, ok := t.Inventory.GroupVar(ComponentDirectory, "default_domain"); ok {
+			if variable.Opaque != "" {
 				return ""
 			}
-			return v.Value
+			return variable.Value
 		}
 	}
+
 	if len(t.Nodes) == 0 {
 		return ""
 	}
-	first := max(0, slices.IndexFunc(t.Nodes, func(n Node) bool { return n.Has(Directory) }))
-	_, domain, _ := strings.Cut(t.Nodes[first].Name, ".")
+
+	i := max(0, slices.IndexFunc(t.Nodes, func(node Node) bool { return node.Has(ComponentDirectory) }))
+	_, domain, _ := strings.Cut(t.Nodes[i].Name, ".")
 	return domain
 }
 
-// Webmail is the public name of the webmail, or why it cannot be used.
-func (t Topology) Webmail() (name, problem string) {
+// WebmailHostname returns the public name of the webmail, as set in the inventory.
+// If there is no usable name, it returns a message that explains why.
+func (t Topology) WebmailHostname() (name, problem string) {
+	var variable InventoryVar
 	if t.Inventory != nil {
-		v, _ := t.Inventory.GroupVar(Proxy, "webmailHostname")
-		if name = v.Value; v.Opaque != "" {
-			return "", "the inventory does not tell webmailHostname" // a finding of its own
-		}
+		variable, _ = t.Inventory.GroupVar(ComponentProxy, "webmailHostname")
 	}
+
 	switch {
-	case name == "":
+	case variable.Opaque != "":
+		// A separate finding explains why the value of webmailHostname is unknown.
+		return "", "the inventory does not tell webmailHostname"
+	case variable.Value == "":
 		return "", "the inventory sets no webmailHostname"
-	case !ValidFQDN(name): // the manual's own example is webmailPublicHostname
-		return "", "the inventory's webmailHostname is not a fully qualified name: " + name
+	case !IsValidFQDN(variable.Value):
+		// This is a likely mistake, because the Carbonio manual's example has the placeholder webmailPublicHostname.
+		return "", "the inventory's webmailHostname is not a fully qualified name: " + variable.Value
 	}
-	return name, ""
+	return variable.Value, ""
 }

@@ -8,57 +8,88 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A lineError is what is wrong at a line of a file.
+// A lineError is a syntax error at a known line of a file.
 type lineError struct {
-	line int
-	what string
+	line    int
+	message string
 }
 
-func (e lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e.what) }
+func (e lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e.message) }
 
-func (e lineError) in(file string) error { return fmt.Errorf("%s:%d: %s", file, e.line, e.what) }
+// inFile returns the error in the form "file:line: message".
+func (e lineError) inFile(file string) error { return fmt.Errorf("%s:%d: %s", file, e.line, e.message) }
 
 const (
-	tabIndents   = "a tab in the indentation: YAML is indented with spaces, in an empty line too"
-	bareTemplate = `a value that begins with {{ needs quotes around all of it: "{{ name }}"`
+	tabIndentMessage        = "a tab in the indentation: YAML is indented with spaces, in an empty line too"
+	unquotedTemplateMessage = `a value that begins with {{ needs quotes around all of it: "{{ name }}"`
 )
 
-var tabbed = regexp.MustCompile(`^ *-?\t`)
+var tabIndentPattern = regexp.MustCompile(`^ *-?\t`)
 
-// slips are the usual causes of what the library says, by its words and by the line.
-var slips = []struct {
-	says string
-	line *regexp.Regexp
-	what string
+// yamlMistakesByLine lists common YAML mistakes that can be recognised from the text of the offending line.
+var yamlMistakesByLine = []struct {
+	linePattern *regexp.Regexp
+	explanation string
 }{
-	{"", tabbed, tabIndents},
-	{"", regexp.MustCompile(`[:-] +\{\{`), bareTemplate},
-	{"", regexp.MustCompile("^```"), "a fence of Markdown: remove the lines that begin with ```"},
-	{"unknown anchor", nil, "a value that begins with * needs quotes, unless an anchor (&name) before it has that name"},
-	{"alphabetic or numeric", nil, "a value that begins with * or & needs quotes"},
-	{"cannot start any token", nil, "a value that begins with @, % or ` needs quotes"},
-	{"mapping values are not allowed", nil, `a key where none can be: look at its indentation, and at the ": " of the line before; a value that holds ": " needs quotes`},
-	{"could not find expected ':'", nil, `expected "key: value", with a space after the colon`},
-	{"did not find expected key", nil, "expected a key: the line is not indented as those before it are, or something follows a closing quote"},
-	{"did not find expected <document start>", nil, "the line is not indented as the first line is"},
-	{"did not find expected '-'", nil, "expected a dash: the line is not indented as the list before it is"},
-	{"without preceding whitespace", nil, "a comment needs a space before its #"},
-	{"incompatible YAML", nil, "only %YAML 1.1 is read: remove this line"},
-	{"unexpected end of stream", nil, "a quote that is never closed"},
-	{"escape character", nil, "a value with a backslash needs single quotes"},
-	{"hexadecimal", nil, "a value with a backslash needs single quotes"},
+	{tabIndentPattern, tabIndentMessage},
+	{regexp.MustCompile(`[:-] +\{\{`), unquotedTemplateMessage},
+	{regexp.MustCompile("^```"), "a fence of Markdown: remove the lines that begin with ```"},
 }
 
-// slip is what the library says of a line, in the words of who wrote it. Nothing of the file is
-// repeated: it may be a secret.
-func slip(content string, n int, says string) lineError {
-	lines := strings.Split(text.Newlines(content), "\n")
-	n = min(max(n, 1), len(lines))
-	for _, s := range slips {
-		if strings.Contains(says, s.says) && (s.line == nil || s.line.MatchString(lines[n-1])) {
-			return lineError{n, s.what}
+// yamlMistakesByMessage lists common YAML mistakes that can be recognised from the YAML library's error message.
+var yamlMistakesByMessage = []struct {
+	messagePart string
+	explanation string
+}{
+	{"unknown anchor", "a value that begins with * needs quotes, unless an anchor (&name) before it has that name"},
+	{"alphabetic or numeric", "a value that begins with * or & needs quotes"},
+	{"cannot start any token", "a value that begins with @, % or ` needs quotes"},
+	{
+		"mapping values are not allowed",
+		`a key where none can be: look at its indentation, and at the ": " of the line before; a value that holds ": " needs quotes`,
+	},
+	{"could not find expected ':'", `expected "key: value", with a space after the colon`},
+	{
+		"did not find expected key",
+		"expected a key: the line is not indented as those before it are, or something follows a closing quote",
+	},
+	{"did not find expected <document start>", "the line is not indented as the first line is"},
+	{"did not find expected '-'", "expected a dash: the line is not indented as the list before it is"},
+	{"without preceding whitespace", "a comment needs a space before its #"},
+	{"incompatible YAML", "only %YAML 1.1 is read: remove this line"},
+	{"unexpected end of stream", "a quote that is never closed"},
+	{"escape character", "a value with a backslash needs single quotes"},
+	{"hexadecimal", "a value with a backslash needs single quotes"},
+}
+
+// explainYAMLSyntaxError returns an error from the YAML library in terms that the file's author can act on.
+// The result quotes nothing from the file, because the content may be a secret.
+func explainYAMLSyntaxError(file, content string, err error) error {
+	if problem, ok := text.FindInvalidUTF8(content); ok {
+		return problem.AsFileError(file)
+	}
+
+	lineNumber, message := DescribeYAMLError(err)
+	lines := strings.Split(text.NormalizeNewlines(content), "\n")
+	lineNumber = min(max(lineNumber, 1), len(lines))
+
+	return lineError{lineNumber, describeYAMLMistake(lines[lineNumber-1], message)}.inFile(file)
+}
+
+// describeYAMLMistake returns the likely cause of the error message that the YAML library reported for a line.
+func describeYAMLMistake(line, message string) string {
+	for _, mistake := range yamlMistakesByLine {
+		if mistake.linePattern.MatchString(line) {
+			return mistake.explanation
 		}
 	}
-	says, _, _ = strings.Cut(says, "`")
-	return lineError{n, "not YAML: " + strings.TrimSpace(says)}
+	for _, mistake := range yamlMistakesByMessage {
+		if strings.Contains(message, mistake.messagePart) {
+			return mistake.explanation
+		}
+	}
+
+	// The library quotes the file's content in backticks, so the message is cut off there.
+	message, _, _ = strings.Cut(message, "`")
+	return "not YAML: " + strings.TrimSpace(message)
 }

@@ -5,25 +5,26 @@ import (
 	"unicode"
 )
 
-// IsBlank is isspace of C: a no-break space is no blank, though it is one to package strings.
+// IsBlank reports whether r is white space according to C's isspace.
+// Unlike in package strings, a no-break space does not count.
 func IsBlank(r rune) bool { return r == ' ' || '\t' <= r && r <= '\r' }
 
-// IsInvisible says whether a character shows as a blank, or as nothing.
+// IsInvisible reports whether r is displayed as a space or not displayed at all.
 func IsInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.In(r, unicode.Cc, unicode.Cf) }
 
-// Fields cuts a line into words as a C program does.
+// Fields returns the words of a line, split at ASCII white space as a C program would split them.
 func Fields(line string) []string { return strings.FieldsFunc(line, IsBlank) }
 
-// Trim takes the blanks off both ends as a C program does.
-func Trim(s string) string { return strings.TrimFunc(s, IsBlank) }
+// TrimBlanks returns s without leading and trailing ASCII white space, as a C program would trim it.
+func TrimBlanks(s string) string { return strings.TrimFunc(s, IsBlank) }
 
-var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+var newlineReplacer = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// Newlines ends each line with a line feed, for a reader to which a carriage return ends one
-// too, as it does to Python and systemd.
-func Newlines(s string) string {
+// NormalizeNewlines returns s with every CRLF and every lone CR replaced by LF.
+// Use it to imitate programs for which a CR also ends a line, such as Python and systemd.
+func NormalizeNewlines(s string) string {
 	if !strings.Contains(s, "\r") {
 		return s
 	}
-	return lineEnds.Replace(s)
+	return newlineReplacer.Replace(s)
 }

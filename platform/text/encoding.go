@@ -8,75 +8,86 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// Mark is the byte order mark, with which Windows begins a file.
-const Mark = "\ufeff"
+// ByteOrderMark is the UTF-8 byte order mark, which Windows editors put at the start of a file.
+const ByteOrderMark = "\ufeff"
 
-// CutMark is a text without its byte order mark, for a reader that passes over it.
-func CutMark(s string) string { return strings.TrimPrefix(s, Mark) }
-
-// enough is how many bytes tell an encoding.
-const enough = 4
-
-// Encoding finds the flaw of a file as a whole: it is in UTF-16 or UTF-32, or begins with a
-// byte order mark.
-func Encoding(file string) (Flaw, bool) {
-	switch {
-	case strings.HasPrefix(file, Mark):
-		return Flaw{Char: '\ufeff', Line: 1, Column: 1}, true
-	case strings.HasPrefix(file, "\xff\xfe\x00\x00"), strings.HasPrefix(file, "\x00\x00\xfe\xff"):
-		return Flaw{Encoding: utf32}, true
-	case strings.HasPrefix(file, "\xff\xfe"), strings.HasPrefix(file, "\xfe\xff"):
-		return Flaw{Encoding: utf16}, true
-	case len(file) < enough:
-	case file[0] != 0 && file[1] == 0 && file[2] != 0 && file[3] == 0:
-		return Flaw{Encoding: utf16LE}, true
-	case file[0] == 0 && file[1] != 0 && file[2] == 0 && file[3] != 0:
-		return Flaw{Encoding: utf16BE}, true
-	}
-	return Flaw{}, false
-}
-
-// The encodings, by the names that iconv knows.
+// These are the encodings that the package recognises, spelled as iconv expects them.
 const (
-	utf16   = "UTF-16" // with a mark, as PowerShell's > writes it
-	utf16LE = "UTF-16LE"
-	utf16BE = "UTF-16BE"
-	utf32   = "UTF-32"
-	windows = "WINDOWS-1252" // a guess, for what is not UTF-8
+	encodingUTF16       = "UTF-16" // UTF-16 with a byte order mark, which PowerShell's > operator writes.
+	encodingUTF16LE     = "UTF-16LE"
+	encodingUTF16BE     = "UTF-16BE"
+	encodingUTF32       = "UTF-32"
+	encodingWindows1252 = "WINDOWS-1252" // Any other text that is not valid UTF-8 is assumed to be Windows-1252.
 )
 
-// NewReader gives a file as it was meant: UTF-16 as UTF-8, and without a byte order mark. It is
-// for the files of which we are the reader.
-func NewReader(r io.Reader) io.Reader {
-	b := bufio.NewReader(r)
-	head, err := b.Peek(enough)
-	if err != nil { // Peek has taken it, and r may not say it twice
-		return io.MultiReader(strings.NewReader(CutMark(string(head))), failing{err})
-	}
-	flaw, _ := Encoding(string(head))
+// encodingSniffBytes is the number of leading bytes needed to recognise the encoding of a file.
+const encodingSniffBytes = 4
+
+// TrimByteOrderMark returns s without a leading byte order mark. Use it to imitate a program that ignores the mark.
+func TrimByteOrderMark(s string) string { return strings.TrimPrefix(s, ByteOrderMark) }
+
+// FindFileEncodingProblem returns a problem if the content of a file is UTF-16 or UTF-32,
+// or starts with a byte order mark. It inspects only the first bytes.
+func FindFileEncodingProblem(content string) (EncodingProblem, bool) {
 	switch {
-	case strings.HasPrefix(string(head), gzipped):
-		return failing{errCompressed}
-	case flaw.Encoding == utf16, flaw.Encoding == utf16LE:
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(b)
-	case flaw.Encoding == utf16BE:
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(b)
-	case flaw.Char != 0:
-		_, _ = b.Discard(len(Mark)) // it has been read
+	case strings.HasPrefix(content, ByteOrderMark):
+		return EncodingProblem{Char: '\ufeff', Line: 1, Column: 1}, true
+	case strings.HasPrefix(content, "\xff\xfe\x00\x00"), strings.HasPrefix(content, "\x00\x00\xfe\xff"):
+		return EncodingProblem{Encoding: encodingUTF32}, true
+	case strings.HasPrefix(content, "\xff\xfe"), strings.HasPrefix(content, "\xfe\xff"):
+		return EncodingProblem{Encoding: encodingUTF16}, true
+	case len(content) < encodingSniffBytes:
+		return EncodingProblem{}, false
 	}
-	return b
+
+	// Without a byte order mark, UTF-16 is recognised by the zero that accompanies each ASCII character.
+	switch {
+	case content[0] != 0 && content[1] == 0 && content[2] != 0 && content[3] == 0:
+		return EncodingProblem{Encoding: encodingUTF16LE}, true
+	case content[0] == 0 && content[1] != 0 && content[2] == 0 && content[3] != 0:
+		return EncodingProblem{Encoding: encodingUTF16BE}, true
+	}
+	return EncodingProblem{}, false
 }
 
-type failing struct{ err error }
-
-func (f failing) Read([]byte) (int, error) { return 0, f.err }
-
-// Decode is [NewReader] for a file that has been read.
-func Decode(file string) string {
-	if flaw, _ := Encoding(file); flaw.Encoding == "" {
-		return CutMark(file)
+// NewUTF8Reader returns a reader that converts UTF-16 to UTF-8 and drops a byte order mark.
+// It fails on gzip data. Use it for files that are meant for carbonio-check itself.
+func NewUTF8Reader(r io.Reader) io.Reader {
+	buffered := bufio.NewReader(r)
+	head, err := buffered.Peek(encodingSniffBytes)
+	if err != nil {
+		// Peek has consumed the error, and r may not return it again, so the returned reader replays it.
+		return io.MultiReader(strings.NewReader(TrimByteOrderMark(string(head))), errorReader{err})
 	}
-	var b strings.Builder
-	_, _ = io.Copy(&b, NewReader(strings.NewReader(file))) // what cannot be decoded is replaced
-	return b.String()
+
+	problem, _ := FindFileEncodingProblem(string(head))
+	switch {
+	case strings.HasPrefix(string(head), gzipMagic):
+		return errorReader{errCompressed}
+	case problem.Encoding == encodingUTF16, problem.Encoding == encodingUTF16LE:
+		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(buffered)
+	case problem.Encoding == encodingUTF16BE:
+		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(buffered)
+	case problem.Char != 0:
+		_, _ = buffered.Discard(len(ByteOrderMark)) // Discard cannot fail, because the bytes are already buffered.
+	}
+	return buffered
+}
+
+// An errorReader is an io.Reader that always fails with the same error.
+type errorReader struct{ err error }
+
+func (r errorReader) Read([]byte) (int, error) { return 0, r.err }
+
+// DecodeToUTF8 returns the content of a file converted from UTF-16, if necessary, and without a byte order mark.
+// It is [NewUTF8Reader] for content that is already in memory.
+func DecodeToUTF8(content string) string {
+	if problem, _ := FindFileEncodingProblem(content); problem.Encoding == "" {
+		return TrimByteOrderMark(content)
+	}
+
+	// Copy cannot fail here, because the decoder replaces invalid input instead of rejecting it.
+	var decoded strings.Builder
+	_, _ = io.Copy(&decoded, NewUTF8Reader(strings.NewReader(content)))
+	return decoded.String()
 }

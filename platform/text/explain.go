@@ -7,55 +7,77 @@ import (
 	"strings"
 )
 
-// Explain names the flaw that is the cause of err, which begins with "file:line" and with which
-// read refused the content. A flaw is the cause if read gets further with the content as it
-// looks. Otherwise the result is err.
-func Explain(file, content string, err error, read func(content string) error) error {
-	content = Newlines(content)
-	cause, found := Find(content)
+// ExplainParseError improves err, the error with which parse rejected the content of a file.
+// It parses the content again with invisible and look-alike characters replaced. If that changes the outcome,
+// it returns an error that names the character; otherwise it returns err.
+//
+// The message of err should start with "file:line", so that the character nearest to that line is blamed.
+func ExplainParseError(file, content string, err error, parse func(content string) error) error {
+	content = NormalizeNewlines(content)
+	cause, found := FindProblem(content)
 	if !found {
 		return err
 	}
-	if again := read(Clean(content)); again != nil && again.Error() == err.Error() {
+
+	if retryErr := parse(ReplaceOddCharacters(content)); retryErr != nil && retryErr.Error() == err.Error() {
 		return err
 	}
-	var at, n int
-	_, _ = fmt.Sscanf(strings.TrimPrefix(err.Error(), file), ":%d", &at) // without a line it is the first
-	found = false
-	for line := range strings.Lines(content) { // the last one up to there, else the next
-		if n++; found && n > at {
+
+	// If the error names no line, errorLine stays 0 and the first problem in the file is blamed.
+	var errorLine int
+	_, _ = fmt.Sscanf(strings.TrimPrefix(err.Error(), file), ":%d", &errorLine)
+
+	if nearest, found := findProblemNearLine(content, errorLine); found {
+		cause = nearest
+	}
+	return cause.AsFileError(file)
+}
+
+// findProblemNearLine returns the last problem up to and including targetLine or, if there is none,
+// the first problem after it. It ignores comments that start with #.
+func findProblemNearLine(content string, targetLine int) (nearest EncodingProblem, found bool) {
+	lineNumber := 0
+	for line := range strings.Lines(content) {
+		lineNumber++
+		if found && lineNumber > targetLine {
 			break
 		}
+
 		line, _, _ = strings.Cut(line, "#")
-		if f, ok := InLine(n, line); ok {
-			cause, found = f, true
+		if problem, ok := FindProblemInLine(lineNumber, line); ok {
+			nearest, found = problem, true
 		}
 	}
-	return cause.In(file)
+	return nearest, found
 }
 
-// Misread finds the first flaw because of which read, which refuses nothing, makes something
-// else of a file than of the file as it looks. One in a comment, say, is none.
-func Misread(file string, read func(file string) any) (Flaw, bool) {
-	if flaw, _ := Encoding(file); flaw.Encoding != "" {
-		return flaw, true
+// FindMisreading returns the first problem that makes parse read the content differently from how an editor
+// shows it. It is for parsers that never return an error. A problem that does not change the result of parse,
+// such as an odd character in a comment, is ignored.
+func FindMisreading(content string, parse func(content string) any) (EncodingProblem, bool) {
+	if problem, _ := FindFileEncodingProblem(content); problem.Encoding != "" {
+		return problem, true
 	}
-	if _, found := InLine(0, file); !found {
-		return Flaw{}, false
+	if _, found := FindProblemInLine(0, content); !found {
+		return EncodingProblem{}, false
 	}
-	lines, is := strings.SplitAfter(file, "\n"), read(file)
-	differs := func(last int) bool {
-		clean := Clean(Newlines(strings.Join(lines[:last+1], "")))
-		return !reflect.DeepEqual(is, read(clean+strings.Join(lines[last+1:], "")))
+
+	lines := strings.SplitAfter(content, "\n")
+	original := parse(content)
+	changesWhenCleanedUpTo := func(lastIndex int) bool {
+		cleaned := ReplaceOddCharacters(NormalizeNewlines(strings.Join(lines[:lastIndex+1], "")))
+		rest := strings.Join(lines[lastIndex+1:], "")
+		return !reflect.DeepEqual(original, parse(cleaned+rest))
 	}
-	if !differs(len(lines) - 1) {
-		return Flaw{}, false
+	if !changesWhenCleanedUpTo(len(lines) - 1) {
+		return EncodingProblem{}, false
 	}
-	i := sort.Search(len(lines), differs)
-	return InLine(i+1, lines[i])
+
+	i := sort.Search(len(lines), changesWhenCleanedUpTo)
+	return FindProblemInLine(i+1, lines[i])
 }
 
-// Misleads is the sentence of a finding about a flaw.
-func (f Flaw) Misleads(file, reader string) string {
-	return fmt.Sprintf("%s has %s: %s does not read what an editor shows", file, f, reader)
+// DescribeMisreading returns the message for a finding that the named program misreads the file because of p.
+func (p EncodingProblem) DescribeMisreading(file, program string) string {
+	return fmt.Sprintf("%s has %s: %s does not read what an editor shows", file, p, program)
 }

@@ -16,7 +16,7 @@ import (
 	"carbonio-check/platform/text"
 )
 
-var flawed = []struct{ file, has, mended string }{
+var problemCases = []struct{ file, description, fixed string }{
 	{"\ufeffa b\n", "a byte order mark at line 1, column 1", "a b\n"},
 	{"a\r\né\u00a0b\u00a0\n", "a no-break space at line 2, column 2", "a\r\né b \n"},
 	{"a\u200b\n", "a zero-width space at line 1, column 2", "a\n"},
@@ -34,78 +34,79 @@ var flawed = []struct{ file, has, mended string }{
 	{"\xff\xfe\x00\x00a\x00\x00\x00", "the encoding UTF-32", "a"},
 }
 
-func TestFlawsAreNamed(t *testing.T) {
-	for _, c := range flawed {
-		f, _ := text.Find(c.file)
-		assert.Equal(t, c.has, f.String())
+func TestProblemsAreNamed(t *testing.T) {
+	for _, c := range problemCases {
+		problem, _ := text.FindProblem(c.file)
+		assert.Equal(t, c.description, problem.String())
 	}
-	_, found := text.Find("café\t\ufffd\r\n")
+	_, found := text.FindProblem("café\t\ufffd\r\n")
 	assert.False(t, found)
 }
 
-func TestMendMayBePastedTwice(t *testing.T) {
+func TestFixCommandIsIdempotent(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the commands are GNU's")
 	}
 	file := filepath.Join(t.TempDir(), "it's a file")
 	for _, locale := range []string{"C", "C.UTF-8"} {
-		for _, c := range flawed {
+		for _, c := range problemCases {
 			require.NoError(t, os.WriteFile(file, []byte(c.file), 0o600))
-			f, _ := text.Find(c.file)
-			said, err := exec.Command("sh", "-c", "export LC_ALL="+locale+strings.Repeat("\n"+f.Mend(file), 2)).CombinedOutput()
-			require.NoError(t, err, "%s", said)
+			problem, _ := text.FindProblem(c.file)
+			output, err := exec.Command("sh", "-c", "export LC_ALL="+locale+strings.Repeat("\n"+problem.FixCommand(file), 2)).CombinedOutput()
+			require.NoError(t, err, "%s", output)
+
 			got, _ := os.ReadFile(file)
-			assert.Equal(t, c.mended, string(got), "%s: %s", f.Mend(file), said)
+			assert.Equal(t, c.fixed, string(got), "%s: %s", problem.FixCommand(file), output)
 			info, _ := os.Stat(file)
 			assert.EqualValues(t, 0o600, info.Mode())
 		}
 	}
-	assert.Empty(t, text.Flaw{Encoding: "; reboot"}.Mend(file), "it may come from a file of observations")
+	assert.Empty(t, text.EncodingProblem{Encoding: "; reboot"}.FixCommand(file), "it may come from a file of observations")
 }
 
-func TestMendFindsALineThatHasMoved(t *testing.T) {
+func TestFixCommandFindsMovedLine(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the commands are GNU's")
 	}
 	file := filepath.Join(t.TempDir(), "inventory")
-	f, _ := text.Find("it's=a–b\n")
+	problem, _ := text.FindProblem("it's=a–b\n")
 	require.NoError(t, os.WriteFile(file, []byte("password=c–d\nit's=a–b\n"), 0o600))
-	require.NoError(t, exec.Command("sh", "-c", f.MendAt(file, "it's")).Run())
+	require.NoError(t, exec.Command("sh", "-c", problem.FixCommandForKey(file, "it's")).Run())
 	got, _ := os.ReadFile(file)
 	assert.Equal(t, "password=c–d\nit's=a-b\n", string(got))
 }
 
 func TestDecode(t *testing.T) {
 	for _, file := range []string{"aé", "\ufeffaé", "\xff\xfea\x00\xe9\x00", "\xfe\xff\x00a\x00\xe9", "a\x00\xe9\x00", "\x00a\x00\xe9"} {
-		assert.Equal(t, "aé", text.Decode(file))
-		got, err := io.ReadAll(text.NewReader(iotest.OneByteReader(strings.NewReader(file))))
+		assert.Equal(t, "aé", text.DecodeToUTF8(file))
+		got, err := io.ReadAll(text.NewUTF8Reader(iotest.OneByteReader(strings.NewReader(file))))
 		require.NoError(t, err)
 		assert.Equal(t, "aé", string(got))
 	}
 }
 
-func TestBlanksAreThoseOfC(t *testing.T) {
+func TestBlanksMatchC(t *testing.T) {
 	assert.Equal(t, []string{"a\u00a0b", "c"}, text.Fields(" a\u00a0b\tc\r"))
-	assert.Equal(t, "\u00a0a", text.Trim(" \u00a0a\r\n"))
-	assert.Equal(t, "a\nb\nc\n", text.Newlines("a\r\nb\rc\n"))
-	assert.Equal(t, `a "b"`, text.Clean("\ufeffa\u00a0“b”\r"))
+	assert.Equal(t, "\u00a0a", text.TrimBlanks(" \u00a0a\r\n"))
+	assert.Equal(t, "a\nb\nc\n", text.NormalizeNewlines("a\r\nb\rc\n"))
+	assert.Equal(t, `a "b"`, text.ReplaceOddCharacters("\ufeffa\u00a0“b”\r"))
 }
 
 func TestLimit(t *testing.T) {
-	_, err := text.Read("f", strings.NewReader("abc"), 3)
+	_, err := text.ReadLimited("f", strings.NewReader("abc"), 3)
 	require.NoError(t, err)
-	_, err = text.Read("f", strings.NewReader("abcd"), 3)
+	_, err = text.ReadLimited("f", strings.NewReader("abcd"), 3)
 	require.EqualError(t, err, "f is larger than 3 bytes")
 	_, err = text.ReadFile(t.TempDir(), 3)
 	require.ErrorContains(t, err, "is not a regular file")
 }
 
 func FuzzClean(f *testing.F) {
-	for _, c := range flawed {
+	for _, c := range problemCases {
 		f.Add(c.file)
 	}
 	f.Fuzz(func(t *testing.T, file string) {
-		flaw, found := text.Find(text.Clean(text.Decode(file)))
-		assert.False(t, found, "%s", flaw)
+		problem, found := text.FindProblem(text.ReplaceOddCharacters(text.DecodeToUTF8(file)))
+		assert.False(t, found, "%s", problem)
 	})
 }

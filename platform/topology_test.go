@@ -12,13 +12,14 @@ import (
 func TestTopology(t *testing.T) {
 	inv, err := ReadInventory("testdata/ha-25.6.ini")
 	require.NoError(t, err)
-	top := inv.Topology()
-	require.Len(t, top.Nodes, 15)
-	require.Equal(t, Node{Name: "svc1.example.com", Components: []Component{Kafka, ZooKeeper, Database, Directory, Mesh}}, top.Nodes[0])
-	require.Equal(t, Node{Name: "mbox1.example.com", Components: []Component{DBConnector, Mailstore}}, top.Nodes[3])
-	require.Equal(t, "example.com", top.Domain())
-	require.Equal(t, inv, top.Inventory)
-	require.Empty(t, top.Assumed)
+
+	topology := inv.Topology()
+	require.Len(t, topology.Nodes, 15)
+	require.Equal(t, Node{Name: "svc1.example.com", Components: []Component{ComponentKafka, ComponentZooKeeper, ComponentDatabase, ComponentDirectory, ComponentMesh}}, topology.Nodes[0])
+	require.Equal(t, Node{Name: "mbox1.example.com", Components: []Component{ComponentDBConnector, ComponentMailstore}}, topology.Nodes[3])
+	require.Equal(t, "example.com", topology.MailDomain())
+	require.Equal(t, inv, topology.Inventory)
+	require.Empty(t, topology.Assumed)
 
 	inv, err = ReadInventory("testdata/rur-26.6.ini")
 	require.NoError(t, err)
@@ -26,7 +27,7 @@ func TestTopology(t *testing.T) {
 }
 
 func TestTopologyOfGroupsAndAddresses(t *testing.T) {
-	inv := parse(t, `lb.example.com
+	inv := mustParseInventory(t, `lb.example.com
 [stores]
 MBOX1.example.com ansible_host=10.0.0.7
 mbox2.example.com ansible_host=bastion
@@ -38,23 +39,23 @@ mbox1.example.com
 `)
 	require.Equal(t, []Node{
 		{Name: "lb.example.com"},
-		{Name: "MBOX1.example.com", Components: []Component{MTA, Mailstore}, Address: netip.MustParseAddr("10.0.0.7"), AddressFrom: "ansible_host"},
-		{Name: "mbox2.example.com", Components: []Component{Mailstore}},
-		{Name: "10.0.0.9", Components: []Component{MTA}, Address: netip.MustParseAddr("10.0.0.9"), AddressFrom: "inventory"},
+		{Name: "MBOX1.example.com", Components: []Component{ComponentMTA, ComponentMailstore}, Address: netip.MustParseAddr("10.0.0.7"), AddressFrom: "ansible_host"},
+		{Name: "mbox2.example.com", Components: []Component{ComponentMailstore}},
+		{Name: "10.0.0.9", Components: []Component{ComponentMTA}, Address: netip.MustParseAddr("10.0.0.9"), AddressFrom: "inventory"},
 	}, inv.Topology().Nodes)
 }
 
-func TestHostVars(t *testing.T) {
-	inv := parse(t, "[all:vars]\na=all\nb=all\nc=all\n[up:children]\ng\n[up:vars]\na=up\nb=up\n[g]\nx.y.z a=own\n[other]\no.y.z\n")
-	require.Equal(t, map[string]string{"x.y.z": "own", "o.y.z": "all"}, inv.HostVars("a"))
-	require.Equal(t, map[string]string{"x.y.z": "up", "o.y.z": "all"}, inv.HostVars("b"))
-	require.Equal(t, map[string]string{"x.y.z": "all", "o.y.z": "all"}, inv.HostVars("c"))
-	require.Empty(t, inv.HostVars("d"))
+func TestKnownValuesByHost(t *testing.T) {
+	inv := mustParseInventory(t, "[all:vars]\na=all\nb=all\nc=all\n[up:children]\ng\n[up:vars]\na=up\nb=up\n[g]\nx.y.z a=own\n[other]\no.y.z\n")
+	require.Equal(t, map[string]string{"x.y.z": "own", "o.y.z": "all"}, inv.KnownValuesByHost("a"))
+	require.Equal(t, map[string]string{"x.y.z": "up", "o.y.z": "all"}, inv.KnownValuesByHost("b"))
+	require.Equal(t, map[string]string{"x.y.z": "all", "o.y.z": "all"}, inv.KnownValuesByHost("c"))
+	require.Empty(t, inv.KnownValuesByHost("d"))
 }
 
 func TestResolve(t *testing.T) {
 	addr := netip.MustParseAddr
-	top := Topology{Nodes: []Node{
+	topology := Topology{Nodes: []Node{
 		{Name: "Hosts.example.com"},
 		{Name: "loop.example.com"},
 		{Name: "six.example.com"},
@@ -66,7 +67,8 @@ func TestResolve(t *testing.T) {
 		"loop.example.com":  {addr("127.0.1.1")},
 		"zero.example.com":  {addr("0.0.0.0"), addr("::1")},
 	}
-	got := top.Resolve(hosts, func(name string) ([]netip.Addr, error) {
+
+	got := topology.ResolveAddresses(hosts, func(name string) ([]netip.Addr, error) {
 		switch name {
 		case "loop.example.com":
 			return []netip.Addr{addr("fd00::3"), addr("::ffff:10.0.0.3")}, nil
@@ -84,31 +86,31 @@ func TestResolve(t *testing.T) {
 		{Name: "none.example.com"},
 		{Name: "zero.example.com"},
 	}, got.Nodes)
-	require.False(t, top.Nodes[1].Address.IsValid(), "the topology it was made of has changed")
+	require.False(t, topology.Nodes[1].Address.IsValid(), "the topology it was made of has changed")
 }
 
-func TestWithoutInventory(t *testing.T) {
+func TestTopologyWithoutInventory(t *testing.T) {
 	lone := ParseHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n0.0.0.0 ads.example.com\n8.8.8.8 dns.google.com\n10.0.0.9 a.dmz.example.com\n")
-	alone := WithoutInventory("core.example.com", nil, lone)
+	alone := TopologyWithoutInventory("core.example.com", nil, lone)
 	require.Equal(t, "no inventory given: checking this as a single-server installation", alone.Assumed)
 	require.Len(t, alone.Nodes, 1)
 	require.Len(t, alone.Nodes[0].Components, len(Components)-4)
-	require.False(t, alone.Nodes[0].Has(Kafka, ZooKeeper, Replica, DBConnector))
+	require.False(t, alone.Nodes[0].Has(ComponentKafka, ComponentZooKeeper, ComponentDirectoryReplica, ComponentDBConnector))
 	require.False(t, alone.Nodes[0].Address.IsValid())
 
 	many := ParseHosts("10.0.0.1 core.example.com core\n10.0.0.1 mail.example.com\n10.0.0.2 mbox1.example.com mbox1\nfd00::2 mbox1.example.com\n10.0.0.2 alias.example.com\nproxy1.example.com 10.0.0.3\n")
-	unknown := WithoutInventory("CORE.example.com", nil, many)
+	unknown := TopologyWithoutInventory("CORE.example.com", nil, many)
 	require.Equal(t, []Node{
 		{Name: "CORE.example.com", Address: netip.MustParseAddr("10.0.0.1"), AddressFrom: "/etc/hosts"},
 		{Name: "mbox1.example.com", Address: netip.MustParseAddr("10.0.0.2"), AddressFrom: "/etc/hosts"},
 	}, unknown.Nodes)
 	require.Equal(t, "no inventory: the components of the nodes are unknown; give an inventory with -i", unknown.Assumed)
 
-	installed := WithoutInventory("core.example.com", []Component{MTA}, many)
-	require.Equal(t, []Component{MTA}, installed.Nodes[0].Components)
+	installed := TopologyWithoutInventory("core.example.com", []Component{ComponentMTA}, many)
+	require.Equal(t, []Component{ComponentMTA}, installed.Nodes[0].Components)
 	require.Empty(t, installed.Nodes[1].Components)
 	require.Contains(t, installed.Assumed, "those of its packages, those of the other nodes are unknown")
-	require.Len(t, WithoutInventory("debian", nil, many).Nodes, 1)
+	require.Len(t, TopologyWithoutInventory("debian", nil, many).Nodes, 1)
 }
 
 func TestManagementAddressesCountLast(t *testing.T) {
@@ -120,7 +122,8 @@ neither.example.com ansible_host=10.9.0.3
 10.0.0.4 ansible_host=10.9.0.4
 `))
 	require.NoError(t, err)
-	got := inv.Topology().Resolve(map[string][]netip.Addr{"hosts.example.com": {addr("10.0.0.1")}}, func(name string) ([]netip.Addr, error) {
+
+	got := inv.Topology().ResolveAddresses(map[string][]netip.Addr{"hosts.example.com": {addr("10.0.0.1")}}, func(name string) ([]netip.Addr, error) {
 		return map[string][]netip.Addr{"dns.example.com": {addr("10.0.0.2")}}[name], nil
 	})
 	require.Equal(t, []Node{
@@ -131,13 +134,14 @@ neither.example.com ansible_host=10.9.0.3
 	}, got.Nodes)
 }
 
-func TestAgreed(t *testing.T) {
-	view := func(address, from string) Topology {
+func TestWithMajorityAddresses(t *testing.T) {
+	topologyWith := func(address, from string) Topology {
 		return Topology{Nodes: []Node{{Name: "a.example.com", Address: netip.MustParseAddr(address), AddressFrom: from}}}
 	}
-	guess, right, stale := view("10.9.0.1", guessed), view("10.0.0.1", "DNS"), view("10.0.0.99", "/etc/hosts")
-	require.Equal(t, right, guess.Agreed([]Topology{guess, guess, right, {}}))
-	require.Equal(t, right, stale.Agreed([]Topology{stale, right, right}))
-	require.Equal(t, right, guess.Agreed([]Topology{right, stale}))
-	require.Equal(t, view("10.9.0.1", guessed), guess.Agreed([]Topology{guess}))
+
+	guess, right, stale := topologyWith("10.9.0.1", addressGuessedFromAnsibleHost), topologyWith("10.0.0.1", "DNS"), topologyWith("10.0.0.99", "/etc/hosts")
+	require.Equal(t, right, guess.WithMajorityAddresses([]Topology{guess, guess, right, {}}))
+	require.Equal(t, right, stale.WithMajorityAddresses([]Topology{stale, right, right}))
+	require.Equal(t, right, guess.WithMajorityAddresses([]Topology{right, stale}))
+	require.Equal(t, topologyWith("10.9.0.1", addressGuessedFromAnsibleHost), guess.WithMajorityAddresses([]Topology{guess}))
 }

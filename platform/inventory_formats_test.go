@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// That Ansible does the same with such files is tested in fixtures/real.
+// The tests in fixtures/real verify that Ansible itself treats these files in the same way.
 
-func TestRefusalsNameTheirCause(t *testing.T) {
+func TestParseErrorsNameTheirCause(t *testing.T) {
 	const vars = "all:\n  vars:\n    k: "
 	for content, want := range map[string]string{
 		vars + "{{ hunter2 }}":       `inv:3: a value that begins with {{ needs quotes`,
@@ -57,22 +57,25 @@ func TestFormsThatAnsibleReads(t *testing.T) {
 	}
 }
 
-func TestFolderWithINI(t *testing.T) {
+func TestDirectoryWithINIFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("hosts.ini", []byte("[a]\n"), 0o600))
+
 	_, err := ReadInventory(".")
 	assert.ErrorContains(t, err, "-i hosts.ini")
 	require.NoError(t, os.WriteFile("more", []byte("\ufeff[b]\n"), 0o600))
+
 	_, err = ReadInventory("hosts.ini", "more")
 	assert.ErrorContains(t, err, "more has a byte order mark")
 }
 
-// Ansible passes over one mark, and takes a second for an indentation.
-func TestVariablesBehindTwoMarks(t *testing.T) {
+// Ansible skips one byte order mark, but treats a second one as indentation.
+func TestVarsFileWithTwoByteOrderMarks(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("inv", []byte("[a]\nb\n"), 0o600))
 	require.NoError(t, os.Mkdir("group_vars", 0o700))
 	require.NoError(t, os.WriteFile("group_vars/all.yml", []byte("\ufeff\ufeffk: 1\nl: 2\n"), 0o600))
+
 	_, err := ReadInventory("inv")
 	assert.ErrorContains(t, err, "all.yml has a byte order mark at line 1, column 1")
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// extracted writes the files of an archive into a new folder.
-func extracted(t *testing.T, archive string) string {
+// extractArchive writes the files of a txtar archive into a new directory and returns its path.
+func extractArchive(t *testing.T, archive string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, f := range txtar.Parse([]byte(archive)).Files {
@@ -24,8 +24,8 @@ func extracted(t *testing.T, archive string) string {
 	return dir
 }
 
-// The order is the one that Ansible documents; fixtures/real compares with Ansible itself.
-func TestWhoSaysItLastWins(t *testing.T) {
+// The expected precedence is the one that Ansible documents. The tests in fixtures/real compare with Ansible itself.
+func TestVariablePrecedence(t *testing.T) {
 	const head = "-- inventory --\n[g]\na.example.com\nb.example.com\n[up:children]\ng\n[all:vars]\nk=all\n"
 	for _, c := range []struct{ name, more, a, b string }{
 		{"all", "", "all", "all"},
@@ -41,16 +41,16 @@ func TestWhoSaysItLastWins(t *testing.T) {
 		{"a template that names another", "[g:vars]\nk={{ other }}\nother=x\n", "x", "x"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inv, err := ReadInventory(filepath.Join(extracted(t, head+c.more), "inventory"))
+			inv, err := ReadInventory(filepath.Join(extractArchive(t, head+c.more), "inventory"))
 			require.NoError(t, err)
-			assert.Equal(t, map[string]string{"a.example.com": c.a, "b.example.com": c.b}, inv.HostVars("k"))
+			assert.Equal(t, map[string]string{"a.example.com": c.a, "b.example.com": c.b}, inv.KnownValuesByHost("k"))
 		})
 	}
 }
 
-// What only Ansible knows is not known here: neither missing nor wrong.
+// A value that only Ansible can evaluate must be marked as opaque, rather than be missing or wrong.
 func TestOpaqueValues(t *testing.T) {
-	dir := extracted(t, `-- inventory --
+	dir := extractArchive(t, `-- inventory --
 [g]
 a.example.com
 [g:vars]
@@ -68,19 +68,20 @@ $ANSIBLE_VAULT;1.1;AES256
 `)
 	inv, err := ReadInventory(filepath.Join(dir, "inventory"))
 	require.NoError(t, err)
-	require.Equal(t, Vaulted, inv.Values("anything")["a.example.com"].Opaque, "a file that is encrypted may set anything")
+	require.Equal(t, OpaqueVaulted, inv.VarByHost("anything")["a.example.com"].Opaque, "a file that is encrypted may set anything")
 	inv.Beside = inv.Beside[:1]
-	for key, want := range map[string]Opaque{"filter": Templated, "itself": Templated, "web": Templated, "one": Vaulted} {
-		assert.Equal(t, want, inv.Values(key)["a.example.com"].Opaque, key)
-		assert.Empty(t, inv.HostVars(key), key)
+	for key, want := range map[string]OpaqueReason{"filter": OpaqueTemplated, "itself": OpaqueTemplated, "web": OpaqueTemplated, "one": OpaqueVaulted} {
+		assert.Equal(t, want, inv.VarByHost(key)["a.example.com"].Opaque, key)
+		assert.Empty(t, inv.KnownValuesByHost(key), key)
 	}
-	assert.Empty(t, inv.Values("none"))
-	top := inv.Topology()
-	assert.Equal(t, "example.com", top.Domain())
+	assert.Empty(t, inv.VarByHost("none"))
+
+	topology := inv.Topology()
+	assert.Equal(t, "example.com", topology.MailDomain())
 }
 
-func TestAFolderOfInventories(t *testing.T) {
-	dir := extracted(t, `-- 01-nodes --
+func TestInventoryDirectory(t *testing.T) {
+	dir := extractArchive(t, `-- 01-nodes --
 [kafka]
 svc1.example.com broker_id=1
 -- 02.yml --
@@ -107,21 +108,22 @@ w: 2
 	require.Equal(t, filepath.Join(dir, "01-nodes"), inv.File)
 	require.Equal(t, []string{filepath.Join(dir, "02.yml"), filepath.Join(dir, "sub/03")}, inv.Others)
 	require.Len(t, inv.Members("kafka"), 3)
-	require.Equal(t, map[string]string{"svc1.example.com": "7"}, inv.HostVars("broker_id"), "the later file wins")
-	require.Len(t, inv.HostVars("k"), 3)
-	require.Len(t, inv.HostVars("w"), 3)
-	require.Len(t, inv.HostVars("z"), 3)
+	require.Equal(t, map[string]string{"svc1.example.com": "7"}, inv.KnownValuesByHost("broker_id"), "the later file wins")
+	require.Len(t, inv.KnownValuesByHost("k"), 3)
+	require.Len(t, inv.KnownValuesByHost("w"), 3)
+	require.Len(t, inv.KnownValuesByHost("z"), 3)
+
 	more, _ := inv.Group("kafka_more")
 	require.Equal(t, "k", more.Vars[0].Key, "a merge stands for what it names")
 }
 
 func TestSlowAliasesWithoutEnd(t *testing.T) {
-	dir := extracted(t, "-- a.yml --\nall: {vars: {a: &a [x,x,x,x,x,x,x,x,x], b: &b [*a,*a,*a,*a,*a,*a,*a,*a], c: &c [*b,*b,*b,*b,*b,*b,*b,*b], d: &d [*c,*c,*c,*c,*c,*c,*c,*c], e: &e [*d,*d,*d,*d,*d,*d,*d,*d], f: &f [*e,*e,*e,*e,*e,*e,*e,*e], g: [*f,*f,*f,*f,*f,*f,*f,*f]}}\n")
+	dir := extractArchive(t, "-- a.yml --\nall: {vars: {a: &a [x,x,x,x,x,x,x,x,x], b: &b [*a,*a,*a,*a,*a,*a,*a,*a], c: &c [*b,*b,*b,*b,*b,*b,*b,*b], d: &d [*c,*c,*c,*c,*c,*c,*c,*c], e: &e [*d,*d,*d,*d,*d,*d,*d,*d], f: &f [*e,*e,*e,*e,*e,*e,*e,*e], g: [*f,*f,*f,*f,*f,*f,*f,*f]}}\n")
 	_, err := ReadInventory(filepath.Join(dir, "a.yml"))
 	require.ErrorContains(t, err, "nested too deep, or repeats itself")
 }
 
-func TestSourcesThatAreRefused(t *testing.T) {
+func TestReadRejectsInvalidFiles(t *testing.T) {
 	for name, c := range map[string]struct{ archive, want string }{
 		"YAML with the ending of INI": {"-- a.inv --\nall:\n  hosts:\n", "rename it to end in .yml"},
 		"no mapping in group_vars":    {"-- a --\n[g]\nh.example.com\n-- group_vars/g --\n- x\n", "group_vars/g:1: expected keys and values"},
@@ -129,7 +131,7 @@ func TestSourcesThatAreRefused(t *testing.T) {
 		"a group within itself":       {"-- a.yml --\na: {children: {b: {children: {a: }}}}\n", "contains itself"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := extracted(t, c.archive)
+			dir := extractArchive(t, c.archive)
 			file := "a"
 			for _, ending := range []string{".inv", ".yml"} {
 				if strings.Contains(c.archive, "-- a"+ending) {
@@ -140,14 +142,16 @@ func TestSourcesThatAreRefused(t *testing.T) {
 			require.ErrorContains(t, err, c.want)
 		})
 	}
-	dir := extracted(t, "-- a --\n[g]\nh.example.com\n")
+
+	dir := extractArchive(t, "-- a --\n[g]\nh.example.com\n")
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "group_vars"), 0o755))
 	require.NoError(t, syscall.Mkfifo(filepath.Join(dir, "group_vars/g"), 0o600))
+
 	_, err := ReadInventory(filepath.Join(dir, "a"))
 	require.ErrorContains(t, err, "group_vars/g is not a regular file")
 }
 
-// No error quotes what a file holds: it may be a secret.
+// An error must not quote a value from the file, because the value may be a secret.
 func TestErrorsQuoteNoValue(t *testing.T) {
 	for _, text := range []string{"a: {vars: {ldap_password: hunter2, }", "all:\n  vars:\n    p: 'hunter2\n", "all: {hosts: {h: [hunter2]}}", "a: &hunter2 {}\nb: *hunter3\n"} {
 		_, err := ParseInventory("inv.yml", strings.NewReader(text))
@@ -161,6 +165,6 @@ func TestPythonScalars(t *testing.T) {
 		"010": "8", "0x1F": "31", "0b11": "3", "1:30": "90", "-1:30": "-90", "1_000": "1000", "+7": "7", "09": "09", "1.50": "1.5", ".5": "0.5",
 		"1e3": "1e3", "1.5e+3": "1500.0", "Yes": "True", "oFf": "oFf", "null": "None", "": "None", "1.2.3": "1.2.3", "26.6": "26.6",
 	} {
-		assert.Equal(t, want, pythonScalarOf(text), text)
+		assert.Equal(t, want, resolvePlainScalar(text), text)
 	}
 }

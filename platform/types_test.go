@@ -9,13 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What stands in a file as text comes back as it was.
+// Types that are encoded as strings must survive a JSON round trip.
 func TestValuesSurviveJSON(t *testing.T) {
 	type values struct {
 		Release Release
 		Zero    Release
 		Wait    Duration
 	}
+
 	v := values{Release{25, 9, 2}, Release{}, Duration(1500 * time.Millisecond)}
 	b, err := json.Marshal(v)
 	require.NoError(t, err)
@@ -28,22 +29,22 @@ func TestValuesSurviveJSON(t *testing.T) {
 }
 
 func TestLogin(t *testing.T) {
-	require.NoError(t, Login{"x", SecretRef{Env: "X"}}.Check())
-	require.EqualError(t, Login{}.Check(), "user is missing")
-	require.ErrorContains(t, Login{User: "x"}.Check(), "password: want one of env")
+	require.NoError(t, Login{"x", SecretRef{Env: "X"}}.Validate())
+	require.EqualError(t, Login{}.Validate(), "user is missing")
+	require.ErrorContains(t, Login{User: "x"}.Validate(), "password: want one of env")
 	require.Equal(t, "$X", SecretRef{Env: "X"}.String())
 	require.Equal(t, "/root/x", SecretRef{File: "/root/x"}.String())
 }
 
-func TestSourceInWords(t *testing.T) {
-	require.Equal(t, "Carbonio manual, Requirements (26.6)", Requirements.String())
-	require.Equal(t, "Carbonio manual, Requirements (26.6): network", Requirements.On("network").String())
-	require.Empty(t, Requirements.Detail, "the table stays as it is")
+func TestSourceString(t *testing.T) {
+	require.Equal(t, "Carbonio manual, Requirements (26.6)", SourceManualRequirements.String())
+	require.Equal(t, "Carbonio manual, Requirements (26.6): network", SourceManualRequirements.WithDetail("network").String())
+	require.Empty(t, SourceManualRequirements.Detail, "the table stays as it is")
 }
 
-func TestPortOfANode(t *testing.T) {
-	require.Equal(t, "10.0.0.7:9092", Node{Address: netip.MustParseAddr("10.0.0.7")}.At(9092))
-	require.Empty(t, Node{}.At(9092))
-	require.Equal(t, "Kafka", Kafka.Title())
+func TestDisplayFormats(t *testing.T) {
+	require.Equal(t, "10.0.0.7:9092", Node{Address: netip.MustParseAddr("10.0.0.7")}.AddressWithPort(9092))
+	require.Empty(t, Node{}.AddressWithPort(9092))
+	require.Equal(t, "Kafka", ComponentKafka.Title())
 	require.Equal(t, "carbonio-ha at s3.example.com:9000", Bucket{Endpoint: "https://s3.example.com:9000/", Bucket: "carbonio-ha"}.String())
 }

@@ -1,0 +1,183 @@
+package platform
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+const maxINILineBytes = 64 << 10
+
+const (
+	// groupNameRegexp matches the name of an inventory group. It excludes invisible characters, because Ansible
+	// would only warn about them and then use a different group from the one that the administrator sees.
+	groupNameRegexp = `([^:\]\s\p{Z}\p{Cf}]+)`
+
+	// lineEndRegexp matches optional white space and an optional # comment at the end of a line.
+	lineEndRegexp = `[\s\p{Z}]*(?:#.*)?$`
+)
+
+var (
+	sectionHeaderPattern = regexp.MustCompile(`^\[` + groupNameRegexp + `(?::(\w+))?\]` + lineEndRegexp)
+	groupNameLinePattern = regexp.MustCompile(`^` + groupNameRegexp + lineEndRegexp)
+
+	// attemptedHeaderPattern matches any line that is meant to be a section header, even a malformed one.
+	// It does not match a host pattern that starts with a bracket, such as [01:03].example.com.
+	attemptedHeaderPattern = regexp.MustCompile(`^\[[^\]]*(\]\s*([;#].*)?)?$`)
+)
+
+// parseINIInventory adds the content of an inventory file in INI format to the inventory.
+func (p *inventoryParser) parseINIInventory(content string) error {
+	for line := range strings.Lines(pythonLineBreakReplacer.Replace(content)) {
+		p.line++
+		if err := p.parseINILine(strings.TrimSuffix(line, "\n")); err != nil {
+			return p.withPosition(err)
+		}
+	}
+	return nil
+}
+
+func (p *inventoryParser) parseINILine(line string) error {
+	if len(line) > maxINILineBytes {
+		return fmt.Errorf("a line of %d bytes is longer than the limit of %d", len(line), maxINILineBytes)
+	}
+
+	line = strings.TrimSpace(line)
+	if isBlankOrINIComment(line) {
+		return nil
+	}
+
+	if i := strings.IndexFunc(line, isTerminalControl); i >= 0 {
+		r, _ := utf8.DecodeRuneInString(line[i:])
+		return fmt.Errorf("a control character, %U, which an inventory must not contain", r)
+	}
+	if !utf8.ValidString(line) {
+		return errors.New("not UTF-8: save the file in that encoding")
+	}
+
+	if match := sectionHeaderPattern.FindStringSubmatch(line); match != nil {
+		return p.startINISection(match[1], match[2])
+	}
+	if attemptedHeaderPattern.MatchString(line) {
+		return errors.New(
+			"expected a section: [group], [group:vars] or [group:children], a comment after it begins with #",
+		)
+	}
+
+	switch p.sectionKind {
+	case varsSection:
+		return p.parseINIVarLine(line)
+	case childrenSection:
+		return p.parseINIChildLine(line)
+	}
+	return p.parseINIHostLine(line)
+}
+
+// isTerminalControl reports whether a terminal could interpret r as a command. A tab is harmless.
+func isTerminalControl(r rune) bool { return r != '\t' && unicode.IsControl(r) }
+
+func isBlankOrINIComment(line string) bool { return line == "" || line[0] == '#' || line[0] == ';' }
+
+// startINISection handles the section header [group] or [group:kind].
+func (p *inventoryParser) startINISection(group, kind string) error {
+	switch kind {
+	case "", hostsSection:
+		p.sectionKind = hostsSection
+	case childrenSection, varsSection:
+		p.sectionKind = kind
+	default:
+		return fmt.Errorf("expected [%s:vars] or [%s:children], found [%s:%s]", group, group, group, kind)
+	}
+
+	if err := p.enterGroup(group); err != nil {
+		return err
+	}
+	if p.sectionKind != varsSection {
+		p.declaredGroups[group] = true
+	}
+	return nil
+}
+
+// parseINIVarLine parses a line of a [group:vars] section. Everything after the = is the value, even a comment,
+// unless Ansible reads the value as a Python literal.
+func (p *inventoryParser) parseINIVarLine(line string) error {
+	key, value, ok := strings.Cut(line, "=")
+	if !ok {
+		return fmt.Errorf("expected key=value in [%s:vars]", p.groupName)
+	}
+
+	variable, err := p.newINIVar(strings.TrimSpace(key), strings.TrimSpace(value))
+	if err != nil {
+		return err
+	}
+
+	p.addGroupVars(variable)
+	return nil
+}
+
+// newINIVar returns the variable for key=value in an INI file. It rejects invalid keys and encrypted values.
+func (p *inventoryParser) newINIVar(key, value string) (InventoryVar, error) {
+	if key == "" || strings.ContainsFunc(key, unicode.IsSpace) {
+		return InventoryVar{}, errors.New("expected key=value: a key is one word")
+	}
+
+	if strings.HasPrefix(value, "!vault") || strings.Contains(value, ansibleVaultHeader) {
+		return InventoryVar{}, fmt.Errorf(
+			"the value of %.80s is encrypted with Ansible Vault: move it to group_vars, because a Carbonio inventory needs no secret",
+			key,
+		)
+	}
+	return p.newVar(key, evalPythonLiteral(value)), nil
+}
+
+// parseINIChildLine parses a line of a [group:children] section.
+func (p *inventoryParser) parseINIChildLine(line string) error {
+	match := groupNameLinePattern.FindStringSubmatch(line)
+	if match == nil {
+		return fmt.Errorf("expected the name of one group in [%s:children]", p.groupName)
+	}
+
+	p.addChildGroup(match[1])
+	return nil
+}
+
+// parseINIHostLine parses a line that consists of a host pattern followed by optional key=value pairs.
+func (p *inventoryParser) parseINIHostLine(line string) error {
+	words, err := splitLikeShlex(line)
+	if err != nil {
+		return err
+	}
+
+	names, vars, err := p.expandAndCountHosts(words[0])
+	if err != nil {
+		return err
+	}
+
+	// An error names the preceding word instead of the offending word, which may be a secret.
+	precedingWord := names[0]
+	for _, word := range words[1:] {
+		key, value, ok := strings.Cut(word, "=")
+		if !ok {
+			return fmt.Errorf(
+				"expected key=value after %s, without spaces around the =; a comment begins with #",
+				precedingWord,
+			)
+		}
+
+		variable, err := p.newINIVar(key, value)
+		if err != nil {
+			return err
+		}
+		vars = append(vars, variable)
+		precedingWord = fmt.Sprintf("%.80s=…", key)
+	}
+
+	if p.groupName == "" {
+		p.sectionKind = hostsSection
+	}
+	p.addHosts(names, vars, 0)
+	return nil
+}

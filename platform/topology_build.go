@@ -1,0 +1,234 @@
+package platform
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Topology returns the platform that the inventory describes. The nodes are in file order, and each has the
+// components of the groups that it belongs to. Host names that differ only in case are one node.
+func (inv *Inventory) Topology() Topology {
+	topology := Topology{Nodes: []Node{}, Inventory: inv.WithOnlyNeededValues()}
+	ansibleHosts := inv.KnownValuesByHost(ansibleHostVar)
+
+	nodeIndex := map[string]int{}
+	for _, host := range inv.hostsInFileOrder() {
+		key := strings.ToLower(host.Name)
+		i, exists := nodeIndex[key]
+		if !exists {
+			i = len(topology.Nodes)
+			nodeIndex[key] = i
+			topology.Nodes = append(topology.Nodes, Node{Name: host.Name})
+		}
+		topology.Nodes[i].setAddressFromInventory(host.Name, ansibleHosts[host.Name])
+	}
+
+	for _, info := range Components {
+		for _, host := range inv.Members(string(info.Component)) {
+			node := &topology.Nodes[nodeIndex[strings.ToLower(host.Name)]]
+			if !node.Has(info.Component) {
+				node.Components = append(node.Components, info.Component)
+			}
+		}
+	}
+	return topology
+}
+
+// hostsInFileOrder returns the host entries of all groups, sorted by file and line.
+func (inv *Inventory) hostsInFileOrder() []InventoryHost {
+	var hosts []InventoryHost
+	for _, group := range inv.Groups {
+		hosts = append(hosts, group.Hosts...)
+	}
+
+	fileOrder := inv.fileReadOrder()
+	slices.SortStableFunc(hosts, func(a, b InventoryHost) int {
+		return cmp.Or(fileOrder[a.File]-fileOrder[b.File], a.Line-b.Line)
+	})
+	return hosts
+}
+
+// setAddressFromInventory sets the node's address if its inventory name, or else its ansible_host, is an IP address.
+func (n *Node) setAddressFromInventory(name, ansibleHost string) {
+	if address, err := netip.ParseAddr(name); err == nil {
+		n.Address, n.AddressFrom = address, addressFromInventory
+	} else if address, err := netip.ParseAddr(ansibleHost); err == nil {
+		n.Address, n.AddressFrom = address, addressFromAnsibleHost
+	}
+}
+
+// maxConcurrentLookups limits the parallel DNS lookups of node names. A working resolver needs only milliseconds,
+// but with a dead resolver the timeouts of sequential lookups would add up.
+const maxConcurrentLookups = 32
+
+// ResolveAddresses returns a copy of the topology with addresses found in the way that nodes find each other:
+// first in hosts, which is /etc/hosts as returned by [AddressesByHostName], and then with lookup, which may be nil.
+//
+// A node's ansible_host is kept, as a guess, only if neither knows the node. It comes last because it is the
+// control node's route, which often leads over a management network.
+func (t Topology) ResolveAddresses(
+	hosts map[string][]netip.Addr,
+	lookup func(name string) ([]netip.Addr, error),
+) Topology {
+	t.Nodes = slices.Clone(t.Nodes)
+
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, maxConcurrentLookups)
+	for i := range t.Nodes {
+		node := &t.Nodes[i]
+		if node.HasGuessedAddress() {
+			node.AddressFrom = addressGuessedFromAnsibleHost
+		} else if node.Address.IsValid() {
+			continue
+		}
+
+		if address, ok := pickNodeAddress(hosts[strings.ToLower(node.Name)]); ok {
+			node.Address, node.AddressFrom = address, addressFromHostsFile
+			continue
+		}
+		if lookup == nil {
+			continue
+		}
+
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+
+			addresses, err := lookup(node.Name)
+			if address, ok := pickNodeAddress(addresses); ok && err == nil {
+				node.Address, node.AddressFrom = address, addressFromDNS
+			}
+		})
+	}
+
+	wg.Wait()
+	return t
+}
+
+// WithMajorityAddresses returns a copy of the topology in which each node has the address that most of the
+// voters have for it. The voters must be topologies built from the same inventory. A guessed address does not
+// count as a vote, and the earliest voter breaks a tie.
+func (t Topology) WithMajorityAddresses(voters []Topology) Topology {
+	t.Nodes = slices.Clone(t.Nodes)
+
+	for i := range t.Nodes {
+		node := &t.Nodes[i]
+		votes := map[netip.Addr]int{}
+		maxVotes := 0
+
+		for _, voter := range slices.Backward(voters) {
+			if i >= len(voter.Nodes) {
+				continue
+			}
+			candidate := voter.Nodes[i]
+			if candidate.Name != node.Name || !candidate.Address.IsValid() || candidate.HasGuessedAddress() {
+				continue
+			}
+
+			votes[candidate.Address]++
+			if votes[candidate.Address] >= maxVotes {
+				maxVotes = votes[candidate.Address]
+				node.Address, node.AddressFrom = candidate.Address, candidate.AddressFrom
+			}
+		}
+	}
+	return t
+}
+
+// pickNodeAddress returns the first address at which other machines could reach a node. It prefers IPv4, which
+// Carbonio uses between its nodes (Carbonio manual 26.6, Requirements). It skips loopback addresses, such as the
+// 127.0.1.1 that /etc/hosts often has for the machine's own name.
+func pickNodeAddress(addresses []netip.Addr) (netip.Addr, bool) {
+	var firstIPv6 netip.Addr
+	for _, address := range addresses {
+		address = address.Unmap()
+		if !address.IsValid() || address.IsLoopback() || address.IsUnspecified() || address.IsMulticast() {
+			continue
+		}
+
+		if address.Is4() {
+			return address, true
+		}
+		if !firstIPv6.IsValid() {
+			firstIPv6 = address
+		}
+	}
+	return firstIPv6, firstIPv6.IsValid()
+}
+
+// TopologyWithoutInventory returns the platform as far as the local node, named self, can tell on its own.
+// The nodes are the local node and the hosts of the same domain in /etc/hosts. The local node has the installed
+// components. If none is installed and there is no other node, it is assumed to be a single server.
+func TopologyWithoutInventory(self string, installed []Component, hosts []HostsLine) Topology {
+	topology := Topology{Nodes: nodesFromHostsFile(self, hosts)}
+	localNode := &topology.Nodes[0]
+	isOnlyNode := len(topology.Nodes) == 1
+
+	switch {
+	case len(installed) > 0:
+		localNode.Components = slices.Clone(installed)
+		topology.Assumed = "no inventory: the components of this node are those of its packages"
+		if !isOnlyNode {
+			topology.Assumed += ", those of the other nodes are unknown; give an inventory with -i"
+		}
+	case isOnlyNode:
+		localNode.Components = singleServerComponents()
+		topology.Assumed = "no inventory given: checking this as a single-server installation"
+	default:
+		topology.Assumed = "no inventory: the components of the nodes are unknown; give an inventory with -i"
+	}
+	return topology
+}
+
+// singleServerComponents returns the components of a platform that consists of one node.
+func singleServerComponents() []Component {
+	multiServerOnly := []Component{ComponentKafka, ComponentZooKeeper, ComponentDirectoryReplica, ComponentDBConnector}
+
+	var components []Component
+	for _, info := range Components {
+		if !slices.Contains(multiServerOnly, info.Component) {
+			components = append(components, info.Component)
+		}
+	}
+	return components
+}
+
+// nodesFromHostsFile returns the local node, named self, followed by the hosts of its domain in /etc/hosts.
+// A second name for an address is taken to be an alias rather than another node.
+func nodesFromHostsFile(self string, hosts []HostsLine) []Node {
+	addressesByName := AddressesByHostName(hosts)
+	usedAddresses := map[netip.Addr]bool{}
+
+	nodes := []Node{{Name: self}}
+	if address, ok := pickNodeAddress(addressesByName[strings.ToLower(self)]); ok {
+		nodes[0].Address, nodes[0].AddressFrom = address, addressFromHostsFile
+		usedAddresses[address] = true
+	}
+
+	_, localDomain, isQualified := strings.Cut(strings.ToLower(self), ".")
+	if !isQualified {
+		return nodes
+	}
+	isInLocalDomain := func(name string) bool {
+		_, domain, _ := strings.Cut(strings.ToLower(name), ".")
+		return domain == localDomain && IsValidFQDN(name)
+	}
+
+	for _, line := range hosts {
+		i := slices.IndexFunc(line.Names, isInLocalDomain)
+		if i < 0 || !line.IsUsedByResolver() || strings.EqualFold(line.Names[i], self) {
+			continue
+		}
+
+		name := line.Names[i]
+		address, ok := pickNodeAddress(addressesByName[strings.ToLower(name)])
+		if ok && !usedAddresses[address] {
+			usedAddresses[address] = true
+			nodes = append(nodes, Node{Name: name, Address: address, AddressFrom: addressFromHostsFile})
+		}
+	}
+	return nodes
+}
