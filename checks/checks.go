@@ -57,6 +57,9 @@ type Module struct {
 	// BlamesNoNode is set if a node in a finding's target is not at fault, such as a healthy node that must not
 	// be lost.
 	BlamesNoNode bool
+	// SharedFiles is set if a path in a finding's target is a file of the whole platform, such as the inventory.
+	// Otherwise a report blames the node that read the file.
+	SharedFiles bool
 }
 
 // A RemedyScope is the part of the platform that a module's remedies change.

@@ -19,6 +19,7 @@ var Module = &checks.Module{
 	Checks:       catalogue,
 	Judge:        judge,
 	RunsAnywhere: true,
+	SharedFiles:  true,
 	RemedyScope:  checks.RemedyOutsideNode,
 }
 
