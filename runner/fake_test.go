@@ -12,51 +12,51 @@ import (
 	"carbonio-check/platform"
 )
 
-// A target of the tests' looks asks nothing.
-type lookTarget = checks.Target[checks.NoParams]
+// A fakeTarget is the target of a test probe. It has no params.
+type fakeTarget = checks.Target[checks.NoParams]
 
-type lookFunc func(context.Context, lookTarget) (any, error)
+type observeFunc func(context.Context, fakeTarget) (any, error)
 
-// looking is a look of kind "look" with n targets that all do observe.
-func looking(n int, observe lookFunc) *checks.Probe[checks.NoParams, any] {
-	targets := make([]lookTarget, n)
+// newProbe returns a probe of kind "look" that calls observe for each of n local targets.
+func newProbe(n int, observe observeFunc) *checks.Probe[checks.NoParams, any] {
+	targets := make([]fakeTarget, n)
 	for i := range targets {
-		targets[i] = lookTarget{Name: fmt.Sprintf("t%d", i)}
+		targets[i] = fakeTarget{Name: fmt.Sprintf("t%d", i)}
 	}
-	return lookingAt(targets, observe)
+	return newProbeFor(targets, observe)
 }
 
-func lookingAt(targets []lookTarget, observe lookFunc) *checks.Probe[checks.NoParams, any] {
+func newProbeFor(targets []fakeTarget, observe observeFunc) *checks.Probe[checks.NoParams, any] {
 	return &checks.Probe[checks.NoParams, any]{
 		Kind:    "look",
-		Targets: func(checks.Scope, checks.Host) ([]lookTarget, error) { return targets, nil },
-		Observe: func(ctx context.Context, _ checks.Host, t lookTarget) (any, error) { return observe(ctx, t) },
+		Targets: func(checks.Scope, checks.Host) ([]fakeTarget, error) { return targets, nil },
+		Observe: func(ctx context.Context, _ checks.Host, t fakeTarget) (any, error) { return observe(ctx, t) },
 	}
 }
 
-// at gives all targets one address, or as many as there are.
-func at(n int, address func(i int) string, observe lookFunc) *checks.Probe[checks.NoParams, any] {
-	targets := make([]lookTarget, n)
+// newRemoteProbe returns a probe that calls observe for each of n targets. Target i is at address(i).
+func newRemoteProbe(n int, address func(i int) string, observe observeFunc) *checks.Probe[checks.NoParams, any] {
+	targets := make([]fakeTarget, n)
 	for i := range targets {
-		targets[i] = lookTarget{Name: fmt.Sprintf("t%d", i), Address: address(i)}
+		targets[i] = fakeTarget{Name: fmt.Sprintf("t%d", i), Address: address(i)}
 	}
-	return lookingAt(targets, observe)
+	return newProbeFor(targets, observe)
 }
 
-func nothing(context.Context, lookTarget) (any, error) { return 1, nil }
+func observeConstant(context.Context, fakeTarget) (any, error) { return 1, nil }
 
-var source = platform.Source{Title: "the source", Address: "https://example.com"}
+var testSource = platform.Source{Title: "the source", Address: "https://example.com"}
 
-// check is an entry of the catalogue.
-func check(id string, look checks.AnyProbe, needs ...*checks.Check) *checks.Check {
+// newCheck returns a valid check that is judged from one probe.
+func newCheck(id string, look checks.AnyProbe, needs ...*checks.Check) *checks.Check {
 	return &checks.Check{
-		ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("the remedy"), Sources: []platform.Source{source},
+		ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("the remedy"), Sources: []platform.Source{testSource},
 		Probes: []checks.AnyProbe{look}, Needs: needs,
 	}
 }
 
-// module makes one of a judge; nil judges nothing.
-func module(judge func(checks.Scope, checks.Observations) []checks.Finding, all ...*checks.Check) *checks.Module {
+// newModule returns the module "m" with the given checks. A nil judge returns no findings.
+func newModule(judge func(checks.Scope, checks.Observations) []checks.Finding, all ...*checks.Check) *checks.Module {
 	return &checks.Module{Name: "m", Checks: all, Judge: func(s checks.Scope, r checks.Observations) ([]checks.Finding, []checks.Cluster) {
 		if judge == nil {
 			return nil, nil
@@ -65,49 +65,54 @@ func module(judge func(checks.Scope, checks.Observations) []checks.Finding, all 
 	}}
 }
 
-// said is a judge that always says the same.
-func said(findings ...checks.Finding) func(checks.Scope, checks.Observations) []checks.Finding {
+// constantJudge returns a judge that always returns the given findings.
+func constantJudge(findings ...checks.Finding) func(checks.Scope, checks.Observations) []checks.Finding {
 	return func(checks.Scope, checks.Observations) []checks.Finding { return findings }
 }
 
-func suiteOf(t testing.TB, modules ...*checks.Module) checks.Suite {
+func newSuite(t testing.TB, modules ...*checks.Module) checks.Suite {
 	t.Helper()
 	s, err := checks.Assemble(modules...)
 	require.NoError(t, err)
 	return s
 }
 
-var scope = checks.Scope{Vantages: []checks.Vantage{{Node: "n1", Phase: checks.Preinstall}}}
+var testScope = checks.Scope{Vantages: []checks.Vantage{{Node: "n1", Phase: checks.Preinstall}}}
 
-// run looks at all targets of a look.
-func run(ctx context.Context, t testing.TB, l checks.AnyProbe, opts Options) []checks.Observation {
+// observeAll plans and runs the probe, and returns its observations.
+func observeAll(ctx context.Context, t testing.TB, l checks.AnyProbe, opts Options) []checks.Observation {
 	t.Helper()
-	suite := suiteOf(t, module(nil, check("m.a", l)))
-	plan := NewPlan(ctx, suite, Selection{}, scope, checks.Host{}, time.Second)
+	suite := newSuite(t, newModule(nil, newCheck("m.a", l)))
+	plan := NewPlan(ctx, suite, Selection{}, testScope, checks.Host{}, time.Second)
 	return Observe(ctx, plan, checks.Host{}, "n1", opts)
 }
 
-// judged are the findings of one module from observations.
-func judged(t testing.TB, m *checks.Module, scope checks.Scope, seen ...checks.Observation) []checks.Finding {
+// judgeModule returns the findings of one module for the given observations.
+func judgeModule(t testing.TB, m *checks.Module, scope checks.Scope, seen ...checks.Observation) []checks.Finding {
 	t.Helper()
-	suite := suiteOf(t, m)
-	return Judge(suite, recorded(suite, Record{Scope: scope, Observations: seen})).Findings
+	suite := newSuite(t, m)
+	return Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: scope, Observations: seen})).Findings
 }
 
-// recorded is a record of nodes that asked every look what there is to look at.
-func recorded(suite checks.Suite, r Record) Record {
-	planned := Planned{}
+// withAllProbesPlanned returns the run with a plan for each vantage that has every probe of the suite.
+func withAllProbesPlanned(suite checks.Suite, r MergedRun) MergedRun {
+	planned := PlannedTargets{}
 	for _, m := range suite.Modules() {
 		for _, l := range m.Probes() {
 			planned[m.Name+"."+l.Name()] = nil
 		}
 	}
-	r.nodes = map[string]Node{}
+	r.nodes = map[string]NodeRun{}
 	for _, v := range r.Scope.Vantages {
-		r.nodes[v.Node] = Node{Asked: r.Asked, Planned: planned}
+		r.nodes[v.Node] = NodeRun{Asked: r.Asked, Planned: planned}
 	}
 	return r
 }
 
-// from is the basis of a finding that a node saw.
-func from(node string) checks.Provenance { return checks.Inferred(node) }
+// seenFrom returns the basis for a finding from the given vantage.
+func seenFrom(node string) checks.Provenance { return checks.Inferred(node) }
+
+// skipReasonFor returns why the check of an ordinary module does not apply to the vantage, or "" if it applies.
+func skipReasonFor(check *checks.Check, selection Selection, scope checks.Scope, vantage checks.Vantage) string {
+	return newVantageNode(scope, vantage).skipReason(&checks.Module{}, check, selection, scope)
+}

@@ -1,513 +1,267 @@
 package runner
 
 import (
-	"cmp"
 	"runtime"
 	"slices"
-	"strconv"
 
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// A Judgement is the answer to a run: the findings in the order of the catalogue,
-// then of target and vantage; of how much of what was asked they speak; and the
-// verdict.
+// A Judgement is the outcome of a run.
 type Judgement struct {
+	// Findings are sorted by check in catalogue order, then by target and vantage.
 	Findings []checks.Finding
 	Clusters []checks.Cluster
 	Coverage Coverage
 	Verdict  Verdict
+	// Modules are the modules that were judged. A report needs their traits, such as [checks.Module.Local].
+	Modules []*checks.Module
 }
 
-// Judge has every module judge what was seen of it, and completes what they say:
-// what does not apply is skipped with its reason, silence is unknown, and what
-// another finding explains names it.
-func Judge(suite checks.Suite, record Record) Judgement {
-	j := judging{suite: suite, record: record, bySubject: checks.GroupObservations(record.Observations, func(o *checks.Observation) string { return o.Subject }), from: map[place][]*checks.Observation{}, vantages: map[string]bool{"": true}}
-	for _, v := range record.Scope.Vantages {
-		j.vantages[v.Node] = true
-		j.members = append(j.members, newMember(record.Scope, v))
+// Judge has each module judge its observations, and completes the findings. It skips the checks that do not
+// apply, reports a check without findings as unknown, applies waivers, and attributes findings to root causes.
+func Judge(suite checks.Suite, run MergedRun) Judgement {
+	c := newFindingCollector(suite, run)
+	outputs := c.runJudges()
+
+	// Findings are large, so growing the slice step by step would spend much time on copying.
+	capacity := len(suite.Checks()) * len(run.Scope.Vantages)
+	for _, output := range outputs {
+		capacity += len(output.findings)
 	}
-	for i, o := range record.Observations {
-		at := place{o.Subject, o.Vantage}
-		j.from[at] = append(j.from[at], &record.Observations[i])
+	c.findings = make([]checks.Finding, 0, capacity)
+
+	for i, module := range suite.Modules() {
+		c.collectModule(module, outputs[i])
 	}
-	answers, room := j.answers(), len(suite.Checks())*len(record.Scope.Vantages)
-	for _, a := range answers {
-		room += len(a.findings)
+
+	waiverWarnings := c.applyWaivers()
+	findings := attributeRootCauses(c.findings, checks.Waivers.Value(run.Scope))
+	findings = append(findings, waiverWarnings...)
+	sortFindings(suite, findings)
+
+	return Judgement{
+		Findings: findings,
+		Clusters: c.clusters,
+		Coverage: countCoverage(suite, run, findings),
+		Verdict:  decideVerdict(run, findings),
+		Modules:  suite.Modules(),
 	}
-	j.findings = make([]checks.Finding, 0, room) // they are large: growing would copy them again and again
-	for i, m := range suite.Modules() {
-		j.module(m, answers[i])
-	}
-	warnings := j.waive()
-	j.findings = append(explain(j.findings, checks.Waivers.Value(record.Scope)), warnings...)
-	sorted := inOrder(suite, j.findings)
-	out := Judgement{Findings: sorted, Clusters: j.clusters, Coverage: coverage(suite, record, sorted)}
-	out.Verdict = verdict(out, record)
-	return out
 }
 
-// inOrder sorts findings by the catalogue, then by target and vantage.
-func inOrder(suite checks.Suite, findings []checks.Finding) []checks.Finding {
-	rank := map[*checks.Check]int{}
-	for i, c := range suite.Checks() {
-		rank[c] = i
-	}
-	slices.SortStableFunc(findings, func(a, b checks.Finding) int {
-		if a.Check != b.Check {
-			return cmp.Compare(rank[a.Check], rank[b.Check])
-		}
-		return cmp.Or(natural(a.Target, b.Target), cmp.Compare(a.Vantage, b.Vantage))
-	})
-	return findings
-}
+// A findingCollector gathers the findings of one run, module by module.
+//
+// A large platform has as many observations and findings as it has pairs of nodes. No method may therefore
+// scan all of them once for each node.
+type findingCollector struct {
+	suite checks.Suite
+	run   MergedRun
 
-// A place is where observations are from.
-type place struct{ subject, vantage string }
+	observationsBySubject map[string][]checks.Observation
+	observationsByOrigin  map[observationOrigin][]*checks.Observation
+	vantages              []vantageNode
+	isVantage             map[string]bool // by node name; it includes "", which stands for the whole platform
 
-// judging is a judgement under way. A large platform has as many observations and findings
-// as pairs of nodes: nothing here may go through all of them for each node.
-type judging struct {
-	suite     checks.Suite
-	record    Record
-	bySubject map[string][]checks.Observation
-	from      map[place][]*checks.Observation
-	members   []member        // the vantages
-	vantages  map[string]bool // that there are; "" is the whole platform
-	findings  []checks.Finding
-	clusters  []checks.Cluster
-}
-
-// An answer is what the judge of a module says.
-type answer struct {
 	findings []checks.Finding
 	clusters []checks.Cluster
 }
 
-// answers are those of all modules. Their judges know nothing of each other, and work side by side.
-func (j *judging) answers() []answer {
-	modules := j.suite.Modules()
-	out := make([]answer, len(modules))
+// An observationOrigin is the subject and the vantage that made an observation.
+type observationOrigin struct{ subject, vantage string }
+
+func newFindingCollector(suite checks.Suite, run MergedRun) *findingCollector {
+	subjectKey := func(observation *checks.Observation) string { return observation.Subject }
+	c := &findingCollector{
+		suite:                 suite,
+		run:                   run,
+		observationsBySubject: checks.GroupObservations(run.Observations, subjectKey),
+		observationsByOrigin:  map[observationOrigin][]*checks.Observation{},
+		isVantage:             map[string]bool{"": true},
+	}
+
+	for _, vantage := range run.Scope.Vantages {
+		c.isVantage[vantage.Node] = true
+		c.vantages = append(c.vantages, newVantageNode(run.Scope, vantage))
+	}
+
+	for i := range run.Observations {
+		observation := &run.Observations[i]
+		origin := observationOrigin{observation.Subject, observation.Vantage}
+		c.observationsByOrigin[origin] = append(c.observationsByOrigin[origin], observation)
+	}
+	return c
+}
+
+// A judgeOutput holds the return values of a module's Judge.
+type judgeOutput struct {
+	findings []checks.Finding
+	clusters []checks.Cluster
+}
+
+// runJudges returns the output of each module's judge, in module order.
+// The judges are independent of each other, so they run in parallel.
+func (c *findingCollector) runJudges() []judgeOutput {
+	modules := c.suite.Modules()
+	outputs := make([]judgeOutput, len(modules))
+
 	var judges errgroup.Group
 	judges.SetLimit(runtime.GOMAXPROCS(0))
-	for i, m := range modules {
+	for i, module := range modules {
 		judges.Go(func() error {
-			out[i] = j.ask(m)
+			outputs[i] = c.runJudge(module)
 			return nil
 		})
 	}
 	_ = judges.Wait()
-	return out
+
+	return outputs
 }
 
-// module takes the findings of a module: those of the selected checks, each with
-// something to say for every vantage.
-func (j *judging) module(m *checks.Module, judged answer) {
-	all := j.record.Scope.NewTally()
-	for _, f := range j.conclude(m, judged) {
-		switch {
-		case f.Check == nil || j.suite.Module(f.Check) != m:
-			j.defect(m, "a finding of %s, which %s does not have: %s: %s", id(f.Check), m.Name, f.Status, f.Message)
-		case !j.vantages[f.Vantage]:
-			j.defect(m, "a finding of %s from %s, which did not look: %s: %s", f.Check.ID, f.Vantage, f.Status, f.Message)
-		case slices.ContainsFunc(f.Measurements, func(m checks.Measurement) bool { return !slices.Contains(f.Check.Metrics, m.Metric) }):
-			j.defect(m, "a finding of %s with a metric that it does not have", f.Check.ID)
-		default:
-			all.Add(f)
-		}
+// runJudge calls the module's Judge, if it has one. A panic makes all of the module's checks unknown.
+func (c *findingCollector) runJudge(module *checks.Module) (output judgeOutput) {
+	if module.Judge == nil {
+		return judgeOutput{}
 	}
-	said := map[*checks.Check][]*checks.Finding{}
-	findings := all.Findings()
-	for i, f := range findings {
-		said[f.Check] = append(said[f.Check], &findings[i])
-	}
-	for _, c := range m.Checks {
-		if j.record.Asked.Has(c.ID) {
-			j.check(m, c, said[c])
-		}
-	}
-}
 
-// ask calls the judge.
-func (j *judging) ask(m *checks.Module) (out answer) {
 	defer func() {
-		if p := recover(); p != nil {
-			out = answer{findings: panicked(m, p)}
+		if panicValue := recover(); panicValue != nil {
+			output = judgeOutput{findings: findingsForPanic(module, panicValue)}
 		}
 	}()
-	if m.Judge != nil {
-		out.findings, out.clusters = m.Judge(j.scope(m), checks.NewObservations(j.bySubject[m.Name]))
-	}
-	return out
+	observations := checks.NewObservations(c.observationsBySubject[module.Name])
+	output.findings, output.clusters = module.Judge(c.scopeFor(module), observations)
+	return output
 }
 
-// scope is what a module judges: the machine that the playbooks are run from saw nothing of most.
-func (j *judging) scope(m *checks.Module) checks.Scope {
-	scope := j.record.Scope
-	if !slices.Contains(anywhere, m.Name) {
+// runConclude returns the judged findings, followed by those that the module's Conclude draws from all findings
+// so far. A panic makes all of the module's checks unknown.
+func (c *findingCollector) runConclude(module *checks.Module, judged []checks.Finding) (findings []checks.Finding) {
+	if module.Conclude == nil {
+		return judged
+	}
+
+	defer func() {
+		if panicValue := recover(); panicValue != nil {
+			findings = findingsForPanic(module, panicValue)
+		}
+	}()
+	findingsSoFar := append(slices.Clip(c.findings), judged...)
+	return append(judged, module.Conclude(c.scopeFor(module), findingsSoFar, slices.Clone(c.clusters))...)
+}
+
+// scopeFor returns the scope to pass to a module. A control node outside the platform counts as a vantage only
+// for the modules that run anywhere, because it ran no probes of the others.
+func (c *findingCollector) scopeFor(module *checks.Module) checks.Scope {
+	scope := c.run.Scope
+	if !module.RunsAnywhere {
 		scope.Vantages = scope.PlatformVantages()
 	}
 	return scope
 }
 
-// conclude adds to the findings of a module what it concludes from all before them.
-func (j *judging) conclude(m *checks.Module, said answer) (out []checks.Finding) {
-	for _, c := range said.clusters {
+// collectModule adds the clusters and findings of the module's selected checks.
+func (c *findingCollector) collectModule(module *checks.Module, output judgeOutput) {
+	c.collectClusters(module, output.clusters)
+
+	tally := c.run.Scope.NewTally()
+	for _, finding := range c.runConclude(module, output.findings) {
+		if violation := c.findContractViolation(module, finding); violation != "" {
+			c.addDefect(module, violation)
+		} else {
+			tally.Add(finding)
+		}
+	}
+
+	findings := tally.Findings()
+	findingsByCheck := map[*checks.Check][]*checks.Finding{}
+	for i := range findings {
+		finding := &findings[i]
+		findingsByCheck[finding.Check] = append(findingsByCheck[finding.Check], finding)
+	}
+
+	for _, check := range module.Checks {
+		if c.run.Asked.Has(check.ID) {
+			c.collectCheck(module, check, findingsByCheck[check])
+		}
+	}
+}
+
+func (c *findingCollector) collectClusters(module *checks.Module, clusters []checks.Cluster) {
+	for _, cluster := range clusters {
 		switch {
-		case c.Check == nil || j.suite.Module(c.Check) != m:
-			j.defect(m, "a cluster of %s, which %s does not have", id(c.Check), m.Name)
-		case j.record.Asked.Has(c.Check.ID):
-			j.clusters = append(j.clusters, c)
+		case cluster.Check == nil || c.suite.Module(cluster.Check) != module:
+			c.addDefect(module,
+				checks.DefectMessage("a cluster of %s, which %s does not have", describeCheck(cluster.Check), module.Name))
+		case c.run.Asked.Has(cluster.Check.ID):
+			c.clusters = append(c.clusters, cluster)
 		}
 	}
-	if m.Conclude == nil {
-		return said.findings
+}
+
+// findContractViolation returns a defect message if the module must not make this finding, and "" otherwise.
+func (c *findingCollector) findContractViolation(module *checks.Module, finding checks.Finding) string {
+	isDeclared := func(m checks.Measurement) bool { return slices.Contains(finding.Check.Metrics, m.Metric) }
+
+	switch {
+	case finding.Check == nil || c.suite.Module(finding.Check) != module:
+		return checks.DefectMessage("a finding of %s, which %s does not have: %s: %s",
+			describeCheck(finding.Check), module.Name, finding.Status, finding.Message)
+	case !c.isVantage[finding.Vantage]:
+		return checks.DefectMessage("a finding of %s from %s, which did not look: %s: %s",
+			finding.Check.ID, finding.Vantage, finding.Status, finding.Message)
+	case !xslices.All(finding.Measurements, isDeclared):
+		return checks.DefectMessage("a finding of %s with a metric that it does not have", finding.Check.ID)
 	}
-	defer func() {
-		if p := recover(); p != nil {
-			out = panicked(m, p)
-		}
-	}()
-	all := append(slices.Clip(j.findings), said.findings...)
-	return append(said.findings, m.Conclude(j.scope(m), all, slices.Clone(j.clusters))...)
+	return ""
 }
 
-// panicked is what is said for a judge that panics: it has judged nothing.
-func panicked(m *checks.Module, p any) []checks.Finding {
-	var out []checks.Finding
-	for _, c := range m.Checks {
-		f := c.Unknown(checks.Provenance{}, "", "%s", checks.DefectMessage("panic: %v", p))
-		f.Defect = true
-		out = append(out, f)
-	}
-	return out
-}
-
-// defect shows what a judge must not say, under the module's first check,
-// whatever was asked for.
-func (j *judging) defect(m *checks.Module, format string, args ...any) {
-	f := m.Checks[0].Unknown(checks.Provenance{}, "", "%s", checks.DefectMessage(format, args...))
-	f.Defect = true
-	j.findings = append(j.findings, f)
-}
-
-func id(c *checks.Check) string {
-	if c == nil {
+// describeCheck returns the ID of a check that may be nil, for use in a defect message.
+func describeCheck(check *checks.Check) string {
+	if check == nil {
 		return "no check"
 	}
-	return c.ID
+	return check.ID
 }
 
-// check completes what was said of one check.
-func (j *judging) check(m *checks.Module, c *checks.Check, said []*checks.Finding) {
-	scope := j.record.Scope
-	reasons, spoke := map[string]string{}, map[string]bool{}
-	for _, m := range j.members {
-		reasons[m.Node] = j.notApplicable(c, m)
-	}
-	passed := true
-	tooOld := func(vantage string) bool { return c.Since != "" && j.record.nodes[vantage].Run.before(c.Since) }
-	for _, f := range said {
-		if tooOld(f.Vantage) {
-			continue
-		}
-		spoke[f.Vantage] = spoke[f.Vantage] || !f.Sums // a sum speaks for its parts only
-		if f.Vantage == "" && !f.Sums {
-			passed = passed && f.Status == checks.Pass
-		}
-		if reasons[f.Vantage] == "" {
-			j.findings = append(j.findings, complete(*f))
-		}
-	}
-	for _, v := range scope.Vantages {
-		switch why := reasons[v.Node]; {
-		case why != "":
-			j.findings = append(j.findings, c.Skip(checks.Unobserved(v.Node), "", "%s", why))
-		case !j.record.asked(v.Node).Has(c.ID):
-			j.findings = append(j.findings, c.Unknown(checks.Unobserved(v.Node), "", "was not requested on %s", v.Node))
-		case tooOld(v.Node):
-			j.findings = append(j.findings, j.notLookedAt(c, v))
-		case !spoke[v.Node] && (!spoke[""] || passed && j.blind(c, v)):
-			j.findings = append(j.findings, j.silence(m, c, v))
-		}
-	}
+// addDefect reports a bug in the module's judge under the module's first check, even if that is not selected.
+func (c *findingCollector) addDefect(module *checks.Module, message string) {
+	c.findings = append(c.findings, newDefectFinding(module.Checks[0], message))
 }
 
-// notLookedAt names the release that looked: an earlier one is the usual reason.
-func (j *judging) notLookedAt(c *checks.Check, v checks.Vantage) checks.Finding {
-	if tool := j.record.nodes[v.Node].Run.Tool; tool != "" {
-		return c.Unknown(checks.Unobserved(v.Node), "", "was not checked by carbonio-check %s", tool)
-	}
-	return c.Unknown(checks.Unobserved(v.Node), "", "was not checked")
-}
-
-// asked is what was asked for on a node.
-func (r Record) asked(vantage string) Selection {
-	if n, ok := r.nodes[vantage]; ok {
-		return n.Asked
-	}
-	return r.Asked
-}
-
-// notApplicable is why a check makes no sense from a vantage. A look that was
-// made all the same is judged.
-func (j *judging) notApplicable(c *checks.Check, m member) string {
-	why := m.notApplicable(c, j.record.asked(m.Node), j.record.Scope)
-	if why != "" && c.Wants != nil && j.looked(c, m.Vantage) {
-		return ""
-	}
-	return why
-}
-
-// looked says whether a look that the check is judged from was made from a
-// vantage, with or without success.
-func (j *judging) looked(c *checks.Check, v checks.Vantage) bool {
-	return slices.ContainsFunc(j.from[place{j.suite.Module(c).Name, v.Node}], func(o *checks.Observation) bool { return judgedFrom(c, o) })
-}
-
-// judgedFrom says whether an observation is of a look of the check, or stands for
-// one whose targets could not be listed.
-func judgedFrom(c *checks.Check, o *checks.Observation) bool {
-	kind := kindOf(o)
-	return slices.ContainsFunc(c.Probes, func(l checks.AnyProbe) bool { return l.Name() == kind && l.Needed() })
-}
-
-// kindOf is that of the look which an observation is of, or stands for.
-func kindOf(o *checks.Observation) string {
-	if o.Kind == KindPlan {
-		return o.Target.Name
-	}
-	return o.Kind
-}
-
-// blind says whether none of the looks that a check is judged from saw anything
-// from a vantage. That others saw enough to pass says nothing of it.
-func (j *judging) blind(c *checks.Check, v checks.Vantage) bool {
-	looked, saw := false, false
-	for _, o := range j.from[place{j.suite.Module(c).Name, v.Node}] {
-		if judgedFrom(c, o) {
-			looked, saw = true, saw || len(o.Data) > 0
-		}
-	}
-	return looked && !saw
-}
-
-// complete fills in from the catalogue what a finding need not repeat.
-func complete(f checks.Finding) checks.Finding {
-	if !slices.Contains(checks.Statuses, f.Status) {
-		f.Message = checks.Textf("%s", checks.DefectMessage("the status %q of: %s", f.Status, f.Message))
-		f.Status, f.Defect = checks.Unknown, true
-	}
-	f.Stopped = f.Stopped && f.Status == checks.Fail
-	if f.Status == checks.Fail || f.Status == checks.Warn {
-		if len(f.Remedy) == 0 {
-			f.Remedy = f.Check.Remedy
-		}
-		if len(f.Sources) == 0 {
-			f.Sources = f.Check.Sources
-		}
-	}
-	return f
-}
-
-// silence is the finding for a check for which its judge returned none: unknown,
-// with the reason why its looks saw nothing; a skip only when there was nothing
-// to look at in the first place.
-func (j *judging) silence(m *checks.Module, c *checks.Check, v checks.Vantage) checks.Finding {
-	if concluded(c) {
-		return j.unconcluded(c, v)
-	}
-	from := checks.Unobserved(v.Node)
-	if c.Wants != nil && !j.looked(c, v) {
-		return c.Skip(from, "", "%s", notConfigured(c.Wants))
-	}
-	out := j.notLookedAt(c, v)
-	if j.planned(m, c, v) {
-		out = c.Skip(from, "", "nothing to check")
-	}
-	for _, o := range j.from[place{m.Name, v.Node}] {
-		if !judgedFrom(c, o) {
-			continue
-		}
-		out = c.Unknown(from, "", "checked, but without a result")
-		if o.Unseen != nil && o.Unseen.Code == checks.CodeNotInEdition {
-			return c.Skip(from, "", "%s", o.Unseen)
-		} else if o.Unseen != nil {
-			return c.CouldNotCheck(from, "", "%s", o.Unseen)
-		}
-	}
-	return out
-}
-
-// planned says whether every look that a check is judged from was asked, on a
-// node, what there is to look at.
-func (j *judging) planned(m *checks.Module, c *checks.Check, v checks.Vantage) bool {
-	return !slices.ContainsFunc(c.Probes, func(l checks.AnyProbe) bool {
-		_, asked := j.record.nodes[v.Node].Planned[m.Name+"."+l.Name()]
-		return !asked && l.Needed()
+// findingsForPanic returns a defect finding for each check of a module whose judge panicked.
+func findingsForPanic(module *checks.Module, panicValue any) []checks.Finding {
+	return xslices.Map(module.Checks, func(check *checks.Check) checks.Finding {
+		return newDefectFinding(check, checks.DefectMessage("panic: %v", panicValue))
 	})
 }
 
-// notConfigured is the reason to skip what only the user can make possible.
-func notConfigured(wanted checks.AnySetting) string {
-	about := wanted.About()
-	if about.Flag != "" {
-		return "not configured: --" + about.Flag
-	}
-	return "not configured: " + about.Key + " in the configuration (-c)"
+func newDefectFinding(check *checks.Check, message string) checks.Finding {
+	finding := check.Unknown(checks.Provenance{}, "", "%s", message)
+	finding.Defect = true
+	return finding
 }
 
-// unconcluded is said for a subject that concludes and had nothing to conclude
-// from: unknown where there should have been a cluster.
-func (j *judging) unconcluded(c *checks.Check, v checks.Vantage) checks.Finding {
-	for _, f := range j.findings {
-		if f.Check.Clusters && f.Vantage == v.Node && f.Status == checks.Unknown {
-			return c.Unknown(checks.Unobserved(v.Node), "", "could not check any cluster")
+// withCatalogueDefaults returns the finding with the check's remedy and sources, where a problem has none of its
+// own. It also turns an invalid status into a defect, and clears the outage mark of anything but a failure.
+func withCatalogueDefaults(finding checks.Finding) checks.Finding {
+	if !slices.Contains(checks.Statuses, finding.Status) {
+		defect := checks.DefectMessage("the status %q of: %s", finding.Status, finding.Message)
+		finding.Message = checks.Textf("%s", defect)
+		finding.Status = checks.Unknown
+		finding.Defect = true
+	}
+	finding.Stopped = finding.Stopped && finding.Status == checks.Fail
+
+	if finding.Status == checks.Fail || finding.Status == checks.Warn {
+		if len(finding.Remedy) == 0 {
+			finding.Remedy = finding.Check.Remedy
+		}
+		if len(finding.Sources) == 0 {
+			finding.Sources = finding.Check.Sources
 		}
 	}
-	return c.Skip(checks.Unobserved(v.Node), "", "nothing to check")
-}
-
-// Coverage says of how much a judgement speaks. It counts checks, on each node
-// from which they were asked for.
-type Coverage struct {
-	Asked   int            `json:"asked"`
-	Looked  int            `json:"looked_at"`
-	Skipped map[string]int `json:"skipped,omitempty"` // by reason
-	Unseen  int            `json:"unseen"`
-}
-
-// coverage counts. A check was looked at on a node where one of its findings is a
-// verdict, unseen where none is and one is unknown, and skipped where all are skips.
-func coverage(suite checks.Suite, record Record, findings []checks.Finding) Coverage {
-	type key struct {
-		check   *checks.Check
-		vantage string
-	}
-	of := map[key]outcome{}
-	for i := range findings {
-		f := &findings[i]
-		k := key{f.Check, f.Vantage}
-		of[k] = of[k].with(f)
-	}
-	out := Coverage{Skipped: map[string]int{}}
-	for _, c := range suite.Checks() {
-		if !record.Asked.Has(c.ID) {
-			continue
-		}
-		for _, v := range record.Scope.Vantages {
-			own, everywhere := of[key{c, v.Node}], of[key{c, ""}]
-			out.add(outcome{own.looked || everywhere.looked, own.unseen || everywhere.unseen, cmp.Or(own.reason, everywhere.reason)})
-		}
-	}
-	return out
-}
-
-// An outcome is what became of one check on a node.
-type outcome struct {
-	looked, unseen bool
-	reason         string // of the first skip
-}
-
-func (o outcome) with(f *checks.Finding) outcome {
-	switch {
-	case f.Status == checks.Unknown, f.Cause != nil && f.Status == checks.Skip:
-		o.unseen = true
-	case f.Status == checks.Skip:
-		o.reason = cmp.Or(o.reason, f.Message.String())
-	default:
-		o.looked = true
-	}
-	return o
-}
-
-func (c *Coverage) add(o outcome) {
-	c.Asked++
-	switch {
-	case o.looked:
-		c.Looked++
-	case o.unseen:
-		c.Unseen++
-	default:
-		c.Skipped[o.reason]++
-	}
-}
-
-// Verdict is the answer to the question that was asked.
-type Verdict string
-
-// The verdicts. Ready and not ready are for a node or a platform, of which
-// everything was asked that applies; the others of what was asked.
-const (
-	Ready          Verdict = "ready"           // nothing failed, and everything was seen, but for what is waived
-	NotReady       Verdict = "not-ready"       // something failed
-	Passed         Verdict = "passed"          // nothing that was asked for failed, and all of it was seen
-	Failed         Verdict = "failed"          // something that was asked for failed
-	Undetermined   Verdict = "undetermined"    // nothing failed, but not all was seen
-	NothingChecked Verdict = "nothing-checked" // nothing that was asked for applies here
-)
-
-func verdict(j Judgement, record Record) Verdict {
-	failed, unknown, looked := false, false, false
-	for _, f := range j.Findings {
-		switch {
-		case f.Status == checks.Pass && f.Check.ID == checks.ControlNodesID: // fleet adds it to whatever is asked
-			looked = looked || record.Asked.Only("control")
-		case f.Waived != nil, f.Status == checks.Pass, f.Status == checks.Warn:
-			looked = true
-		case f.Status == checks.Fail:
-			failed = true
-		case f.Status == checks.Unknown:
-			unknown = true
-		}
-	}
-	whole := record.Asked.All() && len(record.Asked.skipped) == 0
-	switch {
-	case failed && whole:
-		return NotReady
-	case failed:
-		return Failed
-	case unknown, record.Run.Interrupted, record.Partial:
-		return Undetermined
-	case !looked:
-		return NothingChecked
-	case whole:
-		return Ready
-	}
-	return Passed
-}
-
-// natural compares names as a person would: mbox2 before mbox10.
-func natural(a, b string) int {
-	for a != "" && b != "" {
-		if isDigit(a[0]) && isDigit(b[0]) {
-			na, nb := digits(a), digits(b)
-			x, _ := strconv.ParseUint(na, 10, 64)
-			y, _ := strconv.ParseUint(nb, 10, 64)
-			if c := cmp.Or(cmp.Compare(x, y), cmp.Compare(len(na), len(nb))); c != 0 {
-				return c
-			}
-			a, b = a[len(na):], b[len(nb):]
-			continue
-		}
-		if a[0] != b[0] {
-			return cmp.Compare(a[0], b[0])
-		}
-		a, b = a[1:], b[1:]
-	}
-	return cmp.Compare(len(a), len(b))
-}
-
-func isDigit(c byte) bool { return '0' <= c && c <= '9' }
-
-// digits are the leading ones of s, not more than a uint64 holds.
-func digits(s string) string {
-	end := 0
-	for end < min(len(s), 18) && isDigit(s[end]) {
-		end++
-	}
-	return s[:end]
+	return finding
 }

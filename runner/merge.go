@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,309 +13,351 @@ import (
 	"carbonio-check/platform"
 )
 
-// A Record is what one or more nodes saw, to be judged together.
-type Record struct {
-	Run   Run
-	Asked Selection // by any of them
+// A MergedRun holds the observations of one or more nodes, ready to be judged together.
+type MergedRun struct {
+	Run   RunInfo
+	Asked Selection // the checks that were selected on any of the nodes
 	Scope checks.Scope
-	// Notes are what a reader of the report must know of how it was made: a file
-	// that is cut, a node that was observed with other settings.
+	// Notes warn the reader of the report about its inputs, such as a truncated file or differing settings.
 	Notes []string
-	// Partial: something that was given could not be judged.
+	// Partial is set if some of the input could not be judged.
 	Partial      bool
 	Observations []checks.Observation
-	nodes        map[string]Node // by vantage
+
+	nodes map[string]NodeRun // by node name
 }
 
-// Nodes are what the record was made from, by name.
-func (r Record) Nodes() []Node {
-	return slices.SortedStableFunc(maps.Values(r.nodes), func(a, b Node) int { return strings.Compare(a.Name(), b.Name()) })
+// Nodes returns the runs that were merged, sorted by node name.
+func (m MergedRun) Nodes() []NodeRun {
+	return slices.SortedStableFunc(maps.Values(m.nodes), compareNodeNames)
 }
 
-// normal is the name of a node as topologies spell it.
-func normal(node string) string { return strings.ToLower(strings.TrimSuffix(node, ".")) }
+func compareNodeNames(a, b NodeRun) int { return strings.Compare(a.Name(), b.Name()) }
 
-// Merge puts what several nodes saw together, for one judgement: of the platform that most of
-// them were told of. A file that was cut or changed, and a node that was told of another
-// platform or that the inventory does not know, cost themselves and no other: what they do not
-// hold is unknown.
-func Merge(nodes []Node) (Record, error) {
-	nodes, notes, err := distinct(nodes)
+// normalizeNodeName returns the name as topologies spell it: in lower case and without a final dot.
+func normalizeNodeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
+
+// Merge combines the runs of several nodes. It uses the inventory and upgrade target that most of them had.
+//
+// A bad input affects only its own node, whose missing observations become unknown. An input is bad if its file
+// is truncated or modified, if it used another inventory or upgrade target, or if the inventory lacks its node.
+func Merge(runs []NodeRun) (MergedRun, error) {
+	runs, duplicateNotes, err := sortAndDropRepeats(runs)
 	if err != nil {
-		return Record{}, err
+		return MergedRun{}, err
 	}
-	if len(nodes) == 0 {
-		return Record{}, errors.New("no observations to judge")
+	if len(runs) == 0 {
+		return MergedRun{}, errors.New("no observations to judge")
 	}
-	most, tie := leading(nodes)
-	out := Record{
-		Run: nodes[0].Run, Asked: nodes[0].Asked, Scope: most.Scope,
-		Notes: append(notes, tie...), Partial: len(tie) > 0, nodes: map[string]Node{},
+
+	reference, tieNotes := pickReferenceRun(runs)
+	merged := MergedRun{
+		Run:     mergeRunInfo(runs),
+		Asked:   mergeSelections(runs),
+		Scope:   reference.Scope,
+		Notes:   append(duplicateNotes, tieNotes...),
+		Partial: len(tieNotes) > 0,
+		nodes:   map[string]NodeRun{},
 	}
-	out.Scope.Vantages = nil
-	ends := time.Time{}
-	var topologies, views []platform.Topology
-	for i, n := range nodes {
-		if why := astray(n, most); why != "" {
-			nodes[i].Fault, nodes[i].Cut, nodes[i].Planned = why, false, n.Planned.unusable()
-		} else {
-			topologies = append(topologies, n.Scope.Topology)
-			if n.informed() && known(n.Scope.Topology, n.Name()) { // the control node may know them by other addresses
-				views = append(views, n.Scope.Topology)
-			}
-		}
-		out.Asked = out.Asked.join(n.Asked)
-		out.Run.Interrupted = out.Run.Interrupted || n.Run.Interrupted
-		if n.Run.Started.Before(out.Run.Started) {
-			out.Run.Started = n.Run.Started
-		}
-		if e := n.Run.Started.Add(n.Run.Took); e.After(ends) {
-			ends = e
-		}
-	}
-	out.Scope.Topology = mergeTopologies(topologies).Agreed(views)
-	for _, n := range nodes {
-		if why := stranger(out.Scope.Topology, n); why != "" {
-			out.Notes = append(out.Notes, n.Name()+" "+why+": what it saw is not judged")
-			out.Partial = true
+	merged.Scope.Vantages = nil
+	merged.Scope.Topology = agreedTopology(runs, reference)
+
+	for _, run := range runs {
+		if reason := exclusionReason(merged.Scope.Topology, run); reason != "" {
+			merged.Notes = append(merged.Notes, run.Name()+" "+reason+": what it saw is not judged")
+			merged.Partial = true
 			continue
 		}
-		out.add(n)
+
+		if mismatch := describeSetupMismatch(run, reference); mismatch != "" {
+			run.Fault = mismatch
+			run.Cut = false
+			run.Planned = run.Planned.asAllFailed()
+		}
+		merged.addRun(run)
 	}
-	if len(out.nodes) == 0 {
-		return Record{}, errors.New("none of the observed nodes can be judged: " + strings.Join(out.Notes, "; "))
+
+	if len(merged.nodes) == 0 {
+		return MergedRun{}, errors.New("none of the observed nodes can be judged: " + strings.Join(merged.Notes, "; "))
 	}
-	out.Run.Took = ends.Sub(out.Run.Started)
-	out.Scope.Release = majority(out.Scope.PlatformVantages())
-	return out, nil
+	merged.Scope.Release = majorityRelease(merged.Scope.PlatformVantages())
+	return merged, nil
 }
 
-// leading is a node that was told what most of them were: the inventory, where any has one, and
-// the upgrade. Of as many the first decides, which is noted.
-func leading(nodes []Node) (most Node, tie []string) {
-	var camps [][]Node
-	for _, n := range nodes {
-		i := slices.IndexFunc(camps, func(c []Node) bool { return n.informed() == c[0].informed() && astray(n, c[0]) == "" })
+// sortAndDropRepeats returns a copy of the runs, sorted by node name. A file that was given twice is kept once,
+// with a note. Two different runs of one node cannot be judged together, and are an error.
+func sortAndDropRepeats(runs []NodeRun) (unique []NodeRun, notes []string, err error) {
+	for _, run := range slices.SortedStableFunc(slices.Values(runs), compareNodeNames) {
+		if len(unique) == 0 || unique[len(unique)-1].Name() != run.Name() {
+			unique = append(unique, run)
+			continue
+		}
+
+		previous := unique[len(unique)-1]
+		if previous.digest == "" || previous.digest != run.digest {
+			return nil, nil, fmt.Errorf("%s is given twice, from runs %s (%s) and %s (%s): give one of them",
+				run.Name(), previous.Run.ID, previous.File, run.Run.ID, run.File)
+		}
+		notes = append(notes, fmt.Sprintf("%s repeats %s: counted once", run.File, previous.File))
+	}
+	return unique, notes, nil
+}
+
+// mergeRunInfo returns the first run's ID and version, with a start and duration that span all runs.
+func mergeRunInfo(runs []NodeRun) RunInfo {
+	merged := runs[0].Run
+	var latestEnd time.Time
+	for _, run := range runs {
+		merged.Interrupted = merged.Interrupted || run.Run.Interrupted
+		if run.Run.Started.Before(merged.Started) {
+			merged.Started = run.Run.Started
+		}
+		if end := run.Run.Started.Add(run.Run.Took); end.After(latestEnd) {
+			latestEnd = end
+		}
+	}
+
+	merged.Took = latestEnd.Sub(merged.Started)
+	return merged
+}
+
+func mergeSelections(runs []NodeRun) Selection {
+	merged := runs[0].Asked
+	for _, run := range runs {
+		merged = merged.union(run.Asked)
+	}
+	return merged
+}
+
+// pickReferenceRun returns a run with the inventory and upgrade target that most runs have.
+// Runs with an inventory take precedence over runs without. In a tie the first run wins, and the notes say so.
+func pickReferenceRun(runs []NodeRun) (reference NodeRun, tieNotes []string) {
+	var setups [][]NodeRun // the runs, grouped by inventory and upgrade target
+	for _, run := range runs {
+		i := slices.IndexFunc(setups, func(setup []NodeRun) bool {
+			return run.hasInventory() == setup[0].hasInventory() && describeSetupMismatch(run, setup[0]) == ""
+		})
 		if i < 0 {
-			i, camps = len(camps), append(camps, nil)
+			setups = append(setups, []NodeRun{run})
+		} else {
+			setups[i] = append(setups[i], run)
 		}
-		camps[i] = append(camps[i], n)
 	}
-	slices.SortStableFunc(camps, func(a, b []Node) int {
-		if a[0].informed() != b[0].informed() {
-			return map[bool]int{true: -1, false: 1}[a[0].informed()]
+
+	slices.SortStableFunc(setups, func(a, b []NodeRun) int {
+		switch {
+		case a[0].hasInventory() == b[0].hasInventory():
+			return len(b) - len(a)
+		case a[0].hasInventory():
+			return -1
 		}
-		return len(b) - len(a)
+		return 1
 	})
-	most = camps[0][0]
-	for _, other := range camps[1:] {
-		if len(other) == len(camps[0]) && other[0].informed() == most.informed() {
-			tie = append(tie, fmt.Sprintf("the nodes are split evenly between the inventory and upgrade of %s and those of %s: the latter are used", other[0].Name(), most.Name()))
+	reference = setups[0][0]
+
+	for _, rival := range setups[1:] {
+		if len(rival) == len(setups[0]) && rival[0].hasInventory() == reference.hasInventory() {
+			tieNotes = append(tieNotes, fmt.Sprintf(
+				"the nodes are split evenly between the inventory and upgrade of %s and those of %s: the latter are used",
+				rival[0].Name(), reference.Name()))
 		}
 	}
-	return most, tie
+	return reference, tieNotes
 }
 
-func (n Node) informed() bool { return n.Scope.Topology.Inventory != nil }
+func (n NodeRun) hasInventory() bool { return n.Scope.Topology.Inventory != nil }
 
-// astray is how what a node was told before it looked differs from what another one was; empty
-// when it does not.
-func astray(n, other Node) string {
-	switch {
-	case n.Scope.Upgrade != other.Scope.Upgrade:
-		return fmt.Sprintf("it was not observed for the same upgrade as %s: observe both with the same --phase and --to", other.Name())
-	case n.informed() && other.informed() && !sameInventory(n.Scope.Topology.Inventory, other.Scope.Topology.Inventory):
-		return fmt.Sprintf("it was observed with a different inventory than %s: observe both with the same one", other.Name())
+// describeSetupMismatch returns a message if the run had another upgrade target or inventory than reference,
+// and "" otherwise.
+func describeSetupMismatch(run, reference NodeRun) string {
+	if run.Scope.Upgrade != reference.Scope.Upgrade {
+		return fmt.Sprintf(
+			"it was not observed for the same upgrade as %s: observe both with the same --phase and --to",
+			reference.Name())
+	}
+
+	bothHaveInventories := run.hasInventory() && reference.hasInventory()
+	if bothHaveInventories && !isSameInventory(run.Scope.Topology.Inventory, reference.Scope.Topology.Inventory) {
+		return fmt.Sprintf(
+			"it was observed with a different inventory than %s: observe both with the same one", reference.Name())
 	}
 	return ""
 }
 
-// sameInventory compares what is written in two, and not what one release notes more than another.
-func sameInventory(a, b *platform.Inventory) bool {
-	sameHost := func(a, b platform.Host) bool { return a.Name == b.Name && slices.Equal(a.Vars, b.Vars) }
-	return a == b || slices.EqualFunc(a.Groups, b.Groups, func(a, b platform.Group) bool {
-		return a.Name == b.Name && slices.Equal(a.Vars, b.Vars) && slices.Equal(a.Children, b.Children) && slices.EqualFunc(a.Hosts, b.Hosts, sameHost)
-	})
+// isSameInventory reports whether two inventories have the same groups, hosts and variables.
+// It ignores the other fields, which differ between releases of carbonio-check.
+func isSameInventory(a, b *platform.Inventory) bool {
+	isSameHost := func(a, b platform.Host) bool { return a.Name == b.Name && slices.Equal(a.Vars, b.Vars) }
+	isSameGroup := func(a, b platform.Group) bool {
+		return a.Name == b.Name &&
+			slices.Equal(a.Vars, b.Vars) &&
+			slices.Equal(a.Children, b.Children) &&
+			slices.EqualFunc(a.Hosts, b.Hosts, isSameHost)
+	}
+	return a == b || slices.EqualFunc(a.Groups, b.Groups, isSameGroup)
 }
 
-// stranger is why what a node saw is no part of what the others did; empty when it
-// is. Without the inventory it looked for nobody: a cluster of which it knows one
-// member is not the platform's.
-func stranger(t platform.Topology, n Node) string {
+// agreedTopology returns the topology of the runs that match reference, with the addresses on which they agree.
+func agreedTopology(runs []NodeRun, reference NodeRun) platform.Topology {
+	var matching, fromMembers []platform.Topology
+	for _, run := range runs {
+		if describeSetupMismatch(run, reference) != "" {
+			continue
+		}
+		matching = append(matching, run.Scope.Topology)
+
+		// A control node has no vote on addresses, because it may reach the nodes over another network.
+		if run.hasInventory() && hasNode(run.Scope.Topology, run.Name()) {
+			fromMembers = append(fromMembers, run.Scope.Topology)
+		}
+	}
+	return mergeTopologies(matching).Agreed(fromMembers)
+}
+
+// mergeTopologies returns the first topology that has an inventory, or else the union of the nodes of all.
+func mergeTopologies(topologies []platform.Topology) platform.Topology {
+	for _, topology := range topologies {
+		if topology.Inventory != nil {
+			return topology
+		}
+	}
+
+	merged := topologies[0]
+	merged.Nodes = merged.Nodes[:0:0]
+	indexes := map[string]int{}
+	for _, topology := range topologies {
+		for _, node := range topology.Nodes {
+			name := strings.ToLower(node.Name)
+			if i, isKnown := indexes[name]; !isKnown {
+				indexes[name] = len(merged.Nodes)
+				merged.Nodes = append(merged.Nodes, node)
+			} else if len(merged.Nodes[i].Components) == 0 {
+				merged.Nodes[i].Components = node.Components
+			}
+		}
+	}
+	return merged
+}
+
+func hasNode(topology platform.Topology, name string) bool {
+	_, ok := topology.Node(name)
+	return ok
+}
+
+// exclusionReason returns why the run cannot be judged as a part of the platform, or "" if it can.
+// A node that lacked the inventory did not probe its peers, and would show each cluster with a single member.
+func exclusionReason(topology platform.Topology, run NodeRun) string {
 	switch {
-	case t.Inventory == nil || n.Asked.Anywhere():
+	case topology.Inventory == nil || run.Asked.RunsAnywhere():
 		return ""
-	case !known(t, n.Name()):
+	case !hasNode(topology, run.Name()):
 		return "is not a node of the inventory"
-	case n.Scope.Topology.Inventory == nil:
+	case !run.hasInventory():
 		return "was observed without the inventory of the others"
 	}
 	return ""
 }
 
-func known(t platform.Topology, name string) bool {
-	_, ok := t.Node(name)
-	return ok
+// addRun adds a node as a vantage, with its observations. If the run has a fault other than truncation,
+// all of its observations are replaced by probe errors.
+func (m *MergedRun) addRun(run NodeRun) {
+	if run.Fault != "" {
+		m.Notes = append(m.Notes, fmt.Sprintf("%s: the observations of %s: %s", run.File, run.Name(), run.Fault))
+		m.Partial = true
+		if !run.Cut {
+			run.Observations = nil
+			run.Planned = run.Planned.withoutTargets()
+		}
+	}
+
+	m.nodes[run.Name()] = run
+	m.Scope.Vantages = append(m.Scope.Vantages, run.Scope.Self())
+	m.Observations = append(m.Observations, run.Observations...)
+	if run.Fault != "" {
+		m.addMissingObservations(run)
+	}
 }
 
-// add takes what a node saw, of a file that was changed nothing.
-func (r *Record) add(n Node) {
-	if n.Fault != "" {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s: the observations of %s: %s", n.File, n.Name(), n.Fault))
-		r.Partial = true
-		if !n.Cut {
-			n.Observations, n.Planned = nil, n.Planned.unlisted()
-		}
+// addMissingObservations adds a probe error for each planned target that has no observation in the run.
+func (m *MergedRun) addMissingObservations(run NodeRun) {
+	condition := "cannot be used"
+	if run.Cut {
+		condition = "are incomplete"
 	}
-	r.nodes[n.Name()] = n
-	r.Scope.Vantages = append(r.Scope.Vantages, n.Scope.Self())
-	r.Observations = append(r.Observations, n.Observations...)
-	if n.Fault != "" {
-		r.missing(n)
-	}
-}
+	explanation := "the observations of " + run.Name() + " " + condition + ": " + run.Fault
 
-// missing adds what a node planned and its file does not hold.
-func (r *Record) missing(n Node) {
-	how := "cannot be used"
-	if n.Cut {
-		how = "are incomplete"
-	}
-	there := map[string]map[Target]bool{}
-	for _, o := range n.Observations {
-		key := o.Subject + "." + o.Kind
-		if there[key] == nil {
-			there[key] = map[Target]bool{}
-		}
-		there[key][Target{o.Target.Name, o.Target.Node, o.Target.Address}] = true
-		for name, address := range o.Alike.All() {
-			there[key][Target{name, name, address}] = true
+	present := map[observationKey]bool{}
+	for _, observation := range run.Observations {
+		key := newObservationKey(observation)
+		present[key] = true
+		for name, address := range observation.Alike.All() {
+			key.target = PlannedTarget{Name: name, Node: name, Address: address}
+			present[key] = true
 		}
 	}
-	for _, look := range slices.Sorted(maps.Keys(n.Planned)) {
-		subject, kind, _ := strings.Cut(look, ".")
-		for _, t := range n.Planned[look] {
-			if there[look][t] {
+
+	for _, probe := range slices.Sorted(maps.Keys(run.Planned)) {
+		subject, kind, _ := strings.Cut(probe, ".")
+		for _, target := range run.Planned[probe] {
+			if present[observationKey{subject, kind, target}] {
 				continue
 			}
-			o := checks.Observation{
-				Subject: subject, Kind: kind, Target: target(t.Name), Vantage: n.Name(), At: n.Run.Started,
-				Unseen: &checks.ProbeError{Code: checks.CodeObservationMissing, Words: "the observations of " + n.Name() + " " + how + ": " + n.Fault},
-			}
-			o.Target.Node, o.Target.Address = t.Node, t.Address
-			r.Observations = append(r.Observations, o)
+
+			m.Observations = append(m.Observations, checks.Observation{
+				Subject: subject,
+				Kind:    kind,
+				Target:  checks.Target[json.RawMessage]{Name: target.Name, Node: target.Node, Address: target.Address},
+				Vantage: run.Name(),
+				At:      run.Run.Started,
+				Unseen:  &checks.ProbeError{Code: checks.CodeObservationMissing, Words: explanation},
+			})
 		}
 	}
 }
 
-// distinct sorts nodes by name. The same file given twice is counted once; two
-// different ones of a node cannot be judged together. What is wrong is named.
-func distinct(nodes []Node) (out []Node, notes []string, err error) {
-	nodes = slices.Clone(nodes)
-	slices.SortStableFunc(nodes, func(a, b Node) int { return strings.Compare(a.Name(), b.Name()) })
-	for _, n := range nodes {
-		switch last := len(out) - 1; {
-		case last < 0 || out[last].Name() != n.Name():
-			out = append(out, n)
-		case out[last].digest != "" && out[last].digest == n.digest:
-			notes = append(notes, fmt.Sprintf("%s repeats %s: counted once", n.File, out[last].File))
-		default:
-			return nil, nil, fmt.Errorf("%s is given twice, from runs %s (%s) and %s (%s): give one of them",
-				n.Name(), out[last].Run.ID, out[last].File, n.Run.ID, n.File)
+// withoutTargets returns the plan for a run whose observations were discarded.
+// One plan failure replaces all targets of a probe. A probe that had no targets still has none.
+func (p PlannedTargets) withoutTargets() PlannedTargets {
+	reduced := PlannedTargets{}
+	for probe, targets := range p {
+		subject, kind, _ := strings.Cut(probe, ".")
+		if kind == KindPlanFailure {
+			reduced[probe] = append(reduced[probe], targets...)
+			continue
+		}
+
+		reduced[probe] = nil
+		if len(targets) > 0 {
+			reduced.addPlanFailure(subject, kind)
 		}
 	}
-	return out, notes, nil
+	return reduced
 }
 
-// majority is the release that most of the vantages have; of as many, the newer.
-func majority(vantages []checks.Vantage) platform.Release {
-	count := map[platform.Release]int{}
-	for _, v := range vantages {
-		count[v.Release]++
-	}
-	var most platform.Release
-	for r, n := range count {
-		if n > count[most] || n == count[most] && most.Before(r) {
-			most = r
+// asAllFailed returns the plan for a run that was made for another platform. Every probe becomes a plan failure,
+// because even the fact that it had no targets says nothing about this platform.
+func (p PlannedTargets) asAllFailed() PlannedTargets {
+	failed := PlannedTargets{}
+	for probe := range p {
+		if subject, kind, _ := strings.Cut(probe, "."); kind != KindPlanFailure {
+			failed.addPlanFailure(subject, kind)
 		}
 	}
-	return most
+	return failed
 }
 
-// mergeTopologies is the platform of the inventory or, without one, what all of them know.
-func mergeTopologies(all []platform.Topology) platform.Topology {
-	if i := slices.IndexFunc(all, func(t platform.Topology) bool { return t.Inventory != nil }); i >= 0 {
-		return all[i]
+// majorityRelease returns the Carbonio release that most vantages have. In a tie the newer release wins.
+func majorityRelease(vantages []checks.Vantage) platform.Release {
+	counts := map[platform.Release]int{}
+	for _, vantage := range vantages {
+		counts[vantage.Release]++
 	}
-	out := all[0]
-	out.Nodes = out.Nodes[:0:0]
-	at := map[string]int{}
-	for _, t := range all {
-		for _, n := range t.Nodes {
-			name := strings.ToLower(n.Name)
-			if i, known := at[name]; !known {
-				at[name], out.Nodes = len(out.Nodes), append(out.Nodes, n)
-			} else if len(out.Nodes[i].Components) == 0 {
-				out.Nodes[i].Components = n.Components
-			}
-		}
-	}
-	return out
-}
 
-// Compare notes what was seen that this carbonio-check, whose version is tool, cannot judge,
-// and with which settings nodes were observed that are not those of whoever judges.
-func (r *Record) Compare(suite checks.Suite, tool string) {
-	unreadable := map[string]int{}
-	for _, o := range r.Observations {
-		readable := suite.ValidateData
-		if r.nodes[o.Vantage].Run.Tool == tool { // it writes what it reads
-			readable = suite.ValidateKind
-		}
-		if o.Kind != KindPlan && readable(o) != nil {
-			unreadable[o.Vantage]++
+	var majority platform.Release
+	for release, count := range counts {
+		if count > counts[majority] || count == counts[majority] && majority.Before(release) {
+			majority = release
 		}
 	}
-	for _, node := range slices.Sorted(maps.Keys(unreadable)) {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s: %d observations are of a kind that this version does not know (%s): not judged", node, unreadable[node], r.nodes[node].Run.Tool))
-		r.Partial = true
-	}
-	r.compareSettings(suite)
-}
-
-// compareSettings makes one note of all nodes that differ in the same settings.
-func (r *Record) compareSettings(suite checks.Suite) {
-	ours := Given(suite, r.Scope)
-	nodes := map[string][]string{} // by the settings in which they differ
-	for _, v := range r.Scope.Vantages {
-		var differ []string
-		theirs := r.nodes[v.Node].Settings
-		both := maps.Clone(ours)
-		maps.Copy(both, theirs)
-		for _, key := range slices.Sorted(maps.Keys(both)) {
-			if strings.HasPrefix(key, "policy.") && string(ours[key]) != string(theirs[key]) {
-				differ = append(differ, key)
-			}
-		}
-		if len(differ) > 0 {
-			keys := strings.Join(differ, ", ")
-			nodes[keys] = append(nodes[keys], v.Node)
-		}
-	}
-	for _, keys := range slices.Sorted(maps.Keys(nodes)) {
-		verb := "was"
-		if len(nodes[keys]) > 1 {
-			verb = "were"
-		}
-		r.Notes = append(r.Notes, fmt.Sprintf("%s %s observed with settings other than those used to judge: %s", some(nodes[keys]), verb, keys))
-	}
-}
-
-// some names a few nodes, and how many more there are.
-func some(nodes []string) string {
-	const most = 4
-	if len(nodes) <= most {
-		return strings.Join(nodes, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(nodes[:most], ", "), len(nodes)-most)
+	return majority
 }

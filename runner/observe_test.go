@@ -22,13 +22,15 @@ import (
 )
 
 func TestObserveKeepsTheOrderOfThePlan(t *testing.T) {
-	// Each look waits for the next one: they finish in reverse.
+	// Each probe waits for the next one, so they finish in reverse order.
 	gates := make([]chan struct{}, 51)
+
 	for i := range gates {
 		gates[i] = make(chan struct{})
 	}
+
 	close(gates[50])
-	seen := run(t.Context(), t, looking(50, func(_ context.Context, target lookTarget) (any, error) {
+	seen := observeAll(t.Context(), t, newProbe(50, func(_ context.Context, target fakeTarget) (any, error) {
 		var i int
 		fmt.Sscanf(target.Name, "t%d", &i)
 		<-gates[i+1]
@@ -36,18 +38,19 @@ func TestObserveKeepsTheOrderOfThePlan(t *testing.T) {
 		return i, nil
 	}), Options{})
 	require.Len(t, seen, 50)
+
 	for i, o := range seen {
 		assert.Equal(t, fmt.Sprintf("t%d", i), o.Target.Name)
 		assert.Equal(t, fmt.Sprint(i), string(o.Data))
 	}
 }
 
-func TestObserveBoundsWhatIsInFlight(t *testing.T) {
+func TestObserveLimitsConcurrency(t *testing.T) {
 	var mu sync.Mutex
 	var now, most int
 	perHost, mostPerHost := map[string]int{}, 0
 	synctest.Test(t, func(t *testing.T) {
-		run(t.Context(), t, at(100, func(i int) string { return fmt.Sprintf("10.0.0.%d:1", i%10) }, func(_ context.Context, target lookTarget) (any, error) {
+		observeAll(t.Context(), t, newRemoteProbe(100, func(i int) string { return fmt.Sprintf("10.0.0.%d:1", i%10) }, func(_ context.Context, target fakeTarget) (any, error) {
 			mu.Lock()
 			now++
 			perHost[target.Address]++
@@ -61,6 +64,7 @@ func TestObserveBoundsWhatIsInFlight(t *testing.T) {
 			return 1, nil
 		}), Options{Parallel: 12, PerHost: 2})
 	})
+
 	assert.Equal(t, 12, most, "in flight")
 	assert.Equal(t, 2, mostPerHost, "in flight at one host")
 }
@@ -68,20 +72,20 @@ func TestObserveBoundsWhatIsInFlight(t *testing.T) {
 func TestALookThatIgnoresItsContextIsLeftBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		seen := run(t.Context(), t, looking(1, func(context.Context, lookTarget) (any, error) {
+		seen := observeAll(t.Context(), t, newProbe(1, func(context.Context, fakeTarget) (any, error) {
 			<-release
 			return 1, nil
 		}), Options{Timeout: time.Second})
 		assert.Equal(t, "no response within 1s", seen[0].Unseen.String())
-		assert.Equal(t, time.Second+grace, seen[0].Took)
+		assert.Equal(t, time.Second+abandonDelay, seen[0].Took)
 		assert.Empty(t, seen[0].Data)
 		close(release)
 	})
 }
 
-func TestWhatWasSeenBeforeTheDeadlineIsKept(t *testing.T) {
+func TestPartialDataSurvivesTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		seen := run(t.Context(), t, looking(1, func(ctx context.Context, _ lookTarget) (any, error) {
+		seen := observeAll(t.Context(), t, newProbe(1, func(ctx context.Context, _ fakeTarget) (any, error) {
 			<-ctx.Done()
 			return "half", ctx.Err()
 		}), Options{Timeout: time.Second})
@@ -90,19 +94,19 @@ func TestWhatWasSeenBeforeTheDeadlineIsKept(t *testing.T) {
 	})
 }
 
-func TestALookMayHaveADeadlineOfItsOwn(t *testing.T) {
+func TestProbeMaySetItsOwnTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := looking(1, func(ctx context.Context, _ lookTarget) (any, error) {
+		l := newProbe(1, func(ctx context.Context, _ fakeTarget) (any, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		})
 		l.Timeout = 9 * time.Second
-		assert.Equal(t, "no response within 9s", run(t.Context(), t, l, Options{Timeout: time.Second})[0].Unseen.String())
+		assert.Equal(t, "no response within 9s", observeAll(t.Context(), t, l, Options{Timeout: time.Second})[0].Unseen.String())
 	})
 }
 
-// A run ends by its deadline, with all that looks put back. Without one they have their own time.
-func TestARunEndsWithWhatIsPutBack(t *testing.T) {
+// Cleanups end by the run's deadline. Without a deadline they get their full time.
+func TestCleanupEndsByTheRunDeadline(t *testing.T) {
 	for deadline, want := range map[time.Duration]struct {
 		looked, putBack time.Duration
 		code            checks.ErrorCode
@@ -113,7 +117,7 @@ func TestARunEndsWithWhatIsPutBack(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var looked, putBack time.Duration
-			l := looking(1, func(ctx context.Context, _ lookTarget) (any, error) {
+			l := newProbe(1, func(ctx context.Context, _ fakeTarget) (any, error) {
 				began := time.Now()
 				<-ctx.Done()
 				looked, began = time.Since(began), time.Now()
@@ -130,7 +134,7 @@ func TestARunEndsWithWhatIsPutBack(t *testing.T) {
 				defer cancel()
 				ctx = limited
 			}
-			seen := run(ctx, t, l, Options{})[0]
+			seen := observeAll(ctx, t, l, Options{})[0]
 			assert.Equal(t, want.looked, looked, deadline)
 			assert.Equal(t, want.putBack, putBack, deadline)
 			assert.Equal(t, want.code, seen.Unseen.Code, deadline)
@@ -140,51 +144,52 @@ func TestARunEndsWithWhatIsPutBack(t *testing.T) {
 }
 
 func TestAPanicIsOneUnknown(t *testing.T) {
-	l := looking(2, func(_ context.Context, target lookTarget) (any, error) {
+	l := newProbe(2, func(_ context.Context, target fakeTarget) (any, error) {
 		if target.Name == "t0" {
 			panic("boom")
 		}
 		return 1, nil
 	})
-	seen := run(t.Context(), t, l, Options{})
+
+	seen := observeAll(t.Context(), t, l, Options{})
 	assert.Equal(t, checks.CodeDefect, seen[0].Unseen.Code)
 	assert.Contains(t, seen[0].Unseen.String(), "panic: boom")
 	assert.Nil(t, seen[1].Unseen)
 
-	findings := judged(t, module(func(checks.Scope, checks.Observations) []checks.Finding { panic("judge") }, check("m.a", l)), scope, seen...)
+	findings := judgeModule(t, newModule(func(checks.Scope, checks.Observations) []checks.Finding { panic("judge") }, newCheck("m.a", l)), testScope, seen...)
 	require.Len(t, findings, 1)
 	assert.Equal(t, checks.Unknown, findings[0].Status)
 	assert.True(t, findings[0].Defect)
 	assert.Contains(t, findings[0].Message.String(), "panic: judge")
 
-	l.Targets = func(checks.Scope, checks.Host) ([]lookTarget, error) { panic("targets") }
-	findings = judged(t, module(nil, check("m.a", l)), scope, run(t.Context(), t, l, Options{})...)
+	l.Targets = func(checks.Scope, checks.Host) ([]fakeTarget, error) { panic("targets") }
+	findings = judgeModule(t, newModule(nil, newCheck("m.a", l)), testScope, observeAll(t.Context(), t, l, Options{})...)
 	require.Len(t, findings, 1)
 	assert.Equal(t, checks.Unknown, findings[0].Status)
 	assert.Contains(t, findings[0].Message.String(), "panic: targets")
 }
 
 func TestTargetsThatCannotBeListedAreUnknown(t *testing.T) {
-	l := looking(0, nil)
-	l.Targets = func(checks.Scope, checks.Host) ([]lookTarget, error) { return nil, errors.New("no list") }
-	seen := run(t.Context(), t, l, Options{})
+	l := newProbe(0, nil)
+	l.Targets = func(checks.Scope, checks.Host) ([]fakeTarget, error) { return nil, errors.New("no list") }
+	seen := observeAll(t.Context(), t, l, Options{})
 	require.Len(t, seen, 1)
 	assert.Equal(t, checks.CodePlanningFailed, seen[0].Unseen.Code)
-	findings := judged(t, module(nil, check("m.a", l)), scope, seen...)
+	findings := judgeModule(t, newModule(nil, newCheck("m.a", l)), testScope, seen...)
 	assert.Equal(t, checks.Unknown, findings[0].Status)
 	assert.Equal(t, "could not check: no list", findings[0].Message.String())
 }
 
-func TestDataThatIsNoJSONIsUnseen(t *testing.T) {
-	seen := run(t.Context(), t, looking(1, func(context.Context, lookTarget) (any, error) {
+func TestUnencodableDataIsAProbeError(t *testing.T) {
+	seen := observeAll(t.Context(), t, newProbe(1, func(context.Context, fakeTarget) (any, error) {
 		return make(chan int), nil
 	}), Options{})
 	assert.Contains(t, seen[0].Unseen.String(), "unsupported type")
 }
 
-func TestWhatIsTooLargeForAFileIsUnseenAtOnce(t *testing.T) {
-	seen := run(t.Context(), t, looking(1, func(context.Context, lookTarget) (any, error) {
-		return strings.Repeat("x", MaxObservation), nil
+func TestOversizedDataIsAProbeError(t *testing.T) {
+	seen := observeAll(t.Context(), t, newProbe(1, func(context.Context, fakeTarget) (any, error) {
+		return strings.Repeat("x", MaxObservationBytes), nil
 	}), Options{})
 	assert.Equal(t, checks.CodeTooLarge, seen[0].Unseen.Code)
 	assert.Empty(t, seen[0].Data)
@@ -192,13 +197,14 @@ func TestWhatIsTooLargeForAFileIsUnseenAtOnce(t *testing.T) {
 
 func TestADeadHostCostsOneTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := at(40, func(int) string { return "10.0.0.1:1" }, func(ctx context.Context, _ lookTarget) (any, error) {
+		l := newRemoteProbe(40, func(int) string { return "10.0.0.1:1" }, func(ctx context.Context, _ fakeTarget) (any, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		})
 		start := time.Now()
-		seen := run(t.Context(), t, l, Options{Timeout: time.Second})
+		seen := observeAll(t.Context(), t, l, Options{Timeout: time.Second})
 		assert.Equal(t, time.Second, time.Since(start))
+
 		skipped := 0
 		for _, o := range seen {
 			require.NotNil(t, o.Unseen)
@@ -210,10 +216,10 @@ func TestADeadHostCostsOneTimeout(t *testing.T) {
 	})
 }
 
-func TestAHostThatAnswersSomethingIsAskedEverything(t *testing.T) {
+func TestRespondingHostIsNotGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked atomic.Int32
-		run(t.Context(), t, at(40, func(int) string { return "10.0.0.1:1" }, func(ctx context.Context, target lookTarget) (any, error) {
+		observeAll(t.Context(), t, newRemoteProbe(40, func(int) string { return "10.0.0.1:1" }, func(ctx context.Context, target fakeTarget) (any, error) {
 			asked.Add(1)
 			if target.Name == "t0" {
 				return 1, nil
@@ -225,10 +231,10 @@ func TestAHostThatAnswersSomethingIsAskedEverything(t *testing.T) {
 	})
 }
 
-func TestAnInterruptedRunTellsWhatItDidNotSee(t *testing.T) {
+func TestInterruptedRunRecordsUnfinishedProbes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		seen := run(ctx, t, looking(3, func(ctx context.Context, target lookTarget) (any, error) {
+		seen := observeAll(ctx, t, newProbe(3, func(ctx context.Context, target fakeTarget) (any, error) {
 			if target.Name == "t0" {
 				return "seen", nil
 			}
@@ -248,13 +254,12 @@ func TestAnInterruptedRunTellsWhatItDidNotSee(t *testing.T) {
 	})
 }
 
-// Of whoever is slow when the run ends nothing is known: they may have answered
-// the moment after.
-func TestTheEndOfTheRunIsNobodysTimeout(t *testing.T) {
+// A peer that has not responded when the run ends is not blamed, because it might have responded a moment later.
+func TestRunDeadlineIsNotAPeerTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		seen := run(ctx, t, looking(1, func(ctx context.Context, _ lookTarget) (any, error) {
+		seen := observeAll(ctx, t, newProbe(1, func(ctx context.Context, _ fakeTarget) (any, error) {
 			<-ctx.Done()
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				return "no response", nil
@@ -266,38 +271,39 @@ func TestTheEndOfTheRunIsNobodysTimeout(t *testing.T) {
 	})
 }
 
-func TestOnlyWhatIsAskedForIsLookedAt(t *testing.T) {
-	other := looking(0, nothing)
+func TestOnlySelectedChecksAreProbed(t *testing.T) {
+	other := newProbe(0, observeConstant)
 	other.Kind = "other"
-	suite := suiteOf(t, module(nil, check("m.a", looking(1, nothing)), check("m.b", other)))
+	suite := newSuite(t, newModule(nil, newCheck("m.a", newProbe(1, observeConstant)), newCheck("m.b", other)))
 	sel, err := Select(suite, []string{"m.b"})
 	require.NoError(t, err)
-	assert.Zero(t, NewPlan(t.Context(), suite, sel, scope, checks.Host{}, time.Second).Len())
+	assert.Zero(t, NewPlan(t.Context(), suite, sel, testScope, checks.Host{}, time.Second).Len())
 }
 
-func TestWhatDoesNotApplyIsSkippedAndNotLookedAt(t *testing.T) {
+func TestInapplicableChecksAreSkippedAndNotProbed(t *testing.T) {
 	for why, c := range map[string]*checks.Check{
 		"Carbonio is not installed yet":                   {Phases: []checks.Phase{checks.Health}},
 		"no Mailstore & Provisioning, Kafka on this node": {Components: []platform.Component{platform.Mailstore, platform.Kafka}},
 	} {
-		full := check("m.a", looking(1, func(context.Context, lookTarget) (any, error) { panic("looked at") }))
+		full := newCheck("m.a", newProbe(1, func(context.Context, fakeTarget) (any, error) { panic("looked at") }))
 		full.Phases, full.Components = c.Phases, c.Components
-		m := module(nil, full)
-		scope := scope
+		m := newModule(nil, full)
+		scope := testScope
 		scope.Topology = platform.Topology{Nodes: []platform.Node{{Name: "n1", Components: []platform.Component{platform.MTA}}}}
-		assert.Zero(t, NewPlan(t.Context(), suiteOf(t, m), Selection{}, scope, checks.Host{}, time.Second).Len())
-		findings := judged(t, m, scope)
+		assert.Zero(t, NewPlan(t.Context(), newSuite(t, m), Selection{}, scope, checks.Host{}, time.Second).Len())
+
+		findings := judgeModule(t, m, scope)
 		require.Len(t, findings, 1)
 		assert.Equal(t, checks.Skip, findings[0].Status)
 		assert.Equal(t, why, findings[0].Message.String())
 	}
 }
 
-// What is only for an upgrade applies to a node on which Carbonio is installed, once one is
-// planned.
+// An upgrade check applies only if Carbonio is installed and an upgrade is planned.
 func TestBeforeAnUpgrade(t *testing.T) {
-	c := check("m.a", looking(1, nothing))
+	c := newCheck("m.a", newProbe(1, observeConstant))
 	c.Phases = []checks.Phase{checks.Upgrade}
+
 	for _, tt := range []struct {
 		phase checks.Phase
 		to    platform.Release
@@ -308,14 +314,14 @@ func TestBeforeAnUpgrade(t *testing.T) {
 		{checks.Preinstall, platform.Newest, "Carbonio is not installed yet"},
 	} {
 		v := checks.Vantage{Node: "n1", Phase: tt.phase}
-		assert.Equal(t, tt.want, notApplicable(c, Selection{}, checks.Scope{Upgrade: tt.to}, v))
+		assert.Equal(t, tt.want, skipReasonFor(c, Selection{}, checks.Scope{Upgrade: tt.to}, v))
 	}
 }
 
 func TestParallelismIsNotTiedToTheNumberOfCPUs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		run(t.Context(), t, looking(min(DefaultParallel, affordable(DefaultParallel, perLook)), func(context.Context, lookTarget) (any, error) {
+		observeAll(t.Context(), t, newProbe(min(DefaultParallel, capByOpenFileLimit(DefaultParallel, descriptorsPerProbe)), func(context.Context, fakeTarget) (any, error) {
 			time.Sleep(time.Second)
 			return 1, nil
 		}), Options{})
@@ -323,50 +329,53 @@ func TestParallelismIsNotTiedToTheNumberOfCPUs(t *testing.T) {
 	})
 }
 
-// What a look changed it may put back, also when its time is over.
-func TestALookThatWritesHasTimeToCleanUp(t *testing.T) {
+// A probe may undo its changes even after its timeout.
+func TestWritingProbeHasTimeToCleanUp(t *testing.T) {
 	for grace, want := range map[time.Duration]string{0: "", 15 * time.Second: `"clean"`} {
 		synctest.Test(t, func(t *testing.T) {
-			l := looking(1, func(ctx context.Context, _ lookTarget) (any, error) {
+			l := newProbe(1, func(ctx context.Context, _ fakeTarget) (any, error) {
 				<-ctx.Done()
 				time.Sleep(10 * time.Second)
 				return "clean", ctx.Err()
 			})
 			l.Grace = grace
-			assert.Equal(t, want, string(run(t.Context(), t, l, Options{Timeout: time.Second})[0].Data))
+			assert.Equal(t, want, string(observeAll(t.Context(), t, l, Options{Timeout: time.Second})[0].Data))
 			time.Sleep(time.Minute) // what was left behind ends
 		})
 	}
 }
 
-// What waits for others begins before what keeps this machine busy, and a few before many.
-func TestOrder(t *testing.T) {
+// Remote probes start before local ones, and kinds with few targets before kinds with many.
+func TestProbeStartOrder(t *testing.T) {
 	of := func(kind, address string, names ...string) *checks.Check {
-		var all []lookTarget
+		var all []fakeTarget
 		for _, name := range names {
-			all = append(all, lookTarget{Name: name, Address: address})
+			all = append(all, fakeTarget{Name: name, Address: address})
 		}
-		l := lookingAt(all, nil)
+		l := newProbeFor(all, nil)
 		l.Kind = kind
-		return check("m."+kind, l)
+		return newCheck("m."+kind, l)
 	}
-	suite := suiteOf(t, module(nil, of("files", "", "here1"), of("sockets", "/run/socket", "here2"),
+
+	suite := newSuite(t, newModule(nil, of("files", "", "here1"), of("sockets", "/run/socket", "here2"),
 		of("ports", "10.0.0.1:25", "many1", "many2", "many3"), of("servers", "10.0.0.2", "few")))
-	plan := NewPlan(t.Context(), suite, Selection{}, scope, checks.Host{}, time.Second)
+	plan := NewPlan(t.Context(), suite, Selection{}, testScope, checks.Host{}, time.Second)
 	var order []string
-	for _, i := range plan.order() {
-		order = append(order, plan.looks[i].Target.Name)
+
+	for _, i := range plan.startOrder() {
+		order = append(order, plan.probes[i].Target.Name)
 	}
+
 	assert.Equal(t, []string{"few", "many1", "many2", "many3", "here1", "here2"}, order)
 }
 
-// A look that loads the machine spoils nothing that others measure.
-func TestALookThatWantsToBeAloneIs(t *testing.T) {
+// A probe that loads the machine must not distort the measurements of other probes.
+func TestExclusiveProbeRunsAlone(t *testing.T) {
 	var mu sync.Mutex
 	var order []string
 	now := 0
-	observe := func(alone bool) lookFunc {
-		return func(_ context.Context, target lookTarget) (any, error) {
+	observe := func(alone bool) observeFunc {
+		return func(_ context.Context, target fakeTarget) (any, error) {
 			mu.Lock()
 			now++
 			order = append(order, target.Name)
@@ -379,24 +388,26 @@ func TestALookThatWantsToBeAloneIs(t *testing.T) {
 			return 1, nil
 		}
 	}
-	loud := lookingAt([]lookTarget{{Name: "a0"}, {Name: "a1"}}, observe(true))
+
+	loud := newProbeFor([]fakeTarget{{Name: "a0"}, {Name: "a1"}}, observe(true))
 	loud.Kind, loud.Alone = "loud", true
 	synctest.Test(t, func(t *testing.T) {
-		suite := suiteOf(t, module(nil, check("m.a", loud), check("m.b", looking(4, observe(false)))))
-		Observe(t.Context(), NewPlan(t.Context(), suite, Selection{}, scope, checks.Host{}, time.Second), checks.Host{}, "n1", Options{})
+		suite := newSuite(t, newModule(nil, newCheck("m.a", loud), newCheck("m.b", newProbe(4, observe(false)))))
+		Observe(t.Context(), NewPlan(t.Context(), suite, Selection{}, testScope, checks.Host{}, time.Second), checks.Host{}, "n1", Options{})
 	})
+
 	assert.ElementsMatch(t, []string{"a0", "a1"}, order[4:], "%v", order)
 }
 
-// What came to nothing for want of our own descriptors is looked at again, once
-// there are some; what does so again is unknown, and nobody's fault.
-func TestOurOwnWantIsLookedAtAgain(t *testing.T) {
-	// A part of a look may have lacked something too, whatever the look makes of it.
+// A probe that ran out of file descriptors is retried. If that happens again, the result is an overload error.
+func TestProbeIsRetriedAfterRunningOutOfDescriptors(t *testing.T) {
+	// A probe is also retried if only a part of its data reports the overload.
 	type part struct {
 		Unseen checks.ProbeError `json:"unseen,omitzero"`
 	}
+
 	var times atomic.Int32
-	seen := run(t.Context(), t, looking(1, func(context.Context, lookTarget) (any, error) {
+	seen := observeAll(t.Context(), t, newProbe(1, func(context.Context, fakeTarget) (any, error) {
 		if times.Add(1) == 1 {
 			return part{checks.ClassifyError(syscall.EMFILE)}, nil
 		}
@@ -407,7 +418,7 @@ func TestOurOwnWantIsLookedAtAgain(t *testing.T) {
 	for name, healed := range map[string]bool{"healed": true, "not healed": false} {
 		t.Run(name, func(t *testing.T) {
 			var times atomic.Int32
-			seen := run(t.Context(), t, looking(1, func(context.Context, lookTarget) (any, error) {
+			seen := observeAll(t.Context(), t, newProbe(1, func(context.Context, fakeTarget) (any, error) {
 				if times.Add(1) == 1 || !healed {
 					return nil, fmt.Errorf("dial: %w", syscall.EMFILE)
 				}
@@ -423,137 +434,144 @@ func TestOurOwnWantIsLookedAtAgain(t *testing.T) {
 	}
 }
 
-// A look that writes is not made twice.
-func TestALookThatWritesIsNotRepeated(t *testing.T) {
+func TestWritingProbeIsNotRetried(t *testing.T) {
 	var times atomic.Int32
-	l := looking(1, func(context.Context, lookTarget) (any, error) {
+	l := newProbe(1, func(context.Context, fakeTarget) (any, error) {
 		times.Add(1)
 		return nil, syscall.EMFILE
 	})
 	l.Grace = time.Second
-	run(t.Context(), t, l, Options{})
+	observeAll(t.Context(), t, l, Options{})
 	assert.EqualValues(t, 1, times.Load())
 }
 
 func TestNoMoreLooksThanThereAreDescriptorsFor(t *testing.T) {
-	assert.Equal(t, 252, within(256, 1024, perLook))
-	assert.Equal(t, 12, within(256, 64, perLook))
-	assert.Equal(t, 4, within(256, 32, perLook))
-	assert.Equal(t, 1, within(256, 3, perLook))
-	assert.Equal(t, 8, within(8, 1024, perLook))
-	assert.Equal(t, 3, within(secondLooks, 64, mostPerLook))
-	assert.Positive(t, affordable(1, perLook))
+	assert.Equal(t, 252, capByDescriptors(256, 1024, descriptorsPerProbe))
+	assert.Equal(t, 12, capByDescriptors(256, 64, descriptorsPerProbe))
+	assert.Equal(t, 4, capByDescriptors(256, 32, descriptorsPerProbe))
+	assert.Equal(t, 1, capByDescriptors(256, 3, descriptorsPerProbe))
+	assert.Equal(t, 8, capByDescriptors(8, 1024, descriptorsPerProbe))
+	assert.Equal(t, 3, capByDescriptors(maxParallelRetries, 64, maxDescriptorsPerProbe))
+	assert.Positive(t, capByOpenFileLimit(1, descriptorsPerProbe))
 }
 
-func TestLateness(t *testing.T) {
-	l := &lateness{}
+func TestDelayMonitor(t *testing.T) {
+	l := &delayMonitor{}
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	after := func(d time.Duration) time.Time { return start.Add(d) }
-	l.note(after(time.Second), after(time.Second+beat/2)) // as good as on time
-	l.note(after(2*time.Second), after(3*time.Second))
-	l.note(after(4*time.Second), after(4500*time.Millisecond))
-	assert.Zero(t, l.worst(start, after(1900*time.Millisecond)))
-	assert.Equal(t, time.Second, l.worst(start, after(5*time.Second)))
-	assert.Equal(t, 500*time.Millisecond, l.worst(after(3500*time.Millisecond), after(4100*time.Millisecond)))
-	assert.Zero(t, l.lost(start, after(1900*time.Millisecond)))
-	assert.Equal(t, 1500*time.Millisecond, l.lost(start, after(5*time.Second)))
-	assert.Equal(t, 600*time.Millisecond, l.lost(after(2500*time.Millisecond), after(4100*time.Millisecond)))
+	l.recordDelay(after(time.Second), after(time.Second+wakeUpInterval/2)) // This delay is too short to count.
+	l.recordDelay(after(2*time.Second), after(3*time.Second))
+	l.recordDelay(after(4*time.Second), after(4500*time.Millisecond))
+	assert.Zero(t, l.longestDelay(start, after(1900*time.Millisecond)))
+	assert.Equal(t, time.Second, l.longestDelay(start, after(5*time.Second)))
+	assert.Equal(t, 500*time.Millisecond, l.longestDelay(after(3500*time.Millisecond), after(4100*time.Millisecond)))
+	assert.Zero(t, l.totalDelay(start, after(1900*time.Millisecond)))
+	assert.Equal(t, 1500*time.Millisecond, l.totalDelay(start, after(5*time.Second)))
+	assert.Equal(t, 600*time.Millisecond, l.totalDelay(after(2500*time.Millisecond), after(4100*time.Millisecond)))
 }
 
-// On a machine with five programs to a core each step is a little late, and none by
-// much: what a server on it did not say in time says nothing of the server.
-func TestALittleLateAllTheTime(t *testing.T) {
-	ob := observer{opts: Options{}.withDefaults(), late: &lateness{}}
-	l := look{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
+// With five programs on a core, every step is a little late and none is very late. A timeout there proves nothing
+// about the server.
+func TestManySmallDelaysCountAsOverload(t *testing.T) {
+	ob := observer{options: Options{}.withDefaults(), timerDelays: &delayMonitor{}}
+	l := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	o := checks.Observation{At: begin, Took: DefaultTimeout / 2}
+	o := probeAttempt{Observation: checks.Observation{At: begin, Took: DefaultTimeout / 2}}
 	for at := time.Duration(0); at < o.Took/5; at += 100 * time.Millisecond {
-		ob.late.note(begin.Add(at), begin.Add(at+90*time.Millisecond))
+		ob.timerDelays.recordDelay(begin.Add(at), begin.Add(at+90*time.Millisecond))
 	}
-	assert.False(t, ob.starved(l, o), "a fifth of the time")
+	assert.False(t, ob.mayBeOverloaded(l, o), "a fifth of the time")
 	for at := o.Took / 5; at < o.Took; at += 100 * time.Millisecond {
-		ob.late.note(begin.Add(at), begin.Add(at+50*time.Millisecond))
+		ob.timerDelays.recordDelay(begin.Add(at), begin.Add(at+50*time.Millisecond))
 	}
-	assert.True(t, ob.starved(l, o))
+	assert.True(t, ob.mayBeOverloaded(l, o))
 }
 
-// What waited for its whole time while our own timers were late is looked at
-// again: the first look says nothing.
+// A probe that timed out while this machine's timers were late proves nothing, and is retried.
 func TestATimeoutWhileWeWereLateIsLookedAtAgain(t *testing.T) {
-	ob := observer{opts: Options{}.withDefaults(), late: &lateness{}}
-	l := look{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
+	ob := observer{options: Options{}.withDefaults(), timerDelays: &delayMonitor{}}
+	l := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	o := checks.Observation{At: begin, Took: DefaultTimeout * 9 / 10}
-	assert.False(t, ob.starved(l, o), "nobody was late")
-	ob.late.note(begin.Add(time.Second), begin.Add(1200*time.Millisecond))
-	assert.False(t, ob.starved(l, o), "a little late")
-	ob.late.note(begin.Add(time.Second), begin.Add(3*time.Second))
-	assert.True(t, ob.starved(l, o))
+	o := probeAttempt{Observation: checks.Observation{At: begin, Took: DefaultTimeout * 9 / 10}}
+	assert.False(t, ob.mayBeOverloaded(l, o), "nobody was late")
+
+	ob.timerDelays.recordDelay(begin.Add(time.Second), begin.Add(1200*time.Millisecond))
+	assert.False(t, ob.mayBeOverloaded(l, o), "a little late")
+
+	ob.timerDelays.recordDelay(begin.Add(time.Second), begin.Add(3*time.Second))
+	assert.True(t, ob.mayBeOverloaded(l, o))
+
 	l.Certain = func(data json.RawMessage) bool { return string(data) == `"logged in"` }
-	assert.False(t, ob.starved(l, checks.Observation{At: begin, Took: o.Took, Data: []byte(`"logged in"`)}), "late, but it worked")
-	assert.True(t, ob.starved(l, checks.Observation{At: begin, Took: o.Took, Data: []byte(`"no response"`)}))
+	loggedIn, noResponse := o, o
+	loggedIn.Data = []byte(`"logged in"`)
+	noResponse.Data = []byte(`"no response"`)
+	assert.False(t, ob.mayBeOverloaded(l, loggedIn), "late, but it worked")
+	assert.True(t, ob.mayBeOverloaded(l, noResponse))
+
 	o.Took = time.Millisecond
-	assert.False(t, ob.starved(l, o), "answered before")
+	assert.False(t, ob.mayBeOverloaded(l, o), "answered before")
+
 	o.Took = DefaultTimeout
 	o.At = begin.Add(time.Minute)
-	assert.False(t, ob.starved(l, o), "at another time")
+	assert.False(t, ob.mayBeOverloaded(l, o), "at another time")
 }
 
-// What cannot be looked at again, and was seen while we were late, is unknown.
-func TestWhatIsNotRepeatedIsDoubted(t *testing.T) {
+// If a probe ran during an overload and cannot be retried, its result becomes an overload error.
+func TestSuspectResultWithoutRetryIsDiscarded(t *testing.T) {
 	over, end := context.WithCancel(t.Context())
 	end()
+
 	for name, tt := range map[string]struct {
 		ctx   context.Context
 		grace time.Duration
 	}{"a look that writes": {t.Context(), time.Second}, "the run is over": {over, 0}} {
 		begin := time.Now()
-		ob := observer{opts: Options{}.withDefaults(), late: &lateness{}}
-		ob.late.note(begin.Add(time.Second), begin.Add(3*time.Second))
-		l := look{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look", Grace: tt.grace}}
-		seen := []checks.Observation{{At: begin, Took: DefaultTimeout, Data: []byte(`"no response"`)}}
-		ob.again(tt.ctx, Plan{looks: []look{l}}, seen)
+		ob := observer{options: Options{}.withDefaults(), timerDelays: &delayMonitor{}}
+		ob.timerDelays.recordDelay(begin.Add(time.Second), begin.Add(3*time.Second))
+		l := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look", Grace: tt.grace}}
+		seen := []probeAttempt{{Observation: checks.Observation{At: begin, Took: DefaultTimeout, Data: []byte(`"no response"`)}}}
+		ob.retryOverloaded(tt.ctx, Plan{probes: []scheduledProbe{l}}, seen)
 		require.NotNil(t, seen[0].Unseen, name)
 		assert.Equal(t, checks.CodeOverloaded, seen[0].Unseen.Code, name)
 		assert.Empty(t, seen[0].Data, name)
 	}
 }
 
-// A machine that was frozen wakes all at once: whoever asks may come before the watch.
+// After a freeze all goroutines wake at once, so a caller may query the monitor before it has recorded the delay.
 func TestLatenessBeforeTheWatchIsWoken(t *testing.T) {
 	begin := time.Now().Add(-time.Minute)
-	l := &lateness{due: begin}
-	assert.Greater(t, l.worst(begin, time.Now()), 59*time.Second)
-	assert.Greater(t, l.lost(begin, time.Now()), 59*time.Second)
-	l.woken(time.Now())
+	l := &delayMonitor{nextWakeUp: begin}
+	assert.Greater(t, l.longestDelay(begin, time.Now()), 59*time.Second)
+	assert.Greater(t, l.totalDelay(begin, time.Now()), 59*time.Second)
+	l.recordWakeUp(time.Now())
 	assert.Len(t, l.delays, 1)
 }
 
-func TestTheWatchNoticesThatWeAreOnTime(t *testing.T) {
+func TestDelayMonitorRecordsNothingWhenOnTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := watchLateness()
+		l := startDelayMonitor()
 		start := time.Now()
 		time.Sleep(time.Second)
 		l.stop()
-		assert.Zero(t, l.worst(start, time.Now()))
+		assert.Zero(t, l.longestDelay(start, time.Now()))
 	})
 }
 
 func BenchmarkObserve10000(b *testing.B) {
-	suite := suiteOf(b, module(nil, check("m.a", looking(10000, func(context.Context, lookTarget) (any, error) { return struct{}{}, nil }))))
-	plan := NewPlan(b.Context(), suite, Selection{}, scope, checks.Host{}, time.Second)
+	suite := newSuite(b, newModule(nil, newCheck("m.a", newProbe(10000, func(context.Context, fakeTarget) (any, error) { return struct{}{}, nil }))))
+	plan := NewPlan(b.Context(), suite, Selection{}, testScope, checks.Host{}, time.Second)
 	for b.Loop() {
 		Observe(b.Context(), plan, checks.Host{}, "n1", Options{})
 	}
 }
 
-// 14 nodes, 10 looks each, all behind a firewall that drops.
+// BenchmarkBlackHole140 runs 10 probes of each of 14 nodes, all behind a firewall that drops packets.
 func BenchmarkBlackHole140(b *testing.B) {
-	l := at(140, func(i int) string { return fmt.Sprintf("10.0.0.%d:1", i/10) }, func(ctx context.Context, _ lookTarget) (any, error) {
+	l := newRemoteProbe(140, func(i int) string { return fmt.Sprintf("10.0.0.%d:1", i/10) }, func(ctx context.Context, _ fakeTarget) (any, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
-	plan := NewPlan(b.Context(), suiteOf(b, module(nil, check("m.a", l))), Selection{}, scope, checks.Host{}, time.Second)
+	plan := NewPlan(b.Context(), newSuite(b, newModule(nil, newCheck("m.a", l))), Selection{}, testScope, checks.Host{}, time.Second)
 	for b.Loop() {
 		Observe(b.Context(), plan, checks.Host{}, "n1", Options{Timeout: time.Second})
 	}

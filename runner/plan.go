@@ -1,228 +1,238 @@
-// Package runner carries a run from the catalogue to the findings: it selects,
-// plans, looks at everything in parallel within bounds and deadlines, has the
-// modules judge, and names what explains what. It knows no subject.
 package runner
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/platform"
 )
 
-// A Plan is what to look at, in the order of the modules and of their targets.
+// A Plan lists the probes to run, once for each target, in the order of the modules and their targets.
 type Plan struct {
-	kinds  []string // "subject.kind" of each look that was asked for its targets
-	looks  []look
-	failed []checks.Observation // looks whose targets could not be listed
+	kinds    []string // the "subject.kind" of each probe whose targets were requested
+	probes   []scheduledProbe
+	failures []checks.Observation // one for each probe that could not list its targets
 }
 
-type look struct {
+// Len returns the number of probe runs in the plan.
+func (p Plan) Len() int { return len(p.probes) }
+
+// A scheduledProbe is one probe of a subject, bound to one target.
+type scheduledProbe struct {
 	subject string
 	checks.PlannedProbe
 }
 
-// Len is the number of looks.
-func (p Plan) Len() int { return len(p.looks) }
+// qualifiedKind returns "subject.kind", which identifies a probe across modules.
+func qualifiedKind(subject, kind string) string { return subject + "." + kind }
 
-// order gives the places of the looks as they begin. Those at other machines are first: they wait,
-// while those at this one keep its processors busy. Of their kinds the small ones are first: a
-// few looks do not wait for a thousand others.
-func (p Plan) order() []int {
-	size := map[string]int{}
-	for _, l := range p.looks {
-		size[l.name()]++
-	}
-	rank := func(i int) int {
-		if l := p.looks[i]; !l.here() {
-			return size[l.name()]
-		}
-		return len(p.looks)
-	}
-	places := make([]int, len(p.looks))
-	for i := range places {
-		places[i] = i
-	}
-	slices.SortStableFunc(places, func(i, k int) int { return rank(i) - rank(k) })
-	return places
+func (p scheduledProbe) qualifiedKind() string { return qualifiedKind(p.subject, p.Kind) }
+
+// isLocal reports whether the probe examines this machine: its target has no address, or a path as its address.
+func (p scheduledProbe) isLocal() bool {
+	return p.Target.Address == "" || strings.HasPrefix(p.Target.Address, "/")
 }
 
-// name is that of its kind.
-func (l look) name() string { return l.subject + "." + l.Kind }
+// hostKey returns the host whose concurrency limit the probe counts against. It is "" if no such limit applies.
+func (p scheduledProbe) hostKey() string {
+	if host, _, err := net.SplitHostPort(p.Target.Address); err == nil {
+		return host
+	}
+	if !p.isLocal() {
+		return p.Target.Address
+	}
+	return p.Target.Node
+}
 
-// here says whether it is a look at this machine.
-func (l look) here() bool { return l.Target.Address == "" || strings.HasPrefix(l.Target.Address, "/") }
+// startOrder returns the indexes of the probes in the order in which they start.
+//
+// Remote probes start first, because they mostly wait, while local probes keep the CPUs busy. Among remote probes
+// the kinds with few targets start first, so that a few probes do not queue behind a thousand others.
+func (p Plan) startOrder() []int {
+	targetCounts := map[string]int{}
+	for _, probe := range p.probes {
+		targetCounts[probe.qualifiedKind()]++
+	}
 
-// KindPlan is the kind of the observation that replaces a look whose targets
-// could not even be listed; its target is named after the look.
-const KindPlan = "plan"
+	rank := func(i int) int {
+		if probe := p.probes[i]; !probe.isLocal() {
+			return targetCounts[probe.qualifiedKind()]
+		}
+		return len(p.probes)
+	}
 
-// Planned are the targets of a plan by "subject.kind", without what is asked of
-// them: what an observations file must hold to be whole. A look that had nothing
-// to look at has an empty list; one without a list was not planned.
-type Planned map[string][]Target
+	indexes := make([]int, len(p.probes))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	slices.SortStableFunc(indexes, func(a, b int) int { return rank(a) - rank(b) })
+	return indexes
+}
 
-// A Target is one planned look in the header of an observations file.
-type Target struct {
+// KindPlanFailure is the kind of the observation that stands in for a probe whose targets could not be listed.
+// The observation's target name is the kind of that probe.
+const KindPlanFailure = "plan"
+
+// probeKindOf returns the kind of the probe that made the observation, or for which it stands in.
+func probeKindOf(observation *checks.Observation) string {
+	if observation.Kind == KindPlanFailure {
+		return observation.Target.Name
+	}
+	return observation.Kind
+}
+
+func namedTarget(name string) checks.Target[json.RawMessage] {
+	return checks.Target[json.RawMessage]{Name: name}
+}
+
+// PlannedTargets maps each "subject.kind" to its targets. A complete observations file has an observation for
+// each of them. A probe without targets has an empty list, and a probe without an entry was not planned.
+type PlannedTargets map[string][]PlannedTarget
+
+// A PlannedTarget identifies a target, without its params, in the plan of an observations file.
+type PlannedTarget struct {
 	Name    string `json:"name"`
 	Node    string `json:"node,omitempty"`
 	Address string `json:"address,omitempty"`
 }
 
-// Planned lists the targets of the plan.
-func (p Plan) Planned() Planned {
-	out := Planned{}
+func newPlannedTarget(target checks.Target[json.RawMessage]) PlannedTarget {
+	return PlannedTarget{Name: target.Name, Node: target.Node, Address: target.Address}
+}
+
+// addPlanFailure records that the targets of a probe are unknown.
+func (p PlannedTargets) addPlanFailure(subject, kind string) {
+	key := qualifiedKind(subject, KindPlanFailure)
+	p[key] = append(p[key], PlannedTarget{Name: kind})
+}
+
+// Targets returns the targets of the plan.
+func (p Plan) Targets() PlannedTargets {
+	targets := PlannedTargets{}
 	for _, kind := range p.kinds {
-		out[kind] = []Target{}
+		targets[kind] = []PlannedTarget{}
 	}
-	for _, o := range p.failed {
-		key := o.Subject + "." + KindPlan
-		out[key] = append(out[key], Target{Name: o.Target.Name})
+	for _, failure := range p.failures {
+		targets.addPlanFailure(failure.Subject, failure.Target.Name)
 	}
-	for _, l := range p.looks {
-		key := l.name()
-		out[key] = append(out[key], Target{l.Target.Name, l.Target.Node, l.Target.Address})
+
+	for _, probe := range p.probes {
+		kind := probe.qualifiedKind()
+		targets[kind] = append(targets[kind], newPlannedTarget(probe.Target))
 	}
-	return out
+	return targets
 }
 
-// names are what the targets of the plan are called, their nodes and addresses.
-func (p Plan) names() []string {
-	var out []string
-	for _, l := range p.looks {
-		out = append(out, l.Target.Name, l.Target.Node, l.Target.Address)
+// targetNames returns the name, node and address of every target in the plan.
+func (p Plan) targetNames() []string {
+	var names []string
+	for _, probe := range p.probes {
+		names = append(names, probe.Target.Name, probe.Target.Node, probe.Target.Address)
 	}
-	return out
+	return names
 }
 
-// NewPlan asks every module, in parallel, for its targets: those of the looks
-// that a selected check which applies to this node is judged from.
-func NewPlan(ctx context.Context, suite checks.Suite, sel Selection, scope checks.Scope, host checks.Host, timeout time.Duration) Plan {
-	type listed struct {
-		subject string
-		look    checks.AnyProbe
-		targets []checks.PlannedProbe
-		err     error
-	}
-	var all []*listed
-	var wg sync.WaitGroup
-	scope = scope.WithSelection(sel.Has)
-	late := watchLateness()
-	defer late.stop()
-	for _, m := range suite.Modules() {
-		for _, l := range wanted(m, sel, scope, scope.Self()) {
-			one := &listed{subject: m.Name, look: l}
-			all = append(all, one)
-			list := func() {
-				ctx, cancel := context.WithTimeout(ctx, timeout)
-				defer cancel()
-				one.targets, one.err = guard(ctx, grace, func() ([]checks.PlannedProbe, error) { return l.Plan(scope, host) })
-			}
-			wg.Go(func() {
-				began := time.Now()
-				list()
-				if errors.Is(one.err, context.DeadlineExceeded) && late.worst(began, time.Now()) > timeout/10 {
-					list() // it was this machine that took the time
-				}
-			})
-		}
-	}
-	wg.Wait()
+// NewPlan lists, in parallel, the targets of every probe that a selected check needs on this node.
+// Each probe has the given timeout to list them.
+func NewPlan(
+	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host,
+	timeout time.Duration,
+) Plan {
+	scope = scope.WithSelection(selection.Has)
+	timerDelays := startDelayMonitor()
+	defer timerDelays.stop()
 
-	var p Plan
-	for _, one := range all {
-		p.kinds = append(p.kinds, one.subject+"."+one.look.Name())
-		if one.err != nil {
-			why := unseen(one.err, timeout)
-			if why.Code != checks.CodeDefect {
-				why.Code = checks.CodePlanningFailed
-			}
-			p.failed = append(p.failed, checks.Observation{
-				Subject: one.subject, Kind: KindPlan, Vantage: scope.Self().Node,
-				Target: target(one.look.Name()), Unseen: &why,
-			})
-		}
-		for _, t := range one.targets {
-			p.looks = append(p.looks, look{one.subject, t})
+	var listings []*targetListing
+	var pending sync.WaitGroup
+	for _, module := range suite.Modules() {
+		for _, probe := range requiredProbes(module, selection, scope) {
+			listing := &targetListing{subject: module.Name, probe: probe}
+			listings = append(listings, listing)
+			pending.Go(func() { listing.run(ctx, scope, host, timeout, timerDelays) })
 		}
 	}
-	return p
+	pending.Wait()
+
+	var plan Plan
+	for _, listing := range listings {
+		plan.kinds = append(plan.kinds, qualifiedKind(listing.subject, listing.probe.Name()))
+		if listing.err != nil {
+			plan.failures = append(plan.failures, listing.failureObservation(scope.Self().Node, timeout))
+		}
+		for _, planned := range listing.planned {
+			plan.probes = append(plan.probes, scheduledProbe{listing.subject, planned})
+		}
+	}
+	return plan
 }
 
-// wanted are the looks that the module's selected and applicable checks are
-// judged from.
-func wanted(m *checks.Module, sel Selection, scope checks.Scope, v checks.Vantage) []checks.AnyProbe {
-	var out []checks.AnyProbe
-	for _, c := range m.Checks {
-		if !sel.looksFor(c.ID) || notApplicable(c, sel, scope, v) != "" {
+// requiredProbes returns the probes of the module's checks that are selected and apply to this node.
+func requiredProbes(module *checks.Module, selection Selection, scope checks.Scope) []checks.AnyProbe {
+	self := newVantageNode(scope, scope.Self())
+
+	var probes []checks.AnyProbe
+	for _, check := range module.Checks {
+		if !selection.runsProbesOf(check.ID) || self.skipReason(module, check, selection, scope) != "" {
 			continue
 		}
-		for _, l := range c.Probes {
-			if !slices.Contains(out, l) {
-				out = append(out, l)
+		for _, probe := range check.Probes {
+			if !slices.Contains(probes, probe) {
+				probes = append(probes, probe)
 			}
 		}
 	}
-	return out
+	return probes
 }
 
-// notNow is why a check makes no sense at this moment in the life of a node.
-func notNow(c *checks.Check, scope checks.Scope, v checks.Vantage) string {
-	upgrade := slices.Contains(c.Phases, checks.Upgrade)
-	switch {
-	case len(c.Phases) == 0, slices.Contains(c.Phases, v.Phase):
-		return ""
-	case v.Phase != checks.Health:
-		return "Carbonio is not installed yet"
-	case !upgrade:
-		return "only before the installation"
-	case scope.Upgrade.IsZero():
-		return "only before an upgrade (--phase upgrade --to RELEASE)"
+// A targetListing is the request to one probe to list its targets, and the result.
+type targetListing struct {
+	subject string
+	probe   checks.AnyProbe
+	planned []checks.PlannedProbe
+	err     error
+}
+
+// run lists the targets. If that times out while this machine is overloaded, it tries once more.
+func (l *targetListing) run(
+	ctx context.Context, scope checks.Scope, host checks.Host, timeout time.Duration, timerDelays *delayMonitor,
+) {
+	listTargets := func() {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		l.planned, l.err = callGuarded(ctx, abandonDelay, func() ([]checks.PlannedProbe, error) {
+			return l.probe.Plan(scope, host)
+		})
 	}
-	return ""
-}
 
-// notApplicable is why a check makes no sense from a vantage; empty when it does.
-// What the user names and configures is looked at by whoever is asked to.
-func notApplicable(c *checks.Check, sel Selection, scope checks.Scope, v checks.Vantage) string {
-	return newMember(scope, v).notApplicable(c, sel, scope)
-}
+	start := time.Now()
+	listTargets()
 
-// A member is a vantage, with the node of the platform that it is.
-type member struct {
-	checks.Vantage
-	node platform.Node
-	is   bool // one
-}
-
-func newMember(scope checks.Scope, v checks.Vantage) member {
-	node, is := scope.Topology.Node(v.Node)
-	return member{v, node, is}
-}
-
-func (m member) notApplicable(c *checks.Check, sel Selection, scope checks.Scope) string {
-	if why := notNow(c, scope, m.Vantage); why != "" {
-		return why
+	if errors.Is(l.err, context.DeadlineExceeded) && timerDelays.longestDelay(start, time.Now()) > timeout/10 {
+		slog.DebugContext(ctx, "listing targets again",
+			"subject", l.subject, "kind", l.probe.Name(), "reason", overloadLateTimers)
+		listTargets()
 	}
-	subject, _, _ := strings.Cut(c.ID, ".")
-	switch {
-	case scope.Topology.Inventory != nil && !m.is && !slices.Contains(anywhere, subject):
-		return "this machine is not a node of the platform"
-	case len(c.Components) == 0, m.node.Has(c.Components...):
-		return ""
-	case c.Wants != nil && sel.Named(c.ID) && c.Wants.Given(scope):
-		return ""
-	case len(m.node.Components) == 0 && scope.Topology.Inventory == nil:
-		return "the components of this node are unknown without an inventory (-i)"
+}
+
+// failureObservation returns the observation that records why the targets could not be listed.
+func (l *targetListing) failureObservation(vantage string, timeout time.Duration) checks.Observation {
+	probeErr := toProbeError(l.err, timeout)
+	if probeErr.Code != checks.CodeDefect {
+		probeErr.Code = checks.CodePlanningFailed
 	}
-	names := make([]string, len(c.Components))
-	for i, component := range c.Components {
-		names[i] = component.Title()
+
+	return checks.Observation{
+		Subject: l.subject,
+		Kind:    KindPlanFailure,
+		Vantage: vantage,
+		Target:  namedTarget(l.probe.Name()),
+		Unseen:  probeErr,
 	}
-	return "no " + strings.Join(names, ", ") + " on this node"
 }

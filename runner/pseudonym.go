@@ -10,47 +10,48 @@ import (
 	"strings"
 )
 
-// account is the address of a mailbox, or its entry in the directory.
-var account = regexp.MustCompile(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
+// accountPattern matches a mail address, or the uid in the DN of an LDAP account.
+var accountPattern = regexp.MustCompile(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
 
-// Pseudonymised is the node's observations with another name for each account: the same one
-// wherever it stands, for whoever has the same key. Users of the nodes themselves, such as
+// Pseudonymised returns a copy of the run in which each account name is replaced by a pseudonym.
+// The same name and key always give the same pseudonym. System users of the nodes, such as
 // root@svc1.example.com, keep their names.
-func (n Node) Pseudonymised(key []byte) Node {
-	pseudonym := func(name string) string {
-		h := hmac.New(sha256.New, key)
-		h.Write([]byte(strings.ToLower(name)))
-		return "user-" + hex.EncodeToString(h.Sum(nil)[:5])
+func (n NodeRun) Pseudonymised(key []byte) NodeRun {
+	replaceAccount := func(account string) string {
+		if uid, ok := strings.CutPrefix(account, "uid="); ok {
+			return "uid=" + pseudonymFor(uid, key)
+		}
+
+		user, domain, _ := strings.Cut(account, "@")
+		if hasNode(n.Scope.Topology, domain) {
+			return account
+		}
+		return pseudonymFor(user, key) + "@" + domain
 	}
-	clean := func(_, text string) string {
+	replaceAccounts := func(_, text string) string {
 		if !strings.ContainsAny(text, "@=") {
 			return text
 		}
-		return account.ReplaceAllStringFunc(text, func(found string) string {
-			if uid, ok := strings.CutPrefix(found, "uid="); ok {
-				return "uid=" + pseudonym(uid)
-			}
-			name, domain, _ := strings.Cut(found, "@")
-			if known(n.Scope.Topology, domain) {
-				return found
-			}
-			return pseudonym(name) + "@" + domain
-		})
+		return accountPattern.ReplaceAllStringFunc(text, replaceAccount)
 	}
+
 	n.Observations = slices.Clone(n.Observations)
-	for i, o := range n.Observations {
-		o.Data, o.Target.Ask = mapStrings(o.Data, clean), mapStrings(o.Target.Ask, clean)
-		if o.Unseen != nil {
-			why := *o.Unseen
-			why.Words = clean("", why.Words)
-			o.Unseen = &why
-		}
-		n.Observations[i] = o
+	for i := range n.Observations {
+		observation := &n.Observations[i]
+		rewriteStrings(observation, replaceAccounts)
+		observation.Target.Ask = mapJSONStrings(observation.Target.Ask, replaceAccounts)
 	}
-	settings := n.Settings
-	n.Settings = make(map[string]json.RawMessage, len(settings))
-	for name, value := range settings {
-		n.Settings[name] = mapStrings(value, clean)
+
+	settings := make(map[string]json.RawMessage, len(n.Settings))
+	for name, value := range n.Settings {
+		settings[name] = mapJSONStrings(value, replaceAccounts)
 	}
+	n.Settings = settings
 	return n
+}
+
+func pseudonymFor(user string, key []byte) string {
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(strings.ToLower(user)))
+	return "user-" + hex.EncodeToString(mac.Sum(nil)[:5])
 }

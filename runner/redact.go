@@ -15,140 +15,163 @@ import (
 	"carbonio-check/platform"
 )
 
-// secrets are the credentials that looks asked for in a run. Servers repeat what they
-// were sent, in errors and elsewhere; no observation may hold it.
-type secrets struct {
-	names []string // of what the run looks at
-	mu    sync.Mutex
-	given []secret
+// A secretRedactor collects the credentials that probes use during a run, and removes them from observations.
+// Servers repeat their input in error messages and elsewhere. Redacting here means that no module can forget it.
+type secretRedactor struct {
+	targetNames []string // the names, nodes and addresses of all targets in the run
+
+	mu      sync.Mutex
+	secrets []knownSecret
 }
 
-type secret struct {
+// A knownSecret is a credential, or one of its encodings.
+type knownSecret struct {
 	value string
-	// distinct: it cannot be mistaken for a fact. "carbonio" may be a password, and is
-	// part of many a host name: it is taken out of what peers say in words only,
-	// because a fact that was altered would be judged wrongly.
-	distinct bool
+	// isDistinctive is set if the value cannot be mistaken for ordinary data, and so is removed everywhere.
+	// A password such as "carbonio" is also part of many host names, and an altered host name would be judged
+	// wrongly. Such a password is removed only from the free text of peers.
+	isDistinctive bool
 }
 
 const (
-	leastDistinct = 8 // bytes
-	// A text that a peer's words were cut to may end within a secret.
-	leastCut = 4
+	// minDistinctiveBytes is the length below which a secret might also occur in ordinary data.
+	minDistinctiveBytes = 8
+	// minRedactedPrefixBytes is the shortest start of a secret that is removed from the end of a truncated text.
+	minRedactedPrefixBytes = 4
 )
 
-// remember notes each secret that the host hands out, or that a look learns by itself.
-func (s *secrets) remember(host checks.Host) checks.Host {
-	host.Learned = s.add
-	give := host.Secret
-	if give == nil {
-		return host
-	}
-	host.Secret = func(ref platform.SecretRef) (string, error) {
-		value, err := give(ref)
-		s.add(value)
-		return value, err
+// peerTextKey is the JSON key under which peer.Contact and [checks.ProbeError] store free text from a peer.
+const peerTextKey = "words"
+
+// wrapHost returns a host that registers each secret that it hands to a probe, or that a probe finds by itself.
+func (r *secretRedactor) wrapHost(host checks.Host) checks.Host {
+	host.Learned = r.register
+
+	if readSecret := host.Secret; readSecret != nil {
+		host.Secret = func(ref platform.SecretRef) (string, error) {
+			value, err := readSecret(ref)
+			r.register(value)
+			return value, err
+		}
 	}
 	return host
 }
 
-func (s *secrets) add(value string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, form := range []string{
-		value, url.QueryEscape(value), url.PathEscape(value),
-		base64.StdEncoding.EncodeToString([]byte(value)), base64.RawURLEncoding.EncodeToString([]byte(value)), hex.EncodeToString([]byte(value)),
-	} {
-		if form == "" || slices.ContainsFunc(s.given, func(g secret) bool { return g.value == form }) {
-			continue
+// register adds a secret, along with the encodings in which a server might repeat it.
+func (r *secretRedactor) register(value string) {
+	encodings := []string{
+		value,
+		url.QueryEscape(value),
+		url.PathEscape(value),
+		base64.StdEncoding.EncodeToString([]byte(value)),
+		base64.RawURLEncoding.EncodeToString([]byte(value)),
+		hex.EncodeToString([]byte(value)),
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, encoded := range encodings {
+		isRegistered := slices.ContainsFunc(r.secrets, func(secret knownSecret) bool { return secret.value == encoded })
+		if encoded != "" && !isRegistered {
+			r.secrets = append(r.secrets, knownSecret{encoded, r.isDistinctive(encoded)})
 		}
-		s.given = append(s.given, secret{form, s.distinct(form)})
 	}
 }
 
-func (s *secrets) distinct(value string) bool {
-	return len(value) >= leastDistinct &&
-		strings.ContainsFunc(value, func(r rune) bool { return !unicode.IsLetter(r) }) &&
-		!slices.ContainsFunc(s.names, func(name string) bool { return strings.Contains(name, value) })
+// isDistinctive reports whether a secret is long, is not a plain word, and is not part of a target's name.
+func (r *secretRedactor) isDistinctive(value string) bool {
+	return len(value) >= minDistinctiveBytes &&
+		strings.ContainsFunc(value, func(c rune) bool { return !unicode.IsLetter(c) }) &&
+		!slices.ContainsFunc(r.targetNames, func(name string) bool { return strings.Contains(name, value) })
 }
 
-// redact leaves the secrets out of an observation.
-func (s *secrets) redact(o *checks.Observation) {
-	s.mu.Lock()
-	given := slices.Clone(s.given)
-	s.mu.Unlock()
-	clean := func(key, text string) string {
+// redact removes the registered secrets, and anything that has the form of a secret, from the observation.
+func (r *secretRedactor) redact(observation *checks.Observation) {
+	r.mu.Lock()
+	secrets := slices.Clone(r.secrets)
+	r.mu.Unlock()
+
+	rewriteStrings(observation, func(key, text string) string {
 		text = platform.Redact(text)
-		for _, g := range given {
-			if g.distinct || key == wordsKey {
-				text = without(text, g.value, key == wordsKey)
+
+		isPeerText := key == peerTextKey
+		for _, secret := range secrets {
+			if secret.isDistinctive || isPeerText {
+				text = strings.ReplaceAll(text, secret.value, platform.Redacted)
+			}
+			if isPeerText {
+				text = redactTruncatedSecret(text, secret.value)
 			}
 		}
 		return text
-	}
-	o.Data = mapStrings(o.Data, clean)
-	if o.Unseen != nil {
-		why := *o.Unseen
-		why.Words = clean(wordsKey, why.Words)
-		o.Unseen = &why
-	}
+	})
 }
 
-// wordsKey is the key of what a peer said in its own words: of [peer.Contact] and
-// [checks.Unseen].
-const wordsKey = "words"
-
-// without leaves a secret out of a text, and where words were cut the beginning of
-// it at the end.
-func without(text, secret string, words bool) string {
-	text = strings.ReplaceAll(text, secret, platform.Redacted)
-	if !words {
-		return text
-	}
-	whole := strings.TrimSuffix(text, "…")
-	for n := min(len(secret)-1, len(whole)); n >= leastCut; n-- {
-		if strings.HasSuffix(whole, secret[:n]) {
-			return whole[:len(whole)-n] + platform.Redacted
+// redactTruncatedSecret returns the text without the start of the secret at its end.
+// A peer's text is truncated when it is recorded, and the cut may fall within a secret.
+func redactTruncatedSecret(text, secret string) string {
+	trimmed := strings.TrimSuffix(text, "…")
+	for length := min(len(secret)-1, len(trimmed)); length >= minRedactedPrefixBytes; length-- {
+		if before, ok := strings.CutSuffix(trimmed, secret[:length]); ok {
+			return before + platform.Redacted
 		}
 	}
 	return text
 }
 
-// mapStrings replaces each string of a JSON text, keys too, by what f makes of it and of
-// the key that it stands under.
-func mapStrings(text []byte, f func(key, s string) string) []byte {
-	var out bytes.Buffer
-	var key, s string
-	rest := text
-	for {
-		at := bytes.IndexByte(rest, '"')
-		if at < 0 {
-			break
-		}
-		out.Write(rest[:at])
-		literal := stringAt(rest[at:])
-		rest = rest[at+len(literal):]
-		if json.Unmarshal(literal, &s) != nil {
-			return nil // not JSON: a look's own marshaller is broken
-		}
-		under := key
-		if bytes.HasPrefix(rest, []byte(":")) {
-			under, key = "", s
-		}
-		if clean := f(under, s); clean != s {
-			literal, _ = json.Marshal(clean) // a string always can be
-		}
-		out.Write(literal)
+// rewriteStrings applies rewrite to every string in the observation's data, and to the text of its probe error.
+// It does not modify memory that copies of the observation share.
+func rewriteStrings(observation *checks.Observation, rewrite func(key, text string) string) {
+	observation.Data = mapJSONStrings(observation.Data, rewrite)
+
+	if observation.Unseen != nil {
+		probeErr := *observation.Unseen
+		probeErr.Words = rewrite(peerTextKey, probeErr.Words)
+		observation.Unseen = &probeErr
 	}
-	if out.Len() == 0 {
-		return text
-	}
-	out.Write(rest)
-	return out.Bytes()
 }
 
-// stringAt is the literal that text begins with, the quotes included.
-func stringAt(text []byte) []byte {
+// mapJSONStrings returns the JSON document with every string, including object keys, replaced by the result of
+// rewrite. For a value, key is the object key that last preceded it. For an object key, key is "".
+// It returns nil if a string is malformed, which means that a probe's own marshaller is broken.
+func mapJSONStrings(document []byte, rewrite func(key, text string) string) []byte {
+	var rewritten bytes.Buffer
+	var lastKey, text string
+
+	rest := document
+	for {
+		start := bytes.IndexByte(rest, '"')
+		if start < 0 {
+			break
+		}
+		rewritten.Write(rest[:start])
+
+		literal := leadingJSONString(rest[start:])
+		rest = rest[start+len(literal):]
+		if json.Unmarshal(literal, &text) != nil {
+			return nil
+		}
+
+		key := lastKey
+		if isKey := bytes.HasPrefix(rest, []byte(":")); isKey {
+			key = ""
+			lastKey = text
+		}
+		if replacement := rewrite(key, text); replacement != text {
+			literal, _ = json.Marshal(replacement) // Marshalling a string cannot fail.
+		}
+		rewritten.Write(literal)
+	}
+
+	if rewritten.Len() == 0 {
+		return document
+	}
+	rewritten.Write(rest)
+	return rewritten.Bytes()
+}
+
+// leadingJSONString returns the string literal at the start of text, including its quotes.
+func leadingJSONString(text []byte) []byte {
 	for i := 1; i < len(text); i++ {
 		switch text[i] {
 		case '\\':

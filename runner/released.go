@@ -1,56 +1,104 @@
 package runner
 
+// This file lets the Reader read the observations files of earlier releases.
+
 import (
 	"encoding/json"
 	"fmt"
 	"slices"
 )
 
-// steps take the observations of one node, line by line, from the version of an earlier
-// release to that of the next one. Whoever changes the format adds a step and touches no
-// other. Version 2 was never released.
-var steps = map[string]func([][]byte) [][]byte{
-	"carbonio-check/observations/v1": fromV1,
+// upgradeSteps maps the schema of an earlier release to the function that converts one node's lines to the next
+// released schema. To change the format, add a step and leave the existing ones unchanged.
+// Version 2 was never released.
+var upgradeSteps = map[string]func(lines [][]byte) [][]byte{
+	"carbonio-check/observations/v1": upgradeFromV1,
 }
 
-// schemaOf is what a header says of its format.
-func schemaOf(header []byte) string {
-	var h struct{ Schema string }
-	_ = json.Unmarshal(header, &h) // what is unreadable has none
-	return h.Schema
+// storedAnywhereSubjects supplies [checks.Module.RunsAnywhere] for a selection that is read from a file.
+// The released format does not record that trait, and files are read and merged without a suite.
+// TestStoredAnywhereSubjectsMatchTheModules keeps the list in step with the modules.
+var storedAnywhereSubjects = []string{"inventory", "control"}
+
+// headerSchema returns the schema that a header line declares, or "" if the line is unreadable.
+func headerSchema(headerLine []byte) string {
+	var header struct{ Schema string }
+	_ = json.Unmarshal(headerLine, &header)
+	return header.Schema
 }
 
-// raised are the lines of an earlier release as this one would have written them.
-func raised(lines [][]byte) [][]byte {
-	for step := steps[schemaOf(lines[0])]; step != nil; step = steps[schemaOf(lines[0])] {
-		lines = step(lines)
+// upgradeLines returns one node's lines from an earlier release, converted to the current schema.
+func upgradeLines(lines [][]byte) [][]byte {
+	for {
+		upgrade := upgradeSteps[headerSchema(lines[0])]
+		if upgrade == nil {
+			return lines
+		}
+		lines = upgrade(lines)
 	}
-	return lines
 }
 
-// fields are those of an object in JSON.
-type fields map[string]any
-
-// object is a value as an object, empty where it is none.
-func object(value any) fields {
-	f, _ := value.(map[string]any)
-	return f
+// isOlderThan reports whether the run was made by a release of carbonio-check before the given one, such as "0.2".
+// It returns false if either version cannot be parsed.
+func (r RunInfo) isOlderThan(release string) bool {
+	var version, limit [2]int
+	_, versionErr := fmt.Sscanf(r.Tool, "%d.%d", &version[0], &version[1])
+	_, limitErr := fmt.Sscanf(release, "%d.%d", &limit[0], &limit[1])
+	return versionErr == nil && limitErr == nil && slices.Compare(version[:], limit[:]) < 0
 }
 
-// each calls f for every object in the list of a field.
-func (o fields) each(name string, f func(fields)) {
-	list, _ := o[name].([]any)
-	for _, v := range list {
-		if one := object(v); one != nil {
-			f(one)
+// A jsonObject is a decoded JSON object. Upgrade steps use it instead of the modules' types, which may change.
+type jsonObject map[string]any
+
+// asObject returns a decoded JSON value as an object, or nil if it is something else.
+func asObject(value any) jsonObject {
+	object, _ := value.(map[string]any)
+	return object
+}
+
+// asString returns a decoded JSON value as a string, or "" if it is something else.
+func asString(value any) string {
+	text, _ := value.(string)
+	return text
+}
+
+// asInt returns a decoded json.Number as an integer, or 0 if the value is something else.
+func asInt(value any) int64 {
+	number, _ := value.(json.Number)
+	integer, _ := number.Int64()
+	return integer
+}
+
+// forEachObject calls visit for each object in the array under key.
+func (o jsonObject) forEachObject(key string, visit func(jsonObject)) {
+	elements, _ := o[key].([]any)
+	for _, element := range elements {
+		if object := asObject(element); object != nil {
+			visit(object)
 		}
 	}
 }
 
-// before says whether the run was by a release of before another, such as "0.2".
-func (r Run) before(release string) bool {
-	var ours, other [2]int
-	_, errOurs := fmt.Sscanf(r.Tool, "%d.%d", &ours[0], &ours[1])
-	_, errOther := fmt.Sscanf(release, "%d.%d", &other[0], &other[1])
-	return errOurs == nil && errOther == nil && slices.Compare(ours[:], other[:]) < 0
+func (o jsonObject) deleteKeys(keys ...string) {
+	for _, key := range keys {
+		delete(o, key)
+	}
+}
+
+// isZeroJSON reports whether a decoded JSON value is the encoding of a Go zero value.
+func isZeroJSON(value any) bool {
+	switch value := value.(type) {
+	case map[string]any:
+		for _, field := range value {
+			if !isZeroJSON(field) {
+				return false
+			}
+		}
+		return true
+	case []any:
+		return len(value) == 0
+	case json.Number:
+		return value == "0"
+	}
+	return value == nil || value == "" || value == false
 }

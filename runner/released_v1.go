@@ -1,5 +1,10 @@
 package runner
 
+// This file upgrades the structure of version 1, which 0.1.0 wrote, to version 3.
+//
+// Version 1 has a header that includes the topology, and then one observation on each line. It has no plan and no
+// trailer. Its errors are texts without codes, and it has a separate observation for each port.
+
 import (
 	"bytes"
 	"crypto/sha256"
@@ -11,8 +16,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// The first release wrote a header with everything in it, then an observation a line: without
-// a plan and a trailer, with words in place of codes, and with each port by itself.
+// The lines of a version 1 file.
 type (
 	headerV1 struct {
 		Run    json.RawMessage `json:"run"`
@@ -22,10 +26,10 @@ type (
 			Topology json.RawMessage            `json:"topology"`
 			Release  string                     `json:"release"`
 			Policy   map[string]json.RawMessage `json:"policy"`
-			Vantages []fields                   `json:"vantages"`
+			Vantages []jsonObject               `json:"vantages"`
 		} `json:"scope"`
 	}
-	lookV1 struct {
+	observationV1 struct {
 		Subject string   `json:"subject"`
 		Target  targetV1 `json:"target"`
 		Vantage string   `json:"vantage"`
@@ -43,101 +47,134 @@ type (
 	}
 )
 
-// What version 3 has in their place.
+// The observation lines of a version 3 file. These types are copies, so that the step's output never changes.
 type (
-	lookV3 struct {
-		Subject string   `json:"subject"`
-		Kind    string   `json:"kind"`
-		Target  targetV3 `json:"target"`
-		Vantage string   `json:"vantage"`
-		At      string   `json:"at"`
-		Took    int64    `json:"took"`
-		Data    any      `json:"data,omitempty"`
-		Unseen  fields   `json:"unseen,omitempty"`
+	observationV3 struct {
+		Subject string     `json:"subject"`
+		Kind    string     `json:"kind"`
+		Target  targetV3   `json:"target"`
+		Vantage string     `json:"vantage"`
+		At      string     `json:"at"`
+		Took    int64      `json:"took"`
+		Data    any        `json:"data,omitempty"`
+		Error   jsonObject `json:"unseen,omitempty"`
 	}
 	targetV3 struct {
 		Name    string `json:"name"`
 		Node    string `json:"node,omitempty"`
 		Address string `json:"address,omitempty"`
-		Ask     any    `json:"ask,omitempty"`
+		Params  any    `json:"ask,omitempty"`
 	}
 )
 
-// fromV1 takes the observations of one node to version 3. What cannot be read is left as it
-// is: it is a fault of the file, of which nobody knows what else it has lost.
-func fromV1(lines [][]byte) [][]byte {
-	var head headerV1
-	if err := decodeV1(lines[0], &head); err != nil {
+// upgradeFromV1 returns one node's lines converted to version 3.
+// It passes unreadable lines on, so that the Reader rejects the file: nobody knows how much else it has lost.
+func upgradeFromV1(lines [][]byte) [][]byte {
+	var header headerV1
+	if err := decodeLineV1(lines[0], &header); err != nil {
 		return [][]byte{bytes.Replace(lines[0], []byte("/v1"), []byte("/v3"), 1)}
 	}
-	var looks []lookV3
-	var torn [][]byte
+
+	var observations []observationV3
+	var unreadableLines [][]byte
 	for _, line := range lines[1:] {
-		var l lookV1
-		if err := decodeV1(line, &l); err != nil {
-			torn = append(torn, line)
+		var old observationV1
+		if err := decodeLineV1(line, &old); err != nil {
+			unreadableLines = append(unreadableLines, line)
 			continue
 		}
-		looks = l.addTo(looks)
+		observations = appendUpgradedV1(observations, old)
 	}
+
 	planned := map[string][]targetV3{}
-	for _, l := range looks {
-		kind := l.Subject + "." + l.Kind
-		planned[kind] = append(planned[kind], targetV3{Name: l.Target.Name, Node: l.Target.Node, Address: l.Target.Address})
+	for _, observation := range observations {
+		kind := observation.Subject + "." + observation.Kind
+		target := observation.Target
+		target.Params = nil
+		planned[kind] = append(planned[kind], target)
 	}
-	out := [][]byte{
-		append([]byte(`{"schema":"carbonio-check/observations/v3",`), encoded(head.toV3(slices.Sorted(maps.Keys(planned))))[1:]...),
-		encoded(fields{"topology": head.Scope.Topology}),
-		encoded(fields{"planned": planned}),
+
+	// The schema must be the first key, because the Reader recognises a header by it.
+	headerFields := reencodeJSON(header.toV3(slices.Sorted(maps.Keys(planned))))[1:]
+	upgraded := [][]byte{
+		append([]byte(`{"schema":"carbonio-check/observations/v3",`), headerFields...),
+		reencodeJSON(jsonObject{"topology": header.Scope.Topology}),
+		reencodeJSON(jsonObject{"planned": planned}),
 	}
-	for _, l := range looks {
-		out = append(out, encoded(l))
+	for _, observation := range observations {
+		upgraded = append(upgraded, reencodeJSON(observation))
 	}
-	out = append(out, torn...)
-	digest := sha256.Sum256(append(bytes.Join(out, []byte("\n")), '\n'))
-	return append(out, encoded(fields{"trailer": fields{"observations": len(looks), "digest": "sha256:" + hex.EncodeToString(digest[:])}}))
+	upgraded = append(upgraded, unreadableLines...)
+
+	digest := sha256.Sum256(append(bytes.Join(upgraded, []byte("\n")), '\n'))
+	trailer := jsonObject{"observations": len(observations), "digest": "sha256:" + hex.EncodeToString(digest[:])}
+	return append(upgraded, reencodeJSON(jsonObject{"trailer": trailer}))
 }
 
-// decodeV1 leaves out the secrets that 0.1.0 did not recognise.
-func decodeV1(line []byte, into any) error {
-	d := json.NewDecoder(bytes.NewReader(mapStrings(line, func(_, s string) string { return platform.Redact(s) })))
-	d.UseNumber() // some have 64 bits
-	return d.Decode(into)
+// decodeLineV1 decodes a line, and redacts the secrets that 0.1.0 did not recognise.
+func decodeLineV1(line []byte, destination any) error {
+	redacted := mapJSONStrings(line, func(_, text string) string { return platform.Redact(text) })
+
+	decoder := json.NewDecoder(bytes.NewReader(redacted))
+	decoder.UseNumber() // Some numbers have 64 bits, which a float64 would round.
+	return decoder.Decode(destination)
 }
 
-// encoded is a value that was read from JSON as such.
-func encoded(v any) []byte {
-	b, _ := json.Marshal(v)
-	return b
+// reencodeJSON returns the JSON for a value that was decoded from JSON, and so can always be encoded.
+func reencodeJSON(value any) []byte {
+	encoded, _ := json.Marshal(value)
+	return encoded
 }
 
-// policyOfV1 are the thresholds that 0.1.0 wrote where nobody had set one.
-const policyOfV1 = `{"ntp_servers":["ntp.ubuntu.com"],"clock_warn":"500ms","clock_fail":"5s","ping_rtt":"10ms",
+// defaultPolicyV1 holds the thresholds that 0.1.0 wrote if the user had not set any.
+const defaultPolicyV1 = `{"ntp_servers":["ntp.ubuntu.com"],"clock_warn":"500ms","clock_fail":"5s","ping_rtt":"10ms",
 "resolver_time":"200ms","mtu":1500,"space_free":10,"inodes_free":10,"users":0,"quota_gb":5,
 "s3_throughput_mb":100,"s3_ttfb":"50ms","s3_stability":2}`
 
-func (h headerV1) toV3(looks []string) fields {
-	var builtIn map[string]json.RawMessage
-	_ = json.Unmarshal([]byte(policyOfV1), &builtIn)
-	settings := fields{}
-	for key, value := range builtIn {
-		if set := h.Scope.Policy[key]; len(set) > 0 && !bytes.Equal(set, value) {
-			settings["policy."+key] = set
+// toV3 returns the fields of a version 3 header, apart from the schema.
+func (h headerV1) toV3(probeKinds []string) jsonObject {
+	vantages := []jsonObject{}
+	for _, vantage := range h.Scope.Vantages {
+		vantages = append(vantages, jsonObject{
+			"node":         vantage["node"],
+			"phase":        vantage["phase"],
+			"os":           vantage["os"],
+			"release":      h.Scope.Release,
+			"release_from": h.releaseSource(vantage),
+		})
+	}
+
+	return jsonObject{
+		"run":      h.Run,
+		"node":     h.Node,
+		"asked":    h.Checks,
+		"looks":    probeKinds,
+		"settings": h.userSettings(),
+		"scope":    jsonObject{"release": h.Scope.Release, "vantages": vantages},
+	}
+}
+
+// userSettings returns the thresholds that differ from the defaults of 0.1.0, by their version 3 keys.
+func (h headerV1) userSettings() jsonObject {
+	var defaults map[string]json.RawMessage
+	_ = json.Unmarshal([]byte(defaultPolicyV1), &defaults)
+
+	settings := jsonObject{}
+	for key, defaultValue := range defaults {
+		if value := h.Scope.Policy[key]; len(value) > 0 && !bytes.Equal(value, defaultValue) {
+			settings["policy."+key] = value
 		}
 	}
-	vantages := []fields{}
-	for _, v := range h.Scope.Vantages {
-		from := "--release"
-		switch installed := v["phase"] == "health"; {
-		case h.Scope.Release == "26.6" && installed: // which it took without that flag
-			from = "the newest known, because carbonio-check 0.1.0 did not read it"
-		case h.Scope.Release == "26.6":
-			from = "the newest known"
-		}
-		vantages = append(vantages, fields{"node": v["node"], "phase": v["phase"], "os": v["os"], "release": h.Scope.Release, "release_from": from})
+	return settings
+}
+
+// releaseSource returns where the Carbonio release in the header came from. Without --release, 0.1.0 assumed 26.6.
+func (h headerV1) releaseSource(vantage jsonObject) string {
+	switch {
+	case h.Scope.Release != "26.6":
+		return "--release"
+	case vantage["phase"] == "health":
+		return "the newest known, because carbonio-check 0.1.0 did not read it"
 	}
-	return fields{
-		"run": h.Run, "node": h.Node, "asked": h.Checks, "looks": looks, "settings": settings,
-		"scope": fields{"release": h.Scope.Release, "vantages": vantages},
-	}
+	return "the newest known"
 }

@@ -5,112 +5,145 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// endsSoon is how long before its end a waiver is a warning.
-const endsSoon = 14 * 24 * time.Hour
+// waiverExpiryNotice is how long before its expiry a waiver causes a warning.
+const waiverExpiryNotice = 14 * 24 * time.Hour
 
-// waive marks the findings that do not count: those that a waiver covers, and those by or
-// about a node under maintenance. A finding that its waiver does not cover says why. It
-// returns a warning for each waiver that ends soon, or that nothing needs any more.
-func (j *judging) waive() []checks.Finding {
-	now, waivers := j.record.Run.Started, checks.Waivers.Value(j.record.Scope)
-	maintained, needed := j.maintained(now), make([]bool, len(waivers))
-	for i := range j.findings {
-		f, refused := &j.findings[i], ""
-		if f.Status == checks.Pass || f.Status == checks.Skip {
+// applyWaivers marks the findings that a waiver or a maintenance window covers. If a waiver names a finding but
+// does not cover it, the reason is appended to the finding's message.
+//
+// It returns a warning for each waiver that expires soon or is no longer needed. The warning belongs to the
+// waiver's check, because a separate check would be skipped on every platform without waivers.
+func (c *findingCollector) applyWaivers() []checks.Finding {
+	now := c.run.Run.Started
+	waivers := checks.Waivers.Value(c.run.Scope)
+	maintenance := c.activeMaintenance(now)
+
+	isMatched := make([]bool, len(waivers))
+	for i := range c.findings {
+		finding := &c.findings[i]
+		if finding.Status == checks.Pass || finding.Status == checks.Skip {
 			continue
 		}
-		for k, w := range waivers {
-			if !w.Matches(*f) {
+
+		refusal := ""
+		for k, waiver := range waivers {
+			if !waiver.Matches(*finding) {
 				continue
 			}
-			needed[k] = true
-			if why := w.RefusalReason(*f, now); why != "" {
-				refused = " (" + why + ")"
+			isMatched[k] = true
+			if reason := waiver.RefusalReason(*finding, now); reason != "" {
+				refusal = " (" + reason + ")"
 			} else {
-				f.Waived = &checks.Waived{Until: w.Until, Reason: w.Reason}
+				finding.Waived = &checks.Waived{Until: waiver.Until, Reason: waiver.Reason}
 			}
 		}
-		for _, m := range maintained {
-			if !f.Stopped && (f.Vantage == m.Node || f.Check.Ref(f.Target).IsAboutNode(m.Node)) {
-				f.Waived = &m
-			}
-		}
-		if f.Waived == nil {
-			f.Message = checks.Textf("%s%s", f.Message, refused)
+
+		waiveForMaintenance(finding, maintenance)
+		if finding.Waived == nil {
+			finding.Message = checks.Textf("%s%s", finding.Message, refusal)
 		}
 	}
+
 	var warnings []checks.Finding
-	for k, w := range waivers {
-		if f, ok := j.outdated(w, needed[k], now); ok {
-			warnings = append(warnings, f.WithSources(platform.Policy))
+	for k, waiver := range waivers {
+		if warning, ok := c.staleWaiverWarning(waiver, isMatched[k], now); ok {
+			warnings = append(warnings, warning.WithSources(platform.Policy))
 		}
 	}
 	return warnings
 }
 
-// maintained are the nodes that are under maintenance, and why.
-func (j *judging) maintained(now time.Time) []checks.Waived {
-	var out []checks.Waived
-	for _, n := range j.record.Scope.Topology.Nodes {
-		for _, w := range checks.MaintenanceWindows.Value(j.record.Scope) {
-			if w.AppliesTo(n.Name) && w.IsActive(now) {
-				out = append(out, checks.Waived{Until: w.Until, Reason: w.Reason, Node: n.Name})
+// activeMaintenance returns an entry for each node that is in a maintenance window.
+func (c *findingCollector) activeMaintenance(now time.Time) []checks.Waived {
+	var active []checks.Waived
+	for _, node := range c.run.Scope.Topology.Nodes {
+		for _, window := range checks.MaintenanceWindows.Value(c.run.Scope) {
+			if window.AppliesTo(node.Name) && window.IsActive(now) {
+				active = append(active, checks.Waived{Until: window.Until, Reason: window.Reason, Node: node.Name})
 			}
 		}
 	}
-	return out
+	return active
 }
 
-// Misnamed are notes on the maintenance of nodes that the inventory does not have.
-func (r Record) Misnamed() []string {
-	var names, out []string
-	for _, n := range r.Scope.Topology.Nodes {
-		names = append(names, n.Name)
+// waiveForMaintenance waives a finding from or about a node under maintenance. An outage always counts.
+func waiveForMaintenance(finding *checks.Finding, maintenance []checks.Waived) {
+	if finding.Stopped {
+		return
 	}
-	for _, w := range checks.MaintenanceWindows.Value(r.Scope) {
-		if r.Scope.Topology.Inventory == nil || !w.IsActive(r.Run.Started) || slices.ContainsFunc(names, w.AppliesTo) {
-			continue
+
+	for _, window := range maintenance {
+		if finding.Vantage == window.Node || refOf(finding).IsAboutNode(window.Node) {
+			finding.Waived = &window
 		}
-		note := "maintenance of " + w.Node + ": there is no such node in the inventory"
-		if n := platform.Nearest(w.Node, names); n != "" {
-			note += ": did you mean " + n + "?"
-		}
-		out = append(out, note)
 	}
-	return out
 }
 
-// outdated warns of a waiver that somebody should renew or remove.
-func (j *judging) outdated(w checks.Waiver, needed bool, now time.Time) (checks.Finding, bool) {
-	c, seen := j.suite.Check(w.Check), checks.Inferred("")
-	switch left := w.Until.End().Sub(now); {
-	case needed && left > 0 && left <= endsSoon:
-		return c.Warn(seen, w.Target, "its waiver expires soon: %s", w.Until).
+// staleWaiverWarning returns a warning if the waiver should be renewed or removed.
+func (c *findingCollector) staleWaiverWarning(
+	waiver checks.Waiver, isMatched bool, now time.Time,
+) (checks.Finding, bool) {
+	check := c.suite.Check(waiver.Check)
+	basis := checks.Inferred("")
+	remaining := waiver.Until.End().Sub(now)
+
+	switch {
+	case isMatched && remaining > 0 && remaining <= waiverExpiryNotice:
+		return check.Warn(basis, waiver.Target, "its waiver expires soon: %s", waiver.Until).
 			WithRemedy(checks.Advise("fix it, or extend the waiver: set a later until in the configuration")), true
-	case !needed && j.judged(w):
-		return c.Warn(seen, w.Target, "its waiver matches no finding").
-			WithRemedy(checks.Advise("remove it from the waivers of the configuration, or correct its target and vantage")), true
+
+	case !isMatched && c.wasFullyJudged(waiver):
+		return check.Warn(basis, waiver.Target, "its waiver matches no finding").
+			WithRemedy(checks.Advise(
+				"remove it from the waivers of the configuration, or correct its target and vantage")), true
 	}
 	return checks.Finding{}, false
 }
 
-// judged says whether the check of a waiver was judged from every node that the waiver is
-// for, and nothing remained unknown.
-func (j *judging) judged(w checks.Waiver) bool {
-	for _, n := range j.record.Scope.Topology.Nodes {
-		if w.MatchesVantage(n.Name) && !j.vantages[n.Name] {
+// wasFullyJudged reports whether the waiver's check was judged on every node that the waiver applies to,
+// with no unknown finding. Only then does the lack of a matching finding prove that the waiver is not needed.
+func (c *findingCollector) wasFullyJudged(waiver checks.Waiver) bool {
+	for _, node := range c.run.Scope.Topology.Nodes {
+		if waiver.MatchesVantage(node.Name) && !c.isVantage[node.Name] {
 			return false
 		}
 	}
-	judged := false
-	for _, f := range j.findings {
-		if f.Check.ID == w.Check && f.Status == checks.Unknown {
+
+	anyJudged := false
+	for _, finding := range c.findings {
+		if finding.Check.ID != waiver.Check {
+			continue
+		}
+		if finding.Status == checks.Unknown {
 			return false
 		}
-		judged = judged || f.Check.ID == w.Check && f.Status != checks.Skip
+		anyJudged = anyJudged || finding.Status != checks.Skip
 	}
-	return judged
+	return anyJudged
+}
+
+// UnknownMaintenanceNodeNotes returns a note for each active maintenance window whose node is not in the inventory.
+func (m MergedRun) UnknownMaintenanceNodeNotes() []string {
+	if m.Scope.Topology.Inventory == nil {
+		return nil
+	}
+	nodeNames := xslices.Map(m.Scope.Topology.Nodes, func(node platform.Node) string { return node.Name })
+
+	var notes []string
+	for _, window := range checks.MaintenanceWindows.Value(m.Scope) {
+		if !window.IsActive(m.Run.Started) || slices.ContainsFunc(nodeNames, window.AppliesTo) {
+			continue
+		}
+
+		note := "maintenance of " + window.Node + ": there is no such node in the inventory"
+		if nearest := platform.Nearest(window.Node, nodeNames); nearest != "" {
+			note += ": did you mean " + nearest + "?"
+		}
+		notes = append(notes, note)
+	}
+	return notes
 }

@@ -11,36 +11,42 @@ import (
 	"carbonio-check/platform"
 )
 
-func date(t testing.TB, text string) (d checks.Date) {
+func parseDate(t testing.TB, text string) (d checks.Date) {
 	t.Helper()
 	require.NoError(t, d.UnmarshalText([]byte(text)))
 	return d
 }
 
-// What does not count stays as it is, and only the verdict is another.
+// A waived finding keeps its status, and only the verdict changes.
 func TestWaive(t *testing.T) {
-	l := looking(0, nothing)
-	ping, port, cluster := check("m.ping", l), check("m.port", l), check("m.cluster", l)
+	l := newProbe(0, observeConstant)
+	ping, port, cluster := newCheck("m.ping", l), newCheck("m.port", l), newCheck("m.cluster", l)
 	port.Needs = []*checks.Check{ping}
-	n1, n2, all := from("n1"), from("n2"), from("")
+	n1, n2, all := seenFrom("n1"), seenFrom("n2"), seenFrom("")
 	now := time.Date(2027, 1, 31, 12, 0, 0, 0, time.UTC)
 	waiver := func(change func(*checks.Waiver)) []checks.Waiver {
-		w := checks.Waiver{Check: "m.ping", Accept: checks.Fail, Reason: "known", Until: date(t, "2027-03-01")}
+		w := checks.Waiver{Check: "m.ping", Accept: checks.Fail, Reason: "known", Until: parseDate(t, "2027-03-01")}
 		if change != nil {
 			change(&w)
 		}
 		return []checks.Waiver{w}
 	}
-	until := func(text string) []checks.Waiver { return waiver(func(w *checks.Waiver) { w.Until = date(t, text) }) }
+
+	until := func(text string) []checks.Waiver {
+		return waiver(func(w *checks.Waiver) { w.Until = parseDate(t, text) })
+	}
+
 	window := func(from, until string) []checks.MaintenanceWindow {
-		w := checks.MaintenanceWindow{Node: "n2", Until: date(t, until), Reason: "updates"}
+		w := checks.MaintenanceWindow{Node: "n2", Until: parseDate(t, until), Reason: "updates"}
 		if from != "" {
-			w.From = date(t, from)
+			w.From = parseDate(t, from)
 		}
 		return []checks.MaintenanceWindow{w}
 	}
+
 	fine := ping.Pass(n1, "n1", "fine")
 	down := []checks.Finding{ping.Fail(n1, "n2", "no answer"), port.Fail(n1, "n2", "closed")}
+
 	for _, tt := range []struct {
 		name     string
 		findings []checks.Finding
@@ -54,132 +60,132 @@ func TestWaive(t *testing.T) {
 			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
 			waiver(nil), nil,
 			[]string{"waived fail n2: no answer"},
-			Ready,
+			VerdictReady,
 		},
 		{
 			"and not the consequences", down, waiver(nil), nil,
 			[]string{"waived fail n2: no answer", "fail n2: closed"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"which have the next cause", append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").CausedBy(port.Ref("n2"))}, down...), waiver(nil), nil,
 			[]string{"waived fail n2: no answer", "fail n2: closed", "skip kafka: blocked by m.port n2"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"a waived consequence of what is not waived is a consequence",
 			append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").CausedBy(port.Ref("n2"))}, down...),
 			waiver(func(w *checks.Waiver) { w.Check = "m.port" }), nil,
 			[]string{"fail n2: no answer", "skip n2: blocked by m.ping n2", "skip kafka: blocked by m.ping n2"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"it accepts what is no worse",
 			[]checks.Finding{ping.Warn(n1, "n2", "slow"), ping.Unknown(n1, "n3", "not seen")},
 			waiver(func(w *checks.Waiver) { w.Accept = checks.Warn }), nil,
 			[]string{"waived warn n2: slow", "unknown n3: not seen (worse than its waiver accepts: warn)"},
-			Undetermined,
+			VerdictUndetermined,
 		},
 		{
 			"what has stopped is never waived",
 			[]checks.Finding{ping.Fail(n1, "n2", "lost").AsOutage()},
 			waiver(nil), nil,
 			[]string{"fail n2: lost (a waiver does not cover an outage)"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"it is for a target",
 			[]checks.Finding{ping.Fail(n1, "/opt on n2", "a"), ping.Fail(n1, "/opt on n3", "b")},
 			waiver(func(w *checks.Waiver) { w.Target = "*n2" }), nil,
 			[]string{"waived fail /opt on n2: a", "fail /opt on n3: b"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"seen from a node, which is the target of what has none",
 			[]checks.Finding{ping.Fail(n1, "", "a"), ping.Fail(n2, "", "b")},
 			waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n2", "n2" }), nil,
 			[]string{"fail : a", "waived fail : b"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"the platform's findings too",
 			[]checks.Finding{ping.Fail(all, "mesh", "split")},
 			waiver(nil), nil,
 			[]string{"waived fail mesh: split"},
-			Ready,
+			VerdictReady,
 		},
 		{
 			"a day holds to its end, and soon it ends",
 			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
 			until("2027-01-31"), nil,
 			[]string{"warn : its waiver expires soon: 2027-01-31", "waived fail n2: no answer"},
-			Ready,
+			VerdictReady,
 		},
 		{
 			"then it has expired",
 			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
 			until("2027-01-30"), nil,
 			[]string{"fail n2: no answer (its waiver expired on 2027-01-30)"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"a time ends at once, in its zone",
 			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
 			until("2027-01-31T13:00+01:00"), nil,
 			[]string{"fail n2: no answer (its waiver expired on 2027-01-31T13:00+01:00)"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"one that was renewed covers it",
 			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
 			append(until("2027-01-30"), waiver(nil)...), nil,
 			[]string{"waived fail n2: no answer"},
-			Ready,
+			VerdictReady,
 		},
 		{
 			"one that nothing needs is a warning",
 			[]checks.Finding{fine},
 			waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }), nil,
 			[]string{"pass n1: fine", "warn n3: its waiver matches no finding"},
-			Ready,
+			VerdictReady,
 		},
 		{
 			"but not where something was not seen",
 			[]checks.Finding{fine, ping.Unknown(n1, "n2", "not seen")},
 			waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }), nil,
 			[]string{"pass n1: fine", "unknown n2: not seen"},
-			Undetermined,
+			VerdictUndetermined,
 		},
 		{
 			"nor where a node did not look",
 			[]checks.Finding{fine},
 			waiver(nil), nil,
 			[]string{"pass n1: fine"},
-			Ready,
+			VerdictReady,
 		},
 		{
 			"maintenance covers a node and the consequences", append([]checks.Finding{
 				cluster.Fail(n1, "kafka", "behind").CausedBy(ping.Ref("n2")), ping.Fail(n2, "n1", "no answer"),
 			}, down...), nil, window("", "2027-01-31T14:00Z"),
 			[]string{"waived fail n1: no answer", "waived fail n2: no answer", "waived skip n2: blocked by m.ping n2", "waived skip kafka: blocked by m.ping n2"},
-			Ready,
+			VerdictReady,
 		},
 		{
 			"but not what has stopped", append([]checks.Finding{
 				cluster.Fail(n2, "kafka", "no leader").AsOutage(), cluster.Fail(n1, "mesh", "no leader").CausedBy(ping.Ref("n2")).AsOutage(),
 			}, down...), nil, window("", "2027-01-31T14:00Z"),
 			[]string{"waived fail n2: no answer", "waived skip n2: blocked by m.ping n2", "fail kafka: no leader", "fail mesh: no leader"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"before it begins", down[:1], nil, window("2027-01-31T12:01Z", "2027-01-31T14:00Z"),
 			[]string{"fail n2: no answer"},
-			NotReady,
+			VerdictNotReady,
 		},
 		{
 			"once it is over", down[:1], nil, window("", "2027-01-31T12:00Z"),
 			[]string{"fail n2: no answer"},
-			NotReady,
+			VerdictNotReady,
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -187,8 +193,8 @@ func TestWaive(t *testing.T) {
 			scope.Topology.Nodes = []platform.Node{{Name: "n1"}, {Name: "n2"}, {Name: "blind"}}
 			checks.Waivers.Set(scope.Settings, tt.waivers)
 			checks.MaintenanceWindows.Set(scope.Settings, tt.windows)
-			suite := suiteOf(t, module(said(tt.findings...), ping, port, cluster))
-			got := Judge(suite, recorded(suite, Record{Scope: scope, Run: Run{Started: now}}))
+			suite := newSuite(t, newModule(constantJudge(tt.findings...), ping, port, cluster))
+			got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: scope, Run: RunInfo{Started: now}}))
 			var have []string
 			for _, f := range got.Findings {
 				if f.Message.String() == "nothing to check" {

@@ -1,0 +1,132 @@
+package runner
+
+import (
+	"sync"
+	"syscall"
+)
+
+// A semaphore limits how many goroutines do something at once. Its capacity is the limit.
+type semaphore chan struct{}
+
+func (s semaphore) acquire() { s <- struct{}{} }
+func (s semaphore) release() { <-s }
+
+// A probeLimiter decides when a probe may start.
+type probeLimiter struct {
+	remoteSlots, localSlots semaphore
+	maxPerHost              int
+	hosts                   map[string]*hostState
+
+	// Exclusive probes (Probe.Alone) wait for all ordinary probes to end, and then run one at a time.
+	ordinaryProbes sync.WaitGroup
+	exclusiveSlot  semaphore
+}
+
+func newProbeLimiter(plan Plan, options Options) *probeLimiter {
+	limiter := &probeLimiter{
+		remoteSlots:   make(semaphore, capByOpenFileLimit(options.Parallel, descriptorsPerProbe)),
+		localSlots:    make(semaphore, options.Parallel),
+		maxPerHost:    options.PerHost,
+		hosts:         map[string]*hostState{},
+		exclusiveSlot: make(semaphore, 1),
+	}
+
+	for _, probe := range plan.probes {
+		if !probe.Alone {
+			limiter.ordinaryProbes.Add(1)
+		}
+	}
+	return limiter
+}
+
+// hostState returns the state of the probe's host. It must not be called concurrently.
+func (l *probeLimiter) hostState(probe scheduledProbe) *hostState {
+	key := probe.hostKey()
+	if l.hosts[key] == nil {
+		l.hosts[key] = &hostState{slots: make(semaphore, l.maxPerHost)}
+	}
+	return l.hosts[key]
+}
+
+// acquire blocks until the probe may start. It returns the function to call when the probe has ended.
+func (l *probeLimiter) acquire(probe scheduledProbe, host *hostState) (release func()) {
+	endTurn := l.ordinaryProbes.Done
+	if probe.Alone {
+		l.ordinaryProbes.Wait()
+		l.exclusiveSlot.acquire()
+		endTurn = l.exclusiveSlot.release
+	}
+
+	hasHost := probe.hostKey() != ""
+	if hasHost {
+		host.slots.acquire()
+	}
+
+	slots := l.remoteSlots
+	if probe.isLocal() {
+		slots = l.localSlots
+	}
+	slots.acquire()
+
+	return func() {
+		slots.release()
+		if hasHost {
+			host.slots.release()
+		}
+		endTurn()
+	}
+}
+
+// A hostState limits the concurrent probes of one host, and tracks whether the host responds.
+//
+// If one of the first probes times out and none has had a response, the host is given up. The probes that are
+// still queued do not run, because they would only make the run one timeout longer.
+type hostState struct {
+	slots      semaphore
+	logGivenUp sync.Once
+
+	mu           sync.Mutex
+	hasResponded bool
+	hasTimedOut  bool
+}
+
+func (h *hostState) recordResult(responded bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if responded {
+		h.hasResponded = true
+	} else {
+		h.hasTimedOut = true
+	}
+}
+
+func (h *hostState) isUnresponsive() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.hasTimedOut && !h.hasResponded
+}
+
+const (
+	// reservedDescriptors is the number of file descriptors kept for the program's own files and reports.
+	reservedDescriptors = 16
+	// descriptorsPerProbe is how many file descriptors a typical probe has open at once.
+	descriptorsPerProbe = 4
+	// maxDescriptorsPerProbe is how many file descriptors a probe that tries many ports may have open at once.
+	maxDescriptorsPerProbe = 16
+)
+
+// capByOpenFileLimit returns how many probes, up to parallel, can run at once within RLIMIT_NOFILE.
+// Any more would fail to open their sockets, and observe nothing.
+func capByOpenFileLimit(parallel, descriptorsEach int) int {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || limit.Cur > 1<<20 {
+		return parallel
+	}
+	return capByDescriptors(parallel, int(limit.Cur), descriptorsEach)
+}
+
+// capByDescriptors returns how many probes, from 1 to parallel, fit into the available file descriptors.
+func capByDescriptors(parallel, available, descriptorsEach int) int {
+	return max(1, min(parallel, (available-reservedDescriptors)/descriptorsEach))
+}

@@ -1,0 +1,4 @@
+package runner
+
+// StoredAnywhereSubjects exposes storedAnywhereSubjects to the external tests.
+var StoredAnywhereSubjects = storedAnywhereSubjects

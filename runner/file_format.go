@@ -1,0 +1,110 @@
+package runner
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"hash"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// Schema identifies the format of an observations file.
+//
+// The file consists of JSON Lines: a [FileHeader], the topology, the plan, one [checks.Observation] on each line,
+// and a [FileTrailer]. Files may be concatenated, and each header then starts the section of the next node.
+//
+// Because the plan comes first, a truncated file can be used as far as it goes. Each missing observation becomes
+// a probe error. A modified file is not used at all.
+const Schema = "carbonio-check/observations/v3"
+
+// maxLineBytes limits a line of an observations file. The writer and the reader both enforce it.
+const maxLineBytes = 16 << 20
+
+// A FileHeader is the first line of an observations file.
+type FileHeader struct {
+	Schema  string       `json:"schema"`
+	Run     RunInfo      `json:"run"`
+	Node    string       `json:"node"`              // the node that ran the probes
+	Asked   []string     `json:"asked,omitempty"`   // the requested subjects and checks; empty means all
+	With    []string     `json:"with,omitempty"`    // the checks on which the requested checks depend
+	Skipped []string     `json:"skipped,omitempty"` // the subjects and checks that were excluded
+	Scope   checks.Scope `json:"scope"`             // the scope without its topology, which is on the next line
+	// Looks lists the "subject.kind" of each probe that was planned.
+	Looks []string `json:"looks"`
+	// Settings holds the settings that the user changed on this node, by key. They are only compared with the
+	// settings of the judging machine, so that a file made with lax thresholds is never judged by them.
+	Settings map[string]json.RawMessage `json:"settings,omitempty"`
+}
+
+// A topologyLine is the second line of an observations file.
+// It is separate from the header because it is the same for many nodes, and then is decoded only once.
+type topologyLine struct {
+	Topology platform.Topology `json:"topology"`
+}
+
+// A plannedLine is the third line of an observations file, and lists the targets that the file must cover.
+// It is separate from the header because it is decoded only if the file is damaged.
+type plannedLine struct {
+	Planned PlannedTargets `json:"planned"`
+	// Nodes holds, in compact form, the targets that are just a node and its address. Planned holds the others.
+	Nodes map[string]checks.NodeList `json:"nodes,omitempty"`
+}
+
+// A FileTrailer is the last line of an observations file. The file is intact if the trailer is present and matches.
+// The digest has no key, so it detects accidents but not forgery.
+type FileTrailer struct {
+	Observations int    `json:"observations"` // the number of observation lines
+	Digest       string `json:"digest"`       // "sha256:" and the hex digest of all preceding lines
+}
+
+// formatDigest returns the current sum of a SHA-256 hash in the format of FileTrailer.Digest.
+func formatDigest(digest hash.Hash) string { return "sha256:" + hex.EncodeToString(digest.Sum(nil)) }
+
+// RunInfo identifies a run and records when it happened.
+type RunInfo struct {
+	ID          string        `json:"id"`
+	Tool        string        `json:"tool"` // the version of carbonio-check
+	Started     time.Time     `json:"started"`
+	Took        time.Duration `json:"took"` // the run's duration, in nanoseconds
+	Interrupted bool          `json:"interrupted,omitempty"`
+}
+
+// A NodeRun holds everything that one node observed in one run. It is the content of an observations file.
+type NodeRun struct {
+	Run   RunInfo
+	Asked Selection    // the checks that were selected on this node
+	Scope checks.Scope // the scope, with this node as its only vantage
+	// Planned lists the targets of each probe. After reading an intact file it has the keys only.
+	Planned      PlannedTargets
+	Settings     map[string]json.RawMessage // the result of [UserSettings] on this node
+	Observations []checks.Observation
+
+	// Fault describes the damage to the file from which the run was read. It is empty for an intact file
+	// and for a live run.
+	Fault string
+	// Cut is set if the file is only truncated, so that the observations in it can be used.
+	Cut bool
+	// File is the name of the file from which the run was read.
+	File   string
+	digest string // the digest of that file's lines, which identifies a file that is given twice
+}
+
+// Name returns the name of the node that ran the probes.
+func (n NodeRun) Name() string { return n.Scope.Self().Node }
+
+// UserSettings returns the settings that differ from their defaults, by key and encoded as JSON.
+func UserSettings(suite checks.Suite, scope checks.Scope) map[string]json.RawMessage {
+	settings := map[string]json.RawMessage{}
+	for _, setting := range suite.Settings() {
+		key := setting.About().Key
+		if key == "" || !setting.Given(scope) {
+			continue
+		}
+		if encoded, err := json.Marshal(scope.Settings[key]); err == nil {
+			settings[key] = encoded
+		}
+	}
+	return settings
+}

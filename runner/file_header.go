@@ -1,0 +1,109 @@
+package runner
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// maxNameBytes limits the names in a header. No DNS name is longer.
+const maxNameBytes = 255
+
+// parseHeader returns the run that a header line describes, still without topology and observations.
+func parseHeader(line []byte) (NodeRun, error) {
+	if err := validateSchema(line); err != nil {
+		return NodeRun{}, err
+	}
+
+	var header FileHeader
+	if err := json.Unmarshal(line, &header); err != nil {
+		return NodeRun{}, unreadableHeaderError(err)
+	}
+	if err := header.validate(); err != nil {
+		return NodeRun{}, unreadableHeaderError(err)
+	}
+	header.Scope.Vantages[0].Node = normalizeNodeName(header.Node)
+
+	planned := PlannedTargets{}
+	for _, kind := range header.Looks {
+		planned[kind] = nil
+	}
+
+	return NodeRun{
+		Run:      header.Run,
+		Asked:    header.selection(),
+		Scope:    header.Scope,
+		Planned:  planned,
+		Settings: header.Settings,
+	}, nil
+}
+
+// validateSchema returns an error unless the header line declares the current [Schema].
+func validateSchema(line []byte) error {
+	var header struct{ Schema string }
+	if err := json.Unmarshal(line, &header); err != nil {
+		return unreadableHeaderError(err)
+	}
+
+	version, err := platform.VersionOf(header.Schema, Schema)
+	if err != nil {
+		return err
+	}
+	if header.Schema != Schema {
+		return fmt.Errorf("no release has written observations of version %d", version)
+	}
+	return nil
+}
+
+func unreadableHeaderError(err error) error {
+	return fmt.Errorf("unreadable header: %w", DescribeJSONError(err))
+}
+
+func (h FileHeader) validate() error {
+	vantages := h.Scope.Vantages
+	switch {
+	case len(vantages) != 1 || vantages[0].Node != h.Node:
+		return errors.New("it must name one vantage, its node")
+	case h.Node == "" || len(h.Node) > maxNameBytes:
+		return errors.New("it does not say which node it is from")
+	case len(h.Run.ID) > maxNameBytes || len(h.Run.Tool) > maxNameBytes:
+		return errors.New("the run has no proper name")
+	case vantages[0].Phase != checks.Preinstall && vantages[0].Phase != checks.Health:
+		return fmt.Errorf("the phase %q does not exist", vantages[0].Phase)
+	}
+	return nil
+}
+
+// selection returns the selection that the header records, with the check names of the current release.
+func (h FileHeader) selection() Selection {
+	for _, names := range [][]string{h.Asked, h.With, h.Skipped} {
+		for i := range names {
+			names[i], _ = checks.CurrentName(names[i], "")
+		}
+	}
+
+	selection := Selection{requested: h.Asked, dependencies: h.With, skipped: h.Skipped}
+	selection.runsAnywhere = selection.HasOnlySubjects(storedAnywhereSubjects...)
+	return selection
+}
+
+// DescribeJSONError rewords an error from decoding a file that carbonio-check wrote, because the errors of
+// encoding/json refer to Go types. It returns any other error unchanged.
+func DescribeJSONError(err error) error {
+	const cause = "it was truncated or changed after it was written"
+
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return fmt.Errorf("%s: %s has a value of the wrong type", cause, typeErr.Field)
+	}
+	if timeErr, ok := errors.AsType[*time.ParseError](err); ok {
+		return fmt.Errorf("%s: the time %.40q is not in the form of RFC 3339", cause, timeErr.Value)
+	}
+	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("%s: at byte %d, %w", cause, syntaxErr.Offset, syntaxErr)
+	}
+	return err
+}

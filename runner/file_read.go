@@ -1,0 +1,425 @@
+package runner
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+	textfile "carbonio-check/platform/text"
+)
+
+const (
+	// maxNodesPerFile limits the nodes that a file may name, because judges produce findings for each of them.
+	maxNodesPerFile = 10_000
+	// maxTargetsPerNode limits the targets of all probes of one node.
+	// A target takes little space in a file, but much more in memory.
+	maxTargetsPerNode = 100_000
+	// minCachedDataBytes is the size from which a Reader shares identical observation data between nodes.
+	minCachedDataBytes = 1 << 10
+)
+
+// A Reader reads observations files. The zero value is ready to use.
+// Use one Reader for all files of a platform, so that their common topology and data are decoded only once.
+type Reader struct {
+	lastTopology     platform.Topology
+	lastTopologyLine []byte
+	lineBuffer       []byte
+	// dataCache holds the large observations read so far, by the digest of their line from the key "data" on.
+	dataCache map[[sha256.Size]byte]checks.Observation
+}
+
+// Read reads an observations file, or several concatenated ones, and returns the run of each node.
+//
+// Damage within a node's section is recorded in that run's Fault, and does not affect other nodes. The error
+// describes damage that belongs to no node, and the readable runs are returned with it. The name is that of the
+// file, for use in messages.
+func (r *Reader) Read(name string, input io.Reader) ([]NodeRun, error) {
+	parser := fileParser{Reader: r, fileName: name}
+	lines := bufio.NewReader(textfile.NewReader(input))
+	blankLines := 0
+
+	for {
+		line, err := readBoundedLine(lines, r.lineBuffer[:0])
+		r.lineBuffer = line
+		parser.lineNumber++
+
+		if line = bytes.Trim(line, textfile.Mark+" \t\r\n"); len(line) > 0 {
+			parser.parseLine(line)
+		} else {
+			blankLines++
+		}
+
+		switch {
+		case blankLines > maxTargetsPerNode:
+			parser.closeSection()
+			parser.addFileError(parser.lineNumber, "more than %d of its lines are empty", maxTargetsPerNode)
+			return parser.runs, errors.Join(parser.fileErrors...)
+
+		case len(parser.runs) > maxNodesPerFile:
+			parser.closeSection()
+			parser.addFileError(parser.lineNumber, "it holds observations of more than %d nodes", maxNodesPerFile)
+			return nil, errors.Join(parser.fileErrors...)
+
+		case errors.Is(err, bufio.ErrTooLong):
+			parser.rejectLongLine()
+
+		case errors.Is(err, io.EOF):
+			parser.closeSection()
+			if parser.hasReadNothing() {
+				parser.addFileError(0, "no observations in it")
+			}
+			return parser.runs, errors.Join(parser.fileErrors...)
+
+		case err != nil:
+			parser.closeSection()
+			parser.addFileError(0, "%w", err)
+			return parser.runs, errors.Join(parser.fileErrors...)
+		}
+	}
+}
+
+// readBoundedLine appends the next line to the empty buffer and returns it.
+// For a line longer than maxLineBytes it returns bufio.ErrTooLong, and the next call continues after that line.
+func readBoundedLine(input *bufio.Reader, buffer []byte) ([]byte, error) {
+	isTooLong := false
+	for {
+		chunk, err := input.ReadSlice('\n')
+		isTooLong = isTooLong || len(buffer)+len(chunk) > maxLineBytes
+		if !isTooLong {
+			buffer = append(buffer, chunk...)
+		}
+
+		if errors.Is(err, bufio.ErrBufferFull) {
+			continue
+		}
+		if isTooLong { // If the file ends here, the next call reports that.
+			return nil, bufio.ErrTooLong
+		}
+		return buffer, err
+	}
+}
+
+// A fileParser holds the state of reading one file. The lines from a header to its trailer are a section,
+// which holds the run of one node.
+type fileParser struct {
+	*Reader
+	fileName   string
+	lineNumber int
+	runs       []NodeRun
+	fileErrors []error // the errors that belong to no node's section
+
+	// The remaining fields describe the current section.
+	state          sectionState
+	digest         hash.Hash
+	rawPlannedLine []byte   // decoded only if the section turns out to be damaged
+	targetCount    int      // how many targets the section's observations cover so far
+	oldFormatLines [][]byte // the lines of a section from an earlier release, to be upgraded when it ends
+}
+
+// A sectionState is the position of a fileParser relative to a node's section.
+type sectionState int
+
+const (
+	sectionNone     sectionState = iota // before the first header, or after an unreadable header
+	sectionOpen                         // between a header and its trailer
+	sectionBadLine                      // after an unreadable observation, which is a truncation if nothing follows
+	sectionComplete                     // directly after a trailer
+)
+
+func (p *fileParser) isInSection() bool { return p.state == sectionOpen || p.state == sectionBadLine }
+
+func (p *fileParser) hasReadNothing() bool { return len(p.runs) == 0 && len(p.fileErrors) == 0 }
+
+// currentRun returns the run whose section is being read.
+func (p *fileParser) currentRun() *NodeRun { return &p.runs[len(p.runs)-1] }
+
+// addFileError records an error that belongs to no node's section. A lineNumber of 0 means the whole file.
+func (p *fileParser) addFileError(lineNumber int, format string, args ...any) {
+	location := p.fileName
+	if lineNumber > 0 {
+		location = fmt.Sprintf("%s:%d", p.fileName, lineNumber)
+	}
+	p.fileErrors = append(p.fileErrors, fmt.Errorf("%s: "+format, append([]any{location}, args...)...))
+}
+
+// setFault records damage to the current section. Only the first fault is kept.
+func (p *fileParser) setFault(format string, args ...any) {
+	if run := p.currentRun(); run.Fault == "" {
+		run.Fault = fmt.Sprintf(format, args...)
+	}
+}
+
+var (
+	// headerPrefix identifies a header at the start of a line.
+	headerPrefix = []byte(`{"schema":`)
+	// embeddedHeaderPrefix identifies a header in the middle of a line, where a file follows a truncated one.
+	embeddedHeaderPrefix = []byte(`{"schema":"carbonio-check/observations/`)
+)
+
+// parseLine processes one line that is not blank.
+func (p *fileParser) parseLine(line []byte) {
+	// Contains is much faster than LastIndex, and nearly always false.
+	if bytes.Contains(line[1:], embeddedHeaderPrefix) {
+		headerStart := bytes.LastIndex(line, embeddedHeaderPrefix)
+		p.parseLine(line[:headerStart])
+		p.openSection(line[headerStart:])
+		return
+	}
+
+	switch {
+	case bytes.HasPrefix(line, headerPrefix):
+		p.openSection(line)
+	case len(p.oldFormatLines) > 0:
+		p.oldFormatLines = append(p.oldFormatLines, bytes.Clone(line))
+	case !p.isInSection():
+		p.rejectStrayLine()
+	case bytes.HasPrefix(line, []byte(`{"trailer":`)):
+		p.verifyTrailer(line)
+	default:
+		p.parseBodyLine(line)
+	}
+}
+
+// parseBodyLine processes a line between the header and the trailer of a section.
+func (p *fileParser) parseBodyLine(line []byte) {
+	switch {
+	case bytes.HasPrefix(line, []byte(`{"topology":`)):
+		p.parseTopology(line)
+	case bytes.HasPrefix(line, []byte(`{"planned":`)):
+		p.rawPlannedLine = append(p.rawPlannedLine[:0], line...)
+	default:
+		p.parseObservation(line)
+	}
+	p.addToDigest(line)
+}
+
+func (p *fileParser) addToDigest(line []byte) {
+	p.digest.Write(line)
+	p.digest.Write([]byte{'\n'})
+}
+
+// openSection ends the current section, and starts the one that has this header.
+func (p *fileParser) openSection(headerLine []byte) {
+	p.closeSection()
+	if upgradeSteps[headerSchema(headerLine)] != nil {
+		p.oldFormatLines = [][]byte{bytes.Clone(headerLine)}
+		return
+	}
+
+	run, err := parseHeader(headerLine)
+	if err != nil {
+		p.addFileError(p.lineNumber, "%w", err)
+		return
+	}
+	run.File = p.fileName
+	p.runs = append(p.runs, run)
+
+	p.state = sectionOpen
+	p.digest = sha256.New()
+	p.rawPlannedLine = p.rawPlannedLine[:0]
+	p.targetCount = 0
+	p.addToDigest(headerLine)
+}
+
+// closeSection ends the current section, if there is one. A section without a trailer is marked as truncated.
+func (p *fileParser) closeSection() {
+	if lines := p.oldFormatLines; len(lines) > 0 {
+		p.oldFormatLines = nil
+		for _, line := range upgradeLines(lines) {
+			p.parseLine(line)
+		}
+	}
+
+	if p.isInSection() {
+		p.rejectDuplicateObservations()
+		run := p.currentRun()
+		run.Cut = run.Fault == ""
+		p.setFault("it is truncated: its last line is missing")
+		p.loadPlanIfDamaged()
+	}
+	p.state = sectionNone
+}
+
+// loadPlanIfDamaged decodes the plan of a damaged section, so that Merge can tell which observations are missing.
+func (p *fileParser) loadPlanIfDamaged() {
+	run := p.currentRun()
+	if run.Fault == "" {
+		return
+	}
+
+	var plan plannedLine
+	if json.Unmarshal(p.rawPlannedLine, &plan) == nil && plan.countTargets() <= maxTargetsPerNode {
+		run.Planned = plan.expand()
+		return
+	}
+
+	// The header names the probes, but their targets are lost.
+	for key := range maps.Clone(run.Planned) {
+		subject, kind, _ := strings.Cut(key, ".")
+		run.Planned.addPlanFailure(subject, kind)
+	}
+}
+
+// parseTopology sets the topology of the current run. A line that equals the previous one is not decoded again.
+func (p *fileParser) parseTopology(line []byte) {
+	if !bytes.Equal(line, p.lastTopologyLine) {
+		var decoded topologyLine
+		if err := json.Unmarshal(line, &decoded); err != nil {
+			p.setFault("its topology is unreadable: %v", err)
+			return
+		}
+
+		topology := decoded.Topology
+		if len(topology.Nodes) > maxNodesPerFile {
+			p.setFault("it names more than %d nodes, which no platform has", maxNodesPerFile)
+			return
+		}
+		if topology.Inventory != nil {
+			topology.Inventory = topology.Inventory.Needed() // Releases up to 0.2.0 stored more of the inventory.
+		}
+
+		p.lastTopology = topology
+		p.lastTopologyLine = bytes.Clone(line)
+	}
+	p.currentRun().Scope.Topology = p.lastTopology
+}
+
+// rejectStrayLine handles a line outside any section. Only the first of several such lines causes an error.
+func (p *fileParser) rejectStrayLine() {
+	switch {
+	case p.state == sectionComplete:
+		p.addFileError(p.lineNumber, "something follows the last line of the observations of %s", p.currentRun().Name())
+	case p.hasReadNothing():
+		p.addFileError(p.lineNumber,
+			"not an observations file: the first line must be the header that carbonio-check observe writes, as it writes it (not formatted or sorted by jq or an editor)")
+	}
+	p.state = sectionNone
+}
+
+// rejectLongLine handles a line that exceeds maxLineBytes.
+func (p *fileParser) rejectLongLine() {
+	switch {
+	case len(p.oldFormatLines) > 0:
+		p.oldFormatLines = append(p.oldFormatLines, []byte("{")) // An unreadable line stands in for the long one.
+	case !p.isInSection():
+		p.rejectStrayLine()
+	default:
+		p.setFault("it holds a line of more than %d bytes, which carbonio-check never writes", maxLineBytes)
+	}
+}
+
+// verifyTrailer completes the current section, and compares its observation count and digest with the trailer.
+func (p *fileParser) verifyTrailer(line []byte) {
+	p.rejectPrecedingBadLine()
+	p.state = sectionComplete
+
+	var decoded struct{ Trailer FileTrailer }
+	err := json.Unmarshal(line, &decoded)
+	written := decoded.Trailer
+
+	run := p.currentRun()
+	actual := FileTrailer{Observations: len(run.Observations), Digest: formatDigest(p.digest)}
+	if written != actual {
+		p.rejectDuplicateObservations()
+	}
+
+	switch {
+	case err != nil:
+		p.setFault("its last line is unreadable")
+	case written.Observations != actual.Observations:
+		p.setFault("it was changed: it holds %d observations, but was written with %d",
+			actual.Observations, written.Observations)
+	case written.Digest != actual.Digest:
+		p.setFault("it was changed after it was written")
+	}
+
+	run.digest = actual.Digest
+	p.loadPlanIfDamaged()
+}
+
+// rejectDuplicateObservations sets a fault if the current section has two observations of one probe and target.
+// An intact section never has, so this search is needed only for damaged ones.
+func (p *fileParser) rejectDuplicateObservations() {
+	found := map[observationKey]bool{}
+	for _, observation := range p.currentRun().Observations {
+		key := newObservationKey(observation)
+		key.target.Node = "" // The name and address alone identify a target.
+		if found[key] {
+			p.setFault("it was changed: the look at %s %s is in it twice", observation.Subject, observation.Target.Name)
+			return
+		}
+		found[key] = true
+	}
+}
+
+// rejectPrecedingBadLine sets a fault if an unreadable observation precedes the current line.
+// Truncation can damage only the last line, so such a section has been modified.
+func (p *fileParser) rejectPrecedingBadLine() {
+	if p.state == sectionBadLine {
+		p.setFault("one of its lines is not an observation")
+	}
+	p.state = sectionOpen
+}
+
+// parseObservation adds the observation on this line to the current run.
+func (p *fileParser) parseObservation(line []byte) {
+	p.rejectPrecedingBadLine()
+
+	observation, err := p.decodeObservation(line)
+	if err != nil {
+		p.state = sectionBadLine
+		return
+	}
+	p.targetCount += 1 + observation.Alike.Count()
+
+	run := p.currentRun()
+	switch {
+	case p.targetCount > maxTargetsPerNode:
+		p.setFault("it names more than %d targets, which no platform has", maxTargetsPerNode)
+	case normalizeNodeName(observation.Vantage) != run.Name():
+		p.setFault("it mixes nodes: an observation of %q is among those of %q", observation.Vantage, run.Name())
+	default:
+		observation.Vantage = run.Name()
+		run.Observations = append(run.Observations, observation)
+	}
+}
+
+// decodeObservation returns the observation on the line.
+// If an earlier line had the same large data, only the fields before the data are decoded, and the rest is shared.
+func (r *Reader) decodeObservation(line []byte) (checks.Observation, error) {
+	var observation checks.Observation
+
+	beforeData, fromData, _ := bytes.Cut(line, []byte(`,"data":`))
+	if len(fromData) < minCachedDataBytes {
+		err := json.Unmarshal(line, &observation)
+		return observation, err
+	}
+
+	digest := sha256.Sum256(fromData)
+	cached, isCached := r.dataCache[digest]
+	if isCached && json.Unmarshal(append(slices.Clip(beforeData), '}'), &observation) == nil {
+		observation.Data = cached.Data
+		observation.Unseen = cached.Unseen
+		observation.Alike = cached.Alike
+		return observation, nil
+	}
+
+	if err := json.Unmarshal(line, &observation); err != nil {
+		return observation, err
+	}
+	if r.dataCache == nil {
+		r.dataCache = map[[sha256.Size]byte]checks.Observation{}
+	}
+	r.dataCache[digest] = observation
+	return observation, nil
+}

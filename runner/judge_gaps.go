@@ -1,0 +1,169 @@
+package runner
+
+// This file fills the gaps that judges leave, so that every selected check has a finding for every vantage.
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// collectCheck adds the judge's findings for one check, and a skip or an unknown for each vantage that they
+// do not cover. It drops the findings from vantages to which the check does not apply.
+func (c *findingCollector) collectCheck(module *checks.Module, check *checks.Check, judged []*checks.Finding) {
+	skipReasons := map[string]string{}
+	for _, vantage := range c.vantages {
+		skipReasons[vantage.Node] = c.skipReason(module, check, vantage)
+	}
+
+	hasFinding := map[string]bool{} // by vantage
+	platformPassed := true          // every platform-wide finding is a pass
+	for _, finding := range judged {
+		if c.predatesCheck(finding.Vantage, check) {
+			continue
+		}
+
+		if !finding.Sums { // A group covers no vantage, because it only stands for its members.
+			hasFinding[finding.Vantage] = true
+			if finding.Vantage == "" && finding.Status != checks.Pass {
+				platformPassed = false
+			}
+		}
+		if skipReasons[finding.Vantage] == "" {
+			c.findings = append(c.findings, withCatalogueDefaults(*finding))
+		}
+	}
+
+	// A platform-wide finding covers every vantage, except that a pass does not cover a node without any data.
+	isCovered := func(node string) bool {
+		if hasFinding[node] {
+			return true
+		}
+		return hasFinding[""] && (!platformPassed || !c.allProbesFailed(module, check, node))
+	}
+
+	for _, vantage := range c.vantages {
+		node := vantage.Node
+		switch {
+		case skipReasons[node] != "":
+			c.findings = append(c.findings, check.Skip(checks.Unobserved(node), "", "%s", skipReasons[node]))
+		case !c.run.selectionOn(node).Has(check.ID):
+			c.findings = append(c.findings, check.Unknown(checks.Unobserved(node), "", "was not requested on %s", node))
+		case c.predatesCheck(node, check):
+			c.findings = append(c.findings, c.notCheckedFinding(check, node))
+		case !isCovered(node):
+			c.findings = append(c.findings, c.fallbackFinding(module, check, node))
+		}
+	}
+}
+
+// selectionOn returns the checks that were selected on the node.
+func (m MergedRun) selectionOn(node string) Selection {
+	if run, ok := m.nodes[node]; ok {
+		return run.Asked
+	}
+	return m.Asked
+}
+
+// skipReason returns why the check does not apply to the vantage, or "" if it applies.
+// A check that requires a setting applies wherever its probes ran, because the user configured it there.
+func (c *findingCollector) skipReason(module *checks.Module, check *checks.Check, vantage vantageNode) string {
+	reason := vantage.skipReason(module, check, c.run.selectionOn(vantage.Node), c.run.Scope)
+	if reason != "" && check.Wants != nil && len(c.observationsFor(module, check, vantage.Node)) > 0 {
+		return ""
+	}
+	return reason
+}
+
+// predatesCheck reports whether the node ran a version of carbonio-check that does not collect the check's data.
+func (c *findingCollector) predatesCheck(node string, check *checks.Check) bool {
+	return check.Since != "" && c.run.nodes[node].Run.isOlderThan(check.Since)
+}
+
+// observationsFor returns the node's observations from the check's required probes, including failed ones.
+func (c *findingCollector) observationsFor(
+	module *checks.Module, check *checks.Check, node string,
+) []*checks.Observation {
+	observations := c.observationsByOrigin[observationOrigin{module.Name, node}]
+	return xslices.Filter(observations, func(observation *checks.Observation) bool {
+		kind := probeKindOf(observation)
+		return slices.ContainsFunc(check.Probes, func(probe checks.AnyProbe) bool {
+			return probe.Name() == kind && probe.Needed()
+		})
+	})
+}
+
+// allProbesFailed reports whether the check's probes ran on the node, and none of them returned any data.
+func (c *findingCollector) allProbesFailed(module *checks.Module, check *checks.Check, node string) bool {
+	observations := c.observationsFor(module, check, node)
+	hasData := func(observation *checks.Observation) bool { return len(observation.Data) > 0 }
+	return len(observations) > 0 && !slices.ContainsFunc(observations, hasData)
+}
+
+// allProbesPlanned reports whether the node's plan has every required probe of the check, even without targets.
+func (c *findingCollector) allProbesPlanned(module *checks.Module, check *checks.Check, node string) bool {
+	return xslices.All(check.Probes, func(probe checks.AnyProbe) bool {
+		_, isPlanned := c.run.nodes[node].Planned[qualifiedKind(module.Name, probe.Name())]
+		return isPlanned || !probe.Needed()
+	})
+}
+
+// fallbackFinding returns the finding for a check and node for which the judge returned none.
+// It is unknown, with the probe error if there is one. It is a skip only if there was nothing to probe.
+func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.Check, node string) checks.Finding {
+	if isConcluded(check) {
+		return c.noConclusionFinding(check, node)
+	}
+
+	basis := checks.Unobserved(node)
+	observations := c.observationsFor(module, check, node)
+	for _, observation := range observations {
+		if observation.Unseen == nil {
+			continue
+		}
+		if observation.Unseen.Code == checks.CodeNotInEdition {
+			return check.Skip(basis, "", "%s", observation.Unseen)
+		}
+		return check.CouldNotCheck(basis, "", "%s", observation.Unseen)
+	}
+
+	switch {
+	case len(observations) > 0:
+		return check.Unknown(basis, "", "checked, but without a result")
+	case check.Wants != nil:
+		return check.Skip(basis, "", "%s", notConfiguredReason(check.Wants))
+	case c.allProbesPlanned(module, check, node):
+		return check.Skip(basis, "", "nothing to check")
+	}
+	return c.notCheckedFinding(check, node)
+}
+
+// notCheckedFinding returns the unknown for a check whose data the node did not collect.
+// The message names the node's version of carbonio-check, because an old version is the usual reason.
+func (c *findingCollector) notCheckedFinding(check *checks.Check, node string) checks.Finding {
+	if version := c.run.nodes[node].Run.Tool; version != "" {
+		return check.Unknown(checks.Unobserved(node), "", "was not checked by carbonio-check %s", version)
+	}
+	return check.Unknown(checks.Unobserved(node), "", "was not checked")
+}
+
+// noConclusionFinding returns the finding for a concluded check that produced none.
+// It is unknown if a check that should have reported a cluster is unknown on the node, and a skip otherwise.
+func (c *findingCollector) noConclusionFinding(check *checks.Check, node string) checks.Finding {
+	for _, finding := range c.findings {
+		if finding.Check.Clusters && finding.Vantage == node && finding.Status == checks.Unknown {
+			return check.Unknown(checks.Unobserved(node), "", "could not check any cluster")
+		}
+	}
+	return check.Skip(checks.Unobserved(node), "", "nothing to check")
+}
+
+// notConfiguredReason returns the reason for skipping a check whose required setting the user has not given.
+func notConfiguredReason(required checks.AnySetting) string {
+	info := required.About()
+	if info.Flag != "" {
+		return "not configured: --" + info.Flag
+	}
+	return "not configured: " + info.Key + " in the configuration (-c)"
+}

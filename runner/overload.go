@@ -1,0 +1,107 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// An overloadSign is a reason to suspect that this machine, and not the peer, spoiled a probe's result.
+// The values appear in the debug log.
+type overloadSign string
+
+const (
+	overloadNone        overloadSign = ""
+	overloadNoResources overloadSign = "out of descriptors or memory"
+	overloadPartialData overloadSign = "out of descriptors or memory for a part of the data"
+	overloadLateTimers  overloadSign = "slow while this machine's timers were late"
+)
+
+// maxParallelRetries limits how many probes are retried at once after an overload.
+const maxParallelRetries = 8
+
+// retryOverloaded repeats the attempts that an overload may have spoiled, a few at a time and with twice the timeout.
+// It replaces them in attempts. A result that is still suspect afterwards is not trusted.
+func (o *observer) retryOverloaded(ctx context.Context, plan Plan, attempts []probeAttempt) {
+	slots := make(semaphore, capByOpenFileLimit(maxParallelRetries, maxDescriptorsPerProbe))
+
+	var running sync.WaitGroup
+	for i, probe := range plan.probes {
+		sign := o.findOverloadSign(probe, attempts[i])
+		if sign == overloadNone {
+			continue
+		}
+
+		slots.acquire()
+		running.Go(func() {
+			defer slots.release()
+
+			// Only a probe that writes has a Grace, and it must not write twice.
+			if probe.Grace == 0 && ctx.Err() == nil {
+				slog.DebugContext(ctx, "retrying probe",
+					"subject", probe.subject, "kind", probe.Kind, "target", probe.Target.Name, "reason", sign)
+				probe.Timeout = 2 * probe.timeout(o.options)
+				attempts[i] = o.runProbe(ctx, probe)
+				logAttempt(ctx, attempts[i])
+			}
+
+			if o.mayBeOverloaded(probe, attempts[i]) {
+				o.discardIfTimersWereLate(&attempts[i].Observation)
+			}
+		})
+	}
+	running.Wait()
+}
+
+// discardIfTimersWereLate replaces the observation's data or timeout by an overload error,
+// if this machine's timers were late during the probe. Any other probe error is kept.
+func (o *observer) discardIfTimersWereLate(observation *checks.Observation) {
+	delay := o.timerDelays.longestDelay(observation.At, observation.At.Add(observation.Took))
+	hasOtherError := observation.Unseen != nil && observation.Unseen.Code != checks.CodeTimeout
+	if delay <= 0 || hasOtherError {
+		return
+	}
+
+	observation.Data = nil
+	observation.Unseen = &checks.ProbeError{
+		Code:  checks.CodeOverloaded,
+		Words: fmt.Sprintf("its own timers were %v late", delay.Round(time.Millisecond)),
+	}
+}
+
+// mayBeOverloaded reports whether an overload of this machine may have spoiled the attempt.
+func (o *observer) mayBeOverloaded(probe scheduledProbe, attempt probeAttempt) bool {
+	return o.findOverloadSign(probe, attempt) != overloadNone
+}
+
+// findOverloadSign returns why an overload of this machine may have spoiled the attempt, or overloadNone.
+// Either the probe reported a lack of resources, or it was slow while this machine's timers were late.
+func (o *observer) findOverloadSign(probe scheduledProbe, attempt probeAttempt) overloadSign {
+	switch {
+	case attempt.Unseen != nil && attempt.Unseen.Code == checks.CodeOverloaded:
+		return overloadNoResources
+	case attempt.partlyOverloaded:
+		return overloadPartialData
+	case attempt.Unseen == nil && probe.Certain != nil && probe.Certain(attempt.Data):
+		return overloadNone
+	}
+
+	// A probe may time out internally long before its deadline. It keeps half of its time for a second source,
+	// and no single connection waits longer than the run's timeout.
+	timeout := probe.timeout(o.options)
+	if attempt.Took < min(timeout, o.options.Timeout)*2/5 {
+		return overloadNone
+	}
+
+	// The timers count as late after one long delay, or after many short ones.
+	end := attempt.At.Add(attempt.Took)
+	if o.timerDelays.longestDelay(attempt.At, end) > timeout/10 ||
+		o.timerDelays.totalDelay(attempt.At, end) > attempt.Took/4 {
+		return overloadLateTimers
+	}
+	return overloadNone
+}

@@ -1,0 +1,80 @@
+package runner
+
+import (
+	"maps"
+	"slices"
+
+	"carbonio-check/checks"
+)
+
+// ChecksToRetry returns the IDs of the checks that failed or are unknown, and of the checks that those block.
+// Waived findings and checks without probes are left out. It returns nil if no failed or unknown check remains.
+func (j Judgement) ChecksToRetry() []string {
+	var checkIDs []string
+	hasProblem := false
+	for _, finding := range j.Findings {
+		if finding.Waived != nil || isConcluded(finding.Check) {
+			continue
+		}
+
+		isProblem := finding.Status == checks.Fail || finding.Status == checks.Unknown
+		if isProblem || finding.Cause != nil {
+			checkIDs = append(checkIDs, finding.Check.ID)
+		}
+		hasProblem = hasProblem || isProblem
+	}
+
+	if !hasProblem {
+		return nil
+	}
+	return slices.Compact(checkIDs)
+}
+
+// ForRetry returns a selection that runs only the probes of the given checks. The other checks stay selected,
+// so each probe collects as much as it did the first time: those checks are judged from its data too.
+func (s Selection) ForRetry(checkIDs []string) Selection {
+	s.retried = checkIDs
+	return s
+}
+
+// runsProbesOf reports whether the probes of the check are to be run.
+func (s Selection) runsProbesOf(checkID string) bool {
+	return s.Has(checkID) && (s.retried == nil || slices.Contains(s.retried, checkID))
+}
+
+// ApplyRetry replaces all observations of each probe that the retry ran. A target that has disappeared, such as a
+// resolver that was removed, therefore no longer counts.
+func (n *NodeRun) ApplyRetry(retry NodeRun) {
+	kept := slices.DeleteFunc(n.Observations, func(observation checks.Observation) bool {
+		_, wasRetried := retry.Planned[qualifiedKind(observation.Subject, probeKindOf(&observation))]
+		return wasRetried
+	})
+
+	n.Observations = append(kept, retry.Observations...)
+	maps.Copy(n.Planned, retry.Planned)
+}
+
+// UpdateObservations adds the observations of a later run, each replacing the earlier one of its probe and target.
+// In a run that was read from a file, one observation may cover many targets. Use this method on such a run only
+// to add other probes.
+func (n *NodeRun) UpdateObservations(later NodeRun) {
+	updated := map[observationKey]bool{}
+	for _, observation := range later.Observations {
+		updated[newObservationKey(observation)] = true
+	}
+
+	kept := slices.DeleteFunc(n.Observations, func(observation checks.Observation) bool {
+		return updated[newObservationKey(observation)]
+	})
+	n.Observations = append(kept, later.Observations...)
+}
+
+// An observationKey identifies an observation within the run of one node.
+type observationKey struct {
+	subject, kind string
+	target        PlannedTarget
+}
+
+func newObservationKey(observation checks.Observation) observationKey {
+	return observationKey{observation.Subject, observation.Kind, newPlannedTarget(observation.Target)}
+}

@@ -1,0 +1,247 @@
+package runner
+
+// This file attributes findings to root causes and groups, so that one fault is reported once.
+//
+// Root causes. Suppose that mbox2 has no address. Then hosts.nodes fails for it, network.ping cannot reach it, and
+// network.port is unknown for each of its ports. The port findings depend on the ping, and the ping depends on
+// hosts.nodes, which depends on nothing that failed. So hosts.nodes is the root cause, and stays a failure. The
+// others are its consequences, and become skips with the message "blocked by hosts.nodes mbox2".
+//
+// A finding depends on the checks that Check.Needs lists for the same target, and on the findings that its judge
+// named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. An
+// outage, such as a lost quorum, is never hidden: it names its root cause but stays a failure.
+//
+// Groups. Suppose that the /etc/hosts of svc1 lacks fourteen nodes. The judge returns a finding for each of them,
+// the members, and one group finding about the file. The group becomes the cause of its members, including those
+// that are only warnings. A member that has another root cause, or that a waiver names, leaves the group. A group
+// without members is dropped.
+//
+// Waivers. A waived failure is not a root cause, or one waiver would hide problems that nobody accepted. A failure
+// on a node under maintenance is a root cause, and its consequences are waived with it.
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+)
+
+// attributeRootCauses turns each finding that has a root cause into a consequence of it, and drops the groups that
+// have no members. It modifies findings, and returns the shortened slice.
+func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []checks.Finding {
+	graph := causeGraph{findings: findings, failures: map[checks.FindingRef][]int{}, groupOf: map[int]int{}}
+	candidates := graph.findGroupCandidates(waivers)
+
+	// Groups take only the members that have no other root cause, so those causes are found first.
+	for i := range findings {
+		if !findings[i].Sums {
+			graph.addIfFailure(i)
+		}
+	}
+	rootCauses := graph.rootCauses()
+	for graph.removeWaivedRootCauses(rootCauses) {
+		rootCauses = graph.rootCauses()
+	}
+
+	hasMembers := map[checks.FindingRef]bool{}
+	for group, members := range candidates {
+		hasMembers[refOf(&findings[group])] = graph.formGroup(group, members, rootCauses)
+	}
+	rootCauses = graph.rootCauses()
+
+	// Released reports store a member's own message as evidence, under the name of its own status.
+	for member := range graph.groupOf {
+		findings[member] = findings[member].WithEvidence(string(findings[member].Status), "%s", findings[member].Message)
+	}
+
+	for i, root := range rootCauses {
+		// In a dependency cycle the root has a cause itself. Such findings are left unchanged, so none is hidden.
+		if _, isInCycle := rootCauses[root]; !isInCycle {
+			_, isGrouped := graph.groupOf[i]
+			markAsConsequence(&findings[i], &findings[root], isGrouped)
+		}
+	}
+
+	return slices.DeleteFunc(findings, func(finding checks.Finding) bool {
+		return finding.Sums && !hasMembers[refOf(&finding)]
+	})
+}
+
+// refOf returns the check and target of the finding.
+func refOf(finding *checks.Finding) checks.FindingRef { return finding.Check.Ref(finding.Target) }
+
+// markAsConsequence records the root cause in the finding. Unless the finding is an outage, it becomes a skip,
+// which is waived if the root cause is.
+func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
+	cause := refOf(rootCause)
+	finding.Cause = &cause
+	finding.Original = &checks.OriginalVerdict{Status: finding.Status, Message: finding.Message, Grouped: isGrouped}
+	if finding.Stopped {
+		return
+	}
+
+	finding.Status = checks.Skip
+	finding.Message = checks.Textf("blocked by %s", cause)
+	finding.Waived = rootCause.Waived
+	finding.Remedy = nil
+	finding.Sources = nil
+}
+
+// A causeGraph finds the causes of findings. It refers to a finding by its index in findings.
+type causeGraph struct {
+	findings []checks.Finding
+	failures map[checks.FindingRef][]int // the failures that can be causes, by check and target
+	groupOf  map[int]int                 // maps each member of a reported group to that group
+}
+
+// addIfFailure makes finding i a possible cause of other findings, if it is a failure.
+func (g causeGraph) addIfFailure(i int) {
+	if finding := &g.findings[i]; finding.Status == checks.Fail {
+		ref := refOf(finding)
+		g.failures[ref] = append(g.failures[ref], i)
+	}
+}
+
+// findGroupCandidates returns the possible members of each group, and copies a group's waiver to them.
+//
+// A finding is not a candidate if it is waived, if a waiver names it, or if it is worse than its group.
+// A waived group takes only the findings of its own check.
+func (g causeGraph) findGroupCandidates(waivers []checks.Waiver) map[int][]int {
+	groups := map[checks.FindingRef]int{}
+	for i := range g.findings {
+		if finding := &g.findings[i]; finding.Sums {
+			groups[refOf(finding)] = i
+		}
+	}
+
+	candidates := map[int][]int{}
+	for i := range g.findings {
+		member := &g.findings[i]
+		groupIndex, isInGroup := groups[member.Whole]
+		if !isInGroup || member.Waived != nil {
+			continue
+		}
+		if slices.ContainsFunc(waivers, func(waiver checks.Waiver) bool { return waiver.Matches(*member) }) {
+			continue
+		}
+
+		group := &g.findings[groupIndex]
+		statusFits := group.Status == checks.Fail || member.Status == group.Status
+		waiverFits := group.Waived == nil || group.Check == member.Check
+		if statusFits && waiverFits {
+			member.Waived = group.Waived
+			candidates[groupIndex] = append(candidates[groupIndex], i)
+		}
+	}
+	return candidates
+}
+
+// formGroup makes the group the cause of the candidates that have no other root cause, and reports whether it did.
+// It does nothing unless at least one of those candidates has the same status as the group.
+func (g causeGraph) formGroup(group int, candidates []int, rootCauses map[int]int) bool {
+	members := slices.DeleteFunc(candidates, func(i int) bool {
+		_, hasCause := rootCauses[i]
+		return hasCause
+	})
+	if !slices.ContainsFunc(members, func(i int) bool { return g.findings[i].Status == g.findings[group].Status }) {
+		return false
+	}
+
+	for _, member := range members {
+		g.groupOf[member] = group
+	}
+	if g.findings[group].Waived == nil {
+		g.addIfFailure(group)
+	}
+	return true
+}
+
+// removeWaivedRootCauses removes the waived failures without a cause of their own from the possible causes,
+// and reports whether there were any. Failures that are waived through maintenance stay.
+func (g causeGraph) removeWaivedRootCauses(rootCauses map[int]int) bool {
+	isWaivedRootCause := func(i int) bool {
+		_, hasCause := rootCauses[i]
+		waived := g.findings[i].Waived
+		return !hasCause && waived != nil && waived.Node == ""
+	}
+
+	anyRemoved := false
+	for ref, failures := range g.failures {
+		g.failures[ref] = slices.DeleteFunc(failures, isWaivedRootCause)
+		anyRemoved = anyRemoved || len(g.failures[ref]) < len(failures)
+	}
+	return anyRemoved
+}
+
+// rootCauses maps the index of each finding that has a cause to the index of its root cause.
+func (g causeGraph) rootCauses() map[int]int {
+	rootCauses := map[int]int{}
+	for i := range g.findings {
+		_, isGrouped := g.groupOf[i]
+		status := g.findings[i].Status
+		if !isGrouped && status != checks.Fail && status != checks.Unknown {
+			continue
+		}
+
+		if root, ok := g.rootCause(i); ok {
+			rootCauses[i] = root
+		}
+	}
+	return rootCauses
+}
+
+// rootCause follows the chain of causes from finding i, and returns the last one.
+// In a cycle it stops before the first finding that it would visit twice.
+func (g causeGraph) rootCause(i int) (int, bool) {
+	cause, ok := g.directCause(i)
+	if !ok || cause == i {
+		return 0, false
+	}
+
+	visited := []int{i, cause}
+	for {
+		next, ok := g.directCause(cause)
+		if !ok || slices.Contains(visited, next) {
+			return cause, true
+		}
+		cause = next
+		visited = append(visited, cause)
+	}
+}
+
+// directCause returns the group of finding i, or else the first failure on which the finding depends.
+func (g causeGraph) directCause(i int) (int, bool) {
+	if group, isGrouped := g.groupOf[i]; isGrouped {
+		return group, true
+	}
+
+	finding := &g.findings[i]
+	dependencies := finding.Needs
+	for _, check := range finding.Check.Needs {
+		dependencies = append(slices.Clip(dependencies), check.Ref(finding.Target))
+	}
+
+	for _, dependency := range dependencies {
+		for _, failure := range g.failures[dependency] {
+			if failure != i && g.vantageCanExplain(g.findings[failure].Vantage, dependency, finding) {
+				return failure, true
+			}
+		}
+	}
+	return 0, false
+}
+
+// vantageCanExplain reports whether a failure of the dependency, found from this vantage, explains the finding.
+func (g causeGraph) vantageCanExplain(vantage string, dependency checks.FindingRef, finding *checks.Finding) bool {
+	switch {
+	case vantage == finding.Vantage, vantage == "":
+		// A failure explains the findings of its own vantage, and a platform-wide failure explains those of all.
+		return true
+	case finding.Vantage == "" && len(g.failures[dependency]) >= finding.Nodes:
+		// A finding that stands for many nodes is explained only if at least as many nodes found the failure.
+		return true
+	}
+
+	// A failure that a node found on itself explains the findings of all vantages. For example, only a node can
+	// see that its ZooKeeper hangs, but every node sees that the Kafka broker there is down.
+	return dependency.IsAboutNode(vantage)
+}

@@ -1,0 +1,178 @@
+package runner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A Selection is the set of checks that a run is about. The zero value selects every check.
+type Selection struct {
+	requested    []string // the subjects and check IDs that the user named
+	dependencies []string // the IDs of the checks from which the requested checks are concluded
+	skipped      []string // the subjects and check IDs that are excluded, even if requested
+	retried      []string // during a retry, the IDs of the only checks whose probes run
+	runsAnywhere bool     // every selected check belongs to a module with RunsAnywhere
+}
+
+// AllSubjects is the name that selects every subject on the command line.
+const AllSubjects = "all"
+
+// Select parses names such as "all", "dns" or "dns.forward". It also selects the checks from which the named
+// checks are concluded. The error for an unknown name suggests the nearest known one.
+func Select(suite checks.Suite, names []string) (Selection, error) {
+	names, err := resolveNames(suite, names)
+	if err != nil || len(names) == 0 || slices.Contains(names, AllSubjects) {
+		return Selection{}, err
+	}
+
+	selection := Selection{requested: names}
+	selection.dependencies = findDependencies(suite, selection)
+	selection.runsAnywhere = selection.HasOnlySubjects(subjectsThatRunAnywhere(suite)...)
+	return selection, nil
+}
+
+// resolveNames translates subject and check names of earlier releases to the current ones.
+// It returns an error for a name that the suite does not have.
+func resolveNames(suite checks.Suite, names []string) ([]string, error) {
+	known := []string{AllSubjects}
+	for _, module := range suite.Modules() {
+		known = append(known, module.Name)
+		for _, check := range module.Checks {
+			known = append(known, check.ID)
+		}
+	}
+
+	var resolved []string
+	for _, name := range names {
+		name, _ = checks.CurrentName(name, "")
+		if !slices.Contains(known, name) {
+			return nil, unknownNameError(name, known)
+		}
+		resolved = append(resolved, name)
+	}
+	return resolved, nil
+}
+
+func unknownNameError(name string, known []string) error {
+	noun := "subject"
+	if strings.Contains(name, ".") {
+		noun = "check"
+	}
+
+	if nearest := platform.Nearest(name, known); nearest != "" {
+		return fmt.Errorf("unknown %s %q: did you mean %s?", noun, name, nearest)
+	}
+	return fmt.Errorf("unknown %s %q: see carbonio-check list", noun, name)
+}
+
+// findDependencies returns the IDs of the checks from which the selected checks are concluded.
+// A concluded check that lists none in Check.From depends on every check of an earlier module that reports
+// clusters or is concluded itself.
+func findDependencies(suite checks.Suite, selection Selection) []string {
+	var dependencies, earlierInputs []string
+	for _, module := range suite.Modules() {
+		for _, check := range module.Checks {
+			if !selection.Has(check.ID) {
+				continue
+			}
+			dependencies = append(dependencies, check.From...)
+			if isConcluded(check) && len(check.From) == 0 {
+				dependencies = append(dependencies, earlierInputs...)
+			}
+		}
+
+		for _, check := range module.Checks {
+			if check.Clusters || isConcluded(check) {
+				earlierInputs = append(earlierInputs, check.ID)
+			}
+		}
+	}
+	return dependencies
+}
+
+// isConcluded reports whether the check has no probes, and so is concluded from the findings of other checks.
+func isConcluded(check *checks.Check) bool { return len(check.Probes) == 0 }
+
+func subjectsThatRunAnywhere(suite checks.Suite) []string {
+	var subjects []string
+	for _, module := range suite.Modules() {
+		if module.RunsAnywhere {
+			subjects = append(subjects, module.Name)
+		}
+	}
+	return subjects
+}
+
+// Without returns the selection without the subjects and checks that were named in excluded.
+func (s Selection) Without(excluded Selection) Selection {
+	s.skipped = sortedUnion(s.skipped, excluded.requested)
+	return s
+}
+
+// RequestedNames returns the subjects and checks that the user named. It returns none if everything is selected.
+func (s Selection) RequestedNames() []string { return s.requested }
+
+// SkippedNames returns the subjects and checks that were excluded with [Selection.Without].
+func (s Selection) SkippedNames() []string { return s.skipped }
+
+// IsAll reports whether every check is selected, apart from the skipped ones.
+func (s Selection) IsAll() bool { return len(s.requested) == 0 }
+
+// HasOnlySubjects reports whether every selected check belongs to one of the given subjects.
+func (s Selection) HasOnlySubjects(subjects ...string) bool {
+	isInSubjects := func(name string) bool { return slices.Contains(subjects, subjectOf(name)) }
+	return !s.IsAll() && xslices.All(s.requested, isInSubjects) && xslices.All(s.dependencies, isInSubjects)
+}
+
+// RunsAnywhere reports whether every selected check also works on a machine outside the platform.
+func (s Selection) RunsAnywhere() bool { return s.runsAnywhere }
+
+// Has reports whether the check is selected, either on request or as a dependency.
+func (s Selection) Has(checkID string) bool {
+	return s.IsRequested(checkID) || slices.Contains(s.dependencies, checkID) && !namesInclude(s.skipped, checkID)
+}
+
+// IsRequested reports whether the check is selected for its own sake, and not only as a dependency.
+func (s Selection) IsRequested(checkID string) bool {
+	return (s.IsAll() || namesInclude(s.requested, checkID)) && !namesInclude(s.skipped, checkID)
+}
+
+// IsNamed reports whether the check is selected through a subject or check name, rather than through "all".
+func (s Selection) IsNamed(checkID string) bool { return !s.IsAll() && s.Has(checkID) }
+
+// union returns a selection of the checks that either selection has.
+func (s Selection) union(other Selection) Selection {
+	skipped := slices.DeleteFunc(sortedUnion(s.skipped, other.skipped), func(name string) bool {
+		return s.Has(name) || other.Has(name)
+	})
+	if s.IsAll() || other.IsAll() {
+		return Selection{skipped: skipped}
+	}
+
+	return Selection{
+		requested:    sortedUnion(s.requested, other.requested),
+		dependencies: sortedUnion(s.dependencies, other.dependencies),
+		skipped:      skipped,
+		runsAnywhere: s.runsAnywhere && other.runsAnywhere,
+	}
+}
+
+// namesInclude reports whether names contains the check's ID or its subject.
+func namesInclude(names []string, checkID string) bool {
+	return slices.Contains(names, checkID) || slices.Contains(names, subjectOf(checkID))
+}
+
+// subjectOf returns the subject of a check ID: "dns" for "dns.forward".
+func subjectOf(checkID string) string {
+	subject, _, _ := strings.Cut(checkID, ".")
+	return subject
+}
+
+func sortedUnion(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}

@@ -1,0 +1,22 @@
+package runner_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/runner"
+	"carbonio-check/subjects"
+)
+
+func TestStoredAnywhereSubjectsMatchTheModules(t *testing.T) {
+	suite, err := subjects.Assemble()
+	require.NoError(t, err)
+
+	for _, module := range suite.Modules() {
+		assert.Equal(t, module.RunsAnywhere, slices.Contains(runner.StoredAnywhereSubjects, module.Name),
+			"storedAnywhereSubjects in released.go disagrees with RunsAnywhere of %s", module.Name)
+	}
+}

@@ -1,0 +1,49 @@
+package runner
+
+import "carbonio-check/checks"
+
+// A Verdict is the overall result of a run.
+type Verdict string
+
+// The verdicts. "Ready" and "not ready" describe a whole node or platform, and require that every check was
+// selected. "Passed" and "failed" describe a run of only some checks. Waived findings never count.
+const (
+	VerdictReady          Verdict = "ready"           // all checks were selected, and none failed or is unknown
+	VerdictNotReady       Verdict = "not-ready"       // all checks were selected, and at least one failed
+	VerdictPassed         Verdict = "passed"          // none of the selected checks failed or is unknown
+	VerdictFailed         Verdict = "failed"          // at least one of the selected checks failed
+	VerdictUndetermined   Verdict = "undetermined"    // no check failed, but some could not be judged
+	VerdictNothingChecked Verdict = "nothing-checked" // none of the selected checks applies here
+)
+
+func decideVerdict(run MergedRun, findings []checks.Finding) Verdict {
+	var anyFailed, anyUnknown, anyChecked bool
+	for _, finding := range findings {
+		switch {
+		case finding.Status == checks.Pass && finding.Check.ID == checks.ControlNodesID:
+			// The fleet command adds this check to every selection, so its pass counts only if nothing else was requested.
+			anyChecked = anyChecked || run.Asked.HasOnlySubjects(subjectOf(finding.Check.ID))
+		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Warn:
+			anyChecked = true
+		case finding.Status == checks.Fail:
+			anyFailed = true
+		case finding.Status == checks.Unknown:
+			anyUnknown = true
+		}
+	}
+
+	allSelected := run.Asked.IsAll() && len(run.Asked.skipped) == 0
+	switch {
+	case anyFailed && allSelected:
+		return VerdictNotReady
+	case anyFailed:
+		return VerdictFailed
+	case anyUnknown, run.Run.Interrupted, run.Partial:
+		return VerdictUndetermined
+	case !anyChecked:
+		return VerdictNothingChecked
+	case allSelected:
+		return VerdictReady
+	}
+	return VerdictPassed
+}
