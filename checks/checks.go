@@ -1,47 +1,20 @@
-// Package checks is the contract between a subject and everything around it.
-//
-// A subject looks, and separately it judges. A [Look] does I/O and decides
-// nothing; a judge decides and does no I/O: no clock, no network, no file. What
-// passes between them is data that survives a file, so a judge cannot tell a
-// live run from last week's, one node from fifteen.
-//
-// The words of the contract:
-//
-//   - a [Module] is a subject: its checks, its settings and its judge;
-//   - a [Check] is an entry of the catalogue, a [Look] is how a target is looked
-//     at, a [Setting] is a value that the user may change: all three are
-//     package-level values, and everything else refers to them by these values;
-//   - a [Host] is the machine that a look is made on, and its way to the network;
-//   - a [Target] is one thing to look at, a [Sight] is what came of looking at it, an
-//     [Unseen] is why nothing came of it, or not all, and a [Record] is all that was
-//     seen of one subject;
-//   - a [Scope] is all that a judge may know besides: the platform, the settings,
-//     and each [Vantage], a node that looked;
-//   - a [Finding] is what a judge says; it rests on a [Basis], a sight or several,
-//     whose [Proof] says what was seen, from where and when, and names the findings
-//     that would explain it, each a [Need];
-//   - a [Metric] is a number that a check measures on the way;
-//   - a [platform.Source] is where a requirement is written;
-//   - a [Cluster] is what a judge returns for modules that conclude.
-//
-// A Suite, made by [Assemble], holds the modules and has verified them.
 package checks
 
 import "carbonio-check/platform"
 
-// A Module is one subject: hosts, dns, network, … It has no state.
+// A Module checks one subject, such as hosts, dns or network. It has no state.
 type Module struct {
-	// Name is the subject: the first part of the ID of each of its checks.
+	// Name is the name of the subject. The ID of each check starts with it.
 	Name string
-	// Checks is the catalogue, in the order of a report.
+	// Checks is the module's catalogue, in report order.
 	Checks []*Check
-	// Settings are the values that a user may change for this subject.
+	// Settings are the values that a user can change for this subject.
 	Settings []AnySetting
-	// Judge decides from what was seen, by whomever. It is pure: the same
-	// arguments give the same findings.
+	// Judge derives findings from the observations of all nodes. It must be a pure function.
 	Judge func(Scope, Observations) ([]Finding, []Cluster)
-	// Conclude judges from what was found before it, by this Judge too: the findings of
-	// the run, before consequences are folded, and their clusters. It adds to them.
+	// Conclude derives further findings from those of earlier modules and of this module's Judge.
+	// It runs before root causes are attributed. With Conclude, one subject can answer a whole question:
+	// upgrade probes packages and disks, and concludes from others' findings whether the clusters can restart.
 	Conclude func(Scope, []Finding, []Cluster) []Finding
 
 	// Local is set if each node checks its own machine. A report then blames the node that made a finding,
@@ -74,48 +47,55 @@ const (
 	RemedyOnStorage               // disks and the data on them
 )
 
-// A Check is an entry of the catalogue. It is documentation: list, explain, the
-// reports and the reference page are drawn from it.
+// A Check is an entry of the catalogue. The commands list and explain, the reports and the reference pages are all
+// generated from it.
 type Check struct {
-	ID      string // "dns.forward"
-	Title   string // what is true when it passes: "Every node resolves on every resolver"
-	Why     string // what breaks otherwise
-	Manual  string // the command an administrator would type instead; may be several lines
-	Remedy  Remedy // what fixes it, ready to paste; a finding may be more specific
+	// ID is the subject, a dot and a name: "dns.forward".
+	ID string
+	// Title states the condition under which the check passes: "Every node resolves on every resolver".
+	Title string
+	// Why explains what breaks if the check fails.
+	Why string
+	// Manual holds the commands with which an administrator would check the same by hand, one a line.
+	Manual string
+	// Remedy is the general fix. A finding can replace it with a more specific one.
+	Remedy Remedy
+	// Sources cite the documents that state the requirement.
 	Sources []platform.Source
-	// Phases in which the check makes sense; empty: all.
+	// Phases limits the check to nodes in one of these phases. If it is empty, the check applies in all phases.
 	Phases []Phase
-	// Components: the check is only for nodes that hold one of them; empty: all.
+	// Components limits the check to nodes with one of these components. If it is empty, the check applies to all.
 	Components []platform.Component
-	// Looks are what the check is judged from. When only this check is asked
-	// for, only those are made. A check without any is concluded.
+
+	// Probes collect the data that the check is judged from. If a user selects only this check, only these run.
+	// The list also lets the runner tell "no targets" (skip) from "probed, but not judged" (unknown).
+	// A check without probes gets its findings from [Module.Conclude].
 	Probes []AnyProbe
 	// Looks is the name that Probes had in 0.3.0. Set either one; [Assemble] copies it to the other.
 	//
 	// Deprecated: Use Probes.
 	Looks []AnyProbe
-	// Needs are checks of the same subject without which this one cannot pass on
-	// the same target. When one of them failed there, a failure here is its
-	// consequence.
+	// Needs lists checks of the same module that must pass on the same target before this one can.
+	// If one of them fails, it is reported as the root cause of this check's failure.
 	Needs []*Check
-	// From are the checks that Conclude needs for this one, by their IDs: they are
-	// selected along with it.
+	// From lists the IDs of the checks whose findings [Module.Conclude] reads for this check.
+	// Selecting this check also selects them.
 	From []string
-	// Wants is a setting without which there is nothing to look at, and that only
-	// the user can give: a bucket, --canary. Without it the check is skipped as
-	// not configured.
+	// Wants is a setting that only the user can supply and without which there is nothing to probe,
+	// such as a bucket or --canary. If it is not set, the check is skipped as not configured.
 	Wants AnySetting
-	// Clusters: the judge returns a Cluster together with this check, and modules
-	// that conclude need it.
+
+	// Clusters is set if the judge returns a [Cluster] for this check, which concluding modules then read.
 	Clusters bool
-	// Lines: a target may name a line of a file, as in "/etc/hosts:2".
+	// Lines is set if a target can include a line number, as in "/etc/hosts:2".
 	Lines bool
-	// Metrics are what is measured on the way.
+	// Metrics are the numbers that the check's findings can carry.
 	Metrics []*Metric
-	// Since is the first release whose looks see what the check needs, where earlier ones made
-	// the same looks: what they did not look for must not pass for what is not there.
+	// Since is the first version of carbonio-check whose probes collect the data that this check needs.
+	// For older observations the check is unknown, so that a missing field is not read as a zero.
+	// A check with a new probe does not need it.
 	Since string
-	// Local is [Module.Local] for a single check.
+	// Local is set if the check examines the node that runs it; see [Module.Local].
 	Local bool
 	// FixFirst is set if the remedies of earlier checks depend on this one, so that the playbook starts with it.
 	FixFirst bool
@@ -124,36 +104,43 @@ type Check struct {
 	assembledProbes []AnyProbe
 }
 
-// Phase is the moment in the life of a node.
+// A Phase is a stage in the life of a node.
 type Phase string
 
-// The phases.
 const (
-	Preinstall Phase = "preinstall" // Carbonio is not installed yet
-	Health     Phase = "health"     // it is
-	// Upgrade is for checks that make sense only where an upgrade of what is installed is
-	// planned: [Scope.Upgrade]. No node is in it.
+	// Preinstall is the phase of a node on which Carbonio is not installed yet.
+	Preinstall Phase = "preinstall"
+	// Health is the phase of a node on which Carbonio is installed.
+	Health Phase = "health"
+	// Upgrade marks checks that apply only if an upgrade is planned; see [Scope.Upgrade].
+	// No node is in this phase: the nodes stay installed, so all their health checks apply too.
 	Upgrade Phase = "upgrade"
 )
 
-// A Cluster is a service of several nodes, and what it needs to go on.
+// A Cluster describes a service that several nodes run together, and how many of them it needs.
 type Cluster struct {
-	// Check is the one that says how much the cluster can lose.
-	Check   *Check
+	// Check is the check that reports the cluster's failure tolerance.
+	Check *Check
+	// Vantage is the node that observed the cluster.
 	Vantage string
-	Service string   // "Kafka", "Kafka transactions", "PostgreSQL failover"
-	Members []string // the nodes that carry it
-	Able    []string // of these, the ones that were seen to vote or take over now
-	Unseen  []string // of these, the ones for which that is unknown
-	Needs   int      // how many must be able
-	// Voters are the members that Needs counts, where that is not all of them.
+	// Service names the cluster in reports: "Kafka", "Kafka transactions", "PostgreSQL failover".
+	Service string
+	// Members are the names of the nodes that run the service.
+	Members []string
+	// Able lists the members that were observed to be available: they can vote or take over now.
+	Able []string
+	// Unseen lists the members whose availability is unknown.
+	Unseen []string
+	// Needs is the quorum: the number of members that must be available.
+	Needs int
+	// Voters lists the members that count towards the quorum. If it is empty, all members do.
 	Voters []string
-	// Together are sets of members that each need Least able ones, where not just
-	// any majority is enough: the replicas of a partition.
+	// Together lists sets of members, such as the replicas of a Kafka partition, that each need a quorum of their own.
 	Together [][]string
-	Least    int
-	// Rests names services without which this one stops too.
+	// Least is the number of available members that each set in Together needs.
+	Least int
+	// Rests names the services that this one depends on. It stops if one of them does.
 	Rests []string
-	// Leader is the member that leads; empty where none does, or it is not known.
+	// Leader is the leading member. It is empty if there is no leader, or the leader is unknown.
 	Leader string
 }

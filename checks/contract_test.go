@@ -226,24 +226,24 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 		return func(m *checks.Module) { m.Settings = settings }
 	}
 	for want, spoil := range map[string]func(m *checks.Module){
-		"the ID is given twice":                      func(m *checks.Module) { m.Checks[1].ID = "m.a" },
-		`m: the ID "m2.a" does not begin with "m."`:  func(m *checks.Module) { m.Checks[0].ID = "m2.a" },
-		`m: the ID "m." has nothing after the dot`:   func(m *checks.Module) { m.Checks[0].ID = "m." },
-		"m.a: has no Title":                          func(m *checks.Module) { m.Checks[0].Title = "" },
-		"m.a: has no Why":                            func(m *checks.Module) { m.Checks[0].Why = " " },
-		"m.a: has no Manual":                         func(m *checks.Module) { m.Checks[0].Manual = "" },
-		"m.a: has no Remedy":                         func(m *checks.Module) { m.Checks[0].Remedy = nil },
-		"m.a: has no source":                         func(m *checks.Module) { m.Checks[0].Sources = nil },
-		"m.a: a source lacks its title":              func(m *checks.Module) { m.Checks[0].Sources = []platform.Source{{Title: "t"}} },
-		"m.a: has no Looks: what is it judged from?": func(m *checks.Module) { m.Checks[0].Probes = nil },
-		"m.a: needs itself, in a ring":               func(m *checks.Module) { m.Checks[0].Needs, m.Checks[1].Needs = m.Checks[1:], m.Checks[:1] },
-		"m.a: needs a check that m does not":         func(m *checks.Module) { m.Checks[0].Needs = []*checks.Check{entry("m.c", ports)} },
-		"m.a: wants a setting that m does not":       func(m *checks.Module) { m.Checks[0].Wants = setting },
-		`two looks are of kind "port"`:               func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&other} },
-		`a look cannot be of kind ""`:                func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{}} },
-		`a look cannot be of kind "plan"`:            func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "plan"}} },
-		`the look "x" lacks Targets`:                 func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "x"}} },
-		`the look "x" lacks Observe`: func(m *checks.Module) {
+		"the ID is given twice":                       func(m *checks.Module) { m.Checks[1].ID = "m.a" },
+		`m: the ID "m2.a" does not begin with "m."`:   func(m *checks.Module) { m.Checks[0].ID = "m2.a" },
+		`m: the ID "m." has nothing after the dot`:    func(m *checks.Module) { m.Checks[0].ID = "m." },
+		"m.a: has no Title":                           func(m *checks.Module) { m.Checks[0].Title = "" },
+		"m.a: has no Why":                             func(m *checks.Module) { m.Checks[0].Why = " " },
+		"m.a: has no Manual":                          func(m *checks.Module) { m.Checks[0].Manual = "" },
+		"m.a: has no Remedy":                          func(m *checks.Module) { m.Checks[0].Remedy = nil },
+		"m.a: has no source":                          func(m *checks.Module) { m.Checks[0].Sources = nil },
+		"m.a: a source lacks its title":               func(m *checks.Module) { m.Checks[0].Sources = []platform.Source{{Title: "t"}} },
+		"m.a: has no Probes: what is it judged from?": func(m *checks.Module) { m.Checks[0].Probes = nil },
+		"m.a: needs itself, in a ring":                func(m *checks.Module) { m.Checks[0].Needs, m.Checks[1].Needs = m.Checks[1:], m.Checks[:1] },
+		"m.a: needs a check that m does not":          func(m *checks.Module) { m.Checks[0].Needs = []*checks.Check{entry("m.c", ports)} },
+		"m.a: wants a setting that m does not":        func(m *checks.Module) { m.Checks[0].Wants = setting },
+		`two probes are of kind "port"`:               func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&other} },
+		`a probe cannot be of kind ""`:                func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{}} },
+		`a probe cannot be of kind "plan"`:            func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "plan"}} },
+		`the probe "x" lacks Targets`:                 func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "x"}} },
+		`the probe "x" lacks Observe`: func(m *checks.Module) {
 			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "x", Targets: ports.Targets}}
 		},
 		`m.a: the metric "x" does not begin with "m_"`: func(m *checks.Module) { m.Checks[0].Metrics = []*checks.Metric{{Name: "x", Doc: "d"}} },
@@ -252,7 +252,7 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 			m.Checks[0].Metrics = []*checks.Metric{{Name: "m_x", Doc: "d"}, {Name: "m_x", Doc: "d"}}
 		},
 		"has neither Judge nor Conclude": func(m *checks.Module) { m.Judge = nil },
-		"m.a: has Looks, which nobody judges": func(m *checks.Module) {
+		"m.a: has Probes, which nobody judges": func(m *checks.Module) {
 			m.Judge, m.Conclude = nil, func(checks.Scope, []checks.Finding, []checks.Cluster) []checks.Finding { return nil }
 		},
 		"m.a: has From, and nobody who concludes":         func(m *checks.Module) { m.Checks[0].From = []string{"n.a"} },

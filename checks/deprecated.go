@@ -582,3 +582,15 @@ type OutOfRange = OutOfRangeError
 
 // Deprecated: Use [TransientCheckIDs].
 var Restless = TransientCheckIDs
+
+// settingsNotesKey is the key under which Settings.Note stores its notes. No setting has an empty name.
+const settingsNotesKey = ""
+
+// Deprecated: Append to Scope.Notes instead.
+func (s Settings) Note(text string) { s[settingsNotesKey] = append(s.Notes(), text) }
+
+// Deprecated: Read Scope.Notes instead.
+func (s Settings) Notes() []string {
+	notes, _ := s[settingsNotesKey].([]string)
+	return notes
+}

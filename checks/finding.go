@@ -2,73 +2,78 @@ package checks
 
 import (
 	"maps"
-	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/platform"
 )
 
-// Status is a verdict on one check and target.
+// A Status is the verdict of one check on one target.
 type Status string
 
-// The verdicts. What could not be seen is Unknown, never Pass.
+// The statuses. A check that lacks data is Unknown, never Pass.
 const (
-	Pass    Status = "pass"    // seen, and right
-	Warn    Status = "warn"    // works, but will cause trouble
-	Fail    Status = "fail"    // seen, and wrong
-	Skip    Status = "skip"    // does not apply, or is the consequence of a named failure
-	Unknown Status = "unknown" // could not be seen
+	Pass    Status = "pass"    // the target was observed and meets the requirement
+	Warn    Status = "warn"    // the target works, but will cause trouble
+	Fail    Status = "fail"    // the target was observed and violates the requirement
+	Skip    Status = "skip"    // the check does not apply, or another failure explains its result
+	Unknown Status = "unknown" // the target could not be observed
 )
 
-// Statuses are all of them, from good to bad.
+// Statuses lists all statuses, from best to worst.
 var Statuses = []Status{Pass, Skip, Warn, Unknown, Fail}
 
-// A Finding is what a judge says of one check on one target from one vantage.
-// Judges make it with the methods of a Check.
+// A Finding is the result of one check on one target, from one vantage.
+// Judges create findings with the methods of [Check], and refine them with the methods of Finding.
 type Finding struct {
-	Check   *Check
-	Target  string
-	Vantage string // empty: a verdict on the whole platform
+	Check  *Check
+	Target string
+	// Vantage is the node that made the observation. It is empty for a finding about the whole platform.
+	Vantage string
 	Status  Status
-	Message Text // one sentence, lower case, no full stop
-	// Reason is why something could not be seen, alone, where the message says just that.
+	// Message is one sentence that starts in lower case and has no full stop.
+	Message Text
+	// Reason is the message without its prefix "could not check: ". Only [Check.CouldNotCheck] sets it.
 	Reason Text
-	// Evidence holds what was seen; "seen" and "want" are shown side by side.
+	// Evidence holds supporting facts by name. Reports show the keys "seen" and "want" side by side.
 	Evidence map[string]Text
-	// Measurements are of the check's metrics.
+	// Measurements are values of the check's metrics.
 	Measurements []Measurement
-	// Remedy and Sources are taken from the catalogue when a judge leaves them empty.
-	Remedy  Remedy
+	// Remedy is the fix for this finding. If a judge leaves it empty, the check's general remedy applies.
+	Remedy Remedy
+	// Sources cite the requirement. If a judge leaves them empty, the check's sources apply.
 	Sources []platform.Source
-	// Needs are the findings that would explain this one, besides those that
-	// the catalogue names for the same target: from the same vantage, or one of
-	// the two being the platform's, or what a node found of itself.
+
+	// Needs lists findings that would explain this one if they failed, in addition to those of [Check.Needs].
+	// A cause must have the same vantage, unless one of the two is platform-wide or the cause is a node's finding
+	// about itself.
 	Needs []FindingRef
-	// Sums: it says once what its parts say one by one, and is reported only in their place.
+	// Sums is set if the finding is a group; see [Finding.AsGroup].
 	Sums bool
-	// Whole is the finding that it is a part of.
+	// Whole refers to the group that the finding is a member of; see [Finding.InGroup].
 	Whole FindingRef
-	// Stopped: something that the platform needs no longer works. It is
-	// never folded away: it keeps its status and names its cause.
+	// Stopped is set if the finding is an outage; see [Finding.AsOutage].
 	Stopped bool
-	// Cause is the root cause that explains the finding; the runner sets it.
+
+	// Cause refers to the root cause that explains the finding. The runner sets it.
 	Cause *FindingRef
 	// Original is the status and message that the judge gave the finding. The runner sets it when it turns the
 	// finding into a consequence of Cause.
 	Original *OriginalVerdict
-	// Waived is why the finding does not count; the runner sets it.
+	// Waived is set by the runner if a waiver or a maintenance window covers the finding.
 	Waived *Waived
-	// Passes is how many targets it is the pass of, where they are counted ([Tally]); 0: its own.
+
+	// Passes is the number of passing targets that a [Tally] has merged into this finding, or 0.
 	Passes int
-	// Nodes is how many nodes say it, where it is kept once for all of them ([Tally]); 0: its
-	// vantage alone, or the platform.
+	// Nodes is the number of vantages whose identical findings a [Tally] has merged into this one, or 0.
 	Nodes int
-	// Defect: the finding was made against the contract, or by a broken judge.
+	// Defect is set if the finding reports a bug of ours: a judge broke the contract or panicked.
 	Defect bool
-	At     time.Time
-	Took   time.Duration
+
+	// At is the time of the observation.
+	At time.Time
+	// Took is the duration of the probe.
+	Took time.Duration
 }
 
 // An OriginalVerdict is a finding's own status and message, before the runner attributed it to a root cause.
@@ -79,160 +84,101 @@ type OriginalVerdict struct {
 	Grouped bool
 }
 
-// A Basis is what a finding rests on: a Sight, or a Proof over several.
-type Basis interface{ Proof() Provenance }
-
-// A Provenance says from where and when something was seen, and whether all of it
-// was. The zero value proves nothing. It is made only by sights, [Together], [From]
-// and [Concluded].
-type Provenance struct {
-	vantage     string
-	at          time.Time
-	took        time.Duration
-	seen, whole bool
-	why         ProbeError // why it is not whole
-}
-
-// Proof makes a Proof a Basis.
-func (p Provenance) Proof() Provenance { return p }
-
-// Unobserved is the basis of what is said from a vantage without having looked: only
-// Skip and Unknown may rest on it.
-func Unobserved(vantage string) Provenance { return Provenance{vantage: vantage} }
-
-// Inferred is the basis of what is concluded from clusters that other subjects
-// saw.
-func Inferred(vantage string) Provenance {
-	return Provenance{vantage: vantage, seen: true, whole: true}
-}
-
-// Combine is the proof of what is said of several at once: seen where any of
-// them was, whole where all of them were. It is the whole platform's word when
-// they look from different nodes.
-func Combine[B Basis](all ...B) Provenance {
-	if len(all) == 0 {
-		return Provenance{}
-	}
-	out := all[0].Proof()
-	for _, b := range all[1:] {
-		p := b.Proof()
-		if p.vantage != out.vantage {
-			out.vantage = ""
-		}
-		if out.at.IsZero() || p.at.After(out.at) {
-			out.at = p.at
-		}
-		if out.whole && !p.whole {
-			out.why = p.why
-		}
-		out.took = max(out.took, p.took)
-		out.seen, out.whole = out.seen || p.seen, out.whole && p.whole
-	}
-	return out
-}
-
-// IsComplete says whether all of it was seen.
-func (p Provenance) IsComplete() bool { return p.whole }
-
-// AcceptPartial is the proof of something that the part seen is enough for: that one of
-// several answers was whole, though another look beside it broke off.
-func (p Provenance) AcceptPartial() Provenance {
-	p.whole = p.seen
-	return p
-}
-
-// PlatformWide makes the proof the whole platform's word, whoever looked.
-func (p Provenance) PlatformWide() Provenance {
-	p.vantage = ""
-	return p
-}
-
-// Pass is the finding that a check holds on a target. What was not seen whole
-// does not pass: the finding is unknown then.
-func (c *Check) Pass(b Basis, target, format string, args ...any) Finding {
-	p := b.Proof()
+// Pass returns a finding that the target meets the requirement.
+// If the data is incomplete, the finding is unknown instead.
+func (c *Check) Pass(basis Basis, target, format string, args ...any) Finding {
+	provenance := basis.Proof()
 	switch {
-	case !p.seen:
-		return c.unproven(p, Pass, target)
-	case !p.whole:
-		return c.CouldNotCheck(p, target, "%s", p.why)
+	case !provenance.hasData:
+		return c.verdictWithoutData(provenance, Pass, target)
+	case !provenance.complete:
+		return c.CouldNotCheck(provenance, target, "%s", provenance.err)
 	}
-	return c.finding(p, Pass, target, format, args...)
+	return c.newFinding(provenance, Pass, target, format, args...)
 }
 
-// Warn is the finding that something works and will hurt.
-func (c *Check) Warn(b Basis, target, format string, args ...any) Finding {
-	if p := b.Proof(); !p.seen {
-		return c.unproven(p, Warn, target)
+// Warn returns a finding that the target works now but will cause trouble.
+func (c *Check) Warn(basis Basis, target, format string, args ...any) Finding {
+	provenance := basis.Proof()
+	if !provenance.hasData {
+		return c.verdictWithoutData(provenance, Warn, target)
 	}
-	return c.finding(b.Proof(), Warn, target, format, args...)
+	return c.newFinding(provenance, Warn, target, format, args...)
 }
 
-// Fail is the finding that something was seen and is wrong.
-func (c *Check) Fail(b Basis, target, format string, args ...any) Finding {
-	if p := b.Proof(); !p.seen {
-		return c.unproven(p, Fail, target)
+// Fail returns a finding that the target violates the requirement.
+func (c *Check) Fail(basis Basis, target, format string, args ...any) Finding {
+	provenance := basis.Proof()
+	if !provenance.hasData {
+		return c.verdictWithoutData(provenance, Fail, target)
 	}
-	return c.finding(b.Proof(), Fail, target, format, args...)
+	return c.newFinding(provenance, Fail, target, format, args...)
 }
 
-// Skip is the finding that a check does not apply, and why.
-func (c *Check) Skip(b Basis, target, format string, args ...any) Finding {
-	return c.finding(b.Proof(), Skip, target, format, args...)
+// Skip returns a finding that the check does not apply. The message gives the reason.
+func (c *Check) Skip(basis Basis, target, format string, args ...any) Finding {
+	return c.newFinding(basis.Proof(), Skip, target, format, args...)
 }
 
-// Unknown is the finding that something could not be seen, and why.
-func (c *Check) Unknown(b Basis, target, format string, args ...any) Finding {
-	return c.finding(b.Proof(), Unknown, target, format, args...)
+// Unknown returns a finding that the check could not be decided. The message gives the reason.
+func (c *Check) Unknown(basis Basis, target, format string, args ...any) Finding {
+	return c.newFinding(basis.Proof(), Unknown, target, format, args...)
 }
 
-// UnknownFromProbe is the finding that something could not be seen, for the reason that
-// the basis itself gives; or that it is not there to be seen, which is no fault.
-func (c *Check) UnknownFromProbe(b Basis, target string) Finding {
-	if why := b.Proof().why; why.Code == CodeNotInEdition {
-		return c.Skip(b, target, "%s", why)
+// UnknownFromProbe returns an unknown finding that quotes the probe error of the basis.
+// If the installed edition lacks the probed feature, that is no fault, and the finding is a skip.
+func (c *Check) UnknownFromProbe(basis Basis, target string) Finding {
+	probeErr := basis.Proof().err
+	if probeErr.Code == CodeNotInEdition {
+		return c.Skip(basis, target, "%s", probeErr)
 	}
-	return c.CouldNotCheck(b, target, "%s", b.Proof().why)
+	return c.CouldNotCheck(basis, target, "%s", probeErr)
 }
 
-// CouldNotCheck is the finding that something could not be seen, of which only the reason is given.
-func (c *Check) CouldNotCheck(b Basis, target, format string, args ...any) Finding {
-	f := c.Unknown(b, target, "could not check: "+format, args...)
-	f.Reason = Textf(format, args...)
-	return f
+// CouldNotCheck returns an unknown finding whose message is "could not check: " and the given reason.
+func (c *Check) CouldNotCheck(basis Basis, target, format string, args ...any) Finding {
+	finding := c.Unknown(basis, target, "could not check: "+format, args...)
+	finding.Reason = Textf(format, args...)
+	return finding
 }
 
-// UnknownAddress is the finding about a node without a known address.
-func (c *Check) UnknownAddress(b Basis, target, node string) Finding {
-	return c.Unknown(b, target, "%s has no address in the inventory, /etc/hosts or DNS", node).
+// UnknownAddress returns an unknown finding for a node whose address is not known.
+func (c *Check) UnknownAddress(basis Basis, target, node string) Finding {
+	return c.Unknown(basis, target, "%s has no address in the inventory, /etc/hosts or DNS", node).
 		CausedBy(AddressRefs(node)...)
 }
 
-// unproven is the finding in place of a verdict on what nobody saw.
-func (c *Check) unproven(p Provenance, s Status, target string) Finding {
-	f := c.finding(p, Unknown, target, "%s", DefectMessage("%s says %s of what was not seen", c.ID, s))
-	f.Defect = true
-	return f
+// verdictWithoutData returns the defect that replaces a verdict which a judge gave without any data.
+func (c *Check) verdictWithoutData(provenance Provenance, status Status, target string) Finding {
+	message := DefectMessage("%s says %s of what was not seen", c.ID, status)
+	finding := c.newFinding(provenance, Unknown, target, "%s", message)
+	finding.Defect = true
+	return finding
 }
 
-func (c *Check) finding(p Provenance, s Status, target, format string, args ...any) Finding {
+func (c *Check) newFinding(provenance Provenance, status Status, target, format string, args ...any) Finding {
 	return Finding{
-		Check: c, Target: target, Vantage: p.vantage, Status: s,
-		Message: Textf(format, args...), At: p.at, Took: p.took,
+		Check:   c,
+		Target:  target,
+		Vantage: provenance.vantage,
+		Status:  status,
+		Message: Textf(format, args...),
+		At:      provenance.at,
+		Took:    provenance.took,
 	}
 }
 
-// Got adds what was seen to the evidence.
+// Got returns f with the observed value as evidence.
 func (f Finding) Got(format string, args ...any) Finding {
 	return f.WithEvidence("seen", format, args...)
 }
 
-// Want adds what should have been seen to the evidence.
+// Want returns f with the expected value as evidence.
 func (f Finding) Want(format string, args ...any) Finding {
 	return f.WithEvidence("want", format, args...)
 }
 
-// WithEvidence adds a fact to the evidence.
+// WithEvidence returns f with a named fact added to its evidence.
 func (f Finding) WithEvidence(name, format string, args ...any) Finding {
 	f.Evidence = maps.Clone(f.Evidence)
 	if f.Evidence == nil {
@@ -242,64 +188,46 @@ func (f Finding) WithEvidence(name, format string, args ...any) Finding {
 	return f
 }
 
-// WithRemedy says what to do about exactly this finding. The words that a file or a server
-// wrote, and that stand in the remedy, are named: somebody pastes it into the shell
-// of root, so with one that is not [Plain] the remedy of the catalogue stays.
-func (f Finding) WithRemedy(remedy Remedy, words ...string) Finding {
-	if IsShellSafe(words...) {
+// WithRemedy returns f with a specific remedy. List in untrusted every value in the remedy that came from a file
+// or a server. Administrators paste remedies into a root shell, so if one of those values fails [IsShellSafe],
+// the check's general remedy applies instead.
+func (f Finding) WithRemedy(remedy Remedy, untrusted ...string) Finding {
+	if IsShellSafe(untrusted...) {
 		f.Remedy = remedy
 	}
 	return f
 }
 
-// IsShellSafe says whether words may be part of a command as they are: they are of letters,
-// digits and marks that no shell takes for anything, and are no options.
-func IsShellSafe(words ...string) bool {
-	const marks = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_/:@+,=%"
-	return !slices.ContainsFunc(words, func(w string) bool {
-		return w == "" || w[0] == '-' || strings.Trim(w, marks) != ""
-	})
-}
-
-// WithSources names the sources of exactly this requirement.
+// WithSources returns f with more specific sources than those of its check.
 func (f Finding) WithSources(sources ...platform.Source) Finding {
 	f.Sources = sources
 	return f
 }
 
-// CausedBy names findings that would explain this one.
-func (f Finding) CausedBy(needs ...FindingRef) Finding {
-	f.Needs = append(slices.Clip(f.Needs), needs...)
+// CausedBy returns f with possible causes added. If one of them fails, the runner reports f as its consequence.
+func (f Finding) CausedBy(causes ...FindingRef) Finding {
+	f.Needs = append(slices.Clip(f.Needs), causes...)
 	return f
 }
 
-// AsOutage marks the finding as one of something that does not work any more. Of
-// what is not a failure it says nothing.
+// AsOutage marks a failure as an outage: a service that the platform needs has stopped working.
+// An outage stays a failure even if another finding explains it, and no waiver covers it.
+// A finding that is not a failure is not marked.
 func (f Finding) AsOutage() Finding {
 	f.Stopped = f.Status == Fail
 	return f
 }
 
-// A Metric is a number that a check measures, and that is worth following: from one run
-// to the next, or from node to node.
-type Metric struct {
-	// Name is unique, begins with the subject and ends with the unit, as Prometheus
-	// wants it: "network_rtt_seconds" (https://prometheus.io/docs/practices/naming/).
-	Name string
-	Doc  string // what it is, in a sentence
+// AsGroup marks f as the common cause of other findings of its module (see [Finding.InGroup]).
+// The runner reports f instead of its members, except those that a waiver names or that have another cause.
+// If no member is left, f is dropped. The groups of one check must have different targets.
+func (f Finding) AsGroup() Finding {
+	f.Sums = true
+	return f
 }
 
-// A Measurement is what was measured.
-type Measurement struct {
-	Metric *Metric
-	Value  float64
-}
-
-// WithMeasurement adds what was measured, in the unit of the metric. A value that is no number
-// was not measured.
-func (f Finding) WithMeasurement(m *Metric, value float64) Finding {
-	if !math.IsNaN(value) && !math.IsInf(value, 0) {
-		f.Measurements = append(slices.Clip(f.Measurements), Measurement{m, value})
-	}
+// InGroup makes f a member of a group; see [Finding.AsGroup].
+func (f Finding) InGroup(group Finding) Finding {
+	f.Whole = group.Check.Ref(group.Target)
 	return f
 }

@@ -4,101 +4,112 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 )
 
-// A Remedy is what to do about a finding, in order.
+// A Remedy is the list of steps that fix a finding, in order.
 type Remedy []Step
 
-// A Step is one part of a remedy: something to paste, or advice.
+// A Step is one part of a remedy: either commands to paste, or advice.
 type Step struct {
-	Node   string `json:"node,omitempty"`   // where to paste it; empty where that does not matter
-	Run    string `json:"run,omitempty"`    // commands, or the lines of a file, to paste as they are
-	Advice string `json:"advice,omitempty"` // for a person to read
-	// Repeatable: a machine may run it, and as often as it likes, without doing harm.
+	// Node is the node on which to paste the commands. It is empty if any machine will do.
+	Node string `json:"node,omitempty"`
+	// Run holds commands, or the lines of a file, that can be pasted unchanged.
+	Run string `json:"run,omitempty"`
+	// Advice is a sentence for a person to read.
+	Advice string `json:"advice,omitempty"`
+	// Repeatable is set if the commands can run unattended any number of times without harm.
+	// Only the judge that wrote them can know that.
 	Repeatable bool `json:"repeatable,omitempty"`
-	// State prints what Run changes, where that may be left to a playbook: [Remedy.Mends].
+	// State is a command that prints the state which Run changes. Only [Remedy.Automatable] sets it.
 	State string `json:"-"`
-	// Here: the node is the one that looked, which [Remedy.From] names.
+	// Here is set if the step is for the node that made the finding. [Remedy.ForVantage] fills in its name.
 	Here bool `json:"-"`
 }
 
-// eachNode are the nodes that looked, where several say the same of themselves.
-const eachNode = "each node that sees it"
+// everyAffectedNode replaces the node of a step if several nodes report the same fault about themselves.
+const everyAffectedNode = "each node that sees it"
 
-// Run is to be pasted on any machine. Without commands, here and below, there is no remedy, and
-// that of the catalogue stays.
-func Run(commands string) Remedy { return run(Step{Run: commands}) }
+// Run returns a remedy of commands that can be pasted on any machine.
+// If commands is empty, Run, RunHere and RunOn return nil, so that the check's general remedy applies.
+func Run(commands string) Remedy { return commandRemedy(Step{Run: commands}) }
 
-// RunHere is to be pasted on the node that looked.
-func RunHere(commands string) Remedy { return run(Step{Run: commands, Here: true}) }
+// RunHere returns a remedy of commands for the node that made the finding.
+func RunHere(commands string) Remedy { return commandRemedy(Step{Run: commands, Here: true}) }
 
-// RunOn is to be pasted on a node. A name that is not a plain one, as a file may hold, is left out.
-func RunOn(node, commands string) Remedy { return run(Step{Run: commands, Node: node}) }
+// RunOn returns a remedy of commands for the named node.
+// The name may come from a file, so [Remedy.String] leaves it out unless it passes [IsShellSafe].
+func RunOn(node, commands string) Remedy { return commandRemedy(Step{Run: commands, Node: node}) }
 
-func run(s Step) Remedy {
-	if s.Run == "" {
+func commandRemedy(step Step) Remedy {
+	if step.Run == "" {
 		return nil
 	}
-	return Remedy{s}
+	return Remedy{step}
 }
 
-// Advise is advice in words. Whoever shows it among commands makes it a comment: [Step.Lines].
+// Advise returns a remedy of one sentence. Write it without "#"; [Step.Lines] adds that where it is needed.
 func Advise(sentence string) Remedy { return Remedy{{Advice: sentence}} }
 
-// Then is the remedy with more to do.
+// Then returns r followed by more steps.
 func (r Remedy) Then(more ...Remedy) Remedy {
 	return slices.Concat(append([]Remedy{r}, more...)...)
 }
 
-// OnNode is the same remedy for a node, where none is named yet.
+// OnNode returns r with the given node on all commands that do not name one yet.
 func (r Remedy) OnNode(node string) Remedy {
-	out := slices.Clone(r)
-	for i, s := range out {
-		if s.Run != "" && s.Node == "" {
-			out[i].Node, out[i].Here = node, false
+	steps := slices.Clone(r)
+	for i, step := range steps {
+		if step.Run != "" && step.Node == "" {
+			steps[i].Node = node
+			steps[i].Here = false
 		}
 	}
-	return out
+	return steps
 }
 
-// Repeatable marks all commands so.
+// Repeatable returns r with all commands marked as safe to repeat; see [Step.Repeatable].
 func (r Remedy) Repeatable() Remedy {
-	out := slices.Clone(r)
-	for i, s := range out {
-		out[i].Repeatable = s.Run != ""
+	steps := slices.Clone(r)
+	for i, step := range steps {
+		steps[i].Repeatable = step.Run != ""
 	}
-	return out
+	return steps
 }
 
-// Automatable marks all commands as repeatable, and as tasks for a playbook: they put the fault right on
-// their own node, stop nothing and need no decision. Run by bash -e as root without a terminal they
-// succeed, also where what they change is gone, and a second run changes and restarts nothing.
+// Automatable returns r with all commands marked as repeatable and as tasks for the generated playbook.
 //
-// The command state prints what they change, such as "cat /etc/hosts": a task has changed
-// something if it prints something else afterwards. It may fail.
-func (r Remedy) Automatable(state string) Remedy {
-	out := r.Repeatable()
-	for i, s := range out {
-		if s.Repeatable {
-			out[i].State = state
+// Such commands must fix the fault on their own node, stop nothing and need no decision. They must succeed under
+// bash -e, as root and without a terminal, even if the file or unit that they change is gone. A second run must
+// change and restart nothing.
+//
+// stateCommand prints the state that the commands change, for example "cat /etc/hosts". The playbook reports a task
+// as changed if the output differs afterwards. stateCommand is allowed to fail.
+func (r Remedy) Automatable(stateCommand string) Remedy {
+	steps := r.Repeatable()
+	for i, step := range steps {
+		if step.Repeatable {
+			steps[i].State = stateCommand
 		}
 	}
-	return out
+	return steps
 }
 
-// ForVantage is the remedy with the name of the node that looked, where that one is meant; without a
-// name it is for several.
+// ForVantage returns r with the vantage as the node of all steps made by [RunHere].
+// An empty vantage stands for several nodes.
 func (r Remedy) ForVantage(vantage string) Remedy {
-	out := slices.Clone(r)
-	for i, s := range out {
-		if s.Here {
-			out[i].Node = cmp.Or(vantage, eachNode)
+	steps := slices.Clone(r)
+	for i, step := range steps {
+		if step.Here {
+			steps[i].Node = cmp.Or(vantage, everyAffectedNode)
 		}
 	}
-	return out
+	return steps
 }
 
-// Lines are the step as it may be pasted: its commands, or its advice as comments.
+// Lines returns the step in a form that is safe to paste: its commands, or its advice as shell comments.
 func (s Step) Lines() []string {
 	if s.Run != "" {
 		return strings.Split(s.Run, "\n")
@@ -106,16 +117,41 @@ func (s Step) Lines() []string {
 	return strings.Split("# "+strings.ReplaceAll(s.Advice, "\n", "\n# "), "\n")
 }
 
-// String is the remedy as a text to paste, each node in a comment before what is for it.
+// String returns the remedy as a script to paste. A comment names the node wherever it changes.
 func (r Remedy) String() string {
 	var lines []string
-	node := ""
-	for _, s := range r {
-		if s.Node != node && (s.Node == eachNode || IsShellSafe(s.Node)) {
-			node = s.Node
-			lines = append(lines, "# on "+s.Node)
+	currentNode := ""
+	for _, step := range r {
+		if step.Node != currentNode && (step.Node == everyAffectedNode || IsShellSafe(step.Node)) {
+			currentNode = step.Node
+			lines = append(lines, "# on "+step.Node)
 		}
-		lines = append(lines, s.Lines()...)
+		lines = append(lines, step.Lines()...)
 	}
 	return strings.Join(lines, "\n")
+}
+
+// shellSafeCharacters are the characters that have no special meaning to a shell.
+const shellSafeCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_/:@+,=%"
+
+// IsShellSafe reports whether all words can be put into a command without quoting.
+// A word is unsafe if it is empty, starts with a hyphen like an option, or has a character that a shell interprets.
+func IsShellSafe(words ...string) bool {
+	return xslices.All(words, func(word string) bool {
+		return word != "" && word[0] != '-' && strings.Trim(word, shellSafeCharacters) == ""
+	})
+}
+
+// SetHostnameRemedy returns the remedy that gives a machine its node's name, or nil if that is not a valid FQDN.
+// Once Carbonio is installed, its services know the machine by its current name, so a rename is left to a person.
+func SetHostnameRemedy(vantage Vantage, currentName string) Remedy {
+	if !platform.ValidFQDN(vantage.Node) {
+		return nil
+	}
+
+	remedy := RunHere("hostnamectl set-hostname " + vantage.Node)
+	if vantage.Phase != Preinstall && !strings.EqualFold(currentName, vantage.Node) {
+		return remedy
+	}
+	return remedy.Automatable("uname -n; cat /etc/hostname")
 }

@@ -1,26 +1,22 @@
 package checks
 
-// A title is what names a finding: its check and its target. That of a subject, or of a check
-// whatever its target, has no target.
-type title struct{ check, target string }
-
-// renamed has what earlier releases called otherwise, and what it is called now. Whatever is
-// renamed has its line here: waivers, scripts and stored reports still have the old name.
-var renamed = map[title]title{
+// renamedRefs maps the names that earlier releases used to the current ones. An entry without a target renames a
+// subject, or a check on all its targets. Waivers, scripts and stored reports still use the old names, so every
+// rename needs an entry here.
+var renamedRefs = map[FindingRef]FindingRef{
 	{check: "platform"}:                  {check: "resilience"},
 	{check: "platform.tolerance"}:        {check: "resilience.tolerance"},
 	{"repository.mixed", "the platform"}: {"repository.mixed", "all nodes"},
 }
 
-// CurrentName gives the names of this release for a subject or a check, and for a target of it, which
-// may be empty. Whoever reads a name that an earlier release may have written, or a user for
-// one, asks it at once: behind the readers there are only today's names.
+// CurrentName returns this release's names for a subject or check ID and for a target, which may be empty.
+// Code that reads names from users or stored files calls it at once, so that all other code sees only current names.
 func CurrentName(check, target string) (string, string) {
-	if now, ok := renamed[title{check, target}]; ok {
-		return now.check, now.target
+	if current, found := renamedRefs[FindingRef{check, target}]; found {
+		return current.check, current.target
 	}
-	if now, ok := renamed[title{check: check}]; ok {
-		return now.check, target
+	if current, found := renamedRefs[FindingRef{check: check}]; found {
+		return current.check, target
 	}
 	return check, target
 }

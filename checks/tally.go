@@ -4,160 +4,212 @@ import (
 	"slices"
 )
 
-// MaxListedFindings is how many passes of one check are listed, from all nodes together: each of twenty nodes.
+// MaxListedFindings is the number of findings of one check above which a [Tally] merges them.
+// It is high enough to list every finding of a platform with twenty nodes.
 const MaxListedFindings = 5_000
 
-// A Tally collects what a judge says. Between a thousand nodes are a million ways, so of a check
-// that passes more than [Listed] times it keeps how often it does from each node, and the largest
-// values that were measured; and of one that says anything else as often, it keeps once what
-// several nodes say alike. [Scope.EveryPass] asks for each of them.
+// A Tally collects a judge's findings, and merges them if there are too many to keep in memory.
+//
+// A thousand nodes that ping each other produce a million findings. The tally lists the first [MaxListedFindings]
+// passes of a check, and as many other findings. Beyond that limit it merges all of them:
+//
+//   - Passes become one finding for each vantage, such as "999 targets pass", which keeps the largest value of
+//     each metric.
+//   - Other findings are merged if they differ only in their vantage. If 999 nodes report that svc2 does not
+//     respond, one platform-wide finding is left, with the evidence "from: mbox1 and 998 other nodes".
+//
+// Groups are never merged, and [Scope.EveryPass] turns merging off.
 type Tally struct {
-	every    bool
-	findings []Finding
-	passes   map[*Check]int                 // listed
-	counted  map[*Check]map[string]*Finding // by node, of a check that has too many
-	others   map[*Check]int                 // listed, of any other status
-	merged   map[statement]*merged          // of a check that has too many
-	said     []*merged                      // the same, in the order in which they were said
+	listAll bool
+	listed  []Finding
+	// listedCount exceeds MaxListedFindings for a class whose findings are being merged.
+	listedCount map[findingClass]int
+	// passTotals holds the merged passes of a check, by vantage.
+	passTotals map[*Check]map[string]*Finding
+	// merged holds the other merged findings in the order of their first occurrence, and mergedByKey indexes them.
+	merged      []*mergedFinding
+	mergedByKey map[mergeKey]*mergedFinding
 }
 
-// A statement is what a finding says, but for who says it.
-type statement struct {
+// A findingClass is a set of findings that share one limit: the passes of a check, or its other findings.
+type findingClass struct {
+	check  *Check
+	isPass bool
+}
+
+// A mergeKey is equal for findings that differ only in their vantage.
+type mergeKey struct {
 	check                   *Check
 	status                  Status
 	target, message, remedy string
-	whole                   FindingRef
+	group                   FindingRef
 }
 
-// merged is a finding of several nodes.
-type merged struct {
+// A mergedFinding stands for the same finding from several vantages.
+type mergedFinding struct {
 	Finding
-	from  string // the last of them
-	nodes int
+	lastVantage  string
+	vantageCount int
 }
 
-// NewTally begins one.
+// NewTally returns an empty Tally.
 func (s Scope) NewTally() *Tally {
 	return &Tally{
-		every: s.EveryPass, passes: map[*Check]int{}, counted: map[*Check]map[string]*Finding{},
-		others: map[*Check]int{}, merged: map[statement]*merged{},
+		listAll:     s.EveryPass,
+		listedCount: map[findingClass]int{},
+		passTotals:  map[*Check]map[string]*Finding{},
+		mergedByKey: map[mergeKey]*mergedFinding{},
 	}
 }
 
-// Add adds findings.
+// Add adds findings to the tally.
 func (t *Tally) Add(findings ...Finding) {
 	for i := range findings {
-		f := &findings[i]
-		listed := t.others
-		if f.Status == Pass {
-			listed = t.passes
-		}
-		switch {
-		case t.every, f.Sums, f.Nodes > 0: // of many nodes it is the only one already
-		case listed[f.Check] < MaxListedFindings:
-			listed[f.Check]++
-		default:
-			if listed[f.Check] == MaxListedFindings {
-				t.fold(f.Check, f.Status == Pass)
-				listed[f.Check]++
-			}
-			t.sum(f.Vantage, f)
+		finding := &findings[i]
+		alreadyMerged := finding.Nodes > 0
+		if t.listAll || finding.Sums || alreadyMerged {
+			t.listed = append(t.listed, *finding)
 			continue
 		}
-		t.findings = append(t.findings, *f)
+
+		class := classOf(finding)
+		switch count := t.listedCount[class]; {
+		case count < MaxListedFindings:
+			t.listedCount[class]++
+			t.listed = append(t.listed, *finding)
+		case count == MaxListedFindings:
+			t.listedCount[class]++
+			t.mergeListed(class)
+			t.merge(finding)
+		default:
+			t.merge(finding)
+		}
 	}
 }
 
-// CountPasses adds passes without the cost of their findings, and says whether it did: not while they are
-// listed, and not of what was not seen whole.
-func (t *Tally) CountPasses(c *Check, p Provenance, passes int, measured ...Measurement) bool {
-	byNode := t.counted[c]
-	if byNode == nil || !p.whole {
+// CountPasses adds a number of passes without the cost of building a finding for each, and reports whether it did.
+// It returns false while the check's passes are still listed one by one, and if the data is incomplete.
+func (t *Tally) CountPasses(check *Check, provenance Provenance, passes int, measurements ...Measurement) bool {
+	if t.passTotals[check] == nil || !provenance.complete {
 		return false
 	}
-	count(byNode, p.vantage, &Finding{Check: c, Passes: passes, At: p.at, Took: p.took, Measurements: measured})
+
+	t.mergePass(&Finding{
+		Check:        check,
+		Vantage:      provenance.vantage,
+		Passes:       passes,
+		At:           provenance.at,
+		Took:         provenance.took,
+		Measurements: measurements,
+	})
 	return true
 }
 
-// fold sums up what was listed so far of a check: its passes, or the rest.
-func (t *Tally) fold(c *Check, passes bool) {
-	if passes {
-		t.counted[c] = map[string]*Finding{}
-	}
-	t.findings = slices.DeleteFunc(t.findings, func(f Finding) bool {
-		same := f.Check == c && !f.Sums && (f.Status == Pass) == passes
-		if same {
-			t.sum(f.Vantage, &f)
+// Findings returns the listed findings, followed by the merged ones.
+func (t *Tally) Findings() []Finding {
+	findings := t.listed
+	for _, byVantage := range t.passTotals {
+		for _, total := range byVantage {
+			total.Message = Textf("%d targets pass", total.Passes)
+			findings = append(findings, *total)
 		}
-		return same
+	}
+
+	for _, merged := range t.merged {
+		findings = append(findings, merged.toFinding())
+	}
+	return findings
+}
+
+func classOf(finding *Finding) findingClass {
+	return findingClass{check: finding.Check, isPass: finding.Status == Pass}
+}
+
+// mergeListed merges the findings of a class that were listed before the class reached its limit.
+func (t *Tally) mergeListed(class findingClass) {
+	if class.isPass {
+		t.passTotals[class.check] = map[string]*Finding{}
+	}
+
+	t.listed = slices.DeleteFunc(t.listed, func(finding Finding) bool {
+		if finding.Sums || classOf(&finding) != class {
+			return false
+		}
+		t.merge(&finding)
+		return true
 	})
 }
 
-func stated(f *Finding) statement {
-	return statement{f.Check, f.Status, f.Target, f.Message.String(), f.Remedy.String(), f.Whole}
-}
-
-// sum adds a finding of a vantage to those that are alike.
-func (t *Tally) sum(vantage string, f *Finding) {
-	if f.Status == Pass {
-		count(t.counted[f.Check], vantage, f)
+func (t *Tally) merge(finding *Finding) {
+	if finding.Status == Pass {
+		t.mergePass(finding)
 		return
 	}
-	said := stated(f)
-	same := t.merged[said]
-	if same == nil {
-		same = &merged{Finding: *f}
-		t.merged[said], t.said = same, append(t.said, same)
+
+	key := mergeKey{
+		check:   finding.Check,
+		status:  finding.Status,
+		target:  finding.Target,
+		message: finding.Message.String(),
+		remedy:  finding.Remedy.String(),
+		group:   finding.Whole,
 	}
-	if len(f.Needs) < len(same.Needs) { // what explains one of them only explains none
-		same.Needs = f.Needs
+	merged := t.mergedByKey[key]
+	if merged == nil {
+		merged = &mergedFinding{Finding: *finding}
+		t.mergedByKey[key] = merged
+		t.merged = append(t.merged, merged)
 	}
-	if same.nodes == 0 || same.from != vantage {
-		same.from = vantage
-		same.nodes++
+
+	// Keep the shortest list of causes, because a cause that applies to only one vantage does not explain all.
+	if len(finding.Needs) < len(merged.Needs) {
+		merged.Needs = finding.Needs
+	}
+
+	if merged.vantageCount == 0 || merged.lastVantage != finding.Vantage {
+		merged.lastVantage = finding.Vantage
+		merged.vantageCount++
 	}
 }
 
-func count(byNode map[string]*Finding, vantage string, f *Finding) {
-	sum := byNode[vantage]
-	if sum == nil {
-		sum = &Finding{Check: f.Check, Vantage: vantage, Status: Pass}
-		byNode[vantage] = sum
+// mergePass adds a pass to the total of its check and vantage.
+func (t *Tally) mergePass(pass *Finding) {
+	byVantage := t.passTotals[pass.Check]
+	total := byVantage[pass.Vantage]
+	if total == nil {
+		total = &Finding{Check: pass.Check, Vantage: pass.Vantage, Status: Pass}
+		byVantage[pass.Vantage] = total
 	}
-	sum.Passes += max(1, f.Passes)
-	if f.At.After(sum.At) {
-		sum.At = f.At
+
+	total.Passes += max(1, pass.Passes)
+	total.Took = max(total.Took, pass.Took)
+	if pass.At.After(total.At) {
+		total.At = pass.At
 	}
-	sum.Took = max(sum.Took, f.Took)
-	for _, m := range f.Measurements {
-		if i := slices.IndexFunc(sum.Measurements, func(o Measurement) bool { return o.Metric == m.Metric }); i < 0 {
-			sum.Measurements = append(sum.Measurements, m)
-		} else if m.Value > sum.Measurements[i].Value {
-			sum.Measurements[i].Value = m.Value
+
+	for _, measurement := range pass.Measurements {
+		i := slices.IndexFunc(total.Measurements, func(m Measurement) bool { return m.Metric == measurement.Metric })
+		if i < 0 {
+			total.Measurements = append(total.Measurements, measurement)
+		} else if measurement.Value > total.Measurements[i].Value {
+			total.Measurements[i].Value = measurement.Value
 		}
 	}
 }
 
-// Findings are what was collected, and then what was summed up.
-func (t *Tally) Findings() []Finding {
-	out := t.findings
-	for _, byNode := range t.counted {
-		for _, f := range byNode {
-			f.Message = Textf("%d targets pass", f.Passes)
-			out = append(out, *f)
-		}
+// toFinding returns the merged finding. If several vantages made it, it is platform-wide and names the first of them.
+func (m *mergedFinding) toFinding() Finding {
+	if m.vantageCount <= 1 {
+		return m.Finding
 	}
-	for _, same := range t.said {
-		f := same.Finding
-		if same.nodes > 1 { // it is the platform's word then
-			others := "nodes"
-			if same.nodes == 2 {
-				others = "node"
-			}
-			f = f.WithEvidence("from", "%s and %d other %s", f.Vantage, same.nodes-1, others)
-			f.Vantage, f.Nodes = "", same.nodes
-		}
-		out = append(out, f)
+
+	noun := "nodes"
+	if m.vantageCount == 2 {
+		noun = "node"
 	}
-	return out
+
+	finding := m.WithEvidence("from", "%s and %d other %s", m.Vantage, m.vantageCount-1, noun)
+	finding.Vantage = ""
+	finding.Nodes = m.vantageCount
+	return finding
 }

@@ -12,16 +12,18 @@ import (
 	"unicode"
 )
 
-// A Text is a sentence that keeps what it is made of. So a reader knows which of its words
-// are amounts, and which the name of a target, and need not guess.
+// A Text is a message that keeps its format and arguments apart until it is shown. Reports can therefore compare
+// messages without their amounts, and merge messages that differ only in the name of the target.
 type Text struct {
 	format string
 	args   []any
 }
 
-// Textf makes a text, as [fmt.Sprintf] does. A number, a duration, a time and an [Amount] are
-// amounts: what differs from one night to the next without anything having changed. A number
-// that is a name, such as a port or the status of HTTP, is given as a string.
+// Textf returns a Text that prints like [fmt.Sprintf].
+//
+// Numbers, durations, times and values of type [Amount] count as amounts: they may differ between two runs
+// without making the finding a new one. Pass a number that identifies something, such as a port or an HTTP status,
+// as a string.
 func Textf(format string, args ...any) Text {
 	if false {
 		_ = fmt.Sprintf(format, args...) // never runs; it makes go vet check the formats of all callers
@@ -29,71 +31,73 @@ func Textf(format string, args ...any) Text {
 	return Text{format, args}
 }
 
-// An Amount is a quantity in words: "3.2 GB".
+// An Amount is a formatted quantity, such as "3.2 GB". See [Textf].
 type Amount string
 
-// String is the sentence.
+// Placeholder replaces the values that differ between similar messages.
+const Placeholder = "…"
+
+// String returns the formatted message.
 func (t Text) String() string { return fmt.Sprintf(t.format, t.args...) }
 
-// WithoutAmounts is the sentence without its amounts: the same in every run in which nothing else has
-// changed.
+// WithoutAmounts returns the message with "#" for each amount. The result stays the same from run to run as long
+// as nothing but the amounts changes.
 func (t Text) WithoutAmounts() string {
-	return t.with(func(arg any) any {
+	return t.mapArgs(func(arg any) any {
 		if isAmount(arg) {
-			return word("#")
+			return verbatimString("#")
 		}
 		return arg
 	}).String()
 }
 
-// WithoutValues is the sentence without any of its values: what is the same where the same is wrong with
-// another thing. One that is nothing but values keeps all but its amounts.
+// WithoutValues returns the message with a [Placeholder] for each argument, so that it is the same for the same fault
+// on different targets. If no letter would be left, it returns the message without its amounts instead.
 func (t Text) WithoutValues() string {
-	if form := t.with(func(any) any { return word(Placeholder) }).String(); strings.ContainsFunc(form, unicode.IsLetter) {
-		return form
+	template := t.mapArgs(func(any) any { return verbatimString(Placeholder) }).String()
+	if strings.ContainsFunc(template, unicode.IsLetter) {
+		return template
 	}
 	return t.WithoutAmounts()
 }
 
-// Placeholder stands in a text for what differs between those that are alike.
-const Placeholder = "…"
-
-// WithoutName is the sentence with a gap in place of a name: what is said of several targets alike.
+// WithoutName returns the message with a [Placeholder] wherever an argument contains the name.
+// Names of one or two characters are not replaced, because they would also match inside other words.
 func (t Text) WithoutName(name string) string {
-	return t.with(func(arg any) any {
+	return t.mapArgs(func(arg any) any {
 		switch arg.(type) {
 		case string, fmt.Stringer, error:
-			if !isAmount(arg) && len(name) > 2 { // a shorter one would be found within words
-				return word(strings.ReplaceAll(fmt.Sprint(arg), name, Placeholder))
+			if !isAmount(arg) && len(name) > 2 {
+				return verbatimString(strings.ReplaceAll(fmt.Sprint(arg), name, Placeholder))
 			}
 		}
 		return arg
 	}).String()
 }
 
-// with is the text with other arguments, also in the texts that it holds.
-func (t Text) with(other func(arg any) any) Text {
+// mapArgs returns the text with each argument converted, including the arguments of nested texts.
+func (t Text) mapArgs(convert func(arg any) any) Text {
 	args := make([]any, len(t.args))
 	for i, arg := range t.args {
 		switch arg := arg.(type) {
 		case Text:
-			args[i] = arg.with(other)
+			args[i] = arg.mapArgs(convert)
 		case TextLines:
-			args[i] = JoinTexts(arg, "\n").with(other)
+			args[i] = JoinTexts(arg, "\n").mapArgs(convert)
 		default:
-			args[i] = other(arg)
+			args[i] = convert(arg)
 		}
 	}
 	return Text{t.format, args}
 }
 
-// TextLines are texts below each other.
+// TextLines is a list of texts that prints with one text a line.
 type TextLines []Text
 
-// String is a line for each.
+// String returns the texts, separated by newlines.
 func (l TextLines) String() string { return JoinTexts(l, "\n").String() }
 
-// JoinTexts is the texts in one, with a separator between them.
+// JoinTexts returns the texts as one, with a separator between them.
 func JoinTexts(texts []Text, separator string) Text {
 	args := make([]any, len(texts))
 	for i, text := range texts {
@@ -102,25 +106,33 @@ func JoinTexts(texts []Text, separator string) Text {
 	return Text{strings.Join(slices.Repeat([]string{"%s"}, len(texts)), separator), args}
 }
 
-// word is printed as it is, whatever the verb asks for.
-type word string
+// A verbatimString prints unchanged under any formatting verb, so it can replace an argument of any type.
+type verbatimString string
 
-func (w word) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, string(w)) }
+func (s verbatimString) Format(state fmt.State, _ rune) { _, _ = io.WriteString(state, string(s)) }
 
 func isAmount(arg any) bool {
-	_, words := arg.(Amount)
-	_, at := arg.(time.Time)
+	switch arg.(type) {
+	case Amount, time.Time:
+		return true
+	}
+
 	kind := reflect.ValueOf(arg).Kind()
-	return words || at || kind >= reflect.Int && kind <= reflect.Float64
+	return kind >= reflect.Int && kind <= reflect.Float64
 }
 
-// FormatNumber is a number as people write it, never with an exponent: with so many digits, or all of
-// those before the point, and at most three behind it.
-func FormatNumber(v float64, digits int) string {
-	decimals := 3
-	if v != 0 {
-		decimals = min(max(digits-1-int(math.Floor(math.Log10(math.Abs(v)))), 0), decimals)
+// FormatNumber returns value with the given number of significant digits and without an exponent.
+// It keeps all digits before the decimal point, and at most three after it.
+func FormatNumber(value float64, significantDigits int) string {
+	const maxDecimals = 3
+
+	decimals := maxDecimals
+	if value != 0 {
+		magnitude := int(math.Floor(math.Log10(math.Abs(value))))
+		decimals = min(max(significantDigits-1-magnitude, 0), maxDecimals)
 	}
+
 	scale := math.Pow10(decimals)
-	return strconv.FormatFloat(math.Round(v*scale)/scale+0, 'f', -1, 64) // +0 takes the sign off a zero
+	rounded := math.Round(value*scale)/scale + 0 // adding 0 turns a negative zero into a positive one
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
 }

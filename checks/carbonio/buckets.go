@@ -8,24 +8,28 @@ import (
 	"carbonio-check/checks"
 )
 
-// ListBuckets is what Carbonio prints of its buckets. The manual of 26.9 has the commands of
-// "powerstore s3Connector", and does not say whether those of "core" stay; connectors says that
-// only the new one answered. If neither does, the answer is that of the old one.
-func ListBuckets(ctx context.Context, host checks.Host) (text string, connectors bool, err error) {
-	text, err = Run(ctx, host, "--json", "core", "listBuckets", "all")
-	ran := err == nil || errors.As(err, new(*checks.ExitError))
-	if !ran || strings.Contains(text, `"values"`) {
-		return text, false, err
+// ListBuckets returns Carbonio's list of buckets as JSON text.
+//
+// The manual of Carbonio 26.9 documents "powerstore s3Connector list", and does not say whether "core listBuckets"
+// still exists. So the old command is tried first and the new one second; fromConnectors reports that only the new
+// one worked. If neither does, the result is that of the old command.
+func ListBuckets(ctx context.Context, host checks.Host) (output string, fromConnectors bool, err error) {
+	output, err = Run(ctx, host, "--json", "core", "listBuckets", "all")
+	_, exited := errors.AsType[*checks.ExitError](err)
+	couldNotRun := err != nil && !exited
+	if couldNotRun || strings.Contains(output, `"values"`) {
+		return output, false, err
 	}
-	newer, newErr := Run(ctx, host, "--json", "powerstore", "s3Connector", "list")
-	if newErr == nil && strings.Contains(newer, `"values"`) {
-		return newer, true, nil
+
+	connectors, connectorsErr := Run(ctx, host, "--json", "powerstore", "s3Connector", "list")
+	if connectorsErr == nil && strings.Contains(connectors, `"values"`) {
+		return connectors, true, nil
 	}
-	return text, false, err
+	return output, false, err
 }
 
-// DecodeBuckets decodes the response of [ListBuckets].
+// DecodeBuckets runs [ListBuckets] and decodes the response.
 func DecodeBuckets(ctx context.Context, host checks.Host, into any) error {
-	text, _, err := ListBuckets(ctx, host)
-	return response("core listBuckets all", text, err, into)
+	output, _, err := ListBuckets(ctx, host)
+	return decodeCommandResult("core listBuckets all", output, err, into)
 }

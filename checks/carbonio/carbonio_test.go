@@ -2,6 +2,7 @@ package carbonio
 
 import (
 	"context"
+	"encoding/json"
 	"io/fs"
 	"strings"
 	"testing"
@@ -69,8 +70,8 @@ func FuzzDecode(f *testing.F) {
 	f.Add("working " + carbonio.Listing("{}"))
 	f.Fuzz(func(t *testing.T, text string) {
 		var into map[string]any
-		if err, answered := decode(text, &into); !answered {
-			require.Error(t, err)
+		if err := decodeEnvelope(text, &into); err == nil {
+			require.True(t, json.Valid([]byte(text[strings.Index(text, "{"):])), "accepted text that is not JSON")
 		}
 	})
 }
@@ -79,7 +80,7 @@ func TestLocalConfig(t *testing.T) {
 	config := carbonio.LocalConfig("zimbra_server_hostname", "mbox1.example.com", "ldap_root_password", "s3 &amp; cret")
 	var learned []string
 	host := checks.Host{
-		Files:   checkstest.FakeFiles(map[string]string{strings.TrimPrefix(localConfig, "/"): config}),
+		Files:   checkstest.FakeFiles(map[string]string{strings.TrimPrefix(localConfigPath, "/"): config}),
 		Learned: func(s string) { learned = append(learned, s) },
 	}
 	for key, want := range map[string]string{"zimbra_server_hostname": "mbox1.example.com", "ldap_root_password": "s3 & cret", "ldap_port": ""} {
@@ -103,5 +104,5 @@ func TestRemedy(t *testing.T) {
 
 func FuzzParseServer(f *testing.F) {
 	f.Add(carbonio.Says("prov/mesh-server"))
-	f.Fuzz(func(_ *testing.T, text string) { _, _ = parseServer(text) })
+	f.Fuzz(func(_ *testing.T, text string) { _, _ = parseEnabledServices(text) })
 }

@@ -1,6 +1,12 @@
-// Package cluster is what every subject of several members has in common: the
-// members as each vantage sees them, what holds of how many of them, and how
-// many the cluster can lose.
+// Package cluster holds the logic that all clustered services share.
+//
+// Each member of a cluster is probed directly. [ViewsByVantage] groups the results by the node that ran the probes.
+// Some members may not have been observed, so a statement about members has three possible values ([Tristate]).
+// [Poll] sorts the members by that value, and its result answers questions such as "does a majority agree?" with
+// Unknown whenever the unobserved members could change the answer.
+//
+// [FailureTolerance] computes how many more members a cluster can lose, and [Merge] combines what several nodes
+// report about the same cluster.
 package cluster
 
 import (
@@ -9,195 +15,77 @@ import (
 	"carbonio-check/checks"
 )
 
-// An Tristate is what is known of a statement.
-type Tristate int
-
-// The answers. The zero value is not a No.
-const (
-	Unknown Tristate = iota // not seen to hold, nor not to
-	No                      // seen not to hold
-	Yes                     // seen to hold
-)
-
-// FromBool is the answer of what was seen.
-func FromBool(holds bool) Tristate {
-	if holds {
-		return Yes
-	}
-	return No
+// A Member is one node's instance of a clustered service.
+type Member interface {
+	// Node returns the name of the member's node.
+	Node() string
 }
 
-// A PollResult is the members of a cluster by what is known of one statement on them.
-type PollResult[M any] struct{ Yes, No, Unseen []M }
-
-// Poll asks of every member whether something holds.
-func Poll[M any](members []M, holds func(M) Tristate) PollResult[M] {
-	var c PollResult[M]
-	for _, m := range members {
-		switch holds(m) {
-		case Yes:
-			c.Yes = append(c.Yes, m)
-		case No:
-			c.No = append(c.No, m)
-		default:
-			c.Unseen = append(c.Unseen, m)
-		}
-	}
-	return c
-}
-
-// Every says whether it holds of each: Yes only where it was seen of each, No
-// where it was seen not to hold of one. Of no members it is not known.
-func (c PollResult[M]) Every() Tristate {
-	switch {
-	case len(c.No) > 0:
-		return No
-	case len(c.Unseen) > 0 || len(c.Yes) == 0:
-		return Unknown
-	}
-	return Yes
-}
-
-// AtLeast says whether it holds of n or more: No only where it could not even
-// with all that were not seen.
-func (c PollResult[M]) AtLeast(n int) Tristate {
-	switch {
-	case len(c.Yes) >= n:
-		return Yes
-	case len(c.Yes)+len(c.Unseen) < n:
-		return No
-	}
-	return Unknown
-}
-
-// None says whether it holds of nobody.
-func (c PollResult[M]) None() Tristate {
-	switch {
-	case len(c.Yes) > 0:
-		return No
-	case len(c.Unseen) > 0:
-		return Unknown
-	}
-	return Yes
-}
-
-// ExactlyOne says whether it holds of one and no other: a member that was not
-// seen may be a second one.
-func (c PollResult[M]) ExactlyOne() Tristate {
-	switch {
-	case len(c.Yes) > 1, len(c.Yes)+len(c.Unseen) == 0:
-		return No
-	case len(c.Yes) == 1 && len(c.Unseen) == 0:
-		return Yes
-	}
-	return Unknown
-}
-
-// Majority says whether it holds of more than half of so many votes.
-func (c PollResult[M]) Majority(votes int) Tristate { return c.AtLeast(votes/2 + 1) }
-
-// A Member is a node's part in a cluster.
-type Member interface{ Node() string }
-
-// NodeNames are the names of members.
+// NodeNames returns the node name of each member.
 func NodeNames[M Member](members []M) []string {
-	out := make([]string, len(members))
-	for i, m := range members {
-		out[i] = m.Node()
+	names := make([]string, len(members))
+	for i, member := range members {
+		names[i] = member.Node()
 	}
-	return out
+	return names
 }
 
-// CausedByMembers says that what a check finds of some members would explain a finding.
-func CausedByMembers[M Member](f checks.Finding, check *checks.Check, members []M) checks.Finding {
-	for _, m := range members {
-		f = f.CausedBy(check.Ref(m.Node()))
-	}
-	return f
+// A View is a cluster as observed from one vantage.
+type View[M any] struct {
+	Vantage string
+	// Members has an entry for each member that was to be probed, sorted by node.
+	Members []M
 }
 
-// UnknownWithoutInventory is the finding without an inventory, where those that are known, as a rule one, may be
-// a part of the cluster.
-func UnknownWithoutInventory(c *checks.Check, b checks.Basis, target, runs string) checks.Finding {
-	return c.Unknown(b, target, "without an inventory it is unknown which nodes run %s", runs)
-}
-
-// ClearRefutedOutages takes back that something has stopped which another node sees at work: where the same
-// check passes there, or works says so.
-func ClearRefutedOutages(findings []checks.Finding, works func(*checks.Check) bool) []checks.Finding {
-	for i, f := range findings {
-		passes := func(o checks.Finding) bool {
-			return o.Check == f.Check && o.Target == f.Target && o.Status == checks.Pass
+// ViewsByVantage converts a probe's results to members, and returns one view for each vantage that ran the probe.
+func ViewsByVantage[Params, Data any, M Member](
+	observations checks.Observations,
+	probe *checks.Probe[Params, Data],
+	newMember func(checks.ProbeResult[Params, Data]) M,
+) []View[M] {
+	var views []View[M]
+	for result := range probe.Results(observations) {
+		if len(views) == 0 || views[len(views)-1].Vantage != result.Vantage {
+			views = append(views, View[M]{Vantage: result.Vantage})
 		}
-		findings[i].Stopped = f.Stopped && !works(f.Check) && !slices.ContainsFunc(findings, passes)
+
+		current := &views[len(views)-1]
+		current.Members = append(current.Members, newMember(result))
+	}
+	return views
+}
+
+// CausedByMembers returns the finding with the check's finding on each of the members as a possible cause.
+func CausedByMembers[M Member](finding checks.Finding, check *checks.Check, members []M) checks.Finding {
+	for _, member := range members {
+		finding = finding.CausedBy(check.Ref(member.Node()))
+	}
+	return finding
+}
+
+// UnknownWithoutInventory returns the finding for a run without an inventory.
+// Usually only the local member is known then, and it may be just a part of the cluster.
+func UnknownWithoutInventory(check *checks.Check, basis checks.Basis, target, service string) checks.Finding {
+	return check.Unknown(basis, target, "without an inventory it is unknown which nodes run %s", service)
+}
+
+// ClearRefutedOutages removes the outage mark from findings about a service that demonstrably works: either the same
+// check passes on the same target from another vantage, or isWorking returns true. It modifies and returns findings.
+func ClearRefutedOutages(findings []checks.Finding, isWorking func(*checks.Check) bool) []checks.Finding {
+	for i, finding := range findings {
+		refutes := func(other checks.Finding) bool {
+			return other.Check == finding.Check && other.Target == finding.Target && other.Status == checks.Pass
+		}
+		findings[i].Stopped = finding.Stopped && !isWorking(finding.Check) && !slices.ContainsFunc(findings, refutes)
 	}
 	return findings
 }
 
-// RunOnEach is a remedy that is the same for each of the members.
+// RunOnEach returns a remedy that runs the same command on each member.
 func RunOnEach[M Member](members []M, command string) checks.Remedy {
-	var out checks.Remedy
-	for _, m := range members {
-		out = append(out, checks.RunOn(m.Node(), command)...)
+	var remedy checks.Remedy
+	for _, member := range members {
+		remedy = append(remedy, checks.RunOn(member.Node(), command)...)
 	}
-	return out
-}
-
-// A View is a cluster as one vantage sees it.
-type View[M any] struct {
-	Vantage string
-	Members []M // every planned one, by node
-}
-
-// ViewsByVantage groups what was seen of the members by who looked, as a record has them:
-// by vantage, then by node. member makes one of a sight.
-func ViewsByVantage[Ask, Seen any, M Member](r checks.Observations, look *checks.Probe[Ask, Seen], member func(checks.ProbeResult[Ask, Seen]) M) []View[M] {
-	var out []View[M]
-	for s := range look.Results(r) {
-		if len(out) == 0 || out[len(out)-1].Vantage != s.Vantage {
-			out = append(out, View[M]{Vantage: s.Vantage})
-		}
-		last := &out[len(out)-1]
-		last.Members = append(last.Members, member(s))
-	}
-	return out
-}
-
-// FailureTolerance is how many more members the cluster by itself can lose, whichever they
-// are, once it has lost these as well: at the least, where none of the unseen is
-// able, and at the most, where all of them are. Below zero it stands still.
-func FailureTolerance(c checks.Cluster, lost ...string) (least, most int) {
-	spare := func(able []string) int {
-		works := func(members []string) int {
-			n := 0
-			for _, m := range members {
-				if slices.Contains(able, m) && !slices.Contains(lost, m) {
-					n++
-				}
-			}
-			return n
-		}
-		votes := c.Voters
-		if len(votes) == 0 {
-			votes = able
-		}
-		n := works(votes) - c.Needs
-		for _, set := range c.Together {
-			n = min(n, works(set)-c.Least)
-		}
-		return n
-	}
-	return spare(c.Able), spare(slices.Concat(c.Able, c.Unseen))
-}
-
-// Survives says whether the cluster goes on when so many more members are lost,
-// whichever they are.
-func Survives(c checks.Cluster, lost int) Tristate {
-	switch least, most := FailureTolerance(c); {
-	case least >= lost:
-		return Yes
-	case most < lost:
-		return No
-	}
-	return Unknown
+	return remedy
 }

@@ -4,49 +4,60 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// Merge combines what several nodes report of the same services. A member is able
-// when anybody saw it able, and unseen when nobody saw whether it is.
+// Merge combines the reports of several vantages into one cluster for each service.
+// A member is available if any vantage found it available, and unknown if no vantage could tell.
+// The leader is kept only if all vantages that name one agree.
 func Merge(clusters []checks.Cluster) []checks.Cluster {
-	var all []checks.Cluster
-	failing, leaders := map[string][]string{}, map[string][]string{}
-	for _, c := range clusters {
-		i := slices.IndexFunc(all, func(o checks.Cluster) bool { return o.Service == c.Service })
-		if i < 0 {
-			all = append(all, checks.Cluster{Check: c.Check, Service: c.Service})
-			i = len(all) - 1
+	var services []string
+	byService := map[string][]checks.Cluster{}
+	for _, cluster := range clusters {
+		if byService[cluster.Service] == nil {
+			services = append(services, cluster.Service)
 		}
-		s := &all[i]
-		s.Members, s.Able, s.Rests = Union(s.Members, c.Members), Union(s.Able, c.Able), Union(s.Rests, c.Rests)
-		s.Needs, s.Least, s.Voters = max(s.Needs, c.Needs), max(s.Least, c.Least), Union(s.Voters, c.Voters)
-		failing[c.Service] = Union(failing[c.Service], Difference(Difference(c.Members, c.Able), c.Unseen))
-		if c.Leader != "" {
-			leaders[c.Service] = Union(leaders[c.Service], []string{c.Leader})
-		}
-		for _, set := range c.Together {
-			if !slices.ContainsFunc(s.Together, func(o []string) bool { return slices.Equal(o, set) }) {
-				s.Together = append(s.Together, set)
+		byService[cluster.Service] = append(byService[cluster.Service], cluster)
+	}
+
+	return xslices.Map(services, func(service string) checks.Cluster { return mergeReports(byService[service]) })
+}
+
+// mergeReports combines one or more reports about the same service.
+func mergeReports(reports []checks.Cluster) checks.Cluster {
+	merged := checks.Cluster{Check: reports[0].Check, Service: reports[0].Service}
+	var unavailable, leaders []string
+	for _, report := range reports {
+		merged.Members = Union(merged.Members, report.Members)
+		merged.Able = Union(merged.Able, report.Able)
+		merged.Voters = Union(merged.Voters, report.Voters)
+		merged.Rests = Union(merged.Rests, report.Rests)
+		merged.Needs = max(merged.Needs, report.Needs)
+		merged.Least = max(merged.Least, report.Least)
+
+		for _, replicaSet := range report.Together {
+			if !slices.ContainsFunc(merged.Together, func(known []string) bool { return slices.Equal(known, replicaSet) }) {
+				merged.Together = append(merged.Together, replicaSet)
 			}
 		}
-	}
-	for i, s := range all {
-		all[i].Unseen = Difference(Difference(s.Members, s.Able), failing[s.Service])
-		if those := leaders[s.Service]; len(those) == 1 {
-			all[i].Leader = those[0]
+
+		unavailable = Union(unavailable, Difference(Difference(report.Members, report.Able), report.Unseen))
+		if report.Leader != "" {
+			leaders = Union(leaders, []string{report.Leader})
 		}
 	}
-	return all
+
+	merged.Unseen = Difference(Difference(merged.Members, merged.Able), unavailable)
+	if len(leaders) == 1 {
+		merged.Leader = leaders[0]
+	}
+	return merged
 }
 
-// Union is what is in a or b, sorted.
-func Union(a, b []string) []string {
-	out := slices.Concat(a, b)
-	slices.Sort(out)
-	return slices.Compact(out)
-}
+// Union returns the distinct strings of a and b, sorted.
+func Union(a, b []string) []string { return xslices.SortedUnique(slices.Concat(a, b)) }
 
-// Difference is what is in a and not in b.
+// Difference returns the strings of a that are not in b.
 func Difference(a, b []string) []string {
 	return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return slices.Contains(b, s) })
 }

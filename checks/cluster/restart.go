@@ -9,29 +9,30 @@ import (
 	"carbonio-check/platform"
 )
 
-// DescribeRestartImpact says what stops while the nodes of one turn restart: mailboxes, what no other node
-// has, and what design says of each.
-func DescribeRestartImpact(nodes, turn []platform.Node, design func(node string) string) string {
-	var out []string
-	for _, n := range turn {
-		if n.Has(platform.Mailstore) {
-			out = append(out, "access to the mailboxes on "+n.Name)
+// DescribeRestartImpact returns a list of the services that stop while a batch of nodes restarts: their mailboxes,
+// the components that no other node has, and the service that stopsByDesign returns for each node, if any.
+func DescribeRestartImpact(nodes, batch []platform.Node, stopsByDesign func(node string) string) string {
+	var stopped []string
+	for _, node := range batch {
+		if node.Has(platform.Mailstore) {
+			stopped = append(stopped, "access to the mailboxes on "+node.Name)
 		}
-		if stops := design(n.Name); stops != "" && !slices.Contains(out, stops) {
-			out = append(out, stops)
+		if service := stopsByDesign(node.Name); service != "" && !slices.Contains(stopped, service) {
+			stopped = append(stopped, service)
 		}
 	}
+
 	for _, info := range platform.Components {
-		if LeavesNoNodeWith(nodes, turn, info.Component) {
-			out = append(out, info.Name)
+		if LeavesNoNodeWith(nodes, batch, info.Component) {
+			stopped = append(stopped, info.Name)
 		}
 	}
-	return cmp.Or(strings.Join(out, ", "), "nothing stops")
+	return cmp.Or(strings.Join(stopped, ", "), "nothing stops")
 }
 
-// LeavesNoNodeWith says whether no node is left with the component while those of a turn restart.
-func LeavesNoNodeWith(nodes, turn []platform.Node, c platform.Component) bool {
-	has := func(n platform.Node) bool { return n.Has(c) }
-	here := xslices.Filter(turn, has)
-	return len(here) > 0 && len(here) == len(xslices.Filter(nodes, has))
+// LeavesNoNodeWith reports whether a batch of restarting nodes includes all nodes that have the component.
+func LeavesNoNodeWith(nodes, batch []platform.Node, component platform.Component) bool {
+	hasComponent := func(node platform.Node) bool { return node.Has(component) }
+	restarting := xslices.Filter(batch, hasComponent)
+	return len(restarting) > 0 && len(restarting) == len(xslices.Filter(nodes, hasComponent))
 }

@@ -18,41 +18,48 @@ type LockHolder struct {
 	Name string `json:"name,omitempty"`
 }
 
-// LockHolders finds who holds a lock of dpkg or rpm: /proc/locks names its inode, and is for
-// everybody to read.
+var packageManagerLockPaths = []string{"var/lib/dpkg/lock-frontend", "var/lib/dpkg/lock", "var/lib/rpm/.rpm.lock"}
+
+// LockHolders returns the processes that hold a lock of dpkg or rpm, sorted by PID.
+// It needs no root, because it looks up the inodes of the lock files in /proc/locks.
 func LockHolders(host checks.Host) ([]LockHolder, error) {
-	locks, err := host.ReadFile("proc/locks")
+	procLocks, err := host.ReadFile("proc/locks")
 	if err != nil {
 		return nil, err
 	}
-	var out []LockHolder
-	for _, name := range []string{"var/lib/dpkg/lock-frontend", "var/lib/dpkg/lock", "var/lib/rpm/.rpm.lock"} {
-		info, err := fs.Stat(host.Files, name)
+
+	var holders []LockHolder
+	for _, lockPath := range packageManagerLockPaths {
+		info, err := fs.Stat(host.Files, lockPath)
 		if err != nil {
-			continue // there is no such package manager
+			continue // this package manager is not installed
 		}
 		if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-			out = append(out, holding(host, locks, stat.Ino)...)
+			holders = append(holders, parseLockHolders(host, procLocks, stat.Ino)...)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b LockHolder) int { return a.PID - b.PID })
-	return slices.Compact(out), nil
+
+	slices.SortStableFunc(holders, func(a, b LockHolder) int { return a.PID - b.PID })
+	return slices.Compact(holders), nil
 }
 
-// holding reads lines such as "1: POSIX  ADVISORY  WRITE 708 fe:00:398608 0 EOF": proc(5).
-func holding(host checks.Host, locks string, inode uint64) []LockHolder {
-	var out []LockHolder
-	for line := range strings.Lines(locks) {
-		f := strings.Fields(line)
-		if len(f) < 6 || f[3] != "WRITE" || !strings.HasSuffix(f[5], fmt.Sprintf(":%d", inode)) {
+// parseLockHolders returns the processes that hold a write lock on an inode.
+// A line of /proc/locks looks like "1: POSIX  ADVISORY  WRITE 708 fe:00:398608 0 EOF"; see proc(5).
+func parseLockHolders(host checks.Host, procLocks string, inode uint64) []LockHolder {
+	var holders []LockHolder
+	for line := range strings.Lines(procLocks) {
+		fields := strings.Fields(line)
+		if len(fields) < 6 || fields[3] != "WRITE" || !strings.HasSuffix(fields[5], fmt.Sprintf(":%d", inode)) {
 			continue
 		}
-		pid, err := strconv.Atoi(f[4])
+
+		pid, err := strconv.Atoi(fields[4])
 		if err != nil {
 			continue
 		}
-		name, _ := host.ReadFile(path.Join("proc", f[4], "comm")) // it may have ended by now
-		out = append(out, LockHolder{pid, strings.TrimSpace(name)})
+
+		name, _ := host.ReadFile(path.Join("proc", fields[4], "comm")) // the process may have exited by now
+		holders = append(holders, LockHolder{PID: pid, Name: strings.TrimSpace(name)})
 	}
-	return out
+	return holders
 }

@@ -13,73 +13,99 @@ import (
 	"carbonio-check/checks"
 )
 
-// An RepositoryOrigin is where a list of apt or dnf takes Carbonio's packages from.
+// A RepositoryOrigin is a server from which apt or dnf is configured to fetch Carbonio's packages.
 type RepositoryOrigin struct {
-	// Address is "host:port"; empty where the list names none, as for a folder of this machine.
+	// Address has the form "host:port". It is empty for a repository in a local directory.
 	Address string `json:"address,omitempty"`
-	File    string `json:"file"`
+	// File is the configuration file that names the repository.
+	File string `json:"file"`
 }
 
-const mostOrigins = 8
+const maxRepositoryOrigins = 8
 
 var (
-	listComment = regexp.MustCompile(`(?m)^[ \t]*[#;].*\n?|[ \t]#.*`)
-	disabled    = regexp.MustCompile(`(?im)^enabled[ \t]*[:=][ \t]*(?:0|no|false|off)\b`)
-	ofZextras   = regexp.MustCompile(`(?i)zextras|^carbonio`)
-	ofPostgres  = regexp.MustCompile(`(?i)postgresql\.org|pgdg`)
-	// webServer captures the scheme, the host and the port, and never the login.
-	webServer = regexp.MustCompile(`^(https?)://(?:.*@)?(?:([\w.-]+)|\[([[:xdigit:]:]+)\])(?::(\d+))?(?:/|$)`)
+	commentPattern       = regexp.MustCompile(`(?m)^[ \t]*[#;].*\n?|[ \t]#.*`)
+	disabledEntryPattern = regexp.MustCompile(`(?im)^enabled[ \t]*[:=][ \t]*(?:0|no|false|off)\b`)
+	carbonioRepoPattern  = regexp.MustCompile(`(?i)zextras|^carbonio`)
+	postgresRepoPattern  = regexp.MustCompile(`(?i)postgresql\.org|pgdg`)
+	// httpURLPattern captures the scheme, the host name or IPv6 address, and the port. It never captures a login.
+	httpURLPattern = regexp.MustCompile(`^(https?)://(?:.*@)?(?:([\w.-]+)|\[([[:xdigit:]:]+)\])(?::(\d+))?(?:/|$)`)
 )
 
-// listFormats are what is between two entries, and the addresses of an entry, by the
-// extension of the file: sources.list(5), dnf.conf(5).
-var listFormats = map[string]struct{ between, uris *regexp.Regexp }{
-	".list":    {regexp.MustCompile(`\n`), regexp.MustCompile(`^\s*deb\s+(?:\[[^\]]*\]\s*)?(\S+)`)},
-	".sources": {regexp.MustCompile(`\n\r?\n`), regexp.MustCompile(`(?im)^URIs:(.*(?:\n[ \t].*)*)`)},
-	".repo":    {regexp.MustCompile(`(?m)^\[`), regexp.MustCompile(`(?m)^(?:baseurl|mirrorlist|metalink)[ \t]*=(.*(?:\n[ \t].*)*)`)},
+// A repositoryFileFormat describes just enough of a file format to find the URIs of its entries.
+type repositoryFileFormat struct {
+	entrySeparator *regexp.Regexp
+	uris           *regexp.Regexp
 }
 
-// RepositoryOrigins are those of the entries that are enabled, each address once. Whether the package
-// manager understands the rest of an entry is not looked at.
+// formatByExtension holds the file formats of sources.list(5) and dnf.conf(5).
+var formatByExtension = map[string]repositoryFileFormat{
+	".list": {
+		entrySeparator: regexp.MustCompile(`\n`),
+		uris:           regexp.MustCompile(`^\s*deb\s+(?:\[[^\]]*\]\s*)?(\S+)`),
+	},
+	".sources": {
+		entrySeparator: regexp.MustCompile(`\n\r?\n`),
+		uris:           regexp.MustCompile(`(?im)^URIs:(.*(?:\n[ \t].*)*)`),
+	},
+	".repo": {
+		entrySeparator: regexp.MustCompile(`(?m)^\[`),
+		uris:           regexp.MustCompile(`(?m)^(?:baseurl|mirrorlist|metalink)[ \t]*=(.*(?:\n[ \t].*)*)`),
+	},
+}
+
+var defaultPortByScheme = map[string]string{"http": "80", "https": "443"}
+
+// RepositoryOrigins returns the distinct servers of Carbonio's enabled repositories.
+// It does not check whether the package manager would accept the rest of each entry.
 func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
-	apt, aptErr := host.Glob("etc/apt/sources.list.d/*")
-	dnf, dnfErr := host.Glob("etc/yum.repos.d/*")
-	var out []RepositoryOrigin
-	for _, file := range slices.Concat([]string{"etc/apt/sources.list"}, apt, dnf) {
-		if _, read := listFormats[path.Ext(file)]; !read {
+	aptFiles, aptErr := host.Glob("etc/apt/sources.list.d/*")
+	dnfFiles, dnfErr := host.Glob("etc/yum.repos.d/*")
+
+	var origins []RepositoryOrigin
+	for _, file := range slices.Concat([]string{"etc/apt/sources.list"}, aptFiles, dnfFiles) {
+		if _, known := formatByExtension[path.Ext(file)]; !known {
 			continue
 		}
-		text, err := host.ReadFile(file)
-		if errors.Is(err, fs.ErrPermission) && ofZextras.MatchString(path.Base(file)) {
+
+		content, err := host.ReadFile(file)
+		if errors.Is(err, fs.ErrPermission) && carbonioRepoPattern.MatchString(path.Base(file)) {
 			return nil, err
 		}
-		for _, uri := range carbonioURIs(path.Base(file), text) {
-			address := addressOf(uri)
-			if len(out) < mostOrigins && !slices.ContainsFunc(out, func(o RepositoryOrigin) bool { return o.Address == address }) {
-				out = append(out, RepositoryOrigin{address, "/" + file})
+
+		for _, uri := range findCarbonioURIs(path.Base(file), content) {
+			address := serverAddress(uri)
+			isListed := slices.ContainsFunc(origins, func(o RepositoryOrigin) bool { return o.Address == address })
+			if !isListed && len(origins) < maxRepositoryOrigins {
+				origins = append(origins, RepositoryOrigin{Address: address, File: "/" + file})
 			}
 		}
 	}
-	return out, cmp.Or(aptErr, dnfErr)
+	return origins, cmp.Or(aptErr, dnfErr)
 }
 
-// carbonioURIs are those of the entries that are Carbonio's, by their text or the file's name.
-func carbonioURIs(name, text string) []string {
-	format := listFormats[path.Ext(name)]
-	var out []string
-	for _, entry := range format.between.Split(listComment.ReplaceAllString(text, ""), -1) {
-		m := format.uris.FindStringSubmatch(entry)
-		if m != nil && ofZextras.MatchString(name+" "+entry) && !ofPostgres.MatchString(entry) && !disabled.MatchString(entry) {
-			out = append(out, strings.Fields(m[1])...)
+// findCarbonioURIs returns the URIs of the enabled entries that belong to Carbonio, by their text or the file name.
+func findCarbonioURIs(fileName, content string) []string {
+	format := formatByExtension[path.Ext(fileName)]
+
+	var uris []string
+	for _, entry := range format.entrySeparator.Split(commentPattern.ReplaceAllString(content, ""), -1) {
+		isCarbonio := carbonioRepoPattern.MatchString(fileName+" "+entry) && !postgresRepoPattern.MatchString(entry)
+		match := format.uris.FindStringSubmatch(entry)
+		if match != nil && isCarbonio && !disabledEntryPattern.MatchString(entry) {
+			uris = append(uris, strings.Fields(match[1])...)
 		}
 	}
-	return out
+	return uris
 }
 
-func addressOf(uri string) string {
-	m := webServer.FindStringSubmatch(strings.Trim(uri, `"',`))
-	if m == nil {
+// serverAddress returns "host:port" for an HTTP or HTTPS URI, and "" for any other.
+func serverAddress(uri string) string {
+	match := httpURLPattern.FindStringSubmatch(strings.Trim(uri, `"',`))
+	if match == nil {
 		return ""
 	}
-	return net.JoinHostPort(strings.ToLower(m[2]+m[3]), cmp.Or(m[4], map[string]string{"http": "80", "https": "443"}[m[1]]))
+
+	scheme, host, port := match[1], match[2]+match[3], match[4]
+	return net.JoinHostPort(strings.ToLower(host), cmp.Or(port, defaultPortByScheme[scheme]))
 }

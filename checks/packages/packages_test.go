@@ -37,20 +37,20 @@ Status: install ok installed
 `
 
 func TestDpkg(t *testing.T) {
-	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatus: status})}
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: status})}
 	got, err := InstalledNames(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []string{"bash", "nginx-core", "zlib1g"}, got)
 	all, err := List(t.Context(), host)
 	require.NoError(t, err)
-	require.Equal(t, []Package{{"bash", "", "install", installed}, {"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"zlib1g", "", "install", installed}}, all)
+	require.Equal(t, []Package{{"bash", "", "install", stateInstalled}, {"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"zlib1g", "", "install", stateInstalled}}, all)
 }
 
 func TestUnusual(t *testing.T) {
 	const held = "\nPackage: carbonio-mta\nStatus: hold ok installed\n"
-	got, err := HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatus: status + held})})
+	got, err := HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: status + held})})
 	require.NoError(t, err)
-	require.Equal(t, []Package{{"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"carbonio-mta", "", "hold", installed}}, got)
+	require.Equal(t, []Package{{"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"carbonio-mta", "", "hold", stateInstalled}}, got)
 	got, err = HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.NoError(t, err, "rpm knows neither")
 	require.Empty(t, got)
@@ -63,9 +63,9 @@ func TestOfCarbonio(t *testing.T) {
 }
 
 func TestDpkgUnreadable(t *testing.T) {
-	_, err := InstalledNames(t.Context(), checks.Host{Files: fstest.MapFS{dpkgStatus: {Mode: fs.ModeNamedPipe}}})
+	_, err := InstalledNames(t.Context(), checks.Host{Files: fstest.MapFS{dpkgStatusPath: {Mode: fs.ModeNamedPipe}}})
 	require.ErrorContains(t, err, "not a regular file")
-	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatus: strings.Repeat("x", 2<<20)})}
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: strings.Repeat("x", 2<<20)})}
 	_, err = InstalledNames(t.Context(), host)
 	require.ErrorContains(t, err, "token too long")
 }
@@ -80,7 +80,7 @@ func TestRPM(t *testing.T) {
 	require.Equal(t, []string{"bash", "kernel"}, got)
 	all, err := List(t.Context(), host)
 	require.NoError(t, err)
-	require.Equal(t, []Package{{"bash", "5.1.8-9", "", installed}, {"kernel", "5.14.0-1", "", installed}, {"kernel", "5.14.0-2", "", installed}}, all)
+	require.Equal(t, []Package{{"bash", "5.1.8-9", "", stateInstalled}, {"kernel", "5.14.0-1", "", stateInstalled}, {"kernel", "5.14.0-2", "", stateInstalled}}, all)
 
 	host.Run = checkstest.FakeCommands(nil)
 	_, err = InstalledNames(t.Context(), host)
@@ -91,7 +91,7 @@ func FuzzReadStatus(f *testing.F) {
 	f.Add(status)
 	f.Add("Package: \nStatus: a b c\r\n\n: \nPackage")
 	f.Fuzz(func(t *testing.T, text string) {
-		all, _ := readStatus(strings.NewReader(text))
+		all, _ := parseDpkgStatus(strings.NewReader(text))
 		for _, p := range all {
 			require.NotEmpty(t, p.Name)
 			require.Contains(t, text, "Package: "+p.Name)
@@ -102,7 +102,7 @@ func FuzzReadStatus(f *testing.F) {
 func FuzzHolding(f *testing.F) {
 	f.Add("1: POSIX  ADVISORY  WRITE 4711 fe:00:7 0 EOF\n")
 	f.Fuzz(func(t *testing.T, locks string) {
-		for _, h := range holding(checks.Host{Files: checkstest.FakeFiles(nil)}, locks, 7) {
+		for _, h := range parseLockHolders(checks.Host{Files: checkstest.FakeFiles(nil)}, locks, 7) {
 			require.Contains(t, locks, fmt.Sprint(h.PID))
 		}
 	})

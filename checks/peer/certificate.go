@@ -1,48 +1,46 @@
 package peer
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
-	"io"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
-
-	"carbonio-check/checks"
 )
 
-// maxNames bounds the names of a certificate that are kept.
-const maxNames = 50
+const (
+	// maxCertificateNames limits how many of a certificate's host names and addresses are recorded.
+	maxCertificateNames = 50
+	// maxChainLength limits how many certificates of a presented chain are used to build a path to a root.
+	maxChainLength = 10
+)
 
-// A Certificate is what a server presented in a TLS handshake: facts, from which
-// [Certificate.Fault] determines what is wrong at a given time.
+// A Certificate holds the facts about the certificate that a server presented in a TLS handshake.
+// They do not depend on the current time; [Certificate.Fault] judges them for a given time.
 type Certificate struct {
 	Subject string    `json:"subject,omitempty"`
 	Issuer  string    `json:"issuer,omitempty"`
 	From    time.Time `json:"from,omitzero"`
 	Until   time.Time `json:"until,omitzero"`
-	Names   []string  `json:"names,omitempty"` // of hosts, and addresses
-	// Common is the subject's common name, which libldap still takes where a
-	// certificate holds no other name.
+	// Names are the host names and IP addresses among the subject alternative names.
+	Names []string `json:"names,omitempty"`
+	// Common is the subject's common name. libldap still accepts it if the certificate has no other name.
 	Common string `json:"common,omitempty"`
-	// Ending is the authority of its path that expires before it does.
+	// Ending is the subject of a CA in the chain that expires before the certificate itself.
 	Ending string `json:"ending,omitempty"`
-	// Untrusted is why it is not trusted, whatever the time.
+	// Untrusted is the reason why the certificate is not trusted at any time.
 	Untrusted string `json:"untrusted,omitempty"`
-	// Misnamed says that it is not for the name that was asked for.
+	// Misnamed is set if the certificate does not cover the requested host name.
 	Misnamed bool `json:"misnamed,omitempty"`
-	// None: the server presented no certificate.
+	// None is set if the server presented no certificate.
 	None bool `json:"none,omitempty"`
 }
 
-// CertificateFault is what is wrong with a certificate.
+// A CertificateFault is a reason why clients reject a certificate. The zero value means that there is none.
 type CertificateFault string
 
-// The faults; the zero value is none.
+// The faults that [Certificate.Fault] can return.
 const (
 	Expired       CertificateFault = "expired"
 	NotYetValid   CertificateFault = "not yet valid"
@@ -51,127 +49,149 @@ const (
 	NoCertificate CertificateFault = "none"
 )
 
-// ExamineCertificate describes the certificate that a server showed for a name, and whether
-// the roots vouch for it at any time within its dates. Its dates are those of its whole
-// path: it ends with the first of its authorities.
+// ExamineCertificate returns the facts about a chain that a server presented for a host name, including whether the
+// roots trust it at any time. The validity period is that of the whole path, so it ends when the first CA expires.
 func ExamineCertificate(chain []*x509.Certificate, name string, roots *x509.CertPool) Certificate {
 	if len(chain) == 0 {
 		return Certificate{None: true}
 	}
+
 	leaf := chain[0]
-	c := Certificate{
-		Subject: leaf.Subject.String(), Issuer: leaf.Issuer.String(), Common: leaf.Subject.CommonName,
+	certificate := Certificate{
+		Subject:  leaf.Subject.String(),
+		Issuer:   leaf.Issuer.String(),
+		Common:   leaf.Subject.CommonName,
+		Names:    alternativeNames(leaf),
+		Misnamed: leaf.VerifyHostname(name) != nil,
 	}
-	c.Names = slices.Clone(leaf.DNSNames)
-	for _, ip := range leaf.IPAddresses {
-		c.Names = append(c.Names, ip.String())
-	}
-	c.Names = c.Names[:min(len(c.Names), maxNames)]
-	c.Misnamed = leaf.VerifyHostname(name) != nil
-	chain = chain[:min(len(chain), maxChain)]
-	path, err := lasting(chain, roots)
-	if expired(err) {
-		path, err = undated(chain, roots)
+
+	chain = chain[:min(len(chain), maxChainLength)]
+	path, err := findLongestLivedPath(chain, roots)
+	if isDateError(err) {
+		path, err = findPathIgnoringDates(chain, roots)
 	}
 	if err != nil {
-		c.From, c.Until = dates(chain)
-		c.Untrusted = err.Error()
-		return c
+		certificate.From, certificate.Until = commonValidity(chain)
+		certificate.Untrusted = err.Error()
+		return certificate
 	}
-	c.From, c.Until = dates(path)
-	if i := slices.IndexFunc(path, func(p *x509.Certificate) bool { return p.NotAfter.Equal(c.Until) }); i > 0 {
-		c.Ending = path[i].Subject.String()
+
+	certificate.From, certificate.Until = commonValidity(path)
+	firstToExpire := slices.IndexFunc(path, func(c *x509.Certificate) bool { return c.NotAfter.Equal(certificate.Until) })
+	if firstToExpire > 0 {
+		certificate.Ending = path[firstToExpire].Subject.String()
 	}
-	return c
+	return certificate
 }
 
-// maxChain bounds how many certificates of a chain are tried as parts of a path.
-const maxChain = 10
-
-// lasting is the path from a certificate to a root that lasts longest, or why nobody vouches
-// for it at any time. An authority has dates of its own, so each moment is tried at which a
-// certificate of the chain begins or ends.
-func lasting(chain []*x509.Certificate, roots *x509.CertPool) (best []*x509.Certificate, untrusted error) {
-	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
-	first, last := dates(chain)
-	moments := []time.Time{first.Add(last.Sub(first) / 2)}
-	for i, c := range chain {
-		moments = append(moments, c.NotAfter, c.NotBefore)
-		if i > 0 {
-			options.Intermediates.AddCert(c)
-		}
+func alternativeNames(certificate *x509.Certificate) []string {
+	names := slices.Clone(certificate.DNSNames)
+	for _, ip := range certificate.IPAddresses {
+		names = append(names, ip.String())
 	}
-	var until time.Time
-	for _, options.CurrentTime = range moments {
+	return names[:min(len(names), maxCertificateNames)]
+}
+
+// findLongestLivedPath returns the path to a root that stays valid longest, or an error if none is valid at any time.
+// Each CA has its own validity period, so it tries every moment at which a certificate of the chain starts or ends.
+func findLongestLivedPath(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
+	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+	for _, intermediate := range chain[1:] {
+		options.Intermediates.AddCert(intermediate)
+	}
+
+	from, until := commonValidity(chain)
+	moments := []time.Time{from.Add(until.Sub(from) / 2)}
+	for _, certificate := range chain {
+		moments = append(moments, certificate.NotAfter, certificate.NotBefore)
+	}
+
+	var best []*x509.Certificate
+	var bestUntil time.Time
+	var verifyErr error
+	for _, moment := range moments {
+		options.CurrentTime = moment
 		paths, err := chain[0].Verify(options)
-		if err != nil && (!expired(err) || untrusted == nil) {
-			untrusted = err
+
+		// Prefer any other error to one about dates, which may only be due to the moment that we chose.
+		if err != nil && (verifyErr == nil || !isDateError(err)) {
+			verifyErr = err
 		}
+
 		for _, path := range paths {
-			if _, end := dates(path); end.After(until) {
-				best, until = path, end
+			if _, pathUntil := commonValidity(path); pathUntil.After(bestUntil) {
+				best, bestUntil = path, pathUntil
 			}
 		}
 	}
+
 	if best == nil {
-		return nil, cmp.Or(untrusted, errors.New("it was never valid"))
+		return nil, cmp.Or(verifyErr, errors.New("it was never valid"))
 	}
 	return best, nil
 }
 
-func expired(err error) bool {
+// isDateError reports whether verification failed because a certificate was expired or not yet valid.
+func isDateError(err error) bool {
 	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
 	return ok && invalid.Reason == x509.Expired
 }
 
-// undated is a path whose certificates are never valid all at once: an authority ended before
-// what it signed began. crypto/x509 is given copies without dates, and a moment that suits the root.
-func undated(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
+// findPathIgnoringDates returns a path whose certificates are never all valid at once, because a CA expired before
+// the certificate that it signed became valid. crypto/x509 cannot skip the date check, so it is given copies that
+// are valid for ever, and a moment at which the root is valid.
+func findPathIgnoringDates(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: chain[0].NotBefore}
-	copies, originals := make([]x509.Certificate, len(chain)), map[*x509.Certificate]*x509.Certificate{}
-	for i, c := range chain {
-		copies[i], originals[&copies[i]] = *c, c
-		copies[i].NotBefore, copies[i].NotAfter = time.Time{}, time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)
-		if !IsSelfSigned(c) {
+	copies := make([]x509.Certificate, len(chain))
+	originals := map[*x509.Certificate]*x509.Certificate{}
+	for i, certificate := range chain {
+		copies[i] = *certificate
+		copies[i].NotBefore = time.Time{}
+		copies[i].NotAfter = time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)
+		originals[&copies[i]] = certificate
+		if !IsSelfSigned(certificate) {
 			options.Intermediates.AddCert(&copies[i])
 		}
 	}
+
 	paths, err := copies[0].Verify(options)
-	if invalid, _ := errors.AsType[x509.CertificateInvalidError](err); expired(err) {
+	if isDateError(err) {
+		// Only the root still has its dates, so try again on its last day.
+		invalid, _ := errors.AsType[x509.CertificateInvalidError](err)
 		options.CurrentTime = invalid.Cert.NotAfter
 		paths, err = copies[0].Verify(options)
 	}
 	if err != nil {
 		return nil, err
 	}
-	for i, c := range paths[0] {
-		paths[0][i] = cmp.Or(originals[c], c)
+
+	path := paths[0]
+	for i, certificate := range path {
+		path[i] = cmp.Or(originals[certificate], certificate)
 	}
-	return paths[0], nil
+	return path, nil
 }
 
-// dates are those between which all certificates are valid.
-func dates(chain []*x509.Certificate) (from, until time.Time) {
+// commonValidity returns the period during which all certificates of a chain are valid.
+func commonValidity(chain []*x509.Certificate) (from, until time.Time) {
 	from, until = chain[0].NotBefore, chain[0].NotAfter
-	for _, c := range chain[1:] {
-		if c.NotBefore.After(from) {
-			from = c.NotBefore
+	for _, certificate := range chain[1:] {
+		if certificate.NotBefore.After(from) {
+			from = certificate.NotBefore
 		}
-		if c.NotAfter.Before(until) {
-			until = c.NotAfter
+		if certificate.NotAfter.Before(until) {
+			until = certificate.NotAfter
 		}
 	}
 	return from, until
 }
 
-// HasOnlyCommonName says whether the certificate holds no name but a common one, which is
-// the name asked for.
+// HasOnlyCommonName reports whether the given name is the certificate's common name, and it has no other names.
 func (c Certificate) HasOnlyCommonName(name string) bool {
 	return len(c.Names) == 0 && strings.EqualFold(c.Common, name)
 }
 
-// Fault says what is wrong with the certificate at a time: the first of the
-// dates, the authority and the name.
+// Fault returns the certificate's first fault at a given time. It checks the dates, then the CA, then the name.
 func (c Certificate) Fault(at time.Time) CertificateFault {
 	switch {
 	case c.None:
@@ -188,7 +208,7 @@ func (c Certificate) Fault(at time.Time) CertificateFault {
 	return ""
 }
 
-// DescribeFault say what is wrong with the certificate at a time: "expired on 2026-03-01"; empty where nothing is.
+// DescribeFault returns the fault as the end of a sentence, such as "expired on 2026-03-01", or "" if there is none.
 func (c Certificate) DescribeFault(at time.Time, name string) string {
 	switch c.Fault(at) {
 	case NoCertificate:
@@ -205,94 +225,10 @@ func (c Certificate) DescribeFault(at time.Time, name string) string {
 	return ""
 }
 
-// FormatValidFrom is the day from which the certificate is valid, with the hour where that is near.
+// FormatValidFrom returns the date from which the certificate is valid, with the time if that is less than a day away.
 func (c Certificate) FormatValidFrom(at time.Time) string {
 	if c.From.Sub(at) < 24*time.Hour {
 		return c.From.UTC().Format("2006-01-02 15:04 UTC")
 	}
 	return c.From.UTC().Format(time.DateOnly)
-}
-
-// hungUp says whether the peer closed the connection.
-func hungUp(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
-}
-
-const (
-	// caFolder holds every authority that Carbonio trusts, its own among them (CCU zmcertmgr).
-	caFolder = "opt/zextras/conf/ca"
-	// maxCAs bounds how many files of it are read.
-	maxCAs = 64
-)
-
-// SystemRoots are the authorities that the system trusts; none where it names none.
-func SystemRoots() *x509.CertPool {
-	roots, err := x509.SystemCertPool()
-	if err != nil {
-		return x509.NewCertPool()
-	}
-	return roots
-}
-
-// TrustedRoots are the authorities that the system and Carbonio trust, and how many
-// files of the latter there were to read.
-func TrustedRoots(h checks.Host) (roots *x509.CertPool, carbonio int) {
-	roots = SystemRoots()
-	for _, text := range authorities(h) {
-		if roots.AppendCertsFromPEM([]byte(text)) {
-			carbonio++
-		}
-	}
-	return roots, carbonio
-}
-
-// SelfSignedRoots are those of the Roots that sign themselves. Carbonio keeps the intermediate
-// certificates of a commercial one beside them (CCU zmcertmgr installCA), which its own
-// nodes then know, and no other client does.
-func SelfSignedRoots(h checks.Host) *x509.CertPool {
-	anchors := SystemRoots()
-	for _, text := range authorities(h) {
-		found, _ := ParseCertificates(text) // what cannot be read is no anchor
-		for _, c := range found {
-			if IsSelfSigned(c) {
-				anchors.AddCert(c)
-			}
-		}
-	}
-	return anchors
-}
-
-// authorities are the files of those that Carbonio trusts, as far as they can be read.
-func authorities(h checks.Host) []string {
-	if h.Files == nil {
-		return nil
-	}
-	var out []string
-	files, _ := h.Glob(caFolder + "/*") // what may not be read is no anchor
-	for _, file := range files[:min(len(files), maxCAs)] {
-		if text, err := h.ReadFile(file); err == nil {
-			out = append(out, text)
-		}
-	}
-	return out
-}
-
-// IsSelfSigned says whether a certificate names itself as its authority.
-func IsSelfSigned(c *x509.Certificate) bool { return bytes.Equal(c.RawIssuer, c.RawSubject) }
-
-// ParseCertificates reads the certificates of a text in PEM format, and says why one of
-// them cannot be read.
-func ParseCertificates(text string) (out []*x509.Certificate, err error) {
-	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		c, wrong := x509.ParseCertificate(block.Bytes)
-		if wrong != nil {
-			err = wrong
-			continue
-		}
-		out = append(out, c)
-	}
-	return out, err
 }

@@ -1,9 +1,18 @@
+// Package peer helps probes to talk to other machines, none of which is trusted.
+//
+// A connection that fails is a fact about the peer, which a probe records as a [Contact]. A failure of our own, such
+// as running out of file descriptors, is an error and must never be blamed on the peer. [ClassifyDialError] and
+// [ClassifyIOError] tell the two apart.
+//
+// The package also has an [HTTPClient] with size limits, reads the greetings of SSH and mail servers
+// ([FetchGreeting]), and records TLS certificates so that a judge can evaluate them later ([ExamineCertificate]).
 package peer
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -13,34 +22,32 @@ import (
 	"carbonio-check/checks"
 )
 
-// A Contact is how an attempt to speak with somebody ended. The zero value means
-// that nothing was attempted.
+// A Contact is the outcome of an attempt to talk to a peer. The zero value means that no attempt was made.
 type Contact struct {
 	State ContactState `json:"state,omitempty"`
-	// By is who sent the ICMP message that rejected the attempt.
+	// By is the sender of the ICMP message that rejected the attempt.
 	By netip.Addr `json:"by,omitzero"`
-	// Words are the peer's, the router's or the kernel's own.
+	// Words holds the details that the peer, a router or the kernel reported.
 	Words string `json:"words,omitempty"`
 }
 
-// ContactState is how far an attempt came.
+// A ContactState says how far a connection attempt got. Observations store the values, so they must not change.
 type ContactState string
 
-// The states.
+// The states of a [Contact].
 const (
-	Open             ContactState = "open"        // the connection was accepted, or the peer responded
-	Refused          ContactState = "refused"     // the machine itself refused: nothing listens
-	NoResponse       ContactState = "silent"      // nothing came back
-	Rejected         ContactState = "rejected"    // an ICMP message came back instead
-	Unreachable      ContactState = "unreachable" // our own kernel knows no way
-	AcceptsButSilent ContactState = "mute"        // accepts connections, but does not respond
-	HungUp           ContactState = "hung-up"     // accepts connections, and closes them without a response
-	WrongProtocol    ContactState = "stranger"    // responds, in another protocol: Words say which is missing
-	ConnectionBroken ContactState = "broken"      // the connection broke off: Words say how
+	Open             ContactState = "open"        // the peer accepted the connection, or responded
+	Refused          ContactState = "refused"     // the peer's machine refused the connection, because nothing listens
+	NoResponse       ContactState = "silent"      // the connection attempt timed out
+	Rejected         ContactState = "rejected"    // an ICMP error came back
+	Unreachable      ContactState = "unreachable" // our own kernel has no route, or blocks the packet
+	AcceptsButSilent ContactState = "mute"        // the peer accepted the connection, but never responded
+	HungUp           ContactState = "hung-up"     // the peer accepted the connection, and closed it without a response
+	WrongProtocol    ContactState = "stranger"    // the peer responded, but not in the expected protocol
+	ConnectionBroken ContactState = "broken"      // the connection failed for another reason, given in Contact.Words
 )
 
-// ReachedHost says whether the machine itself gave a sign: a firewall in between, or
-// nobody, did not.
+// ReachedHost reports whether the peer's machine itself reacted, as opposed to a firewall on the way or nobody.
 func (c Contact) ReachedHost() bool {
 	switch c.State {
 	case Open, Refused, AcceptsButSilent, HungUp, WrongProtocol, ConnectionBroken:
@@ -49,8 +56,8 @@ func (c Contact) ReachedHost() bool {
 	return false
 }
 
-// String is the contact in words, as what is said of the peer: "does not
-// respond". An open one has none.
+// String returns the outcome as the end of a sentence about the peer, such as "does not respond".
+// It returns "" for an open connection.
 func (c Contact) String() string {
 	switch c.State {
 	case Refused:
@@ -73,64 +80,75 @@ func (c Contact) String() string {
 	return ""
 }
 
-// ClassifyDialError is how a dial ended. An error of our own making, such as too many open
-// files or the end of the run, says nothing of the peer and is returned.
+// ClassifyDialError converts the error of a dial, which may be nil, to a Contact.
+// It returns an error instead if the cause was on our side, such as too many open files or an interrupted run.
 func ClassifyDialError(ctx context.Context, err error) (Contact, error) {
-	var icmp *checks.RejectedError
-	var unnamed *net.DNSError
+	rejection, wasRejected := errors.AsType[*checks.RejectedError](err)
+	_, lookupFailed := errors.AsType[*net.DNSError](err) // then the peer was never dialled
+
 	switch {
 	case err == nil:
 		return Contact{State: Open}, nil
 	case errors.Is(ctx.Err(), context.Canceled):
 		return Contact{}, ctx.Err()
-	case checks.IsResourceExhausted(err), errors.As(err, &unnamed): // without an address, nobody was dialled
+	case checks.IsResourceExhausted(err), lookupFailed:
 		return Contact{}, err
-	case errors.As(err, &icmp):
-		return Contact{State: Rejected, By: icmp.By, Words: icmp.Reason}, nil
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return Contact{State: Refused}, nil
-	case errors.Is(err, syscall.ECONNRESET):
+	case wasRejected:
+		return Contact{State: Rejected, By: rejection.By, Words: rejection.Reason}, nil
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ECONNRESET):
 		return Contact{State: Refused}, nil
 	case errors.Is(err, syscall.EHOSTUNREACH):
 		return Contact{State: Unreachable, Words: "no route to host"}, nil
 	case errors.Is(err, syscall.ENETUNREACH):
 		return Contact{State: Unreachable, Words: "network is unreachable"}, nil
-	case notSent(err) != "":
-		return Contact{State: Unreachable, Words: notSent(err)}, nil
-	case timedOut(err), ctx.Err() != nil:
+	case localSendFailure(err) != "":
+		return Contact{State: Unreachable, Words: localSendFailure(err)}, nil
+	case isTimeout(err), ctx.Err() != nil:
 		return Contact{State: NoResponse}, nil
 	}
 	return Contact{}, err
 }
 
-// notSent is why our own kernel keeps a packet, by the errors of ip-route(8) and netfilter; empty
-// for any other error. Over IPv6 the same ones mean a missing zone, or a router's refusal.
-func notSent(err error) string {
-	call, ok := errors.AsType[*os.SyscallError](err)
-	op, dialled := errors.AsType[*net.OpError](err)
+// localSendFailure returns the reason why our own kernel refused to send a packet, or "" for any other error.
+// The error numbers are those of ip-route(8) and netfilter. They apply only to IPv4: over IPv6 the same numbers mean
+// a missing zone or a router's refusal.
+func localSendFailure(err error) string {
+	syscallErr, ok := errors.AsType[*os.SyscallError](err)
+	if !ok {
+		return ""
+	}
+	if opErr, ok := errors.AsType[*net.OpError](err); ok && opErr.Addr != nil && !isIPv4(opErr.Addr) {
+		return ""
+	}
+
 	switch {
-	case !ok, dialled && op.Addr != nil && !isIPv4(op.Addr):
-	case call.Syscall == "connect" && errors.Is(err, syscall.EINVAL):
+	case syscallErr.Syscall == "connect" && errors.Is(err, syscall.EINVAL):
 		return checks.StopBlackholeRoute
-	case call.Syscall == "connect" && errors.Is(err, syscall.EACCES):
+	case syscallErr.Syscall == "connect" && errors.Is(err, syscall.EACCES):
 		return checks.StopProhibitRoute
-	case call.Syscall == "write" && errors.Is(err, syscall.EPERM):
+	case syscallErr.Syscall == "write" && errors.Is(err, syscall.EPERM):
 		return checks.StopLocalFirewall
 	}
 	return ""
 }
 
-func isIPv4(a net.Addr) bool {
-	at, err := netip.ParseAddrPort(a.String())
-	return err == nil && at.Addr().Is4()
+func isIPv4(address net.Addr) bool {
+	addrPort, err := netip.ParseAddrPort(address.String())
+	return err == nil && addrPort.Addr().Is4()
 }
 
-// DialEach is the Connect of a [Network] that can only dial: it dials each of the ports.
-func DialEach(ctx context.Context, dial func(ctx context.Context, network, address string) (net.Conn, error), address netip.Addr, ports []int) []error {
+// DialEach dials all ports concurrently and returns an error for each.
+// It implements the method Connect for a [checks.Network] that can only dial.
+func DialEach(
+	ctx context.Context,
+	dial func(ctx context.Context, network, address string) (net.Conn, error),
+	address netip.Addr,
+	ports []int,
+) []error {
 	errs := make([]error, len(ports))
-	var all sync.WaitGroup
+	var dials sync.WaitGroup
 	for i, port := range ports {
-		all.Go(func() {
+		dials.Go(func() {
 			conn, err := dial(ctx, "tcp", netip.AddrPortFrom(address, uint16(port)).String())
 			if err == nil {
 				conn.Close()
@@ -138,12 +156,13 @@ func DialEach(ctx context.Context, dial func(ctx context.Context, network, addre
 			errs[i] = err
 		})
 	}
-	all.Wait()
+
+	dials.Wait()
 	return errs
 }
 
-// ClassifyIOError is how a conversation over a connection that was accepted ended, when
-// it ended with an error. What is ours is returned, as by [Dialled].
+// ClassifyIOError converts the error of a read or write on an established connection, which may be nil, to a Contact.
+// Like [ClassifyDialError], it returns an error instead if the cause was on our side.
 func ClassifyIOError(ctx context.Context, err error) (Contact, error) {
 	switch {
 	case err == nil:
@@ -152,18 +171,25 @@ func ClassifyIOError(ctx context.Context, err error) (Contact, error) {
 		return Contact{}, ctx.Err()
 	case checks.IsResourceExhausted(err):
 		return Contact{}, err
-	case timedOut(err), ctx.Err() != nil:
+	case isTimeout(err), ctx.Err() != nil:
 		return Contact{State: AcceptsButSilent}, nil
-	case hungUp(err):
+	case isClosedByPeer(err):
 		return Contact{State: HungUp}, nil
 	}
-	if op, ok := errors.AsType[*net.OpError](err); ok {
-		err = op.Err // without our own address and port, which are others each time
+
+	// Leave out our own address and port, which would make the text differ in every run.
+	if opErr, ok := errors.AsType[*net.OpError](err); ok {
+		err = opErr.Err
 	}
 	return Contact{State: ConnectionBroken, Words: err.Error()}, nil
 }
 
-func timedOut(err error) bool {
-	var timeout net.Error
-	return errors.Is(err, os.ErrDeadlineExceeded) || errors.As(err, &timeout) && timeout.Timeout()
+func isTimeout(err error) bool {
+	netErr, isNetErr := errors.AsType[net.Error](err)
+	return errors.Is(err, os.ErrDeadlineExceeded) || isNetErr && netErr.Timeout()
+}
+
+func isClosedByPeer(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }

@@ -1,5 +1,3 @@
-// Package greeting reads how a server begins whose protocol has it speak first. It
-// tells a server of that protocol from anything else that listens.
 package peer
 
 import (
@@ -10,82 +8,84 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xtime"
 )
 
-// How the greeting of a protocol begins.
+// The prefixes of the first line that a server of each protocol sends.
 const (
 	SSHGreeting  = "SSH-" // RFC 4253
-	SMTPGreeting = "220"  // RFC 5321; postscreen sends "220-" first, and the rest seconds later
+	SMTPGreeting = "220"  // RFC 5321; Postfix's postscreen sends "220-" first, and the rest seconds later
 	LMTPGreeting = "220"  // RFC 2033
 	POP3Greeting = "+OK"  // RFC 1939
 	IMAPGreeting = "* OK" // RFC 9051
-	// XMPPGreeting waits for the client's stream (RFC 6120).
+	// XMPPGreeting is sent only after the client has opened its own stream (RFC 6120).
 	XMPPGreeting = "<stream:stream"
 )
 
-// declaration is what some servers of XMPP have before the stream, and some have not.
-const declaration = "<?xml version='1.0'?>"
+// xmlDeclaration precedes the greeting of some XMPP servers.
+const xmlDeclaration = "<?xml version='1.0'?>"
 
 const (
-	// A server that takes no more connections hangs up on some of them, as sshd does with
-	// those of many nodes at once (MaxStartups): it is asked again.
-	tries = 3
-	again = 400 * time.Millisecond
-	// maxBytes bounds what is read of a greeting, and maxLine what is kept of it.
-	maxBytes = 4 << 10
-	maxLine  = 100
+	// maxGreetingAttempts allows retries, because a busy server drops some connections.
+	// sshd does so when many nodes connect at once (see MaxStartups in sshd_config(5)).
+	maxGreetingAttempts = 3
+	greetingRetryDelay  = 400 * time.Millisecond
+
+	// maxGreetingSize limits how many bytes are read while waiting for the greeting.
+	maxGreetingSize = 4 << 10
+	// maxGreetingLineSize limits how many bytes of the greeting are recorded.
+	maxGreetingLineSize = 100
 )
 
-// FetchGreeting connects to an address and reads the greeting, again where the server may only be
-// busy. The line is what it greeted with, and empty unless it began as it must; then the
-// contact says how it ended, and what a [Stranger] said instead.
-func FetchGreeting(ctx context.Context, network checks.Network, address, begins string) (line string, c Contact, err error) {
-	for try := 1; ; try++ {
-		line, c, err = once(ctx, network, address, begins)
-		if try == tries || err != nil || c.State != HungUp && c.State != WrongProtocol && c.State != ConnectionBroken {
-			return line, c, err
-		}
-		select {
-		case <-time.After(again):
-		case <-ctx.Done():
-			return line, c, nil
+// FetchGreeting connects to a TCP address and returns the server's greeting, which must start with prefix.
+// It retries if the server may merely be busy. If no greeting arrives, the line is empty, and the contact gives the
+// reason. For [WrongProtocol], the contact quotes the first line that the server sent instead.
+func FetchGreeting(
+	ctx context.Context, network checks.Network, address, prefix string,
+) (line string, contact Contact, err error) {
+	for attempt := 1; ; attempt++ {
+		line, contact, err = fetchGreetingOnce(ctx, network, address, prefix)
+
+		mayBeBusy := contact.State == HungUp || contact.State == WrongProtocol || contact.State == ConnectionBroken
+		if err != nil || !mayBeBusy || attempt == maxGreetingAttempts || !xtime.Sleep(ctx, greetingRetryDelay) {
+			return line, contact, err
 		}
 	}
 }
 
-func once(ctx context.Context, network checks.Network, address, begins string) (string, Contact, error) {
+func fetchGreetingOnce(ctx context.Context, network checks.Network, address, prefix string) (string, Contact, error) {
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := ClassifyDialError(ctx, err)
-		return "", c, err
+		contact, err := ClassifyDialError(ctx, err)
+		return "", contact, err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	return ReadGreeting(ctx, bufio.NewReader(conn), begins)
+
+	stopWatching := context.AfterFunc(ctx, func() { conn.Close() })
+	defer stopWatching()
+
+	return ReadGreeting(ctx, bufio.NewReader(conn), prefix)
 }
 
-// ReadGreeting reads the greeting from a connection, which is closed when the context ends, and
-// no further. Lines may come before it (RFC 4253, 4.2).
-func ReadGreeting(ctx context.Context, in *bufio.Reader, begins string) (line string, c Contact, err error) {
-	var first string
-	for read := 0; read < maxBytes; {
-		part, _, err := in.ReadLine() // of a line that is too long, the next part
-		switch {
-		case err != nil && first == "":
-			c, err := ClassifyIOError(ctx, cmp.Or(ctx.Err(), err))
-			return "", c, err
-		case err != nil:
-			return "", Contact{State: WrongProtocol, Words: kept(first)}, nil
-		case strings.HasPrefix(strings.TrimPrefix(string(part), declaration), begins):
-			return kept(string(part)), Contact{State: Open}, nil
+// ReadGreeting reads lines up to the first one that starts with prefix; other lines may precede it (RFC 4253, 4.2).
+// The results are those of [FetchGreeting]. The caller must close the connection when ctx ends.
+func ReadGreeting(ctx context.Context, reader *bufio.Reader, prefix string) (line string, contact Contact, err error) {
+	var firstLine string
+	for bytesRead := 0; bytesRead < maxGreetingSize; {
+		current, _, err := reader.ReadLine() // an overlong line arrives in parts
+		if err != nil && firstLine == "" {
+			contact, err := ClassifyIOError(ctx, cmp.Or(ctx.Err(), err))
+			return "", contact, err
 		}
-		first = cmp.Or(first, string(part))
-		read += len(part) + 1
-	}
-	return "", Contact{State: WrongProtocol, Words: kept(first)}, nil
-}
+		if err != nil {
+			break
+		}
 
-// kept is as much of a line as is kept of it.
-func kept(line string) string {
-	return strings.ToValidUTF8(line[:min(len(line), maxLine)], "")
+		if strings.HasPrefix(strings.TrimPrefix(string(current), xmlDeclaration), prefix) {
+			return truncateUTF8(string(current), maxGreetingLineSize), Contact{State: Open}, nil
+		}
+		firstLine = cmp.Or(firstLine, string(current))
+		bytesRead += len(current) + 1
+	}
+	return "", Contact{State: WrongProtocol, Words: truncateUTF8(firstLine, maxGreetingLineSize)}, nil
 }

@@ -2,7 +2,8 @@ package systemd
 
 import "fmt"
 
-// SystemctlIfExists is a command of systemctl, such as "enable --now", that does nothing where its unit is gone.
+// SystemctlIfExists returns a shell command that runs "systemctl VERB UNIT", and does nothing if the unit is gone.
+// The verb may include options, as in "enable --now".
 func SystemctlIfExists(verb, unit string) string {
 	return fmt.Sprintf("if systemctl cat %s >/dev/null; then systemctl %s %[1]s; fi", unit, verb)
 }

@@ -1,4 +1,5 @@
-// Package systemd asks systemd for the state of units.
+// Package systemd queries the state of systemd units for probes. Each function runs "systemctl show" once for all
+// units, which needs no root.
 package systemd
 
 import (
@@ -7,57 +8,67 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// A Unit is one of systemd, in systemd's own words.
+// A Unit is the state of a systemd unit, in systemd's own terms.
 type Unit struct {
 	Name   string `json:"name"`
-	Load   string `json:"load"`           // "loaded", "masked", [Missing]
-	File   string `json:"file,omitempty"` // "enabled", "disabled", "masked", …
-	Active string `json:"active"`         // "active", "activating", "inactive", "failed", …
-	Sub    string `json:"sub"`            // "running", "exited", "dead", …
+	Load   string `json:"load"`           // LoadState, such as "loaded", "masked" or "not-found"
+	File   string `json:"file,omitempty"` // UnitFileState, such as "enabled", "disabled" or "masked"
+	Active string `json:"active"`         // ActiveState, such as "active", "activating", "inactive" or "failed"
+	Sub    string `json:"sub"`            // SubState, such as "running", "exited" or "dead"
 }
 
 // LoadNotFound is the load state of a unit that does not exist.
 const LoadNotFound = "not-found"
 
-// Show asks for units by name or pattern. A name that systemd does not know is [Missing];
-// a pattern finds only units that are loaded.
+const basicProperties = "Id,LoadState,UnitFileState,ActiveState,SubState"
+
+// unitProperties holds the output of "systemctl show" for one unit, by property name.
+type unitProperties map[string]string
+
+// Show returns the state of units, given by name or glob pattern. A name that systemd does not know gives a unit in
+// the state [LoadNotFound]. A pattern matches only units that are loaded.
 func Show(ctx context.Context, host checks.Host, names ...string) ([]Unit, error) {
-	return show(ctx, host, unitProperties, parseUnit, names)
+	units, err := queryProperties(ctx, host, basicProperties, names)
+	return xslices.Map(units, parseUnit), err
 }
 
-const unitProperties = "Id,LoadState,UnitFileState,ActiveState,SubState"
-
-func parseUnit(of map[string]string) Unit {
-	return Unit{of["Id"], of["LoadState"], of["UnitFileState"], of["ActiveState"], of["SubState"]}
-}
-
-// show asks for properties of units, in one call.
-func show[T any](ctx context.Context, host checks.Host, properties string, parse func(map[string]string) T, names []string) ([]T, error) {
-	out, err := host.Run(ctx, "systemctl", append([]string{"show", "--property=" + properties}, names...)...)
-	var units []T
-	for _, of := range blocks(out) {
-		units = append(units, parse(of))
+func parseUnit(properties unitProperties) Unit {
+	return Unit{
+		Name:   properties["Id"],
+		Load:   properties["LoadState"],
+		File:   properties["UnitFileState"],
+		Active: properties["ActiveState"],
+		Sub:    properties["SubState"],
 	}
+}
+
+// queryProperties returns the comma-separated properties for each of the named units.
+func queryProperties(ctx context.Context, host checks.Host, properties string, names []string) ([]unitProperties, error) {
+	output, err := host.Run(ctx, "systemctl", append([]string{"show", "--property=" + properties}, names...)...)
+
+	units := parsePropertyBlocks(output)
 	if err == nil && len(units) == 0 {
 		err = errors.New("systemctl show lists no unit")
 	}
 	return units, err
 }
 
-// blocks reads blocks of NAME=value, with an empty line between them.
-func blocks(show string) []map[string]string {
-	var out []map[string]string
-	for block := range strings.SplitSeq(show, "\n\n") {
-		of := map[string]string{}
+// parsePropertyBlocks parses the output of "systemctl show": NAME=value lines, with an empty line between units.
+func parsePropertyBlocks(output string) []unitProperties {
+	var units []unitProperties
+	for block := range strings.SplitSeq(output, "\n\n") {
+		properties := unitProperties{}
 		for line := range strings.Lines(block) {
-			key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-			of[key] = value
+			name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+			properties[name] = value
 		}
-		if of["Id"] != "" {
-			out = append(out, of)
+
+		if properties["Id"] != "" {
+			units = append(units, properties)
 		}
 	}
-	return out
+	return units
 }

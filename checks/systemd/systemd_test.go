@@ -81,7 +81,7 @@ func FuzzBlocks(f *testing.F) {
 	f.Add(listing + history)
 	f.Add("Id=\n\n=\n\nId=x")
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, of := range blocks(text) {
+		for _, of := range parsePropertyBlocks(text) {
 			require.NotEmpty(t, of["Id"])
 		}
 	})

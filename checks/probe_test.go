@@ -15,12 +15,12 @@ import (
 // What could not be written to a file, or told from another target, is not planned.
 func TestTargetsAreBoundedAndUnique(t *testing.T) {
 	a, b := Target[string]{Name: "a", Address: "1"}, Target[string]{Name: "a", Address: "2"}
-	long := strings.Repeat("x", mostAsk)
+	long := strings.Repeat("x", maxParamsSize)
 	for why, targets := range map[string][]Target[string]{
 		"": {a, b},
 		"port a: a defect in carbonio-check, please report it: the target is listed twice": {a, b, a},
 		"port a: what is asked takes 1048578 bytes, more than 1048576":                     {{Name: "a", Ask: long}},
-		"port " + long[:mostWords] + "…: the name is longer than 4096 bytes":               {{Name: long}},
+		"port " + long[:maxDetailSize] + "…: the name is longer than 4096 bytes":           {{Name: long}},
 	} {
 		l := Probe[string, int]{Kind: "port", Targets: func(Scope, Host) ([]Target[string], error) { return targets, nil }}
 		planned, err := l.Plan(Scope{}, Host{})
@@ -35,8 +35,8 @@ func TestTargetsAreBoundedAndUnique(t *testing.T) {
 
 // A server may say a lot; what it says is cut between two characters.
 func TestAReasonIsShort(t *testing.T) {
-	why := ClassifyError(errors.New("x" + strings.Repeat("é", mostWords)))
-	require.LessOrEqual(t, len(why.Words), mostWords+len("…"))
+	why := ClassifyError(errors.New("x" + strings.Repeat("é", maxDetailSize)))
+	require.LessOrEqual(t, len(why.Words), maxDetailSize+len("…"))
 	require.True(t, utf8.ValidString(why.Words))
 	require.True(t, strings.HasSuffix(why.Words, "é…"))
 }
@@ -55,6 +55,6 @@ func TestShare(t *testing.T) {
 		require.Equal(t, 4*time.Second, left(whole))
 		time.Sleep(6 * time.Second) // of the test's own clock
 		require.Equal(t, time.Second, left(whole))
-		require.Equal(t, patience/2, left(t.Context()), "where there is no deadline")
+		require.Equal(t, defaultTimeLeft/2, left(t.Context()), "where there is no deadline")
 	})
 }

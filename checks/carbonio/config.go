@@ -1,0 +1,120 @@
+package carbonio
+
+import (
+	"cmp"
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+)
+
+const localConfigPath = "/opt/zextras/conf/localconfig.xml"
+
+// ReadAttribute returns the effective value of an attribute, its own or an inherited one, from "carbonio config get".
+// The owner is either "global", or "server" followed by the server's name.
+func ReadAttribute(ctx context.Context, host checks.Host, attribute string, owner ...string) (string, error) {
+	var response struct {
+		Values []struct{ Attribute, Value, InheritedValue string }
+	}
+	args := slices.Concat([]string{"config", "get"}, owner, []string{attribute})
+	if err := RunJSON(ctx, host, &response, args...); err != nil {
+		return "", err
+	}
+
+	for _, entry := range response.Values {
+		if entry.Attribute == attribute {
+			return cmp.Or(entry.Value, entry.InheritedValue), nil
+		}
+	}
+	return "", fmt.Errorf("carbonio config get does not list %s", attribute)
+}
+
+// HasZooKeeper reports whether the node's Kafka keeps its metadata in ZooKeeper, as it did up to Carbonio 25.6.
+func HasZooKeeper(host checks.Host) (bool, error) {
+	properties, err := host.ReadFile("opt/kafka/config/server.properties")
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+
+	for line := range strings.Lines(properties) {
+		if strings.HasPrefix(strings.TrimSpace(line), "zookeeper.connect=") {
+			return true, nil
+		}
+	}
+	return false, err
+}
+
+// LocalConfig returns a value from localconfig.xml, or "" if the key is not set. Only root and zextras may read that
+// file. A password is registered as a secret, so that no observation shows it.
+func LocalConfig(host checks.Host, key string) (string, error) {
+	content, err := host.ReadFile(localConfigPath)
+	if errors.Is(err, fs.ErrPermission) {
+		return "", fmt.Errorf("%w: run carbonio-check as root", err)
+	}
+	if err != nil {
+		return "", err
+	}
+
+	var config struct {
+		Entries []struct {
+			Name  string `xml:"name,attr"`
+			Value string `xml:"value"`
+		} `xml:"key"`
+	}
+	if err := xml.Unmarshal([]byte(content), &config); err != nil {
+		return "", fmt.Errorf("%s cannot be read: %w", localConfigPath, err)
+	}
+
+	for _, entry := range config.Entries {
+		if entry.Name != key {
+			continue
+		}
+
+		value := strings.TrimSpace(entry.Value)
+		if strings.Contains(key, "password") {
+			host.RegisterSecret(value)
+		}
+		return value, nil
+	}
+	return "", nil
+}
+
+// EnabledServices returns the values of zimbraServiceEnabled that LDAP has for this node: "mta", "antivirus".
+func EnabledServices(ctx context.Context, host checks.Host) ([]string, error) {
+	output, err := ServerAttributes(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+	return parseEnabledServices(output)
+}
+
+// ServerAttributes returns the output of "carbonio prov gs" for this node, with zimbraServiceEnabled and the
+// given attributes.
+func ServerAttributes(ctx context.Context, host checks.Host, attributes ...string) (string, error) {
+	server, err := LocalConfig(host, "zimbra_server_hostname")
+	if err != nil {
+		return "", err
+	}
+	return Run(ctx, host, append([]string{"prov", "-l", "gs", server, "zimbraServiceEnabled"}, attributes...)...)
+}
+
+var enabledServicePattern = regexp.MustCompile(`(?mi)^zimbraServiceEnabled:[ \t]*(\S+)`)
+
+// parseEnabledServices returns the services in the output of "carbonio prov gs", which starts with "# name HOST".
+func parseEnabledServices(output string) ([]string, error) {
+	if !strings.Contains("\n"+output, "\n# name ") {
+		return nil, errors.New("carbonio prov gs printed no server")
+	}
+
+	services := []string{}
+	for _, match := range enabledServicePattern.FindAllStringSubmatch(output, -1) {
+		services = append(services, match[1])
+	}
+	return services, nil
+}

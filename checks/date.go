@@ -1,0 +1,48 @@
+package checks
+
+import (
+	"errors"
+	"time"
+)
+
+// A Date is either a whole day in UTC or a point in time. Waivers and maintenance windows start and end at one.
+type Date struct {
+	start      time.Time
+	isWholeDay bool
+}
+
+// rfc3339Minutes is the layout of RFC 3339 without seconds.
+const rfc3339Minutes = "2006-01-02T15:04Z07:00"
+
+// Start returns the first moment of the date.
+func (d Date) Start() time.Time { return d.start }
+
+// End returns the following midnight for a whole day, and otherwise the same time as Start.
+func (d Date) End() time.Time {
+	if d.isWholeDay {
+		return d.start.AddDate(0, 0, 1)
+	}
+	return d.start
+}
+
+// String returns the date in the form "2027-01-31" or "2027-01-31T02:00+01:00".
+func (d Date) String() string {
+	if d.isWholeDay {
+		return d.start.Format(time.DateOnly)
+	}
+	return d.start.Format(rfc3339Minutes)
+}
+
+// MarshalText returns the same text as String.
+func (d Date) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
+
+// UnmarshalText parses a day, or a time with its zone.
+func (d *Date) UnmarshalText(text []byte) error {
+	for _, layout := range []string{time.DateOnly, rfc3339Minutes, time.RFC3339} {
+		if start, err := time.Parse(layout, string(text)); err == nil {
+			*d = Date{start: start, isWholeDay: layout == time.DateOnly}
+			return nil
+		}
+	}
+	return errors.New("want a day, such as 2027-01-31, or a time with its zone, such as 2027-01-31T02:00+01:00")
+}

@@ -1,0 +1,136 @@
+package checks
+
+import (
+	"cmp"
+	"encoding/json"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// An Observation is the encoded result of one probe on one target. It is one line of an observations file.
+type Observation struct {
+	Subject string                  `json:"subject"`
+	Kind    string                  `json:"kind"` // the kind of the probe
+	Target  Target[json.RawMessage] `json:"target"`
+	Vantage string                  `json:"vantage"` // the node that ran the probe
+	At      time.Time               `json:"at"`
+	Took    time.Duration           `json:"took"` // encoded in nanoseconds
+	Data    json.RawMessage         `json:"data,omitempty"`
+	// Unseen is the reason why the data is missing or incomplete, or nil.
+	Unseen *ProbeError `json:"unseen,omitempty"`
+	// Alike lists further targets that had the same parameters and the same data, as most nodes of a large
+	// platform have. At is then the start of the first probe, and Took the duration of the slowest.
+	Alike NodeList `json:"alike,omitempty"`
+}
+
+// A NodeList holds node names with their addresses, in the form "NAME ADDRESS, NAME ADDRESS".
+// A platform's lists can have an entry for each pair of nodes, and a string costs less time and memory than a slice.
+type NodeList string
+
+// Count returns the number of nodes in the list.
+func (l NodeList) Count() int {
+	if l == "" {
+		return 0
+	}
+	return 1 + strings.Count(string(l), ", ")
+}
+
+// All returns an iterator over the names and addresses.
+func (l NodeList) All() iter.Seq2[string, string] {
+	return func(yield func(string, string) bool) {
+		for rest := string(l); rest != ""; {
+			var entry string
+			entry, rest, _ = strings.Cut(rest, ", ")
+
+			name, address, _ := strings.Cut(entry, " ")
+			if !yield(name, address) {
+				return
+			}
+		}
+	}
+}
+
+// Observations holds the observations of one subject from all vantages. A judge reads them with [Probe.Results].
+type Observations struct {
+	byKind map[string][]Observation // each slice is sorted by vantage, then by target
+	cache  resultCache
+}
+
+// NewObservations indexes the observations of one subject. It sorts them by vantage and target, so that a verdict
+// never depends on which probe finished first.
+func NewObservations(observations []Observation) Observations {
+	byKind := GroupObservations(observations, func(o *Observation) string { return o.Kind })
+	for _, ofKind := range byKind {
+		slices.SortStableFunc(ofKind, func(a, b Observation) int {
+			return cmp.Or(
+				cmp.Compare(a.Vantage, b.Vantage),
+				cmp.Compare(a.Target.Node, b.Target.Node),
+				cmp.Compare(a.Target.Name, b.Target.Name),
+				cmp.Compare(a.Target.Address, b.Target.Address),
+			)
+		})
+	}
+	return Observations{byKind: byKind, cache: resultCache{}}
+}
+
+// GroupObservations returns the observations grouped by a key.
+// Observations are large, so it counts each group first and copies every observation only once.
+func GroupObservations(observations []Observation, keyOf func(*Observation) string) map[string][]Observation {
+	sizes := map[string]int{}
+	for i := range observations {
+		sizes[keyOf(&observations[i])]++
+	}
+
+	groups := map[string][]Observation{}
+	for i := range observations {
+		key := keyOf(&observations[i])
+		if groups[key] == nil {
+			groups[key] = make([]Observation, 0, sizes[key])
+		}
+		groups[key] = append(groups[key], observations[i])
+	}
+	return groups
+}
+
+// ByVantage returns an iterator over the vantages in alphabetical order, each with its own observations.
+func (o Observations) ByVantage() iter.Seq2[string, Observations] {
+	return func(yield func(string, Observations) bool) {
+		remaining := maps.Clone(o.byKind)
+		for {
+			vantage, found := firstVantage(remaining)
+			if !found {
+				return
+			}
+
+			ofVantage := Observations{byKind: map[string][]Observation{}, cache: o.cache}
+			for kind, ofKind := range remaining {
+				ofVantage.byKind[kind], remaining[kind] = cutVantage(ofKind, vantage)
+			}
+			if !yield(vantage, ofVantage) {
+				return
+			}
+		}
+	}
+}
+
+// firstVantage returns the alphabetically first vantage that has an observation.
+func firstVantage(byKind map[string][]Observation) (vantage string, found bool) {
+	for _, ofKind := range byKind {
+		if len(ofKind) > 0 && (!found || ofKind[0].Vantage < vantage) {
+			vantage, found = ofKind[0].Vantage, true
+		}
+	}
+	return vantage, found
+}
+
+// cutVantage splits off the leading observations that are from the given vantage.
+func cutVantage(sorted []Observation, vantage string) (ofVantage, rest []Observation) {
+	n := 0
+	for n < len(sorted) && sorted[n].Vantage == vantage {
+		n++
+	}
+	return sorted[:n], sorted[n:]
+}

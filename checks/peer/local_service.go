@@ -1,0 +1,42 @@
+package peer
+
+import (
+	"context"
+	"fmt"
+	"net"
+
+	"carbonio-check/checks"
+)
+
+// LocalServiceNetwork returns a network for sending a secret to a service on this machine. It connects only to
+// processes of root or of the given user, because any user could listen on the port while the service is down.
+func LocalServiceNetwork(host checks.Host, user string) checks.Network {
+	if host.Owner == nil {
+		return host.Network
+	}
+	return ownerCheckingNetwork{Network: host.Network, ownerOf: host.Owner, serviceUser: user}
+}
+
+type ownerCheckingNetwork struct {
+	checks.Network
+	ownerOf     func(net.Conn) (string, error)
+	serviceUser string
+}
+
+func (n ownerCheckingNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := n.Network.Dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+
+	owner, err := n.ownerOf(conn)
+	if err != nil {
+		conn.Close()
+		return nil, fmt.Errorf("not asked: could not check what listens on %s: %w", address, err)
+	}
+	if owner != "root" && owner != n.serviceUser {
+		conn.Close()
+		return nil, fmt.Errorf("not asked: the user %s listens on %s, and not %s", owner, address, n.serviceUser)
+	}
+	return conn, nil
+}

@@ -1,0 +1,252 @@
+package checks
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"time"
+)
+
+// A Probe collects one kind of data from a list of targets.
+//
+// Params holds the input that the probe needs for a target, beyond its name and address; use [NoParams] if there is
+// none. Data holds the collected facts. Both must survive a round trip through JSON.
+//
+// Many things of one kind, such as all ports of a node or all accounts of a mailstore, are one target.
+// The probe then limits the length of its list, because the runner refuses an observation that is too large.
+type Probe[Params, Data any] struct {
+	// Kind names the probe within its module, such as "port". Observations files store it, so it must not change.
+	Kind string
+	// Timeout is the deadline of a probe that needs more time than --timeout gives. Zero means --timeout.
+	Timeout time.Duration
+	// Grace is the extra time that a writing probe gets to undo its changes after its deadline or an interrupt.
+	// See [CleanupContext].
+	Grace time.Duration
+	// Root explains which part of the probe needs root, for example [RootForJournal]. It is empty if no part does.
+	// Run as another user, the probe reports that permission was denied.
+	Root string
+	// Alone makes the probe run last and exclusively. Set it if the probe loads the machine or the network enough to
+	// distort the measurements of others.
+	Alone bool
+	// Optional is set if the probe only helps to explain other results, so that no check is unknown without it.
+	Optional bool
+	// Repeats leaves the parameters out of the observation. Set it if the data already contains them.
+	Repeats bool
+	// Common is set if many nodes of a large platform collect identical data, which is then decoded only once.
+	// A judge must not modify such data.
+	Common bool
+
+	// Targets lists the targets, using the scope and local files. It must be quick and must not use the network.
+	// If it returns an error, all checks that use the probe are unknown.
+	Targets func(Scope, Host) ([]Target[Params], error)
+	// Observe collects the data of one target within the context's deadline. A fault of the target is a fact and
+	// belongs in the data. An error means that the data is missing or incomplete; data returned with it is kept.
+	// Observe must wait for every goroutine that it starts.
+	Observe func(context.Context, Host, Target[Params]) (Data, error)
+	// Certain reports whether the data is conclusive: it cannot be the result of a timeout, so it can be trusted even
+	// if this machine was overloaded. Only the probe can know that, because programs report their own timeouts in
+	// many ways. If Certain is nil, a slow probe that ran during an overload is retried, and then reported as unknown.
+	Certain func(Data) bool
+}
+
+// AlwaysConclusive returns true. Use it as [Probe.Certain] for a probe that only reads the output of programs and
+// returns an error if one of them times out.
+func AlwaysConclusive[Data any](Data) bool { return true }
+
+// Common values of [Probe.Root].
+const (
+	RootForCarbonioCommands = "Carbonio's own commands run as the user zextras" // for probes that call [Host.Zextras]
+	RootForJournal          = "the journal of the system is read"
+)
+
+// NoParams is the parameter type of a probe that needs no parameters.
+type NoParams struct{}
+
+// A Target is one thing that a probe examines. Its name and address together must be unique within the probe.
+type Target[Params any] struct {
+	// Name identifies the target for people: "mbox1.example.com".
+	Name string `json:"name"`
+	// Node is the platform node that the target belongs to, if any.
+	Node string `json:"node,omitempty"`
+	// Address is where the probe connects to: "10.0.0.7:9092". The runner limits concurrent probes of each host.
+	Address string `json:"address,omitempty"`
+	// Ask holds the probe's parameters for this target.
+	Ask Params `json:"ask,omitzero"`
+}
+
+// AnyProbe is a [Probe] with any type arguments. Only *Probe implements it.
+type AnyProbe interface {
+	// Name returns the probe's kind.
+	Name() string
+	// Privilege returns the reason why the probe needs root, or "" if it does not.
+	Privilege() string
+	// Needed reports whether the probe's checks are unknown without it.
+	Needed() bool
+	// Plan returns a runnable probe for each target.
+	Plan(Scope, Host) ([]PlannedProbe, error)
+
+	validate() error
+	// newValues returns pointers to a zero Params and a zero Data, to decode an observation into.
+	newValues() (params, data any)
+}
+
+// A PlannedProbe is a probe that is bound to one target and ready to run. Kind, Timeout, Grace and Alone are copied
+// from the [Probe].
+type PlannedProbe struct {
+	Kind           string
+	Target         Target[json.RawMessage]
+	Timeout, Grace time.Duration
+	Alone          bool
+
+	// Run runs the probe and returns its encoded data.
+	Run func(context.Context, Host) (ProbeOutput, error)
+	// Observe is like Run, but returns only the JSON.
+	Observe func(context.Context, Host) (json.RawMessage, error)
+	// Certain applies [Probe.Certain] to encoded data. It is nil if the probe has no such function.
+	Certain func(json.RawMessage) bool
+}
+
+// A ProbeOutput is the data that one run of a probe collected.
+type ProbeOutput struct {
+	// JSON is the encoded data, or nil if there is none.
+	JSON json.RawMessage
+	// Overloaded is set if the data holds a [ProbeError] with [CodeOverloaded] for one of its parts.
+	Overloaded bool
+}
+
+// Size limits of a single target, in bytes.
+const (
+	maxTargetNameSize = 4 << 10
+	maxParamsSize     = 1 << 20
+)
+
+// reservedKind is the kind of the observation that the runner records if a probe's targets could not be listed.
+const reservedKind = "plan"
+
+// Name returns the probe's kind.
+func (p *Probe[Params, Data]) Name() string { return p.Kind }
+
+// Privilege returns the reason why the probe needs root, or "" if it does not.
+func (p *Probe[Params, Data]) Privilege() string { return p.Root }
+
+// Needed reports whether the probe's checks are unknown without it.
+func (p *Probe[Params, Data]) Needed() bool { return !p.Optional }
+
+// Plan lists the probe's targets and returns a runnable probe for each.
+func (p *Probe[Params, Data]) Plan(scope Scope, host Host) ([]PlannedProbe, error) {
+	targets, err := p.Targets(scope, host)
+	if err != nil {
+		return nil, err
+	}
+
+	planned := make([]PlannedProbe, len(targets))
+	listed := map[targetKey]bool{}
+	for i, target := range targets {
+		key := targetKey{target.Name, target.Address}
+		params, err := encodeParams(target.Ask)
+		if err == nil {
+			err = validateTarget(key, params, listed)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s %s: %w", p.Kind, TruncateDetail(target.Name), err)
+		}
+
+		listed[key] = true
+		planned[i] = p.bind(target, params)
+	}
+	return planned, nil
+}
+
+// bind returns the probe bound to a target whose parameters are already encoded.
+func (p *Probe[Params, Data]) bind(target Target[Params], params json.RawMessage) PlannedProbe {
+	if p.Repeats {
+		params = nil
+	}
+
+	run := func(ctx context.Context, host Host) (ProbeOutput, error) {
+		data, err := p.Observe(ctx, host, target)
+		encoded, err := encodeData(data, err)
+		overloaded := encoded != nil && containsOverloadError(reflect.ValueOf(data))
+		return ProbeOutput{JSON: encoded, Overloaded: overloaded}, err
+	}
+
+	planned := PlannedProbe{
+		Kind:    p.Kind,
+		Target:  Target[json.RawMessage]{Name: target.Name, Node: target.Node, Address: target.Address, Ask: params},
+		Timeout: p.Timeout,
+		Grace:   p.Grace,
+		Alone:   p.Alone,
+		Run:     run,
+		Observe: func(ctx context.Context, host Host) (json.RawMessage, error) {
+			output, err := run(ctx, host)
+			return output.JSON, err
+		},
+	}
+	if p.Certain != nil {
+		planned.Certain = p.isConclusive
+	}
+	return planned
+}
+
+func (p *Probe[Params, Data]) isConclusive(encoded json.RawMessage) bool {
+	var data Data
+	return json.Unmarshal(encoded, &data) == nil && p.Certain(data)
+}
+
+func (p *Probe[Params, Data]) validate() error {
+	switch {
+	case p.Kind == "" || p.Kind == reservedKind:
+		return fmt.Errorf("a probe cannot be of kind %q", p.Kind)
+	case p.Targets == nil:
+		return fmt.Errorf("the probe %q lacks Targets", p.Kind)
+	case p.Observe == nil:
+		return fmt.Errorf("the probe %q lacks Observe", p.Kind)
+	}
+	return nil
+}
+
+func (p *Probe[Params, Data]) newValues() (params, data any) { return new(Params), new(Data) }
+
+// A targetKey identifies a target within one probe.
+type targetKey struct{ name, address string }
+
+// validateTarget returns an error if the target is already listed, or too large for an observations file.
+func validateTarget(key targetKey, params json.RawMessage, listed map[targetKey]bool) error {
+	switch {
+	case listed[key]:
+		return errors.New(DefectMessage("the target is listed twice"))
+	case len(key.name)+len(key.address) > maxTargetNameSize:
+		return fmt.Errorf("the name is longer than %d bytes", maxTargetNameSize)
+	case len(params) > maxParamsSize:
+		return fmt.Errorf("what is asked takes %d bytes, more than %d", len(params), maxParamsSize)
+	}
+	return nil
+}
+
+// encodeParams returns params as JSON, or nil for [NoParams].
+func encodeParams(params any) (json.RawMessage, error) {
+	if _, isEmpty := params.(NoParams); isEmpty {
+		return nil, nil
+	}
+	return json.Marshal(params)
+}
+
+// encodeData returns a probe's data as JSON, together with the probe's error.
+// A zero value that comes with an error means that nothing was collected, so the JSON is nil.
+func encodeData[Data any](data Data, probeErr error) (json.RawMessage, error) {
+	encoded, err := json.Marshal(data)
+	if err != nil {
+		return nil, errors.Join(probeErr, err)
+	}
+
+	if probeErr != nil {
+		var zero Data
+		if encodedZero, err := json.Marshal(zero); err == nil && bytes.Equal(encodedZero, encoded) {
+			return nil, probeErr
+		}
+	}
+	return encoded, probeErr
+}

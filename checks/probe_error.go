@@ -1,0 +1,122 @@
+package checks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// A ProbeError is the reason why a probe collected no data, or only part of it. The zero value means no error.
+// Unlike a Go error, it can be stored in an observation.
+type ProbeError struct {
+	Code ErrorCode `json:"code"`
+	// Words holds the details: the text of the Go error, or of a server's refusal.
+	Words string `json:"words,omitempty"`
+}
+
+// An ErrorCode classifies a [ProbeError]. Observations store the values, so they must not change.
+type ErrorCode string
+
+// The error codes of probes.
+const (
+	CodeNoAddress          ErrorCode = "no-address"  // the target node has no known address
+	CodeTimeout            ErrorCode = "timeout"     // the probe reached its own deadline
+	CodeRunDeadline        ErrorCode = "deadline"    // the whole run reached its deadline
+	CodeInterrupted        ErrorCode = "interrupted" // the user interrupted the run
+	CodePermissionDenied   ErrorCode = "denied"      // the probe needs more privileges
+	CodeOverloaded         ErrorCode = "starved"     // this machine was too busy, or ran out of file descriptors
+	CodeHostUnresponsive   ErrorCode = "host-silent" // not tried, because earlier probes of the address all timed out
+	CodeTooLarge           ErrorCode = "too-large"   // the data exceeds the size limit of an observation
+	CodeObservationMissing ErrorCode = "missing"     // the observations file is truncated or was modified
+	CodePlanningFailed     ErrorCode = "unplanned"   // the probe's targets could not be listed
+	CodeDefect             ErrorCode = "defective"   // a bug of ours, or an observation that cannot be decoded
+	CodeNotInEdition       ErrorCode = "absent"      // the installed edition lacks the feature, which is no fault
+	CodeOther              ErrorCode = "error"       // any other error; ProbeError.Words has the details
+)
+
+// String returns the reason as reports show it.
+func (e ProbeError) String() string {
+	switch e.Code {
+	case CodeNoAddress:
+		return ErrNoAddress.Error()
+	case CodeTimeout:
+		return "no response within " + cmp.Or(e.Words, "the time-out")
+	case CodeRunDeadline:
+		return "the run reached its deadline"
+	case CodeInterrupted:
+		return "the run was interrupted"
+	case CodeOverloaded:
+		return "this machine was too busy: " + cmp.Or(e.Words, "its own timers were late")
+	case CodeHostUnresponsive:
+		return "not tried: earlier probes of this address got no response"
+	}
+	return cmp.Or(e.Words, string(e.Code))
+}
+
+// ErrNotInEdition is returned by a probe of a feature that the installed edition lacks. The check is then skipped.
+var ErrNotInEdition = errors.New("not available in the Community Edition")
+
+// ErrNoAddress is returned by a probe of a node that has no known address.
+var ErrNoAddress = errors.New("no address was found in the inventory, /etc/hosts or DNS")
+
+// maxDetailSize limits the details of a ProbeError, in bytes, because they may come from a server.
+const maxDetailSize = 1 << 10
+
+// ClassifyError converts the error of a probe to a ProbeError. It returns the zero value for nil.
+func ClassifyError(err error) ProbeError {
+	switch {
+	case err == nil:
+		return ProbeError{}
+	case errors.Is(err, ErrNotInEdition):
+		return ProbeError{CodeNotInEdition, ErrNotInEdition.Error()}
+	case errors.Is(err, ErrNoAddress):
+		return ProbeError{Code: CodeNoAddress}
+	case errors.Is(err, context.Canceled):
+		return ProbeError{Code: CodeInterrupted}
+	case errors.Is(err, context.DeadlineExceeded):
+		return ProbeError{Code: CodeTimeout}
+	case IsResourceExhausted(err):
+		return ProbeError{CodeOverloaded, errorDetail(err)}
+	case errors.Is(err, fs.ErrPermission):
+		return ProbeError{CodePermissionDenied, errorDetail(err)}
+	}
+	return ProbeError{CodeOther, errorDetail(err)}
+}
+
+// errorDetail returns the truncated text of err. It restores the leading slash that the paths of an [fs.FS] lack.
+func errorDetail(err error) string {
+	detail := err.Error()
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && fs.ValidPath(pathErr.Path) {
+		detail = strings.Replace(detail, pathErr.Path, "/"+pathErr.Path, 1)
+	}
+	return TruncateDetail(detail)
+}
+
+// TruncateDetail returns text shortened to the size that a [ProbeError] may hold.
+func TruncateDetail(text string) string {
+	if len(text) <= maxDetailSize {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxDetailSize], "") + "…"
+}
+
+// exhaustionErrnos are the errors of a machine that has run out of file descriptors, memory or local ports.
+var exhaustionErrnos = []syscall.Errno{
+	syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EADDRNOTAVAIL, syscall.EAGAIN,
+}
+
+// IsResourceExhausted reports whether err means that this machine has run out of file descriptors, memory or
+// local ports. Such an error must never be blamed on the target.
+func IsResourceExhausted(err error) bool {
+	return slices.ContainsFunc(exhaustionErrnos, func(errno syscall.Errno) bool { return errors.Is(err, errno) })
+}
+
+// DefectMessage returns the message for a bug in this program. It asks the user to report the bug.
+func DefectMessage(format string, args ...any) string {
+	return "a defect in carbonio-check, please report it: " + fmt.Sprintf(format, args...)
+}

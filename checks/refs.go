@@ -1,0 +1,188 @@
+package checks
+
+import (
+	"cmp"
+	"net"
+	"strconv"
+	"strings"
+
+	"carbonio-check/platform"
+)
+
+// A FindingRef refers to a finding by its check ID and target, usually to name it as a possible cause.
+//
+// Within a module, [Check.Ref] creates one. Modules do not import each other, so a reference to another module's check
+// cannot be a pointer. It comes from one of the constructors in this file, which the owning module uses too, so that
+// both spell the target alike.
+type FindingRef struct{ check, target string }
+
+// Ref returns a reference to the check's finding on a target.
+func (c *Check) Ref(target string) FindingRef { return FindingRef{c.ID, target} }
+
+// Check returns the ID of the check.
+func (r FindingRef) Check() string { return r.check }
+
+// Target returns the target of the finding.
+func (r FindingRef) Target() string { return r.target }
+
+// String returns the check ID and the target: "network.ping mbox2.example.com".
+func (r FindingRef) String() string {
+	if r.target == "" {
+		return r.check
+	}
+	return r.check + " " + r.target
+}
+
+// IsAboutNode reports whether the target is the node, or a service or port on it.
+func (r FindingRef) IsAboutNode(node string) bool {
+	return r.target == node || strings.HasSuffix(r.target, serviceSeparator+node) || strings.HasPrefix(r.target, node+":")
+}
+
+// The IDs of the checks that other modules refer to.
+const (
+	NetworkPingID         = "network.ping"
+	NetworkPortID         = "network.port"
+	HostsNodesID          = "hosts.nodes"
+	DNSForwardID          = "dns.forward"
+	DNSPublicID           = "dns.public"
+	DNSResolversID        = "dns.resolvers"
+	SystemOSID            = "system.os"
+	KafkaBrokersID        = "kafka.brokers"
+	ZooKeeperModeID       = "zookeeper.mode"
+	MeshAgentID           = "mesh.agent"
+	MeshLDAPID            = "mesh.ldap"
+	MeshMembersID         = "mesh.members"
+	MeshLeaderID          = "mesh.leader"
+	HostsSelfID           = "hosts.self"
+	HostsAgreeID          = "hosts.agree"
+	DirectoryReachableID  = "directory.reachable"
+	DirectoryPasswordsID  = "directory.passwords"
+	NetworkOutboundID     = "network.outbound"
+	StorageSpaceID        = "storage.space"
+	PostgresAgreementID   = "postgres.agreement"
+	PostgresReplicasID    = "postgres.replicas"
+	ControlNodesID        = "control.nodes"
+	HostsDuplicatesID     = "hosts.duplicates"
+	ClockOffsetID         = "clock.offset"
+	ResilienceToleranceID = "resilience.tolerance"
+	S3CarbonioID          = "s3.carbonio"
+	SystemInstallationID  = "system.installation"
+	ServicesUnitsID       = "services.units"
+	ServicesPortsID       = "services.ports"
+	PostgresLeaderID      = "postgres.leader"
+	UpgradeWindowID       = "upgrade.window"
+	ResilienceOrderID     = "resilience.order"
+)
+
+// TransientCheckIDs lists the checks whose warnings describe a cluster in transition, such as a replica that is
+// catching up or a pending setup. An upgrade should wait until those warnings are gone.
+var TransientCheckIDs = []string{
+	"directory.csn", "directory.monitor", "kafka.partitions", "kafka.quorum", "mesh.autopilot", MeshMembersID,
+	"mesh.pending", "postgres.paused", "postgres.pending", "postgres.replicas", ZooKeeperModeID,
+}
+
+// PingRef returns a reference to the finding that the node responds to ping.
+func PingRef(node string) FindingRef { return FindingRef{NetworkPingID, node} }
+
+// HostsEntryRef returns a reference to the finding that the node has an entry in /etc/hosts.
+func HostsEntryRef(node string) FindingRef { return FindingRef{HostsNodesID, node} }
+
+// HostsAgreementRef returns a reference to the finding that all hosts files give the node the same address.
+func HostsAgreementRef(node string) FindingRef { return FindingRef{HostsAgreeID, node} }
+
+// HostsDuplicateRef returns a reference to the finding that /etc/hosts gives the node only one address.
+func HostsDuplicateRef(node string) FindingRef { return FindingRef{HostsDuplicatesID, node} }
+
+// HostsSelfRef returns a reference to the finding that /etc/hosts maps the node's name to its own address.
+func HostsSelfRef(node string) FindingRef { return FindingRef{HostsSelfID, node} }
+
+// DNSForwardRef returns a reference to the finding that the node resolves in DNS.
+func DNSForwardRef(node string) FindingRef { return FindingRef{DNSForwardID, node} }
+
+// PublicNameRef returns a reference to the finding that the public webmail name resolves.
+func PublicNameRef(name string) FindingRef { return FindingRef{DNSPublicID, name} }
+
+// ResolversRef returns a reference to the finding that the node has a working DNS resolver.
+func ResolversRef(node string) FindingRef { return FindingRef{DNSResolversID, node} }
+
+// OSRef returns a reference to the finding that the node's operating system is supported.
+func OSRef(node string) FindingRef { return FindingRef{SystemOSID, node} }
+
+// InstallationRef returns a reference to the finding that the node's installation was completed.
+func InstallationRef(node string) FindingRef { return FindingRef{SystemInstallationID, node} }
+
+// ClockOffsetRef returns a reference to the finding that the node's clock is right.
+func ClockOffsetRef(node string) FindingRef { return FindingRef{ClockOffsetID, node} }
+
+// FreeSpaceRef returns a reference to the finding that a file system has free space.
+func FreeSpaceRef(mountPoint string) FindingRef { return FindingRef{StorageSpaceID, mountPoint} }
+
+// KafkaBrokerRef returns a reference to the finding that the node's Kafka broker works.
+func KafkaBrokerRef(node string) FindingRef { return FindingRef{KafkaBrokersID, node} }
+
+// ZooKeeperRef returns a reference to the finding that the node's ZooKeeper server works.
+func ZooKeeperRef(node string) FindingRef { return FindingRef{ZooKeeperModeID, node} }
+
+// PostgresLeaderRef returns a reference to the finding that PostgreSQL has a leader.
+func PostgresLeaderRef() FindingRef { return FindingRef{PostgresLeaderID, "postgres"} }
+
+// MeshAgentRef returns a reference to the finding that the node's Consul agent works.
+func MeshAgentRef(node string) FindingRef { return FindingRef{MeshAgentID, node} }
+
+// MeshMemberRef returns a reference to the finding that Consul considers the node alive.
+func MeshMemberRef(node string) FindingRef { return FindingRef{MeshMembersID, node} }
+
+// MeshLDAPRef returns a reference to the finding that LDAP agrees with the node's role in Consul.
+func MeshLDAPRef(node string) FindingRef { return FindingRef{MeshLDAPID, node} }
+
+// MeshLeaderRef returns a reference to the finding that Consul has a leader.
+func MeshLeaderRef(mesh string) FindingRef { return FindingRef{MeshLeaderID, mesh} }
+
+// DirectoryRef returns a reference to the finding that the node's LDAP server responds.
+func DirectoryRef(node string) FindingRef { return FindingRef{DirectoryReachableID, node} }
+
+// DirectoryPasswordsRef returns a reference to the finding that LDAP accepts the passwords stored on the node.
+func DirectoryPasswordsRef(node string) FindingRef { return FindingRef{DirectoryPasswordsID, node} }
+
+// OutboundSMTPRef returns a reference to the finding that the node reaches port 25 on the Internet.
+func OutboundSMTPRef() FindingRef {
+	return FindingRef{NetworkOutboundID, platform.MailProvider + ":25"}
+}
+
+// AddressRefs returns references to the findings that explain why a node has no known address.
+func AddressRefs(node string) []FindingRef {
+	return []FindingRef{HostsEntryRef(node), DNSForwardRef(node)}
+}
+
+// PatroniRefs returns references to the findings that the node's Patroni responds and that its PostgreSQL replicates.
+func PatroniRefs(node string) []FindingRef {
+	return []FindingRef{{PostgresAgreementID, node}, {PostgresReplicasID, node}}
+}
+
+// PortRef returns a reference to the finding that other nodes reach a port. The protocol is "tcp" or "udp".
+func PortRef(node string, port int, protocol string) FindingRef {
+	return FindingRef{NetworkPortID, net.JoinHostPort(node, strconv.Itoa(port)) + "/" + protocol}
+}
+
+// LocalPortRef returns a reference to a node's own finding that the service on one of its TCP ports responds.
+func LocalPortRef(node string, port int) FindingRef {
+	return FindingRef{ServicesPortsID, PortRef(node, port, "tcp").target}
+}
+
+// ServiceTarget returns the target for a finding about a service: "carbonio-files on filesdocs1.example.com".
+func ServiceTarget(service, node string) string { return service + serviceSeparator + node }
+
+// UnitRef returns a reference to a node's own finding that a systemd unit runs. The unit name has no suffix.
+func UnitRef(unit, node string) FindingRef {
+	return FindingRef{ServicesUnitsID, ServiceTarget(unit, node)}
+}
+
+// PortOwnerRefs returns a reference to the finding that the unit behind a port runs.
+// It returns nil if the port belongs to none of Carbonio's units.
+func PortOwnerRefs(node string, port platform.Port) []FindingRef {
+	unit := cmp.Or(unitByPortNumber[port.Number], unitByComponent[port.Component])
+	if unit == "" || port.Exporter {
+		return nil
+	}
+	return []FindingRef{UnitRef(unit, node)}
+}

@@ -1,0 +1,214 @@
+package checks
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"hash/maphash"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A ProbeResult is a decoded observation, as a judge receives it.
+type ProbeResult[Params, Data any] struct {
+	Target Target[Params]
+	Origin
+	data Data
+}
+
+// Data returns the collected data, and whether there is any.
+// If the probe was cut short, the data is incomplete, and no check can pass on it.
+func (r ProbeResult[Params, Data]) Data() (Data, bool) { return r.data, r.hasData }
+
+// An Origin is the part of a [ProbeResult] that does not depend on its types: which node ran the probe, when,
+// and with what error.
+type Origin struct {
+	Vantage string
+	At      time.Time
+	Took    time.Duration
+
+	hasData bool
+	err     ProbeError
+	// source is the observation that was decoded. Results with identical parameters and data can share it.
+	source *Observation
+}
+
+// ProbeError returns the reason why the data is missing or incomplete. It is the zero value if the data is complete.
+func (o Origin) ProbeError() ProbeError { return o.err }
+
+// Proof returns the result's provenance, which makes a [ProbeResult] a [Basis].
+func (o Origin) Proof() Provenance {
+	return Provenance{
+		vantage:  o.Vantage,
+		at:       o.At,
+		took:     o.Took,
+		hasData:  o.hasData,
+		complete: o.hasData && o.err == ProbeError{},
+		err:      o.err,
+	}
+}
+
+// Results returns an iterator over the probe's results, sorted by vantage and then by target.
+// There is one for each planned target, including those for which the probe failed.
+func (p *Probe[Params, Data]) Results(observations Observations) iter.Seq[ProbeResult[Params, Data]] {
+	return func(yield func(ProbeResult[Params, Data]) bool) {
+		for rest := observations.byKind[p.Kind]; len(rest) > 0; {
+			var ofVantage []Observation
+			ofVantage, rest = cutVantage(rest, rest[0].Vantage)
+
+			results := p.decodeAll(ofVantage, observations.cache)
+			for _, target := range expandTargets(ofVantage) {
+				result := &results[target.observation]
+				result.Target.Node = target.node
+				result.Target.Name = target.name
+				result.Target.Address = target.address
+				if !yield(*result) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// An indexedTarget is a target with the index of its observation. Sorting these is cheaper than sorting results.
+type indexedTarget struct {
+	node, name, address string
+	observation         int
+}
+
+// expandTargets returns all targets of the observations in order, including those listed in [Observation.Alike].
+func expandTargets(observations []Observation) []indexedTarget {
+	count := len(observations)
+	for i := range observations {
+		count += observations[i].Alike.Count()
+	}
+
+	targets := make([]indexedTarget, 0, count)
+	for i := range observations {
+		first := &observations[i].Target
+		targets = append(targets, indexedTarget{first.Node, first.Name, first.Address, i})
+		for name, address := range observations[i].Alike.All() {
+			targets = append(targets, indexedTarget{name, name, address, i})
+		}
+	}
+
+	slices.SortFunc(targets, func(a, b indexedTarget) int {
+		if order := strings.Compare(a.node, b.node); order != 0 {
+			return order
+		}
+		return cmp.Or(
+			strings.Compare(a.name, b.name),
+			strings.Compare(a.address, b.address),
+			a.observation-b.observation,
+		)
+	})
+	return targets
+}
+
+// decodeAll returns a result for each observation, without the name, node and address of its target.
+func (p *Probe[Params, Data]) decodeAll(observations []Observation, cache resultCache) []ProbeResult[Params, Data] {
+	results := make([]ProbeResult[Params, Data], len(observations))
+	for i := range observations {
+		observation := &observations[i]
+		if p.Common && observation.Unseen == nil {
+			results[i] = p.decodeCached(observation, cache)
+		} else {
+			results[i] = p.decode(observation)
+		}
+
+		results[i].Vantage = observation.Vantage
+		results[i].At = observation.At
+		results[i].Took = observation.Took
+	}
+	return results
+}
+
+// decode returns the result of an observation. One that cannot be decoded has no data, rather than a part of it.
+func (p *Probe[Params, Data]) decode(observation *Observation) ProbeResult[Params, Data] {
+	var result ProbeResult[Params, Data]
+	result.source = observation
+	result.hasData, result.err = decodeObservation(observation, &result.Target.Ask, &result.data)
+	if !result.hasData {
+		var zero Data
+		result.data = zero
+	}
+	return result
+}
+
+// decodeCached is like decode, but reuses the result of an earlier observation with identical parameters and data.
+func (p *Probe[Params, Data]) decodeCached(observation *Observation, cache resultCache) ProbeResult[Params, Data] {
+	key := resultCacheKey{
+		kind:       observation.Kind,
+		paramsHash: maphash.Bytes(hashSeed, observation.Target.Ask),
+		dataHash:   maphash.Bytes(hashSeed, observation.Data),
+	}
+
+	// Hashes can collide, so compare the bytes too.
+	cached, found := cache[key].(ProbeResult[Params, Data])
+	if found && bytes.Equal(cached.source.Target.Ask, observation.Target.Ask) &&
+		bytes.Equal(cached.source.Data, observation.Data) {
+		return cached
+	}
+
+	// A full cache means that the data differs from node to node, so no entry is worth keeping.
+	if len(cache) == maxCachedResults {
+		clear(cache)
+	}
+
+	result := p.decode(observation)
+	cache[key] = result
+	return result
+}
+
+// A resultCache holds the decoded results of probes that set [Probe.Common].
+type resultCache map[resultCacheKey]any
+
+type resultCacheKey struct {
+	kind                 string
+	paramsHash, dataHash uint64
+}
+
+const maxCachedResults = 10_000
+
+var hashSeed = maphash.MakeSeed()
+
+// MemoizeByData returns a function that applies derive to a result's data. It calls derive only once for results
+// that share their data; see [Probe.Common]. The probe argument only supplies the type parameters.
+func MemoizeByData[Params, Data, T any](_ *Probe[Params, Data], derive func(Data) T) func(ProbeResult[Params, Data]) T {
+	derived := map[*Observation]T{}
+	return func(result ProbeResult[Params, Data]) T {
+		if _, found := derived[result.source]; !found {
+			derived[result.source] = derive(result.data)
+		}
+		return derived[result.source]
+	}
+}
+
+// decodeObservation unmarshals an observation's parameters and data. It returns whether there is any data, and
+// the reason if the data is missing or incomplete.
+func decodeObservation(observation *Observation, params, data any) (hasData bool, probeErr ProbeError) {
+	if observation.Unseen != nil {
+		probeErr = *observation.Unseen
+	}
+
+	if len(observation.Target.Ask) > 0 {
+		if err := json.Unmarshal(observation.Target.Ask, params); err != nil {
+			return false, decodingError(err)
+		}
+	}
+
+	if len(observation.Data) == 0 {
+		return false, cmp.Or(probeErr, ProbeError{CodeDefect, "the observation is empty"})
+	}
+	if err := json.Unmarshal(observation.Data, data); err != nil {
+		return false, decodingError(err)
+	}
+	return true, probeErr
+}
+
+func decodingError(err error) ProbeError {
+	return ProbeError{CodeDefect, fmt.Sprintf("unreadable observation: %v", err)}
+}

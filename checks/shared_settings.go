@@ -1,0 +1,63 @@
+package checks
+
+import (
+	"fmt"
+
+	"carbonio-check/platform"
+)
+
+// SizingProfiles holds the minimum hardware of each kind of node. The modules system and storage both use it.
+var SizingProfiles = &Setting[[]platform.Profile]{
+	Key:     "policy.profiles",
+	Default: platform.Profiles,
+	Doc: "The minimum size of a node with any of these components (Ansible groups); without components, of a " +
+		"single server. A list given here replaces the built-in one.",
+	Sources: []platform.Source{
+		platform.SingleServer.On("2024-2025"),
+		platform.MultiServer.On("2023-11"),
+		platform.Requirements,
+	},
+	Sample: "- {name: mailstore, components: [applicationServers], cpus: 8, memory_gb: 32, disk_gb: 50}",
+	Check:  validateProfiles,
+}
+
+func validateProfiles(profiles []platform.Profile) error {
+	for _, profile := range profiles {
+		// These comparisons are also false for NaN.
+		validMemory := profile.MemoryGB >= 0 && profile.MemoryGB <= 1e6
+		validDisk := profile.DiskGB >= 0 && profile.DiskGB <= 1e9
+		if profile.CPUs < 0 || !validMemory || !validDisk {
+			return fmt.Errorf("profile %q: sizes cannot be negative", profile.Name)
+		}
+	}
+	return nil
+}
+
+// LoginSetting returns a setting for an optional login. Its default is the zero value.
+func LoginSetting(key, doc, sample string, sources ...platform.Source) *Setting[platform.Login] {
+	return optionalSetting(key, doc, sample, sources, platform.Login.Check)
+}
+
+// SecretSetting returns a setting for an optional reference to a secret. Its default is the zero value.
+func SecretSetting(key, doc, sample string, sources ...platform.Source) *Setting[platform.SecretRef] {
+	return optionalSetting(key, doc, sample, sources, platform.SecretRef.Check)
+}
+
+// optionalSetting returns a setting that accepts the zero value, and validates any other.
+func optionalSetting[T comparable](
+	key, doc, sample string, sources []platform.Source, validate func(T) error,
+) *Setting[T] {
+	return &Setting[T]{
+		Key:     key,
+		Doc:     doc,
+		Sample:  sample,
+		Sources: sources,
+		Check: func(value T) error {
+			var zero T
+			if value == zero {
+				return nil
+			}
+			return validate(value)
+		},
+	}
+}

@@ -1,0 +1,56 @@
+package checks
+
+import (
+	"cmp"
+	"strings"
+
+	"carbonio-check/platform"
+)
+
+// unitByComponent maps a component to the systemd unit that listens on most of its ports.
+var unitByComponent = map[platform.Component]string{
+	platform.Directory: "carbonio-openldap",
+	platform.Replica:   "carbonio-openldap",
+	platform.MTA:       "carbonio-postfix",
+	platform.Proxy:     "carbonio-nginx",
+	platform.Mailstore: "carbonio-appserver",
+	platform.Mesh:      "service-discover",
+	platform.Video:     "carbonio-videoserver",
+	platform.Kafka:     "carbonio-kafka",
+	platform.ZooKeeper: "carbonio-zookeeper",
+}
+
+// unitByPortNumber lists the ports that belong to another unit than the main one of their component.
+var unitByPortNumber = map[int]string{
+	3310:  "carbonio-antivirus",
+	7026:  "carbonio-milter",
+	8301:  "service-discover",
+	11211: "carbonio-memcached",
+}
+
+// unitByMeshService lists the Consul services whose systemd unit has a different name.
+var unitByMeshService = map[string]string{
+	"":                                   "service-discover", // the Consul agent
+	"carbonio-mailbox":                   "carbonio-appserver",
+	"carbonio-mailbox-admin":             "carbonio-appserver",
+	"carbonio-mailbox-nslookup":          "carbonio-appserver",
+	"carbonio-mailbox-internal-api":      "carbonio-appserver",
+	"carbonio-advanced":                  "carbonio-appserver",
+	"carbonio-auth":                      "carbonio-appserver",
+	"carbonio-address-book":              "carbonio-appserver",
+	"carbonio-license":                   "carbonio-appserver",
+	"carbonio-mta":                       "carbonio-postfix",
+	"carbonio-clamav":                    "carbonio-antivirus",
+	"carbonio-proxy":                     "carbonio-nginx",
+	"carbonio-clamav-signature-provider": "carbonio-nginx",
+	"carbonio-message-dispatcher-http":   "carbonio-message-dispatcher",
+	"carbonio-message-dispatcher-xmpp":   "carbonio-message-dispatcher",
+}
+
+// UnitOfMeshService returns the systemd unit that runs a Consul service. For "" it returns the unit of the agent.
+func UnitOfMeshService(service string) string {
+	if name, isSidecar := strings.CutSuffix(service, "-sidecar-proxy"); isSidecar {
+		return name + "-sidecar"
+	}
+	return cmp.Or(unitByMeshService[service], service)
+}

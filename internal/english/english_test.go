@@ -1,0 +1,26 @@
+package english_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/internal/english"
+)
+
+func TestCount(t *testing.T) {
+	assert.Equal(t, "0 nodes", english.Count(0, "node"))
+	assert.Equal(t, "1 node", english.Count(1, "node"))
+	assert.Equal(t, "2 nodes", english.Count(2, "node"))
+}
+
+func TestListsAreCutOnlyAboveTheLimit(t *testing.T) {
+	items := []string{"a", "b", "c"}
+
+	assert.Equal(t, "a, b, c", english.ListUpTo(items, 3))
+	assert.Equal(t, "a, b and 1 more", english.ListUpTo(items, 2))
+
+	assert.Equal(t, []string{"a", "b", "c"}, english.Truncate(items, 3))
+	assert.Equal(t, []string{"a", "and 2 more"}, english.Truncate(items, 1))
+	assert.Equal(t, []string{"a", "b", "c"}, items)
+}
