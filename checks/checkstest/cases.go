@@ -15,167 +15,226 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// A Case is what was seen once, and what must be found of it. Its file is a
-// txtar archive:
+// A Case is a set of recorded observations, together with the findings that a judge must derive from them.
+// Its file is a txtar archive:
 //
-//	scope: NAME                       (testdata/scopes/NAME.json)
-//	-- settings.json --               {"policy.mtu": 9000}; may be left out
-//	-- VANTAGE KIND TARGET --         one for each look
+//	A sentence that says what the case shows.
+//	scope: NAME                  the file testdata/scopes/NAME.json
+//	-- settings.json --          optional, such as {"policy.mtu": 9000}
+//	-- VANTAGE KIND TARGET --    one section for each observation
 //	{"node": …, "address": …, "ask": …, "data": …, "unseen": …, "at": …, "took": …}
-//	-- want --                        the findings
+//	-- want --                   the expected findings
+//	-- want clusters --          optional, the expected clusters
 //
-// What is left out of a look is empty; it is of the case's own moment.
+// All fields of an observation are optional. Its default time is noon UTC on 2026-01-01.
 type Case struct {
-	Name  string
-	Scope checks.Scope
-	Seen  []checks.Observation
-	file  string
-	text  *txtar.Archive
+	Name string
+	// Description is the sentence that says what the case shows.
+	Description string
+	Scope       checks.Scope
+	// Seen holds the observations.
+	Seen []checks.Observation
+
+	file    string
+	archive *txtar.Archive
 }
 
-// moment is when everything in a case was seen that does not say otherwise.
-var moment = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+// The names of the sections of a case that are not observations.
+const (
+	settingsSection     = "settings.json"
+	wantSection         = "want"
+	wantClustersSection = "want clusters"
+)
 
-// A look is one section of a case.
-type look struct {
+var defaultObservationTime = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+
+// An observationSection is the JSON in one section of a case. The section's name supplies the other fields.
+type observationSection struct {
 	Node    string             `json:"node,omitempty"`
 	Address string             `json:"address,omitempty"`
-	Ask     json.RawMessage    `json:"ask,omitempty"`
+	Params  json.RawMessage    `json:"ask,omitempty"`
 	Data    json.RawMessage    `json:"data,omitempty"`
-	Unseen  *checks.ProbeError `json:"unseen,omitempty"`
+	Error   *checks.ProbeError `json:"unseen,omitempty"`
 	At      time.Time          `json:"at,omitzero"`
 	Took    time.Duration      `json:"took,omitempty"`
 }
 
-// codes are the reasons that a case may give.
-var codes = []checks.ErrorCode{
-	checks.CodeNoAddress, checks.CodeTimeout, checks.CodeRunDeadline, checks.CodeInterrupted, checks.CodePermissionDenied, checks.CodeOverloaded,
-	checks.CodeHostUnresponsive, checks.CodeTooLarge, checks.CodeObservationMissing, checks.CodePlanningFailed, checks.CodeDefect, checks.CodeNotInEdition, checks.CodeOther,
+var validErrorCodes = []checks.ErrorCode{
+	checks.CodeNoAddress, checks.CodeTimeout, checks.CodeRunDeadline, checks.CodeInterrupted,
+	checks.CodePermissionDenied, checks.CodeOverloaded, checks.CodeHostUnresponsive, checks.CodeTooLarge,
+	checks.CodeObservationMissing, checks.CodePlanningFailed, checks.CodeDefect, checks.CodeNotInEdition,
+	checks.CodeOther,
 }
 
-// ReadCases reads all cases of a folder.
-func ReadCases(t *testing.T, m *checks.Module, folder string) []Case {
+// ReadCases returns all cases in a directory, without their variants.
+func ReadCases(t *testing.T, module *checks.Module, dir string) []Case {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
+	files, err := filepath.Glob(filepath.Join(dir, "*.txtar"))
 	require.NoError(t, err)
-	require.NotEmpty(t, files, "no recorded observations in %s", folder)
-	var out []Case
-	for _, file := range files {
-		out = append(out, readCase(t, m, file))
-	}
-	return out
+	require.NotEmpty(t, files, "no recorded observations in %s", dir)
+
+	return xslices.Map(files, func(file string) Case { return readCaseFile(t, module, file) })
 }
 
-// ReadCase reads the case of that name in testdata.
-func ReadCase(t *testing.T, m *checks.Module, name string) Case {
+// ReadCase returns the case in testdata/NAME.txtar.
+func ReadCase(t *testing.T, module *checks.Module, name string) Case {
 	t.Helper()
-	return readCase(t, m, filepath.Join("testdata", name+".txtar"))
+	return readCaseFile(t, module, filepath.Join("testdata", name+".txtar"))
 }
 
-func readCase(t *testing.T, m *checks.Module, file string) Case {
+func readCaseFile(t *testing.T, module *checks.Module, file string) Case {
 	t.Helper()
-	a, err := txtar.ParseFile(file)
+	archive, err := txtar.ParseFile(file)
 	require.NoError(t, err)
-	c := Case{Name: strings.TrimSuffix(filepath.Base(file), ".txtar"), file: file, text: a}
-	_, scope, ok := strings.Cut("\n"+strings.TrimSpace(string(a.Comment)), "\nscope: ")
-	require.True(t, ok, "%s: want \"scope: NAME\" on the first line", file)
-	text, err := os.ReadFile(filepath.Join(filepath.Dir(file), "scopes", scope+".json"))
+
+	description, scopeJSON := readCaseHeader(t, file, archive)
+	testCase := parseCase(t, module, file, scopeJSON, archive.Files)
+	testCase.Name = strings.TrimSuffix(filepath.Base(file), ".txtar")
+	testCase.Description = description
+	testCase.file = file
+	testCase.archive = archive
+	return testCase
+}
+
+// readCaseHeader returns the description of a case, and the content of the scope file that it names.
+func readCaseHeader(t *testing.T, file string, archive *txtar.Archive) (description string, scopeJSON []byte) {
+	t.Helper()
+	description, scopeName, found := strings.Cut("\n"+strings.TrimSpace(string(archive.Comment)), "\nscope: ")
+	require.True(t, found, "%s: want the line \"scope: NAME\" before the first section", file)
+
+	scopeJSON, err := os.ReadFile(filepath.Join(filepath.Dir(file), "scopes", scopeName+".json"))
 	require.NoError(t, err)
-	require.NoError(t, StrictDecoder(text)(&c.Scope), scope)
-	require.NoError(t, existing(c.Scope), "scope %s", scope)
-	for i := range c.Scope.Vantages {
-		v := &c.Scope.Vantages[i]
-		if v.Release.IsZero() {
-			v.Release = c.Scope.Release
+	return strings.TrimSpace(description), scopeJSON
+}
+
+// parseCase returns a case with only its scope and observations set. Error messages start with label.
+func parseCase(t *testing.T, module *checks.Module, label string, scopeJSON []byte, sections []txtar.File) Case {
+	t.Helper()
+	var scope checks.Scope
+	require.NoError(t, StrictDecoder(scopeJSON)(&scope), "%s: scope", label)
+	require.NoError(t, validateScope(scope), "%s: scope", label)
+
+	for i, vantage := range scope.Vantages {
+		if vantage.Release.IsZero() {
+			scope.Vantages[i].Release = scope.Release
 		}
 	}
-	for _, f := range a.Files {
-		switch f.Name {
-		case "want":
-		case "settings.json":
-			c.Scope.Settings = settings(t, m, f.Data)
+
+	var observations []checks.Observation
+	for _, section := range sections {
+		switch section.Name {
+		case wantSection, wantClustersSection:
+		case settingsSection:
+			scope.Settings = parseSettings(t, module, section.Data)
 		default:
-			o := observation(t, m, file, f)
-			require.True(t, slices.ContainsFunc(c.Scope.Vantages, func(v checks.Vantage) bool { return v.Node == o.Vantage }),
-				"%s: %s looked, but is no vantage of the scope %s", file, o.Vantage, scope)
-			c.Seen = append(c.Seen, o)
+			observation := parseObservation(t, module, label, section)
+			isInScope := slices.ContainsFunc(scope.Vantages, func(v checks.Vantage) bool { return v.Node == observation.Vantage })
+			require.True(t, isInScope, "%s: %s is not a vantage of the scope", label, observation.Vantage)
+			observations = append(observations, observation)
 		}
 	}
-	return c
+	return Case{Scope: scope, Seen: observations}
 }
 
-// existing is an error for a phase or a component that there is not: a check for
-// it would never apply.
-func existing(s checks.Scope) error {
-	for _, v := range s.Vantages {
-		if v.Phase != checks.Preinstall && v.Phase != checks.Health {
-			return fmt.Errorf("%s: there is no phase %q", v.Node, v.Phase)
+// validateScope returns an error for a misspelled phase or component, which would silently disable checks.
+func validateScope(scope checks.Scope) error {
+	for _, vantage := range scope.Vantages {
+		if vantage.Phase != checks.Preinstall && vantage.Phase != checks.Health {
+			return fmt.Errorf("%s: there is no phase %q", vantage.Node, vantage.Phase)
 		}
 	}
-	for _, n := range s.Topology.Nodes {
-		for _, c := range n.Components {
-			if _, ok := c.Info(); !ok {
-				return fmt.Errorf("%s: there is no component %q", n.Name, c)
+
+	for _, node := range scope.Topology.Nodes {
+		for _, component := range node.Components {
+			if _, exists := component.Info(); !exists {
+				return fmt.Errorf("%s: there is no component %q", node.Name, component)
 			}
 		}
 	}
 	return nil
 }
 
-func settings(t *testing.T, m *checks.Module, text []byte) checks.Settings {
+func parseSettings(t *testing.T, module *checks.Module, text []byte) checks.Settings {
 	t.Helper()
-	var raw map[string]json.RawMessage
-	require.NoError(t, json.Unmarshal(text, &raw))
-	out := checks.Settings{}
-	for key, value := range raw {
-		i := slices.IndexFunc(m.Settings, func(s checks.AnySetting) bool {
-			return s.Name() == key
-		})
-		require.True(t, i >= 0, "Module.Settings of %s has no %s", m.Name, key)
-		v, err := m.Settings[i].Decode(StrictDecoder(value))
-		require.NoError(t, err, key)
-		out[key] = v
+	var encoded map[string]json.RawMessage
+	require.NoError(t, json.Unmarshal(text, &encoded))
+
+	settings := checks.Settings{}
+	for name, encodedValue := range encoded {
+		i := slices.IndexFunc(module.Settings, func(setting checks.AnySetting) bool { return setting.Name() == name })
+		require.True(t, i >= 0, "Module.Settings of %s has no %s", module.Name, name)
+
+		value, err := module.Settings[i].Decode(StrictDecoder(encodedValue))
+		require.NoError(t, err, name)
+		settings[name] = value
 	}
-	return out
+	return settings
 }
 
-func observation(t *testing.T, m *checks.Module, file string, f txtar.File) checks.Observation {
+func parseObservation(t *testing.T, module *checks.Module, label string, section txtar.File) checks.Observation {
 	t.Helper()
-	words := strings.SplitN(f.Name, " ", 3)
-	require.Len(t, words, 3, "%s: want \"-- VANTAGE KIND TARGET --\", not %q", file, f.Name)
-	var l look
-	if len(bytes.TrimSpace(f.Data)) > 0 {
-		require.NoError(t, StrictDecoder(f.Data)(&l), "%s: %s", file, f.Name)
+	nameParts := strings.SplitN(section.Name, " ", 3)
+	require.Len(t, nameParts, 3, "%s: want \"-- VANTAGE KIND TARGET --\", not %q", label, section.Name)
+	vantage, kind, target := nameParts[0], nameParts[1], nameParts[2]
+
+	var content observationSection
+	if len(bytes.TrimSpace(section.Data)) > 0 {
+		require.NoError(t, StrictDecoder(section.Data)(&content), "%s: %s", label, section.Name)
 	}
-	if l.Unseen != nil {
-		require.True(t, slices.Contains(codes, l.Unseen.Code), "%s: %s: there is no reason %q", file, f.Name, l.Unseen.Code)
+	if content.Error != nil {
+		require.Contains(t, validErrorCodes, content.Error.Code, "%s: %s", label, section.Name)
 	}
-	if l.At.IsZero() {
-		l.At = moment
+	if content.At.IsZero() {
+		content.At = defaultObservationTime
 	}
+
 	return checks.Observation{
-		Subject: m.Name, Kind: words[1], Vantage: words[0], At: l.At, Took: l.Took,
-		Target: checks.Target[json.RawMessage]{Name: words[2], Node: l.Node, Address: l.Address, Ask: l.Ask},
-		Data:   l.Data, Unseen: l.Unseen,
+		Subject: module.Name,
+		Kind:    kind,
+		Target:  checks.Target[json.RawMessage]{Name: target, Node: content.Node, Address: content.Address, Ask: content.Params},
+		Vantage: vantage,
+		At:      content.At,
+		Took:    content.Took,
+		Data:    content.Data,
+		Unseen:  content.Error,
 	}
 }
 
-// CompareWithWant compares what was found with the case's section "want", or rewrites that
-// under -update.
+// CompareWithWant fails the test if got differs from the section "want". With -update it rewrites the section.
 func (c Case) CompareWithWant(t *testing.T, got string) {
 	t.Helper()
-	i := slices.IndexFunc(c.text.Files, func(f txtar.File) bool { return f.Name == "want" })
-	if *update {
+	c.compareSection(t, wantSection, got)
+}
+
+// compareClusters compares the clusters with the optional section "want clusters". With -update it adds the section.
+func (c Case) compareClusters(t *testing.T, clusters []checks.Cluster) {
+	t.Helper()
+	if c.sectionIndex(wantClustersSection) >= 0 || *updateFlag && len(clusters) > 0 {
+		c.compareSection(t, wantClustersSection, strings.Join(xslices.Map(clusters, renderCluster), "\n"))
+	}
+}
+
+func (c Case) compareSection(t *testing.T, name, got string) {
+	t.Helper()
+	i := c.sectionIndex(name)
+
+	if *updateFlag {
 		if i < 0 {
-			i = len(c.text.Files)
-			c.text.Files = append(c.text.Files, txtar.File{Name: "want"})
+			i = len(c.archive.Files)
+			c.archive.Files = append(c.archive.Files, txtar.File{Name: name})
 		}
-		c.text.Files[i].Data = []byte(got)
-		require.NoError(t, os.WriteFile(c.file, txtar.Format(c.text), 0o644))
+		c.archive.Files[i].Data = []byte(got)
+		require.NoError(t, os.WriteFile(c.file, txtar.Format(c.archive), 0o644))
 		return
 	}
-	require.True(t, i >= 0, "%s has no section \"want\": run the test with -update, and read what it wrote", c.file)
-	sameText(t, c.file, string(c.text.Files[i].Data), got)
+
+	require.True(t, i >= 0, "%s has no section %q: run the test with -update, and read what it wrote", c.file, name)
+	requireSameText(t, c.file, string(c.archive.Files[i].Data), got)
+}
+
+func (c Case) sectionIndex(name string) int {
+	return slices.IndexFunc(c.archive.Files, func(section txtar.File) bool { return section.Name == name })
 }

@@ -1,14 +1,19 @@
-// Package checkstest is what the tests of every subject share: fake hosts and
-// servers, and the judge's table test over recorded observations.
+// Package checkstest holds the test helpers that all modules share.
+//
+// Judges are tested with recorded cases. [RunCases] judges the observations in each file testdata/NAME.txtar and
+// compares the findings with the expected ones; see [Case] for the format. Small changes to a case, such as a value
+// exactly at a threshold, are variants in testdata/variants/NAME.txtar; see [Case.Variants].
+// The flag -update rewrites the expectations.
+//
+// Probes are tested on a fake host, built from [FakeFiles], [FakeCommands], [FakeMachine] and [FakeNetwork], or
+// against a server on loopback ([Serve]). [ObserveAndJudge] runs a whole module on such a host.
 package checkstest
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"flag"
-	"fmt"
-	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -20,174 +25,161 @@ import (
 )
 
 var (
-	update   = flag.Bool("update", false, "rewrite the golden files")
-	recorded = flag.String("record", "", "make a case of this observations `FILE` first, under its name")
+	updateFlag = flag.Bool("update", false, "rewrite the golden files")
+	recordFlag = flag.String("record", "", "make a case of this observations `FILE` first, under its name")
 )
 
-// RunCases is the table test of a judge: it judges every testdata/NAME.txtar and
-// compares the findings with the section "want", which -update rewrites.
-func RunCases(t *testing.T, m *checks.Module) {
+// RunCases runs a subtest for each recorded case in testdata, and for each of its variants. Besides comparing the
+// findings with the expected ones, it checks that they are well-formed, that they do not depend on the order of the
+// observations, and that no observed text can inject a command into a remedy.
+func RunCases(t *testing.T, module *checks.Module) {
 	t.Helper()
-	suite, err := checks.Assemble(m)
+	suite, err := checks.Assemble(module)
 	require.NoError(t, err)
-	if *recorded != "" {
-		record(t, m, *recorded)
+
+	if *recordFlag != "" {
+		recordCase(t, module, *recordFlag)
 	}
-	cases := ReadCases(t, m, "testdata")
-	t.Run("hostile", func(t *testing.T) { RequireNoInjection(t, m, cases) })
-	for _, c := range cases {
-		t.Run(c.Name, func(t *testing.T) {
-			for _, o := range c.Seen {
-				require.NoError(t, suite.ValidateData(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
-				require.NoError(t, suite.ValidateFields(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
-			}
-			findings, clusters := m.Judge(c.Scope, checks.NewObservations(c.Seen))
-			RequireValidFindings(t, m, findings, clusters)
-			wellSaid(t, findings, c.Seen)
-			harmlessByAnyName(t, m, suite, c, findings)
-			got := RenderFindings(findings)
-			slices.Reverse(c.Seen)
-			again, _ := m.Judge(c.Scope, checks.NewObservations(c.Seen))
-			AssertSameItems(t, paragraphs(got), paragraphs(RenderFindings(again)), "the order of observations changes the findings")
-			c.CompareWithWant(t, got)
+
+	cases := ReadCases(t, module, "testdata")
+	t.Run("hostile", func(t *testing.T) { RequireNoInjection(t, module, cases) })
+	for _, testCase := range cases {
+		t.Run(testCase.Name, func(t *testing.T) {
+			findings, clusters := judgeCase(t, module, suite, testCase)
+			requireHarmlessUnderAnyFileName(t, module, suite, testCase, findings)
+			testCase.CompareWithWant(t, RenderFindings(findings))
+			testCase.compareClusters(t, clusters)
+			runVariants(t, module, suite, testCase, renderOutcome(findings, clusters))
 		})
 	}
 }
 
-func paragraphs(s string) []string { return strings.Split(strings.TrimSuffix(s, "\n"), "\n\n") }
-
-// RequireValidFindings fails on what a judge must not return, whatever it saw.
-func RequireValidFindings(t *testing.T, m *checks.Module, findings []checks.Finding, clusters []checks.Cluster) {
+// judgeCase returns the result of judging a case, and fails the test if the case or the result is malformed.
+func judgeCase(
+	t *testing.T, module *checks.Module, suite checks.Suite, testCase Case,
+) ([]checks.Finding, []checks.Cluster) {
 	t.Helper()
-	for _, f := range findings {
-		require.NotNil(t, f.Check, "%s: a finding of no check: %s", m.Name, f.Message)
-		require.True(t, slices.Contains(m.Checks, f.Check), "a finding of %s, which Module.Checks of %s does not have", f.Check.ID, m.Name)
-		require.False(t, f.Defect, f.Message)
-		require.NotEmpty(t, f.Message, f.Check.ID)
-		RequireHarmlessRemedy(t, f.Check, f.Remedy)
+	for _, o := range testCase.Seen {
+		require.NoError(t, suite.ValidateData(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
+		require.NoError(t, suite.ValidateFields(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
 	}
-	for _, c := range clusters {
-		require.True(t, slices.Contains(m.Checks, c.Check), "the cluster %s is of a check that Module.Checks of %s does not have", c.Service, m.Name)
-		require.True(t, c.Check.Clusters, "%s returns clusters, but is not marked with Clusters", c.Check.ID)
-		for _, node := range slices.Concat(c.Able, c.Unseen) {
-			require.Contains(t, c.Members, node, "%s: able or unseen, and no member", c.Service)
+
+	findings, clusters := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
+	RequireValidFindings(t, module, findings, clusters)
+	requireWellFormedMessages(t, findings, testCase.Seen)
+
+	reversed := slices.Clone(testCase.Seen)
+	slices.Reverse(reversed)
+	fromReversed, _ := module.Judge(testCase.Scope, checks.NewObservations(reversed))
+	AssertSameItems(t, splitParagraphs(RenderFindings(findings)), splitParagraphs(RenderFindings(fromReversed)),
+		"the order of observations changes the findings")
+
+	return findings, clusters
+}
+
+// RequireValidFindings fails the test if a judge's results break the contract, whatever the observations were.
+func RequireValidFindings(t *testing.T, module *checks.Module, findings []checks.Finding, clusters []checks.Cluster) {
+	t.Helper()
+	for _, finding := range findings {
+		require.NotNil(t, finding.Check, "%s: a finding has no check: %s", module.Name, finding.Message)
+		require.True(t, slices.Contains(module.Checks, finding.Check),
+			"%s has a finding, but is missing from Module.Checks of %s", finding.Check.ID, module.Name)
+		require.False(t, finding.Defect, finding.Message)
+		require.NotEmpty(t, finding.Message, finding.Check.ID)
+		RequireHarmlessRemedy(t, finding.Check, finding.Remedy)
+	}
+
+	for _, cluster := range clusters {
+		require.True(t, slices.Contains(module.Checks, cluster.Check),
+			"the check of the cluster %s is missing from Module.Checks of %s", cluster.Service, module.Name)
+		require.True(t, cluster.Check.Clusters, "%s returns clusters, but does not set Clusters", cluster.Check.ID)
+		for _, node := range slices.Concat(cluster.Able, cluster.Unseen) {
+			require.Contains(t, cluster.Members, node, "%s: Able or Unseen lists a node that is no member", cluster.Service)
 		}
 	}
 }
 
-// wellSaid fails on a message that was not formatted as it was meant, or that ends in
-// a full stop, unless the last words are somebody else's, as they were seen.
-func wellSaid(t *testing.T, findings []checks.Finding, seen []checks.Observation) {
+// requireWellFormedMessages fails the test if a message has a leftover formatting verb, or ends in a full stop.
+// A full stop is allowed at the end of text that is quoted from an observation.
+func requireWellFormedMessages(t *testing.T, findings []checks.Finding, observations []checks.Observation) {
 	t.Helper()
-	for _, f := range findings {
-		message := f.Message.String()
+	for _, finding := range findings {
+		message := finding.Message.String()
 		for _, verb := range []string{"%d", "%s", "%v", "%!"} {
-			require.NotContains(t, message, verb, f.Check.ID)
+			require.NotContains(t, message, verb, finding.Check.ID)
 		}
-		for name, text := range f.Evidence {
-			require.NotContains(t, text.String(), "%!", "%s: %s", f.Check.ID, name)
+		for name, text := range finding.Evidence {
+			require.NotContains(t, text.String(), "%!", "%s: %s", finding.Check.ID, name)
 		}
+
 		if strings.HasSuffix(message, ".") {
-			last := message[strings.LastIndex(message, ": ")+1:]
-			require.True(t, slices.ContainsFunc(seen, func(o checks.Observation) bool {
-				text, err := json.Marshal(o)
-				return err == nil && strings.Contains(string(text), strings.TrimSpace(last))
-			}), "%s: a message ends in a full stop: %s", f.Check.ID, f.Message)
+			lastClause := strings.TrimSpace(message[strings.LastIndex(message, ": ")+1:])
+			isQuoted := slices.ContainsFunc(observations, func(observation checks.Observation) bool {
+				encoded, err := json.Marshal(observation)
+				return err == nil && strings.Contains(string(encoded), lastClause)
+			})
+			require.True(t, isQuoted, "%s: a message ends in a full stop: %s", finding.Check.ID, message)
 		}
 	}
 }
 
-// RenderFindings writes findings as a person can compare them, in their order, one
-// paragraph each.
-func RenderFindings(findings []checks.Finding) string {
-	var b strings.Builder
-	for i, f := range findings {
-		if i > 0 {
-			b.WriteString("\n")
-		}
-		status := string(f.Status)
-		if f.Stopped {
-			status = "STOPPED " + status
-		}
-		fmt.Fprintf(&b, "%s %s [%s] from %q\n  %s\n", status, f.Check.ID, f.Target, f.Vantage, f.Message)
-		for _, k := range slices.Sorted(maps.Keys(f.Evidence)) {
-			fmt.Fprintf(&b, "  %s: %s\n", k, strings.ReplaceAll(f.Evidence[k].String(), "\n", "\n    "))
-		}
-		if len(f.Remedy) > 0 {
-			fmt.Fprintf(&b, "  fix: %s\n", strings.ReplaceAll(f.Remedy.ForVantage(f.Vantage).String(), "\n", "\n    "))
-		}
-		for _, n := range f.Needs {
-			fmt.Fprintf(&b, "  needs: %s\n", n)
-		}
-	}
-	return b.String()
-}
-
-// Golden compares got with the file, or writes it under -update.
-func Golden(t TestingT, file, got string) {
+// RequireValidModule fails the test if [checks.Assemble] rejects the module, or a general remedy is harmful.
+func RequireValidModule(t *testing.T, module *checks.Module) {
 	t.Helper()
-	if *update {
-		require.NoError(t, os.WriteFile(file, []byte(got), 0o644))
-		return
-	}
-	want, err := os.ReadFile(file)
-	require.NoError(t, err, "run the test with -update, and read what it wrote")
-	sameText(t, file, string(want), got)
-}
-
-// RequireValidModule fails for a module that no suite would take, or whose remedies write over what they read.
-func RequireValidModule(t *testing.T, m *checks.Module) {
-	t.Helper()
-	_, err := checks.Assemble(m)
+	_, err := checks.Assemble(module)
 	require.NoError(t, err)
-	for _, c := range m.Checks {
-		RequireHarmlessRemedy(t, c, c.Remedy)
+
+	for _, check := range module.Checks {
+		RequireHarmlessRemedy(t, check, check.Remedy)
 	}
 }
 
-// Observe does what the runner does, one after the other: targets, looks, and
-// the round trip through JSON.
-func Observe(t *testing.T, m *checks.Module, scope checks.Scope, host checks.Host) []checks.Observation {
+// Observe runs all of a module's probes one after the other, and returns their encoded observations.
+func Observe(t *testing.T, module *checks.Module, scope checks.Scope, host checks.Host) []checks.Observation {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	var seen []checks.Observation
-	for _, look := range m.Probes() {
-		plan, err := look.Plan(scope, host)
+
+	var observations []checks.Observation
+	for _, probe := range module.Probes() {
+		plan, err := probe.Plan(scope, host)
 		require.NoError(t, err)
-		planned := map[[2]string]bool{}
-		for _, p := range plan {
-			at := [2]string{p.Target.Name, p.Target.Address}
-			require.False(t, planned[at], "%s %s: two targets have this name and address (%q)", m.Name, p.Kind, at)
-			planned[at] = true
-			o := checks.Observation{Subject: m.Name, Kind: p.Kind, Target: p.Target, Vantage: scope.Self().Node, At: time.Now()}
-			var err error
-			if o.Data, err = p.Observe(ctx, host); err != nil {
-				why := checks.ClassifyError(err)
-				o.Unseen = &why
+
+		for _, planned := range plan {
+			observation := checks.Observation{
+				Subject: module.Name,
+				Kind:    planned.Kind,
+				Target:  planned.Target,
+				Vantage: scope.Self().Node,
+				At:      time.Now(),
 			}
-			seen = append(seen, o)
+			if observation.Data, err = planned.Observe(ctx, host); err != nil {
+				observation.Unseen = new(checks.ClassifyError(err))
+			}
+			observations = append(observations, observation)
 		}
 	}
-	return seen
+	return observations
 }
 
-// ObserveAndJudge looks and judges.
-func ObserveAndJudge(t *testing.T, m *checks.Module, scope checks.Scope, host checks.Host) []checks.Finding {
+// ObserveAndJudge runs a module's probes and its judge on a host, validates the findings, and returns them.
+func ObserveAndJudge(t *testing.T, module *checks.Module, scope checks.Scope, host checks.Host) []checks.Finding {
 	t.Helper()
-	RequireValidModule(t, m)
-	seen := Observe(t, m, scope, host)
-	findings, clusters := m.Judge(scope, checks.NewObservations(seen))
-	RequireValidFindings(t, m, findings, clusters)
-	wellSaid(t, findings, seen)
+	RequireValidModule(t, module)
+
+	observations := Observe(t, module, scope, host)
+	findings, clusters := module.Judge(scope, checks.NewObservations(observations))
+
+	RequireValidFindings(t, module, findings, clusters)
+	requireWellFormedMessages(t, findings, observations)
 	return findings
 }
 
-// StrictDecoder decodes JSON, and refuses a field that is not there.
+// StrictDecoder returns a function that decodes the JSON text and rejects unknown fields.
 func StrictDecoder(text []byte) func(into any) error {
 	return func(into any) error {
-		d := json.NewDecoder(strings.NewReader(string(text)))
-		d.DisallowUnknownFields()
-		return d.Decode(into)
+		decoder := json.NewDecoder(bytes.NewReader(text))
+		decoder.DisallowUnknownFields()
+		return decoder.Decode(into)
 	}
 }

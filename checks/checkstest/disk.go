@@ -12,33 +12,37 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A Disk is a folder that stands for "/" when remedies are pasted.
+// A Disk is a temporary directory that stands in for "/" while a test runs a remedy.
 type Disk string
 
-// NewDisk writes the files, by paths without a leading slash, into a new one.
+// NewDisk returns a disk with the given files. Their paths have no leading slash.
 func NewDisk(t *testing.T, files map[string]string) Disk {
 	t.Helper()
-	d := Disk(t.TempDir())
-	for name, text := range files {
-		name = filepath.Join(string(d), name)
-		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o755))
-		require.NoError(t, os.WriteFile(name, []byte(text), 0o644)) //nolint:gosec // as it is there
+	root := t.TempDir()
+	for name, content := range files {
+		file := filepath.Join(root, name)
+		require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o755))
+		require.NoError(t, os.WriteFile(file, []byte(content), 0o644))
 	}
-	return d
+	return Disk(root)
 }
 
-// Files reads the disk as it is now.
+// Files returns the disk as a file system.
 func (d Disk) Files() fs.FS { return os.DirFS(string(d)) }
 
-// operand is a file that a command is given, and not a path within what it writes.
-var operand = regexp.MustCompile(`(^|[\s>'"])(/(?:etc|usr|opt|tmp|var)/)`)
+// systemPathPattern matches the start of an absolute path that is a word of its own in a command.
+var systemPathPattern = regexp.MustCompile(`(^|[\s>'"])(/(?:etc|usr|opt|tmp|var)/)`)
 
-// RunRemedy runs a remedy as a shell does, on the files of the disk. Services and package
-// managers do nothing; programs are definitions of other functions of the shell.
-func (d Disk) RunRemedy(t *testing.T, remedy string, programs ...string) {
+// scriptPrelude makes a script stop at the first error, and turns systemctl and the package managers into no-ops.
+const scriptPrelude = "set -e\nsystemctl() { :; }\napt() { :; }\napt-get() { :; }\ndnf() { :; }\n"
+
+// RunRemedy runs a remedy in bash, with its absolute paths redirected to the disk.
+// The stubs are definitions of shell functions that replace further programs.
+func (d Disk) RunRemedy(t *testing.T, remedy string, stubs ...string) {
 	t.Helper()
-	const quiet = "set -e\nsystemctl() { :; }\napt() { :; }\napt-get() { :; }\ndnf() { :; }\n"
-	script := quiet + operand.ReplaceAllString(strings.Join(append(programs, remedy), "\n"), "${1}"+string(d)+"${2}")
-	out, err := exec.CommandContext(t.Context(), "bash", "-c", script).CombinedOutput()
-	require.NoError(t, err, "%s\n%s", remedy, out)
+	script := strings.Join(append(stubs, remedy), "\n")
+	script = scriptPrelude + systemPathPattern.ReplaceAllString(script, "${1}"+string(d)+"${2}")
+
+	output, err := exec.CommandContext(t.Context(), "bash", "-c", script).CombinedOutput()
+	require.NoError(t, err, "%s\n%s", remedy, output)
 }

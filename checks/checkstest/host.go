@@ -15,55 +15,55 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// FakeFiles makes a file system of path and content; paths have no leading slash.
-func FakeFiles(files map[string]string) fstest.MapFS {
-	out := fstest.MapFS{}
-	for name, content := range files {
-		out[name] = &fstest.MapFile{Data: []byte(content), Mode: 0o644}
+// FakeFiles returns a file system with the given contents by path. The paths have no leading slash.
+func FakeFiles(contents map[string]string) fstest.MapFS {
+	files := fstest.MapFS{}
+	for name, content := range contents {
+		files[name] = &fstest.MapFile{Data: []byte(content), Mode: 0o644}
 	}
-	return out
+	return files
 }
 
-// DenyingFS is a file system of which not all may be read: no file that is Shut, and nothing in a
-// folder that is. Without Shut that is everything.
+// A DenyingFS denies access to the files and directories for which Shut returns true.
+// If Shut is nil, it denies access to everything.
 type DenyingFS struct {
 	fstest.MapFS
 	Shut func(name string) bool
 }
 
-func (c DenyingFS) deny(op, name, shut string) error {
-	if c.Shut == nil || c.Shut(shut) {
+func (d DenyingFS) checkAccess(op, name, guardedPath string) error {
+	if d.Shut == nil || d.Shut(guardedPath) {
 		return &fs.PathError{Op: op, Path: name, Err: fs.ErrPermission}
 	}
 	return nil
 }
 
-// Open opens a file that is not shut.
-func (c DenyingFS) Open(name string) (fs.File, error) {
-	if err := c.deny("open", name, name); err != nil {
+// Open opens a file, unless access to it is denied.
+func (d DenyingFS) Open(name string) (fs.File, error) {
+	if err := d.checkAccess("open", name, name); err != nil {
 		return nil, err
 	}
-	return c.MapFS.Open(name)
+	return d.MapFS.Open(name)
 }
 
-// Stat describes what is in no folder that is shut.
-func (c DenyingFS) Stat(name string) (fs.FileInfo, error) {
-	if err := c.deny("stat", name, path.Dir(name)); err != nil {
+// Stat describes a file, unless access to its directory is denied.
+func (d DenyingFS) Stat(name string) (fs.FileInfo, error) {
+	if err := d.checkAccess("stat", name, path.Dir(name)); err != nil {
 		return nil, err
 	}
-	return c.MapFS.Stat(name)
+	return d.MapFS.Stat(name)
 }
 
-// ReadDir lists a folder that is not shut.
-func (c DenyingFS) ReadDir(name string) ([]fs.DirEntry, error) {
-	if err := c.deny("open", name, name); err != nil {
+// ReadDir lists a directory, unless access to it is denied.
+func (d DenyingFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	if err := d.checkAccess("open", name, name); err != nil {
 		return nil, err
 	}
-	return c.MapFS.ReadDir(name)
+	return d.MapFS.ReadDir(name)
 }
 
-// FakeCommands makes a checks.Command of command lines ("timedatectl show") and
-// what they print; any other program is not there.
+// FakeCommands returns a Command that looks up the output of each command line, such as "timedatectl show".
+// For any other command line, the program does not exist.
 func FakeCommands(outputs map[string]string) checks.Command {
 	return func(_ context.Context, name string, args ...string) (string, error) {
 		line := strings.Join(append([]string{name}, args...), " ")
@@ -74,7 +74,7 @@ func FakeCommands(outputs map[string]string) checks.Command {
 	}
 }
 
-// FakeMachine is a checks.Machine that gives what it holds.
+// A FakeMachine is a [checks.Machine] whose methods return its fields.
 type FakeMachine struct {
 	Name       string
 	Arch       string
@@ -86,10 +86,9 @@ type FakeMachine struct {
 	Programs   []checks.Process
 	Links      []checks.Interface
 	ClockState checks.KernelClock
-	Err        error // given by every method that may fail
+	Err        error // returned by every method that can fail
 }
 
-// The methods of checks.Machine.
 func (m FakeMachine) Hostname() (string, error)              { return m.Name, m.Err }
 func (m FakeMachine) Architecture() string                   { return m.Arch }
 func (m FakeMachine) UID() int                               { return m.User }
@@ -115,8 +114,8 @@ func (m FakeMachine) Usage(_ context.Context, path string) (checks.DiskUsage, er
 	return checks.DiskUsage{}, fmt.Errorf("statfs %s: %w", path, os.ErrNotExist)
 }
 
-// FakeNetwork is a checks.Network of functions; a nil one dials for real, or
-// answers that it cannot.
+// A FakeNetwork is a [checks.Network] whose methods call its fields.
+// Without DialFunc it opens real connections. The other methods fail if their function is nil.
 type FakeNetwork struct {
 	DialFunc   func(ctx context.Context, network, address string) (net.Conn, error)
 	LookupFunc func(ctx context.Context, name string) ([]netip.Addr, error)
@@ -125,7 +124,7 @@ type FakeNetwork struct {
 	MTUFunc    func(ctx context.Context, address netip.Addr, limit int) (checks.PathMTU, error)
 }
 
-// Dial connects for real unless DialFunc says otherwise.
+// Dial calls DialFunc, or else opens a real connection.
 func (n FakeNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if n.DialFunc == nil {
 		return (&net.Dialer{}).DialContext(ctx, network, address)
@@ -147,25 +146,25 @@ func (n FakeNetwork) Lookup(ctx context.Context, name string) ([]netip.Addr, err
 }
 
 // Ping calls PingFunc.
-func (n FakeNetwork) Ping(ctx context.Context, a netip.Addr, count int) (checks.PingResult, error) {
+func (n FakeNetwork) Ping(ctx context.Context, address netip.Addr, count int) (checks.PingResult, error) {
 	if n.PingFunc == nil {
 		return checks.PingResult{}, os.ErrPermission
 	}
-	return n.PingFunc(ctx, a, count)
+	return n.PingFunc(ctx, address, count)
 }
 
 // Trace calls TraceFunc.
-func (n FakeNetwork) Trace(ctx context.Context, a netip.Addr) (checks.TraceResult, error) {
+func (n FakeNetwork) Trace(ctx context.Context, address netip.Addr) (checks.TraceResult, error) {
 	if n.TraceFunc == nil {
 		return checks.TraceResult{}, os.ErrPermission
 	}
-	return n.TraceFunc(ctx, a)
+	return n.TraceFunc(ctx, address)
 }
 
 // PathMTU calls MTUFunc.
-func (n FakeNetwork) PathMTU(ctx context.Context, a netip.Addr, limit int) (checks.PathMTU, error) {
+func (n FakeNetwork) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.PathMTU, error) {
 	if n.MTUFunc == nil {
 		return checks.PathMTU{}, os.ErrPermission
 	}
-	return n.MTUFunc(ctx, a, limit)
+	return n.MTUFunc(ctx, address, limit)
 }

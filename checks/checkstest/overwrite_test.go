@@ -21,6 +21,6 @@ func TestOverwritten(t *testing.T) {
 		"sed -i /x/d a; echo 'a > a' >> a # a > a":  "",
 		"cat /dev/null a >/dev/null 2>&1; ps -o a=": "",
 	} {
-		assert.Equal(t, want, overwritten(script), script)
+		assert.Equal(t, want, findOverwrittenInput(script), script)
 	}
 }

@@ -14,49 +14,69 @@ import (
 	"carbonio-check/checks"
 )
 
-// record makes a case of an observations file, under its name: the scope of the
-// header, and what was seen of the subject. It writes over no file.
-func record(t *testing.T, m *checks.Module, file string) {
+// recordCase converts an observations file into a case and a scope file of the same name. It keeps only the
+// module's own observations, and never overwrites a file.
+func recordCase(t *testing.T, module *checks.Module, file string) {
 	t.Helper()
-	text, err := os.ReadFile(file)
+	content, err := os.ReadFile(file)
 	require.NoError(t, err)
+
 	name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-	c := &txtar.Archive{Comment: []byte("scope: " + name + "\n")}
+	archive := &txtar.Archive{Comment: []byte("scope: " + name + "\n")}
 	var scope map[string]json.RawMessage
-	for line := range bytes.Lines(text) {
-		var l struct {
+	for encodedLine := range bytes.Lines(content) {
+		var line struct {
 			checks.Observation
 			Scope    map[string]json.RawMessage `json:"scope"`
-			Topology json.RawMessage            `json:"topology"` // a line of its own, after the header
+			Topology json.RawMessage            `json:"topology"` // follows the header, on a line of its own
 		}
-		require.NoError(t, json.Unmarshal(line, &l))
-		if l.Scope != nil {
-			scope = l.Scope
+		require.NoError(t, json.Unmarshal(encodedLine, &line))
+
+		if line.Scope != nil {
+			scope = line.Scope
 		}
-		if l.Topology != nil && scope != nil {
-			scope["topology"] = l.Topology
+		if line.Topology != nil && scope != nil {
+			scope["topology"] = line.Topology
 		}
-		if l.Subject == m.Name {
-			section := look{l.Target.Node, l.Target.Address, l.Target.Ask, l.Data, l.Unseen, l.At, l.Took}
-			c.Files = append(c.Files, txtar.File{Name: l.Vantage + " " + l.Kind + " " + l.Target.Name, Data: indented(t, section)})
+		if line.Subject == module.Name {
+			archive.Files = append(archive.Files, formatObservation(t, line.Observation))
 		}
 	}
 	require.NotEmpty(t, scope, "%s is no observations file", file)
-	require.NotEmpty(t, c.Files, "%s holds nothing of %s", file, m.Name)
-	create(t, filepath.Join("testdata", name+".txtar"), txtar.Format(c))
-	create(t, filepath.Join("testdata", "scopes", name+".json"), indented(t, scope))
+	require.NotEmpty(t, archive.Files, "%s holds nothing of %s", file, module.Name)
+
+	createFile(t, filepath.Join("testdata", name+".txtar"), txtar.Format(archive))
+	createFile(t, filepath.Join("testdata", "scopes", name+".json"), marshalIndented(t, scope))
 }
 
-func indented(t *testing.T, v any) []byte {
+// formatObservation returns an observation as a section of a case.
+func formatObservation(t *testing.T, observation checks.Observation) txtar.File {
 	t.Helper()
-	text, err := json.MarshalIndent(v, "", "  ")
-	require.NoError(t, err)
-	return append(text, '\n')
+	return txtar.File{
+		Name: observation.Vantage + " " + observation.Kind + " " + observation.Target.Name,
+		Data: marshalIndented(t, observationSection{
+			Node:    observation.Target.Node,
+			Address: observation.Target.Address,
+			Params:  observation.Target.Ask,
+			Data:    observation.Data,
+			Error:   observation.Unseen,
+			At:      observation.At,
+			Took:    observation.Took,
+		}),
+	}
 }
 
-func create(t *testing.T, file string, text []byte) {
+func marshalIndented(t *testing.T, value any) []byte {
+	t.Helper()
+	encoded, err := json.MarshalIndent(value, "", "  ")
+	require.NoError(t, err)
+	return append(encoded, '\n')
+}
+
+// createFile writes a new file, and fails the test if it exists already.
+func createFile(t *testing.T, file string, content []byte) {
 	t.Helper()
 	require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o755))
 	require.NoFileExists(t, file)
-	require.NoError(t, os.WriteFile(file, text, 0o644))
+	require.NoError(t, os.WriteFile(file, content, 0o644))
 }

@@ -21,7 +21,7 @@ func TestRecord(t *testing.T) {
 `
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("full.json", []byte(file), 0o600))
-	record(t, storage.Module, "full.json")
+	recordCase(t, storage.Module, "full.json")
 	c := ReadCase(t, storage.Module, "full")
 	require.Equal(t, "mbox1", c.Scope.Self().Node)
 	require.Len(t, c.Scope.Topology.Nodes, 1)

@@ -6,13 +6,17 @@ import (
 	"testing"
 )
 
-// SkipUnlessRoot skips a test that becomes another user, or makes a file of one, where it cannot: without
-// root, and in a user namespace that has no other user, as that of unshare -r.
+// SkipUnlessRoot skips a test that needs to act as another user. That takes root, and a user namespace with more
+// than one user, which "unshare -r" does not provide.
 func SkipUnlessRoot(t *testing.T) {
 	t.Helper()
-	ids, _ := os.ReadFile("/proc/self/uid_map") // other systems have no namespaces
-	ranges := strings.Fields(string(ids))       // of each: the first ID inside, that outside, how many
-	if os.Getuid() != 0 || len(ranges) == 3 && ranges[2] == "1" {
+
+	// Each line of uid_map has the first ID inside, the first ID outside, and the number of IDs.
+	uidMap, _ := os.ReadFile("/proc/self/uid_map") // only Linux has this file
+	fields := strings.Fields(string(uidMap))
+	hasSingleUser := len(fields) == 3 && fields[2] == "1"
+
+	if os.Getuid() != 0 || hasSingleUser {
 		t.Skip("needs root, and another user")
 	}
 }

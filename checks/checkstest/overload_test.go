@@ -16,10 +16,10 @@ func TestUnhurried(t *testing.T) {
 	})
 	require.Equal(t, 3, attempts)
 	a := Attempt{}
-	a.make(func(t *Attempt) { require.Fail(t, "seen"); attempts = 0 })
-	require.Len(t, a.said, 1)
+	a.run(func(t *Attempt) { require.Fail(t, "seen"); attempts = 0 })
+	require.Len(t, a.failures, 1)
 	require.Equal(t, 3, attempts, "an attempt ends where it fails")
 	if runtime.GOOS == "linux" {
-		require.Positive(t, waited())
+		require.Positive(t, schedulerWaitTime())
 	}
 }

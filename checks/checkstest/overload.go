@@ -1,0 +1,95 @@
+package checkstest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+)
+
+// TestingT is the part of *testing.T that an [Attempt] also implements.
+type TestingT interface {
+	Errorf(format string, args ...any)
+	FailNow()
+	Helper()
+}
+
+// Main is the TestMain of a package whose tests mostly wait for sockets. It runs eight parallel tests at once,
+// instead of one for each CPU, and fails if a goroutine is left behind.
+func Main(m *testing.M) {
+	_ = flag.Set("test.parallel", "8") // an explicit -parallel is parsed later, and wins
+	goleak.VerifyTestMain(m)
+}
+
+// An Attempt stands in for *testing.T in [RetryIfOverloaded]. It collects failures instead of reporting them.
+type Attempt struct{ failures []string }
+
+// attemptAborted is the panic value with which FailNow ends an attempt.
+type attemptAborted struct{}
+
+// Errorf records a failure.
+func (a *Attempt) Errorf(format string, args ...any) {
+	a.failures = append(a.failures, fmt.Sprintf(format, args...))
+}
+
+// Helper does nothing, because an attempt reports no line numbers.
+func (*Attempt) Helper() {}
+
+// FailNow ends the attempt.
+func (a *Attempt) FailNow() { panic(attemptAborted{}) }
+
+func (a *Attempt) run(test func(*Attempt)) {
+	defer func() {
+		if value := recover(); value != nil && value != (attemptAborted{}) {
+			panic(value)
+		}
+	}()
+	test(a)
+}
+
+// maxRetryTime is how long RetryIfOverloaded keeps trying before it skips the test.
+const maxRetryTime = 20 * time.Second
+
+// RetryIfOverloaded runs a test that depends on real time and can therefore fail on a busy machine.
+// A failure counts only if the process waited for a CPU for less than maxDelay during the attempt. Otherwise the test
+// is repeated, and after twenty seconds it is skipped.
+func RetryIfOverloaded(t *testing.T, maxDelay time.Duration, test func(t *Attempt)) {
+	t.Helper()
+	deadline := time.Now().Add(maxRetryTime)
+	for {
+		var attempt Attempt
+		waitBefore := schedulerWaitTime()
+		attempt.run(test)
+		delay := schedulerWaitTime() - waitBefore
+
+		switch {
+		case len(attempt.failures) == 0:
+			return
+		case delay < maxDelay:
+			t.Fatal(strings.Join(attempt.failures, "\n"))
+		case time.Now().After(deadline):
+			t.Skipf("this machine is too busy: in the last attempt the test waited %v for a processor",
+				delay.Round(time.Millisecond))
+		}
+	}
+}
+
+// schedulerWaitTime returns the total time that this process's threads have waited for a CPU, as Linux counts it.
+func schedulerWaitTime() time.Duration {
+	files, _ := filepath.Glob("/proc/self/task/*/schedstat") // Glob fails only for a malformed pattern
+
+	var total time.Duration
+	for _, file := range files {
+		content, _ := os.ReadFile(file) // the thread may have exited by now
+
+		var running, waiting time.Duration
+		_, _ = fmt.Sscan(string(content), &running, &waiting)
+		total += waiting
+	}
+	return total
+}
