@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"time"
 
@@ -8,16 +10,26 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/fixtures/demo"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/observe"
+	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/runner"
 )
 
-// demoTimeout is plenty on loopback: only what is meant not to respond takes it.
-const demoTimeout = 2 * time.Second
+// demoProbeTimeout is the default of --timeout in the demo. The demo's servers run in this process,
+// so only a server that is meant to be unresponsive takes this long.
+const demoProbeTimeout = 2 * time.Second
 
-func newDemo(suite checks.Suite) *cobra.Command {
-	f := newFlags(suite)
-	var o demo.Options
-	var release string
+// demoOptions are the flags of carbonio-check demo.
+type demoOptions struct {
+	platform demo.Options
+	release  string
+	timeout  time.Duration
+	report   reporting.Options
+}
+
+func newDemoCommand(suite checks.Suite) *cobra.Command {
+	var opts demoOptions
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Show a made-up platform of 15 nodes, healthy or broken",
@@ -33,29 +45,42 @@ this process; no other machine is touched.`,
   carbonio-check demo --upgrade`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := f.open(cmd)
-			if err != nil {
-				return err
-			}
-			defer s.close()
-			o.Installed = o.Installed || o.Upgrade
-			if release != "" {
-				if o.Release, err = demo.ParseRelease(release); err != nil {
-					return fmt.Errorf("--release: %w", err)
-				}
-			}
-			record, err := demo.Observe(cmd.Context(), suite, o, runner.Options{Timeout: f.timeout, Tool: version()})
-			if err != nil {
-				return err
-			}
-			return f.report(record, s)
+			return checkDemoPlatform(cmd.Context(), newEnv(cmd, suite), opts)
 		},
 	}
-	cmd.Flags().BoolVar(&o.Broken, "broken", false, "with a handful of faults")
-	cmd.Flags().BoolVar(&o.Installed, "installed", false, "after the installation, with the clusters running")
-	cmd.Flags().BoolVar(&o.Upgrade, "upgrade", false, "after the installation, and before an upgrade")
-	cmd.Flags().StringVar(&release, "release", "", "Carbonio `RELEASE` to simulate, from "+demo.Releases[0].String()+" on (default: 25.6)")
-	cmd.Flags().DurationVar(&f.timeout, "timeout", demoTimeout, "how long one probe may take")
-	f.forReport(cmd)
+
+	flags := cmd.Flags()
+	flags.BoolVar(&opts.platform.Broken, "broken", false, "with a handful of faults")
+	flags.BoolVar(&opts.platform.Installed, "installed", false, "after the installation, with the clusters running")
+	flags.BoolVar(&opts.platform.Upgrade, "upgrade", false, "after the installation, and before an upgrade")
+	flags.StringVar(&opts.release, "release", "",
+		"Carbonio `RELEASE` to simulate, from "+demo.Releases[0].String()+" on (default: 25.6)")
+	flags.DurationVar(&opts.timeout, "timeout", demoProbeTimeout, "how long one probe may take")
+	addReportFlags(cmd, &opts.report)
 	return cmd
+}
+
+// checkDemoPlatform starts the simulated platform, probes it from all of its nodes, and writes the report.
+func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error {
+	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.timeout)); err != nil {
+		return err
+	}
+	publisher, err := reporting.NewPublisher(env, opts.report)
+	if err != nil {
+		return err
+	}
+	defer publisher.Close()
+
+	opts.platform.Installed = opts.platform.Installed || opts.platform.Upgrade
+	if opts.release != "" {
+		if opts.platform.Release, err = demo.ParseRelease(opts.release); err != nil {
+			return fmt.Errorf("--release: %w", err)
+		}
+	}
+
+	record, err := demo.Observe(ctx, env.Suite, opts.platform, runner.Options{Timeout: opts.timeout, Tool: env.Version})
+	if err != nil {
+		return err
+	}
+	return publisher.PublishRecord(record, nil)
 }

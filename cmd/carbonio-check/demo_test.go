@@ -9,32 +9,34 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/fixtures/demo/demotest"
+	"carbonio-check/internal/cli/app"
 )
 
-// The demo is reported as a platform is, and the exit code is its verdict.
-func TestDemo(t *testing.T) { shown(t, "demo --broken", 1, `(?ms)^NOT READY.*TO FIX`) }
+// The demo is reported like a real platform, and its verdict is the exit status.
+func TestDemo(t *testing.T) { runDemoCommand(t, "demo --broken", 1, `(?ms)^NOT READY.*TO FIX`) }
 
 func TestSlowDemos(t *testing.T) {
-	assert.NotContains(t, shown(t, "demo", exitOK, `(?m)^READY`), "TO FIX")
-	shown(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*kafka\.brokers.*TO FIX`)
+	assert.NotContains(t, runDemoCommand(t, "demo", app.ExitOK, `(?m)^READY`), "TO FIX")
+	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*kafka\.brokers.*TO FIX`)
 }
 
-// shown runs a command line in a bubble, and returns what it printed.
-func shown(t *testing.T, words string, want exit, pattern string) string {
+// runDemoCommand runs a command line with a fake clock, checks its exit status and output, and returns the output.
+func runDemoCommand(t *testing.T, commandLine string, want app.ExitStatus, pattern string) string {
 	t.Helper()
-	var out, complaints strings.Builder
-	var code exit
+	var stdout, stderr strings.Builder
+	var code app.ExitStatus
 	demotest.Bubble(t, func(t *testing.T) {
-		root := newRoot(catalogue(t))
-		root.SetArgs(strings.Fields(words))
-		root.SetOut(&out)
-		root.SetErr(&complaints)
+		root := newRootCommand(assembleSuite(t))
+		root.SetArgs(strings.Fields(commandLine))
+		root.SetOut(&stdout)
+		root.SetErr(&stderr)
 		if err := root.ExecuteContext(t.Context()); err != nil {
 			require.True(t, errors.As(err, &code), err)
 		}
 	})
-	assert.Equal(t, want, code, words)
-	assert.Regexp(t, pattern, out.String(), words)
-	assert.Empty(t, complaints.String(), words)
-	return out.String()
+
+	assert.Equal(t, want, code, commandLine)
+	assert.Regexp(t, pattern, stdout.String(), commandLine)
+	assert.Empty(t, stderr.String(), commandLine)
+	return stdout.String()
 }

@@ -1,11 +1,7 @@
 package main
 
 import (
-	"crypto/rand"
-	"errors"
 	"fmt"
-	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,212 +9,141 @@ import (
 	"github.com/spf13/pflag"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/network"
+	"carbonio-check/internal/cli/observe"
+	"carbonio-check/internal/cli/output"
+	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
 
-// flags are those of every verb; each verb shows the ones it knows.
-type flags struct {
-	suite     checks.Suite
-	inventory []string
-	as        string
-	phase     string
-	to        string
-	release   string
-	config    []string
-	root      string
-	outputs   []string
-	timeout   time.Duration
-	deadline  time.Duration
-	parallel  int
-	failOn    string
-	verbose   bool
-	bundle    string
-	skip      []string
-	wait      time.Duration
-	retry     int
-	pause     time.Duration // before each of these
-	watch
-	pseudonymise bool
-	briefed      bool
-	everyPass    bool
-	listening    string // the file while which to listen; empty where nobody does
-	brief        *brief // what a control node sent; nil without one
-	key          []byte // of the pseudonyms, new in each run
-	// switches and words are the settings that are given on the command line.
-	switches map[string]*bool
-	words    map[string]*string
+const (
+	// defaultStateDir is the directory in which a run with --changes stores its results for the next run.
+	defaultStateDir = "/var/lib/carbonio-check"
+	// defaultRemindAfter is the time after which --changes reports an unchanged problem again.
+	defaultRemindAfter = 7 * 24 * time.Hour
+)
+
+// addProbeFlags adds the flags of a command that probes this machine. It also sets cmd.PreRun,
+// which collects the flags of the modules into opts.FlagSettings.
+func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options) {
+	flags := cmd.Flags()
+	flags.SortFlags = false
+
+	flags.StringArrayVarP(&opts.InventoryPaths, "inventory", "i", nil,
+		"Ansible inventory `PATH`, a file or a folder, with the group_vars and host_vars beside it (repeatable)")
+	flags.StringVar(&opts.NodeName, "as", "", "`NAME` of this node in the inventory (default: hostname -f)")
+	flags.StringVar((*string)(&opts.Phase), "phase", "",
+		"`PHASE`: preinstall, health or upgrade (default: health when Carbonio is installed)")
+	flags.StringVar(&opts.UpgradeTo, "to", "", "with --phase upgrade, the `RELEASE` to upgrade to")
+	addReleaseFlag(cmd, &opts.Release)
+	addConfigFlag(cmd, &opts.ConfigPaths)
+
+	flags.StringSliceVar(&opts.Skip, "skip", nil,
+		"leave out a `CHECK` or a subject (repeatable); the verdict is then PASSED or FAILED, never READY")
+	flags.DurationVar(&opts.Timeout, "timeout", runner.DefaultTimeout, "how long one probe may take")
+	addDeadlineFlag(cmd, &opts.Deadline)
+	flags.IntVarP(&opts.Parallel, "parallel", "j", runner.DefaultParallel, "how many probes to run in parallel")
+
+	readSettingFlags := addSettingFlags(flags, suite)
+	cmd.PreRun = func(*cobra.Command, []string) { opts.FlagSettings = readSettingFlags() }
+
+	flags.StringVar(&opts.Root, "root", "/", "read another root file system: a mounted image at `DIR`")
+
+	_ = cmd.RegisterFlagCompletionFunc("skip", completeCheckNames(suite))
+	completeFlagValues(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
 }
 
-// levels are the values of --fail-on.
-var levels = []string{"fail", "warn", failOnNew}
-
-const failOnNew = "new"
-
-func newFlags(suite checks.Suite) *flags {
-	return &flags{suite: suite, switches: map[string]*bool{}, words: map[string]*string{}, pause: betweenLooks, key: []byte(rand.Text())}
-}
-
-// forLooking adds the flags of a verb that looks at this machine.
-func (f *flags) forLooking(cmd *cobra.Command) {
-	fs := cmd.Flags()
-	fs.SortFlags = false
-	fs.StringArrayVarP(&f.inventory, "inventory", "i", nil, "Ansible inventory `PATH`, a file or a folder, with the group_vars and host_vars beside it (repeatable)")
-	fs.StringVar(&f.as, "as", "", "`NAME` of this node in the inventory (default: hostname -f)")
-	fs.StringVar(&f.phase, "phase", "", "`PHASE`: preinstall, health or upgrade (default: health when Carbonio is installed)")
-	fs.StringVar(&f.to, "to", "", "with --phase upgrade, the `RELEASE` to upgrade to")
-	f.forScope(cmd)
-	fs.StringSliceVar(&f.skip, "skip", nil, "leave out a `CHECK` or a subject (repeatable); the verdict is then PASSED or FAILED, never READY")
-	_ = cmd.RegisterFlagCompletionFunc("skip", completeChecks(f.suite))
-	fs.DurationVar(&f.timeout, "timeout", runner.DefaultTimeout, "how long one probe may take")
-	f.forDeadline(cmd)
-	fs.IntVarP(&f.parallel, "parallel", "j", runner.DefaultParallel, "how many probes to run in parallel")
-	for _, s := range f.suite.Settings() {
-		about := s.About()
-		if about.Flag == "" {
+// addSettingFlags adds a flag for each setting of the modules that has one, such as --trace.
+// It returns a function that, after parsing, returns the settings whose flags were given.
+func addSettingFlags(flags *pflag.FlagSet, suite checks.Suite) func() checks.Settings {
+	boolFlags := map[string]*bool{}
+	stringFlags := map[string]*string{}
+	for _, setting := range suite.Settings() {
+		info := setting.About()
+		if info.Flag == "" {
 			continue
 		}
-		if _, word := about.Default.(string); word {
-			f.words[s.Name()] = fs.String(about.Flag, "", about.Doc)
+
+		if _, isString := info.Default.(string); isString {
+			stringFlags[setting.Name()] = flags.String(info.Flag, "", info.Doc)
 		} else {
-			f.switches[s.Name()] = fs.Bool(about.Flag, false, about.Doc)
+			boolFlags[setting.Name()] = flags.Bool(info.Flag, false, info.Doc)
 		}
 	}
-	fs.StringVar(&f.root, "root", "/", "read another root file system: a mounted image at `DIR`")
-	_ = cmd.RegisterFlagCompletionFunc("phase", cobra.FixedCompletions([]string{string(checks.Preinstall), string(checks.Health), string(checks.Upgrade)}, cobra.ShellCompDirectiveNoFileComp))
-}
 
-func (f *flags) forDeadline(cmd *cobra.Command) {
-	cmd.Flags().DurationVar(&f.deadline, "deadline", 0, "how long the whole run may take (default: no limit)")
-}
-
-// forScope adds the flags that say what to judge against.
-func (f *flags) forScope(cmd *cobra.Command) {
-	fs := cmd.Flags()
-	fs.SortFlags = false
-	fs.StringVar(&f.release, "release", "", "Carbonio `RELEASE` to judge against (default: what /opt/zextras/.version says, else "+platform.Newest.String()+")")
-	f.forConfig(cmd)
-}
-
-// forConfig adds the flag that names the configuration.
-func (f *flags) forConfig(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVarP(&f.config, "config", "c", nil, "YAML `FILE` with thresholds, buckets, logins and waivers (repeatable)")
-}
-
-// forReport adds the flags of a verb that writes a report.
-func (f *flags) forReport(cmd *cobra.Command) {
-	fs := cmd.Flags()
-	fs.SortFlags = false
-	fs.StringArrayVarP(&f.outputs, "output", "o", []string{"tty"}, "`FORMAT[=FILE]`, repeatable: "+strings.Join(formatNames(formats), ", "))
-	fs.StringVar(&f.failOn, "fail-on", "fail", "`LEVEL` that counts against the exit status: fail, warn or, with --changes, new")
-	f.watch.forReport(cmd)
-	fs.StringVar(&f.bundle, "bundle", "", "also write the report and its observations to `FILE`, a .tar.gz, for support")
-	fs.BoolVar(&f.pseudonymise, "pseudonymise", false, "replace account names with consistent pseudonyms")
-	fs.BoolVar(&f.everyPass, "every-pass", false, fmt.Sprintf("list every result, even if a check has more than %d", checks.MaxListedFindings))
-	fs.BoolVar(&f.verbose, "verbose", false, "show everything on the screen, without summaries")
-	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formatNames(formats), cobra.ShellCompDirectiveNoFileComp))
-	_ = cmd.RegisterFlagCompletionFunc("fail-on", cobra.FixedCompletions(levels, cobra.ShellCompDirectiveNoFileComp))
-}
-
-// asPlugin says whether only Nagios reads the report: it has exit codes of its own.
-func (f *flags) asPlugin() bool { return slices.Equal(f.outputs, []string{"nagios"}) }
-
-// monitored says whether a command line, of which anything else may be wrong, is that of a plugin
-// of Nagios. In its codes 2, could not run, would be a critical service.
-func monitored(args []string) bool {
-	fs := pflag.NewFlagSet("", pflag.ContinueOnError)
-	fs.SetOutput(io.Discard)
-	fs.ParseErrorsAllowlist.UnknownFlags = true
-	outputs := fs.StringArrayP("output", "o", nil, "")
-	_ = fs.Parse(args) // what was read until then counts
-	return slices.Contains(*outputs, "nagios")
-}
-
-// check refuses values that no run could mean.
-func (f *flags) check() error {
-	switch {
-	case f.failOn != "" && !slices.Contains(levels, f.failOn):
-		return fmt.Errorf("--fail-on %q: want one of %s", f.failOn, strings.Join(levels, ", "))
-	case f.failOn == failOnNew && !f.changes:
-		return errors.New("--fail-on new: only with --changes")
-	case f.pseudonymise && f.changes:
-		return errors.New("--pseudonymise and --changes: pseudonyms differ in each run, so runs cannot be compared")
-	case f.retry < 0 || f.wait < 0 || f.remind < 0:
-		return errors.New("--retry, --wait and --remind cannot be negative")
-	case !slices.Contains([]checks.Phase{"", checks.Preinstall, checks.Health, checks.Upgrade}, checks.Phase(f.phase)):
-		return fmt.Errorf("--phase %q: want %s, %s or %s", f.phase, checks.Preinstall, checks.Health, checks.Upgrade)
-	case f.phase == string(checks.Upgrade) && f.to == "":
-		return fmt.Errorf("--phase %s: to which release? For example --to %s", checks.Upgrade, platform.Newest)
-	case f.phase != string(checks.Upgrade) && f.to != "":
-		return fmt.Errorf("--to %s: only with --phase %s", f.to, checks.Upgrade)
-	case f.as != "" && !platform.ValidFQDN(f.as+".example"): // a short name will do
-		return fmt.Errorf("--as %q: want the name of a node", f.as)
-	case f.timeout < 0 || f.deadline < 0:
-		return errors.New("--timeout and --deadline cannot be negative")
-	case f.parallel < 0:
-		return fmt.Errorf("--parallel %d: want at least 1", f.parallel)
-	}
-	return nil
-}
-
-// selection is what the words ask for, without what is to be skipped.
-func (f *flags) selection(words []string) (runner.Selection, error) {
-	skipped, err := runner.Select(f.suite, f.skip)
-	if slices.Contains(f.skip, runner.All) {
-		err = errors.New("no check would be left")
-	}
-	if err != nil {
-		return runner.Selection{}, fmt.Errorf("--skip: %w", err)
-	}
-	sel, err := runner.Select(f.suite, words)
-	return sel.Without(skipped), err
-}
-
-// readSettings are those of the configuration, here or on the control node.
-func (f *flags) readSettings() (checks.Settings, error) {
-	if f.brief != nil {
-		return f.brief.settings(f.suite)
-	}
-	return readConfig(f.suite, f.config...)
-}
-
-// settings are what the configuration and the command line set.
-func (f *flags) settings() (checks.Settings, error) {
-	settings, err := f.readSettings()
-	if err != nil {
-		return nil, err
-	}
-	if f.listening != "" {
-		settings[network.Listen] = f.listening
-	}
-	for name, on := range f.switches {
-		if *on {
-			settings[name] = true
+	return func() checks.Settings {
+		given := checks.Settings{}
+		for name, value := range boolFlags {
+			if *value {
+				given[name] = true
+			}
 		}
-	}
-	for name, word := range f.words {
-		if *word != "" {
-			settings[name] = *word
+		for name, value := range stringFlags {
+			if *value != "" {
+				given[name] = *value
+			}
 		}
+		return given
 	}
-	return settings, nil
 }
 
-func visit(cmd *cobra.Command, name func(string)) {
-	each := func(f *pflag.Flag) { name(f.Name) }
-	cmd.Flags().VisitAll(each)
-	cmd.InheritedFlags().VisitAll(each)
+// addReportFlags adds the flags of a command that writes a report.
+func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
+	flags := cmd.Flags()
+	flags.SortFlags = false
+
+	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(output.ReportFormats()))
+	flags.StringVar(&opts.FailOn, "fail-on", reporting.FailOnFail,
+		"`LEVEL` that counts against the exit status: fail, warn or, with --changes, new")
+	completeFlagValues(cmd, "fail-on", reporting.FailOnLevels...)
+
+	flags.BoolVar(&opts.ChangesOnly, "changes", false,
+		"show only what has changed since the last run; print nothing if nothing has")
+	addStateFlag(cmd, &opts.StateDir)
+	flags.DurationVar(&opts.RemindAfter, "remind", defaultRemindAfter,
+		"with --changes, report unchanged problems again after this long")
+
+	flags.StringVar(&opts.BundlePath, "bundle", "",
+		"also write the report and its observations to `FILE`, a .tar.gz, for support")
+	flags.BoolVar(&opts.Pseudonymise, "pseudonymise", false, "replace account names with consistent pseudonyms")
+	flags.BoolVar(&opts.EveryPass, "every-pass", false,
+		fmt.Sprintf("list every result, even if a check has more than %d", checks.MaxListedFindings))
+	flags.BoolVar(&opts.Verbose, "verbose", false, "show everything on the screen, without summaries")
 }
 
-// withNearest adds to an error about an unknown --flag what was likely meant.
-func withNearest(err error, known []string, help string) error {
-	_, word, found := strings.Cut(err.Error(), "unknown flag: ")
-	if !found {
-		return fmt.Errorf("%w (see %s)", err, help)
+func addOutputFlag(cmd *cobra.Command, outputs *[]string, formatNames []string) {
+	cmd.Flags().StringArrayVarP(outputs, "output", "o", []string{"tty"},
+		"`FORMAT[=FILE]`, repeatable: "+strings.Join(formatNames, ", "))
+	completeFlagValues(cmd, "output", formatNames...)
+}
+
+func addReleaseFlag(cmd *cobra.Command, release *string) {
+	cmd.Flags().StringVar(release, "release", "",
+		"Carbonio `RELEASE` to judge against (default: what /opt/zextras/.version says, else "+platform.Newest.String()+")")
+}
+
+func addConfigFlag(cmd *cobra.Command, paths *[]string) {
+	cmd.Flags().StringArrayVarP(paths, "config", "c", nil,
+		"YAML `FILE` with thresholds, buckets, logins and waivers (repeatable)")
+}
+
+func addDeadlineFlag(cmd *cobra.Command, deadline *time.Duration) {
+	cmd.Flags().DurationVar(deadline, "deadline", 0, "how long the whole run may take (default: no limit)")
+}
+
+func addStateFlag(cmd *cobra.Command, stateDir *string) {
+	cmd.Flags().StringVar(stateDir, "state", defaultStateDir, "`DIR` that holds the results of earlier runs")
+}
+
+// addBriefFlag adds the hidden flag --brief, with which the playbook runs a command on a node of a fleet.
+func addBriefFlag(cmd *cobra.Command, isFleetNode *bool) {
+	cmd.Flags().BoolVar(isFleetNode, "brief", false, "read from standard input what carbonio-check fleet sends")
+	hideFlags(cmd, "brief")
+}
+
+// hideFlags leaves the named flags out of the command's help.
+func hideFlags(cmd *cobra.Command, names ...string) {
+	for _, name := range names {
+		_ = cmd.Flags().MarkHidden(name)
 	}
-	if n := platform.Nearest(word, known); n != "" {
-		return fmt.Errorf("unknown flag %s: did you mean %s?", word, n)
-	}
-	return fmt.Errorf("unknown flag %s: see %s", word, help)
 }

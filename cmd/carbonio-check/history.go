@@ -3,18 +3,22 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"carbonio-check/checks"
 	"carbonio-check/history"
+	"carbonio-check/internal/cli/app"
 	"carbonio-check/report/terminal"
 )
 
-func newHistory() *cobra.Command {
-	var w watch
-	var age time.Duration
+// maxClockSetback is how far in the future the last run may be dated, because the clock may have been set back since.
+const maxClockSetback = time.Minute
+
+func newHistoryCommand(suite checks.Suite) *cobra.Command {
+	var stateDir string
+	var maxAge time.Duration
 	var verbose bool
 	cmd := &cobra.Command{
 		Use:   "history",
@@ -31,53 +35,54 @@ or there is none.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("max-age") {
-				last, damaged, err := history.Latest(w.state)
-				warn(cmd, damaged)
-				if err == nil && late(out(cmd), last.Started, age) {
-					err = exit(exitBelow)
-				}
-				return err
+				return checkLastRunAge(newEnv(cmd, suite), stateDir, maxAge)
 			}
-			runs, damaged, err := history.Runs(w.state, history.Newest)
-			if err != nil {
-				return err
-			}
-			warn(cmd, damaged)
-			if len(runs) == 0 {
-				return errors.New("there are no runs in " + w.state + " yet: carbonio-check all --changes records them")
-			}
-			t := terminal.Of(out(cmd))
-			t.Verbose = verbose
-			return history.TTY(out(cmd), runs, t)
+			return showHistory(newEnv(cmd, suite), stateDir, verbose)
 		},
 	}
-	w.forState(cmd)
-	cmd.Flags().DurationVar(&age, "max-age", 0, "only check that the last run is not older than this")
+
+	addStateFlag(cmd, &stateDir)
+	cmd.Flags().DurationVar(&maxAge, "max-age", 0, "only check that the last run is not older than this")
 	cmd.Flags().BoolVar(&verbose, "verbose", false, "show every run and every trend")
 	return cmd
 }
 
-// late says whether the last run was too long ago, and why. One from the future would hide for
-// as long that there are no more; a clock may be set back by a moment.
-func late(w io.Writer, last time.Time, most time.Duration) bool {
-	const moment = time.Minute
-	on := last.UTC().Format("2006-01-02 15:04 UTC")
-	switch age := time.Since(last); {
-	case last.IsZero():
-		fmt.Fprintln(w, "no run has been kept")
-	case age < -moment:
-		fmt.Fprintf(w, "the last run is dated %s, which is in the future\n", on)
-	case age > most:
-		fmt.Fprintf(w, "the last run was on %s\n", on)
-	default:
-		return false
+// showHistory writes the runs that are stored in stateDir, and the trends of their measurements.
+func showHistory(env app.Env, stateDir string, verbose bool) error {
+	runs, damagedFiles, err := history.Runs(stateDir, history.Newest)
+	if err != nil {
+		return err
 	}
-	return true
+	env.Warn(damagedFiles...)
+	if len(runs) == 0 {
+		return errors.New("there are no runs in " + stateDir + " yet: carbonio-check all --changes records them")
+	}
+
+	screen := terminal.Of(env.Stdout)
+	screen.Verbose = verbose
+	return history.TTY(env.Stdout, runs, screen)
 }
 
-// warn writes what the user should know beside the result.
-func warn(cmd *cobra.Command, what []string) {
-	for _, text := range what {
-		fmt.Fprintln(cmd.ErrOrStderr(), "carbonio-check:", terminal.Line(text))
+// checkLastRunAge prints the reason and returns app.ExitFailed if the last stored run is missing or older than
+// maxAge. A run dated in the future fails too, because until that date it would hide that the runs have stopped.
+func checkLastRunAge(env app.Env, stateDir string, maxAge time.Duration) error {
+	lastRun, damagedFiles, err := history.Latest(stateDir)
+	env.Warn(damagedFiles...)
+	if err != nil {
+		return err
 	}
+
+	age := time.Since(lastRun.Started)
+	date := lastRun.Started.UTC().Format("2006-01-02 15:04 UTC")
+	switch {
+	case lastRun.Started.IsZero():
+		fmt.Fprintln(env.Stdout, "no run has been kept")
+	case age < -maxClockSetback:
+		fmt.Fprintf(env.Stdout, "the last run is dated %s, which is in the future\n", date)
+	case age > maxAge:
+		fmt.Fprintf(env.Stdout, "the last run was on %s\n", date)
+	default:
+		return nil
+	}
+	return app.ExitFailed
 }

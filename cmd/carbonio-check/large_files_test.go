@@ -13,13 +13,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// No reader is quadratic. The bound is on the time of the processor, with room for the race detector.
+// No parser takes quadratic time. The limit is on CPU time, and leaves room for the race detector.
 func TestSlowLargeFiles(t *testing.T) {
 	lines := func(n int, format string) string {
 		var b strings.Builder
 		for i := range n {
 			fmt.Fprintf(&b, format+"\n", i>>8, i&255)
 		}
+
 		return b.String()
 	}
 	const opt = "/dev/vdb1 /opt ext4 defaults\n"
@@ -37,6 +38,7 @@ func TestSlowLargeFiles(t *testing.T) {
 			require.NoError(t, os.MkdirAll(filepath.Join(root, filepath.Dir(name)), 0o755))
 			require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(content), 0o600))
 		}
+
 		cmd := exec.Command("carbonio-check", strings.Fields(c.args+" --root . --phase preinstall --timeout 1m")...)
 		cmd.Dir = root
 		out, _ := cmd.CombinedOutput()

@@ -12,14 +12,14 @@ import (
 	"carbonio-check/runner"
 )
 
-// What list calls inapplicable a run skips, and both leave out the same subjects.
+// A run skips every check that list calls inapplicable, and both leave out the same subjects.
 func TestSlowListAgreesWithARun(t *testing.T) {
-	suite := catalogue(t)
+	suite := assembleSuite(t)
 	for _, o := range []demo.Options{{}, {Installed: true}} {
-		seen := demotest.At(t, suite, o).Nodes
+		nodes := demotest.At(t, suite, o).Nodes
 		demotest.Bubble(t, func(t *testing.T) {
 			p := demotest.Start(t, o)
-			for _, n := range seen {
+			for _, n := range nodes {
 				reasons, err := runner.Inapplicable(t.Context(), suite, n.Asked, n.Scope, p.Host(n.Name()), runner.Options{})
 				require.NoError(t, err)
 				record, err := demo.Merge([]runner.Node{n})
@@ -32,7 +32,7 @@ func TestSlowListAgreesWithARun(t *testing.T) {
 						assert.Empty(t, reasons[f.Check], "%s on %s", f.Check.ID, n.Name())
 					}
 				}
-				run["mail"] = listed["mail"] // only a probe tells whether the MTAs relay for this node anyway
+				run["mail"] = listed["mail"] // Only a probe can tell whether the MTAs relay for this node.
 				assert.Equal(t, run, listed, n.Name())
 			}
 		})

@@ -19,40 +19,40 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/fixtures/fakes3"
+	"carbonio-check/internal/cli/app"
 )
 
-// The tests that start carbonio-check by its name get this test program, with its race detector.
+// TestMain makes the name carbonio-check run this test binary, so that the race detector also covers subprocesses.
 func TestMain(m *testing.M) {
-	os.Setenv("GORACE", "atexit_sleep_ms=0") // it would wait a second when it ends
+	os.Setenv("GORACE", "atexit_sleep_ms=0") // By default, the race detector waits a second at exit.
 	testscript.Main(m, map[string]func(){"carbonio-check": main})
 }
 
-// binary builds the program as it is shipped: static and stripped.
-func binary(t testing.TB) string {
+// buildBinary builds the program as it is shipped, static and stripped, and returns its path.
+func buildBinary(t testing.TB) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "carbonio-check")
-	output, err := exec.Command("make", "-C", checkout, "build", "BIN="+path).CombinedOutput()
+	output, err := exec.Command("make", "-C", repositoryRoot, "build", "BIN="+path).CombinedOutput()
 	require.NoError(t, err, string(output))
 	return path
 }
 
-// The command line, as a user meets it. In a script, "exits 2 carbonio-check …" runs a command
-// that must end with that status. Scripts start the program some hundred times, so it is the one
-// that is shipped: with the race detector each start takes ten times as long.
+// TestScripts tests the command line with the scripts in testdata. The scripts start the program several hundred
+// times, so they use the shipped binary: with the race detector each start takes ten times as long.
 func TestScripts(t *testing.T) {
-	program := binary(t)
+	program := buildBinary(t)
 	for dir, setUp := range map[string]func(*testscript.Env) error{
 		"script":  func(*testscript.Env) error { return nil },
-		"s3bench": objectStores,
+		"s3bench": startObjectStores,
 	} {
 		testscript.Run(t, testscript.Params{
 			Dir:                 filepath.Join("testdata", dir),
 			RequireExplicitExec: true,
 			Cmds: map[string]func(*testscript.TestScript, bool, []string){
-				"exits": exits, "keys": keys, "put": put, "leave": leave,
+				"exits": scriptExits, "keys": scriptKeys, "put": scriptPut, "leave": scriptLeave,
 			},
 			Setup: func(env *testscript.Env) error {
-				// Nothing of the machine that runs the tests shows through.
+				// The terminal and locale settings of the test machine must not affect the output.
 				for _, v := range []string{"COLUMNS", "NO_COLOR", "LC_CTYPE", "LANG"} {
 					env.Setenv(v, "")
 				}
@@ -64,7 +64,8 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-func exits(ts *testscript.TestScript, neg bool, args []string) {
+// scriptExits implements "exits STATUS COMMAND…", which runs a command that must end with that status.
+func scriptExits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits STATUS COMMAND…")
 	}
@@ -77,27 +78,27 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	} else {
 		ts.Check(err)
 	}
+
 	if got != want {
 		ts.Fatalf("exit status %d, want %d", got, want)
 	}
 }
 
-// A run that hangs in a benchmark is interrupted: it writes the report of what it
-// saw, says so, and leaves neither a temporary file nor an object behind. The
-// benchmark is made after everything else, so all else was seen by then.
+// A run that is interrupted during a hanging benchmark still writes its report, marks it as interrupted, and leaves
+// no temporary file or object behind. The benchmark runs last, so all other probes have finished by then.
 func TestInterruptStillWritesTheReport(t *testing.T) {
 	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
 		t.Run(signal.String(), func(t *testing.T) {
-			const others = 200 // what the other looks at a bucket never come to
+			const benchmarkRequests = 200 // Only the benchmark sends this many requests.
 			var requests atomic.Int64
 			benchmark := make(chan struct{})
 			server, err := fakes3.Start(fakes3.Options{Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
 				n := requests.Add(1)
-				if n == others {
+				if n == benchmarkRequests {
 					close(benchmark)
 				}
-				if n >= others && r.Method == http.MethodGet && r.URL.RawQuery == "" {
-					<-r.Context().Done() // an object is never read
+				if n >= benchmarkRequests && r.Method == http.MethodGet && r.URL.RawQuery == "" {
+					<-r.Context().Done() // The download of an object never finishes.
 					return true
 				}
 				return false
@@ -109,11 +110,12 @@ func TestInterruptStillWritesTheReport(t *testing.T) {
 				server.URL(), fakes3.Bucket), 0o600))
 			t.Setenv("A", fakes3.AccessKey)
 			t.Setenv("B", fakes3.SecretKey)
-			dir, cmd := started(t, "", "-o", "json=report.json", "-c", config, "--benchmark", "s3.throughput", "clock.timezone")
+			dir, cmd := startOnFakeRoot(t, "", "-o", "json=report.json", "-c", config, "--benchmark", "s3.throughput", "clock.timezone")
 			<-benchmark
 			require.NoError(t, cmd.Process.Signal(signal))
+
 			err = cmd.Wait()
-			require.Equal(t, exitInterrupted, exitCode(err), "%v", err)
+			require.Equal(t, int(app.ExitInterrupted), exitCode(err), "%v", err)
 			assert.Empty(t, server.Keys())
 
 			var r struct {
@@ -121,15 +123,18 @@ func TestInterruptStillWritesTheReport(t *testing.T) {
 				Verdict  string
 				Findings []struct{ Check, Status, Message string }
 			}
+
 			b, err := os.ReadFile(filepath.Join(dir, "report.json"))
 			require.NoError(t, err)
 			require.NoError(t, json.Unmarshal(b, &r))
 			assert.True(t, r.Run.Interrupted)
 			assert.NotEqual(t, "ready", r.Verdict)
+
 			statuses := map[string]string{}
 			for _, f := range r.Findings {
 				statuses[f.Check] = f.Status
 			}
+
 			assert.Equal(t, "unknown", statuses["s3.throughput"])
 			assert.Equal(t, "pass", statuses["clock.timezone"])
 			left, err := filepath.Glob(filepath.Join(dir, ".report*"))
@@ -139,14 +144,13 @@ func TestInterruptStillWritesTheReport(t *testing.T) {
 	}
 }
 
-// The deadline of the run ends it like an interrupt, but it is not one: what
-// was not seen is unknown, and the exit status says so.
+// The deadline ends a run like an interrupt, but with another exit status: the unfinished checks are unknown.
 func TestDeadlineStillWritesTheReport(t *testing.T) {
-	_, cmd := hanging(t, "-o", "json", "--timeout", "1m", "--deadline", "300ms", "clock.offset")
+	_, cmd := startWithHangingTimeServer(t, "-o", "json", "--timeout", "1m", "--deadline", "300ms", "clock.offset")
 	assert.Equal(t, 3, exitCode(cmd.Wait()))
 }
 
-// A pipe that nobody writes to does not hold judge when the user has enough.
+// An interrupt ends judge while it is blocked on a pipe that delivers no data.
 func TestInterruptEndsReading(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
@@ -155,39 +159,40 @@ func TestInterruptEndsReading(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Process.Kill() })
-	w, err := os.OpenFile(pipe, os.O_WRONLY, 0) // returns once judge has opened it to read
+	w, err := os.OpenFile(pipe, os.O_WRONLY, 0) // This returns once judge has opened the pipe.
 	require.NoError(t, err)
 	defer w.Close()
 	defer stdin.Close()
 	require.NoError(t, cmd.Process.Signal(os.Interrupt))
-	assert.Equal(t, exitInterrupted, exitCode(cmd.Wait()))
+	assert.Equal(t, int(app.ExitInterrupted), exitCode(cmd.Wait()))
 }
 
-// Nor does it hold judge for longer than it may take.
+// The deadline ends judge while it is blocked on a pipe that has no writer.
 func TestDeadlineEndsReading(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
-	said, err := exec.Command("carbonio-check", "judge", "--deadline", "10ms", pipe).CombinedOutput()
+	output, err := exec.Command("carbonio-check", "judge", "--deadline", "10ms", pipe).CombinedOutput()
 	assert.Equal(t, 2, exitCode(err))
-	assert.Equal(t, "carbonio-check: could not read and judge everything within 10ms: --deadline\n", string(said))
+	assert.Equal(t, "carbonio-check: could not read and judge everything within 10ms: --deadline\n", string(output))
 }
 
-// hanging starts carbonio-check on a root whose only time server never answers,
-// and returns once it has been asked.
-func hanging(t *testing.T, args ...string) (dir string, cmd *exec.Cmd) {
+// startWithHangingTimeServer starts carbonio-check on a file system whose only time server never replies. It returns
+// once that server has received a request.
+func startWithHangingTimeServer(t *testing.T, args ...string) (dir string, cmd *exec.Cmd) {
 	t.Helper()
 	server, err := net.ListenPacket("udp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { server.Close() })
 	port := server.LocalAddr().(*net.UDPAddr).Port
-	dir, cmd = started(t, fmt.Sprintf("server 127.0.0.1 port %d iburst\n", port), args...)
+	dir, cmd = startOnFakeRoot(t, fmt.Sprintf("server 127.0.0.1 port %d iburst\n", port), args...)
 	_, _, err = server.ReadFrom(make([]byte, 512))
 	require.NoError(t, err)
+
 	return dir, cmd
 }
 
-// started starts carbonio-check on a root with that configuration of chrony.
-func started(t *testing.T, chrony string, args ...string) (dir string, cmd *exec.Cmd) {
+// startOnFakeRoot starts carbonio-check on a temporary file system with the given chrony configuration.
+func startOnFakeRoot(t *testing.T, chrony string, args ...string) (dir string, cmd *exec.Cmd) {
 	t.Helper()
 	dir = t.TempDir()
 	root := filepath.Join(dir, "root")
@@ -200,6 +205,7 @@ func started(t *testing.T, chrony string, args ...string) (dir string, cmd *exec
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(text), 0o644))
 	}
+
 	require.NoError(t, os.Symlink("/usr/share/zoneinfo/Etc/UTC", filepath.Join(root, "etc/localtime")))
 
 	cmd = exec.Command("carbonio-check", append([]string{"--root", root, "--phase", "preinstall"}, args...)...)

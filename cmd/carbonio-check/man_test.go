@@ -10,55 +10,62 @@ import (
 	"github.com/spf13/pflag"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/catalogue"
 )
 
-// The manual pages are written by hand, but for what is generated from the commands, the
+// The manual pages are written by hand, except for the parts that these tests generate from the commands, the
 // settings and the catalogue.
 
 func TestManCommands(t *testing.T) {
-	root := newRoot(catalogue(t))
+	root := newRootCommand(assembleSuite(t))
 	known := map[string]bool{"help": true}
-	options := manOptions(root, known)
+	options := manOptionList(root, known)
 	var commands strings.Builder
-	// Those below others come last: they share most options with one that is not.
+	// Subcommands come last, because they share most of their options with a top-level command.
 	for queue := root.Commands(); len(queue) > 0; queue = queue[1:] {
 		c := queue[0]
 		if !c.IsAvailableCommand() || c.Parent().Name() == "completion" {
 			continue
 		}
+
 		_, use, _ := strings.Cut(strings.TrimSuffix(c.UseLine(), " [flags]"), " ")
-		commands.WriteString(".It Ic " + quoted(use) + "\n" + prose(cmp.Or(c.Long, sentence(c.Short))))
-		if own := manOptions(c, known); own != "" {
-			commands.WriteString(".Pp\nIts own options:\n" + own)
+		commands.WriteString(".It Ic " + quoteRoffArgument(use) + "\n" + roffProse(cmp.Or(c.Long, asSentence(c.Short))))
+		if ownOptions := manOptionList(c, known); ownOptions != "" {
+			commands.WriteString(".Pp\nIts own options:\n" + ownOptions)
 		}
+
 		queue = append(queue, c.Commands()...)
 	}
-	drawn(t, "../../packaging/carbonio-check.1", "commands", ".Bl -tag -width Ds\n"+commands.String()+".El\n")
-	drawn(t, "../../packaging/carbonio-check.1", "options", options)
+	compareGeneratedSection(t, "../../packaging/carbonio-check.1", "commands", ".Bl -tag -width Ds\n"+commands.String()+".El\n")
+	compareGeneratedSection(t, "../../packaging/carbonio-check.1", "options", options)
 }
 
-// manOptions are the options of a command, but for those that are known already; then they are.
-func manOptions(c *cobra.Command, known map[string]bool) string {
+// manOptionList returns the roff list of a command's options that are not yet in known, and adds them to known.
+func manOptionList(c *cobra.Command, known map[string]bool) string {
 	var b strings.Builder
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if known[f.Name+f.Usage] || known[f.Name] || f.Hidden {
 			return
 		}
+
 		known[f.Name+f.Usage] = true
 		value, usage := pflag.UnquoteUsage(f)
 		b.WriteString(".It ")
 		if f.Shorthand != "" {
 			b.WriteString("Fl " + f.Shorthand + " , ")
 		}
+
 		b.WriteString(`Fl \-` + strings.ReplaceAll(f.Name, "-", `\-`))
 		if value != "" {
-			b.WriteString(" Ar " + quoted(value))
+			b.WriteString(" Ar " + quoteRoffArgument(value))
 		}
-		b.WriteString("\n" + prose(sentence(usage)))
+
+		b.WriteString("\n" + roffProse(asSentence(usage)))
 		if d := strings.Trim(f.DefValue, "[]"); d != "" && d != "false" && d != "0" && d != "0s" && !strings.Contains(usage, "(default") {
-			b.WriteString("Default: " + escape(d) + ".\n")
+			b.WriteString("Default: " + escapeRoff(d) + ".\n")
 		}
 	})
+
 	if b.Len() == 0 {
 		return ""
 	}
@@ -67,92 +74,99 @@ func manOptions(c *cobra.Command, known map[string]bool) string {
 
 func TestManSettings(t *testing.T) {
 	var b strings.Builder
-	for _, s := range catalogue(t).Settings() {
-		about := s.About()
-		if about.Key == "" {
+	for _, s := range assembleSuite(t).Settings() {
+		info := s.About()
+		if info.Key == "" {
 			continue
 		}
-		b.WriteString(".It Sy " + about.Key + "\n" + prose(about.Doc))
-		if d := shownDefault(about); d != "none" && about.Default != "" {
-			b.WriteString(prose("Default: " + d + "."))
+
+		b.WriteString(".It Sy " + info.Key + "\n" + roffProse(info.Doc))
+		if d := defaultForTable(info); d != "none" && info.Default != "" {
+			b.WriteString(roffProse("Default: " + d + "."))
 		}
-		if about.Bounds != "" {
-			b.WriteString(prose("Bounds: " + about.Bounds + "."))
+
+		if info.Bounds != "" {
+			b.WriteString(roffProse("Bounds: " + info.Bounds + "."))
 		}
-		if about.Sample != "" {
-			b.WriteString("For example:\n" + literal(about.Key[strings.LastIndex(about.Key, ".")+1:]+":\n  "+strings.ReplaceAll(about.Sample, "\n", "\n  ")))
+		if info.Sample != "" {
+			b.WriteString("For example:\n" + roffLiteral(info.Key[strings.LastIndex(info.Key, ".")+1:]+":\n  "+strings.ReplaceAll(info.Sample, "\n", "\n  ")))
 		}
 	}
-	drawn(t, "../../packaging/carbonio-check.yaml.5", "settings", ".Bl -tag -width Ds\n"+b.String()+".El\n")
+
+	compareGeneratedSection(t, "../../packaging/carbonio-check.yaml.5", "settings", ".Bl -tag -width Ds\n"+b.String()+".El\n")
 }
 
 func TestManChecks(t *testing.T) {
 	var b strings.Builder
-	for _, c := range catalogue(t).Checks() {
-		b.WriteString(".Ss " + c.ID + "\n" + prose(sentence(c.Title)) + ".Pp\n" + prose(c.Why) +
-			".Pp\nTo check by hand:\n" + literal(c.Manual) + ".Pp\nTo fix it:\n" + literal(c.Remedy.String()) + ".Pp\n" + prose("Applies: "+applies(c)+"."))
-		if why := privileges(c); why != "" {
-			b.WriteString(prose("As root: " + why + "."))
+	for _, c := range assembleSuite(t).Checks() {
+		b.WriteString(".Ss " + c.ID + "\n" + roffProse(asSentence(c.Title)) + ".Pp\n" + roffProse(c.Why) +
+			".Pp\nTo check by hand:\n" + roffLiteral(c.Manual) + ".Pp\nTo fix it:\n" + roffLiteral(c.Remedy.String()) + ".Pp\n" + roffProse("Applies: "+catalogue.DescribeApplicability(c)+"."))
+		if why := catalogue.DescribeRootNeeds(c); why != "" {
+			b.WriteString(roffProse("As root: " + why + "."))
 		}
-		b.WriteString(manSources(c))
+
+		b.WriteString(manSourceList(c))
 	}
-	drawn(t, "../../packaging/carbonio-check-checks.7", "checks", b.String())
+	compareGeneratedSection(t, "../../packaging/carbonio-check-checks.7", "checks", b.String())
 }
 
-func manSources(c *checks.Check) string {
-	out := ".Pp\nSources:\n.Bl -bullet -compact\n"
+func manSourceList(c *checks.Check) string {
+	roff := ".Pp\nSources:\n.Bl -bullet -compact\n"
 	for _, s := range c.Sources {
-		out += ".It\n" + prose(s.String()) + ".Lk " + s.Address + "\n"
+		roff += ".It\n" + roffProse(s.String()) + ".Lk " + s.Address + "\n"
 	}
-	return out + ".El\n"
+
+	return roff + ".El\n"
 }
 
-// sentence begins with a capital letter and ends with a full stop.
-func sentence(s string) string {
+// asSentence returns s with a capital first letter and a full stop.
+func asSentence(s string) string {
 	return strings.ToUpper(s[:1]) + strings.TrimSuffix(s[1:], ".") + "."
 }
 
 var (
-	roff    = strings.NewReplacer(`\`, `\e`, `-`, `\-`, `'`, `\(aq`, "`", `\(ga`, `^`, `\(ha`, `~`, `\(ti`)
-	options = regexp.MustCompile(`(^|[\s(])--?[a-z]`)
-	stops   = regexp.MustCompile(`([.:;!?]\)?) ([A-Z])`)
+	roffEscaper        = strings.NewReplacer(`\`, `\e`, `-`, `\-`, `'`, `\(aq`, "`", `\(ga`, `^`, `\(ha`, `~`, `\(ti`)
+	optionPattern      = regexp.MustCompile(`(^|[\s(])--?[a-z]`)
+	sentenceEndPattern = regexp.MustCompile(`([.:;!?]\)?) ([A-Z])`)
 )
 
-// escape has the text shown as it is: roff would print other characters for some of ASCII's.
-func escape(s string) string { return roff.Replace(s) }
+// escapeRoff escapes the ASCII characters that roff would otherwise print as typographic ones.
+func escapeRoff(s string) string { return roffEscaper.Replace(s) }
 
-// quoted is one argument of a macro.
-func quoted(s string) string { return `"` + strings.ReplaceAll(escape(s), `"`, `""`) + `"` }
+// quoteRoffArgument returns s as a single argument of a roff macro.
+func quoteRoffArgument(s string) string {
+	return `"` + strings.ReplaceAll(escapeRoff(s), `"`, `""`) + `"`
+}
 
-// prose is text that is filled, with each sentence on a new line.
-func prose(s string) string {
+// roffProse returns s as filled roff text, with each sentence on a new line.
+func roffProse(s string) string {
 	var b strings.Builder
 	for i, paragraph := range strings.Split(strings.TrimSpace(s), "\n\n") {
 		if i > 0 {
 			b.WriteString(".Pp\n")
 		}
 		text := strings.ReplaceAll(strings.Join(strings.Fields(paragraph), " "), `\`, `\e`)
-		text = options.ReplaceAllStringFunc(text, func(o string) string { return strings.ReplaceAll(o, "-", `\-`) })
-		for line := range strings.SplitSeq(stops.ReplaceAllString(text, "$1\n$2"), "\n") {
-			for part := range strings.SplitSeq(wrap(line, 72), "\n") {
-				b.WriteString(safe(part) + "\n")
+		text = optionPattern.ReplaceAllStringFunc(text, func(o string) string { return strings.ReplaceAll(o, "-", `\-`) })
+		for line := range strings.SplitSeq(sentenceEndPattern.ReplaceAllString(text, "$1\n$2"), "\n") {
+			for part := range strings.SplitSeq(catalogue.WrapText(line, 72), "\n") {
+				b.WriteString(protectRoffLine(part) + "\n")
 			}
 		}
 	}
 	return b.String()
 }
 
-// literal is text that is shown as it is, such as a command to paste.
-func literal(s string) string {
-	out := ".Bd -literal -offset indent\n"
+// roffLiteral returns s as a roff block that is shown verbatim, such as a command to paste.
+func roffLiteral(s string) string {
+	roff := ".Bd -literal -offset indent\n"
 	for line := range strings.SplitSeq(strings.TrimSpace(s), "\n") {
-		out += safe(escape(line)) + "\n"
+		roff += protectRoffLine(escapeRoff(line)) + "\n"
 	}
-	return out + ".Ed\n"
+	return roff + ".Ed\n"
 }
 
-// safe is a line that does not begin with what makes it a request.
-func safe(line string) string {
+// protectRoffLine escapes a leading dot or apostrophe, which would make the line a roff request.
+func protectRoffLine(line string) string {
 	if strings.HasPrefix(line, ".") || strings.HasPrefix(line, "'") {
 		return `\&` + line
 	}

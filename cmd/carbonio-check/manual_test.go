@@ -14,6 +14,7 @@ import (
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/fixtures/manual"
+	"carbonio-check/internal/cli/app"
 	"carbonio-check/machine"
 )
 
@@ -21,28 +22,30 @@ const demoConfig = `loadbalancer: {proxy: mail.example.com, mta: mail.example.co
 site: [{name: own, command: [hostname], components: ["*"]}]
 `
 
-// The commands of the manual check something on a mailstore of the healthy demo, and find no failure.
+// Each command in the manual checks something on a mailstore of the healthy demo, and finds no failure.
 func TestManualOnTheDemo(t *testing.T) {
-	commands, err := manual.Commands(os.DirFS(checkout), manual.Demo)
+	commands, err := manual.Commands(os.DirFS(repositoryRoot), manual.Demo)
 	require.NoError(t, err)
 	require.NotEmpty(t, commands)
-	suite := catalogue(t)
+	suite := assembleSuite(t)
 	t.Chdir(t.TempDir())
-	t.Cleanup(func() { thisMachine = machine.Local })
+	t.Cleanup(func() { newLocalHost = machine.Local })
 	demotest.Bubble(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{Installed: true, Upgrade: true})
-		thisMachine = func(string, time.Duration) (checks.Host, error) { return p.Host("mbox2.example.com"), nil }
+		newLocalHost = func(string, time.Duration) (checks.Host, error) { return p.Host("mbox2.example.com"), nil }
 		require.NoError(t, os.WriteFile("inventory", []byte(p.Inventory()), 0o600))
 		require.NoError(t, os.WriteFile("carbonio-check.yaml", []byte(demoConfig), 0o600))
+
 		for _, c := range commands {
 			line, file, redirected := strings.Cut(c.Shell, " > ")
 			var out bytes.Buffer
-			root := newRoot(suite)
+			root := newRootCommand(suite)
 			root.SetArgs(strings.Fields(line)[1:])
 			root.SetOut(&out)
 			err := root.ExecuteContext(t.Context())
-			assert.Contains(t, []error{nil, exit(3)}, err, "%s\n%s", c, &out) // one node cannot see everything
+			assert.Contains(t, []error{nil, app.ExitUndetermined}, err, "%s\n%s", c, &out) // A single node cannot decide every check.
 			assert.NotContains(t, out.String(), "NOTHING CHECKED", c)
+
 			if redirected {
 				require.NoError(t, os.WriteFile(file, out.Bytes(), 0o600))
 			}
@@ -50,16 +53,16 @@ func TestManualOnTheDemo(t *testing.T) {
 	})
 }
 
-// The others take minutes, and run in fixtures/real. A wrong option shows here already.
+// The manual's commands for real servers take minutes and run in fixtures/real. This test only parses their flags.
 func TestManualOptions(t *testing.T) {
-	suite := catalogue(t)
+	suite := assembleSuite(t)
 	for _, place := range []manual.Place{manual.Server, manual.ControlNode} {
-		commands, err := manual.Commands(os.DirFS(checkout), place)
+		commands, err := manual.Commands(os.DirFS(repositoryRoot), place)
 		require.NoError(t, err)
 		for _, c := range commands {
 			line, _, _ := strings.Cut(c.Shell, "\n")
 			if words, ours := strings.CutPrefix(line, "carbonio-check "); ours {
-				cmd, args, err := newRoot(suite).Find(strings.Fields(words))
+				cmd, args, err := newRootCommand(suite).Find(strings.Fields(words))
 				require.NoError(t, err, c)
 				assert.NoError(t, cmd.ParseFlags(args), c)
 			}

@@ -16,15 +16,15 @@ import (
 	"carbonio-check/runner"
 )
 
-var runs = flag.Int("runs", 1000, "of the demo platform")
+var soakRuns = flag.Int("runs", 1000, "of the demo platform")
 
-// Again and again the same platform gets the same verdict, and nothing is left behind.
+// Repeated runs on the same platform give the same findings, and leak no goroutines, files or memory.
 func TestSoak(t *testing.T) {
-	suite := catalogue(t)
+	suite := assembleSuite(t)
 	options := []demo.Options{{}, {Installed: true}, {Installed: true, Broken: true}}
-	said := make([]string, len(options))
-	var settled usage
-	for i := range *runs {
+	firstProblems := make([]string, len(options))
+	var settled resourceUsage
+	for i := range *soakRuns {
 		at := i % len(options)
 		var record runner.Record
 		demotest.Bubble(t, func(t *testing.T) {
@@ -32,17 +32,19 @@ func TestSoak(t *testing.T) {
 			record, err = demo.Observe(t.Context(), suite, options[at], runner.Options{})
 			require.NoError(t, err)
 		})
+
 		var problems strings.Builder
 		for _, f := range runner.Judge(suite, record).Findings {
 			if f.Status != "pass" && f.Status != "skip" {
 				problems.WriteString(string(f.Status) + " " + f.Check.ID + " " + f.Target + " " + f.Vantage + "\n")
 			}
 		}
+
 		if i < len(options) {
-			said[at] = problems.String()
+			firstProblems[at] = problems.String()
 		}
-		require.Equal(t, said[at], problems.String(), "run %d", i)
-		switch now := used(t); {
+		require.Equal(t, firstProblems[at], problems.String(), "run %d", i)
+		switch now := measureUsage(t); {
 		case i < 3*len(options):
 			settled = now
 		default:
@@ -50,22 +52,24 @@ func TestSoak(t *testing.T) {
 			require.LessOrEqual(t, now.files, settled.files+2, "run %d", i)
 			require.Less(t, now.heap, 2*settled.heap, "run %d", i)
 		}
+
 		if i%100 == 0 {
-			t.Logf("run %d: %+v", i, used(t))
+			t.Logf("run %d: %+v", i, measureUsage(t))
 		}
 	}
 }
 
-type usage struct {
+type resourceUsage struct {
 	goroutines, files int
 	heap              uint64 // bytes
 }
 
-func used(t *testing.T) usage {
+func measureUsage(t *testing.T) resourceUsage {
 	runtime.GC()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	files, err := os.ReadDir("/proc/self/fd")
 	require.NoError(t, err)
-	return usage{runtime.NumGoroutine(), len(files), m.HeapAlloc}
+
+	return resourceUsage{runtime.NumGoroutine(), len(files), m.HeapAlloc}
 }

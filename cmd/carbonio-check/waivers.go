@@ -2,21 +2,18 @@ package main
 
 import (
 	"errors"
-	"fmt"
-	"io"
-	"slices"
-	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
-	"carbonio-check/report/terminal"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/cli/waivers"
 )
 
-func newWaivers(suite checks.Suite) *cobra.Command {
-	f := newFlags(suite)
+func newWaiversCommand(suite checks.Suite) *cobra.Command {
+	var configPaths []string
 	cmd := &cobra.Command{
 		Use:   "waivers -c FILE",
 		Short: "List what is waived, until when and why",
@@ -27,67 +24,29 @@ or of a check that does not exist.`,
 		Example: "  carbonio-check waivers -c carbonio-check.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if len(f.config) == 0 {
-				return errors.New("waivers: name the configuration with -c FILE")
-			}
-			settings, err := f.settings()
-			if err != nil {
-				return err
-			}
-			warn(cmd, settings.Notes())
-			expired, err := listWaivers(out(cmd), checks.Scope{Settings: settings}, time.Now())
-			if err == nil && expired {
-				err = exit(exitBelow)
-			}
-			return err
+			return listWaivers(newEnv(cmd, suite), configPaths)
 		},
 	}
-	f.forConfig(cmd)
+
+	addConfigFlag(cmd, &configPaths)
 	return cmd
 }
 
-// listWaivers writes a table of what is waived, and says whether any of it has expired.
-func listWaivers(w io.Writer, scope checks.Scope, now time.Time) (expired bool, err error) {
-	type row struct {
-		until               checks.Date
-		what, where, reason string
+// listWaivers writes the table of waivers. It returns app.ExitFailed if one of them has expired.
+func listWaivers(env app.Env, configPaths []string) error {
+	if len(configPaths) == 0 {
+		return errors.New("waivers: name the configuration with -c FILE")
 	}
-	var rows []row
-	for _, w := range checks.Waivers.Value(scope) {
-		where := w.Target
-		if w.Vantage != "" {
-			where += " from " + w.Vantage
-		}
-		rows = append(rows, row{w.Until, w.Check, where, w.Reason})
-	}
-	for _, w := range checks.MaintenanceWindows.Value(scope) {
-		rows = append(rows, row{w.Until, "maintenance", w.Node, w.Reason})
-	}
-	if len(rows) == 0 {
-		_, err = fmt.Fprintln(w, "nothing is waived")
-		return false, err
-	}
-	slices.SortStableFunc(rows, func(a, b row) int { return a.until.End().Compare(b.until.End()) })
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "UNTIL\tLEFT\tCHECK\tTARGET\tREASON")
-	for _, r := range rows {
-		left := r.until.End().Sub(now)
-		expired = expired || left <= 0
-		fmt.Fprintln(table, strings.Join([]string{
-			r.until.String(), inDays(left), r.what, terminal.Line(strings.TrimSpace(r.where)), terminal.Line(r.reason),
-		}, "\t"))
-	}
-	return expired, table.Flush()
-}
 
-// inDays is how much time is left.
-func inDays(left time.Duration) string {
-	const day = 24 * time.Hour
-	switch {
-	case left <= 0:
-		return "expired"
-	case left < 2*day:
-		return fmt.Sprintf("%d h", left/time.Hour)
+	loaded, err := config.Load(env.Suite, configPaths...)
+	if err != nil {
+		return err
 	}
-	return fmt.Sprintf("%d days", left/day)
+	env.Warn(loaded.Notes...)
+
+	anyExpired, err := waivers.WriteTable(env.Stdout, loaded.Scope(), time.Now())
+	if err == nil && anyExpired {
+		return app.ExitFailed
+	}
+	return err
 }

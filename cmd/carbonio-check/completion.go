@@ -1,0 +1,46 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/runner"
+)
+
+// addCompletionCommand adds cobra's completion command to root, and makes it fail for an unknown shell.
+func addCompletionCommand(root *cobra.Command) {
+	root.InitDefaultCompletionCmd()
+	completion, _, err := root.Find([]string{"completion"})
+	if err != nil {
+		return
+	}
+
+	completion.Args = cobra.ArbitraryArgs
+	completion.RunE = func(cmd *cobra.Command, _ []string) error {
+		shells := xslices.Map(cmd.Commands(), (*cobra.Command).Name)
+		return fmt.Errorf("completion: want one of %s", strings.Join(shells, ", "))
+	}
+}
+
+// completeCheckNames returns a shell completion that offers the names of all subjects and checks.
+func completeCheckNames(suite checks.Suite) cobra.CompletionFunc {
+	return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+		candidates := []string{runner.All + "\tevery subject"}
+		for _, module := range suite.Modules() {
+			candidates = append(candidates, module.Name)
+			for _, check := range module.Checks {
+				candidates = append(candidates, check.ID+"\t"+check.Title)
+			}
+		}
+		return candidates, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// completeFlagValues makes the shell offer a fixed list of values for a flag of cmd.
+func completeFlagValues(cmd *cobra.Command, flagName string, values ...string) {
+	_ = cmd.RegisterFlagCompletionFunc(flagName, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/observe"
+	"carbonio-check/internal/cli/records"
+	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/report"
+	"carbonio-check/runner"
+)
+
+// judgeOptions are the flags of carbonio-check judge.
+type judgeOptions struct {
+	read     records.ReadOptions
+	report   reporting.Options
+	deadline time.Duration
+}
+
+func newJudgeCommand(suite checks.Suite) *cobra.Command {
+	var opts judgeOptions
+	cmd := &cobra.Command{
+		Use:   "judge FILE…",
+		Short: "Judge observations of one node, or of several together",
+		Long: `Judge what carbonio-check observe wrote. With the files of several nodes the
+platform is judged as a whole. A file named - is standard input. The same files
+always give the same report. What is missing from a truncated or changed file is
+unknown. The thresholds are those given here with -c, else the defaults.`,
+		Example: `  carbonio-check judge node*.json
+  carbonio-check judge -c stricter.yaml yesterday.json -o json`,
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, paths []string) error {
+			opts.read.Pseudonymise = opts.report.Pseudonymise
+			return judgeFiles(cmd.Context(), newEnv(cmd, suite), opts, paths)
+		},
+	}
+
+	addReleaseFlag(cmd, &opts.read.Release)
+	addConfigFlag(cmd, &opts.read.ConfigPaths)
+	addDeadlineFlag(cmd, &opts.deadline)
+	addReportFlags(cmd, &opts.report)
+	return cmd
+}
+
+// judgeFiles judges the observation files at paths together, and writes the report.
+func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []string) error {
+	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.deadline)); err != nil {
+		return err
+	}
+	publisher, err := reporting.NewPublisher(env, opts.report)
+	if err != nil {
+		return err
+	}
+	defer publisher.Close()
+
+	ctx, cancel := app.WithDeadline(ctx, opts.deadline)
+	defer cancel()
+
+	// The files are read in a goroutine that can be abandoned, because a pipe without a writer blocks for ever.
+	var record runner.Record
+	var result report.Report
+	finished := make(chan error, 1)
+	go func() {
+		var err error
+		if record, err = records.Read(env, paths, opts.read); err == nil {
+			result = reporting.Build(env.Suite, record, opts.read.ConfigPaths, opts.report)
+		}
+		finished <- err
+	}()
+
+	select {
+	case err := <-finished:
+		if err != nil {
+			return err
+		}
+		return publisher.Publish(result, record.Nodes())
+
+	case <-ctx.Done():
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return fmt.Errorf("could not read and judge everything within %v: --deadline", opts.deadline)
+		}
+		return app.ExitInterrupted
+	}
+}

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/observe"
+	"carbonio-check/runner"
+)
+
+func newObserveCommand(suite checks.Suite) *cobra.Command {
+	var opts observe.Options
+	var isFleetNode bool
+	cmd := &cobra.Command{
+		Use:   "observe [all | SUBJECT… | CHECK…]",
+		Short: "Look at this node and write what was seen, without judging it",
+		Long: `Look at this node and write what was seen to standard output, as JSON Lines.
+The observations contain no secrets. Judge them later, elsewhere, or together with
+those of other nodes: carbonio-check judge FILE…`,
+		Example: `  carbonio-check observe -i inventory > $(hostname -f).json
+  carbonio-check observe dns network | ssh ctl carbonio-check judge -`,
+		ValidArgsFunction: completeCheckNames(suite),
+		RunE: func(cmd *cobra.Command, names []string) error {
+			return writeObservations(cmd.Context(), newEnv(cmd, suite), opts, isFleetNode, names)
+		},
+	}
+
+	addProbeFlags(cmd, suite, &opts)
+	addBriefFlag(cmd, &isFleetNode)
+	return cmd
+}
+
+// writeObservations probes this machine for the named subjects and checks, and writes the observations to standard
+// output. A node of a fleet first reads the control node's request, and replies in the fleet's encoding.
+func writeObservations(ctx context.Context, env app.Env, opts observe.Options, isFleetNode bool, names []string) error {
+	ctx, cancel := app.WithDeadline(ctx, opts.Deadline)
+	defer cancel()
+
+	write := runner.Write
+	if isFleetNode {
+		var err error
+		if opts.FleetRequest, err = fleetproto.ReadRequest(env.Stdin); err != nil {
+			return err
+		}
+		write = fleetproto.WriteObservations
+	}
+
+	observer, err := observe.NewObserver(ctx, env, opts, names)
+	if err != nil {
+		return err
+	}
+	node := observer.Observe(ctx, observer.Selection)
+
+	if err := write(env.Stdout, node); err != nil {
+		return fmt.Errorf("cannot write the observations: %w", err)
+	}
+	if node.Run.Interrupted {
+		return app.ExitInterrupted
+	}
+	return nil
+}

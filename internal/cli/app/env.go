@@ -1,0 +1,74 @@
+// Package app holds the parts that every command of carbonio-check shares: the environment in which a command
+// runs, exit statuses, and signal handling.
+//
+// Package main only parses flags into plain option structs. The work is done by the packages beside this one:
+//
+//   - config reads the configuration files.
+//   - observe builds the scope of a run, probes this machine, and retries failed checks.
+//   - records reads observation files and merges the observations of several nodes.
+//   - reporting judges a record, compares it with the previous run, and writes the report through output.
+//   - fleetrun runs the probes on all nodes, and fleetproto defines the data that it exchanges with them.
+//   - bench, catalogue, compare and waivers implement s3bench, list and explain, diff, and waivers.
+package app
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/report"
+	"carbonio-check/report/terminal"
+	"carbonio-check/runner"
+)
+
+// Env is the environment in which a command runs.
+type Env struct {
+	// Suite holds all checks of the program.
+	Suite checks.Suite
+	// Version is the program's version, as it is recorded in observations and reports.
+	Version string
+
+	Stdin io.Reader
+	// Stdout receives the command's result and nothing else.
+	Stdout io.Writer
+	// Stderr receives warnings and the progress display.
+	Stderr io.Writer
+
+	// NewHost returns the machine to probe, with its file system at root. Tests substitute a node of the demo.
+	NewHost func(root string, timeout time.Duration) (checks.Host, error)
+}
+
+// Warn writes each message to standard error, on a line of its own and without control characters.
+func (e Env) Warn(messages ...string) {
+	for _, message := range messages {
+		fmt.Fprintln(e.Stderr, "carbonio-check:", terminal.Line(message))
+	}
+}
+
+// LiveTerminal returns standard error and true if it is a terminal on which progress can be shown.
+func (e Env) LiveTerminal() (*os.File, bool) {
+	return terminal.Live(e.Stderr)
+}
+
+// StartProgress starts the live progress display, and returns it with the function that stops it.
+// The display is nil if standard error is not a terminal.
+func (e Env) StartProgress() (progress runner.Progress, stop func()) {
+	screen, isLive := e.LiveTerminal()
+	if !isLive {
+		return nil, func() {}
+	}
+
+	display := report.NewProgress(screen, terminal.Width(screen))
+	return display, display.Stop
+}
+
+// WithDeadline returns a context that ends after the duration given with --deadline. Zero means no limit.
+func WithDeadline(ctx context.Context, deadline time.Duration) (context.Context, context.CancelFunc) {
+	if deadline > 0 {
+		return context.WithTimeout(ctx, deadline)
+	}
+	return context.WithCancel(ctx)
+}

@@ -1,0 +1,50 @@
+package app
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+// WatchSignals returns a context that SIGINT, SIGTERM or SIGHUP cancels. The running command then cleans up
+// and reports its partial results. A second SIGINT or SIGTERM ends the program at once.
+// Call stop when the command has finished.
+func WatchSignals() (ctx context.Context, stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+
+	// If the reader of standard output or error has gone, SIGPIPE would kill the program before it has cleaned up.
+	// Once the signal is caught, the write fails instead (https://pkg.go.dev/os/signal, SIGPIPE).
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+
+	terminations := make(chan os.Signal, 1)
+	signal.Notify(terminations, os.Interrupt, syscall.SIGTERM)
+
+	// A closing session may send SIGHUP several times, and together with SIGTERM, so SIGHUP never counts as
+	// the second signal. Under nohup, SIGHUP stays ignored.
+	hangups := make(chan os.Signal, 1)
+	if !signal.Ignored(syscall.SIGHUP) {
+		signal.Notify(hangups, syscall.SIGHUP)
+	}
+
+	stopped := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-hangups:
+				cancel()
+			case <-terminations:
+				signal.Stop(terminations)
+				cancel()
+				return
+			case <-stopped:
+				return
+			}
+		}
+	}()
+
+	return ctx, func() {
+		close(stopped)
+		cancel()
+	}
+}

@@ -1,0 +1,200 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"carbonio-check/checks/s3"
+	"carbonio-check/fleet"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/fleetrun"
+	"carbonio-check/internal/cli/output"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+	"carbonio-check/platform/text"
+	"carbonio-check/s3bench"
+	"carbonio-check/s3bench/store"
+)
+
+// maxResultBytes limits the size of the benchmark result that one node sends.
+const maxResultBytes = 4 << 20
+
+// FleetFormats are the output formats of a benchmark on several nodes.
+var FleetFormats = []output.Format[s3bench.Together]{
+	{Name: "tty", Render: s3bench.TogetherTTY},
+	output.PlainFormat("json", func(w io.Writer, result s3bench.Together) error { return s3bench.JSON(w, result) }),
+}
+
+// FleetOptions are the flags of carbonio-check fleet s3bench.
+type FleetOptions struct {
+	InventoryPaths []string
+	Bucket         BucketOptions
+	Workload       WorkloadOptions
+	// Outputs holds the values of --output, each of the form FORMAT or FORMAT=FILE.
+	Outputs []string
+	// AnsibleArgs are the arguments after --, which are passed to ansible-playbook.
+	AnsibleArgs []string
+}
+
+// RunOnFleet measures the bucket from each mailstore in turn, then from all at once, and writes the result.
+// If the verdict calls for a non-zero exit status, RunOnFleet returns that status as an [app.ExitStatus].
+func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
+	destinations, err := output.Open(FleetFormats, opts.Outputs, env.Stdout)
+	if err != nil {
+		return err
+	}
+	defer destinations.Close()
+
+	workload, err := parseWorkload(opts.Workload)
+	if err != nil {
+		return err
+	}
+	bucket, loaded, err := selectBucket(env.Suite, opts.Bucket)
+	if err != nil {
+		return err
+	}
+	request, err := newBenchmarkRequest(env, opts.InventoryPaths, bucket)
+	if err != nil {
+		return err
+	}
+
+	workDir, release, err := fleetrun.AcquireWorkDir()
+	if err != nil {
+		return err
+	}
+	defer release()
+
+	play := newBenchmarkPlay(opts, request, workload)
+	if play.Nodes == 0 {
+		return fmt.Errorf("%s has no mailstore: the group %s is empty", request.Inventory.File, platform.Mailstore)
+	}
+
+	fmt.Fprintf(env.Stderr, "writing at most %s from each of %d mailstores, twice, below %s in %s, and deleting it again\n",
+		s3bench.Size(workload.Bytes), play.Nodes, store.Root, bucket)
+	outcome, err := fleetrun.RunPlay(ctx, env, play, workDir)
+	if err != nil {
+		return err
+	}
+	env.Warn(fleetrun.LeftoverNotes(outcome, request.RunID)...)
+	if ctx.Err() != nil {
+		return app.ExitInterrupted
+	}
+
+	result := s3bench.NewTogether(readNodeResults(outcome, opts.Bucket.CleanCommand), s3.Limits(loaded.Scope()))
+	if err := destinations.Write(result); err != nil {
+		return err
+	}
+	return exitErrorForVerdict(result.Verdict)
+}
+
+// newBenchmarkRequest returns a fleet request with the bucket and its keys, and no other configuration.
+func newBenchmarkRequest(env app.Env, inventoryPaths []string, bucket platform.Bucket) (*fleetproto.Request, error) {
+	request, err := fleetproto.NewRequest(env.Suite, env.Version, inventoryPaths, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	request.Bucket = bucket
+	request.Secrets = fleetproto.ResolveSecrets(bucket.AccessKey, bucket.SecretKey)
+	for _, secret := range request.Secrets {
+		if secret.Error != "" {
+			return nil, errors.New(secret.Error)
+		}
+	}
+	return request, nil
+}
+
+// newBenchmarkPlay returns the play that runs the benchmark on the mailstores of the request's inventory.
+func newBenchmarkPlay(opts FleetOptions, request *fleetproto.Request, workload s3bench.Config) fleet.Play {
+	mailstores := request.Inventory.Topology().With(platform.Mailstore)
+
+	return fleet.Play{
+		Playbook:  fleet.Bench,
+		Inventory: opts.InventoryPaths,
+		Hosts:     xslices.Map(mailstores, func(node platform.Node) string { return node.Name }),
+		Program:   request.Program.Path,
+		ID:        request.RunID,
+		Brief:     request,
+		Options:   workloadArgs(workload.WithDefaults()),
+		Time:      2*workload.Longest() + fleetrun.DefaultDeadline,
+		Nodes:     len(mailstores),
+		Ansible:   opts.AnsibleArgs,
+	}
+}
+
+// workloadArgs returns the flags with which the nodes run carbonio-check s3bench.
+func workloadArgs(workload s3bench.Config) []string {
+	args := []string{
+		"--workload=" + workload.Workload,
+		"--threads=" + joinNumbers(workload.Threads),
+		"--duration=" + workload.Duration.String(),
+		fmt.Sprintf("--objects=%d", workload.Objects),
+		fmt.Sprintf("--bytes=%d", workload.Bytes),
+		fmt.Sprintf("--seed=%d", workload.Seed),
+	}
+
+	if len(workload.Sizes) > 0 {
+		args = append(args, "--sizes="+joinNumbers(workload.Sizes))
+	}
+	if workload.AllowObjectLock {
+		args = append(args, "--allow-object-lock")
+	}
+	return args
+}
+
+// joinNumbers returns the numbers separated by commas.
+func joinNumbers[T int | int64](numbers []T) string {
+	return strings.Join(xslices.Map(numbers, func(number T) string { return fmt.Sprint(number) }), ",")
+}
+
+// readNodeResults returns the measurements of each node, or the reason why the node has none.
+func readNodeResults(outcome fleet.Outcome, cleanCommand string) []s3bench.Share {
+	var shares []s3bench.Share
+	for host, failure := range outcome.Failed {
+		shares = append(shares, s3bench.Share{Node: host, Failed: failure.Why})
+	}
+
+	for host, path := range outcome.Files {
+		if _, hasFailed := outcome.Failed[host]; hasFailed {
+			continue
+		}
+
+		alone, aloneErr := readNodeResult(host, path+fleet.Alone, cleanCommand)
+		together, togetherErr := readNodeResult(host, path, cleanCommand)
+
+		share := s3bench.Share{Node: host, Alone: alone, Together: together}
+		if err := errors.Join(aloneErr, togetherErr); err != nil {
+			share.Failed = err.Error()
+		}
+		shares = append(shares, share)
+	}
+	return shares
+}
+
+// readNodeResult returns the benchmark result in the file at path, which must be from host.
+// It replaces the node's command for removing leftovers with cleanCommand, because the user pastes that command
+// on the control node.
+func readNodeResult(host, path, cleanCommand string) (*s3bench.Result, error) {
+	content, err := text.ReadFile(path, maxResultBytes)
+	if err != nil {
+		return nil, err
+	}
+
+	result, err := s3bench.Read([]byte(text.Decode(content)))
+	if err != nil {
+		return nil, fmt.Errorf("its output is not a benchmark result: %w", err)
+	}
+	if !strings.EqualFold(result.Node, host) {
+		return nil, errors.New("its output is from another node")
+	}
+
+	result.Remove = ""
+	if len(result.Left) > 0 {
+		result.Remove = cleanCommand
+	}
+	return &result, nil
+}

@@ -1,0 +1,66 @@
+package bench
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/report/terminal"
+	"carbonio-check/s3bench"
+)
+
+// minRedrawInterval is the shortest time between two updates of the progress line. Faster updates are unreadable.
+const minRedrawInterval = 200 * time.Millisecond
+
+// startProgress returns a function that shows the benchmark's step, rate and written bytes on a terminal, and one
+// that erases that line and may be called twice. The first function is nil if standard error is not a terminal.
+func startProgress(env app.Env) (show func(s3bench.Update), stop func()) {
+	screen, isLive := env.LiveTerminal()
+	if !isLive {
+		return nil, func() {}
+	}
+
+	line := &progressLine{screen: screen, width: terminal.Width(screen)}
+	show = func(update s3bench.Update) {
+		line.draw(fmt.Sprintf("  step %d of %d  %s, %d threads  %.1f %s  %s written",
+			update.Step, update.Steps, update.What, update.Threads, update.Rate, update.Unit, s3bench.Size(update.Written)))
+	}
+	return show, line.erase
+}
+
+// A progressLine is a line of a terminal that is overwritten with each update.
+type progressLine struct {
+	screen *os.File
+	width  int
+
+	mu        sync.Mutex
+	lastDrawn time.Time
+	isErased  bool
+}
+
+func (l *progressLine) draw(text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.isErased || time.Since(l.lastDrawn) < minRedrawInterval {
+		return
+	}
+
+	l.lastDrawn = time.Now()
+	_, _ = io.WriteString(l.screen, "\r"+ansi.EraseLineRight+ansi.Truncate(text, l.width-1, "..."))
+}
+
+// erase clears the line and ignores all later updates.
+func (l *progressLine) erase() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if !l.isErased && !l.lastDrawn.IsZero() {
+		_, _ = io.WriteString(l.screen, "\r"+ansi.EraseLineRight)
+	}
+	l.isErased = true
+}

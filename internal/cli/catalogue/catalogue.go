@@ -1,0 +1,129 @@
+// Package catalogue renders the descriptions of checks as text, for the commands list and explain.
+// The tests that generate the documentation use it too, so that the pages and the commands agree.
+package catalogue
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+	"carbonio-check/report/terminal"
+	"carbonio-check/runner"
+)
+
+// explanationWidth is the number of columns at which the prose of an explanation is wrapped.
+const explanationWidth = 66
+
+// phaseDescriptions holds the words with which an explanation names each phase.
+var phaseDescriptions = map[checks.Phase]string{
+	checks.Preinstall: "before the installation",
+	checks.Health:     "once Carbonio is installed",
+	checks.Upgrade:    "before an upgrade",
+}
+
+// RequestedChecks returns the checks that the user asked for, in the order of the suite.
+// It leaves out the checks that are only selected as dependencies.
+func RequestedChecks(suite checks.Suite, selection runner.Selection) []*checks.Check {
+	return xslices.Filter(suite.Checks(), func(check *checks.Check) bool { return selection.AskedFor(check.ID) })
+}
+
+// WriteList writes a line with the ID and title of each check, and the reason if the check does not apply here.
+func WriteList(w io.Writer, listed []*checks.Check, inapplicable map[*checks.Check]string) {
+	for _, check := range listed {
+		remark := ""
+		if reason := inapplicable[check]; reason != "" {
+			remark = " (not here: " + terminal.Line(reason) + ")"
+		}
+		fmt.Fprintf(w, "%-26s %s%s\n", check.ID, check.Title, remark)
+	}
+}
+
+// WriteExplanations writes the catalogue entries of the checks, separated by blank lines.
+func WriteExplanations(w io.Writer, explained []*checks.Check) {
+	for i, check := range explained {
+		if i > 0 {
+			fmt.Fprintln(w)
+		}
+		writeExplanation(w, check)
+	}
+}
+
+func writeExplanation(w io.Writer, check *checks.Check) {
+	dependencies := xslices.Map(check.Needs, func(dependency *checks.Check) string { return dependency.ID })
+	var sourceLines []string
+	for _, source := range check.Sources {
+		sourceLines = append(sourceLines, source.String(), "  "+source.Address)
+	}
+
+	fmt.Fprintf(w, "%s  %s\n", check.ID, check.Title)
+	writeLabelledText(w, "why", WrapText(check.Why, explanationWidth))
+	writeLabelledText(w, "by hand", check.Manual)
+	writeLabelledText(w, "fix", check.Remedy.String())
+	writeLabelledText(w, "applies", DescribeApplicability(check))
+	writeLabelledText(w, "needs", strings.Join(dependencies, ", "))
+	writeLabelledText(w, "as root", WrapText(DescribeRootNeeds(check), explanationWidth))
+	writeLabelledText(w, "source", strings.Join(sourceLines, "\n"))
+}
+
+// writeLabelledText writes text indented, with the label before its first line. It writes nothing for empty text.
+func writeLabelledText(w io.Writer, label, text string) {
+	if text == "" {
+		return
+	}
+
+	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
+		fmt.Fprintf(w, "  %-9s %s\n", label, line)
+		label = ""
+	}
+}
+
+// DescribeApplicability returns in which phases and on which nodes a check applies: "always, on every node".
+func DescribeApplicability(check *checks.Check) string {
+	phases := xslices.Map(check.Phases, func(phase checks.Phase) string { return phaseDescriptions[phase] })
+	when := strings.Join(phases, " and ")
+	if when == "" {
+		when = "always"
+	}
+
+	if len(check.Components) == 0 {
+		return when + ", on every node"
+	}
+	return when + ", on nodes with " + strings.Join(xslices.Map(check.Components, platform.Component.Title), ", ")
+}
+
+// DescribeRootNeeds returns the reasons why a check's probes need root, or "" if they do not.
+func DescribeRootNeeds(check *checks.Check) string {
+	var reasons []string
+	for _, probe := range check.Probes {
+		if reason := probe.Privilege(); reason != "" && !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
+	return strings.Join(reasons, "; ")
+}
+
+// WrapText returns text broken between words into lines of at most width bytes. A longer word gets its own line.
+func WrapText(text string, width int) string {
+	var wrapped strings.Builder
+	column := 0
+
+	for word := range strings.FieldsSeq(text) {
+		switch {
+		case column == 0:
+		case column+1+len(word) > width:
+			wrapped.WriteString("\n")
+			column = 0
+		default:
+			wrapped.WriteString(" ")
+			column++
+		}
+
+		wrapped.WriteString(word)
+		column += len(word)
+	}
+	return wrapped.String()
+}

@@ -1,0 +1,149 @@
+// Package compare implements carbonio-check diff. It recognises the kind of each file by its schema field,
+// judges observations into a report, and leaves the comparison itself to the packages report and s3bench.
+package compare
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"unicode/utf8"
+
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/records"
+	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/platform/text"
+	"carbonio-check/report"
+	"carbonio-check/report/terminal"
+	"carbonio-check/runner"
+	"carbonio-check/s3bench"
+)
+
+// maxFileBytes limits the size of a file to compare. The report of a large platform has a few megabytes.
+const maxFileBytes = 64 << 20
+
+// A comparedFile is the content of a file to compare: either a report or a benchmark.
+type comparedFile struct {
+	report report.Report
+	// benchmark is the JSON of a benchmark result. It is nil for a report.
+	benchmark []byte
+}
+
+// Files writes the differences between two reports, observation files or benchmarks to standard output,
+// and reports whether anything got worse. Observations are judged with opts.
+func Files(env app.Env, oldPath, newPath string, opts records.ReadOptions) (gotWorse bool, err error) {
+	older, err := loadFile(env, oldPath, opts)
+	if err != nil {
+		return false, err
+	}
+	newer, err := loadFile(env, newPath, opts)
+	if err != nil {
+		return false, err
+	}
+
+	switch {
+	case older.benchmark != nil && newer.benchmark != nil:
+		return s3bench.Diff(env.Stdout, [2]string{oldPath, newPath}, older.benchmark, newer.benchmark)
+	case older.benchmark != nil || newer.benchmark != nil:
+		return false, fmt.Errorf("only one of %s and %s is a benchmark: they cannot be compared", oldPath, newPath)
+	}
+	return report.Diff(env.Stdout, older.report, newer.report, terminal.Of(env.Stdout))
+}
+
+func loadFile(env app.Env, file string, opts records.ReadOptions) (comparedFile, error) {
+	raw, err := text.ReadFile(file, maxFileBytes)
+	if err != nil {
+		return comparedFile{}, err
+	}
+	content := []byte(text.Decode(raw))
+
+	schema, err := detectSchema(file, content)
+	if err != nil {
+		return comparedFile{}, err
+	}
+
+	// The schema's version is ignored here, because the reader of each kind of file checks it.
+	switch path.Dir(schema) {
+	case path.Dir(s3bench.Schema):
+		return comparedFile{benchmark: content}, validateBenchmark(file, content)
+
+	case path.Dir(report.Schema):
+		stored, err := report.Read(file, content)
+		if err != nil {
+			return comparedFile{}, fmt.Errorf("%s: %w", file, runner.Altered(cmp.Or(errors.Unwrap(err), err)))
+		}
+		return comparedFile{report: stored}, nil
+
+	case path.Dir(runner.Schema):
+		record, err := records.Read(env, []string{file}, opts)
+		if err != nil {
+			return comparedFile{}, err
+		}
+		return comparedFile{report: reporting.Build(env.Suite, record, opts.ConfigPaths, reporting.Options{})}, nil
+	}
+
+	return comparedFile{}, fmt.Errorf("%s: schema %q: want %s, %s or %s",
+		file, schema, report.Schema, runner.Schema, s3bench.Schema)
+}
+
+// detectSchema returns the schema field of the first JSON value in content.
+func detectSchema(file string, content []byte) (string, error) {
+	if len(bytes.TrimSpace(content)) == 0 {
+		return "", fmt.Errorf("%s is empty", file)
+	}
+
+	var header struct {
+		Schema string `json:"schema"`
+	}
+	err := json.NewDecoder(bytes.NewReader(content)).Decode(&header)
+	if err == nil {
+		return header.Schema, nil
+	}
+
+	// Observations may follow a login banner, which their reader skips.
+	if bytes.Contains(content, []byte(path.Dir(runner.Schema))) {
+		return runner.Schema, nil
+	}
+	return "", invalidJSONError(file, string(content), err)
+}
+
+// invalidJSONError returns an error with the line at which content stops being JSON.
+// If the cause is a wrong encoding or an invisible character, the error names that cause.
+func invalidJSONError(file, content string, decodeErr error) error {
+	if flaw, found := text.Encoding(content); found {
+		return flaw.In(file)
+	}
+
+	location := file
+	if syntaxErr, ok := errors.AsType[*json.SyntaxError](decodeErr); ok {
+		offset := min(max(int(syntaxErr.Offset)-1, 0), len(content))
+		before := content[:offset]
+		line := strings.Count(before, "\n") + 1
+
+		if flaw, _ := text.InLine(line, content[offset:]); flaw.Column == 1 {
+			lineStart := strings.LastIndex(before, "\n") + 1
+			flaw.Column += utf8.RuneCountInString(before[lineStart:])
+			return flaw.In(file)
+		}
+		location = fmt.Sprintf("%s:%d", file, line)
+	}
+	return fmt.Errorf("%s: not the JSON of a report, of observations or of a benchmark: %w", location, decodeErr)
+}
+
+// validateBenchmark returns an error if a benchmark file was edited or holds several results.
+// Of several results, only the oldest would be compared.
+func validateBenchmark(file string, content []byte) error {
+	if _, err := s3bench.Read(content); err != nil {
+		return fmt.Errorf("%s: %w", file, runner.Altered(err))
+	}
+
+	decoder := json.NewDecoder(bytes.NewReader(content))
+	var first, second struct{}
+	if decoder.Decode(&first) == nil && decoder.Decode(&second) == nil {
+		return fmt.Errorf("%s holds more than one benchmark: give each a file of its own", file)
+	}
+	return nil
+}

@@ -1,0 +1,147 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A document collects the settings of one YAML document while it is read.
+type document struct {
+	schema schema
+	// path is the file that contains the document.
+	path     string
+	settings checks.Settings
+	// notes holds, by key, a warning about a value that was accepted but may be a mistake.
+	notes map[string]string
+}
+
+func newDocument(schema schema, path string) document {
+	return document{schema: schema, path: path, settings: checks.Settings{}, notes: map[string]string{}}
+}
+
+// isNull reports whether the YAML node is empty, as it is after a key without a value.
+func isNull(node *platform.YAMLNode) bool { return node.ShortTag() == "!!null" }
+
+// readSection reads the YAML mapping of a section, such as "policy". The top level is the section "".
+func (d document) readSection(section string, node *platform.YAMLNode) error {
+	if !platform.IsMapping(node) {
+		if isNull(node) {
+			return nil
+		}
+		return fmt.Errorf("%s:%d: want keys and values%s, each as \"key: value\"", d.path, node.Line, inSection(section))
+	}
+
+	isGiven := map[string]bool{}
+	for i := 0; i+1 < len(node.Content); i += 2 {
+		key, value := node.Content[i], node.Content[i+1]
+		dottedKey := strings.TrimPrefix(section+"."+key.Value, ".")
+		setting := d.schema.settingsByKey[dottedKey]
+
+		var err error
+		switch {
+		case isGiven[dottedKey]:
+			err = d.duplicateKeyError(section, key)
+		case setting != nil && isNull(value):
+			// A key without a value leaves the setting at its default.
+		case setting != nil:
+			err = d.readSetting(setting, value)
+		case d.schema.isSection(dottedKey):
+			err = d.readSection(dottedKey, value)
+		default:
+			err = d.unknownKeyError(section, key)
+		}
+		if err != nil {
+			return err
+		}
+
+		isGiven[dottedKey] = true
+	}
+	return nil
+}
+
+// readSetting decodes and validates the value of a setting, and stores it in the document.
+func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode) error {
+	spec := specForSetting(setting)
+	node, err := d.normalize(spec, node)
+	if err != nil {
+		return err
+	}
+
+	var decodeErr error
+	value, err := setting.Decode(func(into any) error {
+		decodeErr = platform.DecodeYAML(node, into)
+		return decodeErr
+	})
+	if outOfRange, ok := errors.AsType[checks.OutOfRangeError](err); ok {
+		d.notes[setting.Name()] = fmt.Sprintf("%s:%d: %v, so %s counts",
+			d.path, node.Line, err, checks.FormatSetting(outOfRange.Counts))
+		value, err = outOfRange.Counts, nil
+	}
+	if decodeErr != nil {
+		return d.decodingError(spec, node, decodeErr)
+	}
+	if err != nil {
+		return fmt.Errorf("%s:%d: %w", d.path, node.Line, err)
+	}
+
+	if waivers, ok := value.([]checks.Waiver); ok {
+		if err := d.validateWaivedChecks(waivers); err != nil {
+			return err
+		}
+	}
+
+	d.settings[setting.Name()], err = resolvePaths(filepath.Dir(d.path), value)
+	return err
+}
+
+// validateWaivedChecks returns an error if a waiver names a check that does not exist.
+func (d document) validateWaivedChecks(waivers []checks.Waiver) error {
+	checkIDs := xslices.Map(d.schema.suite.Checks(), func(check *checks.Check) string { return check.ID })
+
+	for _, waiver := range waivers {
+		if !slices.Contains(checkIDs, waiver.Check) {
+			return fmt.Errorf("%s:%d: a waiver of the unknown check %q%s",
+				d.path, waiver.Line, waiver.Check, didYouMean(waiver.Check, checkIDs))
+		}
+	}
+	return nil
+}
+
+// resolvePaths returns the value of a setting with its relative file paths made absolute.
+// They are relative to configDir, the directory of the configuration file.
+func resolvePaths(configDir string, value any) (any, error) {
+	var err error
+	resolve := func(paths ...*string) {
+		for _, path := range paths {
+			if *path == "" || filepath.IsAbs(*path) || err != nil {
+				continue
+			}
+			*path, err = filepath.Abs(filepath.Join(configDir, *path))
+		}
+	}
+
+	switch value := value.(type) {
+	case []platform.Bucket:
+		for i := range value {
+			resolve(&value[i].CAFile, &value[i].AccessKey.File, &value[i].SecretKey.File)
+		}
+		return value, err
+	case platform.CertificateFiles:
+		resolve(&value.Certificate, &value.Key, &value.Chain)
+		return value, err
+	case platform.Login:
+		resolve(&value.Password.File)
+		return value, err
+	case platform.SecretRef:
+		resolve(&value.File)
+		return value, err
+	}
+	return value, nil
+}

@@ -1,0 +1,84 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+func (d document) duplicateKeyError(section string, key *platform.YAMLNode) error {
+	return fmt.Errorf("%s:%d: the key %q is given twice%s", d.path, key.Line, key.Value, inSection(section))
+}
+
+// unknownKeyError returns the error for a key that does not exist, or that belongs in another section.
+// The error suggests the most similar key and names the section of that key.
+func (d document) unknownKeyError(section string, key *platform.YAMLNode) error {
+	sectionsByKey := d.schema.sectionsByKey()
+	allKeys := slices.Sorted(maps.Keys(sectionsByKey))
+
+	// The keys of the current section come first, because the first of two equally similar keys is suggested.
+	localKeys := xslices.Filter(allKeys, func(known string) bool { return sectionsByKey[known][section] })
+	candidates := slices.Concat(localKeys, allKeys)
+	suggestion := platform.Nearest(key.Value, candidates)
+	validSections := sectionsByKey[suggestion]
+
+	place := "below " + strings.Join(slices.Sorted(maps.Keys(validSections)), " or ")
+	if validSections[""] {
+		place = "at the top, without indentation"
+	}
+
+	hint := didYouMean(key.Value, candidates)
+	if suggestion != "" && !validSections[section] {
+		if suggestion == key.Value {
+			hint = ": it belongs " + place
+		} else {
+			hint += " It belongs " + place
+		}
+	}
+	return fmt.Errorf("%s:%d: unknown key %q%s%s", d.path, key.Line, key.Value, inSection(section), hint)
+}
+
+// unknownFieldError returns the error for a key that the struct described by spec does not have.
+func (d document) unknownFieldError(spec valueSpec, key *platform.YAMLNode) error {
+	fieldKeys, _ := spec.fields()
+	hint := cmp.Or(didYouMean(key.Value, fieldKeys), inSection(spec.key)+": want "+spec.expectedForm())
+	return fmt.Errorf("%s:%d: unknown key %q%s", d.path, key.Line, key.Value, hint)
+}
+
+// wrongFormError returns the error for a value of the wrong form. The error does not repeat the value,
+// which may be a misplaced secret.
+func (d document) wrongFormError(spec valueSpec, node *platform.YAMLNode) error {
+	return fmt.Errorf("%s:%d: %s: want %s", d.path, node.Line, spec.key, spec.expectedForm())
+}
+
+// decodingError returns the error for a value that could not be decoded. It keeps the message of a type that
+// decodes itself, such as a waiver. It replaces the YAML library's messages, which name Go types and repeat the value.
+func (d document) decodingError(spec valueSpec, node *platform.YAMLNode, err error) error {
+	line, message := platform.YAMLError(err)
+	if strings.Contains(message, "!!") || strings.Contains(message, " in type ") {
+		message = spec.key + ": a key or a value that does not belong here"
+	}
+	return fmt.Errorf("%s:%d: %s", d.path, cmp.Or(line, node.Line), message)
+}
+
+// inSection returns " in SECTION" for an error message, or "" for the top level.
+func inSection(section string) string {
+	if section == "" {
+		return ""
+	}
+	return " in " + section
+}
+
+// didYouMean returns the end of an error message that suggests the candidate most similar to word.
+// It returns "" if no candidate is similar.
+func didYouMean(word string, candidates []string) string {
+	if suggestion := platform.Nearest(word, candidates); suggestion != "" {
+		return fmt.Sprintf(": did you mean %s?", suggestion)
+	}
+	return ""
+}

@@ -1,0 +1,207 @@
+package config
+
+import (
+	"cmp"
+	"encoding"
+	"fmt"
+	"path"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+	"carbonio-check/platform/text"
+)
+
+var (
+	// singleWordPattern matches a value that cannot be an attempt to write several values.
+	singleWordPattern = regexp.MustCompile(`^[^\s\p{Z}\p{Pd},;][^\s\p{Z},;]*$`)
+
+	// numberWithUnitPattern captures a number and the unit after it. It drops leading zeros, which would make
+	// the number octal in YAML.
+	numberWithUnitPattern = regexp.MustCompile(`^ *0*(\d+(?:\.\d+)?) *(.*?) *$`)
+
+	// durationPartPattern captures one number and its unit in a duration such as "1 day 30 min".
+	durationPartPattern = regexp.MustCompile(`([\d.]+) *([A-Za-z]+) *`)
+)
+
+// timeUnitAliases maps the names that people write for units of time to their one-letter forms.
+var timeUnitAliases = map[string]string{
+	"sec": "s", "second": "s", "seconds": "s",
+	"min": "m", "minute": "m", "minutes": "m",
+	"H": "h", "hour": "h", "hours": "h",
+	"day": "d", "days": "d",
+}
+
+// proseKeySuffixes end the keys whose values are free text, in which typographic characters are fine.
+var proseKeySuffixes = []string{".reason", ".why", ".title", ".remedy"}
+
+// normalize returns node in the form that the YAML library can decode into the type of spec.
+// It only corrects values that can have a single meaning. For any other mismatch it returns an error that
+// describes the expected form.
+func (d document) normalize(spec valueSpec, node *platform.YAMLNode) (*platform.YAMLNode, error) {
+	if node.Alias != nil && platform.IsScalar(node.Alias) {
+		node = node.Alias
+	}
+	fieldKeys, _ := spec.fields()
+
+	switch {
+	case node.Alias != nil:
+		// An aliased list or mapping has already been normalized at its anchor.
+		return node, nil
+	case isNull(node):
+		return node, nil
+	case spec.Kind() == reflect.Slice:
+		return d.normalizeList(spec, node)
+	case spec.Kind() == reflect.Struct && platform.IsMapping(node):
+		return node, d.normalizeFields(spec, node)
+	case len(fieldKeys) > 0 || !platform.IsScalar(node):
+		return nil, d.wrongFormError(spec, node)
+	}
+	return d.normalizeScalar(spec, node)
+}
+
+// normalizeList normalizes each entry of a list. A single word or mapping becomes a list of one entry.
+func (d document) normalizeList(spec valueSpec, node *platform.YAMLNode) (*platform.YAMLNode, error) {
+	if platform.IsScalar(node) && !singleWordPattern.MatchString(node.Value) {
+		return nil, d.wrongFormError(spec, node)
+	}
+	if !platform.IsList(node) {
+		node = platform.ListOf(node)
+	}
+
+	entrySpec := spec
+	entrySpec.Type = spec.Elem()
+	entrySpec.isListEntry = true
+
+	for i, entry := range node.Content {
+		normalized, err := d.normalize(entrySpec, entry)
+		if err != nil {
+			return nil, err
+		}
+		node.Content[i] = normalized
+	}
+	return node, nil
+}
+
+// normalizeFields normalizes the values of a mapping in place, and rejects unknown and repeated keys.
+func (d document) normalizeFields(spec valueSpec, node *platform.YAMLNode) error {
+	fieldKeys, fieldSpecs := spec.fields()
+	if len(fieldKeys) == 0 {
+		// A struct without YAML keys, such as a date or a release, is written as one value and decodes itself.
+		return nil
+	}
+
+	isGiven := map[string]bool{}
+	for pair := range slices.Chunk(node.Content, 2) {
+		key, value := cmp.Or(pair[0].Alias, pair[0]), pair[1]
+		fieldSpec, isKnown := fieldSpecs[key.Value]
+
+		switch {
+		case key.ShortTag() == "!!merge", isNull(key):
+			continue
+		case !isKnown && hasType[platform.SecretRef](spec) && value.Value == "":
+			// The key may be a secret that was written in braces, so the error must not name the key.
+			return d.wrongFormError(spec, node)
+		case !isKnown:
+			return d.unknownFieldError(spec, key)
+		case isGiven[key.Value]:
+			return d.duplicateKeyError(spec.key, key)
+		}
+
+		normalized, err := d.normalize(fieldSpec, value)
+		if err != nil {
+			return err
+		}
+		pair[1] = normalized
+		isGiven[key.Value] = true
+	}
+	return nil
+}
+
+// normalizeScalar respells a single value and verifies that it can be decoded.
+func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*platform.YAMLNode, error) {
+	if respelled := canonicalSpelling(spec, node.Value); respelled != "" {
+		node = &platform.YAMLNode{Kind: node.Kind, Line: node.Line, Value: respelled}
+	}
+
+	if spec.Kind() == reflect.String {
+		d.noteInvisibleCharacter(spec, node)
+		return node, nil
+	}
+
+	// A type that decodes itself has its own error messages. For a duration, the expected form is more helpful.
+	decoded := reflect.New(spec.Type)
+	_, decodesItself := decoded.Interface().(encoding.TextUnmarshaler)
+	if decodesItself && !hasType[platform.Duration](spec) {
+		return node, nil
+	}
+
+	if platform.DecodeYAML(node, decoded.Interface()) != nil {
+		return nil, d.wrongFormError(spec, node)
+	}
+
+	// In much of Europe 1.000 means a thousand, but YAML reads it as 1.
+	if hasType[int](spec) && strings.Contains(node.Value, ".") {
+		d.addNote(spec, node, fmt.Sprintf("%s counts as %d", node.Value, decoded.Elem().Int()))
+	}
+	return node, nil
+}
+
+// noteInvisibleCharacter adds a note if a string that is not free text contains an invisible or look-alike character.
+func (d document) noteInvisibleCharacter(spec valueSpec, node *platform.YAMLNode) {
+	flaw, found := text.InLine(node.Line, node.Value)
+	if !found || slices.Contains(proseKeySuffixes, path.Ext(spec.key)) {
+		return
+	}
+
+	// The suggested command edits only the lines with this key, so that free text elsewhere stays as it is.
+	// A list entry may not be on the line of its key, so no command can be given for it.
+	remedy := "type it again"
+	if !spec.isListEntry {
+		plainKey := spec.key[strings.LastIndex(spec.key, ".")+1:]
+		remedy = flaw.MendAt(d.path, plainKey)
+	}
+	d.addNote(spec, node, flaw.Name()+" is part of the value; to mend it: "+remedy)
+}
+
+// addNote records a warning about a value that is accepted but may not be what the user meant.
+func (d document) addNote(spec valueSpec, node *platform.YAMLNode, message string) {
+	d.notes[spec.key] = fmt.Sprintf("%s:%d: %s: %s", d.path, node.Line, spec.key, message)
+}
+
+// canonicalSpelling returns value as the decoder spells it: "true" for "TRUE", "10" for "10%".
+// It returns "" if the value is to stay as it is.
+func canonicalSpelling(spec valueSpec, value string) string {
+	lower := strings.ToLower(value)
+	isBoolean := hasType[bool](spec) && (lower == "true" || lower == "false")
+
+	switch {
+	case hasType[checks.Status](spec), isBoolean:
+		return lower
+	case hasType[platform.Duration](spec) && durationPartPattern.MatchString(value):
+		return durationPartPattern.ReplaceAllStringFunc(value, toGoDuration)
+	case hasType[int](spec), hasType[float64](spec):
+		unit, _, _ := strings.Cut(strings.Replace(spec.unit, "per cent", "%", 1), " of ")
+		match := numberWithUnitPattern.FindStringSubmatch(value)
+		if match != nil && (match[2] == "" || match[2] == unit) {
+			return match[1]
+		}
+	}
+	return ""
+}
+
+// toGoDuration returns one part of a duration in Go's syntax. For example, "2 days" becomes 48 hours.
+func toGoDuration(part string) string {
+	match := durationPartPattern.FindStringSubmatch(part)
+	number := match[1]
+	unit := cmp.Or(timeUnitAliases[match[2]], match[2])
+
+	if days, err := strconv.ParseFloat(number, 64); err == nil && unit == "d" {
+		return fmt.Sprintf("%fh", days*24)
+	}
+	return number + unit
+}

@@ -1,0 +1,74 @@
+package fleetproto
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"io"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+func TestSecretIsNotATemplateForAnsible(t *testing.T) {
+	t.Setenv("PASSWORD", "{{ 6 * 7 }}")
+	ref := platform.SecretRef{Env: "PASSWORD"}
+	request := Request{Secrets: ResolveSecrets(ref)}
+
+	sent, err := json.Marshal(request)
+	require.NoError(t, err)
+	require.NotContains(t, string(sent), "{{")
+
+	secret, err := request.LookupSecret(ref)
+	require.NoError(t, err)
+	require.Equal(t, "{{ 6 * 7 }}", secret)
+}
+
+func TestFindSecretRefs(t *testing.T) {
+	password := platform.SecretRef{File: "/root/password"}
+	accessKey := platform.SecretRef{Env: "ACCESS_KEY"}
+	settings := checks.Settings{
+		"logins.postgres": platform.Login{User: "admin", Password: password},
+		"s3":              []platform.Bucket{{AccessKey: accessKey}},
+		"policy.mtu":      1500,
+	}
+
+	require.ElementsMatch(t, []platform.SecretRef{password, accessKey}, findSecretRefs(reflect.ValueOf(settings)))
+}
+
+func TestReadRequest(t *testing.T) {
+	readEncoded := func(text string) (*Request, error) {
+		return ReadRequest(strings.NewReader(base64.StdEncoding.EncodeToString([]byte(text))))
+	}
+
+	request, err := readEncoded(`{"run": "r1", "inventory": {}}`)
+	require.NoError(t, err)
+	require.Equal(t, "r1", request.RunID)
+
+	for _, invalid := range []string{"", "Hello!", `{"run": "r1"}`} {
+		_, err := readEncoded(invalid)
+		require.ErrorContains(t, err, "is not what carbonio-check fleet sends", invalid)
+	}
+}
+
+func TestDecompressObservationsAcceptsBothForms(t *testing.T) {
+	node := runner.Node{Scope: checks.Scope{Vantages: []checks.Vantage{{Node: "mta1", Phase: checks.Health}}}}
+	var plain, compressed bytes.Buffer
+	require.NoError(t, runner.Write(&plain, node))
+	require.NoError(t, WriteObservations(&compressed, node))
+	want := plain.String()
+
+	for _, input := range []io.Reader{&plain, &compressed} {
+		reader, err := DecompressObservations(input)
+		require.NoError(t, err)
+		got, err := io.ReadAll(reader)
+		require.NoError(t, err)
+		require.Equal(t, want, string(got))
+	}
+}

@@ -1,0 +1,166 @@
+// Package fleetproto defines the data that carbonio-check fleet exchanges with the nodes.
+//
+// The control node sends each node a [Request] on standard input, as JSON in base64. The node replies on standard
+// output with its observations, compressed and in base64 ([WriteObservations]). Both directions pass through
+// Ansible, which evaluates any text that looks like a template, so free text never travels unencoded.
+package fleetproto
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// MaxRequestBytes limits the size of the request that a node reads.
+const MaxRequestBytes = 64 << 20
+
+// unameArchitectures maps Go's names for processor architectures to those that uname -m prints.
+var unameArchitectures = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
+
+// A Request gives a node the control node's inventory and configuration, and the secrets to which the
+// configuration refers. A node receives it only on standard input. The playbooks and flags call it the brief.
+type Request struct {
+	RunID     string              `json:"run"`
+	Program   ProgramInfo         `json:"program"`
+	Inventory *platform.Inventory `json:"inventory"`
+	Config    []config.File       `json:"config,omitempty"`
+	Secrets   []ResolvedSecret    `json:"secrets,omitempty"`
+	// Bucket is the bucket that fleet s3bench measures.
+	Bucket platform.Bucket `json:"bucket,omitzero"`
+	// ControlNodeTestsLogins is set if the control node tests the SSH logins itself, so that no node needs to.
+	ControlNodeTestsLogins bool `json:"controlled,omitempty"`
+}
+
+// ProgramInfo identifies the control node's binary. The playbook compares it with the binary on each node.
+type ProgramInfo struct {
+	Version string `json:"version"`
+	// Digest is the SHA-256 hash of the binary, in hexadecimal.
+	Digest string `json:"digest"`
+	// Architecture is the processor architecture as uname -m prints it.
+	Architecture string `json:"architecture"`
+	// Path is the binary's location on the control node. It is not sent to the nodes.
+	Path string `json:"-"`
+}
+
+// NewRequest returns the request for a new run. It reads the inventories, the configuration files,
+// and the secrets to which these refer.
+func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths []string) (*Request, error) {
+	if len(inventoryPaths) == 0 {
+		return nil, errors.New("which nodes? Name the inventory of the playbooks with -i")
+	}
+
+	inventory, err := platform.ReadInventory(inventoryPaths...)
+	if err != nil {
+		return nil, err
+	}
+	inventory = inventory.Needed()
+	inventory.Path = "" // The files beside the inventory exist only on the control node.
+
+	configFiles, err := readConfigFiles(configPaths)
+	if err != nil {
+		return nil, err
+	}
+	parsed, err := config.Parse(suite, configFiles)
+	if err != nil {
+		return nil, err
+	}
+
+	program, err := describeProgram(version)
+	if err != nil {
+		return nil, err
+	}
+
+	return &Request{
+		RunID:     runner.NewID(),
+		Program:   program,
+		Inventory: inventory,
+		Config:    configFiles,
+		Secrets:   ResolveSecrets(findSecretRefs(reflect.ValueOf(parsed.Settings))...),
+	}, nil
+}
+
+// readConfigFiles returns the configuration files with absolute paths, so that a node resolves the paths
+// inside them as the control node does.
+func readConfigFiles(paths []string) ([]config.File, error) {
+	files, err := config.ReadFiles(paths)
+	if err != nil {
+		return nil, err
+	}
+
+	for i, file := range files {
+		if files[i].Path, err = filepath.Abs(file.Path); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+// describeProgram returns the description of the running binary.
+func describeProgram(version string) (ProgramInfo, error) {
+	path, err := os.Executable()
+	if err != nil {
+		return ProgramInfo{}, err
+	}
+	binary, err := os.ReadFile(path)
+	if err != nil {
+		return ProgramInfo{}, err
+	}
+
+	digest := sha256.Sum256(binary)
+	return ProgramInfo{
+		Version:      version,
+		Digest:       hex.EncodeToString(digest[:]),
+		Architecture: unameArchitectures[runtime.GOARCH],
+		Path:         path,
+	}, nil
+}
+
+// ReadRequest returns the request that the control node has written to a node's standard input.
+func ReadRequest(stdin io.Reader) (*Request, error) {
+	decoded := io.LimitReader(base64.NewDecoder(base64.StdEncoding, stdin), MaxRequestBytes)
+
+	request := &Request{}
+	if err := json.NewDecoder(decoded).Decode(request); err != nil || request.Inventory == nil {
+		return nil, errors.New("--brief: standard input is not what carbonio-check fleet sends")
+	}
+	return request, nil
+}
+
+// ParseConfig returns the control node's configuration for use on a node.
+// It leaves out the certificate setting, whose files exist only on the control node.
+func (r *Request) ParseConfig(suite checks.Suite) (config.Config, error) {
+	parsed, err := config.Parse(suite, r.Config)
+	delete(parsed.Settings, "certificate")
+	return parsed, err
+}
+
+// MatchesTopology reports whether a node's topology is that of the request's inventory.
+// It ignores the addresses, because each node resolves them itself.
+func (r *Request) MatchesTopology(topology platform.Topology) bool {
+	return encodeWithoutAddresses(topology) == encodeWithoutAddresses(r.Inventory.Topology())
+}
+
+func encodeWithoutAddresses(topology platform.Topology) string {
+	topology.Nodes = slices.Clone(topology.Nodes)
+	for i := range topology.Nodes {
+		topology.Nodes[i].Address = netip.Addr{}
+		topology.Nodes[i].AddressFrom = ""
+	}
+
+	encoded, _ := json.Marshal(topology) // A topology can always be encoded.
+	return string(encoded)
+}

@@ -1,0 +1,61 @@
+package fleetrun
+
+import (
+	"errors"
+	"strings"
+
+	"carbonio-check/checks/control"
+	"carbonio-check/fleet"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/records"
+	"carbonio-check/runner"
+)
+
+// readReplies returns the valid observations that the nodes sent, and the outcome for each host by name.
+func readReplies(request *fleetproto.Request, outcome fleet.Outcome) ([]runner.Node, map[string]control.Visit) {
+	var nodes []runner.Node
+	visits := map[string]control.Visit{}
+
+	var reader runner.Reader
+	for host, path := range outcome.Files {
+		node, err := readReply(&reader, request, host, path)
+		if err != nil {
+			visits[host] = control.Visit{Why: err.Error()}
+			continue
+		}
+
+		visits[host] = control.Visit{}
+		nodes = append(nodes, node)
+	}
+
+	for host, failure := range outcome.Failed {
+		visits[host] = control.Visit{Why: failure.Why, Task: failure.Task, Silent: failure.Silent}
+	}
+	return nodes, visits
+}
+
+// readReply returns the observations of one host. A node may report only on itself, for this run and this
+// inventory, so that a compromised node cannot forge the results of another.
+func readReply(reader *runner.Reader, request *fleetproto.Request, host, path string) (runner.Node, error) {
+	nodes, err := records.ReadFile(reader, path)
+	switch {
+	case err != nil:
+		return runner.Node{}, errors.New(strings.TrimPrefix(err.Error(), path+": "))
+	case len(nodes) != 1 || !strings.EqualFold(nodes[0].Name(), host):
+		return runner.Node{}, errors.New("its output is from another node")
+	case nodes[0].Run.ID != request.RunID:
+		return runner.Node{}, errors.New("its output is from another run")
+	case !request.MatchesTopology(nodes[0].Scope.Topology):
+		return runner.Node{}, errors.New("its output does not match the control node's inventory")
+	}
+
+	node := nodes[0]
+	node.File = host
+
+	// With --listen, a second file holds the connections that the node received.
+	listeners, err := records.ReadFile(reader, path+fleet.Heard)
+	if err == nil && len(listeners) == 1 && listeners[0].Run.ID == request.RunID && listeners[0].Name() == node.Name() {
+		node.Renew(listeners[0])
+	}
+	return node, nil
+}

@@ -1,0 +1,242 @@
+// Package fleetrun implements carbonio-check fleet, which probes from all nodes of a platform at once.
+//
+// On the control node, [Observe] builds a fleetproto.Request, runs the playbook through package fleet, verifies
+// each node's reply (replies.go), and adds the control node's own observations. On a node, the playbook runs
+// carbonio-check observe --brief, and with --listen also the listener in listen.go.
+//
+// The fleet uses Ansible because anybody who installs Carbonio already has Ansible, an inventory and root's
+// SSH keys. Another way to reach the nodes would be one more thing to set up, and to break into.
+package fleetrun
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/control"
+	"carbonio-check/checks/inventory"
+	"carbonio-check/fleet"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/observe"
+	"carbonio-check/internal/cli/records"
+	"carbonio-check/runner"
+)
+
+const (
+	// DefaultDeadline limits a fleet run without --deadline. A healthy node needs seconds, and a node on which
+	// Carbonio's commands hang needs a few minutes.
+	DefaultDeadline = 10 * time.Minute
+
+	// minControlNodeTime is the time that the control node gets for its own probes, however the playbook ended.
+	minControlNodeTime = 15 * time.Second
+)
+
+// Options are the flags of carbonio-check fleet.
+type Options struct {
+	// Probes holds the flags that fleet shares with a run on a single node.
+	Probes observe.Options
+	// Listen makes each node listen on its ports before the installation, so that connections are tested end to end.
+	Listen bool
+	// KeepProgram leaves the binary on the nodes for the next run.
+	KeepProgram bool
+	// AnsibleArgs are the arguments after --, which are passed to ansible-playbook.
+	AnsibleArgs []string
+}
+
+// Observe runs the named subjects and checks on every node, and returns the record of all observations.
+// The record includes the control node's observations of the inventory and of its access to the nodes.
+func Observe(
+	ctx context.Context, env app.Env, opts Options, merger records.Merger, names []string,
+) (runner.Record, error) {
+	selection, err := selectChecks(env.Suite, names, opts.Probes.Skip)
+	if err != nil {
+		return runner.Record{}, err
+	}
+
+	request, err := fleetproto.NewRequest(env.Suite, env.Version, opts.Probes.InventoryPaths, opts.Probes.ConfigPaths)
+	if err != nil {
+		return runner.Record{}, err
+	}
+	request.ControlNodeTestsLogins = true
+
+	workDir, release, err := AcquireWorkDir()
+	if err != nil {
+		return runner.Record{}, err
+	}
+	defer release()
+
+	playbookNotes := otherPlaybookNotes("/proc")
+	play := newObservePlay(opts, request, selection)
+	started := time.Now()
+	outcome, err := RunPlay(ctx, env, play, workDir)
+	if err != nil {
+		return runner.Record{}, err
+	}
+
+	nodes, visits := readReplies(request, outcome)
+	leftovers := LeftoverNotes(outcome, request.RunID)
+	if ctx.Err() != nil && len(nodes) == 0 {
+		env.Warn(leftovers...)
+		return runner.Record{}, app.ExitInterrupted
+	}
+	addLoginOptions(visits, play.Inventory, play.Ansible)
+
+	controlCtx, cancel := controlNodeContext(ctx, play.Time-time.Since(started))
+	defer cancel()
+	controlNode, err := observeControlNode(controlCtx, env, opts.Probes, selection, visits, started)
+	if err != nil {
+		return runner.Record{}, err
+	}
+
+	nodes = addControlNode(nodes, controlNode)
+	if ctx.Err() != nil {
+		// The merged run counts as interrupted if any one of its nodes does.
+		nodes[0].Run.Interrupted = true
+	}
+
+	record, err := merger.Merge(nodes)
+	if err != nil {
+		return runner.Record{}, err
+	}
+	record.Notes = slices.Concat(record.Notes, playbookNotes, leftovers)
+
+	loaded, err := observe.LoadConfig(env.Suite, opts.Probes)
+	loaded.ApplyTo(&record.Scope)
+	return record, err
+}
+
+// selectChecks returns the selected checks. It refuses to skip the check that reports missing nodes.
+func selectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
+	selection, err := observe.SelectChecks(suite, names, skip)
+	if err != nil {
+		return runner.Selection{}, err
+	}
+
+	if slices.Contains(skip, control.EveryNode.ID) {
+		return runner.Selection{}, errors.New(
+			"--skip: control.nodes says which nodes are missing from the report: leave a node out with -- --limit")
+	}
+	return selection, nil
+}
+
+// newObservePlay returns the play that runs the selected checks on every node.
+func newObservePlay(opts Options, request *fleetproto.Request, selection runner.Selection) fleet.Play {
+	subjects := selection.Asked()
+	if !selection.All() {
+		subjects = append(slices.Clip(subjects), control.EveryNode.ID)
+	}
+
+	return fleet.Play{
+		Playbook:  fleet.Look,
+		Inventory: opts.Probes.InventoryPaths,
+		Program:   request.Program.Path,
+		ID:        request.RunID,
+		Brief:     request,
+		Options:   nodeArgs(opts.Probes),
+		Subjects:  subjects,
+		Time:      cmp.Or(opts.Probes.Deadline, DefaultDeadline),
+		Nodes:     len(request.Inventory.Topology().Nodes),
+		Keep:      opts.KeepProgram,
+		Listen:    opts.Listen,
+		Ansible:   opts.AnsibleArgs,
+	}
+}
+
+// nodeArgs returns the flags with which the nodes run carbonio-check observe, in sorted order.
+func nodeArgs(opts observe.Options) []string {
+	args := []string{"--timeout=" + opts.Timeout.String(), fmt.Sprintf("--parallel=%d", opts.Parallel)}
+
+	optionalFlags := map[string]string{
+		"phase":   string(opts.Phase),
+		"to":      opts.UpgradeTo,
+		"release": opts.Release,
+		"skip":    strings.Join(skippedOnNodes(opts.Skip), ","),
+	}
+	for name, value := range optionalFlags {
+		if value != "" {
+			args = append(args, "--"+name+"="+value)
+		}
+	}
+
+	// The name of a setting that exists only as a flag already begins with "--".
+	for name, value := range opts.FlagSettings {
+		if word, isString := value.(string); isString {
+			args = append(args, name+"="+word)
+		} else {
+			args = append(args, name)
+		}
+	}
+
+	slices.Sort(args)
+	return args
+}
+
+// skippedOnNodes returns the value of --skip for the nodes. If the subject control is skipped, it is replaced
+// by all of its checks except the one that reports missing nodes.
+func skippedOnNodes(skip []string) []string {
+	if !slices.Contains(skip, control.Module.Name) {
+		return skip
+	}
+
+	skipped := slices.DeleteFunc(slices.Clone(skip), func(name string) bool { return name == control.Module.Name })
+	for _, check := range control.Module.Checks {
+		if check != control.EveryNode {
+			skipped = append(skipped, check.ID)
+		}
+	}
+	return skipped
+}
+
+// controlNodeContext returns the context for the control node's own probes. They run even after the deadline or
+// an interrupt, because they put the outcome of each node into the report.
+func controlNodeContext(ctx context.Context, timeLeft time.Duration) (context.Context, context.CancelFunc) {
+	if ctx.Err() != nil {
+		return context.WithTimeout(context.WithoutCancel(ctx), minControlNodeTime)
+	}
+	return context.WithTimeout(ctx, max(timeLeft, minControlNodeTime))
+}
+
+// observeControlNode runs the selected checks of the subjects inventory and control on this machine.
+// The check that reports missing nodes always runs.
+func observeControlNode(
+	ctx context.Context, env app.Env, opts observe.Options,
+	selection runner.Selection, visits map[string]control.Visit, started time.Time,
+) (runner.Node, error) {
+	checkIDs := []string{control.EveryNode.ID}
+	for _, check := range slices.Concat(inventory.Module.Checks, control.Module.Checks) {
+		if selection.Has(check.ID) && !slices.Contains(checkIDs, check.ID) {
+			checkIDs = append(checkIDs, check.ID)
+		}
+	}
+	localSelection, err := runner.Select(env.Suite, checkIDs)
+	if err != nil {
+		return runner.Node{}, err
+	}
+
+	scope, host, err := observe.BuildScope(ctx, env, opts, localSelection)
+	if err != nil {
+		return runner.Node{}, err
+	}
+	control.FleetVisits.Set(&scope.Inputs, visits)
+
+	runnerOpts := runner.Options{Parallel: opts.Parallel, Timeout: opts.Timeout, Tool: env.Version}
+	return runner.ObserveNode(ctx, env.Suite, localSelection, scope, host, runnerOpts, started), nil
+}
+
+// addControlNode returns the nodes with the control node's observations. If the control node is also a node of
+// the platform, its observations are added to that node, so that one machine is not counted as two vantages.
+func addControlNode(nodes []runner.Node, controlNode runner.Node) []runner.Node {
+	i := slices.IndexFunc(nodes, func(node runner.Node) bool { return node.Name() == controlNode.Name() })
+	if i < 0 {
+		return append(nodes, controlNode)
+	}
+
+	nodes[i].Renew(controlNode)
+	return nodes
+}

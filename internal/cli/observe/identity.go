@@ -1,0 +1,93 @@
+package observe
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// machineIDLength is the number of hexadecimal digits in a valid /etc/machine-id.
+const machineIDLength = 32
+
+// FullHostname returns the output of hostname -f in lower case. That command queries the system's resolver;
+// if it fails, FullHostname returns the kernel's hostname.
+func FullHostname(ctx context.Context, host checks.Host) string {
+	if name, err := host.Run(ctx, "hostname", "-f"); err == nil && strings.TrimSpace(name) != "" {
+		return strings.ToLower(strings.TrimSpace(name))
+	}
+	return kernelHostname(host)
+}
+
+// kernelHostname returns the machine's name in lower case, without using the network.
+func kernelHostname(host checks.Host) string {
+	if name, err := host.Machine.Hostname(); err == nil && name != "" {
+		return strings.ToLower(name)
+	}
+	if name, err := host.ReadFile("etc/hostname"); err == nil && strings.TrimSpace(name) != "" {
+		return strings.ToLower(strings.TrimSpace(name))
+	}
+	return "localhost"
+}
+
+// MachineFingerprint returns an identifier of this machine that survives a change of its hostname, or "" if the
+// machine has no ID. It is a digest of /etc/machine-id, because that ID is confidential (machine-id(5)).
+func MachineFingerprint(env app.Env, opts Options) string {
+	host, err := openHost(env, opts, runner.Selection{})
+	if err != nil {
+		return ""
+	}
+
+	machineID, err := host.ReadFile("etc/machine-id")
+	if err != nil || len(strings.TrimSpace(machineID)) != machineIDLength {
+		return ""
+	}
+
+	digest := sha256.Sum256([]byte("carbonio-check " + machineID))
+	return hex.EncodeToString(digest[:8])
+}
+
+// findNodeName returns the inventory's name for the machine called hostname. If no node has that name,
+// it accepts the only node with the same short name; the check system.hostname then reports the difference.
+func findNodeName(topology platform.Topology, hostname string) (name string, found bool) {
+	if node, ok := topology.Node(hostname); ok {
+		return node.Name, true
+	}
+
+	matches := xslices.Filter(topology.Nodes, func(node platform.Node) bool {
+		return strings.EqualFold(shortName(node.Name), shortName(hostname))
+	})
+	if len(matches) != 1 {
+		return "", false
+	}
+	return matches[0].Name, true
+}
+
+// shortName returns a hostname without its domain.
+func shortName(hostname string) string {
+	short, _, _ := strings.Cut(hostname, ".")
+	return short
+}
+
+// notInInventoryError returns the error for a machine that is not a node of the inventory.
+// isFromFlag is set if the name was given with --as.
+func notInInventoryError(name, inventoryPath string, topology platform.Topology, isFromFlag bool) error {
+	if !isFromFlag {
+		return fmt.Errorf(
+			"this machine is called %s, which is not a node of %s: if it is one, its hostname is wrong (--as NAME checks it as that node, and shows the fix); if not, check the nodes from here with carbonio-check fleet -i %[2]s, or only the inventory and the control node with carbonio-check inventory control -i %[2]s",
+			name, inventoryPath)
+	}
+
+	nodeNames := xslices.Map(topology.Nodes, func(node platform.Node) string { return node.Name })
+	if suggestion := platform.Nearest(name, nodeNames); suggestion != "" {
+		return fmt.Errorf("--as %s: no such node in %s: did you mean %s?", name, inventoryPath, suggestion)
+	}
+	return fmt.Errorf("--as %s: no such node in %s", name, inventoryPath)
+}

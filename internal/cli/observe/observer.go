@@ -1,0 +1,88 @@
+package observe
+
+import (
+	"context"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/machine"
+	"carbonio-check/runner"
+)
+
+// An Observer runs probes on this machine. It builds the scope once, so that retries use the same scope.
+type Observer struct {
+	// Selection holds the checks that the user asked for.
+	Selection runner.Selection
+
+	env     app.Env
+	opts    Options
+	scope   checks.Scope
+	host    checks.Host
+	started time.Time
+}
+
+// NewObserver validates the options, selects the subjects and checks with the given names, and builds the scope.
+// The duration of the run is counted from this call.
+func NewObserver(ctx context.Context, env app.Env, opts Options, names []string) (*Observer, error) {
+	if err := opts.Validate(); err != nil {
+		return nil, err
+	}
+	selection, err := SelectChecks(env.Suite, names, opts.Skip)
+	if err != nil {
+		return nil, err
+	}
+
+	started := time.Now()
+	scope, host, err := BuildScope(ctx, env, opts, selection)
+	if err != nil {
+		return nil, err
+	}
+
+	return &Observer{Selection: selection, env: env, opts: opts, scope: scope, host: host, started: started}, nil
+}
+
+// Observe runs the probes of the selected checks and returns their observations. It shows progress on a terminal.
+func (o *Observer) Observe(ctx context.Context, selection runner.Selection) runner.Node {
+	progress, stopProgress := o.env.StartProgress()
+	defer stopProgress()
+
+	return o.ObserveWithProgress(ctx, selection, progress)
+}
+
+// ObserveWithProgress is like [Observer.Observe], but reports the start and end of each probe to progress.
+func (o *Observer) ObserveWithProgress(
+	ctx context.Context, selection runner.Selection, progress runner.Progress,
+) runner.Node {
+	runnerOpts := runner.Options{
+		Parallel: o.opts.Parallel,
+		Timeout:  o.opts.Timeout,
+		Progress: progress,
+		Tool:     o.env.Version,
+	}
+	node := runner.ObserveNode(ctx, o.env.Suite, selection, o.scope, o.host, runnerOpts, o.started)
+
+	if o.opts.FleetRequest != nil {
+		node.Run.ID = o.opts.FleetRequest.RunID
+	}
+	return node
+}
+
+// InapplicableChecks returns the reason for each selected check that does not apply to this node at present.
+// On a system that cannot be probed, it returns no reasons.
+func InapplicableChecks(
+	ctx context.Context, env app.Env, opts Options, selection runner.Selection,
+) (map[*checks.Check]string, error) {
+	if !machine.Supported {
+		return map[*checks.Check]string{}, nil
+	}
+	if err := opts.Validate(); err != nil {
+		return nil, err
+	}
+
+	scope, host, err := BuildScope(ctx, env, opts, selection)
+	if err != nil {
+		return nil, err
+	}
+	return runner.Inapplicable(ctx, env.Suite, selection, scope, host, runner.Options{Timeout: opts.Timeout})
+}

@@ -1,0 +1,124 @@
+// Package observe runs the probes on this machine.
+//
+// [BuildScope] determines which node this is, which platform it belongs to, and which release and settings apply.
+// An [Observer] then runs the selected probes in that scope, and [Retry] runs those of failed checks again.
+// Start reading at [NewObserver].
+package observe
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// Options are the flags of a command that probes this machine.
+type Options struct {
+	InventoryPaths []string
+	ConfigPaths    []string
+	// FlagSettings holds the settings that were given as flags, such as --trace. They override the configuration.
+	FlagSettings checks.Settings
+
+	// NodeName is this node's name in the inventory (--as). If it is empty, the hostname is used.
+	NodeName string
+	// Phase is the value of --phase. If it is empty, the phase depends on whether Carbonio is installed.
+	Phase checks.Phase
+	// UpgradeTo is the target release of --phase upgrade.
+	UpgradeTo string
+	// Release is the Carbonio release to judge against. If it is empty, the installed release is used.
+	Release string
+	// Root is the directory at which the file system to check is mounted.
+	Root string
+
+	// Skip lists the checks and subjects to leave out.
+	Skip []string
+	// Timeout limits the duration of one probe.
+	Timeout time.Duration
+	// Deadline limits the duration of the whole run. Zero means no limit.
+	Deadline time.Duration
+	// Parallel is the number of probes that may run at the same time.
+	Parallel int
+
+	// FleetRequest is set on a node of a fleet run. It replaces InventoryPaths and ConfigPaths.
+	FleetRequest *fleetproto.Request
+	// ListenFile is set for fleet --listen. The node listens on its ports for as long as this file exists.
+	ListenFile string
+}
+
+// Validate returns an error if an option is invalid or contradicts another.
+func (o Options) Validate() error {
+	validPhases := []checks.Phase{"", checks.Preinstall, checks.Health, checks.Upgrade}
+	// The domain is appended because --as also accepts a short name.
+	isValidName := o.NodeName == "" || platform.ValidFQDN(o.NodeName+".example")
+
+	switch {
+	case !slices.Contains(validPhases, o.Phase):
+		return fmt.Errorf("--phase %q: want %s, %s or %s", o.Phase, checks.Preinstall, checks.Health, checks.Upgrade)
+	case o.Phase == checks.Upgrade && o.UpgradeTo == "":
+		return fmt.Errorf("--phase %s: to which release? For example --to %s", checks.Upgrade, platform.Newest)
+	case o.Phase != checks.Upgrade && o.UpgradeTo != "":
+		return fmt.Errorf("--to %s: only with --phase %s", o.UpgradeTo, checks.Upgrade)
+	case !isValidName:
+		return fmt.Errorf("--as %q: want the name of a node", o.NodeName)
+	}
+
+	if err := ValidateTimeLimits(o.Timeout, o.Deadline); err != nil {
+		return err
+	}
+	if o.Parallel < 0 {
+		return fmt.Errorf("--parallel %d: want at least 1", o.Parallel)
+	}
+	return nil
+}
+
+// ValidateTimeLimits returns an error if one of the values of --timeout and --deadline is negative.
+func ValidateTimeLimits(limits ...time.Duration) error {
+	if slices.ContainsFunc(limits, func(limit time.Duration) bool { return limit < 0 }) {
+		return errors.New("--timeout and --deadline cannot be negative")
+	}
+	return nil
+}
+
+// HasInventory reports whether an inventory was given, here or on the control node.
+func (o Options) HasInventory() bool {
+	return len(o.InventoryPaths) > 0 || o.FleetRequest != nil && o.FleetRequest.Inventory != nil
+}
+
+// SelectChecks returns the checks that the names of subjects and checks select, without the skipped ones.
+func SelectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
+	skipped, err := runner.Select(suite, skip)
+	if slices.Contains(skip, runner.All) {
+		err = errors.New("no check would be left")
+	}
+	if err != nil {
+		return runner.Selection{}, fmt.Errorf("--skip: %w", err)
+	}
+
+	selection, err := runner.Select(suite, names)
+	return selection.Without(skipped), err
+}
+
+// LoadConfig returns the configuration of a run, including the settings that were given as flags.
+// On a node of a fleet run, the configuration is that of the control node.
+func LoadConfig(suite checks.Suite, opts Options) (config.Config, error) {
+	var loaded config.Config
+	var err error
+	if opts.FleetRequest != nil {
+		loaded, err = opts.FleetRequest.ParseConfig(suite)
+	} else {
+		loaded, err = config.Load(suite, opts.ConfigPaths...)
+	}
+	if err != nil {
+		return config.Config{}, err
+	}
+
+	maps.Copy(loaded.Settings, opts.FlagSettings)
+	return loaded, nil
+}

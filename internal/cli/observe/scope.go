@@ -1,0 +1,240 @@
+package observe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/control"
+	"carbonio-check/checks/network"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/machine"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// resolveTimeout limits the time that the system's resolver gets to name this node and to look up the nodes whose
+// addresses are neither in the inventory nor in /etc/hosts. It is short because the DNS checks report a dead resolver.
+const resolveTimeout = 2 * time.Second
+
+// maxHostsFileBytes limits the size of the /etc/hosts in which the nodes are looked up. It is larger than the limit
+// of the hosts checks, because a file with a long block list still contains the addresses of the nodes.
+const maxHostsFileBytes = 8 << 20
+
+// BuildScope returns the scope of a run on this machine, and the host through which the probes reach the machine.
+func BuildScope(
+	ctx context.Context, env app.Env, opts Options, selection runner.Selection,
+) (checks.Scope, checks.Host, error) {
+	host, err := openHost(env, opts, selection)
+	if err != nil {
+		return checks.Scope{}, host, err
+	}
+	if opts.FleetRequest != nil {
+		host.Secret = opts.FleetRequest.LookupSecret
+	}
+
+	loaded, err := LoadConfig(env.Suite, opts)
+	if err != nil {
+		return checks.Scope{}, host, err
+	}
+
+	scope, err := scopeBuilder{opts: opts, selection: selection, host: host}.build(ctx)
+	if err != nil {
+		return checks.Scope{}, host, err
+	}
+
+	loaded.ApplyTo(&scope)
+	setFleetInputs(&scope.Inputs, opts)
+	return scope, host, nil
+}
+
+// openHost returns the machine to probe. On a system that cannot be probed, an inventory can still be checked,
+// with a host that only reads files.
+func openHost(env app.Env, opts Options, selection runner.Selection) (checks.Host, error) {
+	if isInventoryOnly(selection) && !machine.Supported {
+		return machine.Files(opts.Root)
+	}
+	return env.NewHost(opts.Root, opts.Timeout)
+}
+
+// isInventoryOnly reports whether only checks of the inventory file are selected. They need no network.
+func isInventoryOnly(selection runner.Selection) bool { return selection.Only("inventory") }
+
+// setFleetInputs sets the inputs that the modules need on a node of a fleet run.
+func setFleetInputs(inputs *checks.Inputs, opts Options) {
+	if opts.FleetRequest != nil && opts.FleetRequest.ControlNodeTestsLogins {
+		// The empty map keeps a node that also has Ansible from logging in to the other nodes.
+		control.FleetVisits.Set(inputs, map[string]control.Visit{})
+	}
+	if opts.ListenFile != "" {
+		network.ListenFile.Set(inputs, opts.ListenFile)
+	}
+}
+
+// A scopeBuilder determines the parts of a scope that depend on the machine.
+type scopeBuilder struct {
+	opts      Options
+	selection runner.Selection
+	host      checks.Host
+}
+
+// build returns a scope with the topology, the releases and this node's vantage, but without settings.
+func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
+	installed, err := b.installedComponents(ctx)
+	if err != nil {
+		return checks.Scope{}, err
+	}
+	isInstalled := len(installed) > 0
+
+	upgradeTarget, err := b.upgradeTarget(isInstalled)
+	if err != nil {
+		return checks.Scope{}, err
+	}
+
+	vantage := checks.Vantage{Phase: b.nodePhase(isInstalled)}
+	if vantage.Release, vantage.ReleaseFrom, err = b.detectRelease(); err != nil {
+		return checks.Scope{}, err
+	}
+
+	var topology platform.Topology
+	if vantage.Node, topology, err = b.loadTopology(ctx, installed); err != nil {
+		return checks.Scope{}, err
+	}
+
+	vantage.OS, _ = machine.ReadOS(b.host) // The check system.os reports a missing os-release file.
+	return checks.Scope{
+		Topology: topology,
+		Release:  vantage.Release,
+		Upgrade:  upgradeTarget,
+		Vantages: []checks.Vantage{vantage},
+	}, nil
+}
+
+// installedComponents returns the Carbonio components on this machine. Finding them takes 3 ms, so it returns
+// nil if the phase and the inventory were given and make them unnecessary.
+func (b scopeBuilder) installedComponents(ctx context.Context) ([]platform.Component, error) {
+	isPhaseGiven := b.opts.Phase != ""
+	if isPhaseGiven && b.opts.Phase != checks.Upgrade && b.opts.HasInventory() {
+		return nil, nil
+	}
+
+	installed, err := machine.Installed(ctx, b.host)
+	if err != nil && !isPhaseGiven && !isInventoryOnly(b.selection) {
+		return nil, fmt.Errorf("cannot determine whether Carbonio is installed here: %w; use --phase", err)
+	}
+	return installed, nil
+}
+
+// upgradeTarget returns the release given with --to, or the zero release outside of --phase upgrade.
+func (b scopeBuilder) upgradeTarget(isInstalled bool) (platform.Release, error) {
+	if b.opts.Phase != checks.Upgrade {
+		return platform.Release{}, nil
+	}
+
+	target, err := platform.ParseRelease(b.opts.UpgradeTo)
+	if err != nil {
+		return platform.Release{}, fmt.Errorf("--to: %w", err)
+	}
+	if !isInstalled && !b.selection.Anywhere() {
+		return platform.Release{}, errors.New(
+			"there is no Carbonio on this machine to upgrade: before an installation, run carbonio-check all --phase preinstall")
+	}
+	return target, nil
+}
+
+// nodePhase returns the phase of this node. An upgrade is planned for the whole platform, so it is never
+// the phase of a node.
+func (b scopeBuilder) nodePhase(isInstalled bool) checks.Phase {
+	switch {
+	case b.opts.Phase != "" && b.opts.Phase != checks.Upgrade:
+		return b.opts.Phase
+	case isInstalled:
+		return checks.Health
+	}
+	return checks.Preinstall
+}
+
+// detectRelease returns the release against which this node is judged, and where that release comes from.
+func (b scopeBuilder) detectRelease() (release platform.Release, source string, err error) {
+	if b.opts.Release != "" {
+		release, err = platform.ParseRelease(b.opts.Release)
+		return release, "--release", err
+	}
+
+	release, source, err = machine.Release(b.host)
+	if err != nil {
+		return platform.Newest, checks.ReleaseFromDefault + ", because " + err.Error(), nil
+	}
+	if !release.IsZero() {
+		return release, source, nil
+	}
+
+	// A node that runs only Kafka has no version file, but ZooKeeper shows that its release is an old one.
+	if hasZooKeeper, _ := carbonio.HasZooKeeper(b.host); hasZooKeeper {
+		return platform.R25_6, checks.ReleaseFromZooKeeperDefault, nil
+	}
+	return platform.Newest, checks.ReleaseFromDefault, nil
+}
+
+// loadTopology returns this node's name and the platform's topology, with the addresses resolved.
+// Without an inventory, the topology is derived from the installed components and /etc/hosts.
+func (b scopeBuilder) loadTopology(
+	ctx context.Context, installed []platform.Component,
+) (string, platform.Topology, error) {
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	defer cancel()
+
+	hostsFile, _ := b.host.ReadUpTo("etc/hosts", maxHostsFileBytes) // The check hosts.syntax reports any error.
+	hostsLines := platform.ParseHosts(hostsFile)
+	nodeName := b.localName(ctx)
+
+	inventory, err := b.loadInventory()
+	if err != nil {
+		return "", platform.Topology{}, err
+	}
+
+	var topology platform.Topology
+	if inventory == nil {
+		topology = platform.WithoutInventory(nodeName, installed, hostsLines)
+	} else {
+		topology = inventory.Topology()
+		if inventoryName, found := findNodeName(topology, nodeName); found {
+			nodeName = inventoryName
+		} else if !b.selection.Anywhere() {
+			return "", platform.Topology{}, notInInventoryError(nodeName, inventory.File, topology, b.opts.NodeName != "")
+		}
+	}
+
+	var lookup func(name string) ([]netip.Addr, error)
+	if !isInventoryOnly(b.selection) {
+		lookup = func(name string) ([]netip.Addr, error) { return b.host.Network.Lookup(ctx, name) }
+	}
+	return nodeName, topology.Resolve(platform.HostsMap(hostsLines), lookup), nil
+}
+
+// localName returns the name under which this machine is looked up in the inventory.
+func (b scopeBuilder) localName(ctx context.Context) string {
+	switch {
+	case b.opts.NodeName != "":
+		return strings.ToLower(b.opts.NodeName)
+	case isInventoryOnly(b.selection):
+		return kernelHostname(b.host)
+	}
+	return FullHostname(ctx, b.host)
+}
+
+// loadInventory returns the inventory of the run, or nil if none was given.
+func (b scopeBuilder) loadInventory() (*platform.Inventory, error) {
+	switch {
+	case b.opts.FleetRequest != nil:
+		return b.opts.FleetRequest.Inventory, nil
+	case len(b.opts.InventoryPaths) == 0:
+		return nil, nil
+	}
+	return platform.ReadInventory(b.opts.InventoryPaths...)
+}

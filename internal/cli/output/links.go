@@ -1,0 +1,81 @@
+package output
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"syscall"
+)
+
+// maxSymlinks is the number of symbolic links that the kernel follows in one path.
+const maxSymlinks = 40
+
+// descriptorDirPattern matches the directories that list the open descriptors of a process, and captures the
+// process ID. /dev/stdout is a link into such a directory.
+var descriptorDirPattern = regexp.MustCompile(`^/dev/fd$|^/proc/(\d+)(/task/\d+)?/fd$`)
+
+// resolveLinks returns the path to which a symbolic link leads, whether or not a file exists there,
+// so that the output replaces the link's target and not the link.
+// Like the kernel, it refuses another user's link in a world-writable directory (fs.protected_symlinks, proc(5)).
+func resolveLinks(path string) (string, error) {
+	for range maxSymlinks {
+		target, err := os.Readlink(path)
+		if err != nil || isDescriptorPath(path) {
+			return filepath.Clean(path), nil
+		}
+		if isUntrustedLink(path) {
+			return path, errors.New("it is a link that another user made")
+		}
+
+		if !filepath.IsAbs(target) {
+			target = filepath.Join(filepath.Dir(path), target)
+		}
+		path = target
+	}
+	return path, syscall.ELOOP
+}
+
+// isUntrustedLink reports whether the link is in a sticky, world-writable directory such as /tmp,
+// and belongs neither to the current user nor to the directory's owner.
+func isUntrustedLink(path string) bool {
+	link, linkErr := os.Lstat(path)
+	dir, dirErr := os.Stat(filepath.Dir(path))
+	if linkErr != nil || dirErr != nil {
+		return false
+	}
+	if dir.Mode()&os.ModeSticky == 0 || dir.Mode().Perm()&0o002 == 0 {
+		return false
+	}
+
+	linkOwner := link.Sys().(*syscall.Stat_t).Uid
+	dirOwner := dir.Sys().(*syscall.Stat_t).Uid
+	return int(linkOwner) != os.Geteuid() && linkOwner != dirOwner
+}
+
+// isDescriptorPath reports whether path names an open file descriptor, as /dev/fd/3 does.
+func isDescriptorPath(path string) bool {
+	dir, err := filepath.EvalSymlinks(filepath.Dir(path))
+	return err == nil && descriptorDirPattern.MatchString(dir)
+}
+
+// openDescriptor opens the file behind a descriptor path. A descriptor of this process is duplicated, so that both
+// share one offset: later output follows the report, and a log that the shell opened with >> is appended to.
+func openDescriptor(path string) (*os.File, error) {
+	dir, _ := filepath.EvalSymlinks(filepath.Dir(path))
+	pid := descriptorDirPattern.FindStringSubmatch(dir)[1]
+	isOtherProcess := pid != "" && pid != strconv.Itoa(os.Getpid())
+
+	descriptor, err := strconv.Atoi(filepath.Base(path))
+	if err != nil || isOtherProcess {
+		return os.OpenFile(path, os.O_WRONLY|os.O_APPEND|syscall.O_NONBLOCK, 0)
+	}
+
+	duplicate, err := syscall.Dup(descriptor)
+	if err != nil {
+		return nil, os.NewSyscallError("dup", err)
+	}
+	syscall.CloseOnExec(duplicate)
+	return os.NewFile(uintptr(duplicate), path), nil
+}

@@ -1,0 +1,133 @@
+// Package output writes the result of a command to the destinations that are given with --output FORMAT[=FILE].
+//
+// All destinations are opened before the run, so that a wrong path is reported at once and not after minutes of
+// work. A regular file is replaced atomically: the result goes to a temporary file, which is renamed when it is
+// complete. Start reading at [Open]; file.go has the rules for links, devices and permissions.
+package output
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"carbonio-check/report/terminal"
+)
+
+// Destinations are the opened outputs of a command, for a result of type R.
+type Destinations[R any] struct {
+	opened []destination[R]
+}
+
+// A destination is one --output flag: a format, and the file or stream that receives it.
+type destination[R any] struct {
+	format   Format[R]
+	terminal terminal.Terminal
+	writer   io.Writer
+	// file is nil if the destination is standard output.
+	file *outputFile
+}
+
+// Open opens a destination for each spec, which has the form FORMAT or FORMAT=FILE.
+// At most one format may go to stdout. The caller must call [Destinations.Close].
+func Open[R any](formats []Format[R], specs []string, stdout io.Writer) (*Destinations[R], error) {
+	destinations := &Destinations[R]{}
+	for _, spec := range specs {
+		if err := destinations.add(formats, spec, stdout); err != nil {
+			destinations.Close()
+			return nil, err
+		}
+	}
+	return destinations, nil
+}
+
+func (d *Destinations[R]) add(formats []Format[R], spec string, stdout io.Writer) error {
+	name, path, hasPath := strings.Cut(spec, "=")
+	format, err := findFormat(formats, name)
+	if err != nil {
+		return err
+	}
+
+	if hasPath {
+		return d.addFile(format, path)
+	}
+	return d.addStdout(format, stdout)
+}
+
+func (d *Destinations[R]) addStdout(format Format[R], stdout io.Writer) error {
+	for _, other := range d.opened {
+		if other.file == nil {
+			return fmt.Errorf("--output %s and %s both go to standard output: give one of them a file, %s=FILE",
+				other.format.Name, format.Name, format.Name)
+		}
+	}
+
+	d.opened = append(d.opened, destination[R]{format: format, terminal: terminal.Of(stdout), writer: stdout})
+	return nil
+}
+
+func (d *Destinations[R]) addFile(format Format[R], path string) error {
+	// The node exporter runs as another user and must read the metrics, which contain only numbers.
+	worldReadable := format.Name == "prometheus"
+	file, err := openFile(path, worldReadable)
+	if err != nil {
+		return err
+	}
+
+	for _, other := range d.opened {
+		if file.isAtomic() && other.file != nil && other.file.finalPath == file.finalPath {
+			file.discard()
+			return fmt.Errorf("--output: two formats go to %s, and only one would be left", file.finalPath)
+		}
+	}
+
+	d.opened = append(d.opened, destination[R]{
+		format:   format,
+		terminal: terminal.Terminal{Width: terminal.Classic},
+		writer:   file.handle,
+		file:     file,
+	})
+	return nil
+}
+
+// SetVerbose makes the formats for terminals show everything, without summaries.
+func (d *Destinations[R]) SetVerbose() {
+	for i := range d.opened {
+		d.opened[i].terminal.Verbose = true
+	}
+}
+
+// Write renders the result to every destination. An error in one destination does not stop the others.
+func (d *Destinations[R]) Write(result R) error {
+	var errs []error
+	for _, destination := range d.opened {
+		if err := destination.write(result); err != nil {
+			errs = append(errs, fmt.Errorf("cannot write the report: %w", err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (d destination[R]) write(result R) error {
+	buffered := bufio.NewWriter(d.writer)
+	renderErr := d.format.Render(buffered, result, d.terminal)
+	if err := cmp.Or(renderErr, buffered.Flush()); err != nil {
+		return err
+	}
+
+	if d.file == nil || !d.file.isAtomic() {
+		return nil
+	}
+	return d.file.commit()
+}
+
+// Close closes the files, and removes the temporary files of the results that were not written completely.
+func (d *Destinations[R]) Close() {
+	for _, destination := range d.opened {
+		if destination.file != nil {
+			destination.file.discard()
+		}
+	}
+}

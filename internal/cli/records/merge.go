@@ -1,0 +1,32 @@
+package records
+
+import (
+	"crypto/rand"
+
+	"carbonio-check/runner"
+)
+
+// A Merger merges the observations of nodes into a record. The zero value keeps the names of accounts.
+type Merger struct {
+	// pseudonymKey is the key from which pseudonyms are derived. It is nil if names are kept.
+	pseudonymKey []byte
+}
+
+// NewMerger returns a Merger. If pseudonymise is set, the Merger replaces account names with pseudonyms,
+// which are the same in all of its records and differ from those of any other run.
+func NewMerger(pseudonymise bool) Merger {
+	if !pseudonymise {
+		return Merger{}
+	}
+	return Merger{pseudonymKey: []byte(rand.Text())}
+}
+
+// Merge returns the record of the nodes. It may overwrite the elements of nodes.
+func (m Merger) Merge(nodes []runner.Node) (runner.Record, error) {
+	if m.pseudonymKey != nil {
+		for i, node := range nodes {
+			nodes[i] = node.Pseudonymised(m.pseudonymKey)
+		}
+	}
+	return runner.Merge(nodes)
+}

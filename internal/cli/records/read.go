@@ -1,0 +1,152 @@
+// Package records turns observations into a runner.Record, which is the input of the judges.
+// [Read] loads the files that carbonio-check observe wrote, and a [Merger] combines the observations of nodes.
+package records
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+
+	"carbonio-check/fleet"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// minFilesPerReader is the smallest number of files that gets its own goroutine. Fewer are not worth one,
+// because each reader decodes the data that all nodes have in common once more.
+const minFilesPerReader = 100
+
+// ReadOptions are the flags that determine how stored observations are judged.
+type ReadOptions struct {
+	// Release, if set, replaces the Carbonio release that each node recorded.
+	Release string
+	// ConfigPaths are the configuration files whose thresholds and waivers apply.
+	ConfigPaths []string
+	// Pseudonymise replaces account names with pseudonyms.
+	Pseudonymise bool
+}
+
+// Read returns the record of the observation files at paths. The path "-" is standard input.
+// An unreadable file becomes a note and makes the record partial. Read fails if no file is readable.
+func Read(env app.Env, paths []string, opts ReadOptions) (runner.Record, error) {
+	nodes, readErrs := readFilesConcurrently(env.Stdin, paths)
+	if len(nodes) == 0 {
+		return runner.Record{}, errors.Join(readErrs...)
+	}
+
+	if opts.Release != "" {
+		if err := overrideRelease(nodes, opts.Release); err != nil {
+			return runner.Record{}, err
+		}
+	}
+
+	record, err := NewMerger(opts.Pseudonymise).Merge(attachListenerResults(nodes))
+	if err != nil {
+		return runner.Record{}, err
+	}
+	for _, err := range readErrs {
+		record.Notes = append(record.Notes, "not judged: "+err.Error())
+		record.Partial = true
+	}
+
+	loaded, err := config.Load(env.Suite, opts.ConfigPaths...)
+	if err != nil {
+		return runner.Record{}, err
+	}
+	loaded.ApplyTo(&record.Scope)
+
+	record.Compare(env.Suite, env.Version)
+	return record, nil
+}
+
+// overrideRelease sets the release of every node to the one that was given with --release.
+func overrideRelease(nodes []runner.Node, releaseFlag string) error {
+	release, err := platform.ParseRelease(releaseFlag)
+	if err != nil {
+		return err
+	}
+
+	for _, node := range nodes {
+		vantage := &node.Scope.Vantages[0]
+		vantage.Release = release
+		vantage.ReleaseFrom = "--release"
+	}
+	return nil
+}
+
+// readFilesConcurrently returns the nodes in the files, and an error for each unreadable file, both in the order
+// of paths. It divides the files among the processors.
+func readFilesConcurrently(stdin io.Reader, paths []string) ([]runner.Node, []error) {
+	nodesByFile := make([][]runner.Node, len(paths))
+	errsByFile := make([]error, len(paths))
+	batchSize := max(minFilesPerReader, len(paths)/runtime.GOMAXPROCS(0)+1)
+
+	var readers sync.WaitGroup
+	for start := 0; start < len(paths); start += batchSize {
+		readers.Go(func() {
+			var reader runner.Reader
+			for i := start; i < min(start+batchSize, len(paths)); i++ {
+				if paths[i] == "-" {
+					nodesByFile[i], errsByFile[i] = reader.Read("standard input", stdin)
+				} else {
+					nodesByFile[i], errsByFile[i] = ReadFile(&reader, paths[i])
+				}
+			}
+		})
+	}
+	readers.Wait()
+
+	return slices.Concat(nodesByFile...), xslices.Filter(errsByFile, func(err error) bool { return err != nil })
+}
+
+// ReadFile returns the nodes in one observation file, which may be a pipe.
+// The file may be plain, or compressed as the nodes of a fleet send it.
+func ReadFile(reader *runner.Reader, path string) ([]runner.Node, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	plain, err := fleetproto.DecompressObservations(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return reader.Read(path, plain)
+}
+
+// attachListenerResults returns the nodes with the results of fleet --listen folded into them.
+// The playbook stores the connections that a node received in a second file beside the node's own.
+func attachListenerResults(nodes []runner.Node) []runner.Node {
+	var mainNodes []runner.Node
+	listenersByFile := map[string]runner.Node{}
+
+	for _, node := range nodes {
+		mainFile, hasSuffix := strings.CutSuffix(node.File, fleet.Heard)
+		isMainNode := func(other runner.Node) bool {
+			return other.File == mainFile && other.Run.ID == node.Run.ID && other.Name() == node.Name()
+		}
+
+		if hasSuffix && slices.ContainsFunc(nodes, isMainNode) {
+			listenersByFile[mainFile] = node
+		} else {
+			mainNodes = append(mainNodes, node)
+		}
+	}
+
+	for i := range mainNodes {
+		if listener, ok := listenersByFile[mainNodes[i].File]; ok {
+			mainNodes[i].Renew(listener)
+		}
+	}
+	return mainNodes
+}

@@ -1,0 +1,54 @@
+package reporting
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/upgrade"
+	"carbonio-check/report"
+	"carbonio-check/runner"
+)
+
+// Build judges the record and returns its report. The report's header names the files in configPaths.
+func Build(suite checks.Suite, record runner.Record, configPaths []string, opts Options) report.Report {
+	record.Scope.EveryPass = opts.EveryPass
+
+	return report.New(
+		describeRun(record, configPaths),
+		record.Scope.Topology.Nodes,
+		runner.Judge(suite, record),
+		report.Options{FailOnWarn: opts.FailOn == FailOnWarn},
+	)
+}
+
+// describeRun returns the header of the record's report.
+func describeRun(record runner.Record, configPaths []string) report.Run {
+	scope := record.Scope
+	run := report.Run{
+		ID:          record.Run.ID,
+		Tool:        record.Run.Tool,
+		Started:     record.Run.Started,
+		Duration:    record.Run.Took,
+		Interrupted: record.Run.Interrupted,
+		Release:     scope.Release.String(),
+		Assumed:     scope.Topology.Assumed,
+		Config:      configPaths,
+		Vantages:    scope.Vantages,
+		Asked:       record.Asked.Asked(),
+		Skipped:     record.Asked.Skipped(),
+		Notes:       slices.Concat(record.Notes, scope.Notes, record.Misnamed()),
+	}
+
+	if !scope.Upgrade.IsZero() {
+		run.Upgrade = scope.Upgrade.String()
+		if record.Asked.All() {
+			run.Unexamined = upgrade.Unexamined
+		}
+	}
+
+	if inventory := scope.Topology.Inventory; inventory != nil {
+		run.Inventory = inventory.File
+		run.Inventories = append([]string{inventory.File}, inventory.Others...)
+	}
+	return run
+}

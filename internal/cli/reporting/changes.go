@@ -1,0 +1,101 @@
+package reporting
+
+import (
+	"io"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/history"
+	"carbonio-check/internal/cli/output"
+	"carbonio-check/report"
+	"carbonio-check/report/terminal"
+)
+
+// A comparison is the result of comparing this run with the previous one.
+type comparison struct {
+	// isValid is false if the stored state could not be used. The terminal then shows the whole report.
+	isValid  bool
+	previous history.Run
+	current  history.Run
+	changes  []report.Change
+	// wasRendered is set once the tty format, the only one that shows changes, has rendered the report.
+	wasRendered bool
+}
+
+// useChangeRenderers replaces the renderers of the formats that look different with --changes.
+func (p *Publisher) useChangeRenderers(formats []output.Format[report.Report]) {
+	for i, format := range formats {
+		switch format.Name {
+		case "tty":
+			formats[i].Render = p.renderChanges
+		case "html":
+			formats[i].Render = p.renderHTMLWithTrends
+		}
+	}
+}
+
+// renderChanges writes the changes since the previous run, or the whole report if they are not known.
+func (p *Publisher) renderChanges(w io.Writer, result report.Report, screen terminal.Terminal) error {
+	p.comparison.wasRendered = true
+
+	if !p.comparison.isValid {
+		// The next run treats every problem as reported, so a summary must not hide any of them.
+		screen.Verbose = true
+		return report.TTY(w, result, screen)
+	}
+	return report.Changes(w, result, p.comparison.previous.Told, p.comparison.changes, screen)
+}
+
+// renderHTMLWithTrends writes the HTML report with charts of the measurements of earlier runs.
+func (p *Publisher) renderHTMLWithTrends(w io.Writer, result report.Report, _ terminal.Terminal) error {
+	runs, _, _ := history.Runs(p.opts.StateDir, history.Spread) // If the runs are unreadable, the page has no charts.
+	return report.HTMLWithTrends(w, result, history.Charts(append(runs, p.comparison.current)))
+}
+
+// writeAndStore compares the report with the previous run, writes it, and stores the run for the next comparison.
+// A change stays new for the next run unless the user was shown it, by a completely written report or by
+// the exit status of --fail-on new.
+func (p *Publisher) writeAndStore(result report.Report) error {
+	p.compareWithPrevious(result)
+
+	if result.Run.Interrupted {
+		// An interrupted run is incomplete. It is not stored, and its missing results do not count as changes.
+		p.comparison.changes = slices.DeleteFunc(p.comparison.changes, isMissingResult)
+		return p.destinations.Write(result)
+	}
+
+	writeErr := p.destinations.Write(result)
+
+	run := p.comparison.current
+	wasShown := p.comparison.wasRendered || p.opts.FailOn == FailOnNew
+	if writeErr != nil || !wasShown {
+		run = run.Untold(p.comparison.previous)
+	}
+	if err := p.store.Keep(run); err != nil {
+		p.env.Warn(err.Error())
+	}
+	return writeErr
+}
+
+func (p *Publisher) compareWithPrevious(result report.Report) {
+	previous, damagedFiles, err := p.store.Last(result, p.MachineFingerprint)
+	p.env.Warn(damagedFiles...)
+	if err != nil {
+		p.warnNotCompared(err)
+	}
+
+	current, changes := previous.Next(result, p.opts.RemindAfter)
+	current.Machine = p.MachineFingerprint
+	p.comparison = comparison{isValid: err == nil, previous: previous, current: current, changes: changes}
+}
+
+// warnNotCompared explains why the whole report is shown. An unusable state only prevents the comparison;
+// it does not stop the run.
+func (p *Publisher) warnNotCompared(reason error) {
+	p.env.Warn("cannot compare with the last run: " + reason.Error())
+}
+
+// isMissingResult reports whether a change consists only of a result that is unknown or absent now.
+func isMissingResult(change report.Change) bool {
+	return change.Status == checks.Unknown || change.Kind == report.Gone || change.Kind == report.Unchecked
+}

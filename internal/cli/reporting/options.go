@@ -1,0 +1,79 @@
+// Package reporting turns a record into a report, writes the report, and derives the exit status from it.
+//
+// [Build] judges the record. A [Publisher] writes the report to the outputs. With --changes the Publisher also
+// compares the report with the previous run and stores the run for the next comparison (changes.go).
+package reporting
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// These are the values of --fail-on, which decide whether a report leads to a non-zero exit status.
+const (
+	// FailOnFail counts failures against the exit status, but not warnings.
+	FailOnFail = "fail"
+	// FailOnWarn counts both failures and warnings against the exit status.
+	FailOnWarn = "warn"
+	// FailOnNew counts only the problems that are new since the previous run against the exit status.
+	FailOnNew = "new"
+)
+
+// FailOnLevels lists the valid values of --fail-on.
+var FailOnLevels = []string{FailOnFail, FailOnWarn, FailOnNew}
+
+// ErrNegativeRepeat is the error for a negative value of --retry, --wait or --remind.
+var ErrNegativeRepeat = errors.New("--retry, --wait and --remind cannot be negative")
+
+// Options are the flags of a command that writes a report.
+type Options struct {
+	// Outputs holds the values of --output, each of the form FORMAT or FORMAT=FILE.
+	Outputs []string
+	// BundlePath is the archive for support that receives the report and its observations. It may be empty.
+	BundlePath string
+	// FailOn is one of [FailOnLevels].
+	FailOn string
+
+	// Pseudonymise replaces account names with pseudonyms.
+	Pseudonymise bool
+	// EveryPass lists each passing result, even where a check has so many that they would only be counted.
+	EveryPass bool
+	// Verbose shows everything on the terminal, without summaries.
+	Verbose bool
+
+	// ChangesOnly limits the terminal report to the changes since the previous run (--changes).
+	ChangesOnly bool
+	// StateDir is the directory that holds the results of earlier runs.
+	StateDir string
+	// RemindAfter is the time after which ChangesOnly reports an unchanged problem again.
+	RemindAfter time.Duration
+}
+
+// Validate returns an error if an option is invalid or contradicts another.
+func (o Options) Validate() error {
+	switch {
+	case o.FailOn != "" && !slices.Contains(FailOnLevels, o.FailOn):
+		return fmt.Errorf("--fail-on %q: want one of %s", o.FailOn, strings.Join(FailOnLevels, ", "))
+	case o.FailOn == FailOnNew && !o.ChangesOnly:
+		return errors.New("--fail-on new: only with --changes")
+	case o.Pseudonymise && o.ChangesOnly:
+		return errors.New("--pseudonymise and --changes: pseudonyms differ in each run, so runs cannot be compared")
+	case o.RemindAfter < 0:
+		return ErrNegativeRepeat
+	}
+	return nil
+}
+
+// HasFormat reports whether one of the outputs has the format with the given name.
+func (o Options) HasFormat(name string) bool {
+	return slices.ContainsFunc(o.Outputs, func(spec string) bool {
+		format, _, _ := strings.Cut(spec, "=")
+		return format == name
+	})
+}
+
+// isNagiosPlugin reports whether Nagios is the only reader of the report. Its plugins have their own exit statuses.
+func (o Options) isNagiosPlugin() bool { return slices.Equal(o.Outputs, []string{"nagios"}) }

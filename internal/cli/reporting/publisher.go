@@ -1,0 +1,123 @@
+package reporting
+
+import (
+	"errors"
+	"io"
+	"slices"
+
+	"carbonio-check/history"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/output"
+	"carbonio-check/report"
+	"carbonio-check/runner"
+)
+
+// A Publisher writes the report of one run to its outputs.
+type Publisher struct {
+	// MachineFingerprint identifies the probed machine in the stored state, so that a renamed node is still
+	// compared with its earlier runs. It is empty if the observations come from other machines.
+	MachineFingerprint string
+
+	env          app.Env
+	opts         Options
+	destinations *output.Destinations[report.Report]
+	// nodes holds the observations behind the report, for the support bundle.
+	nodes []runner.Node
+
+	// store holds the earlier runs. It is nil without --changes, or if the state directory is unusable.
+	store      *history.Store
+	comparison comparison
+}
+
+// NewPublisher opens the outputs and, with --changes, the state directory. Call it before the probes run,
+// so that a wrong path is reported at once. The caller must call [Publisher.Close].
+func NewPublisher(env app.Env, opts Options) (*Publisher, error) {
+	publisher := &Publisher{env: env, opts: opts}
+	if err := publisher.openOutputs(); err != nil {
+		return nil, err
+	}
+	if !opts.ChangesOnly {
+		return publisher, nil
+	}
+
+	var err error
+	publisher.store, err = history.Open(opts.StateDir)
+	if errors.Is(err, history.ErrBusy) {
+		publisher.Close()
+		return nil, err
+	}
+	if err != nil {
+		publisher.warnNotCompared(err)
+	}
+	return publisher, nil
+}
+
+func (p *Publisher) openOutputs() error {
+	formats := output.ReportFormats()
+	if p.opts.ChangesOnly {
+		p.useChangeRenderers(formats)
+	}
+
+	specs := p.opts.Outputs
+	if p.opts.BundlePath != "" {
+		formats = append(formats, output.PlainFormat("bundle", p.renderBundle))
+		specs = append(slices.Clip(specs), "bundle="+p.opts.BundlePath)
+	}
+
+	var err error
+	if p.destinations, err = output.Open(formats, specs, p.env.Stdout); err != nil {
+		return err
+	}
+	if p.opts.Verbose {
+		p.destinations.SetVerbose()
+	}
+	return nil
+}
+
+func (p *Publisher) renderBundle(w io.Writer, result report.Report) error {
+	return report.Bundle(w, result, p.nodes)
+}
+
+// Close closes the outputs and releases the state directory.
+func (p *Publisher) Close() {
+	p.destinations.Close()
+	if p.store != nil {
+		p.store.Close()
+	}
+}
+
+// PublishRecord judges the record and publishes its report, as [Build] and [Publisher.Publish] do.
+func (p *Publisher) PublishRecord(record runner.Record, configPaths []string) error {
+	return p.Publish(Build(p.env.Suite, record, configPaths, p.opts), record.Nodes())
+}
+
+// Publish writes the report, which was made from the observations of nodes.
+// If the verdict calls for a non-zero exit status, Publish returns that status as an [app.ExitStatus].
+func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
+	p.nodes = nodes
+	if err := p.write(result); err != nil {
+		return err
+	}
+
+	if status := app.ExitStatus(p.exitCode(result)); status != app.ExitOK {
+		return status
+	}
+	return nil
+}
+
+func (p *Publisher) write(result report.Report) error {
+	if p.store == nil {
+		return p.destinations.Write(result)
+	}
+	return p.writeAndStore(result)
+}
+
+func (p *Publisher) exitCode(result report.Report) int {
+	switch {
+	case p.opts.isNagiosPlugin():
+		return result.NagiosCode()
+	case p.opts.FailOn == FailOnNew && p.comparison.isValid && !result.Run.Interrupted:
+		return report.Failing(p.comparison.changes)
+	}
+	return result.ExitCode()
+}
