@@ -1,5 +1,9 @@
-// Package backup checks that Carbonio's own backup runs, and that it survives the loss of
-// the mail's disk.
+// Package backup checks that Carbonio's built-in backup runs, and that it would survive the loss of the mail disk.
+//
+// Each mailstore probes itself. The probes in observe.go run the carbonio command and df, and list the backup
+// directory. The judges in judge.go compare the age of the last SmartScan and LDAP dump with a limit, and the
+// backup's file system or bucket with that of the mail. The Community Edition has no backup, so all checks are
+// skipped there. This file declares the checks, probes and settings.
 package backup
 
 import (
@@ -9,17 +13,17 @@ import (
 	"carbonio-check/platform"
 )
 
-// Module is the subject.
+// Module holds the backup checks, their settings and their judge.
 var Module = &checks.Module{
 	Name:        "backup",
-	Checks:      catalogue,
-	Settings:    []checks.AnySetting{maxAge},
+	Checks:      allChecks,
+	Settings:    []checks.AnySetting{maxAgeSetting},
 	Judge:       judge,
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
 }
 
-var maxAge = &checks.Setting[platform.Duration]{
+var maxAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.backup_age",
 	Default: platform.Duration(36 * time.Hour),
 	Doc:     "How old the last SmartScan, and the last dump of the directory, may be. Both are made every night.",
@@ -27,52 +31,53 @@ var maxAge = &checks.Setting[platform.Duration]{
 	Within:  checks.Between(platform.Duration(time.Hour), platform.Duration(90*24*time.Hour)),
 }
 
-var catalogue = []*checks.Check{module, smartScan, filesystem, space, dump, bucket}
+var allChecks = []*checks.Check{moduleCheck, smartScanCheck, filesystemCheck, spaceCheck, ldapDumpCheck, bucketCheck}
 
 var (
-	running = &checks.Probe[checks.NoParams, services]{
+	servicesProbe = &checks.LocalProbe[servicesData]{
 		Kind:    "services",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: self,
+		Targets: mailstoreTargets,
 		Observe: observeServices,
-		Certain: checks.AlwaysConclusive[services],
+		Certain: checks.AlwaysConclusive[servicesData],
 	}
-	scans = &checks.Probe[checks.NoParams, scan]{
+	smartScanProbe = &checks.LocalProbe[smartScanData]{
 		Kind:    "scan",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: self,
-		Observe: observeScan,
-		Certain: checks.AlwaysConclusive[scan],
+		Targets: mailstoreTargets,
+		Observe: observeSmartScan,
+		Certain: checks.AlwaysConclusive[smartScanData],
 	}
-	places = &checks.Probe[checks.NoParams, place]{
+	destinationProbe = &checks.LocalProbe[destinationData]{
 		Kind:    "place",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: self,
-		Observe: observePlace,
-		Certain: checks.AlwaysConclusive[place],
+		Targets: mailstoreTargets,
+		Observe: observeDestination,
+		Certain: checks.AlwaysConclusive[destinationData],
 	}
-	dumps = &checks.Probe[checks.NoParams, possible]{
+	ldapDumpProbe = &checks.LocalProbe[ldapDumpData]{
 		Kind:    "dump",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: self,
-		Observe: observeDump,
-		Certain: func(p possible) bool { return p.Refused == "" },
+		Targets: mailstoreTargets,
+		Observe: observeLDAPDump,
+		Certain: func(data ldapDumpData) bool { return data.Refusal == "" },
 	}
-	buckets = &checks.Probe[checks.NoParams, []store]{
+	bucketsProbe = &checks.LocalProbe[[]bucketUsage]{
 		Kind:    "buckets",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: self,
+		Targets: mailstoreTargets,
 		Observe: observeBuckets,
-		Certain: checks.AlwaysConclusive[[]store],
+		Certain: checks.AlwaysConclusive[[]bucketUsage],
 	}
 )
 
-func self(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+// mailstoreTargets returns the local node if it is an installed mailstore, and no target otherwise.
+func mailstoreTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	node := scope.Node(scope.Self().Node)
 	if scope.Self().Phase != checks.Health || !node.Has(platform.Mailstore) {
 		return nil, nil
@@ -81,11 +86,11 @@ func self(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], 
 }
 
 var (
-	phases     = []checks.Phase{checks.Health}
-	mailstores = []platform.Component{platform.Mailstore}
+	healthPhase        = []checks.Phase{checks.Health}
+	mailstoreComponent = []platform.Component{platform.Mailstore}
 )
 
-var module = &checks.Check{
+var moduleCheck = &checks.Check{
 	ID:    "backup.module",
 	Title: "The backup module runs, with both of its scanners",
 	Why: "Each mailstore backs up its own accounts. Without the Realtime Scanner, what is deleted between two " +
@@ -93,12 +98,12 @@ var module = &checks.Check{
 	Manual:     "su - zextras -c 'carbonio backup getServices'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doStartService module'"),
 	Sources:    []platform.Source{platform.BackupPages},
-	Phases:     phases,
-	Components: mailstores,
-	Probes:     []checks.AnyProbe{running},
+	Phases:     healthPhase,
+	Components: mailstoreComponent,
+	Probes:     []checks.AnyProbe{servicesProbe},
 }
 
-var smartScan = &checks.Check{
+var smartScanCheck = &checks.Check{
 	ID:    "backup.smartscan",
 	Title: "The last SmartScan is recent",
 	Why: "SmartScan runs once a day, and one that was missed is not made up for. What the Realtime Scanner does " +
@@ -106,13 +111,13 @@ var smartScan = &checks.Check{
 	Manual:     "su - zextras -c 'carbonio --json backup getBackupInfo'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doSmartScan start'"),
 	Sources:    []platform.Source{platform.BackupPages, platform.Policy.On("backup_age")},
-	Phases:     phases,
-	Components: mailstores,
-	Probes:     []checks.AnyProbe{scans, places},
-	Needs:      []*checks.Check{module},
+	Phases:     healthPhase,
+	Components: mailstoreComponent,
+	Probes:     []checks.AnyProbe{smartScanProbe, destinationProbe},
+	Needs:      []*checks.Check{moduleCheck},
 }
 
-var filesystem = &checks.Check{
+var filesystemCheck = &checks.Check{
 	ID:    "backup.filesystem",
 	Title: "The backup is on a different file system from the mail",
 	Why: "By default the backup is below /opt/zextras, beside the mail: one broken disk or file system loses " +
@@ -121,12 +126,12 @@ var filesystem = &checks.Check{
 		"df -h /opt/zextras/backup/zextras /opt/zextras/store /opt/zextras/db",
 	Remedy:     checks.RunHere("lsblk -f     # mount a disk of its own at /opt/zextras/backup/zextras, with the files that are there now").Repeatable(),
 	Sources:    []platform.Source{platform.BackupPages.On("mount a storage device at your target location")},
-	Phases:     phases,
-	Components: mailstores,
-	Probes:     []checks.AnyProbe{places},
+	Phases:     healthPhase,
+	Components: mailstoreComponent,
+	Probes:     []checks.AnyProbe{destinationProbe},
 }
 
-var space = &checks.Check{
+var spaceCheck = &checks.Check{
 	ID:    "backup.space",
 	Title: "The backup's file system is large enough for the mail",
 	Why: "The manual asks for at least 80 % of the size of the mail's volumes. A full file system ends the " +
@@ -134,12 +139,12 @@ var space = &checks.Check{
 	Manual:     "df -h /opt/zextras/backup/zextras /opt/zextras/store",
 	Remedy:     checks.RunHere("df -h /opt/zextras/backup/zextras /opt/zextras/store     # enlarge the first").Repeatable(),
 	Sources:    []platform.Source{platform.BackupPages.On("at least 80% of primary + secondary volume size")},
-	Phases:     phases,
-	Components: mailstores,
-	Probes:     []checks.AnyProbe{places},
+	Phases:     healthPhase,
+	Components: mailstoreComponent,
+	Probes:     []checks.AnyProbe{destinationProbe},
 }
 
-var dump = &checks.Check{
+var ldapDumpCheck = &checks.Check{
 	ID:    "backup.ldap",
 	Title: "The backup has a recent dump of the directory",
 	Why: "Accounts, domains and the configuration are in the directory. When its login is wrong, SmartScan " +
@@ -148,20 +153,20 @@ var dump = &checks.Check{
 		"find /opt/zextras/backup/zextras -maxdepth 2 -iname '*ldap*' -mtime -2",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doBackupLDAP start'"),
 	Sources:    []platform.Source{platform.BackupPages.On("LDAP backup"), platform.Policy.On("backup_age")},
-	Phases:     phases,
-	Components: mailstores,
-	Probes:     []checks.AnyProbe{dumps, places},
-	Needs:      []*checks.Check{module},
+	Phases:     healthPhase,
+	Components: mailstoreComponent,
+	Probes:     []checks.AnyProbe{ldapDumpProbe, destinationProbe},
+	Needs:      []*checks.Check{moduleCheck},
 }
 
-var bucket = &checks.Check{
+var bucketCheck = &checks.Check{
 	ID:         "backup.bucket",
 	Title:      "A backup on object storage does not share its bucket with the mail",
 	Why:        "What empties or loses the bucket, loses mail and backup together; Carbonio does not support it either.",
 	Manual:     "su - zextras -c 'carbonio core listBuckets all'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio core listBuckets all'     # create another bucket, and move the backup there: carbonio backup migrateBackupVolume").Repeatable(),
 	Sources:    []platform.Source{platform.CoreModule.On("one bucket for either storage or backup")},
-	Phases:     phases,
-	Components: mailstores,
-	Probes:     []checks.AnyProbe{buckets},
+	Phases:     healthPhase,
+	Components: mailstoreComponent,
+	Probes:     []checks.AnyProbe{bucketsProbe},
 }

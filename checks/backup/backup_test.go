@@ -21,21 +21,23 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// The commands that a mailstore is asked with.
+// These are the commands that the probes run on a mailstore.
 const (
-	getServices = "carbonio --json backup getServices"
-	getInfo     = "carbonio --json backup getBackupInfo"
-	checkDump   = "carbonio --json backup check-ldap-dump"
-	getPath     = "carbonio --json config get server mbox1.example.com ZxBackup_DestPath"
-	listBuckets = "carbonio --json core listBuckets all"
-	df          = "df -B1 --output=file,source,size,avail /mnt/backup /opt/zextras/store /opt/zextras/db"
+	getServicesCommand = "carbonio --json backup getServices"
+	getInfoCommand     = "carbonio --json backup getBackupInfo"
+	checkDumpCommand   = "carbonio --json backup check-ldap-dump"
+	getPathCommand     = "carbonio --json config get server mbox1.example.com ZxBackup_DestPath"
+	listBucketsCommand = "carbonio --json core listBuckets all"
+	dfCommand          = "df -B1 --output=file,source,size,avail /mnt/backup /opt/zextras/store /opt/zextras/db"
 )
 
-func lastScan(ago time.Duration) string {
+// backupInfoOutput returns the output of getBackupInfo for a SmartScan of the given age.
+func backupInfoOutput(ago time.Duration) string {
 	return carbonio.Says("carbonio/backup-info", "1798675200000", strconv.FormatInt(time.Now().Add(-ago).UnixMilli(), 10))
 }
 
-func servicesWithout(names ...string) string {
+// servicesOutput returns the output of getServices in which the named services are stopped.
+func servicesOutput(names ...string) string {
 	var oldnew []string
 	for _, name := range names {
 		oldnew = append(oldnew, name+`":{"running":true`, name+`":{"running":false`)
@@ -43,20 +45,20 @@ func servicesWithout(names ...string) string {
 	return carbonio.Says("carbonio/backup-services", oldnew...)
 }
 
-// healthy is what they print where all is well.
-func healthy() map[string]string {
+// healthyOutputs returns the output of each command on a healthy mailstore.
+func healthyOutputs() map[string]string {
 	return map[string]string{
-		getServices: servicesWithout(),
-		getInfo:     lastScan(8 * time.Hour),
-		checkDump:   carbonio.Says("carbonio/ldap-dump"),
-		getPath:     carbonio.Says("carbonio/backup-path"),
-		listBuckets: carbonio.Says("carbonio/buckets-with-backup"),
-		df:          "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdc1 900000000000 500000000000\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n/opt/zextras/db /dev/sdb1 1000000000000 600000000000\n",
+		getServicesCommand: servicesOutput(),
+		getInfoCommand:     backupInfoOutput(8 * time.Hour),
+		checkDumpCommand:   carbonio.Says("carbonio/ldap-dump"),
+		getPathCommand:     carbonio.Says("carbonio/backup-path"),
+		listBucketsCommand: carbonio.Says("carbonio/buckets-with-backup"),
+		dfCommand:          "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdc1 900000000000 500000000000\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n/opt/zextras/db /dev/sdb1 1000000000000 600000000000\n",
 	}
 }
 
-// archives are the files of a backup, of some time ago.
-func archives(ago time.Duration) fstest.MapFS {
+// backupFiles returns a backup directory whose archives have the given age.
+func backupFiles(ago time.Duration) fstest.MapFS {
 	at := time.Now().Add(-ago)
 	return fstest.MapFS{
 		"mnt/backup/server/customizations_1.tar.gz": {ModTime: at, Mode: 0o644},
@@ -65,12 +67,14 @@ func archives(ago time.Duration) fstest.MapFS {
 	}
 }
 
-func look(t *testing.T, outputs map[string]string, files fs.FS) []checks.Finding {
+// checkMailstore returns the findings for a mailstore with these command outputs and files.
+// An output that starts with "exit 1: " makes the command fail.
+func checkMailstore(t *testing.T, outputs map[string]string, files fs.FS) []checks.Finding {
 	t.Helper()
 	run := func(ctx context.Context, name string, args ...string) (string, error) {
 		text, err := checkstest.FakeCommands(outputs)(ctx, name, args...)
-		if words, failed := strings.CutPrefix(text, "exit 1: "); failed {
-			return "", &checks.ExitError{Name: name, Code: 1, Stderr: words}
+		if stderr, failed := strings.CutPrefix(text, "exit 1: "); failed {
+			return "", &checks.ExitError{Name: name, Code: 1, Stderr: stderr}
 		}
 		return text, err
 	}
@@ -79,39 +83,41 @@ func look(t *testing.T, outputs map[string]string, files fs.FS) []checks.Finding
 }
 
 func TestBackup(t *testing.T) {
-	fresh := archives(8 * time.Hour)
+	fresh := backupFiles(8 * time.Hour)
 	for name, tt := range map[string]struct {
 		command, prints string
 		files           fs.FS
-		want            string // what does not pass
+		want            string // want lists the findings that do not pass.
 	}{
 		"healthy":                    {"", "", fresh, ""},
-		"module stopped":             {getServices, carbonio.Says("carbonio/module-stopped"), fresh, "fail module"},
-		"no scanner":                 {getServices, servicesWithout("smartscan-cron", "backup-realtime"), fresh, "fail module"},
-		"no realtime scanner":        {getServices, servicesWithout("backup-realtime"), fresh, "warn module"},
-		"another form of services":   {getServices, carbonio.Listing(), fresh, "unknown module"},
-		"services as text":           {getServices, "services\n  module\n", fresh, "unknown module"},
-		"old SmartScan":              {getInfo, lastScan(50 * time.Hour), fresh, "fail smartscan"},
-		"SmartScan by its archive":   {getInfo, carbonio.Says("carbonio/empty"), fresh, ""},
-		"nothing says when":          {getInfo, carbonio.Says("carbonio/empty"), fstest.MapFS{}, "unknown smartscan, unknown ldap"},
-		"old dump":                   {"", "", archives(50 * time.Hour), "fail ldap"},
-		"no dump possible":           {checkDump, carbonio.Says("carbonio/refused"), fresh, "warn ldap"},
-		"same file system":           {df, "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdb1 9 5\n/opt/zextras/store /dev/sdb1 9 5\n/opt/zextras/db /dev/sdb1 9 5\n", fresh, "warn filesystem, skip space"},
-		"beside the database":        {df, "/mnt/backup /dev/sdb1 9 5\n/opt/zextras/store /dev/sdc1 9 5\n/opt/zextras/db /dev/sdb1 9 5\n", fresh, "warn filesystem"},
-		"too small":                  {df, "/mnt/backup /dev/sdc1 300000000000 5\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n", fresh, "warn space"},
-		"not mounted":                {df, "exit 1: df: /mnt/backup: No such file or directory", fresh, "unknown filesystem, unknown space"},
-		"an inherited path":          {getPath, carbonio.Says("carbonio/backup-path-inherited", "/opt/zextras/backup/zextras", "/mnt/backup"), fresh, ""},
-		"no path":                    {getPath, carbonio.Listing(), fresh, "unknown filesystem, unknown space, unknown ldap"},
-		"one bucket":                 {listBuckets, carbonio.Says("carbonio/buckets", "unused", "srv1"), fresh, "fail bucket"},
-		"one bucket under two names": {listBuckets, carbonio.Says("carbonio/buckets-with-backup", "archive", "carbonio-ha"), fresh, "fail bucket"},
-		"appserver away":             {getServices, carbonio.Says("carbonio/no-mailbox"), fresh, "unknown module"},
+		"module stopped":             {getServicesCommand, carbonio.Says("carbonio/module-stopped"), fresh, "fail module"},
+		"no scanner":                 {getServicesCommand, servicesOutput("smartscan-cron", "backup-realtime"), fresh, "fail module"},
+		"no realtime scanner":        {getServicesCommand, servicesOutput("backup-realtime"), fresh, "warn module"},
+		"another form of services":   {getServicesCommand, carbonio.Listing(), fresh, "unknown module"},
+		"services as text":           {getServicesCommand, "services\n  module\n", fresh, "unknown module"},
+		"old SmartScan":              {getInfoCommand, backupInfoOutput(50 * time.Hour), fresh, "fail smartscan"},
+		"SmartScan by its archive":   {getInfoCommand, carbonio.Says("carbonio/empty"), fresh, ""},
+		"nothing says when":          {getInfoCommand, carbonio.Says("carbonio/empty"), fstest.MapFS{}, "unknown smartscan, unknown ldap"},
+		"old dump":                   {"", "", backupFiles(50 * time.Hour), "fail ldap"},
+		"no dump possible":           {checkDumpCommand, carbonio.Says("carbonio/refused"), fresh, "warn ldap"},
+		"same file system":           {dfCommand, "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdb1 9 5\n/opt/zextras/store /dev/sdb1 9 5\n/opt/zextras/db /dev/sdb1 9 5\n", fresh, "warn filesystem, skip space"},
+		"beside the database":        {dfCommand, "/mnt/backup /dev/sdb1 9 5\n/opt/zextras/store /dev/sdc1 9 5\n/opt/zextras/db /dev/sdb1 9 5\n", fresh, "warn filesystem"},
+		"too small":                  {dfCommand, "/mnt/backup /dev/sdc1 300000000000 5\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n", fresh, "warn space"},
+		"not mounted":                {dfCommand, "exit 1: df: /mnt/backup: No such file or directory", fresh, "unknown filesystem, unknown space"},
+		"an inherited path":          {getPathCommand, carbonio.Says("carbonio/backup-path-inherited", "/opt/zextras/backup/zextras", "/mnt/backup"), fresh, ""},
+		"no path":                    {getPathCommand, carbonio.Listing(), fresh, "unknown filesystem, unknown space, unknown ldap"},
+		"one bucket":                 {listBucketsCommand, carbonio.Says("carbonio/buckets", "unused", "srv1"), fresh, "fail bucket"},
+		"one bucket under two names": {listBucketsCommand, carbonio.Says("carbonio/buckets-with-backup", "archive", "carbonio-ha"), fresh, "fail bucket"},
+		"appserver away":             {getServicesCommand, carbonio.Says("carbonio/no-mailbox"), fresh, "unknown module"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			outputs := healthy()
+			outputs := healthyOutputs()
 			if tt.command != "" {
 				outputs[tt.command] = tt.prints
 			}
-			found := look(t, outputs, tt.files)
+
+			found := checkMailstore(t, outputs, tt.files)
+
 			var got []string
 			for _, f := range found {
 				if f.Status != checks.Pass {
@@ -125,7 +131,7 @@ func TestBackup(t *testing.T) {
 }
 
 func TestTheCommunityEditionHasNoBackup(t *testing.T) {
-	for _, f := range look(t, nil, fstest.MapFS{}) {
+	for _, f := range checkMailstore(t, nil, fstest.MapFS{}) {
 		assert.Equal(t, checks.Skip, f.Status, f.Message)
 	}
 }
@@ -133,7 +139,7 @@ func TestTheCommunityEditionHasNoBackup(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add("/mnt/backup /dev/sdc1 900 500\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, v := range parse(text) {
+		for _, v := range parseDiskFree(text) {
 			if v.Path == "" || v.Source == "" {
 				t.Error("a volume without a name")
 			}
@@ -144,14 +150,14 @@ func FuzzParse(f *testing.F) {
 func TestBucketsAsConnectors(t *testing.T) {
 	advanced := fstest.MapFS{"usr/share/carbonio-advanced-cli/carbonio-advanced-cli.jar": {}}
 	for _, old := range []string{"exit 1: usage", "usage", carbonio.Says("carbonio/refused")} {
-		outputs := healthy()
-		outputs[listBuckets] = old
-		assert.Contains(t, checkstest.RenderFindings(look(t, outputs, advanced)), "unknown backup.bucket")
+		outputs := healthyOutputs()
+		outputs[listBucketsCommand] = old
+		assert.Contains(t, checkstest.RenderFindings(checkMailstore(t, outputs, advanced)), "unknown backup.bucket")
 		outputs["carbonio --json powerstore s3Connector list"] = carbonio.Says("carbonio/connectors", "unused", "srv1")
-		assert.Contains(t, checkstest.RenderFindings(look(t, outputs, advanced)), "fail backup.bucket")
+		assert.Contains(t, checkstest.RenderFindings(checkMailstore(t, outputs, advanced)), "fail backup.bucket")
 	}
 }
 
 func TestDumpIsPossibleButMissing(t *testing.T) {
-	assert.Contains(t, checkstest.RenderFindings(look(t, healthy(), fstest.MapFS{})), "no dump of the directory was found")
+	assert.Contains(t, checkstest.RenderFindings(checkMailstore(t, healthyOutputs(), fstest.MapFS{})), "no dump of the directory was found")
 }

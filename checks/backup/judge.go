@@ -9,158 +9,236 @@ import (
 	"carbonio-check/checks/carbonio"
 )
 
-func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
-	var out []checks.Finding
-	community := map[string]bool{}
-	for s := range running.Results(seen) {
-		all, _ := s.Data()
-		community[s.Vantage] = all.Community
-		out = append(out, judgeServices(s, all.Services))
+// These are the names of the backup's services in the output of "carbonio backup getServices".
+const (
+	moduleService    = "module"
+	smartScanService = "smartscan-cron"
+	realtimeService  = "backup-realtime"
+)
+
+// minSpaceRatio is the size that the Carbonio manual requires of the backup file system, relative to the mail.
+const minSpaceRatio = 0.8
+
+type destinationResult = checks.LocalResult[destinationData]
+
+// judge returns the findings of all backup checks. It skips every check on a Community Edition node.
+func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	var findings []checks.Finding
+
+	isCommunity := map[string]bool{}
+	for result := range servicesProbe.Results(observations) {
+		data, _ := result.Data()
+		isCommunity[result.Vantage] = data.Community
+		findings = append(findings, judgeServices(result))
 	}
-	at := map[string]checks.ProbeResult[checks.NoParams, place]{}
-	for s := range places.Results(seen) {
-		at[s.Vantage] = s
-		out = append(out, judgeFilesystem(s), judgeSpace(s))
+
+	destinations := map[string]destinationResult{}
+	for result := range destinationProbe.Results(observations) {
+		destinations[result.Vantage] = result
+		findings = append(findings, judgeFilesystem(result), judgeSpace(result))
 	}
-	for s := range scans.Results(seen) {
-		out = append(out, judgeScan(scope, s, at[s.Vantage]))
+
+	for result := range smartScanProbe.Results(observations) {
+		findings = append(findings, judgeSmartScan(scope, result, destinations[result.Vantage]))
 	}
-	for s := range dumps.Results(seen) {
-		out = append(out, judgeDump(scope, s, at[s.Vantage]))
+	for result := range ldapDumpProbe.Results(observations) {
+		findings = append(findings, judgeLDAPDump(scope, result, destinations[result.Vantage]))
 	}
-	for s := range buckets.Results(seen) {
-		out = append(out, judgeBuckets(s))
+	for result := range bucketsProbe.Results(observations) {
+		findings = append(findings, judgeBuckets(result))
 	}
-	for i, f := range out {
-		if community[f.Vantage] {
-			out[i] = f.Check.Skip(checks.Unobserved(f.Vantage), f.Target, "carbonio-advanced, which provides the backup, is not installed")
+
+	for i, finding := range findings {
+		if isCommunity[finding.Vantage] {
+			findings[i] = finding.Check.Skip(checks.Unobserved(finding.Vantage), finding.Target,
+				"carbonio-advanced, which provides the backup, is not installed")
 		}
 	}
-	return out, nil
+	return findings, nil
 }
 
-func judgeServices(s checks.ProbeResult[checks.NoParams, services], all map[string]service) checks.Finding {
-	node := s.Target.Name
-	if _, got := s.Data(); !got {
-		return module.UnknownFromProbe(s, node)
+// judgeServices returns a finding on whether the backup module and its two scanners are running.
+func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
+	node := result.Target.Name
+	data, ok := result.Data()
+	if !ok {
+		return moduleCheck.UnknownFromProbe(result, node)
 	}
-	stopped := func(name string) bool { return all[name].Running != nil && !*all[name].Running }
-	start := func(f checks.Finding, name string) checks.Finding {
-		if why := all[name].Because; why != "" {
-			f = f.Got("%s", why)
-		}
-		return f.WithRemedy(carbonio.CommandRemedy(node, "backup", "doStartService", name), node)
-	}
-	const smart, realtime = "smartscan-cron", "backup-realtime"
+
+	var finding checks.Finding
+	var stopped string
 	switch {
-	case stopped("module"):
-		return start(module.Fail(s, node, "the backup of %s is not running", node), "module")
-	case stopped(smart) && stopped(realtime):
-		return start(module.Fail(s, node, "neither SmartScan nor the Realtime Scanner runs on %s: nothing is backed up", node), smart)
-	case stopped(smart):
-		return start(module.Warn(s, node, "SmartScan is not scheduled on %s", node), smart)
-	case stopped(realtime):
-		return start(module.Warn(s, node, "the Realtime Scanner is not running on %s", node), realtime)
-	case all["module"].Running == nil:
-		return module.Unknown(s, node, "carbonio backup getServices does not say whether the module runs")
+	case data.isStopped(moduleService):
+		stopped = moduleService
+		finding = moduleCheck.Fail(result, node, "the backup of %s is not running", node)
+	case data.isStopped(smartScanService) && data.isStopped(realtimeService):
+		stopped = smartScanService
+		finding = moduleCheck.Fail(result, node,
+			"neither SmartScan nor the Realtime Scanner runs on %s: nothing is backed up", node)
+	case data.isStopped(smartScanService):
+		stopped = smartScanService
+		finding = moduleCheck.Warn(result, node, "SmartScan is not scheduled on %s", node)
+	case data.isStopped(realtimeService):
+		stopped = realtimeService
+		finding = moduleCheck.Warn(result, node, "the Realtime Scanner is not running on %s", node)
+	case data.Services[moduleService].Running == nil:
+		return moduleCheck.Unknown(result, node, "carbonio backup getServices does not say whether the module runs")
+	default:
+		return moduleCheck.Pass(result, node, "the backup of %s is running", node)
 	}
-	return module.Pass(s, node, "the backup of %s is running", node)
+
+	if startError := data.Services[stopped].StartError; startError != "" {
+		finding = finding.Got("%s", startError)
+	}
+	return finding.WithRemedy(carbonio.CommandRemedy(node, "backup", "doStartService", stopped), node)
 }
 
-// judgeScan takes Carbonio's word for the last SmartScan, or the archive that each makes.
-func judgeScan(scope checks.Scope, s checks.ProbeResult[checks.NoParams, scan], at checks.ProbeResult[checks.NoParams, place]) checks.Finding {
-	node := s.Target.Name
-	info, _ := s.Data()
-	if !info.Last.IsZero() {
-		return judgeAge(scope, smartScan, s, node, "the last SmartScan of "+node, s.At, info.Last)
-	}
-	if p, _ := at.Data(); !p.Archive.IsZero() {
-		return judgeAge(scope, smartScan, at, node, "the last archive of a SmartScan on "+node, at.At, p.Archive)
-	}
-	if _, got := s.Data(); !got {
-		return smartScan.UnknownFromProbe(s, node)
-	}
-	return smartScan.Unknown(s, node, "neither carbonio backup getBackupInfo nor the files of the backup say when SmartScan last ran")
+// isStopped reports whether Carbonio explicitly lists the service as not running.
+func (d servicesData) isStopped(service string) bool {
+	running := d.Services[service].Running
+	return running != nil && !*running
 }
 
-func judgeAge(scope checks.Scope, c *checks.Check, b checks.Basis, node, what string, now, last time.Time) checks.Finding {
-	date := checks.Amount(last.Format("2006-01-02 15:04"))
-	if limit := time.Duration(maxAge.Value(scope)); now.Sub(last) > limit {
-		return c.Fail(b.Proof().AcceptPartial(), node, "%s is too old", what).Got("%s UTC", date).Want("within the last %.0f hours", limit.Hours())
-	}
-	return c.Pass(b.Proof().AcceptPartial(), node, "%s dates from %s UTC", what, date) // df says nothing of it
-}
+// judgeSmartScan returns a finding on the age of the last SmartScan. If Carbonio does not report the time, it uses
+// the time of the configuration archive that every SmartScan writes.
+func judgeSmartScan(
+	scope checks.Scope, result checks.LocalResult[smartScanData], destination destinationResult,
+) checks.Finding {
+	node := result.Target.Name
+	data, ok := result.Data()
+	files, _ := destination.Data()
 
-func judgeFilesystem(s checks.ProbeResult[checks.NoParams, place]) checks.Finding {
-	node := s.Target.Name
-	p, _ := s.Data()
-	if p.Backup == (volume{}) || len(p.Mail) == 0 {
-		return filesystem.UnknownFromProbe(s, node)
-	}
-	if i := slices.IndexFunc(p.Mail, func(v volume) bool { return v.Source == p.Backup.Source }); i >= 0 {
-		return filesystem.Warn(s, node, "the backup of %s is on the same file system as its mail", node).
-			Got("%s and %s on %s", p.Path, p.Mail[i].Path, p.Backup.Source).Want("a file system of its own").
-			WithRemedy(checks.RunOn(node, "lsblk -f     # mount a disk of its own at "+p.Path+", with the files that are there now").Repeatable(), p.Path)
-	}
-	return filesystem.Pass(s, node, "the backup of %s has a file system of its own", node).WithEvidence("path", "%s", p.Path)
-}
-
-func judgeSpace(s checks.ProbeResult[checks.NoParams, place]) checks.Finding {
-	const share = 0.8
-	node := s.Target.Name
-	p, _ := s.Data()
-	i := slices.IndexFunc(p.Mail, func(v volume) bool { return v.Path == mailDir })
 	switch {
-	case p.Backup == (volume{}):
-		return space.UnknownFromProbe(s, node)
-	case i < 0:
-		return space.Unknown(s, node, "df shows no %s on %s", mailDir, node)
-	case p.Mail[i].Source == p.Backup.Source:
-		return space.Skip(s, node, "it shares the file system of the mail, which storage.space judges")
+	case !data.LastRun.IsZero():
+		return judgeAge(scope, smartScanCheck, result.Origin, node, "the last SmartScan of "+node, data.LastRun)
+	case !files.NewestArchive.IsZero():
+		return judgeAge(scope, smartScanCheck, destination.Origin, node,
+			"the last archive of a SmartScan on "+node, files.NewestArchive)
+	case !ok:
+		return smartScanCheck.UnknownFromProbe(result, node)
 	}
-	mail := p.Mail[i].Size - min(p.Mail[i].Free, p.Mail[i].Size)
-	seen := checks.Textf("%d GB for %d GB of mail", p.Backup.Size/1e9, mail/1e9)
-	if float64(p.Backup.Size) < share*float64(mail) {
-		return space.Warn(s, node, "the backup file system of %s is too small", node).Got("%s", seen).Want("at least 80 %%").
-			WithRemedy(checks.RunOn(node, "df -h "+p.Path+" "+mailDir+"     # enlarge the first").Repeatable(), p.Path)
-	}
-	return space.Pass(s, node, "the backup of %s has room: %s", node, seen)
+	return smartScanCheck.Unknown(result, node,
+		"neither carbonio backup getBackupInfo nor the files of the backup say when SmartScan last ran")
 }
 
-func judgeDump(scope checks.Scope, s checks.ProbeResult[checks.NoParams, possible], at checks.ProbeResult[checks.NoParams, place]) checks.Finding {
-	node := s.Target.Name
-	d, got := s.Data()
-	p, _ := at.Data()
+// judgeAge returns a failure if the backup item was older than policy.backup_age when probed, and a pass otherwise.
+func judgeAge(
+	scope checks.Scope, check *checks.Check, origin checks.Origin, node, item string, created time.Time,
+) checks.Finding {
+	// The age of a file is known even if df failed later in the same probe.
+	provenance := origin.Proof().AcceptPartial()
+	date := checks.Amount(created.Format("2006-01-02 15:04"))
+
+	if maxAge := time.Duration(maxAgeSetting.Value(scope)); origin.At.Sub(created) > maxAge {
+		return check.Fail(provenance, node, "%s is too old", item).
+			Got("%s UTC", date).
+			Want("within the last %.0f hours", maxAge.Hours())
+	}
+	return check.Pass(provenance, node, "%s dates from %s UTC", item, date)
+}
+
+// judgeFilesystem returns a warning if the backup shares a file system with the mail store or its database.
+func judgeFilesystem(result destinationResult) checks.Finding {
+	node := result.Target.Name
+	data, _ := result.Data()
+	if data.Backup == (volumeUsage{}) || len(data.Mail) == 0 {
+		return filesystemCheck.UnknownFromProbe(result, node)
+	}
+
+	shared := slices.IndexFunc(data.Mail, func(v volumeUsage) bool { return v.Source == data.Backup.Source })
+	if shared < 0 {
+		return filesystemCheck.Pass(result, node, "the backup of %s has a file system of its own", node).
+			WithEvidence("path", "%s", data.Path)
+	}
+
+	remedy := checks.RunOn(node,
+		"lsblk -f     # mount a disk of its own at "+data.Path+", with the files that are there now")
+	return filesystemCheck.Warn(result, node, "the backup of %s is on the same file system as its mail", node).
+		Got("%s and %s on %s", data.Path, data.Mail[shared].Path, data.Backup.Source).
+		Want("a file system of its own").
+		WithRemedy(remedy.Repeatable(), data.Path)
+}
+
+// judgeSpace returns a warning if the backup file system is too small for the space that the mail store uses.
+func judgeSpace(result destinationResult) checks.Finding {
+	node := result.Target.Name
+	data, _ := result.Data()
+	if data.Backup == (volumeUsage{}) {
+		return spaceCheck.UnknownFromProbe(result, node)
+	}
+
+	i := slices.IndexFunc(data.Mail, func(v volumeUsage) bool { return v.Path == mailDir })
+	if i < 0 {
+		return spaceCheck.Unknown(result, node, "df shows no %s on %s", mailDir, node)
+	}
+	store := data.Mail[i]
+	if store.Source == data.Backup.Source {
+		return spaceCheck.Skip(result, node, "it shares the file system of the mail, which storage.space judges")
+	}
+
+	mailBytes := store.Size - min(store.Free, store.Size)
+	sizes := checks.Textf("%d GB for %d GB of mail", data.Backup.Size/1e9, mailBytes/1e9)
+	if float64(data.Backup.Size) < minSpaceRatio*float64(mailBytes) {
+		remedy := checks.RunOn(node, "df -h "+data.Path+" "+mailDir+"     # enlarge the first")
+		return spaceCheck.Warn(result, node, "the backup file system of %s is too small", node).
+			Got("%s", sizes).
+			Want("at least 80 %%").
+			WithRemedy(remedy.Repeatable(), data.Path)
+	}
+	return spaceCheck.Pass(result, node, "the backup of %s has room: %s", node, sizes)
+}
+
+// judgeLDAPDump returns a finding on whether Carbonio can dump LDAP, and on the age of the newest dump.
+func judgeLDAPDump(
+	scope checks.Scope, result checks.LocalResult[ldapDumpData], destination destinationResult,
+) checks.Finding {
+	node := result.Target.Name
+	data, ok := result.Data()
+	files, _ := destination.Data()
+
 	switch {
-	case d.Refused != "":
-		return dump.Warn(s, node, "Carbonio cannot dump the directory for the backup of %s", node).Got("%s", d.Refused).
-			WithRemedy(checks.RunOn(node, "su - zextras -c 'zmlocalconfig ldap_master_url'     # ldap_root_password must be that of this server, on each mailstore").Repeatable())
-	case !p.Dump.IsZero():
-		return judgeAge(scope, dump, at, node, "the last dump of the directory on "+node, at.At, p.Dump)
-	case !got:
-		return dump.UnknownFromProbe(s, node)
+	case data.Refusal != "":
+		remedy := checks.RunOn(node,
+			"su - zextras -c 'zmlocalconfig ldap_master_url'     # ldap_root_password must be that of this server, on each mailstore")
+		return ldapDumpCheck.Warn(result, node, "Carbonio cannot dump the directory for the backup of %s", node).
+			Got("%s", data.Refusal).
+			WithRemedy(remedy.Repeatable())
+	case !files.NewestDump.IsZero():
+		return judgeAge(scope, ldapDumpCheck, destination.Origin, node,
+			"the last dump of the directory on "+node, files.NewestDump)
+	case !ok:
+		return ldapDumpCheck.UnknownFromProbe(result, node)
 	}
-	return dump.Unknown(s, node, "no dump of the directory was found in the backup of %s", node).WithEvidence("check-ldap-dump", "%s", d.Words)
+	return ldapDumpCheck.Unknown(result, node, "no dump of the directory was found in the backup of %s", node).
+		WithEvidence("check-ldap-dump", "%s", data.Output)
 }
 
-func judgeBuckets(s checks.ProbeResult[checks.NoParams, []store]) checks.Finding {
-	node := s.Target.Name
-	all, got := s.Data()
-	if !got {
-		return bucket.UnknownFromProbe(s, node)
+// judgeBuckets returns a failure if a bucket holds both mail and the backup.
+func judgeBuckets(result checks.LocalResult[[]bucketUsage]) checks.Finding {
+	node := result.Target.Name
+	buckets, ok := result.Data()
+	if !ok {
+		return bucketCheck.UnknownFromProbe(result, node)
 	}
-	var backups []string
-	for _, b := range all {
-		if !b.Backup {
+
+	var backupBuckets []string
+	for _, bucket := range buckets {
+		if !bucket.Backup {
 			continue
 		}
-		if slices.ContainsFunc(all, func(m store) bool { return m.Mail && m.Name == b.Name && m.URL == b.URL }) {
-			return bucket.Fail(s, node, "mail and backup are in the same bucket").Got("%s", b.Name)
+
+		// Carbonio may list the same bucket twice, once for each use.
+		holdsMail := slices.ContainsFunc(buckets, func(other bucketUsage) bool {
+			return other.Mail && other.Name == bucket.Name && other.URL == bucket.URL
+		})
+		if holdsMail {
+			return bucketCheck.Fail(result, node, "mail and backup are in the same bucket").Got("%s", bucket.Name)
 		}
-		backups = append(backups, b.Name)
+		backupBuckets = append(backupBuckets, bucket.Name)
 	}
-	if len(backups) == 0 {
-		return bucket.Skip(s, node, "no backup is on object storage")
+
+	if len(backupBuckets) == 0 {
+		return bucketCheck.Skip(result, node, "no backup is on object storage")
 	}
-	return bucket.Pass(s, node, "the backup has a bucket of its own: %s", strings.Join(backups, ", "))
+	return bucketCheck.Pass(result, node, "the backup has a bucket of its own: %s", strings.Join(backupBuckets, ", "))
 }

@@ -16,181 +16,211 @@ import (
 	"carbonio-check/platform"
 )
 
-type target = checks.Target[checks.NoParams]
+const (
+	mailDir     = "/opt/zextras/store"
+	databaseDir = "/opt/zextras/db"
+)
 
-// services are those of the module, by name: "module", "smartscan-cron", "backup-realtime".
-type services struct {
-	// Community: the Community Edition has no backup.
-	Community bool               `json:"community,omitempty"`
-	Services  map[string]service `json:"services,omitempty"`
+type nodeTarget = checks.Target[checks.NoParams]
+
+// servicesData is the state of the backup module and its scanners.
+type servicesData struct {
+	// Community is set on the Community Edition, which has no backup.
+	Community bool `json:"community,omitempty"`
+	// Services is keyed by service name, such as "module" or "smartscan-cron".
+	Services map[string]serviceState `json:"services,omitempty"`
 }
 
-type service struct {
-	Running *bool  `json:"running"`
-	Because string `json:"could_not_start_because,omitempty"`
+// serviceState is one entry in the output of "carbonio backup getServices".
+type serviceState struct {
+	Running    *bool  `json:"running"`
+	StartError string `json:"could_not_start_because,omitempty"`
 }
 
-func observeServices(ctx context.Context, host checks.Host, _ target) (services, error) {
-	var r services
-	err := carbonio.RunJSON(ctx, host, &r, "backup", "getServices")
+// observeServices returns the state of the backup's services. A missing backup command means the Community Edition.
+func observeServices(ctx context.Context, host checks.Host, _ nodeTarget) (servicesData, error) {
+	var reply servicesData
+	err := carbonio.RunJSON(ctx, host, &reply, "backup", "getServices")
 	if errors.Is(err, carbonio.ErrCommandMissing) {
-		return services{Community: true}, nil
+		return servicesData{Community: true}, nil
 	}
-	return services{Services: r.Services}, err
+	return servicesData{Services: reply.Services}, err
 }
 
-// A scan is when SmartScan last ran; zero where the answer does not say so: its form is
-// not documented.
-type scan struct {
-	Last time.Time `json:"last,omitzero"`
+// smartScanData holds the time of the last SmartScan.
+type smartScanData struct {
+	// LastRun is zero if the output of getBackupInfo, whose format is not documented, does not contain the time.
+	LastRun time.Time `json:"last,omitzero"`
 }
 
-func observeScan(ctx context.Context, host checks.Host, _ target) (scan, error) {
-	var r struct {
+// observeSmartScan returns the time of the last SmartScan as Carbonio reports it.
+func observeSmartScan(ctx context.Context, host checks.Host, _ nodeTarget) (smartScanData, error) {
+	var reply struct {
 		Stat struct {
 			Scan struct {
-				Last json.Number `json:"lastScan"` // milliseconds since 1970
+				Last json.Number `json:"lastScan"` // Last is a Unix time in milliseconds.
 			} `json:"scan"`
 		} `json:"backupStat"`
 	}
-	err := carbonio.RunJSON(ctx, host, &r, "backup", "getBackupInfo")
-	if ms, wrong := r.Stat.Scan.Last.Int64(); wrong == nil && ms > 0 {
-		return scan{time.UnixMilli(ms).UTC()}, err
+	err := carbonio.RunJSON(ctx, host, &reply, "backup", "getBackupInfo")
+
+	if millis, parseErr := reply.Stat.Scan.Last.Int64(); parseErr == nil && millis > 0 {
+		return smartScanData{LastRun: time.UnixMilli(millis).UTC()}, err
 	}
-	return scan{}, err
+	return smartScanData{}, err
 }
 
-// A place is where the backup is stored, and what is stored there.
-type place struct {
-	Path    string    `json:"path"`
-	Backup  volume    `json:"backup,omitzero"`
-	Mail    []volume  `json:"mail,omitempty"`
-	Archive time.Time `json:"archive,omitzero"` // the newest that SmartScan made of the configuration
-	Dump    time.Time `json:"dump,omitzero"`    // the newest of the directory
+// destinationData describes the directory that the backup is written to, and the file systems of backup and mail.
+type destinationData struct {
+	Path   string        `json:"path"`
+	Backup volumeUsage   `json:"backup,omitzero"`
+	Mail   []volumeUsage `json:"mail,omitempty"`
+	// NewestArchive is the time of the newest configuration archive that SmartScan wrote.
+	NewestArchive time.Time `json:"archive,omitzero"`
+	// NewestDump is the time of the newest LDAP dump.
+	NewestDump time.Time `json:"dump,omitzero"`
 }
 
-// A volume is a directory, and the file system that holds it.
-type volume struct {
+// volumeUsage is one line of df: a directory, the device that holds it, and that device's size in bytes.
+type volumeUsage struct {
 	Path   string `json:"path"`
 	Source string `json:"source"`
 	Size   uint64 `json:"size"`
 	Free   uint64 `json:"free"`
 }
 
-const (
-	mailDir     = "/opt/zextras/store"
-	databaseDir = "/opt/zextras/db"
-)
-
-func observePlace(ctx context.Context, host checks.Host, t target) (place, error) {
-	folder, err := carbonio.ReadAttribute(ctx, host, "ZxBackup_DestPath", "server", t.Name)
+// observeDestination returns the backup directory, the times of its newest files, and the file systems involved.
+func observeDestination(ctx context.Context, host checks.Host, target nodeTarget) (destinationData, error) {
+	backupDir, err := carbonio.ReadAttribute(ctx, host, "ZxBackup_DestPath", "server", target.Name)
 	if err != nil {
-		return place{}, err
+		return destinationData{}, err
 	}
-	if !path.IsAbs(folder) {
-		return place{}, errors.New("carbonio config get names no path of the backup")
+	if !path.IsAbs(backupDir) {
+		return destinationData{}, errors.New("carbonio config get names no path of the backup")
 	}
-	p := place{Path: path.Clean(folder)}
-	p.Archive, p.Dump = newest(host, p.Path)
-	// A directory that is not there has no line, and makes df fail.
-	text, err := host.Run(ctx, "df", "-B1", "--output=file,source,size,avail", p.Path, mailDir, databaseDir)
-	for _, v := range parse(text) {
-		if v.Path == p.Path {
-			p.Backup = v
+
+	data := destinationData{Path: path.Clean(backupDir)}
+	data.NewestArchive, data.NewestDump = findNewestFiles(host, data.Path)
+
+	output, err := host.Run(ctx, "df", "-B1", "--output=file,source,size,avail", data.Path, mailDir, databaseDir)
+	for _, volume := range parseDiskFree(output) {
+		if volume.Path == data.Path {
+			data.Backup = volume
 		} else {
-			p.Mail = append(p.Mail, v)
+			data.Mail = append(data.Mail, volume)
 		}
 	}
-	if p.Backup != (volume{}) && len(p.Mail) > 0 {
-		err = nil
+
+	// df fails if any directory is missing, but still prints a line for each of the others.
+	if data.Backup != (volumeUsage{}) && len(data.Mail) > 0 {
+		return data, nil
 	}
-	return p, err
+	return data, err
 }
 
-// parse reads the output of df: a directory, its file system, and bytes.
-func parse(text string) []volume {
-	var out []volume
-	for line := range strings.Lines(text) {
-		f := strings.Fields(line)
-		if len(f) != 4 {
+// parseDiskFree returns the volumes in the output of "df --output=file,source,size,avail".
+func parseDiskFree(output string) []volumeUsage {
+	var volumes []volumeUsage
+	for line := range strings.Lines(output) {
+		fields := strings.Fields(line)
+		if len(fields) != 4 {
 			continue
 		}
-		size, err := strconv.ParseUint(f[2], 10, 64)
-		free, wrong := strconv.ParseUint(f[3], 10, 64)
-		if err == nil && wrong == nil {
-			out = append(out, volume{f[0], platform.RedactSource(f[1]), size, free})
+
+		size, sizeErr := strconv.ParseUint(fields[2], 10, 64)
+		free, freeErr := strconv.ParseUint(fields[3], 10, 64)
+		if sizeErr != nil || freeErr != nil {
+			continue
 		}
+
+		volumes = append(volumes, volumeUsage{
+			Path:   fields[0],
+			Source: platform.RedactSource(fields[1]),
+			Size:   size,
+			Free:   free,
+		})
 	}
-	return out
+	return volumes
 }
 
-// newest finds the newest archive of the configuration, and dump of the directory. The
-// manual has both names for the folder, and none for the dump.
-func newest(host checks.Host, folder string) (archive, dump time.Time) {
-	for _, below := range []string{"", "server", "servers"} {
-		entries, _ := fs.ReadDir(host.Files, strings.TrimPrefix(path.Join(folder, below), "/")) // what is not there is no proof
-		for _, e := range entries {
-			info, err := e.Info()
+// findNewestFiles returns the times of the newest configuration archive and the newest LDAP dump in backupDir.
+// The Carbonio manual calls the archives' subdirectory both "server" and "servers", and gives none for the dump.
+func findNewestFiles(host checks.Host, backupDir string) (archive, dump time.Time) {
+	for _, subdir := range []string{"", "server", "servers"} {
+		// An unreadable directory proves nothing, so it is treated as empty.
+		entries, _ := fs.ReadDir(host.Files, strings.TrimPrefix(path.Join(backupDir, subdir), "/"))
+
+		for _, entry := range entries {
+			info, err := entry.Info()
 			if err != nil || !info.Mode().IsRegular() {
 				continue
 			}
-			at := &archive
-			if strings.Contains(strings.ToLower(e.Name()), "ldap") {
-				at = &dump
-			} else if below == "" {
-				continue
-			}
-			if info.ModTime().After(*at) {
-				*at = info.ModTime().UTC()
+
+			modified := info.ModTime().UTC()
+			isDump := strings.Contains(strings.ToLower(entry.Name()), "ldap")
+			switch {
+			case isDump && modified.After(dump):
+				dump = modified
+			case !isDump && subdir != "" && modified.After(archive):
+				archive = modified
 			}
 		}
 	}
 	return archive, dump
 }
 
-// possible is whether the directory can be dumped, in Carbonio's words if it cannot.
-type possible struct {
-	Refused string `json:"refused,omitempty"`
-	Words   string `json:"words,omitempty"`
+// ldapDumpData is the outcome of "carbonio backup check-ldap-dump".
+type ldapDumpData struct {
+	// Refusal is Carbonio's error message if it cannot dump LDAP.
+	Refusal string `json:"refused,omitempty"`
+	Output  string `json:"words,omitempty"`
 }
 
-func observeDump(ctx context.Context, host checks.Host, _ target) (possible, error) {
-	var r json.RawMessage
-	err := carbonio.RunJSON(ctx, host, &r, "backup", "check-ldap-dump")
+// observeLDAPDump returns whether Carbonio can dump LDAP for the backup.
+func observeLDAPDump(ctx context.Context, host checks.Host, _ nodeTarget) (ldapDumpData, error) {
+	var reply json.RawMessage
+	err := carbonio.RunJSON(ctx, host, &reply, "backup", "check-ldap-dump")
 	if refused, ok := errors.AsType[*carbonio.RefusedError](err); ok {
-		return possible{Refused: checks.TruncateDetail(refused.Words)}, nil
+		return ldapDumpData{Refusal: checks.TruncateDetail(refused.Words)}, nil
 	}
-	return possible{Words: checks.TruncateDetail(string(r))}, err
+	return ldapDumpData{Output: checks.TruncateDetail(string(reply))}, err
 }
 
-// A store is a bucket, and what it is used for.
-type store struct {
+// bucketUsage records whether an S3 bucket holds mail, the backup, or both.
+type bucketUsage struct {
 	Name   string `json:"name"`
 	URL    string `json:"url,omitempty"`
 	Mail   bool   `json:"mail,omitempty"`
 	Backup bool   `json:"backup,omitempty"`
 }
 
-func observeBuckets(ctx context.Context, host checks.Host, _ target) ([]store, error) {
+// observeBuckets returns the buckets that are configured in Carbonio, with their uses.
+func observeBuckets(ctx context.Context, host checks.Host, _ nodeTarget) ([]bucketUsage, error) {
 	type bucket struct {
 		Name, BucketName, URL string
 		Mail                  json.RawMessage `json:"usage in powerstore volumes"`
 		Backup                json.RawMessage `json:"usage in external backup"`
 	}
-	var r struct{ Values, Buckets []bucket }
-	if err := carbonio.DecodeBuckets(ctx, host, &r); err != nil {
+	var reply struct{ Values, Buckets []bucket }
+	if err := carbonio.DecodeBuckets(ctx, host, &reply); err != nil {
 		return nil, err
 	}
-	out := []store{}
-	for _, b := range append(r.Values, r.Buckets...) {
-		out = append(out, store{cmp.Or(b.BucketName, b.Name), b.URL, used(b.Mail), used(b.Backup)})
+
+	buckets := []bucketUsage{}
+	for _, entry := range append(reply.Values, reply.Buckets...) {
+		buckets = append(buckets, bucketUsage{
+			Name:   cmp.Or(entry.BucketName, entry.Name),
+			URL:    entry.URL,
+			Mail:   isBucketInUse(entry.Mail),
+			Backup: isBucketInUse(entry.Backup),
+		})
 	}
-	return out, nil
+	return buckets, nil
 }
 
-// used reads "unused", or a list of who uses it.
-func used(text json.RawMessage) bool {
-	switch strings.Trim(string(text), `" `) {
+// isBucketInUse reports whether a "usage in …" field lists any user. Carbonio writes "unused" if there is none.
+func isBucketInUse(usage json.RawMessage) bool {
+	switch strings.Trim(string(usage), `" `) {
 	case "", "unused", "null", "[]", "{}":
 		return false
 	}
