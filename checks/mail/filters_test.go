@@ -16,57 +16,62 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
-	said "carbonio-check/fixtures/carbonio"
+	recorded "carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
 	"carbonio-check/platform"
 )
 
-// verdicts are those of one check on an MTA.
-func verdicts(t *testing.T, check *checks.Check, host checks.Host) (out []checks.Status) {
+// statusesOnMTA runs the first probe of a check on an MTA, and returns the status of each finding.
+func statusesOnMTA(t *testing.T, check *checks.Check, host checks.Host) (statuses []checks.Status) {
 	t.Helper()
 	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA))
 	plan, err := check.Probes[0].Plan(scope, host)
 	require.NoError(t, err)
-	data, err := plan[0].Observe(t.Context(), host) // checkstest.Observe would not wait for a silent server
-	why := checks.ClassifyError(err)
-	findings, _ := judge(scope, checks.NewObservations([]checks.Observation{{Kind: plan[0].Kind, Target: plan[0].Target, At: time.Now(), Data: data, Unseen: &why}}))
-	for _, f := range findings {
-		out = append(out, f.Status)
+
+	// The probe is run directly, because checkstest.Observe would not wait for a silent server.
+	data, err := plan[0].Observe(t.Context(), host)
+	probeErr := checks.ClassifyError(err)
+	observation := checks.Observation{Kind: plan[0].Kind, Target: plan[0].Target, At: time.Now(), Data: data, Unseen: &probeErr}
+
+	findings, _ := judge(scope, checks.NewObservations([]checks.Observation{observation}))
+	for _, finding := range findings {
+		statuses = append(statuses, finding.Status)
 	}
-	return out
+	return statuses
 }
 
 func TestMaildrop(t *testing.T) {
 	for arrival, want := range map[int64]checks.Status{1: checks.Warn, time.Now().Unix(): checks.Pass} {
-		listed := said.Says("postqueue/maildrop", "1798107107", strconv.FormatInt(arrival, 10))
-		host := checks.Host{Files: checkstest.FakeFiles(nil), Zextras: checkstest.FakeCommands(map[string]string{postqueue + " -j": listed})}
-		assert.Equal(t, []checks.Status{want}, verdicts(t, queues, host))
+		listed := recorded.Says("postqueue/maildrop", "1798107107", strconv.FormatInt(arrival, 10))
+		host := checks.Host{Files: checkstest.FakeFiles(nil), Zextras: checkstest.FakeCommands(map[string]string{postqueuePath + " -j": listed})}
+		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, queueCheck, host))
 	}
 }
 
 func TestLookups(t *testing.T) {
-	for words, want := range map[string]checks.Status{
-		"":                               checks.Pass,
-		said.Says("postmap/query-error"): checks.Fail,
+	for stderr, want := range map[string]checks.Status{
+		"":                                   checks.Pass,
+		recorded.Says("postmap/query-error"): checks.Fail,
 		"postmap: warning: main.cf, line 9: overriding earlier entry":           checks.Pass,
 		"postmap: fatal: open /opt/zextras/conf/ldap-vmd.cf: Permission denied": checks.Unknown,
 	} {
 		host := checks.Host{Zextras: func(context.Context, string, ...string) (string, error) {
-			return "", &checks.ExitError{Name: postmap, Code: 1, Stderr: words}
+			return "", &checks.ExitError{Name: postmapPath, Code: 1, Stderr: stderr}
 		}}
-		assert.Equal(t, []checks.Status{want}, verdicts(t, lookups, host), words)
+		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, lookupsCheck, host), stderr)
 	}
 }
 
-func TestOnlyFiltersInUseAreAsked(t *testing.T) {
+func TestOnlyFiltersInUseAreProbed(t *testing.T) {
 	main := map[string]string{"smtpd_milters": "inet:[::1]:7026, { inet:scan.example.com:11332, default_action=accept }, unix:/run/milter"}
-	want := []filter{{Address: "[::1]:7026", Milter: true}, {Address: "scan.example.com:11332", Milter: true}}
-	got, err := parseFilters(main, said.Says("postconf/without-opendkim"))
+	want := []mailFilter{{Address: "[::1]:7026", Milter: true}, {Address: "scan.example.com:11332", Milter: true}}
+	got, err := parseFilters(main, recorded.Says("postconf/without-opendkim"))
 	require.NoError(t, err)
 	assert.Equal(t, want, got)
-	got, err = parseFilters(main, said.Says("postconf/with-opendkim"))
+
+	got, err = parseFilters(main, recorded.Says("postconf/with-opendkim"))
 	require.NoError(t, err)
-	assert.Equal(t, append(want, filter{Address: "127.0.0.1:10032"}, filter{Address: "localhost:8465", Milter: true}), got)
+	assert.Equal(t, append(want, mailFilter{Address: "127.0.0.1:10032"}, mailFilter{Address: "localhost:8465", Milter: true}), got)
 }
 
 func TestFilters(t *testing.T) {
@@ -83,11 +88,11 @@ func TestFilters(t *testing.T) {
 		"restarting": {fakemail.Amavis, nil, "ActiveState=activating\nSubState=auto-restart\n", []checks.Status{checks.Pass, checks.Pass, checks.Fail}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			assert.Equal(t, c.want, verdicts(t, filters, checks.Host{
+			assert.Equal(t, c.want, statusesOnMTA(t, filtersCheck, checks.Host{
 				Run: func(context.Context, string, ...string) (string, error) { return "Id=a.service\n" + c.unit, nil },
 				Zextras: checkstest.FakeCommands(map[string]string{
-					carbonio.PostconfPath + " -x content_filter smtpd_milters non_smtpd_milters": said.Says("postconf/filters"),
-					carbonio.PostconfPath + " -Px */*/content_filter */*/smtpd_milters":          said.Says("postconf/with-opendkim"),
+					carbonio.PostconfPath + " -x content_filter smtpd_milters non_smtpd_milters": recorded.Says("postconf/filters"),
+					carbonio.PostconfPath + " -Px */*/content_filter */*/smtpd_milters":          recorded.Says("postconf/with-opendkim"),
 				}),
 				Network: checkstest.FakeNetwork{DialFunc: func(_ context.Context, _, address string) (net.Conn, error) {
 					talk := c.amavis
@@ -97,9 +102,10 @@ func TestFilters(t *testing.T) {
 					if talk == nil {
 						return nil, syscall.ECONNREFUSED
 					}
-					ours, theirs := net.Pipe()
-					go func() { talk(theirs); theirs.Close() }()
-					return ours, nil
+
+					client, server := net.Pipe()
+					go func() { talk(server); server.Close() }()
+					return client, nil
 				}},
 			}), name)
 		})
@@ -107,7 +113,7 @@ func TestFilters(t *testing.T) {
 }
 
 func FuzzFilters(f *testing.F) {
-	f.Add(said.Says("postconf/with-opendkim", "10032", "10030")) // a loop
+	f.Add(recorded.Says("postconf/with-opendkim", "10032", "10030")) // The filter leads back to itself.
 	f.Fuzz(func(t *testing.T, text string) {
 		found, _ := parseFilters(map[string]string{"content_filter": text}, text)
 		require.LessOrEqual(t, len(found), maxFilters)

@@ -18,93 +18,128 @@ import (
 )
 
 const (
-	// imapTime bounds one command; maxSession what is read of a session.
-	imapTime   = 5 * time.Second
-	maxSession = 4 << 20
-	maxTidied  = 100
+	imapCommandTimeout  = 5 * time.Second
+	maxIMAPSessionBytes = 4 << 20
+	// maxStaleMessages limits how many test messages of earlier runs are removed from one folder.
+	maxStaleMessages = 100
+
+	inboxFolder = "INBOX"
 )
 
-// A mailbox is a session with an IMAP server (RFC 3501), logged in.
-type mailbox struct {
-	conn net.Conn
-	in   *textproto.Reader
-	sent int               // commands
-	next map[string]string // by folder, the UID that its next message gets
+// arrivalFolders are the IMAP folders in which a test message may arrive, since it may be classified as spam.
+var arrivalFolders = []string{inboxFolder, "Junk"}
+
+var (
+	uidNextPattern    = regexp.MustCompile(`\[UIDNEXT (\d+)\]`)
+	fetchedUIDPattern = regexp.MustCompile(`\bUID (\d+)`)
+)
+
+// imapSession is an authenticated connection to an IMAP server (RFC 3501).
+type imapSession struct {
+	conn         net.Conn
+	reader       *textproto.Reader
+	commandCount int
+	// firstNewUID maps each folder to the UID of the first message that arrives after the login.
+	firstNewUID map[string]string
 }
 
-// folders are where a new message may arrive: it may be taken for spam.
-var folders = []string{"INBOX", "Junk"}
+// imapRefusedError is the status line with which an IMAP server rejected a command.
+type imapRefusedError string
 
-// openMailbox logs in, and notes where new messages begin. The password is sent only if
-// the certificate is valid for the server's name. ctx is for the connection alone.
-func openMailbox(ctx context.Context, host checks.Host, a account) (*mailbox, error) {
-	password, err := host.Secret(a.Password)
+func (e imapRefusedError) Error() string { return "the IMAP server answers: " + string(e) }
+
+// openIMAPSession logs in to the account and returns the session. It sends the password only if the certificate is
+// valid for the server's name. The context limits the connection and the TLS handshake, not the later commands.
+func openIMAPSession(ctx context.Context, host checks.Host, account mailAccount) (*imapSession, error) {
+	password, err := host.Secret(account.Password)
 	if err != nil {
-		return nil, fmt.Errorf("the password of %s: %w", a.User, err)
+		return nil, fmt.Errorf("the password of %s: %w", account.User, err)
 	}
-	raw, err := host.Network.Dial(ctx, "tcp", a.address())
+
+	tcpConn, err := host.Network.Dial(ctx, "tcp", account.serverAddress())
 	if err != nil {
 		return nil, err
 	}
-	conn := tls.Client(raw, &tls.Config{ServerName: a.name(), InsecureSkipVerify: true}) //nolint:gosec // examined below
+
+	serverName := account.serverName()
+	conn := tls.Client(tcpConn, &tls.Config{
+		ServerName:         serverName,
+		InsecureSkipVerify: true, //nolint:gosec // The certificate is verified below.
+	})
 	if err := conn.HandshakeContext(ctx); err != nil {
-		raw.Close()
-		return nil, fmt.Errorf("TLS handshake with %s: %w", a.Server, err)
+		tcpConn.Close()
+		return nil, fmt.Errorf("TLS handshake with %s: %w", account.Server, err)
 	}
+
 	roots, _ := peer.TrustedRoots(host)
-	if c := peer.ExamineCertificate(conn.ConnectionState().PeerCertificates, a.name(), roots); c.Fault(time.Now()) != "" {
+	certificate := peer.ExamineCertificate(conn.ConnectionState().PeerCertificates, serverName, roots)
+	if certificate.Fault(time.Now()) != "" {
 		conn.Close()
-		return nil, fmt.Errorf("the certificate of %s %s", a.Server, c.DescribeFault(time.Now(), a.name()))
+		return nil, fmt.Errorf("the certificate of %s %s",
+			account.Server, certificate.DescribeFault(time.Now(), serverName))
 	}
-	m := &mailbox{conn: conn, in: textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxSession))), next: map[string]string{}}
-	if err := m.begin(a.User, password); err != nil {
-		m.close()
+
+	session := &imapSession{
+		conn:        conn,
+		reader:      textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxIMAPSessionBytes))),
+		firstNewUID: map[string]string{},
+	}
+	if err := session.login(account.User, password); err != nil {
+		session.close()
 		return nil, err
 	}
-	return m, nil
+	return session, nil
 }
 
-var uidNext = regexp.MustCompile(`\[UIDNEXT (\d+)\]`)
-
-func (m *mailbox) begin(user, password string) error {
-	_ = m.conn.SetDeadline(time.Now().Add(imapTime)) // where it fails, so does the next read
-	if greeting, err := m.in.ReadLine(); err != nil || !strings.HasPrefix(greeting, "* OK") {
+// login authenticates, records where new messages will begin in each folder, and removes stale test messages.
+func (s *imapSession) login(user, password string) error {
+	// If the deadline cannot be set, the next read fails too.
+	_ = s.conn.SetDeadline(time.Now().Add(imapCommandTimeout))
+	if greeting, err := s.reader.ReadLine(); err != nil || !strings.HasPrefix(greeting, "* OK") {
 		return errors.Join(errors.New("it does not greet as an IMAP server"), err)
 	}
-	if _, err := m.command("LOGIN " + quoted(user) + " " + quoted(password)); err != nil {
+
+	if _, err := s.runCommand("LOGIN " + quoteIMAPString(user) + " " + quoteIMAPString(password)); err != nil {
 		return err
 	}
-	for _, folder := range folders {
-		text, err := m.command("SELECT " + folder)
-		found := uidNext.FindStringSubmatch(text)
-		switch {
-		case errors.As(err, new(refusal)) && folder != folders[0]:
-			continue // it has none
-		case err != nil:
+
+	for _, folder := range arrivalFolders {
+		response, err := s.runCommand("SELECT " + folder)
+		if errors.As(err, new(imapRefusedError)) && folder != inboxFolder {
+			continue // The mailbox has no spam folder.
+		}
+		if err != nil {
 			return err
-		case found == nil:
+		}
+
+		match := uidNextPattern.FindStringSubmatch(response)
+		if match == nil {
 			return errors.New("the IMAP server does not tell UIDNEXT")
 		}
-		m.next[folder] = found[1]
-		if err := m.tidy(); err != nil {
+		s.firstNewUID[folder] = match[1]
+
+		if err := s.removeStaleMessages(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// tidy removes from the selected folder what earlier runs had to leave because it arrived
-// too late: at least a day ago, so that no other run waits for it.
-func (m *mailbox) tidy() error {
-	text, err := m.command(fmt.Sprintf("UID SEARCH BEFORE %s SUBJECT %s", time.Now().AddDate(0, 0, -1).Format("2-Jan-2006"), quoted(subject)))
+// removeStaleMessages deletes from the selected folder the test messages that arrived too late for earlier runs.
+// It deletes only messages that are at least a day old, because a concurrent run may be waiting for a newer one.
+func (s *imapSession) removeStaleMessages() error {
+	yesterday := time.Now().AddDate(0, 0, -1).Format("2-Jan-2006")
+	search := fmt.Sprintf("UID SEARCH BEFORE %s SUBJECT %s", yesterday, quoteIMAPString(testMessageSubject))
+	response, err := s.runCommand(search)
 	if err != nil {
 		return err
 	}
-	numbers := strings.Fields(strings.TrimPrefix(strings.TrimSpace(text), "* SEARCH"))
-	for _, number := range numbers[:min(len(numbers), maxTidied)] {
-		found, err := m.among(number, "<"+ours)
-		if err == nil && found == number {
-			err = m.remove(number)
+
+	uids := strings.Fields(strings.TrimPrefix(strings.TrimSpace(response), "* SEARCH"))
+	for _, uid := range uids[:min(len(uids), maxStaleMessages)] {
+		matchedUID, err := s.findByMessageID(uid, "<"+testMessageIDPrefix)
+		if err == nil && matchedUID == uid {
+			err = s.removeMessage(uid)
 		}
 		if err != nil {
 			return err
@@ -113,81 +148,78 @@ func (m *mailbox) tidy() error {
 	return nil
 }
 
-// quoted is a quoted string (RFC 3501, 4.3).
-func quoted(s string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\r", "", "\n", "").Replace(s) + `"`
-}
-
-// A refusal is what an IMAP server says when it does not do as it is told.
-type refusal string
-
-func (r refusal) Error() string { return "the IMAP server answers: " + string(r) }
-
-// command sends a command, and returns what came before the server was done.
-func (m *mailbox) command(line string) (string, error) {
-	m.sent++
-	tag := fmt.Sprintf("c%d ", m.sent)
-	_ = m.conn.SetDeadline(time.Now().Add(imapTime)) // where it fails, so does the write
-	if _, err := io.WriteString(m.conn, tag+line+"\r\n"); err != nil {
-		return "", err
-	}
-	var out strings.Builder
-	for {
-		line, err := m.in.ReadLine()
-		if err != nil {
-			return "", err
-		}
-		if end, done := strings.CutPrefix(line, tag); done {
-			if !strings.HasPrefix(end, "OK") {
-				return "", refusal(checks.TruncateDetail(end))
-			}
-			return out.String(), nil
-		}
-		out.WriteString(line + "\n")
-	}
-}
-
-var uid = regexp.MustCompile(`\bUID (\d+)`)
-
-// find looks for a message among the new ones. Their headers are fetched, not searched
-// for: an index may be late.
-func (m *mailbox) find(id string) (folder, number string, err error) {
-	for _, folder := range folders {
-		if m.next[folder] == "" {
+// findNewMessage returns the folder and UID of the message with the given ID, or "" if it has not arrived.
+// It fetches the headers instead of searching, because the server's search index may lag behind.
+func (s *imapSession) findNewMessage(messageID string) (folder, uid string, err error) {
+	for _, folder := range arrivalFolders {
+		if s.firstNewUID[folder] == "" {
 			continue
 		}
-		if _, err := m.command("SELECT " + folder); err != nil {
+		if _, err := s.runCommand("SELECT " + folder); err != nil {
 			return "", "", err
 		}
-		if number, err = m.among(m.next[folder]+":*", id); number != "" || err != nil {
-			return folder, number, err
+		if uid, err = s.findByMessageID(s.firstNewUID[folder]+":*", messageID); uid != "" || err != nil {
+			return folder, uid, err
 		}
 	}
 	return "", "", nil
 }
 
-// among gives the UID of the first of these messages whose ID contains a text.
-func (m *mailbox) among(numbers, id string) (string, error) {
-	text, err := m.command("UID FETCH " + numbers + " (UID BODY.PEEK[HEADER.FIELDS (MESSAGE-ID)])")
-	for message := range strings.SplitSeq("\n"+text, "\n* ") {
-		if found := uid.FindStringSubmatch(message); found != nil && strings.Contains(message, id) {
-			return found[1], err
+// findByMessageID returns the UID of the first message in uidSet whose Message-ID contains substring, or "".
+func (s *imapSession) findByMessageID(uidSet, substring string) (string, error) {
+	response, err := s.runCommand("UID FETCH " + uidSet + " (UID BODY.PEEK[HEADER.FIELDS (MESSAGE-ID)])")
+	for message := range strings.SplitSeq("\n"+response, "\n* ") {
+		match := fetchedUIDPattern.FindStringSubmatch(message)
+		if match != nil && strings.Contains(message, substring) {
+			return match[1], err
 		}
 	}
 	return "", err
 }
 
-// remove deletes one message of the folder that was selected last, and no other that is
-// marked as deleted (RFC 4315).
-func (m *mailbox) remove(number string) error {
-	if _, err := m.command("UID STORE " + number + ` +FLAGS.SILENT (\Deleted)`); err != nil {
+// removeMessage deletes one message from the selected folder. It uses UID EXPUNGE (RFC 4315), which leaves other
+// messages alone even if they are marked as deleted.
+func (s *imapSession) removeMessage(uid string) error {
+	if _, err := s.runCommand("UID STORE " + uid + ` +FLAGS.SILENT (\Deleted)`); err != nil {
 		return err
 	}
-	_, err := m.command("UID EXPUNGE " + number)
+	_, err := s.runCommand("UID EXPUNGE " + uid)
 	return err
 }
 
-func (m *mailbox) close() {
-	_, _ = m.command("LOGOUT") // it hangs up all the same
-	m.conn.Close()
+// runCommand sends an IMAP command and returns the lines that precede the server's status line.
+func (s *imapSession) runCommand(command string) (string, error) {
+	s.commandCount++
+	tag := fmt.Sprintf("c%d ", s.commandCount)
+
+	// If the deadline cannot be set, the next write fails too.
+	_ = s.conn.SetDeadline(time.Now().Add(imapCommandTimeout))
+	if _, err := io.WriteString(s.conn, tag+command+"\r\n"); err != nil {
+		return "", err
+	}
+
+	var response strings.Builder
+	for {
+		line, err := s.reader.ReadLine()
+		if err != nil {
+			return "", err
+		}
+		if status, done := strings.CutPrefix(line, tag); done {
+			if !strings.HasPrefix(status, "OK") {
+				return "", imapRefusedError(checks.TruncateDetail(status))
+			}
+			return response.String(), nil
+		}
+		response.WriteString(line + "\n")
+	}
+}
+
+func (s *imapSession) close() {
+	_, _ = s.runCommand("LOGOUT") // The connection is closed even if the logout fails.
+	s.conn.Close()
+}
+
+// quoteIMAPString returns text as a quoted string (RFC 3501, section 4.3), without any line breaks.
+func quoteIMAPString(text string) string {
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\r", "", "\n", "").Replace(text) + `"`
 }

@@ -12,103 +12,133 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-func judgeBlocklists(s checks.ProbeResult[checks.NoParams, screening]) checks.Finding {
-	at := s.Target.Name
-	seen, got := s.Data()
-	broken := xslices.Filter(seen.Lists, func(b blocklist) bool { return len(b.Answers) > 0 })
-	unasked := xslices.Filter(seen.Lists, func(b blocklist) bool { return b.Unasked != checks.ProbeError{} })
-	switch refusing := seen.refusing(); {
-	case !got:
-		return blocklists.UnknownFromProbe(s, at)
-	case len(refusing) > 0:
-		return blocklists.Fail(s, at, "%s refuses all mail from outside: through its resolver, every sender is listed by %s", at, zones(refusing)).
-			Got("%s", answers(refusing)).Want("no answer for a sender that is not listed").WithRemedy(removal(at, refusing).Then(ownResolver))
-	case len(unasked) > 0:
-		return blocklists.Unknown(s, at, "%s could not be asked: %s", zones(unasked), unasked[0].Unasked).CausedBy(checks.ResolversRef(at))
-	case len(broken) > 0:
-		return blocklists.Warn(s, at, "%s gets the same answer for every sender from %s, which stops no spam", at, zones(broken)).
-			Got("%s", answers(broken)).Want("no answer for a sender that is not listed")
-	case len(seen.Lists) == 0:
-		return blocklists.Pass(s, at, "%s uses no blocklist", at)
+// judgeBlocklists returns a finding on whether any DNS blocklist of an MTA lists senders that must not be listed.
+func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
+	mta := result.Target.Name
+	data, ok := result.Data()
+	if !ok {
+		return blocklistsCheck.UnknownFromProbe(result, mta)
 	}
-	return blocklists.Pass(s, at, "a clean test address is not listed by %s", zones(seen.Lists))
+
+	if rejecting := data.listsRejectingEveryone(); len(rejecting) > 0 {
+		return blocklistsCheck.Fail(result, mta,
+			"%s refuses all mail from outside: through its resolver, every sender is listed by %s",
+			mta, joinBlocklistZones(rejecting)).
+			Got("%s", formatBlocklistReplies(rejecting)).
+			Want("no answer for a sender that is not listed").
+			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(localResolverRemedy))
+	}
+
+	failed := xslices.Filter(data.Lists, func(list blocklist) bool { return list.QueryErr != checks.ProbeError{} })
+	if len(failed) > 0 {
+		return blocklistsCheck.Unknown(result, mta,
+			"%s could not be asked: %s", joinBlocklistZones(failed), failed[0].QueryErr).
+			CausedBy(checks.ResolversRef(mta))
+	}
+
+	broken := xslices.Filter(data.Lists, func(list blocklist) bool { return len(list.Answers) > 0 })
+	if len(broken) > 0 {
+		return blocklistsCheck.Warn(result, mta,
+			"%s gets the same answer for every sender from %s, which stops no spam", mta, joinBlocklistZones(broken)).
+			Got("%s", formatBlocklistReplies(broken)).
+			Want("no answer for a sender that is not listed")
+	}
+
+	if len(data.Lists) == 0 {
+		return blocklistsCheck.Pass(result, mta, "%s uses no blocklist", mta)
+	}
+	return blocklistsCheck.Pass(result, mta, "a clean test address is not listed by %s", joinBlocklistZones(data.Lists))
 }
 
-// refusing are the lists for whose answer Postfix refuses an innocent sender: any of smtpd's,
-// and postscreen's if their weights add up to its threshold.
-func (s screening) refusing() []blocklist {
-	var out, scoring []blocklist
+// listsRejectingEveryone returns the blocklists whose reply makes Postfix reject an innocent sender. One smtpd list
+// is enough for that, whereas postscreen's lists count only if their weights add up to its threshold.
+func (d blocklistsData) listsRejectingEveryone() []blocklist {
+	var smtpdLists, postscreenLists []blocklist
 	score := 0
-	for _, b := range s.Lists {
-		_, filter, weight := b.parts()
-		switch {
-		case !slices.ContainsFunc(b.Answers, func(a netip.Addr) bool { return matches(filter, a) }):
-		case b.Restriction != "":
-			out = append(out, b)
-		default:
-			if score += weight; weight > 0 {
-				scoring = append(scoring, b)
-			}
+
+	for _, list := range d.Lists {
+		_, filter, weight := list.parseEntry()
+		if !slices.ContainsFunc(list.Answers, func(a netip.Addr) bool { return matchesReplyFilter(filter, a) }) {
+			continue
+		}
+
+		if list.Restriction != "" {
+			smtpdLists = append(smtpdLists, list)
+			continue
+		}
+		score += weight
+		if weight > 0 {
+			postscreenLists = append(postscreenLists, list)
 		}
 	}
-	if s.Threshold > 0 && score >= s.Threshold {
-		return append(out, scoring...)
+
+	if d.Threshold > 0 && score >= d.Threshold {
+		return append(smtpdLists, postscreenLists...)
 	}
-	return out
+	return smtpdLists
 }
 
-var octet = regexp.MustCompile(`\[[^\]]*\]|\d+`)
+// filterOctetPattern matches one octet of a reply filter: a number, or ranges in brackets.
+var filterOctetPattern = regexp.MustCompile(`\[[^\]]*\]|\d+`)
 
-// matches says whether a filter such as "127.0.0.[2..11;20]" counts an answer. None counts any.
-func matches(filter string, a netip.Addr) bool {
-	bytes := a.AsSlice()
-	for i, pattern := range octet.FindAllString(filter, len(bytes)) {
-		within := func(span string) bool {
+// matchesReplyFilter reports whether a blocklist's reply matches a Postfix filter such as "127.0.0.[2..11;20]".
+// An empty filter matches every reply.
+func matchesReplyFilter(filter string, reply netip.Addr) bool {
+	octets := reply.AsSlice()
+	for i, pattern := range filterOctetPattern.FindAllString(filter, len(octets)) {
+		containsOctet := func(span string) bool {
 			from, to, _ := strings.Cut(span, "..")
-			low, _ := strconv.Atoi(from) // Postfix takes nothing but numbers
+			low, _ := strconv.Atoi(from) // Postfix accepts only numbers in a range.
 			high, _ := strconv.Atoi(cmp.Or(to, from))
-			return low <= int(bytes[i]) && int(bytes[i]) <= high
+			return low <= int(octets[i]) && int(octets[i]) <= high
 		}
-		if !slices.ContainsFunc(strings.Split(strings.Trim(pattern, "[]"), ";"), within) {
+		if !slices.ContainsFunc(strings.Split(strings.Trim(pattern, "[]"), ";"), containsOctet) {
 			return false
 		}
 	}
 	return true
 }
 
-func zones(lists []blocklist) string {
-	var out []string
-	for _, b := range lists {
-		if zone, _, _ := b.parts(); !slices.Contains(out, zone) {
-			out = append(out, zone)
+// joinBlocklistZones returns the distinct DNS zones of the lists, separated by commas.
+func joinBlocklistZones(lists []blocklist) string {
+	var zones []string
+	for _, list := range lists {
+		if zone, _, _ := list.parseEntry(); !slices.Contains(zones, zone) {
+			zones = append(zones, zone)
 		}
 	}
-	return strings.Join(out, ", ")
+	return strings.Join(zones, ", ")
 }
 
-func answers(lists []blocklist) checks.TextLines {
-	var out checks.TextLines
-	for _, b := range lists {
-		out = append(out, checks.Textf("%s %s: %s", cmp.Or(b.Restriction, "postscreen_dnsbl_sites"), b.Entry, b.Answers[0]))
-	}
-	return out
+// formatBlocklistReplies returns a line for each list, with its Postfix entry and its first DNS reply.
+func formatBlocklistReplies(lists []blocklist) checks.TextLines {
+	return xslices.Map(lists, func(list blocklist) checks.Text {
+		parameter := cmp.Or(list.Restriction, "postscreen_dnsbl_sites")
+		return checks.Textf("%s %s: %s", parameter, list.Entry, list.Answers[0])
+	})
 }
 
-// quotable is an entry that is safe between quotes, and has no key that was left out.
-var quotable = regexp.MustCompile(`^\w[\w.-]*(=[\d.;\[\]]+)?(\*\d+)?$`)
+// quotableEntryPattern matches a blocklist entry that is safe inside shell quotes and has no redacted key.
+var quotableEntryPattern = regexp.MustCompile(`^\w[\w.-]*(=[\d.;\[\]]+)?(\*\d+)?$`)
 
-// removal takes the lists out of the global configuration, where the admin panel puts them.
-func removal(node string, lists []blocklist) checks.Remedy {
+// removeBlocklistsRemedy returns commands that remove the lists from Carbonio's global configuration, where the admin
+// panel stores them. It returns nil if an entry cannot be quoted safely.
+func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 	var commands []string
-	for _, b := range lists {
-		switch {
-		case !quotable.MatchString(b.Entry), b.Restriction != "" && !checks.IsShellSafe(b.Restriction):
+	for _, list := range lists {
+		isSafe := quotableEntryPattern.MatchString(list.Entry) &&
+			(list.Restriction == "" || checks.IsShellSafe(list.Restriction))
+		if !isSafe {
 			return nil
-		case b.Restriction == "":
-			commands = append(commands, asZextras(`carbonio prov mcf -zimbraMtaPostscreenDnsblSites "`+b.Entry+`"`))
-		default:
-			commands = append(commands, asZextras(`carbonio prov mcf -zimbraMtaRestriction "`+b.Restriction+" "+b.Entry+`"`))
 		}
+
+		command := `carbonio prov mcf -zimbraMtaPostscreenDnsblSites "` + list.Entry + `"`
+		if list.Restriction != "" {
+			command = `carbonio prov mcf -zimbraMtaRestriction "` + list.Restriction + " " + list.Entry + `"`
+		}
+		commands = append(commands, asZextras(command))
 	}
-	return checks.Advise("until the list answers properly, do without it, on all MTAs:").Then(checks.RunOn(node, strings.Join(commands, "\n")))
+
+	return checks.Advise("until the list answers properly, do without it, on all MTAs:").
+		Then(checks.RunOn(node, strings.Join(commands, "\n")))
 }

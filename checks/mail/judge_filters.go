@@ -5,43 +5,57 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-func judgeFilters(s checks.ProbeResult[checks.NoParams, []filter]) []checks.Finding {
-	node := s.Target.Name
-	all, got := s.Data()
-	switch {
-	case !got:
-		return []checks.Finding{filters.UnknownFromProbe(s, node)}
-	case len(all) == 0:
-		return []checks.Finding{filters.Skip(s, node, "Postfix passes mail through no filter that has a TCP port")}
+// judgeFilters returns a finding for each filter that Postfix uses on an MTA.
+func judgeFilters(result checks.LocalResult[[]mailFilter]) []checks.Finding {
+	node := result.Target.Name
+	filters, ok := result.Data()
+	if !ok {
+		return []checks.Finding{filtersCheck.UnknownFromProbe(result, node)}
 	}
-	var out []checks.Finding
-	before := map[string][]checks.FindingRef{} // by unit: amavis has several ports
-	for _, f := range all {
-		found := f.judge(s, node)
-		if unit := f.program().unit; unit != "" {
-			found = found.CausedBy(checks.UnitRef(unit, node)).CausedBy(before[unit]...)
-			before[unit] = append(before[unit], filters.Ref(found.Target))
+	if len(filters) == 0 {
+		return []checks.Finding{
+			filtersCheck.Skip(result, node, "Postfix passes mail through no filter that has a TCP port"),
 		}
-		out = append(out, found)
 	}
-	return out
+
+	// amavis has several ports. A failure on an earlier port of a unit explains the failures on its later ones.
+	earlierPortsByUnit := map[string][]checks.FindingRef{}
+
+	var findings []checks.Finding
+	for _, filter := range filters {
+		finding := judgeFilter(result, node, filter)
+		if unit := filter.daemon().unit; unit != "" {
+			finding = finding.CausedBy(checks.UnitRef(unit, node)).CausedBy(earlierPortsByUnit[unit]...)
+			earlierPortsByUnit[unit] = append(earlierPortsByUnit[unit], filtersCheck.Ref(finding.Target))
+		}
+		findings = append(findings, finding)
+	}
+	return findings
 }
 
-func (f filter) judge(b checks.Basis, node string) checks.Finding {
-	at, p := checks.ServiceTarget(f.Address, node), f.program()
+// judgeFilter returns a finding on whether one filter responds in its protocol.
+func judgeFilter(basis checks.Basis, node string, filter mailFilter) checks.Finding {
+	target := checks.ServiceTarget(filter.Address, node)
+	daemon := filter.daemon()
+
 	switch {
-	case f.Unseen != checks.ProbeError{}:
-		return filters.CouldNotCheck(b, at, "%s", f.Unseen)
-	case f.State == peer.Open:
-		return filters.Pass(b, at, "%s answers on %s", p.name, f.Address)
-	case f.Starting:
-		return filters.Unknown(b, at, "%s is still starting", p.name)
-	case f.State == peer.AcceptsButSilent && !f.Milter: // amavis greets when one of its processes is free
-		return filters.Warn(b, at, "%s does not greet on %s: all its processes are busy, or it hangs", p.name, f.Address)
+	case filter.ProbeErr != checks.ProbeError{}:
+		return filtersCheck.CouldNotCheck(basis, target, "%s", filter.ProbeErr)
+	case filter.State == peer.Open:
+		return filtersCheck.Pass(basis, target, "%s answers on %s", daemon.name, filter.Address)
+	case filter.Starting:
+		return filtersCheck.Unknown(basis, target, "%s is still starting", daemon.name)
+	case filter.State == peer.AcceptsButSilent && !filter.Milter:
+		// amavis sends its greeting only when one of its worker processes is free.
+		return filtersCheck.Warn(basis, target,
+			"%s does not greet on %s: all its processes are busy, or it hangs", daemon.name, filter.Address)
 	}
-	found := filters.Fail(b, at, "Postfix passes mail through %s on %s, which %s", p.name, f.Address, f.Contact).Want("an answer")
-	if f.State == peer.WrongProtocol {
-		return found
+
+	finding := filtersCheck.Fail(basis, target,
+		"Postfix passes mail through %s on %s, which %s", daemon.name, filter.Address, filter.Contact).
+		Want("an answer")
+	if filter.State == peer.WrongProtocol {
+		return finding
 	}
-	return found.WithRemedy(p.restart())
+	return finding.WithRemedy(daemon.restartRemedy())
 }

@@ -12,67 +12,104 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// anybody are addresses for documentation, which no network has (RFC 5737): where
-// mynetworks contains them, it contains strangers.
-var anybody = []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("198.51.100.1"), netip.MustParseAddr("203.0.113.1")}
-
-// judgeRelays joins what an MTA says of itself with what others are answered. Only who is
-// not in mynetworks can tell: for everybody else an MTA relays by design.
-func judgeRelays(r checks.Observations) []checks.Finding {
-	var out []checks.Finding
-	of := map[string]configuration{}
-	for s := range settings.Results(r) {
-		c, _ := s.Data()
-		of[s.Target.Name] = c
-		out = append(out, judgeNetworks(s))
-	}
-	for s := range attempts.Results(r) {
-		out = append(out, judgeAttempt(s, of[s.Target.Name]))
-	}
-	return out
+// documentationAddresses are reserved by RFC 5737 and belong to no real network. If mynetworks includes one of them,
+// it includes outsiders too.
+var documentationAddresses = []netip.Addr{
+	netip.MustParseAddr("192.0.2.1"),
+	netip.MustParseAddr("198.51.100.1"),
+	netip.MustParseAddr("203.0.113.1"),
 }
 
-func judgeNetworks(s checks.ProbeResult[checks.NoParams, configuration]) checks.Finding {
-	at := s.Target.Name
-	c, got := s.Data()
-	if !got {
-		return relay.UnknownFromProbe(s, at)
+// judgeRelays returns findings on each MTA's mynetworks, and on the attempts of other nodes to relay through it.
+// Only an attempt from outside mynetworks is conclusive, because an MTA relays for those networks by design.
+func judgeRelays(observations checks.Observations) []checks.Finding {
+	var findings []checks.Finding
+
+	networksByMTA := map[string]mynetworksData{}
+	for result := range mynetworksProbe.Results(observations) {
+		networksByMTA[result.Target.Name], _ = result.Data()
+		findings = append(findings, judgeMynetworks(result))
 	}
-	all := strings.Join(c.Networks, " ")
-	open := func(entry string) bool {
-		n, ok := network(entry)
-		return ok && slices.ContainsFunc(anybody, n.Contains)
+
+	for result := range relayProbe.Results(observations) {
+		findings = append(findings, judgeRelayAttempt(result, networksByMTA[result.Target.Name]))
 	}
-	if slices.ContainsFunc(c.Networks, open) {
-		f := relay.Fail(s, at, "%s is an open relay: its mynetworks includes outside addresses", at).Got("%s", all).Want("the platform's own networks only")
-		own := xslices.Filter(c.Networks, func(entry string) bool { return !open(entry) })
-		if slices.ContainsFunc(own, func(entry string) bool { _, ok := network(entry); return !ok }) {
-			return f
-		}
-		// Networks only, so the brackets of IPv6 are all that a shell could take for more.
-		return f.WithRemedy(checks.RunOn(at, asZextras("carbonio prov ms "+at+` zimbraMtaMyNetworks "`+strings.Join(own, " ")+`"`)), at)
-	}
-	return relay.Skip(s, at, "only a machine that is not in mynetworks can tell whether %s is an open relay", at).Got("%s", all)
+	return findings
 }
 
-func judgeAttempt(s checks.ProbeResult[checks.NoParams, attempt], of configuration) checks.Finding {
-	at := s.Target.Name
-	a, got := s.Data()
+// judgeMynetworks returns a failure if mynetworks includes outsiders. It never passes, because other Postfix
+// parameters can open the relay too.
+func judgeMynetworks(result checks.LocalResult[mynetworksData]) checks.Finding {
+	mta := result.Target.Name
+	data, ok := result.Data()
+	if !ok {
+		return relayCheck.UnknownFromProbe(result, mta)
+	}
+
+	mynetworks := strings.Join(data.Networks, " ")
+	if !slices.ContainsFunc(data.Networks, includesOutsiders) {
+		return relayCheck.Skip(result, mta,
+			"only a machine that is not in mynetworks can tell whether %s is an open relay", mta).
+			Got("%s", mynetworks)
+	}
+
+	finding := relayCheck.Fail(result, mta, "%s is an open relay: its mynetworks includes outside addresses", mta).
+		Got("%s", mynetworks).
+		Want("the platform's own networks only")
+
+	// The remedy quotes the remaining entries. That is safe only for plain networks, whose only shell
+	// metacharacters are the brackets of IPv6.
+	remaining := xslices.Filter(data.Networks, func(entry string) bool { return !includesOutsiders(entry) })
+	if !xslices.All(remaining, isPlainNetwork) {
+		return finding
+	}
+	command := "carbonio prov ms " + mta + ` zimbraMtaMyNetworks "` + strings.Join(remaining, " ") + `"`
+	return finding.WithRemedy(checks.RunOn(mta, asZextras(command)), mta)
+}
+
+// includesOutsiders reports whether a mynetworks entry is so wide that it contains a documentation address.
+func includesOutsiders(entry string) bool {
+	network, ok := parseMynetworksEntry(entry)
+	return ok && slices.ContainsFunc(documentationAddresses, network.Contains)
+}
+
+// isPlainNetwork reports whether a mynetworks entry is an address or network, and not a file, table or exclusion.
+func isPlainNetwork(entry string) bool {
+	_, ok := parseMynetworksEntry(entry)
+	return ok
+}
+
+// judgeRelayAttempt returns a finding on how an MTA replied to a recipient in a foreign domain.
+func judgeRelayAttempt(
+	result checks.ProbeResult[checks.NoParams, relayAttempt], mynetworks mynetworksData,
+) checks.Finding {
+	mta := result.Target.Name
+	attempt, ok := result.Data()
+
 	switch {
-	case !got && s.ProbeError().Code == checks.CodeNoAddress:
-		return relay.UnknownAddress(s, at, at)
-	case !got:
-		return relay.UnknownFromProbe(s, at)
-	case a.State != peer.Open:
-		return relay.Unknown(s, at, "%s %s", at, a.Contact).CausedBy(checks.PortRef(at, smtpPort, "tcp"), checks.PingRef(at))
-	case a.Accepted && of.trusts(a.Source) == cluster.No && len(of.Networks) > 0:
-		return relay.Fail(s, at, "%s is an open relay: it accepts a message from %s to another domain", at, a.Source).
-			Got("mynetworks: %s", strings.Join(of.Networks, " ")).Want("Relay access denied").
-			WithRemedy(checks.RunOn(at, asZextras(carbonio.PostconfPath+" smtpd_relay_restrictions")+"     # must contain reject_unauth_destination").Repeatable())
-	case a.Accepted:
-		return relay.Skip(s, at, "%s relays for this node, as it does for all in its mynetworks: only a machine outside can tell whether it is an open relay", at)
-	case strings.Contains(a.Reply, "Relay access denied"):
-		return relay.Pass(s, at, "%s does not relay for %s, which is not in its mynetworks", at, a.Source)
+	case !ok && result.ProbeError().Code == checks.CodeNoAddress:
+		return relayCheck.UnknownAddress(result, mta, mta)
+	case !ok:
+		return relayCheck.UnknownFromProbe(result, mta)
+	case attempt.State != peer.Open:
+		return relayCheck.Unknown(result, mta, "%s %s", mta, attempt.Contact).
+			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
+
+	case attempt.Accepted && mynetworks.trusts(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
+		command := asZextras(carbonio.PostconfPath+" smtpd_relay_restrictions") +
+			"     # must contain reject_unauth_destination"
+		return relayCheck.Fail(result, mta,
+			"%s is an open relay: it accepts a message from %s to another domain", mta, attempt.Source).
+			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
+			Want("Relay access denied").
+			WithRemedy(checks.RunOn(mta, command).Repeatable())
+	case attempt.Accepted:
+		return relayCheck.Skip(result, mta,
+			"%s relays for this node, as it does for all in its mynetworks: only a machine outside can tell whether it is an open relay",
+			mta)
+	case strings.Contains(attempt.Refusal, "Relay access denied"):
+		return relayCheck.Pass(result, mta,
+			"%s does not relay for %s, which is not in its mynetworks", mta, attempt.Source)
 	}
-	return relay.Unknown(s, at, "%s refuses for another reason: %s", at, a.Reply)
+	return relayCheck.Unknown(result, mta, "%s refuses for another reason: %s", mta, attempt.Refusal)
 }

@@ -10,45 +10,61 @@ import (
 )
 
 const (
-	postmap = "/opt/zextras/common/sbin/postmap"
-	// domains is the table that every recipient is looked up in. zmmtainit writes the same
-	// servers and login into all others.
-	domains  = "ldap:/opt/zextras/conf/ldap-vmd.cf"
-	noDomain = "carbonio-check.invalid"
-	lookUp   = postmap + " -q " + noDomain + " " + domains
+	postmapPath = "/opt/zextras/common/sbin/postmap"
+	// domainLookupTable is the LDAP table in which Postfix looks up every recipient's domain. It stands for all
+	// LDAP tables, because zmmtainit writes the same servers and login into each.
+	domainLookupTable = "ldap:/opt/zextras/conf/ldap-vmd.cf"
+	nonexistentDomain = "carbonio-check.invalid"
+	lookupCommand     = postmapPath + " -q " + nonexistentDomain + " " + domainLookupTable
 )
 
-// A query is how a lookup ended that Postfix made with its own table.
-type query struct {
-	Failed bool `json:"failed,omitempty"`
+// lookupData is the outcome of an LDAP query made with Postfix's own lookup table.
+type lookupData struct {
+	QueryFailed bool `json:"failed,omitempty"`
 }
 
-// observeQuery tells "not found" from an error by the words: postmap exits with 1 for both.
-func observeQuery(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (query, error) {
-	_, err := host.Zextras(ctx, postmap, "-q", noDomain, domains)
+// observeLookup runs postmap and returns whether its LDAP query failed. The mail log is no substitute, because it
+// shows only past lookups, and only if mail came in.
+func observeLookup(ctx context.Context, host checks.Host, _ nodeTarget) (lookupData, error) {
+	_, err := host.Zextras(ctx, postmapPath, "-q", nonexistentDomain, domainLookupTable)
 	exit, exited := errors.AsType[*checks.ExitError](err)
-	switch {
-	case !exited || exit.Code != 1:
-	case strings.Contains(exit.Stderr, ": query error"):
-		return query{Failed: true}, nil
-	case exit.Stderr == "", strings.Contains(exit.Stderr, "postmap: ") && !strings.Contains(exit.Stderr, "fatal: "):
-		return query{}, nil
+	if !exited || exit.Code != 1 {
+		return lookupData{}, err
 	}
-	return query{}, err
+
+	// postmap exits with 1 both for "not found" and for an error, so only its stderr tells them apart.
+	if strings.Contains(exit.Stderr, ": query error") {
+		return lookupData{QueryFailed: true}, nil
+	}
+	onlyWarnings := strings.Contains(exit.Stderr, "postmap: ") && !strings.Contains(exit.Stderr, "fatal: ")
+	if exit.Stderr == "" || onlyWarnings {
+		return lookupData{}, nil
+	}
+	return lookupData{}, err
 }
 
-func judgeQuery(scope checks.Scope, s checks.ProbeResult[checks.NoParams, query]) checks.Finding {
-	at := s.Target.Name
-	var causes []checks.FindingRef
-	for _, n := range scope.Topology.With(platform.Directory) {
-		causes = append(causes, checks.DirectoryRef(n.Name), checks.PortRef(n.Name, ldapPort, "tcp"), checks.PingRef(n.Name))
+// judgeLookup returns an outage if Postfix cannot query LDAP.
+func judgeLookup(scope checks.Scope, result checks.LocalResult[lookupData]) checks.Finding {
+	mta := result.Target.Name
+
+	var ldapCauses []checks.FindingRef
+	for _, server := range scope.Topology.With(platform.Directory) {
+		ldapCauses = append(ldapCauses,
+			checks.DirectoryRef(server.Name), checks.PortRef(server.Name, ldapPort, "tcp"), checks.PingRef(server.Name))
 	}
-	switch q, got := s.Data(); {
-	case !got:
-		return lookups.UnknownFromProbe(s, at).CausedBy(causes...)
-	case q.Failed:
-		return lookups.Fail(s, at, "Postfix on %s cannot query the directory, and accepts no mail without it", at).
-			Got("%s: query error", domains).Want("an answer").CausedBy(checks.DirectoryPasswordsRef(at)).CausedBy(causes...).AsOutage()
+
+	data, ok := result.Data()
+	if !ok {
+		return lookupsCheck.UnknownFromProbe(result, mta).CausedBy(ldapCauses...)
 	}
-	return lookups.Pass(s, at, "the directory answers the queries of Postfix")
+	if data.QueryFailed {
+		return lookupsCheck.Fail(result, mta,
+			"Postfix on %s cannot query the directory, and accepts no mail without it", mta).
+			Got("%s: query error", domainLookupTable).
+			Want("an answer").
+			CausedBy(checks.DirectoryPasswordsRef(mta)).
+			CausedBy(ldapCauses...).
+			AsOutage()
+	}
+	return lookupsCheck.Pass(result, mta, "the directory answers the queries of Postfix")
 }

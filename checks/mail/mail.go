@@ -1,11 +1,14 @@
-// Package mail checks whether mail flows: what waits in the queues of Postfix,
-// whether it can query the directory, whether its filters and the local sockets answer,
-// whether the virus scanner has current signatures, whether an MTA relays for
-// strangers or refuses everybody and, if asked to, whether a message arrives.
+// Package mail checks whether mail flows through Postfix.
+//
+// Each MTA probes itself: its queues, its LDAP lookups, its filters, its virus scanner and its DNS blocklists.
+// MTAs and mailstores also probe their Unix sockets, and every node tries to relay through the other MTAs.
+// With --mail-flow, an MTA sends a test message through each MTA and removes it again over IMAP.
+//
+// This file declares the checks, probes and settings. Each check has its probe in an observe_*.go file and its
+// judge in a judge_*.go file, or both in one small file. Start reading at judge in judge.go.
 package mail
 
 import (
-	"errors"
 	"time"
 
 	"carbonio-check/checks"
@@ -13,39 +16,48 @@ import (
 	"carbonio-check/platform"
 )
 
-// Module is the subject.
+// Module holds the mail checks, their settings and their judge.
 var Module = &checks.Module{
-	Name:     "mail",
-	Checks:   catalogue,
-	Settings: []checks.AnySetting{deferredWarn, deferredFail, incomingWarn, heldWarn, signaturesWarn, signaturesFail, testMailbox, withFlow},
-	Judge:    judge,
+	Name:   "mail",
+	Checks: allChecks,
+	Settings: []checks.AnySetting{
+		deferredWarnSetting, deferredFailSetting, incomingWarnSetting, heldWarnSetting,
+		signaturesWarnSetting, signaturesFailSetting, testMailboxSetting, mailFlowSetting,
+	},
+	Judge: judge,
 }
 
-var catalogue = []*checks.Check{queues, lookups, filters, sockets, antivirus, relay, blocklists, flow}
+var allChecks = []*checks.Check{
+	queueCheck, lookupsCheck, filtersCheck, socketsCheck, antivirusCheck, relayCheck, blocklistsCheck, flowCheck,
+}
 
-// Where Postfix, the directory and ClamAV listen, and the commands of Carbonio's Postfix.
+// These are the ports of Postfix, LDAP and ClamAV, and the paths of Carbonio's Postfix.
 const (
-	smtpPort     = 25
-	ldapPort     = 389
-	clamdPort    = 3310
-	clamdAddress = "127.0.0.1:3310"
-	postqueue    = "/opt/zextras/common/sbin/postqueue"
-	postsuper    = "/opt/zextras/common/sbin/postsuper"
-	spool        = "/opt/zextras/data/postfix/spool"
+	smtpPort      = 25
+	ldapPort      = 389
+	clamdPort     = 3310
+	clamdAddress  = "127.0.0.1:3310"
+	postqueuePath = "/opt/zextras/common/sbin/postqueue"
+	postsuperPath = "/opt/zextras/common/sbin/postsuper"
+	spoolDir      = "/opt/zextras/data/postfix/spool"
 )
 
 var (
-	deferredWarn = count("policy.mail_deferred_warn", 500, "deferred messages the queue of an MTA may hold before there is a warning. Some always wait for servers that are away.")
-	deferredFail = count("policy.mail_deferred_fail", 5000, "deferred messages the queue of an MTA may hold before the check fails.")
-	heldWarn     = count("policy.mail_held", 0, "messages may be on hold on an MTA before there is a warning.")
+	deferredWarnSetting = newMessageCountSetting("policy.mail_deferred_warn", 500,
+		"deferred messages the queue of an MTA may hold before there is a warning. Some always wait for servers that are away.")
+	deferredFailSetting = newMessageCountSetting("policy.mail_deferred_fail", 5000,
+		"deferred messages the queue of an MTA may hold before the check fails.")
+	heldWarnSetting = newMessageCountSetting("policy.mail_held", 0,
+		"messages may be on hold on an MTA before there is a warning.")
 )
 
-func count(key string, most int, then string) *checks.Setting[int] {
+// newMessageCountSetting returns a limit on a number of messages. Its help text is "How many " followed by doc.
+func newMessageCountSetting(key string, limit int, doc string) *checks.Setting[int] {
 	return &checks.Setting[int]{
 		Key:     key,
-		Default: most,
+		Default: limit,
 		Unit:    "a number of messages",
-		Doc:     "How many " + then,
+		Doc:     "How many " + doc,
 		Sources: []platform.Source{platform.Policy},
 		Within:  checks.Between(0, 10_000_000),
 	}
@@ -54,15 +66,24 @@ func count(key string, most int, then string) *checks.Setting[int] {
 const day = 24 * time.Hour
 
 var (
-	incomingWarn   = age("policy.mail_incoming", 15*time.Minute, "How long a new message may wait before Postfix first tries to deliver it.", platform.Policy)
-	signaturesWarn = age("policy.signatures_warn", 3*day, "How old the signatures of the virus scanner may be before there is a warning. New ones are published every day, with few exceptions.", platform.Policy)
-	signaturesFail = age("policy.signatures_fail", 7*day, "How old the signatures of the virus scanner may be before the check fails.", platform.ClamAV.On("a database older than 7 days is outdated"))
+	incomingWarnSetting = newAgeSetting("policy.mail_incoming", 15*time.Minute,
+		"How long a new message may wait before Postfix first tries to deliver it.",
+		platform.Policy)
+	signaturesWarnSetting = newAgeSetting("policy.signatures_warn", 3*day,
+		"How old the signatures of the virus scanner may be before there is a warning. New ones are published every day, with few exceptions.",
+		platform.Policy)
+	signaturesFailSetting = newAgeSetting("policy.signatures_fail", 7*day,
+		"How old the signatures of the virus scanner may be before the check fails.",
+		platform.ClamAV.On("a database older than 7 days is outdated"))
 )
 
-func age(key string, most time.Duration, doc string, source platform.Source) *checks.Setting[platform.Duration] {
+// newAgeSetting returns a limit on an age, which may be set to between one minute and one year.
+func newAgeSetting(
+	key string, limit time.Duration, doc string, source platform.Source,
+) *checks.Setting[platform.Duration] {
 	return &checks.Setting[platform.Duration]{
 		Key:     key,
-		Default: platform.Duration(most),
+		Default: platform.Duration(limit),
 		Unit:    "a duration, such as 48h",
 		Doc:     doc,
 		Sources: []platform.Source{source},
@@ -70,7 +91,7 @@ func age(key string, most time.Duration, doc string, source platform.Source) *ch
 	}
 }
 
-var testMailbox = &checks.Setting[account]{
+var testMailboxSetting = &checks.Setting[mailAccount]{
 	Key: "mailbox",
 	Doc: "A mailbox for the test messages of --mail-flow, on any mailstore, and the IMAP server that opens it " +
 		"over TLS. Nothing in it is touched but those messages, which are removed.",
@@ -78,121 +99,124 @@ var testMailbox = &checks.Setting[account]{
 user: carbonio-check@example.com
 password: {file: /root/mailbox.password}`,
 	Sources: []platform.Source{platform.Policy},
-	Check:   account.check,
+	Check:   mailAccount.validate,
 }
 
-var withFlow = &checks.Setting[bool]{
+var mailFlowSetting = &checks.Setting[bool]{
 	Flag: "mail-flow",
 	Doc: "On an MTA, send a small message through each MTA to the test mailbox (mailbox in the configuration), " +
 		"see that it arrives, and delete it again.",
 }
 
 var (
-	installed = []checks.Phase{checks.Health}
-	mtas      = []platform.Component{platform.MTA}
+	healthPhase  = []checks.Phase{checks.Health}
+	mtaComponent = []platform.Component{platform.MTA}
 )
 
 var (
-	queued = &checks.Probe[checks.NoParams, queue]{
+	queueProbe = &checks.LocalProbe[queueData]{
 		Kind:    "queue",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: onThisMTA(""),
+		Targets: localMTATargets(""),
 		Observe: observeQueue,
-		Certain: func(q queue) bool { return !q.reachesNobody() },
+		Certain: func(data queueData) bool { return !data.hasOnlyPort25Failures() },
 	}
-	settings = &checks.Probe[checks.NoParams, configuration]{
+	mynetworksProbe = &checks.LocalProbe[mynetworksData]{
 		Kind:    "postfix",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: onThisMTA(""),
-		Observe: observeConfiguration,
-		Certain: checks.AlwaysConclusive[configuration],
+		Targets: localMTATargets(""),
+		Observe: observeMynetworks,
+		Certain: checks.AlwaysConclusive[mynetworksData],
 	}
-	scanner = &checks.Probe[checks.NoParams, clamd]{
+	antivirusProbe = &checks.LocalProbe[clamdData]{
 		Kind:    "clamd",
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: onThisMTA(clamdAddress),
-		Observe: observeScanner,
+		Targets: localMTATargets(clamdAddress),
+		Observe: observeAntivirus,
 	}
-	screenings = &checks.Probe[checks.NoParams, screening]{
+	blocklistsProbe = &checks.LocalProbe[blocklistsData]{
 		Kind:    "blocklists",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: onThisMTA(""),
+		Targets: localMTATargets(""),
 		Observe: observeBlocklists,
 	}
-	queries = &checks.Probe[checks.NoParams, query]{
+	lookupProbe = &checks.LocalProbe[lookupData]{
 		Kind:    "lookup",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: onThisMTA(""),
-		Observe: observeQuery,
-		Certain: func(q query) bool { return !q.Failed },
+		Targets: localMTATargets(""),
+		Observe: observeLookup,
+		Certain: func(data lookupData) bool { return !data.QueryFailed },
 	}
-	chain = &checks.Probe[checks.NoParams, []filter]{
+	filtersProbe = &checks.LocalProbe[[]mailFilter]{
 		Kind:    "filters",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: onThisMTA(""),
+		Targets: localMTATargets(""),
 		Observe: observeFilters,
 	}
-	listening = &checks.Probe[checks.NoParams, socket]{
+	socketProbe = &checks.LocalProbe[socketData]{
 		Kind:    "socket",
 		Root:    "the configurations and sockets of ClamAV and MariaDB are opened",
-		Timeout: 3 * answerTime,
+		Timeout: 3 * localReplyTimeout,
 		Targets: socketTargets,
 		Observe: observeSocket,
 	}
-	// The timeout leaves room for postscreen, which lets a stranger wait for six seconds.
-	attempts = &checks.Probe[checks.NoParams, attempt]{
+	// The timeout of relayProbe allows for postscreen, which makes an unknown client wait for six seconds.
+	relayProbe = &checks.Probe[checks.NoParams, relayAttempt]{
 		Kind:    "relay",
 		Timeout: 12 * time.Second,
-		Targets: otherMTAs,
+		Targets: relayTargets,
 		Observe: observeRelay,
 	}
-	messages = &checks.Probe[account, delivery]{
+	flowProbe = &checks.Probe[mailAccount, deliveryData]{
 		Kind:    "message",
 		Timeout: time.Minute,
-		Grace:   flowGrace,
-		Targets: eachMTA,
+		Grace:   flowGracePeriod,
+		Targets: flowTargets,
 		Observe: observeFlow,
 	}
 )
 
-var deferredNow = &checks.Metric{Name: "mail_deferred_messages", Doc: "The messages that the MTA has deferred."}
+var deferredMessagesMetric = &checks.Metric{
+	Name: "mail_deferred_messages",
+	Doc:  "The messages that the MTA has deferred.",
+}
 
-var queues = &checks.Check{
+var queueCheck = &checks.Check{
 	ID:    "mail.queue",
 	Title: "No mail is stuck in the queues of the MTA",
 	Why: "Users believe that what they sent has arrived. Postfix tries again for five days, and only then tells " +
 		"the sender that it gave up; what is on hold or corrupt it never tries. However few messages wait, it " +
 		"is a failure when port 25 of other servers cannot be reached, or when a mailstore, a filter or the " +
 		"relay has taken none for an hour.",
-	Manual:     "su - zextras -c '" + postqueue + " -p' | tail -n 50\nls " + spool + "/corrupt",
-	Remedy:     checks.RunHere("su - zextras -c '" + postqueue + " -p' | grep '(' | sort | uniq -c | sort -rn | head   # why it waits").Repeatable(),
+	Manual:     "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
+	Remedy:     checks.RunHere("su - zextras -c '" + postqueuePath + " -p' | grep '(' | sort | uniq -c | sort -rn | head   # why it waits").Repeatable(),
 	Sources:    []platform.Source{platform.Policy, platform.Postfix.On("postqueue.1.html"), platform.CoreUtils.On("postfix-prometheus.pl")},
-	Phases:     installed,
-	Components: mtas,
-	Probes:     []checks.AnyProbe{queued},
-	Metrics:    []*checks.Metric{deferredNow},
+	Phases:     healthPhase,
+	Components: mtaComponent,
+	Probes:     []checks.AnyProbe{queueProbe},
+	Metrics:    []*checks.Metric{deferredMessagesMetric},
 }
 
-var lookups = &checks.Check{
+var lookupsCheck = &checks.Check{
 	ID:    "mail.lookups",
 	Title: "Postfix can query the directory",
 	Why: "Postfix looks up every recipient there. When it cannot, it still runs and greets, and its queue is " +
 		"empty: each sender is told \"451 Temporary lookup failure\", and gives up after some days.",
-	Manual: asZextras(lookUp) + "     # prints nothing",
-	Remedy: checks.RunHere(asZextras(lookUp) + "     # says why: password, certificate or network\n" +
+	Manual: asZextras(lookupCommand) + "     # prints nothing",
+	Remedy: checks.RunHere(asZextras(lookupCommand) + "     # says why: password, certificate or network\n" +
 		"systemctl restart carbonio-postfix     # writes its tables anew from the local configuration; Ubuntu 22.04, RHEL 8: su - zextras -c 'zmmtactl restart'"),
 	Sources:    []platform.Source{platform.CoreUtils.On("mtainit.sh"), platform.Postfix.On("postmap.1.html, ldap_table.5.html")},
-	Phases:     installed,
-	Components: mtas,
-	Probes:     []checks.AnyProbe{queries},
+	Phases:     healthPhase,
+	Components: mtaComponent,
+	Probes:     []checks.AnyProbe{lookupProbe},
 }
 
-var filters = &checks.Check{
+var filtersCheck = &checks.Check{
 	ID:    "mail.filters",
 	Title: "The filters that Postfix passes mail through answer",
 	Why: "While amavis, OpenDKIM or a milter does not answer, mail waits in the queue or is turned away. Each " +
@@ -200,12 +224,12 @@ var filters = &checks.Check{
 	Manual:     asZextras(carbonio.PostconfPath+" -n; "+carbonio.PostconfPath+" -P") + " | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
 	Remedy:     checks.RunHere("ss -ltnp; grep -iE 'amavis|milter' /var/log/carbonio.log | tail").Repeatable(),
 	Sources:    []platform.Source{platform.MonitoringPage.On("MTA"), platform.MTASource.On("postfix_master.cf.in")},
-	Phases:     installed,
-	Components: mtas,
-	Probes:     []checks.AnyProbe{chain},
+	Phases:     healthPhase,
+	Components: mtaComponent,
+	Probes:     []checks.AnyProbe{filtersProbe},
 }
 
-var sockets = &checks.Check{
+var socketsCheck = &checks.Check{
 	ID:    "mail.sockets",
 	Title: "The virus scanner and the database of the mailboxes answer on their Unix sockets",
 	Why: "Programs of the same node connect there, such as Carbonio's tools for MariaDB. The file may be " +
@@ -214,12 +238,12 @@ var sockets = &checks.Check{
 		"su - zextras -c 'mysqladmin ping'     # on a mailstore",
 	Remedy:     checks.RunHere("ss -lxp | grep /run/carbonio; ls -l /run/carbonio").Repeatable(),
 	Sources:    []platform.Source{platform.MonitoringPage.On("ClamAV, MariaDB"), platform.CarbonioCore.On("clamd.conf.in"), platform.CoreUtils.On("mycnf.sh")},
-	Phases:     installed,
+	Phases:     healthPhase,
 	Components: []platform.Component{platform.MTA, platform.Mailstore},
-	Probes:     []checks.AnyProbe{listening},
+	Probes:     []checks.AnyProbe{socketProbe},
 }
 
-var antivirus = &checks.Check{
+var antivirusCheck = &checks.Check{
 	ID:    "mail.antivirus",
 	Title: "The virus scanner responds, and its signatures are current",
 	Why: "Without a scanner that responds, mail with attachments waits or is delivered unscanned. With old " +
@@ -228,12 +252,12 @@ var antivirus = &checks.Check{
 	Remedy: checks.RunHere(`systemctl restart carbonio-antivirus     # Ubuntu 22.04, RHEL 8: su - zextras -c 'zmclamdctl restart'
 tail /opt/zextras/log/clamd.log`),
 	Sources:    []platform.Source{platform.MonitoringPage.On("ClamAV"), platform.ClamAV, platform.Policy.On("the age")},
-	Phases:     installed,
-	Components: mtas,
-	Probes:     []checks.AnyProbe{scanner},
+	Phases:     healthPhase,
+	Components: mtaComponent,
+	Probes:     []checks.AnyProbe{antivirusProbe},
 }
 
-var relay = &checks.Check{
+var relayCheck = &checks.Check{
 	ID:    "mail.relay",
 	Title: "No MTA is an open relay",
 	Why: "An open relay is found within hours. It sends spam in the name of the platform, whose addresses are " +
@@ -242,27 +266,27 @@ var relay = &checks.Check{
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy:  checks.Run("su - zextras -c '" + carbonio.PostconfPath + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs $(zmhostname) zimbraMtaMyNetworks'     # on the MTA; only the platform's own networks belong there"),
 	Sources: []platform.Source{platform.Postfix.On("SMTPD_ACCESS_README.html"), platform.Bootstrap.On("zimbraMtaMyNetworks")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{settings, attempts},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{mynetworksProbe, relayProbe},
 }
 
-var ownResolver = checks.Advise("give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
+var localResolverRemedy = checks.Advise("give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
 
-var blocklists = &checks.Check{
+var blocklistsCheck = &checks.Check{
 	ID:    "mail.blocklists",
 	Title: "No blocklist of the MTA lists every sender",
 	Why: "Asked through a public resolver, Spamhaus answers 127.255.255.254 for every sender, and a list that " +
 		"has closed down may answer anything. Postfix takes that for a listing, and refuses all mail from " +
 		"outside, while every service runs.",
 	Manual:     "su - zextras -c '" + carbonio.PostconfPath + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # for each list: no answer",
-	Remedy:     ownResolver,
+	Remedy:     localResolverRemedy,
 	Sources:    []platform.Source{platform.RFC5782.On("§5"), platform.Postfix.On("postconf.5.html, reject_rbl_client and postscreen_dnsbl_sites")},
-	Phases:     installed,
-	Components: mtas,
-	Probes:     []checks.AnyProbe{screenings},
+	Phases:     healthPhase,
+	Components: mtaComponent,
+	Probes:     []checks.AnyProbe{blocklistsProbe},
 }
 
-var flow = &checks.Check{
+var flowCheck = &checks.Check{
 	ID:    "mail.flow",
 	Title: "A message through each MTA arrives in the test mailbox",
 	Why: "Every service may run, and mail not arrive: it waits for a filter, a mailstore refuses it, or it ends " +
@@ -274,46 +298,8 @@ var flow = &checks.Check{
 		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
 	Remedy:     checks.Run("grep 'status=' /var/log/carbonio.log | grep carbonio-check | tail     # on the MTA: where the message went, and what was answered"),
 	Sources:    []platform.Source{platform.Policy, platform.MonitoringPage},
-	Phases:     installed,
-	Components: mtas,
-	Probes:     []checks.AnyProbe{messages},
-	Wants:      withFlow,
-}
-
-// eachMTA is every MTA of the platform, this one too.
-func eachMTA(scope checks.Scope, _ checks.Host) ([]checks.Target[account], error) {
-	var out []checks.Target[account]
-	to := testMailbox.Value(scope)
-	switch {
-	case !withFlow.Value(scope) || !scope.Node(scope.Self().Node).Has(platform.MTA):
-		return nil, nil
-	case to == account{}:
-		return nil, errors.New("the configuration names no mailbox for test messages: set mailbox")
-	}
-	for _, n := range scope.Topology.With(platform.MTA) {
-		out = append(out, checks.Target[account]{Name: n.Name, Node: n.Name, Address: n.At(smtpPort), Ask: to})
-	}
-	return out, nil
-}
-
-// onThisMTA is the only target of a look that an MTA makes at itself.
-func onThisMTA(address string) func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
-	return func(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-		self := scope.Node(scope.Self().Node)
-		if !self.Has(platform.MTA) {
-			return nil, nil
-		}
-		return []checks.Target[checks.NoParams]{{Name: self.Name, Node: self.Name, Address: address}}, nil
-	}
-}
-
-// otherMTAs are those of the platform but this node: to itself each relays.
-func otherMTAs(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	var out []checks.Target[checks.NoParams]
-	for _, n := range scope.Topology.With(platform.MTA) {
-		if n.Name != scope.Self().Node {
-			out = append(out, checks.Target[checks.NoParams]{Name: n.Name, Node: n.Name, Address: n.At(smtpPort)})
-		}
-	}
-	return out, nil
+	Phases:     healthPhase,
+	Components: mtaComponent,
+	Probes:     []checks.AnyProbe{flowProbe},
+	Wants:      mailFlowSetting,
 }

@@ -13,85 +13,88 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// clamd is the virus scanner of an MTA.
-type clamd struct {
+const maxClamdReplyBytes = 1 << 10
+
+// clamdData is the state of clamd, the virus scanner of an MTA.
+type clamdData struct {
 	peer.Contact
-	Version string `json:"version,omitempty"` // "ClamAV 1.4.3"
-	// Signatures is when the daily ones were made; zero where it has none.
+	Version string `json:"version,omitempty"` // Version is a text such as "ClamAV 1.4.3".
+	// Signatures is the build time of the daily virus signatures, or zero if clamd has none.
 	Signatures time.Time `json:"signatures,omitzero"`
 
-	// Where it does not listen: whether it runs, and whether the node is to have one.
-	Running  bool              `json:"running,omitempty"`
-	Disabled bool              `json:"disabled,omitempty"`
-	Unasked  checks.ProbeError `json:"unasked,omitzero"` // why it is not known whether it is to
+	// Running is set if a clamd process exists although its port refuses connections.
+	Running bool `json:"running,omitempty"`
+	// Disabled is set if clamd does not run and the antivirus service is not enabled on the node.
+	Disabled bool `json:"disabled,omitempty"`
+	// EnabledErr is the error from reading the node's enabled services.
+	EnabledErr checks.ProbeError `json:"unasked,omitzero"`
 }
 
-// observeScanner asks for a sign of life, and for the version, each over a connection
-// of its own, as clamd wants it.
-func observeScanner(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (clamd, error) {
-	pong, contact, err := tell(ctx, host.Network, t.Address, "PING")
-	seen := clamd{Contact: contact}
+// observeAntivirus sends PING and VERSION to clamd and returns its state. clamd needs a new connection for each.
+func observeAntivirus(ctx context.Context, host checks.Host, target nodeTarget) (clamdData, error) {
+	pong, contact, err := sendClamdCommand(ctx, host.Network, target.Address, "PING")
+	data := clamdData{Contact: contact}
 	switch {
 	case err != nil:
-		return seen, err
+		return data, err
 	case contact.State == peer.Refused:
-		return seen.absent(ctx, host), nil
+		data.diagnoseClosedPort(ctx, host)
+		return data, nil
 	case contact.State != peer.Open:
-		return seen, nil
+		return data, nil
 	case pong != "PONG":
-		seen.Contact = peer.Contact{State: peer.WrongProtocol, Words: "virus scanner"}
-		return seen, nil
+		data.Contact = peer.Contact{State: peer.WrongProtocol, Words: "virus scanner"}
+		return data, nil
 	}
-	version, _, err := tell(ctx, host.Network, t.Address, "VERSION")
-	seen.Version, seen.Signatures = parseVersion(version, time.Local)
-	return seen, err
+
+	version, _, err := sendClamdCommand(ctx, host.Network, target.Address, "VERSION")
+	data.Version, data.Signatures = parseClamdVersion(version, time.Local)
+	return data, err
 }
 
-// parseVersion reads "ClamAV 1.4.3/27434/Mon Oct 21 08:55:12 2024": the version, and of
-// the daily signatures, if there are any, the number and the date, in the system's time zone.
-func parseVersion(text string, zone *time.Location) (string, time.Time) {
-	version, rest, _ := strings.Cut(text, "/")
-	_, date, _ := strings.Cut(rest, "/")
-	made, _ := time.ParseInLocation(time.ANSIC, date, zone) // without one it is the zero value
-	return version, made.UTC()
+// parseClamdVersion returns the version and the signature date in "ClamAV 1.4.3/27434/Mon Oct 21 08:55:12 2024".
+// clamd prints the date in the system's time zone. The date is zero if clamd has no daily signatures.
+func parseClamdVersion(reply string, zone *time.Location) (string, time.Time) {
+	version, signatures, _ := strings.Cut(reply, "/")
+	_, date, _ := strings.Cut(signatures, "/")
+	built, _ := time.ParseInLocation(time.ANSIC, date, zone)
+	return version, built.UTC()
 }
 
-const (
-	// answerTime is enough for a scanner on the same machine that is busy.
-	answerTime = 10 * time.Second
-	maxAnswer  = 1 << 10
-)
-
-// tell sends a command to clamd and reads a line.
-func tell(ctx context.Context, network checks.Network, address, command string) (string, peer.Contact, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+// sendClamdCommand sends one command to clamd and returns the first line of the reply.
+func sendClamdCommand(
+	ctx context.Context, network checks.Network, address, command string,
+) (string, peer.Contact, error) {
+	ctx, cancel := context.WithTimeout(ctx, localReplyTimeout)
 	defer cancel()
+
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := peer.ClassifyDialError(ctx, err)
-		return "", c, err
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return "", contact, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	line := ""
+
+	var reply string
 	if _, err = io.WriteString(conn, "n"+command+"\n"); err == nil {
-		line, err = bufio.NewReader(io.LimitReader(conn, maxAnswer)).ReadString('\n')
+		reply, err = bufio.NewReader(io.LimitReader(conn, maxClamdReplyBytes)).ReadString('\n')
 	}
-	c, err := peer.ClassifyIOError(ctx, err)
-	return strings.TrimSpace(line), c, err
+	contact, err := peer.ClassifyIOError(ctx, err)
+	return strings.TrimSpace(reply), contact, err
 }
 
-// absent finds out why nobody listens: clamd loads its signatures first, for up to a
-// minute, and on some nodes it is switched off.
-func (c clamd) absent(ctx context.Context, host checks.Host) clamd {
+// diagnoseClosedPort records why clamd does not listen. It may still be loading its signatures, which takes up to a
+// minute, or it may be disabled on this node.
+func (c *clamdData) diagnoseClosedPort(ctx context.Context, host checks.Host) {
 	if processes, err := host.Machine.Processes(ctx); err == nil {
 		c.Running = slices.ContainsFunc(processes, func(p checks.Process) bool { return p.Name == "clamd" })
 	}
 	if c.Running {
-		return c
+		return
 	}
+
 	enabled, err := carbonio.EnabledServices(ctx, host)
-	c.Unasked = checks.ClassifyError(err)
+	c.EnabledErr = checks.ClassifyError(err)
 	c.Disabled = err == nil && !slices.Contains(enabled, "antivirus")
-	return c
 }

@@ -17,106 +17,139 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A screening is the blocklists that Postfix asks about a sender.
-type screening struct {
+const (
+	maxBlocklists         = 64
+	blocklistQueryTimeout = 10 * time.Second
+	// minSubscriptionKeyLength is the length from which the first label of a blocklist's zone is treated as a
+	// secret subscription key, such as Spamhaus issues.
+	minSubscriptionKeyLength = 24
+)
+
+// smtpdRestrictionParameters are the Postfix parameters in which smtpd may be given a blocklist.
+var smtpdRestrictionParameters = []string{
+	"smtpd_client_restrictions",
+	"smtpd_helo_restrictions",
+	"smtpd_sender_restrictions",
+	"smtpd_relay_restrictions",
+	"smtpd_recipient_restrictions",
+}
+
+// blocklistsData holds the DNS blocklists that Postfix queries about each sender.
+type blocklistsData struct {
 	Lists []blocklist `json:"lists,omitempty"`
-	// Threshold is the score from which postscreen refuses; 0 where it only logs.
+	// Threshold is the score at which postscreen rejects a sender. It is 0 if postscreen only logs the score.
 	Threshold int `json:"threshold,omitempty"`
 }
 
-// A blocklist is one entry of the configuration, and what DNS answers for it.
+// blocklist is one DNS blocklist in the Postfix configuration, with its replies to the test queries.
 type blocklist struct {
-	Restriction string `json:"restriction,omitempty"` // of smtpd; empty: it is one of postscreen's
-	Entry       string `json:"entry"`                 // "zen.spamhaus.org=127.0.0.[2..11]*2"
-	// Answers are for senders that nobody lists: a list that works has none.
-	Answers []netip.Addr      `json:"answers,omitempty"`
-	Unasked checks.ProbeError `json:"unasked,omitzero"`
+	// Restriction is the smtpd restriction, such as "reject_rbl_client". It is empty for a postscreen list.
+	Restriction string `json:"restriction,omitempty"`
+	// Entry is the list as configured, such as "zen.spamhaus.org=127.0.0.[2..11]*2".
+	Entry string `json:"entry"`
+	// Answers are the DNS replies for a sender that must not be listed. A working list returns none.
+	Answers  []netip.Addr      `json:"answers,omitempty"`
+	QueryErr checks.ProbeError `json:"unasked,omitzero"`
 }
 
-// parts are those of "zone=filter*weight" (postconf(5), postscreen_dnsbl_sites).
-func (b blocklist) parts() (zone, filter string, weight int) {
-	rest, times, _ := strings.Cut(b.Entry, "*")
-	zone, filter, _ = strings.Cut(rest, "=")
-	weight, _ = strconv.Atoi(cmp.Or(times, "1")) // with anything else postscreen does not start
+// parseEntry returns the parts of "zone=filter*weight". See postscreen_dnsbl_sites in postconf(5).
+func (b blocklist) parseEntry() (zone, filter string, weight int) {
+	site, weightText, _ := strings.Cut(b.Entry, "*")
+	zone, filter, _ = strings.Cut(site, "=")
+	weight, _ = strconv.Atoi(cmp.Or(weightText, "1")) // postscreen does not start unless the weight is a number.
 	return strings.TrimSuffix(zone, "."), filter, weight
 }
 
-// restrictions are the settings of smtpd in which a blocklist may be.
-var restrictions = []string{
-	"smtpd_client_restrictions", "smtpd_helo_restrictions", "smtpd_sender_restrictions", "smtpd_relay_restrictions", "smtpd_recipient_restrictions",
-}
-
-const (
-	mostLists  = 64
-	lookupTime = 10 * time.Second
-	// keyLength: a label as long as that is the key of a subscription, as Spamhaus has them.
-	keyLength = 24
-)
-
-func observeBlocklists(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (screening, error) {
-	values, err := carbonio.PostfixParameters(ctx, host, append([]string{"postscreen_dnsbl_sites", "postscreen_dnsbl_action", "postscreen_dnsbl_threshold"}, restrictions...)...)
+// observeBlocklists returns the blocklists that Postfix uses, each with its reply about a clean sender.
+func observeBlocklists(ctx context.Context, host checks.Host, _ nodeTarget) (blocklistsData, error) {
+	names := append(
+		[]string{"postscreen_dnsbl_sites", "postscreen_dnsbl_action", "postscreen_dnsbl_threshold"},
+		smtpdRestrictionParameters...)
+	parameters, err := carbonio.PostfixParameters(ctx, host, names...)
 	if err != nil {
-		return screening{}, err
+		return blocklistsData{}, err
 	}
-	seen := parseScreening(values)
-	if len(seen.Lists) > mostLists {
-		seen.Lists, err = seen.Lists[:mostLists], errors.New("there are more blocklists than were asked")
+
+	data := parseBlocklists(parameters)
+	if len(data.Lists) > maxBlocklists {
+		data.Lists = data.Lists[:maxBlocklists]
+		err = errors.New("there are more blocklists than were asked")
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTime)
+
+	ctx, cancel := context.WithTimeout(ctx, blocklistQueryTimeout)
 	defer cancel()
-	var all sync.WaitGroup
-	for i := range seen.Lists {
-		b := &seen.Lists[i]
-		all.Go(func() {
-			b.Answers, b.Unasked = b.ask(ctx, host.Network)
-			if key, _, _ := strings.Cut(b.Entry, "."); len(key) >= keyLength {
-				b.Entry, b.Unasked.Words = strings.ReplaceAll(b.Entry, key, "…"), strings.ReplaceAll(b.Unasked.Words, key, "…")
-			}
+
+	var queries sync.WaitGroup
+	for i := range data.Lists {
+		list := &data.Lists[i]
+		queries.Go(func() {
+			list.Answers, list.QueryErr = list.queryCleanSenders(ctx, host.Network)
+			list.redactSubscriptionKey()
 		})
 	}
-	all.Wait()
-	return seen, err
+	queries.Wait()
+	return data, err
 }
 
-func parseScreening(values map[string]string) screening {
-	var s screening
-	for _, name := range restrictions {
-		all := words(values[name])
-		for i, w := range all[:max(0, len(all)-1)] {
-			asks := w == "reject_rbl_client" || strings.HasPrefix(w, "reject_rhsbl_")
-			known := slices.ContainsFunc(s.Lists, func(b blocklist) bool { return b.Restriction == w && b.Entry == all[i+1] })
-			if asks && !known && (i == 0 || all[i-1] != "warn_if_reject") {
-				s.Lists = append(s.Lists, blocklist{Restriction: w, Entry: all[i+1]})
+// parseBlocklists returns the blocklists in the Postfix parameters, except those that follow warn_if_reject.
+func parseBlocklists(parameters map[string]string) blocklistsData {
+	var data blocklistsData
+	for _, name := range smtpdRestrictionParameters {
+		items := splitPostfixList(parameters[name])
+		for i := range len(items) - 1 {
+			restriction, entry := items[i], items[i+1]
+
+			isBlocklist := restriction == "reject_rbl_client" || strings.HasPrefix(restriction, "reject_rhsbl_")
+			onlyWarns := i > 0 && items[i-1] == "warn_if_reject"
+			isDuplicate := slices.ContainsFunc(data.Lists, func(list blocklist) bool {
+				return list.Restriction == restriction && list.Entry == entry
+			})
+			if isBlocklist && !onlyWarns && !isDuplicate {
+				data.Lists = append(data.Lists, blocklist{Restriction: restriction, Entry: entry})
 			}
 		}
 	}
-	for _, entry := range words(values["postscreen_dnsbl_sites"]) {
-		s.Lists = append(s.Lists, blocklist{Entry: entry})
+
+	for _, entry := range splitPostfixList(parameters["postscreen_dnsbl_sites"]) {
+		data.Lists = append(data.Lists, blocklist{Entry: entry})
 	}
-	if values["postscreen_dnsbl_action"] != "ignore" {
-		s.Threshold, _ = strconv.Atoi(values["postscreen_dnsbl_threshold"]) // as the weight
+	if parameters["postscreen_dnsbl_action"] != "ignore" {
+		// postscreen does not start unless the threshold is a number.
+		data.Threshold, _ = strconv.Atoi(parameters["postscreen_dnsbl_threshold"])
 	}
-	return s
+	return data
 }
 
-// ask asks the node's resolver, as Postfix does, about a sender that must not be listed (RFC 5782
-// §5). A list of reserved addresses has that one too, so then about a second: a root server, or IANA.
-func (b blocklist) ask(ctx context.Context, network checks.Network) ([]netip.Addr, checks.ProbeError) {
+// queryCleanSenders returns the list's replies if it lists two senders that it must not, and nil otherwise. It uses
+// the node's resolver, as Postfix does. The first sender is the test entry of RFC 5782, section 5. A list of reserved
+// addresses rightly includes that one, so the second is a DNS root server, or iana.org for a list of domains.
+func (b blocklist) queryCleanSenders(ctx context.Context, network checks.Network) ([]netip.Addr, checks.ProbeError) {
 	senders := []string{"1.0.0.127", "4.0.41.198"}
 	if strings.HasPrefix(b.Restriction, "reject_rhsbl_") {
 		senders = []string{"invalid", "iana.org"}
 	}
-	zone, _, _ := b.parts()
-	var answers []netip.Addr
+
+	zone, _, _ := b.parseEntry()
+	var replies []netip.Addr
 	for _, sender := range senders {
-		found, err := network.Lookup(ctx, sender+"."+zone+".")
-		if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound {
+		addresses, err := network.Lookup(ctx, sender+"."+zone+".")
+		if dnsErr, ok := errors.AsType[*net.DNSError](err); ok && dnsErr.IsNotFound {
 			return nil, checks.ProbeError{}
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, checks.ClassifyError(err)
 		}
-		answers = xslices.Filter(found, netip.Addr.Is4)
+		replies = xslices.Filter(addresses, netip.Addr.Is4)
 	}
-	slices.SortFunc(answers, netip.Addr.Compare)
-	return answers, checks.ProbeError{}
+
+	slices.SortFunc(replies, netip.Addr.Compare)
+	return replies, checks.ProbeError{}
+}
+
+// redactSubscriptionKey removes a secret key from the list's entry and query error.
+func (b *blocklist) redactSubscriptionKey() {
+	if key, _, _ := strings.Cut(b.Entry, "."); len(key) >= minSubscriptionKeyLength {
+		b.Entry = strings.ReplaceAll(b.Entry, key, "…")
+		b.QueryErr.Words = strings.ReplaceAll(b.QueryErr.Words, key, "…")
+	}
 }

@@ -17,144 +17,174 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// A filter is a server that Postfix passes mail through.
-type filter struct {
-	Address string `json:"address"`
-	Milter  bool   `json:"milter,omitempty"` // otherwise it speaks SMTP or LMTP
-	peer.Contact
-	Starting bool              `json:"starting,omitempty"` // according to systemd, where it does not answer
-	Unseen   checks.ProbeError `json:"unseen,omitzero"`
-}
-
-var (
-	amavis = program{"amavis", "carbonio-mailthreat", "zmamavisdctl"}
-	// programs are by their ports (carbonio-mta, postfix_master.cf.in).
-	programs = map[string]program{
-		"10024": amavis, "10032": amavis,
-		"8465": {"OpenDKIM", "carbonio-opendkim", "zmopendkimctl"},
-		"7026": {"Carbonio's milter", "carbonio-milter", "zmmilterctl"},
-	}
-)
-
-// program has no unit for a filter that the administrator has added.
-func (f filter) program() program {
-	_, port, _ := net.SplitHostPort(f.Address) // or none
-	if p, own := programs[port]; own && loopback(f.Address) {
-		return p
-	}
-	return program{name: "the filter"}
-}
-
-func loopback(address string) bool {
-	host, _, _ := net.SplitHostPort(address) // or none
-	a, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && a.IsLoopback()
-}
-
-// observeFilters asks Postfix which filters it uses, because each may be switched off.
-func observeFilters(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) ([]filter, error) {
-	main, err := carbonio.PostfixParameters(ctx, host, "content_filter", "smtpd_milters", "non_smtpd_milters")
-	if err != nil {
-		return nil, err
-	}
-	master, err := host.Zextras(ctx, carbonio.PostconfPath, "-Px", "*/*/content_filter", "*/*/smtpd_milters")
-	if err != nil {
-		return nil, err
-	}
-	found, err := parseFilters(main, master)
-	var asking sync.WaitGroup
-	for i := range found {
-		asking.Go(func() { found[i].ask(ctx, host) })
-	}
-	asking.Wait()
-	if ctx.Err() != nil { // they did not get their time
-		return nil, ctx.Err()
-	}
-	return found, err
-}
-
-var (
-	// override is a line of postconf -P: "[127.0.0.1]:10030/inet/smtpd_milters = inet:localhost:8465".
-	override = regexp.MustCompile(`(?m)^(\S+)/\w+/(\w+) =(.*)$`)
-	// endpoint is "smtp-amavis:[127.0.0.1]:10024" or "inet:localhost:8465".
-	endpoint = regexp.MustCompile(`[\w-]+:(?:inet:)?(\[[^\]\s]+\]|[\w.-]+):(\d+)`)
-)
-
 const maxFilters = 16
 
-// parseFilters follows mail from main.cf and the public services of master.cf. A service on loopback
-// counts only where mail is led to it: Carbonio keeps the one for OpenDKIM when that is switched off.
-func parseFilters(main map[string]string, master string) ([]filter, error) {
-	next := slices.Concat(filtersIn(main["content_filter"], false), filtersIn(main["smtpd_milters"]+" "+main["non_smtpd_milters"], true))
-	lines, inner := override.FindAllStringSubmatch(master, -1), map[string][]filter{}
-	if len(lines) == 0 && strings.TrimSpace(master) != "" {
-		return nil, errors.New("postconf printed no parameters of master.cf")
-	}
-	for _, m := range lines {
-		named := filtersIn(m[3], m[2] == "smtpd_milters")
-		if host, port, _ := net.SplitHostPort(m[1]); loopback(m[1]) {
-			at := net.JoinHostPort(host, port)
-			inner[at] = append(inner[at], named...)
-		} else {
-			next = append(next, named...)
-		}
-	}
-	out, followed := []filter{}, map[string]bool{}
-	for ; len(next) > 0 && len(out) < maxFilters; next = next[1:] {
-		f := next[0]
-		switch behind, own := inner[f.Address]; {
-		case followed[f.Address]:
-		case own:
-			next = append(next, behind...)
-		default:
-			out = append(out, f)
-		}
-		followed[f.Address] = true
-	}
-	return out, nil
+// mailFilter is a server that Postfix passes mail through, with the outcome of a test connection.
+type mailFilter struct {
+	Address string `json:"address"`
+	// Milter is set if the filter speaks the milter protocol, and not SMTP or LMTP.
+	Milter bool `json:"milter,omitempty"`
+	peer.Contact
+	// Starting is set if the filter does not respond and systemd is still starting it.
+	Starting bool              `json:"starting,omitempty"`
+	ProbeErr checks.ProbeError `json:"unseen,omitzero"`
 }
 
-// filtersIn are those of a value that have a TCP port.
-func filtersIn(value string, milter bool) []filter {
-	var out []filter
-	for _, m := range endpoint.FindAllStringSubmatch(value, -1) {
-		out = append(out, filter{Address: net.JoinHostPort(strings.Trim(m[1], "[]"), m[2]), Milter: milter})
-	}
-	return out
-}
+var (
+	amavisDaemon = daemon{name: "amavis", unit: "carbonio-mailthreat", script: "zmamavisdctl"}
 
-func (f *filter) ask(ctx context.Context, host checks.Host) {
-	talk := greet
-	if f.Milter {
-		talk = negotiate
+	// filterDaemonsByPort lists Carbonio's own filters. The source is postfix_master.cf.in in carbonio-mta.
+	filterDaemonsByPort = map[string]daemon{
+		"10024": amavisDaemon,
+		"10032": amavisDaemon,
+		"8465":  {name: "OpenDKIM", unit: "carbonio-opendkim", script: "zmopendkimctl"},
+		"7026":  {name: "Carbonio's milter", unit: "carbonio-milter", script: "zmmilterctl"},
 	}
-	contact, err := converse(ctx, host.Network, "tcp", f.Address, talk)
-	f.Contact, f.Unseen = contact, checks.ClassifyError(err)
-	f.Starting = contact.State != peer.Open && f.program().starting(ctx, host)
-}
-
-// The first and the last packet of Postfix to a milter: a length and a command, the first with
-// version 6, all actions and all steps (libmilter, mfdef.h).
-const (
-	milterOptions = "\x00\x00\x00\x0dO" + "\x00\x00\x00\x06" + "\x00\x00\x01\xff" + "\x00\x1f\xff\xff"
-	milterQuit    = "\x00\x00\x00\x01Q"
 )
 
-// greet begins a conversation and ends it, without a message.
-func greet(ctx context.Context, conn net.Conn) (peer.Contact, error) {
-	contact, err := expect(ctx, conn, peer.SMTPGreeting, "mail filter")
-	_, _ = io.WriteString(conn, "QUIT\r\n") // what matters was said
+// daemon returns the program behind the filter. A filter that the administrator added has no known unit.
+func (f mailFilter) daemon() daemon {
+	_, port, _ := net.SplitHostPort(f.Address)
+	if known, ok := filterDaemonsByPort[port]; ok && isLoopbackEndpoint(f.Address) {
+		return known
+	}
+	return daemon{name: "the filter"}
+}
+
+// isLoopbackEndpoint reports whether address has the form "host:port" with a loopback host.
+func isLoopbackEndpoint(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	ip, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && ip.IsLoopback()
+}
+
+// observeFilters connects to each filter and returns the outcomes. It reads the filters from the Postfix
+// configuration, because each of Carbonio's filters may be switched off.
+func observeFilters(ctx context.Context, host checks.Host, _ nodeTarget) ([]mailFilter, error) {
+	mainConfig, err := carbonio.PostfixParameters(ctx, host, "content_filter", "smtpd_milters", "non_smtpd_milters")
+	if err != nil {
+		return nil, err
+	}
+	masterConfig, err := host.Zextras(ctx, carbonio.PostconfPath, "-Px", "*/*/content_filter", "*/*/smtpd_milters")
+	if err != nil {
+		return nil, err
+	}
+
+	filters, err := parseFilters(mainConfig, masterConfig)
+	var connections sync.WaitGroup
+	for i := range filters {
+		connections.Go(func() { filters[i].testConnection(ctx, host) })
+	}
+	connections.Wait()
+
+	// If the probe ran out of time, a silent filter did not get its full timeout and must not be blamed.
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	return filters, err
+}
+
+var (
+	// masterOverridePattern matches a line of "postconf -P", such as
+	// "[127.0.0.1]:10030/inet/smtpd_milters = inet:localhost:8465".
+	masterOverridePattern = regexp.MustCompile(`(?m)^(\S+)/\w+/(\w+) =(.*)$`)
+	// filterEndpointPattern matches a filter such as "smtp-amavis:[127.0.0.1]:10024" or "inet:localhost:8465".
+	filterEndpointPattern = regexp.MustCompile(`[\w-]+:(?:inet:)?(\[[^\]\s]+\]|[\w.-]+):(\d+)`)
+)
+
+// parseFilters returns the filters that mail reaches from main.cf and from the public services in master.cf.
+// The filters of a loopback service count only if mail is routed to that service, because Carbonio keeps the
+// service for OpenDKIM even when OpenDKIM is switched off.
+func parseFilters(mainConfig map[string]string, masterConfig string) ([]mailFilter, error) {
+	overrides := masterOverridePattern.FindAllStringSubmatch(masterConfig, -1)
+	if len(overrides) == 0 && strings.TrimSpace(masterConfig) != "" {
+		return nil, errors.New("postconf printed no parameters of master.cf")
+	}
+
+	pending := slices.Concat(
+		parseTCPFilters(mainConfig["content_filter"], false),
+		parseTCPFilters(mainConfig["smtpd_milters"]+" "+mainConfig["non_smtpd_milters"], true),
+	)
+	filtersByLoopbackService := map[string][]mailFilter{}
+	for _, override := range overrides {
+		service, parameter, value := override[1], override[2], override[3]
+		serviceFilters := parseTCPFilters(value, parameter == "smtpd_milters")
+		if !isLoopbackEndpoint(service) {
+			pending = append(pending, serviceFilters...)
+			continue
+		}
+
+		host, port, _ := net.SplitHostPort(service)
+		address := net.JoinHostPort(host, port)
+		filtersByLoopbackService[address] = append(filtersByLoopbackService[address], serviceFilters...)
+	}
+
+	filters := []mailFilter{}
+	visited := map[string]bool{}
+	for ; len(pending) > 0 && len(filters) < maxFilters; pending = pending[1:] {
+		filter := pending[0]
+		if visited[filter.Address] {
+			continue
+		}
+		visited[filter.Address] = true
+
+		if downstream, isPostfix := filtersByLoopbackService[filter.Address]; isPostfix {
+			pending = append(pending, downstream...)
+		} else {
+			filters = append(filters, filter)
+		}
+	}
+	return filters, nil
+}
+
+// parseTCPFilters returns the filters with a TCP port in the value of a Postfix parameter.
+func parseTCPFilters(value string, milter bool) []mailFilter {
+	var filters []mailFilter
+	for _, match := range filterEndpointPattern.FindAllStringSubmatch(value, -1) {
+		address := net.JoinHostPort(strings.Trim(match[1], "[]"), match[2])
+		filters = append(filters, mailFilter{Address: address, Milter: milter})
+	}
+	return filters
+}
+
+// testConnection performs the filter's handshake and records the outcome in f.
+func (f *mailFilter) testConnection(ctx context.Context, host checks.Host) {
+	handshake := smtpHandshake
+	if f.Milter {
+		handshake = milterHandshake
+	}
+
+	contact, err := dialAndHandshake(ctx, host.Network, "tcp", f.Address, handshake)
+	f.Contact = contact
+	f.ProbeErr = checks.ClassifyError(err)
+	f.Starting = contact.State != peer.Open && f.daemon().isStarting(ctx, host)
+}
+
+// smtpHandshake reads an SMTP or LMTP greeting and quits without sending a message.
+func smtpHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) {
+	contact, err := expectGreeting(ctx, conn, peer.SMTPGreeting, "mail filter")
+	_, _ = io.WriteString(conn, "QUIT\r\n") // The outcome is already known, so an error is ignored.
 	return contact, err
 }
 
-func negotiate(ctx context.Context, conn net.Conn) (peer.Contact, error) {
-	if _, err := io.WriteString(conn, milterOptions); err != nil {
+// A milter packet consists of a length, a command letter and the data. The source is mfdef.h in libmilter.
+const (
+	// milterOptionsPacket opens a milter session with protocol version 6, all actions and all steps.
+	milterOptionsPacket = "\x00\x00\x00\x0dO" + "\x00\x00\x00\x06" + "\x00\x00\x01\xff" + "\x00\x1f\xff\xff"
+	milterQuitPacket    = "\x00\x00\x00\x01Q"
+)
+
+// milterHandshake negotiates options with a milter, as Postfix does, and quits.
+func milterHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) {
+	if _, err := io.WriteString(conn, milterOptionsPacket); err != nil {
 		return peer.ClassifyIOError(ctx, err)
 	}
-	reply, err := bufio.NewReader(conn).Peek(len(milterQuit))
-	if err == nil && (reply[0] != 0 || reply[4] != 'O') {
+
+	header, err := bufio.NewReader(conn).Peek(len(milterQuitPacket))
+	if err == nil && (header[0] != 0 || header[4] != 'O') {
 		return peer.Contact{State: peer.WrongProtocol, Words: "milter"}, nil
 	}
-	_, _ = io.WriteString(conn, milterQuit) // what matters was said
+
+	_, _ = io.WriteString(conn, milterQuitPacket) // The outcome is already known, so an error is ignored.
 	return peer.ClassifyIOError(ctx, err)
 }

@@ -15,18 +15,30 @@ import (
 	"carbonio-check/platform"
 )
 
-// An account is a mailbox for test messages, and the IMAP server that opens it.
-type account struct {
-	Server   string             `yaml:"server" json:"server"` // "mail.example.com", port 993, or with another
-	User     string             `yaml:"user" json:"user"`     // its address
+// A test message is found by its subject, and is deleted only if its Message-ID has the prefix too.
+const (
+	testMessageSubject  = "carbonio-check: test message"
+	testMessageIDPrefix = "carbonio-check-"
+)
+
+// flowGracePeriod is the extra time for removing a test message that is still in transit when the probe ends.
+const flowGracePeriod = 30 * time.Second
+
+// mailAccount is the mailbox that receives the test messages, and the IMAP server that serves it.
+type mailAccount struct {
+	// Server is the IMAP server as "name" or "name:port". The default port is 993.
+	Server string `yaml:"server" json:"server"`
+	// User is the e-mail address of the mailbox, which is also its login name.
+	User     string             `yaml:"user" json:"user"`
 	Password platform.SecretRef `yaml:"password" json:"password"`
 }
 
-func (a account) check() error {
-	if a == (account{}) {
+// validate returns an error if the account is configured incompletely. An unconfigured account is valid.
+func (a mailAccount) validate() error {
+	if a == (mailAccount{}) {
 		return nil
 	}
-	if a.name() == "" || !address.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
+	if a.serverName() == "" || !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
 		return errors.New("want the name of the IMAP server as server, and an e-mail address as user")
 	}
 	if err := a.Password.Check(); err != nil {
@@ -35,123 +47,141 @@ func (a account) check() error {
 	return nil
 }
 
-// name and address are those of the IMAP server.
-func (a account) name() string {
+// serverName returns the host name of the IMAP server, without a port.
+func (a mailAccount) serverName() string {
 	if name, _, err := net.SplitHostPort(a.Server); err == nil {
 		return name
 	}
 	return a.Server
 }
 
-func (a account) address() string {
+// serverAddress returns the IMAP server as "host:port".
+func (a mailAccount) serverAddress() string {
 	if _, _, err := net.SplitHostPort(a.Server); err == nil {
 		return a.Server
 	}
 	return net.JoinHostPort(a.Server, "993")
 }
 
-// A delivery is the way of one message.
-type delivery struct {
-	Closed       checks.ProbeError `json:"closed,omitzero"` // why the mailbox could not be opened: nothing was sent
-	peer.Contact                   // of the MTA
-	Reply        string            `json:"reply,omitempty"` // with which the MTA refused the message
-	ID           string            `json:"id,omitempty"`    // of the message, once it was sent
-	Folder       string            `json:"folder,omitempty"`
-	After        time.Duration     `json:"after,omitempty"`  // sending; zero: it did not arrive
-	Waited       time.Duration     `json:"waited,omitempty"` // for one that did not
-	Left         checks.ProbeError `json:"left,omitzero"`    // why it could not be removed
+// deliveryData records how far one test message got.
+type deliveryData struct {
+	// OpenErr is the error from opening the test mailbox. If it is set, no message was sent.
+	OpenErr checks.ProbeError `json:"closed,omitzero"`
+	// Contact is the outcome of the connection to the MTA.
+	peer.Contact
+	// Refusal is the SMTP reply with which the MTA rejected the message.
+	Refusal string `json:"reply,omitempty"`
+	// ID is the local part of the Message-ID. It is empty if the message was not sent.
+	ID     string `json:"id,omitempty"`
+	Folder string `json:"folder,omitempty"`
+	// ArrivedAfter is the time from sending to arrival. It is zero if the message did not arrive.
+	ArrivedAfter time.Duration `json:"after,omitempty"`
+	// Waited is how long the probe waited for a message that did not arrive.
+	Waited time.Duration `json:"waited,omitempty"`
+	// CleanupErr is the IMAP error that prevented finding or removing the message.
+	CleanupErr checks.ProbeError `json:"left,omitzero"`
 }
 
-// How our messages are known: by the subject, and proved by the message ID.
-const (
-	subject = "carbonio-check: test message"
-	ours    = "carbonio-check-"
-)
-
-// flowGrace is for a message that is still under way when the look ends.
-const flowGrace = 30 * time.Second
-
-// observeFlow opens the mailbox first, so that nothing is sent that could not be removed.
-func observeFlow(ctx context.Context, host checks.Host, t checks.Target[account]) (delivery, error) {
-	if t.Address == "" {
-		return delivery{}, checks.ErrNoAddress
+// observeFlow sends a test message through one MTA, waits for it in the test mailbox, and removes it.
+// It opens the mailbox first, so that it never sends a message that it could not remove.
+func observeFlow(ctx context.Context, host checks.Host, target checks.Target[mailAccount]) (deliveryData, error) {
+	if target.Address == "" {
+		return deliveryData{}, checks.ErrNoAddress
 	}
-	opening, cancel := checks.WithTimeFraction(ctx, 0.25)
+
+	openCtx, cancel := checks.WithTimeFraction(ctx, 0.25)
 	defer cancel()
-	box, err := openMailbox(opening, host, t.Ask)
+	session, err := openIMAPSession(openCtx, host, target.Ask)
 	if err != nil {
-		return delivery{Closed: checks.ClassifyError(err)}, ctx.Err()
+		return deliveryData{OpenErr: checks.ClassifyError(err)}, ctx.Err()
 	}
-	defer box.close()
-	id := ours + strings.ToLower(rand.Text())
-	seen, err := send(ctx, host, t.Address, t.Ask.User, id)
-	if seen.ID == "" {
-		return seen, err
+	defer session.close()
+
+	messageID := testMessageIDPrefix + strings.ToLower(rand.Text())
+	delivery, err := sendTestMessage(ctx, host, target.Address, target.Ask.User, messageID)
+	if delivery.ID == "" {
+		return delivery, err
 	}
-	began := time.Now()
-	seen.await(ctx, box, began)
-	if seen.After == 0 && seen.Left == (checks.ProbeError{}) { // it is still under way
-		late, stop := checks.CleanupContext(ctx, flowGrace-3*imapTime)
+
+	sentAt := time.Now()
+	delivery.awaitAndRemove(ctx, session, sentAt)
+	if stillInTransit := delivery.ArrivedAfter == 0 && delivery.CleanupErr == (checks.ProbeError{}); stillInTransit {
+		graceCtx, stop := checks.CleanupContext(ctx, flowGracePeriod-3*imapCommandTimeout)
 		defer stop()
-		seen.await(late, box, began)
+		delivery.awaitAndRemove(graceCtx, session, sentAt)
 	}
-	if seen.After == 0 {
-		seen.Waited = time.Since(began)
+
+	if delivery.ArrivedAfter == 0 {
+		delivery.Waited = time.Since(sentAt)
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
-		return seen, ctx.Err()
+		return delivery, ctx.Err()
 	}
-	return seen, nil
+	return delivery, nil
 }
 
-// await waits for the message, and removes it.
-func (d *delivery) await(ctx context.Context, box *mailbox, began time.Time) {
+// awaitAndRemove polls the mailbox until the message arrives or ctx ends, and removes the message if it arrives.
+func (d *deliveryData) awaitAndRemove(ctx context.Context, session *imapSession, sentAt time.Time) {
 	for {
-		folder, number, err := box.find(d.ID)
-		if number != "" {
-			d.Folder, d.After = folder, time.Since(began)
-			err = box.remove(number)
+		folder, uid, err := session.findNewMessage(d.ID)
+		if uid != "" {
+			d.Folder = folder
+			d.ArrivedAfter = time.Since(sentAt)
+			err = session.removeMessage(uid)
 		}
-		if d.Left = checks.ClassifyError(err); err != nil || number != "" || !checks.WaitBeforeRetry(ctx) {
+
+		d.CleanupErr = checks.ClassifyError(err)
+		if err != nil || uid != "" || !checks.WaitBeforeRetry(ctx) {
 			return
 		}
 	}
 }
 
-// send hands a message to an MTA.
-func send(ctx context.Context, host checks.Host, mta, to, id string) (delivery, error) {
-	conn, err := host.Network.Dial(ctx, "tcp", mta)
+// sendTestMessage submits a test message to the MTA. The result has an ID if the message may have been accepted.
+func sendTestMessage(
+	ctx context.Context, host checks.Host, mtaAddress, recipient, messageID string,
+) (deliveryData, error) {
+	conn, err := host.Network.Dial(ctx, "tcp", mtaAddress)
 	if err != nil {
-		c, err := peer.ClassifyDialError(ctx, err)
-		return delivery{Contact: c}, err
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return deliveryData{Contact: contact}, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	var seen delivery
-	client, err := recipient(conn, host, to)
+
+	var sent bool
+	client, err := sendEnvelope(conn, host, recipient)
 	if err == nil {
-		seen.ID, err = write(client, to, id)
+		sent, err = writeTestMessage(client, recipient, messageID)
 	}
-	if seen.Contact, seen.Reply, err = answered(ctx, err); seen.Reply != "" {
-		seen.ID = ""
+
+	var delivery deliveryData
+	delivery.Contact, delivery.Refusal, err = classifySMTPError(ctx, err)
+	if sent && delivery.Refusal == "" {
+		delivery.ID = messageID
 	}
-	return seen, err
+	return delivery, err
 }
 
-// write gives the text of the message. Once its end was sent it may be delivered, even
-// if nothing comes back: then the ID is returned beside the error.
-func write(client *smtp.Client, to, id string) (string, error) {
-	w, err := client.Data()
+// writeTestMessage sends the headers and body of the test message. Once the final dot has been sent, the MTA may
+// deliver the message even if its reply never arrives, so sent can be true together with an error.
+func writeTestMessage(client *smtp.Client, recipient, messageID string) (sent bool, err error) {
+	writer, err := client.Data()
 	if err != nil {
-		return "", err
+		return false, err
 	}
-	_, domain, _ := strings.Cut(to, "@")
-	if _, err = fmt.Fprintf(w, "From: <%s>\r\nTo: <%s>\r\nSubject: %s\r\nDate: %s\r\nMessage-ID: <%s@%s>\r\nAuto-Submitted: auto-generated\r\n\r\n"+
-		"Written by carbonio-check to test the flow of mail; it may be deleted.\r\n", to, to, subject, time.Now().Format(time.RFC1123Z), id, domain); err != nil {
-		return "", err
+
+	_, domain, _ := strings.Cut(recipient, "@")
+	_, err = fmt.Fprintf(writer,
+		"From: <%s>\r\nTo: <%s>\r\nSubject: %s\r\nDate: %s\r\nMessage-ID: <%s@%s>\r\nAuto-Submitted: auto-generated\r\n\r\n"+
+			"Written by carbonio-check to test the flow of mail; it may be deleted.\r\n",
+		recipient, recipient, testMessageSubject, time.Now().Format(time.RFC1123Z), messageID, domain)
+	if err != nil {
+		return false, err
 	}
-	if err = w.Close(); err == nil {
-		_ = client.Quit() // it has the message
+
+	if err = writer.Close(); err == nil {
+		_ = client.Quit() // The MTA already has the message, so an error is ignored.
 	}
-	return id, err
+	return true, err
 }

@@ -19,156 +19,189 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// A queue is what waits on an MTA: counted, not kept.
-type queue struct {
-	Waiting map[string]waiting `json:"waiting"`           // by Postfix's own names of its queues: "deferred"
-	Reasons []reason           `json:"reasons,omitempty"` // of what is deferred, the most frequent first
-	Corrupt int                `json:"corrupt,omitempty"`
-	// Unread is why the corrupt ones could not be counted: postqueue does not list them.
-	Unread checks.ProbeError `json:"unread,omitzero"`
-	// Relay is the relayhost, where messages are deferred.
+// These are the names that Postfix gives its queues.
+const (
+	maildropQueue = "maildrop" // The maildrop queue holds mail that local programs submit with sendmail.
+	incomingQueue = "incoming"
+	activeQueue   = "active"
+	deferredQueue = "deferred"
+	holdQueue     = "hold"
+)
+
+const (
+	// maxReportedReasons is how many of the most frequent deferral reasons an observation keeps.
+	maxReportedReasons = 3
+	// maxTrackedReasons is how many different deferral reasons are held in memory while counting.
+	maxTrackedReasons  = 5000
+	maxReasonBytes     = 300
+	maxQueueNames      = 10
+	maxCorruptMessages = 1000
+
+	// providerDialTimeout allows for two lost SYN packets.
+	providerDialTimeout = 5 * time.Second
+)
+
+// queueData summarizes the Postfix queues of an MTA. It holds counts, and no individual messages.
+type queueData struct {
+	// Queues is keyed by the name of a Postfix queue, such as "deferred".
+	Queues map[string]messageTally `json:"waiting"`
+	// Reasons lists why messages are deferred, with the most frequent reason first.
+	Reasons []deferralReason `json:"reasons,omitempty"`
+	// Corrupt is the number of files in the corrupt queue, which postqueue does not list.
+	Corrupt    int               `json:"corrupt,omitempty"`
+	CorruptErr checks.ProbeError `json:"unread,omitzero"`
+	// Relay is the Postfix parameter relayhost. It is recorded only if there are deferral reasons.
 	Relay string `json:"relay,omitempty"`
-	// Provider is how a connection to a large one ended, where the reasons say that port 25 may be blocked.
+	// Provider is the outcome of a test connection to a large mail provider. The connection is made only if the
+	// deferral reasons suggest that port 25 is blocked.
 	Provider peer.Contact `json:"provider,omitzero"`
 }
 
-// waiting is how many messages are in one queue.
-type waiting struct {
+func (q queueData) deferredCount() int { return q.Queues[deferredQueue].Messages }
+
+// messageTally is a number of queued messages, and the arrival time of the oldest.
+type messageTally struct {
 	Messages int       `json:"messages"`
 	Oldest   time.Time `json:"oldest"`
 }
 
-// with is one message more.
-func (w waiting) with(arrival time.Time) waiting {
-	if w.Messages++; w.Oldest.IsZero() || arrival.Before(w.Oldest) {
-		w.Oldest = arrival
+// withMessage returns the tally with one more message, which arrived at the given time.
+func (t messageTally) withMessage(arrival time.Time) messageTally {
+	t.Messages++
+	if t.Oldest.IsZero() || arrival.Before(t.Oldest) {
+		t.Oldest = arrival
 	}
-	return w
+	return t
 }
 
-// A reason is why messages were not delivered at the last attempt.
-type reason struct {
-	Words    string    `json:"words"`
+// deferralReason is an error from Postfix's last delivery attempt, with the number of messages that it affects.
+type deferralReason struct {
+	Text     string    `json:"words"`
 	Messages int       `json:"messages"`
 	Oldest   time.Time `json:"oldest,omitzero"`
 }
 
-const (
-	keptReasons = 3
-	maxReasons  = 5000 // held at once while counting
-	maxReason   = 300  // bytes
-	maxCorrupt  = 1000 // counted
-)
+// observeQueue returns a summary of the local Postfix queues.
+func observeQueue(ctx context.Context, host checks.Host, _ nodeTarget) (queueData, error) {
+	listing, commandErr := host.Zextras(ctx, postqueuePath, "-j")
+	if listing == "" && commandErr != nil {
+		return queueData{}, commandErr
+	}
 
-func observeQueue(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (queue, error) {
-	text, err := host.Zextras(ctx, postqueue, "-j")
-	if text == "" && err != nil {
-		return queue{}, err
+	data, parseErr := parseQueueListing(listing)
+	data.Corrupt, data.CorruptErr = countCorruptMessages(host)
+
+	// An error from reading main.cf is ignored, because postqueue has just read the same file.
+	if parameter, value, _ := carbonio.RelayHost(host); parameter == "relayhost" && len(data.Reasons) > 0 {
+		data.Relay = value
 	}
-	seen, unreadable := countQueue(text)
-	seen.Corrupt, seen.Unread = countCorrupt(host)
-	if setting, value, _ := carbonio.RelayHost(host); setting == "relayhost" && len(seen.Reasons) > 0 { // postqueue has read the same file
-		seen.Relay = value
+	if data.hasOnlyPort25Failures() {
+		data.Provider = dialMailProvider(ctx, host.Network)
 	}
-	if seen.reachesNobody() {
-		seen.Provider = tryProvider(ctx, host.Network)
-	}
-	return seen, cmp.Or(err, unreadable) // with an error of the command, the last line is cut
+
+	// The command's error comes first, because a failed command leaves a truncated line that cannot be parsed.
+	return data, cmp.Or(commandErr, parseErr)
 }
 
-// connectTime is enough for two lost packets.
-const connectTime = 5 * time.Second
-
-// tryProvider connects, and sends nothing. What says nothing of the way there is no attempt.
-func tryProvider(ctx context.Context, network checks.Network) peer.Contact {
-	dialling, cancel := context.WithTimeout(ctx, connectTime)
+// dialMailProvider connects to port 25 of a large provider and sends nothing. It returns the zero value if the
+// attempt failed for a reason that is unrelated to the network path.
+func dialMailProvider(ctx context.Context, network checks.Network) peer.Contact {
+	dialCtx, cancel := context.WithTimeout(ctx, providerDialTimeout)
 	defer cancel()
-	conn, err := network.Dial(dialling, "tcp", checks.OutboundSMTPRef().Target())
+
+	conn, err := network.Dial(dialCtx, "tcp", checks.OutboundSMTPRef().Target())
 	if err == nil {
 		conn.Close()
 	}
-	contact, err := peer.ClassifyDialError(dialling, err)
+
+	contact, err := peer.ClassifyDialError(dialCtx, err)
 	if err != nil || ctx.Err() != nil {
 		return peer.Contact{}
 	}
 	return contact
 }
 
-// countQueue reads what postqueue prints: a JSON object on each line.
-func countQueue(text string) (queue, error) {
-	seen := queue{Waiting: map[string]waiting{}}
-	reasons := map[string]waiting{}
-	for line := range strings.Lines(text) {
-		var m struct {
+// parseQueueListing returns the counts in the output of "postqueue -j", which has one JSON object on each line.
+// At a line that it cannot parse, it returns the counts so far together with an error.
+func parseQueueListing(listing string) (queueData, error) {
+	data := queueData{Queues: map[string]messageTally{}}
+	reasons := map[string]messageTally{}
+
+	for line := range strings.Lines(listing) {
+		var message struct {
 			Queue      string `json:"queue_name"`
 			Arrival    int64  `json:"arrival_time"`
 			Recipients []struct {
 				Reason string `json:"delay_reason"`
 			} `json:"recipients"`
 		}
-		if err := json.Unmarshal([]byte(line), &m); err != nil || m.Queue == "" || len(seen.Waiting) > 10 {
-			seen.Reasons = most(reasons)
-			return seen, fmt.Errorf("postqueue printed a line that cannot be read: %s", checks.TruncateDetail(strings.TrimSpace(line)))
+		err := json.Unmarshal([]byte(line), &message)
+		if err != nil || message.Queue == "" || len(data.Queues) > maxQueueNames {
+			data.Reasons = mostFrequentReasons(reasons)
+			return data, fmt.Errorf("postqueue printed a line that cannot be read: %s",
+				checks.TruncateDetail(strings.TrimSpace(line)))
 		}
-		arrival := time.Unix(m.Arrival, 0).UTC()
-		seen.Waiting[m.Queue] = seen.Waiting[m.Queue].with(arrival)
-		if m.Queue == deferred && len(m.Recipients) > 0 && m.Recipients[0].Reason != "" {
-			why := anonymous(m.Recipients[0].Reason)
-			reasons[why] = reasons[why].with(arrival)
+
+		arrival := time.Unix(message.Arrival, 0).UTC()
+		data.Queues[message.Queue] = data.Queues[message.Queue].withMessage(arrival)
+		if message.Queue == deferredQueue && len(message.Recipients) > 0 && message.Recipients[0].Reason != "" {
+			reason := normalizeDeferralReason(message.Recipients[0].Reason)
+			reasons[reason] = reasons[reason].withMessage(arrival)
 		}
-		if len(reasons) > maxReasons { // what is frequent was seen more than once by now
-			maps.DeleteFunc(reasons, func(_ string, w waiting) bool { return w.Messages == 1 })
+
+		// To bound memory, drop the reasons that occurred only once. A frequent reason has recurred by now.
+		if len(reasons) > maxTrackedReasons {
+			maps.DeleteFunc(reasons, func(_ string, tally messageTally) bool { return tally.Messages == 1 })
 		}
 	}
-	seen.Reasons = most(reasons)
-	return seen, nil
+
+	data.Reasons = mostFrequentReasons(reasons)
+	return data, nil
 }
 
-// Postfix's names of its queues.
-const (
-	deferred = "deferred"
-	incoming = "incoming"
-	maildrop = "maildrop" // what programs of the node hand to sendmail
-	hold     = "hold"
-)
+var emailAddressPattern = regexp.MustCompile(`[^\s<>()]+@[^\s<>()]+`)
 
-var address = regexp.MustCompile(`[^\s<>()]+@[^\s<>()]+`)
-
-// anonymous is a reason without what differs from message to message: the addresses of
-// people, and whether Postfix tried again or remembered how it ended last time.
-func anonymous(words string) string {
-	words = strings.TrimPrefix(words, "delivery temporarily suspended: ")
-	if strings.Contains(words, "@") {
-		words = address.ReplaceAllString(words, "…")
+// normalizeDeferralReason returns a reason without the parts that differ between messages: e-mail addresses, and
+// the prefix that Postfix adds when it reuses an earlier failure instead of trying again.
+func normalizeDeferralReason(reason string) string {
+	reason = strings.TrimPrefix(reason, "delivery temporarily suspended: ")
+	if strings.Contains(reason, "@") {
+		reason = emailAddressPattern.ReplaceAllString(reason, "…")
 	}
-	return strings.ToValidUTF8(words[:min(len(words), maxReason)], "")
+	return strings.ToValidUTF8(reason[:min(len(reason), maxReasonBytes)], "")
 }
 
-func most(reasons map[string]waiting) []reason {
-	var out []reason
-	for _, words := range slices.Sorted(maps.Keys(reasons)) {
-		out = append(out, reason{words, reasons[words].Messages, reasons[words].Oldest})
+// mostFrequentReasons returns up to maxReportedReasons reasons, by descending count and then alphabetically.
+func mostFrequentReasons(tallies map[string]messageTally) []deferralReason {
+	var reasons []deferralReason
+	for _, text := range slices.Sorted(maps.Keys(tallies)) {
+		tally := tallies[text]
+		reasons = append(reasons, deferralReason{Text: text, Messages: tally.Messages, Oldest: tally.Oldest})
 	}
-	slices.SortStableFunc(out, func(a, b reason) int { return b.Messages - a.Messages })
-	return out[:min(len(out), keptReasons)]
+
+	slices.SortStableFunc(reasons, func(a, b deferralReason) int { return b.Messages - a.Messages })
+	return reasons[:min(len(reasons), maxReportedReasons)]
 }
 
-// countCorrupt counts the files that Postfix set aside because it cannot read them.
-func countCorrupt(host checks.Host) (int, checks.ProbeError) {
-	folder, err := host.Files.Open(strings.TrimPrefix(spool, "/") + "/corrupt")
+// countCorruptMessages returns the number of queue files that Postfix set aside because it cannot read them.
+func countCorruptMessages(host checks.Host) (int, checks.ProbeError) {
+	file, err := host.Files.Open(strings.TrimPrefix(spoolDir, "/") + "/corrupt")
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, checks.ProbeError{}
-	} else if err != nil {
+	}
+	if err != nil {
 		return 0, checks.ClassifyError(err)
 	}
-	defer folder.Close()
-	list, ok := folder.(fs.ReadDirFile)
+	defer file.Close()
+
+	dir, ok := file.(fs.ReadDirFile)
 	if !ok {
-		return 0, checks.ClassifyError(fmt.Errorf("%s/corrupt is not a folder", spool))
+		return 0, checks.ClassifyError(fmt.Errorf("%s/corrupt is not a folder", spoolDir))
 	}
-	found, err := list.ReadDir(maxCorrupt)
+
+	entries, err := dir.ReadDir(maxCorruptMessages)
 	if errors.Is(err, io.EOF) {
 		err = nil
 	}
-	return len(found), checks.ClassifyError(err)
+	return len(entries), checks.ClassifyError(err)
 }

@@ -14,116 +14,146 @@ import (
 	"carbonio-check/platform"
 )
 
-// A local is a server with a Unix socket, whose path is in its configuration.
-type local struct {
-	program
-	component platform.Component
-	file      string
-	path      *regexp.Regexp
-	greet     func(context.Context, net.Conn) (peer.Contact, error)
+// socketDaemon is a daemon that listens on a Unix socket, whose path is in its configuration file.
+type socketDaemon struct {
+	daemon
+	component     platform.Component
+	configPath    string
+	socketPattern *regexp.Regexp
+	handshake     handshakeFunc
 }
 
-var locals = []local{
-	{program{"ClamAV", "carbonio-antivirus", "zmclamdctl"}, platform.MTA, "/opt/zextras/conf/clamd.conf", regexp.MustCompile(`(?m)^LocalSocket[ \t]+(/\S{1,107})`), pingClamd},
-	{program{"MariaDB", "carbonio-appserver-db", "mysql.server"}, platform.Mailstore, "/opt/zextras/conf/my.cnf", regexp.MustCompile(`(?m)^socket[ \t]*=[ \t]*(/\S{1,107})`), greetMariaDB},
+var socketDaemons = []socketDaemon{
+	{
+		daemon:        daemon{name: "ClamAV", unit: "carbonio-antivirus", script: "zmclamdctl"},
+		component:     platform.MTA,
+		configPath:    "/opt/zextras/conf/clamd.conf",
+		socketPattern: regexp.MustCompile(`(?m)^LocalSocket[ \t]+(/\S{1,107})`),
+		handshake:     clamdHandshake,
+	},
+	{
+		daemon:        daemon{name: "MariaDB", unit: "carbonio-appserver-db", script: "mysql.server"},
+		component:     platform.Mailstore,
+		configPath:    "/opt/zextras/conf/my.cnf",
+		socketPattern: regexp.MustCompile(`(?m)^socket[ \t]*=[ \t]*(/\S{1,107})`),
+		handshake:     mariaDBHandshake,
+	},
 }
 
-func localNamed(name string) local {
-	for _, l := range locals {
-		if l.name == name {
-			return l
+// findSocketDaemon returns the daemon with the given name. For an unknown name, only the name is set.
+func findSocketDaemon(name string) socketDaemon {
+	for _, server := range socketDaemons {
+		if server.name == name {
+			return server
 		}
 	}
-	return local{program: program{name: name}}
+	return socketDaemon{daemon: daemon{name: name}}
 }
 
-// A socket is how such a server answered.
-type socket struct {
-	Path string `json:"path,omitempty"` // empty: none is configured
+// socketData is the outcome of a connection to a daemon's Unix socket.
+type socketData struct {
+	// Path is empty if no socket is configured.
+	Path string `json:"path,omitempty"`
 	peer.Contact
 	Starting bool `json:"starting,omitempty"`
-	// Away: the virus scanner does not answer on its port either, and may be switched off.
-	Away bool `json:"away,omitempty"`
+	// PortAlsoDown is set if clamd does not respond on its TCP port either, in which case it may be disabled.
+	PortAlsoDown bool `json:"away,omitempty"`
 }
 
-func socketTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	var out []checks.Target[checks.NoParams]
-	for _, l := range locals {
-		if self := scope.Node(scope.Self().Node); self.Has(l.component) {
-			out = append(out, checks.Target[checks.NoParams]{Name: l.name, Node: self.Name})
+// socketTargets returns a target for each socket daemon that belongs to a component of the local node.
+func socketTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
+	self := scope.Node(scope.Self().Node)
+
+	var targets []nodeTarget
+	for _, server := range socketDaemons {
+		if self.Has(server.component) {
+			targets = append(targets, nodeTarget{Name: server.name, Node: self.Name})
 		}
 	}
-	return out, nil
+	return targets, nil
 }
 
-func observeSocket(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (socket, error) {
-	l := localNamed(t.Name)
-	text, err := host.ReadFile(l.file)
+// observeSocket connects to the Unix socket that a daemon's configuration names, and returns the outcome.
+func observeSocket(ctx context.Context, host checks.Host, target nodeTarget) (socketData, error) {
+	server := findSocketDaemon(target.Name)
+	config, err := host.ReadFile(server.configPath)
 	if errors.Is(err, fs.ErrNotExist) {
-		return socket{}, nil
+		return socketData{}, nil
 	}
-	named := l.path.FindStringSubmatch(text)
-	if named == nil {
-		return socket{}, err
+	match := server.socketPattern.FindStringSubmatch(config)
+	if match == nil {
+		return socketData{}, err
 	}
-	seen := socket{Path: named[1]}
-	if seen.Contact, err = converse(ctx, host.Network, "unix", seen.Path, l.greet); err != nil {
-		return socket{}, err
+
+	data := socketData{Path: match[1]}
+	data.Contact, err = dialAndHandshake(ctx, host.Network, "unix", data.Path, server.handshake)
+	if err != nil {
+		return socketData{}, err
 	}
-	if seen.State == peer.Open {
-		return seen, nil
+	if data.State == peer.Open {
+		return data, nil
 	}
-	seen.Starting = l.starting(ctx, host)
-	if l.component == platform.MTA {
-		onPort, err := converse(ctx, host.Network, "tcp", clamdAddress, pingClamd)
+
+	data.Starting = server.isStarting(ctx, host)
+	if server.component == platform.MTA {
+		tcpContact, err := dialAndHandshake(ctx, host.Network, "tcp", clamdAddress, clamdHandshake)
 		if err != nil {
-			return socket{}, err
+			return socketData{}, err
 		}
-		seen.Away = onPort.State != peer.Open
+		data.PortAlsoDown = tcpContact.State != peer.Open
 	}
-	return seen, nil
+	return data, nil
 }
 
-func pingClamd(ctx context.Context, conn net.Conn) (peer.Contact, error) {
+// clamdHandshake sends PING and expects PONG.
+func clamdHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) {
 	if _, err := io.WriteString(conn, "nPING\n"); err != nil {
 		return peer.ClassifyIOError(ctx, err)
 	}
-	return expect(ctx, conn, "PONG", "virus scanner")
+	return expectGreeting(ctx, conn, "PONG", "virus scanner")
 }
 
-// greetMariaDB reads the first packet: three bytes of length, its number, and protocol
-// version 10, or 0xff for an error.
-func greetMariaDB(ctx context.Context, conn net.Conn) (peer.Contact, error) {
-	head, err := bufio.NewReader(conn).Peek(5)
-	if err == nil && (head[3] != 0 || head[4] != 10) {
+// mariaDBHandshake reads the start of the server's first packet: three bytes of length, the sequence number 0, and
+// the protocol version 10. A server that rejects the connection sends 0xff in place of the version.
+func mariaDBHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) {
+	header, err := bufio.NewReader(conn).Peek(5)
+	if err == nil && (header[3] != 0 || header[4] != 10) {
 		return peer.Contact{State: peer.WrongProtocol, Words: "database that takes connections"}, nil
 	}
 	return peer.ClassifyIOError(ctx, err)
 }
 
-func judgeSocket(s checks.ProbeResult[checks.NoParams, socket]) checks.Finding {
-	l, node := localNamed(s.Target.Name), s.Target.Node
-	at := checks.ServiceTarget(l.name, node)
-	var f checks.Finding
-	switch seen, got := s.Data(); {
-	case !got:
-		f = sockets.UnknownFromProbe(s, at)
-	case seen.Path == "":
-		f = sockets.Skip(s, at, "no socket of %s is configured", l.name)
-	case seen.State == peer.Open:
-		f = sockets.Pass(s, at, "%s answers on %s", l.name, seen.Path)
-	case seen.Away:
-		f = sockets.Skip(s, at, "%s does not answer on its port either: see mail.antivirus", l.name)
-	case seen.Starting:
-		f = sockets.Unknown(s, at, "%s is still starting", l.name)
-	case seen.State == peer.Refused:
-		f = sockets.Fail(s, at, "%s does not listen on %s", l.name, seen.Path).WithRemedy(l.restart())
+// judgeSocket returns a finding on whether a daemon responds on its Unix socket.
+func judgeSocket(result checks.LocalResult[socketData]) checks.Finding {
+	server := findSocketDaemon(result.Target.Name)
+	node := result.Target.Node
+	target := checks.ServiceTarget(server.name, node)
+	data, ok := result.Data()
+
+	var finding checks.Finding
+	switch {
+	case !ok:
+		finding = socketsCheck.UnknownFromProbe(result, target)
+	case data.Path == "":
+		finding = socketsCheck.Skip(result, target, "no socket of %s is configured", server.name)
+	case data.State == peer.Open:
+		finding = socketsCheck.Pass(result, target, "%s answers on %s", server.name, data.Path)
+	case data.PortAlsoDown:
+		finding = socketsCheck.Skip(result, target,
+			"%s does not answer on its port either: see mail.antivirus", server.name)
+	case data.Starting:
+		finding = socketsCheck.Unknown(result, target, "%s is still starting", server.name)
+	case data.State == peer.Refused:
+		finding = socketsCheck.Fail(result, target, "%s does not listen on %s", server.name, data.Path).
+			WithRemedy(server.restartRemedy())
 	default:
-		f = sockets.Fail(s, at, "%s on %s %s", l.name, seen.Path, seen.Contact)
+		finding = socketsCheck.Fail(result, target, "%s on %s %s", server.name, data.Path, data.Contact)
 	}
-	f = f.CausedBy(checks.UnitRef(l.unit, node))
-	if l.component == platform.Mailstore { // for zmcontrol the database is a part of the mailbox
-		f = f.CausedBy(checks.UnitRef("carbonio-appserver", node))
+
+	finding = finding.CausedBy(checks.UnitRef(server.unit, node))
+	if server.component == platform.Mailstore {
+		// zmcontrol treats MariaDB as a part of the mailbox service.
+		finding = finding.CausedBy(checks.UnitRef("carbonio-appserver", node))
 	}
-	return f
+	return finding
 }

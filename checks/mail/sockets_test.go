@@ -11,11 +11,11 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	said "carbonio-check/fixtures/carbonio"
+	recorded "carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
 )
 
-func TestSocketOfTheScanner(t *testing.T) {
+func TestClamdSocket(t *testing.T) {
 	at := checkstest.Serve(t, fakemail.Scanner(""))
 	for want, errs := range map[checks.Status]map[string]error{
 		checks.Pass:    nil,
@@ -23,8 +23,8 @@ func TestSocketOfTheScanner(t *testing.T) {
 		checks.Skip:    {"unix": syscall.ENOENT, "tcp": syscall.ECONNREFUSED},
 		checks.Unknown: {"unix": syscall.EACCES},
 	} {
-		assert.Equal(t, []checks.Status{want}, verdicts(t, sockets, checks.Host{
-			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/clamd.conf": said.Says("conf/clamd.conf")}), Run: checkstest.FakeCommands(nil),
+		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, socketsCheck, checks.Host{
+			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/clamd.conf": recorded.Says("conf/clamd.conf")}), Run: checkstest.FakeCommands(nil),
 			Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, kind, address string) (net.Conn, error) {
 				if errs[kind] != nil {
 					return nil, &net.OpError{Op: "dial", Net: kind, Addr: &net.UnixAddr{Name: address}, Err: os.NewSyscallError("connect", errs[kind])}

@@ -15,13 +15,14 @@ import (
 	"carbonio-check/platform"
 )
 
-// A short queue is judged by why it waits.
-func TestWhyMailWaits(t *testing.T) {
+// A queue below the size limits is judged by the reasons for which its messages are deferred.
+func TestShortQueueIsJudgedByDeferralReason(t *testing.T) {
 	const store = "connect to mbox1.example.com[10.0.0.11]:7025: Connection refused"
 	away := []string{
 		"connect to a.example.net[192.0.2.1]:25: Connection timed out", "connect to b.example.net[192.0.2.2]:25: Connection timed out",
 		"connect to c.example.net[2001:db8::3]:25: Network is unreachable",
 	}
+
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.11", platform.Mailstore), checkstest.Node("mbox2.example.com", ""))
 	for name, c := range map[string]struct {
@@ -45,8 +46,9 @@ func TestWhyMailWaits(t *testing.T) {
 	} {
 		listed := map[string]string{}
 		for _, r := range c.reasons {
-			listed[postqueue+" -j"] += line(deferred, int(now.Add(-c.age).Unix()), r)
+			listed[postqueuePath+" -j"] += postqueueLine(deferredQueue, int(now.Add(-c.age).Unix()), r)
 		}
+
 		q, err := observeQueue(t.Context(), checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/common/conf/main.cf": "relayhost = " + c.relay}), Zextras: checkstest.FakeCommands(listed),
 			Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
@@ -55,7 +57,8 @@ func TestWhyMailWaits(t *testing.T) {
 			}},
 		}, checks.Target[checks.NoParams]{})
 		require.NoError(t, err, name)
-		got, _ := q.undelivered(scope, checks.Origin{At: now})
+
+		got, _ := q.assessDeferred(scope, checks.Origin{At: now})
 		require.Equal(t, c.want, got, name)
 	}
 }
@@ -63,8 +66,8 @@ func TestWhyMailWaits(t *testing.T) {
 func FuzzBlocklists(f *testing.F) {
 	f.Add("warn_if_reject reject_rbl_client a=127.0.[0;1].[2..11].5*-2, reject_rbl_client")
 	f.Fuzz(func(t *testing.T, text string) {
-		seen := parseScreening(map[string]string{"postscreen_dnsbl_sites": text, restrictions[0]: text})
-		require.Empty(t, seen.refusing(), "without an answer")
-		matches(text, netip.IPv4Unspecified())
+		data := parseBlocklists(map[string]string{"postscreen_dnsbl_sites": text, smtpdRestrictionParameters[0]: text})
+		require.Empty(t, data.listsRejectingEveryone(), "without an answer")
+		matchesReplyFilter(text, netip.IPv4Unspecified())
 	})
 }

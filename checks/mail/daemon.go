@@ -1,0 +1,76 @@
+package mail
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/checks/systemd"
+)
+
+// localReplyTimeout is long enough for a busy daemon on the same machine to reply.
+const localReplyTimeout = 10 * time.Second
+
+// daemon is a server program that mail depends on. A daemon that the administrator added has only a name.
+type daemon struct {
+	name   string
+	unit   string // unit is the systemd unit, without ".service".
+	script string // script controls the daemon on systems that use zmcontrol instead of systemd.
+}
+
+// isStarting reports whether systemd is waiting for the daemon to become ready, and not for a restart after a crash.
+func (d daemon) isStarting(ctx context.Context, host checks.Host) bool {
+	if d.unit == "" {
+		return false
+	}
+	units, err := systemd.Show(ctx, host, d.unit+".service")
+	return err == nil && units[0].Active == "activating" && units[0].Sub != "auto-restart"
+}
+
+// restartRemedy returns the command that restarts the daemon, or nil if its unit is unknown.
+func (d daemon) restartRemedy() checks.Remedy {
+	if d.unit == "" {
+		return nil
+	}
+	return checks.RunHere(
+		"systemctl restart " + d.unit + "     # Ubuntu 22.04, RHEL 8: " + asZextras(d.script+" restart"))
+}
+
+// handshakeFunc performs the first exchange of a protocol on an open connection, and returns the outcome.
+type handshakeFunc func(context.Context, net.Conn) (peer.Contact, error)
+
+// dialAndHandshake connects to a daemon and returns the outcome of the handshake.
+// A missing Unix socket counts as a refused connection.
+func dialAndHandshake(
+	ctx context.Context, network checks.Network, protocol, address string, handshake handshakeFunc,
+) (peer.Contact, error) {
+	ctx, cancel := context.WithTimeout(ctx, localReplyTimeout)
+	defer cancel()
+
+	conn, err := network.Dial(ctx, protocol, address)
+	if errors.Is(err, fs.ErrNotExist) {
+		return peer.Contact{State: peer.Refused}, nil
+	}
+	if err != nil {
+		return peer.ClassifyDialError(ctx, err)
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+
+	return handshake(ctx, conn)
+}
+
+// expectGreeting reads one line and returns a successful contact if it starts with prefix.
+// Otherwise the contact names serverKind as the kind of server that was expected.
+func expectGreeting(ctx context.Context, conn net.Conn, prefix, serverKind string) (peer.Contact, error) {
+	_, contact, err := peer.ReadGreeting(ctx, bufio.NewReader(conn), prefix)
+	if contact.State == peer.WrongProtocol {
+		contact.Words = serverKind
+	}
+	return contact, err
+}

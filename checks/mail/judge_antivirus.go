@@ -1,0 +1,66 @@
+package mail
+
+import (
+	"strconv"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// judgeAntivirus returns a finding on whether clamd responds and has current signatures.
+func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) checks.Finding {
+	mta := result.Target.Name
+	clamd, ok := result.Data()
+
+	switch {
+	case !ok:
+		return antivirusCheck.UnknownFromProbe(result, mta)
+	case clamd.Running:
+		return antivirusCheck.Warn(result, mta,
+			"clamd runs, but does not listen yet: after a start it loads its signatures for up to a minute").
+			WithRemedy(checks.RunHere("tail /opt/zextras/log/clamd.log").Repeatable())
+	case clamd.Disabled:
+		return antivirusCheck.Skip(result, mta, "the virus scanner is not enabled on this node")
+	case clamd.EnabledErr != checks.ProbeError{}:
+		return antivirusCheck.Unknown(result, mta,
+			"nothing listens on port %s, and the virus scanner may or may not be enabled on this node: %s",
+			strconv.Itoa(clamdPort), clamd.EnabledErr)
+	case clamd.State != peer.Open:
+		return antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).Want("PONG")
+	case result.ProbeError() != checks.ProbeError{} || clamd.Version == "":
+		return antivirusCheck.Unknown(result, mta, "the virus scanner responds, but does not report its version")
+	}
+	return judgeSignatureAge(scope, result)
+}
+
+// judgeSignatureAge returns a finding on the age of the daily signatures of a clamd that responds.
+func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData]) checks.Finding {
+	mta := result.Target.Name
+	clamd, _ := result.Data()
+
+	// A restart is enough, because freshclam downloads new signatures when it starts.
+	updateRemedy := checks.RunHere(
+		"systemctl restart carbonio-freshclam     # Ubuntu 22.04, RHEL 8: su - zextras -c 'zmfreshclamctl restart'\ntail /opt/zextras/log/freshclam.log")
+	if clamd.Signatures.IsZero() {
+		return antivirusCheck.Fail(result, mta, "the virus scanner has no daily signatures").
+			Got("%s", clamd.Version).
+			Want("the date of its signatures after the version").
+			WithRemedy(updateRemedy)
+	}
+
+	age := result.At.Sub(clamd.Signatures)
+	date := checks.Amount(clamd.Signatures.Format(time.DateOnly))
+	if age <= time.Duration(signaturesWarnSetting.Value(scope)) {
+		return antivirusCheck.Pass(result, mta, "%s responds, with signatures dated %s", clamd.Version, date)
+	}
+
+	newFinding := antivirusCheck.Warn
+	if age > time.Duration(signaturesFailSetting.Value(scope)) {
+		newFinding = antivirusCheck.Fail
+	}
+	return newFinding(result, mta, "the signatures of the virus scanner are %d days old", int(age/day)).
+		Got("%s", date).
+		Want("new ones every day").
+		WithRemedy(updateRemedy)
+}

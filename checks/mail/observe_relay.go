@@ -1,0 +1,108 @@
+package mail
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"strings"
+	"unicode"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+)
+
+// mynetworksData holds the expanded Postfix parameter mynetworks.
+type mynetworksData struct {
+	// Networks lists the clients that may relay mail to any recipient.
+	Networks []string `json:"networks"`
+}
+
+// observeMynetworks returns the entries of mynetworks on the local MTA.
+func observeMynetworks(ctx context.Context, host checks.Host, _ nodeTarget) (mynetworksData, error) {
+	parameters, err := carbonio.PostfixParameters(ctx, host, "mynetworks")
+	if err != nil {
+		return mynetworksData{}, err
+	}
+	return mynetworksData{Networks: splitPostfixList(parameters["mynetworks"])}, nil
+}
+
+// splitPostfixList returns the items of a list that is separated by commas or white space.
+func splitPostfixList(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
+}
+
+// trusts reports whether the client is in mynetworks. It returns Unknown if that depends on a file, a lookup table
+// or an exclusion, which postconf(5) also allows there.
+func (d mynetworksData) trusts(client netip.Addr) cluster.Tristate {
+	trusted := cluster.No
+	for _, entry := range d.Networks {
+		network, ok := parseMynetworksEntry(entry)
+		switch {
+		case !ok:
+			trusted = cluster.Unknown
+		case network.Contains(client):
+			return cluster.Yes
+		}
+	}
+	return trusted
+}
+
+// parseMynetworksEntry returns the network in an entry such as "10.0.0.0/8", "[::1]/128" or "127.0.0.1".
+func parseMynetworksEntry(entry string) (netip.Prefix, bool) {
+	entry = strings.NewReplacer("[", "", "]", "").Replace(entry)
+	if address, err := netip.ParseAddr(entry); err == nil {
+		return netip.PrefixFrom(address, address.BitLen()), true
+	}
+
+	network, err := netip.ParsePrefix(entry)
+	return network, err == nil
+}
+
+// relayAttempt records how an MTA replied to a recipient in a foreign domain.
+type relayAttempt struct {
+	peer.Contact
+	// Source is the local address from which the probe connected.
+	Source   netip.Addr `json:"source,omitzero"`
+	Accepted bool       `json:"accepted,omitempty"`
+	// Refusal is the SMTP reply with which the MTA rejected the attempt.
+	Refusal string `json:"reply,omitempty"`
+}
+
+// foreignRecipient is in a reserved domain (RFC 2606), so no platform hosts it. No message is ever sent to it.
+const foreignRecipient = "postmaster@example.net"
+
+// observeRelay returns whether an MTA accepts a foreign recipient. It resets the transaction and never sends DATA.
+func observeRelay(ctx context.Context, host checks.Host, target nodeTarget) (relayAttempt, error) {
+	if target.Address == "" {
+		return relayAttempt{}, checks.ErrNoAddress
+	}
+
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.95)
+	defer cancel()
+
+	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
+	if err != nil {
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return relayAttempt{Contact: contact}, err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+
+	var attempt relayAttempt
+	if local, ok := conn.LocalAddr().(*net.TCPAddr); ok {
+		attempt.Source = local.AddrPort().Addr().Unmap()
+	}
+
+	client, err := sendEnvelope(conn, host, foreignRecipient)
+	if err == nil {
+		attempt.Accepted = true
+		// The outcome is already known, so errors from RSET and QUIT are ignored.
+		_ = client.Reset()
+		_ = client.Quit()
+	}
+
+	attempt.Contact, attempt.Refusal, err = classifySMTPError(ctx, err)
+	return attempt, err
+}

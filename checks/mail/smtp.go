@@ -1,0 +1,72 @@
+package mail
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/smtp"
+	"net/textproto"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// maxSMTPReplyBytes limits the total size of an MTA's replies on one connection.
+const maxSMTPReplyBytes = 64 << 10
+
+// readLimitedConn is a connection that fails after a number of bytes have been read. An SMTP reply may have any
+// number of lines, and net/smtp keeps them all in memory.
+type readLimitedConn struct {
+	net.Conn
+	remaining int
+}
+
+func (c *readLimitedConn) Read(buffer []byte) (int, error) {
+	if c.remaining == 0 {
+		return 0, textproto.ProtocolError("endless replies")
+	}
+
+	n, err := c.Conn.Read(buffer[:min(len(buffer), c.remaining)])
+	c.remaining -= n
+	return n, err
+}
+
+// sendEnvelope sends EHLO, MAIL and RCPT, and returns a client that is ready for DATA.
+// The sender is empty, so that the message can cause no bounce or automatic reply.
+func sendEnvelope(conn net.Conn, host checks.Host, recipient string) (*smtp.Client, error) {
+	client, err := smtp.NewClient(&readLimitedConn{Conn: conn, remaining: maxSMTPReplyBytes}, "")
+	if err != nil {
+		return nil, err
+	}
+	hostname, err := host.Machine.Hostname()
+	if err != nil {
+		return nil, err
+	}
+
+	for _, step := range []func() error{
+		func() error { return client.Hello(hostname) },
+		func() error { return client.Mail("") },
+		func() error { return client.Rcpt(recipient) },
+	} {
+		if err := step(); err != nil {
+			_ = client.Quit() // The error of the failed step is the one to report.
+			return nil, err
+		}
+	}
+	return client, nil
+}
+
+// classifySMTPError returns the outcome of an SMTP session that ended with err, and the MTA's reply if it rejected
+// a command. It returns a probe error only if the failure is not the MTA's fault.
+func classifySMTPError(ctx context.Context, err error) (contact peer.Contact, refusal string, probeErr error) {
+	if reply, ok := errors.AsType[*textproto.Error](err); ok {
+		return peer.Contact{State: peer.Open}, checks.TruncateDetail(fmt.Sprintf("%d %s", reply.Code, reply.Msg)), nil
+	}
+	if errors.As(err, new(textproto.ProtocolError)) {
+		return peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, "", nil
+	}
+
+	contact, probeErr = peer.ClassifyIOError(ctx, err)
+	return contact, "", probeErr
+}
