@@ -8,145 +8,179 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// An instance is a service on a node; without a service, the node itself.
-type instance struct{ service, node string }
+const (
+	sidecarSuffix = "-sidecar-proxy"
+	// patroniService is the Consul service that Patroni registers, named after the scope of its cluster.
+	// Its health check tests whether a member still has the role with which it last registered.
+	patroniService = "carbonio-psql-cluster"
+)
 
-func (i instance) String() string {
+// serviceInstance is a Consul service on one node. With an empty service, it is the node itself.
+type serviceInstance struct{ service, node string }
+
+func (i serviceInstance) String() string {
 	if i.service == "" {
 		return i.node
 	}
 	return i.service + " on " + i.node
 }
 
-const sidecar = "-sidecar-proxy"
-
-// patroni is the service that Patroni registers: the scope of its cluster. Its check asks
-// whether the member has the role with which it last registered.
-const patroni = "carbonio-psql-cluster"
-
-// judgeServices judges the checks that do not pass, by service and node.
-func (v view) judgeServices() []checks.Finding {
-	health := v.Services.Value
+// judgeServices returns a finding for each service instance that has a failing health check or lacks its sidecar.
+// If there is none, it returns one finding for the whole mesh.
+func (s meshState) judgeServices() []checks.Finding {
+	health := s.Services.Value
 	if health.Count == 0 {
-		return []checks.Finding{v.unseen(services, v.Services.Unseen)}
+		return []checks.Finding{s.unknownFromRequest(servicesCheck, s.Services.Err)}
 	}
-	bad := map[instance][]healthCheck{}
-	for _, c := range health.Bad {
-		at := instance{c.ServiceName, v.node(c.Node)}
-		bad[at] = append(bad[at], c)
+
+	failing := map[serviceInstance][]healthCheck{}
+	for _, check := range health.Failing {
+		instance := serviceInstance{service: check.ServiceName, node: s.nodeOfMember(check.Node)}
+		failing[instance] = append(failing[instance], check)
 	}
-	var out []checks.Finding
-	for _, at := range slices.SortedStableFunc(maps.Keys(bad), func(a, b instance) int { return cmp.Compare(a.String(), b.String()) }) {
-		out = append(out, v.judgeInstance(at, bad[at]))
+
+	var findings []checks.Finding
+	byName := func(a, b serviceInstance) int { return cmp.Compare(a.String(), b.String()) }
+	for _, instance := range slices.SortedStableFunc(maps.Keys(failing), byName) {
+		findings = append(findings, s.judgeFailingInstance(instance, failing[instance]))
 	}
-	out = append(out, v.judgeSidecars()...)
-	switch {
-	// Without any token the agent does not say that it hides (maskResultsFilteredByACLs in
-	// Consul's agent/consul/rpc.go). Autopilot answers only to one.
-	case len(health.Runs) == 0 && v.Autopilot.Value == nil:
-		out = append(out, services.Unknown(v, mesh, "the agent shows no check of any service: it may not be allowed to read them").
-			Got("%s of nodes", count(health.Count, "check")))
-	case len(out) == 0:
-		out = append(out, services.Pass(v, mesh, "no health check is critical").
-			Got("%s of %s are passing", count(health.Count, "check"), count(len(health.Runs), "service")))
+	findings = append(findings, s.judgeMissingSidecars()...)
+
+	// Consul does not mark a reply as filtered if the request has no token at all (maskResultsFilteredByACLs in its
+	// agent/consul/rpc.go). A report from autopilot proves that the probe had a valid token.
+	if len(health.NodesByService) == 0 && s.Autopilot.Value == nil {
+		hidden := servicesCheck.Unknown(s, meshTarget,
+			"the agent shows no check of any service: it may not be allowed to read them").
+			Got("%s of nodes", formatCount(health.Count, "check"))
+		return append(findings, hidden)
 	}
-	return out
+
+	if len(findings) > 0 {
+		return findings
+	}
+	return []checks.Finding{
+		servicesCheck.Pass(s, meshTarget, "no health check is critical").
+			Got("%s of %s are passing",
+				formatCount(health.Count, "check"), formatCount(len(health.NodesByService), "service")),
+	}
 }
 
-func (v view) judgeInstance(at instance, all []healthCheck) checks.Finding {
-	slices.SortStableFunc(all, func(a, b healthCheck) int { return cmp.Compare(a.CheckID, b.CheckID) })
-	say, status := services.Warn, all[0].Status
-	if slices.ContainsFunc(all, func(c healthCheck) bool { return c.Status == "critical" }) {
-		say, status = services.Fail, "critical"
-	}
-	var lines []string
-	for _, c := range all {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(c.Name, c.CheckID), c.Status, c.Output)))
-	}
-	f := say(v, at.String(), "a health check of %s is in state %s", at, status).
-		Got("%s", strings.Join(lines, "\n")).Want("passing").
-		CausedBy(members.Ref(at.node), checks.UnitRef(checks.UnitOfMeshService(at.service), at.node)).
-		WithRemedy(checks.RunOn(at.node, "systemctl list-units 'carbonio-*'").Repeatable())
-	for _, c := range all {
-		if service, is := c.maintenance(); is {
-			return maintained(services.Fail(v, at.String(), "%s is in maintenance mode", at), at, service, c)
+// judgeFailingInstance returns one finding for all the failing health checks of a service instance.
+func (s meshState) judgeFailingInstance(instance serviceInstance, failing []healthCheck) checks.Finding {
+	slices.SortStableFunc(failing, func(a, b healthCheck) int { return cmp.Compare(a.CheckID, b.CheckID) })
+	for _, check := range failing {
+		if serviceID, inMaintenance := check.maintenanceTarget(); inMaintenance {
+			return servicesCheck.Fail(s, instance.String(), "%s is in maintenance mode", instance).
+				Got("%s", cmp.Or(check.Notes, check.Output, "without a reason")).
+				Want("passing").
+				WithRemedy(endMaintenanceRemedy(instance.node, serviceID))
 		}
 	}
-	if at.service == patroni {
-		if strings.Contains(all[0].Output, ": 503 ") { // for some seconds in every failover
-			f = services.Warn(v, at.String(), "PostgreSQL on %s does not have the role with which Patroni last registered it", at.node).Got("%s", lines[0]).Want("passing")
+
+	newFinding, status := servicesCheck.Warn, failing[0].Status
+	if slices.ContainsFunc(failing, func(check healthCheck) bool { return check.Status == "critical" }) {
+		newFinding, status = servicesCheck.Fail, "critical"
+	}
+
+	lines := xslices.Map(failing, func(check healthCheck) string {
+		return strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(check.Name, check.CheckID), check.Status, check.Output))
+	})
+	finding := newFinding(s, instance.String(), "a health check of %s is in state %s", instance, status).
+		Got("%s", strings.Join(lines, "\n")).
+		Want("passing").
+		CausedBy(membersCheck.Ref(instance.node)).
+		CausedBy(checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)).
+		WithRemedy(checks.RunOn(instance.node, "systemctl list-units 'carbonio-*'").Repeatable())
+
+	if instance.service == patroniService {
+		// Patroni returns 503 for a few seconds during every failover, so this is only a warning.
+		if strings.Contains(failing[0].Output, ": 503 ") {
+			finding = servicesCheck.Warn(s, instance.String(),
+				"PostgreSQL on %s does not have the role with which Patroni last registered it", instance.node).
+				Got("%s", lines[0]).
+				Want("passing")
 		}
-		f = f.CausedBy(checks.PatroniRefs(at.node)...)
+		finding = finding.CausedBy(checks.PatroniRefs(instance.node)...)
 	}
-	if parent, ok := strings.CutSuffix(at.service, sidecar); ok && !slices.ContainsFunc(all, healthCheck.own) {
-		f = f.CausedBy(services.Ref(instance{parent, at.node}.String()))
+
+	service, isSidecar := strings.CutSuffix(instance.service, sidecarSuffix)
+	if isSidecar && xslices.All(failing, healthCheck.isSidecarAlias) {
+		finding = finding.CausedBy(servicesCheck.Ref(serviceInstance{service: service, node: instance.node}.String()))
 	}
-	if unit := unit(at.service); unit != "" {
-		f = f.WithRemedy(checks.RunOn(at.node, fmt.Sprintf("systemctl status %s\njournalctl -u %[1]s -n 50", unit)).Repeatable())
+
+	if unit := unitForService(instance.service); unit != "" {
+		command := fmt.Sprintf("systemctl status %s\njournalctl -u %[1]s -n 50", unit)
+		finding = finding.WithRemedy(checks.RunOn(instance.node, command).Repeatable())
 	}
-	return f
+	return finding
 }
 
-// maintained adds the reason of maintenance mode, and how to end it.
-func maintained(f checks.Finding, at instance, service string, c healthCheck) checks.Finding {
-	f = f.Got("%s", cmp.Or(c.Notes, c.Output, "without a reason")).Want("passing")
+// endMaintenanceRemedy returns the command that ends maintenance mode for a service, or for the whole node if
+// serviceID is empty.
+func endMaintenanceRemedy(node, serviceID string) checks.Remedy {
 	switch {
-	case service == "":
-		return f.WithRemedy(checks.RunOn(at.node, "consul maint -disable"))
-	case checks.IsShellSafe(service):
-		return f.WithRemedy(checks.RunOn(at.node, "consul maint -disable -service="+service))
+	case serviceID == "":
+		return checks.RunOn(node, "consul maint -disable")
+	case checks.IsShellSafe(serviceID):
+		return checks.RunOn(node, "consul maint -disable -service="+serviceID)
 	}
-	return f.WithRemedy(checks.RunOn(at.node, "consul maint     # lists what is in maintenance mode").Repeatable())
+	return checks.RunOn(node, "consul maint     # lists what is in maintenance mode").Repeatable()
 }
 
-// own reports whether a check is not an echo: the alias check of a sidecar fails
-// whenever that of its service does.
-func (c healthCheck) own() bool { return !strings.HasPrefix(c.Name, "Connect Sidecar Aliasing") }
+// isSidecarAlias reports whether this is a sidecar's alias check, which fails whenever the service's check does.
+func (c healthCheck) isSidecarAlias() bool {
+	return strings.HasPrefix(c.Name, "Connect Sidecar Aliasing")
+}
 
-// units are those with another name than their service. On Ubuntu 22.04 and RHEL 8
-// they belong to zmcontrol, and systemctl says so.
-var units = map[string]string{
+// irregularUnitsByService lists the systemd units that are not named after their Consul service. On Ubuntu 22.04 and
+// RHEL 8, zmcontrol manages Carbonio's services instead, and systemctl prints a note to that effect.
+var irregularUnitsByService = map[string]string{
 	"carbonio-mailbox": "carbonio-appserver.target",
 	"carbonio-mta":     "carbonio-mta.target",
 	"carbonio-proxy":   "carbonio-proxy.target",
-	patroni:            "patroni.service",
+	patroniService:     "patroni.service",
 }
 
-// unit is the systemd unit of a service, empty of one that is not Carbonio's; of a
-// node it is that of the agent.
-func unit(service string) string {
-	name, beside := strings.CutSuffix(service, sidecar)
+// unitForService returns the systemd unit of a Consul service, or "" if the service is not Carbonio's.
+// For an empty service name, which stands for the node itself, it returns the agent's unit.
+func unitForService(service string) string {
+	name, isSidecar := strings.CutSuffix(service, sidecarSuffix)
 	switch {
 	case service == "":
 		return "service-discover"
 	case !strings.HasPrefix(name, "carbonio-") || !checks.IsShellSafe(name):
 		return ""
-	case beside:
+	case isSidecar:
 		return name + "-sidecar.service"
 	}
-	return cmp.Or(units[name], name+".service")
+	return cmp.Or(irregularUnitsByService[name], name+".service")
 }
 
-// judgeSidecars finds services without a sidecar that have one on another node.
-func (v view) judgeSidecars() []checks.Finding {
-	runs := v.Services.Value.Runs
-	var out []checks.Finding
-	for _, name := range slices.Sorted(maps.Keys(runs)) {
-		beside := runs[name+sidecar]
-		for _, node := range slices.Sorted(slices.Values(runs[name])) {
-			if len(beside) == 0 || slices.Contains(beside, node) {
+// judgeMissingSidecars returns a warning for each instance without a sidecar whose service has one on another node.
+func (s meshState) judgeMissingSidecars() []checks.Finding {
+	nodesByService := s.Services.Value.NodesByService
+
+	var findings []checks.Finding
+	for _, service := range slices.Sorted(maps.Keys(nodesByService)) {
+		withSidecar := nodesByService[service+sidecarSuffix]
+		for _, memberName := range slices.Sorted(slices.Values(nodesByService[service])) {
+			if len(withSidecar) == 0 || slices.Contains(withSidecar, memberName) {
 				continue
 			}
-			at := instance{name + sidecar, v.node(node)}
-			f := services.Warn(v, at.String(), "%s has no sidecar on %s, but has one on other nodes", name, at.node).
-				Got("no sidecar").Want("%s%s", name, sidecar)
-			if unit := unit(at.service); unit != "" {
-				f = f.WithRemedy(checks.RunOn(at.node, "systemctl restart "+unit+"\npending-setups -a"))
+
+			sidecar := serviceInstance{service: service + sidecarSuffix, node: s.nodeOfMember(memberName)}
+			finding := servicesCheck.Warn(s, sidecar.String(),
+				"%s has no sidecar on %s, but has one on other nodes", service, sidecar.node).
+				Got("no sidecar").
+				Want("%s%s", service, sidecarSuffix)
+			if unit := unitForService(sidecar.service); unit != "" {
+				finding = finding.WithRemedy(checks.RunOn(sidecar.node, "systemctl restart "+unit+"\npending-setups -a"))
 			}
-			out = append(out, f)
+			findings = append(findings, finding)
 		}
 	}
-	return out
+	return findings
 }

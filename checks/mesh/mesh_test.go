@@ -41,30 +41,31 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// How much the mesh can lose, for those who add up: by vantage.
+// The judge returns one cluster for each vantage, from which other modules compute the failure tolerance.
 func TestClusters(t *testing.T) {
 	svc := []string{"svc1.example.com", "svc2.example.com", "svc3.example.com"}
 	mail := []string{"mail.example.com"}
 	mesh := func(able, unseen []string, needs int) checks.Cluster {
-		return checks.Cluster{Check: tolerance, Service: "mesh", Members: svc, Able: able, Unseen: unseen, Needs: needs}
+		return checks.Cluster{Check: toleranceCheck, Service: "mesh", Members: svc, Able: able, Unseen: unseen, Needs: needs}
 	}
 	for file, want := range map[string][]checks.Cluster{
 		"healthy":       {mesh(svc, nil, 2), mesh(svc, nil, 2)},
 		"server-dead":   {mesh(svc[:2], nil, 2)},
-		"no-leader":     {mesh(nil, nil, 2)}, // two are alive, and of no use
+		"no-leader":     {mesh(nil, nil, 2)}, // Two servers are alive, but useless without a leader.
 		"one-vote":      {mesh(svc[:1], nil, 1)},
-		"single-server": {{Check: tolerance, Service: "mesh", Members: mail, Able: mail, Needs: 1}},
+		"single-server": {{Check: toleranceCheck, Service: "mesh", Members: mail, Able: mail, Needs: 1}},
 		"agent-refuses": {mesh(nil, svc, 2)},
 		"agent-silent":  {mesh(nil, svc, 2)},
-		"tokens":        {mesh(svc, nil, 2), mesh(svc, nil, 2), mesh(nil, svc, 2)}, // the last one hides its members
+		"tokens":        {mesh(svc, nil, 2), mesh(svc, nil, 2), mesh(nil, svc, 2)}, // The last agent hides its members.
 		"no-inventory": {{
-			Check: tolerance, Service: "mesh", Needs: 3, // of four peers
+			Check: toleranceCheck, Service: "mesh", Needs: 3, // The mesh has four peers.
 			Members: []string{"server-svc1-example-com", "server-svc2-example-com", "server-svc3-example-com"},
 			Able:    []string{"server-svc1-example-com", "server-svc2-example-com", "server-svc3-example-com"},
 		}},
 	} {
 		c := checkstest.ReadCase(t, Module, file)
 		_, got := judge(c.Scope, checks.NewObservations(c.Seen))
+
 		for i := range got {
 			assert.Contains(t, c.Scope.Vantages, c.Scope.Vantage(got[i].Vantage), file)
 			for _, list := range []*[]string{&got[i].Members, &got[i].Able, &got[i].Unseen} {
@@ -81,8 +82,7 @@ func TestClusters(t *testing.T) {
 	}
 }
 
-// Who is cut off sees no leader, and does not say that the mesh has stopped for
-// those who see one.
+// A node that is cut off sees no leader. It must not report an outage if other nodes do see one.
 func TestCutOff(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "quorum-lost")
 	stopped := func() (n int) {
@@ -96,7 +96,7 @@ func TestCutOff(t *testing.T) {
 	}
 	require.Equal(t, 4, stopped(), "leader and tolerance of two nodes")
 	for _, o := range checkstest.ReadCase(t, Module, "healthy").Seen {
-		if o.Kind == agents.Kind && o.Vantage != c.Seen[0].Vantage {
+		if o.Kind == agentProbe.Kind && o.Vantage != c.Seen[0].Vantage {
 			c.Seen = append(c.Seen[:1:1], o)
 		}
 	}
@@ -104,9 +104,8 @@ func TestCutOff(t *testing.T) {
 	require.Zero(t, stopped())
 }
 
-// Without an inventory and without the members that the agent lists, which servers
-// there are is unknown, and so is how many the mesh needs.
-func TestClusterOfNobody(t *testing.T) {
+// Without an inventory and without a member list, the servers and the quorum are unknown, so no cluster is returned.
+func TestNoClusterWithoutKnownServers(t *testing.T) {
 	for _, name := range []string{"agent-silent", "tokens"} {
 		c := checkstest.ReadCase(t, Module, name)
 		c.Scope.Topology.Inventory = nil
@@ -119,7 +118,7 @@ func TestClusterOfNobody(t *testing.T) {
 
 func TestSetting(t *testing.T) {
 	for text, wrong := range map[string]string{`{}`: "", `{"file": "/root/mesh.token"}`: "", `{"env": "A", "file": "/b"}`: "want one of"} {
-		_, err := meshToken.Decode(checkstest.StrictDecoder([]byte(text)))
+		_, err := meshTokenSetting.Decode(checkstest.StrictDecoder([]byte(text)))
 		if wrong == "" {
 			require.NoError(t, err, text)
 		} else {
@@ -128,37 +127,40 @@ func TestSetting(t *testing.T) {
 	}
 }
 
-// A name that is not a plain word, as the network may give one, is in no command.
-func TestOddNames(t *testing.T) {
-	require.NotContains(t, view{servers: []server{"$(reboot)"}}.forceLeave("$(reboot)").String(), "reboot")
-	require.Empty(t, unit("carbonio-$(reboot)"))
+// A member or service name comes from the network. If it is not shell-safe, it must not appear in a remedy.
+func TestUnsafeNamesStayOutOfRemedies(t *testing.T) {
+	require.NotContains(t, meshState{servers: []serverName{"$(reboot)"}}.forceLeaveRemedy("$(reboot)").String(), "reboot")
+	require.Empty(t, unitForService("carbonio-$(reboot)"))
 }
 
-const secret = "11111111-2222-3333-4444-555555555555"
+const testAdminToken = "11111111-2222-3333-4444-555555555555"
 
-// filtered stands for an answer from which the agent says that it has left everything out.
-const filtered = "filtered"
+// filteredBody makes fakeConsul reply with an empty list and the header that marks it as filtered by ACLs.
+const filteredBody = "filtered"
 
-// A consul is an agent that answers with what it holds: a body, with status 200
-// unless it begins with another one. With guarded set, only who shows the token
-// sees it all.
-type consul struct {
-	mu      sync.Mutex
-	bodies  map[string]string
+// fakeConsul is a Consul agent with fixed replies. All of its maps are keyed by URL path.
+// A reply has status 200 unless its body starts with another status code.
+type fakeConsul struct {
+	mu     sync.Mutex
+	bodies map[string]string
+	// guarded marks the paths whose reply is filtered unless the request carries the administration token.
 	guarded map[string]bool
-	first   map[string]string // what is answered instead the first time
-	// withToken is what is answered instead to who shows the token.
+	// first holds replies that replace the normal reply once.
+	first map[string]string
+	// withToken holds replies that replace the normal reply if the request carries a token.
 	withToken map[string]string
-	asked     chan string // paths, and those with a token again with "+token"
+	// requests receives the path of each request, followed by " +token" if it carried a token.
+	requests chan string
 }
 
-func (c *consul) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	shown := r.Header.Get("X-Consul-Token")
-	asked := r.URL.Path
-	if shown != "" {
-		asked += " +token"
+func (c *fakeConsul) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	token := r.Header.Get("X-Consul-Token")
+	request := r.URL.Path
+	if token != "" {
+		request += " +token"
 	}
-	c.asked <- asked
+	c.requests <- request
+
 	body, ok := c.bodies[r.URL.Path]
 	c.mu.Lock()
 	if once := c.first[r.URL.Path]; once != "" {
@@ -166,19 +168,20 @@ func (c *consul) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		body = once
 	}
 	c.mu.Unlock()
-	if instead := c.withToken[r.URL.Path]; instead != "" && shown != "" {
+	if instead := c.withToken[r.URL.Path]; instead != "" && token != "" {
 		body = instead
 	}
+
 	switch {
 	case !ok:
 		http.NotFound(w, r)
-	case c.guarded[r.URL.Path] && shown != secret, body == filtered:
+	case c.guarded[r.URL.Path] && token != testAdminToken, body == filteredBody:
 		w.Header().Set("X-Consul-Results-Filtered-By-ACLs", "true")
 		_, _ = io.WriteString(w, "[]")
 	default:
 		var status int
 		if _, err := fmt.Sscanf(body, "%d ", &status); err == nil {
-			w.Header().Set("Location", "/elsewhere") // to be ignored
+			w.Header().Set("Location", "/elsewhere") // The client must not follow redirects.
 			w.WriteHeader(status)
 			_, body, _ = strings.Cut(body, " ")
 		}
@@ -186,8 +189,8 @@ func (c *consul) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// What a healthy mesh of three servers and an agent answers.
-var healthy = map[string]string{
+// healthyBodies holds the replies of an agent in a mesh of three servers and one client agent.
+var healthyBodies = map[string]string{
 	"/v1/status/leader": `"172.16.0.12:8300"`,
 	"/v1/status/peers":  `["172.16.0.11:8300","172.16.0.12:8300","172.16.0.13:8300"]`,
 	"/v1/agent/members": `[{"Name":"server-svc1-example-com","Addr":"172.16.0.11","Port":8301,"Tags":{"role":"consul","build":"1.13.9:","id":"f2"},"Status":1},
@@ -197,136 +200,136 @@ var healthy = map[string]string{
 	"/v1/operator/autopilot/health": `429 {"Healthy":false,"FailureTolerance":0,"Servers":[{"Name":"server-svc1-example-com","Address":"172.16.0.11:8300","SerfStatus":"alive","Version":"1.13.9","Leader":false,"LastContact":"262.089µs","Voter":true,"Healthy":true}]}`,
 }
 
-// with is the healthy mesh with some answers exchanged.
-func with(changes map[string]string) map[string]string {
-	out := map[string]string{}
-	for _, m := range []map[string]string{healthy, changes} {
-		maps.Copy(out, m)
-	}
-	return out
+// healthyBodiesWith returns healthyBodies with some replies replaced.
+func healthyBodiesWith(changes map[string]string) map[string]string {
+	bodies := maps.Clone(healthyBodies)
+	maps.Copy(bodies, changes)
+	return bodies
 }
 
-// observe looks at the agent and gives what was asked of it.
-func observe(t *testing.T, c *consul, ref platform.SecretRef) (report, []string) {
+// observeFakeConsul runs the agent probe against c, and returns the report and the requests that c received.
+func observeFakeConsul(t *testing.T, c *fakeConsul, ref platform.SecretRef) (agentReport, []string) {
 	t.Helper()
-	c.asked = make(chan string, 100)
+	c.requests = make(chan string, 100)
 	server := httptest.NewServer(c)
 	defer server.Close()
-	a, err := look(t, t.Context(), server.Listener.Addr().String(), ref)
+	a, err := observeListener(t, t.Context(), server.Listener.Addr().String(), ref)
 	require.NoError(t, err)
-	close(c.asked)
-	var asked []string
-	for path := range c.asked {
-		asked = append(asked, path)
+
+	close(c.requests)
+	var requests []string
+	for path := range c.requests {
+		requests = append(requests, path)
 	}
-	return a, asked
+	return a, requests
 }
 
-func look(t *testing.T, ctx context.Context, listener string, ref platform.SecretRef) (report, error) {
+func observeListener(t *testing.T, ctx context.Context, listener string, ref platform.SecretRef) (agentReport, error) {
 	t.Helper()
-	return lookAs(t, ctx, listener, "service-discover", ref)
+	return observeListenerOwnedBy(t, ctx, listener, "service-discover", ref)
 }
 
-// lookAs looks while a user listens.
-func lookAs(t *testing.T, ctx context.Context, listener, owner string, ref platform.SecretRef) (report, error) {
+// observeListenerOwnedBy runs the agent probe against a listener that belongs to the given user.
+func observeListenerOwnedBy(t *testing.T, ctx context.Context, listener, owner string, ref platform.SecretRef) (agentReport, error) {
 	t.Helper()
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	host := checks.Host{
 		Owner: func(net.Conn) (string, error) { return owner, nil },
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, to string) (net.Conn, error) {
-			require.Equal(t, address, to, "nobody else is to be asked")
+			require.Equal(t, agentAddress, to, "nobody else is to be asked")
 			return (&net.Dialer{}).DialContext(ctx, network, listener)
 		}},
-		Secret: func(platform.SecretRef) (string, error) { return secret, nil },
+		Secret: func(platform.SecretRef) (string, error) { return testAdminToken, nil },
 	}
+
 	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", ""))
-	meshToken.Set(scope.Settings, ref)
+	meshTokenSetting.Set(scope.Settings, ref)
 	targets, err := agentTargets(scope, host)
 	require.NoError(t, err)
 	return observeAgent(ctx, host, targets[0])
 }
 
-var configured = platform.SecretRef{Env: "MESH_TOKEN"}
+var configuredToken = platform.SecretRef{Env: "MESH_TOKEN"}
 
 func TestObserve(t *testing.T) {
-	a, asked := observe(t, &consul{bodies: healthy}, configured)
-	require.Equal(t, report{
-		Leader: answer[string]{Value: "172.16.0.12:8300"},
-		Peers:  answer[[]string]{Value: []string{"172.16.0.11:8300", "172.16.0.12:8300", "172.16.0.13:8300"}},
-		Members: answer[[]member]{Value: []member{
-			{"server-svc1-example-com", "172.16.0.11", alive, tags{"consul"}},
-			{"agent-mbox1-example-com", "172.16.0.21", failed, tags{"node"}},
+	a, requests := observeFakeConsul(t, &fakeConsul{bodies: healthyBodies}, configuredToken)
+	require.Equal(t, agentReport{
+		Leader: apiReply[string]{Value: "172.16.0.12:8300"},
+		Peers:  apiReply[[]string]{Value: []string{"172.16.0.11:8300", "172.16.0.12:8300", "172.16.0.13:8300"}},
+		Members: apiReply[[]gossipMember]{Value: []gossipMember{
+			{"server-svc1-example-com", "172.16.0.11", memberAlive, memberTags{"consul"}},
+			{"agent-mbox1-example-com", "172.16.0.21", memberFailed, memberTags{"node"}},
 		}},
-		Services: answer[serviceHealth]{Value: serviceHealth{
+		Services: apiReply[serviceHealth]{Value: serviceHealth{
 			Count: 2,
-			Bad: []healthCheck{{
+			Failing: []healthCheck{{
 				Node: "agent-mbox1-example-com", CheckID: "service:carbonio-mailbox", Name: "tcp", Status: "critical",
 				Output: "dial tcp 127.0.0.1:8080: connect: connection refused", ServiceName: "carbonio-mailbox",
 			}},
-			Runs: map[string][]string{"carbonio-mailbox": {"agent-mbox1-example-com"}},
+			NodesByService: map[string][]string{"carbonio-mailbox": {"agent-mbox1-example-com"}},
 		}},
-		Autopilot: answer[*autopilotHealth]{Value: &autopilotHealth{
+		Autopilot: apiReply[*autopilotHealth]{Value: &autopilotHealth{
 			Servers: []raftServer{{Address: "172.16.0.11:8300", SerfStatus: serfAlive, Voter: true, Healthy: true}},
 		}},
-		Token: credential{From: "$MESH_TOKEN"},
+		Token: tokenSource{From: "$MESH_TOKEN"},
 	}, a)
 	require.ElementsMatch(t, []string{
 		"/v1/status/leader", "/v1/status/peers", "/v1/agent/members +token", "/v1/health/state/any +token",
 		"/v1/operator/autopilot/health +token", "/v1/catalog/services",
-	}, asked, "the token is shown wherever something may be left out, and nothing is asked twice")
+	}, requests, "the token is shown wherever something may be left out, and nothing is asked twice")
 }
 
-// While the agent does not run, any user may listen in its place: he gets neither the token nor
-// a word, and what he would say counts for nothing.
-func TestObserveStranger(t *testing.T) {
-	c := &consul{bodies: healthy, asked: make(chan string, 100)}
+// While the agent is down, any user can listen on its port. The probe must send such a listener neither the token
+// nor any request.
+func TestObserveRejectsForeignListener(t *testing.T) {
+	c := &fakeConsul{bodies: healthyBodies, requests: make(chan string, 100)}
 	server := httptest.NewServer(c)
 	defer server.Close()
-	_, err := lookAs(t, t.Context(), server.Listener.Addr().String(), "nobody", configured)
+	_, err := observeListenerOwnedBy(t, t.Context(), server.Listener.Addr().String(), "nobody", configuredToken)
 	require.ErrorContains(t, err, "the user nobody listens on 127.0.0.1:8500, and not service-discover")
-	require.Empty(t, c.asked)
+	require.Empty(t, c.requests)
 }
 
-// Without a token an agent still tells what its own may see.
+// Without the administration token, the probe still gets the data that the agent's own token may read.
 func TestObserveWithoutToken(t *testing.T) {
-	a, asked := observe(t, &consul{bodies: healthy}, platform.SecretRef{})
-	require.True(t, a.Token.Elsewhere)
+	a, requests := observeFakeConsul(t, &fakeConsul{bodies: healthyBodies}, platform.SecretRef{})
+	require.True(t, a.Token.OnlyOnServers)
 	require.Nil(t, a.Autopilot.Value)
 	require.Len(t, a.Members.Value, 2)
-	require.NotContains(t, asked, "/v1/operator/autopilot/health")
+	require.NotContains(t, requests, "/v1/operator/autopilot/health")
 }
 
-// An agent that hides what its own token may not see has not said that there is
-// nothing: it is asked with the token, and without one nothing is known.
+// A list that is filtered by ACLs must not count as empty. The probe sends the administration token, and without
+// that token it records an error.
 func TestObserveHidden(t *testing.T) {
-	c := &consul{bodies: healthy, guarded: map[string]bool{"/v1/agent/members": true, "/v1/health/state/any": true}}
-	a, _ := observe(t, c, configured)
+	c := &fakeConsul{bodies: healthyBodies, guarded: map[string]bool{"/v1/agent/members": true, "/v1/health/state/any": true}}
+	a, _ := observeFakeConsul(t, c, configuredToken)
 	require.Len(t, a.Members.Value, 2)
 	require.Equal(t, 2, a.Services.Value.Count)
 
-	a, _ = observe(t, c, platform.SecretRef{})
-	require.Equal(t, why(errHidden), a.Members.Unseen)
-	require.Equal(t, why(errHidden), a.Services.Unseen)
+	a, _ = observeFakeConsul(t, c, platform.SecretRef{})
+	require.Equal(t, classifyAgentError(errFilteredByACL), a.Members.Err)
+	require.Equal(t, classifyAgentError(errFilteredByACL), a.Services.Err)
 
-	// Without any token an agent does not say that it hides.
-	a, _ = observe(t, &consul{bodies: with(map[string]string{"/v1/agent/members": "[]", "/v1/health/state/any": "[]"})}, platform.SecretRef{})
-	require.Equal(t, why(errHidden), a.Members.Unseen)
-	require.Equal(t, why(errHidden), a.Services.Unseen)
+	// An agent without any token does not mark its replies as filtered.
+	a, _ = observeFakeConsul(t, &fakeConsul{bodies: healthyBodiesWith(map[string]string{"/v1/agent/members": "[]", "/v1/health/state/any": "[]"})}, platform.SecretRef{})
+	require.Equal(t, classifyAgentError(errFilteredByACL), a.Members.Err)
+	require.Equal(t, classifyAgentError(errFilteredByACL), a.Services.Err)
 }
 
-// Where the administration token is not accepted, or sees nothing, the agent's own counts.
+// If the administration token is rejected or sees nothing, the probe falls back to the agent's own token.
 func TestObserveWrongToken(t *testing.T) {
 	for _, refusal := range []string{"403 ACL not found", "[]"} {
-		a, asked := observe(t, &consul{bodies: healthy, withToken: map[string]string{"/v1/agent/members": refusal, "/v1/health/state/any": refusal}}, configured)
+		a, requests := observeFakeConsul(t, &fakeConsul{bodies: healthyBodies, withToken: map[string]string{"/v1/agent/members": refusal, "/v1/health/state/any": refusal}}, configuredToken)
 		require.Len(t, a.Members.Value, 2)
 		require.Equal(t, 2, a.Services.Value.Count)
-		require.Subset(t, asked, []string{"/v1/agent/members +token", "/v1/agent/members"})
+		require.Subset(t, requests, []string{"/v1/agent/members +token", "/v1/agent/members"})
 	}
 }
 
-// What is about to change is looked at again: the leader, what a new leader knows of
-// the others' health, a server that has just come back.
-func TestObserveInMotion(t *testing.T) {
+// The probe repeats a query whose reply is about to change: during an election, while a new leader knows nobody's
+// health, and while a server that has just rejoined has no vote.
+func TestObserveRetriesWhileSettling(t *testing.T) {
 	ago := func(d time.Duration) string { return time.Now().Add(-d).Format(time.RFC3339Nano) }
 	server := func(voter, healthy bool, stable time.Duration) string {
 		return fmt.Sprintf(`{"Healthy":%t,"FailureTolerance":0,"Servers":[{"Address":"172.16.0.11:8300","SerfStatus":"alive","Voter":%[2]t,"Healthy":%[1]t,"StableSince":%[3]q}]}`, healthy, voter, ago(stable))
@@ -335,29 +338,29 @@ func TestObserveInMotion(t *testing.T) {
 		"no health yet": server(true, false, time.Hour), "no server yet": `{"Healthy":false,"Servers":[]}`, "no vote yet": server(false, true, 5*time.Second),
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := &consul{
-				bodies: with(map[string]string{autopilotPath: server(true, true, time.Hour)}),
+			c := &fakeConsul{
+				bodies: healthyBodiesWith(map[string]string{autopilotPath: server(true, true, time.Hour)}),
 				first:  map[string]string{autopilotPath: first, "/v1/status/leader": `""`},
 			}
-			a, asked := observe(t, c, configured)
+			a, requests := observeFakeConsul(t, c, configuredToken)
 			require.Equal(t, "172.16.0.12:8300", a.Leader.Value)
 			require.True(t, a.Autopilot.Value.Servers[0].Healthy && a.Autopilot.Value.Servers[0].Voter)
-			require.Len(t, asked, 8, "the leader and autopilot twice")
+			require.Len(t, requests, 8, "the leader and autopilot twice")
 		})
 	}
 	gone := &autopilotHealth{Servers: []raftServer{{SerfStatus: "failed"}, {SerfStatus: serfAlive, Healthy: true}}}
-	require.False(t, gone.moves(), "one that is gone, or has had no vote for long, is not waited for")
+	require.False(t, gone.isSettling(), "one that is gone, or has had no vote for long, is not waited for")
 }
 
-// Maintenance mode has a reason, and whether it is a node's or a service's.
+// The probe records the reason for maintenance mode, and whether it applies to a node or to a service.
 func TestObserveMaintenance(t *testing.T) {
-	a, _ := observe(t, &consul{bodies: with(map[string]string{"/v1/health/state/any": `[
+	a, _ := observeFakeConsul(t, &fakeConsul{bodies: healthyBodiesWith(map[string]string{"/v1/health/state/any": `[
 		{"Node":"agent-mbox1-example-com","CheckID":"_node_maintenance","Name":"Node Maintenance Mode","Status":"critical","Notes":"disk is being replaced\nsecond line"},
 		{"Node":"agent-mbox1-example-com","CheckID":"_service_maintenance:carbonio-files","Name":"Service Maintenance Mode","Status":"critical","Notes":"upgrade","ServiceName":"carbonio-files"},
-		{"Node":"agent-mbox1-example-com","CheckID":"other","Name":"other","Status":"critical","Notes":"not kept"}]`})}, configured)
+		{"Node":"agent-mbox1-example-com","CheckID":"other","Name":"other","Status":"critical","Notes":"not kept"}]`})}, configuredToken)
 	var notes []string
-	for _, k := range a.Services.Value.Bad {
-		service, is := k.maintenance()
+	for _, k := range a.Services.Value.Failing {
+		service, is := k.maintenanceTarget()
 		if !is {
 			service = "none"
 		}
@@ -366,116 +369,115 @@ func TestObserveMaintenance(t *testing.T) {
 	require.Equal(t, []string{": disk is being replaced", "carbonio-files: upgrade", "none: "}, notes)
 }
 
-// The mesh may run carbonio-check: what that found last time is no fault of today.
-func TestObserveOurselves(t *testing.T) {
-	a, _ := observe(t, &consul{bodies: with(map[string]string{"/v1/health/state/any": `[
-		{"Node":"agent-mbox1-example-com","CheckID":"carbonio-check","Name":"Carbonio","Status":"critical","ServiceName":"carbonio-check"}]`})}, configured)
+// Consul may run carbonio-check as a health check. The result of its last run must not count as a new fault.
+func TestObserveIgnoresOwnHealthCheck(t *testing.T) {
+	a, _ := observeFakeConsul(t, &fakeConsul{bodies: healthyBodiesWith(map[string]string{"/v1/health/state/any": `[
+		{"Node":"agent-mbox1-example-com","CheckID":"carbonio-check","Name":"Carbonio","Status":"critical","ServiceName":"carbonio-check"}]`})}, configuredToken)
 	require.Equal(t, 1, a.Services.Value.Count)
-	require.Empty(t, a.Services.Value.Bad)
+	require.Empty(t, a.Services.Value.Failing)
 }
 
-// Without a leader the questions that take seconds to fail are not asked.
+// Without a leader, the probe skips the requests that would take seconds to fail.
 func TestObserveNoLeader(t *testing.T) {
-	for said, want := range map[string]answer[string]{
+	for reply, want := range map[string]apiReply[string]{
 		`""`:                          {},
-		`500 No known Consul servers`: {Unseen: checks.ProbeError{Code: noServer, Words: "HTTP 500: No known Consul servers"}},
+		`500 No known Consul servers`: {Err: checks.ProbeError{Code: codeNoServer, Words: "HTTP 500: No known Consul servers"}},
 	} {
-		a, asked := observe(t, &consul{bodies: with(map[string]string{"/v1/status/leader": said})}, configured)
+		a, requests := observeFakeConsul(t, &fakeConsul{bodies: healthyBodiesWith(map[string]string{"/v1/status/leader": reply})}, configuredToken)
 		require.Equal(t, want, a.Leader)
 		require.Len(t, a.Members.Value, 2)
-		slices.Sort(asked)
-		require.Equal(t, []string{"/v1/agent/members +token", "/v1/status/leader", "/v1/status/peers"}, slices.Compact(asked))
+		slices.Sort(requests)
+		require.Equal(t, []string{"/v1/agent/members +token", "/v1/status/leader", "/v1/status/peers"}, slices.Compact(requests))
 	}
 }
 
-// An agent whose server has just died says so once, and asks another one next.
+// An agent whose server has just died returns one error, and then uses another server.
 func TestObserveServerDied(t *testing.T) {
 	const died = "500 rpc error getting client: failed to get conn: dial tcp 127.0.0.64:0->127.0.0.62:8300: connect: connection refused"
-	a, _ := observe(t, &consul{bodies: healthy, first: map[string]string{"/v1/status/leader": died}}, configured)
-	require.Equal(t, healthy["/v1/status/leader"], strconv.Quote(a.Leader.Value))
+	a, _ := observeFakeConsul(t, &fakeConsul{bodies: healthyBodies, first: map[string]string{"/v1/status/leader": died}}, configuredToken)
+	require.Equal(t, healthyBodies["/v1/status/leader"], strconv.Quote(a.Leader.Value))
 
-	a, asked := observe(t, &consul{bodies: with(map[string]string{"/v1/status/leader": died})}, configured)
-	require.Equal(t, noServer, a.Leader.Unseen.Code)
-	require.Contains(t, a.Leader.Unseen.Words, "failed to get conn")
-	require.NotContains(t, asked, "/v1/health/state/any")
+	a, requests := observeFakeConsul(t, &fakeConsul{bodies: healthyBodiesWith(map[string]string{"/v1/status/leader": died})}, configuredToken)
+	require.Equal(t, codeNoServer, a.Leader.Err.Code)
+	require.Contains(t, a.Leader.Err.Words, "failed to get conn")
+	require.NotContains(t, requests, "/v1/health/state/any")
 }
 
 func TestObserveRefusals(t *testing.T) {
-	a, _ := observe(t, &consul{bodies: with(map[string]string{
-		"/v1/operator/autopilot/health": "403 ACL not found, said " + secret + "\nsecond line",
+	a, _ := observeFakeConsul(t, &fakeConsul{bodies: healthyBodiesWith(map[string]string{
+		"/v1/operator/autopilot/health": "403 ACL not found, said " + testAdminToken + "\nsecond line",
 		"/v1/status/peers":              "302 elsewhere",
 		"/v1/agent/members":             "<html>",
 		"/v1/health/state/any":          "500 No cluster leader",
-	})}, configured)
-	require.Equal(t, checks.ProbeError{Code: forbidden, Words: "HTTP 403: ACL not found, said [redacted]"}, a.Autopilot.Unseen)
-	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "HTTP 302: elsewhere"}, a.Peers.Unseen)
+	})}, configuredToken)
+	require.Equal(t, checks.ProbeError{Code: codeForbidden, Words: "HTTP 403: ACL not found, said [redacted]"}, a.Autopilot.Err)
+	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "HTTP 302: elsewhere"}, a.Peers.Err)
 	require.Equal(t, checks.ProbeError{
 		Code:  checks.CodeOther,
 		Words: "/v1/agent/members?segment=_all: not an answer from Consul: it is not the expected JSON",
-	}, a.Members.Unseen)
-	require.Equal(t, checks.ProbeError{Code: noLeader, Words: "HTTP 500: No cluster leader"}, a.Services.Unseen)
+	}, a.Members.Err)
+	require.Equal(t, checks.ProbeError{Code: codeNoLeader, Words: "HTTP 500: No cluster leader"}, a.Services.Err)
 
-	a, _ = observe(t, &consul{bodies: with(map[string]string{"/v1/operator/autopilot/health": "403 Permission denied"})}, configured)
-	require.Equal(t, forbidden, a.Autopilot.Unseen.Code)
+	a, _ = observeFakeConsul(t, &fakeConsul{bodies: healthyBodiesWith(map[string]string{"/v1/operator/autopilot/health": "403 Permission denied"})}, configuredToken)
+	require.Equal(t, codeForbidden, a.Autopilot.Err.Code)
 }
 
-// Who reflects the token does not bring it, or a part of it, into what is kept: in
-// whatever answer, spelled in whatever way, whatever it is.
+// If a server echoes the token, no part of it may reach the observation, in any reply and with any escaping.
 func TestObserveReflected(t *testing.T) {
-	escaped := strings.ReplaceAll(secret, "-", `\u002d`)
-	long := strings.Repeat("x", 190) + secret // words are cut after 200 bytes
+	escaped := strings.ReplaceAll(testAdminToken, "-", `\u002d`)
+	long := strings.Repeat("x", 190) + testAdminToken // Error texts are truncated after 200 bytes.
 	for path, body := range map[string]string{
-		"/v1/status/leader":    `"` + secret + `"`,
+		"/v1/status/leader":    `"` + testAdminToken + `"`,
 		"/v1/status/peers":     `["` + escaped + `"]`,
 		"/v1/agent/members":    `[{"Name":"agent-` + escaped + `","Status":1}]`,
-		"/v1/health/state/any": `[{"Node":"` + secret + `","CheckID":"a","Status":"critical","Output":"` + long + `"}]`,
+		"/v1/health/state/any": `[{"Node":"` + testAdminToken + `","CheckID":"a","Status":"critical","Output":"` + long + `"}]`,
 		autopilotPath:          "500 " + long,
 	} {
-		a, _ := observe(t, &consul{bodies: with(map[string]string{path: body})}, configured)
+		a, _ := observeFakeConsul(t, &fakeConsul{bodies: healthyBodiesWith(map[string]string{path: body})}, configuredToken)
 		text, err := json.Marshal(a)
 		require.NoError(t, err)
-		require.NotContains(t, string(text), secret[:10], path)
+		require.NotContains(t, string(text), testAdminToken[:10], path)
 		require.Contains(t, string(text), "[redacted", path)
 	}
-	c := client{token: `quo"te<d`}
+	c := consulClient{token: `quo"te<d`}
 	kept := []string{`with quo"te<d in it`}
-	require.NoError(t, c.redact(&kept))
+	require.NoError(t, c.redactToken(&kept))
 	require.Equal(t, []string{"with [redacted] in it"}, kept)
 }
 
-// A few megabytes of nothing are not turned into gigabytes of it: what is above the
-// bounds is refused, and what is below them takes a hundred megabytes at most.
+// A few megabytes of empty objects must not expand to gigabytes. A list above the limits is rejected, and one below
+// them takes about a hundred megabytes at most.
 func TestSlowObserveMany(t *testing.T) {
 	for n, words := range map[int]string{1 << 20: "more than 200000 values", 90_000: "90000 entries, more than 5000"} {
 		many := "[" + strings.Repeat("{},", n-1) + "{}]"
-		bodies := with(map[string]string{"/v1/agent/members": many, "/v1/health/state/any": many, autopilotPath: `{"Servers":` + many + `}`})
-		var a report
+		bodies := healthyBodiesWith(map[string]string{"/v1/agent/members": many, "/v1/health/state/any": many, autopilotPath: `{"Servers":` + many + `}`})
+		var a agentReport
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		a, _ = observe(t, &consul{bodies: bodies}, configured)
+		a, _ = observeFakeConsul(t, &fakeConsul{bodies: bodies}, configuredToken)
 		runtime.ReadMemStats(&after)
 		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(300<<20))
-		require.Contains(t, a.Members.Unseen.Words, words)
-		require.False(t, a.Services.seen())
-		require.False(t, a.Autopilot.seen())
+		require.Contains(t, a.Members.Err.Words, words)
+		require.False(t, a.Services.succeeded())
+		require.False(t, a.Autopilot.succeeded())
 	}
 }
 
-func TestObserveNobody(t *testing.T) {
+func TestObserveConnectionRefused(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	a, err := look(t, t.Context(), l.Addr().String(), configured)
+	a, err := observeListener(t, t.Context(), l.Addr().String(), configuredToken)
 	require.NoError(t, err)
-	require.Equal(t, report{Contact: peer.Contact{State: peer.Refused}}, a)
+	require.Equal(t, agentReport{Contact: peer.Contact{State: peer.Refused}}, a)
 }
 
-// Who never ends, or speaks something else, costs no memory.
+// A reply that never ends, or is not HTTP, must not use unbounded memory.
 func TestObserveHostile(t *testing.T) {
 	for name, c := range map[string]struct {
-		say  string // before it says more of the same
-		more string
-		want string
+		start string
+		more  string // more is sent again and again after start.
+		want  string
 	}{
 		"endless body":   {"HTTP/1.1 200 OK\r\n\r\n\"", strings.Repeat("a", 64<<10), "larger than"},
 		"endless header": {"HTTP/1.1 200 OK\r\n", "X: " + strings.Repeat("a", 1<<10) + "\r\n", "header"},
@@ -485,28 +487,28 @@ func TestObserveHostile(t *testing.T) {
 			listener := checkstest.Serve(t, func(conn net.Conn) {
 				_, err := http.ReadRequest(bufio.NewReader(conn))
 				if err == nil {
-					_, err = io.WriteString(conn, c.say)
+					_, err = io.WriteString(conn, c.start)
 				}
 				for err == nil && c.more != "" {
 					_, err = io.WriteString(conn, c.more)
 				}
 				if c.more == "" {
-					_, _ = io.Copy(io.Discard, conn) // until it is hung up
+					_, _ = io.Copy(io.Discard, conn) // Wait until the client disconnects.
 				}
 			})
+
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()
 			if c.more != "" {
 				ctx = t.Context()
 			}
-			_, err := look(t, ctx, listener, configured)
+			_, err := observeListener(t, ctx, listener, configuredToken)
 			require.ErrorContains(t, err, c.want)
 		})
 	}
 }
 
-// The token of a mesh server: found with gpg, in files as the setup leaves them,
-// without anything being written.
+// On a mesh server, gpg decrypts the token from the files that the setup leaves, without writing anything.
 func TestTokenOfServer(t *testing.T) {
 	if _, err := exec.LookPath("gpg"); err != nil {
 		t.Skip("gpg is not installed")
@@ -515,35 +517,37 @@ func TestTokenOfServer(t *testing.T) {
 	require.NoError(t, err)
 	here, err := filepath.Abs("testdata/cluster-credentials.tar.gpg")
 	require.NoError(t, err)
+
 	key := filepath.Join(t.TempDir(), "password")
 	host := checks.Host{
 		Machine: checkstest.FakeMachine{},
-		Files:   checkstest.FakeFiles(map[string]string{passphrase[1:]: "x", credentials[1:]: "x"}),
+		Files:   checkstest.FakeFiles(map[string]string{passphrasePath[1:]: "x", credentialsPath[1:]: "x"}),
 		Run: func(ctx context.Context, name string, args ...string) (string, error) {
 			for i, a := range args {
-				args[i] = strings.NewReplacer(passphrase, key, credentials, here).Replace(a)
+				args[i] = strings.NewReplacer(passphrasePath, key, credentialsPath, here).Replace(a)
 			}
 			require.NotContains(t, args, "secretpass", "no secret in a command line")
 			return local.Run(ctx, name, args...)
 		},
 	}
+
 	require.NoError(t, os.WriteFile(key, []byte("secretpass"), 0o600))
-	got, said := findToken(t.Context(), host, ask{Server: true})
-	require.Equal(t, credential{From: credentials}, said)
-	require.Equal(t, secret, got)
+	got, reply := findAdminToken(t.Context(), host, agentParams{Server: true})
+	require.Equal(t, tokenSource{From: credentialsPath}, reply)
+	require.Equal(t, testAdminToken, got)
 
 	require.NoError(t, os.WriteFile(key, []byte("wrong"), 0o600))
-	got, said = findToken(t.Context(), host, ask{Server: true})
+	got, reply = findAdminToken(t.Context(), host, agentParams{Server: true})
 	require.Empty(t, got)
-	require.Contains(t, said.Unseen.Words, "gpg exited with status 2")
+	require.Contains(t, reply.Err.Words, "gpg exited with status 2")
 }
 
 func TestFindToken(t *testing.T) {
-	server := ask{Server: true}
-	none := func(words string) credential {
-		return credential{Unseen: checks.ProbeError{Code: checks.CodeOther, Words: words}}
+	server := agentParams{Server: true}
+	none := func(words string) tokenSource {
+		return tokenSource{Err: checks.ProbeError{Code: checks.CodeOther, Words: words}}
 	}
-	there := map[string]string{passphrase[1:]: "x", credentials[1:]: "x"}
+	there := map[string]string{passphrasePath[1:]: "x", credentialsPath[1:]: "x"}
 	archive := func(name, content string) string {
 		var b bytes.Buffer
 		w := tar.NewWriter(&b)
@@ -552,34 +556,35 @@ func TestFindToken(t *testing.T) {
 		require.NoError(t, errors.Join(err, w.Close()))
 		return b.String()
 	}
+
 	for name, c := range map[string]struct {
-		host checks.Host
-		ask  ask
-		want credential
+		host   checks.Host
+		params agentParams
+		want   tokenSource
 	}{
-		"an agent":            {checks.Host{}, ask{}, credential{Elsewhere: true}},
-		"not root":            {checks.Host{Machine: checkstest.FakeMachine{User: 1000}}, server, credential{Unseen: checks.ProbeError{Code: checks.CodePermissionDenied, Words: "permission denied: only root can read " + passphrase}}},
-		"no file":             {checks.Host{Files: checkstest.FakeFiles(nil)}, server, none(passphrase + " does not exist")},
+		"an agent":            {checks.Host{}, agentParams{}, tokenSource{OnlyOnServers: true}},
+		"not root":            {checks.Host{Machine: checkstest.FakeMachine{User: 1000}}, server, tokenSource{Err: checks.ProbeError{Code: checks.CodePermissionDenied, Words: "permission denied: only root can read " + passphrasePath}}},
+		"no file":             {checks.Host{Files: checkstest.FakeFiles(nil)}, server, none(passphrasePath + " does not exist")},
 		"no gpg":              {checks.Host{Files: checkstest.FakeFiles(there), Run: checkstest.FakeCommands(nil)}, server, none("gpg: file does not exist")},
-		"not an archive":      {gives(there, "nonsense"), server, none(credentials + " is not an archive")},
-		"another archive":     {gives(there, archive("other.json", "{}")), server, none(secretFile + " is not in " + credentials)},
-		"no secret":           {gives(there, archive(secretFile, "{}")), server, none(secretFile + " in " + credentials + " holds no SecretID")},
-		"a header of its own": {gives(there, archive(secretFile, `{"SecretID":"a\r\nHost: b"}`)), server, none(secretFile + " in " + credentials + " holds no SecretID")},
-		"as it should be":     {gives(there, archive("./"+secretFile, `{"SecretID":"`+secret+`"}`)), server, credential{From: credentials}},
-		"configured, unset":   {checks.Host{Secret: func(platform.SecretRef) (string, error) { return "", errors.New("not set") }}, ask{Token: platform.SecretRef{Env: "X"}, Server: true}, none("not set")},
-		"configured first":    {checks.Host{Secret: func(platform.SecretRef) (string, error) { return secret, nil }}, ask{Token: platform.SecretRef{File: "/root/t"}, Server: true}, credential{From: "/root/t"}},
+		"not an archive":      {hostWithGPGOutput(there, "nonsense"), server, none(credentialsPath + " is not an archive")},
+		"another archive":     {hostWithGPGOutput(there, archive("other.json", "{}")), server, none(aclSecretFileName + " is not in " + credentialsPath)},
+		"no secret":           {hostWithGPGOutput(there, archive(aclSecretFileName, "{}")), server, none(aclSecretFileName + " in " + credentialsPath + " holds no SecretID")},
+		"a header of its own": {hostWithGPGOutput(there, archive(aclSecretFileName, `{"SecretID":"a\r\nHost: b"}`)), server, none(aclSecretFileName + " in " + credentialsPath + " holds no SecretID")},
+		"as it should be":     {hostWithGPGOutput(there, archive("./"+aclSecretFileName, `{"SecretID":"`+testAdminToken+`"}`)), server, tokenSource{From: credentialsPath}},
+		"configured, unset":   {checks.Host{Secret: func(platform.SecretRef) (string, error) { return "", errors.New("not set") }}, agentParams{Token: platform.SecretRef{Env: "X"}, Server: true}, none("not set")},
+		"configured first":    {checks.Host{Secret: func(platform.SecretRef) (string, error) { return testAdminToken, nil }}, agentParams{Token: platform.SecretRef{File: "/root/t"}, Server: true}, tokenSource{From: "/root/t"}},
 	} {
 		if c.host.Machine == nil {
 			c.host.Machine = checkstest.FakeMachine{}
 		}
-		got, said := findToken(t.Context(), c.host, c.ask)
-		assert.Equal(t, c.want, said, name)
-		assert.Equal(t, c.want.From != "", got == secret, name)
+		got, reply := findAdminToken(t.Context(), c.host, c.params)
+		assert.Equal(t, c.want, reply, name)
+		assert.Equal(t, c.want.From != "", got == testAdminToken, name)
 	}
 }
 
-// gives is a host whose gpg prints this.
-func gives(files map[string]string, printed string) checks.Host {
+// hostWithGPGOutput returns a host with the given files, on which gpg prints the given text.
+func hostWithGPGOutput(files map[string]string, printed string) checks.Host {
 	return checks.Host{
 		Files: checkstest.FakeFiles(files),
 		Run:   func(context.Context, string, ...string) (string, error) { return printed, nil },
@@ -607,40 +612,41 @@ func TestObserveNode(t *testing.T) {
 		}),
 	}
 	scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", platform.Mesh))
-	lost, err := seen(t, journals, scope, host)
+
+	lost, err := observeOnlyTarget(t, journalProbe, scope, host)
 	require.NoError(t, err)
-	require.Equal(t, losses{"agent-mbox1-example-com": 2}, lost)
-	got, err := seen(t, directory, scope, host)
+	require.Equal(t, memberFailureCounts{"agent-mbox1-example-com": 2}, lost)
+	got, err := observeOnlyTarget(t, ldapProbe, scope, host)
 	require.NoError(t, err)
 	require.Equal(t, []string{"stats", "service-discover"}, got)
-	got, err = seen(t, setups, scope, host)
+	got, err = observeOnlyTarget(t, pendingSetupsProbe, scope, host)
 	require.NoError(t, err)
 	require.Equal(t, []string{"carbonio-files.sh"}, got)
 
 	host.Machine, host.Files = checkstest.FakeMachine{User: 1000}, checkstest.FakeFiles(nil)
-	_, err = seen(t, journals, scope, host)
+	_, err = observeOnlyTarget(t, journalProbe, scope, host)
 	require.ErrorIs(t, err, fs.ErrPermission)
-	_, err = seen(t, directory, scope, host)
+	_, err = observeOnlyTarget(t, ldapProbe, scope, host)
 	require.ErrorIs(t, err, fs.ErrNotExist, "no local configuration")
-	got, err = seen(t, setups, scope, host)
+	got, err = observeOnlyTarget(t, pendingSetupsProbe, scope, host)
 	require.NoError(t, err)
 	require.Empty(t, got, "no folder, nothing that waits")
 }
 
-// seen is what a look sees of the one thing that it looks at.
-func seen[Ask, T any](t *testing.T, look *checks.Probe[Ask, T], scope checks.Scope, host checks.Host) (T, error) {
+// observeOnlyTarget runs a probe that must have exactly one target, and returns its data.
+func observeOnlyTarget[Params, T any](t *testing.T, probe *checks.Probe[Params, T], scope checks.Scope, host checks.Host) (T, error) {
 	t.Helper()
-	targets, err := look.Targets(scope, host)
+	targets, err := probe.Targets(scope, host)
 	require.NoError(t, err)
 	require.Len(t, targets, 1)
 	require.Equal(t, "svc1.example.com", targets[0].Node)
-	return look.Observe(t.Context(), host, targets[0])
+	return probe.Observe(t.Context(), host, targets[0])
 }
 
 func FuzzSecretID(f *testing.F) {
 	f.Add([]byte("consul-acl-secret.json"))
 	f.Fuzz(func(t *testing.T, archive []byte) {
-		s, err := secretID(bytes.NewReader(archive))
+		s, err := extractSecretID(bytes.NewReader(archive))
 		require.Equal(t, err != nil, s == "")
 	})
 }

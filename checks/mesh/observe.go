@@ -12,272 +12,230 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
 )
 
-// A report is what the agent of a node reports.
-type report struct {
-	// Contact is set when nothing listens or responds; the rest is empty then.
-	Contact   peer.Contact             `json:"contact,omitzero"`
-	Leader    answer[string]           `json:"leader,omitzero"` // "172.16.0.12:8300"; "" means none
-	Peers     answer[[]string]         `json:"peers,omitzero"`
-	Members   answer[[]member]         `json:"members,omitzero"`
-	Services  answer[serviceHealth]    `json:"services,omitzero"`
-	Autopilot answer[*autopilotHealth] `json:"autopilot,omitzero"` // nil: not asked, for want of a token or a leader
-	Token     credential               `json:"token,omitzero"`
-	// Disowned: the mesh does not know the agent's own token.
-	Disowned bool `json:"disowned,omitempty"`
-}
-
-// An answer is the value asked for, or why there is none.
-type answer[T any] struct {
-	Value  T                 `json:"value,omitempty"`
-	Unseen checks.ProbeError `json:"unseen,omitzero"`
-}
-
-func (a answer[T]) seen() bool { return a.Unseen == checks.ProbeError{} }
-
-// A member is a node in the gossip pool.
-type member struct {
-	Name   string `json:"Name"` // "server-svc1-example-com"
-	Addr   string `json:"Addr"`
-	Status int    `json:"Status"`
-	Tags   tags   `json:"Tags"`
-}
-
-type tags struct {
-	Role string `json:"role"` // "consul" of a server, "node" of an agent
-}
-
-// Status of a member.
+// These limits bound the size of an observation. They are high enough for a mesh of more than a thousand nodes.
 const (
-	alive   = 1
-	leaving = 2
-	left    = 3
-	failed  = 4
+	maxMembers      = 5_000
+	maxHealthChecks = 50_000
+	maxServers      = 100
 )
 
-// autopilotHealth is the mesh's own view of its servers.
-type autopilotHealth struct {
-	Healthy          bool         `json:"Healthy"`
-	FailureTolerance int          `json:"FailureTolerance"`
-	Servers          []raftServer `json:"Servers"`
+// selfMonitoringService is the Consul service whose health check runs carbonio-check (packaging/monitoring/consul.hcl).
+// It is ignored, because reporting it as critical would keep it critical for ever.
+const selfMonitoringService = "carbonio-check"
+
+// errAgentSilent means that the agent does not even reply to a request that involves no server.
+var errAgentSilent = errors.New("the agent does not respond")
+
+// agentParams tells the agent probe where to find the administration token.
+type agentParams struct {
+	// Token is the setting logins.mesh_token.
+	Token platform.SecretRef `json:"token,omitzero"`
+	// Server is set if the node is a mesh server, which holds the token in its credentials file.
+	Server bool `json:"server,omitempty"`
 }
 
-type raftServer struct {
-	Address    string `json:"Address"`
-	SerfStatus string `json:"SerfStatus,omitempty"` // "alive"
-	Voter      bool   `json:"Voter"`
-	Healthy    bool   `json:"Healthy"`
-	// StableSince is when it last became healthy, or stopped being so; Joining that
-	// this was less than [joining] before the look, by the clock of this node.
-	StableSince time.Time `json:"StableSince,omitzero"`
-	Joining     bool      `json:"joining,omitempty"`
+// agentTargets returns the local agent as the only target.
+func agentTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[agentParams], error) {
+	self := scope.Self().Node
+	return []checks.Target[agentParams]{{
+		Name:    agentAddress,
+		Node:    self,
+		Address: agentAddress,
+		Ask:     agentParams{Token: meshTokenSetting.Value(scope), Server: scope.Node(self).Has(platform.Mesh)},
+	}}, nil
 }
 
-// joining is how long a server may be without a vote after it came back: autopilot
-// gives it one when it has been stable for ten seconds (ServerStabilizationTime), and
-// looks every two.
-const joining = 30 * time.Second
+// observeAgent queries the local Consul agent and returns its replies. If there is no leader, it skips the requests
+// that need one, because each would take seconds to fail.
+func observeAgent(ctx context.Context, host checks.Host, target checks.Target[agentParams]) (agentReport, error) {
+	network := peer.LocalServiceNetwork(host, "service-discover")
+	client := consulClient{HTTPClient: peer.NewHTTPClient(network, maxReplyBytes, requestTimeout)}
+	defer client.Close()
 
-// moves says whether what autopilot reports is about to change: it knows no health for
-// about two seconds after a change of leader, and a server that has come back has no
-// vote yet.
-func (a *autopilotHealth) moves() bool {
-	return a != nil && (len(a.Servers) == 0 || slices.ContainsFunc(a.Servers, func(s raftServer) bool {
-		return s.SerfStatus == serfAlive && !s.Healthy || s.Joining && !s.Voter
-	}))
-}
+	var report agentReport
+	client.token, report.Token = findAdminToken(ctx, host, target.Ask)
 
-const serfAlive = "alive"
-
-type serviceHealth struct {
-	Count int           `json:"count"` // of all checks
-	Bad   []healthCheck `json:"bad,omitempty"`
-	// Runs lists the nodes of each service.
-	Runs map[string][]string `json:"runs,omitempty"`
-}
-
-type healthCheck struct {
-	Node        string `json:"Node"`
-	CheckID     string `json:"CheckID"`
-	Name        string `json:"Name"`
-	Status      string `json:"Status"`
-	Output      string `json:"Output,omitempty"`
-	ServiceName string `json:"ServiceName,omitempty"` // empty: a check on the node itself
-	Notes       string `json:"Notes,omitempty"`       // of maintenance: its reason
-}
-
-// observeAgent asks for the leader, and for what an agent knows by itself. Without a leader,
-// requests that need it take seconds to fail, and are not made. What is in motion is looked
-// at again.
-func observeAgent(ctx context.Context, host checks.Host, t checks.Target[ask]) (report, error) {
-	c := client{HTTPClient: peer.NewHTTPClient(peer.LocalServiceNetwork(host, "service-discover"), maxBody, requestTimeout)}
-	defer c.Close()
-	var out report
-	c.token, out.Token = findToken(ctx, host, t.Ask)
-	var all sync.WaitGroup
-	defer all.Wait()
-	all.Go(func() {
-		if out.Peers = question[[]string](ctx, c.status, "/v1/status/peers"); len(out.Peers.Value) > mostServers {
-			out.Peers = answer[[]string]{Unseen: tooMany(len(out.Peers.Value), mostServers)}
-		}
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	requests.Go(func() { report.Peers = fetchPeers(ctx, client) })
+	requests.Go(func() {
+		report.Members = fetchList[gossipMember](ctx, client, "/v1/agent/members?segment=_all", maxMembers)
 	})
-	all.Go(func() { out.Members = list[member](ctx, c, "/v1/agent/members?segment=_all", mostMembers) })
+
 	var err error
-	out.Leader, err = askLeader(ctx, c)
+	report.Leader, err = fetchLeader(ctx, client)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return report{Contact: peer.Contact{State: peer.Refused}}, nil
-	case errors.Is(err, errMute):
-		return report{Contact: peer.Contact{State: peer.AcceptsButSilent}}, nil
+		return agentReport{Contact: peer.Contact{State: peer.Refused}}, nil
+	case errors.Is(err, errAgentSilent):
+		return agentReport{Contact: peer.Contact{State: peer.AcceptsButSilent}}, nil
 	case err != nil:
-		return report{}, err
+		return agentReport{}, err
 	}
-	if out.Leader.Value != "" {
-		all.Go(func() { out.Services = askServices(ctx, c) })
-		all.Go(func() { out.Disowned = disowned(ctx, c) })
-		if c.token != "" {
-			all.Go(func() { out.Autopilot = askAutopilot(ctx, c) })
+
+	if report.Leader.Value != "" {
+		requests.Go(func() { report.Services = fetchServiceHealth(ctx, client) })
+		requests.Go(func() { report.AgentTokenUnknown = isAgentTokenUnknown(ctx, client) })
+		if client.token != "" {
+			requests.Go(func() { report.Autopilot = fetchAutopilot(ctx, client) })
 		}
 	}
-	all.Wait()
-	if out.Services.Unseen.Code == checks.CodeTimeout { // as when the leader was lost meanwhile
-		if now := question[string](ctx, c.status, leaderPath); now.seen() {
-			out.Leader = now
+	requests.Wait()
+
+	// A timeout may mean that the leader was lost in the meantime, so query the leader again.
+	if report.Services.Err.Code == checks.CodeTimeout {
+		if leader := fetchValue[string](ctx, client.getWithoutToken, leaderPath); leader.succeeded() {
+			report.Leader = leader
 		}
 	}
-	return out, nil
+	return report, nil
 }
 
-// errMute means that the agent does not even answer what needs no server.
-var errMute = errors.New("the agent does not respond")
-
-// askLeader waits a while for an election. A request that hangs is made once more: the agent
-// may have passed it to a server that has just been lost.
-func askLeader(ctx context.Context, c client) (out answer[string], err error) {
-	ask := func() error {
-		half, cancel := checks.WithTimeFraction(ctx, 0.5)
+// fetchLeader returns the leader's address, and waits a while if an election is in progress. It repeats a request
+// that hangs once, because the agent may have forwarded it to a server that has just died.
+func fetchLeader(ctx context.Context, client consulClient) (apiReply[string], error) {
+	var leader apiReply[string]
+	request := func() error {
+		requestCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
 		defer cancel()
-		return c.status(half, leaderPath, &out.Value)
+		return client.getWithoutToken(requestCtx, leaderPath, &leader.Value)
 	}
-	hangs := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil }
-	electing, cancel := checks.WithTimeFraction(ctx, 0.3)
+	isHang := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil }
+
+	electionCtx, cancel := checks.WithTimeFraction(ctx, 0.3)
 	defer cancel()
-	for err = ask(); err == nil && out.Value == "" && checks.WaitBeforeRetry(electing); {
-		err = ask()
+
+	err := request()
+	for err == nil && leader.Value == "" && checks.WaitBeforeRetry(electionCtx) {
+		err = request()
 	}
-	if hangs(err) {
-		err = ask()
+	if isHang(err) {
+		err = request()
 	}
-	if no, refused := errors.AsType[*refusal](err); refused {
-		return answer[string]{Unseen: no.Unseen}, nil
-	} else if !hangs(err) {
-		return out, err
+
+	if agentErr, ok := errors.AsType[*agentError](err); ok {
+		return apiReply[string]{Err: agentErr.Reason}, nil
 	}
-	half, cancel := checks.WithTimeFraction(ctx, 0.5)
+	if !isHang(err) {
+		return leader, err
+	}
+
+	// The agent serves "/" by itself, so this request tells a hung agent from hung servers.
+	rootCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
-	if _, err = c.Get(half, "http://"+address+"/", nil); hangs(err) {
-		return out, errMute
+	if _, err = client.Get(rootCtx, "http://"+agentAddress+"/", nil); isHang(err) {
+		return leader, errAgentSilent
 	}
-	return answer[string]{Unseen: checks.ProbeError{Code: checks.CodeTimeout}}, err
+	return apiReply[string]{Err: checks.ProbeError{Code: checks.CodeTimeout}}, err
 }
 
-// disowned says whether the leader does not know the token that the agent uses for who shows none.
-func disowned(ctx context.Context, c client) bool {
-	no := why(c.once(ctx, "/v1/catalog/services", "", new(struct{})))
-	return no.Code == forbidden && strings.Contains(no.Words, "ACL not found")
+// fetchPeers returns the Raft addresses of the servers.
+func fetchPeers(ctx context.Context, client consulClient) apiReply[[]string] {
+	peers := fetchValue[[]string](ctx, client.getWithoutToken, "/v1/status/peers")
+	if len(peers.Value) > maxServers {
+		return apiReply[[]string]{Err: tooManyEntriesError(len(peers.Value), maxServers)}
+	}
+	return peers
 }
 
-// askAutopilot asks again while what it reports is about to change, for half of the
-// time.
-func askAutopilot(ctx context.Context, c client) answer[*autopilotHealth] {
-	half, cancel := checks.WithTimeFraction(ctx, 0.5)
+// isAgentTokenUnknown reports whether the leader rejects the default token, which the agent adds to any request
+// that has no token of its own.
+func isAgentTokenUnknown(ctx context.Context, client consulClient) bool {
+	requestErr := classifyAgentError(client.getOnce(ctx, "/v1/catalog/services", "", new(struct{})))
+	return requestErr.Code == codeForbidden && strings.Contains(requestErr.Words, "ACL not found")
+}
+
+// fetchAutopilot returns autopilot's report. While that is still settling, it retries for half of the time left.
+func fetchAutopilot(ctx context.Context, client consulClient) apiReply[*autopilotHealth] {
+	retryCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
+
 	for {
-		out := question[*autopilotHealth](ctx, c.operator, autopilotPath)
-		if a := out.Value; a != nil && len(a.Servers) > mostServers {
-			return answer[*autopilotHealth]{Unseen: tooMany(len(a.Servers), mostServers)}
-		} else if a != nil {
-			for i, s := range a.Servers {
-				a.Servers[i].Joining = time.Since(s.StableSince).Abs() < joining
-			}
+		reply := fetchValue[*autopilotHealth](ctx, client.getAsAdmin, autopilotPath)
+		health := reply.Value
+		if health == nil {
+			return reply
 		}
-		if !out.Value.moves() || !checks.WaitBeforeRetry(half) {
-			return out
+		if len(health.Servers) > maxServers {
+			return apiReply[*autopilotHealth]{Err: tooManyEntriesError(len(health.Servers), maxServers)}
 		}
-	}
-}
 
-func question[T any](ctx context.Context, get func(context.Context, string, any) error, path string) (out answer[T]) {
-	if err := get(ctx, path, &out.Value); err != nil {
-		return answer[T]{Unseen: why(err)}
-	}
-	return out
-}
-
-// What a report may hold, and a judge has to read: more than a thousand nodes have.
-const (
-	mostMembers = 5_000
-	mostChecks  = 50_000
-	mostServers = 100
-)
-
-func tooMany(n, most int) checks.ProbeError {
-	return checks.ProbeError{Code: checks.CodeTooLarge, Words: fmt.Sprintf("%d entries, more than %d", n, most)}
-}
-
-// list asks for a list that cannot be empty, since every agent is a member and has
-// a health check. Where neither we nor the agent have a token, things are left out without a word.
-func list[T any](ctx context.Context, c client, path string, most int) answer[[]T] {
-	var out answer[[]T]
-	err := c.read(ctx, path, &out.Value, func() bool { return len(out.Value) > 0 })
-	if err == nil && len(out.Value) > most {
-		return answer[[]T]{Unseen: tooMany(len(out.Value), most)}
-	}
-	if err != nil {
-		return answer[[]T]{Unseen: why(err)}
-	}
-	return out
-}
-
-// self is the service whose check runs us (packaging/monitoring/consul.hcl). It repeats what we found, so
-// that to find it critical would keep it critical for ever.
-const self = "carbonio-check"
-
-// askServices reads the state of all checks: a list of the critical ones would be
-// empty both when all is well and when nothing may be read.
-func askServices(ctx context.Context, c client) answer[serviceHealth] {
-	wide := *c.HTTPClient
-	wide.Max, c.HTTPClient = maxHealth, &wide
-	all := list[healthCheck](ctx, c, healthPath, mostChecks)
-	if !all.seen() {
-		return answer[serviceHealth]{Unseen: all.Unseen}
-	}
-	out := serviceHealth{Count: len(all.Value), Runs: map[string][]string{}}
-	for _, k := range all.Value {
-		if k.ServiceName != "" && !slices.Contains(out.Runs[k.ServiceName], k.Node) {
-			out.Runs[k.ServiceName] = append(out.Runs[k.ServiceName], k.Node)
+		for i, server := range health.Servers {
+			health.Servers[i].Joining = time.Since(server.StableSince).Abs() < maxVoteDelay
 		}
-		if k.Status != "passing" && k.ServiceName != self {
-			k.Output = peer.HTTPResponse{Body: []byte(k.Output)}.ErrorText()
-			k.Notes = peer.HTTPResponse{Body: []byte(k.Notes)}.ErrorText()
-			if _, maintained := k.maintenance(); !maintained {
-				k.Notes = ""
-			}
-			out.Bad = append(out.Bad, k)
+		if !health.isSettling() || !checks.WaitBeforeRetry(retryCtx) {
+			return reply
 		}
 	}
-	if len(out.Runs) == 0 && c.restricted(ctx) {
-		return answer[serviceHealth]{Unseen: why(errHidden)}
-	}
-	return answer[serviceHealth]{Value: out}
 }
 
-// maintenance says whether the check is the one that Consul adds in maintenance mode,
-// and for which service; empty for a whole node.
-func (k healthCheck) maintenance() (service string, is bool) {
-	if k.CheckID == "_node_maintenance" {
-		return "", true
+// fetchServiceHealth returns a summary of the health checks. It reads all of them, because a list of only the
+// critical ones is empty both when all is well and when the token may read nothing.
+func fetchServiceHealth(ctx context.Context, client consulClient) apiReply[serviceHealth] {
+	// Raise the size limit on a copy, because other requests are using the HTTP client concurrently.
+	httpClient := *client.HTTPClient
+	httpClient.Max = maxHealthReplyBytes
+	client.HTTPClient = &httpClient
+
+	reply := fetchList[healthCheck](ctx, client, healthPath, maxHealthChecks)
+	if !reply.succeeded() {
+		return apiReply[serviceHealth]{Err: reply.Err}
 	}
-	return strings.CutPrefix(k.CheckID, "_service_maintenance:")
+
+	health := summarizeHealthChecks(reply.Value)
+	if len(health.NodesByService) == 0 && client.isHealthFilteredForAdmin(ctx) {
+		return apiReply[serviceHealth]{Err: classifyAgentError(errFilteredByACL)}
+	}
+	return apiReply[serviceHealth]{Value: health}
+}
+
+// summarizeHealthChecks returns the nodes of each service, and the failing checks with their texts shortened.
+func summarizeHealthChecks(healthChecks []healthCheck) serviceHealth {
+	health := serviceHealth{Count: len(healthChecks), NodesByService: map[string][]string{}}
+	for _, check := range healthChecks {
+		service := check.ServiceName
+		if service != "" && !slices.Contains(health.NodesByService[service], check.Node) {
+			health.NodesByService[service] = append(health.NodesByService[service], check.Node)
+		}
+		if check.Status == "passing" || service == selfMonitoringService {
+			continue
+		}
+
+		check.Output = peer.HTTPResponse{Body: []byte(check.Output)}.ErrorText()
+		check.Notes = peer.HTTPResponse{Body: []byte(check.Notes)}.ErrorText()
+		if _, inMaintenance := check.maintenanceTarget(); !inMaintenance {
+			check.Notes = ""
+		}
+		health.Failing = append(health.Failing, check)
+	}
+	return health
+}
+
+// fetchValue requests path with the given method of consulClient, and returns the decoded value or the error.
+func fetchValue[T any](ctx context.Context, get func(context.Context, string, any) error, path string) apiReply[T] {
+	var value T
+	if err := get(ctx, path, &value); err != nil {
+		return apiReply[T]{Err: classifyAgentError(err)}
+	}
+	return apiReply[T]{Value: value}
+}
+
+// fetchList returns the members or the health checks. Every agent is a member and has a health check, so an empty
+// list is an error: Consul filters a list silently if neither the probe nor the agent has a token.
+func fetchList[T any](ctx context.Context, client consulClient, path string, limit int) apiReply[[]T] {
+	var list []T
+	if err := client.getUnfiltered(ctx, path, &list, func() bool { return len(list) > 0 }); err != nil {
+		return apiReply[[]T]{Err: classifyAgentError(err)}
+	}
+	if len(list) > limit {
+		return apiReply[[]T]{Err: tooManyEntriesError(len(list), limit)}
+	}
+	return apiReply[[]T]{Value: list}
+}
+
+func tooManyEntriesError(count, limit int) checks.ProbeError {
+	return checks.ProbeError{Code: checks.CodeTooLarge, Words: fmt.Sprintf("%d entries, more than %d", count, limit)}
 }

@@ -11,9 +11,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// The daemon starts only where the directory agrees with the role in its unit.
-func TestListingInTheDirectory(t *testing.T) {
-	only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{ldap}, Judge: judge}
+// service-discover starts only if LDAP agrees with the role in its systemd unit.
+func TestLDAPMustMatchDaemonRole(t *testing.T) {
+	only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{ldapCheck}, Judge: judge}
 	for _, c := range []struct {
 		in           platform.Component
 		unit, listed string
@@ -23,7 +23,7 @@ func TestListingInTheDirectory(t *testing.T) {
 		{platform.MTA, "agent", "agent", checks.Pass},
 		{platform.Mesh, "server", "server", checks.Pass},
 		{platform.Mesh, "server", "agent", checks.Fail},
-		{platform.MTA, "server", "server", checks.Pass}, // a server that the inventory does not know
+		{platform.MTA, "server", "server", checks.Pass}, // The inventory does not know this server.
 	} {
 		scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", c.in))
 		host := checks.Host{
@@ -33,6 +33,7 @@ func TestListingInTheDirectory(t *testing.T) {
 			}),
 			Zextras: checkstest.FakeCommands(map[string]string{"carbonio prov -l gs svc1.example.com zimbraServiceEnabled": carbonio.Says("prov/mesh-" + c.listed)}),
 		}
+
 		found, _ := judge(scope, checks.NewObservations(checkstest.Observe(t, only, scope, host)))
 		require.Len(t, found, 1, c)
 		require.Equal(t, c.want, found[0].Status, c)

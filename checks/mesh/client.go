@@ -1,0 +1,238 @@
+package mesh
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
+)
+
+const (
+	maxReplyBytes = 4 << 20
+	// maxHealthReplyBytes limits the list of all health checks, which Consul does not paginate.
+	// With fifteen nodes the list takes about 400 KiB.
+	maxHealthReplyBytes = 32 << 20
+
+	// requestTimeout keeps one hung request from using up the time of the others. Older Consul servers report
+	// "no leader" after 7.2 seconds. Newer ones back off, and usually take longer than this timeout (getWaitTime
+	// in Consul's agent/consul/rpc.go).
+	requestTimeout = 9 * time.Second
+	// maxRequestAttempts allows one attempt for each mesh server. If an agent forwards a request to a dead server,
+	// it returns an error and uses the next server for the next request.
+	maxRequestAttempts = 3
+
+	leaderPath    = "/v1/status/leader"
+	healthPath    = "/v1/health/state/any"
+	autopilotPath = "/v1/operator/autopilot/health"
+)
+
+// These error codes are specific to Consul.
+const (
+	// codeNoLeader means that there is no leader to forward the request to.
+	codeNoLeader checks.ErrorCode = "no-leader"
+	// codeNoServer means that the agent knows no server, or that no server accepts its connection.
+	codeNoServer checks.ErrorCode = "no-server"
+	// codeForbidden means that the token is unknown or lacks a permission.
+	codeForbidden checks.ErrorCode = "forbidden"
+	// codeLeaderUntracked means that Raft has a leader, but the gossip pool has lost that server.
+	codeLeaderUntracked checks.ErrorCode = "untracked"
+	// codeRateLimited means that the agent has too many connections or requests.
+	codeRateLimited checks.ErrorCode = "limited"
+)
+
+// agentError is an HTTP error that the Consul agent returned.
+type agentError struct {
+	Status int
+	Reason checks.ProbeError
+}
+
+func (e *agentError) Error() string { return e.Reason.Words }
+
+// errFilteredByACL means that the agent left entries out of its reply because the token may not read them.
+var errFilteredByACL = &agentError{
+	Status: http.StatusForbidden,
+	Reason: checks.ProbeError{
+		Code:  checks.CodePermissionDenied,
+		Words: "the agent leaves out what its token may not read",
+	},
+}
+
+// newAgentError returns the error for an HTTP status and body. It classifies the error by the messages in Consul's
+// source, because most errors share the status 500.
+func newAgentError(status int, body string) *agentError {
+	code := checks.CodeOther
+	switch {
+	case strings.Contains(body, "No cluster leader"):
+		code = codeNoLeader
+	case strings.Contains(body, "No known Consul servers"), strings.Contains(body, "failed to get conn"):
+		code = codeNoServer
+	case strings.Contains(body, "Raft leader not found in server lookup mapping"):
+		code = codeLeaderUntracked
+	case status == http.StatusTooManyRequests && (body == "" || strings.Contains(body, "rate limit")):
+		code = codeRateLimited
+	case status == http.StatusForbidden:
+		code = codeForbidden
+	}
+
+	message := strings.TrimSuffix(fmt.Sprintf("HTTP %d: %s", status, body), ": ")
+	return &agentError{Status: status, Reason: checks.ProbeError{Code: code, Words: message}}
+}
+
+// classifyAgentError returns the probe error for a failed request. It extends [checks.ClassifyError] to agentError.
+func classifyAgentError(err error) checks.ProbeError {
+	if agentErr, ok := errors.AsType[*agentError](err); ok {
+		return agentErr.Reason
+	}
+	return checks.ClassifyError(err)
+}
+
+// consulClient sends requests to the local Consul agent and decodes the JSON replies.
+type consulClient struct {
+	*peer.HTTPClient
+	// token is the administration token, or "" if none was found.
+	token string
+}
+
+// getUnfiltered requests a list that Consul filters by ACL. Agents before Consul 1.11 do so without any notice, so
+// the administration token is always tried first. If that token is missing, is rejected or sees nothing, the request
+// is repeated with the agent's own token. hasEntries must report whether the decoded list is non-empty.
+func (c consulClient) getUnfiltered(ctx context.Context, path string, into any, hasEntries func() bool) error {
+	if c.token != "" {
+		err := c.getAsAdmin(ctx, path, into)
+		if err == nil && hasEntries() {
+			return nil
+		}
+
+		agentErr, ok := errors.AsType[*agentError](err)
+		if isForbidden := ok && agentErr.Status == http.StatusForbidden; err != nil && !isForbidden {
+			return err
+		}
+	}
+
+	err := c.getWithoutToken(ctx, path, into)
+	if err == nil && !hasEntries() {
+		return errFilteredByACL
+	}
+	return err
+}
+
+// isHealthFilteredForAdmin reports whether Consul filters the health checks for the administration token. If so,
+// getUnfiltered fell back to the agent's own token, and an agent without one does not mark its reply as filtered.
+func (c consulClient) isHealthFilteredForAdmin(ctx context.Context) bool {
+	return c.token != "" && errors.Is(c.getAsAdmin(ctx, healthPath, new([]healthCheck)), errFilteredByACL)
+}
+
+// getAsAdmin sends a request with the administration token. An agent's own token never has operator permissions.
+func (c consulClient) getAsAdmin(ctx context.Context, path string, into any) error {
+	return c.getWithRetries(ctx, path, c.token, into)
+}
+
+// getWithoutToken sends a request without a token, to which the agent applies its own default token.
+func (c consulClient) getWithoutToken(ctx context.Context, path string, into any) error {
+	return c.getWithRetries(ctx, path, "", into)
+}
+
+// getWithRetries sends a request, and repeats it after an error that may be caused by a single dead server.
+func (c consulClient) getWithRetries(ctx context.Context, path, token string, into any) error {
+	var err error
+	for range maxRequestAttempts {
+		err = c.getOnce(ctx, path, token, into)
+
+		agentErr, ok := errors.AsType[*agentError](err)
+		isRetryable := ok && agentErr.Status >= http.StatusInternalServerError && agentErr.Reason.Code != codeNoLeader
+		if !isRetryable {
+			break
+		}
+	}
+	return err
+}
+
+// getOnce sends one request and decodes the reply. Neither the result nor the error contains the administration token.
+func (c consulClient) getOnce(ctx context.Context, path, token string, into any) error {
+	header := http.Header{}
+	if token != "" {
+		header.Set("X-Consul-Token", token)
+	}
+
+	response, err := c.Get(ctx, "http://"+agentAddress+path, header)
+	if err != nil {
+		if c.token != "" && strings.Contains(err.Error(), c.token) {
+			return fmt.Errorf("%s: the response cannot be read, and reflects the token", path)
+		}
+		return fmt.Errorf("%s: %w", path, err)
+	}
+
+	switch {
+	case response.Status == http.StatusTooManyRequests && path == autopilotPath &&
+		bytes.HasPrefix(response.Body, []byte("{")):
+		// Autopilot reports an unhealthy mesh with status 429 and a normal JSON body.
+	case response.Status != http.StatusOK:
+		return newAgentError(response.Status, response.ErrorText(c.token))
+	case response.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true":
+		return errFilteredByACL
+	}
+
+	if healthChecks, ok := into.(*[]healthCheck); ok {
+		err = decodeHealthChecks(response.Body, healthChecks)
+	} else {
+		err = response.DecodeJSON(into)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: not an answer from Consul: %w", path, err)
+	}
+	return c.redactToken(into)
+}
+
+// decodeHealthChecks decodes up to maxHealthChecks checks, one at a time. The health checks of a large mesh contain
+// more JSON values than [peer.HTTPResponse.DecodeJSON] accepts.
+func decodeHealthChecks(body []byte, into *[]healthCheck) error {
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	if first, _ := decoder.Token(); first != json.Delim('[') {
+		return peer.ErrNotJSON
+	}
+
+	*into = nil
+	for decoder.More() {
+		var check healthCheck
+		if decoder.Decode(&check) != nil {
+			return peer.ErrNotJSON
+		}
+
+		*into = append(*into, check)
+		if len(*into) > maxHealthChecks {
+			return fmt.Errorf("it lists more than %d health checks", maxHealthChecks)
+		}
+	}
+
+	if last, _ := decoder.Token(); last != json.Delim(']') {
+		return peer.ErrNotJSON
+	}
+	return nil
+}
+
+// redactToken removes the administration token from a decoded reply, in case the server echoed it.
+// It encodes the value again before searching, so that it finds the token however the server escaped it.
+func (c consulClient) redactToken(decoded any) error {
+	encoded, err := json.Marshal(decoded)
+	if err != nil {
+		return err
+	}
+	quotedToken, err := json.Marshal(c.token)
+	if err != nil {
+		return err
+	}
+
+	token := bytes.Trim(quotedToken, `"`)
+	if len(token) == 0 || !bytes.Contains(encoded, token) {
+		return nil
+	}
+	return json.Unmarshal(bytes.ReplaceAll(encoded, token, []byte(platform.Redacted)), decoded)
+}

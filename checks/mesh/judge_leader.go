@@ -1,0 +1,151 @@
+package mesh
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeLeader returns a finding on whether this node sees a leader, and the same one as the witnesses.
+func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
+	switch {
+	case s.isLeaderless():
+		return s.judgeMissingLeader()
+	case !s.Leader.succeeded():
+		return leaderCheck.CouldNotCheck(s, meshTarget, "%s", s.Leader.Err)
+	case s.isLeaderUnresponsive():
+		return s.judgeUnresponsiveLeader()
+	}
+
+	for _, other := range witnesses {
+		if other.Leader.Value == "" || other.Leader.Value == s.Leader.Value {
+			continue
+		}
+		leaders := fmt.Sprintf("%s reports %s, %s reports %s",
+			s.Vantage, s.Leader.Value, other.Vantage, other.Leader.Value)
+
+		// Unless the peers differ too, the two nodes probably probed before and after an election.
+		if !s.hasDifferentPeers(other) {
+			return leaderCheck.Warn(s, meshTarget,
+				"this node and %s report different leaders: the leader is changing", other.Vantage).
+				Got("%s", leaders).
+				Want("one leader").
+				WithRemedy(s.electionLogRemedy())
+		}
+
+		otherMesh := nodesWithPeers(witnesses, other.Peers.Value)
+		if len(nodesWithPeers(witnesses, s.Peers.Value)) > len(otherMesh) {
+			continue // The nodes of the smaller mesh report the split.
+		}
+		return leaderCheck.Fail(s, meshTarget,
+			"there are two meshes: this node and %s report different leaders and different peers",
+			strings.Join(otherMesh, ", ")).
+			Got("%s", leaders).
+			Want("one leader").
+			WithRemedy(checks.RunHere("consul members\n" + diagnoseElectionCommand).Repeatable())
+	}
+
+	return leaderCheck.Pass(s, meshTarget, "the mesh has a leader").Got("%s", s.serverAtAddress(s.Leader.Value).Node())
+}
+
+// judgeMissingLeader returns the failure for a node that sees no leader. It is an outage unless other nodes see one.
+func (s meshState) judgeMissingLeader() checks.Finding {
+	reply, _ := s.noLeaderReply()
+	if s.summary.someNodeSeesLeader {
+		return leaderCheck.Fail(s, meshTarget, "this node sees no leader, although others do").
+			Got("%s", reply).
+			Want(`"IP:8300"`).
+			WithRemedy(checks.RunHere(diagnoseElectionCommand).Repeatable())
+	}
+
+	finding := leaderCheck.Fail(s, meshTarget, "the mesh has no leader").
+		Got("%s", reply).
+		Want(`"IP:8300"`).
+		WithRemedy(cluster.RunOnEach(s.servers, diagnoseElectionCommand).Repeatable()).
+		AsOutage()
+	if working := s.pollWorkingVoters(); working.AtLeast(s.quorum()) != cluster.Yes {
+		finding = cluster.CausedByMembers(finding, membersCheck, working.No)
+		finding = cluster.CausedByMembers(finding, agentCheck, working.Unseen)
+	}
+	return finding
+}
+
+// judgeUnresponsiveLeader returns a failure if the agent reports the leader as unreachable, and unknown otherwise.
+func (s meshState) judgeUnresponsiveLeader() checks.Finding {
+	leader := s.serverAtAddress(s.Leader.Value).Node()
+	requestErr := s.Services.Err
+
+	finding := leaderCheck.Unknown(s, meshTarget, "%s is named as the leader, but did not answer a request", leader)
+	if requestErr.Code == codeLeaderUntracked || requestErr.Code == codeNoServer {
+		finding = leaderCheck.Fail(s, meshTarget, "%s is named as the leader, but requests do not reach it", leader).
+			Want("a response of the leader").
+			WithRemedy(checks.RunOn(leader, diagnoseElectionCommand).Repeatable())
+	}
+	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader))
+}
+
+// isLeaderless reports whether the agent responds, but knows no leader or reaches no server.
+func (s meshState) isLeaderless() bool {
+	_, leaderless := s.noLeaderReply()
+	return leaderless
+}
+
+// noLeaderReply returns the reply which shows that the agent has no leader, and whether there is such a reply.
+func (s meshState) noLeaderReply() (string, bool) {
+	if _, ok := s.Data(); !ok || s.Contact != (peer.Contact{}) {
+		return "", false
+	}
+	if s.Leader == (apiReply[string]{}) {
+		return `""`, true
+	}
+	if requestErr, found := s.findRequestError(codeNoLeader); found {
+		return requestErr.Words, true
+	}
+	return s.Leader.Err.String(), s.reachesNoServer()
+}
+
+// isLeaderUnresponsive reports whether the agent names a leader, but a request that it forwarded there failed.
+// A dead leader is still named until the other servers notice that it is gone.
+func (s meshState) isLeaderUnresponsive() bool {
+	requestErr := s.Services.Err
+	return s.Leader.Value != "" &&
+		(requestErr.Code == checks.CodeTimeout || strings.HasPrefix(requestErr.Words, "HTTP 500"))
+}
+
+// leaderNode returns the node of the topology that has the leader's address, or "" if there is none.
+func (s meshState) leaderNode() string {
+	leader, err := netip.ParseAddrPort(s.Leader.Value)
+	if err != nil {
+		return ""
+	}
+
+	for _, node := range s.scope.Topology.Nodes {
+		if node.Address == leader.Addr() {
+			return node.Name
+		}
+	}
+	return ""
+}
+
+// hasDifferentPeers reports whether both agents returned their Raft peers and the two lists differ.
+func (s meshState) hasDifferentPeers(other meshState) bool {
+	return s.Peers.succeeded() && other.Peers.succeeded() && !slices.Equal(s.Peers.Value, other.Peers.Value)
+}
+
+// nodesWithPeers returns the nodes whose agents report exactly the given Raft peers.
+func nodesWithPeers(states []meshState, peers []string) []string {
+	return cluster.NodeNames(xslices.Filter(states, func(state meshState) bool {
+		return state.Peers.succeeded() && slices.Equal(state.Peers.Value, peers)
+	}))
+}
+
+// electionLogRemedy returns the command that shows the recent elections on each server.
+func (s meshState) electionLogRemedy() checks.Remedy {
+	return cluster.RunOnEach(s.servers, grepRecentLogCommand+" leader").Repeatable()
+}

@@ -1,0 +1,278 @@
+package mesh
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// minFlappingFailures is the number of failures within an hour that a single restart cannot explain.
+const minFlappingFailures = 2
+
+// judgeMembers returns a finding for each node of the topology, and a warning for each member that is left over.
+func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
+	if !s.Members.succeeded() {
+		return []checks.Finding{s.unknownFromRequest(membersCheck, s.Members.Err)}
+	}
+
+	findings := s.judgeFlapping()
+	for _, node := range s.scope.Topology.Nodes {
+		findings = append(findings, s.judgeNodeMembership(node, witnesses))
+	}
+
+	for _, member := range s.Members.Value {
+		_, isKnown := s.nodeByMemberName[strings.ToLower(member.Name)]
+		isReplaced := isKnown && member.Status == memberFailed &&
+			s.currentMember(s.nodeOfMember(member.Name)).Status == memberAlive
+
+		// A member that has left needs no action, because Consul forgets it within three days.
+		isForeign := !isKnown && s.hasInventory() && member.Status != memberLeft
+
+		switch {
+		case isReplaced:
+			findings = append(findings, s.judgeStaleMember(member))
+		case isForeign:
+			findings = append(findings, s.judgeForeignMember(member))
+		}
+	}
+	return findings
+}
+
+// judgeStaleMember returns the warning for a failed member whose node has rejoined under another name.
+func (s meshState) judgeStaleMember(member gossipMember) checks.Finding {
+	return membersCheck.Warn(s, member.Name,
+		"%s is stale: its node is alive in the mesh under another name", member.Name).
+		Got("%s", formatMemberStatus(member.Status)).
+		Want("%s", formatMemberStatus(memberLeft)).
+		WithRemedy(s.forceLeaveRemedy(member.Name))
+}
+
+// judgeForeignMember returns the warning for a member that belongs to no node of the inventory.
+func (s meshState) judgeForeignMember(member gossipMember) checks.Finding {
+	remedy := s.forceLeaveRemedy(member.Name)
+	if member.Status == memberAlive {
+		if _, err := netip.ParseAddr(member.Addr); err == nil {
+			remedy = checks.Advise("add its node to the inventory; or:").
+				Then(checks.RunOn(member.Addr, "systemctl disable --now service-discover"), remedy)
+		} else {
+			remedy = checks.Advise("add its node to the inventory, or disable service-discover there")
+		}
+	}
+
+	return membersCheck.Warn(s, member.Name,
+		"%s is %s in the mesh, but not in the inventory", member.Name, formatMemberStatus(member.Status)).
+		Got("%s %s", member.Name, member.Addr).
+		Want("only nodes of the inventory").
+		WithRemedy(remedy)
+}
+
+// judgeNodeMembership returns a finding on whether a node is steadily alive, at its own address and in its own role.
+func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState) checks.Finding {
+	name := node.Name
+	member := s.currentMember(name)
+	if member.Name == "" {
+		return s.judgeAbsentNode(name)
+	}
+
+	failures, _ := s.journal.Data()
+	isAlive := member.Status == memberAlive
+	addressProblem := s.describeWrongAddress(node, member)
+	addressIsHarmful := s.describeUnusableAddress(node, member) != "" ||
+		addressProblem != "" && s.isUnreachableFromLeader(member)
+
+	switch {
+	case !isAlive && addressProblem != "":
+		finding := membersCheck.Fail(s, name, "%s is %s in the mesh, at %s, which is %s",
+			name, formatMemberStatus(member.Status), member.Addr, addressProblem)
+		return withAddressRemedy(finding, member).
+			CausedBy(unreachableNodeCauses(name)...).
+			CausedBy(checks.HostsSelfRef(name))
+	case !isAlive:
+		return s.judgeDeadMember(name, member, witnesses).CausedBy(unreachableNodeCauses(name)...)
+	case addressIsHarmful:
+		finding := membersCheck.Fail(s, name, "%s is in the mesh at %s, which is %s", name, member.Addr, addressProblem)
+		return withAddressRemedy(finding, member).CausedBy(checks.HostsSelfRef(name))
+
+	case failures[member.Name] >= minFlappingFailures:
+		command := grepRecentLogCommand + "E 'probe|refute'     # look for 8301/udp, load or address translation"
+		return membersCheck.Warn(s, name,
+			"%s is flapping: it was lost %d times within the last hour", name, failures[member.Name]).
+			Got("alive now, lost %d times", failures[member.Name]).
+			Want("alive all the time").
+			WithRemedy(checks.RunOn(name, command).Repeatable())
+
+	case s.hasInventory() && member.isServer() != node.Has(platform.Mesh):
+		wantRole := formatMeshRole(node.Has(platform.Mesh))
+		remedy := checks.Advise(
+			"correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on " + name + " as " + wantRole)
+		return membersCheck.Fail(s, name,
+			"%s runs as %s, but is %s in the inventory", name, formatMeshRole(member.isServer()), wantRole).
+			Got("%s", member.Name).
+			Want("%s", wantRole).
+			WithRemedy(remedy, name)
+
+	case s.hasUnexpectedAddress(node, member):
+		finding := membersCheck.Warn(s, name, "%s is in the mesh at %s, which is %s", name, member.Addr, addressProblem)
+		return withAddressRemedy(finding, member)
+	}
+	return membersCheck.Pass(s, name, "%s is alive in the mesh", name)
+}
+
+// judgeAbsentNode returns the finding for a node that has no member in the mesh.
+func (s meshState) judgeAbsentNode(node string) checks.Finding {
+	if !s.hasInventory() {
+		return membersCheck.Skip(s, node, "not in the mesh, and there is no inventory to say whether it should be")
+	}
+	if s.scope.IsJoining(node) {
+		return membersCheck.Skip(s, node, "%s is joining the platform: Carbonio is not installed there yet", node)
+	}
+
+	return membersCheck.Fail(s, node, "%s is not in the mesh", node).
+		Got("no member").
+		Want("alive").
+		CausedBy(unreachableNodeCauses(node)...).
+		WithRemedy(checks.RunOn(node, "systemctl status service-discover\npending-setups -a"))
+}
+
+// judgeDeadMember returns the failure for a node whose member is not alive.
+func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses []meshState) checks.Finding {
+	status := formatMemberStatus(member.Status)
+	finding := membersCheck.Fail(s, node, "%s is %s in the mesh", node, status).Got("%s", status).Want("alive")
+
+	dissenters := xslices.Filter(witnesses, func(other meshState) bool {
+		return other.Vantage != node && other.currentMember(node).Status == memberAlive
+	})
+	if len(dissenters) > 0 {
+		return finding.
+			WithEvidence("alive for", "%s", strings.Join(cluster.NodeNames(dissenters), ", ")).
+			WithRemedy(checks.RunOn(node, grepRecentLogCommand+" probe"+gossipPortsHint).Repeatable())
+	}
+
+	// A node without a quorum may itself be the one that is cut off. Restarting the servers that it misses would
+	// then cost the rest their quorum, so the remedy only starts them.
+	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.pollWorkingVoters().Yes) < s.quorum()
+	if member.isServer() && lacksQuorum {
+		return finding.WithRemedy(checks.RunOn(node,
+			"systemctl start service-discover\njournalctl -u service-discover -n 50"+gossipPortsHint))
+	}
+	return finding.WithRemedy(checks.RunOn(node,
+		restartAgentCommand+gossipPortsHint+"\n"+showAddressCommand+"     # if it stays away: is this its address?"))
+}
+
+// unreachableNodeCauses returns the findings that would explain why a node is not alive in the mesh.
+func unreachableNodeCauses(node string) []checks.FindingRef {
+	return []checks.FindingRef{checks.PingRef(node), checks.PortRef(node, gossipPort, "tcp"), agentCheck.Ref(node)}
+}
+
+// withAddressRemedy returns the finding with the member's address and the commands that show where it comes from.
+func withAddressRemedy(finding checks.Finding, member gossipMember) checks.Finding {
+	command := "getent ahosts $(hostname -f)   # must show its own address and no other\n" +
+		showAddressCommand + "   # correct it there, and restart service-discover"
+	return finding.
+		Got("%s %s", member.Name, member.Addr).
+		Want("the address of the node").
+		WithRemedy(checks.RunOn(finding.Target, command).Repeatable())
+}
+
+// isUnreachableFromLeader reports whether the leader has marked the member's serfHealth check as failing.
+// The member list is not enough, because an agent always lists itself as alive.
+func (s meshState) isUnreachableFromLeader(member gossipMember) bool {
+	return slices.ContainsFunc(s.Services.Value.Failing, func(check healthCheck) bool {
+		return check.Node == member.Name && check.CheckID == "serfHealth"
+	})
+}
+
+// describeWrongAddress returns why the member's address is wrong, or "" if it is right.
+func (s meshState) describeWrongAddress(node platform.Node, member gossipMember) string {
+	if problem := s.describeUnusableAddress(node, member); problem != "" {
+		return problem
+	}
+	if s.hasUnexpectedAddress(node, member) {
+		return "not its address " + node.Address.String()
+	}
+	return ""
+}
+
+// hasUnexpectedAddress reports whether the member's address differs from its node's, while most members' match.
+// If most differ, the mesh simply runs on another network than the inventory.
+func (s meshState) hasUnexpectedAddress(node platform.Node, member gossipMember) bool {
+	isComparable := member.Name != "" && node.Address.IsValid() && !node.Address.IsLoopback()
+	mostMatch := 2*s.matchingAddressCount > len(s.membersByNode)
+	return isComparable && mostMatch && member.Addr != node.Address.String()
+}
+
+// describeUnusableAddress returns why other nodes cannot reach the member at its address, or "" if they can.
+// A typical case is 127.0.1.1, which /etc/hosts may assign to the node's own name.
+func (s meshState) describeUnusableAddress(node platform.Node, member gossipMember) string {
+	address, err := netip.ParseAddr(member.Addr)
+	if err != nil || address == node.Address {
+		return ""
+	}
+	if address.IsLoopback() || address.IsUnspecified() || address.IsLinkLocalUnicast() {
+		return "another machine to each of the others"
+	}
+
+	for _, other := range s.Members.Value {
+		if other.Addr == member.Addr && other.Status == memberAlive && s.nodeOfMember(other.Name) != node.Name {
+			return "the address of " + s.nodeOfMember(other.Name) + " as well"
+		}
+	}
+	return ""
+}
+
+// judgeFlapping returns a pass if no member is flapping, or unknown if the journal could not be read.
+// It returns nothing if a member is flapping, because the finding on that member's node reports it.
+func (s meshState) judgeFlapping() []checks.Finding {
+	if s.journal.Vantage == "" {
+		return nil // The journal probe was not run.
+	}
+
+	failures, ok := s.journal.Data()
+	if !ok {
+		return []checks.Finding{membersCheck.Unknown(s, meshTarget,
+			"could not check whether a node is flapping: %s", s.journal.ProbeError())}
+	}
+
+	for _, count := range failures {
+		if count >= minFlappingFailures {
+			return nil
+		}
+	}
+	return []checks.Finding{membersCheck.Pass(s.journal, meshTarget, "no node is flapping")}
+}
+
+// forceLeaveRemedy returns the command that makes the mesh forget a member.
+func (s meshState) forceLeaveRemedy(memberName string) checks.Remedy {
+	if !checks.IsShellSafe(memberName) {
+		return s.adminRemedy("consul members     # this name has special characters: quote it for consul force-leave").
+			Repeatable()
+	}
+	return s.adminRemedy("consul force-leave " + memberName)
+}
+
+func formatMemberStatus(status int) string {
+	switch status {
+	case memberAlive:
+		return "alive"
+	case memberLeaving:
+		return "leaving"
+	case memberLeft:
+		return "gone (left)"
+	case memberFailed:
+		return "dead (failed)"
+	}
+	return fmt.Sprintf("in state %d", status)
+}
+
+func formatMeshRole(isServer bool) string {
+	if isServer {
+		return "a mesh server"
+	}
+	return "an agent"
+}

@@ -1,0 +1,135 @@
+package mesh
+
+import (
+	"cmp"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+)
+
+// quorum returns the number of voting servers that the mesh needs.
+func (s meshState) quorum() int {
+	voters := cmp.Or(len(s.Peers.Value), len(s.servers)) - len(s.nonVoters)
+	return voters/2 + 1
+}
+
+// possibleVoters returns the mesh servers, and any other Raft peer that is a member. Such a peer votes even though
+// the inventory does not list it.
+func (s meshState) possibleVoters() []serverName {
+	voters := slices.Clone(s.servers)
+	for _, address := range s.Peers.Value {
+		peer := s.serverAtAddress(address)
+		if len(s.membersByNode[peer.Node()]) > 0 && !slices.Contains(voters, peer) {
+			voters = append(voters, peer)
+		}
+	}
+	return voters
+}
+
+// pollWorkingVoters returns the possible voters, divided by whether each is alive, has a vote and is healthy.
+func (s meshState) pollWorkingVoters() cluster.PollResult[serverName] {
+	isPeer := map[serverName]bool{}
+	for _, address := range s.Peers.Value {
+		isPeer[s.serverAtAddress(address)] = true
+	}
+
+	return cluster.Poll(s.possibleVoters(), func(server serverName) cluster.Tristate {
+		// Every agent lists at least itself, so an empty member list means that the list is unknown.
+		if len(s.Members.Value) == 0 {
+			return cluster.Unknown
+		}
+
+		hasVote := (isPeer[server] || !s.Peers.succeeded()) && !slices.Contains(s.nonVoters, server)
+		isHealthy := !slices.Contains(s.summary.unhealthy, server)
+		return cluster.FromBool(s.isAliveServer(server) && hasVote && isHealthy)
+	})
+}
+
+// serverCluster returns the mesh servers as a cluster, for judgeTolerance and for other modules.
+// Without a leader no server counts as able, even if it is alive.
+func (s meshState) serverCluster() checks.Cluster {
+	servers := checks.Cluster{
+		Check:   toleranceCheck,
+		Vantage: s.Vantage,
+		Service: meshTarget,
+		Members: cluster.NodeNames(s.possibleVoters()),
+		Needs:   s.quorum(),
+	}
+
+	leaderless := s.isLeaderless()
+	_, isRateLimited := s.findRequestError(codeRateLimited)
+	if s.isCutOff() || isRateLimited || !leaderless && s.isLeaderUnresponsive() {
+		servers.Members = cluster.NodeNames(s.servers)
+		servers.Unseen = cluster.NodeNames(s.servers)
+		servers.Needs = len(s.servers)/2 + 1
+		return servers
+	}
+	if leaderless {
+		return servers
+	}
+
+	working := s.pollWorkingVoters()
+	servers.Able = cluster.NodeNames(working.Yes)
+	servers.Unseen = cluster.NodeNames(working.Unseen)
+
+	// If autopilot reports a lower failure tolerance than the votes suggest, autopilot's figure wins.
+	if s.summary.failureTolerance >= 0 {
+		servers.Needs = max(servers.Needs, len(servers.Able)-s.summary.failureTolerance)
+	}
+	if leader := s.leaderNode(); slices.Contains(servers.Members, leader) {
+		servers.Leader = leader
+	}
+	return servers
+}
+
+// judgeTolerance returns a finding on whether the mesh keeps its quorum if one more server is lost.
+func (s meshState) judgeTolerance(servers checks.Cluster) checks.Finding {
+	if reply, leaderless := s.noLeaderReply(); leaderless {
+		return toleranceCheck.Fail(s, meshTarget, "the mesh has stopped").
+			Got("%s", reply).
+			CausedBy(leaderCheck.Ref(meshTarget)).
+			AsOutage()
+	}
+
+	tolerance, _ := cluster.FailureTolerance(servers)
+	got := checks.Textf("%d of %d servers work, %d needed", len(servers.Able), len(servers.Members), servers.Needs)
+	if servers.Needs > s.quorum() {
+		got = checks.Textf("%s (FailureTolerance: %d, according to autopilot)", got, s.summary.failureTolerance)
+	}
+
+	switch {
+	case s.isLeaderUnresponsive():
+		return toleranceCheck.Unknown(s, meshTarget,
+			"the leader did not answer: it is unknown how many servers can be lost").
+			CausedBy(leaderCheck.Ref(meshTarget))
+	case !s.Members.succeeded():
+		return toleranceCheck.Unknown(s, meshTarget, "could not check which servers are alive: %s", s.Members.Err).
+			CausedBy(agentCheck.Ref(s.Vantage))
+
+	case len(s.summary.unhealthy) > 0 && s.Autopilot.Value == nil:
+		return toleranceCheck.Skip(s, meshTarget,
+			"judged on the mesh servers: only they see who is alive but not healthy")
+	case len(servers.Members) == 0:
+		return toleranceCheck.Skip(s, meshTarget, "no mesh server is known")
+	case len(servers.Members) == 1 && servers.Needs == 1:
+		return toleranceCheck.Skip(s, meshTarget, "there is only one mesh server: none can be lost").Got("%s", got)
+
+	case tolerance >= 1:
+		return toleranceCheck.Pass(s, meshTarget,
+			"the mesh can lose %d more of its %d servers", tolerance, len(servers.Members)).
+			Got("%s", got)
+	case len(s.awaitingVote) > 0 && len(servers.Able)+len(s.awaitingVote) > servers.Needs:
+		return toleranceCheck.Warn(s, meshTarget,
+			"the mesh can lose no server before %s has its vote", joinServerNames(s.awaitingVote)).
+			Got("%s", got).
+			WithRemedy(s.adminRemedy(listPeersLaterCommand).Repeatable())
+	}
+
+	notWorking := s.pollWorkingVoters().No
+	finding := toleranceCheck.Fail(s, meshTarget, "the mesh will stop if one more server is lost").
+		Got("%s", got).
+		WithRemedy(cluster.RunOnEach(notWorking, inspectAgentCommand).Repeatable())
+	return cluster.CausedByMembers(finding, membersCheck, notWorking).
+		CausedBy(peersCheck.Ref(meshTarget), autopilotCheck.Ref(meshTarget))
+}

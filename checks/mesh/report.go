@@ -1,0 +1,130 @@
+package mesh
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// agentReport holds the replies of one node's Consul agent.
+type agentReport struct {
+	// Contact is set only if the agent does not listen or does not respond. All other fields are then empty.
+	Contact peer.Contact `json:"contact,omitzero"`
+	// Leader is the leader's Raft address, such as "172.16.0.12:8300", or "" if there is no leader.
+	Leader   apiReply[string]         `json:"leader,omitzero"`
+	Peers    apiReply[[]string]       `json:"peers,omitzero"`
+	Members  apiReply[[]gossipMember] `json:"members,omitzero"`
+	Services apiReply[serviceHealth]  `json:"services,omitzero"`
+	// Autopilot is empty if it was not requested, because there was no administration token or no leader.
+	Autopilot apiReply[*autopilotHealth] `json:"autopilot,omitzero"`
+	Token     tokenSource                `json:"token,omitzero"`
+	// AgentTokenUnknown is set if the mesh does not know the agent's own default token.
+	AgentTokenUnknown bool `json:"disowned,omitempty"`
+}
+
+// apiReply is the value that one request to the agent returned, or the error with which it failed.
+type apiReply[T any] struct {
+	Value T                 `json:"value,omitempty"`
+	Err   checks.ProbeError `json:"unseen,omitzero"`
+}
+
+func (r apiReply[T]) succeeded() bool { return r.Err == checks.ProbeError{} }
+
+// gossipMember is an agent in Consul's gossip pool.
+type gossipMember struct {
+	Name   string     `json:"Name"` // Name has the form "server-svc1-example-com".
+	Addr   string     `json:"Addr"`
+	Status int        `json:"Status"`
+	Tags   memberTags `json:"Tags"`
+}
+
+type memberTags struct {
+	Role string `json:"role"` // Role is "consul" for a server and "node" for a client agent.
+}
+
+// These are the values of gossipMember.Status.
+const (
+	memberAlive   = 1
+	memberLeaving = 2
+	memberLeft    = 3
+	memberFailed  = 4
+)
+
+func (m gossipMember) isServer() bool { return m.Tags.Role == "consul" }
+
+// autopilotHealth is Consul's own assessment of its servers.
+type autopilotHealth struct {
+	Healthy          bool         `json:"Healthy"`
+	FailureTolerance int          `json:"FailureTolerance"`
+	Servers          []raftServer `json:"Servers"`
+}
+
+// raftServer is one server in autopilot's report.
+type raftServer struct {
+	Address    string `json:"Address"`
+	SerfStatus string `json:"SerfStatus,omitempty"`
+	Voter      bool   `json:"Voter"`
+	Healthy    bool   `json:"Healthy"`
+	// StableSince is the time at which Healthy last changed.
+	StableSince time.Time `json:"StableSince,omitzero"`
+	// Joining is set by the probe if StableSince is within maxVoteDelay of the local clock.
+	Joining bool `json:"joining,omitempty"`
+}
+
+// serfAlive is the SerfStatus of a server that is alive in the gossip pool.
+const serfAlive = "alive"
+
+// maxVoteDelay is how long a server may be without a vote after it has rejoined. Autopilot grants the vote once the
+// server has been stable for ten seconds (ServerStabilizationTime), and checks this every two seconds.
+const maxVoteDelay = 30 * time.Second
+
+// isSettling reports whether autopilot's report is about to change. Autopilot has no health data for about two
+// seconds after an election, and a server that has just rejoined has no vote yet.
+func (h *autopilotHealth) isSettling() bool {
+	if h == nil {
+		return false
+	}
+	return len(h.Servers) == 0 || slices.ContainsFunc(h.Servers, func(server raftServer) bool {
+		return server.SerfStatus == serfAlive && !server.Healthy || server.Joining && !server.Voter
+	})
+}
+
+// lacksHealthData reports whether autopilot lists no server as healthy, not even the leader.
+// This means that a new leader has not polled the servers yet.
+func (h *autopilotHealth) lacksHealthData() bool {
+	return len(h.Servers) != 1 && !slices.ContainsFunc(h.Servers, func(server raftServer) bool { return server.Healthy })
+}
+
+// serviceHealth summarizes all health checks in the mesh.
+type serviceHealth struct {
+	// Count is the number of health checks, passing or not.
+	Count   int           `json:"count"`
+	Failing []healthCheck `json:"bad,omitempty"`
+	// NodesByService maps each Consul service to the names of the members that run it.
+	NodesByService map[string][]string `json:"runs,omitempty"`
+}
+
+// healthCheck is one Consul health check.
+type healthCheck struct {
+	Node    string `json:"Node"`
+	CheckID string `json:"CheckID"`
+	Name    string `json:"Name"`
+	Status  string `json:"Status"`
+	Output  string `json:"Output,omitempty"`
+	// ServiceName is empty for a health check of the node itself.
+	ServiceName string `json:"ServiceName,omitempty"`
+	// Notes is the reason for maintenance mode. It is dropped for any other health check.
+	Notes string `json:"Notes,omitempty"`
+}
+
+// maintenanceTarget reports whether this is the check that Consul adds in maintenance mode, and returns the ID of
+// the affected service. The ID is empty if the whole node is in maintenance mode.
+func (c healthCheck) maintenanceTarget() (serviceID string, inMaintenance bool) {
+	if c.CheckID == "_node_maintenance" {
+		return "", true
+	}
+	return strings.CutPrefix(c.CheckID, "_service_maintenance:")
+}

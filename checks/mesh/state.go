@@ -1,0 +1,243 @@
+package mesh
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/platform"
+)
+
+// meshState is the mesh as the agent of one node reports it, with its members mapped to the platform's nodes.
+type meshState struct {
+	checks.ProbeResult[agentParams, agentReport]
+	agentReport
+
+	scope checks.Scope
+	// journal holds the member failures in the log of the same node.
+	journal checks.LocalResult[memberFailureCounts]
+	// summary is shared by the states of all nodes.
+	summary *meshSummary
+
+	// nodeByMemberName maps each name that a node may have in the mesh, in lower case, to the node.
+	nodeByMemberName map[string]string
+	// membersByNode groups the members by node. A member of no known node is listed under its member name.
+	membersByNode map[string][]gossipMember
+	// matchingAddressCount is the number of nodes whose member has the address from the topology.
+	matchingAddressCount int
+
+	// servers lists the mesh servers of the inventory or, without an inventory, those in the member list.
+	servers []serverName
+	// nonVoters lists the servers that have no vote according to autopilot.
+	nonVoters []serverName
+	// awaitingVote lists the servers that have no vote only because they rejoined a moment ago.
+	awaitingVote []serverName
+	// unhealthy lists the servers that autopilot reports as unhealthy.
+	unhealthy []serverName
+}
+
+// meshSummary combines the reports of all agents. Except in idleServers, it ignores agents that see no other member.
+type meshSummary struct {
+	someNodeSeesLeader     bool
+	someServerSeesNoLeader bool
+	// idleServers lists the servers whose own agent is down or reports that it has no leader.
+	idleServers []serverName
+	// unhealthy lists the servers that autopilot reports as unhealthy to any node.
+	unhealthy []serverName
+	// failureTolerance is the lowest FailureTolerance that autopilot reports to any node, or -1 if there is none.
+	failureTolerance int
+}
+
+// serverName identifies a mesh server by its node, or by its address if it belongs to no known node.
+type serverName string
+
+// Node implements [cluster.Member].
+func (n serverName) Node() string { return string(n) }
+
+func joinServerNames(servers []serverName) string {
+	return strings.Join(cluster.NodeNames(servers), ", ")
+}
+
+// Node returns the node whose agent reported this state. It implements [cluster.Member].
+func (s meshState) Node() string { return s.Vantage }
+
+// buildMeshStates returns the state of the mesh from each node, ordered by node name.
+func buildMeshStates(scope checks.Scope, observations checks.Observations) []meshState {
+	journals := map[string]checks.LocalResult[memberFailureCounts]{}
+	for result := range journalProbe.Results(observations) {
+		journals[result.Vantage] = result
+	}
+
+	var states []meshState
+	summary := &meshSummary{failureTolerance: -1}
+	for result := range agentProbe.Results(observations) {
+		state := newMeshState(scope, result)
+		state.journal = journals[result.Vantage]
+		state.summary = summary
+
+		summary.include(state)
+		states = append(states, state)
+	}
+	return states
+}
+
+// include adds the report of one agent to the summary.
+func (m *meshSummary) include(state meshState) {
+	leaderless := state.isLeaderless()
+	isServer := slices.Contains(state.servers, serverName(state.Vantage))
+	if isServer && (leaderless || state.Contact.State != "") {
+		m.idleServers = append(m.idleServers, serverName(state.Vantage))
+	}
+	if state.seesOnlyItself() {
+		return
+	}
+
+	if state.Leader.Value != "" && !leaderless && !state.isLeaderUnresponsive() {
+		m.someNodeSeesLeader = true
+	}
+	if isServer && leaderless {
+		m.someServerSeesNoLeader = true
+	}
+	m.unhealthy = append(m.unhealthy, state.unhealthy...)
+
+	health := state.Autopilot.Value
+	if health == nil || health.lacksHealthData() {
+		return
+	}
+	if m.failureTolerance < 0 || health.FailureTolerance < m.failureTolerance {
+		m.failureTolerance = max(health.FailureTolerance, 0)
+	}
+}
+
+// newMeshState returns the state that one agent reports, without the journal and the summary.
+func newMeshState(scope checks.Scope, result checks.ProbeResult[agentParams, agentReport]) meshState {
+	report, _ := result.Data()
+	slices.Sort(report.Peers.Value)
+
+	state := meshState{ProbeResult: result, agentReport: report, scope: scope}
+	state.indexMembers()
+	state.servers = state.findServers()
+	if health := state.Autopilot.Value; health != nil {
+		state.classifyServers(health)
+	}
+	return state
+}
+
+// indexMembers fills in nodeByMemberName, membersByNode and matchingAddressCount.
+func (s *meshState) indexMembers() {
+	s.nodeByMemberName = map[string]string{}
+	for _, node := range s.scope.Topology.Nodes {
+		// Carbonio's setup names a member after its role and host name, as in "server-svc1-example-com".
+		hostname := strings.ToLower(node.Name)
+		dashed := strings.ReplaceAll(hostname, ".", "-")
+		for _, memberName := range []string{"server-" + dashed, "agent-" + dashed, hostname} {
+			s.nodeByMemberName[memberName] = node.Name
+		}
+	}
+
+	s.membersByNode = map[string][]gossipMember{}
+	for _, member := range s.Members.Value {
+		node := s.nodeOfMember(member.Name)
+		s.membersByNode[node] = append(s.membersByNode[node], member)
+	}
+
+	for _, node := range s.scope.Topology.Nodes {
+		if s.currentMember(node.Name).Addr == node.Address.String() {
+			s.matchingAddressCount++
+		}
+	}
+}
+
+// classifyServers fills in nonVoters, awaitingVote and unhealthy from autopilot's report.
+func (s *meshState) classifyServers(health *autopilotHealth) {
+	for _, server := range health.Servers {
+		name := s.serverAtAddress(server.Address)
+		if !server.Voter {
+			s.nonVoters = append(s.nonVoters, name)
+		}
+		if !server.Voter && server.Joining && server.SerfStatus == serfAlive {
+			s.awaitingVote = append(s.awaitingVote, name)
+		}
+		if !server.Healthy && !health.lacksHealthData() {
+			s.unhealthy = append(s.unhealthy, name)
+		}
+	}
+}
+
+// findServers returns the mesh servers of the inventory. Without an inventory it returns the servers in the member
+// list, and without a member list those that the topology assumes.
+func (s meshState) findServers() []serverName {
+	var servers []serverName
+	if s.hasInventory() || len(s.Members.Value) == 0 {
+		for _, node := range s.scope.Topology.With(platform.Mesh) {
+			servers = append(servers, serverName(node.Name))
+		}
+		return servers
+	}
+
+	for _, member := range s.Members.Value {
+		if member.isServer() && member.Status != memberLeft {
+			servers = append(servers, serverName(s.nodeOfMember(member.Name)))
+		}
+	}
+	slices.Sort(servers)
+	return slices.Compact(servers)
+}
+
+func (s meshState) hasInventory() bool { return s.scope.Topology.Inventory != nil }
+
+// nodeOfMember returns the node that a member belongs to, or the member's name if it belongs to no known node.
+func (s meshState) nodeOfMember(memberName string) string {
+	return cmp.Or(s.nodeByMemberName[strings.ToLower(memberName)], memberName)
+}
+
+// currentMember returns the member that represents a node, or the zero value if the node is not in the mesh.
+// It prefers an alive member to the remains of an earlier setup.
+func (s meshState) currentMember(node string) gossipMember {
+	members := s.membersByNode[node]
+	if len(members) == 0 {
+		return gossipMember{}
+	}
+	return slices.MinFunc(members, func(a, b gossipMember) int { return cmp.Compare(a.Status, b.Status) })
+}
+
+// serverAtAddress returns the server with the given Raft address. It tries the members before the topology, because
+// the mesh may use other addresses than the inventory. For an unknown address it returns the address itself.
+func (s meshState) serverAtAddress(address string) serverName {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return serverName(address)
+	}
+
+	for _, member := range s.Members.Value {
+		if member.Addr == host && member.Status != memberLeft {
+			return serverName(s.nodeOfMember(member.Name))
+		}
+	}
+	for _, node := range s.scope.Topology.Nodes {
+		if node.Address.String() == host && len(s.membersByNode[node.Name]) == 0 {
+			return serverName(node.Name)
+		}
+	}
+	return serverName(address)
+}
+
+// isAliveServer reports whether the member list shows the node as a server that is alive.
+func (s meshState) isAliveServer(server serverName) bool {
+	return slices.ContainsFunc(s.membersByNode[server.Node()], func(member gossipMember) bool {
+		return member.isServer() && member.Status == memberAlive
+	})
+}
+
+// findRequestError returns the first error with the given code among the agent's replies.
+func (s meshState) findRequestError(code checks.ErrorCode) (checks.ProbeError, bool) {
+	for _, requestErr := range []checks.ProbeError{s.Leader.Err, s.Services.Err, s.Autopilot.Err, s.Members.Err} {
+		if requestErr.Code == code {
+			return requestErr, true
+		}
+	}
+	return checks.ProbeError{}, false
+}
