@@ -8,196 +8,257 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 )
 
-// everything is the target of what is said of all nodes.
-const everything = "platform"
+// platformTarget is the target of findings about the platform as a whole.
+const platformTarget = "platform"
 
-// mostMembers is far more than the clusters of any platform have. The loss of each is worked out
-// with all the others, which takes too long for the thousands that a file may name.
-const mostMembers = 200
+// maxClusterMembers is far above the size of any real cluster. Simulating the loss of each member would take too
+// long for the thousands of members that an observation file can name.
+const maxClusterMembers = 200
 
-// conclude says what has stopped, and for each node what stops with it. A
-// service that stops with a node of a platform on which all is well does so by
-// its design: that is said, and is no fault. One that a healthy platform keeps is
-// at risk because something is down already. Where a cluster that a node carries
-// was not seen whole, nothing is known of the loss of that node.
-func conclude(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
-	clusters = append(slices.Clone(clusters), unheard(scope, findings, clusters)...)
-	clusters = slices.DeleteFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) == 0 }) // of nobody nothing is known
+// A platformState holds the clustered services of the platform and the findings of their modules.
+type platformState struct {
+	// services has one merged cluster for each service.
+	services serviceSet
+	// reportedClusters holds the clusters before merging, one for each service and vantage.
+	reportedClusters []checks.Cluster
+	// moduleFindings holds the findings of the other modules in this run.
+	moduleFindings []checks.Finding
+	// alreadyStopped lists the services that are stopped even if every unchecked member works.
+	alreadyStopped lossImpact
+	provenance     checks.Provenance
+}
+
+// concludeResilience returns a finding about the services that have already stopped, one for the loss of each node,
+// and the restart order.
+func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
+	clusters = slices.Concat(clusters, placeholderClusters(scope, findings, clusters))
+	clusters = xslices.Filter(clusters, func(c checks.Cluster) bool { return len(c.Members) > 0 })
 	if len(clusters) == 0 {
 		return nil
 	}
 	slices.SortStableFunc(clusters, func(a, b checks.Cluster) int {
-		return cmp.Or(cmp.Compare(a.Check.ID, b.Check.ID), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Vantage, b.Vantage))
+		return cmp.Or(
+			cmp.Compare(a.Check.ID, b.Check.ID),
+			cmp.Compare(a.Service, b.Service),
+			cmp.Compare(a.Vantage, b.Vantage),
+		)
 	})
-	r := report{findings: findings, vantage: clusters[0].Vantage}
-	for _, c := range clusters {
-		if c.Vantage != r.vantage {
-			r.vantage = "" // seen together, from several nodes
+
+	provenance := checks.Inferred(commonVantage(clusters))
+	if slices.ContainsFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) > maxClusterMembers }) {
+		const reason = "a cluster has more than %d members"
+		return []checks.Finding{
+			toleranceCheck.CouldNotCheck(provenance, platformTarget, reason, maxClusterMembers),
+			orderCheck.Skip(provenance, platformTarget, reason, maxClusterMembers),
 		}
 	}
-	if slices.ContainsFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) > mostMembers }) {
-		const why = "a cluster has more than %d members"
-		return []checks.Finding{tolerance.CouldNotCheck(r.basis(), everything, why, mostMembers), order.Skip(r.basis(), everything, why, mostMembers)}
+
+	services := serviceSet(cluster.Merge(clusters))
+	state := platformState{
+		services:         services,
+		reportedClusters: clusters,
+		moduleFindings:   findings,
+		alreadyStopped:   services.assumingUncheckedWork().impactOfLosing(),
+		provenance:       provenance,
 	}
-	r.services = cluster.Merge(clusters)
-	r.stopped = r.optimistic().lose()
-	out := []checks.Finding{r.summary(clusters)}
-	for _, node := range r.nodes() {
-		out = append(out, r.node(node, clusters))
+
+	conclusions := []checks.Finding{state.judgeCurrentState()}
+	for _, node := range services.possiblyWorkingNodes() {
+		conclusions = append(conclusions, state.judgeNodeLoss(node))
 	}
-	if scope.Topology.Inventory == nil {
-		return append(out, order.Skip(r.basis(), everything, "the inventory (-i) is needed to tell which nodes share a component"))
-	}
-	return append(out, r.order(scope.Topology.Nodes))
+	return append(conclusions, state.judgeRestartOrder(scope.Topology))
 }
 
-// unheard are the clusters of which their subject says only that it could not see
-// them, or that something is wrong: every node that may carry one is an unseen
-// member.
-func unheard(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Cluster {
-	var out []checks.Cluster
-	for _, f := range findings {
-		is := func(c checks.Cluster) bool { return c.Check == f.Check }
-		if f.Check.Clusters && (f.Status == checks.Unknown || f.Status == checks.Fail) && !slices.ContainsFunc(clusters, is) && !slices.ContainsFunc(out, is) {
-			var nodes []string
-			for _, n := range scope.Topology.Nodes {
-				if len(f.Check.Components) == 0 || n.Has(f.Check.Components...) {
-					nodes = append(nodes, n.Name)
-				}
-			}
-			out = append(out, checks.Cluster{Check: f.Check, Vantage: f.Vantage, Service: subject(f.Check), Members: nodes, Unseen: nodes, Needs: 1})
-		}
+// commonVantage returns the node that observed all the clusters, or "" if several nodes did.
+func commonVantage(clusters []checks.Cluster) string {
+	vantage := clusters[0].Vantage
+	if xslices.All(clusters, func(c checks.Cluster) bool { return c.Vantage == vantage }) {
+		return vantage
 	}
-	return out
+	return ""
 }
 
-// A report is the clusters and what of them has stopped already.
-type report struct {
-	services
-	stopped  stop
-	findings []checks.Finding // of the clusters' own subjects
-	vantage  string
-}
-
-// basis is what a conclusion rests on: the clusters were seen by their subjects.
-func (r report) basis() checks.Provenance { return checks.Inferred(r.vantage) }
-
-// summary says what has stopped already, and how much each service can lose.
-func (r report) summary(clusters []checks.Cluster) checks.Finding {
-	var f checks.Finding
-	unseen := r.unseen()
-	switch {
-	case !r.stopped.none():
-		f = r.halted(clusters)
-	case len(unseen) > 0:
-		f = r.because(tolerance.Unknown(r.basis(), everything, "could not tell whether a cluster has stopped: not every member was checked"), clusters)
-	default:
-		f = tolerance.Pass(r.basis(), everything, "none of the checked clusters has stopped")
-	}
-	if down := r.down(); len(down) > 0 {
-		f = f.WithEvidence("down", "%s", strings.Join(down, "\n"))
-	}
-	if len(unseen) > 0 {
-		f = f.WithEvidence("not seen", "%s", strings.Join(unseen, "\n"))
-	}
-	return f.Got("%s", r.margins())
-}
-
-// because names the findings of a cluster's own subject that explain why it was
-// not seen whole.
-func (r report) because(f checks.Finding, clusters []checks.Cluster) checks.Finding {
-	var asked []*checks.Check // once each: every node hands up the same clusters
-	for _, c := range clusters {
-		if len(c.Unseen) == 0 || slices.Contains(asked, c.Check) {
+// placeholderClusters returns a cluster for each tolerance check that failed or is unknown and returned no cluster.
+// Every node that may run the service becomes a member whose state is unknown.
+func placeholderClusters(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Cluster {
+	var placeholders []checks.Cluster
+	for _, finding := range findings {
+		check := finding.Check
+		if !check.Clusters || finding.Status != checks.Unknown && finding.Status != checks.Fail {
 			continue
 		}
-		asked = append(asked, c.Check)
-		for _, own := range r.findings {
-			if own.Check == c.Check && own.Status != checks.Pass || subject(own.Check) == subject(c.Check) && own.Status == checks.Fail {
-				f = f.CausedBy(own.Check.Ref(own.Target))
-			}
-		}
-	}
-	return f
-}
-
-// halted is the finding that something has stopped. A service that has says so
-// itself, and better: this is a consequence of whatever its own subject found,
-// and no worse than that. What stops because of another one is said only here.
-func (r report) halted(clusters []checks.Cluster) checks.Finding {
-	f := tolerance.Fail(r.basis(), everything, "stopped: %s", r.stopped)
-	warned := false
-	for _, c := range clusters {
-		if !slices.Contains(r.stopped.itself, c.Service) {
+		isFromCheck := func(c checks.Cluster) bool { return c.Check == check }
+		if slices.ContainsFunc(clusters, isFromCheck) || slices.ContainsFunc(placeholders, isFromCheck) {
 			continue
 		}
-		for _, own := range r.findings {
-			if subject(own.Check) != subject(c.Check) || own.Vantage != c.Vantage {
-				continue
-			}
-			switch own.Status {
-			case checks.Fail:
-				f = f.CausedBy(own.Check.Ref(own.Target))
-			case checks.Warn:
-				warned = true
-			}
-		}
+
+		members := nodeNames(xslices.Filter(scope.Topology.Nodes, func(node platform.Node) bool {
+			return len(check.Components) == 0 || node.Has(check.Components...)
+		}))
+		placeholders = append(placeholders, checks.Cluster{
+			Check:   check,
+			Vantage: finding.Vantage,
+			Service: moduleName(check),
+			Members: members,
+			Unseen:  members,
+			Needs:   1,
+		})
 	}
-	switch {
-	case warned && len(f.Needs) == 0 && len(r.stopped.therefore) == 0:
-		f.Status = checks.Warn
-	case len(r.stopped.therefore) > 0:
-		f = f.AsOutage()
-	}
-	return f
+	return placeholders
 }
 
-// subject is the first part of the ID of a check.
-func subject(c *checks.Check) string {
-	name, _, _ := strings.Cut(c.ID, ".")
+// moduleName returns the part of the check's ID before the dot.
+func moduleName(check *checks.Check) string {
+	name, _, _ := strings.Cut(check.ID, ".")
 	return name
 }
 
-// node says what stops with one node more.
-func (r report) node(name string, clusters []checks.Cluster) checks.Finding {
-	sure := r.optimistic().lose(name).without(r.stopped)
-	design := r.healthy().lose(name)
-	as, well := "", ""
-	if len(r.down()) > 0 {
-		as, well = " too", ", as on a healthy platform"
-	}
-	unseen := r.carriedUnseen(name)
+// judgeCurrentState checks that no service has stopped. The evidence shows how many nodes each service can lose.
+func (p platformState) judgeCurrentState() checks.Finding {
+	unchecked := p.services.describeUncheckedNodes()
+
+	var finding checks.Finding
 	switch {
-	case !sure.without(design).none():
-		return r.risk(name, as, sure, design)
-	case len(unseen) > 0:
-		f := tolerance.Unknown(r.basis(), name, "could not tell what stops if %s fails: not every member of %s was checked", name, strings.Join(unseen, ", ")).
-			WithEvidence("not seen", "%s", strings.Join(r.unseen(), "\n")).CausedBy(tolerance.Ref(everything))
-		return r.because(f, xslices.Filter(clusters, func(c checks.Cluster) bool { return slices.Contains(unseen, c.Service) }))
-	case sure.none():
-		return tolerance.Pass(r.basis(), name, "if %s fails%s, none of the checked clusters will stop", name, as).
-			WithEvidence("looked at", "%s", strings.Join(r.carried(name), ", "))
+	case !p.alreadyStopped.isEmpty():
+		finding = p.reportStoppedServices()
+	case len(unchecked) > 0:
+		finding = toleranceCheck.Unknown(p.provenance, platformTarget,
+			"could not tell whether a cluster has stopped: not every member was checked")
+		finding = p.addCausesOfUncheckedMembers(finding, p.reportedClusters)
+	default:
+		finding = toleranceCheck.Pass(p.provenance, platformTarget, "none of the checked clusters has stopped")
 	}
-	return tolerance.Pass(r.basis(), name, "if %s fails%s, it takes down only what is not redundant by design%s: %s", name, as, well, sure).
-		WithEvidence("by design", "%s", sure)
+
+	if failed := p.services.describeFailedNodes(); len(failed) > 0 {
+		finding = finding.WithEvidence("down", "%s", strings.Join(failed, "\n"))
+	}
+	if len(unchecked) > 0 {
+		finding = finding.WithEvidence("not seen", "%s", strings.Join(unchecked, "\n"))
+	}
+	return finding.Got("%s", p.services.describeTolerances())
 }
 
-// risk is the finding that a node's loss stops more than it would by design.
-func (r report) risk(name, as string, more, design stop) checks.Finding {
-	f := tolerance.Warn(r.basis(), name, "if %s fails%s, it takes down %s", name, as, more).
-		Got("stops %s", more).
-		Want("stops %s, as on a healthy platform", cmp.Or(design.String(), "nothing"))
-	down := r.down()
-	if len(down) == 0 {
-		return f
+// addCausesOfUncheckedMembers returns finding with the other modules' findings that explain why members of the
+// clusters could not be checked.
+func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clusters []checks.Cluster) checks.Finding {
+	// Every vantage reports the same clusters, so each check is handled only once.
+	handled := map[*checks.Check]bool{}
+	for _, service := range clusters {
+		if len(service.Unseen) == 0 || handled[service.Check] {
+			continue
+		}
+		handled[service.Check] = true
+
+		for _, cause := range p.moduleFindings {
+			toleranceNotPassed := cause.Check == service.Check && cause.Status != checks.Pass
+			moduleFailed := moduleName(cause.Check) == moduleName(service.Check) && cause.Status == checks.Fail
+			if toleranceNotPassed || moduleFailed {
+				finding = finding.CausedBy(cause.Check.Ref(cause.Target))
+			}
+		}
 	}
-	f = f.WithEvidence("down", "%s", strings.Join(down, "\n"))
-	others := slices.DeleteFunc(down, func(member string) bool { return strings.HasPrefix(member, name+" (") })
-	subjects := checks.Run("carbonio-check " + strings.Join(r.broken(), " ") + "   # what is wrong there, and how to fix it")
-	if len(others) == 0 {
-		return f.WithRemedy(checks.Advise("before anything else is done on " + name + ", repair what is broken on it").Then(subjects))
+	return finding
+}
+
+// reportStoppedServices returns the finding that services have stopped.
+//
+// A stopped service's own module describes the problem better, so this finding is a consequence of that module's
+// failures, and is only a warning if that module only warns. A service that stops because of a dependency is
+// reported nowhere else, so that case is an outage.
+func (p platformState) reportStoppedServices() checks.Finding {
+	finding := toleranceCheck.Fail(p.provenance, platformTarget, "stopped: %s", p.alreadyStopped)
+
+	moduleWarned := false
+	for _, service := range p.reportedClusters {
+		if !slices.Contains(p.alreadyStopped.direct, service.Service) {
+			continue
+		}
+		for _, cause := range p.moduleFindings {
+			if moduleName(cause.Check) != moduleName(service.Check) || cause.Vantage != service.Vantage {
+				continue
+			}
+			switch cause.Status {
+			case checks.Fail:
+				finding = finding.CausedBy(cause.Check.Ref(cause.Target))
+			case checks.Warn:
+				moduleWarned = true
+			}
+		}
 	}
-	return f.WithRemedy(checks.Advise("before anything is done on " + name + ", bring back " + strings.Join(others, ", ")).Then(subjects))
+
+	if len(p.alreadyStopped.indirect) > 0 {
+		return finding.AsOutage()
+	}
+	if moduleWarned && len(finding.Needs) == 0 {
+		finding.Status = checks.Warn
+	}
+	return finding
+}
+
+// judgeNodeLoss checks that losing the node stops no more than it would on a healthy platform.
+//
+// A service that stops with the node even on a healthy platform does so by design, which is reported as a pass.
+// Carbonio's Kafka transactions are an example: they require both of their two replicas. If a cluster on the node
+// was not fully checked, the result is unknown, unless the loss is certain to stop another service.
+func (p platformState) judgeNodeLoss(node string) checks.Finding {
+	certain := p.services.assumingUncheckedWork().impactOfLosing(node).excluding(p.alreadyStopped)
+	byDesign := p.services.assumingAllHealthy().impactOfLosing(node)
+
+	var too, asWhenHealthy string
+	if len(p.services.describeFailedNodes()) > 0 {
+		too = " too"
+		asWhenHealthy = ", as on a healthy platform"
+	}
+
+	if !certain.excluding(byDesign).isEmpty() {
+		finding := toleranceCheck.Warn(p.provenance, node, "if %s fails%s, it takes down %s", node, too, certain).
+			Got("stops %s", certain).
+			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
+		return p.addRepairRemedy(finding, node)
+	}
+
+	if partlyChecked := p.services.partlyCheckedServicesOn(node); len(partlyChecked) > 0 {
+		finding := toleranceCheck.Unknown(p.provenance, node,
+			"could not tell what stops if %s fails: not every member of %s was checked",
+			node, strings.Join(partlyChecked, ", ")).
+			WithEvidence("not seen", "%s", strings.Join(p.services.describeUncheckedNodes(), "\n")).
+			CausedBy(toleranceCheck.Ref(platformTarget))
+		clusters := xslices.Filter(p.reportedClusters, func(c checks.Cluster) bool {
+			return slices.Contains(partlyChecked, c.Service)
+		})
+		return p.addCausesOfUncheckedMembers(finding, clusters)
+	}
+
+	if certain.isEmpty() {
+		return toleranceCheck.Pass(p.provenance, node,
+			"if %s fails%s, none of the checked clusters will stop", node, too).
+			WithEvidence("looked at", "%s", strings.Join(p.services.servicesOn(node), ", "))
+	}
+	return toleranceCheck.Pass(p.provenance, node,
+		"if %s fails%s, it takes down only what is not redundant by design%s: %s", node, too, asWhenHealthy, certain).
+		WithEvidence("by design", "%s", certain)
+}
+
+// addRepairRemedy returns finding with the failed nodes as evidence, and the advice to repair them before any work
+// on node. If no node has failed, it returns finding unchanged.
+func (p platformState) addRepairRemedy(finding checks.Finding, node string) checks.Finding {
+	failed := p.services.describeFailedNodes()
+	if len(failed) == 0 {
+		return finding
+	}
+
+	advice := "before anything else is done on " + node + ", repair what is broken on it"
+	others := xslices.Filter(failed, func(description string) bool { return !strings.HasPrefix(description, node+" (") })
+	if len(others) > 0 {
+		advice = "before anything is done on " + node + ", bring back " + strings.Join(others, ", ")
+	}
+
+	modules := strings.Join(p.services.modulesWithFailedMembers(), " ")
+	diagnose := checks.Run("carbonio-check " + modules + "   # what is wrong there, and how to fix it")
+	return finding.
+		WithEvidence("down", "%s", strings.Join(failed, "\n")).
+		WithRemedy(checks.Advise(advice).Then(diagnose))
 }

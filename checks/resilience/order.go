@@ -11,54 +11,67 @@ import (
 	"carbonio-check/platform"
 )
 
-// order puts the nodes into rounds: those of one can be down together.
-func (r report) order(nodes []platform.Node) checks.Finding {
-	switch down := r.down(); {
-	case len(r.unseen()) > 0:
-		return order.Skip(r.basis(), everything, "not every cluster could be checked")
-	case len(down) > 0:
-		return order.Skip(r.basis(), everything, "first bring back %s", strings.Join(down, ", "))
+// judgeRestartOrder returns a finding that lists the restart rounds and the services that stop during each.
+// It skips the check unless every cluster is known to be healthy.
+func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Finding {
+	if topology.Inventory == nil {
+		return orderCheck.Skip(p.provenance, platformTarget,
+			"the inventory (-i) is needed to tell which nodes share a component")
 	}
-	var rounds [][]platform.Node
-next:
-	for _, n := range nodes {
-		for i, round := range rounds {
-			if with := append(slices.Clip(round), n); r.bears(nodes, with) {
-				rounds[i] = with
-				continue next
-			}
-		}
-		rounds = append(rounds, []platform.Node{n})
+	if len(p.services.describeUncheckedNodes()) > 0 {
+		return orderCheck.Skip(p.provenance, platformTarget, "not every cluster could be checked")
 	}
+	if failed := p.services.describeFailedNodes(); len(failed) > 0 {
+		return orderCheck.Skip(p.provenance, platformTarget, "first bring back %s", strings.Join(failed, ", "))
+	}
+
+	rounds := p.services.planRestartRounds(topology.Nodes)
+	describeLoss := func(node string) string { return p.services.impactOfLosing(node).String() }
+
 	var lines []string
 	for i, round := range rounds {
-		stops := cluster.DescribeRestartImpact(nodes, round, func(node string) string { return r.lose(node).String() })
-		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(names(round), ", "), stops))
+		impact := cluster.DescribeRestartImpact(topology.Nodes, round, describeLoss)
+		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(nodeNames(round), ", "), impact))
 	}
-	return order.Pass(r.basis(), everything, "%d rounds; before each, carbonio-check must find the platform healthy", len(rounds)).
+
+	return orderCheck.Pass(p.provenance, platformTarget,
+		"%d rounds; before each, carbonio-check must find the platform healthy", len(rounds)).
 		Got("%s", strings.Join(lines, "\n"))
 }
 
-// bears says whether nodes can be down together: nothing stops that does not stop with one of
-// them alone, and of each component that several nodes have, one is left.
-func (r report) bears(all, round []platform.Node) bool {
-	more := r.lose(names(round)...)
-	for _, n := range round {
-		more = more.without(r.lose(n.Name))
+// planRestartRounds returns groups of nodes that can be down together. Each node joins the first group that it fits.
+func (s serviceSet) planRestartRounds(nodes []platform.Node) [][]platform.Node {
+	var rounds [][]platform.Node
+	for _, node := range nodes {
+		i := slices.IndexFunc(rounds, func(round []platform.Node) bool {
+			return s.canRestartTogether(nodes, append(slices.Clip(round), node))
+		})
+		if i < 0 {
+			rounds = append(rounds, []platform.Node{node})
+		} else {
+			rounds[i] = append(rounds[i], node)
+		}
 	}
+	return rounds
+}
+
+// canRestartTogether reports whether the nodes of round can be down at the same time. Together they must stop no
+// service that survives the loss of each one alone, and every component that runs on several nodes must keep one.
+func (s serviceSet) canRestartTogether(allNodes, round []platform.Node) bool {
 	for _, info := range platform.Components {
-		holds := func(n platform.Node) bool { return n.Has(info.Component) }
-		if len(xslices.Filter(round, holds)) > 1 && cluster.LeavesNoNodeWith(all, round, info.Component) {
+		holders := xslices.Filter(round, func(node platform.Node) bool { return node.Has(info.Component) })
+		if len(holders) > 1 && cluster.LeavesNoNodeWith(allNodes, round, info.Component) {
 			return false
 		}
 	}
-	return more.none()
+
+	extraImpact := s.impactOfLosing(nodeNames(round)...)
+	for _, node := range round {
+		extraImpact = extraImpact.excluding(s.impactOfLosing(node.Name))
+	}
+	return extraImpact.isEmpty()
 }
 
-func names(nodes []platform.Node) []string {
-	out := make([]string, len(nodes))
-	for i, n := range nodes {
-		out[i] = n.Name
-	}
-	return out
+func nodeNames(nodes []platform.Node) []string {
+	return xslices.Map(nodes, func(node platform.Node) string { return node.Name })
 }

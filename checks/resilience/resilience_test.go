@@ -17,44 +17,42 @@ import (
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-// The nodes of the manual's platform that carry clusters.
+// These nodes run the clusters in the Carbonio manual's HA platform.
 const svc1, svc2, svc3 = "svc1.example.com", "svc2.example.com", "svc3.example.com"
 
-// The checks that the clusters of the tests hand up.
+// These checks stand in for the tolerance checks of the other modules.
 var (
-	kafka     = &checks.Check{ID: "kafka.tolerance", Clusters: true, Components: []platform.Component{platform.Kafka}}
-	postgres  = &checks.Check{ID: "postgres.tolerance", Clusters: true}
-	directory = &checks.Check{ID: "directory.tolerance", Clusters: true}
-	mesh      = &checks.Check{ID: "mesh.tolerance", Clusters: true}
+	kafkaTolerance     = &checks.Check{ID: "kafka.tolerance", Clusters: true, Components: []platform.Component{platform.Kafka}}
+	postgresTolerance  = &checks.Check{ID: "postgres.tolerance", Clusters: true}
+	directoryTolerance = &checks.Check{ID: "directory.tolerance", Clusters: true}
+	meshTolerance      = &checks.Check{ID: "mesh.tolerance", Clusters: true}
 )
 
 const mbox1 = "mbox1.example.com"
 
-// manual is what the clusters of the manual's platform hand up while these nodes
-// are down: three brokers, two replicas of each partition and min.isr 2 for
-// transactions, two databases led through the mesh, two directory masters, three
-// mesh servers.
-func manual(down ...string) []checks.Cluster {
+// referenceClusters returns the clusters of the Carbonio manual's HA platform while the given nodes are down. It has
+// three Kafka brokers with two replicas of each partition and min.isr 2 for transactions, two database nodes that
+// elect their leader through Consul, two LDAP masters and three Consul servers.
+func referenceClusters(down ...string) []checks.Cluster {
 	up := func(members ...string) []string { return cluster.Difference(members, down) }
 	three, two := []string{svc1, svc2, svc3}, []string{svc1, svc2}
 	inSync := [][]string{up(svc1, svc2), up(svc2, svc3), up(svc1, svc3)}
 	return []checks.Cluster{
-		{Check: kafka, Vantage: mbox1, Service: "Kafka", Members: three, Able: up(three...), Needs: 2, Together: inSync, Least: 1},
-		{Check: kafka, Vantage: mbox1, Service: "Kafka transactions", Members: three, Able: up(three...), Needs: 1, Together: inSync, Least: 2, Rests: []string{"Kafka"}},
-		{Check: postgres, Vantage: mbox1, Service: "PostgreSQL", Members: two, Able: up(two...), Needs: 1},
-		{Check: postgres, Vantage: mbox1, Service: "PostgreSQL failover", Members: two, Able: up(two...), Needs: 1, Rests: []string{"mesh"}},
-		{Check: directory, Vantage: mbox1, Service: "directory", Members: two, Able: up(two...), Needs: 1},
-		{Check: mesh, Vantage: mbox1, Service: "mesh", Members: three, Able: up(three...), Needs: 2},
+		{Check: kafkaTolerance, Vantage: mbox1, Service: "Kafka", Members: three, Able: up(three...), Needs: 2, Together: inSync, Least: 1},
+		{Check: kafkaTolerance, Vantage: mbox1, Service: "Kafka transactions", Members: three, Able: up(three...), Needs: 1, Together: inSync, Least: 2, Rests: []string{"Kafka"}},
+		{Check: postgresTolerance, Vantage: mbox1, Service: "PostgreSQL", Members: two, Able: up(two...), Needs: 1},
+		{Check: postgresTolerance, Vantage: mbox1, Service: "PostgreSQL failover", Members: two, Able: up(two...), Needs: 1, Rests: []string{"mesh"}},
+		{Check: directoryTolerance, Vantage: mbox1, Service: "directory", Members: two, Able: up(two...), Needs: 1},
+		{Check: meshTolerance, Vantage: mbox1, Service: "mesh", Members: three, Able: up(three...), Needs: 2},
 	}
 }
 
-// failing are the findings of the subjects themselves while something is down.
-func failing(checked *checks.Check, s checks.Status) []checks.Finding {
-	return []checks.Finding{{Check: checked, Target: subject(checked), Vantage: mbox1, Status: s}}
+// findingsWithStatus returns one finding of another module's check, with the given status.
+func findingsWithStatus(checked *checks.Check, s checks.Status) []checks.Finding {
+	return []checks.Finding{{Check: checked, Target: moduleName(checked), Vantage: mbox1, Status: s}}
 }
 
-// Which losses stop what on the manual's platform.
-func TestLosses(t *testing.T) {
+func TestImpactOfLosingANode(t *testing.T) {
 	for _, c := range []struct {
 		down []string
 		lose string
@@ -67,26 +65,25 @@ func TestLosses(t *testing.T) {
 		{[]string{svc1}, svc2, "Kafka, PostgreSQL, PostgreSQL failover, directory, mesh"},
 		{[]string{svc1}, svc3, "Kafka, mesh, and therefore PostgreSQL failover"},
 		{[]string{svc3}, svc1, "Kafka, mesh, and therefore PostgreSQL failover"},
-		{[]string{svc2, svc3}, svc1, "PostgreSQL, directory"}, // all else has stopped before
+		{[]string{svc2, svc3}, svc1, "PostgreSQL, directory"}, // The other services had already stopped.
 	} {
-		p := merge(manual(c.down...))
-		assert.Equal(t, c.want, p.lose(c.lose).without(p.lose()).String(), "%v down, %s lost", c.down, c.lose)
+		p := mergeClusters(referenceClusters(c.down...))
+		assert.Equal(t, c.want, p.impactOfLosing(c.lose).excluding(p.impactOfLosing()).String(), "%v down, %s lost", c.down, c.lose)
 	}
 }
 
-func merge(clusters []checks.Cluster) services { return cluster.Merge(clusters) }
+func mergeClusters(clusters []checks.Cluster) serviceSet { return cluster.Merge(clusters) }
 
-// What rests on what rests on what has stopped stops too, whatever the order; a
-// ring, and a service that nobody knows, end it.
-func TestRests(t *testing.T) {
-	p := merge([]checks.Cluster{
+// An outage spreads along dependencies in any order. Cycles and unknown services do not make it loop.
+func TestDependenciesStopTransitively(t *testing.T) {
+	p := mergeClusters([]checks.Cluster{
 		{Service: "c", Members: []string{"n3"}, Able: []string{"n3"}, Needs: 1, Rests: []string{"b"}},
 		{Service: "b", Members: []string{"n2"}, Able: []string{"n2"}, Needs: 1, Rests: []string{"a", "c"}},
 		{Service: "a", Members: []string{"n1"}, Able: []string{"n1"}, Needs: 1, Rests: []string{"nobody"}},
 	})
-	assert.Equal(t, "a, and therefore b, c", p.lose("n1").String())
-	assert.Equal(t, "c, and therefore b", p.lose("n3").String())
-	assert.True(t, p.lose().none())
+	assert.Equal(t, "a, and therefore b, c", p.impactOfLosing("n1").String())
+	assert.Equal(t, "c, and therefore b", p.impactOfLosing("n3").String())
+	assert.True(t, p.impactOfLosing().isEmpty())
 }
 
 func TestMargins(t *testing.T) {
@@ -97,14 +94,14 @@ func TestMargins(t *testing.T) {
 		"PostgreSQL failover can lose 1 more, and stops with mesh",
 		"directory can lose 1 more",
 		"mesh can lose 1 more",
-	}, strings.Split(merge(manual()).margins().String(), "\n"))
-	assert.Contains(t, merge(manual(svc3)).margins().String(), "PostgreSQL failover can lose no more, and stops with mesh")
-	assert.Contains(t, merge(manual(svc2, svc3)).margins().String(), "PostgreSQL failover has stopped, and stops with mesh")
+	}, strings.Split(mergeClusters(referenceClusters()).describeTolerances().String(), "\n"))
+	assert.Contains(t, mergeClusters(referenceClusters(svc3)).describeTolerances().String(), "PostgreSQL failover can lose no more, and stops with mesh")
+	assert.Contains(t, mergeClusters(referenceClusters(svc2, svc3)).describeTolerances().String(), "PostgreSQL failover has stopped, and stops with mesh")
 }
 
-// blind is the manual's platform on which nobody saw a service's members.
-func blind(service string) []checks.Cluster {
-	all := manual()
+// clustersWithUnobserved returns the reference clusters, with all members of one service in an unknown state.
+func clustersWithUnobserved(service string) []checks.Cluster {
+	all := referenceClusters()
 	for i, c := range all {
 		if c.Service == service {
 			all[i].Able, all[i].Unseen = nil, c.Members
@@ -113,73 +110,77 @@ func blind(service string) []checks.Cluster {
 	return all
 }
 
-// tolerated is what is concluded of losses.
-func tolerated(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
-	return slices.DeleteFunc(conclude(scope, findings, clusters), func(f checks.Finding) bool { return f.Check == order })
+// toleranceFindings returns the module's findings without those of resilience.order.
+func toleranceFindings(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
+	return slices.DeleteFunc(concludeResilience(scope, findings, clusters), func(f checks.Finding) bool { return f.Check == orderCheck })
 }
 
-// Nodes restart together where one of each kind stays; and not at all while one is down.
+// Nodes share a restart round if each component keeps one node. No order is given while a node is down.
 func TestOrder(t *testing.T) {
 	scope := checks.Scope{Topology: platform.Topology{Inventory: &platform.Inventory{}, Nodes: []platform.Node{
 		checkstest.Node(svc1, "", platform.Kafka, platform.Mesh), checkstest.Node(svc2, "", platform.Kafka, platform.Mesh), checkstest.Node(svc3, "", platform.Kafka, platform.Mesh),
 		checkstest.Node(mbox1, "", platform.Mailstore), checkstest.Node("mbox2.example.com", "", platform.Mailstore),
 		checkstest.Node("mta1.example.com", "", platform.MTA), checkstest.Node("mta2.example.com", "", platform.MTA), checkstest.Node("docs1.example.com", "", platform.Docs),
 	}}}
-	of := func(clusters []checks.Cluster) checks.Finding {
-		all := conclude(scope, nil, clusters)
+	orderFinding := func(clusters []checks.Cluster) checks.Finding {
+		all := concludeResilience(scope, nil, clusters)
 		return all[len(all)-1]
 	}
+
 	require.Equal(t, strings.Join([]string{
 		"1. svc1.example.com, mbox1.example.com, mta1.example.com, docs1.example.com: Kafka transactions, access to the mailboxes on mbox1.example.com, Docs",
 		"2. svc2.example.com, mbox2.example.com, mta2.example.com: Kafka transactions, access to the mailboxes on mbox2.example.com",
 		"3. svc3.example.com: Kafka transactions",
-	}, "\n"), of(manual()).Evidence["seen"].String())
-	require.Equal(t, checks.Skip, of(manual(svc3)).Status)
-	require.Contains(t, of(manual(svc3)).Message.String(), "first bring back svc3.example.com (Kafka")
-	require.Equal(t, checks.Skip, of(blind("mesh")).Status, "resilience.tolerance says what was not seen")
+	}, "\n"), orderFinding(referenceClusters()).Evidence["seen"].String())
+	require.Equal(t, checks.Skip, orderFinding(referenceClusters(svc3)).Status)
+	require.Contains(t, orderFinding(referenceClusters(svc3)).Message.String(), "first bring back svc3.example.com (Kafka")
+	require.Equal(t, checks.Skip, orderFinding(clustersWithUnobserved("mesh")).Status, "resilience.tolerance says what was not seen")
 }
 
-// Each state of the platform, as it is told.
+// The findings for each state of the platform match a golden file, whatever the order of the clusters.
 func TestConclude(t *testing.T) {
-	seenTwice := manual(svc3)
-	for _, c := range manual() { // svc2 still sees svc3
+	seenTwice := referenceClusters(svc3)
+	for _, c := range referenceClusters() { // svc2 can still reach svc3.
 		c.Vantage = svc2
 		seenTwice = append(seenTwice, c)
 	}
-	half := blind("PostgreSQL")
+
+	half := clustersWithUnobserved("PostgreSQL")
 	half[2].Able, half[2].Unseen = []string{svc1}, []string{svc2}
-	single := []checks.Cluster{{Check: mesh, Vantage: svc1, Service: "mesh", Members: []string{svc1}, Able: []string{svc1}, Needs: 1}}
-	lagging := manual()
+	single := []checks.Cluster{{Check: meshTolerance, Vantage: svc1, Service: "mesh", Members: []string{svc1}, Able: []string{svc1}, Needs: 1}}
+	lagging := referenceClusters()
 	for i := range lagging[:2] {
 		lagging[i].Together = [][]string{{svc2}, {svc2, svc3}, {svc1, svc3}}
 	}
-	unheard := []checks.Finding{{Check: kafka, Target: "kafka", Vantage: svc1, Status: checks.Unknown, Defect: true}}
+
+	unheard := []checks.Finding{{Check: kafkaTolerance, Target: "kafka", Vantage: svc1, Status: checks.Unknown, Defect: true}}
+
 	for name, c := range map[string]struct {
 		clusters []checks.Cluster
 		findings []checks.Finding
 	}{
-		"healthy":                    {manual(), nil},
-		"one-down":                   {manual(svc1), failing(kafka, checks.Fail)},
-		"two-down":                   {manual(svc2, svc3), slices.Concat(failing(kafka, checks.Fail), failing(mesh, checks.Fail))},
+		"healthy":                    {referenceClusters(), nil},
+		"one-down":                   {referenceClusters(svc1), findingsWithStatus(kafkaTolerance, checks.Fail)},
+		"two-down":                   {referenceClusters(svc2, svc3), slices.Concat(findingsWithStatus(kafkaTolerance, checks.Fail), findingsWithStatus(meshTolerance, checks.Fail))},
 		"seen-by-another":            {seenTwice, nil},
-		"mesh-unseen":                {blind("mesh"), failing(mesh, checks.Unknown)},
-		"mesh-unseen-elsewhere-down": {append(blind("mesh"), manual(svc3)[:5]...), failing(mesh, checks.Unknown)},
-		"postgres-in-part":           {half, failing(postgres, checks.Unknown)},
+		"mesh-unseen":                {clustersWithUnobserved("mesh"), findingsWithStatus(meshTolerance, checks.Unknown)},
+		"mesh-unseen-elsewhere-down": {append(clustersWithUnobserved("mesh"), referenceClusters(svc3)[:5]...), findingsWithStatus(meshTolerance, checks.Unknown)},
+		"postgres-in-part":           {half, findingsWithStatus(postgresTolerance, checks.Unknown)},
 		"single-server":              {single, nil},
-		"one-replica-in-sync":        {lagging, failing(kafka, checks.Fail)},
-		"stopped-on-its-own":         {stoppedAlone(), failing(kafka, checks.Warn)},
-		"judge-broken":               {manual()[2:], unheard},
+		"one-replica-in-sync":        {lagging, findingsWithStatus(kafkaTolerance, checks.Fail)},
+		"stopped-on-its-own":         {stoppedServiceClusters(), findingsWithStatus(kafkaTolerance, checks.Warn)},
+		"judge-broken":               {referenceClusters()[2:], unheard},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{
 				checkstest.Node(svc1, "", platform.Kafka), checkstest.Node(svc2, "", platform.Kafka), checkstest.Node(svc3, "", platform.Kafka),
 			}}}
-			got := tolerated(scope, c.findings, c.clusters)
+			got := toleranceFindings(scope, c.findings, c.clusters)
 			checkstest.RequireValidFindings(t, Module, got, nil)
 			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderFindings(got))
 			backwards := slices.Clone(c.clusters)
 			slices.Reverse(backwards)
-			for i, f := range tolerated(scope, c.findings, backwards) {
+			for i, f := range toleranceFindings(scope, c.findings, backwards) {
 				assert.Equal(t, got[i].Status, f.Status)
 				assert.Equal(t, got[i].Message.String(), f.Message.String())
 			}
@@ -187,11 +188,10 @@ func TestConclude(t *testing.T) {
 	}
 }
 
-// A node that carries what was not seen is unknown, whatever the other clusters
-// say, unless its loss stops something for certain.
-func TestUnseenIsNotHealthy(t *testing.T) {
+// A node that runs an unobserved service is unknown, unless its loss is certain to stop another service.
+func TestUnobservedServiceMakesItsNodesUnknown(t *testing.T) {
 	for _, service := range []string{"Kafka", "PostgreSQL", "directory", "mesh"} {
-		for _, f := range tolerated(checks.Scope{}, nil, blind(service)) {
+		for _, f := range toleranceFindings(checks.Scope{}, nil, clustersWithUnobserved(service)) {
 			if f.Target != mbox1 && f.Target != svc3 || service == "Kafka" || service == "mesh" {
 				assert.Equal(t, checks.Unknown, f.Status, "%s unseen: %s %s", service, f.Target, f.Message)
 			}
@@ -199,82 +199,79 @@ func TestUnseenIsNotHealthy(t *testing.T) {
 	}
 }
 
-// stoppedAlone is a service that has stopped and, itself, only warns.
-func stoppedAlone() []checks.Cluster {
-	return []checks.Cluster{{Check: kafka, Vantage: mbox1, Service: "Kafka transactions", Members: []string{svc1, svc2}, Able: []string{svc1}, Needs: 2}}
+// stoppedServiceClusters returns one cluster that has too few working members.
+func stoppedServiceClusters() []checks.Cluster {
+	return []checks.Cluster{{Check: kafkaTolerance, Vantage: mbox1, Service: "Kafka transactions", Members: []string{svc1, svc2}, Able: []string{svc1}, Needs: 2}}
 }
 
-// That something has stopped is said as loudly as its own subject says it, but
-// never passed over.
+// A stopped service is a failure, unless its own module only warns about it.
 func TestStoppedStatus(t *testing.T) {
 	for own, want := range map[checks.Status]checks.Status{
 		checks.Pass: checks.Fail, checks.Warn: checks.Warn, checks.Fail: checks.Fail,
 	} {
-		got := tolerated(checks.Scope{}, failing(kafka, own), stoppedAlone())
+		got := toleranceFindings(checks.Scope{}, findingsWithStatus(kafkaTolerance, own), stoppedServiceClusters())
 		assert.Equal(t, want, got[0].Status, "when it says %s itself", own)
 	}
 }
 
-// A cluster of nobody, or of which its subject said nothing, has not stopped.
+// A cluster without members, or one that its module could not observe, is not reported as stopped.
 func TestAClusterWithoutMembersHasNotStopped(t *testing.T) {
-	require.Empty(t, tolerated(checks.Scope{}, nil, []checks.Cluster{{Check: mesh, Service: "mesh", Needs: 1}}))
+	require.Empty(t, toleranceFindings(checks.Scope{}, nil, []checks.Cluster{{Check: meshTolerance, Service: "mesh", Needs: 1}}))
 	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(mbox1, "", platform.Mailstore)}}}
-	for _, f := range tolerated(scope, failing(mesh, checks.Unknown), nil) {
+	for _, f := range toleranceFindings(scope, findingsWithStatus(meshTolerance, checks.Unknown), nil) {
 		require.Equal(t, checks.Unknown, f.Status, f.Message)
 	}
 }
 
-// A subject that fails and hands up no cluster has not said what can be lost.
+// If a module fails and returns no cluster, the failure tolerance of its nodes is unknown.
 func TestFailedWithoutACluster(t *testing.T) {
 	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(svc1, "", platform.Kafka)}}}
-	for _, f := range tolerated(scope, failing(kafka, checks.Fail), manual()[4:5]) {
+	for _, f := range toleranceFindings(scope, findingsWithStatus(kafkaTolerance, checks.Fail), referenceClusters()[4:5]) {
 		if f.Target != svc2 {
 			require.Equal(t, checks.Unknown, f.Status, f.Message)
 		}
 	}
 }
 
-// What was not looked at from here is not said to survive: a node of the platform
-// carries more than an MTA can see.
-func TestOnlyWhatWasLookedAt(t *testing.T) {
-	for _, f := range tolerated(checks.Scope{}, nil, manual()[5:]) {
-		if f.Target != everything {
+// A pass must not promise that unobserved services survive. An MTA, for example, cannot probe every cluster.
+func TestPassNamesOnlyObservedServices(t *testing.T) {
+	for _, f := range toleranceFindings(checks.Scope{}, nil, referenceClusters()[5:]) {
+		if f.Target != platformTarget {
 			require.Equal(t, "mesh", f.Evidence["looked at"].String())
 			require.NotContains(t, f.Message.String(), "no cluster")
 		}
 	}
 }
 
-// Without anything to conclude from nothing is concluded.
-func TestNothing(t *testing.T) {
-	require.Empty(t, tolerated(checks.Scope{}, nil, nil))
-	require.Empty(t, tolerated(checks.Scope{}, []checks.Finding{{Check: &checks.Check{ID: "hosts.self"}, Status: checks.Fail}}, nil))
+func TestNoFindingsWithoutClusters(t *testing.T) {
+	require.Empty(t, toleranceFindings(checks.Scope{}, nil, nil))
+	require.Empty(t, toleranceFindings(checks.Scope{}, []checks.Finding{{Check: &checks.Check{ID: "hosts.self"}, Status: checks.Fail}}, nil))
 }
 
-// Whatever the clusters say, the arithmetic ends, and losing more never stops less.
+// The simulation ends for any clusters, and losing one more node never stops fewer services.
 func FuzzLose(f *testing.F) {
 	f.Add("abc", "ab", 2, "b", "")
 	f.Add("ab", "", -1, "", "s0")
 	f.Fuzz(func(t *testing.T, members, alive string, needs int, together, rests string) {
-		p := merge([]checks.Cluster{
+		p := mergeClusters([]checks.Cluster{
 			{Service: "s0", Members: strings.Split(members, ""), Able: strings.Split(alive, ""), Needs: needs, Rests: []string{"s1"}},
 			{Service: "s1", Members: strings.Split(members, ""), Together: [][]string{strings.Split(together, "")}, Least: needs, Rests: strings.Split(rests, ",")},
 		})
-		now := p.lose()
-		for _, n := range p.nodes() {
-			more := p.lose(n)
-			require.True(t, now.without(more).none(), "losing %q starts something", n)
+		now := p.impactOfLosing()
+		for _, n := range p.possiblyWorkingNodes() {
+			more := p.impactOfLosing(n)
+			require.True(t, now.excluding(more).isEmpty(), "losing %q starts something", n)
 		}
-		require.Len(t, p.margins(), 2)
+		require.Len(t, p.describeTolerances(), 2)
 	})
 }
 
 func TestClusterOfThousandsIsRefused(t *testing.T) {
-	clusters := blind("mesh")
-	for i := range mostMembers {
+	clusters := clustersWithUnobserved("mesh")
+	for i := range maxClusterMembers {
 		clusters[0].Members = append(slices.Clip(clusters[0].Members), fmt.Sprint("node", i))
 	}
-	found := tolerated(checks.Scope{}, nil, clusters)
+	found := toleranceFindings(checks.Scope{}, nil, clusters)
 	require.Len(t, found, 1)
 	require.Equal(t, checks.Unknown, found[0].Status)
 }

@@ -9,391 +9,337 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/checks/peer"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// maxDistance is how many changes a follower may be behind its leader (ours:
-// they are not read at the same instant).
-const maxDistance = 1000
+// maxFollowerLag is the number of transactions that a follower may be behind its leader. The limit is this project's
+// policy. Some lag is normal, because the servers are not queried at the same instant.
+const maxFollowerLag = 1000
 
-// journal says why there is no leader. A server that is electing is not to be
-// restarted: the election begins anew.
-const journal = "journalctl -u carbonio-zookeeper.service -n 50"
+const (
+	// showJournalCommand shows why there is no leader. The remedies do not restart a server during an election,
+	// because that would start the election again.
+	showJournalCommand = "journalctl -u carbonio-zookeeper.service -n 50"
 
-// configured shows which servers one belongs to.
-const configured = "grep ^server /opt/zookeeper/conf/zoo.cfg; cat /var/lib/queue/zookeeper/myid   # one line for each server, and its own number"
+	// showMembershipCommand shows which ensemble a server is configured to join.
+	showMembershipCommand = "grep ^server /opt/zookeeper/conf/zoo.cfg; cat /var/lib/queue/zookeeper/myid   # one line for each server, and its own number"
+)
 
-// judge decides.
-func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
-	var out []checks.Finding
+// judgeEnsemble returns the findings of all ZooKeeper checks, and one cluster for each node that ran the probe.
+func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	var findings []checks.Finding
 	var clusters []checks.Cluster
-	all := views(scope, seen)
-	led := slices.ContainsFunc(all, func(v view) bool { return len(v.leaders) == 1 })
-	for _, v := range all {
-		c := v.cluster()
-		for _, f := range v.judge(c) {
-			f.Vantage = v.Vantage // also where it rests on another's sight
-			out = append(out, f)
-		}
-		if v.inventory() {
-			clusters = append(clusters, c)
-		}
-	}
-	out = cluster.ClearRefutedOutages(out, func(*checks.Check) bool { return led })
-	return append(out, without(scope)...), clusters
-}
 
-func (v view) judge(c checks.Cluster) []checks.Finding {
-	var out []checks.Finding
-	for _, m := range v.Members {
-		out = append(out, v.judgeMode(m))
-	}
-	return append(out, v.judgeLeader(), v.judgeAgreement(), v.judgeBrokers(), v.judgeTolerance(c))
-}
-
-// without is what is said from nodes whose release has no ZooKeeper.
-func without(scope checks.Scope) []checks.Finding {
-	var out []checks.Finding
-	for _, at := range scope.Vantages {
-		for _, c := range catalogue {
-			if !at.Release.Before(platform.R25_9) {
-				out = append(out, c.Skip(checks.Unobserved(at.Node), "", "Carbonio %s has no ZooKeeper: since 25.9 Kafka runs with KRaft", at.Release))
-			}
+	states := buildEnsembleStates(scope, observations)
+	for _, state := range states {
+		summary := state.toCluster()
+		for _, finding := range state.judgeAllChecks(summary) {
+			// The finding belongs to this vantage, even if it is based on a result from the server's own node.
+			finding.Vantage = state.Vantage
+			findings = append(findings, finding)
+		}
+		if state.hasInventory() {
+			clusters = append(clusters, summary)
 		}
 	}
-	return out
+
+	// If any node found a leader, the ensemble has no outage.
+	leaderFound := slices.ContainsFunc(states, ensembleState.hasOneLeader)
+	findings = cluster.ClearRefutedOutages(findings, func(*checks.Check) bool { return leaderFound })
+
+	return append(findings, skipOnKRaftReleases(scope)...), clusters
 }
 
-// A view is the ensemble as one vantage sees it.
-type view struct {
-	cluster.View[member]
-	scope   checks.Scope
-	working cluster.PollResult[member] // those that are part of a working ensemble
-	leaders []member                   // those that claim to lead it
+func (e ensembleState) judgeAllChecks(summary checks.Cluster) []checks.Finding {
+	findings := xslices.Map(e.Members, e.judgeServerMode)
+	return append(findings, e.judgeLeader(), e.judgeAgreement(), e.judgeBrokers(), e.judgeTolerance(summary))
 }
 
-// A member is a server of the platform, and what it said.
-type member struct {
-	checks.ProbeResult[checks.NoParams, server]
-	server
+// skipOnKRaftReleases returns a skipped finding for every check on every node whose release has no ZooKeeper.
+func skipOnKRaftReleases(scope checks.Scope) []checks.Finding {
+	var findings []checks.Finding
+	for _, vantage := range scope.Vantages {
+		if vantage.Release.Before(platform.R25_9) {
+			continue
+		}
+		for _, check := range allChecks {
+			findings = append(findings, check.Skip(checks.Unobserved(vantage.Node), "",
+				"Carbonio %s has no ZooKeeper: since 25.9 Kafka runs with KRaft", vantage.Release))
+		}
+	}
+	return findings
 }
 
-// Node is the node that the server runs on.
-func (m member) Node() string { return m.Target.Node }
+func (e ensembleState) unknownWithoutInventory(check *checks.Check) checks.Finding {
+	return cluster.UnknownWithoutInventory(check, e, ensembleTarget, "ZooKeeper")
+}
 
-// works says whether the server is part of a working ensemble. The client's port
-// is for the node itself: that it is silent from afar says nothing.
-func (m member) works() cluster.Tristate {
-	c := m.Contact
+// unknownWithoutLeader returns the finding for a check that needs data from the leader when there is no single leader.
+func (e ensembleState) unknownWithoutLeader(check *checks.Check) checks.Finding {
+	finding := check.Unknown(e, ensembleTarget, "there is no single leader to ask")
+	return cluster.CausedByMembers(finding, modeCheck, e.Members).CausedBy(modeCheck.Ref(ensembleTarget))
+}
+
+// judgeServerMode checks that one server responds and takes part in the ensemble.
+func (e ensembleState) judgeServerMode(member ensembleMember) checks.Finding {
+	node := member.Node()
+
 	switch {
-	case !m.Proof().IsComplete():
-		return cluster.Unknown
-	case m.Mode != "":
-		return cluster.FromBool(m.Mode != standalone)
-	case m.Idle:
-		return cluster.No
-	case c != peer.Contact{} && (c.ReachedHost() || m.Vantage == m.Node()):
-		return cluster.No
+	case member.Target.Address == "":
+		return modeCheck.UnknownAddress(member, node, node)
+	case member.hasContactProblem():
+		return judgeUnreachableServer(member)
+	case member.Idle:
+		return e.judgeIdleServer(member)
+	case member.Mode == modeStandalone && len(e.Members) > 1:
+		return modeCheck.Fail(member, node,
+			"ZooKeeper on %s runs standalone, although there are %d others", node, len(e.Members)-1).
+			Got(modeStandalone).
+			Want("leader or follower").
+			WithRemedy(checks.RunOn(node, showMembershipCommand).Repeatable())
+	case member.Mode != "":
+		return modeCheck.Pass(member, node, "%s runs in %s mode", node, member.Mode)
+	case member.Withheld:
+		return modeCheck.Unknown(member, node,
+			"ZooKeeper on %s is running, but its whitelist (4lw.commands.whitelist) does not allow srvr", node)
 	}
-	return cluster.Unknown
+	return modeCheck.UnknownFromProbe(member, node)
 }
 
-// views groups what was seen by who saw it. Where a server is silent from afar, or
-// its own node sees it work, what its own node saw counts: the whole sight, and its proof.
-func views(scope checks.Scope, seen checks.Observations) []view {
-	own := map[string]member{}
-	for s := range servers.Results(seen) {
-		if s.Target.Node == s.Vantage {
-			own[s.Vantage] = newMember(s)
-		}
+// judgeUnreachableServer returns the finding for a server whose client port gave no usable reply.
+func judgeUnreachableServer(member ensembleMember) checks.Finding {
+	node := member.Node()
+	if member.isWorking() == cluster.Unknown {
+		return modeCheck.Unknown(member, node,
+			"ZooKeeper on %s %s; its port is meant for the node itself: run carbonio-check there as well",
+			node, member.Contact).
+			CausedBy(checks.PingRef(node))
 	}
-	var out []view
-	for _, v := range cluster.ViewsByVantage(seen, servers, func(s checks.ProbeResult[checks.NoParams, server]) member {
-		m := newMember(s)
-		if at, ok := own[m.Node()]; ok && (m.works() == cluster.Unknown || at.works() == cluster.Yes) {
-			return at
-		}
-		return m
-	}) {
-		leaders := xslices.Filter(v.Members, func(m member) bool { return m.Mode == leader })
-		out = append(out, view{v, scope, cluster.Poll(v.Members, member.works), leaders})
+
+	remedy := checks.RunOn(node, "systemctl status carbonio-zookeeper.service; "+showJournalCommand).Repeatable()
+	if member.Contact.ReachedHost() {
+		remedy = restartRemedy("carbonio-zookeeper.service", node)
 	}
-	return out
+	return modeCheck.Fail(member, node, "ZooKeeper on %s %s", node, member.Contact).
+		Want("leader or follower").
+		WithRemedy(remedy).
+		CausedBy(checks.PingRef(node))
 }
 
-func newMember(s checks.ProbeResult[checks.NoParams, server]) member {
-	said, _ := s.Data()
-	return member{s, said}
-}
+// judgeIdleServer returns the failure for a server that has no leader.
+// If too many servers are down to form a majority, those servers are the cause.
+func (e ensembleState) judgeIdleServer(member ensembleMember) checks.Finding {
+	node := member.Node()
+	finding := modeCheck.Fail(member, node, "ZooKeeper on %s is running but serves no requests: it has no leader", node).
+		Got("not currently serving requests").
+		Want("leader or follower").
+		WithRemedy(checks.RunOn(node, showJournalCommand).Repeatable())
 
-// Proof makes a view a basis: that of a verdict on the whole ensemble, which those
-// that were seen are enough for, as long as they were seen whole.
-func (v view) Proof() checks.Provenance {
-	got := xslices.Filter(v.Members, func(m member) bool { _, got := m.Data(); return got })
-	if len(got) == 0 {
-		got = v.Members
+	down := xslices.Filter(e.working.No, func(m ensembleMember) bool { return !m.Idle && m.Mode == "" })
+	if 2*len(down) >= len(e.Members) {
+		return cluster.CausedByMembers(finding, modeCheck, down)
 	}
-	return checks.Combine(got...)
+	return finding
 }
 
-func (v view) inventory() bool { return v.scope.Topology.Inventory != nil }
+// judgeLeader checks that the ensemble has exactly one leader.
+func (e ensembleState) judgeLeader() checks.Finding {
+	leaderNames := strings.Join(cluster.NodeNames(e.leaders), ", ")
 
-func (v view) unlisted(c *checks.Check) checks.Finding {
-	return cluster.UnknownWithoutInventory(c, v, ensemble, "ZooKeeper")
-}
-
-// single says whether there is one server, and it runs as such.
-func (v view) single() bool {
-	return v.inventory() && len(v.Members) == 1 && v.Members[0].Mode == standalone
-}
-
-// judgeMode judges what a server is.
-func (v view) judgeMode(m member) checks.Finding {
-	name := m.Node()
 	switch {
-	case m.Target.Address == "":
-		return mode.UnknownAddress(m, name, name)
-	case m.Contact != peer.Contact{} && m.works() == cluster.Unknown:
-		return mode.Unknown(m, name, "ZooKeeper on %s %s; its port is meant for the node itself: run carbonio-check there as well", name, m.Contact).
-			CausedBy(checks.PingRef(name))
-	case m.Contact != peer.Contact{}:
-		fix := checks.RunOn(name, "systemctl status carbonio-zookeeper.service; "+journal).Repeatable()
-		if m.Contact.ReachedHost() {
-			fix = restart("carbonio-zookeeper.service", name)
-		}
-		return mode.Fail(m, name, "ZooKeeper on %s %s", name, m.Contact).Want("leader or follower").WithRemedy(fix).CausedBy(checks.PingRef(name))
-	case m.Idle:
-		return v.judgeIdle(m)
-	case m.Mode == standalone && len(v.Members) > 1:
-		return mode.Fail(m, name, "ZooKeeper on %s runs standalone, although there are %d others", name, len(v.Members)-1).
-			Got(standalone).Want("leader or follower").
-			WithRemedy(checks.RunOn(name, configured).Repeatable())
-	case m.Mode != "":
-		return mode.Pass(m, name, "%s runs in %s mode", name, m.Mode)
-	case m.Withheld:
-		return mode.Unknown(m, name, "ZooKeeper on %s is running, but its whitelist (4lw.commands.whitelist) does not allow srvr", name)
+	case len(e.leaders) > 1:
+		return modeCheck.Fail(e, ensembleTarget, "%d servers claim to be the leader", len(e.leaders)).
+			Got("%s", leaderNames).
+			Want("one leader").
+			WithRemedy(cluster.RunOnEach(e.leaders, showMembershipCommand).Repeatable())
+	case !e.hasInventory():
+		return e.unknownWithoutInventory(modeCheck)
+	case e.isSingleServer():
+		return modeCheck.Pass(e, ensembleTarget, "a single server needs no leader")
+	case e.hasOneLeader():
+		// A leader has the majority, so a server that could not be checked cannot be a second leader.
+		return modeCheck.Pass(e, ensembleTarget, "%s is the leader", leaderNames)
+	case len(e.working.Unseen) > 0:
+		finding := modeCheck.Unknown(e, ensembleTarget,
+			"no leader was seen, and %d of %d servers could not be checked", len(e.working.Unseen), len(e.Members))
+		return cluster.CausedByMembers(finding, modeCheck, e.Members)
 	}
-	return mode.UnknownFromProbe(m, name)
+
+	// Followers without a visible leader follow a server outside the inventory, or lost their leader a moment ago.
+	if followers := e.working.Yes; len(followers) > 0 {
+		finding := modeCheck.Fail(e, ensembleTarget,
+			"no server of the inventory is the leader, and %d follow one", len(followers)).
+			Want("one leader").
+			WithRemedy(cluster.RunOnEach(followers, showMembershipCommand).Repeatable())
+		return cluster.CausedByMembers(finding, modeCheck, e.working.No)
+	}
+
+	finding := modeCheck.Fail(e, ensembleTarget, "no server is the leader").
+		Want("one leader").
+		WithRemedy(cluster.RunOnEach(e.Members, showJournalCommand).Repeatable()).
+		AsOutage()
+	return cluster.CausedByMembers(finding, modeCheck, e.Members)
 }
 
-// judgeIdle judges a server that has no leader: where that is so for want of a
-// majority, those that are gone explain it.
-func (v view) judgeIdle(m member) checks.Finding {
-	f := mode.Fail(m, m.Node(), "ZooKeeper on %s is running but serves no requests: it has no leader", m.Node()).
-		Got("not currently serving requests").Want("leader or follower").WithRemedy(checks.RunOn(m.Node(), journal).Repeatable())
-	gone := xslices.Filter(v.Members, func(o member) bool { return o.works() == cluster.No && !o.Idle && o.Mode == "" })
-	if 2*len(gone) >= len(v.Members) {
-		f = cluster.CausedByMembers(f, mode, gone)
+// judgeAgreement compares each server's last transaction with the leader's.
+func (e ensembleState) judgeAgreement() checks.Finding {
+	if e.isSingleServer() {
+		return agreementCheck.Skip(e, ensembleTarget, "there is only one server: nothing to compare")
 	}
-	return f
-}
-
-// judgeLeader judges whether there is exactly one.
-func (v view) judgeLeader() checks.Finding {
-	names := strings.Join(cluster.NodeNames(v.leaders), ", ")
-	switch {
-	case len(v.leaders) > 1:
-		return mode.Fail(v, ensemble, "%d servers claim to be the leader", len(v.leaders)).Got("%s", names).Want("one leader").WithRemedy(cluster.RunOnEach(v.leaders, configured).Repeatable())
-	case !v.inventory():
-		return v.unlisted(mode)
-	case v.single():
-		return mode.Pass(v, ensemble, "a single server needs no leader")
-	case len(v.leaders) == 1: // it has a majority behind it: whoever was not seen has none
-		return mode.Pass(v, ensemble, "%s is the leader", names)
-	case len(v.working.Unseen) > 0:
-		f := mode.Unknown(v, ensemble, "no leader was seen, and %d of %d servers could not be checked", len(v.working.Unseen), len(v.Members))
-		return cluster.CausedByMembers(f, mode, v.Members)
+	if !e.hasOneLeader() {
+		return e.unknownWithoutLeader(agreementCheck)
 	}
-	if n := len(v.working.Yes); n > 0 { // another one, or one that was lost a moment ago
-		f := mode.Fail(v, ensemble, "no server of the inventory is the leader, and %d follow one", n).Want("one leader").
-			WithRemedy(cluster.RunOnEach(v.working.Yes, configured).Repeatable())
-		return cluster.CausedByMembers(f, mode, v.working.No)
+	leader := e.leaders[0]
+	if !leader.HasZxid {
+		return agreementCheck.Unknown(e, ensembleTarget, "%s does not report its last transaction (zxid)", leader.Node())
 	}
-	f := mode.Fail(v, ensemble, "no server is the leader").Want("one leader").WithRemedy(cluster.RunOnEach(v.Members, journal).Repeatable()).AsOutage()
-	return cluster.CausedByMembers(f, mode, v.Members)
-}
 
-// leaderless is the finding where one leader would have to be asked.
-func (v view) leaderless(c *checks.Check) checks.Finding {
-	return cluster.CausedByMembers(c.Unknown(v, ensemble, "there is no single leader to ask"), mode, v.Members).CausedBy(mode.Ref(ensemble))
-}
-
-// epoch is the term of the leader under which the server's last change was
-// made, number its place in it.
-func (s server) epoch() uint64  { return s.Zxid >> 32 }
-func (s server) number() uint64 { return s.Zxid & 0xffffffff }
-
-// judgeAgreement compares how far the history of each goes with the leader's. While
-// a new leader has changed nothing its followers are still where the old one
-// left them, or at nothing.
-func (v view) judgeAgreement() checks.Finding {
-	switch {
-	case v.single():
-		return agreement.Skip(v, ensemble, "there is only one server: nothing to compare")
-	case len(v.leaders) != 1:
-		return v.leaderless(agreement)
-	case !v.leaders[0].HasZxid:
-		return agreement.Unknown(v, ensemble, "%s does not report its last transaction (zxid)", v.leaders[0].Node())
-	}
-	first := v.leaders[0]
-	var all, apart []checks.Text
-	var differing []member
-	reporting := cluster.Poll(v.Members, func(m member) cluster.Tristate {
-		if m.works() == cluster.Yes && !m.HasZxid {
+	reportsZxid := cluster.Poll(e.Members, func(m ensembleMember) cluster.Tristate {
+		if m.isWorking() == cluster.Yes && !m.HasZxid {
 			return cluster.Unknown
 		}
-		return m.works()
+		return m.isWorking()
 	})
-	for _, m := range reporting.Yes {
-		all = append(all, checks.Textf("%s: %#x", m.Node(), m.Zxid))
-		said := len(apart)
-		switch {
-		case m.epoch() > first.epoch():
-			apart = append(apart, checks.Textf("%s is ahead of its leader", m.Node()))
-		case m.epoch() < first.epoch() && first.number() > maxDistance:
-			apart = append(apart, checks.Textf("%s is at least %d changes behind", m.Node(), first.number()))
-		case m.epoch() == first.epoch() && m.number()+maxDistance < first.number():
-			apart = append(apart, checks.Textf("%s is %d changes behind", m.Node(), first.number()-m.number()))
-		}
-		if len(apart) > said {
-			differing = append(differing, m)
+
+	var zxids, problems []checks.Text
+	var diverged []ensembleMember
+	for _, member := range reportsZxid.Yes {
+		zxids = append(zxids, checks.Textf("%s: %#x", member.Node(), member.Zxid))
+		if problem, ok := describeDivergence(member, leader); ok {
+			problems = append(problems, problem)
+			diverged = append(diverged, member)
 		}
 	}
-	saw := checks.JoinTexts(all, ", ")
+	zxidList := checks.JoinTexts(zxids, ", ")
+
 	switch {
-	case len(apart) > 0:
-		return agreement.Fail(v, ensemble, "%s", checks.JoinTexts(apart, "; ")).Got("%s", saw).
-			Want("within %d changes of %s (policy)", maxDistance, first.Node()).WithRemedy(cluster.RunOnEach(differing, configured+"\n"+journal).Repeatable())
-	case !v.inventory():
-		return v.unlisted(agreement)
-	case len(all) == 1:
-		f := agreement.Unknown(v, ensemble, "no follower reports its last transaction (zxid)")
-		return cluster.CausedByMembers(f, mode, slices.Concat(v.working.No, v.working.Unseen))
-	case len(reporting.Unseen) > 0:
-		f := agreement.Unknown(v, ensemble, "%d of %d servers agree; the last transaction (zxid) of %s is unknown",
-			len(all), len(v.Members), strings.Join(cluster.NodeNames(reporting.Unseen), ", ")).Got("%s", saw)
-		return cluster.CausedByMembers(f, mode, reporting.Unseen)
+	case len(problems) > 0:
+		return agreementCheck.Fail(e, ensembleTarget, "%s", checks.JoinTexts(problems, "; ")).
+			Got("%s", zxidList).
+			Want("within %d changes of %s (policy)", maxFollowerLag, leader.Node()).
+			WithRemedy(cluster.RunOnEach(diverged, showMembershipCommand+"\n"+showJournalCommand).Repeatable())
+	case !e.hasInventory():
+		return e.unknownWithoutInventory(agreementCheck)
+	case len(zxids) == 1:
+		finding := agreementCheck.Unknown(e, ensembleTarget, "no follower reports its last transaction (zxid)")
+		return cluster.CausedByMembers(finding, modeCheck, slices.Concat(e.working.No, e.working.Unseen))
+	case len(reportsZxid.Unseen) > 0:
+		finding := agreementCheck.Unknown(e, ensembleTarget,
+			"%d of %d servers agree; the last transaction (zxid) of %s is unknown",
+			len(zxids), len(e.Members), strings.Join(cluster.NodeNames(reportsZxid.Unseen), ", ")).
+			Got("%s", zxidList)
+		return cluster.CausedByMembers(finding, modeCheck, reportsZxid.Unseen)
 	}
-	return agreement.Pass(v, ensemble, "%d of %d servers agree", len(all), len(v.Members)).Got("%s", saw)
+	return agreementCheck.Pass(e, ensembleTarget, "%d of %d servers agree", len(zxids), len(e.Members)).
+		Got("%s", zxidList)
 }
 
-// judgeBrokers compares what Kafka registered with the inventory.
-func (v view) judgeBrokers() checks.Finding {
-	if !v.inventory() {
-		return v.unlisted(brokers)
-	}
-	ids := v.scope.Topology.Inventory.HostVars("broker_id")
-	leaders := v.leaders
-	if v.single() {
-		leaders = v.Members
-	}
+// describeDivergence returns a description and true if a server is ahead of its leader or too far behind it.
+// An older epoch alone is no problem. Until a new leader commits a transaction, its followers keep the zxid from the
+// previous leader, or zero.
+func describeDivergence(member, leader ensembleMember) (checks.Text, bool) {
 	switch {
-	case len(ids) == 0:
-		return brokers.Skip(v, ensemble, "the inventory names no broker_id")
-	case len(leaders) != 1:
-		return v.leaderless(brokers)
-	case leaders[0].NoBrokers != "":
-		return brokers.Unknown(v, ensemble, "the AdminServer of %s does not list the brokers (port %s): %s", leaders[0].Node(), strconv.Itoa(adminPort), leaders[0].NoBrokers)
+	case member.zxidEpoch() > leader.zxidEpoch():
+		return checks.Textf("%s is ahead of its leader", member.Node()), true
+	case member.zxidEpoch() < leader.zxidEpoch() && leader.zxidCounter() > maxFollowerLag:
+		return checks.Textf("%s is at least %d changes behind", member.Node(), leader.zxidCounter()), true
+	case member.zxidEpoch() == leader.zxidEpoch() && member.zxidCounter()+maxFollowerLag < leader.zxidCounter():
+		return checks.Textf("%s is %d changes behind", member.Node(), leader.zxidCounter()-member.zxidCounter()), true
 	}
-	registered := leaders[0].Brokers
-	missing := xslices.Filter(slices.Sorted(maps.Keys(ids)), func(node string) bool { return !slices.Contains(registered, ids[node]) })
-	expected := slices.Collect(maps.Values(ids))
-	strange := xslices.Filter(registered, func(id string) bool { return !slices.Contains(expected, id) })
-	saw := cmp.Or(strings.Join(registered, ", "), "none")
-	switch {
-	case len(missing) > 0:
-		f := brokers.Fail(v, ensemble, "not registered: %s", strings.Join(missing, ", ")).
-			Got("brokers %s", saw).Want("%d brokers", len(ids)).WithRemedy(restart("carbonio-kafka.service", missing...))
-		for _, node := range missing {
-			f = f.CausedBy(checks.KafkaBrokerRef(node), mode.Ref(node)) // which it registers with
+	return checks.Text{}, false
+}
+
+// judgeBrokers compares the Kafka brokers that are registered in ZooKeeper with those in the inventory.
+func (e ensembleState) judgeBrokers() checks.Finding {
+	if !e.hasInventory() {
+		return e.unknownWithoutInventory(brokersCheck)
+	}
+	idByNode := e.scope.Topology.Inventory.HostVars("broker_id")
+	if len(idByNode) == 0 {
+		return brokersCheck.Skip(e, ensembleTarget, "the inventory names no broker_id")
+	}
+
+	leaders := e.leaders
+	if e.isSingleServer() {
+		leaders = e.Members
+	}
+	if len(leaders) != 1 {
+		return e.unknownWithoutLeader(brokersCheck)
+	}
+	leader := leaders[0]
+	if leader.BrokersError != "" {
+		return brokersCheck.Unknown(e, ensembleTarget, "the AdminServer of %s does not list the brokers (port %s): %s",
+			leader.Node(), strconv.Itoa(adminServerPort), leader.BrokersError)
+	}
+	registered := cmp.Or(strings.Join(leader.Brokers, ", "), "none")
+
+	missingNodes := xslices.Filter(slices.Sorted(maps.Keys(idByNode)), func(node string) bool {
+		return !slices.Contains(leader.Brokers, idByNode[node])
+	})
+	if len(missingNodes) > 0 {
+		finding := brokersCheck.Fail(e, ensembleTarget, "not registered: %s", strings.Join(missingNodes, ", ")).
+			Got("brokers %s", registered).
+			Want("%d brokers", len(idByNode)).
+			WithRemedy(restartRemedy("carbonio-kafka.service", missingNodes...))
+		for _, node := range missingNodes {
+			// A broker registers through the ZooKeeper server on its own node.
+			finding = finding.CausedBy(checks.KafkaBrokerRef(node), modeCheck.Ref(node))
 		}
-		return f
-	case len(strange) > 0:
-		return brokers.Warn(v, ensemble, "registered, but not in the inventory: %s", strings.Join(strange, ", ")).Got("brokers %s", saw).
+		return finding
+	}
+
+	if extraIDs := cluster.Difference(leader.Brokers, slices.Collect(maps.Values(idByNode))); len(extraIDs) > 0 {
+		return brokersCheck.Warn(e, ensembleTarget,
+			"registered, but not in the inventory: %s", strings.Join(extraIDs, ", ")).
+			Got("brokers %s", registered).
 			WithRemedy(checks.Advise("add them to [kafka] in the inventory, or stop them"))
 	}
-	return brokers.Pass(v, ensemble, "every broker of the inventory is registered").Got("brokers %s", saw)
+	return brokersCheck.Pass(e, ensembleTarget, "every broker of the inventory is registered").
+		Got("brokers %s", registered)
 }
 
-// restart is the remedy for a service on nodes.
-func restart(service string, nodes ...string) checks.Remedy {
-	var out checks.Remedy
+// restartRemedy returns the commands that restart a systemd service on each node and show its journal.
+func restartRemedy(service string, nodes ...string) checks.Remedy {
+	var remedy checks.Remedy
 	for _, node := range nodes {
-		out = out.Then(checks.RunOn(node, "systemctl restart "+service+"; journalctl -u "+service+" -n 50"))
+		remedy = remedy.Then(checks.RunOn(node, "systemctl restart "+service+"; journalctl -u "+service+" -n 50"))
 	}
-	return out
+	return remedy
 }
 
-// voters are the hosts that vote, as the one leader counts them; none where it does
-// not say so.
-func (v view) voters() []string {
-	if len(v.leaders) != 1 {
-		return nil
-	}
-	return v.leaders[0].Voters
-}
-
-// votes says whether a member that works is one of the ensemble's voters: an observer is
-// not, nor is a server that the leader does not count, or that is ahead of it and so
-// follows another one.
-func (v view) votes(m member) bool {
-	is := func(host string) bool {
-		return strings.EqualFold(host, m.Node()) || host == v.scope.Node(m.Node()).Address.String()
-	}
+// judgeTolerance checks that the ensemble can lose at least one more server.
+func (e ensembleState) judgeTolerance(summary checks.Cluster) checks.Finding {
 	switch {
-	case m.Mode == observer, len(v.leaders) == 1 && v.leaders[0].HasZxid && m.epoch() > v.leaders[0].epoch():
-		return false
+	case !e.hasInventory():
+		return e.unknownWithoutInventory(toleranceCheck)
+	case len(summary.Unseen) > 0:
+		finding := toleranceCheck.Unknown(e, ensembleTarget, "not every server could be checked")
+		return cluster.CausedByMembers(finding, modeCheck, e.working.Unseen)
+	case len(e.Members) == 1:
+		return toleranceCheck.Skip(e, ensembleTarget, "there is only one server: none can be lost")
 	}
-	return len(v.voters()) == 0 || slices.ContainsFunc(v.voters(), is)
-}
 
-// cluster is the ensemble as those need it who conclude. A voter that the inventory does
-// not name counts, and was not seen.
-func (v view) cluster() checks.Cluster {
-	voting := xslices.Filter(v.Members, func(m member) bool { return m.Mode != observer })
-	votes := cmp.Or(len(v.voters()), len(voting))
-	c := checks.Cluster{
-		Check: tolerance, Vantage: v.Vantage, Service: "ZooKeeper", Needs: votes/2 + 1, Members: cluster.NodeNames(v.Members),
-		Able: cluster.NodeNames(xslices.Filter(v.working.Yes, v.votes)), Unseen: cluster.NodeNames(v.working.Unseen),
+	spare, _ := cluster.FailureTolerance(summary)
+	if spare > 0 && e.hasOneLeader() {
+		return toleranceCheck.Pass(e, ensembleTarget,
+			"ZooKeeper can lose any %d more of its %d servers", spare, len(summary.Members))
 	}
-	for _, host := range v.voters() {
-		if _, known := v.scope.Topology.Node(host); !known && !slices.ContainsFunc(v.scope.Topology.Nodes, func(n platform.Node) bool { return n.Address.String() == host }) {
-			c.Members, c.Unseen = append(c.Members, host), append(c.Unseen, host)
-		}
-	}
-	if v.single() {
-		c.Able = c.Members
-	}
-	if len(v.leaders) == 1 {
-		c.Leader = v.leaders[0].Node()
-	}
-	return c
-}
 
-// judgeTolerance judges how many more servers it can lose.
-func (v view) judgeTolerance(c checks.Cluster) checks.Finding {
+	var finding checks.Finding
 	switch {
-	case !v.inventory():
-		return v.unlisted(tolerance)
-	case len(c.Unseen) > 0:
-		return cluster.CausedByMembers(tolerance.Unknown(v, ensemble, "not every server could be checked"), mode, v.working.Unseen)
-	case len(v.Members) == 1:
-		return tolerance.Skip(v, ensemble, "there is only one server: none can be lost")
-	}
-	var f checks.Finding
-	switch spare, _ := cluster.FailureTolerance(c); {
-	case spare > 0 && len(v.leaders) == 1:
-		return tolerance.Pass(v, ensemble, "ZooKeeper can lose any %d more of its %d servers", spare, len(c.Members))
 	case spare < 0:
-		f = tolerance.Fail(v, ensemble, "ZooKeeper has lost its majority").AsOutage()
+		finding = toleranceCheck.Fail(e, ensembleTarget, "ZooKeeper has lost its majority").AsOutage()
 	case spare == 0:
-		f = tolerance.Fail(v, ensemble, "ZooKeeper will stop if one more server is lost")
+		finding = toleranceCheck.Fail(e, ensembleTarget, "ZooKeeper will stop if one more server is lost")
 	default:
-		f = tolerance.Fail(v, ensemble, "ZooKeeper does not have exactly one leader among the servers of the inventory")
+		finding = toleranceCheck.Fail(e, ensembleTarget,
+			"ZooKeeper does not have exactly one leader among the servers of the inventory")
 	}
-	f = f.Got("%d of %d servers work", len(c.Able), len(c.Members)).Want("more than %d", c.Needs).
-		WithRemedy(cluster.RunOnEach(v.working.No, "systemctl status carbonio-zookeeper.service").Repeatable())
-	return cluster.CausedByMembers(f, mode, v.working.No).CausedBy(mode.Ref(ensemble))
+
+	finding = finding.
+		Got("%d of %d servers work", len(summary.Able), len(summary.Members)).
+		Want("more than %d", summary.Needs).
+		WithRemedy(cluster.RunOnEach(e.working.No, "systemctl status carbonio-zookeeper.service").Repeatable())
+	return cluster.CausedByMembers(finding, modeCheck, e.working.No).CausedBy(modeCheck.Ref(ensembleTarget))
 }

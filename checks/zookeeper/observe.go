@@ -3,237 +3,201 @@ package zookeeper
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"net"
-	"net/http"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
 )
 
+// maxSrvrReplyBytes limits the reply to the command srvr. A normal reply has about 300 bytes.
+const maxSrvrReplyBytes = 64 << 10
+
+// A ZooKeeper server returns one of these messages instead of its state.
 const (
-	// maxAnswer is the largest answer that is read of srvr; it takes 300 bytes.
-	maxAnswer = 64 << 10
-	// maxDocument is the largest that is read of the AdminServer.
-	maxDocument = 1 << 20
-
-	notServing = "This ZooKeeper instance is not currently serving requests"
-	notAllowed = "is not executed because it is not in the whitelist"
-	registry   = "/brokers/ids/"
-	leader     = "leader"
-	standalone = "standalone"
-	observer   = "observer" // follows, and has no vote
+	notServingMessage     = "This ZooKeeper instance is not currently serving requests"
+	notWhitelistedMessage = "is not executed because it is not in the whitelist"
 )
 
-// A server is what one server says of itself.
-type server struct {
-	// Contact is how the conversation ended where the server gave no state; the
-	// rest is empty then.
+// A ZooKeeper server that is not a follower reports one of these modes.
+const (
+	modeLeader     = "leader"
+	modeStandalone = "standalone"
+	modeObserver   = "observer" // An observer follows the leader, but has no vote.
+)
+
+// serverData is the state that one ZooKeeper server reports.
+type serverData struct {
+	// Contact records how the connection ended if the server reported no state. All other fields are then empty.
 	Contact peer.Contact `json:"contact,omitzero"`
-	// Withheld: it runs, but its whitelist of commands hides its state.
+	// Withheld is set if the server runs, but its command whitelist does not allow reading its state.
 	Withheld bool `json:"withheld,omitempty"`
-	// Idle: it runs but serves nobody, for want of a majority.
-	Idle    bool   `json:"idle,omitempty"`
-	Mode    string `json:"mode,omitempty"` // "leader", "follower", "observer", "standalone"
-	Zxid    uint64 `json:"zxid,omitempty"` // of its last change: epoch, then number
+	// Idle is set if the server runs, but serves no requests because it is not part of a majority.
+	Idle bool `json:"idle,omitempty"`
+	// Mode is "leader", "follower", "observer" or "standalone".
+	Mode string `json:"mode,omitempty"`
+	// Zxid is the ID of the server's last transaction: the epoch in the high 32 bits, and a counter in the low ones.
+	Zxid    uint64 `json:"zxid,omitempty"`
 	HasZxid bool   `json:"has_zxid,omitempty"`
-	// Brokers are the ids registered by Kafka; only the leader lists them.
-	Brokers   []string `json:"brokers,omitempty"`
-	NoBrokers string   `json:"no_brokers,omitempty"` // why it did not
-	// Voters are the hosts of the ensemble's voting members, as the leader counts them.
+	// Brokers holds the IDs of the registered Kafka brokers. Only the leader lists them.
+	Brokers []string `json:"brokers,omitempty"`
+	// BrokersError is the reason why the leader did not list the brokers.
+	BrokersError string `json:"no_brokers,omitempty"`
+	// Voters holds the hosts of the ensemble's voting members. Only the leader lists them.
 	Voters []string `json:"voters,omitempty"`
 }
 
-// observe asks one server: for its state, by the only command that it answers
-// by default, and where that is not enough its AdminServer.
-func observe(ctx context.Context, host checks.Host, t checks.Target[checks.NoParams]) (server, error) {
-	address, err := netip.ParseAddrPort(t.Address)
-	if err != nil {
-		return server{}, checks.ErrNoAddress
+// zxidEpoch returns the leadership term in which the server's last transaction was made.
+func (s serverData) zxidEpoch() uint64 { return s.Zxid >> 32 }
+
+// zxidCounter returns the position of the server's last transaction within its epoch.
+func (s serverData) zxidCounter() uint64 { return s.Zxid & 0xffffffff }
+
+// hasContactProblem reports whether the connection to the server failed or returned no usable reply.
+func (s serverData) hasContactProblem() bool { return s.Contact != peer.Contact{} }
+
+// serverTargets returns the servers of the ensemble. It returns none for releases that no longer use ZooKeeper.
+func serverTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+	if !scope.Self().Release.Before(platform.R25_9) {
+		return nil, nil
 	}
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.9) // to say in time that it did not respond
-	defer cancel()
-	half, cancel := checks.WithTimeFraction(ctx, 0.5) // the rest is for the second source
-	defer cancel()
-	admin := adminServer{
-		peer.NewHTTPClient(host.Network, maxDocument, 0),
-		"http://" + netip.AddrPortFrom(address.Addr(), adminPort).String() + "/commands/",
+
+	var targets []checks.Target[checks.NoParams]
+	for _, node := range scope.Topology.With(platform.ZooKeeper) {
+		targets = append(targets, checks.Target[checks.NoParams]{
+			Name:    node.Name,
+			Node:    node.Name,
+			Address: node.At(clientPort),
+		})
 	}
-	defer admin.client.Close()
-	// Only the leader lists the brokers. Who that is, is not known yet, and asking
-	// everyone at once costs less than a second round.
-	listing, enough := context.WithCancel(ctx)
-	defer enough()
-	var ids []string
-	var unlisted error
-	var asked sync.WaitGroup
-	var voters []string
-	asked.Go(func() { ids, unlisted = admin.brokers(listing) })
-	asked.Go(func() { voters = admin.voters(listing) })
-	seen, err := state(half, host.Network, t.Address)
-	for err == nil && seen.Idle && checks.WaitBeforeRetry(half) { // an election takes less than a second, as a rule
-		seen, err = state(half, host.Network, t.Address)
-	}
-	if err == nil && seen.Mode == "" && !seen.Idle {
-		admin.state(ctx, &seen)
-	}
-	leads := seen.Mode == leader || seen.Mode == standalone
-	if !leads {
-		enough()
-	}
-	asked.Wait()
-	switch {
-	case err != nil:
-		return server{}, err
-	case leads && unlisted != nil:
-		seen.NoBrokers = unlisted.Error()
-	case leads:
-		seen.Brokers = ids
-	}
-	if leads {
-		seen.Voters = voters
-	}
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return seen, ctx.Err()
-	}
-	return seen, nil
+	return targets, nil
 }
 
-// state asks for srvr, or says how the attempt ended. The answer ends with the
-// connection.
-func state(ctx context.Context, network checks.Network, address string) (server, error) {
+// observeServer returns the state of one server. It sends srvr, the only command that ZooKeeper allows by default,
+// and falls back to the AdminServer if that yields no state.
+func observeServer(ctx context.Context, host checks.Host, target checks.Target[checks.NoParams]) (serverData, error) {
+	address, err := netip.ParseAddrPort(target.Address)
+	if err != nil {
+		return serverData{}, checks.ErrNoAddress
+	}
+
+	// Stop before the probe's deadline, so that there is time to record that the server did not respond.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
+	defer cancel()
+	// The command srvr gets half of the time, which leaves the other half for the AdminServer.
+	srvrCtx, cancelSrvr := checks.WithTimeFraction(ctx, 0.5)
+	defer cancelSrvr()
+
+	admin := newAdminClient(host.Network, address.Addr())
+	defer admin.http.Close()
+
+	// Only the leader lists brokers and voters, but the leader is not known yet.
+	// Querying every server right away is faster than a second round trip.
+	listCtx, cancelLists := context.WithCancel(ctx)
+	defer cancelLists()
+	var (
+		brokerIDs, voters []string
+		brokersErr        error
+		lists             sync.WaitGroup
+	)
+	lists.Go(func() { brokerIDs, brokersErr = admin.fetchBrokerIDs(listCtx) })
+	lists.Go(func() { voters = admin.fetchVoters(listCtx) })
+
+	data, err := querySrvrAfterElection(srvrCtx, host.Network, target.Address)
+	if err == nil && data.Mode == "" && !data.Idle {
+		if state, ok := admin.fetchState(ctx); ok {
+			data = state
+		}
+	}
+
+	isLeader := data.Mode == modeLeader || data.Mode == modeStandalone
+	if !isLeader {
+		cancelLists()
+	}
+	lists.Wait()
+	if err != nil {
+		return serverData{}, err
+	}
+
+	if isLeader {
+		data.Voters = voters
+		data.Brokers = brokerIDs
+		if brokersErr != nil {
+			data.BrokersError = brokersErr.Error()
+		}
+	}
+
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return data, ctx.Err()
+	}
+	return data, nil
+}
+
+// querySrvrAfterElection repeats querySrvr while the server has no leader and ctx allows.
+// An election usually takes less than a second.
+func querySrvrAfterElection(ctx context.Context, network checks.Network, address string) (serverData, error) {
+	data, err := querySrvr(ctx, network, address)
+	for err == nil && data.Idle && checks.WaitBeforeRetry(ctx) {
+		data, err = querySrvr(ctx, network, address)
+	}
+	return data, err
+}
+
+// querySrvr sends the command srvr and returns the server's state, or a record of how the connection failed.
+// The server marks the end of its reply by closing the connection.
+func querySrvr(ctx context.Context, network checks.Network, address string) (serverData, error) {
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
-		c, err := peer.ClassifyDialError(ctx, err)
-		return server{Contact: c}, err
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return serverData{Contact: contact}, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	var text []byte
+
+	var reply []byte
 	if _, err = io.WriteString(conn, "srvr"); err == nil {
-		text, err = io.ReadAll(io.LimitReader(conn, maxAnswer))
+		reply, err = io.ReadAll(io.LimitReader(conn, maxSrvrReplyBytes))
 	}
-	if err != nil && len(text) == 0 { // a reset behind the answer does not matter
-		c, err := peer.ClassifyIOError(ctx, err)
-		return server{Contact: c}, err
+	// A connection reset that follows a reply is harmless.
+	if err != nil && len(reply) == 0 {
+		contact, err := peer.ClassifyIOError(ctx, err)
+		return serverData{Contact: contact}, err
 	}
-	return parse(string(text)), nil
+
+	return parseSrvrReply(string(reply)), nil
 }
 
-// parse reads an answer to srvr.
-func parse(text string) server {
-	text = strings.TrimSpace(text)
+// parseSrvrReply returns the server state that a reply to the command srvr describes.
+func parseSrvrReply(reply string) serverData {
+	reply = strings.TrimSpace(reply)
 	switch {
-	case text == "":
-		return server{Contact: peer.Contact{State: peer.HungUp}}
-	case strings.Contains(text, notServing):
-		return server{Idle: true}
-	case strings.Contains(text, notAllowed):
-		return server{Withheld: true}
+	case reply == "":
+		return serverData{Contact: peer.Contact{State: peer.HungUp}}
+	case strings.Contains(reply, notServingMessage):
+		return serverData{Idle: true}
+	case strings.Contains(reply, notWhitelistedMessage):
+		return serverData{Withheld: true}
 	}
-	var s server
-	for line := range strings.Lines(text) {
+
+	var data serverData
+	for line := range strings.Lines(reply) {
 		key, value, _ := strings.Cut(line, ":")
 		value = strings.TrimSpace(value)
 		switch key {
 		case "Mode":
-			s.Mode = value
+			data.Mode = value
 		case "Zxid":
 			zxid, err := strconv.ParseUint(value, 0, 64)
-			s.Zxid, s.HasZxid = zxid, err == nil
+			data.Zxid, data.HasZxid = zxid, err == nil
 		}
 	}
-	if s.Mode == "" {
-		return server{Contact: peer.Contact{State: peer.WrongProtocol, Words: "ZooKeeper server"}}
-	}
-	return s
-}
 
-// An adminServer is the HTTP side of a server (admin.serverPort).
-type adminServer struct {
-	client *peer.HTTPClient
-	url    string
-}
-
-// state takes the state from the AdminServer; where it does not report it either,
-// what the client's port said is kept.
-func (a adminServer) state(ctx context.Context, s *server) {
-	var monitor struct {
-		State string `json:"server_state"`
-		Error string `json:"error"`
+	if data.Mode == "" {
+		return serverData{Contact: peer.Contact{State: peer.WrongProtocol, Words: "ZooKeeper server"}}
 	}
-	switch err := a.get(ctx, "monitor", &monitor); {
-	case err != nil:
-	case strings.Contains(monitor.Error, notServing):
-		*s = server{Idle: true}
-	case monitor.State != "":
-		*s = server{Mode: monitor.State}
-	}
-}
-
-// brokers are the ids that Kafka registered. They are the sessions' own nodes,
-// which dump lists without a session of ours, which would be a change.
-func (a adminServer) brokers(ctx context.Context) ([]string, error) {
-	var dump struct {
-		Paths map[string][]string `json:"session_id_to_ephemeral_paths"`
-		Error string              `json:"error"`
-	}
-	if err := a.get(ctx, "dump", &dump); err != nil {
-		return nil, err
-	}
-	if dump.Error != "" {
-		return nil, errors.New(dump.Error)
-	}
-	var ids []string
-	for _, paths := range dump.Paths {
-		for _, p := range paths {
-			if id, ok := strings.CutPrefix(p, registry); ok {
-				ids = append(ids, id)
-			}
-		}
-	}
-	slices.Sort(ids)
-	return ids, nil
-}
-
-// voters are the hosts of those that vote; none where the server does not say so.
-func (a adminServer) voters(ctx context.Context) []string {
-	var view struct {
-		Config map[string]struct {
-			Addresses []string `json:"server_addresses"` // "svc1.example.com:2888"
-		} `json:"current_config"`
-	}
-	if err := a.get(ctx, "voting_view", &view); err != nil {
-		return nil
-	}
-	var hosts []string
-	for _, server := range view.Config {
-		for _, address := range server.Addresses[:min(len(server.Addresses), 1)] {
-			host, _, err := net.SplitHostPort(address)
-			if err != nil {
-				return nil
-			}
-			hosts = append(hosts, host)
-		}
-	}
-	slices.Sort(hosts)
-	return hosts
-}
-
-// get runs a command of the AdminServer.
-func (a adminServer) get(ctx context.Context, command string, into any) error {
-	answer, err := a.client.Get(ctx, a.url+command, nil)
-	switch {
-	case err != nil:
-		return err
-	case answer.Status != http.StatusOK:
-		return fmt.Errorf("the AdminServer responds with %d %s", answer.Status, http.StatusText(answer.Status))
-	}
-	return answer.DecodeJSON(into)
+	return data
 }

@@ -24,7 +24,7 @@ import (
 	"carbonio-check/platform"
 )
 
-type target = checks.Target[checks.NoParams]
+type serverTarget = checks.Target[checks.NoParams]
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
@@ -32,18 +32,18 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// What changes all the time, as the last transaction does, is an amount.
-func TestAmounts(t *testing.T) {
-	seen := func(zxid string) checks.Text {
+// The zxid changes all the time, so it must not count as a change in the evidence.
+func TestZxidIsAnAmount(t *testing.T) {
+	evidenceFor := func(zxid string) checks.Text {
 		c := checkstest.ReadCase(t, Module, "healthy")
 		for i, o := range c.Seen {
 			c.Seen[i].Data = []byte(strings.ReplaceAll(string(o.Data), "4294967302", zxid))
 		}
-		findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
-		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == agreement })
+		findings, _ := judgeEnsemble(c.Scope, checks.NewObservations(c.Seen))
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == agreementCheck })
 		return findings[i].Evidence["seen"]
 	}
-	one, next := seen("4294967302"), seen("4294969302")
+	one, next := evidenceFor("4294967302"), evidenceFor("4294969302")
 	require.NotEqual(t, one.String(), next.String())
 	require.Equal(t, one.WithoutAmounts(), next.WithoutAmounts())
 }
@@ -57,33 +57,35 @@ func TestTargets(t *testing.T) {
 			{Name: "mbox1.example.com", Components: []platform.Component{platform.Mailstore}},
 		}},
 	}
-	got, err := targets(s, checks.Host{})
+
+	got, err := serverTargets(s, checks.Host{})
 	require.NoError(t, err)
-	require.Equal(t, []target{
+	require.Equal(t, []serverTarget{
 		{Name: "svc1.example.com", Node: "svc1.example.com", Address: "10.0.0.11:2181"},
 		{Name: "svc2.example.com", Node: "svc2.example.com"},
 	}, got)
-	_, err = observe(t.Context(), checks.Host{}, got[1])
+	_, err = observeServer(t.Context(), checks.Host{}, got[1])
 	require.ErrorIs(t, err, checks.ErrNoAddress)
+
 	s.Vantages[0].Release = platform.R25_9
-	got, err = targets(s, checks.Host{})
+	got, err = serverTargets(s, checks.Host{})
 	require.NoError(t, err)
 	require.Empty(t, got)
 }
 
 const (
-	follower = "Zookeeper version: 3.8.4-9316c2a7a97e1666d8f4593f34dd6fc36ecc436c, built on 2024-02-12 22:16 UTC\n" +
+	followerReply = "Zookeeper version: 3.8.4-9316c2a7a97e1666d8f4593f34dd6fc36ecc436c, built on 2024-02-12 22:16 UTC\n" +
 		"Latency min/avg/max: 0/0.5/12\nReceived: 4\nSent: 3\nConnections: 1\nOutstanding: 0\nZxid: 0x2000000a1\nMode: follower\nNode count: 139\n"
-	leading     = "Zookeeper version: 3.8.4\nZxid: 0x2000000a1\nMode: leader\nNode count: 139\nProposal sizes last/min/max: 32/32/105\n"
-	idle        = "This ZooKeeper instance is not currently serving requests\n"
-	whitelisted = "srvr is not executed because it is not in the whitelist.\n"
+	leaderReply         = "Zookeeper version: 3.8.4\nZxid: 0x2000000a1\nMode: leader\nNode count: 139\nProposal sizes last/min/max: 32/32/105\n"
+	idleReply           = "This ZooKeeper instance is not currently serving requests\n"
+	notWhitelistedReply = "srvr is not executed because it is not in the whitelist.\n"
 )
 
-// double is a server whose client port answers with f and its AdminServer with
-// the documents, by command.
-func double(t *testing.T, f func(net.Conn), documents map[string]string) checks.Host {
+// newFakeServerHost returns a host that reaches one fake ZooKeeper server. handleClient serves the client port, and
+// the AdminServer returns the documents, which are keyed by command.
+func newFakeServerHost(t *testing.T, handleClient func(net.Conn), documents map[string]string) checks.Host {
 	t.Helper()
-	port := checkstest.Serve(t, f)
+	port := checkstest.Serve(t, handleClient)
 	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, ok := documents[strings.TrimPrefix(r.URL.Path, "/commands/")]
 		switch {
@@ -97,6 +99,7 @@ func double(t *testing.T, f func(net.Conn), documents map[string]string) checks.
 			io.WriteString(w, body)
 		}
 	}))
+
 	t.Cleanup(admin.Close)
 	return checks.Host{Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 		at := map[string]string{"10.0.0.11:2181": port, "10.0.0.11:18080": admin.Listener.Addr().String()}[address]
@@ -107,8 +110,8 @@ func double(t *testing.T, f func(net.Conn), documents map[string]string) checks.
 	}}}
 }
 
-// says answers a command with a text.
-func says(text string) func(net.Conn) {
+// replyToSrvr returns a connection handler that answers the command srvr with text.
+func replyToSrvr(text string) func(net.Conn) {
 	return func(c net.Conn) {
 		command := make([]byte, 4)
 		if _, err := io.ReadFull(c, command); err == nil && string(command) == "srvr" {
@@ -120,25 +123,26 @@ func says(text string) func(net.Conn) {
 func TestObserve(t *testing.T) {
 	brokers := `{"expiry_time_to_session_ids": {"7986000": [72058114348613632]},
 		"session_id_to_ephemeral_paths": {"72058114348613632": ["/brokers/ids/3"], "1": ["/controller", "/brokers/ids/1"]}, "command": "dump", "error": null}`
+
 	for name, c := range map[string]struct {
 		port  func(net.Conn)
 		admin map[string]string
 		want  string
 	}{
-		"follower": {says(follower), nil, `{"mode": "follower", "zxid": 8589934753, "has_zxid": true}`},
-		"leader":   {says(leading), map[string]string{"dump": brokers}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "brokers": ["1", "3"]}`},
-		"leader without an AdminServer": {says(leading), nil, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
+		"follower": {replyToSrvr(followerReply), nil, `{"mode": "follower", "zxid": 8589934753, "has_zxid": true}`},
+		"leader":   {replyToSrvr(leaderReply), map[string]string{"dump": brokers}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "brokers": ["1", "3"]}`},
+		"leader without an AdminServer": {replyToSrvr(leaderReply), nil, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
 			"no_brokers": "the AdminServer responds with 302 Found"}`},
-		"endless document": {says(leading), map[string]string{"dump": "endless"}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
+		"endless document": {replyToSrvr(leaderReply), map[string]string{"dump": "endless"}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
 			"no_brokers": "the response is larger than 1048576 bytes"}`},
-		"sessions withheld": {says(leading), map[string]string{"dump": `{"command": "dump", "error": "not now"}`}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "no_brokers": "not now"}`},
-		"no majority":       {says(idle), nil, `{"idle": true}`},
-		"not allowed":       {says(whitelisted), nil, `{"withheld": true}`},
-		"allowed over HTTP": {says(whitelisted), map[string]string{"monitor": `{"server_state": "follower", "version": "3.8.4", "quorum_size": 3, "error": null}`}, `{"mode": "follower"}`},
-		"idle over HTTP":    {says(whitelisted), map[string]string{"monitor": `{"command": "monitor", "error": "This ZooKeeper instance is not currently serving requests"}`}, `{"idle": true}`},
+		"sessions withheld": {replyToSrvr(leaderReply), map[string]string{"dump": `{"command": "dump", "error": "not now"}`}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "no_brokers": "not now"}`},
+		"no majority":       {replyToSrvr(idleReply), nil, `{"idle": true}`},
+		"not allowed":       {replyToSrvr(notWhitelistedReply), nil, `{"withheld": true}`},
+		"allowed over HTTP": {replyToSrvr(notWhitelistedReply), map[string]string{"monitor": `{"server_state": "follower", "version": "3.8.4", "quorum_size": 3, "error": null}`}, `{"mode": "follower"}`},
+		"idle over HTTP":    {replyToSrvr(notWhitelistedReply), map[string]string{"monitor": `{"command": "monitor", "error": "This ZooKeeper instance is not currently serving requests"}`}, `{"idle": true}`},
 		"hangs up":          {func(net.Conn) {}, nil, `{"contact": {"state": "hung-up"}}`},
-		"junk":              {says("\x00\xff\x1b[2J"), nil, `{"contact": {"state": "stranger", "words": "ZooKeeper server"}}`},
-		"no number":         {says("Zxid: 0xnothing\nMode: follower\n"), nil, `{"mode": "follower"}`},
+		"junk":              {replyToSrvr("\x00\xff\x1b[2J"), nil, `{"contact": {"state": "stranger", "words": "ZooKeeper server"}}`},
+		"no number":         {replyToSrvr("Zxid: 0xnothing\nMode: follower\n"), nil, `{"mode": "follower"}`},
 		"silent, but over HTTP": {
 			func(c net.Conn) { io.Copy(io.Discard, c) },
 			map[string]string{"monitor": `{"server_state": "leader", "version": "3.8.4"}`, "dump": brokers},
@@ -149,12 +153,12 @@ func TestObserve(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
-			data, err := observe(ctx, double(t, c.port, c.admin), target{Address: "10.0.0.11:2181"})
+			data, err := observeServer(ctx, newFakeServerHost(t, c.port, c.admin), serverTarget{Address: "10.0.0.11:2181"})
 			require.NoError(t, err)
 			require.NoError(t, ctx.Err(), "within its time")
 			text, err := json.Marshal(data)
 			require.NoError(t, err)
-			if name == "hangs up" && strings.Contains(string(text), "reset") { // the kernel's choice
+			if name == "hangs up" && strings.Contains(string(text), "reset") { // The kernel may reset the connection instead of closing it.
 				return
 			}
 			require.JSONEq(t, c.want, string(text))
@@ -162,42 +166,43 @@ func TestObserve(t *testing.T) {
 	}
 }
 
-// An election is looked at again; and the leader says who votes.
+// The probe retries during an election, and then records the voters that the new leader lists.
 func TestObserveElection(t *testing.T) {
-	var asked atomic.Int32
+	var requests atomic.Int32
 	port := func(c net.Conn) {
-		if asked.Add(1) < 3 {
-			says(idle)(c)
+		if requests.Add(1) < 3 {
+			replyToSrvr(idleReply)(c)
 		} else {
-			says(leading)(c)
+			replyToSrvr(leaderReply)(c)
 		}
 	}
-	seen, err := observe(t.Context(), double(t, port, map[string]string{
+
+	data, err := observeServer(t.Context(), newFakeServerHost(t, port, map[string]string{
 		"dump": `{"session_id_to_ephemeral_paths": {}}`,
 		"voting_view": `{"current_config": {"1": {"server_addresses": ["svc1.example.com:2888"], "learnerType": "participant"},
 			"2": {"server_addresses": ["[::1]:2888", "10.0.0.12:2888"]}, "3": {"server_addresses": ["svc3.example.com:2888"]}}, "error": null}`,
-	}), target{Address: "10.0.0.11:2181"})
+	}), serverTarget{Address: "10.0.0.11:2181"})
 	require.NoError(t, err)
-	require.EqualValues(t, 3, asked.Load())
-	require.Equal(t, server{Mode: leader, Zxid: 0x2000000a1, HasZxid: true, Voters: []string{"::1", "svc1.example.com", "svc3.example.com"}}, seen)
+	require.EqualValues(t, 3, requests.Load())
+	require.Equal(t, serverData{Mode: modeLeader, Zxid: 0x2000000a1, HasZxid: true, Voters: []string{"::1", "svc1.example.com", "svc3.example.com"}}, data)
 }
 
-func TestNobodyThere(t *testing.T) {
+func TestRefusedConnectionIsRecorded(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	data, err := observe(t.Context(), checks.Host{Network: checkstest.FakeNetwork{}}, target{Address: l.Addr().String()})
+	data, err := observeServer(t.Context(), checks.Host{Network: checkstest.FakeNetwork{}}, serverTarget{Address: l.Addr().String()})
 	require.NoError(t, err)
 	text, err := json.Marshal(data)
 	require.NoError(t, err)
 	require.JSONEq(t, `{"contact": {"state": "refused"}}`, string(text))
 }
 
-// An interrupt says nothing of the server.
+// An interrupted probe returns an error, so that the server is not blamed.
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	host := double(t, func(c net.Conn) { cancel(); io.Copy(io.Discard, c) }, nil)
-	_, err := observe(ctx, host, target{Address: "10.0.0.11:2181"})
+	host := newFakeServerHost(t, func(c net.Conn) { cancel(); io.Copy(io.Discard, c) }, nil)
+	_, err := observeServer(ctx, host, serverTarget{Address: "10.0.0.11:2181"})
 	require.ErrorIs(t, err, context.Canceled)
 }
 
@@ -205,7 +210,7 @@ func TestClusters(t *testing.T) {
 	all := []string{"svc1.example.com", "svc2.example.com", "svc3.example.com"}
 	for name, able := range map[string][]string{"healthy": all, "server_down": all[1:], "no_quorum": {}, "standalone": all[1:]} {
 		c := checkstest.ReadCase(t, Module, name)
-		_, clusters := judge(c.Scope, checks.NewObservations(c.Seen))
+		_, clusters := judgeEnsemble(c.Scope, checks.NewObservations(c.Seen))
 		require.Len(t, clusters, 1)
 		got := clusters[0]
 		require.Equal(t, all, got.Members, name)
@@ -214,11 +219,11 @@ func TestClusters(t *testing.T) {
 	}
 }
 
-// Without an inventory one server may be any part of an ensemble.
+// Without an inventory the size of the ensemble is unknown, so the judge returns no cluster.
 func TestNoClusterWithoutInventory(t *testing.T) {
 	for _, name := range []string{"no_inventory_follower", "no_inventory_leader", "no_inventory_standalone"} {
 		c := checkstest.ReadCase(t, Module, name)
-		_, clusters := judge(c.Scope, checks.NewObservations(c.Seen))
+		_, clusters := judgeEnsemble(c.Scope, checks.NewObservations(c.Seen))
 		require.Empty(t, clusters, name)
 	}
 }
@@ -226,18 +231,19 @@ func TestNoClusterWithoutInventory(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		"", "Zookeeper version: 3.8.0-${mvngit.commit.id}, built on 2024-12-29 17:54 UTC\nZxid: 0x100000000\nMode: leader\n",
-		notServing, "srvr " + notAllowed + ".", "Mode:", "Mode: follower\nZxid: -1\nZxid: 0xffffffffffffffffff",
+		notServingMessage, "srvr " + notWhitelistedMessage + ".", "Mode:", "Mode: follower\nZxid: -1\nZxid: 0xffffffffffffffffff",
 	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
-		s := parse(text)
-		said := 0
-		for _, something := range []bool{s.Contact != (peer.Contact{}), s.Withheld, s.Idle, s.Mode != ""} {
-			if something {
-				said++
+		s := parseSrvrReply(text)
+		outcomes := 0
+		for _, isSet := range []bool{s.Contact != (peer.Contact{}), s.Withheld, s.Idle, s.Mode != ""} {
+			if isSet {
+				outcomes++
 			}
 		}
-		require.Equal(t, 1, said, "one verdict on every answer: %+v", s)
+		require.Equal(t, 1, outcomes, "one verdict on every answer: %+v", s)
 	})
 }

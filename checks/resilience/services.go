@@ -1,0 +1,221 @@
+package resilience
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// A serviceSet holds the clustered services of a platform, with one merged cluster for each service.
+type serviceSet []checks.Cluster
+
+// possiblyWorkingNodes returns the sorted members that work or could not be checked.
+// The loss of any other node changes nothing.
+func (s serviceSet) possiblyWorkingNodes() []string {
+	var nodes []string
+	for _, service := range s {
+		nodes = cluster.Union(nodes, slices.Concat(service.Able, service.Unseen))
+	}
+	return nodes
+}
+
+// failedMembers returns the members of a service that are known not to work.
+func failedMembers(service checks.Cluster) []string {
+	return cluster.Difference(cluster.Difference(service.Members, service.Able), service.Unseen)
+}
+
+// describeFailedNodes returns each failed node with its affected services: "svc1.example.com (Kafka, mesh)".
+func (s serviceSet) describeFailedNodes() []string {
+	return s.describeNodes(failedMembers)
+}
+
+// describeUncheckedNodes returns each node that could not be checked, with its affected services.
+func (s serviceSet) describeUncheckedNodes() []string {
+	return s.describeNodes(func(service checks.Cluster) []string { return service.Unseen })
+}
+
+// describeNodes returns "node (service, service)" for each node that selectMembers picks from any service.
+func (s serviceSet) describeNodes(selectMembers func(checks.Cluster) []string) []string {
+	servicesByNode := map[string][]string{}
+	for _, service := range s {
+		for _, node := range selectMembers(service) {
+			servicesByNode[node] = append(servicesByNode[node], service.Service)
+		}
+	}
+
+	return xslices.Map(slices.Sorted(maps.Keys(servicesByNode)), func(node string) string {
+		return fmt.Sprintf("%s (%s)", node, strings.Join(servicesByNode[node], ", "))
+	})
+}
+
+// servicesOn returns the names of the services that node is a member of.
+func (s serviceSet) servicesOn(node string) []string {
+	var names []string
+	for _, service := range s {
+		if slices.Contains(service.Members, node) {
+			names = append(names, service.Service)
+		}
+	}
+	return names
+}
+
+// partlyCheckedServicesOn returns the names of the node's services of which some member could not be checked.
+func (s serviceSet) partlyCheckedServicesOn(node string) []string {
+	partlyChecked := xslices.Filter(s, func(service checks.Cluster) bool { return len(service.Unseen) > 0 })
+	return serviceSet(partlyChecked).servicesOn(node)
+}
+
+// modulesWithFailedMembers returns the sorted names of the modules whose services have a failed member.
+func (s serviceSet) modulesWithFailedMembers() []string {
+	var modules []string
+	for _, service := range s {
+		if len(failedMembers(service)) > 0 {
+			modules = append(modules, moduleName(service.Check))
+		}
+	}
+	return xslices.SortedUnique(modules)
+}
+
+// assumingUncheckedWork returns a copy of the services in which every member that could not be checked works.
+func (s serviceSet) assumingUncheckedWork() serviceSet {
+	optimistic := slices.Clone(s)
+	for i, service := range optimistic {
+		optimistic[i].Able = cluster.Union(service.Able, service.Unseen)
+	}
+	return optimistic
+}
+
+// assumingAllHealthy returns a copy of the services as they were designed, with every member working.
+//
+// A replica set that is smaller than the service's largest one has lost replicas. Its original members are unknown,
+// so it is left out. So is a set of one, because no design keeps only one copy.
+func (s serviceSet) assumingAllHealthy() serviceSet {
+	healthy := slices.Clone(s)
+	for i, service := range healthy {
+		fullSize := 2
+		for _, replicas := range service.Together {
+			fullSize = max(fullSize, len(replicas))
+		}
+
+		healthy[i].Able = service.Members
+		healthy[i].Together = xslices.Filter(service.Together, func(replicas []string) bool {
+			return len(replicas) == fullSize
+		})
+	}
+	return healthy
+}
+
+// A lossImpact lists the services that stop when some nodes are lost.
+type lossImpact struct {
+	// direct holds the services that have too few members left.
+	direct []string
+	// indirect holds the services that stop because they depend on a stopped service.
+	indirect []string
+}
+
+func (i lossImpact) isEmpty() bool { return len(i.direct)+len(i.indirect) == 0 }
+
+func (i lossImpact) stoppedServices() []string { return slices.Concat(i.direct, i.indirect) }
+
+// String returns a list such as "Kafka, mesh, and therefore PostgreSQL".
+func (i lossImpact) String() string {
+	text := strings.Join(i.direct, ", ")
+	if len(i.indirect) > 0 {
+		text += ", and therefore " + strings.Join(i.indirect, ", ")
+	}
+	return text
+}
+
+// excluding returns the impact without the services that also stop in other.
+func (i lossImpact) excluding(other lossImpact) lossImpact {
+	excluded := other.stoppedServices()
+	return lossImpact{
+		direct:   cluster.Difference(i.direct, excluded),
+		indirect: cluster.Difference(i.indirect, excluded),
+	}
+}
+
+// impactOfLosing returns the services that are stopped once the nodes are lost.
+// Without arguments it returns the services that have already stopped.
+func (s serviceSet) impactOfLosing(nodes ...string) lossImpact {
+	var impact lossImpact
+	for _, service := range s {
+		if spare, _ := cluster.FailureTolerance(service, nodes...); spare < 0 {
+			impact.direct = append(impact.direct, service.Service)
+		}
+	}
+
+	isStopped := func(name string) bool { return slices.Contains(impact.stoppedServices(), name) }
+	for changed := true; changed; {
+		changed = false
+		for _, service := range s {
+			if !isStopped(service.Service) && slices.ContainsFunc(service.Rests, isStopped) {
+				impact.indirect = append(impact.indirect, service.Service)
+				changed = true
+			}
+		}
+	}
+	return impact
+}
+
+// describeTolerances returns one line for each service with the number of nodes that it can lose.
+// A service can lose no more nodes than the services that it depends on.
+func (s serviceSet) describeTolerances() checks.TextLines {
+	spare := map[string]int{}
+	uncertain := map[string]bool{}
+	for _, service := range s {
+		spare[service.Service], _ = cluster.FailureTolerance(service)
+		uncertain[service.Service] = len(service.Unseen) > 0
+	}
+
+	// One pass for each service is enough to follow the longest possible chain of dependencies.
+	for range s {
+		for _, service := range s {
+			name := service.Service
+			for _, dependency := range service.Rests {
+				if dependencySpare, ok := spare[dependency]; ok {
+					spare[name] = min(spare[name], dependencySpare)
+					uncertain[name] = uncertain[name] || uncertain[dependency]
+				}
+			}
+		}
+	}
+
+	return xslices.Map(s, func(service checks.Cluster) checks.Text {
+		return describeTolerance(service, spare[service.Service], uncertain[service.Service])
+	})
+}
+
+// describeTolerance returns the report line for a service that can lose spare more nodes.
+// uncertain is set if a member of the service, or of one of its dependencies, could not be checked.
+func describeTolerance(service checks.Cluster, spare int, uncertain bool) checks.Text {
+	name := service.Service
+	dependencies := strings.Join(service.Rests, ", ")
+
+	if len(service.Unseen) > 0 {
+		return checks.Textf("%s: %d of %d members could not be checked", name, len(service.Unseen), len(service.Members))
+	}
+	if uncertain {
+		return checks.Textf("%s: unknown, because it stops with %s", name, dependencies)
+	}
+
+	var line checks.Text
+	switch {
+	case spare < 0:
+		line = checks.Textf("%s has stopped", name)
+	case spare == 0:
+		line = checks.Textf("%s can lose no more", name)
+	default:
+		line = checks.Textf("%s can lose %d more", name, spare)
+	}
+
+	if len(service.Rests) > 0 {
+		return checks.Textf("%s, and stops with %s", line, dependencies)
+	}
+	return line
+}

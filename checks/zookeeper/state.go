@@ -1,0 +1,170 @@
+package zookeeper
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+type serverResult = checks.ProbeResult[checks.NoParams, serverData]
+
+// An ensembleMember is a ZooKeeper server of the platform, together with the state that it reported.
+type ensembleMember struct {
+	serverResult
+	serverData
+}
+
+func newEnsembleMember(result serverResult) ensembleMember {
+	data, _ := result.Data()
+	return ensembleMember{result, data}
+}
+
+// Node returns the name of the node that the server runs on.
+func (m ensembleMember) Node() string { return m.Target.Node }
+
+// isWorking reports whether the server is part of a working ensemble. The client port is meant for local use,
+// so the result is unknown if a probe from another node did not reach the host.
+func (m ensembleMember) isWorking() cluster.Tristate {
+	switch {
+	case !m.Proof().IsComplete():
+		return cluster.Unknown
+	case m.Mode != "":
+		return cluster.FromBool(m.Mode != modeStandalone)
+	case m.Idle:
+		return cluster.No
+	case m.hasContactProblem() && (m.Contact.ReachedHost() || m.Vantage == m.Node()):
+		return cluster.No
+	}
+	return cluster.Unknown
+}
+
+// An ensembleState is the ZooKeeper ensemble as observed from one node.
+type ensembleState struct {
+	cluster.View[ensembleMember]
+	scope checks.Scope
+	// working sorts the servers by whether they are part of a working ensemble.
+	working cluster.PollResult[ensembleMember]
+	// leaders holds the servers that claim to be the leader.
+	leaders []ensembleMember
+}
+
+// buildEnsembleStates returns one state for each node that ran the probe. A server's result from its own node replaces
+// the remote result, provenance included, if the remote result is inconclusive or the local one shows a working server.
+func buildEnsembleStates(scope checks.Scope, observations checks.Observations) []ensembleState {
+	localResults := map[string]ensembleMember{}
+	for result := range serverProbe.Results(observations) {
+		if result.Target.Node == result.Vantage {
+			localResults[result.Vantage] = newEnsembleMember(result)
+		}
+	}
+
+	preferLocal := func(result serverResult) ensembleMember {
+		remote := newEnsembleMember(result)
+		local, ok := localResults[remote.Node()]
+		if ok && (remote.isWorking() == cluster.Unknown || local.isWorking() == cluster.Yes) {
+			return local
+		}
+		return remote
+	}
+
+	var states []ensembleState
+	for _, view := range cluster.ViewsByVantage(observations, serverProbe, preferLocal) {
+		states = append(states, ensembleState{
+			View:    view,
+			scope:   scope,
+			working: cluster.Poll(view.Members, ensembleMember.isWorking),
+			leaders: xslices.Filter(view.Members, func(m ensembleMember) bool { return m.Mode == modeLeader }),
+		})
+	}
+	return states
+}
+
+// Proof returns the provenance of findings about the whole ensemble. Servers for which the probe returned no data
+// are left out, because the results of the others are enough for a verdict.
+func (e ensembleState) Proof() checks.Provenance {
+	observed := xslices.Filter(e.Members, func(m ensembleMember) bool {
+		_, ok := m.Data()
+		return ok
+	})
+	if len(observed) == 0 {
+		return checks.Combine(e.Members...)
+	}
+	return checks.Combine(observed...)
+}
+
+func (e ensembleState) hasInventory() bool { return e.scope.Topology.Inventory != nil }
+
+func (e ensembleState) hasOneLeader() bool { return len(e.leaders) == 1 }
+
+// isSingleServer reports whether the inventory names only one server, and that server runs standalone.
+func (e ensembleState) isSingleServer() bool {
+	return e.hasInventory() && len(e.Members) == 1 && e.Members[0].Mode == modeStandalone
+}
+
+// voterHosts returns the voters that the leader lists. It returns nil unless there is exactly one leader.
+func (e ensembleState) voterHosts() []string {
+	if !e.hasOneLeader() {
+		return nil
+	}
+	return e.leaders[0].Voters
+}
+
+// isVoter reports whether a working server votes in this ensemble. Observers do not, nor do servers that the leader
+// does not list. A server in a later epoch than the leader follows another leader, so it does not vote here either.
+func (e ensembleState) isVoter(member ensembleMember) bool {
+	followsOtherLeader := e.hasOneLeader() && e.leaders[0].HasZxid && member.zxidEpoch() > e.leaders[0].zxidEpoch()
+	if member.Mode == modeObserver || followsOtherLeader {
+		return false
+	}
+
+	voters := e.voterHosts()
+	return len(voters) == 0 || slices.ContainsFunc(voters, func(host string) bool {
+		return strings.EqualFold(host, member.Node()) || host == e.scope.Node(member.Node()).Address.String()
+	})
+}
+
+// isPlatformHost reports whether host is the name or the address of one of the platform's nodes.
+func (e ensembleState) isPlatformHost(host string) bool {
+	if _, ok := e.scope.Topology.Node(host); ok {
+		return true
+	}
+	return slices.ContainsFunc(e.scope.Topology.Nodes, func(node platform.Node) bool {
+		return node.Address.String() == host
+	})
+}
+
+// toCluster returns the ensemble in the form from which failure tolerance is computed.
+// A voter that is missing from the inventory counts as a member whose state is unknown.
+func (e ensembleState) toCluster() checks.Cluster {
+	nonObservers := xslices.Filter(e.Members, func(m ensembleMember) bool { return m.Mode != modeObserver })
+	votes := cmp.Or(len(e.voterHosts()), len(nonObservers))
+
+	summary := checks.Cluster{
+		Check:   toleranceCheck,
+		Vantage: e.Vantage,
+		Service: "ZooKeeper",
+		Needs:   votes/2 + 1,
+		Members: cluster.NodeNames(e.Members),
+		Able:    cluster.NodeNames(xslices.Filter(e.working.Yes, e.isVoter)),
+		Unseen:  cluster.NodeNames(e.working.Unseen),
+	}
+	for _, host := range e.voterHosts() {
+		if !e.isPlatformHost(host) {
+			summary.Members = append(summary.Members, host)
+			summary.Unseen = append(summary.Unseen, host)
+		}
+	}
+
+	if e.isSingleServer() {
+		summary.Able = summary.Members
+	}
+	if e.hasOneLeader() {
+		summary.Leader = e.leaders[0].Node()
+	}
+	return summary
+}
