@@ -11,108 +11,150 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeAdvertised judges the name that clients are sent to.
-func (v view) judgeAdvertised(m member) checks.Finding {
-	name := m.Node()
-	self := m.self(m.Target)
+// judgeAdvertised checks that the address that a broker advertises to clients leads to that broker.
+func (c clusterState) judgeAdvertised(broker brokerState) checks.Finding {
+	node := broker.Node()
+	endpoint := broker.advertisedEndpoint(broker.Target)
 	switch {
-	case m.down():
-		return advertised.CouldNotCheck(m, name, "the broker %s", m.problem())
-	case !m.responded():
-		return advertised.UnknownFromProbe(m, name)
-	case self == nil:
-		return advertised.Unknown(m, name, "%s does not list itself among the brokers", name)
+	case broker.isDown():
+		return advertisedCheck.CouldNotCheck(broker, node, "the broker %s", broker.describeProblem())
+	case !broker.hasResponded():
+		return advertisedCheck.UnknownFromProbe(broker, node)
+	case endpoint == nil:
+		return advertisedCheck.Unknown(broker, node, "%s does not list itself among the brokers", node)
 	}
-	fix := checks.RunOn(name, fmt.Sprintf("sed -i '/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#' %s\n%s", name, port, properties, restart))
-	if self.own(name) { // then it is here that the name goes wrong
-		fix = resolves(name)
+
+	finding := c.judgeEndpoint(broker, *endpoint)
+	if finding.Status == checks.Pass || finding.Status == checks.Unknown {
+		return finding
 	}
-	listens := strconv.Itoa(int(self.Port))
-	wrong := func(f checks.Finding) checks.Finding {
-		return f.Got("%s:%s", self.Host, listens).Want("%s:%s", name, strconv.Itoa(port)).WithRemedy(fix, name)
+
+	// If the broker advertises the right name, the fault lies in how the probing node resolves it.
+	remedy := showResolutionRemedy(node)
+	if !endpoint.isExpectedFor(node) {
+		remedy = checks.RunOn(node, fmt.Sprintf(
+			"sed -i '/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#' %s\n%s",
+			node, brokerPort, serverPropertiesPath, restartCommand))
 	}
-	literal, notName := netip.ParseAddr(self.Host)
-	other, of := v.scope.Topology.Node(self.Host)
-	switch {
-	case strings.EqualFold(self.Host, "localhost"), notName == nil && (literal.IsLoopback() || literal.IsUnspecified()):
-		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which is the client itself", name, self.Host))
-	case of && !strings.EqualFold(other.Name, name):
-		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which is another node", name, other.Name))
-	case self.Port != port:
-		return wrong(advertised.Fail(m, name, "%s sends clients to port %s, which firewalls do not open", name, listens))
-	case m.Unresolved != nil && m.Unresolved.Code != checks.CodeOther:
-		return advertised.Unknown(m, name, "could not check whether %s resolves here: %s", self.Host, m.Unresolved)
-	case m.Unresolved != nil:
-		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which does not resolve here: %s", name, self.Host, m.Unresolved)).
-			CausedBy(checks.DNSForwardRef(name), checks.HostsEntryRef(name))
-	case !strings.EqualFold(m.Vantage, name) && v.resolvesToSelf(m):
-		return wrong(advertised.Fail(m, name, "%s sends clients to %s, which resolves here to this node itself", name, self.Host)).
-			WithEvidence("resolves to", "%s", strings.Join(m.Resolved, ", ")).CausedBy(checks.DNSForwardRef(name), checks.HostsEntryRef(name))
-	}
-	f := v.judgeDestination(m, *self)
-	if f.Status == checks.Pass || f.Status == checks.Unknown {
-		return f
-	}
-	return wrong(f)
+	return finding.
+		Got("%s:%s", endpoint.Host, strconv.Itoa(int(endpoint.Port))).
+		Want("%s:%s", node, strconv.Itoa(brokerPort)).
+		WithRemedy(remedy, node)
 }
 
-// resolvesToSelf says whether the advertised name resolves to the node that looks, and
-// not to the broker.
-func (v view) resolvesToSelf(m member) bool {
-	at := v.scope.Node(m.Node()).Address
-	return len(m.Resolved) > 0 && !slices.ContainsFunc(m.Resolved, func(address string) bool {
-		a, err := netip.ParseAddr(address)
-		return err == nil && (!a.IsLoopback() || a == at)
+// judgeEndpoint returns the verdict on a broker's advertised host and port, without a remedy.
+func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint) checks.Finding {
+	node := broker.Node()
+	namedNode, namesNode := c.scope.Topology.Node(endpoint.Host)
+
+	switch {
+	case isLocalhost(endpoint.Host):
+		return advertisedCheck.Fail(broker, node,
+			"%s sends clients to %s, which is the client itself", node, endpoint.Host)
+	case namesNode && !strings.EqualFold(namedNode.Name, node):
+		return advertisedCheck.Fail(broker, node, "%s sends clients to %s, which is another node", node, namedNode.Name)
+	case endpoint.Port != brokerPort:
+		return advertisedCheck.Fail(broker, node,
+			"%s sends clients to port %s, which firewalls do not open", node, strconv.Itoa(int(endpoint.Port)))
+	case broker.ResolveError != nil && broker.ResolveError.Code != checks.CodeOther:
+		return advertisedCheck.Unknown(broker, node,
+			"could not check whether %s resolves here: %s", endpoint.Host, broker.ResolveError)
+	case broker.ResolveError != nil:
+		return advertisedCheck.Fail(broker, node,
+			"%s sends clients to %s, which does not resolve here: %s", node, endpoint.Host, broker.ResolveError).
+			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
+	case !strings.EqualFold(broker.Vantage, node) && c.resolvesToLoopback(broker):
+		return advertisedCheck.Fail(broker, node,
+			"%s sends clients to %s, which resolves here to this node itself", node, endpoint.Host).
+			WithEvidence("resolves to", "%s", strings.Join(broker.ResolvedAddresses, ", ")).
+			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
+	}
+	return c.judgeResolvedAddresses(broker, endpoint)
+}
+
+// judgeResolvedAddresses compares the addresses of the advertised name with the address at which the broker responded.
+//
+// The advertised address is never dialled. It may be a second address of the same node, which is only a warning.
+// Followers fetch from the advertised address, so a follower that stays in sync proves that the address works.
+func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint brokerEndpoint) checks.Finding {
+	node := broker.Node()
+	resolved := strings.Join(broker.ResolvedAddresses, ", ")
+	addressIsGuess := c.scope.Node(node).Guessed()
+
+	if endpoint.isExpectedFor(node) {
+		switch {
+		case !broker.resolvesElsewhere():
+			return advertisedCheck.Pass(broker, node,
+				"%s advertises its own name, which resolves here to %s", node, resolved)
+		case addressIsGuess:
+			return advertisedCheck.Unknown(broker, node,
+				"%s resolves here to %s; the broker was only asked at its ansible_host, %s",
+				node, resolved, broker.Target.Address)
+		}
+		return advertisedCheck.Fail(broker, node,
+			"%s resolves here to %s, but the broker is at %s", node, resolved, broker.Target.Address).
+			CausedBy(checks.AddressRefs(node)...)
+	}
+
+	ledPartitions := xslices.Filter(c.partitions, func(p partitionState) bool {
+		return p.leaderNode == node && len(p.replicaNodes) > 1
+	})
+	followersInSync := slices.ContainsFunc(ledPartitions, func(p partitionState) bool { return len(p.reportedISR) > 1 })
+	if broker.resolvesElsewhere() && !followersInSync && (len(ledPartitions) > 0 || !addressIsGuess) {
+		return advertisedCheck.Fail(broker, node,
+			"%s sends clients to %s, but is at %s", node, resolved, broker.Target.Address)
+	}
+	return advertisedCheck.Warn(broker, node, "%s sends clients to %s, not to its full name", node, endpoint.Host)
+}
+
+// isLocalhost reports whether host is "localhost", a loopback address or an unspecified address.
+func isLocalhost(host string) bool {
+	address, err := netip.ParseAddr(host)
+	return strings.EqualFold(host, "localhost") || err == nil && (address.IsLoopback() || address.IsUnspecified())
+}
+
+// isExpectedFor reports whether the endpoint is the node's full name with the standard broker port.
+func (e brokerEndpoint) isExpectedFor(node string) bool {
+	return strings.EqualFold(strings.TrimSuffix(e.Host, "."), node) && e.Port == brokerPort
+}
+
+// resolvesToLoopback reports whether the advertised name resolves only to loopback addresses that are not the broker's.
+func (c clusterState) resolvesToLoopback(broker brokerState) bool {
+	nodeAddress := c.scope.Node(broker.Node()).Address
+	return len(broker.ResolvedAddresses) > 0 && !slices.ContainsFunc(broker.ResolvedAddresses, func(text string) bool {
+		address, err := netip.ParseAddr(text)
+		return err == nil && (!address.IsLoopback() || address == nodeAddress)
 	})
 }
 
-// own says whether the broker is listed as it should be.
-func (l listed) own(node string) bool {
-	return strings.EqualFold(strings.TrimSuffix(l.Host, "."), node) && l.Port == port
-}
+// resolvesElsewhere reports whether the advertised name resolves only to addresses other than the probed one.
+// On the broker's own node, a loopback address also counts as the broker's.
+func (b brokerState) resolvesElsewhere() bool {
+	probed, err := netip.ParseAddrPort(b.Target.Address)
+	if err != nil || len(b.ResolvedAddresses) == 0 {
+		return false
+	}
 
-func resolves(name string) checks.Remedy {
-	return checks.RunHere("getent ahosts " + name + "   # must show the address of the broker").Repeatable()
-}
-
-// astray says whether what the broker advertises leads elsewhere than where it responded. On its
-// own node a loopback address leads to it too.
-func (m member) astray() bool {
-	at, err := netip.ParseAddrPort(m.Target.Address)
-	return err == nil && len(m.Resolved) > 0 && !slices.ContainsFunc(m.Resolved, func(address string) bool {
-		a, _ := netip.ParseAddr(address)
-		return a == at.Addr() || a.IsLoopback() && strings.EqualFold(m.Vantage, m.Node())
+	return !slices.ContainsFunc(b.ResolvedAddresses, func(text string) bool {
+		address, _ := netip.ParseAddr(text)
+		return address == probed.Addr() || address.IsLoopback() && strings.EqualFold(b.Vantage, b.Node())
 	})
 }
 
-// judgeDestination judges where an advertised name that resolves leads. The node may have a second
-// address: that shows in brokers that keep in sync with it, for they fetch from where it sends them.
-func (v view) judgeDestination(m member, self listed) checks.Finding {
-	name, there := m.Node(), strings.Join(m.Resolved, ", ")
-	guessed := v.scope.Node(name).Guessed()
-	leads := xslices.Filter(v.placed, func(p placement) bool { return p.leader == name && len(p.replicas) > 1 })
-	followed := slices.ContainsFunc(leads, func(p placement) bool { return len(p.reported) > 1 })
-	switch own := self.own(name); {
-	case own && !m.astray():
-		return advertised.Pass(m, name, "%s advertises its own name, which resolves here to %s", name, there)
-	case own && guessed:
-		return advertised.Unknown(m, name, "%s resolves here to %s; the broker was only asked at its ansible_host, %s", name, there, m.Target.Address)
-	case own:
-		return advertised.Fail(m, name, "%s resolves here to %s, but the broker is at %s", name, there, m.Target.Address).CausedBy(checks.AddressRefs(name)...)
-	case m.astray() && !followed && (len(leads) > 0 || !guessed):
-		return advertised.Fail(m, name, "%s sends clients to %s, but is at %s", name, there, m.Target.Address)
-	}
-	return advertised.Warn(m, name, "%s sends clients to %s, not to its full name", name, self.Host)
+// showResolutionRemedy returns the command that shows how the probing node resolves a broker's name.
+func showResolutionRemedy(node string) checks.Remedy {
+	return checks.RunHere("getent ahosts " + node + "   # must show the address of the broker").Repeatable()
 }
 
-// misleading are the failures of brokers that send everybody to the wrong place, by node. Other
-// brokers cannot fetch from them, and drop out of the Isr of what they lead.
-func (v view) misleading() map[string]checks.Finding {
-	out := map[string]checks.Finding{}
-	for _, m := range v.responding {
-		if f := v.judgeAdvertised(m); f.Status == checks.Fail && !m.self(m.Target).own(m.Node()) {
-			out[m.Node()] = f
+// wrongEndpointFailures returns, by node, the failures of the brokers that advertise a wrong address to every client.
+// Other brokers cannot fetch from such a broker, so they drop out of the ISR of the partitions that it leads.
+func (c clusterState) wrongEndpointFailures() map[string]checks.Finding {
+	failures := map[string]checks.Finding{}
+	for _, broker := range c.responding {
+		finding := c.judgeAdvertised(broker)
+		if finding.Status == checks.Fail && !broker.advertisedEndpoint(broker.Target).isExpectedFor(broker.Node()) {
+			failures[broker.Node()] = finding
 		}
 	}
-	return out
+	return failures
 }

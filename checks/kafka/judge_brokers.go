@@ -13,99 +13,150 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeBroker judges whether a broker responds, and with the right id.
-func (v view) judgeBroker(m member) checks.Finding {
-	name, want := m.Node(), m.Target.Ask.ID
-	id := strconv.Itoa(int(m.ID))
-	twins := xslices.Filter(v.responding, func(o member) bool { return o.ID == m.ID && o.Node() != name })
+// judgeBroker checks that a broker responds, has the expected ID and is part of the cluster.
+func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
+	node := broker.Node()
 	switch {
-	case m.Target.Address == "":
-		return brokers.UnknownAddress(m, name, name)
-	case m.down():
-		return v.judgeDown(m)
-	case !m.responded():
-		return brokers.UnknownFromProbe(m, name)
-	case m.ID < 0:
-		return brokers.Unknown(m, name, "%s responds, but does not report its ID: %s", name, m.ConfigUnseen)
-	case v.isApart(m):
-		return v.judgeApart(m)
-	case want != "" && id != want:
-		return brokers.Fail(m, name, "%s responds as broker %s", name, id).Got("%s", id).Want("%s (broker_id in the inventory)", want).
-			WithRemedy(checks.RunOn(name, "grep -E '^(node|broker).id' "+properties+"   # must be "+want).Repeatable(), want)
-	case len(twins) > 0:
-		f := brokers.Fail(m, name, "%s responds as broker %s, and so does %s", name, id, twins[0].Node()).Got("%s", id).
-			WithRemedy(cluster.RunOnEach(append(twins, m), "grep -E '^(node|broker).id' "+properties+"   # each its own, broker_id in the inventory").Repeatable())
-		return cluster.CausedByMembers(f, brokers, xslices.Filter(twins, func(o member) bool { return want != "" && o.Target.Ask.ID != id }))
-	case v.present(m) == cluster.No:
-		return brokers.Fail(m, name, "%s responds, but the other brokers do not list it as alive", name).
-			Got("not listed by the others").Want("listed by every broker").WithRemedy(v.between([]member{m}))
+	case broker.Target.Address == "":
+		return brokersCheck.UnknownAddress(broker, node, node)
+	case broker.isDown():
+		return c.judgeDownBroker(broker)
+	case !broker.hasResponded():
+		return brokersCheck.UnknownFromProbe(broker, node)
+	case broker.ID < 0:
+		return brokersCheck.Unknown(broker, node, "%s responds, but does not report its ID: %s", node, broker.ConfigError)
+	case c.isForeign(broker):
+		return c.judgeForeignBroker(broker)
 	}
-	return brokers.Pass(m, name, "%s responds as broker %s", name, id)
+
+	const showIDCommand = "grep -E '^(node|broker).id' " + serverPropertiesPath
+	id := strconv.Itoa(int(broker.ID))
+	wantID := broker.Target.Ask.ID
+	if wantID != "" && id != wantID {
+		return brokersCheck.Fail(broker, node, "%s responds as broker %s", node, id).
+			Got("%s", id).
+			Want("%s (broker_id in the inventory)", wantID).
+			WithRemedy(checks.RunOn(node, showIDCommand+"   # must be "+wantID).Repeatable(), wantID)
+	}
+
+	duplicates := xslices.Filter(c.responding, func(b brokerState) bool { return b.ID == broker.ID && b.Node() != node })
+	if len(duplicates) > 0 {
+		command := showIDCommand + "   # each its own, broker_id in the inventory"
+		finding := brokersCheck.Fail(broker, node,
+			"%s responds as broker %s, and so does %s", node, id, duplicates[0].Node()).
+			Got("%s", id).
+			WithRemedy(cluster.RunOnEach(append(duplicates, broker), command).Repeatable())
+
+		// If the inventory confirms this broker's ID, the fault lies with the brokers that should have another.
+		culprits := xslices.Filter(duplicates, func(b brokerState) bool { return wantID != "" && b.Target.Ask.ID != id })
+		return cluster.CausedByMembers(finding, brokersCheck, culprits)
+	}
+
+	if c.isAlive(broker) == cluster.No {
+		return brokersCheck.Fail(broker, node, "%s responds, but the other brokers do not list it as alive", node).
+			Got("not listed by the others").
+			Want("listed by every broker").
+			WithRemedy(c.controllerConnectivityRemedy([]brokerState{broker}))
+	}
+	return brokersCheck.Pass(broker, node, "%s responds as broker %s", node, id)
 }
 
-// judgeDown judges a broker that did not describe itself.
-func (v view) judgeDown(m member) checks.Finding {
-	name := m.Node()
-	f := brokers.Fail(m, name, "the broker on %s %s", name, m.problem()).Want("a response on port 9092, without TLS or a login").
-		CausedBy(checks.PingRef(name), checks.PortRef(name, port, "tcp"))
+// judgeDownBroker returns the failure for a broker that returned no metadata.
+func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
+	node := broker.Node()
+	finding := brokersCheck.Fail(broker, node, "the broker on %s %s", node, broker.describeProblem()).
+		Want("a response on port 9092, without TLS or a login").
+		CausedBy(checks.PingRef(node), checks.PortRef(node, brokerPort, "tcp"))
+
 	switch {
-	case !m.Contact.ReachedHost() && v.latest != nil && v.present(m) == cluster.Unknown:
-		return f.Got("not reached at %s, while the other brokers list it as alive", m.Target.Address).
-			WithRemedy(resolves(name).Then(checks.RunOn(name, "ip -br address; systemctl status carbonio-kafka.service").Repeatable()), name)
-	case !m.Contact.ReachedHost(): // it may be at work, and unreachable from here
-		return f.WithRemedy(checks.RunOn(name, "systemctl status carbonio-kafka.service; "+journal).Repeatable())
-	case m.Contact.State == peer.Refused: // so does a firewall that rejects: a broker at work is left alone
-		return f.WithRemedy(checks.RunOn(name, start+"; "+journal))
-	case len(m.Requires) > 0:
-		return f.WithRemedy(checks.RunOn(name, "grep -E '^(listeners|listener.security.protocol.map|advertised.listeners)=' "+properties+"   # port 9092 must be PLAINTEXT").Repeatable())
+	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:
+		showAddresses := checks.RunOn(node, "ip -br address; systemctl status carbonio-kafka.service").Repeatable()
+		return finding.
+			Got("not reached at %s, while the other brokers list it as alive", broker.Target.Address).
+			WithRemedy(showResolutionRemedy(node).Then(showAddresses), node)
+
+	case !broker.Contact.ReachedHost():
+		// The broker may be working and merely unreachable from here, so the remedy changes nothing.
+		return finding.WithRemedy(showStatusRemedy(node))
+
+	case broker.Contact.State == peer.Refused:
+		// A firewall can also refuse connections. Unlike a restart, a start does not disturb a working broker.
+		return finding.WithRemedy(checks.RunOn(node, startCommand+"; "+showJournalCommand))
+
+	case len(broker.RequiredSecurity) > 0:
+		command := "grep -E '^(listeners|listener.security.protocol.map|advertised.listeners)=' " +
+			serverPropertiesPath + "   # port 9092 must be PLAINTEXT"
+		return finding.WithRemedy(checks.RunOn(node, command).Repeatable())
 	}
-	return f.WithRemedy(checks.RunOn(name, restart+"; "+journal))
+	return finding.WithRemedy(checks.RunOn(node, restartCommand+"; "+showJournalCommand))
 }
 
-// judgeApart judges a broker of another cluster: who is wrong is said by the majority.
-func (v view) judgeApart(m member) checks.Finding {
-	name, home := m.Node(), v.responding[0].Cluster
-	f := brokers.Fail(m, name, "%s responds as a broker of a different cluster from %s", name, strings.Join(cluster.NodeNames(v.responding), ", ")).
-		Got("cluster %s", m.Cluster).Want("cluster %s", home)
-	switch {
-	case len(v.responding) <= len(v.apart) || !checks.IsShellSafe(home):
-		return f.WithRemedy(checks.RunOn(name, "grep cluster.id "+logs+"/meta.properties   # compare with the other brokers").Repeatable())
-	case v.mode != withKRaft:
-		return f.WithRemedy(checks.RunOn(name, "grep zookeeper.connect= "+properties+"   # must name the ensemble of the other brokers").Repeatable())
-	}
-	return f.WithRemedy(checks.RunOn(name, fmt.Sprintf(`systemctl stop carbonio-kafka.service
+// showStatusRemedy returns the commands that show the status and the journal of Kafka on a node.
+func showStatusRemedy(node string) checks.Remedy {
+	return checks.RunOn(node, "systemctl status carbonio-kafka.service; "+showJournalCommand).Repeatable()
+}
+
+// reformatStorageScript moves a broker's data aside and formats a new log directory.
+// Its arguments are the log directory, the cluster ID and the path of server.properties.
+const reformatStorageScript = `systemctl stop carbonio-kafka.service
 mv %[1]s %[1]s.other && mkdir %[1]s && chown --reference=%[1]s.other %[1]s   # what it holds is not in the cluster of the others
 su -s /bin/sh carbonio-queue -c '/opt/kafka/bin/kafka-storage.sh format -t %[2]s -c %[3]s'
-systemctl start carbonio-kafka.service`, logs, home, properties)))
-}
+systemctl start carbonio-kafka.service`
 
-// problem is why a broker did not describe itself, in words.
-func (m member) problem() string {
-	switch {
-	case len(m.Requires) > 1:
-		return "requires a login on port 9092: SASL (" + checks.TruncateDetail(strings.Join(m.Requires[1:], ", ")) + ")"
-	case len(m.Requires) == 1:
-		return "requires " + m.Requires[0] + " on port 9092"
+// judgeForeignBroker returns the failure for a broker with a different cluster ID than the others.
+// The remedy reformats the broker's storage only if the others are a clear majority.
+func (c clusterState) judgeForeignBroker(broker brokerState) checks.Finding {
+	node := broker.Node()
+	clusterID := c.responding[0].ClusterID
+	finding := brokersCheck.Fail(broker, node, "%s responds as a broker of a different cluster from %s",
+		node, strings.Join(cluster.NodeNames(c.responding), ", ")).
+		Got("cluster %s", broker.ClusterID).
+		Want("cluster %s", clusterID)
+
+	if len(c.responding) <= len(c.foreign) || !checks.IsShellSafe(clusterID) {
+		command := "grep cluster.id " + logDir + "/meta.properties   # compare with the other brokers"
+		return finding.WithRemedy(checks.RunOn(node, command).Repeatable())
 	}
-	return cmp.Or(m.Contact.String(), "responds, but does not describe its cluster: "+m.Contact.Words)
+	if c.mode != modeKRaft {
+		command := "grep zookeeper.connect= " + serverPropertiesPath + "   # must name the ensemble of the other brokers"
+		return finding.WithRemedy(checks.RunOn(node, command).Repeatable())
+	}
+	return finding.WithRemedy(
+		checks.RunOn(node, fmt.Sprintf(reformatStorageScript, logDir, clusterID, serverPropertiesPath)))
 }
 
-// judgeUnexpected finds brokers that the cluster lists and the inventory does not.
-func (v view) judgeUnexpected() []checks.Finding {
-	if !v.inventory() {
+// describeProblem returns the reason why the broker returned no metadata, as a phrase that follows "the broker".
+func (b brokerState) describeProblem() string {
+	switch {
+	case len(b.RequiredSecurity) > 1:
+		mechanisms := strings.Join(b.RequiredSecurity[1:], ", ")
+		return "requires a login on port 9092: SASL (" + checks.TruncateDetail(mechanisms) + ")"
+	case len(b.RequiredSecurity) == 1:
+		return "requires " + b.RequiredSecurity[0] + " on port 9092"
+	}
+	return cmp.Or(b.Contact.String(), "responds, but does not describe its cluster: "+b.Contact.Words)
+}
+
+// judgeUnexpectedBrokers returns a warning if the cluster lists brokers that are not in the inventory.
+func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
+	if !c.hasInventory() {
 		return nil
 	}
-	var names []string
-	for id, node := range v.names {
-		if !slices.ContainsFunc(v.Members, func(m member) bool { return strings.EqualFold(m.Node(), node) }) {
-			names = append(names, fmt.Sprintf("broker %d at %s", id, node))
+
+	var unexpected []string
+	for id, node := range c.nodeByID {
+		if !slices.ContainsFunc(c.Members, func(b brokerState) bool { return strings.EqualFold(b.Node(), node) }) {
+			unexpected = append(unexpected, fmt.Sprintf("broker %d at %s", id, node))
 		}
 	}
-	if len(names) == 0 {
+	if len(unexpected) == 0 {
 		return nil
 	}
-	slices.Sort(names)
-	return []checks.Finding{brokers.Warn(v, all, "the cluster contains brokers that the inventory does not name").
-		Got("%s", strings.Join(names, ", ")).Want("the hosts of [kafka]").
-		WithRemedy(checks.Advise("add them to [kafka] in the inventory, or stop them"))}
+	slices.Sort(unexpected)
+
+	warning := brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that the inventory does not name").
+		Got("%s", strings.Join(unexpected, ", ")).
+		Want("the hosts of [kafka]").
+		WithRemedy(checks.Advise("add them to [kafka] in the inventory, or stop them"))
+	return []checks.Finding{warning}
 }

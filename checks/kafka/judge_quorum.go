@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -12,191 +11,232 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeController compares which controller of which cluster the brokers report.
-// One that is down, or that no controller responds to, reports none.
-func (v view) judgeController() checks.Finding {
-	modes, modeOf := reported(v.responding, member.mode)
-	names, lines := reported(v.responding, v.controller)
-	silent := xslices.Filter(v.Members, func(m member) bool {
-		return v.present(m) != cluster.No && !m.Lost && v.controller(m) == ""
+const (
+	// maxFetchAge is how long a KRaft voter may go without fetching from its leader. A voter fetches twice a second,
+	// and starts an election after two seconds without a response (controller.quorum.fetch.timeout.ms). This
+	// project allows more, to tolerate a pause.
+	maxFetchAge = 6 * time.Second
+	// maxVoterLag is how long a KRaft voter may stay behind its leader. The limit is this project's policy.
+	maxVoterLag = 30 * time.Second
+)
+
+// controllerRole is the entry in process.roles that makes a node a KRaft voter.
+const controllerRole = "controller"
+
+// judgeController checks that all brokers belong to one cluster and report the same controller.
+// A broker that is down, or that reaches no controller, reports none and is not counted.
+func (c clusterState) judgeController() checks.Finding {
+	if len(c.foreign) > 0 {
+		ids, idLines := collectReports(c.Members, func(b brokerState) string { return b.ClusterID })
+		finding := controllerCheck.Fail(c, clusterTarget, "the brokers belong to %d clusters", len(ids)).
+			Got("%s", strings.Join(idLines, "; ")).
+			Want("one cluster ID")
+		return cluster.CausedByMembers(finding, brokersCheck, c.foreign)
+	}
+
+	if modes, modeLines := collectReports(c.responding, brokerState.electionMode); len(modes) > 1 {
+		command := "grep -E '^(process.roles|zookeeper.connect)=' " + serverPropertiesPath
+		return controllerCheck.Fail(c, clusterTarget, "some brokers run with KRaft and some with ZooKeeper").
+			Got("%s", strings.Join(modeLines, "; ")).
+			Want("the same on every broker").
+			WithRemedy(cluster.RunOnEach(c.responding, command).Repeatable())
+	}
+
+	controllers, reports := collectReports(c.responding, c.reportedController)
+	withReports := func(finding checks.Finding) checks.Finding {
+		return finding.
+			Got("%s", strings.Join(reports, "; ")).
+			Want("one controller").
+			WithRemedy(cluster.RunOnEach(c.responding, showJournalCommand).Repeatable())
+	}
+
+	switch {
+	case len(controllers) > 1 && c.mode == modeKRaft:
+		// With KRaft each broker reports the newest controller that it knows, and they were not queried at once.
+		return withReports(controllerCheck.Warn(c, clusterTarget,
+			"the controller is changing: the brokers report %d", len(controllers)))
+	case len(controllers) > 1:
+		return withReports(controllerCheck.Fail(c, clusterTarget, "the brokers report %d controllers", len(controllers)))
+	case len(controllers) == 0:
+		return controllerCheck.Unknown(c, clusterTarget, "no broker reports a controller").
+			CausedBy(quorumCheck.Ref(clusterTarget))
+	case !c.hasInventory():
+		return c.unknownWithoutInventory(controllerCheck)
+	case controllers[0] == noController:
+		return withReports(controllerCheck.Fail(c, clusterTarget, "there is no controller")).AsOutage()
+	}
+
+	unchecked := xslices.Filter(c.Members, func(b brokerState) bool {
+		return c.isAlive(b) != cluster.No && !b.ControllerUnreachable && c.reportedController(b) == ""
 	})
-	switch {
-	case len(v.apart) > 0:
-		clusters, ids := reported(v.Members, func(m member) string { return m.Cluster })
-		f := controller.Fail(v, all, "the brokers belong to %d clusters", len(clusters)).Got("%s", strings.Join(ids, "; ")).Want("one cluster ID")
-		return cluster.CausedByMembers(f, brokers, v.apart)
-	case len(modes) > 1:
-		return controller.Fail(v, all, "some brokers run with KRaft and some with ZooKeeper").
-			Got("%s", strings.Join(modeOf, "; ")).Want("the same on every broker").WithRemedy(cluster.RunOnEach(v.responding, "grep -E '^(process.roles|zookeeper.connect)=' "+properties).Repeatable())
-	case len(names) > 1 && v.mode == withKRaft: // each is the newest that its broker knows, and they did not look at the same instant
-		return controller.Warn(v, all, "the controller is changing: the brokers report %d", len(names)).
-			Got("%s", strings.Join(lines, "; ")).Want("one controller").WithRemedy(cluster.RunOnEach(v.responding, journal).Repeatable())
-	case len(names) > 1:
-		return controller.Fail(v, all, "the brokers report %d controllers", len(names)).
-			Got("%s", strings.Join(lines, "; ")).Want("one controller").WithRemedy(cluster.RunOnEach(v.responding, journal).Repeatable())
-	case len(names) == 0:
-		return controller.Unknown(v, all, "no broker reports a controller").CausedBy(quorum.Ref(all))
-	case !v.inventory():
-		return v.unlisted(controller)
-	case names[0] == nobody:
-		return controller.Fail(v, all, "there is no controller").Got("%s", strings.Join(lines, "; ")).Want("one controller").
-			WithRemedy(cluster.RunOnEach(v.responding, journal).Repeatable()).AsOutage()
-	case len(silent) > 0:
-		f := controller.Unknown(v, all, "%s report %s as the controller; %s could not be asked",
-			v.of(len(lines)), names[0], strings.Join(cluster.NodeNames(silent), ", "))
-		return cluster.CausedByMembers(f, brokers, silent)
+	if len(unchecked) > 0 {
+		finding := controllerCheck.Unknown(c, clusterTarget, "%s report %s as the controller; %s could not be asked",
+			c.formatBrokerCount(len(reports)), controllers[0], strings.Join(cluster.NodeNames(unchecked), ", "))
+		return cluster.CausedByMembers(finding, brokersCheck, unchecked)
 	}
-	return controller.Pass(v, all, "%s report %s as the controller of one cluster", v.of(len(lines)), names[0]).WithEvidence("cluster", "%s", v.responding[0].Cluster)
+	return controllerCheck.Pass(c, clusterTarget,
+		"%s report %s as the controller of one cluster", c.formatBrokerCount(len(reports)), controllers[0]).
+		WithEvidence("cluster", "%s", c.responding[0].ClusterID)
 }
 
-// controller is the node that a member reports as the controller; empty where
-// that is unknown.
-func (v view) controller(m member) string {
-	id := m.Controller
+// judgeQuorum checks that the KRaft quorum has a leader, the expected voters, and no voter that lags.
+func (c clusterState) judgeQuorum() checks.Finding {
+	kraftBrokers := xslices.Filter(c.responding, brokerState.usesKRaft)
+
 	switch {
-	case !m.responded(), m.kraft() && m.Quorum == nil, m.mode() == "":
-		return ""
-	case m.kraft():
-		id = m.Quorum.Leader
+	case len(kraftBrokers) == 0:
+		return c.judgeQuorumWithoutKRaft()
+	case c.isElecting():
+		finding := quorumCheck.Unknown(c, clusterTarget,
+			"no controller responds to the brokers yet: %s respond, enough to elect one",
+			c.formatBrokerCount(len(c.responding)))
+		return cluster.CausedByMembers(finding, brokersCheck, c.lost)
+	case c.quorum == nil && c.controllerUnreachable && c.hasInventory():
+		finding := quorumCheck.Fail(c, clusterTarget,
+			"the quorum is lost: no controller responds to the brokers, and no metadata can be changed").
+			Got("%s respond, and none reaches a controller", c.formatBrokerCount(len(c.responding))).
+			Want("a majority of controllers").
+			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
+			AsOutage()
+		return cluster.CausedByMembers(finding, brokersCheck, xslices.Filter(c.Members, brokerState.isDown))
+	case c.quorum == nil:
+		return quorumCheck.CouldNotCheck(c, clusterTarget, "%s", kraftBrokers[0].QuorumError)
+	case c.quorum.Leader < 0 && !c.hasInventory():
+		return c.unknownWithoutInventory(quorumCheck)
+	case c.quorum.Leader < 0:
+		return quorumCheck.Fail(c, clusterTarget, "the quorum has no leader in epoch %d", c.quorum.Epoch).
+			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
+			AsOutage()
 	}
-	if id < 0 {
-		return nobody
+
+	if c.hasInventory() && !c.hasExpectedVoters() {
+		command := "grep -E '^(controller.quorum.voters|node.id|process.roles)' " + serverPropertiesPath +
+			"   # the IDs must be those of broker_id in the inventory"
+		finding := quorumCheck.Fail(c, clusterTarget, "the voters are not the brokers of the inventory").
+			Got("%s", strings.Join(c.voterNodes(), ", ")).
+			Want("%s", strings.Join(cluster.NodeNames(c.Members), ", ")).
+			WithRemedy(cluster.RunOnEach(c.Members, command).Repeatable())
+		// A broker that runs with another broker's ID would explain the mismatch.
+		return cluster.CausedByMembers(finding, brokersCheck, c.Members)
 	}
-	return v.node(id)
+	return c.judgeVoters()
 }
 
-// judgeQuorum judges the voters on the metadata, as their leader sees them.
-func (v view) judgeQuorum() checks.Finding {
-	kraft := xslices.Filter(v.responding, member.kraft)
-	q := v.latest
-	switch {
-	case len(kraft) == 0:
-		return v.judgeZooKeeper()
-	case v.electing():
-		f := quorum.Unknown(v, all, "no controller responds to the brokers yet: %s respond, enough to elect one", v.of(len(v.responding)))
-		return cluster.CausedByMembers(f, brokers, v.lost)
-	case q == nil && v.quorumLost && v.inventory():
-		f := quorum.Fail(v, all, "the quorum is lost: no controller responds to the brokers, and no metadata can be changed").
-			Got("%s respond, and none reaches a controller", v.of(len(v.responding))).Want("a majority of controllers").
-			WithRemedy(v.between(v.Members)).AsOutage()
-		return cluster.CausedByMembers(f, brokers, xslices.Filter(v.Members, member.down))
-	case q == nil:
-		return quorum.CouldNotCheck(v, all, "%s", kraft[0].QuorumUnseen)
-	case q.Leader < 0 && !v.inventory():
-		return v.unlisted(quorum)
-	case q.Leader < 0:
-		return quorum.Fail(v, all, "the quorum has no leader in epoch %d", q.Epoch).WithRemedy(v.between(v.Members)).AsOutage()
+// hasExpectedVoters reports whether the voters are exactly the inventory's brokers that have the controller role.
+// A broker whose roles are unknown is assumed to have that role.
+func (c clusterState) hasExpectedVoters() bool {
+	voters := c.voterNodes()
+	if len(cluster.Difference(voters, cluster.NodeNames(c.Members))) > 0 {
+		return false
 	}
-	voters, nodes := v.voters(), cluster.NodeNames(v.Members)
-	strangers := xslices.Filter(voters, func(node string) bool { return !slices.Contains(nodes, node) })
-	without := xslices.Filter(v.Members, func(m member) bool {
-		return !slices.Contains(voters, m.Node()) && strings.Contains(cmp.Or(m.Roles, processController), processController)
+
+	return xslices.All(c.Members, func(broker brokerState) bool {
+		shouldVote := broker.Roles == "" || strings.Contains(broker.Roles, controllerRole)
+		return !shouldVote || slices.Contains(voters, broker.Node())
 	})
-	if v.inventory() && (len(strangers) > 0 || len(without) > 0) {
-		f := quorum.Fail(v, all, "the voters are not the brokers of the inventory").
-			Got("%s", strings.Join(voters, ", ")).Want("%s", strings.Join(nodes, ", ")).
-			WithRemedy(cluster.RunOnEach(v.Members, "grep -E '^(controller.quorum.voters|node.id|process.roles)' "+properties+"   # the IDs must be those of broker_id in the inventory").Repeatable())
-		return cluster.CausedByMembers(f, brokers, v.Members) // a broker with another's id
-	}
-	return v.judgeVoters(q)
 }
 
-// voters are the nodes that vote on the metadata; none where that is unknown.
-func (v view) voters() []string {
-	var ids []int32
-	if v.latest != nil {
-		for _, r := range v.latest.Voters {
-			ids = append(ids, r.ID)
-		}
-	}
-	return v.nodes(ids)
-}
-
-// electing says whether no controller responds although a majority of them may: one
-// of them is gone, and the brokers either elect another one or keep asking that one,
-// for most of a minute where it stopped responding.
-func (v view) electing() bool {
-	return v.latest == nil && v.quorumLost && 2*len(v.responding) > len(v.Members) && len(v.lost) > 0
-}
-
-// between is what to run on brokers that do not reach each other's controllers.
-func (v view) between(some []member) checks.Remedy {
-	var out checks.Remedy
-	for _, m := range some {
-		for _, o := range v.Members {
-			if o.Node() != m.Node() && checks.IsShellSafe(o.Node()) {
-				out = out.Then(checks.RunOn(m.Node(), "nc -zv "+o.Node()+" 9093"))
+// controllerConnectivityRemedy returns commands that test whether each of the brokers reaches the other controllers.
+func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks.Remedy {
+	var remedy checks.Remedy
+	for _, broker := range brokers {
+		for _, other := range c.Members {
+			if other.Node() != broker.Node() && checks.IsShellSafe(other.Node()) {
+				remedy = remedy.Then(checks.RunOn(broker.Node(), "nc -zv "+other.Node()+" 9093"))
 			}
 		}
-		out = out.Then(checks.RunOn(m.Node(), journal))
+		remedy = remedy.Then(checks.RunOn(broker.Node(), showJournalCommand))
 	}
-	return out.Repeatable()
+	return remedy.Repeatable()
 }
 
-// judgeZooKeeper judges brokers without KRaft. Kafka is not a package: an upgrade
-// of Carbonio leaves the old one running, and it works.
-func (v view) judgeZooKeeper() checks.Finding {
-	modes, _ := reported(v.responding, member.mode)
-	switch {
-	case len(modes) == 0:
-		return quorum.Unknown(v, all, "could not check whether the brokers run with KRaft: %s", v.responding[0].ConfigUnseen)
-	case v.scope.Release.Before(platform.R25_9):
-		return quorum.Skip(v, all, "the brokers leave elections to ZooKeeper, as before 25.9")
+// judgeQuorumWithoutKRaft returns the quorum finding when no broker is known to use KRaft. ZooKeeper on a new release
+// is only a warning. Kafka is not installed as a package, so an upgrade of Carbonio leaves the old, working one.
+func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
+	if modes, _ := collectReports(c.responding, brokerState.electionMode); len(modes) == 0 {
+		return quorumCheck.Unknown(c, clusterTarget,
+			"could not check whether the brokers run with KRaft: %s", c.responding[0].ConfigError)
 	}
-	return quorum.Warn(v, all, "Kafka still runs with ZooKeeper; Carbonio %s installs it with KRaft", v.scope.Release).
-		Got("ZooKeeper").Want("KRaft, since 25.9").WithRemedy(checks.Advise("plan the migration with Zextras, because the playbook creates a new cluster; until then keep ZooKeeper running:").Then(checks.Run("systemctl status carbonio-zookeeper.service")))
+	if c.scope.Release.Before(platform.R25_9) {
+		return quorumCheck.Skip(c, clusterTarget, "the brokers leave elections to ZooKeeper, as before 25.9")
+	}
+
+	advice := checks.Advise(
+		"plan the migration with Zextras, because the playbook creates a new cluster; until then keep ZooKeeper running:")
+	return quorumCheck.Warn(c, clusterTarget,
+		"Kafka still runs with ZooKeeper; Carbonio %s installs it with KRaft", c.scope.Release).
+		Got("ZooKeeper").
+		Want("KRaft, since 25.9").
+		WithRemedy(advice.Then(checks.Run("systemctl status carbonio-zookeeper.service")))
 }
 
-// judgeVoters judges whether they keep up with their leader.
-func (v view) judgeVoters(q *metadataQuorum) checks.Finding {
-	leader := v.node(q.Leader)
-	var late []string
-	var words []checks.Text
-	for _, r := range q.Voters {
-		if !q.keepsUp(r) {
-			late = append(late, v.node(r.ID))
-			words = append(words, checks.Textf("%s %s", v.node(r.ID), q.behind(r)))
+// judgeVoters checks that every voter keeps up with the quorum's leader.
+func (c clusterState) judgeVoters() checks.Finding {
+	quorum := c.quorum
+	leader := c.nodeName(quorum.Leader)
+
+	var laggingNodes []string
+	var problems []checks.Text
+	for _, voter := range quorum.Voters {
+		if lag, isLagging := quorum.describeLag(voter); isLagging {
+			laggingNodes = append(laggingNodes, c.nodeName(voter.ID))
+			problems = append(problems, checks.Textf("%s %s", c.nodeName(voter.ID), lag))
 		}
 	}
-	switch {
-	case len(late) > 0:
-		f := quorum.Fail(v, all, "only %d of %d voters keep up with the leader, %s", len(q.Voters)-len(late), len(q.Voters), leader).
-			Got("%s", checks.JoinTexts(words, "; ")).Want("a fetch within %v", fetchSilence).
-			WithRemedy(v.between(xslices.Filter(v.Members, func(m member) bool { return slices.Contains(late, m.Node()) })))
-		lost := xslices.Filter(v.lost, func(m member) bool { return slices.Contains(late, m.Node()) })
-		if len(lost) == len(late) {
-			f = cluster.CausedByMembers(f, brokers, lost)
+
+	if len(laggingNodes) > 0 {
+		finding := quorumCheck.Fail(c, clusterTarget, "only %d of %d voters keep up with the leader, %s",
+			len(quorum.Voters)-len(laggingNodes), len(quorum.Voters), leader).
+			Got("%s", checks.JoinTexts(problems, "; ")).
+			Want("a fetch within %v", maxFetchAge).
+			WithRemedy(c.controllerConnectivityRemedy(brokersOnNodes(c.Members, laggingNodes)))
+		if lost := brokersOnNodes(c.lost, laggingNodes); len(lost) == len(laggingNodes) {
+			return cluster.CausedByMembers(finding, brokersCheck, lost)
 		}
-		return f
-	case v.scope.Release.Before(platform.R25_9):
-		return quorum.Warn(v, all, "Kafka runs with KRaft; Carbonio %s still uses ZooKeeper", v.scope.Release).
-			Got("KRaft").Want("ZooKeeper, before 25.9").WithRemedy(checks.Advise("check the release (--release), and which playbook installed Kafka"))
+		return finding
 	}
-	if !v.inventory() {
-		return v.unlisted(quorum)
+
+	if c.scope.Release.Before(platform.R25_9) {
+		return quorumCheck.Warn(c, clusterTarget,
+			"Kafka runs with KRaft; Carbonio %s still uses ZooKeeper", c.scope.Release).
+			Got("KRaft").
+			Want("ZooKeeper, before 25.9").
+			WithRemedy(checks.Advise("check the release (--release), and which playbook installed Kafka"))
 	}
-	return quorum.Pass(v, all, "%s leads in epoch %d, and all %d voters keep up", leader, q.Epoch, len(q.Voters))
+	if !c.hasInventory() {
+		return c.unknownWithoutInventory(quorumCheck)
+	}
+	return quorumCheck.Pass(c, clusterTarget,
+		"%s leads in epoch %d, and all %d voters keep up", leader, quorum.Epoch, len(quorum.Voters))
 }
 
-// keepsUp says whether a voter keeps up with the leader.
-func (q *metadataQuorum) keepsUp(r voter) bool { return q.behind(r).String() == "" }
+// isKeepingUp reports whether the voter is the leader or follows it closely enough.
+func (q *metadataQuorum) isKeepingUp(voter quorumVoter) bool {
+	_, isLagging := q.describeLag(voter)
+	return !isLagging
+}
 
-// behind says how a voter fails to keep up with the leader; empty when it does.
-func (q *metadataQuorum) behind(r voter) checks.Text {
-	now := int64(0)
-	for _, l := range q.Voters {
-		now = max(now, l.Fetched)
+// describeLag returns a description and true if the voter does not keep up with the leader.
+func (q *metadataQuorum) describeLag(voter quorumVoter) (checks.Text, bool) {
+	if voter.ID == q.Leader {
+		return checks.Text{}, false
 	}
-	age := func(then int64) time.Duration { return time.Duration(now-then) * time.Millisecond }
+
+	// The most recent fetch of any voter stands in for the leader's current time.
+	nowMs := int64(0)
+	for _, other := range q.Voters {
+		nowMs = max(nowMs, other.LastFetchMs)
+	}
+	sinceFetch := time.Duration(nowMs-voter.LastFetchMs) * time.Millisecond
+	sinceCaughtUp := time.Duration(nowMs-voter.LastCaughtUpMs) * time.Millisecond
+
 	switch {
-	case r.ID == q.Leader:
-		return checks.Text{}
-	case r.End < 0:
-		return checks.Textf("has fetched nothing")
-	case age(r.Fetched) > fetchSilence:
-		return checks.Textf("last fetched %v ago", age(r.Fetched).Round(time.Second))
-	case age(r.CaughtUp) > fetchLag:
-		return checks.Textf("has been behind for %v", age(r.CaughtUp).Round(time.Second))
+	case voter.LogEndOffset < 0:
+		return checks.Textf("has fetched nothing"), true
+	case sinceFetch > maxFetchAge:
+		return checks.Textf("last fetched %v ago", sinceFetch.Round(time.Second)), true
+	case sinceCaughtUp > maxVoterLag:
+		return checks.Textf("has been behind for %v", sinceCaughtUp.Round(time.Second)), true
 	}
-	return checks.Text{}
+	return checks.Text{}, false
 }

@@ -32,14 +32,14 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-type target = checks.Target[expected]
+type brokerTarget = checks.Target[brokerParams]
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// scope is a platform of three brokers, of which we stand on the first.
-func scope() checks.Scope {
+// threeBrokerScope returns the scope of a platform with three brokers, as seen from the first.
+func threeBrokerScope() checks.Scope {
 	var nodes []platform.Node
 	group := platform.Group{Name: string(platform.Kafka)}
 	for i := range 3 {
@@ -53,26 +53,26 @@ func scope() checks.Scope {
 }
 
 func TestTargets(t *testing.T) {
-	s := scope()
+	s := threeBrokerScope()
 	s.Topology.Nodes[2].Address = netip.Addr{}
 	s.Topology.Nodes = append(s.Topology.Nodes, checkstest.Node("mbox1.example.com", "10.0.0.20", platform.Mailstore))
-	got, err := targets(s, checks.Host{})
+	got, err := brokerTargets(s, checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, got, 3)
-	require.Equal(t, target{Name: "svc1.example.com", Node: "svc1.example.com", Address: "10.0.0.11:9092", Ask: expected{"0"}}, got[0])
+	require.Equal(t, brokerTarget{Name: "svc1.example.com", Node: "svc1.example.com", Address: "10.0.0.11:9092", Ask: brokerParams{"0"}}, got[0])
 	require.Empty(t, got[2].Address)
 	s.Topology.Inventory = nil
-	got, err = targets(s, checks.Host{})
+	got, err = brokerTargets(s, checks.Host{})
 	require.NoError(t, err)
 	require.Empty(t, got[0].Ask.ID)
 }
 
-// roles is what process.roles says of Carbonio's brokers.
-const roles = "broker,controller"
+// kraftRoles is the value of process.roles on Carbonio's brokers.
+const kraftRoles = "broker,controller"
 
-// double is a cluster of three brokers on loopback that advertises the names of
-// the platform.
-func double(t testing.TB, roles string) (*kfake.Cluster, checks.Host) {
+// newFakeCluster starts three fake brokers on loopback that advertise the platform's node names. It returns them
+// with a host that reaches them.
+func newFakeCluster(t testing.TB, roles string) (*kfake.Cluster, checks.Host) {
 	t.Helper()
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(3), kfake.ClusterID("double"), kfake.SeedTopics(3, "mail"))
 	require.NoError(t, err)
@@ -84,18 +84,20 @@ func double(t testing.TB, roles string) (*kfake.Cluster, checks.Host) {
 			return answer(r), nil, true
 		})
 	}
-	always(int16(kmsg.Metadata), func(r kmsg.Request) kmsg.Response { return layout(r.(*kmsg.MetadataRequest)) })
+
+	always(int16(kmsg.Metadata), func(r kmsg.Request) kmsg.Response { return metadataResponse(r.(*kmsg.MetadataRequest)) })
 	always(int16(kmsg.DescribeConfigs), func(r kmsg.Request) kmsg.Response {
-		return settings(r.(*kmsg.DescribeConfigsRequest), fmt.Sprint(cluster.CurrentNode()), roles)
+		return configsResponse(r.(*kmsg.DescribeConfigsRequest), fmt.Sprint(cluster.CurrentNode()), roles)
 	})
-	return cluster, hostOf(func(address string) string {
+
+	return cluster, newRedirectingHost(func(address string) string {
 		i := int(netip.MustParseAddrPort(address).Addr().As4()[3]) - 11
 		return addresses[i]
 	})
 }
 
-// layout is what each broker says of the cluster; the controller is any broker.
-func layout(r *kmsg.MetadataRequest) kmsg.Response {
+// metadataResponse returns the description of a healthy cluster. It names no controller.
+func metadataResponse(r *kmsg.MetadataRequest) kmsg.Response {
 	answer := r.ResponseKind().(*kmsg.MetadataResponse)
 	answer.ClusterID = new("double")
 	for i := range int32(3) {
@@ -103,6 +105,7 @@ func layout(r *kmsg.MetadataRequest) kmsg.Response {
 		b.NodeID, b.Host, b.Port = 2-i, fmt.Sprintf("svc%d.example.com", 3-i), 9092
 		answer.Brokers = append(answer.Brokers, b)
 	}
+
 	topic := kmsg.NewMetadataResponseTopic()
 	topic.Topic = new("mail")
 	for i := range int32(3) {
@@ -111,17 +114,20 @@ func layout(r *kmsg.MetadataRequest) kmsg.Response {
 		p.Replicas, p.ISR = []int32{i, (i + 1) % 3}, []int32{i, (i + 1) % 3}
 		topic.Partitions = append(topic.Partitions, p)
 	}
+
 	answer.Topics = append(answer.Topics, topic)
 	return answer
 }
 
-// settings are those of topics, and of the broker itself but of no other.
-func settings(r *kmsg.DescribeConfigsRequest, self, roles string) kmsg.Response {
+// configsResponse returns the requested configuration of topics and of the broker self. Like a real broker, it
+// rejects requests for the configuration of other brokers.
+func configsResponse(r *kmsg.DescribeConfigsRequest, self, roles string) kmsg.Response {
 	answer := r.ResponseKind().(*kmsg.DescribeConfigsResponse)
 	values := map[string]string{
 		"min.insync.replicas": "1", "process.roles": roles, "default.replication.factor": "2",
 		"transaction.state.log.replication.factor": "2", "transaction.state.log.min.isr": "2",
 	}
+
 	for _, asked := range r.Resources {
 		if asked.ResourceType == kmsg.ConfigResourceTypeTopic && roles == "" {
 			panic("this would block a thread of a broker without ZooKeeper")
@@ -139,11 +145,12 @@ func settings(r *kmsg.DescribeConfigsRequest, self, roles string) kmsg.Response 
 		}
 		answer.Resources = append(answer.Resources, given)
 	}
+
 	return answer
 }
 
-// hostOf is a host that dials where the addresses of the platform are.
-func hostOf(at func(address string) string) checks.Host {
+// newRedirectingHost returns a host that dials at(address) instead of each platform address.
+func newRedirectingHost(at func(address string) string) checks.Host {
 	return checks.Host{Network: checkstest.FakeNetwork{
 		DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, network, at(address))
@@ -161,13 +168,15 @@ func hostOf(at func(address string) string) checks.Host {
 }
 
 func TestObserve(t *testing.T) {
-	_, host := double(t, roles)
-	seen := checkstest.Observe(t, Module, scope(), host)
+	_, host := newFakeCluster(t, kraftRoles)
+	seen := checkstest.Observe(t, Module, threeBrokerScope(), host)
 	require.Len(t, seen, 3)
+
 	for _, o := range seen {
 		require.Nil(t, o.Unseen)
 	}
-	// The double knows no DescribeQuorum, as if it were older than KRaft: that is no lost quorum.
+
+	// The fake cluster does not support DescribeQuorum, which must not count as a lost quorum.
 	require.JSONEq(t, `{"cluster": "double", "id": 1, "roles": "broker,controller", "controller": -1,
 		"brokers": [{"id": 0, "host": "svc1.example.com", "port": 9092}, {"id": 1, "host": "svc2.example.com", "port": 9092}, {"id": 2, "host": "svc3.example.com", "port": 9092}],
 		"topics": [{"name": "mail", "partitions": [
@@ -177,10 +186,10 @@ func TestObserve(t *testing.T) {
 		"unresolved": {"code": "error", "words": "no such host"}}`, string(seen[1].Data))
 }
 
-// With ZooKeeper topics are not asked for, and have what the broker gives them.
+// With ZooKeeper the probe does not request topic configuration, and uses the broker's defaults.
 func TestObserveZooKeeper(t *testing.T) {
-	_, host := double(t, "")
-	data := first(t, host)
+	_, host := newFakeCluster(t, "")
+	data := observeFirstBroker(t, host)
 	require.Nil(t, data["roles"])
 	require.Nil(t, data["quorum_unseen"])
 	require.Nil(t, data["id"], "0")
@@ -188,8 +197,8 @@ func TestObserveZooKeeper(t *testing.T) {
 	require.Equal(t, 1.0, data["topics"].([]any)[0].(map[string]any)["min_isr"])
 }
 
-// votes makes the double answer what it does not know by itself.
-func votes(cluster *kfake.Cluster, answer func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error)) {
+// serveQuorum adds support for DescribeQuorum to the fake cluster, which lacks it.
+func serveQuorum(cluster *kfake.Cluster, answer func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error)) {
 	cluster.ControlKey(int16(kmsg.ApiVersions), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		cluster.KeepControl()
 		known := r.ResponseKind().(*kmsg.ApiVersionsResponse)
@@ -200,6 +209,7 @@ func votes(cluster *kfake.Cluster, answer func(*kmsg.DescribeQuorumRequest) (kms
 		}
 		return known, nil, true
 	})
+
 	cluster.ControlKey(int16(kmsg.DescribeQuorum), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		cluster.KeepControl()
 		given, err := answer(r.(*kmsg.DescribeQuorumRequest))
@@ -207,8 +217,8 @@ func votes(cluster *kfake.Cluster, answer func(*kmsg.DescribeQuorumRequest) (kms
 	})
 }
 
-// ballot is an answer of the active controller.
-func ballot(r *kmsg.DescribeQuorumRequest, code int16) *kmsg.DescribeQuorumResponse {
+// quorumResponse returns the active controller's description of a healthy quorum, with the given error code.
+func quorumResponse(r *kmsg.DescribeQuorumRequest, code int16) *kmsg.DescribeQuorumResponse {
 	answer := r.ResponseKind().(*kmsg.DescribeQuorumResponse)
 	p := kmsg.NewDescribeQuorumResponseTopicPartition()
 	p.ErrorCode, p.LeaderID, p.LeaderEpoch = code, 1, 7
@@ -224,10 +234,10 @@ func ballot(r *kmsg.DescribeQuorumRequest, code int16) *kmsg.DescribeQuorumRespo
 	return answer
 }
 
-// first is what the first broker was seen to say.
-func first(t *testing.T, host checks.Host) map[string]any {
+// observeFirstBroker probes the first broker and returns the recorded data as decoded JSON.
+func observeFirstBroker(t *testing.T, host checks.Host) map[string]any {
 	t.Helper()
-	s := scope()
+	s := threeBrokerScope()
 	s.Topology.Nodes = s.Topology.Nodes[:1]
 	seen := checkstest.Observe(t, Module, s, host)
 	require.Nil(t, seen[0].Unseen)
@@ -238,9 +248,9 @@ func first(t *testing.T, host checks.Host) map[string]any {
 
 func TestObserveQuorum(t *testing.T) {
 	t.Run("healthy", func(t *testing.T) {
-		cluster, host := double(t, roles)
-		votes(cluster, func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return ballot(r, 0), nil })
-		data := first(t, host)
+		cluster, host := newFakeCluster(t, kraftRoles)
+		serveQuorum(cluster, func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return quorumResponse(r, 0), nil })
+		data := observeFirstBroker(t, host)
 		require.Equal(t, map[string]any{"leader": 1.0, "epoch": 7.0, "voters": []any{
 			map[string]any{"id": 0.0, "end": 100.0, "fetched": 5000.0, "caught_up": 4900.0},
 			map[string]any{"id": 1.0, "end": 100.0, "fetched": 5000.0, "caught_up": 4900.0},
@@ -248,6 +258,7 @@ func TestObserveQuorum(t *testing.T) {
 		}}, data["quorum"])
 		require.Equal(t, 1.0, data["topics"].([]any)[0].(map[string]any)["min_isr"], "its own")
 	})
+
 	for name, c := range map[string]struct {
 		answer func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error)
 		lost   any
@@ -255,19 +266,19 @@ func TestObserveQuorum(t *testing.T) {
 		why    string
 	}{
 		"refused": {func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
-			return ballot(r, kerr.ClusterAuthorizationFailed.Code), nil
+			return quorumResponse(r, kerr.ClusterAuthorizationFailed.Code), nil
 		}, nil, checks.CodePermissionDenied, "CLUSTER_AUTHORIZATION_FAILED"},
 		"no leader": {func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
-			return ballot(r, kerr.NotLeaderForPartition.Code), nil
+			return quorumResponse(r, kerr.NotLeaderForPartition.Code), nil
 		}, true, checks.CodeOther, "NOT_LEADER"},
 		"hung up":     {func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return nil, io.EOF }, nil, checks.CodeOther, "closes the connection"},
 		"no answer":   {func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return nil, nil }, true, checks.CodeTimeout, ""},
 		"not a topic": {func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return r.ResponseKind(), nil }, nil, checks.CodeOther, "the response is empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cluster, host := double(t, roles)
-			votes(cluster, c.answer)
-			data := first(t, host)
+			cluster, host := newFakeCluster(t, kraftRoles)
+			serveQuorum(cluster, c.answer)
+			data := observeFirstBroker(t, host)
 			require.Nil(t, data["quorum"])
 			require.Equal(t, c.lost, data["lost"])
 			why := data["quorum_unseen"].(map[string]any)
@@ -275,20 +286,19 @@ func TestObserveQuorum(t *testing.T) {
 			if c.why != "" {
 				require.Contains(t, why["words"], c.why)
 			}
-			require.Equal(t, roles, data["roles"], "what was seen before stays")
+			require.Equal(t, kraftRoles, data["roles"], "what was seen before stays")
 			require.NotNil(t, data["resolved"], "time is left for what comes after")
 		})
 	}
 }
 
-// A broker that has just come back is asked again, until what was out of sync for a
-// moment is in sync, and until a leader was elected.
-func TestObserveInMotion(t *testing.T) {
-	healthy := bodies()
-	cluster := layout(kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
+// After a broker restarts, the probe retries until the replicas are in sync and a leader is elected.
+func TestObserveRetriesWhileClusterSettles(t *testing.T) {
+	healthy := healthyResponses()
+	cluster := metadataResponse(kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
 	cluster.SetVersion(8)
 	all := cluster.Brokers
-	cluster.Brokers = all[:2] // without the one that is asked
+	cluster.Brokers = all[:2] // The list omits the broker under test.
 	unlisted := cluster.AppendTo(nil)
 	cluster.Brokers = all
 	p := &cluster.Topics[0].Partitions[0]
@@ -296,51 +306,51 @@ func TestObserveInMotion(t *testing.T) {
 	catchesUp := cluster.AppendTo(nil)
 	p.Leader = -1
 	elects := cluster.AppendTo(nil)
-	moving := script(slices.Concat([][]byte{healthy[0], unlisted, catchesUp, elects}, healthy[1:], [][]byte{nil})...)
-	require.Len(t, answered(t, moving)["brokers"], 3)
-	for _, p := range answered(t, moving)["topics"].([]any)[0].(map[string]any)["partitions"].([]any) {
+	moving := replyInOrder(slices.Concat([][]byte{healthy[0], unlisted, catchesUp, elects}, healthy[1:], [][]byte{nil})...)
+	require.Len(t, observeFakeBroker(t, moving)["brokers"], 3)
+	for _, p := range observeFakeBroker(t, moving)["topics"].([]any)[0].(map[string]any)["partitions"].([]any) {
 		require.Len(t, p.(map[string]any)["isr"], 2)
 		require.NotEqual(t, -1.0, p.(map[string]any)["leader"])
 	}
 
-	double, host := double(t, roles)
+	fake, host := newFakeCluster(t, kraftRoles)
 	elections := 0
-	votes(double, func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
+	serveQuorum(fake, func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
 		elections++
-		answer := ballot(r, 0)
+		answer := quorumResponse(r, 0)
 		switch elections {
 		case 1:
-			answer = ballot(r, kerr.NotLeaderForPartition.Code)
+			answer = quorumResponse(r, kerr.NotLeaderForPartition.Code)
 		case 2:
 			answer.Topics[0].Partitions[0].CurrentVoters[0].LogEndOffset = -1
 		}
 		return answer, nil
 	})
-	data := first(t, host)
+	data := observeFirstBroker(t, host)
 	require.Equal(t, 3, elections)
 	require.Nil(t, data["lost"])
 	require.NotNil(t, data["quorum"])
 }
 
-// A replica on a broker that is gone is not waited for.
-func TestMoves(t *testing.T) {
-	alive := []listed{{ID: 1}, {ID: 2}}
+// The probe does not wait for a replica whose broker is down.
+func TestPartitionsInTransition(t *testing.T) {
+	alive := []brokerEndpoint{{ID: 1}, {ID: 2}}
 	for name, c := range map[string]struct {
-		p    partition
+		p    partitionMetadata
 		want bool
 	}{
-		"in sync":              {partition{Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1, 2}}, false},
-		"catches up":           {partition{Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}}, true},
-		"gone":                 {partition{Leader: 1, Replicas: []int32{1, 3}, ISR: []int32{1}}, false},
-		"elects":               {partition{Leader: -1, Replicas: []int32{1, 3}, ISR: []int32{1}}, true},
-		"the last one is gone": {partition{Leader: -1, Replicas: []int32{1, 3}, ISR: []int32{3}}, false},
+		"in sync":              {partitionMetadata{Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1, 2}}, false},
+		"catches up":           {partitionMetadata{Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}}, true},
+		"gone":                 {partitionMetadata{Leader: 1, Replicas: []int32{1, 3}, ISR: []int32{1}}, false},
+		"elects":               {partitionMetadata{Leader: -1, Replicas: []int32{1, 3}, ISR: []int32{1}}, true},
+		"the last one is gone": {partitionMetadata{Leader: -1, Replicas: []int32{1, 3}, ISR: []int32{3}}, false},
 	} {
-		require.Equal(t, c.want, broker{Brokers: alive, Topics: []topic{{Partitions: []partition{c.p}}}}.moves(), name)
+		require.Equal(t, c.want, brokerData{LiveBrokers: alive, Topics: []topicMetadata{{Partitions: []partitionMetadata{c.p}}}}.hasPartitionsInTransition(), name)
 	}
 }
 
-// What a broker stores and does not list is hidden, and a directory that it cannot use
-// is offline. Who may not ask is told nothing, or why.
+// Partitions that a broker stores but does not list count as hidden, and unusable log directories as offline. An
+// unauthorized client receives either an error or an empty list.
 func TestObserveDirs(t *testing.T) {
 	dir := func(code int16, topics ...string) kmsg.DescribeLogDirsResponseDir {
 		d := kmsg.NewDescribeLogDirsResponseDir()
@@ -352,7 +362,9 @@ func TestObserveDirs(t *testing.T) {
 		}
 		return d
 	}
+
 	denied := map[string]any{"code": "denied", "words": "CLUSTER_AUTHORIZATION_FAILED: Cluster authorization failed."}
+
 	for name, c := range map[string]struct {
 		dirs []kmsg.DescribeLogDirsResponseDir
 		code int16
@@ -365,13 +377,13 @@ func TestObserveDirs(t *testing.T) {
 		"refused":       {code: kerr.ClusterAuthorizationFailed.Code, want: map[string]any{"dirs_unseen": denied}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cluster, host := double(t, roles)
+			cluster, host := newFakeCluster(t, kraftRoles)
 			cluster.ControlKey(int16(kmsg.DescribeLogDirs), func(r kmsg.Request) (kmsg.Response, error, bool) {
 				answer := r.ResponseKind().(*kmsg.DescribeLogDirsResponse)
 				answer.Dirs, answer.ErrorCode = c.dirs, c.code
 				return answer, nil, true
 			})
-			data := first(t, host)
+			data := observeFirstBroker(t, host)
 			for _, field := range []string{"hidden", "offline", "dirs_unseen"} {
 				require.Equal(t, c.want[field], data[field], field)
 			}
@@ -379,29 +391,29 @@ func TestObserveDirs(t *testing.T) {
 	}
 }
 
-// An authorizer is seen by its name, and hides topics.
+// The probe records whether the broker has an authorizer, which can hide topics.
 func TestObserveAuthorizer(t *testing.T) {
-	healthy := bodies()
+	healthy := healthyResponses()
 	for _, class := range []string{"", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"} {
 		r := kmsg.NewPtrDescribeConfigsRequest()
-		r.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "0", ConfigNames: []string{authorizer}}}
-		answer := settings(r, "0", roles).(*kmsg.DescribeConfigsResponse)
+		r.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "0", ConfigNames: []string{authorizerConfig}}}
+		answer := configsResponse(r, "0", kraftRoles).(*kmsg.DescribeConfigsResponse)
 		answer.Resources[0].Configs[0].Value = &class
 		answer.SetVersion(3)
-		data := answered(t, script(healthy[0], healthy[1], answer.AppendTo(nil), nil))
+		data := observeFakeBroker(t, replyInOrder(healthy[0], healthy[1], answer.AppendTo(nil), nil))
 		require.Equal(t, class != "", data["authorizer"] == true)
 		require.Nil(t, data["defaults"])
 	}
 }
 
-// A port that requires TLS or a login is named as such.
+// The probe recognizes a port that requires TLS or a SASL login.
 func TestPortRequires(t *testing.T) {
 	secure := httptest.NewTLSServer(nil)
 	t.Cleanup(secure.Close)
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.TLS(&tls.Config{Certificates: secure.TLS.Certificates}))
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
-	require.Equal(t, []any{"TLS"}, first(t, hostOf(func(string) string { return cluster.ListenAddrs()[0] }))["requires"])
+	require.Equal(t, []any{"TLS"}, observeFirstBroker(t, newRedirectingHost(func(string) string { return cluster.ListenAddrs()[0] }))["requires"])
 
 	for code, want := range map[int16]any{kerr.UnsupportedSaslMechanism.Code: []any{"SASL", "PLAIN"}, kerr.IllegalSaslState.Code: nil} {
 		versions := kmsg.NewPtrApiVersionsResponse()
@@ -413,9 +425,9 @@ func TestPortRequires(t *testing.T) {
 		handshake := kmsg.NewPtrSASLHandshakeResponse()
 		handshake.ErrorCode, handshake.SupportedMechanisms = code, []string{"PLAIN"}
 		knows := map[kmsg.Key][]byte{kmsg.ApiVersions: versions.AppendTo(nil), kmsg.SASLHandshake: handshake.AppendTo(nil)}
-		data := answered(t, func(c net.Conn) {
+		data := observeFakeBroker(t, func(c net.Conn) {
 			for number := uint32(1); ; number++ {
-				request := make([]byte, 1<<10) // which is written at once
+				request := make([]byte, 1<<10) // The client writes each request in one piece.
 				if _, err := c.Read(request); err != nil {
 					return
 				}
@@ -432,7 +444,7 @@ func TestPortRequires(t *testing.T) {
 	}
 }
 
-// Megabytes of small things are not turned into gigabytes of them, nor judged.
+// A response with very many small entries is rejected, and does not expand to gigabytes in memory.
 func TestSlowObserveMany(t *testing.T) {
 	answer := kmsg.NewPtrMetadataResponse()
 	answer.SetVersion(8)
@@ -441,41 +453,44 @@ func TestSlowObserveMany(t *testing.T) {
 	for i := range answer.Topics {
 		answer.Topics[i].Topic = new("")
 	}
+
 	many := answer.AppendTo(nil)
-	require.Less(t, len(many), maxAnswer)
-	host := serve(script(speaks(0, 20), many))
-	var seen broker
-	used := allocated(func() {
+	require.Less(t, len(many), maxResponseBytes)
+
+	host := newPipeHost(replyInOrder(apiVersionsResponse(0, 20), many))
+	var seen brokerData
+	used := allocatedBytes(func() {
 		var err error
-		seen, err = observe(t.Context(), host, target{Node: "svc1.example.com", Address: "10.0.0.11:9092"})
+		seen, err = observeBroker(t.Context(), host, brokerTarget{Node: "svc1.example.com", Address: "10.0.0.11:9092"})
 		require.NoError(t, err)
 	})
+
 	require.Less(t, used, uint64(128<<20))
 	require.Contains(t, seen.Contact.Words, "it lists 300000 brokers, partitions and replicas, more than 100000")
 }
 
-// serve is a host whose connections f answers, within this process: in a bubble of
-// testing/synctest nobody waits for it.
-func serve(f func(net.Conn)) checks.Host {
-	host := hostOf(nil)
+// newPipeHost returns a host whose connections are served by f in memory, so that it works with testing/synctest.
+func newPipeHost(f func(net.Conn)) checks.Host {
+	host := newRedirectingHost(nil)
 	network := host.Network.(checkstest.FakeNetwork)
 	network.DialFunc = pipe.Dial(f)
 	host.Network = network
 	return host
 }
 
-// answered is what is seen of a broker that f is.
-func answered(t *testing.T, f func(net.Conn)) (data map[string]any) {
+// observeFakeBroker returns the data that the probe records of a broker whose connections f serves.
+func observeFakeBroker(t *testing.T, f func(net.Conn)) (data map[string]any) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) { data = first(t, serve(f)) })
+	synctest.Test(t, func(t *testing.T) { data = observeFirstBroker(t, newPipeHost(f)) })
 	return data
 }
 
-// drain reads until the other side is gone.
+// drain reads from the connection until the other side closes it.
 func drain(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 
-// script answers one request after the other, and the last one for ever.
-func script(answers ...[]byte) func(net.Conn) {
+// replyInOrder returns a broker that sends the answers one by one and then repeats the last. A nil answer closes the
+// connection.
+func replyInOrder(answers ...[]byte) func(net.Conn) {
 	return func(c net.Conn) {
 		for number := uint32(1); ; number++ {
 			var size uint32
@@ -496,8 +511,8 @@ func script(answers ...[]byte) func(net.Conn) {
 	}
 }
 
-// speaks is the answer of a broker that knows so many versions of everything.
-func speaks(first, last int16) []byte {
+// apiVersionsResponse returns the encoded response of a broker that supports versions first to last of each request.
+func apiVersionsResponse(first, last int16) []byte {
 	answer := kmsg.NewPtrApiVersionsResponse()
 	for _, key := range []kmsg.Key{kmsg.Metadata, kmsg.DescribeConfigs, kmsg.DescribeQuorum} {
 		k := kmsg.NewApiVersionsResponseApiKey()
@@ -507,9 +522,9 @@ func speaks(first, last int16) []byte {
 	return answer.AppendTo(nil)
 }
 
-// bodies are what a healthy broker of the double answers: ApiVersions, Metadata,
-// its own settings, and those of its topics.
-func bodies() [][]byte {
+// healthyResponses returns a healthy broker's encoded responses, in order: ApiVersions, Metadata, the broker's
+// configuration and the topics' configuration.
+func healthyResponses() [][]byte {
 	write := func(version int16, r kmsg.Response) []byte {
 		r.SetVersion(version)
 		return r.AppendTo(nil)
@@ -517,10 +532,10 @@ func bodies() [][]byte {
 	configs := func(kind kmsg.ConfigResourceType, name, setting string) kmsg.Response {
 		r := kmsg.NewPtrDescribeConfigsRequest()
 		r.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kind, ResourceName: name, ConfigNames: []string{setting}}}
-		return settings(r, "0", roles)
+		return configsResponse(r, "0", kraftRoles)
 	}
 	return [][]byte{
-		speaks(0, 20), write(8, layout(kmsg.NewPtrMetadataRequest())),
+		apiVersionsResponse(0, 20), write(8, metadataResponse(kmsg.NewPtrMetadataRequest())),
 		write(3, configs(kmsg.ConfigResourceTypeBroker, "0", "process.roles")), write(3, configs(kmsg.ConfigResourceTypeTopic, "mail", "min.insync.replicas")),
 	}
 }
@@ -529,8 +544,10 @@ func TestHostileBrokers(t *testing.T) {
 	claim := func(size int32) func(net.Conn) {
 		return func(c net.Conn) { c.Read(make([]byte, 1<<10)); binary.Write(c, binary.BigEndian, size); drain(c) }
 	}
-	healthy := bodies()
-	endless := append(bytes.Repeat([]byte{0xff, 0xff, 0xff, 0xff, 0x0f}, 4), 0) // tags without end
+
+	healthy := healthyResponses()
+	endless := append(bytes.Repeat([]byte{0xff, 0xff, 0xff, 0xff, 0x0f}, 4), 0) // These bytes announce billions of tags.
+
 	for name, c := range map[string]struct {
 		serve func(net.Conn)
 		want  string
@@ -543,45 +560,49 @@ func TestHostileBrokers(t *testing.T) {
 		"90 MiB":           {claim(90 << 20), "its response claims to have"},
 		"2 GiB":            {claim(1<<31 - 1), "its response claims to have"},
 		"less than none":   {claim(-1), "its response claims to have"},
-		"drip-feed":        {drip, `"state":"mute"`},
+		"drip-feed":        {dripFeed, `"state":"mute"`},
 		"another question": {func(c net.Conn) { c.Read(make([]byte, 1<<10)); c.Write([]byte{0, 0, 0, 4, 0, 0, 0, 9}); drain(c) }, "it responds to request 9"},
-		"garbled":          {script([]byte("SSH-2.0-OpenSSH_9.6")), "malformed"},
-		"garbled later":    {script(healthy[0], endless), "malformed"},
-		"nothing in it":    {script(healthy[0], nil), `"state":"hung-up"`},
-		"too old":          {script(speaks(0, 7)), "it supports no version of Metadata"},
-		"too new":          {script(speaks(9, 20)), "it supports no version of Metadata"},
-		"knows nothing":    {script([]byte{0, 0, 0, 0, 0, 0}), "it supports no version of Metadata"},
-		"no settings":      {script(healthy[0], healthy[1], endless), `"config_unseen":{"code":"error","words":"its response is malformed`},
-		"gone by then":     {script(healthy[0], healthy[1], nil), `"config_unseen":{"code":"error","words":"it closes the connection`},
-		"no quorum":        {script(append(healthy, endless)...), `"quorum_unseen":{"code":"error","words":"its response is malformed`},
-		"gone at the end":  {script(append(healthy, nil)...), `"min_isr":1`},
+		"garbled":          {replyInOrder([]byte("SSH-2.0-OpenSSH_9.6")), "malformed"},
+		"garbled later":    {replyInOrder(healthy[0], endless), "malformed"},
+		"nothing in it":    {replyInOrder(healthy[0], nil), `"state":"hung-up"`},
+		"too old":          {replyInOrder(apiVersionsResponse(0, 7)), "it supports no version of Metadata"},
+		"too new":          {replyInOrder(apiVersionsResponse(9, 20)), "it supports no version of Metadata"},
+		"knows nothing":    {replyInOrder([]byte{0, 0, 0, 0, 0, 0}), "it supports no version of Metadata"},
+		"no settings":      {replyInOrder(healthy[0], healthy[1], endless), `"config_unseen":{"code":"error","words":"its response is malformed`},
+		"gone by then":     {replyInOrder(healthy[0], healthy[1], nil), `"config_unseen":{"code":"error","words":"it closes the connection`},
+		"no quorum":        {replyInOrder(append(healthy, endless)...), `"quorum_unseen":{"code":"error","words":"its response is malformed`},
+		"gone at the end":  {replyInOrder(append(healthy, nil)...), `"min_isr":1`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { hostile(t, c.serve, c.want) })
+			synctest.Test(t, func(t *testing.T) { requireBoundedProbe(t, c.serve, c.want) })
 		})
 	}
 }
 
-func hostile(t *testing.T, broker func(net.Conn), want string) {
+// requireBoundedProbe probes a misbehaving broker. The probe must end in time, use little memory and record want.
+func requireBoundedProbe(t *testing.T, broker func(net.Conn), want string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
 	defer cancel()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	data, err := observe(ctx, serve(broker), target{Node: "svc1.example.com", Address: "10.0.0.11:9092"})
+	data, err := observeBroker(ctx, newPipeHost(broker), brokerTarget{Node: "svc1.example.com", Address: "10.0.0.11:9092"})
 	require.NoError(t, err)
 	require.NoError(t, ctx.Err(), "in time to tell")
+
 	runtime.ReadMemStats(&after)
 	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(16<<20))
+
 	text, err := json.Marshal(data)
 	require.NoError(t, err)
 	require.Contains(t, string(text), want)
 	require.NotContains(t, string(text), ":40000", "nor the port it came from")
-	time.Sleep(time.Second) // one that drips learns that nobody listens
+
+	time.Sleep(time.Second) // Let dripFeed notice the closed connection and return.
 }
 
-// drip claims a megabyte, and sends a byte of it now and then.
-func drip(c net.Conn) {
+// dripFeed announces a response of one megabyte and then sends it very slowly.
+func dripFeed(c net.Conn) {
 	c.Read(make([]byte, 1<<10))
 	binary.Write(c, binary.BigEndian, int32(1<<20))
 	for {
@@ -592,7 +613,7 @@ func drip(c net.Conn) {
 	}
 }
 
-// Something that speaks the protocol, and is no cluster.
+// A server that speaks the protocol but reports no cluster ID is recorded as unusable.
 func TestNoCluster(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
 	require.NoError(t, err)
@@ -600,24 +621,24 @@ func TestNoCluster(t *testing.T) {
 	cluster.ControlKey(int16(kmsg.Metadata), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		return r.ResponseKind(), nil, true
 	})
-	data := first(t, hostOf(func(string) string { return cluster.ListenAddrs()[0] }))
+	data := observeFirstBroker(t, newRedirectingHost(func(string) string { return cluster.ListenAddrs()[0] }))
 	require.Equal(t, map[string]any{"state": "open", "words": "it does not report a cluster ID"}, data["contact"])
 }
 
-func TestNobodyThere(t *testing.T) {
+func TestRefusedConnectionIsRecorded(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	data := first(t, hostOf(func(string) string { return l.Addr().String() }))
+	data := observeFirstBroker(t, newRedirectingHost(func(string) string { return l.Addr().String() }))
 	require.Equal(t, map[string]any{"state": "refused"}, data["contact"])
 }
 
-// An interrupt says nothing of the quorum either.
+// An interrupted probe does not record the quorum as lost.
 func TestInterruptedQuorum(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	cluster, host := double(t, roles)
-	votes(cluster, func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error) { cancel(); return nil, nil })
-	data, err := observe(ctx, host, target{Address: "10.0.0.11:9092", Ask: expected{"0"}})
+	cluster, host := newFakeCluster(t, kraftRoles)
+	serveQuorum(cluster, func(*kmsg.DescribeQuorumRequest) (kmsg.Response, error) { cancel(); return nil, nil })
+	data, err := observeBroker(ctx, host, brokerTarget{Address: "10.0.0.11:9092", Ask: brokerParams{"0"}})
 	require.ErrorIs(t, err, context.Canceled)
 	text, err := json.Marshal(data)
 	require.NoError(t, err)
@@ -625,18 +646,18 @@ func TestInterruptedQuorum(t *testing.T) {
 	require.NotContains(t, string(text), `"lost"`)
 }
 
-// An interrupt says nothing of the broker.
+// An interrupted probe returns an error, so that the broker is not blamed.
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	host := serve(func(c net.Conn) { cancel(); drain(c) })
-	_, err := observe(ctx, host, target{Address: "10.0.0.11:9092"})
+	host := newPipeHost(func(c net.Conn) { cancel(); drain(c) })
+	_, err := observeBroker(ctx, host, brokerTarget{Address: "10.0.0.11:9092"})
 	require.Error(t, err)
-	_, err = observe(t.Context(), host, target{})
+	_, err = observeBroker(t.Context(), host, brokerTarget{})
 	require.ErrorIs(t, err, checks.ErrNoAddress)
 }
 
-// What a cluster is made of: KRaft needs a majority, each partition one of its
-// copies in sync, transactions two. Of what was not seen nothing is claimed.
+// KRaft needs a majority, each partition needs one in-sync replica, and transactions need two. Brokers that could
+// not be checked count neither as working nor as failed.
 func TestClusters(t *testing.T) {
 	nodes := []string{"svc1.example.com", "svc2.example.com", "svc3.example.com"}
 	pairs := [][]string{{nodes[0], nodes[1]}, {nodes[1], nodes[2]}, {nodes[0], nodes[2]}}
@@ -644,13 +665,16 @@ func TestClusters(t *testing.T) {
 	kafka := func(needs int, able, unseen []string, together [][]string, rests ...string) checks.Cluster {
 		return checks.Cluster{Service: "Kafka", Able: able, Unseen: unseen, Needs: needs, Together: together, Least: 1, Rests: rests}
 	}
+
 	log := func(able, unseen []string, together [][]string, least int) checks.Cluster {
 		return checks.Cluster{Service: "Kafka transactions", Able: able, Unseen: unseen, Needs: 1, Together: together, Least: least, Rests: []string{"Kafka"}}
 	}
+
 	leaders := map[string]string{"broker_down": nodes[1], "no_topics": nodes[1]}
 	for _, name := range []string{"healthy", "zookeeper_25.6", "min_isr", "stranger"} {
 		leaders[name] = nodes[0]
 	}
+
 	for name, want := range map[string][]checks.Cluster{
 		"healthy":        {kafka(2, nodes, nil, pairs), log(nodes, nil, pairs, 2)},
 		"broker_down":    {kafka(2, nodes[:2], nil, left), log(nodes[:2], nil, left, 2)},
@@ -665,15 +689,15 @@ func TestClusters(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := checkstest.ReadCase(t, Module, name)
-			_, got := judge(c.Scope, checks.NewObservations(c.Seen))
+			_, got := judgeKafka(c.Scope, checks.NewObservations(c.Seen))
 			require.Len(t, got, len(want))
 			for i, w := range want {
 				require.ElementsMatch(t, w.Together, got[i].Together)
 				require.ElementsMatch(t, w.Able, got[i].Able)
 				require.ElementsMatch(t, w.Unseen, got[i].Unseen)
 				w.Together, w.Able, w.Unseen = got[i].Together, got[i].Able, got[i].Unseen
-				w.Check, w.Vantage, w.Members, w.Leader = tolerance, "svc1.example.com", nodes, leaders[name]
-				if name == "stranger" { // who does not vote
+				w.Check, w.Vantage, w.Members, w.Leader = toleranceCheck, "svc1.example.com", nodes, leaders[name]
+				if name == "stranger" { // The extra broker is a member, but not a voter.
 					w.Members = append(nodes[:3:3], "old.example.com")
 					w.Voters = map[string][]string{"Kafka": nodes}[w.Service]
 				}
@@ -683,52 +707,53 @@ func TestClusters(t *testing.T) {
 	}
 }
 
-// The replicas in sync are handed up as they were reported: a broker that is
-// perhaps only unreachable from here is unseen, and may be all that is needed.
+// A cluster holds the in-sync replicas as the brokers reported them. A broker that is unreachable from here may
+// still be the replica that keeps a partition alive.
 func TestInSyncAsReported(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "quorum_unseen")
-	_, well := judge(c.Scope, checks.NewObservations(c.Seen))
+	_, well := judgeKafka(c.Scope, checks.NewObservations(c.Seen))
 	c.Seen[2].Data = json.RawMessage(`{"contact": {"state": "silent"}}`)
-	_, got := judge(c.Scope, checks.NewObservations(c.Seen))
+	_, got := judgeKafka(c.Scope, checks.NewObservations(c.Seen))
 	require.Equal(t, well[0].Together, got[0].Together)
 	require.Contains(t, got[0].Unseen, "svc3.example.com")
 }
 
-// How many copies must be in sync decides what the loss of a broker stops.
+// The failure tolerance is unknown if no broker reports how many replicas must be in sync.
 func TestMinISRUnseen(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "healthy")
 	var clusters []checks.Cluster
-	for i, o := range c.Seen { // one broker that reports it is enough
+	for i, o := range c.Seen { // The check passes as long as one broker reports min_isr.
 		c.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"min_isr"`), []byte(`"not_reported"`))
 		var findings []checks.Finding
-		findings, clusters = judge(c.Scope, checks.NewObservations(c.Seen))
-		at := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == tolerance })
+		findings, clusters = judgeKafka(c.Scope, checks.NewObservations(c.Seen))
+		at := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == toleranceCheck })
 		want := checks.Pass
 		if i == len(c.Seen)-1 {
 			want = checks.Unknown
 		}
 		require.Equal(t, want, findings[at].Status)
 	}
+
 	for _, got := range clusters {
 		require.Empty(t, got.Able)
 	}
 }
 
-// Without an inventory one broker may be any part of a cluster.
+// Without an inventory the size of the cluster is unknown, so the judge returns no cluster.
 func TestNoClusterWithoutInventory(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "no_inventory")
-	_, clusters := judge(c.Scope, checks.NewObservations(c.Seen))
+	_, clusters := judgeKafka(c.Scope, checks.NewObservations(c.Seen))
 	require.Empty(t, clusters)
 }
 
-// BenchmarkObserve looks at one broker, as the double of one.
+// BenchmarkObserve measures the probe of one fake broker.
 func BenchmarkObserve(b *testing.B) {
-	cluster, host := double(b, roles)
-	votes(cluster, func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return ballot(r, 0), nil })
+	cluster, host := newFakeCluster(b, kraftRoles)
+	serveQuorum(cluster, func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return quorumResponse(r, 0), nil })
 	var seen any
 	for b.Loop() {
 		var err error
-		seen, err = observe(b.Context(), host, target{Address: "10.0.0.11:9092", Ask: expected{"0"}})
+		seen, err = observeBroker(b.Context(), host, brokerTarget{Address: "10.0.0.11:9092", Ask: brokerParams{"0"}})
 		require.NoError(b, err)
 	}
 	text, err := json.Marshal(seen)
@@ -736,12 +761,12 @@ func BenchmarkObserve(b *testing.B) {
 	require.Contains(b, string(text), `"voters"`, "nothing was left out")
 }
 
-// BenchmarkObserveFloor is what the protocol alone takes for it: a connection,
-// the same requests in as many rounds, and their answers thrown away.
+// BenchmarkObserveFloor measures the cost of the protocol alone, for comparison with BenchmarkObserve. It sends the
+// same requests over one connection and discards the responses.
 func BenchmarkObserveFloor(b *testing.B) {
-	cluster, _ := double(b, roles)
-	votes(cluster, func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return ballot(r, 0), nil })
-	rounds := requests()
+	cluster, _ := newFakeCluster(b, kraftRoles)
+	serveQuorum(cluster, func(r *kmsg.DescribeQuorumRequest) (kmsg.Response, error) { return quorumResponse(r, 0), nil })
+	rounds := probeRequests()
 	buffer := make([]byte, 64<<10)
 	for b.Loop() {
 		c, err := net.Dial("tcp", cluster.ListenAddrs()[0])
@@ -761,8 +786,8 @@ func BenchmarkObserveFloor(b *testing.B) {
 	}
 }
 
-// requests are those of one look, in their rounds.
-func requests() [][][]byte {
+// probeRequests returns the encoded requests of one probe, grouped by round trip.
+func probeRequests() [][][]byte {
 	config := func(kind kmsg.ConfigResourceType, keys []string, names ...string) kmsg.Request {
 		r := kmsg.NewPtrDescribeConfigsRequest()
 		for _, name := range names {
@@ -770,6 +795,7 @@ func requests() [][][]byte {
 		}
 		return r
 	}
+
 	quorum := kmsg.NewPtrDescribeQuorumRequest()
 	quorum.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
 	own := []string{"default.replication.factor", "min.insync.replicas", "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "process.roles"}
@@ -788,13 +814,14 @@ func requests() [][][]byte {
 		}
 		out = append(out, bytes)
 	}
+
 	return out
 }
 
 // A firewall that rejects looks like a port on which nothing listens.
 func TestBrokersThatRefuseOneNodeAreNotRestarted(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "stopped_only_from_here")
-	findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
-	require.NotContains(t, checkstest.RenderFindings(findings), restart)
-	require.Contains(t, checkstest.RenderFindings(findings), start)
+	findings, _ := judgeKafka(c.Scope, checks.NewObservations(c.Seen))
+	require.NotContains(t, checkstest.RenderFindings(findings), restartCommand)
+	require.Contains(t, checkstest.RenderFindings(findings), startCommand)
 }

@@ -7,446 +7,449 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 )
 
-// A broker is what one broker says of itself and of its cluster.
-type broker struct {
-	// Contact is how the conversation ended where the broker did not describe
-	// itself; the rest is empty then, but for what its port requires.
-	Contact peer.Contact `json:"contact,omitzero"`
-	// Requires is "TLS"; or "SASL", and then the mechanisms.
-	Requires []string `json:"requires,omitempty"`
-	Cluster  string   `json:"cluster,omitempty"` // empty where it did not describe itself
-	ID       int32    `json:"id,omitempty"`      // -1: unknown
-	Roles    string   `json:"roles,omitempty"`   // process.roles; only with KRaft
-	Brokers  []listed `json:"brokers,omitempty"`
-	// Controller is the one of a cluster with ZooKeeper. With KRaft it is a random
-	// broker (KRaftMetadataCache), and the quorum has the controller.
-	Controller int32   `json:"controller,omitempty"`
-	Topics     []topic `json:"topics,omitempty"`
-	// Authorizer: the broker has one (authorizer.class.name), and leaves out of its
-	// lists, without an error, the topics that a client may not see.
-	Authorizer bool `json:"authorizer,omitempty"`
-	// Hidden counts the partitions in its log directories whose topics it did not list.
-	Hidden int `json:"hidden,omitempty"`
-	// Offline are the log directories that it can no longer use.
-	Offline    []string           `json:"offline,omitempty"`
-	DirsUnseen *checks.ProbeError `json:"dirs_unseen,omitempty"`
-	// Defaults are the broker's settings for new topics, as it prints them.
-	Defaults map[string]string `json:"defaults,omitempty"`
-	// ConfigUnseen is why the settings and the broker's own id are unknown.
-	ConfigUnseen *checks.ProbeError `json:"config_unseen,omitempty"`
-	Quorum       *metadataQuorum    `json:"quorum,omitempty"`
-	QuorumUnseen *checks.ProbeError `json:"quorum_unseen,omitempty"`
-	// Lost: the broker asked the controller on our behalf, and got no response.
-	Lost bool `json:"lost,omitempty"`
-	// Resolved is what the broker's advertised name resolves to here.
-	Resolved   []string           `json:"resolved,omitempty"`
-	Unresolved *checks.ProbeError `json:"unresolved,omitempty"`
-}
+// maxMetadataEntries limits the brokers, topics, partitions, replicas or voters that are kept from one response.
+// A response of the maximum size can hold over ten times as many. Carbonio has a few hundred.
+const maxMetadataEntries = 100_000
 
-func (b broker) kraft() bool { return b.Roles != "" }
-
-// A listed broker is one that is alive, as the cluster advertises it.
-type listed struct {
-	ID   int32  `json:"id"`
-	Host string `json:"host"`
-	Port int32  `json:"port"`
-}
-
-type topic struct {
-	Name       string      `json:"name"`
-	MinISR     int         `json:"min_isr,omitempty"` // 0: unknown
-	Partitions []partition `json:"partitions"`
-}
-
-type partition struct {
-	ID       int32   `json:"id"`
-	Leader   int32   `json:"leader"` // -1: none
-	Replicas []int32 `json:"replicas"`
-	ISR      []int32 `json:"isr"`
-}
-
-// A metadataQuorum is what the active controller says of the voters.
-type metadataQuorum struct {
-	Leader int32   `json:"leader"` // -1: none
-	Epoch  int32   `json:"epoch"`
-	Voters []voter `json:"voters"`
-}
-
-// A voter keeps a copy of the metadata. Times are in ms, of the leader's clock;
-// -1: unknown.
-type voter struct {
-	ID       int32 `json:"id"`
-	End      int64 `json:"end"`       // the offset of its log's end
-	Fetched  int64 `json:"fetched"`   // when it last fetched
-	CaughtUp int64 `json:"caught_up"` // when it last had everything
-}
-
-// observe looks at one broker, over one connection.
-func observe(ctx context.Context, host checks.Host, t checks.Target[expected]) (broker, error) {
-	if t.Address == "" {
-		return broker{}, checks.ErrNoAddress
+// brokerTargets returns the Kafka brokers of the platform.
+func brokerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[brokerParams], error) {
+	var idByNode map[string]string
+	if scope.Topology.Inventory != nil {
+		idByNode = scope.Topology.Inventory.HostVars("broker_id")
 	}
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.9) // to say in time that it did not respond
+
+	var targets []checks.Target[brokerParams]
+	for _, node := range scope.Topology.With(platform.Kafka) {
+		targets = append(targets, checks.Target[brokerParams]{
+			Name:    node.Name,
+			Node:    node.Name,
+			Address: node.At(brokerPort),
+			Ask:     brokerParams{ID: idByNode[node.Name]},
+		})
+	}
+	return targets, nil
+}
+
+// observeBroker queries one broker over a single connection, and returns its description of itself and its cluster.
+func observeBroker(ctx context.Context, host checks.Host, target checks.Target[brokerParams]) (brokerData, error) {
+	if target.Address == "" {
+		return brokerData{}, checks.ErrNoAddress
+	}
+
+	// Stop before the probe's deadline, so that there is time to record that the broker did not respond.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
-	conn, err := host.Network.Dial(ctx, "tcp", t.Address)
+
+	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
 	if err != nil {
-		c, err := peer.ClassifyDialError(ctx, err)
-		return broker{Contact: c}, err
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return brokerData{Contact: contact}, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	var seen broker
-	w, err := negotiate(conn)
-	if err == nil {
-		seen, err = settled(ctx, w, t)
-	}
+
+	client, err := newBrokerClient(conn)
 	if err != nil {
-		return undescribed(ctx, host.Network, t.Address, err)
+		return describeFailedExchange(ctx, host.Network, target.Address, err)
 	}
-	seen.askAll(ctx, w, t.Ask.ID)
-	seen.resolve(ctx, host.Network, t)
+	data, err := fetchSettledMetadata(ctx, client, target)
+	if err != nil {
+		return describeFailedExchange(ctx, host.Network, target.Address, err)
+	}
+
+	data.fetchDetails(ctx, client, target.Ask.ID)
+	data.resolveAdvertisedName(ctx, host.Network, target)
+
 	if errors.Is(ctx.Err(), context.Canceled) {
-		return seen, ctx.Err()
+		return data, ctx.Err()
 	}
-	return seen, nil
+	return data, nil
 }
 
-// askAll asks for all else at once. Only with KRaft does a broker support DescribeQuorum, and
-// may it be asked for the settings of topics.
-func (b *broker) askAll(ctx context.Context, w *wire, expected string) {
-	identify, store := b.askSelf(w, expected), b.askDirs(w)
-	configure, elect := func() {}, func(context.Context) {}
-	if w.supports(kmsg.DescribeQuorum) {
-		configure, elect = b.askTopics(w), b.askQuorum(w)
+// describeFailedExchange returns the data for a broker that accepted the connection but returned no metadata.
+func describeFailedExchange(ctx context.Context, network checks.Network, address string, err error) (brokerData, error) {
+	_, isKafkaError := errors.AsType[*kerr.Error](err)
+	_, isUnusable := errors.AsType[unusableResponseError](err)
+	if isKafkaError || isUnusable {
+		return brokerData{Contact: peer.Contact{State: peer.Open, Words: err.Error()}}, nil
 	}
-	identify()
-	store()
-	configure()
-	elect(ctx)
-	if b.kraft() && b.Quorum == nil && b.QuorumUnseen == nil {
-		b.QuorumUnseen = unseen(unsupported(kmsg.DescribeQuorum))
-	}
-}
 
-// undescribed is a broker that accepted the connection and did not describe itself.
-func undescribed(ctx context.Context, network checks.Network, address string, err error) (broker, error) {
-	_, failed := errors.AsType[*kerr.Error](err)
-	_, refused := errors.AsType[refusal](err)
-	if failed || refused {
-		return broker{Contact: peer.Contact{State: peer.Open, Words: err.Error()}}, nil
-	}
-	c := peer.Contact{State: peer.WrongProtocol, Words: "Kafka broker: " + err.Error()}
-	if !errors.Is(err, errStranger) {
-		if c, err = peer.ClassifyIOError(ctx, err); err != nil || c.State == peer.AcceptsButSilent {
-			return broker{Contact: c}, err
+	contact := peer.Contact{State: peer.WrongProtocol, Words: "Kafka broker: " + err.Error()}
+	if !errors.Is(err, errWrongProtocol) {
+		contact, err = peer.ClassifyIOError(ctx, err)
+		if err != nil || contact.State == peer.AcceptsButSilent {
+			return brokerData{Contact: contact}, err
 		}
 	}
-	return broker{Contact: c, Requires: requires(ctx, network, address)}, nil
+	return brokerData{Contact: contact, RequiredSecurity: detectRequiredSecurity(ctx, network, address)}, nil
 }
 
-// settled lets the broker describe its cluster again while it does not list itself yet,
-// and while replicas that are alive catch up, for a good half of the time: after a
-// restart they are out of sync for about two seconds, and all else takes milliseconds.
-func settled(ctx context.Context, w *wire, t checks.Target[expected]) (broker, error) {
+// fetchSettledMetadata repeats fetchMetadata until the broker lists itself and all live replicas have caught up.
+// Replicas are out of sync for about two seconds after a restart. The wait may use most of the time, because the
+// remaining requests take only milliseconds.
+func fetchSettledMetadata(
+	ctx context.Context, client *brokerClient, target checks.Target[brokerParams],
+) (brokerData, error) {
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.6)
 	defer cancel()
-	seen, err := metadata(w)
-	for err == nil && (seen.self(t) == nil || seen.moves()) && checks.WaitBeforeRetry(ctx) {
-		seen, err = metadata(w)
-	}
-	return seen, err
-}
 
-// moves says whether a replica of a broker that is alive is out of sync, or may
-// still become the leader.
-func (b broker) moves() bool {
-	var alive []int32
-	for _, l := range b.Brokers {
-		alive = append(alive, l.ID)
-	}
-	for _, t := range b.Topics {
-		for _, p := range t.Partitions {
-			if slices.ContainsFunc(p.Replicas, func(id int32) bool {
-				return slices.Contains(alive, id) && (p.Leader < 0) == slices.Contains(p.ISR, id)
-			}) {
-				return true
-			}
+	for {
+		data, err := fetchMetadata(client)
+		if err != nil {
+			return data, err
+		}
+		settled := data.advertisedEndpoint(target) != nil && !data.hasPartitionsInTransition()
+		if settled || !checks.WaitBeforeRetry(ctx) {
+			return data, nil
 		}
 	}
-	return false
 }
 
-// unseen is why one request of several got no answer; nil when it did.
-func unseen(err error) *checks.ProbeError {
+// fetchMetadata returns the cluster ID, the live brokers and all topics.
+func fetchMetadata(client *brokerClient) (brokerData, error) {
+	// A request that names no topics returns all of them.
+	response := kmsg.NewPtrMetadataResponse()
+	if err := client.roundTrip(kmsg.NewPtrMetadataRequest(), response); err != nil {
+		return brokerData{}, err
+	}
+	if n := countMetadataEntries(response); n > maxMetadataEntries {
+		reason := fmt.Sprintf("it lists %d brokers, partitions and replicas, more than %d", n, maxMetadataEntries)
+		return brokerData{}, unusableResponseError(reason)
+	}
+	if response.ClusterID == nil || *response.ClusterID == "" {
+		return brokerData{}, unusableResponseError("it does not report a cluster ID")
+	}
+
+	data := brokerData{
+		ClusterID:  *response.ClusterID,
+		ID:         -1,
+		Controller: response.ControllerID,
+		Topics:     xslices.Map(response.Topics, newTopicMetadata),
+	}
+	for _, broker := range response.Brokers {
+		endpoint := brokerEndpoint{ID: broker.NodeID, Host: broker.Host, Port: broker.Port}
+		data.LiveBrokers = append(data.LiveBrokers, endpoint)
+	}
+
+	slices.SortStableFunc(data.LiveBrokers, func(a, b brokerEndpoint) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortStableFunc(data.Topics, func(a, b topicMetadata) int { return cmp.Compare(a.Name, b.Name) })
+	return data, nil
+}
+
+func newTopicMetadata(response kmsg.MetadataResponseTopic) topicMetadata {
+	// The topic name is never null in the protocol version that the client uses.
+	topic := topicMetadata{Name: *response.Topic}
+	for _, partition := range response.Partitions {
+		topic.Partitions = append(topic.Partitions, partitionMetadata{
+			ID:       partition.Partition,
+			Leader:   partition.Leader,
+			Replicas: partition.Replicas,
+			ISR:      partition.ISR,
+		})
+	}
+
+	slices.SortStableFunc(topic.Partitions, func(a, b partitionMetadata) int { return cmp.Compare(a.ID, b.ID) })
+	return topic
+}
+
+func countMetadataEntries(response *kmsg.MetadataResponse) int {
+	count := len(response.Brokers) + len(response.Topics)
+	for _, topic := range response.Topics {
+		for _, partition := range topic.Partitions {
+			count += 1 + len(partition.Replicas) + len(partition.ISR)
+		}
+	}
+	return count
+}
+
+// fetchDetails adds the configuration, the log directories and the quorum to b.
+// It sends all requests before it reads the first response, which saves round trips.
+func (b *brokerData) fetchDetails(ctx context.Context, client *brokerClient, inventoryID string) {
+	receiveBrokerConfig := b.requestBrokerConfig(client, inventoryID)
+	receiveLogDirs := b.requestLogDirs(client)
+
+	// Only brokers with KRaft support DescribeQuorum, and only they can safely be queried for topic configuration.
+	if !client.supports(kmsg.DescribeQuorum) {
+		receiveBrokerConfig()
+		receiveLogDirs()
+		if b.usesKRaft() {
+			b.QuorumError = toProbeError(newUnsupportedError(kmsg.DescribeQuorum))
+		}
+		return
+	}
+
+	receiveTopicConfigs := b.requestTopicConfigs(client)
+	receiveQuorum := b.requestQuorum(client)
+
+	receiveBrokerConfig()
+	receiveLogDirs()
+	receiveTopicConfigs()
+	receiveQuorum(ctx)
+}
+
+// toProbeError returns the reason why one of the probe's requests failed, or nil if err is nil.
+func toProbeError(err error) *checks.ProbeError {
 	if err == nil {
 		return nil
 	}
-	why := checks.ClassifyError(err)
+
+	probeErr := checks.ClassifyError(err)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) {
-		why.Code = checks.CodePermissionDenied
+		probeErr.Code = checks.CodePermissionDenied
 	}
-	return &why
+	return &probeErr
 }
 
-func metadata(w *wire) (broker, error) {
-	answer := kmsg.NewPtrMetadataResponse()
-	if err := w.ask(kmsg.NewPtrMetadataRequest(), answer)(); err != nil { // of all topics
-		return broker{}, err
+// configsByResource maps a broker ID or a topic name to its configuration keys and values.
+type configsByResource map[string]map[string]string
+
+// requestBrokerConfig requests the configuration of every ID that this broker may have. A broker rejects requests
+// for other IDs, and so reveals its own. The returned function reads the response into b.
+func (b *brokerData) requestBrokerConfig(client *brokerClient, inventoryID string) (receive func()) {
+	ids := xslices.Map(b.LiveBrokers, func(endpoint brokerEndpoint) string { return strconv.Itoa(int(endpoint.ID)) })
+	if inventoryID != "" && !slices.Contains(ids, inventoryID) {
+		ids = append(ids, inventoryID)
 	}
-	if n := listings(answer); n > mostListings {
-		return broker{}, refusal(fmt.Sprintf("it lists %d brokers, partitions and replicas, more than %d", n, mostListings))
-	}
-	if answer.ClusterID == nil || *answer.ClusterID == "" {
-		return broker{}, refusal("it does not report a cluster ID")
-	}
-	seen := broker{Cluster: *answer.ClusterID, ID: -1, Controller: answer.ControllerID}
-	for _, l := range answer.Brokers {
-		seen.Brokers = append(seen.Brokers, listed{l.NodeID, l.Host, l.Port})
-	}
-	slices.SortStableFunc(seen.Brokers, func(a, b listed) int { return cmp.Compare(a.ID, b.ID) })
-	for _, t := range answer.Topics {
-		one := topic{Name: *t.Topic} // never null in this version
-		for _, p := range t.Partitions {
-			one.Partitions = append(one.Partitions, partition{p.Partition, p.Leader, p.Replicas, p.ISR})
+
+	wait := requestConfigs(client, kmsg.ConfigResourceTypeBroker, ids, []string{
+		defaultReplicationConfig,
+		minISRConfig,
+		transactionReplicationConfig,
+		transactionMinISRConfig,
+		processRolesConfig,
+		authorizerConfig,
+	})
+	return func() { b.setBrokerConfig(wait()) }
+}
+
+// setBrokerConfig stores the broker's ID and configuration in b.
+func (b *brokerData) setBrokerConfig(configs configsByResource, err error) {
+	b.ConfigError = toProbeError(err)
+	for name, config := range configs {
+		if id, err := strconv.ParseInt(name, 10, 32); err == nil {
+			b.ID = int32(id)
 		}
-		slices.SortStableFunc(one.Partitions, func(a, b partition) int { return cmp.Compare(a.ID, b.ID) })
-		seen.Topics = append(seen.Topics, one)
-	}
-	slices.SortStableFunc(seen.Topics, func(a, b topic) int { return cmp.Compare(a.Name, b.Name) })
-	return seen, nil
-}
+		b.Roles = config[processRolesConfig]
+		b.HasAuthorizer = config[authorizerConfig] != ""
 
-// mostListings bounds what is kept and judged of a description, whose bytes may
-// hold more than ten times as many; Carbonio has some hundred.
-const mostListings = 100_000
+		delete(config, processRolesConfig)
+		delete(config, authorizerConfig)
+		b.TopicDefaults = config
+	}
 
-func listings(answer *kmsg.MetadataResponse) int {
-	n := len(answer.Brokers) + len(answer.Topics)
-	for _, t := range answer.Topics {
-		for _, p := range t.Partitions {
-			n += 1 + len(p.Replicas) + len(p.ISR)
-		}
+	if b.ID < 0 && b.ConfigError == nil {
+		b.ConfigError = toProbeError(unusableResponseError("the cluster does not list its ID"))
 	}
-	return n
-}
-
-// askSelf asks for the settings of every broker that may be this one. It rejects
-// those of others, and so reveals its own id.
-func (b *broker) askSelf(w *wire, expected string) (take func()) {
-	var ids []string
-	for _, l := range b.Brokers {
-		ids = append(ids, strconv.Itoa(int(l.ID)))
-	}
-	if expected != "" && !slices.Contains(ids, expected) {
-		ids = append(ids, expected)
-	}
-	wait := ask(w, kmsg.ConfigResourceTypeBroker, ids, []string{defaultRF, minISR, txnRF, txnMinISR, processRoles, authorizer})
-	return func() { b.takeSelf(wait()) }
-}
-
-func (b *broker) takeSelf(found map[string]map[string]string, err error) {
-	b.ConfigUnseen = unseen(err)
-	for id, settings := range found {
-		if n, err := strconv.ParseInt(id, 10, 32); err == nil {
-			b.ID = int32(n)
-		}
-		b.Roles, b.Authorizer = settings[processRoles], settings[authorizer] != ""
-		delete(settings, processRoles)
-		delete(settings, authorizer)
-		b.Defaults = settings
-	}
-	if b.ID < 0 {
-		b.ConfigUnseen = cmp.Or(b.ConfigUnseen, unseen(refusal("the cluster does not list its ID")))
-	}
-	if b.kraft() {
+	if b.usesKRaft() {
 		return
 	}
-	for i, t := range b.Topics { // unless they were changed
-		setting := minISR
-		if t.Name == transactionLog {
-			setting = txnMinISR
+
+	// Without KRaft the probe cannot read topic configuration, so it assumes that no topic overrides the default.
+	for i, topic := range b.Topics {
+		key := minISRConfig
+		if topic.Name == transactionLogTopic {
+			key = transactionMinISRConfig
 		}
-		b.Topics[i].MinISR, _ = strconv.Atoi(b.Defaults[setting]) // 0: unknown
+		b.Topics[i].MinISR, _ = strconv.Atoi(b.TopicDefaults[key]) // A parse error leaves 0, which means unknown.
 	}
 }
 
-// askTopics asks for the settings of all topics. Not without KRaft: a broker that has lost
-// ZooKeeper blocks one of its eight threads on each such request, until it responds to nobody
-// (seen with 3.1.1).
-func (b *broker) askTopics(w *wire) (take func()) {
-	var names []string
-	for _, t := range b.Topics {
-		names = append(names, t.Name)
-	}
-	wait := ask(w, kmsg.ConfigResourceTypeTopic, names, []string{minISR})
+// requestTopicConfigs requests min.insync.replicas of every topic. The returned function reads the response into b.
+//
+// It must not be used without KRaft. A broker that has lost ZooKeeper blocks one of its eight threads on each such
+// request, until it responds to no client at all (observed with Kafka 3.1.1).
+func (b *brokerData) requestTopicConfigs(client *brokerClient) (receive func()) {
+	names := xslices.Map(b.Topics, func(topic topicMetadata) string { return topic.Name })
+	wait := requestConfigs(client, kmsg.ConfigResourceTypeTopic, names, []string{minISRConfig})
+
 	return func() {
-		found, err := wait()
-		b.ConfigUnseen = cmp.Or(unseen(err), b.ConfigUnseen)
-		for i, t := range b.Topics {
-			b.Topics[i].MinISR, _ = strconv.Atoi(found[t.Name][minISR]) // 0: unknown
+		configs, err := wait()
+		b.ConfigError = cmp.Or(toProbeError(err), b.ConfigError)
+		for i, topic := range b.Topics {
+			// A parse error leaves 0, which means unknown.
+			b.Topics[i].MinISR, _ = strconv.Atoi(configs[topic.Name][minISRConfig])
 		}
 	}
 }
 
-// askDirs asks what is in the broker's log directories: it reports all of that,
-// whichever topics a client may see (KafkaApis.handleDescribeLogDirsRequest).
-func (b *broker) askDirs(w *wire) (take func()) {
-	answer := kmsg.NewPtrDescribeLogDirsResponse()
-	wait := w.ask(kmsg.NewPtrDescribeLogDirsRequest(), answer) // of all topics
-	return func() {
-		err := cmp.Or(wait(), kerr.ErrorForCode(answer.ErrorCode))
-		for _, d := range answer.Dirs {
-			switch refused := kerr.ErrorForCode(d.ErrorCode); {
-			case errors.Is(refused, kerr.KafkaStorageError):
-				b.Offline = append(b.Offline, checks.TruncateDetail(d.Dir))
-			case refused != nil:
-				err = cmp.Or(err, refused)
+// requestConfigs requests configuration keys of brokers or topics, and returns a function that waits for the values.
+func requestConfigs(
+	client *brokerClient, resourceType kmsg.ConfigResourceType, names, keys []string,
+) (wait func() (configsByResource, error)) {
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	for _, name := range names {
+		resource := kmsg.NewDescribeConfigsRequestResource()
+		resource.ResourceType = resourceType
+		resource.ResourceName = name
+		resource.ConfigNames = keys
+		request.Resources = append(request.Resources, resource)
+	}
+	response := kmsg.NewPtrDescribeConfigsResponse()
+	waitForResponse := client.send(request, response)
+
+	return func() (configsByResource, error) {
+		err := waitForResponse()
+
+		configs := configsByResource{}
+		for _, resource := range response.Resources {
+			if resourceErr := kerr.ErrorForCode(resource.ErrorCode); resourceErr != nil {
+				// InvalidRequest is expected. It means that the ID belongs to another broker.
+				if !errors.Is(resourceErr, kerr.InvalidRequest) {
+					err = resourceErr
+				}
+				continue
 			}
-			for _, t := range d.Topics {
-				if _, listed := slices.BinarySearchFunc(b.Topics, t.Topic, func(l topic, name string) int { return cmp.Compare(l.Name, name) }); !listed {
-					b.Hidden += len(t.Partitions)
+
+			values := map[string]string{}
+			for _, config := range resource.Configs {
+				if config.Value != nil {
+					values[config.Name] = *config.Value
+				}
+			}
+			configs[resource.ResourceName] = values
+		}
+		return configs, err
+	}
+}
+
+// requestLogDirs requests the contents of the broker's log directories. The returned function reads them into b.
+//
+// An authorizer silently omits topics from the metadata, but the broker lists its log directories in full
+// (see Kafka's KafkaApis.handleDescribeLogDirsRequest). Comparing the two proves whether any topic is hidden.
+func (b *brokerData) requestLogDirs(client *brokerClient) (receive func()) {
+	// A request that names no topics returns all of them.
+	response := kmsg.NewPtrDescribeLogDirsResponse()
+	wait := client.send(kmsg.NewPtrDescribeLogDirsRequest(), response)
+
+	return func() {
+		err := wait()
+		if err == nil {
+			err = kerr.ErrorForCode(response.ErrorCode)
+		}
+
+		for _, dir := range response.Dirs {
+			dirErr := kerr.ErrorForCode(dir.ErrorCode)
+			if errors.Is(dirErr, kerr.KafkaStorageError) {
+				b.OfflineLogDirs = append(b.OfflineLogDirs, checks.TruncateDetail(dir.Dir))
+			} else if err == nil {
+				err = dirErr
+			}
+
+			for _, topic := range dir.Topics {
+				if !b.listsTopic(topic.Topic) {
+					b.HiddenPartitions += len(topic.Partitions)
 				}
 			}
 		}
-		if err == nil && len(answer.Dirs) == 0 { // who may not ask is told nothing before version 3
+
+		// Before version 3 of the request, an unauthorized client receives an empty list instead of an error.
+		if err == nil && len(response.Dirs) == 0 {
 			err = kerr.ClusterAuthorizationFailed
 		}
-		b.DirsUnseen = unseen(err)
+		b.LogDirsError = toProbeError(err)
 	}
 }
 
-// ask requests settings of brokers or topics, and returns a function that waits
-// for them.
-func ask(w *wire, kind kmsg.ConfigResourceType, names, settings []string) (wait func() (map[string]map[string]string, error)) {
-	request, answer := kmsg.NewPtrDescribeConfigsRequest(), kmsg.NewPtrDescribeConfigsResponse()
-	for _, name := range names {
-		r := kmsg.NewDescribeConfigsRequestResource()
-		r.ResourceType, r.ResourceName, r.ConfigNames = kind, name, settings
-		request.Resources = append(request.Resources, r)
-	}
-	answered := w.ask(request, answer)
-	return func() (map[string]map[string]string, error) {
-		found, err := map[string]map[string]string{}, answered()
-		for _, r := range answer.Resources {
-			refused := kerr.ErrorForCode(r.ErrorCode)
-			switch {
-			case errors.Is(refused, kerr.InvalidRequest): // another broker's
-				continue
-			case refused != nil:
-				err = refused
-				continue
-			}
-			found[r.ResourceName] = map[string]string{}
-			for _, c := range r.Configs {
-				if c.Value != nil {
-					found[r.ResourceName][c.Name] = *c.Value
-				}
-			}
-		}
-		return found, err
-	}
-}
-
-// askQuorum asks the active controller through the broker, which waits while
-// there is none. So it is asked last, and given half of the time that is left: to
-// respond, to be elected, and to hear from the voters.
-func (b *broker) askQuorum(w *wire) (take func(context.Context)) {
-	request, answer := kmsg.NewPtrDescribeQuorumRequest(), kmsg.NewPtrDescribeQuorumResponse()
+// requestQuorum requests the state of the KRaft quorum. The returned function reads the response into b.
+//
+// The broker forwards the request to the active controller, and blocks while there is none. This request must
+// therefore be the last one. It gets half of the remaining time, in which a controller can be elected, hear from the
+// voters and respond.
+func (b *brokerData) requestQuorum(client *brokerClient) (receive func(context.Context)) {
+	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{
-		Topic: metadataLog, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}},
+		Topic:      kraftMetadataTopic,
+		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}},
 	}}
-	wait := w.ask(request, answer)
-	return func(ctx context.Context) {
-		half, cancel := checks.WithTimeFraction(ctx, 0.5)
-		defer cancel()
-		defer context.AfterFunc(half, func() { w.conn.Close() })()
-		read := func(wait func() error) (err error) {
-			if err = wait(); err == nil {
-				b.Quorum, err = described(answer)
+	send := func() (read func() error) {
+		response := kmsg.NewPtrDescribeQuorumResponse()
+		wait := client.send(request, response)
+		return func() error {
+			err := wait()
+			if err == nil {
+				b.Quorum, err = parseQuorumResponse(response)
 			}
 			return err
 		}
-		err := read(wait)
-		for (kerr.IsRetriable(err) || b.elected()) && checks.WaitBeforeRetry(half) {
-			*answer = kmsg.NewDescribeQuorumResponse()
-			if again := read(w.ask(request, answer)); half.Err() == nil {
-				err = again
+	}
+	readFirstResponse := send()
+
+	return func(ctx context.Context) {
+		quorumCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
+		defer cancel()
+		defer context.AfterFunc(quorumCtx, func() { client.conn.Close() })()
+
+		err := readFirstResponse()
+		for (kerr.IsRetriable(err) || b.hasJustElectedLeader()) && checks.WaitBeforeRetry(quorumCtx) {
+			// If the deadline cuts a retry short, the previous outcome stands.
+			readRetry := send()
+			if retryErr := readRetry(); quorumCtx.Err() == nil {
+				err = retryErr
 			}
 		}
-		b.Lost = kerr.IsRetriable(err) || err != nil && half.Err() != nil && ctx.Err() == nil
-		b.QuorumUnseen = unseen(err)
+
+		timedOut := err != nil && quorumCtx.Err() != nil && ctx.Err() == nil
+		b.ControllerUnreachable = kerr.IsRetriable(err) || timedOut
+		b.QuorumError = toProbeError(err)
 	}
 }
 
-// elected says whether the leader is so new that voters which are alive have fetched
-// nothing from it yet.
-func (b broker) elected() bool {
-	return b.Quorum != nil && slices.ContainsFunc(b.Quorum.Voters, func(v voter) bool {
-		return v.End < 0 && v.ID != b.Quorum.Leader && slices.ContainsFunc(b.Brokers, func(l listed) bool { return l.ID == v.ID })
-	})
-}
+// parseQuorumResponse returns the quorum from a response, which holds exactly one partition unless it is an error.
+func parseQuorumResponse(response *kmsg.DescribeQuorumResponse) (*metadataQuorum, error) {
+	var quorum *metadataQuorum
+	err := kerr.ErrorForCode(response.ErrorCode)
 
-// described reads an answer, which holds one partition unless it is an error.
-func described(answer *kmsg.DescribeQuorumResponse) (q *metadataQuorum, err error) {
-	err = kerr.ErrorForCode(answer.ErrorCode)
-	for _, t := range answer.Topics {
-		for _, p := range t.Partitions {
-			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
-			q = &metadataQuorum{Leader: p.LeaderID, Epoch: p.LeaderEpoch}
-			if len(p.CurrentVoters) > mostListings {
-				return nil, refusal(fmt.Sprintf("it lists more than %d voters", mostListings))
+	for _, topic := range response.Topics {
+		for _, partition := range topic.Partitions {
+			if len(partition.CurrentVoters) > maxMetadataEntries {
+				return nil, unusableResponseError(fmt.Sprintf("it lists more than %d voters", maxMetadataEntries))
 			}
-			for _, v := range p.CurrentVoters {
-				q.Voters = append(q.Voters, voter{v.ReplicaID, v.LogEndOffset, v.LastFetchTimestamp, v.LastCaughtUpTimestamp})
+			err = cmp.Or(err, kerr.ErrorForCode(partition.ErrorCode))
+
+			quorum = &metadataQuorum{Leader: partition.LeaderID, Epoch: partition.LeaderEpoch}
+			for _, voter := range partition.CurrentVoters {
+				quorum.Voters = append(quorum.Voters, quorumVoter{
+					ID:             voter.ReplicaID,
+					LogEndOffset:   voter.LogEndOffset,
+					LastFetchMs:    voter.LastFetchTimestamp,
+					LastCaughtUpMs: voter.LastCaughtUpTimestamp,
+				})
 			}
-			slices.SortStableFunc(q.Voters, func(a, b voter) int { return cmp.Compare(a.ID, b.ID) })
+			slices.SortStableFunc(quorum.Voters, func(a, b quorumVoter) int { return cmp.Compare(a.ID, b.ID) })
 		}
 	}
-	switch {
-	case err != nil:
+
+	if err != nil {
 		return nil, err
-	case q == nil:
-		return nil, refusal("the response is empty")
 	}
-	return q, nil
+	if quorum == nil {
+		return nil, unusableResponseError("the response is empty")
+	}
+	return quorum, nil
 }
 
-// resolve looks up the name that clients are told to connect to.
-func (b *broker) resolve(ctx context.Context, network checks.Network, t checks.Target[expected]) {
-	self := b.self(t)
-	if self == nil {
+// resolveAdvertisedName resolves the name that the broker advertises to clients, and stores the addresses in b.
+func (b *brokerData) resolveAdvertisedName(
+	ctx context.Context, network checks.Network, target checks.Target[brokerParams],
+) {
+	endpoint := b.advertisedEndpoint(target)
+	if endpoint == nil {
 		return
 	}
-	addresses, err := network.Lookup(ctx, self.Host)
-	b.Unresolved = unseen(err)
-	for _, a := range addresses {
-		b.Resolved = append(b.Resolved, a.Unmap().String())
-	}
-}
 
-// self is the broker's own entry: the one with its id, where that is known, else
-// with its id in the inventory, else with its name; nil without one.
-func (b broker) self(t checks.Target[expected]) *listed {
-	i := slices.IndexFunc(b.Brokers, func(l listed) bool {
-		switch {
-		case b.ID >= 0:
-			return l.ID == b.ID
-		case t.Ask.ID != "":
-			return strconv.Itoa(int(l.ID)) == t.Ask.ID
-		}
-		return strings.EqualFold(l.Host, t.Node)
-	})
-	if i < 0 {
-		return nil
+	addresses, err := network.Lookup(ctx, endpoint.Host)
+	b.ResolveError = toProbeError(err)
+	for _, address := range addresses {
+		b.ResolvedAddresses = append(b.ResolvedAddresses, address.Unmap().String())
 	}
-	return &b.Brokers[i]
 }

@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"context"
-	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -14,36 +13,36 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"carbonio-check/checks"
 )
 
-// maxAnswer is the largest answer that is read: some ten thousand topics.
-const maxAnswer = 4 << 20
+// maxResponseBytes limits the size of a broker's response. It is enough for some ten thousand topics.
+const maxResponseBytes = 4 << 20
 
-// A wire is one connection to a broker. Of franz-go it uses the messages but not
-// the client, which dials, retries and waits by its own rules.
-type wire struct {
-	conn   net.Conn
-	asked  int32          // the correlation id of the last request
-	common map[int16]form // the best version on both sides, by the key of the request
-}
-
-// A form is the layout of an answer in one version of the protocol: a digit is a
-// number of bytes, s a string, [] an array; S and {} are those of the flexible
-// versions, and t their tags.
+// A brokerClient sends Kafka requests over one connection.
 //
-// kmsg trusts the lengths in an answer: it allocates 700 MiB for 4 MiB of them,
-// and reads billions of tags, which takes minutes. So an answer is checked against
-// its layout before kmsg reads it.
-type form struct {
-	version int16
-	layout  string
+// It uses franz-go's message types but not franz-go's client. That client dials, retries and waits by its own rules,
+// for up to three times ten seconds, and adds 4 MB to the binary. A probe needs only one connection and no retries.
+type brokerClient struct {
+	conn              net.Conn
+	lastCorrelationID int32
+	// formats holds, for each API key, the best version that both sides support.
+	formats map[int16]responseFormat
 }
 
-// forms are those of the requests in use, the best version first. Kafka has them
-// since 2.6, DescribeQuorum with its times since 3.3, with which KRaft became fit for use.
-var forms = map[int16][]form{
+// A responseFormat describes the structure of a response in one version of the protocol.
+//
+// The decoder in kmsg trusts the lengths that a response announces. It can allocate 700 MiB for a response of 4 MiB,
+// and spend minutes on billions of tags. Each response is therefore validated against its layout before it is decoded.
+type responseFormat struct {
+	version int16
+	// layout has one character for each field. A digit is a fixed number of bytes, s is a string, and [] encloses the
+	// element of an array. In Kafka's flexible versions, S is a string, {} is an array and t is a list of tags.
+	layout string
+}
+
+// responseFormats holds the supported formats for each API key, best version first. Kafka has supported them since
+// 2.6. The exception is DescribeQuorum with timestamps, which came with 3.3, the first production release of KRaft.
+var responseFormats = map[int16][]responseFormat{
 	int16(kmsg.ApiVersions):     {{0, "2[222]"}},
 	int16(kmsg.Metadata):        {{8, "4[4s4s]s4[2s1[2444[4][4][4]]4]4"}},
 	int16(kmsg.DescribeConfigs): {{3, "4[2s1s[ss111[ss1]1s]]"}},
@@ -53,189 +52,169 @@ var forms = map[int16][]form{
 }
 
 var (
-	// errStranger is of a peer that does not speak the protocol.
-	errStranger = errors.New("it does not speak the protocol")
-	errGarbled  = fmt.Errorf("its response is malformed: %w", errStranger)
+	errWrongProtocol     = errors.New("it does not speak the protocol")
+	errMalformedResponse = fmt.Errorf("its response is malformed: %w", errWrongProtocol)
 )
 
-// A refusal is of a broker that speaks the protocol, but gives no usable answer.
-type refusal string
+// An unusableResponseError means that the broker speaks the Kafka protocol, but the probe cannot use its response.
+type unusableResponseError string
 
-func (r refusal) Error() string { return string(r) }
+func (e unusableResponseError) Error() string { return string(e) }
 
-// negotiate agrees with the broker on versions. The caller closes the connection,
-// also when the time is up.
-func negotiate(conn net.Conn) (*wire, error) {
-	// Every broker knows this version of this request (KIP-511).
-	versions := int16(kmsg.ApiVersions)
-	w := &wire{conn: conn, common: map[int16]form{versions: forms[versions][0]}}
-	answer := kmsg.NewPtrApiVersionsResponse()
-	if err := w.ask(kmsg.NewPtrApiVersionsRequest(), answer)(); err != nil {
+func newUnsupportedError(key kmsg.Key) unusableResponseError {
+	return unusableResponseError("it supports no version of " + key.Name() + " that carbonio-check knows")
+}
+
+// newBrokerClient negotiates protocol versions with the broker and returns a client for conn.
+// The caller must close conn, which is also how it enforces a deadline.
+func newBrokerClient(conn net.Conn) (*brokerClient, error) {
+	// Every broker supports version 0 of ApiVersions (KIP-511).
+	apiVersionsKey := int16(kmsg.ApiVersions)
+	client := &brokerClient{
+		conn:    conn,
+		formats: map[int16]responseFormat{apiVersionsKey: responseFormats[apiVersionsKey][0]},
+	}
+
+	response := kmsg.NewPtrApiVersionsResponse()
+	if err := client.roundTrip(kmsg.NewPtrApiVersionsRequest(), response); err != nil {
 		return nil, err
 	}
-	for _, k := range answer.ApiKeys {
-		for _, f := range slices.Backward(forms[k.ApiKey]) {
-			if k.MinVersion <= f.version && f.version <= k.MaxVersion {
-				w.common[k.ApiKey] = f
+
+	for _, api := range response.ApiKeys {
+		for _, format := range slices.Backward(responseFormats[api.ApiKey]) {
+			if api.MinVersion <= format.version && format.version <= api.MaxVersion {
+				client.formats[api.ApiKey] = format
 			}
 		}
 	}
-	return w, kerr.ErrorForCode(answer.ErrorCode)
+	return client, kerr.ErrorForCode(response.ErrorCode)
 }
 
-// supports says whether a request can be made.
-func (w *wire) supports(request kmsg.Key) bool {
-	_, ok := w.common[int16(request)]
+// supports reports whether the client and the broker have a version of the request in common.
+func (c *brokerClient) supports(key kmsg.Key) bool {
+	_, ok := c.formats[int16(key)]
 	return ok
 }
 
-func unsupported(request kmsg.Key) refusal {
-	return refusal("it supports no version of " + request.Name() + " that carbonio-check knows")
+// roundTrip sends a request and reads its response. No other request may be pending.
+func (c *brokerClient) roundTrip(request kmsg.Request, response kmsg.Response) error {
+	wait := c.send(request, response)
+	return wait()
 }
 
-// ask sends a request, and returns a function that waits for its answer. Several
-// requests may be pending: they are answered, and waited for, in their order.
-func (w *wire) ask(request kmsg.Request, answer kmsg.Response) (wait func() error) {
-	f, ok := w.common[request.Key()]
+// send writes a request and returns a function that reads its response. Several requests may be pending.
+// The broker responds in order, so the returned functions must be called in the same order.
+func (c *brokerClient) send(request kmsg.Request, response kmsg.Response) (wait func() error) {
+	format, ok := c.formats[request.Key()]
 	if !ok {
-		return func() error { return unsupported(kmsg.Key(request.Key())) }
+		return func() error { return newUnsupportedError(kmsg.Key(request.Key())) }
 	}
-	request.SetVersion(f.version)
-	answer.SetVersion(f.version)
-	w.asked++
-	number := w.asked
-	if _, err := w.conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("carbonio-check")).AppendRequest(nil, request, number)); err != nil {
-		return func() error { return plain(err) }
+	request.SetVersion(format.version)
+	response.SetVersion(format.version)
+
+	c.lastCorrelationID++
+	correlationID := c.lastCorrelationID
+	formatter := kmsg.NewRequestFormatter(kmsg.FormatterClientID("carbonio-check"))
+	if _, err := c.conn.Write(formatter.AppendRequest(nil, request, correlationID)); err != nil {
+		return func() error { return withoutAddresses(err) }
 	}
+
 	return func() error {
-		message, err := receive(w.conn, number)
+		message, err := readResponse(c.conn, correlationID)
 		if err != nil {
-			return plain(err)
+			return withoutAddresses(err)
 		}
-		return f.read(message, answer)
+		return format.decode(message, response)
 	}
 }
 
-// receive reads the answer to the request of that correlation id.
-func receive(r io.Reader, number int32) ([]byte, error) {
+// readResponse reads the next response and returns the bytes after its correlation ID, which must match.
+func readResponse(r io.Reader, correlationID int32) ([]byte, error) {
 	var size uint32
 	if err := binary.Read(r, binary.BigEndian, &size); err != nil {
 		return nil, err
 	}
-	if size < 4 || size > maxAnswer {
-		return nil, fmt.Errorf("its response claims to have %d bytes: %w", size, errStranger)
+	if size < 4 || size > maxResponseBytes {
+		return nil, fmt.Errorf("its response claims to have %d bytes: %w", size, errWrongProtocol)
 	}
+
 	message := make([]byte, size)
 	if _, err := io.ReadFull(r, message); err != nil {
 		return nil, err
 	}
-	if got := int32(binary.BigEndian.Uint32(message)); got != number {
-		return nil, fmt.Errorf("it responds to request %d instead of %d: %w", got, number, errStranger)
+	if got := int32(binary.BigEndian.Uint32(message)); got != correlationID {
+		return nil, fmt.Errorf("it responds to request %d instead of %d: %w", got, correlationID, errWrongProtocol)
 	}
 	return message[4:], nil
 }
 
-// requires finds out what a port demands that closes the connection, or responds with
-// something else: a TLS server goes on with a handshake; and a listener with SASL,
-// asked for a mechanism that there is not, lists those that it has, where another one
-// rejects the request itself (SaslServerAuthenticator, KafkaApis.handleSaslHandshakeRequest).
-func requires(ctx context.Context, network checks.Network, address string) []string {
-	ask := func(how func(net.Conn) []string) []string {
-		conn, err := network.Dial(ctx, "tcp", address)
-		if err != nil {
-			return nil
-		}
-		defer conn.Close()
-		defer context.AfterFunc(ctx, func() { conn.Close() })()
-		return how(conn)
+// withoutAddresses returns a network error without the connection's addresses, which differ from run to run.
+func withoutAddresses(err error) error {
+	if opErr, ok := errors.AsType[*net.OpError](err); ok {
+		err = opErr.Err
 	}
-	secure := ask(func(conn net.Conn) []string {
-		err := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}).HandshakeContext(ctx)         //nolint:gosec // nothing is sent over it
-		if op, ok := errors.AsType[*net.OpError](err); err == nil || ok && op.Op == "remote error" { // which is an alert
-			return []string{"TLS"}
-		}
-		return nil
-	})
-	if secure != nil {
-		return secure
-	}
-	return ask(func(conn net.Conn) []string {
-		w, err := negotiate(conn)
-		if err != nil {
-			return nil
-		}
-		request, answer := kmsg.NewPtrSASLHandshakeRequest(), kmsg.NewPtrSASLHandshakeResponse()
-		request.Mechanism = "none"
-		if err := w.ask(request, answer)(); err != nil || !errors.Is(kerr.ErrorForCode(answer.ErrorCode), kerr.UnsupportedSaslMechanism) {
-			return nil
-		}
-		return append([]string{"SASL"}, answer.SupportedMechanisms[:min(len(answer.SupportedMechanisms), mostMechanisms)]...)
-	})
-}
 
-// mostMechanisms bounds those that are named; Kafka has five.
-const mostMechanisms = 10
-
-// plain is an error without the addresses of the connection.
-func plain(err error) error {
-	if op, ok := errors.AsType[*net.OpError](err); ok {
-		err = op.Err
-	}
 	switch {
-	case errors.Is(err, net.ErrClosed): // by us, when the time was up
+	case errors.Is(err, net.ErrClosed):
+		// The probe closes the connection itself when its time is up.
 		return context.DeadlineExceeded
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF),
+		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return fmt.Errorf("it closes the connection without a response: %w", err)
 	}
 	return err
 }
 
-// read decodes an answer that fits the layout.
-func (f form) read(message []byte, answer kmsg.Response) error {
-	r := &kbin.Reader{Src: message}
-	if answer.IsFlexible() {
-		pass(r, "t") // of the header
+// decode validates message against the layout and then decodes it into response.
+func (f responseFormat) decode(message []byte, response kmsg.Response) error {
+	reader := &kbin.Reader{Src: message}
+	if response.IsFlexible() {
+		skipFields(reader, "t") // The header of a flexible response ends with tags.
 	}
-	body := r.Src
-	if pass(r, f.layout); !r.Ok() || len(r.Src) > 0 {
-		return errGarbled
+	body := reader.Src
+
+	skipFields(reader, f.layout)
+	if !reader.Ok() || len(reader.Src) > 0 {
+		return errMalformedResponse
 	}
-	return answer.ReadFrom(body)
+	return response.ReadFrom(body)
 }
 
-// pass reads through a message along a layout, and returns what of the layout
-// follows the bracket that ends it. A negative length means null.
-func pass(r *kbin.Reader, layout string) (rest string) {
+// skipFields advances the reader over the fields of layout, up to the first unmatched closing bracket.
+// It returns the layout after that bracket. A negative length in the message stands for null.
+func skipFields(reader *kbin.Reader, layout string) (rest string) {
 	for layout != "" {
-		part := layout[0]
+		field := layout[0]
 		layout = layout[1:]
-		switch part {
+
+		switch field {
 		case 's':
-			r.Span(max(int(r.Int16()), 0))
+			reader.Span(max(int(reader.Int16()), 0))
 		case 'S':
-			r.Span(max(int(r.Uvarint())-1, 0))
+			reader.Span(max(int(reader.Uvarint())-1, 0))
 		case '[':
-			layout = passArray(r, r.ArrayLen(), layout)
+			layout = skipArray(reader, reader.ArrayLen(), layout)
 		case '{':
-			layout = passArray(r, r.CompactArrayLen(), layout)
+			layout = skipArray(reader, reader.CompactArrayLen(), layout)
 		case ']', '}':
 			return layout
 		case 't':
-			for n := r.Uvarint(); n > 0 && r.Ok(); n-- {
-				r.Uvarint() // its key
-				r.Span(int(r.Uvarint()))
+			for tags := reader.Uvarint(); tags > 0 && reader.Ok(); tags-- {
+				reader.Uvarint() // Each tag has a key, then a length, then a value.
+				reader.Span(int(reader.Uvarint()))
 			}
 		default:
-			r.Span(int(part - '0'))
+			reader.Span(int(field - '0'))
 		}
 	}
 	return ""
 }
 
-// passArray passes n elements, and returns the layout that follows them.
-func passArray(r *kbin.Reader, n int32, element string) (rest string) {
-	for ; n > 0 && r.Ok(); n-- {
-		pass(r, element)
+// skipArray advances the reader over count array elements, and returns the layout that follows the array.
+func skipArray(reader *kbin.Reader, count int32, elementLayout string) (rest string) {
+	for ; count > 0 && reader.Ok(); count-- {
+		skipFields(reader, elementLayout)
 	}
-	return pass(&kbin.Reader{}, element) // which is empty
+	// A pass with an empty reader finds the end of the element's layout, even if the array has no elements.
+	return skipFields(&kbin.Reader{}, elementLayout)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// answers is what each request is answered with.
-var answers = map[int16]func() kmsg.Response{
+// newResponseByKey holds a constructor for the response to each request that the probe sends.
+var newResponseByKey = map[int16]func() kmsg.Response{
 	int16(kmsg.ApiVersions):     func() kmsg.Response { return kmsg.NewPtrApiVersionsResponse() },
 	int16(kmsg.Metadata):        func() kmsg.Response { return kmsg.NewPtrMetadataResponse() },
 	int16(kmsg.DescribeConfigs): func() kmsg.Response { return kmsg.NewPtrDescribeConfigsResponse() },
@@ -26,35 +26,36 @@ var answers = map[int16]func() kmsg.Response{
 	int16(kmsg.DescribeQuorum):  func() kmsg.Response { return kmsg.NewPtrDescribeQuorumResponse() },
 }
 
-// example is a message with something in every field.
-func example(f form, key int16) (kmsg.Response, []byte) {
-	answer := answers[key]()
-	fill(reflect.ValueOf(answer).Elem())
+// filledResponse returns a response with a value in every field, and its encoding.
+func filledResponse(f responseFormat, key int16) (kmsg.Response, []byte) {
+	answer := newResponseByKey[key]()
+	fillFields(reflect.ValueOf(answer).Elem())
 	answer.SetVersion(f.version)
 	if answer.IsFlexible() {
-		return answer, answer.AppendTo([]byte{1, 9, 2, 'h', 'i'}) // a tag in the header
+		return answer, answer.AppendTo([]byte{1, 9, 2, 'h', 'i'}) // The header has one tag.
 	}
 	return answer, answer.AppendTo(nil)
 }
 
-func fill(v reflect.Value) {
+func fillFields(v reflect.Value) {
 	if tags, ok := reflect.TypeAssert[*kmsg.Tags](v.Addr()); ok {
 		tags.Set(200, []byte("tag"))
 		return
 	}
+
 	switch v.Kind() {
 	case reflect.Struct:
 		for _, field := range v.Fields() {
-			fill(field)
+			fillFields(field)
 		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 2, 2))
 		for i := range v.Len() {
-			fill(v.Index(i))
+			fillFields(v.Index(i))
 		}
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		fill(v.Elem())
+		fillFields(v.Elem())
 	case reflect.String:
 		v.SetString("text")
 	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
@@ -62,41 +63,41 @@ func fill(v reflect.Value) {
 	}
 }
 
-// each runs a test for every form of an answer.
-func each(t *testing.T, run func(*testing.T, int16, form)) {
+// forEachFormat runs a subtest for every response format.
+func forEachFormat(t *testing.T, run func(*testing.T, int16, responseFormat)) {
 	t.Helper()
-	for key, all := range forms {
+	for key, all := range responseFormats {
 		for _, f := range all {
 			t.Run(fmt.Sprintf("%s %d", kmsg.NameForKey(key), f.version), func(t *testing.T) { run(t, key, f) })
 		}
 	}
 }
 
-// The forms are those of the protocol: what kmsg writes passes, to the byte.
-func TestForms(t *testing.T) {
-	each(t, func(t *testing.T, key int16, f form) {
-		want, message := example(f, key)
-		got := answers[key]()
+// Each layout accepts exactly the bytes that kmsg encodes, and rejects a shorter or longer message.
+func TestLayoutsMatchProtocol(t *testing.T) {
+	forEachFormat(t, func(t *testing.T, key int16, f responseFormat) {
+		want, message := filledResponse(f, key)
+		got := newResponseByKey[key]()
 		got.SetVersion(f.version)
-		require.NoError(t, f.read(message, got))
+		require.NoError(t, f.decode(message, got))
 		require.Equal(t, want.AppendTo(nil), got.AppendTo(nil))
 		for n := range message {
-			require.ErrorIs(t, f.read(message[:n], got), errGarbled)
+			require.ErrorIs(t, f.decode(message[:n], got), errMalformedResponse)
 		}
-		require.ErrorIs(t, f.read(append(message, 0), got), errGarbled)
+		require.ErrorIs(t, f.decode(append(message, 0), got), errMalformedResponse)
 
-		empty := answers[key]() // no elements, no texts
+		empty := newResponseByKey[key]() // All arrays and strings are empty.
 		empty.SetVersion(f.version)
 		message = empty.AppendTo(nil)
 		if empty.IsFlexible() {
 			message = append([]byte{0}, message...)
 		}
-		require.NoError(t, f.read(message, got))
+		require.NoError(t, f.decode(message, got))
 	})
 }
 
-// allocated is how much room something took.
-func allocated(f func()) uint64 {
+// allocatedBytes returns the number of bytes that f allocates.
+func allocatedBytes(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	f()
@@ -104,20 +105,20 @@ func allocated(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// What an answer announces takes no room, and no time, before it is there.
-func TestHollowAnswers(t *testing.T) {
-	message := bytes.Repeat([]byte{0, 0x3f, 0xf0, 0}, maxAnswer/4)        // arrays of four million
-	endless := bytes.Repeat([]byte{0xff, 0xff, 0xff, 0xff, 0x07, 1}, 100) // tags as well
-	each(t, func(t *testing.T, key int16, f form) {
-		answer := answers[key]()
+// Lengths that a response announces but does not fill cost neither memory nor time.
+func TestFalseLengthsAllocateNothing(t *testing.T) {
+	message := bytes.Repeat([]byte{0, 0x3f, 0xf0, 0}, maxResponseBytes/4) // Each array announces four million elements.
+	endless := bytes.Repeat([]byte{0xff, 0xff, 0xff, 0xff, 0x07, 1}, 100) // These bytes announce billions of tags.
+	forEachFormat(t, func(t *testing.T, key int16, f responseFormat) {
+		answer := newResponseByKey[key]()
 		answer.SetVersion(f.version)
-		require.Less(t, allocated(func() {
-			for shift := range 8 { // one of them hits each field
-				require.ErrorIs(t, f.read(message[shift:], answer), errGarbled)
+		require.Less(t, allocatedBytes(func() {
+			for shift := range 8 { // One of the offsets aligns with each length field.
+				require.ErrorIs(t, f.decode(message[shift:], answer), errMalformedResponse)
 			}
 			whole := answer.AppendTo(nil)
 			for n := range whole {
-				require.Error(t, f.read(append(whole[:n:n], endless...), answer))
+				require.Error(t, f.decode(append(whole[:n:n], endless...), answer))
 			}
 		}), uint64(1<<20))
 	})
@@ -127,9 +128,11 @@ func TestReceive(t *testing.T) {
 	message := func(size uint32, number int32, text string) *bytes.Buffer {
 		return bytes.NewBufferString(string(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, size), uint32(number))) + text)
 	}
-	got, err := receive(message(8, 7, "text and more"), 7)
+
+	got, err := readResponse(message(8, 7, "text and more"), 7)
 	require.NoError(t, err)
 	require.Equal(t, "text", string(got))
+
 	for name, c := range map[string]struct {
 		from *bytes.Buffer
 		want string
@@ -138,62 +141,64 @@ func TestReceive(t *testing.T) {
 		"short":         {message(9, 7, "text"), "unexpected EOF"},
 		"no number":     {message(3, 7, "text"), "claims to have 3 bytes"},
 		"another":       {message(8, 6, "text"), "responds to request 6 instead of 7"},
-		"too large":     {message(maxAnswer+1, 7, "text"), "claims to have 4194305 bytes"},
+		"too large":     {message(maxResponseBytes+1, 7, "text"), "claims to have 4194305 bytes"},
 		"2 GiB":         {message(1<<31-1, 7, "text"), "claims to have 2147483647 bytes"},
 		"less than nil": {message(1<<32-1, 7, "text"), "claims to have 4294967295 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			require.Less(t, allocated(func() {
-				_, err := receive(c.from, 7)
+			require.Less(t, allocatedBytes(func() {
+				_, err := readResponse(c.from, 7)
 				require.ErrorContains(t, err, c.want)
 			}), uint64(1<<20))
 		})
 	}
 }
 
-// The port of our end would make every report another.
-func TestPlain(t *testing.T) {
+// Errors must not contain the local port, which would make every report differ from the last.
+func TestWithoutAddresses(t *testing.T) {
 	err := &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: 40123}, Err: os.NewSyscallError("read", syscall.ETIMEDOUT)}
-	require.EqualError(t, plain(fmt.Errorf("wrapped: %w", err)), "read: connection timed out")
+	require.EqualError(t, withoutAddresses(fmt.Errorf("wrapped: %w", err)), "read: connection timed out")
 	for _, closed := range []syscall.Errno{syscall.EPIPE, syscall.ECONNRESET} {
-		err := plain(&net.OpError{Op: "write", Addr: &net.TCPAddr{Port: 40123}, Err: os.NewSyscallError("write", closed)})
+		err := withoutAddresses(&net.OpError{Op: "write", Addr: &net.TCPAddr{Port: 40123}, Err: os.NewSyscallError("write", closed)})
 		require.ErrorIs(t, err, closed)
 		require.ErrorContains(t, err, "it closes the connection without a response: write: ")
 	}
-	require.Equal(t, context.DeadlineExceeded, plain(&net.OpError{Op: "read", Err: net.ErrClosed}))
+	require.Equal(t, context.DeadlineExceeded, withoutAddresses(&net.OpError{Op: "read", Err: net.ErrClosed}))
 }
 
-// Whatever comes is read to its end, and no further.
+// Any message that decodes can be encoded and decoded again with the same result.
 func FuzzRead(f *testing.F) {
 	var all []struct {
-		form
+		responseFormat
 		key int16
 	}
+
 	for _, key := range []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.DescribeConfigs, kmsg.DescribeQuorum, kmsg.DescribeLogDirs, kmsg.SASLHandshake} {
-		for _, known := range forms[int16(key)] {
-			_, message := example(known, int16(key))
+		for _, known := range responseFormats[int16(key)] {
+			_, message := filledResponse(known, int16(key))
 			f.Add(len(all), message)
 			f.Add(len(all), bytes.Repeat([]byte{0xff}, 100))
 			all = append(all, struct {
-				form
+				responseFormat
 				key int16
 			}{known, int16(key)})
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, i int, message []byte) {
 		one := all[uint(i)%uint(len(all))]
-		answer := answers[one.key]()
+		answer := newResponseByKey[one.key]()
 		answer.SetVersion(one.version)
-		if one.read(message, answer) != nil {
+		if one.decode(message, answer) != nil {
 			return
 		}
-		again := answers[one.key]()
+		again := newResponseByKey[one.key]()
 		again.SetVersion(one.version)
 		written := answer.AppendTo(nil)
 		if answer.IsFlexible() {
 			written = append([]byte{0}, written...)
 		}
-		require.NoError(t, one.read(written, again))
+		require.NoError(t, one.decode(written, again))
 		require.Equal(t, answer, again)
 	})
 }

@@ -1,0 +1,160 @@
+package kafka
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// brokerParams holds the inventory's settings for one broker.
+type brokerParams struct {
+	// ID is the inventory's broker_id, or empty if the inventory has none.
+	ID string `json:"id,omitempty"`
+}
+
+// brokerData is one broker's description of itself and of its cluster.
+type brokerData struct {
+	// Contact records how the connection ended if the broker returned no metadata.
+	// All other fields except RequiredSecurity are then empty.
+	Contact peer.Contact `json:"contact,omitzero"`
+	// RequiredSecurity is ["TLS"], or "SASL" followed by the mechanisms, if the port rejects plain connections.
+	RequiredSecurity []string `json:"requires,omitempty"`
+
+	// ClusterID is empty if the broker returned no metadata.
+	ClusterID string `json:"cluster,omitempty"`
+	// ID is the broker's own ID, or -1 if that is unknown.
+	ID int32 `json:"id,omitempty"`
+	// Roles is the value of process.roles, which is set only with KRaft.
+	Roles string `json:"roles,omitempty"`
+	// LiveBrokers holds the brokers that this broker considers alive.
+	LiveBrokers []brokerEndpoint `json:"brokers,omitempty"`
+	// Controller is the controller's ID in a cluster that uses ZooKeeper. With KRaft it is the ID of a random broker
+	// (see Kafka's KRaftMetadataCache), and the real controller is the leader in Quorum.
+	Controller int32 `json:"controller,omitempty"`
+	// Topics is sorted by name.
+	Topics []topicMetadata `json:"topics,omitempty"`
+
+	// HasAuthorizer is set if authorizer.class.name is configured.
+	// An authorizer silently omits the topics that a client may not see.
+	HasAuthorizer bool `json:"authorizer,omitempty"`
+	// HiddenPartitions counts the partitions in the broker's log directories whose topics the broker did not list.
+	HiddenPartitions int `json:"hidden,omitempty"`
+	// OfflineLogDirs holds the log directories that the broker can no longer use.
+	OfflineLogDirs []string           `json:"offline,omitempty"`
+	LogDirsError   *checks.ProbeError `json:"dirs_unseen,omitempty"`
+
+	// TopicDefaults holds the broker's configuration for new topics, as the broker formats it.
+	TopicDefaults map[string]string `json:"defaults,omitempty"`
+	// ConfigError is the reason why the configuration or the broker's own ID is unknown.
+	ConfigError *checks.ProbeError `json:"config_unseen,omitempty"`
+
+	Quorum      *metadataQuorum    `json:"quorum,omitempty"`
+	QuorumError *checks.ProbeError `json:"quorum_unseen,omitempty"`
+	// ControllerUnreachable is set if the broker forwarded the quorum request to the controller and got no response.
+	ControllerUnreachable bool `json:"lost,omitempty"`
+
+	// ResolvedAddresses holds the addresses that the broker's advertised name has on the probing node.
+	ResolvedAddresses []string           `json:"resolved,omitempty"`
+	ResolveError      *checks.ProbeError `json:"unresolved,omitempty"`
+}
+
+// A brokerEndpoint is the address that the cluster advertises for a live broker.
+type brokerEndpoint struct {
+	ID   int32  `json:"id"`
+	Host string `json:"host"`
+	Port int32  `json:"port"`
+}
+
+type topicMetadata struct {
+	Name string `json:"name"`
+	// MinISR is the number of in-sync replicas that a write requires, or 0 if that is unknown.
+	MinISR     int                 `json:"min_isr,omitempty"`
+	Partitions []partitionMetadata `json:"partitions"`
+}
+
+type partitionMetadata struct {
+	ID       int32   `json:"id"`
+	Leader   int32   `json:"leader"` // Leader is -1 if the partition has no leader.
+	Replicas []int32 `json:"replicas"`
+	ISR      []int32 `json:"isr"`
+}
+
+// A metadataQuorum is the active controller's description of the KRaft quorum.
+type metadataQuorum struct {
+	Leader int32         `json:"leader"` // Leader is -1 if the quorum has no leader.
+	Epoch  int32         `json:"epoch"`
+	Voters []quorumVoter `json:"voters"`
+}
+
+// A quorumVoter is a KRaft controller, which keeps a copy of the metadata log.
+// Times are milliseconds on the leader's clock. Unknown values are -1.
+type quorumVoter struct {
+	ID             int32 `json:"id"`
+	LogEndOffset   int64 `json:"end"`
+	LastFetchMs    int64 `json:"fetched"`
+	LastCaughtUpMs int64 `json:"caught_up"`
+}
+
+func (b brokerData) usesKRaft() bool { return b.Roles != "" }
+
+// listsBroker reports whether the broker considers the broker with the given ID alive.
+func (b brokerData) listsBroker(id int32) bool {
+	return slices.ContainsFunc(b.LiveBrokers, func(endpoint brokerEndpoint) bool { return endpoint.ID == id })
+}
+
+// listsTopic reports whether the broker's metadata includes the topic.
+func (b brokerData) listsTopic(name string) bool {
+	_, found := slices.BinarySearchFunc(b.Topics, name, func(topic topicMetadata, name string) int {
+		return cmp.Compare(topic.Name, name)
+	})
+	return found
+}
+
+// advertisedEndpoint returns the broker's own entry in its list of live brokers, or nil if there is none.
+// It matches by the broker's ID if that is known, otherwise by the inventory's ID, and otherwise by host name.
+func (b brokerData) advertisedEndpoint(target checks.Target[brokerParams]) *brokerEndpoint {
+	i := slices.IndexFunc(b.LiveBrokers, func(endpoint brokerEndpoint) bool {
+		switch {
+		case b.ID >= 0:
+			return endpoint.ID == b.ID
+		case target.Ask.ID != "":
+			return strconv.Itoa(int(endpoint.ID)) == target.Ask.ID
+		}
+		return strings.EqualFold(endpoint.Host, target.Node)
+	})
+	if i < 0 {
+		return nil
+	}
+	return &b.LiveBrokers[i]
+}
+
+// hasPartitionsInTransition reports whether a replica on a live broker is still catching up,
+// or is about to become the leader of a partition that has none.
+func (b brokerData) hasPartitionsInTransition() bool {
+	for _, topic := range b.Topics {
+		for _, partition := range topic.Partitions {
+			hasLeader := partition.Leader >= 0
+			for _, id := range partition.Replicas {
+				if !b.listsBroker(id) {
+					continue
+				}
+				inSync := slices.Contains(partition.ISR, id)
+				if hasLeader && !inSync || !hasLeader && inSync {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// hasJustElectedLeader reports whether the quorum's leader is so new that a live voter has not fetched from it yet.
+func (b brokerData) hasJustElectedLeader() bool {
+	return b.Quorum != nil && slices.ContainsFunc(b.Quorum.Voters, func(voter quorumVoter) bool {
+		return voter.LogEndOffset < 0 && voter.ID != b.Quorum.Leader && b.listsBroker(voter.ID)
+	})
+}

@@ -1,0 +1,193 @@
+package kafka
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// baseServiceName is the name of the service that covers the brokers and all topics that need one in-sync replica.
+const baseServiceName = "Kafka"
+
+// serviceName returns the name of the service that stops if the partition cannot be written.
+func (p partitionState) serviceName() string {
+	switch {
+	case p.topic == transactionLogTopic:
+		return "Kafka transactions"
+	case p.minISR > 1:
+		return fmt.Sprintf("Kafka topics with %s=%d", minISRConfig, p.minISR)
+	}
+	return baseServiceName
+}
+
+// toClusters returns Kafka in the form from which failure tolerance is computed. The first cluster is Kafka itself.
+// The others are the services that require more than one in-sync replica.
+func (c clusterState) toClusters() []checks.Cluster {
+	base := c.baseCluster()
+	partitions := c.partitions
+
+	// If topics or their requirements are hidden, any broker may be essential, also for transactions.
+	if !c.listsAllTopics() || c.hasUnknownMinISR() {
+		base.Unseen = append(base.Unseen, base.Able...)
+		base.Able = nil
+		partitions = append(slices.Clip(partitions), partitionState{topic: transactionLogTopic})
+	}
+
+	services := []checks.Cluster{base}
+	for _, partition := range partitions {
+		name := partition.serviceName()
+		i := slices.IndexFunc(services, func(service checks.Cluster) bool { return service.Service == name })
+		if i < 0 {
+			dependent := base
+			dependent.Service = name
+			dependent.Needs = 1
+			dependent.Rests = []string{baseServiceName}
+			dependent.Voters = nil
+
+			i = len(services)
+			services = append(services, dependent)
+		}
+
+		service := &services[i]
+		service.Least = max(service.Least, partition.minISR)
+
+		// The ISR is recorded as reported, because Able and Unseen already show which of its brokers work.
+		isKnownSet := slices.ContainsFunc(service.Together, func(set []string) bool {
+			return slices.Equal(set, partition.reportedISR)
+		})
+		if partition.replicaNodes != nil && !isKnownSet {
+			service.Together = append(service.Together, partition.reportedISR)
+		}
+	}
+	return services
+}
+
+// baseCluster returns the cluster of Kafka itself, without the requirements of its partitions.
+func (c clusterState) baseCluster() checks.Cluster {
+	working := cluster.Poll(c.Members, c.isWorking)
+	extraNodes, workingExtraNodes := c.nodesOutsideInventory()
+	base := checks.Cluster{
+		Check:   toleranceCheck,
+		Vantage: c.Vantage,
+		Service: baseServiceName,
+		Members: append(cluster.NodeNames(c.Members), extraNodes...),
+		Able:    append(cluster.NodeNames(working.Yes), workingExtraNodes...),
+		Unseen:  cluster.NodeNames(working.Unseen),
+		Needs:   1,
+		Least:   1,
+	}
+
+	voters := c.voterNodes()
+	if c.mode == modeKRaft {
+		base.Needs = cmp.Or(len(voters), len(c.Members))/2 + 1
+	} else {
+		base.Rests = []string{"ZooKeeper"}
+	}
+	// An empty Voters field means that every member votes.
+	if len(voters) > 0 && len(voters) != len(base.Members) {
+		base.Voters = voters
+	}
+
+	controllers, _ := collectReports(c.responding, c.reportedController)
+	if len(controllers) == 1 && controllers[0] != noController {
+		base.Leader = controllers[0]
+	}
+	return base
+}
+
+// nodesOutsideInventory returns the brokers and voters that the cluster has but the inventory lacks,
+// and the subset of them that works.
+func (c clusterState) nodesOutsideInventory() (nodes, working []string) {
+	voters := c.voterNodes()
+
+	// A listed broker works, except that a voter must also keep up with the quorum's leader.
+	isWorking := map[string]bool{}
+	for _, broker := range c.responding {
+		for _, endpoint := range broker.LiveBrokers {
+			node := c.nodeName(endpoint.ID)
+			isWorking[node] = !slices.Contains(voters, node)
+		}
+	}
+	if c.quorum != nil {
+		for _, voter := range c.quorum.Voters {
+			isWorking[c.nodeName(voter.ID)] = c.quorum.Leader >= 0 && c.quorum.isKeepingUp(voter)
+		}
+	}
+
+	nodes = cluster.Difference(slices.Sorted(maps.Keys(isWorking)), cluster.NodeNames(c.Members))
+	return nodes, xslices.Filter(nodes, func(node string) bool { return isWorking[node] })
+}
+
+// judgeTolerance checks that Kafka can lose at least one more broker. services is the result of toClusters.
+func (c clusterState) judgeTolerance(services []checks.Cluster) checks.Finding {
+	if !c.hasInventory() {
+		return c.unknownWithoutInventory(toleranceCheck)
+	}
+
+	summary := checks.JoinTexts(xslices.Map(services, func(service checks.Cluster) checks.Text {
+		return checks.Textf("%s %s", service.Service, describeTolerance(service))
+	}), "; ")
+	survivesOneLoss := cluster.Survives(services[0], 1)
+	unchecked := cluster.Poll(c.Members, c.isAlive).Unseen
+
+	switch {
+	case survivesOneLoss == cluster.Yes:
+		return toleranceCheck.Pass(c, clusterTarget, "%s", summary)
+	case survivesOneLoss == cluster.No && len(c.Members) > 1:
+		return c.reportNoTolerance(services[0], summary)
+	case len(unchecked) > 0:
+		finding := toleranceCheck.Unknown(c, clusterTarget, "not every broker could be checked")
+		return cluster.CausedByMembers(finding, brokersCheck, unchecked)
+	case survivesOneLoss == cluster.No:
+		return toleranceCheck.Skip(c, clusterTarget, "there is only one broker: none can be lost")
+	case c.hasUnknownMinISR():
+		return toleranceCheck.Unknown(c, clusterTarget, "could not check how many in-sync copies each topic requires")
+	case c.mode == modeKRaft && c.quorum == nil:
+		return toleranceCheck.Unknown(c, clusterTarget, "could not check the quorum").
+			CausedBy(quorumCheck.Ref(clusterTarget))
+	}
+	return c.unknownWithHiddenTopics(toleranceCheck)
+}
+
+// reportNoTolerance returns the failure for a Kafka cluster that has stopped or cannot lose another broker.
+func (c clusterState) reportNoTolerance(base checks.Cluster, summary checks.Text) checks.Finding {
+	const command = "systemctl status carbonio-kafka.service   # restart no broker before all are back"
+	finding := toleranceCheck.Fail(c, clusterTarget, "Kafka %s", describeTolerance(base)).
+		Got("%s", summary).
+		Want("able to lose one more broker").
+		WithRemedy(cluster.RunOnEach(c.lost, command).Repeatable())
+
+	if _, bestCase := cluster.FailureTolerance(base); bestCase < 0 {
+		finding = c.asOutageIfCertain(finding)
+	}
+
+	return cluster.CausedByMembers(finding, brokersCheck, c.lost).CausedBy(
+		controllerCheck.Ref(clusterTarget),
+		quorumCheck.Ref(clusterTarget),
+		partitionsCheck.Ref(clusterTarget),
+		replicationCheck.Ref(clusterTarget),
+	)
+}
+
+// describeTolerance returns how many more brokers a service can lose, as a phrase that follows the service's name.
+func describeTolerance(service checks.Cluster) checks.Text {
+	worstCase, bestCase := cluster.FailureTolerance(service)
+	survivesOneLoss := cluster.Survives(service, 1)
+
+	switch {
+	case bestCase < 0:
+		return checks.Textf("stopped working, at least in part")
+	case survivesOneLoss == cluster.No:
+		return checks.Textf("will stop, at least in part, if one more broker is lost")
+	case survivesOneLoss == cluster.Unknown:
+		return checks.Textf("may stop if one more broker is lost: not all of it could be checked")
+	case worstCase == 1:
+		return checks.Textf("can lose any one more broker")
+	}
+	return checks.Textf("can lose any %d more brokers", worstCase)
+}

@@ -1,0 +1,327 @@
+package kafka
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A Kafka cluster elects its controller in one of these modes.
+const (
+	modeKRaft     = "KRaft"
+	modeZooKeeper = "ZooKeeper"
+)
+
+// noController stands in for the controller's node name when a broker reports that there is no controller.
+const noController = "nobody"
+
+type brokerResult = checks.ProbeResult[brokerParams, brokerData]
+
+// A brokerState is a Kafka broker of the platform, together with the data that the probe collected from it.
+type brokerState struct {
+	brokerResult
+	brokerData
+}
+
+func newBrokerState(result brokerResult) brokerState {
+	data, _ := result.Data()
+	return brokerState{result, data}
+}
+
+// Node returns the name of the node that the broker runs on.
+func (b brokerState) Node() string { return b.Target.Node }
+
+// hasResponded reports whether the broker returned its metadata.
+func (b brokerState) hasResponded() bool { return b.ClusterID != "" }
+
+// isDown reports whether the probe's connection failed or gave no usable response.
+// A broker whose probe could not run is not down, and has not responded either.
+func (b brokerState) isDown() bool { return b.Contact != peer.Contact{} }
+
+func (b brokerState) isFullyObserved() bool { return b.Proof().IsComplete() }
+
+// electionMode returns modeKRaft or modeZooKeeper, or "" if the broker's configuration is unknown.
+func (b brokerState) electionMode() string {
+	switch {
+	case b.usesKRaft():
+		return modeKRaft
+	case b.ID < 0:
+		return ""
+	}
+	return modeZooKeeper
+}
+
+// A clusterState is the Kafka cluster as observed from one node.
+type clusterState struct {
+	cluster.View[brokerState]
+	scope checks.Scope
+
+	// responding holds the brokers that responded with the most common cluster ID.
+	responding []brokerState
+	// foreign holds the brokers that responded with any other cluster ID.
+	foreign []brokerState
+	// lost holds the brokers that do not work, as far as this node can tell.
+	lost []brokerState
+
+	// mode is modeKRaft or modeZooKeeper, or empty if the mode is unknown.
+	mode string
+	// quorum is the reported KRaft quorum with the highest epoch, or nil if no broker reported one.
+	quorum *metadataQuorum
+	// controllerUnreachable is set if at least one broker got no response from the KRaft controllers.
+	controllerUnreachable bool
+
+	nodeByID map[int32]string
+	// partitions holds every partition that a broker listed, sorted by topic and number.
+	partitions []partitionState
+}
+
+// buildClusterStates returns one state for each node that ran the probe.
+func buildClusterStates(scope checks.Scope, observations checks.Observations) []clusterState {
+	views := cluster.ViewsByVantage(observations, brokerProbe, newBrokerState)
+	return xslices.Map(views, func(view cluster.View[brokerState]) clusterState { return newClusterState(scope, view) })
+}
+
+func newClusterState(scope checks.Scope, view cluster.View[brokerState]) clusterState {
+	c := clusterState{View: view, scope: scope}
+	c.responding, c.foreign = splitByClusterID(view.Members)
+
+	for _, broker := range c.responding {
+		c.mode = cmp.Or(c.mode, broker.electionMode())
+		c.controllerUnreachable = c.controllerUnreachable || broker.ControllerUnreachable
+		if broker.Quorum != nil && (c.quorum == nil || broker.Quorum.Epoch > c.quorum.Epoch) {
+			c.quorum = broker.Quorum
+		}
+	}
+	// If no broker reports its mode, the Carbonio release decides.
+	if c.mode == "" && !scope.Release.Before(platform.R25_9) {
+		c.mode = modeKRaft
+	}
+
+	// Each of the following fields is computed from the ones before it.
+	c.nodeByID = c.mapIDsToNodes()
+	c.lost = xslices.Filter(c.Members, func(broker brokerState) bool {
+		return c.isAlive(broker) == cluster.No || broker.isDown() && c.quorum == nil
+	})
+	c.partitions = c.collectPartitions()
+	return c
+}
+
+// splitByClusterID returns the responding brokers with the most common cluster ID, and those with any other.
+// If two IDs are equally common, the first broker's ID wins.
+func splitByClusterID(brokers []brokerState) (majority, foreign []brokerState) {
+	responding := xslices.Filter(brokers, brokerState.hasResponded)
+	for _, broker := range responding {
+		peers := xslices.Filter(responding, func(other brokerState) bool { return other.ClusterID == broker.ClusterID })
+		if len(peers) > len(majority) {
+			majority = peers
+		}
+	}
+
+	foreign = xslices.Filter(responding, func(b brokerState) bool { return b.ClusterID != majority[0].ClusterID })
+	return majority, foreign
+}
+
+// mapIDsToNodes returns the node name for each broker ID. A broker's own report of its ID takes precedence over the
+// inventory, and the inventory over the host name that the cluster advertises.
+func (c clusterState) mapIDsToNodes() map[int32]string {
+	nodeByID := map[int32]string{}
+	claims := map[int32]int{}
+	for _, broker := range c.responding {
+		claims[broker.ID]++
+		for _, endpoint := range broker.LiveBrokers {
+			nodeByID[endpoint.ID] = endpoint.Host
+		}
+	}
+
+	for _, broker := range c.Members {
+		reportsID := broker.hasResponded() && broker.ID >= 0 && !c.isForeign(broker)
+		if id, err := strconv.ParseInt(broker.Target.Ask.ID, 10, 32); err == nil && !reportsID {
+			nodeByID[int32(id)] = broker.Node()
+		}
+	}
+
+	// If two brokers claim one ID, the ID stays with the broker that the cluster advertises.
+	for _, broker := range c.responding {
+		if claims[broker.ID] == 1 {
+			nodeByID[broker.ID] = broker.Node()
+		}
+	}
+	return nodeByID
+}
+
+// nodeName returns the node of a broker ID, or "broker 7" if the node is unknown.
+func (c clusterState) nodeName(id int32) string {
+	return cmp.Or(c.nodeByID[id], fmt.Sprintf("broker %d", id))
+}
+
+// sortedNodeNames returns the nodes of the broker IDs. The result is never nil.
+func (c clusterState) sortedNodeNames(ids []int32) []string {
+	names := make([]string, len(ids))
+	for i, id := range ids {
+		names[i] = c.nodeName(id)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// Proof returns the provenance of findings about the whole cluster. The responding brokers are enough for a verdict,
+// so it prefers those that were fully observed, then any that responded, and then all brokers.
+func (c clusterState) Proof() checks.Provenance {
+	if complete := xslices.Filter(c.responding, brokerState.isFullyObserved); len(complete) > 0 {
+		return checks.Combine(complete...)
+	}
+	if len(c.responding) > 0 {
+		return checks.Combine(c.responding...)
+	}
+	return checks.Combine(c.Members...)
+}
+
+func (c clusterState) hasInventory() bool { return c.scope.Topology.Inventory != nil }
+
+// isForeign reports whether the broker belongs to a different cluster than most brokers do.
+func (c clusterState) isForeign(broker brokerState) bool {
+	return slices.Contains(cluster.NodeNames(c.foreign), broker.Node())
+}
+
+// isAlive reports whether the broker responds and the other brokers list it as alive.
+//
+// A broker that is unreachable from this node may still work. It counts as dead only if the controllers respond
+// and the other brokers do not list it.
+func (c clusterState) isAlive(broker brokerState) cluster.Tristate {
+	// A broker that requires TLS or a login may work for clients that provide them.
+	if len(broker.RequiredSecurity) > 0 {
+		return cluster.Unknown
+	}
+
+	others := xslices.Filter(c.responding, func(other brokerState) bool { return other.Node() != broker.Node() })
+	isThisBroker := func(endpoint brokerEndpoint) bool {
+		return broker.hasResponded() && endpoint.ID == broker.ID ||
+			broker.isDown() && c.nodeName(endpoint.ID) == broker.Node()
+	}
+	listedByOthers := slices.ContainsFunc(others, func(other brokerState) bool {
+		return slices.ContainsFunc(other.LiveBrokers, isThisBroker)
+	})
+
+	knownDown := broker.isDown() && (broker.Contact.ReachedHost() || c.quorum != nil && !listedByOthers)
+	if knownDown || c.isForeign(broker) {
+		return cluster.No
+	}
+	if !broker.hasResponded() || broker.ID < 0 || !broker.isFullyObserved() {
+		return cluster.Unknown
+	}
+
+	sharesID := slices.ContainsFunc(others, func(other brokerState) bool { return other.ID == broker.ID })
+	if sharesID && c.nodeName(broker.ID) != broker.Node() {
+		return cluster.Unknown
+	}
+	return cluster.FromBool(listedByOthers || len(others) == 0)
+}
+
+// isWorking reports whether the broker is alive and, if it is a KRaft voter, keeps up with the quorum's leader.
+func (c clusterState) isWorking(broker brokerState) cluster.Tristate {
+	alive := c.isAlive(broker)
+	if alive == cluster.No || c.mode != modeKRaft {
+		return alive
+	}
+
+	if c.quorum == nil && !c.controllerUnreachable || c.isElecting() {
+		return cluster.Unknown
+	}
+	if c.quorum == nil || c.quorum.Leader < 0 {
+		return cluster.No
+	}
+
+	keepsUp := slices.ContainsFunc(c.quorum.Voters, func(voter quorumVoter) bool {
+		return c.nodeName(voter.ID) == broker.Node() && c.quorum.isKeepingUp(voter)
+	})
+	if slices.Contains(c.voterNodes(), broker.Node()) && !keepsUp {
+		return cluster.No
+	}
+	return alive
+}
+
+// isElecting reports whether no controller responds although a majority may be available. After one controller is
+// lost, the brokers either elect another, or keep querying the lost one. That lasts most of a minute if it hangs.
+func (c clusterState) isElecting() bool {
+	hasMajority := 2*len(c.responding) > len(c.Members)
+	return c.quorum == nil && c.controllerUnreachable && hasMajority && len(c.lost) > 0
+}
+
+// voterNodes returns the sorted nodes of the KRaft voters. The result is empty if the quorum is unknown.
+func (c clusterState) voterNodes() []string {
+	var ids []int32
+	if c.quorum != nil {
+		ids = xslices.Map(c.quorum.Voters, func(voter quorumVoter) int32 { return voter.ID })
+	}
+	return c.sortedNodeNames(ids)
+}
+
+// reportedController returns the node that the broker reports as the controller.
+// It returns noController if the broker reports that there is none, and "" if the broker's opinion is unknown.
+func (c clusterState) reportedController(broker brokerState) string {
+	if !broker.hasResponded() || broker.electionMode() == "" {
+		return ""
+	}
+
+	id := broker.Controller
+	if broker.usesKRaft() {
+		if broker.Quorum == nil {
+			return ""
+		}
+		id = broker.Quorum.Leader
+	}
+
+	if id < 0 {
+		return noController
+	}
+	return c.nodeName(id)
+}
+
+// hasStaleMetadata reports whether the brokers have no controller, and so repeat the last state that they received.
+func (c clusterState) hasStaleMetadata() bool {
+	controllers, _ := collectReports(c.responding, c.reportedController)
+	return c.quorum == nil && c.controllerUnreachable || slices.Equal(controllers, []string{noController})
+}
+
+// listsAllTopics reports whether the topic list is known to be complete.
+//
+// A broker that has an authorizer, or denies access to its configuration or quorum, may silently omit topics. The list
+// is complete if one broker does neither, or if no broker stores a partition that it does not list.
+func (c clusterState) listsAllTopics() bool {
+	isDenied := func(err *checks.ProbeError) bool { return err != nil && err.Code == checks.CodePermissionDenied }
+	accessible := xslices.Filter(c.responding, func(b brokerState) bool {
+		return !isDenied(b.ConfigError) && !isDenied(b.QuorumError)
+	})
+	if slices.ContainsFunc(accessible, func(b brokerState) bool { return !b.HasAuthorizer }) {
+		return true
+	}
+
+	hidingNothing := xslices.Filter(accessible, func(b brokerState) bool {
+		return b.LogDirsError == nil && b.HiddenPartitions == 0
+	})
+	return len(hidingNothing) == len(c.Members)
+}
+
+// collectReports returns the distinct values that report yields for the brokers, sorted, and a line "node: value" for
+// each broker. Brokers with an empty value are left out.
+func collectReports(brokers []brokerState, report func(brokerState) string) (values, lines []string) {
+	for _, broker := range brokers {
+		if value := report(broker); value != "" {
+			values = append(values, value)
+			lines = append(lines, broker.Node()+": "+value)
+		}
+	}
+	return xslices.SortedUnique(values), lines
+}
+
+// brokersOnNodes returns the brokers that run on one of the nodes.
+func brokersOnNodes(brokers []brokerState, nodes []string) []brokerState {
+	return xslices.Filter(brokers, func(broker brokerState) bool { return slices.Contains(nodes, broker.Node()) })
+}
