@@ -1,10 +1,6 @@
 package fleet
 
 import (
-	"bufio"
-	"cmp"
-	"encoding/json"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,133 +11,163 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// An Outcome is what became of the hosts that took part. One that failed after it had said what
-// it saw has both a file and a failure.
+// An Outcome holds the result of a play for each host that took part.
+// A host that failed after it had sent its results has both a file and a failure.
 type Outcome struct {
-	Files  map[string]string  // by host: the file with what it saw; beside it may be one with [Heard] or [Alone]
-	Failed map[string]Failure // by host
-	Left   []string           // the hosts on which the folder of the run may have stayed
+	// Files maps each host to the path of its result file. Beside that file there may be others, whose names end
+	// in [ListenerFileSuffix] or [SoloBenchmarkFileSuffix].
+	Files map[string]string
+	// Failed maps each host that did not finish to the reason.
+	Failed map[string]Failure
+	// Left names the hosts on which the run's directory may still exist.
+	Left []string
 }
 
-// A Failure is why a host did not come to its end.
+// A Failure describes why a host did not finish the playbook.
 type Failure struct {
-	Task   string
-	Why    string        // in Ansible's words
-	Silent time.Duration // for how long it did not answer, where that is why
+	// Task is the name of the Ansible task that failed.
+	Task string
+	// Why is Ansible's error message, on one line.
+	Why string
+	// Silent is how long the host did not respond. It is zero unless the failure is a timeout.
+	Silent time.Duration
 }
 
-// The tasks that make the folder of a run on a host, and that remove it.
+// These task names must match those in the collection's playbooks.
 const (
-	first = "Find the program, and a place for this run"
-	last  = "Leave nothing behind"
+	// prepareTaskName is the task that creates the run's directory on a host.
+	prepareTaskName = "Find the program, and a place for this run"
+	// cleanupTaskName is the last task, which removes the run's directory from a host.
+	cleanupTaskName = "Leave nothing behind"
 )
 
-// An event is a line of the callback carbonio.check.progress.
-type event struct {
-	Host  string `json:"host"`
-	Task  string `json:"task"`
-	State string `json:"state"` // "" at its beginning; "ok", "skipped", "failed" or "unreachable"
-	Why   string `json:"why"`
-	// Typed are the answers to Ansible's questions for passwords, in a line without a host.
-	Typed []string `json:"typed"`
+// taskTimeoutPattern matches Ansible's message for a task that timed out, both before ansible-core 2.19 and since.
+var taskTimeoutPattern = regexp.MustCompile(`failed to execute in the expected time frame|Timed out after \d+ second`)
+
+// A taskEvent is one line of output of the Ansible callback plugin carbonio.check.progress.
+type taskEvent struct {
+	Host string `json:"host"`
+	Task string `json:"task"`
+	// State is empty when the task starts, and "ok", "skipped", "failed" or "unreachable" when it ends.
+	State   string `json:"state"`
+	Message string `json:"why"`
+	// TypedPasswords holds the passwords that the user typed at Ansible's prompts. They come in an event without a host.
+	TypedPasswords []string `json:"typed"`
 }
 
-func (e event) failed() bool { return e.State == "failed" || e.State == "unreachable" }
+func (e taskEvent) isFailure() bool { return e.State == "failed" || e.State == "unreachable" }
 
-// follow reads the events up to the last, and returns what else was said.
-func follow(said io.Reader, note func(event)) string {
-	others, lines := &tail{}, bufio.NewReader(said)
-	for {
-		line, err := lines.ReadBytes('\n')
-		if e := (event{}); json.Unmarshal(line, &e) == nil {
-			note(e)
-		} else {
-			_, _ = others.Write(line)
-		}
-		if err != nil {
-			return others.String()
-		}
-	}
+// A hostState is the progress of one host through the playbook.
+type hostState struct {
+	// runningTask is the name of the task that has started and not ended. It is empty between tasks.
+	runningTask string
+	taskStarted time.Time
+
+	// firstFailure is the host's first failure. Later failures are consequences of it.
+	firstFailure       Failure
+	failedTaskDuration time.Duration
+
+	// mayHaveRunDir is set while the run's directory may exist on the host.
+	mayHaveRunDir bool
+	// hasRunCleanup is set once the cleanup task has ended, whether or not it succeeded.
+	hasRunCleanup bool
 }
 
-// A host is how far one has come.
-type host struct {
-	task    string // that is under way
-	since   time.Time
-	failure Failure       // the first
-	took    time.Duration // the task that failed
-	folder  bool          // of the run may be there
-	left    bool          // the last task has ended, well or not
-}
+// apply updates the host's state with one of its events.
+func (h *hostState) apply(event taskEvent) {
+	h.runningTask = ""
 
-// timedOut is what Ansible says of a task that its timeout ended, before ansible-core 2.19 and since.
-var timedOut = regexp.MustCompile(`failed to execute in the expected time frame|Timed out after \d+ second`)
-
-func (h *host) note(e event) {
-	h.task = ""
 	switch {
-	case e.State == "":
-		h.task, h.since = e.Task, time.Now()
-		h.folder = h.folder || e.Task == first
-	case e.Task == last && e.State != "skipped":
-		h.folder, h.left = e.failed(), true
-	case e.failed():
-		h.folder = h.folder && e.Task != first
-		h.fail(e.Task, terminal.Line(e.Why), timedOut.MatchString(e.Why))
-	}
-}
-
-// fail notes a failure. That of a task with no_log has no reason, until the next task gives it.
-func (h *host) fail(task, why string, silent bool) {
-	if h.failure.Task == "" {
-		h.failure.Task, h.took = task, max(time.Since(h.since).Round(time.Second), time.Second)
-	}
-	if h.failure.Why == "" && silent {
-		h.failure.Silent = h.took
-	}
-	h.failure.Why = cmp.Or(h.failure.Why, why)
-}
-
-func (h *host) ended() bool { return h.left || h.failure.Task != "" }
-
-// hosts are those that take part, by name.
-type hosts map[string]*host
-
-// note notes an event of a host.
-func (all hosts) note(e event, watcher Watcher) {
-	if all[e.Host] == nil {
-		all[e.Host] = &host{}
-		watcher.Began(e.Host)
-	}
-	h := all[e.Host]
-	before := h.ended()
-	if h.note(e); h.ended() && !before {
-		watcher.Ended(e.Host)
-	}
-}
-
-// those are the names of the hosts of which something is true.
-func (all hosts) those(is func(*host) bool) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !is(all[name]) })
-}
-
-// outcome is what became of them when ansible-playbook has ended, which wrote their files to a folder.
-func (all hosts) outcome(results string) Outcome {
-	out := Outcome{Files: map[string]string{}, Failed: map[string]Failure{}}
-	for name, h := range all {
-		file := filepath.Join(results, filepath.Base(name))
-		if _, err := os.Stat(file); err == nil {
-			out.Files[name] = file
+	case event.State == "":
+		h.runningTask = event.Task
+		h.taskStarted = time.Now()
+		if event.Task == prepareTaskName {
+			h.mayHaveRunDir = true
 		}
+
+	case event.Task == cleanupTaskName && event.State != "skipped":
+		h.mayHaveRunDir = event.isFailure()
+		h.hasRunCleanup = true
+
+	case event.isFailure():
+		if event.Task == prepareTaskName {
+			h.mayHaveRunDir = false
+		}
+		h.recordFailure(event.Task, terminal.Line(event.Message), taskTimeoutPattern.MatchString(event.Message))
+	}
+}
+
+// recordFailure keeps the first failed task and the first message. They may come from different events,
+// because a task with no_log fails without a message, and the next task supplies it.
+func (h *hostState) recordFailure(task, message string, isTimeout bool) {
+	if !h.hasFailed() {
+		h.firstFailure.Task = task
+		h.failedTaskDuration = max(time.Since(h.taskStarted).Round(time.Second), time.Second)
+	}
+
+	if h.firstFailure.Why == "" {
+		h.firstFailure.Why = message
+		if isTimeout {
+			h.firstFailure.Silent = h.failedTaskDuration
+		}
+	}
+}
+
+func (h *hostState) hasFailed() bool { return h.firstFailure.Task != "" }
+
+func (h *hostState) hasEnded() bool { return h.hasRunCleanup || h.hasFailed() }
+
+// A hostTracker holds the state of each host that has started a task, by name.
+type hostTracker map[string]*hostState
+
+// recordEvent updates the state of the event's host, and notifies watcher when that host begins or ends.
+func (t hostTracker) recordEvent(event taskEvent, watcher Watcher) {
+	host := t[event.Host]
+	if host == nil {
+		host = &hostState{}
+		t[event.Host] = host
+		watcher.Began(event.Host)
+	}
+
+	hadEnded := host.hasEnded()
+	host.apply(event)
+	if host.hasEnded() && !hadEnded {
+		watcher.Ended(event.Host)
+	}
+}
+
+// namesWhere returns the sorted names of the hosts for which matches returns true.
+func (t hostTracker) namesWhere(matches func(*hostState) bool) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t)), func(name string) bool { return !matches(t[name]) })
+}
+
+// namesWithRunDir returns the sorted names of the hosts on which the run's directory may exist.
+func (t hostTracker) namesWithRunDir() []string {
+	return t.namesWhere(func(host *hostState) bool { return host.mayHaveRunDir })
+}
+
+// outcome returns the hosts' files and failures after ansible-playbook has exited.
+// resultsDir is the directory to which the playbook wrote the files.
+func (t hostTracker) outcome(resultsDir string) Outcome {
+	outcome := Outcome{Files: map[string]string{}, Failed: map[string]Failure{}}
+
+	for name, host := range t {
+		path := filepath.Join(resultsDir, filepath.Base(name))
+		_, err := os.Stat(path)
+		hasFile := err == nil
+		if hasFile {
+			outcome.Files[name] = path
+		}
+
 		switch {
-		case h.task != "" && h.task != last:
-			h.fail(h.task, "it had not answered when the run ended", true)
-		case out.Files[name] == "" || h.failure.Task != "":
-			h.fail("", "the run ended before it was done", false)
+		case host.runningTask != "" && host.runningTask != cleanupTaskName:
+			host.recordFailure(host.runningTask, "it had not answered when the run ended", true)
+		case !hasFile || host.hasFailed():
+			host.recordFailure("", "the run ended before it was done", false)
 		default:
 			continue
 		}
-		out.Failed[name] = h.failure
+		outcome.Failed[name] = host.firstFailure
 	}
-	return out
+	return outcome
 }

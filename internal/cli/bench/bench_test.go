@@ -52,7 +52,7 @@ func TestShares(t *testing.T) {
 		if claimedName == "" {
 			text = []byte("Hello!")
 		}
-		for _, name := range []string{"", fleet.Alone} {
+		for _, name := range []string{"", fleet.SoloBenchmarkFileSuffix} {
 			require.NoError(t, os.WriteFile(outcome.Files[host]+name, text, 0o600))
 		}
 	}

@@ -113,7 +113,7 @@ func newBenchmarkPlay(opts FleetOptions, request *fleetproto.Request, workload s
 	mailstores := request.Inventory.Topology().With(platform.Mailstore)
 
 	return fleet.Play{
-		Playbook:  fleet.Bench,
+		Playbook:  fleet.PlaybookBenchmark,
 		Inventory: opts.InventoryPaths,
 		Hosts:     xslices.Map(mailstores, func(node platform.Node) string { return node.Name }),
 		Program:   request.Program.Path,
@@ -163,7 +163,7 @@ func readNodeResults(outcome fleet.Outcome, cleanCommand string) []s3bench.Share
 			continue
 		}
 
-		alone, aloneErr := readNodeResult(host, path+fleet.Alone, cleanCommand)
+		alone, aloneErr := readNodeResult(host, path+fleet.SoloBenchmarkFileSuffix, cleanCommand)
 		together, togetherErr := readNodeResult(host, path, cleanCommand)
 
 		share := s3bench.Share{Node: host, Alone: alone, Together: together}

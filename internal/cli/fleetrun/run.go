@@ -133,7 +133,7 @@ func newObservePlay(opts Options, request *fleetproto.Request, selection runner.
 	}
 
 	return fleet.Play{
-		Playbook:  fleet.Look,
+		Playbook:  fleet.PlaybookObserve,
 		Inventory: opts.Probes.InventoryPaths,
 		Program:   request.Program.Path,
 		ID:        request.RunID,

@@ -131,7 +131,7 @@ func attachListenerResults(nodes []runner.Node) []runner.Node {
 	listenersByFile := map[string]runner.Node{}
 
 	for _, node := range nodes {
-		mainFile, hasSuffix := strings.CutSuffix(node.File, fleet.Heard)
+		mainFile, hasSuffix := strings.CutSuffix(node.File, fleet.ListenerFileSuffix)
 		isMainNode := func(other runner.Node) bool {
 			return other.File == mainFile && other.Run.ID == node.Run.ID && other.Name() == node.Name()
 		}

@@ -1,0 +1,130 @@
+package fleet
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"carbonio-check/report/terminal"
+)
+
+const (
+	// interruptGrace is the time that ansible-playbook gets to exit after SIGINT, before it is killed.
+	interruptGrace = 5 * time.Second
+	// maxTailBytes is how much of the end of Ansible's output is kept for an error message.
+	maxTailBytes = 2000
+)
+
+// preparePlaybook writes the playbook's entry file and variables to dir, and returns the command that runs it.
+func (p Play) preparePlaybook(ctx context.Context, dir, playbook string) (*exec.Cmd, error) {
+	program, err := exec.LookPath("ansible-playbook")
+	if err != nil {
+		return nil, ErrNoAnsible
+	}
+
+	playbookPath := filepath.Join(dir, playbook+".yml")
+	args := []string{
+		playbookPath,
+		"--extra-vars", "@" + filepath.Join(dir, variablesFileName),
+		"--forks", strconv.Itoa(p.Nodes),
+	}
+	for _, inventory := range p.Inventory {
+		args = append(args, "--inventory", inventory)
+	}
+
+	cmd := exec.CommandContext(ctx, program, append(args, p.Ansible...)...)
+	cmd.Env = append(os.Environ(),
+		p.environmentMarker(),
+		"ANSIBLE_STDOUT_CALLBACK=carbonio.check.progress",
+		"ANSIBLE_NOCOLOR=1",
+		"ANSIBLE_RETRY_FILES_ENABLED=0",
+		"ANSIBLE_KEEP_REMOTE_FILES=0",
+		"PYTHONDONTWRITEBYTECODE=1",
+	)
+	cmd.Stdin = os.Stdin // With --ask-pass, Ansible prompts for a password.
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
+	cmd.WaitDelay = interruptGrace
+
+	entry := []byte("- import_playbook: carbonio.check." + playbook + "\n")
+	return cmd, errors.Join(p.writeVariables(dir), os.WriteFile(playbookPath, entry, 0o600))
+}
+
+// runPlaybook runs ansible-playbook until it exits, and passes each of its events to handleEvent.
+func runPlaybook(cmd *exec.Cmd, handleEvent func(taskEvent)) error {
+	stdoutReader, stdoutWriter := io.Pipe()
+	stderr := &tailBuffer{}
+	cmd.Stdout = stdoutWriter
+	cmd.Stderr = stderr
+
+	exited := make(chan error, 1)
+	go func() {
+		exited <- cmd.Run()
+		stdoutWriter.Close()
+	}()
+
+	otherOutput := readEvents(stdoutReader, handleEvent)
+	if err := <-exited; err != nil {
+		return fmt.Errorf("ansible-playbook: %w: %s", err, findErrorLine(otherOutput+stderr.String()))
+	}
+	return nil
+}
+
+// readEvents passes each event in Ansible's standard output to handleEvent, until the output ends.
+// It returns the last of the lines that are not events.
+func readEvents(stdout io.Reader, handleEvent func(taskEvent)) string {
+	otherOutput := &tailBuffer{}
+	reader := bufio.NewReader(stdout)
+
+	for {
+		line, readErr := reader.ReadBytes('\n')
+
+		var event taskEvent
+		if json.Unmarshal(line, &event) == nil {
+			handleEvent(event)
+		} else {
+			_, _ = otherOutput.Write(line)
+		}
+
+		if readErr != nil {
+			return otherOutput.String()
+		}
+	}
+}
+
+// findErrorLine returns the line of Ansible's output that states the error, or else the last non-empty line.
+// The other lines hold warnings and the usage text.
+func findErrorLine(output string) string {
+	lastLine := ""
+	for line := range strings.Lines(output) {
+		line = terminal.Line(strings.TrimSpace(line))
+		if strings.Contains(line, "ERROR") || strings.Contains(line, " error: ") {
+			return line
+		}
+		if line != "" {
+			lastLine = line
+		}
+	}
+	return lastLine
+}
+
+// A tailBuffer keeps the last maxTailBytes that are written to it.
+type tailBuffer struct{ bytes.Buffer }
+
+func (t *tailBuffer) Write(b []byte) (int, error) {
+	n, err := t.Buffer.Write(b)
+	if excess := t.Len() - maxTailBytes; excess > 0 {
+		t.Next(excess)
+	}
+	return n, err
+}

@@ -1,0 +1,66 @@
+package fleet
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// cleanupTimeout limits the playbook that removes the run's directory from the nodes.
+const cleanupTimeout = 30 * time.Second
+
+// cleanUpHosts removes the run's directory from the hosts that did not reach their last task.
+// It runs even if ctx is cancelled.
+func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, passwords []string, watcher Watcher) {
+	p.Hosts = hosts.namesWhere(func(host *hostState) bool { return host.mayHaveRunDir && !host.hasRunCleanup })
+	if len(p.Hosts) == 0 {
+		return
+	}
+	watcher.Cleaning()
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	cmd, err := p.preparePlaybook(ctx, dir, "clean")
+	if err != nil {
+		return
+	}
+
+	// The user is not asked for passwords again. In a new session Ansible has no terminal and reads them from
+	// standard input, so they pass through pipes and never through a file.
+	cmd.Stdin = strings.NewReader(strings.Join(passwords, "\n") + "\n")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+
+	// The error is not needed, because Outcome.Left names each host that could not be cleaned up.
+	_ = runPlaybook(cmd, func(event taskEvent) {
+		if host := hosts[event.Host]; host != nil {
+			host.apply(event)
+		}
+	})
+	if len(hosts.namesWithRunDir()) > 0 {
+		p.terminateLeftoverProcesses()
+	}
+}
+
+// environmentMarker returns the environment entry that identifies every local process that the play starts.
+func (p Play) environmentMarker() string { return "CARBONIO_CHECK_RUN=" + p.ID }
+
+// terminateLeftoverProcesses ends the local processes that ansible-playbook has left running: when Ansible gives up
+// on a task, the task's ssh keeps waiting. The processes are found by their environment, because in a separate
+// process group they could not prompt on the terminal.
+func (p Play) terminateLeftoverProcesses() {
+	marker := []byte(p.environmentMarker() + "\x00")
+	environPaths, _ := filepath.Glob("/proc/[0-9]*/environ")
+
+	for _, environPath := range environPaths {
+		environment, _ := os.ReadFile(environPath) // The process may have ended, or belong to another user.
+		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(environPath)))
+		if err == nil && bytes.Contains(environment, marker) {
+			_ = syscall.Kill(pid, syscall.SIGTERM)
+		}
+	}
+}
