@@ -9,119 +9,129 @@ import (
 	"syscall"
 )
 
-// maxLinks is how many symbolic links a path may take, as in Linux (path_resolution(7)).
-const maxLinks = 40
+// maxSymlinks is the number of symbolic links that one path may contain, as in Linux (path_resolution(7)).
+const maxSymlinks = 40
 
-// A chroot is a directory seen as a whole file system. A symbolic link means
-// what it would mean after chroot(2): /etc/localtime -> /usr/share/zoneinfo/UTC
-// is looked up below the directory, and .. stops at it. os.Root below it
-// refuses whatever would leave the directory all the same.
-type chroot struct{ dir fs.FS }
+// A finalLinkMode determines how a symbolic link at the end of a path is treated.
+type finalLinkMode bool
 
-func openChroot(dir string) (chroot, error) {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return chroot{}, err
-	}
-	return chroot{root.FS()}, nil
-}
-
-// Open opens what the path leads to.
-func (c chroot) Open(name string) (fs.File, error) {
-	return resolved(c, "open", name, follow, c.dir.Open)
-}
-
-// Stat describes what the path leads to.
-func (c chroot) Stat(name string) (fs.FileInfo, error) {
-	return resolved(c, "stat", name, follow, func(p string) (fs.FileInfo, error) { return fs.Stat(c.dir, p) })
-}
-
-// ReadDir lists the directory that the path leads to.
-func (c chroot) ReadDir(name string) ([]fs.DirEntry, error) {
-	return resolved(c, "readdir", name, follow, func(p string) ([]fs.DirEntry, error) { return fs.ReadDir(c.dir, p) })
-}
-
-// Lstat describes the path itself, be it a link.
-func (c chroot) Lstat(name string) (fs.FileInfo, error) {
-	return resolved(c, "lstat", name, keep, func(p string) (fs.FileInfo, error) { return fs.Lstat(c.dir, p) })
-}
-
-// ReadLink reads the link at the path.
-func (c chroot) ReadLink(name string) (string, error) {
-	return resolved(c, "readlink", name, keep, func(p string) (string, error) { return fs.ReadLink(c.dir, p) })
-}
-
-// What to do with a link at the end of a path.
 const (
-	follow = true
-	keep   = false
+	// finalLinkFollow resolves a link at the end of the path to its target, as stat does.
+	finalLinkFollow finalLinkMode = true
+	// finalLinkKeep leaves a link at the end of the path unresolved, as lstat does.
+	finalLinkKeep finalLinkMode = false
 )
 
-func resolved[T any](c chroot, op, name string, followLast bool, do func(string) (T, error)) (T, error) {
-	real, err := c.resolve(name, followLast)
+// A chrootFS presents a directory as a whole file system, and resolves symbolic links as they would be resolved
+// after chroot(2). An absolute link such as /etc/localtime -> /usr/share/zoneinfo/UTC stays below the directory,
+// and ".." stops at it.
+type chrootFS struct{ dir fs.FS }
+
+// openChroot returns the file system below dir. As a second safeguard, os.Root refuses any path that leaves dir.
+func openChroot(dir string) (chrootFS, error) {
+	root, err := os.OpenRoot(dir)
 	if err != nil {
-		var none T
-		return none, &fs.PathError{Op: op, Path: name, Err: err}
+		return chrootFS{}, err
 	}
-	return do(real)
+	return chrootFS{root.FS()}, nil
 }
 
-// resolve takes the links out of a path, the last one only when it is to be followed.
-func (c chroot) resolve(name string, followLast bool) (string, error) {
+// Open implements [fs.FS].
+func (c chrootFS) Open(name string) (fs.File, error) {
+	return withResolvedPath(c, "open", name, finalLinkFollow, fs.FS.Open)
+}
+
+// Stat implements [fs.StatFS].
+func (c chrootFS) Stat(name string) (fs.FileInfo, error) {
+	return withResolvedPath(c, "stat", name, finalLinkFollow, fs.Stat)
+}
+
+// ReadDir implements [fs.ReadDirFS].
+func (c chrootFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	return withResolvedPath(c, "readdir", name, finalLinkFollow, fs.ReadDir)
+}
+
+// Lstat implements [fs.ReadLinkFS].
+func (c chrootFS) Lstat(name string) (fs.FileInfo, error) {
+	return withResolvedPath(c, "lstat", name, finalLinkKeep, fs.Lstat)
+}
+
+// ReadLink implements [fs.ReadLinkFS].
+func (c chrootFS) ReadLink(name string) (string, error) {
+	return withResolvedPath(c, "readlink", name, finalLinkKeep, fs.ReadLink)
+}
+
+// withResolvedPath resolves the links in name, and returns the result of operation on the resolved path.
+// opName names the operation in the error for a path that cannot be resolved.
+func withResolvedPath[T any](
+	c chrootFS, opName, name string, mode finalLinkMode, operation func(fs.FS, string) (T, error),
+) (T, error) {
+	var zero T
 	if !fs.ValidPath(name) {
-		return "", fs.ErrInvalid
+		return zero, &fs.PathError{Op: opName, Path: name, Err: fs.ErrInvalid}
 	}
-	return c.walk(strings.Split(name, "/"), followLast)
+
+	resolved, err := c.resolveLinks(name, mode)
+	if err != nil {
+		return zero, &fs.PathError{Op: opName, Path: name, Err: err}
+	}
+	return operation(c.dir, resolved)
 }
 
-// walk takes the steps of a path one by one, and those of each link that it meets.
-func (c chroot) walk(todo []string, followLast bool) (string, error) {
-	done := "."
-	for links := 0; len(todo) > 0; {
-		part := todo[0]
-		todo = todo[1:]
-		if part == ".." {
-			done = path.Dir(done) // of "." that is "."
+// resolveLinks returns name without symbolic links. It calls Lstat on every element of the path,
+// and on every element of each link's target.
+func (c chrootFS) resolveLinks(name string, mode finalLinkMode) (string, error) {
+	resolved := "."
+	remaining := strings.Split(name, "/")
+	linkCount := 0
+
+	for len(remaining) > 0 {
+		element := remaining[0]
+		remaining = remaining[1:]
+		if element == ".." {
+			resolved = path.Dir(resolved) // The parent of "." is "." itself, so the path cannot leave the root.
 			continue
 		}
-		next := path.Join(done, part)
-		target, isLink, err := c.link(next)
+
+		next := path.Join(resolved, element)
+		target, isLink, err := c.readIfLink(next)
 		if err != nil {
 			return "", err
 		}
-		if !isLink || len(todo) == 0 && !followLast {
-			done = next
+		if !isLink || len(remaining) == 0 && mode == finalLinkKeep {
+			resolved = next
 			continue
 		}
-		if links++; links > maxLinks {
+
+		if linkCount++; linkCount > maxSymlinks {
 			return "", syscall.ELOOP
 		}
 		if strings.HasPrefix(target, "/") {
-			done = "."
+			resolved = "."
 		}
-		todo = append(strings.Split(target, "/"), todo...)
+		remaining = append(strings.Split(target, "/"), remaining...)
 	}
-	return done, nil
+	return resolved, nil
 }
 
-// link says where the path points if it is a link.
-func (c chroot) link(name string) (target string, isLink bool, err error) {
+// readIfLink reports whether name is a symbolic link, and returns its target if it is.
+func (c chrootFS) readIfLink(name string) (target string, isLink bool, err error) {
 	info, err := fs.Lstat(c.dir, name)
 	if err != nil {
-		return "", false, cause(err)
+		return "", false, unwrapPathError(err)
 	}
 	if info.Mode().Type() != fs.ModeSymlink {
 		return "", false, nil
 	}
+
 	target, err = fs.ReadLink(c.dir, name)
-	return target, true, cause(err)
+	return target, true, unwrapPathError(err)
 }
 
-// cause leaves out the path of the inner file system: the caller asked for another.
-func cause(err error) error {
-	p := &fs.PathError{}
-	if errors.As(err, &p) {
-		return p.Err
+// unwrapPathError returns err without its path, which is a partly resolved one and not the one that the caller gave.
+func unwrapPathError(err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return pathErr.Err
 	}
 	return err
 }

@@ -13,8 +13,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// tree makes a root with links of every kind, and a secret beside it.
-func tree(t *testing.T) chroot {
+// newChrootWithLinks returns a file system with every kind of symbolic link. A secret file lies just outside of it.
+func newChrootWithLinks(t *testing.T) chrootFS {
 	t.Helper()
 	dir := t.TempDir()
 	root := filepath.Join(dir, "root")
@@ -22,6 +22,7 @@ func tree(t *testing.T) chroot {
 		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o755))
 		require.NoError(t, os.WriteFile(name, []byte(content), 0o644))
 	}
+
 	write(filepath.Join(dir, "secret"), "outside")
 	write(filepath.Join(root, "usr/share/zoneinfo/Etc/UTC"), "utc")
 	write(filepath.Join(root, "usr/lib/os-release"), "ID=ubuntu")
@@ -40,13 +41,14 @@ func tree(t *testing.T) chroot {
 		require.NoError(t, os.MkdirAll(filepath.Join(root, "etc"), 0o755))
 		require.NoError(t, os.Symlink(target, filepath.Join(root, name)))
 	}
+
 	c, err := openChroot(root)
 	require.NoError(t, err)
 	return c
 }
 
 func TestChrootResolvesLinksInside(t *testing.T) {
-	c := tree(t)
+	c := newChrootWithLinks(t)
 	for name, want := range map[string]string{
 		"etc/localtime":           "utc",
 		"etc/os-release":          "ID=ubuntu",
@@ -58,6 +60,7 @@ func TestChrootResolvesLinksInside(t *testing.T) {
 		got, err := fs.ReadFile(c, name)
 		if want == "" {
 			require.ErrorIs(t, err, fs.ErrInvalid, name)
+
 			continue
 		}
 		require.NoError(t, err, name)
@@ -66,12 +69,13 @@ func TestChrootResolvesLinksInside(t *testing.T) {
 }
 
 func TestChrootNeverLeaves(t *testing.T) {
-	c := tree(t)
+	c := newChrootWithLinks(t)
 	for _, name := range []string{"etc/up", "etc/outside", "etc/dangling"} {
 		_, err := fs.Stat(c, name)
 		require.ErrorIs(t, err, fs.ErrNotExist, name)
 		require.ErrorContains(t, err, "stat "+name)
 	}
+
 	_, err := c.Open("etc/a")
 	require.ErrorIs(t, err, syscall.ELOOP)
 	entries, err := c.ReadDir("etc/top")
@@ -80,13 +84,14 @@ func TestChrootNeverLeaves(t *testing.T) {
 }
 
 func TestChrootSeesTheLinkItself(t *testing.T) {
-	c := tree(t)
+	c := newChrootWithLinks(t)
 	target, err := c.ReadLink("etc/localtime")
 	require.NoError(t, err)
 	require.Equal(t, "/usr/share/zoneinfo/Etc/UTC", target)
 	info, err := c.Lstat("etc/dangling")
 	require.NoError(t, err)
 	require.Equal(t, fs.ModeSymlink, info.Mode().Type())
+
 	info, err = c.Stat("zone")
 	require.NoError(t, err)
 	require.True(t, info.IsDir())
@@ -110,28 +115,29 @@ func TestForeignRootTellsNothingOfThisMachine(t *testing.T) {
 	require.Equal(t, "mbox1.example.com", text)
 
 	var errs []error
-	see := func(err error) { errs = append(errs, err) }
+	collect := func(err error) { errs = append(errs, err) }
 	_, err = host.Run(t.Context(), "true")
-	see(err)
+	collect(err)
 	_, err = host.Machine.Hostname()
-	see(err)
+	collect(err)
 	_, err = host.Machine.CPUs(t.Context())
-	see(err)
+	collect(err)
 	_, err = host.Machine.Memory(t.Context())
-	see(err)
+	collect(err)
 	_, err = host.Machine.Usage(t.Context(), "/")
-	see(err)
+	collect(err)
 	_, err = host.Machine.Listeners(t.Context())
-	see(err)
+	collect(err)
 	_, err = host.Machine.Processes(t.Context())
-	see(err)
+	collect(err)
 	_, err = host.Machine.Interfaces()
-	see(err)
+	collect(err)
 	_, err = host.Machine.Clock()
-	see(err)
+	collect(err)
 	for i, err := range errs {
 		require.EqualError(t, err, "not run: --root reads another system", "answer %d", i)
 	}
+
 	require.Empty(t, host.Machine.Architecture())
 }
 
@@ -139,19 +145,20 @@ func TestLocalRoots(t *testing.T) {
 	for _, root := range []string{"", "/", "//", "/usr/.."} {
 		host, err := Local(root, 0)
 		require.NoError(t, err)
-		require.IsType(t, local{}, host.Machine, root)
+		require.IsType(t, localMachine{}, host.Machine, root)
 		require.Implements(t, (*fs.StatFS)(nil), host.Files)
 		require.Implements(t, (*fs.ReadDirFS)(nil), host.Files)
 		require.Implements(t, (*fs.ReadLinkFS)(nil), host.Files)
 	}
+
 	_, err := Local(filepath.Join(t.TempDir(), "absent"), 0)
 	require.ErrorIs(t, err, fs.ErrNotExist)
 	require.ErrorContains(t, err, "--root")
 }
 
 var (
-	_ checks.Machine = local{}
-	_ fs.StatFS      = chroot{}
-	_ fs.ReadDirFS   = chroot{}
-	_ fs.ReadLinkFS  = chroot{}
+	_ checks.Machine = localMachine{}
+	_ fs.StatFS      = chrootFS{}
+	_ fs.ReadDirFS   = chrootFS{}
+	_ fs.ReadLinkFS  = chrootFS{}
 )

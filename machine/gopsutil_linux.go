@@ -20,39 +20,43 @@ import (
 	"carbonio-check/checks"
 )
 
-// maxStuck is how many calls of statfs may hang on dead mounts at once; a
-// thread sits in each until the mount answers.
-const maxStuck = 8
+// maxHangingStatfs limits the calls of statfs that may hang on dead mounts at the same time.
+// Each of them blocks a thread until its mount responds.
+const maxHangingStatfs = 8
 
-// local is the checks.Machine we run on.
-type local struct {
-	statfs chan struct{} // a place for each call that has not returned
+// localMachine is the checks.Machine for the running Linux kernel.
+type localMachine struct {
+	// statfsSlots holds a token for each call of statfs that has not returned.
+	statfsSlots chan struct{}
 }
 
-func newLocal() local { return local{make(chan struct{}, maxStuck)} }
+func newLocalMachine() localMachine {
+	return localMachine{statfsSlots: make(chan struct{}, maxHangingStatfs)}
+}
 
-func (local) Hostname() (string, error) { return os.Hostname() }
-func (local) UID() int                  { return os.Getuid() }
+func (localMachine) Hostname() (string, error) { return os.Hostname() }
+func (localMachine) UID() int                  { return os.Getuid() }
 
-// Architecture is the kernel's, in Go's words.
-func (local) Architecture() string {
-	var u unix.Utsname
-	if unix.Uname(&u) != nil {
+// Architecture returns the kernel's processor architecture under Go's name for it, such as "amd64".
+func (localMachine) Architecture() string {
+	var uname unix.Utsname
+	if unix.Uname(&uname) != nil {
 		return ""
 	}
-	switch m := unix.ByteSliceToString(u.Machine[:]); m {
+
+	architecture := unix.ByteSliceToString(uname.Machine[:])
+	switch architecture {
 	case "x86_64":
 		return "amd64"
 	case "aarch64":
 		return "arm64"
-	default:
-		return m
 	}
+	return architecture
 }
 
-// CPUs counts those that are online. gopsutil/cpu would bring two more modules
-// for this number.
-func (local) CPUs(context.Context) (int, error) {
+// CPUs returns the number of online processors. It reads /proc/stat itself, because gopsutil/cpu would add
+// two more Go modules for this one number.
+func (localMachine) CPUs(context.Context) (int, error) {
 	stat, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0, err
@@ -60,105 +64,121 @@ func (local) CPUs(context.Context) (int, error) {
 	return countCPUs(string(stat))
 }
 
-// countCPUs counts the lines cpu0, cpu1, … of proc_stat(5).
+// countCPUs returns the number of lines that begin with cpu0, cpu1 and so on in the text of proc_stat(5).
 func countCPUs(stat string) (int, error) {
-	n := 0
+	count := 0
 	for line := range strings.Lines(stat) {
 		number, isCPU := strings.CutPrefix(line, "cpu")
 		if isCPU && number != "" && number[0] >= '0' && number[0] <= '9' {
-			n++
+			count++
 		}
 	}
-	if n == 0 {
+
+	if count == 0 {
 		return 0, errors.New("/proc/stat lists no CPU")
 	}
-	return n, nil
+	return count, nil
 }
 
-func (local) Memory(ctx context.Context) (uint64, error) {
-	m, err := mem.VirtualMemoryWithContext(ctx)
-	if err == nil && m.Total == 0 { // the library's word for a /proc/meminfo that it cannot read
-		_, err = os.ReadFile("/proc/meminfo")
-		err = cmp.Or(err, errors.New("/proc/meminfo names no memory"))
-	}
+// Memory returns the total memory in bytes.
+func (localMachine) Memory(ctx context.Context) (uint64, error) {
+	memory, err := mem.VirtualMemoryWithContext(ctx)
 	if err != nil {
 		return 0, err
 	}
-	return m.Total, nil
+
+	// If gopsutil cannot read /proc/meminfo, it returns zero without an error. Reading the file reveals the cause.
+	if memory.Total == 0 {
+		_, err = os.ReadFile("/proc/meminfo")
+		return 0, cmp.Or(err, errors.New("/proc/meminfo names no memory"))
+	}
+	return memory.Total, nil
 }
 
-// Usage asks statfs, which no signal ends on a mount whose server is gone: when
-// the context ends first, the call is left behind.
-func (l local) Usage(ctx context.Context, path string) (checks.DiskUsage, error) {
+// Usage returns the space and inodes of the file system that holds path. On a mount whose server is gone,
+// statfs cannot be interrupted, so the call is abandoned in its goroutine when ctx ends.
+func (m localMachine) Usage(ctx context.Context, path string) (checks.DiskUsage, error) {
 	select {
-	case l.statfs <- struct{}{}:
+	case m.statfsSlots <- struct{}{}:
 	case <-ctx.Done():
-		return checks.DiskUsage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxStuck, ctx.Err())
+		return checks.DiskUsage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxHangingStatfs, ctx.Err())
 	}
-	type answer struct {
-		stat *disk.UsageStat
-		err  error
+
+	type statfsResult struct {
+		usage *disk.UsageStat
+		err   error
 	}
-	answers := make(chan answer, 1)
+	results := make(chan statfsResult, 1)
 	go func() {
-		stat, err := disk.UsageWithContext(ctx, path)
-		<-l.statfs
-		answers <- answer{stat, err}
+		usage, err := disk.UsageWithContext(ctx, path)
+		<-m.statfsSlots
+		results <- statfsResult{usage, err}
 	}()
+
 	select {
 	case <-ctx.Done():
 		return checks.DiskUsage{}, fmt.Errorf("statfs %s does not return (a dead mount?): %w", path, ctx.Err())
-	case a := <-answers:
-		if a.err != nil {
-			return checks.DiskUsage{}, fmt.Errorf("statfs %s: %w", path, a.err)
+	case result := <-results:
+		if result.err != nil {
+			return checks.DiskUsage{}, fmt.Errorf("statfs %s: %w", path, result.err)
 		}
-		return checks.DiskUsage{Total: a.stat.Total, Free: a.stat.Free, Inodes: a.stat.InodesTotal, InodesFree: a.stat.InodesFree}, nil
+		return checks.DiskUsage{
+			Total:      result.usage.Total,
+			Free:       result.usage.Free,
+			Inodes:     result.usage.InodesTotal,
+			InodesFree: result.usage.InodesFree,
+		}, nil
 	}
 }
 
-// Listeners leaves out our own sockets: those of the other checks that run now.
-func (local) Listeners(ctx context.Context) ([]checks.Listener, error) {
+// Listeners returns the listening TCP sockets and the unconnected UDP sockets.
+// It leaves out the sockets of this process, which belong to other probes.
+func (localMachine) Listeners(ctx context.Context) ([]checks.Listener, error) {
 	sockets, err := psnet.ConnectionsWithoutUidsWithContext(ctx, "inet")
 	if err != nil {
 		return nil, err
 	}
-	var out []checks.Listener
-	for _, s := range sockets {
-		l := checks.Listener{Protocol: "tcp", Port: int(s.Laddr.Port), PID: int(s.Pid)}
-		if s.Type == unix.SOCK_DGRAM {
-			l.Protocol = "udp"
-		}
-		waits := s.Status == "LISTEN" || l.Protocol == "udp" && s.Raddr.Port == 0
-		if !waits || l.PID == os.Getpid() {
+
+	var listeners []checks.Listener
+	for _, socket := range sockets {
+		isUDP := socket.Type == unix.SOCK_DGRAM
+		isListening := socket.Status == "LISTEN" || isUDP && socket.Raddr.Port == 0
+		if !isListening || int(socket.Pid) == os.Getpid() {
 			continue
 		}
-		if l.Address, err = netip.ParseAddr(s.Laddr.IP); err != nil {
-			return out, err
+
+		listener := checks.Listener{Protocol: "tcp", Port: int(socket.Laddr.Port), PID: int(socket.Pid)}
+		if isUDP {
+			listener.Protocol = "udp"
 		}
-		if l.PID != 0 {
-			l.Process = processName(s.Pid)
+		if listener.Address, err = netip.ParseAddr(socket.Laddr.IP); err != nil {
+			return listeners, err
 		}
-		out = append(out, l)
+		if listener.PID != 0 {
+			listener.Process = processName(socket.Pid)
+		}
+		listeners = append(listeners, listener)
 	}
-	return out, nil
+	return listeners, nil
 }
 
-func (local) Processes(ctx context.Context) ([]checks.Process, error) {
+// Processes returns the ID and name of every running process.
+func (localMachine) Processes(ctx context.Context) ([]checks.Process, error) {
 	pids, err := psnet.PidsWithContext(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var out []checks.Process
+
+	var processes []checks.Process
 	for _, pid := range pids {
 		if name := processName(pid); name != "" {
-			out = append(out, checks.Process{PID: int(pid), Name: name})
+			processes = append(processes, checks.Process{PID: int(pid), Name: name})
 		}
 	}
-	return out, nil
+	return processes, nil
 }
 
-// processName is the first 15 bytes of a process's name, as the kernel keeps
-// it; empty when the process has ended since.
+// processName returns the name of a process, which the kernel cuts to 15 bytes, or "" if the process has ended.
 func processName(pid int32) string {
 	name, err := os.ReadFile("/proc/" + strconv.Itoa(int(pid)) + "/comm")
 	if err != nil {
@@ -167,40 +187,44 @@ func processName(pid int32) string {
 	return strings.TrimSuffix(string(name), "\n")
 }
 
-func (local) Interfaces() ([]checks.Interface, error) {
-	interfaces, err := net.Interfaces()
+// Interfaces returns the network interfaces that are up.
+func (localMachine) Interfaces() ([]checks.Interface, error) {
+	devices, err := net.Interfaces()
 	if err != nil {
 		return nil, err
 	}
-	var out []checks.Interface
-	for _, i := range interfaces {
-		if i.Flags&net.FlagUp == 0 {
+
+	var interfaces []checks.Interface
+	for _, device := range devices {
+		if device.Flags&net.FlagUp == 0 {
 			continue
 		}
-		addresses, err := i.Addrs()
+		addresses, err := device.Addrs()
 		if err != nil {
-			return out, fmt.Errorf("%s: %w", i.Name, err)
+			return interfaces, fmt.Errorf("%s: %w", device.Name, err)
 		}
-		up := checks.Interface{Name: i.Name, Loopback: i.Flags&net.FlagLoopback != 0, MTU: i.MTU}
-		for _, a := range addresses {
-			if p, err := netip.ParsePrefix(a.String()); err == nil {
-				up.Addresses = append(up.Addresses, p)
+
+		described := checks.Interface{Name: device.Name, Loopback: device.Flags&net.FlagLoopback != 0, MTU: device.MTU}
+		for _, address := range addresses {
+			if prefix, err := netip.ParsePrefix(address.String()); err == nil {
+				described.Addresses = append(described.Addresses, prefix)
 			}
 		}
-		out = append(out, up)
+		interfaces = append(interfaces, described)
 	}
-	return out, nil
+	return interfaces, nil
 }
 
-// Clock asks the kernel, and sets nothing: adjtimex with no modes only reads.
-func (local) Clock() (checks.KernelClock, error) {
-	var t unix.Timex
-	state, err := unix.Adjtimex(&t)
+// Clock returns the state of the kernel's clock. It changes nothing, because adjtimex without modes only reads.
+func (localMachine) Clock() (checks.KernelClock, error) {
+	var timex unix.Timex
+	state, err := unix.Adjtimex(&timex)
 	if err != nil {
 		return checks.KernelClock{}, fmt.Errorf("adjtimex: %w", err)
 	}
+
 	return checks.KernelClock{
-		Synchronized: state != unix.TIME_ERROR && t.Status&unix.STA_UNSYNC == 0,
-		MaxError:     time.Duration(t.Maxerror) * time.Microsecond,
+		Synchronized: state != unix.TIME_ERROR && timex.Status&unix.STA_UNSYNC == 0,
+		MaxError:     time.Duration(timex.Maxerror) * time.Microsecond,
 	}, nil
 }

@@ -17,17 +17,18 @@ import (
 	"carbonio-check/checks"
 )
 
-// holdSockets makes the test binary its own neighbour: TestHoldSockets holds them.
-const holdSockets = "CARBONIO_CHECK_TEST_HOLD_SOCKETS"
+// holdSocketsVariable is the environment variable that makes TestHoldSockets act as the subprocess of TestListeners.
+const holdSocketsVariable = "CARBONIO_CHECK_TEST_HOLD_SOCKETS"
 
 // TestHoldSockets prints the ports of a listener, a bound and a connected UDP
 // socket, and keeps them until its input ends.
 func TestHoldSockets(t *testing.T) {
-	if os.Getenv(holdSockets) == "" {
+	if os.Getenv(holdSocketsVariable) == "" {
 		t.Skip("the other half of TestListeners")
 	}
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
+
 	udp, err := net.ListenPacket("udp", "127.0.0.1:0")
 	require.NoError(t, err)
 	connected, err := net.Dial("udp", udp.LocalAddr().String())
@@ -35,13 +36,14 @@ func TestHoldSockets(t *testing.T) {
 	for _, a := range []net.Addr{tcp.Addr(), udp.LocalAddr(), connected.LocalAddr()} {
 		fmt.Print(netip.MustParseAddrPort(a.String()).Port(), " ")
 	}
+
 	fmt.Println()
 	_, _ = io.Copy(io.Discard, os.Stdin)
 }
 
 func TestListeners(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.run=^TestHoldSockets$")
-	cmd.Env = append(os.Environ(), holdSockets+"=1")
+	cmd.Env = append(os.Environ(), holdSocketsVariable+"=1")
 	stdin, err := cmd.StdinPipe()
 	require.NoError(t, err)
 	stdout, err := cmd.StdoutPipe()
@@ -50,6 +52,7 @@ func TestListeners(t *testing.T) {
 	t.Cleanup(func() { stdin.Close(); require.NoError(t, cmd.Wait()) })
 	line, err := bufio.NewReader(stdout).ReadString('\n')
 	require.NoError(t, err)
+
 	var tcp, udp, connected int
 	_, err = fmt.Sscan(line, &tcp, &udp, &connected)
 	require.NoError(t, err)
@@ -58,13 +61,14 @@ func TestListeners(t *testing.T) {
 	require.NoError(t, err)
 	defer mine.Close()
 
-	got, err := newLocal().Listeners(t.Context())
+	got, err := newLocalMachine().Listeners(t.Context())
 	require.NoError(t, err)
 	loopback := netip.MustParseAddr("127.0.0.1")
 	name := processName(int32(cmd.Process.Pid))
 	require.NotEmpty(t, name)
 	require.Contains(t, got, checks.Listener{Protocol: "tcp", Address: loopback, Port: tcp, PID: cmd.Process.Pid, Process: name})
 	require.Contains(t, got, checks.Listener{Protocol: "udp", Address: loopback, Port: udp, PID: cmd.Process.Pid, Process: name})
+
 	for _, l := range got {
 		require.False(t, l.Protocol == "udp" && l.Port == connected && l.PID == cmd.Process.Pid, "a connected socket waits for nobody: %v", l)
 		require.NotEqual(t, os.Getpid(), l.PID, "our own socket: %v", l)
@@ -72,49 +76,54 @@ func TestListeners(t *testing.T) {
 }
 
 func TestFactsOfThisMachine(t *testing.T) {
-	m := newLocal()
+	m := newLocalMachine()
 	cpus, err := m.CPUs(t.Context())
 	require.NoError(t, err)
 	require.Positive(t, cpus)
 	memory, err := m.Memory(t.Context())
 	require.NoError(t, err)
 	require.Greater(t, memory, uint64(64<<20))
+
 	processes, err := m.Processes(t.Context())
 	require.NoError(t, err)
 	require.Contains(t, processes, checks.Process{PID: os.Getpid(), Name: processName(int32(os.Getpid()))})
 	interfaces, err := m.Interfaces()
 	require.NoError(t, err)
+
 	for _, i := range interfaces {
 		require.NotEmpty(t, i.Name)
 		require.Positive(t, i.MTU)
 	}
+
 	require.NotEmpty(t, m.Architecture())
 	require.NotContains(t, []string{"x86_64", "aarch64"}, m.Architecture())
 	name, err := m.Hostname()
 	require.NoError(t, err)
 	require.NotEmpty(t, name)
+
 	if _, err = m.Clock(); err != nil {
 		t.Skipf("the kernel does not tell of its clock here: %v", err)
 	}
 }
 
 func TestUsage(t *testing.T) {
-	m := newLocal()
+	m := newLocalMachine()
 	u, err := m.Usage(t.Context(), t.TempDir())
 	require.NoError(t, err)
 	require.Positive(t, u.Total)
 	require.LessOrEqual(t, u.Free, u.Total)
-	require.Empty(t, m.statfs, "the place is given back")
+	require.Empty(t, m.statfsSlots, "the place is given back")
 
 	_, err = m.Usage(t.Context(), "/no/such/path")
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
 
 func TestUsageWaitsForNoDeadMount(t *testing.T) {
-	m := newLocal()
-	for range maxStuck {
-		m.statfs <- struct{}{}
+	m := newLocalMachine()
+	for range maxHangingStatfs {
+		m.statfsSlots <- struct{}{}
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := m.Usage(ctx, "/")

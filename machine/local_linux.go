@@ -9,19 +9,35 @@ import (
 	"carbonio-check/checks"
 )
 
-// Supported says whether a machine can be looked at here.
+// Supported reports whether [Local] can probe a machine with this operating system.
 const Supported = true
 
-// Local is the machine we run on. With a root other than "/" it is the system
-// there: its files can be read, but nothing in it is run. Patience is how long others may take
-// to accept a connection; zero: as long as the look.
-func Local(root string, patience time.Duration) (checks.Host, error) {
+// Local returns the host for this machine. If root is not "/", the host reads the files of the system that is
+// mounted there, and runs no commands.
+// connectTimeout limits how long a peer may take to accept a connection. Zero leaves the limit to each probe.
+func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
+	network := Net{Patience: connectTimeout}
+
 	if root == "" || filepath.Clean(root) == "/" {
-		return checks.Host{Files: os.DirFS("/"), Run: run, Zextras: newZextras(), Plugin: plugin, Machine: newLocal(), Network: Net{patience}, Secret: Secret, Owner: owner}, nil
+		return checks.Host{
+			Files:   os.DirFS("/"),
+			Run:     runCommand,
+			Zextras: newZextrasCommand(),
+			Plugin:  pluginCommand,
+			Machine: newLocalMachine(),
+			Network: network,
+			Secret:  ReadSecret,
+			Owner:   peerOwner,
+		}, nil
 	}
+
 	files, err := openChroot(root)
 	if err != nil {
 		return checks.Host{}, fmt.Errorf("--root: %w", err)
 	}
-	return checks.Host{Files: files, Run: runNothing, Zextras: runNothing, Plugin: noPlugin, Machine: foreign{}, Network: Net{patience}, Secret: Secret, Owner: owner}, nil
+
+	host := newOfflineHost(files)
+	host.Network = network
+	host.Owner = peerOwner
+	return host, nil
 }

@@ -9,10 +9,11 @@ import (
 	"carbonio-check/checks"
 )
 
-// Supported says whether a machine can be looked at here.
+// Supported reports whether [Local] can probe a machine with this operating system.
 const Supported = false
 
-// Local is the machine we run on, which cannot be looked at.
+// Local returns an error, because only Linux machines can be probed.
 func Local(string, time.Duration) (checks.Host, error) {
-	return checks.Host{}, errors.New("only Linux machines can be looked at; inventory -i, judge, diff, list and explain work here")
+	return checks.Host{}, errors.New(
+		"only Linux machines can be looked at; inventory -i, judge, diff, list and explain work here")
 }

@@ -16,122 +16,159 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// queryAgain is when a query that got no response is sent again. Resolvers wait five
-// seconds for a packet that was lost (resolv.conf(5)), as long as most looks take.
-const queryAgain = time.Second
+const (
+	// dnsResendInterval is the time after which an unanswered DNS query is sent again. By default a resolver waits
+	// five seconds for a lost packet (resolv.conf(5)), which is the whole timeout of most probes.
+	dnsResendInterval = time.Second
+	// maxNameServers is the number of name servers in /etc/resolv.conf that the system uses (MAXNS, resolv.conf(5)).
+	maxNameServers = 3
 
-// lookup asks for a name. That no name server responds is context.DeadlineExceeded:
-// it says nothing of the name.
-func lookup(ctx context.Context, resolver *net.Resolver, name string) ([]netip.Addr, error) {
+	// dnsHeaderBytes is the length of a DNS message's header (RFC 1035 §4.1.1).
+	dnsHeaderBytes = 12
+	// dnsRcodeMask selects the response code in the fourth byte of a DNS header (RFC 1035 §4.1.1).
+	dnsRcodeMask = 0x0f
+)
+
+// systemResolver resolves names as configured on this machine, but recovers quickly from lost packets.
+var systemResolver = dnsDialFunc((&net.Dialer{}).DialContext).newResolver(configuredNameServers)
+
+// lookupAddresses returns the addresses of name. If no name server responds, the error wraps
+// context.DeadlineExceeded, because that outcome does not show whether the name exists.
+func lookupAddresses(ctx context.Context, resolver *net.Resolver, name string) ([]netip.Addr, error) {
 	addresses, err := resolver.LookupNetIP(ctx, "ip", name)
-	// Of the error that it had itself the resolver keeps only the text.
-	if dns, ok := errors.AsType[*net.DNSError](err); ok && (dns.IsTimeout || strings.HasSuffix(dns.Err, syscall.ECONNREFUSED.Error())) {
+	if isNameServerUnreachable(err) {
 		return nil, fmt.Errorf("lookup %s: no name server responds: %w", name, context.DeadlineExceeded)
 	}
-	for i, a := range addresses {
-		addresses[i] = a.Unmap()
+
+	for i, address := range addresses {
+		addresses[i] = address.Unmap()
 	}
 	return addresses, err
 }
 
-// A dialer connects to a name server.
-type dialer func(ctx context.Context, network, address string) (net.Conn, error)
+// isNameServerUnreachable reports whether a lookup failed because the name servers timed out or refused the
+// connection. It compares text, because net.DNSError keeps only the text of the underlying error.
+func isNameServerUnreachable(err error) bool {
+	dnsErr, ok := errors.AsType[*net.DNSError](err)
+	return ok && (dnsErr.IsTimeout || strings.HasSuffix(dnsErr.Err, syscall.ECONNREFUSED.Error()))
+}
 
-// resolver is the system's, but for how long it waits for a lost packet or a dead server.
-func (dial dialer) resolver(servers func() []string) *net.Resolver {
-	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+// A dnsDialFunc connects to a name server.
+type dnsDialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+// newResolver returns Go's resolver with a shorter wait for a lost packet or a dead server.
+// listServers returns the addresses of all name servers, to which an unanswered query is also sent.
+func (dial dnsDialFunc) newResolver(listServers func() []string) *net.Resolver {
+	dialResending := func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
-		datagrams, ok := conn.(*net.UDPConn)
-		if err != nil || !ok {
+		udpConn, isUDP := conn.(*net.UDPConn)
+		if err != nil || !isUDP {
 			return conn, err
 		}
-		// The resolver itself would wait on, though nobody waits for it any more.
-		context.AfterFunc(ctx, func() { _ = datagrams.SetReadDeadline(time.Unix(1, 0)) })
-		others := func() []string { return slices.DeleteFunc(servers(), func(s string) bool { return s == address }) }
-		return &exchange{UDPConn: datagrams, ctx: ctx, dial: dial, others: others}, nil
-	}}
-}
 
-// An exchange is one query, which is sent again until there is a response.
-type exchange struct {
-	*net.UDPConn
-	ctx    context.Context
-	dial   dialer
-	others func() []string // the other name servers
-	query  []byte
-	until  time.Time
-}
+		// Without this deadline, the resolver's goroutine would keep waiting after its caller has given up.
+		context.AfterFunc(ctx, func() { _ = udpConn.SetReadDeadline(expiredDeadline) })
 
-func (e *exchange) SetDeadline(t time.Time) error {
-	e.until = t
-	return e.UDPConn.SetDeadline(t)
-}
-
-func (e *exchange) Write(query []byte) (int, error) {
-	e.query = slices.Clone(query)
-	return e.UDPConn.Write(query)
-}
-
-func (e *exchange) Read(response []byte) (int, error) {
-	for try := 0; ; try++ {
-		next := time.Now().Add(queryAgain)
-		if !e.until.IsZero() && e.until.Before(next) {
-			next = e.until
+		otherServers := func() []string {
+			return slices.DeleteFunc(listServers(), func(server string) bool { return server == address })
 		}
-		if err := e.SetReadDeadline(next); err != nil {
+		return &resendingDNSConn{UDPConn: udpConn, ctx: ctx, dial: dial, otherServers: otherServers}, nil
+	}
+	return &net.Resolver{PreferGo: true, Dial: dialResending}
+}
+
+// A resendingDNSConn carries one DNS query over UDP, and sends it again until there is a response.
+type resendingDNSConn struct {
+	*net.UDPConn
+	ctx  context.Context
+	dial dnsDialFunc
+	// otherServers returns the name servers other than the one to which this connection leads.
+	otherServers func() []string
+	query        []byte
+	// deadline is the resolver's own deadline for the query. It is zero if there is none.
+	deadline time.Time
+}
+
+func (c *resendingDNSConn) SetDeadline(deadline time.Time) error {
+	c.deadline = deadline
+	return c.UDPConn.SetDeadline(deadline)
+}
+
+func (c *resendingDNSConn) Write(query []byte) (int, error) {
+	c.query = slices.Clone(query)
+	return c.UDPConn.Write(query)
+}
+
+// Read waits for the response. After each dnsResendInterval it resends the query, and also tries another server.
+func (c *resendingDNSConn) Read(response []byte) (int, error) {
+	for attempt := 0; ; attempt++ {
+		waitUntil := time.Now().Add(dnsResendInterval)
+		if !c.deadline.IsZero() && c.deadline.Before(waitUntil) {
+			waitUntil = c.deadline
+		}
+		if err := c.SetReadDeadline(waitUntil); err != nil {
 			return 0, err
 		}
-		if e.ctx.Err() != nil { // it may have ended before we set the deadline
+		if c.ctx.Err() != nil {
+			// The new read deadline may have replaced the one that the end of the context had set.
 			return 0, os.ErrDeadlineExceeded
 		}
-		n, err := e.UDPConn.Read(response)
-		if !errors.Is(err, os.ErrDeadlineExceeded) || e.ctx.Err() != nil || next.Equal(e.until) {
+
+		n, err := c.UDPConn.Read(response)
+		isOutOfTime := c.ctx.Err() != nil || waitUntil.Equal(c.deadline)
+		if !errors.Is(err, os.ErrDeadlineExceeded) || isOutOfTime {
 			return n, err
 		}
-		if _, err := e.UDPConn.Write(e.query); err != nil {
+
+		if _, err := c.UDPConn.Write(c.query); err != nil {
 			return 0, err
 		}
-		if others := e.others(); len(others) > 0 {
-			if n := e.askAnother(others[try%len(others)], response); n > 0 {
+		if servers := c.otherServers(); len(servers) > 0 {
+			if n := c.queryOtherServer(servers[attempt%len(servers)], response); n > 0 {
 				return n, nil
 			}
 		}
 	}
 }
 
-// askAnother is the length of another server's response; 0 without one. That it does not know a
-// name does not count: the first one may be slow, and the only one with the zone.
-func (e *exchange) askAnother(server string, response []byte) int {
-	const header, rcode = 12, 0x0f // RFC 1035 §4.1.1
-	ctx, cancel := context.WithTimeout(e.ctx, queryAgain)
+// queryOtherServer sends the query to another name server, and returns the length of its response, or 0 if there is
+// none. A negative response is ignored, because the first server may be slow and the only one that has the zone.
+func (c *resendingDNSConn) queryOtherServer(server string, response []byte) int {
+	ctx, cancel := context.WithTimeout(c.ctx, dnsResendInterval)
 	defer cancel()
-	conn, err := e.dial(ctx, "udp", server)
+
+	conn, err := c.dial(ctx, "udp", server)
 	if err != nil {
 		return 0
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	if _, err := conn.Write(e.query); err != nil {
+	stopWatchingContext := context.AfterFunc(ctx, func() { conn.Close() })
+	defer stopWatchingContext()
+
+	if _, err := conn.Write(c.query); err != nil {
 		return 0
 	}
 	n, err := conn.Read(response)
-	if err != nil || n < header || response[3]&rcode != 0 {
+	if err != nil || n < dnsHeaderBytes || response[3]&dnsRcodeMask != 0 {
 		return 0
 	}
 	return n
 }
 
-// nameServers are those that the system asks: resolv.conf(5).
-func nameServers() []string {
-	const most = 3                                                      // MAXNS
-	content, _ := text.ReadFile("/etc/resolv.conf", checks.MaxFileSize) // without it there is no other
-	var out []string
+// configuredNameServers returns the addresses and ports of the name servers in /etc/resolv.conf.
+// It returns nil if that file cannot be read.
+func configuredNameServers() []string {
+	content, _ := text.ReadFile("/etc/resolv.conf", checks.MaxFileSize)
+
+	var servers []string
 	for line := range strings.Lines(content) {
-		if words := text.Fields(line); len(words) > 1 && words[0] == "nameserver" && len(out) < most {
-			if _, err := netip.ParseAddr(words[1]); err == nil {
-				out = append(out, net.JoinHostPort(words[1], "53"))
-			}
+		fields := text.Fields(line)
+		if len(fields) < 2 || fields[0] != "nameserver" || len(servers) == maxNameServers {
+			continue
+		}
+		if _, err := netip.ParseAddr(fields[1]); err == nil {
+			servers = append(servers, net.JoinHostPort(fields[1], "53"))
 		}
 	}
-	return out
+	return servers
 }

@@ -14,8 +14,8 @@ import (
 	"carbonio-check/fixtures/fakedns"
 )
 
-// resolving is the way to a name server that answers like that.
-func resolving(t *testing.T, a fakedns.Answer) dialer {
+// startNameServer starts a name server that gives the answer a, and returns a function that dials it.
+func startNameServer(t *testing.T, a fakedns.Answer) dnsDialFunc {
 	t.Helper()
 	s, err := fakedns.Start(fakedns.Zone{"repo.example.com": a})
 	require.NoError(t, err)
@@ -25,36 +25,36 @@ func resolving(t *testing.T, a fakedns.Answer) dialer {
 	}
 }
 
-// A packet that is lost does not cost the look: the name is asked for again long
-// before the resolver itself would.
+// A lookup survives a lost packet, because the query is resent long before the resolver would resend it.
 func TestLookupLosesPackets(t *testing.T) {
-	t.Cleanup(func() { goleak.VerifyNone(t) })                             // once the name server is closed
-	ctx, cancel := context.WithTimeout(t.Context(), 4500*time.Millisecond) // before a resolver asks again
+	t.Cleanup(func() { goleak.VerifyNone(t) })                             // This runs after the name server is closed.
+	ctx, cancel := context.WithTimeout(t.Context(), 4500*time.Millisecond) // A resolver resends after 5 s.
 	defer cancel()
-	found, err := lookup(ctx, resolving(t, fakedns.Answer{Records: []string{"A 192.0.2.7"}, Lose: 1}).resolver(noOthers), "repo.example.com.")
+	found, err := lookupAddresses(ctx, startNameServer(t, fakedns.Answer{Records: []string{"A 192.0.2.7"}, Lose: 1}).newResolver(noOtherServers), "repo.example.com.")
 	require.NoError(t, err)
 	require.Equal(t, []netip.Addr{netip.MustParseAddr("192.0.2.7")}, found)
 }
 
-func noOthers() []string { return nil }
+func noOtherServers() []string { return nil }
 
-// Nor does a first name server that is dead.
+// A lookup survives a dead first name server.
 func TestSlowLookupAsksTheNextServer(t *testing.T) {
-	dead, good := resolving(t, fakedns.Answer{Silent: true}), resolving(t, fakedns.Answer{Records: []string{"A 192.0.2.7"}})
-	both := dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+	dead, good := startNameServer(t, fakedns.Answer{Silent: true}), startNameServer(t, fakedns.Answer{Records: []string{"A 192.0.2.7"}})
+	both := dnsDialFunc(func(ctx context.Context, network, address string) (net.Conn, error) {
 		if address == "second" {
 			return good(ctx, network, address)
 		}
+
 		return dead(ctx, network, address)
 	})
-	found, err := lookup(t.Context(), both.resolver(func() []string { return []string{"second"} }), "repo.example.com.")
+	found, err := lookupAddresses(t.Context(), both.newResolver(func() []string { return []string{"second"} }), "repo.example.com.")
 	require.NoError(t, err)
 	require.Equal(t, []netip.Addr{netip.MustParseAddr("192.0.2.7")}, found)
 }
 
-// A definite response says something of the name, silence nothing.
+// A response from the name server is reported as it is, and a missing response as a timeout.
 func TestLookupResponses(t *testing.T) {
-	t.Cleanup(func() { goleak.VerifyNone(t) }) // once the name server is closed
+	t.Cleanup(func() { goleak.VerifyNone(t) }) // This runs after the name server is closed.
 	for name, c := range map[string]struct {
 		answer fakedns.Answer
 		check  func(t *testing.T, err error)
@@ -73,16 +73,18 @@ func TestLookupResponses(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := lookup(short(t), resolving(t, c.answer).resolver(noOthers), "repo.example.com.")
+			_, err := lookupAddresses(shortContext(t), startNameServer(t, c.answer).newResolver(noOtherServers), "repo.example.com.")
 			c.check(t, err)
 		})
 	}
+
 	nobody := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		closed, err := net.ListenPacket("udp", "127.0.0.1:0")
 		require.NoError(t, err)
 		require.NoError(t, closed.Close())
 		return (&net.Dialer{}).DialContext(ctx, "udp", closed.LocalAddr().String())
 	}
-	_, err := lookup(short(t), dialer(nobody).resolver(noOthers), "repo.example.com.")
+
+	_, err := lookupAddresses(shortContext(t), dnsDialFunc(nobody).newResolver(noOtherServers), "repo.example.com.")
 	require.ErrorIs(t, err, context.DeadlineExceeded, "nobody listens there")
 }

@@ -1,46 +1,70 @@
-// Package machine is the real checks.Host: the machine this program runs on. A
-// machine can be looked at where it runs Linux, as every Carbonio node does;
-// elsewhere, as on an administrator's own, there are its files.
+// Package machine implements checks.Host for the machine on which the program runs. It is the only way in which
+// probes reach the operating system and the network.
+//
+// [Local] assembles the host on Linux, which every Carbonio node runs. Its parts are:
+//
+//   - commands (run_linux.go), also as the user zextras (zextras_linux.go) or as site plugins (plugin_linux.go);
+//   - facts from the kernel, such as memory and listening sockets (gopsutil_linux.go);
+//   - the network ([Net]), which leaves pings and traces to package path;
+//   - files, which --root confines to a directory (chroot.go).
+//
+// On other systems, such as an administrator's laptop, only [FilesOnlyHost] is available.
 package machine
 
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 
 	"carbonio-check/checks"
 )
 
-// Files is a host with nothing but its files.
-func Files(root string) (checks.Host, error) {
+// errNotRunning is returned for every command and kernel fact of a system that is only mounted, as with --root.
+// The facts of the running machine would not describe that system.
+var errNotRunning = errors.New("not run: --root reads another system")
+
+// FilesOnlyHost returns a host that can read the files below root, but has no commands, kernel facts or network.
+func FilesOnlyHost(root string) (checks.Host, error) {
 	if root == "" {
 		root = "/"
 	}
-	return checks.Host{Files: os.DirFS(root), Run: runNothing, Zextras: runNothing, Plugin: noPlugin, Machine: foreign{}, Secret: Secret}, nil
+	return newOfflineHost(os.DirFS(root)), nil
 }
 
-// errForeign answers every question that only a running system can: the root
-// holds another one, and the facts of this machine are not its facts.
-var errForeign = errors.New("not run: --root reads another system")
-
-func runNothing(context.Context, string, ...string) (string, error) { return "", errForeign }
-
-func noPlugin(string) checks.Command { return runNothing }
-
-// foreign is the checks.Machine of a system that does not run.
-type foreign struct{}
-
-func (foreign) Hostname() (string, error)              { return "", errForeign }
-func (foreign) Architecture() string                   { return "" }
-func (foreign) UID() int                               { return os.Getuid() } // it is we who read the files
-func (foreign) CPUs(context.Context) (int, error)      { return 0, errForeign }
-func (foreign) Memory(context.Context) (uint64, error) { return 0, errForeign }
-func (foreign) Clock() (checks.KernelClock, error)     { return checks.KernelClock{}, errForeign }
-
-func (foreign) Usage(context.Context, string) (checks.DiskUsage, error) {
-	return checks.DiskUsage{}, errForeign
+// newOfflineHost returns the host for a system that is not running and has only the given files.
+func newOfflineHost(files fs.FS) checks.Host {
+	return checks.Host{
+		Files:   files,
+		Run:     refuseCommand,
+		Zextras: refuseCommand,
+		Plugin:  func(string) checks.Command { return refuseCommand },
+		Machine: offlineMachine{},
+		Secret:  ReadSecret,
+	}
 }
 
-func (foreign) Listeners(context.Context) ([]checks.Listener, error) { return nil, errForeign }
-func (foreign) Processes(context.Context) ([]checks.Process, error)  { return nil, errForeign }
-func (foreign) Interfaces() ([]checks.Interface, error)              { return nil, errForeign }
+// refuseCommand is the checks.Command of a system that is not running.
+func refuseCommand(context.Context, string, ...string) (string, error) { return "", errNotRunning }
+
+// offlineMachine is the checks.Machine of a system that is not running.
+type offlineMachine struct{}
+
+// UID returns the user of this process, because that user reads the system's files.
+func (offlineMachine) UID() int { return os.Getuid() }
+
+func (offlineMachine) Hostname() (string, error)              { return "", errNotRunning }
+func (offlineMachine) Architecture() string                   { return "" }
+func (offlineMachine) CPUs(context.Context) (int, error)      { return 0, errNotRunning }
+func (offlineMachine) Memory(context.Context) (uint64, error) { return 0, errNotRunning }
+func (offlineMachine) Clock() (checks.KernelClock, error)     { return checks.KernelClock{}, errNotRunning }
+
+func (offlineMachine) Usage(context.Context, string) (checks.DiskUsage, error) {
+	return checks.DiskUsage{}, errNotRunning
+}
+
+func (offlineMachine) Listeners(context.Context) ([]checks.Listener, error) {
+	return nil, errNotRunning
+}
+func (offlineMachine) Processes(context.Context) ([]checks.Process, error) { return nil, errNotRunning }
+func (offlineMachine) Interfaces() ([]checks.Interface, error)             { return nil, errNotRunning }

@@ -8,34 +8,41 @@ import (
 	"strings"
 )
 
-// Neighbours makes it a [checks.Neighbouring]. Any user may read the kernel's table.
-func (Net) Neighbours() (own []string, others map[netip.Addr]string, err error) {
-	interfaces, err := net.Interfaces()
+// arpFlagComplete marks an entry of the ARP table whose MAC address is known (ATF_COM).
+const arpFlagComplete = 0x2
+
+// Neighbours implements [checks.NeighbourTable]. It returns this machine's MAC addresses, and the MAC address of each
+// neighbour in the kernel's ARP table. Any user may read that table.
+func (Net) Neighbours() (localMACs []string, neighbourMACs map[netip.Addr]string, err error) {
+	devices, err := net.Interfaces()
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, i := range interfaces {
-		if len(i.HardwareAddr) > 0 {
-			own = append(own, i.HardwareAddr.String())
+	for _, device := range devices {
+		if len(device.HardwareAddr) > 0 {
+			localMACs = append(localMACs, device.HardwareAddr.String())
 		}
 	}
+
 	table, err := os.ReadFile("/proc/net/arp")
-	return own, parseARP(string(table)), err
+	return localMACs, parseARP(string(table)), err
 }
 
-// parseARP reads the entries that are complete: proc_net(5).
+// parseARP returns the MAC address for each IP address among the complete entries of /proc/net/arp (proc_net(5)).
 func parseARP(table string) map[netip.Addr]string {
-	const complete = 0x2 // ATF_COM
-	out := map[netip.Addr]string{}
+	macByAddress := map[netip.Addr]string{}
 	for line := range strings.Lines(table) {
+		// The columns are: IP address, hardware type, flags, MAC address, mask, device.
 		fields := strings.Fields(line)
 		if len(fields) != 6 {
 			continue
 		}
+
 		address, err := netip.ParseAddr(fields[0])
-		if flags, _ := strconv.ParseUint(fields[2], 0, 32); err == nil && flags&complete != 0 {
-			out[address] = fields[3]
+		flags, _ := strconv.ParseUint(fields[2], 0, 32)
+		if err == nil && flags&arpFlagComplete != 0 {
+			macByAddress[address] = fields[3]
 		}
 	}
-	return out
+	return macByAddress
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// As Linux prints it; nobody answered for the second address.
+// arpSample is an ARP table as Linux prints it. The second entry is incomplete.
 const arpSample = `IP address       HW type     Flags       HW address            Mask     Device
 10.99.8.5        0x1         0x2         02:00:00:00:00:99     *        eth0
 10.99.8.3        0x1         0x0         00:00:00:00:00:00     *        eth0

@@ -23,12 +23,12 @@ import (
 )
 
 var (
-	_    checks.Network = Net{}
-	host                = netip.MustParseAddr("10.77.1.1")
-	dead                = netip.MustParseAddr("10.77.255.1")
+	_           checks.Network = Net{}
+	liveAddress                = netip.MustParseAddr("10.77.1.1")
+	deadAddress                = netip.MustParseAddr("10.77.255.1")
 )
 
-func short(t *testing.T) context.Context {
+func shortContext(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 250*time.Millisecond)
 	t.Cleanup(cancel)
 	return ctx
@@ -40,22 +40,26 @@ func TestDialOpenAndClosed(t *testing.T) {
 	require.NoError(t, err)
 	conn, err := Net{}.Dial(t.Context(), "tcp", l.Addr().String())
 	require.NoError(t, err)
+
 	peer, err := l.Accept()
 	require.NoError(t, err)
 	require.NoError(t, conn.Close())
-	// Closed means closed: the descriptor of the error queue is gone as well.
+	// The peer sees the end of the connection only if the duplicate descriptor for the error queue was closed too.
 	require.NoError(t, peer.SetReadDeadline(time.Now().Add(10*time.Second)))
+
 	_, err = peer.Read(make([]byte, 1))
 	require.ErrorIs(t, err, io.EOF)
 	require.NoError(t, peer.Close())
 	require.NoError(t, l.Close())
 	_, err = Net{}.Dial(t.Context(), "tcp", l.Addr().String())
 	require.ErrorIs(t, err, syscall.ECONNREFUSED)
+
 	var rejected *checks.RejectedError
 	require.NotErrorAs(t, err, &rejected, "the machine itself refused")
 }
 
-// What iptables' REJECT does by default has the errno of a closed port.
+// A rejection by a firewall names its sender, although the default REJECT of iptables has the errno of a closed
+// port.
 func TestDialRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		code   byte
@@ -82,13 +86,14 @@ func TestDialRejected(t *testing.T) {
 
 // Over UDP a firewall's REJECT has the errno of a closed port as well.
 func TestDialUDPRejected(t *testing.T) {
-	ask := func(t *testing.T) error {
+	sendAndReceive := func(t *testing.T) error {
 		conn, err := Net{}.Dial(t.Context(), "udp", "10.77.1.1:8301")
 		require.NoError(t, err)
 		defer conn.Close()
 		_, err = conn.Write(nil)
 		require.NoError(t, err)
 		require.NoError(t, conn.SetReadDeadline(time.Now().Add(time.Minute)))
+
 		_, err = conn.Read(make([]byte, 1))
 		return err
 	}
@@ -96,14 +101,15 @@ func TestDialUDPRejected(t *testing.T) {
 		t.Run(reason, func(t *testing.T) {
 			netsim.Start(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: code})
 			var rejected *checks.RejectedError
-			require.ErrorAs(t, ask(t), &rejected)
+			require.ErrorAs(t, sendAndReceive(t), &rejected)
 			require.Equal(t, netip.MustParseAddr("10.76.2.1"), rejected.By)
 			require.Equal(t, reason, rejected.Reason)
 		})
 	}
+
 	t.Run("closed", func(t *testing.T) {
 		netsim.Start(t, netsim.Network{Hops: 3})
-		err := ask(t)
+		err := sendAndReceive(t)
 		require.ErrorIs(t, err, syscall.ECONNREFUSED)
 		var rejected *checks.RejectedError
 		require.NotErrorAs(t, err, &rejected, "the machine itself refused")
@@ -112,7 +118,7 @@ func TestDialUDPRejected(t *testing.T) {
 
 func TestDialFiltered(t *testing.T) {
 	netsim.Start(t, netsim.Network{})
-	_, err := Net{}.Dial(short(t), "tcp", "10.77.255.1:8301")
+	_, err := Net{}.Dial(shortContext(t), "tcp", "10.77.255.1:8301")
 	var timeout net.Error
 	require.ErrorAs(t, err, &timeout)
 	require.True(t, timeout.Timeout())
@@ -131,6 +137,7 @@ func TestReceived(t *testing.T) {
 	defer conn.Close()
 	stamped := conn.(checks.TimestampedConn)
 	require.Zero(t, stamped.Received())
+
 	before := time.Now()
 	_, err = server.WriteTo([]byte("now"), conn.LocalAddr())
 	require.NoError(t, err)
@@ -149,14 +156,15 @@ func TestLookup(t *testing.T) {
 
 func TestPing(t *testing.T) {
 	defer goleak.VerifyNone(t)
-	allowed(t, netsim.Network{Hops: 2, RTT: 2 * time.Millisecond, Garbage: 3}, func(t *testing.T) {
-		echo, err := Net{}.Ping(t.Context(), host, 3)
+	runWithBothPingSockets(t, netsim.Network{Hops: 2, RTT: 2 * time.Millisecond, Garbage: 3}, func(t *testing.T) {
+		echo, err := Net{}.Ping(t.Context(), liveAddress, 3)
 		require.NoError(t, err)
 		require.Equal(t, 3, echo.Received)
 		require.GreaterOrEqual(t, echo.Min, 4*time.Millisecond)
 		require.LessOrEqual(t, echo.Min, echo.Avg)
 		require.LessOrEqual(t, echo.Avg, echo.Max)
-		echo, err = Net{}.Ping(short(t), dead, 3)
+
+		echo, err = Net{}.Ping(shortContext(t), deadAddress, 3)
 		require.NoError(t, err)
 		require.Equal(t, checks.PingResult{Sent: 3}, echo)
 	})
@@ -164,15 +172,15 @@ func TestPing(t *testing.T) {
 
 func TestPingNotAllowed(t *testing.T) {
 	checkstest.SkipUnlessRoot(t)
-	netsim.Start(t, netsim.Network{}) // a new namespace allows nobody: ping_group_range is "1 0"
-	nobody(t)
-	_, err := Net{}.Ping(t.Context(), host, 1)
+	netsim.Start(t, netsim.Network{}) // In a new namespace, ping_group_range allows no group.
+	becomeNobody(t)
+	_, err := Net{}.Ping(t.Context(), liveAddress, 1)
 	require.ErrorIs(t, err, fs.ErrPermission)
 	require.ErrorContains(t, err, "sysctl -w net.ipv4.ping_group_range")
 }
 
-// nobody gives up root, for the thread of this test alone: netsim locked it.
-func nobody(t *testing.T) {
+// becomeNobody drops root for the test's own thread, to which netsim has locked the test.
+func becomeNobody(t *testing.T) {
 	t.Helper()
 	const id = 65534
 	for _, call := range []uintptr{syscall.SYS_SETRESGID, syscall.SYS_SETRESUID} {
@@ -188,8 +196,8 @@ func TestPingWithoutRoute(t *testing.T) {
 	require.Equal(t, checks.PingResult{Sent: 3, Stop: "network unreachable"}, echo)
 }
 
-// allowed runs a test with a raw socket, and as an ordinary user with a datagram socket.
-func allowed(t *testing.T, n netsim.Network, test func(t *testing.T)) {
+// runWithBothPingSockets runs a test with a raw socket, and again as an ordinary user with a datagram socket.
+func runWithBothPingSockets(t *testing.T, n netsim.Network, test func(t *testing.T)) {
 	t.Helper()
 	for name, unprivileged := range map[string]bool{"raw": false, "datagram": true} {
 		t.Run(name, func(t *testing.T) {
@@ -197,52 +205,53 @@ func allowed(t *testing.T, n netsim.Network, test func(t *testing.T)) {
 			if unprivileged {
 				checkstest.SkipUnlessRoot(t)
 				require.NoError(t, os.WriteFile("/proc/sys/net/ipv4/ping_group_range", []byte("0 2147483647"), 0))
-				nobody(t)
+				becomeNobody(t)
 			}
+
 			test(t)
 		})
 	}
 }
 
-// A reply from another address is no reply, and does not take the place of one.
+// A reply from another address does not count, and does not displace the target's reply.
 func TestPingImpostor(t *testing.T) {
-	allowed(t, netsim.Network{Impostor: netip.MustParseAddr("10.77.1.99")}, func(t *testing.T) {
-		echo, err := Net{}.Ping(short(t), dead, 3)
+	runWithBothPingSockets(t, netsim.Network{Impostor: netip.MustParseAddr("10.77.1.99")}, func(t *testing.T) {
+		echo, err := Net{}.Ping(shortContext(t), deadAddress, 3)
 		require.NoError(t, err)
 		require.Equal(t, checks.PingResult{Sent: 3}, echo)
-		echo, err = Net{}.Ping(t.Context(), host, 3)
+		echo, err = Net{}.Ping(t.Context(), liveAddress, 3)
 		require.NoError(t, err)
 		require.Equal(t, 3, echo.Received)
-		require.False(t, crosses(short(t), dead, 1400))
+		require.False(t, isLargePingAnswered(shortContext(t), deadAddress, 1400))
 	})
 }
 
-// What a router says of the requests is kept, with who said it, and ends the wait.
+// A router's ICMP error ends the wait, and the result names the router and the reason.
 func TestPingNotDelivered(t *testing.T) {
 	for code, reason := range map[byte]string{0: "network unreachable", 1: "host unreachable", 13: "administratively prohibited"} {
-		allowed(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: code}, func(t *testing.T) {
-			echo, err := Net{}.Ping(t.Context(), host, 3)
+		runWithBothPingSockets(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: code}, func(t *testing.T) {
+			echo, err := Net{}.Ping(t.Context(), liveAddress, 3)
 			require.NoError(t, err)
 			require.Equal(t, checks.PingResult{Sent: 3, Stop: reason, By: netip.MustParseAddr("10.76.2.1")}, echo)
 		})
 	}
 }
 
-// What others say of requests that were never sent does not count.
+// ICMP errors about requests that were never sent are ignored.
 func TestPingGarbage(t *testing.T) {
-	allowed(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: 1, Garbage: 4}, func(t *testing.T) {
-		echo, err := Net{}.Ping(short(t), host, 1)
+	runWithBothPingSockets(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: 1, Garbage: 4}, func(t *testing.T) {
+		echo, err := Net{}.Ping(shortContext(t), liveAddress, 1)
 		require.NoError(t, err)
 		require.Equal(t, checks.PingResult{Sent: 1, Stop: "host unreachable", By: netip.MustParseAddr("10.76.2.1")}, echo)
 	})
 }
 
-// What was not sent before the time was over is not lost.
+// Requests that were not sent before the deadline do not count as lost.
 func TestPingHalfWay(t *testing.T) {
 	netsim.Start(t, netsim.Network{})
-	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Millisecond) // the second would be due after 50
+	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Millisecond) // The second request is due after 50 ms.
 	defer cancel()
-	echo, err := Net{}.Ping(ctx, dead, 3)
+	echo, err := Net{}.Ping(ctx, deadAddress, 3)
 	require.NoError(t, err)
 	require.Equal(t, checks.PingResult{Sent: 1}, echo)
 }
@@ -251,28 +260,28 @@ func TestPingInterrupted(t *testing.T) {
 	netsim.Start(t, netsim.Network{})
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(10*time.Millisecond, cancel)
-	_, err := Net{}.Ping(ctx, dead, 3)
+	_, err := Net{}.Ping(ctx, deadAddress, 3)
 	require.True(t, errors.Is(err, context.Canceled), "%v", err)
 }
 
 // A host that drops UDP in silence may still answer a ping of that size.
 func TestPathMTUByPing(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, NoUDP: true})
-	mtu, err := Net{}.PathMTU(short(t), host, 1500)
+	mtu, err := Net{}.PathMTU(shortContext(t), liveAddress, 1500)
 	require.NoError(t, err)
 	require.Equal(t, checks.PathMTU{Bytes: 1500}, mtu)
 }
 
-// A host that may send no more ICMP errors does not make a black hole of the path.
+// A host that has reached its rate limit for ICMP errors is not mistaken for a black hole.
 func TestPathMTUOfALimitedHost(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, Limited: 1280})
-	mtu, err := Net{}.PathMTU(short(t), host, 1500)
+	mtu, err := Net{}.PathMTU(shortContext(t), liveAddress, 1500)
 	require.NoError(t, err)
 	require.Equal(t, checks.PathMTU{Bytes: 1500}, mtu)
 }
 
 func TestPathMTUUnknown(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, NoUDP: true, MTUHop: 2, MTU: 1400, BlackHole: true})
-	_, err := Net{}.PathMTU(short(t), host, 1500)
-	require.ErrorIs(t, err, path.ErrSilent)
+	_, err := Net{}.PathMTU(shortContext(t), liveAddress, 1500)
+	require.ErrorIs(t, err, path.ErrNoReply)
 }

@@ -1,52 +1,105 @@
 package machine
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-// An output is a pipe that a program writes to. That of os/exec is closed when WaitDelay is
-// over, with all that a busy machine has not let us read by then.
-type output struct {
-	r, w   *os.File
+// maxErrorLineBytes limits the line of standard error that an error message quotes.
+const maxErrorLineBytes = 300
+
+var errOutputTooLarge = errors.New("output too large")
+
+// An outputPipe carries a program's output to an io.Writer. It replaces the pipe of os/exec, which is closed when
+// WaitDelay expires, and so loses the output that a busy machine has not read by then.
+type outputPipe struct {
+	reader, writer *os.File
+	// copied receives the result of the copy once it has ended.
 	copied chan error
 }
 
-// newOutput copies what is written to the pipe. When to takes no more, the program gets SIGPIPE.
-func newOutput(to io.Writer) (*output, error) {
-	r, w, err := os.Pipe()
+// newOutputPipe returns a pipe whose content is copied to destination.
+// If destination returns an error, the pipe is closed and the program gets SIGPIPE.
+func newOutputPipe(destination io.Writer) (*outputPipe, error) {
+	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	o := &output{r, w, make(chan error, 1)}
+	pipe := &outputPipe{reader: reader, writer: writer, copied: make(chan error, 1)}
+
 	go func() {
-		_, err := io.Copy(to, r)
+		_, err := io.Copy(destination, reader)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			err = o.drain(to)
+			err = pipe.copyBuffered(destination)
 		}
-		o.copied <- errors.Join(err, r.Close())
+		pipe.copied <- errors.Join(err, reader.Close())
 	}()
-	return o, nil
+	return pipe, nil
 }
 
-// drain copies what is in the pipe now, and waits for no more.
-func (o *output) drain(to io.Writer) error {
-	if err := o.r.SetReadDeadline(time.Time{}); err != nil {
+// copyBuffered copies the bytes that are already in the pipe, without waiting for more.
+func (p *outputPipe) copyBuffered(destination io.Writer) error {
+	if err := p.reader.SetReadDeadline(time.Time{}); err != nil {
 		return err
 	}
-	unread, err := unix.IoctlGetInt(int(o.r.Fd()), unix.TIOCINQ) // FIONREAD: pipe(7)
-	if err == nil {
-		_, err = io.CopyN(to, o.r, int64(unread))
+
+	// TIOCINQ is another name for FIONREAD, which returns the number of unread bytes (pipe(7)).
+	unread, err := unix.IoctlGetInt(int(p.reader.Fd()), unix.TIOCINQ)
+	if err != nil {
+		return err
 	}
+	_, err = io.CopyN(destination, p.reader, int64(unread))
 	return err
 }
 
-// end says that the program has ended, and until when its children may still write.
-func (o *output) end(until time.Time) {
-	o.w.Close()
-	_ = o.r.SetReadDeadline(until) // closed already: all is read
+// finish must be called when the program has exited. Its children may still write to the pipe until deadline.
+func (p *outputPipe) finish(deadline time.Time) {
+	p.writer.Close()
+	_ = p.reader.SetReadDeadline(deadline) // The call fails only if the copy has already ended.
+}
+
+// A headBuffer keeps the first bytes that are written to it, and fails once they exceed its limit.
+type headBuffer struct {
+	text   strings.Builder
+	limit  int
+	isFull bool
+}
+
+func (h *headBuffer) Write(p []byte) (int, error) {
+	room := h.limit - h.text.Len()
+	if len(p) <= room {
+		return h.text.Write(p)
+	}
+
+	h.isFull = true
+	h.text.Write(p[:room])
+	return room, errOutputTooLarge
+}
+
+// A tailBuffer keeps the last bytes that are written to it, up to its limit.
+type tailBuffer struct {
+	data  []byte
+	limit int
+}
+
+func (t *tailBuffer) Write(p []byte) (int, error) {
+	t.data = append(t.data, p...)
+	if excess := len(t.data) - t.limit; excess > 0 {
+		t.data = slices.Delete(t.data, 0, excess)
+	}
+	return len(p), nil
+}
+
+// lastLine returns the last non-empty line as valid UTF-8, cut to maxErrorLineBytes.
+func (t *tailBuffer) lastLine() string {
+	text := bytes.TrimSpace(t.data)
+	line := bytes.TrimSpace(text[bytes.LastIndexByte(text, '\n')+1:])
+	return strings.ToValidUTF8(string(line[:min(len(line), maxErrorLineBytes)]), "")
 }

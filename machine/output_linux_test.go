@@ -8,18 +8,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// All that a program wrote is read, however late the reader gets its turn.
+// All of a program's output is read, however late the reader is scheduled.
 func TestOutputIsWholeForALateReader(t *testing.T) {
 	read, slow := io.Pipe()
-	o, err := newOutput(slow)
+	o, err := newOutputPipe(slow)
 	require.NoError(t, err)
-	_, err = o.w.WriteString("-first ")
+	_, err = o.writer.WriteString("-first ")
 	require.NoError(t, err)
-	_, err = read.Read(make([]byte, 1)) // the copy is held up from here on
+
+	_, err = read.Read(make([]byte, 1)) // From here on, the copy is blocked.
 	require.NoError(t, err)
-	_, err = o.w.WriteString("last")
+	_, err = o.writer.WriteString("last")
 	require.NoError(t, err)
-	o.end(time.Now().Add(-time.Second))
+	o.finish(time.Now().Add(-time.Second))
 	go func() { slow.CloseWithError(<-o.copied) }()
 	text, err := io.ReadAll(read)
 	require.NoError(t, err)

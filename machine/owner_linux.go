@@ -2,13 +2,13 @@ package machine
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"io"
 	"net"
 	"net/netip"
 	"os"
-	"os/user"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,55 +16,59 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// owner is the user who listens at the other end of a connection within this machine.
-func owner(conn net.Conn) (string, error) {
+// tcpStateListen is the state column of a listening socket in /proc/net/tcp.
+const tcpStateListen = "0A"
+
+// peerOwner returns the name of the user who listens at the other end of a connection within this machine.
+func peerOwner(conn net.Conn) (string, error) {
 	var uid string
 	var err error
-	if local, ok := conn.(*net.UnixConn); ok {
-		uid, err = ownerOfSocket(local)
+	if unixConn, ok := conn.(*net.UnixConn); ok {
+		uid, err = unixPeerUID(unixConn)
 	} else {
-		uid, err = ownerOfPort(conn.RemoteAddr().String())
+		uid, err = tcpListenerUID(conn.RemoteAddr().String())
 	}
 	if err != nil {
 		return "", err
 	}
-	if u, err := user.LookupId(uid); err == nil {
-		return u.Username, nil
-	}
-	return uid, nil
+
+	return usernameForUID(uid), nil
 }
 
-// ownerOfSocket asks the kernel, which keeps who listens: unix(7).
-func ownerOfSocket(conn *net.UnixConn) (uid string, err error) {
+// unixPeerUID returns the ID of the user who listens on a Unix socket, which the kernel records (unix(7)).
+func unixPeerUID(conn *net.UnixConn) (string, error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {
 		return "", err
 	}
-	var peer *unix.Ucred
-	var refused error
-	if err := raw.Control(func(fd uintptr) { peer, refused = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) }); err != nil {
+
+	var credentials *unix.Ucred
+	var sockoptErr error
+	err = raw.Control(func(fd uintptr) {
+		credentials, sockoptErr = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+	})
+	if err := cmp.Or(err, sockoptErr); err != nil {
 		return "", err
 	}
-	if refused != nil {
-		return "", refused
-	}
-	return strconv.Itoa(int(peer.Uid)), nil
+	return strconv.Itoa(int(credentials.Uid)), nil
 }
 
-// ownerOfPort finds who listens on an address. What IPv4 has of a port goes first: a socket of
-// IPv6 can take only what is left.
-func ownerOfPort(address string) (uid string, err error) {
-	to, err := netip.ParseAddrPort(address)
+// tcpListenerUID returns the ID of the user who listens on a TCP address. It searches the IPv4 sockets first,
+// because an IPv6 socket on the same port gets only the connections that no IPv4 socket takes.
+func tcpListenerUID(address string) (string, error) {
+	target, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return "", err
 	}
-	for _, name := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		f, err := os.Open(name)
+
+	for _, tablePath := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		table, err := os.Open(tablePath)
 		if err != nil {
 			return "", err
 		}
-		uid = listening(f, to)
-		f.Close()
+		uid := findListenerUID(table, target)
+		table.Close()
+
 		if uid != "" {
 			return uid, nil
 		}
@@ -72,36 +76,38 @@ func ownerOfPort(address string) (uid string, err error) {
 	return "", fmt.Errorf("/proc/net/tcp has nobody who listens on %s", address)
 }
 
-// listening finds who listens on an address in a list as of proc_pid_net(5), where those who
-// listen come first:
+// findListenerUID returns the ID of the user who listens on target, or "" if there is none.
+// The table has the format of /proc/net/tcp (proc_pid_net(5)), with the user ID in the eighth column:
 //
 //	0: 0100007F:2134 00000000:0000 0A 00000000:00000000 00:00000000 00000000   112        0 …
-func listening(list io.Reader, to netip.AddrPort) (uid string) {
-	const listen = "0A"
-	lines := bufio.NewScanner(list)
-	lines.Scan() // the header
+func findListenerUID(table io.Reader, target netip.AddrPort) string {
+	lines := bufio.NewScanner(table)
+	lines.Scan() // The first line is a header.
+
 	for lines.Scan() {
-		f := strings.Fields(lines.Text())
-		if len(f) < 8 || f[3] != listen {
+		fields := strings.Fields(lines.Text())
+		if len(fields) < 8 || fields[3] != tcpStateListen {
+			// The kernel lists all listening sockets first, so the rest of the table need not be read.
 			return ""
 		}
-		host, port, _ := strings.Cut(f[1], ":")
-		number, _ := strconv.ParseUint(port, 16, 16)
-		a := kernelAddress(host)
-		if uint16(number) == to.Port() && (a == to.Addr().Unmap() || a.IsUnspecified()) {
-			return f[7]
+
+		hexAddress, hexPort, _ := strings.Cut(fields[1], ":")
+		port, _ := strconv.ParseUint(hexPort, 16, 16)
+		address := parseKernelAddress(hexAddress)
+		if uint16(port) == target.Port() && (address == target.Addr().Unmap() || address.IsUnspecified()) {
+			return fields[7]
 		}
 	}
 	return ""
 }
 
-// kernelAddress reads an address as the kernel prints one: in words of four bytes, each the
-// other way round.
-func kernelAddress(text string) netip.Addr {
-	b, _ := hex.DecodeString(text) // the kernel's
-	for word := range slices.Chunk(b, 4) {
+// parseKernelAddress returns the IP address that the kernel prints in hexadecimal, as little-endian 32-bit words.
+func parseKernelAddress(hexAddress string) netip.Addr {
+	raw, _ := hex.DecodeString(hexAddress) // The kernel writes valid hexadecimal.
+	for word := range slices.Chunk(raw, 4) {
 		slices.Reverse(word)
 	}
-	a, _ := netip.AddrFromSlice(b)
-	return a.Unmap()
+
+	address, _ := netip.AddrFromSlice(raw)
+	return address.Unmap()
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestOwner(t *testing.T) {
-	me, err := user.Current()
+	current, err := user.Current()
 	require.NoError(t, err)
 	for network, address := range map[string]string{
 		"tcp4": "127.0.0.1:0", "tcp": ":0", "unix": filepath.Join(t.TempDir(), "socket"),
@@ -21,15 +21,16 @@ func TestOwner(t *testing.T) {
 		require.NoError(t, err)
 		defer l.Close()
 		address = l.Addr().String()
-		if network == "tcp" { // both protocols, of which it is asked over the older one
+		if network == "tcp" { // Connect over IPv4 to the dual-stack socket.
 			network, address = "tcp4", "127.0.0.1"+address[strings.LastIndex(address, ":"):]
 		}
+
 		conn, err := net.Dial(network, address)
 		require.NoError(t, err)
 		defer conn.Close()
-		who, err := owner(conn)
+		username, err := peerOwner(conn)
 		require.NoError(t, err, address)
-		require.Equal(t, me.Username, who)
+		require.Equal(t, current.Username, username)
 	}
 }
 
@@ -47,11 +48,12 @@ func TestListening(t *testing.T) {
 `
 	for address, want := range map[string]string{
 		"127.0.0.1:8500": "65534", "10.0.0.11:8500": "1000", "10.0.0.12:8500": "", "127.0.0.1:22": "0",
-		"127.0.0.1:5432": "", "127.0.0.1:5433": "", // connected, and behind that: nobody who listens
+		"127.0.0.1:5432": "", "127.0.0.1:5433": "", // The search stops at the first socket that is not listening.
 	} {
-		require.Equal(t, want, listening(strings.NewReader(list), netip.MustParseAddrPort(address)), address)
+		require.Equal(t, want, findListenerUID(strings.NewReader(list), netip.MustParseAddrPort(address)), address)
 	}
+
 	for address, want := range map[string]string{"127.0.0.1:8500": "112", "[::1]:80": "33", "127.0.0.1:80": ""} {
-		require.Equal(t, want, listening(strings.NewReader(list6), netip.MustParseAddrPort(address)), address)
+		require.Equal(t, want, findListenerUID(strings.NewReader(list6), netip.MustParseAddrPort(address)), address)
 	}
 }

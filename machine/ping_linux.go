@@ -11,41 +11,55 @@ import (
 	probing "github.com/prometheus-community/pro-bing"
 )
 
-const pingHeaders = 20 + 8 // IPv4, ICMP
+// pingHeaderBytes is the combined length of the IPv4 and ICMP headers of an echo request.
+const pingHeaderBytes = 20 + 8
 
-// crosses says whether an echo request of that many bytes, not to be fragmented, is
-// answered, by a datagram socket, or else by a raw one. pro-bing ends with the first
-// reply from whomever: only the target's own counts, and another is waited for.
-func crosses(ctx context.Context, address netip.Addr, bytes int) bool {
-	raw := false
+// isLargePingAnswered reports whether target replies to an echo request of packetBytes that must not be fragmented.
+// It uses an unprivileged datagram socket, and falls back to a raw socket if that is not allowed.
+func isLargePingAnswered(ctx context.Context, target netip.Addr, packetBytes int) bool {
+	useRawSocket := false
+
 	for ctx.Err() == nil {
-		own, stranger := false, false
-		p := probing.New("")
-		p.SetIPAddr(&net.IPAddr{IP: address.AsSlice()})
-		p.SetLogger(probing.NoopLogger{})
-		p.Count, p.Size, p.RecordRtts, p.RecordTTLs = 1, bytes-pingHeaders, false, false
-		p.SetDoNotFragment(true)
-		p.SetPrivileged(raw)
-		p.OnRecv = func(reply *probing.Packet) {
-			from, _ := netip.AddrFromSlice(reply.IPAddr.IP)
-			own, stranger = from.Unmap() == address, from.Unmap() != address
-		}
-		err := p.RunWithContext(ctx)
+		replier, hasReply, err := sendLargePing(ctx, target, packetBytes, useRawSocket)
 		switch {
-		case own:
+		case hasReply && replier == target:
 			return true
-		case noSocket(err) && !raw:
-			raw = true
-		case err != nil || !stranger:
+		case isSocketDenied(err) && !useRawSocket:
+			useRawSocket = true
+		case err != nil || !hasReply:
 			return false
+		default:
+			// pro-bing stops at the first reply from any address. Only the target's reply counts, so try again.
 		}
 	}
 	return false
 }
 
-// noSocket says whether the kernel refused the socket itself: a local firewall
-// that refuses the packets is another matter.
-func noSocket(err error) bool {
-	var call *os.SyscallError
-	return errors.As(err, &call) && call.Syscall == "socket" && errors.Is(err, fs.ErrPermission)
+// sendLargePing sends one echo request that must not be fragmented, and returns the sender of the first reply.
+func sendLargePing(
+	ctx context.Context, target netip.Addr, packetBytes int, useRawSocket bool,
+) (replier netip.Addr, hasReply bool, err error) {
+	pinger := probing.New("")
+	pinger.SetIPAddr(&net.IPAddr{IP: target.AsSlice()})
+	pinger.SetLogger(probing.NoopLogger{})
+	pinger.SetDoNotFragment(true)
+	pinger.SetPrivileged(useRawSocket)
+	pinger.Count = 1
+	pinger.Size = packetBytes - pingHeaderBytes
+	pinger.RecordRtts = false
+	pinger.RecordTTLs = false
+
+	pinger.OnRecv = func(reply *probing.Packet) {
+		sender, _ := netip.AddrFromSlice(reply.IPAddr.IP)
+		replier, hasReply = sender.Unmap(), true
+	}
+	err = pinger.RunWithContext(ctx)
+	return replier, hasReply, err
+}
+
+// isSocketDenied reports whether the kernel refused to create the socket.
+// It is false for the permission error with which a local firewall refuses a packet.
+func isSocketDenied(err error) bool {
+	syscallErr, ok := errors.AsType[*os.SyscallError](err)
+	return ok && syscallErr.Syscall == "socket" && errors.Is(err, fs.ErrPermission)
 }

@@ -16,80 +16,111 @@ import (
 	"carbonio-check/checks"
 )
 
-// pluginFolders are where the packages of Ubuntu and of RHEL put Nagios plugins.
-var pluginFolders = []string{"/usr/lib/nagios/plugins", "/usr/lib64/nagios/plugins"}
+// nagiosPluginDirs are the directories in which the packages of Ubuntu and RHEL install Nagios plugins.
+var nagiosPluginDirs = []string{"/usr/lib/nagios/plugins", "/usr/lib64/nagios/plugins"}
 
-// plugin is the [checks.Host.Plugin] of this machine.
-func plugin(username string) checks.Command {
+// pluginCommand is the [checks.Host.Plugin] of this machine. The command that it returns runs a site's own program
+// as the named user, and refuses a program that other users could have changed.
+func pluginCommand(username string) checks.Command {
 	return func(ctx context.Context, name string, args ...string) (string, error) {
-		u, err := pluginUser(username)
+		account, err := lookupPluginUser(username)
 		if err != nil {
 			return "", fmt.Errorf("%s was not run: %w", name, err)
 		}
-		who := account{
-			path: slices.Concat(sbin, pluginFolders), most: maxOutput,
-			env: []string{"LC_ALL=C", "HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username},
-		}
-		if who.credential, err = become(u, name+" runs"); err != nil {
-			return "", err
-		}
-		if who.credential == nil {
-			who.path = append(filepath.SplitList(os.Getenv("PATH")), who.path...)
-		}
-		program, err := locate(name, who.path)
+		environment, err := pluginEnvironment(account, name)
 		if err != nil {
 			return "", err
 		}
-		if err := Protected(program, u.Uid); err != nil {
+
+		programPath, err := findPlugin(name, environment.searchPath)
+		if err != nil {
+			return "", err
+		}
+		if err := VerifyProtected(programPath, account.Uid); err != nil {
 			return "", fmt.Errorf("%s was not run: %w", name, err)
 		}
-		out, err := execute(ctx, who, program, name, args)
-		return out, plainly(program, u, err)
+
+		output, err := runProgram(ctx, environment, programPath, name, args)
+		return output, explainPluginError(programPath, account, err)
 	}
 }
 
-// pluginUser is the user of that name; without a name, ours.
-func pluginUser(name string) (*user.User, error) {
-	if name == "" {
-		if u, err := user.Current(); err == nil {
-			return u, nil
-		}
-		id := strconv.Itoa(os.Getuid()) // as in a container, it has no name
-		return &user.User{Uid: id, Gid: strconv.Itoa(os.Getgid()), Username: id, HomeDir: "/"}, nil
+// lookupPluginUser returns the user with the given name, or the current user if the name is empty.
+func lookupPluginUser(username string) (*user.User, error) {
+	if username == "" {
+		return currentUser(), nil
 	}
-	u, err := user.Lookup(name)
-	if errors.Is(err, user.UnknownUserError(name)) {
-		return nil, fmt.Errorf("there is no user %s in /etc/passwd", name)
+
+	account, err := user.Lookup(username)
+	if errors.Is(err, user.UnknownUserError(username)) {
+		return nil, fmt.Errorf("there is no user %s in /etc/passwd", username)
 	}
-	return u, err
+	return account, err
 }
 
-// locate is the first file of that name. Unlike [find] it takes one that we may not execute:
-// another user may, and a script that lacks its chmod +x is installed all the same.
-func locate(name string, path []string) (string, error) {
+// currentUser returns the user of this process. If that user has no name, as in some containers,
+// its ID serves as the name.
+func currentUser() *user.User {
+	if account, err := user.Current(); err == nil {
+		return account
+	}
+
+	uid := strconv.Itoa(os.Getuid())
+	return &user.User{Uid: uid, Gid: strconv.Itoa(os.Getgid()), Username: uid, HomeDir: "/"}
+}
+
+// pluginEnvironment returns the environment in which a plugin runs as account.
+// Only a plugin of the current user inherits this process's PATH.
+func pluginEnvironment(account *user.User, pluginName string) (runEnvironment, error) {
+	credential, err := credentialForUser(account, pluginName+" runs")
+	if err != nil {
+		return runEnvironment{}, err
+	}
+
+	searchPath := slices.Concat(systemBinDirs, nagiosPluginDirs)
+	if credential == nil {
+		searchPath = append(filepath.SplitList(os.Getenv("PATH")), searchPath...)
+	}
+
+	return runEnvironment{
+		searchPath:     searchPath,
+		env:            []string{"LC_ALL=C", "HOME=" + account.HomeDir, "USER=" + account.Username, "LOGNAME=" + account.Username},
+		credential:     credential,
+		maxOutputBytes: maxOutputBytes,
+	}, nil
+}
+
+// findPlugin returns the path of the first file with the given name in searchPath. Unlike [findExecutable], it
+// accepts a file that this process may not execute: the plugin's user may be allowed to, and a script that lacks
+// chmod +x should not be reported as missing.
+func findPlugin(name string, searchPath []string) (string, error) {
 	if filepath.IsAbs(name) {
 		return name, nil
 	}
-	for _, dir := range path {
-		file := filepath.Join(dir, name)
-		if info, err := os.Stat(file); err == nil && !info.IsDir() && filepath.IsAbs(dir) {
-			return file, nil
+
+	for _, dir := range searchPath {
+		candidate := filepath.Join(dir, name)
+		if info, err := os.Stat(candidate); err == nil && !info.IsDir() && filepath.IsAbs(dir) {
+			return candidate, nil
 		}
 	}
 	return "", fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 }
 
-// plainly says why a program that exists gave no exit status, where the kernel's words mislead.
-func plainly(program string, u *user.User, err error) error {
-	switch exit, ended := errors.AsType[*exec.ExitError](err); {
-	case ended:
-		return fmt.Errorf("%s was ended by a signal: %s", program, exit.Sys().(syscall.WaitStatus).Signal())
+// explainPluginError returns a clearer error for a plugin that exists but gave no exit status.
+// The kernel's errors mislead here: a missing interpreter, for example, is reported as "no such file".
+func explainPluginError(programPath string, account *user.User, err error) error {
+	if exitErr, ok := errors.AsType[*exec.ExitError](err); ok {
+		return fmt.Errorf("%s was ended by a signal: %s", programPath, exitErr.Sys().(syscall.WaitStatus).Signal())
+	}
+
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the interpreter of %s is missing: check its #! line, also for a Windows line ending", program)
+		return fmt.Errorf("the interpreter of %s is missing: check its #! line, also for a Windows line ending", programPath)
 	case errors.Is(err, syscall.ENOEXEC):
-		return fmt.Errorf("%s is neither a program for this machine nor a script with a #! line", program)
+		return fmt.Errorf("%s is neither a program for this machine nor a script with a #! line", programPath)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("%s is not executable for %s: %w", program, u.Username, fs.ErrPermission)
+		return fmt.Errorf("%s is not executable for %s: %w", programPath, account.Username, fs.ErrPermission)
 	}
 	return err
 }

@@ -12,23 +12,24 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-// installPlugin puts bin/check on PATH, in a new current directory, and has a shell change it.
+// installPlugin creates the script bin/check in a new working directory, puts it on PATH, and runs the shell command
+// change.
 func installPlugin(t *testing.T, change string) {
 	t.Helper()
 	dir := t.TempDir()
 	t.Chdir(dir)
 	t.Setenv("PATH", dir+"/bin:/usr/bin:/bin")
-	out, err := exec.CommandContext(t.Context(), "sh", "-ec", `umask 022; chmod 755 . ..; mkdir bin safe; mkdir -m 777 open
+	output, err := exec.CommandContext(t.Context(), "sh", "-ec", `umask 022; chmod 755 . ..; mkdir bin safe; mkdir -m 777 open
 printf '#!/bin/sh\necho ran\n' > bin/check; chmod 755 bin/check; `+change).CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	require.NoError(t, err, "%s", output)
 }
 
 func TestPluginRuns(t *testing.T) {
 	for _, change := range []string{"", "chmod 1777 bin", "mv bin/check safe; ln -s ../safe/check bin"} {
 		installPlugin(t, change)
-		out, err := plugin("")(t.Context(), "check")
+		output, err := pluginCommand("")(t.Context(), "check")
 		assert.NoError(t, err, change)
-		assert.Equal(t, "ran\n", out, change)
+		assert.Equal(t, "ran\n", output, change)
 	}
 }
 
@@ -47,10 +48,10 @@ func TestPluginSaysWhyItHasNoResult(t *testing.T) {
 		{"sed -i 's/echo ran/kill $$/' bin/check", "was ended by a signal: terminated"},
 	} {
 		installPlugin(t, tt[0])
-		out, err := plugin("")(t.Context(), "check")
+		output, err := pluginCommand("")(t.Context(), "check")
 		assert.ErrorContains(t, err, tt[1], tt[0])
 		assert.NotErrorIs(t, err, fs.ErrNotExist, tt[0])
-		assert.Empty(t, out, tt[0])
+		assert.Empty(t, output, tt[0])
 	}
 }
 
@@ -58,34 +59,36 @@ func TestPluginIsMissing(t *testing.T) {
 	installPlugin(t, "")
 	t.Setenv("PATH", "bin")
 	for _, name := range []string{"check", "/no/such/check"} {
-		_, err := plugin("")(t.Context(), name)
+		_, err := pluginCommand("")(t.Context(), name)
 		assert.ErrorIs(t, err, fs.ErrNotExist, name)
 	}
-	_, err := plugin("no-such-user")(t.Context(), "true")
+
+	_, err := pluginCommand("no-such-user")(t.Context(), "true")
 	assert.EqualError(t, err, "true was not run: there is no user no-such-user in /etc/passwd")
 }
 
 func TestPluginOfAnotherUser(t *testing.T) {
 	if os.Getuid() != 0 {
-		_, err := plugin("root")(t.Context(), "true")
+		_, err := pluginCommand("root")(t.Context(), "true")
 		require.ErrorIs(t, err, fs.ErrPermission)
 		return
 	}
+
 	checkstest.SkipUnlessRoot(t)
 	installPlugin(t, `echo 'id -un; env' >> bin/check; chown nobody bin/check`)
 	t.Setenv("SSH_AUTH_SOCK", "/run/agent")
-	_, err := plugin("")(t.Context(), "check")
+	_, err := pluginCommand("")(t.Context(), "check")
 	require.ErrorContains(t, err, "/bin/check belongs to another user, nobody")
 
-	out, err := plugin("nobody")(t.Context(), os.Getenv("PWD")+"/bin/check")
+	output, err := pluginCommand("nobody")(t.Context(), os.Getenv("PWD")+"/bin/check")
 	require.NoError(t, err)
-	assert.Contains(t, out, "ran\nnobody\n")
-	assert.Contains(t, out, "\nUSER=nobody\n")
-	assert.Contains(t, out, "\nPATH=/usr/local/sbin:")
-	assert.NotContains(t, out, "SSH_AUTH_SOCK")
+	assert.Contains(t, output, "ran\nnobody\n")
+	assert.Contains(t, output, "\nUSER=nobody\n")
+	assert.Contains(t, output, "\nPATH=/usr/local/sbin:")
+	assert.NotContains(t, output, "SSH_AUTH_SOCK")
 
-	nobody, err := pluginUser("nobody")
+	nobody, err := lookupPluginUser("nobody")
 	require.NoError(t, err)
 	t.Setenv("SUDO_UID", nobody.Uid)
-	assert.NoError(t, Protected("bin/check"), "of the one who called sudo")
+	assert.NoError(t, VerifyProtected("bin/check"), "of the one who called sudo")
 }

@@ -8,53 +8,78 @@ import (
 	"path"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"carbonio-check/checks"
 )
 
-// Protected is an error for a file that somebody could change who is not root, our own user, the
-// one who called sudo, or one of the users with these IDs: by writing to it, or by replacing a
-// folder or a link on the way to it.
-func Protected(file string, users ...string) error {
+// VerifyProtected returns an error if an untrusted user could change the file, either by writing to it or by
+// replacing a directory or link on its path. The trusted users are root, the current user, the user who called
+// sudo, and the users whose IDs are given.
+func VerifyProtected(file string, trustedUIDs ...string) error {
 	if !path.IsAbs(file) {
-		here, err := os.Getwd()
+		workDir, err := os.Getwd()
 		if err != nil {
 			return err
 		}
-		file = here + "/" + file // not cleaned: after a link, .. leads elsewhere
+		// path.Join would remove "..", which changes the meaning of a path that contains a link.
+		file = workDir + "/" + file
 	}
-	trusted := append([]string{"0", strconv.Itoa(os.Getuid()), os.Getenv("SUDO_UID")}, users...)
-	_, err := chroot{wary{os.DirFS("/").(fs.ReadLinkFS), trusted}}.walk(strings.Split(file, "/"), follow)
+
+	checked := protectionCheckingFS{
+		ReadLinkFS:  os.DirFS("/").(fs.ReadLinkFS),
+		trustedUIDs: append([]string{"0", strconv.Itoa(os.Getuid()), os.Getenv("SUDO_UID")}, trustedUIDs...),
+	}
+	_, err := chrootFS{checked}.resolveLinks(file, finalLinkFollow)
 	return err
 }
 
-// A wary file system refuses to describe what others than the trusted users may change.
-type wary struct {
+// A protectionCheckingFS is a file system whose Lstat fails for any entry that an untrusted user could change.
+type protectionCheckingFS struct {
 	fs.ReadLinkFS
-	trusted []string // by ID
+	trustedUIDs []string
 }
 
-func (w wary) Lstat(name string) (fs.FileInfo, error) {
-	info, err := w.ReadLinkFS.Lstat(name)
+func (p protectionCheckingFS) Lstat(name string) (fs.FileInfo, error) {
+	info, err := p.ReadLinkFS.Lstat(name)
 	if err != nil {
 		return nil, err
 	}
 	name = path.Join("/", name)
-	switch mode, owner := info.Mode(), strconv.Itoa(int(info.Sys().(*syscall.Stat_t).Uid)); {
-	case !slices.Contains(w.trusted, owner):
-		if u, err := user.LookupId(owner); err == nil {
-			owner = u.Username
-		}
-		return nil, fmt.Errorf("%s belongs to another user, %s", name, owner)
-	case mode.Type() == fs.ModeSymlink: // its permissions mean nothing
-	case mode.IsDir() && mode&fs.ModeSticky != 0: // as in /tmp, only its owner may replace an entry
-	case mode&0o022 != 0: // with an ACL, the bits of the group are the most that it grants
-		if !checks.IsShellSafe(name) {
-			return nil, fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
-		}
-		return nil, fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)
+
+	ownerUID := strconv.Itoa(int(info.Sys().(*syscall.Stat_t).Uid))
+	if !slices.Contains(p.trustedUIDs, ownerUID) {
+		return nil, fmt.Errorf("%s belongs to another user, %s", name, usernameForUID(ownerUID))
 	}
-	return info, nil
+
+	if !isWritableByOthers(info.Mode()) {
+		return info, nil
+	}
+	if !checks.IsShellSafe(name) {
+		return nil, fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
+	}
+	return nil, fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)
+}
+
+// isWritableByOthers reports whether the mode lets users other than the owner change a file or replace its entries.
+func isWritableByOthers(mode fs.FileMode) bool {
+	switch {
+	case mode.Type() == fs.ModeSymlink:
+		// The permissions of a symbolic link have no effect.
+		return false
+	case mode.IsDir() && mode&fs.ModeSticky != 0:
+		// In a sticky directory such as /tmp, only the owner of an entry may replace it.
+		return false
+	}
+
+	// This also covers an ACL, because the group bits then hold the most that the ACL grants.
+	return mode&0o022 != 0
+}
+
+// usernameForUID returns the name of the user with the given ID, or the ID itself if the user has no name.
+func usernameForUID(uid string) string {
+	if account, err := user.LookupId(uid); err == nil {
+		return account.Username
+	}
+	return uid
 }

@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -11,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -23,172 +21,150 @@ import (
 )
 
 const (
-	maxOutput    = 1 << 20 // of standard output; what we ask for is a few kilobytes
-	maxLastWords = 300     // of standard error, for a message
-	// pipeGrace is how long a program's children may hold its output once it has
-	// ended itself, or was killed.
-	pipeGrace = 500 * time.Millisecond
+	// maxOutputBytes limits a command's standard output. The commands that probes run print a few kilobytes.
+	maxOutputBytes = 1 << 20
+	// childOutputGrace is how long a program's children may keep its output open after it has exited or was killed.
+	childOutputGrace = 500 * time.Millisecond
+	// sshAgentVariable is the environment variable with the socket of the user's SSH agent.
+	// Commands inherit it, because otherwise ssh would fail where Ansible succeeds.
+	sshAgentVariable = "SSH_AUTH_SOCK"
 )
 
-// sbin is searched after PATH: an ordinary user's and cron's lack it, and
-// getenforce, dmidecode or subscription-manager are there.
-var sbin = []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"}
+// systemBinDirs are searched after PATH. The PATH of an ordinary user or of cron lacks the sbin directories,
+// which hold programs such as getenforce, dmidecode and subscription-manager.
+var systemBinDirs = []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"}
 
-// sshAgent names the socket of the agent that holds the user's SSH keys: without it, ssh
-// would fail where Ansible does not.
-const sshAgent = "SSH_AUTH_SOCK"
-
-// run is the checks.Command of this machine.
-func run(ctx context.Context, name string, args ...string) (string, error) {
-	who := account{
-		path: append(filepath.SplitList(os.Getenv("PATH")), sbin...),
-		env:  []string{"LC_ALL=C", "HOME=/"}, most: maxOutput,
-	}
-	if agent := os.Getenv(sshAgent); agent != "" {
-		who.env = append(who.env, sshAgent+"="+agent)
-	}
-	return runAs(ctx, who, name, args)
+// A runEnvironment describes the user, environment and limits with which a program runs.
+type runEnvironment struct {
+	// searchPath holds the directories in which the program is looked up. It also becomes the program's PATH.
+	searchPath []string
+	// env holds the program's environment variables, except PATH.
+	env []string
+	// credential is nil if the program runs as the current user.
+	credential     *syscall.Credential
+	nice           int
+	maxOutputBytes int
 }
 
-// An account is whom a program runs as, and what it finds there.
-type account struct {
-	path, env  []string
-	credential *syscall.Credential // nil: our own
-	nice       int
-	most       int // bytes of output
+// runCommand is the checks.Command that runs a program on this machine, as the current user.
+func runCommand(ctx context.Context, name string, args ...string) (string, error) {
+	environment := runEnvironment{
+		searchPath:     append(filepath.SplitList(os.Getenv("PATH")), systemBinDirs...),
+		env:            []string{"LC_ALL=C", "HOME=/"},
+		maxOutputBytes: maxOutputBytes,
+	}
+	if agentSocket := os.Getenv(sshAgentVariable); agentSocket != "" {
+		environment.env = append(environment.env, sshAgentVariable+"="+agentSocket)
+	}
+	return findAndRun(ctx, environment, name, args)
 }
 
-// runAs finds a program and runs it.
-func runAs(ctx context.Context, who account, name string, args []string) (string, error) {
-	program, err := find(name, who.path)
+// findAndRun looks the program up in the environment's search path, runs it, and returns its standard output.
+func findAndRun(ctx context.Context, environment runEnvironment, name string, args []string) (string, error) {
+	programPath, err := findExecutable(name, environment.searchPath)
 	if err != nil {
 		return "", err
 	}
-	return execute(ctx, who, program, name, args)
+	return runProgram(ctx, environment, programPath, name, args)
 }
 
-// execute runs a program. It gets an environment that says the same on every machine
-// and holds none of our secrets, no input, and its own session: it can neither ask on
-// the terminal nor outlive the context with its children.
-func execute(ctx context.Context, who account, program, name string, args []string) (string, error) {
-	out, words := &head{limit: who.most}, &tail{limit: 8 * maxLastWords}
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Args[0] = name
-	cmd.Dir = "/"
-	cmd.Env = append(who.env, "PATH="+strings.Join(who.path, string(filepath.ListSeparator)))
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: who.credential}
-	cmd.Cancel = func() error { return killSession(cmd.Process.Pid) }
-	err := capture(cmd, who.nice, out, words)
-	return out.text.String(), verdict(ctx, name, err, out, words.last())
-}
-
-// killSession ends a program and its children, also those in a process group of their own, as
-// timeout(1) makes one.
-func killSession(leader int) error {
-	err := syscall.Kill(-leader, syscall.SIGKILL)
-	processes, _ := os.ReadDir("/proc")
-	for _, p := range processes {
-		if pid, err := strconv.Atoi(p.Name()); err == nil {
-			if session, _ := unix.Getsid(pid); session == leader {
-				_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended since
-			}
-		}
-	}
-	return err
-}
-
-// capture runs a command, and copies all that it writes.
-func capture(cmd *exec.Cmd, nice int, out, words io.Writer) error {
-	stdout, err := newOutput(out)
-	if err != nil {
-		return err
-	}
-	stderr, err := newOutput(words)
-	if err != nil {
-		stdout.end(time.Now())
-		return cmp.Or(err, <-stdout.copied)
-	}
-	cmd.Stdout, cmd.Stderr = stdout.w, stderr.w
-	if err = cmd.Start(); err == nil {
-		// Of its session: what it has started by now is in it too. That it ended
-		// already is no error.
-		_ = syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, nice)
-		err = cmd.Wait()
-	}
-	until := time.Now().Add(pipeGrace)
-	stdout.end(until)
-	stderr.end(until)
-	return cmp.Or(err, <-stdout.copied, <-stderr.copied)
-}
-
-// verdict says how a program ended, as checks.Command promises.
-func verdict(ctx context.Context, name string, err error, out *head, words string) error {
-	var exit *exec.ExitError
-	switch {
-	case out.full:
-		return fmt.Errorf("%s: output larger than %d bytes", name, out.limit)
-	case err == nil:
-		return nil
-	case ctx.Err() != nil:
-		return fmt.Errorf("%s did not finish in time: %w", name, ctx.Err())
-	case errors.As(err, &exit) && exit.Exited():
-		return &checks.ExitError{Name: name, Code: exit.ExitCode(), Stderr: words}
-	}
-	return fmt.Errorf("%s: %w", name, err)
-}
-
-// find looks the program up in the absolute directories of path.
-func find(name string, path []string) (string, error) {
+// findExecutable returns the path of the named program. It ignores the relative directories in searchPath,
+// because the current directory cannot be trusted.
+func findExecutable(name string, searchPath []string) (string, error) {
 	if strings.Contains(name, "/") {
 		return exec.LookPath(name)
 	}
-	for _, dir := range path {
+
+	for _, dir := range searchPath {
 		if !filepath.IsAbs(dir) {
-			continue // the current directory is nobody's to trust
+			continue
 		}
-		if program, err := exec.LookPath(filepath.Join(dir, name)); err == nil {
-			return program, nil
+		if programPath, err := exec.LookPath(filepath.Join(dir, name)); err == nil {
+			return programPath, nil
 		}
 	}
 	return "", fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 }
 
-// head keeps the first bytes of an output, and ends what writes more.
-type head struct {
-	text  strings.Builder
-	limit int
-	full  bool
+// runProgram runs the program at programPath and returns its standard output.
+//
+// The program gets no input, and a fixed environment, so that its output is the same on every machine and it
+// inherits no secrets. It runs in its own session, so it cannot prompt on the terminal, and it is killed with all of
+// its children when ctx ends.
+func runProgram(
+	ctx context.Context, environment runEnvironment, programPath, name string, args []string,
+) (string, error) {
+	cmd := exec.CommandContext(ctx, programPath, args...)
+	cmd.Args[0] = name
+	cmd.Dir = "/"
+	cmd.Env = append(environment.env, "PATH="+strings.Join(environment.searchPath, string(filepath.ListSeparator)))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: environment.credential}
+	cmd.Cancel = func() error { return killSession(cmd.Process.Pid) }
+
+	stdout := &headBuffer{limit: environment.maxOutputBytes}
+	stderr := &tailBuffer{limit: 8 * maxErrorLineBytes}
+	err := runAndCapture(cmd, environment.nice, stdout, stderr)
+	return stdout.text.String(), commandError(ctx, name, err, stdout, stderr)
 }
 
-var errFull = errors.New("output too large")
+// killSession kills a session leader and all processes in its session. That includes children in a process group
+// of their own, which timeout(1) creates, for example.
+func killSession(leaderPID int) error {
+	err := syscall.Kill(-leaderPID, syscall.SIGKILL)
 
-func (h *head) Write(p []byte) (int, error) {
-	room := h.limit - h.text.Len()
-	if len(p) > room {
-		h.full = true
-		h.text.Write(p[:room])
-		return room, errFull
+	entries, _ := os.ReadDir("/proc")
+	for _, entry := range entries {
+		pid, parseErr := strconv.Atoi(entry.Name())
+		if parseErr != nil {
+			continue
+		}
+		if sessionID, _ := unix.Getsid(pid); sessionID == leaderPID {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // The process may have ended in the meantime.
+		}
 	}
-	return h.text.Write(p)
+	return err
 }
 
-// tail keeps the last bytes of an output.
-type tail struct {
-	data  []byte
-	limit int
-}
-
-func (t *tail) Write(p []byte) (int, error) {
-	t.data = append(t.data, p...)
-	if over := len(t.data) - t.limit; over > 0 {
-		t.data = slices.Delete(t.data, 0, over)
+// runAndCapture runs cmd with the given nice value, and copies all of its output to stdout and stderr.
+func runAndCapture(cmd *exec.Cmd, nice int, stdout, stderr io.Writer) error {
+	stdoutPipe, err := newOutputPipe(stdout)
+	if err != nil {
+		return err
 	}
-	return len(p), nil
+	stderrPipe, err := newOutputPipe(stderr)
+	if err != nil {
+		stdoutPipe.finish(time.Now())
+		return cmp.Or(err, <-stdoutPipe.copied)
+	}
+	cmd.Stdout = stdoutPipe.writer
+	cmd.Stderr = stderrPipe.writer
+
+	if err = cmd.Start(); err == nil {
+		// The priority is set for the process group, to include children that have already started.
+		// The call fails harmlessly if the program has already exited.
+		_ = syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, nice)
+		err = cmd.Wait()
+	}
+
+	readDeadline := time.Now().Add(childOutputGrace)
+	stdoutPipe.finish(readDeadline)
+	stderrPipe.finish(readDeadline)
+	return cmp.Or(err, <-stdoutPipe.copied, <-stderrPipe.copied)
 }
 
-// last is the last line that says something.
-func (t *tail) last() string {
-	text := bytes.TrimSpace(t.data)
-	line := bytes.TrimSpace(text[bytes.LastIndexByte(text, '\n')+1:])
-	return strings.ToValidUTF8(string(line[:min(len(line), maxLastWords)]), "")
+// commandError converts the error from running a program into the error that checks.Command promises.
+func commandError(ctx context.Context, name string, runErr error, stdout *headBuffer, stderr *tailBuffer) error {
+	switch {
+	case stdout.isFull:
+		return fmt.Errorf("%s: output larger than %d bytes", name, stdout.limit)
+	case runErr == nil:
+		return nil
+	case ctx.Err() != nil:
+		return fmt.Errorf("%s did not finish in time: %w", name, ctx.Err())
+	}
+
+	if exitErr, ok := errors.AsType[*exec.ExitError](runErr); ok && exitErr.Exited() {
+		return &checks.ExitError{Name: name, Code: exitErr.ExitCode(), Stderr: stderr.lastLine()}
+	}
+	return fmt.Errorf("%s: %w", name, runErr)
 }

@@ -19,13 +19,13 @@ import (
 func TestRunKeepsTheEnvironmentToItself(t *testing.T) {
 	t.Setenv("S3_SECRET_KEY", "hush")
 	t.Setenv("LANG", "it_IT.UTF-8")
-	t.Setenv("SSH_AUTH_SOCK", "/run/agent") // the only exception
-	out, err := run(t.Context(), "env")
+	t.Setenv("SSH_AUTH_SOCK", "/run/agent") // Only this variable is inherited.
+	output, err := runCommand(t.Context(), "env")
 	require.NoError(t, err)
-	require.Contains(t, out, "LC_ALL=C\n")
-	require.Contains(t, out, "SSH_AUTH_SOCK=/run/agent\n")
-	require.NotContains(t, out, "hush")
-	require.NotContains(t, out, "it_IT")
+	require.Contains(t, output, "LC_ALL=C\n")
+	require.Contains(t, output, "SSH_AUTH_SOCK=/run/agent\n")
+	require.NotContains(t, output, "hush")
+	require.NotContains(t, output, "it_IT")
 }
 
 func TestRunFindsPrograms(t *testing.T) {
@@ -35,49 +35,49 @@ func TestRunFindsPrograms(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(here, "bin", "tool"), []byte("#!/bin/sh\necho a trap\n"), 0o755))
 	t.Chdir(here)
 	t.Setenv("PATH", "bin:.:"+dir)
-	out, err := run(t.Context(), "tool", "a b", "$(id)")
+	output, err := runCommand(t.Context(), "tool", "a b", "$(id)")
 	require.NoError(t, err)
-	require.Equal(t, "mine a b $(id)\n", out, "no shell sees the arguments")
+	require.Equal(t, "mine a b $(id)\n", output, "no shell sees the arguments")
 
-	out, err = run(t.Context(), "sh", "-c", "echo found beside PATH")
+	output, err = runCommand(t.Context(), "sh", "-c", "echo found beside PATH")
 	require.NoError(t, err)
-	require.Equal(t, "found beside PATH\n", out)
+	require.Equal(t, "found beside PATH\n", output)
 
 	for _, name := range []string{"no-such-tool", "/no/such/tool"} {
-		_, err = run(t.Context(), name)
+		_, err = runCommand(t.Context(), name)
 		require.ErrorIs(t, err, fs.ErrNotExist)
 	}
 }
 
 func TestRunReportsFailures(t *testing.T) {
-	out, err := run(t.Context(), "sh", "-c", `echo seen; echo first >&2; printf 'last words \n\n' >&2; exit 3`)
-	require.Equal(t, "seen\n", out)
+	output, err := runCommand(t.Context(), "sh", "-c", `echo seen; echo first >&2; printf 'last words \n\n' >&2; exit 3`)
+	require.Equal(t, "seen\n", output)
 	require.Equal(t, &checks.ExitError{Name: "sh", Code: 3, Stderr: "last words"}, err)
 
-	_, err = run(t.Context(), "sh", "-c", `head -c 100000 /dev/zero | tr '\0' x >&2; exit 1`)
+	_, err = runCommand(t.Context(), "sh", "-c", `head -c 100000 /dev/zero | tr '\0' x >&2; exit 1`)
 	var exit *checks.ExitError
 	require.ErrorAs(t, err, &exit)
 	require.Equal(t, strings.Repeat("x", 300), exit.Stderr)
 
-	_, err = run(t.Context(), "sh", "-c", `kill -TERM $$`)
+	_, err = runCommand(t.Context(), "sh", "-c", `kill -TERM $$`)
 	require.EqualError(t, err, "sh: signal: terminated")
 }
 
 func TestRunBoundsOutput(t *testing.T) {
-	out, err := run(t.Context(), "yes")
+	output, err := runCommand(t.Context(), "yes")
 	require.ErrorContains(t, err, "yes: output larger than 1048576 bytes")
-	require.Len(t, out, maxOutput)
-	out, err = run(t.Context(), "head", "-c", "1048576", "/dev/zero")
+	require.Len(t, output, maxOutputBytes)
+	output, err = runCommand(t.Context(), "head", "-c", "1048576", "/dev/zero")
 	require.NoError(t, err)
-	require.Len(t, out, maxOutput)
+	require.Len(t, output, maxOutputBytes)
 }
 
 func TestRunDoesNotWaitForGrandchildren(t *testing.T) {
 	start := time.Now()
-	out, err := run(t.Context(), "sh", "-c", "sleep 60 & echo $!")
+	output, err := runCommand(t.Context(), "sh", "-c", "sleep 60 & echo $!")
 	require.NoError(t, err)
 	require.Less(t, time.Since(start), 30*time.Second)
-	pid := number(t, out)
+	pid := parsePID(t, output)
 	require.NoError(t, syscall.Kill(pid, syscall.SIGKILL), "the grandchild was not there at all")
 }
 
@@ -86,26 +86,28 @@ func TestRunKillsTheSession(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		_, err := run(ctx, "sh", "-c", "timeout 60 sh -c 'echo $$ >"+file+"; exec sleep 60' & wait")
+		_, err := runCommand(ctx, "sh", "-c", "timeout 60 sh -c 'echo $$ >"+file+"; exec sleep 60' & wait")
 		ended <- err
 	}()
+
 	var pid int
 	require.Eventually(t, func() bool {
 		b, _ := os.ReadFile(file)
 		if !strings.HasSuffix(string(b), "\n") {
 			return false
 		}
-		pid = number(t, string(b))
+
+		pid = parsePID(t, string(b))
 		return true
 	}, 10*time.Second, time.Millisecond)
 	cancel()
 	err := <-ended
 	require.ErrorIs(t, err, context.Canceled)
 	require.ErrorContains(t, err, "sh did not finish in time")
-	require.Eventually(t, func() bool { return gone(pid) }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return hasExited(pid) }, 10*time.Second, time.Millisecond)
 }
 
-func number(t *testing.T, s string) int {
+func parsePID(t *testing.T, s string) int {
 	t.Helper()
 	n, err := strconv.Atoi(strings.TrimSpace(s))
 	require.NoError(t, err)
@@ -113,8 +115,9 @@ func number(t *testing.T, s string) int {
 	return n
 }
 
-// gone: without an init that reaps it, a dead process stays as a zombie.
-func gone(pid int) bool {
+// hasExited reports whether a process has ended. A zombie counts as ended, because a container may have no init that
+// reaps it.
+func hasExited(pid int) bool {
 	b, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
 	return err != nil || strings.Contains(string(b), ") Z ")
 }

@@ -9,48 +9,56 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// maxSecret bounds a file that holds a secret, in bytes.
-const maxSecret = 4 << 10
+// maxSecretFileBytes limits the size of a file that holds a secret.
+const maxSecretFileBytes = 4 << 10
 
-// Secret fetches a credential from the environment or from a file, of which it
-// is the first line. No error holds any of it.
-func Secret(ref platform.SecretRef) (string, error) {
+// ReadSecret returns the credential to which ref refers: an environment variable, or the first line of a file.
+// Its errors never contain any part of the credential.
+func ReadSecret(ref platform.SecretRef) (string, error) {
 	if err := ref.Check(); err != nil {
 		return "", err
 	}
 	if ref.File != "" {
-		return secretFile(ref.File)
+		return readSecretFile(ref.File)
 	}
-	if s := os.Getenv(ref.Env); s != "" {
-		return s, nil
+
+	secret := os.Getenv(ref.Env)
+	if secret == "" {
+		return "", fmt.Errorf("the environment variable %s is empty or not set", ref.Env)
 	}
-	return "", fmt.Errorf("the environment variable %s is empty or not set", ref.Env)
+	return secret, nil
 }
 
-func secretFile(name string) (string, error) {
-	f, err := text.Open(name)
+// readSecretFile returns the first line of a file, without invisible characters at its ends.
+// It refuses a file that every user may access.
+func readSecretFile(path string) (string, error) {
+	file, err := text.Open(path)
 	if err != nil {
 		return "", err
 	}
-	defer f.Close()
-	info, err := f.Stat()
-	switch {
-	case err != nil:
+	defer file.Close()
+
+	info, err := file.Stat()
+	if err != nil {
 		return "", err
-	case info.Mode().Perm()&0o007 != 0:
-		return "", fmt.Errorf("%s is accessible to every user of this machine: chmod o= %s", name, name)
 	}
-	content, err := text.Read(name, f, maxSecret)
+	if info.Mode().Perm()&0o007 != 0 {
+		return "", fmt.Errorf("%s is accessible to every user of this machine: chmod o= %s", path, path)
+	}
+
+	content, err := text.Read(path, file, maxSecretFileBytes)
 	if err != nil {
 		return "", err
 	}
 	content = text.Decode(content)
 	if flaw, _ := text.Encoding(content); flaw.Encoding != "" {
-		return "", flaw.In(name)
+		return "", flaw.In(path)
 	}
-	line, _, _ := strings.Cut(text.Newlines(content), "\n")
-	if line = strings.TrimFunc(line, text.IsInvisible); line == "" {
-		return "", fmt.Errorf("the first line of %s is empty", name)
+
+	firstLine, _, _ := strings.Cut(text.Newlines(content), "\n")
+	secret := strings.TrimFunc(firstLine, text.IsInvisible)
+	if secret == "" {
+		return "", fmt.Errorf("the first line of %s is empty", path)
 	}
-	return line, nil
+	return secret, nil
 }

@@ -18,6 +18,7 @@ func TestSecret(t *testing.T) {
 		path := filepath.Join(dir, name)
 		require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
 		require.NoError(t, os.Chmod(path, mode))
+
 		return path
 	}
 	require.NoError(t, syscall.Mkfifo(filepath.Join(dir, "fifo"), 0o600))
@@ -47,12 +48,14 @@ func TestSecret(t *testing.T) {
 		"a FIFO":         {ref: platform.SecretRef{File: filepath.Join(dir, "fifo")}, fails: "not a regular file"},
 		"nothing":        {ref: platform.SecretRef{}, fails: "want one of env"},
 	} {
-		got, err := Secret(c.ref)
+		got, err := ReadSecret(c.ref)
 		require.Equal(t, c.want, got, name)
+
 		if c.fails == "" {
 			require.NoError(t, err, name)
 			continue
 		}
+
 		require.ErrorContains(t, err, c.fails, name)
 		require.NotContains(t, err.Error(), "hunter", name)
 	}

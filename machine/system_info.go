@@ -14,120 +14,127 @@ import (
 	"carbonio-check/platform"
 )
 
-// packageTimeout bounds the question which packages are installed; rpm answers
-// in well under a second.
-const packageTimeout = 10 * time.Second
+// packageQueryTimeout limits the query for the installed packages. rpm normally needs well under a second.
+const packageQueryTimeout = 10 * time.Second
 
-// ReadOS reads os-release(5).
+// versionFilePath is the file that holds a node's Carbonio release in one line, such as "26.6.0".
+// It belongs to the package carbonio-core, which not every node has.
+const versionFilePath = "/opt/zextras/.version"
+
+// ReadOS returns the host's distribution, as described by os-release(5).
 func ReadOS(host checks.Host) (checks.OS, error) {
-	text, err := host.ReadFile("/etc/os-release")
+	content, err := host.ReadFile("/etc/os-release")
 	if errors.Is(err, fs.ErrNotExist) {
-		text, err = host.ReadFile("/usr/lib/os-release")
+		content, err = host.ReadFile("/usr/lib/os-release")
 	}
 	if err != nil {
 		return checks.OS{}, err
 	}
-	os := parseOS(text)
+
+	os := parseOSRelease(content)
 	if os.ID == "" {
 		return os, errors.New("/etc/os-release does not say which distribution this is")
 	}
 	return os, nil
 }
 
-func parseOS(text string) checks.OS {
+func parseOSRelease(content string) checks.OS {
 	var os checks.OS
-	fields := map[string]*string{
-		"ID": &os.ID, "VERSION_ID": &os.Version, "VERSION_CODENAME": &os.Codename,
-		"ID_LIKE": &os.Like, "PRETTY_NAME": &os.Pretty,
+	fieldsByKey := map[string]*string{
+		"ID":               &os.ID,
+		"VERSION_ID":       &os.Version,
+		"VERSION_CODENAME": &os.Codename,
+		"ID_LIKE":          &os.Like,
+		"PRETTY_NAME":      &os.Pretty,
 	}
-	for line := range strings.Lines(text) {
+
+	for line := range strings.Lines(content) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		if field, ok := fields[key]; ok {
-			*field = unquote(value)
+		if field, ok := fieldsByKey[key]; ok {
+			*field = trimQuotes(value)
 		}
 	}
 	return os
 }
 
-// unquote takes off the quotes of a shell word; os-release escapes nothing else in practice.
-func unquote(s string) string {
-	if len(s) >= 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0] {
-		return s[1 : len(s)-1]
+// trimQuotes returns value without its enclosing quotes. In practice, os-release files use no other shell escapes.
+func trimQuotes(value string) string {
+	if len(value) >= 2 && (value[0] == '"' || value[0] == '\'') && value[len(value)-1] == value[0] {
+		return value[1 : len(value)-1]
 	}
-	return s
+	return value
 }
 
-// versionFile says on every node with carbonio-core which release it is, in one
-// line: "26.6.0" (carbonio-core's package).
-const versionFile = "/opt/zextras/.version"
-
-// Release is the release of Carbonio that is installed on the machine, and the
-// file that says so. It is zero where the file is not there, as on a node without
-// carbonio-core; and with an error where it cannot be read.
-func Release(host checks.Host) (platform.Release, string, error) {
-	text, err := host.ReadFile(versionFile)
+// ReadRelease returns the installed Carbonio release, and the path of the file from which it was read.
+// If that file does not exist, as on a node without carbonio-core, it returns the zero release and no error.
+func ReadRelease(host checks.Host) (platform.Release, string, error) {
+	content, err := host.ReadFile(versionFilePath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return platform.Release{}, "", nil
 	}
 	if err != nil {
 		return platform.Release{}, "", err
 	}
-	r, err := platform.ParseRelease(text)
+
+	release, err := platform.ParseRelease(content)
 	if err != nil {
-		return platform.Release{}, "", fmt.Errorf("%s: %w", versionFile, err)
+		return platform.Release{}, "", fmt.Errorf("%s: %w", versionFilePath, err)
 	}
-	return r, versionFile, nil
+	return release, versionFilePath, nil
 }
 
-// Installed returns which components of Carbonio the packages on the machine
-// make up: none before the installation, platform.Every where packages of
-// Carbonio are there but none that identifies a component.
-func Installed(ctx context.Context, host checks.Host) ([]platform.Component, error) {
-	ctx, cancel := context.WithTimeout(ctx, packageTimeout)
+// InstalledComponents returns the Carbonio components whose packages are installed on the host. It returns nil
+// before the installation, and platform.Every if there are Carbonio packages but none that identifies a component.
+func InstalledComponents(ctx context.Context, host checks.Host) ([]platform.Component, error) {
+	ctx, cancel := context.WithTimeout(ctx, packageQueryTimeout)
 	defer cancel()
-	names, err := packages.InstalledNames(ctx, host)
+
+	installed, err := packages.InstalledNames(ctx, host)
 	if err != nil {
 		return nil, fmt.Errorf("the installed Carbonio packages: %w", err)
 	}
-	return components(names), nil
+	return componentsFromPackages(installed), nil
 }
 
-func components(installed []string) []platform.Component {
+// componentsFromPackages returns the components that a machine with the installed packages has.
+func componentsFromPackages(installed []string) []platform.Component {
 	if !slices.ContainsFunc(installed, packages.IsCarbonioName) {
 		return nil
 	}
-	has := func(name string) bool { // the Community Edition calls some of them otherwise
-		return slices.Contains(installed, name) || slices.Contains(installed, strings.TrimSuffix(name, "-advanced")+"-ce")
+
+	isInstalled := func(name string) bool {
+		communityEditionName := strings.TrimSuffix(name, "-advanced") + "-ce"
+		return slices.Contains(installed, name) || slices.Contains(installed, communityEditionName)
 	}
-	var out []platform.Component
-	for _, i := range platform.Components {
-		c := i.Component
-		held := slices.ContainsFunc(i.Packages, has)
-		switch c {
+	database, _ := platform.Database.Info()
+
+	var components []platform.Component
+	for _, info := range platform.Components {
+		// The -db packages start on the database node and move to the connectors with high availability, so only the
+		// PostgreSQL server identifies a database node (the variables of zextras/carbonio-install-ansible;
+		// zextras/sps-carbonio-ha-ansible-setup).
+		var isPresent bool
+		switch info.Component {
 		case platform.Database:
-			held = hasServer(installed)
+			isPresent = hasPostgresServer(installed)
 		case platform.DBConnector:
-			held = !hasServer(installed) && slices.ContainsFunc(databasePackages(), has)
+			isPresent = !hasPostgresServer(installed) && slices.ContainsFunc(database.Packages, isInstalled)
+		default:
+			isPresent = slices.ContainsFunc(info.Packages, isInstalled)
 		}
-		if held {
-			out = append(out, c)
+
+		if isPresent {
+			components = append(components, info.Component)
 		}
 	}
-	if len(out) == 0 {
+
+	if len(components) == 0 {
 		return []platform.Component{platform.Every}
 	}
-	return out
+	return components
 }
 
-// hasServer: the database itself makes a node its database, before and after
-// the -db packages of Carbonio move to the connectors (AIA vars; HAA).
-func hasServer(installed []string) bool {
-	return slices.ContainsFunc(installed, func(name string) bool {
-		return name == "postgresql-16" || name == "postgresql16-server"
-	})
-}
-
-func databasePackages() []string {
-	i, _ := platform.Database.Info()
-	return i.Packages
+// hasPostgresServer reports whether the installed packages include the PostgreSQL server of Ubuntu or RHEL.
+func hasPostgresServer(installed []string) bool {
+	return slices.Contains(installed, "postgresql-16") || slices.Contains(installed, "postgresql16-server")
 }

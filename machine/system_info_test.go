@@ -19,6 +19,7 @@ func TestReadOS(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, noble, got)
 	}
+
 	_, err := ReadOS(checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.ErrorIs(t, err, fs.ErrNotExist)
 	_, err = ReadOS(checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/os-release": "NAME=x\n=\n\"\nID="})})
@@ -57,7 +58,7 @@ func TestComponents(t *testing.T) {
 			[]platform.Component{platform.Directory, platform.Mesh},
 		},
 	} {
-		t.Run(name, func(t *testing.T) { require.Equal(t, test.want, components(test.installed)) })
+		t.Run(name, func(t *testing.T) { require.Equal(t, test.want, componentsFromPackages(test.installed)) })
 	}
 }
 
@@ -66,31 +67,34 @@ func TestInstalled(t *testing.T) {
 		Files: checkstest.FakeFiles(nil),
 		Run:   checkstest.FakeCommands(map[string]string{`rpm -qa --qf %{NAME} %{VERSION}-%{RELEASE}\n`: "carbonio-mta 4.4.1-1\nbash 5.1.8-9\n"}),
 	}
-	got, err := Installed(t.Context(), host)
+
+	got, err := InstalledComponents(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []platform.Component{platform.MTA}, got)
 
 	host.Run = checkstest.FakeCommands(nil)
-	_, err = Installed(t.Context(), host)
+	_, err = InstalledComponents(t.Context(), host)
 	require.ErrorContains(t, err, "the installed Carbonio packages")
 }
 
 func TestRelease(t *testing.T) {
-	of := func(files map[string]string) (platform.Release, string, error) {
-		return Release(checks.Host{Files: checkstest.FakeFiles(files)})
+	readFrom := func(files map[string]string) (platform.Release, string, error) {
+		return ReadRelease(checks.Host{Files: checkstest.FakeFiles(files)})
 	}
 	const file = "opt/zextras/.version"
-	r, from, err := of(map[string]string{file: "25.3.1\n"})
+	r, from, err := readFrom(map[string]string{file: "25.3.1\n"})
 	require.NoError(t, err)
 	require.Equal(t, platform.Release{Year: 25, Month: 3, Patch: 1}, r)
 	require.Equal(t, "/"+file, from)
+
 	for _, text := range []string{"", "soon", "26.13.0"} {
-		r, from, err = of(map[string]string{file: text})
+		r, from, err = readFrom(map[string]string{file: text})
 		require.ErrorContains(t, err, "/"+file)
 		require.True(t, r.IsZero(), text)
 		require.Empty(t, from)
 	}
-	r, from, err = of(nil)
+
+	r, from, err = readFrom(nil)
 	require.NoError(t, err, "a node without carbonio-core has none")
 	require.True(t, r.IsZero())
 	require.Empty(t, from)

@@ -12,71 +12,97 @@ import (
 	"carbonio-check/checks"
 )
 
-// Most of Carbonio's commands start a JVM, and this is a busy mail server.
 const (
-	maxCarbonio    = 2        // at once
-	carbonioOutput = 64 << 20 // bytes: 50,000 accounts and their replicas take a quarter
-	carbonioNice   = 10
+	// maxConcurrentCarbonioCommands is low because most of Carbonio's commands start a JVM on a busy mail server.
+	maxConcurrentCarbonioCommands = 2
+	// carbonioNiceness is the nice value of Carbonio's commands, which keeps them from slowing the mail server down.
+	carbonioNiceness = 10
+	// maxCarbonioOutputBytes limits the output of a Carbonio command. A list of 50,000 accounts and their replicas
+	// takes a quarter of it.
+	maxCarbonioOutputBytes = 64 << 20
 )
 
-// What a login of the user zextras finds (carbonio-core, core/conf/zextras.bashrc).
-var (
-	zextrasPath = append([]string{
-		"/opt/zextras/bin", "/opt/zextras/libexec", "/opt/zextras/common/lib/jvm/java/bin", "/opt/zextras/common/bin", "/opt/zextras/common/sbin",
-	}, sbin...)
-	zextrasEnv = []string{
-		"HOME=/opt/zextras", "USER=zextras", "LOGNAME=zextras",
-		"LC_ALL=C.UTF-8",      // names of accounts are not ASCII only
-		"TERM=xterm-256color", // without one the CLI draws a progress line
-		"JAVA_HOME=/opt/zextras/common/lib/jvm/java",
-		"PERL5LIB=/opt/zextras/common/lib/perl5/x86_64-linux-gnu-thread-multi:/opt/zextras/common/lib/perl5/x86_64-linux-thread-multi:/opt/zextras/common/lib/perl5",
-		"JYTHONPATH=/opt/zextras/common/lib/jylibs",
-	}
-)
+// zextrasSearchPath is the PATH of a login shell of the user zextras (carbonio-core, core/conf/zextras.bashrc).
+var zextrasSearchPath = append([]string{
+	"/opt/zextras/bin",
+	"/opt/zextras/libexec",
+	"/opt/zextras/common/lib/jvm/java/bin",
+	"/opt/zextras/common/bin",
+	"/opt/zextras/common/sbin",
+}, systemBinDirs...)
 
-// newZextras makes the [checks.Host.Zextras] of this machine.
-func newZextras() checks.Command {
-	slots := make(chan struct{}, maxCarbonio)
+// zextrasEnv is the environment of a login shell of the user zextras (carbonio-core, core/conf/zextras.bashrc).
+var zextrasEnv = []string{
+	"HOME=/opt/zextras",
+	"USER=zextras",
+	"LOGNAME=zextras",
+	// The locale is UTF-8 because account names may contain characters outside ASCII.
+	"LC_ALL=C.UTF-8",
+	// Without TERM, the Carbonio CLI draws a progress line into its output.
+	"TERM=xterm-256color",
+	"JAVA_HOME=/opt/zextras/common/lib/jvm/java",
+	"PERL5LIB=/opt/zextras/common/lib/perl5/x86_64-linux-gnu-thread-multi:" +
+		"/opt/zextras/common/lib/perl5/x86_64-linux-thread-multi:" +
+		"/opt/zextras/common/lib/perl5",
+	"JYTHONPATH=/opt/zextras/common/lib/jylibs",
+}
+
+// newZextrasCommand returns the [checks.Host.Zextras] of this machine, which runs a program as the user zextras.
+func newZextrasCommand() checks.Command {
+	slots := make(chan struct{}, maxConcurrentCarbonioCommands)
+
 	return func(ctx context.Context, name string, args ...string) (string, error) {
-		u, err := user.Lookup("zextras")
+		zextras, err := user.Lookup("zextras")
 		if err != nil {
 			return "", fmt.Errorf("%w: %w", err, fs.ErrNotExist)
 		}
-		credential, err := become(u, "carbonio commands run")
+		credential, err := credentialForUser(zextras, "carbonio commands run")
 		if err != nil {
 			return "", err
 		}
+
 		select {
 		case slots <- struct{}{}:
 			defer func() { <-slots }()
 		case <-ctx.Done():
 			return "", fmt.Errorf("%s waited for other commands of Carbonio: %w", name, ctx.Err())
 		}
-		return runAs(ctx, account{path: zextrasPath, env: zextrasEnv, credential: credential, nice: carbonioNice, most: carbonioOutput}, name, args)
+
+		environment := runEnvironment{
+			searchPath:     zextrasSearchPath,
+			env:            zextrasEnv,
+			credential:     credential,
+			nice:           carbonioNiceness,
+			maxOutputBytes: maxCarbonioOutputBytes,
+		}
+		return findAndRun(ctx, environment, name, args)
 	}
 }
 
-// become is how to run a program as the user: root may, and the user itself need not.
-func become(u *user.User, whatRuns string) (*syscall.Credential, error) {
-	uid, uidErr := strconv.ParseUint(u.Uid, 10, 32)
-	gid, gidErr := strconv.ParseUint(u.Gid, 10, 32)
+// credentialForUser returns the credential with which a program runs as account, or nil if account is the current
+// user. Only root can switch users. For anybody else, the error begins with purpose, such as "check_disk runs".
+func credentialForUser(account *user.User, purpose string) (*syscall.Credential, error) {
+	uid, uidErr := strconv.ParseUint(account.Uid, 10, 32)
+	gid, gidErr := strconv.ParseUint(account.Gid, 10, 32)
 	switch {
 	case uidErr != nil || gidErr != nil:
-		return nil, fmt.Errorf("the user %s has the IDs %s and %s", u.Username, u.Uid, u.Gid)
+		return nil, fmt.Errorf("the user %s has the IDs %s and %s", account.Username, account.Uid, account.Gid)
 	case os.Getuid() == int(uid):
 		return nil, nil
 	case os.Getuid() != 0:
-		return nil, fmt.Errorf("%s as %s: run carbonio-check as root (%w)", whatRuns, u.Username, fs.ErrPermission)
+		return nil, fmt.Errorf("%s as %s: run carbonio-check as root (%w)", purpose, account.Username, fs.ErrPermission)
 	}
-	groups, err := u.GroupIds()
+
+	groupIDs, err := account.GroupIds()
 	if err != nil {
 		return nil, err
 	}
-	out := &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
-	for _, g := range groups {
-		if id, err := strconv.ParseUint(g, 10, 32); err == nil {
-			out.Groups = append(out.Groups, uint32(id))
+
+	credential := &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
+	for _, groupID := range groupIDs {
+		if id, err := strconv.ParseUint(groupID, 10, 32); err == nil {
+			credential.Groups = append(credential.Groups, uint32(id))
 		}
 	}
-	return out, nil
+	return credential, nil
 }

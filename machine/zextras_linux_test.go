@@ -10,25 +10,27 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-// Here is no Carbonio, so the user is another one.
+// The test machine has no user zextras, so the test switches to the user nobody.
 func TestRunAsAnotherUser(t *testing.T) {
 	checkstest.SkipUnlessRoot(t)
 	nobody, err := user.Lookup("nobody")
 	require.NoError(t, err)
-	credential, err := become(nobody, "it runs")
+	credential, err := credentialForUser(nobody, "it runs")
 	require.NoError(t, err)
-	out, err := runAs(t.Context(), account{path: sbin, env: zextrasEnv, credential: credential, nice: carbonioNice, most: maxOutput}, "sh", []string{"-c", "while [ $(nice) != 10 ]; do :; done; id -u; echo $HOME $TERM"})
+
+	output, err := findAndRun(t.Context(), runEnvironment{searchPath: systemBinDirs, env: zextrasEnv, credential: credential, nice: carbonioNiceness, maxOutputBytes: maxOutputBytes}, "sh", []string{"-c", "while [ $(nice) != 10 ]; do :; done; id -u; echo $HOME $TERM"})
 	require.NoError(t, err)
-	require.Equal(t, nobody.Uid+"\n/opt/zextras xterm-256color\n", out)
+	require.Equal(t, nobody.Uid+"\n/opt/zextras xterm-256color\n", output)
 }
 
 func TestBecome(t *testing.T) {
 	self, err := user.Current()
 	require.NoError(t, err)
-	credential, err := become(self, "it runs")
+	credential, err := credentialForUser(self, "it runs")
 	require.NoError(t, err)
 	require.Nil(t, credential, "the user is itself")
-	_, err = become(&user.User{Uid: "S-1-5", Gid: "0"}, "it runs")
+
+	_, err = credentialForUser(&user.User{Uid: "S-1-5", Gid: "0"}, "it runs")
 	require.ErrorContains(t, err, "has the IDs S-1-5")
 }
 
@@ -36,6 +38,6 @@ func TestZextrasWithoutCarbonio(t *testing.T) {
 	if _, err := user.Lookup("zextras"); err == nil {
 		t.Skip("Carbonio is installed here")
 	}
-	_, err := newZextras()(t.Context(), "carbonio")
+	_, err := newZextrasCommand()(t.Context(), "carbonio")
 	require.ErrorIs(t, err, fs.ErrNotExist)
 }

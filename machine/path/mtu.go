@@ -4,147 +4,166 @@ import (
 	"context"
 	"errors"
 	"net/netip"
-	"os"
+	"slices"
 	"time"
 
 	"carbonio-check/checks"
 )
 
-// ErrSilent says that no probe was answered, whatever its size.
-var ErrSilent = errors.New("no probe of the path MTU was answered: the target silently drops UDP")
+// ErrNoReply means that [DiscoverMTU] got no reply to a probe of any size.
+var ErrNoReply = errors.New("no probe of the path MTU was answered: the target silently drops UDP")
 
 const (
-	floor    = 1280 // what every sound path carries
-	smallest = 68   // a router that claims less is lying (RFC 791)
-	// steps bounds how often a path may get narrower still.
-	steps = 8
-	// reach is the TTL of a probe that is to arrive.
-	reach = 64
+	// safePacketBytes is a packet size that every healthy path carries.
+	safePacketBytes = 1280
+	// minMTU is the smallest valid MTU (RFC 791). A router that reports a smaller one is ignored.
+	minMTU = 68
+	// maxPacketBytes is the largest size of an IPv4 packet.
+	maxPacketBytes = 1<<16 - 1
+
+	// maxMTUReductions limits how often the search lowers its estimate because of a router's reply.
+	maxMTUReductions = 8
+	// mtuProbeTTL is the TTL of the MTU probes, which is large enough for them to reach the target.
+	mtuProbeTTL = 64
 )
 
-// middle are the usual sizes between the largest and the floor: tunnels, PPPoE,
-// VXLAN, WireGuard.
-var middle = []int{1500, 1450, 1400}
+// commonMTUs are the usual MTUs above safePacketBytes: those of Ethernet, and of links with a tunnel, PPPoE, VXLAN
+// or WireGuard.
+var commonMTUs = []int{1500, 1450, 1400}
 
-// MTU finds the largest packet, up to limit bytes, that crosses to target
-// whole. A good path costs one round trip and two probes, and no more of them
-// is wanted: a Linux host words six ICMP errors at once, then one a second
-// (icmp_ratelimit), and those are what looks at UDP ports live on as well.
-func MTU(ctx context.Context, target netip.Addr, limit int) (checks.PathMTU, error) {
-	limit = min(max(limit, smallest), 1<<16-1)
-	s, err := open(ctx, target, true)
+// DiscoverMTU returns the size of the largest packet, up to limit bytes, that reaches target without fragmentation.
+//
+// A healthy path takes one round trip and two probes. The number of probes is kept low because a Linux host sends
+// six ICMP errors at once and then only one a second (icmp_ratelimit), and the checks of UDP ports need them too.
+func DiscoverMTU(ctx context.Context, target netip.Addr, limit int) (checks.PathMTU, error) {
+	socket, err := openProbeSocket(ctx, target, true)
 	if err != nil {
 		return checks.PathMTU{}, err
 	}
-	defer s.close()
-	m := search{socket: s, port: firstPort + rounds*maxTTL, size: map[int]int{}}
-	best := checks.PathMTU{Bytes: limit}
-	for range steps {
-		r, err := m.burst(best.Bytes, min(floor, best.Bytes))
+	defer socket.close()
+
+	search := mtuSearch{socket: socket, nextPort: firstProbePort + traceRounds*maxTTL, sizeByPort: map[int]int{}}
+	return search.run(min(max(limit, minMTU), maxPacketBytes))
+}
+
+// An mtuSearch sends probes of several sizes, each to its own port.
+type mtuSearch struct {
+	socket   *probeSocket
+	nextPort int
+	// sizeByPort holds the size of the probe that was sent to each port.
+	sizeByPort map[int]int
+}
+
+// A burstResult summarises the replies to a burst of probes.
+type burstResult struct {
+	// largestArrived is the size of the largest probe that reached the target, or 0 if none did.
+	largestArrived int
+	// reportedMTU is the MTU from a "fragmentation needed" message, or 0 if there was no such message.
+	reportedMTU int
+	// reportedBy is the router that sent reportedMTU. It is the zero value for this machine's own interface.
+	reportedBy netip.Addr
+}
+
+// run starts with an estimate of limit bytes, and lowers it until a probe of that size arrives.
+func (s *mtuSearch) run(limit int) (checks.PathMTU, error) {
+	estimate := checks.PathMTU{Bytes: limit}
+
+	for range maxMTUReductions {
+		burst, err := s.sendBurst(estimate.Bytes, min(safePacketBytes, estimate.Bytes))
 		switch {
 		case err != nil:
 			return checks.PathMTU{}, err
-		case r.crossed == best.Bytes:
-			return best, nil
-		case r.narrow > 0:
-			best = checks.PathMTU{Bytes: r.narrow, Hop: r.by}
-		case r.crossed > 0:
-			return m.blackHole(best, r.crossed)
-		case best.Bytes < limit: // what the router said counts, though the target does not respond
-			return best, nil
+		case burst.largestArrived == estimate.Bytes:
+			return estimate, nil
+		case burst.reportedMTU > 0:
+			estimate = checks.PathMTU{Bytes: burst.reportedMTU, Hop: burst.reportedBy}
+		case burst.largestArrived > 0:
+			return s.confirmBlackHole(estimate, burst.largestArrived)
+		case estimate.Bytes < limit:
+			// The MTU that a router reported earlier is valid even though the target does not reply.
+			return estimate, nil
 		default:
-			return checks.PathMTU{}, ErrSilent
+			return checks.PathMTU{}, ErrNoReply
 		}
 	}
-	return best, nil
+	return estimate, nil
 }
 
-// blackHole looks again before it calls a path one: a single packet may get
-// lost anywhere. It also finds out what does cross.
-func (m *search) blackHole(best checks.PathMTU, crossed int) (checks.PathMTU, error) {
-	again := []int{best.Bytes}
-	for _, n := range middle {
-		if n < best.Bytes && n > crossed {
-			again = append(again, n)
+// confirmBlackHole is called when a small probe arrived and the large one vanished without an ICMP message.
+// A single packet can be lost anywhere, so it sends the large probe again. It adds probes of the common sizes
+// in between, to find the largest that arrives.
+func (s *mtuSearch) confirmBlackHole(estimate checks.PathMTU, largestArrived int) (checks.PathMTU, error) {
+	sizes := []int{estimate.Bytes}
+	for _, size := range commonMTUs {
+		if size < estimate.Bytes && size > largestArrived {
+			sizes = append(sizes, size)
 		}
 	}
-	r, err := m.burst(again...)
+
+	burst, err := s.sendBurst(sizes...)
 	switch {
 	case err != nil:
 		return checks.PathMTU{}, err
-	case r.crossed == best.Bytes:
-		return best, nil
-	case r.narrow > 0:
-		return checks.PathMTU{Bytes: r.narrow, Hop: r.by}, nil
+	case burst.largestArrived == estimate.Bytes:
+		return estimate, nil
+	case burst.reportedMTU > 0:
+		return checks.PathMTU{Bytes: burst.reportedMTU, Hop: burst.reportedBy}, nil
 	}
-	return checks.PathMTU{Bytes: max(crossed, r.crossed), BlackHole: true}, nil
+	return checks.PathMTU{Bytes: max(largestArrived, burst.largestArrived), BlackHole: true}, nil
 }
 
-// A search sends probes of several sizes; each has its own port.
-type search struct {
-	*socket
-	port    int         // of the next probe
-	size    map[int]int // by port
-	largest int         // of the burst
-}
+// sendBurst sends a probe of each size; the sizes must be in descending order. It waits until the largest probe has
+// arrived or a router has reported an MTU. It gives up after half of the remaining time, or after about twice
+// the round-trip time of a smaller probe that did arrive.
+func (s *mtuSearch) sendBurst(sizes ...int) (burstResult, error) {
+	var burst burstResult
+	largestSent := sizes[0]
+	start := time.Now()
+	waitUntil := start.Add(time.Until(s.socket.deadline()) / 2)
 
-// A result is what came back of a burst.
-type result struct {
-	crossed int // the largest that arrived
-	narrow  int // the smallest MTU that a router named
-	by      netip.Addr
-}
-
-// burst sends packets of some sizes, the largest first, and waits until the
-// largest arrived, or a router said why not, or it is late: twice as late as
-// what did arrive, or half the time we have.
-func (m *search) burst(sizes ...int) (result, error) {
-	var r result
-	m.largest = sizes[0]
-	begin := time.Now()
-	until := begin.Add(time.Until(m.deadline()) / 2)
-	for i, n := range sizes {
-		if i > 0 && n == sizes[i-1] {
-			continue
+	for _, size := range slices.Compact(sizes) {
+		s.sizeByPort[s.nextPort] = size
+		if err := s.socket.send(s.nextPort, mtuProbeTTL, size); err != nil {
+			return burst, err
 		}
-		m.size[m.port] = n
-		if err := m.send(m.port, reach, n); err != nil {
-			return r, err
-		}
-		m.port++
+		s.nextPort++
 	}
-	for r.crossed < m.largest && r.narrow == 0 {
-		a, err := m.receive(until)
-		if errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded) {
-			break
-		}
+
+	for burst.largestArrived < largestSent && burst.reportedMTU == 0 {
+		reply, err := s.socket.receive(waitUntil)
 		if err != nil {
-			return r, err
+			return burst, ignoreTimeout(err)
 		}
-		if m.note(&r, a) {
-			if late := begin.Add(2*time.Since(begin) + 5*slowness); late.Before(until) {
-				until = late
-			}
+
+		if hasArrived := s.recordReply(&burst, reply, largestSent); hasArrived {
+			waitUntil = earlierOf(waitUntil, start.Add(2*time.Since(start)+5*routerICMPDelay))
 		}
 	}
-	return r, nil
+	return burst, nil
 }
 
-// note takes one answer in, and says whether it shows that a packet arrived.
-func (m *search) note(r *result, a Answer) bool {
-	size, ours := m.size[a.Port]
-	if !a.From.IsValid() { // our own kernel does not name the port
-		size, ours = m.largest, true
+// recordReply adds a reply to burst, and reports whether the reply shows that a probe reached the target.
+func (s *mtuSearch) recordReply(burst *burstResult, reply ICMPMessage, largestSent int) bool {
+	size, isOurProbe := s.sizeByPort[reply.Port]
+	if !reply.From.IsValid() {
+		// An error from the local kernel has no port, and concerns the largest probe.
+		size, isOurProbe = largestSent, true
 	}
-	switch {
-	case !ours || a.To != m.target:
-	case a.Type == unreachable && a.Code == fragNeeded:
-		if a.MTU >= smallest && a.MTU < size {
-			r.narrow, r.by = a.MTU, a.From
+	if !isOurProbe || reply.To != s.socket.target {
+		return false
+	}
+
+	if reply.isFragmentationNeeded() {
+		if reply.MTU >= minMTU && reply.MTU < size {
+			burst.reportedMTU = reply.MTU
+			burst.reportedBy = reply.From
 		}
-	case a.From == m.target:
-		r.crossed = max(r.crossed, size)
-		return true
+		return false
 	}
-	return false
+
+	if reply.From != s.socket.target {
+		return false
+	}
+	burst.largestArrived = max(burst.largestArrived, size)
+	return true
 }

@@ -3,222 +3,252 @@ package path
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"net/netip"
 	"os"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"carbonio-check/checks"
 )
 
 const (
+	// maxTTL is the largest number of hops that a trace follows.
 	maxTTL = 30
-	// rounds: a router that does not respond is asked once more, at half time. It costs
-	// nothing (a target that answers ends the look), and a packet may get lost,
-	// or a router be sparing: Linux sends one error a second to each asker
-	// after the first six (icmp_ratelimit).
-	rounds = 2
-	none   = maxTTL + 1
-	// near is how far a target usually is, and nearTime how long it may take to respond: with
-	// thousands of probes at once, those for farther away would only fill the queue of the interface.
-	near     = 10
-	nearTime = 50 * time.Millisecond
-	small    = 60 // bytes of a probe, as traceroute sends
+	// unknownTTL stands for a distance that the trace has not determined. It is larger than every real TTL.
+	unknownTTL = maxTTL + 1
+
+	// traceRounds is the number of probes that a silent router gets; the second is sent at half time.
+	// A packet may be lost, and after the first six errors Linux sends only one a second to each address
+	// (icmp_ratelimit). The second round costs nothing if the target replies, because that ends the trace.
+	traceRounds = 2
+
+	// nearTTL is the distance within which a target usually lies. The probes for larger distances are held back,
+	// because with thousands of traces at once they would only fill the interface's queue.
+	nearTTL = 10
+	// nearReplyTimeout is how long a trace waits for a target within nearTTL before it probes larger distances.
+	nearReplyTimeout = 50 * time.Millisecond
+
+	// traceProbeBytes is the size of a probe including its headers, the same as traceroute's.
+	traceProbeBytes = 60
 )
 
-// Trace finds the routers on the way to target: a probe for every distance at once, for
-// the unusual ones a moment later. It ends when the target and every router before it
-// answered, when those that did not are 1.5 times as late as the target was, or with the
-// context.
+// Trace returns the routers on the way to target. It sends the probes for all usual distances at once,
+// and those for larger distances a moment later.
+//
+// The trace ends when the target and every router before it have replied, when the missing routers have had
+// 1.5 times the target's round-trip time, or when ctx ends.
 func Trace(ctx context.Context, target netip.Addr) (checks.TraceResult, error) {
-	s, err := open(ctx, target, false)
-	if stop := noRoute(err); stop != "" {
-		return checks.TraceResult{Stop: stop}, nil
+	socket, err := openProbeSocket(ctx, target, false)
+	if reason := routeFailureReason(err); reason != "" {
+		return checks.TraceResult{Stop: reason}, nil
 	}
 	if err != nil {
 		return checks.TraceResult{}, err
 	}
-	defer s.close()
-	t := trace{socket: s, reached: none, stopped: none}
-	begin, end := time.Now(), s.deadline()
-	steps := []struct {
-		round, from, to int
-		until           time.Time
-	}{{0, 1, near, begin.Add(nearTime)}, {0, near + 1, maxTTL, begin.Add(end.Sub(begin) / rounds)}, {1, 1, maxTTL, end}}
-	for _, step := range steps {
-		if err = t.send(step.round, step.from, step.to); err != nil {
-			break
+	defer socket.close()
+
+	trace := traceState{socket: socket, targetTTL: unknownTTL, rejectTTL: unknownTTL}
+	err = trace.run()
+	return trace.result(), ignoreTimeout(err)
+}
+
+// A traceState holds the probes that a trace has sent and the hops that it has found so far.
+type traceState struct {
+	socket *probeSocket
+	// sentAt holds the time at which each probe was sent, by round and by TTL minus one.
+	sentAt [traceRounds][maxTTL]time.Time
+	// hops is indexed by TTL. A hop without an address has not replied yet.
+	hops [maxTTL + 1]checks.Hop
+
+	// targetTTL is the smallest TTL at which the target replied, or unknownTTL.
+	targetTTL int
+	// rejectTTL is the smallest TTL at which a router reported the target as unreachable, or unknownTTL.
+	rejectTTL    int
+	rejectReason string
+	// lateHopDeadline is the time until which missing routers are awaited once the end of the path is known.
+	lateHopDeadline time.Time
+}
+
+// run sends the probes in three waves and collects the replies, until the end of the path is known or time is up.
+func (t *traceState) run() error {
+	start := time.Now()
+	deadline := t.socket.deadline()
+	waves := []struct {
+		round, firstTTL, lastTTL int
+		waitUntil                time.Time
+	}{
+		{round: 0, firstTTL: 1, lastTTL: nearTTL, waitUntil: start.Add(nearReplyTimeout)},
+		{round: 0, firstTTL: nearTTL + 1, lastTTL: maxTTL, waitUntil: start.Add(deadline.Sub(start) / traceRounds)},
+		{round: 1, firstTTL: 1, lastTTL: maxTTL, waitUntil: deadline},
+	}
+
+	var err error
+	for _, wave := range waves {
+		if err = t.sendProbes(wave.round, wave.firstTTL, wave.lastTTL); err != nil {
+			return err
 		}
-		if err = t.collect(step.until, end); !errors.Is(err, os.ErrDeadlineExceeded) || t.last() < none {
-			break
+
+		err = t.collectReplies(wave.waitUntil, deadline)
+		if !errors.Is(err, os.ErrDeadlineExceeded) || t.isEndKnown() {
+			return err
 		}
 	}
-	return t.path(), silence(err)
+	return err
 }
 
-// noRoute words the kernel's own refusal to send anything there.
-func noRoute(err error) string {
-	switch {
-	case errors.Is(err, unix.ENETUNREACH):
-		return "network unreachable"
-	case errors.Is(err, unix.EHOSTUNREACH):
-		return "host unreachable"
-	case errors.Is(err, fs.ErrPermission): // ip route add prohibit
-		return prohibited
-	case errors.Is(err, unix.EINVAL):
-		return checks.StopBlackholeRoute
-	}
-	return ""
-}
-
-// A trace is what is known of the way so far.
-type trace struct {
-	*socket
-	sent    [rounds][maxTTL]time.Time
-	hops    [none]checks.Hop // by TTL; without an address: silent so far
-	reached int              // the smallest TTL that the target answered
-	stopped int              // the smallest TTL that somebody else said cannot be delivered
-	stop    string           // and the reason
-	patient time.Time        // how long to wait for the rest, once the end of the way is known
-}
-
-// send sends a probe for every distance that is still silent.
-func (t *trace) send(round, from, to int) error {
-	for ttl := from; ttl <= to && ttl < t.last(); ttl++ {
-		if t.hops[ttl].Address.IsValid() {
+// sendProbes sends a probe for each TTL in the range whose hop has not replied yet.
+func (t *traceState) sendProbes(round, firstTTL, lastTTL int) error {
+	for ttl := firstTTL; ttl <= lastTTL && ttl < t.endTTL(); ttl++ {
+		if t.hasReplied(ttl) {
 			continue
 		}
-		t.sent[round][ttl-1] = time.Now()
-		if err := t.socket.send(firstPort+round*maxTTL+ttl-1, ttl, small); err != nil {
+
+		t.sentAt[round][ttl-1] = time.Now()
+		port := firstProbePort + round*maxTTL + ttl - 1
+		if err := t.socket.send(port, ttl, traceProbeBytes); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// collect takes answers until there is nothing left to wait for. Once the end
-// of the way is known, it waits for stragglers, and not for the round's end.
-func (t *trace) collect(until, end time.Time) error {
-	for !t.complete() {
-		if t.last() < none {
-			until = t.patient
-			if end.Before(until) {
-				until = end
-			}
+// collectReplies records replies until every hop has replied or waitUntil has passed. Once the end of the path is
+// known, it waits until lateHopDeadline instead, but never beyond the trace's deadline.
+func (t *traceState) collectReplies(waitUntil, deadline time.Time) error {
+	for !t.haveAllHopsReplied() {
+		if t.isEndKnown() {
+			waitUntil = earlierOf(t.lateHopDeadline, deadline)
 		}
-		a, err := t.receive(until)
+
+		reply, err := t.socket.receive(waitUntil)
 		if err != nil {
 			return err
 		}
-		t.note(a, time.Now())
+		t.recordReply(reply, time.Now())
 	}
 	return nil
 }
 
-// last is the TTL at which the way ends, as far as is known.
-func (t *trace) last() int {
-	if t.reached < none {
-		return t.reached
+// endTTL returns the TTL at which the path ends, at the target or at a rejecting router, or unknownTTL.
+func (t *traceState) endTTL() int {
+	if t.hasReachedTarget() {
+		return t.targetTTL
 	}
-	return t.stopped
+	return t.rejectTTL
 }
 
-func (t *trace) complete() bool {
-	for ttl := 1; ttl < t.last(); ttl++ {
-		if !t.hops[ttl].Address.IsValid() {
+func (t *traceState) hasReachedTarget() bool { return t.targetTTL < unknownTTL }
+
+func (t *traceState) isEndKnown() bool { return t.endTTL() < unknownTTL }
+
+func (t *traceState) hasReplied(ttl int) bool { return t.hops[ttl].Address.IsValid() }
+
+func (t *traceState) haveAllHopsReplied() bool {
+	for ttl := 1; ttl < t.endTTL(); ttl++ {
+		if !t.hasReplied(ttl) {
 			return false
 		}
 	}
 	return true
 }
 
-// note takes one answer in. Whatever is not about a probe of ours, or repeats
-// what is known, is dropped.
-func (t *trace) note(a Answer, now time.Time) {
-	probe := a.Port - firstPort
-	if a.To != t.target || probe < 0 || probe >= rounds*maxTTL || !a.From.IsValid() {
+// recordReply stores the hop that sent a reply. It ignores duplicates, and messages that are not about this trace.
+func (t *traceState) recordReply(reply ICMPMessage, now time.Time) {
+	probeIndex := reply.Port - firstProbePort
+	if reply.To != t.socket.target || probeIndex < 0 || probeIndex >= traceRounds*maxTTL || !reply.From.IsValid() {
 		return
 	}
-	ttl, sent := probe%maxTTL+1, t.sent[probe/maxTTL][probe%maxTTL]
-	if sent.IsZero() || t.hops[ttl].Address.IsValid() {
+
+	round, ttl := probeIndex/maxTTL, probeIndex%maxTTL+1
+	sentAt := t.sentAt[round][ttl-1]
+	if sentAt.IsZero() || t.hasReplied(ttl) {
 		return
 	}
-	hop := checks.Hop{Address: a.From, RTT: roundTrip(sent, a.At)}
+
 	switch {
-	case a.From == t.target: // port unreachable as a rule; a firewall on the target itself will do
-		t.reached = min(t.reached, ttl)
-	case a.Type == timeExceeded:
-	case a.Type == unreachable:
-		t.notDelivered(a, ttl)
-	default:
+	case reply.From == t.socket.target:
+		// The target normally sends "port unreachable", but any message from its own firewall also proves arrival.
+		t.targetTTL = min(t.targetTTL, ttl)
+	case reply.Type == typeUnreachable:
+		t.recordRejection(reply, ttl)
+	case reply.Type != typeTimeExceeded:
 		return
 	}
-	t.hops[ttl] = hop
-	if t.last() < none && t.patient.IsZero() {
-		t.patient = now.Add(hop.RTT/2 + slowness)
+
+	rtt := roundTripTime(sentAt, reply.At)
+	t.hops[ttl] = checks.Hop{Address: reply.From, RTT: rtt}
+	if t.isEndKnown() && t.lateHopDeadline.IsZero() {
+		t.lateHopDeadline = now.Add(rtt/2 + routerICMPDelay)
 	}
 }
 
-// notDelivered notes that somebody on the way gave a probe up.
-func (t *trace) notDelivered(a Answer, ttl int) {
-	if ttl >= t.stopped {
+// recordRejection notes that a router reported the target as unreachable, unless a nearer router already has.
+func (t *traceState) recordRejection(reply ICMPMessage, ttl int) {
+	if ttl >= t.rejectTTL {
 		return
 	}
-	t.stopped, t.stop = ttl, a.Reason()
-	if a.Code == portUnreachable { // in another's name: the REJECT of a firewall
-		t.stop = prohibited
+
+	t.rejectTTL = ttl
+	t.rejectReason = reply.Reason()
+	if reply.Code == codePortUnreachable {
+		// "Port unreachable" from another machine than the target is a firewall's REJECT.
+		t.rejectReason = reasonProhibited
 	}
 }
 
-// path is the way as a person wants to read it.
-func (t *trace) path() checks.TraceResult {
-	p := checks.TraceResult{Reached: t.reached < none, Stop: t.stop}
-	for ttl := 1; ttl <= min(t.last(), maxTTL); ttl++ {
+// result returns the hops up to the end of the path, and the reason if the path does not reach the target.
+func (t *traceState) result() checks.TraceResult {
+	var hops []checks.Hop
+	for ttl := 1; ttl <= min(t.endTTL(), maxTTL); ttl++ {
 		hop := t.hops[ttl]
 		hop.TTL = ttl
-		p.Hops = append(p.Hops, hop)
+		hops = append(hops, hop)
 	}
-	if p.Reached {
-		p.Stop = ""
-		return p
+	if t.hasReachedTarget() {
+		return checks.TraceResult{Hops: hops, Reached: true}
 	}
-	p.Hops = trim(p.Hops, t.source)
-	if p.Stop == "" {
-		p.Stop = "no reply"
-		if n := loop(p.Hops); n > 0 {
-			p.Hops, p.Stop = p.Hops[:n], "loop"
-		}
+
+	hops = trimTrailingHops(hops, t.socket.source)
+	if t.rejectReason != "" {
+		return checks.TraceResult{Hops: hops, Stop: t.rejectReason}
 	}
-	return p
+	if count := hopsUntilLoop(hops); count > 0 {
+		return checks.TraceResult{Hops: hops[:count], Stop: "loop"}
+	}
+	return checks.TraceResult{Hops: hops, Stop: "no reply"}
 }
 
-// trim drops what a way that does not arrive ends with: silence, a router that
-// says both "too far" and "cannot be delivered", and ourselves: our own kernel
-// gives up when no machine on the local network has the next address (ARP).
-func trim(hops []checks.Hop, source netip.Addr) []checks.Hop {
-	for n := len(hops); n > 0; n = len(hops) {
-		last := hops[n-1].Address
-		if last.IsValid() && last != source && (n < 2 || last != hops[n-2].Address) {
+// trimTrailingHops removes the uninformative hops from the end of a path that does not reach its target:
+//
+//   - silent hops;
+//   - a router that appears twice, because it sent both "time exceeded" and "unreachable";
+//   - this machine itself, whose kernel replies when no neighbour answers the ARP request for the next hop.
+func trimTrailingHops(hops []checks.Hop, source netip.Addr) []checks.Hop {
+	for len(hops) > 0 {
+		last := len(hops) - 1
+		address := hops[last].Address
+		isRepeated := last > 0 && address == hops[last-1].Address
+		if address.IsValid() && address != source && !isRepeated {
 			break
 		}
-		hops = hops[:n-1]
+		hops = hops[:last]
 	}
 	return hops
 }
 
-// loop returns after how many hops the way comes to the same router for the
-// third time; 0: it does not. Twice happens where two ways share the load.
-func loop(hops []checks.Hop) int {
+// hopsUntilLoop returns the number of hops after which the path has visited one router three times,
+// or 0 if it never does. Two visits are no proof of a loop, because they also occur when two routes share the load.
+func hopsUntilLoop(hops []checks.Hop) int {
 	visits := map[netip.Addr]int{}
-	var before netip.Addr
-	for i, h := range hops {
-		if !h.Address.IsValid() || h.Address == before {
+	var previous netip.Addr
+
+	for i, hop := range hops {
+		if !hop.Address.IsValid() || hop.Address == previous {
 			continue
 		}
-		before = h.Address
-		if visits[h.Address]++; visits[h.Address] == 3 {
+
+		previous = hop.Address
+		visits[hop.Address]++
+		if visits[hop.Address] == 3 {
 			return i + 1
 		}
 	}

@@ -80,7 +80,7 @@ func ReadFiles(paths []string) ([]File, error) {
 		}
 
 		file := File{Path: path, Content: []byte(text.Decode(content))}
-		if err := machine.Protected(path); err != nil {
+		if err := machine.VerifyProtected(path); err != nil {
 			file.Unprotected = err.Error()
 		}
 		files = append(files, file)

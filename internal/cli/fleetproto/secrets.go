@@ -21,7 +21,7 @@ type ResolvedSecret struct {
 func ResolveSecrets(refs ...platform.SecretRef) []ResolvedSecret {
 	var secrets []ResolvedSecret
 	for _, ref := range refs {
-		value, err := machine.Secret(ref)
+		value, err := machine.ReadSecret(ref)
 
 		secret := ResolvedSecret{Ref: ref, Value: []byte(value)}
 		if err != nil {

@@ -57,7 +57,7 @@ func BuildScope(
 // with a host that only reads files.
 func openHost(env app.Env, opts Options, selection runner.Selection) (checks.Host, error) {
 	if isInventoryOnly(selection) && !machine.Supported {
-		return machine.Files(opts.Root)
+		return machine.FilesOnlyHost(opts.Root)
 	}
 	return env.NewHost(opts.Root, opts.Timeout)
 }
@@ -123,7 +123,7 @@ func (b scopeBuilder) installedComponents(ctx context.Context) ([]platform.Compo
 		return nil, nil
 	}
 
-	installed, err := machine.Installed(ctx, b.host)
+	installed, err := machine.InstalledComponents(ctx, b.host)
 	if err != nil && !isPhaseGiven && !isInventoryOnly(b.selection) {
 		return nil, fmt.Errorf("cannot determine whether Carbonio is installed here: %w; use --phase", err)
 	}
@@ -166,7 +166,7 @@ func (b scopeBuilder) detectRelease() (release platform.Release, source string, 
 		return release, "--release", err
 	}
 
-	release, source, err = machine.Release(b.host)
+	release, source, err = machine.ReadRelease(b.host)
 	if err != nil {
 		return platform.Newest, checks.ReleaseFromDefault + ", because " + err.Error(), nil
 	}
