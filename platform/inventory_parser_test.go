@@ -20,7 +20,7 @@ func mustParseInventory(t *testing.T, text string) *Inventory {
 }
 
 // The parser must reproduce testdata/ansible.json, which is Ansible's own output for testdata/ansible.ini.
-func TestParseMatchesAnsible(t *testing.T) {
+func TestParseAsAnsible(t *testing.T) {
 	var want map[string]json.RawMessage
 	b, err := os.ReadFile("testdata/ansible.json")
 	require.NoError(t, err)
@@ -96,7 +96,7 @@ func TestParseHidesSecrets(t *testing.T) {
 	}
 }
 
-func TestParseRejectsInvalidInventories(t *testing.T) {
+func TestParseRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		"[a\nx.y.z":                            "inv:1: expected a section: [group]",
 		"[a b]":                                "inv:1: expected a section: [group]",
