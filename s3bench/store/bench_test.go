@@ -18,12 +18,11 @@ import (
 	"carbonio-check/s3bench/store"
 )
 
-const benchSize = 1 << 20
+const benchObjectBytes = 1 << 20
 
-// null answers everything at once, and keeps nothing: what is measured is the
-// client.
-func null(b *testing.B, secure bool) *httptest.Server {
-	content := make([]byte, benchSize)
+// startNullServer starts a server that responds at once and stores nothing, so that only the client is measured.
+func startNullServer(b *testing.B, secure bool) *httptest.Server {
+	content := make([]byte, benchObjectBytes)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.Header().Set("ETag", `"x"`)
@@ -42,29 +41,31 @@ func null(b *testing.B, secure bool) *httptest.Server {
 	return s
 }
 
-// Ours against the library's own Core, on a server that costs nothing.
+// BenchmarkSeam compares this package with the bare minio.Core, on a server that does no work.
 func BenchmarkSeam(b *testing.B) {
 	for _, secure := range []bool{false, true} {
-		server := null(b, secure)
+		server := startNullServer(b, secure)
 		name := map[bool]string{false: "http", true: "https"}[secure]
 		core, err := minio.NewCore(server.Listener.Addr().String(), &minio.Options{
 			Creds: credentials.NewStaticV4("AKIDFAKES3", "fake+s3/Secret=Key", ""), Region: "us-east-1", Secure: secure, BucketLookup: minio.BucketLookupPath,
 			Transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
 		})
 		require.NoError(b, err)
+
 		s, err := store.Open(store.Config{
 			Endpoint: server.URL, Bucket: "bucket", Region: "us-east-1", PathStyle: true, AccessKey: "AKIDFAKES3", SecretKey: "fake+s3/Secret=Key",
-			CAPEM: certificate(server),
+			CAPEM: serverCertificatePEM(server),
 		})
 		require.NoError(b, err)
-		n := s.Namespace(runID)
-		run := func(what string, do func(data *store.Data, buffer []byte, i int) error) {
+
+		n := s.Namespace(testRunID)
+		run := func(what string, do func(data *store.RandomContent, buffer []byte, i int) error) {
 			b.Run(name+"/"+what, func(b *testing.B) {
-				b.SetBytes(benchSize)
-				b.SetParallelism(4) // times the processors: 8 threads on two
-				before := cpu(b)
+				b.SetBytes(benchObjectBytes)
+				b.SetParallelism(4) // The parallelism is multiplied by GOMAXPROCS, which gives 8 threads on two CPUs.
+				before := processCPUTime(b)
 				b.RunParallel(func(pb *testing.PB) {
-					data, buffer := store.NewData(1), make([]byte, 256<<10)
+					data, buffer := store.NewRandomContent(1), make([]byte, 256<<10)
 					for i := 0; pb.Next(); i++ {
 						if err := do(data, buffer, i); err != nil {
 							b.Error(err)
@@ -72,19 +73,19 @@ func BenchmarkSeam(b *testing.B) {
 						}
 					}
 				})
-				// Client and server together; the server's share is the same for both.
-				b.ReportMetric(float64(cpu(b)-before)/1e6/float64(b.N), "cpu-ms/op")
+				// The CPU time includes the server, whose share is the same for both clients.
+				b.ReportMetric(float64(processCPUTime(b)-before)/1e6/float64(b.N), "cpu-ms/op")
 			})
 		}
-		run("put/core", func(d *store.Data, _ []byte, i int) error {
-			_, err := core.PutObject(b.Context(), "bucket", "key", d.Reset(uint64(i), benchSize), benchSize, "", "", minio.PutObjectOptions{DisableContentSha256: true})
+		run("put/core", func(d *store.RandomContent, _ []byte, i int) error {
+			_, err := core.PutObject(b.Context(), "bucket", "key", d.Reset(uint64(i), benchObjectBytes), benchObjectBytes, "", "", minio.PutObjectOptions{DisableContentSha256: true})
 			return err
 		})
-		run("put/ours", func(d *store.Data, _ []byte, i int) error {
-			_, err := n.Put(b.Context(), "key", d.Reset(uint64(i), benchSize), benchSize)
+		run("put/ours", func(d *store.RandomContent, _ []byte, i int) error {
+			_, err := n.Put(b.Context(), "key", d.Reset(uint64(i), benchObjectBytes), benchObjectBytes)
 			return err
 		})
-		run("get/core", func(_ *store.Data, buffer []byte, _ int) error {
+		run("get/core", func(_ *store.RandomContent, buffer []byte, _ int) error {
 			body, _, _, err := core.GetObject(b.Context(), "bucket", "key", minio.GetObjectOptions{})
 			if err == nil {
 				_, err = io.CopyBuffer(struct{ io.Writer }{io.Discard}, body, buffer)
@@ -92,7 +93,7 @@ func BenchmarkSeam(b *testing.B) {
 			}
 			return err
 		})
-		run("get/ours", func(_ *store.Data, buffer []byte, _ int) error {
+		run("get/ours", func(_ *store.RandomContent, buffer []byte, _ int) error {
 			body, _, err := s.Get(b.Context(), n.Key("key"), 0, -1)
 			if err == nil {
 				_, err = io.CopyBuffer(struct{ io.Writer }{io.Discard}, body, buffer)
@@ -103,14 +104,14 @@ func BenchmarkSeam(b *testing.B) {
 	}
 }
 
-// cpu is the time that this process has used.
-func cpu(b *testing.B) int64 {
+// processCPUTime returns the CPU time that this process has used.
+func processCPUTime(b *testing.B) int64 {
 	var u syscall.Rusage
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return u.Utime.Nano() + u.Stime.Nano()
 }
 
-func certificate(server *httptest.Server) []byte {
+func serverCertificatePEM(server *httptest.Server) []byte {
 	if server.Certificate() == nil {
 		return nil
 	}
@@ -120,7 +121,7 @@ func certificate(server *httptest.Server) []byte {
 }
 
 func BenchmarkData(b *testing.B) {
-	d, p := store.NewData(1), make([]byte, 256<<10)
+	d, p := store.NewRandomContent(1), make([]byte, 256<<10)
 	b.SetBytes(int64(len(p)))
 	for i := 0; b.Loop(); i++ {
 		_, _ = d.Reset(uint64(i), int64(len(p))).Read(p)

@@ -13,142 +13,160 @@ import (
 	"time"
 )
 
-// maxIdle is how long a connection waits to be used again. Servers wait longer: so what is
-// lost was lost with a request, and not closed because nobody had any.
-const maxIdle = time.Second
+// maxIdleTime is how long an idle connection remains eligible for reuse. Servers keep idle connections for longer,
+// so a connection that breaks was dropped during a request rather than closed for being idle.
+const maxIdleTime = time.Second
 
-// connections are those to the servers, each for one request at a time. When a connection is
-// lost with a GET, the pool of net/http asks again and says nothing: nobody could count what a
-// storage drops.
-type connections struct {
-	base  *http.Transport
-	drops atomic.Int64 // those that were lost with a request
-	mu    sync.Mutex
-	idle  []connection
+// A connectionPool is an http.RoundTripper that reuses connections but never repeats a request.
+//
+// It replaces the pool in net/http, which silently repeats a GET whose connection was lost. With that pool, s3bench
+// would report a storage that drops every fourth request as one that drops hardly any.
+type connectionPool struct {
+	dialer    *http.Transport // dialer is used only to open new connections.
+	lostCount atomic.Int64    // lostCount is the number of connections that broke during a request.
+
+	mu   sync.Mutex
+	idle []pooledConn
 }
 
-type connection struct {
+// A pooledConn is an HTTP connection that carries one request at a time.
+type pooledConn struct {
 	*http.ClientConn
-	to    string // scheme://host:port
-	since time.Time
+	origin    string // origin identifies the server in the form scheme://host:port.
+	idleSince time.Time
 }
 
-// RoundTrip makes a request, once.
-func (p *connections) RoundTrip(req *http.Request) (*http.Response, error) {
-	c, err := p.take(req)
+// RoundTrip sends the request exactly once.
+func (p *connectionPool) RoundTrip(req *http.Request) (*http.Response, error) {
+	conn, err := p.acquire(req)
 	if err != nil {
 		if req.Body != nil {
 			req.Body.Close()
 		}
 		return nil, err
 	}
-	resp, err := c.RoundTrip(req)
+
+	resp, err := conn.RoundTrip(req)
 	if err != nil {
-		c.Close()
-		return nil, p.lost(err)
+		conn.Close()
+		return nil, p.countIfConnectionLost(err)
 	}
-	resp.Body = &answer{ReadCloser: resp.Body, of: p, on: c}
+
+	resp.Body = &pooledBody{ReadCloser: resp.Body, pool: p, conn: conn}
 	return resp, nil
 }
 
-// take is a connection that nobody else uses.
-func (p *connections) take(req *http.Request) (connection, error) {
-	ctx, to := req.Context(), req.URL.Scheme+"://"+req.URL.Host
+// acquire returns an idle or new connection for the exclusive use of the request.
+func (p *connectionPool) acquire(req *http.Request) (pooledConn, error) {
+	ctx := req.Context()
 	if ctx.Err() != nil {
-		return connection{}, ctx.Err()
+		return pooledConn{}, ctx.Err()
 	}
-	if c, ok := p.waiting(to); ok {
-		return c, nil
+
+	origin := req.URL.Scheme + "://" + req.URL.Host
+	if conn, ok := p.takeIdle(origin); ok {
+		return conn, nil
 	}
-	c, err := p.base.NewClientConn(ctx, req.URL.Scheme, net.JoinHostPort(req.URL.Hostname(), req.URL.Port()))
+
+	conn, err := p.dialer.NewClientConn(ctx, req.URL.Scheme, net.JoinHostPort(req.URL.Hostname(), req.URL.Port()))
 	if err != nil {
-		return connection{}, cmp.Or(ctx.Err(), err)
+		return pooledConn{}, cmp.Or(ctx.Err(), err)
 	}
-	return connection{ClientConn: c, to: to}, nil
+	return pooledConn{ClientConn: conn, origin: origin}, nil
 }
 
-func (p *connections) waiting(to string) (connection, bool) {
+// takeIdle removes and returns the most recently used idle connection to origin. It closes those that are stale.
+func (p *connectionPool) takeIdle(origin string) (pooledConn, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i, c := range slices.Backward(p.idle) {
-		if c.to != to {
+
+	for i, conn := range slices.Backward(p.idle) {
+		if conn.origin != origin {
 			continue
 		}
+
 		p.idle = slices.Delete(p.idle, i, i+1)
-		if time.Since(c.since) < maxIdle && c.Available() > 0 {
-			return c, true
+		if time.Since(conn.idleSince) < maxIdleTime && conn.Available() > 0 {
+			return conn, true
 		}
-		c.Close()
+		conn.Close()
 	}
-	return connection{}, false
+	return pooledConn{}, false
 }
 
-// give keeps a connection for the next request, if its answer was read to the end.
-func (p *connections) give(c connection) {
-	if c.Available() == 0 {
-		c.Close()
+// release puts a connection back into the pool, or closes it if its last response was not read to the end.
+func (p *connectionPool) release(conn pooledConn) {
+	if conn.Available() == 0 {
+		conn.Close()
 		return
 	}
-	c.since = time.Now()
+	conn.idleSince = time.Now()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.idle = append(p.idle, c)
+	p.idle = append(p.idle, conn)
 }
 
-// close closes those that wait.
-func (p *connections) close() {
+// closeIdle closes all idle connections.
+func (p *connectionPool) closeIdle() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, c := range p.idle {
-		c.Close()
+
+	for _, conn := range p.idle {
+		conn.Close()
 	}
 	p.idle = nil
 }
 
-// An answer is a body, after which its connection is free.
-type answer struct {
-	io.ReadCloser
-	of     *connections
-	on     connection
-	err    error // with which it ended
-	closed bool
-}
+// connectionLossErrors lists the errors that mean that the server dropped the connection. It includes net.ErrClosed,
+// because net/http closes a connection on reading its end, and a request still being sent may notice that first.
+var connectionLossErrors = []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE, net.ErrClosed}
 
-func (a *answer) Read(p []byte) (int, error) {
-	if a.err != nil {
-		return 0, a.err
-	}
-	n, err := a.ReadCloser.Read(p)
-	if err != nil && !errors.Is(err, io.EOF) {
-		err = a.of.lost(err)
-	}
-	a.err = err
-	return n, err
-}
-
-func (a *answer) Close() error {
-	err := a.ReadCloser.Close()
-	if !a.closed {
-		a.closed = true
-		a.of.give(a.on)
+// countIfConnectionLost counts a dropped connection and returns a connectionLostError if err indicates one.
+// Otherwise it returns err unchanged.
+func (p *connectionPool) countIfConnectionLost(err error) error {
+	for _, lossErr := range connectionLossErrors {
+		if errors.Is(err, lossErr) {
+			p.lostCount.Add(1)
+			return connectionLostError{err}
+		}
 	}
 	return err
 }
 
-// A lostError is that of a connection that ended before the answer did.
-type lostError struct{ error }
+// A connectionLostError means that the connection ended before the response was complete.
+type connectionLostError struct{ error }
 
-func (e lostError) Error() string { return "the server closed the connection" }
-func (e lostError) Unwrap() error { return e.error }
+func (e connectionLostError) Error() string { return "the server closed the connection" }
+func (e connectionLostError) Unwrap() error { return e.error }
 
-// lost counts a connection, if it is one that was lost. net/http closes one whose end it has read,
-// which may be what a request that is still being sent hears first.
-func (p *connections) lost(err error) error {
-	for _, end := range []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE, net.ErrClosed} {
-		if errors.Is(err, end) {
-			p.drops.Add(1)
-			return lostError{err}
-		}
+// A pooledBody is a response body that releases its connection to the pool when it is closed.
+type pooledBody struct {
+	io.ReadCloser
+	pool    *connectionPool
+	conn    pooledConn
+	readErr error // readErr is the error that ended the body. It is kept so that a loss is counted only once.
+	closed  bool
+}
+
+func (b *pooledBody) Read(p []byte) (int, error) {
+	if b.readErr != nil {
+		return 0, b.readErr
+	}
+
+	n, err := b.ReadCloser.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = b.pool.countIfConnectionLost(err)
+	}
+	b.readErr = err
+	return n, err
+}
+
+func (b *pooledBody) Close() error {
+	err := b.ReadCloser.Close()
+	if !b.closed {
+		b.closed = true
+		b.pool.release(b.conn)
 	}
 	return err
 }

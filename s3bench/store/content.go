@@ -10,66 +10,74 @@ import (
 )
 
 const (
-	// chunk is how much content comes from one pair of offsets into the pools;
-	// both pools together stay in a processor's second cache.
-	chunk    = 32 << 10
-	poolSize = 128 << 10
+	// contentChunkBytes is the amount of random content that is generated from one pair of offsets into the pools.
+	contentChunkBytes = 32 << 10
+
+	// randomPoolBytes is the size of each of the two pools of random bytes. Together they fit into a CPU's L2 cache.
+	randomPoolBytes = 128 << 10
 )
 
-// Data is random content that no storage can compress or share. Every chunk of
-// it is the exclusive or of two stretches of random bytes, whose offsets no two
-// chunks have in common: as random as a cipher's output, and seven times
-// cheaper. The same seed and object give the same bytes, from any offset.
-type Data struct {
-	pools  *[2][poolSize]byte
-	object uint64
-	size   int64
-	offset int64
+// RandomContent is an io.ReadSeeker for object content that no storage can compress or deduplicate.
+// The same seed and object number always produce the same bytes, at any offset.
+//
+// Each chunk is the XOR of two stretches of random bytes, and no two chunks use the same pair of offsets.
+// That is as random as the output of a cipher, and seven times cheaper.
+type RandomContent struct {
+	pools    *[2][randomPoolBytes]byte
+	objectID uint64
+	size     int64
+	offset   int64
 }
 
-// NewData makes content from a seed; Reset selects the object.
-func NewData(seed uint64) *Data {
+// NewRandomContent returns a content generator for the seed. Call Reset to select an object before reading.
+func NewRandomContent(seed uint64) *RandomContent {
 	var key [16]byte
 	binary.LittleEndian.PutUint64(key[:], seed)
-	block, _ := aes.NewCipher(key[:]) // fails for another length only
+	block, _ := aes.NewCipher(key[:]) // NewCipher fails only if the key has an invalid length.
 	stream := cipher.NewCTR(block, make([]byte, aes.BlockSize))
-	d := &Data{pools: new([2][poolSize]byte)}
-	for i := range d.pools {
-		stream.XORKeyStream(d.pools[i][:], d.pools[i][:])
+
+	content := &RandomContent{pools: new([2][randomPoolBytes]byte)}
+	for i := range content.pools {
+		stream.XORKeyStream(content.pools[i][:], content.pools[i][:])
 	}
-	return d
+	return content
 }
 
-// Another is content of the same seed, for another worker.
-func (d *Data) Another() *Data { return &Data{pools: d.pools} }
+// Fork returns an independent generator with the same seed, for use by another goroutine.
+func (c *RandomContent) Fork() *RandomContent { return &RandomContent{pools: c.pools} }
 
-// Reset begins the content of another object.
-func (d *Data) Reset(object uint64, size int64) *Data {
-	d.object, d.size, d.offset = object, size, 0
-	return d
+// Reset positions c at the start of the object with the given number and size, and returns c.
+func (c *RandomContent) Reset(objectID uint64, size int64) *RandomContent {
+	c.objectID = objectID
+	c.size = size
+	c.offset = 0
+	return c
 }
 
-// Read fills p with content.
-func (d *Data) Read(p []byte) (int, error) {
-	p = p[:min(int64(len(p)), d.size-d.offset)]
+// Read fills p with the next bytes of the object.
+func (c *RandomContent) Read(p []byte) (int, error) {
+	p = p[:min(int64(len(p)), c.size-c.offset)]
 	if len(p) == 0 {
 		return 0, io.EOF
 	}
+
 	for filled := 0; filled < len(p); {
-		at := int(d.offset % chunk)
-		n := min(len(p)-filled, chunk-at)
-		h := mix(d.object<<24 + uint64(d.offset/chunk))
-		a := int(h%(poolSize-chunk)) + at
-		b := int((h>>32)%(poolSize-chunk)) + at
-		subtle.XORBytes(p[filled:filled+n], d.pools[0][a:a+n], d.pools[1][b:b+n])
+		offsetInChunk := int(c.offset % contentChunkBytes)
+		n := min(len(p)-filled, contentChunkBytes-offsetInChunk)
+
+		hash := splitMix64(c.objectID<<24 + uint64(c.offset/contentChunkBytes))
+		first := int(hash%(randomPoolBytes-contentChunkBytes)) + offsetInChunk
+		second := int((hash>>32)%(randomPoolBytes-contentChunkBytes)) + offsetInChunk
+		subtle.XORBytes(p[filled:filled+n], c.pools[0][first:first+n], c.pools[1][second:second+n])
+
 		filled += n
-		d.offset += int64(n)
+		c.offset += int64(n)
 	}
 	return len(p), nil
 }
 
-// mix spreads a counter over all bits: the finaliser of splitmix64.
-func mix(x uint64) uint64 {
+// splitMix64 returns a well-distributed hash of a counter, using the finaliser of the SplitMix64 generator.
+func splitMix64(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
@@ -77,16 +85,17 @@ func mix(x uint64) uint64 {
 }
 
 // Seek sets the offset of the next Read.
-func (d *Data) Seek(offset int64, whence int) (int64, error) {
+func (c *RandomContent) Seek(offset int64, whence int) (int64, error) {
 	switch whence {
 	case io.SeekCurrent:
-		offset += d.offset
+		offset += c.offset
 	case io.SeekEnd:
-		offset += d.size
+		offset += c.size
 	}
-	if offset < 0 || offset > d.size {
+
+	if offset < 0 || offset > c.size {
 		return 0, errors.New("seek outside of the content")
 	}
-	d.offset = offset
+	c.offset = offset
 	return offset, nil
 }

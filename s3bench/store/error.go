@@ -3,37 +3,31 @@ package store
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"html"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/minio/minio-go/v7"
-
-	"carbonio-check/platform"
 )
 
-// Error is why a request failed: the server's word, or the way to it. It never
-// holds a credential, whatever the server replied.
+// An Error describes a failed request: either the server's error response or a failure to reach the server.
+// It never contains a credential, even if the server's response did.
 type Error struct {
-	Op      string // "put", "list", …
-	Code    string // the server's: "AccessDenied"; empty when no server answered in S3's manner
+	Op      string // Op names the operation that failed, such as "put" or "list".
+	Code    string // Code is the S3 error code, such as "AccessDenied". It is empty if the server sent none.
 	Message string
-	Status  int       // of HTTP; 0 when nothing answered
-	Server  time.Time // the server's clock, zero when unknown
-	Region  string    // the bucket's, where the server corrects us
-	Alien   bool      // what answered does not speak S3
+	Status  int       // Status is the HTTP status code, or 0 if there was no response.
+	Server  time.Time // Server is the time on the server's clock, or zero if it is unknown.
+	Region  string    // Region is the bucket's actual region, if the server reported one with the error.
+	Alien   bool      // Alien is true if the response is not from an S3 server, for example a proxy's error page.
 	cause   error
 }
 
-// Error gives "put: Access Denied (AccessDenied, HTTP 403)".
+// Error returns a message such as "put: Access Denied (AccessDenied, HTTP 403)".
 func (e *Error) Error() string {
 	var details []string
 	if e.Code != "" && e.Code != e.Message {
@@ -42,193 +36,186 @@ func (e *Error) Error() string {
 	if e.Status != 0 {
 		details = append(details, fmt.Sprintf("HTTP %d", e.Status))
 	}
-	s := e.Op + ": " + e.Message
+
+	message := e.Op + ": " + e.Message
 	if len(details) > 0 {
-		s += " (" + strings.Join(details, ", ") + ")"
+		message += " (" + strings.Join(details, ", ") + ")"
 	}
-	return s
+	return message
 }
 
-// Unwrap is the error of the network, of TLS or of the context, if it was one.
+// Unwrap returns the underlying network, TLS or context error, if there is one.
 func (e *Error) Unwrap() error { return e.cause }
 
-// throttles are the codes by which servers ask to be asked less often. MinIO's
-// SlowDownRead and SlowDownWrite are not among them: they mean that its quorum is lost
+// throttlingCodes lists the error codes with which servers ask for a lower request rate.
+// MinIO's SlowDownRead and SlowDownWrite are left out, because they mean that MinIO has lost its quorum
 // (https://github.com/minio/minio/blob/master/cmd/api-errors.go).
-var throttles = []string{
+var throttlingCodes = []string{
 	"SlowDown", "TooManyRequests", "RequestLimitExceeded", "Throttling", "ThrottlingException", "RequestThrottled",
-	"ErrTooManyRequest", "ErrRequestBytesExceed", // SeaweedFS's
+	"ErrTooManyRequest", "ErrRequestBytesExceed", // These two codes are specific to SeaweedFS.
 }
 
-// Throttled: the server asks to be asked less often.
-func (e *Error) Throttled() bool {
-	return e.Status == http.StatusTooManyRequests || slices.Contains(throttles, e.Code)
+// IsThrottled reports whether the server asked for a lower request rate.
+func (e *Error) IsThrottled() bool {
+	return e.Status == http.StatusTooManyRequests || slices.Contains(throttlingCodes, e.Code)
 }
 
-// Failed: the server says that it could not do what it would otherwise do.
-func (e *Error) Failed() bool {
-	return ServerFault(e.Status, e.Code) && !e.Throttled() && !e.Full()
+// IsServerFailure reports whether the server failed internally. Throttling and a full storage do not count.
+func (e *Error) IsServerFailure() bool {
+	return IsServerFault(e.Status, e.Code) && !e.IsThrottled() && !e.IsStorageFull()
 }
 
-// ServerFault says whether an answer blames the server. What fails after the status was sent has
-// 200, and the error in the body
+// IsServerFault reports whether an HTTP status and an S3 error code put the blame on the server.
+// The status can be 200, because a request that fails after the status was sent has its error in the body
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_CompleteMultipartUpload.html).
-func ServerFault(status int, code string) bool {
+func IsServerFault(status int, code string) bool {
 	if status == http.StatusOK {
 		return code == "InternalError" || code == "ServiceUnavailable"
 	}
 	return status >= http.StatusInternalServerError && status != http.StatusNotImplemented
 }
 
-// Full: there is no room, or none that we may use.
-func (e *Error) Full() bool {
-	return e.Status == http.StatusInsufficientStorage || strings.Contains(e.Meaning(), "QuotaExceeded") ||
+// IsStorageFull reports whether the storage is out of space or the user's quota is exhausted.
+func (e *Error) IsStorageFull() bool {
+	return e.Status == http.StatusInsufficientStorage ||
+		strings.Contains(e.CanonicalCode(), "QuotaExceeded") ||
 		e.Code == "XMinioStorageFull"
 }
 
-// Lost: the connection ended before the answer did.
-func (e *Error) Lost() bool {
-	_, ok := errors.AsType[lostError](e.cause)
+// IsConnectionLost reports whether the connection ended before the response was complete.
+func (e *Error) IsConnectionLost() bool {
+	_, ok := errors.AsType[connectionLostError](e.cause)
 	return ok
 }
 
-// lacking: the bucket does not have what was asked for, or the server does not implement
-// it, and so no bucket has it. A proxy that refuses the request says nothing of either.
-func (e *Error) lacking() bool {
-	return !e.Alien && (e.Status == http.StatusNotImplemented || e.Status == http.StatusMethodNotAllowed ||
-		slices.Contains([]string{"NotImplemented", "MethodNotAllowed", "ObjectLockConfigurationNotFoundError", "NoSuchLifecycleConfiguration"}, e.Code))
+// featureAbsentCodes lists the error codes which mean that a bucket does not have the requested configuration.
+var featureAbsentCodes = []string{
+	"NotImplemented", "MethodNotAllowed", "ObjectLockConfigurationNotFoundError", "NoSuchLifecycleConfiguration",
 }
 
-// Meaning is the code that S3, or others, have for what the server said. Garage has general codes
-// for quotas, and for keys and times that it rejects: only its message tells them from a missing permission
-// (https://docs.rs/crate/garage_api_common/2.5.0/source/signature/payload.rs).
-func (e *Error) Meaning() string {
-	switch said := e.Code + " " + e.Message; {
-	case said == "AccessDenied Forbidden: Invalid signature":
+// isFeatureAbsent reports whether the bucket lacks the requested configuration, or the server does not implement it
+// at all. A refusal by a proxy proves neither.
+func (e *Error) isFeatureAbsent() bool {
+	if e.Alien {
+		return false
+	}
+	return e.Status == http.StatusNotImplemented ||
+		e.Status == http.StatusMethodNotAllowed ||
+		slices.Contains(featureAbsentCodes, e.Code)
+}
+
+// CanonicalCode returns the code that Amazon S3 or most other servers would use for this error.
+//
+// Garage uses generic codes for an exceeded quota, a rejected key and a skewed clock, so only its message tells
+// them from a missing permission (https://docs.rs/crate/garage_api_common/2.5.0/source/signature/payload.rs).
+func (e *Error) CanonicalCode() string {
+	reply := e.Code + " " + e.Message
+
+	switch {
+	case reply == "AccessDenied Forbidden: Invalid signature":
 		return "SignatureDoesNotMatch"
-	case strings.HasPrefix(said, "AccessDenied Forbidden: No such key: "):
+	case strings.HasPrefix(reply, "AccessDenied Forbidden: No such key: "):
 		return "InvalidAccessKeyId"
-	case strings.HasPrefix(said, "AccessDenied Forbidden: Access key ") && strings.HasSuffix(said, " has expired"):
+	case strings.HasPrefix(reply, "AccessDenied Forbidden: Access key ") && strings.HasSuffix(reply, " has expired"):
 		return "ExpiredToken"
-	case strings.HasPrefix(said, "AccessDenied Forbidden: Object quota is reached"), strings.HasPrefix(said, "AccessDenied Forbidden: Bucket size quota is reached"):
+	case strings.HasPrefix(reply, "AccessDenied Forbidden: Object quota is reached"),
+		strings.HasPrefix(reply, "AccessDenied Forbidden: Bucket size quota is reached"):
 		return "QuotaExceeded"
-	case strings.HasPrefix(said, "InvalidAccessKeyId Your account is disabled"): // MinIO's
+	case strings.HasPrefix(reply, "InvalidAccessKeyId Your account is disabled"): // MinIO sends this message.
 		return "AccountProblem"
-	case said == "InvalidRequest Bad request: Date is too old":
+	case reply == "InvalidRequest Bad request: Date is too old":
 		return "RequestTimeTooSkewed"
 	}
 	return e.Code
 }
 
-// Code is the server's code of an error, or empty.
-func Code(err error) string {
-	if e, ok := errors.AsType[*Error](err); ok {
-		return e.Code
+// ErrorCode returns the S3 error code in err, or "" if there is none.
+func ErrorCode(err error) string {
+	if storeErr, ok := errors.AsType[*Error](err); ok {
+		return storeErr.Code
 	}
 	return ""
 }
 
-const maxMessage = 512
+// isNotFound reports whether err has one of the given S3 codes, or is a bare 404 without any code.
+func isNotFound(err error, codes ...string) bool {
+	storeErr, ok := errors.AsType[*Error](err)
+	if !ok {
+		return false
+	}
 
-// fail makes an error of the library ours.
-func (s *Store) fail(op string, t *trip, err error) error {
+	isBare404 := storeErr.Code == "" && storeErr.Status == http.StatusNotFound && !storeErr.Alien
+	return isBare404 || slices.Contains(codes, storeErr.Code)
+}
+
+// isRejected reports whether the server clearly refused a write, so that nothing was stored.
+// If the server stored the object regardless, the listing in Clean finds it.
+func isRejected(err error) bool {
+	storeErr, ok := errors.AsType[*Error](err)
+	if !ok {
+		return false
+	}
+
+	isClientError := storeErr.Status >= 400 && storeErr.Status < 500
+	return isClientError || storeErr.IsThrottled() || storeErr.IsStorageFull()
+}
+
+// isInconclusive reports whether a request got no definite reply, because the server was unreachable, failed
+// or throttled it.
+func isInconclusive(err error) bool {
+	storeErr, ok := errors.AsType[*Error](err)
+	return ok && (storeErr.Status == 0 || storeErr.IsServerFailure() || storeErr.IsThrottled())
+}
+
+// wrapError converts an error from the S3 library into an *Error without credentials. It returns nil for nil.
+// The server's own error, as recorded in trace, takes precedence over the library's interpretation of it.
+func (s *Store) wrapError(op string, trace *callTrace, err error) error {
 	if err == nil {
 		return nil
 	}
-	if e, ok := errors.AsType[*Error](err); ok && e != t.refusal {
-		return e
+	if alreadyWrapped, ok := errors.AsType[*Error](err); ok && alreadyWrapped != trace.serverError {
+		return alreadyWrapped
 	}
-	e := &Error{Op: op, Server: t.server}
-	if t.refusal != nil {
-		*e = *t.refusal
-		e.Op = op
-	} else if r, ok := errors.AsType[minio.ErrorResponse](err); ok {
-		e.Code, e.Message, e.Status, e.Region = r.Code, cmp.Or(r.Message, r.Code), r.StatusCode, r.Region
+
+	wrapped := &Error{Server: trace.serverTime}
+	if trace.serverError != nil {
+		*wrapped = *trace.serverError
+	} else if response, ok := errors.AsType[minio.ErrorResponse](err); ok {
+		wrapped.Code = response.Code
+		wrapped.Message = cmp.Or(response.Message, response.Code)
+		wrapped.Status = response.StatusCode
+		wrapped.Region = response.Region
 	} else {
-		if u, ok := errors.AsType[*url.Error](err); ok {
-			err = u.Err // the URL says nothing new
-		}
-		e.Message = err.Error()
-		switch late := errors.Is(err, context.DeadlineExceeded); {
-		case late && t.pages > 1:
-			e.Message = "the server listed more and more, until the time was up"
-		case late:
-			e.Message = "the server did not respond in time"
-		}
-		if s.Scrub(e.Message) == e.Message {
-			e.cause = err
-		}
+		wrapped.Message, wrapped.cause = s.describeTransportError(trace, err)
 	}
-	for _, field := range []*string{&e.Code, &e.Message, &e.Region} {
-		*field = s.Scrub(*field)
-	}
-	return e
+
+	wrapped.Op = op
+	wrapped.Code = s.Scrub(wrapped.Code)
+	wrapped.Message = s.Scrub(wrapped.Message)
+	wrapped.Region = s.Scrub(wrapped.Region)
+	return wrapped
 }
 
-// printable is a server's word as it can be shown on a terminal: no escapes, no
-// other writing direction, no more of it than anybody reads.
-func printable(text string) string {
-	text = strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return ' '
-		}
-		return r
-	}, strings.ToValidUTF8(text, "?"))
-	if len(text) > maxMessage {
-		text = strings.ToValidUTF8(text[:maxMessage], "")
+// describeTransportError returns the message and the cause for an error that is not a response from the server.
+// The cause is nil if the message needs scrubbing, because the cause would expose the unscrubbed text.
+func (s *Store) describeTransportError(trace *callTrace, err error) (message string, cause error) {
+	// The URL is dropped from the error, because it tells the user nothing new.
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		err = urlErr.Err
 	}
-	return text
-}
 
-// A scrubber takes known secrets out of texts.
-type scrubber struct{ forms []string }
-
-// newScrubber knows the secrets as they are, and as URLs, XML, base64 and hex
-// write them. The longest form goes first, for one may contain another.
-func newScrubber(secrets ...string) scrubber {
-	var forms []string
-	for _, secret := range secrets {
-		if secret == "" {
-			continue
-		}
-		forms = append(forms, secret, url.QueryEscape(secret), url.PathEscape(secret), html.EscapeString(secret),
-			strings.ReplaceAll(secret, "/", `\/`), lowerEscapes(url.QueryEscape(secret)), lowerEscapes(url.PathEscape(secret)),
-			hex.EncodeToString([]byte(secret)), strings.ToUpper(hex.EncodeToString([]byte(secret))))
-		for shift := range 3 {
-			forms = append(forms, inBase64(base64.StdEncoding, secret, shift), inBase64(base64.URLEncoding, secret, shift))
-		}
+	timedOut := errors.Is(err, context.DeadlineExceeded)
+	switch {
+	case timedOut && trace.successfulResponses > 1:
+		message = "the server listed more and more, until the time was up"
+	case timedOut:
+		message = "the server did not respond in time"
+	default:
+		message = err.Error()
 	}
-	forms = slices.DeleteFunc(forms, func(f string) bool { return f == "" })
-	slices.SortStableFunc(forms, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
-	return scrubber{slices.Compact(forms)}
-}
 
-// inBase64 is what stands in base64 of any text that holds the secret at an
-// offset of shift bytes modulo three, without the letters it shares with others.
-func inBase64(e *base64.Encoding, secret string, shift int) string {
-	text := e.EncodeToString([]byte(strings.Repeat("\x00", shift) + secret))
-	from := (shift*8 + 5) / 6
-	to := (shift + len(secret)) * 8 / 6
-	if to-from < 4 {
-		return "" // too short to recognise
+	if s.Scrub(message) != message {
+		return message, nil
 	}
-	return text[from:to]
-}
-
-// lowerEscapes turns "%2F" into "%2f".
-func lowerEscapes(s string) string {
-	b := []byte(s)
-	for i := 0; i+2 < len(b); i++ {
-		if b[i] == '%' {
-			copy(b[i+1:i+3], strings.ToLower(string(b[i+1:i+3])))
-		}
-	}
-	return string(b)
-}
-
-func (s scrubber) scrub(text string) string {
-	for _, f := range s.forms {
-		text = strings.ReplaceAll(text, f, platform.Redacted)
-	}
-	return text
+	return message, err
 }

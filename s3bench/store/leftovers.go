@@ -1,3 +1,14 @@
+// This file finds and removes the objects of runs that were killed before they could clean up.
+//
+// An object is removed only with two proofs that a run wrote it. Its key must end in a tag that only the nonce in the
+// run's manifest produces, and its own metadata must name the run. There are three special cases:
+//
+//   - An open multipart upload has no readable metadata, so its key alone decides.
+//   - A delete marker is kept if someone else's version is under the same key, because removing the marker would
+//     bring that version back.
+//   - carbonio-check 0.1.0 wrote no manifest. Its objects are recognised by keys that state their size, and are
+//     removed only if the user names the run.
+
 package store
 
 import (
@@ -12,280 +23,377 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// A Leftover is an object, a version, a delete marker or an open upload below
-// carbonio-check/.
+// A Leftover is an object, an object version, a delete marker or an open multipart upload below [RootPrefix].
 type Leftover struct {
-	Run       string // empty: the key has not the form of ours
+	Run       string // Run is the run ID in the key. It is empty if the key is not in carbonio-check's format.
 	Key       string
 	VersionID string
 	UploadID  string
-	Marker    bool // it says that the key was deleted
+	Marker    bool // Marker is true if the leftover is a delete marker.
 	Size      int64
 	Modified  time.Time
-	// Early: it looks like what carbonio-check 0.1.0 left, which wrote no manifest.
+
+	// Early is true if the leftover appears to come from carbonio-check 0.1.0, which wrote no manifest.
 	Early bool
-	// Foreign says why it is not known to be ours, and is kept; empty: it is ours.
+
+	// Foreign is the reason why the leftover cannot be attributed to carbonio-check and must be kept.
+	// It is empty if the leftover is ours and may be removed.
 	Foreign string
-	marks   bool // deleting it leaves a marker, and nobody says so
+
+	// leavesHiddenMarker is true if deleting the object creates a delete marker that the server does not report.
+	leavesHiddenMarker bool
 }
 
-// Unnamed says that it would be ours if its run were named.
-func (l Leftover) Unnamed() bool { return l.Foreign == unnamed }
+// NeedsRunID reports whether the leftover is kept only because the user has not named its run.
+func (l Leftover) NeedsRunID() bool { return l.Foreign == keepReasonNeedsRunID }
 
-// ErrMore says that there is more than was listed.
-var ErrMore = fmt.Errorf("there are more than the %d objects that are looked at in one go", maxListed)
+// isAttributable reports whether the leftover is ours, or would be if the user named its run.
+func (l Leftover) isAttributable() bool { return l.Foreign == "" || l.NeedsRunID() }
 
-// Leftovers lists everything below carbonio-check/, or what is there of one run, and says of
-// each whether it was left by a run of ours: the manifest of the run derives exactly this key,
-// and the object's own metadata names the run. What carbonio-check 0.1.0 left has no such
-// proof: it is ours only if its run is named.
-func Leftovers(ctx context.Context, s *Store, run string) ([]Leftover, error) {
-	prefix := Root
-	if run != "" {
-		if err := checkRun(run); err != nil {
+func (l Leftover) isManifest() bool { return l.Run != "" && l.Key == manifestKey(l.Run) }
+
+// ListLeftovers returns everything below [RootPrefix], or only the items of one run if runID is not empty.
+// It sets Foreign on each item that cannot be proved to come from carbonio-check. Items from version 0.1.0 count
+// as ours only if runID is given. If there are too many, it returns some of them and [ErrListingTruncated].
+func ListLeftovers(ctx context.Context, s *Store, runID string) ([]Leftover, error) {
+	prefix := RootPrefix
+	if runID != "" {
+		if err := validateRunID(runID); err != nil {
 			return nil, err
 		}
-		prefix += run + "/"
+		prefix += runID + "/"
 	}
-	var there []Object
-	versions := false
-	err := insist(ctx, func() (err error) { there, versions, err = s.versionsOrObjects(ctx, prefix); return err })
-	more := errors.Is(err, ErrMore)
-	if err != nil && !more {
+
+	leftovers, err := s.listLeftoverObjects(ctx, prefix)
+	isTruncated := errors.Is(err, ErrListingTruncated)
+	if err != nil && !isTruncated {
 		return nil, err
 	}
-	hidden := !versions && s.hidesMarkers(ctx)
-	var all []Leftover
-	for _, o := range there {
-		all = append(all, Leftover{Run: runOf(o.Key), Key: o.Key, VersionID: o.VersionID, Marker: o.DeleteMarker, Size: o.Size, Modified: o.Modified, marks: hidden})
-	}
-	uploads, err := s.openUploads(ctx, prefix)
+
+	uploads, err := s.listLeftoverUploads(ctx, prefix)
 	if err != nil {
 		return nil, err
 	}
-	for _, u := range uploads {
-		all = append(all, Leftover{Run: runOf(u.Key), Key: u.Key, UploadID: u.UploadID, Modified: u.Initiated})
+	for _, upload := range uploads {
+		leftovers = append(leftovers, Leftover{
+			Run:      runIDInKey(upload.key),
+			Key:      upload.key,
+			UploadID: upload.id,
+			Modified: upload.initiated,
+		})
 	}
-	if err := s.claim(ctx, all); err != nil {
+
+	if err := s.determineOwnership(ctx, leftovers); err != nil {
 		return nil, err
 	}
-	for i, l := range all {
-		if run != "" && l.Foreign == unnamed {
-			all[i].Foreign = ""
+	if runID != "" {
+		acceptLegacyLeftovers(leftovers)
+	}
+
+	if isTruncated {
+		return leftovers, ErrListingTruncated
+	}
+	return leftovers, nil
+}
+
+// acceptLegacyLeftovers marks as ours the leftovers that were kept only because their run had not been named.
+func acceptLegacyLeftovers(leftovers []Leftover) {
+	for i := range leftovers {
+		if leftovers[i].NeedsRunID() {
+			leftovers[i].Foreign = ""
 		}
 	}
-	if more {
-		return all, ErrMore
-	}
-	return all, nil
 }
 
-// openUploads lists the open uploads below a prefix. MinIO lists them by a whole key only; or
-// all that it remembers, if there is no prefix.
-func (s *Store) openUploads(ctx context.Context, prefix string) (found []upload, err error) {
-	err = insist(ctx, func() (err error) { found, err = s.uploads(ctx, prefix); return err })
-	switch {
-	case undecided(err):
+// listLeftoverObjects returns the objects, versions and delete markers below prefix.
+// If the error is ErrListingTruncated, the result is valid but incomplete.
+func (s *Store) listLeftoverObjects(ctx context.Context, prefix string) ([]Leftover, error) {
+	var (
+		objects     []ListedObject
+		hasVersions bool
+	)
+	err := retryTransientErrors(ctx, func() (err error) {
+		objects, hasVersions, err = s.listVersionsOrObjects(ctx, prefix)
+		return err
+	})
+	if err != nil && !errors.Is(err, ErrListingTruncated) {
 		return nil, err
-	case err != nil || len(found) > 0: // who refuses to list them has none that could be removed
-		return found, nil
 	}
-	all, _ := s.uploads(ctx, "")
-	return slices.DeleteFunc(all, func(u upload) bool { return !strings.HasPrefix(u.Key, prefix) }), nil
+
+	hidesMarkers := !hasVersions && s.hidesDeleteMarkers(ctx)
+
+	var leftovers []Leftover
+	for _, object := range objects {
+		leftovers = append(leftovers, Leftover{
+			Run:                runIDInKey(object.Key),
+			Key:                object.Key,
+			VersionID:          object.VersionID,
+			Marker:             object.DeleteMarker,
+			Size:               object.Size,
+			Modified:           object.Modified,
+			leavesHiddenMarker: hidesMarkers,
+		})
+	}
+	return leftovers, err
 }
 
-// runOf is the run of a key that has the form of ours, or of a manifest.
-func runOf(key string) string {
-	run, _, _ := Name(key)
-	if id, cut := strings.CutSuffix(strings.TrimPrefix(key, Root), "/"+manifestName); cut && runForm.MatchString(id) {
-		return id
+// listLeftoverUploads returns the open multipart uploads below prefix.
+func (s *Store) listLeftoverUploads(ctx context.Context, prefix string) ([]listedUpload, error) {
+	var uploads []listedUpload
+	err := retryTransientErrors(ctx, func() (err error) {
+		uploads, err = s.listUploads(ctx, prefix)
+		return err
+	})
+	if isInconclusive(err) {
+		return nil, err
 	}
-	return run
+
+	// A refusal to list uploads is not an error, because then there are no uploads that we could remove.
+	if err != nil || len(uploads) > 0 {
+		return uploads, nil
+	}
+
+	// MinIO finds no uploads for a prefix. It needs a complete key, or no prefix at all to list all that it remembers.
+	uploads, _ = s.listUploads(ctx, "")
+	isOutsidePrefix := func(upload listedUpload) bool { return !strings.HasPrefix(upload.key, prefix) }
+	return slices.DeleteFunc(uploads, isOutsidePrefix), nil
 }
 
-// claim decides of each leftover whether it is ours.
-func (s *Store) claim(ctx context.Context, all []Leftover) error {
-	manifests, err := s.manifests(ctx, all)
+// runIDInKey returns the run ID in the key of one of our objects or manifests, or "" for any other key.
+func runIDInKey(key string) string {
+	runID, isManifestKey := strings.CutSuffix(strings.TrimPrefix(key, RootPrefix), "/"+manifestName)
+	if isManifestKey && runIDPattern.MatchString(runID) {
+		return runID
+	}
+
+	runID, _, _ = ParseKey(key)
+	return runID
+}
+
+// determineOwnership sets Foreign on each leftover: to "" if it is ours, and otherwise to the reason for keeping it.
+func (s *Store) determineOwnership(ctx context.Context, leftovers []Leftover) error {
+	manifests, err := s.readManifests(ctx, leftovers)
 	if err != nil {
 		return err
 	}
-	first := early(all)
-	var looks []func(context.Context) error
-	for i := range all {
-		l := &all[i]
-		if m := earlyForm.FindStringSubmatch(l.Key); m != nil && first[m[1]] != "" {
-			l.Run, l.Early, l.Foreign = m[1], true, first[m[1]]
+	legacyRuns := findLegacyRuns(leftovers)
+
+	var metadataChecks []requestFunc
+	for i := range leftovers {
+		leftover := &leftovers[i]
+		if match := legacyKeyPattern.FindStringSubmatch(leftover.Key); match != nil && legacyRuns[match[1]] != "" {
+			leftover.Run = match[1]
+			leftover.Early = true
+			leftover.Foreign = legacyRuns[match[1]]
 		} else {
-			l.Foreign = underivable(manifests, *l)
+			leftover.Foreign = keepReasonFromKey(manifests, *leftover)
 		}
-		// Markers and uploads have no metadata. An upload's key, which nobody can guess, decides.
-		if !l.Marker && l.UploadID == "" && (l.Foreign == "" || l.Foreign == unnamed) {
-			looks = append(looks, func(ctx context.Context) error { return s.look(ctx, l) })
+
+		// Delete markers and uploads have no metadata. For an upload, the key is proof enough, as nobody can guess it.
+		hasMetadata := !leftover.Marker && leftover.UploadID == ""
+		if hasMetadata && leftover.isAttributable() {
+			metadataChecks = append(metadataChecks, func(ctx context.Context) error {
+				return s.verifyLeftoverMetadata(ctx, leftover)
+			})
 		}
 	}
-	if _, err := each(ctx, looks); err != nil {
+	if _, err := runConcurrently(ctx, metadataChecks); err != nil {
 		return err
 	}
-	// Without a marker an older version would come back: it goes only where no other's version
-	// is under the key.
-	kept := map[string]bool{}
-	for _, l := range all {
-		kept[l.Key] = kept[l.Key] || !l.Marker && l.Foreign != "" && l.Foreign != unnamed
-	}
-	for i, l := range all {
-		if l.Marker && kept[l.Key] {
-			all[i].Foreign = "another object is under this key"
-		}
-	}
+
+	keepMarkersOverForeignVersions(leftovers)
 	return nil
 }
 
-// manifests reads those of the runs, by their IDs: each version that was listed and, should the
-// listing have ended before it, the present one.
-func (s *Store) manifests(ctx context.Context, all []Leftover) (map[string]manifest, error) {
-	out, tried := map[string]manifest{}, map[string]bool{}
-	for _, l := range all {
-		version := ""
-		if l.isManifest() {
-			version = l.VersionID
-		}
-		if _, known := out[l.Run]; known || l.Run == "" || l.isManifest() && l.Marker || tried[l.Run+" "+version] {
-			continue
-		}
-		tried[l.Run+" "+version] = true
-		var m manifest
-		err := insist(ctx, func() (err error) { m, err = s.readManifest(ctx, l.Run, version); return err })
-		switch {
-		case undecided(err):
-			return nil, err
-		case err == nil:
-			out[l.Run] = m
+// keepMarkersOverForeignVersions sets Foreign on each delete marker that shares its key with someone else's object.
+// Removing such a marker would bring the older version back.
+func keepMarkersOverForeignVersions(leftovers []Leftover) {
+	hasForeignVersion := map[string]bool{}
+	for _, leftover := range leftovers {
+		if !leftover.Marker && !leftover.isAttributable() {
+			hasForeignVersion[leftover.Key] = true
 		}
 	}
-	return out, nil
+
+	for i, leftover := range leftovers {
+		if leftover.Marker && hasForeignVersion[leftover.Key] {
+			leftovers[i].Foreign = "another object is under this key"
+		}
+	}
 }
 
-// underivable says why no manifest gives the key.
-func underivable(manifests map[string]manifest, l Leftover) string {
-	m, known := manifests[l.Run]
+// readManifests returns the manifests of the leftovers' runs, by run ID. It tries each listed version of a manifest.
+// It also tries the current version, in case the listing was truncated before it reached the manifest.
+func (s *Store) readManifests(ctx context.Context, leftovers []Leftover) (map[string]runManifest, error) {
+	manifests := map[string]runManifest{}
+	tried := map[string]bool{}
+
+	for _, leftover := range leftovers {
+		_, isKnown := manifests[leftover.Run]
+		if isKnown || leftover.Run == "" || leftover.isManifest() && leftover.Marker {
+			continue
+		}
+
+		versionID := ""
+		if leftover.isManifest() {
+			versionID = leftover.VersionID
+		}
+		candidate := leftover.Run + " " + versionID
+		if tried[candidate] {
+			continue
+		}
+		tried[candidate] = true
+
+		var manifest runManifest
+		err := retryTransientErrors(ctx, func() (err error) {
+			manifest, err = s.readManifest(ctx, leftover.Run, versionID)
+			return err
+		})
+		if isInconclusive(err) {
+			return nil, err
+		}
+		if err == nil {
+			manifests[leftover.Run] = manifest
+		}
+	}
+	return manifests, nil
+}
+
+// keepReasonFromKey returns the reason why the leftover's key is not ours, or "" if its run's manifest produces it.
+func keepReasonFromKey(manifests map[string]runManifest, leftover Leftover) string {
+	manifest, hasManifest := manifests[leftover.Run]
 	switch {
-	case l.Run == "":
+	case leftover.Run == "":
 		return "its key is not of the form that carbonio-check writes"
-	case !known:
+	case !hasManifest:
 		return "its run has no manifest"
-	case l.Key != m.itself() && !m.derives(l.Key):
+	case leftover.Key != manifestKey(manifest.Run) && !manifest.producesKey(leftover.Key):
 		return "the manifest of the run does not give this key"
 	}
 	return ""
 }
 
-// look lets an object say itself whether it is what its key says: today's name their run.
-func (s *Store) look(ctx context.Context, l *Leftover) error {
-	var o minio.ObjectInfo
-	err := insist(ctx, func() (err error) { o, err = s.stat(ctx, l.Key, l.VersionID); return err })
-	by := o.UserMetadata[runMetadata]
-	switch {
-	case undecided(err):
+// verifyLeftoverMetadata sets leftover.Foreign if the object's metadata contradicts its key.
+// It returns an error only if the server gave no definite reply.
+func (s *Store) verifyLeftoverMetadata(ctx context.Context, leftover *Leftover) error {
+	var object minio.ObjectInfo
+	err := retryTransientErrors(ctx, func() (err error) {
+		object, err = s.statVersion(ctx, leftover.Key, leftover.VersionID)
 		return err
-	case err != nil:
-		l.Foreign = "its metadata could not be read: " + err.Error()
-	case l.Early && (by != "" || o.Size != l.Size), !l.Early && by != l.Run:
-		l.Foreign = "its metadata does not name the run"
+	})
+	if isInconclusive(err) {
+		return err
+	}
+	if err != nil {
+		// A refusal means that the object is kept, not that the whole search has failed.
+		leftover.Foreign = "its metadata could not be read: " + err.Error()
+		return nil
+	}
+
+	// Objects name their run in the metadata, except those from version 0.1.0, which have no run ID there.
+	runID := object.UserMetadata[runIDMetadataKey]
+	matchesKey := runID == leftover.Run
+	if leftover.Early {
+		matchesKey = runID == "" && object.Size == leftover.Size
+	}
+
+	if !matchesKey {
+		leftover.Foreign = "its metadata does not name the run"
 	}
 	return nil
 }
 
-// undecided: the server said neither yes nor no.
-func undecided(err error) bool {
-	e, ok := errors.AsType[*Error](err)
-	return ok && (e.Status == 0 || e.Failed() || e.Throttled())
-}
+// RemoveLeftovers deletes the leftovers whose Foreign field is empty, and returns those that it failed to delete.
+// It first verifies their ownership again, because an object may have been replaced since it was listed.
+// A run's manifest is deleted last, and only if all other leftovers of the run are gone.
+func RemoveLeftovers(ctx context.Context, s *Store, leftovers []Leftover) (left []Leftover, err error) {
+	current := slices.Clone(leftovers)
+	if err := s.determineOwnership(ctx, current); err != nil {
+		isForeign := func(leftover Leftover) bool { return leftover.Foreign != "" }
+		return slices.DeleteFunc(slices.Clone(leftovers), isForeign), err
+	}
 
-// insist makes a request a few times, if the server is busy, fails or drops it.
-func insist(ctx context.Context, request func() error) error {
-	for try := 1; ; try++ {
-		err := request()
-		e, ok := errors.AsType[*Error](err)
-		if !ok || try == awayTries || !e.Lost() && !e.Throttled() && !e.Failed() || !pause(ctx, time.Duration(try)*cleanPause) {
-			return err
-		}
-	}
-}
+	// A legacy leftover is deleted below only if the caller passed it as ours, which means that its run was named.
+	acceptLegacyLeftovers(current)
 
-// Remove deletes what is ours among the leftovers, the manifest of a run last. Each
-// is looked at again first: it may have been replaced in the meantime. What was ours
-// and is still there is returned.
-func Remove(ctx context.Context, s *Store, all []Leftover) (left []Leftover, err error) {
-	now := slices.Clone(all)
-	if err := s.claim(ctx, now); err != nil {
-		return slices.DeleteFunc(slices.Clone(all), func(l Leftover) bool { return l.Foreign != "" }), err
-	}
-	unfinished := map[string]bool{} // runs that still need their manifest
-	for _, manifests := range []bool{false, true} {
-		var these []Leftover
-		for i, l := range now {
-			if l.Foreign == unnamed { // it was named before
-				l.Foreign = ""
-			}
-			if all[i].Foreign == "" && l.isManifest() == manifests && !(manifests && unfinished[l.Run]) {
-				these = append(these, l)
-			}
+	var objects, manifests []Leftover
+	for i, leftover := range current {
+		if leftovers[i].Foreign != "" {
+			continue
 		}
-		still, rerr := s.removeAll(ctx, these)
-		for _, l := range still {
-			unfinished[l.Run] = true
+		if leftover.isManifest() {
+			manifests = append(manifests, leftover)
+		} else {
+			objects = append(objects, leftover)
 		}
-		left, err = append(left, still...), cmp.Or(err, rerr)
 	}
+
+	left, objectsErr := s.deleteLeftovers(ctx, objects)
+
+	needsManifest := map[string]bool{}
+	for _, leftover := range left {
+		needsManifest[leftover.Run] = true
+	}
+	manifests = slices.DeleteFunc(manifests, func(manifest Leftover) bool { return needsManifest[manifest.Run] })
+	leftManifests, manifestsErr := s.deleteLeftovers(ctx, manifests)
+
+	left = append(left, leftManifests...)
 	slices.SortStableFunc(left, func(a, b Leftover) int {
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.VersionID, b.VersionID))
 	})
-	return left, err
+	return left, cmp.Or(objectsErr, manifestsErr)
 }
 
-func (l Leftover) isManifest() bool { return l.Run != "" && l.Key == (manifest{Run: l.Run}).itself() }
-
-// removeAll deletes those that are ours, and returns what is left and the first
-// error.
-func (s *Store) removeAll(ctx context.Context, all []Leftover) (left []Leftover, err error) {
-	gone := make([]bool, len(all))
-	byKey := map[string][]int{}
-	for i, l := range all {
-		byKey[l.Key] = append(byKey[l.Key], i)
+// deleteLeftovers deletes the leftovers that are ours. It returns all that remain, and the first error.
+func (s *Store) deleteLeftovers(ctx context.Context, leftovers []Leftover) (left []Leftover, err error) {
+	indexesByKey := map[string][]int{}
+	for i, leftover := range leftovers {
+		indexesByKey[leftover.Key] = append(indexesByKey[leftover.Key], i)
 	}
-	var requests []func(context.Context) error
-	for _, these := range byKey {
-		requests = append(requests, func(ctx context.Context) (err error) { // one after the other, as a Namespace does
-			for _, i := range these {
-				why := insist(ctx, func() error { return s.removeLeftover(ctx, all[i]) })
-				gone[i] = why == nil
-				err = cmp.Or(err, why)
+
+	// The versions of one key are deleted in sequence, because some servers fail if they are deleted concurrently.
+	isDeleted := make([]bool, len(leftovers))
+	var requests []requestFunc
+	for _, indexes := range indexesByKey {
+		requests = append(requests, func(ctx context.Context) (firstErr error) {
+			for _, i := range indexes {
+				err := retryTransientErrors(ctx, func() error { return s.deleteLeftover(ctx, leftovers[i]) })
+				isDeleted[i] = err == nil
+				firstErr = cmp.Or(firstErr, err)
 			}
-			return err
+			return firstErr
 		})
 	}
-	_, err = each(ctx, requests)
-	for i, l := range all {
-		if !gone[i] {
-			left = append(left, l)
+	_, err = runConcurrently(ctx, requests)
+
+	for i, leftover := range leftovers {
+		if !isDeleted[i] {
+			left = append(left, leftover)
 		}
 	}
 	return left, err
 }
 
-func (s *Store) removeLeftover(ctx context.Context, l Leftover) error {
-	if l.Foreign != "" {
-		return fmt.Errorf("%s is kept: %s", s.Scrub(l.Key), l.Foreign)
+// deleteLeftover deletes one leftover, including any delete marker that this creates.
+// It returns an error if the leftover is not ours.
+func (s *Store) deleteLeftover(ctx context.Context, leftover Leftover) error {
+	if leftover.Foreign != "" {
+		return fmt.Errorf("%s is kept: %s", s.Scrub(leftover.Key), leftover.Foreign)
 	}
-	if l.UploadID != "" {
-		return s.abort(ctx, l.Key, l.UploadID)
+	if leftover.UploadID != "" {
+		return s.abortUpload(ctx, leftover.Key, leftover.UploadID)
 	}
-	n := &Namespace{store: s, objects: map[string]*object{l.Key: {plain: true}}}
-	if l.VersionID != "" {
-		return n.remove(ctx, l.Key, l.VersionID)
+
+	namespace := &Namespace{store: s, keys: map[string]*keyState{leftover.Key: {hasUnversionedObject: true}}}
+	if leftover.VersionID != "" {
+		return namespace.deleteVersion(ctx, leftover.Key, leftover.VersionID)
 	}
-	if err := n.removeWhole(ctx, l.Key); err != nil || !l.marks {
+
+	if err := namespace.deleteKeyAndMarker(ctx, leftover.Key); err != nil {
 		return err
 	}
-	return n.remove(ctx, l.Key, nullVersion)
+	if leftover.leavesHiddenMarker {
+		return namespace.deleteVersion(ctx, leftover.Key, nullVersionID)
+	}
+	return nil
 }

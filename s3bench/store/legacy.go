@@ -1,3 +1,5 @@
+// This file recognises the objects of carbonio-check 0.1.0, which wrote no manifest.
+
 package store
 
 import (
@@ -8,32 +10,43 @@ import (
 	"strings"
 )
 
-// earlyForm is that of the keys of carbonio-check 0.1.0. Those of objects that it measured say
-// how large they are.
-var earlyForm = regexp.MustCompile(`^` + Root + `([0-9a-f]{16})/(?:([1-9][0-9]*)/[1-9][0-9]*|parts/[1-9][0-9]*|probe|upload)$`)
-
-// Why what looks like an early leftover is kept.
-const (
-	unnamed  = "it looks like an object of carbonio-check 0.1.0, and is removed only if its run is named"
-	unproved = "it may be an object of carbonio-check 0.1.0, but its key does not say enough to remove it"
+// legacyKeyPattern matches the keys that carbonio-check 0.1.0 wrote.
+// The first group is the run ID. The second is the object's size, which only benchmark objects have in their key.
+var legacyKeyPattern = regexp.MustCompile(
+	`^` + RootPrefix + `([0-9a-f]{16})/(?:([1-9][0-9]*)/[1-9][0-9]*|parts/[1-9][0-9]*|probe|upload)$`,
 )
 
-// early finds the runs of carbonio-check 0.1.0, and says why their objects are kept. Where
-// anything has another form, or another size than its key says, the run is none of them.
-func early(all []Leftover) map[string]string {
-	runs, others := map[string]string{}, map[string]bool{}
-	for _, l := range all {
-		run, _, _ := strings.Cut(strings.TrimPrefix(l.Key, Root), "/")
-		m := earlyForm.FindStringSubmatch(l.Key)
+// These are the values of Leftover.Foreign for objects that appear to come from carbonio-check 0.1.0.
+const (
+	keepReasonNeedsRunID = "it looks like an object of carbonio-check 0.1.0, and is removed only if its run is named"
+	keepReasonUnprovable = "it may be an object of carbonio-check 0.1.0, but its key does not say enough to remove it"
+)
+
+// findLegacyRuns returns the IDs of the runs of carbonio-check 0.1.0, each with the reason for keeping its objects.
+// A run is excluded if any of its keys has a different format, or any object's size contradicts its key.
+func findLegacyRuns(leftovers []Leftover) map[string]string {
+	keepReasons := map[string]string{}
+	excluded := map[string]bool{}
+
+	for _, leftover := range leftovers {
+		runID, _, _ := strings.Cut(strings.TrimPrefix(leftover.Key, RootPrefix), "/")
+		match := legacyKeyPattern.FindStringSubmatch(leftover.Key)
+		if match == nil {
+			excluded[runID] = true
+			continue
+		}
+
+		sizeInKey := match[2]
 		switch {
-		case m == nil, m[2] != "" && !l.Marker && m[2] != strconv.FormatInt(l.Size, 10):
-			others[run] = true
-		case m[2] == "":
-			runs[run] = unproved
+		case sizeInKey == "":
+			keepReasons[runID] = keepReasonUnprovable
+		case !leftover.Marker && sizeInKey != strconv.FormatInt(leftover.Size, 10):
+			excluded[runID] = true
 		default:
-			runs[run] = cmp.Or(runs[run], unnamed)
+			keepReasons[runID] = cmp.Or(keepReasons[runID], keepReasonNeedsRunID)
 		}
 	}
-	maps.DeleteFunc(runs, func(run, _ string) bool { return others[run] })
-	return runs
+
+	maps.DeleteFunc(keepReasons, func(runID, _ string) bool { return excluded[runID] })
+	return keepReasons
 }

@@ -7,102 +7,131 @@ import (
 	"strings"
 )
 
-// A Rule is an enabled lifecycle rule of a bucket: what it does, when, and to which
-// objects.
-type Rule struct {
-	ID     string `json:"id"`
-	Prefix string `json:"prefix,omitempty"` // of the keys that it is for; empty: all
-	// Limited: it is only for certain objects: with certain tags, of certain sizes, elsewhere.
+// A LifecycleRule is an enabled lifecycle rule of a bucket, which deletes or moves objects automatically.
+type LifecycleRule struct {
+	ID string `json:"id"`
+
+	// Prefix restricts the rule to keys that start with it. If it is empty, the rule applies to all keys.
+	Prefix string `json:"prefix,omitempty"`
+
+	// Limited is true if the rule applies only to some objects, selected by tag, by size or by another filter.
 	Limited bool `json:"limited,omitempty"`
-	// Deletes is when it deletes the objects: "30 days", a date; empty: it does not.
+
+	// Deletes is the age, such as "30 days", or the date at which the rule deletes objects.
+	// It is empty if the rule deletes nothing.
 	Deletes string `json:"deletes,omitempty"`
-	Moves   []Move `json:"moves,omitempty"`
-	// Unknown are actions that are not known here.
+
+	Moves []LifecycleTransition `json:"moves,omitempty"`
+
+	// Unknown lists the rule's actions that this package does not recognise.
 	Unknown []string `json:"unknown,omitempty"`
 }
 
-// A Move is the action of a rule that moves objects to another class of storage.
-type Move struct {
+// A LifecycleTransition is the action of a lifecycle rule that moves objects to another storage class.
+type LifecycleTransition struct {
 	Class string `json:"class"`
-	After string `json:"after"` // "30 days", a date
+	After string `json:"after"` // After is the age, such as "30 days", or the date at which objects are moved.
 }
 
-// lifecycle is the answer of S3, as far as it matters here
+// lifecycleRuleXML holds the relevant parts of a lifecycle rule in an S3 response
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_LifecycleRule.html).
-type lifecycle struct {
-	Rule []struct {
-		ID, Status, Prefix string
-		Filter             struct {
-			filter
-			And filter
-		}
-		Expiration            struct{ when }
-		AllVersionsExpiration struct{ when } // MinIO's
-		Transition            []struct {
-			when
-			StorageClass string
-		}
-		// These only tidy up: what was never completed, old versions, delete markers.
-		AbortIncompleteMultipartUpload, NoncurrentVersionExpiration, NoncurrentVersionTransition, DelMarkerExpiration struct{}
+type lifecycleRuleXML struct {
+	ID, Status, Prefix string
 
-		Others []struct{ XMLName xml.Name } `xml:",any"`
+	Filter struct {
+		lifecycleFilterXML
+		And lifecycleFilterXML
 	}
+
+	Expiration            lifecycleTimeXML
+	AllVersionsExpiration lifecycleTimeXML // AllVersionsExpiration is a MinIO extension.
+	Transition            []struct {
+		lifecycleTimeXML
+		StorageClass string
+	}
+
+	// These actions are harmless, because they only affect incomplete uploads, old versions and delete markers.
+	// They are declared so that they do not end up in Others.
+	AbortIncompleteMultipartUpload struct{}
+	NoncurrentVersionExpiration    struct{}
+	NoncurrentVersionTransition    struct{}
+	DelMarkerExpiration            struct{}
+
+	Others []struct{ XMLName xml.Name } `xml:",any"`
 }
 
-type filter struct {
+// lifecycleFilterXML holds the conditions that select the objects for a lifecycle rule.
+type lifecycleFilterXML struct {
 	Prefix                                    string
 	Tag                                       []struct{ Key string }
 	ObjectSizeGreaterThan, ObjectSizeLessThan string
 
-	Others []struct{ XMLName xml.Name } `xml:",any"` // such as Ceph's ArchiveZone
+	// Others collects non-standard conditions, such as Ceph's ArchiveZone.
+	Others []struct{ XMLName xml.Name } `xml:",any"`
 }
 
-func (f filter) limited() bool {
-	return len(f.Tag)+len(f.Others) > 0 || f.ObjectSizeGreaterThan+f.ObjectSizeLessThan != ""
+// hasConditionBesidesPrefix reports whether the filter selects objects by anything other than their key prefix.
+func (f lifecycleFilterXML) hasConditionBesidesPrefix() bool {
+	return len(f.Tag) > 0 || len(f.Others) > 0 || f.ObjectSizeGreaterThan != "" || f.ObjectSizeLessThan != ""
 }
 
-type when struct{ Days, Date string }
+// lifecycleTimeXML holds the object age or the date at which a lifecycle action takes effect.
+type lifecycleTimeXML struct{ Days, Date string }
 
-func (w when) String() string {
-	switch w.Days {
+// String returns the age, such as "30 days", or else the date. It returns "" if neither is set.
+func (t lifecycleTimeXML) String() string {
+	switch t.Days {
 	case "":
-		return w.Date
+		return t.Date
 	case "1":
 		return "1 day"
 	}
-	return w.Days + " days"
+	return t.Days + " days"
 }
 
-// Lifecycle reads the rules that are enabled.
-func (s *Store) Lifecycle(ctx context.Context) ([]Rule, error) {
-	var all lifecycle // the library keeps only one transition of each rule
-	err := s.property(ctx, "lifecycle", &all, func(ctx context.Context) error {
-		_, err := s.core.GetBucketLifecycle(ctx, s.bucket)
+// Lifecycle returns the bucket's enabled lifecycle rules.
+func (s *Store) Lifecycle(ctx context.Context) ([]LifecycleRule, error) {
+	// The XML is decoded here, because the library keeps only one transition of each rule.
+	var configuration struct{ Rule []lifecycleRuleXML }
+	err := s.readBucketConfig(ctx, "lifecycle", &configuration, func(ctx context.Context) error {
+		_, err := s.client.GetBucketLifecycle(ctx, s.bucket)
 		return err
 	})
-	switch {
-	case absent(err): // as Garage says it: without a word
+
+	// For a bucket without lifecycle rules, Garage returns a 404 with no error code.
+	if isNotFound(err) {
 		return nil, nil
-	case err != nil:
+	}
+	if err != nil {
 		return nil, err
 	}
-	var rules []Rule
-	for _, r := range all.Rule {
-		if !strings.EqualFold(strings.TrimSpace(r.Status), "Enabled") {
-			continue
+
+	var rules []LifecycleRule
+	for _, rule := range configuration.Rule {
+		if strings.EqualFold(strings.TrimSpace(rule.Status), "Enabled") {
+			rules = append(rules, s.convertLifecycleRule(rule))
 		}
-		rule := Rule{
-			ID: s.Scrub(r.ID), Prefix: s.Scrub(cmp.Or(r.Prefix, r.Filter.Prefix, r.Filter.And.Prefix)),
-			Limited: r.Filter.limited() || r.Filter.And.limited(),
-			Deletes: s.Scrub(cmp.Or(r.Expiration.String(), r.AllVersionsExpiration.String())),
-		}
-		for _, move := range r.Transition {
-			rule.Moves = append(rule.Moves, Move{s.Scrub(move.StorageClass), s.Scrub(move.String())})
-		}
-		for _, other := range r.Others {
-			rule.Unknown = append(rule.Unknown, s.Scrub(other.XMLName.Local))
-		}
-		rules = append(rules, rule)
 	}
 	return rules, nil
+}
+
+// convertLifecycleRule returns the summary of a decoded rule, with all text from the server scrubbed.
+func (s *Store) convertLifecycleRule(decoded lifecycleRuleXML) LifecycleRule {
+	rule := LifecycleRule{
+		ID:      s.Scrub(decoded.ID),
+		Prefix:  s.Scrub(cmp.Or(decoded.Prefix, decoded.Filter.Prefix, decoded.Filter.And.Prefix)),
+		Limited: decoded.Filter.hasConditionBesidesPrefix() || decoded.Filter.And.hasConditionBesidesPrefix(),
+		Deletes: s.Scrub(cmp.Or(decoded.Expiration.String(), decoded.AllVersionsExpiration.String())),
+	}
+
+	for _, transition := range decoded.Transition {
+		rule.Moves = append(rule.Moves, LifecycleTransition{
+			Class: s.Scrub(transition.StorageClass),
+			After: s.Scrub(transition.String()),
+		})
+	}
+	for _, action := range decoded.Others {
+		rule.Unknown = append(rule.Unknown, s.Scrub(action.XMLName.Local))
+	}
+	return rule
 }

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/rand"
@@ -18,92 +17,119 @@ import (
 )
 
 const (
-	manifestSchema = "carbonio-check/manifest/v1"
-	manifestName   = "manifest"
-	// maxManifest bounds what is read of one, in bytes.
-	maxManifest = 4 << 10
-	// runMetadata is the metadata of every object: the ID of the run that wrote it.
-	runMetadata = "Carbonio-Check-Run"
-	// tagLength is that of the part of a key that proves where it is from.
-	tagLength = 16
+	manifestSchema   = "carbonio-check/manifest/v1"
+	manifestName     = "manifest"
+	maxManifestBytes = 4 << 10
+
+	// runIDMetadataKey is the S3 user metadata key under which every object records the run that wrote it.
+	runIDMetadataKey = "Carbonio-Check-Run"
+
+	// keyTagLength is the number of hex digits in the tag at the end of a key, which proves the key's origin.
+	keyTagLength = 16
 )
 
-// A manifest is the first object that a run writes, and the only one with a plain
-// name. Every other key of the run ends with a tag that only its nonce gives: what
-// somebody else wrote below carbonio-check/<run>/ has none, or a wrong one. So what
-// a killed run left behind can be told from what merely looks like it.
-type manifest struct {
+var keyTagSuffixPattern = regexp.MustCompile(`^-[0-9a-f]{16}$`)
+
+var errInvalidManifest = errors.New("it is not the manifest of this run")
+
+// A runManifest is the first object that a run writes, and the only one whose key has no tag.
+//
+// Every other key of the run ends in a tag that is derived from the manifest's nonce. A key that someone else wrote
+// below carbonio-check/<run ID>/ has no tag or a wrong one. The leftovers of a killed run can therefore be told
+// from objects that merely look like them.
+type runManifest struct {
 	Schema  string    `json:"schema"`
 	Run     string    `json:"run"`
 	Nonce   string    `json:"nonce"`
 	Started time.Time `json:"started"`
 }
 
-func newManifest(run string) manifest {
-	return manifest{Schema: manifestSchema, Run: run, Nonce: rand.Text(), Started: time.Now().UTC().Truncate(time.Second)}
+func newRunManifest(runID string) runManifest {
+	return runManifest{
+		Schema:  manifestSchema,
+		Run:     runID,
+		Nonce:   rand.Text(),
+		Started: time.Now().UTC().Truncate(time.Second),
+	}
 }
 
-func (m manifest) encode() []byte {
-	b, _ := json.Marshal(m) // strings and a time never fail
-	return b
+// manifestKey returns the object key of a run's manifest.
+func manifestKey(runID string) string { return RootPrefix + runID + "/" + manifestName }
+
+// encodeJSON returns the content of the manifest object.
+func (m runManifest) encodeJSON() []byte {
+	encoded, _ := json.Marshal(m) // Marshal cannot fail for strings and the current time.
+	return encoded
 }
 
-// itself is the key of the manifest.
-func (m manifest) itself() string { return Root + m.Run + "/" + manifestName }
+// objectKey returns the key for an object name: the run's prefix, the name, and a tag derived from the nonce.
+func (m runManifest) objectKey(name string) string {
+	mac := hmac.New(sha256.New, []byte(m.Nonce))
+	mac.Write([]byte(m.Run + "/" + name))
+	tag := hex.EncodeToString(mac.Sum(nil))[:keyTagLength]
 
-// key derives the key of a name.
-func (m manifest) key(name string) string {
-	h := hmac.New(sha256.New, []byte(m.Nonce))
-	h.Write([]byte(m.Run + "/" + name))
-	return Root + m.Run + "/" + name + "-" + hex.EncodeToString(h.Sum(nil))[:tagLength]
+	return RootPrefix + m.Run + "/" + name + "-" + tag
 }
 
-var tagForm = regexp.MustCompile(`^-[0-9a-f]{16}$`)
+// producesKey reports whether key is exactly the key that this manifest gives to some object name.
+func (m runManifest) producesKey(key string) bool {
+	_, name, ok := ParseKey(key)
+	return ok && hmac.Equal([]byte(m.objectKey(name)), []byte(key))
+}
 
-// Name takes a key apart that a Namespace may have made: the run, and the name that
-// it was derived from. Only the manifest of the run knows whether it did.
-func Name(key string) (run, name string, ok bool) {
-	rest, below := strings.CutPrefix(key, Root)
-	run, name, cut := strings.Cut(rest, "/")
-	end := len(name) - tagLength - 1
-	if !below || !cut || end < 1 || !runForm.MatchString(run) || !tagForm.MatchString(name[end:]) || !nameForm.MatchString(name[:end]) {
+// ParseKey returns the run ID and the object name in a key that has the format of a [Namespace] key.
+// It does not verify the key's tag, because that takes the run's manifest.
+func ParseKey(key string) (runID, name string, ok bool) {
+	relativeKey, hasRootPrefix := strings.CutPrefix(key, RootPrefix)
+	runID, taggedName, hasSlash := strings.Cut(relativeKey, "/")
+	nameLength := len(taggedName) - keyTagLength - 1
+	if !hasRootPrefix || !hasSlash || nameLength < 1 {
 		return "", "", false
 	}
-	return run, name[:end], true
-}
 
-// derives says whether a key is exactly one that the manifest gives.
-func (m manifest) derives(key string) bool {
-	_, name, ok := Name(key)
-	return ok && hmac.Equal([]byte(m.key(name)), []byte(key))
-}
-
-var errNoManifest = errors.New("it is not the manifest of this run")
-
-// readManifest reads one version of a run's manifest.
-func (s *Store) readManifest(ctx context.Context, run, version string) (manifest, error) {
-	var m manifest
-	if o, err := s.stat(ctx, Root+run+"/"+manifestName, version); err != nil || o.UserMetadata[runMetadata] != run {
-		return m, cmp.Or(err, errNoManifest)
+	name, tagSuffix := taggedName[:nameLength], taggedName[nameLength:]
+	if !runIDPattern.MatchString(runID) || !objectNamePattern.MatchString(name) {
+		return "", "", false
 	}
-	body, _, err := s.get(ctx, Root+run+"/"+manifestName, minio.GetObjectOptions{VersionID: version})
+	if !keyTagSuffixPattern.MatchString(tagSuffix) {
+		return "", "", false
+	}
+	return runID, name, true
+}
+
+// readManifest returns one version of a run's manifest, or the current one if versionID is empty.
+// It returns errInvalidManifest if the object's metadata or content does not belong to that run.
+func (s *Store) readManifest(ctx context.Context, runID, versionID string) (runManifest, error) {
+	object, err := s.statVersion(ctx, manifestKey(runID), versionID)
 	if err != nil {
-		return m, err
+		return runManifest{}, err
+	}
+	if object.UserMetadata[runIDMetadataKey] != runID {
+		return runManifest{}, errInvalidManifest
+	}
+
+	body, _, err := s.getObject(ctx, manifestKey(runID), minio.GetObjectOptions{VersionID: versionID})
+	if err != nil {
+		return runManifest{}, err
 	}
 	defer body.Close()
-	text, err := io.ReadAll(io.LimitReader(body, maxManifest))
+
+	content, err := io.ReadAll(io.LimitReader(body, maxManifestBytes))
 	if err != nil {
-		return m, err
+		return runManifest{}, err
 	}
-	if json.Unmarshal(text, &m) != nil || m.Schema != manifestSchema || m.Run != run || m.Nonce == "" {
-		return m, errNoManifest
+
+	var manifest runManifest
+	err = json.Unmarshal(content, &manifest)
+	if err != nil || manifest.Schema != manifestSchema || manifest.Run != runID || manifest.Nonce == "" {
+		return runManifest{}, errInvalidManifest
 	}
-	return m, nil
+	return manifest, nil
 }
 
-// stat reads an object's metadata.
-func (s *Store) stat(ctx context.Context, key, version string) (minio.ObjectInfo, error) {
-	ctx, trip := withTrip(ctx, false)
-	o, err := s.core.StatObject(ctx, s.bucket, key, minio.StatObjectOptions{VersionID: version})
-	return o, s.fail("head", trip, err)
+// statVersion returns the metadata of one version of an object, or of the current one if versionID is empty.
+func (s *Store) statVersion(ctx context.Context, key, versionID string) (minio.ObjectInfo, error) {
+	ctx, trace := startTrace(ctx)
+	object, err := s.client.StatObject(ctx, s.bucket, key, minio.StatObjectOptions{VersionID: versionID})
+	return object, s.wrapError("head", trace, err)
 }

@@ -9,91 +9,118 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// An Upload is a multipart upload under way.
-type Upload struct {
+// A MultipartUpload is a multipart upload in progress.
+type MultipartUpload struct {
 	Name string
 	ID   string
 	key  string
 }
 
-// A Part is one that the server has.
-type Part struct {
+// An UploadedPart is a part of a multipart upload that the server has received.
+type UploadedPart struct {
 	Number int
 	ETag   string
 }
 
-// CreateMultipart begins an upload in parts.
-func (n *Namespace) CreateMultipart(ctx context.Context, name string) (Upload, error) {
-	key, err := n.note(ctx, name, func(o *object) { o.lost = true })
+// CreateMultipart starts a multipart upload of the named object.
+func (n *Namespace) CreateMultipart(ctx context.Context, name string) (MultipartUpload, error) {
+	key, err := n.prepareWrite(ctx, name, func(state *keyState) { state.mayHaveUnknownUpload = true })
 	if err != nil {
-		return Upload{}, err
+		return MultipartUpload{}, err
 	}
-	ctx, cancel := land(ctx)
+
+	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trip := withTrip(ctx, false)
-	id, err := n.store.core.NewMultipartUpload(ctx, n.store.bucket, key, n.options())
-	if err == nil && id == "" {
+	ctx, trace := startTrace(ctx)
+
+	uploadID, err := n.store.client.NewMultipartUpload(ctx, n.store.bucket, key, n.putOptions())
+	if err == nil && uploadID == "" {
 		err = errors.New("the server returned no ID for the upload")
 	}
 	if err != nil {
-		return Upload{}, n.store.fail("create multipart", trip, err)
+		return MultipartUpload{}, n.store.wrapError("create multipart", trace, err)
 	}
-	n.update(key, func(o *object) { o.lost, o.uploads = false, append(o.uploads, id) })
-	return Upload{Name: name, ID: id, key: key}, nil
-}
 
-// UploadPart writes one part; they are counted from 1, and all but the last are
-// of at least 5 MiB.
-func (n *Namespace) UploadPart(ctx context.Context, u Upload, number int, body io.Reader, size int64) (Part, error) {
-	ctx, cancel := land(ctx)
-	defer cancel()
-	ctx, trip := withTrip(ctx, false)
-	var p minio.ObjectPart
-	err := n.store.unsignedFirst(body, func(unsigned bool) error {
-		var err error
-		p, err = n.store.core.PutObjectPart(ctx, n.store.bucket, u.key, u.ID, number, body, size,
-			minio.PutObjectPartOptions{DisableContentSha256: unsigned})
-		return n.store.fail("upload part", trip, err)
+	n.updateKey(key, func(state *keyState) {
+		state.mayHaveUnknownUpload = false
+		state.uploadIDs = append(state.uploadIDs, uploadID)
 	})
-	return Part{Number: number, ETag: p.ETag}, err
+	return MultipartUpload{Name: name, ID: uploadID, key: key}, nil
 }
 
-// Complete makes an object of the parts.
-func (n *Namespace) Complete(ctx context.Context, u Upload, parts []Part) (Info, error) {
-	n.update(u.key, func(o *object) { o.unsure = true })
-	all := make([]minio.CompletePart, len(parts))
-	for i, p := range parts {
-		all[i] = minio.CompletePart{PartNumber: p.Number, ETag: p.ETag}
-	}
-	ctx, cancel := land(ctx)
+// UploadPart uploads one part. Parts are numbered from 1, and all but the last must have at least 5 MiB.
+func (n *Namespace) UploadPart(
+	ctx context.Context,
+	upload MultipartUpload,
+	number int,
+	body io.Reader,
+	size int64,
+) (UploadedPart, error) {
+	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trip := withTrip(ctx, false)
-	i, err := n.store.core.CompleteMultipartUpload(ctx, n.store.bucket, u.key, u.ID, all, minio.PutObjectOptions{})
+	ctx, trace := startTrace(ctx)
+
+	var part minio.ObjectPart
+	err := n.store.sendPreferablyUnsigned(body, func(unsigned bool) (err error) {
+		options := minio.PutObjectPartOptions{DisableContentSha256: unsigned}
+		part, err = n.store.client.PutObjectPart(ctx, n.store.bucket, upload.key, upload.ID, number, body, size, options)
+		return n.store.wrapError("upload part", trace, err)
+	})
+	return UploadedPart{Number: number, ETag: part.ETag}, err
+}
+
+// CompleteMultipart assembles the uploaded parts into an object.
+func (n *Namespace) CompleteMultipart(
+	ctx context.Context,
+	upload MultipartUpload,
+	parts []UploadedPart,
+) (ObjectInfo, error) {
+	n.updateKey(upload.key, markWriteUnconfirmed)
+
+	completeParts := make([]minio.CompletePart, len(parts))
+	for i, part := range parts {
+		completeParts[i] = minio.CompletePart{PartNumber: part.Number, ETag: part.ETag}
+	}
+
+	ctx, cancel := withWriteGracePeriod(ctx)
+	defer cancel()
+	ctx, trace := startTrace(ctx)
+
+	object, err := n.store.client.CompleteMultipartUpload(
+		ctx, n.store.bucket, upload.key, upload.ID, completeParts, minio.PutObjectOptions{},
+	)
 	if err != nil {
-		return Info{}, n.store.fail("complete multipart", trip, err)
+		return ObjectInfo{}, n.store.wrapError("complete multipart", trace, err)
 	}
-	n.update(u.key, func(o *object) {
-		o.sent(i.VersionID)
-		o.uploads = without(o.uploads, u.ID)
+
+	n.updateKey(upload.key, func(state *keyState) {
+		state.recordWrite(object.VersionID)
+		state.uploadIDs = removeID(state.uploadIDs, upload.ID)
 	})
-	return trip.info(i.Size, i.ETag, i.VersionID, time.Time{}), nil
+	return trace.objectInfo(object.Size, object.ETag, object.VersionID, time.Time{}), nil
 }
 
-// Abort gives an upload up, and its parts.
-func (n *Namespace) Abort(ctx context.Context, u Upload) error { return n.abort(ctx, u.key, u.ID) }
+// AbortMultipart cancels a multipart upload and discards its parts.
+func (n *Namespace) AbortMultipart(ctx context.Context, upload MultipartUpload) error {
+	return n.abortUpload(ctx, upload.key, upload.ID)
+}
 
-func (n *Namespace) abort(ctx context.Context, key, id string) error {
-	err := n.store.abort(ctx, key, id)
-	if err == nil {
-		n.update(key, func(o *object) { o.uploads = without(o.uploads, id) })
+// abortUpload cancels a multipart upload and stops tracking it.
+func (n *Namespace) abortUpload(ctx context.Context, key, uploadID string) error {
+	if err := n.store.abortUpload(ctx, key, uploadID); err != nil {
+		return err
 	}
-	return err
+
+	n.updateKey(key, func(state *keyState) { state.uploadIDs = removeID(state.uploadIDs, uploadID) })
+	return nil
 }
 
-func (s *Store) abort(ctx context.Context, key, id string) error {
-	ctx, trip := withTrip(ctx, false)
-	err := s.fail("abort multipart", trip, s.core.AbortMultipartUpload(ctx, s.bucket, key, id))
-	if absent(err, "NoSuchUpload") {
+// abortUpload cancels a multipart upload. It is not an error if the upload no longer exists.
+func (s *Store) abortUpload(ctx context.Context, key, uploadID string) error {
+	ctx, trace := startTrace(ctx)
+
+	err := s.wrapError("abort multipart", trace, s.client.AbortMultipartUpload(ctx, s.bucket, key, uploadID))
+	if isNotFound(err, "NoSuchUpload") {
 		return nil
 	}
 	return err

@@ -19,330 +19,350 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"carbonio-check/internal/xtime"
 )
 
-// Root is above everything that we ever write into a bucket.
-const Root = "carbonio-check/"
+// RootPrefix is the prefix of every key that carbonio-check writes to a bucket.
+const RootPrefix = "carbonio-check/"
 
-// landing is how long a request that changes the bucket may go on when its context ends.
-const landing = 2 * time.Second
+// writeGracePeriod is how long a request that modifies the bucket may continue after its context is cancelled.
+const writeGracePeriod = 2 * time.Second
 
 var (
-	runForm  = regexp.MustCompile(`^[0-9a-f]{16}$`)
-	nameForm = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*([./][a-z0-9][a-z0-9_-]*)*$`)
+	runIDPattern      = regexp.MustCompile(`^[0-9a-f]{16}$`)
+	objectNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*([./][a-z0-9][a-z0-9_-]*)*$`)
 )
 
-// NewRunID is a random name for a namespace.
+// NewRunID returns a random ID for a new [Namespace].
 func NewRunID() string {
-	b := make([]byte, 8)
-	_, _ = rand.Read(b) // never fails
-	return hex.EncodeToString(b)
+	id := make([]byte, 8)
+	_, _ = rand.Read(id) // crypto/rand.Read never returns an error.
+	return hex.EncodeToString(id)
 }
 
-func checkRun(id string) error {
-	if !runForm.MatchString(id) {
-		return fmt.Errorf("run ID %q: want 16 hexadecimal digits", id)
+func validateRunID(runID string) error {
+	if !runIDPattern.MatchString(runID) {
+		return fmt.Errorf("run ID %q: want 16 hexadecimal digits", runID)
 	}
 	return nil
 }
 
-// A Namespace is the only way to write into a bucket, and the rule that makes it
-// safe: every key is below carbonio-check/<run ID>/, is derived from a manifest
-// that is written before it, is noted before it is sent, and nothing is ever deleted
-// that was not noted.
+// A Namespace is the only way to write to a bucket. It makes writing safe by enforcing four rules:
+//
+//   - Every key is below carbonio-check/<run ID>/.
+//   - Every key is derived from a manifest that is written first.
+//   - Every key is recorded before a request for it is sent.
+//   - Only recorded keys are ever deleted.
 type Namespace struct {
 	store    *Store
-	run      string
+	runID    string
 	prefix   string
-	manifest manifest
+	manifest runManifest
 
-	announcing sync.Mutex
-	announced  bool // the manifest is in the bucket
+	manifestMu      sync.Mutex
+	manifestWritten bool
 
-	mu      sync.Mutex
-	objects map[string]*object // by key
+	mu   sync.Mutex
+	keys map[string]*keyState
 }
 
-// An object is what may be under a key that we sent.
-type object struct {
-	versions []string // to be deleted as versions; delete markers are among them
-	plain    bool     // it exists without a version
-	unsure   bool     // a request failed: it may exist, in whatever version
-	uploads  []string // open ones
-	lost     bool     // an upload may be open whose ID was never told
-	unmarked bool     // the marker that nobody may list is to be deleted, or was
-}
-
-// Namespace is a room of our own in the bucket. The run ID is NewRunID's; with
-// another nothing can be written.
+// Namespace returns the area of the bucket that belongs to one run.
+// The ID must come from [NewRunID]; with any other, every write fails.
 func (s *Store) Namespace(runID string) *Namespace {
-	return &Namespace{store: s, run: runID, prefix: Root + runID + "/", manifest: newManifest(runID), objects: map[string]*object{}}
+	return &Namespace{
+		store:    s,
+		runID:    runID,
+		prefix:   RootPrefix + runID + "/",
+		manifest: newRunManifest(runID),
+		keys:     map[string]*keyState{},
+	}
 }
 
-// Prefix is what every key begins with.
+// Prefix returns the prefix of all keys in the namespace.
 func (n *Namespace) Prefix() string { return n.prefix }
 
-// Key is the key of a name, for reading.
-func (n *Namespace) Key(name string) string { return n.manifest.key(name) }
+// Key returns the full key of the named object, for use with the read methods of [Store].
+func (n *Namespace) Key(name string) string { return n.manifest.objectKey(name) }
 
-// land is a context for a request that changes the bucket: a server may carry out
-// what was given up half-way, and do it after everything was cleaned. So what is
-// under way when ctx is cancelled may land, for a while; what has not begun does not
-// begin. A deadline has left it all the time there is.
-func land(ctx context.Context) (context.Context, context.CancelFunc) {
+// ManifestSize returns the size in bytes of the manifest, which is written in addition to the run's objects.
+func (n *Namespace) ManifestSize() int64 { return int64(len(n.manifest.encodeJSON())) }
+
+// withWriteGracePeriod returns a context for a request that modifies the bucket. It ends writeGracePeriod after ctx
+// is cancelled, because a server may still execute an abandoned request, possibly after the cleanup has finished.
+//
+// There is no grace period if ctx has already ended, so no new request starts. Nor is there one when ctx reaches
+// its deadline, because then no time is left.
+func withWriteGracePeriod(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
 		return ctx, func() {}
 	}
-	on, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, func() {
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) || pause(on, landing) {
+
+	extended, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	stopWatching := context.AfterFunc(ctx, func() {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) || xtime.Sleep(extended, writeGracePeriod) {
 			cancel(ctx.Err())
 		}
 	})
-	return on, func() { stop(); cancel(nil) }
+
+	return extended, func() {
+		stopWatching()
+		cancel(nil)
+	}
 }
 
-// note opens the books on a name, before anything is sent under it.
-func (n *Namespace) note(ctx context.Context, name string, change func(*object)) (string, error) {
-	if err := checkRun(n.run); err != nil {
+// prepareWrite returns the key for an object name. Before anything is sent under that key, it starts tracking the
+// key, makes sure that the manifest is written, and applies markPending to the key's state.
+func (n *Namespace) prepareWrite(ctx context.Context, name string, markPending func(*keyState)) (string, error) {
+	if err := validateRunID(n.runID); err != nil {
 		return "", err
 	}
-	if !nameForm.MatchString(name) {
+	if !objectNamePattern.MatchString(name) {
 		return "", fmt.Errorf("object name %q: want lower-case letters, digits and single separators", name)
 	}
+
+	// The key is tracked first, so that Delete accepts it even if the manifest cannot be written.
 	key := n.Key(name)
-	n.update(key, func(*object) {}) // it may be deleted, even if nothing could be written
-	if err := n.announce(ctx); err != nil {
+	n.trackKey(key)
+
+	if err := n.ensureManifestWritten(ctx); err != nil {
 		return "", err
 	}
-	n.update(key, change)
+
+	n.updateKey(key, markPending)
 	return key, nil
 }
 
-// announce writes the manifest, once: without it nothing else is written, because
-// nobody could remove it after a crash.
-func (n *Namespace) announce(ctx context.Context) error {
-	n.announcing.Lock()
-	defer n.announcing.Unlock()
-	if n.announced {
+// ensureManifestWritten writes the manifest unless it is already in the bucket.
+// Nothing else may be written without it, because it could not be identified and removed after a crash.
+func (n *Namespace) ensureManifestWritten(ctx context.Context) error {
+	n.manifestMu.Lock()
+	defer n.manifestMu.Unlock()
+	if n.manifestWritten {
 		return nil
 	}
-	body := n.manifest.encode()
-	n.update(n.manifest.itself(), func(o *object) { o.unsure = true })
-	_, err := n.send(ctx, n.manifest.itself(), bytes.NewReader(body), int64(len(body)))
-	n.announced = err == nil
+
+	key := manifestKey(n.manifest.Run)
+	n.updateKey(key, markWriteUnconfirmed)
+
+	body := n.manifest.encodeJSON()
+	_, err := n.putTrackedKey(ctx, key, bytes.NewReader(body), int64(len(body)))
+	n.manifestWritten = err == nil
 	return err
 }
 
-// Overhead is how many bytes are written besides the objects: the manifest's.
-func (n *Namespace) Overhead() int64 { return int64(len(n.manifest.encode())) }
+// trackKey records that the key belongs to this namespace.
+func (n *Namespace) trackKey(key string) { n.updateKey(key, func(*keyState) {}) }
 
-func (n *Namespace) update(key string, change func(*object)) {
+// updateKey applies update to the state of a key while holding the lock. It starts tracking the key if necessary.
+func (n *Namespace) updateKey(key string, update func(*keyState)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	o := n.objects[key]
-	if o == nil {
-		o = &object{}
-		n.objects[key] = o
+
+	state := n.keys[key]
+	if state == nil {
+		state = &keyState{}
+		n.keys[key] = state
 	}
-	change(o)
+	update(state)
 }
 
-// written notes what became of an object that was sent.
-func (o *object) written(version string) {
-	o.unsure = false
-	if version == "" {
-		o.plain = true
-	} else if !slices.Contains(o.versions, version) {
-		o.versions = append(o.versions, version)
-	}
-}
+func markWriteUnconfirmed(state *keyState) { state.writeUnconfirmed = true }
 
-// sent notes an object that was sent. Without a number it goes with its key, which takes no
-// permission for versions.
-func (o *object) sent(version string) {
-	if version == nullVersion {
-		version = ""
-	}
-	o.written(version)
-}
-
-// Put writes an object. A body that is an io.Seeker can be sent again where the
-// server refuses it unsigned.
-func (n *Namespace) Put(ctx context.Context, name string, body io.Reader, size int64) (Info, error) {
-	// Whatever came before under this key, as a version it stays on the books.
-	key, err := n.note(ctx, name, func(o *object) { o.unsure = true })
+// Put writes an object. Any earlier version under the same name remains tracked for cleanup.
+// If body is an io.Seeker and the server rejects an unsigned payload, Put sends it again with a signature.
+func (n *Namespace) Put(ctx context.Context, name string, body io.Reader, size int64) (ObjectInfo, error) {
+	key, err := n.prepareWrite(ctx, name, markWriteUnconfirmed)
 	if err != nil {
-		return Info{}, err
+		return ObjectInfo{}, err
 	}
-	return n.send(ctx, key, body, size)
+	return n.putTrackedKey(ctx, key, body, size)
 }
 
-// PutChecked writes an object with a CRC-32 of its content, as Amazon's SDKs do: in
-// a header, or in a trailer after the content
-// (https://docs.aws.amazon.com/sdkref/latest/guide/feature-dataintegrity.html).
-func (n *Namespace) PutChecked(ctx context.Context, name string, body []byte, trailer bool) error {
-	key, err := n.note(ctx, name, func(o *object) { o.unsure = true })
+// PutWithChecksum writes an object with a CRC-32 of its content, as Amazon's SDKs do. The checksum is sent in a
+// header or, if inTrailer is true, after the content. See
+// https://docs.aws.amazon.com/sdkref/latest/guide/feature-dataintegrity.html.
+func (n *Namespace) PutWithChecksum(ctx context.Context, name string, body []byte, inTrailer bool) error {
+	key, err := n.prepareWrite(ctx, name, markWriteUnconfirmed)
 	if err != nil {
 		return err
 	}
-	core, options := n.store.core, n.options()
-	if trailer {
-		// Unsigned, as SDKs send it over TLS: servers disagree about the signed form.
-		core, options.Checksum = n.store.trailing, minio.ChecksumCRC32
+
+	client := n.store.client
+	options := n.putOptions()
+	if inTrailer {
+		client = n.store.trailerClient
+		options.Checksum = minio.ChecksumCRC32
+
+		// The trailer is sent unsigned, as SDKs do over TLS, because servers disagree about the signed format.
 		options.DisableContentSha256 = true
 	} else {
-		sum := binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(body))
-		options.DisableContentSha256 = !n.store.signed.Load()
-		options.UserMetadata["X-Amz-Checksum-Crc32"] = base64.StdEncoding.EncodeToString(sum)
+		checksum := binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(body))
+		options.UserMetadata["X-Amz-Checksum-Crc32"] = base64.StdEncoding.EncodeToString(checksum)
+		options.DisableContentSha256 = !n.store.requiresSignedPayload.Load()
 	}
-	_, err = n.book(ctx, key, int64(len(body)), func(ctx context.Context, trip *trip) (minio.UploadInfo, error) {
-		u, err := core.PutObject(ctx, n.store.bucket, key, bytes.NewReader(body), int64(len(body)), "", "", options)
-		return u, n.store.fail("put with a checksum", trip, err)
+
+	size := int64(len(body))
+	_, err = n.writeAndRecord(ctx, key, size, func(ctx context.Context, trace *callTrace) (minio.UploadInfo, error) {
+		uploaded, err := client.PutObject(ctx, n.store.bucket, key, bytes.NewReader(body), size, "", "", options)
+		return uploaded, n.store.wrapError("put with a checksum", trace, err)
 	})
 	return err
 }
 
-// send writes an object whose key is on the books.
-func (n *Namespace) send(ctx context.Context, key string, body io.Reader, size int64) (Info, error) {
-	return n.book(ctx, key, size, func(ctx context.Context, trip *trip) (u minio.UploadInfo, err error) {
-		err = n.store.unsignedFirst(body, func(unsigned bool) (err error) {
-			options := n.options()
+// putTrackedKey writes an object under a key that the namespace already tracks.
+func (n *Namespace) putTrackedKey(ctx context.Context, key string, body io.Reader, size int64) (ObjectInfo, error) {
+	return n.writeAndRecord(ctx, key, size, func(ctx context.Context, trace *callTrace) (minio.UploadInfo, error) {
+		var uploaded minio.UploadInfo
+		err := n.store.sendPreferablyUnsigned(body, func(unsigned bool) (err error) {
+			options := n.putOptions()
 			options.DisableContentSha256 = unsigned
-			u, err = n.store.core.PutObject(ctx, n.store.bucket, key, body, size, "", "", options)
-			return n.store.fail("put", trip, err)
+
+			uploaded, err = n.store.client.PutObject(ctx, n.store.bucket, key, body, size, "", "", options)
+			return n.store.wrapError("put", trace, err)
 		})
-		return u, err
+		return uploaded, err
 	})
 }
 
-// book makes a request that writes an object, and enters its outcome in the books.
-func (n *Namespace) book(ctx context.Context, key string, size int64, put func(context.Context, *trip) (minio.UploadInfo, error)) (Info, error) {
-	ctx, cancel := land(ctx)
+// writeAndRecord calls put, which must write an object under key, and records the outcome in the key's state.
+func (n *Namespace) writeAndRecord(
+	ctx context.Context,
+	key string,
+	size int64,
+	put func(context.Context, *callTrace) (minio.UploadInfo, error),
+) (ObjectInfo, error) {
+	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trip := withTrip(ctx, false)
-	u, err := put(ctx, trip)
+	ctx, trace := startTrace(ctx)
+
+	uploaded, err := put(ctx, trace)
 	if err != nil {
-		if refused(err) {
-			n.update(key, func(o *object) { o.unsure = false })
+		if isRejected(err) {
+			n.updateKey(key, func(state *keyState) { state.writeUnconfirmed = false })
 		}
-		return Info{}, err
+		return ObjectInfo{}, err
 	}
-	n.update(key, func(o *object) { o.sent(u.VersionID) })
-	return trip.info(size, u.ETag, u.VersionID, time.Time{}), nil
+
+	n.updateKey(key, func(state *keyState) { state.recordWrite(uploaded.VersionID) })
+	return trace.objectInfo(size, uploaded.ETag, uploaded.VersionID, time.Time{}), nil
 }
 
-// refused: the server said no, so that nothing was written. Should it have lied,
-// Clean's listing finds what it wrote.
-func refused(err error) bool {
-	e, ok := errors.AsType[*Error](err)
-	return ok && (e.Status >= 400 && e.Status < 500 || e.Throttled() || e.Full())
+// putOptions returns the options for every write. They put the run ID into the object's metadata.
+func (n *Namespace) putOptions() minio.PutObjectOptions {
+	return minio.PutObjectOptions{
+		ContentType:  "application/octet-stream",
+		UserMetadata: map[string]string{runIDMetadataKey: n.runID},
+	}
 }
 
-// options are those of everything that is written: it carries the ID of its run.
-func (n *Namespace) options() minio.PutObjectOptions {
-	return minio.PutObjectOptions{ContentType: "application/octet-stream", UserMetadata: map[string]string{runMetadata: n.run}}
+// unsignedPayloadRejectionCodes lists the error codes with which servers reject an unsigned payload over plain HTTP.
+// Amazon S3 itself accepts such a payload.
+var unsignedPayloadRejectionCodes = []string{
+	"XAmzContentSHA256Mismatch", "ContentSHA256Mismatch", "InvalidRequest", "NotImplemented", "MissingSecurityHeader",
 }
 
-// refusesUnsigned are the codes by which servers refuse an unsigned payload over
-// plain HTTP; S3 itself takes it.
-var refusesUnsigned = []string{"XAmzContentSHA256Mismatch", "ContentSHA256Mismatch", "InvalidRequest", "NotImplemented", "MissingSecurityHeader"}
-
-// unsignedFirst sends a body without hashing it: over TLS nobody can change it
-// on the way, and elsewhere the hash would cost more than all the rest. The
-// first server that refuses it gets every body signed from then on.
-func (s *Store) unsignedFirst(body io.Reader, send func(unsigned bool) error) error {
-	unsigned := !s.signed.Load()
+// sendPreferablyUnsigned calls send to upload body without a payload signature. TLS already protects the payload,
+// and over plain HTTP the hashing would cost more than the rest of the request.
+// If the server rejects that and accepts a signed retry, every later payload is signed from the start.
+func (s *Store) sendPreferablyUnsigned(body io.Reader, send func(unsigned bool) error) error {
+	unsigned := !s.requiresSignedPayload.Load()
 	err := send(unsigned)
-	seeker, ok := body.(io.Seeker)
-	if !unsigned || !ok || s.endpoint.Scheme == "https" || !slices.Contains(refusesUnsigned, Code(err)) {
+
+	needsSignature := unsigned && s.endpoint.Scheme != "https" &&
+		slices.Contains(unsignedPayloadRejectionCodes, ErrorCode(err))
+	seeker, canRewind := body.(io.Seeker)
+	if !needsSignature || !canRewind {
 		return err
 	}
-	if _, serr := seeker.Seek(0, io.SeekStart); serr != nil {
+	if _, seekErr := seeker.Seek(0, io.SeekStart); seekErr != nil {
 		return err
 	}
-	if err = send(false); err == nil {
-		s.signed.Store(true)
+
+	if err := send(false); err != nil {
+		return err
 	}
-	return err
+	s.requiresSignedPayload.Store(true)
+	return nil
 }
 
-// Delete deletes an object that this namespace wrote. In a versioned bucket its
-// versions stay, and the delete marker joins them, until Clean.
+// Delete deletes an object that this namespace wrote.
+// In a versioned bucket, the object's versions and the new delete marker remain until Clean removes them.
 func (n *Namespace) Delete(ctx context.Context, name string) error {
 	key := n.Key(name)
+
 	n.mu.Lock()
-	known := n.objects[key] != nil
+	isTracked := n.keys[key] != nil
 	n.mu.Unlock()
-	if !known {
+
+	if !isTracked {
 		return fmt.Errorf("%s: not written by this run", key)
 	}
-	return n.remove(ctx, key, "")
+	return n.deleteVersion(ctx, key, "")
 }
 
-// DeleteMany deletes objects that this namespace wrote, in one request.
+// DeleteMany deletes several objects of this namespace with a single DeleteObjects request.
 func (n *Namespace) DeleteMany(ctx context.Context, names ...string) error {
 	objects := make(chan minio.ObjectInfo, len(names))
 	for _, name := range names {
-		n.update(n.Key(name), func(*object) {}) // nobody else can have a key of ours
-		objects <- minio.ObjectInfo{Key: n.Key(name)}
+		// It is safe to delete a name that was never written, because nobody else can know a key of this namespace.
+		key := n.Key(name)
+		n.trackKey(key)
+		objects <- minio.ObjectInfo{Key: key}
 	}
 	close(objects)
-	ctx, cancel := land(ctx)
+
+	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trip := withTrip(ctx, false)
-	var failed error
-	for r := range n.store.core.RemoveObjectsWithResult(ctx, n.store.bucket, objects, minio.RemoveObjectsOptions{}) {
-		if r.Err != nil {
-			failed = cmp.Or(failed, n.store.fail("delete several", trip, r.Err))
-			if e, ok := errors.AsType[*Error](failed); ok && e.Code != "" && e.Status == 0 {
-				e.Status = http.StatusOK // with which S3 refuses single keys
+	ctx, trace := startTrace(ctx)
+
+	var firstErr error
+	for result := range n.store.client.RemoveObjectsWithResult(ctx, n.store.bucket, objects, minio.RemoveObjectsOptions{}) {
+		if result.Err != nil {
+			firstErr = cmp.Or(firstErr, n.store.wrapError("delete several", trace, result.Err))
+
+			// S3 reports an error for an individual key inside a response with status 200.
+			if storeErr, ok := errors.AsType[*Error](firstErr); ok && storeErr.Code != "" && storeErr.Status == 0 {
+				storeErr.Status = http.StatusOK
 			}
 			continue
 		}
-		n.update(r.ObjectName, func(o *object) {
-			o.plain, o.unsure = false, false
-			if r.DeleteMarkerVersionID != "" {
-				o.written(r.DeleteMarkerVersionID)
-				o.plain = false
+
+		n.updateKey(result.ObjectName, func(state *keyState) {
+			state.recordNoUnversionedObject()
+			if result.DeleteMarkerVersionID != "" {
+				state.recordVersion(result.DeleteMarkerVersionID)
 			}
 		})
 	}
-	return failed
+	return firstErr
 }
 
-// remove deletes a key, or one version of it, and keeps the books.
-func (n *Namespace) remove(ctx context.Context, key, version string) error {
-	ctx, cancel := land(ctx)
+// deleteVersion deletes one version of a key, or the key itself if versionID is empty, and updates the key's state.
+// It is not an error if there is nothing to delete.
+func (n *Namespace) deleteVersion(ctx context.Context, key, versionID string) error {
+	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trip := withTrip(ctx, false)
-	err := n.store.core.RemoveObject(ctx, n.store.bucket, key, minio.RemoveObjectOptions{VersionID: version})
-	err = n.store.fail("delete", trip, err)
-	if absent(err, "NoSuchKey", "NoSuchVersion") {
-		err = nil
+	ctx, trace := startTrace(ctx)
+
+	err := n.store.client.RemoveObject(ctx, n.store.bucket, key, minio.RemoveObjectOptions{VersionID: versionID})
+	err = n.store.wrapError("delete", trace, err)
+	if err != nil && !isNotFound(err, "NoSuchKey", "NoSuchVersion") {
+		n.trackKey(key)
+		return err
 	}
-	n.update(key, func(o *object) {
-		switch {
-		case err != nil:
-		case version != "":
-			o.versions = slices.DeleteFunc(o.versions, func(v string) bool { return v == version })
-		case trip.marker || trip.version != "" && trip.version != nullVersion:
-			o.plain = false
-			o.written(trip.version) // the marker
-		default:
-			o.plain, o.unsure = false, false
+
+	createdMarker := trace.isDeleteMarker || trace.versionID != "" && trace.versionID != nullVersionID
+	n.updateKey(key, func(state *keyState) {
+		if versionID != "" {
+			state.versionIDs = removeID(state.versionIDs, versionID)
+			return
+		}
+
+		state.recordNoUnversionedObject()
+		if createdMarker {
+			state.recordVersion(trace.versionID)
 		}
 	})
-	return err
-}
-
-// absent says that a server refused because there is nothing: by a code of S3, or
-// by the status alone.
-func absent(err error, codes ...string) bool {
-	e, ok := errors.AsType[*Error](err)
-	return ok && (slices.Contains(codes, e.Code) || e.Code == "" && e.Status == http.StatusNotFound && !e.Alien)
-}
-
-func without(all []string, one string) []string {
-	return slices.DeleteFunc(all, func(s string) bool { return s == one })
+	return nil
 }

@@ -1,3 +1,7 @@
+// This file inspects responses before the S3 library sees them, because the library guesses. It turns any 404 into
+// NoSuchBucket, any 403 into AccessDenied, and any HTML page into an empty listing. Here, an error is taken from the
+// server's own XML or else from the HTTP status, and a response that is not S3 is reported as such.
+
 package store
 
 import (
@@ -14,139 +18,183 @@ import (
 	"time"
 )
 
-// The library guesses: it makes NoSuchBucket of any 404, AccessDenied of any 403, and
-// an empty listing of any HTML page. So what a server really said is read here, before
-// the library sees it.
+// inspectResponse records a response whose body is not object data, and prepares it for the library.
+// It returns an error if the response does not come from an S3 server.
+func (t *callTrace) inspectResponse(req *http.Request, resp *http.Response, body []byte) error {
+	// S3 defines an XML body only for responses to GET and POST.
+	expectsXML := (req.Method == http.MethodGet || req.Method == http.MethodPost) &&
+		resp.StatusCode != http.StatusNoContent
 
-// receive looks at an answer that is no object, and hands it on to the library.
-func (t *trip) receive(req *http.Request, resp *http.Response, body []byte) error {
-	// Only an answer to GET and POST has a body that S3 defines.
-	defined := req.Method == http.MethodGet || req.Method == http.MethodPost
 	switch {
 	case resp.StatusCode >= http.StatusMultipleChoices:
-		t.refusal = refusal(resp, body)
-		t.refusal.Server = t.server
-	case defined && resp.StatusCode != http.StatusNoContent && !spoken(body):
-		t.refusal = &Error{Message: "the response is not S3's, but " + nature(body), Status: resp.StatusCode, Alien: true, Server: t.server}
+		t.serverError = parseErrorResponse(resp, body)
+		t.serverError.Server = t.serverTime
+	case expectsXML && !isS3XML(body):
+		t.serverError = &Error{
+			Message: "the response is not S3's, but " + describeNonS3Body(body),
+			Status:  resp.StatusCode,
+			Alien:   true,
+			Server:  t.serverTime,
+		}
 	}
-	if t.refusal != nil && req.URL.Query().Has("location") && t.refusal.unanswered() {
-		// The region of a server that does not tell it is the one that everybody assumes;
-		// if it is another, the next request is told so.
-		t.refusal = nil
-		resp.StatusCode, resp.Status, body = http.StatusOK, "200 OK", []byte("<LocationConstraint/>")
+
+	// If the server cannot report its region, pretend that it reported the default region.
+	// Should that be wrong, the server will say so in its response to the next request.
+	if t.serverError != nil && req.URL.Query().Has("location") && t.serverError.isRegionLookupUnsupported() {
+		t.serverError = nil
+		resp.StatusCode, resp.Status = http.StatusOK, "200 OK"
+		body = []byte("<LocationConstraint/>")
 	}
-	if t.body = body; t.refusal == nil {
-		t.pages++
+
+	t.lastBody = body
+	if t.serverError == nil {
+		t.successfulResponses++
 	}
-	resp.Body, resp.ContentLength = io.NopCloser(bytes.NewReader(withTimes(body))), int64(len(body))
-	if t.refusal != nil && t.refusal.Alien {
-		return t.refusal
+
+	resp.Body = io.NopCloser(bytes.NewReader(normalizeListingTimes(body)))
+	resp.ContentLength = int64(len(body))
+
+	if t.serverError != nil && t.serverError.Alien {
+		return t.serverError
 	}
 	return nil
 }
 
-// roots are the elements that S3's answers consist of. Some servers have other names for
-// them, in its namespace.
-var roots = []string{
-	"ListBucketResult", "ListVersionsResult", "ListMultipartUploadsResult", "LocationConstraint", "VersioningConfiguration",
-	"ObjectLockConfiguration", "LifecycleConfiguration", "InitiateMultipartUploadResult", "CompleteMultipartUploadResult",
-	"DeleteResult", "Error",
+// s3RootElements lists the XML root elements of the S3 responses that this package receives.
+var s3RootElements = []string{
+	"ListBucketResult", "ListVersionsResult", "ListMultipartUploadsResult", "LocationConstraint",
+	"VersioningConfiguration", "ObjectLockConfiguration", "LifecycleConfiguration", "InitiateMultipartUploadResult",
+	"CompleteMultipartUploadResult", "DeleteResult", "Error",
 }
 
-const namespace = "http://s3.amazonaws.com/doc/2006-03-01/"
+const s3XMLNamespace = "http://s3.amazonaws.com/doc/2006-03-01/"
 
-// spoken says whether the outermost element is one of S3's.
-func spoken(body []byte) bool {
-	d := xml.NewDecoder(bytes.NewReader(body))
+// isS3XML reports whether body is XML with one of S3's root elements.
+// Some servers use other element names, so any root element in S3's XML namespace is accepted too.
+func isS3XML(body []byte) bool {
+	decoder := xml.NewDecoder(bytes.NewReader(body))
 	for {
-		token, err := d.Token()
+		token, err := decoder.Token()
 		if err != nil {
 			return false
 		}
-		if e, ok := token.(xml.StartElement); ok {
-			return e.Name.Space == namespace || slices.Contains(roots, e.Name.Local)
+		if root, ok := token.(xml.StartElement); ok {
+			return root.Name.Space == s3XMLNamespace || slices.Contains(s3RootElements, root.Name.Local)
 		}
 	}
 }
 
-var titleForm = regexp.MustCompile(`(?is)<title[^>]*>\s*(.*?)\s*</title>`)
+var htmlTitlePattern = regexp.MustCompile(`(?is)<title[^>]*>\s*(.*?)\s*</title>`)
 
-// nature says what a body is that S3 would not send.
-func nature(body []byte) string {
-	text := strings.ToLower(string(bytes.TrimSpace(body[:min(len(body), maxMessage)])))
-	switch m := titleForm.FindSubmatch(body); {
-	case m != nil:
-		return `an HTML page titled "` + html.UnescapeString(string(m[1])) + `"`
-	case text == "":
+// describeNonS3Body returns a phrase such as "an HTML page" for a response body that S3 would not send.
+func describeNonS3Body(body []byte) string {
+	if match := htmlTitlePattern.FindSubmatch(body); match != nil {
+		return `an HTML page titled "` + html.UnescapeString(string(match[1])) + `"`
+	}
+
+	head := strings.ToLower(string(bytes.TrimSpace(body[:min(len(body), maxMessageBytes)])))
+	switch {
+	case head == "":
 		return "empty"
-	case strings.HasPrefix(text, "<!doctype html"), strings.HasPrefix(text, "<html"):
+	case strings.HasPrefix(head, "<!doctype html"), strings.HasPrefix(head, "<html"):
 		return "an HTML page"
-	case strings.HasPrefix(text, "{"), strings.HasPrefix(text, "["):
+	case strings.HasPrefix(head, "{"), strings.HasPrefix(head, "["):
 		return "JSON"
 	}
 	return "something else"
 }
 
-// refusal is what a server said when it refused: its code and message where it
-// speaks S3, else the words of HTTP. A HEAD is answered without a body.
-func refusal(resp *http.Response, body []byte) *Error {
-	var said struct {
+// parseErrorResponse returns the error in a response with a status of 300 or above. It uses the S3 code and message
+// if there are any, and otherwise the HTTP status text. An empty body is normal for HEAD, so it does not set Alien.
+func parseErrorResponse(resp *http.Response, body []byte) *Error {
+	var document struct {
 		XMLName               xml.Name
 		Code, Message, Region string
 	}
-	e := &Error{Status: resp.StatusCode}
-	switch err := xml.Unmarshal(body, &said); {
-	case err == nil && said.XMLName.Local == "Error" && said.Code != "":
-		e.Code, e.Message, e.Region = said.Code, said.Message, said.Region
-	case len(bytes.TrimSpace(body)) > 0:
-		e.Alien = true
-		if m := titleForm.FindSubmatch(body); m != nil {
-			e.Message = html.UnescapeString(string(m[1]))
-		} else if !bytes.HasPrefix(bytes.TrimSpace(body), []byte("<")) {
-			e.Message, _, _ = strings.Cut(string(bytes.TrimSpace(body)), "\n")
-		}
+	err := xml.Unmarshal(body, &document)
+
+	serverErr := &Error{Status: resp.StatusCode}
+	if err == nil && document.XMLName.Local == "Error" && document.Code != "" {
+		serverErr.Code = document.Code
+		serverErr.Message = document.Message
+		serverErr.Region = document.Region
+	} else if len(bytes.TrimSpace(body)) > 0 {
+		serverErr.Alien = true
+		serverErr.Message = extractNonS3Message(body)
 	}
-	// MinIO names the error of a HEAD in its header.
-	e.Code = cmp.Or(resp.Header.Get("X-Minio-Error-Code"), e.Code)
-	e.Message = cmp.Or(e.Message, strings.Trim(resp.Header.Get("X-Minio-Error-Desc"), `"`), e.Code, http.StatusText(resp.StatusCode))
-	e.Region = cmp.Or(strings.TrimSpace(e.Region), resp.Header.Get("X-Amz-Bucket-Region"))
-	return e
+
+	// MinIO reports the error for a HEAD request in response headers.
+	serverErr.Code = cmp.Or(resp.Header.Get("X-Minio-Error-Code"), serverErr.Code)
+	minioMessage := strings.Trim(resp.Header.Get("X-Minio-Error-Desc"), `"`)
+
+	serverErr.Message = cmp.Or(serverErr.Message, minioMessage, serverErr.Code, http.StatusText(resp.StatusCode))
+	serverErr.Region = cmp.Or(strings.TrimSpace(serverErr.Region), resp.Header.Get("X-Amz-Bucket-Region"))
+	return serverErr
 }
 
-// unanswered says of a refused request for the region that the server does not
-// know this request, and not that it rejects us.
-func (e *Error) unanswered() bool {
+// extractNonS3Message returns the title of an HTML error page or the first line of a plain-text error.
+// It returns "" for any other markup.
+func extractNonS3Message(body []byte) string {
+	if match := htmlTitlePattern.FindSubmatch(body); match != nil {
+		return html.UnescapeString(string(match[1]))
+	}
+
+	trimmed := bytes.TrimSpace(body)
+	if bytes.HasPrefix(trimmed, []byte("<")) {
+		return ""
+	}
+	firstLine, _, _ := strings.Cut(string(trimmed), "\n")
+	return firstLine
+}
+
+// unsupportedRegionLookupCodes lists the error codes from servers that do not implement GetBucketLocation.
+var unsupportedRegionLookupCodes = []string{
+	"", "NotImplemented", "MethodNotAllowed", "NotSupported", "UnsupportedOperation", "InvalidArgument",
+	"InvalidRequest", "NoSuchKey",
+}
+
+// isRegionLookupUnsupported reports whether an error for a GetBucketLocation request means that the server does
+// not know that request, rather than that it rejects our credentials.
+func (e *Error) isRegionLookupUnsupported() bool {
 	if e.Alien {
 		return true
 	}
+
 	switch e.Status {
 	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotImplemented:
-		return slices.Contains([]string{"", "NotImplemented", "MethodNotAllowed", "NotSupported", "UnsupportedOperation", "InvalidArgument", "InvalidRequest", "NoSuchKey"}, e.Code)
+		return slices.Contains(unsupportedRegionLookupCodes, e.Code)
 	}
 	return false
 }
 
-var timeElement = regexp.MustCompile(`<(LastModified|Initiated)>([^<]*)</`)
+var timeElementPattern = regexp.MustCompile(`<(LastModified|Initiated)>([^<]*)</`)
 
-// withTimes puts a time that the library can read where a listing has another, or
-// none: one odd date would cost the whole listing.
-func withTimes(body []byte) []byte {
-	first := timeElement.FindSubmatch(body)
+// normalizeListingTimes returns a listing with all timestamps in RFC 3339 format.
+// Otherwise a single unusual or empty timestamp would make the library reject the whole listing.
+func normalizeListingTimes(body []byte) []byte {
+	first := timeElementPattern.FindSubmatch(body)
 	if first == nil {
 		return body
 	}
+
+	// A server uses one format throughout, so it is enough to test the first timestamp.
 	if _, err := time.Parse(time.RFC3339, string(first[2])); err == nil {
-		return body // and so are the others
+		return body
 	}
-	return timeElement.ReplaceAllFunc(body, func(element []byte) []byte {
-		m := timeElement.FindSubmatch(element)
-		at := time.Unix(0, 0)
-		for _, form := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02 15:04:05", http.TimeFormat} {
-			if t, err := time.Parse(form, string(m[2])); err == nil {
-				at = t
-				break
-			}
-		}
-		return fmt.Appendf(nil, "<%s>%s</", m[1], at.UTC().Format(time.RFC3339))
+
+	return timeElementPattern.ReplaceAllFunc(body, func(element []byte) []byte {
+		match := timeElementPattern.FindSubmatch(element)
+		timestamp := parseListingTime(string(match[2]))
+		return fmt.Appendf(nil, "<%s>%s</", match[1], timestamp.UTC().Format(time.RFC3339))
 	})
+}
+
+// parseListingTime parses a timestamp in any format that servers use. It returns the Unix epoch if none fits.
+func parseListingTime(value string) time.Time {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02 15:04:05", http.TimeFormat} {
+		if timestamp, err := time.Parse(layout, value); err == nil {
+			return timestamp
+		}
+	}
+	return time.Unix(0, 0)
 }

@@ -1,6 +1,3 @@
-// Package store is the seam over the S3 library: what the rest of the program
-// knows of object storage is here. Reading may go anywhere in the bucket;
-// writing and deleting only go through a Namespace.
 package store
 
 import (
@@ -21,273 +18,255 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// Config says where a bucket is and how to be let in.
+// Config holds the location of a bucket and the credentials for it.
 type Config struct {
-	Endpoint  string // "https://s3.example.com:9000"
+	Endpoint  string // Endpoint is the URL of the server, such as "https://s3.example.com:9000".
 	Bucket    string
-	Region    string // empty: the server is asked
-	PathStyle bool   // endpoint/bucket/key, not bucket.endpoint/key
-	CAPEM     []byte // trusted besides the system's authorities
+	Region    string // If Region is empty, it is requested from the server.
+	PathStyle bool   // PathStyle selects URLs of the form endpoint/bucket/key instead of bucket.endpoint/key.
+	CAPEM     []byte // CAPEM holds CA certificates to trust in addition to those of the system.
 	AccessKey string
 	SecretKey string
-	// Dial connects; nil is net.Dialer's. Proxies are never used: Carbonio's
-	// mailbox does not use one either.
+
+	// Dial opens a TCP connection. If it is nil, a net.Dialer is used.
+	// HTTP proxies are never used, because Carbonio's mailbox service does not use one either.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Store is a bucket.
+// A Store is a client for one S3 bucket.
 type Store struct {
-	core      minio.Core
-	trailing  minio.Core // the same, with checksums that follow the content
-	bucket    string
-	endpoint  *url.URL
-	region    string
-	transport *transport
-	secrets   scrubber
-	signed    atomic.Bool // payloads are signed, see Payload
+	client        minio.Core
+	trailerClient minio.Core // trailerClient is like client, but can send a checksum in a trailer after the content.
+	bucket        string
+	endpoint      *url.URL
+	region        string
+	transport     *tracingTransport
+	scrubber      secretScrubber
+
+	// requiresSignedPayload becomes true once the server has rejected an unsigned payload and accepted a signed one.
+	requiresSignedPayload atomic.Bool
 }
 
-// An Object is one entry of a listing.
-type Object struct {
-	Key          string
-	VersionID    string // empty where versions were not asked for
-	Size         int64
-	ETag         string
-	Modified     time.Time
-	DeleteMarker bool
-}
-
-// Info is what a server says of one object.
-type Info struct {
+// ObjectInfo is the server's description of one object, with the timing of the response.
+type ObjectInfo struct {
 	Size      int64
 	ETag      string
 	VersionID string
 	Modified  time.Time
-	Server    time.Time // the server's clock when it answered, zero when it did not say
-	Answered  time.Time // our clock when the answer's header came
+	Server    time.Time // Server is the server's clock from the Date header, or zero if there was no such header.
+	Answered  time.Time // Answered is the local time at which the response headers arrived.
 }
 
-// Open prepares a bucket for use. It does not touch the network.
-func Open(c Config) (*Store, error) {
-	endpoint, err := parseEndpoint(c.Endpoint)
+// Open returns a client for the bucket. It does not use the network.
+func Open(config Config) (*Store, error) {
+	endpoint, err := parseEndpoint(config.Endpoint)
 	if err != nil {
 		return nil, err
 	}
-	if c.Bucket == "" {
+	if config.Bucket == "" {
 		return nil, errors.New("the bucket has no name")
 	}
-	if c.AccessKey == "" || c.SecretKey == "" {
+	if config.AccessKey == "" || config.SecretKey == "" {
 		return nil, errors.New("the access key or the secret key is empty")
 	}
-	t, err := newTransport(c)
+
+	transport, err := newTracingTransport(config)
 	if err != nil {
 		return nil, err
 	}
+	scrubber := newSecretScrubber(config.AccessKey, config.SecretKey)
+
 	options := minio.Options{
-		Creds:        credentials.NewStaticV4(c.AccessKey, c.SecretKey, ""),
+		Creds:        credentials.NewStaticV4(config.AccessKey, config.SecretKey, ""),
 		Secure:       endpoint.Scheme == "https",
-		Transport:    t,
-		Region:       c.Region,
-		BucketLookup: lookup(endpoint, c.PathStyle),
-		MaxRetries:   1, // what another try hides is what we are here to show
+		Transport:    transport,
+		Region:       config.Region,
+		BucketLookup: bucketLookupType(endpoint, config.PathStyle),
+		MaxRetries:   1, // Each request is sent only once, because a retry would hide the failures we want to report.
 	}
-	secrets := newScrubber(c.AccessKey, c.SecretKey)
-	core, err := minio.NewCore(endpoint.Host, &options)
+	client, clientErr := minio.NewCore(endpoint.Host, &options)
+
 	options.TrailingHeaders = true
-	trailing, terr := minio.NewCore(endpoint.Host, &options)
-	if err := errors.Join(err, terr); err != nil {
-		return nil, fmt.Errorf("endpoint %s: %s", endpoint, secrets.scrub(err.Error()))
+	trailerClient, trailerClientErr := minio.NewCore(endpoint.Host, &options)
+
+	if err := errors.Join(clientErr, trailerClientErr); err != nil {
+		return nil, fmt.Errorf("endpoint %s: %s", endpoint, scrubber.scrub(err.Error()))
 	}
-	return &Store{core: *core, trailing: *trailing, bucket: c.Bucket, endpoint: endpoint, region: c.Region, transport: t, secrets: secrets}, nil
+
+	return &Store{
+		client:        *client,
+		trailerClient: *trailerClient,
+		bucket:        config.Bucket,
+		endpoint:      endpoint,
+		region:        config.Region,
+		transport:     transport,
+		scrubber:      scrubber,
+	}, nil
 }
 
-// parseEndpoint refuses what is no bare URL. The text is not repeated: it may
-// hold credentials.
-func parseEndpoint(text string) (*url.URL, error) {
-	u, err := url.Parse(text)
+// parseEndpoint parses an HTTP or HTTPS URL that has nothing but a host and a port.
+// Its errors never quote the URL, because it may contain credentials.
+func parseEndpoint(endpoint string) (*url.URL, error) {
+	parsed, err := url.Parse(endpoint)
 	switch {
-	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":
+	case err != nil || parsed.Scheme != "https" && parsed.Scheme != "http" || parsed.Hostname() == "":
 		return nil, errors.New("the endpoint is not a URL such as https://s3.example.com:9000")
-	case u.User != nil:
+	case parsed.User != nil:
 		return nil, errors.New("the endpoint contains credentials: give them by reference")
-	case strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
+	case strings.Trim(parsed.Path, "/") != "" || parsed.RawQuery != "" || parsed.Fragment != "":
 		return nil, errors.New("the endpoint has a path: give the bucket separately")
 	}
-	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
+	return &url.URL{Scheme: parsed.Scheme, Host: parsed.Host}, nil
 }
 
-// lookup obeys PathStyle, but a host without a name can have no bucket before it.
-func lookup(endpoint *url.URL, pathStyle bool) minio.BucketLookupType {
+// bucketLookupType returns whether the bucket name goes into the URL's path or into its host name.
+// An IP address or localhost always gets path style, because a bucket name cannot be prepended to it.
+func bucketLookupType(endpoint *url.URL, pathStyle bool) minio.BucketLookupType {
 	_, err := netip.ParseAddr(endpoint.Hostname())
-	if pathStyle || err == nil || endpoint.Hostname() == "localhost" {
+	isIPAddress := err == nil
+
+	if pathStyle || isIPAddress || endpoint.Hostname() == "localhost" {
 		return minio.BucketLookupPath
 	}
 	return minio.BucketLookupDNS
 }
 
-// Close closes the connections that wait for more to do.
-func (s *Store) Close() { s.transport.close() }
+// Close closes the idle connections.
+func (s *Store) Close() { s.transport.pool.closeIdle() }
 
-// Lost is how many connections were lost with a request, also of those that were made again.
-func (s *Store) Lost() int64 { return s.transport.drops.Load() }
+// LostConnections returns the number of connections that broke during a request,
+// including requests that were then repeated.
+func (s *Store) LostConnections() int64 { return s.transport.pool.lostCount.Load() }
 
-// Scrub makes a server's word fit to be shown: without our credentials, however
-// they are written in it, without what a terminal would obey, and not too long. What is
-// not shown is left as it is: a key called carbonio is part of every key that we write.
-func (s *Store) Scrub(text string) string { return printable(s.secrets.scrub(text)) }
-
-// Endpoint is the endpoint as it was given.
+// Endpoint returns the URL of the server.
 func (s *Store) Endpoint() string { return s.endpoint.String() }
 
-// Bucket is the bucket's name.
+// Bucket returns the name of the bucket.
 func (s *Store) Bucket() string { return s.bucket }
 
-// Payload says how the bodies that we write are protected: "unsigned over TLS",
-// "unsigned over plain HTTP", or, where a server refuses that, "signed in chunks".
-func (s *Store) Payload() string {
+// PayloadProtection returns a description of how uploaded data is protected: "unsigned over TLS",
+// "unsigned over plain HTTP" or, if the server rejects the latter, "signed in chunks".
+func (s *Store) PayloadProtection() string {
 	switch {
 	case s.endpoint.Scheme == "https":
 		return "unsigned over TLS"
-	case s.signed.Load():
+	case s.requiresSignedPayload.Load():
 		return "signed in chunks"
 	}
 	return "unsigned over plain HTTP"
 }
 
-// Exists says why the bucket cannot be listed. It asks for a listing of one key
-// and not for HEAD, which takes the same permission but answers without a reason.
-func (s *Store) Exists(ctx context.Context) error {
-	_, err := s.List(ctx, Root, 1)
+// VerifyAccess returns an error if the bucket does not exist or cannot be listed.
+// It lists one key instead of sending HEAD, which needs the same permission but gives no reason when it fails.
+func (s *Store) VerifyAccess(ctx context.Context) error {
+	_, err := s.List(ctx, RootPrefix, 1)
 	return err
 }
 
-// Versioning is "Enabled", "Suspended" or empty.
+// Versioning returns the bucket's versioning status: "Enabled", "Suspended", or "" if it was never enabled.
 func (s *Store) Versioning(ctx context.Context) (string, error) {
-	var said struct{ Status string }
-	err := s.property(ctx, "versioning", &said, func(ctx context.Context) error {
-		_, err := s.core.GetBucketVersioning(ctx, s.bucket)
+	var configuration struct{ Status string }
+	err := s.readBucketConfig(ctx, "versioning", &configuration, func(ctx context.Context) error {
+		_, err := s.client.GetBucketVersioning(ctx, s.bucket)
 		return err
 	})
-	return s.Scrub(said.Status), err
+	return s.Scrub(configuration.Status), err
 }
 
-// Lock says whether the bucket has object lock: what is written may then stay
-// permanently.
-func (s *Store) Lock(ctx context.Context) (bool, error) {
-	var said struct{ ObjectLockEnabled string }
-	err := s.property(ctx, "object lock", &said, func(ctx context.Context) error {
-		_, _, _, _, err := s.core.GetObjectLockConfig(ctx, s.bucket)
+// HasObjectLock reports whether the bucket has object lock, which may make written objects impossible to delete.
+func (s *Store) HasObjectLock(ctx context.Context) (bool, error) {
+	var configuration struct{ ObjectLockEnabled string }
+	err := s.readBucketConfig(ctx, "object lock", &configuration, func(ctx context.Context) error {
+		_, _, _, _, err := s.client.GetObjectLockConfig(ctx, s.bucket)
 		return err
 	})
-	return said.ObjectLockEnabled == "Enabled", err
+	return configuration.ObjectLockEnabled == "Enabled", err
 }
 
-// property reads what a server says of a property of the bucket, which the library may
-// reject: it insists on the name of an element, and does not know every action.
-func (s *Store) property(ctx context.Context, name string, into any, ask func(context.Context) error) error {
-	on, t := withTrip(ctx, false)
-	err := s.fail(name, t, ask(on))
-	if e, ok := errors.AsType[*Error](err); ok && e.Lost() {
-		on, t = withTrip(ctx, false)
-		err = s.fail(name, t, ask(on))
+// readBucketConfig calls request and decodes the server's XML response into target. If the bucket has no such
+// configuration, target is left unchanged. The request is repeated once if the connection is lost.
+//
+// The library's own decoding is bypassed, because it insists on one name for the root element and does not know
+// every lifecycle action.
+func (s *Store) readBucketConfig(ctx context.Context, op string, target any, request requestFunc) error {
+	tracedCtx, trace := startTrace(ctx)
+	err := s.wrapError(op, trace, request(tracedCtx))
+	if storeErr, ok := errors.AsType[*Error](err); ok && storeErr.IsConnectionLost() {
+		tracedCtx, trace = startTrace(ctx)
+		err = s.wrapError(op, trace, request(tracedCtx))
 	}
-	switch e, _ := errors.AsType[*Error](err); {
-	case err != nil && e.lacking():
+
+	if storeErr, ok := errors.AsType[*Error](err); ok && storeErr.isFeatureAbsent() {
 		return nil
-	case err != nil && (t.refusal != nil || t.body == nil):
+	}
+
+	// If the server sent a successful response, an error comes from the library's decoding and is ignored.
+	hasSuccessfulResponse := trace.serverError == nil && trace.lastBody != nil
+	if err != nil && !hasSuccessfulResponse {
 		return err
-	case len(t.body) == 0: // 204: there is none
+	}
+
+	// An empty body, as in a 204 response, means that the bucket has no such configuration.
+	if len(trace.lastBody) == 0 {
 		return nil
 	}
-	return s.fail(name, t, xml.Unmarshal(t.body, into))
+	return s.wrapError(op, trace, xml.Unmarshal(trace.lastBody, target))
 }
 
-// List lists the objects below a prefix, at most max of them.
-func (s *Store) List(ctx context.Context, prefix string, max int) ([]Object, error) {
-	return s.list(ctx, "list", max, minio.ListObjectsOptions{Prefix: prefix})
-}
-
-// ListVersions lists the versions and delete markers below a prefix, at most max.
-func (s *Store) ListVersions(ctx context.Context, prefix string, max int) ([]Object, error) {
-	return s.list(ctx, "list versions", max, minio.ListObjectsOptions{Prefix: prefix, WithVersions: true})
-}
-
-// pageSize is the most that S3 lists in one answer.
-const pageSize = 1000
-
-func (s *Store) list(ctx context.Context, op string, max int, opts minio.ListObjectsOptions) ([]Object, error) {
-	opts.Recursive, opts.MaxKeys = true, min(max, pageSize)
-	out, err := s.listed(ctx, op, max, opts)
-	if e, ok := errors.AsType[*Error](err); ok && e.Status == 0 && e.cause == nil && !opts.WithVersions {
-		// The library rejects what servers answer that only know the first version.
-		opts.UseV1 = true
-		return s.listed(ctx, op, max, opts)
-	}
-	return out, err
-}
-
-func (s *Store) listed(ctx context.Context, op string, max int, opts minio.ListObjectsOptions) ([]Object, error) {
-	ctx, trip := withTrip(ctx, false)
-	var out []Object
-	for o := range s.core.ListObjectsIter(ctx, s.bucket, opts) {
-		if o.Err != nil {
-			return out, s.fail(op, trip, o.Err)
+// Get returns the bytes of an object from firstByte to lastByte, inclusive. A lastByte of -1 means the end of the
+// object. The body is streamed, and the caller must close it.
+func (s *Store) Get(ctx context.Context, key string, firstByte, lastByte int64) (io.ReadCloser, ObjectInfo, error) {
+	var options minio.GetObjectOptions
+	if firstByte > 0 || lastByte >= 0 {
+		rangeEnd := ""
+		if lastByte >= 0 {
+			rangeEnd = strconv.FormatInt(lastByte, 10)
 		}
-		out = append(out, Object{
-			Key: o.Key, VersionID: o.VersionID, Size: o.Size, ETag: o.ETag,
-			Modified: o.LastModified, DeleteMarker: o.IsDeleteMarker,
-		})
-		if len(out) == max {
-			return out, nil
-		}
+		options.Set("Range", fmt.Sprintf("bytes=%d-%s", firstByte, rangeEnd))
 	}
-	return out, s.fail(op, trip, ctx.Err())
+
+	return s.getObject(ctx, key, options)
 }
 
-// Get reads an object from byte from to byte to, both included; 0, -1 is all of
-// it. The body streams, and must be closed.
-func (s *Store) Get(ctx context.Context, key string, from, to int64) (io.ReadCloser, Info, error) {
-	var opts minio.GetObjectOptions
-	if from > 0 || to >= 0 {
-		end := ""
-		if to >= 0 {
-			end = strconv.FormatInt(to, 10)
-		}
-		opts.Set("Range", fmt.Sprintf("bytes=%d-%s", from, end))
-	}
-	return s.get(ctx, key, opts)
-}
+func (s *Store) getObject(
+	ctx context.Context,
+	key string,
+	options minio.GetObjectOptions,
+) (io.ReadCloser, ObjectInfo, error) {
+	ctx, trace := startTrace(ctx)
+	trace.streamsBody = true
 
-func (s *Store) get(ctx context.Context, key string, opts minio.GetObjectOptions) (io.ReadCloser, Info, error) {
-	ctx, trip := withTrip(ctx, true)
-	body, o, _, err := s.core.GetObject(ctx, s.bucket, key, opts)
+	body, object, _, err := s.client.GetObject(ctx, s.bucket, key, options)
 	if err != nil {
-		return nil, Info{}, s.fail("get", trip, err)
+		return nil, ObjectInfo{}, s.wrapError("get", trace, err)
 	}
-	return &reader{body, s, trip}, trip.info(o.Size, o.ETag, o.VersionID, o.LastModified), nil
+
+	info := trace.objectInfo(object.Size, object.ETag, object.VersionID, object.LastModified)
+	return &objectBody{ReadCloser: body, store: s, trace: trace}, info, nil
 }
 
-// reader makes the errors of a body our own.
-type reader struct {
+// An objectBody is the content of a downloaded object. It converts read errors into *Error.
+type objectBody struct {
 	io.ReadCloser
 	store *Store
-	trip  *trip
+	trace *callTrace
 }
 
-func (r *reader) Read(p []byte) (int, error) {
-	n, err := r.ReadCloser.Read(p)
+func (b *objectBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = r.store.fail("get", r.trip, err)
+		err = b.store.wrapError("get", b.trace, err)
 	}
 	return n, err
 }
 
-// Head asks for an object without its content.
-func (s *Store) Head(ctx context.Context, key string) (Info, error) {
-	ctx, trip := withTrip(ctx, false)
-	o, err := s.core.StatObject(ctx, s.bucket, key, minio.StatObjectOptions{})
+// Head returns the metadata of an object without downloading its content.
+func (s *Store) Head(ctx context.Context, key string) (ObjectInfo, error) {
+	ctx, trace := startTrace(ctx)
+
+	object, err := s.client.StatObject(ctx, s.bucket, key, minio.StatObjectOptions{})
 	if err != nil {
-		return Info{}, s.fail("head", trip, err)
+		return ObjectInfo{}, s.wrapError("head", trace, err)
 	}
-	return trip.info(o.Size, o.ETag, o.VersionID, o.LastModified), nil
+	return trace.objectInfo(object.Size, object.ETag, object.VersionID, object.LastModified), nil
 }

@@ -28,22 +28,24 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const runID = "00112233445566ff"
+const testRunID = "00112233445566ff"
 
-// The foreign keys lie as near to ours as keys can.
-var foreign = []string{
+// foreignKeys belong to someone else, but resemble our keys as closely as possible.
+var foreignKeys = []string{
 	"mail/msg-1", "carbonio-check", "carbonio-check/readme", "carbonio-check/not-a-run/x",
 	"carbonio-check/00112233445566FF/x", "carbonio-check/00112233445566ff", "carbonio-check/00112233445566ff/", "carbonio-check/00112233445566ff/UPPER",
 	"carbonio-check/00112233445566ff0/x", "xcarbonio-check/00112233445566ff/x",
 }
 
-func start(t *testing.T, o fakes3.Options) (*fakes3.Server, *store.Store) {
+func startFakeS3(t *testing.T, o fakes3.Options) (*fakes3.Server, *store.Store) {
 	t.Helper()
 	server, err := fakes3.Start(o)
 	require.NoError(t, err)
-	for _, key := range foreign {
+
+	for _, key := range foreignKeys {
 		server.Put(key, []byte("foreign"))
 	}
+
 	c := store.Config{
 		Endpoint: server.URL(), Bucket: fakes3.Bucket, Region: fakes3.Region, PathStyle: true,
 		CAPEM: server.CAPEM(), AccessKey: fakes3.AccessKey, SecretKey: fakes3.SecretKey,
@@ -51,30 +53,32 @@ func start(t *testing.T, o fakes3.Options) (*fakes3.Server, *store.Store) {
 	if o.InProcess {
 		c.Dial = server.Dial
 	}
+
 	s, err := store.Open(c)
 	require.NoError(t, err)
 	t.Cleanup(func() { s.Close(); server.Close() })
 	return server, s
 }
 
-// bubble calls f in a bubble of testing/synctest, where who waits costs nothing, with a server
-// that takes a millisecond for each answer.
-func bubble(t *testing.T, o fakes3.Options, f func(*testing.T, *fakes3.Server, *store.Store)) {
+// runWithFakeClock calls f in a testing/synctest bubble, where sleeping takes no real time. The fake server takes one
+// millisecond for each response.
+func runWithFakeClock(t *testing.T, o fakes3.Options, f func(*testing.T, *fakes3.Server, *store.Store)) {
 	t.Helper()
 	o.InProcess, o.Latency = true, time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
-		server, s := start(t, o)
+		server, s := startFakeS3(t, o)
 		f(t, server, s)
 	})
 }
 
-// unhurt: what was there is there, and no mutation ever named it.
-func unhurt(t *testing.T, server *fakes3.Server, prefix string) {
+// requireForeignKeysIntact verifies that all foreign keys still exist and that no modifying request named one.
+func requireForeignKeysIntact(t *testing.T, server *fakes3.Server, prefix string) {
 	t.Helper()
-	assert.Subset(t, server.Keys(), foreign)
+	assert.Subset(t, server.Keys(), foreignKeys)
+
 	for _, m := range server.Mutations() {
 		assert.True(t, strings.HasPrefix(m.Key, prefix) && m.Key != prefix, "%s %q", m.Method, m.Key)
-		assert.NotContains(t, foreign, m.Key)
+		assert.NotContains(t, foreignKeys, m.Key)
 	}
 }
 
@@ -83,18 +87,18 @@ func TestNamespaceLeavesNothing(t *testing.T) {
 		"plain":     {},
 		"TLS":       {TLS: true},
 		"versioned": {Versioning: true},
-		"versioned, and versions cannot be listed": {Versioning: true, Deny: deny("s3:ListBucketVersions")},
+		"versioned, and versions cannot be listed": {Versioning: true, Deny: denyActions("s3:ListBucketVersions")},
 		"versioning suspended":                     {Suspended: true},
-		"suspended, and versions cannot be listed": {Suspended: true, Deny: deny("s3:ListBucketVersions")},
+		"suspended, and versions cannot be listed": {Suspended: true, Deny: denyActions("s3:ListBucketVersions")},
 		"busy":               {Throttle: func(n int) bool { return n%3 == 0 }},
-		"nothing is listed":  {Deny: deny("s3:ListBucket", "s3:ListBucketVersions", "s3:ListBucketMultipartUploads")},
-		"every put is lost":  {Intercept: loses(http.MethodPut)},
-		"every post is lost": {Intercept: loses(http.MethodPost)},
+		"nothing is listed":  {Deny: denyActions("s3:ListBucket", "s3:ListBucketVersions", "s3:ListBucketMultipartUploads")},
+		"every put is lost":  {Intercept: dropFirstRequest(http.MethodPut)},
+		"every post is lost": {Intercept: dropFirstRequest(http.MethodPost)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server, s := start(t, o)
+			server, s := startFakeS3(t, o)
 			ctx := t.Context()
-			n := s.Namespace(runID)
+			n := s.Namespace(testRunID)
 			for i := range 10 {
 				_, _ = n.Put(ctx, fmt.Sprintf("a/%d", i), strings.NewReader("hello"), 5)
 			}
@@ -109,9 +113,9 @@ func TestNamespaceLeavesNothing(t *testing.T) {
 				switch {
 				case err != nil || name == "left-open":
 				case name == "aborted":
-					_ = n.Abort(ctx, u)
+					_ = n.AbortMultipart(ctx, u)
 				default:
-					_, _ = n.Complete(ctx, u, []store.Part{p})
+					_, _ = n.CompleteMultipart(ctx, u, []store.UploadedPart{p})
 				}
 			}
 			cancelled, cancel := context.WithCancel(ctx)
@@ -119,11 +123,11 @@ func TestNamespaceLeavesNothing(t *testing.T) {
 			left, err := n.Clean(cancelled)
 			assert.NoError(t, err)
 			assert.Empty(t, left)
-			assert.ElementsMatch(t, foreign, server.Keys())
-			assert.Len(t, server.Versions(), len(foreign))
-			unhurt(t, server, n.Prefix())
-			if found, err := store.Leftovers(ctx, s, ""); err == nil {
-				assert.Empty(t, ours(found), "no open upload either")
+			assert.ElementsMatch(t, foreignKeys, server.Keys())
+			assert.Len(t, server.Versions(), len(foreignKeys))
+			requireForeignKeysIntact(t, server, n.Prefix())
+			if found, err := store.ListLeftovers(ctx, s, ""); err == nil {
+				assert.Empty(t, ownedLeftovers(found), "no open upload either")
 			}
 			before := len(server.Mutations())
 			_, err = n.Clean(ctx)
@@ -133,30 +137,31 @@ func TestNamespaceLeavesNothing(t *testing.T) {
 	}
 }
 
-// A server that drops every second deletion is still there: it is asked again for as long as
-// something goes.
-func TestCleaningGetsAhead(t *testing.T) {
+// A server that drops every second deletion is still reachable, so cleaning must continue for as long as objects
+// disappear.
+func TestCleaningContinuesWhileItMakesProgress(t *testing.T) {
 	var n atomic.Int64
-	bubble(t, fakes3.Options{Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
+	runWithFakeClock(t, fakes3.Options{Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.Method == http.MethodDelete && n.Add(1)%2 == 1 {
 			panic(http.ErrAbortHandler)
 		}
 		return false
 	}}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
-		space := s.Namespace(runID)
+		space := s.Namespace(testRunID)
 		for i := range 200 {
 			_, err := space.Put(t.Context(), strconv.Itoa(i), strings.NewReader("x"), 1)
 			require.NoError(t, err)
 		}
+
 		left, err := space.Clean(t.Context())
 		require.NoError(t, err)
 		assert.Empty(t, left)
-		assert.ElementsMatch(t, foreign, server.Keys())
+		assert.ElementsMatch(t, foreignKeys, server.Keys())
 	})
 }
 
-// A server may always say that there is more. With the same marker that is an error; with
-// another each time there is an end to what we take.
+// A server may claim forever that a listing has more pages. Repeating the same marker must be an error. With a new
+// marker each time, the listing must stop at our limit.
 func TestEndlessListings(t *testing.T) {
 	answer := func(q url.Values) string {
 		switch {
@@ -167,9 +172,10 @@ func TestEndlessListings(t *testing.T) {
 		}
 		return "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>t%d</NextContinuationToken></ListBucketResult>"
 	}
+
 	for _, ahead := range []bool{false, true} {
 		var n atomic.Int64
-		bubble(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+		runWithFakeClock(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 			if r.Method != http.MethodGet || !r.URL.Query().Has("prefix") {
 				return false
 			}
@@ -188,7 +194,7 @@ func TestEndlessListings(t *testing.T) {
 			for _, list := range []func(context.Context) error{
 				func(ctx context.Context) error { _, err := s.List(ctx, "", 10); return err },
 				func(ctx context.Context) error { _, err := s.ListVersions(ctx, "", 10); return err },
-				func(ctx context.Context) error { _, err := store.Leftovers(ctx, s, ""); return err },
+				func(ctx context.Context) error { _, err := store.ListLeftovers(ctx, s, ""); return err },
 			} {
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				assert.ErrorContains(t, list(ctx), want)
@@ -196,13 +202,13 @@ func TestEndlessListings(t *testing.T) {
 			}
 
 			began := time.Now()
-			space := s.Namespace(runID)
+			space := s.Namespace(testRunID)
 			_, err := space.Put(t.Context(), "a", strings.NewReader("x"), 1)
 			require.NoError(t, err)
 			left, err := space.Clean(t.Context())
 			require.NoError(t, err)
 			assert.Empty(t, left)
-			assert.ElementsMatch(t, foreign, server.Keys())
+			assert.ElementsMatch(t, foreignKeys, server.Keys())
 			assert.LessOrEqual(t, time.Since(began), 31*time.Second)
 		})
 	}
@@ -210,35 +216,36 @@ func TestEndlessListings(t *testing.T) {
 
 func TestNamespaceNamesWhatItLeaves(t *testing.T) {
 	for name, o := range map[string]fakes3.Options{
-		"delete denied":              {Deny: deny("s3:DeleteObject", "s3:DeleteObjectVersion")},
+		"delete denied":              {Deny: denyActions("s3:DeleteObject", "s3:DeleteObjectVersion")},
 		"deletes accepted, not done": {StaleDelete: true},
-		"version delete denied":      {Versioning: true, Deny: deny("s3:DeleteObjectVersion")},
+		"version delete denied":      {Versioning: true, Deny: denyActions("s3:DeleteObjectVersion")},
 		"object lock":                {ObjectLock: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server, s := start(t, o)
-			n := s.Namespace(runID)
+			server, s := startFakeS3(t, o)
+			n := s.Namespace(testRunID)
 			_, err := n.Put(t.Context(), "a", strings.NewReader("hello"), 5)
 			require.NoError(t, err)
 			left, err := n.Clean(t.Context())
 			assert.Error(t, err)
 			require.NotEmpty(t, left)
 			assert.Contains(t, left[0], n.Key("a"))
-			unhurt(t, server, n.Prefix())
+			requireForeignKeysIntact(t, server, n.Prefix())
 		})
 	}
 }
 
 func TestNamespaceRefusesOtherNames(t *testing.T) {
-	server, s := start(t, fakes3.Options{})
+	server, s := startFakeS3(t, fakes3.Options{})
 	for run, name := range map[string]string{
 		"": "a", "..": "a", "0011": "a", "00112233445566FF": "a",
-		runID: "../x",
+		testRunID: "../x",
 	} {
 		_, err := s.Namespace(run).Put(t.Context(), name, strings.NewReader("x"), 1)
 		assert.Error(t, err, "%q %q", run, name)
 	}
-	n := s.Namespace(runID)
+
+	n := s.Namespace(testRunID)
 	for _, name := range []string{"", "/a", "a//b", "a/../b", ".", "a/", "a b", "A", "a\n", "é", "a/./b"} {
 		_, err := n.Put(t.Context(), name, strings.NewReader("x"), 1)
 		assert.Error(t, err, name)
@@ -249,18 +256,17 @@ func TestNamespaceRefusesOtherNames(t *testing.T) {
 	assert.Empty(t, server.Mutations())
 }
 
-// ours are the leftovers that a run of ours wrote.
-func ours(all []store.Leftover) []store.Leftover {
+// ownedLeftovers returns the leftovers that are attributed to carbonio-check.
+func ownedLeftovers(all []store.Leftover) []store.Leftover {
 	return slices.DeleteFunc(slices.Clone(all), func(l store.Leftover) bool { return l.Foreign != "" })
 }
 
-// What a killed run left is removed, and nothing that only looks like it: whatever
-// is under a key of which the manifest or the object itself does not say that it is
-// of the run stays, and is reported with the reason.
+// The objects of a killed run must be removed, but not objects that merely resemble them. An object that the manifest
+// or its own metadata does not attribute to the run must be kept and reported with the reason.
 func TestLeftovers(t *testing.T) {
 	for name, versioning := range map[string]bool{"plain": false, "versioned": true} {
 		t.Run(name, func(t *testing.T) {
-			server, s := start(t, fakes3.Options{Versioning: versioning})
+			server, s := startFakeS3(t, fakes3.Options{Versioning: versioning})
 			n := s.Namespace("ffeeddccbbaa9988")
 			for range 2 {
 				_, err := n.Put(t.Context(), "a/1", strings.NewReader("x"), 1)
@@ -273,7 +279,7 @@ func TestLeftovers(t *testing.T) {
 			require.NoError(t, n.Delete(t.Context(), "deleted"))
 			_, err := n.CreateMultipart(t.Context(), "open")
 			require.NoError(t, err)
-			_, err = s.Namespace(runID).Put(t.Context(), "of-another-run", strings.NewReader("x"), 1)
+			_, err = s.Namespace(testRunID).Put(t.Context(), "of-another-run", strings.NewReader("x"), 1)
 			require.NoError(t, err)
 
 			reasons := map[string]string{
@@ -292,7 +298,7 @@ func TestLeftovers(t *testing.T) {
 			}
 			before := server.Versions()
 
-			found, err := store.Leftovers(t.Context(), s, "")
+			found, err := store.ListLeftovers(t.Context(), s, "")
 			require.NoError(t, err)
 			for _, l := range found {
 				if reason := reasons[l.Key]; reason != "" && l.Foreign != "" {
@@ -301,13 +307,13 @@ func TestLeftovers(t *testing.T) {
 				}
 			}
 			assert.Empty(t, reasons, "each is reported")
-			left, err := store.Remove(t.Context(), s, found)
+			left, err := store.RemoveLeftovers(t.Context(), s, found)
 			require.NoError(t, err)
 			assert.Empty(t, left)
 			assert.Empty(t, server.Uploads())
-			found, err = store.Leftovers(t.Context(), s, "")
+			found, err = store.ListLeftovers(t.Context(), s, "")
 			require.NoError(t, err)
-			assert.Empty(t, ours(found))
+			assert.Empty(t, ownedLeftovers(found))
 			var foreign []string
 			for _, v := range before {
 				if string(server.Body(v)) == "foreign" {
@@ -319,25 +325,25 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// carbonio-check 0.1.0 wrote no manifest. What looks like it is told from the rest, and ours only
-// if its run is named and nothing else is there.
+// carbonio-check 0.1.0 wrote no manifest. Objects in its format count as ours only if the user names the run and the
+// run contains nothing else.
 func TestLeftoversOfTheFirstRelease(t *testing.T) {
 	const run, mixed, parts = "aaaaaaaaaaaaaaaa", "bbbbbbbbbbbbbbbb", "cccccccccccccccc"
 	for name, versioning := range map[string]bool{"plain": false, "versioned": true} {
 		t.Run(name, func(t *testing.T) {
-			server, s := start(t, fakes3.Options{Versioning: versioning})
+			server, s := startFakeS3(t, fakes3.Options{Versioning: versioning})
 			for _, key := range []string{run + "/7/1", run + "/7/20", mixed + "/7/1", mixed + "/8/1", parts + "/parts/1", parts + "/probe"} {
-				server.Put(store.Root+key, []byte("content"))
+				server.Put(store.RootPrefix+key, []byte("content"))
 			}
 			early := func(named string) (out []string) {
-				found, err := store.Leftovers(t.Context(), s, named)
+				found, err := store.ListLeftovers(t.Context(), s, named)
 				require.NoError(t, err)
 				for _, l := range found {
 					if l.Early {
-						out = append(out, strings.TrimPrefix(l.Key, store.Root)+" "+map[bool]string{true: "ours"}[l.Foreign == ""])
+						out = append(out, strings.TrimPrefix(l.Key, store.RootPrefix)+" "+map[bool]string{true: "ours"}[l.Foreign == ""])
 					}
 				}
-				left, err := store.Remove(t.Context(), s, found)
+				left, err := store.RemoveLeftovers(t.Context(), s, found)
 				require.NoError(t, err)
 				require.Empty(t, left)
 				return out
@@ -355,38 +361,42 @@ func TestLeftoversOfTheFirstRelease(t *testing.T) {
 	}
 }
 
-// MinIO does not list open uploads by a part of their key.
+// MinIO does not list open uploads by a key prefix.
 func TestLeftoversAtMinIO(t *testing.T) {
-	server, s := start(t, fakes3.Options{WholeKeys: true})
+	server, s := startFakeS3(t, fakes3.Options{WholeKeys: true})
 	_, err := s.Namespace("ffeeddccbbaa9988").CreateMultipart(t.Context(), "open")
 	require.NoError(t, err)
-	found, err := store.Leftovers(t.Context(), s, "")
+
+	found, err := store.ListLeftovers(t.Context(), s, "")
 	require.NoError(t, err)
-	require.Len(t, ours(found), 2, "the manifest, and the upload")
-	left, err := store.Remove(t.Context(), s, found)
+	require.Len(t, ownedLeftovers(found), 2, "the manifest, and the upload")
+
+	left, err := store.RemoveLeftovers(t.Context(), s, found)
 	require.NoError(t, err)
 	assert.Empty(t, left)
 	assert.Empty(t, server.Uploads())
 }
 
-// Nor does it say that a deletion left a marker, where versioning is suspended.
+// If versioning is suspended, MinIO does not report that a deletion left a delete marker.
 func TestLeftoversLeaveNoMarker(t *testing.T) {
-	server, s := start(t, fakes3.Options{Suspended: true, Deny: deny("s3:ListBucketVersions")})
+	server, s := startFakeS3(t, fakes3.Options{Suspended: true, Deny: denyActions("s3:ListBucketVersions")})
 	_, err := s.Namespace("ffeeddccbbaa9988").Put(t.Context(), "a", strings.NewReader("x"), 1)
 	require.NoError(t, err)
-	found, err := store.Leftovers(t.Context(), s, "")
+
+	found, err := store.ListLeftovers(t.Context(), s, "")
 	require.NoError(t, err)
-	left, err := store.Remove(t.Context(), s, found)
+
+	left, err := store.RemoveLeftovers(t.Context(), s, found)
 	require.NoError(t, err)
 	assert.Empty(t, left)
-	assert.Len(t, server.Versions(), len(foreign))
+	assert.Len(t, server.Versions(), len(foreignKeys))
 }
 
-// A storage that drops one request in four is cleaned all the same.
+// Cleaning must succeed even if the storage drops one request in four.
 func TestLeftoversOfAFlakyStorage(t *testing.T) {
 	var flaky atomic.Bool
 	var n atomic.Int64
-	bubble(t, fakes3.Options{Intercept: func(http.ResponseWriter, *http.Request) bool {
+	runWithFakeClock(t, fakes3.Options{Intercept: func(http.ResponseWriter, *http.Request) bool {
 		if flaky.Load() && n.Add(1)%4 == 1 {
 			panic(http.ErrAbortHandler)
 		}
@@ -398,23 +408,25 @@ func TestLeftoversOfAFlakyStorage(t *testing.T) {
 			require.NoError(t, err)
 		}
 		flaky.Store(true)
-		found, err := store.Leftovers(t.Context(), s, "")
+		found, err := store.ListLeftovers(t.Context(), s, "")
 		require.NoError(t, err)
-		require.Len(t, ours(found), 101)
-		left, err := store.Remove(t.Context(), s, found)
+		require.Len(t, ownedLeftovers(found), 101)
+
+		left, err := store.RemoveLeftovers(t.Context(), s, found)
 		require.NoError(t, err)
 		assert.Empty(t, left)
-		assert.ElementsMatch(t, foreign, server.Keys())
+		assert.ElementsMatch(t, foreignKeys, server.Keys())
 	})
 }
 
-// A listing without end has one in what is looked at.
+// If the server's listing never ends, only a limited number of leftovers is inspected.
 func TestSlowLeftoversWithoutEnd(t *testing.T) {
 	var n atomic.Int64
-	_, s := start(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+	_, s := startFakeS3(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 		if !r.URL.Query().Has("versions") {
 			return false
 		}
+
 		page := n.Add(1)
 		fmt.Fprintf(w, "<ListVersionsResult><IsTruncated>true</IsTruncated><NextKeyMarker>%d</NextKeyMarker>", page)
 		for i := range 1000 {
@@ -423,22 +435,23 @@ func TestSlowLeftoversWithoutEnd(t *testing.T) {
 		_, _ = io.WriteString(w, "</ListVersionsResult>")
 		return true
 	}})
-	found, err := store.Leftovers(t.Context(), s, "")
-	require.ErrorIs(t, err, store.ErrMore)
+	found, err := store.ListLeftovers(t.Context(), s, "")
+	require.ErrorIs(t, err, store.ErrListingTruncated)
 	assert.Len(t, found, 100_000)
 }
 
-// What was replaced between the listing and the removal stays.
+// An object that was replaced between the listing and the removal must be kept.
 func TestReplacedAfterListing(t *testing.T) {
-	server, s := start(t, fakes3.Options{})
+	server, s := startFakeS3(t, fakes3.Options{})
 	n := s.Namespace("ffeeddccbbaa9988")
 	_, err := n.Put(t.Context(), "a", strings.NewReader("x"), 1)
 	require.NoError(t, err)
-	found, err := store.Leftovers(t.Context(), s, "")
+
+	found, err := store.ListLeftovers(t.Context(), s, "")
 	require.NoError(t, err)
-	require.Len(t, ours(found), 2, "the manifest, and the object")
+	require.Len(t, ownedLeftovers(found), 2, "the manifest, and the object")
 	server.Put(n.Key("a"), []byte("foreign"))
-	left, err := store.Remove(t.Context(), s, found)
+	left, err := store.RemoveLeftovers(t.Context(), s, found)
 	require.ErrorContains(t, err, "metadata does not name the run")
 	require.Len(t, left, 1)
 	assert.Equal(t, n.Key("a"), left[0].Key)
@@ -449,9 +462,9 @@ func TestReplacedAfterListing(t *testing.T) {
 func FuzzName(f *testing.F) {
 	f.Add("carbonio-check/00112233445566ff/shared/mbox1.example.com-0011223344556677")
 	f.Fuzz(func(t *testing.T, key string) {
-		if run, name, ok := store.Name(key); ok {
-			assert.True(t, strings.HasPrefix(key, store.Root+run+"/"+name+"-"))
-			assert.Len(t, key, len(store.Root+run+"/"+name)+17)
+		if run, name, ok := store.ParseKey(key); ok {
+			assert.True(t, strings.HasPrefix(key, store.RootPrefix+run+"/"+name+"-"))
+			assert.Len(t, key, len(store.RootPrefix+run+"/"+name)+17)
 		}
 	})
 }
@@ -461,6 +474,7 @@ func TestNoErrorHoldsASecret(t *testing.T) {
 	for shift := range 3 {
 		secrets = append(secrets, base64.StdEncoding.EncodeToString([]byte(strings.Repeat("x", shift)+fakes3.SecretKey+"yz")))
 	}
+
 	echo := strings.Join(secrets, " ")
 	for name, body := range map[string]string{
 		"xml":  "<Error><Code>" + fakes3.SecretKey + "</Code><Message>" + echo + "</Message><Region>" + fakes3.AccessKey + "</Region></Error>",
@@ -469,15 +483,15 @@ func TestNoErrorHoldsASecret(t *testing.T) {
 		"none": "",
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, s := start(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+			_, s := startFakeS3(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 				w.Header().Set("X-Minio-Error-Desc", echo)
 				w.Header().Set("X-Amz-Bucket-Region", fakes3.SecretKey)
 				w.WriteHeader(http.StatusForbidden)
 				_, _ = io.WriteString(w, body)
 				return true
 			}})
-			_, err := s.Namespace(runID).Put(t.Context(), "a", strings.NewReader("x"), 1)
-			errs := []error{err, s.Exists(t.Context())}
+			_, err := s.Namespace(testRunID).Put(t.Context(), "a", strings.NewReader("x"), 1)
+			errs := []error{err, s.VerifyAccess(t.Context())}
 			_, _, err = s.Get(t.Context(), "a", 0, -1)
 			errs = append(errs, err)
 			_, err = s.Head(t.Context(), "a")
@@ -495,14 +509,13 @@ func TestNoErrorHoldsASecret(t *testing.T) {
 	}
 }
 
-// A listing that never ends fails, and so does one whose elements would take a
-// hundred times its bytes.
+// A response must be rejected if it never ends, or if its elements would take a hundred times its size in memory.
 func TestAnswersAreBounded(t *testing.T) {
 	for element, want := range map[string]string{
 		"<Contents><Key>k</Key></Contents>" + strings.Repeat(" ", 300): "8 MiB",
 		"<Contents/>": "tags",
 	} {
-		_, s := start(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+		_, s := startFakeS3(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 			_, _ = io.WriteString(w, "<ListBucketResult>")
 			for range 700 {
 				if _, err := io.WriteString(w, strings.Repeat(element, 1000)); err != nil || want == "8 MiB" && r.Context().Err() != nil {
@@ -522,16 +535,18 @@ func TestAnswersAreBounded(t *testing.T) {
 }
 
 func TestGetStreamsAndRanges(t *testing.T) {
-	server, s := start(t, fakes3.Options{})
+	server, s := startFakeS3(t, fakes3.Options{})
 	content := make([]byte, 9<<20)
-	_, _ = io.ReadFull(store.NewData(1).Reset(7, int64(len(content))), content)
+	_, _ = io.ReadFull(store.NewRandomContent(1).Reset(7, int64(len(content))), content)
 	server.Put("big", content)
 	for _, r := range [][2]int64{{0, -1}, {0, 0}, {5, 9}, {100, -1}} {
 		body, _, err := s.Get(t.Context(), "big", r[0], r[1])
 		require.NoError(t, err)
+
 		got, err := io.ReadAll(body)
 		require.NoError(t, err)
 		require.NoError(t, body.Close())
+
 		end := r[1] + 1
 		if r[1] < 0 {
 			end = int64(len(content))
@@ -540,12 +555,12 @@ func TestGetStreamsAndRanges(t *testing.T) {
 	}
 }
 
-// What a server says is told in its words, and nothing that it did not say.
+// An error must quote the server's actual response, without the library's guesses.
 func TestRefusals(t *testing.T) {
 	for name, c := range map[string]struct {
 		status       int
 		body         string
-		method       string // of the requests that are answered so; the others are healthy
+		method       string // Only requests with this method get the faulty response.
 		want         string
 		alien        bool
 		busy, failed bool
@@ -570,7 +585,7 @@ func TestRefusals(t *testing.T) {
 		"not implemented":              {501, "<Error><Code>NotImplemented</Code></Error>", "PUT", "put: NotImplemented (HTTP 501)", false, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, s := start(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+			_, s := startFakeS3(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 				if r.Method != c.method {
 					return false
 				}
@@ -578,15 +593,15 @@ func TestRefusals(t *testing.T) {
 				_, _ = io.WriteString(w, c.body)
 				return true
 			}})
-			err := s.Exists(t.Context())
+			err := s.VerifyAccess(t.Context())
 			if c.method == http.MethodPut {
 				require.NoError(t, err)
-				_, err = s.Namespace(runID).Put(t.Context(), "a", strings.NewReader("x"), 1)
+				_, err = s.Namespace(testRunID).Put(t.Context(), "a", strings.NewReader("x"), 1)
 			}
 			require.EqualError(t, err, c.want)
 			e, ok := errors.AsType[*store.Error](err)
 			require.True(t, ok)
-			assert.Equal(t, []bool{c.alien, c.busy, c.failed}, []bool{e.Alien, e.Throttled(), e.Failed()}, "alien, busy, failed")
+			assert.Equal(t, []bool{c.alien, c.busy, c.failed}, []bool{e.Alien, e.IsThrottled(), e.IsServerFailure()}, "alien, busy, failed")
 		})
 	}
 }
@@ -603,25 +618,25 @@ func TestMeaning(t *testing.T) {
 		{"InvalidRequest", "Bad request: Invalid date", "InvalidRequest"},
 	} {
 		e := &store.Error{Code: c[0], Message: c[1]}
-		assert.Equal(t, c[2], e.Meaning(), c[1])
-		assert.Equal(t, c[2] == "QuotaExceeded", e.Full(), c[1])
+		assert.Equal(t, c[2], e.CanonicalCode(), c[1])
+		assert.Equal(t, c[2] == "QuotaExceeded", e.IsStorageFull(), c[1])
 	}
 }
 
-// What the library is strict about, and S3's users are not, is no fault of a server.
-func TestLenient(t *testing.T) {
+// Deviations that the S3 library rejects, but that other S3 clients tolerate, must not be reported as server faults.
+func TestToleratesWhatTheLibraryRejects(t *testing.T) {
 	for name, intercept := range map[string]func(http.ResponseWriter, *http.Request) bool{
 		"no GetBucketLocation": func(w http.ResponseWriter, r *http.Request) bool {
-			return answers(w, r, "location", http.StatusNotImplemented, "<Error><Code>NotImplemented</Code></Error>")
+			return respondIfQueryHas(w, r, "location", http.StatusNotImplemented, "<Error><Code>NotImplemented</Code></Error>")
 		},
 		"no route for it": func(w http.ResponseWriter, r *http.Request) bool {
-			return answers(w, r, "location", http.StatusNotFound, "<html>404</html>")
+			return respondIfQueryHas(w, r, "location", http.StatusNotFound, "<html>404</html>")
 		},
 		"a page for it": func(w http.ResponseWriter, r *http.Request) bool {
-			return answers(w, r, "location", http.StatusOK, "<html></html>")
+			return respondIfQueryHas(w, r, "location", http.StatusOK, "<html></html>")
 		},
 		"method not allowed": func(w http.ResponseWriter, r *http.Request) bool {
-			return answers(w, r, "location", http.StatusMethodNotAllowed, "")
+			return respondIfQueryHas(w, r, "location", http.StatusMethodNotAllowed, "")
 		},
 		"no Last-Modified, and odd headers": func(w http.ResponseWriter, r *http.Request) bool {
 			if r.Method != http.MethodGet && r.Method != http.MethodHead || r.URL.RawQuery != "" || !strings.HasSuffix(r.URL.Path, "/object") {
@@ -634,10 +649,10 @@ func TestLenient(t *testing.T) {
 			return true
 		},
 		"odd dates in listings": func(w http.ResponseWriter, r *http.Request) bool {
-			return answers(w, r, "list-type", http.StatusOK, "<ListBucketResult><Contents><Key>object</Key><LastModified>2026-11-27 20:00:00</LastModified></Contents><Contents><Key>b</Key><LastModified></LastModified></Contents></ListBucketResult>")
+			return respondIfQueryHas(w, r, "list-type", http.StatusOK, "<ListBucketResult><Contents><Key>object</Key><LastModified>2026-11-27 20:00:00</LastModified></Contents><Contents><Key>b</Key><LastModified></LastModified></Contents></ListBucketResult>")
 		},
 		"lists as the first version did": func(w http.ResponseWriter, r *http.Request) bool {
-			return answers(w, r, "list-type", http.StatusOK, "<ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>object</Key></Contents></ListBucketResult>")
+			return respondIfQueryHas(w, r, "list-type", http.StatusOK, "<ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>object</Key></Contents></ListBucketResult>")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -648,7 +663,7 @@ func TestLenient(t *testing.T) {
 			s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.Bucket, PathStyle: true, AccessKey: fakes3.AccessKey, SecretKey: fakes3.SecretKey})
 			require.NoError(t, err)
 			defer s.Close()
-			require.NoError(t, s.Exists(t.Context()))
+			require.NoError(t, s.VerifyAccess(t.Context()))
 			objects, err := s.List(t.Context(), "object", 1)
 			require.NoError(t, err)
 			require.Len(t, objects, 1)
@@ -664,8 +679,8 @@ func TestLenient(t *testing.T) {
 	}
 }
 
-// What a server does not implement it does not have; what it reports is read, whatever
-// the name of the element around it.
+// A bucket configuration that the server does not implement counts as absent. One that it reports must be read
+// regardless of the name of the root element.
 func TestProperties(t *testing.T) {
 	const missing = "<Error><Code>NotImplemented</Code><Message>Unimplemented action</Message></Error>"
 	for name, c := range map[string]struct {
@@ -682,9 +697,9 @@ func TestProperties(t *testing.T) {
 		"denied":                          {403, "<Error><Code>AccessDenied</Code></Error>", "", "versioning: AccessDenied (HTTP 403)"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, s := start(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
-				others := c.status != http.StatusOK && (answers(w, r, "object-lock", c.status, c.body) || answers(w, r, "lifecycle", c.status, c.body))
-				return others || answers(w, r, "versioning", c.status, c.body)
+			_, s := startFakeS3(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+				others := c.status != http.StatusOK && (respondIfQueryHas(w, r, "object-lock", c.status, c.body) || respondIfQueryHas(w, r, "lifecycle", c.status, c.body))
+				return others || respondIfQueryHas(w, r, "versioning", c.status, c.body)
 			}})
 			versioning, err := s.Versioning(t.Context())
 			assert.Equal(t, c.versioning, versioning)
@@ -693,7 +708,7 @@ func TestProperties(t *testing.T) {
 				return
 			}
 			require.NoError(t, err)
-			locked, err := s.Lock(t.Context())
+			locked, err := s.HasObjectLock(t.Context())
 			require.NoError(t, err)
 			assert.False(t, locked)
 			rules, err := s.Lifecycle(t.Context())
@@ -703,26 +718,26 @@ func TestProperties(t *testing.T) {
 	}
 }
 
-// A bucket without rules says so in several ways, and a filter that is not known here is one.
+// Servers report a bucket without lifecycle rules in several ways. An unknown filter must still count as a filter.
 func TestLifecycle(t *testing.T) {
 	const rule = "<LifecycleConfiguration><Rule><ID>a</ID><Status>Enabled</Status><Filter>%s</Filter><Expiration><Days>30</Days></Expiration></Rule></LifecycleConfiguration>"
 	for name, c := range map[string]struct {
 		status int
 		body   string
-		want   []store.Rule
+		want   []store.LifecycleRule
 		err    string
 	}{
 		"none, as S3 says":            {status: 404, body: "<Error><Code>NoSuchLifecycleConfiguration</Code></Error>"},
 		"none, as Garage says":        {status: 404},
 		"none, as Garage said before": {status: 204},
 		"another page":                {status: 404, body: "<html><title>Nothing here</title></html>", err: "lifecycle: Nothing here (HTTP 404)"},
-		"all objects":                 {status: 200, body: fmt.Sprintf(rule, "<Prefix></Prefix>"), want: []store.Rule{{ID: "a", Deletes: "30 days"}}},
-		"those of an archive of Ceph": {status: 200, body: fmt.Sprintf(rule, "<ArchiveZone/>"), want: []store.Rule{{ID: "a", Deletes: "30 days", Limited: true}}},
-		"and of a prefix":             {status: 200, body: fmt.Sprintf(rule, "<And><Prefix>b</Prefix><ArchiveZone/></And>"), want: []store.Rule{{ID: "a", Prefix: "b", Deletes: "30 days", Limited: true}}},
+		"all objects":                 {status: 200, body: fmt.Sprintf(rule, "<Prefix></Prefix>"), want: []store.LifecycleRule{{ID: "a", Deletes: "30 days"}}},
+		"those of an archive of Ceph": {status: 200, body: fmt.Sprintf(rule, "<ArchiveZone/>"), want: []store.LifecycleRule{{ID: "a", Deletes: "30 days", Limited: true}}},
+		"and of a prefix":             {status: 200, body: fmt.Sprintf(rule, "<And><Prefix>b</Prefix><ArchiveZone/></And>"), want: []store.LifecycleRule{{ID: "a", Prefix: "b", Deletes: "30 days", Limited: true}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, s := start(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
-				return answers(w, r, "lifecycle", c.status, c.body)
+			_, s := startFakeS3(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+				return respondIfQueryHas(w, r, "lifecycle", c.status, c.body)
 			}})
 			rules, err := s.Lifecycle(t.Context())
 			if c.err != "" {
@@ -735,7 +750,7 @@ func TestLifecycle(t *testing.T) {
 	}
 }
 
-// A key may be called as what the server lists, and what it lists is still read.
+// Listings must remain readable even if the access key is a word that occurs in them.
 func TestAccessKeyThatIsAWord(t *testing.T) {
 	for _, word := range []string{"carbonio", "carbonio-check", "kept", "Key", "x"} {
 		t.Run(word, func(t *testing.T) {
@@ -745,13 +760,13 @@ func TestAccessKeyThatIsAWord(t *testing.T) {
 			s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.Bucket, PathStyle: true, AccessKey: word, SecretKey: word})
 			require.NoError(t, err)
 			defer s.Close()
-			n := s.Namespace(runID)
+			n := s.Namespace(testRunID)
 			_, err = n.Put(t.Context(), "kept", strings.NewReader("x"), 1)
 			require.NoError(t, err)
-			found, err := store.Leftovers(t.Context(), s, "")
+			found, err := store.ListLeftovers(t.Context(), s, "")
 			require.NoError(t, err)
-			assert.Len(t, ours(found), 2, "the manifest, and the object")
-			left, err := store.Remove(t.Context(), s, found)
+			assert.Len(t, ownedLeftovers(found), 2, "the manifest, and the object")
+			left, err := store.RemoveLeftovers(t.Context(), s, found)
 			require.NoError(t, err)
 			assert.Empty(t, left)
 			assert.Empty(t, server.Versions())
@@ -759,8 +774,8 @@ func TestAccessKeyThatIsAWord(t *testing.T) {
 	}
 }
 
-// answers answers a request that has a parameter.
-func answers(w http.ResponseWriter, r *http.Request, parameter string, status int, body string) bool {
+// respondIfQueryHas sends the given response if the request has the query parameter, and reports whether it did.
+func respondIfQueryHas(w http.ResponseWriter, r *http.Request, parameter string, status int, body string) bool {
 	if !r.URL.Query().Has(parameter) {
 		return false
 	}
@@ -769,15 +784,15 @@ func answers(w http.ResponseWriter, r *http.Request, parameter string, status in
 	return true
 }
 
-// Our keys are rejected in words about them, also where the region is asked first.
-func TestRegionOfAnotherKey(t *testing.T) {
+// Invalid credentials must be reported as such, even if the first request is a region lookup.
+func TestInvalidKeyIsReportedDespiteRegionLookup(t *testing.T) {
 	server, err := fakes3.Start(fakes3.Options{})
 	require.NoError(t, err)
 	defer server.Close()
 	s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.Bucket, PathStyle: true, AccessKey: fakes3.AccessKey, SecretKey: "another"})
 	require.NoError(t, err)
 	defer s.Close()
-	assert.Equal(t, "SignatureDoesNotMatch", store.Code(s.Exists(t.Context())))
+	assert.Equal(t, "SignatureDoesNotMatch", store.ErrorCode(s.VerifyAccess(t.Context())))
 }
 
 func TestEndpointsThatAreRefused(t *testing.T) {
@@ -788,31 +803,34 @@ func TestEndpointsThatAreRefused(t *testing.T) {
 	}
 }
 
-func TestDataIsSeekableAndUnique(t *testing.T) {
+func TestRandomContentIsSeekableAndUnique(t *testing.T) {
 	whole := make([]byte, 100_000)
-	_, err := io.ReadFull(store.NewData(3).Reset(1, 100_000), whole)
+	_, err := io.ReadFull(store.NewRandomContent(3).Reset(1, 100_000), whole)
 	require.NoError(t, err)
+
 	for _, offset := range []int64{0, 1, 15, 16, 17, 4096, 99_999, 100_000} {
-		d := store.NewData(3).Reset(1, 100_000)
+		d := store.NewRandomContent(3).Reset(1, 100_000)
 		_, err := d.Seek(offset, io.SeekStart)
 		require.NoError(t, err)
+
 		rest, err := io.ReadAll(d)
 		require.NoError(t, err)
 		require.True(t, bytes.Equal(whole[offset:], rest), offset)
 	}
-	other, err := io.ReadAll(store.NewData(3).Reset(2, 100_000))
+
+	other, err := io.ReadAll(store.NewRandomContent(3).Reset(2, 100_000))
 	require.NoError(t, err)
 	assert.NotEqual(t, whole[:64], other[:64])
 }
 
-func deny(actions ...string) func(string) bool {
+func denyActions(actions ...string) func(string) bool {
 	return func(action string) bool {
 		return slices.Contains(actions, action)
 	}
 }
 
-// loses breaks the connection on the first request of a method.
-func loses(method string) func(http.ResponseWriter, *http.Request) bool {
+// dropFirstRequest returns a hook that breaks the connection on the first request with the given method.
+func dropFirstRequest(method string) func(http.ResponseWriter, *http.Request) bool {
 	lost := false
 	return func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.Method != method || lost {
@@ -823,7 +841,7 @@ func loses(method string) func(http.ResponseWriter, *http.Request) bool {
 	}
 }
 
-// Whatever a server answers, a request ends with a result or an error.
+// Every request must end with a result or an error, regardless of the server's response.
 func FuzzAnswers(f *testing.F) {
 	f.Add(200, `<ListBucketResult><Name>mail</Name><IsTruncated>true</IsTruncated><Contents><Key>a</Key><Size>-1</Size><LastModified>x</LastModified></Contents></ListBucketResult>`)
 	f.Add(200, `<ListVersionsResult><Version><Key>a</Key><VersionId/></Version><DeleteMarker/><KeyMarker>a</KeyMarker></ListVersionsResult>`)
@@ -835,7 +853,8 @@ func FuzzAnswers(f *testing.F) {
 		if status < 200 || status > 599 {
 			return
 		}
-		_, s := start(t, fakes3.Options{Intercept: func(w http.ResponseWriter, _ *http.Request) bool {
+
+		_, s := startFakeS3(t, fakes3.Options{Intercept: func(w http.ResponseWriter, _ *http.Request) bool {
 			w.WriteHeader(status)
 			_, _ = io.WriteString(w, text)
 			return true
@@ -843,9 +862,9 @@ func FuzzAnswers(f *testing.F) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		for name, request := range map[string]func() error{
-			"exists":     func() error { return s.Exists(ctx) },
+			"exists":     func() error { return s.VerifyAccess(ctx) },
 			"versioning": func() error { _, err := s.Versioning(ctx); return err },
-			"lock":       func() error { _, err := s.Lock(ctx); return err },
+			"lock":       func() error { _, err := s.HasObjectLock(ctx); return err },
 			"list":       func() error { _, err := s.List(ctx, "carbonio-check/", 10); return err },
 			"versions":   func() error { _, err := s.ListVersions(ctx, "carbonio-check/", 10); return err },
 			"head":       func() error { _, err := s.Head(ctx, "carbonio-check/x"); return err },

@@ -15,217 +15,203 @@ import (
 )
 
 const (
-	// maxAnswer bounds every body that is no object: a listing of 1000 keys is a
-	// few hundred kilobytes, and a hostile server sends one that never ends.
-	maxAnswer = 8 << 20
-	// maxRefusal bounds the body of an error.
-	maxRefusal = 64 << 10
-	// maxTags bounds the tags of an answer, in 8 MiB of which the library would make
-	// a gigabyte of objects. A listing of 1000 keys has some 30,000.
-	maxTags   = 60_000
-	maxHeader = 64 << 10
-	// dialTimeout and handshakeTimeout are for a server that is there: a round
-	// trip is milliseconds, and the context may end sooner.
-	dialTimeout      = 10 * time.Second
-	handshakeTimeout = 10 * time.Second
-	// buffer is what one write moves: the library's 32 KiB cost a sixth more CPU
-	// for a PUT. The sockets' own buffers are left to the kernel: its tuning goes
-	// to 6 MiB, a size set by hand only to net.core.rmem_max.
-	buffer = 256 << 10
+	// maxResponseBytes limits every response body except object content.
+	// A listing of 1000 keys has a few hundred kilobytes, but a hostile server could send one that never ends.
+	maxResponseBytes = 8 << 20
+
+	maxErrorResponseBytes  = 64 << 10
+	maxResponseHeaderBytes = 64 << 10
+
+	// maxResponseXMLTags limits the XML tags in a response, because the library could turn 8 MiB of short tags into
+	// a gigabyte of objects. A listing of 1000 keys has about 30,000 tags.
+	maxResponseXMLTags = 60_000
+
+	// These timeouts are generous for a working server, whose round trip takes milliseconds.
+	// The request's context may end sooner.
+	dialTimeout         = 10 * time.Second
+	tlsHandshakeTimeout = 10 * time.Second
+
+	// writeBufferBytes is the size of each write of a request body. The library's 32 KiB cost a sixth more CPU per PUT.
+	//
+	// The socket buffers are left to the kernel, because its automatic tuning goes up to 6 MiB,
+	// while a size set by hand is capped at net.core.rmem_max.
+	writeBufferBytes = 256 << 10
 )
 
-// transport sends requests, and bounds what comes back.
-type transport struct{ connections }
+// A tracingTransport is the http.RoundTripper under the S3 library.
+// It limits the size of each response and records the response in the request's callTrace.
+type tracingTransport struct{ pool connectionPool }
 
-func newTransport(c Config) (*transport, error) {
+func newTracingTransport(config Config) (*tracingTransport, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
 		roots = x509.NewCertPool()
 	}
-	if len(c.CAPEM) > 0 && !roots.AppendCertsFromPEM(c.CAPEM) {
+	if len(config.CAPEM) > 0 && !roots.AppendCertsFromPEM(config.CAPEM) {
 		return nil, errors.New("the CA file holds no PEM certificate")
 	}
-	dial := c.Dial
+
+	dial := config.Dial
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
-	return &transport{connections{base: &http.Transport{
-		// HTTP/1.1 alone: one connection for each thread is faster than one for all.
+
+	dialer := &http.Transport{
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dial(ctx, network, address)
 			if err != nil {
 				return nil, err
 			}
-			return writer{conn}, nil
+			return largeWriteConn{conn}, nil
 		},
-		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}},
-		TLSHandshakeTimeout:    handshakeTimeout,
-		MaxResponseHeaderBytes: maxHeader,
+		TLSClientConfig: &tls.Config{
+			RootCAs:    roots,
+			MinVersion: tls.VersionTLS12,
+			// HTTP/2 is not offered, because one connection per thread is faster than one shared connection.
+			NextProtos: []string{"http/1.1"},
+		},
+		TLSHandshakeTimeout:    tlsHandshakeTimeout,
+		MaxResponseHeaderBytes: maxResponseHeaderBytes,
 		DisableCompression:     true,
-	}}}, nil
+	}
+	return &tracingTransport{pool: connectionPool{dialer: dialer}}, nil
 }
 
-// RoundTrip sends one request.
-func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
+// RoundTrip sends one request and inspects the response before the S3 library sees it.
+func (t *tracingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Body != nil {
-		own := &content{ReadCloser: req.Body, left: req.ContentLength}
-		defer own.end()
-		req = req.WithContext(req.Context()) // a copy
-		req.Body = own
+		body := &requestBody{ReadCloser: req.Body, remaining: req.ContentLength}
+		defer body.detach()
+
+		// WithContext makes a shallow copy, because a RoundTripper must not modify the caller's request.
+		req = req.WithContext(req.Context())
+		req.Body = body
 	}
-	trip, ok := req.Context().Value(tripKey{}).(*trip)
-	if !ok {
-		trip = newTrip(false)
-	}
-	if err := trip.onward(req); err != nil {
+
+	trace := traceFromContext(req.Context())
+	if err := trace.beginRequest(req); err != nil {
 		return nil, err
 	}
-	trip.refusal, trip.body = nil, nil // of the request for the region, which may come first
-	resp, err := t.connections.RoundTrip(req)
+
+	resp, err := t.pool.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
-	cleanHeader(resp.Header)
-	trip.note(resp)
-	if resp.StatusCode < http.StatusMultipleChoices && trip.object {
-		return resp, nil // its body streams
+	normalizeHeaders(resp.Header)
+	trace.recordHeaders(resp)
+
+	if resp.StatusCode < http.StatusMultipleChoices && trace.streamsBody {
+		return resp, nil
 	}
-	body, err := read(resp)
+
+	body, err := readLimitedBody(resp)
 	if err != nil {
 		return nil, err
 	}
-	if err := trip.receive(req, resp, body); err != nil {
+	if err := trace.inspectResponse(req, resp, body); err != nil {
 		return nil, err
 	}
 	return resp, nil
 }
 
-// cleanHeader frees a header of what the library may reject although we need none of
-// it: a proxy sends "Expires: 0", a small server no Last-Modified.
-func cleanHeader(header http.Header) {
-	for _, name := range []string{"Expires", "X-Amz-Tagging", "X-Amz-Tagging-Count", "X-Amz-Restore", "X-Minio-Source-Mtime"} {
+// unneededHeaders lists response headers that we do not use and whose values the S3 library might reject,
+// such as a proxy's "Expires: 0".
+var unneededHeaders = []string{"Expires", "X-Amz-Tagging", "X-Amz-Tagging-Count", "X-Amz-Restore", "X-Minio-Source-Mtime"}
+
+// normalizeHeaders keeps the S3 library from rejecting a response because of headers that we do not need.
+// It removes unneededHeaders and supplies Last-Modified, which some small servers omit.
+func normalizeHeaders(header http.Header) {
+	for _, name := range unneededHeaders {
 		header.Del(name)
 	}
+
 	if _, err := http.ParseTime(header.Get("Last-Modified")); err != nil {
 		header.Set("Last-Modified", time.Unix(0, 0).UTC().Format(http.TimeFormat))
 	}
 }
 
-// read reads a body that is no object, bounded in bytes and in elements.
-func read(resp *http.Response) ([]byte, error) {
+// readLimitedBody returns and closes the body of a response that is not object content.
+// An oversized error response is truncated. Any other body with too many bytes or XML tags is an error.
+func readLimitedBody(resp *http.Response) ([]byte, error) {
 	defer resp.Body.Close()
-	most := maxAnswer
-	if resp.StatusCode >= http.StatusMultipleChoices {
-		most = maxRefusal
+
+	isErrorResponse := resp.StatusCode >= http.StatusMultipleChoices
+	limit := maxResponseBytes
+	if isErrorResponse {
+		limit = maxErrorResponseBytes
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, int64(most)+1))
+
+	body, err := io.ReadAll(io.LimitReader(resp.Body, int64(limit)+1))
 	switch {
 	case err != nil:
 		return nil, err
-	case len(body) > most && most == maxRefusal:
-		body = body[:most] // more than anybody reads
-	case len(body) > most:
+	case len(body) > limit && isErrorResponse:
+		return body[:limit], nil
+	case len(body) > limit:
 		return nil, errors.New("the response is larger than 8 MiB")
-	case bytes.Count(body, []byte("<")) > maxTags:
-		return nil, fmt.Errorf("the response holds more than %d tags", maxTags)
+	case bytes.Count(body, []byte("<")) > maxResponseXMLTags:
+		return nil, fmt.Errorf("the response holds more than %d tags", maxResponseXMLTags)
 	}
 	return body, nil
 }
 
-// content is the body of one request. net/http goes on reading after the answer
-// has come, if only to see that nothing follows; then the reader below may
-// already hold another object.
-type content struct {
+// A requestBody confines a reader to one request. net/http may still read from a request body after the response
+// has arrived, if only to verify its end. By then the caller may have reused the reader for another object.
+type requestBody struct {
 	io.ReadCloser
-	mu   sync.Mutex
-	left int64
+
+	mu        sync.Mutex
+	remaining int64
 }
 
-func (c *content) Read(p []byte) (int, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.left <= 0 {
+func (b *requestBody) Read(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.remaining <= 0 {
 		return 0, io.EOF
 	}
-	n, err := c.ReadCloser.Read(p[:min(int64(len(p)), c.left)])
-	c.left -= int64(n)
+
+	n, err := b.ReadCloser.Read(p[:min(int64(len(p)), b.remaining)])
+	b.remaining -= int64(n)
 	return n, err
 }
 
-func (c *content) end() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.left = 0
+// detach makes every later Read return io.EOF without touching the underlying reader.
+func (b *requestBody) detach() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.remaining = 0
 }
 
-// A trip is what the library does not report about a request: kept in its context.
-type trip struct {
-	object   bool // its answer is an object, however large
-	answered time.Time
-	server   time.Time
-	version  string
-	marker   bool
-	asked    string // the last request
-	pages    int    // answers that were no refusals
-	refusal  *Error // what the server said, when it last refused
-	body     []byte // of its last answer, unless it is an object
-}
+// A largeWriteConn is a connection that sends request bodies in writes of writeBufferBytes.
+type largeWriteConn struct{ net.Conn }
 
-// onward ends a listing that does not get ahead: each of its pages is asked for by what the
-// one before has said.
-func (t *trip) onward(req *http.Request) error {
-	before := t.asked
-	t.asked = req.Method + " " + req.URL.String()
-	if t.asked == before && t.refusal == nil && t.body != nil {
-		return errors.New("the listing does not end: the server says that there is more, and gives the same marker again")
-	}
-	return nil
-}
+var writeBufferPool = sync.Pool{New: func() any {
+	buffer := make([]byte, writeBufferBytes)
+	return &buffer
+}}
 
-type tripKey struct{}
+// ReadFrom copies r to the connection. net/http calls it to send a request body.
+func (c largeWriteConn) ReadFrom(r io.Reader) (int64, error) {
+	buffer := writeBufferPool.Get().(*[]byte)
+	defer writeBufferPool.Put(buffer)
 
-func newTrip(object bool) *trip { return &trip{object: object} }
-
-func withTrip(ctx context.Context, object bool) (context.Context, *trip) {
-	t := newTrip(object)
-	return context.WithValue(ctx, tripKey{}, t), t
-}
-
-func (t *trip) note(resp *http.Response) {
-	t.answered = time.Now()
-	t.server, _ = http.ParseTime(resp.Header.Get("Date"))
-	t.version = resp.Header.Get("X-Amz-Version-Id")
-	t.marker = resp.Header.Get("X-Amz-Delete-Marker") == "true"
-}
-
-func (t *trip) info(size int64, etag, version string, modified time.Time) Info {
-	return Info{Size: size, ETag: etag, VersionID: version, Modified: modified, Server: t.server, Answered: t.answered}
-}
-
-// writer sends bodies in large pieces.
-type writer struct{ net.Conn }
-
-var buffers = sync.Pool{New: func() any { b := make([]byte, buffer); return &b }}
-
-// ReadFrom is what net/http uses to send a body.
-func (w writer) ReadFrom(r io.Reader) (int64, error) {
-	b := buffers.Get().(*[]byte)
-	defer buffers.Put(b)
 	var sent int64
 	for {
-		n, err := r.Read(*b)
+		n, readErr := r.Read(*buffer)
 		if n > 0 {
-			m, werr := w.Write((*b)[:n])
-			sent += int64(m)
-			if werr != nil {
-				return sent, werr
+			written, writeErr := c.Write((*buffer)[:n])
+			sent += int64(written)
+			if writeErr != nil {
+				return sent, writeErr
 			}
 		}
-		switch {
-		case err == io.EOF:
+
+		if readErr == io.EOF {
 			return sent, nil
-		case err != nil:
-			return sent, err
+		}
+		if readErr != nil {
+			return sent, readErr
 		}
 	}
 }

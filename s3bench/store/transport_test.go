@@ -8,19 +8,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A body is read up to its length and no further, and not at all once its
-// request is over: what comes next in the reader is another object's.
-func TestContentEndsWithItsRequest(t *testing.T) {
+// A request body must not be read beyond its length, nor after its request has ended, because the following bytes in
+// the reader belong to another object.
+func TestRequestBodyEndsWithItsRequest(t *testing.T) {
 	objects := strings.NewReader("firstsecond")
-	first := &content{ReadCloser: io.NopCloser(objects), left: 5}
+	first := &requestBody{ReadCloser: io.NopCloser(objects), remaining: 5}
 	read, err := io.ReadAll(first)
 	require.NoError(t, err)
 	require.Equal(t, "first", string(read))
 
-	second := &content{ReadCloser: io.NopCloser(objects), left: 6}
+	second := &requestBody{ReadCloser: io.NopCloser(objects), remaining: 6}
 	_, err = second.Read(make([]byte, 2))
 	require.NoError(t, err)
-	second.end()
+	second.detach()
 	_, err = second.Read(make([]byte, 2))
 	require.Equal(t, io.EOF, err)
 	require.Equal(t, 4, objects.Len())

@@ -1,0 +1,81 @@
+package store
+
+import "slices"
+
+// nullVersionID is the version ID of an object in a bucket whose versioning is off or suspended.
+const nullVersionID = "null"
+
+// A keyState records everything that may be stored under a key that a Namespace has used.
+type keyState struct {
+	// versionIDs lists the object versions and delete markers that must be deleted by their version ID.
+	versionIDs []string
+
+	// uploadIDs lists the open multipart uploads.
+	uploadIDs []string
+
+	// hasUnversionedObject is true if an object without a version ID exists under the key.
+	hasUnversionedObject bool
+
+	// writeUnconfirmed is true if a write is in flight or failed, so that an object of unknown version may exist.
+	writeUnconfirmed bool
+
+	// mayHaveUnknownUpload is true if the server may have opened a multipart upload without our receiving its ID.
+	mayHaveUnknownUpload bool
+
+	// hiddenMarkerRecorded is true once a delete marker that cannot be listed has been scheduled for deletion.
+	hiddenMarkerRecorded bool
+}
+
+// mayHaveUnversionedObject reports whether the key itself, as opposed to a version of it, needs to be deleted.
+func (s *keyState) mayHaveUnversionedObject() bool {
+	return s.hasUnversionedObject || s.writeUnconfirmed
+}
+
+// isEmpty reports whether it is certain that nothing is stored under the key.
+func (s *keyState) isEmpty() bool {
+	return !s.mayHaveUnversionedObject() && !s.mayHaveUnknownUpload && len(s.versionIDs)+len(s.uploadIDs) == 0
+}
+
+// recordVersion records that a version exists under the key. An empty versionID stands for an unversioned object.
+func (s *keyState) recordVersion(versionID string) {
+	s.writeUnconfirmed = false
+
+	if versionID == "" {
+		s.hasUnversionedObject = true
+	} else if !slices.Contains(s.versionIDs, versionID) {
+		s.versionIDs = append(s.versionIDs, versionID)
+	}
+}
+
+// recordWrite records a successful write. The null version counts as an unversioned object, so that it is later
+// deleted by its key, which needs no permission to delete versions.
+func (s *keyState) recordWrite(versionID string) {
+	if versionID == nullVersionID {
+		versionID = ""
+	}
+	s.recordVersion(versionID)
+}
+
+// recordNoUnversionedObject records that the key itself is known not to exist. Versions of it may remain.
+func (s *keyState) recordNoUnversionedObject() {
+	s.hasUnversionedObject = false
+	s.writeUnconfirmed = false
+}
+
+// applyListing updates the state from a bucket listing, in which the key appeared with the given version IDs.
+// If the listing does not include versions, it only shows whether there is a current object.
+func (s *keyState) applyListing(versionIDs []string, includesVersions bool) {
+	if includesVersions {
+		s.versionIDs = nil
+	}
+	s.recordNoUnversionedObject()
+
+	for _, versionID := range versionIDs {
+		s.recordVersion(versionID)
+	}
+}
+
+// removeID returns ids without id. It modifies the slice in place.
+func removeID(ids []string, id string) []string {
+	return slices.DeleteFunc(ids, func(other string) bool { return other == id })
+}

@@ -1,0 +1,81 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+)
+
+// A callTrace collects the details of one call into the S3 library that the library does not report.
+// It travels to the transport in the request's context. One call can send several requests, such as a region
+// lookup or the pages of a listing; unless noted otherwise, the fields describe the most recent one.
+type callTrace struct {
+	// streamsBody is true if a successful response is object content, which is passed through at any size.
+	streamsBody bool
+
+	lastRequest    string    // lastRequest is the method and the URL of the most recent request.
+	respondedAt    time.Time // respondedAt is the local time at which the response headers arrived.
+	serverTime     time.Time // serverTime is the time in the response's Date header.
+	versionID      string
+	isDeleteMarker bool
+	serverError    *Error // serverError is the error in the most recent response, or nil if it was successful.
+	lastBody       []byte // lastBody is the body of the most recent response, unless that was streamed.
+
+	// successfulResponses counts all responses of the call that were not errors.
+	successfulResponses int
+}
+
+type traceContextKey struct{}
+
+// startTrace returns a new callTrace, and a context through which the transport fills it in.
+func startTrace(ctx context.Context) (context.Context, *callTrace) {
+	trace := &callTrace{}
+	return context.WithValue(ctx, traceContextKey{}, trace), trace
+}
+
+// traceFromContext returns the callTrace in ctx, or a throwaway one if there is none.
+func traceFromContext(ctx context.Context) *callTrace {
+	if trace, ok := ctx.Value(traceContextKey{}).(*callTrace); ok {
+		return trace
+	}
+	return &callTrace{}
+}
+
+// beginRequest records the start of a request. It returns an error if the request repeats the previous, successful
+// one. That happens when a server keeps returning the same continuation marker, so that a listing would never end.
+func (t *callTrace) beginRequest(req *http.Request) error {
+	previousRequest := t.lastRequest
+	t.lastRequest = req.Method + " " + req.URL.String()
+
+	if t.lastRequest == previousRequest && t.serverError == nil && t.lastBody != nil {
+		return errors.New(
+			"the listing does not end: the server says that there is more, and gives the same marker again",
+		)
+	}
+
+	// Forget the previous response, which may belong to a region lookup.
+	t.serverError = nil
+	t.lastBody = nil
+	return nil
+}
+
+// recordHeaders records the arrival time and the relevant headers of a response.
+func (t *callTrace) recordHeaders(resp *http.Response) {
+	t.respondedAt = time.Now()
+	t.serverTime, _ = http.ParseTime(resp.Header.Get("Date"))
+	t.versionID = resp.Header.Get("X-Amz-Version-Id")
+	t.isDeleteMarker = resp.Header.Get("X-Amz-Delete-Marker") == "true"
+}
+
+// objectInfo returns the given object attributes together with the timing of the traced response.
+func (t *callTrace) objectInfo(size int64, etag, versionID string, modified time.Time) ObjectInfo {
+	return ObjectInfo{
+		Size:      size,
+		ETag:      etag,
+		VersionID: versionID,
+		Modified:  modified,
+		Server:    t.serverTime,
+		Answered:  t.respondedAt,
+	}
+}
