@@ -1,162 +1,205 @@
+// This file computes the geometry of the SVG charts in the HTML report.
+// The template html/page.html draws them and refers to the exported fields by name.
+
 package s3bench
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 )
 
-// A chart is drawn by html/page.html.
-type chart struct {
-	frame
+// An svgChart is a line chart of a rate or of latencies over the thread count.
+type svgChart struct {
+	chartFrame
 	Title string
-	Ticks []tickMark // of the vertical axis
-	Marks []tickMark // of the horizontal one: the threads
+	Ticks []axisLabel // Ticks holds the labels of the vertical axis.
+	Marks []axisLabel // Marks holds the labels of the horizontal axis, which are the thread counts.
 	Lines []chartLine
 	Bars  []errorBar
-	Limit *tickMark // of the policy
+	Limit *axisLabel // Limit is the horizontal line that marks the policy limit, or nil if no limit applies.
 }
 
-type tickMark struct {
+// An axisLabel is a text at a position along one axis of a chart.
+type axisLabel struct {
 	At    float64
 	Label string
 }
 
+// A chartLine is one curve of a chart.
 type chartLine struct {
 	Name   string
-	Points []point
-	Paths  []string // of SVG polylines: what was not measured leaves a gap
+	Points []chartPoint
+
+	// Paths holds the "points" attribute of each SVG polyline. An unmeasured step splits the curve in two.
+	Paths []string
 }
 
-type point struct {
+// A chartPoint is one measurement on a curve, with the text of its tooltip.
+type chartPoint struct {
 	X, Y  float64
 	Label string
 }
 
+// An errorBar is the vertical line that shows the confidence interval of a rate in a chart.
 type errorBar struct{ X, Top, Bottom float64 }
 
-// A frame is the size of a chart, and where its axes are.
-type frame struct{ Width, Height, Left, Right, Top, Bottom float64 }
+// A chartFrame holds the size of a chart and the edges of its plot area, in SVG coordinates.
+type chartFrame struct{ Width, Height, Left, Right, Top, Bottom float64 }
 
-var axis = frame{Width: 360, Height: 200, Left: 52, Right: 346, Top: 14, Bottom: 170}
+var standardChartFrame = chartFrame{Width: 360, Height: 200, Left: 52, Right: 346, Top: 14, Bottom: 170}
 
-// charts are the rate and the times of a group, by threads, with the limits that they
-// were judged by.
-func charts(r Result, g []Step) []chart {
-	read, largest := g[0].Op == GET, g[0].Size == slices.Max(append(slices.Clone(r.Config.Sizes), 0))
-	limitRate, limitTTFB := 0.0, 0.0
-	if read {
-		limitTTFB = r.LimitTTFB
+// xForStep returns the horizontal position of the step with the given index among count steps.
+func (f chartFrame) xForStep(index, count int) float64 {
+	return f.Left + (f.Right-f.Left)*(float64(index)+0.5)/float64(count)
+}
+
+// yForValue returns the vertical position of a value on an axis that runs from 0 to axisMax.
+func (f chartFrame) yForValue(value, axisMax float64) float64 {
+	if axisMax == 0 {
+		return f.Bottom
 	}
-	if read && largest {
-		limitRate = r.LimitRate
+	return f.Bottom - (f.Bottom-f.Top)*value/axisMax
+}
+
+// buildCharts returns a rate chart and one chart for each kind of latency, for a group of steps.
+// A chart includes the policy limit if its values were judged against one.
+func buildCharts(result Result, group []StepResult) []svgChart {
+	var rateLimit, ttfbLimit float64
+	if group[0].Op == OpGet {
+		ttfbLimit = result.LimitTTFB
+		if group[0].Size == result.Config.largestObjectSize() {
+			rateLimit = result.LimitRate
+		}
 	}
-	out := []chart{rateChart(g, limitRate)}
-	for i, b := range blocks(g) {
+
+	charts := []svgChart{buildRateChart(group, rateLimit)}
+	for i, kind := range latencyKindsForGroup(group) {
+		// For reads, the first kind of latency is the time to first byte, which is the only one with a limit.
 		limit := 0.0
 		if i == 0 {
-			limit = limitTTFB
+			limit = ttfbLimit
 		}
-		out = append(out, timeChart(g, b, limit))
+		charts = append(charts, buildLatencyChart(group, kind, limit))
 	}
-	return out
+	return charts
 }
 
-// limited draws the line of a limit, if there is one.
-func (c *chart) limited(limit, top float64, words string) {
-	if limit > 0 {
-		c.Limit = &tickMark{up(limit, top), words}
-	}
-}
-
-func rateChart(g []Step, limit float64) chart {
-	top := limit
-	for _, s := range g {
-		if s.measured() {
-			top = max(top, s.Rate, s.High)
+// buildRateChart returns a chart of the group's rates with their confidence intervals. A limit of 0 is not drawn.
+func buildRateChart(group []StepResult, limit float64) svgChart {
+	axisMax := limit
+	for _, step := range group {
+		if step.isMeasured() {
+			axisMax = max(axisMax, step.Rate, step.High)
 		}
 	}
-	c := axes(g, "Rate, "+g[0].Unit, top)
-	c.Lines = []chartLine{line(g, "rate", top, func(s Step) (float64, bool) { return s.Rate, s.measured() })}
-	for i, s := range g {
-		if s.measured() && s.High > s.Low {
-			c.Bars = append(c.Bars, errorBar{across(i, len(g)), up(s.High, top), up(s.Low, top)})
+
+	chart := newChartWithAxes(group, "Rate, "+group[0].Unit, axisMax)
+	chart.addLine(group, "rate", axisMax, func(step StepResult) (float64, bool) { return step.Rate, step.isMeasured() })
+
+	for i, step := range group {
+		if step.isMeasured() && step.hasRateInterval() {
+			chart.Bars = append(chart.Bars, errorBar{
+				X:      chart.xForStep(i, len(group)),
+				Top:    chart.yForValue(step.High, axisMax),
+				Bottom: chart.yForValue(step.Low, axisMax),
+			})
 		}
 	}
-	c.limited(limit, top, "at least "+number(limit))
-	return c
+
+	chart.setLimitLine(limit, axisMax, "at least "+formatMeasurement(limit))
+	return chart
 }
 
-func timeChart(g []Step, b block, limit float64) chart {
-	curves := []struct {
-		name string
-		of   func(*Latency) float64
-	}{
-		{"avg", func(l *Latency) float64 { return l.Avg }},
-		{"p50", func(l *Latency) float64 { return l.P50 }},
-		{"p90", func(l *Latency) float64 { return l.P90 }},
-		{"p99", func(l *Latency) float64 { return l.P99 }},
-	}
-	top := limit
-	for _, s := range g {
-		for _, curve := range curves {
-			if l := b.of(s); l != nil {
-				top = max(top, curve.of(l))
+// latencyChartCurves lists the statistics that a latency chart shows.
+var latencyChartCurves = []struct {
+	name    string
+	extract func(*LatencySummary) float64
+}{
+	{"avg", func(latency *LatencySummary) float64 { return latency.Avg }},
+	{"p50", func(latency *LatencySummary) float64 { return latency.P50 }},
+	{"p90", func(latency *LatencySummary) float64 { return latency.P90 }},
+	{"p99", func(latency *LatencySummary) float64 { return latency.P99 }},
+}
+
+// buildLatencyChart returns a chart of the average and percentiles of one kind of latency. A limit of 0 is not drawn.
+func buildLatencyChart(group []StepResult, kind latencyKind, limit float64) svgChart {
+	axisMax := limit
+	for _, step := range group {
+		if latency := kind.extract(step); latency != nil {
+			for _, curve := range latencyChartCurves {
+				axisMax = max(axisMax, curve.extract(latency))
 			}
 		}
 	}
-	c := axes(g, strings.ToUpper(b.Name[:1])+b.Name[1:]+", ms", top)
-	for _, curve := range curves {
-		c.Lines = append(c.Lines, line(g, curve.name, top, func(s Step) (float64, bool) {
-			l := b.of(s)
-			if l == nil {
+
+	title := strings.ToUpper(kind.Name[:1]) + kind.Name[1:] + ", ms"
+	chart := newChartWithAxes(group, title, axisMax)
+
+	for _, curve := range latencyChartCurves {
+		chart.addLine(group, curve.name, axisMax, func(step StepResult) (float64, bool) {
+			latency := kind.extract(step)
+			if latency == nil {
 				return 0, false
 			}
-			return curve.of(l), true
-		}))
+			return curve.extract(latency), true
+		})
 	}
-	c.limited(limit, top, "average below "+number(limit))
-	return c
+
+	chart.setLimitLine(limit, axisMax, "average below "+formatMeasurement(limit))
+	return chart
 }
 
-func axes(g []Step, title string, top float64) chart {
-	c := chart{frame: axis, Title: title}
+// newChartWithAxes returns an empty chart with five labels from 0 to axisMax, and a label for each thread count.
+func newChartWithAxes(group []StepResult, title string, axisMax float64) svgChart {
+	chart := svgChart{chartFrame: standardChartFrame, Title: title}
+
 	for i := range 5 {
-		v := top * float64(i) / 4
-		c.Ticks = append(c.Ticks, tickMark{up(v, top), number(v)})
+		value := axisMax * float64(i) / 4
+		chart.Ticks = append(chart.Ticks, axisLabel{At: chart.yForValue(value, axisMax), Label: formatMeasurement(value)})
 	}
-	for i, s := range g {
-		c.Marks = append(c.Marks, tickMark{across(i, len(g)), strconv.Itoa(s.Threads)})
+
+	for i, step := range group {
+		chart.Marks = append(chart.Marks, axisLabel{At: chart.xForStep(i, len(group)), Label: strconv.Itoa(step.Threads)})
 	}
-	return c
+	return chart
 }
 
-func line(g []Step, name string, top float64, value func(Step) (float64, bool)) chartLine {
-	l := chartLine{Name: name}
+// addLine adds a curve with one point for each step for which extract returns true.
+func (c *svgChart) addLine(group []StepResult, name string, axisMax float64, extract func(StepResult) (float64, bool)) {
+	line := chartLine{Name: name}
+
 	path := ""
-	for i, s := range g {
-		v, there := value(s)
-		if !there {
-			l.Paths, path = append(l.Paths, path), ""
+	finishPath := func() {
+		if path != "" {
+			line.Paths = append(line.Paths, path)
+		}
+		path = ""
+	}
+
+	for i, step := range group {
+		value, isMeasured := extract(step)
+		if !isMeasured {
+			finishPath()
 			continue
 		}
-		p := point{across(i, len(g)), up(v, top), fmt.Sprintf("%s, %s: %s", name, threads(s.Threads), number(v))}
-		l.Points = append(l.Points, p)
-		path += fmt.Sprintf("%.1f,%.1f ", p.X, p.Y)
+
+		point := chartPoint{
+			X:     c.xForStep(i, len(group)),
+			Y:     c.yForValue(value, axisMax),
+			Label: fmt.Sprintf("%s, %s: %s", name, formatThreadCount(step.Threads), formatMeasurement(value)),
+		}
+		line.Points = append(line.Points, point)
+		path += fmt.Sprintf("%.1f,%.1f ", point.X, point.Y)
 	}
-	l.Paths = slices.DeleteFunc(append(l.Paths, path), func(p string) bool { return p == "" })
-	return l
+	finishPath()
+
+	c.Lines = append(c.Lines, line)
 }
 
-// across is the horizontal position of the i-th of n; up is the vertical position of a value.
-func across(i, n int) float64 {
-	return axis.Left + (axis.Right-axis.Left)*(float64(i)+0.5)/float64(n)
-}
-
-func up(v, top float64) float64 {
-	if top == 0 {
-		return axis.Bottom
+// setLimitLine adds a labelled horizontal line at the policy limit, unless the limit is 0.
+func (c *svgChart) setLimitLine(limit, axisMax float64, label string) {
+	if limit > 0 {
+		c.Limit = &axisLabel{At: c.yForValue(limit, axisMax), Label: label}
 	}
-	return axis.Bottom - (axis.Bottom-axis.Top)*v/top
 }

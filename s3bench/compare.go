@@ -1,126 +1,107 @@
 package s3bench
 
 import (
-	"bytes"
-	"encoding/json"
 	"math"
 	"slices"
-
-	"carbonio-check/platform"
-	"carbonio-check/report/terminal"
 )
 
-// Read reads what JSON wrote.
-func Read(b []byte) (Result, error) {
-	var r Result
-	d := json.NewDecoder(bytes.NewReader(b))
-	if err := d.Decode(&r); err != nil {
-		return r, err
-	}
-	if _, err := platform.VersionOf(r.Schema, Schema); err != nil {
-		return r, err
-	}
-	r.clean()
-	return r, nil
-}
-
-// clean makes every text of a result safe to show: somebody else may have written it.
-func (r *Result) clean() {
-	texts := []*string{&r.Tool, &r.Node, &r.ID, &r.Endpoint, &r.Bucket, &r.Payload, &r.Config.Workload, &r.Stopped, &r.Verdict, &r.Remove}
-	list := func(all []string) {
-		for i := range all {
-			texts = append(texts, &all[i])
-		}
-	}
-	list(r.Notes)
-	list(r.Left)
-	for i := range r.Steps {
-		s := &r.Steps[i]
-		texts = append(texts, &s.Op, &s.Unit, &s.Ended)
-		list(s.Samples)
-	}
-	for i := range r.Verdicts {
-		v := &r.Verdicts[i]
-		texts = append(texts, &v.Name, &v.Verdict, &v.Seen, &v.Want, &v.Message)
-	}
-	for _, text := range texts {
-		*text = terminal.Line(*text)
-	}
-}
-
-// A Change is how one number of one step differs between two results.
-type Change struct {
-	Step     string  // "GET 1 MiB, 4 threads"
-	What     string  // "MB/s", "TTFB ms"
-	Old, New float64 // of one of them 0 where Only says so
+// A MetricChange is the difference in one metric of one step between two results.
+type MetricChange struct {
+	Step     string  // Step names the step, such as "GET 1 MiB, 4 threads".
+	What     string  // What names the metric, such as "MB/s" or "TTFB ms".
+	Old, New float64 // Old and New are the two values. They are 0 if Only is set.
 	Percent  float64
-	// Real: more than noise, for the intervals of the two do not touch, and they
-	// are further apart than two settled runs may be.
-	Real   bool
+
+	// Real is true if the change is more than noise: the two confidence intervals do not overlap,
+	// and the values differ by more than two settled runs may differ.
+	Real bool
+
 	Better bool
-	Only   string // "old" or "new": the other has no such step
+
+	// Only is "old" or "new" if just that result has the step or the metric. Otherwise it is empty.
+	Only string
 }
 
-// Compare lists the changes from one result to another, step by step.
-func Compare(older, newer Result) []Change {
-	var out []Change
-	for _, o := range older.Steps {
-		i := slices.IndexFunc(newer.Steps, func(n Step) bool { return same(o, n) })
-		if i < 0 {
-			out = append(out, Change{Step: o.label(), Only: "old"})
-			continue
-		}
-		out = append(out, changes(o, newer.Steps[i])...)
-	}
-	for _, n := range newer.Steps {
-		if !slices.ContainsFunc(older.Steps, func(o Step) bool { return same(o, n) }) {
-			out = append(out, Change{Step: n.label(), Only: "new"})
+// CompareResults returns the changes from an older to a newer result, step by step.
+func CompareResults(older, newer Result) []MetricChange {
+	var changes []MetricChange
+	for _, oldStep := range older.Steps {
+		if i := slices.IndexFunc(newer.Steps, oldStep.isComparableTo); i >= 0 {
+			changes = append(changes, compareSteps(oldStep, newer.Steps[i])...)
+		} else {
+			changes = append(changes, MetricChange{Step: oldStep.nameWithThreads(), Only: "old"})
 		}
 	}
-	return out
+
+	for _, newStep := range newer.Steps {
+		if !slices.ContainsFunc(older.Steps, newStep.isComparableTo) {
+			changes = append(changes, MetricChange{Step: newStep.nameWithThreads(), Only: "new"})
+		}
+	}
+	return changes
 }
 
-func (s Step) label() string { return s.name() + ", " + threads(s.Threads) }
+// nameWithThreads returns the step's operation, object size and thread count, such as "GET 1 MiB, 4 threads".
+func (s StepResult) nameWithThreads() string { return s.name() + ", " + formatThreadCount(s.Threads) }
 
-func same(a, b Step) bool {
-	return a.Op == b.Op && a.Size == b.Size && a.Threads == b.Threads && a.Unit == b.Unit
+// isComparableTo reports whether two steps have the same operation, object size, thread count and unit.
+func (s StepResult) isComparableTo(other StepResult) bool {
+	return s.Op == other.Op && s.Size == other.Size && s.Threads == other.Threads && s.Unit == other.Unit
 }
 
-// changes compares the rates by the intervals of their medians, and the times by
-// those of their averages.
-func changes(o, n Step) []Change {
-	var out []Change
+// compareSteps returns the changes in the rate and in the average latencies between two comparable steps.
+func compareSteps(older, newer StepResult) []MetricChange {
+	label := older.nameWithThreads()
+
+	var changes []MetricChange
 	switch {
-	case o.measured() && n.measured():
-		out = append(out, change(o.label(), o.Unit, interval{o.Rate, o.Low, o.High}, interval{n.Rate, n.Low, n.High}, false))
-	case o.measured():
-		out = append(out, Change{Step: o.label(), What: o.Unit, Only: "old"})
-	case n.measured():
-		out = append(out, Change{Step: o.label(), What: o.Unit, Only: "new"})
+	case older.isMeasured() && newer.isMeasured():
+		changes = append(changes, compareEstimates(label, older.Unit, older.rateEstimate(), newer.rateEstimate(), false))
+	case older.isMeasured():
+		changes = append(changes, MetricChange{Step: label, What: older.Unit, Only: "old"})
+	case newer.isMeasured():
+		changes = append(changes, MetricChange{Step: label, What: older.Unit, Only: "new"})
 	}
-	for _, t := range []struct {
-		name     string
-		old, new *Latency
-	}{{"TTFB ms", o.TTFB, n.TTFB}, {"TTLB ms", o.TTLB, n.TTLB}} {
-		if t.old != nil && t.new != nil {
-			out = append(out, change(o.label(), t.name, around(t.old), around(t.new), true))
+
+	compareLatencies := func(metric string, before, after *LatencySummary) {
+		if before != nil && after != nil {
+			changes = append(changes, compareEstimates(label, metric, before.meanEstimate(), after.meanEstimate(), true))
 		}
 	}
-	return out
+	compareLatencies("TTFB ms", older.TTFB, newer.TTFB)
+	compareLatencies("TTLB ms", older.TTLB, newer.TTLB)
+	return changes
 }
 
-type interval struct{ value, low, high float64 }
+// An intervalEstimate is a measured value with its 95 % confidence interval.
+type intervalEstimate struct{ value, low, high float64 }
 
-func around(l *Latency) interval { return interval{l.Avg, l.Avg - l.Error, l.Avg + l.Error} }
+// rateEstimate returns the step's rate with the confidence interval of its median.
+func (s StepResult) rateEstimate() intervalEstimate {
+	return intervalEstimate{value: s.Rate, low: s.Low, high: s.High}
+}
 
-func change(step, what string, o, n interval, lessIsBetter bool) Change {
-	c := Change{Step: step, What: what, Old: o.value, New: n.value}
-	if o.value != 0 {
-		c.Percent = (n.value - o.value) / o.value * 100
+// meanEstimate returns the average latency with its confidence interval.
+func (l *LatencySummary) meanEstimate() intervalEstimate {
+	return intervalEstimate{value: l.Avg, low: l.Avg - l.Error, high: l.Avg + l.Error}
+}
+
+// compareEstimates returns the change in one metric, and decides whether it is more than noise.
+func compareEstimates(step, metric string, older, newer intervalEstimate, lowerIsBetter bool) MetricChange {
+	change := MetricChange{
+		Step:   step,
+		What:   metric,
+		Old:    older.value,
+		New:    newer.value,
+		Better: (newer.value < older.value) == lowerIsBetter,
 	}
-	// An interval of nothing is that of a single window: it says nothing.
-	known := o.high > o.low && n.high > n.low
-	c.Real = known && (n.low > o.high || n.high < o.low) && math.Abs(c.Percent) > 100*settledSpread
-	c.Better = (n.value < o.value) == lessIsBetter
-	return c
+	if older.value != 0 {
+		change.Percent = (newer.value - older.value) / older.value * 100
+	}
+
+	// An interval of zero width comes from a single window, so it does not show how much the value varies.
+	haveIntervals := older.high > older.low && newer.high > newer.low
+	areDisjoint := newer.low > older.high || newer.high < older.low
+	change.Real = haveIntervals && areDisjoint && math.Abs(change.Percent) > 100*maxSettledSpread
+	return change
 }

@@ -7,59 +7,91 @@ import (
 	"time"
 )
 
-// CSV writes one row for each step. The first columns are those of the manual's
-// tool: who, how large, how many threads, the rate, and twice eight times (S3BM).
-func CSV(w io.Writer, r Result) error {
-	c := csv.NewWriter(w)
-	head := []string{"node", "endpoint", "bucket", "started", "op", "size", "threads", "rate", "unit"}
-	for _, t := range []string{"ttfb", "ttlb"} {
-		for _, name := range columnNames {
-			head = append(head, t+"_"+name+"_ms")
-		}
-	}
-	head = append(head, "requests", "bytes", "seconds", "rate_median", "rate_low", "rate_high", "ended", "throttled", "errors")
-	if err := c.Write(head); err != nil {
+// WriteCSV writes a result with one row for each step. The first columns match those of
+// github.com/zextras/s3-benchmark, the tool that the Carbonio manual uses: the origin of the measurement,
+// the object size, the thread count, the rate, and two sets of eight latencies.
+func WriteCSV(w io.Writer, result Result) error {
+	writer := csv.NewWriter(w)
+	if err := writer.Write(csvHeader()); err != nil {
 		return err
 	}
-	for _, s := range r.Steps {
-		row := []string{
-			plain(r.Node), plain(r.Endpoint), plain(r.Bucket), r.Started.Format(time.RFC3339),
-			s.Op, strconv.FormatInt(s.Size, 10), strconv.Itoa(s.Threads), s.cell(s.Rate), s.Unit,
-		}
-		row = append(row, latencyCells(s.TTFB)...)
-		row = append(row, latencyCells(s.TTLB)...)
-		row = append(row, strconv.FormatInt(s.Requests, 10), strconv.FormatInt(s.Bytes, 10), decimal(time.Duration(s.Took).Seconds()),
-			s.cell(s.Median), s.cell(s.Low), s.cell(s.High), s.Ended, strconv.FormatInt(s.Throttled, 10), strconv.FormatInt(s.Errors, 10))
-		if err := c.Write(row); err != nil {
+
+	for _, step := range result.Steps {
+		if err := writer.Write(csvRow(result, step)); err != nil {
 			return err
 		}
 	}
-	c.Flush()
-	return c.Error()
+
+	writer.Flush()
+	return writer.Error()
 }
 
-func latencyCells(l *Latency) []string {
-	cells := make([]string, len(columnNames))
-	for i, f := range l.columns() {
-		cells[i] = decimal(f)
+// csvHeader returns the column names of the CSV report.
+func csvHeader() []string {
+	header := []string{"node", "endpoint", "bucket", "started", "op", "size", "threads", "rate", "unit"}
+
+	for _, latency := range []string{"ttfb", "ttlb"} {
+		for _, column := range latencyColumnNames {
+			header = append(header, latency+"_"+column+"_ms")
+		}
+	}
+
+	return append(header,
+		"requests", "bytes", "seconds", "rate_median", "rate_low", "rate_high", "ended", "throttled", "errors",
+	)
+}
+
+// csvRow returns the cells for one step, in the order of csvHeader. Values that were not measured are empty.
+func csvRow(result Result, step StepResult) []string {
+	rateCell := func(rate float64) string {
+		if !step.isMeasured() {
+			return ""
+		}
+		return formatCSVFloat(rate)
+	}
+
+	row := []string{
+		escapeSpreadsheetFormula(result.Node),
+		escapeSpreadsheetFormula(result.Endpoint),
+		escapeSpreadsheetFormula(result.Bucket),
+		result.Started.Format(time.RFC3339),
+		step.Op,
+		strconv.FormatInt(step.Size, 10),
+		strconv.Itoa(step.Threads),
+		rateCell(step.Rate),
+		step.Unit,
+	}
+	row = append(row, csvLatencyCells(step.TTFB)...)
+	row = append(row, csvLatencyCells(step.TTLB)...)
+
+	return append(row,
+		strconv.FormatInt(step.Requests, 10),
+		strconv.FormatInt(step.Bytes, 10),
+		formatCSVFloat(time.Duration(step.Took).Seconds()),
+		rateCell(step.Median),
+		rateCell(step.Low),
+		rateCell(step.High),
+		step.Ended,
+		strconv.FormatInt(step.Throttled, 10),
+		strconv.FormatInt(step.Errors, 10),
+	)
+}
+
+// csvLatencyCells returns one cell for each latency column. The cells are empty if latency is nil.
+func csvLatencyCells(latency *LatencySummary) []string {
+	cells := make([]string, len(latencyColumnNames))
+	for i, value := range latency.columnValues() {
+		cells[i] = formatCSVFloat(value)
 	}
 	return cells
 }
 
-// cell is a rate, or empty where none was measured.
-func (s Step) cell(rate float64) string {
-	if !s.measured() {
-		return ""
-	}
-	return decimal(rate)
-}
+func formatCSVFloat(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) }
 
-func decimal(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
-
-// plain keeps a text from being read as a formula by a spreadsheet.
-func plain(s string) string {
-	if s != "" && (s[0] == '=' || s[0] == '+' || s[0] == '-' || s[0] == '@') {
-		return "'" + s
+// escapeSpreadsheetFormula returns the cell with a leading apostrophe if a spreadsheet would evaluate it as a formula.
+func escapeSpreadsheetFormula(cell string) string {
+	if cell != "" && (cell[0] == '=' || cell[0] == '+' || cell[0] == '-' || cell[0] == '@') {
+		return "'" + cell
 	}
-	return s
+	return cell
 }

@@ -7,40 +7,55 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// Diff compares two results that were written as JSON, number by number, and says
-// of each change whether it is more than noise. Worse says whether one is, for
-// the worse. names are those of the two, for the errors.
-func Diff(w io.Writer, names [2]string, a, b []byte) (worse bool, err error) {
-	older, err := Read(a)
+// WriteDiff compares two results in JSON format and writes each change, stating whether it is more than noise.
+// names holds the file names of the older and the newer result, for use in messages.
+// It reports whether any metric got worse by more than noise.
+func WriteDiff(w io.Writer, names [2]string, olderJSON, newerJSON []byte) (worse bool, err error) {
+	older, err := ParseResult(olderJSON)
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", names[0], err)
 	}
-	newer, err := Read(b)
+	newer, err := ParseResult(newerJSON)
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", names[1], err)
 	}
+
 	if older.Node != newer.Node || older.Endpoint != newer.Endpoint || older.Bucket != newer.Bucket {
 		fmt.Fprintln(w, "note: not the same: measured from another node, or another bucket")
 	}
-	step := ""
-	for _, c := range Compare(older, newer) {
-		if c.Step != step {
-			step = c.Step
-			fmt.Fprintln(w, terminal.Line(step))
+
+	currentStep := ""
+	for _, change := range CompareResults(older, newer) {
+		if change.Step != currentStep {
+			currentStep = change.Step
+			fmt.Fprintln(w, terminal.Line(currentStep))
 		}
-		if c.Only != "" {
-			fmt.Fprintf(w, "  %-11s only in %s\n", terminal.Line(c.What), map[string]string{"old": names[0], "new": names[1]}[c.Only])
-			continue
+
+		writeMetricChange(w, change, names)
+		if change.Real && !change.Better {
+			worse = true
 		}
-		verdict := "no more than noise"
-		switch {
-		case c.Real && c.Better:
-			verdict = "better"
-		case c.Real:
-			verdict, worse = "worse", true
-		}
-		fmt.Fprintf(w, "  %-11s %10.2f -> %10.2f  %+7.1f %%  %s\n", terminal.Line(c.What), c.Old, c.New, c.Percent, verdict)
 	}
+
 	fmt.Fprintf(w, "verdict: %s -> %s\n", terminal.Line(older.Verdict), terminal.Line(newer.Verdict))
 	return worse, nil
+}
+
+// writeMetricChange writes one line with the old and new value of a metric, or with the only file that has it.
+func writeMetricChange(w io.Writer, change MetricChange, names [2]string) {
+	metric := terminal.Line(change.What)
+	if change.Only != "" {
+		name := map[string]string{"old": names[0], "new": names[1]}[change.Only]
+		fmt.Fprintf(w, "  %-11s only in %s\n", metric, name)
+		return
+	}
+
+	assessment := "no more than noise"
+	switch {
+	case change.Real && change.Better:
+		assessment = "better"
+	case change.Real:
+		assessment = "worse"
+	}
+	fmt.Fprintf(w, "  %-11s %10.2f -> %10.2f  %+7.1f %%  %s\n", metric, change.Old, change.New, change.Percent, assessment)
 }

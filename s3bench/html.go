@@ -10,37 +10,35 @@ import (
 	"carbonio-check/report/browser"
 )
 
-var (
-	//go:embed html
-	files embed.FS
+//go:embed html
+var htmlTemplateFiles embed.FS
 
-	pages = browser.Parse(files, template.FuncMap{
-		"blocks":  blocks,
-		"charts":  charts,
-		"class":   class,
-		"columns": func() []string { return columnNames },
-		"groups":  groups,
-		"number":  number,
-		"px":      func(at float64) string { return fmt.Sprintf("%.1f", at) },
-		"rate":    Step.rate,
-		"remarks": remarks,
-		"seconds": func(s Seconds) string { return fmt.Sprintf("%.0f", time.Duration(s).Seconds()) },
-		"size":    Size,
-		"spread":  spread,
-		"times":   func(b block, s Step) []float64 { return b.of(s).columns() },
-		"title":   Step.title,
-	})
-)
+var htmlReportTemplate = browser.Parse(htmlTemplateFiles, template.FuncMap{
+	"blocks":  latencyKindsForGroup,
+	"charts":  buildCharts,
+	"class":   verdictCSSClass,
+	"columns": func() []string { return latencyColumnNames },
+	"groups":  groupSteps,
+	"number":  formatMeasurement,
+	"px":      func(coordinate float64) string { return fmt.Sprintf("%.1f", coordinate) },
+	"rate":    StepResult.formatRate,
+	"remarks": describeGroupProblems,
+	"seconds": func(duration Seconds) string { return fmt.Sprintf("%.0f", time.Duration(duration).Seconds()) },
+	"size":    FormatSize,
+	"spread":  StepResult.formatSpread,
+	"times":   func(kind latencyKind, step StepResult) []float64 { return kind.extract(step).columnValues() },
+	"title":   StepResult.groupTitle,
+})
 
-// HTML writes a self-contained page: no script, and nothing from elsewhere.
-func HTML(w io.Writer, r Result) error { return pages.Execute(w, r) }
+// WriteHTML writes a result as a self-contained HTML page, without scripts or external resources.
+func WriteHTML(w io.Writer, result Result) error { return htmlReportTemplate.Execute(w, result) }
 
-// class is the colour of a verdict.
-func class(verdict string) string {
+// verdictCSSClass returns the CSS class that colours a verdict.
+func verdictCSSClass(verdict string) string {
 	switch verdict {
-	case OK:
+	case VerdictOK:
 		return "ok"
-	case Unjudged:
+	case VerdictNotJudged:
 		return ""
 	}
 	return "bad"

@@ -4,261 +4,323 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"carbonio-check/internal/xslices"
 )
 
-// The verdicts, on one criterion and on all of them.
+// These are the verdicts, both on a single criterion and on a whole result.
 const (
-	OK           = "ok"
-	Below        = "below policy"
-	Undetermined = "undetermined" // not enough was measured
-	Unjudged     = "not judged"   // the manual has no limits for the workload
+	VerdictOK           = "ok"
+	VerdictBelowPolicy  = "below policy"
+	VerdictUndetermined = "undetermined" // Too little was measured to reach a verdict.
+	VerdictNotJudged    = "not judged"   // The Carbonio manual sets no limits for the workload.
 )
 
-// The criteria.
+// These are the criteria by which a result is judged, as stored in Verdict.Name.
 const (
-	Throughput = "throughput"
-	TTFB       = "ttfb"
-	Stability  = "stability"
+	CriterionThroughput = "throughput"
+	CriterionTTFB       = "ttfb"
+	CriterionStability  = "stability"
 )
 
-// Limits is what to judge a result against.
+// Limits holds the thresholds that a storage must meet when objects are read.
 type Limits struct {
-	Throughput float64       // MB/s at least
-	TTFB       time.Duration // on average, less than this
-	Stability  float64       // how many times worse it may get as threads grow
+	Throughput float64       // Throughput is the minimum read rate in MB/s.
+	TTFB       time.Duration // TTFB is the limit that the average time to first byte must stay below.
+	Stability  float64       // Stability is the largest factor by which results may worsen as threads are added.
 }
 
-// A Verdict says how a result compares with one limit.
+// A Verdict is the comparison of a result with one of the [Limits].
 type Verdict struct {
 	Name    string `json:"name"`
 	Verdict string `json:"verdict"`
-	Seen    string `json:"seen,omitempty"`
+	Seen    string `json:"seen,omitempty"` // Seen is the measured value as text.
 	Want    string `json:"want"`
-	Message string `json:"message"` // one sentence, lower case, no full stop
-	// Value is Seen as a number, of what was measured: MB/s, or milliseconds.
+	Message string `json:"message"` // Message is one sentence in lower case, without a full stop.
+
+	// Value is the measured throughput in MB/s or the measured time to first byte in milliseconds.
 	Value float64 `json:"-"`
 }
 
-// stableBelow is the time to the first byte, in milliseconds, up to which no
-// growth counts against a storage: the manual's own good example goes from 6
-// to 10 ms between 2 and 6 threads (S3B).
-const stableBelow = 10
+// alwaysStableTTFBMillis is the time to first byte up to which any growth with more threads is acceptable.
+// The good example in the Carbonio manual's S3 benchmark itself grows from 6 to 10 ms between 2 and 6 threads.
+const alwaysStableTTFBMillis = 10
 
-// Judge holds what was read, as the manual does, against limits. The throughput
-// is that of the largest objects, for small ones measure requests; the time to
-// the first byte is that of every step. What has not settled is not judged. A workload other than the ladder has no
-// limits in the manual, and gets no verdict.
-func Judge(r Result, l Limits) []Verdict {
-	if r.Config.Workload != Ladder {
+// Judge returns a verdict on throughput, time to first byte and stability. Like the Carbonio manual, it considers
+// only reads. It ignores steps whose rate has not settled.
+// For any workload but the ladder it returns no verdicts, because the manual sets no limits for those.
+func Judge(result Result, limits Limits) []Verdict {
+	if result.Config.Workload != WorkloadLadder {
 		return []Verdict{}
 	}
-	var reads []Step
-	for _, s := range r.Steps {
-		if s.Op == GET && s.settled() {
-			reads = append(reads, s)
-		}
+
+	settledReads := xslices.Filter(result.Steps, func(step StepResult) bool {
+		return step.Op == OpGet && step.isSettled()
+	})
+	return []Verdict{
+		judgeThroughput(result, settledReads, limits.Throughput),
+		judgeTTFB(result, settledReads, limits.TTFB),
+		judgeStability(result, settledReads, limits.Stability),
 	}
-	return []Verdict{judgeThroughput(r, reads, l.Throughput), judgeTTFB(r, reads, l.TTFB), judgeStability(r, reads, l.Stability)}
 }
 
-// open says which reads of these sizes cannot be judged, and what settles them; empty
-// where each was measured until it settled.
-func (r Result) open(sizes ...int64) string {
-	var said []string
-	for _, state := range []struct {
-		name string
-		of   func(Step) bool
-	}{
-		{"not measured", func(s Step) bool { return !s.measured() }},
-		{"not settled", func(s Step) bool { return s.measured() && !s.settled() }},
-	} {
-		if these := r.readsThat(state.of, sizes); these != "" {
-			said = append(said, state.name+": "+these)
+// ApplyLimits judges the result against the limits, and stores the individual verdicts and the overall verdict in it.
+func (r *Result) ApplyLimits(limits Limits) {
+	r.Verdicts = Judge(*r, limits)
+	if r.Config.Workload == WorkloadLadder {
+		r.LimitRate = limits.Throughput
+		r.LimitTTFB = toMilliseconds(limits.TTFB)
+	}
+
+	switch {
+	case !r.HasMeasurements():
+		r.Verdict = VerdictUndetermined
+	case len(r.Verdicts) == 0:
+		r.Verdict = VerdictNotJudged
+	default:
+		r.Verdict = VerdictOK
+		for _, criterion := range r.Verdicts {
+			r.Verdict = worseVerdict(r.Verdict, criterion.Verdict)
 		}
 	}
-	if advice := r.advice(); len(said) > 0 && advice != "" {
-		said = append(said, "measure again with "+advice)
-	}
-	return strings.Join(said, "; ")
 }
 
-// readsThat lists the planned reads of these sizes for which something holds: "64 KiB
-// with 2, 4 threads". Of a step that was not made nothing was measured.
-func (r Result) readsThat(holds func(Step) bool, sizes []int64) string {
-	var out []string
+// HasMeasurements reports whether at least one step has a measured rate.
+func (r Result) HasMeasurements() bool {
+	return slices.ContainsFunc(r.Steps, StepResult.isMeasured)
+}
+
+// worseVerdict returns the more serious of two verdicts.
+func worseVerdict(a, b string) string {
+	for _, verdict := range []string{VerdictBelowPolicy, VerdictUndetermined, VerdictNotJudged} {
+		if a == verdict || b == verdict {
+			return verdict
+		}
+	}
+	return VerdictOK
+}
+
+// okOrBelowPolicy returns VerdictOK if the limit is met, and VerdictBelowPolicy otherwise.
+func okOrBelowPolicy(meetsLimit bool) string {
+	if meetsLimit {
+		return VerdictOK
+	}
+	return VerdictBelowPolicy
+}
+
+// judgeThroughput judges the fastest settled read of the largest objects. Small objects would measure the time per
+// request instead. One fast step is enough to pass, but a failure requires that all steps have settled.
+func judgeThroughput(result Result, settledReads []StepResult, minRate float64) Verdict {
+	verdict := Verdict{Name: CriterionThroughput, Want: fmt.Sprintf("at least %g MB/s", minRate)}
+
+	size := result.Config.largestObjectSize()
+	best := findFastestStep(settledReads, OpGet, size)
+	gaps := result.describeMeasurementGaps(size)
+	if best.Rate == 0 || best.Rate < minRate && gaps != "" {
+		verdict.Verdict = VerdictUndetermined
+		verdict.Message = gaps
+		return verdict
+	}
+
+	verdict.Verdict = okOrBelowPolicy(best.Rate >= minRate)
+	verdict.Value = best.Rate
+	verdict.Seen = fmt.Sprintf("%.1f MB/s with %s", best.Rate, formatThreadCount(best.Threads))
+	verdict.Message = fmt.Sprintf("objects of %s are read at %.1f MB/s", FormatSize(size), best.Rate)
+
+	if bestWrite := findFastestStep(result.Steps, OpPut, size); bestWrite.isSettled() {
+		verdict.Message += fmt.Sprintf(" and written at %.1f MB/s", bestWrite.Rate)
+	}
+	return verdict
+}
+
+// findFastestStep returns the step with the highest rate for an operation and object size, or a zero step.
+func findFastestStep(steps []StepResult, op string, size int64) StepResult {
+	var fastest StepResult
+	for _, step := range steps {
+		if step.Op == op && step.Size == size && step.Rate > fastest.Rate {
+			fastest = step
+		}
+	}
+	return fastest
+}
+
+// judgeTTFB judges the worst average time to first byte among the settled reads of all sizes.
+// One slow step is enough to fail, but a pass requires that all steps have settled.
+func judgeTTFB(result Result, settledReads []StepResult, limit time.Duration) Verdict {
+	limitMillis := toMilliseconds(limit)
+	verdict := Verdict{Name: CriterionTTFB, Want: fmt.Sprintf("less than %g ms on average", limitMillis)}
+
+	var worst StepResult
+	for _, step := range settledReads {
+		if step.TTFB != nil && (worst.TTFB == nil || step.TTFB.Avg > worst.TTFB.Avg) {
+			worst = step
+		}
+	}
+
+	gaps := result.describeMeasurementGaps(result.Config.Sizes...)
+	if worst.TTFB == nil || worst.TTFB.Avg < limitMillis && gaps != "" {
+		verdict.Verdict = VerdictUndetermined
+		verdict.Message = cmp.Or(gaps, "no first byte was timed")
+		return verdict
+	}
+
+	average := worst.TTFB.Avg
+	verdict.Verdict = okOrBelowPolicy(average < limitMillis)
+	verdict.Value = average
+	verdict.Seen = fmt.Sprintf("%.1f ms for %s with %s", average, FormatSize(worst.Size), formatThreadCount(worst.Threads))
+	verdict.Message = fmt.Sprintf("at worst, the first byte arrives after %.1f ms on average", average)
+	return verdict
+}
+
+// judgeStability judges how much worse throughput or time to first byte gets when more threads read objects of the
+// same size. An improvement, however large, does not count as instability.
+func judgeStability(result Result, settledReads []StepResult, maxFactor float64) Verdict {
+	verdict := Verdict{
+		Name: CriterionStability,
+		Want: fmt.Sprintf("no more than %g times worse with more threads", maxFactor),
+	}
+
+	worst := findWorstDegradation(settledReads, result.Config.Sizes)
+	if worst.factor > 0 {
+		verdict.Seen = fmt.Sprintf("%.1f times", worst.factor)
+	}
+
+	gaps := result.describeMeasurementGaps(result.Config.Sizes...)
+	switch {
+	case worst.factor > maxFactor:
+		verdict.Verdict = VerdictBelowPolicy
+		verdict.Message = "the " + worst.description
+	case len(result.Config.Threads) < 2:
+		verdict.Verdict = VerdictUndetermined
+		verdict.Message = "stability needs at least two thread counts"
+	case gaps != "":
+		verdict.Verdict = VerdictUndetermined
+		verdict.Message = gaps
+	default:
+		verdict.Verdict = VerdictOK
+		verdict.Message = "neither throughput nor time to first byte gets much worse with more threads"
+	}
+	return verdict
+}
+
+// A scalingDegradation is the factor by which a measurement gets worse from one thread count to a higher one.
+type scalingDegradation struct {
+	factor      float64
+	description string
+}
+
+// findWorstDegradation compares every pair of reads with the same object size, and returns the largest degradation.
+// The reads of each size must be in order of increasing thread count.
+func findWorstDegradation(reads []StepResult, sizes []int64) scalingDegradation {
+	var worst scalingDegradation
 	for _, size := range sizes {
-		var counts []string
-		for _, n := range r.Config.Threads {
-			i := slices.IndexFunc(r.Steps, func(s Step) bool { return s.Op == GET && s.Size == size && s.Threads == n })
-			if i < 0 && holds(Step{}) || i >= 0 && holds(r.Steps[i]) {
-				counts = append(counts, strconv.Itoa(n))
+		sameSize := xslices.Filter(reads, func(step StepResult) bool { return step.Size == size })
+
+		for i, more := range sameSize {
+			for _, fewer := range sameSize[:i] {
+				if degradation := throughputDegradation(fewer, more); degradation.factor > worst.factor {
+					worst = degradation
+				}
+				if degradation := ttfbDegradation(fewer, more); degradation.factor > worst.factor {
+					worst = degradation
+				}
 			}
 		}
-		if len(counts) > 0 {
-			out = append(out, Size(size)+" with "+threadCounts(counts))
-		}
 	}
-	return strings.Join(out, "; ")
+	return worst
 }
 
-// advice are the flags that give the steps that did not settle what they lacked.
-func (r Result) advice() string {
-	lacked := map[string]bool{}
-	for _, s := range r.Steps {
-		lacked[s.Ended] = lacked[s.Ended] || !s.settled()
+// throughputDegradation returns how much the rate falls from the step with fewer threads to the step with more.
+func throughputDegradation(fewer, more StepResult) scalingDegradation {
+	return scalingDegradation{
+		factor: fewer.Rate / more.Rate,
+		description: fmt.Sprintf(
+			"throughput of %s falls from %.1f MB/s with %s to %.1f MB/s with %s",
+			FormatSize(more.Size),
+			fewer.Rate, formatThreadCount(fewer.Threads),
+			more.Rate, formatThreadCount(more.Threads),
+		),
 	}
+}
+
+// ttfbDegradation returns how much the time to first byte grows from the step with fewer threads to the step with
+// more. The factor is 0 if a time is missing or if the later time is within alwaysStableTTFBMillis.
+func ttfbDegradation(fewer, more StepResult) scalingDegradation {
+	if fewer.TTFB == nil || more.TTFB == nil || more.TTFB.Avg <= alwaysStableTTFBMillis {
+		return scalingDegradation{}
+	}
+
+	return scalingDegradation{
+		factor: more.TTFB.Avg / max(fewer.TTFB.Avg, 0.001),
+		description: fmt.Sprintf(
+			"time to first byte of %s grows from %.1f ms with %s to %.1f ms with %s",
+			FormatSize(more.Size),
+			fewer.TTFB.Avg, formatThreadCount(fewer.Threads),
+			more.TTFB.Avg, formatThreadCount(more.Threads),
+		),
+	}
+}
+
+// describeMeasurementGaps returns a message that lists the reads of the given sizes that cannot be judged, and the
+// flags that would help. It returns "" if every planned read was measured until its rate had settled.
+func (r Result) describeMeasurementGaps(sizes ...int64) string {
+	isUnmeasured := func(step StepResult) bool { return !step.isMeasured() }
+	isUnsettled := func(step StepResult) bool { return step.isMeasured() && !step.isSettled() }
+
+	var gaps []string
+	if reads := r.describeMatchingReads(sizes, isUnmeasured); reads != "" {
+		gaps = append(gaps, "not measured: "+reads)
+	}
+	if reads := r.describeMatchingReads(sizes, isUnsettled); reads != "" {
+		gaps = append(gaps, "not settled: "+reads)
+	}
+
+	if flags := r.suggestLargerLimitFlags(); len(gaps) > 0 && flags != "" {
+		gaps = append(gaps, "measure again with "+flags)
+	}
+	return strings.Join(gaps, "; ")
+}
+
+// describeMatchingReads returns a list, such as "64 KiB with 2, 4 threads", of the planned reads for which matches
+// returns true. A read step that never ran is treated as unmeasured.
+func (r Result) describeMatchingReads(sizes []int64, matches func(StepResult) bool) string {
+	var descriptions []string
+	for _, size := range sizes {
+		threadCounts := xslices.Filter(r.Config.Threads, func(threads int) bool {
+			return matches(r.findStep(OpGet, size, threads))
+		})
+
+		if len(threadCounts) > 0 {
+			descriptions = append(descriptions, FormatSize(size)+" with "+formatThreadCounts(threadCounts))
+		}
+	}
+	return strings.Join(descriptions, "; ")
+}
+
+// suggestLargerLimitFlags returns command-line flags that raise each limit which ended a step before it had settled.
+func (r Result) suggestLargerLimitFlags() string {
+	endedEarly := map[string]bool{}
+	for _, step := range r.Steps {
+		if !step.isSettled() {
+			endedEarly[step.Ended] = true
+		}
+	}
+
 	var flags []string
-	if lacked[TimeUp] {
-		flags = append(flags, "--duration "+max(3*r.Config.Duration, DefaultDuration).String())
+	if endedEarly[EndedDurationLimit] {
+		flags = append(flags, "--duration "+max(3*r.Config.Duration, DefaultStepDuration).String())
 	}
-	if lacked[ObjectsUp] {
+	if endedEarly[EndedObjectLimit] {
 		flags = append(flags, fmt.Sprintf("--objects %d", 4*r.Config.Objects))
 	}
-	if lacked[BytesUp] {
-		flags = append(flags, "--bytes "+strings.ReplaceAll(Size(4*r.Config.Bytes), " ", ""))
+	if endedEarly[EndedByteLimit] {
+		flags = append(flags, "--bytes "+strings.ReplaceAll(FormatSize(4*r.Config.Bytes), " ", ""))
 	}
 	return strings.Join(flags, " ")
 }
 
-// judgeThroughput takes the fastest step that settled: one is enough to pass, but
-// only all of them show that none is fast enough.
-func judgeThroughput(r Result, reads []Step, least float64) Verdict {
-	v := Verdict{Name: Throughput, Want: fmt.Sprintf("at least %g MB/s", least)}
-	size := slices.Max(append(slices.Clone(r.Config.Sizes), 0))
-	best := fastest(reads, size)
-	open := r.open(size)
-	if best.Rate < least && open != "" || best.Rate == 0 {
-		v.Verdict, v.Message = Undetermined, open
-		return v
-	}
-	v.Seen, v.Value = fmt.Sprintf("%.1f MB/s with %s", best.Rate, threads(best.Threads)), best.Rate
-	v.Message = fmt.Sprintf("objects of %s are read at %.1f MB/s", Size(size), best.Rate)
-	if put := fastest(r.Steps, size, PUT); put.settled() {
-		v.Message += fmt.Sprintf(" and written at %.1f MB/s", put.Rate)
-	}
-	v.Verdict = verdict(best.Rate >= least)
-	return v
+func toMilliseconds(duration time.Duration) float64 {
+	return float64(duration) / float64(time.Millisecond)
 }
-
-// fastest is the step of an operation on objects of one size with the best rate.
-func fastest(steps []Step, size int64, op ...string) Step {
-	var best Step
-	for _, s := range steps {
-		if s.Size == size && s.Rate > best.Rate && (len(op) == 0 || slices.Contains(op, s.Op)) {
-			best = s
-		}
-	}
-	return best
-}
-
-func judgeTTFB(r Result, reads []Step, most time.Duration) Verdict {
-	v := Verdict{Name: TTFB, Want: fmt.Sprintf("less than %g ms on average", ms(most))}
-	var worst Step
-	for _, s := range reads {
-		if s.TTFB != nil && (worst.TTFB == nil || s.TTFB.Avg > worst.TTFB.Avg) {
-			worst = s
-		}
-	}
-	open := r.open(r.Config.Sizes...)
-	switch {
-	case worst.TTFB == nil:
-		v.Verdict, v.Message = Undetermined, cmp.Or(open, "no first byte was timed")
-		return v
-	case worst.TTFB.Avg < ms(most) && open != "":
-		v.Verdict, v.Message = Undetermined, open
-		return v
-	}
-	v.Seen, v.Value = fmt.Sprintf("%.1f ms for %s with %s", worst.TTFB.Avg, Size(worst.Size), threads(worst.Threads)), worst.TTFB.Avg
-	v.Message = fmt.Sprintf("at worst, the first byte arrives after %.1f ms on average", worst.TTFB.Avg)
-	v.Verdict = verdict(worst.TTFB.Avg < ms(most))
-	return v
-}
-
-// judgeStability looks at how much worse things get when more threads read
-// objects of the same size. That they get better is no instability.
-func judgeStability(r Result, reads []Step, most float64) Verdict {
-	v := Verdict{Name: Stability, Want: fmt.Sprintf("no more than %g times worse with more threads", most)}
-	worst, where := 0.0, ""
-	for _, size := range r.Config.Sizes {
-		ladder := slices.DeleteFunc(slices.Clone(reads), func(s Step) bool { return s.Size != size })
-		for i, s := range ladder {
-			for _, fewer := range ladder[:i] {
-				if f := fewer.Rate / s.Rate; f > worst {
-					worst, where = f, fmt.Sprintf("throughput of %s falls from %.1f MB/s with %s to %.1f MB/s with %s", Size(size), fewer.Rate, threads(fewer.Threads), s.Rate, threads(s.Threads))
-				}
-				if fewer.TTFB == nil || s.TTFB == nil || s.TTFB.Avg <= stableBelow {
-					continue
-				}
-				if f := s.TTFB.Avg / max(fewer.TTFB.Avg, 0.001); f > worst {
-					worst, where = f, fmt.Sprintf("time to first byte of %s grows from %.1f ms with %s to %.1f ms with %s", Size(size), fewer.TTFB.Avg, threads(fewer.Threads), s.TTFB.Avg, threads(s.Threads))
-				}
-			}
-		}
-	}
-	v.Message = "neither throughput nor time to first byte gets much worse with more threads"
-	v.Verdict = OK
-	switch open := r.open(r.Config.Sizes...); {
-	case worst > most:
-		v.Verdict, v.Message = Below, "the "+where
-	case len(r.Config.Threads) < 2:
-		v.Verdict, v.Message = Undetermined, "stability needs at least two thread counts"
-	case open != "":
-		v.Verdict, v.Message = Undetermined, open
-	}
-	if worst > 0 {
-		v.Seen = fmt.Sprintf("%.1f times", worst)
-	}
-	return v
-}
-
-// JudgeBy sets the verdicts of a result.
-func (r *Result) JudgeBy(l Limits) {
-	r.Verdicts = Judge(*r, l)
-	if r.Config.Workload == Ladder {
-		r.LimitRate, r.LimitTTFB = l.Throughput, ms(l.TTFB)
-	}
-	r.Verdict = OK
-	for _, v := range r.Verdicts {
-		if v.Verdict == Below || v.Verdict == Undetermined && r.Verdict == OK {
-			r.Verdict = v.Verdict
-		}
-	}
-	switch {
-	case !r.Measured():
-		r.Verdict = Undetermined
-	case len(r.Verdicts) == 0:
-		r.Verdict = Unjudged
-	}
-}
-
-// Measured says whether any request was.
-func (r Result) Measured() bool {
-	return slices.ContainsFunc(r.Steps, Step.measured)
-}
-
-func verdict(ok bool) string {
-	if ok {
-		return OK
-	}
-	return Below
-}
-
-// threadCounts is "1 thread", or "2, 4 threads".
-func threadCounts(counts []string) string {
-	if len(counts) == 1 && counts[0] == "1" {
-		return threads(1)
-	}
-	return strings.Join(counts, ", ") + " threads"
-}
-
-func threads(n int) string {
-	if n == 1 {
-		return "1 thread"
-	}
-	return fmt.Sprintf("%d threads", n)
-}
-
-func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

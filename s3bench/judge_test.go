@@ -22,96 +22,140 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-var manual = Limits{Throughput: 100, TTFB: 50 * time.Millisecond, Stability: 2}
+var manualLimits = Limits{Throughput: 100, TTFB: 50 * time.Millisecond, Stability: 2}
 
-// read is a step with a rate and an average time to the first byte.
-func read(size int64, threads int, rate, ttfb float64) Step {
-	return Step{
-		Op: GET, Size: size, Threads: threads, Requests: 500, Bytes: int64(rate * 4e6), Took: Seconds(4 * time.Second), Rate: rate, Unit: megabytes,
-		Median: rate, Low: rate * 0.98, High: rate * 1.02, TTFB: latencies(ttfb), TTLB: latencies(ttfb * 4), Ended: Settled,
+// readStep returns a settled GET step with the given rate and average time to first byte.
+func readStep(size int64, threads int, rate, ttfb float64) StepResult {
+	return StepResult{
+		Op:       OpGet,
+		Size:     size,
+		Threads:  threads,
+		Requests: 500,
+		Bytes:    int64(rate * 4e6),
+		Took:     Seconds(4 * time.Second),
+		Rate:     rate,
+		Unit:     unitMegabytes,
+		Median:   rate,
+		Low:      rate * 0.98,
+		High:     rate * 1.02,
+		TTFB:     latencyAround(ttfb),
+		TTLB:     latencyAround(ttfb * 4),
+		Ended:    EndedSettled,
 	}
 }
 
-func latencies(avg float64) *Latency {
-	return &Latency{Avg: avg, Error: avg / 50, Min: avg / 2, P25: avg * 0.8, P50: avg * 0.95, P75: avg * 1.1, P90: avg * 1.4, P99: avg * 2, Max: avg * 3}
+func latencyAround(avg float64) *LatencySummary {
+	return &LatencySummary{
+		Avg:   avg,
+		Error: avg / 50,
+		Min:   avg / 2,
+		P25:   avg * 0.8,
+		P50:   avg * 0.95,
+		P75:   avg * 1.1,
+		P90:   avg * 1.4,
+		P99:   avg * 2,
+		Max:   avg * 3,
+	}
 }
 
-func result(steps ...Step) Result {
+func ladderResult(steps ...StepResult) Result {
 	r := Result{
-		Schema: Schema, Tool: "1.2.3", Node: "mbox1.example.com", ID: "0011223344556677", Endpoint: "https://s3.example.com", Bucket: "carbonio-ha",
-		Started: time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC), Took: Seconds(90 * time.Second), Payload: "unsigned over TLS",
-		Config:  Config{Workload: Ladder, Sizes: []int64{2 << 20}, Threads: []int{2, 4, 6}, Duration: DefaultDuration, Objects: DefaultObjects, Bytes: DefaultBytes, Seed: 42},
-		Written: 1 << 30, Steps: append([]Step{}, steps...), Left: []string{},
+		Schema:   ResultSchema,
+		Tool:     "1.2.3",
+		Node:     "mbox1.example.com",
+		ID:       "0011223344556677",
+		Endpoint: "https://s3.example.com",
+		Bucket:   "carbonio-ha",
+		Started:  time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC),
+		Took:     Seconds(90 * time.Second),
+		Payload:  "unsigned over TLS",
+		Config: Config{
+			Workload: WorkloadLadder,
+			Sizes:    []int64{2 << 20},
+			Threads:  []int{2, 4, 6},
+			Duration: DefaultStepDuration,
+			Objects:  DefaultMaxObjects,
+			Bytes:    DefaultMaxBytes,
+			Seed:     42,
+		},
+		Written: 1 << 30,
+		Steps:   append([]StepResult{}, steps...),
+		Left:    []string{},
 	}
-	r.JudgeBy(manual)
+
+	r.ApplyLimits(manualLimits)
 	return r
 }
 
-// ended is a step that ended for another reason; moving is one whose rate was still
-// moving then, spent one that was never measured.
-func ended(s Step, why string) Step {
+// withEndReason returns the step with a different reason for its end.
+func withEndReason(s StepResult, why string) StepResult {
 	s.Ended = why
 	return s
 }
 
-func moving(s Step, why string) Step {
+// unsettledStep returns the step as if it had ended, for the given reason, while its rate was still varying.
+func unsettledStep(s StepResult, why string) StepResult {
 	s.Low, s.High = s.Rate/2, s.Rate*2
-	return ended(s, why)
+	return withEndReason(s, why)
 }
 
-func spent(threads int) Step {
-	return Step{Op: GET, Size: 2 << 20, Threads: threads, Unit: megabytes, Ended: BytesUp}
+// unmeasuredStep returns a GET step whose byte budget ran out before anything was measured.
+func unmeasuredStep(threads int) StepResult {
+	return StepResult{Op: OpGet, Size: 2 << 20, Threads: threads, Unit: unitMegabytes, Ended: EndedByteLimit}
 }
 
-// lan and wan are the manual's own examples, a good one and a bad one (S3B).
-func lan() Result {
-	return result(read(2<<20, 2, 111.5, 6), read(2<<20, 4, 111.6, 8), read(2<<20, 6, 111.6, 10))
+// manualLANExample returns the good example from the S3 benchmark page of the Carbonio manual.
+func manualLANExample() Result {
+	return ladderResult(readStep(2<<20, 2, 111.5, 6), readStep(2<<20, 4, 111.6, 8), readStep(2<<20, 6, 111.6, 10))
 }
 
-func wan() Result {
-	return result(read(2<<20, 2, 17, 10), read(2<<20, 4, 17, 12), read(2<<20, 6, 17, 14))
+// manualWANExample returns the bad example from the S3 benchmark page of the Carbonio manual.
+func manualWANExample() Result {
+	return ladderResult(readStep(2<<20, 2, 17, 10), readStep(2<<20, 4, 17, 12), readStep(2<<20, 6, 17, 14))
 }
 
 func TestJudge(t *testing.T) {
-	put := read(2<<20, 2, 400, 1)
-	put.Op = PUT
+	put := readStep(2<<20, 2, 400, 1)
+	put.Op = OpPut
 	for name, c := range map[string]struct {
 		r    Result
-		want string // throughput, ttfb, stability: o, b, u
+		want string // want has the first letter of the verdicts on throughput, TTFB and stability.
 	}{
-		"the manual's good example":    {lan(), "ooo"},
-		"the manual's bad example":     {wan(), "boo"},
-		"slow first byte":              {result(read(2<<20, 2, 120, 60), read(2<<20, 4, 120, 61), read(2<<20, 6, 120, 62)), "obo"},
-		"exactly at the limits":        {result(read(2<<20, 2, 100, 50), read(2<<20, 4, 100, 50), read(2<<20, 6, 100, 50)), "obo"},
-		"first byte grows too much":    {result(read(2<<20, 2, 120, 10), read(2<<20, 4, 120, 20), read(2<<20, 6, 120, 40)), "oob"},
-		"it grows, far below concern":  {result(read(2<<20, 2, 120, 1), read(2<<20, 4, 120, 4), read(2<<20, 6, 120, 9)), "ooo"},
-		"throughput falls":             {result(read(2<<20, 2, 300, 6), read(2<<20, 4, 200, 6), read(2<<20, 6, 120, 6)), "oob"},
-		"throughput grows, as it must": {result(read(2<<20, 2, 40, 6), read(2<<20, 4, 80, 6), read(2<<20, 6, 160, 6)), "ooo"},
-		"interrupted after one step":   {result(read(2<<20, 2, 120, 6)), "ouu"},
-		"slow, and interrupted":        {result(read(2<<20, 2, 20, 60)), "ubu"},
-		"the fastest did not settle":   {result(read(2<<20, 2, 80, 6), moving(read(2<<20, 4, 120, 6), TimeUp), read(2<<20, 6, 90, 6)), "uuu"},
-		"one is fast enough":           {result(read(2<<20, 2, 120, 6), moving(read(2<<20, 4, 20, 90), TimeUp), read(2<<20, 6, 120, 6)), "ouu"},
-		"it fell, and did not settle":  {result(read(2<<20, 2, 300, 6), read(2<<20, 4, 300, 6), moving(read(2<<20, 6, 20, 6), ObjectsUp)), "ouu"},
-		"the bytes were spent":         {result(read(2<<20, 2, 120, 6), read(2<<20, 4, 120, 6), spent(6)), "ouu"},
-		"narrow in time":               {result(read(2<<20, 2, 120, 6), ended(read(2<<20, 4, 120, 6), TimeUp), read(2<<20, 6, 120, 6)), "ooo"},
-		"only writes":                  {result(put), "uuu"},
-		"nothing":                      {result(), "uuu"},
+		"the manual's good example":    {manualLANExample(), "ooo"},
+		"the manual's bad example":     {manualWANExample(), "boo"},
+		"slow first byte":              {ladderResult(readStep(2<<20, 2, 120, 60), readStep(2<<20, 4, 120, 61), readStep(2<<20, 6, 120, 62)), "obo"},
+		"exactly at the limits":        {ladderResult(readStep(2<<20, 2, 100, 50), readStep(2<<20, 4, 100, 50), readStep(2<<20, 6, 100, 50)), "obo"},
+		"first byte grows too much":    {ladderResult(readStep(2<<20, 2, 120, 10), readStep(2<<20, 4, 120, 20), readStep(2<<20, 6, 120, 40)), "oob"},
+		"it grows, far below concern":  {ladderResult(readStep(2<<20, 2, 120, 1), readStep(2<<20, 4, 120, 4), readStep(2<<20, 6, 120, 9)), "ooo"},
+		"throughput falls":             {ladderResult(readStep(2<<20, 2, 300, 6), readStep(2<<20, 4, 200, 6), readStep(2<<20, 6, 120, 6)), "oob"},
+		"throughput grows, as it must": {ladderResult(readStep(2<<20, 2, 40, 6), readStep(2<<20, 4, 80, 6), readStep(2<<20, 6, 160, 6)), "ooo"},
+		"interrupted after one step":   {ladderResult(readStep(2<<20, 2, 120, 6)), "ouu"},
+		"slow, and interrupted":        {ladderResult(readStep(2<<20, 2, 20, 60)), "ubu"},
+		"the fastest did not settle":   {ladderResult(readStep(2<<20, 2, 80, 6), unsettledStep(readStep(2<<20, 4, 120, 6), EndedDurationLimit), readStep(2<<20, 6, 90, 6)), "uuu"},
+		"one is fast enough":           {ladderResult(readStep(2<<20, 2, 120, 6), unsettledStep(readStep(2<<20, 4, 20, 90), EndedDurationLimit), readStep(2<<20, 6, 120, 6)), "ouu"},
+		"it fell, and did not settle":  {ladderResult(readStep(2<<20, 2, 300, 6), readStep(2<<20, 4, 300, 6), unsettledStep(readStep(2<<20, 6, 20, 6), EndedObjectLimit)), "ouu"},
+		"the bytes were spent":         {ladderResult(readStep(2<<20, 2, 120, 6), readStep(2<<20, 4, 120, 6), unmeasuredStep(6)), "ouu"},
+		"narrow in time":               {ladderResult(readStep(2<<20, 2, 120, 6), withEndReason(readStep(2<<20, 4, 120, 6), EndedDurationLimit), readStep(2<<20, 6, 120, 6)), "ooo"},
+		"only writes":                  {ladderResult(put), "uuu"},
+		"nothing":                      {ladderResult(), "uuu"},
 	} {
 		got := ""
 		for _, v := range c.r.Verdicts {
 			got += v.Verdict[:1]
 		}
 		assert.Equal(t, c.want, got, "%s: %+v", name, c.r.Verdicts)
-		want := map[bool]string{true: Below, false: OK}[strings.Contains(c.want, "b")]
-		if want == OK && strings.Contains(c.want, "u") {
-			want = Undetermined
+
+		want := map[bool]string{true: VerdictBelowPolicy, false: VerdictOK}[strings.Contains(c.want, "b")]
+		if want == VerdictOK && strings.Contains(c.want, "u") {
+			want = VerdictUndetermined
 		}
 		assert.Equal(t, want, c.r.Verdict, name)
 	}
-	mixed := lan()
-	mixed.Config.Workload = Mail
-	mixed.JudgeBy(manual)
-	assert.Equal(t, Unjudged, mixed.Verdict)
+
+	mixed := manualLANExample()
+	mixed.Config.Workload = WorkloadMail
+	mixed.ApplyLimits(manualLimits)
+	assert.Equal(t, VerdictNotJudged, mixed.Verdict)
 }
 
 func TestSettled(t *testing.T) {
@@ -123,18 +167,19 @@ func TestSettled(t *testing.T) {
 		}
 		return out
 	}
+
 	even := func(int) float64 { return 100 }
-	assert.True(t, settled(rates(20, even)))
-	assert.False(t, settled(rates(minWindows-1, even)), "too few")
-	assert.False(t, settled(rates(20, func(i int) float64 { return 100 + float64(i)*5 })), "still growing")
-	assert.False(t, settled(rates(20, func(i int) float64 { return 100 + 60*float64(i%2) })), "jumps")
-	assert.False(t, settled(rates(20, func(i int) float64 { return 100 + 20*float64(i/10) })), "a step in the middle")
-	assert.False(t, settled(rates(400, func(i int) float64 { return 100 + float64(i)/10 })), "growing slowly, for long")
-	assert.False(t, settled(make([]float64, 20)), "nothing moves")
-	assert.True(t, settled(append(rates(20, even), 0, 500)), "outliers move no median")
+	assert.True(t, hasSettled(rates(20, even)))
+	assert.False(t, hasSettled(rates(minSettledWindows-1, even)), "too few")
+	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + float64(i)*5 })), "still growing")
+	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + 60*float64(i%2) })), "jumps")
+	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + 20*float64(i/10) })), "a step in the middle")
+	assert.False(t, hasSettled(rates(400, func(i int) float64 { return 100 + float64(i)/10 })), "growing slowly, for long")
+	assert.False(t, hasSettled(make([]float64, 20)), "nothing moves")
+	assert.True(t, hasSettled(append(rates(20, even), 0, 500)), "outliers move no median")
 }
 
-// The interval holds the true median as often as it says.
+// The confidence interval must contain the true median in about 95 % of the samples.
 func TestMedianInterval(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	held := 0
@@ -143,34 +188,37 @@ func TestMedianInterval(t *testing.T) {
 		for i := range sample {
 			sample[i] = random.ExpFloat64()
 		}
-		if _, low, high := median(sample); low <= 0.6931 && 0.6931 <= high {
+
+		if _, low, high := medianWithInterval(sample); low <= 0.6931 && 0.6931 <= high {
 			held++
 		}
 	}
 	assert.InDelta(t, 0.95, float64(held)/2000, 0.035)
 }
 
-func TestSpreadConservesWhatWasDone(t *testing.T) {
-	var r recorder
-	r.spread(3*time.Millisecond, 47*time.Millisecond, 1000)
-	r.spread(20*time.Millisecond, 20*time.Millisecond, 500)
-	sum, took := r.between(0, 60*time.Millisecond)
+func TestAddRequestConservesTotals(t *testing.T) {
+	var r opRecorder
+	r.addRequest(3*time.Millisecond, 47*time.Millisecond, 1000)
+	r.addRequest(20*time.Millisecond, 20*time.Millisecond, 500)
+	sum, took := r.sumBetween(0, 60*time.Millisecond)
 	assert.InDelta(t, 1500, sum.bytes, 1e-6)
 	assert.InDelta(t, 2, sum.requests, 1e-6)
 	assert.Equal(t, 60*time.Millisecond, took)
-	part, _ := r.between(10*time.Millisecond, 20*time.Millisecond)
+
+	part, _ := r.sumBetween(10*time.Millisecond, 20*time.Millisecond)
 	assert.InDelta(t, 1000.0/4.4, part.bytes, 1e-6)
 }
 
 func TestCompare(t *testing.T) {
-	older, newer := lan(), lan()
-	newer.Steps[0] = read(2<<20, 2, 80, 6.01) // worse, and the same
-	newer.Steps[1] = read(2<<20, 4, 113, 4)   // the same, and better
+	older, newer := manualLANExample(), manualLANExample()
+	newer.Steps[0] = readStep(2<<20, 2, 80, 6.01) // The rate is worse, and the latency is unchanged.
+	newer.Steps[1] = readStep(2<<20, 4, 113, 4)   // The rate is unchanged, and the latency is better.
 	newer.Steps[2].Threads = 8
-	changes := map[string]Change{}
-	for _, c := range Compare(older, newer) {
+	changes := map[string]MetricChange{}
+	for _, c := range CompareResults(older, newer) {
 		changes[strings.TrimSpace(c.Step+" "+c.What)] = c
 	}
+
 	first, second := changes["GET 2 MiB, 2 threads MB/s"], changes["GET 2 MiB, 4 threads TTFB ms"]
 	assert.True(t, first.Real && !first.Better, first)
 	assert.False(t, changes["GET 2 MiB, 2 threads TTFB ms"].Real)
@@ -178,43 +226,47 @@ func TestCompare(t *testing.T) {
 	assert.True(t, second.Real && second.Better, second)
 	assert.Equal(t, "old", changes["GET 2 MiB, 6 threads"].Only)
 	assert.Equal(t, "new", changes["GET 2 MiB, 8 threads"].Only)
-	wide, narrow := interval{100, 70, 130}, interval{100, 99.9, 100.1}
-	assert.False(t, change("", "", wide, interval{125, 95, 155}, false).Real, "far apart, but neither is certain")
-	assert.False(t, change("", "", narrow, interval{103, 102.9, 103.1}, false).Real, "certain, but no two runs are alike")
-	assert.False(t, change("", "", interval{100, 100, 100}, interval{200, 200, 200}, false).Real, "a single window")
-	assert.True(t, change("", "", narrow, interval{110, 109, 111}, false).Real)
-	for _, c := range Compare(older, older) {
+
+	wide, narrow := intervalEstimate{100, 70, 130}, intervalEstimate{100, 99.9, 100.1}
+	assert.False(t, compareEstimates("", "", wide, intervalEstimate{125, 95, 155}, false).Real, "far apart, but neither is certain")
+	assert.False(t, compareEstimates("", "", narrow, intervalEstimate{103, 102.9, 103.1}, false).Real, "certain, but no two runs are alike")
+	assert.False(t, compareEstimates("", "", intervalEstimate{100, 100, 100}, intervalEstimate{200, 200, 200}, false).Real, "a single window")
+	assert.True(t, compareEstimates("", "", narrow, intervalEstimate{110, 109, 111}, false).Real)
+
+	for _, c := range CompareResults(older, older) {
 		assert.False(t, c.Real, c)
 	}
 }
 
-func troubled() Result {
-	r := wan()
+func troubledResult() Result {
+	r := manualWANExample()
 	r.Steps[1].Throttled, r.Steps[1].Errors, r.Steps[1].Samples = 12, 3, []string{"get: Access Denied (AccessDenied, HTTP 403)"}
-	r.Steps[2].Ended, r.Steps[2].Low, r.Steps[2].High = TimeUp, 10, 24
-	write := read(2<<20, 2, 9.5, 200)
-	write.Op = PUT
-	nothing := Step{Op: PUT, Size: 2 << 20, Threads: 4, Unit: megabytes, Ended: Failing, Errors: 9, Samples: []string{"put: <script>alert(1)</script>"}}
-	r.Steps = append([]Step{write, nothing}, r.Steps...)
+	r.Steps[2].Ended, r.Steps[2].Low, r.Steps[2].High = EndedDurationLimit, 10, 24
+	write := readStep(2<<20, 2, 9.5, 200)
+	write.Op = OpPut
+	nothing := StepResult{Op: OpPut, Size: 2 << 20, Threads: 4, Unit: unitMegabytes, Ended: EndedAllFailed, Errors: 9, Samples: []string{"put: <script>alert(1)</script>"}}
+	r.Steps = append([]StepResult{write, nothing}, r.Steps...)
 	r.Interrupted, r.Stopped = true, "the bucket is full"
 	r.Notes = []string{"the bucket's versioning is enabled: every version was removed"}
 	r.Left = []string{"carbonio-check/0011223344556677/2097152/1"}
 	return r
 }
 
-// What was not measured is absent in every rendering, and not zero.
-func TestAbsent(t *testing.T) {
-	r := result(read(2<<20, 2, 120, 6), spent(4), moving(read(2<<20, 6, 120, 6), TimeUp))
+// Every output format must show an unmeasured value as absent rather than as zero.
+func TestUnmeasuredValuesAreAbsent(t *testing.T) {
+	r := ladderResult(readStep(2<<20, 2, 120, 6), unmeasuredStep(4), unsettledStep(readStep(2<<20, 6, 120, 6), EndedDurationLimit))
 	want := "not measured: 2 MiB with 4 threads; not settled: 2 MiB with 6 threads; measure again with --duration 30s --bytes 16GiB"
 	assert.Equal(t, want, r.Verdicts[1].Message)
 	var asJSON, asCSV, asTTY, asHTML bytes.Buffer
-	require.NoError(t, JSON(&asJSON, r))
-	require.NoError(t, CSV(&asCSV, r))
-	require.NoError(t, TTY(&asTTY, r, terminal.Terminal{Width: 80}))
-	require.NoError(t, HTML(&asHTML, r))
+	require.NoError(t, WriteJSON(&asJSON, r))
+	require.NoError(t, WriteCSV(&asCSV, r))
+	require.NoError(t, WriteTTY(&asTTY, r, terminal.Terminal{Width: 80}))
+	require.NoError(t, WriteHTML(&asHTML, r))
 	assert.Equal(t, 1, strings.Count(asJSON.String(), `"rate": null`))
+
 	rows, err := csv.NewReader(&asCSV).ReadAll()
 	require.NoError(t, err)
+
 	for _, column := range []string{"rate", "rate_median", "rate_low", "rate_high", "ttfb_avg_ms"} {
 		assert.Empty(t, rows[2][slices.Index(rows[0], column)], column)
 	}
@@ -223,26 +275,27 @@ func TestAbsent(t *testing.T) {
 	assert.Contains(t, asHTML.String(), "<tr><td>4</td><td><b>–</b></td>")
 	assert.NotContains(t, asHTML.String(), "rate, 4 threads")
 	assert.Equal(t, 9*2, strings.Count(asHTML.String(), "<polyline"), "each of nine lines has a gap")
-	later := result(read(2<<20, 2, 120, 6), read(2<<20, 4, 120, 6), read(2<<20, 6, 120, 6))
-	for _, c := range Compare(r, later) {
+
+	later := ladderResult(readStep(2<<20, 2, 120, 6), readStep(2<<20, 4, 120, 6), readStep(2<<20, 6, 120, 6))
+	for _, c := range CompareResults(r, later) {
 		assert.True(t, c.Old != 0 && c.New != 0 || c.Only == "new", c)
 	}
 }
 
-// The lines of the limits are in the charts that they are for.
+// Each policy limit must be drawn in exactly the charts that it applies to.
 func TestLimitsAreDrawn(t *testing.T) {
-	small := read(64<<10, 2, 40, 6)
-	put := read(2<<20, 2, 80, 6)
-	put.Op = PUT
-	r := result(put, small, read(2<<20, 2, 120, 6))
+	small := readStep(64<<10, 2, 40, 6)
+	put := readStep(2<<20, 2, 80, 6)
+	put.Op = OpPut
+	r := ladderResult(put, small, readStep(2<<20, 2, 120, 6))
 	r.Config.Sizes = []int64{64 << 10, 2 << 20}
 	labels := map[string][]string{}
-	for _, g := range groups(r.Steps) {
-		for _, c := range charts(r, g) {
+	for _, g := range groupSteps(r.Steps) {
+		for _, c := range buildCharts(r, g) {
 			if c.Limit != nil {
 				labels[g[0].name()] = append(labels[g[0].name()], c.Title+": "+c.Limit.Label)
-				assert.Greater(t, c.Limit.At, axis.Top-0.1)
-				assert.Less(t, c.Limit.At, axis.Bottom)
+				assert.Greater(t, c.Limit.At, standardChartFrame.Top-0.1)
+				assert.Less(t, c.Limit.At, standardChartFrame.Bottom)
 			}
 		}
 	}
@@ -252,10 +305,11 @@ func TestLimitsAreDrawn(t *testing.T) {
 	}, labels)
 }
 
-// A printed page has room for eleven columns, and no more.
+// An HTML table must have at most eleven columns, because no more fit on a printed page.
 func TestPrintedPageIsWhole(t *testing.T) {
 	var b bytes.Buffer
-	require.NoError(t, HTML(&b, troubled()))
+	require.NoError(t, WriteHTML(&b, troubledResult()))
+
 	for _, row := range regexp.MustCompile(`(?s)<tr>.*?</tr>`).FindAllString(b.String(), -1) {
 		columns := strings.Count(row, "<td") + strings.Count(row, "<th")
 		if strings.Contains(row, `colspan="8"`) {
@@ -271,13 +325,13 @@ func TestTTY(t *testing.T) {
 		r Result
 		t terminal.Terminal
 	}{
-		"good":     {lan(), terminal.Terminal{Width: 80}},
-		"wide":     {lan(), terminal.Terminal{Width: 130}},
-		"troubled": {troubled(), terminal.Terminal{Width: 80}},
-		"ascii":    {troubled(), terminal.Terminal{Width: 80, ASCII: true}},
+		"good":     {manualLANExample(), terminal.Terminal{Width: 80}},
+		"wide":     {manualLANExample(), terminal.Terminal{Width: 130}},
+		"troubled": {troubledResult(), terminal.Terminal{Width: 80}},
+		"ascii":    {troubledResult(), terminal.Terminal{Width: 80, ASCII: true}},
 	} {
 		var b bytes.Buffer
-		require.NoError(t, TTY(&b, c.r, c.t))
+		require.NoError(t, WriteTTY(&b, c.r, c.t))
 		checkstest.Golden(t, "testdata/"+name+".txt", b.String())
 		for line := range strings.Lines(b.String()) {
 			assert.LessOrEqual(t, ansi.StringWidth(strings.TrimRight(line, "\n")), c.t.Width, line)
@@ -285,7 +339,7 @@ func TestTTY(t *testing.T) {
 		assert.NotContains(t, b.String(), "\x1b")
 		var coloured bytes.Buffer
 		c.t.Color = true
-		require.NoError(t, TTY(&coloured, c.r, c.t))
+		require.NoError(t, WriteTTY(&coloured, c.r, c.t))
 		assert.Equal(t, b.String(), ansi.Strip(coloured.String()), "colours add nothing but colours")
 		if c.t.ASCII {
 			assert.NotRegexp(t, `[^\x00-\x7f]`, b.String())
@@ -296,58 +350,65 @@ func TestTTY(t *testing.T) {
 func TestJSONFollowsItsSchema(t *testing.T) {
 	schema, err := jsonschema.NewCompiler().Compile("../docs/s3bench.schema.json")
 	require.NoError(t, err)
-	mail := troubled()
-	mail.Config = Config{Workload: Mail}.WithDefaults()
-	mail.JudgeBy(manual)
-	for _, r := range []Result{lan(), wan(), troubled(), mail, result()} {
+
+	mail := troubledResult()
+	mail.Config = Config{Workload: WorkloadMail}.WithDefaults()
+	mail.ApplyLimits(manualLimits)
+	for _, r := range []Result{manualLANExample(), manualWANExample(), troubledResult(), mail, ladderResult()} {
 		var b bytes.Buffer
-		require.NoError(t, JSON(&b, r))
+		require.NoError(t, WriteJSON(&b, r))
+
 		v, err := jsonschema.UnmarshalJSON(bytes.NewReader(b.Bytes()))
 		require.NoError(t, err)
 		require.NoError(t, schema.Validate(v), b.String())
-		again, err := Read(b.Bytes())
+
+		again, err := ParseResult(b.Bytes())
 		require.NoError(t, err)
 		assert.Equal(t, r.Steps, again.Steps)
 		assert.Equal(t, r.Config, again.Config)
 	}
-	_, err = Read([]byte(`{"schema":"carbonio-check/report/v1"}`))
+	_, err = ParseResult([]byte(`{"schema":"carbonio-check/report/v1"}`))
 	assert.Error(t, err)
 }
 
 func TestCSV(t *testing.T) {
-	r := troubled()
+	r := troubledResult()
 	r.Node = "=cmd()"
 	var b bytes.Buffer
-	require.NoError(t, CSV(&b, r))
+	require.NoError(t, WriteCSV(&b, r))
+
 	rows, err := csv.NewReader(&b).ReadAll()
 	require.NoError(t, err)
 	require.Len(t, rows, 1+len(r.Steps))
 	assert.Equal(t, "'=cmd()", rows[1][0])
+
 	column := slices.Index(rows[0], "throttled")
 	assert.Equal(t, "12", rows[4][column])
 	assert.Empty(t, rows[2][slices.Index(rows[0], "ttlb_avg_ms")])
 }
 
-func TestHTMLIsOnePageOfItsOwn(t *testing.T) {
-	for _, r := range []Result{lan(), troubled(), result()} {
+func TestHTMLIsSelfContained(t *testing.T) {
+	for _, r := range []Result{manualLANExample(), troubledResult(), ladderResult()} {
 		r.Node, r.Bucket, r.Notes = `"><img src=x onerror=alert(1)>`, `'<b`, []string{"100%s & more"}
 		var b bytes.Buffer
-		require.NoError(t, HTML(&b, r))
+		require.NoError(t, WriteHTML(&b, r))
+
 		page := b.String()
 		assert.NotRegexp(t, `(?i)<script|<img|<link|@import|url\(|src=|href=|ZgotmplZ|NaN|Inf`, regexp.MustCompile(`&[a-z#0-9]+;[^<]*`).ReplaceAllString(page, ""))
 		assert.NotContains(t, page, "%!", "every value has its place")
 		assert.Contains(t, page, "100%s &amp; more")
+
 		for _, s := range r.Steps {
-			assert.Contains(t, page, s.rate())
+			assert.Contains(t, page, s.formatRate())
 		}
-		wellFormed(t, page)
+		requireWellFormedHTML(t, page)
 	}
 }
 
-// wellFormed holds every element to be closed where it should.
-func wellFormed(t *testing.T, page string) {
+// requireWellFormedHTML verifies that every element of the page is closed in the right place.
+func requireWellFormedHTML(t *testing.T, page string) {
 	t.Helper()
-	_, page, _ = strings.Cut(page, "\n") // the doctype
+	_, page, _ = strings.Cut(page, "\n") // Skip the doctype line.
 	d := xml.NewDecoder(strings.NewReader(page))
 	for {
 		_, err := d.Token()
@@ -358,40 +419,40 @@ func wellFormed(t *testing.T, page string) {
 	}
 }
 
-func TestSizes(t *testing.T) {
+func TestFormatSize(t *testing.T) {
 	for n, want := range map[int64]string{0: "0 B", 1023: "1023 B", 1024: "1 KiB", 64 << 10: "64 KiB", 1536: "1.5 KiB", 4 << 20: "4 MiB", 5 << 40: "5 TiB"} {
-		assert.Equal(t, want, Size(n))
+		assert.Equal(t, want, FormatSize(n))
 	}
 }
 
-// The sizes of mail are what the constants say of them.
+// The random mail sizes must have the distribution that is documented at mailMedianBytes.
 func TestMailSizes(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	var sizes []int64
 	sum := 0.0
 	for range 100_000 {
-		size := mailSize(random.NormFloat64())
+		size := drawMailSize(random.NormFloat64())
 		sizes = append(sizes, size)
 		sum += float64(size)
 	}
 	slices.Sort(sizes)
-	assert.InEpsilon(t, mailMedian, sizes[len(sizes)/2], 0.05)
+	assert.InEpsilon(t, mailMedianBytes, sizes[len(sizes)/2], 0.05)
 	assert.InEpsilon(t, 85<<10, sum/float64(len(sizes)), 0.05)
 	assert.InEpsilon(t, 330<<10, sizes[len(sizes)*95/100], 0.1)
-	assert.GreaterOrEqual(t, sizes[0], int64(mailLeast))
-	assert.LessOrEqual(t, sizes[len(sizes)-1], int64(mailMost))
+	assert.GreaterOrEqual(t, sizes[0], int64(minMailBytes))
+	assert.LessOrEqual(t, sizes[len(sizes)-1], int64(maxMailBytes))
 }
 
 func FuzzRead(f *testing.F) {
 	var b bytes.Buffer
-	_ = JSON(&b, lan())
+	_ = WriteJSON(&b, manualLANExample())
 	f.Add(b.Bytes())
 	f.Fuzz(func(t *testing.T, text []byte) {
-		r, err := Read(text)
+		r, err := ParseResult(text)
 		if err != nil {
 			return
 		}
-		Compare(r, r)
-		r.JudgeBy(manual)
+		CompareResults(r, r)
+		r.ApplyLimits(manualLimits)
 	})
 }

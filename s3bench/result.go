@@ -2,133 +2,178 @@ package s3bench
 
 import (
 	"encoding/json"
-	"fmt"
-	"io"
 	"time"
-
-	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// A Result is what was measured. It holds no secret.
+// ResultSchema identifies the JSON format of a [Result].
+const ResultSchema = "carbonio-check/s3bench/v1"
+
+// A Result is the outcome of one benchmark run. It contains no credentials.
 type Result struct {
-	Schema      string    `json:"schema"`
-	Tool        string    `json:"tool"`
-	Node        string    `json:"node"` // where it was measured
-	ID          string    `json:"id"`
-	Started     time.Time `json:"started"`
-	Took        Seconds   `json:"took_seconds"`
-	Endpoint    string    `json:"endpoint"`
-	Bucket      string    `json:"bucket"`
-	Payload     string    `json:"payload"` // how what was written was protected
-	Config      Config    `json:"config"`
-	Interrupted bool      `json:"interrupted"`
-	Stopped     string    `json:"stopped,omitempty"` // why it ended before its time
-	Written     int64     `json:"written_bytes"`
-	Steps       []Step    `json:"steps"`
-	// LimitRate and LimitTTFB are the limits that the reads were judged by; 0: none.
-	LimitRate float64   `json:"limit_mb,omitempty"`
-	LimitTTFB float64   `json:"limit_ttfb_ms,omitempty"`
-	Verdict   string    `json:"verdict"`
-	Verdicts  []Verdict `json:"verdicts"`
-	Notes     []string  `json:"notes,omitempty"`
-	Left      []string  `json:"left"`             // what could not be deleted
-	Remove    string    `json:"remove,omitempty"` // the command that deletes it
+	Schema   string    `json:"schema"`
+	Tool     string    `json:"tool"` // Tool is the version of carbonio-check.
+	Node     string    `json:"node"` // Node is the machine that ran the benchmark.
+	ID       string    `json:"id"`
+	Started  time.Time `json:"started"`
+	Took     Seconds   `json:"took_seconds"`
+	Endpoint string    `json:"endpoint"`
+	Bucket   string    `json:"bucket"`
+
+	// Payload describes how the uploaded data was protected, such as "unsigned over TLS".
+	Payload string `json:"payload"`
+
+	Config      Config `json:"config"`
+	Interrupted bool   `json:"interrupted"`
+
+	// Stopped is the reason why the run ended before all of its steps were done. It is empty otherwise.
+	Stopped string `json:"stopped,omitempty"`
+
+	Written int64        `json:"written_bytes"`
+	Steps   []StepResult `json:"steps"`
+
+	// LimitRate is the minimum read throughput in MB/s against which the result was judged, or 0 if it was not.
+	LimitRate float64 `json:"limit_mb,omitempty"`
+
+	// LimitTTFB is the limit in milliseconds on the time to first byte against which the result was judged, or 0.
+	LimitTTFB float64 `json:"limit_ttfb_ms,omitempty"`
+
+	Verdict  string    `json:"verdict"`
+	Verdicts []Verdict `json:"verdicts"`
+	Notes    []string  `json:"notes,omitempty"`
+	Left     []string  `json:"left"`             // Left lists the objects and uploads that could not be deleted.
+	Remove   string    `json:"remove,omitempty"` // Remove is the command that deletes the objects listed in Left.
 }
 
-// The operations of steps.
+// These are the operations that a step can measure, as stored in StepResult.Op.
 const (
-	PUT       = "PUT"
-	GET       = "GET"
-	DELETE    = "DELETE"
-	LIST      = "LIST"
-	MULTIPART = "MULTIPART"
+	OpPut       = "PUT"
+	OpGet       = "GET"
+	OpDelete    = "DELETE"
+	OpList      = "LIST"
+	OpMultipart = "MULTIPART"
 )
 
-// A Step is one operation under one load. Rates are of 10^6 bytes per second,
-// as the manual's tool counts; the warm-up is in nothing but the errors.
-type Step struct {
+// These are the units of a step's rate, as stored in StepResult.Unit.
+const (
+	unitMegabytes = "MB/s"
+	unitRequests  = "requests/s"
+)
+
+// A StepResult holds the measurements of one operation at one object size and thread count.
+// The warm-up is excluded from everything except the error counts.
+type StepResult struct {
 	Op       string  `json:"op"`
-	Size     int64   `json:"size"` // of each object; 0: drawn like mail
+	Size     int64   `json:"size"` // Size is the object size in bytes, or 0 for the random sizes of the mail workload.
 	Threads  int     `json:"threads"`
-	Requests int64   `json:"requests"` // that succeeded
+	Requests int64   `json:"requests"` // Requests counts only the successful requests.
 	Bytes    int64   `json:"bytes"`
 	Took     Seconds `json:"took_seconds"`
-	// Rate is what was moved over the time it took, in MB/s, or in requests per
-	// second where nothing much is moved. Median is that of windows of
-	// WindowTime, Low and High its 95 % interval: how settled the rate was.
-	Rate   float64  `json:"rate"`
-	Unit   string   `json:"unit"`
-	Median float64  `json:"rate_median"`
-	Low    float64  `json:"rate_low"`
-	High   float64  `json:"rate_high"`
-	TTFB   *Latency `json:"ttfb_ms"` // null where there is no first byte to wait for
-	TTLB   *Latency `json:"ttlb_ms"` // null when no request succeeded
-	Ended  string   `json:"ended"`   // why: Settled, …
-	// Throttled are answers that ask to be asked less often; Errors are all others.
-	Throttled int64    `json:"throttled"`
-	Errors    int64    `json:"errors"`
+
+	// Rate is the average rate in MB/s or, for operations that transfer little data, in requests per second.
+	// One MB is 10^6 bytes, as in the benchmark tool of the Carbonio manual.
+	Rate float64 `json:"rate"`
+	Unit string  `json:"unit"`
+
+	// Median is the median of the rates in windows of [RateWindow], and Low and High are its 95 % confidence interval.
+	// A narrow interval means that the rate had settled.
+	Median float64 `json:"rate_median"`
+	Low    float64 `json:"rate_low"`
+	High   float64 `json:"rate_high"`
+
+	// TTFB is the time to first byte. It is nil for operations that have no first byte to wait for.
+	TTFB *LatencySummary `json:"ttfb_ms"`
+
+	// TTLB is the time to last byte. It is nil if no request succeeded.
+	TTLB *LatencySummary `json:"ttlb_ms"`
+
+	// Ended is the reason why the step ended, such as [EndedSettled].
+	Ended string `json:"ended"`
+
+	Throttled int64    `json:"throttled"` // Throttled counts the responses that asked for a lower request rate.
+	Errors    int64    `json:"errors"`    // Errors counts the failed requests, except those that were throttled.
 	Samples   []string `json:"error_samples,omitempty"`
 }
 
-// Why a step ended.
+// These are the reasons why a step ends, as stored in StepResult.Ended.
 const (
-	Settled      = "settled"      // the rate had settled
-	TimeUp       = "time"         // --duration
-	ObjectsUp    = "objects"      // --objects
-	BytesUp      = "bytes"        // --bytes
-	Failing      = "failing"      // nothing succeeded
-	NoRoom       = "full"         // the bucket has no room
-	OutOfTime    = "deadline"     // of the run
-	Interruption = "interruption" // of the run
+	EndedSettled       = "settled"      // The step's rate had settled.
+	EndedDurationLimit = "time"         // The step reached the limit set with --duration.
+	EndedObjectLimit   = "objects"      // The step reached the limit set with --objects.
+	EndedByteLimit     = "bytes"        // The step used up its share of the limit set with --bytes.
+	EndedAllFailed     = "failing"      // None of the step's requests succeeded.
+	EndedBucketFull    = "full"         // The bucket ran out of space.
+	EndedRunDeadline   = "deadline"     // The whole run reached its deadline.
+	EndedInterrupted   = "interruption" // The run was interrupted, for example with Ctrl-C.
 )
 
-// measured says whether there is a rate: a step in which nothing succeeded, or whose
-// budget was spent within the warm-up, has none, which is not a rate of zero.
-func (s Step) measured() bool { return s.TTLB != nil && s.Rate > 0 }
+// isMeasured reports whether the step has a rate. It has none if no request succeeded or if its byte budget ran out
+// during the warm-up. That is not the same as a rate of zero.
+func (s StepResult) isMeasured() bool { return s.TTLB != nil && s.Rate > 0 }
 
-// settled says whether the rate is one that more time would hardly change.
-func (s Step) settled() bool {
-	long := time.Duration(s.Took) >= minWindows*WindowTime
-	return s.measured() && (s.Ended == Settled || long && s.High > s.Low && s.spread() <= settledSpread)
+// isSettled reports whether measuring for longer would hardly have changed the step's rate.
+func (s StepResult) isSettled() bool {
+	ranLongEnough := time.Duration(s.Took) >= minSettledWindows*RateWindow
+	hasNarrowInterval := s.hasRateInterval() && s.relativeSpread() <= maxSettledSpread
+
+	return s.isMeasured() && (s.Ended == EndedSettled || ranLongEnough && hasNarrowInterval)
 }
 
-// MarshalJSON gives null for the rates that were not measured.
-func (s Step) MarshalJSON() ([]byte, error) {
-	type plain Step
-	v := struct {
-		plain
-		Rate   *float64 `json:"rate"`
-		Median *float64 `json:"rate_median"`
-		Low    *float64 `json:"rate_low"`
-		High   *float64 `json:"rate_high"`
-	}{plain: plain(s)}
-	if s.measured() {
-		v.Rate, v.Median, v.Low, v.High = &s.Rate, &s.Median, &s.Low, &s.High
-	}
-	return json.Marshal(v)
-}
+// hasRateInterval reports whether the step had enough windows to yield a confidence interval for its rate.
+func (s StepResult) hasRateInterval() bool { return s.High > s.Low }
 
-// name is what the step measures: "PUT 1 MiB".
-func (s Step) name() string {
-	if s.Size == 0 {
-		return s.Op + " mail"
-	}
-	return s.Op + " " + Size(s.Size)
-}
-
-// spread is the interval's half as a share of the median.
-func (s Step) spread() float64 {
+// relativeSpread returns half the width of the rate's confidence interval, as a fraction of the median rate.
+func (s StepResult) relativeSpread() float64 {
 	if s.Median == 0 {
 		return 0
 	}
 	return (s.High - s.Low) / 2 / s.Median
 }
 
-// Latency sums up times, in milliseconds.
-type Latency struct {
-	Avg float64 `json:"avg"`
-	// Error is half of the 95 % interval of the average.
-	Error float64 `json:"avg_error"`
+// name returns the step's operation and object size, such as "PUT 1 MiB".
+func (s StepResult) name() string {
+	if s.Size == 0 {
+		return s.Op + " mail"
+	}
+	return s.Op + " " + FormatSize(s.Size)
+}
+
+// MarshalJSON encodes the step with null for its rates if they were not measured.
+func (s StepResult) MarshalJSON() ([]byte, error) {
+	type plain StepResult
+	encoded := struct {
+		plain
+		Rate   *float64 `json:"rate"`
+		Median *float64 `json:"rate_median"`
+		Low    *float64 `json:"rate_low"`
+		High   *float64 `json:"rate_high"`
+	}{plain: plain(s)}
+
+	if s.isMeasured() {
+		encoded.Rate, encoded.Median = &s.Rate, &s.Median
+		encoded.Low, encoded.High = &s.Low, &s.High
+	}
+	return json.Marshal(encoded)
+}
+
+// findStep returns the step with the given operation, object size and thread count.
+// It returns a zero, unmeasured step if there is none or if r is nil.
+func (r *Result) findStep(op string, size int64, threads int) StepResult {
+	if r == nil {
+		return StepResult{}
+	}
+
+	for _, step := range r.Steps {
+		if step.Op == op && step.Size == size && step.Threads == threads {
+			return step
+		}
+	}
+	return StepResult{}
+}
+
+// A LatencySummary is the average and the percentiles of a step's response times, in milliseconds.
+type LatencySummary struct {
+	Avg   float64 `json:"avg"`
+	Error float64 `json:"avg_error"` // Error is half the width of the 95 % confidence interval of the average.
 	Min   float64 `json:"min"`
 	P25   float64 `json:"p25"`
 	P50   float64 `json:"p50"`
@@ -138,107 +183,29 @@ type Latency struct {
 	Max   float64 `json:"max"`
 }
 
-// columns are the values in the order of the manual's table (S3BM).
-func (l *Latency) columns() []float64 {
+// latencyColumnNames lists the latency columns in the same order as github.com/zextras/s3-benchmark.
+var latencyColumnNames = []string{"avg", "min", "p25", "p50", "p75", "p90", "p99", "max"}
+
+// columnValues returns the latencies in the order of latencyColumnNames, or nil if l is nil.
+func (l *LatencySummary) columnValues() []float64 {
 	if l == nil {
 		return nil
 	}
 	return []float64{l.Avg, l.Min, l.P25, l.P50, l.P75, l.P90, l.P99, l.Max}
 }
 
-var columnNames = []string{"avg", "min", "p25", "p50", "p75", "p90", "p99", "max"}
-
-// Seconds is a duration that JSON shows in seconds.
+// Seconds is a time.Duration that JSON encodes as a number of seconds.
 type Seconds time.Duration
 
-// MarshalJSON gives 1.25.
+// MarshalJSON encodes the duration as seconds with at most three decimals, such as 1.25.
 func (s Seconds) MarshalJSON() ([]byte, error) {
-	return json.Marshal(rounded(time.Duration(s).Seconds(), 1000))
+	return json.Marshal(roundToThousandths(time.Duration(s).Seconds()))
 }
 
-// UnmarshalJSON reads 1.25.
-func (s *Seconds) UnmarshalJSON(b []byte) error {
-	var f float64
-	err := json.Unmarshal(b, &f)
-	*s = Seconds(f * float64(time.Second))
+// UnmarshalJSON decodes a number of seconds, such as 1.25.
+func (s *Seconds) UnmarshalJSON(encoded []byte) error {
+	var seconds float64
+	err := json.Unmarshal(encoded, &seconds)
+	*s = Seconds(seconds * float64(time.Second))
 	return err
-}
-
-// MarshalJSON gives a duration as people write it: "10s".
-func (c Config) MarshalJSON() ([]byte, error) {
-	type plain Config
-	return json.Marshal(struct {
-		plain
-		Duration string `json:"duration"`
-	}{plain(c), c.Duration.String()})
-}
-
-// UnmarshalJSON reads what MarshalJSON writes.
-func (c *Config) UnmarshalJSON(b []byte) error {
-	type plain Config
-	v := struct {
-		*plain
-		Duration string `json:"duration"`
-	}{plain: (*plain)(c)}
-	if err := json.Unmarshal(b, &v); err != nil {
-		return err
-	}
-	var err error
-	c.Duration, err = time.ParseDuration(v.Duration)
-	return err
-}
-
-// JSON writes a result, or what several nodes measured together, as docs/s3bench.schema.json
-// and docs/s3bench-together.schema.json describe them.
-func JSON[R Result | Together](w io.Writer, r R) error {
-	e := json.NewEncoder(w)
-	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
-	return e.Encode(r)
-}
-
-// Size writes a number of bytes as people do: "64 KiB".
-func Size(n int64) string {
-	const units = "KMGT"
-	if n < 1024 {
-		return fmt.Sprintf("%d B", n)
-	}
-	f, i := float64(n)/1024, 0
-	for ; f >= 1024 && i < len(units)-1; i++ {
-		f /= 1024
-	}
-	if f == float64(int64(f)) {
-		return fmt.Sprintf("%.0f %ciB", f, units[i])
-	}
-	return fmt.Sprintf("%.1f %ciB", f, units[i])
-}
-
-// times collects latencies, from a microsecond to ten minutes in three digits.
-type times struct {
-	histogram *hdrhistogram.Histogram
-}
-
-const longest = 10 * time.Minute
-
-func newTimes() times {
-	return times{hdrhistogram.New(1, longest.Microseconds(), 3)}
-}
-
-func (t times) add(d time.Duration) {
-	_ = t.histogram.RecordValue(min(d, longest).Microseconds())
-}
-
-func (t times) latency() *Latency {
-	h := t.histogram
-	n := h.TotalCount()
-	if n == 0 {
-		return nil
-	}
-	ms := func(us float64) float64 { return rounded(us/1000, 1000) }
-	at := func(q float64) float64 { return ms(float64(h.ValueAtQuantile(q))) }
-	return &Latency{
-		Avg: ms(h.Mean()), Error: ms(meanError(h.StdDev(), n)),
-		Min: ms(float64(h.Min())), Max: ms(float64(h.Max())),
-		P25: at(25), P50: at(50), P75: at(75), P90: at(90), P99: at(99),
-	}
 }

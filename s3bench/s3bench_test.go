@@ -32,20 +32,22 @@ import (
 
 func TestMain(m *testing.M) { checkstest.Main(m) }
 
-// foreign keys lie beside ours, some of them as near as a key can.
-var foreign = []string{
+// foreignKeys belong to someone else. Some of them resemble our keys as closely as possible.
+var foreignKeys = []string{
 	"mail/msg-1", "carbonio-check/readme", "carbonio-check/not-a-run/1", "carbonio-check/00112233445566FF/1",
-	"carbonio-check/ffeeddccbbaa9988/65536/1", // of another run, perhaps of one under way
+	"carbonio-check/ffeeddccbbaa9988/65536/1", // This key belongs to another run, which may still be in progress.
 	"65536/1", "probe",
 }
 
-func start(t testing.TB, o fakes3.Options) (*fakes3.Server, *store.Store) {
+func startFakeS3(t testing.TB, o fakes3.Options) (*fakes3.Server, *store.Store) {
 	t.Helper()
 	server, err := fakes3.Start(o)
 	require.NoError(t, err)
-	for _, key := range foreign {
+
+	for _, key := range foreignKeys {
 		server.Put(key, []byte("foreign"))
 	}
+
 	c := store.Config{
 		Endpoint: server.URL(), Bucket: fakes3.Bucket, Region: fakes3.Region, PathStyle: true,
 		CAPEM: server.CAPEM(), AccessKey: fakes3.AccessKey, SecretKey: fakes3.SecretKey,
@@ -53,40 +55,42 @@ func start(t testing.TB, o fakes3.Options) (*fakes3.Server, *store.Store) {
 	if o.InProcess {
 		c.Dial = server.Dial
 	}
+
 	s, err := store.Open(c)
 	require.NoError(t, err)
 	t.Cleanup(func() { s.Close(); server.Close() })
 	return server, s
 }
 
-// bubble calls f in a bubble of testing/synctest, with a server that takes three milliseconds for
-// each answer: there a busy machine changes nothing, and who waits costs nothing.
-func bubble(t *testing.T, o fakes3.Options, f func(*testing.T, *fakes3.Server, *store.Store)) {
+// runWithFakeClock calls f in a testing/synctest bubble, where machine load has no effect and sleeping takes no real
+// time. The fake server takes three milliseconds for each response.
+func runWithFakeClock(t *testing.T, o fakes3.Options, f func(*testing.T, *fakes3.Server, *store.Store)) {
 	t.Helper()
 	o.InProcess, o.Latency = true, 3*time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
-		server, s := start(t, o)
+		server, s := startFakeS3(t, o)
 		f(t, server, s)
 	})
 }
 
-// unhurt: every request that would change something stayed below the run's own
-// prefix, and all foreign keys are there. It returns what else is.
-func unhurt(t *testing.T, server *fakes3.Server, run string) (left []string) {
+// requireForeignKeysIntact verifies that all modifying requests stayed below the run's prefix and that all foreign
+// keys still exist. It returns the other keys in the bucket.
+func requireForeignKeysIntact(t *testing.T, server *fakes3.Server, run string) (left []string) {
 	t.Helper()
 	prefix := "carbonio-check/" + run + "/"
 	for _, m := range server.Mutations() {
 		require.True(t, strings.HasPrefix(m.Key, prefix) && m.Key != prefix, "%s %q", m.Method, m.Key)
 	}
+
 	keys := server.Keys()
-	require.Subset(t, keys, foreign)
-	return slices.DeleteFunc(keys, func(k string) bool { return slices.Contains(foreign, k) })
+	require.Subset(t, keys, foreignKeys)
+	return slices.DeleteFunc(keys, func(k string) bool { return slices.Contains(foreignKeys, k) })
 }
 
-// small is a run of some hundred requests.
-func small(workload string) s3bench.Config {
+// smallConfig returns the configuration for a run of a few hundred requests.
+func smallConfig(workload string) s3bench.Config {
 	c := s3bench.Config{Workload: workload, Threads: []int{1, 3}, Duration: 30 * time.Millisecond, Objects: 80, Bytes: 64 << 20, Seed: 1}
-	if workload == s3bench.Ladder {
+	if workload == s3bench.WorkloadLadder {
 		c.Sizes = []int64{1000, 64 << 10}
 	}
 	return c
@@ -97,35 +101,35 @@ func TestCannotHurt(t *testing.T) {
 	for name, c := range map[string]struct {
 		server   fakes3.Options
 		workload string
-		cancel   int  // after so many requests
-		refused  bool // the run does not begin
-		left     bool // some of it must stay, and be named
+		cancel   int  // The run is cancelled after this many requests.
+		refused  bool // The run must fail before its first step.
+		left     bool // Some objects cannot be deleted, and the result must list them.
 		stopped  string
 	}{
 		"ladder":                            {},
 		"ladder over TLS":                   {server: fakes3.Options{TLS: true}},
-		"mail":                              {workload: s3bench.Mail},
-		"multipart":                         {workload: s3bench.Multipart},
-		"list":                              {workload: s3bench.List},
+		"mail":                              {workload: s3bench.WorkloadMail},
+		"multipart":                         {workload: s3bench.WorkloadMultipart},
+		"list":                              {workload: s3bench.WorkloadList},
 		"versioned":                         {server: fakes3.Options{Versioning: true}},
-		"mail, versioned":                   {workload: s3bench.Mail, server: fakes3.Options{Versioning: true}},
+		"mail, versioned":                   {workload: s3bench.WorkloadMail, server: fakes3.Options{Versioning: true}},
 		"interrupted early":                 {cancel: 3},
 		"interrupted":                       {cancel: 60},
 		"interrupted, versioned":            {cancel: 60, server: fakes3.Options{Versioning: true}},
-		"mail, interrupted":                 {workload: s3bench.Mail, cancel: 100},
-		"multipart, interrupted":            {workload: s3bench.Multipart, cancel: 12},
-		"put denied halfway":                {server: fakes3.Options{Deny: after(50, "s3:PutObject")}},
-		"every put denied":                  {refused: true, server: fakes3.Options{Deny: only("s3:PutObject")}},
-		"delete denied":                     {refused: true, left: true, server: fakes3.Options{Deny: only("s3:DeleteObject")}},
+		"mail, interrupted":                 {workload: s3bench.WorkloadMail, cancel: 100},
+		"multipart, interrupted":            {workload: s3bench.WorkloadMultipart, cancel: 12},
+		"put denied halfway":                {server: fakes3.Options{Deny: denyAfter(50, "s3:PutObject")}},
+		"every put denied":                  {refused: true, server: fakes3.Options{Deny: denyOnly("s3:PutObject")}},
+		"delete denied":                     {refused: true, left: true, server: fakes3.Options{Deny: denyOnly("s3:DeleteObject")}},
 		"deletes not done":                  {refused: true, left: true, server: fakes3.Options{StaleDelete: true}},
 		"object lock":                       {refused: true, server: fakes3.Options{ObjectLock: true}},
-		"object lock that cannot be read":   {refused: true, left: true, server: fakes3.Options{ObjectLock: true, Deny: only("s3:GetBucketObjectLockConfiguration")}},
+		"object lock that cannot be read":   {refused: true, left: true, server: fakes3.Options{ObjectLock: true, Deny: denyOnly("s3:GetBucketObjectLockConfiguration")}},
 		"full":                              {stopped: "the bucket is full", server: fakes3.Options{Capacity: 1 << 20}},
 		"full from the beginning":           {refused: true, server: fakes3.Options{Full: true}},
 		"throttle storm":                    {server: fakes3.Options{Throttle: func(n int) bool { return n%5 == 0 }}},
-		"listings denied":                   {refused: true, server: fakes3.Options{Deny: only("s3:ListBucket")}},
-		"versions cannot be listed":         {server: fakes3.Options{Deny: only("s3:ListBucketVersions")}},
-		"versioned, versions are not shown": {server: fakes3.Options{Versioning: true, Deny: only("s3:ListBucketVersions")}},
+		"listings denied":                   {refused: true, server: fakes3.Options{Deny: denyOnly("s3:ListBucket")}},
+		"versions cannot be listed":         {server: fakes3.Options{Deny: denyOnly("s3:ListBucketVersions")}},
+		"versioned, versions are not shown": {server: fakes3.Options{Versioning: true, Deny: denyOnly("s3:ListBucketVersions")}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -137,16 +141,16 @@ func TestCannotHurt(t *testing.T) {
 				}
 				return false
 			}
-			bubble(t, c.server, func(t *testing.T, server *fakes3.Server, s *store.Store) {
+			runWithFakeClock(t, c.server, func(t *testing.T, server *fakes3.Server, s *store.Store) {
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
 				interrupt = cancel
-				config := small(cmp.Or(c.workload, s3bench.Ladder))
+				config := smallConfig(cmp.Or(c.workload, s3bench.WorkloadLadder))
 				if c.cancel > 0 {
-					config.Duration = time.Minute // whoever cancels ends it
+					config.Duration = time.Minute // The step is so long that only the cancellation ends it.
 				}
 				r, err := s3bench.Run(ctx, s, config, nil)
-				left := unhurt(t, server, r.ID)
+				left := requireForeignKeysIntact(t, server, r.ID)
 				if c.refused {
 					require.Error(t, err)
 					assert.LessOrEqual(t, len(left), 2, "the manifest and the probe at most")
@@ -163,7 +167,7 @@ func TestCannotHurt(t *testing.T) {
 				}
 				assert.Empty(t, left)
 				assert.Empty(t, r.Left)
-				assert.Len(t, server.Versions(), len(foreign), "versions and delete markers too")
+				assert.Len(t, server.Versions(), len(foreignKeys), "versions and delete markers too")
 				assert.Equal(t, c.stopped, r.Stopped)
 				assert.Equal(t, c.cancel > 0, ctx.Err() != nil)
 				if c.cancel == 0 {
@@ -174,35 +178,36 @@ func TestCannotHurt(t *testing.T) {
 	}
 }
 
-// Deleting is denied once the run has begun: it ends, and names all that it left.
+// If deleting is denied after the run has begun, the run must still end and list every object that it left.
 func TestLeftoversAreNamed(t *testing.T) {
 	t.Parallel()
-	bubble(t, fakes3.Options{Deny: after(1, "s3:DeleteObject")}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
+	runWithFakeClock(t, fakes3.Options{Deny: denyAfter(1, "s3:DeleteObject")}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
 		r, err := s3bench.Run(t.Context(), s, s3bench.Config{Sizes: []int64{1000}, Threads: []int{2}, Duration: 200 * time.Millisecond, Objects: 50}, nil)
 		require.NoError(t, err)
-		left := unhurt(t, server, r.ID)
+
+		left := requireForeignKeysIntact(t, server, r.ID)
 		assert.NotEmpty(t, left)
 		assert.ElementsMatch(t, left, r.Left)
 	})
 }
 
-// A budget that is spent before the last steps leaves them unmeasured, and not at zero.
+// If the byte budget runs out before the last steps, they must be reported as unmeasured rather than as zero.
 func TestSpentBudget(t *testing.T) {
 	t.Parallel()
-	bubble(t, fakes3.Options{}, func(t *testing.T, _ *fakes3.Server, s *store.Store) {
+	runWithFakeClock(t, fakes3.Options{}, func(t *testing.T, _ *fakes3.Server, s *store.Store) {
 		r, err := s3bench.Run(t.Context(), s, s3bench.Config{Sizes: []int64{64 << 10}, Threads: []int{1, 2, 4}, Duration: 30 * time.Millisecond, Bytes: 208 << 10}, nil)
 		require.NoError(t, err)
-		r.JudgeBy(s3bench.Limits{Throughput: 1, TTFB: time.Minute, Stability: 1000})
+		r.ApplyLimits(s3bench.Limits{Throughput: 1, TTFB: time.Minute, Stability: 1000})
 		var page, table bytes.Buffer
-		require.NoError(t, s3bench.TTY(&page, r, terminal.Terminal{Width: 200}))
-		require.NoError(t, s3bench.CSV(&table, r))
+		require.NoError(t, s3bench.WriteTTY(&page, r, terminal.Terminal{Width: 200}))
+		require.NoError(t, s3bench.WriteCSV(&table, r))
 		assert.Contains(t, page.String(), "--bytes 832KiB")
 		assert.NotContains(t, page.String(), " 0.00 ")
 		assert.NotContains(t, table.String(), ",0,MB/s")
 	})
 }
 
-// Each answer that was not as it should be is counted, and in words.
+// Every throttled or failed request must be counted, and errors must be quoted.
 func TestThrottlingAndErrorsAreShown(t *testing.T) {
 	t.Parallel()
 	const object = "65536/"
@@ -210,17 +215,17 @@ func TestThrottlingAndErrorsAreShown(t *testing.T) {
 		harm func(http.ResponseWriter)
 		want string
 	}{
-		"throttled": {refuse(http.StatusServiceUnavailable, "SlowDown"), `× throttled`},
-		"denied":    {refuse(http.StatusForbidden, "AccessDenied"), `× failed: get: AccessDenied`},
-		// Whoever lost an idle connection may ask again; this one was lost with a request.
+		"throttled": {respondWithError(http.StatusServiceUnavailable, "SlowDown"), `× throttled`},
+		"denied":    {respondWithError(http.StatusForbidden, "AccessDenied"), `× failed: get: AccessDenied`},
+		// A client may retry after losing an idle connection, but this connection is lost during a request.
 		"broken off":               {func(http.ResponseWriter) { panic(http.ErrAbortHandler) }, `× failed: get: the server closed the connection\n`},
-		"broken off in the middle": {shorten("65536"), `× failed: get: the server closed the connection\n`},
-		"too small":                {shorten("100"), `× failed: get: received 100 bytes of an object of 65536`},
+		"broken off in the middle": {respondWithShortBody("65536"), `× failed: get: the server closed the connection\n`},
+		"too small":                {respondWithShortBody("100"), `× failed: get: received 100 bytes of an object of 65536`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var n, harmed atomic.Int64
-			bubble(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+			runWithFakeClock(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 				if r.Method != http.MethodGet || !strings.Contains(r.URL.Path, object) || n.Add(1)%4 != 1 {
 					return false
 				}
@@ -228,9 +233,9 @@ func TestThrottlingAndErrorsAreShown(t *testing.T) {
 				c.harm(w)
 				return true
 			}}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
-				r, err := s3bench.Run(t.Context(), s, small(s3bench.Ladder), nil)
+				r, err := s3bench.Run(t.Context(), s, smallConfig(s3bench.WorkloadLadder), nil)
 				require.NoError(t, err)
-				assert.Empty(t, unhurt(t, server, r.ID))
+				assert.Empty(t, requireForeignKeysIntact(t, server, r.ID))
 				var throttled, failed int64
 				for _, step := range r.Steps {
 					throttled += step.Throttled
@@ -241,31 +246,31 @@ func TestThrottlingAndErrorsAreShown(t *testing.T) {
 				assert.Equal(t, harmed.Load(), throttled+failed)
 				assert.Equal(t, name == "throttled", throttled > 0)
 				var b bytes.Buffer
-				require.NoError(t, s3bench.TTY(&b, r, terminal.Terminal{Width: 200}))
+				require.NoError(t, s3bench.WriteTTY(&b, r, terminal.Terminal{Width: 200}))
 				assert.Regexp(t, c.want, b.String())
 			})
 		})
 	}
 }
 
-// A storage that drops one request in four, whatever it asks for: none of them is kept
-// quiet, also where it was repeated, and nothing is left behind.
+// If a storage drops every fourth request, each loss must be reported, even if the request was repeated, and no
+// object may be left behind.
 func TestEveryLostConnectionIsShown(t *testing.T) {
 	t.Parallel()
 	for _, workload := range s3bench.Workloads {
 		t.Run(workload, func(t *testing.T) {
 			t.Parallel()
 			var n, dropped atomic.Int64
-			bubble(t, fakes3.Options{Intercept: func(http.ResponseWriter, *http.Request) bool {
+			runWithFakeClock(t, fakes3.Options{Intercept: func(http.ResponseWriter, *http.Request) bool {
 				if n.Add(1)%4 == 1 {
 					dropped.Add(1)
 					panic(http.ErrAbortHandler)
 				}
 				return false
 			}}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
-				r, err := s3bench.Run(t.Context(), s, small(workload), nil)
+				r, err := s3bench.Run(t.Context(), s, smallConfig(workload), nil)
 				require.NoError(t, err)
-				assert.Empty(t, unhurt(t, server, r.ID))
+				assert.Empty(t, requireForeignKeysIntact(t, server, r.ID))
 				assert.Empty(t, r.Left)
 				var shown int64
 				for _, step := range r.Steps {
@@ -281,15 +286,15 @@ func TestEveryLostConnectionIsShown(t *testing.T) {
 	}
 }
 
-func refuse(status int, code string) func(http.ResponseWriter) {
+func respondWithError(status int, code string) func(http.ResponseWriter) {
 	return func(w http.ResponseWriter) {
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, "<Error><Code>"+code+"</Code></Error>")
 	}
 }
 
-// shorten gives 100 bytes of an object, and says that there are so many.
-func shorten(length string) func(http.ResponseWriter) {
+// respondWithShortBody returns a handler that sends only 100 bytes of an object, with the given Content-Length.
+func respondWithShortBody(length string) func(http.ResponseWriter) {
 	return func(w http.ResponseWriter) {
 		w.Header().Set("Content-Length", length)
 		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
@@ -306,13 +311,13 @@ func TestSlowBytesAreNeverExceeded(t *testing.T) {
 	for _, workload := range s3bench.Workloads {
 		t.Run(workload, func(t *testing.T) {
 			var sent atomic.Int64
-			bubble(t, fakes3.Options{Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
+			runWithFakeClock(t, fakes3.Options{Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
 				if r.Method == http.MethodPut {
 					sent.Add(r.ContentLength)
 				}
 				return false
 			}}, func(t *testing.T, _ *fakes3.Server, s *store.Store) {
-				c := small(workload)
+				c := smallConfig(workload)
 				c.Bytes = 40 << 20
 				r, err := s3bench.Run(t.Context(), s, c, nil)
 				require.NoError(t, err)
@@ -323,7 +328,7 @@ func TestSlowBytesAreNeverExceeded(t *testing.T) {
 	}
 }
 
-// A server that gives back all it got, in every way, finds no echo.
+// No credential may appear in the output, even if the server echoes it in every encoding.
 func TestNoSecretIsShown(t *testing.T) {
 	t.Parallel()
 	echo := strings.Join([]string{
@@ -333,7 +338,7 @@ func TestNoSecretIsShown(t *testing.T) {
 	for name, from := range map[string]int64{"from the beginning": 0, "in the middle": 30} {
 		t.Run(name, func(t *testing.T) {
 			var n atomic.Int64
-			bubble(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+			runWithFakeClock(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 				if n.Add(1) <= from || r.Method == http.MethodDelete || r.URL.Query().Has("versions") {
 					return false
 				}
@@ -344,14 +349,14 @@ func TestNoSecretIsShown(t *testing.T) {
 				_, _ = io.WriteString(w, "<Error><Code>Bad"+fakes3.SecretKey+"</Code><Message>"+echo+"\x1b[31m</Message></Error>")
 				return true
 			}}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
-				r, err := s3bench.Run(t.Context(), s, small(s3bench.Ladder), nil)
-				unhurt(t, server, r.ID)
+				r, err := s3bench.Run(t.Context(), s, smallConfig(s3bench.WorkloadLadder), nil)
+				requireForeignKeysIntact(t, server, r.ID)
 				said := bytes.NewBufferString(errorText(err))
-				r.JudgeBy(s3bench.Limits{Throughput: 100, TTFB: 50 * time.Millisecond, Stability: 2})
-				require.NoError(t, s3bench.JSON(said, r))
-				require.NoError(t, s3bench.CSV(said, r))
-				require.NoError(t, s3bench.HTML(said, r))
-				require.NoError(t, s3bench.TTY(said, r, terminal.Terminal{Width: 80}))
+				r.ApplyLimits(s3bench.Limits{Throughput: 100, TTFB: 50 * time.Millisecond, Stability: 2})
+				require.NoError(t, s3bench.WriteJSON(said, r))
+				require.NoError(t, s3bench.WriteCSV(said, r))
+				require.NoError(t, s3bench.WriteHTML(said, r))
+				require.NoError(t, s3bench.WriteTTY(said, r, terminal.Terminal{Width: 80}))
 				assert.Contains(t, said.String(), "[redacted]", "the server was quoted")
 				for _, secret := range []string{"fake+s3", "fake%2Bs3", "fake&#43;s3", "Secret=Key", "Secret%3DKey", "AKIDFAKES3", "ZmFrZStzMy", "QUtJREZBS0VT", "\x1b"} {
 					assert.NotContains(t, said.String(), secret)
@@ -368,8 +373,7 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// A storage that freezes, with whatever object, ends the run by its deadline, and what is
-// left is named.
+// If the storage freezes at any point, the run must still end by its deadline and list the objects that it left.
 func TestFrozen(t *testing.T) {
 	t.Parallel()
 	for _, deadline := range []time.Duration{5 * time.Second, time.Minute, 0} {
@@ -377,7 +381,7 @@ func TestFrozen(t *testing.T) {
 			t.Run(fmt.Sprintf("%v after %d objects", deadline, last), func(t *testing.T) {
 				t.Parallel()
 				var written atomic.Int64
-				bubble(t, fakes3.Options{Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
+				runWithFakeClock(t, fakes3.Options{Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
 					if r.Method == http.MethodPut && written.Add(1) <= last || written.Load() < last {
 						return false
 					}
@@ -392,10 +396,10 @@ func TestFrozen(t *testing.T) {
 					began := time.Now()
 					r, err := s3bench.Run(ctx, s, s3bench.Config{Sizes: []int64{1000}, Threads: []int{2}}, nil)
 					assert.LessOrEqual(t, time.Since(began), cmp.Or(deadline, 3*time.Minute))
-					assert.Subset(t, r.Left, unhurt(t, server, r.ID))
+					assert.Subset(t, r.Left, requireForeignKeysIntact(t, server, r.ID))
 					assert.NotEmpty(t, r.Left)
 					assert.False(t, r.Interrupted)
-					if last == 2 { // the manifest and the first byte
+					if last == 2 { // The first two writes are the manifest and the one-byte test object.
 						assert.ErrorContains(t, err, "cannot be deleted again: delete: the server did not respond in time")
 						return
 					}
@@ -407,12 +411,12 @@ func TestFrozen(t *testing.T) {
 	}
 }
 
-// A server that dies in the middle ends nothing but the requests.
+// If the server dies during a run, only the requests fail and the run still returns a result.
 func TestServerDies(t *testing.T) {
 	t.Parallel()
-	bubble(t, fakes3.Options{}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
+	runWithFakeClock(t, fakes3.Options{}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
 		time.AfterFunc(40*time.Millisecond, func() { server.Close() })
-		c := small(s3bench.Ladder)
+		c := smallConfig(s3bench.WorkloadLadder)
 		c.Objects = 1000
 		began := time.Now()
 		r, err := s3bench.Run(t.Context(), s, c, nil)
@@ -423,24 +427,25 @@ func TestServerDies(t *testing.T) {
 	})
 }
 
-// Streaming: 64 threads of 8 MiB take a small part of the 512 MiB they move.
+// Objects must be streamed, so 64 threads with 8 MiB objects may use only a fraction of 512 MiB of memory.
 func TestSlowMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("moves gigabytes")
 	}
-	s, stop := sink(t)
+
+	s, stop := openSinkStore(t)
 	defer stop()
-	// What is in use: under the race detector a pool drops what it is given, and
-	// garbage says nothing of us.
+	// Only live memory is measured, because under the race detector sync.Pool discards items and so creates garbage.
 	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	var most uint64
 	var mu sync.Mutex
-	watch := func(s3bench.Update) {
+	watch := func(s3bench.ProgressUpdate) {
 		mu.Lock()
 		defer mu.Unlock()
 		metrics.Read(heap)
 		most = max(most, heap[0].Value.Uint64())
 	}
+
 	_, err := s3bench.Run(t.Context(), s, s3bench.Config{
 		Sizes: []int64{8 << 20}, Threads: []int{64}, Duration: time.Second, Bytes: 4 << 30, Seed: 1,
 	}, watch)
@@ -450,45 +455,47 @@ func TestSlowMemory(t *testing.T) {
 	assert.Less(t, most, uint64(100<<20))
 }
 
-// sink is a server that keeps nothing: the fake one's memory would be measured.
-func sink(t testing.TB) (*store.Store, func()) {
+// openSinkStore returns a store on a server that keeps nothing. The usual fake server would add its own memory to the
+// measurement.
+func openSinkStore(t testing.TB) (*store.Store, func()) {
 	t.Helper()
-	server := newSink()
+	server := startSinkServer()
 	s, err := store.Open(store.Config{Endpoint: server.URL, Bucket: "bucket", Region: "us-east-1", PathStyle: true, AccessKey: "AKIDFAKES3", SecretKey: fakes3.SecretKey})
 	require.NoError(t, err)
 	return s, func() { s.Close(); server.Close() }
 }
 
 func TestConfig(t *testing.T) {
-	require.NoError(t, s3bench.Config{}.WithDefaults().Check())
+	require.NoError(t, s3bench.Config{}.WithDefaults().Validate())
+
 	for name, c := range map[string]s3bench.Config{
 		"workload": {Workload: "other"}, "no thread": {Threads: []int{0}}, "too many": {Threads: []int{100_000}},
 		"no size": {Sizes: []int64{0}}, "huge": {Sizes: []int64{1 << 40}}, "time": {Duration: -1}, "objects": {Objects: -1}, "bytes": {Bytes: -1},
-		"mail has its own sizes": {Workload: s3bench.Mail, Sizes: []int64{1}},
+		"mail has its own sizes": {Workload: s3bench.WorkloadMail, Sizes: []int64{1}},
 	} {
-		assert.Error(t, c.WithDefaults().Check(), name)
+		assert.Error(t, c.WithDefaults().Validate(), name)
 	}
 	assert.Equal(t, []int{2, 4}, s3bench.Config{Threads: []int{4, 2, 4}}.WithDefaults().Threads)
 }
 
 func TestSlowObjectLockWhenAllowed(t *testing.T) {
 	t.Parallel()
-	bubble(t, fakes3.Options{ObjectLock: true}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
-		c := small(s3bench.Ladder)
+	runWithFakeClock(t, fakes3.Options{ObjectLock: true}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
+		c := smallConfig(s3bench.WorkloadLadder)
 		c.AllowObjectLock = true
 		r, err := s3bench.Run(t.Context(), s, c, nil)
 		require.NoError(t, err)
-		unhurt(t, server, r.ID)
+		requireForeignKeysIntact(t, server, r.ID)
 		assert.NotEmpty(t, r.Left)
 	})
 }
 
-// after denies an action once it was done n times.
-func after(n int64, action string) func(string) bool {
+// denyAfter returns a policy that denies an action after it has been allowed n times.
+func denyAfter(n int64, action string) func(string) bool {
 	var done atomic.Int64
 	return func(a string) bool { return a == action && done.Add(1) > n }
 }
 
-func only(action string) func(string) bool {
+func denyOnly(action string) func(string) bool {
 	return func(a string) bool { return a == action }
 }

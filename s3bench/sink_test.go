@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// newSink serves a bucket that is always empty and gives any object that is
-// asked for: its key begins with its size.
-func newSink() *httptest.Server {
+// startSinkServer serves a bucket that always lists as empty, yet returns any object that is requested. The object's
+// size is taken from its key.
+func startSinkServer() *httptest.Server {
 	zeros := make([]byte, 64<<10)
 	return httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.CopyBuffer(struct{ io.Writer }{io.Discard}, r.Body, make([]byte, 32<<10))

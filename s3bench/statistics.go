@@ -7,52 +7,61 @@ import (
 )
 
 const (
-	// WindowTime is long enough for a few requests, and short enough for many
-	// windows in a step.
-	WindowTime = 200 * time.Millisecond
-	// minWindows are two seconds: less says nothing about a second.
-	minWindows = 10
-	// settledSpread is how near the interval must have come to the median: a
-	// difference of 5 % changes no verdict.
-	settledSpread = 0.05
-	// confidence is that of the intervals: 1.96 deviations hold 95 %.
-	confidence = 1.96
+	// RateWindow is the length of the windows in which a step's rate is sampled.
+	// It is long enough to contain several requests, and short enough for a step to have many windows.
+	RateWindow = 200 * time.Millisecond
+
+	// minSettledWindows is the number of windows, two seconds in total, needed before a rate can count as settled.
+	// A shorter sample is too small to estimate a rate per second.
+	minSettledWindows = 10
+
+	// maxSettledSpread is how far, relative to the median, the confidence interval of a settled rate may extend.
+	// A difference of 5 % does not change a verdict.
+	maxSettledSpread = 0.05
+
+	// zScore95 is the number of standard deviations that a 95 % confidence interval extends to each side.
+	zScore95 = 1.96
 )
 
-// median gives the median of rates and its 95 % interval, from their order alone:
-// no distribution is assumed, and a few outliers move nothing.
-func median(rates []float64) (mid, low, high float64) {
+// medianWithInterval returns the median of the rates and its 95 % confidence interval. The interval is computed
+// from ranks alone, so it assumes no particular distribution and is not affected by a few outliers.
+func medianWithInterval(rates []float64) (median, low, high float64) {
 	n := len(rates)
 	if n == 0 {
 		return 0, 0, 0
 	}
-	s := slices.Sorted(slices.Values(rates))
-	mid = (s[(n-1)/2] + s[n/2]) / 2
-	reach := confidence * math.Sqrt(float64(n)) / 2
-	lo := int(math.Floor(float64(n)/2 - reach))
-	hi := int(math.Ceil(float64(n)/2 + reach))
-	return mid, s[max(lo, 0)], s[min(hi, n-1)]
+
+	sorted := slices.Sorted(slices.Values(rates))
+	median = (sorted[(n-1)/2] + sorted[n/2]) / 2
+
+	rankMargin := zScore95 * math.Sqrt(float64(n)) / 2
+	lowRank := int(math.Floor(float64(n)/2 - rankMargin))
+	highRank := int(math.Ceil(float64(n)/2 + rankMargin))
+	return median, sorted[max(lowRank, 0)], sorted[min(highRank, n-1)]
 }
 
-// settled says whether more windows would change little: the interval is narrow
-// and the second half is no faster or slower than the first.
-func settled(rates []float64) bool {
-	if len(rates) < minWindows {
+// hasSettled reports whether more windows would hardly change the median of the rates. That is the case if the
+// confidence interval is narrow and the second half of the windows is about as fast as the first.
+func hasSettled(rates []float64) bool {
+	if len(rates) < minSettledWindows {
 		return false
 	}
-	mid, low, high := median(rates)
-	if mid == 0 || (high-low)/2 > settledSpread*mid {
+
+	median, low, high := medianWithInterval(rates)
+	if median == 0 || (high-low)/2 > maxSettledSpread*median {
 		return false
 	}
-	first, _, _ := median(rates[:len(rates)/2])
-	second, _, _ := median(rates[len(rates)/2:])
-	return math.Abs(first-second) <= 2*settledSpread*mid
+
+	firstHalf, _, _ := medianWithInterval(rates[:len(rates)/2])
+	secondHalf, _, _ := medianWithInterval(rates[len(rates)/2:])
+	return math.Abs(firstHalf-secondHalf) <= 2*maxSettledSpread*median
 }
 
-// meanError is half of the 95 % interval of an average.
-func meanError(deviation float64, n int64) float64 {
-	return confidence * deviation / math.Sqrt(float64(n))
+// meanMarginOfError returns half the width of the 95 % confidence interval for the mean of n samples.
+func meanMarginOfError(standardDeviation float64, n int64) float64 {
+	return zScore95 * standardDeviation / math.Sqrt(float64(n))
 }
 
-// rounded keeps 1/parts.
-func rounded(f float64, parts float64) float64 { return math.Round(f*parts) / parts }
+func roundToHundredths(value float64) float64 { return math.Round(value*100) / 100 }
+
+func roundToThousandths(value float64) float64 { return math.Round(value*1000) / 1000 }

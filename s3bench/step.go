@@ -9,430 +9,416 @@ import (
 	"sync/atomic"
 	"time"
 
+	"carbonio-check/internal/xtime"
 	"carbonio-check/s3bench/store"
 )
 
 const (
-	// warmUp is thrown away: connections are made, caches filled, windows opened.
-	warmUp = time.Second
-	// tick is how often a step looks whether it is done.
-	tick = 50 * time.Millisecond
-	// A request may take requestTime, and what is under way when its step ends may
-	// finish within it. Who presses Ctrl-C waits no longer than patience.
-	requestTime = 2 * time.Minute
-	patience    = 3 * time.Second
-	// failFast ends a step in which nothing succeeds.
-	failFast = 3 * time.Second
-	// After an error a worker pauses, longer each time: a server in trouble is not
-	// helped by being asked faster.
-	firstPause = 20 * time.Millisecond
-	lastPause  = time.Second
-	// maxSamples is how many different errors a step quotes.
-	maxSamples = 3
+	// maxWarmUp is the usual length of the unmeasured start of a step, during which connections are opened,
+	// caches fill and TCP windows grow. Short steps have a shorter warm-up.
+	maxWarmUp = time.Second
+
+	// stepPollInterval is how often a running step is examined to decide whether it is finished.
+	stepPollInterval = 50 * time.Millisecond
+
+	// requestTimeout limits a single request. A request in flight when its step ends may still use all of this time.
+	requestTimeout = 2 * time.Minute
+
+	// interruptGracePeriod is how long requests in flight may continue after the user has pressed Ctrl-C.
+	interruptGracePeriod = 3 * time.Second
+
+	// allFailedTimeout is the time after which a step is ended if none of its requests has succeeded.
+	allFailedTimeout = 3 * time.Second
+
+	// A worker waits after each failed request, because more load does not help a server in trouble.
+	// The wait grows exponentially from errorBackoffBase up to maxErrorBackoff.
+	errorBackoffBase = 20 * time.Millisecond
+	maxErrorBackoff  = time.Second
+
+	// readBufferBytes is the size of each worker's read buffer. A larger buffer does not save CPU time per byte,
+	// and at this size 64 threads need only 16 MiB.
+	readBufferBytes = 256 << 10
 )
 
-// A run is one benchmark under way.
-type run struct {
-	ctx      context.Context // until all is measured
-	last     time.Time       // when what is still under way then has to be over
-	store    *store.Store
-	space    *store.Namespace
-	config   Config
-	budget   *budget
-	progress func(Update)
-	result   Result
-	lost     int64 // connections, as far as the steps count them
-	steps    int   // in all
-	step     int   // the present one, from 1
-	serial   atomic.Uint64
-	data     *store.Data
+// A stepPlan describes one step before it runs: which requests its workers send, and within which limits.
+type stepPlan struct {
+	// headline holds the operation, object size, thread count and unit of the step as a whole, as shown in progress.
+	headline StepResult
+
+	// operations holds an unmeasured result for each operation of the step. Only the mail workload has several.
+	operations []StepResult
+
+	sendRequest sendRequestFunc
+	writeBudget *byteBudget // writeBudget is nil if the step writes nothing.
+	maxDuration time.Duration
+	maxRequests int64
+
+	// isShared is true if other nodes run the same step at the same time and rely on its load.
+	isShared bool
 }
 
-// A load is one step to be done: how many workers do what, within which bounds.
-type load struct {
-	step     Step // op, size, threads and unit of what is shown while it runs
-	ops      []Step
-	do       func(context.Context, *worker) sample
-	share    *budget // of bytes; nil where nothing is written
-	duration time.Duration
-	objects  int64
-	shared   bool // others make it too, and count on it
+// A sendRequestFunc sends one request on behalf of a worker and times it.
+type sendRequestFunc func(context.Context, *workerState) requestOutcome
+
+// A requestOutcome is the measurement of one request.
+type requestOutcome struct {
+	opIndex int // opIndex is the index of the request's operation in stepPlan.operations.
+	bytes   int64
+	ttfb    time.Duration // ttfb is the time to first byte, or 0 if the operation has no first byte.
+	ttlb    time.Duration // ttlb is the time to last byte.
+	err     error
+
+	// budgetExhausted is true if no request was sent because the step may not write any more bytes.
+	budgetExhausted bool
 }
 
-// A sample is one request that was made.
-type sample struct {
-	op          int // index into load.ops
-	bytes       int64
-	first, last time.Duration // first is 0 where there is no first byte
-	err         error
-	spent       bool // there was no budget, or no time, left to do anything
+// A workerState is the private state of one benchmark thread, which sends one request at a time.
+type workerState struct {
+	random     *rand.Rand
+	content    *store.RandomContent
+	readBuffer []byte
+	messages   []writtenObject // messages lists the objects that the worker currently owns in the mail workload.
 }
 
-// A worker makes requests one after the other.
-type worker struct {
-	random *rand.Rand
-	data   *store.Data
-	buffer []byte
-	mine   []stored // what it wrote and has not deleted
-}
-
-// A stored object can be read.
-type stored struct {
-	name string
-	size int64
-}
-
-func (r *run) newWorker(i int) *worker {
-	return &worker{
-		random: rand.New(rand.NewPCG(r.config.Seed, uint64(i))),
-		data:   r.data.Another(),
-		buffer: make([]byte, readBuffer),
+// newWorkerState returns the state for the worker with the given index. Its random numbers depend only on the
+// index and the run's seed.
+func (r *benchmarkRun) newWorkerState(index int) *workerState {
+	return &workerState{
+		random:     rand.New(rand.NewPCG(r.config.Seed, uint64(index))),
+		content:    r.content.Fork(),
+		readBuffer: make([]byte, readBufferBytes),
 	}
 }
 
-// measuring is a step under way. Its fields are shared by the workers.
-type measuring struct {
-	load    load
+// An activeStep is the state that the workers of a running step share. Its durations are measured from started.
+type activeStep struct {
+	plan    stepPlan
 	started time.Time
-	stop    atomic.Bool
-	full    atomic.Bool
-	silent  atomic.Bool    // the run had to give up a request
-	asked   atomic.Int64   // requests begun
-	busy    []atomic.Int64 // by worker: since when it waits for an answer, plus one; 0: it does not
 
-	mu         sync.Mutex
-	measured   time.Duration // since started: the end of the warm-up; 0 within it
-	ended      time.Duration // when the first worker had nothing more to do; 0: not yet
-	once       []bool        // workers that have made a request
-	ops        []recorder
-	good, errs int64
-	lost       int64 // errs that are lost connections
-	answered   bool  // the server said something, if only no
+	stopping         atomic.Bool
+	bucketFull       atomic.Bool
+	abandonedRequest atomic.Bool // abandonedRequest is true if the run cancelled a request that had no response yet.
+	requestsStarted  atomic.Int64
+
+	// inFlightSince holds, for each worker, the start of its current request plus one nanosecond, or 0 if it is idle.
+	inFlightSince []atomic.Int64
+
+	mu              sync.Mutex
+	warmUpEnd       time.Duration // warmUpEnd is 0 while the warm-up is still in progress.
+	measurementEnd  time.Duration // measurementEnd is the time at which the first worker stopped, or 0 until then.
+	hasFinishedOne  []bool        // hasFinishedOne records, for each worker, whether it has completed a request.
+	recorders       []opRecorder
+	successCount    int64
+	failureCount    int64
+	lostConnections int64
+	serverResponded bool // serverResponded is true once the server has sent any response, even an error.
 }
 
-// A recorder collects what one operation of a step did.
-type recorder struct {
-	grains            []grain
-	ttfb, ttlb        times
-	throttled, errors int64
-	samples           []string
-}
-
-// A grain is what was done in a grainTime. A request that spans several counts
-// in each for the part of it that is there.
-type grain struct{ bytes, requests float64 }
-
-const grainTime = 10 * time.Millisecond
-
-// perform makes one step.
-func (r *run) perform(l load) []Step {
-	m := &measuring{load: l, started: time.Now(), busy: make([]atomic.Int64, l.step.Threads), once: make([]bool, l.step.Threads)}
-	for range l.ops {
-		m.ops = append(m.ops, recorder{ttfb: newTimes(), ttlb: newTimes()})
+func newActiveStep(plan stepPlan) *activeStep {
+	step := &activeStep{
+		plan:           plan,
+		started:        time.Now(),
+		inFlightSince:  make([]atomic.Int64, plan.headline.Threads),
+		hasFinishedOne: make([]bool, plan.headline.Threads),
 	}
-	// What is under way may finish, for a while, when the run is interrupted.
-	ctx, cancel := context.WithDeadline(context.WithoutCancel(r.ctx), r.last)
+
+	for range plan.operations {
+		step.recorders = append(step.recorders, newOpRecorder())
+	}
+	return step
+}
+
+// executeStep runs one step and returns a result for each of its operations.
+func (r *benchmarkRun) executeStep(plan stepPlan) []StepResult {
+	step := newActiveStep(plan)
+
+	// The workers get their own context, so that requests in flight have a moment to finish after an interruption.
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(r.ctx), r.requestDeadline)
 	defer cancel()
-	defer context.AfterFunc(r.ctx, func() {
-		if pause(ctx, patience) {
+	stopGraceTimer := context.AfterFunc(r.ctx, func() {
+		if xtime.Sleep(ctx, interruptGracePeriod) {
 			cancel()
 		}
-	})()
-	var wg sync.WaitGroup
-	for i := range l.step.Threads {
-		wg.Go(func() { m.work(ctx, i, r.newWorker(i)) })
+	})
+	defer stopGraceTimer()
+
+	var workers sync.WaitGroup
+	for i := range plan.headline.Threads {
+		workers.Go(func() { step.runWorker(ctx, i, r.newWorkerState(i)) })
 	}
-	done := make(chan struct{})
-	go func() { wg.Wait(); close(done) }()
-	ended := r.watch(m, done)
-	m.end()
-	<-done
-	r.lost += m.lost
+	workersDone := make(chan struct{})
+	go func() {
+		workers.Wait()
+		close(workersDone)
+	}()
+
+	endReason := r.waitForStepEnd(step, workersDone)
+	step.stopWorkers()
+	<-workersDone
+	r.lostConnectionsInSteps += step.lostConnections
+
+	allFailed := step.successCount == 0 && step.failureCount > 0
 	switch {
-	case ended == NoRoom:
+	case endReason == EndedBucketFull:
 		r.result.Stopped = "the bucket is full"
-	case m.silent.Load() && r.cut() == OutOfTime:
+	case step.abandonedRequest.Load() && r.isPastDeadline():
 		r.result.Stopped = "the time was up, and the server had not responded"
-	case r.ctx.Err() != nil || m.good > 0 || m.errs == 0:
-	default:
-		ended = Failing
-		if !m.answered {
+	case allFailed && r.ctx.Err() == nil:
+		endReason = EndedAllFailed
+		if !step.serverResponded {
 			r.result.Stopped = "the server no longer responds"
 		}
 	}
-	return m.steps(ended)
+	return step.buildResults(endReason)
 }
 
-// work makes requests until the step is stopped.
-func (m *measuring) work(ctx context.Context, i int, w *worker) {
-	failures := 0
-	for !m.stop.Load() && m.asked.Add(1) <= m.load.objects {
-		began := time.Since(m.started)
-		m.busy[i].Store(int64(began) + 1)
-		one, cancel := context.WithTimeout(ctx, requestTime)
-		s := m.load.do(one, w)
-		cancel()
-		if s.err != nil && ctx.Err() != nil { // given up by us, not failed
-			m.silent.Store(true)
-			s.spent = true
-		}
-		if s.spent {
-			m.busy[i].Store(0)
-			break
-		}
-		m.record(i, s, began)
-		m.busy[i].Store(0)
-		if s.err == nil {
-			failures = 0
-			continue
-		}
-		failures++
-		pause(ctx, min(firstPause<<min(failures, 6), lastPause))
-	}
-	m.end()
-}
-
-// end stops the workers. What they still finish counts up to now.
-func (m *measuring) end() {
-	m.stop.Store(true)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.ended == 0 {
-		m.ended = time.Since(m.started)
-	}
-}
-
-// record counts a request. The warm-up's are not counted, but its errors are.
-func (m *measuring) record(i int, s sample, began time.Duration) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.once[i] = true
-	rec := &m.ops[s.op]
-	if s.err != nil {
-		m.errs++
-		m.failed(rec, s.err)
-		return
-	}
-	m.good++
-	m.answered = true
-	rec.spread(began, began+s.last, float64(s.bytes))
-	if m.measured > 0 && began >= m.measured {
-		rec.ttlb.add(s.last)
-		if s.first > 0 {
-			rec.ttfb.add(s.first)
-		}
-	}
-	m.warm(time.Since(m.started))
-}
-
-func (m *measuring) failed(rec *recorder, err error) {
-	e, _ := errors.AsType[*store.Error](err)
-	if e != nil && e.Full() {
-		m.full.Store(true)
-	}
-	if e != nil && e.Lost() {
-		m.lost++
-	}
-	m.answered = m.answered || e != nil && e.Status != 0
-	if e != nil && e.Throttled() {
-		rec.throttled++
-		return
-	}
-	rec.errors++
-	if text := err.Error(); len(rec.samples) < maxSamples && !slices.Contains(rec.samples, text) {
-		rec.samples = append(rec.samples, text)
-	}
-}
-
-// spread lays a request over the grains it took.
-func (r *recorder) spread(from, to time.Duration, bytes float64) {
-	to = max(to, from+1)
-	last := int(to / grainTime)
-	for len(r.grains) <= last {
-		r.grains = append(r.grains, grain{})
-	}
-	for i := int(from / grainTime); i <= last; i++ {
-		begin, end := time.Duration(i)*grainTime, time.Duration(i+1)*grainTime
-		share := float64(min(end, to)-max(begin, from)) / float64(to-from)
-		r.grains[i].bytes += bytes * share
-		r.grains[i].requests += share
-	}
-}
-
-// between adds up the grains that lie wholly between two times.
-func (r *recorder) between(from, to time.Duration) (sum grain, took time.Duration) {
-	first, end := int((from+grainTime-1)/grainTime), int(to/grainTime)
-	for i := first; i < min(end, len(r.grains)); i++ {
-		sum.bytes += r.grains[i].bytes
-		sum.requests += r.grains[i].requests
-	}
-	return sum, max(0, time.Duration(end-first)*grainTime)
-}
-
-// in gives what was done in the unit of a rate.
-func (g grain) in(unit string) float64 {
-	if unit == megabytes {
-		return g.bytes / 1e6
-	}
-	return g.requests
-}
-
-const (
-	megabytes = "MB/s"
-	requests  = "requests/s"
-)
-
-// watch waits until a step is done, and says why it is.
-func (r *run) watch(m *measuring, done <-chan struct{}) string {
-	ticker := time.NewTicker(tick)
+// waitForStepEnd reports progress until the step should end, and returns the reason as one of the Ended constants.
+func (r *benchmarkRun) waitForStepEnd(step *activeStep, workersDone <-chan struct{}) string {
+	ticker := time.NewTicker(stepPollInterval)
 	defer ticker.Stop()
+
 	for {
 		select {
-		case <-done:
-			return r.ranDry(m)
+		case <-workersDone:
+			return r.workersExitReason(step)
 		case <-r.ctx.Done():
-			return r.cut()
+			return r.cancellationReason()
 		case <-ticker.C:
-			rates, ended := m.look()
-			r.show(m.load.step, rates)
-			if ended != "" {
-				return ended
+			rates, endReason := step.pollStatus()
+			r.reportProgress(step.plan.headline, rates)
+			if endReason != "" {
+				return endReason
 			}
 		}
 	}
 }
 
-// ranDry says why all workers have ended by themselves.
-func (r *run) ranDry(m *measuring) string {
+// workersExitReason returns the reason why all workers of the step have stopped without being told to.
+func (r *benchmarkRun) workersExitReason(step *activeStep) string {
 	switch {
 	case r.ctx.Err() != nil:
-		return r.cut()
-	case m.full.Load():
-		return NoRoom
-	case m.asked.Load() > m.load.objects:
-		return ObjectsUp
+		return r.cancellationReason()
+	case step.bucketFull.Load():
+		return EndedBucketFull
+	case step.requestsStarted.Load() > step.plan.maxRequests:
+		return EndedObjectLimit
 	}
-	return BytesUp
+	return EndedByteLimit
 }
 
-// cut says why the run ended before its steps.
-func (r *run) cut() string {
-	if errors.Is(r.ctx.Err(), context.DeadlineExceeded) {
-		return OutOfTime
+// reportProgress passes the mean rate of the last second to the run's progress callback, if there is one.
+func (r *benchmarkRun) reportProgress(headline StepResult, rates []float64) {
+	if r.onProgress == nil {
+		return
 	}
-	return Interruption
+
+	update := ProgressUpdate{
+		Step:    r.currentStep,
+		Steps:   r.totalSteps,
+		What:    headline.name(),
+		Threads: headline.Threads,
+		Unit:    headline.Unit,
+		Written: r.writeBudget.spent(),
+	}
+
+	lastSecond := rates[max(0, len(rates)-int(time.Second/RateWindow)):]
+	for _, rate := range lastSecond {
+		update.Rate += rate / float64(len(lastSecond))
+	}
+	r.onProgress(update)
 }
 
-// look gives the rates so far, and why the step should end, if it should.
-func (m *measuring) look() ([]float64, string) {
-	elapsed := time.Since(m.started)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.warm(elapsed)
-	rates := m.rates(m.horizon(elapsed))
+// runWorker sends requests until the step is stopped or reaches a limit. It then stops all other workers too.
+func (s *activeStep) runWorker(ctx context.Context, index int, worker *workerState) {
+	defer s.stopWorkers()
+
+	consecutiveFailures := 0
+	for !s.stopping.Load() && s.requestsStarted.Add(1) <= s.plan.maxRequests {
+		start := time.Since(s.started)
+		s.inFlightSince[index].Store(int64(start) + 1)
+
+		requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)
+		outcome := s.plan.sendRequest(requestCtx, worker)
+		cancel()
+
+		// A request that the run itself cancelled does not count as a failure of the server.
+		wasAbandoned := outcome.err != nil && ctx.Err() != nil
+		if wasAbandoned {
+			s.abandonedRequest.Store(true)
+		}
+		if wasAbandoned || outcome.budgetExhausted {
+			s.inFlightSince[index].Store(0)
+			return
+		}
+
+		s.recordOutcome(index, outcome, start)
+		s.inFlightSince[index].Store(0)
+
+		if outcome.err == nil {
+			consecutiveFailures = 0
+			continue
+		}
+		consecutiveFailures++
+		xtime.Sleep(ctx, min(errorBackoffBase<<min(consecutiveFailures, 6), maxErrorBackoff))
+	}
+}
+
+// stopWorkers tells all workers to stop and ends the measured period. A request that is still in flight counts
+// only with the part that lies before this moment, because later work happens under a smaller load.
+func (s *activeStep) stopWorkers() {
+	s.stopping.Store(true)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.measurementEnd == 0 {
+		s.measurementEnd = time.Since(s.started)
+	}
+}
+
+// recordOutcome records a finished request that began at start. During the warm-up, only errors affect the result.
+func (s *activeStep) recordOutcome(workerIndex int, outcome requestOutcome, start time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.hasFinishedOne[workerIndex] = true
+	recorder := &s.recorders[outcome.opIndex]
+	if outcome.err != nil {
+		s.recordFailure(recorder, outcome.err)
+		return
+	}
+
+	s.successCount++
+	s.serverResponded = true
+	recorder.addRequest(start, start+outcome.ttlb, float64(outcome.bytes))
+
+	if s.warmUpEnd > 0 && start >= s.warmUpEnd {
+		recorder.ttlb.record(outcome.ttlb)
+		if outcome.ttfb > 0 {
+			recorder.ttfb.record(outcome.ttfb)
+		}
+	}
+	s.endWarmUpIfDue(time.Since(s.started))
+}
+
+// recordFailure counts a failed request as either throttled or an error. The caller must hold s.mu.
+func (s *activeStep) recordFailure(recorder *opRecorder, err error) {
+	s.failureCount++
+
+	storeErr, ok := errors.AsType[*store.Error](err)
+	if !ok {
+		recorder.addError(err)
+		return
+	}
+
+	if storeErr.IsStorageFull() {
+		s.bucketFull.Store(true)
+	}
+	if storeErr.IsConnectionLost() {
+		s.lostConnections++
+	}
+	if storeErr.Status != 0 {
+		s.serverResponded = true
+	}
+
+	if storeErr.IsThrottled() {
+		recorder.throttledCount++
+	} else {
+		recorder.addError(err)
+	}
+}
+
+// pollStatus returns the window rates so far, and the reason why the step should end now, or "" if it should continue.
+func (s *activeStep) pollStatus() (rates []float64, endReason string) {
+	elapsed := time.Since(s.started)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.endWarmUpIfDue(elapsed)
+	rates = s.windowRates(s.fullyRecordedUntil(elapsed))
+
+	onlyFailures := s.successCount == 0 && s.failureCount > int64(s.plan.headline.Threads)
 	switch {
-	case m.full.Load():
-		return rates, NoRoom
-	case m.good == 0 && m.errs > int64(len(m.once)) && elapsed > failFast:
-		return rates, Failing
-	case m.measured == 0:
+	case s.bucketFull.Load():
+		return rates, EndedBucketFull
+	case onlyFailures && elapsed > allFailedTimeout:
+		return rates, EndedAllFailed
+	case s.warmUpEnd == 0:
 		return rates, ""
-	case settled(rates) && !m.load.shared:
-		return rates, Settled
-	case elapsed-m.measured >= m.load.duration:
-		return rates, TimeUp
+	case hasSettled(rates) && !s.plan.isShared:
+		return rates, EndedSettled
+	case elapsed-s.warmUpEnd >= s.plan.maxDuration:
+		return rates, EndedDurationLimit
 	}
 	return rates, ""
 }
 
-// warm ends the warm-up: when its time is over and every worker has made a
-// request, or when a quarter of what the step may do is done.
-func (m *measuring) warm(elapsed time.Duration) {
-	if m.measured > 0 {
+// endWarmUpIfDue ends the warm-up once its time is over and every worker has completed a request. It ends the
+// warm-up earlier if a quarter of the step's requests or bytes is used up. The caller must hold s.mu.
+func (s *activeStep) endWarmUpIfDue(elapsed time.Duration) {
+	if s.warmUpEnd > 0 {
 		return
 	}
-	over := elapsed >= min(warmUp, m.load.duration/5) && !slices.Contains(m.once, false)
-	if over || m.asked.Load() > m.load.objects/4 || m.load.share != nil && m.load.share.left() < m.load.share.limit*3/4 {
-		m.measured = elapsed
+
+	isWarm := elapsed >= min(maxWarmUp, s.plan.maxDuration/5) && !slices.Contains(s.hasFinishedOne, false)
+	usedQuarterOfRequests := s.requestsStarted.Load() > s.plan.maxRequests/4
+
+	budget := s.plan.writeBudget
+	usedQuarterOfBytes := budget != nil && budget.remaining() < budget.limit*3/4
+
+	if isWarm || usedQuarterOfRequests || usedQuarterOfBytes {
+		s.warmUpEnd = elapsed
 	}
 }
 
-// horizon is up to when everything is known: a request that has not ended has
-// not been counted.
-func (m *measuring) horizon(elapsed time.Duration) time.Duration {
-	if m.ended > 0 {
-		elapsed = min(elapsed, m.ended)
+// fullyRecordedUntil returns the time up to which the recorded work is complete. That is no later than the start
+// of the oldest request in flight, because a request is recorded only when it ends. The caller must hold s.mu.
+func (s *activeStep) fullyRecordedUntil(elapsed time.Duration) time.Duration {
+	until := elapsed
+	if s.measurementEnd > 0 {
+		until = min(until, s.measurementEnd)
 	}
-	for i := range m.busy {
-		if began := time.Duration(m.busy[i].Load()); began > 0 {
-			elapsed = min(elapsed, began-1)
+
+	for i := range s.inFlightSince {
+		if since := time.Duration(s.inFlightSince[i].Load()); since > 0 {
+			until = min(until, since-1)
 		}
 	}
-	return elapsed
+	return until
 }
 
-// rates are those of the windows from the warm-up to the horizon, all
-// operations together.
-func (m *measuring) rates(horizon time.Duration) []float64 {
-	if m.measured == 0 {
+// windowRates returns the combined rate of all operations in each window from the end of the warm-up until end.
+// The caller must hold s.mu.
+func (s *activeStep) windowRates(end time.Duration) []float64 {
+	if s.warmUpEnd == 0 {
 		return nil
 	}
+
 	var rates []float64
-	for from := m.measured; from+WindowTime <= horizon; from += WindowTime {
+	for windowStart := s.warmUpEnd; windowStart+RateWindow <= end; windowStart += RateWindow {
 		rate := 0.0
-		for i := range m.ops {
-			sum, took := m.ops[i].between(from, from+WindowTime)
-			rate += sum.in(m.load.step.Unit) / took.Seconds()
+		for i := range s.recorders {
+			rate += s.recorders[i].windowRate(windowStart, s.plan.headline.Unit)
 		}
 		rates = append(rates, rate)
 	}
 	return rates
 }
 
-// show reports the current rate: the mean of the last second.
-func (r *run) show(s Step, rates []float64) {
-	if r.progress == nil {
-		return
-	}
-	u := Update{Step: r.step, Steps: r.steps, What: s.name(), Threads: s.Threads, Unit: s.Unit, Written: r.budget.spent()}
-	last := rates[max(0, len(rates)-int(time.Second/WindowTime)):]
-	for _, f := range last {
-		u.Rate += f / float64(len(last))
-	}
-	r.progress(u)
-}
+// buildResults returns the result of each operation of the step. All workers must have exited.
+func (s *activeStep) buildResults(endReason string) []StepResult {
+	var results []StepResult
+	for i, result := range s.plan.operations {
+		recorder := &s.recorders[i]
+		result.Threads = s.plan.headline.Threads
+		result.Ended = endReason
+		result.Throttled = recorder.throttledCount
+		result.Errors = recorder.errorCount
+		result.Samples = recorder.errorSamples
 
-// steps are the results of the operations, once all workers have ended.
-func (m *measuring) steps(ended string) []Step {
-	var out []Step
-	for i, s := range m.load.ops {
-		rec := &m.ops[i]
-		s.Threads, s.Ended = m.load.step.Threads, ended
-		s.Throttled, s.Errors, s.Samples = rec.throttled, rec.errors, rec.samples
-		if m.measured > 0 {
-			rec.sum(&s, m.measured, m.ended)
+		if s.warmUpEnd > 0 {
+			recorder.fillMeasurements(&result, s.warmUpEnd, s.measurementEnd)
 		}
-		out = append(out, s)
+		results = append(results, result)
 	}
-	return out
-}
-
-// sum fills in what was measured between the end of the warm-up and the moment
-// at which the first worker stopped: what came after was under a smaller load.
-func (r *recorder) sum(s *Step, from, to time.Duration) {
-	s.TTFB, s.TTLB = r.ttfb.latency(), r.ttlb.latency()
-	s.Requests = r.ttlb.histogram.TotalCount()
-	all, took := r.between(from, to)
-	s.Bytes, s.Took = int64(all.bytes), Seconds(took)
-	if took == 0 {
-		return
-	}
-	s.Rate = rounded(all.in(s.Unit)/took.Seconds(), 100)
-	var rates []float64
-	for ; from+WindowTime <= to; from += WindowTime {
-		sum, took := r.between(from, from+WindowTime)
-		rates = append(rates, sum.in(s.Unit)/took.Seconds())
-	}
-	mid, low, high := median(rates)
-	s.Median, s.Low, s.High = rounded(mid, 100), rounded(low, 100), rounded(high, 100)
+	return results
 }

@@ -5,307 +5,249 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
 
-// The widths of the columns, and of a page with both tables side by side.
+// These are the widths, in characters, of the columns in the terminal report.
 const (
-	threadsWidth = 7
-	rateWidth    = 14
-	timeWidth    = 6
-	abreast      = threadsWidth + rateWidth + 2*(8*timeWidth+2)
+	threadsColumnWidth = 7
+	rateColumnWidth    = 14 // The rate column includes the spread, such as " ±3%".
+	spreadWidth        = 5
+	latencyColumnWidth = 6
+
+	// sideBySideWidth is the terminal width needed to show the times to first and to last byte in one table.
+	sideBySideWidth = threadsColumnWidth + rateColumnWidth + 2*(8*latencyColumnWidth+2)
 )
 
-// TTY writes a result for a person: the manual's table (S3BM), and under each
-// column how it changes with the threads.
-func TTY(w io.Writer, r Result, t terminal.Terminal) error {
-	p := &page{terminal.NewCanvas(t), t.ASCII}
-	p.header(r)
-	for _, g := range groups(r.Steps) {
-		p.group(g)
+// maxLeftoversShown limits the undeleted objects that the terminal report lists. The JSON report lists them all.
+const maxLeftoversShown = 16
+
+// WriteTTY writes a result for a terminal. It uses the table layout of github.com/zextras/s3-benchmark,
+// and adds a sparkline under each column that shows how the value changes with the thread count.
+func WriteTTY(w io.Writer, result Result, term terminal.Terminal) error {
+	page := newTerminalPage(term)
+
+	page.writeHeader(result)
+	for _, group := range groupSteps(result.Steps) {
+		page.writeGroup(group)
 	}
-	p.footer(r)
-	_, err := w.Write(p.Bytes())
+	page.writeFooter(result)
+
+	_, err := w.Write(page.Bytes())
 	return err
 }
 
-// groups are the steps of one operation on objects of one size, by threads.
-func groups(steps []Step) [][]Step {
-	var out [][]Step
-	index := map[string]int{}
-	for _, s := range steps {
-		i, ok := index[s.name()]
-		if !ok {
-			i = len(out)
-			index[s.name()] = i
-			out = append(out, nil)
-		}
-		out[i] = append(out[i], s)
-	}
-	return out
-}
-
-// title is the group's in words.
-func (s Step) title() string {
-	switch {
-	case s.Op == LIST:
-		return fmt.Sprintf("List (%s) of %d keys", s.Op, listed)
-	case s.Size == 0:
-		return map[string]string{GET: "Reads", PUT: "Writes", DELETE: "Deletes"}[s.Op] + " (" + s.Op + ") among mail"
-	case s.Op == MULTIPART:
-		return fmt.Sprintf("Upload in parts of %s with objects of %s", Size(partSize), Size(s.Size))
-	}
-	return fmt.Sprintf("%s (%s) with objects of %s", map[string]string{GET: "Download", PUT: "Upload"}[s.Op], s.Op, Size(s.Size))
-}
-
-type page struct {
+// A terminalPage is a benchmark report that is being laid out for a terminal.
+type terminalPage struct {
 	*terminal.Canvas
-	ascii bool
+	asciiOnly bool
 }
 
-// prose writes text in as many lines as it takes.
-func (p *page) prose(indent int, text string) { p.Flow(indent, indent, terminal.Span{Text: text}) }
-
-func (p *page) header(r Result) {
-	p.Line(0, terminal.Span{Text: strings.TrimSpace("carbonio-check " + r.Tool + "  s3bench " + r.Config.Workload), Style: terminal.Bold})
-	p.prose(0, strings.TrimSpace(fmt.Sprintf("%s  %s at %s", r.Node, r.Bucket, r.Endpoint)))
-	p.prose(0, fmt.Sprintf("%.0f s, %s written, payload %s; MB = 10^6 bytes, times in ms",
-		float64(r.Took)/1e9, Size(r.Written), r.Payload))
+func newTerminalPage(term terminal.Terminal) *terminalPage {
+	return &terminalPage{Canvas: terminal.NewCanvas(term), asciiOnly: term.ASCII}
 }
 
-// group draws the table of a group: both times abreast, or one below the other.
-func (p *page) group(g []Step) {
+// writeWrapped writes indented text, wrapped to the width of the terminal.
+func (p *terminalPage) writeWrapped(indent int, text string) {
+	p.Flow(indent, indent, terminal.Span{Text: text})
+}
+
+func (p *terminalPage) writeBoldLine(text string) {
+	p.Line(0, terminal.Span{Text: text, Style: terminal.Bold})
+}
+
+func (p *terminalPage) writeDimLine(text string) {
+	p.Line(0, terminal.Span{Text: text, Style: terminal.Dim})
+}
+
+// writeTitle writes the first line of the report, which names the program version and the workload.
+func (p *terminalPage) writeTitle(result Result) {
+	p.writeBoldLine(strings.TrimSpace("carbonio-check " + result.Tool + "  s3bench " + result.Config.Workload))
+}
+
+func (p *terminalPage) writeHeader(result Result) {
+	p.writeTitle(result)
+	p.writeWrapped(0, strings.TrimSpace(fmt.Sprintf("%s  %s at %s", result.Node, result.Bucket, result.Endpoint)))
+	p.writeWrapped(0, fmt.Sprintf(
+		"%.0f s, %s written, payload %s; MB = 10^6 bytes, times in ms",
+		float64(result.Took)/1e9, FormatSize(result.Written), result.Payload,
+	))
+}
+
+// writeGroup writes the steps for one operation and object size.
+// On a narrow terminal, the times to first and to last byte get separate tables.
+func (p *terminalPage) writeGroup(group []StepResult) {
 	p.Blank()
-	p.Line(0, terminal.Span{Text: g[0].title(), Style: terminal.Bold})
-	times := blocks(g)
-	if p.Width() >= abreast {
-		p.table(g, times)
+	p.writeBoldLine(group[0].groupTitle())
+
+	kinds := latencyKindsForGroup(group)
+	if p.Width() >= sideBySideWidth {
+		p.writeStepTable(group, kinds)
 	} else {
-		for _, b := range times {
-			p.table(g, []block{b})
+		for _, kind := range kinds {
+			p.writeStepTable(group, []latencyKind{kind})
 		}
 	}
-	for _, text := range remarks(g) {
-		p.prose(2, text)
+
+	for _, remark := range describeGroupProblems(group) {
+		p.writeWrapped(2, remark)
 	}
 }
 
-// A block is eight columns of times.
-type block struct {
-	Name string
-	of   func(Step) *Latency
-}
+// writeStepTable writes a table with one row for each step, and eight columns for each kind of latency.
+func (p *terminalPage) writeStepTable(group []StepResult, kinds []latencyKind) {
+	p.writeStepTableHeader(group[0].Unit, kinds)
 
-// blocks are the times of a group: of a write the first byte is as good as the last.
-func blocks(g []Step) []block {
-	last := func(s Step) *Latency { return s.TTLB }
-	if g[0].Op != GET {
-		return []block{{"response time", last}}
-	}
-	return []block{{"time to first byte", func(s Step) *Latency { return s.TTFB }}, {"time to last byte", last}}
-}
+	for _, step := range group {
+		var latencies strings.Builder
+		for _, kind := range kinds {
+			latencies.WriteString("  " + formatLatencyColumns(kind.extract(step)))
+		}
 
-func (p *page) table(g []Step, blocks []block) {
-	over, head := strings.Repeat(" ", threadsWidth+rateWidth), fmt.Sprintf("%*s%*s", threadsWidth, "threads", rateWidth, g[0].Unit+"     ")
-	for _, b := range blocks {
-		over += fmt.Sprintf("  %-*s", 8*timeWidth, "  "+b.Name)
-		head += "  "
-		for _, c := range columnNames {
-			head += fmt.Sprintf("%*s", timeWidth, c)
-		}
-	}
-	p.Line(0, terminal.Span{Text: strings.TrimRight(over, " "), Style: terminal.Dim})
-	p.Line(0, terminal.Span{Text: strings.TrimRight(head, " "), Style: terminal.Dim})
-	for _, s := range g {
-		var times strings.Builder
-		for _, b := range blocks {
-			times.WriteString("  " + cells(b.of(s).columns()))
-		}
 		p.Line(0,
-			terminal.Span{Text: fmt.Sprintf("%*d", threadsWidth, s.Threads)},
-			terminal.Span{Text: fmt.Sprintf("%*s", rateWidth-5, s.rate()), Style: terminal.Bold},
-			terminal.Span{Text: fmt.Sprintf("%-5s", spread(s)), Style: terminal.Dim},
-			terminal.Span{Text: times.String()})
+			terminal.Span{Text: fmt.Sprintf("%*d", threadsColumnWidth, step.Threads)},
+			terminal.Span{Text: fmt.Sprintf("%*s", rateColumnWidth-spreadWidth, step.formatRate()), Style: terminal.Bold},
+			terminal.Span{Text: fmt.Sprintf("%-5s", step.formatSpread()), Style: terminal.Dim},
+			terminal.Span{Text: latencies.String()},
+		)
 	}
-	if len(g) > 1 {
-		p.Line(0, terminal.Span{Text: strings.TrimRight(p.trends(g, blocks), " "), Style: terminal.Cyan})
+
+	if len(group) > 1 {
+		sparklines := strings.TrimRight(p.formatSparklineRow(group, kinds), " ")
+		p.Line(0, terminal.Span{Text: sparklines, Style: terminal.Cyan})
 	}
 }
 
-// cells are eight times, or as many dashes.
-func cells(columns []float64) string {
-	var b strings.Builder
-	for i := range columnNames {
-		text := "–"
-		if i < len(columns) {
-			text = number(columns[i])
-		}
-		fmt.Fprintf(&b, "%s%s", strings.Repeat(" ", timeWidth-utf8.RuneCountInString(text)), text)
-	}
-	return b.String()
-}
+// writeStepTableHeader writes two lines: the names of the latency kinds, and below them the column names.
+func (p *terminalPage) writeStepTableHeader(unit string, kinds []latencyKind) {
+	kindsLine := strings.Repeat(" ", threadsColumnWidth+rateColumnWidth)
+	columnsLine := fmt.Sprintf("%*s%*s", threadsColumnWidth, "threads", rateColumnWidth, unit+"     ")
 
-// spread is " ±3%", or nothing where there were too few windows.
-func spread(s Step) string {
-	if s.High <= s.Low {
-		return ""
-	}
-	return fmt.Sprintf(" ±%.0f%%", min(s.spread()*100, 99))
-}
-
-// rate is the rate as a page shows it.
-func (s Step) rate() string {
-	if !s.measured() {
-		return "–"
-	}
-	return number(s.Rate)
-}
-
-// number writes three digits or more.
-func number(f float64) string {
-	switch {
-	case f < 10:
-		return fmt.Sprintf("%.2f", f)
-	case f < 100:
-		return fmt.Sprintf("%.1f", f)
-	case f < 100_000:
-		return fmt.Sprintf("%.0f", f)
-	}
-	return fmt.Sprintf("%.0fk", f/1000)
-}
-
-// trends draws a sparkline under each column.
-func (p *page) trends(g []Step, blocks []block) string {
-	rates := make([]float64, len(g))
-	for i, s := range g {
-		rates[i] = absent
-		if s.measured() {
-			rates[i] = s.Rate
+	for _, kind := range kinds {
+		kindsLine += fmt.Sprintf("  %-*s", 8*latencyColumnWidth, "  "+kind.Name)
+		columnsLine += "  "
+		for _, name := range latencyColumnNames {
+			columnsLine += fmt.Sprintf("%*s", latencyColumnWidth, name)
 		}
 	}
+
+	p.writeDimLine(strings.TrimRight(kindsLine, " "))
+	p.writeDimLine(strings.TrimRight(columnsLine, " "))
+}
+
+// formatLatencyColumns returns the eight right-aligned latency cells of a table row, or dashes if latency is nil.
+func formatLatencyColumns(latency *LatencySummary) string {
+	values := latency.columnValues()
+
+	var cells strings.Builder
+	for i := range latencyColumnNames {
+		cell := missingValueDash
+		if i < len(values) {
+			cell = formatMeasurement(values[i])
+		}
+		fmt.Fprintf(&cells, "%s%s", strings.Repeat(" ", latencyColumnWidth-utf8.RuneCountInString(cell)), cell)
+	}
+	return cells.String()
+}
+
+// sparklineGap is the value for a step that was not measured. A sparkline shows it as a gap.
+var sparklineGap = math.NaN()
+
+// formatSparklineRow returns a table row with a sparkline under the rate column and under each latency column.
+func (p *terminalPage) formatSparklineRow(group []StepResult, kinds []latencyKind) string {
+	rates := xslices.Map(group, func(step StepResult) float64 {
+		if !step.isMeasured() {
+			return sparklineGap
+		}
+		return step.Rate
+	})
+
 	var row strings.Builder
-	row.WriteString(strings.Repeat(" ", threadsWidth) + p.under(rates, rateWidth-5) + strings.Repeat(" ", 5))
-	for _, b := range blocks {
+	row.WriteString(strings.Repeat(" ", threadsColumnWidth))
+	row.WriteString(p.formatSparkline(rates, rateColumnWidth-spreadWidth))
+	row.WriteString(strings.Repeat(" ", spreadWidth))
+
+	for _, kind := range kinds {
 		row.WriteString("  ")
-		for c := range columnNames {
-			var values []float64
-			for _, s := range g {
-				value := absent
-				if columns := b.of(s).columns(); columns != nil {
-					value = columns[c]
+		for column := range latencyColumnNames {
+			values := xslices.Map(group, func(step StepResult) float64 {
+				if latency := kind.extract(step); latency != nil {
+					return latency.columnValues()[column]
 				}
-				values = append(values, value)
-			}
-			row.WriteString(p.under(values, timeWidth))
+				return sparklineGap
+			})
+			row.WriteString(p.formatSparkline(values, latencyColumnWidth))
 		}
 	}
 	return row.String()
 }
 
-// under is a sparkline at the right of a column; it keeps the last values where
-// there are more than fit.
-func (p *page) under(values []float64, width int) string {
+// formatSparkline returns a sparkline, right-aligned in width. If not all values fit, it shows the last ones.
+func (p *terminalPage) formatSparkline(values []float64, width int) string {
 	values = values[max(0, len(values)-width+1):]
-	return strings.Repeat(" ", width-len(values)) + terminal.Spark(values, p.ascii)
+	return strings.Repeat(" ", width-len(values)) + terminal.Spark(values, p.asciiOnly)
 }
 
-// absent is the value of what was not measured: a sparkline has a gap there.
-var absent = math.NaN()
-
-// unsettled says why a step ended before its rate had settled.
-var unsettled = map[string]string{
-	TimeUp: "the time was up", ObjectsUp: "the limit of objects was reached", BytesUp: "their share of the bytes was written",
-	NoRoom: "the bucket was full", Interruption: "the run was interrupted", OutOfTime: "the time of the run was up", Failing: "nothing succeeded",
-}
-
-// remarks says of a group what its numbers do not.
-func remarks(g []Step) []string {
-	var out, reasons []string
-	early := map[string][]string{}
-	for _, s := range g {
-		var troubles []string
-		if s.Throttled > 0 {
-			troubles = append(troubles, fmt.Sprintf("%d × throttled", s.Throttled))
-		}
-		if s.Errors > 0 {
-			troubles = append(troubles, fmt.Sprintf("%d × failed: %s", s.Errors, strings.Join(s.Samples, "; ")))
-		}
-		if len(troubles) > 0 {
-			out = append(out, threads(s.Threads)+": "+strings.Join(troubles, ", "))
-		}
-		if why := unsettled[s.Ended]; why != "" && !s.settled() {
-			if early[why] == nil {
-				reasons = append(reasons, why)
-			}
-			early[why] = append(early[why], strconv.Itoa(s.Threads))
-		}
-	}
-	for _, why := range reasons {
-		out = append(out, fmt.Sprintf("not settled with %s: %s", threadCounts(early[why]), why))
-	}
-	return out
-}
-
-func (p *page) footer(r Result) {
+func (p *terminalPage) writeFooter(result Result) {
 	p.Blank()
-	p.verdicts(r)
-	p.troubles(r)
-	p.Blank()
-	interrupted := ""
-	if r.Interrupted {
-		interrupted = " (INTERRUPTED)"
+	p.writeCriteria(result)
+	p.writeNotesAndLeftovers(result)
+
+	suffix := ""
+	if result.Interrupted {
+		suffix = " (INTERRUPTED)"
 	}
-	p.verdict(r.Verdict, interrupted)
+	p.Blank()
+	p.writeOverallVerdict(result.Verdict, suffix)
 }
 
-// verdicts says how a result compares with each limit.
-func (p *page) verdicts(r Result) {
-	for _, v := range r.Verdicts {
+// writeCriteria writes one line for each criterion, with the measured and the required value.
+func (p *terminalPage) writeCriteria(result Result) {
+	for _, criterion := range result.Verdicts {
 		mark := terminal.Span{Text: "✓", Style: terminal.Green}
-		switch v.Verdict {
-		case Below:
+		switch criterion.Verdict {
+		case VerdictBelowPolicy:
 			mark = terminal.Span{Text: "✗", Style: terminal.Red}
-		case Undetermined:
+		case VerdictUndetermined:
 			mark = terminal.Span{Text: "?"}
 		}
-		p.Flow(2, 16, mark, terminal.Span{Text: fmt.Sprintf(" %-10s  %s; want %s", v.Name, v.Message, v.Want)})
+
+		text := fmt.Sprintf(" %-10s  %s; want %s", criterion.Name, criterion.Message, criterion.Want)
+		p.Flow(2, 16, mark, terminal.Span{Text: text})
 	}
 }
 
-// troubles says what else there is to know, and what was left in the bucket.
-func (p *page) troubles(r Result) {
-	for _, n := range r.Notes {
-		p.prose(2, "note: "+n)
+// writeNotesAndLeftovers writes the result's notes, the reason for an early end, and any objects left in the bucket.
+func (p *terminalPage) writeNotesAndLeftovers(result Result) {
+	for _, note := range result.Notes {
+		p.writeWrapped(2, "note: "+note)
 	}
-	if r.Stopped != "" {
-		p.prose(2, "stopped early: "+r.Stopped)
+	if result.Stopped != "" {
+		p.writeWrapped(2, "stopped early: "+result.Stopped)
 	}
-	if len(r.Left) == 0 {
+
+	if len(result.Left) == 0 {
 		return
 	}
+
 	p.Blank()
-	p.Line(0, terminal.Span{Text: fmt.Sprintf("LEFT IN THE BUCKET (%d)", len(r.Left)), Style: terminal.Red})
-	for _, key := range r.Left[:min(len(r.Left), mostLeft)] {
-		p.Line(2, terminal.Span{Text: key})
+	p.Line(0, terminal.Span{Text: fmt.Sprintf("LEFT IN THE BUCKET (%d)", len(result.Left)), Style: terminal.Red})
+	for _, line := range english.Truncate(result.Left, maxLeftoversShown) {
+		p.Line(2, terminal.Span{Text: line})
 	}
-	if more := len(r.Left) - mostLeft; more > 0 {
-		p.Line(2, terminal.Span{Text: fmt.Sprintf("and %d more", more)})
-	}
-	p.Line(2, terminal.Span{Text: "to remove them: " + cmp.Or(r.Remove, "carbonio-check s3bench clean")})
+	p.Line(2, terminal.Span{Text: "to remove them: " + cmp.Or(result.Remove, "carbonio-check s3bench clean")})
 }
 
-// verdict is the last line.
-func (p *page) verdict(verdict, more string) {
+// writeOverallVerdict writes the last line of the report: the verdict in capitals, followed by suffix.
+func (p *terminalPage) writeOverallVerdict(verdict, suffix string) {
 	style := terminal.Green
-	if verdict == Below || verdict == Undetermined {
+	if verdict == VerdictBelowPolicy || verdict == VerdictUndetermined {
 		style = terminal.Red
 	}
-	p.Line(0, terminal.Span{Text: strings.ToUpper(verdict) + more, Style: style})
+	p.Line(0, terminal.Span{Text: strings.ToUpper(verdict) + suffix, Style: style})
 }
-
-// mostLeft is how many leftovers are named; -o json has them all.
-const mostLeft = 16

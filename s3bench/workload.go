@@ -7,333 +7,298 @@ import (
 	"math"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"carbonio-check/internal/xtime"
 	"carbonio-check/s3bench/store"
 )
 
 const (
-	// readBuffer is what one read takes: larger ones cost no less CPU per byte,
-	// and 64 threads of them stay at 16 MiB.
-	readBuffer = 256 << 10
-	// readSet is how many bytes of what was written are kept for reading: more
-	// than a server's own request cache, less than anybody misses.
-	readSet = 512 << 20
-	// partSize is that of a multipart upload; S3 wants at least 5 MiB.
-	partSize = 8 << 20
-	// listed is the most that one listing gives.
-	listed = 1000
+	// maxReadSetBytes limits the total size of the objects that a read step chooses from.
+	// It is larger than a server's request cache, yet too small to matter as storage space.
+	maxReadSetBytes = 512 << 20
+
+	// multipartPartBytes is the size of each part of a multipart upload. S3 requires at least 5 MiB.
+	multipartPartBytes = 8 << 20
+
+	// keysPerListing is the number of keys in the list workload, which is the most that S3 returns in one response.
+	keysPerListing = 1000
 )
 
-// The mail workload (ours: the manual has no numbers). A message is delivered
-// once and read a few times before it is forgotten: by the client that shows it,
-// by one that synchronises, by the index. Deleting happens later, and seldom.
-const (
-	mailReads  = 60 // per cent
-	mailWrites = 30
-	// the rest deletes
-	// Sizes are log-normal: half of all mail is below 24 KiB, one in twenty above
-	// 300 KiB, the mean is near 85 KiB.
-	mailMedian = 24 << 10
-	mailSigma  = 1.6
-	mailLeast  = 1 << 10
-	mailMost   = 10 << 20 // zimbraMtaMaxMessageSize
-	// mailStock is how many messages a worker writes before it is measured.
-	mailStock = 16
-)
+// runWorkload runs all steps of the configured workload.
+func (r *benchmarkRun) runWorkload() {
+	r.totalSteps = r.config.stepCount()
 
-// measure makes the steps of the workload.
-func (r *run) measure() {
-	r.steps = r.config.steps()
 	switch r.config.Workload {
-	case Mail:
-		r.eachThreads(r.mail)
-	case Multipart:
-		r.eachSize(func(size int64) { r.eachThreads(func(threads int) { r.multipart(size, threads) }) })
-	case List:
-		r.eachSize(r.list)
+	case WorkloadMail:
+		r.forEachThreadCount(r.runMailStep)
+	case WorkloadMultipart:
+		r.forEachSize(r.runMultipartSteps)
+	case WorkloadList:
+		r.forEachSize(r.runListSteps)
 	default:
-		r.eachSize(r.ladder)
+		r.forEachSize(r.runLadderSteps)
 	}
 }
 
-// eachSize goes through the sizes, and cleans behind each of them.
-func (r *run) eachSize(do func(size int64)) {
+// forEachSize calls runSteps for each object size until the run is stopped, and deletes the objects after each size.
+func (r *benchmarkRun) forEachSize(runSteps func(size int64)) {
 	for _, size := range r.config.Sizes {
-		if r.stopped() {
+		if r.isStopped() {
 			return
 		}
-		do(size)
-		r.tidy()
+		runSteps(size)
+		r.deleteWrittenObjects()
 	}
 }
 
-func (r *run) eachThreads(do func(threads int)) {
+// forEachThreadCount calls runStep for each thread count until the run is stopped.
+func (r *benchmarkRun) forEachThreadCount(runStep func(threads int)) {
 	for _, threads := range r.config.Threads {
-		if r.stopped() {
+		if r.isStopped() {
 			return
 		}
-		do(threads)
+		runStep(threads)
 	}
 }
 
-// stopped says whether the run is to end before its time.
-func (r *run) stopped() bool { return r.ctx.Err() != nil || r.result.Stopped != "" }
-
-// tidy deletes what is not needed any more; where that fails, clean at the end
-// tries again, and reports it.
-func (r *run) tidy() {
-	if !r.stopped() {
-		_, _ = r.space.Tidy(r.ctx)
+// deleteWrittenObjects deletes the objects of the steps so far.
+// It ignores errors, because the final cleanup tries again and reports whatever remains.
+func (r *benchmarkRun) deleteWrittenObjects() {
+	if !r.isStopped() {
+		_, _ = r.namespace.CleanExceptManifest(r.ctx)
 	}
 }
 
-// take makes a step and keeps its results.
-func (r *run) take(l load) {
-	if begin := r.config.Begin; !begin.IsZero() {
-		pause(r.ctx, time.Until(begin.Add(time.Duration(r.step)*r.config.slot())))
-		l.shared = true
-	}
-	r.step++
-	l.duration, l.objects = r.config.Duration, r.config.Objects
-	r.result.Steps = append(r.result.Steps, r.perform(l)...)
+// sizesLeft returns the number of object sizes from the given one, inclusive, to the end of the run.
+func (r *benchmarkRun) sizesLeft(size int64) int {
+	return len(r.config.Sizes) - slices.Index(r.config.Sizes, size)
 }
 
-// ladder writes objects of one size with more and more threads, then reads them.
-func (r *run) ladder(size int64) {
-	written := &shelf{most: readSet / size}
-	// What is left of the budget is for this and all later steps that write.
-	writers := int64(len(r.config.Threads)) * int64(len(r.config.Sizes)-slices.Index(r.config.Sizes, size))
-	r.eachThreads(func(threads int) {
-		r.put(size, threads, written, r.budget.part(writers))
-		writers--
+// budgetForWriteStep returns the byte budget for the write step with this object size and thread count.
+// The remaining bytes are divided equally between this step and all later steps that write.
+func (r *benchmarkRun) budgetForWriteStep(size int64, threads int) *byteBudget {
+	writeStepsLeft := len(r.config.Threads)*r.sizesLeft(size) - slices.Index(r.config.Threads, threads)
+	return r.writeBudget.equalShare(writeStepsLeft)
+}
+
+// planSingleOperation returns the plan for a step that repeats one operation.
+// writeBudget is nil if the operation writes nothing.
+func planSingleOperation(operation StepResult, writeBudget *byteBudget, sendRequest sendRequestFunc) stepPlan {
+	return stepPlan{
+		headline:    operation,
+		operations:  []StepResult{operation},
+		sendRequest: sendRequest,
+		writeBudget: writeBudget,
+	}
+}
+
+// measureStep runs a step within the configured limits and adds its results to the run's result.
+// If the run is synchronised with other nodes, it first waits for the step's start time.
+func (r *benchmarkRun) measureStep(plan stepPlan) {
+	if !r.config.Begin.IsZero() {
+		start := r.config.Begin.Add(time.Duration(r.currentStep) * r.config.sharedStepSlot())
+		xtime.Sleep(r.ctx, time.Until(start))
+		plan.isShared = true
+	}
+	r.currentStep++
+
+	plan.maxDuration = r.config.Duration
+	plan.maxRequests = r.config.Objects
+	r.result.Steps = append(r.result.Steps, r.executeStep(plan)...)
+}
+
+// runLadderSteps writes objects of one size with each thread count, and then reads them with each thread count.
+func (r *benchmarkRun) runLadderSteps(size int64) {
+	written := &writtenObjectSet{maxObjects: maxReadSetBytes / size}
+	r.forEachThreadCount(func(threads int) {
+		operation := StepResult{Op: OpPut, Size: size, Threads: threads, Unit: unitMegabytes}
+		r.measureStep(r.planWrites(operation, r.budgetForWriteStep(size, threads), written))
 	})
+
 	if len(written.objects) == 0 {
-		r.step += len(r.config.Threads)
-		r.note("no object of %s could be written, so none was read", Size(size))
+		r.currentStep += len(r.config.Threads)
+		r.addNote("no object of %s could be written, so none was read", FormatSize(size))
 		return
 	}
-	r.eachThreads(func(threads int) { r.get(size, threads, written) })
+
+	readRandomObject := func(ctx context.Context, worker *workerState) requestOutcome {
+		return r.readObject(ctx, worker, written.objects[worker.random.IntN(len(written.objects))])
+	}
+	r.forEachThreadCount(func(threads int) {
+		operation := StepResult{Op: OpGet, Size: size, Threads: threads, Unit: unitMegabytes}
+		r.measureStep(planSingleOperation(operation, nil, readRandomObject))
+	})
 }
 
-func (r *run) put(size int64, threads int, written *shelf, share *budget) {
-	s := Step{Op: PUT, Size: size, Threads: threads, Unit: megabytes}
-	r.take(load{step: s, ops: []Step{s}, share: share, do: func(ctx context.Context, w *worker) sample {
-		if !share.take(size) {
-			return sample{spent: true}
+// planWrites returns the plan for a step that writes objects of operation.Size and adds them to written.
+func (r *benchmarkRun) planWrites(operation StepResult, budget *byteBudget, written *writtenObjectSet) stepPlan {
+	return planSingleOperation(operation, budget, func(ctx context.Context, worker *workerState) requestOutcome {
+		if !budget.trySpend(operation.Size) {
+			return requestOutcome{budgetExhausted: true}
 		}
-		one, got := r.write(ctx, w, size)
-		if got.err == nil {
-			written.add(one)
+
+		object, outcome := r.writeObject(ctx, worker, operation.Size)
+		if outcome.err == nil {
+			written.add(object)
 		}
-		return got
-	}})
+		return outcome
+	})
 }
 
-// write writes one object of random content.
-func (r *run) write(ctx context.Context, w *worker, size int64) (stored, sample) {
-	serial := r.serial.Add(1)
-	name := fmt.Sprintf("%d/%d", size, serial)
-	began := time.Now()
-	info, err := r.space.Put(ctx, name, w.data.Reset(serial, size), size)
-	return stored{name, size}, sample{bytes: size, first: info.Answered.Sub(began), last: time.Since(began), err: err}
+// writeObject writes one new object with random content, and returns it with the timing of the request.
+func (r *benchmarkRun) writeObject(ctx context.Context, worker *workerState, size int64) (writtenObject, requestOutcome) {
+	objectID := r.lastObjectID.Add(1)
+	name := fmt.Sprintf("%d/%d", size, objectID)
+
+	start := time.Now()
+	info, err := r.namespace.Put(ctx, name, worker.content.Reset(objectID, size), size)
+	outcome := requestOutcome{bytes: size, ttfb: info.Answered.Sub(start), ttlb: time.Since(start), err: err}
+
+	return writtenObject{name: name, size: size}, outcome
 }
 
-func (r *run) get(size int64, threads int, from *shelf) {
-	s := Step{Op: GET, Size: size, Threads: threads, Unit: megabytes}
-	r.take(load{step: s, ops: []Step{s}, do: func(ctx context.Context, w *worker) sample {
-		return r.read(ctx, w, from.objects[w.random.IntN(len(from.objects))])
-	}})
-}
-
-// read reads one object to its end. The first byte is the content's, not the
-// header's: what comes before it is of no use to a mailbox.
-func (r *run) read(ctx context.Context, w *worker, o stored) sample {
-	began := time.Now()
-	body, _, err := r.store.Get(ctx, r.space.Key(o.name), 0, -1)
+// readObject downloads a whole object and returns the timing of the request. The time to first byte refers to the
+// content rather than the headers, because the headers alone are of no use to a mailbox server.
+func (r *benchmarkRun) readObject(ctx context.Context, worker *workerState, object writtenObject) requestOutcome {
+	start := time.Now()
+	body, _, err := r.store.Get(ctx, r.namespace.Key(object.name), 0, -1)
 	if err != nil {
-		return sample{err: err}
+		return requestOutcome{err: err}
 	}
 	defer body.Close()
-	s := sample{}
+
+	var outcome requestOutcome
 	for {
-		n, err := body.Read(w.buffer)
-		if n > 0 && s.first == 0 {
-			s.first = time.Since(began)
+		n, err := body.Read(worker.readBuffer)
+		if n > 0 && outcome.ttfb == 0 {
+			outcome.ttfb = time.Since(start)
 		}
-		s.bytes += int64(n)
+		outcome.bytes += int64(n)
+
 		if err == io.EOF {
 			break
 		}
 		if err != nil {
-			return sample{err: err}
+			return requestOutcome{err: err}
 		}
 	}
-	s.last = time.Since(began)
-	if s.bytes != o.size {
-		s.err = fmt.Errorf("get: received %d bytes of an object of %d", s.bytes, o.size)
+	outcome.ttlb = time.Since(start)
+
+	if outcome.bytes != object.size {
+		outcome.err = fmt.Errorf("get: received %d bytes of an object of %d", outcome.bytes, object.size)
 	}
-	return s
+	return outcome
 }
 
-// mail mixes reads, writes and deletes. Every worker keeps to its own messages:
-// none reads what another has just deleted.
-func (r *run) mail(threads int) {
-	share := r.budget.part(int64(len(r.config.Threads) - slices.Index(r.config.Threads, threads)))
-	const (
-		get = iota
-		put
-		del
-	)
-	r.take(load{
-		step: Step{Op: "MIXED", Threads: threads, Unit: megabytes}, share: share,
-		ops: []Step{get: {Op: GET, Unit: megabytes}, put: {Op: PUT, Unit: megabytes}, del: {Op: DELETE, Unit: requests}},
-		do: func(ctx context.Context, w *worker) sample {
-			dice := w.random.IntN(100)
-			switch {
-			case len(w.mine) < mailStock || dice >= mailReads && dice < mailReads+mailWrites:
-				size := mailSize(w.random.NormFloat64())
-				if !share.take(size) {
-					return sample{spent: true}
-				}
-				one, s := r.write(ctx, w, size)
-				if s.op = put; s.err == nil {
-					w.mine = append(w.mine, one)
-				}
-				return s
-			case dice < mailReads:
-				return r.read(ctx, w, w.mine[w.random.IntN(len(w.mine))])
+// runMultipartSteps writes objects of one size as multipart uploads, with each thread count.
+func (r *benchmarkRun) runMultipartSteps(size int64) {
+	r.forEachThreadCount(func(threads int) {
+		budget := r.budgetForWriteStep(size, threads)
+		sendUpload := func(ctx context.Context, worker *workerState) requestOutcome {
+			if !budget.trySpend(size) {
+				return requestOutcome{budgetExhausted: true}
 			}
-			i := w.random.IntN(len(w.mine))
-			began := time.Now()
-			err := r.space.Delete(ctx, w.mine[i].name)
-			if err == nil {
-				w.mine = slices.Delete(w.mine, i, i+1)
-			}
-			return sample{op: del, last: time.Since(began), err: err}
-		},
+
+			objectID := r.lastObjectID.Add(1)
+			start := time.Now()
+			err := r.uploadInParts(ctx, worker, objectID, size)
+			return requestOutcome{bytes: size, ttlb: time.Since(start), err: err}
+		}
+
+		operation := StepResult{Op: OpMultipart, Size: size, Threads: threads, Unit: unitMegabytes}
+		r.measureStep(planSingleOperation(operation, budget, sendUpload))
+		r.deleteWrittenObjects()
 	})
-	r.tidy()
 }
 
-// mailSize is the size of a message, from a normal deviate.
-func mailSize(deviate float64) int64 {
-	return int64(min(max(mailMedian*math.Exp(mailSigma*deviate), mailLeast), mailMost))
-}
-
-// multipart writes objects in parts, one part after the other in each thread.
-func (r *run) multipart(size int64, threads int) {
-	left := len(r.config.Threads)*(len(r.config.Sizes)-slices.Index(r.config.Sizes, size)) - slices.Index(r.config.Threads, threads)
-	share := r.budget.part(int64(left))
-	s := Step{Op: MULTIPART, Size: size, Threads: threads, Unit: megabytes}
-	r.take(load{step: s, ops: []Step{s}, share: share, do: func(ctx context.Context, w *worker) sample {
-		if !share.take(size) {
-			return sample{spent: true}
-		}
-		serial := r.serial.Add(1)
-		began := time.Now()
-		err := r.upload(ctx, w, fmt.Sprintf("parts/%d", serial), serial, size)
-		return sample{bytes: size, last: time.Since(began), err: err}
-	}})
-	r.tidy()
-}
-
-func (r *run) upload(ctx context.Context, w *worker, name string, serial uint64, size int64) error {
-	u, err := r.space.CreateMultipart(ctx, name)
+// uploadInParts writes one object as a multipart upload, one part at a time.
+func (r *benchmarkRun) uploadInParts(ctx context.Context, worker *workerState, objectID uint64, size int64) error {
+	upload, err := r.namespace.CreateMultipart(ctx, fmt.Sprintf("parts/%d", objectID))
 	if err != nil {
 		return err
 	}
-	var parts []store.Part
-	for offset := int64(0); offset < size; offset += partSize {
-		n := min(partSize, size-offset)
-		number := len(parts) + 1
-		p, err := r.space.UploadPart(ctx, u, number, w.data.Reset(serial<<16|uint64(number), n), n)
+
+	var parts []store.UploadedPart
+	for offset := int64(0); offset < size; offset += multipartPartBytes {
+		partNumber := len(parts) + 1
+		partSize := min(multipartPartBytes, size-offset)
+		content := worker.content.Reset(objectID<<16|uint64(partNumber), partSize)
+
+		part, err := r.namespace.UploadPart(ctx, upload, partNumber, content, partSize)
 		if err != nil {
-			_ = r.space.Abort(ctx, u) // or Clean will
+			_ = r.namespace.AbortMultipart(ctx, upload) // If aborting fails, the cleanup aborts the upload later.
 			return err
 		}
-		parts = append(parts, p)
+		parts = append(parts, part)
 	}
-	_, err = r.space.Complete(ctx, u, parts)
+
+	_, err = r.namespace.CompleteMultipart(ctx, upload, parts)
 	return err
 }
 
-// list writes a thousand small objects, then lists them.
-func (r *run) list(size int64) {
-	written := &shelf{most: listed}
-	share := r.budget.part(int64(len(r.config.Sizes) - slices.Index(r.config.Sizes, size)))
-	fill := Step{Op: PUT, Size: size, Threads: slices.Max(r.config.Threads), Unit: requests}
-	l := load{step: fill, ops: []Step{fill}, share: share, duration: math.MaxInt64, objects: min(listed, r.config.Objects)}
-	l.do = func(ctx context.Context, w *worker) sample {
-		if !share.take(size) {
-			return sample{spent: true}
-		}
-		one, s := r.write(ctx, w, size)
-		if s.err == nil {
-			written.add(one)
-		}
-		return s
-	}
-	for _, s := range r.perform(l) {
-		if s.Errors+s.Throttled > 0 {
-			r.note("filling the bucket for listings: %d errors, %d throttled %v", s.Errors, s.Throttled, s.Samples)
-		}
-	}
-	if r.stopped() || len(written.objects) == 0 {
+// runListSteps writes a thousand objects of one size, and then lists them with each thread count.
+func (r *benchmarkRun) runListSteps(size int64) {
+	objectCount := r.writeObjectsForListing(size)
+	if r.isStopped() || objectCount == 0 {
 		return
 	}
-	r.eachThreads(func(threads int) {
-		s := Step{Op: LIST, Size: size, Threads: threads, Unit: requests}
-		r.take(load{step: s, ops: []Step{s}, do: func(ctx context.Context, _ *worker) sample {
-			began := time.Now()
-			found, err := r.store.List(ctx, r.space.Prefix(), listed)
-			if err == nil && len(found) < len(written.objects) {
-				err = fmt.Errorf("list: %d keys of %d", len(found), len(written.objects))
-			}
-			return sample{last: time.Since(began), err: err}
-		}})
+
+	listObjects := func(ctx context.Context, _ *workerState) requestOutcome {
+		start := time.Now()
+		listed, err := r.store.List(ctx, r.namespace.Prefix(), keysPerListing)
+		if err == nil && len(listed) < objectCount {
+			err = fmt.Errorf("list: %d keys of %d", len(listed), objectCount)
+		}
+		return requestOutcome{ttlb: time.Since(start), err: err}
+	}
+
+	r.forEachThreadCount(func(threads int) {
+		operation := StepResult{Op: OpList, Size: size, Threads: threads, Unit: unitRequests}
+		r.measureStep(planSingleOperation(operation, nil, listObjects))
 	})
 }
 
-// A shelf keeps objects for reading.
-type shelf struct {
-	most    int64
-	mu      sync.Mutex
-	objects []stored
+// writeObjectsForListing writes up to keysPerListing objects in a step that is not part of the result.
+// It returns the number of objects written.
+func (r *benchmarkRun) writeObjectsForListing(size int64) int {
+	written := &writtenObjectSet{maxObjects: keysPerListing}
+	operation := StepResult{Op: OpPut, Size: size, Threads: slices.Max(r.config.Threads), Unit: unitRequests}
+
+	plan := r.planWrites(operation, r.writeBudget.equalShare(r.sizesLeft(size)), written)
+	plan.maxDuration = math.MaxInt64
+	plan.maxRequests = min(keysPerListing, r.config.Objects)
+
+	for _, step := range r.executeStep(plan) {
+		if step.Errors+step.Throttled > 0 {
+			r.addNote(
+				"filling the bucket for listings: %d errors, %d throttled %v",
+				step.Errors, step.Throttled, step.Samples,
+			)
+		}
+	}
+	return len(written.objects)
 }
 
-func (s *shelf) add(o stored) {
+// A writtenObject is an object that the run has written and can therefore read.
+type writtenObject struct {
+	name string
+	size int64
+}
+
+// A writtenObjectSet remembers the first objects that a step writes, so that later steps can read them.
+type writtenObjectSet struct {
+	maxObjects int64 // The set keeps at least one object, even if maxObjects is 0.
+
+	mu      sync.Mutex
+	objects []writtenObject
+}
+
+func (s *writtenObjectSet) add(object writtenObject) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if int64(len(s.objects)) < max(s.most, 1) {
-		s.objects = append(s.objects, o)
+
+	if int64(len(s.objects)) < max(s.maxObjects, 1) {
+		s.objects = append(s.objects, object)
 	}
 }
-
-// A budget is how many bytes may be written. A part of it is taken from the
-// whole too.
-type budget struct {
-	limit int64
-	used  atomic.Int64
-	whole *budget
-}
-
-func newBudget(limit int64) *budget { return &budget{limit: limit} }
-
-// part is an equal share for each of n writers of what is left.
-func (b *budget) part(n int64) *budget {
-	return &budget{limit: b.left() / max(n, 1), whole: b}
-}
-
-// take spends n bytes, or nothing where fewer are left.
-func (b *budget) take(n int64) bool {
-	if b.used.Add(n) > b.limit || b.whole != nil && !b.whole.take(n) {
-		b.used.Add(-n)
-		return false
-	}
-	return true
-}
-
-func (b *budget) left() int64  { return b.limit - b.used.Load() }
-func (b *budget) spent() int64 { return b.used.Load() }

@@ -1,0 +1,13 @@
+// Package s3bench benchmarks S3 object storage. It knows nothing about checks: [Run] takes a [Config] and returns
+// a [Result]. It writes only through a store.Namespace, and deletes everything that it wrote if the server allows it.
+//
+// A run is a sequence of steps, which workload.go plans. In each step, a fixed number of threads repeats one kind of
+// request (step.go). After a warm-up, the rate is sampled in short windows. The step ends as soon as that rate has
+// settled (statistics.go), or when it reaches a limit on time, requests or bytes.
+//
+// [Judge] compares the read steps with the acceptance limits from the S3 benchmark page of the Carbonio manual.
+// A step whose rate has not settled is not judged. The remaining files render a result, compare two results,
+// and combine the results of several nodes.
+//
+// Start reading at run.go.
+package s3bench

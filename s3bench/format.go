@@ -1,0 +1,177 @@
+// This file holds the text and the grouping that the terminal and HTML reports have in common.
+
+package s3bench
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
+)
+
+// missingValueDash is the dash that a report shows in place of a value that was not measured.
+const missingValueDash = "–"
+
+// FormatSize returns a number of bytes with a binary unit, such as "64 KiB".
+func FormatSize(bytes int64) string {
+	if bytes < 1024 {
+		return fmt.Sprintf("%d B", bytes)
+	}
+
+	const prefixes = "KMGT"
+	value := float64(bytes) / 1024
+	i := 0
+	for ; value >= 1024 && i < len(prefixes)-1; i++ {
+		value /= 1024
+	}
+
+	if value == float64(int64(value)) {
+		return fmt.Sprintf("%.0f %ciB", value, prefixes[i])
+	}
+	return fmt.Sprintf("%.1f %ciB", value, prefixes[i])
+}
+
+// formatMeasurement returns a rate or a time in a few characters, normally with at least three digits.
+func formatMeasurement(value float64) string {
+	switch {
+	case value < 10:
+		return fmt.Sprintf("%.2f", value)
+	case value < 100:
+		return fmt.Sprintf("%.1f", value)
+	case value < 100_000:
+		return fmt.Sprintf("%.0f", value)
+	}
+	return fmt.Sprintf("%.0fk", value/1000)
+}
+
+// formatThreadCount returns a phrase such as "1 thread" or "4 threads".
+func formatThreadCount(threads int) string { return english.Count(threads, "thread") }
+
+// formatThreadCounts returns a phrase such as "1 thread" or "2, 4 threads".
+func formatThreadCounts(counts []int) string {
+	if len(counts) == 1 {
+		return formatThreadCount(counts[0])
+	}
+	return strings.Join(xslices.Map(counts, strconv.Itoa), ", ") + " threads"
+}
+
+// formatRate returns the step's rate without its unit, or a dash if it was not measured.
+func (s StepResult) formatRate() string {
+	if !s.isMeasured() {
+		return missingValueDash
+	}
+	return formatMeasurement(s.Rate)
+}
+
+// formatSpread returns the uncertainty of the step's rate, such as " ±3%", or "" if there were too few windows.
+func (s StepResult) formatSpread() string {
+	if !s.hasRateInterval() {
+		return ""
+	}
+	return fmt.Sprintf(" ±%.0f%%", min(s.relativeSpread()*100, 99))
+}
+
+// groupTitle returns the heading for the group of steps that s belongs to.
+func (s StepResult) groupTitle() string {
+	switch {
+	case s.Op == OpList:
+		return fmt.Sprintf("List (%s) of %d keys", s.Op, keysPerListing)
+	case s.Size == 0:
+		noun := map[string]string{OpGet: "Reads", OpPut: "Writes", OpDelete: "Deletes"}[s.Op]
+		return noun + " (" + s.Op + ") among mail"
+	case s.Op == OpMultipart:
+		return fmt.Sprintf("Upload in parts of %s with objects of %s", FormatSize(multipartPartBytes), FormatSize(s.Size))
+	}
+
+	noun := map[string]string{OpGet: "Download", OpPut: "Upload"}[s.Op]
+	return fmt.Sprintf("%s (%s) with objects of %s", noun, s.Op, FormatSize(s.Size))
+}
+
+// groupSteps returns the steps grouped by operation and object size, in order of first appearance.
+// The steps within a group differ only in their thread count.
+func groupSteps(steps []StepResult) [][]StepResult {
+	var groups [][]StepResult
+	groupIndex := map[string]int{}
+
+	for _, step := range steps {
+		i, exists := groupIndex[step.name()]
+		if !exists {
+			i = len(groups)
+			groupIndex[step.name()] = i
+			groups = append(groups, nil)
+		}
+		groups[i] = append(groups[i], step)
+	}
+	return groups
+}
+
+// A latencyKind is one of the latencies that a report shows for a step, such as the time to first byte.
+type latencyKind struct {
+	Name    string // Name is exported because html/page.html uses it.
+	extract func(StepResult) *LatencySummary
+}
+
+// latencyKindsForGroup returns the latencies to show for a group of steps. Only reads have two,
+// because for other operations the first byte of the response arrives together with the last.
+func latencyKindsForGroup(group []StepResult) []latencyKind {
+	firstByte := func(step StepResult) *LatencySummary { return step.TTFB }
+	lastByte := func(step StepResult) *LatencySummary { return step.TTLB }
+
+	if group[0].Op != OpGet {
+		return []latencyKind{{"response time", lastByte}}
+	}
+	return []latencyKind{{"time to first byte", firstByte}, {"time to last byte", lastByte}}
+}
+
+// earlyEndExplanations maps each value of StepResult.Ended to the explanation for a rate that has not settled.
+var earlyEndExplanations = map[string]string{
+	EndedDurationLimit: "the time was up",
+	EndedObjectLimit:   "the limit of objects was reached",
+	EndedByteLimit:     "their share of the bytes was written",
+	EndedBucketFull:    "the bucket was full",
+	EndedInterrupted:   "the run was interrupted",
+	EndedRunDeadline:   "the time of the run was up",
+	EndedAllFailed:     "nothing succeeded",
+}
+
+// describeGroupProblems returns the remarks to print below the table of a group: first each step's failed requests,
+// and then the steps that ended before their rate had settled.
+func describeGroupProblems(group []StepResult) []string {
+	var remarks, explanations []string
+	threadCountsByExplanation := map[string][]int{}
+
+	for _, step := range group {
+		if failures := step.describeFailures(); failures != "" {
+			remarks = append(remarks, formatThreadCount(step.Threads)+": "+failures)
+		}
+
+		explanation := earlyEndExplanations[step.Ended]
+		if explanation == "" || step.isSettled() {
+			continue
+		}
+		if threadCountsByExplanation[explanation] == nil {
+			explanations = append(explanations, explanation)
+		}
+		threadCountsByExplanation[explanation] = append(threadCountsByExplanation[explanation], step.Threads)
+	}
+
+	for _, explanation := range explanations {
+		threadCounts := formatThreadCounts(threadCountsByExplanation[explanation])
+		remarks = append(remarks, fmt.Sprintf("not settled with %s: %s", threadCounts, explanation))
+	}
+	return remarks
+}
+
+// describeFailures returns the numbers of throttled and failed requests with sample errors, or "" if there were none.
+func (s StepResult) describeFailures() string {
+	var failures []string
+	if s.Throttled > 0 {
+		failures = append(failures, fmt.Sprintf("%d × throttled", s.Throttled))
+	}
+	if s.Errors > 0 {
+		failures = append(failures, fmt.Sprintf("%d × failed: %s", s.Errors, strings.Join(s.Samples, "; ")))
+	}
+	return strings.Join(failures, ", ")
+}
