@@ -8,116 +8,126 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"net"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/net/publicsuffix"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
-// A signing is how the domain's mail is signed, and what DNS has of the key.
-type signing struct {
-	Selector string `json:"selector,omitempty"`
-	Domain   string `json:"domain,omitempty"` // the d= of the signatures
-	Key      string `json:"key,omitempty"`    // the public key in the directory, the p= of its record
-	Set      bool   `json:"set,omitempty"`    // the selector is the configuration's
-	// Answers are what each server says of the key's record, by server.
-	Answers map[string]answer `json:"answers,omitempty"`
-}
-
-// A signer is the mail domain, and what the configuration says of its key.
-type signer struct {
-	Domain   string `json:"domain"`
+// dkimParams names the mail domain whose DKIM key is probed.
+type dkimParams struct {
+	Domain string `json:"domain"`
+	// Selector is the value of the setting dkim_selector. If it is empty, the selector is read from LDAP.
 	Selector string `json:"selector,omitempty"`
 }
 
-// prov is a JVM, which takes seconds to start.
-const signingTimeout = 30 * time.Second
+// dkimData describes the key that signs the domain's mail, and the DNS record that publishes it.
+type dkimData struct {
+	Selector string `json:"selector,omitempty"`
+	// Domain is the signing domain, which is the d= tag of the signatures.
+	Domain string `json:"domain,omitempty"`
+	// PublicKey is the key stored in LDAP, which must equal the p= tag of the DNS record.
+	PublicKey string `json:"key,omitempty"`
+	// FromSetting is set if the selector came from the setting dkim_selector and not from LDAP.
+	FromSetting bool `json:"set,omitempty"`
+	// Answers maps each name server to its answer for the key's TXT record.
+	Answers map[string]dnsAnswer `json:"answers,omitempty"`
+}
 
-func signers(scope checks.Scope, _ checks.Host) ([]checks.Target[signer], error) {
-	self := scope.Self()
-	domain, problem := mailDomain(scope.Topology)
-	if problem != "" || self.Phase != checks.Health || !scope.Node(self.Node).Has(platform.MTA) {
+// recordName returns the DNS name of the key's TXT record (RFC 6376 §3.6.2.1).
+func (d dkimData) recordName() string { return d.Selector + "._domainkey." + d.Domain }
+
+func dkimTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[dkimParams], error) {
+	domain, ok := localMTADomain(scope)
+	if !ok {
 		return nil, nil
 	}
-	return []checks.Target[signer]{{Name: domain, Node: self.Node, Ask: signer{domain, dkimSelector.Value(scope)}}}, nil
+
+	params := dkimParams{Domain: domain, Selector: dkimSelectorSetting.Value(scope)}
+	return []checks.Target[dkimParams]{{Name: domain, Node: scope.Self().Node, Ask: params}}, nil
 }
 
-// observeSigning asks the directory for the key, without its private part, and every
-// server for its record.
-func observeSigning(ctx context.Context, host checks.Host, t checks.Target[signer]) (signing, error) {
-	seen := signing{Selector: t.Ask.Selector, Domain: t.Ask.Domain, Set: t.Ask.Selector != ""}
-	if !seen.Set {
-		text, err := carbonio.Run(ctx, host, "prov", "-l", "gd", t.Ask.Domain, "DKIMSelector", "DKIMDomain", "DKIMPublicKey")
+// observeDKIM reads the domain's public key from LDAP, and queries every name server for its record.
+// It never reads the private key.
+func observeDKIM(ctx context.Context, host checks.Host, target checks.Target[dkimParams]) (dkimData, error) {
+	params := target.Ask
+	data := dkimData{Selector: params.Selector, Domain: params.Domain, FromSetting: params.Selector != ""}
+	if !data.FromSetting {
+		output, err := carbonio.Run(ctx, host,
+			"prov", "-l", "gd", params.Domain, "DKIMSelector", "DKIMDomain", "DKIMPublicKey")
 		if err != nil {
-			return signing{}, err
+			return dkimData{}, err
 		}
-		if seen, err = parseSigning(text, t.Ask.Domain); err != nil || seen.Selector == "" {
-			return seen, err
+		if data, err = parseProvDKIM(output, params.Domain); err != nil || data.Selector == "" {
+			return data, err
 		}
 	}
+
 	conf, err := readResolvConf(host)
 	if err != nil {
-		return seen, err
+		return data, err
 	}
-	seen.Answers = map[string]answer{}
-	for i, server := range conf.asked() {
-		part, cancel := checks.WithTimeFraction(ctx, 1/float64(maxServers-i))
-		answers, err := ask(part, host.Network, net.JoinHostPort(server, "53"), []question{{"TXT", seen.record()}}, func(answer) []question { return nil })
+
+	data.Answers = map[string]dnsAnswer{}
+	questions := []dnsQuestion{{"TXT", data.recordName()}}
+	for i, server := range conf.realServers() {
+		serverCtx, cancel := checks.WithTimeFraction(ctx, 1/float64(maxNameservers-i))
+		answers, err := queryServer(serverCtx, host.Network, withDNSPort(server), questions, noFollowUps)
 		cancel()
 		if err != nil {
-			return seen, err
+			return data, err
 		}
-		seen.Answers[server] = answers[0]
+		data.Answers[server] = answers[0]
 	}
-	return seen, nil
+	return data, nil
 }
-
-// record is the name of the key's record (RFC 6376 §3.6.2.1).
-func (s signing) record() string { return s.Selector + "._domainkey." + s.Domain }
 
 var (
-	signingValue = regexp.MustCompile(`(?m)^(DKIMSelector|DKIMDomain):[ \t]*(\S+)[ \t]*$`)
-	signingKey   = regexp.MustCompile(`(?s)\nDKIMPublicKey:(.*?)(?:\n[A-Za-z]+:|\n\n|$)`)
-	quoted       = regexp.MustCompile(`"([^"]*)"`)
+	provDKIMAttributePattern = regexp.MustCompile(`(?m)^(DKIMSelector|DKIMDomain):[ \t]*(\S+)[ \t]*$`)
+	provDKIMPublicKeyPattern = regexp.MustCompile(`(?s)\nDKIMPublicKey:(.*?)(?:\n[A-Za-z]+:|\n\n|$)`)
+	quotedStringPattern      = regexp.MustCompile(`"([^"]*)"`)
 )
 
-// parseSigning reads what carbonio prov gd prints. The public key is the record of a
-// zone file, in several quoted parts.
-func parseSigning(text, domain string) (signing, error) {
-	if !strings.Contains("\n"+text, "\n# name ") {
-		return signing{}, errors.New("carbonio prov gd printed no domain")
+// maxEncodedKeyLength limits the base64 form of a DKIM public key, in characters.
+const maxEncodedKeyLength = 4096
+
+// parseProvDKIM returns the DKIM attributes in the output of `carbonio prov gd`.
+// That command prints the public key as a zone file record, split into several quoted strings.
+func parseProvDKIM(output, domain string) (dkimData, error) {
+	if !strings.Contains("\n"+output, "\n# name ") {
+		return dkimData{}, errors.New("carbonio prov gd printed no domain")
 	}
-	s := signing{Domain: domain}
-	for _, m := range signingValue.FindAllStringSubmatch(text, -1) {
-		if value := m[2]; m[1] == "DKIMSelector" {
-			s.Selector = value
+
+	data := dkimData{Domain: domain}
+	for _, match := range provDKIMAttributePattern.FindAllStringSubmatch(output, -1) {
+		if match[1] == "DKIMSelector" {
+			data.Selector = match[2]
 		} else {
-			s.Domain = value
+			data.Domain = match[2]
 		}
 	}
-	if m := signingKey.FindStringSubmatch("\n" + text); m != nil {
+
+	if match := provDKIMPublicKeyPattern.FindStringSubmatch("\n" + output); match != nil {
 		var record strings.Builder
-		for _, part := range quoted.FindAllStringSubmatch(m[1], -1) {
-			record.WriteString(part[1])
+		for _, quoted := range quotedStringPattern.FindAllStringSubmatch(match[1], -1) {
+			record.WriteString(quoted[1])
 		}
-		s.Key = dkimTags(record.String())["p"]
+		data.PublicKey = parseTagList(record.String())["p"]
 	}
-	if len(s.Selector)+len(s.Domain) > maxName || len(s.Key) > 4096 {
-		return signing{}, errors.New("carbonio prov gd printed a key that is too long")
+
+	if len(data.Selector)+len(data.Domain) > maxDomainLength || len(data.PublicKey) > maxEncodedKeyLength {
+		return dkimData{}, errors.New("carbonio prov gd printed a key that is too long")
 	}
-	return s, nil
+	return data, nil
 }
 
-// dkimTags are the tags of a record, without blanks in their values (RFC 6376 §3.2).
-func dkimTags(record string) map[string]string {
+// parseTagList returns the tags of a DKIM or DMARC record, with all white space removed from the values (RFC 6376 §3.2).
+func parseTagList(record string) map[string]string {
 	tags := map[string]string{}
 	for tag := range strings.SplitSeq(record, ";") {
 		if key, value, ok := strings.Cut(tag, "="); ok {
@@ -127,123 +137,147 @@ func dkimTags(record string) map[string]string {
 	return tags
 }
 
-// minRSA is the shortest key that receivers may accept, in bits (RFC 8301 §3.2).
-const minRSA = 1024
+const undecodableKeyProblem = "has a key that cannot be decoded"
 
-// dkimProblem says what is wrong with a key's record; empty when nothing is.
-func dkimProblem(record, key string) string {
-	tags := dkimTags(record)
-	version, versioned := tags["v"]
-	p, has := tags["p"]
-	kind := tags["k"]
-	der, err := base64.StdEncoding.DecodeString(p)
+// findDKIMProblem returns the first problem of a DKIM key record, or "" if there is none.
+// signingKey is the public key that the record must hold, or "" if that is not known.
+func findDKIMProblem(record, signingKey string) string {
+	tags := parseTagList(record)
+	version, hasVersion := tags["v"]
+	publishedKey, hasKey := tags["p"]
+	keyBytes, decodeErr := base64.StdEncoding.DecodeString(publishedKey)
+	services := strings.Split(tags["s"], ":")
+	coversMail := tags["s"] == "" || slices.Contains(services, "*") || slices.Contains(services, "email")
+
 	switch {
-	case versioned && (version != "DKIM1" || !strings.HasPrefix(strings.TrimSpace(record), "v")):
+	case hasVersion && (version != "DKIM1" || !strings.HasPrefix(strings.TrimSpace(record), "v")):
 		return "does not begin with v=DKIM1"
-	case !has:
+	case !hasKey:
 		return "has no key: p= is missing"
-	case p == "":
+	case publishedKey == "":
 		return "revokes the key: p= is empty"
-	case err != nil:
-		return "has a key that cannot be decoded"
-	case key != "" && p != key:
+	case decodeErr != nil:
+		return undecodableKeyProblem
+	case signingKey != "" && publishedKey != signingKey:
 		return "has a different key than the one that mail is signed with"
 	case slices.Contains(strings.Split(tags["t"], ":"), "y"):
 		return "says that the key is only being tested (t=y): receivers treat the mail as unsigned"
-	case tags["s"] != "" && !slices.ContainsFunc(strings.Split(tags["s"], ":"), func(s string) bool { return s == "*" || s == "email" }):
+	case !coversMail:
 		return "is not for mail: s=" + checks.TruncateDetail(tags["s"])
-	case kind == "ed25519":
-		if len(der) != ed25519.PublicKeySize {
-			return "has a key that cannot be decoded"
+	}
+
+	switch keyType := tags["k"]; keyType {
+	case "", "rsa":
+		return findRSAKeyProblem(keyBytes)
+	case "ed25519":
+		if len(keyBytes) != ed25519.PublicKeySize {
+			return undecodableKeyProblem
 		}
-	case kind == "" || kind == "rsa":
-		return rsaProblem(der)
+		return ""
 	default:
-		return "has a key of a kind that receivers do not know: k=" + checks.TruncateDetail(kind)
+		return "has a key of a kind that receivers do not know: k=" + checks.TruncateDetail(keyType)
+	}
+}
+
+// minRSAKeyBits is the size of the shortest DKIM key that receivers may accept (RFC 8301 §3.2).
+const minRSAKeyBits = 1024
+
+// findRSAKeyProblem returns the problem of an RSA public key in PKIX or PKCS #1 form, or "" if there is none.
+func findRSAKeyProblem(der []byte) string {
+	parsed, err := x509.ParsePKIXPublicKey(der)
+	if err != nil {
+		parsed, err = x509.ParsePKCS1PublicKey(der)
+	}
+
+	key, isRSA := parsed.(*rsa.PublicKey)
+	if err != nil || !isRSA {
+		return undecodableKeyProblem
+	}
+	if key.N.BitLen() < minRSAKeyBits {
+		return fmt.Sprintf("has a key of %d bits, and receivers want at least %d", key.N.BitLen(), minRSAKeyBits)
 	}
 	return ""
 }
 
-func rsaProblem(der []byte) string {
-	key, err := x509.ParsePKIXPublicKey(der)
-	public, ok := key.(*rsa.PublicKey)
-	if pkcs1, pkcs1Err := x509.ParsePKCS1PublicKey(der); err != nil && pkcs1Err == nil {
-		public, ok = pkcs1, true
-	}
+// judgeDKIM judges the DKIM key of the mail domain as one MTA observed it.
+// strictAlignment is set if the domain's DMARC record requires signatures with exactly the domain's name.
+func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
+	data, ok := result.Data()
+	domain := result.Target.Ask.Domain
+
 	switch {
-	case !ok:
-		return "has a key that cannot be decoded"
-	case public.N.BitLen() < minRSA:
-		return fmt.Sprintf("has a key of %d bits, and receivers want at least %d", public.N.BitLen(), minRSA)
+	case !ok || result.ProbeError() != checks.ProbeError{}:
+		return dkimCheck.UnknownFromProbe(result, domain)
+
+	case data.Selector == "":
+		createKey := checks.RunHere(fmt.Sprintf(
+			"su - zextras -c '/opt/zextras/libexec/zmdkimkeyutil -a -d %s'   # then add the TXT record that it prints, on the DNS server",
+			domain))
+		return dkimCheck.Warn(result, domain, "no DKIM key is set up for %s: its mail is not signed", domain).
+			WithRemedy(createKey)
+
+	case !isDKIMAligned(data.Domain, domain, strictAlignment):
+		replaceKey := checks.RunHere(fmt.Sprintf(
+			"su - zextras -c 'carbonio prov gd %s DKIMSelector | grep -qxF \"DKIMSelector: %s\" && /opt/zextras/libexec/zmdkimkeyutil -u -d %[1]s'   # then add the TXT record that it prints, on the DNS server",
+			domain, data.Selector))
+		return dkimCheck.Warn(result, domain,
+			"mail of %s is signed for %s, which DMARC does not count", domain, checks.TruncateDetail(data.Domain)).
+			Want("d=%s", domain).
+			WithRemedy(replaceKey, data.Selector)
 	}
-	return ""
+	return judgeDKIMRecord(result, domain, data)
 }
 
-// judgeSigning judges the key of the mail domain as one MTA sees it. strict says
-// whether the DMARC record of the domain wants exactly its name in the signatures.
-func judgeSigning(s checks.ProbeResult[signer, signing], strict bool) checks.Finding {
-	seen, got := s.Data()
-	domain := s.Target.Ask.Domain
-	show := checks.RunHere(fmt.Sprintf("su - zextras -c 'carbonio prov gd %s DKIMPublicKey'   # on the DNS server, this record", domain)).Repeatable()
-	if seen.Set {
-		show = checks.Run("dig +short TXT " + seen.record()).Repeatable()
+// judgeDKIMRecord judges the key's TXT record from the first conclusive answer, in the order of the servers' addresses.
+func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Finding {
+	name := checks.TruncateDetail(data.recordName())
+	showRecord := checks.RunHere(fmt.Sprintf(
+		"su - zextras -c 'carbonio prov gd %s DKIMPublicKey'   # on the DNS server, this record", domain)).Repeatable()
+	if data.FromSetting {
+		showRecord = checks.Run("dig +short TXT " + data.recordName()).Repeatable()
 	}
-	switch {
-	case !got || s.ProbeError() != checks.ProbeError{}:
-		return dkim.UnknownFromProbe(s, domain)
-	case seen.Selector == "":
-		return dkim.Warn(s, domain, "no DKIM key is set up for %s: its mail is not signed", domain).
-			WithRemedy(checks.RunHere(fmt.Sprintf("su - zextras -c '/opt/zextras/libexec/zmdkimkeyutil -a -d %s'   # then add the TXT record that it prints, on the DNS server", domain)))
-	case !aligned(seen.Domain, domain, strict):
-		return dkim.Warn(s, domain, "mail of %s is signed for %s, which DMARC does not count", domain, checks.TruncateDetail(seen.Domain)).Want("d=%s", domain).
-			WithRemedy(checks.RunHere(fmt.Sprintf("su - zextras -c 'carbonio prov gd %s DKIMSelector | grep -qxF \"DKIMSelector: %s\" && /opt/zextras/libexec/zmdkimkeyutil -u -d %[1]s'   # then add the TXT record that it prints, on the DNS server", domain, seen.Selector)), seen.Selector)
-	}
-	var servers []string
-	for server := range seen.Answers {
-		servers = append(servers, server)
-	}
-	name, unseen := checks.TruncateDetail(seen.record()), ""
-	for _, server := range distinct(servers) {
-		a := seen.Answers[server]
+
+	lastFailure := ""
+	for _, server := range slices.Sorted(maps.Keys(data.Answers)) {
+		answer := data.Answers[server]
 		switch {
-		case !a.useful():
-			unseen = server + ": " + a.text()
+		case !answer.isConclusive():
+			lastFailure = server + ": " + answer.describe()
 			continue
-		case len(a.Values) == 0:
-			return dkim.Warn(s, domain, "%s has no TXT record: receivers cannot verify the signatures", name).Got("%s: %s", server, a.text()).WithRemedy(show)
-		case len(a.Values) > 1:
-			return dkim.Warn(s, domain, "%s has %d TXT records: receivers may use any of them", name, len(a.Values)).Got("%s", a.text()).WithRemedy(show)
+		case len(answer.Values) == 0:
+			return dkimCheck.Warn(result, domain, "%s has no TXT record: receivers cannot verify the signatures", name).
+				Got("%s: %s", server, answer.describe()).
+				WithRemedy(showRecord)
+		case len(answer.Values) > 1:
+			return dkimCheck.Warn(result, domain,
+				"%s has %d TXT records: receivers may use any of them", name, len(answer.Values)).
+				Got("%s", answer.describe()).
+				WithRemedy(showRecord)
 		}
-		if problem := dkimProblem(a.Values[0], seen.Key); problem != "" {
-			return dkim.Warn(s, domain, "the record of %s %s", name, problem).Got("%s", a.Values[0]).WithRemedy(show)
+
+		if problem := findDKIMProblem(answer.Values[0], data.PublicKey); problem != "" {
+			return dkimCheck.Warn(result, domain, "the record of %s %s", name, problem).
+				Got("%s", answer.Values[0]).
+				WithRemedy(showRecord)
 		}
-		unseen = "" // one good answer is enough
-		break
+		return dkimCheck.Pass(result, domain, "the key %s of %s is in DNS", checks.TruncateDetail(data.Selector), domain)
 	}
-	if unseen != "" || len(servers) == 0 {
-		return dkim.Unknown(s, domain, "the record of %s could not be looked up", name).Got("%s", unseen).CausedBy(checks.ResolversRef(s.Vantage))
-	}
-	return dkim.Pass(s, domain, "the key %s of %s is in DNS", checks.TruncateDetail(seen.Selector), domain)
+
+	return dkimCheck.Unknown(result, domain, "the record of %s could not be looked up", name).
+		Got("%s", lastFailure).
+		CausedBy(checks.ResolversRef(result.Vantage))
 }
 
-// aligned says whether DMARC counts a signature of the domain d for mail from domain
-// (RFC 7489 §3.1.1): relaxed, both are of one organisation.
-func aligned(d, domain string, strict bool) bool {
-	d, domain = strings.ToLower(d), strings.ToLower(domain)
-	signs, err := publicsuffix.EffectiveTLDPlusOne(d)
-	sends, _ := publicsuffix.EffectiveTLDPlusOne(domain) // empty for a public suffix
-	return d == domain || !strict && err == nil && signs == sends
-}
-
-// strictDKIM says whether the DMARC record that the vantage sees has adkim=s.
-func (v view) strictDKIM(domain string) bool {
-	for _, name := range dmarcNames(domain) {
-		replies, _ := v.replies("TXT", name)
-		for _, r := range replies {
-			for _, text := range xslices.Filter(r.Values, dmarcRecord.version.MatchString) {
-				return strings.EqualFold(dkimTags(text)["adkim"], "s")
-			}
-		}
+// isDKIMAligned reports whether DMARC accepts a signature of signingDomain for mail from fromDomain (RFC 7489 §3.1.1).
+// Without strict alignment, the two only need the same organizational domain.
+func isDKIMAligned(signingDomain, fromDomain string, strict bool) bool {
+	signingDomain = strings.ToLower(signingDomain)
+	fromDomain = strings.ToLower(fromDomain)
+	if signingDomain == fromDomain {
+		return true
 	}
-	return false
+
+	signingOrg, err := publicsuffix.EffectiveTLDPlusOne(signingDomain)
+	fromOrg, _ := publicsuffix.EffectiveTLDPlusOne(fromDomain) // A public suffix yields "", which matches nothing.
+	return !strict && err == nil && signingOrg == fromOrg
 }

@@ -1,312 +1,231 @@
 package dns
 
 import (
-	"cmp"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// judgeForward judges the A record of a node, by the replies of every resolver.
-func (v view) judgeForward(n platform.Node, replies []reply, proof checks.Provenance) checks.Finding {
-	switch {
-	case isAddress(n.Name):
-		return forward.Skip(proof, n.Name, "%s is an address, not a name", n.Name)
-	case !strings.Contains(n.Name, "."): // a finding of system.hostname
-		return forward.Skip(proof, n.Name, "%s has no domain, so it cannot be in DNS", n.Name)
-	case len(replies) == 0:
-		return v.unanswered(forward, n.Name, "A", n.Name, n.Name)
+// A nodeRecordsJudge judges the A and PTR records of every node, from one vantage after another.
+// When most nodes lack a record for the same reason, it groups their findings into a zoneGap.
+type nodeRecordsJudge struct {
+	tally *checks.Tally
+	// expected holds the records of each node, in the order of the topology.
+	expected []expectedRecord
+	gaps     []*zoneGap
+}
+
+// An expectedRecord is the lower-case name and the address that a node should have in DNS.
+// The address is empty if it is not known or would be wrong in a record.
+type expectedRecord struct{ name, address string }
+
+func newNodeRecordsJudge(tally *checks.Tally, vantages []vantageState) *nodeRecordsJudge {
+	j := &nodeRecordsJudge{tally: tally}
+	if len(vantages) == 0 {
+		return j
 	}
-	right := v.rightAddress(n)
-	var bad []reply
-	faulty := map[string][]string{} // the servers with each fault
-	for _, r := range replies {
-		if fault := r.fault(right, v.ownOf(n)); fault != "" {
-			bad = append(bad, r)
-			faulty[fault] = append(faulty[fault], r.server)
+
+	for _, node := range vantages[0].topology.Nodes {
+		record := expectedRecord{name: strings.ToLower(node.Name)}
+		if node.Address.IsGlobalUnicast() && !isAddress(node.Name) && !vantages[0].interfacesContradictAddress(node) {
+			record.address = node.Address.String()
 		}
+		j.expected = append(j.expected, record)
 	}
-	wanted := func(f checks.Finding) checks.Finding {
-		return f.Got("%s", list(replies)).Want("%s from every resolver", cmp.Or(right, strings.Join(v.ownOf(n), " or "), "the same address"))
-	}
-	switch other := differing(replies); {
-	case len(bad) == 0 && right == "" && other > 0:
-		return wanted(forward.Fail(proof, n.Name, "the resolvers return different addresses for %s", n.Name)).WithRemedy(remedy(n, right, replies[other]), n.Name, replies[other].server)
-	case len(bad) == 0:
-		return forward.Pass(proof, n.Name, "%s resolves to %s", n.Name, replies[0].text())
-	}
-	f := forward.Fail(proof, n.Name, "%s %s", n.Name, v.faults(n, faulty, len(replies), bad[0].missing()))
-	missing := !slices.ContainsFunc(bad, func(r reply) bool { return !r.missing() })
-	switch {
-	case missing && v.ownWords("A", n.Name):
-		f = forward.Warn(proof, n.Name, "%s is not in DNS: it resolves only because a server on this machine reads /etc/hosts", n.Name)
-	case missing && len(bad) < len(replies) && slices.ContainsFunc(v.conf.Servers, stub):
-		f = forward.Warn(proof, n.Name, "%s %s, which systemd-resolved asks as well", n.Name, v.faults(n, faulty, len(replies), true))
-	}
-	f = wanted(f).WithRemedy(remedy(n, right, bad[0]), n.Name, bad[0].server)
-	if missing && !n.Address.IsValid() { // it may be gone
-		f = f.CausedBy(checks.HostsEntryRef(n.Name))
-	}
-	if !missing && n.AddressFrom == hostsFile { // which of the two is wrong is not known here
-		f = f.CausedBy(checks.HostsSelfRef(n.Name), checks.HostsEntryRef(n.Name)).WithRemedy(compare(n, bad[0].server), n.Name, bad[0].server)
-	}
-	return f
+	return j
 }
 
-// rightAddress is the address that an administrator wrote down for the node, if any;
-// one that came from DNS proves nothing about DNS, and one of /etc/hosts nothing when
-// the node's own interfaces do not have it.
-func (v view) rightAddress(n platform.Node) string {
-	own, a := v.ownOf(n), n.Address.String()
-	if n.Address.IsValid() && (n.AddressFrom == "ansible_host" || n.AddressFrom == hostsFile && (len(own) == 0 || slices.Contains(own, a))) {
-		return a
-	}
-	return ""
-}
+// judgeVantage adds the findings of dns.forward, dns.hosts-agree and dns.reverse for one vantage to the tally.
+// On a large platform, records that are exactly as expected are only counted, which is much faster.
+func (j *nodeRecordsJudge) judgeVantage(v vantageState) {
+	platformNames := v.platformNames()
+	dnsBasis := checks.Combine(v.Members...)
+	dnsAndHostsBasis := checks.Combine(dnsBasis, v.hostsFile.Proof())
+	hostsFile, _ := v.hostsFile.Data()
 
-// ownOf are the addresses of a node's interfaces, if it looked too. Where the node's
-// address came from DNS there is nothing that they could confirm: that may be a
-// translated one.
-func (v view) ownOf(n platform.Node) []string {
-	if n.AddressFrom == "DNS" {
-		return nil
-	}
-	return v.own[strings.ToLower(n.Name)]
-}
+	var findings []checks.Finding
+	missingA := missingRecordsByReason{}
+	missingPTR := missingRecordsByReason{}
+	for i, node := range v.topology.Nodes {
+		want := j.expected[i]
 
-// fault says what is wrong with the reply for a node; empty when nothing is. own are the
-// addresses of its interfaces, where it looked too: that of the inventory may be for
-// administration only.
-func (r reply) fault(right string, own []string) string {
-	unusable := r.unusable()
-	foreign := func(a string) bool { return a != right && !slices.Contains(own, a) }
-	switch {
-	case r.silent():
-		return "does not resolve: the query times out, although others are answered"
-	case r.Rcode == "":
-		return "does not resolve: " + r.text()
-	case !r.useful():
-		return "does not resolve: the resolver answers " + r.Rcode
-	case unusable != "":
-		return unusable
-	case right == "" && len(own) == 0, slices.Equal(r.Values, []string{right}), len(r.Values) == 1 && !foreign(r.Values[0]):
-		return ""
-	case !slices.ContainsFunc(r.Values, func(a string) bool { return !foreign(a) }):
-		return "resolves to a different address than the platform uses"
-	}
-	return "resolves to other addresses besides its own"
-}
-
-// unusable says why an answer has no address to use; empty when it has.
-func (a answer) unusable() string {
-	loopback := slices.IndexFunc(a.Values, func(s string) bool { return parse(s).IsLoopback() })
-	switch {
-	case a.Rcode == "NXDOMAIN":
-		return "does not exist in DNS (NXDOMAIN)"
-	case len(a.Values) == 0 && len(a.Aliases) > 0:
-		return "is an alias that does not resolve to an address"
-	case len(a.Values) == 0:
-		return "exists in DNS, but has no A record"
-	case loopback >= 0:
-		return "resolves to the loopback address " + a.Values[loopback]
-	}
-	return ""
-}
-
-// faults says what is wrong, and on which servers unless it is on all.
-func (v view) faults(n platform.Node, faulty map[string][]string, replies int, missing bool) string {
-	_, inHosts := v.line(n)
-	out := slices.Sorted(maps.Keys(faulty))
-	for i, fault := range out {
-		if on := faulty[fault]; len(on) < replies {
-			out[i] += " on " + strings.Join(on, ", ")
-		} else if missing && inHosts {
-			out[i] += "; it is only in /etc/hosts"
+		forwardIsExact := v.allResolversReturn(dnsQuestion{"A", want.name}, want.address)
+		if !forwardIsExact || !j.tally.CountPasses(forwardCheck, dnsBasis, 1) {
+			replies, basis := v.repliesTo("A", node.Name)
+			missingA.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
+			findings = append(findings, v.judgeForward(node, replies, basis))
 		}
-	}
-	return strings.Join(out, "; ")
-}
 
-// line are the IPv4 addresses of the node in /etc/hosts, and whether it is there.
-func (v view) line(n platform.Node) ([]string, bool) {
-	seen, _ := v.hosts.Data()
-	line, ok := seen[strings.ToLower(n.Name)]
-	return line, ok
-}
+		bothAreExact := forwardIsExact && slices.Equal(hostsFile[want.name], []string{want.address})
+		if !bothAreExact || !j.tally.CountPasses(hostsAgreeCheck, dnsAndHostsBasis, 1) {
+			findings = append(findings, v.judgeHostsAgreement(node))
+		}
 
-func (a answer) missing() bool { return a.useful() && len(a.Values) == 0 }
-
-// compare shows both addresses of a node: which of them is wrong is not known.
-func compare(n platform.Node, server string) checks.Remedy {
-	return checks.RunHere(fmt.Sprintf("grep -nw %s /etc/hosts\ndig A %[1]s @%s   # see which of the two is wrong, and correct it", n.Name, server)).Repeatable()
-}
-
-func remedy(n platform.Node, right string, r reply) checks.Remedy {
-	ask := fmt.Sprintf("dig A %s @%s", n.Name, r.server)
-	change := checks.Advise(fmt.Sprintf("on the DNS server, as the only A record of the name: %s. IN A %s", n.Name, right))
-	switch {
-	case !r.useful():
-		return checks.RunHere(ask + "   # then find out which server is authoritative for the zone, and why it does not answer").Repeatable()
-	case right == "":
-		change = checks.Advise("on the DNS server, keep only the right A record of " + n.Name)
-	}
-	return change.Then(checks.RunHere(ask).Repeatable())
-}
-
-// judgeAgreement compares /etc/hosts with DNS.
-func (v view) judgeAgreement(n platform.Node, replies []reply, proof checks.Provenance) checks.Finding {
-	line, _ := v.line(n)
-	dns := xslices.Filter(replies, func(r reply) bool { return len(r.Values) > 0 })
-	other := slices.IndexFunc(dns, func(r reply) bool { return !slices.Equal(r.Values, line) })
-	_, got := v.hosts.Data()
-	switch {
-	case isAddress(n.Name):
-		return agreement.Skip(proof, n.Name, "%s is an address, not a name", n.Name)
-	case !got:
-		return agreement.Unknown(proof, n.Name, "could not read /etc/hosts: %s", cmp.Or(v.hosts.ProbeError().String(), "it was not looked at"))
-	case len(line) == 0:
-		return agreement.Skip(proof, n.Name, "%s has no IPv4 address in /etc/hosts", n.Name)
-	case len(replies) == 0:
-		return v.unanswered(agreement, n.Name, "A", n.Name, n.Name)
-	case len(dns) == 0:
-		return agreement.Skip(proof, n.Name, "no DNS server returns an address for %s", n.Name)
-	}
-	proof = checks.Combine(proof.AcceptPartial(), v.hosts.Proof()) // one answer is enough
-	if other < 0 {
-		return agreement.Pass(proof, n.Name, "/etc/hosts and DNS agree on %s", strings.Join(line, ", "))
-	}
-	return agreement.Fail(proof, n.Name, "/etc/hosts and DNS have different addresses for %s", n.Name).
-		Got("/etc/hosts: %s\n%s", strings.Join(line, ", "), list(dns)).Want("the same address in both").
-		WithRemedy(compare(n, dns[other].server), n.Name, dns[other].server).
-		CausedBy(checks.HostsSelfRef(n.Name), checks.HostsEntryRef(n.Name), checks.HostsDuplicateRef(n.Name))
-}
-
-// judgeAcross finds nodes that have different addresses on different nodes where
-// each node by itself sees nothing wrong.
-func judgeAcross(t platform.Topology, views []view) []checks.Finding {
-	var out []checks.Finding
-	for _, n := range t.Nodes {
-		var lines []string
-		var proofs []checks.Provenance
-		distinct := map[string]bool{}
-		for _, v := range views {
-			if v.rightAddress(n) != "" { // which is the same for all
-				break
+		reverseIsExact := v.allResolversReturn(dnsQuestion{"PTR", want.address}, want.name)
+		if !reverseIsExact || !j.tally.CountPasses(reverseCheck, dnsBasis, 1) {
+			finding := v.judgeNodePTR(node, platformNames)
+			if finding.Status != checks.Skip && !isPublicIP(node.Address) {
+				replies, _ := v.repliesTo("PTR", want.address)
+				missingPTR.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
 			}
-			replies, proof := v.replies("A", n.Name)
-			if len(replies) > 0 && v.judgeForward(n, replies, proof).Status == checks.Pass {
-				distinct[strings.Join(replies[0].Values, ", ")] = true
-				lines = append(lines, v.Vantage+": "+replies[0].text())
-				proofs = append(proofs, proof)
-			}
-		}
-		if len(distinct) > 1 {
-			out = append(out, forward.Fail(checks.Combine(proofs...), n.Name, "%s resolves to different addresses on different nodes", n.Name).
-				Got("%s", strings.Join(lines, "\n")).Want("the same address everywhere").
-				WithRemedy(checks.Advise("on each of these nodes").
-					Then(checks.Run(fmt.Sprintf("dig A %s; cat /etc/resolv.conf   # the resolvers need the same A record", n.Name))), n.Name))
+			findings = append(findings, finding)
 		}
 	}
-	return out
-}
 
-// ours are the names that the PTR record of a public address of the platform may have:
-// several machines may share the address.
-func (v view) ours() []string {
-	name, _ := v.platform.Webmail()
-	out := append(v.exchangers(), name)
-	for _, n := range v.platform.Nodes {
-		out = append(out, n.Name)
-	}
-	return out
-}
-
-// judgeExchangers judges the PTR records of the public addresses of the domain's own mail
-// exchangers; those of a provider are its own business.
-func (v view) judgeExchangers() []checks.Finding {
-	var out []checks.Finding
-	for _, name := range v.exchangers() {
-		_, node := v.platform.Node(name)
-		foreign := !strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(v.platform.Domain()))
-		if addresses := v.publicAddresses(name); !node && !foreign && len(addresses) > 0 {
-			out = append(out, v.judgePTR(name, addresses, v.ours()))
+	for _, byReason := range []missingRecordsByReason{missingA, missingPTR} {
+		// The map order does not matter, because at most one reason can apply to a majority of the nodes.
+		for reason, missing := range byReason {
+			j.groupIfMajority(v, findings, reason, missing)
 		}
 	}
-	return out
+	j.tally.Add(findings...)
 }
 
-// judgeNodePTR judges the PTR record of a node. A wrong line in /etc/hosts has no right one.
-func (v view) judgeNodePTR(n platform.Node, ours []string) checks.Finding {
-	own, allowed := v.ownOf(n), []string{n.Name}
-	if isPublic(n.Address) {
-		allowed = ours
+// allResolversReturn reports whether every resolver answers question with exactly value, and at least one of them
+// does so from DNS and not from /etc/hosts.
+func (v vantageState) allResolversReturn(question dnsQuestion, value string) bool {
+	fromDNS := false
+	for i := range v.Members {
+		resolver := &v.Members[i]
+		answer := resolver.byQuestion[question]
+		if value == "" || answer.Rcode != "NOERROR" || len(answer.Values) != 1 || answer.Values[0] != value {
+			return false
+		}
+		fromDNS = fromDNS || !resolver.answeredLocally(answer)
 	}
-	switch {
-	case !n.Address.IsValid():
-		return reverse.Skip(checks.Unobserved(v.Vantage), n.Name, "no address of %s is known", n.Name)
-	case n.AddressFrom == hostsFile && len(own) > 0 && !slices.Contains(own, n.Address.String()):
-		return reverse.Skip(checks.Unobserved(v.Vantage), n.Name, "%s, the address of %s in /etc/hosts, is not its own", n.Address, n.Name)
-	}
-	f := v.judgePTR(n.Name, []string{n.Address.String()}, allowed)
-	switch {
-	case f.Status == checks.Pass:
-	case n.AddressFrom == hostsFile:
-		f = f.CausedBy(forward.Ref(n.Name))
-	case n.Guessed() && v.elsewhere(n):
-		f = reverse.Skip(checks.Unobserved(v.Vantage), n.Name, "%s, the ansible_host of %s, is not its address in DNS", n.Address, n.Name)
-	}
-	return f
+	return fromDNS
 }
 
-// elsewhere says whether DNS has an address for a node, and not the one that was taken for it.
-func (v view) elsewhere(n platform.Node) bool {
-	replies, _ := v.replies("A", n.Name)
-	return len(replies) > 0 && !slices.ContainsFunc(replies, func(r reply) bool {
-		return r.unusable() != "" || slices.Contains(r.Values, n.Address.String())
+// A missingRecord links a node that lacks a record to the finding that reports it.
+type missingRecord struct{ nodeIndex, findingIndex int }
+
+// missingRecordsByReason groups missing records by how the lookup failed, such as "REFUSED".
+// The key is "" if the resolvers state that there is no record.
+type missingRecordsByReason map[string][]missingRecord
+
+// addIfMissing adds record if none of the replies has a value and all of them give the same reason.
+func (m missingRecordsByReason) addIfMissing(replies []resolverReply, record missingRecord) {
+	if len(replies) == 0 {
+		return
+	}
+
+	reason := replies[0].failureReason()
+	if xslices.All(replies, func(r resolverReply) bool { return len(r.Values) == 0 && r.failureReason() == reason }) {
+		m[reason] = append(m[reason], record)
+	}
+}
+
+// A zoneGap is a set of resolvers that lack the A records, or the PTR records, of most nodes.
+// Either the zone was never filled, or these resolvers do not know it or cannot reach its server.
+type zoneGap struct {
+	check   *checks.Check
+	servers string
+	// failureReason is how the lookups fail, such as "REFUSED". It is empty if the records just do not exist.
+	failureReason string
+	basis         checks.Provenance
+	// nodeIndexes holds the positions in the topology of the nodes that lack the record.
+	nodeIndexes map[int]bool
+	// hasFailure is set if any of the grouped findings is a failure and not only a warning.
+	hasFailure bool
+}
+
+// target returns the target of the gap's group finding.
+func (g *zoneGap) target() string {
+	if g.failureReason != "" {
+		return "nodes at " + g.servers + " (" + g.failureReason + ")"
+	}
+	return "nodes at " + g.servers
+}
+
+// groupIfMajority makes the findings of the missing records members of a zoneGap, if they cover most nodes.
+// It modifies findings in place. Vantages that use the same resolvers share a gap.
+func (j *nodeRecordsJudge) groupIfMajority(
+	v vantageState, findings []checks.Finding, reason string, missing []missingRecord,
+) {
+	if len(missing) < 2 || 2*len(missing) <= len(j.expected) {
+		return
+	}
+
+	resolvers := v.effectiveResolvers()
+	gap := j.findOrAddGap(&zoneGap{
+		check:         findings[missing[0].findingIndex].Check,
+		servers:       strings.Join(cluster.NodeNames(resolvers), ", "),
+		failureReason: reason,
+		basis:         checks.Combine(resolvers...),
+		nodeIndexes:   map[int]bool{},
 	})
+	gap.basis = checks.Combine(gap.basis, checks.Combine(v.Members...))
+
+	for _, record := range missing {
+		finding := &findings[record.findingIndex]
+		finding.Whole = gap.check.Ref(gap.target())
+		finding.Needs = nil
+		gap.nodeIndexes[record.nodeIndex] = true
+		gap.hasFailure = gap.hasFailure || finding.Status == checks.Fail
+	}
 }
 
-// judgePTR judges the PTR records of the addresses of one name.
-func (v view) judgePTR(name string, addresses, allowed []string) checks.Finding {
-	var proofs []checks.Provenance
-	for _, address := range addresses {
-		replies, proof := v.replies("PTR", address)
-		if len(replies) == 0 {
-			return v.unanswered(reverse, name, "PTR", address, "the PTR record of "+address)
+// findOrAddGap returns the known gap with the same check and target as gap. If there is none, it adds and returns gap.
+func (j *nodeRecordsJudge) findOrAddGap(gap *zoneGap) *zoneGap {
+	for _, known := range j.gaps {
+		if known.check == gap.check && known.target() == gap.target() {
+			return known
 		}
-		for _, r := range replies {
-			named := slices.ContainsFunc(r.Values, func(s string) bool {
-				return slices.ContainsFunc(allowed, func(own string) bool { return strings.EqualFold(s, own) })
-			})
-			if !named {
-				return badPTR(proof, name, address, r).Got("%s", list(replies)).Want("%s", name)
+	}
+	j.gaps = append(j.gaps, gap)
+	return gap
+}
+
+// reportZoneGaps adds one group finding for each gap to the tally. Its remedy lists the records that are missing.
+func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
+	for _, gap := range j.gaps {
+		recordType := "PTR"
+		if gap.check == forwardCheck {
+			recordType = "A"
+		}
+
+		var finding checks.Finding
+		var advice []string
+		report := failOrWarn(gap.check, gap.hasFailure)
+		if gap.failureReason == "" {
+			finding = report(gap.basis, gap.target(),
+				"%d of the %d nodes have no %s record in DNS", len(gap.nodeIndexes), len(j.expected), recordType).
+				Got("no record at %s", gap.servers)
+			advice = []string{"on the DNS server, add these records; if it has them, the nodes ask the wrong resolvers"}
+		} else {
+			finding = report(gap.basis, gap.target(),
+				"the %s records of %d of the %d nodes cannot be looked up: %s",
+				recordType, len(gap.nodeIndexes), len(j.expected), gap.failureReason).
+				Got("%s at %s", gap.failureReason, gap.servers)
+			advice = []string{"let the resolvers serve the zone of these records, or forward it to a server that does"}
+		}
+
+		for i, record := range j.expected {
+			if topology.Nodes[i].Guessed() && recordType == "A" {
+				record.address = ""
+			}
+			if gap.nodeIndexes[i] && checks.IsShellSafe(record.name) {
+				advice = append(advice, record.zoneFileLine(recordType))
 			}
 		}
-		proofs = append(proofs, proof.AcceptPartial()) // one answer is enough
+
+		remedy := checks.Advise(strings.Join(advice, "\n"))
+		j.tally.Add(finding.Want("a record for each node").WithRemedy(remedy).AsGroup())
 	}
-	return reverse.Pass(checks.Combine(proofs...), name, "the PTR record of %s is correct", strings.Join(addresses, ", "))
 }
 
-// badPTR fails only a public address without a record: the manual requires one
-// there, for internal addresses it is our wish.
-func badPTR(proof checks.Provenance, name, address string, r reply) checks.Finding {
-	ask := fmt.Sprintf("dig -x %s @%s", address, r.server)
-	say, where := reverse.Warn, "on the DNS server"
-	if isPublic(parse(address)) {
-		say, where = reverse.Fail, "at the provider of the address"
+// zoneFileLine returns the A or PTR record in zone file syntax, or a hint if the address is not known.
+func (r expectedRecord) zoneFileLine(recordType string) string {
+	if !checks.IsShellSafe(r.address) {
+		return r.name + ": with the address that the other nodes reach it at"
 	}
-	fix := checks.Advise(fmt.Sprintf("%s, set the PTR record of %s to %s", where, address, name)).Then(checks.RunHere(ask).Repeatable())
-	switch {
-	case !r.useful():
-		return reverse.Warn(proof, name, "the PTR record of %s (%s) cannot be looked up: %s", address, name, r.text()).
-			WithRemedy(checks.RunHere(ask+"   # then find out which server is authoritative for the reverse zone, and why it does not answer").Repeatable(), r.server)
-	case len(r.Values) > 0:
-		return reverse.Warn(proof, name, "the PTR record of %s (%s) is a different name", address, name).WithRemedy(fix, name, r.server)
+	if recordType == "PTR" {
+		reverse, _ := toWireQuestion(dnsQuestion{"PTR", r.address})
+		return reverse.Name + " IN PTR " + r.name + "."
 	}
-	return say(proof, name, "%s (%s) has no PTR record", address, name).WithRemedy(fix, name, r.server)
+	return r.name + ". IN A " + r.address
 }

@@ -2,307 +2,239 @@ package dns
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
-// A sender is what is known beforehand of the mail that an MTA sends.
-type sender struct {
-	Domain    string   `json:"domain"`
-	Addresses []string `json:"addresses,omitempty"` // the configuration's
+// outgoingParams describes the mail that an MTA sends, as far as that is known before the probe runs.
+type outgoingParams struct {
+	Domain string `json:"domain"`
+	// Addresses is the value of the setting mail_addresses. If it is empty, the MTA's public addresses are used.
+	Addresses []string `json:"addresses,omitempty"`
 }
 
-// A sending is who an MTA says that it is, and what DNS has of its addresses.
-type sending struct {
-	Relay     string   `json:"relay,omitempty"` // through which it sends: then nobody else sees its address
+// outgoingData holds an MTA's HELO name and source addresses, and the DNS records that a receiver checks for them.
+type outgoingData struct {
+	// Relay is Postfix's relayhost. If it is set, receivers see the relay's address and not the MTA's.
+	Relay     string   `json:"relay,omitempty"`
 	Helo      string   `json:"helo,omitempty"`
 	Addresses []string `json:"addresses,omitempty"`
-	Server    string   `json:"server,omitempty"` // that gave the answers
-	Answers   []answer `json:"answers,omitempty"`
+	// Server is the name server that gave Answers.
+	Server  string      `json:"server,omitempty"`
+	Answers []dnsAnswer `json:"answers,omitempty"`
 }
 
-func senders(scope checks.Scope, _ checks.Host) ([]checks.Target[sender], error) {
-	self := scope.Self()
-	domain, problem := mailDomain(scope.Topology)
-	if problem != "" || self.Phase != checks.Health || !scope.Node(self.Node).Has(platform.MTA) {
+func outgoingTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[outgoingParams], error) {
+	domain, ok := localMTADomain(scope)
+	if !ok {
 		return nil, nil
 	}
-	return []checks.Target[sender]{{Name: self.Node, Node: self.Node, Ask: sender{domain, mailAddresses.Value(scope)}}}, nil
+
+	node := scope.Self().Node
+	params := outgoingParams{Domain: domain, Addresses: mailAddressesSetting.Value(scope)}
+	return []checks.Target[outgoingParams]{{Name: node, Node: node, Ask: params}}, nil
 }
 
-// observeSending asks Postfix for its name, and the first server that responds for what a
-// receiver looks up.
-func observeSending(ctx context.Context, host checks.Host, t checks.Target[sender]) (sending, error) {
-	values, err := carbonio.PostfixParameters(ctx, host, "relayhost", "smtp_helo_name")
+// observeOutgoing reads the HELO name from Postfix, and makes a receiver's lookups on the first working name server.
+func observeOutgoing(ctx context.Context, host checks.Host, target checks.Target[outgoingParams]) (outgoingData, error) {
+	postfix, err := carbonio.PostfixParameters(ctx, host, "relayhost", "smtp_helo_name")
 	if err != nil {
-		return sending{}, err
+		return outgoingData{}, err
 	}
-	seen := sending{Relay: values["relayhost"], Helo: values["smtp_helo_name"], Addresses: t.Ask.Addresses}
-	conf, err := observeConfiguration(ctx, host, checks.Target[checks.NoParams]{})
+	data := outgoingData{Relay: postfix["relayhost"], Helo: postfix["smtp_helo_name"], Addresses: target.Ask.Addresses}
+
+	conf, err := readResolvConf(host)
 	if err != nil {
-		return seen, err
+		return data, err
 	}
-	if len(seen.Addresses) == 0 {
-		seen.Addresses = xslices.Filter(conf.Own, public)
+	if len(data.Addresses) == 0 {
+		data.Addresses = xslices.Filter(listInterfaceAddresses(host), isPublicAddress)
 	}
-	if seen.Relay != "" || len(seen.Addresses) == 0 {
-		return seen, nil
+	if data.Relay != "" || len(data.Addresses) == 0 {
+		return data, nil
 	}
-	questions := []question{{"TXT", t.Ask.Domain}}
-	for _, a := range seen.Addresses {
-		questions = append(questions, question{"PTR", a})
+
+	questions := []dnsQuestion{{"TXT", target.Ask.Domain}}
+	for _, address := range data.Addresses {
+		questions = append(questions, dnsQuestion{"PTR", address})
 	}
-	follow := asReceiver(seen.Addresses)
-	servers := conf.asked()
+	followUps := receiverFollowUps(data.Addresses)
+
+	servers := conf.realServers()
 	for i, server := range servers {
-		part, cancel := checks.WithTimeFraction(ctx, 1/float64(len(servers)-i))
-		seen.Server = server
-		seen.Answers, err = ask(part, host.Network, net.JoinHostPort(server, "53"), questions, follow)
+		serverCtx, cancel := checks.WithTimeFraction(ctx, 1/float64(len(servers)-i))
+		data.Server = server
+		data.Answers, err = queryServer(serverCtx, host.Network, withDNSPort(server), questions, followUps)
 		cancel()
-		if err != nil || slices.ContainsFunc(seen.Answers, answer.useful) {
-			return seen, err
+		if err != nil || slices.ContainsFunc(data.Answers, dnsAnswer.isConclusive) {
+			return data, err
 		}
 	}
-	return seen, nil
+	return data, nil
 }
 
-// asReceiver returns the questions that an answer raises for a receiver of mail from the addresses.
-func asReceiver(addresses []string) func(answer) []question {
-	spf := newFollower(nil)
-	six := slices.ContainsFunc(addresses, func(a string) bool { return parse(a).Is6() })
-	return func(a answer) (out []question) {
-		if a.Type == "PTR" {
-			for _, name := range a.first() {
-				out = append(out, question{addressType(parse(a.Name)), name})
+// receiverFollowUps returns a function that yields the further lookups of a receiver of mail from the addresses:
+// the forward lookup of each PTR name, and the records that SPF refers to.
+func receiverFollowUps(addresses []string) followUpFunc {
+	planner := newFollowUpPlanner(nil)
+	sendsOverIPv6 := slices.ContainsFunc(addresses, func(address string) bool { return parseAddress(address).Is6() })
+
+	return func(answer dnsAnswer) []dnsQuestion {
+		var questions []dnsQuestion
+		if answer.Type == "PTR" {
+			for _, name := range answer.followedValues() {
+				questions = append(questions, dnsQuestion{addressRecordType(parseAddress(answer.Name)), name})
 			}
-			return out
+			return questions
 		}
-		for _, q := range spf.follow(a) {
-			if out = append(out, q); six && q.Type == "A" {
-				out = append(out, question{"AAAA", q.Name})
+
+		for _, question := range planner.followUps(answer) {
+			questions = append(questions, question)
+			if sendsOverIPv6 && question.Type == "A" {
+				questions = append(questions, dnsQuestion{"AAAA", question.Name})
 			}
 		}
-		return out
+		return questions
 	}
 }
 
-// addressType is that of the records with which a sender's address is compared (RFC 7208 §5).
-func addressType(a netip.Addr) string {
-	if a.Is6() {
+// addressRecordType returns "A" or "AAAA", whichever a receiver compares with the sender's address (RFC 7208 §5).
+func addressRecordType(address netip.Addr) string {
+	if address.Is6() {
 		return "AAAA"
 	}
 	return "A"
 }
 
-// known are the answers of one server, names in lower case.
-type known struct {
-	answers map[question]answer
-	records int // of SPF that were evaluated: they may include one another
+// answersByQuestion holds the answers of one server by their normalized question.
+type answersByQuestion map[dnsQuestion]dnsAnswer
+
+// values returns the values for a question, and whether it got a conclusive answer.
+func (a answersByQuestion) values(recordType, name string) ([]string, bool) {
+	answer := a[dnsQuestion{recordType, name}.normalized()]
+	return answer.Values, answer.isConclusive()
 }
 
-// values of a question, and whether there was a useful answer.
-func (k *known) values(kind, name string) ([]string, bool) {
-	a, ok := k.answers[question{kind, strings.ToLower(name)}]
-	return a.Values, ok && a.useful()
-}
-
-// judgeSending judges each address that an MTA sends from, as a receiver does.
-func judgeSending(s checks.ProbeResult[sender, sending]) []checks.Finding {
-	seen, got := s.Data()
-	at := s.Target.Name
+// judgeOutgoing returns a finding for each address that an MTA sends from, judged as a receiver would.
+func judgeOutgoing(result outgoingResult) []checks.Finding {
+	data, ok := result.Data()
+	mta := result.Target.Name
 	switch {
-	case !got || s.ProbeError() != checks.ProbeError{}:
-		return []checks.Finding{outgoing.UnknownFromProbe(s, at)}
-	case seen.Relay != "":
-		return []checks.Finding{outgoing.Skip(s, at, "%s sends through %s, whose address receivers see", at, checks.TruncateDetail(seen.Relay))}
-	case len(seen.Addresses) == 0:
-		return []checks.Finding{outgoing.Skip(s, at, "%s has no public address of its own, and mail_addresses is not set", at)}
+	case !ok || result.ProbeError() != checks.ProbeError{}:
+		return []checks.Finding{outgoingCheck.UnknownFromProbe(result, mta)}
+	case data.Relay != "":
+		return []checks.Finding{outgoingCheck.Skip(result, mta,
+			"%s sends through %s, whose address receivers see", mta, checks.TruncateDetail(data.Relay))}
+	case len(data.Addresses) == 0:
+		return []checks.Finding{outgoingCheck.Skip(result, mta,
+			"%s has no public address of its own, and mail_addresses is not set", mta)}
 	}
-	answers := &known{answers: map[question]answer{}}
-	for _, a := range seen.Answers {
-		if !a.Local || !parse(seen.Server).IsLoopback() { // else it is from /etc/hosts
-			answers.answers[question{a.Type, strings.ToLower(a.Name)}] = a
+
+	answers := answersByQuestion{}
+	for _, answer := range data.Answers {
+		if fromHostsFile := answer.IsLocal && isLoopbackAddress(data.Server); !fromHostsFile {
+			answers[answer.normalized()] = answer
 		}
 	}
-	var out []checks.Finding
-	for _, address := range seen.Addresses {
-		f := judgeNames(s, answers, seen, address)
-		if f.Status == checks.Pass || f.Status == checks.Warn {
-			if spf := judgeAllowed(s, answers, address); spf.Status != checks.Pass {
-				f = spf
+
+	var findings []checks.Finding
+	for _, address := range data.Addresses {
+		finding := judgeSenderName(result, answers, data.Helo, address)
+		if finding.Status == checks.Pass || finding.Status == checks.Warn {
+			if spfFinding := judgeSenderSPF(result, answers, address); spfFinding.Status != checks.Pass {
+				finding = spfFinding
 			}
 		}
-		out = append(out, f)
+		findings = append(findings, finding)
 	}
-	return out
+	return findings
 }
 
-// judgeNames compares the names of an address with the one that the MTA gives.
-func judgeNames(s checks.ProbeResult[sender, sending], answers *known, seen sending, address string) checks.Finding {
-	names, found := answers.values("PTR", address)
-	kind, unseen := addressType(parse(address)), ""
-	confirmed := xslices.Filter(names, func(name string) bool {
-		back, ok := answers.values(kind, name)
+// judgeSenderName judges whether address has a PTR name that resolves back to it and equals the MTA's HELO name.
+func judgeSenderName(result outgoingResult, answers answersByQuestion, helo, address string) checks.Finding {
+	ptrNames, ok := answers.values("PTR", address)
+	if !ok {
+		return outgoingCheck.Unknown(result, address, "the PTR record of %s could not be looked up", address).
+			CausedBy(checks.ResolversRef(result.Vantage))
+	}
+
+	recordType := addressRecordType(parseAddress(address))
+	var confirmed []string
+	unresolved := ""
+	for _, name := range ptrNames {
+		addresses, ok := answers.values(recordType, name)
 		if !ok {
-			unseen = name
+			unresolved = name
 		}
-		return slices.Contains(back, parse(address).String())
-	})
-	set := checks.Advise(fmt.Sprintf("at the provider of the address, set the PTR record of %s to %s", address, seen.Helo)).
+		if slices.Contains(addresses, parseAddress(address).String()) {
+			confirmed = append(confirmed, name)
+		}
+	}
+
+	mta := result.Target.Name
+	setPTR := checks.Advise(fmt.Sprintf("at the provider of the address, set the PTR record of %s to %s", address, helo)).
 		Then(checks.Run("dig -x " + address).Repeatable())
 	switch {
-	case !found:
-		return outgoing.Unknown(s, address, "the PTR record of %s could not be looked up", address).CausedBy(checks.ResolversRef(s.Vantage))
-	case len(names) == 0:
-		return outgoing.Fail(s, address, "mail leaves from %s, which has no PTR record: many servers refuse it", address).WithRemedy(set, address, seen.Helo)
-	case len(confirmed) == 0 && unseen != "":
-		return outgoing.Unknown(s, address, "the address of %s, the name of %s, could not be looked up", unseen, address)
+	case len(ptrNames) == 0:
+		return outgoingCheck.Fail(result, address,
+			"mail leaves from %s, which has no PTR record: many servers refuse it", address).
+			WithRemedy(setPTR, address, helo)
+
+	case len(confirmed) == 0 && unresolved != "":
+		return outgoingCheck.Unknown(result, address,
+			"the address of %s, the name of %s, could not be looked up", unresolved, address)
+
 	case len(confirmed) == 0:
-		return outgoing.Fail(s, address, "mail leaves from %s, whose name %s does not resolve back to it: many servers refuse it", address, strings.Join(names, ", ")).
-			Want("an %s record of the name, with the address", kind).WithRemedy(set, address, seen.Helo)
-	case !slices.ContainsFunc(confirmed, func(name string) bool { return strings.EqualFold(name, seen.Helo) }):
-		return outgoing.Warn(s, address, "%s calls itself %s, but the name of %s is %s: some servers refuse it", s.Target.Name, seen.Helo, address, confirmed[0]).
-			WithRemedy(carbonio.CommandRemedy(s.Target.Name, "prov", "ms", s.Target.Name, "zimbraMtaSmtpHeloName", confirmed[0]))
+		return outgoingCheck.Fail(result, address,
+			"mail leaves from %s, whose name %s does not resolve back to it: many servers refuse it",
+			address, strings.Join(ptrNames, ", ")).
+			Want("an %s record of the name, with the address", recordType).
+			WithRemedy(setPTR, address, helo)
+
+	case !containsName(confirmed, helo):
+		return outgoingCheck.Warn(result, address,
+			"%s calls itself %s, but the name of %s is %s: some servers refuse it", mta, helo, address, confirmed[0]).
+			WithRemedy(carbonio.CommandRemedy(mta, "prov", "ms", mta, "zimbraMtaSmtpHeloName", confirmed[0]))
 	}
-	return outgoing.Pass(s, address, "%s is %s, as %s calls itself, and SPF allows it", address, seen.Helo, s.Target.Name)
+	return outgoingCheck.Pass(result, address, "%s is %s, as %s calls itself, and SPF allows it", address, helo, mta)
 }
 
-// judgeAllowed judges whether the domain lets the address send. The record itself is the
-// business of dns.spf.
-func judgeAllowed(s checks.ProbeResult[sender, sending], answers *known, address string) checks.Finding {
-	domain := s.Target.Ask.Domain
-	texts, found := answers.values("TXT", domain)
-	records := xslices.Filter(texts, spfVersion.MatchString)
-	f := outgoing.Unknown(s, address, "could not check whether SPF allows %s", address).CausedBy(spf.Ref(domain))
-	if !found || len(records) != 1 {
-		return f
+// judgeSenderSPF judges whether the domain's SPF record allows mail from address.
+// Problems of the record itself are left to dns.spf.
+func judgeSenderSPF(result outgoingResult, answers answersByQuestion, address string) checks.Finding {
+	domain := result.Target.Ask.Domain
+	unknown := outgoingCheck.Unknown(result, address, "could not check whether SPF allows %s", address).
+		CausedBy(spfCheck.Ref(domain))
+
+	texts, ok := answers.values("TXT", domain)
+	records := xslices.Filter(texts, spfVersionPattern.MatchString)
+	if !ok || len(records) != 1 {
+		return unknown
 	}
-	answers.records = 0
-	qualifier, err := answers.qualifier(domain, records[0], parse(address))
-	say := outgoing.Warn
-	switch {
-	case qualifier == "+":
-		return outgoing.Pass(s, address, "SPF allows %s", address)
-	case err != nil:
-		return f.Got("%s", err)
-	case qualifier == "-":
-		say = outgoing.Fail
+
+	matcher := spfMatcher{answers: answers}
+	qualifier, err := matcher.matchRecord(domain, records[0], parseAddress(address))
+	if qualifier == "+" {
+		return outgoingCheck.Pass(result, address, "SPF allows %s", address)
 	}
+	if err != nil {
+		return unknown.Got("%s", err)
+	}
+
 	mechanism := "ip4"
-	if parse(address).Is6() {
+	if parseAddress(address).Is6() {
 		mechanism = "ip6"
 	}
-	return say(s, address, "mail leaves from %s, which the SPF record of %s does not allow", address, domain).Got("%s", records[0]).Want("%s:%s in the record", mechanism, address).
-		WithRemedy(checks.Advise(fmt.Sprintf("on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)).
-			Then(checks.Run("host -t TXT "+domain).Repeatable()), address, domain)
-}
-
-// errUnevaluated is why the result of a record is not known.
-var errUnevaluated = errors.New("a term of the SPF record could not be evaluated")
-
-// qualifier is that of the first term of a record that matches an address (RFC 7208
-// §4.6.2), "" where none does. An error says that one before it might.
-func (k *known) qualifier(domain, record string, a netip.Addr) (string, error) {
-	terms, problem := spfTerms(record)
-	if k.records++; problem != "" || k.records > maxSPFLookups {
-		return "", errUnevaluated
-	}
-	var unseen error
-	for _, t := range untilAll(terms) {
-		if t.name == "redirect" {
-			name, _ := t.expanded(domain)
-			text, err := k.record(name)
-			if err != nil {
-				return "", err
-			}
-			q, err := k.qualifier(name, text, a)
-			return q, errors.Join(unseen, err)
-		}
-		matches, err := k.matches(domain, t, a)
-		if matches {
-			return t.qualifier, unseen
-		}
-		unseen = errors.Join(unseen, err)
-	}
-	return "", unseen
-}
-
-// record is the SPF record of another domain.
-func (k *known) record(name string) (string, error) {
-	texts, _ := k.values("TXT", name)
-	if i := slices.IndexFunc(texts, spfVersion.MatchString); i >= 0 {
-		return texts[i], nil
-	}
-	return "", errUnevaluated
-}
-
-func (k *known) matches(domain string, t term, a netip.Addr) (bool, error) {
-	name, expanded := t.expanded(domain)
-	switch t.name {
-	case "all":
-		return true, nil
-	case "ip4", "ip6":
-		_, network, _ := strings.Cut(t.text, ":")
-		if p, err := netip.ParsePrefix(network); err == nil {
-			return p.Contains(a), nil
-		}
-		return parse(network) == a, nil
-	case "a":
-		return k.within(name, t, a)
-	case "mx":
-		exchangers, ok := k.values("MX", name)
-		var unseen error
-		for _, value := range exchangers {
-			_, exchanger, _ := strings.Cut(value, " ")
-			matches, err := k.within(exchanger, t, a)
-			if matches {
-				return true, nil
-			}
-			unseen = errors.Join(unseen, err)
-		}
-		if !ok {
-			unseen = errUnevaluated
-		}
-		return false, unseen
-	case "include":
-		text, err := k.record(name)
-		if err != nil || !expanded {
-			return false, errUnevaluated
-		}
-		q, err := k.qualifier(name, text, a)
-		return q == "+", err
-	case "exp", "unknown":
-		return false, nil
-	}
-	return false, errUnevaluated // ptr, exists
-}
-
-// within says whether an address is that of a name, or in the networks of it that a term
-// names: "a:mail.example.com/24//64".
-func (k *known) within(name string, t term, a netip.Addr) (bool, error) {
-	addresses, ok := k.values(addressType(a), name)
-	if !ok {
-		return false, errUnevaluated
-	}
-	bits := a.BitLen()
-	switch four, six, dual := strings.Cut(t.text, "//"); {
-	case a.Is6() && dual:
-		bits, _ = strconv.Atoi(six) // of a term that was read
-	case a.Is4() && strings.Contains(four, "/"):
-		bits, _ = strconv.Atoi(four[strings.LastIndex(four, "/")+1:])
-	}
-	return slices.ContainsFunc(addresses, func(s string) bool {
-		p, err := parse(s).Prefix(bits)
-		return err == nil && p.Contains(a)
-	}), nil
+	advice := fmt.Sprintf("on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)
+	return failOrWarn(outgoingCheck, qualifier == "-")(result, address,
+		"mail leaves from %s, which the SPF record of %s does not allow", address, domain).
+		Got("%s", records[0]).
+		Want("%s:%s in the record", mechanism, address).
+		WithRemedy(checks.Advise(advice).Then(checks.Run("host -t TXT "+domain).Repeatable()), address, domain)
 }

@@ -1,297 +1,203 @@
 package dns
 
 import (
+	"cmp"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"carbonio-check/checks"
 	"carbonio-check/internal/xslices"
 )
 
-// What a receiver does for an SPF record before it gives up (RFC 7208 §4.6.4).
+// A receiver rejects an SPF record that exceeds one of these limits (RFC 7208 §4.6.4).
 const (
-	maxSPFLookups   = 10
-	maxSPFVoid      = 2  // lookups that return nothing
-	maxSPFExchanger = 10 // names of one mx mechanism
+	maxSPFLookups     = 10
+	maxSPFVoidLookups = 2  // A void lookup is one that returns no record.
+	maxSPFExchangers  = 10 // This limits the MX records behind one mx mechanism.
 )
 
-// A term is a mechanism or a modifier of an SPF record.
-type term struct {
-	text, name string
-	qualifier  string // "+" where none is written
-	domain     string // what is to be looked up, with its macros; empty: the domain of the record
-	open       bool   // its addresses are all there are
+// unknownSPFModifier is the name given to any modifier that RFC 7208 does not define. Receivers ignore such a term.
+const unknownSPFModifier = "unknown"
+
+// An spfTerm is a mechanism or a modifier in an SPF record.
+type spfTerm struct {
+	// text is the whole term as it is written in the record.
+	text string
+	// name is the term's keyword in lower case, such as "include".
+	name string
+	// qualifier is "+", "-", "~" or "?". It is "+" if the term has none.
+	qualifier string
+	// domainSpec is the domain to look up, with its macros. If it is empty, the record's own domain is meant.
+	domainSpec string
+	// matchesAnyone is set if the term matches every address, like "all" or "ip4:0.0.0.0/0".
+	matchesAnyone bool
 }
 
 var (
-	spfVersion = regexp.MustCompile(`(?i)^v=spf1( |$)`)
-	spfTerm    = regexp.MustCompile(`^([-+?~]?)([A-Za-z][A-Za-z0-9._-]*)(?:([:=])(.*?))?((?:/[0-9]+)?(?://[0-9]+)?)$`)
-	spfName    = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]*$`)
-	spfNobody  = regexp.MustCompile(`(?i) [-~]all( |$)`)
-	spfMacro   = regexp.MustCompile(`^[SLODIPHVslodiphv][0-9]*[Rr]?[-.+,/_=]*$`)
-	spfEnd     = regexp.MustCompile(`\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?\.?$`)
+	spfVersionPattern = regexp.MustCompile(`(?i)^v=spf1( |$)`)
+	// spfTermPattern splits a term into qualifier, name, separator, argument and prefix lengths.
+	spfTermPattern = regexp.MustCompile(
+		`^([-+?~]?)([A-Za-z][A-Za-z0-9._-]*)(?:([:=])(.*?))?((?:/[0-9]+)?(?://[0-9]+)?)$`)
+	spfModifierNamePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]*$`)
+	spfMacroPattern        = regexp.MustCompile(`^[SLODIPHVslodiphv][0-9]*[Rr]?[-.+,/_=]*$`)
+	spfTopLabelPattern     = regexp.MustCompile(`\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?\.?$`)
 )
 
-// spfTerms reads a record; problem says what makes it invalid (RFC 7208 §4.6.1, §5, §6).
-func spfTerms(record string) (terms []term, problem string) {
-	modifiers := map[string]bool{}
+// spfLookupTypes maps the name of an SPF term to the type of the record that a receiver looks up for it.
+// It omits ptr, whose lookup depends on the sender's address.
+var spfLookupTypes = map[string]string{"include": "TXT", "redirect": "TXT", "a": "A", "exists": "A", "mx": "MX"}
+
+// parseSPFRecord returns the terms of a record. If the record is invalid (RFC 7208 §4.6.1, §5 and §6), it returns the
+// problem and the terms before it.
+func parseSPFRecord(record string) (terms []spfTerm, problem string) {
+	usedModifiers := map[string]bool{}
 	for _, text := range strings.Split(record, " ")[1:] {
 		if text == "" {
 			continue
 		}
-		t, ok := readTerm(text)
+
+		term, valid := parseSPFTerm(text)
 		switch {
-		case !ok:
+		case !valid:
 			return terms, "has an invalid term: " + text
-		case modifiers[t.name]:
-			return terms, "has two " + t.name + " terms"
-		case t.name == "redirect" || t.name == "exp":
-			modifiers[t.name] = true
+		case usedModifiers[term.name]:
+			return terms, "has two " + term.name + " terms"
+		case term.name == "redirect" || term.name == "exp":
+			usedModifiers[term.name] = true
 		}
-		terms = append(terms, t)
+		terms = append(terms, term)
 	}
 	return terms, ""
 }
 
-func readTerm(text string) (term, bool) {
-	m := spfTerm.FindStringSubmatch(text)
-	if m == nil {
-		// a modifier that nobody knows may hold anything
-		name, _, found := strings.Cut(text, "=")
-		return term{text: text, name: "unknown"}, found && spfName.MatchString(name)
+// parseSPFTerm returns the term in text, and whether it is valid.
+func parseSPFTerm(text string) (term spfTerm, valid bool) {
+	match := spfTermPattern.FindStringSubmatch(text)
+	if match == nil {
+		// The value of an unknown modifier may contain any character.
+		name, _, isModifier := strings.Cut(text, "=")
+		return spfTerm{text: text, name: unknownSPFModifier}, isModifier && spfModifierNamePattern.MatchString(name)
 	}
-	t := term{text: text, name: strings.ToLower(m[2]), qualifier: m[1], domain: m[4]}
-	if t.qualifier == "" {
-		t.qualifier = "+"
-	}
-	modifier, range4 := m[3] == "=", m[4]+m[5]
-	var ok bool
-	switch t.name {
+
+	qualifier, name, separator, argument, lengths := match[1], match[2], match[3], match[4], match[5]
+	isValidModifier := separator == "=" && qualifier == ""
+	hasValidOptionalDomain := separator == "" || separator == ":" && isValidDomainSpec(argument)
+
+	term = spfTerm{text: text, name: strings.ToLower(name), qualifier: cmp.Or(qualifier, "+"), domainSpec: argument}
+	switch term.name {
 	case "all":
-		ok = m[3] == "" && m[5] == ""
-		t.open = true
+		term.matchesAnyone = true
+		return term, separator == "" && lengths == ""
 	case "ip4", "ip6":
-		t.domain = ""
-		t.open, ok = isRange(range4, t.name == "ip4")
-		ok = ok && m[3] == ":"
+		term.domainSpec = ""
+		term.matchesAnyone, valid = parseSPFNetwork(argument+lengths, term.name == "ip4")
+		return term, valid && separator == ":"
 	case "a", "mx":
-		t.open, ok = readLengths(m[5])
-		ok = ok && !modifier && (m[3] == "" || domainSpec(t.domain))
+		term.matchesAnyone, valid = parseSPFPrefixLengths(lengths)
+		return term, valid && hasValidOptionalDomain
 	case "ptr":
-		ok = !modifier && m[5] == "" && (m[3] == "" || domainSpec(t.domain))
+		return term, lengths == "" && hasValidOptionalDomain
 	case "include", "exists":
-		t.domain = range4
-		ok = m[3] == ":" && domainSpec(t.domain)
+		term.domainSpec = argument + lengths
+		return term, separator == ":" && isValidDomainSpec(term.domainSpec)
 	case "redirect", "exp":
-		t.domain = range4
-		ok = modifier && m[1] == "" && domainSpec(t.domain)
-	default: // unknown modifiers are legal, unknown mechanisms are not
-		return term{text: text, name: "unknown"}, modifier && m[1] == ""
+		term.domainSpec = argument + lengths
+		return term, isValidModifier && isValidDomainSpec(term.domainSpec)
 	}
-	return t, ok
+
+	// An unknown modifier is valid, but an unknown mechanism is not.
+	return spfTerm{text: text, name: unknownSPFModifier}, isValidModifier
 }
 
-// readLengths reads "/24//64"; open says whether one of them is 0.
-func readLengths(s string) (open, ok bool) {
-	four, six, dual := strings.Cut(s, "//")
-	four = strings.TrimPrefix(four, "/")
-	for _, part := range []struct {
-		text  string
-		limit int
-		there bool
-	}{{four, 32, four != ""}, {six, 128, dual}} {
-		n, err := strconv.Atoi(part.text)
-		if part.there && (err != nil || n > part.limit || strconv.Itoa(n) != part.text) {
-			return false, false
-		}
-		open = open || part.there && n == 0
+// parseSPFPrefixLengths validates the IPv4 and IPv6 prefix lengths of a term, such as "/24//64".
+// matchesAnyone is set if one of them is 0.
+func parseSPFPrefixLengths(lengths string) (matchesAnyone, valid bool) {
+	ipv4Length, ipv6Length, hasIPv6Length := strings.Cut(lengths, "//")
+	ipv4Length = strings.TrimPrefix(ipv4Length, "/")
+
+	isValidLength := func(text string, maxBits int) bool {
+		bits, err := strconv.Atoi(text)
+		return err == nil && bits <= maxBits && strconv.Itoa(bits) == text
 	}
-	return open, true
+	if ipv4Length != "" && !isValidLength(ipv4Length, 32) || hasIPv6Length && !isValidLength(ipv6Length, 128) {
+		return false, false
+	}
+	return ipv4Length == "0" || ipv6Length == "0", true
 }
 
-// isRange says whether s is an address or a prefix of the family, and whether it is all
-// of the family.
-func isRange(s string, v4 bool) (open, ok bool) {
-	if a, err := netip.ParseAddr(s); err == nil {
-		return false, a.Is4() == v4 && a.Zone() == ""
+// parseSPFNetwork validates the address or prefix of an ip4 or ip6 term. matchesAnyone is set if its length is 0.
+func parseSPFNetwork(network string, wantIPv4 bool) (matchesAnyone, valid bool) {
+	if address, err := netip.ParseAddr(network); err == nil {
+		return false, address.Is4() == wantIPv4 && address.Zone() == ""
 	}
-	prefix, err := netip.ParsePrefix(s)
-	return err == nil && prefix.Bits() == 0, err == nil && prefix.Addr().Is4() == v4
+
+	prefix, err := netip.ParsePrefix(network)
+	if err != nil {
+		return false, false
+	}
+	return prefix.Bits() == 0, prefix.Addr().Is4() == wantIPv4
 }
 
-// domainSpec says whether s may stand for a domain: printable, each macro complete, and
-// a name of two labels or a macro at its end (RFC 7208 §7.1).
-func domainSpec(s string) bool {
-	ends := spfEnd.MatchString(s) && strings.Trim(s[strings.LastIndex(strings.TrimSuffix(s, "."), ".")+1:], "0123456789.") != ""
-	for rest := s; ; {
-		_, after, found := strings.Cut(rest, "%")
-		if !found {
-			break
-		}
-		macro, tail, closed := strings.Cut(strings.TrimPrefix(after, "{"), "}")
+// isValidDomainSpec reports whether spec may name a domain in an SPF term (RFC 7208 §7.1).
+// It must be printable, its macros must be complete, and it must end in a macro or in a dot and a top-level label.
+func isValidDomainSpec(spec string) bool {
+	lastLabel := spec[strings.LastIndex(strings.TrimSuffix(spec, "."), ".")+1:]
+	endsValidly := spfTopLabelPattern.MatchString(spec) && strings.Trim(lastLabel, "0123456789.") != ""
+
+	rest := spec
+	for strings.Contains(rest, "%") {
+		_, afterPercent, _ := strings.Cut(rest, "%")
+		macro, afterMacro, isClosed := strings.Cut(strings.TrimPrefix(afterPercent, "{"), "}")
 		switch {
-		case after != "" && strings.ContainsAny(after[:1], "%_-"):
-			rest, ends = after[1:], ends || len(after) == 1
-		case strings.HasPrefix(after, "{") && closed && spfMacro.MatchString(macro):
-			rest, ends = tail, ends || tail == ""
+		case afterPercent != "" && strings.ContainsAny(afterPercent[:1], "%_-"):
+			rest = afterPercent[1:]
+		case strings.HasPrefix(afterPercent, "{") && isClosed && spfMacroPattern.MatchString(macro):
+			rest = afterMacro
 		default:
 			return false
 		}
+		endsValidly = endsValidly || rest == ""
 	}
-	return ends && len(s) <= 4*maxName && !strings.ContainsFunc(s, func(r rune) bool { return r < 0x21 || r > 0x7e })
+
+	isPrintable := !strings.ContainsFunc(spec, func(r rune) bool { return r < 0x21 || r > 0x7e })
+	return endsValidly && isPrintable && len(spec) <= 4*maxDomainLength
 }
 
-const maxName = 253
-
-// expanded is the domain with %{d} filled in; false where it depends on the message.
-func (t term) expanded(domain string) (string, bool) {
-	if t.domain == "" {
-		return domain, true
+// targetDomain returns the domain that the term looks up in the record of recordDomain, with %{d} expanded.
+// It returns false if the name is too long, or if it has other macros, which depend on the message.
+func (t spfTerm) targetDomain(recordDomain string) (string, bool) {
+	if t.domainSpec == "" {
+		return recordDomain, true
 	}
-	out := strings.NewReplacer("%{d}", domain, "%{D}", domain, "%%", "%").Replace(t.domain)
-	return strings.TrimSuffix(out, "."), !strings.Contains(out, "%") && len(out) <= maxName
+
+	expanded := strings.NewReplacer("%{d}", recordDomain, "%{D}", recordDomain, "%%", "%").Replace(t.domainSpec)
+	return strings.TrimSuffix(expanded, "."), !strings.Contains(expanded, "%") && len(expanded) <= maxDomainLength
 }
 
-// spfQuestions are what a receiver looks up for a record of the domain.
-func spfQuestions(domain, record string) []question {
-	terms, _ := spfTerms(record)
-	var out []question
-	for _, t := range untilAll(terms) {
-		kind := map[string]string{"include": "TXT", "redirect": "TXT", "a": "A", "exists": "A", "mx": "MX"}[t.name]
-		if name, known := t.expanded(domain); kind != "" && known && len(out) <= maxSPFLookups {
-			out = append(out, question{kind, name})
+// spfQuestions returns the lookups that a receiver makes for the SPF record of domain.
+func spfQuestions(domain, record string) []dnsQuestion {
+	terms, _ := parseSPFRecord(record)
+
+	var questions []dnsQuestion
+	for _, term := range effectiveSPFTerms(terms) {
+		recordType := spfLookupTypes[term.name]
+		if target, known := term.targetDomain(domain); recordType != "" && known && len(questions) <= maxSPFLookups {
+			questions = append(questions, dnsQuestion{recordType, target})
 		}
 	}
-	return out
+	return questions
 }
 
-// untilAll are the terms that are evaluated: no mechanism after "all" is, nor is
-// redirect beside it (RFC 7208 §5.1).
-func untilAll(terms []term) []term {
-	if i := slices.IndexFunc(terms, func(t term) bool { return t.name == "all" }); i >= 0 {
-		return xslices.Filter(terms[:i+1], func(t term) bool { return t.name != "redirect" })
-	}
-	// redirect is evaluated when everything else is done
-	last := xslices.Filter(terms, func(t term) bool { return t.name == "redirect" })
-	return append(xslices.Filter(terms, func(t term) bool { return t.name != "redirect" }), last...)
-}
+// effectiveSPFTerms returns the terms that a receiver evaluates, in the order of evaluation.
+// A record with "all" ends there and its redirect is ignored (RFC 7208 §5.1). Otherwise the redirect comes last.
+func effectiveSPFTerms(terms []spfTerm) []spfTerm {
+	isRedirect := func(term spfTerm) bool { return term.name == "redirect" }
+	isNotRedirect := func(term spfTerm) bool { return !isRedirect(term) }
 
-// An evaluation of an SPF record is that of a receiver for a message that matches no
-// mechanism: only then is everything looked up.
-type evaluation struct {
-	v             view
-	lookups, void int
-	path          []string    // the domains that include one another
-	problem       checks.Text // for which receivers reject the record
-	unseen        string      // what could not be looked up
-	anyone        string      // the term that everyone passes
-	some          bool        // there is a mechanism that lets somebody pass
-}
-
-// fail keeps the first problem.
-func (e *evaluation) fail(format string, args ...any) {
-	if e.problem.String() == "" {
-		e.problem = checks.Textf(format, args...)
+	if i := slices.IndexFunc(terms, func(term spfTerm) bool { return term.name == "all" }); i >= 0 {
+		return xslices.Filter(terms[:i+1], isNotRedirect)
 	}
-}
-
-// record evaluates the record of a domain.
-func (e *evaluation) record(domain, text string) {
-	terms, problem := spfTerms(text)
-	if problem != "" {
-		if len(e.path) > 0 {
-			problem = "includes " + domain + ", whose record " + problem
-		}
-		e.fail("%s", problem)
-		return
-	}
-	e.path = append(e.path, strings.ToLower(domain))
-	for _, t := range untilAll(terms) {
-		if t.qualifier == "+" && t.open && e.anyone == "" {
-			e.anyone = t.text
-		}
-		e.some = e.some || t.qualifier == "+" && !slices.Contains([]string{"all", "redirect", "exp", "unknown"}, t.name)
-		e.term(domain, t)
-	}
-	e.path = e.path[:len(e.path)-1]
-}
-
-// term makes the lookups of one term.
-func (e *evaluation) term(domain string, t term) {
-	name, known := t.expanded(domain)
-	kind := map[string]string{"include": "TXT", "redirect": "TXT", "a": "A", "exists": "A", "mx": "MX", "ptr": ""}
-	recordType, looks := kind[t.name]
-	if !looks {
-		return
-	}
-	e.lookups++
-	if recordType == "" || !known || e.lookups > 2*maxSPFLookups {
-		return
-	}
-	if recordType == "TXT" {
-		e.include(name, t)
-		return
-	}
-	replies, _ := e.v.replies(recordType, name)
-	useful := xslices.Filter(replies, reply.useful)
-	switch {
-	case len(useful) == 0:
-		e.unseen = name
-	case len(useful[0].Values) == 0:
-		e.void++
-	case t.name == "mx" && len(useful[0].Values)+useful[0].More > maxSPFExchanger:
-		e.fail("has the term %s, and %s has more than %d MX records", t.text, name, maxSPFExchanger)
-	}
-}
-
-// include evaluates the record of another domain.
-func (e *evaluation) include(name string, t term) {
-	replies, _ := e.v.replies("TXT", name)
-	useful := xslices.Filter(replies, reply.useful)
-	if len(useful) == 0 {
-		e.unseen = name
-		return
-	}
-	records := xslices.Filter(useful[0].Values, spfVersion.MatchString)
-	switch {
-	case slices.Contains(e.path, strings.ToLower(name)):
-		e.fail("includes itself: %s", strings.Join(append(slices.Clone(e.path), name), " → "))
-	case len(records) == 0:
-		e.fail("has the term %s, and %s has no SPF record: receivers reject both", t.text, name)
-	case len(records) > 1:
-		e.fail("has the term %s, and %s has %d SPF records", t.text, name, len(records))
-	default:
-		anyone := e.anyone
-		e.record(name, records[0])
-		if t.qualifier != "+" { // what passes there does not pass here
-			e.anyone = anyone
-		}
-	}
-}
-
-// evaluateSPF says what is wrong with the record of a domain, and what of it could not be
-// looked up.
-func (v view) evaluateSPF(domain, text string) (problem checks.Text, unseen string) {
-	e := evaluation{v: v}
-	e.record(domain, text)
-	if e.lookups > maxSPFLookups {
-		e.fail("needs %d lookups, and receivers stop at %d", e.lookups, maxSPFLookups)
-	}
-	if e.void > maxSPFVoid {
-		e.fail("looks up %d names that have no address, and receivers stop at %d", e.void, maxSPFVoid)
-	}
-	switch {
-	case e.problem.String() != "":
-		return e.problem, ""
-	case e.anyone != "":
-		return checks.Textf("allows anyone to send mail for the domain: %s", e.anyone), ""
-	case e.unseen != "":
-		return checks.Text{}, e.unseen
-	case !e.some && spfNobody.MatchString(text):
-		return checks.Textf("allows nobody to send mail for the domain"), ""
-	}
-	return checks.Text{}, ""
+	return append(xslices.Filter(terms, isNotRedirect), xslices.Filter(terms, isRedirect)...)
 }

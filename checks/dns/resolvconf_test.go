@@ -12,11 +12,11 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func TestResolvConfThatIsNotAsItLooks(t *testing.T) {
+func TestResolvConfWithInvisibleCharacters(t *testing.T) {
 	judged := func(files fs.FS) checks.Finding {
-		only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{{Probes: []checks.AnyProbe{configuration}}}}
-		seen := checkstest.Observe(t, only, checkstest.Scope(checkstest.Node("core.example.com", "")), checks.Host{Files: files})
-		return judgeConfiguration(slices.Collect(configuration.Results(checks.NewObservations(seen)))[0])
+		only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{{Probes: []checks.AnyProbe{resolvConfProbe}}}}
+		observations := checkstest.Observe(t, only, checkstest.Scope(checkstest.Node("core.example.com", "")), checks.Host{Files: files})
+		return judgeResolvConf(slices.Collect(resolvConfProbe.Results(checks.NewObservations(observations)))[0])
 	}
 	for content, want := range map[string]string{
 		"# ours\r\nnameserver 10.0.0.1\r\nnameserver 10.0.0.2\r\n": "a carriage return at line 2, column 20",
@@ -28,11 +28,11 @@ func TestResolvConfThatIsNotAsItLooks(t *testing.T) {
 		if f := judged(disk.Files()); assert.Contains(t, f.Message.String(), want) {
 			disk.RunRemedy(t, f.Remedy.Then(f.Remedy).String())
 			after, _ := fs.ReadFile(disk.Files(), "etc/resolv.conf")
-			assert.Equal(t, 2, strings.Count(string(after), nameserver), "pasted twice")
+			assert.Equal(t, 2, strings.Count(string(after), nameserverKeyword), "pasted twice")
 			assert.Equal(t, "the system asks 10.0.0.1, 10.0.0.2", judged(disk.Files()).Message.String())
 		}
 	}
-	for content, want := range map[string]string{ // each takes a second step to mend
+	for content, want := range map[string]string{ // These cases check only the message, not the remedy.
 		"nameserver\xa010.0.0.1\n":                         "not UTF-8 (Latin-1?) at line 1, column 11",
 		"nameserver 10.0.0.1\n\u00a0nameserver 10.0.0.2\n": "a no-break space at line 2, column 1",
 		"# caf\xe9\xa0\nnameserver 10.0.0.1\n":             "the system asks 10.0.0.1",

@@ -22,7 +22,7 @@ import (
 	"carbonio-check/fixtures/fakedns"
 )
 
-func serve(t testing.TB, zone fakedns.Zone) string {
+func startServer(t testing.TB, zone fakedns.Zone) string {
 	t.Helper()
 	server, err := fakedns.Start(zone)
 	require.NoError(t, err)
@@ -30,22 +30,20 @@ func serve(t testing.TB, zone fakedns.Zone) string {
 	return server.Addr()
 }
 
-var silent = peer.Contact{State: peer.NoResponse}
+var noResponseContact = peer.Contact{State: peer.NoResponse}
 
-func none(answer) []question { return nil }
+// ampleTimeout is so long that only a failing test waits for it.
+const ampleTimeout = 10 * time.Second
 
-// ample is time that only a test that fails takes.
-const ample = 10 * time.Second
-
-// askOne asks for one name within a time that a healthy server never needs.
-func askOne(t *testing.T, server string, within time.Duration, recordType, name string) answer {
+// queryOne returns the server's answer to a single question, and checks that the query ends with its context.
+func queryOne(t *testing.T, server string, within time.Duration, recordType, name string) dnsAnswer {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 	start := time.Now()
-	answers, err := ask(ctx, checkstest.FakeNetwork{}, server, []question{{recordType, name}}, none)
+	answers, err := queryServer(ctx, checkstest.FakeNetwork{}, server, []dnsQuestion{{recordType, name}}, noFollowUps)
 	require.NoError(t, err)
-	require.Less(t, time.Since(start), within+ample, "ask outlived its context")
+	require.Less(t, time.Since(start), within+ampleTimeout, "ask outlived its context")
 	require.Len(t, answers, 1)
 	return answers[0]
 }
@@ -60,7 +58,7 @@ func TestAsk(t *testing.T) {
 	for i := range 1000 {
 		chain[fmt.Sprintf("c%d.example.com", i)] = []string{fmt.Sprintf("CNAME c%d.example.com.", i+1)}
 	}
-	server := serve(t, fakedns.Zone{
+	server := startServer(t, fakedns.Zone{
 		"good.example.com":             {Records: []string{"A 10.0.0.2", "A 10.0.0.1", "AAAA 2001:db8::1"}},
 		"gone.example.com":             {Rcode: dns.RcodeNameError},
 		"empty.example.com":            {},
@@ -88,128 +86,126 @@ func TestAsk(t *testing.T) {
 	})
 	for name, c := range map[string]struct {
 		within time.Duration
-		q      question
-		want   answer
+		q      dnsQuestion
+		want   dnsAnswer
 	}{
-		"good":         {ample, question{"A", "good.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1", "10.0.0.2"}}},
-		"case":         {ample, question{"A", "GOOD.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1", "10.0.0.2"}}},
-		"NXDOMAIN":     {ample, question{"A", "gone.example.com"}, answer{Rcode: "NXDOMAIN"}},
-		"empty":        {ample, question{"A", "empty.example.com"}, answer{Rcode: "NOERROR"}},
-		"other type":   {ample, question{"MX", "good.example.com"}, answer{Rcode: "NOERROR"}},
-		"SERVFAIL":     {ample, question{"A", "servfail.example.com"}, answer{Rcode: "SERVFAIL"}},
-		"REFUSED":      {ample, question{"A", "refused.example.com"}, answer{Rcode: "REFUSED"}},
-		"silence":      {short, question{"A", "silent.example.com"}, answer{Contact: silent}},
-		"delay":        {ample, question{"A", "late.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
-		"loss":         {3 * time.Second, question{"A", "lost.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
-		"forged":       {ample, question{"A", "forged.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
-		"only forged":  {short, question{"A", "onlyforged.example.com"}, answer{Contact: silent}},
-		"garbage":      {short, question{"A", "garbage.example.com"}, answer{Contact: unreadable}},
-		"truncated":    {ample, question{"A", "truncated.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}, Truncated: true}},
-		"no TCP":       {ample, question{"A", "notcp.example.com"}, answer{Truncated: true, Contact: peer.Contact{State: peer.HungUp}}},
-		"no EDNS":      {ample, question{"A", "noedns.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
-		"EDNS lost":    {3 * time.Second, question{"A", "dropsedns.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
-		"alias":        {ample, question{"A", "alias.example.com"}, answer{Rcode: "NOERROR", Values: []string{"10.0.0.1", "10.0.0.2"}, Aliases: []string{"good.example.com"}}},
-		"alias loop":   {ample, question{"A", "loop.example.com"}, answer{Rcode: "NOERROR", Aliases: []string{"pool.example.com", "loop.example.com", "pool.example.com"}}},
-		"texts":        {ample, question{"TXT", "text.example.com"}, answer{Rcode: "NOERROR", Values: []string{`a\027[31mb\"c`, "v=spf1 -all"}}},
-		"exchangers":   {ample, question{"MX", "mx.example.com"}, answer{Rcode: "NOERROR", Values: []string{"0 .", "10 Mail.example.com"}}},
-		"reverse":      {ample, question{"PTR", "10.0.0.7"}, answer{Rcode: "NOERROR", Values: []string{"mbox1.example.com"}}},
-		"reverse v6":   {ample, question{"PTR", "2001:db8::7"}, answer{Rcode: "NOERROR", Values: []string{"mbox1.example.com"}, Aliases: []string{"alias7.example.com"}}},
-		"no name":      {ample, question{"A", "a..example.com"}, answer{Invalid: true}},
-		"a long label": {ample, question{"A", strings.Repeat("x", 64) + ".com"}, answer{Invalid: true}},
-		"strange name": {ample, question{"A", "$(reboot) -x\x1b\n\x00.example.com"}, answer{Rcode: "NXDOMAIN"}},
-		"no address":   {ample, question{"PTR", "mbox1"}, answer{Invalid: true}},
+		"good":         {ampleTimeout, dnsQuestion{"A", "good.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1", "10.0.0.2"}}},
+		"case":         {ampleTimeout, dnsQuestion{"A", "GOOD.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1", "10.0.0.2"}}},
+		"NXDOMAIN":     {ampleTimeout, dnsQuestion{"A", "gone.example.com"}, dnsAnswer{Rcode: "NXDOMAIN"}},
+		"empty":        {ampleTimeout, dnsQuestion{"A", "empty.example.com"}, dnsAnswer{Rcode: "NOERROR"}},
+		"other type":   {ampleTimeout, dnsQuestion{"MX", "good.example.com"}, dnsAnswer{Rcode: "NOERROR"}},
+		"SERVFAIL":     {ampleTimeout, dnsQuestion{"A", "servfail.example.com"}, dnsAnswer{Rcode: "SERVFAIL"}},
+		"REFUSED":      {ampleTimeout, dnsQuestion{"A", "refused.example.com"}, dnsAnswer{Rcode: "REFUSED"}},
+		"silence":      {short, dnsQuestion{"A", "silent.example.com"}, dnsAnswer{Contact: noResponseContact}},
+		"delay":        {ampleTimeout, dnsQuestion{"A", "late.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
+		"loss":         {3 * time.Second, dnsQuestion{"A", "lost.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
+		"forged":       {ampleTimeout, dnsQuestion{"A", "forged.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
+		"only forged":  {short, dnsQuestion{"A", "onlyforged.example.com"}, dnsAnswer{Contact: noResponseContact}},
+		"garbage":      {short, dnsQuestion{"A", "garbage.example.com"}, dnsAnswer{Contact: malformedReplyContact}},
+		"truncated":    {ampleTimeout, dnsQuestion{"A", "truncated.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}, Truncated: true}},
+		"no TCP":       {ampleTimeout, dnsQuestion{"A", "notcp.example.com"}, dnsAnswer{Truncated: true, Contact: peer.Contact{State: peer.HungUp}}},
+		"no EDNS":      {ampleTimeout, dnsQuestion{"A", "noedns.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
+		"EDNS lost":    {3 * time.Second, dnsQuestion{"A", "dropsedns.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
+		"alias":        {ampleTimeout, dnsQuestion{"A", "alias.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1", "10.0.0.2"}, Aliases: []string{"good.example.com"}}},
+		"alias loop":   {ampleTimeout, dnsQuestion{"A", "loop.example.com"}, dnsAnswer{Rcode: "NOERROR", Aliases: []string{"pool.example.com", "loop.example.com", "pool.example.com"}}},
+		"texts":        {ampleTimeout, dnsQuestion{"TXT", "text.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{`a\027[31mb\"c`, "v=spf1 -all"}}},
+		"exchangers":   {ampleTimeout, dnsQuestion{"MX", "mx.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"0 .", "10 Mail.example.com"}}},
+		"reverse":      {ampleTimeout, dnsQuestion{"PTR", "10.0.0.7"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"mbox1.example.com"}}},
+		"reverse v6":   {ampleTimeout, dnsQuestion{"PTR", "2001:db8::7"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"mbox1.example.com"}, Aliases: []string{"alias7.example.com"}}},
+		"no name":      {ampleTimeout, dnsQuestion{"A", "a..example.com"}, dnsAnswer{InvalidName: true}},
+		"a long label": {ampleTimeout, dnsQuestion{"A", strings.Repeat("x", 64) + ".com"}, dnsAnswer{InvalidName: true}},
+		"strange name": {ampleTimeout, dnsQuestion{"A", "$(reboot) -x\x1b\n\x00.example.com"}, dnsAnswer{Rcode: "NXDOMAIN"}},
+		"no address":   {ampleTimeout, dnsQuestion{"PTR", "mbox1"}, dnsAnswer{InvalidName: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := askOne(t, server, c.within, c.q.Type, c.q.Name)
+			got := queryOne(t, server, c.within, c.q.Type, c.q.Name)
 			require.Equal(t, got.Rcode != "", got.Took > 0, "an answer has its time")
-			got.Took, c.want.question = 0, c.q
+			got.Took, c.want.dnsQuestion = 0, c.q
 			require.Equal(t, c.want, got)
 		})
 	}
 	t.Run("thousands of records", func(t *testing.T) {
-		got := askOne(t, server, ample, "A", "many.example.com")
+		got := queryOne(t, server, ampleTimeout, "A", "many.example.com")
 		require.True(t, got.Truncated)
-		require.Len(t, got.Values, maxValues)
-		require.Equal(t, len(many)-maxValues, got.More)
+		require.Len(t, got.Values, maxRecordedValues)
+		require.Equal(t, len(many)-maxRecordedValues, got.OmittedValues)
 	})
 	t.Run("a chain of a thousand aliases", func(t *testing.T) {
-		got := askOne(t, serve(t, fakedns.Records(chain)), ample, "A", "c0.example.com")
+		got := queryOne(t, startServer(t, fakedns.Records(chain)), ampleTimeout, "A", "c0.example.com")
 		require.Equal(t, "NOERROR", got.Rcode)
-		require.Len(t, got.Aliases, maxAliases)
+		require.Len(t, got.Aliases, maxCNAMEChain)
 	})
 }
 
-// A port where nobody listens is told from silence, and at once.
+// A closed port is reported as refused, without waiting for a timeout.
 func TestAskRefused(t *testing.T) {
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
 	require.NoError(t, err)
 	closed := conn.LocalAddr().String()
 	conn.Close()
-	got := askOne(t, closed, time.Minute, "A", "mbox1.example.com")
+	got := queryOne(t, closed, time.Minute, "A", "mbox1.example.com")
 	require.Equal(t, peer.Contact{State: peer.Refused}, got.Contact)
-	require.Equal(t, "the server refuses connections: nothing listens on the port", got.text())
+	require.Equal(t, "the server refuses connections: nothing listens on the port", got.describe())
 }
 
-// What an answer raises when the time is nearly over was not waited for: that is no
-// fault of the server.
+// A follow-up question that is sent just before the deadline does not count as a timeout of the server.
 func TestAskLateQuestion(t *testing.T) {
 	t.Parallel()
-	server := serve(t, fakedns.Zone{
-		"MX example.com":   {Records: []string{"MX 10 mail.example.com."}, Lose: tries - 1},
+	server := startServer(t, fakedns.Zone{
+		"MX example.com":   {Records: []string{"MX 10 mail.example.com."}, Lose: maxQueryRounds - 1},
 		"mail.example.com": {Silent: true},
 		"a.example.com":    {Silent: true},
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	questions := []question{{"MX", "example.com"}, {"A", "a.example.com"}}
-	answers, err := ask(ctx, checkstest.FakeNetwork{}, server, questions, newFollower(questions).follow)
+	questions := []dnsQuestion{{"MX", "example.com"}, {"A", "a.example.com"}}
+	answers, err := queryServer(ctx, checkstest.FakeNetwork{}, server, questions, newFollowUpPlanner(questions).followUps)
 	require.NoError(t, err)
 	require.Len(t, answers, 3)
 	require.Equal(t, "NOERROR", answers[0].Rcode)
-	require.Equal(t, silent, answers[1].Contact)
+	require.Equal(t, noResponseContact, answers[1].Contact)
 	require.Equal(t, "mail.example.com", answers[2].Name)
-	require.False(t, answers[2].waitedFor())
-	require.Equal(t, "not waited for", answers[2].text())
+	require.False(t, answers[2].hasOutcome())
+	require.Equal(t, "not waited for", answers[2].describe())
 }
 
-// A truncated answer whose server has no TCP says both.
+// If a reply is truncated and the server refuses TCP, the answer reports both facts.
 func TestAskTruncatedRefused(t *testing.T) {
-	server := serve(t, fakedns.Zone{"*": {Truncate: true}})
+	server := startServer(t, fakedns.Zone{"*": {Truncate: true}})
 	network := checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 		if network == "tcp" {
 			address = "127.0.0.1:1"
 		}
 		return (&net.Dialer{}).DialContext(ctx, network, address)
 	}}
-	answers, err := ask(t.Context(), network, server, []question{{"A", "a.example.com"}}, none)
+	answers, err := queryServer(t.Context(), network, server, []dnsQuestion{{"A", "a.example.com"}}, noFollowUps)
 	require.NoError(t, err)
-	require.Equal(t, "the reply is truncated, and over TCP: the server refuses connections: nothing listens on the port", answers[0].text())
+	require.Equal(t, "the reply is truncated, and over TCP: the server refuses connections: nothing listens on the port", answers[0].describe())
 }
 
-// One silent name holds up neither the others nor what follows from them; and a
-// cancelled look ends at once.
+// An unanswered question delays neither the other questions nor their follow-ups. A cancelled probe ends at once.
 func TestAskFollowsAndEnds(t *testing.T) {
-	server := serve(t, fakedns.Zone{
+	server := startServer(t, fakedns.Zone{
 		"silent.example.com": {Silent: true},
 		"example.com":        {Records: []string{"MX 10 mail.example.com."}},
 		"mail.example.com":   {Records: []string{"A 203.0.113.124"}},
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	then := func(a answer) []question {
+	then := func(a dnsAnswer) []dnsQuestion {
 		if a.Type == "PTR" {
 			cancel()
 		}
-		return newFollower([]question{{"MX", "example.com"}}).follow(a)
+		return newFollowUpPlanner([]dnsQuestion{{"MX", "example.com"}}).followUps(a)
 	}
 	start := time.Now()
-	answers, err := ask(ctx, checkstest.FakeNetwork{}, server, []question{{"A", "silent.example.com"}, {"MX", "example.com"}}, then)
+	answers, err := queryServer(ctx, checkstest.FakeNetwork{}, server, []dnsQuestion{{"A", "silent.example.com"}, {"MX", "example.com"}}, then)
 	require.ErrorIs(t, err, context.Canceled)
 	require.Less(t, time.Since(start), 5*time.Second/2)
 	var got []string
 	for _, a := range answers {
-		got = append(got, a.Type+" "+a.Name+": "+a.text())
+		got = append(got, a.Type+" "+a.Name+": "+a.describe())
 	}
 	require.Equal(t, []string{
 		"A silent.example.com: not waited for",
@@ -219,25 +215,25 @@ func TestAskFollowsAndEnds(t *testing.T) {
 	}, got)
 }
 
-// More questions than fit into a burst, or into a receive buffer, all get theirs.
+// Every question is answered, even if there are more than fit into a burst or a receive buffer.
 func TestAskThousands(t *testing.T) {
-	server := serve(t, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}}})
-	var questions []question
+	server := startServer(t, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}}})
+	var questions []dnsQuestion
 	for i := range 2000 {
-		questions = append(questions, question{"A", fmt.Sprintf("n%d.example.com", i)})
+		questions = append(questions, dnsQuestion{"A", fmt.Sprintf("n%d.example.com", i)})
 	}
 	checkstest.RetryIfOverloaded(t, 100*time.Millisecond, func(t *checkstest.Attempt) {
-		answers, err := ask(context.Background(), checkstest.FakeNetwork{}, server, questions, none)
+		answers, err := queryServer(context.Background(), checkstest.FakeNetwork{}, server, questions, noFollowUps)
 		require.NoError(t, err)
 		for _, a := range answers {
-			require.Equal(t, []string{"10.0.0.1"}, a.Values, a.text())
+			require.Equal(t, []string{"10.0.0.1"}, a.Values, a.describe())
 		}
 	})
 }
 
-// FuzzReply reads anything as the reply to a question.
+// FuzzReply parses arbitrary bytes as the reply to a question.
 func FuzzReply(f *testing.F) {
-	wire, _ := wireQuestion(question{"A", "a.example.com"})
+	wire, _ := toWireQuestion(dnsQuestion{"A", "a.example.com"})
 	reply := new(dns.Msg)
 	reply.Question = []dns.Question{wire}
 	reply.Response = true
@@ -251,21 +247,21 @@ func FuzzReply(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, packet []byte) {
 		for _, recordType := range []string{"A", "MX", "TXT", "CNAME"} {
-			q := &query{wire: dns.Question{Name: "a.example.com.", Qtype: dns.StringToType[recordType], Qclass: dns.ClassINET}}
+			q := &dnsQuery{wireQuestion: dns.Question{Name: "a.example.com.", Qtype: dns.StringToType[recordType], Qclass: dns.ClassINET}}
 			q.Type = recordType
-			m, err := unpack(packet)
+			m, err := unpackReply(packet)
 			if err != nil {
 				continue
 			}
 			q.id = m.Id
-			if !q.answeredBy(m) {
+			if !q.isAnsweredBy(m) {
 				continue
 			}
-			q.take(m)
+			q.readReply(m)
 			require.NotEmpty(t, q.Rcode)
-			require.LessOrEqual(t, len(q.Values), maxValues)
-			require.LessOrEqual(t, len(q.Aliases), maxAliases)
-			newFollower(nil).follow(q.answer)
+			require.LessOrEqual(t, len(q.Values), maxRecordedValues)
+			require.LessOrEqual(t, len(q.Aliases), maxCNAMEChain)
+			newFollowUpPlanner(nil).followUps(q.dnsAnswer)
 		}
 	})
 }
@@ -274,8 +270,8 @@ func FuzzResolvConf(f *testing.F) {
 	f.Add("nameserver 10.0.0.53\n\tnameserver ::1\nnameserver fe80::1%eth0 # x\nnameserver\r\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		conf := parseResolvConf(text)
-		require.LessOrEqual(t, len(conf.Servers)+len(conf.Bad)+len(conf.Ignored), strings.Count(strings.ToLower(text), "nameserver"))
-		require.LessOrEqual(t, len(conf.Servers), maxServers)
+		require.LessOrEqual(t, len(conf.Servers)+len(conf.BadLines)+len(conf.SurplusServers), strings.Count(strings.ToLower(text), "nameserver"))
+		require.LessOrEqual(t, len(conf.Servers), maxNameservers)
 		for _, s := range conf.Servers {
 			require.True(t, isAddress(s), s)
 		}
@@ -286,36 +282,36 @@ func FuzzMailRecords(f *testing.F) {
 	f.Add("v=spf1 "+strings.Repeat("include:example.com ", 30), "")
 	f.Add("v=spf1 +a:x/24//64 ip4:10.0.0.1 ?all redirect=", "v=DMARC1; p=none;;=")
 	f.Fuzz(func(t *testing.T, spf, dmarc string) {
-		if spfVersion.MatchString(spf) {
+		if spfVersionPattern.MatchString(spf) {
 			require.LessOrEqual(t, len(spfQuestions("example.com", spf)), maxSPFLookups+1)
-			view{}.evaluateSPF("example.com", spf)
-			of := question{"TXT", "example.com"} // which may include itself, many times
-			k := known{answers: map[question]answer{of: {question: of, Rcode: "NOERROR", Values: []string{spf}}}}
-			_, _ = k.qualifier("example.com", spf, netip.IPv6Loopback())
+			vantageState{}.evaluateSPF("example.com", spf)
+			of := dnsQuestion{"TXT", "example.com"} // The record may include itself many times.
+			k := spfMatcher{answers: map[dnsQuestion]dnsAnswer{of: {dnsQuestion: of, Rcode: "NOERROR", Values: []string{spf}}}}
+			_, _ = k.matchRecord("example.com", spf, netip.IPv6Loopback())
 		}
-		dmarcProblem(dmarc)
+		findDMARCProblem(dmarc)
 	})
 }
 
-// What glibc makes of a file is compared with glibc itself in fixtures/real.
+// The tests in fixtures/real compare the parser with glibc itself.
 func TestParseResolvConf(t *testing.T) {
 	for text, want := range map[string]resolvConf{
 		"; nameserver 10.0.0.1\n#nameserver 10.0.0.2\nnameserver\t10.0.0.4 # y\n": {Servers: []string{"10.0.0.4"}},
-		"nameserver 127.0.8.53#corp\n":                                            {Bad: []string{"line 1: nameserver 127.0.8.53#corp"}}, // resolv-glued-comment
+		"nameserver 127.0.8.53#corp\n":                                            {BadLines: []string{"line 1: nameserver 127.0.8.53#corp"}}, // This is the scenario resolv-glued-comment.
 		"nameserver 10.0.0.1#53\nnameserver 10.0.0.3;x\nnameserver 10.0.0.6\r\n": {
-			Bad: []string{"line 1: nameserver 10.0.0.1#53", "line 2: nameserver 10.0.0.3;x", "line 3: nameserver 10.0.0.6\r"},
+			BadLines: []string{"line 1: nameserver 10.0.0.1#53", "line 2: nameserver 10.0.0.3;x", "line 3: nameserver 10.0.0.6\r"},
 		},
 		"nameserver ns.example.com\n nameserver 10.0.0.5\nNameserver 10.0.0.6\nnameservers 10.0.0.7\nnameserver": {
-			Bad: []string{"line 1: nameserver ns.example.com", "line 2:  nameserver 10.0.0.5", "line 3: Nameserver 10.0.0.6", "line 4: nameservers 10.0.0.7", "line 5: nameserver"},
+			BadLines: []string{"line 1: nameserver ns.example.com", "line 2:  nameserver 10.0.0.5", "line 3: Nameserver 10.0.0.6", "line 4: nameservers 10.0.0.7", "line 5: nameserver"},
 		},
-		"nameserver::1 \nnameserver\v10.0.0.1 x":                      {Bad: []string{"line 1: nameserver::1 ", "line 2: nameserver\v10.0.0.1 x"}},
+		"nameserver::1 \nnameserver\v10.0.0.1 x":                      {BadLines: []string{"line 1: nameserver::1 ", "line 2: nameserver\v10.0.0.1 x"}},
 		"nameserver fe80::1%eth0\nnameserver ::1 x":                   {Servers: []string{"fe80::1%eth0", "::1"}},
 		"nameserver 10.1\nnameserver 0xa000003\nnameserver 012.0.0.4": {Servers: []string{"10.0.0.1", "10.0.0.3", "10.0.0.4"}},
 		"nameserver 10.0.0.0.1\nnameserver 10.0.0.256\nnameserver 0b1.0.0.1\nnameserver 1_0.0.0.1": {
-			Bad: []string{"line 1: nameserver 10.0.0.0.1", "line 2: nameserver 10.0.0.256", "line 3: nameserver 0b1.0.0.1", "line 4: nameserver 1_0.0.0.1"},
+			BadLines: []string{"line 1: nameserver 10.0.0.0.1", "line 2: nameserver 10.0.0.256", "line 3: nameserver 0b1.0.0.1", "line 4: nameserver 1_0.0.0.1"},
 		},
-		"nameserver 10.0.0.1\nnameserver 10.0.0.1\nnameserver 10.0.0.2\nnameserver 10.0.0.3\n": { // asked twice, and so never the last
-			Servers: []string{"10.0.0.1", "10.0.0.2"}, Ignored: []string{"10.0.0.3"},
+		"nameserver 10.0.0.1\nnameserver 10.0.0.1\nnameserver 10.0.0.2\nnameserver 10.0.0.3\n": { // A repeated server takes up the last slot.
+			Servers: []string{"10.0.0.1", "10.0.0.2"}, SurplusServers: []string{"10.0.0.3"},
 		},
 		"search nameserver 10.0.0.1\noptions x nameserver": {},
 	} {
@@ -328,7 +324,7 @@ func TestAton(t *testing.T) {
 		"10.0.0.1": "10.0.0.1", "10.1": "10.0.0.1", "10.1.2": "10.1.0.2", "167772161": "10.0.0.1", "0X0a.010.1": "10.8.0.1",
 		"": "", ".": "", "10.0.0.1.": "", "08.0.0.1": "", "256.1": "", "1.16777216": "", "4294967296": "", "-1": "", "+1": "", "0x": "", "1e3": "", "0o7": "",
 	} {
-		a, ok := aton(s)
+		a, ok := parseInetAton(s)
 		require.Equal(t, want != "", ok, s)
 		if ok {
 			require.Equal(t, want, a.String(), s)
@@ -336,7 +332,7 @@ func TestAton(t *testing.T) {
 	}
 }
 
-// spfZone is what the includes of TestSPF lead to.
+// spfZone returns the zone with the records that TestSPF includes.
 func spfZone() fakedns.Zone {
 	zone := fakedns.Zone{}
 	txt := func(name, record string) {
@@ -363,7 +359,8 @@ func spfZone() fakedns.Zone {
 		many = append(many, fmt.Sprintf("MX %d m%d.example.net.", i, i))
 	}
 	zone["MX many.example.net"] = fakedns.Answer{Records: many}
-	// larger than a packet: what it includes is asked for all the same
+
+	// These records do not fit into a UDP packet, and their include must still be followed.
 	long := []string{`TXT "v=spf1 include:chain5.example.net -all"`}
 	for i := range 30 {
 		long = append(long, fmt.Sprintf(`TXT "verification-%d=%s"`, i, strings.Repeat("x", 60)))
@@ -372,19 +369,19 @@ func spfZone() fakedns.Zone {
 	return zone
 }
 
-// SPF is evaluated as a receiver does (RFC 7208): what is included counts too.
+// SPF is evaluated as a receiver does it (RFC 7208), including the records that it refers to.
 func TestSPF(t *testing.T) {
-	server := serve(t, spfZone())
+	server := startServer(t, spfZone())
 	for record, want := range map[string]string{
 		"v=spf1":                       "",
 		"v=spf1 mx:h.example.net -all": "",
 		"v=spf1 ip4:203.0.113.124 include:two.example.net -all":                  "",
 		"v=spf1 a:h.example.net/24 ip6:2001:db8::/32 ~all exp=x.y.zz op=auth":    "",
 		"v=spf1 redirect=two.example.net":                                        "",
-		"v=spf1 ip4:203.0.113.1 -all redirect=none.example.net":                  "", // beside all it is not evaluated
+		"v=spf1 ip4:203.0.113.1 -all redirect=none.example.net":                  "", // A record with "all" ignores its redirect.
 		"v=spf1 ip4:203.0.113.1 -all include:none.example.net":                   "",
 		"v=spf1 include:macro.example.net -all":                                  "",
-		"v=spf1 exists:%{ir}.%{v}._spf.%{d2} include:%{i}._spf.example.net -all": "", // who sends is not known
+		"v=spf1 exists:%{ir}.%{v}._spf.%{d2} include:%{i}._spf.example.net -all": "", // These macros depend on the sender.
 		"v=spf1 a:%{d} -all": "",
 		"v=spf1 -include:open.example.net a:h.example.net -all":  "",
 		"v=spf1 include:chain4.example.net ip4:203.0.113.1 -all": "",
@@ -427,19 +424,19 @@ func TestSPF(t *testing.T) {
 		"v=spf1 include:broken.example.net ip4:203.0.113.1 -all":                           "could not: broken.example.net",
 	} {
 		t.Run(record, func(t *testing.T) {
-			questions := append(spfQuestions("example.com", record), question{"TXT", "example.com"}, question{"A", "example.com"})
-			answers, err := ask(t.Context(), checkstest.FakeNetwork{}, server, questions, newFollower(nil).follow)
+			questions := append(spfQuestions("example.com", record), dnsQuestion{"TXT", "example.com"}, dnsQuestion{"A", "example.com"})
+			answers, err := queryServer(t.Context(), checkstest.FakeNetwork{}, server, questions, newFollowUpPlanner(nil).followUps)
 			require.NoError(t, err)
-			r := resolver{responses: &responses{asked: map[question]answer{}, useful: 1, answers: answers}}
+			r := resolverState{answerIndex: &answerIndex{byQuestion: map[dnsQuestion]dnsAnswer{}, conclusiveCount: 1, answers: answers}}
 			for _, a := range answers {
-				r.asked[a.question] = a
+				r.byQuestion[a.dnsQuestion] = a
 			}
-			r.asked[question{"TXT", "example.com"}] = answer{Rcode: "NOERROR", Values: []string{record}}
-			r.asked[question{"A", "example.com"}] = answer{Rcode: "NOERROR", Values: []string{"203.0.113.1"}}
-			problem, unseen := view{View: cluster.View[resolver]{Members: []resolver{r}}}.evaluateSPF("example.com", record)
+			r.byQuestion[dnsQuestion{"TXT", "example.com"}] = dnsAnswer{Rcode: "NOERROR", Values: []string{record}}
+			r.byQuestion[dnsQuestion{"A", "example.com"}] = dnsAnswer{Rcode: "NOERROR", Values: []string{"203.0.113.1"}}
+			problem, unresolved := vantageState{View: cluster.View[resolverState]{Members: []resolverState{r}}}.evaluateSPF("example.com", record)
 			got := problem.String()
-			if unseen != "" {
-				got = "could not: " + unseen
+			if unresolved != "" {
+				got = "could not: " + unresolved
 			}
 			require.Equal(t, want == "", got == "", got)
 			require.Contains(t, got, want)
@@ -447,7 +444,7 @@ func TestSPF(t *testing.T) {
 	}
 }
 
-// However many are included, they cannot make us ask without end.
+// SPF includes cannot cause an unlimited number of queries.
 func TestSlowSPFIsBounded(t *testing.T) {
 	zone := fakedns.Zone{}
 	var b strings.Builder
@@ -455,13 +452,13 @@ func TestSlowSPFIsBounded(t *testing.T) {
 		fmt.Fprintf(&b, " include:%%{d}.x%d.example.net", i)
 	}
 	zone["*"] = fakedns.Answer{Records: []string{`TXT "v=spf1` + strings.ReplaceAll(b.String(), "%{d}.", "") + `"`}}
-	f := newFollower(nil)
+	f := newFollowUpPlanner(nil)
 	asked := 0
 	for i := range 1000 {
-		asked += len(f.follow(answer{question: question{"TXT", fmt.Sprintf("y%d.example.net", i)}, Values: []string{"v=spf1" + b.String()}}))
+		asked += len(f.followUps(dnsAnswer{dnsQuestion: dnsQuestion{"TXT", fmt.Sprintf("y%d.example.net", i)}, Values: []string{"v=spf1" + b.String()}}))
 	}
 	require.Equal(t, maxSPFQuestions, asked)
-	answers, err := ask(t.Context(), checkstest.FakeNetwork{}, serve(t, zone), []question{{"TXT", "example.com"}}, newFollower(nil).follow)
+	answers, err := queryServer(t.Context(), checkstest.FakeNetwork{}, startServer(t, zone), []dnsQuestion{{"TXT", "example.com"}}, newFollowUpPlanner(nil).followUps)
 	require.NoError(t, err)
 	require.LessOrEqual(t, len(answers), 1+maxSPFQuestions)
 	require.Greater(t, len(answers), 10)
@@ -470,11 +467,11 @@ func TestSlowSPFIsBounded(t *testing.T) {
 func FuzzSigning(f *testing.F) {
 	f.Add(carbonio.Says("prov/domain-with-key"), "v=DKIM1; k=rsa; p=AA==")
 	f.Fuzz(func(t *testing.T, prov, record string) {
-		s, err := parseSigning(prov, "example.com")
+		s, err := parseProvDKIM(prov, "example.com")
 		if err == nil {
-			require.LessOrEqual(t, len(s.record()), maxName+len("._domainkey."))
+			require.LessOrEqual(t, len(s.recordName()), maxDomainLength+len("._domainkey."))
 		}
-		require.NotContains(t, dkimProblem(record, s.Key), "\n")
+		require.NotContains(t, findDKIMProblem(record, s.PublicKey), "\n")
 	})
 }
 
@@ -485,8 +482,8 @@ func TestAligned(t *testing.T) {
 		{"other.co.uk", "example.co.uk"}:         false,
 		{"co.uk", "example.co.uk"}:               false,
 	} {
-		require.Equal(t, want, aligned(pair[0], pair[1], false), pair)
-		require.False(t, aligned(pair[0], pair[1], true), pair)
+		require.Equal(t, want, isDKIMAligned(pair[0], pair[1], false), pair)
+		require.False(t, isDKIMAligned(pair[0], pair[1], true), pair)
 	}
 }
 
@@ -501,13 +498,13 @@ func TestDMARCProblem(t *testing.T) {
 		"v=DMARC1; p=none; adkim=strict": "adkim=strict", "v=DMARC1; p=none; p=reject": "two tags p=", "v=DMARC1; none": "invalid tag",
 		"v=DMARC1; p=none; rua=mailto:a@example.com mailto:b@example.com": "rua=",
 	} {
-		got := dmarcProblem(record)
+		got := findDMARCProblem(record)
 		require.Equal(t, want == "", got == "", "%s: %s", record, got)
 		require.Contains(t, got, want, record)
 	}
 }
 
-// A reply that counts records that it does not hold is no reply.
+// A reply whose header announces more records than it holds is malformed.
 func TestUnpackCounts(t *testing.T) {
 	m := new(dns.Msg).SetQuestion("a.example.com.", dns.TypeA)
 	m.Response = true
@@ -517,26 +514,26 @@ func TestUnpackCounts(t *testing.T) {
 		m.Answer = answers
 		packet, err := m.Pack()
 		require.NoError(t, err)
-		_, err = unpack(packet)
+		_, err = unpackReply(packet)
 		require.NoError(t, err)
-		for section := 6; section < 12; section += 2 { // answers, authority, additional
+		for section := 6; section < 12; section += 2 { // These are the answer, authority and additional counts.
 			lying := slices.Clone(packet)
 			lying[section], lying[section+1] = 0xff, 0xff
-			_, err = unpack(lying)
+			_, err = unpackReply(lying)
 			require.Error(t, err, "%d answers, section at %d", len(answers), section)
 		}
 	}
 }
 
-// BenchmarkDNS56 asks 56 questions of a server 20 ms away.
+// BenchmarkDNS56 sends 56 questions to a server with a latency of 20 ms.
 func BenchmarkDNS56(b *testing.B) {
-	server := serve(b, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}, Delay: 20 * time.Millisecond}})
-	var questions []question
+	server := startServer(b, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}, Delay: 20 * time.Millisecond}})
+	var questions []dnsQuestion
 	for i := range 56 {
-		questions = append(questions, question{"A", fmt.Sprintf("n%d.example.com", i)})
+		questions = append(questions, dnsQuestion{"A", fmt.Sprintf("n%d.example.com", i)})
 	}
 	for b.Loop() {
-		answers, err := ask(b.Context(), checkstest.FakeNetwork{}, server, questions, none)
+		answers, err := queryServer(b.Context(), checkstest.FakeNetwork{}, server, questions, noFollowUps)
 		require.NoError(b, err)
 		for _, a := range answers {
 			if len(a.Values) != 1 {
@@ -546,20 +543,20 @@ func BenchmarkDNS56(b *testing.B) {
 	}
 }
 
-// What is our own fault, or a question too many, says nothing of the server.
+// A local failure, or too many questions, is a probe error and not a fault of the server.
 func TestAskWithoutDescriptors(t *testing.T) {
 	for _, protocol := range []string{"udp", "tcp"} {
-		server := serve(t, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}, Truncate: true}})
+		server := startServer(t, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}, Truncate: true}})
 		network := checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if network == protocol {
 				return nil, syscall.EMFILE
 			}
 			return (&net.Dialer{}).DialContext(ctx, network, address)
 		}}
-		answers, err := ask(t.Context(), network, server, []question{{"A", "a.example.com"}}, none)
+		answers, err := queryServer(t.Context(), network, server, []dnsQuestion{{"A", "a.example.com"}}, noFollowUps)
 		require.ErrorIs(t, err, syscall.EMFILE, protocol)
 		require.Zero(t, answers[0].Contact, protocol)
 	}
-	_, err := observeLookup(t.Context(), checks.Host{}, checks.Target[[]question]{Ask: make([]question, maxQuestions+1)})
+	_, err := observeResolver(t.Context(), checks.Host{}, checks.Target[[]dnsQuestion]{Ask: make([]dnsQuestion, maxQuestionsPerServer+1)})
 	require.ErrorContains(t, err, "10001 queries")
 }

@@ -15,36 +15,39 @@ import (
 	"carbonio-check/runner"
 )
 
-// told is what is wrong when each node was told the same by one resolver, after that many milliseconds.
-func told(t *testing.T, rcode string, milliseconds ...int) []checks.Finding {
+// judgeWithRcode returns the failures and warnings of a platform whose one resolver answers with rcode.
+// There is one node for each latency in milliseconds.
+func judgeWithRcode(t *testing.T, rcode string, milliseconds ...int) []checks.Finding {
 	t.Helper()
 	var nodes []platform.Node
-	answers := []answer{{question: question{"A", "repo.zextras.io"}, Rcode: "NOERROR", Values: []string{"192.0.2.1"}}}
+	answers := []dnsAnswer{{dnsQuestion: dnsQuestion{"A", "repo.zextras.io"}, Rcode: "NOERROR", Values: []string{"192.0.2.1"}}}
 	for i := range milliseconds {
 		name, address := fmt.Sprintf("mbox%d.example.com", i+1), fmt.Sprintf("10.0.0.%d", i+1)
-		nodes = append(nodes, platform.Node{Name: name, Address: parse(address), AddressFrom: hostsFile})
-		a, ptr := answer{question: question{"A", name}, Rcode: rcode}, answer{question: question{"PTR", address}, Rcode: rcode}
+		nodes = append(nodes, platform.Node{Name: name, Address: parseAddress(address), AddressFrom: hostsPath})
+		a, ptr := dnsAnswer{dnsQuestion: dnsQuestion{"A", name}, Rcode: rcode}, dnsAnswer{dnsQuestion: dnsQuestion{"PTR", address}, Rcode: rcode}
 		if rcode == "NOERROR" {
 			a.Values, ptr.Values = []string{address}, []string{name}
 		}
 		answers = append(answers, a, ptr)
 	}
+
 	record := runner.Record{Scope: checks.Scope{Topology: platform.Topology{Nodes: nodes}}}
 	for i, n := range nodes {
-		data, err := json.Marshal(lookup{Answers: answers, Median: time.Duration(milliseconds[i]) * time.Millisecond})
+		data, err := json.Marshal(resolverData{Answers: answers, MedianLatency: time.Duration(milliseconds[i]) * time.Millisecond})
 		require.NoError(t, err)
 		record.Scope.Vantages = append(record.Scope.Vantages, checks.Vantage{Node: n.Name, Phase: checks.Preinstall})
 		record.Observations = append(record.Observations, checks.Observation{
-			Subject: Module.Name, Kind: lookups.Kind, Vantage: n.Name, Target: checks.Target[json.RawMessage]{Name: "10.0.0.53"}, Data: data,
+			Subject: Module.Name, Kind: resolverProbe.Kind, Vantage: n.Name, Target: checks.Target[json.RawMessage]{Name: "10.0.0.53"}, Data: data,
 		})
 	}
+
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
 	return xslices.Filter(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail || f.Status == checks.Warn })
 }
 
 func TestZoneThatLacksTheNodesIsOneCause(t *testing.T) {
-	found := told(t, "NXDOMAIN", 1, 1, 1)
+	found := judgeWithRcode(t, "NXDOMAIN", 1, 1, 1)
 	require.Equal(t, 2, len(found), checkstest.RenderFindings(found))
 	require.Equal(t, checks.Fail, found[0].Status)
 	require.Contains(t, found[0].Remedy.String(), "mbox3.example.com. IN A 10.0.0.3")
@@ -54,7 +57,7 @@ func TestZoneThatLacksTheNodesIsOneCause(t *testing.T) {
 
 func TestZoneThatCannotBeAskedIsOneCause(t *testing.T) {
 	for _, rcode := range []string{"REFUSED", "SERVFAIL"} {
-		found := told(t, rcode, 1, 1, 1)
+		found := judgeWithRcode(t, rcode, 1, 1, 1)
 		require.Equal(t, 2, len(found), checkstest.RenderFindings(found))
 		require.Equal(t, "the A records of 3 of the 3 nodes cannot be looked up: "+rcode, found[0].Message.String())
 		require.Equal(t, checks.Warn, found[1].Status)
@@ -62,9 +65,9 @@ func TestZoneThatCannotBeAskedIsOneCause(t *testing.T) {
 	}
 }
 
-func TestResolverIsAsSlowAsMostNodesSay(t *testing.T) {
-	require.Empty(t, told(t, "NOERROR", 1, 1, 700))
-	require.Len(t, told(t, "NOERROR", 1, 700, 700), 2)
-	require.Len(t, told(t, "NOERROR", 1, 700), 1, "no majority")
-	require.Len(t, told(t, "NOERROR", 1, 1, 1200), 1, "its queries had to be sent again")
+func TestResolverLatencyIsJudgedByMajority(t *testing.T) {
+	require.Empty(t, judgeWithRcode(t, "NOERROR", 1, 1, 700))
+	require.Len(t, judgeWithRcode(t, "NOERROR", 1, 700, 700), 2)
+	require.Len(t, judgeWithRcode(t, "NOERROR", 1, 700), 1, "no majority")
+	require.Len(t, judgeWithRcode(t, "NOERROR", 1, 1, 1200), 1, "its queries had to be sent again")
 }

@@ -1,0 +1,111 @@
+package dns
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/english"
+)
+
+// A dnsAnswer is a question together with the server's reply, or with the reason why there was no reply.
+// If Rcode, InvalidName and Contact are all empty, the probe ended before the server had time to reply.
+type dnsAnswer struct {
+	dnsQuestion
+	// Rcode is the reply's response code, such as "NOERROR" or "NXDOMAIN". It is empty if there was no reply.
+	Rcode string `json:"rcode,omitempty"`
+	// Values holds the sorted record contents: addresses, names, texts, or MX values like "10 mail.example.com".
+	Values []string `json:"values,omitempty"`
+	// OmittedValues counts the records beyond maxRecordedValues, which are not in Values.
+	OmittedValues int `json:"more,omitempty"`
+	// Aliases holds the targets of the CNAME records that led to the values, in order.
+	Aliases []string      `json:"aliases,omitempty"`
+	Took    time.Duration `json:"-"`
+	// Truncated is set if the reply did not fit into a UDP packet, so that the query was repeated over TCP.
+	Truncated bool `json:"truncated,omitempty"`
+	// IsLocal is set for an authoritative reply with a TTL of 0, which is how systemd-resolved and dnsmasq answer
+	// from /etc/hosts.
+	IsLocal bool `json:"local,omitempty"`
+
+	// InvalidName is set if the question was not sent because its name does not fit into a DNS packet.
+	InvalidName bool `json:"invalid,omitempty"`
+	// Contact explains why the server did not reply. If Truncated is set, it describes the TCP attempt.
+	Contact peer.Contact `json:"contact,omitzero"`
+}
+
+// isConclusive reports whether the server returned the records, or stated that there are none.
+func (a dnsAnswer) isConclusive() bool { return a.Rcode == "NOERROR" || a.Rcode == "NXDOMAIN" }
+
+// hasNoRecord reports whether the server stated that the record does not exist.
+func (a dnsAnswer) hasNoRecord() bool { return a.isConclusive() && len(a.Values) == 0 }
+
+// hasOutcome reports whether the query ended with a reply or a definite failure, and was not just cut short.
+func (a dnsAnswer) hasOutcome() bool {
+	return a.Rcode != "" || a.InvalidName || a.Contact != peer.Contact{}
+}
+
+// timedOut reports whether the server sent nothing at all, not even a truncated reply.
+func (a dnsAnswer) timedOut() bool { return a.Contact.State == peer.NoResponse && !a.Truncated }
+
+// followedValues returns the first few values, which are the ones that follow-up questions are sent for.
+func (a dnsAnswer) followedValues() []string { return a.Values[:min(maxFollowedValues, len(a.Values))] }
+
+// describe returns the answer's values, or a short reason why it has none.
+func (a dnsAnswer) describe() string {
+	switch {
+	case a.InvalidName:
+		return "the name is not valid in DNS"
+	case a.Rcode == "NOERROR":
+		return a.describeValues()
+	case a.Rcode != "":
+		return a.Rcode
+	case !a.hasOutcome():
+		return "not waited for"
+	}
+
+	failure := "the server " + a.Contact.String()
+	if a.Contact.State == peer.NoResponse {
+		failure = "timeout"
+	}
+	if a.Truncated {
+		return "the reply is truncated, and over TCP: " + failure
+	}
+	return failure
+}
+
+func (a dnsAnswer) describeValues() string {
+	text := cmp.Or(strings.Join(a.Values, ", "), "an empty answer")
+	if a.OmittedValues > 0 {
+		text += " " + english.AndMore(a.OmittedValues)
+	}
+	if len(a.Aliases) > 0 {
+		text += " (alias of " + strings.Join(a.Aliases, ", ") + ")"
+	}
+	return text
+}
+
+// failureReason returns why the answer is not conclusive, such as "REFUSED" or "timeout", or "" if it is conclusive.
+func (a dnsAnswer) failureReason() string {
+	if a.isConclusive() {
+		return ""
+	}
+	return cmp.Or(a.Rcode, a.describe())
+}
+
+// addressProblem returns why the answer to an A question contains no usable address, or "" if it contains one.
+func (a dnsAnswer) addressProblem() string {
+	loopback := slices.IndexFunc(a.Values, isLoopbackAddress)
+	switch {
+	case a.Rcode == "NXDOMAIN":
+		return "does not exist in DNS (NXDOMAIN)"
+	case len(a.Values) == 0 && len(a.Aliases) > 0:
+		return "is an alias that does not resolve to an address"
+	case len(a.Values) == 0:
+		return "exists in DNS, but has no A record"
+	case loopback >= 0:
+		return "resolves to the loopback address " + a.Values[loopback]
+	}
+	return ""
+}

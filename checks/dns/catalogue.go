@@ -1,0 +1,213 @@
+package dns
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/platform"
+)
+
+// allChecks is the catalogue, in report order.
+var allChecks = []*checks.Check{
+	resolversCheck, forwardCheck, hostsAgreeCheck, reverseCheck, mxCheck,
+	publicNameCheck, spfCheck, dmarcCheck, dkimCheck, outgoingCheck,
+}
+
+var resolverTimeSetting = &checks.Setting[platform.Duration]{
+	Key:     "policy.resolver_time",
+	Default: platform.Duration(200 * time.Millisecond),
+	Unit:    "a duration, such as 500ms",
+	Doc:     "A resolver with a longer median response time is a warning.",
+	Sources: []platform.Source{platform.Policy},
+	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Minute)),
+}
+
+var dkimSelectorSetting = &checks.Setting[string]{
+	Key:  "dkim_selector",
+	Unit: "a name",
+	Doc: "The selector of the DKIM key of the mail domain. Without it, it is read from the directory, as root " +
+		"or zextras on an MTA.",
+	Sources: []platform.Source{platform.RFC6376.On("§3.1")},
+	Sample:  "2025mail",
+	Check: func(s string) error {
+		if s != "" && !platform.ValidFQDN(s+"."+exampleDomain) {
+			return errors.New("a selector is of letters, digits, hyphens and dots")
+		}
+		return nil
+	},
+}
+
+var mailAddressesSetting = &checks.Setting[[]string]{
+	Key:  "mail_addresses",
+	Unit: "a list of addresses",
+	Doc: "The public addresses that the platform's mail leaves from, as receivers see them, where a router " +
+		"translates those of the MTAs. Without it, each MTA's own public addresses.",
+	Sources: []platform.Source{platform.Preliminaries.On("DNS: at least one public address with an A record")},
+	Sample:  "[203.0.113.124]",
+	Check: func(addresses []string) error {
+		for _, address := range addresses {
+			if !isAddress(address) {
+				return fmt.Errorf("%q is not an address", address)
+			}
+		}
+		return nil
+	},
+}
+
+// exampleDomain stands for the mail domain in the catalogue's remedies.
+const exampleDomain = "example.com"
+
+var resolversCheck = &checks.Check{
+	ID:    "dns.resolvers",
+	Title: "Every configured resolver responds quickly",
+	Why: "Carbonio looks up names all the time. When the first resolver is down, every lookup waits for seconds " +
+		"before the next one is tried, and mail, logins and the mesh wait with it.",
+	Manual: "cat /etc/resolv.conf\nresolvectl status\ndig mbox1.example.com @10.0.0.53",
+	Remedy: checks.RunHere("resolvectl status   # then configure resolvers that respond, with netplan or nmcli").Repeatable(),
+	Sources: []platform.Source{
+		platform.Requirements.On("each node must resolve all others"),
+		platform.MonitoringPage,
+		platform.ManPages.On("resolv.conf(5)"),
+		platform.Policy.On("the response time"),
+	},
+	Probes: []checks.AnyProbe{resolvConfProbe, resolverProbe},
+}
+
+var forwardCheck = &checks.Check{
+	ID:    "dns.forward",
+	Title: "Every node resolves to its address on every resolver",
+	Why: "Nodes find each other by name. Postfix and carbonio-bootstrap query DNS and ignore /etc/hosts: a name " +
+		"that is only in /etc/hosts works for some programs and fails for others.",
+	Manual: "dig +short video.example.com\nnslookup video.example.com",
+	Remedy: checks.Advise("add an A record for the node on the DNS server"),
+	Sources: []platform.Source{
+		platform.Requirements.On("each node must resolve all others"),
+		platform.ScenarioHA.On("an empty answer is a DNS resolution problem"),
+		platform.Bootstrap.On("lookupHostName"),
+	},
+	Probes: resolverAndHostsProbes,
+}
+
+var hostsAgreeCheck = &checks.Check{
+	ID:    "dns.hosts-agree",
+	Title: "/etc/hosts and DNS have the same address for every node",
+	Why: "Otherwise programs that read /etc/hosts and programs that query DNS connect to different machines " +
+		"under the same name.",
+	Manual:  "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
+	Remedy:  checks.Advise("correct the line of the node in /etc/hosts, or its A record on the DNS server"),
+	Sources: []platform.Source{platform.ScenarioHA, platform.Requirements},
+	Needs:   []*checks.Check{forwardCheck},
+	Probes:  resolverAndHostsProbes,
+}
+
+var reverseCheck = &checks.Check{
+	ID:    "dns.reverse",
+	Title: "Every address has a PTR record with its name",
+	Why: "Receivers refuse mail from a public address that has no name, and logs and services of the platform " +
+		"identify other nodes by their PTR records.",
+	Manual: "dig +short -x 203.0.113.124",
+	Remedy: checks.Advise("add a PTR record for the address; for a public one, ask the provider that assigned it"),
+	Sources: []platform.Source{
+		platform.Preliminaries.On("DNS: A, MX and PTR must be configured"),
+		platform.Policy.On("internal addresses"),
+	},
+	Probes: resolverProbeOnly,
+}
+
+var mxCheck = &checks.Check{
+	ID:    "dns.mx",
+	Title: "The mail domain has an MX record that resolves to an address",
+	Why: "Without it nobody can send mail to the domain, and carbonio-bootstrap, run by hand, prints DNS ERROR " +
+		"and suspends the installation.",
+	Manual: "host -t MX example.com\nhost -t A mail.example.com",
+	Remedy: checks.Advise("on the DNS server, an MX record whose target has an A record, such as: example.com. IN MX 10 mail.example.com.").
+		Then(checks.Run("host -t MX example.com")),
+	Sources: []platform.Source{
+		platform.Preliminaries.On("DNS"),
+		platform.Bootstrap,
+		platform.RFC2181.On("§10.3: the target is not an alias"),
+	},
+	Probes: resolverProbeOnly,
+}
+
+var publicNameCheck = &checks.Check{
+	ID:    checks.DNSPublicID,
+	Title: "The public name of the webmail resolves to a public address",
+	Why: "Users, mobile clients and certificates use this name; it is written into the configuration of the " +
+		"proxies.",
+	Manual: "host -t A mail.example.com",
+	Remedy: checks.Advise("add an A record with the public address for the webmailHostname of the inventory"),
+	Sources: []platform.Source{
+		platform.Preliminaries.On("DNS: at least one public address with an A record"),
+		platform.Installer.On("webmailHostname"),
+	},
+	Probes: resolverProbeOnly,
+}
+
+var spfCheck = &checks.Check{
+	ID:    "dns.spf",
+	Title: "The mail domain has one valid SPF record",
+	Why: "Receivers are more likely to treat mail as forged when its domain has no SPF record, several, or an " +
+		"invalid one.",
+	Manual: "host -t TXT example.com",
+	Remedy: checks.Advise(`on the DNS server, one SPF record, such as: example.com. IN TXT "v=spf1 mx -all"`).
+		Then(checks.Run("host -t TXT example.com")),
+	Sources: []platform.Source{
+		platform.Preliminaries.On("DNS: recommended"),
+		platform.RFC7208.On("§3.2, §4.5, §4.6.4"),
+	},
+	Probes: resolverProbeOnly,
+}
+
+var dmarcCheck = &checks.Check{
+	ID:    "dns.dmarc",
+	Title: "The mail domain has one valid DMARC record",
+	Why: "Without DMARC anyone can send mail in the name of the domain, and large receivers require it from " +
+		"bulk senders.",
+	Manual: "dig +short TXT _dmarc.example.com",
+	Remedy: checks.Advise(`on the DNS server, one DMARC record, such as: _dmarc.example.com. IN TXT "v=DMARC1; p=quarantine; rua=mailto:postmaster@example.com"`).
+		Then(checks.Run("host -t TXT _dmarc.example.com")),
+	Sources: []platform.Source{
+		platform.Preliminaries.On("DNS: recommended"),
+		platform.RFC9989,
+		platform.RFC7489.On("§6.3, §6.6.3"),
+	},
+	Probes: resolverProbeOnly,
+}
+
+var dkimCheck = &checks.Check{
+	ID:    "dns.dkim",
+	Title: "The key that mail is signed with is in DNS",
+	Why: "Receivers verify the DKIM signatures with the key in DNS. Without the right one they treat signed " +
+		"mail as forged, and DMARC counts only signatures of the domain itself.",
+	Manual: "su - zextras -c 'carbonio prov gd example.com DKIMSelector DKIMDomain DKIMPublicKey'\n" +
+		"dig +short TXT SELECTOR._domainkey.example.com",
+	Remedy:     checks.Advise("on one MTA, as zextras: /opt/zextras/libexec/zmdkimkeyutil -a -d DOMAIN (-u replaces a key); then add the record that it prints on the DNS server"),
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.MTA},
+	Sources: []platform.Source{
+		platform.Preliminaries.On("DKIM: recommended"),
+		platform.RFC6376.On("§3.6.1"),
+		platform.RFC7489.On("§3.1.1, alignment"),
+	},
+	Probes: []checks.AnyProbe{dkimProbe, resolverProbe},
+}
+
+var outgoingCheck = &checks.Check{
+	ID:    "dns.outgoing",
+	Title: "Every address that mail leaves from has the name that the MTA gives, and SPF allows it",
+	Why: "Large receivers refuse mail from an address without a name that leads back to it, and take mail from " +
+		"an address that SPF does not allow for forged.",
+	Manual:     "su - zextras -c '" + carbonio.PostconfPath + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",
+	Remedy:     checks.Advise("at the provider of the address, set its PTR record to the name that the MTA gives; on the DNS server, add the address to the SPF record"),
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.MTA},
+	Sources: []platform.Source{
+		platform.Preliminaries.On("DNS: PTR must be configured, SPF is recommended"),
+		platform.RFC7208.On("§4.6.2"),
+	},
+	Probes: []checks.AnyProbe{outgoingProbe},
+}

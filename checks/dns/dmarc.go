@@ -1,0 +1,100 @@
+package dns
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	dmarcVersionPattern    = regexp.MustCompile(`^[vV][ \t]*=[ \t]*DMARC1[ \t]*(;|$)`)
+	dmarcPolicyPattern     = regexp.MustCompile(`^(none|quarantine|reject)$`)
+	dmarcAlignmentPattern  = regexp.MustCompile(`^[rs]$`)
+	dmarcReportURIsPattern = regexp.MustCompile(
+		`^[a-z][a-z0-9+.-]*:[^ ,@!]+(@[^ ,@!]+)?(![0-9]+[kmgt]?)?([ \t]*,[ \t]*[a-z][a-z0-9+.-]*:[^ ,@!]+(@[^ ,@!]+)?(![0-9]+[kmgt]?)?)*$`)
+)
+
+// dmarcTagPatterns maps a DMARC tag to the pattern of its valid values. Any other tag may have any value.
+var dmarcTagPatterns = map[string]*regexp.Regexp{
+	"p":     dmarcPolicyPattern,
+	"sp":    dmarcPolicyPattern,
+	"np":    dmarcPolicyPattern,
+	"t":     regexp.MustCompile(`^[yn]$`),
+	"psd":   regexp.MustCompile(`^[ynu]$`),
+	"adkim": dmarcAlignmentPattern,
+	"aspf":  dmarcAlignmentPattern,
+	"pct":   regexp.MustCompile(`^(100|[0-9]{1,2})$`),
+	"fo":    regexp.MustCompile(`^[01ds](:[01ds])*$`),
+	"rua":   dmarcReportURIsPattern,
+	"ruf":   dmarcReportURIsPattern,
+}
+
+// dmarcRecordNames returns the names at which the DMARC policy of domain may be published, most specific first.
+// They include the parent domains, one of which is the organizational domain (RFC 7489 §6.6.3).
+func dmarcRecordNames(domain string) []string {
+	var names []string
+	for strings.Contains(domain, ".") {
+		names = append(names, "_dmarc."+domain)
+		_, domain, _ = strings.Cut(domain, ".")
+	}
+	return names
+}
+
+// findDMARCProblem returns the first problem of a DMARC record, or "" if it is valid under RFC 9989.
+// It also checks the tag pct= of RFC 7489, which older receivers follow.
+func findDMARCProblem(record string) string {
+	const noValidPolicy = `has no valid policy: p= must be none, quarantine or reject`
+
+	tags := map[string]string{}
+	for tag := range strings.SplitSeq(record, ";") {
+		tag = strings.TrimSpace(tag)
+		key, value, hasValue := strings.Cut(tag, "=")
+		key = strings.ToLower(strings.TrimSpace(key))
+		value = strings.ToLower(strings.TrimSpace(value))
+
+		pattern, isKnown := dmarcTagPatterns[key]
+		isInvalid := isKnown && !pattern.MatchString(value)
+		_, isRepeated := tags[key]
+		switch {
+		case tag == "": // A record may end with a semicolon.
+		case !hasValue:
+			return "has an invalid tag: " + tag
+		case isInvalid && key == "p":
+			return noValidPolicy
+		case isInvalid && pattern == dmarcPolicyPattern:
+			return "has an invalid policy, for which receivers apply none at all: " + tag
+		case isInvalid:
+			return "has an invalid value, which receivers ignore: " + tag
+		case isRepeated:
+			return "has two tags " + key + "="
+		}
+		tags[key] = value
+	}
+
+	enforces := slices.ContainsFunc([]string{tags["p"], tags["sp"], tags["np"]}, func(policy string) bool {
+		return policy != "" && policy != "none"
+	})
+	// Receivers read a record that has no policy and only requests reports as p=none.
+	onlyRequestsReports := tags["rua"] != "" && !enforces
+
+	switch {
+	case tags["p"] == "" && !onlyRequestsReports:
+		return noValidPolicy
+	case tags["t"] == "y" && enforces:
+		return "says that its policy is only being tested (t=y): receivers apply one level less"
+	}
+	return ""
+}
+
+// requiresStrictDKIM reports whether the DMARC record of domain, as this vantage resolves it, has adkim=s.
+func (v vantageState) requiresStrictDKIM(domain string) bool {
+	for _, name := range dmarcRecordNames(domain) {
+		replies, _ := v.repliesTo("TXT", name)
+		for _, reply := range replies {
+			if i := slices.IndexFunc(reply.Values, dmarcVersionPattern.MatchString); i >= 0 {
+				return strings.EqualFold(parseTagList(reply.Values[i])["adkim"], "s")
+			}
+		}
+	}
+	return false
+}

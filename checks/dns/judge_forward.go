@@ -1,0 +1,256 @@
+package dns
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// judgeForward judges the A record of a node from the replies of all resolvers.
+func (v vantageState) judgeForward(node platform.Node, replies []resolverReply, basis checks.Provenance) checks.Finding {
+	switch {
+	case isAddress(node.Name):
+		return forwardCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
+	case !strings.Contains(node.Name, "."): // system.hostname reports a name without a domain.
+		return forwardCheck.Skip(basis, node.Name, "%s has no domain, so it cannot be in DNS", node.Name)
+	case len(replies) == 0:
+		return v.unansweredFinding(forwardCheck, node.Name, dnsQuestion{"A", node.Name}, node.Name)
+	}
+
+	configured := v.configuredAddress(node)
+	actual := v.actualAddresses(node)
+	var wrong []resolverReply
+	serversByProblem := map[string][]string{}
+	for _, reply := range replies {
+		if problem := reply.forwardProblem(configured, actual); problem != "" {
+			wrong = append(wrong, reply)
+			serversByProblem[problem] = append(serversByProblem[problem], reply.server)
+		}
+	}
+
+	var finding checks.Finding
+	differing := firstDifferingReply(replies)
+	switch {
+	case len(wrong) > 0:
+		finding = v.judgeWrongReplies(node, basis, wrong, serversByProblem, len(replies))
+	case configured == "" && differing > 0:
+		finding = forwardCheck.Fail(basis, node.Name, "the resolvers return different addresses for %s", node.Name).
+			WithRemedy(aRecordRemedy(node, configured, replies[differing]), node.Name, replies[differing].server)
+	default:
+		return forwardCheck.Pass(basis, node.Name, "%s resolves to %s", node.Name, replies[0].describe())
+	}
+
+	want := cmp.Or(configured, strings.Join(actual, " or "), "the same address")
+	return finding.Got("%s", formatReplies(replies)).Want("%s from every resolver", want)
+}
+
+// judgeWrongReplies returns the finding for a node that some of the replyCount resolvers resolve wrongly or not at all.
+// It is only a warning if the record is merely missing and the name resolves anyway.
+func (v vantageState) judgeWrongReplies(
+	node platform.Node, basis checks.Provenance,
+	wrong []resolverReply, serversByProblem map[string][]string, replyCount int,
+) checks.Finding {
+	first := wrong[0]
+	onlyMissing := xslices.All(wrong, resolverReply.hasNoRecord)
+	problems := v.describeProblems(node, serversByProblem, replyCount, first.hasNoRecord())
+
+	var finding checks.Finding
+	switch {
+	case onlyMissing && v.resolvesLocally("A", node.Name):
+		finding = forwardCheck.Warn(basis, node.Name,
+			"%s is not in DNS: it resolves only because a server on this machine reads /etc/hosts", node.Name)
+	case onlyMissing && len(wrong) < replyCount && slices.ContainsFunc(v.conf.Servers, isResolvedStub):
+		finding = forwardCheck.Warn(basis, node.Name, "%s %s, which systemd-resolved asks as well", node.Name, problems)
+	default:
+		finding = forwardCheck.Fail(basis, node.Name, "%s %s", node.Name, problems)
+	}
+	finding = finding.WithRemedy(aRecordRemedy(node, v.configuredAddress(node), first), node.Name, first.server)
+
+	// A node without any known address may have been removed from the platform, which hosts.nodes reports.
+	if onlyMissing && !node.Address.IsValid() {
+		finding = finding.CausedBy(checks.HostsEntryRef(node.Name))
+	}
+	// If the expected address comes from /etc/hosts, the mistake may be there and not in DNS.
+	if !onlyMissing && node.AddressFrom == hostsPath {
+		finding = finding.CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name)).
+			WithRemedy(compareWithHostsRemedy(node, first.server), node.Name, first.server)
+	}
+	return finding
+}
+
+// configuredAddress returns the address that an administrator wrote down for the node, or "" if there is none.
+// An address that came from DNS cannot confirm DNS. One from /etc/hosts is ignored if the node does not have it.
+func (v vantageState) configuredAddress(node platform.Node) string {
+	if !node.Address.IsValid() {
+		return ""
+	}
+	if node.AddressFrom == "ansible_host" || node.AddressFrom == hostsPath && !v.interfacesContradictAddress(node) {
+		return node.Address.String()
+	}
+	return ""
+}
+
+// actualAddresses returns the addresses of the node's interfaces, or nil if the node was not probed.
+// It also returns nil if the node's address came from DNS, because that may be a NAT address that no interface has.
+func (v vantageState) actualAddresses(node platform.Node) []string {
+	if node.AddressFrom == "DNS" {
+		return nil
+	}
+	return v.interfaceAddresses[strings.ToLower(node.Name)]
+}
+
+// interfacesContradictAddress reports whether the node's interfaces are known and none has its topology address.
+func (v vantageState) interfacesContradictAddress(node platform.Node) bool {
+	actual := v.actualAddresses(node)
+	return len(actual) > 0 && !slices.Contains(actual, node.Address.String())
+}
+
+// forwardProblem returns the problem with a reply to a node's A question, or "" if there is none.
+// Any of the node's actual addresses is accepted besides the configured one, which may be on a management network.
+func (r resolverReply) forwardProblem(configured string, actual []string) string {
+	switch {
+	case r.timedOut():
+		return "does not resolve: the query times out, although others are answered"
+	case r.Rcode == "":
+		return "does not resolve: " + r.describe()
+	case !r.isConclusive():
+		return "does not resolve: the resolver answers " + r.Rcode
+	}
+	if problem := r.addressProblem(); problem != "" {
+		return problem
+	}
+
+	belongsToNode := func(address string) bool { return address == configured || slices.Contains(actual, address) }
+	switch {
+	case configured == "" && len(actual) == 0, len(r.Values) == 1 && belongsToNode(r.Values[0]):
+		return ""
+	case !slices.ContainsFunc(r.Values, belongsToNode):
+		return "resolves to a different address than the platform uses"
+	}
+	return "resolves to other addresses besides its own"
+}
+
+// describeProblems returns the problems of a node's A record as one text.
+// It names the affected servers unless all replyCount resolvers have the problem.
+func (v vantageState) describeProblems(
+	node platform.Node, serversByProblem map[string][]string, replyCount int, recordIsMissing bool,
+) string {
+	_, inHostsFile := v.hostsFileAddresses(node)
+
+	problems := slices.Sorted(maps.Keys(serversByProblem))
+	for i, problem := range problems {
+		if servers := serversByProblem[problem]; len(servers) < replyCount {
+			problems[i] += " on " + strings.Join(servers, ", ")
+		} else if recordIsMissing && inHostsFile {
+			problems[i] += "; it is only in /etc/hosts"
+		}
+	}
+	return strings.Join(problems, "; ")
+}
+
+// hostsFileAddresses returns the node's IPv4 addresses in the vantage's /etc/hosts, and whether it is listed at all.
+func (v vantageState) hostsFileAddresses(node platform.Node) ([]string, bool) {
+	data, _ := v.hostsFile.Data()
+	addresses, listed := data[strings.ToLower(node.Name)]
+	return addresses, listed
+}
+
+// compareWithHostsRemedy returns commands that show the node's address in /etc/hosts and in DNS.
+// It changes nothing, because either of the two may be the wrong one.
+func compareWithHostsRemedy(node platform.Node, server string) checks.Remedy {
+	return checks.RunHere(fmt.Sprintf(
+		"grep -nw %s /etc/hosts\ndig A %[1]s @%s   # see which of the two is wrong, and correct it",
+		node.Name, server)).Repeatable()
+}
+
+// aRecordRemedy returns the remedy for a wrong reply about a node. address is the right one, or "" if it is not known.
+func aRecordRemedy(node platform.Node, address string, reply resolverReply) checks.Remedy {
+	dig := fmt.Sprintf("dig A %s @%s", node.Name, reply.server)
+	if !reply.isConclusive() {
+		return checks.RunHere(
+			dig + "   # then find out which server is authoritative for the zone, and why it does not answer").
+			Repeatable()
+	}
+
+	advice := "on the DNS server, keep only the right A record of " + node.Name
+	if address != "" {
+		advice = fmt.Sprintf("on the DNS server, as the only A record of the name: %s. IN A %s", node.Name, address)
+	}
+	return checks.Advise(advice).Then(checks.RunHere(dig).Repeatable())
+}
+
+// judgeHostsAgreement judges whether /etc/hosts and DNS give a node the same addresses.
+func (v vantageState) judgeHostsAgreement(node platform.Node) checks.Finding {
+	replies, basis := v.repliesTo("A", node.Name)
+	withAddress := xslices.Filter(replies, func(r resolverReply) bool { return len(r.Values) > 0 })
+	_, hostsFileRead := v.hostsFile.Data()
+	listed, _ := v.hostsFileAddresses(node)
+
+	switch {
+	case isAddress(node.Name):
+		return hostsAgreeCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
+	case !hostsFileRead:
+		reason := cmp.Or(v.hostsFile.ProbeError().String(), "it was not looked at")
+		return hostsAgreeCheck.Unknown(basis, node.Name, "could not read /etc/hosts: %s", reason)
+	case len(listed) == 0:
+		return hostsAgreeCheck.Skip(basis, node.Name, "%s has no IPv4 address in /etc/hosts", node.Name)
+	case len(replies) == 0:
+		return v.unansweredFinding(hostsAgreeCheck, node.Name, dnsQuestion{"A", node.Name}, node.Name)
+	case len(withAddress) == 0:
+		return hostsAgreeCheck.Skip(basis, node.Name, "no DNS server returns an address for %s", node.Name)
+	}
+
+	basis = checks.Combine(basis.AcceptPartial(), v.hostsFile.Proof()) // The reply of one resolver is enough.
+	differing := slices.IndexFunc(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })
+	if differing < 0 {
+		return hostsAgreeCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on %s", strings.Join(listed, ", "))
+	}
+
+	server := withAddress[differing].server
+	return hostsAgreeCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
+		Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
+		Want("the same address in both").
+		WithRemedy(compareWithHostsRemedy(node, server), node.Name, server).
+		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
+}
+
+// judgeForwardAcrossVantages returns a failure for each node that resolves to different addresses on different
+// vantages, although dns.forward passes on each of them.
+func judgeForwardAcrossVantages(topology platform.Topology, vantages []vantageState) []checks.Finding {
+	var findings []checks.Finding
+	for _, node := range topology.Nodes {
+		// A configured address is the same for all vantages, and each of them has already been compared with it.
+		if len(vantages) == 0 || vantages[0].configuredAddress(node) != "" {
+			continue
+		}
+
+		var evidence []string
+		var bases []checks.Provenance
+		distinctAnswers := map[string]bool{}
+		for _, v := range vantages {
+			replies, basis := v.repliesTo("A", node.Name)
+			if len(replies) > 0 && v.judgeForward(node, replies, basis).Status == checks.Pass {
+				distinctAnswers[strings.Join(replies[0].Values, ", ")] = true
+				evidence = append(evidence, v.Vantage+": "+replies[0].describe())
+				bases = append(bases, basis)
+			}
+		}
+		if len(distinctAnswers) <= 1 {
+			continue
+		}
+
+		command := fmt.Sprintf("dig A %s; cat /etc/resolv.conf   # the resolvers need the same A record", node.Name)
+		findings = append(findings, forwardCheck.Fail(checks.Combine(bases...), node.Name,
+			"%s resolves to different addresses on different nodes", node.Name).
+			Got("%s", strings.Join(evidence, "\n")).
+			Want("the same address everywhere").
+			WithRemedy(checks.Advise("on each of these nodes").Then(checks.Run(command)), node.Name))
+	}
+	return findings
+}

@@ -1,0 +1,245 @@
+package dns
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform/text"
+)
+
+// judgeResolvConf judges whether the system uses the servers that /etc/resolv.conf lists.
+func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
+	conf, ok := result.Data()
+	switch {
+	case !ok:
+		return resolversCheck.UnknownFromProbe(result, resolvConfPath)
+
+	case conf.Flaw != text.Flaw{}:
+		report := failOrWarn(resolversCheck, conf.flawHidesAllServers())
+		return report(result, resolvConfPath, "%s", conf.Flaw.Misleads(resolvConfPath, "the system")).
+			Got("it asks %s", strings.Join(conf.Servers, ", ")).
+			WithRemedy(checks.RunHere(conf.Flaw.Mend(resolvConfPath)))
+
+	case len(conf.BadLines) > 0:
+		remedy := checks.RunHere("grep -ni nameserver " + resolvConfPath +
+			"   # correct the line, with netplan or nmcli where the file is generated")
+		return resolversCheck.Warn(result, resolvConfPath,
+			"%s has a nameserver line that the system ignores", resolvConfPath).
+			Got("%s", strings.Join(conf.BadLines, "\n")).
+			Want("nameserver and an address, with nothing before or glued to them").
+			WithRemedy(remedy.Repeatable())
+
+	case conf.NoUpstream:
+		remedy := checks.RunHere("resolvectl status   # then add the DNS servers of the network, with netplan or nmcli")
+		return resolversCheck.Fail(result, resolvConfPath,
+			"systemd-resolved has no DNS server to ask: it only knows what is in /etc/hosts").
+			Got("%s: %s", upstreamResolvConfPath, noUpstreamComment).
+			Want("nameserver ADDRESS").
+			WithRemedy(remedy.Repeatable())
+
+	case conf.UsesDefault:
+		return resolversCheck.Warn(result, resolvConfPath,
+			"%s lists no nameserver, so the system asks %s", resolvConfPath, defaultNameserver).
+			Want("nameserver ADDRESS")
+
+	case len(conf.TrailingServers) > 0:
+		return warnOfTrailingServers(result, conf.TrailingServers)
+
+	case len(conf.SurplusServers) > 0:
+		return warnOfSurplusServers(result, conf)
+
+	case len(conf.Upstream) > 0:
+		return resolversCheck.Pass(result, resolvConfPath, "systemd-resolved asks %s", strings.Join(conf.Upstream, ", "))
+	}
+	return resolversCheck.Pass(result, resolvConfPath, "the system asks %s", strings.Join(conf.Servers, ", "))
+}
+
+// warnOfTrailingServers returns the warning for servers that follow another address on a nameserver line.
+func warnOfTrailingServers(basis checks.Basis, servers []string) checks.Finding {
+	const splitLines = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' `
+	remedy := checks.RunHere(splitLines + resolvConfPath + "   # or with netplan or nmcli, where the file is generated")
+
+	return resolversCheck.Warn(basis, resolvConfPath,
+		"%s has several addresses on a nameserver line: the system never asks %s",
+		resolvConfPath, strings.Join(servers, ", ")).
+		Want("one address on each line").
+		WithRemedy(remedy.Repeatable())
+}
+
+// warnOfSurplusServers returns the warning for a resolv.conf with more servers than the C library uses.
+func warnOfSurplusServers(basis checks.Basis, conf resolvConf) checks.Finding {
+	remedy := checks.RunHere(fmt.Sprintf(
+		"grep -n nameserver %s   # keep at most %d, with netplan or nmcli where the file is generated",
+		resolvConfPath, maxNameservers))
+
+	return resolversCheck.Warn(basis, resolvConfPath,
+		"%s lists more than %d nameservers: the system never asks %s",
+		resolvConfPath, maxNameservers, strings.Join(conf.SurplusServers, ", ")).
+		Got("%d nameservers", len(conf.Servers)+len(conf.SurplusServers)).
+		Want("at most %d", maxNameservers).
+		WithRemedy(remedy.Repeatable())
+}
+
+// judgeResolver judges whether one resolver responds, and does so within maxLatency.
+// typicalLatency is the resolver's median latency across all nodes that use it.
+func (v vantageState) judgeResolver(resolver resolverState, maxLatency, typicalLatency time.Duration) checks.Finding {
+	server := resolver.Target.Name
+	switch {
+	case resolver.responds == cluster.No:
+		return v.failUnresponsiveResolver(resolver)
+	case resolver.responds == cluster.Unknown && !resolver.probeCompleted():
+		return resolversCheck.UnknownFromProbe(resolver, server)
+	case resolver.conclusiveCount == 0:
+		return resolversCheck.Unknown(resolver, server, "no query was sent to %s", server)
+	case resolver.responds == cluster.Unknown && len(v.upstreamResolvers()) == 0:
+		return v.withNoUpstreamCause(resolversCheck.Unknown(resolver, server,
+			"%s answered from /etc/hosts only: could not check whether it can ask DNS", server))
+	}
+	return judgeResolverLatency(resolver, maxLatency, typicalLatency)
+}
+
+// failUnresponsiveResolver returns the failure for a resolver that answered no question from DNS.
+func (v vantageState) failUnresponsiveResolver(resolver resolverState) checks.Finding {
+	server := resolver.Target.Name
+	remedy := checks.RunHere(fmt.Sprintf(
+		"dig %s @%s   # if this fails too, repair %[2]s or replace it with a resolver that answers (netplan or nmcli)",
+		resolver.sampleName(), server))
+	finding := resolversCheck.Fail(resolver, server, "%s %s", server, resolver.describeFailure()).
+		Got("%s", checks.JoinTexts(resolver.failureCounts(), ", ")).
+		Want("an answer").
+		WithRemedy(remedy.Repeatable(), resolver.sampleName(), server)
+
+	// The stub of systemd-resolved only forwards queries, so its upstream servers are the likely cause.
+	if isResolvedStub(server) {
+		remedy := checks.RunHere("resolvectl status   # the DNS servers that systemd-resolved asks have to respond")
+		finding = cluster.CausedByMembers(finding.WithRemedy(remedy.Repeatable()), resolversCheck, v.upstreamResolvers())
+		finding = v.withNoUpstreamCause(finding)
+	}
+	if v.conf.flawHidesAllServers() {
+		finding = finding.CausedBy(resolversCheck.Ref(resolvConfPath))
+	}
+	return finding
+}
+
+// judgeResolverLatency judges the median response time of a resolver that responds.
+func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency time.Duration) checks.Finding {
+	server := resolver.Target.Name
+	latency := resolver.MedianLatency
+	evidence := checks.Textf("%s (median of %d)", latency, resolver.conclusiveCount)
+	if failures := resolver.failureCounts(); len(failures) > 0 {
+		evidence = checks.Textf("%s; %s", evidence, checks.JoinTexts(failures, ", "))
+	}
+
+	basis := resolver.Proof().AcceptPartial()
+	if latency <= maxLatency {
+		return resolversCheck.Pass(basis, server, "%s responds in %s", server, latency).Got("%s", evidence)
+	}
+
+	// All queries leave at once, so one busy moment on this node delays them all. The resolver still passes if it is
+	// fast for most nodes and the queries did not have to be sent again.
+	if latency < firstRetryDelay && typicalLatency <= maxLatency {
+		return resolversCheck.Pass(basis, server, "%s responds to most nodes in %s", server, typicalLatency).
+			Got("here %s", evidence)
+	}
+
+	remedy := checks.RunHere(fmt.Sprintf(
+		"ping -c 3 %s; dig %s @%[1]s   # where it is far away, put a nearer resolver first, with netplan or nmcli",
+		server, resolver.sampleName()))
+	return resolversCheck.Warn(resolver, server, "%s responds slowly", server).
+		Got("%s", evidence).
+		Want("at most %s", maxLatency).
+		WithRemedy(remedy.Repeatable())
+}
+
+// resolverKey returns a key that is equal on all nodes that use the same resolver. A loopback address is a different
+// server on each node, unless it is systemd-resolved forwarding to the same upstream servers.
+func (v vantageState) resolverKey(resolver resolverState) string {
+	server := resolver.Target.Name
+	switch {
+	case isResolvedStub(server) && len(v.conf.Upstream) > 0:
+		return server + " to " + strings.Join(v.conf.Upstream, " ")
+	case isLoopbackAddress(server):
+		return server + " on " + v.Vantage
+	}
+	return server
+}
+
+// typicalLatencies returns, by resolverKey, the time within which each resolver responds to most of its nodes.
+func typicalLatencies(vantages []vantageState) map[string]time.Duration {
+	measured := map[string][]time.Duration{}
+	for _, vantage := range vantages {
+		for _, resolver := range vantage.Members {
+			if resolver.conclusiveCount > 0 {
+				key := vantage.resolverKey(resolver)
+				measured[key] = append(measured[key], resolver.MedianLatency)
+			}
+		}
+	}
+
+	medians := map[string]time.Duration{}
+	for key, latencies := range measured {
+		slices.Sort(latencies)
+		medians[key] = latencies[len(latencies)/2]
+	}
+	return medians
+}
+
+// judgeAnyResolverResponds judges whether the node can look up names at all. Other checks cite this finding as a cause.
+// If it is a failure, the failures of the individual resolvers explain it.
+func (v vantageState) judgeAnyResolverResponds() checks.Finding {
+	resolvers := v.effectiveResolvers()
+	poll := cluster.Poll(resolvers, func(r resolverState) cluster.Tristate { return r.responds })
+	basis := checks.Combine(resolvers...).AcceptPartial()
+
+	switch poll.AtLeast(1) {
+	case cluster.Yes:
+		return resolversCheck.Pass(basis, v.Vantage, "%d of %d resolvers respond", len(poll.Yes), len(resolvers))
+	case cluster.No:
+		finding := resolversCheck.Fail(basis, v.Vantage, "no resolver responds, so %s cannot look up names", v.Vantage)
+		return v.withNoUpstreamCause(cluster.CausedByMembers(finding, resolversCheck, resolvers))
+	}
+	return v.withNoUpstreamCause(resolversCheck.Unknown(basis, v.Vantage, "could not check whether a resolver responds"))
+}
+
+// sampleName returns one of the queried names for use in a message or a dig command. It prefers a name with a domain.
+func (r resolverState) sampleName() string {
+	return r.answers[max(slices.IndexFunc(r.answers, dnsAnswer.isQualified), 0)].Name
+}
+
+// describeFailure returns the predicate of a sentence about a server that gave no conclusive answer.
+func (r resolverState) describeFailure() checks.Text {
+	first := r.answers[0]
+	allFailAlike := xslices.All(r.answers, func(answer dnsAnswer) bool { return answer.describe() == first.describe() })
+
+	switch {
+	case !allFailAlike:
+		return checks.Textf("answers no query")
+	case first.timedOut():
+		return checks.Textf("%s (waited %s)", first.Contact, r.Waited)
+	case first.Rcode == "":
+		return checks.Textf("cannot be queried: %s", first.describe())
+	case first.Rcode == "REFUSED":
+		return checks.Textf("refuses every query, including the one for %s", r.sampleName())
+	}
+	return checks.Textf("answers every query with %s", first.Rcode)
+}
+
+// failureCounts returns how many queries failed for each reason, in texts such as "3 of 36: timeout".
+func (r resolverState) failureCounts() []checks.Text {
+	counts := map[string]int{}
+	for _, answer := range r.answers {
+		if !answer.isConclusive() && (answer.Rcode != "" || r.probeCompleted()) {
+			counts[answer.failureReason()]++
+		}
+	}
+
+	return xslices.Map(slices.Sorted(maps.Keys(counts)), func(reason string) checks.Text {
+		return checks.Textf("%d of %d: %s", counts[reason], len(r.answers), reason)
+	})
+}

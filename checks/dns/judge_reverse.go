@@ -1,0 +1,137 @@
+package dns
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// platformNames returns the names of the mail exchangers, the webmail and all nodes. The PTR record of a public
+// address may hold any of them, because several machines may share that address.
+func (v vantageState) platformNames() []string {
+	webmail, _ := v.topology.Webmail()
+	names := append(v.exchangerNames(), webmail)
+	for _, node := range v.topology.Nodes {
+		names = append(names, node.Name)
+	}
+	return names
+}
+
+// judgeExchangerPTRs judges the PTR records of the public addresses of the mail exchangers inside the mail domain.
+// It skips the exchangers of an outside provider, and those that are nodes, which judgeNodePTR covers.
+func (v vantageState) judgeExchangerPTRs() []checks.Finding {
+	var findings []checks.Finding
+	for _, name := range v.exchangerNames() {
+		_, isNode := v.topology.Node(name)
+		inMailDomain := strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(v.topology.Domain()))
+		if addresses := v.publicAddresses(name); !isNode && inMailDomain && len(addresses) > 0 {
+			findings = append(findings, v.judgePTRs(name, addresses, v.platformNames()))
+		}
+	}
+	return findings
+}
+
+// publicAddresses returns the sorted public addresses of name, whose PTR records were queried.
+// It returns none for an alias, because the addresses then belong to another name.
+func (v vantageState) publicAddresses(name string) []string {
+	replies, _ := v.repliesTo("A", name)
+
+	var addresses []string
+	for _, reply := range replies {
+		if len(reply.Aliases) == 0 {
+			addresses = append(addresses, xslices.Filter(reply.followedValues(), isPublicAddress)...)
+		}
+	}
+	return xslices.SortedUnique(addresses)
+}
+
+// judgeNodePTR judges the PTR record of a node's address. It is skipped if the address does not belong to the node,
+// because no PTR record would be right for it.
+func (v vantageState) judgeNodePTR(node platform.Node, platformNames []string) checks.Finding {
+	unobserved := checks.Unobserved(v.Vantage)
+	switch {
+	case !node.Address.IsValid():
+		return reverseCheck.Skip(unobserved, node.Name, "no address of %s is known", node.Name)
+	case node.AddressFrom == hostsPath && v.interfacesContradictAddress(node):
+		return reverseCheck.Skip(unobserved, node.Name,
+			"%s, the address of %s in /etc/hosts, is not its own", node.Address, node.Name)
+	}
+
+	allowedNames := []string{node.Name}
+	if isPublicIP(node.Address) {
+		allowedNames = platformNames
+	}
+
+	finding := v.judgePTRs(node.Name, []string{node.Address.String()}, allowedNames)
+	switch {
+	case finding.Status == checks.Pass:
+		return finding
+	case node.AddressFrom == hostsPath:
+		return finding.CausedBy(forwardCheck.Ref(node.Name))
+	case node.Guessed() && v.resolvesToOtherAddress(node):
+		return reverseCheck.Skip(unobserved, node.Name,
+			"%s, the ansible_host of %s, is not its address in DNS", node.Address, node.Name)
+	}
+	return finding
+}
+
+// resolvesToOtherAddress reports whether every resolver gives the node a usable address other than its topology address.
+func (v vantageState) resolvesToOtherAddress(node platform.Node) bool {
+	replies, _ := v.repliesTo("A", node.Name)
+	return len(replies) > 0 && xslices.All(replies, func(reply resolverReply) bool {
+		return reply.addressProblem() == "" && !slices.Contains(reply.Values, node.Address.String())
+	})
+}
+
+// judgePTRs judges whether each address of name has a PTR record with one of allowedNames on every resolver.
+func (v vantageState) judgePTRs(name string, addresses, allowedNames []string) checks.Finding {
+	isAllowed := func(ptr string) bool { return containsName(allowedNames, ptr) }
+
+	var bases []checks.Provenance
+	for _, address := range addresses {
+		replies, basis := v.repliesTo("PTR", address)
+		if len(replies) == 0 {
+			return v.unansweredFinding(reverseCheck, name, dnsQuestion{"PTR", address}, "the PTR record of "+address)
+		}
+		for _, reply := range replies {
+			if !slices.ContainsFunc(reply.Values, isAllowed) {
+				return judgeWrongPTR(basis, name, address, reply).Got("%s", formatReplies(replies)).Want("%s", name)
+			}
+		}
+		bases = append(bases, basis.AcceptPartial()) // The reply of one resolver is enough.
+	}
+
+	return reverseCheck.Pass(checks.Combine(bases...), name,
+		"the PTR record of %s is correct", strings.Join(addresses, ", "))
+}
+
+// judgeWrongPTR returns the finding for a reply that lacks the expected PTR record. Only a public address without any
+// record is a failure, because the Carbonio manual requires one there. For a private address it is our recommendation.
+func judgeWrongPTR(basis checks.Provenance, name, address string, reply resolverReply) checks.Finding {
+	dig := fmt.Sprintf("dig -x %s @%s", address, reply.server)
+	if !reply.isConclusive() {
+		remedy := checks.RunHere(
+			dig + "   # then find out which server is authoritative for the reverse zone, and why it does not answer")
+		return reverseCheck.Warn(basis, name,
+			"the PTR record of %s (%s) cannot be looked up: %s", address, name, reply.describe()).
+			WithRemedy(remedy.Repeatable(), reply.server)
+	}
+
+	where := "on the DNS server"
+	if isPublicAddress(address) {
+		where = "at the provider of the address"
+	}
+	remedy := checks.Advise(fmt.Sprintf("%s, set the PTR record of %s to %s", where, address, name)).
+		Then(checks.RunHere(dig).Repeatable())
+
+	if len(reply.Values) > 0 {
+		return reverseCheck.Warn(basis, name, "the PTR record of %s (%s) is a different name", address, name).
+			WithRemedy(remedy, name, reply.server)
+	}
+	return failOrWarn(reverseCheck, isPublicAddress(address))(basis, name, "%s (%s) has no PTR record", address, name).
+		WithRemedy(remedy, name, reply.server)
+}

@@ -1,0 +1,88 @@
+package dns
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// maxDomainLength is the length of the longest valid DNS name, in characters.
+const maxDomainLength = 253
+
+// mailDomain returns the domain that receives the platform's mail, or the reason why it cannot be looked up.
+func mailDomain(topology platform.Topology) (domain, problem string) {
+	domain = topology.Domain()
+	topLevel := strings.ToLower(domain[strings.LastIndex(domain, ".")+1:])
+
+	switch {
+	case domain == "":
+		return "", "no node has a fully qualified name, so there is no mail domain"
+	case !platform.ValidFQDN(domain):
+		return "", domain + " cannot be a mail domain"
+	case slices.Contains(privateTopLevelDomains, topLevel):
+		return "", domain + " is for internal use only: it cannot be looked up from outside"
+	}
+	return domain, ""
+}
+
+// privateTopLevelDomains never appear in the public DNS. They come from RFC 6761, RFC 6762, RFC 8375, ICANN's
+// decision of 2024 on .internal, and the names that ICANN has declined to delegate.
+var privateTopLevelDomains = []string{
+	"local", "localhost", "localdomain", "test", "invalid", "example", "onion", "alt",
+	"internal", "intranet", "private", "corp", "home", "lan", "arpa",
+}
+
+// localMTADomain returns the mail domain if this node is an installed MTA and the domain can be looked up.
+func localMTADomain(scope checks.Scope) (string, bool) {
+	self := scope.Self()
+	domain, problem := mailDomain(scope.Topology)
+	return domain, problem == "" && self.Phase == checks.Health && scope.Node(self.Node).Has(platform.MTA)
+}
+
+// explainOpaqueVariable returns a message if a group variable of the inventory has a value that only Ansible can
+// evaluate. It returns "" if the value is readable or the variable is not set.
+func explainOpaqueVariable(topology platform.Topology, group platform.Component, key string) string {
+	if topology.Inventory == nil {
+		return ""
+	}
+	if variable, _ := topology.Inventory.GroupVar(group, key); variable.Opaque != "" {
+		return fmt.Sprintf("%s of the inventory is %s, which only Ansible can read", key, variable.Opaque)
+	}
+	return ""
+}
+
+// parseAddress returns the IP address in s, or the zero address if s is not one.
+func parseAddress(s string) netip.Addr {
+	address, _ := netip.ParseAddr(s)
+	return address.Unmap()
+}
+
+func isAddress(s string) bool { return parseAddress(s).IsValid() }
+
+func isLoopbackAddress(s string) bool { return parseAddress(s).IsLoopback() }
+
+// carrierNATPrefix is the shared address space of carrier-grade NAT (RFC 6598).
+var carrierNATPrefix = netip.MustParsePrefix("100.64.0.0/10")
+
+// isPublicIP reports whether address can be reached from the Internet.
+func isPublicIP(address netip.Addr) bool {
+	return address.IsGlobalUnicast() && !address.IsPrivate() && !carrierNATPrefix.Contains(address)
+}
+
+// isPublicAddress reports whether s is an IP address that can be reached from the Internet.
+func isPublicAddress(s string) bool { return isPublicIP(parseAddress(s)) }
+
+// containsName reports whether names contains name, ignoring case.
+func containsName(names []string, name string) bool {
+	return slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
+}
+
+// exchangerName returns the host name in an MX value such as "10 mail.example.com".
+func exchangerName(mxValue string) string {
+	_, name, _ := strings.Cut(mxValue, " ")
+	return name
+}

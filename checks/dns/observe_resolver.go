@@ -1,0 +1,125 @@
+package dns
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// maxQuestionsPerServer limits the initial questions to one server, because there are only 65,536 query IDs.
+const maxQuestionsPerServer = 10000
+
+// resolverTargets returns the node's resolvers, including those behind systemd-resolved. Each gets every question.
+func resolverTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]dnsQuestion], error) {
+	conf, err := readResolvConf(host)
+	if err != nil {
+		return nil, err
+	}
+
+	questions := initialQuestions(scope.Topology)
+	var targets []checks.Target[[]dnsQuestion]
+	for _, server := range xslices.SortedUnique(slices.Concat(conf.Servers, conf.Upstream)) {
+		targets = append(targets, checks.Target[[]dnsQuestion]{
+			Name:    server,
+			Address: withDNSPort(server),
+			Ask:     questions,
+		})
+	}
+	return targets, nil
+}
+
+func withDNSPort(server string) string { return net.JoinHostPort(server, "53") }
+
+// resolverData holds the answers of one server. The times are rounded, so that nodes which query the same server
+// usually record identical data, which then is stored and decoded only once.
+type resolverData struct {
+	// Waited is the duration of the whole probe, rounded to 100 ms.
+	Waited time.Duration `json:"waited,omitempty"`
+	// MedianLatency is the median response time of the conclusive answers, rounded to 0.1 ms.
+	MedianLatency time.Duration `json:"median,omitempty"`
+	// Records holds the answers that consist of a single A or PTR record, in the compact form
+	// "A svc1.example.com 10.0.0.1". A fourth field, "local", stands for [dnsAnswer.IsLocal].
+	Records []string `json:"records,omitempty"`
+	// Answers holds the answers that do not fit the compact form of Records.
+	Answers []dnsAnswer `json:"answers,omitempty"`
+}
+
+func observeResolver(ctx context.Context, host checks.Host, target checks.Target[[]dnsQuestion]) (resolverData, error) {
+	questions := target.Ask
+	if len(questions) > maxQuestionsPerServer {
+		return resolverData{}, fmt.Errorf(
+			"%d queries are more than the %d that one server is sent", len(questions), maxQuestionsPerServer)
+	}
+
+	start := time.Now()
+	answers, err := queryServer(ctx, host.Network, target.Address, questions, newFollowUpPlanner(questions).followUps)
+
+	data := compactAnswers(answers)
+	data.Waited = time.Since(start).Round(100 * time.Millisecond)
+	return data, err
+}
+
+// compactAnswers returns the answers in their recorded form: sorted, and with one median in place of each latency.
+func compactAnswers(answers []dnsAnswer) resolverData {
+	var data resolverData
+	var latencies []time.Duration
+	for _, answer := range answers {
+		if answer.isConclusive() {
+			latencies = append(latencies, answer.Took)
+		}
+		if line, ok := answer.compactForm(); ok {
+			data.Records = append(data.Records, line)
+		} else {
+			data.Answers = append(data.Answers, answer)
+		}
+	}
+
+	slices.Sort(data.Records)
+	slices.SortStableFunc(data.Answers, func(a, b dnsAnswer) int {
+		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
+	})
+
+	if len(latencies) > 0 {
+		const precision = 100 * time.Microsecond
+		slices.Sort(latencies)
+		data.MedianLatency = max(precision, latencies[len(latencies)/2].Round(precision))
+	}
+	return data
+}
+
+// compactForm returns the answer as a line for resolverData.Records, or false if that would lose information.
+func (a dnsAnswer) compactForm() (string, bool) {
+	isSingleRecord := a.Rcode == "NOERROR" && len(a.Values) == 1 && a.OmittedValues <= 0 && len(a.Aliases) == 0
+	if a.Type != "A" && a.Type != "PTR" || !isSingleRecord || a.Truncated {
+		return "", false
+	}
+
+	fields := []string{a.Type, a.Name, a.Values[0]}
+	if a.IsLocal {
+		fields = append(fields, "local")
+	}
+	return strings.Join(fields, " "), !strings.ContainsAny(a.Name+a.Values[0], " \t\r\n")
+}
+
+// allAnswers returns every answer of the server, with the compact records expanded again.
+func (d resolverData) allAnswers() []dnsAnswer {
+	answers := slices.Clip(d.Answers)
+	for _, line := range d.Records {
+		if fields := strings.Fields(line); len(fields) >= 3 {
+			answers = append(answers, dnsAnswer{
+				dnsQuestion: dnsQuestion{fields[0], fields[1]},
+				Rcode:       "NOERROR",
+				Values:      fields[2:3],
+				IsLocal:     len(fields) > 3,
+			})
+		}
+	}
+	return answers
+}

@@ -1,0 +1,112 @@
+package dns
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A dnsQuestion is a record type and a name, such as MX example.com. The name of a PTR question is the IP address.
+type dnsQuestion struct {
+	Type string `json:"type"`
+	Name string `json:"name"`
+}
+
+// normalized returns the question with its name in lower case, for use as a map key.
+func (q dnsQuestion) normalized() dnsQuestion { return dnsQuestion{q.Type, strings.ToLower(q.Name)} }
+
+// isQualified reports whether the question is a forward lookup of a name with a domain.
+// A healthy resolver may refuse any other question.
+func (q dnsQuestion) isQualified() bool { return q.Type != "PTR" && strings.Contains(q.Name, ".") }
+
+// repositoryHostname is the name of Carbonio's package repository, which every node must be able to resolve.
+const repositoryHostname = "repo.zextras.io"
+
+// initialQuestions returns the questions that are sent to every resolver. At least one of them is qualified.
+func initialQuestions(topology platform.Topology) []dnsQuestion {
+	var questions []dnsQuestion
+	for _, node := range topology.Nodes {
+		if !isAddress(node.Name) {
+			questions = append(questions, dnsQuestion{"A", node.Name})
+		}
+		if node.Address.IsValid() {
+			questions = append(questions, dnsQuestion{"PTR", node.Address.String()})
+		}
+	}
+
+	if name, problem := topology.Webmail(); problem == "" {
+		questions = append(questions, dnsQuestion{"A", name})
+	}
+	if domain, problem := mailDomain(topology); problem == "" {
+		questions = append(questions, dnsQuestion{"MX", domain}, dnsQuestion{"TXT", domain})
+		for _, name := range dmarcRecordNames(domain) {
+			questions = append(questions, dnsQuestion{"TXT", name})
+		}
+	}
+
+	if !slices.ContainsFunc(questions, dnsQuestion.isQualified) {
+		questions = append(questions, dnsQuestion{"A", repositoryHostname})
+	}
+	return questions
+}
+
+const (
+	// maxFollowedValues limits how many values of one answer lead to follow-up questions.
+	maxFollowedValues = 8
+	// maxSPFQuestions limits the follow-up questions of all SPF records together.
+	// Without a limit, an included domain could multiply them without end.
+	maxSPFQuestions = 64
+)
+
+// A followUpFunc returns the further questions that an answer raises.
+type followUpFunc func(dnsAnswer) []dnsQuestion
+
+func noFollowUps(dnsAnswer) []dnsQuestion { return nil }
+
+// A followUpPlanner derives further questions from answers: the addresses of mail exchangers, the PTR records of the
+// mail domain's public addresses, and the records that an SPF record refers to.
+type followUpPlanner struct {
+	mailDomain string
+	// spfQuestionCount is the number of questions that SPF records have raised so far.
+	spfQuestionCount int
+}
+
+// newFollowUpPlanner returns a planner whose mail domain is the name of the first MX question.
+func newFollowUpPlanner(questions []dnsQuestion) *followUpPlanner {
+	planner := &followUpPlanner{}
+	if i := slices.IndexFunc(questions, func(q dnsQuestion) bool { return q.Type == "MX" }); i >= 0 {
+		planner.mailDomain = strings.ToLower(questions[i].Name)
+	}
+	return planner
+}
+
+// followUps returns the further questions that answer raises.
+func (p *followUpPlanner) followUps(answer dnsAnswer) []dnsQuestion {
+	var questions []dnsQuestion
+	switch answer.Type {
+	case "MX":
+		for _, value := range answer.followedValues() {
+			if name := exchangerName(value); !isAddress(name) && name != "." {
+				questions = append(questions, dnsQuestion{"A", name})
+			}
+		}
+
+	case "A":
+		inMailDomain := strings.HasSuffix(strings.ToLower(answer.Name), "."+p.mailDomain)
+		for _, address := range answer.followedValues() {
+			if inMailDomain && isPublicAddress(address) {
+				questions = append(questions, dnsQuestion{"PTR", address})
+			}
+		}
+
+	case "TXT":
+		for _, record := range xslices.Filter(answer.Values, spfVersionPattern.MatchString) {
+			questions = append(questions, spfQuestions(answer.Name, record)...)
+		}
+		questions = questions[:max(0, min(len(questions), maxSPFQuestions-p.spfQuestionCount))]
+		p.spfQuestionCount += len(questions)
+	}
+	return questions
+}

@@ -1,0 +1,141 @@
+package dns
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// spfRejectAllPattern matches the term "-all" or "~all" in an SPF record.
+var spfRejectAllPattern = regexp.MustCompile(`(?i) [-~]all( |$)`)
+
+// An spfEvaluation follows an SPF record as a receiver does for a message that matches no mechanism, because only
+// then does a receiver make every lookup. A term with a macro other than %{d} depends on the sender, so it is counted
+// but not looked up.
+type spfEvaluation struct {
+	vantage     vantageState
+	lookups     int
+	voidLookups int
+	// includePath holds the domains whose records are being evaluated, outermost first.
+	includePath []string
+	// problem is the first reason found for which receivers reject the record.
+	problem checks.Text
+	// unresolved is a name that the record refers to and that could not be looked up.
+	unresolved string
+	// allowAnyoneTerm is the first term that lets every sender pass.
+	allowAnyoneTerm string
+	// allowsSomeone is set if any mechanism can let a sender pass.
+	allowsSomeone bool
+}
+
+// evaluateSPF returns the problem of the SPF record of domain, or else a referenced name that could not be looked up.
+// Both results are empty if the record is valid.
+func (v vantageState) evaluateSPF(domain, record string) (problem checks.Text, unresolved string) {
+	e := spfEvaluation{vantage: v}
+	e.evaluateRecord(domain, record)
+	if e.lookups > maxSPFLookups {
+		e.reject("needs %d lookups, and receivers stop at %d", e.lookups, maxSPFLookups)
+	}
+	if e.voidLookups > maxSPFVoidLookups {
+		e.reject("looks up %d names that have no address, and receivers stop at %d", e.voidLookups, maxSPFVoidLookups)
+	}
+
+	switch {
+	case e.problem.String() != "":
+		return e.problem, ""
+	case e.allowAnyoneTerm != "":
+		return checks.Textf("allows anyone to send mail for the domain: %s", e.allowAnyoneTerm), ""
+	case e.unresolved != "":
+		return checks.Text{}, e.unresolved
+	case !e.allowsSomeone && spfRejectAllPattern.MatchString(record):
+		return checks.Textf("allows nobody to send mail for the domain"), ""
+	}
+	return checks.Text{}, ""
+}
+
+// reject records a problem of the SPF record, unless an earlier problem is already recorded.
+func (e *spfEvaluation) reject(format string, args ...any) {
+	if e.problem.String() == "" {
+		e.problem = checks.Textf(format, args...)
+	}
+}
+
+func (e *spfEvaluation) evaluateRecord(domain, record string) {
+	terms, problem := parseSPFRecord(record)
+	if problem != "" {
+		if len(e.includePath) > 0 {
+			problem = "includes " + domain + ", whose record " + problem
+		}
+		e.reject("%s", problem)
+		return
+	}
+
+	e.includePath = append(e.includePath, strings.ToLower(domain))
+	for _, term := range effectiveSPFTerms(terms) {
+		if term.qualifier == "+" {
+			if term.matchesAnyone && e.allowAnyoneTerm == "" {
+				e.allowAnyoneTerm = term.text
+			}
+			namesSenders := !slices.Contains([]string{"all", "redirect", "exp", unknownSPFModifier}, term.name)
+			e.allowsSomeone = e.allowsSomeone || namesSenders
+		}
+		e.evaluateTerm(domain, term)
+	}
+	e.includePath = e.includePath[:len(e.includePath)-1]
+}
+
+// evaluateTerm counts and follows the lookup of one term in the record of domain.
+func (e *spfEvaluation) evaluateTerm(domain string, term spfTerm) {
+	recordType := spfLookupTypes[term.name]
+	if recordType == "" && term.name != "ptr" {
+		return
+	}
+
+	e.lookups++
+	target, targetKnown := term.targetDomain(domain)
+	if recordType == "" || !targetKnown || e.lookups > 2*maxSPFLookups {
+		return
+	}
+
+	replies, _ := e.vantage.repliesTo(recordType, target)
+	i := slices.IndexFunc(replies, resolverReply.isConclusive)
+	if i < 0 {
+		e.unresolved = target
+		return
+	}
+
+	reply := replies[i]
+	switch {
+	case recordType == "TXT":
+		e.evaluateInclude(term, target, reply.Values)
+	case len(reply.Values) == 0:
+		e.voidLookups++
+	case term.name == "mx" && len(reply.Values)+reply.OmittedValues > maxSPFExchangers:
+		e.reject("has the term %s, and %s has more than %d MX records", term.text, target, maxSPFExchangers)
+	}
+}
+
+// evaluateInclude evaluates the SPF record that an include or redirect term refers to.
+// texts are the TXT records of the term's target domain.
+func (e *spfEvaluation) evaluateInclude(term spfTerm, target string, texts []string) {
+	records := xslices.Filter(texts, spfVersionPattern.MatchString)
+	switch {
+	case slices.Contains(e.includePath, strings.ToLower(target)):
+		e.reject("includes itself: %s", strings.Join(append(slices.Clone(e.includePath), target), " → "))
+	case len(records) == 0:
+		e.reject("has the term %s, and %s has no SPF record: receivers reject both", term.text, target)
+	case len(records) > 1:
+		e.reject("has the term %s, and %s has %d SPF records", term.text, target, len(records))
+	default:
+		before := e.allowAnyoneTerm
+		e.evaluateRecord(target, records[0])
+
+		// With a qualifier other than "+", a sender that passes the included record does not pass this one.
+		if term.qualifier != "+" {
+			e.allowAnyoneTerm = before
+		}
+	}
+}

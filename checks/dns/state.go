@@ -1,0 +1,228 @@
+package dns
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A vantageState is everything that one node observed about DNS. Its Members are the node's resolvers.
+type vantageState struct {
+	cluster.View[resolverState]
+	conf      resolvConf
+	hostsFile hostsFileResult
+	topology  platform.Topology
+	// interfaceAddresses maps the lower-case name of each probed node to the addresses of its interfaces.
+	interfaceAddresses map[string][]string
+}
+
+// A resolverState is one name server as one node observed it.
+type resolverState struct {
+	resolverResult
+	resolverData
+	*answerIndex
+	// responds is Yes if the server gave a conclusive answer from DNS. Answers from /etc/hosts do not count.
+	responds   cluster.Tristate
+	localNames locallyKnownNames
+}
+
+// An answerIndex holds the answers of one server. Nodes that got identical answers share one.
+type answerIndex struct {
+	answers []dnsAnswer
+	// conclusiveCount is the number of conclusive answers. If it is 0, the server is ignored by the record checks.
+	conclusiveCount int
+	// byQuestion holds the answers by their normalized question.
+	byQuestion map[dnsQuestion]dnsAnswer
+}
+
+func newAnswerIndex(data resolverData) *answerIndex {
+	index := &answerIndex{answers: data.allAnswers(), byQuestion: map[dnsQuestion]dnsAnswer{}}
+	for _, answer := range index.answers {
+		if answer.isConclusive() {
+			index.conclusiveCount++
+		}
+		index.byQuestion[answer.normalized()] = answer
+	}
+	return index
+}
+
+// locallyKnownNames are the names and addresses that a server on a node can resolve without DNS.
+type locallyKnownNames struct {
+	inHostsFile map[string]bool
+	// ofLocalNode holds the node's own lower-case name and its addresses.
+	ofLocalNode []string
+}
+
+func (l locallyKnownNames) contains(name string) bool {
+	name = strings.ToLower(name)
+	return l.inHostsFile[name] || slices.Contains(l.ofLocalNode, name)
+}
+
+// collectVantages returns the state of every node that probed at least one resolver.
+func collectVantages(scope checks.Scope, observations checks.Observations) []vantageState {
+	confs := map[string]resolvConf{}
+	interfaceAddresses := map[string][]string{}
+	for result := range resolvConfProbe.Results(observations) {
+		conf, _ := result.Data()
+		confs[result.Vantage] = conf
+		interfaceAddresses[strings.ToLower(result.Vantage)] = conf.InterfaceAddresses
+	}
+
+	hostsFiles := map[string]hostsFileResult{}
+	localNames := map[string]locallyKnownNames{}
+	namesInHostsFile := checks.MemoizeByData(hostsFileProbe, hostsAddresses.namesAndAddresses)
+	for result := range hostsFileProbe.Results(observations) {
+		node := strings.ToLower(result.Vantage)
+		hostsFiles[result.Vantage] = result
+		localNames[result.Vantage] = locallyKnownNames{
+			inHostsFile: namesInHostsFile(result),
+			ofLocalNode: append([]string{node}, interfaceAddresses[node]...),
+		}
+	}
+
+	indexAnswers := checks.MemoizeByData(resolverProbe, newAnswerIndex)
+	newResolver := func(result resolverResult) resolverState {
+		data, _ := result.Data()
+		resolver := resolverState{
+			resolverResult: result,
+			resolverData:   data,
+			answerIndex:    indexAnswers(result),
+			localNames:     localNames[result.Vantage],
+		}
+		resolver.responds = resolver.respondsFromDNS()
+		return resolver
+	}
+
+	var vantages []vantageState
+	for _, view := range cluster.ViewsByVantage(observations, resolverProbe, newResolver) {
+		vantages = append(vantages, vantageState{
+			View:               view,
+			conf:               confs[view.Vantage],
+			hostsFile:          hostsFiles[view.Vantage],
+			topology:           scope.Topology,
+			interfaceAddresses: interfaceAddresses,
+		})
+	}
+	return vantages
+}
+
+// Node returns the resolver's address, which is its name as a member for package cluster.
+func (r resolverState) Node() string { return r.Target.Name }
+
+// probeCompleted reports whether the probe ran to its end. Only then is a missing reply the server's fault.
+func (r resolverState) probeCompleted() bool { return r.ProbeError() == checks.ProbeError{} }
+
+// answeredLocally reports whether a server on the node itself answered from /etc/hosts or from the node's own name.
+// Before version 248 systemd-resolved did not mark such answers, so they are also recognized by their name.
+func (r resolverState) answeredLocally(answer dnsAnswer) bool {
+	server := r.Target.Name
+	if answer.IsLocal && isLoopbackAddress(server) {
+		return true
+	}
+	return isResolvedStub(server) && (answer.Type == "A" || answer.Type == "PTR") && r.localNames.contains(answer.Name)
+}
+
+// respondsFromDNS returns Yes if the server answered a question conclusively from DNS, and No if it failed all
+// questions that need DNS. It returns Unknown if the probe was cut short or every answer came from /etc/hosts.
+func (r resolverState) respondsFromDNS() cluster.Tristate {
+	neededDNS := func(answer dnsAnswer) bool { return !r.answeredLocally(answer) }
+	switch {
+	case slices.ContainsFunc(r.answers, func(answer dnsAnswer) bool { return neededDNS(answer) && answer.isConclusive() }):
+		return cluster.Yes
+	case r.probeCompleted() && slices.ContainsFunc(r.answers, neededDNS):
+		return cluster.No
+	}
+	return cluster.Unknown
+}
+
+// upstreamResolvers returns the servers to which the node's systemd-resolved forwards queries, if there are any.
+func (v vantageState) upstreamResolvers() []resolverState {
+	return xslices.Filter(v.Members, func(r resolverState) bool { return slices.Contains(v.conf.Upstream, r.Target.Name) })
+}
+
+// effectiveResolvers returns the upstream servers of systemd-resolved, or all resolvers if there are none.
+func (v vantageState) effectiveResolvers() []resolverState {
+	if upstream := v.upstreamResolvers(); len(upstream) > 0 {
+		return upstream
+	}
+	return v.Members
+}
+
+// A resolverReply is the answer of one working resolver to a question.
+type resolverReply struct {
+	server string
+	dnsAnswer
+}
+
+// repliesTo returns the answers of the working resolvers to a question, except answers from /etc/hosts.
+// The provenance is complete unless a probe was cut short before its answer arrived.
+func (v vantageState) repliesTo(recordType, name string) ([]resolverReply, checks.Provenance) {
+	question := dnsQuestion{recordType, name}.normalized()
+
+	var replies []resolverReply
+	bases := make([]checks.Provenance, len(v.Members))
+	for i, resolver := range v.Members {
+		bases[i] = resolver.Proof()
+		answer, wasSent := resolver.byQuestion[question]
+		isWorking := resolver.responds != cluster.No && resolver.conclusiveCount > 0
+		isFinal := answer.Rcode != "" || resolver.probeCompleted() && answer.hasOutcome()
+		if !isWorking || !wasSent || !isFinal {
+			continue
+		}
+
+		bases[i] = bases[i].AcceptPartial()
+		if !resolver.answeredLocally(answer) {
+			replies = append(replies, resolverReply{resolver.Target.Name, answer})
+		}
+	}
+	return replies, checks.Combine(bases...)
+}
+
+// resolvesLocally reports whether a server on the node itself answers the question with a value from /etc/hosts.
+func (v vantageState) resolvesLocally(recordType, name string) bool {
+	question := dnsQuestion{recordType, name}.normalized()
+	return slices.ContainsFunc(v.Members, func(resolver resolverState) bool {
+		answer, wasSent := resolver.byQuestion[question]
+		return wasSent && resolver.answeredLocally(answer) && len(answer.Values) > 0
+	})
+}
+
+// unansweredFinding returns the unknown finding for a question that no resolver answered from DNS.
+// subject names the record in the message.
+func (v vantageState) unansweredFinding(check *checks.Check, target string, q dnsQuestion, subject string) checks.Finding {
+	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", subject)
+	if v.resolvesLocally(q.Type, q.Name) {
+		finding.Message = checks.Textf("could not check %s in DNS: the answer is from /etc/hosts", subject)
+	}
+
+	finding = v.withNoUpstreamCause(finding)
+	for _, resolver := range v.Members {
+		finding = finding.CausedBy(resolversCheck.Ref(resolver.Target.Name))
+		if !resolver.probeCompleted() {
+			finding.Message = checks.Textf("%s could not be looked up: %s", subject, resolver.ProbeError())
+		}
+	}
+	return finding
+}
+
+// withNoUpstreamCause returns finding with resolv.conf as a possible cause if systemd-resolved has no upstream server.
+func (v vantageState) withNoUpstreamCause(finding checks.Finding) checks.Finding {
+	if !v.conf.NoUpstream {
+		return finding
+	}
+	return finding.CausedBy(resolversCheck.Ref(resolvConfPath))
+}
+
+// firstDifferingReply returns the index of the first reply whose values differ from those of replies[0], or -1.
+func firstDifferingReply(replies []resolverReply) int {
+	return slices.IndexFunc(replies, func(r resolverReply) bool { return !slices.Equal(r.Values, replies[0].Values) })
+}
+
+// formatReplies returns one line for each reply, with the resolver's address and its answer.
+func formatReplies(replies []resolverReply) string {
+	return strings.Join(xslices.Map(replies, func(r resolverReply) string { return r.server + ": " + r.describe() }), "\n")
+}
