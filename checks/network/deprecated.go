@@ -4,3 +4,6 @@ package network
 
 // Deprecated: Set [ListenFile] instead of this key of the settings.
 const Listen = "listen"
+
+// Deprecated: Use [TranslationCheck].
+var Translation = TranslationCheck

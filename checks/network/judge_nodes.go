@@ -12,344 +12,337 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// noReply and loop are ends of a path.
-const (
-	noReply = "no reply"
-	loop    = "loop"
-)
-
-// A neighbour is another node as a vantage sees it.
-type neighbour struct {
-	checks.ProbeResult[extent, node]
-	node
-	from *view
+// A peerState is another node as one vantage measured it with ping, trace and path MTU discovery.
+type peerState struct {
+	nodeProbeResult
+	nodeData
+	from *vantageState
 	name string
 }
 
-// alive is what shows that it is.
-func (p neighbour) alive() sign { return p.from.sign(p.Target.Node) }
+// Node returns the other node's name, which makes a peerState a member for package cluster.
+func (p peerState) Node() string { return p.Target.Node }
 
-// Node is the other node's name.
-func (p neighbour) Node() string { return p.Target.Node }
+func (p peerState) lifeSigns() lifeSigns { return p.from.lifeSignsOf(p.Target.Node) }
 
-// judgeAlone is what is said of a vantage that gets no sign of life from any of
-// several peers: the fault is rather its own than that of each of them.
-func (v *view) judgeAlone() []checks.Finding {
-	if slices.ContainsFunc(v.peers, func(p neighbour) bool { return p.alive().any() }) {
+// judgeIsolation returns a failure, and sets v.isIsolated, if the vantage gets no response from any of several peers.
+// The fault is then more likely on this node than on all the others.
+func (v *vantageState) judgeIsolation() []checks.Finding {
+	if slices.ContainsFunc(v.peers, func(p peerState) bool { return p.lifeSigns().isAlive() }) {
 		return nil
 	}
-	others := xslices.Filter(v.peers, func(p neighbour) bool {
-		return p.Target.Address != "" && !v.machine(p.Node()).triedAside(p.Target.Address)
+	tried := xslices.Filter(v.peers, func(p peerState) bool {
+		return p.Target.Address != "" && !v.nodeNamed(p.Node()).isManagementAddress(p.Target.Address)
 	})
-	var silent []neighbour
-	for _, p := range others {
+
+	var silent []peerState
+	for _, p := range tried {
 		switch {
-		case p.pinged(), p.alive().lost > 0:
+		case p.wasPinged(), p.lifeSigns().silentPorts > 0:
 			silent = append(silent, p)
-		case p.ProbeError().Code != checks.CodeHostUnresponsive: // it might have responded
-			return nil
+		case p.ProbeError().Code != checks.CodeHostUnresponsive:
+			return nil // This peer was not really tried, so it might have responded.
 		}
 	}
 	if len(silent) < 2 {
 		return nil
 	}
-	v.alone = true
-	f := ping.Fail(checks.Combine(silent...), v.Node, "%s reaches none of the %d other nodes: look at this node first", v.Node, len(others)).
-		Got("no response from %s", strings.Join(cluster.NodeNames(silent), ", ")).Want("a response from any of them").
+
+	v.isIsolated = true
+	finding := pingCheck.Fail(checks.Combine(silent...), v.Node,
+		"%s reaches none of the %d other nodes: look at this node first", v.Node, len(tried)).
+		Got("no response from %s", strings.Join(cluster.NodeNames(silent), ", ")).
+		Want("a response from any of them").
 		WithRemedy(checks.RunHere("ip -br addr; ip route\nnft list ruleset").Repeatable())
-	return []checks.Finding{v.attributeAlone(f, v.own)}
+	return []checks.Finding{v.groupIsolationUnderCause(finding, v.self)}
 }
 
-// judgeInterface is what is said of a vantage whose own interface takes only small packets:
-// once, and not for each node behind it.
-func (v *view) judgeInterface() []checks.Finding {
-	behind := xslices.Filter(v.peers, neighbour.narrowed)
-	if len(behind) < 2 || slices.ContainsFunc(behind, func(p neighbour) bool { return p.MTU.Bytes != behind[0].MTU.Bytes }) {
+// judgeInterfaceMTU returns a single warning, and sets v.smallInterfaceMTU, if the vantage's own interface limits the
+// packet size to several peers alike. The warning replaces one for each of those peers.
+func (v *vantageState) judgeInterfaceMTU() []checks.Finding {
+	limited := xslices.Filter(v.peers, peerState.isLimitedByLocalMTU)
+	if len(limited) < 2 || !xslices.All(limited, func(p peerState) bool { return p.MTU.Bytes == limited[0].MTU.Bytes }) {
 		return nil
 	}
-	v.narrow = behind[0].MTU.Bytes
-	one := behind[0].judgeMTU()
-	return []checks.Finding{
-		mtu.Warn(checks.Combine(behind...), v.Node, "the interface of %s to %d other nodes carries packets of at most %d bytes", v.Node, len(behind), v.narrow).
-			Got("%s", one.Evidence["seen"]).Want("%s", one.Evidence["want"]).WithRemedy(one.Remedy),
+
+	v.smallInterfaceMTU = limited[0].MTU.Bytes
+	example := limited[0].judgeMTU()
+	finding := mtuCheck.Warn(checks.Combine(limited...), v.Node,
+		"the interface of %s to %d other nodes carries packets of at most %d bytes",
+		v.Node, len(limited), v.smallInterfaceMTU).
+		Got("%s", example.Evidence["seen"]).
+		Want("%s", example.Evidence["want"]).
+		WithRemedy(example.Remedy)
+	return []checks.Finding{finding}
+}
+
+// isLimitedByLocalMTU reports whether the vantage's own interface keeps full-size packets from reaching the peer.
+func (p peerState) isLimitedByLocalMTU() bool {
+	mtu := p.MTU
+	return mtu != nil && !mtu.BlackHole && !mtu.Hop.IsValid() &&
+		mtu.Bytes < minMTUSetting.Value(p.from.scope) && mtu.Bytes < p.Target.Ask.MTU
+}
+
+// judgePeer adds the ping, path and MTU findings about one peer to the tally.
+// On a large platform, plain passes are only counted.
+func (v *vantageState) judgePeer(p *peerState) {
+	report := func(finding checks.Finding, traffic trafficSet) {
+		v.report(finding, p.Target.Node, p.Target.Address, traffic)
 	}
-}
-
-// narrowed says whether the vantage's own interface is what keeps larger packets from the node.
-func (p neighbour) narrowed() bool {
-	m := p.MTU
-	return m != nil && !m.BlackHole && !m.Hop.IsValid() && m.Bytes < leastMTU.Value(p.from.scope) && m.Bytes < p.Target.Ask.MTU
-}
-
-// judgePeer judges a node, as far as this vantage sees it.
-func (v *view) judgePeer(p *neighbour) {
-	report := func(f checks.Finding, probes probeSet) { v.report(f, p.Target.Node, p.Target.Address, probes) }
 	if p.Target.Address == "" {
-		report(ping.UnknownAddress(p, p.name, p.name).WithEvidence("address", "none"), 0)
-		report(route.Skip(p, p.name, "no address of %s is known", p.name), 0)
-		report(mtu.Skip(p, p.name, "no address of %s is known", p.name), 0)
+		report(pingCheck.UnknownAddress(p, p.name, p.name).WithEvidence("address", "none"), 0)
+		report(pathCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
+		report(mtuCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
 		return
 	}
-	if !p.prompt() || !v.out.CountPasses(ping, p.Proof(), 1, checks.Measurement{Metric: loss}, checks.Measurement{Metric: rtt, Value: p.Echo.Min.Seconds()}) {
-		probes := anyPing | everyPing | allPorts.when(!p.pinged())
-		report(p.measured(p.judgePing()).WithEvidence("address", "%s", v.machine(p.name).origin(p.Target.Address)), probes)
+
+	pingCounted := p.answersPromptly() && v.tally.CountPasses(pingCheck, p.Proof(), 1,
+		checks.Measurement{Metric: lossMetric}, checks.Measurement{Metric: rttMetric, Value: p.Ping.Min.Seconds()})
+	if !pingCounted {
+		// If the peer could not be pinged, its ports stand in for the ping.
+		traffic := trafficAnyPing | trafficEveryPing | allPortTraffic.onlyIf(!p.wasPinged())
+		address := v.nodeNamed(p.name).withAddressSource(p.Target.Address)
+		report(p.withPingMetrics(p.judgePing()).WithEvidence("address", "%s", address), traffic)
 	}
-	if !p.unfollowed() {
-		report(p.judgePath(), anyPing)
+
+	if !p.needsNoTrace() {
+		report(p.judgePath(), trafficAnyPing)
 	}
+
 	switch {
-	case v.narrow > 0 && p.narrowed():
-		report(mtu.Skip(p, p.name, "the interface of %s itself carries only %d bytes", p.Vantage, v.narrow), 0)
-	case !p.fullSize() || !v.out.CountPasses(mtu, p.Proof(), 1):
-		report(p.judgeMTU(), largePacket)
+	case v.smallInterfaceMTU > 0 && p.isLimitedByLocalMTU():
+		report(mtuCheck.Skip(p, p.name,
+			"the interface of %s itself carries only %d bytes", p.Vantage, v.smallInterfaceMTU), 0)
+	case !p.receivesFullSizePackets() || !v.tally.CountPasses(mtuCheck, p.Proof(), 1):
+		report(p.judgeMTU(), trafficLargePacket)
 	}
 }
 
-// prompt says whether the node responds to every ping, and in time. The best of them counts: one
-// may have waited for ARP, or for us.
-func (p neighbour) prompt() bool {
-	limit := time.Duration(pingRTT.Value(p.from.scope))
-	return p.pinged() && p.Echo.Received >= p.Echo.Sent && (limit <= 0 || p.Echo.Min <= limit)
+// answersPromptly reports whether the peer answered every ping, and the fastest reply was within the limit.
+// The slower replies do not count, because they may have waited for ARP or for this process.
+func (p peerState) answersPromptly() bool {
+	maxRTT := time.Duration(maxRTTSetting.Value(p.from.scope))
+	return p.wasPinged() && p.Ping.Received >= p.Ping.Sent && (maxRTT <= 0 || p.Ping.Min <= maxRTT)
 }
 
-// fullSize says whether packets of the size that is wanted reach the node.
-func (p neighbour) fullSize() bool {
-	return p.MTU != nil && !p.MTU.BlackHole && p.MTU.Bytes >= leastMTU.Value(p.from.scope)
+// receivesFullSizePackets reports whether packets of the size that policy.mtu requires reach the peer.
+func (p peerState) receivesFullSizePackets() bool {
+	return p.MTU != nil && !p.MTU.BlackHole && p.MTU.Bytes >= minMTUSetting.Value(p.from.scope)
 }
 
-// unfollowed says whether there is nothing to say of the path: the node responds, and nobody asked.
-func (p neighbour) unfollowed() bool { return p.Path == nil && p.responded() && !p.Target.Ask.Trace }
+// needsNoTrace reports whether the path was not traced because the peer responds and --trace was not given.
+func (p peerState) needsNoTrace() bool {
+	return p.Path == nil && p.answeredPing() && !p.Target.Ask.Trace
+}
 
-// judgeUnfollowed is what is said of the paths where none was followed.
-func (v *view) judgeUnfollowed() []checks.Finding {
-	if len(v.peers) == 0 || slices.ContainsFunc(v.peers, func(p neighbour) bool { return !p.unfollowed() }) {
+// skipPathsIfUntraced returns a single skip for network.path if no path of the vantage needed a trace.
+func (v *vantageState) skipPathsIfUntraced() []checks.Finding {
+	if len(v.peers) == 0 || !xslices.All(v.peers, peerState.needsNoTrace) {
 		return nil
 	}
-	return []checks.Finding{route.Skip(checks.Unobserved(v.Node), v.Node, "every node responds; --trace follows the paths anyway")}
+	return []checks.Finding{
+		pathCheck.Skip(checks.Unobserved(v.Node), v.Node, "every node responds; --trace follows the paths anyway"),
+	}
 }
 
-// unseen is the finding about a part of the look that was not seen: for the
-// first reason that is known.
-func (p neighbour) unseen(c *checks.Check, reasons ...*checks.ProbeError) checks.Finding {
-	switch why := cmp.Or(reasons...); {
-	case why != nil:
-		return c.CouldNotCheck(p, p.name, "%s", why)
-	case p.ProbeError() == checks.ProbeError{}:
-		return c.Unknown(p, p.name, "not checked")
+// unknownMeasurement returns the unknown finding for a missing measurement.
+// Its reason is the first of reasons that is not nil, or else the error of the whole probe.
+func (p peerState) unknownMeasurement(check *checks.Check, reasons ...*checks.ProbeError) checks.Finding {
+	if reason := cmp.Or(reasons...); reason != nil {
+		return check.CouldNotCheck(p, p.name, "%s", reason)
 	}
-	return c.UnknownFromProbe(p, p.name)
+	if p.ProbeError() == (checks.ProbeError{}) {
+		return check.Unknown(p, p.name, "not checked")
+	}
+	return check.UnknownFromProbe(p, p.name)
 }
 
-// measured adds what the pings measured.
-func (p neighbour) measured(f checks.Finding) checks.Finding {
-	if !p.pinged() {
-		return f
+// withPingMetrics returns finding with the packet loss and the round-trip time, as far as they were measured.
+func (p peerState) withPingMetrics(finding checks.Finding) checks.Finding {
+	if !p.wasPinged() {
+		return finding
 	}
-	e := *p.Echo
-	f = f.WithMeasurement(loss, float64(e.Sent-e.Received)/float64(e.Sent))
-	if e.Received > 0 {
-		f = f.WithMeasurement(rtt, e.Min.Seconds())
+
+	finding = finding.WithMeasurement(lossMetric, float64(p.Ping.Sent-p.Ping.Received)/float64(p.Ping.Sent))
+	if p.Ping.Received > 0 {
+		finding = finding.WithMeasurement(rttMetric, p.Ping.Min.Seconds())
 	}
-	return f
+	return finding
 }
 
-// judgePing judges whether the node responds, quickly and every time.
-func (p neighbour) judgePing() checks.Finding {
-	name, limit := p.name, time.Duration(pingRTT.Value(p.from.scope))
-	switch e := p.Echo; {
-	case !p.pinged() && p.reached():
-		return ping.Pass(p, name, "%s responds in %s (to a probe of its path: this user may not ping)", name, ms(last(*p.Path).RTT))
-	case !p.pinged() && p.alive().lost > 0:
-		return p.judgeLost()
-	case !p.pinged():
-		return p.unseen(ping, p.EchoUnseen)
-	case e.Received == 0:
-		return p.judgeSilence()
-	case e.Received < e.Sent:
-		return ping.Warn(p, name, "%s does not respond to every ping", name).
-			Got("%s", p.from.lost(*e)).Want("a response to every ping").WithRemedy(p.measure())
-	case !p.prompt():
-		return ping.Warn(p, name, "the round trip to %s is slow", name).
-			Got("%s", roundTrip(*e)).Want("at most %s (policy)", ms(limit)).WithRemedy(p.measure())
+// judgePing judges whether the peer responds quickly and without loss.
+func (p peerState) judgePing() checks.Finding {
+	if !p.wasPinged() {
+		return p.judgeWithoutPing()
+	}
+
+	ping := *p.Ping
+	switch {
+	case ping.Received == 0:
+		return p.judgeUnansweredPings()
+
+	case ping.Received < ping.Sent:
+		return pingCheck.Warn(p, p.name, "%s does not respond to every ping", p.name).
+			Got("%s", p.from.describeLostPings(ping)).
+			Want("a response to every ping").
+			WithRemedy(measureLinkRemedy(p.Target.Address))
+
+	case !p.answersPromptly():
+		return pingCheck.Warn(p, p.name, "the round trip to %s is slow", p.name).
+			Got("%s", formatRoundTrips(ping)).
+			Want("at most %s (policy)", formatMillis(time.Duration(maxRTTSetting.Value(p.from.scope)))).
+			WithRemedy(measureLinkRemedy(p.Target.Address))
+	}
+	return pingCheck.Pass(p, p.name, "%s responds in %s", p.name, formatMillis(ping.Min)).
+		Got("%s", formatRoundTrips(ping))
+}
+
+// judgeWithoutPing judges a peer that could not be pinged, from its trace and its ports.
+// If no port responds either, this one failure explains the failures of all its ports.
+func (p peerState) judgeWithoutPing() checks.Finding {
+	if p.answeredTrace() {
+		return pingCheck.Pass(p, p.name,
+			"%s responds in %s (to a probe of its path: this user may not ping)", p.name, formatMillis(lastHop(*p.Path).RTT))
+	}
+	signs := p.lifeSigns()
+	if signs.silentPorts == 0 {
+		return p.unknownMeasurement(pingCheck, p.PingError)
+	}
+
+	reason := p.ProbeError().String()
+	if p.PingError != nil {
+		reason = p.PingError.String()
+	}
+	return pingCheck.Fail(signs.basis, p.name,
+		"%s does not respond (no response from %s; it could not be pinged: %s)",
+		p.name, formatCount(signs.silentPorts, "port"), reason).
+		Got("no response").
+		Want("a response").
+		WithRemedy(unreachableNodeRemedy(p.name, p.Target.Address))
+}
+
+// judgeUnansweredPings judges a peer that answered no ping. That is only a warning if it responds to something else.
+func (p peerState) judgeUnansweredPings() checks.Finding {
+	ping := *p.Ping
+	address := p.Target.Address
+	lost := p.from.describeLostPings(ping)
+	blocker := pingBlocker(ping, p.from.self.Address, p.from.nodeNamed(p.name).Address)
+
+	signs := p.lifeSigns()
+	signOfLife := "it responds to the probes of its path"
+	if signs.hasRespondingPort() {
+		signOfLife = fmt.Sprintf("its port %s responds", signs.respondingPort)
+	}
+
+	var finding checks.Finding
+	switch {
+	case blocker.isOnSender() && signs.isAlive():
+		finding = pingCheck.Warn(p, p.name,
+			"this node's own kernel does not send pings to %s, though %s", p.name, signOfLife).
+			WithRemedy(senderBlockRemedy(blocker, address))
+	case blocker.isOnSender():
+		finding = pingCheck.Fail(p, p.name, "this node's own kernel sends nothing to %s: %s", p.name, ping.Stop).
+			WithRemedy(senderBlockRemedy(blocker, address))
+	case signs.isAlive() && ping.Stop != "":
+		advice := "let ICMP through to " + address + ": ping, tracepath and path MTU discovery need it"
+		finding = pingCheck.Warn(p, p.name,
+			"ping to %s is rejected: %s according to %s, though %s",
+			p.name, ping.Stop, p.from.icmpSenderName(ping.By), signOfLife).
+			WithRemedy(p.from.adviseICMPSender(ping.By, advice))
+	case signs.isAlive():
+		finding = pingCheck.Warn(p, p.name, "%s blocks ping: no response, though %s", p.name, signOfLife).
+			WithRemedy(checks.RunOn(p.name, allowPingCommand))
 	default:
-		return ping.Pass(p, name, "%s responds in %s", name, ms(e.Min)).Got("%s", roundTrip(*e))
-	}
-}
-
-// judgeSilence judges a node that responded to no ping.
-func (p neighbour) judgeSilence() checks.Finding {
-	var f checks.Finding
-	how := "it responds to the probes of its path"
-	if p.alive().port != (socket{}) {
-		how = fmt.Sprintf("its port %s responds", p.alive().port)
-	}
-	lost := p.from.lost(*p.Echo)
-	switch stop := echoStop(*p.Echo, p.from.own.Address, p.from.machine(p.name).Address); {
-	case stop.own() && p.alive().any():
-		f = ping.Warn(p, p.name, "this node's own kernel does not send pings to %s, though %s", p.name, how).WithRemedy(stop.mend(p.Target.Address))
-	case stop.own():
-		f = ping.Fail(p, p.name, "this node's own kernel sends nothing to %s: %s", p.name, p.Echo.Stop).WithRemedy(stop.mend(p.Target.Address))
-	case p.alive().any() && p.Echo.Stop != "":
-		f = ping.Warn(p, p.name, "ping to %s is rejected: %s according to %s, though %s", p.name, p.Echo.Stop, p.from.who(p.Echo.By), how).
-			WithRemedy(p.from.advise(p.Echo.By, "let ICMP through to "+p.Target.Address+": ping, tracepath and path MTU discovery need it"))
-	case p.alive().any():
-		f = ping.Warn(p, p.name, "%s blocks ping: no response, though %s", p.name, how).
-			WithRemedy(checks.RunOn(p.name, allowPing))
-	default:
-		var end checks.Text
-		if p.Path != nil && p.Path.Stop != p.Echo.Stop { // which names the same router
-			end = checks.Textf(", %s", ends(*p.Path))
+		// If the trace ended with the same ICMP error as the pings, the message already names that router.
+		var pathEnd checks.Text
+		if p.Path != nil && p.Path.Stop != ping.Stop {
+			pathEnd = checks.Textf(", %s", describePathEnd(*p.Path))
 		}
-		f = ping.Fail(p, p.name, "%s does not respond (%s)%s", p.name, lost, end).WithRemedy(search(p.name, p.Target.Address))
+		finding = pingCheck.Fail(p, p.name, "%s does not respond (%s)%s", p.name, lost, pathEnd).
+			WithRemedy(unreachableNodeRemedy(p.name, address))
 	}
+
 	if p.Path != nil {
-		f = f.WithEvidence("path", "%s", draw(*p.Path))
+		finding = finding.WithEvidence("path", "%s", formatHops(*p.Path))
 	}
-	return f.Got("%s", lost).Want("a response to every ping")
+	return finding.Got("%s", lost).Want("a response to every ping")
 }
 
-// judgeLost judges a node that could not be pinged, and that does not respond on any port
-// either: one cause, and not as many as it has ports.
-func (p neighbour) judgeLost() checks.Finding {
-	why := p.ProbeError().String()
-	if p.EchoUnseen != nil {
-		why = p.EchoUnseen.String()
-	}
-	return ping.Fail(p.alive().seen, p.name, "%s does not respond (no response from %s; it could not be pinged: %s)", p.name, count(p.alive().lost, "port"), why).
-		Got("no response").Want("a response").WithRemedy(search(p.name, p.Target.Address))
-}
-
-// search shows whether a node has its address and a way back, and the path to it.
-func search(node, address string) checks.Remedy {
-	return checks.RunOn(node, "ip -br addr; ip route").Repeatable().Then(follow(address))
-}
-
-// follow shows the path from where we looked.
-func follow(address string) checks.Remedy {
-	return checks.RunHere(fmt.Sprintf("ip route get %s; tracepath -n %[1]s", address)).Repeatable()
-}
-
-// measure shows where packets are lost or late, and whether an interface drops them.
-func (p neighbour) measure() checks.Remedy {
-	return checks.RunHere(fmt.Sprintf("ping -c50 -i0.2 %s; tracepath -n %[1]s; ip -s link", p.Target.Address)).Repeatable()
-}
-
-// judgePath judges the path. That a node is unreachable is said by its ping, with
-// the end of the path.
-func (p neighbour) judgePath() checks.Finding {
-	name := p.name
+// judgePath judges the trace to the peer. For an unreachable peer, the ping finding also reports where the path ends.
+func (p peerState) judgePath() checks.Finding {
 	if p.Path == nil {
-		return p.unseen(route, p.PathUnseen, p.EchoUnseen)
+		return p.unknownMeasurement(pathCheck, p.PathError, p.PingError)
 	}
-	var f checks.Finding
-	switch way := *p.Path; {
-	case way.Reached:
-		f = route.Pass(p, name, "%s is %s away", name, count(len(way.Hops), "hop"))
-	case p.responded() && way.Stop == loop:
-		f = route.Warn(p, name, "%s responds, but %s", name, ends(way)).WithRemedy(follow(p.Target.Address))
-	case p.responded():
-		f = route.Pass(p, name, "%s responds to ping; its path is visible for %s", name, count(len(way.Hops), "hop"))
-	case !p.pinged() && way.Stop == noReply:
-		f = route.Unknown(p, name, "%s does not respond to probes, and this user may not ping", name)
-	case p.alive().port != socket{}:
-		return route.Skip(p, name, "%s responds on %s but not to probes: its path cannot be followed to the end", name, p.alive().port)
+
+	path := *p.Path
+	hops := formatCount(len(path.Hops), "hop")
+	var finding checks.Finding
+	switch {
+	case path.Reached:
+		finding = pathCheck.Pass(p, p.name, "%s is %s away", p.name, hops)
+	case p.answeredPing() && path.Stop == traceStopLoop:
+		finding = pathCheck.Warn(p, p.name, "%s responds, but %s", p.name, describePathEnd(path)).
+			WithRemedy(tracePathRemedy(p.Target.Address))
+	case p.answeredPing():
+		finding = pathCheck.Pass(p, p.name, "%s responds to ping; its path is visible for %s", p.name, hops)
+	case !p.wasPinged() && path.Stop == traceStopNoReply:
+		finding = pathCheck.Unknown(p, p.name, "%s does not respond to probes, and this user may not ping", p.name)
+	case p.lifeSigns().hasRespondingPort():
+		return pathCheck.Skip(p, p.name,
+			"%s responds on %s but not to probes: its path cannot be followed to the end",
+			p.name, p.lifeSigns().respondingPort)
 	default:
-		f = route.Fail(p, name, "%s: %s", name, ends(way)).WithRemedy(follow(p.Target.Address))
+		finding = pathCheck.Fail(p, p.name, "%s: %s", p.name, describePathEnd(path)).
+			WithRemedy(tracePathRemedy(p.Target.Address))
 	}
-	return f.WithEvidence("path", "%s", draw(*p.Path))
+	return finding.WithEvidence("path", "%s", formatHops(path))
 }
 
-// judgeMTU judges the largest packet. That one of the size tried gets through says
-// nothing of the larger one that is wanted today.
-func (p neighbour) judgeMTU() checks.Finding {
-	name, want := p.name, leastMTU.Value(p.from.scope)
+// judgeMTU judges the size of the largest packet that reaches the peer.
+// The result is unknown if policy.mtu is now larger than the largest size that the probe tried.
+func (p peerState) judgeMTU() checks.Finding {
+	mtu := p.MTU
+	minBytes := minMTUSetting.Value(p.from.scope)
+	want := checks.Textf("%d bytes (policy)", minBytes)
 	device := fmt.Sprintf(`"$(ip -o route get %s | grep -oP 'dev \K\S+')"`, p.Target.Address)
-	wanted := checks.Textf("%d bytes (policy)", want)
-	m := p.MTU
+
 	switch {
-	case m == nil && (p.MTUUnseen != nil || !p.pinged()):
-		return p.unseen(mtu, p.MTUUnseen, p.EchoUnseen)
-	case m == nil:
-		return mtu.Unknown(p, name, "could not be measured: %s responds neither to ping nor to probes", name)
-	case m.BlackHole:
-		return mtu.Fail(p, name, "packets to %s larger than %d bytes are dropped silently", name, m.Bytes).
-			WithRemedy(checks.RunHere(fmt.Sprintf("ip link set dev %s mtu %d   # until every firewall on the path lets ICMP \"fragmentation needed\" through", device, m.Bytes))).
-			Got("%d bytes get through, larger packets do not, and no router reports it", m.Bytes).Want("%s", wanted)
-	case p.fullSize():
-		return mtu.Pass(p, name, "packets of %d bytes reach %s", m.Bytes, name)
-	case m.Bytes >= p.Target.Ask.MTU:
-		return mtu.Unknown(p, name, "packets of %d bytes reach %s; larger ones were not tried", m.Bytes, name).Want("%s", wanted)
-	}
-	at := checks.Textf("this node's own interface to %s carries packets of at most %d bytes", name, m.Bytes)
-	fix := checks.RunHere(fmt.Sprintf("ip link set dev %s mtu %d   # or policy.mtu: %d, where all nodes are meant to have it", device, want, m.Bytes))
-	if m.Hop.IsValid() {
-		fix = p.from.advise(m.Hop, fmt.Sprintf("an MTU of %d on its interface towards %s; or policy.mtu: %d, where this is intended", want, p.Target.Address, m.Bytes))
-		at = checks.Textf("the path to %s carries packets of at most %d bytes, according to %s", name, m.Bytes, m.Hop)
-	}
-	return mtu.Warn(p, name, "%s", at).Got("%d bytes", m.Bytes).Want("%s", wanted).WithRemedy(fix)
-}
+	case mtu == nil && (p.MTUError != nil || !p.wasPinged()):
+		return p.unknownMeasurement(mtuCheck, p.MTUError, p.PingError)
 
-// ends says where and why a path ends before its target.
-func ends(p checks.TraceResult) checks.Text {
-	why := ""
-	if p.Stop != "" && p.Stop != noReply {
-		why = ": " + p.Stop
-	}
-	at := last(p)
-	switch {
-	case p.Stop == loop && len(p.Hops) > 1:
-		return checks.Textf("the path loops between %s and %s", p.Hops[len(p.Hops)-2].Address, at.Address)
-	case at.Address.IsValid():
-		return checks.Textf("the path stops after %s (hop %d)%s", at.Address, at.TTL, why)
-	case why != "":
-		return checks.Textf("the path ends before the first router%s", why)
-	}
-	return checks.Textf("no router on the path responds")
-}
+	case mtu == nil:
+		return mtuCheck.Unknown(p, p.name, "could not be measured: %s responds neither to ping nor to probes", p.name)
 
-// draw gives a line for each hop.
-func draw(p checks.TraceResult) checks.TextLines {
-	var out checks.TextLines
-	for _, h := range p.Hops {
-		at := checks.Textf("*")
-		if h.Address.IsValid() {
-			at = checks.Textf("%s  %s", h.Address, ms(h.RTT))
-		}
-		out = append(out, checks.Textf("%2d  %s", h.TTL, at))
+	case mtu.BlackHole:
+		lowerMTU := checks.RunHere(fmt.Sprintf(
+			"ip link set dev %s mtu %d   # until every firewall on the path lets ICMP \"fragmentation needed\" through",
+			device, mtu.Bytes))
+		return mtuCheck.Fail(p, p.name, "packets to %s larger than %d bytes are dropped silently", p.name, mtu.Bytes).
+			Got("%d bytes get through, larger packets do not, and no router reports it", mtu.Bytes).
+			Want("%s", want).
+			WithRemedy(lowerMTU)
+
+	case p.receivesFullSizePackets():
+		return mtuCheck.Pass(p, p.name, "packets of %d bytes reach %s", mtu.Bytes, p.name)
+
+	case mtu.Bytes >= p.Target.Ask.MTU:
+		return mtuCheck.Unknown(p, p.name, "packets of %d bytes reach %s; larger ones were not tried", mtu.Bytes, p.name).
+			Want("%s", want)
 	}
-	return append(out, checks.Textf("%s", cmp.Or(p.Stop, "reached")))
-}
 
-func last(p checks.TraceResult) checks.Hop {
-	if len(p.Hops) == 0 {
-		return checks.Hop{}
+	var message checks.Text
+	var remedy checks.Remedy
+	if mtu.Hop.IsValid() {
+		message = checks.Textf(
+			"the path to %s carries packets of at most %d bytes, according to %s", p.name, mtu.Bytes, mtu.Hop)
+		remedy = p.from.adviseICMPSender(mtu.Hop, fmt.Sprintf(
+			"an MTU of %d on its interface towards %s; or policy.mtu: %d, where this is intended",
+			minBytes, p.Target.Address, mtu.Bytes))
+	} else {
+		message = checks.Textf("this node's own interface to %s carries packets of at most %d bytes", p.name, mtu.Bytes)
+		remedy = checks.RunHere(fmt.Sprintf(
+			"ip link set dev %s mtu %d   # or policy.mtu: %d, where all nodes are meant to have it",
+			device, minBytes, mtu.Bytes))
 	}
-	return p.Hops[len(p.Hops)-1]
-}
-
-func count(n int, what string) checks.Amount {
-	if n == 1 {
-		return checks.Amount("1 " + what)
-	}
-	return checks.Amount(fmt.Sprintf("%d %ss", n, what))
-}
-
-// lost says how many pings got no reply, and who said why.
-func (v *view) lost(e checks.PingResult) checks.Text {
-	n := checks.Textf("%d of %d lost", e.Sent-e.Received, e.Sent)
-	switch {
-	case e.Stop == "":
-		return n
-	case !e.By.IsValid():
-		return checks.Textf("%s: %s according to this node's own kernel", n, e.Stop)
-	}
-	return checks.Textf("%s: %s according to %s", n, e.Stop, v.who(e.By))
-}
-
-func roundTrip(e checks.PingResult) checks.Text {
-	return checks.Textf("min %s, avg %s, max %s", ms(e.Min), ms(e.Avg), ms(e.Max))
-}
-
-func ms(d time.Duration) checks.Amount {
-	return checks.Amount(checks.FormatNumber(float64(d)/float64(time.Millisecond), 3) + " ms")
+	return mtuCheck.Warn(p, p.name, "%s", message).Got("%d bytes", mtu.Bytes).Want("%s", want).WithRemedy(remedy)
 }

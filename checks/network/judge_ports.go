@@ -3,208 +3,269 @@ package network
 import (
 	"cmp"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// A probed is a port of another node, and how its probe ended.
-type probed struct {
-	checks.Basis
-	*result
-	*view
-	Port  *platform.Port
-	To    *machine
-	name  string // "svc1.example.com:8301/tcp"
-	at    string // the address of the node
-	alive sign
+// A probedPort is one port of another node as one vantage found it, with the context that is needed to judge it.
+type probedPort struct {
+	*portResult
+	basis checks.Provenance
+	from  *vantageState
+	to    *nodeInfo
+	// spec is the port's entry in the platform's port matrix.
+	spec *platform.Port
+	// target is the target of the finding, such as "svc1.example.com:8301/tcp".
+	target string
+	// triedAddress is the address at which the other node was probed.
+	triedAddress string
+	nodeIsAlive  bool
 }
 
-// judgePorts judges every port that a vantage has to reach on a node, by today's
-// matrix. What is said of one port needs no other to have been seen.
-func (v *view) judgePorts(s checks.ProbeResult[ports, []outcome]) {
-	to, results := v.machine(s.Target.Node), v.results(s)
-	if len(v.edges) == 0 || !slices.Equal(v.edges[0].To.Components, to.Components) {
-		v.edges = platform.Between(v.own.Node, to.Node, v.Release)
+// judgePorts adds a finding to the tally for every port that the vantage must reach on one node.
+// The required ports come from the current port matrix, which may differ from the one that the probe used.
+// A port is judged even if the probe did not get to all the others.
+func (v *vantageState) judgePorts(result portsProbeResult) {
+	to := v.nodeNamed(result.Target.Node)
+	results := v.portResultsFor(result)
+	basis := result.Proof().AcceptPartial()
+	if len(v.cachedEdges) == 0 || !slices.Equal(v.cachedEdges[0].To.Components, to.Components) {
+		v.cachedEdges = platform.Between(v.self.Node, to.Node, v.Release)
 	}
-	doubtful := func(e platform.Edge) bool {
-		r := results.of(socket{e.Number, e.Port.Protocol})
-		return r == nil || r.Unseen.Code != "" || v.passes(r, e.Port, to) == ""
-	}
-	if s.Target.Address != "" && !slices.ContainsFunc(v.edges, doubtful) && v.out.CountPasses(port, s.Proof().AcceptPartial(), len(v.edges)) {
+
+	// On a large platform, the ports of a node are only counted if they all pass.
+	allPass := xslices.All(v.cachedEdges, func(edge platform.Edge) bool {
+		port := results.find(portOfEdge(edge))
+		return port != nil && port.ProbeError.Code == "" && v.passFormat(port, edge.Port, to) != ""
+	})
+	if result.Target.Address != "" && allPass && v.tally.CountPasses(portCheck, basis, len(v.cachedEdges)) {
 		return
 	}
-	p := probed{Basis: s.Proof().AcceptPartial(), view: v, To: to, at: s.Target.Address, alive: v.sign(to.Name)}
-	for _, e := range v.edges {
-		at := socket{e.Number, e.Port.Protocol}
-		p.result, p.Port, p.name = results.of(at), e.Port, checks.PortRef(to.Name, at.number, at.protocol).Target()
-		var f checks.Finding
-		switch _, got := s.Data(); {
-		case p.at == "":
-			f = port.Skip(p.Basis, p.name, "no address of %s is known", to.Name)
-		case !got:
-			f = port.UnknownFromProbe(p.Basis, p.name).CausedBy(checks.PingRef(to.Name))
-		case p.result == nil:
-			f = port.Unknown(p.Basis, p.name, "%s was not probed (%s)", p.name, e.Port.Purpose)
-		case p.Unseen != checks.ProbeError{}:
-			f = port.CouldNotCheck(p.Basis, p.name, "%s", p.Unseen).CausedBy(checks.PingRef(to.Name))
-		default:
-			f = p.judge()
+
+	_, hasData := result.Data()
+	nodeIsAlive := v.lifeSignsOf(to.Name).isAlive()
+	for _, edge := range v.cachedEdges {
+		port := portOfEdge(edge)
+		probed := probedPort{
+			portResult:   results.find(port),
+			basis:        basis,
+			from:         v,
+			to:           to,
+			spec:         edge.Port,
+			target:       checks.PortRef(to.Name, port.number, port.protocol).Target(),
+			triedAddress: result.Target.Address,
+			nodeIsAlive:  nodeIsAlive,
 		}
-		v.report(f, to.Name, p.at, at.probe()|socket{at.number, tcp}.probe().when(p.result != nil && p.masked))
+
+		traffic := port.traffic()
+		if probed.portResult != nil && probed.refusalIsAmbiguous {
+			traffic |= port.tcpTwin().traffic()
+		}
+		v.report(probed.judgePort(hasData), to.Name, probed.triedAddress, traffic)
 	}
 }
 
-// passes is what is said of a port that is as it should be: a format for its name and its purpose.
-// Of any other it is empty.
-func (v *view) passes(r *result, p *platform.Port, to *machine) string {
-	switch bound := to.heard.binds(r.socket); {
-	case bound && r.ReachedHost() && to.heard.came(r.socket, v.own.Address):
-		return "%s is reachable, as both ends saw (%s)"
-	case bound:
-	case r.State == peer.Open && (r.Greeted || r.protocol == udp):
+// passFormat returns the format of the pass message for a port, or "" if the port does not pass.
+// The format's arguments are the finding's target and the port's purpose.
+func (v *vantageState) passFormat(result *portResult, spec *platform.Port, to *nodeInfo) string {
+	if to.listener.listenedOn(result.transportPort) {
+		if result.ReachedHost() && to.listener.heardFrom(result.transportPort, v.self.Address) {
+			return "%s is reachable, as both ends saw (%s)"
+		}
+		return ""
+	}
+
+	switch {
+	case result.State == peer.Open && (result.Greeted || result.protocol == udp):
 		return "%s responds (%s)"
-	case r.State == peer.Open:
+	case result.State == peer.Open:
 		return "something listens on %s (expected: %s)"
-	case r.State != peer.Refused:
-	case v.installed && to.own.Phase == checks.Preinstall, v.Phase != checks.Health && to.own.Phase != checks.Health:
+	case result.State != peer.Refused:
+		return ""
+	}
+
+	// A refusal comes from the node itself, so the path is open. Before the installation that is all that is needed.
+	targetIsJoining := v.anyInstalled && to.vantage.Phase == checks.Preinstall
+	neitherIsInstalled := v.Phase != checks.Health && to.vantage.Phase != checks.Health
+	switch {
+	case targetIsJoining || neitherIsInstalled:
 		return "%s is reachable; nothing listens there yet (%s)"
-	case p.Last != 0:
+	case spec.Last != 0:
 		return "%[1]s is reachable; the sidecars take ports of the range as they need them"
-	case r.idle != "":
-		return "%[1]s is reachable; " + r.idle
+	case result.idleReason != "":
+		return "%[1]s is reachable; " + result.idleReason
 	}
 	return ""
 }
 
-func (p probed) judge() checks.Finding {
-	purpose := p.Port.Purpose
-	switch passes := p.passes(p.result, p.Port, p.To); {
-	case passes != "":
-		return port.Pass(p.Basis, p.name, passes, p.name, purpose)
-	case p.To.heard.binds(p.socket):
-		return p.judgeHeard()
-	case greetings[p.number] != "" && (p.State == peer.AcceptsButSilent || p.State == peer.HungUp || p.State == peer.WrongProtocol || p.State == peer.ConnectionBroken):
-		return p.judgeStranger()
-	case p.State == peer.Refused && p.Port.Exporter: // a separate package, which mail does not need
-		return port.Warn(p.Basis, p.name, "nothing listens on %s (%s): it is not monitored", p.name, purpose).Got("refused").Want("open").
-			WithRemedy(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'; systemctl list-units --all '*exporter*'", p.number)).Repeatable())
-	case p.State == peer.Refused:
-		return port.Fail(p.Basis, p.name, "nothing listens on %s (%s)", p.name, purpose).Got("refused").Want("open").
-			CausedBy(checks.PortOwnerRefs(p.To.Name, *p.Port)...).
-			WithRemedy(checks.RunOn(p.To.Name, fmt.Sprintf("systemctl --failed; ss -ltnup | grep -w %d", p.number)).Repeatable())
-	}
-	return p.judgeBlocked().CausedBy(checks.PingRef(p.To.Name))
-}
-
-// judgeStranger judges a port on which something listens that does not begin as its
-// protocol demands.
-func (p probed) judgeStranger() checks.Finding {
-	how := p.Contact.String()
-	if p.State == peer.WrongProtocol {
-		how = "does not respond as expected"
-	}
-	return port.Warn(p.Basis, p.name, "%s %s (%s)", p.name, how, p.Port.Purpose).
-		Got("%s", cmp.Or(p.Words, "no greeting")).Want("a greeting that begins with %s", greetings[p.number]).
-		WithRemedy(checks.RunOn(p.To.Name, fmt.Sprintf("ss -ltnp 'sport = :%d'   # what listens, and whether it hangs", p.number)).Repeatable())
-}
-
-// judgeBlocked judges a port that is unreachable.
-func (p probed) judgeBlocked() checks.Finding {
-	purpose := p.Port.Purpose
-	lost := search(p.To.Name, p.at)
-	var f checks.Finding
-	switch stop := p.end.stop(p.own.Address, p.To.Address); {
-	case stop.own():
-		return port.Fail(p.Basis, p.name, "this node's own kernel sends nothing to %s (%s)", p.name, purpose).Got("%s", p.Words).WithRemedy(stop.mend(p.at))
-	case p.State == peer.NoResponse && p.Port.Protocol == udp:
-		return p.judgeQuiet()
-	case p.State == peer.NoResponse && !p.alive.any():
-		return port.Fail(p.Basis, p.name, "%s does not respond, nor does anything else on the node (%s)", p.name, purpose).Got("no response").WithRemedy(lost)
-	case p.State == peer.NoResponse:
-		f = port.Fail(p.Basis, p.name, "%s does not respond: a firewall drops the packets (%s)", p.name, purpose).Got("no response")
-	case p.State == peer.Rejected && p.noWay():
-		return port.Fail(p.Basis, p.name, "%s is unreachable: %s, according to %s (%s)", p.name, p.Words, p.who(p.By), purpose).WithRemedy(lost)
-	case p.State == peer.Rejected:
-		f = port.Fail(p.Basis, p.name, "a firewall on %s rejects %s (%s)", p.who(p.By), p.name, purpose).Got("%s", p.Words)
-	case p.State == peer.Unreachable && p.alive.any(): // firewalld's REJECT, where the kernel reports no more
-		f = port.Fail(p.Basis, p.name, "%s is rejected: %s, though the node responds (%s)", p.name, p.Words, purpose).Got("%s", p.Words)
-	case p.State == peer.Unreachable:
-		return port.Fail(p.Basis, p.name, "%s is unreachable: %s (%s)", p.name, p.Words, purpose).WithRemedy(lost)
-	default:
-		return port.Unknown(p.Basis, p.name, strangeState, p.State)
-	}
-	if p.Phase == checks.Health {
-		return f.Want("open").WithRemedy(p.openFirewall())
-	}
-	return f.Want("open, or refused while nothing listens").WithRemedy(p.openFirewall())
-}
-
-// judgeQuiet judges a UDP port that is silent. A service that listens need not respond; where
-// nothing listens the kernel does.
-func (p probed) judgeQuiet() checks.Finding {
-	purpose := p.Port.Purpose
+// judgePort returns the finding for the port. hasData is false if the probe of the whole node failed.
+func (p probedPort) judgePort(hasData bool) checks.Finding {
 	switch {
-	case p.Phase == checks.Health || p.listens:
-		return port.Skip(p.Basis, p.name, "no response, so the UDP port may be open or filtered (%s)", purpose)
-	case !p.alive.any():
-		return port.Unknown(p.Basis, p.name, "no response from %s, nor from anything else on the node", p.name)
-	case !p.Paced: // its kernel may not have been allowed one more ICMP error
-		return port.Unknown(p.Basis, p.name, "no response from %s; could not tell whether a firewall drops the packets: a node sends \"port unreachable\" only once a second (%s)", p.name, purpose)
+	case p.triedAddress == "":
+		return portCheck.Skip(p.basis, p.target, "no address of %s is known", p.to.Name)
+	case !hasData:
+		return portCheck.UnknownFromProbe(p.basis, p.target).CausedBy(checks.PingRef(p.to.Name))
+	case p.portResult == nil:
+		return portCheck.Unknown(p.basis, p.target, "%s was not probed (%s)", p.target, p.spec.Purpose)
+	case p.ProbeError != checks.ProbeError{}:
+		return portCheck.CouldNotCheck(p.basis, p.target, "%s", p.ProbeError).CausedBy(checks.PingRef(p.to.Name))
 	}
-	return port.Warn(p.Basis, p.name, "no response from %s, not even \"port unreachable\": a firewall drops the packets (%s)", p.name, purpose).
-		Got("no response").Want("port unreachable").WithRemedy(p.openFirewall())
+
+	if format := p.from.passFormat(p.portResult, p.spec, p.to); format != "" {
+		return portCheck.Pass(p.basis, p.target, format, p.target, p.spec.Purpose)
+	}
+
+	switch {
+	case p.to.listener.listenedOn(p.transportPort):
+		return p.judgeAgainstListener()
+	case p.lacksGreeting():
+		return p.judgeMissingGreeting()
+	case p.State == peer.Refused:
+		return p.judgeRefused()
+	}
+	return p.judgeUnreachable().CausedBy(checks.PingRef(p.to.Name))
 }
 
-// noWay says whether a router, or our own kernel, knows no way to the node.
-func (e end) noWay() bool {
-	return e.State == peer.Unreachable || e.State == peer.Rejected && (e.Words == "host unreachable" || e.Words == "network unreachable")
+// lacksGreeting reports whether the port accepted the connection but did not send the greeting of its protocol.
+func (p probedPort) lacksGreeting() bool {
+	switch p.State {
+	case peer.AcceptsButSilent, peer.HungUp, peer.WrongProtocol, peer.ConnectionBroken:
+		return expectedGreetings[p.number] != ""
+	default:
+		return false
+	}
 }
 
-// who is the node of the platform that sent an ICMP message, or its address.
-func (v *view) who(by netip.Addr) string {
-	if !by.IsValid() {
-		return "the path"
+func (p probedPort) judgeMissingGreeting() checks.Finding {
+	behaviour := p.Contact.String()
+	if p.State == peer.WrongProtocol {
+		behaviour = "does not respond as expected"
 	}
-	for _, n := range v.scope.Topology.Nodes {
-		if n.Address == by {
-			return n.Name
-		}
-	}
-	return by.String()
+
+	showListener := fmt.Sprintf("ss -ltnp 'sport = :%d'   # what listens, and whether it hangs", p.number)
+	return portCheck.Warn(p.basis, p.target, "%s %s (%s)", p.target, behaviour, p.spec.Purpose).
+		Got("%s", cmp.Or(p.Words, "no greeting")).
+		Want("a greeting that begins with %s", expectedGreetings[p.number]).
+		WithRemedy(checks.RunOn(p.to.Name, showListener).Repeatable())
 }
 
-// advise is advice for whoever sent an ICMP message, who is rather a router than a node.
-func (v *view) advise(by netip.Addr, sentence string) checks.Remedy {
-	if who := v.who(by); checks.IsShellSafe(who) {
-		sentence = "on " + who + "\n" + sentence
+// judgeRefused judges a port on which a service should be listening but none is.
+func (p probedPort) judgeRefused() checks.Finding {
+	// A Prometheus exporter is a separate package, which mail does not need.
+	if p.spec.Exporter {
+		showExporters := fmt.Sprintf("ss -ltnp 'sport = :%d'; systemctl list-units --all '*exporter*'", p.number)
+		return portCheck.Warn(p.basis, p.target,
+			"nothing listens on %s (%s): it is not monitored", p.target, p.spec.Purpose).
+			Got("refused").
+			Want("open").
+			WithRemedy(checks.RunOn(p.to.Name, showExporters).Repeatable())
 	}
-	return checks.Advise(sentence)
+
+	showServices := fmt.Sprintf("systemctl --failed; ss -ltnup | grep -w %d", p.number)
+	return portCheck.Fail(p.basis, p.target, "nothing listens on %s (%s)", p.target, p.spec.Purpose).
+		Got("refused").
+		Want("open").
+		CausedBy(checks.PortOwnerRefs(p.to.Name, *p.spec)...).
+		WithRemedy(checks.RunOn(p.to.Name, showServices).Repeatable())
 }
 
-// idle says why a port may refuse connections on a healthy node.
-var idle = map[int]string{
-	636:  "Carbonio uses port 389 of the directory, and listens here only if ldap_url says so", // ldap.sh
-	2888: "only the ZooKeeper leader listens there",
-	8090: "the manual has it opened, and no public part of the video server listens there",
-	8600: "the mesh serves DNS on loopback unless configured otherwise", // Consul's client_addr
+// judgeUnreachable judges a port that the packets did not reach, because of a firewall, a route or a dead node.
+func (p probedPort) judgeUnreachable() checks.Finding {
+	purpose := p.spec.Purpose
+	if blocker := p.blocker(p.from.self.Address, p.to.Address); blocker.isOnSender() {
+		return portCheck.Fail(p.basis, p.target, "this node's own kernel sends nothing to %s (%s)", p.target, purpose).
+			Got("%s", p.Words).
+			WithRemedy(senderBlockRemedy(blocker, p.triedAddress))
+	}
+
+	findNode := unreachableNodeRemedy(p.to.Name, p.triedAddress)
+	switch {
+	case p.State == peer.NoResponse && p.spec.Protocol == udp:
+		return p.judgeSilentUDP()
+
+	case p.State == peer.NoResponse && !p.nodeIsAlive:
+		return portCheck.Fail(p.basis, p.target,
+			"%s does not respond, nor does anything else on the node (%s)", p.target, purpose).
+			Got("no response").
+			WithRemedy(findNode)
+
+	case p.State == peer.NoResponse:
+		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
+			"%s does not respond: a firewall drops the packets (%s)", p.target, purpose).
+			Got("no response"))
+
+	case p.State == peer.Rejected && p.hasNoRoute():
+		return portCheck.Fail(p.basis, p.target,
+			"%s is unreachable: %s, according to %s (%s)", p.target, p.Words, p.from.icmpSenderName(p.By), purpose).
+			WithRemedy(findNode)
+
+	case p.State == peer.Rejected:
+		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
+			"a firewall on %s rejects %s (%s)", p.from.icmpSenderName(p.By), p.target, purpose).
+			Got("%s", p.Words))
+
+	// A REJECT rule of firewalld looks like an unreachable host if the kernel does not pass on the ICMP details.
+	case p.State == peer.Unreachable && p.nodeIsAlive:
+		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
+			"%s is rejected: %s, though the node responds (%s)", p.target, p.Words, purpose).
+			Got("%s", p.Words))
+
+	case p.State == peer.Unreachable:
+		return portCheck.Fail(p.basis, p.target, "%s is unreachable: %s (%s)", p.target, p.Words, purpose).
+			WithRemedy(findNode)
+	}
+	return portCheck.Unknown(p.basis, p.target, unknownStateFormat, p.State)
 }
 
-// openFirewall lets this vantage in: on the router that rejects it, or on the
-// target, with the firewall of its system (of ours, if nobody looked from there).
-func (p probed) openFirewall() checks.Remedy {
-	from := cmp.Or(address(p.own.Node), "any")
-	ports, protocol, _ := strings.Cut(p.Port.String(), "/")
-	if p.By.IsValid() && p.By.String() != p.at {
-		return p.advise(p.By, fmt.Sprintf("let %s through to %s, %s port %s", from, p.at, protocol, ports))
+// withFirewallRemedy returns finding with the expected state of the port and the command that opens it.
+func (p probedPort) withFirewallRemedy(finding checks.Finding) checks.Finding {
+	if p.from.Phase == checks.Health {
+		return finding.Want("open").WithRemedy(p.openFirewallRemedy())
 	}
-	rule := fmt.Sprintf("ufw allow proto %s from %s to any port %s", protocol, from, strings.Replace(ports, "-", ":", 1))
-	if cmp.Or(p.To.own.OS.Family(), p.OS.Family()) == "rhel" {
-		rule = fmt.Sprintf("firewall-cmd --permanent --add-port=%s/%s && firewall-cmd --reload", ports, protocol)
+	return finding.Want("open, or refused while nothing listens").WithRemedy(p.openFirewallRemedy())
+}
+
+// judgeSilentUDP judges a UDP port that does not respond. A listening service need not answer an empty datagram, but
+// for a closed port the kernel sends "port unreachable". So silence proves a firewall only if nothing listens yet.
+func (p probedPort) judgeSilentUDP() checks.Finding {
+	purpose := p.spec.Purpose
+	switch {
+	case p.from.Phase == checks.Health || p.tcpTwinIsOpen:
+		return portCheck.Skip(p.basis, p.target, "no response, so the UDP port may be open or filtered (%s)", purpose)
+	case !p.nodeIsAlive:
+		return portCheck.Unknown(p.basis, p.target, "no response from %s, nor from anything else on the node", p.target)
+	case !p.SilentAfterRetries: // ICMP rate limiting on the other node may have suppressed the error.
+		return portCheck.Unknown(p.basis, p.target,
+			"no response from %s; could not tell whether a firewall drops the packets: a node sends \"port unreachable\" only once a second (%s)",
+			p.target, purpose)
 	}
-	return checks.RunOn(p.To.Name, rule)
+
+	return portCheck.Warn(p.basis, p.target,
+		"no response from %s, not even \"port unreachable\": a firewall drops the packets (%s)", p.target, purpose).
+		Got("no response").
+		Want("port unreachable").
+		WithRemedy(p.openFirewallRemedy())
+}
+
+// openFirewallRemedy returns a remedy that opens the port for this vantage, on the router that rejected it or else on
+// the other node. If that node's operating system is not known, it is assumed to be the same as the vantage's.
+func (p probedPort) openFirewallRemedy() checks.Remedy {
+	source := cmp.Or(nodeAddress(p.from.self.Node), "any")
+	portRange, protocol, _ := strings.Cut(p.spec.String(), "/")
+	if p.By.IsValid() && p.By.String() != p.triedAddress {
+		return p.from.adviseICMPSender(p.By,
+			fmt.Sprintf("let %s through to %s, %s port %s", source, p.triedAddress, protocol, portRange))
+	}
+
+	if cmp.Or(p.to.vantage.OS.Family(), p.from.OS.Family()) == "rhel" {
+		return checks.RunOn(p.to.Name,
+			fmt.Sprintf("firewall-cmd --permanent --add-port=%s/%s && firewall-cmd --reload", portRange, protocol))
+	}
+	ufwRange := strings.Replace(portRange, "-", ":", 1)
+	return checks.RunOn(p.to.Name, fmt.Sprintf("ufw allow proto %s from %s to any port %s", protocol, source, ufwRange))
 }

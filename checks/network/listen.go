@@ -4,261 +4,167 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"maps"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xtime"
 	"carbonio-check/platform"
 )
 
 // ListenFile is the path of a marker file. While the file exists, the node listens on the ports that other nodes
 // must reach and that no service uses yet. Only carbonio-check fleet --listen sets it.
+//
+// The other nodes connect as they always do, and the listening node records who came. So each port is judged from two
+// independent sides, and neither side has to trust data sent by the other.
 var ListenFile = checks.Input[string]{Name: "listen"}
 
-var listeners = &checks.Probe[listening, heard]{
-	Kind:    "listener",
-	Timeout: 30 * time.Minute,
-	Targets: listenerTargets,
-	Observe: observeListener,
+const (
+	// listenerPollInterval is how often the listener checks its marker file, and its delay after a failed accept.
+	listenerPollInterval = 100 * time.Millisecond
+	// maxRecordedClients limits the number of client addresses that a listener records.
+	maxRecordedClients = 10000
+)
+
+// listenerParams tells a node on which address and ports to listen, and for how long.
+type listenerParams struct {
+	Address string          `json:"at"`
+	Ports   portsByProtocol `json:"ports"`
+	// MarkerPath is the absolute path of the file whose removal ends the listening.
+	MarkerPath string `json:"while"`
 }
 
-// A listening is where to listen, and until which file is gone.
-type listening struct {
-	At    string `json:"at"` // the address of the node
-	Ports ports  `json:"ports"`
-	While string `json:"while"`
+// listenerData records the ports on which a node listened, and the clients that connected.
+type listenerData struct {
+	Ports portsByProtocol `json:"ports"`
+	// Clients maps each source address to the ports that it reached.
+	Clients map[netip.Addr]portsByProtocol `json:"from,omitempty"`
 }
 
-// heard is where a node listened, and who came, by address.
-type heard struct {
-	Ports ports                `json:"ports"`
-	From  map[netip.Addr]ports `json:"from,omitempty"`
-}
-
-// listenerTargets are the ports of this node that any other must reach. Once Carbonio is
-// installed there are none: a service that is down would look well, and could not start.
-func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listening], error) {
-	file, _ := ListenFile.Value(scope)
-	self := scope.Node(scope.Self().Node)
-	if file == "" {
+// listenerTargets returns this node with the ports that any other node must reach on it, if listening was requested.
+// An installed node gets no ports, because a stopped service would look healthy and could not start.
+func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listenerParams], error) {
+	markerPath, _ := ListenFile.Value(scope)
+	if markerPath == "" {
 		return nil, nil
 	}
-	needed := map[socket]bool{}
-	for _, n := range scope.Topology.Nodes {
-		if n.Name == self.Name || scope.Self().Phase == checks.Health {
+
+	self := scope.Node(scope.Self().Node)
+	required := map[transportPort]bool{}
+	for _, node := range scope.Topology.Nodes {
+		if node.Name == self.Name || scope.Self().Phase == checks.Health {
 			continue
 		}
-		for _, e := range platform.Between(n, self, scope.Release) {
-			needed[socket{e.Number, e.Port.Protocol}] = true
+		for _, edge := range platform.Between(node, self, scope.Release) {
+			required[portOfEdge(edge)] = true
 		}
 	}
-	return []checks.Target[listening]{{Name: self.Name, Ask: listening{address(self), grouped(needed), file}}}, nil
+
+	params := listenerParams{Address: nodeAddress(self), Ports: groupByProtocol(required), MarkerPath: markerPath}
+	return []checks.Target[listenerParams]{{Name: self.Name, Ask: params}}, nil
 }
 
-// grouped are sockets by protocol.
-func grouped(all map[socket]bool) ports {
-	out := ports{}
-	for s := range all {
-		out[s.protocol] = append(out[s.protocol], s.number)
-	}
-	for _, numbers := range out {
-		slices.Sort(numbers)
-	}
-	return out
-}
-
-// An ear hears on the ports of one address.
-type ear struct {
-	mu    sync.Mutex
-	bound map[socket]bool
-	from  map[netip.Addr]map[socket]bool
-	all   sync.WaitGroup
-}
-
-// observeListener listens where nobody does, accepts connections and closes them, and returns
-// each datagram to its sender: nothing else is ever answered.
-func observeListener(ctx context.Context, host checks.Host, t checks.Target[listening]) (heard, error) {
-	local, ok := host.Network.(checks.ListeningNetwork)
+// observeListener listens on those of the ports that are free, until the marker file is removed.
+// It closes each TCP connection at once and answers each datagram with one zero byte. It never sends anything else.
+func observeListener(ctx context.Context, host checks.Host, target checks.Target[listenerParams]) (listenerData, error) {
+	params := target.Ask
+	network, canListen := host.Network.(checks.ListeningNetwork)
 	switch {
-	case !ok:
-		return heard{}, errors.New("nothing can listen here")
-	case t.Ask.At == "":
-		return heard{}, checks.ErrNoAddress
+	case !canListen:
+		return listenerData{}, errors.New("nothing can listen here")
+	case params.Address == "":
+		return listenerData{}, checks.ErrNoAddress
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	e := &ear{bound: map[socket]bool{}, from: map[netip.Addr]map[socket]bool{}}
-	for _, s := range t.Ask.Ports.sockets() {
-		at := net.JoinHostPort(t.Ask.At, strconv.Itoa(s.number))
-		if s.protocol == tcp {
-			if l, err := local.Listen(at); err == nil {
-				e.bound[s] = true
-				e.all.Go(func() { e.accept(ctx, s, l) })
+
+	ctx, stopListening := context.WithCancel(ctx)
+	defer stopListening()
+
+	var workers sync.WaitGroup
+	recorder := &clientRecorder{portsByClient: map[netip.Addr]map[transportPort]bool{}}
+	bound := map[transportPort]bool{}
+	for _, port := range params.Ports.flatten() {
+		address := net.JoinHostPort(params.Address, strconv.Itoa(port.number))
+		if port.protocol == tcp {
+			if listener, err := network.Listen(address); err == nil {
+				bound[port] = true
+				workers.Go(func() { recorder.serveTCP(ctx, port, listener) })
 			}
-		} else if c, err := local.ListenPacket(at); err == nil {
-			e.bound[s] = true
-			e.all.Go(func() { e.echo(ctx, s, c) })
+		} else if conn, err := network.ListenPacket(address); err == nil {
+			bound[port] = true
+			workers.Go(func() { recorder.serveUDP(ctx, port, conn) })
 		}
 	}
-	for there(host, t.Ask.While) && ctx.Err() == nil {
-		pause(ctx)
+
+	for fileExists(host, params.MarkerPath) && ctx.Err() == nil {
+		xtime.Sleep(ctx, listenerPollInterval)
 	}
-	cancel()
-	e.all.Wait()
-	out := heard{grouped(e.bound), map[netip.Addr]ports{}}
-	for from, at := range e.from {
-		out.From[from] = grouped(at)
+	stopListening()
+	workers.Wait()
+
+	data := listenerData{Ports: groupByProtocol(bound), Clients: map[netip.Addr]portsByProtocol{}}
+	for client, ports := range recorder.portsByClient {
+		data.Clients[client] = groupByProtocol(ports)
 	}
-	return out, nil
+	return data, nil
 }
 
-func pause(ctx context.Context) {
-	select {
-	case <-time.After(100 * time.Millisecond):
-	case <-ctx.Done():
-	}
-}
-
-func there(host checks.Host, file string) bool {
-	_, err := fs.Stat(host.Files, file[1:])
+func fileExists(host checks.Host, absolutePath string) bool {
+	_, err := fs.Stat(host.Files, absolutePath[1:])
 	return err == nil
 }
 
-func (e *ear) accept(ctx context.Context, s socket, l net.Listener) {
-	defer context.AfterFunc(ctx, func() { l.Close() })()
+// A clientRecorder serves the listening sockets of a node, and records which client reached which port.
+type clientRecorder struct {
+	mu            sync.Mutex
+	portsByClient map[netip.Addr]map[transportPort]bool
+}
+
+// serveTCP records and closes every connection to listener, until ctx ends.
+func (r *clientRecorder) serveTCP(ctx context.Context, port transportPort, listener net.Listener) {
+	stopWatching := context.AfterFunc(ctx, func() { listener.Close() })
+	defer stopWatching()
+
 	for ctx.Err() == nil {
-		conn, err := l.Accept()
-		if err != nil { // too many open files, or the end
-			pause(ctx)
+		conn, err := listener.Accept()
+		if err != nil { // Either the listener was closed, or the process has too many open files.
+			xtime.Sleep(ctx, listenerPollInterval)
 			continue
 		}
-		e.hear(s, conn.RemoteAddr())
+		r.recordClient(port, conn.RemoteAddr())
 		conn.Close()
 	}
 }
 
-func (e *ear) echo(ctx context.Context, s socket, c net.PacketConn) {
-	defer context.AfterFunc(ctx, func() { c.Close() })()
+// serveUDP records and answers every datagram on conn, until ctx ends.
+func (r *clientRecorder) serveUDP(ctx context.Context, port transportPort, conn net.PacketConn) {
+	stopWatching := context.AfterFunc(ctx, func() { conn.Close() })
+	defer stopWatching()
+
 	for ctx.Err() == nil {
-		if _, from, err := c.ReadFrom(make([]byte, 1)); err == nil {
-			e.hear(s, from)
-			_, _ = c.WriteTo([]byte{0}, from) // whoever asked sees whether it arrives
+		if _, client, err := conn.ReadFrom(make([]byte, 1)); err == nil {
+			r.recordClient(port, client)
+			_, _ = conn.WriteTo([]byte{0}, client) // If the reply is lost, the client reports that.
 		}
 	}
 }
 
-// mostHeard bounds the addresses that are kept.
-const mostHeard = 10000
-
-func (e *ear) hear(s socket, from net.Addr) {
-	at, err := netip.ParseAddrPort(from.String())
+func (r *clientRecorder) recordClient(port transportPort, client net.Addr) {
+	addrPort, err := netip.ParseAddrPort(client.String())
 	if err != nil {
 		return
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	who := at.Addr().Unmap()
-	if e.from[who] == nil && len(e.from) < mostHeard {
-		e.from[who] = map[socket]bool{}
-	}
-	if e.from[who] != nil {
-		e.from[who][s] = true
-	}
-}
+	address := addrPort.Addr().Unmap()
 
-// A listener is a node that listened, and who came.
-type listener struct {
-	checks.Basis
-	bound map[socket]bool
-	from  map[socket][]netip.Addr
-	// unheard are the nodes that were answered, and whose address did not come.
-	unheard []string
-}
-
-func newListeners(seen checks.Observations) map[string]*listener {
-	out := map[string]*listener{}
-	for s := range listeners.Results(seen) {
-		h, got := s.Data()
-		if !got {
-			continue
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.portsByClient[address] == nil {
+		if len(r.portsByClient) >= maxRecordedClients {
+			return
 		}
-		l := &listener{Basis: s, bound: map[socket]bool{}, from: map[socket][]netip.Addr{}}
-		for _, at := range h.Ports.sockets() {
-			l.bound[at] = true
-		}
-		for _, from := range slices.SortedStableFunc(maps.Keys(h.From), netip.Addr.Compare) {
-			for _, at := range h.From[from].sockets() {
-				l.from[at] = append(l.from[at], from)
-			}
-		}
-		out[s.Vantage] = l
+		r.portsByClient[address] = map[transportPort]bool{}
 	}
-	return out
-}
-
-// binds says whether the node listened on a port for this run; one that did not listen is nil.
-func (l *listener) binds(s socket) bool { return l != nil && l.bound[s] }
-
-func (l *listener) came(s socket, from netip.Addr) bool {
-	_, found := slices.BinarySearchFunc(l.from[s], from, netip.Addr.Compare)
-	return found
-}
-
-// missed says whether the answer to a probe was not the node's, from whatever address it came.
-func (l *listener) missed(r result, from netip.Addr) bool {
-	return !l.came(r.socket, from) && (r.State == peer.Refused || len(l.from[r.socket]) == 0)
-}
-
-// judgeHeard judges the probe of a port on which the node listened for this run, and of which the
-// two ends did not see the same.
-func (p probed) judgeHeard() checks.Finding {
-	switch {
-	case p.To.heard.came(p.socket, p.own.Address):
-		return port.Fail(p.Basis, p.name, "packets to %s arrive, but its replies are lost (%s)", p.name, p.Port.Purpose).
-			Got("no response").Want("a response").WithRemedy(checks.RunOn(p.To.Name, "ip route get "+p.own.Address.String()+"; nft list ruleset").Repeatable())
-	case p.State == peer.Refused:
-		return port.Fail(p.Basis, p.name, "a firewall refuses connections to %s, on which the node listens (%s)", p.name, p.Port.Purpose).
-			Got("refused").Want("open").WithRemedy(p.openFirewall())
-	case p.State == peer.NoResponse && p.alive.any():
-		return port.Fail(p.Basis, p.name, "%s does not respond: a firewall drops the packets (%s)", p.name, p.Port.Purpose).
-			Got("no response").Want("a response").WithRemedy(p.openFirewall())
-	case !p.ReachedHost():
-		return p.judgeBlocked().CausedBy(checks.PingRef(p.To.Name))
-	}
-	p.To.heard.unheard = append(p.To.heard.unheard, p.Node)
-	if !p.To.heard.missed(*p.result, p.own.Address) {
-		return port.Pass(p.Basis, p.name, "%s is reachable, from another address (%s)", p.name, p.Port.Purpose)
-	}
-	return port.Fail(p.Basis, p.name, "another machine answers in place of %s (%s)", p.name, p.Port.Purpose).
-		Got("the node listened, and nothing came").Want("the node itself").WithRemedy(checks.RunHere("ip route get " + p.at + "; arping -c3 " + p.at).Repeatable())
-}
-
-// judge says whether the addresses of connections are changed on their way to the node.
-func (l *listener) judge(scope checks.Scope, node string) checks.Finding {
-	if len(l.bound) == 0 {
-		return Translation.Skip(l, node, "%s listened on no port: Carbonio is installed, or none is free", node)
-	}
-	var strangers []string
-	for _, at := range slices.SortedStableFunc(maps.Keys(l.from), socket.compare) {
-		for _, from := range l.from[at] {
-			isNode := slices.ContainsFunc(scope.Topology.Nodes, func(n platform.Node) bool { return n.Address == from })
-			if !isNode && !slices.Contains(strangers, from.String()) {
-				strangers = append(strangers, from.String())
-			}
-		}
-	}
-	slices.Sort(l.unheard)
-	from := slices.Compact(l.unheard)
-	if len(from) == 0 || len(strangers) == 0 {
-		return Translation.Pass(l, node, "connections to %s arrive from the addresses of the nodes", node)
-	}
-	return Translation.Warn(l, node, "a router changes the address of connections to %s", node).
-		Got("%s came as %s", strings.Join(from, ", "), strings.Join(strangers, ", ")).Want("the addresses of the nodes")
+	r.portsByClient[address][port] = true
 }

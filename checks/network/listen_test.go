@@ -13,22 +13,22 @@ import (
 	"carbonio-check/checks"
 )
 
-// ears are ports of loopback that stand for those that are asked for.
-type ears struct {
+// loopbackListeners is a network that opens a loopback port in place of each requested address.
+type loopbackListeners struct {
 	checks.Network
 	mu sync.Mutex
 	at map[string]string
 }
 
-func (e *ears) opened(asked string, at net.Addr) {
+func (e *loopbackListeners) opened(asked string, at net.Addr) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.at[asked] = at.String()
 }
 
-func (e *ears) Listen(address string) (net.Listener, error) {
+func (e *loopbackListeners) Listen(address string) (net.Listener, error) {
 	if address == "10.0.0.12:22" {
-		return nil, os.ErrExist // somebody listens there
+		return nil, os.ErrExist // Another program already listens on this port.
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err == nil {
@@ -37,7 +37,7 @@ func (e *ears) Listen(address string) (net.Listener, error) {
 	return l, err
 }
 
-func (e *ears) ListenPacket(address string) (net.PacketConn, error) {
+func (e *loopbackListeners) ListenPacket(address string) (net.PacketConn, error) {
 	c, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err == nil {
 		e.opened(address+"/udp", c.LocalAddr())
@@ -45,7 +45,7 @@ func (e *ears) ListenPacket(address string) (net.PacketConn, error) {
 	return c, err
 }
 
-// The port of a service that is down would look open, and the service could not start.
+// On an installed node, a listener would hide a stopped service and keep it from starting.
 func TestListenerLeavesAnInstalledNodeAlone(t *testing.T) {
 	scope := threeNodes()
 	scope.Settings = checks.Settings{Listen: "/listening"}
@@ -57,19 +57,21 @@ func TestListenerLeavesAnInstalledNodeAlone(t *testing.T) {
 	}
 }
 
-// It listens until the file is gone, answers nothing but datagrams, and knows who came.
+// The listener runs until its marker file is removed, replies only to datagrams, and records its clients.
 func TestListener(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "listening")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
-	e := &ears{at: map[string]string{}}
-	ask := listening{At: "10.0.0.12", Ports: ports{tcp: {22, 8301}, udp: {8301}}, While: "/listening"}
-	heardIt := make(chan heard)
+	e := &loopbackListeners{at: map[string]string{}}
+	params := listenerParams{Address: "10.0.0.12", Ports: portsByProtocol{tcp: {22, 8301}, udp: {8301}}, MarkerPath: "/listening"}
+
+	recorded := make(chan listenerData)
 	go func() {
-		h, err := observeListener(t.Context(), checks.Host{Files: os.DirFS(dir), Network: e}, checks.Target[listening]{Ask: ask})
+		h, err := observeListener(t.Context(), checks.Host{Files: os.DirFS(dir), Network: e}, checks.Target[listenerParams]{Ask: params})
 		require.NoError(t, err)
-		heardIt <- h
+		recorded <- h
 	}()
+
 	at := func(asked string) (address string) {
 		require.Eventually(t, func() bool {
 			e.mu.Lock()
@@ -88,6 +90,7 @@ func TestListener(t *testing.T) {
 		require.Equal(t, map[string]int{tcp: 0, udp: 1}[protocol], n)
 		require.NoError(t, conn.Close())
 	}
+
 	require.NoError(t, os.Remove(file))
-	require.Equal(t, heard{ports{tcp: {8301}, udp: {8301}}, map[netip.Addr]ports{netip.MustParseAddr("127.0.0.1"): {tcp: {8301}, udp: {8301}}}}, <-heardIt)
+	require.Equal(t, listenerData{portsByProtocol{tcp: {8301}, udp: {8301}}, map[netip.Addr]portsByProtocol{netip.MustParseAddr("127.0.0.1"): {tcp: {8301}, udp: {8301}}}}, <-recorded)
 }

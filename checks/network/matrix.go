@@ -1,134 +1,163 @@
 package network
 
 import (
-	"cmp"
 	"iter"
 	"net/netip"
-	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
-// A probeSet has a bit for each thing that one node tries of another: those below, and one for
-// each of [ruleSockets].
-type probeSet uint64
+// A packetBlocker is the place that is known to block packets, from an ICMP error or from the sender's kernel.
+// The values grow with nearness to the sender.
+type packetBlocker uint8
 
 const (
-	anyPing     probeSet = 1 << iota // a ping is answered
-	everyPing                        // and none is lost
-	traced                           // the probe of a path is answered
-	largePacket                      // it is not dropped silently; in a matrix of its own
-	firstPort
-
-	allProbes = ^probeSet(0)
-	allPorts  = ^(firstPort - 1)
+	blockerUnknown packetBlocker = iota
+	blockerTargetFirewall
+	blockerRouter
+	blockerSenderFirewall
+	blockerSenderRoute
 )
 
-// ruleSockets are all ports that some node has to reach, by number.
-var ruleSockets = func() []socket {
-	var out []socket
-	for _, r := range platform.Rules {
-		out = append(out, ports{r.Protocol: r.Ports}.sockets()...)
+// isOnSender reports whether the sending node's own firewall or routing table blocks the packets.
+func (b packetBlocker) isOnSender() bool { return b >= blockerSenderFirewall }
+
+// blocker returns the place that blocked this attempt to connect from one address to another.
+// "Host unreachable" from the sender itself is not a block, because it only means that ARP got no reply.
+func (o portOutcome) blocker(from, to netip.Addr) packetBlocker {
+	switch {
+	case o.Words == checks.StopLocalFirewall:
+		return blockerSenderFirewall
+	case o.Words == checks.StopBlackholeRoute, o.Words == checks.StopProhibitRoute:
+		return blockerSenderRoute
+	case !o.By.IsValid():
+		return blockerUnknown
+	case o.By == to:
+		return blockerTargetFirewall
+	case o.hasNoRoute():
+		return blockerUnknown
+	case o.By == from:
+		return blockerSenderFirewall
 	}
-	slices.SortStableFunc(out, socket.compare)
-	return slices.Compact(out)
-}()
+	return blockerRouter
+}
 
-var tcpPorts = func() (out probeSet) {
-	for _, s := range ruleSockets {
-		out |= s.probe().when(s.protocol == tcp)
+// pingBlocker returns the place that blocked the pings from one address to another.
+func pingBlocker(ping checks.PingResult, from, to netip.Addr) packetBlocker {
+	if ping.Stop != "" && ping.Stop != checks.StopLocalFirewall && !ping.By.IsValid() {
+		return blockerSenderRoute
 	}
-	return out
-}()
-
-func (s socket) compare(o socket) int {
-	return cmp.Or(s.number-o.number, cmp.Compare(s.protocol, o.protocol))
+	return portOutcome{Contact: peer.Contact{State: peer.Rejected, By: ping.By, Words: ping.Stop}}.blocker(from, to)
 }
 
-// probe is the bit of a port; none where no rule has it.
-func (s socket) probe() probeSet {
-	i, found := slices.BinarySearchFunc(ruleSockets, s, socket.compare)
-	return (firstPort << i).when(found)
+// A linkState records which traffic from one node to another passed and which failed.
+// Traffic that is in neither set was not sent, or its outcome proves nothing.
+type linkState struct {
+	passed, failed trafficSet
+	blocker        packetBlocker
+	// answeredElsewhere is set if the sender got a reply although the listening target received nothing.
+	answeredElsewhere bool
+	// repliesLost is set if the listening target received a packet and the sender got no reply.
+	repliesLost bool
+	// reachesImpostor is set if the sender's packets go to another machine with the target's address.
+	reachesImpostor bool
 }
 
-// sockets are the ports of the set.
-func (p probeSet) sockets() []socket {
-	return xslices.Filter(ruleSockets, func(s socket) bool { return p&s.probe() != 0 })
+// isDead reports whether some traffic failed on the link and none passed.
+func (l linkState) isDead() bool { return l.passed == 0 && l.failed != 0 }
+
+// merge adds the evidence in other to the link.
+func (l *linkState) merge(other linkState) {
+	l.passed |= other.passed
+	l.failed |= other.failed
+	l.blocker = max(l.blocker, other.blocker)
+	l.answeredElsewhere = l.answeredElsewhere || other.answeredElsewhere
+	l.repliesLost = l.repliesLost || other.repliesLost
 }
 
-// when is the set, or none.
-func (p probeSet) when(condition bool) probeSet {
-	if condition {
-		return p
+// discountUDPRefusals stops counting UDP as passed if TCP failed and nothing but UDP got a reply.
+// "Port unreachable" then comes from a rejecting firewall and not from a closed port.
+func (l *linkState) discountUDPRefusals() {
+	onlyUDPPassed := l.passed != 0 && !l.passed.overlaps(trafficAnyPing|allTCPTraffic)
+	if onlyUDPPassed && l.failed.overlaps(allTCPTraffic) {
+		l.passed = 0
+		l.blocker = max(l.blocker, blockerTargetFirewall)
 	}
-	return 0
 }
 
-func (p probeSet) each() iter.Seq[probeSet] {
-	return func(yield func(probeSet) bool) {
-		for rest := p; rest != 0 && yield(rest&-rest); {
-			rest &= rest - 1
+// linkFromPings returns the link state that follows from the pings and the trace, and from any fallback ports.
+func linkFromPings(data nodeData, from, to *nodeInfo) linkState {
+	link := linkFromPorts(newPortResults(data.Ports), from, to)
+	switch {
+	case data.answeredPing() && data.Ping.Received >= data.Ping.Sent:
+		link.merge(linkState{passed: trafficAnyPing | trafficEveryPing})
+	case data.answeredPing():
+		link.merge(linkState{passed: trafficAnyPing, failed: trafficEveryPing})
+	case data.wasPinged():
+		link.merge(linkState{failed: trafficAnyPing, blocker: pingBlocker(*data.Ping, from.Address, to.Address)})
+	}
+
+	if data.answeredTrace() && link.passed == 0 && link.blocker == blockerUnknown {
+		link.passed = trafficTrace
+	}
+	return link
+}
+
+// linkFromPorts returns the link state that follows from the port results.
+// A refused port counts as passed, because the refusal crossed the network.
+func linkFromPorts(results portResults, from, to *nodeInfo) linkState {
+	var link linkState
+	for _, result := range results {
+		bit := result.trafficBit
+		listened := to.listener.listenedOn(result.transportPort)
+		if result.ProbeError.Code != "" || result.refusalIsAmbiguous && !listened {
+			continue
+		}
+
+		switch {
+		case listened && result.ReachedHost() && to.listener.wasAnsweredElsewhere(result, from.Address):
+			refused := result.State == peer.Refused
+			link.merge(linkState{passed: bit.onlyIf(!refused), failed: bit.onlyIf(refused), answeredElsewhere: true})
+
+		case result.ReachedHost():
+			link.passed |= bit
+
+		case listened && to.listener.heardFrom(result.transportPort, from.Address):
+			link.repliesLost = true // The port itself is open, and the fault is on the way back.
+
+		case result.State == peer.NoResponse && result.protocol == udp:
+			// A UDP service need not reply, so silence is a failure only if a listener or the kernel had to reply.
+			mustBeClosed := !result.tcpTwinIsOpen && from.vantage.Phase != checks.Health
+			link.failed |= bit.onlyIf(listened || result.SilentAfterRetries && mustBeClosed)
+
+		default:
+			link.merge(linkState{failed: bit, blocker: result.blocker(from.Address, to.Address)})
 		}
 	}
+	return link
 }
 
-// A stop is who says that it stops packets. The nearer to the sender, the larger.
-type stop uint8
+// A linkMatrix holds the state of the link between every two nodes, indexed as [from][to] in topology order.
+type linkMatrix [][]linkState
 
-const (
-	nobody stop = iota
-	targetFirewall
-	router
-	ownFirewall
-	ownRoute
-)
-
-func (s stop) own() bool { return s >= ownFirewall }
-
-// A link is what became of the probes from one node to another. A probe that neither passed nor
-// failed was not made, or proves nothing.
-type link struct {
-	passed, failed probeSet
-	stop           stop
-	unheard        bool // something answered that the node, which listened, did not hear
-	arrives        bool // the node heard a probe that got no answer
-	stranger       bool // the sender has another machine for the node
-}
-
-func (l link) dead() bool { return l.passed == 0 && l.failed != 0 }
-
-func (l *link) add(o link) {
-	l.passed, l.failed = l.passed|o.passed, l.failed|o.failed
-	l.stop, l.unheard, l.arrives = max(l.stop, o.stop), l.unheard || o.unheard, l.arrives || o.arrives
-}
-
-// discountRefusals is for a link on which nothing but UDP is answered: "port unreachable" is then
-// the word of a firewall that rejects, and not that of a closed port.
-func (l *link) discountRefusals() {
-	if l.passed != 0 && l.passed&(anyPing|tcpPorts) == 0 && l.failed&tcpPorts != 0 {
-		l.passed, l.stop = 0, max(l.stop, targetFirewall)
+func newLinkMatrix(nodeCount int) linkMatrix {
+	matrix := make(linkMatrix, nodeCount)
+	for i := range matrix {
+		matrix[i] = make([]linkState, nodeCount)
 	}
+	return matrix
 }
 
-// A matrix has the link from each node to each, in the order of the topology.
-type matrix [][]link
+// linkAt returns the link from the edge's source to its destination.
+func (m linkMatrix) linkAt(edge trafficEdge) *linkState { return &m[edge.from][edge.to] }
 
-func newMatrix(nodes int) matrix {
-	m := make(matrix, nodes)
-	for i := range m {
-		m[i] = make([]link, nodes)
-	}
-	return m
-}
-
-func (m matrix) links() iter.Seq2[edge, *link] {
-	return func(yield func(edge, *link) bool) {
+// allLinks yields every ordered pair of different nodes, with a pointer to its link.
+func (m linkMatrix) allLinks() iter.Seq2[trafficEdge, *linkState] {
+	return func(yield func(trafficEdge, *linkState) bool) {
 		for from, row := range m {
 			for to := range row {
-				if from != to && !yield(edge{from: from, to: to}, &row[to]) {
+				if from != to && !yield(trafficEdge{from: from, to: to}, &row[to]) {
 					return
 				}
 			}
@@ -136,115 +165,40 @@ func (m matrix) links() iter.Seq2[edge, *link] {
 	}
 }
 
-// cut says whether nothing gets through between the ends of an edge, either way.
-func (m matrix) cut(e edge) bool { return m[e.from][e.to].dead() && m[e.to][e.from].dead() }
-
-// link is what the pings of a node show, and the ports that were tried in their place.
-func (n node) link(from, to *machine) link {
-	l := tabulate(n.Ports).link(from, to)
-	switch {
-	case n.responded():
-		all := n.Echo.Received >= n.Echo.Sent
-		l.add(link{passed: anyPing | everyPing.when(all), failed: everyPing.when(!all)})
-	case n.pinged():
-		l.add(link{failed: anyPing, stop: echoStop(*n.Echo, from.Address, to.Address)})
-	}
-	if n.reached() && l.passed == 0 && l.stop == nobody {
-		l.passed = traced
-	}
-	return l
+// isDeadBothWays reports whether nothing gets through between the two nodes of edge, in either direction.
+func (m linkMatrix) isDeadBothWays(edge trafficEdge) bool {
+	return m.linkAt(edge).isDead() && m.linkAt(edge.reversed()).isDead()
 }
 
-// A result is how the probe of one port ended.
-type result struct {
-	socket
-	*end
-	bit     probeSet
-	masked  bool   // refused over UDP in the words in which a firewall rejects the same port of TCP
-	listens bool   // the TCP port of the same number is open
-	idle    string // why it need not listen, where it refuses
+// failsForLackOfReplies reports whether edge is silent only because all packets in the opposite direction are blocked.
+func (m linkMatrix) failsForLackOfReplies(edge trafficEdge) bool {
+	forward := m.linkAt(edge)
+	backward := m.linkAt(edge.reversed())
+	wayBackIsBlocked := backward.blocker != blockerUnknown || forward.repliesLost && !backward.repliesLost
+	return m.isDeadBothWays(edge) && forward.blocker == blockerUnknown && wayBackIsBlocked
 }
 
-// results are those of all ports of a node.
-type results []result
+// blockingNode returns the end of edge that is known to block its traffic or the replies to it.
+// It returns false if neither end is known to do so.
+func (m linkMatrix) blockingNode(edge trafficEdge) (node int, known bool) {
+	if m.failsForLackOfReplies(edge) {
+		edge = edge.reversed()
+	}
 
-func tabulate(outcomes []outcome) results {
-	var out results
-	for i, o := range outcomes {
-		for _, s := range o.Ports.sockets() {
-			if bit := s.probe(); bit != 0 {
-				out = append(out, result{socket: s, end: &outcomes[i].end, bit: bit})
-			}
+	blocker := m.linkAt(edge).blocker
+	if blocker.isOnSender() {
+		return edge.from, true
+	}
+	return edge.to, blocker == blockerTargetFirewall || m.failsForLackOfReplies(edge.reversed())
+}
+
+// failedEdges returns the failed traffic of every link. Traffic that reached an impostor counts as failed.
+func (m linkMatrix) failedEdges() []trafficEdge {
+	var edges []trafficEdge
+	for edge, link := range m.allLinks() {
+		if edge.traffic = link.failed | link.passed.onlyIf(link.reachesImpostor); edge.traffic != 0 {
+			edges = append(edges, edge)
 		}
 	}
-	for i, r := range out {
-		twin := out.of(socket{r.number, tcp})
-		out[i].listens = twin != nil && twin.State == peer.Open
-		out[i].masked = twin != nil && r.State == peer.Refused && twin.Words == "port unreachable"
-		if r.State == peer.Refused {
-			out[i].idle = out.whyIdle(r.number)
-		}
-	}
-	return out
-}
-
-// of is nil for a port that was not probed.
-func (all results) of(s socket) *result {
-	for i := range all {
-		if all[i].socket == s {
-			return &all[i]
-		}
-	}
-	return nil
-}
-
-// link is what the ports show of the network: a refusal got through.
-func (all results) link(from, to *machine) link {
-	var l link
-	for _, r := range all {
-		bound := to.heard.binds(r.socket)
-		switch {
-		case r.Unseen.Code != "", r.masked && !bound:
-		case bound && r.ReachedHost() && to.heard.missed(r, from.Address):
-			refused := r.State == peer.Refused
-			l.add(link{passed: r.bit.when(!refused), failed: r.bit.when(refused), unheard: true})
-		case r.ReachedHost():
-			l.passed |= r.bit
-		case bound && to.heard.came(r.socket, from.Address): // the port is open, and the way back is not
-			l.arrives = true
-		case r.State == peer.NoResponse && r.protocol == udp: // a service need not respond
-			l.failed |= r.bit.when(bound || r.Paced && !r.listens && from.own.Phase != checks.Health)
-		default:
-			l.add(link{failed: r.bit, stop: r.stop(from.Address, to.Address)})
-		}
-	}
-	return l
-}
-
-// stop is who ended the probe. "Host unreachable" from the sender itself is nobody's decision: its
-// ARP requests were not answered.
-func (e end) stop(from, to netip.Addr) stop {
-	switch {
-	case e.Words == checks.StopLocalFirewall:
-		return ownFirewall
-	case e.Words == checks.StopBlackholeRoute, e.Words == checks.StopProhibitRoute:
-		return ownRoute
-	case !e.By.IsValid():
-		return nobody
-	case e.By == to:
-		return targetFirewall
-	case e.noWay():
-		return nobody
-	case e.By == from:
-		return ownFirewall
-	}
-	return router
-}
-
-// echoStop is who stopped pings.
-func echoStop(e checks.PingResult, from, to netip.Addr) stop {
-	if e.Stop != "" && e.Stop != checks.StopLocalFirewall && !e.By.IsValid() {
-		return ownRoute
-	}
-	return end{Contact: peer.Contact{State: peer.Rejected, By: e.By, Words: e.Stop}}.stop(from, to)
+	return edges
 }

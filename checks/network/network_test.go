@@ -20,8 +20,7 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// threeNodes is a platform, of which we stand on the first node and the last has
-// no address.
+// threeNodes returns a platform whose first node is the vantage, and whose last node has no address.
 func threeNodes() checks.Scope {
 	s := checkstest.Scope(
 		checkstest.Node("svc1.example.com", "10.0.0.11", platform.Mesh, platform.Kafka),
@@ -34,41 +33,44 @@ func threeNodes() checks.Scope {
 
 func TestTargets(t *testing.T) {
 	scope := threeNodes()
-	leastMTU.Set(scope.Settings, 1400)
-	traceAll.Set(scope.Settings, true)
+	minMTUSetting.Set(scope.Settings, 1400)
+	traceSetting.Set(scope.Settings, true)
 	others, err := nodeTargets(scope, checks.Host{})
 	require.NoError(t, err)
-	require.Equal(t, []checks.Target[extent]{
-		{Name: "svc2.example.com", Node: "svc2.example.com", Address: "10.0.0.12", Ask: extent{Pings: pings, MTU: 1400, Trace: true}},
-		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: extent{Pings: pings, MTU: 1400, Trace: true}},
+	require.Equal(t, []checks.Target[nodeParams]{
+		{Name: "svc2.example.com", Node: "svc2.example.com", Address: "10.0.0.12", Ask: nodeParams{Pings: pingCount, MTU: 1400, Trace: true}},
+		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: nodeParams{Pings: pingCount, MTU: 1400, Trace: true}},
 	}, others)
-	only := func(asked ...string) extent {
+
+	only := func(asked ...string) nodeParams {
 		others, err := nodeTargets(scope.WithSelection(func(id string) bool { return slices.Contains(asked, id) }), checks.Host{})
 		require.NoError(t, err)
 		return others[0].Ask
 	}
-	open := ports{tcp: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}}
-	require.Equal(t, extent{Pings: 1}, only(checks.NetworkPortID), "a sign of life")
-	require.Equal(t, extent{Pings: pings, Ports: open}, only(checks.NetworkPingID))
-	require.Equal(t, extent{Trace: true, Ports: open}, only(pathID))
-	traceAll.Set(scope.Settings, false)
-	require.Equal(t, extent{Pings: 1, Ports: open}, only(pathID), "the path of those that do not respond")
-	require.Equal(t, extent{Pings: 1, MTU: 1400, Ports: open}, only(mtuID))
+	open := portsByProtocol{tcp: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}}
+	require.Equal(t, nodeParams{Pings: 1}, only(checks.NetworkPortID), "a sign of life")
+	require.Equal(t, nodeParams{Pings: pingCount, Ports: open}, only(checks.NetworkPingID))
+	require.Equal(t, nodeParams{Trace: true, Ports: open}, only(pathCheckID))
+	traceSetting.Set(scope.Settings, false)
+	require.Equal(t, nodeParams{Pings: 1, Ports: open}, only(pathCheckID), "the path of those that do not respond")
+	require.Equal(t, nodeParams{Pings: 1, MTU: 1400, Ports: open}, only(mtuCheckID))
+
 	probes, err := portTargets(scope, checks.Host{})
 	require.NoError(t, err)
-	require.Equal(t, []checks.Target[ports]{
+	require.Equal(t, []checks.Target[portsByProtocol]{
 		{
 			Name: "svc2.example.com", Node: "svc2.example.com", Address: "10.0.0.12",
-			Ask: ports{tcp: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}, udp: []int{8301, 8302, 8600}},
+			Ask: portsByProtocol{tcp: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}, udp: []int{8301, 8302, 8600}},
 		},
-		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: ports{tcp: []int{22, 8301, 20000, 21255}, udp: []int{8301}}},
+		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: portsByProtocol{tcp: []int{22, 8301, 20000, 21255}, udp: []int{8301}}},
 	}, probes, "no 2888: KRaft since 25.9")
-	self, err := selfTarget(scope, checks.Host{})
+
+	self, err := interfacesTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, []checks.Target[checks.NoParams]{{Name: "svc1.example.com", Node: "svc1.example.com"}}, self)
 }
 
-// What cannot be read is unknown, for each check that is judged from it.
+// An observation that cannot be decoded makes every check that depends on it unknown.
 func TestUnreadable(t *testing.T) {
 	raw := func(kind, name, data string) checks.Observation {
 		return checks.Observation{
@@ -77,7 +79,7 @@ func TestUnreadable(t *testing.T) {
 		}
 	}
 	scope := threeNodes()
-	services.Set(scope.Settings, services.Default[:1])
+	outboundSetting.Set(scope.Settings, outboundSetting.Default[:1])
 	findings, _ := judge(scope, checks.NewObservations([]checks.Observation{
 		raw("node", "svc2.example.com", `{"echo":"three"}`),
 		raw("ports", "svc2.example.com", `{"state":"open"}`),
@@ -91,20 +93,22 @@ func TestUnreadable(t *testing.T) {
 	}
 }
 
-// A node that looked is a node, whatever the case of its name.
-func TestWholeRound(t *testing.T) {
-	n := healthy()
-	n.DialFunc = refused
-	n.LookupFunc = resolves
+// The vantage is recognized as a node, although its name differs in case from the topology.
+func TestObserveAndJudge(t *testing.T) {
+	n := healthyNetwork()
+	n.DialFunc = dialRefused
+	n.LookupFunc = lookupSucceeds
 	host := checks.Host{
 		Files: checkstest.FakeFiles(nil), Network: n,
 		Machine: checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", MTU: 1500, Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/24")}}}},
 	}
+
 	byStatus := map[checks.Status]int{}
 	for _, f := range checkstest.ObserveAndJudge(t, Module, threeNodes(), host) {
 		byStatus[f.Status]++
 	}
-	// svc2: ping, MTU and 12 ports. mbox1 has no address: unknown once, and 7 skips
-	// besides svc2's path. The services refuse, and the address is not the node's.
+
+	// The passes are svc2's ping, its MTU and its 12 ports. mbox1 has no address, which gives the unknown and the skips.
+	// The outside services fail because they refuse, and the warning is about the vantage's own address.
 	require.Equal(t, map[checks.Status]int{checks.Pass: 14, checks.Unknown: 1, checks.Skip: 7, checks.Fail: 3, checks.Warn: 1}, byStatus)
 }

@@ -20,31 +20,31 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func within(t *testing.T, d time.Duration) context.Context {
+func contextWithTimeout(t *testing.T, d time.Duration) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// text is what was seen, as it stands in a file.
-func text(t *testing.T, seen any) string {
+// toJSON returns probe data in the form that an observations file holds.
+func toJSON(t *testing.T, data any) string {
 	t.Helper()
-	raw, err := json.Marshal(seen)
+	raw, err := json.Marshal(data)
 	require.NoError(t, err)
 	return string(raw)
 }
 
-// lookAt looks at svc2.
-func lookAt(ctx context.Context, t *testing.T, n checkstest.FakeNetwork, trace bool) string {
+// observeSvc2 runs the node probe against svc2 and returns its data as JSON.
+func observeSvc2(ctx context.Context, t *testing.T, n checkstest.FakeNetwork, trace bool) string {
 	t.Helper()
-	seen, err := observeNode(ctx, checks.Host{Network: n}, checks.Target[extent]{Address: "10.0.0.12", Ask: extent{Pings: pings, MTU: 1500, Trace: trace}})
+	data, err := observeNode(ctx, checks.Host{Network: n}, checks.Target[nodeParams]{Address: "10.0.0.12", Ask: nodeParams{Pings: pingCount, MTU: 1500, Trace: trace}})
 	require.NoError(t, err)
-	return text(t, seen)
+	return toJSON(t, data)
 }
 
-// healthy is a network on which everything answers.
-func healthy() checkstest.FakeNetwork {
+// healthyNetwork returns a network on which everything answers.
+func healthyNetwork() checkstest.FakeNetwork {
 	return checkstest.FakeNetwork{
 		PingFunc: func(_ context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
 			return checks.PingResult{Sent: count, Received: count, Min: time.Millisecond, Avg: 2 * time.Millisecond, Max: 3 * time.Millisecond}, nil
@@ -60,41 +60,41 @@ func healthy() checkstest.FakeNetwork {
 
 func TestObserveNode(t *testing.T) {
 	require.JSONEq(t, `{"echo":{"sent":3,"received":3,"min":1000000,"avg":2000000,"max":3000000},"mtu":{"bytes":1500}}`,
-		lookAt(within(t, time.Minute), t, healthy(), false))
-	require.Contains(t, lookAt(within(t, time.Minute), t, healthy(), true),
+		observeSvc2(contextWithTimeout(t, time.Minute), t, healthyNetwork(), false))
+	require.Contains(t, observeSvc2(contextWithTimeout(t, time.Minute), t, healthyNetwork(), true),
 		`"path":{"hops":[{"ttl":1,"address":"10.0.0.12","rtt":1}],"reached":true}`)
 }
 
-// Who asks only for the path waits for nothing else.
-func TestObserveNodeOnlyWhatWasAsked(t *testing.T) {
-	n := healthy()
+// If only the path is requested, the probe neither pings nor measures the MTU.
+func TestObserveNodeOnlyRequestedMeasurements(t *testing.T) {
+	n := healthyNetwork()
 	n.PingFunc, n.MTUFunc = nil, nil
-	seen, err := observeNode(within(t, time.Minute), checks.Host{Network: n}, checks.Target[extent]{Address: "10.0.0.12", Ask: extent{Trace: true}})
+	data, err := observeNode(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, checks.Target[nodeParams]{Address: "10.0.0.12", Ask: nodeParams{Trace: true}})
 	require.NoError(t, err)
-	require.JSONEq(t, `{"path":{"hops":[{"ttl":1,"address":"10.0.0.12","rtt":1}],"reached":true}}`, text(t, seen))
+	require.JSONEq(t, `{"path":{"hops":[{"ttl":1,"address":"10.0.0.12","rtt":1}],"reached":true}}`, toJSON(t, data))
 }
 
-// Where a node is silent, one of its ports may still show that it is alive.
+// If a node answers neither ping nor trace, one of its ports may still show that it is alive.
 func TestObserveSilentNodeByItsPorts(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
-	n := healthy()
+	n := healthyNetwork()
 	n.PingFunc = func(_ context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
 		return checks.PingResult{Sent: count}, nil
 	}
 	n.TraceFunc = func(context.Context, netip.Addr) (checks.TraceResult, error) {
-		return checks.TraceResult{Stop: noReply}, nil
+		return checks.TraceResult{Stop: traceStopNoReply}, nil
 	}
-	at := ports{tcp: []int{local(l.Addr())}}
-	seen, err := observeNode(within(t, time.Minute), checks.Host{Network: n}, checks.Target[extent]{Address: "127.0.0.1", Ask: extent{Pings: 1, MTU: 1500, Ports: at}})
+	at := portsByProtocol{tcp: []int{portNumber(l.Addr())}}
+	data, err := observeNode(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, checks.Target[nodeParams]{Address: "127.0.0.1", Ask: nodeParams{Pings: 1, MTU: 1500, Ports: at}})
 	require.NoError(t, err)
-	require.JSONEq(t, `{"echo":{"sent":1,"received":0},"path":{"hops":null,"reached":false,"stop":"no reply"},"ports":[{"state":"open","ports":`+text(t, at)+`}]}`, text(t, seen))
+	require.JSONEq(t, `{"echo":{"sent":1,"received":0},"path":{"hops":null,"reached":false,"stop":"no reply"},"ports":[{"state":"open","ports":`+toJSON(t, at)+`}]}`, toJSON(t, data))
 }
 
-// A ping that waits to its end leaves as much time for the trace.
+// A ping that times out leaves half of the probe's time for the trace.
 func TestObserveDeadNode(t *testing.T) {
-	n := healthy()
+	n := healthyNetwork()
 	var waited time.Time
 	n.PingFunc = func(ctx context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
 		<-ctx.Done()
@@ -108,61 +108,61 @@ func TestObserveDeadNode(t *testing.T) {
 	}
 	n.MTUFunc = nil
 	require.JSONEq(t, `{"echo":{"sent":3,"received":0},"path":{"hops":null,"reached":false,"stop":"no reply"}}`,
-		lookAt(within(t, 50*time.Millisecond), t, n, false))
+		observeSvc2(contextWithTimeout(t, 50*time.Millisecond), t, n, false))
 }
 
-// Without the right to ping, the probes of the path show that a node is alive.
+// If the user may not ping, the trace shows whether a node is alive.
 func TestObserveNodeWithoutPing(t *testing.T) {
-	n := healthy()
+	n := healthyNetwork()
 	n.PingFunc = nil
 	require.JSONEq(t, `{"echo_unseen":{"code":"denied","words":"permission denied"},"path":{"hops":[{"ttl":1,"address":"10.0.0.12","rtt":1}],"reached":true},"mtu":{"bytes":1500}}`,
-		lookAt(within(t, time.Minute), t, n, false))
+		observeSvc2(contextWithTimeout(t, time.Minute), t, n, false))
 }
 
-func TestObserveNodeKeepsWhatItSaw(t *testing.T) {
-	n := healthy()
+func TestObserveNodeKeepsPartialData(t *testing.T) {
+	n := healthyNetwork()
 	n.MTUFunc, n.TraceFunc = nil, nil
 	require.JSONEq(t, `{"echo":{"sent":3,"received":3,"min":1000000,"avg":2000000,"max":3000000},"path_unseen":{"code":"denied","words":"permission denied"},"mtu_unseen":{"code":"denied","words":"permission denied"}}`,
-		lookAt(within(t, time.Minute), t, n, true))
+		observeSvc2(contextWithTimeout(t, time.Minute), t, n, true))
 }
 
 func TestObserveWithoutAddress(t *testing.T) {
-	_, err := observeNode(t.Context(), checks.Host{Network: healthy()}, checks.Target[extent]{Name: "mbox1.example.com"})
+	_, err := observeNode(t.Context(), checks.Host{Network: healthyNetwork()}, checks.Target[nodeParams]{Name: "mbox1.example.com"})
 	require.ErrorIs(t, err, checks.ErrNoAddress)
-	seen, err := observePorts(t.Context(), checks.Host{Network: healthy()}, checks.Target[ports]{Ask: ports{tcp: []int{22}}})
+	data, err := observePorts(t.Context(), checks.Host{Network: healthyNetwork()}, checks.Target[portsByProtocol]{Ask: portsByProtocol{tcp: []int{22}}})
 	require.ErrorIs(t, err, checks.ErrNoAddress)
-	require.Nil(t, seen)
+	require.Nil(t, data)
 }
 
-// probeAll probes ports of an address.
-func probeAll(ctx context.Context, t *testing.T, n checkstest.FakeNetwork, address string, ask ports) (string, error) {
+// observePortsAsJSON runs the ports probe against address and returns its data as JSON.
+func observePortsAsJSON(ctx context.Context, t *testing.T, n checkstest.FakeNetwork, address string, params portsByProtocol) (string, error) {
 	t.Helper()
-	seen, err := observePorts(ctx, checks.Host{Network: n}, checks.Target[ports]{Address: address, Ask: ask})
-	return text(t, seen), err
+	data, err := observePorts(ctx, checks.Host{Network: n}, checks.Target[portsByProtocol]{Address: address, Ask: params})
+	return toJSON(t, data), err
 }
 
-// local is the port of a local address.
-func local(a net.Addr) int { return int(netip.MustParseAddrPort(a.String()).Port()) }
+// portNumber returns the port of a socket address.
+func portNumber(a net.Addr) int { return int(netip.MustParseAddrPort(a.String()).Port()) }
 
 func TestObserveTCP(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
-	at := ports{tcp: []int{local(l.Addr())}} // nobody accepts: the kernel does
-	got, err := probeAll(within(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
+	at := portsByProtocol{tcp: []int{portNumber(l.Addr())}} // The kernel completes the handshake without Accept.
+	got, err := observePortsAsJSON(contextWithTimeout(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
-	require.JSONEq(t, `[{"state":"open","ports":{"tcp":`+text(t, at[tcp])+`}}]`, got)
+	require.JSONEq(t, `[{"state":"open","ports":{"tcp":`+toJSON(t, at[tcp])+`}}]`, got)
 	require.NoError(t, l.Close())
-	got, err = probeAll(within(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
+	got, err = observePortsAsJSON(contextWithTimeout(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
-	require.JSONEq(t, `[{"state":"refused","ports":{"tcp":`+text(t, at[tcp])+`}}]`, got)
+	require.JSONEq(t, `[{"state":"refused","ports":{"tcp":`+toJSON(t, at[tcp])+`}}]`, got)
 }
 
 func TestObserveUDP(t *testing.T) {
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	require.NoError(t, err)
-	at := ports{udp: []int{local(conn.LocalAddr())}}
-	port := text(t, at[udp])
-	got, err := probeAll(within(t, 50*time.Millisecond), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
+	at := portsByProtocol{udp: []int{portNumber(conn.LocalAddr())}}
+	port := toJSON(t, at[udp])
+	got, err := observePortsAsJSON(contextWithTimeout(t, 50*time.Millisecond), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"silent","ports":{"udp":`+port+`}}]`, got)
 	require.NoError(t, conn.SetReadDeadline(time.Now().Add(time.Minute)))
@@ -170,6 +170,7 @@ func TestObserveUDP(t *testing.T) {
 	require.NoError(t, err)
 	require.Zero(t, n, "an empty datagram")
 	require.NotNil(t, from)
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -178,40 +179,40 @@ func TestObserveUDP(t *testing.T) {
 			_, _ = conn.WriteTo([]byte("who is there?"), from)
 		}
 	}()
-	got, err = probeAll(within(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
+	got, err = observePortsAsJSON(contextWithTimeout(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"open","ports":{"udp":`+port+`}}]`, got)
 	<-done
 	require.NoError(t, conn.Close())
-	got, err = probeAll(t.Context(), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
+	got, err = observePortsAsJSON(t.Context(), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"refused","ports":{"udp":`+port+`}}]`, got)
 }
 
-// A kernel is one that sends an ICMP error a second, and has sent its first six already.
-type kernel struct {
+// A rateLimitedKernel sends one ICMP error a second. It has already used up its initial burst of six.
+type rateLimitedKernel struct {
 	mu    sync.Mutex
-	since time.Time // the last error, or when it began
-	drops int       // this port gets nothing through
+	since time.Time // This is the time of the last ICMP error, or of the start.
+	drops int       // A firewall drops the datagrams to this port.
 }
 
-// dial is a UDP socket whose datagrams the kernel answers.
-func (k *kernel) dial(_ context.Context, _, address string) (net.Conn, error) {
-	return &datagrams{kernel: k, port: int(netip.MustParseAddrPort(address).Port())}, nil
+// dial returns a UDP socket whose datagrams the kernel answers.
+func (k *rateLimitedKernel) dial(_ context.Context, _, address string) (net.Conn, error) {
+	return &fakeUDPConn{rateLimitedKernel: k, port: int(netip.MustParseAddrPort(address).Port())}, nil
 }
 
-type datagrams struct {
+type fakeUDPConn struct {
 	net.Conn
-	*kernel
+	*rateLimitedKernel
 	port    int
 	until   time.Time
 	refused bool
 }
 
-func (d *datagrams) Close() error                      { return nil }
-func (d *datagrams) SetReadDeadline(t time.Time) error { d.until = t; return nil }
+func (d *fakeUDPConn) Close() error                      { return nil }
+func (d *fakeUDPConn) SetReadDeadline(t time.Time) error { d.until = t; return nil }
 
-func (d *datagrams) Write([]byte) (int, error) {
+func (d *fakeUDPConn) Write([]byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.port != d.drops && time.Since(d.since) >= time.Second {
@@ -220,58 +221,56 @@ func (d *datagrams) Write([]byte) (int, error) {
 	return 0, nil
 }
 
-func (d *datagrams) Read([]byte) (int, error) {
+func (d *fakeUDPConn) Read([]byte) (int, error) {
 	if d.refused {
 		return 0, syscall.ECONNREFUSED
 	}
-	<-time.After(time.Until(d.until)) // of the bubble's clock
+	<-time.After(time.Until(d.until)) // This waits on the fake clock of synctest.
 	return 0, os.ErrDeadlineExceeded
 }
 
-// Silence over UDP is asked again as slowly as a kernel sends ICMP errors, one port
-// after the other: in a run that follows another none of them comes at first.
+// Silent UDP ports are retried one after the other, as slowly as a kernel sends ICMP errors.
+// That matters when a previous run has just used up the kernel's burst.
 func TestObserveUDPAtTheKernelsPace(t *testing.T) {
-	look := func(t *testing.T, k *kernel, ask ...int) string {
+	observe := func(t *testing.T, k *rateLimitedKernel, params ...int) string {
 		t.Helper()
 		var got string
 		synctest.Test(t, func(t *testing.T) {
 			k.since = time.Now()
 			var err error
-			got, err = probeAll(within(t, 5*time.Second), t, checkstest.FakeNetwork{DialFunc: k.dial}, "10.0.0.12", ports{udp: ask})
+			got, err = observePortsAsJSON(contextWithTimeout(t, 5*time.Second), t, checkstest.FakeNetwork{DialFunc: k.dial}, "10.0.0.12", portsByProtocol{udp: params})
 			require.NoError(t, err)
 		})
 		return got
 	}
-	require.JSONEq(t, `[{"state":"refused","ports":{"udp":[8301,8302,8600]}}]`, look(t, &kernel{}, 8301, 8302, 8600))
-	require.JSONEq(t, `[{"state":"silent","paced":true,"ports":{"udp":[8301]}}]`, look(t, &kernel{drops: 8301}, 8301))
+	require.JSONEq(t, `[{"state":"refused","ports":{"udp":[8301,8302,8600]}}]`, observe(t, &rateLimitedKernel{}, 8301, 8302, 8600))
+	require.JSONEq(t, `[{"state":"silent","paced":true,"ports":{"udp":[8301]}}]`, observe(t, &rateLimitedKernel{drops: 8301}, 8301))
 	many := []int{1, 2, 3, 4, 5, 6, 7, 8}
-	require.Contains(t, look(t, &kernel{}, many...), `{"state":"silent","ports":`, "for so many there is no time: not paced")
+	require.Contains(t, observe(t, &rateLimitedKernel{}, many...), `{"state":"silent","ports":`, "for so many there is no time: not paced")
 }
 
-// A server of a protocol in which it speaks first is read; of the others nothing is known
-// but that something listens.
+// The greeting is read if the server speaks first in the port's protocol. Any other port is only reported as open.
 func TestObserveGreetings(t *testing.T) {
 	for says, want := range map[string]string{
 		"220 mbox1.example.com LMTP ready\r\n": `"state":"open","greeted":true`,
 		"HTTP/1.1 400 Bad Request\r\n\r\n":     `"state":"stranger","words":"HTTP/1.1 400 Bad Request"`,
 	} {
 		at := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.WriteString(conn, says) })
-		got, err := probeAll(within(t, time.Minute), t, to(at), "10.0.0.12", ports{tcp: []int{7025, 389}})
+		got, err := observePortsAsJSON(contextWithTimeout(t, time.Minute), t, networkDialing(at), "10.0.0.12", portsByProtocol{tcp: []int{7025, 389}})
 		require.NoError(t, err)
 		require.JSONEq(t, `[{`+want+`,"ports":{"tcp":[7025]}},{"state":"open","ports":{"tcp":[389]}}]`, got)
 	}
 }
 
-// to is a network on which one server replaces everybody.
-func to(address string) checkstest.FakeNetwork {
+// networkDialing returns a network on which every connection goes to address.
+func networkDialing(address string) checkstest.FakeNetwork {
 	return checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, address)
 	}}
 }
 
-// failing is a network on which every dial fails like that; nil: at the end of
-// its time.
-func failing(err error) checkstest.FakeNetwork {
+// failingNetwork returns a network on which every dial fails with err. If err is nil, every dial times out.
+func failingNetwork(err error) checkstest.FakeNetwork {
 	return checkstest.FakeNetwork{
 		DialFunc: func(ctx context.Context, _, address string) (net.Conn, error) {
 			err := err
@@ -281,19 +280,19 @@ func failing(err error) checkstest.FakeNetwork {
 			}
 			return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)), Err: err}
 		},
-		LookupFunc: resolves,
+		LookupFunc: lookupSucceeds,
 	}
 }
 
-func refused(ctx context.Context, _, _ string) (net.Conn, error) {
+func dialRefused(ctx context.Context, _, _ string) (net.Conn, error) {
 	return nil, os.NewSyscallError("connect", syscall.ECONNREFUSED)
 }
 
-func resolves(context.Context, string) ([]netip.Addr, error) {
+func lookupSucceeds(context.Context, string) ([]netip.Addr, error) {
 	return []netip.Addr{netip.MustParseAddr("192.0.2.1")}, nil
 }
 
-// Ports that end alike are put together.
+// Ports with the same outcome are grouped.
 func TestObservePortsThatFail(t *testing.T) {
 	for name, c := range map[string]struct {
 		err  error
@@ -307,54 +306,54 @@ func TestObservePortsThatFail(t *testing.T) {
 		"rejected":      {&checks.RejectedError{By: netip.MustParseAddr("10.0.0.1"), Reason: "administratively prohibited", Err: syscall.EHOSTUNREACH}, `"state":"rejected","by":"10.0.0.1","words":"administratively prohibited"`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := probeAll(within(t, 20*time.Millisecond), t, failing(c.err), "10.0.0.12", ports{tcp: []int{1, 2}})
+			got, err := observePortsAsJSON(contextWithTimeout(t, 20*time.Millisecond), t, failingNetwork(c.err), "10.0.0.12", portsByProtocol{tcp: []int{1, 2}})
 			require.NoError(t, err)
 			require.JSONEq(t, `[{`+c.want+`,"ports":{"tcp":[1,2]}}]`, got)
 		})
 	}
 }
 
-// What is our own trouble is never said of a port; the others keep their word.
-func TestObservePortsOwnTrouble(t *testing.T) {
+// A local failure is recorded as a probe error and not as a port state. The other ports keep their outcome.
+func TestObservePortsLocalFailure(t *testing.T) {
 	for code, trouble := range map[string]error{"starved": syscall.EMFILE, "denied": syscall.EPERM} {
-		n := failing(os.NewSyscallError("socket", trouble))
+		n := failingNetwork(os.NewSyscallError("socket", trouble))
 		fails := n.DialFunc
 		n.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 			if address == "10.0.0.12:3" {
-				return refused(ctx, network, address)
+				return dialRefused(ctx, network, address)
 			}
 			return fails(ctx, network, address)
 		}
-		got, err := probeAll(within(t, time.Minute), t, n, "10.0.0.12", ports{tcp: []int{1, 2, 3}})
+		got, err := observePortsAsJSON(contextWithTimeout(t, time.Minute), t, n, "10.0.0.12", portsByProtocol{tcp: []int{1, 2, 3}})
 		require.ErrorIs(t, err, trouble, "the run may look again")
 		require.JSONEq(t, `[{"unseen":{"code":"`+code+`","words":"socket: `+trouble.Error()+`"},"ports":{"tcp":[1,2]}},{"state":"refused","ports":{"tcp":[3]}}]`, got)
 	}
 }
 
 // A dead node costs one time-out, whatever the number of its ports.
-func TestObservePortsSideBySide(t *testing.T) {
+func TestObservePortsConcurrently(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		n := failing(nil)
+		n := failingNetwork(nil)
 		dead := n.DialFunc
 		begun := time.Now()
-		got, err := probeAll(ctx, t, n, "10.0.0.12", ports{tcp: []int{1, 2, 3, 22, 25, 7025}})
+		got, err := observePortsAsJSON(ctx, t, n, "10.0.0.12", portsByProtocol{tcp: []int{1, 2, 3, 22, 25, 7025}})
 		require.NoError(t, err)
 		require.JSONEq(t, `[{"state":"silent","ports":{"tcp":[1,2,3,22,25,7025]}}]`, got)
 		require.Equal(t, 2*time.Second, time.Since(begun))
 
-		// One that responds is not taken for dead: the look ends in time.
+		// If any port responds, the probe ends before its deadline, so that the runner considers the node alive.
 		n.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 			if address == "10.0.0.12:1" {
-				return refused(ctx, network, address)
+				return dialRefused(ctx, network, address)
 			}
 			return dead(ctx, network, address)
 		}
 		ctx, cancel = context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		begun = time.Now()
-		got, err = probeAll(ctx, t, n, "10.0.0.12", ports{tcp: []int{1, 2}})
+		got, err = observePortsAsJSON(ctx, t, n, "10.0.0.12", portsByProtocol{tcp: []int{1, 2}})
 		require.NoError(t, err)
 		require.JSONEq(t, `[{"state":"refused","ports":{"tcp":[1]}},{"state":"silent","ports":{"tcp":[2]}}]`, got)
 		require.Equal(t, 1800*time.Millisecond, time.Since(begun))
@@ -370,42 +369,42 @@ func TestInterrupted(t *testing.T) {
 		return nil, &net.DNSError{Err: "operation was canceled", Name: name}
 	}}
 	repo := checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"}
-	for name, look := range map[string]func(context.Context) (any, error){
+	for name, observe := range map[string]func(context.Context) (any, error){
 		"tcp": func(ctx context.Context) (any, error) {
-			return observePorts(ctx, checks.Host{Network: failing(nil)}, checks.Target[ports]{Address: "10.0.0.12", Ask: ports{tcp: make([]int, 40)}})
+			return observePorts(ctx, checks.Host{Network: failingNetwork(nil)}, checks.Target[portsByProtocol]{Address: "10.0.0.12", Ask: portsByProtocol{tcp: make([]int, 40)}})
 		},
 		"udp": func(ctx context.Context) (any, error) {
-			return observePorts(ctx, checks.Host{Network: checkstest.FakeNetwork{}}, checks.Target[ports]{Address: "127.0.0.1", Ask: ports{udp: []int{local(conn.LocalAddr())}}})
+			return observePorts(ctx, checks.Host{Network: checkstest.FakeNetwork{}}, checks.Target[portsByProtocol]{Address: "127.0.0.1", Ask: portsByProtocol{udp: []int{portNumber(conn.LocalAddr())}}})
 		},
 		"lookup": func(ctx context.Context) (any, error) {
-			return observeService(ctx, checks.Host{Network: stuck}, repo)
+			return connectToService(ctx, checks.Host{Network: stuck}, repo.Name)
 		},
 		"outbound": func(ctx context.Context) (any, error) {
-			return observeService(ctx, checks.Host{Network: hanging()}, repo)
+			return connectToService(ctx, checks.Host{Network: hangingNetwork()}, repo.Name)
 		},
 		"own name": func(ctx context.Context) (any, error) {
-			return observeSelf(ctx, checks.Host{Network: stuck, Machine: checkstest.FakeMachine{}}, repo)
+			return observeInterfaces(ctx, checks.Host{Network: stuck, Machine: checkstest.FakeMachine{}}, repo)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			time.AfterFunc(10*time.Millisecond, cancel)
-			seen, err := look(ctx)
+			data, err := observe(ctx)
 			require.ErrorIs(t, err, context.Canceled)
-			require.NotContains(t, text(t, seen), "state")
-			require.NotContains(t, text(t, seen), "unresolved")
+			require.NotContains(t, toJSON(t, data), "state")
+			require.NotContains(t, toJSON(t, data), "unresolved")
 		})
 	}
 }
 
-// hanging is a network on which every dial takes all its time.
-func hanging() checkstest.FakeNetwork {
+// hangingNetwork returns a network on which every dial blocks until its context ends.
+func hangingNetwork() checkstest.FakeNetwork {
 	return checkstest.FakeNetwork{
 		DialFunc: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		},
-		LookupFunc: resolves,
+		LookupFunc: lookupSucceeds,
 	}
 }
 
@@ -415,11 +414,11 @@ func TestObserveInterfaces(t *testing.T) {
 		Machine: checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", MTU: 1500, Addresses: []netip.Prefix{netip.MustParsePrefix("10.0.0.11/24")}}}},
 		Network: checkstest.FakeNetwork{},
 	}
-	seen, err := observeSelf(t.Context(), host, target)
+	data, err := observeInterfaces(t.Context(), host, target)
 	require.NoError(t, err)
-	require.JSONEq(t, `{"interfaces":[{"name":"eth0","mtu":1500,"addresses":["10.0.0.11/24"]}],"unresolved":"lookup svc1.example.com: no such host"}`, text(t, seen))
+	require.JSONEq(t, `{"interfaces":[{"name":"eth0","mtu":1500,"addresses":["10.0.0.11/24"]}],"unresolved":"lookup svc1.example.com: no such host"}`, toJSON(t, data))
 
 	host.Machine = checkstest.FakeMachine{Err: errors.New("netlink: no")}
-	_, err = observeSelf(t.Context(), host, target)
+	_, err = observeInterfaces(t.Context(), host, target)
 	require.ErrorContains(t, err, "netlink")
 }

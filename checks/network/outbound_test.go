@@ -20,14 +20,14 @@ import (
 )
 
 func TestServiceTargets(t *testing.T) {
-	require.Equal(t, "repo.zextras.io:443 keyserver.ubuntu.com:443 archive.apache.org:443", external443(t, threeNodes()),
+	require.Equal(t, "repo.zextras.io:443 keyserver.ubuntu.com:443 archive.apache.org:443", outboundTargetNames(t, threeNodes()),
 		"of this system, this release, these components")
 }
 
-// external443 lists the services outside that are looked at.
-func external443(t *testing.T, scope checks.Scope) string {
+// outboundTargetNames returns the names of the outside services that are probed, separated by spaces.
+func outboundTargetNames(t *testing.T, scope checks.Scope) string {
 	t.Helper()
-	targets, err := serviceTargets(scope, checks.Host{})
+	targets, err := outboundTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	var out []string
 	for _, target := range targets {
@@ -42,25 +42,25 @@ func TestServicesByReleaseAndSystem(t *testing.T) {
 	scope.Vantages[0].Release = platform.R25_6
 	scope.Vantages[0].OS.ID = "rocky"
 	scope.Topology.Nodes[0].Components = []platform.Component{platform.ZooKeeper}
-	require.Equal(t, "repo.zextras.io:443 dl.fedoraproject.org:443 dlcdn.apache.org:443", external443(t, scope))
+	require.Equal(t, "repo.zextras.io:443 dl.fedoraproject.org:443 dlcdn.apache.org:443", outboundTargetNames(t, scope))
 }
 
-// The list of who judges holds, whatever was looked at: what is no longer on it
-// is not judged, and what is new was not looked at.
-func TestServicesOfWhoJudges(t *testing.T) {
+// The judge uses its own policy.outbound. A probed service that is not on that list is ignored, and a listed
+// service that was not probed is unknown.
+func TestJudgeUsesItsOwnServiceList(t *testing.T) {
 	every := []platform.Component{platform.Every}
 	scope := threeNodes()
-	services.Set(scope.Settings, []Outbound{
+	outboundSetting.Set(scope.Settings, []Outbound{
 		{Host: "mirror.example.com", Port: 443, Components: every, Why: "our mirror"},
 		{Host: "mirror.example.com", Port: 443, Components: every, Why: "the same once more"},
 		{Host: "10.0.0.99", Port: 3128, Components: every, Why: "the proxy"},
 	})
-	require.Equal(t, "mirror.example.com:443 10.0.0.99:3128", external443(t, scope))
-	seen := []checks.Observation{
+	require.Equal(t, "mirror.example.com:443 10.0.0.99:3128", outboundTargetNames(t, scope))
+	observations := []checks.Observation{
 		{Kind: "outbound", Vantage: "svc1.example.com", Target: checks.Target[json.RawMessage]{Name: "repo.zextras.io:443"}, Data: json.RawMessage(`{"state":"silent"}`)},
 		{Kind: "outbound", Vantage: "svc1.example.com", Target: checks.Target[json.RawMessage]{Name: "10.0.0.99:3128"}, Data: json.RawMessage(`{"state":"open"}`)},
 	}
-	findings, _ := judge(scope, checks.NewObservations(seen))
+	findings, _ := judge(scope, checks.NewObservations(observations))
 	require.Len(t, findings, 2)
 	require.Equal(t, checks.Unknown, findings[0].Status)
 	require.Equal(t, "mirror.example.com:443", findings[0].Target)
@@ -72,7 +72,7 @@ func TestSettings(t *testing.T) {
 	_, err := checks.Assemble(Module)
 	require.NoError(t, err)
 	require.Len(t, Module.Settings, 4)
-	require.NoError(t, services.Check(services.Default))
+	require.NoError(t, outboundSetting.Check(outboundSetting.Default))
 	every := []platform.Component{platform.Every}
 	for wrong, o := range map[string]Outbound{
 		"neither a full name nor": {Host: "mirror", Port: 443, Components: every},
@@ -83,18 +83,18 @@ func TestSettings(t *testing.T) {
 		"no component \"mail\"":   {Host: "mirror.example.com", Port: 443, Components: []platform.Component{"mail"}},
 		"os \"debian\"":           {Host: "mirror.example.com", Port: 443, Components: every, OS: "debian"},
 	} {
-		require.ErrorContains(t, services.Check([]Outbound{o}), wrong)
+		require.ErrorContains(t, outboundSetting.Check([]Outbound{o}), wrong)
 	}
 	for _, bad := range []string{"-5", "0", "575", "65536"} {
-		_, err := leastMTU.Decode(checkstest.StrictDecoder([]byte(bad)))
+		_, err := minMTUSetting.Decode(checkstest.StrictDecoder([]byte(bad)))
 		require.Error(t, err, bad)
 	}
-	_, err = pingRTT.Decode(checkstest.StrictDecoder([]byte(`"-1ms"`)))
+	_, err = maxRTTSetting.Decode(checkstest.StrictDecoder([]byte(`"-1ms"`)))
 	require.Error(t, err)
 }
 
 func TestObserveOutbound(t *testing.T) {
-	open := checkstest.FakeNetwork{LookupFunc: resolves, DialFunc: func(context.Context, string, string) (net.Conn, error) {
+	open := checkstest.FakeNetwork{LookupFunc: lookupSucceeds, DialFunc: func(context.Context, string, string) (net.Conn, error) {
 		here, there := net.Pipe()
 		there.Close()
 		return here, nil
@@ -106,21 +106,21 @@ func TestObserveOutbound(t *testing.T) {
 	}{
 		"open":         {open, map[string]string{"etc/environment": "https_proxy=proxy.example.com:3128\n"}, `{"state":"open"}`},
 		"no such name": {checkstest.FakeNetwork{}, nil, `{"unresolved":"lookup repo.zextras.io: no such host"}`},
-		"refused":      {checkstest.FakeNetwork{LookupFunc: resolves, DialFunc: refused}, nil, `{"state":"refused"}`},
+		"refused":      {checkstest.FakeNetwork{LookupFunc: lookupSucceeds, DialFunc: dialRefused}, nil, `{"state":"refused"}`},
 		"no name server responds": {checkstest.FakeNetwork{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
 			<-ctx.Done()
 			return nil, fmt.Errorf("no name server responds: %w", context.DeadlineExceeded)
 		}}, nil, `{"unanswered":true}`},
-		"apt's proxy": {hanging(), map[string]string{
+		"apt's proxy": {hangingNetwork(), map[string]string{
 			"etc/apt/apt.conf.d/95proxy": "// Acquire::http::Proxy \"http://old:1\";\nAcquire::https::Proxy \"http://user:secret@proxy.example.com:3128/\";\n",
 		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/apt/apt.conf.d/95proxy)"}`},
-		"the environment's proxy": {hanging(), map[string]string{
+		"the environment's proxy": {hangingNetwork(), map[string]string{
 			"etc/environment": "PATH=\"/usr/bin\"\nhttps_proxy=user:secret@proxy.example.com:3128\n",
 		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/environment)"}`},
-		"dnf's proxy": {hanging(), map[string]string{
+		"dnf's proxy": {hangingNetwork(), map[string]string{
 			"etc/dnf/dnf.conf": "[main]\nproxy = http://proxy.example.com:3128\nproxy_username=user\n",
 		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/dnf/dnf.conf)"}`},
-		"no proxy": {hanging(), map[string]string{
+		"no proxy": {hangingNetwork(), map[string]string{
 			"etc/apt/apt.conf":  "Acquire::http::Proxy \"DIRECT\";\nAcquire::Retries \"3\";\n",
 			"etc/dnf/dnf.conf":  "[main]\nproxy=_none_\n",
 			"etc/environment":   "no_proxy=localhost\n# http_proxy=http://off:1\n",
@@ -129,36 +129,35 @@ func TestObserveOutbound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			host := checks.Host{Files: checkstest.FakeFiles(c.files), Network: c.network}
-			seen, err := observeService(within(t, 20*time.Millisecond), host, checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"})
+			data, err := connectToService(contextWithTimeout(t, 20*time.Millisecond), host, "repo.zextras.io:443")
 			require.NoError(t, err)
-			require.JSONEq(t, c.want, text(t, seen))
+			require.JSONEq(t, c.want, toJSON(t, data))
 		})
 	}
 }
 
-// The name is asked for once more when it is dialled: that no name server responds
-// then says nothing of the service either.
-func TestObserveOutboundLosesItsName(t *testing.T) {
-	n := hanging()
+// Dialling resolves the name again. A DNS timeout at that point is a probe error and not a fault of the service.
+func TestObserveOutboundDNSTimeoutWhileDialling(t *testing.T) {
+	n := hangingNetwork()
 	n.DialFunc = func(context.Context, string, string) (net.Conn, error) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "i/o timeout", Name: "repo.zextras.io", IsTimeout: true}}
 	}
-	seen, err := observeService(within(t, time.Minute), checks.Host{Network: n}, checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"})
+	data, err := connectToService(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, "repo.zextras.io:443")
 	require.ErrorContains(t, err, "lookup repo.zextras.io: i/o timeout")
-	require.Zero(t, seen)
+	require.Zero(t, data)
 }
 
-// Our own want of descriptors is not said of a service outside, nor of a name.
-func TestObserveOutboundOwnTrouble(t *testing.T) {
-	n := hanging()
+// Running out of file descriptors is a probe error, and not a fault of the service or of its name.
+func TestObserveOutboundLocalFailure(t *testing.T) {
+	n := hangingNetwork()
 	n.LookupFunc = func(_ context.Context, name string) ([]netip.Addr, error) {
 		return nil, os.NewSyscallError("socket", syscall.EMFILE)
 	}
 	host := checks.Host{Network: n, Machine: checkstest.FakeMachine{}}
-	seen, err := observeService(t.Context(), host, checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"})
+	data, err := connectToService(t.Context(), host, "repo.zextras.io:443")
 	require.ErrorIs(t, err, syscall.EMFILE)
-	require.Zero(t, seen)
-	self, err := observeSelf(t.Context(), host, checks.Target[checks.NoParams]{Name: "svc1.example.com"})
+	require.Zero(t, data)
+	self, err := observeInterfaces(t.Context(), host, checks.Target[checks.NoParams]{Name: "svc1.example.com"})
 	require.ErrorIs(t, err, syscall.EMFILE)
-	require.Empty(t, self.Unresolved)
+	require.Empty(t, self.LookupError)
 }

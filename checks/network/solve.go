@@ -7,270 +7,299 @@ import (
 	"slices"
 )
 
-// A kind of fault.
-type kind int
+// A faultKind is a class of network fault. The solver tries the kinds in this order.
+type faultKind int
 
 const (
-	duplicate  kind = iota // another machine has the address of a node
-	down                   // nothing gets through, to a node or from it
-	split                  // groups of nodes do not reach each other
-	everywhere             // some probes get through between no two nodes
-	atNode                 // what fails has a node at one end
+	faultDuplicateAddress faultKind = iota // Another machine has a node's address.
+	faultNodeDown                          // Nothing gets through to a node or from it.
+	faultPartition                         // Groups of nodes do not reach each other.
+	faultPlatformWide                      // Some traffic gets through between no two nodes.
+	faultAtNode                            // The failed traffic has one node in common, such as one with a firewall.
 )
 
-// A fault explains failed probes. node is 0 where the kind is of no node.
-type fault struct {
-	kind kind
+// A networkFault is one explanation for failed traffic.
+type networkFault struct {
+	kind faultKind
+	// node is the index of the faulty node. It is 0 for a partition and for a platform-wide fault.
 	node int
 }
 
-// An edge is some probes from one node to another.
-type edge struct {
-	from, to int
-	probes   probeSet
+// A faultAssignment attributes all failed traffic to faults, each bit of it to exactly one.
+type faultAssignment struct {
+	faults map[networkFault][]trafficEdge
+	// partitionOf holds the group number of each node, if there is a partition.
+	partitionOf []int
+	// unexplained is the failed traffic that is not yet attributed to a fault.
+	unexplained []trafficEdge
 }
 
-// A solution has each failed probe under one fault.
-type solution struct {
-	faults map[fault][]edge
-	groups []int  // of a split: the group of each node
-	open   []edge // what no fault explains yet
-}
-
-// solve finds few faults that explain all that failed. What can be read off the matrix comes
-// first; the rest is a vertex cover, with or without a fault of the whole platform.
-func (m matrix) solve() solution {
-	s := solution{faults: map[fault][]edge{}, open: m.failures()}
-	if len(s.open) == 0 {
-		return s
+// solve returns a small set of faults that explains all failed traffic in the matrix.
+//
+// It first takes the faults that can be read directly from the matrix: duplicate addresses, nodes that are down, and a
+// partition. It explains the rest by a vertex cover, which is a set of nodes that touches every failed link. That step
+// is tried with and without a platform-wide fault, and the result with the fewest faults wins.
+func (m linkMatrix) solve() faultAssignment {
+	base := faultAssignment{faults: map[networkFault][]trafficEdge{}, unexplained: m.failedEdges()}
+	if len(base.unexplained) == 0 {
+		return base
 	}
-	s.blameDuplicates(m)
-	s.blameEnds(down, m.unreached())
-	s.blameSplit(m)
-	var tried []solution
-	for _, common := range m.closedEverywhere(s.open) {
-		t := solution{maps.Clone(s.faults), s.groups, slices.Clone(s.open)}
-		t.blame(func(edge) (fault, probeSet) { return fault{kind: everywhere}, common })
-		t.blameNodes(m)
-		tried = append(tried, t)
+
+	base.blameDuplicateAddresses(m)
+	base.blameEndpoints(faultNodeDown, m.isolatedNodes())
+	base.blamePartition(m)
+
+	var candidates []faultAssignment
+	for _, blockedEverywhere := range m.platformWideCandidates(base.unexplained) {
+		candidate := faultAssignment{maps.Clone(base.faults), base.partitionOf, slices.Clone(base.unexplained)}
+		candidate.blameEdges(func(trafficEdge) (networkFault, trafficSet) {
+			return networkFault{kind: faultPlatformWide}, blockedEverywhere
+		})
+		candidate.blameCoveringNodes(m)
+		candidates = append(candidates, candidate)
 	}
-	return slices.MinFunc(tried, func(a, b solution) int { return len(a.faults) - len(b.faults) })
+	return slices.MinFunc(candidates, func(a, b faultAssignment) int { return len(a.faults) - len(b.faults) })
 }
 
-func (s solution) sorted() []fault {
-	return slices.SortedStableFunc(maps.Keys(s.faults), func(a, b fault) int { return cmp.Or(int(a.kind-b.kind), a.node-b.node) })
-}
-
-// blame gives a fault those probes of each open edge that it explains.
-func (s *solution) blame(explain func(edge) (fault, probeSet)) {
-	rest := s.open[:0]
-	for _, e := range s.open {
-		f, probes := explain(e)
-		if e.probes&probes != 0 {
-			s.faults[f] = append(s.faults[f], edge{e.from, e.to, e.probes & probes})
-		}
-		if e.probes &^= probes; e.probes != 0 {
-			rest = append(rest, e)
-		}
-	}
-	s.open = rest
-}
-
-// blameEnds gives some nodes all that fails to them, and then from them.
-func (s *solution) blameEnds(k kind, faulty []bool) {
-	s.blame(func(e edge) (fault, probeSet) { return fault{k, e.to}, allProbes.when(faulty[e.to]) })
-	s.blame(func(e edge) (fault, probeSet) { return fault{k, e.from}, allProbes.when(faulty[e.from]) })
-}
-
-// failures are the probes that failed. What another machine answered has failed, too.
-func (m matrix) failures() []edge {
-	var out []edge
-	for e, l := range m.links() {
-		if e.probes = l.failed | l.passed.when(l.stranger); e.probes != 0 {
-			out = append(out, e)
-		}
-	}
-	return out
-}
-
-// blameDuplicates is for the nodes in whose place somebody reaches another machine. Neighbour
-// tables change while the nodes look, so that explains all around them that nobody says it stops.
-func (s *solution) blameDuplicates(m matrix) {
-	doubled := make([]bool, len(m))
-	for e, l := range m.links() {
-		doubled[e.to] = doubled[e.to] || l.stranger
-	}
-	s.blame(func(e edge) (fault, probeSet) {
-		node := e.from
-		if doubled[e.to] && (m[e.from][e.to].stranger || !m[e.to][e.from].stranger) {
-			node = e.to
-		}
-		stopper, known := m.stopper(e)
-		return fault{duplicate, node}, allProbes.when(doubled[node] && (!known || stopper == node))
+// sortedFaults returns the faults ordered by kind, and then by node.
+func (a *faultAssignment) sortedFaults() []networkFault {
+	return slices.SortedStableFunc(maps.Keys(a.faults), func(x, y networkFault) int {
+		return cmp.Or(int(x.kind-y.kind), x.node-y.node)
 	})
 }
 
-// unreached are the nodes without any contact to another, while others have.
-func (m matrix) unreached() []bool {
-	out := slices.Repeat([]bool{true}, len(m))
-	for e, l := range m.links() {
-		if l.passed != 0 || l.stop == targetFirewall {
-			out[e.from], out[e.to] = false, false
+// blameEdges calls explain for each unexplained edge. explain returns a fault and the traffic that this fault can
+// explain, which then moves from the edge to the fault.
+func (a *faultAssignment) blameEdges(explain func(trafficEdge) (networkFault, trafficSet)) {
+	remaining := a.unexplained[:0]
+	for _, edge := range a.unexplained {
+		fault, explained := explain(edge)
+		if edge.traffic.overlaps(explained) {
+			a.faults[fault] = append(a.faults[fault], trafficEdge{edge.from, edge.to, edge.traffic & explained})
+		}
+		if edge.traffic &^= explained; edge.traffic != 0 {
+			remaining = append(remaining, edge)
 		}
 	}
-	if !slices.Contains(out, false) {
-		clear(out)
-	}
-	return out
+	a.unexplained = remaining
 }
 
-// blameSplit finds the groups that explain most. Each probe is tried by itself: a firewall
-// between two networks may let ping and SSH through.
-func (s *solution) blameSplit(m matrix) {
-	most, closed := 0, probeSet(0)
-	for probe := range (union(s.open) &^ everyPing).each() {
-		groups, blocked := m.groups(probe), allProbes
-		if !slices.ContainsFunc(s.open, func(e edge) bool { return e.crosses(groups) && e.probes&probe != 0 }) {
+// blameEndpoints attributes all failed traffic to the faulty nodes, and then all failed traffic from them, to a fault
+// of that node.
+func (a *faultAssignment) blameEndpoints(kind faultKind, isFaulty []bool) {
+	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+		return networkFault{kind, edge.to}, allTraffic.onlyIf(isFaulty[edge.to])
+	})
+	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+		return networkFault{kind, edge.from}, allTraffic.onlyIf(isFaulty[edge.from])
+	})
+}
+
+// blameDuplicateAddresses attributes the failures around each node that has an impostor to its duplicate address.
+// ARP tables change during a run, so this covers every link of the node, unless the other end is known to block it.
+func (a *faultAssignment) blameDuplicateAddresses(m linkMatrix) {
+	hasImpostor := make([]bool, len(m))
+	for edge, link := range m.allLinks() {
+		hasImpostor[edge.to] = hasImpostor[edge.to] || link.reachesImpostor
+	}
+
+	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+		onlyRepliesGoAstray := m.linkAt(edge.reversed()).reachesImpostor && !m.linkAt(edge).reachesImpostor
+		node := edge.from
+		if hasImpostor[edge.to] && !onlyRepliesGoAstray {
+			node = edge.to
+		}
+
+		blocking, known := m.blockingNode(edge)
+		otherEndBlocks := known && blocking != node
+		return networkFault{faultDuplicateAddress, node}, allTraffic.onlyIf(hasImpostor[node] && !otherEndBlocks)
+	})
+}
+
+// isolatedNodes returns, for each node, whether it has no contact with any other.
+// If no two nodes have contact, none counts as isolated, because the fault is then platform-wide.
+func (m linkMatrix) isolatedNodes() []bool {
+	isolated := slices.Repeat([]bool{true}, len(m))
+	for edge, link := range m.allLinks() {
+		if link.passed != 0 || link.blocker == blockerTargetFirewall {
+			isolated[edge.from] = false
+			isolated[edge.to] = false
+		}
+	}
+
+	if !slices.Contains(isolated, false) {
+		clear(isolated)
+	}
+	return isolated
+}
+
+// blamePartition finds the division of the nodes into groups that explains the most failed traffic, if there is one.
+// Each kind of traffic is tried separately, because a firewall between two networks may let ping and SSH through.
+func (a *faultAssignment) blamePartition(m linkMatrix) {
+	bestScore := 0
+	var bestBlocked trafficSet
+	for traffic := range (combinedTraffic(a.unexplained) &^ trafficEveryPing).eachBit() {
+		groups := m.connectedGroups(traffic)
+		failsBetweenGroups := slices.ContainsFunc(a.unexplained, func(edge trafficEdge) bool {
+			return edge.crossesGroups(groups) && edge.traffic.overlaps(traffic)
+		})
+		if !failsBetweenGroups {
 			continue
 		}
-		for e, l := range m.links() {
-			blocked &^= l.passed.when(e.crosses(groups))
+
+		blocked := allTraffic
+		for edge, link := range m.allLinks() {
+			blocked &^= link.passed.onlyIf(edge.crossesGroups(groups))
 		}
-		explained := 0
-		for _, e := range s.open {
-			explained += bits.OnesCount64(uint64(e.probes & blocked.when(e.crosses(groups))))
+		score := 0
+		for _, edge := range a.unexplained {
+			score += bits.OnesCount64(uint64(edge.traffic & blocked.onlyIf(edge.crossesGroups(groups))))
 		}
-		if explained > most {
-			most, closed, s.groups = explained, blocked, groups
+
+		if score > bestScore {
+			bestScore = score
+			bestBlocked = blocked
+			a.partitionOf = groups
 		}
 	}
-	if most > 0 {
-		s.blame(func(e edge) (fault, probeSet) { return fault{kind: split}, closed.when(e.crosses(s.groups)) })
+
+	if bestScore > 0 {
+		a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+			return networkFault{kind: faultPartition}, bestBlocked.onlyIf(edge.crossesGroups(a.partitionOf))
+		})
 	}
 }
 
-// groups numbers the connected components of a probe, from 1. A node alone is no group, and has 0.
-func (m matrix) groups(probe probeSet) []int {
-	out := make([]int, len(m))
-	var join func(a, group int)
-	join = func(a, group int) {
-		for b := range m {
-			if out[b] == 0 && (m[a][b].passed|m[b][a].passed)&probe != 0 {
-				out[b] = group
-				join(b, group)
+// connectedGroups returns a group number for each node, such that traffic passes only within a group.
+// The numbers start at 1. A node that has no such link to any other gets 0.
+func (m linkMatrix) connectedGroups(traffic trafficSet) []int {
+	groups := make([]int, len(m))
+
+	var addNeighbours func(node, group int)
+	addNeighbours = func(node, group int) {
+		for other := range m {
+			if groups[other] == 0 && traffic.overlaps(m[node][other].passed|m[other][node].passed) {
+				groups[other] = group
+				addNeighbours(other, group)
 			}
 		}
 	}
-	for a := range m {
-		if out[a] == 0 {
-			join(a, slices.Max(out)+1)
+
+	for node := range m {
+		if groups[node] == 0 {
+			addNeighbours(node, slices.Max(groups)+1)
 		}
 	}
-	return out
+	return groups
 }
 
-func (e edge) crosses(groups []int) bool {
+// crossesGroups reports whether the edge connects two different groups. A node with the number 0 is in no group.
+func (e trafficEdge) crossesGroups(groups []int) bool {
 	return groups[e.from] != groups[e.to] && groups[e.from] != 0 && groups[e.to] != 0
 }
 
-// closedEverywhere is what a fault of the whole platform may be, the least first: nothing; what
-// passes nowhere and fails on several nodes; all that passes nowhere.
-func (m matrix) closedEverywhere(open []edge) []probeSet {
-	closed := union(open) &^ everyPing
-	for _, l := range m.links() {
-		closed &^= l.passed
+// platformWideCandidates returns the sets of traffic that a platform-wide fault might block, smallest first.
+// They are the empty set, the traffic that passes nowhere and fails towards several nodes, and all traffic that
+// passes nowhere.
+func (m linkMatrix) platformWideCandidates(unexplained []trafficEdge) []trafficSet {
+	passesNowhere := combinedTraffic(unexplained) &^ trafficEveryPing
+	for _, link := range m.allLinks() {
+		passesNowhere &^= link.passed
 	}
-	var once, twice probeSet
-	on := make([]probeSet, len(m))
-	for _, e := range open {
-		twice |= once & e.probes &^ on[e.to]
-		once |= e.probes
-		on[e.to] |= e.probes
+
+	var failsToOne, failsToSeveral trafficSet
+	failsTo := make([]trafficSet, len(m))
+	for _, edge := range unexplained {
+		failsToSeveral |= failsToOne & edge.traffic &^ failsTo[edge.to]
+		failsToOne |= edge.traffic
+		failsTo[edge.to] |= edge.traffic
 	}
-	return slices.Compact([]probeSet{0, closed & twice, closed.when(closed&twice != 0)})
+
+	widespread := passesNowhere & failsToSeveral
+	return slices.Compact([]trafficSet{0, widespread, passesNowhere.onlyIf(widespread != 0)})
 }
 
-// blameNodes gives what is left to the nodes of a cover. Between two of them it goes to the one
-// that says so itself, or else to the one with which the probe never passes.
-func (s *solution) blameNodes(m matrix) {
-	faulty := m.cover(s.open)
-	in, out := make([]probeSet, len(m)), make([]probeSet, len(m))
-	for e, l := range m.links() {
-		in[e.to] |= l.passed
-		out[e.from] |= l.passed
+// blameCoveringNodes attributes all remaining traffic to the nodes of a vertex cover. Traffic between two such nodes
+// goes to the one that is known to block it, or else to the one with which that traffic never passes.
+func (a *faultAssignment) blameCoveringNodes(m linkMatrix) {
+	isFaulty := m.greedyVertexCover(a.unexplained)
+	passesTo := make([]trafficSet, len(m))
+	passesFrom := make([]trafficSet, len(m))
+	for edge, link := range m.allLinks() {
+		passesTo[edge.to] |= link.passed
+		passesFrom[edge.from] |= link.passed
 	}
-	s.blame(func(e edge) (fault, probeSet) {
-		node, known := m.stopper(e)
-		return fault{atNode, node}, allProbes.when(known && faulty[node])
+
+	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+		node, known := m.blockingNode(edge)
+		return networkFault{faultAtNode, node}, allTraffic.onlyIf(known && isFaulty[node])
 	})
-	s.blame(func(e edge) (fault, probeSet) { return fault{atNode, e.to}, (^in[e.to]).when(faulty[e.to]) })
-	s.blame(func(e edge) (fault, probeSet) { return fault{atNode, e.from}, (^out[e.from]).when(faulty[e.from]) })
-	s.blameEnds(atNode, faulty)
+	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+		return networkFault{faultAtNode, edge.to}, (^passesTo[edge.to]).onlyIf(isFaulty[edge.to])
+	})
+	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+		return networkFault{faultAtNode, edge.from}, (^passesFrom[edge.from]).onlyIf(isFaulty[edge.from])
+	})
+	a.blameEndpoints(faultAtNode, isFaulty)
 }
 
-// stopper is the end of an edge that is known to stop its probes, or the answers to them.
-func (m matrix) stopper(e edge) (node int, known bool) {
-	if m.unanswerable(e) {
-		e.from, e.to = e.to, e.from
+// A coverCandidate counts the uncovered edges of one node while a vertex cover is built.
+type coverCandidate struct {
+	node  int
+	edges int
+	// blockedEdges counts the uncovered edges that this node is known to block.
+	blockedEdges int
+	// incomingEdges counts the uncovered edges that end at this node.
+	incomingEdges int
+}
+
+// compareCandidates orders nodes by how likely they are to be at fault. The number of edges counts most. In a tie, a
+// node that is known to block traffic is more likely, and then a destination is more likely than a source.
+func compareCandidates(a, b coverCandidate) int {
+	return cmp.Or(a.edges-b.edges, a.blockedEdges-b.blockedEdges, a.incomingEdges-b.incomingEdges)
+}
+
+// greedyVertexCover returns, for each node, whether it is in a small set of nodes that touches every edge.
+// It starts with the nodes that are certainly at fault, and then keeps adding the most likely remaining node.
+func (m linkMatrix) greedyVertexCover(edges []trafficEdge) []bool {
+	chosen := make([]bool, len(m))
+	candidates := make([]coverCandidate, len(m))
+	edgesOf := make([][]trafficEdge, len(m))
+	for _, edge := range edges {
+		// A node is certainly at fault if its kernel refuses to send, or if its firewall rejects even replies.
+		blocker := m.linkAt(edge).blocker
+		chosen[edge.from] = chosen[edge.from] || blocker.isOnSender()
+		chosen[edge.to] = chosen[edge.to] || blocker == blockerTargetFirewall && m.isDeadBothWays(edge)
+
+		for _, node := range []int{edge.from, edge.to} {
+			candidates[node].node = node
+			edgesOf[node] = append(edgesOf[node], edge)
+		}
 	}
-	if m[e.from][e.to].stop.own() {
-		return e.from, true
-	}
-	return e.to, m[e.from][e.to].stop == targetFirewall || m.unanswerable(edge{from: e.to, to: e.from})
-}
 
-// unanswerable says whether an edge is silent because all is stopped that goes the other way.
-func (m matrix) unanswerable(e edge) bool {
-	there, back := m[e.from][e.to], m[e.to][e.from]
-	return m.cut(e) && there.stop == nobody && (back.stop != nobody || there.arrives && !back.arrives)
-}
-
-// cover chooses nodes until each edge has one at an end: those whose own kernel does not send or
-// rejects even answers, and then always the one with most edges. Of two alike it is rather the
-// one that rejects, and rather the target.
-func (m matrix) cover(open []edge) []bool {
-	type suspect struct{ node, edges, stopped, incoming int }
-	chosen, suspects, touching := make([]bool, len(m)), make([]suspect, len(m)), make([][]edge, len(m))
-	weigh := func(e edge, by int) {
-		if chosen[e.from] || chosen[e.to] {
+	countIfUncovered := func(edge trafficEdge, delta int) {
+		if chosen[edge.from] || chosen[edge.to] {
 			return
 		}
-		suspects[e.from].edges += by
-		suspects[e.to].edges += by
-		suspects[e.to].incoming += by
-		if node, known := m.stopper(e); known {
-			suspects[node].stopped += by
+		candidates[edge.from].edges += delta
+		candidates[edge.to].edges += delta
+		candidates[edge.to].incomingEdges += delta
+		if node, known := m.blockingNode(edge); known {
+			candidates[node].blockedEdges += delta
 		}
 	}
-	for _, e := range open {
-		chosen[e.from] = chosen[e.from] || m[e.from][e.to].stop.own()
-		chosen[e.to] = chosen[e.to] || m[e.from][e.to].stop == targetFirewall && m.cut(e)
-		for _, node := range []int{e.from, e.to} {
-			suspects[node].node, touching[node] = node, append(touching[node], e)
-		}
+	for _, edge := range edges {
+		countIfUncovered(edge, 1)
 	}
-	for _, e := range open {
-		weigh(e, 1)
-	}
+
 	for {
-		worst := slices.MaxFunc(suspects, func(a, b suspect) int {
-			return cmp.Or(a.edges-b.edges, a.stopped-b.stopped, a.incoming-b.incoming)
-		})
-		if worst.edges == 0 {
+		likeliest := slices.MaxFunc(candidates, compareCandidates)
+		if likeliest.edges == 0 {
 			return chosen
 		}
-		for _, e := range touching[worst.node] {
-			weigh(e, -1)
+		for _, edge := range edgesOf[likeliest.node] {
+			countIfUncovered(edge, -1)
 		}
-		chosen[worst.node] = true
+		chosen[likeliest.node] = true
 	}
-}
-
-// union are the probes of all edges.
-func union(edges []edge) probeSet {
-	var out probeSet
-	for _, e := range edges {
-		out |= e.probes
-	}
-	return out
 }

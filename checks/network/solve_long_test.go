@@ -4,4 +4,4 @@ package network
 
 import "testing"
 
-func TestLongPlantedFaultsAreNamed(t *testing.T) { plantedFaultsAreNamed(t, 10_000) }
+func TestLongPlantedFaultsAreNamed(t *testing.T) { requirePlantedFaultsAreFound(t, 10_000) }

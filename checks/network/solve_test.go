@@ -16,28 +16,28 @@ import (
 // A simulation is a platform on which faults are planted.
 type simulation struct {
 	*rand.Rand
-	matrix
-	tried  [][]probeSet
-	spare  []int // nodes without a fault
-	broken map[fault][]edge
+	linkMatrix
+	tried  [][]trafficSet
+	spare  []int // These nodes have no fault yet.
+	broken map[networkFault][]trafficEdge
 }
 
-// newSimulation is a healthy platform of 5 to 50 nodes, which probe each other by the real rules.
+// newSimulation returns a healthy platform of 5 to 50 nodes, which probe each other by the real port rules.
 func newSimulation(r *rand.Rand) *simulation {
 	n := 5 + r.IntN(46)
-	s := &simulation{Rand: r, matrix: newMatrix(n), spare: r.Perm(n), broken: map[fault][]edge{}}
-	between, roles := probesBetweenRoles(), make([]int, n)
+	s := &simulation{Rand: r, linkMatrix: newLinkMatrix(n), spare: r.Perm(n), broken: map[networkFault][]trafficEdge{}}
+	between, roles := trafficBetweenRoles(), make([]int, n)
 	for i := range roles {
-		roles[i], s.tried = r.IntN(len(between)), append(s.tried, make([]probeSet, n))
+		roles[i], s.tried = r.IntN(len(between)), append(s.tried, make([]trafficSet, n))
 	}
-	for e, l := range s.links() {
+	for e, l := range s.allLinks() {
 		l.passed = between[roles[e.from]][roles[e.to]]
 		s.tried[e.from][e.to] = l.passed
 	}
 	return s
 }
 
-var probesBetweenRoles = sync.OnceValue(func() [][]probeSet {
+var trafficBetweenRoles = sync.OnceValue(func() [][]trafficSet {
 	roles := [][]platform.Component{
 		{platform.Mesh, platform.Directory, platform.Database, platform.Kafka},
 		{platform.Mesh, platform.Monitoring, platform.Syslog},
@@ -46,12 +46,12 @@ var probesBetweenRoles = sync.OnceValue(func() [][]probeSet {
 		{platform.Proxy},
 		{platform.Video},
 	}
-	out := make([][]probeSet, len(roles))
+	out := make([][]trafficSet, len(roles))
 	for i, from := range roles {
 		for _, to := range roles {
-			set := anyPing | everyPing
+			set := trafficAnyPing | trafficEveryPing
 			for _, e := range platform.Between(platform.Node{Components: from}, platform.Node{Components: to}, platform.R26_6) {
-				set |= socket{e.Number, e.Port.Protocol}.probe()
+				set |= transportPort{e.Number, e.Port.Protocol}.traffic()
 			}
 			out[i] = append(out[i], set)
 		}
@@ -59,142 +59,144 @@ var probesBetweenRoles = sync.OnceValue(func() [][]probeSet {
 	return out
 })
 
-// block makes probes fail, from some nodes to some.
-func (s *simulation) block(f fault, from, to []int, probes probeSet, by stop) {
+// block makes the given traffic fail from each node in from to each node in to.
+func (s *simulation) block(f networkFault, from, to []int, probes trafficSet, by packetBlocker) {
 	for _, a := range from {
 		for _, b := range to {
-			if l, hit := &s.matrix[a][b], probes&s.tried[a][b]; hit != 0 {
+			if l, hit := &s.linkMatrix[a][b], probes&s.tried[a][b]; hit != 0 {
 				l.passed &^= hit
-				l.add(link{failed: hit, stop: by})
-				s.broken[f] = append(s.broken[f], edge{a, b, hit})
+				l.merge(linkState{failed: hit, blocker: by})
+				s.broken[f] = append(s.broken[f], trafficEdge{a, b, hit})
 			}
 		}
 	}
 }
 
-// sever stops all packets one way, and with them the answers to what goes the other.
-func (s *simulation) sever(f fault, from, to []int, by stop) {
-	s.block(f, from, to, allProbes, by)
-	s.block(f, to, from, allProbes, nobody)
+// sever blocks all packets in one direction. The opposite direction then fails too, for lack of replies.
+func (s *simulation) sever(f networkFault, from, to []int, by packetBlocker) {
+	s.block(f, from, to, allTraffic, by)
+	s.block(f, to, from, allTraffic, blockerUnknown)
 }
 
-// plant adds a fault of any kind.
+// plant adds a fault of a random kind.
 func (s *simulation) plant() {
-	x, all := s.spare[:1], s.Perm(len(s.matrix))
+	x, all := s.spare[:1], s.Perm(len(s.linkMatrix))
 	s.spare = s.spare[1:]
 	others := xslices.Filter(all, func(node int) bool { return node != x[0] })
-	some, here := others[:2+s.IntN(len(others)-2)], fault{atNode, x[0]}
-	common := []socket{{22, tcp}, {8301, tcp}, {8301, udp}, {20000, tcp}}[s.IntN(4)].probe()
-	ports := common | probeSet(s.Uint64())&allPorts
+	some, here := others[:2+s.IntN(len(others)-2)], networkFault{faultAtNode, x[0]}
+	common := []transportPort{{22, tcp}, {8301, tcp}, {8301, udp}, {20000, tcp}}[s.IntN(4)].traffic()
+	ports := common | trafficSet(s.Uint64())&allPortTraffic
+
 	switch s.IntN(11) {
 	case 0:
-		s.sever(fault{down, x[0]}, all, x, nobody)
-	case 1: // a firewall that lacks ports
-		s.block(here, all, x, ports, []stop{nobody, targetFirewall}[s.IntN(2)])
-	case 2: // or nodes
-		s.block(here, some, x, ports, nobody)
-	case 3: // a sender that alone fails
-		s.block(here, x, all, ports, nobody)
+		s.sever(networkFault{faultNodeDown, x[0]}, all, x, blockerUnknown)
+	case 1: // A firewall blocks some ports for all nodes.
+		s.block(here, all, x, ports, []packetBlocker{blockerUnknown, blockerTargetFirewall}[s.IntN(2)])
+	case 2: // A firewall blocks some ports for some nodes.
+		s.block(here, some, x, ports, blockerUnknown)
+	case 3: // Only one sender fails to reach some ports.
+		s.block(here, x, all, ports, blockerUnknown)
 	case 4:
-		s.block(fault{kind: everywhere}, all, all, common, nobody)
+		s.block(networkFault{kind: faultPlatformWide}, all, all, common, blockerUnknown)
 	case 5:
-		if s.broken[fault{kind: split}] == nil {
-			at, closed := 2+s.IntN(len(all)-3), []probeSet{allProbes, ports}[s.IntN(2)]
-			s.block(fault{kind: split}, all[:at], all[at:], closed, nobody)
-			s.block(fault{kind: split}, all[at:], all[:at], closed, nobody)
+		if s.broken[networkFault{kind: faultPartition}] == nil {
+			at, closed := 2+s.IntN(len(all)-3), []trafficSet{allTraffic, ports}[s.IntN(2)]
+			s.block(networkFault{kind: faultPartition}, all[:at], all[at:], closed, blockerUnknown)
+			s.block(networkFault{kind: faultPartition}, all[at:], all[:at], closed, blockerUnknown)
 		}
 	case 6:
 		at := s.IntN(len(some))
-		s.block(here, x, some[:at], everyPing, nobody)
-		s.block(here, some[at:], x, everyPing, nobody)
+		s.block(here, x, some[:at], trafficEveryPing, blockerUnknown)
+		s.block(here, some[at:], x, trafficEveryPing, blockerUnknown)
 	case 7:
-		s.block(fault{duplicate, x[0]}, x, some, allProbes, nobody)
+		s.block(networkFault{faultDuplicateAddress, x[0]}, x, some, allTraffic, blockerUnknown)
 		for _, misled := range some {
-			s.matrix[misled][x[0]].stranger = true
+			s.linkMatrix[misled][x[0]].reachesImpostor = true
 		}
 	case 8:
-		s.sever(here, x, others[:1], ownRoute)
+		s.sever(here, x, others[:1], blockerSenderRoute)
 	case 9:
-		s.sever(here, x, others[:1], ownFirewall)
+		s.sever(here, x, others[:1], blockerSenderFirewall)
 	case 10:
-		s.sever(here, others[:1], x, targetFirewall)
+		s.sever(here, others[:1], x, blockerTargetFirewall)
 	}
 }
 
-// visible says whether each fault breaks something that no other one does: nobody can find a
-// firewall in front of a node that is down.
-func (s *simulation) visible() bool {
-	n := len(s.matrix)
-	once, twice := make([]probeSet, n*n), make([]probeSet, n*n)
+// allFaultsAreVisible reports whether each fault breaks some traffic that no other fault breaks.
+// For example, a firewall in front of a node that is down cannot be detected.
+func (s *simulation) allFaultsAreVisible() bool {
+	n := len(s.linkMatrix)
+	once, twice := make([]trafficSet, n*n), make([]trafficSet, n*n)
 	for _, edges := range s.broken {
 		for _, e := range edges {
-			twice[e.from*n+e.to] |= once[e.from*n+e.to] & e.probes
-			once[e.from*n+e.to] |= e.probes
+			twice[e.from*n+e.to] |= once[e.from*n+e.to] & e.traffic
+			once[e.from*n+e.to] |= e.traffic
 		}
 	}
 	for _, edges := range s.broken {
-		if !slices.ContainsFunc(edges, func(e edge) bool { return e.probes&^twice[e.from*n+e.to] != 0 }) {
+		if !slices.ContainsFunc(edges, func(e trafficEdge) bool { return e.traffic&^twice[e.from*n+e.to] != 0 }) {
 			return false
 		}
 	}
 	return true
 }
 
-// simulate is a platform with that many faults.
+// simulate returns a random platform with the given number of visible faults.
 func simulate(seed, faults int) *simulation {
 	for r := rand.New(rand.NewPCG(uint64(seed), uint64(faults))); ; {
 		s := newSimulation(r)
 		for range faults {
 			s.plant()
 		}
-		if len(s.broken) == faults && s.visible() {
+		if len(s.broken) == faults && s.allFaultsAreVisible() {
 			return s
 		}
 	}
 }
 
-// explainsAll says whether each failed probe is under exactly one fault, which can be its cause.
-func (s *simulation) explainsAll(found solution) bool {
-	left, passed := newMatrix(len(s.matrix)), probeSet(0)
-	for e, l := range s.links() {
-		left[e.from][e.to].failed = l.failed | l.passed.when(l.stranger)
+// explainsAll reports whether all failed traffic is attributed to exactly one fault that could have caused it.
+func (s *simulation) explainsAll(found faultAssignment) bool {
+	left, passed := newLinkMatrix(len(s.linkMatrix)), trafficSet(0)
+	for e, l := range s.allLinks() {
+		left[e.from][e.to].failed = l.failed | l.passed.onlyIf(l.reachesImpostor)
 		passed |= l.passed
 	}
+
 	for f, edges := range found.faults {
 		for _, e := range edges {
 			can := f.node == e.from || f.node == e.to
 			switch f.kind {
-			case split:
-				can = found.groups[e.from] != found.groups[e.to]
-			case everywhere:
-				can = e.probes&passed == 0
+			case faultPartition:
+				can = found.partitionOf[e.from] != found.partitionOf[e.to]
+			case faultPlatformWide:
+				can = e.traffic&passed == 0
 			}
-			if !can || e.probes&^left[e.from][e.to].failed != 0 {
+			if !can || e.traffic&^left[e.from][e.to].failed != 0 {
 				return false
 			}
-			left[e.from][e.to].failed &^= e.probes
+			left[e.from][e.to].failed &^= e.traffic
 		}
 	}
-	return len(left.failures()) == 0
+	return len(left.failedEdges()) == 0
 }
 
-func (s *simulation) named(found solution) bool {
-	return maps.EqualFunc(s.broken, found.faults, func(_, _ []edge) bool { return true })
+func (s *simulation) foundPlantedFaults(found faultAssignment) bool {
+	return maps.EqualFunc(s.broken, found.faults, func(_, _ []trafficEdge) bool { return true })
 }
 
-func plantedFaultsAreNamed(t *testing.T, seeds int) {
+func requirePlantedFaultsAreFound(t *testing.T, seeds int) {
 	t.Helper()
 	var same, asMany, fewer int
 	for seed := range seeds {
 		s := simulate(seed, 1)
 		found := s.solve()
-		require.True(t, s.named(found) && s.explainsAll(found), "seed %d: planted %v, found %v", seed, slices.Collect(maps.Keys(s.broken)), slices.Collect(maps.Keys(found.faults)))
+		require.True(t, s.foundPlantedFaults(found) && s.explainsAll(found), "seed %d: planted %v, found %v", seed, slices.Collect(maps.Keys(s.broken)), slices.Collect(maps.Keys(found.faults)))
 
 		s = simulate(seed, 2+seed%2)
 		found = s.solve()
 		require.True(t, s.explainsAll(found), "seed %d", seed)
 		switch {
-		case s.named(found):
+		case s.foundPlantedFaults(found):
 			same++
 		case len(found.faults) == len(s.broken):
 			asMany++
@@ -206,11 +208,11 @@ func plantedFaultsAreNamed(t *testing.T, seeds int) {
 	require.GreaterOrEqual(t, 100*(same+asMany), 99*seeds)
 }
 
-func TestPlantedFaultsAreNamed(t *testing.T) { plantedFaultsAreNamed(t, 200) }
+func TestPlantedFaultsAreNamed(t *testing.T) { requirePlantedFaultsAreFound(t, 200) }
 
 func TestEachPortHasABitAndARule(t *testing.T) {
-	for _, s := range ruleSockets {
-		require.NotZero(t, s.probe(), "%s: the rules have more ports than a probeSet has bits", s)
-		require.Len(t, s.probe().ranges(s.protocol), 1, s)
+	for _, s := range requiredPorts {
+		require.NotZero(t, s.traffic(), "%s: the rules have more ports than a probeSet has bits", s)
+		require.Len(t, s.traffic().firewallRanges(s.protocol), 1, s)
 	}
 }

@@ -33,10 +33,10 @@ func TestPortsThatNeedNotListen(t *testing.T) {
 		"a firewall":                 {[]int{7143, 8735, 8742, 8743}, peer.NoResponse, checks.Fail},
 	} {
 		open := slices.DeleteFunc(slices.Clone(targets[0].Ask[tcp]), func(n int) bool { return slices.Contains(c.ports, n) })
-		data, err := json.Marshal([]outcome{{end{Contact: peer.Contact{State: peer.Open}}, ports{tcp: open}}, {end{Contact: peer.Contact{State: c.state}}, ports{tcp: c.ports}}})
+		data, err := json.Marshal([]outcomeGroup{{portOutcome{Contact: peer.Contact{State: peer.Open}}, portsByProtocol{tcp: open}}, {portOutcome{Contact: peer.Contact{State: c.state}}, portsByProtocol{tcp: c.ports}}})
 		require.NoError(t, err)
 		findings, _ := judge(scope, checks.NewObservations([]checks.Observation{
-			{Kind: probes.Kind, Vantage: from, Data: data, Target: checks.Target[json.RawMessage]{Name: to, Node: to, Address: "10.0.0.2"}},
+			{Kind: portsProbe.Kind, Vantage: from, Data: data, Target: checks.Target[json.RawMessage]{Name: to, Node: to, Address: "10.0.0.2"}},
 		}))
 		got := map[checks.FindingRef]checks.Status{}
 		for _, f := range findings {

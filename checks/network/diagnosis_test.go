@@ -20,9 +20,9 @@ import (
 	"carbonio-check/runner"
 )
 
-// recorded is what real nodes saw of one fault. Those of six nodes are the artifacts of
-// TestOneFaultOfTheNetworkIsOneCause in fixtures/real.
-func recorded(t *testing.T, name string) []runner.Node {
+// readRecording returns the observations that real nodes made of one fault.
+// The recordings with six nodes are artifacts of TestOneFaultOfTheNetworkIsOneCause in fixtures/real.
+func readRecording(t *testing.T, name string) []runner.Node {
 	t.Helper()
 	file, err := os.Open("testdata/platforms/" + name + ".json.gz")
 	require.NoError(t, err)
@@ -34,7 +34,7 @@ func recorded(t *testing.T, name string) []runner.Node {
 	return nodes
 }
 
-func judged(t *testing.T, nodes []runner.Node, settings checks.Settings) []checks.Finding {
+func judgeRecording(t *testing.T, nodes []runner.Node, settings checks.Settings) []checks.Finding {
 	t.Helper()
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
@@ -44,7 +44,7 @@ func judged(t *testing.T, nodes []runner.Node, settings checks.Settings) []check
 	return runner.Judge(suite, record).Findings
 }
 
-func problems(all []checks.Finding) []checks.Finding {
+func onlyProblems(all []checks.Finding) []checks.Finding {
 	return xslices.Filter(all, func(f checks.Finding) bool {
 		return f.Status != checks.Pass && f.Status != checks.Skip && f.Waived == nil
 	})
@@ -56,16 +56,16 @@ func TestOneFaultIsOneCause(t *testing.T) {
 	var all strings.Builder
 	for _, file := range files {
 		name := strings.TrimSuffix(filepath.Base(file), ".json.gz")
-		found := problems(judged(t, recorded(t, name), nil))
+		found := onlyProblems(judgeRecording(t, readRecording(t, name), nil))
 		require.Equal(t, 1, len(found), "%s:\n%s", name, checkstest.RenderFindings(found))
 		fmt.Fprintf(&all, "-- %s --\n%s", name, checkstest.RenderFindings(found))
 	}
 	checkstest.Golden(t, "testdata/platforms/causes.txt", all.String())
 }
 
-// A healthy platform whose nodes were tried over the management network, which does not join them.
+// The recorded platform is healthy, but its nodes were probed over a management network that does not connect them.
 func TestFailureAtAManagementAddressProvesNothing(t *testing.T) {
-	found := problems(judged(t, recorded(t, "healthy/management"), nil))
+	found := onlyProblems(judgeRecording(t, readRecording(t, "healthy/management"), nil))
 	require.Len(t, found, 12*11)
 	for _, f := range found {
 		require.Equal(t, checks.Unknown, f.Status, f.Message)
@@ -74,18 +74,18 @@ func TestFailureAtAManagementAddressProvesNothing(t *testing.T) {
 }
 
 func TestNodeThatIsGone(t *testing.T) {
-	others := xslices.Filter(recorded(t, "unplugged"), func(n runner.Node) bool { return n.Name() != "mbox1.example.com" })
-	found := problems(judged(t, others, nil))
+	others := xslices.Filter(readRecording(t, "unplugged"), func(n runner.Node) bool { return n.Name() != "mbox1.example.com" })
+	found := onlyProblems(judgeRecording(t, others, nil))
 	require.Len(t, found, 1)
 	require.Contains(t, found[0].Remedy.String(), "take it out of the inventory")
 }
 
 func TestEdgesStayAsConsequences(t *testing.T) {
-	edges := xslices.Filter(judged(t, recorded(t, "firewalld"), nil), func(f checks.Finding) bool { return f.Target == "svc1.example.com:8300/tcp" })
+	edges := xslices.Filter(judgeRecording(t, readRecording(t, "firewalld"), nil), func(f checks.Finding) bool { return f.Target == "svc1.example.com:8300/tcp" })
 	require.Len(t, edges, 5)
 	for _, f := range edges {
 		require.NotEmpty(t, f.Vantage)
-		require.Equal(t, port.Ref("firewall on svc1.example.com"), *f.Cause)
+		require.Equal(t, portCheck.Ref("firewall on svc1.example.com"), *f.Cause)
 		require.Contains(t, f.Evidence["fail"].String(), "a firewall")
 	}
 }
@@ -94,7 +94,7 @@ func TestWaiversOfEdgesAndCauses(t *testing.T) {
 	var never, past checks.Date
 	require.NoError(t, errors.Join(never.UnmarshalText([]byte("2999-01-01")), past.UnmarshalText([]byte("2020-01-01"))))
 	waiver := func(target, vantage string, until checks.Date) checks.Settings {
-		return checks.Settings{checks.Waivers.Key: []checks.Waiver{{Check: port.ID, Target: target, Vantage: vantage, Accept: checks.Fail, Until: until}}}
+		return checks.Settings{checks.Waivers.Key: []checks.Waiver{{Check: portCheck.ID, Target: target, Vantage: vantage, Accept: checks.Fail, Until: until}}}
 	}
 	for name, c := range map[string]struct {
 		recording string
@@ -110,12 +110,12 @@ func TestWaiversOfEdgesAndCauses(t *testing.T) {
 		"the sender":    {"sender", waiver("", "mta1.example.com", never), 0},
 		"maintenance":   {"unplugged", checks.Settings{checks.MaintenanceWindows.Key: []checks.MaintenanceWindow{{Node: "mbox1", Until: never}}}, 0},
 	} {
-		found := problems(judged(t, recorded(t, c.recording), c.settings))
+		found := onlyProblems(judgeRecording(t, readRecording(t, c.recording), c.settings))
 		require.Equal(t, c.left, len(found), "%s:\n%s", name, checkstest.RenderFindings(found))
 	}
 }
 
-// Where nothing fails, only tables that contradict each other are a finding.
+// If no traffic fails, a foreign MAC address is a finding only if the ARP tables of the nodes contradict each other.
 func TestHardwareAddresses(t *testing.T) {
 	const other = "02:00:00:00:00:99"
 	for name, c := range map[string]struct {
@@ -127,28 +127,28 @@ func TestHardwareAddresses(t *testing.T) {
 		"proxy ARP":                 {"svc1", "[56]", 0},
 		"one node has another card": {"svc1", "5", 1},
 	} {
-		nodes, entry := recorded(t, "port"), regexp.MustCompile(`[0-9a-f:]{17}( 10\.99\.8\.`+c.addresses+")")
+		nodes, entry := readRecording(t, "port"), regexp.MustCompile(`[0-9a-f:]{17}( 10\.99\.8\.`+c.addresses+")")
 		for _, n := range nodes {
 			for i, o := range n.Observations {
 				n.Observations[i].Data = bytes.ReplaceAll(o.Data, []byte("silent"), []byte("refused"))
-				if o.Kind == neighbours.Kind && strings.HasPrefix(o.Vantage, c.vantage) {
+				if o.Kind == arpProbe.Kind && strings.HasPrefix(o.Vantage, c.vantage) {
 					n.Observations[i].Data = entry.ReplaceAll(o.Data, []byte(other+"$1"))
 				}
 			}
 		}
-		require.Len(t, problems(judged(t, nodes, nil)), c.findings, name)
+		require.Len(t, onlyProblems(judgeRecording(t, nodes, nil)), c.findings, name)
 	}
 }
 
-// Of two nodes that are silent to each other, the one whose probes arrive drops what comes in.
+// If two nodes get no replies from each other, the one whose packets still arrive is dropping incoming traffic.
 func TestListeningTellsWhichOfTwoDrops(t *testing.T) {
-	nodes := recorded(t, "drops-one")
+	nodes := readRecording(t, "drops-one")
 	svc1 := &nodes[0]
 	svc1.Observations = append(svc1.Observations, checks.Observation{
-		Subject: Module.Name, Kind: listeners.Kind, Vantage: svc1.Name(),
+		Subject: Module.Name, Kind: listenerProbe.Kind, Vantage: svc1.Name(),
 		Data: json.RawMessage(`{"ports":{"udp":[8301]},"from":{"10.99.8.4":{"udp":[8301]}}}`),
 	})
-	found := problems(judged(t, []runner.Node{*svc1, nodes[3]}, nil))
+	found := onlyProblems(judgeRecording(t, []runner.Node{*svc1, nodes[3]}, nil))
 	require.Len(t, found, 1)
 	require.Equal(t, "firewall on mbox2.example.com", found[0].Target)
 }

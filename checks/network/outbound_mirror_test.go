@@ -14,7 +14,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// What is asked is what the node is configured to use.
+// The probe connects to the mirror or skips the service, if the node is configured with a mirror or a relay.
 func TestOutboundOfAnMTA(t *testing.T) {
 	const (
 		list, postfix = "etc/apt/sources.list.d/zextras.list", "opt/zextras/common/conf/main.cf"
@@ -36,18 +36,18 @@ func TestOutboundOfAnMTA(t *testing.T) {
 		scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA))
 		scope.Vantages[0].OS.ID = "ubuntu"
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{c.file: c.text}), Network: checkstest.FakeNetwork{
-			LookupFunc: resolves,
+			LookupFunc: lookupSucceeds,
 			DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 				if slices.Contains(c.closed, address) {
-					return refused(ctx, network, address)
+					return dialRefused(ctx, network, address)
 				}
 				here, there := net.Pipe()
 				return here, there.Close()
 			},
 		}}
-		seen := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{external}}, scope, host)
+		observations := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{outboundCheck}}, scope, host)
 		var got []string
-		for _, f := range judgeServices(scope, scope.Self(), checks.NewObservations(seen)) {
+		for _, f := range judgeOutboundServices(scope, scope.Self(), checks.NewObservations(observations)) {
 			if f.Status != checks.Pass {
 				got = append(got, fmt.Sprintf("%s %s", f.Status, f.Target))
 			}

@@ -1,0 +1,105 @@
+package network
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// An arpTable holds a node's own MAC addresses, and those that its kernel has learned for the other nodes.
+type arpTable struct {
+	LocalMACs []string `json:"own"`
+	// Entries pairs each learned MAC address with its IP address, in the form "MAC IP, MAC IP".
+	Entries checks.NodeList `json:"others,omitempty"`
+}
+
+// arpTargets returns this node, with the addresses of all nodes as its parameters.
+// It returns no target for a single server, or if the host has no ARP table to read.
+func arpTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]netip.Addr], error) {
+	if _, hasTable := host.Network.(checks.NeighbourTable); !hasTable || len(scope.Topology.Nodes) < 2 {
+		return nil, nil
+	}
+
+	addresses := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
+	return []checks.Target[[]netip.Addr]{{Name: scope.Self().Node, Ask: addresses}}, nil
+}
+
+func observeARPTable(_ context.Context, host checks.Host, target checks.Target[[]netip.Addr]) (arpTable, error) {
+	// The type assertion holds, because arpTargets returns no target otherwise.
+	localMACs, macByAddress, err := host.Network.(checks.NeighbourTable).Neighbours()
+	if err != nil {
+		return arpTable{}, err
+	}
+
+	var entries []string
+	for _, address := range target.Ask {
+		if mac := macByAddress[address]; mac != "" {
+			entries = append(entries, mac+" "+address.String())
+		}
+	}
+	return arpTable{LocalMACs: localMACs, Entries: checks.NodeList(strings.Join(entries, ", "))}, nil
+}
+
+// markImpostors marks the links that lead to another machine with the target node's IP address.
+//
+// A foreign MAC address alone proves nothing, because clouds and bridges substitute their own. So either another node
+// must have the right MAC address, or the target's own traffic to the sender must fail as well. A duplicate address is
+// therefore found only while some node actually reaches the other machine.
+func (d *networkDiagnosis) markImpostors(observations checks.Observations) {
+	foreignMACs, hasConfirmedMAC := d.compareARPTables(observations)
+	for pair, link := range d.links.allLinks() {
+		foreignMAC := foreignMACs[pair]
+		isSuspicious := foreignMAC != "" || link.answeredElsewhere
+		repliesGoAstray := isSuspicious && link.passed != 0 && d.links.linkAt(pair.reversed()).isDead()
+
+		link.reachesImpostor = repliesGoAstray || foreignMAC != "" && hasConfirmedMAC[pair.to]
+		if link.reachesImpostor && foreignMAC != "" {
+			d.impostorMACs[pair.to] = foreignMAC
+		}
+	}
+}
+
+// compareARPTables returns the ARP entries whose MAC address is not the target node's, by pair of nodes.
+// It also returns, for each node, whether any other node has the right MAC address for it.
+func (d *networkDiagnosis) compareARPTables(
+	observations checks.Observations,
+) (foreignMACs map[trafficEdge]string, hasConfirmedMAC []bool) {
+	tables := make([]arpTable, len(d.nodes))
+	nodeByAddress := map[string]int{}
+	for result := range arpProbe.Results(observations) {
+		table, _ := result.Data()
+		if node := d.nodesByName[result.Vantage]; node != nil && len(table.LocalMACs) > 0 {
+			tables[node.index] = table
+			nodeByAddress[nodeAddress(node.Node)] = node.index
+		}
+	}
+
+	foreignMACs = map[trafficEdge]string{}
+	hasConfirmedMAC = make([]bool, len(d.nodes))
+	for from, table := range tables {
+		nodesByForeignMAC := map[string][]int{}
+		for mac, address := range table.Entries.All() {
+			to, hasTable := nodeByAddress[address]
+			switch {
+			case !hasTable:
+				nodesByForeignMAC[mac] = append(nodesByForeignMAC[mac], notInTopology)
+			case slices.Contains(tables[to].LocalMACs, mac):
+				hasConfirmedMAC[to] = true
+			default:
+				nodesByForeignMAC[mac] = append(nodesByForeignMAC[mac], to)
+			}
+		}
+
+		for mac, nodes := range nodesByForeignMAC {
+			if len(nodes) == 1 { // A MAC address that answers for several nodes is a router that does proxy ARP.
+				foreignMACs[trafficEdge{from: from, to: nodes[0]}] = mac
+			}
+		}
+	}
+	return foreignMACs, hasConfirmedMAC
+}

@@ -1,0 +1,112 @@
+package network
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// allChecks is the catalogue, in report order.
+var allChecks = []*checks.Check{
+	pingCheck, pathCheck, mtuCheck, portCheck, TranslationCheck, outboundCheck, interfaceCheck,
+}
+
+// nodeTargets needs these IDs to see which checks are selected. Referring to the checks themselves would be an
+// initialization cycle, because they refer to the probe.
+const (
+	pathCheckID = "network.path"
+	mtuCheckID  = "network.mtu"
+)
+
+var (
+	rttMetric  = &checks.Metric{Name: "network_rtt_seconds", Doc: "The shortest round trip to the node."}
+	lossMetric = &checks.Metric{Name: "network_loss_ratio", Doc: "The share of pings that the node did not respond to."}
+)
+
+var pingCheck = &checks.Check{
+	ID:    checks.NetworkPingID,
+	Title: "Every node responds to every other, quickly and without loss",
+	Why: "Every Carbonio service talks to others over the network. A node that does not respond takes all its " +
+		"services with it; a slow or lossy link makes the mesh, the directory and the databases flap.",
+	Manual:  "ping -c3 mbox2.example.com",
+	Remedy:  checks.Run(showNetworkCommand + "   # on both nodes"),
+	Sources: []platform.Source{platform.ScenarioHA.On("ping between all pairs"), platform.Policy.On("the round trip")},
+	Probes:  []checks.AnyProbe{nodeProbe, arpProbe},
+	Metrics: []*checks.Metric{rttMetric, lossMetric},
+}
+
+var pathCheck = &checks.Check{
+	ID:      pathCheckID,
+	Title:   "The path to every node is complete",
+	Why:     "When a node does not respond, look at the last router that does.",
+	Manual:  "tracepath -n mbox2.example.com\nmtr -rwnc3 mbox2.example.com",
+	Remedy:  checks.Run("ip route   # here, and on the last router that responded"),
+	Sources: []platform.Source{platform.ScenarioHA.On("tracepath and mtr between all pairs")},
+	Needs:   []*checks.Check{pingCheck},
+	Probes:  []checks.AnyProbe{nodeProbe},
+}
+
+var mtuCheck = &checks.Check{
+	ID:    mtuCheckID,
+	Title: "Full-size packets reach every node",
+	Why: "When large packets are dropped silently, connections open and then hang with the first mail or the " +
+		"first large LDAP response. A smaller MTU that routers announce only costs speed, but is unexpected " +
+		"inside a platform.",
+	Manual:  "tracepath -n mbox2.example.com\nping -M do -s 1472 -c3 mbox2.example.com",
+	Remedy:  checks.Advise(`give every node the same MTU (and set policy.mtu, if it is below 1500); let ICMP "fragmentation needed" through every firewall`),
+	Sources: []platform.Source{platform.Policy.On("the MTU")},
+	Needs:   []*checks.Check{pingCheck},
+	Probes:  []checks.AnyProbe{nodeProbe},
+}
+
+var portCheck = &checks.Check{
+	ID:    checks.NetworkPortID,
+	Title: "Every port that Carbonio uses between nodes is reachable",
+	Why: "A port that a firewall blocks is noticed much later: as a service without a leader, a replica that " +
+		"lags, mail that stays in a queue. Before the installation a port that refuses connections is fine: the " +
+		"refusal got through.",
+	Manual:  "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
+	Remedy:  checks.Advise("open the port to the other nodes in every firewall in between (ufw allow; RHEL: firewall-cmd --add-port)"),
+	Sources: []platform.Source{platform.Requirements.On("network"), platform.Cluster},
+	// nodeProbe is needed because a ping may show that a node is alive although none of its ports responds.
+	Probes: []checks.AnyProbe{nodeProbe, portsProbe, arpProbe},
+}
+
+// TranslationCheck is the check network.translation. Selecting it makes a node listen, if [ListenFile] is set.
+var TranslationCheck = &checks.Check{
+	ID:    "network.translation",
+	Title: "Connections between nodes arrive from the address of the node that makes them",
+	Why: "PostgreSQL, the directory and Postfix's mynetworks allow addresses. Where a router puts its own in " +
+		"their place, they refuse the platform's own nodes, or trust everybody behind the router.",
+	Manual: "# on svc1: tcpdump -ni any tcp port 8301\n# on mbox1: nc -zv svc1.example.com 8301",
+	Remedy: checks.Advise("on the router between the two: exempt the platform's addresses from masquerading").
+		Then(checks.Run("iptables -t nat -S POSTROUTING; nft list ruleset")),
+	Sources: []platform.Source{platform.Requirements.On("network")},
+	Probes:  []checks.AnyProbe{listenerProbe},
+}
+
+var outboundCheck = &checks.Check{
+	ID:    "network.outbound",
+	Title: "The repositories and services outside the platform that this node needs are reachable",
+	Why: "Without the package repositories the installation stops halfway; without the licence server a licence " +
+		"can be neither activated nor renewed. Many providers block outgoing port 25: then no mail leaves an " +
+		"MTA that has no relay.",
+	Manual:  "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.MailProvider + " 25     # on an MTA",
+	Remedy:  checks.Advise("open the port to this host in the outbound firewall, or set a proxy for apt or dnf"),
+	Sources: []platform.Source{platform.Preliminaries, platform.Requirements, platform.Installer.On("set-repos")},
+	Probes:  []checks.AnyProbe{outboundProbe},
+	Local:   true,
+}
+
+var interfaceCheck = &checks.Check{
+	ID:    "network.interface",
+	Title: "The node's name resolves to a private address on one of its own interfaces",
+	Why: "The mesh binds to the address that the node's own name resolves to, and refuses a loopback address or " +
+		"one that is on no interface. Internal traffic must stay on private addresses.",
+	Manual: "ip -br addr\ngetent ahostsv4 \"$(hostname -f)\"",
+	Remedy: checks.Advise("in /etc/hosts, give the node's name the address of its internal interface (ip -br addr), and remove the name from every other line"),
+	Sources: []platform.Source{
+		platform.ServiceDiscover.On("CheckHostnameAddress"),
+		platform.Requirements.On("network"),
+	},
+	Probes: []checks.AnyProbe{interfacesProbe},
+}

@@ -1,0 +1,300 @@
+package network
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
+)
+
+// maxNamedInMessage is the number of nodes or ports that a message names before it only counts them.
+const maxNamedInMessage = 3
+
+// maxNamedPerPartition is the number of nodes that the evidence names for each group of a partition.
+const maxNamedPerPartition = 12
+
+// platformBasis is the basis of a root cause, which is inferred from the results of all nodes.
+var platformBasis = checks.Inferred("")
+
+// describeFault returns the finding, with its remedy, for a fault that explains edges.
+func (d *networkDiagnosis) describeFault(fault networkFault, edges []trafficEdge) checks.Finding {
+	node := d.nodes[fault.node]
+	blockedBySender := xslices.Filter(edges, func(edge trafficEdge) bool {
+		return edge.from == fault.node && d.blockerOf(edge).isOnSender()
+	})
+
+	switch {
+	case fault.kind == faultDuplicateAddress:
+		return d.describeDuplicateAddress(node, edges)
+	case fault.kind == faultPartition:
+		return d.describePartition(edges)
+	case fault.kind == faultPlatformWide:
+		return d.describePlatformWide(edges)
+	case len(blockedBySender) > 0:
+		return d.describeSenderBlock(node, blockedBySender)
+	case fault.kind == faultNodeDown:
+		return d.describeNodeDown(node, edges)
+	case d.lossCauseByNode[fault.node] != nil:
+		return d.describePacketLoss(node, edges)
+	}
+	return d.describeBlockedNode(node, edges)
+}
+
+// checkFor returns the check under which a fault is reported. That is network.ping if it was selected and the fault
+// affects more than ports, and network.port otherwise.
+func (d *networkDiagnosis) checkFor(edges []trafficEdge) *checks.Check {
+	if d.pingSelected && (combinedTraffic(edges)&^allPortTraffic != 0 || d.passedTraffic(edges) == 0) {
+		return pingCheck
+	}
+	return portCheck
+}
+
+func (d *networkDiagnosis) describeDuplicateAddress(node *nodeInfo, edges []trafficEdge) checks.Finding {
+	var misled []int
+	for from, row := range d.links {
+		if row[node.index].reachesImpostor {
+			misled = append(misled, from)
+		}
+	}
+	impostor := "another machine"
+	if mac := d.impostorMACs[node.index]; mac != "" {
+		impostor += " (" + mac + ")"
+	}
+
+	findImpostor := checks.RunOn(node.Name, fmt.Sprintf(
+		`arping -D -c3 -I "$(ip -o addr show to %s | awk '{print $2}')" %[1]s   # whoever replies needs another address`,
+		node.Address))
+	return d.checkFor(edges).Fail(platformBasis, checks.ServiceTarget("address", node.Name),
+		"%s, the address of %s, is also that of %s", node.Address, node.Name, impostor).
+		Got("it answers in place of the node to %s", checks.Amount(d.formatOtherNodes(misled))).
+		Want("one machine for each address").
+		WithRemedy(findImpostor.Repeatable(), nodeAddress(node.Node))
+}
+
+func (d *networkDiagnosis) describeNodeDown(node *nodeInfo, edges []trafficEdge) checks.Finding {
+	check := d.checkFor(edges)
+	showNetwork := checks.RunOn(node.Name, showNetworkCommand).Repeatable()
+
+	// A node that ran probes itself is running, so it is cut off and not switched off.
+	var finding checks.Finding
+	if slices.Contains(sourceNodes(edges), node.index) {
+		finding = check.Fail(platformBasis, node.Name,
+			"%s is cut off: it reaches no other node, and none reaches it", node.Name).
+			WithRemedy(showNetwork)
+	} else {
+		finding = check.Fail(platformBasis, node.Name, "%s does not respond to any node", node.Name).
+			WithRemedy(checks.Advise("start it, or take it out of the inventory if it is gone; if it runs:").Then(showNetwork))
+	}
+
+	if node.Address.IsValid() {
+		finding = finding.WithEvidence("address", "%s", node.withAddressSource(nodeAddress(node.Node)))
+	}
+	return finding.Got("no response to %s", formatCount(len(oppositeNodes(node.index, edges)), "node")).Want("a response")
+}
+
+func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding {
+	members := make([][]int, slices.Max(d.partitionOf)+1)
+	for node, group := range d.partitionOf {
+		members[group] = append(members[group], node)
+	}
+	// members[0] holds the nodes that are in no group.
+	groups := xslices.Map(members[1:], func(group []int) string { return d.formatNodes(group, maxNamedPerPartition) })
+
+	return d.checkFor(edges).Fail(platformBasis, "groups of nodes",
+		"the nodes fall into %d groups that do not reach each other%s", len(groups), d.failedTrafficSuffix(edges)).
+		Got("%s", strings.Join(groups, "\n")).
+		Want("one network").
+		WithRemedy(d.inspectPathRemedy("the groups", edges[0]))
+}
+
+func (d *networkDiagnosis) describePlatformWide(edges []trafficEdge) checks.Finding {
+	return d.checkFor(edges).Fail(platformBasis, "all nodes", "no node reaches another%s", d.failedTrafficSuffix(edges)).
+		Got("%s", d.formatBlockedTraffic(edges)).
+		Want("a response").
+		WithRemedy(d.unblockRemedy(edges))
+}
+
+// describeSenderBlock returns the finding for a node whose own firewall or routes keep it from sending on edges.
+func (d *networkDiagnosis) describeSenderBlock(node *nodeInfo, edges []trafficEdge) checks.Finding {
+	check := d.checkFor(edges)
+	others := d.formatOtherNodes(destinationNodes(edges))
+
+	var finding checks.Finding
+	if d.blockerOf(edges[0]) == blockerSenderRoute {
+		finding = check.Fail(platformBasis, checks.ServiceTarget("route", node.Name),
+			"%s has no usable route to %s", node.Name, others)
+	} else {
+		finding = check.Fail(platformBasis, checks.ServiceTarget("firewall", node.Name),
+			"the firewall of %s blocks what it sends to %s%s", node.Name, others, d.failedTrafficSuffix(edges))
+	}
+	return finding.Got("its own kernel does not send the packets").Want("a response").WithRemedy(d.unblockRemedy(edges))
+}
+
+// describeBlackHole returns the finding for a fault that drops large packets without an ICMP error.
+func (d *networkDiagnosis) describeBlackHole(fault networkFault, edges []trafficEdge) checks.Finding {
+	node := d.nodes[fault.node]
+	example := edges[0]
+
+	var finding checks.Finding
+	switch fault.kind {
+	case faultPartition:
+		finding = mtuCheck.Fail(platformBasis, "groups of nodes",
+			"large packets between groups of nodes are dropped silently").
+			WithRemedy(d.inspectPathRemedy("the groups", example))
+	case faultNodeDown, faultAtNode:
+		showMTU := checks.RunOn(node.Name,
+			"ip link   # its interface, its switch port and any tunnel need the MTU of the other nodes")
+		finding = mtuCheck.Fail(platformBasis, checks.ServiceTarget("link", node.Name),
+			"large packets between %s and %s are dropped silently",
+			node.Name, d.formatOtherNodes(oppositeNodes(fault.node, edges))).
+			WithRemedy(showMTU.Repeatable())
+	default:
+		finding = mtuCheck.Fail(platformBasis, "all nodes", "large packets between the nodes are dropped silently").
+			WithRemedy(d.inspectPathRemedy("the nodes", example))
+	}
+
+	return finding.
+		Got("small ones get through, and no router reports it: from %s to %s, for one",
+			d.nodes[example.from].Name, d.nodes[example.to].Name).
+		Want("%d bytes (policy)", minMTUSetting.Value(d.scope))
+}
+
+func (d *networkDiagnosis) describePacketLoss(node *nodeInfo, edges []trafficEdge) checks.Finding {
+	others := oppositeNodes(node.index, edges)
+	otherAddress := nodeAddress(d.nodes[others[0]].Node)
+	measureLoss := checks.RunOn(node.Name,
+		"ip -s link; ping -c50 -i0.2 "+otherAddress+"   # then look at its cable and its switch port")
+
+	return d.checkFor(edges).Fail(platformBasis, checks.ServiceTarget("packet loss", node.Name),
+		"packets from and to %s are lost", node.Name).
+		Got("loss between it and %s", checks.Amount(d.formatOtherNodes(others))).
+		Want("a response to every ping").
+		WithRemedy(measureLoss.Repeatable(), otherAddress)
+}
+
+// describeBlockedNode returns the finding for a node that has some contact with others, but is at one end of all the
+// failed edges.
+func (d *networkDiagnosis) describeBlockedNode(node *nodeInfo, edges []trafficEdge) checks.Finding {
+	// Edges that fail only for lack of replies would make a one-way block look like one in both directions.
+	direct := xslices.Filter(edges, func(edge trafficEdge) bool { return !d.links.failsForLackOfReplies(edge) })
+	if len(direct) > 0 {
+		edges = direct
+	}
+
+	remedy := d.unblockRemedy(edges)
+	mayDropOutgoing := slices.ContainsFunc(edges, func(edge trafficEdge) bool {
+		return edge.from == node.index && d.blockerOf(edge) == blockerUnknown && !d.links.isDeadBothWays(edge)
+	})
+	if mayDropOutgoing {
+		showFirewall := showFirewallCommand + "   # whether it drops what it sends, or the answers; if not:"
+		remedy = checks.RunOn(node.Name, showFirewall).Repeatable().Then(remedy)
+	}
+
+	return d.failBlockedNode(node, edges).Got("%s", d.formatBlockedTraffic(edges)).Want("a response").WithRemedy(remedy)
+}
+
+// failBlockedNode returns the bare failure for a blocked node. Its target and message depend on the direction of the
+// failed edges.
+func (d *networkDiagnosis) failBlockedNode(node *nodeInfo, edges []trafficEdge) checks.Finding {
+	check := d.checkFor(edges)
+	otherNodes := oppositeNodes(node.index, edges)
+	others := d.formatOtherNodes(otherNodes)
+	suffix := d.failedTrafficSuffix(edges)
+	answersAnyNode := slices.ContainsFunc(d.links, func(row []linkState) bool {
+		return row[node.index].passed != 0 || row[node.index].blocker != blockerUnknown
+	})
+
+	switch {
+	case len(otherNodes) > 1 && !answersAnyNode:
+		return check.Fail(platformBasis, node.Name,
+			"%s does not respond to any node, though it reached them: a firewall, or it has gone down since", node.Name)
+	case !slices.Contains(sourceNodes(edges), node.index):
+		return check.Fail(platformBasis, d.firewallFindingTarget(node, edges),
+			"a firewall keeps %s from reaching %s%s", others, node.Name, suffix)
+	case !slices.Contains(destinationNodes(edges), node.index):
+		return check.Fail(platformBasis, checks.ServiceTarget("connections", node.Name),
+			"%s does not reach %s%s", node.Name, others, suffix)
+	case len(otherNodes) == 1: // Either of the two nodes may be at fault.
+		pair := node.Name + " and " + others
+		return check.Fail(platformBasis, pair, "%s do not reach each other%s", pair, suffix)
+	}
+	return check.Fail(platformBasis, checks.ServiceTarget("connections", node.Name),
+		"connections between %s and %s fail both ways%s", node.Name, others, suffix)
+}
+
+// firewallFindingTarget returns the target of the finding about a node's firewall.
+// If the firewall blocks a single port and does so for all nodes, the target is that port.
+func (d *networkDiagnosis) firewallFindingTarget(node *nodeInfo, edges []trafficEdge) string {
+	blocked := combinedTraffic(edges)
+	ports := blocked.ports()
+	isSinglePort := len(ports) == 1 && blocked == ports[0].traffic()
+	passesFromAnyNode := slices.ContainsFunc(d.links, func(row []linkState) bool {
+		return row[node.index].passed.overlaps(blocked)
+	})
+
+	if isSinglePort && !passesFromAnyNode {
+		return checks.PortRef(node.Name, ports[0].number, ports[0].protocol).Target()
+	}
+	return checks.ServiceTarget("firewall", node.Name)
+}
+
+// failedTrafficSuffix returns the end of a sentence that names the failed traffic, such as " on 22/tcp".
+// It is empty if nothing at all gets through.
+func (d *networkDiagnosis) failedTrafficSuffix(edges []trafficEdge) checks.Text {
+	failedPorts := combinedTraffic(edges) & allPortTraffic
+	portCount := len(failedPorts.ports())
+
+	switch {
+	case d.passedTraffic(edges) == 0:
+		return checks.Text{}
+	case portCount == 0:
+		return checks.Textf(" by ping")
+	case portCount > maxNamedInMessage:
+		return checks.Textf(" on %d ports", portCount)
+	}
+	return checks.Textf(" on %s", failedPorts.String())
+}
+
+// formatBlockedTraffic returns the failed traffic as evidence. It also lists the open traffic if that is the shorter list.
+func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) string {
+	failed := combinedTraffic(edges)
+	passed := d.passedTraffic(edges) &^ trafficTrace
+
+	switch {
+	case passed == 0:
+		return "nothing gets through"
+	case len(passed.ports()) < len(failed.ports()):
+		return "open: only " + passed.String() + "\nblocked: " + failed.String()
+	}
+	return "blocked: " + failed.String()
+}
+
+// passedTraffic returns all traffic that gets through on the links of edges.
+func (d *networkDiagnosis) passedTraffic(edges []trafficEdge) trafficSet {
+	var passed trafficSet
+	for _, edge := range edges {
+		passed |= d.links.linkAt(edge).passed
+	}
+	return passed
+}
+
+func (d *networkDiagnosis) blockerOf(edge trafficEdge) packetBlocker {
+	return d.links.linkAt(edge).blocker
+}
+
+// formatOtherNodes returns a few names of the nodes, for a message about a further node.
+// It returns "the other nodes" if they are all the rest of the platform.
+func (d *networkDiagnosis) formatOtherNodes(indexes []int) string {
+	if len(indexes) > 1 && len(indexes) == len(d.nodes)-1 {
+		return "the other nodes"
+	}
+	return d.formatNodes(indexes, maxNamedInMessage)
+}
+
+// formatNodes returns the names of the first limit nodes, and counts the rest.
+func (d *networkDiagnosis) formatNodes(indexes []int, limit int) string {
+	return english.ListUpTo(xslices.Map(indexes, func(i int) string { return d.nodes[i].Name }), limit)
+}

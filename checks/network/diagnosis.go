@@ -1,0 +1,236 @@
+package network
+
+import (
+	"cmp"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// A networkDiagnosis holds the root causes that follow from the results of all nodes together.
+type networkDiagnosis struct {
+	*platformIndex
+	links linkMatrix
+	// pingSelected is set if network.ping was selected. Otherwise the pings only tested whether nodes are alive.
+	pingSelected bool
+	// impostorMACs maps a node's index to the MAC address of another machine that uses its IP address.
+	impostorMACs map[int]string
+	// partitionOf holds the group number of each node, if there is a partition.
+	partitionOf []int
+	// lossyLinkCount is the number of links that lost some pings but not all.
+	lossyLinkCount int
+
+	causes []*rootCause
+	// lossCauseByNode maps the index of a node that loses packets to the root cause that reports the loss.
+	lossCauseByNode map[int]*rootCause
+	// causesByLink maps an ordered pair of nodes to the root causes that explain its failed traffic.
+	causesByLink map[trafficEdge][]linkCause
+}
+
+// A rootCause is a network fault together with the finding that reports it.
+type rootCause struct {
+	fault   networkFault
+	finding checks.Finding
+	// memberCounts counts the findings that were grouped under this cause, by their status.
+	memberCounts map[checks.Status]int
+}
+
+// A linkCause states which traffic of one link a root cause explains.
+type linkCause struct {
+	cause   *rootCause
+	traffic trafficSet
+}
+
+// diagnose returns the root causes of all failed traffic. It finds none if only one node ran probes, because a single
+// node cannot tell its own fault from that of another.
+func diagnose(index *platformIndex, observations checks.Observations) *networkDiagnosis {
+	d := &networkDiagnosis{
+		platformIndex:   index,
+		impostorMACs:    map[int]string{},
+		lossCauseByNode: map[int]*rootCause{},
+		causesByLink:    map[trafficEdge][]linkCause{},
+	}
+	if len(index.scope.Vantages) < 2 {
+		return d
+	}
+
+	largePacketLinks := d.buildLinkMatrices(observations)
+	d.markImpostors(observations)
+
+	assignment := d.links.solve()
+	d.partitionOf = assignment.partitionOf
+	for _, fault := range assignment.sortedFaults() {
+		d.addFault(fault, assignment.faults[fault])
+	}
+
+	// Large packets are solved separately, because a firewall rule does not explain an MTU black hole, or vice versa.
+	blackHoles := largePacketLinks.solve()
+	for _, fault := range blackHoles.sortedFaults() {
+		edges := blackHoles.faults[fault]
+		d.addCause(&rootCause{fault: fault, finding: d.describeBlackHole(fault, edges)}, edges)
+	}
+	return d
+}
+
+// addFault adds the root cause for a fault that explains edges.
+// Lost pings are left out of a node's fault unless that fault is packet loss, because they are then a coincidence.
+func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
+	cause := &rootCause{fault: fault}
+	if fault.kind == faultAtNode {
+		if d.looksLikePacketLoss(fault.node, edges) {
+			d.lossCauseByNode[fault.node] = cause
+		} else {
+			edges = withoutTraffic(edges, trafficEveryPing)
+		}
+	}
+
+	if len(edges) > 0 {
+		cause.finding = d.describeFault(fault, edges)
+		d.addCause(cause, edges)
+	}
+}
+
+// looksLikePacketLoss reports whether the failed edges around node are best explained by packet loss at that node.
+func (d *networkDiagnosis) looksLikePacketLoss(node int, edges []trafficEdge) bool {
+	lossy := xslices.Filter(edges, func(edge trafficEdge) bool { return edge.traffic.overlaps(trafficEveryPing) })
+
+	// If the whole network loses packets, some lossy links share a node by chance.
+	hasMuchOfTheLoss := 3*len(lossy) >= d.lossyLinkCount
+	// Packet loss makes a port look closed now and then, but not on most links.
+	isMostlyLoss := 2*len(lossy) >= len(edges)
+	return len(oppositeNodes(node, lossy)) > 1 && hasMuchOfTheLoss && isMostlyLoss
+}
+
+// addCause records cause as the explanation for edges.
+func (d *networkDiagnosis) addCause(cause *rootCause, edges []trafficEdge) {
+	cause.memberCounts = map[checks.Status]int{}
+	d.causes = append(d.causes, cause)
+	for _, edge := range edges {
+		pair := trafficEdge{from: edge.from, to: edge.to}
+		d.causesByLink[pair] = append(d.causesByLink[pair], linkCause{cause, edge.traffic})
+	}
+}
+
+// buildLinkMatrices fills d.links from the ping and port results, and returns a second matrix for large packets.
+func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (largePacketLinks linkMatrix) {
+	d.links = newLinkMatrix(len(d.nodes))
+	largePacketLinks = newLinkMatrix(len(d.nodes))
+
+	for result := range nodeProbe.Results(observations) {
+		data, _ := result.Data()
+		d.pingSelected = d.pingSelected || result.Target.Ask.Pings > 1 || data.wasPinged() && data.Ping.Sent > 1
+
+		from, to := d.nodesByName[result.Vantage], d.nodesByName[result.Target.Node]
+		if from == nil || to == nil {
+			continue
+		}
+		d.mergeLink(from, to, result.Target.Address, linkFromPings(data, from, to))
+		if data.MTU != nil {
+			largePacketLinks[from.index][to.index] = linkState{
+				passed: trafficLargePacket.onlyIf(!data.MTU.BlackHole),
+				failed: trafficLargePacket.onlyIf(data.MTU.BlackHole),
+			}
+		}
+	}
+
+	for result := range portsProbe.Results(observations) {
+		if from, to := d.nodesByName[result.Vantage], d.nodesByName[result.Target.Node]; from != nil && to != nil {
+			d.mergeLink(from, to, result.Target.Address, linkFromPorts(d.portResultsFor(result), from, to))
+		}
+	}
+
+	for _, link := range d.links.allLinks() {
+		link.discountUDPRefusals()
+		if link.failed.overlaps(trafficEveryPing) {
+			d.lossyLinkCount++
+		}
+	}
+	return largePacketLinks
+}
+
+// mergeLink adds evidence to the link between two nodes. Evidence with failures is ignored if the target was tried at
+// an address other than its platform address, because that is not a fault of the network.
+func (d *networkDiagnosis) mergeLink(from, to *nodeInfo, triedAddress string, evidence linkState) {
+	if evidence.failed == 0 || !to.Address.IsValid() || triedAddress == to.Address.String() {
+		d.links[from.index][to.index].merge(evidence)
+	}
+}
+
+// groupUnderCause returns finding as a member of the root cause that explains it, or unchanged if there is none.
+// The finding is about traffic from one node to another.
+func (d *networkDiagnosis) groupUnderCause(finding checks.Finding, from, to *nodeInfo, traffic trafficSet) checks.Finding {
+	cause := d.findCause(finding, trafficEdge{from: from.index, to: to.index}, traffic)
+	if cause == nil {
+		return finding
+	}
+	cause.memberCounts[finding.Status]++
+	return finding.InGroup(cause.finding)
+}
+
+// findCause returns the root cause that explains a finding about traffic between a pair of nodes, or nil.
+func (d *networkDiagnosis) findCause(finding checks.Finding, pair trafficEdge, traffic trafficSet) *rootCause {
+	if finding.Status == checks.Pass || finding.Status == checks.Skip {
+		return nil
+	}
+
+	candidates := d.causesByLink[pair]
+	indexExplaining := func(traffic trafficSet) int {
+		return slices.IndexFunc(candidates, func(c linkCause) bool { return c.traffic.overlaps(traffic) })
+	}
+	if i := indexExplaining(traffic); i >= 0 {
+		return candidates[i].cause
+	}
+
+	// An unknown finding, and any problem on a dead link, joins the cause of the other failures on its link.
+	hasOtherFailure := len(candidates) > 0 && candidates[0].cause.finding.Check != mtuCheck
+	if hasOtherFailure && (finding.Status == checks.Unknown || d.links.linkAt(pair).isDead()) {
+		return candidates[max(0, indexExplaining(allPortTraffic))].cause
+	}
+
+	// Packet loss also explains slow pings, because all pings wait a second behind a lost ARP request.
+	if finding.Check == pingCheck && finding.Status == checks.Warn {
+		return cmp.Or(d.lossCauseByNode[pair.to], d.lossCauseByNode[pair.from])
+	}
+	return nil
+}
+
+// groupIsolationUnderCause returns the finding that a node reaches no other, as a member of the root cause that
+// explains the most links from that node.
+func (d *networkDiagnosis) groupIsolationUnderCause(finding checks.Finding, from *nodeInfo) checks.Finding {
+	linkCounts := map[*rootCause]int{}
+	highestCount := 0
+	for to := range d.nodes {
+		for _, candidate := range d.causesByLink[trafficEdge{from: from.index, to: to}] {
+			linkCounts[candidate.cause]++
+			if count := linkCounts[candidate.cause]; count > highestCount {
+				highestCount = count
+				finding = finding.InGroup(candidate.cause.finding)
+			}
+		}
+	}
+	return finding
+}
+
+// rootCauseFindings returns the findings of the causes that explain more than one problem, and of every duplicate
+// address. A cause is only a warning unless one of its members is a failure.
+func (d *networkDiagnosis) rootCauseFindings() []checks.Finding {
+	var findings []checks.Finding
+	for _, cause := range d.causes {
+		finding := cause.finding
+		if cause.memberCounts[checks.Fail] == 0 {
+			finding.Status = checks.Warn
+		}
+
+		problemCount := cause.memberCounts[checks.Fail] + cause.memberCounts[checks.Warn]
+		isDuplicateAddress := cause.fault.kind == faultDuplicateAddress
+		switch {
+		case isDuplicateAddress && problemCount == 0:
+			// The impostor disturbed nothing in this run. A group without members would be dropped from the report.
+			findings = append(findings, finding)
+		case isDuplicateAddress, problemCount > 1:
+			findings = append(findings, finding.AsGroup())
+		}
+	}
+	return findings
+}

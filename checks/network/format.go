@@ -1,0 +1,81 @@
+package network
+
+import (
+	"cmp"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+)
+
+// These are two values of checks.TraceResult.Stop, which gives the reason why a trace ended before its target.
+const (
+	traceStopNoReply = "no reply"
+	traceStopLoop    = "loop"
+)
+
+// unknownStateFormat is the message for a recorded connection state that this version never writes.
+const unknownStateFormat = "%q is not a known outcome of a connection: the file was changed, or was written by a newer version"
+
+// describePathEnd returns where and why a trace ended before its target.
+func describePathEnd(path checks.TraceResult) checks.Text {
+	reason := ""
+	if path.Stop != "" && path.Stop != traceStopNoReply {
+		reason = ": " + path.Stop
+	}
+
+	last := lastHop(path)
+	switch {
+	case path.Stop == traceStopLoop && len(path.Hops) > 1:
+		return checks.Textf("the path loops between %s and %s", path.Hops[len(path.Hops)-2].Address, last.Address)
+	case last.Address.IsValid():
+		return checks.Textf("the path stops after %s (hop %d)%s", last.Address, last.TTL, reason)
+	case reason != "":
+		return checks.Textf("the path ends before the first router%s", reason)
+	}
+	return checks.Textf("no router on the path responds")
+}
+
+// formatHops returns one line for each hop of a trace, like tracepath, and a last line with how the trace ended.
+func formatHops(path checks.TraceResult) checks.TextLines {
+	var lines checks.TextLines
+	for _, hop := range path.Hops {
+		reply := checks.Textf("*")
+		if hop.Address.IsValid() {
+			reply = checks.Textf("%s  %s", hop.Address, formatMillis(hop.RTT))
+		}
+		lines = append(lines, checks.Textf("%2d  %s", hop.TTL, reply))
+	}
+	return append(lines, checks.Textf("%s", cmp.Or(path.Stop, "reached")))
+}
+
+// lastHop returns the last hop of a trace, or the zero value if it has none.
+func lastHop(path checks.TraceResult) checks.Hop {
+	if len(path.Hops) == 0 {
+		return checks.Hop{}
+	}
+	return path.Hops[len(path.Hops)-1]
+}
+
+// describeLostPings returns how many pings were lost, with the ICMP error and its sender if there was one.
+func (p *platformIndex) describeLostPings(ping checks.PingResult) checks.Text {
+	lost := checks.Textf("%d of %d lost", ping.Sent-ping.Received, ping.Sent)
+	switch {
+	case ping.Stop == "":
+		return lost
+	case !ping.By.IsValid():
+		return checks.Textf("%s: %s according to this node's own kernel", lost, ping.Stop)
+	}
+	return checks.Textf("%s: %s according to %s", lost, ping.Stop, p.icmpSenderName(ping.By))
+}
+
+func formatRoundTrips(ping checks.PingResult) checks.Text {
+	return checks.Textf("min %s, avg %s, max %s", formatMillis(ping.Min), formatMillis(ping.Avg), formatMillis(ping.Max))
+}
+
+func formatMillis(duration time.Duration) checks.Amount {
+	return checks.Amount(checks.FormatNumber(float64(duration)/float64(time.Millisecond), 3) + " ms")
+}
+
+// formatCount returns a number with its noun, such as "3 hops", as an amount that fingerprints ignore.
+func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }

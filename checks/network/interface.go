@@ -1,0 +1,158 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// interfacesData holds a node's network interfaces, and the addresses to which it resolves its own name.
+type interfacesData struct {
+	Interfaces []checks.Interface `json:"interfaces"`
+	Resolved   []netip.Addr       `json:"resolved,omitempty"`
+	// LookupError is the error text if the node's name does not resolve.
+	LookupError string `json:"unresolved,omitempty"`
+}
+
+// interfacesTargets returns the local node, under its name in the topology.
+func interfacesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+	self := scope.Node(scope.Self().Node)
+	return []checks.Target[checks.NoParams]{{Name: self.Name, Node: self.Name}}, nil
+}
+
+func observeInterfaces(
+	ctx context.Context, host checks.Host, target checks.Target[checks.NoParams],
+) (interfacesData, error) {
+	interfaces, err := host.Machine.Interfaces()
+	if err != nil {
+		return interfacesData{}, err
+	}
+
+	data := interfacesData{Interfaces: interfaces}
+	if data.Resolved, err = host.Network.Lookup(ctx, target.Name); err != nil {
+		if ctx.Err() != nil || checks.IsResourceExhausted(err) {
+			return data, cmp.Or(ctx.Err(), err)
+		}
+		data.LookupError = err.Error()
+	}
+	return data, nil
+}
+
+// interfaceWith returns the interface that has address, or the zero value if none has it.
+func (d interfacesData) interfaceWith(address netip.Addr) checks.Interface {
+	for _, iface := range d.Interfaces {
+		if slices.ContainsFunc(iface.Addresses, func(prefix netip.Prefix) bool { return prefix.Addr() == address }) {
+			return iface
+		}
+	}
+	return checks.Interface{}
+}
+
+// hasAddress reports whether address is on one of the node's interfaces.
+func (d interfacesData) hasAddress(address netip.Addr) bool {
+	return d.interfaceWith(address).Name != ""
+}
+
+// resolvedLocalAddress returns an address of the node's name that is on one of its interfaces, or the zero address.
+// If there are several and preferred is among them, it returns preferred.
+func (d interfacesData) resolvedLocalAddress(preferred netip.Addr) netip.Addr {
+	var found netip.Addr
+	for _, address := range d.Resolved {
+		if d.hasAddress(address) && (!found.IsValid() || address == preferred) {
+			found = address
+		}
+	}
+	return found
+}
+
+// String returns the interfaces except loopback, in the form "eth0 10.0.0.7/24, eth1 192.0.2.7/24".
+func (d interfacesData) String() string {
+	var entries []string
+	for _, iface := range d.Interfaces {
+		if iface.Loopback {
+			continue
+		}
+		for _, prefix := range iface.Addresses {
+			entries = append(entries, iface.Name+" "+prefix.String())
+		}
+	}
+	return cmp.Or(strings.Join(entries, ", "), "no interface with an address")
+}
+
+// judgeInterface judges whether node resolves its own name to the private address by which the others know it.
+func judgeInterface(result checks.LocalResult[interfacesData], node platform.Node) checks.Finding {
+	data, ok := result.Data()
+	name := result.Target.Name
+	if !ok || result.ProbeError() != (checks.ProbeError{}) {
+		return interfaceCheck.UnknownFromProbe(result, name)
+	}
+
+	resolved := formatAddresses(data.Resolved)
+	local := data.resolvedLocalAddress(node.Address)
+	loopback := slices.IndexFunc(data.Resolved, func(address netip.Addr) bool {
+		return address.IsLoopback() || data.interfaceWith(address).Loopback
+	})
+
+	var finding checks.Finding
+	remedy := hostsLineRemedy(data, node)
+	switch {
+	case len(data.Resolved) == 0:
+		finding = interfaceCheck.Fail(result, name,
+			"%s does not resolve on the node itself: %s", name, cmp.Or(data.LookupError, "no address")).
+			CausedBy(checks.HostsSelfRef(name))
+	case loopback >= 0:
+		finding = interfaceCheck.Fail(result, name,
+			"%s resolves to the loopback address %s, on which the mesh refuses to start", name, data.Resolved[loopback]).
+			CausedBy(checks.HostsSelfRef(name))
+	case !local.IsValid():
+		finding = interfaceCheck.Fail(result, name,
+			"%s resolves to %s, which is on no interface of the node", name, resolved)
+	case node.Address.IsValid() && !data.hasAddress(node.Address):
+		finding = interfaceCheck.Warn(result, name,
+			"the other nodes know %s as %s (%s), which is on none of its interfaces", name, node.Address, node.AddressFrom)
+	case node.Address.IsValid() && local != node.Address:
+		finding = interfaceCheck.Fail(result, name,
+			"%s resolves to %s on the node itself, while the others know it as %s (%s)",
+			name, resolved, node.Address, node.AddressFrom)
+	case !local.IsPrivate():
+		finding = interfaceCheck.Warn(result, name, "the address %s of %s is not private", local, name)
+		remedy = checks.RunHere(
+			"ip -br addr   # the internal interface needs an address of 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, also in the inventory and in /etc/hosts",
+		).Repeatable()
+	default:
+		return interfaceCheck.Pass(result, name, "%s resolves to %s on %s", name, local, data.interfaceWith(local).Name)
+	}
+
+	return finding.
+		Got("%s resolves to %s; %s", name, cmp.Or(resolved, "nothing"), data).
+		Want("the name resolves to a private address on an interface of the node").
+		WithRemedy(remedy, name)
+}
+
+// hostsLineRemedy returns the advice to put the node's line into /etc/hosts.
+// If the node's topology address is on none of its interfaces, it returns commands that help to find the right one.
+func hostsLineRemedy(data interfacesData, node platform.Node) checks.Remedy {
+	if !data.hasAddress(node.Address) {
+		return checks.RunHere(
+			"ip -br addr; getent ahostsv4 \"$(hostname -f)\"   # the address of the internal interface belongs to the name, in /etc/hosts and in the inventory",
+		).Repeatable()
+	}
+
+	shortName, _, _ := strings.Cut(node.Name, ".")
+	return checks.Advise(fmt.Sprintf(
+		"put this line into /etc/hosts of %s, and remove the name from every other line:\n  %s %[1]s %[3]s",
+		node.Name, node.Address, shortName))
+}
+
+// formatAddresses returns the addresses in ascending order, separated by commas.
+func formatAddresses(addresses []netip.Addr) string {
+	sorted := slices.SortedStableFunc(slices.Values(addresses), netip.Addr.Compare)
+	return strings.Join(xslices.Map(sorted, netip.Addr.String), ", ")
+}

@@ -1,0 +1,131 @@
+package network
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A listenerLog records on which ports a node listened for this run, and which addresses reached each of them.
+type listenerLog struct {
+	basis checks.Basis
+	ports map[transportPort]bool
+	// clients maps a port to the sorted addresses that reached it.
+	clients map[transportPort][]netip.Addr
+	// unheardNodes names the nodes that got a reply although the listener never saw their address.
+	// judgeAgainstListener fills it in, and judgeTranslation reads it afterwards.
+	unheardNodes []string
+}
+
+// collectListenerLogs returns the log of every node that listened, by node name.
+func collectListenerLogs(observations checks.Observations) map[string]*listenerLog {
+	logs := map[string]*listenerLog{}
+	for result := range listenerProbe.Results(observations) {
+		data, ok := result.Data()
+		if !ok {
+			continue
+		}
+
+		log := &listenerLog{basis: result, ports: map[transportPort]bool{}, clients: map[transportPort][]netip.Addr{}}
+		for _, port := range data.Ports.flatten() {
+			log.ports[port] = true
+		}
+		for _, client := range slices.SortedStableFunc(maps.Keys(data.Clients), netip.Addr.Compare) {
+			for _, port := range data.Clients[client].flatten() {
+				log.clients[port] = append(log.clients[port], client)
+			}
+		}
+		logs[result.Vantage] = log
+	}
+	return logs
+}
+
+// listenedOn reports whether the node listened on port for this run. l is nil for a node that did not listen at all.
+func (l *listenerLog) listenedOn(port transportPort) bool { return l != nil && l.ports[port] }
+
+// heardFrom reports whether a packet from client reached the listener on port.
+func (l *listenerLog) heardFrom(port transportPort, client netip.Addr) bool {
+	_, found := slices.BinarySearchFunc(l.clients[port], client, netip.Addr.Compare)
+	return found
+}
+
+// wasAnsweredElsewhere reports whether the reply that client got cannot have come from the listener, even allowing
+// for address translation. That is so if the reply was a refusal, or if nobody at all reached the port.
+func (l *listenerLog) wasAnsweredElsewhere(result portResult, client netip.Addr) bool {
+	return !l.heardFrom(result.transportPort, client) &&
+		(result.State == peer.Refused || len(l.clients[result.transportPort]) == 0)
+}
+
+// judgeAgainstListener judges a port on which the other node listened, when the two ends do not both report success.
+func (p probedPort) judgeAgainstListener() checks.Finding {
+	listener := p.to.listener
+	source := p.from.self.Address
+	purpose := p.spec.Purpose
+
+	switch {
+	case listener.heardFrom(p.transportPort, source):
+		showWayBack := checks.RunOn(p.to.Name, "ip route get "+source.String()+"; nft list ruleset")
+		return portCheck.Fail(p.basis, p.target, "packets to %s arrive, but its replies are lost (%s)", p.target, purpose).
+			Got("no response").
+			Want("a response").
+			WithRemedy(showWayBack.Repeatable())
+
+	case p.State == peer.Refused:
+		return portCheck.Fail(p.basis, p.target,
+			"a firewall refuses connections to %s, on which the node listens (%s)", p.target, purpose).
+			Got("refused").
+			Want("open").
+			WithRemedy(p.openFirewallRemedy())
+
+	case p.State == peer.NoResponse && p.nodeIsAlive:
+		return portCheck.Fail(p.basis, p.target, "%s does not respond: a firewall drops the packets (%s)", p.target, purpose).
+			Got("no response").
+			Want("a response").
+			WithRemedy(p.openFirewallRemedy())
+
+	case !p.ReachedHost():
+		return p.judgeUnreachable().CausedBy(checks.PingRef(p.to.Name))
+	}
+
+	// The vantage got a reply, but the listener did not see its address.
+	listener.unheardNodes = append(listener.unheardNodes, p.from.Node)
+	if !listener.wasAnsweredElsewhere(*p.portResult, source) {
+		return portCheck.Pass(p.basis, p.target, "%s is reachable, from another address (%s)", p.target, purpose)
+	}
+	return portCheck.Fail(p.basis, p.target, "another machine answers in place of %s (%s)", p.target, purpose).
+		Got("the node listened, and nothing came").
+		Want("the node itself").
+		WithRemedy(checks.RunHere("ip route get " + p.triedAddress + "; arping -c3 " + p.triedAddress).Repeatable())
+}
+
+// judgeTranslation judges whether a router rewrites the source address of connections to the listening node.
+// It must be called after the ports of all vantages have been judged.
+func (l *listenerLog) judgeTranslation(scope checks.Scope, node string) checks.Finding {
+	if len(l.ports) == 0 {
+		return TranslationCheck.Skip(l.basis, node, "%s listened on no port: Carbonio is installed, or none is free", node)
+	}
+
+	var foreignClients []string
+	for _, port := range slices.SortedStableFunc(maps.Keys(l.clients), comparePorts) {
+		for _, client := range l.clients[port] {
+			isNode := slices.ContainsFunc(scope.Topology.Nodes, func(n platform.Node) bool { return n.Address == client })
+			if !isNode && !slices.Contains(foreignClients, client.String()) {
+				foreignClients = append(foreignClients, client.String())
+			}
+		}
+	}
+
+	unheard := xslices.SortedUnique(l.unheardNodes)
+	if len(unheard) == 0 || len(foreignClients) == 0 {
+		return TranslationCheck.Pass(l.basis, node, "connections to %s arrive from the addresses of the nodes", node)
+	}
+	return TranslationCheck.Warn(l.basis, node, "a router changes the address of connections to %s", node).
+		Got("%s came as %s", strings.Join(unheard, ", "), strings.Join(foreignClients, ", ")).
+		Want("the addresses of the nodes")
+}

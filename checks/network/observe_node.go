@@ -1,0 +1,157 @@
+package network
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+const (
+	// pingCount is the number of pings that are sent to each node for network.ping.
+	pingCount = 3
+	// mtuProbeTimeout limits the measurement of the path MTU. A node that responds at all does so within a second.
+	mtuProbeTimeout = time.Second
+)
+
+// nodeParams selects the measurements that are made of another node.
+type nodeParams struct {
+	Pings int `json:"pings,omitempty"`
+	// MTU is the size of the largest packet to try, or 0 to leave the path MTU unmeasured.
+	MTU int `json:"mtu,omitempty"`
+	// Trace requests a trace of the path even if the node responds to ping.
+	Trace bool `json:"trace,omitempty"`
+	// Ports are TCP ports to try if the node responds to nothing else. It is empty if portsProbe tries them anyway.
+	Ports portsByProtocol `json:"ports,omitempty"`
+}
+
+// nodeTargets returns all other nodes, with only the measurements that the selected checks need.
+func nodeTargets(scope checks.Scope, host checks.Host) ([]checks.Target[nodeParams], error) {
+	params := nodeParams{Trace: scope.IsSelected(pathCheckID) && traceSetting.Value(scope)}
+	switch {
+	case scope.IsSelected(checks.NetworkPingID):
+		params.Pings = pingCount
+	case !params.Trace:
+		params.Pings = 1 // One ping shows whether the node is alive. If it is not, observeNode measures more.
+	}
+	if scope.IsSelected(mtuCheckID) {
+		params.MTU = minMTUSetting.Value(scope)
+	}
+
+	fallbackPorts := map[string]portsByProtocol{}
+	if !scope.IsSelected(checks.NetworkPortID) {
+		targets, _ := portTargets(scope, host) // portTargets never returns an error.
+		for _, target := range targets {
+			fallbackPorts[target.Node] = portsByProtocol{tcp: target.Ask[tcp]}
+		}
+	}
+
+	var targets []checks.Target[nodeParams]
+	self := scope.Node(scope.Self().Node)
+	for _, node := range scope.Topology.Nodes {
+		if node.Name == self.Name {
+			continue
+		}
+		params.Ports = fallbackPorts[node.Name]
+		targets = append(targets, checks.Target[nodeParams]{
+			Name:    node.Name,
+			Node:    node.Name,
+			Address: nodeAddress(node),
+			Ask:     params,
+		})
+	}
+	return targets, nil
+}
+
+// nodeData holds the measurements of another node. A measurement is nil if it failed or was not made.
+// If it failed, the error field beside it gives the reason.
+type nodeData struct {
+	Ping      *checks.PingResult  `json:"echo,omitempty"`
+	PingError *checks.ProbeError  `json:"echo_unseen,omitempty"`
+	Path      *checks.TraceResult `json:"path,omitempty"`
+	PathError *checks.ProbeError  `json:"path_unseen,omitempty"`
+	MTU       *checks.PathMTU     `json:"mtu,omitempty"`
+	MTUError  *checks.ProbeError  `json:"mtu_unseen,omitempty"`
+	Ports     []outcomeGroup      `json:"ports,omitempty"`
+}
+
+// wasPinged reports whether any ping was sent to the node. An unprivileged user may not be allowed to send one.
+func (d nodeData) wasPinged() bool { return d.Ping != nil && d.Ping.Sent > 0 }
+
+func (d nodeData) answeredPing() bool { return d.wasPinged() && d.Ping.Received > 0 }
+
+func (d nodeData) answeredTrace() bool { return d.Path != nil && d.Path.Reached }
+
+func (d nodeData) answeredPingOrTrace() bool { return d.answeredPing() || d.answeredTrace() }
+
+// observeNode makes the requested measurements of a node concurrently, in the first half of the time.
+// If the node does not respond, the second half goes to its path and its ports, which may show the reason.
+func observeNode(ctx context.Context, host checks.Host, target checks.Target[nodeParams]) (nodeData, error) {
+	address, err := netip.ParseAddr(target.Address)
+	if err != nil {
+		return nodeData{}, checks.ErrNoAddress
+	}
+
+	params := target.Ask
+	var data nodeData
+	var workers sync.WaitGroup
+	ping := func(ctx context.Context, count int) {
+		result, err := host.Network.Ping(ctx, address, count)
+		data.Ping, data.PingError = valueOrProbeError(result.Rounded(), err)
+	}
+	trace := func(ctx context.Context) {
+		data.Path, data.PathError = valueOrProbeError(host.Network.Trace(ctx, address))
+	}
+
+	firstHalf, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+	if params.Pings > 0 {
+		workers.Go(func() { ping(firstHalf, params.Pings) })
+	}
+	if params.Trace {
+		workers.Go(func() { trace(firstHalf) })
+	}
+	if params.MTU > 0 {
+		workers.Go(func() {
+			ctx, cancel := context.WithTimeout(firstHalf, mtuProbeTimeout)
+			defer cancel()
+			data.MTU, data.MTUError = valueOrProbeError(host.Network.PathMTU(ctx, address, params.MTU))
+		})
+	}
+	workers.Wait()
+	if data.answeredPingOrTrace() {
+		return data, nil
+	}
+
+	if params.Pings == 0 {
+		workers.Go(func() { ping(ctx, 1) })
+	}
+	if !params.Trace {
+		workers.Go(func() { trace(ctx) })
+	}
+	if len(params.Ports) > 0 {
+		workers.Go(func() {
+			// The error can be dropped, because each port's outcome records it too.
+			data.Ports, _ = observePorts(ctx, host, checks.Target[portsByProtocol]{Address: target.Address, Ask: params.Ports})
+		})
+	}
+	workers.Wait()
+
+	// The path MTU to a node that does not respond is meaningless.
+	if !data.answeredPingOrTrace() {
+		data.MTU = nil
+		data.MTUError = nil
+	}
+	return data, nil
+}
+
+// valueOrProbeError returns a pointer to value if err is nil, and the classified error otherwise.
+func valueOrProbeError[T any](value T, err error) (*T, *checks.ProbeError) {
+	if err != nil {
+		probeErr := checks.ClassifyError(err)
+		return nil, &probeErr
+	}
+	return &value, nil
+}

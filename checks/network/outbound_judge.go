@@ -1,0 +1,153 @@
+package network
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeOutboundServices judges the outside services that a node needs.
+// The list comes from the current policy.outbound, which may differ from the one that the probes used.
+func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observations checks.Observations) []checks.Finding {
+	results := map[string]checks.LocalResult[outboundData]{}
+	for result := range outboundProbe.Results(observations) {
+		results[result.Target.Name] = result
+	}
+	if len(results) == 0 {
+		return nil
+	}
+
+	var findings []checks.Finding
+	for _, service := range requiredServices(scope, vantage) {
+		result, wasProbed := results[service.String()]
+		if !wasProbed {
+			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
+				"%s was not checked from this node (%s)", service, service.Why))
+			continue
+		}
+
+		// A mirror may also be an entry of policy.outbound, and each target is reported only once.
+		for _, finding := range judgeServiceOrReplacement(vantage, result, service) {
+			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
+				findings = append(findings, finding)
+			}
+		}
+	}
+	return findings
+}
+
+// judgeServiceOrReplacement judges an outside service, or the mirrors that the node uses in its place.
+func judgeServiceOrReplacement(
+	vantage checks.Vantage, result checks.LocalResult[outboundData], service Outbound,
+) []checks.Finding {
+	data, ok := result.Data()
+	target := service.String()
+	switch {
+	case !ok || result.ProbeError() != checks.ProbeError{}:
+		return []checks.Finding{outboundCheck.UnknownFromProbe(result, target)}
+	case data.RelaySetting != "":
+		return []checks.Finding{outboundCheck.Skip(result, target, "this MTA sends through a relay (%s)", data.RelaySetting)}
+	case data.MirrorListPath == "":
+		return []checks.Finding{judgeServiceConnection(vantage, result.Origin, data, service)}
+	}
+
+	// An unreachable mirror is only a warning while another one works.
+	if slices.ContainsFunc(data.Mirrors, func(mirror mirrorData) bool { return mirror.Connection.State == peer.Open }) {
+		service.Optional = true
+	}
+	findings := xslices.Map(data.Mirrors, func(mirror mirrorData) checks.Finding {
+		return judgeMirror(vantage, result.Origin, mirror, service)
+	})
+	return append(findings,
+		outboundCheck.Skip(result, target, "this node takes Carbonio from a mirror (%s)", data.MirrorListPath))
+}
+
+// judgeMirror judges whether the node reaches a mirror that it uses in place of the replaced service.
+func judgeMirror(vantage checks.Vantage, origin checks.Origin, mirror mirrorData, replaced Outbound) checks.Finding {
+	// The probe built the address with net.JoinHostPort, so splitting it fails only for a damaged observation.
+	host, portText, _ := net.SplitHostPort(mirror.Address)
+	port, _ := strconv.Atoi(portText)
+
+	finding := judgeServiceConnection(vantage, origin, mirror.Connection, Outbound{
+		Host:     cmp.Or(host, mirror.Address),
+		Port:     port,
+		Why:      replaced.Why + ", by " + mirror.File,
+		Optional: replaced.Optional,
+		Sources:  replaced.Sources,
+	})
+	if len(finding.Remedy) > 0 && mirror.Connection.Proxy == "" && mirror.Address != zextrasRepositoryAddress {
+		advice := "see that the mirror runs and that this node may reach it, or correct its address in " + mirror.File
+		finding = finding.WithRemedy(checks.Advise(advice), mirror.File)
+	}
+	return finding
+}
+
+// judgeServiceConnection judges whether the node reached an outside service.
+// An unreachable service is only a warning if it is optional or the node has a proxy.
+func judgeServiceConnection(vantage checks.Vantage, origin checks.Origin, data outboundData, service Outbound) checks.Finding {
+	target := service.String()
+	problem := data.Contact.String()
+	if data.LookupError != "" {
+		problem = "is unreachable: its name does not resolve"
+	}
+
+	switch {
+	case data.State == peer.Open:
+		return outboundCheck.Pass(origin, target, "%s is reachable (%s)", target, service.Why)
+	case data.LookupTimedOut:
+		return outboundCheck.Unknown(origin, target,
+			"could not check whether %s is reachable: no name server responds (%s)", target, service.Why).
+			CausedBy(checks.ResolversRef(origin.Vantage))
+	case problem == "":
+		return outboundCheck.Unknown(origin, target, unknownStateFormat, data.State)
+	}
+
+	var finding checks.Finding
+	switch {
+	case data.Proxy != "":
+		finding = outboundCheck.Warn(origin, target,
+			"%s is not reachable directly; the proxy %s has to let it through (%s)", target, data.Proxy, service.Why)
+	case service.Optional:
+		finding = outboundCheck.Warn(origin, target, "%s %s (%s)", target, problem, service.Why)
+	default:
+		finding = outboundCheck.Fail(origin, target, "%s %s (%s)", target, problem, service.Why)
+	}
+	if data.Proxy == "" && data.LookupError != "" {
+		finding = finding.CausedBy(checks.ResolversRef(origin.Vantage))
+	}
+
+	return finding.
+		Got("%s", cmp.Or(data.LookupError, data.Words, problem)).
+		Want("a TCP connection").
+		WithSources(service.Sources...).
+		WithRemedy(unreachableServiceRemedy(vantage, data, service), service.Host)
+}
+
+func unreachableServiceRemedy(vantage checks.Vantage, data outboundData, service Outbound) checks.Remedy {
+	switch {
+	case data.Proxy != "" && service.Port == 80:
+		return checks.RunHere(fmt.Sprintf("curl -sSI http://%s   # with http_proxy set to that proxy", service))
+	case data.Proxy != "":
+		return checks.RunHere(fmt.Sprintf("curl -sSI https://%s   # with HTTPS_PROXY set to that proxy", service))
+	case data.LookupError != "":
+		return checks.RunHere(fmt.Sprintf(
+			"getent ahosts %s; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve public names too: netplan or nmcli",
+			service.Host)).Repeatable()
+	case service.Port == smtpPort:
+		return checks.Advise(
+			"have outgoing port 25 opened, in the firewall and by the provider. If mail is to leave through a relay, waive this until zimbraMtaRelayHost is set")
+	}
+
+	proxySetting := `Acquire::https::Proxy "http://HOST:PORT"; in /etc/apt/apt.conf.d/95proxy`
+	if vantage.OS.Family() == "rhel" {
+		proxySetting = "proxy=http://HOST:PORT in /etc/dnf/dnf.conf"
+	}
+	return checks.Advise(fmt.Sprintf(
+		"open %d/tcp to %s in the outbound firewall, or set a proxy: %s", service.Port, service.Host, proxySetting))
+}

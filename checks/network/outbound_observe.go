@@ -1,0 +1,163 @@
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/packages"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+)
+
+// A node that installs Carbonio from a mirror does not need these two services. The playbook fetches the signing key
+// only if it finds no Carbonio packages (set-zextras-repos.yml).
+const (
+	zextrasRepositoryAddress = "repo.zextras.io:443"
+	ubuntuKeyServerAddress   = "keyserver.ubuntu.com:443"
+)
+
+// outboundData is the result of connecting to an outside service, or names the relay or mirror that replaces it.
+type outboundData struct {
+	peer.Contact
+	// LookupError is the error text if a name server stated that the service's name has no address.
+	LookupError string `json:"unresolved,omitempty"`
+	// LookupTimedOut is set if no name server responded to the query for the service's name.
+	LookupTimedOut bool `json:"unanswered,omitempty"`
+	// Proxy is the HTTP proxy that the node is configured with. It is recorded only if the service is unreachable.
+	Proxy string `json:"proxy,omitempty"`
+
+	// RelaySetting is the Postfix setting that names a relay host, which makes outgoing port 25 unnecessary.
+	RelaySetting string `json:"relay,omitempty"`
+	// MirrorListPath is the apt or dnf file that takes Carbonio from a mirror.
+	MirrorListPath string       `json:"list,omitempty"`
+	Mirrors        []mirrorData `json:"mirrors,omitempty"`
+}
+
+// mirrorData is a repository from which the node installs Carbonio, with the result of connecting to it.
+type mirrorData struct {
+	packages.RepositoryOrigin
+	Connection outboundData `json:"seen"`
+}
+
+// outboundTargets returns the outside services that this node needs.
+func outboundTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+	return xslices.Map(requiredServices(scope, scope.Self()), func(service Outbound) checks.Target[checks.NoParams] {
+		return checks.Target[checks.NoParams]{Name: service.String(), Address: service.String()}
+	}), nil
+}
+
+// observeOutbound connects to an outside service, unless the node is configured to use a relay or a mirror instead.
+func observeOutbound(ctx context.Context, host checks.Host, target checks.Target[checks.NoParams]) (outboundData, error) {
+	switch target.Name {
+	case checks.OutboundSMTPRef().Target():
+		if setting, _, err := carbonio.RelayHost(host); setting != "" || err != nil {
+			return outboundData{RelaySetting: setting}, err
+		}
+
+	case zextrasRepositoryAddress, ubuntuKeyServerAddress:
+		origins, err := packages.RepositoryOrigins(host)
+		if err != nil {
+			return outboundData{}, err
+		}
+		isMirror := func(origin packages.RepositoryOrigin) bool { return origin.Address != zextrasRepositoryAddress }
+		if i := slices.IndexFunc(origins, isMirror); i >= 0 {
+			data := outboundData{MirrorListPath: origins[i].File}
+			if target.Name == zextrasRepositoryAddress {
+				data.Mirrors, err = connectToMirrors(ctx, host, origins)
+			}
+			return data, err
+		}
+	}
+	return connectToService(ctx, host, target.Name)
+}
+
+// connectToMirrors connects concurrently to every repository that has a network address.
+func connectToMirrors(ctx context.Context, host checks.Host, origins []packages.RepositoryOrigin) ([]mirrorData, error) {
+	var mirrors []mirrorData
+	for _, origin := range origins {
+		if origin.Address != "" {
+			mirrors = append(mirrors, mirrorData{RepositoryOrigin: origin})
+		}
+	}
+
+	var group errgroup.Group
+	for i := range mirrors {
+		group.Go(func() (err error) {
+			mirrors[i].Connection, err = connectToService(ctx, host, mirrors[i].Address)
+			return err
+		})
+	}
+	return mirrors, group.Wait()
+}
+
+// connectToService resolves the host in hostPort and opens a TCP connection to it. It sends no data.
+func connectToService(ctx context.Context, host checks.Host, hostPort string) (outboundData, error) {
+	name, port, err := net.SplitHostPort(hostPort)
+	if err != nil {
+		return outboundData{}, err
+	}
+	attemptCtx, cancel := checks.WithTimeFraction(ctx, 0.9) // The remaining time is for reporting a timeout.
+	defer cancel()
+
+	var data outboundData
+	_, err = host.Network.Lookup(attemptCtx, name)
+	switch {
+	case err == nil:
+		conn, dialErr := host.Network.Dial(attemptCtx, tcp, hostPort)
+		if dialErr == nil {
+			conn.Close()
+		}
+		if data.Contact, err = peer.ClassifyDialError(attemptCtx, dialErr); err != nil {
+			return data, err
+		}
+	case errors.Is(ctx.Err(), context.Canceled):
+		return data, ctx.Err()
+	case errors.Is(err, context.DeadlineExceeded):
+		data.LookupTimedOut = true
+	case checks.IsResourceExhausted(err):
+		return data, err
+	default:
+		data.LookupError = err.Error()
+	}
+
+	if data.State != peer.Open && port != strconv.Itoa(smtpPort) { // An HTTP proxy does not carry mail.
+		data.Proxy = findConfiguredProxy(host)
+	}
+	return data, nil
+}
+
+// proxySettingPattern matches a line that sets a proxy for the environment, apt or dnf.
+// It captures the proxy's host and port without the user name and password.
+var proxySettingPattern = regexp.MustCompile(
+	`(?im)^[\t ]*(?:(?:export[\t ]+)?https?_proxy[\t ]*=|(?:Acquire::)?https?::Proxy[\t ]|proxy[\t ]*=)[\t ]*["']?(?:[a-z0-9]+://)?(?:[^"'\s;]*@)?([^"'\s;/]+)`)
+
+// findConfiguredProxy returns the first proxy in the node's configuration, as "HOST:PORT (FILE)", or "" if there is
+// none. It skips files that cannot be read.
+func findConfiguredProxy(host checks.Host) string {
+	files := []string{"etc/environment", "etc/apt/apt.conf", "etc/dnf/dnf.conf", "etc/yum.conf"}
+	aptDropIns, _ := host.Glob("etc/apt/apt.conf.d/*") // The directory is world-readable, so errors are not expected.
+
+	for _, file := range append(files, aptDropIns...) {
+		content, err := host.ReadFile(file)
+		if err != nil {
+			continue
+		}
+		for _, match := range proxySettingPattern.FindAllStringSubmatch(content, -1) {
+			if proxy := match[1]; !strings.EqualFold(proxy, "DIRECT") && proxy != "_none_" {
+				return fmt.Sprintf("%s (%s)", proxy, path.Join("/", file))
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,171 @@
+package network
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+const smtpPort = 25
+
+// An Outbound is a service outside the platform that some nodes must reach. It is an entry of policy.outbound.
+type Outbound struct {
+	Host string `yaml:"host" json:"host"`
+	Port int    `yaml:"port" json:"port"`
+	// Components selects the nodes that need the service: those with any of these components.
+	Components []platform.Component `yaml:"components" json:"components"`
+	// OS limits the entry to "ubuntu" or "rhel". If it is empty, the entry applies to both.
+	OS string `yaml:"os" json:"os,omitempty"`
+	// Why is the purpose of the service, which findings quote.
+	Why string `yaml:"why" json:"why"`
+	// Optional makes an unreachable service a warning instead of a failure.
+	Optional bool `yaml:"optional" json:"optional,omitempty"`
+	// Until is the first Carbonio release that no longer needs the service.
+	Until platform.Release `yaml:"until" json:"until,omitzero"`
+	// Sources documents a built-in entry. If it is empty, findings cite the sources of the check.
+	Sources []platform.Source `yaml:"-" json:"-"`
+}
+
+// String returns the service's host and port, such as "repo.zextras.io:443", which is the target of its findings.
+func (o Outbound) String() string { return net.JoinHostPort(o.Host, strconv.Itoa(o.Port)) }
+
+// validate returns an error if the entry has an invalid field.
+func (o Outbound) validate() error {
+	_, addressErr := netip.ParseAddr(o.Host)
+	switch {
+	case addressErr != nil && !platform.ValidFQDN(o.Host):
+		return fmt.Errorf("host %q is neither a full name nor an address", o.Host)
+	case o.Port < 1 || o.Port > 65535:
+		return fmt.Errorf("port %d: want 1 to 65535", o.Port)
+	case len(o.Components) == 0:
+		return errors.New(`components: no node needs it; ["*"] means every node`)
+	case o.OS != "" && o.OS != "ubuntu" && o.OS != "rhel":
+		return fmt.Errorf("os %q: want ubuntu, rhel or nothing", o.OS)
+	}
+
+	for _, component := range o.Components {
+		if _, known := component.Info(); !known && component != platform.Every {
+			return fmt.Errorf("there is no component %q", component)
+		}
+	}
+	return nil
+}
+
+// requiredServices returns the outside services that a node needs, without duplicates.
+func requiredServices(scope checks.Scope, vantage checks.Vantage) []Outbound {
+	node := scope.Node(vantage.Node)
+
+	var required []Outbound
+	for _, service := range outboundSetting.Value(scope) {
+		applies := node.Has(service.Components...) &&
+			(service.OS == "" || service.OS == vantage.OS.Family()) &&
+			(service.Until.IsZero() || vantage.Release.Before(service.Until))
+		isSame := func(other Outbound) bool { return other.String() == service.String() }
+		if applies && !slices.ContainsFunc(required, isSame) {
+			required = append(required, service)
+		}
+	}
+	return required
+}
+
+var (
+	everyComponent     = []platform.Component{platform.Every}
+	postgresComponents = []platform.Component{platform.Database, platform.DBConnector, platform.Chats}
+
+	preliminariesSources = []platform.Source{platform.Preliminaries}
+	repositorySources    = []platform.Source{platform.Preliminaries, platform.Installer.On("set-repos")}
+	requirementsSources  = []platform.Source{platform.Requirements.On("network")}
+)
+
+var defaultOutboundServices = []Outbound{
+	{
+		Host:       "repo.zextras.io",
+		Port:       443,
+		Components: everyComponent,
+		Why:        "Carbonio packages",
+		Sources:    preliminariesSources,
+	},
+	{
+		Host:       "keyserver.ubuntu.com",
+		Port:       443,
+		Components: everyComponent,
+		OS:         "ubuntu",
+		Why:        "repository key",
+		Sources:    preliminariesSources,
+	},
+	{
+		Host:       "apt.postgresql.org",
+		Port:       443,
+		Components: postgresComponents,
+		OS:         "ubuntu",
+		Why:        "PostgreSQL packages",
+		Sources:    repositorySources,
+	},
+	{
+		Host:       "www.postgresql.org",
+		Port:       443,
+		Components: postgresComponents,
+		OS:         "ubuntu",
+		Why:        "PostgreSQL repository key",
+		Sources:    repositorySources,
+	},
+	{
+		Host:       "download.postgresql.org",
+		Port:       443,
+		Components: postgresComponents,
+		OS:         "rhel",
+		Why:        "PostgreSQL packages",
+		Sources:    repositorySources,
+	},
+	{
+		Host:       "dl.fedoraproject.org",
+		Port:       443,
+		Components: everyComponent,
+		OS:         "rhel",
+		Why:        "EPEL",
+		Sources:    requirementsSources,
+	},
+	{
+		Host:       "archive.apache.org",
+		Port:       443,
+		Components: []platform.Component{platform.Kafka},
+		Why:        "Kafka tarball (or use the offline playbook)",
+		Sources:    []platform.Source{platform.Cluster},
+	},
+	{
+		Host:       "dlcdn.apache.org",
+		Port:       443,
+		Components: []platform.Component{platform.ZooKeeper},
+		Why:        "ZooKeeper tarball",
+		Until:      platform.R25_9,
+		Sources:    []platform.Source{platform.ClusterZooKeeper},
+	},
+	{
+		Host:       "api.zextras.io",
+		Port:       443,
+		Components: []platform.Component{platform.Mailstore},
+		Why:        "licence activation and renewal",
+		Sources:    []platform.Source{platform.License},
+	},
+	{
+		Host:       platform.MailProvider,
+		Port:       smtpPort,
+		Components: []platform.Component{platform.MTA},
+		Why:        "mail to the Internet",
+		Sources:    requirementsSources,
+	},
+	{
+		Host:       "notification.zextras.io",
+		Port:       443,
+		Components: []platform.Component{platform.Chats},
+		Why:        "mobile push",
+		Optional:   true,
+		Sources:    requirementsSources,
+	},
+}

@@ -1,0 +1,144 @@
+package network
+
+import (
+	"net/netip"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// A platformIndex holds the facts about the platform that are the same from every vantage.
+type platformIndex struct {
+	scope checks.Scope
+	// nodes holds every node in the order of the topology.
+	nodes       []*nodeInfo
+	nodesByName map[string]*nodeInfo
+	// interfacesByNode holds the interfaces of the nodes that probed them.
+	interfacesByNode map[string]interfacesData
+	// listenersByNode holds the logs of the nodes that listened for this run.
+	listenersByNode map[string]*listenerLog
+	// anyInstalled is set if Carbonio is installed on at least one node.
+	anyInstalled bool
+	// portResultsFor returns the per-port results of a probe. Identical probe data is converted only once.
+	portResultsFor func(portsProbeResult) portResults
+}
+
+// A nodeInfo is everything that is known about a node, independent of the vantage.
+type nodeInfo struct {
+	platform.Node
+	// index is the node's position in the topology, or notInTopology.
+	index int
+	// vantage describes the node's own run. It is the zero value if the node ran no probes.
+	vantage checks.Vantage
+	// listener is nil unless the node listened for this run.
+	listener *listenerLog
+	// managementAddress is the node's ansible_host, if the node itself resolves its name to another of its addresses.
+	managementAddress string
+}
+
+// notInTopology is the node index of a machine that is not part of the platform.
+const notInTopology = -1
+
+func newPlatformIndex(scope checks.Scope, observations checks.Observations) *platformIndex {
+	p := &platformIndex{
+		scope:            scope,
+		nodesByName:      map[string]*nodeInfo{},
+		interfacesByNode: map[string]interfacesData{},
+		listenersByNode:  collectListenerLogs(observations),
+		portResultsFor:   checks.MemoizeByData(portsProbe, newPortResults),
+	}
+	for result := range interfacesProbe.Results(observations) {
+		if data, ok := result.Data(); ok {
+			p.interfacesByNode[result.Vantage] = data
+		}
+	}
+
+	for i, node := range scope.Topology.Nodes {
+		info := &nodeInfo{Node: node, index: i, listener: p.listenersByNode[node.Name]}
+		p.nodes = append(p.nodes, info)
+		p.nodesByName[node.Name] = info
+	}
+	for _, vantage := range scope.Vantages {
+		p.nodeNamed(vantage.Node).vantage = vantage
+		p.anyInstalled = p.anyInstalled || vantage.Phase == checks.Health
+	}
+
+	if inventory := scope.Topology.Inventory; inventory != nil {
+		for _, listed := range inventory.Topology().Nodes {
+			p.nodeNamed(listed.Name).detectManagementAddress(listed, p.interfacesByNode[listed.Name])
+		}
+	}
+	return p
+}
+
+// nodeNamed returns the node with that name. For an unknown name it returns a placeholder, and never nil.
+func (p *platformIndex) nodeNamed(name string) *nodeInfo {
+	if info := p.nodesByName[name]; info != nil {
+		return info
+	}
+	return &nodeInfo{Node: platform.Node{Name: name}, index: notInTopology}
+}
+
+// vantageNode returns the node of a vantage, whose name may differ in case from the name in the topology.
+func (p *platformIndex) vantageNode(vantage string) *nodeInfo {
+	return p.nodeNamed(p.scope.Node(vantage).Name)
+}
+
+// detectManagementAddress sets n.managementAddress if the node has its ansible_host on one interface but resolves its
+// own name to another. If the node's address was only a guess, it is replaced by the resolved one.
+// listed is the node as the inventory alone describes it.
+func (n *nodeInfo) detectManagementAddress(listed platform.Node, interfaces interfacesData) {
+	if !listed.Guessed() || !interfaces.hasAddress(listed.Address) {
+		return
+	}
+	resolved := interfaces.resolvedLocalAddress(listed.Address)
+	if !resolved.IsGlobalUnicast() || resolved == listed.Address {
+		return
+	}
+
+	if n.Guessed() {
+		n.Address = resolved
+		n.AddressFrom = "its own name"
+	}
+	if n.Address != listed.Address {
+		n.managementAddress = listed.Address.String()
+	}
+}
+
+// isManagementAddress reports whether address is the node's address on a management network.
+// A failure there proves nothing, because that network need not connect the nodes with each other.
+func (n *nodeInfo) isManagementAddress(address string) bool {
+	return address != "" && address == n.managementAddress
+}
+
+// withAddressSource returns address followed by where the node's address came from, as in "10.0.0.7 (DNS)".
+func (n *nodeInfo) withAddressSource(address string) string {
+	if n.AddressFrom != "" {
+		return address + " (" + n.AddressFrom + ")"
+	}
+	return address
+}
+
+// withWrongAddressCause returns finding with hosts.agree as a possible cause, if the node was tried at an address
+// that is on none of its interfaces.
+func (p *platformIndex) withWrongAddressCause(finding checks.Finding, node, triedAddress string) checks.Finding {
+	interfaces, known := p.interfacesByNode[node]
+	address, err := netip.ParseAddr(triedAddress)
+	if !known || err != nil || interfaces.hasAddress(address) {
+		return finding
+	}
+	return finding.CausedBy(checks.HostsAgreementRef(node))
+}
+
+// icmpSenderName returns the name of the node that sent an ICMP error from address, or else the address itself.
+func (p *platformIndex) icmpSenderName(address netip.Addr) string {
+	if !address.IsValid() {
+		return "the path"
+	}
+	for _, node := range p.scope.Topology.Nodes {
+		if node.Address == address {
+			return node.Name
+		}
+	}
+	return address.String()
+}

@@ -1,0 +1,96 @@
+package network
+
+import (
+	"slices"
+
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+)
+
+// A portResult is the outcome of one port, with the conclusions that follow from the node's other ports.
+type portResult struct {
+	transportPort
+	*portOutcome
+	// trafficBit is the port's bit in a trafficSet.
+	trafficBit trafficSet
+	// refusalIsAmbiguous is set if a UDP port was refused while a firewall rejects its TCP twin with the same ICMP error,
+	// "port unreachable". The refusal may then come from the firewall too.
+	refusalIsAmbiguous bool
+	// tcpTwinIsOpen is set if the TCP port with the same number is open.
+	tcpTwinIsOpen bool
+	// idleReason explains why a healthy node may refuse connections on this port. It is empty if it may not.
+	idleReason string
+}
+
+// portResults holds the results of all required ports that one vantage tried on one node.
+type portResults []portResult
+
+func newPortResults(groups []outcomeGroup) portResults {
+	var results portResults
+	for i, group := range groups {
+		for _, port := range group.Ports.flatten() {
+			if bit := port.traffic(); bit != 0 {
+				results = append(results, portResult{transportPort: port, portOutcome: &groups[i].portOutcome, trafficBit: bit})
+			}
+		}
+	}
+
+	for i := range results {
+		result := &results[i]
+		isRefused := result.State == peer.Refused
+		if twin := results.find(result.tcpTwin()); twin != nil {
+			result.tcpTwinIsOpen = twin.State == peer.Open
+			result.refusalIsAmbiguous = isRefused && twin.Words == "port unreachable"
+		}
+		if isRefused {
+			result.idleReason = results.explainIdlePort(result.number)
+		}
+	}
+	return results
+}
+
+// find returns the result for port, or nil if the port was not tried.
+func (r portResults) find(port transportPort) *portResult {
+	for i := range r {
+		if r[i].transportPort == port {
+			return &r[i]
+		}
+	}
+	return nil
+}
+
+// adminSOAPPort is open on every running mailstore.
+const adminSOAPPort = 7071
+
+var (
+	// pop3AndIMAPPorts can each be switched off on a mailstore by an attribute (carbonio-mailbox, ServerManager.java).
+	pop3AndIMAPPorts = []int{7110, 7143, 7993, 7995}
+	// advancedModulePorts are open only on a mailstore with the advanced modules, which the Community Edition lacks.
+	advancedModulePorts = []int{8735, 8742, 8743}
+)
+
+// idlePortReasons maps a port to the reason why any healthy node may refuse connections on it.
+// The source for 636 is Carbonio's ldap.sh, and the source for 8600 is Consul's client_addr.
+var idlePortReasons = map[int]string{
+	636:  "Carbonio uses port 389 of the directory, and listens here only if ldap_url says so",
+	2888: "only the ZooKeeper leader listens there",
+	8090: "the manual has it opened, and no public part of the video server listens there",
+	8600: "the mesh serves DNS on loopback unless configured otherwise",
+}
+
+// explainIdlePort returns why a healthy node with these results may refuse connections on a port, or "" if it may not.
+func (r portResults) explainIdlePort(number int) string {
+	soap := r.find(transportPort{adminSOAPPort, tcp})
+	mailstoreRuns := soap != nil && soap.State == peer.Open
+	allAdvancedRefused := xslices.All(r, func(result portResult) bool {
+		return !slices.Contains(advancedModulePorts, result.number) || result.State == peer.Refused
+	})
+
+	switch {
+	case mailstoreRuns && slices.Contains(pop3AndIMAPPorts, number):
+		return "nothing listens there: services.ports on that node says whether the protocol is switched off"
+	case mailstoreRuns && slices.Contains(advancedModulePorts, number) && allAdvancedRefused:
+		return "the mailstore runs without the advanced modules, as the Community Edition does"
+	}
+	return idlePortReasons[number]
+}
