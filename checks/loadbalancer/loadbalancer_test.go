@@ -37,23 +37,24 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// A lab is two proxies and two MTAs behind a load balancer that takes turns.
-type lab struct {
-	servers map[string]string // by the address that is dialled: "10.0.0.31:443"
-	header  string            // what the load balancer sends first
-	unused  string            // the member that it never uses: "10.0.0.32"
-	closed  map[int]bool      // the ports that it does not forward
+// A fakePlatform is two proxies and two MTAs behind a round-robin load balancer.
+type fakePlatform struct {
+	// servers maps a backend address, such as "10.0.0.31:443", to the local server that stands in for it.
+	servers map[string]string
+	header  string       // The load balancer sends this text to the backend first.
+	unused  string       // The load balancer never uses the backend with this IP address.
+	closed  map[int]bool // The load balancer does not forward these ports.
 	mu      sync.Mutex
 	turn    int
 }
 
-func newLab(t *testing.T) *lab {
+func newFakePlatform(t *testing.T) *fakePlatform {
 	t.Helper()
-	l := &lab{servers: map[string]string{}, closed: map[int]bool{}}
+	l := &fakePlatform{servers: map[string]string{}, closed: map[int]bool{}}
 	for name, address := range map[string]string{"proxy1.example.com": "10.0.0.31", "proxy2.example.com": "10.0.0.32", "mta1.example.com": "10.0.0.21", "mta2.example.com": "10.0.0.22"} {
-		secure := certificate(t, "mail.example.com")
+		secure := selfSignedConfig(t, "mail.example.com")
 		for _, port := range fakemail.Ports {
-			if s := on(port); (s.component == platform.MTA) != strings.HasPrefix(name, "mta") {
+			if s := serviceOnPort(port); (s.component == platform.MTA) != strings.HasPrefix(name, "mta") {
 				continue
 			}
 			l.servers[netip.AddrPortFrom(netip.MustParseAddr(address), uint16(port)).String()] = checkstest.Serve(t, fakemail.Server{Name: name, Port: port, TLS: secure}.Talk)
@@ -62,7 +63,7 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
-func certificate(t *testing.T, name string) *tls.Config {
+func selfSignedConfig(t *testing.T, name string) *tls.Config {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
@@ -72,12 +73,12 @@ func certificate(t *testing.T, name string) *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
 }
 
-// dial connects to a member, or through the load balancer to the next one.
-func (l *lab) dial(ctx context.Context, network, address string) (net.Conn, error) {
+// dial connects to a backend directly, or through the load balancer to the backend whose turn it is.
+func (l *fakePlatform) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	at := address
 	if name, port, _ := net.SplitHostPort(address); name == "mail.example.com" || name == "mx.example.com" {
 		members := []string{"10.0.0.31", "10.0.0.32"}
-		if on(l.port(port)).component == platform.MTA {
+		if serviceOnPort(l.port(port)).component == platform.MTA {
 			members = []string{"10.0.0.21", "10.0.0.22"}
 		}
 		l.mu.Lock()
@@ -91,6 +92,7 @@ func (l *lab) dial(ctx context.Context, network, address string) (net.Conn, erro
 			return nil, os.NewSyscallError("connect", syscall.ECONNREFUSED)
 		}
 	}
+
 	if l.servers[at] == "" {
 		return nil, os.NewSyscallError("connect", syscall.ECONNREFUSED)
 	}
@@ -101,17 +103,17 @@ func (l *lab) dial(ctx context.Context, network, address string) (net.Conn, erro
 	return conn, err
 }
 
-func (l *lab) port(s string) int {
+func (l *fakePlatform) port(s string) int {
 	port, _ := strconv.Atoi(s)
 	return port
 }
 
-func (l *lab) lookup(context.Context, string) ([]netip.Addr, error) {
+func (l *fakePlatform) lookup(context.Context, string) ([]netip.Addr, error) {
 	return []netip.Addr{netip.MustParseAddr("203.0.113.10")}, nil
 }
 
-// look looks from a mailstore, and returns what is wrong and no consequence.
-func (l *lab) look(t *testing.T) []string {
+// problems runs the checks on a mailstore, and returns the problems that no other failure explains.
+func (l *fakePlatform) problems(t *testing.T) []string {
 	t.Helper()
 	scope := checkstest.Scope(
 		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.Mailstore),
@@ -119,50 +121,52 @@ func (l *lab) look(t *testing.T) []string {
 		checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA), checkstest.Node("mta2.example.com", "10.0.0.22", platform.MTA),
 		checkstest.Node("wsc1.example.com", "10.0.0.41", platform.Chats),
 	)
-	names.Set(scope.Settings, platform.PublicNames{Proxy: "mail.example.com", MTA: "mx.example.com"})
+	publicNamesSetting.Set(scope.Settings, platform.PublicNames{Proxy: "mail.example.com", MTA: "mx.example.com"})
 	findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(nil), Network: checkstest.FakeNetwork{DialFunc: l.dial, LookupFunc: l.lookup}})
+
 	failed := map[checks.FindingRef]bool{}
 	for _, f := range findings {
 		failed[f.Check.Ref(f.Target)] = f.Status == checks.Fail
 	}
-	var out []string
+
+	var problems []string
 	for _, f := range findings {
 		explained := slices.ContainsFunc(f.Needs, func(n checks.FindingRef) bool { return failed[n] })
 		if (f.Status == checks.Fail || f.Status == checks.Warn || f.Status == checks.Unknown) && !explained {
-			out = append(out, string(f.Status)+" "+f.Check.Ref(f.Target).String())
+			problems = append(problems, string(f.Status)+" "+f.Check.Ref(f.Target).String())
 		}
 	}
-	return out
+	return problems
 }
 
-func TestHealthy(t *testing.T) { require.Empty(t, newLab(t).look(t)) }
+func TestHealthy(t *testing.T) { require.Empty(t, newFakePlatform(t).problems(t)) }
 
 func TestFaults(t *testing.T) {
 	for name, c := range map[string]struct {
-		plant func(*lab)
+		plant func(*fakePlatform)
 		want  []string
 	}{
 		"PROXY protocol": {
-			func(l *lab) { l.header = "PROXY TCP4 192.0.2.1 203.0.113.10 51234 443\r\n" },
+			func(l *fakePlatform) { l.header = "PROXY TCP4 192.0.2.1 203.0.113.10 51234 443\r\n" },
 			[]string{"fail loadbalancer.proxyprotocol mail.example.com", "fail loadbalancer.proxyprotocol mx.example.com"},
 		},
-		"one is not used": {func(l *lab) { l.unused = "10.0.0.32" }, []string{"warn loadbalancer.backends mail.example.com:443"}},
-		"one is dead": {func(l *lab) {
+		"one is not used": {func(l *fakePlatform) { l.unused = "10.0.0.32" }, []string{"warn loadbalancer.backends mail.example.com:443"}},
+		"one is dead": {func(l *fakePlatform) {
 			maps.DeleteFunc(l.servers, func(at, _ string) bool { return strings.HasPrefix(at, "10.0.0.32:") })
 		}, []string{"fail loadbalancer.backends mail.example.com:443"}},
-		"POP3 is switched off": {func(l *lab) {
+		"POP3 is switched off": {func(l *fakePlatform) {
 			maps.DeleteFunc(l.servers, func(at, _ string) bool { return strings.HasSuffix(at, ":110") || strings.HasSuffix(at, ":995") })
 		}, nil},
 		"not forwarded": {
-			func(l *lab) { l.closed[443], l.closed[995], l.closed[6071] = true, true, true },
+			func(l *fakePlatform) { l.closed[443], l.closed[995], l.closed[6071] = true, true, true },
 			[]string{"fail loadbalancer.ports mail.example.com:443", "warn loadbalancer.ports mail.example.com:995"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			l := newLab(t)
+			l := newFakePlatform(t)
 			c.plant(l)
-			require.Equal(t, c.want, l.look(t))
+			require.Equal(t, c.want, l.problems(t))
 		})
 	}
 }

@@ -4,111 +4,164 @@ import (
 	"bufio"
 	"context"
 	"io"
-	"maps"
 	"net"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 const (
-	// chatsPath is the WebSocket of Chats that opens before the login. The other one,
-	// /services/chats/events, answers 401 whether or not the upgrade arrives.
-	chatsPath = "/services/messaging/ws-xmpp"
-	// The key of RFC 6455, 1.3, and what a server makes of it.
-	sampleKey    = "dGhlIHNhbXBsZSBub25jZQ==" //nolint:gosec // no secret
-	sampleAccept = "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="
-	// Masked frames without data.
-	pingFrame  = "\x89\x80mask"
-	closeFrame = "\x88\x80mask"
+	// chatsWebSocketPath is the WebSocket of Chats that opens without a login. The other one, /services/chats/events,
+	// returns 401 whether or not the upgrade request arrives.
+	chatsWebSocketPath = "/services/messaging/ws-xmpp"
 
-	maxResponse = 64 << 10
+	// These are the example key from RFC 6455 §1.3, and the Sec-WebSocket-Accept value that a server derives from it.
+	sampleWebSocketKey    = "dGhlIHNhbXBsZSBub25jZQ==" //nolint:gosec // This example key is public.
+	sampleWebSocketAccept = "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="
+
+	// These two WebSocket frames are masked, as a client's frames must be, and have no payload.
+	webSocketPingFrame  = "\x89\x80mask"
+	webSocketCloseFrame = "\x88\x80mask"
+
+	maxHTTPResponseBytes = 64 << 10
 )
 
-var chats = service{port: 443, tls: true, upgrades: true}
+var chatsWebSocketService = publicService{port: 443, implicitTLS: true, isWebSocket: true}
 
-func upgradeTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[members], error) {
-	return targets(scope, func(s service) bool { return s.port == chats.port && len(scope.Topology.With(platform.Chats)) > 0 }), nil
+// webSocketTargets returns the HTTPS service, if the platform has Chats.
+func webSocketTargets(scope checks.Scope, _ checks.Host) ([]serviceTarget, error) {
+	if !hasChats(scope) {
+		return nil, nil
+	}
+	return serviceTargets(scope, chatsWebSocketService.port), nil
 }
 
-// upgrade opens a WebSocket and waits for the reply to a ping: a firewall may let the
-// handshake through, and drop the frames.
-func upgrade(ctx context.Context, conn net.Conn, name string) (answer, error) {
-	request := "GET " + chatsPath + " HTTP/1.1\r\nHost: " + name + "\r\nOrigin: https://" + name + "\r\nUser-Agent: carbonio-check\r\n" +
-		"Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: xmpp\r\nSec-WebSocket-Key: " + sampleKey + "\r\n\r\n"
-	if _, err := io.WriteString(conn, request); err != nil {
-		return ended(ctx, err)
-	}
-	in := bufio.NewReader(io.LimitReader(conn, maxResponse))
-	response, err := http.ReadResponse(in, nil) //nolint:bodyclose // that would wait for all of it; the caller closes the connection
-	if err != nil {
-		seen, err := ended(ctx, err)
-		seen.Words = short([]byte(seen.Words))
-		return seen, err
-	}
-	if response.StatusCode != http.StatusSwitchingProtocols || response.Header.Get("Sec-WebSocket-Accept") != sampleAccept {
-		return answer{Contact: peer.Contact{State: peer.WrongProtocol, Words: "HTTP " + strconv.Itoa(response.StatusCode)}}, nil
-	}
-	if _, err = io.WriteString(conn, pingFrame); err == nil {
-		_, err = in.ReadByte()
-	}
-	if err != nil {
-		return ended(ctx, err)
-	}
-	_, _ = io.WriteString(conn, closeFrame) // what matters was said
-	return answer{Contact: peer.Contact{State: peer.Open}}, nil
+// webSocketUpgradeRequest returns the HTTP request that opens the WebSocket of Chats at a public name.
+func webSocketUpgradeRequest(name string) string {
+	return "GET " + chatsWebSocketPath + " HTTP/1.1\r\n" +
+		"Host: " + name + "\r\n" +
+		"Origin: https://" + name + "\r\n" +
+		"User-Agent: carbonio-check\r\n" +
+		"Connection: Upgrade\r\n" +
+		"Upgrade: websocket\r\n" +
+		"Sec-WebSocket-Version: 13\r\n" +
+		"Sec-WebSocket-Protocol: xmpp\r\n" +
+		"Sec-WebSocket-Key: " + sampleWebSocketKey + "\r\n\r\n"
 }
 
-func judgeUpgrades(scope checks.Scope, seen checks.Observations) []checks.Finding {
-	closed := map[string]bool{} // by vantage
-	for s := range entrances.Results(seen) {
-		if a, got := s.Data(); got && s.Target.Ask.Port == chats.port {
-			closed[s.Vantage] = a.State != peer.Open
+// tryWebSocket opens a WebSocket on conn and waits for the reply to a ping.
+// The ping is needed because a firewall may let the handshake through and then drop the frames.
+func tryWebSocket(ctx context.Context, conn net.Conn, name string) (serviceData, error) {
+	if _, err := io.WriteString(conn, webSocketUpgradeRequest(name)); err != nil {
+		return dataForConnectionError(ctx, err)
+	}
+
+	reader := bufio.NewReader(io.LimitReader(conn, maxHTTPResponseBytes))
+	response, err := http.ReadResponse(reader, nil) //nolint:bodyclose // Closing the body would read all of it, and the caller closes conn.
+	if err != nil {
+		data, err := dataForConnectionError(ctx, err)
+		data.Words = truncateReply([]byte(data.Words))
+		return data, err
+	}
+	if response.StatusCode != http.StatusSwitchingProtocols ||
+		response.Header.Get("Sec-WebSocket-Accept") != sampleWebSocketAccept {
+		status := "HTTP " + strconv.Itoa(response.StatusCode)
+		return serviceData{Contact: peer.Contact{State: peer.WrongProtocol, Words: status}}, nil
+	}
+
+	if _, err = io.WriteString(conn, webSocketPingFrame); err == nil {
+		_, err = reader.ReadByte()
+	}
+	if err != nil {
+		return dataForConnectionError(ctx, err)
+	}
+
+	_, _ = io.WriteString(conn, webSocketCloseFrame) // The WebSocket has worked, even if closing it fails.
+	return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
+}
+
+// judgeWebSockets returns a finding for each vantage's WebSocket probe. It is skipped where HTTPS itself fails.
+func judgeWebSockets(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	httpsFailsFrom := map[string]bool{}
+	for result := range portProbe.Results(observations) {
+		if data, ok := result.Data(); ok && result.Target.Ask.Port == chatsWebSocketService.port {
+			httpsFailsFrom[result.Vantage] = data.State != peer.Open
 		}
 	}
-	var out []checks.Finding
-	for s := range upgrades.Results(seen) {
-		if closed[s.Vantage] {
-			out = append(out, webSocket.Skip(s, s.Target.Name, "%s does not respond to HTTPS", s.Target.Name))
+
+	var findings []checks.Finding
+	for result := range webSocketProbe.Results(observations) {
+		target := result.Target.Name
+		if httpsFailsFrom[result.Vantage] {
+			findings = append(findings, webSocketCheck.Skip(result, target, "%s does not respond to HTTPS", target))
 		} else {
-			out = append(out, judgeUpgrade(scope, s))
+			findings = append(findings, judgeWebSocket(scope, result))
 		}
 	}
-	return out
+	return findings
 }
 
-// judgeUpgrade blames the load balancer only for an answer that no proxy gives itself.
-func judgeUpgrade(scope checks.Scope, s entrance) checks.Finding {
-	at := s.Target.Name
-	a, got := s.Data()
-	alive := a.alive()
-	alike := slices.DeleteFunc(slices.Sorted(maps.Keys(a.Direct)), func(name string) bool { return a.Direct[name] != a.Contact })
-	var f checks.Finding
+// judgeWebSocket judges whether a WebSocket to Chats opens through the public name.
+// It blames the load balancer only for a response that none of the proxies gives directly.
+func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
+	target := result.Target.Name
+	data, ok := result.Data()
 	switch {
-	case !got || !s.Proof().IsComplete():
-		return webSocket.UnknownFromProbe(s, at).CausedBy(checks.PublicNameRef(host(at)))
-	case a.State == peer.Open:
-		return webSocket.Pass(s, at, "a WebSocket to Chats opens through %s", at)
-	case !a.ReachedHost(): // many firewalls do not let a node connect to the platform's own public address
-		return webSocket.Unknown(s, at, "%s was not reached from this node", at).CausedBy(backends.Ref(at))
-	case len(alike) > 0 && (len(alive) > 0 || strings.HasPrefix(a.Words, "HTTP 5")):
-		f = webSocket.Fail(s, at, "no WebSocket to Chats opens through %s, nor on %s without the load balancer", at, strings.Join(alike, ", ")).
-			WithRemedy(checks.RunOn(alike[0], "grep ws-xmpp /opt/zextras/log/nginx.log | tail     # why nginx does not reach the message dispatcher").Repeatable()).
-			CausedBy(checks.UnitRef("carbonio-proxy-sidecar", alike[0]), checks.PingRef(alike[0]))
-	case len(alive) > 0:
-		return webSocket.Fail(s, at, "no WebSocket to Chats opens through %s, though it does on %s without the load balancer", at, alive[0]).
-			Got("it %s", a.says()).Want("HTTP 101, and a reply to a ping").CausedBy(backends.Ref(at))
+	case !ok || !result.Proof().IsComplete():
+		return webSocketCheck.UnknownFromProbe(result, target).CausedBy(checks.PublicNameRef(targetHostname(target)))
+	case data.State == peer.Open:
+		return webSocketCheck.Pass(result, target, "a WebSocket to Chats opens through %s", target)
+	case !data.ReachedHost(): // Many firewalls do not let a node connect to the platform's own public address.
+		return webSocketCheck.Unknown(result, target, "%s was not reached from this node", target).
+			CausedBy(backendsCheck.Ref(target))
+	}
+
+	working := data.respondingBackends()
+	failingAlike := xslices.Filter(data.backendNames(), func(name string) bool { return data.Direct[name] == data.Contact })
+
+	var finding checks.Finding
+	switch {
+	case len(failingAlike) > 0 && (len(working) > 0 || strings.HasPrefix(data.Words, "HTTP 5")):
+		proxy := failingAlike[0]
+		showLog := checks.RunOn(proxy,
+			"grep ws-xmpp /opt/zextras/log/nginx.log | tail     # why nginx does not reach the message dispatcher")
+		finding = webSocketCheck.Fail(result, target,
+			"no WebSocket to Chats opens through %s, nor on %s without the load balancer",
+			target, strings.Join(failingAlike, ", ")).
+			WithRemedy(showLog.Repeatable()).
+			CausedBy(checks.UnitRef("carbonio-proxy-sidecar", proxy), checks.PingRef(proxy)).
+			CausedBy(dispatcherRefs(scope)...)
+
+	case len(working) > 0:
+		finding = webSocketCheck.Fail(result, target,
+			"no WebSocket to Chats opens through %s, though it does on %s without the load balancer", target, working[0]).
+			CausedBy(backendsCheck.Ref(target))
+
 	default:
-		f = webSocket.Unknown(s, at, "could not check whether %s lets WebSocket through: none could be opened on a proxy either", at)
+		finding = webSocketCheck.Unknown(result, target,
+			"could not check whether %s lets WebSocket through: none could be opened on a proxy either", target).
+			CausedBy(dispatcherRefs(scope)...)
 	}
-	if nodes := scope.Topology.With(platform.Chats); len(nodes) > 0 { // the dispatcher is on the first
-		first := nodes[0].Name
-		f = f.CausedBy(checks.PingRef(first), checks.UnitRef("carbonio-message-dispatcher", first), checks.UnitRef("carbonio-message-dispatcher-http-sidecar", first))
+	return finding.Got("it %s", data.describeResponse()).Want("HTTP 101, and a reply to a ping")
+}
+
+// dispatcherRefs returns the findings that would explain a failure of the message dispatcher.
+// The dispatcher runs on the first Chats node.
+func dispatcherRefs(scope checks.Scope) []checks.FindingRef {
+	chatsNodes := scope.Topology.With(platform.Chats)
+	if len(chatsNodes) == 0 {
+		return nil
 	}
-	return f.Got("it %s", a.says()).Want("HTTP 101, and a reply to a ping")
+
+	node := chatsNodes[0].Name
+	return []checks.FindingRef{
+		checks.PingRef(node),
+		checks.UnitRef("carbonio-message-dispatcher", node),
+		checks.UnitRef("carbonio-message-dispatcher-http-sidecar", node),
+	}
 }

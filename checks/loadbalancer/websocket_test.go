@@ -14,12 +14,12 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-func TestWhoStopsAWebSocket(t *testing.T) {
+func TestWebSocketFailureIsAttributed(t *testing.T) {
 	http := func(status string) peer.Contact {
 		return peer.Contact{State: peer.WrongProtocol, Words: "HTTP " + status}
 	}
 	open := peer.Contact{State: peer.Open}
-	for want, c := range map[string][3]peer.Contact{ // through the public name, and on each proxy
+	for want, c := range map[string][3]peer.Contact{ // These are the outcomes at the public name, proxy1 and proxy2.
 		"fail.*though it does on proxy1":      {http("403"), open, open},
 		"fail.*though it does on proxy2":      {{State: peer.AcceptsButSilent}, {State: peer.Refused}, open},
 		"fail.*nor on proxy2 without":         {http("502"), open, http("502")},
@@ -27,10 +27,10 @@ func TestWhoStopsAWebSocket(t *testing.T) {
 		"unknown.*on a proxy either":          {http("404"), http("404"), http("404")},
 		"unknown.*was not reached":            {{State: peer.NoResponse}, open, open},
 	} {
-		data, err := json.Marshal(answer{Contact: c[0], Direct: map[string]peer.Contact{"proxy1": c[1], "proxy2": c[2]}})
+		data, err := json.Marshal(serviceData{Contact: c[0], Direct: map[string]peer.Contact{"proxy1": c[1], "proxy2": c[2]}})
 		require.NoError(t, err)
-		seen := checks.NewObservations([]checks.Observation{{Kind: upgrades.Kind, Target: checks.Target[json.RawMessage]{Name: "mail.example.com:443"}, Data: data}})
-		assert.Regexp(t, "(?s)^"+want, checkstest.RenderFindings(judgeUpgrades(checks.Scope{}, seen)))
+		observations := checks.NewObservations([]checks.Observation{{Kind: webSocketProbe.Kind, Target: checks.Target[json.RawMessage]{Name: "mail.example.com:443"}, Data: data}})
+		assert.Regexp(t, "(?s)^"+want, checkstest.RenderFindings(judgeWebSockets(checks.Scope{}, observations)))
 	}
 }
 
@@ -39,10 +39,11 @@ func TestAHandshakeIsNotEnough(t *testing.T) {
 	go func() {
 		defer firewall.Close()
 		_, _ = firewall.Read(make([]byte, 1000))
-		_, _ = io.WriteString(firewall, "HTTP/1.1 101 Switching Protocols\r\nSec-WebSocket-Accept: "+sampleAccept+"\r\n\r\n")
+		_, _ = io.WriteString(firewall, "HTTP/1.1 101 Switching Protocols\r\nSec-WebSocket-Accept: "+sampleWebSocketAccept+"\r\n\r\n")
 		_, _ = firewall.Read(make([]byte, 1000))
 	}()
-	seen, err := upgrade(t.Context(), ours, "mail.example.com")
+
+	data, err := tryWebSocket(t.Context(), ours, "mail.example.com")
 	require.NoError(t, err)
-	assert.Equal(t, peer.HungUp, seen.State)
+	assert.Equal(t, peer.HungUp, data.State)
 }

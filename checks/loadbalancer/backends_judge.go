@@ -1,0 +1,172 @@
+package loadbalancer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// judgeBackends judges whether the load balancer uses all working backends of one service, and only those.
+// results holds the result of each vantage for that target.
+func judgeBackends(target string, results []backendsResult) checks.Finding {
+	var complete []backendsResult
+	var data backendsData
+	for _, result := range results {
+		if vantageData, ok := result.Data(); ok && result.ProbeError() == (checks.ProbeError{}) {
+			complete = append(complete, result)
+			data = data.mergedWith(vantageData)
+		}
+	}
+
+	name := targetHostname(target)
+	if len(complete) == 0 {
+		return backendsCheck.UnknownFromProbe(checks.Combine(results...), target).
+			CausedBy(portsCheck.Ref(target), portsCheck.Ref(name))
+	}
+
+	basis := checks.Combine(complete...).PlatformWide()
+	switch {
+	case len(data.Backends) < 2:
+		return backendsCheck.Skip(basis, target, "only one node is behind %s", name)
+	case data.Attempts == data.Failures:
+		return backendsCheck.Skip(basis, target, "no connection through %s succeeds", target).
+			CausedBy(portsCheck.Ref(target))
+	case data.Failures > 0:
+		return failLostConnections(basis, target, data)
+	}
+
+	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {
+		showCertificate := checks.Advise("on each of these nodes, as zextras: which certificate is deployed").
+			Then(checks.Run("zmcertmgr viewdeployedcrt"))
+		return backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates: %s", name, problems).
+			Want("a valid certificate on each").
+			WithRemedy(showCertificate)
+	}
+	return judgeBackendCoverage(basis, target, complete[0].Target.Ask.Port, data)
+}
+
+// failLostConnections returns the failure for a service to which only some connections succeed.
+func failLostConnections(basis checks.Provenance, target string, data backendsData) checks.Finding {
+	remedy := checks.Advise(`on the load balancer: check the health of each member (HAProxy: "check" on its server line)`)
+	if down := data.classifyBackends().down; len(down) > 0 {
+		return backendsCheck.Fail(basis, target,
+			"%d of %d connections through %s fail: the load balancer still uses %s, which does not respond",
+			data.Failures, data.Attempts, target, strings.Join(down, " and ")).
+			WithRemedy(remedy)
+	}
+	return backendsCheck.Fail(basis, target,
+		"%d of %d connections through %s fail: it %s", data.Failures, data.Attempts, target, data.LastFailure).
+		WithRemedy(remedy)
+}
+
+// judgeBackendCoverage judges whether every backend was reached, given that no connection failed.
+func judgeBackendCoverage(basis checks.Provenance, target string, port int, data backendsData) checks.Finding {
+	name := targetHostname(target)
+	backends := data.classifyBackends()
+
+	switch {
+	case data.SessionsShared, len(backends.unrecognizable) > 0:
+		return backendsCheck.Skip(basis, target,
+			"the nodes behind %s cannot be told apart: they do not keep TLS sessions of their own", name)
+
+	case len(backends.reached) == 0:
+		return backendsCheck.Skip(basis, target,
+			"the nodes behind %s cannot be told apart: the load balancer terminates TLS, or forwards to other servers", name)
+
+	case len(backends.unreached) > 0:
+		return backendsCheck.Warn(basis, target,
+			"none of %d connections through %s reaches %s: the load balancer does not use it, or keeps each client on one member",
+			data.Attempts, target, strings.Join(backends.unreached, " or ")).
+			Got("%s", strings.Join(backends.reached, ", ")).
+			Want("%s", strings.Join(slices.Concat(backends.reached, backends.unreached), ", "))
+
+	case len(backends.down) > 0:
+		finding := backendsCheck.Warn(basis, target, "%s is served by %s alone: %s does not respond",
+			target, strings.Join(backends.reached, " and "), strings.Join(backends.down, " and ")).
+			WithRemedy(showListenerRemedy(backends.down[0], port))
+		for _, backend := range backends.down {
+			finding = finding.CausedBy(checks.PingRef(backend), checks.PortRef(backend, port, "tcp"))
+		}
+		return finding
+	}
+	return backendsCheck.Pass(basis, target,
+		"the load balancer forwards to all %d nodes behind %s", len(data.Backends), target)
+}
+
+// backendsByState holds the names of a service's backends, each in exactly one list.
+type backendsByState struct {
+	// down names the backends that do not respond to a direct connection.
+	down []string
+	// unrecognizable names the backends that do not resume TLS sessions.
+	unrecognizable []string
+	// reached and unreached name the other backends, by whether a connection through the load balancer arrived there.
+	reached, unreached []string
+}
+
+func (d backendsData) classifyBackends() backendsByState {
+	var names backendsByState
+	for _, backend := range d.Backends {
+		switch {
+		case backend.isDown():
+			names.down = append(names.down, backend.Name)
+		case !backend.ResumesSessions:
+			names.unrecognizable = append(names.unrecognizable, backend.Name)
+		case backend.Reached:
+			names.reached = append(names.reached, backend.Name)
+		default:
+			names.unreached = append(names.unreached, backend.Name)
+		}
+	}
+	return names
+}
+
+// describeMixedCertificates returns the problems of the backends' certificates if some are valid for name and some are
+// not, so that users get now one and now the other. It returns "" if all are invalid, because that is not a matter of
+// the load balancer.
+func (d backendsData) describeMixedCertificates(now time.Time, name string) string {
+	var problems []string
+	anyValid := false
+	for _, backend := range d.Backends {
+		if backend.isDown() {
+			continue
+		}
+		if problem := backend.Certificate.DescribeFault(now, name); problem != "" {
+			problems = append(problems, fmt.Sprintf("that of %s %s", backend.Name, problem))
+		} else {
+			anyValid = true
+		}
+	}
+
+	if !anyValid {
+		return ""
+	}
+	return strings.Join(problems, ", ")
+}
+
+// mergedWith returns the combined data of two vantages. It modifies the elements of d.Backends.
+// If the two have different numbers of backends, as when d is still empty, it returns other.
+func (d backendsData) mergedWith(other backendsData) backendsData {
+	if len(d.Backends) != len(other.Backends) {
+		return other
+	}
+
+	for i, backend := range other.Backends {
+		merged := &d.Backends[i]
+		if merged.isDown() && !backend.isDown() {
+			*merged = backend
+		}
+		merged.Reached = merged.Reached || backend.Reached
+		merged.ResumesSessions = merged.ResumesSessions || backend.ResumesSessions
+	}
+
+	if other.Failures > 0 {
+		d.LastFailure = other.LastFailure
+	}
+	d.Attempts += other.Attempts
+	d.Failures += other.Failures
+	d.SessionsShared = d.SessionsShared || other.SessionsShared
+	return d
+}

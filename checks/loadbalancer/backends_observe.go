@@ -1,0 +1,230 @@
+package loadbalancer
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// The backends usually have the same greeting and the same certificate, so the probe tells them apart by their TLS
+// sessions. Only the server that issued a session ticket can resume that session. The probe gets a ticket from each
+// backend directly, and then offers the tickets through the public name to see which backend it reaches.
+
+const (
+	// maxConnectionsPerBackend, times the number of backends, limits the connections through the public name.
+	// With two backends, one is then missed by chance in one of thousands of runs.
+	maxConnectionsPerBackend = 8
+	// maxConnectionJitter is the longest random delay before each of the later connections.
+	maxConnectionJitter = 20 * time.Millisecond
+	// maxFailedConnections is the number of failed connections that is enough to report a problem.
+	maxFailedConnections = 2
+)
+
+// backendsData records which backends the connections through a public name reached.
+type backendsData struct {
+	Backends []backendStatus `json:"members"`
+	// Attempts is the number of connections that were tried through the public name.
+	Attempts int `json:"tried"`
+	// Failures is the number of those connections that failed.
+	Failures    int          `json:"failed,omitempty"`
+	LastFailure peer.Contact `json:"lost,omitzero"`
+	// SessionsShared is set if one backend resumed a TLS session of another, so that they cannot be told apart.
+	SessionsShared bool `json:"alike,omitempty"`
+}
+
+// A backendStatus is how one backend responds directly, and whether the load balancer forwarded a connection to it.
+type backendStatus struct {
+	Name        string           `json:"name"`
+	Direct      peer.Contact     `json:"direct"`
+	Certificate peer.Certificate `json:"certificate,omitzero"`
+	// ResumesSessions is set if the backend resumes its own TLS sessions. Only then can it be recognized.
+	ResumesSessions bool `json:"known,omitempty"`
+	// Reached is set if a connection through the public name arrived at this backend.
+	Reached bool `json:"met,omitempty"`
+}
+
+// isDown reports whether the backend fails to respond even without the load balancer.
+func (b backendStatus) isDown() bool { return b.Direct.State != peer.Open }
+
+// backendsTargets returns one TLS service of the proxies and one of the MTAs, which is enough to tell backends apart.
+func backendsTargets(scope checks.Scope, _ checks.Host) ([]serviceTarget, error) {
+	return serviceTargets(scope, 443, 465), nil
+}
+
+// observeBackends gets a session ticket from each backend, and then finds out which of them the public name leads to.
+func observeBackends(ctx context.Context, host checks.Host, target serviceTarget) (backendsData, error) {
+	name, _, err := net.SplitHostPort(target.Address)
+	if err != nil {
+		return backendsData{}, err
+	}
+
+	roots, _ := peer.TrustedRoots(host)
+	survey := backendSurvey{service: serviceOnPort(target.Ask.Port), network: host.Network, name: name}
+	for _, backend := range target.Ask.Backends {
+		if err := survey.addBackend(ctx, backend, roots); err != nil {
+			return backendsData{}, err
+		}
+	}
+
+	err = survey.findReachedBackends(ctx, target.Address)
+	return survey.data, err
+}
+
+// A backendSurvey is the state of one run of backendsProbe.
+type backendSurvey struct {
+	service publicService
+	network checks.Network
+	name    string
+	data    backendsData
+	// tickets holds the latest session ticket of each backend, in the order of data.Backends.
+	tickets []sessionTicket
+}
+
+// addBackend connects to a backend directly, and records its certificate, its ticket and whether it resumes sessions.
+func (s *backendSurvey) addBackend(ctx context.Context, backend backendNode, roots *x509.CertPool) error {
+	if backend.Address == "" {
+		return checks.ErrNoAddress
+	}
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.3)
+	defer cancel()
+
+	first, err := s.connect(ctx, backend.Address, sessionTicket{})
+	if err != nil {
+		return err
+	}
+
+	status := backendStatus{Name: backend.Name, Direct: first.Contact}
+	ticket := first.newTicket
+	if first.State == peer.Open {
+		status.Certificate = peer.ExamineCertificate(first.chain, s.name, roots)
+		for i, foreignTicket := range s.tickets {
+			attempt, _ := s.connect(ctx, backend.Address, foreignTicket) // A failed connection counts as not resumed.
+			s.data.SessionsShared = s.data.SessionsShared || attempt.resumed && s.data.Backends[i].ResumesSessions
+		}
+
+		second, err := s.connect(ctx, backend.Address, ticket)
+		if err != nil {
+			return err
+		}
+		status.ResumesSessions = second.resumed
+		ticket = second.newTicket
+	}
+
+	s.data.Backends = append(s.data.Backends, status)
+	s.tickets = append(s.tickets, ticket)
+	return nil
+}
+
+// findReachedBackends connects to the public address with the tickets of the backends that were not yet reached.
+// If a backend is down, it uses all its attempts, to see whether the load balancer still sends connections there.
+func (s *backendSurvey) findReachedBackends(ctx context.Context, publicAddress string) error {
+	data := &s.data
+	for data.Attempts < maxConnectionsPerBackend*len(s.tickets) && data.Failures < maxFailedConnections {
+		backend, found := data.nextBackendToFind()
+		if !found && !slices.ContainsFunc(data.Backends, backendStatus.isDown) {
+			break
+		}
+		var ticket sessionTicket
+		if found {
+			ticket = s.tickets[backend]
+		}
+
+		// Another client in lockstep, such as another probing node, could keep a round robin on one backend for us.
+		if data.Attempts >= maxConnectionsPerBackend {
+			time.Sleep(rand.N(maxConnectionJitter))
+		}
+		attempt, err := s.connect(ctx, publicAddress, ticket)
+		if err != nil {
+			return err
+		}
+
+		data.Attempts++
+		switch {
+		case attempt.State != peer.Open:
+			data.Failures++
+			data.LastFailure = attempt.Contact
+		case attempt.resumed:
+			data.Backends[backend].Reached = true
+			s.tickets[backend] = attempt.newTicket
+		}
+	}
+	return ctx.Err()
+}
+
+// nextBackendToFind returns the index of the backend whose ticket is offered next, or false if all were reached.
+// Each ticket is offered twice in a row, because a round robin might otherwise always lead to the other backend.
+func (d backendsData) nextBackendToFind() (int, bool) {
+	var unreached []int
+	for i, backend := range d.Backends {
+		if backend.ResumesSessions && !backend.Reached {
+			unreached = append(unreached, i)
+		}
+	}
+
+	if len(unreached) == 0 {
+		return -1, false
+	}
+	return unreached[d.Attempts/2%len(unreached)], true
+}
+
+// A sessionTicket holds at most one resumable TLS session. It implements [tls.ClientSessionCache].
+type sessionTicket struct{ session *tls.ClientSessionState }
+
+// Get returns the stored session, whatever the key.
+func (t *sessionTicket) Get(string) (*tls.ClientSessionState, bool) {
+	return t.session, t.session != nil
+}
+
+// Put replaces the stored session, whatever the key.
+func (t *sessionTicket) Put(_ string, session *tls.ClientSessionState) { t.session = session }
+
+// A resumptionAttempt is the outcome of one TLS connection on which a session ticket was offered.
+type resumptionAttempt struct {
+	peer.Contact
+	newTicket sessionTicket
+	// resumed is set if the server accepted the offered ticket.
+	resumed bool
+	chain   []*x509.Certificate
+}
+
+// connect opens a TLS connection to address, offers ticket, and reads until the server has issued a new ticket.
+func (s *backendSurvey) connect(ctx context.Context, address string, ticket sessionTicket) (resumptionAttempt, error) {
+	conn, closeConn, err := dialTCP(ctx, s.network, address)
+	if err != nil {
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return resumptionAttempt{Contact: contact}, err
+	}
+	defer closeConn()
+
+	config := unverifiedTLSConfig(s.name)
+	config.ClientSessionCache = &ticket
+	tlsConn := tls.Client(conn, config)
+
+	err = tlsConn.HandshakeContext(ctx)
+	if err == nil {
+		_, err = io.WriteString(tlsConn, s.service.requestFor(s.name))
+	}
+	if err == nil {
+		_, err = tlsConn.Read(make([]byte, 1)) // In TLS 1.3 the ticket arrives just before the first data.
+	}
+	if err != nil {
+		contact, err := classifyConnectionError(ctx, err)
+		return resumptionAttempt{Contact: contact}, err
+	}
+
+	state := tlsConn.ConnectionState()
+	return resumptionAttempt{
+		Contact:   peer.Contact{State: peer.Open},
+		newTicket: ticket,
+		resumed:   state.DidResume,
+		chain:     state.PeerCertificates,
+	}, nil
+}

@@ -1,0 +1,110 @@
+package loadbalancer
+
+import (
+	"fmt"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// allChecks is the catalogue, in report order.
+var allChecks = []*checks.Check{portsCheck, proxyProtocolCheck, backendsCheck, webSocketCheck, timeoutsCheck}
+
+var publicNamesSetting = &checks.Setting[platform.PublicNames]{
+	Key: "loadbalancer",
+	Doc: "The public names that the load balancer answers for: of the proxies and of the MTAs, which may be the " +
+		"same. Without it, that of the proxies is webmailHostname of the inventory, and that of the MTAs is not " +
+		"checked.",
+	Sources: []platform.Source{platform.ScenarioHA.On("load balancers"), platform.Installer.On("webmailHostname")},
+	Sample:  "{proxy: mail.example.com, mta: mx.example.com}",
+	Check:   platform.PublicNames.Check,
+}
+
+var idleSetting = &checks.Setting[bool]{
+	Flag: "idle",
+	Doc: fmt.Sprintf(
+		"Hold connections through the load balancer for %s without using them, to see whether it cuts them.",
+		idleTestDuration),
+}
+
+// probingComponents are the components whose nodes run these checks. A mailstore is never behind the load balancer,
+// and a node that is often cannot connect to itself through it.
+var probingComponents = []platform.Component{platform.Mailstore}
+
+var portsCheck = &checks.Check{
+	ID:    "loadbalancer.ports",
+	Title: "Every service responds through its public name",
+	Why: "Users and other mail servers know the platform only by its public names. A port that the load " +
+		"balancer does not forward, or forwards to the wrong one, is seen by nobody inside.",
+	Manual: "curl -sSI https://mail.example.com/robots.txt\n" +
+		"openssl s_client -connect mail.example.com:993 -servername mail.example.com -quiet\n" +
+		"openssl s_client -connect mx.example.com:587 -starttls smtp -quiet",
+	Remedy: checks.Advise("on the load balancer: forward the port, in TCP mode, to the same port of each member"),
+	Sources: []platform.Source{
+		platform.ScenarioHA.On("load balancers"),
+		platform.Requirements.On("network"),
+		platform.ProxySource.On("nginx templates"),
+	},
+	Phases:     []checks.Phase{checks.Health},
+	Components: probingComponents,
+	Probes:     []checks.AnyProbe{portProbe},
+}
+
+var proxyProtocolCheck = &checks.Check{
+	ID:    "loadbalancer.proxyprotocol",
+	Title: "The load balancer sends no PROXY header that the nodes do not expect",
+	Why: "Neither Carbonio's nginx nor its Postfix is configured for the PROXY protocol. They take its header " +
+		"for the first words of the user: TLS fails, and the first command is an error.",
+	Manual:     "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
+	Remedy:     checks.Advise(`on the load balancer, HAProxy: remove send-proxy and send-proxy-v2 from the server lines; others call it "PROXY protocol"`),
+	Sources:    []platform.Source{platform.ProxySource.On("nginx templates"), platform.HAProxyDocs.On("send-proxy")},
+	Phases:     []checks.Phase{checks.Health},
+	Components: probingComponents,
+	Probes:     []checks.AnyProbe{portProbe},
+}
+
+var backendsCheck = &checks.Check{
+	ID:    "loadbalancer.backends",
+	Title: "The load balancer uses every proxy and every MTA, and only those that respond",
+	Why: "With one member that is never used there is no redundancy, and nobody notices until the other one " +
+		"fails. With one that is used though it is dead, every second connection fails.",
+	Manual:     "for i in 1 2 3 4; do openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; done",
+	Remedy:     checks.Advise("on the load balancer: the state of each member, and the health check that decides it"),
+	Sources:    []platform.Source{platform.ScenarioHA.On("load balancers"), platform.RFC8446.On("§2.2, resumption")},
+	Phases:     []checks.Phase{checks.Health},
+	Components: probingComponents,
+	Probes:     []checks.AnyProbe{backendsProbe},
+}
+
+var webSocketCheck = &checks.Check{
+	ID:    "loadbalancer.websocket",
+	Title: "WebSocket gets through to Chats",
+	Why: "A load balancer that speaks HTTP, or a firewall that inspects packets, may let pages through on port " +
+		"443 and not WebSocket. Mail works then, and Chats does not connect. Only what is between a mailstore " +
+		"and the public name is seen.",
+	Manual: "curl -si --http1.1 -m 3 -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Protocol: xmpp' -H 'Sec-WebSocket-Key: " + sampleWebSocketKey + "' https://mail.example.com" + chatsWebSocketPath + "   # 101",
+	Remedy: checks.Advise("on the load balancer: forward port 443 in TCP mode, or pass on the headers Upgrade and Connection over HTTP/1.1; on a firewall: allow WebSocket on port 443"),
+	Sources: []platform.Source{
+		platform.Requirements.On("network, WebSocket"),
+		platform.ProxySource.On("nginx templates"),
+		platform.DispatcherSource.On("mongooseim.toml"),
+	},
+	Phases:     []checks.Phase{checks.Health},
+	Components: probingComponents,
+	Probes:     []checks.AnyProbe{webSocketProbe},
+}
+
+var timeoutsCheck = &checks.Check{
+	ID:    "loadbalancer.timeouts",
+	Title: "The load balancer leaves idle connections open",
+	Why: "Mail clients wait for new mail on connections on which nothing happens for up to half an hour (IMAP " +
+		"IDLE), and so do Chats. A load balancer that cuts them after a minute makes every client connect, and " +
+		"log in, again and again.",
+	Manual:     "time openssl s_client -connect mail.example.com:993 -quiet   # and again to a proxy itself",
+	Remedy:     checks.Advise("on the load balancer, HAProxy: timeout client 30m, timeout server 30m"),
+	Sources:    []platform.Source{platform.Cluster.On("haproxy.cfg: 30 minutes"), platform.RFC2177},
+	Phases:     []checks.Phase{checks.Health},
+	Components: probingComponents,
+	Probes:     []checks.AnyProbe{idleProbe},
+	Wants:      idleSetting,
+}

@@ -1,0 +1,138 @@
+package loadbalancer
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+const (
+	// idleTestDuration is longer than the default idle timeouts of load balancers, which are 50 seconds to 5 minutes.
+	idleTestDuration = 330 * time.Second
+	// sameTimeoutTolerance is the largest difference between two connections that the server's own timeout has closed.
+	sameTimeoutTolerance = 5 * time.Second
+)
+
+// idleData records how long an unused connection stayed open through the load balancer, and how long one to a backend
+// did at the same time. The comparison is needed because the server has an idle timeout too.
+type idleData struct {
+	Public idleConnection `json:"through"`
+	Direct idleConnection `json:"direct"`
+	// Backend is the name of the node to which the direct connection went.
+	Backend string `json:"member,omitempty"`
+}
+
+// An idleConnection is the outcome of holding one connection without using it.
+type idleConnection struct {
+	peer.Contact
+	OpenFor time.Duration `json:"for,omitempty"`
+	// ClosedByPeer is set if the other side closed the connection before idleTestDuration was over.
+	ClosedByPeer bool `json:"cut,omitempty"`
+}
+
+// idleTargets returns the services on which a server waits longest for a silent client, if --idle was given.
+// The probe never uses its connection, so any other server would close it too soon.
+func idleTargets(scope checks.Scope, _ checks.Host) ([]serviceTarget, error) {
+	if !idleSetting.Value(scope) {
+		return nil, nil
+	}
+	return serviceTargets(scope, 993, chatsPort, 587), nil
+}
+
+// observeIdle holds one connection through the public name and one to the first backend, both at once.
+func observeIdle(ctx context.Context, host checks.Host, target serviceTarget) (idleData, error) {
+	name, _, err := net.SplitHostPort(target.Address)
+	if err != nil {
+		return idleData{}, err
+	}
+
+	service := serviceOnPort(target.Ask.Port)
+	var data idleData
+	var publicErr, directErr error
+	var workers sync.WaitGroup
+	workers.Go(func() { data.Public, publicErr = service.holdIdle(ctx, host.Network, target.Address, name) })
+	if i := slices.IndexFunc(target.Ask.Backends, func(b backendNode) bool { return b.Address != "" }); i >= 0 {
+		backend := target.Ask.Backends[i]
+		data.Backend = backend.Name
+		workers.Go(func() { data.Direct, directErr = service.holdIdle(ctx, host.Network, backend.Address, name) })
+	}
+	workers.Wait()
+
+	if err := cmp.Or(publicErr, directErr); err != nil {
+		return idleData{}, err
+	}
+	return data, nil
+}
+
+// holdIdle connects to address and only reads, until the other side closes the connection or idleTestDuration is over.
+func (s publicService) holdIdle(ctx context.Context, network checks.Network, address, name string) (idleConnection, error) {
+	conn, closeConn, err := dialTCP(ctx, network, address)
+	if err != nil {
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return idleConnection{Contact: contact}, err
+	}
+	defer closeConn()
+
+	if s.implicitTLS {
+		tlsConn := tls.Client(conn, unverifiedTLSConfig(name))
+		if err := tlsConn.HandshakeContext(ctx); err != nil {
+			contact, err := classifyConnectionError(ctx, err)
+			return idleConnection{Contact: contact}, err
+		}
+		conn = tlsConn
+	}
+
+	start := time.Now()
+	_ = conn.SetReadDeadline(start.Add(idleTestDuration)) // If setting the deadline fails, the read fails too.
+	for err == nil {
+		_, err = conn.Read(make([]byte, 512))
+	}
+
+	ending, err := peer.ClassifyIOError(ctx, err)
+	return idleConnection{
+		Contact:      peer.Contact{State: peer.Open},
+		OpenFor:      time.Since(start).Round(time.Second),
+		ClosedByPeer: ending.State != peer.AcceptsButSilent,
+	}, err
+}
+
+// judgeIdleTimeout judges whether the load balancer closes an unused connection earlier than the backend does.
+func judgeIdleTimeout(result idleResult) checks.Finding {
+	target := result.Target.Name
+	data, ok := result.Data()
+	public, direct := data.Public, data.Direct
+
+	switch {
+	case !ok:
+		return timeoutsCheck.UnknownFromProbe(result, target)
+
+	case public.State != peer.Open:
+		return timeoutsCheck.Skip(result, target, "%s %s", target, public).CausedBy(portsCheck.Ref(target))
+
+	case !public.ClosedByPeer:
+		return timeoutsCheck.Pass(result, target,
+			"%s leaves an idle connection open for more than %s", target, public.OpenFor)
+
+	case direct.State != peer.Open:
+		return timeoutsCheck.Unknown(result, target,
+			"%s closes an idle connection after %s; could not tell whether the load balancer or the server does it",
+			target, public.OpenFor)
+
+	case !direct.ClosedByPeer, direct.OpenFor > public.OpenFor+sameTimeoutTolerance:
+		return timeoutsCheck.Warn(result, target,
+			"the load balancer closes idle connections to %s after %s, which %s itself leaves open",
+			target, public.OpenFor, data.Backend).
+			Got("%s", public.OpenFor).
+			Want("30m0s")
+	}
+	return timeoutsCheck.Skip(result, target,
+		"%s itself closes idle connections after %s: until then the load balancer leaves them open",
+		data.Backend, direct.OpenFor)
+}

@@ -1,0 +1,180 @@
+package loadbalancer
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+)
+
+// judgePublicName judges all services of one public name, as one vantage found them. It sorts results by port.
+func judgePublicName(name string, results []serviceResult) []checks.Finding {
+	slices.SortStableFunc(results, func(a, b serviceResult) int { return cmp.Compare(a.Target.Ask.Port, b.Target.Ask.Port) })
+
+	if data, _ := results[0].Data(); data.LookupError != "" {
+		addRecord := checks.Advise("on the DNS server, an A record of " + name + " with the address of the load balancer")
+		return []checks.Finding{
+			portsCheck.Fail(results[0], name, "%s does not resolve", name).
+				Got("%s", data.LookupError).
+				Want("a public address").
+				CausedBy(checks.PublicNameRef(name)).
+				WithRemedy(addRecord, name),
+			proxyProtocolCheck.Skip(results[0], name, "%s does not resolve", name),
+		}
+	}
+
+	if onlyBackendsAreReachable(results) {
+		basis := checks.Combine(results...)
+		runOutside := checks.Advise("on a machine outside, with the same configuration").
+			Then(checks.Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health"))
+		return []checks.Finding{
+			portsCheck.Unknown(basis, name,
+				"nothing at %s responds to this node, though the nodes behind it do. Many firewalls do not let a node connect to the platform's own public address: check it from outside",
+				name).WithRemedy(runOutside),
+			proxyProtocolCheck.Skip(basis, name, "nothing at %s responds to this node", name),
+		}
+	}
+
+	findings := xslices.Map(results, func(result serviceResult) checks.Finding { return judgePort(name, result) })
+	return append(findings, judgeProxyProtocol(name, results))
+}
+
+// onlyBackendsAreReachable reports whether no port of a public name could be reached, although a backend responds.
+func onlyBackendsAreReachable(results []serviceResult) bool {
+	anyBackendResponds := false
+	for _, result := range results {
+		data, ok := result.Data()
+		unreachable := data.State == peer.NoResponse || data.State == peer.Unreachable || data.State == peer.Rejected
+		if !ok || !unreachable {
+			return false
+		}
+		anyBackendResponds = anyBackendResponds || len(data.respondingBackends()) > 0
+	}
+	return anyBackendResponds
+}
+
+// backendNames returns the sorted names of the backends that were tried directly.
+func (d serviceData) backendNames() []string { return slices.Sorted(maps.Keys(d.Direct)) }
+
+// respondingBackends returns the sorted names of the backends on which the service works without the load balancer.
+func (d serviceData) respondingBackends() []string {
+	return xslices.Filter(d.backendNames(), func(name string) bool { return d.Direct[name].State == peer.Open })
+}
+
+// describeResponse returns how the service responded, as the predicate of a sentence.
+func (d serviceData) describeResponse() string {
+	if d.State == peer.WrongProtocol {
+		return "does not respond as expected: " + cmp.Or(d.Words, "no words")
+	}
+	return d.String()
+}
+
+// judgePort judges whether one service responds through its public name.
+func judgePort(name string, result serviceResult) checks.Finding {
+	target := result.Target.Name
+	service := serviceOnPort(result.Target.Ask.Port)
+	data, ok := result.Data()
+	responding := data.respondingBackends()
+	allBackendsFail := len(data.Direct) > 0 && len(responding) == 0
+	isForwarded := data.ReachedHost() && data.State != peer.Refused
+
+	switch {
+	case !ok:
+		return portsCheck.UnknownFromProbe(result, target).CausedBy(checks.PublicNameRef(name))
+	case data.UnsolicitedReply != "":
+		return portsCheck.Fail(result, target, "%s (%s) replies to a command that was not sent", target, service.purpose).
+			Got("%s", data.UnsolicitedReply).
+			CausedBy(proxyProtocolCheck.Ref(name))
+	case data.State == peer.Open:
+		return portsCheck.Pass(result, target, "%s responds (%s)", target, service.purpose)
+	case allBackendsFail && !service.essential:
+		return portsCheck.Skip(result, target,
+			"%s is not offered: no node behind it responds there (%s)", target, service.purpose)
+	case allBackendsFail:
+		return failServiceDown(result, service, data)
+	case service.port == adminPanelPort && !isForwarded:
+		return portsCheck.Skip(result, target,
+			"%s is not forwarded: the admin panel is for the internal network only", target)
+	}
+
+	// An optional service that is not forwarded at all may have been left out on purpose.
+	report := portsCheck.Warn
+	if service.essential || isForwarded {
+		report = portsCheck.Fail
+	}
+
+	finding := report(result, target, "%s %s (%s)", target, data.describeResponse(), service.purpose)
+	if len(responding) > 0 {
+		finding = report(result, target, "%s %s, though %s responds without the load balancer (%s)",
+			target, data.describeResponse(), responding[0], service.purpose)
+	}
+	if data.State == peer.HungUp {
+		finding = finding.CausedBy(proxyProtocolCheck.Ref(name)).WithRemedy(checks.Advise(
+			"on the load balancer: does it consider every member down, or send the PROXY protocol (HAProxy: send-proxy) on this port?"))
+	}
+	return finding
+}
+
+// failServiceDown returns the failure for an essential service that works neither through its name nor on any backend.
+func failServiceDown(result serviceResult, service publicService, data serviceData) checks.Finding {
+	target := result.Target.Name
+	finding := portsCheck.Fail(result, target,
+		"%s %s, nor does any node behind it respond (%s)", target, data.describeResponse(), service.purpose)
+
+	backends := data.backendNames()
+	for _, backend := range backends {
+		finding = finding.CausedBy(checks.PortRef(backend, service.port, "tcp"), checks.PingRef(backend))
+	}
+	return finding.WithRemedy(showListenerRemedy(backends[0], service.port))
+}
+
+// showListenerRemedy returns the command that shows which process listens on a port of node.
+func showListenerRemedy(node string, port int) checks.Remedy {
+	return checks.RunOn(node, fmt.Sprintf("ss -ltnp 'sport = :%d'", port)).Repeatable()
+}
+
+// judgeProxyProtocol judges whether the load balancer sends a PROXY header to the backends of a public name.
+//
+// nginx and Postfix read that header as the client's first command. So the proof is a server that replies before it
+// was sent anything, or replies once too often. A closed TLS connection alone is no proof, because a load balancer that
+// considers every backend down closes the connection too.
+func judgeProxyProtocol(name string, results []serviceResult) checks.Finding {
+	var clean, withHeader, unobserved []serviceResult
+	var portsWithHeader []string
+	firstReply := ""
+	for _, result := range results {
+		data, ok := result.Data()
+		switch {
+		case !ok:
+			unobserved = append(unobserved, result)
+		case data.UnsolicitedReply != "":
+			withHeader = append(withHeader, result)
+			portsWithHeader = append(portsWithHeader, strconv.Itoa(result.Target.Ask.Port))
+			firstReply = cmp.Or(firstReply, data.UnsolicitedReply)
+		case data.State == peer.Open:
+			clean = append(clean, result)
+		}
+	}
+
+	switch {
+	case len(withHeader) > 0:
+		return proxyProtocolCheck.Fail(checks.Combine(withHeader...), name,
+			"the load balancer sends the PROXY protocol to the nodes behind %s, which do not expect it: port %s",
+			name, strings.Join(portsWithHeader, ", ")).
+			Got("%s   (before anything was asked)", firstReply).
+			Want("no PROXY header")
+	case len(clean) > 0:
+		return proxyProtocolCheck.Pass(checks.Combine(clean...), name,
+			"%d services of %s show no sign of an unexpected PROXY header", len(clean), name)
+	case len(unobserved) > 0:
+		return proxyProtocolCheck.UnknownFromProbe(checks.Combine(unobserved...), name).CausedBy(checks.PublicNameRef(name))
+	}
+	return proxyProtocolCheck.Skip(checks.Combine(results...), name, "no service of %s responds", name).
+		CausedBy(portsCheck.Ref(results[0].Target.Name))
+}

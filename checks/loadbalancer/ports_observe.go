@@ -1,0 +1,183 @@
+package loadbalancer
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/xtime"
+)
+
+const (
+	// maxConnectAttempts is how often a service is tried through its public name. A busy server drops some
+	// connections, and one of two backends may be dead, which loadbalancer.backends reports.
+	maxConnectAttempts = 3
+	connectRetryDelay  = 300 * time.Millisecond
+	// unsolicitedReplyTimeout is how long the probe waits for a server's reply to a PROXY header.
+	unsolicitedReplyTimeout = time.Second
+)
+
+// serviceData is how a service responded through its public name.
+type serviceData struct {
+	peer.Contact
+	// LookupError is the error text if a name server stated that the public name has no address.
+	LookupError string `json:"unresolved,omitempty"`
+	// UnsolicitedReply is the server's reply to a line that the probe did not send, which reveals a PROXY header.
+	UnsolicitedReply string `json:"unasked,omitempty"`
+	// Direct maps each backend to its response without the load balancer. It is filled only if the service failed.
+	Direct map[string]peer.Contact `json:"direct,omitempty"`
+}
+
+func portTargets(scope checks.Scope, _ checks.Host) ([]serviceTarget, error) {
+	allPorts := xslices.Map(publicServices, func(service publicService) int { return service.port })
+	return serviceTargets(scope, allPorts...), nil
+}
+
+func observePort(ctx context.Context, host checks.Host, target serviceTarget) (serviceData, error) {
+	return serviceOnPort(target.Ask.Port).observe(ctx, host, target)
+}
+
+// observe tries the service through its public name. If that fails, it tries each backend directly.
+func (s publicService) observe(ctx context.Context, host checks.Host, target serviceTarget) (serviceData, error) {
+	name, _, err := net.SplitHostPort(target.Address)
+	if err != nil {
+		return serviceData{}, err
+	}
+	if _, err := host.Network.Lookup(ctx, name); err != nil {
+		if ctx.Err() != nil || checks.IsResourceExhausted(err) || errors.Is(err, context.DeadlineExceeded) {
+			return serviceData{}, cmp.Or(ctx.Err(), err)
+		}
+		return serviceData{LookupError: err.Error()}, nil
+	}
+
+	data, err := s.tryWithRetries(ctx, host.Network, target.Address, name)
+	if err != nil || data.State == peer.Open {
+		return data, err
+	}
+
+	data.Direct = map[string]peer.Contact{}
+	for _, backend := range target.Ask.Backends {
+		if backend.Address == "" {
+			continue
+		}
+		directCtx, cancel := checks.WithTimeFraction(ctx, 0.4)
+		direct, err := s.tryOnce(directCtx, host.Network, backend.Address, name)
+		cancel()
+		if err != nil {
+			return data, err
+		}
+		data.Direct[backend.Name] = direct.Contact
+	}
+	return data, nil
+}
+
+// tryWithRetries tries the service at address, and repeats that while the host responds but the dialogue fails.
+// It leaves part of the time of ctx for the direct connections.
+func (s publicService) tryWithRetries(ctx context.Context, network checks.Network, address, name string) (serviceData, error) {
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.6)
+	defer cancel()
+
+	for attempt := 1; ; attempt++ {
+		data, err := s.tryOnce(ctx, network, address, name)
+		isFinal := err != nil || data.State == peer.Open || data.UnsolicitedReply != "" || !data.ReachedHost()
+		if isFinal || attempt == maxConnectAttempts || !xtime.Sleep(ctx, connectRetryDelay) {
+			return data, err
+		}
+	}
+}
+
+// tryOnce connects to address and runs the service's dialogue, as a client of the public name would.
+func (s publicService) tryOnce(ctx context.Context, network checks.Network, address, name string) (serviceData, error) {
+	conn, closeConn, err := dialTCP(ctx, network, address)
+	if err != nil {
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return serviceData{Contact: contact}, err
+	}
+	defer closeConn()
+
+	data, err := s.runDialogue(ctx, conn, name)
+	clientSpeaksFirst := s.greeting == "" && !s.isWebSocket
+	if err == nil && clientSpeaksFirst && (data.State == peer.WrongProtocol || data.State == peer.ConnectionBroken) {
+		data.UnsolicitedReply, err = readUnsolicitedReply(ctx, network, address)
+	}
+	return data, err
+}
+
+// runDialogue does the TLS handshake, reads the greeting and sends the request, as far as the service has them.
+func (s publicService) runDialogue(ctx context.Context, conn net.Conn, name string) (serviceData, error) {
+	if s.implicitTLS {
+		tlsConn := tls.Client(conn, unverifiedTLSConfig(name))
+		if err := tlsConn.HandshakeContext(ctx); err != nil {
+			return dataForConnectionError(ctx, err)
+		}
+		conn = tlsConn
+	}
+	if s.isWebSocket {
+		return tryWebSocket(ctx, conn, name)
+	}
+
+	reader := bufio.NewReader(conn)
+	if s.greeting != "" {
+		greeting, contact, err := peer.ReadGreeting(ctx, reader, s.greeting)
+		if err != nil || greeting == "" || s.request == "" {
+			return serviceData{Contact: contact}, err
+		}
+	}
+	if s.request == "" {
+		return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
+	}
+
+	if _, err := io.WriteString(conn, s.requestFor(name)); err != nil {
+		return dataForConnectionError(ctx, err)
+	}
+	return s.readReply(ctx, reader)
+}
+
+// readReply reads and classifies the server's reply to the service's request.
+func (s publicService) readReply(ctx context.Context, reader *bufio.Reader) (serviceData, error) {
+	line, _, err := reader.ReadLine()
+	if err != nil {
+		return dataForConnectionError(ctx, err)
+	}
+	if s.replyPattern.Match(line) {
+		return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
+	}
+
+	// If the second line is the right reply, the first one answered a line that the load balancer had sent.
+	firstLine := truncateReply(line)
+	if next, _, err := reader.ReadLine(); s.greeting != "" && err == nil && s.replyPattern.Match(next) {
+		return serviceData{Contact: peer.Contact{State: peer.Open}, UnsolicitedReply: firstLine}, nil
+	}
+	return serviceData{Contact: peer.Contact{State: peer.WrongProtocol, Words: firstLine}}, nil
+}
+
+// dataForConnectionError returns the probe data for a dialogue that ended with err.
+func dataForConnectionError(ctx context.Context, err error) (serviceData, error) {
+	contact, err := classifyConnectionError(ctx, err)
+	return serviceData{Contact: contact}, err
+}
+
+// readUnsolicitedReply connects to address, sends nothing, and returns the first line that the server sends anyway.
+// In a protocol where the client speaks first, that happens only if the load balancer has sent a header.
+func readUnsolicitedReply(ctx context.Context, network checks.Network, address string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, unsolicitedReplyTimeout)
+	defer cancel()
+
+	conn, closeConn, err := dialTCP(ctx, network, address)
+	if err != nil {
+		_, err = peer.ClassifyDialError(ctx, err)
+		return "", err
+	}
+	defer closeConn()
+
+	line, _, _ := bufio.NewReader(conn).ReadLine() // A read error means that the server sent nothing.
+	return truncateReply(line), nil
+}
