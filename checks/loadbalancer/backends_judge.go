@@ -74,7 +74,8 @@ func judgeBackendCoverage(basis checks.Provenance, target string, port int, data
 
 	case len(backends.reached) == 0:
 		return backendsCheck.Skip(basis, target,
-			"the nodes behind %s cannot be told apart: the load balancer terminates TLS, or forwards to other servers", name)
+			"the nodes behind %s cannot be told apart: the load balancer terminates TLS, or forwards to other servers",
+			name)
 
 	case len(backends.unreached) > 0:
 		return backendsCheck.Warn(basis, target,

@@ -15,7 +15,9 @@ import (
 
 // judgePublicName judges all services of one public name, as one vantage found them. It sorts results by port.
 func judgePublicName(name string, results []serviceResult) []checks.Finding {
-	slices.SortStableFunc(results, func(a, b serviceResult) int { return cmp.Compare(a.Target.Ask.Port, b.Target.Ask.Port) })
+	slices.SortStableFunc(results, func(a, b serviceResult) int {
+		return cmp.Compare(a.Target.Ask.Port, b.Target.Ask.Port)
+	})
 
 	if data, _ := results[0].Data(); data.LookupError != "" {
 		addRecord := checks.Advise("on the DNS server, an A record of " + name + " with the address of the load balancer")

@@ -81,7 +81,9 @@ func (s publicService) observe(ctx context.Context, host checks.Host, target ser
 
 // tryWithRetries tries the service at address, and repeats that while the host responds but the dialogue fails.
 // It leaves part of the time of ctx for the direct connections.
-func (s publicService) tryWithRetries(ctx context.Context, network checks.Network, address, name string) (serviceData, error) {
+func (s publicService) tryWithRetries(
+	ctx context.Context, network checks.Network, address, name string,
+) (serviceData, error) {
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.6)
 	defer cancel()
 

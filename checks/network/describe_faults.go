@@ -86,7 +86,8 @@ func (d *networkDiagnosis) describeNodeDown(node *nodeInfo, edges []trafficEdge)
 			WithRemedy(showNetwork)
 	} else {
 		finding = check.Fail(platformBasis, node.Name, "%s does not respond to any node", node.Name).
-			WithRemedy(checks.Advise("start it, or take it out of the inventory if it is gone; if it runs:").Then(showNetwork))
+			WithRemedy(checks.Advise("start it, or take it out of the inventory if it is gone; if it runs:").
+				Then(showNetwork))
 	}
 
 	if node.Address.IsValid() {

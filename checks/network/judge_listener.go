@@ -84,7 +84,8 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 			WithRemedy(p.openFirewallRemedy())
 
 	case p.State == peer.NoResponse && p.nodeIsAlive:
-		return portCheck.Fail(p.basis, p.target, "%s does not respond: a firewall drops the packets (%s)", p.target, purpose).
+		return portCheck.Fail(p.basis, p.target,
+			"%s does not respond: a firewall drops the packets (%s)", p.target, purpose).
 			Got("no response").
 			Want("a response").
 			WithRemedy(p.openFirewallRemedy())

@@ -202,7 +202,8 @@ func (p peerState) judgePing() checks.Finding {
 func (p peerState) judgeWithoutPing() checks.Finding {
 	if p.answeredTrace() {
 		return pingCheck.Pass(p, p.name,
-			"%s responds in %s (to a probe of its path: this user may not ping)", p.name, formatMillis(lastHop(*p.Path).RTT))
+			"%s responds in %s (to a probe of its path: this user may not ping)",
+			p.name, formatMillis(lastHop(*p.Path).RTT))
 	}
 	signs := p.lifeSigns()
 	if signs.silentPorts == 0 {

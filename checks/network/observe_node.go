@@ -134,7 +134,8 @@ func observeNode(ctx context.Context, host checks.Host, target checks.Target[nod
 	if len(params.Ports) > 0 {
 		workers.Go(func() {
 			// The error can be dropped, because each port's outcome records it too.
-			data.Ports, _ = observePorts(ctx, host, checks.Target[portsByProtocol]{Address: target.Address, Ask: params.Ports})
+			fallback := checks.Target[portsByProtocol]{Address: target.Address, Ask: params.Ports}
+			data.Ports, _ = observePorts(ctx, host, fallback)
 		})
 	}
 	workers.Wait()

@@ -52,7 +52,8 @@ func judgeServiceOrReplacement(
 	case !ok || result.ProbeError() != checks.ProbeError{}:
 		return []checks.Finding{outboundCheck.UnknownFromProbe(result, target)}
 	case data.RelaySetting != "":
-		return []checks.Finding{outboundCheck.Skip(result, target, "this MTA sends through a relay (%s)", data.RelaySetting)}
+		return []checks.Finding{outboundCheck.Skip(result, target,
+			"this MTA sends through a relay (%s)", data.RelaySetting)}
 	case data.MirrorListPath == "":
 		return []checks.Finding{judgeServiceConnection(vantage, result.Origin, data, service)}
 	}
@@ -90,7 +91,9 @@ func judgeMirror(vantage checks.Vantage, origin checks.Origin, mirror mirrorData
 
 // judgeServiceConnection judges whether the node reached an outside service.
 // An unreachable service is only a warning if it is optional or the node has a proxy.
-func judgeServiceConnection(vantage checks.Vantage, origin checks.Origin, data outboundData, service Outbound) checks.Finding {
+func judgeServiceConnection(
+	vantage checks.Vantage, origin checks.Origin, data outboundData, service Outbound,
+) checks.Finding {
 	target := service.String()
 	problem := data.Contact.String()
 	if data.LookupError != "" {

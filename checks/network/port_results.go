@@ -30,7 +30,11 @@ func newPortResults(groups []outcomeGroup) portResults {
 	for i, group := range groups {
 		for _, port := range group.Ports.flatten() {
 			if bit := port.traffic(); bit != 0 {
-				results = append(results, portResult{transportPort: port, portOutcome: &groups[i].portOutcome, trafficBit: bit})
+				results = append(results, portResult{
+					transportPort: port,
+					portOutcome:   &groups[i].portOutcome,
+					trafficBit:    bit,
+				})
 			}
 		}
 	}

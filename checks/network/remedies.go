@@ -178,7 +178,9 @@ func allowPortsCommand(osFamily string, sources []string, protocol string, range
 		return fmt.Sprintf("for node in %s; do ufw allow proto %s from $node to any port %s; done",
 			strings.Join(sources, " "), protocol, ports)
 	}
-	return fmt.Sprintf("ufw allow proto %s from %s to any port %s", protocol, cmp.Or(strings.Join(sources, ""), "any"), ports)
+
+	source := cmp.Or(strings.Join(sources, ""), "any")
+	return fmt.Sprintf("ufw allow proto %s from %s to any port %s", protocol, source, ports)
 }
 
 // firewallRanges returns the ports and ranges of protocol to open for the set, such as "8301" and "20000-21255".
