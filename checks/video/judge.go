@@ -14,183 +14,254 @@ import (
 	"carbonio-check/platform"
 )
 
-// The ports that the manual has forwarded to the video servers.
+// The Carbonio manual tells administrators to forward this range of UDP ports to the video servers.
 const (
-	firstPort = 20000
-	lastPort  = 40000
+	firstForwardedPort = 20000
+	lastForwardedPort  = 40000
 )
 
-// A view is a video server as it saw itself.
-type view struct {
-	checks.ProbeResult[checks.NoParams, configuration]
-	configuration
-	*platform.Topology
-	wanted string // the public address of the inventory
+// A videoServer is a node whose janus.jcfg was read.
+type videoServer struct {
+	checks.LocalResult[janusConfig]
+	config   janusConfig
+	topology *platform.Topology
+	// inventoryAddress is the node's public_ip_address in the inventory, or "" if there is none.
+	inventoryAddress string
 }
 
-func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
-	var out []checks.Finding
-	running := map[string]server{}
-	for s := range servers.Results(seen) {
-		r, _ := s.Data()
-		running[s.Vantage] = r
-		out = append(out, judgeServer(s))
+func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	var findings []checks.Finding
+	statuses := map[string]janusStatus{}
+	for result := range janusProbe.Results(observations) {
+		statuses[result.Vantage], _ = result.Data()
+		findings = append(findings, judgeJanusResponse(result))
 	}
-	wanted := map[string]string{}
-	if scope.Topology.Inventory != nil {
-		wanted = scope.Topology.Inventory.HostVars("public_ip_address")
-		maps.DeleteFunc(wanted, func(_, v string) bool { _, err := netip.ParseAddr(v); return err != nil }) // a finding of the inventory
+
+	configs := map[string]janusConfig{}
+	for result := range configProbe.Results(observations) {
+		configs[result.Vantage], _ = result.Data()
 	}
-	configured := map[string]configuration{}
-	for s := range files.Results(seen) {
-		configured[s.Vantage], _ = s.Data()
-	}
-	for s := range files.Results(seen) {
-		c, got := s.Data()
-		v := view{s, c, &scope.Topology, wanted[s.Vantage]}
+
+	addresses := inventoryPublicAddresses(scope.Topology.Inventory)
+	for result := range configProbe.Results(observations) {
+		node := result.Vantage
+		config, ok := result.Data()
+
 		switch {
-		case !got:
-			out = append(out, nat.UnknownFromProbe(s, s.Vantage), streams.UnknownFromProbe(s, s.Vantage))
-		case c.Missing:
-			out = append(out, nat.Fail(s, s.Vantage, "%s is missing", file).Want("made by the setup of the video server").
-				WithRemedy(checks.RunHere("pending-setups -a")), streams.Skip(s, s.Vantage, "%s is missing", file).CausedBy(nat.Ref(s.Vantage)))
+		case !ok:
+			findings = append(findings, natCheck.UnknownFromProbe(result, node), rangeCheck.UnknownFromProbe(result, node))
+		case config.Missing:
+			findings = append(findings, judgeMissingConfig(result)...)
 		default:
-			out = append(out, v.judgeAddress(running[s.Vantage]), v.judgePorts(configured, wanted))
+			server := videoServer{
+				LocalResult:      result,
+				config:           config,
+				topology:         &scope.Topology,
+				inventoryAddress: addresses[node],
+			}
+			findings = append(findings, server.judgePublicAddress(statuses[node]), server.judgePortRange(configs, addresses))
 		}
 	}
-	return out, nil
+	return findings, nil
 }
 
-func judgeServer(s checks.ProbeResult[checks.NoParams, server]) checks.Finding {
-	switch r, got := s.Data(); {
-	case !got:
-		return ports.UnknownFromProbe(s, s.Vantage)
-	case r.State == peer.Open:
-		return ports.Pass(s, s.Vantage, "Janus responds on %s", s.Vantage)
-	default:
-		return ports.Fail(s, s.Vantage, "Janus on %s %s", s.Vantage, r.Contact)
+// inventoryPublicAddresses returns each host's public_ip_address, by host name.
+// Invalid addresses are left out because the inventory checks report them.
+func inventoryPublicAddresses(inventory *platform.Inventory) map[string]string {
+	if inventory == nil {
+		return nil
+	}
+
+	addresses := inventory.HostVars("public_ip_address")
+	maps.DeleteFunc(addresses, func(_, address string) bool {
+		_, err := netip.ParseAddr(address)
+		return err != nil
+	})
+	return addresses
+}
+
+func judgeMissingConfig(result checks.LocalResult[janusConfig]) []checks.Finding {
+	node := result.Vantage
+	return []checks.Finding{
+		natCheck.Fail(result, node, "%s is missing", janusConfigPath).
+			Want("made by the setup of the video server").
+			WithRemedy(checks.RunHere("pending-setups -a")),
+		rangeCheck.Skip(result, node, "%s is missing", janusConfigPath).CausedBy(natCheck.Ref(node)),
 	}
 }
 
-// judgeAddress judges the public address of the file, and whether the server was started
-// with it.
-func (v view) judgeAddress(running server) checks.Finding {
-	own, _ := v.Node(v.Vantage)
-	say := func(format string, args ...any) checks.Finding {
-		f := nat.Fail(v, v.Vantage, format, args...).Got("nat_1_1_mapping = %s", quoted(v.Address)).Want("%s", cmp.Or(v.wanted, "the address at which users reach it"))
-		if v.wanted == "" {
-			return f
-		}
-		return f.WithRemedy(checks.RunHere(setting("nat_1_1_mapping", v.Address, v.wanted)), v.wanted)
-	}
-	addresses := strings.Split(value(v.Address), ",")
-	first, err := netip.ParseAddr(strings.TrimSpace(addresses[0]))
-	listed := slices.ContainsFunc(addresses, func(a string) bool { return strings.TrimSpace(a) == v.wanted })
+func judgeJanusResponse(result checks.LocalResult[janusStatus]) checks.Finding {
+	node := result.Vantage
+	status, ok := result.Data()
+
 	switch {
-	case value(v.Address) == "" && public(own.Address):
-		return nat.Pass(v, v.Vantage, "%s has a public address itself", v.Vantage)
-	case value(v.Address) == "":
-		return say("%s announces no public address: calls will have no audio or video", v.Vantage)
-	case err != nil:
-		return say("the public address of %s is not an IP address", v.Vantage)
-	case v.wanted != "" && !listed:
-		return say("%s announces an address that differs from the inventory", v.Vantage)
-	case first.IsLoopback() || first.IsUnspecified() || first.IsMulticast() || first.IsLinkLocalUnicast():
-		return say("users cannot reach the public address of %s", v.Vantage)
-	case running.State == peer.Open && !slices.Contains(running.Public, first.String()):
-		return nat.Fail(v, v.Vantage, "%s still runs with the public address that it was started with", v.Vantage).
-			Got("%s", cmp.Or(strings.Join(running.Public, ", "), "none")).Want("%s", first).WithRemedy(checks.RunHere(restart))
-	case !public(first) && v.wanted == "":
-		return nat.Warn(v, v.Vantage, "%s announces a private address: calls work only inside the network", v.Vantage).Got("%s", first).Want("a public address")
-	}
-	return nat.Pass(v, v.Vantage, "%s announces the address %s", v.Vantage, strings.Join(addresses, ","))
-}
-
-// judgePorts judges the range of ports of a server, also beside those of the others that
-// have its public address.
-func (v view) judgePorts(configured map[string]configuration, wanted map[string]string) checks.Finding {
-	const all = "20000-40000"
-	address := cmp.Or(value(v.Address), v.wanted)
-	sharing, place := []string{}, 0
-	for _, n := range v.With(platform.Video) {
-		if n.Name == v.Vantage {
-			place = len(sharing)
-		}
-		if n.Name == v.Vantage || address != "" && cmp.Or(value(configured[n.Name].Address), wanted[n.Name]) == address {
-			sharing = append(sharing, n.Name)
-		}
-	}
-	part := share(place, max(len(sharing), 1))
-	say := func(verdict func(checks.Basis, string, string, ...any) checks.Finding, format string, args ...any) checks.Finding {
-		return verdict(v, v.Vantage, format, args...).Got("rtp_port_range = %s", quoted(v.Ports)).Want("%s", part).
-			WithRemedy(checks.RunHere(setting("rtp_port_range", v.Ports, part)))
-	}
-	first, last, ok := parsePorts(value(v.Ports))
-	switch {
-	case v.Ports == nil:
-		return say(streams.Fail, "%s uses any UDP port for calls, and only %s are forwarded", v.Vantage, all)
 	case !ok:
-		return say(streams.Fail, "the port range of %s is not valid", v.Vantage)
-	case first < firstPort || last > lastPort:
-		return say(streams.Warn, "%s uses UDP ports outside the range that the manual says to forward", v.Vantage)
+		return portsCheck.UnknownFromProbe(result, node)
+	case status.State == peer.Open:
+		return portsCheck.Pass(result, node, "Janus responds on %s", node)
 	}
+	return portsCheck.Fail(result, node, "Janus on %s %s", node, status.Contact)
+}
+
+// judgePublicAddress checks the public address in janus.jcfg, and that the running Janus announces that address.
+func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
+	node, _ := s.topology.Node(s.Vantage)
+	mapping := valueOrEmpty(s.config.PublicAddress)
+	addresses := strings.Split(mapping, ",")
+	first, err := netip.ParseAddr(strings.TrimSpace(addresses[0]))
+	matchesInventory := slices.ContainsFunc(addresses, func(address string) bool {
+		return strings.TrimSpace(address) == s.inventoryAddress
+	})
+
+	switch {
+	case mapping == "" && isPublicAddress(node.Address):
+		return natCheck.Pass(s, s.Vantage, "%s has a public address itself", s.Vantage)
+	case mapping == "":
+		return s.failPublicAddress("%s announces no public address: calls will have no audio or video", s.Vantage)
+	case err != nil:
+		return s.failPublicAddress("the public address of %s is not an IP address", s.Vantage)
+	case s.inventoryAddress != "" && !matchesInventory:
+		return s.failPublicAddress("%s announces an address that differs from the inventory", s.Vantage)
+	case first.IsLoopback() || first.IsUnspecified() || first.IsMulticast() || first.IsLinkLocalUnicast():
+		return s.failPublicAddress("users cannot reach the public address of %s", s.Vantage)
+	case running.State == peer.Open && !slices.Contains(running.PublicAddresses, first.String()):
+		return natCheck.Fail(s, s.Vantage, "%s still runs with the public address that it was started with", s.Vantage).
+			Got("%s", cmp.Or(strings.Join(running.PublicAddresses, ", "), "none")).
+			Want("%s", first).
+			WithRemedy(checks.RunHere(restartJanusCommand))
+	case !isPublicAddress(first) && s.inventoryAddress == "":
+		return natCheck.Warn(s, s.Vantage, "%s announces a private address: calls work only inside the network", s.Vantage).
+			Got("%s", first).
+			Want("a public address")
+	}
+	return natCheck.Pass(s, s.Vantage, "%s announces the address %s", s.Vantage, strings.Join(addresses, ","))
+}
+
+// failPublicAddress returns a failure of video.nat. If the inventory has a public address, the remedy sets it.
+func (s videoServer) failPublicAddress(format string, args ...any) checks.Finding {
+	finding := natCheck.Fail(s, s.Vantage, format, args...).
+		Got("nat_1_1_mapping = %s", quoteConfigValue(s.config.PublicAddress)).
+		Want("%s", cmp.Or(s.inventoryAddress, "the address at which users reach it"))
+	if s.inventoryAddress == "" {
+		return finding
+	}
+
+	command := setConfigValueCommand("nat_1_1_mapping", s.config.PublicAddress, s.inventoryAddress)
+	return finding.WithRemedy(checks.RunHere(command), s.inventoryAddress)
+}
+
+// judgePortRange checks that the server's UDP ports are forwarded, and that no other server behind the same
+// public address uses them. Both maps are keyed by node name.
+func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAddresses map[string]string) checks.Finding {
+	const forwardedRange = "20000-40000"
+
+	sharing, position := s.serversSharingAddress(configs, inventoryAddresses)
+	suggested := suggestPortRange(position, max(len(sharing), 1))
+	withFix := func(finding checks.Finding) checks.Finding {
+		return finding.Got("rtp_port_range = %s", quoteConfigValue(s.config.PortRange)).
+			Want("%s", suggested).
+			WithRemedy(checks.RunHere(setConfigValueCommand("rtp_port_range", s.config.PortRange, suggested)))
+	}
+
+	first, last, valid := parsePortRange(valueOrEmpty(s.config.PortRange))
+	switch {
+	case s.config.PortRange == nil:
+		return withFix(rangeCheck.Fail(s, s.Vantage,
+			"%s uses any UDP port for calls, and only %s are forwarded", s.Vantage, forwardedRange))
+	case !valid:
+		return withFix(rangeCheck.Fail(s, s.Vantage, "the port range of %s is not valid", s.Vantage))
+	case first < firstForwardedPort || last > lastForwardedPort:
+		return withFix(rangeCheck.Warn(s, s.Vantage,
+			"%s uses UDP ports outside the range that the manual says to forward", s.Vantage))
+	}
+
 	for _, other := range sharing {
-		from, to, known := parsePorts(value(configured[other].Ports))
-		if !known { // it may have what this one leaves
-			from, to = firstPort, lastPort
-			known = first == firstPort && last == lastPort
-		}
-		if other != v.Vantage && known && from <= last && first <= to {
-			return say(streams.Fail, "%s and %s use the same UDP ports behind one public address: calls reach the wrong one", v.Vantage, other)
+		if other != s.Vantage && configs[other].overlapsPorts(first, last) {
+			return withFix(rangeCheck.Fail(s, s.Vantage,
+				"%s and %s use the same UDP ports behind one public address: calls reach the wrong one", s.Vantage, other))
 		}
 	}
-	return streams.Pass(v, v.Vantage, "%s uses the UDP ports %s-%s for calls", v.Vantage, strconv.Itoa(first), strconv.Itoa(last))
+	return rangeCheck.Pass(s, s.Vantage,
+		"%s uses the UDP ports %s-%s for calls", s.Vantage, strconv.Itoa(first), strconv.Itoa(last))
 }
 
-// share is the part of the ports for one of several servers: 20000-30000 and 30001-40000
-// for two.
-func share(place, of int) string {
-	const width = lastPort - firstPort
-	from := firstPort + place*width/of
-	if place > 0 {
-		from++
+// serversSharingAddress returns the video servers that have the same public address as s, including s itself,
+// and the position of s in that list.
+func (s videoServer) serversSharingAddress(
+	configs map[string]janusConfig, inventoryAddresses map[string]string,
+) (names []string, position int) {
+	address := cmp.Or(valueOrEmpty(s.config.PublicAddress), s.inventoryAddress)
+
+	for _, node := range s.topology.With(platform.Video) {
+		nodeAddress := cmp.Or(valueOrEmpty(configs[node.Name].PublicAddress), inventoryAddresses[node.Name])
+		if node.Name == s.Vantage {
+			position = len(names)
+		}
+		if node.Name == s.Vantage || address != "" && nodeAddress == address {
+			names = append(names, node.Name)
+		}
 	}
-	return fmt.Sprintf("%d-%d", from, firstPort+(place+1)*width/of)
+	return names, position
 }
 
-// parsePorts reads a range as Janus does, which swaps one that is the wrong way round.
-func parsePorts(text string) (first, last int, ok bool) {
+// overlapsPorts reports whether the configured range is certain to overlap the ports from first to last.
+// An unknown range might use only the remaining ports, so it overlaps only if no forwarded port remains.
+func (c janusConfig) overlapsPorts(first, last int) bool {
+	from, to, known := parsePortRange(valueOrEmpty(c.PortRange))
+	if !known {
+		return first == firstForwardedPort && last == lastForwardedPort
+	}
+	return from <= last && first <= to
+}
+
+// suggestPortRange returns an equal share of the forwarded ports for the server at the given position.
+// Two servers get 20000-30000 and 30001-40000.
+func suggestPortRange(position, servers int) string {
+	const width = lastForwardedPort - firstForwardedPort
+
+	first := firstForwardedPort + position*width/servers
+	if position > 0 {
+		first++
+	}
+	return fmt.Sprintf("%d-%d", first, firstForwardedPort+(position+1)*width/servers)
+}
+
+// parsePortRange parses a range such as "20000-40000". Like Janus, it swaps bounds that are in the wrong order.
+func parsePortRange(text string) (first, last int, ok bool) {
 	from, to, _ := strings.Cut(text, "-")
-	first, err := strconv.Atoi(strings.TrimSpace(from))
-	last, err2 := strconv.Atoi(strings.TrimSpace(to))
+	first, firstErr := strconv.Atoi(strings.TrimSpace(from))
+	last, lastErr := strconv.Atoi(strings.TrimSpace(to))
 	if first > last {
 		first, last = last, first
 	}
-	return first, last, err == nil && err2 == nil && first > 0 && last <= 65535
+	return first, last, firstErr == nil && lastErr == nil && first > 0 && last <= 65535
 }
 
-// setting is the command that sets a value of the file: what is set is replaced, and else
-// the first example in a comment, because libconfig refuses a name that is set twice.
-func setting(key string, is *string, value string) string {
+// setConfigValueCommand returns the shell commands that set a key in janus.jcfg and restart Janus.
+// They replace the key's current line, because libconfig rejects a key that is set twice.
+// If the key is not set, they replace its first commented example.
+func setConfigValueCommand(key string, current *string, value string) string {
 	edit := `sed -i 's/^[ \t]*%[1]s *[=:].*/\t%[1]s = "%[2]s"/' %[3]s`
-	if is == nil {
+	if current == nil {
 		edit = `grep -q '^\s*%[1]s *[=:]' %[3]s || sed -i '0,/^[ \t]*#[# \t]*%[1]s *=.*/s//\t%[1]s = "%[2]s"/' %[3]s`
 	}
-	return fmt.Sprintf(edit, key, value, file) + "\n" + restart
+	return fmt.Sprintf(edit, key, value, janusConfigPath) + "\n" + restartJanusCommand
 }
 
-func value(s *string) string {
-	if s == nil {
+func valueOrEmpty(value *string) string {
+	if value == nil {
 		return ""
 	}
-	return *s
+	return *value
 }
 
-func quoted(s *string) string {
-	if s == nil {
+func quoteConfigValue(value *string) string {
+	if value == nil {
 		return "(not set)"
 	}
-	return strconv.Quote(*s)
+	return strconv.Quote(*value)
 }
 
-func public(a netip.Addr) bool { return a.IsGlobalUnicast() && !a.IsPrivate() }
+func isPublicAddress(address netip.Addr) bool {
+	return address.IsGlobalUnicast() && !address.IsPrivate()
+}

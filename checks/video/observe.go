@@ -12,77 +12,92 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// A configuration is what janus.jcfg says of the way from outside. What is not set is nil.
-// Secrets are in the same file, and are not read.
-type configuration struct {
-	Missing bool    `json:"missing,omitempty"` // there is no such file
-	Address *string `json:"address,omitempty"` // nat_1_1_mapping
-	Ports   *string `json:"ports,omitempty"`   // rtp_port_range
+// janusConfig holds the settings of janus.jcfg that decide how users reach the server.
+// The file also contains secrets, which are never recorded.
+type janusConfig struct {
+	// Missing is set if janus.jcfg does not exist.
+	Missing bool `json:"missing,omitempty"`
+	// PublicAddress is the value of nat_1_1_mapping, or nil if the key is not set.
+	PublicAddress *string `json:"address,omitempty"`
+	// PortRange is the value of rtp_port_range, or nil if the key is not set.
+	PortRange *string `json:"ports,omitempty"`
 }
 
-func observeConfiguration(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (configuration, error) {
-	text, err := host.ReadFile(file)
+func observeJanusConfig(_ context.Context, host checks.Host) (janusConfig, error) {
+	content, err := host.ReadFile(janusConfigPath)
 	if errors.Is(err, fs.ErrNotExist) {
-		return configuration{Missing: true}, nil
+		return janusConfig{Missing: true}, nil
 	}
-	return parse(text), err
+	return parseJanusConfig(content), err
 }
 
-// Both are strings in libconfig's form, each on a line of its own, as Carbonio's setup
-// expects them, too.
+// These patterns match a libconfig string on a line of its own. Carbonio's setup script expects the same form.
 var (
-	mapping   = regexp.MustCompile(`(?m)^[\t ]*nat_1_1_mapping[\t ]*[=:][\t ]*"([^"\n]*)"`)
-	portRange = regexp.MustCompile(`(?m)^[\t ]*rtp_port_range[\t ]*[=:][\t ]*"([^"\n]*)"`)
+	natMappingPattern = regexp.MustCompile(`(?m)^[\t ]*nat_1_1_mapping[\t ]*[=:][\t ]*"([^"\n]*)"`)
+	portRangePattern  = regexp.MustCompile(`(?m)^[\t ]*rtp_port_range[\t ]*[=:][\t ]*"([^"\n]*)"`)
 )
 
-func parse(text string) configuration {
-	var out configuration
-	for setting, value := range map[*regexp.Regexp]**string{mapping: &out.Address, portRange: &out.Ports} {
-		if m := setting.FindStringSubmatch(text); m != nil {
-			words := checks.TruncateDetail(m[1])
-			*value = &words
-		}
+func parseJanusConfig(content string) janusConfig {
+	return janusConfig{
+		PublicAddress: findConfigValue(natMappingPattern, content),
+		PortRange:     findConfigValue(portRangePattern, content),
 	}
-	return out
 }
 
-// A server is what the running Janus says.
-type server struct {
+// findConfigValue returns the value that pattern captures in content, or nil if there is no match.
+func findConfigValue(pattern *regexp.Regexp, content string) *string {
+	match := pattern.FindStringSubmatch(content)
+	if match == nil {
+		return nil
+	}
+
+	value := checks.TruncateDetail(match[1])
+	return &value
+}
+
+// janusStatus is the outcome of a request to the running Janus.
+type janusStatus struct {
 	peer.Contact
-	// Public are the addresses that it tells users besides its own.
-	Public []string `json:"public,omitempty"`
+	// PublicAddresses are the addresses that Janus announces to users in addition to its local address.
+	PublicAddresses []string `json:"public,omitempty"`
 }
 
-// maxInfo bounds what Janus says of itself, in bytes: it lists its plugins.
-const maxInfo = 64 << 10
+// maxInfoBytes limits the size of the reply to /janus/info, which lists every plugin.
+const maxInfoBytes = 64 << 10
 
-func observeServer(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (server, error) {
-	client := peer.NewHTTPClient(host.Network, maxInfo, 0)
+func observeJanus(ctx context.Context, host checks.Host) (janusStatus, error) {
+	client := peer.NewHTTPClient(host.Network, maxInfoBytes, 0)
 	defer client.Close()
-	reply, err := client.Get(ctx, "http://127.0.0.1:8088/janus/info", nil)
+
+	response, err := client.Get(ctx, "http://127.0.0.1:8088/janus/info", nil)
 	if err != nil {
-		return failed(ctx, err)
+		return classifyRequestError(ctx, err)
 	}
+
 	var info struct {
-		Janus  string   `json:"janus"`
-		Public string   `json:"public-ip"`
-		All    []string `json:"public-ips"` // only where there are several
+		Janus    string `json:"janus"`
+		PublicIP string `json:"public-ip"`
+		// Janus sends PublicIPs only if it has several public addresses.
+		PublicIPs []string `json:"public-ips"`
 	}
-	if err := reply.DecodeJSON(&info); err != nil || info.Janus != "server_info" {
-		return server{Contact: peer.Contact{State: peer.WrongProtocol, Words: fmt.Sprintf("Janus: HTTP status %d", reply.Status)}}, nil
+	if err := response.DecodeJSON(&info); err != nil || info.Janus != "server_info" {
+		detail := fmt.Sprintf("Janus: HTTP status %d", response.Status)
+		return janusStatus{Contact: peer.Contact{State: peer.WrongProtocol, Words: detail}}, nil
 	}
-	seen := server{Contact: peer.Contact{State: peer.Open}, Public: info.All}
-	if len(seen.Public) == 0 && info.Public != "" {
-		seen.Public = []string{info.Public}
+
+	status := janusStatus{Contact: peer.Contact{State: peer.Open}, PublicAddresses: info.PublicIPs}
+	if len(status.PublicAddresses) == 0 && info.PublicIP != "" {
+		status.PublicAddresses = []string{info.PublicIP}
 	}
-	return seen, nil
+	return status, nil
 }
 
-// failed is how a request ended without a reply.
-func failed(ctx context.Context, err error) (server, error) {
-	c, ours := peer.ClassifyDialError(ctx, err)
-	if ours != nil {
-		c, ours = peer.ClassifyIOError(ctx, cmp.Or(ctx.Err(), err))
+// classifyRequestError returns the status of a Janus that sent no response.
+// It returns an error if the failure proves nothing about Janus.
+func classifyRequestError(ctx context.Context, err error) (janusStatus, error) {
+	contact, probeErr := peer.ClassifyDialError(ctx, err)
+	if probeErr != nil {
+		contact, probeErr = peer.ClassifyIOError(ctx, cmp.Or(ctx.Err(), err))
 	}
-	return server{Contact: c}, ours
+	return janusStatus{Contact: contact}, probeErr
 }
