@@ -13,52 +13,63 @@ import (
 	"carbonio-check/platform"
 )
 
-// An Entry is one command of the configuration. Its JSON goes into files of observations, and
-// so lacks the command, which may hold a password.
+// An Entry is one command under "site:" in the configuration.
 type Entry struct {
-	Name       string               `json:"name" yaml:"name"`
-	Command    []string             `json:"-" yaml:"command"`
+	// Name identifies the entry. It is the target of the entry's findings.
+	Name string `json:"name" yaml:"name"`
+	// Command is the program and its arguments. It may contain a password, so it is left out of the JSON form,
+	// which is stored with the observations.
+	Command []string `json:"-" yaml:"command"`
+	// Components selects the nodes that run the command by their Ansible groups.
 	Components []platform.Component `json:"components,omitempty" yaml:"components"`
-	Nodes      []string             `json:"nodes,omitempty" yaml:"nodes"` // also by their short names
-	User       string               `json:"user,omitempty" yaml:"user"`
-	Title      string               `json:"title,omitempty" yaml:"title"`
-	Reason     string               `json:"reason,omitempty" yaml:"reason"`
-	Remedy     string               `json:"remedy,omitempty" yaml:"remedy"`
+	// Nodes selects further nodes by their full or short names.
+	Nodes []string `json:"nodes,omitempty" yaml:"nodes"`
+	// User is the account that runs the command. It is optional.
+	User string `json:"user,omitempty" yaml:"user"`
+	// Title, Reason and Remedy are the administrator's texts for the report. They are optional.
+	Title  string `json:"title,omitempty" yaml:"title"`
+	Reason string `json:"reason,omitempty" yaml:"reason"`
+	Remedy string `json:"remedy,omitempty" yaml:"remedy"`
 
-	line        int
-	unprotected string
+	// line is the entry's line number in the configuration file.
+	line int
+	// distrustReason explains how other users could change the configuration. If it is set, the command is not run.
+	distrustReason string
 }
 
-// Distrust keeps the commands among the settings from being run, if there is a way in which
-// others could have changed their file: whoever writes there would run programs as root.
-func Distrust(settings checks.Settings, how string) {
-	all := entries.Value(checks.Scope{Settings: settings})
-	for i := range all {
-		all[i].unprotected = how
+// Distrust prevents the configured commands from running. Call it if other users can change the configuration file,
+// because they could otherwise run programs as root. The reason appears in the findings.
+func Distrust(settings checks.Settings, reason string) {
+	entries := entriesSetting.Value(checks.Scope{Settings: settings})
+	for i := range entries {
+		entries[i].distrustReason = reason
 	}
 }
 
-// plainName is one word without a colon, which in a target follows the name of a node.
-var plainName = regexp.MustCompile(`^\w[\w.-]{0,63}$`)
+// entryNamePattern matches a single word. Colons are excluded because a colon follows the node name in a target.
+var entryNamePattern = regexp.MustCompile(`^\w[\w.-]{0,63}$`)
 
-// UnmarshalYAML refuses an entry that cannot be run: the reader of YAML adds the line.
+// UnmarshalYAML decodes an entry, and returns an error if the entry cannot be run.
+// The YAML reader adds the line number to the error.
 func (e *Entry) UnmarshalYAML(node *platform.YAMLNode) error {
 	type entry Entry
 	if err := platform.DecodeYAML(node, (*entry)(e)); err != nil {
 		return err
 	}
 	e.line = node.Line
-	if !plainName.MatchString(e.Name) {
+
+	if !entryNamePattern.MatchString(e.Name) {
 		return errors.New("site: each entry needs a name: one word of up to 64 letters, digits, dots, - and _")
 	}
-	if err := cmp.Or(e.checkCommand(), noNull(node), e.checkPlaces()); err != nil {
+	if err := cmp.Or(e.validateCommand(), rejectNullListItems(node), e.validatePlacement()); err != nil {
 		return fmt.Errorf("site: %s: %w", e.Name, err)
 	}
 	return nil
 }
 
-// checkCommand repeats nothing of the command.
-func (e *Entry) checkCommand() error {
+// validateCommand returns an error if the command does not start with a usable program name.
+// The error never quotes the command, which may contain a password.
+func (e *Entry) validateCommand() error {
 	switch {
 	case len(e.Command) == 0 || e.Command[0] == "":
 		return errors.New("want a command, such as [check_smtp, -H, relay.example.com]")
@@ -70,63 +81,69 @@ func (e *Entry) checkCommand() error {
 	return nil
 }
 
-// noNull is an error for a list of the entry from which the reader of YAML would drop a word.
-func noNull(entry *platform.YAMLNode) error {
-	for _, list := range entry.Content {
-		if platform.IsList(list) && slices.ContainsFunc(list.Content, func(n *platform.YAMLNode) bool { return n.ShortTag() == "!!null" }) {
+// rejectNullListItems returns an error if a list in the entry has a null item, which the YAML reader would drop.
+func rejectNullListItems(entry *platform.YAMLNode) error {
+	isNull := func(item *platform.YAMLNode) bool { return item.ShortTag() == "!!null" }
+	for _, field := range entry.Content {
+		if platform.IsList(field) && slices.ContainsFunc(field.Content, isNull) {
 			return errors.New("in a list, ~, null and an empty value need quotes")
 		}
 	}
 	return nil
 }
 
-func (e *Entry) checkPlaces() error {
+// validatePlacement returns an error if the entry selects no nodes, or names an unknown component.
+func (e *Entry) validatePlacement() error {
 	if len(e.Components)+len(e.Nodes) == 0 {
 		return errors.New(`want the components or nodes that it runs on; components: ["*"] is every node`)
 	}
+
 	var known []string
-	for _, c := range platform.Components {
-		known = append(known, string(c.Component))
+	for _, info := range platform.Components {
+		known = append(known, string(info.Component))
 	}
-	for _, c := range e.Components {
-		if _, ok := c.Info(); !ok && c != platform.Every {
-			return fmt.Errorf("unknown component %q%s", c, cmp.Or(didYouMean(string(c), known), ": want one of "+strings.Join(known, ", ")))
+
+	for _, component := range e.Components {
+		if _, ok := component.Info(); !ok && component != platform.Every {
+			hint := cmp.Or(didYouMean(string(component), known), ": want one of "+strings.Join(known, ", "))
+			return fmt.Errorf("unknown component %q%s", component, hint)
 		}
 	}
 	return nil
 }
 
-func distinct(all []Entry) error {
-	lines := map[string]int{}
-	for _, e := range all {
-		if first, taken := lines[e.Name]; taken {
-			return fmt.Errorf("the name %s is given twice, on lines %d and %d", e.Name, first, e.line)
+func validateUniqueNames(entries []Entry) error {
+	lineByName := map[string]int{}
+	for _, entry := range entries {
+		if first, taken := lineByName[entry.Name]; taken {
+			return fmt.Errorf("the name %s is given twice, on lines %d and %d", entry.Name, first, entry.line)
 		}
-		lines[e.Name] = e.line
+		lineByName[entry.Name] = entry.line
 	}
 	return nil
 }
 
 func (e *Entry) runsOn(node platform.Node) bool {
 	return node.Has(e.Components...) || slices.ContainsFunc(e.Nodes, func(name string) bool {
-		return slices.Contains(namesOf(node), strings.ToLower(name))
+		return slices.Contains(fullAndShortNames(node), strings.ToLower(name))
 	})
 }
 
-// namesOf are the full and the short name of each node, in lower case.
-func namesOf(nodes ...platform.Node) []string {
-	var out []string
-	for _, n := range nodes {
-		full := strings.ToLower(n.Name)
+// fullAndShortNames returns the full name and the first label of each node, in lower case.
+func fullAndShortNames(nodes ...platform.Node) []string {
+	var names []string
+	for _, node := range nodes {
+		full := strings.ToLower(node.Name)
 		short, _, _ := strings.Cut(full, ".")
-		out = append(out, full, short)
+		names = append(names, full, short)
 	}
-	return out
+	return names
 }
 
+// didYouMean returns a message suffix that suggests the most similar known word, or "" if none is similar.
 func didYouMean(word string, known []string) string {
-	if n := platform.Nearest(word, known); n != "" {
-		return ": did you mean " + n + "?"
+	if nearest := platform.Nearest(word, known); nearest != "" {
+		return ": did you mean " + nearest + "?"
 	}
 	return ""
 }

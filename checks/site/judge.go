@@ -10,152 +10,195 @@ import (
 	"carbonio-check/checks"
 )
 
-func judge(scope checks.Scope, record checks.Observations) ([]checks.Finding, []checks.Cluster) {
+// These are the exit statuses of a Nagios plugin.
+const (
+	exitOK       = 0
+	exitWarning  = 1
+	exitCritical = 2
+	exitUnknown  = 3
+)
+
+type commandResult = checks.ProbeResult[commandParams, commandOutcome]
+
+func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	byNode := map[string][]checks.Finding{}
-	for s := range runs.Results(record) {
-		byNode[s.Vantage] = append(byNode[s.Vantage], described(judgeRun(s), entries.Value(scope)))
+	for result := range commandProbe.Results(observations) {
+		finding := addEntryTexts(judgeCommand(result), entriesSetting.Value(scope))
+		byNode[result.Vantage] = append(byNode[result.Vantage], finding)
 	}
-	out := misnamed(scope)
-	for _, v := range scope.Vantages {
-		ran := byNode[v.Node]
-		out = append(append(out, ran...), notRun(scope, v.Node, ran)...)
+
+	findings := judgeUnknownNodeNames(scope)
+	for _, vantage := range scope.Vantages {
+		executed := byNode[vantage.Node]
+		findings = append(findings, executed...)
+		findings = append(findings, judgeCommandsNotRun(scope, vantage.Node, executed)...)
 	}
-	return out, nil
+	return findings, nil
 }
 
-func judgeRun(s checks.ProbeResult[call, result]) checks.Finding {
-	name, program := s.Target.Name, s.Target.Ask.Program
-	r, seen := s.Data()
-	switch why := s.ProbeError(); {
-	case why.Code == checks.CodeTimeout:
-		return command.Unknown(s, name, "%s did not finish within %.0f seconds and was killed", program, timeLimit.Seconds())
-	case why.Code == checks.CodeOther, why.Code == checks.CodePermissionDenied:
-		return command.Unknown(s, name, "%s", why)
-	case !seen:
-		return command.UnknownFromProbe(s, name)
-	case r.Missing:
-		return command.Unknown(s, name, "%s is not installed on %s", program, s.Vantage)
+func judgeCommand(result commandResult) checks.Finding {
+	name := result.Target.Name
+	program := result.Target.Ask.Program
+	outcome, ok := result.Data()
+	probeErr := result.ProbeError()
+
+	switch {
+	case probeErr.Code == checks.CodeTimeout:
+		return commandCheck.Unknown(result, name,
+			"%s did not finish within %.0f seconds and was killed", program, commandTimeout.Seconds())
+	case probeErr.Code == checks.CodeOther, probeErr.Code == checks.CodePermissionDenied:
+		return commandCheck.Unknown(result, name, "%s", probeErr)
+	case !ok:
+		return commandCheck.UnknownFromProbe(result, name)
+	case outcome.Missing:
+		return commandCheck.Unknown(result, name, "%s is not installed on %s", program, result.Vantage)
 	}
-	f := judgeStatus(s, r)
-	if r.Performance != "" {
-		f = f.WithEvidence("data", "%s", checks.Amount(r.Performance))
+
+	finding := judgeExitStatus(result, outcome)
+	if outcome.Performance != "" {
+		finding = finding.WithEvidence("data", "%s", checks.Amount(outcome.Performance))
 	}
-	return f
+	return finding
 }
 
-func judgeStatus(s checks.ProbeResult[call, result], r result) checks.Finding {
-	name, said := s.Target.Name, r.said()
-	exited := checks.Textf("%s exited with status %s", s.Target.Ask.Program, strconv.Itoa(r.Status))
-	message := withAmounts(said)
-	if said == "" {
+func judgeExitStatus(result commandResult, outcome commandOutcome) checks.Finding {
+	name := result.Target.Name
+	exited := checks.Textf("%s exited with status %s", result.Target.Ask.Program, strconv.Itoa(outcome.Status))
+
+	summary := outcome.summaryLine()
+	message := markAmounts(summary)
+	if summary == "" {
 		message = checks.Textf("%s and no message", exited)
 	}
-	switch r.Status {
-	case 0:
-		return command.Pass(s, name, "%s", message)
-	case 1:
-		return command.Warn(s, name, "%s", message)
-	case 2:
-		return command.Fail(s, name, "%s", message)
-	case 3:
-		return command.Unknown(s, name, "%s", message)
+
+	switch outcome.Status {
+	case exitOK:
+		return commandCheck.Pass(result, name, "%s", message)
+	case exitWarning:
+		return commandCheck.Warn(result, name, "%s", message)
+	case exitCritical:
+		return commandCheck.Fail(result, name, "%s", message)
+	case exitUnknown:
+		return commandCheck.Unknown(result, name, "%s", message)
 	}
-	return command.Unknown(s, name, "%s, not 0 to 3: %s", exited, withAmounts(cmp.Or(r.Stderr, said, "no message")))
+	return commandCheck.Unknown(result, name,
+		"%s, not 0 to 3: %s", exited, markAmounts(cmp.Or(outcome.Stderr, summary, "no message")))
 }
 
-// said is the line that tells most. A plugin that is given a wrong option prints its usage, and
-// names the option on standard error.
-func (r result) said() string {
+// summaryLine returns the most informative line of the output.
+// After a usage message it prefers standard error, where a plugin names the wrong option.
+func (o commandOutcome) summaryLine() string {
 	switch {
-	case r.Binary:
+	case o.Binary:
 		return "its output is not text"
-	case r.Message == "", strings.HasPrefix(r.Message, "Usage:"):
-		return cmp.Or(r.Stderr, r.Message)
+	case o.Message == "", strings.HasPrefix(o.Message, "Usage:"):
+		return cmp.Or(o.Stderr, o.Message)
 	}
-	return r.Message
+	return o.Message
 }
 
-// amount is a number, with a unit that may change with it, or the day or month of a date. The
-// digit of "mta2" is none.
-var amount = regexp.MustCompile(`[-+]?\b\d(?:[\w.,:+-]*\w)?(?: (?:[kKMGT]i?B|ms|(?:second|minute|hour|day)s?)\b)?` +
+// amountPattern matches a number with its optional unit, a weekday, or a month.
+// It does not match a digit inside a word, as in "mta2".
+var amountPattern = regexp.MustCompile(`[-+]?\b\d(?:[\w.,:+-]*\w)?(?: (?:[kKMGT]i?B|ms|(?:second|minute|hour|day)s?)\b)?` +
 	`|\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`)
 
-// withAmounts is what a plugin said, as a text whose timings and dates are no news.
-func withAmounts(said string) checks.Text {
+// markAmounts returns a plugin's message with its numbers and dates marked as amounts.
+// A finding then does not count as changed when only a timing or a date differs from the last run.
+func markAmounts(message string) checks.Text {
 	var parts []checks.Text
-	from := 0
-	for _, at := range amount.FindAllStringIndex(said, -1) {
-		parts = append(parts, checks.Textf("%s%s", said[from:at[0]], checks.Amount(said[at[0]:at[1]])))
-		from = at[1]
+	done := 0
+	for _, match := range amountPattern.FindAllStringIndex(message, -1) {
+		start, end := match[0], match[1]
+		parts = append(parts, checks.Textf("%s%s", message[done:start], checks.Amount(message[start:end])))
+		done = end
 	}
-	return checks.JoinTexts(append(parts, checks.Textf("%s", said[from:])), "")
+	return checks.JoinTexts(append(parts, checks.Textf("%s", message[done:])), "")
 }
 
-// described adds the administrator's own words. They are from the configuration of whoever
-// judges: a node must not be able to supply what somebody pastes.
-func described(f checks.Finding, all []Entry) checks.Finding {
-	i := slices.IndexFunc(all, func(e Entry) bool { return e.Name == f.Target })
+// addEntryTexts returns the finding with the title, reason and remedy of its entry.
+// The texts come from the judging machine's configuration, so that a node cannot supply commands for a person to paste.
+func addEntryTexts(finding checks.Finding, entries []Entry) checks.Finding {
+	i := slices.IndexFunc(entries, func(entry Entry) bool { return entry.Name == finding.Target })
 	if i < 0 {
-		return f
+		return finding
 	}
-	if title := tidy(all[i].Title); title != "" {
-		f = f.Want("%s", title)
+	entry := entries[i]
+
+	if title := toSingleLine(entry.Title); title != "" {
+		finding = finding.Want("%s", title)
 	}
-	if f.Status != checks.Warn && f.Status != checks.Fail {
-		return f
+	if finding.Status != checks.Warn && finding.Status != checks.Fail {
+		return finding
 	}
-	if reason := tidy(all[i].Reason); reason != "" {
-		f = f.WithEvidence("why", "%s", reason)
+
+	if reason := toSingleLine(entry.Reason); reason != "" {
+		finding = finding.WithEvidence("why", "%s", reason)
 	}
-	return f.WithRemedy(steps(cmp.Or(all[i].Remedy, "run it by hand for its full output: see "+all[i].Name+" under site: in the configuration")))
+	fallback := "run it by hand for its full output: see " + entry.Name + " under site: in the configuration"
+	return finding.WithRemedy(parseRemedy(cmp.Or(entry.Remedy, fallback)))
 }
 
-// steps are those of a remedy: a line that begins with "$ " is to be pasted, any other is advice.
-func steps(remedy string) checks.Remedy {
-	var out checks.Remedy
-	for line := range strings.Lines(remedy) {
-		switch text, paste := strings.CutPrefix(strings.TrimSpace(line), "$ "); {
-		case paste:
-			out = out.Then(checks.RunHere(text))
-		case text != "":
-			out = out.Then(checks.Advise(strings.TrimPrefix(text, "# ")))
-		}
-	}
-	return out
-}
-
-// notRun accounts for what a node did not run. Its skip is not the runner's "not configured",
-// which every report would list: having no commands of one's own is no omission.
-func notRun(scope checks.Scope, vantage string, ran []checks.Finding) []checks.Finding {
-	var out []checks.Finding
-	node, from := scope.Node(vantage), checks.Unobserved(vantage)
-	for _, e := range entries.Value(scope) {
+// parseRemedy returns the steps of an entry's remedy. A line that starts with "$ " is a command, and any other is advice.
+func parseRemedy(text string) checks.Remedy {
+	var remedy checks.Remedy
+	for line := range strings.Lines(text) {
+		step, isCommand := strings.CutPrefix(strings.TrimSpace(line), "$ ")
 		switch {
-		case slices.ContainsFunc(ran, func(f checks.Finding) bool { return f.Target == e.Name }):
-		case e.runsOn(node):
-			out = append(out, command.Unknown(from, e.Name, "the observations have no result for it: observe again with this configuration"))
-		case len(e.Components) > 0 && scope.Topology.Inventory == nil:
-			out = append(out, command.Skip(from, e.Name, "its components were not found on this node; an inventory (-i) would tell for certain"))
+		case isCommand:
+			remedy = remedy.Then(checks.RunHere(step))
+		case step != "":
+			remedy = remedy.Then(checks.Advise(strings.TrimPrefix(step, "# ")))
 		}
 	}
-	if len(out)+len(ran) == 0 {
-		out = append(out, command.Skip(from, "", "no command for this node under site: in the configuration (-c)"))
-	}
-	return out
+	return remedy
 }
 
-// misnamed finds the commands that a misspelled node would keep from ever being run.
-func misnamed(scope checks.Scope) []checks.Finding {
+// judgeCommandsNotRun returns findings for the entries that a node did not run.
+// A node without commands gets an ordinary skip. The runner's "not configured" would appear in every report,
+// although having no site commands is not an omission.
+func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.Finding) []checks.Finding {
+	node := scope.Node(vantage)
+	basis := checks.Unobserved(vantage)
+
+	var findings []checks.Finding
+	for _, entry := range entriesSetting.Value(scope) {
+		if slices.ContainsFunc(executed, func(f checks.Finding) bool { return f.Target == entry.Name }) {
+			continue
+		}
+
+		switch {
+		case entry.runsOn(node):
+			findings = append(findings, commandCheck.Unknown(basis, entry.Name,
+				"the observations have no result for it: observe again with this configuration"))
+		case len(entry.Components) > 0 && scope.Topology.Inventory == nil:
+			findings = append(findings, commandCheck.Skip(basis, entry.Name,
+				"its components were not found on this node; an inventory (-i) would tell for certain"))
+		}
+	}
+
+	if len(findings)+len(executed) == 0 {
+		findings = append(findings, commandCheck.Skip(basis, "", "no command for this node under site: in the configuration (-c)"))
+	}
+	return findings
+}
+
+// judgeUnknownNodeNames returns a finding for each entry that names a node outside the inventory.
+// A misspelled node name would otherwise silently keep the command from running.
+func judgeUnknownNodeNames(scope checks.Scope) []checks.Finding {
 	if scope.Topology.Inventory == nil {
 		return nil
 	}
-	var out []checks.Finding
-	known := namesOf(scope.Topology.Nodes...)
-	for _, e := range entries.Value(scope) {
-		if i := slices.IndexFunc(e.Nodes, func(n string) bool { return !slices.Contains(known, strings.ToLower(n)) }); i >= 0 {
-			out = append(out, command.Unknown(checks.Unobserved(""), "nodes of "+e.Name,
-				"the entry on line %d of the configuration names %s, which is not in the inventory%s", e.line, e.Nodes[i], didYouMean(e.Nodes[i], known)))
+
+	known := fullAndShortNames(scope.Topology.Nodes...)
+	isUnknown := func(name string) bool { return !slices.Contains(known, strings.ToLower(name)) }
+
+	var findings []checks.Finding
+	for _, entry := range entriesSetting.Value(scope) {
+		if i := slices.IndexFunc(entry.Nodes, isUnknown); i >= 0 {
+			findings = append(findings, commandCheck.Unknown(checks.Unobserved(""), "nodes of "+entry.Name,
+				"the entry on line %d of the configuration names %s, which is not in the inventory%s",
+				entry.line, entry.Nodes[i], didYouMean(entry.Nodes[i], known)))
 		}
 	}
-	return out
+	return findings
 }

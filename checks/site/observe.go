@@ -12,98 +12,115 @@ import (
 	"carbonio-check/platform"
 )
 
-// A call is what to run. Only the program is recorded.
-type call struct {
+// commandParams describes the command to run. Only the program name is recorded in the observation.
+type commandParams struct {
 	Program string `json:"program"`
 	entry   Entry
 }
 
-// A result is how a program ended.
-type result struct {
-	Missing     bool   `json:"missing,omitempty"` // it is not installed
-	Status      int    `json:"status"`
-	Binary      bool   `json:"binary,omitempty"` // its output is no text
+// commandOutcome is the exit status and the output of a command.
+type commandOutcome struct {
+	// Missing is set if the program is not installed.
+	Missing bool `json:"missing,omitempty"`
+	Status  int  `json:"status"`
+	// Binary is set if the program's output is not text.
+	Binary      bool   `json:"binary,omitempty"`
 	Message     string `json:"message,omitempty"`
 	Performance string `json:"performance,omitempty"`
-	Stderr      string `json:"stderr,omitempty"` // its last line, unless the status is 0
+	// Stderr is the last line of standard error. It is recorded only if the exit status is not 0.
+	Stderr string `json:"stderr,omitempty"`
 }
 
-// targets name no node: commands that hang would use up the looks that it is allowed at once.
-func targets(scope checks.Scope, _ checks.Host) ([]checks.Target[call], error) {
-	var out []checks.Target[call]
-	for _, e := range entries.Value(scope) {
-		if e.runsOn(scope.Node(scope.Self().Node)) {
-			out = append(out, checks.Target[call]{Name: e.Name, Ask: call{e.Command[0], e}})
+// commandTargets returns a target for each entry that applies to this node.
+// The targets have no Node, so that hanging commands cannot use up the node's quota of concurrent probes.
+func commandTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[commandParams], error) {
+	var targets []checks.Target[commandParams]
+	for _, entry := range entriesSetting.Value(scope) {
+		if entry.runsOn(scope.Node(scope.Self().Node)) {
+			params := commandParams{Program: entry.Command[0], entry: entry}
+			targets = append(targets, checks.Target[commandParams]{Name: entry.Name, Ask: params})
 		}
 	}
-	return out, nil
+	return targets, nil
 }
 
-func observe(ctx context.Context, host checks.Host, t checks.Target[call]) (result, error) {
-	e := t.Ask.entry
-	program, args := e.Command[0], e.Command[1:]
-	if e.unprotected != "" {
-		return result{}, fmt.Errorf("not run, because others could change the configuration: %s", e.unprotected)
+func observeCommand(ctx context.Context, host checks.Host, target checks.Target[commandParams]) (commandOutcome, error) {
+	entry := target.Ask.entry
+	if entry.distrustReason != "" {
+		return commandOutcome{}, fmt.Errorf("not run, because others could change the configuration: %s", entry.distrustReason)
 	}
-	output, err := host.Plugin(e.User)(ctx, program, args...)
-	r := parse(withoutPasswords(output, args))
-	switch exit, exited := errors.AsType[*checks.ExitError](err); {
+
+	program, args := entry.Command[0], entry.Command[1:]
+	output, err := host.Plugin(entry.User)(ctx, program, args...)
+	outcome := parsePluginOutput(redactPasswords(output, args))
+
+	exit, exited := errors.AsType[*checks.ExitError](err)
+	switch {
 	case exited:
-		r.Status, r.Stderr = exit.Code, tidy(withoutPasswords(exit.Stderr, args))
+		outcome.Status = exit.Code
+		outcome.Stderr = toSingleLine(redactPasswords(exit.Stderr, args))
 	case errors.Is(err, fs.ErrNotExist):
-		r.Missing = true
+		outcome.Missing = true
 	case err != nil:
-		return result{}, err
+		return commandOutcome{}, err
 	}
-	return r, nil
+	return outcome, nil
 }
 
-// parse reads the output of a plugin, and drops the long text:
+// parsePluginOutput returns the message and the performance data of a Nagios plugin, and drops the long text.
+// The output has this format:
 //
 //	message | performance data
 //	long text
 //	long text | more performance data,
 //	to the end
-func parse(output string) result {
+func parsePluginOutput(output string) commandOutcome {
 	if strings.ContainsRune(output, 0) {
-		return result{Binary: true}
+		return commandOutcome{Binary: true}
 	}
-	first, rest, _ := strings.Cut(strings.TrimSpace(output), "\n")
-	message, performance, _ := strings.Cut(first, "|")
-	_, more, _ := strings.Cut(rest, "|")
-	// A bar is also found in "Usage: check_smtp [-4|-6]".
-	return result{Message: tidy(message), Performance: tidy(performance + " " + measurements.FindString(more))}
+
+	firstLine, rest, _ := strings.Cut(strings.TrimSpace(output), "\n")
+	message, performance, _ := strings.Cut(firstLine, "|")
+
+	// A bar does not always start performance data, as in "Usage: check_smtp [-4|-6]".
+	_, afterBar, _ := strings.Cut(rest, "|")
+	performance += " " + performanceDataPattern.FindString(afterBar)
+
+	return commandOutcome{Message: toSingleLine(message), Performance: toSingleLine(performance)}
 }
 
-// measurements are those that a text begins with: 'label'=value[unit];[warn];[crit];[min];[max].
-var measurements = regexp.MustCompile(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-\d.U]\S*)+`)
+// performanceDataPattern matches leading items of the form 'label'=value[unit];[warn];[crit];[min];[max].
+var performanceDataPattern = regexp.MustCompile(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-\d.U]\S*)+`)
 
-// tidy makes one line of limited length.
-func tidy(text string) string {
+// toSingleLine returns text as one line of valid UTF-8, truncated if it is too long.
+func toSingleLine(text string) string {
 	return checks.TruncateDetail(strings.Join(strings.Fields(strings.ToValidUTF8(text, "\ufffd")), " "))
 }
 
 var (
-	// login is an option that takes a password in some plugin, as -P does in check_smtp, -p in
-	// check_mysql and -a in check_http, and the value that may be attached to it.
-	login = regexp.MustCompile(`^(?:(-[Ppa])|(?i:--[\w-]*(?:pas|pwd|secret|token|authorization|community)[\w-]*)=?)(.*)`)
-	// harmless is what follows the same letters in other plugins: a port, a path, more letters.
-	harmless = regexp.MustCompile(`^(?:\d{1,5}|/[a-z\d/._-]*|.{1,3})$`)
+	// passwordOptionPattern matches an option that takes a password in some plugin, such as -P in check_smtp, -p in
+	// check_mysql and -a in check_http. It captures a short option and any attached value.
+	passwordOptionPattern = regexp.MustCompile(`^(?:(-[Ppa])|(?i:--[\w-]*(?:pas|pwd|secret|token|authorization|community)[\w-]*)=?)(.*)`)
+	// nonPasswordPattern matches the values that -P, -p and -a take in other plugins: a port, a path, or more flags.
+	nonPasswordPattern = regexp.MustCompile(`^(?:\d{1,5}|/[a-z\d/._-]*|.{1,3})$`)
 )
 
-// withoutPasswords hides what a program repeats of its arguments that may be a password. That is a
-// guess, and so not for [checks.Host.Hide], which would change what other subjects saw.
-func withoutPasswords(text string, args []string) string {
+// redactPasswords returns text with every argument that looks like a password redacted.
+// This is only a guess, so it does not use [checks.Host.RegisterSecret], which would also alter other modules' data.
+func redactPasswords(text string, args []string) string {
 	for i, arg := range args {
-		m := login.FindStringSubmatch(arg)
-		if m == nil {
+		match := passwordOptionPattern.FindStringSubmatch(arg)
+		if match == nil {
 			continue
 		}
-		long, value := m[1] == "", m[2]
+
+		value := match[2]
 		if value == "" && i+1 < len(args) {
 			value = args[i+1]
 		}
-		if value != "" && (long || !harmless.MatchString(value)) {
+
+		isLongOption := match[1] == ""
+		if value != "" && (isLongOption || !nonPasswordPattern.MatchString(value)) {
 			text = strings.ReplaceAll(text, value, platform.Redacted)
 		}
 	}

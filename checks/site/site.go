@@ -1,4 +1,8 @@
-// Package site runs the commands that the configuration lists, which report as Nagios plugins do.
+// Package site runs the administrator's own checks: Nagios plugins, or scripts that exit with the same statuses.
+//
+// The configuration lists the commands under "site:" (entry.go). Each node runs those that apply to it and records
+// the exit status and the first line of output (observe.go). The judge turns the status into a verdict, and adds the
+// title, reason and remedy from the configuration (judge.go).
 package site
 
 import (
@@ -8,23 +12,23 @@ import (
 	"carbonio-check/platform"
 )
 
-// Module is the subject.
+// Module holds the check that runs the administrator's own commands.
 var Module = &checks.Module{
 	Name:     "site",
-	Checks:   []*checks.Check{command},
-	Settings: []checks.AnySetting{entries},
+	Checks:   []*checks.Check{commandCheck},
+	Settings: []checks.AnySetting{entriesSetting},
 	Judge:    judge,
 	Local:    true,
 }
 
-var entries = &checks.Setting[[]Entry]{
+var entriesSetting = &checks.Setting[[]Entry]{
 	Key: "site",
 	Doc: "Checks of your own: Nagios plugins, or scripts that exit as they do (0 pass, 1 warn, 2 fail, 3 " +
 		"unknown). Each has a name, a command (a list, run without a shell), and the components (Ansible " +
 		"groups) or nodes that it runs on; title, reason, remedy and user are optional. Nothing is run if group " +
 		"or others may write to the configuration, the program, or their folders.",
 	Sources: []platform.Source{platform.Plugins},
-	Check:   distinct,
+	Check:   validateUniqueNames,
 	Sample: `- name: relay
   command: [check_smtp, -H, relay.example.com]
   components: [mtaServers]
@@ -34,18 +38,18 @@ var entries = &checks.Setting[[]Entry]{
   remedy: Call the network team.`,
 }
 
-// timeLimit leaves a plugin the time to report a time-out of its own, usually after 10 seconds.
-const timeLimit = 60 * time.Second
+// commandTimeout is long enough for a plugin to report its own timeout, which is usually 10 seconds.
+const commandTimeout = 60 * time.Second
 
-var runs = &checks.Probe[call, result]{
+var commandProbe = &checks.Probe[commandParams, commandOutcome]{
 	Kind:    "run",
-	Timeout: timeLimit,
-	Targets: targets,
-	Observe: observe,
-	Certain: func(r result) bool { return r.Status == 0 },
+	Timeout: commandTimeout,
+	Targets: commandTargets,
+	Observe: observeCommand,
+	Certain: func(outcome commandOutcome) bool { return outcome.Status == 0 },
 }
 
-var command = &checks.Check{
+var commandCheck = &checks.Check{
 	ID:    "site.command",
 	Title: "Each of your own commands reports OK",
 	Why: "A platform depends on things that only its administrators know of: a relay, another product, a local " +
@@ -54,6 +58,6 @@ var command = &checks.Check{
 	Manual:  "/usr/lib/nagios/plugins/check_smtp -H relay.example.com; echo $?",
 	Remedy:  checks.Advise("run the command by hand for its full output: it is under site: in the configuration"),
 	Sources: []platform.Source{platform.Plugins},
-	Probes:  []checks.AnyProbe{runs},
-	Wants:   entries,
+	Probes:  []checks.AnyProbe{commandProbe},
+	Wants:   entriesSetting,
 }

@@ -14,14 +14,14 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// On a busy machine a plugin may have failed by a time-out of its own.
-func TestOnlySuccessIsCertain(t *testing.T) {
-	assert.True(t, runs.Certain(result{Message: "OK"}))
-	assert.False(t, runs.Certain(result{Status: 2, Message: "CRITICAL - Socket timeout"}))
+// On an overloaded machine, a plugin may fail only because its own timeout expired.
+func TestOnlySuccessIsConclusive(t *testing.T) {
+	assert.True(t, commandProbe.Certain(commandOutcome{Message: "OK"}))
+	assert.False(t, commandProbe.Certain(commandOutcome{Status: 2, Message: "CRITICAL - Socket timeout"}))
 }
 
-// The first three are from monitoring-plugins 2.3.3.
-var outputs = map[string]result{
+// pluginOutputs maps a plugin's output to its parsed form. The first three outputs are from monitoring-plugins 2.3.3.
+var pluginOutputs = map[string]commandOutcome{
 	"PROCS WARNING: 117 processes | procs=117;1;;0;\n": {Message: "PROCS WARNING: 117 processes", Performance: "procs=117;1;;0;"},
 	"connect to address 127.0.0.1 and port 25: Connection refused\nSMTP CRITICAL - 0.000 sec. response time|time=0.000303s;;;0.000000\n": {
 		Message: "connect to address 127.0.0.1 and port 25: Connection refused", Performance: "time=0.000303s;;;0.000000",
@@ -35,24 +35,24 @@ var outputs = map[string]result{
 }
 
 func TestParse(t *testing.T) {
-	for output, want := range outputs {
-		assert.Equal(t, want, parse(output))
+	for output, want := range pluginOutputs {
+		assert.Equal(t, want, parsePluginOutput(output))
 	}
 }
 
 func FuzzParse(f *testing.F) {
-	for output := range outputs {
+	for output := range pluginOutputs {
 		f.Add(output)
 	}
 	f.Fuzz(func(t *testing.T, output string) {
-		r := parse(output)
+		r := parsePluginOutput(output)
 		assert.True(t, utf8.ValidString(r.Message+r.Performance))
 		assert.NotContains(t, r.Message+r.Performance, "\n")
-		assert.Equal(t, r.Message, withAmounts(r.Message).String())
+		assert.Equal(t, r.Message, markAmounts(r.Message).String())
 	})
 }
 
-func TestWhatIsNews(t *testing.T) {
+func TestOnlyChangesBeyondAmountsCount(t *testing.T) {
 	for nights, news := range map[[2]string]bool{
 		{"SMTP WARNING - 0.004 sec. response time", "SMTP WARNING - 12.130 sec. response time"}: false,
 		{"no dump on Thu Dec 31 23:59:01 2026", "no dump on Fri Jan 1 00:00:07 2027"}:           false,
@@ -60,15 +60,15 @@ func TestWhatIsNews(t *testing.T) {
 		{"port 25: Connection refused", "port 25: No route to host"}:                            true,
 		{"relay1 is down", "relay2 is down"}:                                                    true,
 	} {
-		assert.Equal(t, news, withAmounts(nights[0]).WithoutAmounts() != withAmounts(nights[1]).WithoutAmounts(), nights)
+		assert.Equal(t, news, markAmounts(nights[0]).WithoutAmounts() != markAmounts(nights[1]).WithoutAmounts(), nights)
 	}
 }
 
-func TestWithoutPasswords(t *testing.T) {
+func TestRedactPasswords(t *testing.T) {
 	for _, args := range []string{"-P s3cr3t", "-ps3cr3t", "-a me:s3cr3t", "-a -P s3cr3t", "--authpass s3cr3t", "--api-token=s3cr3t"} {
-		assert.NotContains(t, withoutPasswords(args, strings.Fields(args)), "s3cr3t")
+		assert.NotContains(t, redactPasswords(args, strings.Fields(args)), "s3cr3t")
 	}
 	for _, args := range []string{"-H relay.example.com -p 2525", "-p /opt/zextras", "-al", "--password"} {
-		assert.Equal(t, args, withoutPasswords(args, strings.Fields(args)))
+		assert.Equal(t, args, redactPasswords(args, strings.Fields(args)))
 	}
 }
