@@ -1,5 +1,11 @@
-// Package clock looks at the time: whether the kernel's clock is disciplined,
-// by whom, from which servers, and how far off it really is.
+// Package clock checks each node's time: its time service, its time servers, and how far its clock is off.
+//
+// The machine probe reads the kernel's clock state, the time zone and the running time services (observe_machine.go),
+// and parses the configuration of chronyd, ntpd or systemd-timesyncd (config*.go). The server probe sends NTP requests
+// to every configured time server (observe_server.go).
+//
+// The judge (start at judge.go) trusts the majority of a node's servers that agree with each other, and measures the
+// node's offset against the nearest of them. It then compares the clocks and time zones of the nodes with each other.
 package clock
 
 import (
@@ -12,28 +18,28 @@ import (
 	"carbonio-check/platform"
 )
 
-// Module is the subject.
+// Module holds the clock checks and their judge.
 var Module = &checks.Module{
 	Name:     "clock",
 	Checks:   catalogue,
 	Judge:    judge,
-	Settings: []checks.AnySetting{ntpServers, clockWarn, clockFail},
+	Settings: []checks.AnySetting{ntpServersSetting, warnOffsetSetting, failOffsetSetting},
 	Local:    true,
 }
 
-var catalogue = []*checks.Check{service, sources, synchronized, offset, rtc, timezone}
+var catalogue = []*checks.Check{serviceCheck, sourcesCheck, synchronizedCheck, offsetCheck, rtcCheck, timezoneCheck}
 
 var (
-	// machines is what this machine reports about its own clock.
-	machines = &checks.Probe[checks.NoParams, machine]{Kind: "machine", Targets: self, Observe: observeMachine}
-	// servers is what a time server says of it.
-	servers = &checks.Probe[checks.NoParams, answer]{Kind: "server", Targets: targets, Observe: observeServer}
+	// machineProbe records the state and the configuration of this machine's clock.
+	machineProbe = checks.NewLocalProbe("machine", observeMachine)
+	// serverProbe measures this machine's clock against one time server.
+	serverProbe = &checks.Probe[checks.NoParams, serverData]{Kind: "server", Targets: timeServerTargets, Observe: observeServer}
 
-	onMachine = []checks.AnyProbe{machines}
-	onBoth    = []checks.AnyProbe{machines, servers}
+	machineProbeOnly       = []checks.AnyProbe{machineProbe}
+	machineAndServerProbes = []checks.AnyProbe{machineProbe, serverProbe}
 )
 
-var service = &checks.Check{
+var serviceCheck = &checks.Check{
 	ID:     "clock.service",
 	Title:  "One time service runs on the node",
 	Why:    "Without one the clock drifts by seconds a week; two of them work against each other.",
@@ -42,10 +48,10 @@ var service = &checks.Check{
 		"# apt-get install -y chrony && systemctl enable --now chrony\n" +
 		"# dnf install -y chrony && systemctl enable --now chronyd     # RHEL"),
 	Sources: []platform.Source{platform.ScenarioHA.On("timedatectl must show NTP service: active")},
-	Probes:  onMachine,
+	Probes:  machineProbeOnly,
 }
 
-var sources = &checks.Check{
+var sourcesCheck = &checks.Check{
 	ID:     "clock.sources",
 	Title:  "The node has time servers, and they respond",
 	Why:    "A time service whose servers do not respond leaves the clock uncorrected, and does not report it.",
@@ -53,11 +59,15 @@ var sources = &checks.Check{
 	Remedy: checks.Advise("allow outgoing 123/udp to the time servers in the firewall, or configure servers that respond:\n" +
 		"chrony: server ntp.ubuntu.com iburst in /etc/chrony/chrony.conf (RHEL: /etc/chrony.conf), then: systemctl restart chronyd\n" +
 		"timesyncd: NTP=ntp.ubuntu.com in /etc/systemd/timesyncd.conf, then: systemctl restart systemd-timesyncd"),
-	Sources: []platform.Source{platform.Policy, platform.ScenarioHA.On("the clocks must be synchronised"), platform.RFC5905.On("which replies must not be used")},
-	Probes:  onBoth,
+	Sources: []platform.Source{
+		platform.Policy,
+		platform.ScenarioHA.On("the clocks must be synchronised"),
+		platform.RFC5905.On("which replies must not be used"),
+	},
+	Probes: machineAndServerProbes,
 }
 
-var synchronized = &checks.Check{
+var synchronizedCheck = &checks.Check{
 	ID:    "clock.synchronized",
 	Title: "The kernel's clock is synchronised",
 	Why: "When clocks differ, external LDAP and AD authentication fails, directory masters order changes " +
@@ -67,16 +77,16 @@ var synchronized = &checks.Check{
 		"timedatectl                # until it shows System clock synchronized: yes\n" +
 		"chronyc makestep           # chrony: step at once"),
 	Sources: []platform.Source{platform.ScenarioHA.On("timedatectl must show System clock synchronized: yes")},
-	Needs:   []*checks.Check{service, sources},
-	Probes:  onMachine,
+	Needs:   []*checks.Check{serviceCheck, sourcesCheck},
+	Probes:  machineProbeOnly,
 }
 
-var ahead = &checks.Metric{
+var offsetMetric = &checks.Metric{
 	Name: "clock_offset_seconds",
 	Doc:  "How far the clock of the node is ahead of the nearest time server; negative: behind.",
 }
 
-var offset = &checks.Check{
+var offsetCheck = &checks.Check{
 	ID:    checks.ClockOffsetID,
 	Title: "The clock is right, and the same on every node",
 	Why: "LDAP replication orders changes by the masters' clocks, Kerberos rejects a difference of five " +
@@ -85,12 +95,12 @@ var offset = &checks.Check{
 	Remedy: checks.RunHere("chronyc makestep                          # chrony\n" +
 		"systemctl restart systemd-timesyncd       # timesyncd"),
 	Sources: []platform.Source{platform.Policy.On("clock_warn and clock_fail: the manual gives no number")},
-	Needs:   []*checks.Check{sources},
-	Probes:  onBoth,
-	Metrics: []*checks.Metric{ahead},
+	Needs:   []*checks.Check{sourcesCheck},
+	Probes:  machineAndServerProbes,
+	Metrics: []*checks.Metric{offsetMetric},
 }
 
-var rtc = &checks.Check{
+var rtcCheck = &checks.Check{
 	ID:    "clock.rtc",
 	Title: "The hardware clock is set to UTC",
 	Why: "In local time it is off by an hour or more when the machine boots after a change to or from daylight " +
@@ -98,10 +108,10 @@ var rtc = &checks.Check{
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
 	Remedy:  checks.RunHere("timedatectl set-local-rtc 0").Automatable("timedatectl show -p LocalRTC"),
 	Sources: []platform.Source{platform.ScenarioHA.On("timedatectl must show RTC in local TZ: no")},
-	Probes:  onMachine,
+	Probes:  machineProbeOnly,
 }
 
-var timezone = &checks.Check{
+var timezoneCheck = &checks.Check{
 	ID:    "clock.timezone",
 	Title: "The time zone is known, and the same on every node",
 	Why: "carbonio-bootstrap takes the time zone of the default class of service from the system; logs in " +
@@ -109,10 +119,10 @@ var timezone = &checks.Check{
 	Manual:  "timedatectl | grep 'Time zone'",
 	Remedy:  checks.RunHere("timedatectl set-timezone Etc/UTC     # or yours: the same on every node"),
 	Sources: []platform.Source{platform.Bootstrap, platform.Policy.On("the same on every node")},
-	Probes:  onMachine,
+	Probes:  machineProbeOnly,
 }
 
-var ntpServers = &checks.Setting[[]string]{
+var ntpServersSetting = &checks.Setting[[]string]{
 	Key:     "policy.ntp_servers",
 	Default: []string{"ntp.ubuntu.com"},
 	Doc: "The time servers to query when the machine's own configuration has none: a name or an address, with " +
@@ -124,7 +134,7 @@ var ntpServers = &checks.Setting[[]string]{
 	},
 }
 
-var clockWarn = &checks.Setting[platform.Duration]{
+var warnOffsetSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.clock_warn",
 	Default: platform.Duration(500 * time.Millisecond),
 	Unit:    "a duration, such as 500ms",
@@ -134,7 +144,7 @@ var clockWarn = &checks.Setting[platform.Duration]{
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Hour)),
 }
 
-var clockFail = &checks.Setting[platform.Duration]{
+var failOffsetSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.clock_fail",
 	Default: platform.Duration(5 * time.Second),
 	Unit:    "a duration, such as 5s",
@@ -144,22 +154,24 @@ var clockFail = &checks.Setting[platform.Duration]{
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(24*time.Hour)),
 }
 
-// self is this machine.
-func self(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	node := scope.Self().Node
-	return []checks.Target[checks.NoParams]{{Name: node, Node: node}}, nil
-}
+// timeServerTargets returns the time servers in this machine's configuration.
+// If the configuration names no time source at all, it returns the servers in policy.ntp_servers.
+func timeServerTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
+	// If /proc cannot be read, the files alone decide which service is active.
+	running, _, _ := runningTimeServices(context.Background(), host.Machine)
 
-// targets are the time servers that this machine is configured to use.
-func targets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
-	running, _, _ := services(context.Background(), host.Machine) // of /proc: without it, by the files alone
-	conf := configured(host, running)
-	if conf.File == "" {
-		conf.Servers, _ = parseServers(ntpServers.Value(scope)) // the setting was checked
+	config := readActiveConfig(host, running)
+	if config.File == "" {
+		// The setting was validated when it was loaded, so parsing cannot fail.
+		config.Servers, _ = parseServers(ntpServersSetting.Value(scope))
 	}
-	var out []checks.Target[checks.NoParams]
-	for _, s := range conf.Servers {
-		out = append(out, checks.Target[checks.NoParams]{Name: s.String(), Address: net.JoinHostPort(s.Name, strconv.Itoa(s.Port))})
+
+	var targets []checks.Target[checks.NoParams]
+	for _, server := range config.Servers {
+		targets = append(targets, checks.Target[checks.NoParams]{
+			Name:    server.String(),
+			Address: net.JoinHostPort(server.Name, strconv.Itoa(server.Port)),
+		})
 	}
-	return out, nil
+	return targets, nil
 }

@@ -31,7 +31,7 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-func TestConfigured(t *testing.T) {
+func TestReadActiveConfig(t *testing.T) {
 	for name, test := range map[string]struct {
 		files map[string]string
 		want  string
@@ -93,16 +93,16 @@ func TestConfigured(t *testing.T) {
 			"run/systemd/timesyncd.conf.d/b.conf":     "[Time]\nNTP=b.example.com\n",
 		}, `/etc/systemd/timesyncd.conf.d/a.conf: a.example.com b.example.com`},
 		"more servers than anyone has": {map[string]string{
-			"etc/chrony.conf": "server a\n" + strings.Repeat("server a\n", 100) + many("server s%d\n", 100),
-		}, `/etc/chrony.conf: a` + many(" s%d", maxServers-1)},
+			"etc/chrony.conf": "server a\n" + strings.Repeat("server a\n", 100) + repeatNumbered("server s%d\n", 100),
+		}, `/etc/chrony.conf: a` + repeatNumbered(" s%d", maxTimeServers-1)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			require.Equal(t, test.want, show(configured(checks.Host{Files: checkstest.FakeFiles(test.files)}, nil)))
+			require.Equal(t, test.want, formatConfig(readActiveConfig(checks.Host{Files: checkstest.FakeFiles(test.files)}, nil)))
 		})
 	}
 }
 
-func many(format string, n int) string {
+func repeatNumbered(format string, n int) string {
 	var b strings.Builder
 	for i := range n {
 		fmt.Fprintf(&b, format, i)
@@ -110,7 +110,7 @@ func many(format string, n int) string {
 	return b.String()
 }
 
-func show(c configuration) string {
+func formatConfig(c timeConfig) string {
 	if c.File == "" {
 		return ""
 	}
@@ -121,20 +121,20 @@ func show(c configuration) string {
 	for _, r := range c.Refclocks {
 		out += " refclock=" + r
 	}
-	for _, m := range c.Missing {
+	for _, m := range c.MissingDevices {
 		out += " missing=" + m
 	}
-	for _, l := range c.Ignored {
+	for _, l := range c.IgnoredLines {
 		out += " ignored=" + l
 	}
-	if c.Refused != "" {
-		out += " refused=" + c.Refused
+	if c.SyntaxError != "" {
+		out += " refused=" + c.SyntaxError
 	}
 	return out
 }
 
-// The configuration is that of the service that runs, whatever others left.
-func TestConfiguredOfTheServiceThatRuns(t *testing.T) {
+// The running service's configuration counts, even if other services left their files behind.
+func TestConfigComesFromRunningService(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"etc/chrony/chrony.conf":     "server a.example.com\n",
 		"etc/ntp.conf":               "server b.example.com\n",
@@ -142,36 +142,36 @@ func TestConfiguredOfTheServiceThatRuns(t *testing.T) {
 		"usr/lib/systemd/system/multi-user.target.wants/chrony.service": "",
 	})}
 	for running, want := range map[string]string{"chronyd": "/etc/chrony/chrony.conf: a.example.com", "ntpd": "/etc/ntp.conf: b.example.com", "systemd-timesyncd": ""} {
-		c := configured(host, []string{running, phc2sys})
+		c := readActiveConfig(host, []string{running, phc2sysService})
 		require.Equal(t, running, c.Service)
-		require.Equal(t, want, show(c))
+		require.Equal(t, want, formatConfig(c))
 	}
 	files := host.Files.(fstest.MapFS)
 	files["etc/systemd/system/chrony.service"] = &fstest.MapFile{Data: []byte("/dev/null"), Mode: fs.ModeSymlink | 0o777}
 	files["etc/systemd/system/multi-user.target.wants/ntp.service"] = &fstest.MapFile{}
-	require.Equal(t, "ntpd", configured(host, nil).Service, "chrony is masked")
+	require.Equal(t, "ntpd", readActiveConfig(host, nil).Service, "chrony is masked")
 }
 
-// Where chronyd is installed, its own word on its configuration counts.
-func TestConfigurationOfChronyd(t *testing.T) {
+// If chronyd is installed, its own verdict on the configuration overrides our parser's.
+func TestValidateWithChronyd(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/chrony.conf": "server a.example.com newoption\n"})}
-	c := configured(host, []string{"chronyd"})
-	require.Equal(t, "line 1 of /etc/chrony.conf", c.Refused)
-	for said, want := range map[string]string{
+	c := readActiveConfig(host, []string{"chronyd"})
+	require.Equal(t, "line 1 of /etc/chrony.conf", c.SyntaxError)
+	for stderr, want := range map[string]string{
 		"2026-11-27T21:30:00Z Fatal error : Could not parse server directive at line 1": "Could not parse server directive at line 1",
 		"Usage: chronyd [OPTION]...": "line 1 of /etc/chrony.conf",
 	} {
-		asked := c
+		validated := c
 		host.Run = func(_ context.Context, name string, args ...string) (string, error) {
 			require.Equal(t, "chronyd -p -f /etc/chrony.conf", name+" "+strings.Join(args, " "))
-			return "", &checks.ExitError{Name: name, Code: 1, Stderr: said}
+			return "", &checks.ExitError{Name: name, Code: 1, Stderr: stderr}
 		}
-		asked.ask(t.Context(), host)
-		require.Equal(t, want, asked.Refused)
+		validated.validateWithChronyd(t.Context(), host)
+		require.Equal(t, want, validated.SyntaxError)
 	}
 	host.Run = checkstest.FakeCommands(map[string]string{"chronyd -p -f /etc/chrony.conf": "server a.example.com newoption\n"})
-	c.ask(t.Context(), host)
-	require.Empty(t, c.Refused, "a newer chronyd knows the option")
+	c.validateWithChronyd(t.Context(), host)
+	require.Empty(t, c.SyntaxError, "a newer chronyd knows the option")
 }
 
 func FuzzConfigured(f *testing.F) {
@@ -180,8 +180,8 @@ func FuzzConfigured(f *testing.F) {
 	f.Add("server -4\nserver 127.127.\npool\x00\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, file := range []string{"etc/chrony.conf", "etc/ntp.conf", "etc/systemd/timesyncd.conf"} {
-			c := configured(checks.Host{Files: checkstest.FakeFiles(map[string]string{file: text})}, nil)
-			require.LessOrEqual(t, len(c.Servers), maxServers)
+			c := readActiveConfig(checks.Host{Files: checkstest.FakeFiles(map[string]string{file: text})}, nil)
+			require.LessOrEqual(t, len(c.Servers), maxTimeServers)
 			for _, s := range c.Servers {
 				require.NotEmpty(t, s.Name)
 			}
@@ -191,11 +191,11 @@ func FuzzConfigured(f *testing.F) {
 
 func TestTargets(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("core.example.com", ""))
-	own, err := self(scope, checks.Host{})
+	local, err := machineProbe.Targets(scope, checks.Host{})
 	require.NoError(t, err)
-	require.Equal(t, []target{{Name: "core.example.com", Node: "core.example.com"}}, own)
+	require.Equal(t, []serverTarget{{Name: "core.example.com", Node: "core.example.com"}}, local)
 	names := func(files map[string]string) string {
-		all, err := targets(scope, checks.Host{Files: checkstest.FakeFiles(files), Machine: checkstest.FakeMachine{}})
+		all, err := timeServerTargets(scope, checks.Host{Files: checkstest.FakeFiles(files), Machine: checkstest.FakeMachine{}})
 		require.NoError(t, err)
 		var out []string
 		for _, target := range all {
@@ -206,30 +206,30 @@ func TestTargets(t *testing.T) {
 	require.Equal(t, "ntp.ubuntu.com=ntp.ubuntu.com:123", names(nil))
 	require.Equal(t, "::1=[::1]:123", names(map[string]string{"etc/chrony.conf": "server ::1\n"}))
 	require.Empty(t, names(map[string]string{"etc/chrony.conf": "refclock PPS /dev/pps0\n"}), "nothing to ask where the machine has a clock of its own")
-	ntpServers.Set(scope.Settings, []string{"127.0.0.1:1123", "ntp.example.com"})
+	ntpServersSetting.Set(scope.Settings, []string{"127.0.0.1:1123", "ntp.example.com"})
 	require.Equal(t, "127.0.0.1:1123=127.0.0.1:1123 ntp.example.com=ntp.example.com:123", names(nil))
 }
 
 func TestSettings(t *testing.T) {
 	for _, value := range []string{`["ntp.example.com", "10.0.0.1:1123", "::1", "[::1]:1123"]`, `[]`} {
-		_, err := ntpServers.Decode(checkstest.StrictDecoder([]byte(value)))
+		_, err := ntpServersSetting.Decode(checkstest.StrictDecoder([]byte(value)))
 		require.NoError(t, err, value)
 	}
 	for _, value := range []string{`["ntp.example.com:0"]`, `["ntp.example.com:http"]`, `[""]`, `[":123"]`, `["ntp 1"]`, `["[::1]"]`} {
-		_, err := ntpServers.Decode(checkstest.StrictDecoder([]byte(value)))
+		_, err := ntpServersSetting.Decode(checkstest.StrictDecoder([]byte(value)))
 		require.ErrorContains(t, err, "want a name or an address", value)
 	}
 	for _, value := range []string{`"0s"`, `"-5s"`, `"200h"`} {
-		_, err := clockWarn.Decode(checkstest.StrictDecoder([]byte(value)))
+		_, err := warnOffsetSetting.Decode(checkstest.StrictDecoder([]byte(value)))
 		require.ErrorContains(t, err, "out of range", value)
-		_, err = clockFail.Decode(checkstest.StrictDecoder([]byte(value)))
+		_, err = failOffsetSetting.Decode(checkstest.StrictDecoder([]byte(value)))
 		require.ErrorContains(t, err, "out of range", value)
 	}
 }
 
-type target = checks.Target[checks.NoParams]
+type serverTarget = checks.Target[checks.NoParams]
 
-const timedatectlLine = "timedatectl show -p NTPSynchronized -p NTP -p CanNTP -p Timezone -p LocalRTC"
+const timedatectlCommand = "timedatectl show -p NTPSynchronized -p NTP -p CanNTP -p Timezone -p LocalRTC"
 
 func TestObserveMachine(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{
@@ -239,23 +239,23 @@ func TestObserveMachine(t *testing.T) {
 	files["etc/localtime"] = &fstest.MapFile{Data: []byte("/usr/share/zoneinfo/Europe/Rome"), Mode: fs.ModeSymlink | 0o777}
 	host := checks.Host{
 		Files: files,
-		Run:   checkstest.FakeCommands(map[string]string{timedatectlLine: "Timezone=Europe/Rome\nLocalRTC=yes\nNTP=yes\nNTPSynchronized=no\nCanNTP=yes\n"}),
+		Run:   checkstest.FakeCommands(map[string]string{timedatectlCommand: "Timezone=Europe/Rome\nLocalRTC=yes\nNTP=yes\nNTPSynchronized=no\nCanNTP=yes\n"}),
 		Machine: checkstest.FakeMachine{
 			ClockState: checks.KernelClock{Synchronized: true, MaxError: time.Millisecond},
 			Programs:   []checks.Process{{PID: 1, Name: "systemd"}, {PID: 7, Name: "chronyd"}, {PID: 8, Name: "chronyd"}, {PID: 9, Name: "systemd-timesyn"}, {PID: 10, Name: "sshd"}},
 		},
 	}
-	m, err := observeMachine(t.Context(), host, target{})
+	m, err := observeMachine(t.Context(), host)
 	require.NoError(t, err)
-	require.Equal(t, machine{
+	require.Equal(t, machineData{
 		Kernel:       &checks.KernelClock{Synchronized: true, MaxError: time.Millisecond},
 		Timedatectl:  map[string]string{"Timezone": "Europe/Rome", "LocalRTC": "yes", "NTP": "yes", "NTPSynchronized": "no", "CanNTP": "yes"},
 		Services:     []string{"chronyd", "systemd-timesyncd"},
 		AllProcesses: true,
 		Zone:         "Europe/Rome",
 		RTC:          "LOCAL",
-		Sources:      configuration{Service: "chronyd", File: "/etc/chrony.conf", Servers: []server{{"10.0.0.1", 123}}},
-		Unread:       map[string]checks.ProbeError{},
+		Config:       timeConfig{Service: "chronyd", File: "/etc/chrony.conf", Servers: []timeServer{{"10.0.0.1", 123}}},
+		ReadErrors:   map[string]checks.ProbeError{},
 	}, m)
 }
 
@@ -265,17 +265,17 @@ func TestObserveBareContainer(t *testing.T) {
 		Run:     checkstest.FakeCommands(nil),
 		Machine: checkstest.FakeMachine{Err: errors.New("operation not permitted")},
 	}
-	m, err := observeMachine(t.Context(), host, target{})
+	m, err := observeMachine(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, "docker", m.Container)
 	require.Equal(t, "Etc/UTC", m.Zone)
 	require.Equal(t, "UTC", m.RTC, "without /etc/adjtime")
 	require.Nil(t, m.Kernel)
-	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "operation not permitted"}, m.Unread["kernel"])
-	require.Contains(t, m.Unread["timedatectl"].Words, "file does not exist")
+	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "operation not permitted"}, m.ReadErrors["kernel"])
+	require.Contains(t, m.ReadErrors["timedatectl"].Words, "file does not exist")
 }
 
-// A bus that hangs costs timedatectl's word, not the look.
+// If D-Bus hangs, the probe loses only the output of timedatectl.
 func TestObserveMachineWithAHangingBus(t *testing.T) {
 	host := checks.Host{
 		Files: checkstest.FakeFiles(nil),
@@ -289,25 +289,25 @@ func TestObserveMachineWithAHangingBus(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
-	m, err := observeMachine(ctx, host, target{})
+	m, err := observeMachine(ctx, host)
 	require.NoError(t, err)
 	require.NoError(t, ctx.Err(), "nothing left of the look's time")
 	require.True(t, m.Kernel.Synchronized)
-	require.Equal(t, checks.CodeTimeout, m.Unread["timedatectl"].Code)
+	require.Equal(t, checks.CodeTimeout, m.ReadErrors["timedatectl"].Code)
 }
 
-// slack is what a busy machine may add to a measured offset.
-const slack = 500 * time.Millisecond
+// offsetTolerance is the error that a busy machine may add to a measured offset.
+const offsetTolerance = 500 * time.Millisecond
 
-// ask1 looks at one server.
-func ask1(t testing.TB, ctx context.Context, network checks.Network, address string) (answer, error) {
-	a, err := observeServer(ctx, checks.Host{Network: network}, target{Name: "ntp", Address: address})
+// observeOneServer runs the server probe on one address, and requires that the data can be encoded as JSON.
+func observeOneServer(t testing.TB, ctx context.Context, network checks.Network, address string) (serverData, error) {
+	a, err := observeServer(ctx, checks.Host{Network: network}, serverTarget{Name: "ntp", Address: address})
 	_, bad := json.Marshal(a)
 	require.NoError(t, bad)
 	return a, err
 }
 
-func start(t testing.TB, o fakentp.Options) string {
+func startFakeNTP(t testing.TB, o fakentp.Options) string {
 	s, err := fakentp.Start(o)
 	require.NoError(t, err)
 	t.Cleanup(func() { s.Close() })
@@ -317,59 +317,59 @@ func start(t testing.TB, o fakentp.Options) string {
 func TestObserveServer(t *testing.T) {
 	for name, test := range map[string]struct {
 		options fakentp.Options
-		want    func(t *testing.T, a answer)
+		want    func(t *testing.T, a serverData)
 	}{
-		"right": {fakentp.Options{}, func(t *testing.T, a answer) {
-			require.Equal(t, samples, a.Answered)
-			require.Empty(t, a.Best.Refused)
+		"right": {fakentp.Options{}, func(t *testing.T, a serverData) {
+			require.Equal(t, queriesPerServer, a.Replies)
+			require.Empty(t, a.Best.FailedTest)
 			require.Equal(t, 2, a.Best.Stratum)
-			require.Less(t, a.Best.Offset.Abs(), slack)
+			require.Less(t, a.Best.Offset.Abs(), offsetTolerance)
 		}},
-		"an hour ahead": {fakentp.Options{Offset: time.Hour}, func(t *testing.T, a answer) {
-			require.InDelta(t, time.Hour, a.Best.Offset, float64(slack))
+		"an hour ahead": {fakentp.Options{Offset: time.Hour}, func(t *testing.T, a serverData) {
+			require.InDelta(t, time.Hour, a.Best.Offset, float64(offsetTolerance))
 		}},
-		"a day behind": {fakentp.Options{Offset: -24 * time.Hour}, func(t *testing.T, a answer) {
-			require.InDelta(t, -24*time.Hour, a.Best.Offset, float64(slack))
+		"a day behind": {fakentp.Options{Offset: -24 * time.Hour}, func(t *testing.T, a serverData) {
+			require.InDelta(t, -24*time.Hour, a.Best.Offset, float64(offsetTolerance))
 		}},
-		"after 2036": {fakentp.Options{Offset: 15 * 365 * 24 * time.Hour}, func(t *testing.T, a answer) {
-			require.InDelta(t, 15*365*24*time.Hour, a.Best.Offset, float64(slack))
+		"after 2036": {fakentp.Options{Offset: 15 * 365 * 24 * time.Hour}, func(t *testing.T, a serverData) {
+			require.InDelta(t, 15*365*24*time.Hour, a.Best.Offset, float64(offsetTolerance))
 		}},
-		"far away": {fakentp.Options{Delay: 30 * time.Millisecond}, func(t *testing.T, a answer) {
+		"far away": {fakentp.Options{Delay: 30 * time.Millisecond}, func(t *testing.T, a serverData) {
 			require.GreaterOrEqual(t, a.Best.Delay, 29*time.Millisecond)
-			require.Less(t, a.Best.Offset.Abs(), slack)
+			require.Less(t, a.Best.Offset.Abs(), offsetTolerance)
 		}},
-		"not synchronised": {fakentp.Options{Stratum: 16}, func(t *testing.T, a answer) {
+		"not synchronised": {fakentp.Options{Stratum: 16}, func(t *testing.T, a serverData) {
 			require.Equal(t, 16, a.Best.Stratum)
-			require.NotEmpty(t, a.Best.Refused)
+			require.NotEmpty(t, a.Best.FailedTest)
 		}},
-		"leap indicator 3": {fakentp.Options{Leap: 3}, func(t *testing.T, a answer) {
+		"leap indicator 3": {fakentp.Options{Leap: 3}, func(t *testing.T, a serverData) {
 			require.Equal(t, 3, a.Best.Leap)
-			require.NotEmpty(t, a.Best.Refused)
+			require.NotEmpty(t, a.Best.FailedTest)
 		}},
-		"kiss of death": {fakentp.Options{Kiss: "DENY"}, func(t *testing.T, a answer) {
+		"kiss of death": {fakentp.Options{Kiss: "DENY"}, func(t *testing.T, a serverData) {
 			require.Equal(t, "DENY", a.Best.Kiss)
-			require.NotEmpty(t, a.Best.Refused)
+			require.NotEmpty(t, a.Best.FailedTest)
 		}},
-		"negative delay": {fakentp.Options{Offset: 5 * time.Second, Held: 10 * time.Second}, func(t *testing.T, a answer) {
-			require.Equal(t, negativeDelay, a.Best.Refused)
+		"negative delay": {fakentp.Options{Offset: 5 * time.Second, Held: 10 * time.Second}, func(t *testing.T, a serverData) {
+			require.Equal(t, rejectNegativeDelay, a.Best.FailedTest)
 		}},
-		"far from the root": {fakentp.Options{Root: 17 * time.Second}, func(t *testing.T, a answer) {
-			require.Equal(t, farFromRoot, a.Best.Refused)
+		"far from the root": {fakentp.Options{Root: 17 * time.Second}, func(t *testing.T, a serverData) {
+			require.Equal(t, rejectRootDistance, a.Best.FailedTest)
 		}},
-		"not so far": {fakentp.Options{Root: 4 * time.Second}, func(t *testing.T, a answer) {
-			require.Empty(t, a.Best.Refused)
-			require.InDelta(t, 4*time.Second, a.Best.Distance, float64(10*time.Millisecond), "the judge knows whether the service takes it")
+		"not so far": {fakentp.Options{Root: 4 * time.Second}, func(t *testing.T, a serverData) {
+			require.Empty(t, a.Best.FailedTest)
+			require.InDelta(t, 4*time.Second, a.Best.RootDistance, float64(10*time.Millisecond), "the judge knows whether the service takes it")
 		}},
-		"after strays": {fakentp.Options{Stray: 2}, func(t *testing.T, a answer) {
-			require.Equal(t, samples, a.Answered)
-			require.Empty(t, a.Best.Refused)
+		"after strays": {fakentp.Options{Stray: 2}, func(t *testing.T, a serverData) {
+			require.Equal(t, queriesPerServer, a.Replies)
+			require.Empty(t, a.Best.FailedTest)
 		}},
-		"garbage": {fakentp.Options{Garbage: true}, func(t *testing.T, a answer) {
+		"garbage": {fakentp.Options{Garbage: true}, func(t *testing.T, a serverData) {
 			require.Nil(t, a.Best)
 			require.Equal(t, peer.WrongProtocol, a.Contact.State)
 			require.Contains(t, a.Contact.Words, "invalid mode")
 		}},
-		"forged": {fakentp.Options{Forged: true}, func(t *testing.T, a answer) {
+		"forged": {fakentp.Options{Forged: true}, func(t *testing.T, a serverData) {
 			require.Nil(t, a.Best)
 			require.Equal(t, peer.WrongProtocol, a.Contact.State)
 			require.Contains(t, a.Contact.Words, "didn't match")
@@ -377,105 +377,104 @@ func TestObserveServer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
-			if test.options.Garbage || test.options.Forged { // until the end: a reply may follow
+			if test.options.Garbage || test.options.Forged { // The probe waits for a valid reply until its deadline.
 				short, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
 				defer cancel()
 				ctx = short
 			}
-			a, err := ask1(t, ctx, checkstest.FakeNetwork{}, start(t, test.options))
+			a, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, test.options))
 			require.NoError(t, err)
 			test.want(t, a)
 		})
 	}
 }
 
-// The tests of a packet, of which the server of the test does not fail all.
-func TestInsane(t *testing.T) {
+// The fake NTP server cannot fail every sanity test, so this test builds the replies directly.
+func TestFailedSanityTest(t *testing.T) {
 	now := time.Now()
 	sound := ntp.Response{Stratum: 2, ReferenceTime: now.Add(-72 * time.Hour), Timestamps: ntp.ProtocolTimestamps{
 		ClientXmit: now, ServerRecv: now.Add(time.Millisecond), ServerXmit: now.Add(time.Millisecond), ClientRecv: now.Add(2 * time.Millisecond),
 	}}
-	require.Empty(t, insane(&sound), "set long ago, and still within its distance")
+	require.Empty(t, failedSanityTest(&sound), "set long ago, and still within its distance")
 	for want, change := range map[string]func(r *ntp.Response){
-		kissOfDeath:   func(r *ntp.Response) { r.Stratum = 0 },
-		notSet:        func(r *ntp.Response) { r.Leap = ntp.LeapNotInSync },
-		farFromRoot:   func(r *ntp.Response) { r.RootDelay = 32 * time.Second },
-		beforeItself:  func(r *ntp.Response) { r.ReferenceTime = now.Add(time.Second) },
-		negativeDelay: func(r *ntp.Response) { r.Timestamps.ServerRecv = now.Add(-10 * time.Second) },
+		rejectKissOfDeath:         func(r *ntp.Response) { r.Stratum = 0 },
+		rejectUnsynchronized:      func(r *ntp.Response) { r.Leap = ntp.LeapNotInSync },
+		rejectRootDistance:        func(r *ntp.Response) { r.RootDelay = 32 * time.Second },
+		rejectBeforeReferenceTime: func(r *ntp.Response) { r.ReferenceTime = now.Add(time.Second) },
+		rejectNegativeDelay:       func(r *ntp.Response) { r.Timestamps.ServerRecv = now.Add(-10 * time.Second) },
 	} {
 		r := sound
 		change(&r)
-		require.Equal(t, want, insane(&r))
+		require.Equal(t, want, failedSanityTest(&r))
 	}
 }
 
-// Silence is what was seen, and leaves the look a little time to say so.
+// A server that does not respond is a result, which the probe must return before its deadline.
 func TestObserveServerSilent(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	a, err := ask1(t, ctx, checkstest.FakeNetwork{}, start(t, fakentp.Options{Silent: true}))
+	a, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, fakentp.Options{Silent: true}))
 	require.NoError(t, err)
 	require.NoError(t, ctx.Err())
-	require.Equal(t, answer{Contact: peer.Contact{State: peer.NoResponse}}, a)
+	require.Equal(t, serverData{Contact: peer.Contact{State: peer.NoResponse}}, a)
 }
 
 func TestObserveServerNobodyListens(t *testing.T) {
 	s, err := fakentp.Start(fakentp.Options{})
 	require.NoError(t, err)
 	s.Close()
-	a, err := ask1(t, t.Context(), checkstest.FakeNetwork{}, s.Addr())
+	a, err := observeOneServer(t, t.Context(), checkstest.FakeNetwork{}, s.Addr())
 	require.NoError(t, err)
 	require.Equal(t, peer.Contact{State: peer.Refused}, a.Contact)
 }
 
-// An interrupted run saw nothing: that is an error, not a dead server.
+// An interrupted probe returns an error. It must not report the server as unresponsive.
 func TestObserveServerInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(20*time.Millisecond, cancel)
-	_, err := ask1(t, ctx, checkstest.FakeNetwork{}, start(t, fakentp.Options{Silent: true}))
+	_, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, fakentp.Options{Silent: true}))
 	require.ErrorIs(t, err, context.Canceled)
 }
 
-// A server that limits its rate answers the first request only: nobody waits
-// for the others until the deadline.
+// A rate-limited server replies only to the first request. The probe must not wait until its deadline for the rest.
 func TestObserveServerThatLimitsItsRate(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	before := time.Now()
-	a, err := ask1(t, ctx, checkstest.FakeNetwork{}, start(t, fakentp.Options{Limit: 1}))
+	a, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, fakentp.Options{Limit: 1}))
 	require.NoError(t, err)
-	require.Equal(t, 1, a.Answered)
-	require.Empty(t, a.Best.Refused)
+	require.Equal(t, 1, a.Replies)
+	require.Empty(t, a.Best.FailedTest)
 	require.Less(t, time.Since(before), 10*time.Second)
 }
 
-// What the kernel says of a reply counts, not when we came to read it.
-func TestObserveServerLate(t *testing.T) {
-	server := start(t, fakentp.Options{})
+// A reply's arrival time is the kernel's timestamp, not the time at which the probe read the reply.
+func TestObserveServerUsesKernelTimestamp(t *testing.T) {
+	server := startFakeNTP(t, fakentp.Options{})
 	n := checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
-		return &stamped{Conn: conn}, err
+		return &lateTimestampConn{Conn: conn}, err
 	}}
-	got, err := ask1(t, t.Context(), n, server)
+	got, err := observeOneServer(t, t.Context(), n, server)
 	require.NoError(t, err)
 	require.NotNil(t, got.Best)
-	// Four hours later, on the way back only.
+	// The reply appears to take four hours, and the request no time.
 	require.InDelta(t, 4*time.Hour, got.Best.Delay, float64(time.Minute))
 	require.InDelta(t, -2*time.Hour, got.Best.Offset, float64(time.Minute))
 }
 
-// stamped is a connection whose kernel took in what was read hours from now.
-type stamped struct {
+// lateTimestampConn is a connection that reports every packet as received four hours in the future.
+type lateTimestampConn struct {
 	net.Conn
 	read bool
 }
 
-func (s *stamped) Read(b []byte) (int, error) {
+func (s *lateTimestampConn) Read(b []byte) (int, error) {
 	s.read = true
 	return s.Conn.Read(b)
 }
 
-func (s *stamped) Received() time.Time {
+func (s *lateTimestampConn) Received() time.Time {
 	if !s.read {
 		return time.Time{}
 	}
@@ -483,7 +482,7 @@ func (s *stamped) Received() time.Time {
 }
 
 func TestObserveServerByName(t *testing.T) {
-	_, port, _ := strings.Cut(start(t, fakentp.Options{}), ":")
+	_, port, _ := strings.Cut(startFakeNTP(t, fakentp.Options{}), ":")
 	dead := netip.MustParseAddr("127.0.0.2")
 	network := checkstest.FakeNetwork{LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
 		switch name {
@@ -494,22 +493,22 @@ func TestObserveServerByName(t *testing.T) {
 		}
 		return nil, fmt.Errorf("lookup %s: no such host", name)
 	}}
-	a, err := ask1(t, t.Context(), network, "ntp.example.com:"+port)
+	a, err := observeOneServer(t, t.Context(), network, "ntp.example.com:"+port)
 	require.NoError(t, err)
 	require.Equal(t, "127.0.0.1:"+port, a.Best.Address, "one of the two addresses is enough")
-	require.Equal(t, samples/2, a.Answered)
+	require.Equal(t, queriesPerServer/2, a.Replies)
 
-	a, err = ask1(t, t.Context(), network, "gone.example.com:"+port)
+	a, err = observeOneServer(t, t.Context(), network, "gone.example.com:"+port)
 	require.NoError(t, err)
-	require.Equal(t, answer{Unresolved: "lookup gone.example.com: no such host"}, a)
+	require.Equal(t, serverData{ResolveErr: "lookup gone.example.com: no such host"}, a)
 
-	a, err = ask1(t, t.Context(), network, "empty.example.com:"+port)
+	a, err = observeOneServer(t, t.Context(), network, "empty.example.com:"+port)
 	require.NoError(t, err)
-	require.Equal(t, answer{Unresolved: "it has no address"}, a)
+	require.Equal(t, serverData{ResolveErr: "it has no address"}, a)
 }
 
-// What is our own trouble says nothing of the server.
-func TestObserveServerOurFault(t *testing.T) {
+// A failure on this machine is a probe error, because it proves nothing about the server.
+func TestObserveServerLocalFailure(t *testing.T) {
 	for name, cause := range map[string]error{
 		"no descriptors": syscall.EMFILE, "a local firewall": syscall.EPERM,
 	} {
@@ -521,34 +520,34 @@ func TestObserveServerOurFault(t *testing.T) {
 					return target
 				}())}
 			}}
-			a, err := ask1(t, t.Context(), network, "10.0.0.1:123")
+			a, err := observeOneServer(t, t.Context(), network, "10.0.0.1:123")
 			require.ErrorIs(t, err, cause)
 			require.Zero(t, a)
 		})
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	_, err := ask1(t, ctx, checkstest.FakeNetwork{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
+	_, err := observeOneServer(t, ctx, checkstest.FakeNetwork{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}}, "ntp.example.com:123")
 	require.ErrorIs(t, err, context.DeadlineExceeded, "a resolver that is silent")
 }
 
-func TestBetter(t *testing.T) {
-	slow, quick := reply{Delay: 40 * time.Millisecond}, reply{Delay: 9 * time.Millisecond}
-	refused := reply{Delay: time.Millisecond, Refused: "kiss of death received"}
+func TestIsBetterReply(t *testing.T) {
+	slow, quick := ntpReply{Delay: 40 * time.Millisecond}, ntpReply{Delay: 9 * time.Millisecond}
+	refused := ntpReply{Delay: time.Millisecond, FailedTest: "kiss of death received"}
 	for _, test := range []struct {
-		a, b reply
+		a, b ntpReply
 		want bool
 	}{{quick, slow, true}, {slow, quick, false}, {slow, refused, true}, {refused, slow, false}} {
-		require.Equal(t, test.want, better(test.a, test.b), "%v %v", test.a, test.b)
+		require.Equal(t, test.want, isBetterReply(test.a, test.b), "%v %v", test.a, test.b)
 	}
 }
 
-// The whole way: a server that says this clock is wrong.
-func TestLookAndJudge(t *testing.T) {
-	address := start(t, fakentp.Options{Offset: 90 * time.Second})
+// A time server that is 90 seconds ahead makes clock.offset fail, and no other check.
+func TestWrongClockEndToEnd(t *testing.T) {
+	address := startFakeNTP(t, fakentp.Options{Offset: 90 * time.Second})
 	scope := checkstest.Scope(checkstest.Node("core.example.com", ""))
 	_, port, _ := strings.Cut(address, ":")
 	found := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
@@ -571,12 +570,12 @@ func TestLookAndJudge(t *testing.T) {
 	}, verdicts)
 }
 
-// Four samples of a server 20 ms away cost one round trip.
+// The four queries run concurrently, so a server that is 20 ms away should cost one round trip.
 func BenchmarkOffset(b *testing.B) {
-	address := start(b, fakentp.Options{Delay: 20 * time.Millisecond})
+	address := startFakeNTP(b, fakentp.Options{Delay: 20 * time.Millisecond})
 	for b.Loop() {
-		a, err := ask1(b, b.Context(), checkstest.FakeNetwork{}, address)
-		if err != nil || a.Answered != samples {
+		a, err := observeOneServer(b, b.Context(), checkstest.FakeNetwork{}, address)
+		if err != nil || a.Replies != queriesPerServer {
 			b.Fatal(a, err)
 		}
 	}

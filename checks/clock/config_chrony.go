@@ -1,6 +1,8 @@
 package clock
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -12,114 +14,140 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// chronyFile is the main file: /etc/chrony/chrony.conf on Ubuntu, /etc/chrony.conf on
-// RHEL; chronyd reads one of them.
-func chronyFile(host checks.Host) string {
-	const debian = "etc/chrony/chrony.conf"
-	if there, err := host.Exists(debian); there || err != nil {
-		return debian
+// maxChronyIncludeDepth is the deepest nesting of includes that chronyd accepts (MAX_INCLUDE_LEVEL in its source).
+const maxChronyIncludeDepth = 10
+
+// chronyConfigPath returns the main file of chronyd: etc/chrony/chrony.conf on Ubuntu, and etc/chrony.conf on RHEL.
+func chronyConfigPath(host checks.Host) string {
+	const debianPath = "etc/chrony/chrony.conf"
+	if exists, err := host.Exists(debianPath); exists || err != nil {
+		return debianPath
 	}
 	return "etc/chrony.conf"
 }
 
-// chrony reads chrony.conf(5) as chronyd does, and whatever files it names.
-func chrony(host checks.Host) configuration {
-	r := chronyReader{host: host}
-	r.include(chronyFile(host))
-	for _, dirs := range r.sources {
-		r.directories(dirs, ".sources")
+// readChronyConfig reads chrony.conf(5) and the files that it includes, in the same way as chronyd.
+func readChronyConfig(host checks.Host) timeConfig {
+	parser := chronyParser{host: host}
+	parser.parseFile(chronyConfigPath(host))
+	for _, dirs := range parser.sourceDirs {
+		parser.parseDirectories(dirs, ".sources")
 	}
-	r.devices()
-	return r.configuration
+
+	parser.recordMissingDevices()
+	return parser.timeConfig
 }
 
-type chronyReader struct {
-	configuration
-	host    checks.Host
-	read    int        // files so far
-	depth   int        // of includes
-	sources [][]string // the directories of each sourcedir, which are read last
+// A chronyParser collects a timeConfig from chrony's files.
+type chronyParser struct {
+	timeConfig
+	host         checks.Host
+	filesRead    int
+	includeDepth int
+	// sourceDirs holds the arguments of each sourcedir directive. Those directories are read after all other files.
+	sourceDirs [][]string
 }
 
-func (r *chronyReader) include(file string) {
-	if r.depth > 10 { // MAX_INCLUDE_LEVEL of chronyd
-		r.refuse(file, 1)
+func (p *chronyParser) parseFile(file string) {
+	if p.includeDepth > maxChronyIncludeDepth {
+		p.recordSyntaxError(file, 1)
 		return
 	}
-	if r.read++; r.read > maxIncludes {
+	p.filesRead++
+	if p.filesRead > maxConfigFiles {
 		return
 	}
-	r.depth++
-	defer func() { r.depth-- }()
+
+	p.includeDepth++
+	defer func() { p.includeDepth-- }()
+
 	number := 0
-	for line := range strings.Lines(r.configuration.read(r.host, file, ntpWords)) {
+	for line := range strings.Lines(p.readFile(p.host, file, significantNTPLines)) {
 		number++
-		f := text.Fields(line)
-		if len(f) == 0 || strings.ContainsAny(f[0][:1], "#!;%") { // comments are whole lines
-			continue
-		}
-		switch args, directive := f[1:], strings.ToLower(f[0]); {
-		case directive == "server", directive == "pool", directive == "peer":
-			r.source(file, number, args)
-		case path.Ext(file) == ".sources": // which hold nothing else
-		case directive == "refclock":
-			if len(args) < 2 {
-				r.refuse(file, number)
-				continue
-			}
-			r.clock(file, strings.Join(args[:2], " "))
-		case directive == "maxdistance" && len(args) == 1:
-			seconds, _ := strconv.ParseFloat(args[0], 64) // no number, no distance
-			r.MaxDistance = time.Duration(seconds * float64(time.Second))
-		case directive == "include":
-			if len(args) != 1 {
-				r.refuse(file, number)
-				continue
-			}
-			r.matching(args[0])
-		case directive == "confdir":
-			r.directories(args, ".conf")
-		case directive == "sourcedir":
-			r.sources = append(r.sources, args)
-		default:
-			r.other(file, number, directive, args)
+
+		// In chrony.conf, a comment always takes a whole line.
+		fields := text.Fields(line)
+		if len(fields) > 0 && !strings.ContainsAny(fields[0][:1], "#!;%") {
+			p.parseDirective(file, number, strings.ToLower(fields[0]), fields[1:])
 		}
 	}
 }
 
-// refuse notes the first line that ends chronyd. One of a .sources file does not: it is
-// only left out.
-func (r *chronyReader) refuse(file string, number int) {
-	if r.Refused == "" && path.Ext(file) != ".sources" {
-		r.Refused = fmt.Sprintf("line %d of /%s", number, file)
+func (p *chronyParser) parseDirective(file string, line int, directive string, args []string) {
+	switch {
+	case directive == "server", directive == "pool", directive == "peer":
+		p.parseSource(file, line, args)
+
+	case path.Ext(file) == ".sources":
+		// In a .sources file, chronyd reads only the directives server, pool and peer.
+
+	case directive == "refclock":
+		if len(args) < 2 {
+			p.recordSyntaxError(file, line)
+			return
+		}
+		p.addRefclock(file, strings.Join(args[:2], " "))
+
+	case directive == "maxdistance" && len(args) == 1:
+		// An invalid number parses as 0, which selects the default distance.
+		seconds, _ := strconv.ParseFloat(args[0], 64)
+		p.MaxDistance = time.Duration(seconds * float64(time.Second))
+
+	case directive == "include":
+		if len(args) != 1 {
+			p.recordSyntaxError(file, line)
+			return
+		}
+		p.parseMatchingFiles(args[0])
+
+	case directive == "confdir":
+		p.parseDirectories(args, ".conf")
+
+	case directive == "sourcedir":
+		p.sourceDirs = append(p.sourceDirs, args)
+
+	default:
+		p.validateOtherDirective(file, line, directive, args)
 	}
 }
 
-// source reads what follows server, pool or peer.
-func (r *chronyReader) source(file string, number int, args []string) {
+// recordSyntaxError records the first line that makes chronyd exit.
+// Errors in a .sources file are not recorded, because chronyd merely skips such lines.
+func (p *chronyParser) recordSyntaxError(file string, line int) {
+	if p.SyntaxError == "" && path.Ext(file) != ".sources" {
+		p.SyntaxError = fmt.Sprintf("line %d of /%s", line, file)
+	}
+}
+
+// parseSource parses the arguments of a server, pool or peer directive.
+func (p *chronyParser) parseSource(file string, line int, args []string) {
 	if len(args) == 0 {
-		r.refuse(file, number)
+		p.recordSyntaxError(file, line)
 		return
 	}
+
 	port := ntpPort
 	for i := 1; i < len(args); i++ {
 		option := strings.ToLower(args[i])
-		if slices.Contains(chronyFlags, option) {
+		if slices.Contains(chronyFlagOptions, option) {
 			continue
 		}
-		if i++; i >= len(args) || !slices.Contains(chronyValues, option) || !isNumber(args[i], option) {
-			r.refuse(file, number)
+
+		i++
+		if i >= len(args) || !slices.Contains(chronyValueOptions, option) || !isValidOptionValue(option, args[i]) {
+			p.recordSyntaxError(file, line)
 			return
 		}
 		if n, err := strconv.ParseUint(args[i], 10, 16); option == "port" && err == nil && n > 0 {
 			port = int(n)
 		}
 	}
-	r.add(file, args[0], port)
+	p.addServer(file, args[0], port)
 }
 
-// isNumber says whether the value of an option is one, as all but two take.
-func isNumber(value, option string) bool {
+// isValidOptionValue reports whether a source option may have the value.
+// Every option except extfield and asymmetry must have a decimal number.
+func isValidOptionValue(option, value string) bool {
 	if option == "extfield" || option == "asymmetry" {
 		return true
 	}
@@ -127,53 +155,102 @@ func isNumber(value, option string) bool {
 	return err == nil
 }
 
-// The options of a source up to chrony 4.7 (CPS_ParseNTPSourceAdd of cmdparse.c): those
-// that stand alone, and those that a value follows.
+// These are the options of a time source up to chrony 4.7, without and with a value.
+// They come from CPS_ParseNTPSourceAdd in chrony's cmdparse.c.
 var (
-	chronyFlags = text.Fields("auto_offline burst copy iburst offline noselect prefer require trust nts xleave ipv4 ipv6")
+	chronyFlagOptions = text.Fields("auto_offline burst copy iburst offline noselect prefer require trust nts xleave ipv4 ipv6")
 
-	chronyValues = text.Fields("asymmetry certset extfield filter key maxdelay maxdelaydevratio maxdelayquant " +
+	chronyValueOptions = text.Fields("asymmetry certset extfield filter key maxdelay maxdelaydevratio maxdelayquant " +
 		"maxdelayratio maxpoll maxsamples maxsources maxunreach mindelay minpoll minsamples minstratum ntsport offset port polltarget presend version")
 )
 
-// matching reads the files that match a pattern. A directory that is not there ends
-// chronyd, a pattern that matches nothing does not.
-func (r *chronyReader) matching(pattern string) {
-	for _, f := range r.glob(r.host, pattern) {
-		r.include(f)
+// chronyDirectives lists every directive up to chrony 4.8, from CNF_ParseLine in chrony's conf.c.
+var chronyDirectives = text.Fields(`
+	acquisitionport allow authselectmode bindacqaddress bindacqdevice bindaddress bindcmdaddress bindcmddevice binddevice broadcast
+	clientloglimit clockprecision cmdallow cmddeny cmdport cmdratelimit combinelimit commandkey confdir corrtimeratio deny driftfile
+	dscp dumpdir dumponexit fallbackdrift generatecommandkey hwclockfile hwtimestamp hwtstimeout include initstepslew keyfile
+	leapseclist leapsecmode leapsectz linux_freq_scale linux_hz local lock_all log logbanner logchange logdir mailonchange makestep
+	manual maxchange maxclockerror maxdistance maxdrift maxjitter maxntsconnections maxsamples maxslewrate maxstratum maxtxbuffers
+	maxupdateskew minsamples minsources minstratum nocerttimecheck noclientlog nosystemcert ntpsigndsocket ntsaeads ntscachedir
+	ntsdumpdir ntsntpserver ntsport ntsprocesses ntsratelimit ntsrefresh ntsrotate ntsservercert ntsserverkey ntstrustedcerts
+	opencommands peer pidfile pool port ptpdomain ptpport ratelimit refclock refresh reselectdist rtcautotrim rtcdevice rtcfile
+	rtconutc rtcsync sched_priority server smoothtime sourcedir stratumweight tempcomp user`)
+
+// validateOtherDirective checks a directive that does not affect the time sources.
+// An unknown directive or a trailing comment is only suspect, because a newer chronyd may accept it.
+// A directive with an invisible or look-alike character is an error in every version.
+func (p *chronyParser) validateOtherDirective(file string, line int, directive string, args []string) {
+	_, hasFlaw := text.InLine(line, directive)
+	hasComment := slices.ContainsFunc(args, func(arg string) bool { return arg[0] == '#' })
+
+	switch {
+	case hasFlaw:
+		p.recordSyntaxError(file, line)
+	case p.SuspectLine == "" && (hasComment || !slices.Contains(chronyDirectives, directive)):
+		p.SuspectLine = fmt.Sprintf("line %d of /%s", line, file)
 	}
 }
 
-// directories reads the files with an extension in the order of their names; of files of
-// the same name the first directory's counts.
-func (r *chronyReader) directories(dirs []string, extension string) {
-	byName := map[string]string{}
+// parseMatchingFiles parses the files that match an include pattern.
+// A pattern without matches is not an error for chronyd, although a missing directory makes it exit.
+func (p *chronyParser) parseMatchingFiles(pattern string) {
+	for _, file := range p.glob(p.host, pattern) {
+		p.parseFile(file)
+	}
+}
+
+// parseDirectories parses the files with the given extension, in the order of their base names.
+// A file hides any file of the same name in a later directory.
+func (p *chronyParser) parseDirectories(dirs []string, extension string) {
+	var files []string
 	for _, dir := range dirs {
-		for _, f := range r.glob(r.host, dir+"/*"+extension) {
-			if byName[path.Base(f)] == "" {
-				byName[path.Base(f)] = f
-			}
-		}
+		files = append(files, p.glob(p.host, dir+"/*"+extension)...)
 	}
-	for _, f := range byBaseName(byName) {
-		r.include(f)
+
+	for _, file := range orderDropIns(files) {
+		p.parseFile(file)
 	}
 }
 
-// devices notes which devices of reference clocks are not there. SHM has none, and
-// chronyd makes the socket of SOCK itself.
-func (r *chronyReader) devices() {
-	for _, c := range r.Refclocks {
-		driver, device, _ := strings.Cut(c, " ")
-		device, _, _ = strings.Cut(device, ":") // options follow
+// recordMissingDevices records the reference clocks whose device file does not exist.
+// It skips the SHM driver, which has no device, and the SOCK driver, whose socket chronyd creates.
+func (p *chronyParser) recordMissingDevices() {
+	for _, refclock := range p.Refclocks {
+		driver, deviceAndOptions, _ := strings.Cut(refclock, " ")
+		device, _, _ := strings.Cut(deviceAndOptions, ":")
 		if !slices.Contains([]string{"PHC", "PPS", "RTC"}, driver) || !strings.HasPrefix(device, "/dev/") {
 			continue
 		}
-		if there, err := r.host.Exists(device); !there && err == nil {
-			r.Missing = append(r.Missing, device)
+		if exists, err := p.host.Exists(device); !exists && err == nil {
+			p.MissingDevices = append(p.MissingDevices, device)
 		}
 	}
-	if running, _ := r.host.Exists("dev/null"); !running && len(r.Missing) > 0 {
-		r.NoDevices = true
+
+	if hasDevices, _ := p.host.Exists("dev/null"); !hasDevices && len(p.MissingDevices) > 0 {
+		p.NoDevices = true
+	}
+}
+
+// validateWithChronyd replaces our parser's verdict with that of "chronyd -p", which exists since chrony 4.0.
+// It changes nothing if chronyd is not installed, or if the current user cannot read the whole configuration.
+func (c *timeConfig) validateWithChronyd(ctx context.Context, host checks.Host) {
+	if c.Service != "chronyd" || c.Denied {
+		return
+	}
+
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+
+	_, err := host.Run(ctx, "chronyd", "-p", "-f", "/"+chronyConfigPath(host))
+	if err == nil {
+		c.SyntaxError = ""
+		c.SuspectLine = ""
+		return
+	}
+
+	if exit, exited := errors.AsType[*checks.ExitError](err); exited {
+		if _, message, isFatal := strings.Cut(exit.Stderr, "Fatal error : "); isFatal {
+			c.SyntaxError = checks.TruncateDetail(text.Trim(message))
+		}
 	}
 }

@@ -1,88 +1,38 @@
 package clock
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 
-	"carbonio-check/checks"
 	"carbonio-check/platform/text"
 )
 
-// chronyDirectives are those up to chrony 4.8 (CNF_ParseLine of conf.c).
-var chronyDirectives = text.Fields(`
-	acquisitionport allow authselectmode bindacqaddress bindacqdevice bindaddress bindcmdaddress bindcmddevice binddevice broadcast
-	clientloglimit clockprecision cmdallow cmddeny cmdport cmdratelimit combinelimit commandkey confdir corrtimeratio deny driftfile
-	dscp dumpdir dumponexit fallbackdrift generatecommandkey hwclockfile hwtimestamp hwtstimeout include initstepslew keyfile
-	leapseclist leapsecmode leapsectz linux_freq_scale linux_hz local lock_all log logbanner logchange logdir mailonchange makestep
-	manual maxchange maxclockerror maxdistance maxdrift maxjitter maxntsconnections maxsamples maxslewrate maxstratum maxtxbuffers
-	maxupdateskew minsamples minsources minstratum nocerttimecheck noclientlog nosystemcert ntpsigndsocket ntsaeads ntscachedir
-	ntsdumpdir ntsntpserver ntsport ntsprocesses ntsratelimit ntsrefresh ntsrotate ntsservercert ntsserverkey ntstrustedcerts
-	opencommands peer pidfile pool port ptpdomain ptpport ratelimit refclock refresh reselectdist rtcautotrim rtcdevice rtcfile
-	rtconutc rtcsync sched_priority server smoothtime sourcedir stratumweight tempcomp user`)
-
-// other takes a line that names no source. Only chronyd knows all that it refuses, and a later
-// one may have more directives; none has one with a flaw.
-func (r *chronyReader) other(file string, number int, directive string, args []string) {
-	_, flawed := text.InLine(number, directive)
-	comment := slices.ContainsFunc(args, func(arg string) bool { return arg[0] == '#' })
-	switch {
-	case flawed:
-		r.refuse(file, number)
-	case r.Doubted == "" && (comment || !slices.Contains(chronyDirectives, directive)):
-		r.Doubted = fmt.Sprintf("line %d of /%s", number, file)
+// recordFlaw records the first invisible or look-alike character that changes how the service reads its files.
+func (c *timeConfig) recordFlaw(file, content string, significant func(string) any) {
+	if flaw, found := text.Misread(content, significant); found && c.FlawedFile == "" {
+		c.Flaw = flaw
+		c.FlawedFile = "/" + file
 	}
 }
 
-// look notes the first flaw because of which a file is not read as it looks.
-func (c *configuration) look(file, content string, read func(string) any) {
-	if flaw, found := text.Misread(content, read); found && c.Flawed == "" {
-		c.Flaw, c.Flawed = flaw, "/"+file
-	}
-}
-
-// ntpWords is what chronyd and ntpd read of a file.
-func ntpWords(content string) any {
-	var out []string
+// significantNTPLines returns the lines that chronyd or ntpd acts on, without comments or extra white space.
+func significantNTPLines(content string) any {
+	var lines []string
 	for line := range strings.Lines(content) {
 		line, _, _ = strings.Cut(line, "#")
-		if words := text.Fields(line); len(words) > 0 && !strings.ContainsAny(words[0][:1], "!;%") {
-			out = append(out, strings.Join(words, " "))
+		if fields := text.Fields(line); len(fields) > 0 && !strings.ContainsAny(fields[0][:1], "!;%") {
+			lines = append(lines, strings.Join(fields, " "))
 		}
 	}
-	return out
+	return lines
 }
 
-// systemdWords is what systemd reads of a file.
-func systemdWords(content string) any {
-	var out []string
+// significantSystemdLines returns the lines of a systemd file that do not look like a comment or a blank line.
+func significantSystemdLines(content string) any {
+	var lines []string
 	for _, line := range systemdLines(content) {
-		if looks := text.Trim(text.Clean(line)); looks != "" && looks[0] != '#' && looks[0] != ';' {
-			out = append(out, line)
+		if visible := text.Trim(text.Clean(line)); visible != "" && visible[0] != '#' && visible[0] != ';' {
+			lines = append(lines, line)
 		}
 	}
-	return out
-}
-
-// judgeFlaw judges a file that is not read as it looks. It is a warning while the node may have
-// its time from somewhere.
-func (n node) judgeFlaw(mayRespond bool) checks.Finding {
-	c := n.machine.Sources
-	verdict := sources.Fail
-	if starts := c.Refused == "" || slices.Contains(n.machine.Services, c.Service); starts && (mayRespond || len(c.Refclocks) > 0) {
-		verdict = sources.Warn
-	}
-	f := verdict(n.basis, n.name, "%s", c.Flaw.Misleads(c.Flawed, c.Service))
-	if c.Refused != "" {
-		f = f.Got("%s refuses it: %s", c.Service, c.Refused)
-	}
-	return f.WithRemedy(n.edit(c.Flawed, c.Flaw.Mend(c.Flawed)), c.Flawed)
-}
-
-// judgeDoubt is in the place of a pass, where only chronyd could tell.
-func (n node) judgeDoubt() checks.Finding {
-	_, file := n.place()
-	return sources.Unknown(n.basis, n.name, "chronyd may refuse %s, and could not be asked", n.machine.Sources.Doubted).
-		Want("a directive of chrony.conf(5), with no comment after it").
-		WithRemedy(checks.RunHere("chronyd -p -f " + file + " >/dev/null   # it says nothing where it takes the file").Repeatable())
+	return lines
 }

@@ -13,12 +13,12 @@ import (
 
 func TestFormsThatTimesyncdReads(t *testing.T) {
 	for _, content := range []string{"[Time]\nServers=a\n", "# “ours”\r[Time]\rNTP=a\r", "\ufeff[Time]\r\nNTP=a\r\n"} {
-		c := timesyncd(checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/systemd/timesyncd.conf": content})})
-		assert.Equal(t, configuration{File: "/etc/systemd/timesyncd.conf", Servers: []server{{"a", ntpPort}}}, c)
+		c := readTimesyncdConfig(checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/systemd/timesyncd.conf": content})})
+		assert.Equal(t, timeConfig{File: "/etc/systemd/timesyncd.conf", Servers: []timeServer{{"a", ntpPort}}}, c)
 	}
 }
 
-func TestConfigurationThatIsNotAsItLooks(t *testing.T) {
+func TestConfigWithInvisibleCharacters(t *testing.T) {
 	const chrony, good = "etc/chrony.conf", "refclock SHM 0\n"
 	for _, c := range []struct {
 		file, content string
@@ -39,7 +39,7 @@ func TestConfigurationThatIsNotAsItLooks(t *testing.T) {
 			Files: checkstest.FakeFiles(map[string]string{c.file: c.content}), Run: checkstest.FakeCommands(nil),
 			Network: checkstest.FakeNetwork{}, Machine: checkstest.FakeMachine{},
 		})
-		f := found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == sources })]
+		f := found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == sourcesCheck })]
 		assert.Equal(t, c.status, f.Status, c.want)
 		assert.Contains(t, f.Message.String(), c.want)
 	}

@@ -1,103 +1,237 @@
 package clock
 
 import (
-	"net/netip"
+	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
 )
 
-// same says whether two usable servers are one, by name or by address. A loopback address is
-// another machine for each node.
-func (a asked) same(b asked) bool {
-	return a.Node() == b.Node() || a.Best.Address == b.Best.Address && a.address().IsGlobalUnicast()
+// platformWideBasis returns the provenance of a finding that compares nodes. Nodes without data do not make it unknown.
+func platformWideBasis(nodes []nodeClock) checks.Provenance {
+	var bases []checks.Provenance
+	for _, node := range nodes {
+		bases = append(bases, node.basis, checks.Combine(node.servers...))
+	}
+	return checks.Combine(bases...).AcceptPartial().PlatformWide()
 }
 
-func (a asked) address() netip.Addr {
-	at, _ := netip.ParseAddrPort(a.Best.Address)
-	return at.Addr()
+// canonicalZone returns "UTC" for every alias of UTC, and any other zone name unchanged.
+func canonicalZone(zone string) string {
+	if slices.Contains([]string{"UTC", "UCT", "Zulu", "Universal"}, strings.TrimPrefix(zone, "Etc/")) {
+		return "UTC"
+	}
+	return zone
 }
 
-// right says that the node's clock agrees with the servers that it believes.
-func (l limits) right(n node) bool {
-	return len(n.believed) > 0 && n.believed[0].Best.Offset.Abs() <= l.warn
-}
+// compareTimeZones compares each node's time zone with the most common zone.
+// It returns no finding if fewer than two nodes have a known zone.
+func compareTimeZones(nodes []nodeClock) []checks.Finding {
+	nodesByZone := map[string][]string{}
+	for _, node := range nodes {
+		zone := canonicalZone(node.timeZone())
+		nodesByZone[zone] = append(nodesByZone[zone], node.name)
+	}
 
-// doubted says that only one server calls the node's clock wrong, and that of the other nodes
-// none confirms that server, by its own clock or by further servers.
-func (l limits) doubted(n node, all []node) bool {
-	others := xslices.Filter(all, func(o node) bool { return o.name != n.name && len(o.believed) > 0 })
-	return len(n.believed) == 1 && len(others) > 0 && !slices.ContainsFunc(others, func(o node) bool {
-		return l.right(o) && o.serves(n) || (l.right(o) || len(o.believed) > 1) && slices.ContainsFunc(o.believed, n.believed[0].same)
+	unknown := nodesByZone[""]
+	delete(nodesByZone, "")
+	knownCount := len(nodes) - len(unknown)
+	if knownCount < 2 {
+		return nil
+	}
+
+	zones := slices.SortedStableFunc(maps.Keys(nodesByZone), func(a, b string) int {
+		return cmp.Or(cmp.Compare(len(nodesByZone[b]), len(nodesByZone[a])), cmp.Compare(a, b))
 	})
-}
+	common := zones[0]
 
-// undecided says of a clock that differs from a doubted server no more than that. Stepping a clock
-// that is right would make it wrong, so a second opinion comes first.
-func (l limits) undecided(f checks.Finding, n node, all []node) checks.Finding {
-	server := n.believed[0]
-	f.Message = checks.Textf("the clock and its only time server, %s, are %v apart: either of them may be wrong", server.Node(), rounded(server.Best.Offset.Abs()))
-	ask := "date -u   # compare with a clock that is known to be right"
-	if i := slices.IndexFunc(all, l.right); i >= 0 {
-		other := all[i].believed[0].Node()
-		f = f.WithEvidence("others", "%s agrees with another server, %s", all[i].name, other)
-		if slices.Contains(n.machine.Services, "chronyd") && checks.IsShellSafe(other) && !strings.Contains(other, ":") {
-			ask = "chronyd -Q 'server " + other + " iburst'   # only asks how wrong the clock is"
+	var differences []string
+	var remedy checks.Remedy
+	for _, zone := range zones[1:] {
+		differences = append(differences, fmt.Sprintf("%s is in %s", strings.Join(nodesByZone[zone], ", "), zone))
+		for _, name := range nodesByZone[zone] {
+			remedy = remedy.Then(checks.RunOn(name, "timedatectl set-timezone "+shellSafeZone(common)))
 		}
 	}
-	return f.WithRemedy(checks.RunHere(ask).Repeatable().Then(
-		checks.Advise("if the clock is right, correct the time server, or replace it in "+n.file()),
-		checks.Advise("only if the clock is wrong: "+n.step().String())))
+
+	// Unless most nodes share a zone, a person must choose the zone.
+	if 2*len(nodesByZone[common]) > len(nodes) && checks.IsShellSafe(common) {
+		remedy = remedy.Automatable("timedatectl show -p Timezone")
+	}
+
+	basis := platformWideBasis(nodes)
+	finding := timezoneCheck.Pass(basis, allNodesTarget, "%d nodes are in %s", knownCount, common)
+	switch {
+	case len(differences) > 0:
+		finding = timezoneCheck.Warn(basis, allNodesTarget, "%s, the others in %s", strings.Join(differences, ", "), common).
+			Got("%s", strings.Join(differences, "\n")).
+			Want("%s", common).
+			WithRemedy(remedy.Then(checks.Advise("or another zone, the same on every node")))
+	case len(unknown) > 0:
+		finding = timezoneCheck.Unknown(basis, allNodesTarget,
+			"%d nodes are in %s; the time zone of %s is unknown", knownCount, common, strings.Join(unknown, ", "))
+	}
+	return []checks.Finding{finding}
 }
 
-// serves says that the node is a time server of the other one.
-func (n node) serves(other node) bool {
-	return slices.ContainsFunc(other.believed, func(s asked) bool {
-		return strings.EqualFold(s.Node(), n.name) || n.address.IsValid() && s.address() == n.address
+// compareClocks compares the nodes' clocks with each other. Nodes that share no time server cannot be compared.
+// That is a warning if such a group of nodes relies on a single server, whose errors would go unnoticed.
+func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
+	spreadFindings := l.judgeSpread(nodes)
+	groups := groupByTimeSource(nodes)
+	if len(groups) < 2 || len(spreadFindings) > 0 && spreadFindings[0].Status != checks.Pass {
+		return spreadFindings
+	}
+
+	hasSeveralServers := func(node nodeClock) bool { return len(node.trusted) > 1 }
+	if xslices.All(groups, func(group []nodeClock) bool { return slices.ContainsFunc(group, hasSeveralServers) }) {
+		return spreadFindings
+	}
+
+	var lines checks.TextLines
+	for _, group := range groups {
+		servers := strings.Join(cluster.NodeNames(group[0].trusted), ", ")
+		members := checks.TruncateDetail(strings.Join(cluster.NodeNames(group), ", "))
+		lines = append(lines, checks.Textf("%s: %s", servers, members))
+	}
+
+	finding := offsetCheck.Warn(platformWideBasis(nodes), allNodesTarget,
+		"the clocks cannot be compared: %d groups of nodes have no time server in common", len(groups)).
+		Got("%s", lines).
+		Want("a time server that all nodes use").
+		WithRemedy(checks.Advise("configure the same time servers on every node, best three or more"))
+	return []checks.Finding{finding}
+}
+
+// sharesTimeSource reports whether two nodes trust the same time server, or one node is the other's time server.
+func (n nodeClock) sharesTimeSource(other nodeClock) bool {
+	sharesServer := slices.ContainsFunc(n.trusted, func(server serverResult) bool {
+		return slices.ContainsFunc(other.trusted, server.isSameServer)
 	})
+	return sharesServer || n.isTimeServerOf(other) || other.isTimeServerOf(n)
 }
 
-// linked says that two nodes have their time from one server, or one from the other.
-func (n node) linked(other node) bool {
-	return slices.ContainsFunc(n.believed, func(s asked) bool { return slices.ContainsFunc(other.believed, s.same) }) ||
-		n.serves(other) || other.serves(n)
-}
+// groupByTimeSource returns the groups of nodes that share a time source, directly or through other nodes.
+// Nodes without a trusted server are left out.
+func groupByTimeSource(nodes []nodeClock) [][]nodeClock {
+	remaining := xslices.Filter(nodes, func(node nodeClock) bool { return len(node.trusted) > 0 })
 
-// groups are the nodes that are linked, directly or through others.
-func groups(nodes []node) (out [][]node) {
-	rest := xslices.Filter(nodes, func(n node) bool { return len(n.believed) > 0 })
-	for len(rest) > 0 {
-		group := []node{rest[0]}
-		rest = rest[1:]
+	var groups [][]nodeClock
+	for len(remaining) > 0 {
+		group := []nodeClock{remaining[0]}
+		remaining = remaining[1:]
 		for i := 0; i < len(group); i++ {
-			group = append(group, xslices.Filter(rest, group[i].linked)...)
-			rest = slices.DeleteFunc(rest, group[i].linked)
+			group = append(group, xslices.Filter(remaining, group[i].sharesTimeSource)...)
+			remaining = slices.DeleteFunc(remaining, group[i].sharesTimeSource)
 		}
-		out = append(out, group)
+		groups = append(groups, group)
 	}
-	return out
+	return groups
 }
 
-// judgeTogether compares the clocks of the nodes. Those that share no time server cannot be
-// compared: that is a risk where a group has only one, for all of it follows a wrong one unnoticed.
-func (l limits) judgeTogether(nodes []node) []checks.Finding {
-	spread, all := l.judgeSpread(nodes), groups(nodes)
-	if len(all) < 2 || len(spread) > 0 && spread[0].Status != checks.Pass {
-		return spread
+// judgeSpread judges how far apart the nodes' clocks are, as measured by the time server that most nodes reached.
+// The spread is correct even if that server's time is wrong.
+func (l offsetLimits) judgeSpread(nodes []nodeClock) []checks.Finding {
+	server, offsets := offsetsFromCommonServer(nodes)
+	if len(offsets) < 2 {
+		return nil
 	}
-	var seen checks.TextLines
-	risky := false
-	for _, group := range all {
-		risky = risky || !slices.ContainsFunc(group, func(n node) bool { return len(n.believed) > 1 })
-		seen = append(seen, checks.Textf("%s: %s", strings.Join(cluster.NodeNames(group[0].believed), ", "), checks.TruncateDetail(strings.Join(cluster.NodeNames(group), ", "))))
+
+	fastest, slowest := offsets[0], offsets[len(offsets)-1]
+	spread := slowest.offset - fastest.offset
+	minSpread := spread - fastest.uncertainty - slowest.uncertainty
+
+	farthest := farthestFromMedian(offsets)
+	summary := checks.Textf("up to %v apart according to %s; %s is farthest from the others", roundDuration(spread), server, farthest)
+	extremes := checks.Textf("%s %s, %s %s", fastest.node, formatOffset(fastest.offset), slowest.node, formatOffset(slowest.offset))
+
+	var remedy checks.Remedy
+	for _, node := range nodes {
+		if node.name == farthest {
+			remedy = node.stepClockRemedy().OnNode(node.name)
+		}
 	}
-	if !risky {
-		return spread
+
+	notCompared := xslices.Filter(nodes, func(node nodeClock) bool {
+		return !slices.ContainsFunc(offsets, func(measured nodeOffset) bool { return measured.node == node.name })
+	})
+	unknown := cluster.NodeNames(xslices.Filter(notCompared, func(node nodeClock) bool { return node.offsetUnknown }))
+
+	basis := platformWideBasis(nodes)
+	var finding checks.Finding
+	switch {
+	case minSpread > l.fail:
+		finding = offsetCheck.Fail(basis, allNodesTarget, "the clocks of the nodes are %s", summary).
+			Got("%s", extremes).
+			Want("within %s", l.fail).
+			WithRemedy(remedy)
+	case minSpread > l.warn:
+		finding = offsetCheck.Warn(basis, allNodesTarget, "the clocks of the nodes are %s", summary).
+			Got("%s", extremes).
+			Want("within %s", l.warn).
+			WithRemedy(remedy)
+	case spread > l.warn:
+		finding = offsetCheck.Unknown(basis, allNodesTarget, "%s took too long to respond to compare the clocks of the nodes", server)
+	case len(unknown) > 0:
+		finding = offsetCheck.Unknown(basis, allNodesTarget,
+			"the clocks of %d nodes are within %v of each other according to %s; that of %s is unknown",
+			len(offsets), roundDuration(spread), server, strings.Join(unknown, ", "))
+	default:
+		finding = offsetCheck.Pass(basis, allNodesTarget,
+			"the clocks of %d nodes are within %v of each other according to %s", len(offsets), roundDuration(spread), server)
+		if len(notCompared) > 0 {
+			names := checks.TruncateDetail(strings.Join(cluster.NodeNames(notCompared), ", "))
+			finding = finding.WithEvidence("not compared", "%s, which follow other sources", names)
+		}
 	}
-	return []checks.Finding{offset.Warn(platformWide(nodes), everyNode, "the clocks cannot be compared: %d groups of nodes have no time server in common", len(all)).
-		Got("%s", seen).Want("a time server that all nodes use").
-		WithRemedy(checks.Advise("configure the same time servers on every node, best three or more"))}
+	return []checks.Finding{finding}
+}
+
+// A nodeOffset is one node's clock offset from a time server.
+type nodeOffset struct {
+	node   string
+	offset time.Duration
+	// uncertainty is half the round-trip time of the measurement.
+	uncertainty time.Duration
+}
+
+// farthestFromMedian returns the name of the node whose offset is farthest from the median. The offsets must be sorted.
+func farthestFromMedian(offsets []nodeOffset) string {
+	first, last := offsets[0], offsets[len(offsets)-1]
+	median := offsets[len(offsets)/2].offset
+	if last.offset-median > median-first.offset {
+		return last.node
+	}
+	return first.node
+}
+
+// offsetsFromCommonServer returns the time server that is usable on the most nodes, and those nodes' offsets in
+// ascending order. If several servers qualify, it takes the first by name.
+func offsetsFromCommonServer(nodes []nodeClock) (string, []nodeOffset) {
+	byServer := map[string][]nodeOffset{}
+	for _, node := range nodes {
+		for _, server := range xslices.Filter(node.servers, serverResult.isUsable) {
+			measured := nodeOffset{node: node.name, offset: server.Best.Offset, uncertainty: server.Best.Delay / 2}
+			byServer[server.Node()] = append(byServer[server.Node()], measured)
+		}
+	}
+
+	var common string
+	for _, name := range slices.Sorted(maps.Keys(byServer)) {
+		if len(byServer[name]) > len(byServer[common]) {
+			common = name
+		}
+	}
+
+	offsets := byServer[common]
+	slices.SortStableFunc(offsets, func(a, b nodeOffset) int {
+		return cmp.Or(cmp.Compare(a.offset, b.offset), cmp.Compare(a.node, b.node))
+	})
+	return common, offsets
 }

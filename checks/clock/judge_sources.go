@@ -1,164 +1,207 @@
 package clock
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
 )
 
-// judgeSources says of the node whether any server responds, and of each unusable
-// one why. When all are unusable, that is one fault, not one for each.
-func judgeSources(n node) []checks.Finding {
-	var good []string
-	var faults checks.TextLines
-	var bad []checks.Finding
-	for _, s := range n.servers {
-		name := s.Node()
-		_, got := s.Data()
-		switch fault := s.fault(); {
-		case !got:
-			bad = append(bad, sources.UnknownFromProbe(s, name))
-		case fault.String() != "":
-			bad = append(bad, sources.Warn(s, name, "%s is unusable: %s", name, fault).WithRemedy(n.mend(s)))
-			faults = append(faults, checks.Textf("%s: %s", name, fault))
+// judgeSources returns one finding for the node's time sources as a whole, and one for each server with a problem.
+// If the configuration is broken or every server is unusable, it returns only the finding for the node.
+func judgeSources(node nodeClock) []checks.Finding {
+	serverFindings, usable, reasons := judgeEachServer(node)
+	config := node.machine.Config
+
+	summary := summarizeSources(node, usable, len(reasons))
+	if summary.Status == checks.Pass && config.SuspectLine != "" {
+		summary = node.judgeSuspectLine()
+	}
+
+	hasMachineData := node.machineErr == ""
+	configApplies := hasMachineData && !node.usesHostClock()
+	switch {
+	case configApplies && config.FlawedFile != "":
+		return []checks.Finding{node.judgeFlawedFile(len(reasons) < len(node.servers))}
+	case configApplies && config.hasErrors():
+		return []checks.Finding{node.judgeConfigErrors()}
+	case hasMachineData && (node.usesHostClock() || len(config.Servers) == 0):
+		// The node does not use the queried time servers, so their problems are not reported.
+		return []checks.Finding{summary}
+	case len(reasons) > 0 && len(reasons) == len(node.servers):
+		summary = summary.Got("%s", reasons).Want("at least one response")
+		if xslices.All(node.servers, func(server serverResult) bool { return server.ResolveErr != "" }) {
+			summary = summary.CausedBy(checks.ResolversRef(node.name)).WithRemedy(node.unusableServerRemedy(node.servers[0]))
+		}
+		return []checks.Finding{summary}
+	}
+	return append([]checks.Finding{summary}, serverFindings...)
+}
+
+// judgeEachServer returns a finding for each time server with a problem, the names of the usable servers,
+// and one line for each unusable server that gives the reason.
+func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string, reasons checks.TextLines) {
+	for _, server := range node.servers {
+		name := server.Node()
+		_, ok := server.Data()
+		reason := server.unusableReason()
+
+		switch {
+		case !ok:
+			findings = append(findings, sourcesCheck.UnknownFromProbe(server, name))
+		case reason.String() != "":
+			findings = append(findings, sourcesCheck.Warn(server, name, "%s is unusable: %s", name, reason).
+				WithRemedy(node.unusableServerRemedy(server)))
+			reasons = append(reasons, checks.Textf("%s: %s", name, reason))
 		default:
-			good = append(good, name)
+			usable = append(usable, name)
 		}
 	}
-	for _, s := range n.wrong {
-		bad = append(bad, sources.Warn(s, s.Node(), "%s disagrees with the majority of the time servers", s.Node()).
-			Got("according to %s the clock is %s", s.Node(), apart(s.Best.Offset)).
-			WithRemedy(checks.Advise(fmt.Sprintf("replace %s in %s, or correct its clock", s.Node(), n.file())), s.Node()))
+
+	for _, server := range node.outliers {
+		name := server.Node()
+		remedy := checks.Advise(fmt.Sprintf("replace %s in %s, or correct its clock", name, node.sourcesFile()))
+		findings = append(findings, sourcesCheck.Warn(server, name, "%s disagrees with the majority of the time servers", name).
+			Got("according to %s the clock is %s", name, formatOffset(server.Best.Offset)).
+			WithRemedy(remedy, name))
 	}
-	whole := judgeAllSources(n, good, len(faults))
-	if whole.Status == checks.Pass && n.machine.Sources.Doubted != "" {
-		whole = n.judgeDoubt()
-	}
-	switch {
-	case n.unseen == "" && !n.guest() && n.machine.Sources.Flawed != "":
-		return []checks.Finding{n.judgeFlaw(len(faults) < len(n.servers))}
-	case n.unseen == "" && !n.guest() && n.misread():
-		return []checks.Finding{n.judgeConfiguration()}
-	case n.unseen == "" && (n.guest() || len(n.machine.Sources.Servers) == 0):
-		return []checks.Finding{whole} // the servers are not the node's own
-	case len(faults) > 0 && len(faults) == len(n.servers):
-		whole = whole.Got("%s", faults).Want("at least one response")
-		if !slices.ContainsFunc(n.servers, func(s asked) bool { return s.Unresolved == "" }) {
-			whole = whole.CausedBy(checks.ResolversRef(n.name)).WithRemedy(n.mend(n.servers[0]))
-		}
-		return []checks.Finding{whole}
-	}
-	return append([]checks.Finding{whole}, bad...)
+	return findings, usable, reasons
 }
 
-// misread says whether the node's time service does not take its configuration as it is
-// meant.
-func (n node) misread() bool {
-	c := n.machine.Sources
-	return c.Refused != "" || len(c.Missing) > 0 || len(c.Ignored) > 0
+// summarizeSources returns the finding on whether the node has at least one working time source.
+func summarizeSources(node nodeClock, usable []string, unusableCount int) checks.Finding {
+	config := node.machine.Config
+	refclocks := strings.Join(config.Refclocks, ", ")
+
+	switch {
+	case node.machineErr != "":
+		return sourcesCheck.CouldNotCheck(node.basis, node.name, "%s", node.machineErr)
+	case node.usesHostClock():
+		return sourcesCheck.Skip(node.basis, node.name,
+			"in a container (%s) the clock is the host's: the time servers are configured there", node.machine.Container)
+	case config.ReadErr.Code != "":
+		return sourcesCheck.CouldNotCheck(node.basis, node.name, "%s", config.ReadErr)
+
+	case len(config.Servers) == 0 && refclocks != "":
+		return sourcesCheck.Pass(node.basis, node.name,
+			"the clock follows %s, a reference clock of this machine (%s)", refclocks, config.File)
+	case len(config.Servers) == 0 && config.Denied:
+		return sourcesCheck.Unknown(node.basis, node.name, "this user cannot read the configuration of %s", config.Service)
+	case len(config.Servers) == 0:
+		return sourcesCheck.Warn(node.basis, node.name, "no time server is configured").
+			Got("no server in chrony.conf, ntp.conf or timesyncd.conf, none from DHCP").
+			Want("at least one").
+			WithRemedy(node.addServerRemedy())
+
+	case len(usable) > 0:
+		basis := checks.Combine(node.basis, checks.Combine(node.servers...).AcceptPartial())
+		return sourcesCheck.Pass(basis, node.name,
+			"%d of %d time servers respond: %s", len(usable), len(node.servers), strings.Join(usable, ", "))
+	case unusableCount < len(node.servers), len(node.servers) == 0:
+		return sourcesCheck.Unknown(node.basis, node.name, "no time server in %s is known to respond", config.File)
+	case refclocks != "":
+		return sourcesCheck.Warn(node.basis, node.name, "no time server responds: the clock only follows %s", refclocks).
+			WithRemedy(node.addServerRemedy())
+	}
+
+	return sourcesCheck.Fail(node.basis, node.name, "none of the %d time servers in %s is usable: %s",
+		len(node.servers), config.File, strings.Join(cluster.NodeNames(node.servers), ", ")).
+		WithRemedy(node.addServerRemedy())
 }
 
-// judgeConfiguration judges a configuration that is not taken as it is meant.
-func (n node) judgeConfiguration() checks.Finding {
-	c := n.machine.Sources
-	missing := strings.Join(c.Missing, ", ")
-	unit, file := n.place()
-	verdict, happens := sources.Fail, "cannot start"
-	if slices.Contains(n.machine.Services, c.Service) {
-		verdict, happens = sources.Warn, "will not start again"
-	}
-	switch {
-	case c.Refused != "":
-		return verdict(n.basis, n.name, "%s %s: it cannot read its configuration", c.Service, happens).
-			Got("%s", c.Refused).WithRemedy(checks.RunHere(fmt.Sprintf("chronyd -p -f %s >/dev/null && systemctl restart %s   # it names the line: correct it, and paste this again", file, unit)))
-	case len(c.Missing) > 0 && c.NoDevices:
-		return sources.Unknown(n.basis, n.name, "could not check whether %s of %s exists: this root has no devices", missing, c.File)
-	case len(c.Missing) > 0:
-		return verdict(n.basis, n.name, "%s %s: its reference clock %s does not exist", c.Service, happens, missing).
-			Got("in %s: %s", c.File, strings.Join(c.Refclocks, ", ")).Want("a device that exists (ls /dev/ptp* /dev/pps*), or time servers").
-			WithRemedy(checks.RunHere(n.withoutClocks()))
-	}
-	return sources.Warn(n.basis, n.name, "%s is ignored: it is outside of the section [Time]", strings.Join(c.Ignored, ", ")).
-		Got("time servers before [Time], or below another section").Want("[Time], and below it the line").
-		WithRemedy(n.withSections())
+// hasErrors reports whether the time service rejects its configuration or ignores part of it.
+func (c *timeConfig) hasErrors() bool {
+	return c.SyntaxError != "" || len(c.MissingDevices) > 0 || len(c.IgnoredLines) > 0
 }
 
-func judgeAllSources(n node, good []string, faults int) checks.Finding {
-	conf := n.machine.Sources
-	clocks := strings.Join(conf.Refclocks, ", ")
-	switch {
-	case n.unseen != "":
-		return sources.CouldNotCheck(n.basis, n.name, "%s", n.unseen)
-	case n.guest():
-		return sources.Skip(n.basis, n.name, "in a container (%s) the clock is the host's: the time servers are configured there", n.machine.Container)
-	case conf.Unread.Code != "":
-		return sources.CouldNotCheck(n.basis, n.name, "%s", conf.Unread)
-	case len(conf.Servers) == 0 && clocks != "":
-		return sources.Pass(n.basis, n.name, "the clock follows %s, a reference clock of this machine (%s)", clocks, conf.File)
-	case len(conf.Servers) == 0 && conf.Denied:
-		return sources.Unknown(n.basis, n.name, "this user cannot read the configuration of %s", conf.Service)
-	case len(conf.Servers) == 0:
-		return sources.Warn(n.basis, n.name, "no time server is configured").
-			Got("no server in chrony.conf, ntp.conf or timesyncd.conf, none from DHCP").Want("at least one").
-			WithRemedy(n.configure())
-	case len(good) > 0:
-		return sources.Pass(checks.Combine(n.basis, checks.Combine(n.servers...).AcceptPartial()), n.name, "%d of %d time servers respond: %s",
-			len(good), len(n.servers), strings.Join(good, ", "))
-	case faults < len(n.servers), len(n.servers) == 0:
-		return sources.Unknown(n.basis, n.name, "no time server in %s is known to respond", conf.File)
-	case clocks != "":
-		return sources.Warn(n.basis, n.name, "no time server responds: the clock only follows %s", clocks).WithRemedy(n.configure())
+// judgeConfigErrors returns the finding for a configuration with a syntax error, a missing device or ignored lines.
+func (n nodeClock) judgeConfigErrors() checks.Finding {
+	config := n.machine.Config
+	missing := strings.Join(config.MissingDevices, ", ")
+	unit, file := n.serviceUnitAndFile()
+
+	verdict, consequence := sourcesCheck.Fail, "cannot start"
+	if slices.Contains(n.machine.Services, config.Service) {
+		verdict, consequence = sourcesCheck.Warn, "will not start again"
 	}
-	return sources.Fail(n.basis, n.name, "none of the %d time servers in %s is usable: %s",
-		len(n.servers), conf.File, strings.Join(cluster.NodeNames(n.servers), ", ")).WithRemedy(n.configure())
+
+	switch {
+	case config.SyntaxError != "":
+		command := fmt.Sprintf(
+			"chronyd -p -f %s >/dev/null && systemctl restart %s   # it names the line: correct it, and paste this again",
+			file, unit)
+		return verdict(n.basis, n.name, "%s %s: it cannot read its configuration", config.Service, consequence).
+			Got("%s", config.SyntaxError).
+			WithRemedy(checks.RunHere(command))
+	case len(config.MissingDevices) > 0 && config.NoDevices:
+		return sourcesCheck.Unknown(n.basis, n.name,
+			"could not check whether %s of %s exists: this root has no devices", missing, config.File)
+	case len(config.MissingDevices) > 0:
+		return verdict(n.basis, n.name, "%s %s: its reference clock %s does not exist", config.Service, consequence, missing).
+			Got("in %s: %s", config.File, strings.Join(config.Refclocks, ", ")).
+			Want("a device that exists (ls /dev/ptp* /dev/pps*), or time servers").
+			WithRemedy(n.replaceMissingRefclocksRemedy())
+	}
+
+	return sourcesCheck.Warn(n.basis, n.name,
+		"%s is ignored: it is outside of the section [Time]", strings.Join(config.IgnoredLines, ", ")).
+		Got("time servers before [Time], or below another section").
+		Want("[Time], and below it the line").
+		WithRemedy(n.addTimeSectionRemedy())
 }
 
-// fault says why a server is unusable; empty when it is not.
-func (a asked) fault() checks.Text {
-	r := a.Best
+// judgeFlawedFile returns the finding for a configuration file with an invisible or look-alike character.
+// The finding is only a warning if the service can run and may still have a working time source.
+func (n nodeClock) judgeFlawedFile(serverMayRespond bool) checks.Finding {
+	config := n.machine.Config
+
+	verdict := sourcesCheck.Fail
+	canRun := config.SyntaxError == "" || slices.Contains(n.machine.Services, config.Service)
+	if canRun && (serverMayRespond || len(config.Refclocks) > 0) {
+		verdict = sourcesCheck.Warn
+	}
+
+	finding := verdict(n.basis, n.name, "%s", config.Flaw.Misleads(config.FlawedFile, config.Service))
+	if config.SyntaxError != "" {
+		finding = finding.Got("%s refuses it: %s", config.Service, config.SyntaxError)
+	}
+	return finding.WithRemedy(n.editConfigRemedy(config.FlawedFile, config.Flaw.Mend(config.FlawedFile)), config.FlawedFile)
+}
+
+// judgeSuspectLine returns the unknown finding that replaces a pass when only chronyd could tell if a line is valid.
+func (n nodeClock) judgeSuspectLine() checks.Finding {
+	_, file := n.serviceUnitAndFile()
+	command := "chronyd -p -f " + file + " >/dev/null   # it says nothing where it takes the file"
+
+	return sourcesCheck.Unknown(n.basis, n.name, "chronyd may refuse %s, and could not be asked", n.machine.Config.SuspectLine).
+		Want("a directive of chrony.conf(5), with no comment after it").
+		WithRemedy(checks.RunHere(command).Repeatable())
+}
+
+// unusableReason returns why the time server cannot be used, or an empty text if it can.
+func (s serverResult) unusableReason() checks.Text {
+	reply := s.Best
+
 	switch {
-	case a.Unresolved != "":
-		return checks.Textf("its name does not resolve: %s", a.Unresolved)
-	case r == nil:
-		return checks.Textf("it %s", a.Contact)
-	case r.Stratum == 0:
-		return checks.Textf("it refuses to serve (kiss-o'-death %q)", r.Kiss)
-	case r.Stratum >= 16 || r.Leap == 3:
-		return checks.Textf("it is not synchronised itself (stratum %d, leap indicator %d)", r.Stratum, r.Leap)
-	case r.Refused == negativeDelay:
+	case s.ResolveErr != "":
+		return checks.Textf("its name does not resolve: %s", s.ResolveErr)
+	case reply == nil:
+		return checks.Textf("it %s", s.Contact)
+	case reply.Stratum == 0:
+		return checks.Textf("it refuses to serve (kiss-o'-death %q)", reply.Kiss)
+	case reply.Stratum >= 16 || reply.Leap == 3:
+		return checks.Textf("it is not synchronised itself (stratum %d, leap indicator %d)", reply.Stratum, reply.Leap)
+	case reply.FailedTest == rejectNegativeDelay:
 		return checks.Textf("its timestamps are wrong: it claims to have had the request for longer than the reply took")
-	case r.Refused == beforeItself:
+	case reply.FailedTest == rejectBeforeReferenceTime:
 		return checks.Textf("its timestamps are wrong: it sent the reply before its own reference time")
-	case r.Distance >= a.most:
-		return checks.Textf("its own time may be off by %v", rounded(r.Distance))
-	case r.Refused != "":
-		return checks.Textf("its time must not be used: %s", r.Refused)
+	case reply.RootDistance >= s.maxDistance:
+		return checks.Textf("its own time may be off by %v", roundDuration(reply.RootDistance))
+	case reply.FailedTest != "":
+		return checks.Textf("its time must not be used: %s", reply.FailedTest)
 	}
 	return checks.Text{}
-}
-
-// believe splits the usable servers into the majority that agrees and the others,
-// which are wrong. Without a majority neither is known: then both are empty.
-func believe(servers []asked, tolerance time.Duration) (believed, wrong []asked) {
-	usable := xslices.Filter(servers, asked.usable)
-	slices.SortStableFunc(usable, func(a, b asked) int { return cmp.Compare(a.Best.Offset, b.Best.Offset) })
-	from, to := 0, 0 // the largest run within tolerance
-	for i, j := 0, 0; i < len(usable); i++ {
-		for j < len(usable) && usable[j].Best.Offset-usable[i].Best.Offset <= tolerance {
-			j++
-		}
-		if j-i > to-from {
-			from, to = i, j
-		}
-	}
-	if 2*(to-from) <= len(usable) {
-		return nil, nil
-	}
-	return usable[from:to], slices.Concat(usable[:from], usable[to:])
 }

@@ -10,104 +10,135 @@ import (
 	"carbonio-check/platform"
 )
 
-// start starts a time service. timedatectl does only where systemd knows one (CanNTP);
-// otherwise it is the one that is enabled, or the distribution's.
-func (n node) start() checks.Remedy {
-	unit, _ := n.place()
+// startServiceRemedy returns a remedy that starts a time service. It uses timedatectl only if systemd knows a time
+// service (CanNTP). Otherwise it enables the configured ntpd, or installs chrony.
+func (n nodeClock) startServiceRemedy() checks.Remedy {
+	unit, _ := n.serviceUnitAndFile()
 	switch {
 	case n.machine.Timedatectl["CanNTP"] == "yes":
 		return checks.RunHere("timedatectl set-ntp true").Repeatable()
-	case n.machine.Sources.Service == "ntpd":
+	case n.machine.Config.Service == "ntpd":
 		return checks.RunHere(systemd.SystemctlIfExists("enable --now", unit))
-	case n.family == "rhel":
+	case n.osFamily == "rhel":
 		return checks.RunHere("dnf install -y chrony && systemctl enable --now chronyd")
 	}
 	return checks.RunHere("apt-get install -y chrony && systemctl enable --now chrony")
 }
 
-// place is the unit of the node's time service and its main file, of which the names
-// differ from one distribution to the other.
-func (n node) place() (unit, file string) {
-	switch service, debian := n.machine.Sources.Service, n.family == "ubuntu"; {
+// stepClockRemedy returns a remedy that makes the running time service correct the clock at once.
+// If no time service is running, the remedy starts one.
+func (n nodeClock) stepClockRemedy() checks.Remedy {
+	running := n.machine.Services
+	switch {
+	case slices.Contains(running, "chronyd"):
+		return checks.RunHere("chronyc makestep")
+	case slices.Contains(running, "systemd-timesyncd"):
+		return checks.RunHere("systemctl restart systemd-timesyncd")
+	case slices.Contains(running, "ntpd"):
+		unit, _ := n.serviceUnitAndFile()
+		return checks.RunHere("systemctl stop " + unit + " && ntpd -gq; systemctl start " + unit)
+	}
+	return n.startServiceRemedy()
+}
+
+// serviceUnitAndFile returns the systemd unit and the main configuration file of the node's time service.
+// Both names depend on the distribution.
+func (n nodeClock) serviceUnitAndFile() (unit, file string) {
+	service := n.machine.Config.Service
+	isUbuntu := n.osFamily == "ubuntu"
+
+	switch {
 	case service == "systemd-timesyncd":
 		return service, "/etc/systemd/timesyncd.conf"
-	case service == "ntpd" && debian:
+	case service == "ntpd" && isUbuntu:
 		return "ntp", "/etc/ntp.conf"
 	case service == "ntpd":
 		return "ntpd", "/etc/ntp.conf"
-	case debian:
+	case isUbuntu:
 		return "chrony", "/etc/chrony/chrony.conf"
 	}
 	return "chronyd", "/etc/chrony.conf"
 }
 
-// withoutClocks has servers in place of the reference clocks that do not exist.
-func (n node) withoutClocks() string {
-	unit, _ := n.place()
-	var lines []string
-	for _, device := range n.machine.Sources.Missing {
+// replaceMissingRefclocksRemedy returns a remedy that replaces each missing reference clock with a public time server.
+func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
+	var commands []string
+	for _, device := range n.machine.Config.MissingDevices {
 		if checks.IsShellSafe(device) {
-			lines = append(lines, fmt.Sprintf(`sed -i '\#%s# s/^[ \t]*refclock .*/server ntp.ubuntu.com iburst/I' %s`, device, n.file()))
+			commands = append(commands,
+				fmt.Sprintf(`sed -i '\#%s# s/^[ \t]*refclock .*/server ntp.ubuntu.com iburst/I' %s`, device, n.sourcesFile()))
 		}
 	}
-	return strings.Join(append(lines, "systemctl restart "+unit), "\n")
+
+	unit, _ := n.serviceUnitAndFile()
+	return checks.RunHere(strings.Join(append(commands, "systemctl restart "+unit), "\n"))
 }
 
-// timeSection has sed put [Time] before servers that are in another section, or in none.
-const timeSection = `/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}`
+// insertTimeSectionScript is a sed script that inserts a [Time] header before server settings outside that section.
+const insertTimeSectionScript = `/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}`
 
-// withSections has [Time] before each line that is ignored.
-func (n node) withSections() checks.Remedy {
+// addTimeSectionRemedy returns a remedy that moves the lines that systemd-timesyncd ignores into a [Time] section.
+func (n nodeClock) addTimeSectionRemedy() checks.Remedy {
 	var files []string
-	var fix checks.Remedy
-	for _, line := range n.machine.Sources.Ignored {
-		if file, _, _ := strings.Cut(line, ":"); checks.IsShellSafe(file) && !slices.Contains(files, file) {
-			files, fix = append(files, file), fix.Then(n.edit(file, "sed -i -E '"+timeSection+"' "+file))
+	var remedy checks.Remedy
+	for _, location := range n.machine.Config.IgnoredLines {
+		file, _, _ := strings.Cut(location, ":")
+		if checks.IsShellSafe(file) && !slices.Contains(files, file) {
+			files = append(files, file)
+			remedy = remedy.Then(n.editConfigRemedy(file, "sed -i -E '"+insertTimeSectionScript+"' "+file))
 		}
 	}
-	return fix
+	return remedy
 }
 
-// edit runs a command on a file of the time service, and restarts that if the file has changed.
-func (n node) edit(file, command string) checks.Remedy {
+// editConfigRemedy returns a remedy that runs the command and restarts the time service if the file has changed.
+// It returns nil if the command is empty.
+func (n nodeClock) editConfigRemedy(file, command string) checks.Remedy {
 	if command == "" {
 		return nil
 	}
-	unit, _ := n.place()
-	return checks.RunHere(fmt.Sprintf("if was=$(cksum %s); then %s\n"+`[ "$was" = "$(cksum %[1]s)" ] || systemctl restart %[3]s; fi`, file, command, unit)).
-		Automatable("cat " + file)
+
+	unit, _ := n.serviceUnitAndFile()
+	script := fmt.Sprintf("if was=$(cksum %s); then %s\n"+`[ "$was" = "$(cksum %[1]s)" ] || systemctl restart %[3]s; fi`,
+		file, command, unit)
+	return checks.RunHere(script).Automatable("cat " + file)
 }
 
-// file is the one that names the sources. It may be named by others: only a plain path
-// is part of a remedy.
-func (n node) file() string {
-	if f := n.machine.Sources.File; checks.IsShellSafe(f) {
-		return f
+// sourcesFile returns the file that names the time sources, for use in a remedy. The path can come from an include
+// directive, so the service's main file is returned instead if the path is not safe to paste into a shell.
+func (n nodeClock) sourcesFile() string {
+	if file := n.machine.Config.File; checks.IsShellSafe(file) {
+		return file
 	}
-	_, file := n.place()
-	return file
+	_, mainFile := n.serviceUnitAndFile()
+	return mainFile
 }
 
-// mend is what to do about a server that is unusable.
-func (n node) mend(s asked) checks.Remedy {
-	if s.Unresolved != "" && platform.ValidFQDN(s.Node()) {
-		return checks.RunHere("getent ahosts " + s.Node() + "; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve it, or name another server in " + n.file()).Repeatable()
+func (n nodeClock) unusableServerRemedy(server serverResult) checks.Remedy {
+	if server.ResolveErr != "" && platform.ValidFQDN(server.Node()) {
+		return checks.RunHere("getent ahosts " + server.Node() +
+			"; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve it, or name another server in " +
+			n.sourcesFile()).Repeatable()
 	}
-	return n.configure()
+	return n.addServerRemedy()
 }
 
-// configure gives the node's time service a server that responds.
-func (n node) configure() checks.Remedy {
-	unit, file := n.place()
-	add := fmt.Sprintf("grep -q '^server ntp.ubuntu.com' %s || echo 'server ntp.ubuntu.com iburst' >> %[1]s\nsystemctl restart %s", file, unit)
+// addServerRemedy returns a remedy that adds a public time server to the node's time service.
+func (n nodeClock) addServerRemedy() checks.Remedy {
+	unit, file := n.serviceUnitAndFile()
+	commands := fmt.Sprintf(
+		"grep -q '^server ntp.ubuntu.com' %s || echo 'server ntp.ubuntu.com iburst' >> %[1]s\nsystemctl restart %s",
+		file, unit)
 	if unit == "systemd-timesyncd" {
-		add = "mkdir -p /etc/systemd/timesyncd.conf.d\nprintf '[Time]\\nNTP=ntp.ubuntu.com\\n' > /etc/systemd/timesyncd.conf.d/carbonio.conf\nsystemctl restart systemd-timesyncd"
+		commands = "mkdir -p /etc/systemd/timesyncd.conf.d\nprintf '[Time]\\nNTP=ntp.ubuntu.com\\n' > /etc/systemd/timesyncd.conf.d/carbonio.conf\nsystemctl restart systemd-timesyncd"
 	}
-	return checks.Advise("allow outgoing 123/udp to the time servers in the firewall, or name one that responds:").Then(checks.RunHere(add))
+
+	return checks.Advise("allow outgoing 123/udp to the time servers in the firewall, or name one that responds:").
+		Then(checks.RunHere(commands))
 }
 
-// plainZone is a zone that may be part of a command.
-func plainZone(zone string) string {
+// shellSafeZone returns the zone name if it is safe to paste into a shell, and "Etc/UTC" otherwise.
+func shellSafeZone(zone string) string {
 	if checks.IsShellSafe(zone) {
 		return zone
 	}

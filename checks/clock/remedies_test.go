@@ -9,11 +9,11 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func TestServersGetTheirSectionOnce(t *testing.T) {
+func TestTimeSectionRemedyIsIdempotent(t *testing.T) {
 	const file = "etc/systemd/timesyncd.conf"
-	var n node
-	n.machine.Sources.Ignored = []string{"/" + file + ":1", "/" + file + ":2"}
-	fix := n.withSections().String()
+	var n nodeClock
+	n.machine.Config.IgnoredLines = []string{"/" + file + ":1", "/" + file + ":2"}
+	fix := n.addTimeSectionRemedy().String()
 	disk := checkstest.NewDisk(t, map[string]string{file: "# added since\nNTP=a\nNTP=b\n[time]\nFallbackNTP=c\n[Time]\nNTP=d\n"})
 	disk.RunRemedy(t, fix+"\n[ $restarted ]", "systemctl() { restarted=yes; }")
 	disk.RunRemedy(t, fix, "systemctl() { false; }")

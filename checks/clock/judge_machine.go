@@ -1,0 +1,113 @@
+package clock
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// maxSynchronizedError is the kernel's maximum clock error below which systemd considers the clock synchronised
+// (ntp_synced in timedated). The kernel's own flag is not enough, because chronyd sets it only with rtcsync.
+const maxSynchronizedError = 16 * time.Second
+
+// judgeMachine returns the findings that need only the machine probe: service, synchronisation, RTC and time zone.
+func judgeMachine(node nodeClock) []checks.Finding {
+	if node.machineErr == "" {
+		return []checks.Finding{judgeService(node), judgeSynchronized(node), judgeRTC(node), judgeTimeZone(node)}
+	}
+
+	var findings []checks.Finding
+	for _, check := range []*checks.Check{serviceCheck, synchronizedCheck, rtcCheck, timezoneCheck} {
+		findings = append(findings, check.CouldNotCheck(node.basis, node.name, "%s", node.machineErr))
+	}
+	return findings
+}
+
+func judgeService(node nodeClock) checks.Finding {
+	machine := node.machine
+	competing := xslices.Filter(machine.Services, func(service string) bool {
+		return service != phc2sysService && timeServiceByProcess[service] != ""
+	})
+
+	switch {
+	case machine.Container != "":
+		return serviceCheck.Skip(node.basis, node.name,
+			"in a container (%s) the clock is the host's: the time service runs there", machine.Container)
+	case len(competing) > 1:
+		return serviceCheck.Warn(node.basis, node.name,
+			"%s run side by side and work against each other", strings.Join(competing, " and ")).
+			Got("%s", strings.Join(competing, ", ")).
+			Want("only one of them").
+			WithRemedy(checks.RunHere("systemctl disable --now " + competing[len(competing)-1]))
+	case len(machine.Services) > 0:
+		return serviceCheck.Pass(node.basis, node.name, "%s is running", strings.Join(machine.Services, " with "))
+	case machine.Timedatectl["NTP"] == "yes":
+		return serviceCheck.Pass(node.basis, node.name, "systemd reports the time service as active")
+	case !machine.AllProcesses && machine.Timedatectl["NTP"] == "":
+		return serviceCheck.Unknown(node.basis, node.name, "no time service is visible, but this user cannot see all processes")
+	}
+
+	return serviceCheck.Fail(node.basis, node.name, "no time service is running").
+		Got("no process of chronyd, systemd-timesyncd or ntpd").
+		Want("NTP service: active").
+		WithRemedy(node.startServiceRemedy().Automatable("systemctl is-active chrony chronyd ntp ntpd systemd-timesyncd"))
+}
+
+func judgeSynchronized(node nodeClock) checks.Finding {
+	machine := node.machine
+	reported := machine.Timedatectl["NTPSynchronized"]
+
+	switch {
+	case machine.Kernel == nil && reported == "":
+		return synchronizedCheck.CouldNotCheck(node.basis, node.name,
+			"%s; %s", machine.ReadErrors["kernel"], machine.ReadErrors["timedatectl"])
+	case reported == "yes", machine.Kernel != nil && isKernelSynchronized(*machine.Kernel):
+		return synchronizedCheck.Pass(node.basis, node.name, "the kernel's clock is synchronised")
+	}
+
+	finding := synchronizedCheck.Fail(node.basis, node.name, "the kernel's clock is not synchronised").
+		Got("System clock synchronized: no").
+		Want("System clock synchronized: yes")
+	if machine.Container != "" {
+		return finding.WithRemedy(checks.Advise("on the host of the container " + node.name).
+			Then(checks.Run("timedatectl set-ntp true   # where timedatectl shows \"NTP service: n/a\", install chrony")))
+	}
+	return finding.WithRemedy(node.stepClockRemedy().
+		Then(checks.RunHere("timedatectl                # until it shows System clock synchronized: yes").Repeatable()))
+}
+
+func isKernelSynchronized(kernel checks.KernelClock) bool {
+	return kernel.Synchronized || kernel.MaxError > 0 && kernel.MaxError < maxSynchronizedError
+}
+
+func judgeRTC(node nodeClock) checks.Finding {
+	machine := node.machine
+	localRTC := machine.Timedatectl["LocalRTC"]
+
+	switch {
+	case machine.Container != "":
+		return rtcCheck.Skip(node.basis, node.name, "a container (%s) has no hardware clock", machine.Container)
+	case localRTC == "" && machine.RTC == "":
+		return rtcCheck.CouldNotCheck(node.basis, node.name, "%s", machine.ReadErrors["rtc"])
+	case localRTC == "yes", localRTC == "" && machine.RTC == "LOCAL":
+		return rtcCheck.Fail(node.basis, node.name, "the hardware clock is set to local time").
+			Got("RTC in local TZ: yes").
+			Want("RTC in local TZ: no")
+	}
+	return rtcCheck.Pass(node.basis, node.name, "the hardware clock is set to UTC")
+}
+
+func judgeTimeZone(node nodeClock) checks.Finding {
+	if zone := node.timeZone(); zone != "" {
+		return timezoneCheck.Pass(node.basis, node.name, "the time zone is %s", zone)
+	}
+	return timezoneCheck.CouldNotCheck(node.basis, node.name, "%s", node.machine.ReadErrors["zone"])
+}
+
+// timeZone returns the name of the node's time zone, or "" if it is unknown.
+func (n nodeClock) timeZone() string {
+	return cmp.Or(n.machine.Timedatectl["Timezone"], n.machine.Zone)
+}

@@ -1,0 +1,176 @@
+package clock
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeOffset measures the node's clock against the nearest of its trusted time servers.
+func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
+	if len(node.trusted) == 0 {
+		return l.judgeOffsetWithoutMajority(node)
+	}
+
+	nearest := slices.MinFunc(node.trusted, func(a, b serverResult) int { return cmp.Compare(a.Best.Delay, b.Best.Delay) })
+	reply := nearest.Best
+	basis := checks.Combine(node.trusted...)
+	description := formatOffset(reply.Offset)
+
+	// The request and the reply may take unequal times, so the offset is accurate only to half the round trip.
+	uncertainty := reply.Delay / 2
+	minOffset := reply.Offset.Abs() - uncertainty
+
+	var finding checks.Finding
+	limit := l.warn
+	switch {
+	case minOffset > l.fail:
+		finding = offsetCheck.Fail(basis, node.name, "the clock is %s", description)
+		limit = l.fail
+	case minOffset > l.warn:
+		finding = offsetCheck.Warn(basis, node.name, "the clock is %s", description)
+	case reply.Offset.Abs() > l.warn:
+		return offsetCheck.Unknown(basis, node.name,
+			"%s took %v to respond, too long to measure the clock by", nearest.Node(), roundDuration(reply.Delay)).
+			Got("%s, give or take %v", description, roundDuration(uncertainty))
+	default:
+		finding = offsetCheck.Pass(basis, node.name, "the clock is %s", description)
+	}
+
+	if finding.Status != checks.Pass {
+		finding = finding.WithRemedy(node.stepClockRemedy())
+	}
+	return finding.WithMeasurement(offsetMetric, -reply.Offset.Seconds()).
+		Got("%s according to %s, %v away, the nearest of %d",
+			description, nearest.Node(), roundDuration(reply.Delay), len(node.trusted)).
+		Want("within %s", limit)
+}
+
+// judgeOffsetWithoutMajority judges the clock of a node whose time servers disagree or are all unusable.
+func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding {
+	var offsets []time.Duration
+	var readings []checks.Text
+	for _, server := range xslices.Filter(node.servers, serverResult.isUsable) {
+		offsets = append(offsets, server.Best.Offset.Abs())
+		readings = append(readings, checks.Textf("%s according to %s", formatOffset(server.Best.Offset), server.Node()))
+	}
+
+	refclocks := strings.Join(node.machine.Config.Refclocks, ", ")
+	basis := checks.Combine(node.servers...)
+	switch {
+	case len(node.servers) == 0 && refclocks != "":
+		return offsetCheck.Skip(node.basis, node.name,
+			"the clock follows %s, and no time server is configured to compare it with", refclocks)
+	case len(readings) == 0:
+		return offsetCheck.Unknown(node.basis, node.name, "no time server returned a time to compare the clock with")
+	case slices.Min(offsets) > l.fail:
+		return offsetCheck.Fail(basis, node.name, "the time servers disagree, and the clock is wrong according to all of them").
+			Got("%s", checks.JoinTexts(readings, ", ")).
+			Want("within %s", l.fail).
+			WithRemedy(node.stepClockRemedy())
+	case slices.Max(offsets) <= l.warn:
+		return offsetCheck.Pass(basis, node.name, "the clock is within %s of every time server", l.warn).
+			Got("%s", checks.JoinTexts(readings, ", "))
+	}
+
+	return offsetCheck.Warn(basis, node.name, "could not check the clock: the time servers disagree").
+		Got("%s", checks.JoinTexts(readings, ", ")).
+		WithRemedy(checks.Advise("configure at least three time servers: when two differ, neither can be trusted"))
+}
+
+// hasAccurateClock reports whether the node's clock agrees with its trusted time servers.
+func (l offsetLimits) hasAccurateClock(node nodeClock) bool {
+	return len(node.trusted) > 0 && node.trusted[0].Best.Offset.Abs() <= l.warn
+}
+
+// hasUnconfirmedServer reports whether the node trusts a single time server that no other node confirms.
+// Another node confirms the server if its own clock or its other servers agree with that server.
+// The result is false if no other node has a trusted server.
+func (l offsetLimits) hasUnconfirmedServer(node nodeClock, nodes []nodeClock) bool {
+	witnesses := xslices.Filter(nodes, func(other nodeClock) bool { return other.name != node.name && len(other.trusted) > 0 })
+	if len(node.trusted) != 1 || len(witnesses) == 0 {
+		return false
+	}
+
+	confirms := func(witness nodeClock) bool {
+		accurate := l.hasAccurateClock(witness)
+		if accurate && witness.isTimeServerOf(node) {
+			return true
+		}
+		trustsSameServer := slices.ContainsFunc(witness.trusted, node.trusted[0].isSameServer)
+		return trustsSameServer && (accurate || len(witness.trusted) > 1)
+	}
+	return !slices.ContainsFunc(witnesses, confirms)
+}
+
+// withSecondOpinionRemedy rewrites an offset finding that rests on a single unconfirmed time server.
+// Either the clock or the server may be wrong, and stepping a correct clock would break it.
+// The remedy therefore consults a second source before it sets anything.
+func (l offsetLimits) withSecondOpinionRemedy(finding checks.Finding, node nodeClock, nodes []nodeClock) checks.Finding {
+	server := node.trusted[0]
+	finding.Message = checks.Textf("the clock and its only time server, %s, are %v apart: either of them may be wrong",
+		server.Node(), roundDuration(server.Best.Offset.Abs()))
+
+	compareCommand := "date -u   # compare with a clock that is known to be right"
+	if i := slices.IndexFunc(nodes, l.hasAccurateClock); i >= 0 {
+		otherServer := nodes[i].trusted[0].Node()
+		finding = finding.WithEvidence("others", "%s agrees with another server, %s", nodes[i].name, otherServer)
+
+		isPlainHostname := checks.IsShellSafe(otherServer) && !strings.Contains(otherServer, ":")
+		if slices.Contains(node.machine.Services, "chronyd") && isPlainHostname {
+			compareCommand = "chronyd -Q 'server " + otherServer + " iburst'   # only asks how wrong the clock is"
+		}
+	}
+
+	return finding.WithRemedy(checks.RunHere(compareCommand).Repeatable().Then(
+		checks.Advise("if the clock is right, correct the time server, or replace it in "+node.sourcesFile()),
+		checks.Advise("only if the clock is wrong: "+node.stepClockRemedy().String()),
+	))
+}
+
+// isSameServer reports whether two usable results come from the same time server, by name or by address.
+// Equal loopback addresses do not count, because they denote a different machine on each node.
+func (s serverResult) isSameServer(other serverResult) bool {
+	return s.Node() == other.Node() || s.Best.Address == other.Best.Address && s.replyIP().IsGlobalUnicast()
+}
+
+func (s serverResult) replyIP() netip.Addr {
+	address, _ := netip.ParseAddrPort(s.Best.Address)
+	return address.Addr()
+}
+
+// isTimeServerOf reports whether n is one of the client's trusted time servers.
+func (n nodeClock) isTimeServerOf(client nodeClock) bool {
+	return slices.ContainsFunc(client.trusted, func(server serverResult) bool {
+		return strings.EqualFold(server.Node(), n.name) || n.address.IsValid() && server.replyIP() == n.address
+	})
+}
+
+// formatOffset returns a phrase such as "3s slow". The offset is the correction that must be added to the clock.
+func formatOffset(offset time.Duration) checks.Amount {
+	magnitude := roundDuration(offset.Abs())
+	switch {
+	case magnitude == 0:
+		return "within 0.1ms"
+	case offset > 0:
+		return checks.Amount(fmt.Sprintf("%v slow", magnitude))
+	}
+	return checks.Amount(fmt.Sprintf("%v fast", magnitude))
+}
+
+// roundDuration returns the duration rounded to about three significant digits, for use in messages.
+func roundDuration(d time.Duration) time.Duration {
+	switch {
+	case d.Abs() >= time.Second:
+		return d.Round(10 * time.Millisecond)
+	case d.Abs() >= 10*time.Millisecond:
+		return d.Round(time.Millisecond)
+	}
+	return d.Round(100 * time.Microsecond)
+}
