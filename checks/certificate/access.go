@@ -13,98 +13,122 @@ import (
 	"carbonio-check/checks"
 )
 
-// A barrier is what keeps the user zextras from reading a file: the file, or a folder above it.
-type barrier struct {
-	File  string      `json:"file"`
-	At    string      `json:"at"`
-	Mode  fs.FileMode `json:"mode"`
-	Owner string      `json:"owner"` // "0:0"
+// An accessBarrier is a file or directory whose permissions keep the user zextras from reading a file.
+type accessBarrier struct {
+	// File is the file that zextras cannot read.
+	File string `json:"file"`
+	// DeniedAt is the path with the restrictive permissions, either the file itself or a directory above it.
+	DeniedAt string      `json:"at"`
+	Mode     fs.FileMode `json:"mode"`
+	// Owner is the numeric user and group, such as "0:0".
+	Owner string `json:"owner"`
 }
 
-// readers are the programs that read a key and its certificate as zextras (carbonio-thirds,
-// carbonio-nginx.service and carbonio-openldap.service). Postfix reads them as root.
-var readers = map[use]string{deployment: "zmcertmgr", directory: "slapd", proxy: "nginx", domain: "nginx", renewed: "nginx"}
+// unprivilegedReaders names the program that reads each type of certificate and its key as the user zextras.
+// See carbonio-nginx.service and carbonio-openldap.service in carbonio-thirds. Postfix reads its files as root.
+var unprivilegedReaders = map[certUse]string{
+	useDeployment: "zmcertmgr",
+	useLDAP:       "slapd",
+	useProxy:      "nginx",
+	useDomain:     "nginx",
+	useCertbot:    "nginx",
+}
 
-// barrierOf finds the first file that zextras cannot read; nil also where there is no such user.
-func barrierOf(ctx context.Context, host checks.Host, names ...string) *barrier {
-	user, exists := zextras(host)
-	for _, name := range names {
-		if !exists || name == "" {
+// findAccessBarrier returns the barrier for the first file that the user zextras cannot read.
+// It returns nil if zextras can read every file, or if that user does not exist.
+func findAccessBarrier(ctx context.Context, host checks.Host, files ...string) *accessBarrier {
+	user, exists := lookupZextrasUser(host)
+	if !exists {
+		return nil
+	}
+
+	for _, file := range files {
+		if file == "" {
 			continue
 		}
-		if b := user.barrier(host.Files, name); b != nil && !granted(ctx, host, name) {
-			return b
+		if barrier := user.findBarrier(host.Files, file); barrier != nil && !canZextrasRead(ctx, host, file) {
+			return barrier
 		}
 	}
 	return nil
 }
 
-// granted asks the kernel, where it can be asked: an ACL may allow what the modes do not.
-func granted(ctx context.Context, host checks.Host, name string) bool {
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
-	defer cancel()
+// canZextrasRead reports whether "test -r" succeeds as the user zextras. An ACL may grant access that the mode denies.
+func canZextrasRead(ctx context.Context, host checks.Host, file string) bool {
 	if host.Zextras == nil {
 		return false
 	}
-	_, err := host.Zextras(ctx, "test", "-r", name)
+
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+
+	_, err := host.Zextras(ctx, "test", "-r", file)
 	return err == nil
 }
 
-// An account is the IDs of a user.
-type account struct {
+// A userAccount holds the user ID and the group IDs of a Unix user.
+type userAccount struct {
 	uid  string
 	gids []string
 }
 
-func zextras(host checks.Host) (a account, exists bool) {
-	passwd, _ := host.ReadFile("etc/passwd") // without it there is no such user
+func lookupZextrasUser(host checks.Host) (user userAccount, exists bool) {
+	// If /etc/passwd cannot be read, the user counts as missing.
+	passwd, _ := host.ReadFile("etc/passwd")
 	for line := range strings.Lines(passwd) {
-		if f := strings.Split(line, ":"); len(f) > 3 && f[0] == "zextras" {
-			a, exists = account{f[2], []string{f[3]}}, true
+		if fields := strings.Split(line, ":"); len(fields) > 3 && fields[0] == "zextras" {
+			user = userAccount{uid: fields[2], gids: []string{fields[3]}}
+			exists = true
 		}
 	}
+
 	groups, _ := host.ReadFile("etc/group")
 	for line := range strings.Lines(groups) {
-		if f := strings.Split(strings.TrimSuffix(line, "\n"), ":"); len(f) > 3 && slices.Contains(strings.Split(f[3], ","), "zextras") {
-			a.gids = append(a.gids, f[2])
+		fields := strings.Split(strings.TrimSuffix(line, "\n"), ":")
+		if len(fields) > 3 && slices.Contains(strings.Split(fields[3], ","), "zextras") {
+			user.gids = append(user.gids, fields[2])
 		}
 	}
-	return a, exists
+	return user, exists
 }
 
-// barrier looks at a file and at the folders above it; for a link, as certbot makes them, also at
-// those above its target.
-func (a account) barrier(files fs.FS, name string) *barrier {
-	ways := []string{path.Join("/", name)}
-	if target, err := fs.ReadLink(files, ways[0][1:]); path.IsAbs(target) {
-		ways = append(ways, path.Clean(target))
+// findBarrier returns the file or parent directory whose mode denies the user access, or nil if there is none.
+// For a symbolic link, such as those that certbot creates, it also examines the directories above the link's target.
+func (u userAccount) findBarrier(files fs.FS, file string) *accessBarrier {
+	absolute := path.Join("/", file)
+	paths := []string{absolute}
+	if target, err := fs.ReadLink(files, absolute[1:]); path.IsAbs(target) {
+		paths = append(paths, path.Clean(target))
 	} else if err == nil {
-		ways = append(ways, path.Join(path.Dir(ways[0]), target))
+		paths = append(paths, path.Join(path.Dir(absolute), target))
 	}
-	for _, way := range ways {
-		for at := way; at != "/"; at = path.Dir(at) {
-			info, err := fs.Stat(files, at[1:])
+
+	for _, start := range paths {
+		for current := start; current != "/"; current = path.Dir(current) {
+			info, err := fs.Stat(files, current[1:])
 			if err != nil {
 				continue
 			}
-			if owner, ok := info.Sys().(*syscall.Stat_t); ok && !a.may(info.Mode(), owner) {
-				return &barrier{name, at, info.Mode(), fmt.Sprintf("%d:%d", owner.Uid, owner.Gid)}
+			if stat, ok := info.Sys().(*syscall.Stat_t); ok && !u.canAccess(info.Mode(), stat) {
+				owner := fmt.Sprintf("%d:%d", stat.Uid, stat.Gid)
+				return &accessBarrier{File: file, DeniedAt: current, Mode: info.Mode(), Owner: owner}
 			}
 		}
 	}
 	return nil
 }
 
-// may says whether the user may read a file, or enter a folder.
-func (a account) may(mode fs.FileMode, owner *syscall.Stat_t) bool {
+// canAccess reports whether the mode lets the user read a file, or enter a directory.
+func (u userAccount) canAccess(mode fs.FileMode, stat *syscall.Stat_t) bool {
 	bit := fs.FileMode(0o4)
 	if mode.IsDir() {
 		bit = 0o1
 	}
+
 	switch {
-	case strconv.Itoa(int(owner.Uid)) == a.uid:
+	case strconv.Itoa(int(stat.Uid)) == u.uid:
 		bit <<= 6
-	case slices.Contains(a.gids, strconv.Itoa(int(owner.Gid))):
+	case slices.Contains(u.gids, strconv.Itoa(int(stat.Gid))):
 		bit <<= 3
 	}
 	return mode&bit != 0

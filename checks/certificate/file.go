@@ -17,164 +17,196 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A form is how a file holds what it holds.
-type form string
+// A fileFormat is the encoding of a certificate or key file, or the reason why the file cannot be used.
+type fileFormat string
 
 const (
-	missing   form = "missing"
-	empty     form = "empty"
-	asPEM     form = "pem"
-	otherPEM  form = "other pem" // PEM of something else
-	marked    form = "marked"    // with a byte order mark, where that does harm
-	asDER     form = "der"
-	asPKCS12  form = "pkcs12"
-	noPEM     form = "unknown"
-	encrypted form = "encrypted" // a key with a passphrase
-	unread    form = "unread"    // a key that we cannot read
+	formatMissing       fileFormat = "missing"
+	formatEmpty         fileFormat = "empty"
+	formatPEM           fileFormat = "pem"
+	formatOtherPEM      fileFormat = "other pem" // The file is valid PEM but holds the wrong type of object.
+	formatByteOrderMark fileFormat = "marked"    // The file starts with a byte order mark that its reader rejects.
+	formatDER           fileFormat = "der"
+	formatPKCS12        fileFormat = "pkcs12"
+	formatUnknown       fileFormat = "unknown"
+	formatEncryptedKey  fileFormat = "encrypted" // The private key is protected by a passphrase.
+	formatUnreadableKey fileFormat = "unread"    // The private key is valid PEM, but crypto/x509 cannot parse it.
 )
 
-// A detail says more of a file that is not in the form that it should be in.
-type detail struct {
-	fault
-	Holds kind `json:"holds,omitempty"`
-	// Unread is why a certificate cannot be read by us, though it is PEM.
-	Unread string `json:"unread,omitempty"`
+// formatDetail explains why a file is not in the expected format.
+type formatDetail struct {
+	pemFault
+	// Holds is the type of object that was found in the file instead of the expected PEM block.
+	Holds contentKind `json:"holds,omitempty"`
+	// ParseErr is the error from crypto/x509 for a certificate that is valid PEM.
+	ParseErr string `json:"unread,omitempty"`
 }
 
-// A file is one that should hold PEM.
-type file struct {
-	detail
-	form    form
+// A pemFile is a file that is expected to be in PEM format. Its parse methods update its format and detail.
+type pemFile struct {
+	formatDetail
+	format  fileFormat
 	content string
-	blocks  []block
-	// overlooked is a block that OpenSSL passes over. That matters where something is lacking.
-	overlooked fault
+	blocks  []pemBlock
+	// skippedBlock is the first block that OpenSSL silently ignores.
+	// It is reported only if a needed certificate or key turns out to be missing.
+	skippedBlock pemFault
 }
 
-// read reads a file. That it is not there is its form.
-func read(host checks.Host, name string) (*file, error) {
+// readPEMFile reads and parses a file. A file that does not exist is not an error, and has formatMissing.
+func readPEMFile(host checks.Host, name string) (*pemFile, error) {
 	content, err := host.ReadFile(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return &file{form: missing}, nil
+		return &pemFile{format: formatMissing}, nil
 	case errors.Is(err, fs.ErrPermission):
 		return nil, fmt.Errorf("%w: only root and zextras can read %s", fs.ErrPermission, name)
 	case err != nil:
 		return nil, err
 	}
-	return newFile(content), nil
+	return parsePEMFile(content), nil
 }
 
-func newFile(content string) *file {
-	f := &file{form: noPEM, content: content}
-	blocks, overlooked := readPEM(content)
-	switch flaw, _ := text.Encoding(content); {
+// parsePEMFile splits the content into PEM blocks. If there are none, it identifies the format that the content has.
+func parsePEMFile(content string) *pemFile {
+	file := &pemFile{format: formatUnknown, content: content}
+	blocks, skipped := parsePEMBlocks(content)
+	encodingFlaw, _ := text.Encoding(content)
+
+	switch {
 	case text.Trim(content) == "":
-		f.form = empty
-	case flaw.Encoding != "":
-		f.Flaw = flaw
+		file.format = formatEmpty
+	case encodingFlaw.Encoding != "":
+		file.Flaw = encodingFlaw
 	case len(blocks) > 0:
-		f.form, f.blocks, f.overlooked = asPEM, blocks, overlooked
-	case content[0] == 0x30 && strings.Contains(content[:min(len(content), 9)], "\x02\x01\x03"): // version 3 (RFC 7292, 4)
-		f.form = asPKCS12
-	case kindOf([]byte(content)) != "":
-		f.form, f.Holds = asDER, kindOf([]byte(content))
-	case marker.MatchString(text.Clean(content)):
-		f.fault = overlooked
+		file.format = formatPEM
+		file.blocks = blocks
+		file.skippedBlock = skipped
+	case isPKCS12(content):
+		file.format = formatPKCS12
+	case identifyDER([]byte(content)) != "":
+		file.format = formatDER
+		file.Holds = identifyDER([]byte(content))
+	case looseMarkerPattern.MatchString(text.Clean(content)):
+		file.pemFault = skipped
 	default:
-		der, _ := base64.StdEncoding.DecodeString(strings.Join(text.Fields(content), "")) // what is not base64 is of no kind
-		f.Holds = kindOf(der)
+		// The content may be base64 without BEGIN and END lines. If it is not, identifyDER returns "".
+		der, _ := base64.StdEncoding.DecodeString(strings.Join(text.Fields(content), ""))
+		file.Holds = identifyDER(der)
 	}
-	return f
+	return file
 }
 
-// refuse makes a fault, if it is one, that of the file.
-func (f *file) refuse(why fault) {
-	if f.form == asPEM && why.Line > 0 {
-		f.form, f.fault = noPEM, why
-	}
+// isPKCS12 reports whether non-empty content starts with an ASN.1 sequence and version 3 (RFC 7292, section 4).
+func isPKCS12(content string) bool {
+	return content[0] == 0x30 && strings.Contains(content[:min(len(content), 9)], "\x02\x01\x03")
 }
 
-// lacks notes why what is wanted is not in the file, or what is there instead.
-func (f *file) lacks() {
-	for _, b := range f.blocks {
-		f.refuse(b.fault)
-		f.Holds = cmp.Or(f.Holds, b.kind())
-	}
-	if f.refuse(f.overlooked); f.form == asPEM {
-		f.form = otherPEM
+// markDamaged records the fault as the reason why the file is unusable.
+// It does nothing if the fault is empty or the file is already known to be unusable.
+func (f *pemFile) markDamaged(fault pemFault) {
+	if f.format == formatPEM && fault.Line > 0 {
+		f.format = formatUnknown
+		f.pemFault = fault
 	}
 }
 
-// keepFirst drops what follows the first certificate.
-func (f *file) keepFirst() {
-	if i := slices.IndexFunc(f.blocks, block.isCertificate); i >= 0 {
+// explainMissingObject records why the file lacks the expected object: a damaged block, or an object of another type.
+func (f *pemFile) explainMissingObject() {
+	for _, block := range f.blocks {
+		f.markDamaged(block.fault)
+		f.Holds = cmp.Or(f.Holds, block.contentKind())
+	}
+
+	f.markDamaged(f.skippedBlock)
+	if f.format == formatPEM {
+		f.format = formatOtherPEM
+	}
+}
+
+// keepFirstCertificate drops every block after the first certificate.
+func (f *pemFile) keepFirstCertificate() {
+	if i := slices.IndexFunc(f.blocks, pemBlock.isCertificate); i >= 0 {
 		f.blocks = f.blocks[:i+1]
 	}
 }
 
-// certificates are those of the file, which a service sends after as many others. One damaged
-// block makes it refuse them all.
-func (f *file) certificates(after int) []*x509.Certificate {
-	var out []*x509.Certificate
-	for _, b := range f.blocks {
-		if f.refuse(b.fault); !b.isCertificate() || b.kind() != certificateKind {
+// parseCertificates returns the certificates that a service would send from this file, after the given number of
+// certificates from other files. It returns nil if any block is damaged, because a service then rejects the file.
+func (f *pemFile) parseCertificates(sentBefore int) []*x509.Certificate {
+	var certs []*x509.Certificate
+	for _, block := range f.blocks {
+		f.markDamaged(block.fault)
+		if !block.isCertificate() || block.contentKind() != kindCertificate {
 			continue
 		}
-		c, err := x509.ParseCertificate(b.value())
+
+		isServerCert := sentBefore+len(certs) == 0
+		cert, err := x509.ParseCertificate(block.firstDERValue())
 		switch {
-		case err != nil && after+len(out) == 0: // the next one is not the server's
-			f.Unread = err.Error()
+		case err != nil && isServerCert:
+			// Stop here, or the next certificate would be mistaken for the server's.
+			f.ParseErr = err.Error()
 			return nil
 		case err != nil:
-			f.Unread = err.Error()
-		case b.label == trustedLabel && after+len(out) > 0 && !peer.IsSelfSigned(c):
-			f.overlooked = cmp.Or(f.overlooked, fault{Damage: unsent, Line: b.line})
+			f.ParseErr = err.Error()
+		case block.label == trustedCertificateLabel && !isServerCert && !peer.IsSelfSigned(cert):
+			f.skippedBlock = cmp.Or(f.skippedBlock, pemFault{Damage: damageTrustedInChain, Line: block.line})
 		default:
-			out = append(out, c)
+			certs = append(certs, cert)
 		}
 	}
-	if len(out) == 0 && f.Unread == "" {
-		f.lacks()
+
+	if len(certs) == 0 && f.ParseErr == "" {
+		f.explainMissingObject()
 	}
-	if f.form != asPEM {
+	if f.format != formatPEM {
 		return nil
 	}
-	return out
+	return certs
 }
 
-// value is the DER of a block without what follows it, such as settings of trust.
-func (b block) value() []byte {
-	var v asn1.RawValue
-	_, _ = asn1.Unmarshal(b.der, &v) // it has a kind
-	return v.FullBytes
+// firstDERValue returns the block's DER value without trailing data, such as OpenSSL's trust settings.
+func (b pemBlock) firstDERValue() []byte {
+	var value asn1.RawValue
+	// Callers have already identified the block's content, so it is valid ASN.1.
+	_, _ = asn1.Unmarshal(b.der, &value)
+	return value.FullBytes
 }
 
-// publicKey is the public half of the first private key that is not damaged.
-func (f *file) publicKey() crypto.PublicKey {
-	i := slices.IndexFunc(f.blocks, func(b block) bool { return b.isKey() && b.fault.Line == 0 && b.kind() == privateKind })
-	switch {
-	case i < 0:
-		f.lacks()
-		return nil
-	case f.blocks[i].encrypted:
-		f.form = encrypted
+// parsePublicKey returns the public half of the first undamaged private key, or nil if the file has no usable key.
+func (f *pemFile) parsePublicKey() crypto.PublicKey {
+	i := slices.IndexFunc(f.blocks, func(block pemBlock) bool {
+		return block.isPrivateKey() && block.fault.Line == 0 && block.contentKind() == kindPrivateKey
+	})
+	if i < 0 {
+		f.explainMissingObject()
 		return nil
 	}
-	for _, parse := range []func([]byte) (any, error){
+
+	block := f.blocks[i]
+	if block.encrypted {
+		f.format = formatEncryptedKey
+		return nil
+	}
+
+	parsers := []func([]byte) (any, error){
 		x509.ParsePKCS8PrivateKey,
 		func(der []byte) (any, error) { return x509.ParsePKCS1PrivateKey(der) },
 		func(der []byte) (any, error) { return x509.ParseECPrivateKey(der) },
-	} {
-		private, err := parse(f.blocks[i].value())
-		if signer, ok := private.(crypto.Signer); err == nil && ok {
+	}
+	for _, parse := range parsers {
+		key, err := parse(block.firstDERValue())
+		if signer, ok := key.(crypto.Signer); err == nil && ok {
 			return signer.Public()
 		}
 	}
-	if b := f.blocks[i]; len(b.value()) < len(b.der) { // a line is there twice
-		f.refuse(fault{Damage: incomplete, Line: b.line})
+
+	// Trailing data after an unparsable key means that one of its lines was duplicated.
+	if len(block.firstDERValue()) < len(block.der) {
+		f.markDamaged(pemFault{Damage: damageIncomplete, Line: block.line})
 	} else {
-		f.form = unread
+		f.format = formatUnreadableKey
 	}
 	return nil
 }

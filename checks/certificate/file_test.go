@@ -19,16 +19,17 @@ import (
 	"carbonio-check/platform"
 )
 
-// What OpenSSL refuses fails with its cause; fixtures/real compares the verdicts with its own.
+// A file that OpenSSL rejects fails with a message that names the cause.
+// The tests in fixtures/real compare these verdicts with OpenSSL's.
 func TestCausesAreNamed(t *testing.T) {
 	later, past := time.Now().AddDate(3, 0, 0), time.Now().AddDate(-1, 0, 0)
-	root := issue(t, signer{}, curve(t), authorityOf("Root", later))
-	cross := issue(t, issue(t, signer{}, curve(t), authorityOf("Old", later)), root.key, authorityOf("Root", later))
-	expired := issue(t, signer{}, root.key, authorityOf("Root", past))
-	middle := issue(t, root, curve(t), authorityOf("Middle", later))
-	leaf := issue(t, middle, curve(t), none)
-	early := issue(t, middle, leaf.key, func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) })
-	crt, key, chain := certificates(leaf), private(t, leaf), certificates(middle, root)
+	root := issueCertificate(t, keyPair{}, newECDSAKey(t), asCA("Root", later))
+	cross := issueCertificate(t, issueCertificate(t, keyPair{}, newECDSAKey(t), asCA("Old", later)), root.key, asCA("Root", later))
+	expired := issueCertificate(t, keyPair{}, root.key, asCA("Root", past))
+	middle := issueCertificate(t, root, newECDSAKey(t), asCA("Middle", later))
+	leaf := issueCertificate(t, middle, newECDSAKey(t), keepDefaults)
+	early := issueCertificate(t, middle, leaf.key, func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) })
+	crt, key, chain := encodeCertificates(leaf), encodePrivateKey(t, leaf), encodeCertificates(middle, root)
 	labelled := func(label string, der []byte) string {
 		return string(pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der}))
 	}
@@ -36,7 +37,7 @@ func TestCausesAreNamed(t *testing.T) {
 	require.NoError(t, err)
 	const pkcs7 = "\x30\x0d\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02\xa0\x00"
 	all := strings.ReplaceAll
-	for want, files := range map[string]set{
+	for want, files := range map[string]fileSet{
 		"/tmp/crt: line 4 is blank":             {all(crt, "\n", "\n\n"), key, chain},
 		"/tmp/key: line 4 is blank":             {crt, all(key, "\n", "\n\n"), chain},
 		"ends one block and begins the next":    {crt, key, all(chain, "-\n-", "--")},
@@ -51,25 +52,25 @@ func TestCausesAreNamed(t *testing.T) {
 		"holds a public key":                    {crt, labelled("PUBLIC KEY", leaf.cert.RawSubjectPublicKeyInfo), chain},
 		"ssh-keygen -p":                         {crt, labelled("OPENSSH PRIVATE KEY", []byte("openssh-key-v1\x00")), chain},
 		"/tmp/crt holds the private key":        {key, crt, chain},
-		"services leave out of their chain":     {crt, key, all(chain, "CERTIFICATE", trustedLabel)},
-		"CN=Root, signed by CN=Old":             {crt, key, certificates(middle, cross, root)},
-		"the CA CN=Root in the chain of /tmp/crt expired on " + string(day(past)): {crt, key, certificates(middle, expired)},
-		early.cert.NotBefore.Format("not valid before 2006-01-02 15:04 UTC"):      {certificates(early), key, chain},
+		"services leave out of their chain":     {crt, key, all(chain, "CERTIFICATE", trustedCertificateLabel)},
+		"CN=Root, signed by CN=Old":             {crt, key, encodeCertificates(middle, cross, root)},
+		"the CA CN=Root in the chain of /tmp/crt expired on " + string(formatDate(past)): {crt, key, encodeCertificates(middle, expired)},
+		early.cert.NotBefore.Format("not valid before 2006-01-02 15:04 UTC"):             {encodeCertificates(early), key, chain},
 	} {
-		assert.Contains(t, checkstest.RenderFindings(findings(t, files)), want)
+		assert.Contains(t, checkstest.RenderFindings(judgeBeforeInstall(t, files)), want)
 	}
-	for _, files := range []set{
-		{all(crt, "CERTIFICATE", trustedLabel), key, all(chain, "CERTIFICATE", "X509 CERTIFICATE")},
-		{crt, key, certificates(middle, root, cross)},
-		{crt, key, certificates(middle, expired, root)},
+	for _, files := range []fileSet{
+		{all(crt, "CERTIFICATE", trustedCertificateLabel), key, all(chain, "CERTIFICATE", "X509 CERTIFICATE")},
+		{crt, key, encodeCertificates(middle, root, cross)},
+		{crt, key, encodeCertificates(middle, expired, root)},
 	} {
-		assert.NotRegexp(t, `(?m)^(fail|warn|unknown)`, checkstest.RenderFindings(findings(t, files)))
+		assert.NotRegexp(t, `(?m)^(fail|warn|unknown)`, checkstest.RenderFindings(judgeBeforeInstall(t, files)))
 	}
 }
 
 func TestServiceCanReadItsKey(t *testing.T) {
 	const conf = "opt/zextras/conf"
-	leaf := issue(t, signer{}, curve(t), none)
+	leaf := issueCertificate(t, keyPair{}, newECDSAKey(t), keepDefaults)
 	scope := checkstest.Scope(checkstest.Node("proxy1.example.com", "", platform.Proxy, platform.MTA))
 	for name, tt := range map[string]struct {
 		file       string
@@ -87,8 +88,8 @@ func TestServiceCanReadItsKey(t *testing.T) {
 	} {
 		files := checkstest.FakeFiles(map[string]string{
 			"etc/passwd": "zextras:x:987:987::/opt/zextras:/bin/bash\n", "etc/group": "ssl-cert:x:110:postgres,zextras\n",
-			conf + "/nginx.crt": certificates(leaf), conf + "/nginx.key": private(t, leaf),
-			conf + "/smtpd.crt": certificates(leaf), conf + "/smtpd.key": private(t, leaf),
+			conf + "/nginx.crt": encodeCertificates(leaf), conf + "/nginx.key": encodePrivateKey(t, leaf),
+			conf + "/smtpd.crt": encodeCertificates(leaf), conf + "/smtpd.key": encodePrivateKey(t, leaf),
 		})
 		files[conf] = &fstest.MapFile{Mode: fs.ModeDir | 0o755}
 		files[conf+tt.file].Mode, files[conf+tt.file].Sys = tt.mode, &syscall.Stat_t{Uid: tt.uid, Gid: tt.gid}

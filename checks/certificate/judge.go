@@ -5,320 +5,315 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 )
 
-// What is deployed is a certificate in files; what is presented, that of a port.
 type (
-	deployed  = checks.ProbeResult[pair, bundle]
-	presented = checks.ProbeResult[port, answer]
+	filesResult = checks.ProbeResult[filesParams, filesData]
+	portResult  = checks.ProbeResult[portParams, portData]
 )
 
-func judge(scope checks.Scope, seen checks.Observations) ([]checks.Finding, []checks.Cluster) {
-	var out []checks.Finding
-	of, signers := map[string][]deployed{}, signersOf(seen)
-	for s := range files.Results(seen) {
-		of[s.Vantage] = append(of[s.Vantage], s)
-		out = append(out, judgeFiles(scope, s, signers)...)
+func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	var findings []checks.Finding
+	issuers := issuersInUse(observations)
+
+	filesByNode := map[string][]filesResult{}
+	for result := range filesProbe.Results(observations) {
+		filesByNode[result.Vantage] = append(filesByNode[result.Vantage], result)
+		findings = append(findings, judgeFiles(scope, result, issuers)...)
 	}
-	for s := range ports.Results(seen) {
-		out = append(out, judgePort(scope, s, of[s.Vantage])...)
+
+	for result := range portProbe.Results(observations) {
+		findings = append(findings, judgePort(scope, result, filesByNode[result.Vantage])...)
 	}
-	for _, v := range scope.Vantages {
-		for _, c := range []*checks.Check{key, chain, names} { // every node has the others
-			if len(of[v.Node]) > 0 && !slices.ContainsFunc(out, func(f checks.Finding) bool { return f.Check == c && f.Vantage == v.Node }) {
-				out = append(out, c.Skip(checks.Unobserved(v.Node), v.Node, "this check applies to no certificate on this node"))
+
+	// The key, chain and names checks apply only to some certificates, so a node may have no finding for them yet.
+	for _, vantage := range scope.Vantages {
+		node := vantage.Node
+		for _, check := range []*checks.Check{keyCheck, chainCheck, namesCheck} {
+			isJudged := func(f checks.Finding) bool { return f.Check == check && f.Vantage == node }
+			if len(filesByNode[node]) > 0 && !slices.ContainsFunc(findings, isJudged) {
+				findings = append(findings,
+					check.Skip(checks.Unobserved(node), node, "this check applies to no certificate on this node"))
 			}
 		}
 	}
-	return out, nil
+	return findings, nil
 }
 
-// signersOf are the issuers of all certificates of services that were seen.
-func signersOf(seen checks.Observations) map[string]bool {
-	out := map[string]bool{}
-	for s := range files.Results(seen) {
-		if b, _ := s.Data(); b.Leaf != nil && s.Target.Ask.Use != authority {
-			out[b.Leaf.Issuer] = true
+// issuersInUse returns the set of issuers of all observed service certificates, on any node.
+func issuersInUse(observations checks.Observations) map[string]bool {
+	issuers := map[string]bool{}
+	for result := range filesProbe.Results(observations) {
+		if data, _ := result.Data(); data.Leaf != nil && result.Target.Ask.Use != useCarbonioCA {
+			issuers[data.Leaf.Issuer] = true
 		}
 	}
-	for s := range ports.Results(seen) {
-		if a, _ := s.Data(); a.Leaf != nil {
-			out[a.Leaf.Issuer] = true
+	for result := range portProbe.Results(observations) {
+		if data, _ := result.Data(); data.Leaf != nil {
+			issuers[data.Leaf.Issuer] = true
 		}
 	}
-	return out
+	return issuers
 }
 
-// judgeFiles judges a certificate by its files.
-func judgeFiles(scope checks.Scope, s deployed, signers map[string]bool) []checks.Finding {
-	name, p := s.Target.Name, s.Target.Ask
-	judged := []*checks.Check{format, expiry, strength}
-	if p.Use != authority && p.Use != mesh {
-		judged = append(judged, key, chain)
+// applicableChecks returns the checks that apply to the files of a certificate with the given use.
+func applicableChecks(use certUse) []*checks.Check {
+	applicable := []*checks.Check{pemCheck, expiryCheck, strengthCheck}
+	if use != useCarbonioCA && use != useMesh {
+		applicable = append(applicable, keyCheck, chainCheck)
 	}
-	if p.Use == deployment {
-		judged = append(judged, names)
+	if use == useDeployment {
+		applicable = append(applicable, namesCheck)
 	}
-	b, got := s.Data()
-	var out []checks.Finding
-	for _, c := range judged {
+	return applicable
+}
+
+// judgeFiles returns the findings of every check that applies to one certificate's files.
+func judgeFiles(scope checks.Scope, result filesResult, issuers map[string]bool) []checks.Finding {
+	certFile := result.Target.Name
+	data, ok := result.Data()
+
+	var findings []checks.Finding
+	for _, check := range applicableChecks(result.Target.Ask.Use) {
 		switch {
-		case !got:
-			out = append(out, c.UnknownFromProbe(s, name))
-		case c == format:
-			out = append(out, judgeFormats(s, b)...)
-		case b.Leaf == nil:
-			out = append(out, c.Unknown(s, name, "%s cannot be read", name))
-		case c == expiry && p.Use == authority:
-			out = append(out, judgeAuthority(scope, s, dated{*b.Leaf, name, p.Use, s.At}, signers[b.Leaf.Subject]))
-		case c == expiry && b.Detour != nil && b.Leaf.Ending != "":
-			out = append(out, judgeExpiry(scope, s, dated{*b.Leaf, name, p.Use, s.At}).CausedBy(chain.Ref(name)))
-		case c == expiry:
-			out = append(out, judgeExpiry(scope, s, dated{*b.Leaf, name, p.Use, s.At}))
-		case c == strength:
-			out = append(out, judgeStrength(s, b))
-		case c == key:
-			out = append(out, judgeKey(s, b))
-		case c == chain:
-			out = append(out, judgeChain(s, b))
-		case c == names:
-			out = append(out, judgeNames(scope, s, name, &b.Leaf.Certificate))
+		case !ok:
+			findings = append(findings, check.UnknownFromProbe(result, certFile))
+		case check == pemCheck:
+			findings = append(findings, judgeFormats(result, data)...)
+		case data.Leaf == nil:
+			findings = append(findings, check.Unknown(result, certFile, "%s cannot be read", certFile))
+		case check == expiryCheck:
+			findings = append(findings, judgeFileExpiry(scope, result, data, issuers))
+		case check == strengthCheck:
+			findings = append(findings, judgeStrength(result, data))
+		case check == keyCheck:
+			findings = append(findings, judgeKey(result, data))
+		case check == chainCheck:
+			findings = append(findings, judgeChain(result, data))
+		case check == namesCheck:
+			findings = append(findings, judgeNames(scope, result, certFile, data.Leaf))
 		}
 	}
-	return out
+	return findings
 }
 
-func judgeKey(s deployed, b bundle) checks.Finding {
-	name, file := s.Target.Name, s.Target.Ask.Key
+func judgeKey(result filesResult, data filesData) checks.Finding {
+	certFile, keyFile := result.Target.Name, result.Target.Ask.Key
+
 	switch {
-	case file == "":
-		return key.Skip(s, name, "no private key is given for %s", name)
-	case b.Barrier != nil && (b.Owner == 1 || b.NoKey.Code == checks.CodePermissionDenied):
-		return judgeBarrier(s, *b.Barrier)
-	case b.NoKey != checks.ProbeError{}:
-		return key.Unknown(s, name, "could not read the private key: %s", b.NoKey)
-	case b.Key == encrypted:
-		return key.Fail(s, name, "the private key %s has a passphrase", file).
-			WithRemedy(checks.RunHere(converted(file, privateKind, "openssl pkey -in")), file)
-	case b.Key == unread:
-		return key.Unknown(s, name, "the private key %s is damaged, or of a type that carbonio-check cannot read", file).
-			WithRemedy(checks.RunHere("openssl pkey -check -noout -in "+file).Repeatable(), file)
-	case b.Key != asPEM:
-		return key.Unknown(s, name, "the private key %s cannot be read", file).CausedBy(format.Ref(file))
-	case b.Owner == 1:
-		return key.Pass(s, name, "%s belongs to %s", file, name)
-	case b.Owner > 1:
-		return key.Fail(s, name, "the private key belongs to certificate %d of %s, but services use the first", b.Owner, name).
-			WithRemedy(checks.RunHere("grep -c BEGIN "+name+"     # put the certificate of the server before those of its CAs").Repeatable(), name)
+	case keyFile == "":
+		return keyCheck.Skip(result, certFile, "no private key is given for %s", certFile)
+	case data.Barrier != nil && (data.KeyOwner == 1 || data.KeyReadErr.Code == checks.CodePermissionDenied):
+		return judgeAccessBarrier(result, *data.Barrier)
+	case data.KeyReadErr != checks.ProbeError{}:
+		return keyCheck.Unknown(result, certFile, "could not read the private key: %s", data.KeyReadErr)
+
+	case data.KeyFormat == formatEncryptedKey:
+		return keyCheck.Fail(result, certFile, "the private key %s has a passphrase", keyFile).
+			WithRemedy(checks.RunHere(convertInPlaceCommand(keyFile, kindPrivateKey, "openssl pkey -in")), keyFile)
+	case data.KeyFormat == formatUnreadableKey:
+		return keyCheck.Unknown(result, certFile,
+			"the private key %s is damaged, or of a type that carbonio-check cannot read", keyFile).
+			WithRemedy(checks.RunHere("openssl pkey -check -noout -in "+keyFile).Repeatable(), keyFile)
+	case data.KeyFormat != formatPEM:
+		return keyCheck.Unknown(result, certFile, "the private key %s cannot be read", keyFile).CausedBy(pemCheck.Ref(keyFile))
+
+	case data.KeyOwner == 1:
+		return keyCheck.Pass(result, certFile, "%s belongs to %s", keyFile, certFile)
+	case data.KeyOwner > 1:
+		command := "grep -c BEGIN " + certFile + "     # put the certificate of the server before those of its CAs"
+		return keyCheck.Fail(result, certFile,
+			"the private key belongs to certificate %d of %s, but services use the first", data.KeyOwner, certFile).
+			WithRemedy(checks.RunHere(command).Repeatable(), certFile)
 	}
-	return key.Fail(s, name, "%s does not belong to %s", file, name).
-		WithRemedy(checks.RunHere(fmt.Sprintf("openssl x509 -noout -pubkey -in %s | openssl sha256     # find the key that gives the same:\nopenssl pkey -pubout -in %s | openssl sha256", name, file)).Repeatable(), name, file)
+
+	commands := fmt.Sprintf(
+		"openssl x509 -noout -pubkey -in %s | openssl sha256     # find the key that gives the same:\nopenssl pkey -pubout -in %s | openssl sha256",
+		certFile, keyFile)
+	return keyCheck.Fail(result, certFile, "%s does not belong to %s", keyFile, certFile).
+		WithRemedy(checks.RunHere(commands).Repeatable(), certFile, keyFile)
 }
 
-// judgeBarrier judges a file that its reader may not read. One that is to be deployed may yet be
-// copied to where it can.
-func judgeBarrier(s deployed, b barrier) checks.Finding {
-	name, u := s.Target.Name, s.Target.Ask.Use
-	f := key.Fail(s, name, "the user zextras cannot read %s, so %s will fail at its next start", b.File, readers[u])
-	if u == deployment {
-		f = key.Warn(s, name, "the user zextras cannot read %s, so %s cannot deploy it from there", b.File, readers[u])
+// judgeAccessBarrier returns the finding for a file that the user zextras cannot read.
+// Before deployment this is only a warning, because the file may still be copied to a readable place.
+func judgeAccessBarrier(result filesResult, barrier accessBarrier) checks.Finding {
+	certFile := result.Target.Name
+	use := result.Target.Ask.Use
+	program := unprivilegedReaders[use]
+
+	finding := keyCheck.Fail(result, certFile,
+		"the user zextras cannot read %s, so %s will fail at its next start", barrier.File, program)
+	if use == useDeployment {
+		finding = keyCheck.Warn(result, certFile,
+			"the user zextras cannot read %s, so %s cannot deploy it from there", barrier.File, program)
 	}
-	f = f.Got("%s", fmt.Sprintf("%s %s %s", b.Mode, b.Owner, b.At))
-	if b.Mode.IsDir() && !strings.HasPrefix(b.At, "/opt/zextras/") {
-		return f.WithRemedy(checks.Advise("copy the files to a folder that the user zextras may enter"))
+
+	denied := barrier.DeniedAt
+	finding = finding.Got("%s", fmt.Sprintf("%s %s %s", barrier.Mode, barrier.Owner, denied))
+	if barrier.Mode.IsDir() && !strings.HasPrefix(denied, "/opt/zextras/") {
+		return finding.WithRemedy(checks.Advise("copy the files to a folder that the user zextras may enter"))
 	}
-	return f.WithRemedy(checks.RunHere("chown zextras:zextras "+b.At+" && chmod u+rX "+b.At), b.At)
+	return finding.WithRemedy(checks.RunHere("chown zextras:zextras "+denied+" && chmod u+rX "+denied), denied)
 }
 
-func judgeChain(s deployed, b bundle) checks.Finding {
-	name, p := s.Target.Name, s.Target.Ask
-	sent := name
-	if p.Chain != "" {
-		sent = p.Chain
-	}
+func judgeChain(result filesResult, data filesData) checks.Finding {
+	certFile := result.Target.Name
+	params := result.Target.Ask
+	chainFile := cmp.Or(params.Chain, certFile)
+
+	untrusted := data.Leaf.Untrusted != ""
+	chainUnreadable := params.Chain != "" && (data.ChainFormat != formatPEM || data.ChainDetail.ParseErr != "")
+
 	switch {
-	case p.Use == deployment && p.Chain == "":
-		return chain.Skip(s, name, "no chain is given for %s", name)
-	case b.Leaf.Untrusted != "" && p.Chain != "" && (b.Chain != asPEM || b.OfChain.Unread != ""):
-		return chain.Unknown(s, name, "the chain %s cannot be read", p.Chain).CausedBy(format.Ref(p.Chain))
-	case b.Detour != nil:
-		return chain.Fail(s, name, "%s has a cross-signed certificate before the root of the same name: OpenSSL takes the first, and zmcertmgr refuses the chain", sent).
-			Got("%s, signed by %s", b.Detour.Subject, b.Detour.Issuer).WithRemedy(checks.RunHere(without(sent, b.Detour.Tail)), sent, b.Detour.Tail)
-	case b.Leaf.Untrusted != "" && b.NoCA && internal(b.Leaf.Issuer):
-		return chain.Unknown(s, name, "the certificate of Carbonio's own CA cannot be read").CausedBy(format.Ref(ownCA))
-	case b.Leaf.Untrusted != "" && b.Missing != "":
-		return chain.Fail(s, name, "%s lacks the certificate of a CA", sent).WithEvidence("missing", "%s", b.Missing)
-	case b.Leaf.Untrusted != "":
-		return chain.Fail(s, name, "no client trusts %s", name).Got("%s", b.Leaf.Untrusted)
-	case b.Disordered:
-		return chain.Warn(s, name, "the certificates of %s are in the wrong order, and strict clients refuse them", sent).
+	case params.Use == useDeployment && params.Chain == "":
+		return chainCheck.Skip(result, certFile, "no chain is given for %s", certFile)
+	case untrusted && chainUnreadable:
+		return chainCheck.Unknown(result, certFile, "the chain %s cannot be read", params.Chain).
+			CausedBy(pemCheck.Ref(params.Chain))
+	case data.Detour != nil:
+		tail := data.Detour.Base64Tail
+		return chainCheck.Fail(result, certFile,
+			"%s has a cross-signed certificate before the root of the same name: OpenSSL takes the first, and zmcertmgr refuses the chain",
+			chainFile).
+			Got("%s, signed by %s", data.Detour.Subject, data.Detour.Issuer).
+			WithRemedy(checks.RunHere(removeCertificateCommand(chainFile, tail)), chainFile, tail)
+
+	case untrusted && data.NoCarbonioCA && isCarbonioCA(data.Leaf.Issuer):
+		return chainCheck.Unknown(result, certFile, "the certificate of Carbonio's own CA cannot be read").
+			CausedBy(pemCheck.Ref(carbonioCAPath))
+	case untrusted && data.MissingIssuer != "":
+		return chainCheck.Fail(result, certFile, "%s lacks the certificate of a CA", chainFile).
+			WithEvidence("missing", "%s", data.MissingIssuer)
+	case untrusted:
+		return chainCheck.Fail(result, certFile, "no client trusts %s", certFile).Got("%s", data.Leaf.Untrusted)
+	case data.Disordered:
+		return chainCheck.Warn(result, certFile,
+			"the certificates of %s are in the wrong order, and strict clients refuse them", chainFile).
 			Want("each one followed by that of its CA")
 	}
-	return chain.Pass(s, name, "%s is complete up to its root", name).WithEvidence("issuer", "%s", b.Leaf.Issuer)
+
+	return chainCheck.Pass(result, certFile, "%s is complete up to its root", certFile).
+		WithEvidence("issuer", "%s", data.Leaf.Issuer)
 }
 
-// judgeNames judges whether a certificate is for the public name.
-func judgeNames(scope checks.Scope, b checks.Basis, where string, c *peer.Certificate) checks.Finding {
-	public, problem := scope.Topology.Webmail()
+// judgeNames judges whether the certificate is valid for the webmail's public name.
+// The leaf is nil if a port presented no certificate.
+func judgeNames(scope checks.Scope, basis checks.Basis, target string, leaf *leafCertificate) checks.Finding {
+	publicName, problem := scope.Topology.Webmail()
 	switch {
 	case problem != "":
-		return names.Skip(b, where, "%s", problem)
-	case c == nil:
-		return names.Unknown(b, where, "%s presented no certificate", where)
-	case !c.Misnamed:
-		return names.Pass(b, where, "%s is valid for %s", where, public)
+		return namesCheck.Skip(basis, target, "%s", problem)
+	case leaf == nil:
+		return namesCheck.Unknown(basis, target, "%s presented no certificate", target)
+	case !leaf.Misnamed:
+		return namesCheck.Pass(basis, target, "%s is valid for %s", target, publicName)
 	}
-	return names.Fail(b, where, "the certificate of %s is not valid for %s", where, public).Got("%s", strings.Join(c.Names, ", ")).Want("%s", public).
-		WithRemedy(checks.RunHere(request(public, public)), public)
+
+	return namesCheck.Fail(basis, target, "the certificate of %s is not valid for %s", target, publicName).
+		Got("%s", strings.Join(leaf.Names, ", ")).
+		Want("%s", publicName).
+		WithRemedy(checks.RunHere(createCSRCommand(publicName, publicName)), publicName)
 }
 
-func judgeStrength(s deployed, b bundle) checks.Finding {
-	name, list := s.Target.Name, strings.Join(b.Leaf.Names, ",")
-	for _, m := range b.Members {
-		var f checks.Finding
+// judgeStrength fails on the first weak key or signature in the chain. A root's signature is never verified by
+// clients, so it does not count.
+func judgeStrength(result filesResult, data filesData) checks.Finding {
+	certFile := result.Target.Name
+	commonName := data.Leaf.Common
+	altNames := strings.Join(data.Leaf.Names, ",")
+
+	for _, member := range data.Members {
+		var finding checks.Finding
 		switch {
-		case m.Key == "RSA" && m.Bits < 2048:
-			f = strength.Fail(s, name, "current clients refuse a key in %s", name).Got("RSA, %d bits", m.Bits).Want("at least 2048 bits")
-		case !m.Root && (strings.Contains(m.Signature, "SHA1") || strings.Contains(m.Signature, "MD5")):
-			f = strength.Fail(s, name, "current clients refuse a signature in %s", name).Got("%s", m.Signature).Want("SHA-256 or better")
+		case member.Key == "RSA" && member.Bits < 2048:
+			finding = strengthCheck.Fail(result, certFile, "current clients refuse a key in %s", certFile).
+				Got("RSA, %d bits", member.Bits).
+				Want("at least 2048 bits")
+		case !member.Root && (strings.Contains(member.Signature, "SHA1") || strings.Contains(member.Signature, "MD5")):
+			finding = strengthCheck.Fail(result, certFile, "current clients refuse a signature in %s", certFile).
+				Got("%s", member.Signature).
+				Want("SHA-256 or better")
 		default:
 			continue
 		}
-		return f.WithEvidence("subject", "%s", m.Subject).WithRemedy(checks.RunHere(request(b.Leaf.Common, list)), b.Leaf.Common, list)
+
+		return finding.WithEvidence("subject", "%s", member.Subject).
+			WithRemedy(checks.RunHere(createCSRCommand(commonName, altNames)), commonName, altNames)
 	}
-	return strength.Pass(s, name, "%s has strong keys and signatures", name)
+	return strengthCheck.Pass(result, certFile, "%s has strong keys and signatures", certFile)
 }
 
-// A dated certificate is one that was seen at a time.
-type dated struct {
-	leaf
-	name string
-	use  use
-	at   time.Time
-}
+// judgePort judges the certificate that a port presents. The deployed results are the certificate files of its node.
+func judgePort(scope checks.Scope, result portResult, deployed []filesResult) []checks.Finding {
+	socket := result.Target.Name
+	params := result.Target.Ask
+	data, ok := result.Data()
 
-func (c dated) String() string {
-	if c.use == authority {
-		return "Carbonio's own CA"
+	var findings []checks.Finding
+	if params.Number == 443 {
+		findings = append(findings, judgeNames(scope, result, socket, data.Leaf))
 	}
-	if c.Ending != "" && c.at.After(c.Until) {
-		return "the CA " + c.Ending + " in the chain of " + c.name
-	}
-	return "the certificate of " + c.name
-}
 
-// judgeExpiry judges when a certificate ends. One that lives for less than four months is
-// renewed late in its life, by certbot when a third of it is left.
-func judgeExpiry(scope checks.Scope, b checks.Basis, c dated) checks.Finding {
-	return judgeEnd(scope, b, c).WithMeasurement(remaining, c.Until.Sub(c.at).Truncate(time.Second).Seconds())
-}
-
-// day is a date, without its time.
-func day(at time.Time) checks.Amount { return checks.Amount(at.UTC().Format(time.DateOnly)) }
-
-func judgeEnd(scope checks.Scope, b checks.Basis, c dated) checks.Finding {
-	left, date := int(c.Until.Sub(c.at).Hours()/24), day(c.Until)
-	var f checks.Finding
 	switch {
-	case c.at.After(c.Until):
-		f = expiry.Fail(b, c.name, "%s expired on %s", c, date)
-	case c.at.Before(c.From):
-		f = expiry.Fail(b, c.name, "%s is not valid before %s", c, checks.Amount(c.FormatValidFrom(c.at))).WithEvidence("issuer", "%s", c.Issuer)
-		return f.CausedBy(checks.ClockOffsetRef(f.Vantage)).WithRemedy(checks.RunHere("date -u     # if the clock is right, wait until the certificate is valid").Repeatable())
-	case left < min(failDays.Value(scope), c.Life/8):
-		f = expiry.Fail(b, c.name, "%s expires in %d days, on %s", c, left, date)
-	case left < min(warnDays.Value(scope), c.Life/4):
-		f = expiry.Warn(b, c.name, "%s expires in %d days, on %s", c, left, date)
-	default:
-		return expiry.Pass(b, c.name, "%s is valid until %s", c, date)
+	case !ok:
+		return append(findings, servedCheck.UnknownFromProbe(result, socket))
+	case data.Contact.State == peer.Refused:
+		return append(findings, servedCheck.Skip(result, socket, "nothing listens on %s", socket))
+	case data.NoTLS:
+		return append(findings, servedCheck.Skip(result, socket, "%s offers no TLS", socket))
+	case data.Leaf == nil:
+		return append(findings, servedCheck.CouldNotCheck(result, socket, "%s %s", socket, data.Contact))
+	case params.Use == useMailbox:
+		// The mailbox's keystore is never opened, because "zmcertmgr viewdeployedcrt" writes a file when it does so.
+		cert := observedCertificate{leafCertificate: *data.Leaf, target: socket, use: useMailbox, observedAt: result.At}
+		return append(findings,
+			judgeExpiry(scope, result, cert),
+			servedCheck.Skip(result, socket,
+				"the keystore of the mailbox is not opened: what it presents is judged by %s", expiryCheck.ID))
 	}
-	if c.Until.Before(c.End) {
-		f = f.WithEvidence("expires first", "%s", cmp.Or(c.Ending, "a CA of its chain"))
-		if internal(c.Issuer) {
-			f = f.CausedBy(expiry.Ref(ownCA))
-		}
-	}
-	remedy, words := c.renewal(scope)
-	return f.WithEvidence("issuer", "%s", c.Issuer).WithRemedy(remedy, words...)
+	return append(findings, judgeServed(result, data.Leaf, deployed))
 }
 
-// judgeAuthority judges Carbonio's own CA. Where commercial certificates are deployed for
-// every service, nobody may need it any more.
-func judgeAuthority(scope checks.Scope, b checks.Basis, c dated, signs bool) checks.Finding {
-	f := judgeExpiry(scope, b, c)
-	switch {
-	case f.Status == checks.Pass:
-	case signs:
-		f.Message = checks.Textf("%s: it signs the certificates of other services, which then all stop trusting each other at once", f.Message)
-		if c.at.After(c.Until) {
-			f = f.AsOutage()
-		}
-	default:
-		f.Status = checks.Warn
-		f.Message = checks.Textf("%s; no certificate that was seen is signed by it", f.Message)
-	}
-	return f
-}
+// judgeServed judges whether the presented certificate is one of the service's deployed certificates.
+func judgeServed(result portResult, presented *leafCertificate, deployed []filesResult) checks.Finding {
+	socket := result.Target.Name
+	service := result.Target.Ask.Use
 
-// judgePort judges what a port presents by what is deployed on its node.
-func judgePort(scope checks.Scope, s presented, files []deployed) []checks.Finding {
-	name, p := s.Target.Name, s.Target.Ask
-	a, got := s.Data()
-	var out []checks.Finding
-	if p.Number == 443 {
-		var c *peer.Certificate
-		if a.Leaf != nil {
-			c = &a.Leaf.Certificate
-		}
-		out = append(out, judgeNames(scope, s, name, c))
-	}
-	switch {
-	case !got:
-		return append(out, served.UnknownFromProbe(s, name))
-	case a.Contact.State == peer.Refused:
-		return append(out, served.Skip(s, name, "nothing listens on %s", name))
-	case a.Plain:
-		return append(out, served.Skip(s, name, "%s offers no TLS", name))
-	case a.Leaf == nil:
-		return append(out, served.CouldNotCheck(s, name, "%s %s", name, a.Contact))
-	case p.Use == mailbox: // for its files it has a keystore
-		return append(out, judgeExpiry(scope, s, dated{*a.Leaf, name, mailbox, s.At}),
-			served.Skip(s, name, "the keystore of the mailbox is not opened: what it presents is judged by %s", expiry.ID))
-	}
-	return append(out, judgeServed(s, a, files))
-}
-
-// judgeServed looks for what is presented among the files of the service.
-func judgeServed(s presented, a answer, files []deployed) checks.Finding {
-	name := s.Target.Name
-	var others checks.TextLines
-	unseen := false
-	for _, d := range files {
-		use := d.Target.Ask.Use
-		if use == domain || use == renewed {
-			use = proxy
-		}
-		if use != s.Target.Ask.Use {
+	var expected checks.TextLines
+	someUnreadable := false
+	for _, file := range deployed {
+		if file.Target.Ask.Use.presentingService() != service {
 			continue
 		}
-		b, _ := d.Data()
+
+		data, _ := file.Data()
 		switch {
-		case b.Leaf == nil:
-			unseen = true
-		case b.Leaf.Print == a.Leaf.Print:
-			return served.Pass(s, name, "%s presents %s", name, d.Target.Name)
+		case data.Leaf == nil:
+			someUnreadable = true
+		case data.Leaf.Fingerprint == presented.Fingerprint:
+			return servedCheck.Pass(result, socket, "%s presents %s", socket, file.Target.Name)
 		default:
-			others = append(others, checks.Textf("%s, valid until %s", d.Target.Name, day(b.Leaf.End)))
+			expected = append(expected, checks.Textf("%s, valid until %s", file.Target.Name, formatDate(data.Leaf.NotAfter)))
 		}
 	}
-	if unseen || len(others) == 0 {
-		return served.Unknown(s, name, "%s presents a certificate that may be one of the files that could not be read", name)
+
+	if someUnreadable || len(expected) == 0 {
+		return servedCheck.Unknown(result, socket,
+			"%s presents a certificate that may be one of the files that could not be read", socket)
 	}
-	return served.Fail(s, name, "%s presents a certificate that is no longer deployed", name).
-		Got("valid until %s", day(a.Leaf.End)).Want("%s", others).
-		WithRemedy(checks.RunHere(reload[s.Target.Ask.Use]))
+	return servedCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
+		Got("valid until %s", formatDate(presented.NotAfter)).
+		Want("%s", expected).
+		WithRemedy(checks.RunHere(reloadCommands[service]))
+}
+
+// presentingService returns the service that presents certificates with this use. The proxy presents those of domains.
+func (u certUse) presentingService() certUse {
+	if u == useDomain || u == useCertbot {
+		return useProxy
+	}
+	return u
 }

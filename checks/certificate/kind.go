@@ -6,63 +6,68 @@ import (
 	"slices"
 )
 
-// A kind is what a file holds, whatever it is called.
-type kind string
+// A contentKind is the type of object that a file really holds, regardless of its name or its PEM label.
+type contentKind string
 
 const (
-	certificateKind kind = "certificate"
-	privateKind     kind = "private key"
-	publicKind      kind = "public key"
-	requestKind     kind = "certificate request"
-	pkcs7Kind       kind = "PKCS #7 bundle"
-	sshKind         kind = "key in the format of OpenSSH"
+	kindCertificate contentKind = "certificate"
+	kindPrivateKey  contentKind = "private key"
+	kindPublicKey   contentKind = "public key"
+	kindRequest     contentKind = "certificate request"
+	kindPKCS7       contentKind = "PKCS #7 bundle"
+	kindOpenSSHKey  contentKind = "key in the format of OpenSSH"
 )
 
-// kindOf tells DER by the types of its elements (RFC 5280, 2986, 2315, 5958), so it also knows
-// what crypto/x509 cannot read. It is empty for anything else.
-func kindOf(der []byte) kind {
+// identifyDER returns the type of object that der encodes, or "" if the type is unknown.
+// It examines only the ASN.1 tags (RFC 5280, 2986, 2315, 5958), so it recognises objects that crypto/x509 cannot parse.
+func identifyDER(der []byte) contentKind {
 	const sequence, bitString = asn1.TagSequence, asn1.TagBitString
-	switch tags, first := elements(der); {
+	tags, firstElement := sequenceTags(der)
+
+	switch {
 	case bytes.HasPrefix(der, []byte("openssh-key-v1")):
-		return sshKind
+		return kindOpenSSHKey
 	case len(tags) < 2:
 		return ""
 	case slices.Equal(tags, []int{sequence, sequence, bitString}):
-		if signed, _ := elements(first); len(signed) <= 4 {
-			return requestKind
+		// A certificate and a request are both signed structures, but a request has at most four signed fields.
+		if signedFields, _ := sequenceTags(firstElement); len(signedFields) <= 4 {
+			return kindRequest
 		}
-		return certificateKind
+		return kindCertificate
 	case tags[0] == asn1.TagOID:
-		return pkcs7Kind
+		return kindPKCS7
 	case slices.Equal(tags, []int{sequence, bitString}), slices.Equal(tags, []int{asn1.TagInteger, asn1.TagInteger}):
-		return publicKind
+		return kindPublicKey
 	case tags[0] == asn1.TagInteger, slices.Equal(tags, []int{sequence, asn1.TagOctetString}):
-		return privateKind
+		return kindPrivateKey
 	}
 	return ""
 }
 
-// elements are the tags in the sequence with which DER begins, and its first element.
-func elements(der []byte) (tags []int, first []byte) {
-	var all []asn1.RawValue
-	if _, err := asn1.Unmarshal(der, &all); err != nil || len(all) == 0 {
+// sequenceTags returns the tags of the elements in the ASN.1 sequence at the start of der, and the first element.
+func sequenceTags(der []byte) (tags []int, firstElement []byte) {
+	var elements []asn1.RawValue
+	if _, err := asn1.Unmarshal(der, &elements); err != nil || len(elements) == 0 {
 		return nil, nil
 	}
-	for _, e := range all {
-		tags = append(tags, e.Tag)
+
+	for _, element := range elements {
+		tags = append(tags, element.Tag)
 	}
-	return tags, all[0].FullBytes
+	return tags, elements[0].FullBytes
 }
 
-// kind goes by the content: Windows labels PKCS #7 as a certificate.
-func (b block) kind() kind {
+// contentKind returns the type of object in the block.
+// It does not trust the label CERTIFICATE, because Windows also puts that label on PKCS #7 bundles.
+func (b pemBlock) contentKind() contentKind {
 	switch {
 	case b.encrypted:
-		return privateKind
-	case b.label == "PKCS7": // which need not be DER
-		return pkcs7Kind
+		return kindPrivateKey
+	case b.label == "PKCS7": // A PKCS #7 bundle need not be DER, so only its label identifies it.
+		return kindPKCS7
 	case b.label == "X509 CRL", b.label == "DH PARAMETERS":
 		return ""
 	}
-	return kindOf(b.der)
+	return identifyDER(b.der)
 }

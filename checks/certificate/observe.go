@@ -15,182 +15,231 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A pair is what a certificate is for, and the files that belong to it.
-type pair struct {
-	Use   use    `json:"use"`
-	Key   string `json:"key,omitempty"`
-	Chain string `json:"chain,omitempty"`
-	Name  string `json:"name,omitempty"` // that it should be valid for
+// filesParams holds a certificate's purpose, and the paths of its key file and chain file.
+type filesParams struct {
+	Use   certUse `json:"use"`
+	Key   string  `json:"key,omitempty"`
+	Chain string  `json:"chain,omitempty"`
+	// Name is the host name that the certificate must be valid for.
+	Name string `json:"name,omitempty"`
 }
 
-// A bundle is what the files of a certificate hold. Of a private key it keeps nothing but
-// which certificate it belongs to.
-type bundle struct {
-	Certificate form `json:"certificate"`
-	Chain       form `json:"chain,omitempty"`
-	Key         form `json:"key,omitempty"`
-	// What more there is to say of each form.
-	OfCertificate detail   `json:"of_certificate,omitzero"`
-	OfChain       detail   `json:"of_chain,omitzero"`
-	OfKey         detail   `json:"of_key,omitzero"`
-	Barrier       *barrier `json:"barrier,omitempty"`
-	// Unread is why a certificate cannot be read by us, though it is PEM.
-	Unread string `json:"unread,omitempty"`
-	// NoKey is why the key could not be seen, where the certificate was.
-	NoKey checks.ProbeError `json:"no_key,omitzero"`
-	// Owner is the certificate of the file that the key belongs to, counted from 1; 0: none.
-	Owner int   `json:"owner,omitempty"`
-	Leaf  *leaf `json:"leaf,omitempty"`
-	// Members are the certificate and those that are sent with it.
-	Members []member `json:"members,omitempty"`
-	// Missing is the authority at which the chain breaks off.
-	Missing    string  `json:"missing,omitempty"`
-	Disordered bool    `json:"disordered,omitempty"`
-	Detour     *detour `json:"detour,omitempty"`
-	// NoCA: it is not trusted, and no certificate of Carbonio's own authority could be read.
-	NoCA bool `json:"no_ca,omitempty"`
+// filesData describes a certificate file, its key file and its chain file.
+// It contains nothing about the private key except which certificate the key matches.
+type filesData struct {
+	CertFormat  fileFormat   `json:"certificate"`
+	ChainFormat fileFormat   `json:"chain,omitempty"`
+	KeyFormat   fileFormat   `json:"key,omitempty"`
+	CertDetail  formatDetail `json:"of_certificate,omitzero"`
+	ChainDetail formatDetail `json:"of_chain,omitzero"`
+	KeyDetail   formatDetail `json:"of_key,omitzero"`
+
+	// Barrier is set if the user zextras cannot read one of the files.
+	Barrier *accessBarrier `json:"barrier,omitempty"`
+	// CertParseErr is the error from crypto/x509 for a certificate that is valid PEM.
+	CertParseErr string `json:"unread,omitempty"`
+	// KeyReadErr is set if the key file could not be read although the certificate file could.
+	KeyReadErr checks.ProbeError `json:"no_key,omitzero"`
+	// KeyOwner is the position in the file, from 1, of the certificate that matches the key. It is 0 if none matches.
+	KeyOwner int `json:"owner,omitempty"`
+
+	Leaf *leafCertificate `json:"leaf,omitempty"`
+	// Members describes the server's certificate and the CA certificates that are sent with it.
+	Members []chainMember `json:"members,omitempty"`
+	// MissingIssuer is the name of the CA whose certificate the chain lacks.
+	MissingIssuer string `json:"missing,omitempty"`
+	// Disordered is set if a CA's certificate precedes a certificate that the CA signed.
+	Disordered bool             `json:"disordered,omitempty"`
+	Detour     *crossSignDetour `json:"detour,omitempty"`
+	// NoCarbonioCA is set if the certificate is untrusted and no certificate of Carbonio's own CA could be read.
+	NoCarbonioCA bool `json:"no_ca,omitempty"`
 }
 
-// A leaf is the certificate of a server. Its dates are those of its whole path to a root;
-// End is its own.
-type leaf struct {
+// A leafCertificate describes a server's certificate. The embedded validity period is that of its whole path to a root.
+type leafCertificate struct {
 	peer.Certificate
-	End   time.Time `json:"end"`
-	Life  int       `json:"life"`  // days
-	Print string    `json:"print"` // SHA-256 of the certificate
+	// NotAfter is the expiry time of the server's certificate alone.
+	NotAfter     time.Time `json:"end"`
+	LifetimeDays int       `json:"life"`
+	// Fingerprint is the SHA-256 hash of the certificate, in hexadecimal.
+	Fingerprint string `json:"print"`
 }
 
-// describe describes the first certificate of those that are sent.
-func describe(sent []*x509.Certificate, name string, roots *x509.CertPool) *leaf {
-	c := sent[0]
-	sum := sha256.Sum256(c.Raw)
-	out := &leaf{
-		Certificate: peer.ExamineCertificate(sent, name, roots), End: c.NotAfter,
-		Life: int(c.NotAfter.Sub(c.NotBefore).Hours() / 24), Print: hex.EncodeToString(sum[:]),
+// describeLeaf verifies the first certificate of the chain against the host name and the roots, and describes it.
+func describeLeaf(chain []*x509.Certificate, hostname string, roots *x509.CertPool) *leafCertificate {
+	cert := chain[0]
+	hash := sha256.Sum256(cert.Raw)
+	leaf := &leafCertificate{
+		Certificate:  peer.ExamineCertificate(chain, hostname, roots),
+		NotAfter:     cert.NotAfter,
+		LifetimeDays: int(cert.NotAfter.Sub(cert.NotBefore).Hours() / 24),
+		Fingerprint:  hex.EncodeToString(hash[:]),
 	}
-	const tls = x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment | x509.KeyUsageKeyAgreement
-	forOthers := c.KeyUsage != 0 && c.KeyUsage&tls == 0 || len(c.ExtKeyUsage) > 0 && !slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
-	if out.Untrusted == "" && forOthers { // OpenSSL looks at it, crypto/x509 does not
-		out.Untrusted = "its key usage is not that of a server"
+
+	// OpenSSL verifies the key usage, but crypto/x509 does not.
+	if leaf.Untrusted == "" && !allowsServerUse(cert) {
+		leaf.Untrusted = "its key usage is not that of a server"
 	}
-	if out.Untrusted != "" { // what is sent beside it is no part of a path
-		out.From, out.Until = c.NotBefore, c.NotAfter
+
+	// An untrusted certificate has no path to a root, so only its own validity period counts.
+	if leaf.Untrusted != "" {
+		leaf.From, leaf.Until = cert.NotBefore, cert.NotAfter
 	}
-	return out
+	return leaf
 }
 
-// A member is one certificate of a chain.
-type member struct {
-	Subject   string `json:"subject"`
-	Key       string `json:"key"` // "RSA"
+// allowsServerUse reports whether the certificate's key usage and extended key usage permit a TLS server.
+func allowsServerUse(cert *x509.Certificate) bool {
+	const tlsUsages = x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment | x509.KeyUsageKeyAgreement
+
+	usageAllows := cert.KeyUsage == 0 || cert.KeyUsage&tlsUsages != 0
+	extendedUsageAllows := len(cert.ExtKeyUsage) == 0 || slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
+	return usageAllows && extendedUsageAllows
+}
+
+// A chainMember describes the key and the signature of one certificate in a chain.
+type chainMember struct {
+	Subject string `json:"subject"`
+	// Key is the public key algorithm, such as "RSA".
+	Key       string `json:"key"`
 	Bits      int    `json:"bits,omitempty"`
 	Signature string `json:"signature"`
 	Root      bool   `json:"root,omitempty"`
 }
 
-// maxMembers bounds how many certificates of a file are kept.
-const maxMembers = 20
+// maxChainLength limits how many certificates of a chain are followed and recorded.
+const maxChainLength = 20
 
-func observeFiles(ctx context.Context, host checks.Host, t target) (bundle, error) {
-	var b bundle
-	crt, err := read(host, t.Name)
+func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (filesData, error) {
+	var data filesData
+	params := target.Ask
+
+	certFile, err := readPEMFile(host, target.Name)
 	if err != nil {
-		return b, err
+		return data, err
 	}
-	// encoding/pem is the reader of the mesh, and finds the owner of a key wherever it stands.
-	all, _ := peer.ParseCertificates(crt.content)
-	if t.Ask.Use == deployment { // as zmcertmgr does
-		crt.keepFirst()
+	if params.Use == useDeployment {
+		// zmcertmgr uses only the first certificate in the file.
+		certFile.keepFirstCertificate()
 	}
-	sent := all
-	if t.Ask.Use != mesh || len(all) == 0 {
-		sent = crt.certificates(0)
+
+	// Go's lenient PEM parser is the one that the service mesh uses.
+	// It also finds the certificate that matches a key anywhere in the file.
+	lenient, _ := peer.ParseCertificates(certFile.content)
+	sent := lenient
+	if params.Use != useMesh || len(lenient) == 0 {
+		sent = certFile.parseCertificates(0)
 	}
-	if t.Ask.Key != "" {
-		b.observeKey(host, t.Ask.Key, slices.Concat(sent, all[min(len(sent), len(all)):]))
+
+	if params.Key != "" {
+		data.observeKey(host, params.Key, slices.Concat(sent, lenient[min(len(sent), len(lenient)):]))
 	}
-	if t.Ask.Chain != "" {
-		if err := b.observeChain(host, t.Ask, sent); err != nil {
-			return b, err
+
+	if params.Chain != "" {
+		if err := data.observeChainFile(host, params, sent); err != nil {
+			return data, err
 		}
 	} else if len(sent) > 0 {
-		b.examine(sent, describe(sent, t.Ask.Name, rootsOf(host, t.Ask.Use)))
+		data.recordChain(sent, describeLeaf(sent, params.Name, clientRoots(host, params.Use)))
 	}
-	untrusted := b.Leaf != nil && b.Leaf.Untrusted != ""
+
+	untrusted := data.Leaf != nil && data.Leaf.Untrusted != ""
 	if untrusted {
-		_, own := peer.TrustedRoots(host)
-		b.NoCA = own == 0
+		_, carbonioRoots := peer.TrustedRoots(host)
+		data.NoCarbonioCA = carbonioRoots == 0
 	}
-	if untrusted && t.Ask.Use != deployment && t.Ask.Use != mesh || b.Key == asPEM && b.Owner == 0 {
-		if crt.refuse(crt.overlooked); crt.form != asPEM {
-			b.Leaf = nil
+
+	// If a certificate seems to be missing, a damaged block that OpenSSL skipped is the likely cause.
+	lacksIssuer := untrusted && params.Use != useDeployment && params.Use != useMesh
+	lacksKeyOwner := data.KeyFormat == formatPEM && data.KeyOwner == 0
+	if lacksIssuer || lacksKeyOwner {
+		certFile.markDamaged(certFile.skippedBlock)
+		if certFile.format != formatPEM {
+			data.Leaf = nil
 		}
 	}
-	if readers[t.Ask.Use] != "" {
-		b.Barrier = barrierOf(ctx, host, t.Ask.Key, t.Name, t.Ask.Chain)
+
+	if unprivilegedReaders[params.Use] != "" {
+		data.Barrier = findAccessBarrier(ctx, host, params.Key, target.Name, params.Chain)
 	}
-	b.Certificate, b.Unread, b.OfCertificate = crt.form, crt.Unread, detail{fault: crt.fault, Holds: crt.Holds}
-	return b, nil
+
+	data.CertFormat = certFile.format
+	data.CertParseErr = certFile.ParseErr
+	data.CertDetail = formatDetail{pemFault: certFile.pemFault, Holds: certFile.Holds}
+	return data, nil
 }
 
-// rootsOf are those that the clients of a service know.
-func rootsOf(host checks.Host, u use) *x509.CertPool {
-	if u == directory { // only Carbonio's own nodes connect to it
+// clientRoots returns the root certificates that the clients of a service are assumed to trust.
+func clientRoots(host checks.Host, use certUse) *x509.CertPool {
+	// Only Carbonio's own nodes connect to the LDAP server.
+	if use == useLDAP {
 		roots, _ := peer.TrustedRoots(host)
 		return roots
 	}
 	return peer.SelfSignedRoots(host)
 }
 
-// observeChain does as zmcertmgr: it verifies the certificate by the chain alone, gives that to
-// keytool, and deploys one behind the other.
-func (b *bundle) observeChain(host checks.Host, p pair, own []*x509.Certificate) error {
-	f, err := read(host, p.Chain)
+// observeChainFile examines a separate chain file as zmcertmgr would. That tool verifies the certificate against the
+// chain alone, passes the chain to keytool, and deploys the certificate followed by the chain.
+func (d *filesData) observeChainFile(host checks.Host, params filesParams, serverCerts []*x509.Certificate) error {
+	chainFile, err := readPEMFile(host, params.Chain)
 	if err != nil {
 		return err
 	}
-	authorities := f.certificates(1)
-	if len(own) > 0 {
+	authorities := chainFile.parseCertificates(1)
+
+	if len(serverCerts) > 0 {
 		now := time.Now()
-		way := pathOf(own[0], authorities, now)
-		b.examine(slices.Concat(own, authorities), describe(way, p.Name, way.root(authorities)))
-		if b.Missing != "" || now.After(b.Leaf.Until) && b.Leaf.Ending == way[len(way)-1].Subject.String() {
-			b.Detour = way.detour(authorities)
-			f.refuse(f.overlooked)
+		path := buildOpenSSLPath(serverCerts[0], authorities, now)
+		d.recordChain(slices.Concat(serverCerts, authorities), describeLeaf(path, params.Name, path.rootPool(authorities)))
+
+		endsInExpiredCA := now.After(d.Leaf.Until) && d.Leaf.Ending == path[len(path)-1].Subject.String()
+		if d.MissingIssuer != "" || endsInExpiredCA {
+			d.Detour = path.findDetour(authorities)
+			chainFile.markDamaged(chainFile.skippedBlock)
 		}
 	}
-	if _, mark := text.Encoding(f.content); mark && f.form == asPEM { // OpenSSL 3 takes it, keytool does not
-		f.form = marked
+
+	// OpenSSL 3 accepts a byte order mark but keytool does not, so the mark is an error only in the chain file.
+	if _, hasMark := text.Encoding(chainFile.content); hasMark && chainFile.format == formatPEM {
+		chainFile.format = formatByteOrderMark
 	}
-	b.Chain, b.OfChain = f.form, f.detail
+
+	d.ChainFormat = chainFile.format
+	d.ChainDetail = chainFile.formatDetail
 	return nil
 }
 
-// examine describes a certificate and those that are sent with it.
-func (b *bundle) examine(sent []*x509.Certificate, first *leaf) {
-	b.Leaf = first
-	b.Missing, b.Disordered = follow(sent)
-	for _, c := range sent[:min(len(sent), maxMembers)] {
-		m := member{
-			Subject: c.Subject.String(), Key: c.PublicKeyAlgorithm.String(),
-			Signature: c.SignatureAlgorithm.String(), Root: peer.IsSelfSigned(c),
+// recordChain records the server's certificate, and the order and the algorithms of the certificates sent with it.
+func (d *filesData) recordChain(sent []*x509.Certificate, leaf *leafCertificate) {
+	d.Leaf = leaf
+	d.MissingIssuer, d.Disordered = analyzeChain(sent)
+
+	for _, cert := range sent[:min(len(sent), maxChainLength)] {
+		member := chainMember{
+			Subject:   cert.Subject.String(),
+			Key:       cert.PublicKeyAlgorithm.String(),
+			Signature: cert.SignatureAlgorithm.String(),
+			Root:      peer.IsSelfSigned(cert),
 		}
-		if k, ok := c.PublicKey.(*rsa.PublicKey); ok {
-			m.Bits = k.N.BitLen()
+		if key, ok := cert.PublicKey.(*rsa.PublicKey); ok {
+			member.Bits = key.N.BitLen()
 		}
-		b.Members = append(b.Members, m)
+		d.Members = append(d.Members, member)
 	}
 }
 
-// observeKey finds out which certificate a key belongs to.
-func (b *bundle) observeKey(host checks.Host, name string, found []*x509.Certificate) {
-	f, err := read(host, name)
+// observeKey records the format of the key file, and which of the certificates matches the key.
+func (d *filesData) observeKey(host checks.Host, keyPath string, certs []*x509.Certificate) {
+	keyFile, err := readPEMFile(host, keyPath)
 	if err != nil {
-		b.NoKey = checks.ClassifyError(err)
+		d.KeyReadErr = checks.ClassifyError(err)
 		return
 	}
-	if own, ok := f.publicKey().(interface{ Equal(crypto.PublicKey) bool }); ok {
-		b.Owner = 1 + slices.IndexFunc(found, func(c *x509.Certificate) bool { return own.Equal(c.PublicKey) })
+
+	if key, ok := keyFile.parsePublicKey().(interface{ Equal(crypto.PublicKey) bool }); ok {
+		d.KeyOwner = 1 + slices.IndexFunc(certs, func(cert *x509.Certificate) bool { return key.Equal(cert.PublicKey) })
 	}
-	b.Key, b.OfKey = f.form, f.detail
+	d.KeyFormat = keyFile.format
+	d.KeyDetail = keyFile.formatDetail
 }

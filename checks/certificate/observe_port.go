@@ -16,144 +16,176 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// A port is one that presents a certificate.
-type port struct {
-	Use    use    `json:"use"` // whose certificate it is
-	Number int    `json:"number"`
-	Name   string `json:"name"` // that is asked for, by SNI
+// portParams describes a port on which a service presents a certificate.
+type portParams struct {
+	Use    certUse `json:"use"`
+	Number int     `json:"number"`
+	// Name is the host name to request through SNI.
+	Name string `json:"name"`
 }
 
-// An answer is what a port presents.
-type answer struct {
+// portData is the outcome of a TLS handshake with a port.
+type portData struct {
 	Contact peer.Contact `json:"contact"`
-	// Plain: the service speaks its protocol, and offers no TLS.
-	Plain bool  `json:"plain,omitempty"`
-	Leaf  *leaf `json:"leaf,omitempty"`
+	// NoTLS is set if the service speaks its protocol but does not offer TLS.
+	NoTLS bool             `json:"plain,omitempty"`
+	Leaf  *leafCertificate `json:"leaf,omitempty"`
 }
 
-func socket(node string, number int) string { return net.JoinHostPort(node, strconv.Itoa(number)) }
+func formatSocket(node string, port int) string { return net.JoinHostPort(node, strconv.Itoa(port)) }
 
-// errPlain: the service refuses TLS.
-var errPlain = errors.New("no TLS is offered")
+var errNoTLS = errors.New("no TLS is offered")
 
-func observePort(ctx context.Context, host checks.Host, t checks.Target[port]) (answer, error) {
-	var a answer
-	if t.Address == "" {
-		return a, checks.ErrNoAddress
+func observePort(ctx context.Context, host checks.Host, target checks.Target[portParams]) (portData, error) {
+	var data portData
+	if target.Address == "" {
+		return data, checks.ErrNoAddress
 	}
-	conn, err := host.Network.Dial(ctx, "tcp", t.Address)
-	if a.Contact, err = peer.ClassifyDialError(ctx, err); a.Contact.State != peer.Open {
-		return a, err
+
+	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
+	data.Contact, err = peer.ClassifyDialError(ctx, err)
+	if data.Contact.State != peer.Open {
+		return data, err
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
-	if start := startTLS[t.Ask.Number]; start != nil {
-		err = start(conn)
+
+	if startTLS := startTLSByPort[target.Ask.Number]; startTLS != nil {
+		err = startTLS(conn)
 	}
 	var refusal *textproto.Error
-	var other textproto.ProtocolError
+	var protocolErr textproto.ProtocolError
 	switch {
-	case errors.Is(err, errPlain):
-		a.Plain = true
-		return a, nil
-	case errors.As(err, &refusal), errors.As(err, &other): // in its own words, such as being too busy
-		return answer{}, err
+	case errors.Is(err, errNoTLS):
+		data.NoTLS = true
+		return data, nil
+	case errors.As(err, &refusal), errors.As(err, &protocolErr):
+		// The service refused for its own reasons, such as being too busy, so its certificate is unknown.
+		return portData{}, err
 	}
-	// Any certificate and any version are accepted: judging is for the judge, and nothing is sent
-	// behind it. A server that wants one of ours too has presented its own before it hangs up.
+
 	var chain []*x509.Certificate
-	secure := tls.Client(conn, &tls.Config{ //nolint:gosec // examined below
-		ServerName: t.Ask.Name, InsecureSkipVerify: true, MinVersion: tls.VersionTLS10,
-		VerifyConnection: func(s tls.ConnectionState) error { chain = s.PeerCertificates; return nil },
-	})
 	if err == nil {
-		err = secure.HandshakeContext(ctx)
+		chain, err = fetchPresentedChain(ctx, conn, target.Ask.Name)
 	}
 	if len(chain) > 0 {
-		a.Leaf = describe(chain, t.Ask.Name, peer.SelfSignedRoots(host))
-		return a, nil
+		data.Leaf = describeLeaf(chain, target.Ask.Name, peer.SelfSignedRoots(host))
+		return data, nil
 	}
-	a.Contact, err = peer.ClassifyIOError(ctx, err)
-	return a, err
+
+	data.Contact, err = peer.ClassifyIOError(ctx, err)
+	return data, err
 }
 
-// startTLS is how TLS begins, by port, where it does not begin at once.
-var startTLS = map[int]func(net.Conn) error{25: startSMTP, 587: startSMTP, 143: startIMAP, 110: startPOP3, 389: startLDAP}
+// fetchPresentedChain performs a TLS handshake and returns the server's certificates.
+// It accepts any certificate and any TLS version, because no data is sent and the judge decides on validity.
+// It can return both a chain and an error, as when a server hangs up for lack of a client certificate.
+func fetchPresentedChain(ctx context.Context, conn net.Conn, serverName string) ([]*x509.Certificate, error) {
+	var chain []*x509.Certificate
+	client := tls.Client(conn, &tls.Config{ //nolint:gosec // The caller examines the certificate.
+		ServerName: serverName, InsecureSkipVerify: true, MinVersion: tls.VersionTLS10,
+		VerifyConnection: func(state tls.ConnectionState) error {
+			chain = state.PeerCertificates
+			return nil
+		},
+	})
 
-// maxTalk bounds what is read before TLS, in bytes.
-const maxTalk = 64 << 10
-
-func lines(conn net.Conn) *textproto.Reader {
-	return textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxTalk)))
+	err := client.HandshakeContext(ctx)
+	return chain, err
 }
 
-// startSMTP is RFC 3207.
-func startSMTP(conn net.Conn) error {
-	r := lines(conn)
-	if _, _, err := r.ReadResponse(220); err != nil {
+// startTLSByPort maps each STARTTLS port to the dialogue that precedes the handshake. Other ports start with TLS.
+var startTLSByPort = map[int]func(net.Conn) error{
+	25:  startTLSForSMTP,
+	587: startTLSForSMTP,
+	143: startTLSForIMAP,
+	110: startTLSForPOP3,
+	389: startTLSForLDAP,
+}
+
+// maxPlaintextBytes limits how much is read from a server before TLS starts.
+const maxPlaintextBytes = 64 << 10
+
+func newLineReader(conn net.Conn) *textproto.Reader {
+	return textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxPlaintextBytes)))
+}
+
+// startTLSForSMTP negotiates STARTTLS as described in RFC 3207.
+func startTLSForSMTP(conn net.Conn) error {
+	reader := newLineReader(conn)
+	if _, _, err := reader.ReadResponse(220); err != nil {
 		return err
 	}
+
 	if _, err := io.WriteString(conn, "EHLO carbonio-check\r\n"); err != nil {
 		return err
 	}
-	_, offers, err := r.ReadResponse(250)
+	_, extensions, err := reader.ReadResponse(250)
 	if err != nil {
 		return err
 	}
-	if !strings.Contains(strings.ToUpper(offers), "STARTTLS") {
-		return errPlain
+	if !strings.Contains(strings.ToUpper(extensions), "STARTTLS") {
+		return errNoTLS
 	}
+
 	if _, err = io.WriteString(conn, "STARTTLS\r\n"); err != nil {
 		return err
 	}
-	_, _, err = r.ReadResponse(220)
+	_, _, err = reader.ReadResponse(220)
 	return err
 }
 
-func startIMAP(conn net.Conn) error { return ask(conn, "* OK", "a STARTTLS", "a OK") }
-func startPOP3(conn net.Conn) error { return ask(conn, "+OK", "STLS", "+OK") }
+func startTLSForIMAP(conn net.Conn) error { return requestTLS(conn, "* OK", "a STARTTLS", "a OK") }
 
-// ask sends a request after the greeting; any other answer than the one wanted refuses it.
-func ask(conn net.Conn, greeting, request, want string) error {
-	r := lines(conn)
-	line, err := r.ReadLine()
-	switch {
-	case err != nil:
+func startTLSForPOP3(conn net.Conn) error { return requestTLS(conn, "+OK", "STLS", "+OK") }
+
+// requestTLS reads the server's greeting and sends the command. It returns errNoTLS unless the reply starts with success.
+func requestTLS(conn net.Conn, greeting, command, success string) error {
+	reader := newLineReader(conn)
+	line, err := reader.ReadLine()
+	if err != nil {
 		return err
-	case !strings.HasPrefix(line, greeting):
+	}
+	if !strings.HasPrefix(line, greeting) {
 		return textproto.ProtocolError("the greeting does not begin with " + greeting)
 	}
-	if _, err = io.WriteString(conn, request+"\r\n"); err != nil {
+
+	if _, err = io.WriteString(conn, command+"\r\n"); err != nil {
 		return err
 	}
-	if line, err = r.ReadLine(); err == nil && !strings.HasPrefix(line, want) {
-		return errPlain
+	if line, err = reader.ReadLine(); err == nil && !strings.HasPrefix(line, success) {
+		return errNoTLS
 	}
 	return err
 }
 
-// startLDAP sends the StartTLS request as message 1 (RFC 4511, 4.14), and reads its
-// response, which is short: a sequence of the message's number, and the response.
-func startLDAP(conn net.Conn) error {
+// startTLSForLDAP sends the StartTLS request as LDAP message 1 (RFC 4511, section 4.14) and reads the response.
+// The response is a short BER sequence that holds the message ID and an ExtendedResponse.
+func startTLSForLDAP(conn net.Conn) error {
 	const request = "\x30\x1d\x02\x01\x01\x77\x18\x80\x16" + "1.3.6.1.4.1.1466.20037"
 	if _, err := io.WriteString(conn, request); err != nil {
 		return err
 	}
-	head := make([]byte, 2)
-	if _, err := io.ReadFull(conn, head); err != nil {
+
+	header := make([]byte, 2)
+	if _, err := io.ReadFull(conn, header); err != nil {
 		return err
 	}
-	if head[0] != 0x30 || head[1] > 0x7f {
+	tag, length := header[0], header[1]
+	if tag != 0x30 || length > 0x7f {
 		return textproto.ProtocolError("the response to StartTLS is not one of LDAP")
 	}
-	body := make([]byte, head[1])
+
+	body := make([]byte, length)
 	if _, err := io.ReadFull(conn, body); err != nil {
 		return err
 	}
-	const success = "\x0a\x01\x00" // the result code, behind the tag and length of the response
-	if len(body) < 8 || string(body[:4]) != "\x02\x01\x01\x78" || string(body[5:8]) != success {
-		return errPlain
+
+	// The body starts with the message ID and the response's tag. After one length byte comes the result code.
+	const messageIDAndTag, resultSuccess = "\x02\x01\x01\x78", "\x0a\x01\x00"
+	if len(body) < 8 || string(body[:4]) != messageIDAndTag || string(body[5:8]) != resultSuccess {
+		return errNoTLS
 	}
 	return nil
 }

@@ -10,32 +10,42 @@ import (
 	"time"
 
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
-// A certPath leads from a certificate towards its root.
+// A certPath is a certificate followed by its issuers, up to a root or to the first missing issuer.
 type certPath []*x509.Certificate
 
-// pathOf is the one path that `openssl verify -CAfile` tries, where crypto/x509 tries all: of
-// several issuers it takes the first that is valid now, else the one that ends last
-// (X509_STORE_CTX_get1_issuer).
-func pathOf(c *x509.Certificate, authorities []*x509.Certificate, now time.Time) certPath {
-	p := certPath{c}
-	for !peer.IsSelfSigned(c) && len(p) < maxMembers {
-		issuers := slices.DeleteFunc(slices.Clone(authorities), func(by *x509.Certificate) bool { return !issued(by, c) || slices.Contains(p, by) })
+// buildOpenSSLPath returns the single path that "openssl verify -CAfile" tries, whereas crypto/x509 tries every path.
+func buildOpenSSLPath(cert *x509.Certificate, authorities []*x509.Certificate, now time.Time) certPath {
+	path := certPath{cert}
+	for !peer.IsSelfSigned(cert) && len(path) < maxChainLength {
+		issuers := xslices.Filter(authorities, func(ca *x509.Certificate) bool {
+			return isIssuerOf(ca, cert) && !slices.Contains(path, ca)
+		})
 		if len(issuers) == 0 {
 			break
 		}
-		c = slices.MaxFunc(issuers, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-		if i := slices.IndexFunc(issuers, func(by *x509.Certificate) bool { return !now.Before(by.NotBefore) && !now.After(by.NotAfter) }); i >= 0 {
-			c = issuers[i]
-		}
-		p = append(p, c)
+
+		cert = chooseIssuer(issuers, now)
+		path = append(path, cert)
 	}
-	return p
+	return path
 }
 
-// root is the end of the path, if that is a root among the authorities.
-func (p certPath) root(authorities []*x509.Certificate) *x509.CertPool {
+// chooseIssuer returns the first issuer that is valid now, or else the issuer that expires last.
+// OpenSSL's X509_STORE_CTX_get1_issuer makes the same choice.
+func chooseIssuer(issuers []*x509.Certificate, now time.Time) *x509.Certificate {
+	for _, issuer := range issuers {
+		if !now.Before(issuer.NotBefore) && !now.After(issuer.NotAfter) {
+			return issuer
+		}
+	}
+	return slices.MaxFunc(issuers, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+}
+
+// rootPool returns a pool with the path's last certificate if that is a root among the authorities, or an empty pool.
+func (p certPath) rootPool(authorities []*x509.Certificate) *x509.CertPool {
 	pool := x509.NewCertPool()
 	if last := p[len(p)-1]; peer.IsSelfSigned(last) && slices.ContainsFunc(authorities, last.Equal) {
 		pool.AddCert(last)
@@ -43,48 +53,66 @@ func (p certPath) root(authorities []*x509.Certificate) *x509.CertPool {
 	return pool
 }
 
-// issued says whether a certificate names another as its issuer: by its name, and where it has
-// them by its key and its serial number (RFC 5280, 4.2.1.1).
-func issued(by, c *x509.Certificate) bool {
-	var id struct {
+var authorityKeyIdentifierOID = asn1.ObjectIdentifier{2, 5, 29, 35}
+
+// isIssuerOf reports whether cert names ca as its issuer. It compares the name, and also the key ID and the serial
+// number if cert specifies them (RFC 5280, section 4.2.1.1). It does not verify the signature.
+func isIssuerOf(ca, cert *x509.Certificate) bool {
+	var authorityID struct {
 		Key    []byte        `asn1:"optional,tag:0"`
 		Issuer asn1.RawValue `asn1:"optional,tag:1"`
 		Serial *big.Int      `asn1:"optional,tag:2"`
 	}
-	for _, e := range c.Extensions {
-		if e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 35}) {
-			_, _ = asn1.Unmarshal(e.Value, &id) // what cannot be read names nobody
+	for _, extension := range cert.Extensions {
+		if extension.Id.Equal(authorityKeyIdentifierOID) {
+			// A malformed extension is treated as absent.
+			_, _ = asn1.Unmarshal(extension.Value, &authorityID)
 		}
 	}
-	return bytes.Equal(by.RawSubject, c.RawIssuer) && (id.Serial == nil || id.Serial.Cmp(by.SerialNumber) == 0) &&
-		(len(by.SubjectKeyId) == 0 || len(id.Key) == 0 || bytes.Equal(by.SubjectKeyId, id.Key))
+
+	serialMatches := authorityID.Serial == nil || authorityID.Serial.Cmp(ca.SerialNumber) == 0
+	keyMatches := len(ca.SubjectKeyId) == 0 || len(authorityID.Key) == 0 || bytes.Equal(ca.SubjectKeyId, authorityID.Key)
+	return bytes.Equal(ca.RawSubject, cert.RawIssuer) && serialMatches && keyMatches
 }
 
-// A detour is a cross-signed certificate that leads OpenSSL away from a root which is in the
-// chain too.
-type detour struct {
+// A crossSignDetour is a cross-signed certificate that OpenSSL follows instead of a root in the same chain file.
+type crossSignDetour struct {
 	Subject string `json:"subject"`
 	Issuer  string `json:"issuer"`
-	Tail    string `json:"tail"` // of its base64, by which it is found in the file
+	// Base64Tail is the end of the certificate's base64 text. The remedy uses it to find the certificate in the file.
+	Base64Tail string `json:"tail"`
 }
 
-func (p certPath) detour(authorities []*x509.Certificate) *detour {
-	const tail = 24
-	for i, c := range p[1:] {
-		if !peer.IsSelfSigned(c) && slices.ContainsFunc(authorities, func(root *x509.Certificate) bool { return peer.IsSelfSigned(root) && issued(root, p[i]) }) {
-			encoded := base64.StdEncoding.EncodeToString(c.Raw)
-			return &detour{c.Subject.String(), c.Issuer.String(), encoded[len(encoded)-tail:]}
+// findDetour returns the first certificate in the path that was chosen over a matching root, or nil if there is none.
+func (p certPath) findDetour(authorities []*x509.Certificate) *crossSignDetour {
+	const tailLength = 24
+
+	for i, issuer := range p[1:] {
+		hasMatchingRoot := slices.ContainsFunc(authorities, func(ca *x509.Certificate) bool {
+			return peer.IsSelfSigned(ca) && isIssuerOf(ca, p[i])
+		})
+		if peer.IsSelfSigned(issuer) || !hasMatchingRoot {
+			continue
+		}
+
+		encoded := base64.StdEncoding.EncodeToString(issuer.Raw)
+		return &crossSignDetour{
+			Subject:    issuer.Subject.String(),
+			Issuer:     issuer.Issuer.String(),
+			Base64Tail: encoded[len(encoded)-tailLength:],
 		}
 	}
 	return nil
 }
 
-// follow goes from the first certificate to the authority of each. It returns the one
-// that is not there, and whether any is sent before what it signed.
-func follow(sent []*x509.Certificate) (missing string, disordered bool) {
-	p := pathOf(sent[0], sent, time.Now())
-	if last := p[len(p)-1]; !peer.IsSelfSigned(last) {
-		missing = last.Issuer.String()
+// analyzeChain follows the issuers from the first certificate. It returns the name of the first issuer that is missing,
+// and whether any issuer precedes a certificate that it signed.
+func analyzeChain(sent []*x509.Certificate) (missingIssuer string, disordered bool) {
+	path := buildOpenSSLPath(sent[0], sent, time.Now())
+	if last := path[len(path)-1]; !peer.IsSelfSigned(last) {
+		missingIssuer = last.Issuer.String()
 	}
-	return missing, !slices.IsSortedFunc(p, func(a, b *x509.Certificate) int { return slices.Index(sent, a) - slices.Index(sent, b) })
+
+	byPosition := func(a, b *x509.Certificate) int { return slices.Index(sent, a) - slices.Index(sent, b) }
+	return missingIssuer, !slices.IsSortedFunc(path, byPosition)
 }

@@ -10,138 +10,160 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A damage is why OpenSSL does not read a block of PEM.
-type damage string
+// A pemDamage is a reason why OpenSSL does not read a PEM block.
+type pemDamage string
 
 const (
-	blankLine  damage = "blank line"
-	glued      damage = "glued"  // END and the next BEGIN are on one line
-	joined     damage = "joined" // BEGIN and its END are
-	badMarker  damage = "marker"
-	unended    damage = "unended"
-	notBase64  damage = "not base64"
-	incomplete damage = "incomplete"
-	unsent     damage = "unsent" // a TRUSTED CERTIFICATE after the first
+	damageBlankLine      pemDamage = "blank line"
+	damageGluedBlocks    pemDamage = "glued"  // One block's END and the next block's BEGIN are on the same line.
+	damageNoLineBreaks   pemDamage = "joined" // A block's BEGIN and END are on the same line.
+	damageBadMarker      pemDamage = "marker"
+	damageMissingEnd     pemDamage = "unended"
+	damageNotBase64      pemDamage = "not base64"
+	damageIncomplete     pemDamage = "incomplete"
+	damageTrustedInChain pemDamage = "unsent" // Services do not send a TRUSTED CERTIFICATE unless it is the first block.
 )
 
-// A fault is where and how a file is damaged. It holds nothing of its content.
-type fault struct {
-	Damage damage    `json:"damage,omitempty"`
+// A pemFault tells where and how a PEM file is damaged. It contains none of the file's content, which may be secret.
+type pemFault struct {
+	Damage pemDamage `json:"damage,omitempty"`
 	Line   int       `json:"line,omitempty"`
 	Flaw   text.Flaw `json:"flaw,omitzero"`
 }
 
-// A block is what is between BEGIN and END.
-type block struct {
-	label     string
+// A pemBlock is the part of a PEM file from a BEGIN line to its END line.
+type pemBlock struct {
+	label string
+	// line is the number of the block's BEGIN line, counted from 1.
 	line      int
 	der       []byte
 	encrypted bool
-	fault     fault
+	fault     pemFault
 }
 
 var (
-	begin = regexp.MustCompile(`^-----BEGIN ([ -,.-~]*)-----$`)
-	// marker is what was meant to be the first or the last line of a block.
-	marker     = regexp.MustCompile(`(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY)`)
-	cipher     = regexp.MustCompile(`^(Proc-Type|DEK-Info):`)
-	base64Line = regexp.MustCompile(`^[A-Za-z0-9+/= \t\r]*$`)
+	beginLinePattern = regexp.MustCompile(`^-----BEGIN ([ -,.-~]*)-----$`)
+	// looseMarkerPattern matches text that was meant to be a BEGIN or END line, even if its hyphens are wrong.
+	looseMarkerPattern      = regexp.MustCompile(`(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY)`)
+	encryptionHeaderPattern = regexp.MustCompile(`^(Proc-Type|DEK-Info):`)
+	base64LinePattern       = regexp.MustCompile(`^[A-Za-z0-9+/= \t\r]*$`)
 )
 
-// pemLines are the lines of a file, which are read as OpenSSL 3 reads them: PEM_read_bio_ex in
-// https://github.com/openssl/openssl/blob/master/crypto/pem/pem_lib.c. encoding/pem takes blank
-// lines, and passes over what is damaged.
+// pemLines holds the lines of a file, and parses them by the rules of OpenSSL 3. See PEM_read_bio_ex in
+// https://github.com/openssl/openssl/blob/master/crypto/pem/pem_lib.c.
+// Go's encoding/pem cannot be used, because it accepts blank lines and silently skips damaged blocks.
 type pemLines []string
 
-// readPEM finds the blocks of a file, and the first one that OpenSSL takes for other text.
-func readPEM(file string) (blocks []block, overlooked fault) {
-	lines := pemLines(strings.Split(strings.TrimSuffix(file, "\n"), "\n"))
-	for i, first := 0, 0; i < len(lines); i++ {
-		if i == first {
+// parsePEMBlocks returns the blocks in the content, and the first intended block that OpenSSL treats as ordinary text.
+func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemFault) {
+	lines := pemLines(strings.Split(strings.TrimSuffix(content, "\n"), "\n"))
+
+	// OpenSSL skips a byte order mark at the start of the file and directly after each block.
+	markAllowedAt := 0
+	for i := 0; i < len(lines); i++ {
+		if i == markAllowedAt {
 			lines[i] = text.CutMark(lines[i])
 		}
-		switch label := begin.FindStringSubmatch(lines.at(i)); {
-		case label != nil:
-			b, end := lines.block(i, label[1])
-			blocks, i, first = append(blocks, b), end, end+1
-		case strings.HasPrefix(lines[i], "\x00"): // to OpenSSL the file ends here
-			return blocks, cmp.Or(overlooked, lines.fault(i, notBase64))
-		case overlooked.Line == 0 && !strings.HasPrefix(lines[i], "#") && marker.MatchString(text.Clean(lines[i])):
-			overlooked = lines.fault(i, markerDamage(lines[i]))
+
+		begin := beginLinePattern.FindStringSubmatch(lines.trimmed(i))
+		switch {
+		case begin != nil:
+			block, end := lines.parseBlock(i, begin[1])
+			blocks = append(blocks, block)
+			i = end
+			markAllowedAt = end + 1
+		case strings.HasPrefix(lines[i], "\x00"):
+			// OpenSSL treats a line that starts with a NUL byte as the end of the file.
+			return blocks, cmp.Or(skipped, lines.faultAt(i, damageNotBase64))
+		case skipped.Line == 0 && !strings.HasPrefix(lines[i], "#") && looseMarkerPattern.MatchString(text.Clean(lines[i])):
+			skipped = lines.faultAt(i, classifyMarkerDamage(lines[i]))
 		}
 	}
-	return blocks, overlooked
+	return blocks, skipped
 }
 
-// at is a line without what OpenSSL takes for blanks at its end.
-func (l pemLines) at(i int) string {
+// trimmed returns line i without the trailing characters that OpenSSL treats as white space.
+func (l pemLines) trimmed(i int) string {
 	return strings.TrimRightFunc(l[i], func(r rune) bool { return r <= ' ' || r > unicode.MaxASCII })
 }
 
-func (l pemLines) fault(i int, d damage) fault {
+// faultAt returns a fault for line i, including any invisible or look-alike character in that line.
+func (l pemLines) faultAt(i int, damage pemDamage) pemFault {
 	flaw, _ := text.InLine(i+1, strings.TrimRight(l[i], "\r"))
-	return fault{d, i + 1, flaw}
+	return pemFault{Damage: damage, Line: i + 1, Flaw: flaw}
 }
 
-// block reads the block that begins at a line, and says at which it ends.
-func (l pemLines) block(start int, label string) (b block, end int) {
-	b = block{label: label, line: start + 1, encrypted: strings.HasPrefix(label, "ENCRYPTED")}
-	for end = start + 1; end < len(l) && !begin.MatchString(l.at(end)); end++ {
+// parseBlock returns the block whose BEGIN line has the index start, and the index of the block's last line.
+func (l pemLines) parseBlock(start int, label string) (block pemBlock, end int) {
+	block = pemBlock{label: label, line: start + 1, encrypted: strings.HasPrefix(label, "ENCRYPTED")}
+
+	for end = start + 1; end < len(l) && !beginLinePattern.MatchString(l.trimmed(end)); end++ {
 		switch {
-		case l.at(end) == "-----END "+label+"-----":
-			b.fault = l.decode(&b, start+1, end)
-			return b, end
+		case l.trimmed(end) == "-----END "+label+"-----":
+			block.fault = l.decodeBody(&block, start+1, end)
+			return block, end
 		case strings.Contains(text.Clean(l[end]), "END "+label):
-			b.fault = l.fault(end, markerDamage(l[end]))
-			return b, end
+			block.fault = l.faultAt(end, classifyMarkerDamage(l[end]))
+			return block, end
 		}
 	}
-	b.fault = fault{Damage: unended, Line: b.line}
-	return b, end - 1
+
+	block.fault = pemFault{Damage: damageMissingEnd, Line: block.line}
+	return block, end - 1
 }
 
-func markerDamage(line string) damage {
-	switch all := marker.FindAllStringSubmatch(line, 2); {
-	case len(all) < 2:
-		return badMarker
-	case all[0][1] == "END":
-		return glued
+// classifyMarkerDamage returns the type of damage in a malformed BEGIN or END line.
+func classifyMarkerDamage(line string) pemDamage {
+	markers := looseMarkerPattern.FindAllStringSubmatch(line, 2)
+	switch {
+	case len(markers) < 2:
+		return damageBadMarker
+	case markers[0][1] == "END":
+		return damageGluedBlocks
 	}
-	return joined
+	return damageNoLineBreaks
 }
 
-// decode reads the lines of a block. A blank line ends its headers, of which there may be none,
-// and those after it must be full.
-func (l pemLines) decode(b *block, from, end int) fault {
-	const full = 64
-	for ; from < end && b.isKey() && cipher.MatchString(l[from]); from++ {
-		b.encrypted = b.encrypted || strings.Contains(l[from], "ENCRYPTED")
+// decodeBody decodes the lines l[from:end] into the block, and returns the fault if they are damaged.
+// OpenSSL takes a leading blank line as the end of the headers, even if there are none.
+// After that blank line, every line except the last must have exactly 64 characters.
+func (l pemLines) decodeBody(block *pemBlock, from, end int) pemFault {
+	const fullLineLength = 64
+
+	for ; from < end && block.isPrivateKey() && encryptionHeaderPattern.MatchString(l[from]); from++ {
+		block.encrypted = block.encrypted || strings.Contains(l[from], "ENCRYPTED")
 	}
-	var data strings.Builder
+
+	var encoded strings.Builder
 	for i := from; i < end; i++ {
-		switch line := l.at(i); {
+		line := l.trimmed(i)
+		hasWrongLength := len(line) > fullLineLength || len(line) < fullLineLength && i < end-1
+
+		switch {
 		case i > from && line == "":
-			return fault{Damage: blankLine, Line: i + 1}
-		case i > from && l.at(from) == "" && (len(line) > full || len(line) < full && i < end-1):
-			return fault{Damage: blankLine, Line: from + 1}
-		case !base64Line.MatchString(line):
-			return l.fault(i, notBase64)
-		default:
-			data.WriteString(strings.Join(text.Fields(line), ""))
+			return pemFault{Damage: damageBlankLine, Line: i + 1}
+		case i > from && l.trimmed(from) == "" && hasWrongLength:
+			return pemFault{Damage: damageBlankLine, Line: from + 1}
+		case !base64LinePattern.MatchString(line):
+			return l.faultAt(i, damageNotBase64)
 		}
+		encoded.WriteString(strings.Join(text.Fields(line), ""))
 	}
-	der, err := base64.StdEncoding.DecodeString(data.String())
-	if err != nil || kindOf(der) == "" && !b.encrypted && (b.isCertificate() || b.isKey()) {
-		return fault{Damage: incomplete, Line: b.line}
+
+	der, err := base64.StdEncoding.DecodeString(encoded.String())
+	mustBeDER := !block.encrypted && (block.isCertificate() || block.isPrivateKey())
+	if err != nil || mustBeDER && identifyDER(der) == "" {
+		return pemFault{Damage: damageIncomplete, Line: block.line}
 	}
-	b.der = der
-	return fault{}
+
+	block.der = der
+	return pemFault{}
 }
 
-const trustedLabel = "TRUSTED CERTIFICATE"
+const trustedCertificateLabel = "TRUSTED CERTIFICATE"
 
-func (b block) isCertificate() bool {
-	return b.label == "CERTIFICATE" || b.label == "X509 CERTIFICATE" || b.label == trustedLabel
+func (b pemBlock) isCertificate() bool {
+	return b.label == "CERTIFICATE" || b.label == "X509 CERTIFICATE" || b.label == trustedCertificateLabel
 }
 
-func (b block) isKey() bool { return strings.HasSuffix(b.label, "PRIVATE KEY") }
+func (b pemBlock) isPrivateKey() bool { return strings.HasSuffix(b.label, "PRIVATE KEY") }

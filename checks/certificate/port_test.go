@@ -24,19 +24,19 @@ import (
 	"carbonio-check/platform"
 )
 
-// A talk is what a server says before TLS: what it waits for, and what it answers. The
-// first is its greeting.
-type talk [][2]string
+// A startTLSDialogue lists the requests that a server expects before TLS starts, each with its response.
+// The first entry has no request, and its response is the greeting.
+type startTLSDialogue [][2]string
 
-var talks = map[string]talk{
+var dialoguesByPort = map[string]startTLSDialogue{
 	"25":  {{"", "220-mta1 ESMTP\r\n220 mta1\r\n"}, {"EHLO carbonio-check\r\n", "250-mta1\r\n250-starttls\r\n250 8BITMIME\r\n"}, {"STARTTLS\r\n", "220 go\r\n"}},
 	"143": {{"", "* OK IMAP4 ready\r\n"}, {"a STARTTLS\r\n", "a OK Begin\r\n"}},
 	"110": {{"", "+OK\r\n"}, {"STLS\r\n", "+OK\r\n"}},
 	"389": {{"\x30\x1d\x02\x01\x01\x77\x18\x80\x161.3.6.1.4.1.1466.20037", "\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x00\x04\x00\x04\x00"}},
 }
 
-// serveTLS presents a certificate after a talk.
-func serveTLS(t *testing.T, said talk, s signer) string {
+// serveTLS starts a server that presents a certificate after the dialogue, and returns its address.
+func serveTLS(t *testing.T, said startTLSDialogue, s keyPair) string {
 	t.Helper()
 	config := &tls.Config{}
 	if s.cert != nil {
@@ -57,9 +57,9 @@ func serveTLS(t *testing.T, said talk, s signer) string {
 	})
 }
 
-// installed is a node on which Carbonio runs, with what its ports are answered by, and
-// its files.
-func installed(t *testing.T, component platform.Component, at map[string]string, files map[string]string) []checks.Finding {
+// judgeInstalledNode returns the findings for an installed node with the given files.
+// Connections to the node's ports are redirected to the given test servers.
+func judgeInstalledNode(t *testing.T, component platform.Component, at map[string]string, files map[string]string) []checks.Finding {
 	t.Helper()
 	scope := checkstest.Scope(checkstest.Node("node1.example.com", "10.0.0.1", component))
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -72,8 +72,8 @@ func installed(t *testing.T, component platform.Component, at map[string]string,
 	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(files), Network: checkstest.FakeNetwork{DialFunc: dial}})
 }
 
-// of are the findings of a check, by their targets.
-func of(found []checks.Finding, c *checks.Check) map[string]string {
+// verdictsByTarget returns the verdicts of one check, keyed by target.
+func verdictsByTarget(found []checks.Finding, c *checks.Check) map[string]string {
 	out := map[string]string{}
 	for _, f := range found {
 		if f.Check == c {
@@ -84,16 +84,16 @@ func of(found []checks.Finding, c *checks.Check) map[string]string {
 }
 
 func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
-	ca := issue(t, signer{}, curve(t), authorityOf("CA", time.Now().AddDate(3, 0, 0)))
-	old, renewed, site := issue(t, ca, curve(t), none), issue(t, ca, curve(t), none), issue(t, ca, curve(t), none)
-	files := map[string]string{"opt/zextras/conf/ca/ca.pem": certificates(ca)}
+	ca := issueCertificate(t, keyPair{}, newECDSAKey(t), asCA("CA", time.Now().AddDate(3, 0, 0)))
+	old, renewed, site := issueCertificate(t, ca, newECDSAKey(t), keepDefaults), issueCertificate(t, ca, newECDSAKey(t), keepDefaults), issueCertificate(t, ca, newECDSAKey(t), keepDefaults)
+	files := map[string]string{"opt/zextras/conf/ca/ca.pem": encodeCertificates(ca)}
 	for _, name := range []string{"nginx", "smtpd", "slapd"} {
-		files["opt/zextras/conf/"+name+".crt"], files["opt/zextras/conf/"+name+".key"] = certificates(renewed), private(t, renewed)
+		files["opt/zextras/conf/"+name+".crt"], files["opt/zextras/conf/"+name+".key"] = encodeCertificates(renewed), encodePrivateKey(t, renewed)
 	}
-	files["opt/zextras/conf/domaincerts/example.com.crt"], files["opt/zextras/conf/domaincerts/example.com.key"] = certificates(site), private(t, site)
+	files["opt/zextras/conf/domaincerts/example.com.crt"], files["opt/zextras/conf/domaincerts/example.com.key"] = encodeCertificates(site), encodePrivateKey(t, site)
 
-	found := installed(t, platform.Proxy, map[string]string{
-		"443": serveTLS(t, nil, site), "993": serveTLS(t, nil, renewed), "143": serveTLS(t, talks["143"], old), "110": serveTLS(t, talks["110"], renewed),
+	found := judgeInstalledNode(t, platform.Proxy, map[string]string{
+		"443": serveTLS(t, nil, site), "993": serveTLS(t, nil, renewed), "143": serveTLS(t, dialoguesByPort["143"], old), "110": serveTLS(t, dialoguesByPort["110"], renewed),
 	}, files)
 	assert.Equal(t, map[string]string{
 		"node1.example.com:443": "pass node1.example.com:443 presents /opt/zextras/conf/domaincerts/example.com.crt",
@@ -101,30 +101,30 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 		"node1.example.com:995": "skip nothing listens on node1.example.com:995",
 		"node1.example.com:143": "fail node1.example.com:143 presents a certificate that is no longer deployed",
 		"node1.example.com:110": "pass node1.example.com:110 presents /opt/zextras/conf/nginx.crt",
-	}, of(found, served))
+	}, verdictsByTarget(found, servedCheck))
 
-	found = installed(t, platform.MTA, map[string]string{
-		"25": serveTLS(t, talks["25"], renewed), "587": serveTLS(t, talk{{"", "220 x\r\n"}, {"EHLO carbonio-check\r\n", "250 x\r\n"}}, signer{}),
-		"465": serveTLS(t, talk{{"", "421 too busy\r\n"}}, signer{}),
+	found = judgeInstalledNode(t, platform.MTA, map[string]string{
+		"25": serveTLS(t, dialoguesByPort["25"], renewed), "587": serveTLS(t, startTLSDialogue{{"", "220 x\r\n"}, {"EHLO carbonio-check\r\n", "250 x\r\n"}}, keyPair{}),
+		"465": serveTLS(t, startTLSDialogue{{"", "421 too busy\r\n"}}, keyPair{}),
 	}, files)
-	assert.Equal(t, "pass node1.example.com:25 presents /opt/zextras/conf/smtpd.crt", of(found, served)["node1.example.com:25"])
-	assert.Equal(t, "skip node1.example.com:587 offers no TLS", of(found, served)["node1.example.com:587"])
-	assert.Contains(t, of(found, served)["node1.example.com:465"], "unknown could not check: ")
+	assert.Equal(t, "pass node1.example.com:25 presents /opt/zextras/conf/smtpd.crt", verdictsByTarget(found, servedCheck)["node1.example.com:25"])
+	assert.Equal(t, "skip node1.example.com:587 offers no TLS", verdictsByTarget(found, servedCheck)["node1.example.com:587"])
+	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:465"], "unknown could not check: ")
 
-	found = installed(t, platform.Directory, map[string]string{"389": serveTLS(t, talks["389"], renewed), "636": serveTLS(t, nil, old)}, files)
-	assert.Equal(t, "pass node1.example.com:389 presents /opt/zextras/conf/slapd.crt", of(found, served)["node1.example.com:389"])
-	assert.Contains(t, of(found, served)["node1.example.com:636"], "no longer deployed")
+	found = judgeInstalledNode(t, platform.Directory, map[string]string{"389": serveTLS(t, dialoguesByPort["389"], renewed), "636": serveTLS(t, nil, old)}, files)
+	assert.Equal(t, "pass node1.example.com:389 presents /opt/zextras/conf/slapd.crt", verdictsByTarget(found, servedCheck)["node1.example.com:389"])
+	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:636"], "no longer deployed")
 
-	found = installed(t, platform.Mailstore, map[string]string{"7071": serveTLS(t, nil, old)}, files)
-	assert.Contains(t, of(found, served)["node1.example.com:7071"], "skip the keystore of the mailbox is not opened")
-	assert.Contains(t, of(found, expiry)["node1.example.com:7071"], "pass the certificate of node1.example.com:7071 is valid until")
+	found = judgeInstalledNode(t, platform.Mailstore, map[string]string{"7071": serveTLS(t, nil, old)}, files)
+	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:7071"], "skip the keystore of the mailbox is not opened")
+	assert.Contains(t, verdictsByTarget(found, expiryCheck)["node1.example.com:7071"], "pass the certificate of node1.example.com:7071 is valid until")
 }
 
-// A certificate is seen whatever else is odd about the server.
+// The probe records the certificate even if the server's TLS is unusual.
 func TestOddTLS(t *testing.T) {
-	ours := issue(t, signer{}, curve(t), none)
-	escaping := issue(t, signer{}, curve(t), func(c *x509.Certificate) { c.Subject.CommonName, c.DNSNames = "\x1b[2J\nevil", nil })
-	config := func(s signer, change func(*tls.Config)) *tls.Config {
+	ours := issueCertificate(t, keyPair{}, newECDSAKey(t), keepDefaults)
+	escaping := issueCertificate(t, keyPair{}, newECDSAKey(t), func(c *x509.Certificate) { c.Subject.CommonName, c.DNSNames = "\x1b[2J\nevil", nil })
+	config := func(s keyPair, change func(*tls.Config)) *tls.Config {
 		c := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{s.cert.Raw}, PrivateKey: s.key}}}
 		change(c)
 		return c
@@ -141,24 +141,24 @@ func TestOddTLS(t *testing.T) {
 		"wants one of ours, 1.2": {serve(config(ours, func(c *tls.Config) { c.ClientAuth, c.MaxVersion = tls.RequireAnyClientCert, tls.VersionTLS12 })), valid},
 		"wants one of ours, 1.3": {serve(config(ours, func(c *tls.Config) { c.ClientAuth = tls.RequireAnyClientCert })), valid},
 		"an escaping name":       {serve(config(escaping, func(*tls.Config) {})), valid},
-		"byte by byte":           {func(conn net.Conn) { serve(config(ours, func(*tls.Config) {}))(slowly{conn}) }, valid},
+		"byte by byte":           {func(conn net.Conn) { serve(config(ours, func(*tls.Config) {}))(byteByByteConn{conn}) }, valid},
 		"a key of 16,384 bits": {
-			serve(config(signer{cert: enormous(t), key: ours.key}, func(*tls.Config) {})), "unknown could not check",
+			serve(config(keyPair{cert: newHugeKeyCertificate(t), key: ours.key}, func(*tls.Config) {})), "unknown could not check",
 		},
 		"no TLS at all": {func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") }, "unknown could not check"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			found := installed(t, platform.Mailstore, map[string]string{"7071": checkstest.Serve(t, c.serve)}, nil)
+			found := judgeInstalledNode(t, platform.Mailstore, map[string]string{"7071": checkstest.Serve(t, c.serve)}, nil)
 			const at = "node1.example.com:7071"
-			assert.Contains(t, cmp.Or(of(found, expiry)[at], of(found, served)[at]), c.want)
+			assert.Contains(t, cmp.Or(verdictsByTarget(found, expiryCheck)[at], verdictsByTarget(found, servedCheck)[at]), c.want)
 		})
 	}
 }
 
-// slowly writes one byte at a time.
-type slowly struct{ net.Conn }
+// byteByByteConn writes one byte at a time.
+type byteByByteConn struct{ net.Conn }
 
-func (s slowly) Write(b []byte) (int, error) {
+func (s byteByByteConn) Write(b []byte) (int, error) {
 	for i := range b {
 		if _, err := s.Conn.Write(b[i : i+1]); err != nil {
 			return i, err
@@ -167,39 +167,39 @@ func (s slowly) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// What a service refuses, or says instead, is no fault of its certificate.
+// If a service refuses to start TLS, its certificate is not reported as wrong.
 func TestServicesThatDoNotStartTLS(t *testing.T) {
 	for name, tt := range map[string]struct {
 		number, component string
-		said              talk
+		said              startTLSDialogue
 		want              string
 	}{
-		"SMTP, too busy":    {"25", "mtaServers", talk{{"", "421 4.3.2 too many connections\r\n"}}, "unknown could not check: 421 \"4.3.2 too many connections\""},
-		"SMTP, not now":     {"25", "mtaServers", talk{talks["25"][0], talks["25"][1], {"STARTTLS\r\n", "454 not now\r\n"}}, "unknown could not check: 454 \"not now\""},
-		"IMAP refuses":      {"143", "proxyServers", talk{talks["143"][0], {"a STARTTLS\r\n", "a BAD no\r\n"}}, "skip node1.example.com:143 offers no TLS"},
-		"another greeting":  {"110", "proxyServers", talk{{"", "SSH-2.0\r\n"}}, "unknown could not check: the greeting does not begin with +OK"},
-		"LDAP refuses":      {"389", "masterDirectoryServers", talk{{talks["389"][0][0], "\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x01\x04\x00\x04\x00"}}, "skip node1.example.com:389 offers no TLS"},
-		"LDAP, and is none": {"389", "masterDirectoryServers", talk{{talks["389"][0][0], "HTTP/1.1 400\r\n"}}, "unknown could not check: the response to StartTLS is not one of LDAP"},
+		"SMTP, too busy":    {"25", "mtaServers", startTLSDialogue{{"", "421 4.3.2 too many connections\r\n"}}, "unknown could not check: 421 \"4.3.2 too many connections\""},
+		"SMTP, not now":     {"25", "mtaServers", startTLSDialogue{dialoguesByPort["25"][0], dialoguesByPort["25"][1], {"STARTTLS\r\n", "454 not now\r\n"}}, "unknown could not check: 454 \"not now\""},
+		"IMAP refuses":      {"143", "proxyServers", startTLSDialogue{dialoguesByPort["143"][0], {"a STARTTLS\r\n", "a BAD no\r\n"}}, "skip node1.example.com:143 offers no TLS"},
+		"another greeting":  {"110", "proxyServers", startTLSDialogue{{"", "SSH-2.0\r\n"}}, "unknown could not check: the greeting does not begin with +OK"},
+		"LDAP refuses":      {"389", "masterDirectoryServers", startTLSDialogue{{dialoguesByPort["389"][0][0], "\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x01\x04\x00\x04\x00"}}, "skip node1.example.com:389 offers no TLS"},
+		"LDAP, and is none": {"389", "masterDirectoryServers", startTLSDialogue{{dialoguesByPort["389"][0][0], "HTTP/1.1 400\r\n"}}, "unknown could not check: the response to StartTLS is not one of LDAP"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			found := installed(t, platform.Component(tt.component), map[string]string{tt.number: serveTLS(t, tt.said, signer{})}, nil)
-			assert.Equal(t, tt.want, of(found, served)["node1.example.com:"+tt.number])
+			found := judgeInstalledNode(t, platform.Component(tt.component), map[string]string{tt.number: serveTLS(t, tt.said, keyPair{})}, nil)
+			assert.Equal(t, tt.want, verdictsByTarget(found, servedCheck)["node1.example.com:"+tt.number])
 		})
 	}
 }
 
-// An ordinary user sees no files, and that is unknown, folders too.
+// Files and directories that an unprivileged user cannot read yield unknown findings.
 func TestFilesThatMayNotBeRead(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("node1.example.com", "", platform.Proxy))
 	found := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.DenyingFS{}})
 	require.NotEmpty(t, found)
 	for _, f := range found {
-		if f.Check != names && f.Check != served {
+		if f.Check != namesCheck && f.Check != servedCheck {
 			assert.Equal(t, checks.Unknown, f.Status, checkstest.RenderFindings([]checks.Finding{f}))
 		}
 	}
-	assert.Contains(t, of(found, format), "/opt/zextras/conf/domaincerts/*.crt")
-	assert.Contains(t, of(found, format), "/opt/zextras/common/certbot/etc/letsencrypt/live/*/fullchain.pem")
+	assert.Contains(t, verdictsByTarget(found, pemCheck), "/opt/zextras/conf/domaincerts/*.crt")
+	assert.Contains(t, verdictsByTarget(found, pemCheck), "/opt/zextras/common/certbot/etc/letsencrypt/live/*/fullchain.pem")
 }
 
 func FuzzFiles(f *testing.F) {
@@ -208,19 +208,19 @@ func FuzzFiles(f *testing.F) {
 	f.Add("-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\nMAA=\n-----END EC PRIVATE KEY-----\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"c": text, "k": text})}
-		b, err := observeFiles(t.Context(), host, target{Name: "/c", Ask: pair{deployment, "/k", "/c", public}})
-		if err == nil && b.Certificate == asPEM && !strings.Contains(text, "CERTIFICATE-----") {
+		b, err := observeFiles(t.Context(), host, filesTarget{Name: "/c", Ask: filesParams{useDeployment, "/k", "/c", publicName}})
+		if err == nil && b.CertFormat == formatPEM && !strings.Contains(text, "CERTIFICATE-----") {
 			t.Error("a certificate where there is none")
 		}
 	})
 }
 
-// enormous is a certificate whose key nobody could check in time. It need not be a real one.
-func enormous(t *testing.T) *x509.Certificate {
+// newHugeKeyCertificate returns a certificate whose key is too large to verify in time. The key is not a real one.
+func newHugeKeyCertificate(t *testing.T) *x509.Certificate {
 	t.Helper()
 	n := new(big.Int).Lsh(big.NewInt(1), 16383)
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().AddDate(1, 0, 0)}
-	by := curve(t)
+	by := newECDSAKey(t)
 	raw, err := x509.CreateCertificate(rand.Reader, template, template, &rsa.PublicKey{N: n.Add(n, big.NewInt(1)), E: 65537}, by)
 	require.NoError(t, err)
 	cert, err := x509.ParseCertificate(raw)

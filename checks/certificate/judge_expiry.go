@@ -1,0 +1,113 @@
+package certificate
+
+import (
+	"cmp"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// An observedCertificate is a certificate together with where and when it was observed.
+type observedCertificate struct {
+	leafCertificate
+	// target is the file or the port that the certificate came from.
+	target     string
+	use        certUse
+	observedAt time.Time
+}
+
+// String returns the subject of an expiry message. If a CA in the chain has expired, it names that CA.
+func (c observedCertificate) String() string {
+	if c.use == useCarbonioCA {
+		return "Carbonio's own CA"
+	}
+	if c.Ending != "" && c.observedAt.After(c.Until) {
+		return "the CA " + c.Ending + " in the chain of " + c.target
+	}
+	return "the certificate of " + c.target
+}
+
+// judgeFileExpiry judges the validity period of the certificate in a file. The issuers are the CAs that are in use.
+func judgeFileExpiry(scope checks.Scope, result filesResult, data filesData, issuers map[string]bool) checks.Finding {
+	cert := observedCertificate{
+		leafCertificate: *data.Leaf,
+		target:          result.Target.Name,
+		use:             result.Target.Ask.Use,
+		observedAt:      result.At,
+	}
+
+	switch {
+	case cert.use == useCarbonioCA:
+		return judgeCarbonioCAExpiry(scope, result, cert, issuers[cert.Subject])
+	case data.Detour != nil && cert.Ending != "":
+		return judgeExpiry(scope, result, cert).CausedBy(chainCheck.Ref(cert.target))
+	}
+	return judgeExpiry(scope, result, cert)
+}
+
+// judgeExpiry judges the certificate's validity period, and measures the time that remains.
+func judgeExpiry(scope checks.Scope, basis checks.Basis, cert observedCertificate) checks.Finding {
+	remaining := cert.Until.Sub(cert.observedAt).Truncate(time.Second)
+	return judgeValidityPeriod(scope, basis, cert).WithMeasurement(remainingValidityMetric, remaining.Seconds())
+}
+
+// judgeValidityPeriod judges whether the certificate is valid now and does not expire soon.
+// The limits shrink for a certificate that lives less than four months, because such a certificate is renewed late.
+// Certbot, for example, renews when a third of the lifetime is left.
+func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCertificate) checks.Finding {
+	daysLeft := int(cert.Until.Sub(cert.observedAt).Hours() / 24)
+	date := formatDate(cert.Until)
+
+	var finding checks.Finding
+	switch {
+	case cert.observedAt.After(cert.Until):
+		finding = expiryCheck.Fail(basis, cert.target, "%s expired on %s", cert, date)
+	case cert.observedAt.Before(cert.From):
+		validFrom := checks.Amount(cert.FormatValidFrom(cert.observedAt))
+		finding = expiryCheck.Fail(basis, cert.target, "%s is not valid before %s", cert, validFrom)
+		return finding.WithEvidence("issuer", "%s", cert.Issuer).
+			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
+			WithRemedy(checks.RunHere("date -u     # if the clock is right, wait until the certificate is valid").Repeatable())
+	case daysLeft < min(failDaysSetting.Value(scope), cert.LifetimeDays/8):
+		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %d days, on %s", cert, daysLeft, date)
+	case daysLeft < min(warnDaysSetting.Value(scope), cert.LifetimeDays/4):
+		finding = expiryCheck.Warn(basis, cert.target, "%s expires in %d days, on %s", cert, daysLeft, date)
+	default:
+		return expiryCheck.Pass(basis, cert.target, "%s is valid until %s", cert, date)
+	}
+
+	if caExpiresFirst := cert.Until.Before(cert.NotAfter); caExpiresFirst {
+		finding = finding.WithEvidence("expires first", "%s", cmp.Or(cert.Ending, "a CA of its chain"))
+		if isCarbonioCA(cert.Issuer) {
+			finding = finding.CausedBy(expiryCheck.Ref(carbonioCAPath))
+		}
+	}
+
+	remedy, untrusted := cert.renewalRemedy(scope)
+	return finding.WithEvidence("issuer", "%s", cert.Issuer).WithRemedy(remedy, untrusted...)
+}
+
+// judgeCarbonioCAExpiry judges the validity period of Carbonio's own CA.
+// If every service has a commercial certificate, the CA is not in use, and its expiry is only a warning.
+func judgeCarbonioCAExpiry(scope checks.Scope, basis checks.Basis, ca observedCertificate, inUse bool) checks.Finding {
+	finding := judgeExpiry(scope, basis, ca)
+	if finding.Status == checks.Pass {
+		return finding
+	}
+
+	if !inUse {
+		finding.Status = checks.Warn
+		finding.Message = checks.Textf("%s; no certificate that was seen is signed by it", finding.Message)
+		return finding
+	}
+
+	finding.Message = checks.Textf(
+		"%s: it signs the certificates of other services, which then all stop trusting each other at once", finding.Message)
+	if ca.observedAt.After(ca.Until) {
+		return finding.AsOutage()
+	}
+	return finding
+}
+
+// formatDate returns the UTC date of t, without the time of day.
+func formatDate(t time.Time) checks.Amount { return checks.Amount(t.UTC().Format(time.DateOnly)) }

@@ -1,0 +1,151 @@
+package certificate
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// A certUse is the service or purpose that a certificate is for.
+type certUse string
+
+const (
+	useDeployment certUse = "deployment" // The certificate is about to be deployed.
+	useLDAP       certUse = "directory"
+	useMTA        certUse = "mta"
+	useProxy      certUse = "proxy"   // The proxy presents this certificate for names without a domain certificate.
+	useDomain     certUse = "domain"  // The proxy presents this certificate for one mail domain.
+	useCertbot    certUse = "certbot" // This is a domain certificate that certbot obtains from Let's Encrypt.
+	useMailbox    certUse = "mailbox" // The mailbox keeps its certificate in a Java keystore.
+	useCarbonioCA certUse = "authority"
+	useMesh       certUse = "mesh"
+)
+
+// Carbonio keeps its certificates in these places. The sources are certmgr.pl and zmdomaincertmgr in
+// carbonio-core-utils, and the packages carbonio-certbot and service-discover.
+const (
+	carbonioConfDir = "/opt/zextras/conf"
+	carbonioCAPath  = carbonioConfDir + "/ca/ca.pem"
+	domainCertsDir  = carbonioConfDir + "/domaincerts"
+	certbotLiveDir  = "/opt/zextras/common/certbot/etc/letsencrypt/live"
+	meshCertsDir    = "/var/lib/service-discover"
+)
+
+// maxFilesPerDir limits how many entries of a certificate directory are examined.
+const maxFilesPerDir = 100
+
+type filesTarget = checks.Target[filesParams]
+
+// fileTargets returns the certificate that is about to be deployed, if any, and the certificate files of this node.
+func fileTargets(scope checks.Scope, host checks.Host) ([]filesTarget, error) {
+	self := scope.Self()
+	node := scope.Node(self.Node)
+
+	var targets []filesTarget
+	add := func(file string, params filesParams) {
+		targets = append(targets, filesTarget{Name: file, Node: self.Node, Ask: params})
+	}
+
+	if files := deploymentSetting.Value(scope); files.Certificate != "" {
+		publicName, _ := scope.Topology.Webmail()
+		add(files.Certificate, filesParams{Use: useDeployment, Key: files.Key, Chain: files.Chain, Name: publicName})
+	}
+	if self.Phase != checks.Health {
+		return targets, nil
+	}
+
+	add(carbonioCAPath, filesParams{Use: useCarbonioCA})
+	if node.Has(platform.Directory, platform.Replica) {
+		add(carbonioConfDir+"/slapd.crt", filesParams{Use: useLDAP, Key: carbonioConfDir + "/slapd.key"})
+	}
+	if node.Has(platform.MTA) {
+		add(carbonioConfDir+"/smtpd.crt", filesParams{Use: useMTA, Key: carbonioConfDir + "/smtpd.key"})
+	}
+
+	if node.Has(platform.Proxy) {
+		add(carbonioConfDir+"/nginx.crt", filesParams{Use: useProxy, Key: carbonioConfDir + "/nginx.key"})
+		for _, file := range listBySuffix(host, domainCertsDir, ".crt") {
+			if stem := strings.TrimSuffix(file, ".crt"); path.Ext(stem) != ".ca" {
+				add(file, filesParams{Use: useDomain, Key: stem + ".key"})
+			}
+		}
+		for _, dir := range listBySuffix(host, certbotLiveDir, "") {
+			if path.Base(dir) != "README" {
+				add(dir+"/fullchain.pem", filesParams{Use: useCertbot, Key: dir + "/privkey.pem"})
+			}
+		}
+	}
+
+	for _, file := range listBySuffix(host, meshCertsDir, ".pem") {
+		if !strings.HasSuffix(file, "-key.pem") {
+			add(file, filesParams{Use: useMesh})
+		}
+	}
+	return targets, nil
+}
+
+// listBySuffix returns the paths in dir that end in suffix.
+// If dir cannot be listed, it returns a single path with a "*", so that probing that path reports the error.
+func listBySuffix(host checks.Host, dir, suffix string) []string {
+	entries, err := fs.ReadDir(host.Files, strings.TrimPrefix(dir, "/"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return []string{dir + "/*" + suffix}
+	}
+
+	var paths []string
+	for _, entry := range entries[:min(len(entries), maxFilesPerDir)] {
+		if strings.HasSuffix(entry.Name(), suffix) {
+			paths = append(paths, dir+"/"+entry.Name())
+		}
+	}
+	return paths
+}
+
+// tlsPortsByComponent lists the ports on which each component presents a certificate.
+// Port 7071 represents every port that uses the mailbox's keystore, and the ports that nginx only forwards.
+// Ports 5222 and 8636 are mapped by name alone.
+var tlsPortsByComponent = []struct {
+	use        certUse
+	components []platform.Component
+	ports      []int
+}{
+	{useProxy, []platform.Component{platform.Proxy}, []int{443, 993, 995, 143, 110}},
+	{useMTA, []platform.Component{platform.MTA}, []int{25, 465, 587}},
+	{useLDAP, []platform.Component{platform.Directory, platform.Replica}, []int{389, 636}},
+	{useMailbox, []platform.Component{platform.Mailstore}, []int{7071}},
+}
+
+// portTargets returns this node's TLS ports. It returns none before Carbonio is installed.
+func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portParams], error) {
+	self := scope.Self()
+	if self.Phase != checks.Health {
+		return nil, nil
+	}
+	node := scope.Node(self.Node)
+	publicName, _ := scope.Topology.Webmail()
+
+	var targets []checks.Target[portParams]
+	for _, service := range tlsPortsByComponent {
+		if !node.Has(service.components...) {
+			continue
+		}
+
+		serverName := node.Name
+		if service.use == useProxy && publicName != "" {
+			serverName = publicName
+		}
+		for _, port := range service.ports {
+			targets = append(targets, checks.Target[portParams]{
+				Name:    formatSocket(node.Name, port),
+				Node:    node.Name,
+				Address: node.At(port),
+				Ask:     portParams{Use: service.use, Number: port, Name: serverName},
+			})
+		}
+	}
+	return targets, nil
+}
