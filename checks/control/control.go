@@ -1,6 +1,13 @@
-// Package control checks the machine that the Ansible playbooks are run from: its
-// Ansible, the Carbonio collections, and whether it can log in to every node. The
-// password files beside the inventory are the subject of inventory.secrets.
+// Package control checks the Ansible control node, the machine from which the Carbonio playbooks are run.
+//
+// The module runs on every machine, and skips those that are not a control node. It has four probes:
+//
+//   - the controller probe finds Ansible and the installed collections (controller.go, collections.go);
+//   - the inventory probe compares Ansible's reading of the inventory with ours (inventory.go);
+//   - the login probe connects to each node with ssh, using Ansible's settings (login.go, config.go);
+//   - the visit probe records on which nodes "carbonio-check fleet" could run (visits.go).
+//
+// The judge starts in judge.go. The password files next to the inventory are checked by inventory.secrets instead.
 package control
 
 import (
@@ -11,7 +18,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// Module is the subject.
+// Module holds the control node checks and their judge.
 var Module = &checks.Module{
 	Name:         "control",
 	Checks:       catalogue,
@@ -20,37 +27,46 @@ var Module = &checks.Module{
 	RemedyScope:  checks.RemedyOutsideNode,
 }
 
-var catalogue = []*checks.Check{ansible, collections, sameInventory, ssh, EveryNode}
+var catalogue = []*checks.Check{ansibleCheck, collectionsCheck, inventoryCheck, sshCheck, FleetNodesCheck}
 
 var (
-	controllers = &checks.Probe[place, controller]{
+	controllerProbe = &checks.Probe[controllerParams, controllerData]{
 		Kind:    "controller",
-		Targets: ownMachine,
+		Targets: controllerTargets,
 		Observe: observeController,
 	}
-	// ssh itself gives up after connectTimeout. A key that cloud-init has restricted
-	// answers after 10 s more.
-	logins = &checks.Probe[access, login]{
+	// The timeout of loginProbe covers ssh's own connection timeout, plus the 10 seconds for which
+	// a key that cloud-init has restricted sleeps.
+	loginProbe = &checks.Probe[loginParams, loginOutcome]{
 		Kind:    "login",
 		Timeout: 25 * time.Second,
-		Targets: nodes,
+		Targets: loginTargets,
 		Observe: observeLogin,
-		Certain: func(l login) bool { return l.State == in },
+		Certain: func(outcome loginOutcome) bool { return outcome.State == loginSucceeded },
+	}
+	// The timeout of inventoryProbe is long because Ansible needs several seconds to start on a busy machine.
+	inventoryProbe = &checks.Probe[[]string, ansibleInventory]{
+		Kind:    "reading",
+		Timeout: 25 * time.Second,
+		Targets: inventoryTargets,
+		Observe: observeAnsibleInventory,
+		// Any result means that ansible-inventory ran to completion.
+		Certain: checks.AlwaysConclusive[ansibleInventory],
 	}
 )
 
-var ansible = &checks.Check{
+var ansibleCheck = &checks.Check{
 	ID:    "control.ansible",
 	Title: "The control node has the complete Ansible, in a version that the playbooks support",
 	Why: "With an older version, or with ansible-core alone, the playbooks stop half way, or run to their end " +
 		"and leave out what they had no module for.",
 	Manual:  "ansible --version; ansible-community --version",
-	Remedy:  checks.RunHere(remedies["ubuntu"]),
+	Remedy:  checks.RunHere(installAnsibleByOSFamily["ubuntu"]),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
-	Probes:  []checks.AnyProbe{controllers},
+	Probes:  []checks.AnyProbe{controllerProbe},
 }
 
-var collections = &checks.Check{
+var collectionsCheck = &checks.Check{
 	ID:    "control.collections",
 	Title: "Ansible uses the Carbonio collections of the release that is to be installed",
 	Why: "A collection installs the packages and writes the configuration of its own release, while the " +
@@ -59,12 +75,14 @@ var collections = &checks.Check{
 	Manual: "ansible-galaxy collection list | grep -E '^#|zxbot|community.postgresql|community.general|ansible.posix|ansible.utils'",
 	Remedy: checks.Run("ansible-galaxy collection install zxbot.carbonio_install -U"),
 	Sources: []platform.Source{
-		platform.AnsibleSetup.On("Install Carbonio playbook"), platform.AnsibleUpgrade.On("the collection has the same main version"), platform.Installer.On("galaxy.yml"),
+		platform.AnsibleSetup.On("Install Carbonio playbook"),
+		platform.AnsibleUpgrade.On("the collection has the same main version"),
+		platform.Installer.On("galaxy.yml"),
 	},
-	Probes: []checks.AnyProbe{controllers},
+	Probes: []checks.AnyProbe{controllerProbe},
 }
 
-var ssh = &checks.Check{
+var sshCheck = &checks.Check{
 	ID:    "control.ssh",
 	Title: "The control node can log in to every node as root, without a prompt",
 	Why: "Ansible does everything through SSH. A node that asks for a password, or has an unknown host key, " +
@@ -73,47 +91,38 @@ var ssh = &checks.Check{
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
 	Remedy:  checks.Advise("on the control node, log in to the node with ssh -v -o BatchMode=yes: it shows where the login fails"),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
-	Probes:  []checks.AnyProbe{controllers, logins},
+	Probes:  []checks.AnyProbe{controllerProbe, loginProbe},
 }
 
-// EveryNode says which nodes carbonio-check fleet could not look from.
-var EveryNode = &checks.Check{
+// FleetNodesCheck is the check control.nodes, which reports the nodes on which "carbonio-check fleet" could not run.
+var FleetNodesCheck = &checks.Check{
 	ID:      checks.ControlNodesID,
 	Title:   "carbonio-check fleet could run its checks on every node",
 	Why:     "A node that does not report is missing from the verdict on the platform.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
 	Remedy:  checks.Advise("on the control node, run ansible -m ping -vvv for the node, with your inventory: it shows where Ansible fails"),
 	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
-	Needs:   []*checks.Check{ssh},
-	Probes:  []checks.AnyProbe{visits},
+	Needs:   []*checks.Check{sshCheck},
+	Probes:  []checks.AnyProbe{visitProbe},
 }
 
-// remedies install the complete Ansible beside the distribution's, which may be too old,
-// by the family of the distribution. /usr/local/bin comes first in the search path.
-var remedies = map[string]string{
-	"ubuntu": "apt-get install -y python3-venv\npython3 -m venv /usr/local/lib/ansible\n" + fromPyPI,
-	"rhel":   "dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible\n" + fromPyPI,
+// installAnsibleByOSFamily holds the commands that install the complete Ansible next to the distribution's package,
+// which may be too old. The new version takes precedence because /usr/local/bin comes first in the search path.
+var installAnsibleByOSFamily = map[string]string{
+	"ubuntu": "apt-get install -y python3-venv\npython3 -m venv /usr/local/lib/ansible\n" + pipInstallAnsibleCommands,
+	"rhel":   "dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible\n" + pipInstallAnsibleCommands,
 }
 
-// fromPyPI takes Ansible 9, with ansible-core 2.16: no later one works with the Python 3.6 of
-// nodes with RHEL 8.
-const fromPyPI = "/usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr\nln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/"
+// pipInstallAnsibleCommands installs Ansible 9, with ansible-core 2.16.
+// Later versions do not work with Python 3.6, which RHEL 8 nodes have.
+const pipInstallAnsibleCommands = "/usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr\nln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/"
 
-// installation is the one of these for a control node.
-func installation(v checks.Vantage) string {
-	return cmp.Or(remedies[v.OS.Family()], remedies["ubuntu"])
+// installAnsibleCommands returns the commands that install Ansible on the machine. The default is Ubuntu's.
+func installAnsibleCommands(vantage checks.Vantage) string {
+	return cmp.Or(installAnsibleByOSFamily[vantage.OS.Family()], installAnsibleByOSFamily["ubuntu"])
 }
 
-// Ansible needs seconds to start on a busy machine.
-var readings = &checks.Probe[[]string, reading]{
-	Kind:    "reading",
-	Timeout: 25 * time.Second,
-	Targets: inventoryFiles,
-	Observe: observeReading,
-	Certain: checks.AlwaysConclusive[reading], // Ansible has come to its end
-}
-
-var sameInventory = &checks.Check{
+var inventoryCheck = &checks.Check{
 	ID:    "control.inventory",
 	Title: "Ansible finds the same hosts in the inventory as carbonio-check",
 	Why: "All other checks rest on carbonio-check's own reading of the inventory. Where the Ansible of the " +
@@ -122,5 +131,5 @@ var sameInventory = &checks.Check{
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
 	Remedy:  checks.Advise("on the control node, run ansible-inventory --graph with your inventory: its warnings name the line"),
 	Sources: []platform.Source{platform.AnsibleSetup},
-	Probes:  []checks.AnyProbe{controllers, readings},
+	Probes:  []checks.AnyProbe{controllerProbe, inventoryProbe},
 }

@@ -20,41 +20,41 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 const (
-	inventory = "[applicationServers]\nmbox1.example.com\nmbox2.example.com ansible_host=10.0.0.22 ansible_port=2222 ansible_user=admin\n"
-	passwd    = "root:x:0:0:root:/root:/bin/bash\nansible:x:1000:1000::/home/ansible:/bin/bash\n"
-	// python is what the Python of Ansible prints.
-	python = `{"python": "3.12.3", "core": "2.16.3", "bundle": "9.2.0", "virtual": false, "netaddr": true, "folders": ["/usr/lib/python3/dist-packages"]}`
+	sampleInventory = "[applicationServers]\nmbox1.example.com\nmbox2.example.com ansible_host=10.0.0.22 ansible_port=2222 ansible_user=admin\n"
+	passwd          = "root:x:0:0:root:/root:/bin/bash\nansible:x:1000:1000::/home/ansible:/bin/bash\n"
+	// sampleVersionsOutput is the output of versionsScript for a complete Ansible.
+	sampleVersionsOutput = `{"python": "3.12.3", "core": "2.16.3", "bundle": "9.2.0", "virtual": false, "netaddr": true, "folders": ["/usr/lib/python3/dist-packages"]}`
 )
 
-// manifest is that of a collection.
-func manifest(version, needs string) string {
+// manifestJSON returns the MANIFEST.json of a collection with the given version and dependencies.
+func manifestJSON(version, needs string) string {
 	return `{"collection_info": {"version": "` + version + `", "dependencies": {` + needs + `}}}`
 }
 
-// A machine is one that has Ansible, and logs in to the nodes.
-type machine struct {
+// A fakeControlNode simulates a machine with Ansible and ssh.
+type fakeControlNode struct {
 	files map[string]string
 	uid   int
 	ssh   func(args []string) (string, error)
 }
 
-// controlNode is one that has all it needs.
-func controlNode() machine {
-	return machine{
+// healthyControlNode returns a control node on which every check passes.
+func healthyControlNode() fakeControlNode {
+	return fakeControlNode{
 		files: map[string]string{
 			"etc/passwd":               passwd,
 			"usr/bin/ansible-playbook": "#! /usr/bin/python3\n",
-			"root/.ansible/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json":       manifest("26.6.0", `"community.postgresql": ">=3.13.0"`),
-			"usr/lib/python3/dist-packages/ansible_collections/community/postgresql/MANIFEST.json":     manifest("2.4.2", ""),
-			"usr/share/ansible/collections/ansible_collections/community/postgresql/MANIFEST.json":     manifest("3.14.0", ""),
-			"usr/lib/python3/dist-packages/ansible_collections/ansible/utils/MANIFEST.json":            manifest("2.12.0", ""),
-			"usr/share/ansible/collections/ansible_collections/zxbot/sps_ansible_addons/MANIFEST.json": manifest("1.0.0", ""),
+			"root/.ansible/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json":       manifestJSON("26.6.0", `"community.postgresql": ">=3.13.0"`),
+			"usr/lib/python3/dist-packages/ansible_collections/community/postgresql/MANIFEST.json":     manifestJSON("2.4.2", ""),
+			"usr/share/ansible/collections/ansible_collections/community/postgresql/MANIFEST.json":     manifestJSON("3.14.0", ""),
+			"usr/lib/python3/dist-packages/ansible_collections/ansible/utils/MANIFEST.json":            manifestJSON("2.12.0", ""),
+			"usr/share/ansible/collections/ansible_collections/zxbot/sps_ansible_addons/MANIFEST.json": manifestJSON("1.0.0", ""),
 		},
 		ssh: func([]string) (string, error) { return "", nil },
 	}
 }
 
-func (m machine) host() checks.Host {
+func (m fakeControlNode) host() checks.Host {
 	return checks.Host{
 		Files:   checkstest.FakeFiles(m.files),
 		Machine: checkstest.FakeMachine{User: m.uid},
@@ -66,17 +66,17 @@ func (m machine) host() checks.Host {
 			case name == "sh" && there:
 				return "/usr/bin/ansible-playbook\n", nil
 			case name == "env" && slices.Equal(args[1:4], []string{"/usr/bin/python3", "-B", "-c"}):
-				return python, nil
+				return sampleVersionsOutput, nil
 			}
 			return "", &checks.ExitError{Name: name, Code: 127}
 		},
 	}
 }
 
-// scope is that of a machine which is no node, with the inventory.
-func scope(t *testing.T) checks.Scope {
+// controlNodeScope returns the scope of a machine that has the inventory but is not listed in it.
+func controlNodeScope(t *testing.T) checks.Scope {
 	t.Helper()
-	inv, err := platform.ParseInventory("carbonio-inventory", strings.NewReader(inventory))
+	inv, err := platform.ParseInventory("carbonio-inventory", strings.NewReader(sampleInventory))
 	require.NoError(t, err)
 	inv.Path = "/srv/carbonio-inventory"
 	return checks.Scope{
@@ -85,8 +85,8 @@ func scope(t *testing.T) checks.Scope {
 	}
 }
 
-// told are the findings in short: "pass control.ssh mbox1.example.com".
-func told(findings []checks.Finding) []string {
+// summarizeFindings returns one line for each finding, such as "pass control.ssh mbox1.example.com".
+func summarizeFindings(findings []checks.Finding) []string {
 	var out []string
 	for _, f := range findings {
 		out = append(out, string(f.Status)+" "+f.Check.Ref(f.Target).String())
@@ -95,7 +95,7 @@ func told(findings []checks.Finding) []string {
 }
 
 func TestControlNode(t *testing.T) {
-	findings := checkstest.ObserveAndJudge(t, Module, scope(t), controlNode().host())
+	findings := checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), healthyControlNode().host())
 	require.ElementsMatch(t, []string{
 		"pass control.ansible control.example.com",
 		"pass control.collections ansible.utils",
@@ -105,33 +105,32 @@ func TestControlNode(t *testing.T) {
 		"skip control.inventory carbonio-inventory",
 		"pass control.ssh mbox1.example.com",
 		"pass control.ssh mbox2.example.com",
-	}, told(findings), checkstest.RenderFindings(findings))
+	}, summarizeFindings(findings), checkstest.RenderFindings(findings))
 }
 
-// A machine that the playbooks are not run from is skipped, with the reason, and logs in to
-// nobody.
-func TestElsewhere(t *testing.T) {
+// A machine that is not a control node is skipped with a reason, and does not log in to any node.
+func TestOtherMachinesAreSkipped(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*machine, *checks.Scope)
+		change func(*fakeControlNode, *checks.Scope)
 		want   string
 	}{
-		"no Ansible": {func(m *machine, _ *checks.Scope) { m.files = map[string]string{"etc/passwd": passwd} }, other},
-		"no inventory, no collections": {func(m *machine, s *checks.Scope) {
-			m.without("zxbot")
+		"no Ansible": {func(m *fakeControlNode, _ *checks.Scope) { m.files = map[string]string{"etc/passwd": passwd} }, notControlNodeMessage},
+		"no inventory, no collections": {func(m *fakeControlNode, s *checks.Scope) {
+			m.removeDir("zxbot")
 			s.Topology.Inventory = nil
-		}, other},
-		"a node with Ansible for something else": {func(m *machine, s *checks.Scope) {
-			m.without("zxbot")
+		}, notControlNodeMessage},
+		"a node with Ansible for something else": {func(m *fakeControlNode, s *checks.Scope) {
+			m.removeDir("zxbot")
 			s.Vantages[0].Node, s.Vantages[0].Phase = "mbox1.example.com", checks.Health
-		}, other},
-		"the collections of another user": {func(m *machine, _ *checks.Scope) {
+		}, notControlNodeMessage},
+		"the collections of another user": {func(m *fakeControlNode, _ *checks.Scope) {
 			m.files["home/ansible/.ansible/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json"] = ""
-			m.without("root/.ansible")
+			m.removeDir("root/.ansible")
 		}, "the playbooks are run by ansible: run carbonio-check control as this user"},
-		"not the user who runs them": {func(m *machine, _ *checks.Scope) { m.uid = 1000 }, "ansible has no Carbonio collections: run carbonio-check control as the user who runs the playbooks"},
+		"not the user who runs them": {func(m *fakeControlNode, _ *checks.Scope) { m.uid = 1000 }, "ansible has no Carbonio collections: run carbonio-check control as the user who runs the playbooks"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m, s := controlNode(), scope(t)
+			m, s := healthyControlNode(), controlNodeScope(t)
 			m.ssh = func([]string) (string, error) { t.Error("somebody was logged in to"); return "", nil }
 			c.change(&m, &s)
 			findings := checkstest.ObserveAndJudge(t, Module, s, m.host())
@@ -144,28 +143,28 @@ func TestElsewhere(t *testing.T) {
 	}
 }
 
-// A node that Ansible did not reach is unknown, with what Ansible says.
+// A node that Ansible did not reach is reported as unknown, with Ansible's error message.
 func TestVisits(t *testing.T) {
-	s := scope(t)
-	s.Settings = checks.Settings{Visits: map[string]Visit{"mbox1.example.com": {}, "mbox2.example.com": {Why: "ssh: Connection refused"}}}
-	findings := checkstest.ObserveAndJudge(t, Module, s, controlNode().host())
-	require.Contains(t, told(findings), "pass control.nodes mbox1.example.com")
-	require.Contains(t, told(findings), "unknown control.nodes mbox2.example.com")
+	s := controlNodeScope(t)
+	FleetVisits.Set(&s.Inputs, map[string]Visit{"mbox1.example.com": {}, "mbox2.example.com": {Why: "ssh: Connection refused"}})
+	findings := checkstest.ObserveAndJudge(t, Module, s, healthyControlNode().host())
+	require.Contains(t, summarizeFindings(findings), "pass control.nodes mbox1.example.com")
+	require.Contains(t, summarizeFindings(findings), "unknown control.nodes mbox2.example.com")
 	require.Contains(t, checkstest.RenderFindings(findings), "could not check: ssh: Connection refused")
 }
 
-// What Ansible has just found out is not tried again, nor a node that it did not go to.
+// After a fleet run, ssh is not tried on nodes with a known outcome, or on nodes that Ansible did not visit.
 func TestLoginsAfterFleet(t *testing.T) {
-	m, s := controlNode(), scope(t)
+	m, s := healthyControlNode(), controlNodeScope(t)
 	m.ssh = func([]string) (string, error) { t.Error("somebody was logged in to"); return "", nil }
 	for status, visit := range map[string]Visit{"pass": {Withheld: []string{"--ssh-common-args"}}, "skip": {Why: "timed out", Silent: time.Minute}} {
-		s.Settings = checks.Settings{Visits: map[string]Visit{"MBOX1.example.com": visit}}
-		require.Contains(t, told(checkstest.ObserveAndJudge(t, Module, s, m.host())), status+" control.ssh mbox1.example.com")
+		FleetVisits.Set(&s.Inputs, map[string]Visit{"MBOX1.example.com": visit})
+		require.Contains(t, summarizeFindings(checkstest.ObserveAndJudge(t, Module, s, m.host())), status+" control.ssh mbox1.example.com")
 	}
 }
 
-// without removes the files of a folder.
-func (m machine) without(folder string) {
+// removeDir removes a directory's files from the fake machine.
+func (m fakeControlNode) removeDir(folder string) {
 	for name := range m.files {
 		if strings.Contains(name, folder) {
 			delete(m.files, name)
@@ -173,16 +172,16 @@ func (m machine) without(folder string) {
 	}
 }
 
-// Nothing but true is run, nothing is asked or stored, and the inventory says how.
-func TestArguments(t *testing.T) {
-	m := controlNode()
+// The ssh command runs only "true", never prompts, stores nothing, and takes its options from the inventory.
+func TestSSHArguments(t *testing.T) {
+	m := healthyControlNode()
 	m.files["srv/ansible.cfg"] = "[defaults]\nprivate_key_file = ~/.ssh/carbonio\nhost_key_checking = False\n"
 	var calls []string
 	m.ssh = func(args []string) (string, error) {
 		calls = append(calls, strings.Join(args, " "))
 		return "", nil
 	}
-	checkstest.ObserveAndJudge(t, Module, scope(t), m.host())
+	checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), m.host())
 	require.Len(t, calls, 2)
 	for i, end := range []string{"-i /root/.ssh/carbonio -- mbox1.example.com true", "-p 2222 -i /root/.ssh/carbonio -- 10.0.0.22 true"} {
 		require.True(t, strings.HasSuffix(calls[i], end), calls[i])
@@ -191,26 +190,26 @@ func TestArguments(t *testing.T) {
 		}
 	}
 	require.Contains(t, calls[1], "-l admin ")
-	require.Contains(t, access{Host: "mbox1"}.arguments(), "StrictHostKeyChecking=yes")
+	require.Contains(t, loginParams{Host: "mbox1"}.sshArguments(), "StrictHostKeyChecking=yes")
 }
 
-// What a busy server ends is tried again; what else there is to see of ssh is our own.
+// A connection that a busy server closes is retried. A failure to run ssh at all is a probe error.
 func TestLogin(t *testing.T) {
-	target := checks.Target[access]{Ask: access{Host: "mbox1.example.com", User: root}}
-	look := func(ssh func([]string) (string, error)) (login, error) {
-		m := controlNode()
+	target := checks.Target[loginParams]{Ask: loginParams{Host: "mbox1.example.com", User: rootUser}}
+	look := func(ssh func([]string) (string, error)) (loginOutcome, error) {
+		m := healthyControlNode()
 		m.ssh = ssh
 		return observeLogin(t.Context(), m.host(), target)
 	}
 	calls := 0
 	l, err := look(func([]string) (string, error) {
 		if calls++; calls == 1 {
-			return "kex_exchange_identification: Connection closed by remote host\n", &checks.ExitError{Code: ownFailure}
+			return "kex_exchange_identification: Connection closed by remote host\n", &checks.ExitError{Code: sshErrorStatus}
 		}
 		return "", nil
 	})
 	require.NoError(t, err)
-	require.Equal(t, login{State: in}, l)
+	require.Equal(t, loginOutcome{State: loginSucceeded}, l)
 	_, err = look(func([]string) (string, error) { return "", context.DeadlineExceeded })
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 	_, err = look(func([]string) (string, error) { return "", fs.ErrNotExist })
@@ -221,42 +220,42 @@ func TestLogin(t *testing.T) {
 }
 
 func TestParseLogin(t *testing.T) {
-	for said, want := range map[string]state{
-		"@@@@@@\n@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @\n@@@@@@\nHost key verification failed.\n":                 changed,
-		"No ED25519 host key is known for mbox1 and you have requested strict checking.\nHost key verification failed.\n":              unknown,
-		"root@mbox1: Permission denied (publickey,password).\n":                                                                        refused,
-		"Load key \"/root/.ssh/id_rsa\": Permission denied\nroot@mbox1: Permission denied (publickey).\n":                              refused,
-		"Received disconnect from 10.99.8.11 port 22:2: Too many authentication failures\n":                                            exhausted,
-		"ssh: Could not resolve hostname mbox1: Name or service not known\n":                                                           nameless,
-		"ssh: Could not resolve hostname mbox1: Temporary failure in name resolution\n":                                                silenced,
-		"ssh: connect to host mbox1 port 22: Connection refused\n":                                                                     unreached,
-		"Connection timed out during banner exchange\nConnection to 10.0.0.21 port 22 timed out\n":                                     unreached,
-		"Unable to negotiate with 10.0.0.21 port 22: no matching host key type found. Their offer: ssh-dss\n":                          dropped,
-		"/root/.ssh/config: line 1: Bad configuration option: nonsense\n/root/.ssh/config: terminating, 1 bad configuration options\n": unclear,
+	for output, want := range map[string]loginState{
+		"@@@@@@\n@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @\n@@@@@@\nHost key verification failed.\n":                 loginHostKeyChanged,
+		"No ED25519 host key is known for mbox1 and you have requested strict checking.\nHost key verification failed.\n":              loginHostKeyUnknown,
+		"root@mbox1: Permission denied (publickey,password).\n":                                                                        loginKeyRefused,
+		"Load key \"/root/.ssh/id_rsa\": Permission denied\nroot@mbox1: Permission denied (publickey).\n":                              loginKeyRefused,
+		"Received disconnect from 10.99.8.11 port 22:2: Too many authentication failures\n":                                            loginTooManyKeys,
+		"ssh: Could not resolve hostname mbox1: Name or service not known\n":                                                           loginNameNotFound,
+		"ssh: Could not resolve hostname mbox1: Temporary failure in name resolution\n":                                                loginResolverDown,
+		"ssh: connect to host mbox1 port 22: Connection refused\n":                                                                     loginUnreachable,
+		"Connection timed out during banner exchange\nConnection to 10.0.0.21 port 22 timed out\n":                                     loginUnreachable,
+		"Unable to negotiate with 10.0.0.21 port 22: no matching host key type found. Their offer: ssh-dss\n":                          loginDisconnected,
+		"/root/.ssh/config: line 1: Bad configuration option: nonsense\n/root/.ssh/config: terminating, 1 bad configuration options\n": loginOtherError,
 	} {
-		l := parseLogin(ownFailure, said, "")
-		require.Equal(t, want, l.State, said)
-		require.Contains(t, said, l.Words)
-		require.NotEmpty(t, l.Words)
+		l := classifySSHExit(sshErrorStatus, output, "")
+		require.Equal(t, want, l.State, output)
+		require.Contains(t, output, l.Message)
+		require.NotEmpty(t, l.Message)
 	}
-	require.Equal(t, login{restricted, `Please login as the user "ubuntu" rather than the user "root".`},
-		parseLogin(142, "Please login as the user \"ubuntu\" rather than the user \"root\".\n\n", ""))
-	require.Equal(t, login{restricted, "This account is currently not available."}, parseLogin(1, "This account is currently not available.\n", ""))
+	require.Equal(t, loginOutcome{loginCommandRefused, `Please login as the user "ubuntu" rather than the user "root".`},
+		classifySSHExit(142, "Please login as the user \"ubuntu\" rather than the user \"root\".\n\n", ""))
+	require.Equal(t, loginOutcome{loginCommandRefused, "This account is currently not available."}, classifySSHExit(1, "This account is currently not available.\n", ""))
 }
 
 func FuzzParseLogin(f *testing.F) {
 	f.Add(255, "ssh: connect to host mbox1 port 22: Connection refused\n", "")
 	f.Add(142, "Please login\n", "no")
-	f.Fuzz(func(t *testing.T, status int, said, node string) {
-		l := parseLogin(status, said, node)
+	f.Fuzz(func(t *testing.T, status int, output, node string) {
+		l := classifySSHExit(status, output, node)
 		require.NotEmpty(t, l.State)
-		require.NotEqual(t, in, l.State)
-		require.NotContains(t, l.Words, "\n\n")
+		require.NotEqual(t, loginSucceeded, l.State)
+		require.NotContains(t, l.Message, "\n\n")
 	})
 }
 
 func TestParseConfig(t *testing.T) {
-	s := parseConfig(`# of the administrator
+	s := parseAnsibleConfig(`# of the administrator
 [defaults]
 collections_path = ./collections:~/more/ansible_collections:/opt/c
 private_key_file=keys/carbonio ; of root
@@ -264,33 +263,33 @@ private_key_file=keys/carbonio ; of root
 ssh_args = -C -o ControlMaster=auto -o ControlPersist=60s
 ssh_common_args = -J jump.example.com
 `, "/srv", "/root")
-	require.Equal(t, settings{
-		home: "/root", Collections: []string{"/srv/collections", "/root/more", "/opt/c"}, Key: "/srv/keys/carbonio",
-		Others: []string{"ssh_common_args"},
+	require.Equal(t, ansibleConfig{
+		home: "/root", collectionDirs: []string{"/srv/collections", "/root/more", "/opt/c"}, privateKeyFile: "/srv/keys/carbonio",
+		unsupportedOptions: []string{"ssh_common_args"},
 	}, s)
 }
 
 func FuzzParseConfig(f *testing.F) {
 	f.Add("[defaults]\ncollections_path = a:~b\nhost_key_checking: no\n[ssh_connection]\nssh_args = -J jump\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, folder := range parseConfig(text, "/srv", "/root").Collections {
+		for _, folder := range parseAnsibleConfig(text, "/srv", "/root").collectionDirs {
 			require.Equal(t, byte('/'), folder[0])
 		}
 	})
 }
 
 func TestParseManifest(t *testing.T) {
-	version, needs := parseManifest(manifest("26.6.0", `"community.postgresql": ">=3.13.0", "../../etc.passwd": "*"`))
+	version, needs := parseManifest(manifestJSON("26.6.0", `"community.postgresql": ">=3.13.0", "../../etc.passwd": "*"`))
 	require.Equal(t, "26.6.0", version)
 	require.Equal(t, map[string]string{"community.postgresql": ">=3.13.0"}, needs)
 }
 
 func FuzzParseManifest(f *testing.F) {
-	f.Add(manifest("26.6.0", `"community.postgresql": ">=3.13.0"`))
+	f.Add(manifestJSON("26.6.0", `"community.postgresql": ">=3.13.0"`))
 	f.Fuzz(func(t *testing.T, text string) {
 		_, needs := parseManifest(text)
 		for name := range needs {
-			require.True(t, qualified.MatchString(name))
+			require.True(t, collectionNamePattern.MatchString(name))
 		}
 	})
 }
@@ -304,36 +303,36 @@ func TestInterpreter(t *testing.T) {
 		"\x7fELF":                             "",
 		"":                                    "",
 	} {
-		require.Equal(t, want, interpreterOf(script), script)
+		require.Equal(t, want, pythonFromShebang(script), script)
 	}
 }
 
 func FuzzInterpreter(f *testing.F) {
 	f.Add("#!/usr/bin/env python3\n")
-	f.Fuzz(func(t *testing.T, script string) { require.NotContains(t, interpreterOf(script), " ") })
+	f.Fuzz(func(t *testing.T, script string) { require.NotContains(t, pythonFromShebang(script), " ") })
 }
 
-func TestCompare(t *testing.T) {
+func TestCompareVersions(t *testing.T) {
 	for _, c := range []struct {
 		a, b string
 		want int
 	}{{"2.9.27", "2.15.13", -1}, {"2.16.0rc1", "2.15.13", 1}, {"3.9", "3.9.0", 0}, {"3.10.2", "3.9", 1}, {"", "1", -1}} {
-		require.Equal(t, c.want, compare(c.a, c.b), "%s %s", c.a, c.b)
-		require.Equal(t, -c.want, compare(c.b, c.a), "%s %s", c.b, c.a)
+		require.Equal(t, c.want, compareVersions(c.a, c.b), "%s %s", c.a, c.b)
+		require.Equal(t, -c.want, compareVersions(c.b, c.a), "%s %s", c.b, c.a)
 	}
 }
 
 func FuzzCompare(f *testing.F) {
 	f.Add("2.16.0rc1", "2.15")
-	f.Fuzz(func(t *testing.T, a, b string) { require.Equal(t, compare(a, b), -compare(b, a)) })
+	f.Fuzz(func(t *testing.T, a, b string) { require.Equal(t, compareVersions(a, b), -compareVersions(b, a)) })
 }
 
 func TestRemovalSparesAnotherVersion(t *testing.T) {
 	const file = "usr/share/copy/MANIFEST.json"
 	for version, stays := range map[string]bool{"26.3.1": false, "26.3.10": true, "26.9.0": true} {
-		disk := checkstest.NewDisk(t, map[string]string{file: manifest(version, "")})
+		disk := checkstest.NewDisk(t, map[string]string{file: manifestJSON(version, "")})
 		for range 2 {
-			disk.RunRemedy(t, collection{Version: "26.3.1", Path: "/usr/share/copy"}.removal())
+			disk.RunRemedy(t, collection{Version: "26.3.1", Path: "/usr/share/copy"}.removeCommand())
 		}
 		_, err := fs.Stat(disk.Files(), file)
 		require.Equal(t, stays, err == nil, version)

@@ -4,3 +4,6 @@ package control
 
 // Deprecated: Set [FleetVisits] instead of this key of the settings.
 const Visits = "fleet"
+
+// Deprecated: Use [FleetNodesCheck].
+var EveryNode = FleetNodesCheck

@@ -11,21 +11,21 @@ import (
 )
 
 func TestUndeclaredDependency(t *testing.T) {
-	m := controlNode()
-	m.without("ansible/utils")
-	findings := checkstest.ObserveAndJudge(t, Module, scope(t), m.host())
-	require.Contains(t, told(findings), "fail control.collections ansible.utils")
+	m := healthyControlNode()
+	m.removeDir("ansible/utils")
+	findings := checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), m.host())
+	require.Contains(t, summarizeFindings(findings), "fail control.collections ansible.utils")
 	require.Contains(t, checkstest.RenderFindings(findings), "ansible-galaxy collection install ansible.utils\n")
 }
 
 func TestInstallerWithoutNetaddr(t *testing.T) {
-	host := controlNode().host()
+	host := healthyControlNode().host()
 	run := host.Run
 	host.Run = func(ctx context.Context, name string, args ...string) (string, error) {
 		out, err := run(ctx, name, args...)
 		return strings.Replace(out, `"virtual": false, "netaddr": true`, `"virtual": true`, 1), err
 	}
-	require.Contains(t, told(checkstest.ObserveAndJudge(t, Module, scope(t), host)), "fail control.ansible control.example.com")
+	require.Contains(t, summarizeFindings(checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), host)), "fail control.ansible control.example.com")
 }
 
 func TestEnvironment(t *testing.T) {
@@ -36,11 +36,11 @@ func TestEnvironment(t *testing.T) {
 		"ANSIBLE_CONFIG=/srv/ci":             0,
 		"ANSIBLE_CONFIG=/srv/ci/ansible.cfg": 0,
 	} {
-		m := controlNode()
-		m.without("root/.ansible")
+		m := healthyControlNode()
+		m.removeDir("root/.ansible")
 		m.uid, m.files["proc/self/environ"] = uid, "TERM=xterm\x00"+environ+"\x00"
 		m.files["srv/ci/ansible.cfg"] = "[defaults]\ncollections_path = collections\n"
-		m.files["srv/ci/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json"] = manifest("26.6.0", "")
-		require.Contains(t, told(checkstest.ObserveAndJudge(t, Module, scope(t), m.host())), "pass control.collections zxbot.carbonio_install", environ)
+		m.files["srv/ci/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json"] = manifestJSON("26.6.0", "")
+		require.Contains(t, summarizeFindings(checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), m.host())), "pass control.collections zxbot.carbonio_install", environ)
 	}
 }

@@ -10,142 +10,178 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// A reading is what ansible-inventory makes of the inventory. Its complaints are not kept: they
-// quote lines of the file, which may hold a password.
-type reading struct {
-	Absent  bool                `json:"absent,omitempty"` // the files are on another machine
-	Refused bool                `json:"refused,omitempty"`
-	Groups  map[string][]string `json:"groups,omitempty"` // the hosts of those that are compared, sorted
+// An ansibleInventory is the inventory as ansible-inventory reads it.
+// Ansible's error messages are not recorded, because they quote inventory lines that may contain a password.
+type ansibleInventory struct {
+	// Absent is set if the inventory files are not on this machine.
+	Absent bool `json:"absent,omitempty"`
+	// Refused is set if Ansible could not parse the inventory.
+	Refused bool `json:"refused,omitempty"`
+	// Groups holds the sorted host names of each group in comparedGroups.
+	Groups map[string][]string `json:"groups,omitempty"`
 }
 
-// compared are the groups that the playbooks read.
-var compared = func() []string {
-	var out []string
-	for _, c := range platform.Components {
-		out = append(out, string(c.Component))
+// An inventoryResult is a result of the inventory probe, whose params are the paths of the inventory files.
+type inventoryResult = checks.ProbeResult[[]string, ansibleInventory]
+
+// comparedGroups lists the inventory groups that the playbooks use.
+var comparedGroups = func() []string {
+	var groups []string
+	for _, info := range platform.Components {
+		groups = append(groups, string(info.Component))
 	}
-	return append(out, "all")
+	return append(groups, "all")
 }()
 
-func inventoryFiles(scope checks.Scope, host checks.Host) ([]checks.Target[[]string], error) {
-	inv := scope.Topology.Inventory
-	if inv == nil {
+// inventoryTargets returns one target with all inventory files, or none if this machine is not a control node.
+func inventoryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]string], error) {
+	inventory := scope.Topology.Inventory
+	if inventory == nil {
 		return nil, nil
 	}
-	if c, _ := stand(host, placeOf(scope)); c.elsewhere(scope, scope.Self().Node) != "" {
+	controller, _ := inspectControllerFiles(host, newControllerParams(scope))
+	if controller.notControlNodeReason(scope, scope.Self().Node) != "" {
 		return nil, nil
 	}
-	files := []string{inv.Path}
-	for _, other := range inv.Others {
+
+	files := []string{inventory.Path}
+	for _, other := range inventory.Others {
 		file, err := filepath.Abs(other)
 		if err != nil {
 			return nil, err
 		}
 		files = append(files, file)
 	}
-	return []checks.Target[[]string]{{Name: inv.File, Ask: files}}, nil
+	return []checks.Target[[]string]{{Name: inventory.File, Ask: files}}, nil
 }
 
-// graph asks for hosts and groups, and for no variable. Ansible runs no inventory as a script,
-// and leaves neither ~/.ansible nor a log behind.
-var graph = []string{
-	"LC_ALL=C.UTF-8", "PYTHONDONTWRITEBYTECODE=1", "ANSIBLE_HOME=/dev/null", "ANSIBLE_LOCAL_TEMP=/tmp", "ANSIBLE_LOG_PATH=/dev/null",
-	"ANSIBLE_ASK_VAULT_PASS=0", "ANSIBLE_INVENTORY_ENABLED=yaml,ini", "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=1", "ansible-inventory", "--graph",
+// inventoryGraphCommand holds the arguments to env that list the inventory's groups and hosts, but no variables.
+// The environment keeps Ansible from executing the inventory as a script, and from creating ~/.ansible or a log.
+var inventoryGraphCommand = []string{
+	"LC_ALL=C.UTF-8",
+	"PYTHONDONTWRITEBYTECODE=1",
+	"ANSIBLE_HOME=/dev/null",
+	"ANSIBLE_LOCAL_TEMP=/tmp",
+	"ANSIBLE_LOG_PATH=/dev/null",
+	"ANSIBLE_ASK_VAULT_PASS=0",
+	"ANSIBLE_INVENTORY_ENABLED=yaml,ini",
+	"ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=1",
+	"ansible-inventory", "--graph",
 }
 
-func observeReading(ctx context.Context, host checks.Host, t checks.Target[[]string]) (reading, error) {
-	_, home := account(host)
-	args := append([]string{"HOME=" + home}, graph...)
-	for _, file := range t.Ask {
-		if there, err := host.Exists(file); !there || file == "" {
-			return reading{Absent: err == nil}, err
+func observeAnsibleInventory(ctx context.Context, host checks.Host, target checks.Target[[]string]) (ansibleInventory, error) {
+	_, home := currentUser(host)
+	args := append([]string{"HOME=" + home}, inventoryGraphCommand...)
+	for _, file := range target.Ask {
+		if exists, err := host.Exists(file); !exists || file == "" {
+			return ansibleInventory{Absent: err == nil}, err
 		}
 		args = append(args, "-i", file)
 	}
-	out, err := host.Run(ctx, "env", args...)
-	switch exit, failed := errors.AsType[*checks.ExitError](err); {
-	case failed && strings.Contains(exit.Stderr, "Completely failed to parse"):
-		return reading{Refused: true}, nil
-	case failed:
-		return reading{}, &checks.ExitError{Name: "ansible-inventory", Code: exit.Code}
+
+	output, err := host.Run(ctx, "env", args...)
+	exit, exited := errors.AsType[*checks.ExitError](err)
+	switch {
+	case exited && strings.Contains(exit.Stderr, "Completely failed to parse"):
+		return ansibleInventory{Refused: true}, nil
+	case exited:
+		// Standard error is dropped because it may quote a password from the inventory.
+		return ansibleInventory{}, &checks.ExitError{Name: "ansible-inventory", Code: exit.Code}
 	case err != nil:
-		return reading{}, err
-	case !strings.Contains(out, "@all:"):
-		return reading{}, errors.New("ansible-inventory printed no groups")
+		return ansibleInventory{}, err
+	case !strings.Contains(output, "@all:"):
+		return ansibleInventory{}, errors.New("ansible-inventory printed no groups")
 	}
-	return reading{Groups: parseGraph(out)}, nil
+	return ansibleInventory{Groups: parseInventoryGraph(output)}, nil
 }
 
-// parseGraph reads lines such as "  |--@group:" and "  |  |--host".
-func parseGraph(out string) map[string][]string {
-	groups, above := map[string][]string{}, []string{"all"}
-	for line := range strings.Lines(out) {
+// parseInventoryGraph returns the sorted hosts of each compared group, including the hosts of its child groups.
+// The output has lines such as "  |--@group:" and "  |  |--host".
+func parseInventoryGraph(output string) map[string][]string {
+	groups := map[string][]string{}
+	ancestors := []string{"all"}
+
+	for line := range strings.Lines(output) {
 		indent, name, ok := strings.Cut(strings.TrimSuffix(line, "\n"), "|--")
 		if !ok {
 			continue
 		}
-		above = above[:min(len(above), strings.Count(indent, "|")+1)]
-		if group, ok := strings.CutPrefix(name, "@"); ok {
-			above = append(above, strings.TrimSuffix(group, ":"))
+
+		depth := strings.Count(indent, "|") + 1
+		ancestors = ancestors[:min(len(ancestors), depth)]
+		if group, isGroup := strings.CutPrefix(name, "@"); isGroup {
+			ancestors = append(ancestors, strings.TrimSuffix(group, ":"))
 			continue
 		}
-		for _, group := range above {
-			if slices.Contains(compared, group) {
+
+		for _, group := range ancestors {
+			if slices.Contains(comparedGroups, group) {
 				groups[group] = append(groups[group], name)
 			}
 		}
 	}
+
 	for group, hosts := range groups {
-		slices.Sort(hosts)
-		groups[group] = slices.Compact(hosts)
+		groups[group] = xslices.SortedUnique(hosts)
 	}
 	return groups
 }
 
-// judgeReading compares what the Ansible of a machine has read with the inventory.
-func (v view) judgeReading(seen map[string]checks.ProbeResult[[]string, reading]) checks.Finding {
-	inv := v.scope.Topology.Inventory
-	s, asked := seen[v.Vantage]
-	r, got := s.Data()
-	switch _, known := v.Data(); {
-	case !known:
-		return sameInventory.UnknownFromProbe(v, v.Vantage)
-	case v.why != "" || inv == nil:
-		return sameInventory.Skip(v, v.Vantage, "%s", cmp.Or(v.why, "no inventory given: -i FILE"))
-	case !asked:
-		return sameInventory.Skip(v, inv.File, "ansible-inventory was not run")
-	case !got:
-		return sameInventory.UnknownFromProbe(s, inv.File).CausedBy(ansible.Ref(v.Vantage))
-	case r.Absent:
-		return sameInventory.Skip(s, inv.File, "the inventory is not on this machine")
+// judgeInventory compares Ansible's reading of the inventory with ours. The results are keyed by vantage.
+func (m machineState) judgeInventory(results map[string]inventoryResult) checks.Finding {
+	inventory := m.scope.Topology.Inventory
+	result, wasRun := results[m.Vantage]
+	theirs, ok := result.Data()
+
+	switch {
+	case !m.hasData():
+		return inventoryCheck.UnknownFromProbe(m, m.Vantage)
+	case m.skipReason != "" || inventory == nil:
+		return inventoryCheck.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory given: -i FILE"))
+	case !wasRun:
+		return inventoryCheck.Skip(m, inventory.File, "ansible-inventory was not run")
+	case !ok:
+		return inventoryCheck.UnknownFromProbe(result, inventory.File).CausedBy(ansibleCheck.Ref(m.Vantage))
+	case theirs.Absent:
+		return inventoryCheck.Skip(result, inventory.File, "the inventory is not on this machine")
 	}
-	problem := r.differs(inv)
-	if problem == "" {
-		return sameInventory.Pass(s, inv.File, "Ansible finds the same hosts in each Carbonio group")
+
+	difference := theirs.firstDifference(inventory)
+	if difference == "" {
+		return inventoryCheck.Pass(result, inventory.File, "Ansible finds the same hosts in each Carbonio group")
 	}
-	return next(v.scope, v.Vantage, sameInventory)(s, inv.File, "%s", problem).
-		WithRemedy(checks.RunHere("ansible-inventory --graph -i "+strings.Join(s.Target.Ask, " -i ")+"   # its warnings name the line").Repeatable(), s.Target.Ask...)
+
+	files := result.Target.Ask
+	command := "ansible-inventory --graph -i " + strings.Join(files, " -i ") + "   # its warnings name the line"
+	verdict := blockedPlaybookVerdict(m.scope, m.Vantage, inventoryCheck)
+	return verdict(result, inventory.File, "%s", difference).WithRemedy(checks.RunHere(command).Repeatable(), files...)
 }
 
-// differs is the first difference; empty without one.
-func (r reading) differs(inv *platform.Inventory) string {
-	if r.Refused {
+// firstDifference returns a message about the first difference from our inventory, or "" if there is none.
+func (a ansibleInventory) firstDifference(inventory *platform.Inventory) string {
+	if a.Refused {
 		return "Ansible refuses the inventory"
 	}
-	for _, group := range compared {
-		ours, theirs := map[string]bool{}, map[string]bool{}
-		for _, name := range r.Groups[group] {
+
+	for _, group := range comparedGroups {
+		theirs := map[string]bool{}
+		for _, name := range a.Groups[group] {
 			theirs[name] = true
 		}
-		for _, h := range inv.Members(group) {
-			if ours[h.Name] = true; !theirs[h.Name] {
-				return "Ansible does not find " + h.Name + " in [" + group + "]"
+
+		ours := map[string]bool{}
+		for _, host := range inventory.Members(group) {
+			ours[host.Name] = true
+			if !theirs[host.Name] {
+				return "Ansible does not find " + host.Name + " in [" + group + "]"
 			}
 		}
-		for _, name := range r.Groups[group] {
+
+		for _, name := range a.Groups[group] {
 			if !ours[name] {
 				return "Ansible finds " + strconv.Quote(name) + " in [" + group + "], and carbonio-check does not"
 			}

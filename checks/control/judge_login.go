@@ -8,87 +8,123 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgeLogin judges the login to one node. What keeps every client out is a failure, which a
-// finding about the node explains; wrong is how bad a wrong key is.
-func judgeLogin(s checks.ProbeResult[access, login], wrong verdict) checks.Finding {
-	l, got := s.Data()
-	node, a := s.Target.Name, s.Target.Ask
-	port := cmp.Or(a.Port, 22)
-	say := func(format string, args ...any) checks.Finding {
-		return ssh.Fail(s, node, format, args...).Got("%s", l.Words)
-	}
+type loginResult = checks.ProbeResult[loginParams, loginOutcome]
+
+// judgeLogin judges the SSH login to one node. A problem that locks out every client always fails, and names the
+// network finding that would explain it. A problem with this user's keys gets keyVerdict.
+func judgeLogin(result loginResult, keyVerdict verdictFunc) checks.Finding {
+	node := result.Target.Name
+	params := result.Target.Ask
+	port := cmp.Or(params.Port, 22)
+	unsupported := strings.Join(params.Unsupported, ", ")
+	outcome, ok := result.Data()
+
 	switch {
-	case !got:
-		return ssh.UnknownFromProbe(s, node)
-	case l.State == in:
-		return ssh.Pass(s, node, "%s can log in to %s without a password", a.User, node)
-	case l.State == proven:
-		return ssh.Pass(s, node, "Ansible has logged in to %s, with %s", node, strings.Join(a.Others, ", "))
-	case l.State == hung:
-		return ssh.Skip(s, node, "not tried: %s did not answer Ansible (%s)", node, EveryNode.ID)
-	case len(a.Others) > 0:
-		return ssh.Unknown(s, node, "Ansible logs in to %s with %s, which carbonio-check does not use", node, strings.Join(a.Others, ", ")).Got("%s", l.Words)
-	case l.State == nameless:
-		return say("%s does not resolve on %s", a.Host, s.Vantage).CausedBy(checks.AddressRefs(node)...).
-			WithRemedy(checks.RunHere("getent ahosts "+a.Host+"   # nothing: it needs a line in /etc/hosts, or a record in DNS").Repeatable(), a.Host)
-	case l.State == unreached:
-		return say("there is no SSH connection to %s", node).CausedBy(checks.PortRef(node, port, "tcp"), checks.PingRef(node)).
-			WithRemedy(checks.RunOn(node, sshServer).Repeatable())
-	case l.State == dropped:
-		return say("the SSH server of %s ends the connection", node).CausedBy(checks.PortRef(node, port, "tcp")).
-			WithRemedy(checks.RunOn(node, sshServer).Repeatable())
-	case l.State == restricted:
-		return wrong(s, node, "%s can log in to %s, but not run commands there", a.User, node).Got("%s", l.Words).
-			WithRemedy(checks.RunOn(node, unrestrict))
-	case l.State == silenced:
-		return ssh.Unknown(s, node, "no name server responds for %s", a.Host).Got("%s", l.Words).CausedBy(checks.ResolversRef(s.Vantage))
-	case l.State == unclear:
-		return ssh.Unknown(s, node, "ssh could not be used to log in to %s", node).Got("%s", l.Words)
+	case !ok:
+		return sshCheck.UnknownFromProbe(result, node)
+	case outcome.State == loginSucceeded:
+		return sshCheck.Pass(result, node, "%s can log in to %s without a password", params.User, node)
+	case outcome.State == loginDoneByAnsible:
+		return sshCheck.Pass(result, node, "Ansible has logged in to %s, with %s", node, unsupported)
+	case outcome.State == loginAnsibleTimedOut:
+		return sshCheck.Skip(result, node, "not tried: %s did not answer Ansible (%s)", node, FleetNodesCheck.ID)
+	case len(params.Unsupported) > 0:
+		return sshCheck.Unknown(result, node,
+			"Ansible logs in to %s with %s, which carbonio-check does not use", node, unsupported).
+			Got("%s", outcome.Message)
 	}
-	return judgeKeys(s, l, wrong)
+
+	switch outcome.State {
+	case loginNameNotFound:
+		command := "getent ahosts " + params.Host + "   # nothing: it needs a line in /etc/hosts, or a record in DNS"
+		return sshCheck.Fail(result, node, "%s does not resolve on %s", params.Host, result.Vantage).
+			Got("%s", outcome.Message).
+			CausedBy(checks.AddressRefs(node)...).
+			WithRemedy(checks.RunHere(command).Repeatable(), params.Host)
+	case loginUnreachable:
+		return sshCheck.Fail(result, node, "there is no SSH connection to %s", node).
+			Got("%s", outcome.Message).
+			CausedBy(checks.PortRef(node, port, "tcp"), checks.PingRef(node)).
+			WithRemedy(checks.RunOn(node, sshServerStatusCommand).Repeatable())
+	case loginDisconnected:
+		return sshCheck.Fail(result, node, "the SSH server of %s ends the connection", node).
+			Got("%s", outcome.Message).
+			CausedBy(checks.PortRef(node, port, "tcp")).
+			WithRemedy(checks.RunOn(node, sshServerStatusCommand).Repeatable())
+
+	case loginCommandRefused:
+		return keyVerdict(result, node, "%s can log in to %s, but not run commands there", params.User, node).
+			Got("%s", outcome.Message).
+			WithRemedy(checks.RunOn(node, unrestrictRootKeyCommand))
+	case loginResolverDown:
+		return sshCheck.Unknown(result, node, "no name server responds for %s", params.Host).
+			Got("%s", outcome.Message).
+			CausedBy(checks.ResolversRef(result.Vantage))
+	case loginOtherError:
+		return sshCheck.Unknown(result, node, "ssh could not be used to log in to %s", node).Got("%s", outcome.Message)
+	default:
+		return judgeKeyProblem(result, outcome, keyVerdict)
+	}
 }
 
-// sshServer shows whether the SSH server runs, under both of its names, and what it says.
-const sshServer = "systemctl status ssh sshd; journalctl -u ssh -u sshd -n 50"
+// sshServerStatusCommand shows the state and the log of the SSH server, whose unit is called either ssh or sshd.
+const sshServerStatusCommand = "systemctl status ssh sshd; journalctl -u ssh -u sshd -n 50"
 
-// unrestrict removes what cloud-init puts before the key of root, so that people log in as
-// another user.
-const unrestrict = `sed -i 's/^no-port-forwarding.*exit 142" //' /root/.ssh/authorized_keys`
+// unrestrictRootKeyCommand removes the forced command that cloud-init adds to root's key to prevent logins as root.
+const unrestrictRootKeyCommand = `sed -i 's/^no-port-forwarding.*exit 142" //' /root/.ssh/authorized_keys`
 
-// nameKey finds the key that a node accepts, by offering one at a time. IdentityFile lines add up,
-// also with -i, so the configuration is left out for that (ssh_config(5)).
-func nameKey(a access) checks.Remedy {
-	try := fmt.Sprintf(`ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true`, cmp.Or(a.Port, 22), a.User, a.Host)
-	return checks.RunHere(`for key in ~/.ssh/*.pub; do ` + try + ` 2>/dev/null && printf 'Host ` + a.Host + `\n  IdentitiesOnly yes\n  IdentityFile %s\nHost *\n' "${key%.pub}" && break; done`).
-		Then(checks.Advise("put the lines that this prints at the top of ~/.ssh/config"))
+// findAcceptedKeyRemedy returns a remedy that offers the user's keys one at a time, to find the one that a node accepts.
+// It bypasses ~/.ssh/config, because ssh offers every IdentityFile in addition to the key given with -i (ssh_config(5)).
+func findAcceptedKeyRemedy(params loginParams) checks.Remedy {
+	tryKey := fmt.Sprintf(`ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true`,
+		cmp.Or(params.Port, 22), params.User, params.Host)
+	loop := `for key in ~/.ssh/*.pub; do ` + tryKey + ` 2>/dev/null && printf 'Host ` + params.Host +
+		`\n  IdentitiesOnly yes\n  IdentityFile %s\nHost *\n' "${key%.pub}" && break; done`
+
+	return checks.RunHere(loop).Then(checks.Advise("put the lines that this prints at the top of ~/.ssh/config"))
 }
 
-// judgeKeys judges a login that failed because of a key, of the node or of the user.
-func judgeKeys(s checks.ProbeResult[access, login], l login, wrong verdict) checks.Finding {
-	node, a := s.Target.Name, s.Target.Ask
-	option, known := "", a.Host
-	if a.Port > 0 && a.Port != 22 {
-		option, known = fmt.Sprintf("-p %d ", a.Port), fmt.Sprintf("'[%s]:%d'", a.Host, a.Port)
+// judgeKeyProblem judges a login that failed because of the node's host key or the user's keys.
+func judgeKeyProblem(result loginResult, outcome loginOutcome, verdict verdictFunc) checks.Finding {
+	node := result.Target.Name
+	params := result.Target.Ask
+
+	var options string
+	knownHostsName := params.Host
+	if params.Port > 0 && params.Port != 22 {
+		options = fmt.Sprintf("-p %d ", params.Port)
+		knownHostsName = fmt.Sprintf("'[%s]:%d'", params.Host, params.Port)
 	}
-	if a.Key != "" {
-		option += "-i " + a.Key + " "
+	if params.Key != "" {
+		options += "-i " + params.Key + " "
 	}
-	words := []string{a.Host, a.User, cmp.Or(a.Key, "none")}
-	try := fmt.Sprintf("ssh %s%s@%s true", option, a.User, a.Host)
-	compare := try + "   # compare the fingerprint before you answer yes"
-	switch l.State {
-	case changed:
-		return wrong(s, node, "%s presents a changed host key", node).Got("%s", l.Words).Want("the key in known_hosts, unless the node was installed again").
-			WithRemedy(checks.RunHere("ssh-keygen -R "+known+"   # only if the node was installed again\n"+compare), words...)
-	case unknown:
-		return wrong(s, node, "the host key of %s is not known: Ansible asks whether to accept it", node).Got("%s", l.Words).
-			WithRemedy(checks.RunHere(compare), words...)
-	case exhausted:
-		return wrong(s, node, "ssh offers %s more keys than it allows attempts", node).Got("%s", l.Words).Want("only the key for this node").
-			WithRemedy(nameKey(a), words...)
-	case refused:
-		return wrong(s, node, "%s accepts no SSH key for %s", node, a.User).Got("%s", l.Words).
-			WithRemedy(checks.RunHere(fmt.Sprintf("ssh-copy-id %s%s@%s", option, a.User, a.Host)), words...)
+
+	untrusted := []string{params.Host, params.User, cmp.Or(params.Key, "none")}
+	acceptHostKey := fmt.Sprintf("ssh %s%s@%s true", options, params.User, params.Host) +
+		"   # compare the fingerprint before you answer yes"
+
+	switch outcome.State {
+	case loginHostKeyChanged:
+		commands := "ssh-keygen -R " + knownHostsName + "   # only if the node was installed again\n" + acceptHostKey
+		return verdict(result, node, "%s presents a changed host key", node).
+			Got("%s", outcome.Message).
+			Want("the key in known_hosts, unless the node was installed again").
+			WithRemedy(checks.RunHere(commands), untrusted...)
+	case loginHostKeyUnknown:
+		return verdict(result, node, "the host key of %s is not known: Ansible asks whether to accept it", node).
+			Got("%s", outcome.Message).
+			WithRemedy(checks.RunHere(acceptHostKey), untrusted...)
+
+	case loginTooManyKeys:
+		return verdict(result, node, "ssh offers %s more keys than it allows attempts", node).
+			Got("%s", outcome.Message).
+			Want("only the key for this node").
+			WithRemedy(findAcceptedKeyRemedy(params), untrusted...)
+	case loginKeyRefused:
+		command := fmt.Sprintf("ssh-copy-id %s%s@%s", options, params.User, params.Host)
+		return verdict(result, node, "%s accepts no SSH key for %s", node, params.User).
+			Got("%s", outcome.Message).
+			WithRemedy(checks.RunHere(command), untrusted...)
 	}
-	return ssh.Unknown(s, node, "%s", checks.DefectMessage("the login to %s ended as %q", node, l.State))
+	return sshCheck.Unknown(result, node, "%s", checks.DefectMessage("the login to %s ended as %q", node, outcome.State))
 }

@@ -13,229 +13,273 @@ import (
 	"carbonio-check/platform"
 )
 
-// An access is how Ansible logs in to a node.
-type access struct {
-	Host     string `json:"host"` // as ssh is to find it
-	User     string `json:"user"`
-	Port     int    `json:"port,omitempty"` // zero: the one that ssh takes
-	Key      string `json:"key,omitempty"`
-	Trusting bool   `json:"trusting,omitempty"` // host keys are not checked
-	// Others are settings of Ansible's that are not followed here: a jump host, a password.
-	Others []string `json:"others,omitempty"`
-	// Known is what carbonio-check fleet has just found out, where ssh could add nothing to it.
-	Known state `json:"known,omitempty"`
+// loginParams describes how Ansible logs in to a node.
+type loginParams struct {
+	// Host is the name or address that is passed to ssh.
+	Host string `json:"host"`
+	User string `json:"user"`
+	// Port is 0 if ssh should choose the port from its own configuration.
+	Port             int    `json:"port,omitempty"`
+	Key              string `json:"key,omitempty"`
+	SkipHostKeyCheck bool   `json:"trusting,omitempty"`
+	// Unsupported names the Ansible settings that the probe does not reproduce, such as a jump host or a password.
+	Unsupported []string `json:"others,omitempty"`
+	// KnownState is the outcome of Ansible's own login during "carbonio-check fleet". If it is set, ssh is not run.
+	KnownState loginState `json:"known,omitempty"`
 }
 
-// unfollowed are variables of a host that change how Ansible logs in, besides those that
-// are followed. A password and a private key are secrets, of which only the name is known.
-var unfollowed = []string{
-	"ansible_connection", "ansible_password", "ansible_ssh_pass", "ansible_ssh_password", "ansible_private_key_file", "ansible_ssh_private_key_file",
+// supportedHostVars lists the inventory variables that the login probe applies to its ssh command.
+var supportedHostVars = []string{
+	"ansible_host", "ansible_ssh_host", "ansible_user", "ansible_ssh_user", "ansible_port", "ansible_ssh_port",
+}
+
+// unsupportedHostVars lists the inventory variables that change Ansible's login but that the probe does not apply.
+// Passwords and private keys are secrets, so the inventory parser keeps only the names of those variables.
+var unsupportedHostVars = []string{
+	"ansible_connection", "ansible_password", "ansible_ssh_pass", "ansible_ssh_password",
+	"ansible_private_key_file", "ansible_ssh_private_key_file",
 	"ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args", "ansible_ssh_executable",
 }
 
-// nodes are those of the inventory, the control node itself too where it is one: Ansible
-// logs in to it like to any other. After carbonio-check fleet they are those that it went to.
-func nodes(scope checks.Scope, host checks.Host) ([]checks.Target[access], error) {
-	inv := scope.Topology.Inventory
-	if inv == nil {
+// unsupportedAnsibleFlags lists the command-line options that change Ansible's login but that the probe does not apply.
+var unsupportedAnsibleFlags = []string{
+	"--connection", "--connection-password-file", "--private-key", "--key-file", "--ssh-common-args", "--ssh-extra-args",
+}
+
+// hostVarTable holds inventory variables, keyed by variable name and then by host name.
+type hostVarTable map[string]map[string]platform.Var
+
+// loginTargets returns the inventory's nodes, or none if this machine is not a control node.
+// The control node itself is included if it is in the inventory, because Ansible also reaches it through SSH.
+// After "carbonio-check fleet", only the nodes that Ansible visited are included.
+func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginParams], error) {
+	inventory := scope.Topology.Inventory
+	if inventory == nil {
 		return nil, nil
 	}
-	c, s := stand(host, placeOf(scope))
-	if c.elsewhere(scope, scope.Self().Node) != "" {
+	controller, config := inspectControllerFiles(host, newControllerParams(scope))
+	if controller.notControlNodeReason(scope, scope.Self().Node) != "" {
 		return nil, nil
 	}
-	values := map[string]map[string]platform.Var{}
-	for _, key := range append([]string{"ansible_host", "ansible_ssh_host", "ansible_user", "ansible_ssh_user", "ansible_port", "ansible_ssh_port"}, unfollowed...) {
-		values[key] = inv.Values(key)
+
+	hostVars := hostVarTable{}
+	for _, key := range slices.Concat(supportedHostVars, unsupportedHostVars) {
+		hostVars[key] = inventory.Values(key)
 	}
-	var out []checks.Target[access]
-	came, fleet := FleetVisits.Value(scope)
-	went := map[string]Visit{}
-	for name, visit := range came {
-		went[strings.ToLower(name)] = visit
+
+	visits, isFleetRun := FleetVisits.Value(scope)
+	visitsByLowerName := map[string]Visit{}
+	for name, visit := range visits {
+		visitsByLowerName[strings.ToLower(name)] = visit
 	}
-	for _, n := range scope.Topology.Nodes {
-		a := s.access(n.Name, values)
-		if visit, ok := went[strings.ToLower(n.Name)]; ok {
-			a = a.after(visit)
-		} else if fleet {
+
+	var targets []checks.Target[loginParams]
+	for _, node := range scope.Topology.Nodes {
+		params := config.loginParamsFor(node.Name, hostVars)
+		if visit, visited := visitsByLowerName[strings.ToLower(node.Name)]; visited {
+			params = params.withVisit(visit)
+		} else if isFleetRun {
 			continue
 		}
-		if values["ansible_connection"][n.Name].Value != "local" {
-			out = append(out, checks.Target[access]{Name: n.Name, Node: n.Name, Ask: a})
+
+		if hostVars["ansible_connection"][node.Name].Value != "local" {
+			targets = append(targets, checks.Target[loginParams]{Name: node.Name, Node: node.Name, Ask: params})
 		}
 	}
-	return out, nil
+	return targets, nil
 }
 
-// unfollowedOptions are to the command line what unfollowed is to the inventory.
-var unfollowedOptions = []string{"--connection", "--connection-password-file", "--private-key", "--key-file", "--ssh-common-args", "--ssh-extra-args"}
-
-// after is the access to a node that Ansible has just gone to.
-func (a access) after(v Visit) access {
-	for _, option := range slices.Concat(v.Options, v.Withheld) {
-		if name, _, _ := strings.Cut(option, "="); slices.Contains(unfollowedOptions, name) {
-			a.Others = append(a.Others, name)
+// withVisit returns the params updated with the options and the outcome of Ansible's visit to the node.
+func (p loginParams) withVisit(visit Visit) loginParams {
+	for _, option := range slices.Concat(visit.Options, visit.Withheld) {
+		if flag, _, _ := strings.Cut(option, "="); slices.Contains(unsupportedAnsibleFlags, flag) {
+			p.Unsupported = append(p.Unsupported, flag)
 		}
 	}
+
 	switch {
-	case v.Silent > 0:
-		a.Known = hung
-	case v.Why == "" && len(a.Others) > 0:
-		a.Known = proven
+	case visit.Silent > 0:
+		p.KnownState = loginAnsibleTimedOut
+	case visit.Why == "" && len(p.Unsupported) > 0:
+		p.KnownState = loginDoneByAnsible
 	}
-	return a
+	return p
 }
 
-// access is how Ansible logs in to a node when it is called as in the manual, with -u root.
-func (s settings) access(node string, values map[string]map[string]platform.Var) access {
-	a := access{Host: node, User: root, Key: s.Key, Trusting: s.Trusting, Others: slices.Clip(s.Others)}
-	value := func(name string) string {
-		for _, key := range []string{"ansible_" + name, "ansible_ssh_" + name} {
-			if v, ok := values[key][node]; ok && v.Opaque != "" {
-				a.Others = append(a.Others, key)
-			} else if ok {
-				return v.Value
+// loginParamsFor returns how Ansible logs in to the node when it is run with "-u root", as the Carbonio manual shows.
+func (c ansibleConfig) loginParamsFor(node string, hostVars hostVarTable) loginParams {
+	params := loginParams{
+		Key:              c.privateKeyFile,
+		SkipHostKeyCheck: c.skipHostKeyCheck,
+		Unsupported:      slices.Clip(c.unsupportedOptions),
+	}
+
+	// A variable whose value only Ansible can evaluate, such as a template, counts as unsupported.
+	lookup := func(suffix string) string {
+		for _, key := range []string{"ansible_" + suffix, "ansible_ssh_" + suffix} {
+			variable, ok := hostVars[key][node]
+			if !ok {
+				continue
 			}
+			if variable.Opaque == "" {
+				return variable.Value
+			}
+			params.Unsupported = append(params.Unsupported, key)
 		}
 		return ""
 	}
-	a.Host, a.User = cmp.Or(value("host"), a.Host), cmp.Or(value("user"), a.User)
-	a.Port, _ = strconv.Atoi(value("port")) // none: ssh decides
-	for _, key := range unfollowed {
-		if v, ok := values[key][node]; ok && !usual(v.Value) {
-			a.Others = append(a.Others, key)
+	params.Host = cmp.Or(lookup("host"), node)
+	params.User = cmp.Or(lookup("user"), rootUser)
+	params.Port, _ = strconv.Atoi(lookup("port"))
+
+	for _, key := range unsupportedHostVars {
+		if variable, ok := hostVars[key][node]; ok && !isHarmlessConnectionValue(variable.Value) {
+			params.Unsupported = append(params.Unsupported, key)
 		}
 	}
-	return a
+	return params
 }
 
-// A login is how an attempt to log in ended.
-type login struct {
-	State state `json:"state"`
-	// Words are those of ssh, or of the node.
-	Words string `json:"words,omitempty"`
+// A loginOutcome is the result of an attempt to log in to a node.
+type loginOutcome struct {
+	State loginState `json:"state"`
+	// Message is the relevant line of output from ssh or from the node.
+	Message string `json:"words,omitempty"`
 }
 
-// state is how far a login came.
-type state string
+// A loginState classifies how an SSH login ended.
+type loginState string
 
 const (
-	in         state = "in"         // a command was run
-	proven     state = "proven"     // Ansible has run one, in a way that is not followed here
-	hung       state = "hung"       // Ansible has waited in vain
-	restricted state = "restricted" // the node accepts the key, and does not run the command
-	refused    state = "refused"    // no key was accepted
-	exhausted  state = "exhausted"  // the node allows fewer attempts than ssh has keys
-	unknown    state = "unknown"    // the host key is not known
-	changed    state = "changed"    // the host key is another one
-	nameless   state = "nameless"   // the name does not resolve
-	silenced   state = "silenced"   // no resolver responds
-	unreached  state = "unreached"  // there is no connection
-	dropped    state = "dropped"    // the SSH server ended the connection
-	unclear    state = "unclear"    // anything else
+	loginSucceeded       loginState = "in"
+	loginDoneByAnsible   loginState = "proven"     // Ansible logged in with settings that the probe does not reproduce.
+	loginAnsibleTimedOut loginState = "hung"       // The node did not respond to Ansible, so ssh was not tried.
+	loginCommandRefused  loginState = "restricted" // The node accepted the key but did not run the command.
+	loginKeyRefused      loginState = "refused"
+	loginTooManyKeys     loginState = "exhausted" // The node allows fewer login attempts than ssh has keys to offer.
+	loginHostKeyUnknown  loginState = "unknown"
+	loginHostKeyChanged  loginState = "changed"
+	loginNameNotFound    loginState = "nameless"
+	loginResolverDown    loginState = "silenced"
+	loginUnreachable     loginState = "unreached"
+	loginDisconnected    loginState = "dropped" // The SSH server closed the connection.
+	loginOtherError      loginState = "unclear"
 )
 
-// attempts is how often a connection that the server ends is made: a busy one refuses
-// some, of which ours may be one.
-const attempts = 3
+// maxLoginAttempts limits how often a login is tried when the server closes the connection.
+// A busy SSH server drops some connections at random.
+const maxLoginAttempts = 3
 
-func observeLogin(ctx context.Context, host checks.Host, t checks.Target[access]) (login, error) {
-	if t.Ask.Known != "" {
-		return login{State: t.Ask.Known}, nil
+func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (loginOutcome, error) {
+	params := target.Ask
+	if params.KnownState != "" {
+		return loginOutcome{State: params.KnownState}, nil
 	}
-	if !checks.IsShellSafe(t.Ask.Host, t.Ask.User) { // ssh gives them to commands of its own configuration
-		return login{}, fmt.Errorf("%q is not the name of a host", t.Ask.User+"@"+t.Ask.Host)
+
+	// The host and user must be shell-safe, because ssh substitutes them into commands in its own configuration.
+	if !checks.IsShellSafe(params.Host, params.User) {
+		return loginOutcome{}, fmt.Errorf("%q is not the name of a host", params.User+"@"+params.Host)
 	}
+
 	for attempt := 1; ; attempt++ {
-		said, err := host.Run(ctx, "ssh", t.Ask.arguments()...)
-		exited, ended := errors.AsType[*checks.ExitError](err)
-		switch {
-		case err == nil:
-			return login{State: in}, nil
-		case !ended:
-			return login{}, err
+		output, err := host.Run(ctx, "ssh", params.sshArguments()...)
+		if err == nil {
+			return loginOutcome{State: loginSucceeded}, nil
 		}
-		l := parseLogin(exited.Code, said, exited.Stderr)
-		if l.State != dropped || attempt == attempts || !checks.WaitBeforeRetry(ctx) {
-			return l, nil
+		exit, exited := errors.AsType[*checks.ExitError](err)
+		if !exited {
+			return loginOutcome{}, err
+		}
+
+		outcome := classifySSHExit(exit.Code, output, exit.Stderr)
+		if outcome.State != loginDisconnected || attempt == maxLoginAttempts || !checks.WaitBeforeRetry(ctx) {
+			return outcome, nil
 		}
 	}
 }
 
-// connectTimeout is half of Ansible's own, in seconds: a node that does not accept a connection
-// by then is gone, and all others wait for this look.
-const connectTimeout = "5"
+// sshConnectTimeoutSeconds is half of Ansible's connection timeout.
+// A node that takes longer is almost certainly down, and the whole run would wait for it.
+const sshConnectTimeoutSeconds = "5"
 
-// arguments log in without a question, and leave no trace here: no host key is stored, and
-// no connection stays open. What ssh says goes to standard output (-E), apart from what
-// the node says.
-func (a access) arguments() []string {
-	out := []string{"-E", "/dev/stdout", "-n", "-T", "-x", "-a", "-l", a.User}
+// sshArguments returns the arguments for a login that never prompts, stores no host key and leaves no connection open.
+// The option -E sends ssh's own messages to standard output, which separates them from the node's standard error.
+func (p loginParams) sshArguments() []string {
+	hostKeyChecking := "StrictHostKeyChecking=yes"
+	if p.SkipHostKeyCheck {
+		hostKeyChecking = "StrictHostKeyChecking=no"
+	}
+
 	options := []string{
-		"BatchMode=yes", "ConnectTimeout=" + connectTimeout, "StrictHostKeyChecking=yes", "UpdateHostKeys=no", "CheckHostIP=no",
+		"BatchMode=yes", "ConnectTimeout=" + sshConnectTimeoutSeconds,
+		hostKeyChecking, "UpdateHostKeys=no", "CheckHostIP=no",
 		"ControlMaster=no", "ControlPath=none", "ClearAllForwardings=yes", "PermitLocalCommand=no", "LogLevel=INFO",
 		"ServerAliveInterval=5", "ServerAliveCountMax=2",
 	}
-	if a.Trusting {
-		options[2] = "StrictHostKeyChecking=no"
+	if p.SkipHostKeyCheck {
 		options = append(options, "UserKnownHostsFile=/dev/null", "GlobalKnownHostsFile=/dev/null")
 	}
-	for _, o := range options {
-		out = append(out, "-o", o)
+
+	args := []string{"-E", "/dev/stdout", "-n", "-T", "-x", "-a", "-l", p.User}
+	for _, option := range options {
+		args = append(args, "-o", option)
 	}
-	if a.Port > 0 {
-		out = append(out, "-p", strconv.Itoa(a.Port))
+	if p.Port > 0 {
+		args = append(args, "-p", strconv.Itoa(p.Port))
 	}
-	if a.Key != "" {
-		out = append(out, "-i", a.Key)
+	if p.Key != "" {
+		args = append(args, "-i", p.Key)
 	}
-	return append(out, "--", a.Host, "true")
+	return append(args, "--", p.Host, "true")
 }
 
-// endings are the words of OpenSSH by which its failures are told apart. The first that is
-// there counts: a changed host key is also one that could not be verified.
-var endings = []struct {
-	words string
-	state state
+// sshFailureMessages maps OpenSSH's error messages to login states. The first match wins.
+// The order matters because ssh also prints "Host key verification failed" for a changed host key.
+var sshFailureMessages = []struct {
+	message string
+	state   loginState
 }{
-	{"REMOTE HOST IDENTIFICATION HAS CHANGED", changed},
-	{"host key is known for", unknown},
-	{"Host key verification failed", unknown},
-	{"Permission denied (", refused},
-	{"Too many authentication failures", exhausted},
-	{"Temporary failure in name resolution", silenced},
-	{"Could not resolve hostname", nameless},
-	{"ssh: connect to host", unreached},
-	{"during banner exchange", unreached}, // nobody answers there
-	{"not responding.", unreached},
-	{"kex_exchange_identification:", dropped},
-	{"Unable to negotiate with", dropped},
-	{"Received disconnect from", dropped},
-	{"Connection closed by", dropped},
-	{"Connection reset by", dropped},
+	{"REMOTE HOST IDENTIFICATION HAS CHANGED", loginHostKeyChanged},
+	{"host key is known for", loginHostKeyUnknown},
+	{"Host key verification failed", loginHostKeyUnknown},
+	{"Permission denied (", loginKeyRefused},
+	{"Too many authentication failures", loginTooManyKeys},
+	{"Temporary failure in name resolution", loginResolverDown},
+	{"Could not resolve hostname", loginNameNotFound},
+	{"ssh: connect to host", loginUnreachable},
+	{"during banner exchange", loginUnreachable}, // The port is open, but no SSH server responds.
+	{"not responding.", loginUnreachable},
+	{"kex_exchange_identification:", loginDisconnected},
+	{"Unable to negotiate with", loginDisconnected},
+	{"Received disconnect from", loginDisconnected},
+	{"Connection closed by", loginDisconnected},
+	{"Connection reset by", loginDisconnected},
 }
 
-// ownFailure is the exit status of ssh for its own failures; any other is the command's,
-// unless ssh could not even begin to write down what it does.
 const (
-	ownFailure = 255
-	noLog      = "Couldn't open logfile"
+	// sshErrorStatus is the exit status of ssh for its own errors. Other statuses come from the remote command.
+	sshErrorStatus = 255
+	// sshLogErrorPrefix starts the message for the one error of ssh itself that has another exit status than 255.
+	sshLogErrorPrefix = "Couldn't open logfile"
 )
 
-// parseLogin reads how ssh ended: its status, what it said, and the last words of the node.
-func parseLogin(status int, said, node string) login {
-	if status != ownFailure && !strings.HasPrefix(node, noLog) {
-		lines := strings.Fields(said) // what the node prints instead
-		return login{restricted, checks.TruncateDetail(cmp.Or(strings.Join(lines, " "), node))}
+// classifySSHExit returns the outcome of an ssh command that exited with a non-zero status.
+func classifySSHExit(status int, stdout, stderr string) loginOutcome {
+	if status != sshErrorStatus && !strings.HasPrefix(stderr, sshLogErrorPrefix) {
+		// The node ran a forced command instead of ours, and that command's output explains why.
+		nodeOutput := strings.Join(strings.Fields(stdout), " ")
+		return loginOutcome{State: loginCommandRefused, Message: checks.TruncateDetail(cmp.Or(nodeOutput, stderr))}
 	}
-	for _, e := range endings {
-		for line := range strings.Lines(said) {
-			if strings.Contains(line, e.words) {
-				return login{e.state, checks.TruncateDetail(strings.Trim(line, "@ \t\r\n"))}
+
+	for _, failure := range sshFailureMessages {
+		for line := range strings.Lines(stdout) {
+			if strings.Contains(line, failure.message) {
+				return loginOutcome{State: failure.state, Message: checks.TruncateDetail(strings.Trim(line, "@ \t\r\n"))}
 			}
 		}
 	}
-	last := strings.TrimSpace(said)
-	return login{unclear, checks.TruncateDetail(cmp.Or(strings.TrimSpace(last[strings.LastIndexByte(last, '\n')+1:]), node))}
+
+	output := strings.TrimSpace(stdout)
+	lastLine := strings.TrimSpace(output[strings.LastIndexByte(output, '\n')+1:])
+	return loginOutcome{State: loginOtherError, Message: checks.TruncateDetail(cmp.Or(lastLine, stderr))}
 }

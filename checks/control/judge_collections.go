@@ -1,0 +1,183 @@
+package control
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// findCopies returns the copy of a collection that Ansible uses, and the copies later in the search path.
+// If the collection is not installed, active is the zero value.
+func (m machineState) findCopies(name string) (active collection, shadowed []collection) {
+	copies := xslices.Filter(m.Collections, func(c collection) bool { return c.Name == name })
+	if len(copies) == 0 {
+		return collection{}, nil
+	}
+	return copies[0], copies[1:]
+}
+
+func (m machineState) hasCollection(name string) bool {
+	active, _ := m.findCopies(name)
+	return active.Name != ""
+}
+
+// judgeCollections judges the required Carbonio collections, and the other collections that they depend on.
+func (m machineState) judgeCollections() []checks.Finding {
+	var findings []checks.Finding
+	release, mismatchVerdict := m.expectedRelease()
+
+	minVersions := map[string]string{}
+	for _, name := range m.requiredCollections() {
+		findings = append(findings, m.judgeCollection(name, release, mismatchVerdict))
+
+		active, _ := m.findCopies(name)
+		for dependency, constraint := range active.Dependencies {
+			version := strings.TrimPrefix(constraint, ">=")
+			if minVersions[dependency] == "" || compareVersions(version, minVersions[dependency]) > 0 {
+				minVersions[dependency] = version
+			}
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(minVersions)) {
+		if !isCarbonioCollection(name) {
+			findings = append(findings, m.judgeDependency(name, minVersions[name]))
+		}
+	}
+	return findings
+}
+
+// requiredCollections returns the Carbonio collections that the upcoming installation or upgrade needs.
+// For a running platform without a planned upgrade, it returns the installed ones.
+func (m machineState) requiredCollections() []string {
+	isRunning := slices.ContainsFunc(m.scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
+
+	// A separate control node with only the upgrade collection belongs to a platform that was installed by hand.
+	_, isPlatformNode := m.scope.Topology.Node(m.Vantage)
+	installedByHand := !isPlatformNode && m.hasCollection(upgradeCollection) && !m.hasCollection(installCollection)
+
+	switch {
+	case !m.scope.Upgrade.IsZero():
+		return []string{upgradeCollection}
+	case isRunning, installedByHand:
+		return m.installedCarbonioCollections()
+	case len(m.scope.Topology.With(platform.Kafka)) > 0:
+		return []string{
+			installCollection,
+			carbonioCollectionPrefix + "kafka",
+			carbonioCollectionPrefix + "patroni",
+			carbonioCollectionPrefix + "ldap",
+		}
+	}
+	return []string{installCollection}
+}
+
+func (m machineState) installedCarbonioCollections() []string {
+	var names []string
+	for _, installed := range m.Collections {
+		if isCarbonioCollection(installed.Name) && !slices.Contains(names, installed.Name) {
+			names = append(names, installed.Name)
+		}
+	}
+	return names
+}
+
+// expectedRelease returns the Carbonio release that the collections must belong to, and the verdict for a mismatch.
+// The release is zero if nothing is about to be installed.
+func (m machineState) expectedRelease() (platform.Release, verdictFunc) {
+	vantage := m.scope.Vantage(m.Vantage)
+	switch {
+	case !m.scope.Upgrade.IsZero():
+		return m.scope.Upgrade, collectionsCheck.Fail
+	case vantage.Phase == checks.Health:
+		return platform.Release{}, collectionsCheck.Warn
+	case vantage.HasKnownRelease():
+		return vantage.Release, collectionsCheck.Fail
+	}
+
+	// If no release was specified, the other collections must at least match the installer collection.
+	// An invalid installer version is reported by judgeCollection.
+	installer, _ := m.findCopies(installCollection)
+	release, _ := platform.ParseRelease(installer.Version)
+	return release, collectionsCheck.Warn
+}
+
+func (m machineState) judgeCollection(name string, expected platform.Release, mismatchVerdict verdictFunc) checks.Finding {
+	active, shadowed := m.findCopies(name)
+	release, err := platform.ParseRelease(active.Version)
+
+	switch {
+	case active.Name == "":
+		return collectionsCheck.Fail(m, name, "the Ansible collection %s is missing for %s", name, m.User).
+			WithRemedy(installCollectionRemedy(name, expected), name)
+	case err != nil:
+		return collectionsCheck.Unknown(m, name, "could not determine the version of %s", active.Path)
+	case !expected.IsZero() && (release.Year != expected.Year || release.Month != expected.Month):
+		return mismatchVerdict(m, name, "%s is for Carbonio %s, not %s", name, release.Series(), expected.Series()).
+			Got("%s in %s", active.Version, active.Path).
+			Want("%s.x", expected.Series()).
+			WithRemedy(installCollectionRemedy(name, expected), name)
+	}
+
+	if i := slices.IndexFunc(shadowed, func(c collection) bool { return c.Version != active.Version }); i >= 0 {
+		return m.judgeDuplicateCollection(active, shadowed[i])
+	}
+	return collectionsCheck.Pass(m, name, "%s %s is installed", name, active.Version)
+}
+
+// judgeDuplicateCollection returns the warning for a collection that is installed in two different versions.
+func (m machineState) judgeDuplicateCollection(active, shadowed collection) checks.Finding {
+	older := active
+	if compareVersions(shadowed.Version, active.Version) < 0 {
+		older = shadowed
+	}
+
+	return collectionsCheck.Warn(m, active.Name, "%s is installed twice, and Ansible uses %s", active.Name, active.Version).
+		Got("%s in %s\n%s in %s", active.Version, active.Path, shadowed.Version, shadowed.Path).
+		Want("only the newer one").
+		WithRemedy(checks.RunHere(older.removeCommand()), older.Version, older.Path)
+}
+
+// installCollectionRemedy returns a remedy that installs a collection for the release, or the newest if it is zero.
+func installCollectionRemedy(name string, release platform.Release) checks.Remedy {
+	if release.IsZero() {
+		return checks.RunHere(fmt.Sprintf("ansible-galaxy collection install %s -U", name))
+	}
+	return checks.RunHere(fmt.Sprintf("ansible-galaxy collection install '%s:>=%d.%d.0,<%d.%d.0' --force",
+		name, release.Year, release.Month, release.Year, release.Month+1))
+}
+
+// removeCommand returns a command that deletes this copy, unless another version has replaced it in the meantime.
+func (c collection) removeCommand() string {
+	return fmt.Sprintf(`! grep -qswE 'version"?: .?%s' %s/MANIFEST.json %[2]s/galaxy.yml || rm -r %[2]s`, c.Version, c.Path)
+}
+
+// judgeDependency judges whether a collection that Carbonio's playbooks need is installed in at least minVersion.
+func (m machineState) judgeDependency(name, minVersion string) checks.Finding {
+	problem := func(format string, args ...any) checks.Finding {
+		finding := blockedPlaybookVerdict(m.scope, m.Vantage, collectionsCheck)(m, name, format, args...)
+		if minVersion == anyVersion {
+			return finding.WithRemedy(checks.RunHere("ansible-galaxy collection install "+name), name)
+		}
+
+		command := fmt.Sprintf("ansible-galaxy collection install '%s:>=%s' --force", name, minVersion)
+		return finding.Want("%s or newer", minVersion).WithRemedy(checks.RunHere(command), name, minVersion)
+	}
+
+	active, _ := m.findCopies(name)
+	switch {
+	case active.Name == "":
+		return problem("the collection %s is not installed, and the Carbonio playbooks need it", name)
+	case active.Version == "":
+		return collectionsCheck.Unknown(m, name, "could not determine the version of %s", active.Path)
+	case minVersion != anyVersion && compareVersions(active.Version, minVersion) < 0:
+		return problem("the collection %s is too old for the Carbonio playbooks", name).
+			Got("%s in %s", active.Version, active.Path)
+	}
+	return collectionsCheck.Pass(m, name, "%s %s is installed", name, active.Version)
+}
