@@ -1,255 +1,199 @@
 package inventory
 
 import (
+	"cmp"
 	"fmt"
-	"io/fs"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-type sight = checks.ProbeResult[file, surroundings]
-
-// judge reads the inventory once for the whole platform, and the secret files
-// once for each vantage. Where nobody could look it says nothing.
-func judge(scope checks.Scope, record checks.Observations) ([]checks.Finding, []checks.Cluster) {
-	l := lint{inv: scope.Topology.Inventory, scope: scope, used: map[string]bool{}, evaluated: map[string]map[place]string{}}
-	if l.inv == nil {
-		l.skip(catalogue, checks.Unobserved(""), "", "no inventory given: -i FILE")
-		return l.found, nil
+// judge judges the inventory once for the whole platform, and the password files once for each vantage.
+// It returns no findings if the probe has data from no vantage.
+func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	if scope.Topology.Inventory == nil {
+		return skipChecks(catalogue, checks.Unobserved(""), "", "no inventory given: -i FILE"), nil
 	}
-	sights := slices.Collect(folder.Results(record))
-	seen := xslices.Filter(sights, func(s sight) bool { _, got := s.Data(); return got })
-	if len(seen) == 0 {
+
+	results := slices.Collect(secretFilesProbe.Results(observations))
+	withData := xslices.Filter(results, func(result secretFilesResult) bool {
+		_, ok := result.Data()
+		return ok
+	})
+	if len(withData) == 0 {
 		return nil, nil
 	}
-	l.Basis = checks.Combine(seen...).PlatformWide()
-	l.read()
-	l.passUnless(l.judgeGroups, groups, "every group is declared with the correct name")
-	if len(l.missing) == len(platform.Components) {
-		l.skip(catalogue[1:], l, l.inv.File, "the inventory has no Carbonio group")
-		return l.found, nil
+
+	l := newLinter(scope, checks.Combine(withData...).PlatformWide())
+	l.runOrPass(l.judgeGroups, groupsCheck, "every group is declared with the correct name")
+	if l.hasNoCarbonioGroup() {
+		return append(l.findings, skipChecks(catalogue[1:], l, l.inventory.File, "the inventory has no Carbonio group")...), nil
 	}
+
 	l.judgeSizes()
 	l.judgeRoles()
 	l.judgeBrokers()
-	l.passUnless(l.judgeHosts, hosts, "every host name is fully qualified (%s)", count(len(scope.Topology.Nodes)))
-	l.passUnless(l.judgeValues, values, "every variable that the playbooks read has a valid value")
-	l.passUnless(l.judgeConflicts, conflicts, "no host is in two groups that exclude each other")
-	for _, s := range sights {
-		l.judgeSecrets(s)
+	l.runOrPass(l.judgeHosts, hostsCheck, "every host name is fully qualified (%s)", formatHostCount(len(scope.Topology.Nodes)))
+	l.runOrPass(l.judgeValues, valuesCheck, "every variable that the playbooks read has a valid value")
+	l.runOrPass(l.judgeConflicts, conflictsCheck, "no host is in two groups that exclude each other")
+	for _, result := range results {
+		l.judgeSecrets(result)
 	}
 	l.judgeRedundancy()
-	return l.found, nil
+
+	return l.findings, nil
 }
 
-// A lint is an inventory with all that its rules depend on, and what they found.
-// The findings are about the whole platform, whoever looked.
-type lint struct {
+func skipChecks(skipped []*checks.Check, basis checks.Basis, target, reason string) []checks.Finding {
+	return xslices.Map(skipped, func(check *checks.Check) checks.Finding { return check.Skip(basis, target, "%s", reason) })
+}
+
+// A linter applies the rules to one inventory and collects their findings.
+// It is also the basis of those findings, which concern the whole platform.
+type linter struct {
 	checks.Basis
-	inv     *platform.Inventory
-	scope   checks.Scope
-	install bool     // nothing is installed yet, anywhere
-	single  bool     // the same, on a single server, by a playbook that checks for that
-	missing []string // groups of Carbonio that it does not declare
-	// redundant is why this is a redundant inventory, for the HA playbooks; it is
-	// empty for one of a standard installation.
-	redundant string
-	used      map[string]bool             // hosts that have a component, in lower case
-	evaluated map[string]map[place]string // what Ansible makes of templates, by key
-	found     []checks.Finding
+	inventory *platform.Inventory
+	scope     checks.Scope
+
+	// isFreshInstall is set if no node has Carbonio installed yet.
+	isFreshInstall bool
+	// singleServerInstall is set for a fresh installation on one server, if its playbook has rules for that case.
+	singleServerInstall bool
+	// missingGroups are the Carbonio groups that the inventory does not declare.
+	missingGroups []string
+	// redundancyReason explains why the inventory counts as redundant. It is empty for a standard installation.
+	redundancyReason string
+	// hasComponent records, by lower-case host name, whether a host is in any Carbonio group.
+	hasComponent map[string]bool
+	// templateValues caches the evaluated values of templates, by variable name and by the template's location.
+	templateValues map[string]map[varLocation]string
+
+	findings []checks.Finding
 }
 
-// read takes from the inventory what the rules depend on.
-func (l *lint) read() {
-	for _, n := range l.scope.Topology.Nodes {
-		l.used[strings.ToLower(n.Name)] = len(n.Components) > 0
+func newLinter(scope checks.Scope, basis checks.Basis) *linter {
+	l := &linter{
+		Basis:          basis,
+		inventory:      scope.Topology.Inventory,
+		scope:          scope,
+		hasComponent:   map[string]bool{},
+		templateValues: map[string]map[varLocation]string{},
 	}
-	l.missing = xslices.Filter(carbonioGroups, func(name string) bool { _, ok := l.inv.Group(name); return !ok })
-	l.install = !slices.ContainsFunc(l.scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
-	l.single = l.install && len(l.scope.Topology.Nodes) == 1 && l.scope.Release.Requires(platform.SingleServerGroups)
+
+	for _, node := range scope.Topology.Nodes {
+		l.hasComponent[strings.ToLower(node.Name)] = len(node.Components) > 0
+	}
+	l.missingGroups = xslices.Filter(carbonioGroups, func(name string) bool {
+		_, declared := l.inventory.Group(name)
+		return !declared
+	})
+
+	l.isFreshInstall = !slices.ContainsFunc(scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
+	l.singleServerInstall = l.isFreshInstall && len(scope.Topology.Nodes) == 1 &&
+		scope.Release.Requires(platform.SingleServerGroups)
+
 	switch {
-	case len(l.members(platform.Kafka)) > 0:
-		l.redundant = "[kafka] has hosts"
-	case len(l.members(platform.Database)) > 1:
-		l.redundant = "[postgresServers] has several hosts"
-	case len(l.members(platform.Directory)) > 1:
-		l.redundant = "[masterDirectoryServers] has several hosts"
+	case len(l.hostsIn(platform.Kafka)) > 0:
+		l.redundancyReason = "[kafka] has hosts"
+	case len(l.hostsIn(platform.Database)) > 1:
+		l.redundancyReason = "[postgresServers] has several hosts"
+	case len(l.hostsIn(platform.Directory)) > 1:
+		l.redundancyReason = "[masterDirectoryServers] has several hosts"
+	}
+	return l
+}
+
+// A verdictFunc is a method of a check that creates a finding, such as Warn or Fail.
+type verdictFunc func(basis checks.Basis, target, format string, args ...any) checks.Finding
+
+func (l *linter) add(finding checks.Finding) { l.findings = append(l.findings, finding) }
+
+// runOrPass runs the rules of a check, and adds a passing finding with the given message if they report nothing.
+func (l *linter) runOrPass(rules func(), check *checks.Check, format string, args ...any) {
+	before := len(l.findings)
+	rules()
+	if len(l.findings) == before {
+		l.add(check.Pass(l, l.inventory.File, format, args...))
 	}
 }
 
-func (l *lint) add(f checks.Finding) { l.found = append(l.found, f) }
+// isRedundant reports whether the inventory is meant for the redundancy playbooks.
+func (l *linter) isRedundant() bool { return l.redundancyReason != "" }
 
-func (l *lint) skip(all []*checks.Check, basis checks.Basis, target, reason string) {
-	for _, c := range all {
-		l.add(c.Skip(basis, target, "%s", reason))
+// isStandard reports whether the inventory is meant for a standard installation, without redundancy.
+func (l *linter) isStandard() bool { return !l.isRedundant() }
+
+func (l *linter) hasNoCarbonioGroup() bool { return len(l.missingGroups) == len(platform.Components) }
+
+// usesKRaft reports whether Kafka elects its own controller in this release, and so needs no ZooKeeper.
+func (l *linter) usesKRaft() bool { return !l.scope.Release.Before(platform.R25_9) }
+
+// nextPlaybookRelease returns the release of the playbook that will read the inventory next.
+func (l *linter) nextPlaybookRelease() platform.Release {
+	return cmp.Or(l.scope.Upgrade, l.scope.Release)
+}
+
+// withRedundancyReason returns the finding with evidence of why the rules for a redundant inventory applied, if they did.
+func (l *linter) withRedundancyReason(finding checks.Finding) checks.Finding {
+	if l.isStandard() {
+		return finding
+	}
+	return finding.WithEvidence("form", "redundant, because %s", l.redundancyReason)
+}
+
+// hostsIn returns the names of the hosts in a component's group, in inventory order.
+func (l *linter) hostsIn(group platform.Component) []string {
+	return xslices.Map(l.inventory.Members(string(group)), func(host platform.Host) string { return host.Name })
+}
+
+// fileOrMain returns the file name recorded for an inventory entry. An empty name stands for the main inventory file.
+func (l *linter) fileOrMain(file string) string { return cmp.Or(file, l.inventory.File) }
+
+// judgeDuplicateKeys reports the keys of the given kind that appear twice in the same YAML mapping.
+func (l *linter) judgeDuplicateKeys(check *checks.Check, kind platform.KeyKind) {
+	for _, duplicate := range l.inventory.Doubled {
+		if duplicate.Kind != kind {
+			continue
+		}
+		if kind == platform.HostKey {
+			l.reportHostListedTwice(duplicate.Key, duplicate.Group, duplicate.First, duplicate.Line)
+			continue
+		}
+
+		file := l.fileOrMain(duplicate.File)
+		target := fmt.Sprintf("%s:%d %s", file, duplicate.First, duplicate.Key)
+		advice := fmt.Sprintf("in %s, make one entry of those at lines %d and %d", file, duplicate.First, duplicate.Line)
+		l.add(check.Warn(l, target, "%s appears twice: Ansible uses the last one and ignores the first", duplicate.Key).
+			Got("lines %d and %d", duplicate.First, duplicate.Line).
+			WithRemedy(checks.Advise(advice)))
 	}
 }
 
-// passUnless makes a check pass unless its rules found something.
-func (l *lint) passUnless(rules func(), check *checks.Check, format string, args ...any) {
-	before := len(l.found)
-	if rules(); len(l.found) == before {
-		l.add(check.Pass(l, l.inv.File, format, args...))
-	}
-}
+// shellSafePattern matches a name that needs no quotes in a shell command.
+var shellSafePattern = regexp.MustCompile(`^[A-Za-z0-9_./-]+$`)
 
-// form adds the rules that the finding was made by.
-func (l *lint) form(f checks.Finding) checks.Finding {
-	if l.redundant == "" {
-		return f
-	}
-	return f.WithEvidence("form", "redundant, because %s", l.redundant)
-}
-
-// members are the names of the hosts of a group.
-func (l *lint) members(c platform.Component) []string {
-	var out []string
-	for _, h := range l.inv.Members(string(c)) {
-		out = append(out, h.Name)
-	}
-	return out
-}
-
-// quoted is a file name as a word of a command.
-func quoted(name string) string {
-	if plain.MatchString(name) {
+// shellQuote returns the file name as a single shell word, in quotes if necessary.
+func shellQuote(name string) string {
+	if shellSafePattern.MatchString(name) {
 		return name
 	}
 	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }
 
-var plain = regexp.MustCompile(`^[A-Za-z0-9_./-]+$`)
+// sectionHeader returns the group name in brackets, as in an INI inventory.
+func sectionHeader[T ~string](group T) string { return "[" + string(group) + "]" }
 
-// section is a group as the inventory writes it.
-func section[T ~string](group T) string { return "[" + string(group) + "]" }
+const noHostsPhrase = "no hosts"
 
-// judgeSecrets judges the files beside the inventory as one vantage saw them.
-// They belong where the playbooks run; a node of the platform that has a copy of
-// the inventory does not need them.
-func (l *lint) judgeSecrets(s sight) {
-	name := path.Base(l.inv.File)
-	seen, got := s.Data()
-	none := !slices.ContainsFunc(seen.Secrets, secret.exists)
-	_, isNode := l.scope.Topology.Node(s.Vantage)
-	installed := s.Vantage != "" && l.scope.Vantage(s.Vantage).Phase == checks.Health
-	switch {
-	case !got:
-		l.add(secrets.UnknownFromProbe(s, name))
-	case seen.Unseen.Code != "":
-		l.add(secrets.CouldNotCheck(s, name, "%s", seen.Unseen))
-	case !seen.Visible:
-		l.add(secrets.Skip(s, name, "neither the inventory nor the files next to it are on this machine"))
-	case none && !installed:
-		l.add(secrets.Skip(s, name, "no secret files yet: the first run of the standard playbook creates them"))
-	case none && isNode:
-		l.add(secrets.Skip(s, name, "there are no secret files next to this copy of the inventory: they belong where the playbooks run"))
-	default:
-		for _, f := range seen.Secrets {
-			// Before the installation a first run may have stopped half way; the
-			// redundancy playbooks come after a complete one.
-			expected := installed || l.redundant != ""
-			if f.Suffix == replicaSecret {
-				expected = installed && l.redundant != ""
-			}
-			if expected || f.exists() {
-				l.add(f.judge(s, name+f.Suffix))
-			}
-		}
+// formatHostCount returns "no hosts", "1 host", "2 hosts" and so on.
+func formatHostCount(n int) string {
+	if n == 0 {
+		return noHostsPhrase
 	}
-}
-
-// exists says whether the file exists, as far as is known.
-func (f secret) exists() bool { return f.Present || f.Unseen.Code != "" }
-
-func (f secret) judge(s sight, name string) checks.Finding {
-	mode := fmt.Sprintf("mode %04o", f.Mode&fs.ModePerm)
-	tighten := checks.RunHere("chmod 600 " + quoted(s.Target.Ask.Path+f.Suffix))
-	switch {
-	case f.Unseen.Code != "":
-		return secrets.CouldNotCheck(s, name, "%s", f.Unseen)
-	case !f.Present && f.Suffix == replicaSecret:
-		return secrets.Warn(s, name, "%s is missing: if Patroni is already installed, its playbook would generate a password that does not match the platform's", name)
-	case !f.Present:
-		return secrets.Fail(s, name, "%s is missing: the playbooks stop, or generate a password that does not match the platform's", name)
-	case f.Size == 0:
-		return secrets.Fail(s, name, "%s is empty", name)
-	case f.Mode&0o004 != 0:
-		return secrets.Fail(s, name, "every user of this machine can read %s", name).Got("%s", mode).Want("mode 0600").WithRemedy(tighten)
-	case f.Mode&0o040 != 0:
-		return secrets.Warn(s, name, "the group of %s can read it", name).Got("%s", mode).Want("mode 0600").WithRemedy(tighten)
-	}
-	return secrets.Pass(s, name, "%s exists, and only its owner can read it", name).Got("%s", mode)
-}
-
-// judgeRedundancy is the manual's table of the redundant scenario for this
-// platform: how many nodes a component has, and how many of them it can lose.
-func (l *lint) judgeRedundancy() {
-	if l.redundant == "" {
-		l.add(redundancy.Skip(l, l.inv.File, "this is a standard inventory, which is not redundant"))
-		return
-	}
-	for _, info := range platform.Components {
-		nodes, name := l.members(info.Component), info.Name
-		// A wrong number of these is a finding of sizes or brokers.
-		fixedSize := info.Quorum || info.Component == platform.Database || info.Component == platform.Directory
-		spare := len(nodes) - 1
-		if info.Quorum {
-			spare /= 2
-		}
-		f := redundancy.Pass(l, name, "%s has %d nodes and can lose %d", name, len(nodes), spare).Got("%s", strings.Join(nodes, ", "))
-		switch {
-		case len(nodes) == 0 || info.HA == 0, info.Component == platform.ZooKeeper && l.kraft():
-			continue
-		case info.HA == 1:
-			f = redundancy.Pass(l, name, "%s is not redundant by design", name).Got("%s", strings.Join(nodes, ", "))
-		case spare == 0 && fixedSize:
-			continue
-		case spare == 0:
-			f = redundancy.Warn(l, name, "%s runs only on %s, and stops with it", name, nodes[0]).
-				Got("1 node").Want("%d nodes", info.HA)
-		}
-		if stops := l.stopChats(); info.Component == platform.Chats && spare > 0 && len(stops) > 0 {
-			f = redundancy.Pass(l, name, "%s has %d nodes, but still stops if %s fails", name, len(nodes), strings.Join(stops, " or ")).Got("%s", strings.Join(nodes, ", "))
-		}
-		if note := l.limit(info.Component, nodes); note != "" {
-			f = f.WithEvidence("note", "%s", note)
-		}
-		l.add(f)
-	}
-}
-
-// stopChats are the nodes without which Chats stops, because they alone run something
-// that it needs: by design, so that it is no warning.
-func (l *lint) stopChats() []string {
-	var out []string
-	if nodes := l.members(platform.Chats); len(nodes) > 0 {
-		out = append(out, nodes[0]+" (message dispatcher)")
-	}
-	nodes := l.members(platform.Directory)
-	if !l.scope.Release.Before(platform.R26_6) {
-		nodes = l.members(platform.Mesh)
-		slices.Reverse(nodes)
-	}
-	if len(nodes) > 0 {
-		out = append(out, nodes[0]+" (message broker)")
-	}
-	return out
-}
-
-// limit is what a redundant component still runs only once, or what the loss of a node
-// costs all the same.
-func (l *lint) limit(c platform.Component, nodes []string) string {
-	switch {
-	case c == platform.Kafka:
-		return "topics have 2 copies: transactions wait while a broker that has one of them is down"
-	case c == platform.Proxy && !l.scope.Release.Before(platform.R26_3):
-		return "memcached runs only on " + nodes[0]
-	}
-	return ""
+	return english.Count(n, "host")
 }

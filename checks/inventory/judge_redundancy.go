@@ -1,0 +1,89 @@
+package inventory
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// judgeRedundancy reports for each component how many nodes it has and how many of them it can lose.
+// The findings correspond to the table in the Carbonio manual's redundant scenario.
+func (l *linter) judgeRedundancy() {
+	if l.isStandard() {
+		l.add(redundancyCheck.Skip(l, l.inventory.File, "this is a standard inventory, which is not redundant"))
+		return
+	}
+
+	for _, info := range platform.Components {
+		nodes := l.hostsIn(info.Component)
+		if len(nodes) == 0 || info.HA == 0 || info.Component == platform.ZooKeeper && l.usesKRaft() {
+			continue
+		}
+
+		canLose := len(nodes) - 1
+		if info.Quorum {
+			canLose /= 2
+		}
+
+		// For these components, inventory.sizes or inventory.brokers already reports too few hosts.
+		hasFixedSize := info.Quorum || info.Component == platform.Database || info.Component == platform.Directory
+		if canLose == 0 && info.HA != 1 && hasFixedSize {
+			continue
+		}
+
+		finding := l.judgeComponentRedundancy(info, nodes, canLose)
+		if caveat := l.redundancyCaveat(info.Component, nodes); caveat != "" {
+			finding = finding.WithEvidence("note", "%s", caveat)
+		}
+		l.add(finding)
+	}
+}
+
+func (l *linter) judgeComponentRedundancy(info platform.ComponentInfo, nodes []string, canLose int) checks.Finding {
+	name := info.Name
+	nodeList := strings.Join(nodes, ", ")
+
+	switch {
+	case info.Component == platform.Chats && canLose > 0:
+		critical := strings.Join(l.chatsSinglePointsOfFailure(nodes), " or ")
+		return redundancyCheck.Pass(l, name, "%s has %d nodes, but still stops if %s fails", name, len(nodes), critical).
+			Got("%s", nodeList)
+	case info.HA == 1:
+		return redundancyCheck.Pass(l, name, "%s is not redundant by design", name).Got("%s", nodeList)
+	case canLose == 0:
+		return redundancyCheck.Warn(l, name, "%s runs only on %s, and stops with it", name, nodes[0]).
+			Got("1 node").
+			Want("%d nodes", info.HA)
+	}
+	return redundancyCheck.Pass(l, name, "%s has %d nodes and can lose %d", name, len(nodes), canLose).Got("%s", nodeList)
+}
+
+// chatsSinglePointsOfFailure returns the nodes that run the only instance of a service that Chats needs.
+// Carbonio is designed that way, so these nodes do not cause a warning.
+func (l *linter) chatsSinglePointsOfFailure(chatsNodes []string) []string {
+	critical := []string{chatsNodes[0] + " (message dispatcher)"}
+
+	// The message broker runs on the first LDAP master, and from 26.6 on the last Consul server.
+	candidates := l.hostsIn(platform.Directory)
+	if !l.scope.Release.Before(platform.R26_6) {
+		candidates = l.hostsIn(platform.Mesh)
+		slices.Reverse(candidates)
+	}
+	if len(candidates) > 0 {
+		critical = append(critical, candidates[0]+" (message broker)")
+	}
+	return critical
+}
+
+// redundancyCaveat returns a note on how the loss of a node still affects a redundant component, or "" if it does not.
+func (l *linter) redundancyCaveat(component platform.Component, nodes []string) string {
+	switch {
+	case component == platform.Kafka:
+		return "topics have 2 copies: transactions wait while a broker that has one of them is down"
+	case component == platform.Proxy && !l.scope.Release.Before(platform.R26_3):
+		return "memcached runs only on " + nodes[0]
+	}
+	return ""
+}

@@ -1,0 +1,185 @@
+package inventory
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// judgeRoles judges the leader and follower roles of the PostgreSQL and LDAP servers.
+func (l *linter) judgeRoles() {
+	if l.isStandard() {
+		l.add(rolesCheck.Skip(l, l.inventory.File, "this is a standard inventory: one database and one directory server need no role"))
+		return
+	}
+	l.add(l.judgeGroupRoles(platform.Database, "patroni_role", "primary", "secondary"))
+	l.add(l.judgeGroupRoles(platform.Directory, "ldap_role", "master", "mmr"))
+}
+
+// judgeGroupRoles judges whether the variable key is leaderRole on the group's first host, and followerRole on the rest.
+func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, followerRole string) checks.Finding {
+	target := sectionHeader(group)
+	hosts := l.hostsIn(group)
+	if len(hosts) == 0 {
+		return rolesCheck.Skip(l, target, "%s has no hosts", target)
+	}
+	if finding, found := l.findUnreadableValue(rolesCheck, hosts, key, target); found {
+		return finding
+	}
+
+	roles := l.inventory.HostVars(key)
+	actual := formatHostLines(hosts, key, roles)
+	leaders := xslices.Filter(hosts, func(host string) bool { return roles[host] == leaderRole })
+	invalid := xslices.Filter(hosts, func(host string) bool { return roles[host] != leaderRole && roles[host] != followerRole })
+
+	var problem string
+	switch {
+	case len(invalid) > 0:
+		host := invalid[0]
+		problem = fmt.Sprintf("%s has no %s", host, key)
+		if role, ok := roles[host]; ok {
+			problem = fmt.Sprintf("%s of %s is %q, neither %s nor %s", key, host, role, leaderRole, followerRole)
+		}
+	case len(leaders) == 0:
+		problem = fmt.Sprintf("no host in %s is the %s", target, leaderRole)
+	case len(leaders) > 1:
+		problem = fmt.Sprintf("%d hosts in %s are the %s: %s", len(leaders), target, leaderRole, strings.Join(leaders, ", "))
+	case leaders[0] != hosts[0]:
+		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", leaderRole, leaders[0], target)
+	default:
+		return rolesCheck.Pass(l, target, "%s is the %s and the first host in %s", hosts[0], leaderRole, target).Got("%s", actual)
+	}
+
+	// If exactly one host is the leader, the remedy keeps its role and moves it to the top of the group.
+	if len(leaders) == 1 {
+		hosts = slices.Concat(leaders, xslices.Filter(hosts, func(host string) bool { return host != leaders[0] }))
+	}
+	wantRoles := map[string]string{}
+	for _, host := range hosts {
+		wantRoles[host] = followerRole
+	}
+	wantRoles[hosts[0]] = leaderRole
+
+	want := formatHostLines(hosts, key, wantRoles)
+	return rolesCheck.Fail(l, target, "%s", problem).
+		Got("%s", actual).
+		Want("%s", want).
+		WithRemedy(l.rewriteGroupRemedy(target, want))
+}
+
+// findUnreadableValue returns an unknown finding and true if only Ansible can read the variable on one of the hosts.
+func (l *linter) findUnreadableValue(check *checks.Check, hosts []string, key, target string) (checks.Finding, bool) {
+	byHost := l.inventory.Values(key)
+	for _, host := range hosts {
+		if opaque := byHost[host].Opaque; opaque != "" {
+			return check.Unknown(l, target, "%s of %s is %s, which only Ansible can read", key, host, opaque), true
+		}
+	}
+	return checks.Finding{}, false
+}
+
+// formatHostLines returns one INI inventory line for each host, with the host's value of the variable if it has one.
+func formatHostLines(hosts []string, key string, valueByHost map[string]string) string {
+	var lines []string
+	for _, host := range hosts {
+		line := host
+		if value, ok := valueByHost[host]; ok {
+			line += " " + key + "=" + value
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// rewriteGroupRemedy returns a remedy that shows the correct host lines, converted to YAML for a YAML inventory.
+func (l *linter) rewriteGroupRemedy(section, hostLines string) checks.Remedy {
+	if l.inventory.YAML {
+		hostLines = strings.ReplaceAll(strings.ReplaceAll(hostLines, " ", ": {"), "=", ": ")
+		hostLines = "hosts:\n  " + strings.ReplaceAll(hostLines, "\n", "}\n  ") + "}"
+	}
+
+	advice := fmt.Sprintf("in %s: %s, in this order; keep the other variables of each host", l.inventory.File, section)
+	return checks.Advise(advice).Then(checks.Run(hostLines))
+}
+
+// judgeBrokers judges the IDs of the Kafka brokers, and those of the ZooKeeper servers in releases that use ZooKeeper.
+func (l *linter) judgeBrokers() {
+	switch {
+	case l.isStandard():
+		l.add(brokersCheck.Skip(l, l.inventory.File, "this is a standard inventory: no Kafka"))
+	case len(l.hostsIn(platform.Kafka)) == 0:
+		l.add(l.groupSizeFinding(brokersCheck.Warn, platform.Kafka, "without Kafka no mailbox has a replica", formatHostCount(3)))
+	case !l.usesKRaft():
+		l.add(l.judgeMemberIDs(platform.Kafka, "broker_id", false))
+		l.add(l.judgeMemberIDs(platform.ZooKeeper, "zookeeper_id", false))
+
+	default:
+		l.add(l.judgeMemberIDs(platform.Kafka, "broker_id", true))
+		if len(l.hostsIn(platform.ZooKeeper)) > 0 {
+			advice := "remove the hosts of " + sectionHeader(platform.ZooKeeper) + ", and keep the empty group in the inventory"
+			l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ZooKeeper, "since 25.9 Kafka does not need ZooKeeper", noHostsPhrase).
+				WithSources(zooKeeperRemovalSource).
+				WithRemedy(checks.Advise(advice)))
+		}
+	}
+}
+
+// judgeMemberIDs judges whether a group has three hosts with distinct positive IDs in the variable key.
+// If ordered is set, as Kafka's KRaft mode requires, each ID must also equal the host's position in the group.
+func (l *linter) judgeMemberIDs(group platform.Component, key string, ordered bool) checks.Finding {
+	target := sectionHeader(group)
+	hosts := l.hostsIn(group)
+	ids := l.inventory.HostVars(key)
+	actual := cmp.Or(formatHostLines(hosts, key, ids), noHostsPhrase)
+
+	if len(hosts) != 3 {
+		return brokersCheck.Fail(l, target, "%s has %s: the playbook configures exactly three", target, formatHostCount(len(hosts))).
+			Got("%s", actual).
+			Want("%s", formatHostCount(3))
+	}
+	if finding, found := l.findUnreadableValue(brokersCheck, hosts, key, target); found {
+		return finding
+	}
+
+	var problem string
+	hostByID := map[int]string{}
+	for i, host := range hosts {
+		value, ok := ids[host]
+		id, err := strconv.Atoi(value)
+
+		switch {
+		case problem != "":
+			// Only the first problem is reported, but the remedy needs the IDs of all hosts.
+		case !ok:
+			problem = fmt.Sprintf("%s has no %s", host, key)
+		case err != nil || id < 1:
+			problem = fmt.Sprintf("%s of %s is %q, not a positive number", key, host, value)
+		case hostByID[id] != "":
+			problem = fmt.Sprintf("%s and %s have the same %s, %d", hostByID[id], host, key, id)
+		case ordered && id != i+1:
+			problem = fmt.Sprintf("%s is host %d in %s but has %s=%d: the voters are 1, 2, 3 in that order", host, i+1, target, key, id)
+		}
+		hostByID[id] = host
+	}
+	if problem == "" {
+		return brokersCheck.Pass(l, target, "%s has three hosts with distinct IDs", target).Got("%s", actual)
+	}
+
+	// A running broker stores its ID on disk. If 1, 2 and 3 are all in use, the remedy therefore reorders the hosts
+	// instead of renumbering them.
+	if hostByID[1] != "" && hostByID[2] != "" && hostByID[3] != "" {
+		hosts = []string{hostByID[1], hostByID[2], hostByID[3]}
+	}
+
+	want := formatHostLines(hosts, key, map[string]string{hosts[0]: "1", hosts[1]: "2", hosts[2]: "3"})
+	return brokersCheck.Fail(l, target, "%s", problem).
+		Got("%s", actual).
+		Want("%s", want).
+		WithRemedy(l.rewriteGroupRemedy(target, want))
+}

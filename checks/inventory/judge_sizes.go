@@ -1,0 +1,198 @@
+package inventory
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A sizeRule states how many hosts a group must have.
+type sizeRule struct {
+	group   platform.Component
+	applies func(*linter) bool
+	// allowed lists the valid numbers of hosts. If it is nil, any number above zero is valid.
+	allowed []int
+	reason  string
+	sources []platform.Source
+}
+
+func (r sizeRule) allows(hosts int) bool {
+	return slices.Contains(r.allowed, hosts) || r.allowed == nil && hosts > 0
+}
+
+// describeAllowed returns the valid sizes as a phrase, such as "1 host or 3 hosts".
+func (r sizeRule) describeAllowed() string {
+	if r.allowed == nil {
+		return "1 or more"
+	}
+	return strings.Join(xslices.Map(r.allowed, formatHostCount), " or ")
+}
+
+func appliesAlways(*linter) bool { return true }
+
+func (l *linter) isSingleServerInstall() bool { return l.singleServerInstall }
+
+// videoNeedsChats reports whether the inventory has video servers and the next playbook requires Chats for them.
+func (l *linter) videoNeedsChats() bool {
+	return len(l.hostsIn(platform.Video)) > 0 && l.nextPlaybookRelease().Requires(platform.ChatsGroup)
+}
+
+// installerSources returns a source list that cites one role or file of the Carbonio installer collection.
+func installerSources(part string) []platform.Source {
+	return []platform.Source{platform.Installer.On(part)}
+}
+
+// groupSizeFinding returns the finding for a group that has the wrong number of hosts.
+func (l *linter) groupSizeFinding(verdict verdictFunc, group platform.Component, reason, want string) checks.Finding {
+	target := sectionHeader(group)
+	size := formatHostCount(len(l.hostsIn(group)))
+	return l.withRedundancyReason(verdict(l, target, "%s has %s: %s", target, size, reason).Got("%s", size).Want("%s", want))
+}
+
+// judgeSizes judges the number of hosts in each group, and the placement of the database connectors.
+func (l *linter) judgeSizes() {
+	before := len(l.findings)
+
+	for _, rule := range sizeRules {
+		if rule.applies(l) && !rule.allows(len(l.hostsIn(rule.group))) {
+			l.add(l.groupSizeFinding(sizesCheck.Fail, rule.group, rule.reason, rule.describeAllowed()).WithSources(rule.sources...))
+		}
+	}
+	l.judgeConnectorPlacement()
+	if len(l.hostsIn(platform.Syslog)) > 1 && !l.singleServerInstall {
+		l.add(l.groupSizeFinding(sizesCheck.Warn, platform.Syslog, "the platform logs only to the first", formatHostCount(1)).
+			WithSources(installerSources("execute-master-directory-bootstrap")...))
+	}
+	if len(l.findings) > before {
+		return
+	}
+
+	finding := l.withRedundancyReason(sizesCheck.Pass(l, l.inventory.File, "every group has as many hosts as the playbooks expect"))
+	if l.isRedundant() && l.isFreshInstall {
+		finding = finding.WithEvidence("note",
+			"the standard playbook runs first and stops on a redundant inventory: it expects one database, one directory server, and no hosts in [dbsConnectorServers]")
+	}
+	l.add(finding)
+}
+
+// judgeConnectorPlacement reports database connectors in a standard installation, which must have none,
+// and connectors of a redundant platform that are not on the mailstores.
+func (l *linter) judgeConnectorPlacement() {
+	connectors := l.hostsIn(platform.DBConnector)
+	if len(connectors) == 0 {
+		return
+	}
+	mailstores := l.hostsIn(platform.Mailstore)
+	target := sectionHeader(platform.DBConnector)
+
+	// Before 24.12 the connectors were a separate role, and the single-server collection's own example filled the group.
+	isOldSingleServer := l.scope.Release.Before(platform.R24_12) && len(l.scope.Topology.Nodes) == 1
+	onMailstores := slices.Equal(slices.Sorted(slices.Values(connectors)), slices.Sorted(slices.Values(mailstores)))
+
+	switch {
+	case l.isStandard() && l.isFreshInstall && !isOldSingleServer:
+		l.add(l.groupSizeFinding(sizesCheck.Fail, platform.DBConnector, "the standard playbook stops unless it is empty", noHostsPhrase).
+			WithSources(installerSources("dbconnectors_checks")...).
+			WithRemedy(checks.Advise("empty " + target + " for the standard installation, and fill it again for the redundancy playbooks")))
+	case l.isRedundant() && !onMailstores:
+		finding := sizesCheck.Warn(l, target,
+			"%s differs from [applicationServers]: the manual puts the connectors on the mailstores", target).
+			Got("%s", strings.Join(connectors, ", ")).
+			Want("%s", strings.Join(mailstores, ", ")).
+			WithSources(connectorPlacementSources...)
+		l.add(l.withRedundancyReason(finding))
+	}
+}
+
+// sizeRules lists the required group sizes. With any other size, the playbooks stop or leave hosts out.
+var sizeRules = []sizeRule{
+	{
+		group:   platform.MTA,
+		applies: appliesAlways,
+		reason:  "without one there is no mail",
+		sources: installerSources("README"),
+	},
+	{
+		group:   platform.Proxy,
+		applies: appliesAlways,
+		reason:  "without one there is no webmail",
+		sources: installerSources("README"),
+	},
+	{
+		group:   platform.Mailstore,
+		applies: appliesAlways,
+		reason:  "without one there is no mailbox",
+		sources: installerSources("README"),
+	},
+	{
+		group:   platform.Database,
+		applies: (*linter).isStandard,
+		allowed: []int{1},
+		reason:  "the standard playbook expects one; the redundancy playbooks add the others",
+		sources: installerSources("postgres_checks"),
+	},
+	{
+		group:   platform.Database,
+		applies: (*linter).isRedundant,
+		allowed: []int{2},
+		reason:  "HAProxy is configured for the first two",
+		sources: haproxySources,
+	},
+	{
+		group:   platform.Directory,
+		applies: (*linter).isStandard,
+		allowed: []int{1},
+		reason:  "the standard playbook expects one; the redundancy playbooks add the others",
+		sources: installerSources("directory_server_checks"),
+	},
+	{
+		group:   platform.Directory,
+		applies: (*linter).isRedundant,
+		allowed: []int{2},
+		reason:  "HAProxy is configured for the first two",
+		sources: haproxySources,
+	},
+	{
+		group:   platform.Mesh,
+		applies: (*linter).isStandard,
+		allowed: []int{1, 3},
+		reason:  "the mesh elects its leader among 1 or 3 servers",
+		sources: installerSources("consul_checks"),
+	},
+	{
+		group:   platform.Mesh,
+		applies: (*linter).isRedundant,
+		allowed: []int{3},
+		reason:  "Patroni needs a mesh of three to elect its leader",
+		sources: append(installerSources("consul_checks"), platform.ScenarioHA),
+	},
+	{
+		group:   platform.DBConnector,
+		applies: (*linter).isRedundant,
+		reason:  "the redundancy playbooks move the database connectors there",
+		sources: connectorPlacementSources,
+	},
+	{
+		group:   platform.Chats,
+		applies: (*linter).videoNeedsChats,
+		reason:  "[videoServers] needs Chats, and the playbooks stop without it",
+		sources: installerSources("workstreamservers_check"),
+	},
+	{
+		group:   platform.Syslog,
+		applies: (*linter).isSingleServerInstall,
+		allowed: []int{0},
+		reason:  "on a single server the playbook stops unless it is empty",
+		sources: singleServerSources,
+	},
+	{
+		group:   platform.Replica,
+		applies: (*linter).isSingleServerInstall,
+		allowed: []int{0},
+		reason:  "on a single server the playbook stops unless it is empty",
+		sources: singleServerSources,
+	},
+}

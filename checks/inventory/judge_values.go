@@ -1,0 +1,209 @@
+package inventory
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+	"carbonio-check/platform/text"
+)
+
+// manualPlaceholders are the example values in the Carbonio manual that the administrator must replace.
+// The address 1.2.3.4 is not listed, because the manual uses it as a real value.
+var manualPlaceholders = []string{
+	"YourWebmailPublicHostname", "webmailPublicHostname", "x.y.z.t", "w.u.v.s", "domain.com",
+}
+
+// judgeValues reports variables that are invalid, misspelled or missing.
+func (l *linter) judgeValues() {
+	l.judgeDuplicateKeys(valuesCheck, platform.VarKey)
+
+	// A host range such as mbox[1:3] gives one variable to several hosts, but each line is judged only once.
+	judged := map[string]bool{}
+	judgeOnce := func(variable platform.Var, inVarsSection bool) {
+		target := fmt.Sprintf("%s:%d %s", l.fileOrMain(variable.File), variable.Line, variable.Key)
+		if !judged[target] {
+			judged[target] = true
+			l.judgeVariable(target, variable, inVarsSection)
+		}
+	}
+
+	for _, group := range l.inventory.Groups {
+		for _, variable := range group.Vars {
+			isYAML := l.inventory.YAML && variable.File == ""
+			judgeOnce(variable, !isYAML)
+		}
+		for _, host := range group.Hosts {
+			for _, variable := range host.Vars {
+				judgeOnce(variable, false)
+			}
+		}
+	}
+	for _, varsFile := range l.inventory.Beside {
+		for _, variable := range varsFile.Vars {
+			judgeOnce(variable, false)
+		}
+	}
+
+	if l.isFreshInstall || l.scope.Upgrade.Requires(platform.LowerCaseNames) {
+		l.requireVariable(platform.Video, "public_ip_address",
+			"the playbook writes it to the video server, and stops without it",
+			platform.Installer.On("configure-videoserver"), valueValidationSource)
+	}
+	if l.isRedundant() {
+		l.requireVariable(platform.Database, "postgres_version",
+			"the Patroni playbook finds PostgreSQL by it, and stops without it",
+			platform.Cluster.On("configure_postgres"))
+	}
+}
+
+// requireVariable reports each host in the group that lacks the variable.
+func (l *linter) requireVariable(group platform.Component, key, reason string, sources ...platform.Source) {
+	valueByHost := l.inventory.Values(key)
+	for _, host := range l.hostsIn(group) {
+		if _, ok := valueByHost[host]; !ok {
+			l.add(valuesCheck.Fail(l, host+" "+key, "%s has no %s: %s", host, key, reason).WithSources(sources...))
+		}
+	}
+}
+
+// A varLocation is the file and the line where a variable is defined.
+type varLocation struct {
+	file string
+	line int
+}
+
+// resolveValue returns the variable's value, with any template evaluated for the hosts that use this definition.
+// It returns false if only Ansible can determine the value.
+func (l *linter) resolveValue(variable platform.Var) (string, bool) {
+	if variable.Opaque == "" {
+		return variable.Value, true
+	}
+
+	// The evaluation is cached by variable name, because a large inventory may have a template for every host.
+	if l.templateValues[variable.Key] == nil {
+		evaluated := map[varLocation]string{}
+		byHost := l.inventory.Values(variable.Key)
+		for _, host := range slices.Sorted(maps.Keys(byHost)) {
+			if effective := byHost[host]; effective.Opaque == "" {
+				evaluated[varLocation{effective.File, effective.Line}] = effective.Value
+			}
+		}
+		l.templateValues[variable.Key] = evaluated
+	}
+
+	value, ok := l.templateValues[variable.Key][varLocation{variable.File, variable.Line}]
+	return value, ok
+}
+
+// trailingCommentPattern matches a value that is followed by a comment, and captures the value.
+var trailingCommentPattern = regexp.MustCompile(`^(.*?)\s+[#;]`)
+
+// judgeVariable judges one definition of a variable.
+// In a :vars section of an INI inventory, Ansible treats a trailing comment as part of the value.
+func (l *linter) judgeVariable(target string, variable platform.Var, inVarsSection bool) {
+	key := variable.Key
+	if l.reportInvisibleCharacter(target, variable) {
+		return
+	}
+	if !slices.Contains(platform.PlaybookVars, key) {
+		l.judgeUnusedVariable(target, variable, inVarsSection)
+		return
+	}
+
+	commentMatch := trailingCommentPattern.FindStringSubmatch(variable.Value)
+	value, known := l.resolveValue(variable)
+	verdict, problem := l.valueProblem(key, value)
+
+	switch {
+	case !known:
+		l.add(valuesCheck.Unknown(l, target, "the value of %s is %s, which only Ansible can read", key, variable.Opaque))
+	case commentMatch != nil && inVarsSection:
+		advice := "in " + l.fileOrMain(variable.File) + ", move the comment after " + key + " to a line of its own"
+		l.add(valuesCheck.Fail(l, target, "the comment after %s becomes part of its value", key).
+			Got("%s", variable.Value).
+			Want("%s", commentMatch[1]).
+			WithSources(varsCommentSource).
+			WithRemedy(checks.Advise(advice)))
+	case slices.Contains(manualPlaceholders, value):
+		l.add(valuesCheck.Fail(l, target, "%s is still the manual's placeholder, %s", key, value).Got("%s", value))
+	case problem != "":
+		l.add(verdict(l, target, "%s %s", key, problem).Got("%s", value))
+	}
+}
+
+// reportInvisibleCharacter adds a finding if the variable's value or name has an invisible or look-alike character.
+// It returns true if it added a finding.
+func (l *linter) reportInvisibleCharacter(target string, variable platform.Var) bool {
+	value, _, _ := strings.Cut(variable.Value, " #")
+
+	part, verdict := "value", valuesCheck.Fail
+	flaw, found := text.InLine(variable.Line, value)
+	if !found {
+		part, verdict = "name", valuesCheck.Warn
+		flaw, found = text.InLine(variable.Line, variable.Key)
+	}
+	if !found {
+		return false
+	}
+
+	l.add(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part, text.Trim(text.Clean(variable.Key))).
+		WithRemedy(checks.Run(flaw.MendAt(l.fileOrMain(variable.File), variable.Key))))
+	return true
+}
+
+// judgeUnusedVariable judges a variable that the Carbonio playbooks do not read.
+// Most such variables belong to Ansible or to the administrator, so only likely mistakes are reported.
+func (l *linter) judgeUnusedVariable(target string, variable platform.Var, inVarsSection bool) {
+	var intended string
+	if !strings.HasPrefix(variable.Key, "ansible_") {
+		intended = platform.Nearest(variable.Key, platform.PlaybookVars)
+	}
+
+	switch {
+	case inVarsSection && strings.Contains(variable.Value, " #"):
+		l.add(valuesCheck.Warn(l, target, "the comment after %s becomes part of its value", variable.Key))
+	case intended != "":
+		l.add(valuesCheck.Warn(l, target, "the playbooks do not read %s: did you mean %s?", variable.Key, intended).
+			WithRemedy(checks.Advise("rename it to " + intended)))
+	}
+}
+
+// valueProblem returns the verdict and the description for an invalid value, or nil and "" for a valid one.
+// Roles and broker IDs are not covered here, because they are judged together with the rest of their group.
+func (l *linter) valueProblem(key, value string) (verdictFunc, string) {
+	switch key {
+	case "webmailHostname", "default_domain":
+		if !platform.ValidFQDN(value) {
+			return valuesCheck.Fail, "is not a valid name such as webmail.example.com"
+		}
+		if problem, _ := l.playbookNameProblem(value); problem != "" {
+			return valuesCheck.Fail, problem
+		}
+		if key == "default_domain" && l.scope.Release.Before(platform.R26_3) {
+			return valuesCheck.Warn, "is not read before 26.3: the domain will be that of the directory server"
+		}
+
+	case "public_ip_address":
+		address, err := netip.ParseAddr(value)
+		switch {
+		case err != nil:
+			return valuesCheck.Fail, "is not an IP address"
+		case address.IsLoopback() || address.IsUnspecified() || address.IsMulticast() || address.IsLinkLocalUnicast():
+			return valuesCheck.Fail, "is an address that clients cannot reach"
+		case address.IsPrivate():
+			return valuesCheck.Warn, "is a private address: video calls will work only inside the network"
+		}
+
+	case "postgres_version":
+		if value != "16" {
+			return valuesCheck.Warn, "is not 16, the PostgreSQL version that Carbonio installs"
+		}
+	}
+	return nil, ""
+}
