@@ -8,136 +8,165 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/xslices"
 )
 
-type installationSight = checks.ProbeResult[checks.NoParams, installation]
+type carbonioResult = checks.LocalResult[carbonioData]
 
-// judgeVolumes checks that every mailstore of the platform has volumes in the
-// buckets, and that the volumes of this one are centralised.
-func judgeVolumes(scope checks.Scope, s installationSight) []checks.Finding {
-	at := s.Target.Name
-	in, got := s.Data()
+// judgeVolumes judges whether every mailstore has a volume in each bucket, and whether this mailstore's primary
+// volumes are centralised.
+func judgeVolumes(scope checks.Scope, result carbonioResult) []checks.Finding {
+	node := result.Target.Name
+	data, ok := result.Data()
+
 	switch {
-	case !got:
-		return []checks.Finding{volumes.UnknownFromProbe(s, at)}
-	case len(mailstoresOf(scope)) < 2:
-		return []checks.Finding{volumes.Skip(s, at, "the platform has a single mailstore: its volumes need not be shared")}
-	case in.Unlisted == "" && len(in.Buckets) == 0:
-		return []checks.Finding{volumes.Warn(s, at, "Carbonio has no bucket: every mailstore keeps its mail on local volumes, and no other can take over").
-			Got("no bucket in carbonio core listBuckets all").Want("a centralised volume, if the platform is to be highly available")}
+	case !ok:
+		return []checks.Finding{volumesCheck.UnknownFromProbe(result, node)}
+	case len(mailstoreNames(scope)) < 2:
+		return []checks.Finding{volumesCheck.Skip(result, node, "the platform has a single mailstore: its volumes need not be shared")}
+	case data.ListErr == "" && len(data.Buckets) == 0:
+		finding := volumesCheck.Warn(result, node,
+			"Carbonio has no bucket: every mailstore keeps its mail on local volumes, and no other can take over").
+			Got("no bucket in carbonio core listBuckets all").
+			Want("a centralised volume, if the platform is to be highly available")
+		return []checks.Finding{finding}
 	}
-	return append(judgeUses(scope, s, in), judgePrimaries(s, in))
+	return append(judgeBucketUsages(scope, result, data), judgePrimaryVolumes(result, data))
 }
 
-// judgePrimaries judges the primary volumes of one mailstore. The volume created
-// by the installation stays after a move; only the current one takes new mail.
-func judgePrimaries(s installationSight, in installation) checks.Finding {
-	at := s.Target.Name
-	var current, former, unsaid, good []string
-	var moves checks.Remedy
-	var central volume
-	for _, v := range in.Primaries {
-		switch {
-		case v.Centralized == nil:
-			unsaid = append(unsaid, v.Name)
-		case *v.Centralized:
-			good = append(good, v.Name)
-			central = v
-		case v.Current != nil && !*v.Current:
-			former = append(former, v.Name)
-		default:
-			current = append(current, v.Name)
-		}
-	}
-	for _, name := range former {
-		moves = moves.Then(carbonio.CommandRemedy(at, "powerstore", "doVolumeToVolumeMove", name, central.Name))
-	}
+// judgePrimaryVolumes judges whether one mailstore's primary volumes are centralised. Only the current volume receives
+// new mail, so an older local volume, such as the one that the installation creates, causes only a warning.
+func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Finding {
 	const want = "centralized true for every primary volume"
+	node := result.Target.Name
+
+	var centralized, currentLocal, olderLocal, unknown []string
+	var destination primaryVolume
+	for _, volume := range data.Primaries {
+		switch {
+		case volume.Centralized == nil:
+			unknown = append(unknown, volume.Name)
+		case *volume.Centralized:
+			centralized = append(centralized, volume.Name)
+			destination = volume
+		case volume.Current != nil && !*volume.Current:
+			olderLocal = append(olderLocal, volume.Name)
+		default:
+			currentLocal = append(currentLocal, volume.Name)
+		}
+	}
+
 	switch {
-	case in.Unread != "":
-		return volumes.Unknown(s, at, "the primary volumes could not be read: %s", in.Unread)
-	case len(current) > 0:
-		return volumes.Fail(s, at, "new mail goes to a volume that is not centralised: %s", strings.Join(current, ", ")).
-			Got("%s", strings.Join(current, "\n")).Want("%s", want).
-			WithRemedy(carbonio.CommandRemedy(at, "powerstore", "doUpdateVolume", strings.ToUpper(central.Store), central.Name, "current_volume", "true"))
-	case len(unsaid) > 0:
-		return volumes.Unknown(s, at, "getAllVolumes does not say whether these are centralised: %s", strings.Join(unsaid, ", "))
-	case len(former) > 0:
-		return volumes.Warn(s, at, "older mail on %s is not centralised", strings.Join(former, ", ")).
-			Got("%s", strings.Join(former, "\n")).Want("%s", want).WithRemedy(moves)
+	case data.VolumesErr != "":
+		return volumesCheck.Unknown(result, node, "the primary volumes could not be read: %s", data.VolumesErr)
+	case len(currentLocal) > 0:
+		remedy := carbonio.CommandRemedy(node,
+			"powerstore", "doUpdateVolume", strings.ToUpper(destination.Store), destination.Name, "current_volume", "true")
+		return volumesCheck.Fail(result, node, "new mail goes to a volume that is not centralised: %s", strings.Join(currentLocal, ", ")).
+			Got("%s", strings.Join(currentLocal, "\n")).
+			Want("%s", want).
+			WithRemedy(remedy)
+	case len(unknown) > 0:
+		return volumesCheck.Unknown(result, node,
+			"getAllVolumes does not say whether these are centralised: %s", strings.Join(unknown, ", "))
+
+	case len(olderLocal) > 0:
+		var remedy checks.Remedy
+		for _, name := range olderLocal {
+			remedy = remedy.Then(carbonio.CommandRemedy(node, "powerstore", "doVolumeToVolumeMove", name, destination.Name))
+		}
+		return volumesCheck.Warn(result, node, "older mail on %s is not centralised", strings.Join(olderLocal, ", ")).
+			Got("%s", strings.Join(olderLocal, "\n")).
+			Want("%s", want).
+			WithRemedy(remedy)
 	}
-	return volumes.Pass(s, at, "new and old mail is on centralised volumes: %s", strings.Join(good, ", "))
+	return volumesCheck.Pass(result, node, "new and old mail is on centralised volumes: %s", strings.Join(centralized, ", "))
 }
 
-// judgeUses looks for every mailstore of the platform under "usage in powerstore
-// volumes" of a bucket. A bucket without volumes is for something else: a backup.
-func judgeUses(scope checks.Scope, s installationSight, in installation) []checks.Finding {
-	if in.Unlisted != "" {
-		return []checks.Finding{volumes.Unknown(s, "buckets", "the buckets could not be listed: %s", in.Unlisted)}
+// judgeBucketUsages returns a finding for each bucket that holds volumes.
+// A bucket without volumes is skipped, because it serves another purpose such as backups.
+func judgeBucketUsages(scope checks.Scope, result carbonioResult, data carbonioData) []checks.Finding {
+	if data.ListErr != "" {
+		return []checks.Finding{volumesCheck.Unknown(result, "buckets", "the buckets could not be listed: %s", data.ListErr)}
 	}
-	var out []checks.Finding
-	for _, b := range in.Buckets {
-		if len(b.Uses) == 0 {
-			continue
+
+	var findings []checks.Finding
+	for _, bucket := range data.Buckets {
+		if len(bucket.Usages) > 0 {
+			findings = append(findings, judgeBucketUsage(result, bucket, mailstoreNames(scope)))
 		}
-		at := b.Name + " " + b.UUID
-		var missing, uses []string
-		var fixes checks.Remedy
-		for _, name := range mailstoresOf(scope) {
-			if !slices.ContainsFunc(b.Uses, func(u use) bool { return sameNode(u.Server, name) }) {
-				missing = append(missing, name)
-				fixes = fixes.Then(carbonio.CommandRemedy(name, "powerstore", "doCreateVolume", "Centralized", b.Uses[0].Server, b.Uses[0].Volume))
-			}
-		}
-		for _, u := range b.Uses {
-			uses = append(uses, "server: "+u.Server+"  volume: "+u.Volume)
-		}
-		f := volumes.Pass(s.Proof().AcceptPartial(), at, "bucket %s is used by every mailstore", b.Name)
-		if len(missing) > 0 {
-			f = volumes.Fail(s, at, "bucket %s is not used by %s", b.Name, strings.Join(missing, ", ")).
-				Got("%s", strings.Join(uses, "\n")).Want("every mailstore under usage in powerstore volumes").WithRemedy(fixes)
-		}
-		out = append(out, f)
 	}
-	if len(out) == 0 {
-		return []checks.Finding{volumes.Fail(s, "buckets", "no bucket is used by a volume").
-			Got("%d buckets, none with usage in powerstore volumes", len(in.Buckets))}
+
+	if len(findings) == 0 {
+		return []checks.Finding{volumesCheck.Fail(result, "buckets", "no bucket is used by a volume").
+			Got("%d buckets, none with usage in powerstore volumes", len(data.Buckets))}
 	}
-	return out
+	return findings
 }
 
-// sameNode also matches the short name of a node.
-func sameNode(said, node string) bool {
+// judgeBucketUsage judges whether each of the mailstores has a volume in the bucket.
+func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores []string) checks.Finding {
+	target := bucket.Name + " " + bucket.UUID
+	missing := xslices.Filter(mailstores, func(node string) bool {
+		return !slices.ContainsFunc(bucket.Usages, func(usage volumeUsage) bool { return matchesNodeName(usage.Server, node) })
+	})
+	if len(missing) == 0 {
+		return volumesCheck.Pass(result.Proof().AcceptPartial(), target, "bucket %s is used by every mailstore", bucket.Name)
+	}
+
+	var remedy checks.Remedy
+	existing := bucket.Usages[0]
+	for _, node := range missing {
+		remedy = remedy.Then(carbonio.CommandRemedy(node, "powerstore", "doCreateVolume", "Centralized", existing.Server, existing.Volume))
+	}
+
+	lines := xslices.Map(bucket.Usages, func(usage volumeUsage) string { return "server: " + usage.Server + "  volume: " + usage.Volume })
+	return volumesCheck.Fail(result, target, "bucket %s is not used by %s", bucket.Name, strings.Join(missing, ", ")).
+		Got("%s", strings.Join(lines, "\n")).
+		Want("every mailstore under usage in powerstore volumes").
+		WithRemedy(remedy)
+}
+
+// matchesNodeName reports whether name is the node's full or short name, ignoring case.
+func matchesNodeName(name, node string) bool {
 	short, _, _ := strings.Cut(node, ".")
-	return strings.EqualFold(said, node) || strings.EqualFold(said, short)
+	return strings.EqualFold(name, node) || strings.EqualFold(name, short)
 }
 
-func judgeCarbonio(s installationSight) []checks.Finding {
-	at := s.Target.Name
-	in, got := s.Data()
+// judgeConnectionTests returns a finding for Carbonio's own test of each of its buckets.
+func judgeConnectionTests(result carbonioResult) []checks.Finding {
+	node := result.Target.Name
+	data, ok := result.Data()
+
 	switch {
-	case !got:
-		return []checks.Finding{ownTest.UnknownFromProbe(s, at)}
-	case in.Unlisted != "":
-		return []checks.Finding{ownTest.Unknown(s, at, "the buckets could not be listed: %s", in.Unlisted)}
-	case len(in.Buckets) == 0:
-		return []checks.Finding{ownTest.Skip(s, at, "Carbonio has no bucket")}
+	case !ok:
+		return []checks.Finding{carbonioCheck.UnknownFromProbe(result, node)}
+	case data.ListErr != "":
+		return []checks.Finding{carbonioCheck.Unknown(result, node, "the buckets could not be listed: %s", data.ListErr)}
+	case len(data.Buckets) == 0:
+		return []checks.Finding{carbonioCheck.Skip(result, node, "Carbonio has no bucket")}
 	}
-	var out []checks.Finding
-	for _, b := range in.Buckets {
-		name := b.Name + " " + b.UUID
-		switch t := b.Test; {
-		case t == nil:
-			out = append(out, ownTest.Unknown(s, name, "not tested: there are more than %d buckets", maxBuckets))
-		case t.Unseen != "":
-			out = append(out, ownTest.Unknown(s, name, "could not be tested: %s", t.Unseen))
-		case !t.OK:
-			out = append(out, ownTest.Fail(s, name, "Carbonio cannot use its bucket %s (exit status %s)", b.Name, strconv.Itoa(t.Exit)).
-				Got("%s", cmp.Or(t.Output, "no output")).Want("connection ok").
-				WithRemedy(checks.RunHere("su - zextras -c 'carbonio core testS3Connection "+b.UUID+"'     # once carbonio core doUpdateBucket has the correct endpoint and keys"), b.UUID))
-		default: // each test is complete by itself
-			out = append(out, ownTest.Pass(s.Proof().AcceptPartial(), name, "Carbonio can write, read and delete in its bucket %s", b.Name))
-		}
+	return xslices.Map(data.Buckets, func(bucket carbonioBucket) checks.Finding { return judgeConnectionTest(result, bucket) })
+}
+
+func judgeConnectionTest(result carbonioResult, bucket carbonioBucket) checks.Finding {
+	target := bucket.Name + " " + bucket.UUID
+	test := bucket.Test
+
+	switch {
+	case test == nil:
+		return carbonioCheck.Unknown(result, target, "not tested: there are more than %d buckets", maxTestedBuckets)
+	case test.RunErr != "":
+		return carbonioCheck.Unknown(result, target, "could not be tested: %s", test.RunErr)
+	case !test.OK:
+		command := "su - zextras -c 'carbonio core testS3Connection " + bucket.UUID +
+			"'     # once carbonio core doUpdateBucket has the correct endpoint and keys"
+		return carbonioCheck.Fail(result, target, "Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
+			Got("%s", cmp.Or(test.Output, "no output")).
+			Want("connection ok").
+			WithRemedy(checks.RunHere(command), bucket.UUID)
 	}
-	return out
+
+	// A successful test is conclusive even if the probe was cut short afterwards.
+	return carbonioCheck.Pass(result.Proof().AcceptPartial(), target, "Carbonio can write, read and delete in its bucket %s", bucket.Name)
 }

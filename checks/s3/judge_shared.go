@@ -12,166 +12,185 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// overlapping is how long two markers must have existed at the same time, by the
-// server's clock, for their writers to have seen them: many polls, and the second
-// to which a Date header is cut.
-const overlapping = 2 * time.Second
+// minMarkerOverlap is how long two markers must coexist before their writers are certain to have found them.
+// It covers several polls, and the one-second resolution of the server's Date header.
+const minMarkerOverlap = 2 * time.Second
 
-// A mailstore is one that looked for the others in a bucket.
-type mailstore struct {
-	checks.ProbeResult[peers, sharing]
-	sharing
+// A mailstoreResult is the shared probe's result for one bucket on one mailstore.
+type mailstoreResult struct {
+	checks.ProbeResult[sharedParams, sharedData]
+	sharedData
 }
 
-// judgeShared judges each bucket from all mailstores that looked.
-func judgeShared(scope checks.Scope, seen checks.Observations) []checks.Finding {
-	byBucket := map[string][]mailstore{}
-	var looked []string
-	for s := range exchanges.Results(seen) {
-		saw, _ := s.Data()
-		looked = append(looked, s.Vantage)
-		byBucket[s.Target.Name] = append(byBucket[s.Target.Name], mailstore{s, saw})
+// judgeShared returns one finding for each bucket, based on the results of all mailstores.
+func judgeShared(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	byBucket := map[string][]mailstoreResult{}
+	var vantages []string
+	for result := range sharedProbe.Results(observations) {
+		data, _ := result.Data()
+		vantages = append(vantages, result.Vantage)
+		byBucket[result.Target.Name] = append(byBucket[result.Target.Name], mailstoreResult{result, data})
 	}
-	looked = compact(looked)
-	expected := compact(slices.Concat(mailstoresOf(scope), looked))
-	var out []checks.Finding
-	for _, name := range slices.Sorted(maps.Keys(byBucket)) {
-		those := byBucket[name]
-		if len(looked) == 1 {
-			out = append(out, judgeAlone(those[0]))
+	vantages = xslices.SortedUnique(vantages)
+	expected := xslices.SortedUnique(slices.Concat(mailstoreNames(scope), vantages))
+
+	var findings []checks.Finding
+	for _, bucket := range slices.Sorted(maps.Keys(byBucket)) {
+		if len(vantages) == 1 {
+			findings = append(findings, skipSingleMailstore(byBucket[bucket][0]))
 		} else {
-			out = append(out, judgeTogether(expected, name, those))
+			findings = append(findings, judgeSharedBucket(expected, bucket, byBucket[bucket]))
 		}
 	}
-	return out
+	return findings
 }
 
-// judgeAlone is the finding if only one mailstore looked at any bucket.
-func judgeAlone(m mailstore) checks.Finding {
-	if _, got := m.Data(); got && m.Unopened == "" && len(m.Target.Ask.Others) == 0 {
-		return shared.Skip(m, m.Target.Name, "the platform has a single mailstore: nothing is shared")
+// skipSingleMailstore returns the finding for a run in which only one mailstore ran the shared probe.
+func skipSingleMailstore(mailstore mailstoreResult) checks.Finding {
+	target := mailstore.Target.Name
+	if _, ok := mailstore.Data(); ok && mailstore.OpenErr == "" && len(mailstore.Target.Ask.Others) == 0 {
+		return sharedCheck.Skip(mailstore, target, "the platform has a single mailstore: nothing is shared")
 	}
-	return shared.Skip(m, m.Target.Name, "judged from all mailstores together: run carbonio-check observe on each of them at the same time, then carbonio-check judge")
+	return sharedCheck.Skip(mailstore, target,
+		"judged from all mailstores together: run carbonio-check observe on each of them at the same time, then carbonio-check judge")
 }
 
-// judgeTogether judges one bucket.
-func judgeTogether(expected []string, at string, those []mailstore) checks.Finding {
-	proof := checks.Combine(those...).PlatformWide()
-	met := groups(those, mailstore.met)
-	if separate := separated(met); len(separate) > 0 {
-		return shared.Fail(proof, at, "the mailstores do not use the same bucket").
-			Got("%s", strings.Join(separate, "\n")).Want("each sees what the others wrote")
+// judgeSharedBucket judges whether the expected mailstores all use the same bucket.
+func judgeSharedBucket(expected []string, target string, results []mailstoreResult) checks.Finding {
+	basis := checks.Combine(results...).PlatformWide()
+
+	groupsByMarker := connectedGroups(results, mailstoreResult.exchangedMarkerWith)
+	if separated := findSeparatedPairs(groupsByMarker); len(separated) > 0 {
+		return sharedCheck.Fail(basis, target, "the mailstores do not use the same bucket").
+			Got("%s", strings.Join(separated, "\n")).
+			Want("each sees what the others wrote")
 	}
-	alike := groups(those, func(a, b mailstore) bool { return a.met(b) || a.alike(b) == cluster.Yes })
-	unseen := blind(expected, those)
+
+	groupsByContent := connectedGroups(results, func(a, b mailstoreResult) bool {
+		return a.exchangedMarkerWith(b) || a.seesSameObjectsAs(b) == cluster.Yes
+	})
+	gaps := describeMissingResults(expected, results)
+
 	switch {
-	case len(unseen) > 0:
-		return shared.Unknown(proof, at, "not checked from every mailstore: %s", strings.Join(unseen, "; "))
-	case len(met) == 1:
-		return shared.Pass(proof, at, "the %d mailstores read what the others wrote", len(those))
-	case len(alike) == 1:
-		return shared.Pass(proof, at, "the %d mailstores see the same objects in the bucket; they did not write at the same time, so not all of them could read what another had just written", len(those))
+	case len(gaps) > 0:
+		return sharedCheck.Unknown(basis, target, "not checked from every mailstore: %s", strings.Join(gaps, "; "))
+	case len(groupsByMarker) == 1:
+		return sharedCheck.Pass(basis, target, "the %d mailstores read what the others wrote", len(results))
+	case len(groupsByContent) == 1:
+		return sharedCheck.Pass(basis, target,
+			"the %d mailstores see the same objects in the bucket; they did not write at the same time, so not all of them could read what another had just written",
+			len(results))
 	}
-	return shared.Unknown(proof, at, "the mailstores did not write at the same time, and the contents of the bucket do not show whether it is the same one: run carbonio-check observe on all of them at once")
+	return sharedCheck.Unknown(basis, target,
+		"the mailstores did not write at the same time, and the contents of the bucket do not show whether it is the same one: run carbonio-check observe on all of them at once")
 }
 
-// met says whether one of the two read what the other had written.
-func (m mailstore) met(other mailstore) bool { return m.read(other.Own) || other.read(m.Own) }
-
-func (m mailstore) read(written *marker) bool {
-	return written != nil && slices.Contains(m.Read, *written)
+// exchangedMarkerWith reports whether either mailstore read the other's marker.
+func (m mailstoreResult) exchangedMarkerWith(other mailstoreResult) bool {
+	return m.hasRead(other.OwnMarker) || other.hasRead(m.OwnMarker)
 }
 
-// alike compares samples of what the two saw in the bucket. Some mail changes
-// between two looks, but never all of it.
-func (m mailstore) alike(other mailstore) cluster.Tristate {
-	fewer := min(len(m.Sample), len(other.Sample))
-	common := len(xslices.Filter(m.Sample, func(s string) bool { return slices.Contains(other.Sample, s) }))
+func (m mailstoreResult) hasRead(marker *markerObject) bool {
+	return marker != nil && slices.Contains(m.ReadMarkers, *marker)
+}
+
+// seesSameObjectsAs compares two mailstores' samples of the bucket.
+// Half of the objects in common is enough, because some mail changes between two probes.
+func (m mailstoreResult) seesSameObjectsAs(other mailstoreResult) cluster.Tristate {
+	smallerSize := min(len(m.Sample), len(other.Sample))
+	common := len(xslices.Filter(m.Sample, func(fingerprint string) bool { return slices.Contains(other.Sample, fingerprint) }))
+
 	switch {
-	case fewer > 0 && 2*common >= fewer:
+	case smallerSize > 0 && 2*common >= smallerSize:
 		return cluster.Yes
-	case common == 0 && fewer > sampled/10:
+	case common == 0 && smallerSize > maxSampledObjects/10:
 		return cluster.No
 	}
 	return cluster.Unknown
 }
 
-// separated lists the pairs that cannot share one bucket, among those that are
-// not known to share it, directly or through a third.
-func separated(groups [][]mailstore) []string {
-	var out []string
-	for i, some := range groups {
-		for _, others := range groups[i+1:] {
-			for _, a := range some {
-				for _, b := range others {
-					if why := a.separate(b); why != "" {
-						out = append(out, fmt.Sprintf("%s and %s %s", a.Vantage, b.Vantage, why))
+// findSeparatedPairs returns a line for each pair of mailstores from different groups that cannot share a bucket.
+func findSeparatedPairs(groups [][]mailstoreResult) []string {
+	var lines []string
+	for i, group := range groups {
+		for _, otherGroup := range groups[i+1:] {
+			for _, a := range group {
+				for _, b := range otherGroup {
+					if reason := a.separationReason(b); reason != "" {
+						lines = append(lines, fmt.Sprintf("%s and %s %s", a.Vantage, b.Vantage, reason))
 					}
 				}
 			}
 		}
 	}
-	return out
+	return lines
 }
 
-// separate says why two mailstores cannot share one bucket; empty if they may.
-func (m mailstore) separate(other mailstore) string {
-	switch alike := m.alike(other); {
-	case alike == cluster.No:
+// separationReason returns the proof that two mailstores use different buckets, or "" if they may use the same one.
+// It assumes that neither read the other's marker.
+func (m mailstoreResult) separationReason(other mailstoreResult) string {
+	sameObjects := m.seesSameObjectsAs(other)
+	shouldHaveMet := m.Failed == nil && other.Failed == nil && m.markerOverlap(other) >= minMarkerOverlap
+
+	switch {
+	case sameObjects == cluster.No:
 		return "see different objects"
-	case alike == cluster.Unknown && m.Failed == nil && other.Failed == nil && m.overlap(other) >= overlapping:
+	case sameObjects == cluster.Unknown && shouldHaveMet:
 		return "wrote at the same time, but neither saw the other's object"
 	}
 	return ""
 }
 
-// overlap is how long the markers of both existed at the same time.
-func (m mailstore) overlap(other mailstore) time.Duration {
-	if m.Own == nil || other.Own == nil || m.Written.IsZero() || other.Written.IsZero() {
+// markerOverlap returns how long the markers of both mailstores existed at the same time.
+func (m mailstoreResult) markerOverlap(other mailstoreResult) time.Duration {
+	if m.OwnMarker == nil || other.OwnMarker == nil || m.Written.IsZero() || other.Written.IsZero() {
 		return 0
 	}
 	return min(m.Until.Sub(m.Written), m.Until.Sub(other.Written), other.Until.Sub(m.Written), other.Until.Sub(other.Written))
 }
 
-// groups splits the mailstores into sets that are connected by linked.
-func groups(those []mailstore, linked func(a, b mailstore) bool) (out [][]mailstore) {
-	for _, m := range those {
-		group := []mailstore{m}
-		var others [][]mailstore
-		for _, g := range out {
-			if slices.ContainsFunc(g, func(o mailstore) bool { return linked(o, m) }) {
-				group = slices.Concat(g, group)
+// connectedGroups splits the mailstores into groups whose members are linked, directly or through other members.
+func connectedGroups(results []mailstoreResult, linked func(a, b mailstoreResult) bool) [][]mailstoreResult {
+	var groups [][]mailstoreResult
+	for _, result := range results {
+		merged := []mailstoreResult{result}
+		var unlinked [][]mailstoreResult
+
+		for _, group := range groups {
+			if slices.ContainsFunc(group, func(member mailstoreResult) bool { return linked(member, result) }) {
+				merged = slices.Concat(group, merged)
 			} else {
-				others = append(others, g)
+				unlinked = append(unlinked, group)
 			}
 		}
-		out = append(others, group)
+		groups = append(unlinked, merged)
 	}
-	return out
+	return groups
 }
 
-// blind lists the mailstores that could not see the others, and those that did
-// not look.
-func blind(expected []string, those []mailstore) []string {
-	var out []string
-	for _, m := range those {
-		why := m.Unopened
+// describeMissingResults returns a line for each mailstore whose probe failed or did not run.
+func describeMissingResults(expected []string, results []mailstoreResult) []string {
+	var lines []string
+	for _, result := range results {
+		reason := result.OpenErr
 		switch {
-		case m.ProbeError() != checks.ProbeError{}:
-			why = m.ProbeError().String()
-		case len(m.Sample) == 0 && m.withheld() != "":
-			why = m.withheld()
-		case m.Failed != nil:
-			why = m.Failed.Error
+		case result.ProbeError() != checks.ProbeError{}:
+			reason = result.ProbeError().String()
+		case len(result.Sample) == 0 && result.noWriteReason() != "":
+			reason = result.noWriteReason()
+		case result.Failed != nil:
+			reason = result.Failed.Error
 		}
-		if why != "" {
-			out = append(out, m.Vantage+": "+why)
+
+		if reason != "" {
+			lines = append(lines, result.Vantage+": "+reason)
 		}
 	}
+
 	for _, name := range expected {
-		if !slices.ContainsFunc(those, func(m mailstore) bool { return strings.EqualFold(m.Vantage, name) }) {
-			out = append(out, name+" did not look")
+		if !slices.ContainsFunc(results, func(result mailstoreResult) bool { return strings.EqualFold(result.Vantage, name) }) {
+			lines = append(lines, name+" did not look")
 		}
 	}
-	return out
+	return lines
 }

@@ -7,350 +7,303 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xtime"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench/store"
 )
 
-// The steps of a round, in their order.
 const (
-	stepList     = "list"
-	stepPut      = "put"
-	stepGet      = "get"
-	stepHead     = "head"
-	stepRange    = "get ranges"
-	stepListed   = "list what was written"
-	stepCreate   = "create multipart upload"
-	stepPart     = "upload part"
-	stepAbort    = "abort multipart upload"
-	stepComplete = "complete multipart upload"
-	stepHeader   = "put with a checksum in the header"
-	stepTrailer  = "put with a checksum in the trailer"
-	stepMany     = "delete several objects at once"
-	stepDelete   = "delete"
-	stepGone     = "head what was deleted"
-	stepUnlisted = "list what was deleted"
-)
-
-const (
-	// stepTimeout is for a server that accepts and never responds: the round ends
-	// with the step that hangs.
+	// stepTimeout limits the wait for a server that accepts a request and never responds. Such a step ends the probe.
 	stepTimeout = 8 * time.Second
-	// probeSize is that of the object written: a mail with a small picture.
-	probeSize = 64 << 10
-	// partSize is the smallest part that S3 allows, and more than the 1 MiB that a
-	// proxy in front lets through by default.
-	partSize = 5 << 20
-	probe    = "probe"
-	upload   = "upload"
-	joined   = "joined"  // of an upload that is completed
-	checked  = "checked" // with a checksum
-	// again is when a request is repeated that the server failed to carry out, or dropped:
-	// a restart or a change of leader takes it a moment.
-	again = 500 * time.Millisecond
+	// retryDelay is the pause before a request is repeated after a server error or a lost connection.
+	// It gives the server a moment to finish a restart or a leader election.
+	retryDelay = 500 * time.Millisecond
+
+	// probeObjectSize is the size of the test object, which resembles a mail with a small picture.
+	probeObjectSize = 64 << 10
+	// uploadPartSize is the smallest part size that S3 allows. It exceeds the 1 MiB that nginx accepts by default.
+	uploadPartSize = 5 << 20
 )
 
-// A round is everything that Carbonio does to a bucket, done once.
-type round struct {
-	Unopened   string       `json:"unopened,omitempty"` // why the credentials or the CA could not be read
-	Steps      []step       `json:"steps,omitempty"`
-	Versioning string       `json:"versioning,omitempty"` // "Enabled", "Suspended"
-	Versioned  bool         `json:"versioned,omitempty"`  // the object written got a version
-	Lock       bool         `json:"lock,omitempty"`
-	Rules      []store.Rule `json:"rules,omitempty"`  // of the lifecycle
-	Unread     []string     `json:"unread,omitempty"` // properties that could not be read
-	Left       []string     `json:"left,omitempty"`   // objects of ours that could not be removed
-	// PortDropped: the signature was rejected, and one for the host without its port accepted.
+// These are the names of the objects that the bucket probe writes in its namespace.
+const (
+	probeObject           = "probe"
+	abortedUploadObject   = "upload"
+	completedUploadObject = "joined"
+	checksumObject        = "checked"
+)
+
+// bucketData holds the outcome of each request that the bucket probe sent, and the bucket's settings.
+type bucketData struct {
+	// OpenErr is the reason why the credentials or the CA file could not be read.
+	OpenErr string        `json:"unopened,omitempty"`
+	Steps   []stepOutcome `json:"steps,omitempty"`
+	// Versioning is the bucket's versioning state: "Enabled", "Suspended", or "" if versioning was never enabled.
+	Versioning string `json:"versioning,omitempty"`
+	// Versioned is set if the server gave the test object a version ID.
+	Versioned bool `json:"versioned,omitempty"`
+	// Lock is set if the bucket has object lock.
+	Lock bool `json:"lock,omitempty"`
+	// Rules are the bucket's enabled lifecycle rules.
+	Rules []store.Rule `json:"rules,omitempty"`
+	// UnreadProperties names the bucket properties that could not be read.
+	UnreadProperties []string `json:"unread,omitempty"`
+	// Leftovers lists the objects that the probe wrote but could not delete.
+	Leftovers []string `json:"left,omitempty"`
+	// PortDropped is set if the server rejected the signature, but accepted one for the host name without its port.
 	PortDropped bool `json:"port_dropped,omitempty"`
 }
 
-// The properties of a bucket.
+// These constants name the bucket properties that can appear in UnreadProperties.
 const (
 	propertyVersioning = "versioning"
 	propertyLock       = "object lock"
 	propertyLifecycle  = "lifecycle"
 )
 
-// withheld says why nothing, or nothing more, is written: it might stay permanently.
-func (r round) withheld() string {
+// noWriteReason returns why the probe must not write to the bucket, or "" if writing is safe.
+// Writing is unsafe if the objects might be impossible to delete.
+func (d bucketData) noWriteReason() string {
 	switch {
-	case r.Lock:
+	case d.Lock:
 		return "the bucket has object lock, and what is written may stay permanently"
-	case (r.Versioning != "" || r.Versioned) && slices.Contains(r.Unread, propertyLock):
+	case (d.Versioning != "" || d.Versioned) && slices.Contains(d.UnreadProperties, propertyLock):
 		return "the bucket is versioned, and these keys may not read whether it has object lock"
 	}
 	return ""
 }
 
-// A step is one request and its outcome.
-type step struct {
-	Name      string `json:"name"`
-	Error     string `json:"error,omitempty"`
-	Code      string `json:"code,omitempty"` // S3's
-	Status    int    `json:"status,omitempty"`
-	Region    string `json:"region,omitempty"` // the bucket's, if the server names it
-	Alien     bool   `json:"alien,omitempty"`  // what answered does not speak S3
-	Throttled bool   `json:"throttled,omitempty"`
-	Full      bool   `json:"full,omitempty"`
-	Wrong     string `json:"wrong,omitempty"` // how the answer differs from what was written
-}
-
-func (s step) ok() bool { return s.Error == "" }
-
-// denied says that a policy does not allow the action.
-func (s step) denied() bool {
-	return s.Code == "AccessDenied" || s.Code == "" && s.Status == http.StatusForbidden && !s.Alien
-}
-
-// failed says that the server could not do what it would otherwise do.
-func (s step) failed() bool {
-	return store.ServerFault(s.Status, s.Code) && !s.Throttled && !s.Full
-}
-
-// wordless says that only a status was the answer, as to a HEAD: a server that is
-// throttling looks like one that fails then.
-func (s step) wordless() bool { return s.Code == "" && (s.Name == stepHead || s.Name == stepGone) }
-
-// rejected says that the request was rejected for what all requests have in common:
-// the keys, the region, the time, or the bucket.
-func (s step) rejected() bool {
-	return badKeys[s.Code] != "" || slices.Contains(otherRegion, s.Code) || s.Code == skewed || s.Code == "NoSuchBucket"
-}
-
-// refused says that the server, or a proxy in front of it, does not carry out this
-// request, whoever sends it.
-func (s step) refused() bool {
-	return s.Status != 0 && !s.ok() && !s.denied() && !s.failed() && !s.rejected() && !s.missing() && !s.Throttled && !s.Full
-}
-
-// admitted says, of the first request, that others may fare better.
-func (s step) admitted() bool {
-	return s.ok() || s.denied() || s.Throttled || !s.Alien && (s.refused() || s.failed() && s.Code != "")
-}
-
-// missing says that the object does not exist. A HEAD has nothing but its status.
-func (s step) missing() bool {
-	return s.Code == "NoSuchKey" || s.Code == "" && s.Status == http.StatusNotFound && !s.Alien
-}
-
-// outcome describes an error of the store.
-func outcome(name string, err error) step {
-	s := step{Name: name}
-	if err == nil {
-		return s
+// findStep returns the outcome of the named step and true, or the zero value and false if the step was not run.
+func (d bucketData) findStep(name string) (stepOutcome, bool) {
+	for _, step := range d.Steps {
+		if step.Name == name {
+			return step, true
+		}
 	}
-	s.Error = err.Error()
-	if e, ok := errors.AsType[*store.Error](err); ok {
-		s.Code, s.Status, s.Region, s.Alien, s.Throttled, s.Full = e.Meaning(), e.Status, e.Region, e.Alien, e.Throttled(), e.Full()
-	}
-	return s
+	return stepOutcome{}, false
 }
 
-// A session is a round under way.
-type session struct {
-	round
-	store *store.Store
-	space *store.Namespace
-	ours  error // a fault of this machine, which says nothing about the server
+// A bucketSession sends requests to a bucket and collects their outcomes.
+type bucketSession struct {
+	data      bucketData
+	client    *store.Store
+	namespace *store.Namespace
+	// localErr is set if this machine ran out of resources, which proves nothing about the server.
+	localErr error
 }
 
-// begin prepares a session; its store is for the caller to close.
-func begin(host checks.Host, b platform.Bucket) (*session, error) {
-	opened, err := Open(host, b)
+// openSession returns a session with a fresh namespace. The caller must close the session's client.
+func openSession(host checks.Host, bucket platform.Bucket) (*bucketSession, error) {
+	client, err := OpenBucket(host, bucket)
 	if err != nil {
 		return nil, err
 	}
-	return &session{store: opened, space: opened.Namespace(store.NewRunID())}, nil
+	return &bucketSession{client: client, namespace: client.Namespace(store.NewRunID())}, nil
 }
 
-// A request is what a step does. wrong is how the answer differs from what had
-// been written.
-type request func(context.Context) (wrong string, err error)
+func observeBucket(ctx context.Context, host checks.Host, target bucketTarget) (bucketData, error) {
+	session, err := openSession(host, target.Ask)
+	if err != nil {
+		return bucketData{OpenErr: err.Error()}, nil
+	}
+	defer session.client.Close()
 
-func (s *session) do(ctx context.Context, name string, f request) step {
+	if session.runReadOnlySteps(ctx) {
+		session.runWithCleanup(ctx, session.runWriteSteps)
+	}
+	if session.data.Steps[0].Code == codeSignatureMismatch {
+		session.data.PortDropped = isAcceptedWithoutPort(ctx, host, target.Ask)
+	}
+	return session.data, session.probeError(ctx)
+}
+
+// A stepFunc performs one step. Its mismatch result describes how the response differs from the data that was written.
+type stepFunc func(context.Context) (mismatch string, err error)
+
+// runStep runs a step, records its outcome and returns it. It retries once after a server error or a lost connection.
+func (s *bucketSession) runStep(ctx context.Context, name string, run stepFunc) stepOutcome {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	wrong, err := f(ctx)
-	if e, _ := errors.AsType[*store.Error](err); (outcome(name, err).failed() || e != nil && e.Lost()) && pause(ctx, again) {
-		wrong, err = f(ctx)
+
+	mismatch, err := run(ctx)
+	storeErr, _ := errors.AsType[*store.Error](err)
+	isTransient := newStepOutcome(name, err).isServerError() || storeErr != nil && storeErr.Lost()
+	if isTransient && xtime.Sleep(ctx, retryDelay) {
+		mismatch, err = run(ctx)
 	}
 	if checks.IsResourceExhausted(err) {
-		s.ours = err
+		s.localErr = err
 	}
-	done := outcome(name, err)
-	done.Wrong = wrong
-	s.Steps = append(s.Steps, done)
-	return done
+
+	outcome := newStepOutcome(name, err)
+	outcome.Mismatch = mismatch
+	s.data.Steps = append(s.data.Steps, outcome)
+	return outcome
 }
 
-// pause waits, and says whether there is time left.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+// probeError returns the reason why the session's data is incomplete, or nil if it is complete.
+func (s *bucketSession) probeError(ctx context.Context) error {
+	return errors.Join(ctx.Err(), s.localErr)
 }
 
-// ended is why the session saw less than there was to see.
-func (s *session) ended(ctx context.Context) error { return errors.Join(ctx.Err(), s.ours) }
-
-func observeBucket(ctx context.Context, host checks.Host, t bucketTarget) (round, error) {
-	s, err := begin(host, t.Ask)
-	if err != nil {
-		return round{Unopened: err.Error()}, nil
-	}
-	defer s.store.Close()
-	if s.mayWrite(ctx) {
-		s.Left = s.cleaned(ctx, s.write)
-	}
-	s.PortDropped = s.Steps[0].Code == mismatch && acceptedWithoutPort(ctx, host, t.Ask)
-	return s.round, s.ended(ctx)
-}
-
-// cleaned removes what f wrote, even if f panics, and returns what is left.
-func (s *session) cleaned(ctx context.Context, f func(context.Context)) (left []string) {
+// runWithCleanup calls write and then deletes the objects that it wrote, even if it panics.
+// Objects that cannot be deleted are recorded as leftovers.
+func (s *bucketSession) runWithCleanup(ctx context.Context, write func(context.Context)) {
 	defer func() {
-		late, cancel := checks.CleanupContext(ctx, cleaning)
+		cleanupCtx, cancel := checks.CleanupContext(ctx, cleanupTimeout)
 		defer cancel()
-		left, _ = s.space.Clean(late)
+		s.data.Leftovers, _ = s.namespace.Clean(cleanupCtx)
 	}()
-	f(ctx)
-	return nil
+	write(ctx)
 }
 
-// mayWrite makes the requests that only read, and says whether writing is safe.
-func (s *session) mayWrite(ctx context.Context) bool {
-	first := s.do(ctx, stepList, func(ctx context.Context) (string, error) { return "", s.store.Exists(ctx) })
-	if !first.admitted() {
+// runReadOnlySteps lists the bucket and reads its properties. It reports whether it is safe to write to the bucket.
+func (s *bucketSession) runReadOnlySteps(ctx context.Context) bool {
+	listing := s.runStep(ctx, stepList, func(ctx context.Context) (string, error) { return "", s.client.Exists(ctx) })
+	if !listing.allowsFurtherSteps() {
 		return false
 	}
-	s.properties(ctx)
-	return s.withheld() == "" && ctx.Err() == nil
+
+	s.readProperties(ctx)
+	return s.data.noWriteReason() == "" && ctx.Err() == nil
 }
 
-// properties reads the rules of the bucket, as far as the keys allow.
-func (s *session) properties(ctx context.Context) {
+// readProperties reads the bucket's versioning, object lock and lifecycle rules, as far as the credentials allow.
+func (s *bucketSession) readProperties(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	unread := func(name string, err error) {
-		if err != nil {
-			s.Unread = append(s.Unread, name)
-		}
-	}
+
 	var err error
-	s.Versioning, err = s.store.Versioning(ctx)
-	unread(propertyVersioning, err)
-	s.Lock, err = s.store.Lock(ctx)
-	unread(propertyLock, err)
-	s.Rules, err = s.store.Lifecycle(ctx)
-	unread(propertyLifecycle, err)
+	if s.data.Versioning, err = s.client.Versioning(ctx); err != nil {
+		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyVersioning)
+	}
+	if s.data.Lock, err = s.client.Lock(ctx); err != nil {
+		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyLock)
+	}
+	if s.data.Rules, err = s.client.Lifecycle(ctx); err != nil {
+		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyLifecycle)
+	}
 }
 
-// write makes the requests that change the bucket. Each is made whatever became
-// of the others, unless it builds on one that failed or the server hangs: a key
-// may be allowed one and not another, and reading a missing object also shows it.
-func (s *session) write(ctx context.Context) {
-	body := randomBytes(probeSize)
-	var parts store.Upload
-	for _, next := range []struct {
-		name  string
-		after string // the step that it builds on
-		do    request
-	}{
-		{name: stepPut, do: func(ctx context.Context) (string, error) { return "", s.put(ctx, body) }},
-		{name: stepGet, do: func(ctx context.Context) (string, error) { return s.read(ctx, probe, body, 0, -1) }},
-		{name: stepHead, do: func(ctx context.Context) (string, error) { return s.head(ctx, len(body)) }},
-		{name: stepRange, do: func(ctx context.Context) (string, error) { return s.ranges(ctx, body) }},
-		{name: stepListed, do: func(ctx context.Context) (string, error) { return s.listed(ctx, true) }},
-		{name: stepCreate, do: func(ctx context.Context) (_ string, err error) {
-			parts, err = s.space.CreateMultipart(ctx, upload)
-			return "", err
-		}},
-		{stepPart, stepCreate, func(ctx context.Context) (string, error) {
-			_, err := s.space.UploadPart(ctx, parts, 1, bytes.NewReader(randomBytes(partSize)), partSize)
-			return "", err
-		}},
-		{stepAbort, stepCreate, func(ctx context.Context) (string, error) { return "", s.space.Abort(ctx, parts) }},
-		{stepComplete, stepCreate, func(ctx context.Context) (string, error) { return s.complete(ctx, body) }},
-		{name: stepDelete, do: func(ctx context.Context) (string, error) { return "", s.space.Delete(ctx, probe) }},
-		{stepGone, stepDelete, s.gone},
-		{stepUnlisted, stepDelete, func(ctx context.Context) (string, error) { return s.listed(ctx, false) }},
-		{stepHeader, stepPut, func(ctx context.Context) (string, error) { return s.checksum(ctx, body, false) }},
-		{stepTrailer, stepPut, func(ctx context.Context) (string, error) { return s.checksum(ctx, body, true) }},
-		{stepMany, stepPut, func(ctx context.Context) (string, error) { return "", s.space.DeleteMany(ctx, joined, checked) }},
-	} {
-		if before, _ := s.step(next.after); !before.ok() {
+// runWriteSteps runs the steps that change the bucket. A failed step skips only the steps that require it,
+// because a policy may allow one action and deny another. Even reading a missing object reveals the read permission.
+func (s *bucketSession) runWriteSteps(ctx context.Context) {
+	for _, step := range s.planWriteSteps() {
+		if required, _ := s.data.findStep(step.requires); !required.succeeded() {
 			continue
 		}
-		if ctx.Err() != nil || s.withheld() != "" {
+		if ctx.Err() != nil || s.data.noWriteReason() != "" {
 			return
 		}
-		if last := s.do(ctx, next.name, next.do); !last.ok() && last.Status == 0 {
-			return // no response: there will be none to the next one either
+
+		// A server that did not respond to this request will not respond to the next one either.
+		if outcome := s.runStep(ctx, step.name, step.run); !outcome.succeeded() && outcome.Status == 0 {
+			return
 		}
 	}
 }
 
-func (s *session) put(ctx context.Context, body []byte) error {
-	info, err := s.space.Put(ctx, probe, bytes.NewReader(body), int64(len(body)))
-	s.Versioned = info.VersionID != "" && info.VersionID != "null"
+// A plannedStep is a step of the bucket probe that has not run yet.
+type plannedStep struct {
+	name string
+	// requires names an earlier step. If that step failed, this step is skipped.
+	requires string
+	run      stepFunc
+}
+
+// planWriteSteps returns the steps that write, read back and delete the test objects, in order.
+func (s *bucketSession) planWriteSteps() []plannedStep {
+	body := randomBytes(probeObjectSize)
+	var upload store.Upload
+
+	return []plannedStep{
+		{stepPut, "", func(ctx context.Context) (string, error) { return "", s.putProbeObject(ctx, body) }},
+		{stepGet, "", func(ctx context.Context) (string, error) { return s.readAndCompare(ctx, probeObject, body, 0, -1) }},
+		{stepHead, "", func(ctx context.Context) (string, error) { return s.verifySize(ctx, len(body)) }},
+		{stepGetRanges, "", func(ctx context.Context) (string, error) { return s.verifyRanges(ctx, body) }},
+		{stepListAfterPut, "", func(ctx context.Context) (string, error) { return s.verifyListing(ctx, true) }},
+
+		{stepCreateUpload, "", func(ctx context.Context) (_ string, err error) {
+			upload, err = s.namespace.CreateMultipart(ctx, abortedUploadObject)
+			return "", err
+		}},
+		{stepUploadPart, stepCreateUpload, func(ctx context.Context) (string, error) {
+			_, err := s.namespace.UploadPart(ctx, upload, 1, bytes.NewReader(randomBytes(uploadPartSize)), uploadPartSize)
+			return "", err
+		}},
+		{stepAbortUpload, stepCreateUpload, func(ctx context.Context) (string, error) { return "", s.namespace.Abort(ctx, upload) }},
+		{stepCompleteUpload, stepCreateUpload, func(ctx context.Context) (string, error) { return s.verifyMultipart(ctx, body) }},
+
+		{stepDelete, "", func(ctx context.Context) (string, error) { return "", s.namespace.Delete(ctx, probeObject) }},
+		{stepHeadAfterDelete, stepDelete, s.verifyDeleted},
+		{stepListAfterDelete, stepDelete, func(ctx context.Context) (string, error) { return s.verifyListing(ctx, false) }},
+
+		{stepHeaderChecksum, stepPut, func(ctx context.Context) (string, error) { return s.verifyChecksumPut(ctx, body, false) }},
+		{stepTrailerChecksum, stepPut, func(ctx context.Context) (string, error) { return s.verifyChecksumPut(ctx, body, true) }},
+		{stepDeleteMany, stepPut, func(ctx context.Context) (string, error) {
+			return "", s.namespace.DeleteMany(ctx, completedUploadObject, checksumObject)
+		}},
+	}
+}
+
+func (s *bucketSession) putProbeObject(ctx context.Context, body []byte) error {
+	info, err := s.namespace.Put(ctx, probeObject, bytes.NewReader(body), int64(len(body)))
+	s.data.Versioned = info.VersionID != "" && info.VersionID != "null"
 	return err
 }
 
-// complete uploads an object in one part, which may be small because it is the last.
-func (s *session) complete(ctx context.Context, body []byte) (string, error) {
-	u, err := s.space.CreateMultipart(ctx, joined)
+// verifyMultipart completes a multipart upload and reads the object back.
+// The upload has a single small part, which S3 allows because it is the last part.
+func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (mismatch string, err error) {
+	upload, err := s.namespace.CreateMultipart(ctx, completedUploadObject)
 	if err != nil {
 		return "", err
 	}
-	p, err := s.space.UploadPart(ctx, u, 1, bytes.NewReader(body), int64(len(body)))
+	part, err := s.namespace.UploadPart(ctx, upload, 1, bytes.NewReader(body), int64(len(body)))
 	if err != nil {
 		return "", err
 	}
-	if _, err := s.space.Complete(ctx, u, []store.Part{p}); err != nil {
+	if _, err := s.namespace.Complete(ctx, upload, []store.Part{part}); err != nil {
 		return "", err
 	}
-	return s.read(ctx, joined, body, 0, -1)
+
+	return s.readAndCompare(ctx, completedUploadObject, body, 0, -1)
 }
 
-// checksum writes an object with a checksum and reads it: a server that does not know
-// trailers may store them with the content.
-func (s *session) checksum(ctx context.Context, body []byte, trailer bool) (string, error) {
-	if err := s.space.PutChecked(ctx, checked, body, trailer); err != nil {
+// verifyChecksumPut writes an object with a checksum and reads it back.
+// A server that does not support HTTP trailers may store the trailer as part of the content.
+func (s *bucketSession) verifyChecksumPut(ctx context.Context, body []byte, inTrailer bool) (mismatch string, err error) {
+	if err := s.namespace.PutChecked(ctx, checksumObject, body, inTrailer); err != nil {
 		return "", err
 	}
-	return s.read(ctx, checked, body, 0, -1)
+	return s.readAndCompare(ctx, checksumObject, body, 0, -1)
 }
 
-// get reads a range of an object, at most so many bytes.
-func (s *session) get(ctx context.Context, key string, from, to int64, most int) ([]byte, error) {
-	r, _, err := s.store.Get(ctx, key, from, to)
+// readRange returns at most maxBytes of an object's byte range. The range from 0 to -1 is the whole object.
+func (s *bucketSession) readRange(ctx context.Context, key string, from, to int64, maxBytes int) ([]byte, error) {
+	body, _, err := s.client.Get(ctx, key, from, to)
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close()
-	return io.ReadAll(io.LimitReader(r, int64(most)))
+	defer body.Close()
+	return io.ReadAll(io.LimitReader(body, int64(maxBytes)))
 }
 
-// read reads a range of an object of ours and compares it with what it should be.
-func (s *session) read(ctx context.Context, name string, want []byte, from, to int64) (string, error) {
-	got, err := s.get(ctx, s.space.Key(name), from, to, len(want)+1)
+// readAndCompare reads a byte range of one of the probe's objects, and returns how it differs from want.
+func (s *bucketSession) readAndCompare(ctx context.Context, name string, want []byte, from, to int64) (string, error) {
+	got, err := s.readRange(ctx, s.namespace.Key(name), from, to, len(want)+1)
 	if err != nil {
 		return "", err
 	}
-	return difference(got, want), nil
+	return describeDifference(got, want), nil
 }
 
-// difference says how what was read differs from what was written.
-func difference(got, want []byte) string {
+// describeDifference returns how the bytes that were read differ from those that were written, or "" if they are equal.
+func describeDifference(got, want []byte) string {
 	switch {
 	case bytes.Equal(got, want):
 		return ""
@@ -359,64 +312,69 @@ func difference(got, want []byte) string {
 	case len(got) < len(want):
 		return fmt.Sprintf("%d bytes instead of %d", len(got), len(want))
 	}
-	at := 0
-	for got[at] == want[at] {
-		at++
+
+	offset := 0
+	for got[offset] == want[offset] {
+		offset++
 	}
-	return fmt.Sprintf("different bytes from offset %d of %d", at, len(want))
+	return fmt.Sprintf("different bytes from offset %d of %d", offset, len(want))
 }
 
-func (s *session) head(ctx context.Context, size int) (string, error) {
-	info, err := s.store.Head(ctx, s.space.Key(probe))
+func (s *bucketSession) verifySize(ctx context.Context, size int) (mismatch string, err error) {
+	info, err := s.client.Head(ctx, s.namespace.Key(probeObject))
 	if err == nil && info.Size != int64(size) {
 		return fmt.Sprintf("HEAD reports %d bytes instead of %d", info.Size, size), nil
 	}
 	return "", err
 }
 
-// ranges reads the first byte, some from the middle, and the last ones.
-func (s *session) ranges(ctx context.Context, body []byte) (string, error) {
+// verifyRanges reads and compares three ranges of the test object: its first byte, a middle part, and its last bytes.
+func (s *bucketSession) verifyRanges(ctx context.Context, body []byte) (string, error) {
 	last := int64(len(body)) - 1
-	for _, r := range [][2]int64{{0, 0}, {last / 3, last / 2}, {last - 9, last}} {
-		wrong, err := s.read(ctx, probe, body[r[0]:r[1]+1], r[0], r[1])
-		if wrong != "" {
-			wrong = fmt.Sprintf("range %d-%d: %s", r[0], r[1], wrong)
+	for _, bounds := range [][2]int64{{0, 0}, {last / 3, last / 2}, {last - 9, last}} {
+		from, to := bounds[0], bounds[1]
+		mismatch, err := s.readAndCompare(ctx, probeObject, body[from:to+1], from, to)
+		if err != nil {
+			return "", err
 		}
-		if wrong != "" || err != nil {
-			return wrong, err
+		if mismatch != "" {
+			return fmt.Sprintf("range %d-%d: %s", from, to, mismatch), nil
 		}
 	}
 	return "", nil
 }
 
-func (s *session) listed(ctx context.Context, want bool) (string, error) {
-	objects, err := s.store.List(ctx, s.space.Prefix(), 10)
-	there := slices.ContainsFunc(objects, func(o store.Object) bool { return o.Key == s.space.Key(probe) })
-	switch {
-	case err != nil:
+// verifyListing lists the probe's namespace, and returns a mismatch unless the test object's presence is as expected.
+func (s *bucketSession) verifyListing(ctx context.Context, wantListed bool) (mismatch string, err error) {
+	objects, err := s.client.List(ctx, s.namespace.Prefix(), 10)
+	if err != nil {
 		return "", err
-	case want && !there:
+	}
+
+	listed := slices.ContainsFunc(objects, func(object store.Object) bool { return object.Key == s.namespace.Key(probeObject) })
+	switch {
+	case wantListed && !listed:
 		return "the listing does not show the object just written", nil
-	case !want && there:
+	case !wantListed && listed:
 		return "the listing still shows the deleted object", nil
 	}
 	return "", nil
 }
 
-func (s *session) gone(ctx context.Context) (string, error) {
-	_, err := s.store.Head(ctx, s.space.Key(probe))
+func (s *bucketSession) verifyDeleted(ctx context.Context) (mismatch string, err error) {
+	_, err = s.client.Head(ctx, s.namespace.Key(probeObject))
 	switch {
 	case err == nil:
 		return "the deleted object is still there", nil
-	case outcome(stepGone, err).missing():
+	case newStepOutcome(stepHeadAfterDelete, err).isNotFound():
 		return "", nil
 	}
 	return "", err
 }
 
-// randomBytes cannot be compressed, and differ in every run.
+// randomBytes returns n random bytes, which cannot be compressed and differ in every run.
 func randomBytes(n int) []byte {
-	b := make([]byte, n)
-	_, _ = rand.Read(b) // never fails
-	return b
+	buffer := make([]byte, n)
+	_, _ = rand.Read(buffer) // crypto/rand.Read never returns an error.
+	return buffer
 }

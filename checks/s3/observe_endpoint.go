@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"net/http"
 	"net/netip"
@@ -19,212 +18,182 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/platform"
-	"carbonio-check/s3bench"
-	"carbonio-check/s3bench/store"
 )
 
 const (
-	// maxAddresses is how many addresses of an endpoint are tried: a cluster
-	// behind one name has a handful.
-	maxAddresses = 16
-	// maxRefusal is how much of a refusal is read, in bytes.
-	maxRefusal = 4 << 10
+	// maxEndpointAddresses limits how many IP addresses of one endpoint are tried. A storage cluster has only a few.
+	maxEndpointAddresses = 16
+	// maxErrorBodyBytes limits how much of an HTTP error response is read.
+	maxErrorBodyBytes = 4 << 10
 )
 
-// reachability is how far an endpoint can be used without credentials.
-type reachability struct {
-	NoCA       string    `json:"no_ca,omitempty"`      // why ca_file could not be used
-	Unresolved string    `json:"unresolved,omitempty"` // why the name has no address
-	Addresses  []address `json:"addresses,omitempty"`
+// endpointData describes how an endpoint responds to a client without credentials.
+type endpointData struct {
+	// CAFileErr is the reason why the configured ca_file could not be used.
+	CAFileErr string `json:"no_ca,omitempty"`
+	// ResolveErr is the reason why the endpoint's name could not be resolved.
+	ResolveErr string        `json:"unresolved,omitempty"`
+	Addresses  []addressData `json:"addresses,omitempty"`
 }
 
-// address is what one address of an endpoint did.
-type address struct {
+// addressData describes how one IP address of an endpoint responded.
+type addressData struct {
 	Address string `json:"address"`
-	// Contact is open if it answered a request, and the zero value if that could
-	// not be seen.
+	// Contact has the state Open if the address responded to a request. It is the zero value if the outcome is unknown.
 	Contact     peer.Contact      `json:"contact,omitzero"`
 	Certificate *peer.Certificate `json:"certificate,omitempty"`
-	// OtherScheme: it speaks http where https is configured, or vice versa.
+	// OtherScheme is set if the server speaks HTTP although HTTPS is configured, or the reverse.
 	OtherScheme bool `json:"other_scheme,omitempty"`
 	Status      int  `json:"status,omitempty"`
 	Throttled   bool `json:"throttled,omitempty"`
-	// Skew is the server's clock minus ours, to the second: its Date has no more.
+	// Skew is the server's clock minus the local clock, in whole seconds because the Date header has no fractions.
 	Skew *time.Duration `json:"skew,omitempty"`
 }
 
-func observeEndpoint(ctx context.Context, host checks.Host, t bucketTarget) (reachability, error) {
-	name, port, _ := net.SplitHostPort(t.Address)    // as addressOf joined them
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.9) // to report in time what did not respond
+func observeEndpoint(ctx context.Context, host checks.Host, target bucketTarget) (endpointData, error) {
+	// End before the probe's deadline, so that an unresponsive address is a result and not a timeout.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
-	var r reachability
-	roots, err := trusted(host, t.Ask)
+
+	var data endpointData
+	roots, err := trustedRoots(host, target.Ask)
 	if err != nil {
-		r.NoCA = err.Error()
+		data.CAFileErr = err.Error()
 	}
-	a, err := netip.ParseAddr(name)
-	addresses := []netip.Addr{a}
-	if err != nil {
-		addresses, err = host.Network.Lookup(ctx, name)
-	}
+
+	hostname, port, _ := net.SplitHostPort(target.Address)
+	ips, err := resolveHost(ctx, host.Network, hostname)
 	switch {
 	case ctx.Err() != nil:
-		return reachability{}, ctx.Err()
+		return endpointData{}, ctx.Err()
 	case checks.IsResourceExhausted(err):
-		return reachability{}, err
+		return endpointData{}, err
 	case err != nil:
-		r.Unresolved = err.Error()
-		return r, nil
+		data.ResolveErr = err.Error()
+		return data, nil
 	}
-	addresses = addresses[:min(len(addresses), maxAddresses)]
-	r.Addresses = make([]address, len(addresses))
-	unseen := make([]error, len(addresses))
-	p := prober{host.Network, t.Address, name, roots, plain(t.Ask)}
-	var all sync.WaitGroup
-	for i, a := range addresses {
-		all.Go(func() { r.Addresses[i], unseen[i] = p.probe(ctx, net.JoinHostPort(a.String(), port)) })
+	ips = ips[:min(len(ips), maxEndpointAddresses)]
+
+	prober := endpointProber{
+		network:   host.Network,
+		hostPort:  target.Address,
+		hostname:  hostname,
+		roots:     roots,
+		plainHTTP: usesPlainHTTP(target.Ask),
 	}
-	all.Wait()
-	return r, errors.Join(unseen...)
+	data.Addresses = make([]addressData, len(ips))
+	errs := make([]error, len(ips))
+
+	var wg sync.WaitGroup
+	for i, ip := range ips {
+		wg.Go(func() { data.Addresses[i], errs[i] = prober.probeAddress(ctx, net.JoinHostPort(ip.String(), port)) })
+	}
+	wg.Wait()
+
+	return data, errors.Join(errs...)
 }
 
-func plain(b platform.Bucket) bool { return strings.HasPrefix(b.Endpoint, "http:") }
+// resolveHost returns the IP addresses of a host, which may itself be an IP address.
+func resolveHost(ctx context.Context, network checks.Network, host string) ([]netip.Addr, error) {
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return []netip.Addr{ip}, nil
+	}
+	return network.Lookup(ctx, host)
+}
 
-// trusted are the authorities of the system and of the configuration.
-func trusted(host checks.Host, b platform.Bucket) (*x509.CertPool, error) {
+func usesPlainHTTP(bucket platform.Bucket) bool { return strings.HasPrefix(bucket.Endpoint, "http:") }
+
+// trustedRoots returns the system's root certificates plus those in the bucket's ca_file.
+// If the file cannot be used, it returns the system's roots and an error.
+func trustedRoots(host checks.Host, bucket platform.Bucket) (*x509.CertPool, error) {
 	roots := peer.SystemRoots()
-	ca, err := readCA(host, b)
-	if err == nil && ca != nil && !roots.AppendCertsFromPEM(ca) {
-		err = fmt.Errorf("ca_file %s holds no PEM certificate", b.CAFile)
+	caPEM, err := readCAFile(host, bucket)
+	if err == nil && caPEM != nil && !roots.AppendCertsFromPEM(caPEM) {
+		err = fmt.Errorf("ca_file %s holds no PEM certificate", bucket.CAFile)
 	}
 	return roots, err
 }
 
-// A prober tries the addresses of one endpoint.
-type prober struct {
-	network  checks.Network
-	endpoint string // name and port
-	name     string
-	roots    *x509.CertPool
-	plain    bool
+// An endpointProber tests the IP addresses of one endpoint.
+type endpointProber struct {
+	network   checks.Network
+	hostPort  string
+	hostname  string
+	roots     *x509.CertPool
+	plainHTTP bool
 }
 
-// probe connects to one address, shakes hands, and requests / without
-// credentials: any response contains the server's time.
-func (p prober) probe(ctx context.Context, at string) (address, error) {
-	a := address{Address: at}
-	conn, err := p.network.Dial(ctx, "tcp", at)
-	if a.Contact, err = peer.ClassifyDialError(ctx, err); a.Contact.State != peer.Open {
-		return a, err
+// probeAddress connects to one address, performs the TLS handshake, and requests "/" without credentials.
+// Even an error response is useful, because its Date header shows the server's clock.
+func (p endpointProber) probeAddress(ctx context.Context, address string) (addressData, error) {
+	data := addressData{Address: address}
+
+	conn, err := p.network.Dial(ctx, "tcp", address)
+	data.Contact, err = peer.ClassifyDialError(ctx, err)
+	if data.Contact.State != peer.Open {
+		return data, err
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
-	if !p.plain {
-		// Any certificate is accepted: its faults are for the judge, and the clock
-		// can only be read behind it. No secret is sent.
-		secure := tls.Client(conn, &tls.Config{ServerName: p.name, InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}})
-		if err := secure.HandshakeContext(ctx); err != nil {
-			header, ok := errors.AsType[tls.RecordHeaderError](err)
-			a.OtherScheme = ok && string(header.RecordHeader[:]) == "HTTP/"
-			a.Contact, err = peer.ClassifyIOError(ctx, err)
-			return a, err
+
+	if !p.plainHTTP {
+		// Any certificate is accepted here, because the judge reports its faults and the clock must still be read.
+		// No secret is sent over this connection.
+		tlsConn := tls.Client(conn, &tls.Config{ServerName: p.hostname, InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}})
+		if err := tlsConn.HandshakeContext(ctx); err != nil {
+			headerErr, ok := errors.AsType[tls.RecordHeaderError](err)
+			data.OtherScheme = ok && string(headerErr.RecordHeader[:]) == "HTTP/"
+			data.Contact, err = peer.ClassifyIOError(ctx, err)
+			return data, err
 		}
-		a.Certificate, conn = new(peer.ExamineCertificate(secure.ConnectionState().PeerCertificates, p.name, p.roots)), secure
+
+		data.Certificate = new(peer.ExamineCertificate(tlsConn.ConnectionState().PeerCertificates, p.hostname, p.roots))
+		conn = tlsConn
 	}
-	a.Contact, err = peer.ClassifyIOError(ctx, p.ask(ctx, conn, &a))
-	return a, err
+
+	data.Contact, err = peer.ClassifyIOError(ctx, p.requestRoot(ctx, conn, &data))
+	return data, err
 }
 
-func (p prober) ask(ctx context.Context, conn net.Conn, a *address) error {
-	client := &http.Transport{
+// requestRoot sends "GET /" over the connection, and records the response's status and the server's clock in data.
+func (p endpointProber) requestRoot(ctx context.Context, conn net.Conn, data *addressData) error {
+	transport := &http.Transport{
 		DialContext:            func(context.Context, string, string) (net.Conn, error) { return conn, nil },
 		MaxResponseHeaderBytes: 64 << 10,
 		DisableKeepAlives:      true,
 	}
-	defer client.CloseIdleConnections()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.endpoint+"/", nil)
+	defer transport.CloseIdleConnections()
+
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.hostPort+"/", nil)
 	if err != nil {
 		return err
 	}
+
 	sent := time.Now()
-	resp, err := client.RoundTrip(req)
+	response, err := transport.RoundTrip(request)
 	if err != nil {
-		a.OtherScheme = p.plain && strings.Contains(err.Error(), `malformed HTTP response "\x15\x03`) // a TLS alert
+		isTLSAlert := strings.Contains(err.Error(), `malformed HTTP response "\x15\x03`)
+		data.OtherScheme = p.plainHTTP && isTLSAlert
 		return err
 	}
-	defer resp.Body.Close()
-	a.Status = resp.StatusCode
-	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
-		// The answer was made between sending and receiving; its Date is cut to the
-		// second.
-		middle := sent.Add(time.Since(sent) / 2)
-		a.Skew = new(date.Add(500 * time.Millisecond).Sub(middle).Round(time.Second))
+	defer response.Body.Close()
+	data.Status = response.StatusCode
+
+	if date, err := http.ParseTime(response.Header.Get("Date")); err == nil {
+		// The server read its clock about halfway through the round trip, and truncated the time to the second.
+		midpoint := sent.Add(time.Since(sent) / 2)
+		data.Skew = new(date.Add(500 * time.Millisecond).Sub(midpoint).Round(time.Second))
 	}
-	if resp.StatusCode >= http.StatusBadRequest {
-		// Only these two facts are kept of a refusal, which may hold anything.
-		text, _ := io.ReadAll(io.LimitReader(resp.Body, maxRefusal))
-		a.Throttled = bytes.Contains(text, []byte("<Code>SlowDown"))
-		// nginx, Go and Apache say so in the text of a 400.
-		a.OtherScheme = p.plain && resp.StatusCode == http.StatusBadRequest && bytes.Contains(bytes.ToLower(text), []byte("https"))
+
+	if response.StatusCode >= http.StatusBadRequest {
+		// The body of an error response is not recorded, because it may contain anything.
+		body, _ := io.ReadAll(io.LimitReader(response.Body, maxErrorBodyBytes))
+		data.Throttled = bytes.Contains(body, []byte("<Code>SlowDown"))
+
+		// On a TLS port, nginx, Apache and Go reply to plain HTTP with a 400 whose text mentions HTTPS.
+		mentionsHTTPS := bytes.Contains(bytes.ToLower(body), []byte("https"))
+		data.OtherScheme = p.plainHTTP && response.StatusCode == http.StatusBadRequest && mentionsHTTPS
 	}
 	return nil
-}
-
-// Open prepares a bucket with its credentials. The errors hold none.
-func Open(host checks.Host, b platform.Bucket) (*store.Store, error) {
-	if host.Secret == nil {
-		return nil, errors.New("credentials cannot be fetched here")
-	}
-	access, err := host.Secret(b.AccessKey)
-	if err != nil {
-		return nil, fmt.Errorf("access_key: %w", err)
-	}
-	secret, err := host.Secret(b.SecretKey)
-	if err != nil {
-		return nil, fmt.Errorf("secret_key: %w", err)
-	}
-	ca, err := readCA(host, b)
-	if err != nil {
-		return nil, err
-	}
-	return store.Open(store.Config{
-		Endpoint: b.Endpoint, Bucket: b.Bucket, Region: b.Region, PathStyle: b.PathStyle,
-		CAPEM: ca, AccessKey: access, SecretKey: secret, Dial: host.Network.Dial,
-	})
-}
-
-func readCA(host checks.Host, b platform.Bucket) ([]byte, error) {
-	if b.CAFile == "" {
-		return nil, nil
-	}
-	text, err := host.ReadFile(b.CAFile)
-	if err != nil {
-		if p, ok := errors.AsType[*fs.PathError](err); ok {
-			err = p.Err // the path is named below, with its slash
-		}
-		return nil, fmt.Errorf("ca_file %s: %w", b.CAFile, err)
-	}
-	return []byte(text), nil
-}
-
-// measurement is what the benchmark measured.
-type measurement struct {
-	Unopened string          `json:"unopened,omitempty"`
-	Refused  string          `json:"refused,omitempty"` // why nothing was measured
-	Locked   bool            `json:"locked,omitempty"`  // because of object lock
-	Result   *s3bench.Result `json:"result,omitempty"`
-}
-
-func observeBenchmark(ctx context.Context, host checks.Host, t bucketTarget) (measurement, error) {
-	s, err := Open(host, t.Ask)
-	if err != nil {
-		return measurement{Unopened: err.Error()}, nil
-	}
-	defer s.Close()
-	result, err := s3bench.Run(ctx, s, s3bench.Config{}, nil)
-	if err != nil {
-		return measurement{Refused: err.Error(), Locked: errors.Is(err, s3bench.ErrLocked)}, ctx.Err()
-	}
-	return measurement{Result: &result}, ctx.Err()
 }

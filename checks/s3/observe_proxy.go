@@ -10,32 +10,35 @@ import (
 	"carbonio-check/platform"
 )
 
-// acceptedWithoutPort makes the first request once more, to the same port, but signed for the host
-// without it. That is the Host that nginx hands on as $host, and it tells such a proxy from a wrong key.
-func acceptedWithoutPort(ctx context.Context, host checks.Host, b platform.Bucket) bool {
-	u, err := url.Parse(b.Endpoint)
-	if err != nil || u.Port() == "" {
+// isAcceptedWithoutPort reports whether the server accepts a request that is signed for the host name without its port.
+// An nginx proxy that forwards $host drops the port from the Host header, which otherwise looks like a wrong secret key.
+// The request still goes to the configured port.
+func isAcceptedWithoutPort(ctx context.Context, host checks.Host, bucket platform.Bucket) bool {
+	endpoint, err := url.Parse(bucket.Endpoint)
+	if err != nil || endpoint.Port() == "" {
 		return false
 	}
-	host.Network = pinned{host.Network, addressOf(b)}
-	b.Endpoint = u.Scheme + "://" + strings.TrimSuffix(u.Host, ":"+u.Port())
-	opened, err := Open(host, b)
+
+	host.Network = fixedAddressNetwork{Network: host.Network, address: bucketAddress(bucket)}
+	bucket.Endpoint = endpoint.Scheme + "://" + strings.TrimSuffix(endpoint.Host, ":"+endpoint.Port())
+	client, err := OpenBucket(host, bucket)
 	if err != nil {
 		return false
 	}
-	defer opened.Close()
+	defer client.Close()
+
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	return outcome(stepList, opened.Exists(ctx)).proves()
+	return newStepOutcome(stepList, client.Exists(ctx)).provesSignature()
 }
 
-// pinned is a network on which every connection goes to one address.
-type pinned struct {
+// A fixedAddressNetwork opens every connection to the same address.
+type fixedAddressNetwork struct {
 	checks.Network
 	address string
 }
 
-// Dial connects to that address.
-func (p pinned) Dial(ctx context.Context, network, _ string) (net.Conn, error) {
-	return p.Network.Dial(ctx, network, p.address)
+// Dial connects to the fixed address, regardless of the requested one.
+func (n fixedAddressNetwork) Dial(ctx context.Context, network, _ string) (net.Conn, error) {
+	return n.Network.Dial(ctx, network, n.address)
 }

@@ -11,179 +11,208 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
 	"carbonio-check/s3bench/store"
 )
 
-// Two mailstores share a bucket when one reads what the other wrote. A run removes
-// what it writes, so they have to look at the same time: each writes a marker that
-// names it, and reads the markers of the others while these exist. Where they did
-// not, what else the bucket contains shows whether it is the same one.
+// Two mailstores share a bucket if one can read an object that the other wrote. Each probe deletes its objects, so the
+// mailstores must run this probe at the same time: each writes a marker object and reads the markers of the others.
+// If their runs do not overlap, the judge compares samples of the bucket's other objects instead.
 
 const (
-	// meetingTime is how long a mailstore waits for the others to write. Ansible
-	// starts the same command everywhere within a second or two.
-	meetingTime = 5 * time.Second
-	meetingPoll = 250 * time.Millisecond
-	// lingering is how long a marker stays after all the others were read, so that
-	// the last mailstore to look still finds it.
-	lingering = 4 * meetingPoll
-	// maxMarkers bounds what is read from other runs.
-	maxMarkers = 1000
-	// maxMarker bounds a marker, in bytes.
-	maxMarker = 1 << 10
-	// sampled is how many of the bucket's first objects represent its contents.
-	sampled = 100
-	markers = "shared/"
+	// markerWaitTime is how long a mailstore waits for the others' markers.
+	// Ansible starts the same command on all nodes within a second or two.
+	markerWaitTime     = 5 * time.Second
+	markerPollInterval = 250 * time.Millisecond
+	// markerLingerTime is how long a mailstore keeps its marker after it has read all others,
+	// so that the slowest mailstore can still find it.
+	markerLingerTime = 4 * markerPollInterval
+	markerPrefix     = "shared/"
+
+	// maxListedMarkers limits how many objects of other carbonio-check runs are listed.
+	maxListedMarkers = 1000
+	maxMarkerBytes   = 1 << 10
+	// maxSampledObjects is how many of the bucket's first objects are used to recognise the bucket.
+	maxSampledObjects = 100
 )
 
-// sharing is what one mailstore saw of the others in a bucket.
-type sharing struct {
-	round        // without the requests that write
-	Failed *step `json:"failed,omitempty"`
-	// Own is the marker that it wrote; it existed from Written to Until, by the
-	// server's clock, which is the same for all.
-	Own     *marker   `json:"own,omitempty"`
+// sharedParams names a bucket and the mailstores that should share it.
+type sharedParams struct {
+	Bucket platform.Bucket `json:"bucket"`
+	Self   string          `json:"self"`
+	Others []string        `json:"others,omitempty"`
+}
+
+// sharedData holds the markers and the other objects that one mailstore found in a bucket.
+type sharedData struct {
+	// The embedded bucketData holds only the read-only steps.
+	bucketData
+	// Failed is the request that kept this mailstore from writing its marker or reading the others.
+	Failed *stepOutcome `json:"failed,omitempty"`
+
+	OwnMarker *markerObject `json:"own,omitempty"`
+	// Written and Until bound the lifetime of this mailstore's marker.
+	// They use the storage server's clock, which is the same for all mailstores.
 	Written time.Time `json:"written,omitzero"`
 	Until   time.Time `json:"until,omitzero"`
-	Read    []marker  `json:"read,omitempty"` // the others', by key
-	// Sample holds fingerprints of the first objects that are not ours.
+	// ReadMarkers holds the markers of the other mailstores, sorted by key.
+	ReadMarkers []markerObject `json:"read,omitempty"`
+	// Sample holds fingerprints of the bucket's first objects, excluding those written by carbonio-check.
 	Sample []string `json:"sample,omitempty"`
 }
 
-// A marker is an object with a node's name, which another mailstore reads.
-type marker struct {
-	Key  string `json:"key"`
-	Hash string `json:"hash"` // of its contents
+// A markerObject is an object that one mailstore writes for the others to read.
+type markerObject struct {
+	Key         string `json:"key"`
+	ContentHash string `json:"hash"`
 }
 
-// An exchange is a look at the other mailstores under way.
-type exchange struct {
-	sharing
-	*session
-	peers
-	missing []string // of the others, whose markers were not read yet
+// A markerExchange is one mailstore's run of the shared probe.
+type markerExchange struct {
+	session *bucketSession
+	params  sharedParams
+	data    sharedData
+	// awaited lists the mailstores whose markers have not been read yet.
+	awaited []string
 }
 
-func observeShared(ctx context.Context, host checks.Host, t checks.Target[peers]) (sharing, error) {
-	if len(t.Ask.Others) == 0 {
-		return sharing{}, nil // nobody to look for
+func observeShared(ctx context.Context, host checks.Host, target checks.Target[sharedParams]) (sharedData, error) {
+	params := target.Ask
+	if len(params.Others) == 0 {
+		return sharedData{}, nil
 	}
-	s, err := begin(host, t.Ask.Bucket)
+
+	session, err := openSession(host, params.Bucket)
 	if err != nil {
-		return sharing{round: round{Unopened: err.Error()}}, nil
+		return sharedData{bucketData: bucketData{OpenErr: err.Error()}}, nil
 	}
-	defer s.store.Close()
-	x := &exchange{session: s, peers: t.Ask, missing: slices.Clone(t.Ask.Others)}
-	writable := x.mayWrite(ctx)
-	first := x.session.Steps[0]
-	if first.ok() {
-		x.sample(ctx)
+	defer session.client.Close()
+
+	exchange := &markerExchange{session: session, params: params, awaited: slices.Clone(params.Others)}
+	writable := session.runReadOnlySteps(ctx)
+	if listing := session.data.Steps[0]; listing.succeeded() {
+		exchange.sampleObjects(ctx)
 	} else {
-		x.Failed = &first // without listing nobody can be found
+		// The other mailstores' markers cannot be found without listing the bucket.
+		exchange.data.Failed = &listing
 	}
-	if x.Failed == nil && writable {
-		x.session.Left = x.cleaned(ctx, x.meet)
+
+	if exchange.data.Failed == nil && writable {
+		session.runWithCleanup(ctx, exchange.exchangeMarkers)
 	}
-	x.sharing.round = x.session.round
-	return x.sharing, x.ended(ctx)
+
+	exchange.data.bucketData = session.data
+	return exchange.data, session.probeError(ctx)
 }
 
-// meet writes a marker, and reads those of the others until all were found.
-func (x *exchange) meet(ctx context.Context) {
-	text := x.Self + " " + rand.Text()
-	name := markers + strings.ToLower(x.Self)
-	info, err := x.space.Put(ctx, name, strings.NewReader(text), int64(len(text)))
+// exchangeMarkers writes this mailstore's marker, and waits for the markers of the others.
+func (e *markerExchange) exchangeMarkers(ctx context.Context) {
+	name := markerPrefix + strings.ToLower(e.params.Self)
+	content := e.params.Self + " " + rand.Text()
+	info, err := e.session.namespace.Put(ctx, name, strings.NewReader(content), int64(len(content)))
 	if err != nil {
-		x.Failed = new(outcome(stepPut, err))
+		e.data.Failed = new(newStepOutcome(stepPut, err))
 		return
 	}
-	x.Own = &marker{Key: x.space.Key(name), Hash: hash(text)}
-	x.Written = info.Server
-	began := time.Now()
-	x.wait(ctx)
-	x.Until = x.Written.Add(time.Since(began))
-	slices.SortStableFunc(x.Read, func(a, b marker) int { return cmp.Compare(a.Key, b.Key) })
+	e.data.OwnMarker = &markerObject{Key: e.session.namespace.Key(name), ContentHash: shortHash(content)}
+	e.data.Written = info.Server
+
+	start := time.Now()
+	e.waitForMarkers(ctx)
+	e.data.Until = e.data.Written.Add(time.Since(start))
+
+	slices.SortStableFunc(e.data.ReadMarkers, func(a, b markerObject) int { return cmp.Compare(a.Key, b.Key) })
 }
 
-// sample takes fingerprints of what the bucket holds besides our own objects.
-func (x *exchange) sample(ctx context.Context) {
-	objects, err := x.store.List(ctx, "", sampled+maxMarkers)
+// sampleObjects records fingerprints of the bucket's first objects, skipping those written by carbonio-check.
+func (e *markerExchange) sampleObjects(ctx context.Context) {
+	objects, err := e.session.client.List(ctx, "", maxSampledObjects+maxListedMarkers)
 	if err != nil {
-		x.Failed = new(outcome(stepList, err))
+		e.data.Failed = new(newStepOutcome(stepList, err))
 	}
-	for _, o := range objects {
-		if strings.HasPrefix(o.Key, store.Root) || len(x.Sample) == sampled {
-			continue
+
+	for _, object := range objects {
+		if !strings.HasPrefix(object.Key, store.Root) && len(e.data.Sample) < maxSampledObjects {
+			e.data.Sample = append(e.data.Sample, shortHash(object.Key + "\x00" + object.ETag)[:12])
 		}
-		x.Sample = append(x.Sample, hash(o.Key + "\x00" + o.ETag)[:12])
 	}
 }
 
-// wait polls for markers until those of all the others were read and they had
-// time to read ours, or the time is over.
-func (x *exchange) wait(ctx context.Context) {
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.5) // the rest is for removing the marker
+// waitForMarkers polls until it has read every other mailstore's marker and markerLingerTime has passed,
+// or until its time is up.
+func (e *markerExchange) waitForMarkers(ctx context.Context) {
+	// Half of the remaining time is reserved for deleting the marker.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
-	ctx, cancel = context.WithTimeout(ctx, meetingTime)
+	ctx, cancel = context.WithTimeout(ctx, markerWaitTime)
 	defer cancel()
-	poll := time.NewTicker(meetingPoll)
-	defer poll.Stop()
-	left := lingering
+
+	ticker := time.NewTicker(markerPollInterval)
+	defer ticker.Stop()
+
+	linger := markerLingerTime
 	for {
-		x.collect(ctx)
-		if len(x.missing) == 0 {
-			if left -= meetingPoll; left <= 0 {
+		e.readNewMarkers(ctx)
+		if len(e.awaited) == 0 {
+			linger -= markerPollInterval
+			if linger <= 0 {
 				return
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return
-		case <-poll.C:
+		case <-ticker.C:
 		}
 	}
 }
 
-// writer is the mailstore that wrote a marker, empty for any other key.
-func (x *exchange) writer(key string) string {
+// markerAuthor returns the other mailstore that wrote the marker with this key, or "" if the key is not such a marker.
+func (e *markerExchange) markerAuthor(key string) string {
 	_, name, _ := store.Name(key)
-	node, ours := strings.CutPrefix(name, markers)
-	i := slices.IndexFunc(x.Others, func(other string) bool { return strings.EqualFold(other, node) })
-	if !ours || i < 0 {
+	node, isMarker := strings.CutPrefix(name, markerPrefix)
+
+	i := slices.IndexFunc(e.params.Others, func(other string) bool { return strings.EqualFold(other, node) })
+	if !isMarker || i < 0 {
 		return ""
 	}
-	return x.Others[i]
+	return e.params.Others[i]
 }
 
-// collect reads the markers of the other mailstores that it has not read yet.
-// A failure is kept until a later try succeeds: one that cannot look proves
-// nothing.
-func (x *exchange) collect(ctx context.Context) {
-	objects, err := x.store.List(ctx, store.Root, maxMarkers)
+// readNewMarkers reads the other mailstores' markers that have appeared since the last call.
+// A failure stays recorded until a later call succeeds, because a missing marker proves nothing after a failure.
+func (e *markerExchange) readNewMarkers(ctx context.Context) {
+	objects, err := e.session.client.List(ctx, store.Root, maxListedMarkers)
 	if ctx.Err() != nil {
-		return // our own time is over
+		// The end of the waiting time is not a failure of the server.
+		return
 	}
-	x.Failed = nil
+	e.data.Failed = nil
 	if err != nil {
-		x.Failed = new(outcome(stepList, err))
+		e.data.Failed = new(newStepOutcome(stepList, err))
 	}
-	for _, o := range objects {
-		node := x.writer(o.Key)
-		if node == "" || slices.ContainsFunc(x.Read, func(m marker) bool { return m.Key == o.Key }) {
+
+	for _, object := range objects {
+		author := e.markerAuthor(object.Key)
+		alreadyRead := slices.ContainsFunc(e.data.ReadMarkers, func(marker markerObject) bool { return marker.Key == object.Key })
+		if author == "" || alreadyRead {
 			continue
 		}
-		text, err := x.get(ctx, o.Key, 0, -1, maxMarker)
+
+		content, err := e.session.readRange(ctx, object.Key, 0, -1, maxMarkerBytes)
 		switch {
 		case err == nil:
-			x.missing = slices.DeleteFunc(x.missing, func(name string) bool { return name == node })
-			x.Read = append(x.Read, marker{o.Key, hash(string(text))})
-		case ctx.Err() == nil && !outcome(stepGet, err).missing():
-			x.Failed = new(outcome(stepGet, err))
+			e.awaited = slices.DeleteFunc(e.awaited, func(name string) bool { return name == author })
+			e.data.ReadMarkers = append(e.data.ReadMarkers, markerObject{Key: object.Key, ContentHash: shortHash(string(content))})
+		case ctx.Err() == nil && !newStepOutcome(stepGet, err).isNotFound():
+			e.data.Failed = new(newStepOutcome(stepGet, err))
 		}
 	}
 }
 
-func hash(text string) string {
+// shortHash returns the first 16 bytes of the text's SHA-256 hash, in hexadecimal.
+func shortHash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:16])
 }

@@ -1,0 +1,89 @@
+package s3
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+	"carbonio-check/s3bench"
+)
+
+type benchmarkResult = checks.ProbeResult[platform.Bucket, benchmarkData]
+
+// judgeBenchmark returns one finding for each criterion of the benchmark: throughput, time to first byte and stability.
+func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Finding {
+	target := result.Target.Name
+	data, _ := result.Data()
+
+	var verdicts []s3bench.Verdict
+	if data.Result != nil && len(data.Result.Config.Sizes) > 0 {
+		verdicts = s3bench.Judge(*data.Result, limits)
+	}
+
+	var findings []checks.Finding
+	for _, check := range []*checks.Check{throughputCheck, ttfbCheck, stabilityCheck} {
+		i := slices.IndexFunc(verdicts, func(verdict s3bench.Verdict) bool { return "s3."+verdict.Name == check.ID })
+
+		switch {
+		case data.OpenErr != "":
+			findings = append(findings, check.Skip(result, target, "the bucket was not checked: %s", data.OpenErr))
+		case data.Locked:
+			findings = append(findings, check.Skip(result, target, "%s", data.RunErr))
+		case data.RunErr != "":
+			findings = append(findings, check.Unknown(result, target, "could not be measured: %s", data.RunErr).
+				CausedBy(clockCheck.Ref(result.Target.Address), endpointCheck.Ref(result.Target.Address)))
+		case data.Result == nil:
+			findings = append(findings, check.UnknownFromProbe(result, target))
+		case i < 0:
+			findings = append(findings, check.Unknown(result, target, "not measured"))
+		default:
+			findings = append(findings, verdictToFinding(check, result, *data.Result, verdicts[i]))
+		}
+	}
+	return findings
+}
+
+// verdictToFinding converts a verdict of the s3bench package into a finding of the check.
+func verdictToFinding(check *checks.Check, result benchmarkResult, run s3bench.Result, verdict s3bench.Verdict) checks.Finding {
+	target := result.Target.Name
+	// The message is marked as an amount because it contains measurements, which differ in every run.
+	message := checks.Amount(verdict.Message)
+
+	var finding checks.Finding
+	switch {
+	case verdict.Verdict == s3bench.OK:
+		finding = check.Pass(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).Want("%s", verdict.Want)
+	case verdict.Verdict == s3bench.Below:
+		finding = check.Fail(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).Want("%s", verdict.Want)
+	case run.Stopped != "":
+		finding = check.Unknown(result, target, "%s: the measurement ended early: %s", message, run.Stopped)
+	default:
+		finding = check.Unknown(result, target, "%s", message)
+	}
+
+	// The s3bench package reports MB/s and milliseconds, but the metrics use bytes and seconds.
+	switch {
+	case verdict.Value > 0 && check == throughputCheck:
+		finding = finding.WithMeasurement(readRateMetric, verdict.Value*1e6)
+	case verdict.Value > 0 && check == ttfbCheck:
+		finding = finding.WithMeasurement(firstByteMetric, verdict.Value/1e3)
+	}
+
+	var throttled int64
+	for _, step := range run.Steps {
+		throttled += step.Throttled
+	}
+	if throttled > 0 {
+		finding = finding.WithEvidence("throttled", "the object storage throttled %d requests", throttled)
+	}
+	return withLeftovers(finding, run.Left)
+}
+
+// withLeftovers returns the finding with evidence that lists the objects that could not be deleted, if there are any.
+func withLeftovers(finding checks.Finding, leftovers []string) checks.Finding {
+	if len(leftovers) == 0 {
+		return finding
+	}
+	return finding.WithEvidence("left behind", "%s", checks.Amount(strings.Join(leftovers, "\n")))
+}

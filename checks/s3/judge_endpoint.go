@@ -1,0 +1,304 @@
+package s3
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+const (
+	// clockSkewFailLimit is the clock difference from which S3 rejects requests with RequestTimeTooSkewed.
+	clockSkewFailLimit = 15 * time.Minute
+	// clockSkewWarnLimit is a tenth of the difference that S3 rejects. No healthy clock is that far off.
+	clockSkewWarnLimit = 90 * time.Second
+)
+
+// An endpointState is the endpoint probe's result on one node.
+type endpointState struct {
+	checks.ProbeResult[platform.Bucket, endpointData]
+	endpointData
+	// buckets holds the same node's results for the buckets at this endpoint.
+	buckets []bucketState
+}
+
+func newEndpointState(result checks.ProbeResult[platform.Bucket, endpointData], buckets []bucketState) endpointState {
+	data, _ := result.Data()
+	return endpointState{
+		ProbeResult:  result,
+		endpointData: data,
+		buckets: xslices.Filter(buckets, func(bucket bucketState) bool {
+			return bucket.Vantage == result.Vantage && bucket.Target.Address == result.Target.Address
+		}),
+	}
+}
+
+// hostname returns the endpoint's name without the port.
+func (e endpointState) hostname() string {
+	host, _, _ := net.SplitHostPort(e.Target.Name)
+	return host
+}
+
+func (e endpointState) judgeEndpoint() checks.Finding {
+	target := e.Target.Name
+	if _, ok := e.Data(); !ok {
+		return endpointCheck.UnknownFromProbe(e, target)
+	}
+	if e.ResolveErr != "" {
+		return e.judgeUnresolvedName()
+	}
+	if finding, found := e.findUnusableAddresses(); found {
+		return finding
+	}
+
+	for _, bucket := range e.buckets {
+		if reason := bucket.notS3Reason(); reason != "" {
+			remedy := checks.RunHere("curl -sSi " + e.Target.Ask.Endpoint + "/     # shows what responds there").Repeatable().
+				Then(checks.Advise("then set endpoint in the configuration to the address and port of the S3 API, not of a console or a web server"))
+			return endpointCheck.Fail(bucket, target, "what responds is not the API of an object storage: %s", reason).
+				Got("%s", reason).
+				Want("responses of S3").
+				WithRemedy(remedy)
+		}
+	}
+
+	isUntested := func(address addressData) bool { return address.Contact == peer.Contact{} }
+	switch {
+	case len(e.Addresses) == 0 || slices.ContainsFunc(e.Addresses, isUntested):
+		return endpointCheck.CouldNotCheck(e, target, "%s", cmp.Or(e.ProbeError().String(), "not every address was tried"))
+	case usesPlainHTTP(e.Target.Ask):
+		return endpointCheck.Warn(e, target, "the object storage is used over plain HTTP: mail crosses the network unencrypted").
+			Got("http").
+			Want("https").
+			WithRemedy(checks.Advise("set endpoint: https://" + target + " in the configuration, once the object storage has a certificate"))
+	case len(e.Addresses) == 1:
+		return endpointCheck.Pass(e, target,
+			"the object storage responds over TLS; its certificate is valid until %s", e.earliestExpiryDate())
+	}
+	return endpointCheck.Pass(e, target,
+		"the %d addresses of the object storage respond over TLS; the certificate is valid until %s",
+		len(e.Addresses), e.earliestExpiryDate())
+}
+
+func (e endpointState) judgeUnresolvedName() checks.Finding {
+	finding := endpointCheck.Fail(e, e.Target.Name, "the name of the object storage does not resolve: %s", e.ResolveErr)
+
+	// If the name is not the configured one, virtual-hosted addressing has put the bucket's name in front.
+	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
+		return finding.WithRemedy(checks.Advise(
+			"set path_style: true in the configuration, if the bucket has no host name of its own below " + configured))
+	}
+	return finding.WithRemedy(checks.RunHere("getent ahosts " + e.hostname()).Repeatable())
+}
+
+// findUnusableAddresses returns a failure and true if any IP address of the endpoint has a problem.
+func (e endpointState) findUnusableAddresses() (checks.Finding, bool) {
+	var lines []string
+	var firstProblem string
+	var firstRemedy checks.Remedy
+
+	ignoreStatus := e.failsOnlyAnonymousRequests()
+	for _, address := range e.Addresses {
+		if ignoreStatus {
+			address.Status = 0
+		}
+		problem, remedy := e.addressProblem(address)
+		if problem == "" {
+			continue
+		}
+
+		lines = append(lines, address.Address+": "+problem)
+		firstProblem = cmp.Or(firstProblem, problem)
+		if len(firstRemedy) == 0 {
+			firstRemedy = remedy
+		}
+	}
+
+	switch len(lines) {
+	case 0:
+		return checks.Finding{}, false
+	case len(e.Addresses):
+		return endpointCheck.Fail(e, e.Target.Name, "the object storage cannot be used: %s", firstProblem).
+			Got("%s", strings.Join(lines, "\n")).
+			WithRemedy(firstRemedy), true
+	}
+	return endpointCheck.Fail(e, e.Target.Name,
+		"%d of the %d addresses of the object storage cannot be used", len(lines), len(e.Addresses)).
+		Got("%s", strings.Join(lines, "\n")).
+		Want("every address responds").
+		WithRemedy(firstRemedy), true
+}
+
+// failsOnlyAnonymousRequests reports whether every address returns a server error for "GET /" without credentials,
+// while S3 responds to signed requests. That is harmless, and happens when a proxy routes only signed requests.
+func (e endpointState) failsOnlyAnonymousRequests() bool {
+	isS3Response := func(step stepOutcome) bool { return step.succeeded() || step.Code != "" && !step.isServerError() }
+	servesSignedRequests := slices.ContainsFunc(e.buckets, func(bucket bucketState) bool {
+		return slices.ContainsFunc(bucket.Steps, isS3Response)
+	})
+
+	return servesSignedRequests && xslices.All(e.Addresses, func(address addressData) bool {
+		return address.Status >= http.StatusInternalServerError
+	})
+}
+
+// earliestExpiryDate returns the date on which the first of the endpoint's certificates expires.
+func (e endpointState) earliestExpiryDate() checks.Amount {
+	var earliest time.Time
+	for _, address := range e.Addresses {
+		if cert := address.Certificate; cert != nil && (earliest.IsZero() || cert.Until.Before(earliest)) {
+			earliest = cert.Until
+		}
+	}
+	return checks.Amount(earliest.UTC().Format(time.DateOnly))
+}
+
+// addressProblem returns why an IP address cannot be used, and the remedy.
+// The problem is "" if the address works or could not be tested.
+func (e endpointState) addressProblem(address addressData) (problem string, remedy checks.Remedy) {
+	if address.Certificate != nil {
+		if problem, remedy := e.certificateProblem(*address.Certificate); problem != "" {
+			return problem, remedy
+		}
+	}
+
+	contact := address.Contact
+	switch {
+	case address.OtherScheme && usesPlainHTTP(e.Target.Ask):
+		return "it speaks TLS, not plain HTTP", checks.Advise("set endpoint: https://" + e.Target.Name + " in the configuration")
+	case address.OtherScheme:
+		return "it speaks plain HTTP, not TLS",
+			checks.Advise("set endpoint: http://" + e.Target.Name + " in the configuration, or give the object storage a certificate")
+	case address.Status >= 500 && !address.Throttled:
+		command := "curl -sS " + e.Target.Ask.Endpoint + "/     # then check the object storage, and the proxy in front of it"
+		return fmt.Sprintf("it responds with HTTP %d", address.Status), checks.RunHere(command).Repeatable()
+
+	case contact == peer.Contact{}, contact.State == peer.Open:
+		return "", nil
+	case contact.State == peer.Refused:
+		remedy = checks.Advise("start the object storage, or the proxy in front of it, or correct the port of endpoint in the configuration")
+	case !contact.ReachedHost():
+		host, port, _ := net.SplitHostPort(address.Address)
+		remedy = checks.RunHere("nc -vz " + host + " " + port + "     # then allow it in the firewalls in between").Repeatable()
+	}
+	return "it " + contact.String(), remedy
+}
+
+// certificateProblem returns why the certificate is not valid, and the remedy. The problem is "" for a valid one.
+func (e endpointState) certificateProblem(cert peer.Certificate) (problem string, remedy checks.Remedy) {
+	problem = "its certificate " + cert.DescribeFault(e.At, e.hostname())
+
+	switch cert.Fault(e.At) {
+	case "":
+		return "", nil
+	case peer.Expired:
+		remedy = checks.Advise("renew the certificate of the object storage")
+	case peer.NotYetValid:
+		remedy = checks.RunHere("date -u     # and on the object storage: compare the clocks").Repeatable()
+
+	case peer.NameMismatch:
+		problem += ", only for " + cmp.Or(strings.Join(cert.Names, ", "), cert.Subject)
+		remedy = checks.Advise("use a name from the certificate as the endpoint, or issue a certificate for " + e.hostname())
+		if e.isValidForPathStyle(cert) {
+			remedy = checks.Advise("set path_style: true in the configuration: the certificate is valid for the endpoint, but not with this bucket's name before it")
+		}
+
+	case peer.UntrustedCA:
+		problem += "; it was issued by " + cert.Issuer
+		if e.CAFileErr != "" {
+			problem += "; " + e.CAFileErr
+		}
+		remedy = checks.Advise("set ca_file in the configuration to the certificate of that CA; Carbonio needs the same CA in its own trust store")
+	}
+	return problem, remedy
+}
+
+// isValidForPathStyle reports whether the certificate would be valid without the bucket's name in the host name.
+// That happens if the certificate has no wildcard, or if the bucket's name has dots, which no wildcard covers.
+func (e endpointState) isValidForPathStyle(cert peer.Certificate) bool {
+	bucket := e.Target.Ask
+	endpointName, isVirtualHost := strings.CutPrefix(e.hostname(), bucket.Bucket+".")
+	_, domain, _ := strings.Cut(endpointName, ".")
+
+	coversEndpoint := slices.Contains(cert.Names, endpointName) || slices.Contains(cert.Names, "*."+domain)
+	return isVirtualHost && !bucket.PathStyle && coversEndpoint
+}
+
+// signedRequestEvidence reports whether the server rejected a signed request because of its time, or accepted one.
+// The returned basis includes the bucket probe's result that shows this.
+func (e endpointState) signedRequestEvidence() (basis checks.Provenance, rejected, accepted bool) {
+	for _, bucket := range e.buckets {
+		rejected = len(bucket.Steps) > 0 && bucket.Steps[0].Code == codeTimeSkewed
+		accepted = slices.ContainsFunc(bucket.Steps, stepOutcome.provesSignature)
+		if rejected || accepted {
+			return checks.Combine(e.Proof(), bucket.Proof()), rejected, accepted
+		}
+	}
+	return e.Proof(), false, false
+}
+
+// largestSkew returns the largest clock difference of any address, or nil if no address reported its time.
+func (e endpointState) largestSkew() *time.Duration {
+	var largest *time.Duration
+	for _, address := range e.Addresses {
+		if address.Skew != nil && (largest == nil || address.Skew.Abs() > largest.Abs()) {
+			largest = address.Skew
+		}
+	}
+	return largest
+}
+
+func (e endpointState) judgeClock() checks.Finding {
+	target := e.Target.Name
+	basis, rejected, accepted := e.signedRequestEvidence()
+	skew := e.largestSkew()
+	_, ok := e.Data()
+
+	switch {
+	case skew == nil && rejected:
+		return clockCheck.Fail(basis, target, "the object storage rejects requests because the clocks are more than 15 minutes apart").
+			Got("%s", codeTimeSkewed).
+			Want("less than 15 minutes apart")
+	case !ok:
+		return clockCheck.UnknownFromProbe(e, target)
+	case skew == nil:
+		return clockCheck.Unknown(e, target, "the object storage did not report its time").CausedBy(endpointCheck.Ref(target))
+	}
+
+	description := formatSkew(*skew)
+	switch {
+	case skew.Abs() >= clockSkewFailLimit && accepted:
+		return clockCheck.Warn(basis, target,
+			"the clock of the object storage is %s; it accepts requests all the same, where others reject every one at 15 minutes",
+			description).
+			Got("%s", description).
+			Want("the same time")
+	case skew.Abs() >= clockSkewFailLimit || rejected:
+		return clockCheck.Fail(basis, target, "the clock of the object storage is %s: it rejects requests signed here", description).
+			Got("%s", description).
+			Want("less than 15 minutes apart")
+	case skew.Abs() >= clockSkewWarnLimit:
+		return clockCheck.Warn(e, target, "the clock of the object storage is %s; at 15 minutes it rejects every request", description).
+			Got("%s", description).
+			Want("the same time")
+	}
+	return clockCheck.Pass(e, target, "the clock of the object storage agrees with this node's")
+}
+
+// formatSkew returns a phrase about the server's clock, such as "1h0m0s behind this node's".
+// It rounds to ten seconds because the measurement is not accurate to the second.
+func formatSkew(skew time.Duration) checks.Amount {
+	skew = skew.Round(10 * time.Second)
+	if skew < 0 {
+		return checks.Amount(skew.Abs().String() + " behind this node's")
+	}
+	return checks.Amount(skew.String() + " ahead of this node's")
+}

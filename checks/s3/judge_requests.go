@@ -1,0 +1,228 @@
+package s3
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// An operationsAudit sorts the bucket probe's steps by whether the server supports them.
+type operationsAudit struct {
+	// lines describes the outcome of each step.
+	lines []string
+	// refusals holds the errors of the required steps that the server does not support.
+	refusals []string
+	// unsupportedOptional names the optional steps that did not work.
+	unsupportedOptional []string
+	// untested names the required steps that were skipped or failed for another reason.
+	untested []string
+}
+
+func (d bucketData) auditOperations() operationsAudit {
+	var names []string
+	for _, required := range requiredSteps {
+		names = append(names, required.step)
+	}
+
+	var audit operationsAudit
+	for _, name := range append(names, optionalSteps...) {
+		step, ran := d.findStep(name)
+		optional := isOptionalStep(name)
+
+		description := "carried out"
+		switch {
+		case optional && (step.isUnsupported() || step.isServerError() || step.Mismatch != ""):
+			description = cmp.Or(step.Error, "other content was stored: "+step.Mismatch)
+			audit.unsupportedOptional = append(audit.unsupportedOptional, name)
+		case step.isUnsupported():
+			description = step.Error
+			audit.refusals = append(audit.refusals, step.Error)
+		case !ran || !step.succeeded():
+			description = cmp.Or(step.Error, "not tried")
+			if !optional {
+				audit.untested = append(audit.untested, name)
+			}
+		}
+		audit.lines = append(audit.lines, name+": "+description)
+	}
+	return audit
+}
+
+// judgeOperations judges whether the server supports every request that Carbonio sends.
+// An unsupported optional request causes only a warning, because Carbonio may never send it.
+func (b bucketState) judgeOperations() checks.Finding {
+	target := b.Target.Name
+	audit := b.auditOperations()
+	evidence := strings.Join(audit.lines, "\n")
+
+	switch {
+	case len(audit.refusals) > 0:
+		return operationsCheck.Fail(b, target,
+			"requests that Carbonio sends are refused: %s", strings.Join(xslices.SortedUnique(audit.refusals), "; ")).
+			Got("%s", evidence).
+			Want("every request is carried out").
+			WithRemedy(b.refusedRequestsRemedy())
+	case b.noWriteReason() != "":
+		return operationsCheck.Skip(b, target, "nothing was written: %s", b.noWriteReason())
+	case len(audit.untested) > 0:
+		return operationsCheck.Unknown(b, target, "could not be tested: %s", strings.Join(audit.untested, ", ")).
+			Got("%s", evidence).
+			CausedBy(permissionsCheck.Ref(target), consistencyCheck.Ref(target))
+	case len(audit.unsupportedOptional) > 0:
+		return operationsCheck.Warn(b, target,
+			"Carbonio's SDK may send requests that the object storage does not carry out (whether it does is not documented): %s",
+			strings.Join(audit.unsupportedOptional, ", ")).
+			Got("%s", evidence).
+			Want("every request is carried out")
+	}
+
+	return operationsCheck.Pass(b, target,
+		"the object storage carries out every request that Carbonio sends, and those that its SDK may send").
+		Got("%s", evidence)
+}
+
+func (b bucketState) refusedRequestsRemedy() checks.Remedy {
+	address := b.Target.Address
+	if slices.ContainsFunc(b.Steps, func(step stepOutcome) bool { return step.Status == http.StatusRequestEntityTooLarge }) {
+		return checks.Advise("on the proxy in front of " + address + ", if it is nginx: in its server block").
+			Then(checks.Advise("  client_max_body_size 0;     # parts of an upload have 5 MiB and more"))
+	}
+	return checks.Advise("check whether a proxy in front of " + address +
+		" refuses these requests; if not, use an object storage that supports them")
+}
+
+// A permissionsAudit sorts the bucket probe's steps by whether the credentials allow them.
+type permissionsAudit struct {
+	// lines describes the outcome of each step.
+	lines []string
+	// deniedActions holds the sorted policy actions that were denied, such as "s3:PutObject".
+	deniedActions []string
+	// untested names the steps whose outcome does not show whether they are allowed.
+	untested []string
+}
+
+// auditPermissions examines each required step separately. Permissions also apply to an object that does not exist,
+// so a "not found" response shows that the action is allowed.
+func (d bucketData) auditPermissions() permissionsAudit {
+	// Without permission to list, S3 returns "access denied" instead of "not found" for an object that was not written.
+	put, _ := d.findStep(stepPut)
+	readDenialIsAmbiguous := !put.succeeded() && d.Steps[0].isAccessDenied()
+
+	var audit permissionsAudit
+	for _, required := range requiredSteps {
+		if required.action == "" {
+			continue
+		}
+		step, ran := d.findStep(required.step)
+		isRead := required.step == stepGet || required.step == stepHead
+
+		description, conclusive := "allowed", true
+		switch {
+		case !ran:
+			description, conclusive = "not tried", false
+		case step.isAccessDenied() && isRead && readDenialIsAmbiguous:
+			description, conclusive = "not known: the object was never written", false
+		case step.isAccessDenied():
+			description = "denied: " + required.action
+			audit.deniedActions = append(audit.deniedActions, required.action)
+		case step.isUnsupported():
+			description, conclusive = "refused: "+step.Error, false
+		case !step.succeeded() && !step.isNotFound():
+			description, conclusive = "failed: "+step.Error, false
+		}
+
+		if !conclusive {
+			audit.untested = append(audit.untested, required.step)
+		}
+		audit.lines = append(audit.lines, required.step+": "+description)
+	}
+
+	audit.deniedActions = xslices.SortedUnique(audit.deniedActions)
+	return audit
+}
+
+// judgePermissions judges whether the credentials allow every required action, and whether the cleanup succeeded.
+func (b bucketState) judgePermissions() checks.Finding {
+	target := b.Target.Name
+	arn := "arn:aws:s3:::" + b.Target.Ask.Bucket
+	audit := b.auditPermissions()
+	denied := strings.Join(audit.deniedActions, ", ")
+
+	var finding checks.Finding
+	switch {
+	case denied != "":
+		finding = permissionsCheck.Fail(b, target, "the keys do not allow everything that Carbonio does: denied: %s", denied).
+			Want("all allowed").
+			WithRemedy(checks.Advise("allow " + denied + " on " + arn + " and " + arn + "/*"))
+	case b.noWriteReason() != "":
+		return withLeftovers(permissionsCheck.Skip(b, target, "nothing was written: %s", b.noWriteReason()), b.Leftovers)
+	case len(audit.untested) > 0:
+		finding = permissionsCheck.Unknown(b, target, "could not be tested: %s", strings.Join(audit.untested, ", ")).
+			CausedBy(operationsCheck.Ref(target))
+	case len(b.Leftovers) > 0:
+		command := "carbonio-check s3bench clean -c carbonio-check.yaml"
+		if b.Versioned || b.Versioning != "" {
+			command += "     # once s3:DeleteObjectVersion is allowed on " + arn + "/*"
+		}
+		finding = permissionsCheck.Warn(b, target, "objects written by this run could not be removed").
+			CausedBy(consistencyCheck.Ref(target)).
+			WithRemedy(checks.Run(command))
+	default:
+		return permissionsCheck.Pass(b, target, "the keys allow put, get, head, list, delete and multipart uploads")
+	}
+
+	return withLeftovers(finding, b.Leftovers).Got("%s", strings.Join(audit.lines, "\n"))
+}
+
+func (b bucketState) judgeIntegrity() checks.Finding {
+	return b.judgeReadBack(integrityCheck,
+		"a 64 KiB object was read back exactly as written, whole and in ranges",
+		func(step stepOutcome) string { return step.Mismatch },
+		stepGet, stepHead, stepGetRanges)
+}
+
+func (b bucketState) judgeConsistency() checks.Finding {
+	return b.judgeReadBack(consistencyCheck,
+		"writes and deletions are visible at once",
+		stepOutcome.staleness,
+		stepGet, stepHead, stepListAfterPut, stepHeadAfterDelete, stepListAfterDelete)
+}
+
+// judgeReadBack judges a check from the named steps, which read the test object after it was written or deleted.
+// The function problemOf returns a step's problem for this check, or "" if it has none.
+func (b bucketState) judgeReadBack(
+	check *checks.Check, passMessage string, problemOf func(stepOutcome) string, stepNames ...string,
+) checks.Finding {
+	var problems, untested []string
+	for _, name := range stepNames {
+		step, ran := b.findStep(name)
+		if problem := problemOf(step); problem != "" {
+			problems = append(problems, problem)
+		} else if !ran || !step.succeeded() {
+			untested = append(untested, name)
+		}
+	}
+	problems = xslices.SortedUnique(problems)
+
+	target := b.Target.Name
+	put, putRan := b.findStep(stepPut)
+	switch {
+	case b.noWriteReason() != "":
+		return check.Skip(b, target, "nothing was written: %s", b.noWriteReason())
+	case !putRan:
+		return check.Unknown(b, target, "nothing was written")
+	case !put.succeeded():
+		return check.Unknown(b, target, "nothing was written: %s", put.Error).CausedBy(operationsCheck.Ref(target))
+	case len(problems) > 0:
+		return check.Fail(b, target, "%s", strings.Join(problems, "; ")).
+			Got("%s", strings.Join(problems, "\n")).
+			Want("what was written")
+	case len(untested) > 0:
+		return check.Unknown(b, target, "could not be tested: %s", strings.Join(untested, ", ")).CausedBy(operationsCheck.Ref(target))
+	}
+	return check.Pass(b, target, "%s", passMessage)
+}

@@ -1,0 +1,34 @@
+package s3
+
+import (
+	"context"
+	"errors"
+
+	"carbonio-check/checks"
+	"carbonio-check/s3bench"
+)
+
+// benchmarkData is the result of a benchmark, or the reason why there is none.
+type benchmarkData struct {
+	// OpenErr is the reason why the credentials or the CA file could not be read.
+	OpenErr string `json:"unopened,omitempty"`
+	// RunErr is the reason why the benchmark did not start.
+	RunErr string `json:"refused,omitempty"`
+	// Locked is set if the benchmark did not start because the bucket has object lock.
+	Locked bool            `json:"locked,omitempty"`
+	Result *s3bench.Result `json:"result,omitempty"`
+}
+
+func observeBenchmark(ctx context.Context, host checks.Host, target bucketTarget) (benchmarkData, error) {
+	client, err := OpenBucket(host, target.Ask)
+	if err != nil {
+		return benchmarkData{OpenErr: err.Error()}, nil
+	}
+	defer client.Close()
+
+	result, err := s3bench.Run(ctx, client, s3bench.Config{}, nil)
+	if err != nil {
+		return benchmarkData{RunErr: err.Error(), Locked: errors.Is(err, s3bench.ErrLocked)}, ctx.Err()
+	}
+	return benchmarkData{Result: &result}, ctx.Err()
+}

@@ -1,0 +1,59 @@
+package s3
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+	"carbonio-check/s3bench/store"
+)
+
+// OpenBucket fetches the bucket's credentials and returns a client for it. Its errors never contain the credentials.
+func OpenBucket(host checks.Host, bucket platform.Bucket) (*store.Store, error) {
+	if host.Secret == nil {
+		return nil, errors.New("credentials cannot be fetched here")
+	}
+	accessKey, err := host.Secret(bucket.AccessKey)
+	if err != nil {
+		return nil, fmt.Errorf("access_key: %w", err)
+	}
+	secretKey, err := host.Secret(bucket.SecretKey)
+	if err != nil {
+		return nil, fmt.Errorf("secret_key: %w", err)
+	}
+
+	caPEM, err := readCAFile(host, bucket)
+	if err != nil {
+		return nil, err
+	}
+
+	return store.Open(store.Config{
+		Endpoint:  bucket.Endpoint,
+		Bucket:    bucket.Bucket,
+		Region:    bucket.Region,
+		PathStyle: bucket.PathStyle,
+		CAPEM:     caPEM,
+		AccessKey: accessKey,
+		SecretKey: secretKey,
+		Dial:      host.Network.Dial,
+	})
+}
+
+// readCAFile returns the content of the bucket's ca_file, or nil if none is configured.
+func readCAFile(host checks.Host, bucket platform.Bucket) ([]byte, error) {
+	if bucket.CAFile == "" {
+		return nil, nil
+	}
+
+	content, err := host.ReadFile(bucket.CAFile)
+	if err != nil {
+		// The path in a PathError lacks its leading slash, so the message names the configured path instead.
+		if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+			err = pathErr.Err
+		}
+		return nil, fmt.Errorf("ca_file %s: %w", bucket.CAFile, err)
+	}
+	return []byte(content), nil
+}

@@ -1,0 +1,91 @@
+package s3
+
+import (
+	"cmp"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+type bucketTarget = checks.Target[platform.Bucket]
+
+// bucketTargets returns a target for each configured bucket.
+func bucketTargets(scope checks.Scope, _ checks.Host) ([]bucketTarget, error) {
+	var targets []bucketTarget
+	for _, bucket := range BucketsSetting.Value(scope) {
+		targets = append(targets, bucketTarget{Name: bucket.String(), Address: bucketAddress(bucket), Ask: bucket})
+	}
+	return targets, nil
+}
+
+// endpointTargets returns a target for each distinct address of the configured buckets.
+func endpointTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, error) {
+	buckets, err := bucketTargets(scope, host)
+
+	var targets []bucketTarget
+	for _, target := range buckets {
+		target.Name = target.Address
+		if !slices.ContainsFunc(targets, func(other bucketTarget) bool { return other.Name == target.Name }) {
+			targets = append(targets, target)
+		}
+	}
+	return targets, err
+}
+
+// benchmarkTargets returns the configured buckets if a benchmark was requested, and no target otherwise.
+func benchmarkTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, error) {
+	if !BenchmarkSetting.Value(scope) {
+		return nil, nil
+	}
+	return bucketTargets(scope, host)
+}
+
+// sharedTargets returns a target for each configured bucket, with the names of the mailstores that should share it.
+func sharedTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[sharedParams], error) {
+	self := scope.Self().Node
+	others := xslices.Filter(mailstoreNames(scope), func(name string) bool { return name != self })
+
+	var targets []checks.Target[sharedParams]
+	for _, bucket := range BucketsSetting.Value(scope) {
+		targets = append(targets, checks.Target[sharedParams]{
+			Name:    bucket.String(),
+			Address: bucketAddress(bucket),
+			Ask:     sharedParams{Bucket: bucket, Self: self, Others: others},
+		})
+	}
+	return targets, nil
+}
+
+func mailstoreNames(scope checks.Scope) []string {
+	return xslices.Map(scope.Topology.With(platform.Mailstore), func(node platform.Node) string { return node.Name })
+}
+
+// carbonioTargets returns this node if Carbonio is installed on it, and no target otherwise.
+func carbonioTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
+	if scope.Self().Phase != checks.Health {
+		return nil, nil
+	}
+	return checks.ThisNode(scope, host)
+}
+
+// bucketAddress returns the "host:port" that receives the bucket's requests.
+// With virtual-hosted addressing, the host is the bucket's name followed by the endpoint's name.
+func bucketAddress(bucket platform.Bucket) string {
+	endpoint, err := url.Parse(bucket.Endpoint)
+	if err != nil {
+		return bucket.Endpoint
+	}
+
+	host := endpoint.Hostname()
+	if _, err := netip.ParseAddr(host); err != nil && host != "localhost" && !bucket.PathStyle {
+		host = bucket.Bucket + "." + host
+	}
+
+	defaultPort := map[string]string{"http": "80", "https": "443"}[endpoint.Scheme]
+	return net.JoinHostPort(host, cmp.Or(endpoint.Port(), defaultPort))
+}
