@@ -390,7 +390,7 @@ func TestObserveServer(t *testing.T) {
 }
 
 // The fake NTP server cannot fail every sanity test, so this test builds the replies directly.
-func TestFailedSanityTest(t *testing.T) {
+func TestInsane(t *testing.T) {
 	now := time.Now()
 	sound := ntp.Response{Stratum: 2, ReferenceTime: now.Add(-72 * time.Hour), Timestamps: ntp.ProtocolTimestamps{
 		ClientXmit: now, ServerRecv: now.Add(time.Millisecond), ServerXmit: now.Add(time.Millisecond), ClientRecv: now.Add(2 * time.Millisecond),

@@ -64,7 +64,7 @@ func TestOnlyChangesBeyondAmountsCount(t *testing.T) {
 	}
 }
 
-func TestRedactPasswords(t *testing.T) {
+func TestWithoutPasswords(t *testing.T) {
 	for _, args := range []string{"-P s3cr3t", "-ps3cr3t", "-a me:s3cr3t", "-a -P s3cr3t", "--authpass s3cr3t", "--api-token=s3cr3t"} {
 		assert.NotContains(t, redactPasswords(args, strings.Fields(args)), "s3cr3t")
 	}
