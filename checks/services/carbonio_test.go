@@ -17,29 +17,32 @@ import (
 	"carbonio-check/platform"
 )
 
-// said observes and judges one check, and returns its findings with a line for each.
-func said(t *testing.T, c *checks.Check, scope checks.Scope, host checks.Host) ([]checks.Finding, string) {
+// runCheck probes and judges one check. It returns the findings, and a text with a line for each.
+func runCheck(t *testing.T, c *checks.Check, scope checks.Scope, host checks.Host) ([]checks.Finding, string) {
 	t.Helper()
 	only := &checks.Module{Name: Module.Name, Checks: []*checks.Check{c}, Judge: judge}
-	all, _ := judge(scope, checks.NewObservations(checkstest.Observe(t, only, scope, host)))
+	findings, _ := judge(scope, checks.NewObservations(checkstest.Observe(t, only, scope, host)))
+
 	var found []checks.Finding
 	var lines []string
-	for _, f := range all {
-		if f.Check == c {
-			found, lines = append(found, f), append(lines, string(f.Status)+" "+f.Message.String())
+	for _, finding := range findings {
+		if finding.Check == c {
+			found = append(found, finding)
+			lines = append(lines, string(finding.Status)+" "+finding.Message.String())
 		}
 	}
 	return found, strings.Join(lines, "\n")
 }
 
-func healthOf(t *testing.T, scope checks.Scope, state string, oldnew ...string) ([]checks.Finding, string) {
+// runHealthCheck runs services.health against a fake service that is in a recorded state, such as "auth.database-down".
+func runHealthCheck(t *testing.T, scope checks.Scope, state string, oldnew ...string) ([]checks.Finding, string) {
 	t.Helper()
 	server := httptest.NewServer(carbonio.Health("carbonio-"+state, oldnew...))
 	defer server.Close()
 	name, _, _ := strings.Cut(state, ".")
-	host := to(server.Listener.Addr().String())
-	host.Files = checkstest.FakeFiles(map[string]string{definitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-" + name)})
-	return said(t, health, scope, host)
+	host := hostDialingOnly(server.Listener.Addr().String())
+	host.Files = checkstest.FakeFiles(map[string]string{meshDefinitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-" + name)})
+	return runCheck(t, healthCheck, scope, host)
 }
 
 func TestHealthOfEachService(t *testing.T) {
@@ -57,28 +60,29 @@ func TestHealthOfEachService(t *testing.T) {
 		"ws-collaboration.database-and-preview-down": "fail .* it needs database, .*",
 		"auth.database-down":                         "fail .* logins fail.*",
 	} {
-		found, got := healthOf(t, scope, state)
+		found, got := runHealthCheck(t, scope, state)
 		if assert.Regexp(t, "^"+want+"$", got, state) && strings.Contains(state, "database") {
 			assert.Contains(t, found[0].Needs, checks.PostgresLeaderRef(), state)
 		}
 	}
-	_, got := healthOf(t, scope, "ws-collaboration.broker-down", "warn", "error")
+
+	_, got := runHealthCheck(t, scope, "ws-collaboration.broker-down", "warn", "error")
 	assert.Regexp(t, "^fail ", got, "a release that requires more says so")
-	_, got = healthOf(t, scope, "auth", "/ready", "/other")
+	_, got = runHealthCheck(t, scope, "auth", "/ready", "/other")
 	assert.Regexp(t, "^pass .* is alive;", got, "a release without that path")
 }
 
-func TestTasksOnQuarkusIsAskedWhetherItIsReady(t *testing.T) {
-	look := func(oldnew ...string) ([]checks.Finding, string) {
+func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {
+	run := func(oldnew ...string) ([]checks.Finding, string) {
 		server := httptest.NewServer(carbonio.Health("carbonio-tasks.quarkus", oldnew...))
 		defer server.Close()
-		host := to(server.Listener.Addr().String())
-		host.Files = checkstest.FakeFiles(map[string]string{definitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-tasks", "/rest/health/ready/", "/q/health/live")})
-		return said(t, health, checkstest.Scope(checkstest.Node("a", "")), host)
+		host := hostDialingOnly(server.Listener.Addr().String())
+		host.Files = checkstest.FakeFiles(map[string]string{meshDefinitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-tasks", "/rest/health/ready/", "/q/health/live")})
+		return runCheck(t, healthCheck, checkstest.Scope(checkstest.Node("a", "")), host)
 	}
-	_, got := look()
+	_, got := run()
 	assert.Regexp(t, "^pass .* is healthy$", got)
-	found, got := look(`ready 200 {"status":"UP"`, `ready 503 {"status":"DOWN"`, `check","status":"UP"`, `check","status":"DOWN"`)
+	found, got := run(`ready 200 {"status":"UP"`, `ready 503 {"status":"DOWN"`, `check","status":"UP"`, `check","status":"DOWN"`)
 	assert.Regexp(t, "^fail .* it needs database, ", got)
 	assert.Contains(t, found[0].Needs, checks.PostgresLeaderRef())
 }
@@ -87,7 +91,7 @@ func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {
 	for component, want := range map[platform.Component]string{platform.Video: "^warn ", platform.Files: "^pass "} {
 		scope := checkstest.Scope(checkstest.Node("a", "", platform.Chats, component))
 		scope.Topology.Inventory = &platform.Inventory{}
-		_, got := healthOf(t, scope, "ws-collaboration.video-down")
+		_, got := runHealthCheck(t, scope, "ws-collaboration.video-down")
 		assert.Regexp(t, want, got)
 	}
 }
@@ -98,52 +102,55 @@ func TestAdvancedModulesRunInTheMailbox(t *testing.T) {
 	}
 }
 
-// withUnits is a host with files, whose systemd shows those of the units that it is asked for.
-func withUnits(paths []string, units ...string) checks.Host {
+// hostWithUnits returns a host with empty files at the given paths, on which systemctl shows the given units.
+func hostWithUnits(paths []string, units ...string) checks.Host {
 	files, byName := map[string]string{}, map[string]string{}
 	for _, u := range units {
 		name, _, _ := strings.Cut(strings.TrimPrefix(u, "Id="), "\n")
-		if byName[name] = u; name != "carbonio.service" { // which is generated
+		byName[name] = u
+		if name != "carbonio.service" { // systemd generates carbonio.service, so it has no unit file.
 			files["usr/lib/systemd/system/"+name] = ""
 		}
 	}
 	for _, p := range paths {
 		files[p] = ""
 	}
+
 	return checks.Host{Files: checkstest.FakeFiles(files), Run: func(_ context.Context, _ string, args ...string) (string, error) {
-		var out []string
+		var shown []string
 		for _, name := range args[2:] {
-			out = append(out, byName[name])
+			shown = append(shown, byName[name])
 		}
-		return strings.Join(out, "\n"), nil
+		return strings.Join(shown, "\n"), nil
 	}}
 }
 
-func unitIn(state, name string, changes ...string) string {
+func unitInState(state, name string, changes ...string) string {
 	return carbonio.Changed(carbonio.Unit(name, "multi-user.target", carbonio.Says("systemctl/"+state)), changes...)
 }
 
-func TestUnitsInMotion(t *testing.T) {
+func TestUnitsInTransition(t *testing.T) {
 	const configd, circle = "carbonio-configd.service", "fail .* keeps failing: systemd has restarted it 7 times"
 	scope := checkstest.Scope(checkstest.Node("a", ""))
 	for name, c := range map[string]struct{ unit, want string }{
-		"a target that waits":       {unitIn("waiting", "carbonio.target"), "unknown .* is waiting to start.*"},
-		"started after a failure":   {unitIn("waiting", configd, "ActiveState=failed"), "unknown .* is waiting to start.*"},
-		"without a job":             {unitIn("waiting", configd, "Job="), "fail .* is stopped"},
-		"never ready":               {unitIn("never-ready", configd), circle},
-		"between two attempts":      {unitIn("between-attempts", configd), circle},
-		"killed after an attempt":   {unitIn("never-ready", configd, "ActiveState=deactivating"), circle},
-		"stopped by hand":           {unitIn("never-ready", configd, "ActiveState=deactivating", "Result=success"), "unknown .* is stopping.*"},
-		"the first attempt":         {unitIn("never-ready", configd, "NRestarts=0"), "unknown .* is still starting.*"},
-		"a timer's job at work":     {unitIn("never-ready", "carbonio-certbot.service", "NRestarts=0", "Type=oneshot", "TriggeredBy=carbonio-certbot.timer"), "pass .*"},
-		"a sidecar without a token": {unitIn("without-token", "carbonio-mta-sidecar.service"), "fail .* has no token.*"},
-		"a sidecar never started":   {unitIn("without-token", "carbonio-mta-sidecar.service", "ConditionTimestampMonotonic=0"), "fail .* is stopped"},
+		"a target that waits":       {unitInState("waiting", "carbonio.target"), "unknown .* is waiting to start.*"},
+		"started after a failure":   {unitInState("waiting", configd, "ActiveState=failed"), "unknown .* is waiting to start.*"},
+		"without a job":             {unitInState("waiting", configd, "Job="), "fail .* is stopped"},
+		"never ready":               {unitInState("never-ready", configd), circle},
+		"between two attempts":      {unitInState("between-attempts", configd), circle},
+		"killed after an attempt":   {unitInState("never-ready", configd, "ActiveState=deactivating"), circle},
+		"stopped by hand":           {unitInState("never-ready", configd, "ActiveState=deactivating", "Result=success"), "unknown .* is stopping.*"},
+		"the first attempt":         {unitInState("never-ready", configd, "NRestarts=0"), "unknown .* is still starting.*"},
+		"a timer's job at work":     {unitInState("never-ready", "carbonio-certbot.service", "NRestarts=0", "Type=oneshot", "TriggeredBy=carbonio-certbot.timer"), "pass .*"},
+		"a sidecar without a token": {unitInState("without-token", "carbonio-mta-sidecar.service"), "fail .* has no token.*"},
+		"a sidecar never started":   {unitInState("without-token", "carbonio-mta-sidecar.service", "ConditionTimestampMonotonic=0"), "fail .* is stopped"},
 	} {
-		_, got := said(t, units, scope, withUnits(nil, c.unit))
+		_, got := runCheck(t, unitsCheck, scope, hostWithUnits(nil, c.unit))
 		assert.Regexp(t, "^"+c.want+"$", got, name)
 	}
-	found, _ := said(t, units, scope, withUnits(nil,
-		unitIn("never-ready", configd, "WantedBy=carbonio.target"), unitIn("waiting", "carbonio-nginx.service"), unitIn("waiting", "carbonio.target")))
+
+	found, _ := runCheck(t, unitsCheck, scope, hostWithUnits(nil,
+		unitInState("never-ready", configd, "WantedBy=carbonio.target"), unitInState("waiting", "carbonio-nginx.service"), unitInState("waiting", "carbonio.target")))
 	require.Len(t, found, 3)
 	assert.Empty(t, found[0].Needs, "what hangs is the cause")
 	for _, f := range found[1:] {
@@ -153,23 +160,23 @@ func TestUnitsInMotion(t *testing.T) {
 
 func TestExportersAreNeededOnlyWithMonitoring(t *testing.T) {
 	const exporter = "carbonio-prometheus-node-exporter"
-	host := withUnits(nil, meshAgent, unitIn("switched-off", exporter+".service"))
-	host.Files.(fstest.MapFS)[definitionsDir+"/a.hcl"] = &fstest.MapFile{Data: []byte(carbonio.Says("hcl/" + exporter))}
+	host := hostWithUnits(nil, meshAgentUnitState, unitInState("switched-off", exporter+".service"))
+	host.Files.(fstest.MapFS)[meshDefinitionsDir+"/a.hcl"] = &fstest.MapFile{Data: []byte(carbonio.Says("hcl/" + exporter))}
 	for component, want := range map[platform.Component]string{platform.Monitoring: "^warn .*exporter on a does not run", platform.Files: "^pass "} {
-		_, got := said(t, units, checkstest.Scope(checkstest.Node("a", "", component)), host)
+		_, got := runCheck(t, unitsCheck, checkstest.Scope(checkstest.Node("a", "", component)), host)
 		assert.Regexp(t, want, got)
 	}
 }
 
-func onJammy(c platform.Component) checks.Scope {
+func ubuntu2204Scope(c platform.Component) checks.Scope {
 	scope := checkstest.Scope(checkstest.Node("a", "", c))
 	scope.Vantages[0].OS.Version = "22.04"
 	return scope
 }
 
 var (
-	initFiles = []string{"opt/zextras/bin/zmcontrol", "etc/init.d/carbonio", "etc/rc3.d/S99carbonio"}
-	meshAgent = carbonio.Unit("service-discover.service", "multi-user.target")
+	initFiles          = []string{"opt/zextras/bin/zmcontrol", "etc/init.d/carbonio", "etc/rc3.d/S99carbonio"}
+	meshAgentUnitState = carbonio.Unit("service-discover.service", "multi-user.target")
 )
 
 func TestInitScriptStartsMailAtBoot(t *testing.T) {
@@ -185,25 +192,25 @@ func TestInitScriptStartsMailAtBoot(t *testing.T) {
 		{platform.MTA, nil, "", "^pass .* the init script was not checked"},
 		{platform.Files, initFiles[:2], "", "^pass "},
 	} {
-		_, got := said(t, boot, onJammy(c.on), withUnits(c.files, meshAgent, unitIn("init-script", "carbonio.service", c.change)))
+		_, got := runCheck(t, bootCheck, ubuntu2204Scope(c.on), hostWithUnits(c.files, meshAgentUnitState, unitInState("init-script", "carbonio.service", c.change)))
 		assert.Regexp(t, c.want, got, c)
 	}
 }
 
 func TestZmcontrolBesideSystemd(t *testing.T) {
-	look := func(status, agent, script string) string {
-		host := withUnits(initFiles, agent, unitIn("init-script", "carbonio.service", script))
+	run := func(status, agent, script string) string {
+		host := hostWithUnits(initFiles, agent, unitInState("init-script", "carbonio.service", script))
 		host.Zextras = checkstest.FakeCommands(map[string]string{"zmcontrol status": carbonio.Says(status)})
-		_, got := said(t, units, onJammy(platform.MTA), host)
+		_, got := runCheck(t, unitsCheck, ubuntu2204Scope(platform.MTA), host)
 		return got
 	}
-	assert.Contains(t, look("zmcontrol/stopped", meshAgent, ""), "fail carbonio-postfix")
-	assert.NotContains(t, look("zmcontrol/stopped", meshAgent, "ActiveState=activating"), "fail", "the init script is still at work")
-	assert.Regexp(t, "^pass ", look("zmcontrol/mta", meshAgent, "ActiveState=failed"), "started by hand since")
+	assert.Contains(t, run("zmcontrol/stopped", meshAgentUnitState, ""), "fail carbonio-postfix")
+	assert.NotContains(t, run("zmcontrol/stopped", meshAgentUnitState, "ActiveState=activating"), "fail", "the init script is still at work")
+	assert.Regexp(t, "^pass ", run("zmcontrol/mta", meshAgentUnitState, "ActiveState=failed"), "started by hand since")
 	assert.Equal(t, `fail service-discover on a keeps failing: systemd has restarted it 7 times
 fail carbonio-openldap on a is stopped
-fail carbonio-appserver on a is stopped`, look("configd/status", unitIn("between-attempts", "service-discover.service"), ""))
-	assert.Len(t, parseControl(carbonio.Says("configd/status")), 6)
+fail carbonio-appserver on a is stopped`, run("configd/status", unitInState("between-attempts", "service-discover.service"), ""))
+	assert.Len(t, parseZmcontrolStatus(carbonio.Says("configd/status")), 6)
 }
 
 func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
@@ -212,13 +219,13 @@ func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
 		"directory-down": "does not respond", "directory-busy": "cannot search", "no-user": "user", "no-urls": "names no directory",
 		"no-localconfig": "localconfig.xml", "not-set-up": "main.json",
 	} {
-		hits := search(carbonio.Says("service-discoverd/"+name), log{Unit: agentLog}, time.Time{})
+		hits := findSignatures(carbonio.Says("service-discoverd/"+name), logSource{Unit: meshAgentJournal}, time.Time{})
 		if !assert.Len(t, hits, 1, name) {
 			continue
 		}
-		for _, s := range signatures {
+		for _, s := range logSignatures {
 			if s.pattern == hits[0].Pattern {
-				assert.Contains(t, s.means, want)
+				assert.Contains(t, s.meaning, want)
 			}
 		}
 	}
@@ -237,7 +244,7 @@ func TestPackagesOfAComponent(t *testing.T) {
 	} {
 		scope := checkstest.Scope(checkstest.Node("a", "", c.on))
 		scope.Topology.Inventory = &platform.Inventory{}
-		_, got := said(t, installation, scope, checks.Host{Files: checkstest.FakeFiles(map[string]string{
+		_, got := runCheck(t, packagesCheck, scope, checks.Host{Files: checkstest.FakeFiles(map[string]string{
 			"var/lib/dpkg/status": "Package: " + c.installed + "\nStatus: install ok installed\nVersion: 1\n",
 		})})
 		assert.Regexp(t, c.want, got, c)

@@ -11,126 +11,152 @@ import (
 	"carbonio-check/checks"
 )
 
-// definitionsDir is where packages put what the node's agent registers in the mesh, as
-// Consul reads it.
-const definitionsDir = "etc/zextras/service-discover"
+const (
+	// meshDefinitionsDir is where Carbonio's packages install the services that the Consul agent registers.
+	meshDefinitionsDir = "etc/zextras/service-discover"
+	// maxDefinitionFiles limits how many files are read. A single-server installation has about thirty.
+	maxDefinitionFiles = 200
+	// maxHCLDepth limits the nesting depth that the HCL parser considers, so that deep nesting costs no time.
+	maxHCLDepth = 8
+)
 
-// mostDefinitions bounds how many of its files are read: a single server has some thirty.
-const mostDefinitions = 200
-
-// A definition is a service that the packages of the node register in the mesh.
-type definition struct {
-	Name    string `json:"name"`
-	Sidecar bool   `json:"sidecar,omitempty"` // an exporter has none
-	HTTP    string `json:"http,omitempty"`    // what the mesh asks to know its health
-	TCP     string `json:"tcp,omitempty"`     // or where it only connects
+// meshServiceDefinition is a Consul service that an installed package defines.
+type meshServiceDefinition struct {
+	Name string `json:"name"`
+	// Sidecar is set if the service has a sidecar proxy. Prometheus exporters have none.
+	Sidecar bool `json:"sidecar,omitempty"`
+	// HTTP is the URL of the service's health check, if Consul checks it over HTTP.
+	HTTP string `json:"http,omitempty"`
+	// TCP is the address of the service's health check, if Consul only opens a connection.
+	TCP string `json:"tcp,omitempty"`
 }
 
-// readDefinitions are those of this node, by name.
-func readDefinitions(host checks.Host) ([]definition, error) {
-	entries, err := fs.ReadDir(host.Files, definitionsDir)
+// readMeshDefinitions returns the Consul services that are defined on the local node, sorted by name.
+func readMeshDefinitions(host checks.Host) ([]meshServiceDefinition, error) {
+	entries, err := fs.ReadDir(host.Files, meshDefinitionsDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	var out []definition
-	for _, e := range entries[:min(len(entries), mostDefinitions)] {
-		if path.Ext(e.Name()) != ".hcl" {
+
+	var definitions []meshServiceDefinition
+	for _, entry := range entries[:min(len(entries), maxDefinitionFiles)] {
+		name, isHCL := strings.CutSuffix(entry.Name(), ".hcl")
+		if !isHCL {
 			continue
 		}
-		text, err := host.ReadFile(path.Join(definitionsDir, e.Name()))
+		content, err := host.ReadFile(path.Join(meshDefinitionsDir, entry.Name()))
 		if err != nil {
 			return nil, err
 		}
-		found := parseDefinitions(text)
-		if name := strings.TrimSuffix(e.Name(), ".hcl"); strings.TrimSpace(text) == "" && checks.IsShellSafe(name) {
-			found = []definition{{Name: name}} // the file bears its name, and lost all else, as on a full disk
+
+		// A full disk can leave the file empty. Its name still shows which service should exist.
+		if strings.TrimSpace(content) == "" && checks.IsShellSafe(name) {
+			definitions = append(definitions, meshServiceDefinition{Name: name})
+		} else {
+			definitions = append(definitions, parseDefinitions(content)...)
 		}
-		out = append(out, found...)
 	}
-	slices.SortStableFunc(out, func(a, b definition) int { return strings.Compare(a.Name, b.Name) })
-	return slices.CompactFunc(out, func(a, b definition) bool { return a.Name == b.Name }), nil
+
+	slices.SortStableFunc(definitions, func(a, b meshServiceDefinition) int { return strings.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(definitions, func(a, b meshServiceDefinition) bool { return a.Name == b.Name }), nil
 }
 
-// words of HCL, as far as these files take it: strings, comments, names and brackets.
-var words = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|#[^\n]*|//[^\n]*|(?s:/\*.*?\*/)|[\w.-]+|[{}\[\]=]`)
+// hclTokenPattern matches the HCL tokens that service definitions use: strings, comments, names, brackets and "=".
+var hclTokenPattern = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|#[^\n]*|//[^\n]*|(?s:/\*.*?\*/)|[\w.-]+|[{}\[\]=]`)
 
-// parseDefinitions reads the blocks "service" and "services" of a file.
-func parseDefinitions(text string) []definition {
-	var out []definition
-	var within []string // the names of the blocks that are open; that of a list after "["
-	last, assigned := "", false
-	for _, w := range words.FindAllString(text, -1) {
+// parseDefinitions returns the services in the "service" and "services" blocks of an HCL file.
+// It drops any service whose name is not safe in a shell command.
+func parseDefinitions(content string) []meshServiceDefinition {
+	var (
+		definitions []meshServiceDefinition
+		nesting     hclNesting
+		key         string
+		expectValue bool
+	)
+
+	for _, token := range hclTokenPattern.FindAllString(content, -1) {
 		switch {
-		case w[0] == '#' || strings.HasPrefix(w, "//") || strings.HasPrefix(w, "/*"):
-		case w == "=":
-			assigned = true
-		case w == "{" || w == "[":
-			if within = enter(within, last, w); w == "{" && opens(blocks(within)) {
-				out = append(out, definition{})
+		case token[0] == '#' || strings.HasPrefix(token, "//") || strings.HasPrefix(token, "/*"):
+			// Comments are skipped.
+		case token == "=":
+			expectValue = true
+
+		case token == "{" || token == "[":
+			nesting = nesting.push(key, token)
+			if token == "{" && nesting.isServiceBlock() {
+				definitions = append(definitions, meshServiceDefinition{})
 			}
-			last, assigned = "", false
-		case w == "}" || w == "]":
-			within = within[:max(0, len(within)-1)]
-			last, assigned = "", false
-		case assigned:
-			if len(out) > 0 {
-				out[len(out)-1].set(inside(blocks(within)), last, strings.Trim(w, `"`))
+			key, expectValue = "", false
+		case token == "}" || token == "]":
+			nesting = nesting[:max(0, len(nesting)-1)]
+			key, expectValue = "", false
+
+		case expectValue:
+			if len(definitions) > 0 {
+				definitions[len(definitions)-1].setAttribute(nesting.pathInService(), key, strings.Trim(token, `"`))
 			}
-			last, assigned = "", false
+			key, expectValue = "", false
 		default:
-			last = strings.Trim(w, `"`)
-			if len(out) > 0 && last == "sidecar_service" && inside(blocks(within)) == "connect" {
-				out[len(out)-1].Sidecar = true
+			key = strings.Trim(token, `"`)
+			if len(definitions) > 0 && key == "sidecar_service" && nesting.pathInService() == "connect" {
+				definitions[len(definitions)-1].Sidecar = true
 			}
 		}
 	}
-	return slices.DeleteFunc(out, func(d definition) bool { return !checks.IsShellSafe(d.Name) })
+
+	return slices.DeleteFunc(definitions, func(d meshServiceDefinition) bool { return !checks.IsShellSafe(d.Name) })
 }
 
-// enter opens a block or a list. A block in a list has the name of the list: "checks = [{}]"
-// is "checks {}".
-func enter(within []string, name, bracket string) []string {
-	if bracket == "[" {
-		return append(within, "["+name)
-	}
-	if n := len(within); n > 0 && isList(within[n-1]) {
-		name = within[n-1][1:]
-	}
-	return append(within, name)
-}
-
-func isList(name string) bool { return strings.HasPrefix(name, "[") }
-
-// blocks are those that are open, without the lists, as deep as anything is read.
-func blocks(within []string) []string {
-	const deepest = 8
-	return slices.DeleteFunc(slices.Clone(within[:min(len(within), deepest)]), isList)
-}
-
-// opens says whether the innermost block is one service.
-func opens(within []string) bool {
-	return len(within) == 1 && (within[0] == "service" || within[0] == "services")
-}
-
-// inside is where in a service a value stands: "", "check", "connect".
-func inside(within []string) string {
-	if len(within) == 0 {
-		return "outside"
-	}
-	return strings.Join(within[1:], ".")
-}
-
-func (d *definition) set(where, key, value string) {
-	check := where == "check" || where == "checks"
+// setAttribute stores the value of an HCL attribute if it is the service's name or the address of a health check.
+func (d *meshServiceDefinition) setAttribute(blockPath, key, value string) {
+	inCheck := blockPath == "check" || blockPath == "checks"
 	switch {
-	case where == "" && key == "name":
+	case blockPath == "" && key == "name":
 		d.Name = value
-	case check && key == "http":
+	case inCheck && key == "http":
 		d.HTTP = value
-	case check && key == "tcp":
+	case inCheck && key == "tcp":
 		d.TCP = value
 	}
+}
+
+// hclNesting holds the names of the open HCL blocks and lists, outermost first. A list's name starts with "[".
+type hclNesting []string
+
+func isHCLList(name string) bool { return strings.HasPrefix(name, "[") }
+
+// push returns the nesting after an opening bracket. A block in a list takes the list's name, so that
+// "checks = [{}]" is the same as "checks {}".
+func (n hclNesting) push(name, bracket string) hclNesting {
+	if bracket == "[" {
+		return append(n, "["+name)
+	}
+	if len(n) > 0 && isHCLList(n[len(n)-1]) {
+		name = n[len(n)-1][1:]
+	}
+	return append(n, name)
+}
+
+// blockNames returns the names of the open blocks without the lists, down to maxHCLDepth.
+func (n hclNesting) blockNames() []string {
+	return slices.DeleteFunc(slices.Clone(n[:min(len(n), maxHCLDepth)]), isHCLList)
+}
+
+// isServiceBlock reports whether the innermost open block is the definition of one service.
+func (n hclNesting) isServiceBlock() bool {
+	blocks := n.blockNames()
+	return len(blocks) == 1 && (blocks[0] == "service" || blocks[0] == "services")
+}
+
+// pathInService returns the open blocks below the top-level one, such as "check" or "connect".
+// It returns "" directly inside a top-level block, and "outside" if no block is open.
+func (n hclNesting) pathInService() string {
+	blocks := n.blockNames()
+	if len(blocks) == 0 {
+		return "outside"
+	}
+	return strings.Join(blocks[1:], ".")
 }

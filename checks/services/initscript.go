@@ -3,79 +3,78 @@ package services
 import (
 	"errors"
 	"io/fs"
-	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/systemd"
 	"carbonio-check/platform"
 )
 
-// On Ubuntu 22.04 and RHEL 8 an init script runs zmcontrol at boot (carbonio-core, PKGBUILD).
+// On Ubuntu 22.04 and RHEL 8, an init script runs zmcontrol at boot. The source is the PKGBUILD of carbonio-core.
 const (
-	zmcontrol  = "/opt/zextras/bin/zmcontrol"
-	initScript = "/etc/init.d/carbonio"
-	initUnit   = "carbonio.service" // which systemd generates from it
+	zmcontrolPath  = "/opt/zextras/bin/zmcontrol"
+	initScriptPath = "/etc/init.d/carbonio"
+	// initScriptUnit is the unit that systemd generates from the init script.
+	initScriptUnit = "carbonio.service"
 )
 
-type initState string
+// initScriptState records whether Carbonio's init script exists and is linked into a runlevel.
+type initScriptState string
 
 const (
-	initMissing  initState = "missing"
-	initUnlinked initState = "unlinked"
-	initLinked   initState = "linked"
+	initScriptMissing  initScriptState = "missing"
+	initScriptUnlinked initScriptState = "unlinked"
+	initScriptLinked   initScriptState = "linked"
 )
 
-// observeInit reads the links itself: systemd does so only when it is reloaded.
-func observeInit(host checks.Host) (initState, error) {
-	if there, err := host.Exists(zmcontrol); !there && !errors.Is(err, fs.ErrPermission) {
+// observeInitScript returns the state of the init script, or "" if zmcontrol is not installed.
+// It reads the runlevel links directly, because systemd reads them only when it is reloaded.
+func observeInitScript(host checks.Host) (initScriptState, error) {
+	if exists, err := host.Exists(zmcontrolPath); !exists && !errors.Is(err, fs.ErrPermission) {
 		return "", err
 	}
-	if there, err := host.Exists(initScript); !there {
-		return initMissing, err
+	if exists, err := host.Exists(initScriptPath); !exists {
+		return initScriptMissing, err
 	}
+
 	links, err := fs.Glob(host.Files, "etc/rc[2-5].d/S[0-9][0-9]carbonio")
 	if len(links) == 0 {
-		return initUnlinked, err
+		return initScriptUnlinked, err
 	}
-	return initLinked, err
+	return initScriptLinked, err
 }
 
-// script is the unit of the init script; empty if there is none.
-func (r running) script() systemd.UnitDetails {
-	if i := slices.IndexFunc(r.Units, func(u systemd.UnitDetails) bool { return u.Name == initUnit }); i >= 0 {
-		return r.Units[i]
-	}
-	return systemd.UnitDetails{}
+// isInitScriptStarting reports whether the init script is still starting the mail services, or is queued to do so.
+func (d unitsData) isInitScriptStarting() bool {
+	unit, _ := d.findUnit(initScriptUnit)
+	return unit.Active == "activating" || isWaitingToStart(unit)
 }
 
-// booting says whether the init script is still starting the mail services, or waits to.
-func (r running) booting() bool {
-	u := r.script()
-	return u.Active == "activating" || waits(u)
-}
-
-// needsInit says whether the node has mail services that the init script starts.
-func needsInit(scope checks.Scope, node string) bool {
+// needsInitScript reports whether the node has mail services that only the init script starts at boot.
+func needsInitScript(scope checks.Scope, node string) bool {
 	return scope.Vantage(node).OS.UsesZmcontrol() &&
 		scope.Node(node).Has(platform.Directory, platform.Replica, platform.MTA, platform.Proxy, platform.Mailstore)
 }
 
-// initFaults are why the init script would not run at boot, and the commands that mend it.
-func (r running) initFaults() (faults, commands []string) {
-	u := r.script()
-	if u.File == "enabled" { // somebody wrote a unit in its place
-		return nil, nil
+// initScriptFaults returns the reasons why the init script would not run at boot, and the commands that fix them.
+func (d unitsData) initScriptFaults() (faults, commands []string) {
+	unit, _ := d.findUnit(initScriptUnit)
+	if unit.File == "enabled" {
+		return nil, nil // The administrator has replaced the init script with a real unit.
 	}
-	const link = "ln -sf " + initScript + " /etc/rc3.d/S99carbonio && systemctl daemon-reload"
-	switch r.Init {
-	case initMissing:
-		faults, commands = []string{initScript + " is missing"}, []string{"install -m 755 /opt/zextras/libexec/carbonio " + initScript + " && " + link}
-	case initUnlinked:
-		faults, commands = []string{"no link in /etc/rc*.d starts " + initScript}, []string{link}
-	case initLinked:
+
+	const linkCommand = "ln -sf " + initScriptPath + " /etc/rc3.d/S99carbonio && systemctl daemon-reload"
+	switch d.Init {
+	case initScriptMissing:
+		faults = []string{initScriptPath + " is missing"}
+		commands = []string{"install -m 755 /opt/zextras/libexec/carbonio " + initScriptPath + " && " + linkCommand}
+	case initScriptUnlinked:
+		faults = []string{"no link in /etc/rc*.d starts " + initScriptPath}
+		commands = []string{linkCommand}
+	case initScriptLinked:
 	}
-	if u.Load == "masked" {
-		faults, commands = append(faults, initUnit+" is masked"), append(commands, "systemctl unmask "+initUnit)
+
+	if unit.Load == "masked" {
+		faults = append(faults, initScriptUnit+" is masked")
+		commands = append(commands, "systemctl unmask "+initScriptUnit)
 	}
 	return faults, commands
 }

@@ -8,213 +8,252 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// configured is a node that looked at its own configuration.
-type configured = checks.ProbeResult[platform.Component, configuration]
-
-// judgeAlike compares the nodes of each role.
-func judgeAlike(scope checks.Scope, seen checks.Observations) []checks.Finding {
-	var out []checks.Finding
-	for _, r := range roles {
-		var all []configured
-		for s := range configurationLook.Results(seen) {
-			if s.Target.Ask == r.Component {
-				all = append(all, s)
-			}
-		}
-		if len(all) > 0 {
-			out = append(out, r.judge(scope, all))
-		}
-	}
-	return out
-}
-
-func (r role) judge(scope checks.Scope, all []configured) checks.Finding {
-	target, basis := "all "+r.nodes, checks.Combine(all...).PlatformWide()
-	whole := slices.DeleteFunc(slices.Clone(all), func(s configured) bool { return !s.Proof().IsComplete() })
-	if len(whole) == 0 {
-		return alike.UnknownFromProbe(basis, target)
-	}
-	releases := map[platform.Release]bool{}
-	for _, s := range whole {
-		releases[scope.Vantage(s.Vantage).Release] = true
-	}
-	unseen, hidden := r.unseen(scope, all)
-	switch found := compare(whole); {
-	case len(found) > 0 && len(releases) > 1:
-		return alike.Skip(basis, target, "the %s have different releases of Carbonio, which configure them differently", r.nodes)
-	case len(found) > 0:
-		return r.differ(whole, found)
-	case len(scope.Vantages) < 2:
-		return alike.Skip(checks.Unobserved(""), target, "checked from one node only")
-	case hidden:
-		return unseen
-	case len(whole) == 1:
-		return alike.Skip(basis, target, "%s is the only one of the %s", whole[0].Vantage, r.nodes)
-	}
-	return alike.Pass(basis, target, "the %d %s have the same configuration", len(whole), r.nodes)
-}
-
-// unseen is the finding that the nodes seen are alike, while others of the role were not
-// seen; false where all were. One that only joins the platform has no configuration yet.
-func (r role) unseen(scope checks.Scope, all []configured) (checks.Finding, bool) {
-	var names, reasons []string
-	var why []checks.FindingRef
-	for _, n := range scope.Topology.With(r.Component) {
-		i := slices.IndexFunc(all, func(s configured) bool { return s.Vantage == n.Name })
-		switch {
-		case scope.IsJoining(n.Name), i >= 0 && all[i].Proof().IsComplete():
-			continue
-		case i >= 0:
-			reasons = append(reasons, n.Name+": "+all[i].ProbeError().String())
-		default:
-			reasons = append(reasons, n.Name+": did not look")
-		}
-		names, why = append(names, n.Name), append(why, checks.PingRef(n.Name))
-	}
-	return alike.Unknown(checks.Combine(all...).PlatformWide(), "all "+r.nodes,
-		"whether the %s are configured alike is unknown: the configuration of %s was not seen", r.nodes, strings.Join(names, " and ")).
-		WithEvidence("unseen", "%s", strings.Join(reasons, "\n")).CausedBy(why...), len(names) > 0
-}
-
-// A difference is a setting that not all nodes have alike.
-type difference struct {
-	name   string
-	groups []group // the largest first
-}
-
-// A group are the nodes that have one value.
-type group struct {
-	digest, value string
-	nodes         []string
-}
-
-// compare finds the differences, by name.
-func compare(all []configured) []difference {
-	names := map[string]bool{}
-	for _, s := range all {
-		c, _ := s.Data()
-		for name := range c {
-			names[name] = true
-		}
-	}
-	var out []difference
-	for _, name := range slices.Sorted(maps.Keys(names)) {
-		// One node may stand in a list that all have, and another value be its own name.
-		groups := grouped(all, name, func(s setting) string { return s.Digest })
-		if neutral := grouped(all, name, func(s setting) string { return cmp.Or(s.Neutral, s.Digest) }); len(neutral) < len(groups) {
-			groups = neutral
-		}
-		if len(groups) > 1 {
-			out = append(out, difference{name, groups})
-		}
-	}
-	return out
-}
-
-// oneValue stands for a value that is not shown.
-const oneValue = "one value"
-
-// value is that of a group in words. Not every value is shown, and what differs may be only
-// how often it is set.
-func (d difference) value(i int) string {
-	shown, same := d.groups[i].value, 0
-	for _, g := range d.groups {
-		if g.value == shown {
-			same++
-		}
-	}
-	switch {
-	case shown != "" && same == 1:
-		return shown
-	case i == 0:
-		return oneValue
-	}
-	return "another value"
-}
-
-func grouped(all []configured, name string, by func(setting) string) []group {
-	var out []group
-	for _, s := range all {
-		c, _ := s.Data()
-		one, set := c[name]
-		value := one.Value
-		if !set {
-			value = "not set"
-		}
-		i := slices.IndexFunc(out, func(g group) bool { return g.digest == by(one) })
-		if i < 0 {
-			i, out = len(out), append(out, group{digest: by(one), value: value})
-		}
-		out[i].nodes = append(out[i].nodes, s.Vantage)
-	}
-	slices.SortStableFunc(out, func(a, b group) int { return len(b.nodes) - len(a.nodes) })
-	return out
-}
-
-// fewSettings is how many settings a message names, and manySettings the evidence.
 const (
-	fewSettings  = 3
-	manySettings = 20
+	maxSettingsInMessage  = 3
+	maxSettingsInEvidence = 20
+
+	// hiddenValuePlaceholder stands in messages for a setting's value that cannot be displayed.
+	hiddenValuePlaceholder = "one value"
 )
 
-// differ says what differs, and on which nodes where most of them agree.
-func (r role) differ(all []configured, found []difference) checks.Finding {
-	var names, saw, want, nodes, odd []string
-	for _, s := range all {
-		nodes = append(nodes, s.Vantage)
-	}
-	agreed := true
-	for _, d := range found {
-		var values []string
-		for i, g := range d.groups {
-			values = append(values, d.value(i)+" on "+strings.Join(g.nodes, ", "))
-			if i > 0 {
-				odd = append(odd, g.nodes...)
+type configurationResult = checks.ProbeResult[platform.Component, configDigests]
+
+// judgeConfigurations returns a finding for each redundant role on whether its nodes are configured alike.
+func judgeConfigurations(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	var findings []checks.Finding
+	for _, role := range redundantRoles {
+		var results []configurationResult
+		for result := range configurationProbe.Results(observations) {
+			if result.Target.Ask == role.component {
+				results = append(results, result)
 			}
 		}
-		most, usual := d.groups[0].nodes, d.value(0)
-		if usual == oneValue {
-			usual = "as on " + most[0]
+
+		if len(results) > 0 {
+			findings = append(findings, role.judgeNodes(scope, results))
 		}
-		agreed = agreed && 2*len(most) > len(all)
-		names, saw, want = append(names, d.name), append(saw, d.name+": "+strings.Join(values, "; ")), append(want, d.name+": "+usual)
 	}
-	slices.Sort(odd)
-	odd = slices.Compact(odd)
-	basis, target, which := checks.Combine(all...).PlatformWide(), "all "+r.nodes, some(names, fewSettings, ", ")
-	if !agreed || len(odd) == len(all) {
-		verb, last := "differs", len(nodes)-1
+	return findings
+}
+
+func (r redundantRole) findingTarget() string { return "all " + r.pluralName }
+
+// judgeNodes returns the finding on the configurations of the role's nodes.
+func (r redundantRole) judgeNodes(scope checks.Scope, results []configurationResult) checks.Finding {
+	target := r.findingTarget()
+	basis := checks.Combine(results...).PlatformWide()
+	complete := xslices.Filter(results, func(result configurationResult) bool { return result.Proof().IsComplete() })
+	if len(complete) == 0 {
+		return alikeCheck.UnknownFromProbe(basis, target)
+	}
+
+	if differences := findDifferences(complete); len(differences) > 0 {
+		releases := map[platform.Release]bool{}
+		for _, result := range complete {
+			releases[scope.Vantage(result.Vantage).Release] = true
+		}
+		if len(releases) > 1 {
+			return alikeCheck.Skip(basis, target,
+				"the %s have different releases of Carbonio, which configure them differently", r.pluralName)
+		}
+		return r.judgeDifferences(complete, differences)
+	}
+
+	if len(scope.Vantages) < 2 {
+		return alikeCheck.Skip(checks.Unobserved(""), target, "checked from one node only")
+	}
+	if finding, ok := r.judgeUnprobedNodes(scope, results); ok {
+		return finding
+	}
+	if len(complete) == 1 {
+		return alikeCheck.Skip(basis, target, "%s is the only one of the %s", complete[0].Vantage, r.pluralName)
+	}
+	return alikeCheck.Pass(basis, target, "the %d %s have the same configuration", len(complete), r.pluralName)
+}
+
+// judgeUnprobedNodes returns an unknown finding and true if the configuration of any node of the role is missing.
+// It ignores nodes that are still joining the platform, because they have no configuration yet.
+func (r redundantRole) judgeUnprobedNodes(scope checks.Scope, results []configurationResult) (checks.Finding, bool) {
+	var names, reasons []string
+	var causes []checks.FindingRef
+	for _, node := range scope.Topology.With(r.component) {
+		i := slices.IndexFunc(results, func(result configurationResult) bool { return result.Vantage == node.Name })
+		if scope.IsJoining(node.Name) || i >= 0 && results[i].Proof().IsComplete() {
+			continue
+		}
+
+		if i >= 0 {
+			reasons = append(reasons, node.Name+": "+results[i].ProbeError().String())
+		} else {
+			reasons = append(reasons, node.Name+": did not look")
+		}
+		names = append(names, node.Name)
+		causes = append(causes, checks.PingRef(node.Name))
+	}
+
+	finding := alikeCheck.Unknown(checks.Combine(results...).PlatformWide(), r.findingTarget(),
+		"whether the %s are configured alike is unknown: the configuration of %s was not seen",
+		r.pluralName, strings.Join(names, " and ")).
+		WithEvidence("unseen", "%s", strings.Join(reasons, "\n")).
+		CausedBy(causes...)
+	return finding, len(names) > 0
+}
+
+// judgeDifferences returns the warning for settings that differ. If a majority of the nodes agrees on every setting,
+// the warning names the nodes that deviate.
+func (r redundantRole) judgeDifferences(results []configurationResult, differences []settingDifference) checks.Finding {
+	var names, gotLines, wantLines, outliers []string
+	hasMajority := true
+	for _, difference := range differences {
+		names = append(names, difference.name)
+		gotLines = append(gotLines, difference.formatAllValues())
+		wantLines = append(wantLines, difference.formatMajorityValue())
+
+		for _, group := range difference.groups[1:] {
+			outliers = append(outliers, group.nodes...)
+		}
+		hasMajority = hasMajority && 2*len(difference.groups[0].nodes) > len(results)
+	}
+	outliers = xslices.SortedUnique(outliers)
+
+	nodes := xslices.Map(results, func(result configurationResult) string { return result.Vantage })
+	basis := checks.Combine(results...).PlatformWide()
+	settings := strings.Join(english.Truncate(names, maxSettingsInMessage), ", ")
+	got := strings.Join(english.Truncate(gotLines, maxSettingsInEvidence), "\n")
+
+	if !hasMajority || len(outliers) == len(results) {
+		verb := "differs"
 		if len(names) > 1 {
 			verb = "differ"
 		}
-		return alike.Warn(basis, target, "%s %s between %s and %s", which, verb, strings.Join(nodes[:last], ", "), nodes[last]).
-			Got("%s", some(saw, manySettings, "\n")).Want("the same on all of them").WithRemedy(r.remedy(nodes[0], nodes[1], nodes), nodes...)
+		last := len(nodes) - 1
+		return alikeCheck.Warn(basis, r.findingTarget(),
+			"%s %s between %s and %s", settings, verb, strings.Join(nodes[:last], ", "), nodes[last]).
+			Got("%s", got).
+			Want("the same on all of them").
+			WithRemedy(r.reconfigureRemedy(nodes[0], nodes[1], nodes), nodes...)
 	}
-	model := nodes[slices.IndexFunc(nodes, func(n string) bool { return !slices.Contains(odd, n) })]
-	return alike.Warn(basis, target, "%s is not configured like the other %s: %s", strings.Join(odd, " and "), r.nodes, which).
-		Got("%s", some(saw, manySettings, "\n")).Want("%s", some(want, manySettings, "\n")).WithRemedy(r.remedy(model, odd[0], odd), nodes...)
+
+	reference := nodes[slices.IndexFunc(nodes, func(node string) bool { return !slices.Contains(outliers, node) })]
+	return alikeCheck.Warn(basis, r.findingTarget(),
+		"%s is not configured like the other %s: %s", strings.Join(outliers, " and "), r.pluralName, settings).
+		Got("%s", got).
+		Want("%s", strings.Join(english.Truncate(wantLines, maxSettingsInEvidence), "\n")).
+		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers), nodes...)
 }
 
-// some are the first of several, and how many there are besides.
-func some(all []string, most int, between string) string {
-	if len(all) > most {
-		all = append(slices.Clone(all[:most]), fmt.Sprintf("and %d more", len(all)-most))
-	}
-	return strings.Join(all, between)
-}
-
-// remedy shows why two nodes differ, and writes the configuration of some again.
-func (r role) remedy(one, other string, nodes []string) checks.Remedy {
-	var out checks.Remedy
-	for i, node := range nodes {
-		commands := r.renew
-		if i == 0 && r.compare != "" {
-			commands = fmt.Sprintf(r.compare, one, other) + commands
+// reconfigureRemedy returns commands that show how two nodes differ, and then fix the configuration on nodesToFix.
+func (r redundantRole) reconfigureRemedy(reference, outlier string, nodesToFix []string) checks.Remedy {
+	var remedy checks.Remedy
+	for i, node := range nodesToFix {
+		commands := r.fixCommands
+		if i == 0 && r.diffFormat != "" {
+			commands = fmt.Sprintf(r.diffFormat, reference, outlier) + commands
 		}
-		out = out.Then(checks.RunOn(node, commands))
+		remedy = remedy.Then(checks.RunOn(node, commands))
 	}
-	return out
+	return remedy
+}
+
+// settingDifference is a setting whose value is not the same on all nodes of a role.
+type settingDifference struct {
+	name string
+	// groups has an entry for each value, with the most common value first.
+	groups []valueGroup
+}
+
+// valueGroup is the set of nodes on which a setting has one particular value.
+type valueGroup struct {
+	digest string
+	// value is empty if the value may not be displayed.
+	value string
+	nodes []string
+}
+
+// findDifferences returns the settings that differ between the nodes, sorted by name.
+func findDifferences(results []configurationResult) []settingDifference {
+	names := map[string]bool{}
+	for _, result := range results {
+		config, _ := result.Data()
+		for name := range config {
+			names[name] = true
+		}
+	}
+
+	var differences []settingDifference
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		// A value that is each node's own name agrees only in its neutral digest. A list of all nodes agrees only
+		// in its exact digest. So the grouping with fewer groups is used.
+		groups := groupNodesByValue(results, name, func(s settingDigest) string { return s.Digest })
+		neutral := groupNodesByValue(results, name, func(s settingDigest) string { return cmp.Or(s.Neutral, s.Digest) })
+		if len(neutral) < len(groups) {
+			groups = neutral
+		}
+
+		if len(groups) > 1 {
+			differences = append(differences, settingDifference{name: name, groups: groups})
+		}
+	}
+	return differences
+}
+
+// groupNodesByValue returns the nodes grouped by the digest of one setting, with the largest group first.
+func groupNodesByValue(results []configurationResult, name string, digestOf func(settingDigest) string) []valueGroup {
+	var groups []valueGroup
+	for _, result := range results {
+		config, _ := result.Data()
+		setting, isSet := config[name]
+		if !isSet {
+			setting.Value = "not set"
+		}
+
+		digest := digestOf(setting)
+		i := slices.IndexFunc(groups, func(group valueGroup) bool { return group.digest == digest })
+		if i < 0 {
+			i = len(groups)
+			groups = append(groups, valueGroup{digest: digest, value: setting.Value})
+		}
+		groups[i].nodes = append(groups[i].nodes, result.Vantage)
+	}
+
+	slices.SortStableFunc(groups, func(a, b valueGroup) int { return len(b.nodes) - len(a.nodes) })
+	return groups
+}
+
+// formatAllValues returns a line such as "message_size_limit: 100 on mta1, mta2; 50 on mta3".
+func (d settingDifference) formatAllValues() string {
+	var values []string
+	for i, group := range d.groups {
+		values = append(values, d.formatValue(i)+" on "+strings.Join(group.nodes, ", "))
+	}
+	return d.name + ": " + strings.Join(values, "; ")
+}
+
+// formatMajorityValue returns a line with the setting's most common value, or with a node that has that value.
+func (d settingDifference) formatMajorityValue() string {
+	value := d.formatValue(0)
+	if value == hiddenValuePlaceholder {
+		value = "as on " + d.groups[0].nodes[0]
+	}
+	return d.name + ": " + value
+}
+
+// formatValue returns the value of the i-th group, or a placeholder if the value is hidden or looks the same as
+// another group's. Two groups look the same if they differ only in how often the value is set.
+func (d settingDifference) formatValue(i int) string {
+	value := d.groups[i].value
+	lookalikes := xslices.Filter(d.groups, func(group valueGroup) bool { return group.value == value })
+
+	switch {
+	case value != "" && len(lookalikes) == 1:
+		return value
+	case i == 0:
+		return hiddenValuePlaceholder
+	}
+	return "another value"
 }

@@ -8,155 +8,204 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-type packagesSight = checks.ProbeResult[checks.NoParams, inventory]
+type packagesResult = checks.LocalResult[packagesData]
 
-// judgePackages judges those of each node, and compares the nodes.
-func judgePackages(scope checks.Scope, seen checks.Observations) []checks.Finding {
-	var out []checks.Finding
-	var all []packagesSight
-	for s := range packagesLook.Results(seen) {
-		all = append(all, s)
-		out = append(out, judgeInstallation(scope, s)...)
+// relocatedComponents are the components whose packages the playbooks install on other nodes than the component's.
+var relocatedComponents = []platform.Component{platform.Database, platform.DBConnector, platform.Syslog}
+
+// judgePackages returns the findings on the packages of each node, and on the comparison between nodes.
+func judgePackages(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	results := slices.Collect(packagesProbe.Results(observations))
+
+	var findings []checks.Finding
+	for _, result := range results {
+		findings = append(findings, judgeNodePackages(scope, result)...)
 	}
-	if len(all) > 0 {
-		out = append(out, judgeAlone(scope, all)...)
-		out = append(out, judgeAdded(scope, all)...)
+
+	if len(results) > 0 {
+		findings = append(findings, judgeSingletons(scope, results)...)
+		findings = append(findings, judgeNewPackages(scope, results)...)
 	}
-	if len(all) > 1 {
-		out = append(out, judgeVersions(scope, all))
+	if len(results) > 1 {
+		findings = append(findings, judgePackageVersions(scope, results))
 	}
-	return out
+	return findings
 }
 
-func judgeInstallation(scope checks.Scope, s packagesSight) []checks.Finding {
-	held, got := s.Data()
-	node := s.Vantage
-	if !got || s.ProbeError() != (checks.ProbeError{}) {
-		return []checks.Finding{installation.UnknownFromProbe(s, node)}
+// judgeNodePackages returns the findings on whether a node's packages match its components in the inventory.
+func judgeNodePackages(scope checks.Scope, result packagesResult) []checks.Finding {
+	node := result.Vantage
+	if !result.Proof().IsComplete() {
+		return []checks.Finding{packagesCheck.UnknownFromProbe(result, node)}
 	}
 	if scope.Topology.Inventory == nil {
-		return []checks.Finding{installation.Skip(s, node, "no inventory (-i) says which components %s should have", node)}
+		return []checks.Finding{
+			packagesCheck.Skip(result, node, "no inventory (-i) says which components %s should have", node),
+		}
 	}
-	out := judgeComponents(scope, s, held)
-	if len(out) == 0 {
-		out = append(out, installation.Pass(s, node, "%s has the packages of its components, and no others", node))
+
+	if mismatches := judgeComponentPackages(scope, result); len(mismatches) > 0 {
+		return mismatches
 	}
-	return out
+	return []checks.Finding{
+		packagesCheck.Pass(result, node, "%s has the packages of its components, and no others", node),
+	}
 }
 
-// moved are the components whose packages the playbooks put on other nodes than their own.
-var moved = []platform.Component{platform.Database, platform.DBConnector, platform.Syslog}
+// judgeComponentPackages returns a failure for each of the node's components whose package is missing, and a warning
+// for each installed package whose component the inventory does not give to the node.
+func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.Finding {
+	node := scope.Node(result.Vantage)
+	data, _ := result.Data()
 
-// judgeComponents compares the packages of a node with its groups in the inventory.
-func judgeComponents(scope checks.Scope, s packagesSight, held inventory) []checks.Finding {
-	node := scope.Node(s.Vantage)
-	has := func(name string) bool {
-		return slices.ContainsFunc(held.Packages, func(p packages.Package) bool { return anyEdition(p.Name) == anyEdition(name) })
-	}
-	var out []checks.Finding
-	for _, c := range platform.Components {
-		if len(c.Packages) == 0 || c.Component == platform.Replica || slices.Contains(moved, c.Component) {
+	var findings []checks.Finding
+	for _, info := range platform.Components {
+		component, title := info.Component, info.Name
+		if len(info.Packages) == 0 || component == platform.Replica || slices.Contains(relocatedComponents, component) {
 			continue
 		}
-		groups := "[" + string(c.Component) + "]"
-		if c.Component == platform.Directory { // a replica has the same package as a master
+
+		// An LDAP replica has the same package as an LDAP master, so both are judged here.
+		groups := "[" + string(component) + "]"
+		if component == platform.Directory {
 			groups += " or [" + string(platform.Replica) + "]"
 			if node.Has(platform.Replica) {
-				c.Component, c.Name = platform.Replica, platform.Replica.Title()
+				component, title = platform.Replica, platform.Replica.Title()
 			}
 		}
-		target := checks.ServiceTarget(c.Name, node.Name)
-		switch there := slices.ContainsFunc(c.Packages, has); {
-		case node.Has(c.Component) && !there:
-			out = append(out, installation.Fail(s, target, "%s is in [%s] of the inventory, but %s is not installed there", node.Name, c.Component, c.Packages[0]).
-				Got("not installed").Want("%s", c.Packages[0]).WithRemedy(checks.Advise("run the playbook carbonio_install again, or take "+node.Name+" out of ["+string(c.Component)+"]"), node.Name))
-		case !node.Has(c.Component) && there:
-			out = append(out, installation.Warn(s, target, "%s is installed on %s, which is not in %s of the inventory", c.Packages[0], node.Name, groups).
-				Got("%s", c.Packages[0]).Want("in the inventory, or not installed").WithRemedy(checks.Advise("add "+node.Name+" to "+groups+" of the inventory"), node.Name))
+
+		target := checks.ServiceTarget(title, node.Name)
+		packageName := info.Packages[0]
+		isInstalled := slices.ContainsFunc(info.Packages, data.hasAnyEditionOf)
+
+		switch {
+		case node.Has(component) && !isInstalled:
+			remedy := checks.Advise(
+				"run the playbook carbonio_install again, or take " + node.Name + " out of [" + string(component) + "]")
+			finding := packagesCheck.Fail(result, target,
+				"%s is in [%s] of the inventory, but %s is not installed there", node.Name, component, packageName).
+				Got("not installed").
+				Want("%s", packageName).
+				WithRemedy(remedy, node.Name)
+			findings = append(findings, finding)
+
+		case !node.Has(component) && isInstalled:
+			finding := packagesCheck.Warn(result, target,
+				"%s is installed on %s, which is not in %s of the inventory", packageName, node.Name, groups).
+				Got("%s", packageName).
+				Want("in the inventory, or not installed").
+				WithRemedy(checks.Advise("add "+node.Name+" to "+groups+" of the inventory"), node.Name)
+			findings = append(findings, finding)
 		}
 	}
-	return out
+	return findings
 }
 
-// anyEdition is the name of a package without that of its edition.
-func anyEdition(name string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(name, "-ce"), "-advanced")
+// hasAnyEditionOf reports whether the package is installed, with or without the suffix "-ce" or "-advanced".
+func (d packagesData) hasAnyEditionOf(name string) bool {
+	return slices.ContainsFunc(d.Packages, func(p packages.Package) bool {
+		return trimEditionSuffix(p.Name) == trimEditionSuffix(name)
+	})
 }
 
-// judgeVersions compares each package between the nodes that have it, and the same system:
-// its name is a part of the version.
-func judgeVersions(scope checks.Scope, all []packagesSight) checks.Finding {
-	const target = "all nodes"
-	basis := checks.Combine(all...).PlatformWide()
-	var mixed []spread
-	for _, s := range spreads(scope, all) {
-		if len(s.versions) > 1 {
-			mixed = append(mixed, s)
-		}
-	}
+func trimEditionSuffix(packageName string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(packageName, "-ce"), "-advanced")
+}
+
+// judgePackageVersions returns a warning if any package has different versions on different nodes.
+func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.Finding {
+	basis := checks.Combine(results...).PlatformWide()
+	mixed := xslices.Filter(collectPackageVersions(scope, results), func(p packageVersions) bool {
+		return len(p.versions) > 1
+	})
 	if len(mixed) == 0 {
-		return installation.Pass(basis, target, "each package of Carbonio has the same version on all nodes")
+		return packagesCheck.Pass(basis, allNodesTarget, "each package of Carbonio has the same version on all nodes")
 	}
-	// The one that most nodes have says best which node is the odd one.
-	widest := slices.MaxFunc(mixed, func(a, b spread) int { return cmp.Compare(len(a.versions[0].nodes), len(b.versions[0].nodes)) })
-	var odd, saw, others []string
-	for _, v := range widest.versions[1:] {
-		odd = append(odd, fmt.Sprintf("%s (%s)", strings.Join(v.nodes, ", "), v.version))
-	}
-	for _, s := range mixed {
-		for _, v := range s.versions {
-			saw = append(saw, fmt.Sprintf("%s %s: %s", s.name, v.version, strings.Join(v.nodes, ", ")))
+
+	// The message names the package with the largest majority, because it shows best which nodes deviate.
+	example := slices.MaxFunc(mixed, func(a, b packageVersions) int {
+		return cmp.Compare(len(a.versions[0].nodes), len(b.versions[0].nodes))
+	})
+	outliers := xslices.Map(example.versions[1:], func(group versionGroup) string {
+		return fmt.Sprintf("%s (%s)", strings.Join(group.nodes, ", "), group.version)
+	})
+
+	var gotLines, otherPackages []string
+	for _, pkg := range mixed {
+		for _, group := range pkg.versions {
+			gotLines = append(gotLines, fmt.Sprintf("%s %s: %s", pkg.name, group.version, strings.Join(group.nodes, ", ")))
 		}
-		if s.name != widest.name {
-			others = append(others, s.name)
+		if pkg.name != example.name {
+			otherPackages = append(otherPackages, pkg.name)
 		}
 	}
-	f := installation.Warn(basis, target, "not all nodes have %s %s: %s", widest.name, widest.versions[0].version, strings.Join(odd, "; ")).
-		Got("%s", strings.Join(saw, "\n")).Want("one version of each").
-		WithRemedy(checks.Advise("on the nodes that are behind, in the order of the release notes:").Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")))
-	if len(others) > 0 {
-		f = f.WithEvidence("also", "%s", strings.Join(slices.Compact(others), ", "))
+
+	remedy := checks.Advise("on the nodes that are behind, in the order of the release notes:").
+		Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade"))
+	finding := packagesCheck.Warn(basis, allNodesTarget,
+		"not all nodes have %s %s: %s", example.name, example.versions[0].version, strings.Join(outliers, "; ")).
+		Got("%s", strings.Join(gotLines, "\n")).
+		Want("one version of each").
+		WithRemedy(remedy)
+	if len(otherPackages) > 0 {
+		finding = finding.WithEvidence("also", "%s", strings.Join(slices.Compact(otherPackages), ", "))
 	}
-	return f
+	return finding
 }
 
-// A spread is which nodes of one system have which version of a package: what most have first.
-type spread struct {
+// packageVersions lists the versions of one package on the nodes of one operating system. Operating systems are kept
+// apart, because the name of the distribution is a part of each package version.
+type packageVersions struct {
 	name, system string
-	versions     []version
+	// versions has the most common version first.
+	versions []versionGroup
 }
 
-type version struct {
+// versionGroup is the set of nodes that have one particular version of a package.
+type versionGroup struct {
 	version string
 	nodes   []string
 }
 
-// spreads are those of all packages, by name.
-func spreads(scope checks.Scope, all []packagesSight) []spread {
-	var out []spread
-	for _, s := range all {
-		held, _ := s.Data()
-		os := scope.Vantage(s.Vantage).OS
-		for _, p := range held.Packages {
-			i := slices.IndexFunc(out, func(o spread) bool { return o.name == p.Name && o.system == os.ID+os.Version })
+// addNode records that a node has the given version of the package.
+func (p *packageVersions) addNode(node, version string) {
+	i := slices.IndexFunc(p.versions, func(group versionGroup) bool { return group.version == version })
+	if i < 0 {
+		i = len(p.versions)
+		p.versions = append(p.versions, versionGroup{version: version})
+	}
+	p.versions[i].nodes = append(p.versions[i].nodes, node)
+}
+
+// collectPackageVersions returns the versions of every installed package, sorted by name and operating system.
+func collectPackageVersions(scope checks.Scope, results []packagesResult) []packageVersions {
+	var collected []packageVersions
+	for _, result := range results {
+		data, _ := result.Data()
+		nodeOS := scope.Vantage(result.Vantage).OS
+		system := nodeOS.ID + nodeOS.Version
+
+		for _, pkg := range data.Packages {
+			i := slices.IndexFunc(collected, func(p packageVersions) bool { return p.name == pkg.Name && p.system == system })
 			if i < 0 {
-				i, out = len(out), append(out, spread{name: p.Name, system: os.ID + os.Version})
+				i = len(collected)
+				collected = append(collected, packageVersions{name: pkg.Name, system: system})
 			}
-			j := slices.IndexFunc(out[i].versions, func(v version) bool { return v.version == p.Version })
-			if j < 0 {
-				j, out[i].versions = len(out[i].versions), append(out[i].versions, version{version: p.Version})
-			}
-			out[i].versions[j].nodes = append(out[i].versions[j].nodes, s.Vantage)
+			collected[i].addNode(result.Vantage, pkg.Version)
 		}
 	}
-	for _, s := range out {
-		slices.SortStableFunc(s.versions, func(a, b version) int {
+
+	for _, pkg := range collected {
+		slices.SortStableFunc(pkg.versions, func(a, b versionGroup) int {
 			return cmp.Or(cmp.Compare(len(b.nodes), len(a.nodes)), cmp.Compare(b.version, a.version))
 		})
 	}
-	slices.SortStableFunc(out, func(a, b spread) int { return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.system, b.system)) })
-	return out
+	slices.SortStableFunc(collected, func(a, b packageVersions) int {
+		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.system, b.system))
+	})
+	return collected
 }

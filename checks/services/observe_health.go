@@ -14,18 +14,28 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// maxAnswer bounds what a service may say of its health, in bytes.
-const maxAnswer = 64 << 10
+const (
+	maxHealthReplyBytes = 64 << 10
+	maxDependencies     = 50
+)
 
-// An endpoint is where a service reports its health.
-type endpoint struct {
-	URL string `json:"url"` // what the mesh asks
-	// Details is a path of the same server that tests the dependencies.
-	Details string `json:"details,omitempty"`
-}
+// Consul checks the Auth module at authLivePath, which passes as soon as the port is open. Only authReadyPath queries
+// the database (_helpers.tpl in carbonio-dockerization-tools). The Auth module is recognized by the path, because
+// the name of its Consul service is in a closed-source package.
+const (
+	authLivePath  = "/zx/auth/health/live"
+	authReadyPath = "/zx/auth/health/ready"
+)
 
-// details are the paths at which services test their dependencies and name them.
-var details = map[string]string{
+// Newer releases of Tasks are built on Quarkus and have only its health paths. Consul checks quarkusLivePath, which
+// does not test the database.
+const (
+	quarkusLivePath  = "/q/health/live"
+	quarkusReadyPath = "/q/health/ready"
+)
+
+// detailedHealthPaths maps a Consul service to the URL path at which it tests and lists its dependencies.
+var detailedHealthPaths = map[string]string{
 	"carbonio-mailbox":          "/service/health",
 	"carbonio-files":            "/health/",
 	"carbonio-tasks":            "/rest/health/",
@@ -33,115 +43,128 @@ var details = map[string]string{
 	"carbonio-ws-collaboration": "/health",
 }
 
-// The mesh asks the Auth module at a path that passes as soon as its port is open; the other
-// one queries its database (carbonio-dockerization-tools, _helpers.tpl). Which of the closed
-// packages' services has this check is not public, so it is known by the path.
-const (
-	authLive  = "/zx/auth/health/live"
-	authReady = "/zx/auth/health/ready"
-)
+// chatsRequiredDependencies are the dependencies without which Chats does not work (DependencyType.java).
+var chatsRequiredDependencies = []string{"database", "authentication_service", "profiling_service", "xmpp_server"}
 
-// Since Tasks is built on Quarkus, it has only the paths of Quarkus, and the mesh asks the one that
-// does not test its database.
-const (
-	quarkusLive  = "/q/health/live"
-	quarkusReady = "/q/health/ready"
-)
-
-// healthTargets are the services that the mesh asks over HTTP. Those over HTTPS are of the
-// mailbox as well, which is asked already.
-func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[endpoint], error) {
-	defined, err := readDefinitions(host)
-	if err != nil {
-		return nil, err
-	}
-	var out []checks.Target[endpoint]
-	for _, d := range defined {
-		u, err := url.Parse(d.HTTP)
-		if err != nil || u.Scheme != "http" || u.Port() == "" {
-			continue
-		}
-		at := endpoint{d.HTTP, details[d.Name]}
-		switch asked := strings.TrimSuffix(u.Path, "/"); {
-		case asked == authLive:
-			at.Details = authReady
-		case asked == quarkusLive && d.Name == "carbonio-tasks":
-			at.Details = quarkusReady
-		}
-		out = append(out, checks.Target[endpoint]{
-			Name: d.Name, Node: scope.Self().Node, Address: u.Host, Ask: at,
-		})
-	}
-	return out, nil
+// healthEndpoint is where a service reports its health over HTTP.
+type healthEndpoint struct {
+	// URL is the address of the service's health check in Consul.
+	URL string `json:"url"`
+	// Details is a path on the same server that also tests the service's dependencies. It may be empty.
+	Details string `json:"details,omitempty"`
 }
 
-// An answer is what a service reports.
-type answer struct {
+// healthReply is a service's response to a health request.
+type healthReply struct {
 	peer.Contact
-	Status int `json:"status,omitempty"` // of HTTP
-	// Dependencies are those that it names.
-	Dependencies []dependency `json:"dependencies,omitempty"`
-	Words        string       `json:"said,omitempty"` // of an answer that names none
-	// NoDetails: this release has no such path, and was asked what the mesh asks.
+	Status       int                 `json:"status,omitempty"`
+	Dependencies []serviceDependency `json:"dependencies,omitempty"`
+	// ErrorText is the start of the body of an error response that lists no dependencies.
+	ErrorText string `json:"said,omitempty"`
+	// NoDetails is set if the detailed path does not exist in this release, so that Consul's URL was used instead.
 	NoDetails bool `json:"no_details,omitempty"`
 }
 
-// A dependency is what a service cannot do without, or can.
-type dependency struct {
+// serviceDependency is another service or a database that a service lists in its health reply.
+type serviceDependency struct {
 	Name     string `json:"name"`
 	Optional bool   `json:"optional,omitempty"`
 	Down     bool   `json:"down,omitempty"`
 }
 
-// observeHealth asks for the details where there are any, and else what the mesh asks.
-func observeHealth(ctx context.Context, host checks.Host, t checks.Target[endpoint]) (answer, error) {
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.9) // to say in time that it hangs
+// healthTargets returns the local services that Consul checks over plain HTTP. The services that it checks over HTTPS
+// are parts of the mailbox, which is already a target.
+func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[healthEndpoint], error) {
+	definitions, err := readMeshDefinitions(host)
+	if err != nil {
+		return nil, err
+	}
+
+	var targets []checks.Target[healthEndpoint]
+	for _, service := range definitions {
+		checkURL, err := url.Parse(service.HTTP)
+		if err != nil || checkURL.Scheme != "http" || checkURL.Port() == "" {
+			continue
+		}
+
+		targets = append(targets, checks.Target[healthEndpoint]{
+			Name:    service.Name,
+			Node:    scope.Self().Node,
+			Address: checkURL.Host,
+			Ask:     healthEndpoint{URL: service.HTTP, Details: findDetailedHealthPath(service.Name, checkURL.Path)},
+		})
+	}
+	return targets, nil
+}
+
+// findDetailedHealthPath returns the path at which a service tests its dependencies, or "" if none is known.
+func findDetailedHealthPath(service, consulPath string) string {
+	consulPath = strings.TrimSuffix(consulPath, "/")
+	switch {
+	case consulPath == authLivePath:
+		return authReadyPath
+	case consulPath == quarkusLivePath && service == "carbonio-tasks":
+		return quarkusReadyPath
+	}
+	return detailedHealthPaths[service]
+}
+
+// observeHealth returns a service's reply at its detailed health path or, if it has none, at the URL that Consul uses.
+func observeHealth(ctx context.Context, host checks.Host, target checks.Target[healthEndpoint]) (healthReply, error) {
+	// Give up before the probe's deadline, so that a hung service is reported as hung and not as a timeout.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
-	client := peer.NewHTTPClient(host.Network, maxAnswer, 0)
+
+	client := peer.NewHTTPClient(host.Network, maxHealthReplyBytes, 0)
 	defer client.Close()
-	if t.Ask.Details != "" {
-		u := "http://" + t.Address + t.Ask.Details
-		if got, err := ask(ctx, client, u); err != nil || got.Status != http.StatusNotFound {
-			return got, err
+
+	endpoint := target.Ask
+	if endpoint.Details != "" {
+		reply, err := fetchHealth(ctx, client, "http://"+target.Address+endpoint.Details)
+		if err != nil || reply.Status != http.StatusNotFound {
+			return reply, err
 		}
 	}
-	got, err := ask(ctx, client, t.Ask.URL)
-	got.NoDetails = t.Ask.Details != ""
-	return got, err
+
+	reply, err := fetchHealth(ctx, client, endpoint.URL)
+	reply.NoDetails = endpoint.Details != ""
+	return reply, err
 }
 
-func ask(ctx context.Context, client *peer.HTTPClient, url string) (answer, error) {
-	got, err := client.Get(ctx, url, nil)
+// fetchHealth requests a health URL and returns the parsed reply.
+func fetchHealth(ctx context.Context, client *peer.HTTPClient, healthURL string) (healthReply, error) {
+	response, err := client.Get(ctx, healthURL, nil)
 	if err != nil {
-		c, err := spoken(ctx, err)
-		return answer{Contact: c}, err
+		contact, err := classifyRequestError(ctx, err)
+		return healthReply{Contact: contact}, err
 	}
-	out := answer{Contact: peer.Contact{State: peer.Open}, Status: got.Status}
-	if out.Dependencies = append(parseHealth(got), parseQuarkus(got)...); len(out.Dependencies) == 0 && got.Status >= http.StatusMultipleChoices {
-		out.Words = got.ErrorText()
+
+	reply := healthReply{
+		Contact:      peer.Contact{State: peer.Open},
+		Status:       response.Status,
+		Dependencies: append(parseCarbonioDependencies(response), parseQuarkusDependencies(response)...),
 	}
-	return out, nil
+	if len(reply.Dependencies) == 0 && response.Status >= http.StatusMultipleChoices {
+		reply.ErrorText = response.ErrorText()
+	}
+	return reply, nil
 }
 
-// spoken is how a request ended that brought no answer.
-func spoken(ctx context.Context, err error) (peer.Contact, error) {
-	reset := errors.Is(err, syscall.ECONNRESET) // by a service that had accepted the connection
-	if c, dialled := peer.ClassifyDialError(ctx, err); dialled == nil && c.State == peer.Refused && !reset {
-		return c, nil
+// classifyRequestError returns the outcome of an HTTP request that got no response.
+// A reset does not count as a refusal, because the service had already accepted the connection.
+func classifyRequestError(ctx context.Context, err error) (peer.Contact, error) {
+	contact, probeErr := peer.ClassifyDialError(ctx, err)
+	if probeErr == nil && contact.State == peer.Refused && !errors.Is(err, syscall.ECONNRESET) {
+		return contact, nil
 	}
 	return peer.ClassifyIOError(ctx, err)
 }
 
-// mostDependencies bounds how many a service may name.
-const mostDependencies = 50
-
-// chatsRequires are the dependencies that Chats cannot do without (DependencyType.java).
-var chatsRequires = []string{"database", "authentication_service", "profiling_service", "xmpp_server"}
-
-// parseHealth reads both forms that Carbonio's services have: most name the type of a
-// dependency, and whether it is ready; Chats only whether it is healthy, and has the status
-// "error" if any that it requires is not.
-func parseHealth(got peer.HTTPResponse) []dependency {
+// parseCarbonioDependencies returns the dependencies in a health response, sorted by name, or nil if it lists none.
+//
+// Carbonio has two formats. Most services give each dependency a "type" and a "ready" flag. Chats gives only an
+// "isHealthy" flag, and sets the overall status to "error" if a required dependency is down.
+func parseCarbonioDependencies(response peer.HTTPResponse) []serviceDependency {
 	var report struct {
 		Status       string `json:"status"`
 		Dependencies []struct {
@@ -151,39 +174,51 @@ func parseHealth(got peer.HTTPResponse) []dependency {
 			Healthy *bool  `json:"isHealthy"`
 		} `json:"dependencies"`
 	}
-	if got.DecodeJSON(&report) != nil { // as that of one that names none
+	if response.DecodeJSON(&report) != nil {
 		return nil
 	}
-	var out []dependency
-	for _, d := range report.Dependencies[:min(len(report.Dependencies), mostDependencies)] {
-		well := cmp.Or(d.Ready, d.Healthy)
-		if d.Name == "" || well == nil {
+
+	var dependencies []serviceDependency
+	for _, entry := range report.Dependencies[:min(len(report.Dependencies), maxDependencies)] {
+		isUp := cmp.Or(entry.Ready, entry.Healthy)
+		if entry.Name == "" || isUp == nil {
 			continue
 		}
-		optional := strings.EqualFold(d.Type, "OPTIONAL") || d.Type == "" && !slices.Contains(chatsRequires, d.Name)
-		out = append(out, dependency{checks.TruncateDetail(d.Name), optional, !*well})
+
+		isOptionalForChats := entry.Type == "" && !slices.Contains(chatsRequiredDependencies, entry.Name)
+		dependencies = append(dependencies, serviceDependency{
+			Name:     checks.TruncateDetail(entry.Name),
+			Optional: strings.EqualFold(entry.Type, "OPTIONAL") || isOptionalForChats,
+			Down:     !*isUp,
+		})
 	}
-	if strings.EqualFold(report.Status, "error") && !slices.ContainsFunc(out, func(d dependency) bool { return d.Down && !d.Optional }) {
-		for i := range out { // this release requires more than the one that we know
-			out[i].Optional = false
+
+	// If Chats reports an error although only optional dependencies seem to be down, this release requires more
+	// than chatsRequiredDependencies lists.
+	isRequiredDown := slices.ContainsFunc(dependencies, func(d serviceDependency) bool { return d.Down && !d.Optional })
+	if strings.EqualFold(report.Status, "error") && !isRequiredDown {
+		for i := range dependencies {
+			dependencies[i].Optional = false
 		}
 	}
-	slices.SortStableFunc(out, func(a, b dependency) int { return strings.Compare(a.Name, b.Name) })
-	return out
+
+	slices.SortStableFunc(dependencies, func(a, b serviceDependency) int { return strings.Compare(a.Name, b.Name) })
+	return dependencies
 }
 
-// parseQuarkus finds a database that is down. Any other check of Quarkus that fails is known by
-// the HTTP status.
-func parseQuarkus(got peer.HTTPResponse) []dependency {
+// parseQuarkusDependencies returns the database as a dependency if a Quarkus health response reports it as down.
+// Any other failing Quarkus check shows only in the HTTP status.
+func parseQuarkusDependencies(response peer.HTTPResponse) []serviceDependency {
 	var report struct {
 		Checks []struct{ Name, Status string }
 	}
-	if got.DecodeJSON(&report) != nil {
+	if response.DecodeJSON(&report) != nil {
 		return nil
 	}
-	for _, c := range report.Checks {
-		if c.Name == "Database connections health check" && c.Status == "DOWN" {
-			return []dependency{{Name: "database", Down: true}}
+
+	for _, check := range report.Checks {
+		if check.Name == "Database connections health check" && check.Status == "DOWN" {
+			return []serviceDependency{{Name: "database", Down: true}}
 		}
 	}
 	return nil

@@ -8,82 +8,100 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
 const (
-	agentAddress = "127.0.0.1:8500"
-	maxCatalog   = 4 << 20 // bytes of an answer of the agent
+	meshAgentAddress   = "127.0.0.1:8500"
+	maxAgentReplyBytes = 4 << 20
 )
 
-// meshTargets is the agent of this node, with what it should have registered.
-func meshTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]definition], error) {
-	defined, err := readDefinitions(host)
-	if len(defined) == 0 || err != nil {
-		return nil, err
-	}
-	self := scope.Self().Node
-	return []checks.Target[[]definition]{{Name: self, Node: self, Address: agentAddress, Ask: defined}}, nil
-}
-
-// A catalog is what the agent of the node has registered.
-type catalog struct {
+// registrationData lists the services that are registered with the local Consul agent.
+type registrationData struct {
 	peer.Contact
 	Services []string `json:"services,omitempty"`
-	Sidecars []string `json:"sidecars,omitempty"` // the services that have one
-	// Hidden: what is missing may only be hidden from the agent's own token.
+	// Sidecars names the services that have a registered sidecar proxy.
+	Sidecars []string `json:"sidecars,omitempty"`
+	// Hidden is set if a missing service may merely be invisible to the agent's own token.
 	Hidden bool `json:"hidden,omitempty"`
 }
 
-// observeCatalog asks the agent what it has registered. Its own token may read all of
-// it, as a rule; where not, it says that it leaves something out. Without any token it does not, and only
-// that nothing else can be read either tells it from a node that registers nothing.
-func observeCatalog(ctx context.Context, host checks.Host, t checks.Target[[]definition]) (catalog, error) {
-	client := peer.NewHTTPClient(host.Network, maxCatalog, 0)
+// isRegistered reports whether the service is registered, together with its sidecar if it should have one.
+func (d registrationData) isRegistered(service meshServiceDefinition) bool {
+	return slices.Contains(d.Services, service.Name) && (!service.Sidecar || slices.Contains(d.Sidecars, service.Name))
+}
+
+// registrationTargets returns the local Consul agent, with the services that it should have registered.
+// It returns no target if the node defines no service.
+func registrationTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]meshServiceDefinition], error) {
+	definitions, err := readMeshDefinitions(host)
+	if len(definitions) == 0 || err != nil {
+		return nil, err
+	}
+
+	self := scope.Self().Node
+	return []checks.Target[[]meshServiceDefinition]{
+		{Name: self, Node: self, Address: meshAgentAddress, Ask: definitions},
+	}, nil
+}
+
+// observeRegistration returns the services that the local Consul agent has registered. The agent's own token may
+// usually read all of them. If it may not, the agent marks the reply as filtered.
+func observeRegistration(
+	ctx context.Context, host checks.Host, target checks.Target[[]meshServiceDefinition],
+) (registrationData, error) {
+	client := peer.NewHTTPClient(host.Network, maxAgentReplyBytes, 0)
 	defer client.Close()
-	var own map[string]struct {
+
+	var registered map[string]struct {
 		Service string
 		Proxy   struct{ DestinationServiceName string }
 	}
-	filtered, err := get(ctx, client, "/v1/agent/services", &own)
+	filtered, err := queryMeshAgent(ctx, client, "/v1/agent/services", &registered)
 	if err != nil {
-		if c, dialled := peer.ClassifyDialError(ctx, err); dialled == nil && c.State == peer.Refused {
-			return catalog{Contact: c}, nil
+		if contact, probeErr := peer.ClassifyDialError(ctx, err); probeErr == nil && contact.State == peer.Refused {
+			return registrationData{Contact: contact}, nil
 		}
-		return catalog{}, err
+		return registrationData{}, err
 	}
-	out := catalog{Contact: peer.Contact{State: peer.Open}}
-	for _, s := range own {
-		if s.Proxy.DestinationServiceName != "" {
-			out.Sidecars = append(out.Sidecars, s.Proxy.DestinationServiceName)
+
+	data := registrationData{Contact: peer.Contact{State: peer.Open}}
+	for _, entry := range registered {
+		if entry.Proxy.DestinationServiceName != "" {
+			data.Sidecars = append(data.Sidecars, entry.Proxy.DestinationServiceName)
 		} else {
-			out.Services = append(out.Services, s.Service)
+			data.Services = append(data.Services, entry.Service)
 		}
 	}
-	slices.Sort(out.Services)
-	slices.Sort(out.Sidecars)
-	out.Hidden = filtered && slices.ContainsFunc(t.Ask, func(d definition) bool {
-		return !slices.Contains(out.Services, d.Name) || d.Sidecar && !slices.Contains(out.Sidecars, d.Name)
-	})
-	if len(own) > 0 || out.Hidden {
-		return out, nil
+	slices.Sort(data.Services)
+	slices.Sort(data.Sidecars)
+
+	data.Hidden = filtered && !xslices.All(target.Ask, data.isRegistered)
+	if len(registered) > 0 || data.Hidden {
+		return data, nil
 	}
-	var all map[string][]string
-	_, err = get(ctx, client, "/v1/catalog/services", &all)
-	delete(all, "consul") // anybody may read that
-	out.Hidden = len(all) == 0
-	return out, err
+
+	// An agent without any token returns an empty list and does not mark it as filtered. It differs from a node that
+	// has registered nothing only in that the catalog of the whole mesh looks empty too.
+	var catalog map[string][]string
+	_, err = queryMeshAgent(ctx, client, "/v1/catalog/services", &catalog)
+	delete(catalog, "consul") // The service "consul" is visible without a token.
+	data.Hidden = len(catalog) == 0
+	return data, err
 }
 
-func get(ctx context.Context, client *peer.HTTPClient, path string, into any) (filtered bool, err error) {
-	got, err := client.Get(ctx, "http://"+agentAddress+path, nil)
-	switch {
-	case err != nil:
+// queryMeshAgent decodes a reply of the local Consul agent, and returns whether Consul marked it as filtered by ACLs.
+func queryMeshAgent(ctx context.Context, client *peer.HTTPClient, path string, into any) (filtered bool, err error) {
+	response, err := client.Get(ctx, "http://"+meshAgentAddress+path, nil)
+	if err != nil {
 		return false, err
-	case got.Status != http.StatusOK:
-		return false, fmt.Errorf("%s: HTTP %d: %s", path, got.Status, got.ErrorText())
 	}
-	if err := got.DecodeJSON(into); err != nil {
+	if response.Status != http.StatusOK {
+		return false, fmt.Errorf("%s: HTTP %d: %s", path, response.Status, response.ErrorText())
+	}
+
+	if err := response.DecodeJSON(into); err != nil {
 		return false, fmt.Errorf("%s: %w", path, err)
 	}
-	return got.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true", nil
+	return response.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true", nil
 }

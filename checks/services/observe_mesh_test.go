@@ -11,7 +11,7 @@ import (
 	"carbonio-check/checks"
 )
 
-// The header is that of AgentServices in Consul's agent/agent_endpoint.go.
+// The header is set by AgentServices in Consul's agent/agent_endpoint.go.
 func TestObserveFilteredCatalog(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Consul-Results-Filtered-By-ACLs", "true")
@@ -19,7 +19,7 @@ func TestObserveFilteredCatalog(t *testing.T) {
 	}))
 	defer server.Close()
 	for name, hidden := range map[string]bool{"carbonio-files": false, "carbonio-tasks": true} {
-		got, err := observeCatalog(t.Context(), to(server.Listener.Addr().String()), checks.Target[[]definition]{Ask: []definition{{Name: name}}})
+		got, err := observeRegistration(t.Context(), hostDialingOnly(server.Listener.Addr().String()), checks.Target[[]meshServiceDefinition]{Ask: []meshServiceDefinition{{Name: name}}})
 		require.NoError(t, err)
 		require.Equal(t, hidden, got.Hidden, name)
 	}

@@ -17,157 +17,213 @@ import (
 )
 
 const (
-	// greetingTime leaves room for postscreen, which lets whom it does not know wait for
-	// six seconds (postscreen_greet_wait).
-	greetingTime = 9 * time.Second
-	// answerTime is for every other server.
-	answerTime = 5 * time.Second
+	smtpPort      = 25
+	clamdPort     = 3310
+	xmppPort      = 5222
+	memcachedPort = 11211
+
+	// smtpGreetingTimeout allows for postscreen, which makes an unknown client wait for six seconds
+	// (postscreen_greet_wait).
+	smtpGreetingTimeout = 9 * time.Second
+	// portReplyTimeout applies to every port except 25.
+	portReplyTimeout = 5 * time.Second
 )
 
-// A protocol is how to tell the server of a port from any other.
-type protocol struct {
-	Name   string `json:"name"` // "SMTP"
-	Port   int    `json:"port"`
-	TLS    bool   `json:"tls,omitempty"`    // from the first byte
-	Say    string `json:"say,omitempty"`    // what the client has to say first
-	Begins string `json:"begins,omitempty"` // how the server then begins; empty: the TLS handshake says enough
-	// Service is the name in the mesh of a server that only the mesh connects to.
+// portProtocol describes how to recognize the expected server on a port.
+type portProtocol struct {
+	Name string `json:"name"`
+	Port int    `json:"port"`
+	// TLS is set if the connection is encrypted from the first byte.
+	TLS bool `json:"tls,omitempty"`
+	// Request is sent first, for protocols in which the server does not greet.
+	Request string `json:"say,omitempty"`
+	// ReplyPrefix is the expected start of the server's reply. If it is empty, a TLS handshake is enough.
+	ReplyPrefix string `json:"begins,omitempty"`
+	// Service is the Consul service of a server that is reached only through the mesh.
 	Service string `json:"service,omitempty"`
 }
 
-// rootDSE asks an LDAP server for nothing: an anonymous bind (RFC 4511, 4.2). Its response is
-// a sequence as well.
-const rootDSE = "0\x0c\x02\x01\x01`\x07\x02\x01\x03\x04\x00\x80\x00"
+const (
+	// ldapAnonymousBind is a bind request without credentials (RFC 4511, section 4.2). Like the request, the
+	// response is a BER sequence, which starts with the byte "0".
+	ldapAnonymousBind = "0\x0c\x02\x01\x01`\x07\x02\x01\x03\x04\x00\x80\x00"
 
-const httpRequest = "GET / HTTP/1.0\r\n\r\n"
+	httpRootRequest = "GET / HTTP/1.0\r\n\r\n"
 
-// openStream opens a stream to the host that Carbonio's message dispatcher has, and closes
-// it: so does the server then (RFC 6120, 4.4).
-const openStream = "<stream:stream to='carbonio' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' version='1.0'></stream:stream>"
-
-var (
-	smtp = protocol{Name: "SMTP", Begins: peer.SMTPGreeting}
-	pop3 = protocol{Name: "POP3", Begins: peer.POP3Greeting}
-	imap = protocol{Name: "IMAP", Begins: peer.IMAPGreeting}
-	xmpp = protocol{Name: "XMPP", Say: openStream, Begins: peer.XMPPGreeting}
-	// The server answers the header with its first method, on channel 0 (AMQP 0-9-1, 4.2.2).
-	amqp = protocol{Name: "AMQP", Say: "AMQP\x00\x00\x09\x01", Begins: "\x01\x00\x00"}
+	// xmppOpenCloseStream opens and closes a stream to the XMPP domain of Carbonio's message dispatcher.
+	// The server then closes its stream too (RFC 6120, section 4.4).
+	xmppOpenCloseStream = "<stream:stream to='carbonio' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' version='1.0'></stream:stream>"
 )
 
-func (p protocol) overTLS() protocol {
+var (
+	smtpProtocol  = portProtocol{Name: "SMTP", ReplyPrefix: peer.SMTPGreeting}
+	pop3Protocol  = portProtocol{Name: "POP3", ReplyPrefix: peer.POP3Greeting}
+	imapProtocol  = portProtocol{Name: "IMAP", ReplyPrefix: peer.IMAPGreeting}
+	httpProtocol  = portProtocol{Name: "HTTP", Request: httpRootRequest, ReplyPrefix: "HTTP/"}
+	httpsProtocol = portProtocol{Name: "HTTPS", TLS: true}
+	xmppProtocol  = portProtocol{Name: "XMPP", Request: xmppOpenCloseStream, ReplyPrefix: peer.XMPPGreeting}
+	// An AMQP server replies to the protocol header with a method frame on channel 0 (AMQP 0-9-1, section 4.2.2).
+	amqpProtocol = portProtocol{Name: "AMQP", Request: "AMQP\x00\x00\x09\x01", ReplyPrefix: "\x01\x00\x00"}
+)
+
+func (p portProtocol) overTLS() portProtocol {
 	p.TLS = true
 	return p
 }
 
-// protocols are those of the ports that Carbonio's components answer on.
-var protocols = map[int]protocol{
-	25: smtp, 587: smtp, 465: smtp.overTLS(),
-	7025: {Name: "LMTP", Begins: peer.LMTPGreeting},
-	110:  pop3, 7110: pop3, 995: pop3.overTLS(), 7995: pop3.overTLS(),
-	143: imap, 7143: imap, 993: imap.overTLS(), 7993: imap.overTLS(),
-	389: {Name: "LDAP", Say: rootDSE, Begins: "0"},
-	80:  {Name: "HTTP", Say: httpRequest, Begins: "HTTP/"}, 8080: {Name: "HTTP", Say: httpRequest, Begins: "HTTP/"},
-	443: {Name: "HTTPS", TLS: true}, 6071: {Name: "HTTPS", TLS: true},
-	7071: {Name: "HTTPS", TLS: true}, 7072: {Name: "HTTPS", TLS: true}, 7073: {Name: "HTTPS", TLS: true},
-	5222: xmpp.overTLS(), 8636: {Name: "LDAPS", TLS: true},
-	3310:  {Name: "ClamAV", Say: "PING\n", Begins: "PONG"},
-	11211: {Name: "memcached", Say: "version\r\n", Begins: "VERSION"},
+// protocolsByPort lists the ports of Carbonio's components on which the server can be recognized.
+var protocolsByPort = map[int]portProtocol{
+	smtpPort: smtpProtocol,
+	587:      smtpProtocol,
+	465:      smtpProtocol.overTLS(),
+	7025:     {Name: "LMTP", ReplyPrefix: peer.LMTPGreeting},
+
+	110:  pop3Protocol,
+	7110: pop3Protocol,
+	995:  pop3Protocol.overTLS(),
+	7995: pop3Protocol.overTLS(),
+
+	143:  imapProtocol,
+	7143: imapProtocol,
+	993:  imapProtocol.overTLS(),
+	7993: imapProtocol.overTLS(),
+
+	80:   httpProtocol,
+	8080: httpProtocol,
+	443:  httpsProtocol,
+	6071: httpsProtocol,
+	7071: httpsProtocol,
+	7072: httpsProtocol,
+	7073: httpsProtocol,
+
+	389:           {Name: "LDAP", Request: ldapAnonymousBind, ReplyPrefix: "0"},
+	8636:          {Name: "LDAPS", TLS: true},
+	xmppPort:      xmppProtocol.overTLS(),
+	clamdPort:     {Name: "ClamAV", Request: "PING\n", ReplyPrefix: "PONG"},
+	memcachedPort: {Name: "memcached", Request: "version\r\n", ReplyPrefix: "VERSION"},
 }
 
-// meshed are those of services of which the mesh only knows that something listens.
-var meshed = map[string]protocol{"carbonio-message-broker": amqp, "carbonio-message-dispatcher-xmpp": xmpp}
+// protocolsByMeshService lists the services whose Consul health check only tests that a port is open.
+var protocolsByMeshService = map[string]portProtocol{
+	"carbonio-message-broker":          amqpProtocol,
+	"carbonio-message-dispatcher-xmpp": xmppProtocol,
+}
 
-// meshedTargets are such services of the node, where the mesh asks them.
-func meshedTargets(scope checks.Scope, host checks.Host) ([]checks.Target[protocol], error) {
-	defined, err := readDefinitions(host)
+// meshPortTargets returns the local services in protocolsByMeshService, each at the address of its health check.
+func meshPortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[portProtocol], error) {
+	definitions, err := readMeshDefinitions(host)
 	if err != nil {
 		return nil, err
 	}
-	node := scope.Self().Node
-	var out []checks.Target[protocol]
-	for _, d := range defined {
-		speaks, known := meshed[d.Name]
-		at, err := netip.ParseAddrPort(d.TCP)
-		if !known || err != nil {
-			continue
-		}
-		speaks.Service, speaks.Port = d.Name, int(at.Port())
-		out = append(out, checks.Target[protocol]{Name: checks.ServiceTarget(d.TCP, node), Node: node, Address: d.TCP, Ask: speaks})
-	}
-	return out, nil
-}
 
-// portTargets are the ports of the node's components whose protocol tells who answers: on
-// the address at which the others find the node, or on loopback.
-func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[protocol], error) {
-	self := scope.Self()
-	node := scope.Node(self.Node)
-	var out []checks.Target[protocol]
-	for _, p := range node.Listens(self.Release) {
-		speaks, known := protocols[p.Number]
-		if !known || p.Protocol != "tcp" || p.Component == platform.Every || p.Component == platform.DBConnector ||
-			p.Number == 11211 && !first(scope, node) {
+	node := scope.Self().Node
+	var targets []checks.Target[portProtocol]
+	for _, service := range definitions {
+		protocol, isKnown := protocolsByMeshService[service.Name]
+		address, err := netip.ParseAddrPort(service.TCP)
+		if !isKnown || err != nil {
 			continue
 		}
-		if speaks.Port = p.Number; p.Number == 5222 && len(scope.Topology.With(platform.Chats)) == 0 {
-			speaks.Say, speaks.Begins = "", "" // the proxy has nobody to pass it on to
-		}
-		address := node.At(p.Number)
-		if p.Local {
-			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(p.Number))
-		}
-		out = append(out, checks.Target[protocol]{
-			Name: checks.LocalPortRef(node.Name, p.Number).Target(), Node: node.Name, Address: address, Ask: speaks,
+
+		protocol.Service = service.Name
+		protocol.Port = int(address.Port())
+		targets = append(targets, checks.Target[portProtocol]{
+			Name:    checks.ServiceTarget(service.TCP, node),
+			Node:    node,
+			Address: service.TCP,
+			Ask:     protocol,
 		})
 	}
-	return out, nil
+	return targets, nil
 }
 
-// first says whether the node is the first proxy, the only one with memcached from 26.3 on.
-func first(scope checks.Scope, node platform.Node) bool {
+// portTargets returns the ports of the local node's components that are in protocolsByPort. A local port is probed on
+// loopback, and any other port at the address that other nodes use.
+func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtocol], error) {
+	self := scope.Self()
+	node := scope.Node(self.Node)
+
+	var targets []checks.Target[portProtocol]
+	for _, port := range node.Listens(self.Release) {
+		protocol, isKnown := protocolsByPort[port.Number]
+		if !isKnown || port.Protocol != "tcp" || port.Component == platform.Every || port.Component == platform.DBConnector {
+			continue
+		}
+		if port.Number == memcachedPort && !runsMemcached(scope, node) {
+			continue
+		}
+
+		protocol.Port = port.Number
+		if port.Number == xmppPort && len(scope.Topology.With(platform.Chats)) == 0 {
+			// Without a Chats node the proxy has no XMPP server to forward to, so only TLS is tested.
+			protocol.Request, protocol.ReplyPrefix = "", ""
+		}
+
+		address := node.At(port.Number)
+		if port.Local {
+			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(port.Number))
+		}
+		targets = append(targets, checks.Target[portProtocol]{
+			Name:    checks.LocalPortRef(node.Name, port.Number).Target(),
+			Node:    node.Name,
+			Address: address,
+			Ask:     protocol,
+		})
+	}
+	return targets, nil
+}
+
+// runsMemcached reports whether a proxy node should run memcached. From release 26.3, only the first proxy does.
+func runsMemcached(scope checks.Scope, node platform.Node) bool {
 	proxies := scope.Topology.With(platform.Proxy)
 	return scope.Self().Release.Before(platform.R26_3) || len(proxies) > 0 && proxies[0].Name == node.Name
 }
 
-// observePort connects to a port of this node, and listens to how the server begins.
-func observePort(ctx context.Context, host checks.Host, t checks.Target[protocol]) (peer.Contact, error) {
-	if t.Address == "" {
+// observePort connects to a port of the local node, and returns whether the server replies in the expected protocol.
+func observePort(ctx context.Context, host checks.Host, target checks.Target[portProtocol]) (peer.Contact, error) {
+	if target.Address == "" {
 		return peer.Contact{}, checks.ErrNoAddress
 	}
-	if t.Ask.Port != 25 {
-		short, cancel := context.WithTimeout(ctx, answerTime)
+
+	protocol := target.Ask
+	if protocol.Port != smtpPort {
+		shortCtx, cancel := context.WithTimeout(ctx, portReplyTimeout)
 		defer cancel()
-		ctx = short
+		ctx = shortCtx
 	}
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
-	conn, err := host.Network.Dial(ctx, "tcp", t.Address)
+
+	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
 	if err != nil {
 		return peer.ClassifyDialError(ctx, err)
 	}
 	defer conn.Close()
-	if t.Ask.TLS {
-		secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // nothing is sent over it
-		if c, err := handshake(ctx, secure); t.Ask.Begins == "" || c.State != peer.Open || err != nil {
-			return c, err
+
+	if protocol.TLS {
+		tlsConn := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // No secret is sent.
+		contact, err := tryTLSHandshake(ctx, tlsConn)
+		if protocol.ReplyPrefix == "" || contact.State != peer.Open || err != nil {
+			return contact, err
 		}
-		conn = secure
+		conn = tlsConn
 	}
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	if _, err := io.WriteString(conn, t.Ask.Say); err != nil {
+
+	if _, err := io.WriteString(conn, protocol.Request); err != nil {
 		return peer.ClassifyIOError(ctx, err)
 	}
-	_, c, err := peer.ReadGreeting(ctx, bufio.NewReader(conn), t.Ask.Begins)
-	return c, err
+	_, contact, err := peer.ReadGreeting(ctx, bufio.NewReader(conn), protocol.ReplyPrefix)
+	return contact, err
 }
 
-// handshake says whether the server speaks TLS: one that refuses ours does.
-func handshake(ctx context.Context, conn *tls.Conn) (peer.Contact, error) {
+// tryTLSHandshake returns an open contact if the server speaks TLS, even if it rejects the handshake with an alert.
+func tryTLSHandshake(ctx context.Context, conn *tls.Conn) (peer.Contact, error) {
 	err := conn.HandshakeContext(ctx)
-	if _, stranger := errors.AsType[tls.RecordHeaderError](err); stranger {
+	if _, isNotTLS := errors.AsType[tls.RecordHeaderError](err); isNotTLS {
 		return peer.Contact{State: peer.WrongProtocol, Words: "no TLS"}, nil
 	}
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
+	if opErr, ok := errors.AsType[*net.OpError](err); ok && opErr.Op == "remote error" {
 		return peer.Contact{State: peer.Open}, nil
 	}
 	return peer.ClassifyIOError(ctx, err)

@@ -11,8 +11,8 @@ func TestNoPlaybookStartsWhatAnotherNodeMayHaveTakenOver(t *testing.T) {
 		"carbonio-postfix": true, "carbonio-files-sidecar": true,
 		"carbonio-kafka": false, "carbonio-openldap": false, "carbonio-appserver": false, "carbonio-message-broker": false, "service-discover": false,
 	} {
-		s := service{part: partOf(unit)}
-		assert.Equal(t, task, s.startBy("start", unit)[0].State != "", unit)
-		assert.Empty(t, s.startBy("enable --now", "carbonio.target")[0].State)
+		s := serviceStatus{serviceInfo: serviceForUnit(unit)}
+		assert.Equal(t, task, s.startRemedyVia("start", unit)[0].State != "", unit)
+		assert.Empty(t, s.startRemedyVia("enable --now", "carbonio.target")[0].State)
 	}
 }

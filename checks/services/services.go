@@ -1,5 +1,12 @@
-// Package services checks what runs on a node on which Carbonio is installed: its units,
-// their health, what they register in the mesh, and what their ports answer.
+// Package services checks the services on a node where Carbonio is installed.
+//
+// Each node probes only itself: its systemd units and zmcontrol, the health endpoints and ports of its services,
+// its registrations in Consul, its packages, its configuration files, its open files and its logs. The Consul
+// service definitions that the packages install (definitions.go) show which services a node should run and where
+// they report their health. The judge compares nodes only for package versions and for configuration.
+//
+// This file declares the checks and probes. The probes are in observe_*.go and the judges in judge_*.go. Start
+// reading at judge in judge.go, and then node_state.go, which merges the states from systemd and zmcontrol.
 package services
 
 import (
@@ -8,90 +15,120 @@ import (
 	"carbonio-check/platform"
 )
 
-// Module is the subject.
+// Module holds the services checks and their judge.
 var Module = &checks.Module{
 	Name:   "services",
-	Checks: catalogue,
+	Checks: allChecks,
 	Judge:  judge,
 	Local:  true,
 }
 
-var catalogue = []*checks.Check{units, control, boot, health, registered, ports, installation, alone, alike, exposed, limits, known}
+var allChecks = []*checks.Check{
+	unitsCheck, platformCheck, bootCheck, healthCheck, registeredCheck, portsCheck,
+	packagesCheck, singletonCheck, alikeCheck, exposedCheck, limitsCheck, logsCheck,
+}
+
+type nodeTarget = checks.Target[checks.NoParams]
 
 var (
-	installed = []checks.Phase{checks.Health}
+	healthPhase = []checks.Phase{checks.Health}
 
-	unitLook    = &checks.Probe[checks.NoParams, running]{Kind: "units", Targets: thisNode, Observe: observeUnits}
-	controlLook = &checks.Probe[checks.NoParams, []controlled]{
+	unitsProbe = &checks.LocalProbe[unitsData]{
+		Kind:    "units",
+		Targets: checks.ThisNode,
+		Observe: observeUnits,
+	}
+	zmcontrolProbe = &checks.LocalProbe[[]zmcontrolService]{
 		Kind:    "zmcontrol",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: controlTargets,
-		Observe: observeControl,
-		Certain: allRun,
+		Targets: zmcontrolTargets,
+		Observe: observeZmcontrol,
+		Certain: areAllRunning,
 	}
-	healthLook = &checks.Probe[endpoint, answer]{Kind: "health", Targets: healthTargets, Observe: observeHealth}
-	meshLook   = &checks.Probe[[]definition, catalog]{
+	healthProbe = &checks.Probe[healthEndpoint, healthReply]{
+		Kind:    "health",
+		Targets: healthTargets,
+		Observe: observeHealth,
+	}
+	registrationProbe = &checks.Probe[[]meshServiceDefinition, registrationData]{
 		Kind:    "catalog",
-		Targets: meshTargets,
-		Observe: observeCatalog,
+		Targets: registrationTargets,
+		Observe: observeRegistration,
 	}
-	portLook = &checks.Probe[protocol, peer.Contact]{
+	disabledPortsProbe = &checks.Probe[[]int, disabledPorts]{
+		Kind:     "switches",
+		Optional: true,
+		Root:     checks.RootForCarbonioCommands,
+		Timeout:  checks.CarbonioCommandTimeout,
+		Targets:  disabledPortsTargets,
+		Observe:  observeDisabledPorts,
+		Certain:  checks.AlwaysConclusive[disabledPorts],
+	}
+	portProbe = &checks.Probe[portProtocol, peer.Contact]{
 		Kind:    "port",
-		Timeout: greetingTime,
+		Timeout: smtpGreetingTimeout,
 		Targets: portTargets,
 		Observe: observePort,
 	}
-	meshedLook = &checks.Probe[protocol, peer.Contact]{
+	meshPortProbe = &checks.Probe[portProtocol, peer.Contact]{
 		Kind:    "meshed-port",
-		Targets: meshedTargets,
+		Targets: meshPortTargets,
 		Observe: observePort,
 	}
-	packagesLook = &checks.Probe[checks.NoParams, inventory]{
+	packagesProbe = &checks.LocalProbe[packagesData]{
 		Kind:    "packages",
-		Targets: thisNode,
+		Targets: checks.ThisNode,
 		Observe: observePackages,
 	}
-	exposureLook = &checks.Probe[checks.NoParams, exposure]{
+	configurationProbe = &checks.Probe[platform.Component, configDigests]{
+		Kind:    "configuration",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: configurationTargets,
+		Observe: observeConfiguration,
+		Certain: checks.AlwaysConclusive[configDigests],
+	}
+	exposureProbe = &checks.LocalProbe[exposureData]{
 		Kind:    "exposure",
-		Targets: thisNode,
+		Targets: checks.ThisNode,
 		Observe: observeExposure,
 	}
-	limitLook = &checks.Probe[checks.NoParams, []descriptors]{
+	descriptorsProbe = &checks.LocalProbe[[]descriptorUsage]{
 		Kind:    "descriptors",
 		Root:    "the limits of other users' processes are read",
-		Targets: thisNode,
+		Targets: checks.ThisNode,
 		Observe: observeDescriptors,
 	}
-	logLook = &checks.Probe[log, []hit]{
+	logProbe = &checks.Probe[logSource, []signatureMatch]{
 		Kind:    "log",
 		Root:    checks.RootForJournal,
 		Targets: logTargets,
 		Observe: observeLog,
 	}
 
-	states = []checks.AnyProbe{unitLook, controlLook}
+	serviceStateProbes = []checks.AnyProbe{unitsProbe, zmcontrolProbe}
 )
 
 const (
-	list  = "systemctl list-units --all 'carbonio*' 'service-discover*'"
-	setup = "pending-setups -a     # as root; asks for the cluster credential password"
+	listUnitsCommand     = "systemctl list-units --all 'carbonio*' 'service-discover*'"
+	pendingSetupsCommand = "pending-setups -a     # as root; asks for the cluster credential password"
 )
 
-var units = &checks.Check{
+var unitsCheck = &checks.Check{
 	ID:    checks.ServicesUnitsID,
 	Title: "Every service that the node needs runs, and keeps running",
 	Why: "A service that has failed, was masked or is not started takes its part of Carbonio with it. One that " +
 		"dies every few seconds is found active by every look, and does its work only in between. A service " +
 		"that is still starting is no failure: a mailbox takes minutes.",
-	Manual:  list + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
+	Manual:  listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
 	Remedy:  checks.RunHere("systemctl --failed\njournalctl -u carbonio-appserver -n 50"),
 	Sources: []platform.Source{platform.Targets, platform.CoreUtils.On("zmcontrol status"), platform.Mailbox.On("carbonio-appserver.service")},
-	Phases:  installed,
-	Probes:  states,
+	Phases:  healthPhase,
+	Probes:  serviceStateProbes,
 }
 
-var control = &checks.Check{
+var platformCheck = &checks.Check{
 	ID:    "services.platform",
 	Title: "Services are controlled either by systemd or by zmcontrol, as the system of the node wants it",
 	Why: "On Ubuntu 22.04 and RHEL 8 zmcontrol starts the services of mail, on newer systems the targets of " +
@@ -99,11 +136,11 @@ var control = &checks.Check{
 	Manual:  "systemctl is-enabled carbonio-directory-server.target carbonio-appserver.target carbonio-proxy.target carbonio-mta.target",
 	Remedy:  checks.RunHere("systemctl list-unit-files 'carbonio*.target'").Repeatable(),
 	Sources: []platform.Source{platform.Targets, platform.CoreUtils.On("Systemd.pm")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{unitLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{unitsProbe},
 }
 
-var boot = &checks.Check{
+var bootCheck = &checks.Check{
 	ID:    "services.boot",
 	Title: "Everything that runs would start again after a reboot",
 	Why: "A service that somebody started by hand is missing after the next reboot, which may be a power " +
@@ -112,11 +149,11 @@ var boot = &checks.Check{
 		"ls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
 	Remedy:  checks.RunHere("systemctl enable carbonio.target"),
 	Sources: []platform.Source{platform.Targets, platform.Changelog.On("CO-3709, CO-3531"), platform.CarbonioCore.On("PKGBUILD")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{unitLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{unitsProbe},
 }
 
-var health = &checks.Check{
+var healthCheck = &checks.Check{
 	ID:    "services.health",
 	Title: "The services report themselves healthy, with all that they depend on",
 	Why: "The mesh sends no requests to a service that reports itself unhealthy, and says only that it is. The " +
@@ -124,25 +161,25 @@ var health = &checks.Check{
 	Manual: "curl -si http://127.0.0.1:8080/service/health     # mailbox\n" +
 		"curl -si http://127.78.0.2:10000/health/           # files\n" +
 		"curl -si http://127.0.0.1:8742/zx/auth/health/ready     # logins",
-	Remedy:  checks.RunHere(list).Repeatable(),
+	Remedy:  checks.RunHere(listUnitsCommand).Repeatable(),
 	Sources: []platform.Source{platform.Mailbox.On("health"), platform.FilesSource.On("health"), platform.ChatsSource.On("health")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{healthLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{healthProbe},
 }
 
-var registered = &checks.Check{
+var registeredCheck = &checks.Check{
 	ID:    "services.registered",
 	Title: "Every service that the packages of the node bring is registered in the mesh, with its sidecar",
 	Why: "Other services find only what is registered. What never was has no health check, so no list of " +
 		"critical checks shows it.",
 	Manual:  "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
-	Remedy:  checks.RunHere(setup),
+	Remedy:  checks.RunHere(pendingSetupsCommand),
 	Sources: []platform.Source{platform.Mailbox.On("carbonio-mailbox.hcl"), platform.PendingSetups, platform.Consul.On("agent/services")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{meshLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{registrationProbe},
 }
 
-var ports = &checks.Check{
+var portsCheck = &checks.Check{
 	ID:    checks.ServicesPortsID,
 	Title: "What the components of the node listen on answers in its protocol",
 	Why: "A service may run, accept connections and answer nobody; or another program may have taken its port. " +
@@ -150,11 +187,11 @@ var ports = &checks.Check{
 	Manual:  "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
 	Remedy:  checks.RunHere("ss -ltnp").Repeatable(),
 	Sources: []platform.Source{platform.Requirements.On("network"), platform.MTASource.On("postfix_master.cf.in"), platform.ProxySource.On("the templates of nginx"), platform.BrokerSource.On("rabbitmq.conf"), platform.DispatcherSource.On("mongooseim.toml")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{portLook, meshedLook, switchLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe},
 }
 
-var installation = &checks.Check{
+var packagesCheck = &checks.Check{
 	ID:    "services.packages",
 	Title: "Each node has the packages of its components, in the same versions as the other nodes",
 	Why: "What the inventory puts on a node and was not installed is missing from the platform. Nodes with " +
@@ -162,11 +199,11 @@ var installation = &checks.Check{
 	Manual:  "dpkg -l 'carbonio*' 'service-discover*'     # on each node",
 	Remedy:  checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade"),
 	Sources: []platform.Source{platform.Installer.On("vars")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{packagesLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{packagesProbe},
 }
 
-var alone = &checks.Check{
+var singletonCheck = &checks.Check{
 	ID:    "services.alone",
 	Title: "What can run only once does, on a node that is known",
 	Why: "The message broker, the message dispatcher and memcached have no second instance, however redundant " +
@@ -174,25 +211,25 @@ var alone = &checks.Check{
 	Manual:  "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each node",
 	Remedy:  checks.Run("systemctl disable --now carbonio-message-broker     # on all nodes but one"),
 	Sources: []platform.Source{platform.Redundant, platform.Installer.On("CHANGELOG 26.3")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{packagesLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{packagesProbe},
 }
 
-var alike = &checks.Check{
+var alikeCheck = &checks.Check{
 	ID:    "services.alike",
 	Title: "The nodes of one role are configured alike",
 	Why: "An MTA, a proxy or a video server takes over when another one fails. A limit, a network or a time-out " +
 		"that only one of them has shows when users are moved to the other: large messages bounce, uploads " +
 		"break off. Names, addresses and the ports for calls are each node's own.",
-	Manual:     "/opt/zextras/common/sbin/postconf -n     # on each MTA\ngrep -r client_max_body_size /opt/zextras/conf/nginx/includes     # on each proxy\ngrep -vE '^[[:space:]]*#|_secret' " + janusFile + "     # on each video server",
+	Manual:     "/opt/zextras/common/sbin/postconf -n     # on each MTA\ngrep -r client_max_body_size /opt/zextras/conf/nginx/includes     # on each proxy\ngrep -vE '^[[:space:]]*#|_secret' " + janusConfigPath + "     # on each video server",
 	Remedy:     checks.Run("su - zextras -c '/opt/zextras/libexec/configrewrite mta proxy'     # writes both again from what the directory has for the server"),
 	Sources:    []platform.Source{platform.ScenarioHA, platform.CoreUtils.On("configd.cf, configrewrite"), platform.ProxySource.On("the templates of nginx"), platform.VideoSource.On("janus.jcfg.patch")},
-	Phases:     installed,
+	Phases:     healthPhase,
 	Components: []platform.Component{platform.MTA, platform.Proxy, platform.Video},
-	Probes:     []checks.AnyProbe{configurationLook},
+	Probes:     []checks.AnyProbe{configurationProbe},
 }
 
-var exposed = &checks.Check{
+var exposedCheck = &checks.Check{
 	ID:    "services.exposed",
 	Title: "No internal port is open on a public address",
 	Why: "The directory, the databases, Kafka and the mesh trust whoever reaches them, or can be tried without " +
@@ -201,11 +238,11 @@ var exposed = &checks.Check{
 	Manual:  "ip -br addr\nss -ltnup",
 	Remedy:  checks.RunHere("ufw status     # close the internal ports for the public address").Repeatable(),
 	Sources: []platform.Source{platform.Requirements.On("network")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{exposureLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{exposureProbe},
 }
 
-var limits = &checks.Check{
+var limitsCheck = &checks.Check{
 	ID:    "services.limits",
 	Title: "The services have file descriptors left",
 	Why: "Each client takes a file descriptor, a mailbox several for each. A service without any left accepts " +
@@ -213,11 +250,11 @@ var limits = &checks.Check{
 	Manual:  "ls /proc/$(pidof -s nginx)/fd | wc -l; grep 'open files' /proc/$(pidof -s nginx)/limits",
 	Remedy:  checks.RunHere("cat /etc/security/limits.d/10-carbonio.conf     # nofile 524288 for zextras; in a unit LimitNOFILE").Repeatable(),
 	Sources: []platform.Source{platform.CarbonioCore.On("10-carbonio.conf"), platform.ManPages.On("proc_pid_limits(5)")},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{limitLook},
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{descriptorsProbe},
 }
 
-var known = &checks.Check{
+var logsCheck = &checks.Check{
 	ID:    "services.logs",
 	Title: "The logs show no fault whose cause is known",
 	Why: "Some faults of Carbonio have one cause each, and a line that only the log shows. Of each log the last " +
@@ -225,11 +262,6 @@ var known = &checks.Check{
 	Manual:  "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
 	Remedy:  checks.RunHere("journalctl -u service-discover --since -1h").Repeatable(),
 	Sources: []platform.Source{platform.Troubleshooting, platform.ServiceDiscover},
-	Phases:  installed,
-	Probes:  []checks.AnyProbe{logLook},
-}
-
-func thisNode(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	self := scope.Self().Node
-	return []checks.Target[checks.NoParams]{{Name: self, Node: self}}, nil
+	Phases:  healthPhase,
+	Probes:  []checks.AnyProbe{logProbe},
 }

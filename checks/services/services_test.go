@@ -14,8 +14,7 @@ import (
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 func TestJudge(t *testing.T)     { checkstest.RunCases(t, Module) }
 
-// A mailstore on which every mail service is dead is one cause, and what stops with it
-// its consequences.
+// If every mail service of a mailstore is down, the report has one root cause and the services as its consequences.
 func TestADeadMailstoreIsOneCause(t *testing.T) {
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)

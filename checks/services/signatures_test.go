@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The words are those of Patroni's ha.py, of Kafka's BrokerMetadataCheckpoint, KafkaServer and
-// MetaPropertiesEnsemble, and of slapd 2.5.
+// The log lines come from Patroni's ha.py, from Kafka's BrokerMetadataCheckpoint, KafkaServer and
+// MetaPropertiesEnsemble, and from slapd 2.5.
 func TestWhyAClusterMemberDoesNotStart(t *testing.T) {
 	for line, unit := range map[string]string{
 		"CRITICAL: system ID mismatch, node svc2 belongs to a different cluster: 7710749343399671636 != 7710749343399671701":          "patroni",
@@ -18,7 +18,7 @@ func TestWhyAClusterMemberDoesNotStart(t *testing.T) {
 		"java.lang.RuntimeException: Invalid cluster.id in: /var/lib/queue/meta.properties. Expected a, but read b":                   "carbonio-kafka",
 		`mdb_db_open: database "" cannot be opened: Permission denied (13). Restore from backup!`:                                     "carbonio-openldap",
 	} {
-		require.Len(t, search(line, log{Unit: unit}, time.Time{}), 1, line)
+		require.Len(t, findSignatures(line, logSource{Unit: unit}, time.Time{}), 1, line)
 	}
-	require.Empty(t, search("WARN No meta.properties file under dir /var/lib/queue/meta.properties", log{Unit: "carbonio-kafka"}, time.Time{}), "the first start")
+	require.Empty(t, findSignatures("WARN No meta.properties file under dir /var/lib/queue/meta.properties", logSource{Unit: "carbonio-kafka"}, time.Time{}), "the first start")
 }

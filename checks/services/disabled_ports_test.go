@@ -15,7 +15,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// Nothing listens on this node: every port fails but those of the case.
+// Nothing listens on this node, so every port fails except those that the test case lists.
 func TestPortsThatAreSwitchedOff(t *testing.T) {
 	const node = "mail.example.com"
 	scope := checkstest.Scope(checkstest.Node(node, "10.0.0.1", platform.Proxy, platform.Mailstore, platform.MTA))
@@ -32,7 +32,7 @@ func TestPortsThatAreSwitchedOff(t *testing.T) {
 		"the scanner":    {[]string{"zimbraServiceEnabled: antivirus\n", ""}, nil, []int{3310}, checks.Skip},
 		"without root":   {nil, fs.ErrPermission, []int{80, 110, 143, 993, 995, 3310, 7110, 7143, 7993, 7995}, checks.Unknown},
 	} {
-		seen := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{ports}}, scope, checks.Host{
+		observations := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{portsCheck}}, scope, checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", node)}),
 			Zextras: func(context.Context, string, ...string) (string, error) {
 				return carbonio.Says("prov/gs-switches", c.change...), c.err
@@ -40,13 +40,14 @@ func TestPortsThatAreSwitchedOff(t *testing.T) {
 			Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }},
 			Machine: checkstest.FakeMachine{},
 		})
-		findings, _ := judge(scope, checks.NewObservations(seen))
+		findings, _ := judge(scope, checks.NewObservations(observations))
+
 		want, got := map[string]checks.Status{}, map[string]checks.Status{}
 		for _, port := range c.ports {
 			want[checks.LocalPortRef(node, port).Target()] = c.want
 		}
 		for _, f := range findings {
-			if f.Check == ports && f.Status != checks.Fail {
+			if f.Check == portsCheck && f.Status != checks.Fail {
 				got[f.Target] = f.Status
 			}
 		}

@@ -18,9 +18,9 @@ func TestPackagesOfARelease(t *testing.T) {
 	require.NoError(t, err)
 	missing := func(r platform.Release, installed ...string) (targets []string) {
 		scope := checks.Scope{Topology: inv.Topology(), Release: r}
-		var seen []checks.Observation
+		var observations []checks.Observation
 		for i, names := range installed {
-			var held inventory
+			var held packagesData
 			for name := range strings.FieldsSeq(names) {
 				held.Packages = append(held.Packages, packages.Package{Name: "carbonio-" + name})
 			}
@@ -28,18 +28,20 @@ func TestPackagesOfARelease(t *testing.T) {
 			require.NoError(t, err)
 			node := scope.Topology.Nodes[i].Name
 			scope.Vantages = append(scope.Vantages, checks.Vantage{Node: node, Release: r, ReleaseFrom: "/opt/zextras/.version"})
-			seen = append(seen, checks.Observation{Kind: packagesLook.Kind, Vantage: node, Data: data})
+			observations = append(observations, checks.Observation{Kind: packagesProbe.Kind, Vantage: node, Data: data})
 		}
-		for _, f := range judgePackages(scope, checks.NewObservations(seen)) {
+
+		for _, f := range judgePackages(scope, checks.NewObservations(observations)) {
 			if strings.Contains(f.Message.String(), "the playbooks install from") {
 				targets = append(targets, f.Target)
 			}
 		}
 		return targets
 	}
+
 	assert.Equal(t, []string{"carbonio-storages on b", "carbonio-license-service on a"}, missing(platform.R26_9, "advanced storages", "core"))
 	assert.Empty(t, missing(platform.R26_9, "advanced storages", "storages license-service"))
-	assert.Empty(t, missing(platform.R26_9, "advanced storages"), "the other master was not seen")
+	assert.Empty(t, missing(platform.R26_9, "advanced storages"), "the other master was not observations")
 	assert.Empty(t, missing(platform.R26_9, "core", "core"), "Community Edition")
 	assert.Empty(t, missing(platform.R26_6, "advanced", "core"))
 }

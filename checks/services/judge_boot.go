@@ -1,0 +1,119 @@
+package services
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeBoot returns a failure if anything that runs now would not start after a reboot.
+// If usesInitScript is set, the mail services start only if the init script runs.
+func (n *nodeState) judgeBoot(usesInitScript bool) checks.Finding {
+	data, ok := n.units.Data()
+	if !ok {
+		return bootCheck.UnknownFromProbe(n.units, n.Node)
+	}
+
+	active := xslices.Filter(data.Units, n.isActiveUnderSystemd)
+	var notAtBoot, unitsToEnable []string
+	for _, unit := range active {
+		if !data.startsAtBoot(unit.Name) {
+			notAtBoot = append(notAtBoot, unit.Name)
+			unitsToEnable = append(unitsToEnable, data.findUnitToEnable(unit.Name))
+		}
+	}
+	unitsToEnable = xslices.SortedUnique(unitsToEnable)
+
+	affected := slices.Clone(notAtBoot)
+	var gotLines, initScriptCommands []string
+	if usesInitScript {
+		gotLines, initScriptCommands = data.initScriptFaults()
+		if len(gotLines) > 0 {
+			affected = append(affected, "the mail services")
+		}
+	}
+	if len(notAtBoot) > 0 {
+		gotLines = append(gotLines, strings.Join(notAtBoot, ", ")+": wanted by no target that is started at boot")
+	}
+
+	switch {
+	case len(affected) > 0:
+		remedy := enableUnitsRemedy(n.Node, unitsToEnable).
+			Then(checks.RunOn(n.Node, strings.Join(initScriptCommands, "\n")))
+		return bootCheck.Fail(n.units, n.Node,
+			"would not run after a reboot of %s: %s", n.Node, strings.Join(affected, ", ")).
+			Got("%s", strings.Join(gotLines, "\n")).
+			Want("started at boot").
+			WithRemedy(remedy, unitsToEnable...)
+	case len(active) == 0:
+		return bootCheck.Skip(n.units, n.Node, "systemd runs nothing of Carbonio on %s", n.Node)
+	case usesInitScript && data.Init == "":
+		return bootCheck.Pass(n.units, n.Node,
+			"the units of Carbonio that run on %s are started at boot; the init script was not checked", n.Node)
+	}
+	return bootCheck.Pass(n.units, n.Node,
+		"everything of Carbonio that runs on %s is started at boot: %d units", n.Node, len(active))
+}
+
+// isActiveUnderSystemd reports whether a long-running unit is active, and systemd is responsible for starting it.
+func (n *nodeState) isActiveUnderSystemd(unit systemd.UnitDetails) bool {
+	isStartedByZmcontrol := n.OS.UsesZmcontrol() && serviceForUnit(unit.Name).isMailService()
+	return unit.Active == "active" && unit.Type != "oneshot" && unit.Name != initScriptUnit && !isStartedByZmcontrol
+}
+
+// enableUnitsRemedy returns the commands that make the units start at boot.
+func enableUnitsRemedy(node string, units []string) checks.Remedy {
+	commands := xslices.Map(units, func(unit string) string { return systemd.SystemctlIfExists("enable", unit) })
+	return checks.RunOn(node, strings.Join(commands, "\n")).
+		Automatable("systemctl is-enabled " + strings.Join(units, " "))
+}
+
+// startsAtBoot reports whether systemd starts the unit at boot. "systemctl is-enabled" cannot tell, because Carbonio's
+// targets pull their services in through links in the packages, and systemd calls such a service disabled. So this
+// follows WantedBy and RequiredBy up to a target of the operating system.
+func (d unitsData) startsAtBoot(name string) bool { return d.leadsToSystemTarget(name, len(d.Units)) }
+
+// leadsToSystemTarget reports whether a chain of at most maxSteps unmasked units leads from name to a system target.
+func (d unitsData) leadsToSystemTarget(name string, maxSteps int) bool {
+	unit, isCarbonioUnit := d.findUnit(name)
+	if !isCarbonioUnit {
+		return strings.HasSuffix(name, ".target") // Examples are multi-user.target and timers.target.
+	}
+	if maxSteps <= 0 || unit.Load == "masked" {
+		return false
+	}
+
+	return slices.ContainsFunc(unit.By, func(wantedBy string) bool {
+		return wantedBy != name && d.leadsToSystemTarget(wantedBy, maxSteps-1)
+	})
+}
+
+// findUnitToEnable returns the unit to enable so that the named unit starts at boot: the topmost Carbonio unit that
+// wants it, or else the unit itself. It stops at a mail target, because zmcontrol tests whether those are enabled.
+func (d unitsData) findUnitToEnable(name string) string {
+	// The number of steps is limited, because units may want each other in a cycle.
+	for range d.Units {
+		if slices.Contains(mailTargetUnits, name) {
+			break
+		}
+
+		i := slices.IndexFunc(d.Units, func(parent systemd.UnitDetails) bool {
+			return parent.Name != name && d.isWantedBy(name, parent.Name)
+		})
+		if i < 0 {
+			break
+		}
+		name = d.Units[i].Name
+	}
+	return name
+}
+
+// isWantedBy reports whether parent wants or requires the named unit.
+func (d unitsData) isWantedBy(name, parent string) bool {
+	return slices.ContainsFunc(d.Units, func(unit systemd.UnitDetails) bool {
+		return unit.Name == name && slices.Contains(unit.By, parent)
+	})
+}

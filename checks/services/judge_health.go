@@ -1,0 +1,182 @@
+package services
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+type healthResult = checks.ProbeResult[healthEndpoint, healthReply]
+
+// unitsByDependencyName maps the names that Chats and the mailbox give their dependencies to systemd units.
+var unitsByDependencyName = map[string]string{
+	"MariaDb":                "carbonio-appserver-db",
+	"xmpp_server":            "carbonio-message-dispatcher",
+	"event_dispatcher":       "carbonio-message-broker",
+	"storage_service":        "carbonio-storages",
+	"previewer_service":      "carbonio-preview",
+	"authentication_service": "carbonio-user-management",
+	"profiling_service":      "carbonio-user-management",
+	"videoserver_service":    "carbonio-videoserver",
+}
+
+// optionalComponentsByDependency maps a dependency to its component, if a platform may be planned without it.
+var optionalComponentsByDependency = map[string]platform.Component{
+	"previewer_service":       platform.Preview,
+	"carbonio-preview":        platform.Preview,
+	"videoserver_service":     platform.Video,
+	"carbonio-docs-connector": platform.Docs,
+	"carbonio-docs-editor":    platform.Docs,
+}
+
+// judgeHealth returns a finding on the health that a service reports for itself and for its dependencies.
+func (nodes nodeStates) judgeHealth(scope checks.Scope, result healthResult) checks.Finding {
+	service, node := result.Target.Name, result.Vantage
+	target := checks.ServiceTarget(service, node)
+	if !result.Proof().IsComplete() {
+		return healthCheck.UnknownFromProbe(result, target)
+	}
+
+	reply, _ := result.Data()
+	status := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", reply.Status, reply.ErrorText))
+	isErrorStatus := reply.Status >= http.StatusMultipleChoices
+	requiredDown, optionalDown := reply.downDependencies(scope.Topology)
+
+	url := result.Target.Ask.URL
+	if result.Target.Ask.Details != "" && !reply.NoDetails {
+		url = "http://" + result.Target.Address + result.Target.Ask.Details
+	}
+	unit := checks.UnitOfMeshService(service)
+	unitRef := checks.UnitRef(unit, node)
+	inspectService := checks.RunHere("curl -si " + url + "\njournalctl -u " + unit + " -n 50").Repeatable()
+	inspectDependencies := checks.RunHere("curl -si " + url + "\n" + listUnitsCommand).Repeatable()
+
+	switch {
+	case (reply.State != peer.Open || isErrorStatus) && nodes.isInTransition(unitRef):
+		return healthCheck.Skip(result, target, "%s on %s is starting", service, node)
+	case reply.State != peer.Open:
+		return judgeUnresponsiveService(result, target, reply.Contact).
+			CausedBy(unitRef).
+			WithRemedy(inspectService, url, service)
+
+	case len(requiredDown) > 0:
+		return healthCheck.Fail(result, target, "%s on %s is not ready: it needs %s, which it reports as down",
+			service, node, strings.Join(requiredDown, " and ")).
+			Got("%s: down", strings.Join(requiredDown, ", ")).
+			Want("all that it requires").
+			CausedBy(nodes.dependencyCauses(requiredDown)...).
+			WithRemedy(inspectDependencies, url)
+
+	case reply.Status >= http.StatusInternalServerError && strings.HasSuffix(url, authReadyPath):
+		command := "curl -si " + url + "\ngrep -E 'FATAL|PSQLException' " + mailboxLogPath + " | tail"
+		return healthCheck.Fail(result, target,
+			"the Auth module on %s is not ready, so logins fail: it has not started, or does not reach its database",
+			node).
+			Got("%s", status).
+			Want("HTTP 200").
+			CausedBy(unitRef, checks.PostgresLeaderRef()).
+			WithRemedy(checks.RunHere(command).Repeatable(), url)
+
+	case reply.Status == http.StatusTooManyRequests:
+		// carbonio-preview uses status 429 to report that it works with a dependency missing.
+		return healthCheck.Warn(result, target, "%s on %s works, but reports that something is missing", service, node).
+			Got("%s", status).
+			Want("HTTP 200").
+			WithRemedy(inspectService, url, service)
+
+	case isErrorStatus:
+		return healthCheck.Fail(result, target, "%s on %s reports that it is not healthy", service, node).
+			Got("%s", status).
+			Want("HTTP 200").
+			CausedBy(unitRef).
+			WithRemedy(inspectService, url, service)
+
+	case len(optionalDown) > 0:
+		return healthCheck.Warn(result, target,
+			"%s on %s works, but without %s", service, node, strings.Join(optionalDown, " and ")).
+			Got("%s: down", strings.Join(optionalDown, ", ")).
+			Want("all that it uses").
+			WithRemedy(inspectDependencies, url)
+
+	case path.Base(url) == "live":
+		return healthCheck.Pass(result, target, "%s on %s is alive; it was not asked whether it is ready", service, node)
+	}
+
+	finding := healthCheck.Pass(result, target, "%s on %s is healthy", service, node)
+	if up := xslices.Filter(reply.Dependencies, func(d serviceDependency) bool { return !d.Down }); len(up) > 0 {
+		finding = finding.Got("dependencies that are up: %d", len(up))
+	}
+	return finding
+}
+
+// judgeUnresponsiveService returns the failure for a service whose health endpoint sent no HTTP response.
+func judgeUnresponsiveService(result healthResult, target string, contact peer.Contact) checks.Finding {
+	service, node := result.Target.Name, result.Vantage
+
+	switch contact.State {
+	case peer.Refused:
+		return healthCheck.Fail(result, target,
+			"%s on %s does not report its health: nothing listens on %s", service, node, result.Target.Address).
+			Got("connection refused").
+			Want("a response")
+	case peer.AcceptsButSilent:
+		return healthCheck.Fail(result, target,
+			"%s on %s hangs: it accepts connections but does not report its health", service, node).
+			Got("no response").
+			Want("a response within 1 second")
+	}
+	return healthCheck.Fail(result, target, "%s on %s does not report its health: it %s", service, node, contact).
+		Got("%s", contact).
+		Want("a response")
+}
+
+// downDependencies returns the names of the dependencies that are down. It omits an optional dependency if the
+// inventory has no node that would provide it.
+func (r healthReply) downDependencies(topology platform.Topology) (required, optional []string) {
+	for _, dependency := range r.Dependencies {
+		if !dependency.Down {
+			continue
+		}
+
+		component, mayBeAbsent := optionalComponentsByDependency[dependency.Name]
+		isUnplanned := mayBeAbsent && topology.Inventory != nil && len(topology.With(component)) == 0
+		switch {
+		case !dependency.Optional:
+			required = append(required, dependency.Name)
+		case !isUnplanned:
+			optional = append(optional, dependency.Name)
+		}
+	}
+	return required, optional
+}
+
+// dependencyCauses returns the findings that would explain why the dependencies are down: the PostgreSQL leader for
+// a database, and otherwise the dependency's unit on every node that has it.
+func (nodes nodeStates) dependencyCauses(dependencies []string) []checks.FindingRef {
+	var causes []checks.FindingRef
+	for _, dependency := range dependencies {
+		if strings.Contains(strings.ToLower(dependency), "database") {
+			causes = append(causes, checks.PostgresLeaderRef())
+			continue
+		}
+
+		unit, ok := unitsByDependencyName[dependency]
+		if !ok {
+			unit = dependency
+		}
+		for _, node := range slices.Sorted(maps.Keys(nodes)) {
+			if indexOfUnit(nodes[node].services, unit) >= 0 {
+				causes = append(causes, checks.UnitRef(unit, node))
+			}
+		}
+	}
+	return causes
+}

@@ -1,0 +1,75 @@
+package services
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// judgeNewPackages returns a warning for each package that a release introduced and a node lacks, as happens after an
+// upgrade with apt or dnf alone. Only the commercial edition is known to have these packages.
+func judgeNewPackages(scope checks.Scope, results []packagesResult) []checks.Finding {
+	if scope.Topology.Inventory == nil || !anyNodeHasPackage(results, "carbonio-advanced") {
+		return nil
+	}
+
+	var findings []checks.Finding
+	for _, change := range platform.Releases {
+		for _, newPackage := range change.Packages {
+			for _, result := range nodesLackingPackage(scope, results, newPackage) {
+				vantage := scope.Vantage(result.Vantage)
+				if !vantage.HasKnownRelease() || vantage.Release.Before(change.Release) {
+					continue
+				}
+
+				remedy := checks.Advise("run the playbook carbonio_upgrade of " + vantage.Release.Series().String() +
+					": it installs new packages and sets them up")
+				finding := packagesCheck.Warn(result, checks.ServiceTarget(newPackage.Name, result.Vantage),
+					"%s lacks %s, which the playbooks install from %s on", result.Vantage, newPackage.Name, change.Release).
+					WithRemedy(remedy).
+					WithSources(platform.Changelog.On(change.Release.String()))
+				findings = append(findings, finding)
+			}
+		}
+	}
+	return findings
+}
+
+// nodesLackingPackage returns the results of the nodes that should get the package. If the platform needs only one
+// copy, it returns the first such node, and only if every node that might have the package was probed.
+func nodesLackingPackage(scope checks.Scope, results []packagesResult, required platform.Package) []packagesResult {
+	isDeployed := func(component platform.Component) bool { return len(scope.Topology.With(component)) > 0 }
+	i := slices.IndexFunc(required.On, isDeployed)
+	if i < 0 || !isDeployed(required.With) {
+		return nil
+	}
+
+	lackingAmong := func(components ...platform.Component) []packagesResult {
+		return xslices.Filter(results, func(result packagesResult) bool {
+			return result.Proof().IsComplete() && scope.Node(result.Vantage).Has(components...) &&
+				!hasPackage(result, required.Name)
+		})
+	}
+	lacking := lackingAmong(required.On[i])
+	if required.Each {
+		return lacking
+	}
+
+	allCandidatesLackIt := len(lackingAmong(required.On...)) >= len(scope.Topology.With(required.On...))
+	if anyNodeHasPackage(results, required.Name) || !allCandidatesLackIt {
+		return nil
+	}
+	return lacking[:min(len(lacking), 1)]
+}
+
+func anyNodeHasPackage(results []packagesResult, name string) bool {
+	return slices.ContainsFunc(results, func(result packagesResult) bool { return hasPackage(result, name) })
+}
+
+func hasPackage(result packagesResult, name string) bool {
+	data, _ := result.Data()
+	return slices.ContainsFunc(data.Packages, func(p packages.Package) bool { return p.Name == name })
+}

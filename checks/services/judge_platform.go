@@ -1,0 +1,76 @@
+package services
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+)
+
+// judgePlatform returns a finding on whether the mail services are managed by the right tool, systemd or zmcontrol.
+// Carbonio's scripts leave the services to systemd as soon as one mail target is enabled (Systemd.pm).
+func (n *nodeState) judgePlatform() checks.Finding {
+	data, ok := n.units.Data()
+	if !ok {
+		return platformCheck.UnknownFromProbe(n.units, n.Node)
+	}
+
+	var targets, enabledTargets, activeServices []string
+	for _, unit := range data.Units {
+		if slices.Contains(mailTargetUnits, unit.Name) {
+			targets = append(targets, unit.Name)
+			if unit.File == "enabled" {
+				enabledTargets = append(enabledTargets, unit.Name)
+			}
+		}
+		if serviceForUnit(unit.Name).isMailService() && (unit.Active == "active" || unit.Active == "activating") {
+			activeServices = append(activeServices, unit.Name)
+		}
+	}
+
+	switch {
+	case n.OS.UsesZmcontrol():
+		return n.judgeZmcontrolPlatform(enabledTargets, activeServices)
+	case n.OS.ID == "":
+		return platformCheck.Unknown(n.units, n.Node,
+			"the system of %s is unknown, and with it what should start its mail services", n.Node)
+	case len(targets) == 0:
+		return platformCheck.Skip(n.units, n.Node, "no mail services on %s", n.Node)
+	case len(enabledTargets) == 0:
+		return platformCheck.Fail(n.units, n.Node,
+			"no target of Carbonio is enabled on %s: zmcontrol would start services beside those of systemd", n.Node).
+			Got("%s disabled", strings.Join(targets, " ")).
+			Want("enabled").
+			WithRemedy(checks.RunOn(n.Node, "systemctl enable "+strings.Join(targets, " "))).
+			CausedBy(bootCheck.Ref(n.Node))
+	}
+	return platformCheck.Pass(n.units, n.Node, "systemd starts the mail services of %s", n.Node)
+}
+
+// judgeZmcontrolPlatform returns a failure if systemd manages any mail service on a system that uses zmcontrol.
+func (n *nodeState) judgeZmcontrolPlatform(enabledTargets, activeServices []string) checks.Finding {
+	system := cmp.Or(n.OS.Pretty, strings.TrimSpace(n.OS.ID+" "+n.OS.Version), "this system")
+
+	if len(enabledTargets) > 0 {
+		targets := strings.Join(enabledTargets, " ")
+		return platformCheck.Fail(n.units, n.Node,
+			"systemd's targets for Carbonio are enabled on %s, where zmcontrol starts the services: %s", n.Node, targets).
+			Got("%s: %s enabled", system, targets).
+			Want("zmcontrol alone").
+			WithRemedy(checks.RunOn(n.Node, "systemctl disable "+targets), enabledTargets...)
+	}
+
+	if len(activeServices) > 0 {
+		services := strings.Join(activeServices, ", ")
+		command := "systemctl stop " + strings.Join(activeServices, " ") + " && su - zextras -c 'zmcontrol start'"
+		return platformCheck.Fail(n.units, n.Node,
+			"services on %s were started with systemctl, though zmcontrol starts them there: %s", n.Node, services).
+			Got("%s: %s active", system, services).
+			Want("zmcontrol alone").
+			WithRemedy(checks.RunOn(n.Node, command), activeServices...)
+	}
+
+	return platformCheck.Pass(n.units, n.Node,
+		"zmcontrol starts the mail services of %s, and systemd starts none of them", n.Node)
+}

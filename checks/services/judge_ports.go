@@ -1,0 +1,119 @@
+package services
+
+import (
+	"fmt"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
+)
+
+type (
+	portResult          = checks.ProbeResult[portProtocol, peer.Contact]
+	disabledPortsResult = checks.ProbeResult[[]int, disabledPorts]
+)
+
+// judgePorts returns a finding for each probed port of each node.
+func (nodes nodeStates) judgePorts(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	disabledByNode := map[string]disabledPortsResult{}
+	for result := range disabledPortsProbe.Results(observations) {
+		disabledByNode[result.Vantage] = result
+	}
+
+	var findings []checks.Finding
+	for result := range portProbe.Results(observations) {
+		finding := nodes.judgePort(scope, result)
+		findings = append(findings, excuseDisabledPort(finding, result, disabledByNode[result.Vantage]))
+	}
+	for result := range meshPortProbe.Results(observations) {
+		findings = append(findings, nodes.judgePort(scope, result))
+	}
+	return findings
+}
+
+// excuseDisabledPort turns the failure for a closed port into a skip if LDAP disables that port, or into unknown if
+// the port could be disabled but LDAP was not read. It returns any other finding unchanged.
+func excuseDisabledPort(finding checks.Finding, result portResult, ldapResult disabledPortsResult) checks.Finding {
+	contact, _ := result.Data()
+	if finding.Status != checks.Fail || contact.State != peer.Refused {
+		return finding
+	}
+
+	port := result.Target.Ask.Port
+	disabled, ok := ldapResult.Data()
+	switch {
+	case disabled[port] != "":
+		return portsCheck.Skip(result, finding.Target, "it is switched off (%s)", disabled[port])
+	case !ok && slices.Contains(ldapResult.Target.Ask, port):
+		return portsCheck.Unknown(result, finding.Target,
+			"%s, and whether it is switched off is not known: %s", finding.Message, ldapResult.ProbeError()).
+			CausedBy(finding.Needs...)
+	}
+	return finding
+}
+
+// judgePort returns a finding on whether a port responds in the expected protocol.
+func (nodes nodeStates) judgePort(scope checks.Scope, result portResult) checks.Finding {
+	target := result.Target.Name
+	if !result.Proof().IsComplete() {
+		return portsCheck.UnknownFromProbe(result, target)
+	}
+
+	contact, _ := result.Data()
+	protocol := result.Target.Ask
+	if contact.State == peer.Open {
+		return portsCheck.Pass(result, target, "%s answers (%s)", target, protocol.Name)
+	}
+
+	causes := portCauses(scope, result.Vantage, protocol)
+	if slices.ContainsFunc(causes, nodes.isInTransition) {
+		return portsCheck.Skip(result, target, "what listens there is starting")
+	}
+
+	var finding checks.Finding
+	command := fmt.Sprintf("ss -ltnp 'sport = :%d'", protocol.Port)
+	switch contact.State {
+	case peer.Refused:
+		finding = portsCheck.Fail(result, target, "nothing listens on %s (%s)", target, protocol.Name).
+			Got("refused").
+			CausedBy(causes...)
+		command = fmt.Sprintf("systemctl --failed; ss -ltnp | grep -w %d", protocol.Port)
+	case peer.WrongProtocol:
+		finding = portsCheck.Fail(result, target, "what listens on %s is not a server for %s", target, protocol.Name).
+			Got("%s", contact.Words)
+		command += "     # another program has taken the port"
+	case peer.AcceptsButSilent:
+		finding = portsCheck.Fail(result, target, "%s accepts connections but does not answer (%s)", target, protocol.Name).
+			Got("no answer").
+			CausedBy(causes...)
+		command += "     # what listens, and hangs"
+	default:
+		finding = portsCheck.Fail(result, target, "%s %s (%s)", target, contact, protocol.Name).
+			Got("%s", contact).
+			CausedBy(causes...)
+	}
+	return finding.Want("%s", protocol.Name).WithRemedy(checks.RunHere(command).Repeatable())
+}
+
+// portCauses returns the findings, mostly of units, that would explain why a port does not respond.
+func portCauses(scope checks.Scope, node string, protocol portProtocol) []checks.FindingRef {
+	if protocol.Service != "" {
+		return []checks.FindingRef{checks.UnitRef(checks.UnitOfMeshService(protocol.Service), node)}
+	}
+
+	var causes []checks.FindingRef
+	for _, port := range scope.Node(node).Listens(scope.Vantage(node).Release) {
+		if port.Number == protocol.Port && port.Protocol == "tcp" {
+			causes = checks.PortOwnerRefs(node, port)
+		}
+	}
+
+	// The proxy forwards XMPP to the message dispatcher, which runs on the first Chats node.
+	if chats := scope.Topology.With(platform.Chats); protocol.Name == xmppProtocol.Name && len(chats) > 0 {
+		dispatcherNode := chats[0].Name
+		causes = append(causes,
+			checks.PingRef(dispatcherNode), checks.UnitRef("carbonio-message-dispatcher", dispatcherNode))
+	}
+	return causes
+}

@@ -1,0 +1,97 @@
+package services
+
+import (
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// singletonService is a service that Carbonio runs on only one node, however redundant the platform is.
+type singletonService struct {
+	packageName string
+	name        string
+	// impact describes the effect of losing the service.
+	impact string
+	// since is the first release in which the service is a singleton. Zero means every release.
+	since    platform.Release
+	neededBy platform.Component
+}
+
+// singletonServices come from the redundant scenario in the Carbonio manual, and for memcached from release 26.3.
+var singletonServices = []singletonService{
+	{
+		packageName: "carbonio-message-broker",
+		name:        "the message broker",
+		impact:      "Chats does not work without it",
+		neededBy:    platform.Chats,
+	},
+	{
+		packageName: "carbonio-message-dispatcher",
+		name:        "the message dispatcher",
+		impact:      "Chats does not work without it",
+		neededBy:    platform.Chats,
+	},
+	{
+		packageName: "carbonio-memcached",
+		name:        "memcached",
+		impact:      "the proxies look up each login without it",
+		since:       platform.R26_3,
+		neededBy:    platform.Proxy,
+	},
+}
+
+// judgeSingletons returns a finding for each singleton service on whether exactly one node has its package.
+func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Finding {
+	basis := checks.Combine(results...).PlatformWide()
+	allNodesProbed := len(results) >= len(scope.Topology.Nodes) && basis.IsComplete()
+
+	var findings []checks.Finding
+	for _, service := range singletonServices {
+		if scope.Release.Before(service.since) || len(scope.Topology.With(service.neededBy)) == 0 {
+			continue
+		}
+
+		var nodes []string
+		for _, result := range results {
+			if data, _ := result.Data(); data.hasAnyEditionOf(service.packageName) {
+				nodes = append(nodes, result.Vantage)
+			}
+		}
+		if len(nodes) > 0 || allNodesProbed {
+			findings = append(findings, service.judgePlacement(basis, nodes))
+		}
+	}
+
+	switch {
+	case len(findings) > 0:
+		return findings
+	case !basis.IsComplete():
+		return []checks.Finding{singletonCheck.UnknownFromProbe(basis, allNodesTarget)}
+	}
+	return []checks.Finding{
+		singletonCheck.Skip(basis, allNodesTarget, "nothing that runs only once was seen on these nodes"),
+	}
+}
+
+// judgePlacement returns the finding for a singleton service that is installed on the given nodes.
+func (s singletonService) judgePlacement(basis checks.Provenance, nodes []string) checks.Finding {
+	switch len(nodes) {
+	case 0:
+		return singletonCheck.Fail(basis, s.name, "%s is installed on no node: %s", s.name, s.impact).
+			Got("none").
+			Want("one node").
+			WithRemedy(checks.Advise("run the playbook carbonio_install again"))
+	case 1:
+		return singletonCheck.Pass(basis.AcceptPartial(), s.name, "%s is only on %s: %s", s.name, nodes[0], s.impact).
+			Got("%s", nodes[0])
+	}
+
+	remedy := checks.Advise("on one of " + strings.Join(nodes, ", ") + ":").
+		Then(checks.Run("systemctl disable --now " + s.packageName))
+	return singletonCheck.Warn(basis, s.name,
+		"%s is installed on %s, though there can be only one: was it moved?", s.name, strings.Join(nodes, " and ")).
+		Got("%s", strings.Join(nodes, ", ")).
+		Want("one node").
+		WithRemedy(remedy, nodes...)
+}

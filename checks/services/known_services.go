@@ -1,0 +1,146 @@
+package services
+
+import (
+	"slices"
+	"strings"
+)
+
+// meshAgentUnit is the Consul agent, which systemd starts on every operating system.
+const meshAgentUnit = "service-discover"
+
+// mailTargetUnits are the four systemd targets that group the mail services.
+var mailTargetUnits = []string{
+	"carbonio-directory-server.target",
+	"carbonio-appserver.target",
+	"carbonio-proxy.target",
+	"carbonio-mta.target",
+}
+
+// serviceInfo holds the fixed facts about a Carbonio service. For an unknown service, only the unit is set.
+type serviceInfo struct {
+	unit string
+	// zmcontrolNames lists the names that zmcontrol and configd use for the service, separated by commas.
+	zmcontrolNames string
+	// impact describes the effect of the service being down.
+	impact string
+	// requires is the unit without which the service cannot run.
+	requires string
+	// minor is set if users do not notice that the service is down.
+	minor bool
+	// optional is set if the service runs only on servers where it is enabled, so that being stopped is no fault.
+	optional bool
+}
+
+// knownServices lists the services of the four mail targets, and the mesh agent. The sources are targets.rst in the
+// Carbonio manual, control.pl in carbonio-core-utils, and the units in carbonio-thirds.
+var knownServices = []serviceInfo{
+	{
+		unit:           "carbonio-openldap",
+		zmcontrolNames: "directory-server,directory server",
+		impact:         "the directory on this node: logins, and whatever is started",
+	},
+	{
+		unit:           "carbonio-configd",
+		zmcontrolNames: "config service,zmconfigd",
+		impact:         "services that are started wait for it",
+	},
+	{
+		unit:     "carbonio-appserver-db",
+		impact:   "the mailboxes of this node",
+		requires: "carbonio-configd",
+	},
+	{
+		unit:           "carbonio-appserver",
+		zmcontrolNames: "mailbox,service webapp",
+		impact:         "the mailboxes of this node",
+		requires:       "carbonio-appserver-db",
+	},
+	{
+		unit:           "carbonio-nginx",
+		zmcontrolNames: "proxy",
+		impact:         "webmail, IMAP and POP3 through this node",
+		requires:       "carbonio-configd",
+	},
+	{
+		unit:           "carbonio-memcached",
+		zmcontrolNames: "memcached",
+		minor:          true,
+		requires:       "carbonio-configd",
+	},
+	{
+		unit:           "carbonio-postfix",
+		zmcontrolNames: "mta",
+		impact:         "mail to and from this node",
+		requires:       "carbonio-configd",
+	},
+	{
+		unit:           "carbonio-mailthreat",
+		zmcontrolNames: "amavis,antispam",
+		impact:         "mail waits in the queue: nothing examines it",
+		requires:       "carbonio-configd",
+	},
+	{
+		unit:           "carbonio-antivirus",
+		zmcontrolNames: "antivirus",
+		impact:         "mail waits in the queue: nothing examines it",
+		requires:       "carbonio-configd",
+	},
+	{
+		unit:           "carbonio-opendkim",
+		zmcontrolNames: "opendkim",
+		impact:         "outgoing mail is not signed",
+		requires:       "carbonio-configd",
+	},
+	{
+		unit:     "carbonio-saslauthd",
+		impact:   "nobody can log in to send mail",
+		requires: "carbonio-configd",
+	},
+	{unit: "carbonio-freshclam", minor: true},
+	// A single-server installation may run without carbonio-stats.
+	{unit: "carbonio-stats", zmcontrolNames: "stats", minor: true, optional: true},
+	{unit: "carbonio-milter", optional: true},
+	{unit: "carbonio-policyd", zmcontrolNames: "cbpolicyd", optional: true},
+	{
+		unit:           meshAgentUnit,
+		zmcontrolNames: "service-discover,service discover",
+		impact:         "the services of this node find no others, and are not found",
+	},
+}
+
+// serviceForUnit returns the known service behind a systemd unit. For any other unit it returns a new entry, which is
+// minor if the unit is a Prometheus exporter.
+func serviceForUnit(unit string) serviceInfo {
+	unit = strings.TrimSuffix(unit, ".service")
+	for _, service := range knownServices {
+		if service.unit == unit {
+			return service
+		}
+	}
+	return serviceInfo{unit: unit, minor: strings.Contains(unit, "-exporter")}
+}
+
+// serviceForZmcontrolName returns the service that zmcontrol lists under the given name.
+func serviceForZmcontrolName(name string) serviceInfo {
+	for _, service := range knownServices {
+		if strings.Contains(","+service.zmcontrolNames+",", ","+name+",") {
+			return service
+		}
+	}
+	return serviceInfo{unit: name}
+}
+
+// isMailService reports whether zmcontrol starts the service on older systems.
+// That excludes the mesh agent, which systemd starts everywhere.
+func (s serviceInfo) isMailService() bool {
+	return s.unit != meshAgentUnit &&
+		slices.ContainsFunc(knownServices, func(known serviceInfo) bool { return known.unit == s.unit })
+}
+
+// isEssential reports whether this is a mail service whose loss users notice at once.
+func (s serviceInfo) isEssential() bool { return s.isMailService() && !s.minor && !s.optional }
+
+// dependsOn reports whether the service requires the unit, directly or through other services.
+func (s serviceInfo) dependsOn(unit string) bool {
+	return s.requires != "" && (s.requires == unit || serviceForUnit(s.requires).dependsOn(unit))
+}

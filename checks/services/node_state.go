@@ -1,0 +1,302 @@
+package services
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// runState classifies a service by whether it runs and whether it should.
+type runState int
+
+const (
+	stateIdle       runState = iota // The service does not run, and does not need to.
+	stateRunning                    // The service is active.
+	stateTransition                 // The service is starting, stopping or waiting to start.
+	stateDown                       // The service should run, but does not.
+)
+
+// These phrases describe in messages why a service does not run. They also select the remedy and the root cause.
+const (
+	problemMasked      = "is masked"
+	problemRestartLoop = "keeps failing"
+	problemStopped     = "is stopped"
+	problemDisabled    = "does not run, and is not started at boot either"
+	problemNoMeshToken = "was not started: it has no token for the mesh"
+	problemWaiting     = "is waiting to start"
+)
+
+// A unit is in a restart loop if systemd has restarted it at least minLoopRestarts times, most recently less than
+// maxLoopUptime ago. Most Carbonio units wait 3 to 15 seconds before a restart.
+const (
+	minLoopRestarts = 3
+	maxLoopUptime   = 10 * time.Minute
+)
+
+// serviceStatus is the state of one service on a node, whether systemd or zmcontrol manages it.
+type serviceStatus struct {
+	serviceInfo
+	state runState
+	// problem completes the sentence "UNIT on NODE …" for a service that is down or in transition.
+	problem string
+	// restartHistory describes the restarts of a service in a restart loop.
+	restartHistory checks.Text
+	// reportedState is the state in the words of systemd or zmcontrol.
+	reportedState string
+	// unitToEnable is the unit that must be enabled so that the service starts at boot.
+	unitToEnable string
+	// stoppedTarget is the systemd target that should start the service, if that target is stopped too.
+	stoppedTarget string
+	// onlyWarns is set if the service being down is a warning and not a failure.
+	onlyWarns bool
+}
+
+// indexOfUnit returns the index of the service with the given unit, or -1.
+func indexOfUnit(services []serviceStatus, unit string) int {
+	return slices.IndexFunc(services, func(service serviceStatus) bool { return service.unit == unit })
+}
+
+type zmcontrolResult = checks.LocalResult[[]zmcontrolService]
+
+// nodeState holds the services of one node, merged from systemd and zmcontrol.
+type nodeState struct {
+	checks.Vantage
+	units checks.LocalResult[unitsData]
+	// zmcontrol is nil on a node where systemd starts every service.
+	zmcontrol *zmcontrolResult
+	services  []serviceStatus
+}
+
+// nodeStates maps the name of each probed node to its state.
+type nodeStates map[string]*nodeState
+
+// buildNodeStates returns the state of each node whose units were probed.
+func buildNodeStates(scope checks.Scope, observations checks.Observations) nodeStates {
+	zmcontrolByNode := map[string]*zmcontrolResult{}
+	for result := range zmcontrolProbe.Results(observations) {
+		zmcontrolByNode[result.Vantage] = &result
+	}
+
+	nodes := nodeStates{}
+	for result := range unitsProbe.Results(observations) {
+		nodes[result.Vantage] = newNodeState(scope, result, zmcontrolByNode[result.Vantage])
+	}
+	return nodes
+}
+
+// isInTransition reports whether ref names a unit that is starting or stopping. The replies of such a service prove
+// nothing.
+func (nodes nodeStates) isInTransition(ref checks.FindingRef) bool {
+	for name, node := range nodes {
+		for _, service := range node.services {
+			if service.state == stateTransition && checks.UnitRef(service.unit, name) == ref {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// newNodeState returns the state of a node from its systemd units and, if it is not nil, the result of zmcontrol.
+func newNodeState(scope checks.Scope, units checks.LocalResult[unitsData], zmcontrol *zmcontrolResult) *nodeState {
+	node := &nodeState{Vantage: scope.Vantage(units.Vantage), units: units, zmcontrol: zmcontrol}
+	data, _ := units.Data()
+
+	// On a single server without monitoring, the 26.6 installer disables the exporters but leaves their definitions.
+	if len(scope.Topology.With(platform.Monitoring)) == 0 {
+		data.MeshServices = xslices.Filter(data.MeshServices, func(name string) bool {
+			return !strings.HasPrefix(name, "carbonio-prometheus-")
+		})
+	}
+
+	for _, unit := range data.Units {
+		if unit.Name == initScriptUnit {
+			continue // The init script's unit reflects the last boot, not the current state of the services.
+		}
+
+		isMailUnit := serviceForUnit(unit.Name).isMailService() || slices.Contains(mailTargetUnits, unit.Name)
+		if isMailUnit && node.OS.UsesZmcontrol() {
+			continue // zmcontrol starts the mail services here. services.platform reports any conflict with systemd.
+		}
+		node.services = append(node.services, data.statusOfUnit(unit))
+	}
+
+	if zmcontrol != nil {
+		listed, _ := zmcontrol.Data()
+		node.mergeZmcontrolServices(listed, data.isInitScriptStarting())
+	}
+	return node
+}
+
+// mergeZmcontrolServices adds the services that zmcontrol lists. If systemd knows a service too, zmcontrol's state
+// wins only if it is down. systemd always wins for the mesh agent, because it has more details.
+func (n *nodeState) mergeZmcontrolServices(listed []zmcontrolService, isBooting bool) {
+	for _, entry := range listed {
+		service := n.statusFromZmcontrol(entry)
+		if service.state == stateDown && isBooting {
+			service.state, service.problem = stateTransition, problemWaiting
+		}
+
+		i := indexOfUnit(n.services, service.unit)
+		switch {
+		case i < 0:
+			n.services = append(n.services, service)
+		case service.state == stateDown && service.unit != meshAgentUnit:
+			n.services[i] = service
+		}
+	}
+}
+
+// statusFromZmcontrol returns the status of a service that zmcontrol lists.
+func (n *nodeState) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
+	info := serviceForZmcontrolName(entry.Name)
+
+	// From 26.3 until 26.6, zmcontrol reports a running memcached as stopped (Carbonio issue CO-3808).
+	isMisreported := entry.Name == "memcached" && !n.Release.Before(platform.R26_3) && n.Release.Before(platform.R26_6)
+	switch {
+	case entry.Running, isMisreported:
+		return serviceStatus{serviceInfo: info, state: stateRunning}
+	case info.optional:
+		return serviceStatus{serviceInfo: info, state: stateIdle}
+	}
+
+	return serviceStatus{
+		serviceInfo:   info,
+		state:         stateDown,
+		problem:       problemStopped,
+		reportedState: strings.TrimSpace(entry.Name + ": Stopped\n" + entry.Detail),
+		onlyWarns:     info.minor,
+	}
+}
+
+// provenance returns the basis for a finding on all of the node's services.
+func (n *nodeState) provenance() checks.Provenance {
+	if n.zmcontrol == nil {
+		return n.units.Proof()
+	}
+	return checks.Combine(n.units.Proof(), n.zmcontrol.Proof())
+}
+
+// servicesInState returns the node's services that are in the given state.
+func (n *nodeState) servicesInState(state runState) []serviceStatus {
+	return xslices.Filter(n.services, func(service serviceStatus) bool { return service.state == state })
+}
+
+// statusOfUnit returns the status of the service behind a systemd unit.
+func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
+	service := serviceStatus{
+		serviceInfo:   serviceForUnit(unit.Name),
+		reportedState: fmt.Sprintf("%s (%s)", unit.Active, unit.Sub),
+		unitToEnable:  d.findUnitToEnable(unit.Name),
+	}
+	if unit.Result != "" && unit.Result != "success" {
+		service.reportedState += ", result " + unit.Result
+	}
+
+	isServiceOrTarget := slices.Contains([]string{".service", ".target"}, path.Ext(unit.Name))
+	service.onlyWarns = service.minor || unit.Type == "oneshot" || !isServiceOrTarget
+
+	service.state, service.problem = d.classifyUnit(unit)
+	if service.problem == problemRestartLoop {
+		service.restartHistory = formatRestartHistory(unit)
+	}
+	if service.state == stateDown {
+		service.stoppedTarget = d.findStoppedTarget(unit)
+	}
+	return service
+}
+
+// classifyUnit returns the state of a unit's service, and its problem if it has one. The order of the cases matters.
+func (d unitsData) classifyUnit(unit systemd.UnitDetails) (runState, string) {
+	info := serviceForUnit(unit.Name)
+
+	switch {
+	case unit.Load == systemd.LoadNotFound, unit.Load == "masked" && !d.isRequired(info):
+		return stateIdle, ""
+	case unit.Load == "masked":
+		return stateDown, problemMasked
+	case isInRestartLoop(unit):
+		return stateDown, problemRestartLoop
+	case unit.Active == "failed" && !unit.Queued, strings.HasPrefix(unit.Sub, "auto-restart"):
+		return stateDown, "has failed"
+
+	case unit.Type == "oneshot" && unit.Triggered && unit.Active != "active":
+		return stateIdle, "" // A timer's job is "activating" for as long as it runs.
+	case isWaitingToStart(unit):
+		return stateTransition, problemWaiting
+	case unit.Active == "activating":
+		return stateTransition, "is still starting"
+	case unit.Active == "deactivating":
+		return stateTransition, "is stopping"
+	case unit.Active != "inactive":
+		return stateRunning, ""
+
+	case info.optional, unit.Type == "oneshot", unit.Triggered:
+		return stateIdle, "" // The unit is not meant to run on every node, or not all the time.
+	case unit.Skipped && strings.HasSuffix(info.unit, "-sidecar"):
+		return stateDown, problemNoMeshToken
+	case d.startsAtBoot(unit.Name):
+		return stateDown, problemStopped
+	case d.isRequired(info):
+		return stateDown, problemDisabled
+	}
+	return stateIdle, ""
+}
+
+// isRequired reports whether the node needs a service even if its unit is disabled. That holds for the mail services,
+// for the mesh agent, and for each service that the node's packages define in Consul, with its sidecar.
+func (d unitsData) isRequired(service serviceInfo) bool {
+	isDefinedInMesh := slices.ContainsFunc(d.MeshServices, func(name string) bool {
+		return service.unit == name || service.unit == name+"-sidecar"
+	})
+	return service.isMailService() && !service.optional || service.unit == meshAgentUnit || isDefinedInMesh
+}
+
+// isWaitingToStart reports whether systemd has queued a job for the unit, which is waiting for other units.
+func isWaitingToStart(unit systemd.UnitDetails) bool {
+	return unit.Queued && (unit.Active == "inactive" || unit.Active == "failed")
+}
+
+// isInRestartLoop reports whether systemd keeps restarting the unit, in whichever phase of the loop the unit is now.
+// A manual start resets the number of restarts.
+func isInRestartLoop(unit systemd.UnitDetails) bool {
+	isStarting := unit.Active == "activating"
+	isDying := unit.Active == "deactivating" && unit.Result != "success"
+	startedRecently := unit.Active == "active" && unit.For > 0 && unit.For < maxLoopUptime
+	return unit.Restarts >= minLoopRestarts && (isStarting || isDying || startedRecently)
+}
+
+// formatRestartHistory returns the end of the message for a unit in a restart loop. The count and the time are one
+// amount, so that the fingerprint stays the same whether or not the time was known at the moment of the probe.
+func formatRestartHistory(unit systemd.UnitDetails) checks.Text {
+	history := fmt.Sprintf("%d times", unit.Restarts)
+	if unit.For > 0 {
+		history += ", the last time " + formatTimeAgo(unit.For)
+	}
+	return checks.Textf(": systemd has restarted it %s", checks.Amount(history))
+}
+
+func formatTimeAgo(elapsed time.Duration) string {
+	if elapsed < time.Minute {
+		return fmt.Sprintf("%d seconds ago", int(elapsed.Seconds()))
+	}
+	return fmt.Sprintf("%d minutes ago", int(elapsed.Minutes()))
+}
+
+// findStoppedTarget returns an inactive target that wants the unit and should have started at boot, or "".
+func (d unitsData) findStoppedTarget(unit systemd.UnitDetails) string {
+	for _, target := range slices.Backward(d.Units) {
+		isStoppedTarget := strings.HasSuffix(target.Name, ".target") && target.Active == "inactive" && !target.Queued
+		if isStoppedTarget && slices.Contains(unit.By, target.Name) && d.startsAtBoot(target.Name) {
+			return target.Name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,176 @@
+package services
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+const (
+	maxLogTailBytes = 512 << 10
+	maxJournalLines = "5000"
+	// mailboxLogTimeLayout is the timestamp that starts each line of mailbox.log, in the system's time zone.
+	mailboxLogTimeLayout = "2006-01-02 15:04:05"
+)
+
+// logSource is the journal of a systemd unit, or a log file.
+type logSource struct {
+	Unit string `json:"unit,omitempty"`
+	// File may be a directory, in which case its newest log is read.
+	File string `json:"file,omitempty"`
+}
+
+// signatureMatch records how often the pattern of a known fault occurs in a log.
+type signatureMatch struct {
+	Pattern  string `json:"pattern"`
+	Count    int    `json:"count"`
+	LastLine string `json:"last"`
+}
+
+// distinctLogSources returns every log for which there is a signature.
+func distinctLogSources() []logSource {
+	var sources []logSource
+	for _, signature := range logSignatures {
+		if !slices.Contains(sources, signature.log) {
+			sources = append(sources, signature.log)
+		}
+	}
+	return sources
+}
+
+// logTargets returns the logs with known signatures, except missing files and the journals of absent components.
+func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource], error) {
+	self := scope.Self().Node
+
+	var targets []checks.Target[logSource]
+	for _, source := range distinctLogSources() {
+		if components, ok := componentsByJournal[source.Unit]; ok && !scope.Node(self).Has(components...) {
+			continue
+		}
+		if source.File != "" {
+			if exists, err := host.Exists(source.File); !exists && err == nil {
+				continue
+			}
+		}
+		targets = append(targets, checks.Target[logSource]{Name: cmp.Or(source.File, source.Unit), Node: self, Ask: source})
+	}
+	return targets, nil
+}
+
+// observeLog returns the known signatures in the last hour of a journal, or in the end of a log file.
+func observeLog(ctx context.Context, host checks.Host, target checks.Target[logSource]) ([]signatureMatch, error) {
+	source := target.Ask
+
+	var text string
+	var err error
+	if source.Unit != "" {
+		text, err = readRecentJournal(ctx, host, source.Unit)
+	} else {
+		text, err = readLogTail(host, source.File)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return findSignatures(text, source, time.Now().Add(-time.Hour)), nil
+}
+
+// readRecentJournal returns the last hour of a unit's journal, up to maxJournalLines.
+func readRecentJournal(ctx context.Context, host checks.Host, unit string) (string, error) {
+	if host.Machine.UID() != 0 {
+		return "", fmt.Errorf("%w: only root can read the journal of %s", fs.ErrPermission, unit)
+	}
+	return host.Run(ctx, "journalctl",
+		"-u", unit, "--since", "-1h", "-n", maxJournalLines, "-o", "short-iso", "-q", "--no-pager")
+}
+
+// readLogTail returns the last maxLogTailBytes of a file. For a directory it reads the last file in name order,
+// which is the newest because the names are timestamps.
+func readLogTail(host checks.Host, name string) (string, error) {
+	name = strings.TrimPrefix(name, "/")
+	info, err := fs.Stat(host.Files, name)
+	if err != nil {
+		return "", err
+	}
+
+	if info.IsDir() {
+		entries, err := fs.ReadDir(host.Files, name)
+		if err != nil || len(entries) == 0 {
+			return "", err
+		}
+		return readLogTail(host, path.Join("/", name, entries[len(entries)-1].Name()))
+	}
+	if !info.Mode().IsRegular() {
+		return "", fmt.Errorf("/%s is not a regular file", name)
+	}
+
+	file, err := host.Files.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+
+	if info.Size() > maxLogTailBytes {
+		seeker, ok := file.(io.Seeker)
+		if !ok {
+			return "", errors.New("only its beginning can be read")
+		}
+		if _, err := seeker.Seek(-maxLogTailBytes, io.SeekEnd); err != nil {
+			return "", err
+		}
+	}
+
+	tail, err := io.ReadAll(io.LimitReader(file, maxLogTailBytes))
+	return string(tail), err
+}
+
+// findSignatures returns the signatures of source that occur in text. In mailbox.log it ignores lines before since.
+func findSignatures(text string, source logSource, since time.Time) []signatureMatch {
+	if source.File == mailboxLogPath {
+		text = dropLinesBefore(text, since)
+	}
+	lines := strings.SplitAfter(text, "\n")
+
+	matches := []signatureMatch{}
+	for _, signature := range logSignatures {
+		if signature.log != source {
+			continue
+		}
+
+		match := signatureMatch{Pattern: signature.pattern}
+		for i, line := range lines {
+			if strings.Contains(line, signature.pattern) {
+				match.Count++
+				match.LastLine = line
+				lines[i] = "" // A line counts only for the first signature that it contains.
+			}
+		}
+
+		if match.Count > 0 {
+			match.LastLine = peer.HTTPResponse{Body: []byte(match.LastLine)}.ErrorText()
+			matches = append(matches, match)
+		}
+	}
+	return matches
+}
+
+// dropLinesBefore returns mailbox.log from its first line with a timestamp at or after since, or "" if there is none.
+func dropLinesBefore(text string, since time.Time) string {
+	for line := range strings.Lines(text) {
+		timestamp := line[:min(len(line), len(mailboxLogTimeLayout))]
+		loggedAt, err := time.ParseInLocation(mailboxLogTimeLayout, timestamp, time.Local)
+		if err == nil && !loggedAt.Before(since) {
+			return text[strings.Index(text, line):]
+		}
+	}
+	return ""
+}

@@ -1,0 +1,99 @@
+package services
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/xslices"
+)
+
+// maxUnits limits how many units are queried. A single-server installation has about seventy.
+const maxUnits = 500
+
+// unitFileDirs are the directories of systemd unit files: first the administrator's, then those of packages.
+var unitFileDirs = []string{"etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system"}
+
+// unitsData is the state of Carbonio's systemd units on one node.
+type unitsData struct {
+	Units []systemd.UnitDetails `json:"units"`
+	// MeshServices names the Consul services that the node's packages define. Their units must run.
+	MeshServices []string `json:"meshed,omitempty"`
+	// Init is empty if zmcontrol is not installed, and in observations from before carbonio-check 0.3.0.
+	Init initScriptState `json:"init,omitempty"`
+}
+
+// findUnit returns the unit with the given name, and whether it exists.
+func (d unitsData) findUnit(name string) (systemd.UnitDetails, bool) {
+	i := slices.IndexFunc(d.Units, func(unit systemd.UnitDetails) bool { return unit.Name == name })
+	if i < 0 {
+		return systemd.UnitDetails{}, false
+	}
+	return d.Units[i], true
+}
+
+// observeUnits returns the state of every Carbonio unit that has a file. It queries the units by name, because a
+// pattern matches only loaded units, and would miss those that are disabled and stopped.
+func observeUnits(ctx context.Context, host checks.Host, _ nodeTarget) (unitsData, error) {
+	names, err := listCarbonioUnitFiles(host)
+	if err != nil {
+		return unitsData{}, err
+	}
+
+	initScript, err := observeInitScript(host)
+	if err != nil {
+		return unitsData{}, err
+	}
+	if initScript == initScriptLinked || initScript == initScriptUnlinked {
+		names = append(names, initScriptUnit)
+	}
+
+	names = xslices.SortedUnique(names)
+	if len(names) == 0 {
+		return unitsData{}, errors.New("there is no unit of Carbonio below /usr/lib/systemd/system")
+	}
+	units, err := systemd.ShowDetails(ctx, host, names[:min(len(names), maxUnits)]...)
+	if err != nil {
+		return unitsData{Units: units}, err
+	}
+
+	definitions, err := readMeshDefinitions(host)
+	return unitsData{
+		Units:        units,
+		MeshServices: xslices.Map(definitions, func(d meshServiceDefinition) string { return d.Name }),
+		Init:         initScript,
+	}, err
+}
+
+// listCarbonioUnitFiles returns the names of Carbonio's unit files. A name may occur more than once.
+func listCarbonioUnitFiles(host checks.Host) ([]string, error) {
+	var names []string
+	for _, dir := range unitFileDirs {
+		entries, err := fs.ReadDir(host.Files, dir)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+
+		for _, entry := range entries {
+			if isCarbonioUnitFile(entry.Name()) {
+				names = append(names, entry.Name())
+			}
+		}
+	}
+	return names, nil
+}
+
+// isCarbonioUnitFile reports whether a file is a Carbonio unit that can be queried by name, which a template cannot.
+func isCarbonioUnitFile(name string) bool {
+	extension := path.Ext(name)
+	return packages.IsCarbonioName(strings.TrimSuffix(name, extension)) &&
+		slices.Contains([]string{".service", ".target", ".timer", ".path", ".socket"}, extension) &&
+		!strings.Contains(name, "@") &&
+		checks.IsShellSafe(name)
+}

@@ -1,0 +1,87 @@
+package services
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// zmcontrolService is one service in the output of "zmcontrol status".
+type zmcontrolService struct {
+	Name    string `json:"name"` // Name is zmcontrol's name for the service, such as "config service".
+	Running bool   `json:"runs,omitempty"`
+	// Detail is the first line that the service's own control script printed, if the service is stopped.
+	Detail string `json:"words,omitempty"`
+}
+
+// zmcontrolTargets returns the local node if zmcontrol starts its services, and no target otherwise.
+func zmcontrolTargets(scope checks.Scope, host checks.Host) ([]nodeTarget, error) {
+	exists, err := host.Exists(zmcontrolPath)
+	if !exists || !scope.Self().OS.UsesZmcontrol() || err != nil {
+		return nil, err
+	}
+	return checks.ThisNode(scope, host)
+}
+
+// areAllRunning reports whether zmcontrol lists every service as running. Any other result is doubtful on an
+// overloaded host, because zmcontrol also reports a service as stopped if it responds too slowly.
+func areAllRunning(services []zmcontrolService) bool {
+	return xslices.All(services, func(service zmcontrolService) bool { return service.Running })
+}
+
+// observeZmcontrol runs "zmcontrol status" and returns the services that it lists.
+func observeZmcontrol(ctx context.Context, host checks.Host, _ nodeTarget) ([]zmcontrolService, error) {
+	output, err := host.Zextras(ctx, "zmcontrol", "status")
+	exit, exited := errors.AsType[*checks.ExitError](err)
+	if err != nil && !exited {
+		return nil, err
+	}
+
+	services := parseZmcontrolStatus(output)
+	switch {
+	case strings.Contains(output, "\nTimeout after "):
+		return services, errors.New("zmcontrol status gave up: " + lastLine(output))
+	case len(services) > 0:
+		return services, nil // The exit status is ignored, because it is 1 whenever a service is stopped.
+	case exited && exit.Stderr != "":
+		return nil, err
+	}
+	return nil, fmt.Errorf("zmcontrol status lists no service: %s", lastLine(output))
+}
+
+// lastLine returns the last non-empty line of a command's output, truncated for a message.
+func lastLine(output string) string {
+	output = strings.TrimSpace(output)
+	return checks.TruncateDetail(output[strings.LastIndexByte(output, '\n')+1:])
+}
+
+// zmcontrolStatusPattern matches a line such as "\tmta   Running". configd, the successor of zmcontrol, appends
+// details such as "(pid 3265, since …)".
+var zmcontrolStatusPattern = regexp.MustCompile(`^\t(\S.*?) +(Running|Stopped)(?: +\(.*\))?\s*$`)
+
+// parseZmcontrolStatus returns the services in the output of "zmcontrol status". A stopped service is followed by
+// lines from its own control script, which are indented by two tabs.
+func parseZmcontrolStatus(output string) []zmcontrolService {
+	var services []zmcontrolService
+	for line := range strings.Lines(output) {
+		line = strings.TrimRight(line, "\r\n")
+		if match := zmcontrolStatusPattern.FindStringSubmatch(line); match != nil {
+			services = append(services, zmcontrolService{Name: match[1], Running: match[2] == "Running"})
+			continue
+		}
+
+		detail, isDetail := strings.CutPrefix(line, "\t\t")
+		if !isDetail || len(services) == 0 {
+			continue
+		}
+		if last := &services[len(services)-1]; !last.Running && last.Detail == "" {
+			last.Detail = checks.TruncateDetail(strings.TrimSpace(detail))
+		}
+	}
+	return services
+}

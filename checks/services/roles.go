@@ -1,0 +1,77 @@
+package services
+
+import (
+	"context"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+const (
+	postfixConfigPath = "/opt/zextras/common/conf/main.cf"
+	nginxConfigPath   = "/opt/zextras/conf/nginx.conf"
+	janusConfigPath   = "/etc/janus/janus.jcfg"
+
+	diffServersFormat = "diff <(su - zextras -c 'carbonio prov -l gs %s') <(su - zextras -c 'carbonio prov -l gs %s')     # correct first what differs here without need\n"
+)
+
+// redundantRole is a component whose nodes take over from each other, and so should be configured alike.
+type redundantRole struct {
+	component platform.Component
+	// pluralName names the role's nodes in messages, as in "MTAs".
+	pluralName string
+	// configPath is the main configuration file, which may include others.
+	configPath   string
+	readSettings func(context.Context, checks.Host) (settingCounts, error)
+	// diffFormat is a command that shows why two nodes differ, with a %s for each node. It may be empty.
+	diffFormat string
+	// fixCommands regenerate or correct the configuration, and reload it.
+	fixCommands string
+}
+
+var redundantRoles = []redundantRole{
+	{
+		component:    platform.MTA,
+		pluralName:   "MTAs",
+		configPath:   postfixConfigPath,
+		readSettings: readPostfixSettings,
+		diffFormat:   diffServersFormat,
+		fixCommands:  "su - zextras -c '/opt/zextras/libexec/configrewrite mta'\n/opt/zextras/common/sbin/postfix reload",
+	},
+	{
+		component:    platform.Proxy,
+		pluralName:   "proxies",
+		configPath:   nginxConfigPath,
+		readSettings: readNginxSettings,
+		diffFormat:   diffServersFormat,
+		fixCommands: "su - zextras -c '/opt/zextras/libexec/configrewrite proxy'\nsu - zextras -c '/opt/zextras/common/sbin/nginx -c " +
+			nginxConfigPath + " -s reload'",
+	},
+	{
+		component:    platform.Video,
+		pluralName:   "video servers",
+		configPath:   janusConfigPath,
+		readSettings: readJanusSettings,
+		fixCommands: "grep -vE '^[[:space:]]*#|_secret' " + janusConfigPath +
+			"     # correct what differs, then:\nsystemctl restart carbonio-videoserver     # this ends the calls on it",
+	},
+}
+
+// configurationTargets returns the redundant roles of the local node, except those that the inventory gives to no
+// other node.
+func configurationTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[platform.Component], error) {
+	self := scope.Node(scope.Self().Node)
+
+	var targets []checks.Target[platform.Component]
+	for _, role := range redundantRoles {
+		isOnlyNode := scope.Topology.Inventory != nil && len(scope.Topology.With(role.component)) < 2
+		if self.Has(role.component) && !isOnlyNode {
+			targets = append(targets, checks.Target[platform.Component]{
+				Name: role.configPath,
+				Node: self.Name,
+				Ask:  role.component,
+			})
+		}
+	}
+	return targets, nil
+}
