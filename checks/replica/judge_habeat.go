@@ -11,63 +11,88 @@ import (
 	"carbonio-check/platform"
 )
 
-type (
-	watcherSight = checks.ProbeResult[checks.NoParams, watcher]
-	scriptSight  = checks.ProbeResult[checks.NoParams, script]
-)
+type habeatResult = checks.LocalResult[habeatData]
 
-// missedRuns is when habeat, which runs every five minutes, has missed a few (habeat.timer).
-const missedRuns = 20 * time.Minute
+// maxHabeatRunInterval allows for a few missed runs, since habeat.timer starts habeat every five minutes.
+const maxHabeatRunInterval = 20 * time.Minute
 
-func judgeWatcher(scope checks.Scope, s watcherSight) []checks.Finding {
-	in, got := s.Data()
-	if !got {
-		return []checks.Finding{habeat.UnknownFromProbe(s, s.Target.Name)}
+// grantNodeReadCommands let the token that habeat's requests get from the Consul agent read the member list.
+const grantNodeReadCommands = `consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
+token=$(env -u CONSUL_HTTP_TOKEN consul acl token read -self 2>/dev/null | awk '/AccessorID/ {print $2}')     # the agent's own, which habeat gets
+token=${token:-00000000-0000-0000-0000-000000000002}     # or the anonymous one
+consul acl token update -append-policy-name habeat -accessor-id $token 2>/dev/null ||
+  consul acl token update -merge-policies -policy-name habeat -id $token     # with an older Consul`
+
+// judgeHabeat returns findings on habeat's timer, its last run, its lock files and the mailstore that it watches.
+func judgeHabeat(scope checks.Scope, result habeatResult) []checks.Finding {
+	habeat, ok := result.Data()
+	if !ok {
+		return []checks.Finding{habeatCheck.UnknownFromProbe(result, result.Target.Name)}
 	}
-	out := []checks.Finding{judgeTimer(s, in), judgeLastRun(s, in)}
-	if in.Role != promoter {
-		return append(out, habeat.Pass(s, s.Target.Name, "habeat watches as %s, and promotes nothing", in.Role))
+
+	findings := []checks.Finding{judgeHabeatTimer(result, habeat), judgeLastHabeatRun(result, habeat)}
+	if habeat.Role != promotingRole {
+		return append(findings,
+			habeatCheck.Pass(result, result.Target.Name, "habeat watches as %s, and promotes nothing", habeat.Role))
 	}
-	for _, l := range in.Locks {
-		if f, bad := judgeLock(s, in, l); bad {
-			out = append(out, f)
+
+	for _, lock := range habeat.Locks {
+		if finding, isSuspect := judgeHabeatLock(result, habeat, lock); isSuspect {
+			findings = append(findings, finding)
 		}
 	}
-	return append(out, judgeWatched(scope, s, in))
+	return append(findings, judgeWatchedMailstore(scope, result, habeat))
 }
 
-func judgeTimer(s watcherSight, in watcher) checks.Finding {
-	fix := checks.RunHere("systemctl enable --now " + watcherTimer)
+// judgeHabeatTimer returns a finding on whether habeat.timer is active and enabled.
+func judgeHabeatTimer(result habeatResult, habeat habeatData) checks.Finding {
+	timer := habeat.Timer
+	remedy := checks.RunHere("systemctl enable --now " + habeatTimerUnit)
+
 	switch {
-	case in.Timer.Active == "":
-		return habeat.UnknownFromProbe(s, watcherTimer)
-	case in.Timer.Active != "active":
-		return habeat.Fail(s, watcherTimer, "%s is %s: habeat does not run, and promotes nothing", watcherTimer, in.Timer.Active).WithRemedy(fix)
-	case in.Timer.File != "enabled":
-		return habeat.Warn(s, watcherTimer, "%s is %s: habeat will not run after the next boot", watcherTimer, in.Timer.File).WithRemedy(fix)
+	case timer.Active == "":
+		return habeatCheck.UnknownFromProbe(result, habeatTimerUnit)
+	case timer.Active != "active":
+		return habeatCheck.Fail(result, habeatTimerUnit,
+			"%s is %s: habeat does not run, and promotes nothing", habeatTimerUnit, timer.Active).
+			WithRemedy(remedy)
+	case timer.File != "enabled":
+		return habeatCheck.Warn(result, habeatTimerUnit,
+			"%s is %s: habeat will not run after the next boot", habeatTimerUnit, timer.File).
+			WithRemedy(remedy)
 	}
-	return habeat.Pass(s.Proof().AcceptPartial(), watcherTimer, "%s is active", watcherTimer)
+	return habeatCheck.Pass(result.Proof().AcceptPartial(), habeatTimerUnit, "%s is active", habeatTimerUnit)
 }
 
-// judgeLastRun judges when habeat last came to its end. While its mailstore is down, it may
-// be promoting, which takes as long as it takes.
-func judgeLastRun(s watcherSight, in watcher) checks.Finding {
-	age := s.At.Sub(in.Ran)
+// judgeLastHabeatRun returns a finding on how long ago habeat last finished a run. A long gap is only a warning while
+// the watched mailstore is down, because habeat may be busy with a promotion, which has no time limit.
+func judgeLastHabeatRun(result habeatResult, habeat habeatData) checks.Finding {
+	if habeat.LastRun.IsZero() {
+		return habeatCheck.Unknown(result, habeatLogPath, "could not check when habeat last ran: %s", habeat.LogError).
+			CausedBy(habeatCheck.Ref(habeatTimerUnit))
+	}
+
+	age := result.At.Sub(habeat.LastRun)
+	if age <= maxHabeatRunInterval {
+		return habeatCheck.Pass(result.Proof().AcceptPartial(), habeatLogPath,
+			"habeat finished its last run %s ago", formatAge(age))
+	}
+
+	if habeat.AnswersPing != nil && !*habeat.AnswersPing {
+		return habeatCheck.Warn(result, habeatLogPath,
+			"habeat has not finished a run for %s, and %s does not respond: a promotion may be under way",
+			formatAge(age), habeat.Watched)
+	}
+	return habeatCheck.Fail(result, habeatLogPath, "habeat last finished a run %s ago", formatAge(age)).
+		Want("a run every 5 minutes").
+		CausedBy(habeatCheck.Ref(habeatTimerUnit)).
+		WithRemedy(checks.RunHere("journalctl -u habeat.service -n 50     # how its runs end").Repeatable())
+}
+
+// formatAge returns a duration in whole minutes, hours or days.
+func formatAge(age time.Duration) checks.Amount {
+	hours := int(age.Hours())
 	switch {
-	case in.Ran.IsZero():
-		return habeat.Unknown(s, watcherLog, "could not check when habeat last ran: %s", in.Log).CausedBy(habeat.Ref(watcherTimer))
-	case age > missedRuns && in.Alive != nil && !*in.Alive:
-		return habeat.Warn(s, watcherLog, "habeat has not finished a run for %s, and %s does not respond: a promotion may be under way", long(age), in.Watched)
-	case age > missedRuns:
-		return habeat.Fail(s, watcherLog, "habeat last finished a run %s ago", long(age)).Want("a run every 5 minutes").CausedBy(habeat.Ref(watcherTimer)).
-			WithRemedy(checks.RunHere("journalctl -u habeat.service -n 50     # how its runs end").Repeatable())
-	}
-	return habeat.Pass(s.Proof().AcceptPartial(), watcherLog, "habeat finished its last run %s ago", long(age))
-}
-
-// long is an age as a person says it.
-func long(age time.Duration) checks.Amount {
-	switch hours := int(age.Hours()); {
 	case hours >= 48:
 		return checks.Amount(fmt.Sprintf("%d days", hours/24))
 	case hours >= 2:
@@ -76,107 +101,110 @@ func long(age time.Duration) checks.Amount {
 	return checks.Amount(fmt.Sprintf("%d minutes", int(age.Minutes())))
 }
 
-// judgeLock judges a lock file. habeat removes it in the first run in which its mailstore
-// responds; one that stays makes it take the next loss for a promotion under way.
-func judgeLock(s watcherSight, in watcher, l lock) (checks.Finding, bool) {
-	age := s.At.Sub(l.Since)
-	switch {
-	case in.Alive == nil:
-		return habeat.Unknown(s, l.Path, "habeat created a lock file %s ago; could not check whether %s responds", long(age), in.Watched), true
-	case !*in.Alive, age <= missedRuns:
+// judgeHabeatLock returns a finding and true if a lock file is stale, or might be. habeat removes its lock files as
+// soon as the mailstore responds again. A stale one makes it mistake the next outage for a promotion in progress.
+func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (checks.Finding, bool) {
+	age := result.At.Sub(lock.Since)
+	if habeat.AnswersPing == nil {
+		return habeatCheck.Unknown(result, lock.Path,
+			"habeat created a lock file %s ago; could not check whether %s responds", formatAge(age), habeat.Watched), true
+	}
+	if !*habeat.AnswersPing || age <= maxHabeatRunInterval {
 		return checks.Finding{}, false
 	}
-	return habeat.Fail(s, l.Path, "a lock file of habeat is %s old, though %s responds: habeat still treats it as down", long(age), in.Watched).
-		CausedBy(habeat.Ref(watcherTimer), habeat.Ref(watcherLog)).WithRemedy(checks.RunHere(l.removal()), l.Path), true
+
+	finding := habeatCheck.Fail(result, lock.Path,
+		"a lock file of habeat is %s old, though %s responds: habeat still treats it as down",
+		formatAge(age), habeat.Watched).
+		CausedBy(habeatCheck.Ref(habeatTimerUnit), habeatCheck.Ref(habeatLogPath)).
+		WithRemedy(checks.RunHere(lock.removalCommand()), lock.Path)
+	return finding, true
 }
 
-// removal deletes the file, but not a newer one: that belongs to a promotion that has begun since.
-func (l lock) removal() string {
+// removalCommand returns a command that deletes the lock file unless it has been written again since the probe.
+// A newer file would belong to a promotion that has begun in the meantime.
+func (l habeatLock) removalCommand() string {
 	return fmt.Sprintf("[ ! -e %s ] || find %[1]s ! -newermt @%d -delete", l.Path, l.Since.Unix()+1)
 }
 
-// judgeWatched judges what a single lost ping would do.
-func judgeWatched(scope checks.Scope, s watcherSight, in watcher) checks.Finding {
-	at := s.Target.Name
-	nodes := scope.Topology.With(platform.Mailstore)
-	known := func(n platform.Node) bool { return strings.EqualFold(n.Name, in.Watched) }
+// judgeWatchedMailstore returns a finding on whether habeat watches a real mailstore, and whether a single lost ping
+// would make it promote that mailstore's accounts.
+func judgeWatchedMailstore(scope checks.Scope, result habeatResult, habeat habeatData) checks.Finding {
+	configPath, watched := result.Target.Name, habeat.Watched
+
 	switch {
-	case scope.Topology.Inventory != nil && !slices.ContainsFunc(nodes, known), !platform.ValidFQDN(in.Watched):
-		f := habeat.Fail(s, at, "habeat watches %q, which is not the full name of a mailstore: it finds neither the node in the mesh nor accounts to promote", in.Watched).
-			Got("appserver_vmname: %s", in.Watched)
-		if i := slices.IndexFunc(nodes, func(n platform.Node) bool { return same(in.Watched, n.Name) }); i >= 0 {
-			f = f.Want("appserver_vmname: %s", nodes[i].Name).
-				WithRemedy(checks.RunHere(fmt.Sprintf(`sed -i 's/\(appserver_vmname: *"*\)%s\([" ]\|$\)/\1%s\2/' %s`, in.Watched, nodes[i].Name, at)), in.Watched, nodes[i].Name, at)
-		}
-		return f
-	case in.Self == "primary":
-		return habeat.Pass(s, at, "habeat watches %s from the primary side, and promotes nothing", in.Watched)
-	case in.Witness != theMesh:
-		return habeat.Skip(s, at, "after a lost ping habeat asks %s, which is not checked", in.Witness)
-	case in.Member.Unseen != "":
-		return habeat.Unknown(s, at, "could not check what the mesh tells habeat about %s: %s", in.Watched, in.Member.Unseen).CausedBy(checks.MeshAgentRef(s.Vantage))
-	case in.Member.Alive:
-		return habeat.Pass(s, at, "a lost ping alone promotes nothing: the mesh shows habeat that %s is alive", in.Watched)
-	case in.Alive == nil:
-		return habeat.Unknown(s, at, "the mesh does not show habeat that %s is alive; could not check whether it is", in.Watched)
-	case !*in.Alive:
-		return habeat.Skip(s, at, "%s does not respond: habeat promotes its accounts", in.Watched)
+	case !isFullMailstoreName(scope, watched):
+		return judgeInvalidWatchedName(scope, result, watched)
+	case habeat.Side == "primary":
+		return habeatCheck.Pass(result, configPath,
+			"habeat watches %s from the primary side, and promotes nothing", watched)
+	case habeat.Provider != consulProvider:
+		return habeatCheck.Skip(result, configPath,
+			"after a lost ping habeat asks %s, which is not checked", habeat.Provider)
+
+	case habeat.Member.QueryError != "":
+		return habeatCheck.Unknown(result, configPath,
+			"could not check what the mesh tells habeat about %s: %s", watched, habeat.Member.QueryError).
+			CausedBy(checks.MeshAgentRef(result.Vantage))
+	case habeat.Member.Alive:
+		return habeatCheck.Pass(result, configPath,
+			"a lost ping alone promotes nothing: the mesh shows habeat that %s is alive", watched)
+
+	case habeat.AnswersPing == nil:
+		return habeatCheck.Unknown(result, configPath,
+			"the mesh does not show habeat that %s is alive; could not check whether it is", watched)
+	case !*habeat.AnswersPing:
+		return habeatCheck.Skip(result, configPath, "%s does not respond: habeat promotes its accounts", watched)
 	}
-	return lostPing(s, in)
+	return judgeHiddenMailstore(result, habeat)
 }
 
-// lostPing is the finding that nothing stands between a lost ping and a promotion.
-func lostPing(s watcherSight, in watcher) checks.Finding {
-	shows := checks.Textf("%d members without %s", in.Member.Listed, in.Watched)
-	if in.Member.Status != 0 {
-		shows = checks.Textf("status %s", strconv.Itoa(in.Member.Status))
-	}
-	f := habeat.Fail(s, s.Target.Name, "one lost ping would promote all accounts of %s while it is alive: the mesh does not show it to habeat", in.Watched).
-		Got("/v1/agent/members without a token: %s", shows).Want("%s is listed as alive", in.Watched).
-		WithRemedy(checks.RunHere(`consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
-token=$(env -u CONSUL_HTTP_TOKEN consul acl token read -self 2>/dev/null | awk '/AccessorID/ {print $2}')     # the agent's own, which habeat gets
-token=${token:-00000000-0000-0000-0000-000000000002}     # or the anonymous one
-consul acl token update -append-policy-name habeat -accessor-id $token 2>/dev/null ||
-  consul acl token update -merge-policies -policy-name habeat -id $token     # with an older Consul`))
-	if in.Sample {
-		f = f.WithEvidence("token", "the one that habeat is shipped with")
-	}
-	return f
+// isFullMailstoreName reports whether name is fully qualified and, if there is an inventory, one of its mailstores.
+func isFullMailstoreName(scope checks.Scope, name string) bool {
+	inInventory := slices.ContainsFunc(scope.Topology.With(platform.Mailstore), func(node platform.Node) bool {
+		return strings.EqualFold(node.Name, name)
+	})
+	return platform.ValidFQDN(name) && (inInventory || scope.Topology.Inventory == nil)
 }
 
-func judgeScript(scope checks.Scope, s scriptSight) []checks.Finding {
-	in, got := s.Data()
-	if !got || !s.Proof().IsComplete() {
-		return []checks.Finding{activate.UnknownFromProbe(s, s.Target.Name)}
+// judgeInvalidWatchedName returns the failure for a watched name that is not a mailstore's full name.
+// If it is a mailstore's short name, the remedy corrects it.
+func judgeInvalidWatchedName(scope checks.Scope, result habeatResult, watched string) checks.Finding {
+	configPath := result.Target.Name
+	finding := habeatCheck.Fail(result, configPath,
+		"habeat watches %q, which is not the full name of a mailstore: it finds neither the node in the mesh nor accounts to promote",
+		watched).
+		Got("appserver_vmname: %s", watched)
+
+	mailstores := scope.Topology.With(platform.Mailstore)
+	i := slices.IndexFunc(mailstores, func(node platform.Node) bool { return matchesNodeName(watched, node.Name) })
+	if i < 0 {
+		return finding
 	}
-	f := activate.Pass(s, s.Target.Name, "activateReplica is scheduled")
-	if !in.Scheduled {
-		f = activate.Warn(s, s.Target.Name, "activateReplica is installed, and nothing runs it: new accounts get no replica")
-	}
-	out := []checks.Finding{f}
-	for _, p := range in.Files {
-		out = append(out, judgePlan(scope, s, p))
-	}
-	return out
+
+	fullName := mailstores[i].Name
+	command := fmt.Sprintf(`sed -i 's/\(appserver_vmname: *"*\)%s\([" ]\|$\)/\1%s\2/' %s`, watched, fullName, configPath)
+	return finding.
+		Want("appserver_vmname: %s", fullName).
+		WithRemedy(checks.RunHere(command), watched, fullName, configPath)
 }
 
-func judgePlan(scope checks.Scope, s scriptSight, p plan) checks.Finding {
-	known := func(n platform.Node) bool { return strings.EqualFold(n.Name, p.Destination) }
-	switch {
-	case p.Denied:
-		return activate.CouldNotCheck(s, p.Path, "%s", p.Unread)
-	case p.Unread != "":
-		return activate.Fail(s, p.Path, "activateReplica cannot read its file %s: %s", p.Path, p.Unread).
-			WithRemedy(checks.Advise("restore the file, or correct its name in the job that runs activateReplica"))
-	case p.Sample:
-		return activate.Fail(s, p.Path, "the password in %s is still the sample password: activateReplica cannot read which accounts have a replica", p.Path).
-			WithRemedy(checks.RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha").
-				Then(checks.Advise("in "+p.Path+", set pg_user and pg_password to what this prints")), p.Path)
-	case scope.Topology.Inventory != nil && !slices.ContainsFunc(scope.Topology.With(platform.Mailstore), known), !platform.ValidFQDN(p.Destination):
-		return activate.Fail(s, p.Path, "%s names the destination %q, which is not the full name of a mailstore", p.Path, p.Destination).
-			Got("dst_hostname: %s", p.Destination).WithRemedy(checks.Advise("in "+p.Path+", set dst_hostname to a name that carbonio prov gas prints"), p.Path)
-	case p.Public:
-		return activate.Warn(s, p.Path, "every user can read the passwords in %s", p.Path).WithRemedy(checks.RunHere("chmod 600 "+p.Path), p.Path)
+// judgeHiddenMailstore returns the failure for a mailstore that is alive, but that Consul does not show to habeat as
+// alive. One lost ping would then trigger a promotion.
+func judgeHiddenMailstore(result habeatResult, habeat habeatData) checks.Finding {
+	reply := checks.Textf("%d members without %s", habeat.Member.Listed, habeat.Watched)
+	if habeat.Member.Status != 0 {
+		reply = checks.Textf("status %s", strconv.Itoa(habeat.Member.Status))
 	}
-	return activate.Pass(s, p.Path, "new accounts get a replica on %s", p.Destination)
+
+	finding := habeatCheck.Fail(result, result.Target.Name,
+		"one lost ping would promote all accounts of %s while it is alive: the mesh does not show it to habeat",
+		habeat.Watched).
+		Got("/v1/agent/members without a token: %s", reply).
+		Want("%s is listed as alive", habeat.Watched).
+		WithRemedy(checks.RunHere(grantNodeReadCommands))
+	if habeat.HasSampleToken {
+		finding = finding.WithEvidence("token", "the one that habeat is shipped with")
+	}
+	return finding
 }

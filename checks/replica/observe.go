@@ -15,203 +15,193 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// A licence is what Carbonio says of its own, without the token.
-type licence struct {
-	Type     string    `json:"type,omitempty"`     // "Purchased", "Trial", "None"
-	Included *bool     `json:"included,omitempty"` // the module that replicates mailboxes; nil where it is not listed
-	Quantity int       `json:"quantity,omitempty"` // accounts that may be replicated; 0: no limit is known
-	Expired  bool      `json:"expired,omitempty"`
-	Early    bool      `json:"early,omitempty"` // not valid yet
-	Ends     time.Time `json:"ends,omitzero"`
-	Accounts int       `json:"accounts"`
-	Seats    int       `json:"seats"`
-}
-
-// The names of the module: as an add-on of newer licences, as a feature, and as a module of older ones.
+// A licence lists mailbox replication as an add-on if it is new, as a feature, or as a module if it is old.
 const (
-	addonName   = "replica_addon"
-	featureName = "ha_basic"
-	moduleName  = "ZxHA"
+	licenceAddonName   = "replica_addon"
+	licenceFeatureName = "ha_basic"
+	licenceModuleName  = "ZxHA"
 )
 
-func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (licence, error) {
-	var in struct {
+const (
+	maxBrokers = 32
+	// brokerDialTimeout is ample for one connection within the platform.
+	brokerDialTimeout = 5 * time.Second
+)
+
+// licenceData is Carbonio's licence, without its secret token.
+type licenceData struct {
+	Type string `json:"type,omitempty"` // Type is "Purchased", "Trial" or "None".
+	// Included is whether the licence enables mailbox replication. It is nil if the licence does not mention it.
+	Included *bool `json:"included,omitempty"`
+	// Quantity is the number of accounts that may be replicated, or 0 if no limit is known.
+	Quantity    int       `json:"quantity,omitempty"`
+	Expired     bool      `json:"expired,omitempty"`
+	NotYetValid bool      `json:"early,omitempty"`
+	Ends        time.Time `json:"ends,omitzero"`
+	Accounts    int       `json:"accounts"`
+	Seats       int       `json:"seats"`
+}
+
+// observeLicence returns the licence, and registers its token as a secret so that it appears in no output.
+func observeLicence(ctx context.Context, host checks.Host, _ plainTarget) (licenceData, error) {
+	var reply struct {
 		Type, AuthenticationToken   string
 		Expired, NotYetValid        bool
-		DateEnd                     moment
-		AccountCount, LicensedUsers quantity
+		DateEnd                     licenceDate
+		AccountCount, LicensedUsers licenceQuantity
 		Features                    []struct {
 			Name     string
-			Quantity quantity
+			Quantity licenceQuantity
 			Enabled  bool
 		}
 		Editions []struct {
 			Name     string
-			Quantity quantity
+			Quantity licenceQuantity
 		}
 		Modules map[string]struct {
-			Quantity quantity
+			Quantity licenceQuantity
 			Licensed bool
 		}
 	}
-	err := carbonio.RunJSON(ctx, host, &in, "core", "getLicenseInfo")
-	host.RegisterSecret(in.AuthenticationToken)
+	err := carbonio.RunJSON(ctx, host, &reply, "core", "getLicenseInfo")
+	host.RegisterSecret(reply.AuthenticationToken)
 	if err != nil {
-		return licence{}, err
+		return licenceData{}, err
 	}
-	out := licence{
-		Type: in.Type, Expired: in.Expired, Early: in.NotYetValid, Ends: time.Time(in.DateEnd),
-		Accounts: int(in.AccountCount), Seats: int(in.LicensedUsers),
+
+	licence := licenceData{
+		Type:        reply.Type,
+		Expired:     reply.Expired,
+		NotYetValid: reply.NotYetValid,
+		Ends:        time.Time(reply.DateEnd),
+		Accounts:    int(reply.AccountCount),
+		Seats:       int(reply.LicensedUsers),
 	}
-	for _, e := range in.Editions {
-		if active := e.Quantity > 0; active && e.Name == addonName { // as the admin panel reads it
-			out.Included, out.Quantity = &active, int(e.Quantity)
+
+	for _, edition := range reply.Editions {
+		// Carbonio's admin panel treats an add-on as active if its quantity is positive.
+		if edition.Name == licenceAddonName && edition.Quantity > 0 {
+			licence.Included, licence.Quantity = new(true), int(edition.Quantity)
 		}
 	}
-	if m, listed := in.Modules[moduleName]; listed {
-		out.Included, out.Quantity = &m.Licensed, int(m.Quantity)
+	if module, ok := reply.Modules[licenceModuleName]; ok {
+		licence.Included, licence.Quantity = &module.Licensed, int(module.Quantity)
 	}
-	for _, f := range in.Features {
-		if f.Name == featureName {
-			out.Included, out.Quantity = &f.Enabled, int(f.Quantity)
+	for _, feature := range reply.Features {
+		if feature.Name == licenceFeatureName {
+			licence.Included, licence.Quantity = &feature.Enabled, int(feature.Quantity)
 		}
 	}
-	return out, nil
+	return licence, nil
 }
 
-// A quantity is a number of a licence: 99, "99" or "unlimited".
-type quantity int
-
-// UnmarshalJSON reads it. What is no number is 0.
-func (q *quantity) UnmarshalJSON(text []byte) error {
-	n, _ := strconv.Atoi(strings.Trim(string(text), `"`))
-	*q = quantity(n)
-	return nil
-}
-
-// A moment is a date as Carbonio's licence has it: milliseconds since 1970, or a text.
-type moment time.Time
-
-// UnmarshalJSON reads it. A licence without an end has none, or 0.
-func (m *moment) UnmarshalJSON(text []byte) error {
-	word := strings.Trim(string(text), `"`)
-	if ms, err := strconv.ParseInt(word, 10, 64); err == nil && ms > 0 {
-		*m = moment(time.UnixMilli(ms).UTC())
-		return nil
-	}
-	if word == "" || word == "0" || word == "null" {
-		return nil
-	}
-	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {
-		if t, err := time.Parse(layout, word); err == nil {
-			*m = moment(t)
-			return nil
-		}
-	}
-	return fmt.Errorf("%q is no date that is known", checks.TruncateDetail(word))
-}
-
-// A state is that of the service that replicates.
-type state struct {
+// serviceData is the state of the replication service on one mailstore.
+type serviceData struct {
 	Running bool `json:"running"`
-	// Because is Carbonio's word for why it cannot be started.
-	Because string `json:"because,omitempty"`
+	// StartError is Carbonio's explanation of why the service cannot start.
+	StartError string `json:"because,omitempty"`
 }
 
-func observeModule(ctx context.Context, host checks.Host, t checks.Target[namespace]) (state, error) {
-	var in struct {
+// observeService returns the state of the local replication service.
+func observeService(ctx context.Context, host checks.Host, target checks.Target[serviceParams]) (serviceData, error) {
+	var reply struct {
 		Services map[string]struct {
-			Running *bool  `json:"running"`
-			Because string `json:"could_not_start_because"`
+			Running    *bool  `json:"running"`
+			StartError string `json:"could_not_start_because"`
 		} `json:"services"`
 	}
-	if err := carbonio.RunJSON(ctx, host, &in, t.Ask.Command, "getServices"); err != nil {
-		return state{}, err
+	if err := carbonio.RunJSON(ctx, host, &reply, target.Ask.Command, "getServices"); err != nil {
+		return serviceData{}, err
 	}
-	module := in.Services["module"]
+
+	module := reply.Services["module"]
 	if module.Running == nil {
-		return state{}, fmt.Errorf("carbonio %s getServices does not say whether its module runs", t.Ask.Command)
+		return serviceData{}, fmt.Errorf("carbonio %s getServices does not say whether its module runs", target.Ask.Command)
 	}
-	return state{*module.Running, checks.TruncateDetail(module.Because)}, nil
+	return serviceData{Running: *module.Running, StartError: checks.TruncateDetail(module.StartError)}, nil
 }
 
-// A setting is the list of brokers that Carbonio has, each as this mailstore reaches it.
-type setting struct {
-	Brokers []endpoint `json:"brokers,omitempty"`
+// brokersData lists the Kafka brokers in Carbonio's configuration.
+type brokersData struct {
+	Brokers []configuredBroker `json:"brokers,omitempty"`
 }
 
-type endpoint struct {
-	Address string       `json:"address"` // as it is written: "svc1.example.com:9092"
+// configuredBroker is a Kafka broker, with the outcome of a connection to it from this mailstore.
+type configuredBroker struct {
+	// Address is the broker as it is configured, such as "svc1.example.com:9092".
+	Address string       `json:"address"`
 	Contact peer.Contact `json:"contact"`
-	Unseen  string       `json:"unseen,omitempty"` // why it was not dialled, or to no avail
+	// DialError is set if the connection failed for a reason that says nothing about the broker.
+	DialError string `json:"unseen,omitempty"`
 }
 
-// maxBrokers bounds how many brokers are dialled.
-const maxBrokers = 32
-
-func observeBrokers(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (setting, error) {
-	text, err := carbonio.ReadAttribute(ctx, host, "brokers", "global")
+// observeBrokers connects to each Kafka broker in Carbonio's configuration, and returns the outcomes.
+func observeBrokers(ctx context.Context, host checks.Host, _ plainTarget) (brokersData, error) {
+	setting, err := carbonio.ReadAttribute(ctx, host, "brokers", "global")
 	if err != nil {
-		return setting{}, err
+		return brokersData{}, err
 	}
-	addresses, err := parseBrokers(text)
-	out := setting{make([]endpoint, len(addresses))}
-	ctx, cancel := context.WithTimeout(ctx, dialTime)
+	addresses, err := parseBrokers(setting)
+
+	ctx, cancel := context.WithTimeout(ctx, brokerDialTimeout)
 	defer cancel()
-	var wg sync.WaitGroup
+
+	brokers := make([]configuredBroker, len(addresses))
+	var connections sync.WaitGroup
 	for i, address := range addresses {
-		wg.Go(func() { out.Brokers[i] = dial(ctx, host, address) })
+		connections.Go(func() { brokers[i] = dialBroker(ctx, host, address) })
 	}
-	wg.Wait()
-	return out, err
+	connections.Wait()
+	return brokersData{Brokers: brokers}, err
 }
 
-// dialTime is plenty for one connection within a platform.
-const dialTime = 5 * time.Second
-
-func dial(ctx context.Context, host checks.Host, address string) endpoint {
+// dialBroker opens and closes a connection to a broker, and returns the outcome.
+func dialBroker(ctx context.Context, host checks.Host, address string) configuredBroker {
 	conn, err := host.Network.Dial(ctx, "tcp", address)
 	if err == nil {
 		conn.Close()
 	}
-	e := endpoint{Address: address}
-	if e.Contact, err = peer.ClassifyDialError(ctx, err); err != nil {
-		e.Unseen = checks.ClassifyError(err).String()
+
+	broker := configuredBroker{Address: address}
+	if broker.Contact, err = peer.ClassifyDialError(ctx, err); err != nil {
+		broker.DialError = checks.ClassifyError(err).String()
 	}
-	return e
+	return broker
 }
 
-// parseBrokers reads the value of the setting: a list of addresses and ports.
-func parseBrokers(text string) ([]string, error) {
-	var out []string
-	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\r\n,\"'", r) }) {
-		_, port, err := net.SplitHostPort(word)
-		_, number := strconv.ParseUint(port, 10, 16)
-		if err != nil || number != nil {
-			return nil, fmt.Errorf("carbonio config get global brokers printed no list of brokers: %s", checks.TruncateDetail(strings.TrimSpace(text)))
+// parseBrokers returns the "host:port" addresses in the value of Carbonio's setting "brokers".
+func parseBrokers(setting string) ([]string, error) {
+	addresses := strings.FieldsFunc(setting, func(r rune) bool { return strings.ContainsRune(" \t\r\n,\"'", r) })
+	for _, address := range addresses {
+		_, port, splitErr := net.SplitHostPort(address)
+		_, portErr := strconv.ParseUint(port, 10, 16)
+		if splitErr != nil || portErr != nil {
+			return nil, fmt.Errorf("carbonio config get global brokers printed no list of brokers: %s",
+				checks.TruncateDetail(strings.TrimSpace(setting)))
 		}
-		out = append(out, word)
 	}
-	if len(out) > maxBrokers {
-		return nil, fmt.Errorf("carbonio config get global brokers lists %d brokers", len(out))
+
+	if len(addresses) > maxBrokers {
+		return nil, fmt.Errorf("carbonio config get global brokers lists %d brokers", len(addresses))
 	}
-	return out, nil
+	return addresses, nil
 }
 
-// observeAdministrators counts the global administrators that could read a notification.
-func observeAdministrators(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (int, error) {
-	names, err := search(ctx, host, "(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))")
+// observeAdministrators returns the number of active global administrators, who receive Carbonio's notifications.
+func observeAdministrators(ctx context.Context, host checks.Host, _ plainTarget) (int, error) {
+	names, err := searchLDAPAccounts(ctx, host, "(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))")
 	return len(names), err
 }
 
-// search lists the accounts that the directory has for a filter, in lower case.
-func search(ctx context.Context, host checks.Host, filter string) (map[string]bool, error) {
-	text, err := carbonio.Run(ctx, host, "prov", "-l", "sa", filter, "types", "accounts,resources")
+// searchLDAPAccounts returns the set of accounts and resources that match an LDAP filter, in lower case.
+func searchLDAPAccounts(ctx context.Context, host checks.Host, filter string) (map[string]bool, error) {
+	output, err := carbonio.Run(ctx, host, "prov", "-l", "sa", filter, "types", "accounts,resources")
 	if err != nil {
 		return nil, err
 	}
+
 	names := map[string]bool{}
-	for line := range strings.Lines(strings.ToLower(text)) {
+	for line := range strings.Lines(strings.ToLower(output)) {
 		name := strings.TrimSpace(line)
 		if name == "" {
 			continue
@@ -222,20 +212,4 @@ func search(ctx context.Context, host checks.Host, filter string) (map[string]bo
 		names[name] = true
 	}
 	return names, nil
-}
-
-// A flag is yes or no, written as such or as a word.
-type flag bool
-
-// UnmarshalJSON reads it.
-func (f *flag) UnmarshalJSON(text []byte) error {
-	switch strings.ToLower(strings.Trim(string(text), `"`)) {
-	case "true":
-		*f = true
-	case "false", "null":
-		*f = false
-	default:
-		return fmt.Errorf("%s is neither true nor false", checks.TruncateDetail(string(text)))
-	}
-	return nil
 }

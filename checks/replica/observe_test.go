@@ -22,14 +22,16 @@ import (
 	"carbonio-check/platform"
 )
 
-// saw is what a look sees on a host, as it is in an observation.
-func saw[Ask, Seen any](t *testing.T, look *checks.Probe[Ask, Seen], host checks.Host, target checks.Target[Ask]) string {
+// observeAsJSON runs a probe and returns its data as JSON, or the text of its error.
+func observeAsJSON[Params, Data any](
+	t *testing.T, probe *checks.Probe[Params, Data], host checks.Host, target checks.Target[Params],
+) string {
 	t.Helper()
-	seen, err := look.Observe(t.Context(), host, target)
+	data, err := probe.Observe(t.Context(), host, target)
 	if err != nil {
 		return err.Error()
 	}
-	text, err := json.Marshal(seen)
+	text, err := json.Marshal(data)
 	require.NoError(t, err)
 	return string(text)
 }
@@ -37,6 +39,7 @@ func saw[Ask, Seen any](t *testing.T, look *checks.Probe[Ask, Seen], host checks
 func TestObserveLicence(t *testing.T) {
 	const whole = `{"type":"Purchased","included":true,"quantity":1000,"ends":"2026-12-31T00:00:00Z","accounts":6,"seats":1000}`
 	with := func(oldnew ...string) string { return carbonio.Says("carbonio/licence", oldnew...) }
+
 	for text, want := range map[string]string{
 		with(): whole,
 		with(`"1000"`, "1000", "1798675200000", `"2026-12-31"`):                        whole,
@@ -51,7 +54,7 @@ func TestObserveLicence(t *testing.T) {
 			Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json core getLicenseInfo": text}),
 			Learned: func(s string) { learned = append(learned, s) },
 		}
-		got := saw(t, licences, host, checks.Target[checks.NoParams]{})
+		got := observeAsJSON(t, licenceProbe, host, checks.Target[checks.NoParams]{})
 		require.Equal(t, want, got)
 		if want == whole {
 			require.Equal(t, []string{"t0ken-9f"}, learned, "the token is hidden from every observation")
@@ -66,7 +69,7 @@ func TestObserveModule(t *testing.T) {
 		carbonio.Says("carbonio/empty"):          "carbonio ha getServices does not say whether its module runs",
 	} {
 		host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json ha getServices": text})}
-		require.Equal(t, want, saw(t, modules, host, checks.Target[namespace]{Ask: namespace{"ha"}}))
+		require.Equal(t, want, observeAsJSON(t, serviceProbe, host, checks.Target[serviceParams]{Ask: serviceParams{"ha"}}))
 	}
 }
 
@@ -80,6 +83,7 @@ func TestObserveBrokers(t *testing.T) {
 	set := func(value string) string {
 		return carbonio.Says("carbonio/brokers", "svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092", value)
 	}
+
 	for text, want := range map[string]string{
 		set(open.Addr().String() + "," + closed.Addr().String()): `{"brokers":[{"address":"` + open.Addr().String() + `","contact":{"state":"open"}},{"address":"` + closed.Addr().String() + `","contact":{"state":"refused"}}]}`,
 		carbonio.Says("carbonio/brokers-not-set"):                "{}",
@@ -88,23 +92,25 @@ func TestObserveBrokers(t *testing.T) {
 		set(strings.Repeat("a:1,", 33)): "carbonio config get global brokers lists 33 brokers",
 	} {
 		host := checks.Host{Network: checkstest.FakeNetwork{}, Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json config get global brokers": text})}
-		require.Equal(t, want, saw(t, endpoints, host, checks.Target[checks.NoParams]{}))
+		require.Equal(t, want, observeAsJSON(t, brokersProbe, host, checks.Target[checks.NoParams]{}))
 	}
 }
 
-// listed is one account of getAccountStatus, with a replica.
-func listed(name, id string, sequence int, replicas ...string) string {
+// accountStatusJSON returns one account in the output of getAccountStatus, with the given replicas.
+func accountStatusJSON(name, id string, sequence int, replicas ...string) string {
 	return strings.Replace(carbonio.Account(name, id, mbox1, replicas...), "5210", strconv.Itoa(sequence), 1)
 }
 
-func held(at string, available, connected bool, priority, sequence int) string {
-	return carbonio.Says("carbonio/replica", mbox2, at, "5208", strconv.Itoa(sequence), `"priority":10`, fmt.Sprint(`"priority":`, priority),
-		`"available":true`, fmt.Sprint(`"available":`, available), `Kafka":true`, fmt.Sprintf(`Kafka":"%t"`, connected)) // either type is read
+// replicaJSON returns one replica in the output of getAccountStatus. It writes one flag as a JSON boolean and the
+// other as a string, because the probe must accept both.
+func replicaJSON(destination string, available, connected bool, priority, sequence int) string {
+	return carbonio.Says("carbonio/replica", mbox2, destination, "5208", strconv.Itoa(sequence), `"priority":10`, fmt.Sprint(`"priority":`, priority),
+		`"available":true`, fmt.Sprint(`"available":`, available), `Kafka":true`, fmt.Sprintf(`Kafka":"%t"`, connected))
 }
 
-// carbonioOf answers the commands of the look at accounts. second is what the listing
-// becomes when it is asked for accounts by their IDs.
-func carbonioOf(first, second, people, exempt string) checks.Command {
+// fakeCarbonioCommand replies to the commands of the accounts probe. first is the listing of the whole mailstore,
+// and second is the listing when accounts are queried again by ID.
+func fakeCarbonioCommand(first, second, people, exempt string) checks.Command {
 	return func(_ context.Context, _ string, args ...string) (string, error) {
 		switch line := strings.Join(args, " "); {
 		case strings.HasPrefix(line, "--json MailReplica getAccountStatus mailHost"):
@@ -122,70 +128,70 @@ func carbonioOf(first, second, people, exempt string) checks.Command {
 
 func TestObserveAccounts(t *testing.T) {
 	const id, ann = "9e94f5e0-8e0d-4f61-93aa-00747ac3dba6", "ann@example.com"
-	one := func(replicas ...string) string { return listed(ann, id, 5000, replicas...) }
+	one := func(replicas ...string) string { return accountStatusJSON(ann, id, 5000, replicas...) }
 	for name, c := range map[string]struct{ first, second, people, want string }{
-		"up to date":           {one(held(mbox2, true, true, 10, 4950)), "", ann, `{"accounts":1,"replicated":1}`},
-		"spelt otherwise":      {one(held("MBOX2.example.com", true, true, 10, 4950)), "", "Ann@example.com", `{"accounts":1,"replicated":1}`},
-		"its mailstore is off": {listed(ann, id, 0, held(mbox2, true, true, 10, 4950)), "", ann, `{"accounts":1,"replicated":1}`},
-		"the other is off":     {one(held(mbox2, true, true, 10, 0)), "", ann, `{"accounts":1,"replicated":1}`},
+		"up to date":           {one(replicaJSON(mbox2, true, true, 10, 4950)), "", ann, `{"accounts":1,"replicated":1}`},
+		"spelt otherwise":      {one(replicaJSON("MBOX2.example.com", true, true, 10, 4950)), "", "Ann@example.com", `{"accounts":1,"replicated":1}`},
+		"its mailstore is off": {accountStatusJSON(ann, id, 0, replicaJSON(mbox2, true, true, 10, 4950)), "", ann, `{"accounts":1,"replicated":1}`},
+		"the other is off":     {one(replicaJSON(mbox2, true, true, 10, 0)), "", ann, `{"accounts":1,"replicated":1}`},
 		"cut off, and behind": {
-			one(held(mbox2, true, false, 10, 10)), "", ann,
+			one(replicaJSON(mbox2, true, false, 10, 10)), "", ann,
 			`{"accounts":1,"replicated":1,"troubles":{"cut-off":1},"worst":[{"name":"ann@example.com","trouble":"cut-off","destination":"mbox2.example.com","lag":4990}]}`,
 		},
 		"behind, and standing still": {
-			one(held(mbox2, true, true, 10, 10)), one(held(mbox2, true, true, 10, 10)), ann,
+			one(replicaJSON(mbox2, true, true, 10, 10)), one(replicaJSON(mbox2, true, true, 10, 10)), ann,
 			`{"accounts":1,"replicated":1,"troubles":{"behind":1},"worst":[{"name":"ann@example.com","trouble":"behind","destination":"mbox2.example.com","lag":4990}]}`,
 		},
 		"behind, and catching up": {
-			one(held(mbox2, true, true, 10, 10)), one(held(mbox2, true, true, 10, 11)), ann,
+			one(replicaJSON(mbox2, true, true, 10, 10)), one(replicaJSON(mbox2, true, true, 10, 11)), ann,
 			`{"accounts":1,"replicated":1,"troubles":{"catching-up":1},"worst":[{"name":"ann@example.com","trouble":"catching-up","destination":"mbox2.example.com","lag":4990}]}`,
 		},
 		"not available yet": {
-			one(held(mbox2, false, true, 10, 10)), one(held(mbox2, false, true, 10, 90)), ann,
+			one(replicaJSON(mbox2, false, true, 10, 10)), one(replicaJSON(mbox2, false, true, 10, 90)), ann,
 			`{"accounts":1,"replicated":1,"troubles":{"catching-up":1},"worst":[{"name":"ann@example.com","trouble":"catching-up","destination":"mbox2.example.com","lag":4990}]}`,
 		},
-		"on itself":               {one(held(mbox1, true, true, 10, 5000)), "", ann, `{"accounts":1,"replicated":1,"troubles":{"on-itself":1},"worst":[{"name":"ann@example.com","trouble":"on-itself"}]}`},
-		"one elsewhere is enough": {one(held(mbox1, true, true, 10, 5000), held(mbox2, true, true, 10, 5000)), "", ann, `{"accounts":1,"replicated":1}`},
+		"on itself":               {one(replicaJSON(mbox1, true, true, 10, 5000)), "", ann, `{"accounts":1,"replicated":1,"troubles":{"on-itself":1},"worst":[{"name":"ann@example.com","trouble":"on-itself"}]}`},
+		"one elsewhere is enough": {one(replicaJSON(mbox1, true, true, 10, 5000), replicaJSON(mbox2, true, true, 10, 5000)), "", ann, `{"accounts":1,"replicated":1}`},
 		"of one priority": {
-			one(held(mbox2, true, true, 10, 5000), held("mbox3.example.com", true, true, 10, 5000)), "", ann,
+			one(replicaJSON(mbox2, true, true, 10, 5000), replicaJSON("mbox3.example.com", true, true, 10, 5000)), "", ann,
 			`{"accounts":1,"replicated":1,"troubles":{"tied":1},"worst":[{"name":"ann@example.com","trouble":"tied","destination":"mbox3.example.com"}]}`,
 		},
 		"on a mailstore that is gone": {
-			one(held("mbox9.example.com", false, true, 10, 5000)), "", ann,
+			one(replicaJSON("mbox9.example.com", false, true, 10, 5000)), "", ann,
 			`{"accounts":1,"replicated":1,"troubles":{"astray":1},"worst":[{"name":"ann@example.com","trouble":"astray","destination":"mbox9.example.com"}]}`,
 		},
-		"of an account that is gone": {one(held(mbox2, true, true, 10, 5000)), "", "", `{"replicated":0,"troubles":{"gone":1},"worst":[{"name":"ann@example.com","trouble":"gone"}]}`},
+		"of an account that is gone": {one(replicaJSON(mbox2, true, true, 10, 5000)), "", "", `{"replicated":0,"troubles":{"gone":1},"worst":[{"name":"ann@example.com","trouble":"gone"}]}`},
 		"without a replica":          {"", "", ann + "\nspam.x1@example.com", `{"accounts":1,"replicated":0,"troubles":{"missing":1},"worst":[{"name":"ann@example.com","trouble":"missing"}]}`},
 		"the directory is away": {
-			one(held(mbox2, true, true, 10, 5000)), "", "ERROR: service.FAILURE (system failure)",
+			one(replicaJSON(mbox2, true, true, 10, 5000)), "", "ERROR: service.FAILURE (system failure)",
 			`{"accounts":1,"replicated":1,"unlisted":"carbonio prov sa printed something else than accounts: error: service.failure (system failure)"}`,
 		},
 		"another form": {one(`{"destination":"mbox2.example.com"}`), "", ann, "carbonio MailReplica getAccountStatus does not say whether replicas are available"},
 	} {
-		host := checks.Host{Zextras: carbonioOf(c.first, c.second, c.people, "spam.x1@example.com\n")}
-		ask := source{Command: "MailReplica", Lag: 100, Mailstores: []string{mbox1, mbox2, "mbox3.example.com"}}
-		require.Equal(t, c.want, saw(t, mailboxes, host, checks.Target[source]{Name: mbox1, Ask: ask}), name)
+		host := checks.Host{Zextras: fakeCarbonioCommand(c.first, c.second, c.people, "spam.x1@example.com\n")}
+		params := accountsParams{Command: "MailReplica", MaxLag: 100, Mailstores: []string{mbox1, mbox2, "mbox3.example.com"}}
+		require.Equal(t, c.want, observeAsJSON(t, accountsProbe, host, checks.Target[accountsParams]{Name: mbox1, Ask: params}), name)
 	}
-	require.Equal(t, "x)(uid=* is no name of a mailstore", saw(t, mailboxes, checks.Host{}, checks.Target[source]{Name: "x)(uid=*"}))
+	require.Equal(t, "x)(uid=* is no name of a mailstore", observeAsJSON(t, accountsProbe, checks.Host{}, checks.Target[accountsParams]{Name: "x)(uid=*"}))
 }
 
-// Names are personal data: no more than the worst are kept, and the same whatever the order.
+// Account names are personal data, so only the worst accounts are kept. The order of the input does not matter.
 func TestOnlyTheWorstAreKept(t *testing.T) {
 	for _, step := range []int{1, 7} {
-		r := roll{Troubles: map[trouble]int{}}
+		r := accountsData{Problems: map[replicaProblem]int{}}
 		for i := range 100 {
-			r.add(account{Name: fmt.Sprintf("a%02d", i*step%100), Trouble: troubles[i*step%100%len(troubles)]})
+			r.recordProblem(problemAccount{Name: fmt.Sprintf("a%02d", i*step%100), Problem: problemsBySeverity[i*step%100%len(problemsBySeverity)]})
 		}
-		require.Len(t, r.Worst, maxWorst)
+		require.Len(t, r.Worst, maxWorstAccounts)
 		require.Equal(t, "a00", r.Worst[0].Name)
 		require.Equal(t, "a90", r.Worst[9].Name)
-		require.Equal(t, 10, r.Troubles[missing])
+		require.Equal(t, 10, r.Problems[problemMissing])
 	}
 }
 
 func TestObserveAdministrators(t *testing.T) {
-	host := checks.Host{Zextras: carbonioOf("", "", "", "admin@example.com\n")}
-	require.Equal(t, "1", saw(t, administrators, host, checks.Target[checks.NoParams]{}))
+	host := checks.Host{Zextras: fakeCarbonioCommand("", "", "", "admin@example.com\n")}
+	require.Equal(t, "1", observeAsJSON(t, administratorsProbe, host, checks.Target[checks.NoParams]{}))
 }
 
 func TestObserveHabeat(t *testing.T) {
@@ -200,11 +206,12 @@ func TestObserveHabeat(t *testing.T) {
 	defer agent.Close()
 	address, port, err := net.SplitHostPort(agent.Listener.Addr().String())
 	require.NoError(t, err)
+
 	started, _, _ := strings.Cut(carbonio.Says("habeat/log", "14:55", "15:00"), "\n")
 	changed := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	files := fstest.MapFS{
 		"etc/habeat/habeat.yml":                  {Data: []byte(carbonio.Says("habeat/habeat.yml", "127.0.0.1", address, "8500", port) + "  token: 4546546-7725-ff01-07e1-b55a4b90620a\n")},
-		"var/log/habeat.log":                     {ModTime: changed, Data: []byte(strings.Repeat("x", tail) + "\n" + carbonio.Says("habeat/log") + started + "\nTraceback (most recent call last):\n")},
+		"var/log/habeat.log":                     {ModTime: changed, Data: []byte(strings.Repeat("x", maxLogTailBytes) + "\n" + carbonio.Says("habeat/log") + started + "\nTraceback (most recent call last):\n")},
 		"var/tmp/appserverprom-habeat-appserver": {ModTime: changed},
 	}
 	host := checks.Host{
@@ -216,20 +223,25 @@ func TestObserveHabeat(t *testing.T) {
 			return checks.PingResult{Sent: 3, Received: 2}, nil
 		}},
 	}
-	target, err := watcherTargets(checks.Scope{}, host)
+
+	target, err := habeatTargets(checks.Scope{}, host)
 	require.NoError(t, err)
 	before := `{"role":"appserver","self":"secondary","watched":"mbox1.example.com","witness":"consul","address":"10.0.0.21","sample":true,` +
 		`"timer":{"name":"habeat.timer","load":"loaded","file":"enabled","active":"active","sub":"waiting"},"ran":"2026-01-01T11:55:00Z",` +
 		`"locks":[{"path":"/var/tmp/appserverprom-habeat-appserver","since":"2026-01-01T12:00:00Z"}],"alive":true`
-	require.Equal(t, before+`,"member":{"listed":2,"alive":true}}`, saw(t, watchers, host, target[0]))
+	require.Equal(t, before+`,"member":{"listed":2,"alive":true}}`, observeAsJSON(t, habeatProbe, host, target[0]))
+
 	members = `[{"Name":"agent-mbox1-example-com","Status":4}]`
-	require.Equal(t, before+`,"member":{"listed":1}}`, saw(t, watchers, host, target[0]))
+	require.Equal(t, before+`,"member":{"listed":1}}`, observeAsJSON(t, habeatProbe, host, target[0]))
+
 	members = "[]"
-	require.Equal(t, before+"}", saw(t, watchers, host, target[0]))
+	require.Equal(t, before+"}", observeAsJSON(t, habeatProbe, host, target[0]))
+
 	members, status = "Permission denied", http.StatusForbidden
-	require.Equal(t, before+`,"member":{"listed":0,"status":403}}`, saw(t, watchers, host, target[0]))
+	require.Equal(t, before+`,"member":{"listed":0,"status":403}}`, observeAsJSON(t, habeatProbe, host, target[0]))
+
 	files["etc/habeat/habeat.yml"].Data = []byte("token: secret\n")
-	require.Equal(t, "/etc/habeat/habeat.yml is no YAML that habeat could read", saw(t, watchers, host, target[0]))
+	require.Equal(t, "/etc/habeat/habeat.yml is no YAML that habeat could read", observeAsJSON(t, habeatProbe, host, target[0]))
 }
 
 func TestObserveActivate(t *testing.T) {
@@ -239,21 +251,23 @@ func TestObserveActivate(t *testing.T) {
 		"usr/local/sbin/activateReplica.yml": {Data: []byte(carbonio.Says("activateReplica/activateReplica.yml", "x-7-secret", "****", "mbox2.example.com", "replicaServer")), Mode: 0o644},
 		"opt/zextras/one.yml":                {Data: []byte(file), Mode: 0o640},
 	}
-	target, err := scriptTargets(checks.Scope{}, checks.Host{Files: files})
+
+	target, err := activateTargets(checks.Scope{}, checks.Host{Files: files})
 	require.NoError(t, err)
 	require.Equal(t, `{"files":[{"path":"/usr/local/sbin/activateReplica.yml","destination":"replicaServer","sample":true,"public":true}]}`,
-		saw(t, scripts, checks.Host{Files: files}, target[0]))
+		observeAsJSON(t, activateProbe, checks.Host{Files: files}, target[0]))
+
 	files["etc/cron.d/replica"] = &fstest.MapFile{Data: []byte("#0 * * * * root activateReplica.pl /old.yml\n*/30 * * * * root /usr/local/sbin/activateReplica.pl /opt/zextras/one.yml >/dev/null\n5 5 * * * root activateReplica.pl /missing.yml\n")}
 	require.Equal(t, `{"scheduled":true,"files":[{"path":"/opt/zextras/one.yml","destination":"mbox2.example.com"},{"path":"/missing.yml","unread":"open missing.yml: file does not exist"}]}`,
-		saw(t, scripts, checks.Host{Files: files}, target[0]))
+		observeAsJSON(t, activateProbe, checks.Host{Files: files}, target[0]))
 }
 
-// Whose accounts are looked at.
+// The accounts of the local mailstore are probed, unless --of names another one.
 func TestAccountTargets(t *testing.T) {
 	scope := checkstest.ReadCase(t, Module, "healthy").Scope
 	for word, want := range map[string]string{"": mbox1, "mbox2": mbox2, "MBOX2.example.com": mbox2, "mbox9": "--of mbox9: no such mailstore: want one of mbox1.example.com, mbox2.example.com"} {
 		scope.Settings = checks.Settings{}
-		of.Set(scope.Settings, word)
+		mailstoreSetting.Set(scope.Settings, word)
 		got, err := accountTargets(scope, checks.Host{})
 		if err != nil {
 			require.EqualError(t, err, want)
@@ -262,12 +276,14 @@ func TestAccountTargets(t *testing.T) {
 		require.Equal(t, want, got[0].Name)
 		require.Equal(t, "MailReplica", got[0].Ask.Command)
 	}
+
 	scope.Vantages[0].Release = platform.R25_6
-	got, err := moduleTargets(scope, checks.Host{})
+	got, err := serviceTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, "ha", got[0].Ask.Command)
-	scope.Topology.Nodes = scope.Topology.Nodes[:4] // one mailstore
-	got, err = moduleTargets(scope, checks.Host{})
+
+	scope.Topology.Nodes = scope.Topology.Nodes[:4] // Only one mailstore is left.
+	got, err = serviceTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Empty(t, got)
 }
@@ -280,7 +296,7 @@ func FuzzParse(f *testing.F) {
 		}
 		raw, err := json.Marshal(word)
 		require.NoError(t, err)
-		for _, into := range []json.Unmarshaler{new(moment), new(number), new(flag)} {
+		for _, into := range []json.Unmarshaler{new(licenceDate), new(lenientInt), new(lenientBool)} {
 			_ = into.UnmarshalJSON(raw)
 		}
 	})

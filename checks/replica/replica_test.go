@@ -21,12 +21,12 @@ const (
 	mbox2 = "mbox2.example.com"
 )
 
-// BenchmarkAccounts looks at 50,000 accounts with a replica each.
+// BenchmarkAccounts probes 50,000 accounts with one replica each.
 func BenchmarkAccounts(b *testing.B) {
-	const most = 50_000
+	const accountCount = 50_000
 	var accounts []string
 	var names strings.Builder
-	for i := range most {
+	for i := range accountCount {
 		name := fmt.Sprintf("user%05d@example.com", i)
 		accounts = append(accounts, carbonio.Account(name, fmt.Sprintf("9e94f5e0-8e0d-4f61-93aa-%012x", i), mbox1, carbonio.Says("carbonio/replica")))
 		names.WriteString(name + "\n")
@@ -41,18 +41,19 @@ func BenchmarkAccounts(b *testing.B) {
 		}
 		return names.String(), nil
 	}}
+
 	b.ReportAllocs()
 	var start, end syscall.Rusage
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &start))
 	for b.Loop() {
-		seen, err := observeAccounts(b.Context(), host, checks.Target[source]{Name: mbox1, Ask: source{Command: "ha", Lag: 100, Mailstores: []string{mbox1, mbox2}}})
+		data, err := observeAccounts(b.Context(), host, checks.Target[accountsParams]{Name: mbox1, Ask: accountsParams{Command: "ha", MaxLag: 100, Mailstores: []string{mbox1, mbox2}}})
 		require.NoError(b, err)
-		require.Equal(b, most, seen.Replicated)
-		require.Empty(b, seen.Troubles)
+		require.Equal(b, accountCount, data.Replicated)
+		require.Empty(b, data.Problems)
 	}
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &end))
 	took := float64(end.Utime.Nano()+end.Stime.Nano()-start.Utime.Nano()-start.Stime.Nano()) / 1e9 / float64(b.N)
-	b.ReportMetric(took, "cpu-s/op") // of which a busy machine changes little
+	b.ReportMetric(took, "cpu-s/op") // CPU time varies little with the load on the machine.
 	b.ReportMetric(float64(len(listed)), "bytes/listing")
 }
 
@@ -60,21 +61,21 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// How many replicas are paused changes every night: that alone is nothing new.
+// The number of paused replicas changes every night, so it must not change the finding's fingerprint.
 func TestCountsAreAmounts(t *testing.T) {
-	_, one := roll{Troubles: map[trouble]int{paused: 1, missing: 3}}.some(paused, missing)
-	_, two := roll{Troubles: map[trouble]int{paused: 2, missing: 4}}.some(paused, missing)
+	_, one := accountsData{Problems: map[replicaProblem]int{problemPaused: 1, problemMissing: 3}}.countProblems(problemPaused, problemMissing)
+	_, two := accountsData{Problems: map[replicaProblem]int{problemPaused: 2, problemMissing: 4}}.countProblems(problemPaused, problemMissing)
 	require.Equal(t, "1 paused, 3 missing", one.String())
 	require.Equal(t, one.WithoutAmounts(), two.WithoutAmounts())
 }
 
 func TestRemovalSparesANewerLock(t *testing.T) {
 	disk := checkstest.NewDisk(t, map[string]string{"var/lock": ""})
-	disk.RunRemedy(t, lock{Path: "/var/lock", Since: time.Now().Add(-time.Hour)}.removal())
+	disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: time.Now().Add(-time.Hour)}.removalCommand())
 	file, err := fs.Stat(disk.Files(), "var/lock")
 	require.NoError(t, err)
 	for range 2 {
-		disk.RunRemedy(t, lock{Path: "/var/lock", Since: file.ModTime()}.removal())
+		disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: file.ModTime()}.removalCommand())
 	}
 	require.NoFileExists(t, string(disk)+"/var/lock")
 }

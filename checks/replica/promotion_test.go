@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-// A promotion rests on what others found from the same node.
+// Whether a promotion is possible depends on the findings that other modules made from the same node.
 func TestPromotable(t *testing.T) {
 	here, elsewhere := checks.Inferred(mbox2), checks.Inferred(mbox1)
 	kafka := &checks.Check{ID: "kafka.tolerance", Clusters: true}
@@ -18,7 +18,8 @@ func TestPromotable(t *testing.T) {
 	able := func(n int, unseen ...string) checks.Cluster {
 		return checks.Cluster{Check: kafka, Vantage: mbox2, Service: "Kafka", Needs: 2, Members: three, Able: three[:n], Unseen: unseen}
 	}
-	well := accounts.Pass(here, mbox1, "each has a replica")
+	accountsPass := accountsCheck.Pass(here, mbox1, "each has a replica")
+
 	for name, c := range map[string]struct {
 		cluster checks.Cluster
 		others  []checks.Finding
@@ -26,30 +27,30 @@ func TestPromotable(t *testing.T) {
 	}{
 		"all works": {
 			able(2),
-			[]checks.Finding{well, licensed.Pass(here, "licence", ""), store.Pass(here, "b", ""), service.Fail(here, mbox1, "it is down"), licensed.Fail(elsewhere, "licence", "")},
+			[]checks.Finding{accountsPass, licenceCheck.Pass(here, "licence", ""), store.Pass(here, "b", ""), serviceCheck.Fail(here, mbox1, "it is down"), licenceCheck.Fail(elsewhere, "licence", "")},
 			"pass replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  the accounts of mbox1.example.com can be promoted: each has a replica\n  works: Kafka\n",
 		},
 		"no Kafka": {
 			able(1),
-			[]checks.Finding{well, kafka.Fail(here, "kafka", "stopped")},
+			[]checks.Finding{accountsPass, kafka.Fail(here, "kafka", "stopped")},
 			"STOPPED fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  no account of mbox1.example.com can be promoted now: stopped: Kafka\n  needs: kafka.tolerance kafka\n",
 		},
 		"Kafka unseen": {
 			able(1, "svc3"),
-			[]checks.Finding{well},
+			[]checks.Finding{accountsPass},
 			"unknown replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  could not check whether the accounts of mbox1.example.com can be promoted: some prerequisites were not checked\n  not seen: Kafka\n",
 		},
 		"the service here is stopped": {
 			able(3),
-			[]checks.Finding{well, service.Fail(here, mbox2, "stopped")},
+			[]checks.Finding{accountsPass, serviceCheck.Fail(here, mbox2, "stopped")},
 			"fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  no account of mbox1.example.com can be promoted now: a prerequisite has failed\n  needs: replica.service mbox2.example.com\n",
 		},
 		"an account is cut off": {
 			able(3),
-			[]checks.Finding{accounts.Fail(here, mbox1, "1 of 9")},
+			[]checks.Finding{accountsCheck.Fail(here, mbox1, "1 of 9")},
 			"fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  the accounts of mbox1.example.com cannot all be promoted now: 1 of 9\n  needs: replica.accounts mbox1.example.com\n",
 		},
-		"not replicated": {able(3), []checks.Finding{accounts.Skip(here, "", "no brokers")}, ""},
+		"not replicated": {able(3), []checks.Finding{accountsCheck.Skip(here, "", "no brokers")}, ""},
 	} {
 		got := conclude(checks.Scope{}, c.others, []checks.Cluster{c.cluster, {Service: "ZooKeeper", Members: three, Needs: 2}})
 		require.Equal(t, c.want, checkstest.RenderFindings(got), name)

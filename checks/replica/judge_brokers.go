@@ -1,0 +1,111 @@
+package replica
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+const kafkaPort = 9092
+
+type brokersResult = checks.LocalResult[brokersData]
+
+// judgeBrokers returns a finding for each configured broker that this mailstore cannot reach, and one on whether the
+// configured brokers are the Kafka nodes of the inventory.
+func judgeBrokers(scope checks.Scope, result brokersResult) []checks.Finding {
+	if !result.Proof().IsComplete() {
+		return []checks.Finding{brokersCheck.UnknownFromProbe(result, result.Target.Name)}
+	}
+
+	data, _ := result.Data()
+	kafkaNodes := scope.Topology.With(platform.Kafka)
+
+	var findings []checks.Finding
+	for _, broker := range data.Brokers {
+		finding, unreachable := judgeBrokerConnection(result, broker)
+		if !unreachable {
+			continue
+		}
+
+		if i := slices.IndexFunc(kafkaNodes, broker.isOnNode); i >= 0 {
+			node := kafkaNodes[i].Name
+			finding = finding.CausedBy(checks.PortRef(node, kafkaPort, "tcp"), checks.KafkaBrokerRef(node))
+		}
+		findings = append(findings, finding)
+	}
+	return append(findings, judgeBrokerList(scope, result))
+}
+
+// judgeBrokerConnection returns a finding and true if the connection to a broker did not succeed.
+func judgeBrokerConnection(result brokersResult, broker configuredBroker) (checks.Finding, bool) {
+	if broker.DialError != "" {
+		return brokersCheck.Unknown(result, broker.Address, "could not try to connect: %s", broker.DialError), true
+	}
+	if broker.Contact.State == peer.Open {
+		return checks.Finding{}, false
+	}
+
+	remedy := checks.RunHere("carbonio-check network.port kafka     # shows where the connection fails")
+	return brokersCheck.Fail(result, broker.Address, "the broker %s %s", broker.Address, broker.Contact).
+		WithRemedy(remedy.Repeatable()), true
+}
+
+// judgeBrokerList returns a finding on whether Carbonio's list of brokers matches the platform's Kafka nodes.
+func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
+	target := result.Target.Name
+	data, _ := result.Data()
+	kafkaNodes := scope.Topology.With(platform.Kafka)
+
+	expected := xslices.Map(kafkaNodes, formatBrokerAddress)
+	remedy := carbonio.CommandRemedy(result.Vantage, "config", "set", "global", "brokers", strings.Join(expected, ","))
+	if len(data.Brokers) == 0 {
+		return brokersCheck.Fail(result, target, "Carbonio has no brokers: no mailbox is replicated").
+			Want("%s", strings.Join(expected, "\n")).
+			WithRemedy(remedy)
+	}
+
+	var configured, missing, foreign []string
+	for _, broker := range data.Brokers {
+		configured = append(configured, broker.Address)
+		if scope.Topology.Inventory != nil && !slices.ContainsFunc(kafkaNodes, broker.isOnNode) {
+			foreign = append(foreign, broker.Address)
+		}
+	}
+	for _, node := range kafkaNodes {
+		if !slices.ContainsFunc(data.Brokers, func(broker configuredBroker) bool { return broker.isOnNode(node) }) {
+			missing = append(missing, formatBrokerAddress(node))
+		}
+	}
+
+	var finding checks.Finding
+	switch {
+	case len(missing) > 0:
+		finding = brokersCheck.Warn(result, target,
+			"Carbonio does not know the broker %s: if the others are lost, replication stops", strings.Join(missing, ", ")).
+			WithRemedy(remedy)
+	case len(foreign) > 0:
+		finding = brokersCheck.Warn(result, target,
+			"Carbonio has a broker that is not in the inventory: %s", strings.Join(foreign, ", ")).
+			WithRemedy(remedy)
+	default:
+		finding = brokersCheck.Pass(result, target, "Carbonio knows %d brokers", len(configured))
+	}
+	return finding.Got("%s", strings.Join(configured, "\n")).Want("%s", strings.Join(expected, "\n"))
+}
+
+func formatBrokerAddress(node platform.Node) string {
+	return fmt.Sprintf("%s:%d", node.Name, kafkaPort)
+}
+
+// isOnNode reports whether the broker's address has the node's full name, short name or IP address.
+func (b configuredBroker) isOnNode(node platform.Node) bool {
+	host, _, err := net.SplitHostPort(b.Address)
+	return err == nil && (matchesNodeName(host, node.Name) || node.Address.IsValid() && host == node.Address.String())
+}

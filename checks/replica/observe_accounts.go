@@ -1,0 +1,347 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// replicaProblem is a fault in the replication of one account. An account is counted only under its worst problem.
+type replicaProblem string
+
+const (
+	// problemSameMailstore means that the only replica is on the account's own mailstore.
+	problemSameMailstore replicaProblem = "on-itself"
+	// problemUnavailable means that the destination neither offers the replica nor receives changes for it.
+	problemUnavailable replicaProblem = "unavailable"
+	// problemNoKafka means that the destination cannot connect to Kafka.
+	problemNoKafka replicaProblem = "cut-off"
+	// problemPaused means that an administrator has paused the replication.
+	problemPaused replicaProblem = "paused"
+	// problemStalled means that the replica lags behind and receives no changes.
+	problemStalled replicaProblem = "behind"
+	// problemUnknownDestination means that the replica is unavailable and its destination is not a mailstore.
+	problemUnknownDestination replicaProblem = "astray"
+	// problemAccountGone means that LDAP has no such account on this mailstore.
+	problemAccountGone replicaProblem = "gone"
+	// problemMissing means that the account has no replica.
+	problemMissing replicaProblem = "missing"
+	// problemEqualPriority means that two replicas of the account have the same priority.
+	problemEqualPriority replicaProblem = "tied"
+	// problemCatchingUp means that the replica is incomplete, but is receiving changes.
+	problemCatchingUp replicaProblem = "catching-up"
+)
+
+// problemsBySeverity lists every replicaProblem, starting with the most severe.
+var problemsBySeverity = []replicaProblem{
+	problemSameMailstore, problemUnavailable, problemNoKafka, problemPaused, problemStalled,
+	problemUnknownDestination, problemAccountGone, problemMissing, problemEqualPriority, problemCatchingUp,
+}
+
+// severityRank returns the problem's position in problemsBySeverity, so a lower rank is more severe.
+func (p replicaProblem) severityRank() int { return slices.Index(problemsBySeverity, p) }
+
+// maxWorstAccounts limits how many accounts an observation names, because account names are personal data.
+const maxWorstAccounts = 10
+
+// accountsData summarizes the replication of the accounts on one mailstore.
+type accountsData struct {
+	// Accounts is the number of accounts that should have a replica: the active accounts of people and rooms.
+	Accounts   int                    `json:"accounts,omitempty"`
+	Replicated int                    `json:"replicated"`
+	Problems   map[replicaProblem]int `json:"troubles,omitempty"`
+	Worst      []problemAccount       `json:"worst,omitempty"`
+	// LDAPError is the error from listing the accounts in LDAP. If it is set, accounts without a replica are unknown.
+	LDAPError string `json:"unlisted,omitempty"`
+}
+
+// problemAccount is an account with its worst replication problem.
+type problemAccount struct {
+	Name        string         `json:"name"`
+	Problem     replicaProblem `json:"trouble"`
+	Destination string         `json:"destination,omitempty"`
+	// Lag is the number of changes that the replica is behind.
+	Lag int64 `json:"lag,omitempty"`
+
+	id       string
+	position replicaPosition
+}
+
+// replicaPosition is how far a replica has got. It changes whenever the replica receives anything.
+type replicaPosition struct{ sequence, item lenientInt }
+
+// accountStatus is one account in the output of getAccountStatus.
+type accountStatus struct {
+	Name     string          `json:"accountName"`
+	ID       string          `json:"accountId"`
+	Paused   lenientBool     `json:"paused"`
+	Sequence lenientInt      `json:"sequence"`
+	Replicas []replicaStatus `json:"replicas"`
+}
+
+// replicaStatus is one replica in the output of getAccountStatus.
+type replicaStatus struct {
+	Destination string       `json:"destination"`
+	Available   *lenientBool `json:"available"`
+	Connected   *lenientBool `json:"canConnectToKafka"`
+	Priority    lenientInt   `json:"priority"`
+	Sequence    lenientInt   `json:"sequence"`
+	Item        lenientInt   `json:"itemId"`
+}
+
+func (r replicaStatus) position() replicaPosition {
+	return replicaPosition{sequence: r.Sequence, item: r.Item}
+}
+
+// observeAccounts compares the replicas that Carbonio lists for a mailstore with its accounts in LDAP, and returns
+// a summary.
+func observeAccounts(ctx context.Context, host checks.Host, target checks.Target[accountsParams]) (accountsData, error) {
+	mailstore, params := target.Name, target.Ask
+	if !platform.ValidFQDN(mailstore) { // The name becomes a part of an LDAP filter.
+		return accountsData{}, fmt.Errorf("%s is no name of a mailstore", checks.TruncateDetail(mailstore))
+	}
+
+	var inLDAP, exempt map[string]bool
+	var ldapErr error
+	var ldapSearch sync.WaitGroup
+	ldapSearch.Go(func() { inLDAP, exempt, ldapErr = listMailstoreAccounts(ctx, host, mailstore) })
+
+	statuses, err := fetchAccountStatuses(ctx, host, params.Command, "mailHost", mailstore)
+	ldapSearch.Wait()
+	if err != nil {
+		return accountsData{}, err
+	}
+
+	data := accountsData{Problems: map[replicaProblem]int{}}
+	if ldapErr != nil {
+		data.LDAPError = checks.ClassifyError(ldapErr).String()
+		inLDAP = nil
+	}
+
+	for _, status := range statuses {
+		data.countAccount(params.classifyAccount(mailstore, status, inLDAP))
+		delete(inLDAP, strings.ToLower(status.Name))
+	}
+	// The accounts that remain are in LDAP, but Carbonio lists no replica for them.
+	for name := range inLDAP {
+		if !exempt[name] {
+			data.countAccount(problemAccount{Name: name, Problem: problemMissing})
+		}
+	}
+
+	// Without the second query, a replica that is catching up would be reported as broken.
+	if err := data.detectCatchingUp(ctx, host, params.Command); err != nil {
+		return accountsData{}, err
+	}
+	return data, nil
+}
+
+// listMailstoreAccounts returns the accounts that LDAP assigns to a mailstore, and those of them that need no replica.
+// The exempt accounts are the ones that the script activateReplica skips.
+func listMailstoreAccounts(
+	ctx context.Context, host checks.Host, mailstore string,
+) (accounts, exempt map[string]bool, err error) {
+	accounts, accountsErr := searchLDAPAccounts(ctx, host, "(zimbraMailHost="+mailstore+")")
+	exempt, exemptErr := searchLDAPAccounts(ctx, host, "(&(zimbraMailHost="+mailstore+
+		")(|(!(zimbraAccountStatus=active))(zimbraIsSystemAccount=TRUE)(zimbraIsSystemResource=TRUE)(zimbraIsExternalVirtualAccount=TRUE)))")
+	return accounts, exempt, errors.Join(accountsErr, exemptErr)
+}
+
+// fetchAccountStatuses runs getAccountStatus with a selector, "mailHost" or "accounts", and returns the accounts.
+// If it returns no error, Available is set on every replica.
+func fetchAccountStatuses(
+	ctx context.Context, host checks.Host, subcommand, selector, value string,
+) ([]accountStatus, error) {
+	var reply struct {
+		Values []accountStatus `json:"values"`
+	}
+	if err := carbonio.RunJSON(ctx, host, &reply, subcommand, "getAccountStatus", selector, value); err != nil {
+		return nil, err
+	}
+
+	for _, account := range reply.Values {
+		if slices.ContainsFunc(account.Replicas, func(replica replicaStatus) bool { return replica.Available == nil }) {
+			return nil, fmt.Errorf("carbonio %s getAccountStatus does not say whether replicas are available", subcommand)
+		}
+	}
+	return reply.Values, nil
+}
+
+// classifyAccount returns the account with its worst problem, which is empty if the account is healthy.
+// inLDAP is the set of the mailstore's accounts in LDAP, or nil if LDAP could not be searched.
+func (p accountsParams) classifyAccount(mailstore string, status accountStatus, inLDAP map[string]bool) problemAccount {
+	remote := xslices.Filter(status.Replicas, func(replica replicaStatus) bool {
+		return !strings.EqualFold(replica.Destination, mailstore)
+	})
+
+	account := problemAccount{Name: status.Name, id: status.ID}
+	switch {
+	case inLDAP != nil && !inLDAP[strings.ToLower(status.Name)]:
+		account.Problem = problemAccountGone
+	case len(status.Replicas) == 0:
+		account.Problem = problemMissing
+	case len(remote) == 0:
+		account.Problem = problemSameMailstore
+	}
+	if account.Problem != "" {
+		return account
+	}
+
+	for i, replica := range remote {
+		problem := p.classifyReplica(status, replica, remote[:i])
+		if problem != "" && (account.Problem == "" || problem.severityRank() < account.Problem.severityRank()) {
+			account.Problem = problem
+			account.Destination = replica.Destination
+			account.Lag = status.lagOf(replica)
+			account.position = replica.position()
+		}
+	}
+	return account
+}
+
+// classifyReplica returns the problem of one replica, or "" if it has none. earlier holds the account's preceding
+// replicas. The order of the cases matters, because each problem can cause the ones after it.
+func (p accountsParams) classifyReplica(
+	account accountStatus, replica replicaStatus, earlier []replicaStatus,
+) replicaProblem {
+	isAvailable := bool(*replica.Available)
+
+	switch {
+	case !isAvailable && !p.mayBeMailstore(replica.Destination):
+		return problemUnknownDestination
+	case !isAvailable:
+		return problemUnavailable
+	case replica.Connected != nil && !bool(*replica.Connected):
+		return problemNoKafka
+	case bool(account.Paused):
+		return problemPaused
+	case account.lagOf(replica) > int64(p.MaxLag):
+		return problemStalled
+	case slices.ContainsFunc(earlier, func(other replicaStatus) bool { return other.Priority == replica.Priority }):
+		return problemEqualPriority
+	}
+	return ""
+}
+
+// lagOf returns the number of changes that a replica is behind the account. It returns 0 while either mailstore is
+// down, because Carbonio then reports that mailstore's sequence number as 0.
+func (a accountStatus) lagOf(replica replicaStatus) int64 {
+	if replica.Sequence <= 0 {
+		return 0
+	}
+	return int64(max(a.Sequence-replica.Sequence, 0))
+}
+
+// mayBeMailstore reports whether the inventory lists the destination as a mailstore, or there is no inventory.
+func (p accountsParams) mayBeMailstore(destination string) bool {
+	return len(p.Mailstores) == 0 ||
+		slices.ContainsFunc(p.Mailstores, func(mailstore string) bool { return strings.EqualFold(mailstore, destination) })
+}
+
+// countAccount adds an account, healthy or not, to the summary.
+func (d *accountsData) countAccount(account problemAccount) {
+	if account.Problem != problemAccountGone {
+		d.Accounts++
+		if account.Problem != problemMissing {
+			d.Replicated++
+		}
+	}
+	d.recordProblem(account)
+}
+
+// recordProblem counts the account's problem, if it has one, and keeps the account if it is among the worst.
+func (d *accountsData) recordProblem(account problemAccount) {
+	if account.Problem == "" {
+		return
+	}
+	d.Problems[account.Problem]++
+
+	if i, _ := slices.BinarySearchFunc(d.Worst, account, compareWorstFirst); i < maxWorstAccounts {
+		d.Worst = slices.Insert(d.Worst, i, account)
+		d.Worst = d.Worst[:min(len(d.Worst), maxWorstAccounts)]
+	}
+}
+
+// compareWorstFirst orders accounts by the severity of their problem, then by descending lag, then by name.
+func compareWorstFirst(a, b problemAccount) int {
+	return cmp.Or(
+		cmp.Compare(a.Problem.severityRank(), b.Problem.severityRank()),
+		cmp.Compare(b.Lag, a.Lag),
+		cmp.Compare(a.Name, b.Name),
+	)
+}
+
+// accountIDPattern matches a UUID. Only such an ID is copied from Carbonio's output to a command line.
+var accountIDPattern = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+
+// detectCatchingUp queries the worst stalled or unavailable replicas again, to see whether they are advancing. A new
+// replica is unavailable until it is complete. No pause is needed, because the command itself takes seconds.
+// If all the sampled replicas with a problem have advanced, every account with that problem counts as catching up.
+func (d *accountsData) detectCatchingUp(ctx context.Context, host checks.Host, subcommand string) error {
+	stuckByID := map[string]problemAccount{}
+	var ids []string
+	for _, account := range d.Worst {
+		if account.Problem != problemUnavailable && account.Problem != problemStalled {
+			continue
+		}
+		stuckByID[account.id] = account
+		if accountIDPattern.MatchString(account.id) {
+			ids = append(ids, account.id)
+		}
+	}
+
+	if len(ids) > 0 {
+		statuses, err := fetchAccountStatuses(ctx, host, subcommand, "accounts", strings.Join(ids, ","))
+		if err != nil {
+			return err
+		}
+		for _, status := range statuses {
+			if stuckByID[status.ID].hasAdvancedIn(status) {
+				delete(stuckByID, status.ID)
+			}
+		}
+	}
+
+	isStuck := map[replicaProblem]bool{}
+	for _, account := range stuckByID {
+		isStuck[account.Problem] = true
+	}
+	for _, problem := range []replicaProblem{problemUnavailable, problemStalled} {
+		if !isStuck[problem] {
+			d.reclassifyAsCatchingUp(problem)
+		}
+	}
+	return nil
+}
+
+// hasAdvancedIn reports whether a later status shows the account's troubled replica at a new position.
+func (a problemAccount) hasAdvancedIn(later accountStatus) bool {
+	return slices.ContainsFunc(later.Replicas, func(replica replicaStatus) bool {
+		return replica.Destination == a.Destination && replica.position() != a.position
+	})
+}
+
+// reclassifyAsCatchingUp moves every account with the given problem to problemCatchingUp.
+func (d *accountsData) reclassifyAsCatchingUp(problem replicaProblem) {
+	if d.Problems[problem] == 0 {
+		return
+	}
+
+	d.Problems[problemCatchingUp] += d.Problems[problem]
+	delete(d.Problems, problem)
+	for i := range d.Worst {
+		if d.Worst[i].Problem == problem {
+			d.Worst[i].Problem = problemCatchingUp
+		}
+	}
+}

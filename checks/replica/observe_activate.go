@@ -1,0 +1,136 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"regexp"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+const (
+	activateScriptPath = "/usr/local/sbin/activateReplica.pl"
+	// defaultActivateConfigPath is where the Carbonio manual puts the script's configuration. The job that runs the
+	// script may name any other path.
+	defaultActivateConfigPath = "/usr/local/sbin/activateReplica.yml"
+)
+
+// scheduledJobGlobs match the files in which root's cron jobs and systemd services are defined.
+var scheduledJobGlobs = []string{
+	"etc/crontab", "etc/cron.d/*", "etc/cron.hourly/*", "etc/cron.daily/*",
+	"var/spool/cron/*", "var/spool/cron/crontabs/*", "etc/systemd/system/*.service",
+}
+
+// activateJobPattern matches a line that runs activateReplica, and captures the path of its configuration file.
+var activateJobPattern = regexp.MustCompile(`(?m)^[^#\n]*activateReplica\.pl[ \t]+["']?(/[^\s"';&|]+)`)
+
+// activateData describes the setup of activateReplica, the script that gives new accounts a replica.
+type activateData struct {
+	Scheduled bool             `json:"scheduled,omitempty"`
+	Files     []activateConfig `json:"files,omitempty"`
+}
+
+// activateConfig summarizes one configuration file of activateReplica.
+type activateConfig struct {
+	Path string `json:"path"`
+	// Destination is the mailstore on which the script creates replicas.
+	Destination string `json:"destination,omitempty"`
+	// HasSamplePassword is set if the PostgreSQL password is empty or still that of the sample file.
+	HasSamplePassword bool `json:"sample,omitempty"`
+	// WorldReadable is set if every user can read the file, and with it the passwords.
+	WorldReadable bool   `json:"public,omitempty"`
+	ReadError     string `json:"unread,omitempty"`
+	// Denied is set if the probe may not read the file. The script still can, because it runs as root.
+	Denied bool `json:"denied,omitempty"`
+}
+
+// observeActivate returns whether a job runs activateReplica, and the configuration files that the jobs name.
+// If no job does, it reads the default configuration file.
+func observeActivate(_ context.Context, host checks.Host, _ plainTarget) (activateData, error) {
+	var data activateData
+	alreadyRead := map[string]bool{}
+
+	for _, glob := range scheduledJobGlobs {
+		jobFiles, err := host.Glob(glob)
+		if err != nil {
+			return data, err
+		}
+
+		for _, jobFile := range jobFiles {
+			configPaths, err := findActivateConfigPaths(host, jobFile)
+			if err != nil {
+				return data, err
+			}
+			for _, path := range configPaths {
+				data.Scheduled = true
+				if !alreadyRead[path] {
+					alreadyRead[path] = true
+					data.Files = append(data.Files, readActivateConfig(host, path))
+				}
+			}
+		}
+	}
+
+	if exists, _ := host.Exists(defaultActivateConfigPath); exists && !data.Scheduled {
+		data.Files = append(data.Files, readActivateConfig(host, defaultActivateConfigPath))
+	}
+	return data, nil
+}
+
+// findActivateConfigPaths returns the configuration file of each activateReplica job in a crontab or unit file.
+// It ignores directories, and any error except a denied permission.
+func findActivateConfigPaths(host checks.Host, jobFile string) ([]string, error) {
+	if info, err := fs.Stat(host.Files, jobFile); err == nil && info.IsDir() {
+		return nil, nil
+	}
+	jobs, err := host.ReadFile(jobFile)
+	if errors.Is(err, fs.ErrPermission) {
+		return nil, err
+	}
+
+	var paths []string
+	for _, match := range activateJobPattern.FindAllStringSubmatch(jobs, -1) {
+		paths = append(paths, match[1])
+	}
+	return paths, nil
+}
+
+// readActivateConfig returns the summary of a configuration file, and registers its passwords as secrets.
+func readActivateConfig(host checks.Host, path string) activateConfig {
+	content, err := host.ReadFile(path)
+	if err != nil {
+		return activateConfig{Path: path, ReadError: err.Error(), Denied: errors.Is(err, fs.ErrPermission)}
+	}
+
+	var settings map[string]any
+	document, err := platform.ParseYAML([]byte(content))
+	if err == nil && document != nil {
+		err = platform.DecodeYAML(document, &settings)
+	}
+	if err != nil {
+		// The parser's error is dropped, because it may quote a password from the file.
+		return activateConfig{Path: path, ReadError: "it is no YAML"}
+	}
+
+	setting := func(key string) string {
+		value, _ := settings[key].(string)
+		return strings.TrimSpace(value)
+	}
+	for _, key := range []string{"pg_password", "local_ldap_password", "ldap_password"} {
+		host.RegisterSecret(setting(key))
+	}
+
+	password := setting("pg_password")
+	config := activateConfig{
+		Path:              path,
+		Destination:       setting("dst_hostname"),
+		HasSamplePassword: strings.Trim(password, "*") == "" || password == "secure!password",
+	}
+	if info, err := fs.Stat(host.Files, strings.TrimPrefix(path, "/")); err == nil {
+		config.WorldReadable = info.Mode().Perm()&0o004 != 0
+	}
+	return config
+}

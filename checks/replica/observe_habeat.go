@@ -1,0 +1,257 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/platform"
+)
+
+const (
+	habeatTimerUnit = "habeat.timer"
+	habeatLogPath   = "/var/log/habeat.log"
+	// habeatSampleToken is the Consul token in config/habeat.yml, the sample file that habeat ships with.
+	habeatSampleToken = "4546546-7725-ff01-07e1-b55a4b90620a" //nolint:gosec // The sample token is public.
+	// promotingRole is the only role in which habeat promotes replicas.
+	promotingRole = "appserver"
+	// consulProvider is the setting that makes habeat confirm a lost ping with Consul.
+	consulProvider = "consul"
+
+	// maxLogTailBytes covers a few hundred runs of habeat.
+	maxLogTailBytes    = 64 << 10
+	maxMemberListBytes = 4 << 20
+)
+
+// habeatData describes habeat on this node. habeat is a tool that pings a mailstore and, if the mailstore is lost,
+// promotes the replicas of its accounts.
+type habeatData struct {
+	Role string `json:"role"`
+	// Side is habeat's setting "whoami". Only the side "secondary" promotes replicas; "primary" never does.
+	Side string `json:"self"`
+	// Watched is the name of the mailstore that habeat pings.
+	Watched string `json:"watched,omitempty"`
+	// Provider is the system with which habeat confirms a lost ping, such as "consul".
+	Provider string `json:"witness,omitempty"`
+	// Address is the IP address of the watched mailstore.
+	Address        string       `json:"address,omitempty"`
+	HasSampleToken bool         `json:"sample,omitempty"`
+	Timer          systemd.Unit `json:"timer"`
+	// LastRun is the time at which habeat last finished a run. If it is unknown, LogError holds the reason.
+	LastRun  time.Time    `json:"ran,omitzero"`
+	LogError string       `json:"log,omitempty"`
+	Locks    []habeatLock `json:"locks,omitempty"`
+	// AnswersPing is whether the watched mailstore responds to ping, or nil if that is unknown.
+	AnswersPing *bool          `json:"alive,omitempty"`
+	Member      meshMembership `json:"member,omitzero"`
+}
+
+// habeatLock is a file in which habeat remembers a step that it has already taken.
+type habeatLock struct {
+	Path  string    `json:"path"`
+	Since time.Time `json:"since"`
+}
+
+// meshMembership is the state of the watched mailstore in the member list that Consul shows to habeat.
+type meshMembership struct {
+	// Listed is the total number of members in the list.
+	Listed int  `json:"listed"`
+	Alive  bool `json:"alive,omitempty"`
+	// Status is the HTTP status, if Consul returned an error instead of a list.
+	Status     int    `json:"status,omitempty"`
+	QueryError string `json:"unseen,omitempty"`
+}
+
+// habeatConfig is the content of habeat.yml, by section and key.
+type habeatConfig map[string]map[string]any
+
+// value returns a setting as text, or "" if it is not set.
+func (c habeatConfig) value(section, key string) string {
+	if value := c[section][key]; value != nil {
+		return strings.TrimSpace(fmt.Sprint(value))
+	}
+	return ""
+}
+
+// observeHabeat returns habeat's configuration, timer, last run and lock files. If habeat promotes replicas on this
+// node, the probe also repeats habeat's own tests of the watched mailstore.
+func observeHabeat(ctx context.Context, host checks.Host, target plainTarget) (habeatData, error) {
+	config, err := readHabeatConfig(host, target.Name)
+	if err != nil {
+		return habeatData{}, err
+	}
+	token := config.value("consul", "token")
+	host.RegisterSecret(token)
+
+	watchedSection := config.value("local", "dc_check")
+	data := habeatData{
+		Role:           config.value("local", "role"),
+		Side:           config.value("local", "whoami"),
+		Provider:       config.value("local", "provider"),
+		Watched:        config.value(watchedSection, "appserver_vmname"),
+		Address:        config.value(watchedSection, "appserver_ip"),
+		HasSampleToken: token == habeatSampleToken,
+	}
+	if data.Role == "" {
+		return habeatData{}, fmt.Errorf("%s names no role", target.Name)
+	}
+
+	units, err := systemd.Show(ctx, host, habeatTimerUnit)
+	if err != nil {
+		return data, err
+	}
+	data.Timer = units[0]
+
+	if data.LastRun, err = findLastHabeatRun(host); err != nil {
+		data.LogError = err.Error()
+	}
+	if data.Locks, err = findHabeatLocks(host, config); err != nil || data.Role != promotingRole {
+		return data, err
+	}
+
+	if address, err := netip.ParseAddr(data.Address); err == nil {
+		if ping, err := host.Network.Ping(ctx, address, 3); err == nil {
+			data.AnswersPing = new(ping.Received > 0)
+		}
+	}
+	if data.Provider == consulProvider {
+		agentAddress := net.JoinHostPort(config.value("consul", "hostname"), config.value("consul", "port"))
+		data.Member = queryMeshMembership(ctx, host, agentAddress, data.Watched)
+	}
+	return data, ctx.Err()
+}
+
+// readHabeatConfig returns the parsed configuration file of habeat.
+func readHabeatConfig(host checks.Host, path string) (habeatConfig, error) {
+	content, err := host.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+
+	var config habeatConfig
+	document, err := platform.ParseYAML([]byte(content))
+	if err != nil || document == nil || platform.DecodeYAML(document, &config) != nil {
+		// The parser's error is dropped, because it may quote a secret from the file.
+		return nil, fmt.Errorf("%s is no YAML that habeat could read", path)
+	}
+	return config, nil
+}
+
+// findHabeatLocks returns the lock files that exist. habeat appends its role to two of the three configured names.
+func findHabeatLocks(host checks.Host, config habeatConfig) ([]habeatLock, error) {
+	roleSuffix := "-" + config.value("local", "role")
+	paths := []string{
+		config.value("local", "checkDownFile") + roleSuffix,
+		config.value("local", "checkPromotionFile") + roleSuffix,
+		config.value("local", "checkRestartReplicaFile"),
+	}
+
+	var locks []habeatLock
+	for _, path := range paths {
+		if !strings.HasPrefix(path, "/") {
+			continue // This lock file is not configured.
+		}
+
+		info, err := fs.Stat(host.Files, strings.TrimPrefix(path, "/"))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return locks, err
+		}
+		locks = append(locks, habeatLock{Path: path, Since: info.ModTime().UTC()})
+	}
+	return locks, nil
+}
+
+// habeatLogLinePattern matches a line that habeat.py logs. Its timestamp is in local time, without a time zone.
+var habeatLogLinePattern = regexp.MustCompile(`(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d),\d+ (.*)$`)
+
+// findLastHabeatRun returns the time of the last STOP line in habeat's log. The log has no time zone, so the time is
+// computed relative to the last line, which was written at the file's modification time.
+func findLastHabeatRun(host checks.Host) (time.Time, error) {
+	tail, modified, err := readLogTail(host, habeatLogPath)
+	if err != nil {
+		return time.Time{}, err
+	}
+
+	lines := habeatLogLinePattern.FindAllStringSubmatch(tail, -1)
+	for _, line := range slices.Backward(lines) {
+		timestamp, message := line[1], line[2]
+		if !strings.Contains(message, "STOP Check HA habeat") {
+			continue
+		}
+
+		stopTime, stopErr := time.Parse(time.DateTime, timestamp)
+		lastTime, lastErr := time.Parse(time.DateTime, lines[len(lines)-1][1])
+		return modified.Add(stopTime.Sub(lastTime)), errors.Join(stopErr, lastErr)
+	}
+	return time.Time{}, fmt.Errorf("%s shows no run that ended", habeatLogPath)
+}
+
+// readLogTail returns the last maxLogTailBytes of a file, and the file's modification time.
+func readLogTail(host checks.Host, path string) (string, time.Time, error) {
+	file, err := host.Files.Open(strings.TrimPrefix(path, "/"))
+	if err != nil {
+		return "", time.Time{}, err
+	}
+	defer file.Close()
+
+	info, err := file.Stat()
+	if err != nil {
+		return "", time.Time{}, err
+	}
+	if seeker, ok := file.(io.Seeker); ok && info.Size() > maxLogTailBytes {
+		if _, err := seeker.Seek(-maxLogTailBytes, io.SeekEnd); err != nil {
+			return "", time.Time{}, err
+		}
+	}
+
+	tail, err := io.ReadAll(io.LimitReader(file, maxLogTailBytes))
+	return string(tail), info.ModTime().UTC(), err
+}
+
+// queryMeshMembership looks up the watched mailstore in Consul's member list, exactly as habeat does after a lost ping
+// (modules/provider/consul.py). habeat treats a mailstore that is not listed as lost. It never sends the token in its
+// configuration, so a placeholder token is not a fault by itself.
+func queryMeshMembership(ctx context.Context, host checks.Host, agentAddress, watched string) meshMembership {
+	client := peer.NewHTTPClient(host.Network, maxMemberListBytes, 0)
+	defer client.Close()
+
+	response, err := client.Get(ctx, "http://"+agentAddress+"/v1/agent/members", nil)
+	if err != nil {
+		return meshMembership{QueryError: checks.ClassifyError(err).String()}
+	}
+	if response.Status != http.StatusOK {
+		return meshMembership{Status: response.Status}
+	}
+
+	var members []struct {
+		Name   string
+		Status int
+	}
+	if err := response.DecodeJSON(&members); err != nil {
+		return meshMembership{QueryError: err.Error()}
+	}
+
+	const statusAlive = 1
+	for _, member := range members {
+		name := strings.ReplaceAll(strings.ReplaceAll(member.Name, "agent-", ""), "server-", "")
+		if name == strings.ReplaceAll(watched, ".", "-") {
+			return meshMembership{Listed: len(members), Alive: member.Status == statusAlive}
+		}
+	}
+	return meshMembership{Listed: len(members)}
+}

@@ -1,0 +1,109 @@
+package replica
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// clustersNeededForPromotion names the clustered services without which no replica can be promoted.
+var clustersNeededForPromotion = []string{"Kafka", "PostgreSQL", "directory", "directory writes", "mesh"}
+
+// conclude returns a finding for each mailstore whose accounts were probed, on whether their replicas could be
+// promoted now. It uses the findings and clusters that all modules reported from the same node.
+func conclude(_ checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
+	var conclusions []checks.Finding
+	for _, finding := range findings {
+		if finding.Check == accountsCheck && finding.Status != checks.Skip {
+			conclusions = append(conclusions, judgePromotion(finding, findings, clusters))
+		}
+	}
+	return conclusions
+}
+
+// judgePromotion returns a finding on whether the replicas could be promoted if one mailstore were lost.
+// accounts is the finding of replica.accounts for that mailstore.
+func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters []checks.Cluster) checks.Finding {
+	mailstore := accounts.Target
+	basis := checks.Inferred(accounts.Vantage)
+
+	working, stopped, unknown := classifyNeededClusters(clusters, accounts.Vantage)
+	prerequisites := promotionPrerequisites(accounts, findings)
+	clusterFindings := xslices.Filter(findings, func(finding checks.Finding) bool { return finding.Check.Clusters })
+	causes := refsOfFailures(slices.Concat(prerequisites, clusterFindings))
+
+	switch {
+	case len(stopped) > 0:
+		return promotableCheck.Fail(basis, mailstore,
+			"no account of %s can be promoted now: stopped: %s", mailstore, strings.Join(stopped, ", ")).
+			CausedBy(causes...).
+			AsOutage()
+	case accounts.Status == checks.Fail:
+		return promotableCheck.Fail(basis, mailstore,
+			"the accounts of %s cannot all be promoted now: %s", mailstore, accounts.Message).
+			CausedBy(accountsCheck.Ref(mailstore))
+	case containsStatus(prerequisites, checks.Fail):
+		return promotableCheck.Fail(basis, mailstore,
+			"no account of %s can be promoted now: a prerequisite has failed", mailstore).
+			CausedBy(causes...)
+	case len(unknown) > 0 || containsStatus(prerequisites, checks.Unknown):
+		return promotableCheck.Unknown(basis, mailstore,
+			"could not check whether the accounts of %s can be promoted: some prerequisites were not checked", mailstore).
+			WithEvidence("not seen", "%s", strings.Join(unknown, "\n")).
+			CausedBy(causes...)
+	}
+
+	return promotableCheck.Pass(basis, mailstore, "the accounts of %s can be promoted: %s", mailstore, accounts.Message).
+		WithEvidence("works", "%s", strings.Join(working, "\n"))
+}
+
+// classifyNeededClusters returns the services in clustersNeededForPromotion by their state, as seen from the given
+// node or from the platform as a whole.
+func classifyNeededClusters(clusters []checks.Cluster, vantage string) (working, stopped, unknown []string) {
+	for _, candidate := range clusters {
+		isVisible := candidate.Vantage == vantage || candidate.Vantage == ""
+		if !isVisible || !slices.Contains(clustersNeededForPromotion, candidate.Service) || len(candidate.Members) == 0 {
+			continue
+		}
+
+		switch cluster.Survives(candidate, 0) {
+		case cluster.No:
+			stopped = append(stopped, candidate.Service)
+		case cluster.Unknown:
+			unknown = append(unknown, candidate.Service)
+		default:
+			working = append(working, candidate.Service)
+		}
+	}
+	return working, stopped, unknown
+}
+
+// promotionPrerequisites returns the findings from the same node that a promotion depends on: the licence, the object
+// storage, the accounts and the local replication service. That service does not count on the mailstore that would
+// be lost. The services of other mailstores show in whether their replicas are available.
+func promotionPrerequisites(accounts checks.Finding, findings []checks.Finding) []checks.Finding {
+	return xslices.Filter(findings, func(finding checks.Finding) bool {
+		isSurvivingService := finding.Check == serviceCheck && finding.Target != accounts.Target
+		isPrerequisite := finding.Check == licenceCheck || finding.Check.ID == checks.S3CarbonioID ||
+			finding.Check == accountsCheck || isSurvivingService
+		return isPrerequisite && finding.Vantage == accounts.Vantage
+	})
+}
+
+func containsStatus(findings []checks.Finding, status checks.Status) bool {
+	return slices.ContainsFunc(findings, func(finding checks.Finding) bool { return finding.Status == status })
+}
+
+// refsOfFailures returns a reference to each finding that is a failure.
+func refsOfFailures(findings []checks.Finding) []checks.FindingRef {
+	var refs []checks.FindingRef
+	for _, finding := range findings {
+		if finding.Status == checks.Fail {
+			refs = append(refs, finding.Check.Ref(finding.Target))
+		}
+	}
+	return refs
+}
