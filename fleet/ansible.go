@@ -61,7 +61,10 @@ func (p Play) preparePlaybook(ctx context.Context, dir, playbook string) (*exec.
 }
 
 // runPlaybook runs ansible-playbook until it exits, and passes each of its events to handleEvent.
-func runPlaybook(cmd *exec.Cmd, handleEvent func(taskEvent)) error {
+func (p Play) runPlaybook(ctx context.Context, cmd *exec.Cmd, handleEvent func(taskEvent)) error {
+	p.logPlaybookStart(ctx, cmd)
+	defer logPlaybookEnd(ctx, cmd, time.Now())
+
 	stdoutReader, stdoutWriter := io.Pipe()
 	stderr := &tailBuffer{}
 	cmd.Stdout = stdoutWriter

@@ -36,7 +36,7 @@ func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, p
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 
 	// The error is not needed, because Outcome.Left names each host that could not be cleaned up.
-	_ = runPlaybook(cmd, func(event taskEvent) {
+	_ = p.runPlaybook(ctx, cmd, func(event taskEvent) {
 		if host := hosts[event.Host]; host != nil {
 			host.apply(event)
 		}

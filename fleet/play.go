@@ -98,7 +98,7 @@ func (p Play) Run(ctx context.Context, dir string, watcher Watcher) (Outcome, er
 
 	hosts := hostTracker{}
 	var typedPasswords []string
-	playbookErr := runPlaybook(cmd, func(event taskEvent) {
+	playbookErr := p.runPlaybook(ctx, cmd, func(event taskEvent) {
 		if len(hosts) == 0 {
 			// The time that the user spends typing passwords does not count towards the deadline.
 			deadline.Reset(p.maxDuration())

@@ -25,6 +25,19 @@ var expiredDeadline = time.Unix(1, 0)
 // because Go's poller must register every socket, and the error queue needs a second descriptor. Connect uses one
 // goroutine for each machine and half of the system calls, and takes half of that time.
 func (n Net) Connect(ctx context.Context, address netip.Addr, ports []int) []error {
+	started := time.Now()
+	errs := n.connectAll(ctx, address, ports)
+
+	if isDebugEnabled(ctx) {
+		// The ports are tried together, so each record has the duration of the whole batch.
+		for i, port := range ports {
+			logNetworkOperation(ctx, "port probed", netip.AddrPortFrom(address, uint16(port)).String(), started, errs[i])
+		}
+	}
+	return errs
+}
+
+func (n Net) connectAll(ctx context.Context, address netip.Addr, ports []int) []error {
 	if len(ports) == 0 {
 		return nil
 	}

@@ -21,9 +21,9 @@ func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 	if root == "" || filepath.Clean(root) == "/" {
 		return checks.Host{
 			Files:   os.DirFS("/"),
-			Run:     runCommand,
-			Zextras: newZextrasCommand(),
-			Plugin:  pluginCommand,
+			Run:     withCommandLog(runCommand, ""),
+			Zextras: withCommandLog(newZextrasCommand(), zextrasUsername),
+			Plugin:  loggedPluginCommand,
 			Machine: newLocalMachine(),
 			Network: network,
 			Secret:  ReadSecret,

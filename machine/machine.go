@@ -8,6 +8,8 @@
 //   - the network ([Net]), which leaves pings and traces to package path;
 //   - files, which --root confines to a directory (chroot.go).
 //
+// Each command and network operation is logged through log/slog at debug level (debug_log_linux.go).
+//
 // On other systems, such as an administrator's laptop, only [FilesOnlyHost] is available.
 package machine
 

@@ -22,6 +22,13 @@ type Net struct {
 // Dial connects to address. If an ICMP message from a router or firewall ends the attempt, the error is
 // a *checks.RejectedError. That distinction is only made for an IP address, and not for a host name.
 func (n Net) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	started := time.Now()
+	conn, err := n.dial(ctx, network, address)
+	logNetworkOperation(ctx, "dial ended", address, started, err, "network", network)
+	return conn, err
+}
+
+func (n Net) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	dialer := net.Dialer{Resolver: systemResolver, Timeout: n.Patience}
 	target, err := netip.ParseAddrPort(address)
 	isIPAddress := err == nil
@@ -45,28 +52,43 @@ func (Net) ListenPacket(address string) (net.PacketConn, error) {
 
 // Lookup returns the addresses of name. It consults /etc/hosts and DNS in the order of nsswitch.conf.
 func (Net) Lookup(ctx context.Context, name string) ([]netip.Addr, error) {
-	return lookupAddresses(ctx, systemResolver, name)
+	started := time.Now()
+	addresses, err := lookupAddresses(ctx, systemResolver, name)
+	logNetworkOperation(ctx, "lookup ended", name, started, err, "found", addresses)
+	return addresses, err
 }
 
 // Ping sends count ICMP echo requests and waits for the replies until ctx ends. A missing reply is not an error.
 func (Net) Ping(ctx context.Context, address netip.Addr, count int) (checks.PingResult, error) {
-	return path.Ping(ctx, address, count)
+	started := time.Now()
+	ping, err := path.Ping(ctx, address, count)
+	logNetworkOperation(ctx, "ping ended", address.String(), started, err,
+		"sent", ping.Sent, "received", ping.Received, "stop", ping.Stop)
+	return ping, err
 }
 
 // Trace returns the routers on the way to address.
 func (Net) Trace(ctx context.Context, address netip.Addr) (checks.TraceResult, error) {
-	return path.Trace(ctx, address)
+	started := time.Now()
+	trace, err := path.Trace(ctx, address)
+	logNetworkOperation(ctx, "trace ended", address.String(), started, err,
+		"hops", len(trace.Hops), "reached", trace.Reached, "stop", trace.Stop)
+	return trace, err
 }
 
 // PathMTU returns the size of the largest packet, up to limit bytes, that reaches address without fragmentation.
 func (Net) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.PathMTU, error) {
+	started := time.Now()
 	mtu, err := path.DiscoverMTU(ctx, address, limit)
 
 	// The target may drop UDP silently, or have reached its rate limit for ICMP errors, which looks like a black
 	// hole. Echo replies are not limited, so a ping of the full size can still prove that the path is good.
 	isInconclusive := errors.Is(err, path.ErrNoReply) || mtu.BlackHole
 	if isInconclusive && isLargePingAnswered(ctx, address, limit) {
-		return checks.PathMTU{Bytes: limit}, nil
+		mtu, err = checks.PathMTU{Bytes: limit}, nil
 	}
+
+	logNetworkOperation(ctx, "path MTU search ended", address.String(), started, err,
+		"bytes", mtu.Bytes, "black_hole", mtu.BlackHole)
 	return mtu, err
 }

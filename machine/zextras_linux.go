@@ -13,6 +13,8 @@ import (
 )
 
 const (
+	// zextrasUsername is the user as whom Carbonio's commands run.
+	zextrasUsername = "zextras"
 	// maxConcurrentCarbonioCommands is low because most of Carbonio's commands start a JVM on a busy mail server.
 	maxConcurrentCarbonioCommands = 2
 	// carbonioNiceness is the nice value of Carbonio's commands, which keeps them from slowing the mail server down.
@@ -52,7 +54,7 @@ func newZextrasCommand() checks.Command {
 	slots := make(chan struct{}, maxConcurrentCarbonioCommands)
 
 	return func(ctx context.Context, name string, args ...string) (string, error) {
-		zextras, err := user.Lookup("zextras")
+		zextras, err := user.Lookup(zextrasUsername)
 		if err != nil {
 			return "", fmt.Errorf("%w: %w", err, fs.ErrNotExist)
 		}

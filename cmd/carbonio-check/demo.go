@@ -57,6 +57,7 @@ this process; no other machine is touched.`,
 		"Carbonio `RELEASE` to simulate, from "+demo.Releases[0].String()+" on (default: 25.6)")
 	flags.DurationVar(&opts.timeout, "timeout", demoProbeTimeout, "how long one probe may take")
 	addReportFlags(cmd, &opts.report)
+	addDebugFlag(cmd)
 	return cmd
 }
 

@@ -135,6 +135,11 @@ func addStateFlag(cmd *cobra.Command, stateDir *string) {
 	cmd.Flags().StringVar(stateDir, "state", defaultStateDir, "`DIR` that holds the results of earlier runs")
 }
 
+// addDebugFlag adds --debug to a command that runs probes. The flag is read by newEnv.
+func addDebugFlag(cmd *cobra.Command) {
+	cmd.Flags().Bool("debug", false, "log each probe, command and connection to standard error")
+}
+
 // addBriefFlag adds the hidden flag --brief, with which the playbook runs a command on a node of a fleet.
 func addBriefFlag(cmd *cobra.Command, isFleetNode *bool) {
 	cmd.Flags().BoolVar(isFleetNode, "brief", false, "read from standard input what carbonio-check fleet sends")

@@ -48,6 +48,7 @@ unknown, and costs no other.`,
 	flags.BoolVar(&opts.KeepProgram, "keep", false,
 		"leave the program on the nodes, so that the next run need not copy it; a run without --keep removes it")
 	addReportFlags(cmd, &reportOpts)
+	addDebugFlag(cmd)
 
 	cmd.AddCommand(newFleetS3benchCommand(suite))
 	return cmd

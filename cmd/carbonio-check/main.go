@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/buildinfo"
+	"carbonio-check/internal/cli/debuglog"
 	"carbonio-check/machine"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
@@ -97,9 +98,9 @@ func requestsNagiosOutput(args []string) bool {
 	return slices.Contains(*outputs, "nagios")
 }
 
-// newEnv returns the environment in which cmd runs.
+// newEnv returns the environment in which cmd runs. If --debug was given, it also installs the debug log.
 func newEnv(cmd *cobra.Command, suite checks.Suite) app.Env {
-	return app.Env{
+	env := app.Env{
 		Suite:   suite,
 		Version: buildinfo.Version(release),
 		Stdin:   cmd.InOrStdin(),
@@ -107,4 +108,10 @@ func newEnv(cmd *cobra.Command, suite checks.Suite) app.Env {
 		Stderr:  cmd.ErrOrStderr(),
 		NewHost: newLocalHost,
 	}
+
+	// GetBool returns false for a command without the flag.
+	if isDebug, _ := cmd.Flags().GetBool("debug"); isDebug {
+		env.DebugRedactor = debuglog.Install(env.Stderr)
+	}
+	return env
 }

@@ -31,6 +31,7 @@ those of other nodes: carbonio-check judge FILE…`,
 	}
 
 	addProbeFlags(cmd, suite, &opts)
+	addDebugFlag(cmd)
 	addBriefFlag(cmd, &isFleetNode)
 	return cmd
 }

@@ -74,6 +74,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 	root.Flags().DurationVar(&opts.retry.MaxWait, "wait", 0,
 		"retry failed checks until they pass, for at most this `DURATION`")
 	addReportFlags(root, &opts.report)
+	addDebugFlag(root)
 	root.SetFlagErrorFunc(explainFlagError)
 
 	root.AddCommand(

@@ -8,6 +8,7 @@
 //   - records reads observation files and merges the observations of several nodes.
 //   - reporting judges a record, compares it with the previous run, and writes the report through output.
 //   - fleetrun runs the probes on all nodes, and fleetproto defines the data that it exchanges with them.
+//   - debuglog implements --debug.
 //   - bench, catalogue, compare and waivers implement s3bench, list and explain, diff, and waivers.
 package app
 
@@ -19,6 +20,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/debuglog"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -36,6 +38,8 @@ type Env struct {
 	Stdout io.Writer
 	// Stderr receives warnings and the progress display.
 	Stderr io.Writer
+	// DebugRedactor removes secrets from the debug log. It is nil without --debug.
+	DebugRedactor *debuglog.Redactor
 
 	// NewHost returns the machine to probe, with its file system at root. Tests substitute a node of the demo.
 	NewHost func(root string, timeout time.Duration) (checks.Host, error)
@@ -49,12 +53,16 @@ func (e Env) Warn(messages ...string) {
 }
 
 // LiveTerminal returns standard error and true if it is a terminal on which progress can be shown.
+// With --debug it returns false, because a progress display would overwrite the log.
 func (e Env) LiveTerminal() (*os.File, bool) {
+	if e.DebugRedactor != nil {
+		return nil, false
+	}
 	return terminal.Live(e.Stderr)
 }
 
 // StartProgress starts the live progress display, and returns it with the function that stops it.
-// The display is nil if standard error is not a terminal.
+// The display is nil if [Env.LiveTerminal] returns false.
 func (e Env) StartProgress() (progress runner.Progress, stop func()) {
 	screen, isLive := e.LiveTerminal()
 	if !isLive {

@@ -37,6 +37,9 @@ func BuildScope(
 	if opts.FleetRequest != nil {
 		host.Secret = opts.FleetRequest.LookupSecret
 	}
+	if env.DebugRedactor != nil {
+		host = env.DebugRedactor.WatchHost(host)
+	}
 
 	loaded, err := LoadConfig(env.Suite, opts)
 	if err != nil {

@@ -1,0 +1,104 @@
+// Package debuglog implements --debug. It installs the log/slog handler that writes the debug records of the
+// packages machine, runner and fleet, and it removes secrets from every value before it is written.
+//
+// Those packages already leave out everything that is likely to hold a secret, such as the output of commands and
+// the text of errors. The redaction here is a second safeguard, with the same two rules as that of observations:
+// it removes text that has the syntax of a secret (platform.Redact), and every credential that the run has read.
+package debuglog
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"log"
+	"log/slog"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A Redactor removes secrets from the debug log. It is safe for concurrent use.
+type Redactor struct {
+	mu sync.RWMutex
+	// secrets holds the known credentials and their encodings, longest first, so that a secret that contains
+	// another is removed as a whole.
+	secrets []string
+}
+
+// Install makes the default logger write debug records to w as text. It returns the logger's Redactor,
+// which must be given each host of the run through [Redactor.WatchHost].
+func Install(w io.Writer) *Redactor {
+	redactor := &Redactor{}
+	options := &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: redactor.redactAttr}
+	slog.SetDefault(slog.New(slog.NewTextHandler(w, options)))
+
+	// SetDefault also redirects package log, through which net/http quotes unexpected responses of servers.
+	// A server may repeat a password in such a response, so that output stays switched off.
+	log.SetOutput(io.Discard)
+	return redactor
+}
+
+// WatchHost returns a host that registers each credential that it reads for a probe, or that a probe reports to it.
+func (r *Redactor) WatchHost(host checks.Host) checks.Host {
+	host.Learned = r.register
+
+	if readSecret := host.Secret; readSecret != nil {
+		host.Secret = func(ref platform.SecretRef) (string, error) {
+			secret, err := readSecret(ref)
+			r.register(secret)
+			return secret, err
+		}
+	}
+	return host
+}
+
+// register adds a credential, along with the encodings in which it might be part of a URL or an argument.
+func (r *Redactor) register(secret string) {
+	if secret == "" {
+		return
+	}
+	encodings := []string{
+		secret,
+		url.QueryEscape(secret),
+		url.PathEscape(secret),
+		base64.StdEncoding.EncodeToString([]byte(secret)),
+		base64.RawURLEncoding.EncodeToString([]byte(secret)),
+		hex.EncodeToString([]byte(secret)),
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.secrets = xslices.SortedUnique(append(r.secrets, encodings...))
+	slices.SortStableFunc(r.secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
+}
+
+// redactAttr returns the attribute without secrets. Numbers, durations and times are left as they are.
+func (r *Redactor) redactAttr(_ []string, attr slog.Attr) slog.Attr {
+	if kind := attr.Value.Kind(); kind != slog.KindString && kind != slog.KindAny {
+		return attr
+	}
+
+	if list, isList := attr.Value.Any().([]string); isList {
+		return slog.Any(attr.Key, xslices.Map(list, r.redact))
+	}
+	return slog.String(attr.Key, r.redact(fmt.Sprint(attr.Value.Any())))
+}
+
+// redact returns text without the known credentials, and without anything that has the syntax of a secret.
+func (r *Redactor) redact(text string) string {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+
+	// The known credentials go first, because platform.Redact might remove only a part of one that contains a space.
+	for _, secret := range r.secrets {
+		text = strings.ReplaceAll(text, secret, platform.RedactionMarker)
+	}
+	return platform.Redact(text)
+}
