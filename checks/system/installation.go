@@ -14,130 +14,188 @@ import (
 	"carbonio-check/platform"
 )
 
-var installationLook = of("installation", observeInstallation)
-
-// progress is how far the installation of a node has come.
-type progress struct {
-	Unfinished []packages.Package    `json:"unfinished,omitempty"` // packages of Carbonio
-	Busy       []packages.LockHolder `json:"busy,omitempty"`       // who is installing packages now
-	Core       bool                  `json:"core,omitempty"`       // carbonio-core is installed
-	Advanced   bool                  `json:"advanced,omitempty"`   // carbonio-advanced is
-	Version    bool                  `json:"version,omitempty"`    // /opt/zextras/.version is there
-	// Stage is the last one that carbonio-bootstrap completed: "END" is all of it.
-	Stage string `json:"stage,omitempty"`
-	// Named: the node has the name that carbonio-bootstrap gives it.
-	Named bool `json:"named,omitempty"`
+var installationCheck = &checks.Check{
+	ID:    checks.SystemInstallationID,
+	Title: "The installation of Carbonio on the node was completed, and all mailstores have the same edition",
+	Why: "An installation that stopped half-way leaves services that do not start, or start with an empty " +
+		"configuration: what else is wrong on the node is a consequence. Packages come first, then " +
+		"carbonio-bootstrap, then pending-setups.",
+	Manual: "dpkg --audit\n" +
+		"cat /opt/zextras/.version\n" +
+		"grep CONFIGURED /opt/zextras/.install_history | tail -1     # END: carbonio-bootstrap was completed\n" +
+		"ls /etc/zextras/pending-setups.d",
+	Remedy: checks.RunHere("dpkg --configure -a && apt-get -f install\ncarbonio-bootstrap\npending-setups -a"),
+	Sources: []platform.Source{
+		platform.CoreUtils.On("setup.pl, getInstallStatus"),
+		platform.CarbonioCore.On("postinst"),
+		platform.PendingSetups,
+	},
+	Phases: installedOnly,
+	Probes: []checks.AnyProbe{installationProbe},
 }
 
-const end = "END"
+var installationProbe = checks.NewLocalProbe("installation", observeInstallation)
 
-func observeInstallation(ctx context.Context, host checks.Host) (progress, error) {
-	var p progress
-	names, err := packages.InstalledNames(ctx, host)
+// installationData describes how far the installation of Carbonio on a node has come.
+type installationData struct {
+	// Unfinished lists the Carbonio packages that are not fully installed.
+	Unfinished []packages.Package `json:"unfinished,omitempty"`
+	// LockHolders lists the processes that are installing packages. It is collected only if a package is unfinished.
+	LockHolders []packages.LockHolder `json:"busy,omitempty"`
+	// HasCore is set if the package carbonio-core is installed.
+	HasCore bool `json:"core,omitempty"`
+	// HasAdvanced is set if the package carbonio-advanced is installed.
+	HasAdvanced bool `json:"advanced,omitempty"`
+	// HasVersionFile is set if /opt/zextras/.version exists.
+	HasVersionFile bool `json:"version,omitempty"`
+	// Stage is the last stage that carbonio-bootstrap completed. It is "END" after a complete run.
+	Stage string `json:"stage,omitempty"`
+	// HasServerName is set if localconfig has the server name that carbonio-bootstrap writes.
+	// It is collected only if Stage is empty.
+	HasServerName bool `json:"named,omitempty"`
+}
+
+// bootstrapDoneStage is the stage that carbonio-bootstrap records when it has finished.
+const bootstrapDoneStage = "END"
+
+func observeInstallation(ctx context.Context, host checks.Host) (installationData, error) {
+	var data installationData
+
+	installed, err := packages.InstalledNames(ctx, host)
 	if err != nil {
-		return p, err
+		return data, err
 	}
-	p.Core, p.Advanced = slices.Contains(names, "carbonio-core"), slices.Contains(names, "carbonio-advanced")
-	unusual, err := packages.HeldOrIncomplete(host)
+	data.HasCore = slices.Contains(installed, carbonioCorePackage)
+	data.HasAdvanced = slices.Contains(installed, "carbonio-advanced")
+
+	heldOrIncomplete, err := packages.HeldOrIncomplete(host)
 	if err != nil {
-		return p, err
+		return data, err
 	}
-	p.Unfinished = xslices.Filter(unusual, func(u packages.Package) bool { return !u.IsFullyInstalled() && packages.IsCarbonioName(u.Name) })
-	if len(p.Unfinished) > 0 {
-		if p.Busy, err = packages.LockHolders(host); err != nil {
-			return p, err
+	data.Unfinished = xslices.Filter(heldOrIncomplete, func(p packages.Package) bool {
+		return !p.IsFullyInstalled() && packages.IsCarbonioName(p.Name)
+	})
+	if len(data.Unfinished) > 0 {
+		if data.LockHolders, err = packages.LockHolders(host); err != nil {
+			return data, err
 		}
 	}
-	if !p.Core {
-		return p, nil
+
+	if !data.HasCore {
+		return data, nil
 	}
-	if p.Version, err = host.Exists("/opt/zextras/.version"); err != nil {
-		return progress{}, err
+	if data.HasVersionFile, err = host.Exists("/opt/zextras/.version"); err != nil {
+		return installationData{}, err
 	}
+
 	history, err := host.ReadFile("/opt/zextras/.install_history")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return progress{}, err
+		return installationData{}, err
 	}
-	if p.Stage = lastStage(history); p.Stage == "" {
-		var name string
-		name, err = carbonio.LocalConfig(host, "zimbra_server_hostname")
-		p.Named = name != ""
-		if errors.Is(err, fs.ErrNotExist) {
-			err = nil
-		}
+	if data.Stage = lastBootstrapStage(history); data.Stage != "" {
+		return data, nil
 	}
-	return p, err
+
+	// A node that was restored from a backup is configured but may have no installation history.
+	serverName, err := carbonio.LocalConfig(host, "zimbra_server_hostname")
+	data.HasServerName = serverName != ""
+	if errors.Is(err, fs.ErrNotExist) {
+		return data, nil
+	}
+	return data, err
 }
 
-// lastStage reads lines such as "1766000000: CONFIGURED configSetupLdap", as
-// carbonio-bootstrap itself does. Once it was completed, it stays so.
-func lastStage(history string) string {
-	last := ""
+// lastBootstrapStage returns the last stage in lines such as "1766000000: CONFIGURED configSetupLdap", which is how
+// carbonio-bootstrap reads its history. Once a run has finished, later runs do not change the result.
+func lastBootstrapStage(history string) string {
+	stage := ""
 	for line := range strings.Lines(history) {
-		f := strings.Fields(line)
-		if len(f) == 3 && f[1] == "CONFIGURED" && last != end {
-			last = f[2]
+		fields := strings.Fields(line)
+		if len(fields) == 3 && fields[1] == "CONFIGURED" && stage != bootstrapDoneStage {
+			stage = fields[2]
 		}
 	}
-	return last
+	return stage
 }
 
-// bootstrapped are the components that carbonio-bootstrap configures.
-var bootstrapped = []platform.Component{platform.Directory, platform.MTA, platform.Proxy, platform.Mailstore}
+// bootstrappedComponents are the components that carbonio-bootstrap configures.
+var bootstrappedComponents = []platform.Component{platform.Directory, platform.MTA, platform.Proxy, platform.Mailstore}
 
-func judgeInstallation(s sight[progress]) checks.Finding {
-	p := s.saw
-	half := func(where, fix string) checks.Finding {
-		return installation.Fail(s, s.Vantage, "the installation on %s stopped half-way: %s", s.Vantage, where).WithRemedy(checks.RunHere(fix))
+// judgeInstallation returns a failure for the first step of the installation that was not completed.
+func judgeInstallation(result nodeResult[installationData]) checks.Finding {
+	const bootstrapCommands = "carbonio-bootstrap\npending-setups -a"
+
+	node, data := result.Vantage, result.data
+	needsBootstrap := result.scope.Node(node).Has(bootstrappedComponents...)
+	stoppedHalfWay := func(reason, commands string) checks.Finding {
+		return installationCheck.Fail(result, node, "the installation on %s stopped half-way: %s", node, reason).
+			WithRemedy(checks.RunHere(commands))
 	}
-	switch needed := s.scope.Node(s.Vantage).Has(bootstrapped...); {
-	case len(p.Busy) > 0:
-		return installation.Unknown(s, s.Vantage, "packages are being installed on %s right now, by process %d (%s)", s.Vantage, p.Busy[0].PID, p.Busy[0].Name)
-	case len(p.Unfinished) > 0:
-		var saw []string
-		for _, u := range p.Unfinished {
-			saw = append(saw, u.Name+" is "+u.State)
-		}
-		return half(saw[0], "dpkg --configure -a && apt-get -f install").Got("%s", strings.Join(saw, "\n")).Want("installed")
-	case p.Core && !p.Version:
-		return half("/opt/zextras/.version is missing, which comes with carbonio-core", pick(s.node.OS, "apt-get install --reinstall carbonio-core", "dnf reinstall carbonio-core"))
-	case needed && p.Core && p.Stage == "" && !p.Named:
-		return half("carbonio-bootstrap has not been run", "carbonio-bootstrap\npending-setups -a")
-	case needed && p.Stage != "" && p.Stage != end:
-		return half("carbonio-bootstrap did not get beyond "+checks.TruncateDetail(p.Stage), "carbonio-bootstrap\npending-setups -a")
+
+	switch {
+	case len(data.LockHolders) > 0:
+		holder := data.LockHolders[0]
+		return installationCheck.Unknown(result, node,
+			"packages are being installed on %s right now, by process %d (%s)", node, holder.PID, holder.Name)
+
+	case len(data.Unfinished) > 0:
+		states := xslices.Map(data.Unfinished, func(p packages.Package) string { return p.Name + " is " + p.State })
+		return stoppedHalfWay(states[0], "dpkg --configure -a && apt-get -f install").
+			Got("%s", strings.Join(states, "\n")).
+			Want("installed")
+
+	case data.HasCore && !data.HasVersionFile:
+		reinstall := ubuntuOrRHEL(result.node.OS, "apt-get install --reinstall carbonio-core", "dnf reinstall carbonio-core")
+		return stoppedHalfWay("/opt/zextras/.version is missing, which comes with carbonio-core", reinstall)
+
+	case needsBootstrap && data.HasCore && data.Stage == "" && !data.HasServerName:
+		return stoppedHalfWay("carbonio-bootstrap has not been run", bootstrapCommands)
+
+	case needsBootstrap && data.Stage != "" && data.Stage != bootstrapDoneStage:
+		return stoppedHalfWay("carbonio-bootstrap did not get beyond "+checks.TruncateDetail(data.Stage), bootstrapCommands)
 	}
-	return installation.Pass(s, s.Vantage, "the installation on %s was completed", s.Vantage)
+	return installationCheck.Pass(result, node, "the installation on %s was completed", node)
 }
 
-// judgeEdition compares the mailstores: only the Community Edition lacks carbonio-advanced,
-// and it does on all of them.
-func (v view) judgeEdition() []checks.Finding {
-	var seen []checks.ProbeResult[checks.NoParams, progress]
-	var with, without []string
-	for s := range installationLook.Results(v.seen) {
-		p, got := s.Data()
-		if !got || !v.scope.Node(s.Vantage).Has(platform.Mailstore) {
+// compareEditions returns the finding on whether all mailstores have the same edition.
+// Only the Community Edition lacks carbonio-advanced, and then every mailstore lacks that package.
+func compareEditions(input judgeInput) []checks.Finding {
+	const target = "edition"
+
+	var results []checks.LocalResult[installationData]
+	var withoutAdvanced []string
+	for result := range installationProbe.Results(input.observations) {
+		data, hasData := result.Data()
+		if !hasData || !input.scope.Node(result.Vantage).Has(platform.Mailstore) {
 			continue
 		}
-		if seen = append(seen, s); p.Advanced {
-			with = append(with, s.Vantage)
-		} else {
-			without = append(without, s.Vantage)
+
+		results = append(results, result)
+		if !data.HasAdvanced {
+			withoutAdvanced = append(withoutAdvanced, result.Vantage)
 		}
 	}
-	const target = "edition"
-	switch {
-	case len(seen) < 2:
+	if len(results) < 2 {
 		return nil
-	case len(with) > 0 && len(without) > 0:
-		var fix checks.Remedy
-		var half []checks.FindingRef
-		for _, node := range without {
-			half = append(half, installation.Ref(node))
-			fix = fix.Then(checks.RunOn(node, pick(v.scope.Vantage(node).OS, "apt-get install carbonio-advanced", "dnf install carbonio-advanced")))
-		}
-		return []checks.Finding{installation.Fail(checks.Combine(seen...).PlatformWide(), target, "carbonio-advanced is missing on %s, and installed on the other mailstores", strings.Join(without, ", ")).
-			WithRemedy(fix, without...).CausedBy(half...)}
 	}
-	return []checks.Finding{installation.Pass(checks.Combine(seen...).PlatformWide(), target, "all mailstores that were checked have the same edition")}
+
+	basis := checks.Combine(results...).PlatformWide()
+	if len(withoutAdvanced) == 0 || len(withoutAdvanced) == len(results) {
+		return []checks.Finding{
+			installationCheck.Pass(basis, target, "all mailstores that were checked have the same edition"),
+		}
+	}
+
+	var remedy checks.Remedy
+	for _, node := range withoutAdvanced {
+		os := input.scope.Vantage(node).OS
+		install := ubuntuOrRHEL(os, "apt-get install carbonio-advanced", "dnf install carbonio-advanced")
+		remedy = remedy.Then(checks.RunOn(node, install))
+	}
+
+	finding := installationCheck.Fail(basis, target,
+		"carbonio-advanced is missing on %s, and installed on the other mailstores", strings.Join(withoutAdvanced, ", ")).
+		WithRemedy(remedy, withoutAdvanced...).
+		CausedBy(xslices.Map(withoutAdvanced, installationCheck.Ref)...)
+	return []checks.Finding{finding}
 }

@@ -16,29 +16,30 @@ func TestObserveInstallation(t *testing.T) {
 	const core = "Package: carbonio-core\nStatus: install ok installed\n"
 	for name, c := range map[string]struct {
 		files map[string]string
-		want  progress
+		want  installationData
 	}{
 		"complete": {
 			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Says("bootstrap/complete") + carbonio.Says("bootstrap/interrupted")},
-			progress{Core: true, Version: true, Stage: end},
+			installationData{HasCore: true, HasVersionFile: true, Stage: bootstrapDoneStage},
 		},
 		"stopped in the directory": {
 			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Says("bootstrap/interrupted")},
-			progress{Core: true, Version: true, Stage: "configSetupLdap"},
+			installationData{HasCore: true, HasVersionFile: true, Stage: "configSetupLdap"},
 		},
 		"restored without its history": {
 			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", "a.example.com")},
-			progress{Core: true, Version: true, Named: true},
+			installationData{HasCore: true, HasVersionFile: true, HasServerName: true},
 		},
 		"half of the packages": {
 			map[string]string{"var/lib/dpkg/status": "Package: carbonio-mta\nStatus: install ok unpacked\n\nPackage: bash\nStatus: install ok half-configured\n", "proc/locks": ""},
-			progress{Unfinished: []packages.Package{{Name: "carbonio-mta", Want: "install", State: "unpacked"}}},
+			installationData{Unfinished: []packages.Package{{Name: "carbonio-mta", Want: "install", State: "unpacked"}}},
 		},
 	} {
 		got, err := observeInstallation(t.Context(), checks.Host{Files: checkstest.FakeFiles(c.files)})
 		require.NoError(t, err, name)
 		require.Equal(t, c.want, got, name)
 	}
+
 	_, err := observeInstallation(t.Context(), checks.Host{Files: fstest.MapFS{}, Run: checkstest.FakeCommands(nil)})
 	require.Error(t, err, "no package manager")
 }

@@ -7,85 +7,123 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
 )
 
-var kernelLook = of("kernel", observeKernel)
-
-// settings are those of a kernel that a service may feel, and that do not depend on the size of
-// the machine: by their names for sysctl.
-var settings = []string{
-	"kernel.osrelease", "vm.swappiness", "vm.overcommit_memory", "vm.max_map_count",
-	"net.core.somaxconn", "net.core.netdev_max_backlog", "net.ipv4.ip_forward", "net.ipv4.ip_local_port_range", "net.ipv4.tcp_max_syn_backlog",
-	"net.ipv4.tcp_keepalive_time", "net.ipv4.tcp_mtu_probing", "net.ipv4.tcp_tw_reuse", "net.ipv6.conf.all.disable_ipv6",
+var kernelCheck = &checks.Check{
+	ID:    "system.kernel",
+	Title: "Nodes with the same components run the same kernel, with the same settings",
+	Why: "One of them takes over when another fails. A limit that was raised on one alone, or a kernel that was " +
+		"updated and never started, shows on the day when everything runs on the other.",
+	Manual:  "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
+	Remedy:  checks.Run("sysctl --system     # after the files in /etc/sysctl.d are the same on both; a new kernel needs a reboot"),
+	Sources: []platform.Source{platform.ScenarioHA},
+	Probes:  []checks.AnyProbe{kernelProbe},
 }
 
-// observeKernel reads the settings. One that the kernel does not have is missing.
-func observeKernel(_ context.Context, host checks.Host) (map[string]string, error) {
-	out := map[string]string{}
-	for _, name := range settings {
-		text, err := host.ReadFile("proc/sys/" + strings.ReplaceAll(name, ".", "/"))
+var kernelProbe = checks.NewLocalProbe("kernel", observeKernel)
+
+// sysctlValues maps the names of kernel settings to their values.
+type sysctlValues = map[string]string
+
+const kernelReleaseSysctl = "kernel.osrelease"
+
+// comparedSysctls are the kernel settings that may affect a service and that do not depend on the machine's size.
+var comparedSysctls = []string{
+	kernelReleaseSysctl,
+	"vm.swappiness",
+	"vm.overcommit_memory",
+	"vm.max_map_count",
+	"net.core.somaxconn",
+	"net.core.netdev_max_backlog",
+	"net.ipv4.ip_forward",
+	"net.ipv4.ip_local_port_range",
+	"net.ipv4.tcp_max_syn_backlog",
+	"net.ipv4.tcp_keepalive_time",
+	"net.ipv4.tcp_mtu_probing",
+	"net.ipv4.tcp_tw_reuse",
+	"net.ipv6.conf.all.disable_ipv6",
+}
+
+// observeKernel returns the values of comparedSysctls, without those that this kernel does not have.
+// Every kernel has a release, so a failure to read the release is an error.
+func observeKernel(_ context.Context, host checks.Host) (sysctlValues, error) {
+	values := sysctlValues{}
+	for _, name := range comparedSysctls {
+		content, err := host.ReadFile("proc/sys/" + strings.ReplaceAll(name, ".", "/"))
 		if err == nil {
-			out[name] = strings.Join(strings.Fields(text), " ")
-		} else if name == settings[0] {
+			values[name] = strings.Join(strings.Fields(content), " ")
+		} else if name == kernelReleaseSysctl {
 			return nil, err
 		}
 	}
-	return out, nil
+	return values, nil
 }
 
-// judgeKernels compares the nodes of each set of components.
-func (v view) judgeKernels() []checks.Finding {
-	var out []checks.Finding
-	like := map[string][]checks.ProbeResult[checks.NoParams, map[string]string]{}
-	var order []string
-	for s := range kernelLook.Results(v.seen) {
-		if _, got := s.Data(); !got {
-			out = append(out, kernelSettings.UnknownFromProbe(s, s.Vantage))
+// judgeKernels returns one finding for each set of nodes that have the same components.
+func judgeKernels(input judgeInput) []checks.Finding {
+	var findings []checks.Finding
+	var roles []string
+	resultsByRole := map[string][]checks.LocalResult[sysctlValues]{}
+
+	for result := range kernelProbe.Results(input.observations) {
+		if _, hasData := result.Data(); !hasData {
+			findings = append(findings, kernelCheck.UnknownFromProbe(result, result.Vantage))
 			continue
 		}
-		key := fmt.Sprint(v.scope.Node(s.Vantage).Components)
-		if key == "[]" { // whether it is like another one is not known
-			key = s.Vantage
+
+		// A node whose components are not known is compared with no other node.
+		role := result.Vantage
+		if components := input.scope.Node(result.Vantage).Components; len(components) > 0 {
+			role = fmt.Sprint(components)
 		}
-		if like[key] == nil {
-			order = append(order, key)
+
+		if resultsByRole[role] == nil {
+			roles = append(roles, role)
 		}
-		like[key] = append(like[key], s)
+		resultsByRole[role] = append(resultsByRole[role], result)
 	}
-	for _, key := range order {
-		if nodes := like[key]; len(nodes) > 1 {
-			out = append(out, judgeKernel(nodes))
-		} else {
-			out = append(out, kernelSettings.Skip(nodes[0], nodes[0].Vantage, "no other node with its components was checked"))
-		}
+
+	for _, role := range roles {
+		findings = append(findings, compareKernels(resultsByRole[role]))
 	}
-	return out
+	return findings
 }
 
-func judgeKernel(nodes []checks.ProbeResult[checks.NoParams, map[string]string]) checks.Finding {
-	all := map[string]map[string]string{}
-	var vantages []checks.Vantage
-	for _, s := range nodes {
-		all[s.Vantage], _ = s.Data()
-		vantages = append(vantages, checks.Vantage{Node: s.Vantage})
+// compareKernels returns a warning that names the kernel settings in which the nodes differ, or a pass.
+func compareKernels(results []checks.LocalResult[sysctlValues]) checks.Finding {
+	if len(results) == 1 {
+		return kernelCheck.Skip(results[0], results[0].Vantage, "no other node with its components was checked")
 	}
-	target := strings.Join(namesOf(vantages), ", ")
-	var differ, saw []string
-	for _, name := range settings {
-		by := groups(vantages, func(n checks.Vantage) string { return all[n.Node][name] })
-		if len(by) < 2 {
+
+	var nodes []checks.Vantage
+	valuesByNode := map[string]sysctlValues{}
+	for _, result := range results {
+		nodes = append(nodes, checks.Vantage{Node: result.Vantage})
+		valuesByNode[result.Vantage], _ = result.Data()
+	}
+
+	var differing, evidence []string
+	for _, name := range comparedSysctls {
+		groups := groupNodesByValue(nodes, func(node checks.Vantage) string { return valuesByNode[node.Node][name] })
+		if len(groups) < 2 {
 			continue
 		}
-		differ = append(differ, name)
-		for _, g := range by {
-			saw = append(saw, fmt.Sprintf("%s = %s on %s", name, g.what, g.names()))
+
+		differing = append(differing, name)
+		for _, group := range groups {
+			evidence = append(evidence, fmt.Sprintf("%s = %s on %s", name, group.value, group.joinNames()))
 		}
 	}
-	basis := checks.Combine(nodes...).PlatformWide()
-	if len(differ) == 0 {
-		return kernelSettings.Pass(basis, target, "%s run the same kernel, with the same settings", target)
+
+	basis := checks.Combine(results...).PlatformWide()
+	target := strings.Join(nodeNames(nodes), ", ")
+	if len(differing) == 0 {
+		return kernelCheck.Pass(basis, target, "%s run the same kernel, with the same settings", target)
 	}
-	slices.Sort(differ)
-	return kernelSettings.Warn(basis, target, "the kernels of %s differ: %s", target, strings.Join(differ, ", ")).
-		Got("%s", strings.Join(saw, "\n")).Want("the same on all of them")
+
+	slices.Sort(differing)
+	return kernelCheck.Warn(basis, target, "the kernels of %s differ: %s", target, strings.Join(differing, ", ")).
+		Got("%s", strings.Join(evidence, "\n")).
+		Want("the same on all of them")
 }

@@ -8,64 +8,93 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 )
 
-var leftoverLook = of("leftovers", observeLeftovers)
+var leftoversCheck = &checks.Check{
+	ID:    "system.leftovers",
+	Title: "No configuration of an earlier installation is left",
+	Why: "Purging the packages leaves their data. The playbook then takes the node for one that is set up, and " +
+		"leaves it with the old passwords and keys, or stops at \"setup of service-discover already performed\".",
+	Manual:  "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
+	Remedy:  checks.Advise("move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
+	Sources: []platform.Source{platform.Installer.On("bootstrap_carbonio"), platform.ServiceDiscover.On("setup")},
+	Phases:  preinstallOnly,
+	Probes:  []checks.AnyProbe{leftoversProbe},
+}
 
-// marks are the files by which the installer takes a step for done, and what comes of each.
-var marks = []struct{ file, effect string }{
+var leftoversProbe = checks.NewLocalProbe("leftovers", observeLeftovers)
+
+// setupMarkers are the files that make the installer treat a step as done, each with its effect on a new installation.
+var setupMarkers = []struct{ path, effect string }{
 	{"/opt/zextras/conf/localconfig.xml", "the playbook skips carbonio-bootstrap"},
 	{"/etc/zextras/service-discover/cluster-credentials.tar.gpg", "the playbook skips the setup of the mesh"},
 	{"/etc/zextras/service-discover/main.json", "service-discover refuses its setup as already performed"},
 }
 
-// homes are where purging the packages leaves their data.
-var homes = []string{"/opt/zextras", "/etc/zextras", "/etc/carbonio", "/var/lib/service-discover"}
+// carbonioDataDirs are the directories that remain after Carbonio's packages are purged.
+var carbonioDataDirs = []string{"/opt/zextras", "/etc/zextras", "/etc/carbonio", "/var/lib/service-discover"}
 
-// remains are what is there of an earlier installation.
-type remains struct {
-	Paths     []string `json:"paths,omitempty"`     // of the marks and homes
-	Installed bool     `json:"installed,omitempty"` // so are packages of Carbonio
+// leftoversData describes the remains of an earlier installation.
+type leftoversData struct {
+	// Paths lists the setup markers and data directories that exist.
+	Paths []string `json:"paths,omitempty"`
+	// Installed is set if Carbonio packages are installed. The probe then does not search for leftovers.
+	Installed bool `json:"installed,omitempty"`
 }
 
-func observeLeftovers(ctx context.Context, host checks.Host) (remains, error) {
-	names, err := packages.InstalledNames(ctx, host)
-	if err != nil || slices.ContainsFunc(names, packages.IsCarbonioName) {
-		return remains{Installed: err == nil}, err
+func observeLeftovers(ctx context.Context, host checks.Host) (leftoversData, error) {
+	installed, err := packages.InstalledNames(ctx, host)
+	if err != nil {
+		return leftoversData{}, err
 	}
-	paths := slices.Clone(homes)
-	for _, m := range marks {
-		paths = append(paths, m.file)
+	if slices.ContainsFunc(installed, packages.IsCarbonioName) {
+		return leftoversData{Installed: true}, nil
 	}
-	var r remains
-	for _, p := range paths {
-		there, unseen := host.Exists(p)
-		if err = cmp.Or(err, unseen); there {
-			r.Paths = append(r.Paths, p)
+
+	candidates := slices.Clone(carbonioDataDirs)
+	for _, marker := range setupMarkers {
+		candidates = append(candidates, marker.path)
+	}
+
+	var data leftoversData
+	var firstErr error
+	for _, candidate := range candidates {
+		exists, err := host.Exists(candidate)
+		firstErr = cmp.Or(firstErr, err)
+		if exists {
+			data.Paths = append(data.Paths, candidate)
 		}
 	}
-	return r, err
+	return data, firstErr
 }
 
-func judgeLeftovers(s sight[remains]) checks.Finding {
-	var saw, folders []string
-	for _, m := range marks {
-		if slices.Contains(s.saw.Paths, m.file) {
-			saw = append(saw, m.file+": "+m.effect)
+// judgeLeftovers returns a failure if a setup marker exists. Data directories without a marker do no harm.
+func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
+	if result.data.Installed {
+		return leftoversCheck.Skip(result, result.Vantage, "packages of Carbonio are installed")
+	}
+	exists := func(path string) bool { return slices.Contains(result.data.Paths, path) }
+
+	var evidence []string
+	for _, marker := range setupMarkers {
+		if exists(marker.path) {
+			evidence = append(evidence, marker.path+": "+marker.effect)
 		}
 	}
-	for _, home := range homes {
-		if slices.Contains(s.saw.Paths, home) {
-			folders = append(folders, home)
-		}
+	if len(evidence) == 0 {
+		return leftoversCheck.Pass(result, result.Vantage, "no configuration of an earlier installation is left")
 	}
-	switch {
-	case s.saw.Installed:
-		return leftovers.Skip(s, s.Vantage, "packages of Carbonio are installed")
-	case len(saw) == 0:
-		return leftovers.Pass(s, s.Vantage, "no configuration of an earlier installation is left")
-	}
-	move := "for d in " + strings.Join(folders, " ") + "; do [ ! -e $d ] || mv -T --backup=numbered $d $d.old; done"
-	return leftovers.Fail(s, s.Vantage, "an earlier installation of Carbonio has left its configuration").Got("%s", strings.Join(saw, "\n")).Want("none of these files").
-		WithRemedy(checks.Advise("unless this node should keep its old data; first unmount what is mounted on or below these folders").Then(unlessInstalled(s.node.OS, move)))
+
+	dirs := strings.Join(xslices.Filter(carbonioDataDirs, exists), " ")
+	moveAway := "for d in " + dirs + "; do [ ! -e $d ] || mv -T --backup=numbered $d $d.old; done"
+	remedy := checks.Advise(
+		"unless this node should keep its old data; first unmount what is mounted on or below these folders").
+		Then(runUnlessInstalled(result.node.OS, moveAway))
+
+	return leftoversCheck.Fail(result, result.Vantage, "an earlier installation of Carbonio has left its configuration").
+		Got("%s", strings.Join(evidence, "\n")).
+		Want("none of these files").
+		WithRemedy(remedy)
 }

@@ -11,7 +11,7 @@ import (
 	"carbonio-check/platform"
 )
 
-func beforeInstallation(t *testing.T, r platform.Release, files map[string]string) []checks.Finding {
+func judgeBeforeInstallation(t *testing.T, r platform.Release, files map[string]string) []checks.Finding {
 	t.Helper()
 	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.1", platform.MTA))
 	scope.Vantages[0].Phase, scope.Vantages[0].Release = checks.Preinstall, r
@@ -27,17 +27,17 @@ func TestLocaleOfALogin(t *testing.T) {
 		want          checks.Status
 	}{
 		{"LANGUAGE=en_US:en", ssh + "LC_TERMINAL=iTerm2\x00LC_ALL=\x00LC_TIME=en_US.utf8", checks.Pass},
-		{"", "LC_ALL=C", checks.Pass}, // of cron, or of a script
+		{"", "LC_ALL=C", checks.Pass}, // This is the environment of cron or a script, not of an SSH login.
 		{"LANGUAGE=de", "", checks.Warn},
 		{"LANGUAGE=en_GB:en", "", checks.Warn},
 		{"", ssh + "LC_TIME=de_DE.UTF-8", checks.Warn},
-		{"", ssh + "LC_CTYPE=UTF-8", checks.Warn}, // of macOS
+		{"", ssh + "LC_CTYPE=UTF-8", checks.Warn}, // macOS sends this value.
 	} {
-		all := beforeInstallation(t, platform.R26_9, map[string]string{"etc/default/locale": "LANG=en_US.UTF-8\n" + c.file, "proc/self/environ": c.environ})
-		assert.Equal(t, c.want, all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == language })].Status, "%q", c)
+		all := judgeBeforeInstallation(t, platform.R26_9, map[string]string{"etc/default/locale": "LANG=en_US.UTF-8\n" + c.file, "proc/self/environ": c.environ})
+		assert.Equal(t, c.want, all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == localeCheck })].Status, "%q", c)
 	}
 }
 
 func TestNewerReleaseBeforeInstallation(t *testing.T) {
-	assert.Contains(t, checkstest.RenderFindings(beforeInstallation(t, platform.Release{Year: 99, Month: 3}, nil)), "warn system.os [Carbonio 99.3]")
+	assert.Contains(t, checkstest.RenderFindings(judgeBeforeInstallation(t, platform.Release{Year: 99, Month: 3}, nil)), "warn system.os [Carbonio 99.3]")
 }

@@ -14,97 +14,153 @@ import (
 	"carbonio-check/platform"
 )
 
-var umaskLook = func() *look[mask] {
-	l := of("umask", observeUmask)
-	l.Root = "root's .bashrc is read"
-	return l
-}()
-
-// A mask is a umask, and the file that sets it; without a file, none does.
-type mask struct {
-	Bits uint64 `json:"bits"`
-	File string `json:"file,omitempty"`
-	// Unread: root's own script, which has the last word, may not be read.
-	Unread bool `json:"unread,omitempty"`
+var umaskCheck = &checks.Check{
+	ID:    "system.umask",
+	Title: "Root's umask lets other users read what the playbook writes",
+	Why: "The playbooks write files without a mode, among them Patroni's configuration and the key of the " +
+		"repository. With a umask of 027, as hardening guides ask for, only root can read them, and Patroni " +
+		"runs as postgres.",
+	Manual: "ssh root@svc1.example.com umask     # 0022",
+	Remedy: checks.RunHere("grep -ri umask /etc/login.defs /etc/pam.d /etc/profile.d /etc/*bashrc /root/.bashrc     # set 022 there until Carbonio is installed").Repeatable(),
+	Sources: []platform.Source{
+		platform.Cluster.On("install_patroni"),
+		platform.Installer.On("set-zextras-repos"),
+		platform.ManPages.On("pam_umask(8)"),
+	},
+	Phases: preinstallOnly,
+	Probes: []checks.AnyProbe{umaskProbe},
 }
 
-const rootScript = "/root/.bashrc"
+var umaskProbe = func() *checks.LocalProbe[umaskData] {
+	probe := checks.NewLocalProbe("umask", observeUmask)
+	probe.Root = "root's .bashrc is read"
+	return probe
+}()
 
-// closes says whether other users cannot read what is created with it.
-func (m mask) closes() bool { return m.Bits&0o005 != 0 }
+// umaskData is root's umask and the file that sets it.
+type umaskData struct {
+	Bits uint64 `json:"bits"`
+	// File is empty if no file sets a umask.
+	File string `json:"file,omitempty"`
+	// BashrcDenied is set if the probe may not read root's .bashrc, which can override every other umask setting.
+	BashrcDenied bool `json:"unread,omitempty"`
+}
 
-var (
-	pamUmask    = regexp.MustCompile(`(?m)^[ \t]*-?session\s[^#\n]*pam_umask\.so`)
-	pamArgument = regexp.MustCompile(pamUmask.String() + `[^#\n]*\sumask=([0-7]{1,4})\b`)
-	loginUmask  = regexp.MustCompile(`(?m)^[ \t]*UMASK[ \t]+([0-7]{1,4})\b`)
-	shellUmask  = regexp.MustCompile(`(?m)^[ \t]*umask[ \t]+([0-7]{1,4})\b`)
-	// interactive is the rest of a script, from where it returns unless a person types.
-	interactive = regexp.MustCompile(`(?ms)^(?:\[ -z "\$PS1" \] && return|case \$- in).*`)
+// deniesOthers reports whether the umask keeps other users from reading new files or entering new directories.
+func (d umaskData) deniesOthers() bool { return d.Bits&0o005 != 0 }
+
+const (
+	rootBashrcPath = "/root/.bashrc"
+	loginDefsPath  = "/etc/login.defs"
 )
 
-// observeUmask finds the umask of a command that root runs over SSH, as Ansible does.
-// Our own umask would be that of a terminal, of sudo or of a service.
-func observeUmask(_ context.Context, host checks.Host) (mask, error) {
-	const defaults = "/etc/login.defs"
-	sessions := []string{"/etc/pam.d/common-session", "/etc/pam.d/password-auth", "/etc/pam.d/postlogin", "/etc/pam.d/sshd"}
-	scripts, err := startupScripts(host)
+// pamSessionPaths are the PAM files that may load pam_umask for an SSH session.
+var pamSessionPaths = []string{
+	"/etc/pam.d/common-session", "/etc/pam.d/password-auth", "/etc/pam.d/postlogin", "/etc/pam.d/sshd",
+}
+
+var (
+	pamUmaskModulePattern   = regexp.MustCompile(`(?m)^[ \t]*-?session\s[^#\n]*pam_umask\.so`)
+	pamUmaskArgumentPattern = regexp.MustCompile(pamUmaskModulePattern.String() + `[^#\n]*\sumask=([0-7]{1,4})\b`)
+	loginDefsUmaskPattern   = regexp.MustCompile(`(?m)^[ \t]*UMASK[ \t]+([0-7]{1,4})\b`)
+	shellUmaskPattern       = regexp.MustCompile(`(?m)^[ \t]*umask[ \t]+([0-7]{1,4})\b`)
+
+	// interactiveOnlyPattern matches the last part of a startup script, which only an interactive shell reaches.
+	interactiveOnlyPattern = regexp.MustCompile(`(?ms)^(?:\[ -z "\$PS1" \] && return|case \$- in).*`)
+)
+
+// observeUmask returns the umask of a command that root runs over SSH, as Ansible does.
+//
+// It reads PAM's configuration and bash's startup files, because this process has inherited its own umask from a
+// terminal, sudo or a service. It misses a umask that sudoers sets or that is written in letters.
+func observeUmask(_ context.Context, host checks.Host) (umaskData, error) {
+	scripts, err := bashStartupScripts(host)
 	if err != nil {
-		return mask{}, err
+		return umaskData{}, err
 	}
-	var last mask
-	texts := map[string]string{}
-	for _, file := range slices.Concat([]string{defaults}, sessions, scripts) {
-		switch texts[file], err = host.ReadFile(file); {
-		case file == rootScript && errors.Is(err, fs.ErrPermission):
-			last.Unread = true
-		case err != nil && (file == defaults || !errors.Is(err, fs.ErrNotExist)):
-			return mask{}, err
+
+	var data umaskData
+	contents := map[string]string{}
+	for _, file := range slices.Concat([]string{loginDefsPath}, pamSessionPaths, scripts) {
+		contents[file], err = host.ReadFile(file)
+		switch {
+		case file == rootBashrcPath && errors.Is(err, fs.ErrPermission):
+			data.BashrcDenied = true
+		case err != nil && (file == loginDefsPath || !errors.Is(err, fs.ErrNotExist)):
+			return umaskData{}, err
 		}
 	}
-	set := func(file string, by *regexp.Regexp) {
-		if all := by.FindAllStringSubmatch(interactive.ReplaceAllString(texts[file], ""), -1); all != nil {
-			bits, _ := strconv.ParseUint(all[len(all)-1][1], 8, 16) // it matched
-			last.Bits, last.File = bits, path.Join("/", file)
+
+	// The files are applied in the order of a login, so the last umask wins.
+	apply := func(file string, pattern *regexp.Regexp) {
+		if bits, ok := findLastUmask(contents[file], pattern); ok {
+			data.Bits = bits
+			data.File = path.Join("/", file)
 		}
 	}
-	for _, file := range sessions {
-		if pamArgument.MatchString(texts[file]) {
-			set(file, pamArgument)
-		} else if pamUmask.MatchString(texts[file]) {
-			set(defaults, loginUmask)
+	for _, file := range pamSessionPaths {
+		if pamUmaskArgumentPattern.MatchString(contents[file]) {
+			apply(file, pamUmaskArgumentPattern)
+		} else if pamUmaskModulePattern.MatchString(contents[file]) {
+			apply(loginDefsPath, loginDefsUmaskPattern)
 		}
 	}
 	for _, file := range scripts {
-		set(file, shellUmask)
+		apply(file, shellUmaskPattern)
 	}
-	return last, nil
+	return data, nil
 }
 
-// startupScripts are those that bash reads when sshd starts it for a command. Only RHEL's
-// /etc/bashrc goes on to profile.d then.
-func startupScripts(host checks.Host) ([]string, error) {
-	if rhel, err := host.Exists("/etc/bashrc"); !rhel {
-		return []string{"/etc/bash.bashrc", rootScript}, err
+// findLastUmask returns the last umask that pattern captures in content. It ignores the part for interactive shells.
+func findLastUmask(content string, pattern *regexp.Regexp) (bits uint64, ok bool) {
+	matches := pattern.FindAllStringSubmatch(interactiveOnlyPattern.ReplaceAllString(content, ""), -1)
+	if matches == nil {
+		return 0, false
 	}
-	profile, err := host.Glob("/etc/profile.d/*.sh")
-	return slices.Concat([]string{"/etc/bashrc"}, profile, []string{rootScript}), err
+
+	// Parsing cannot fail, because the patterns capture at most four octal digits.
+	bits, _ = strconv.ParseUint(matches[len(matches)-1][1], 8, 16)
+	return bits, true
 }
 
-func judgeUmask(s sight[mask]) checks.Finding {
-	m := s.saw
-	bits := fmt.Sprintf("%03o", m.Bits)
+// bashStartupScripts returns the scripts that bash reads when sshd starts it to run a command.
+// In that case only RHEL's /etc/bashrc also reads /etc/profile.d.
+func bashStartupScripts(host checks.Host) ([]string, error) {
+	hasRHELBashrc, err := host.Exists("/etc/bashrc")
+	if !hasRHELBashrc {
+		return []string{"/etc/bash.bashrc", rootBashrcPath}, err
+	}
+
+	profileScripts, err := host.Glob("/etc/profile.d/*.sh")
+	return slices.Concat([]string{"/etc/bashrc"}, profileScripts, []string{rootBashrcPath}), err
+}
+
+// judgeUmask returns a warning for a restrictive umask, or a failure if the node will run Patroni.
+// If root's .bashrc could not be read, a good umask is a skip, because that file may override it.
+func judgeUmask(result nodeResult[umaskData]) checks.Finding {
+	node, data := result.Vantage, result.data
+	octal := fmt.Sprintf("%03o", data.Bits)
+
 	switch {
-	case m.Unread && !m.closes():
-		return umask.Skip(s, s.Vantage, "the system's umask is right; only root can tell whether its .bashrc sets another")
-	case m.File == "":
-		return umask.Pass(s, s.Vantage, "neither PAM nor the shell's startup files change root's umask")
-	case !m.closes():
-		return umask.Pass(s, s.Vantage, "root's umask is %s", bits)
+	case data.BashrcDenied && !data.deniesOthers():
+		return umaskCheck.Skip(result, node,
+			"the system's umask is right; only root can tell whether its .bashrc sets another")
+	case data.File == "":
+		return umaskCheck.Pass(result, node, "neither PAM nor the shell's startup files change root's umask")
+	case !data.deniesOthers():
+		return umaskCheck.Pass(result, node, "root's umask is %s", octal)
 	}
-	f := umask.Warn(s, s.Vantage, "root's umask is %s: services cannot read the files that the playbook writes without a mode", bits)
-	if !m.Unread && s.scope.Node(s.Vantage).Has(platform.Database) && len(s.scope.Topology.With(platform.Database)) > 1 {
-		f = umask.Fail(s, s.Vantage, "root's umask is %s: Patroni cannot read the configuration that the playbook writes", bits)
+
+	finding := umaskCheck.Warn(result, node,
+		"root's umask is %s: services cannot read the files that the playbook writes without a mode", octal)
+	runsPatroni := result.scope.Node(node).Has(platform.Database) && len(result.scope.Topology.With(platform.Database)) > 1
+	if runsPatroni && !data.BashrcDenied {
+		finding = umaskCheck.Fail(result, node,
+			"root's umask is %s: Patroni cannot read the configuration that the playbook writes", octal)
 	}
-	edit := fmt.Sprintf(`sed -i -E '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s     # until Carbonio is installed; holds from the next login`, m.Bits, m.File)
-	return f.Got("%s in %s", bits, m.File).Want("022").WithRemedy(checks.RunHere(edit), m.File)
+
+	edit := fmt.Sprintf(
+		`sed -i -E '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s     # until Carbonio is installed; holds from the next login`,
+		data.Bits, data.File)
+	return finding.Got("%s in %s", octal, data.File).Want("022").WithRemedy(checks.RunHere(edit), data.File)
 }

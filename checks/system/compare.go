@@ -1,0 +1,90 @@
+package system
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// allNodesTarget is the target of a finding about all nodes together.
+const allNodesTarget = "all nodes"
+
+// A nodeComparison tests whether all nodes have the same value of a property, such as the operating system.
+type nodeComparison struct {
+	check *checks.Check
+	// property is the noun that the messages use for the compared value: "system" or "release".
+	property string
+	// value returns the node's value of the property, or "" if the value is not known.
+	value func(checks.Vantage) string
+	// mismatch makes the finding for nodes that differ. It is the check's Warn or Fail method.
+	mismatch func(basis checks.Basis, target, format string, args ...any) checks.Finding
+}
+
+// judge returns one finding for the whole platform. It returns nil if there is nothing to compare.
+func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks.Finding {
+	var results []checks.LocalResult[osData]
+	for result := range osProbe.Results(input.observations) {
+		if _, hasData := result.Data(); hasData {
+			results = append(results, result)
+		}
+	}
+	if len(nodes) < 2 || len(results) == 0 {
+		return nil
+	}
+	basis := checks.Combine(results...).PlatformWide()
+
+	known := xslices.Filter(nodes, func(node checks.Vantage) bool { return c.value(node) != "" })
+	unknown := xslices.Filter(nodes, func(node checks.Vantage) bool { return c.value(node) == "" })
+	groups := groupNodesByValue(known, c.value)
+
+	switch {
+	case len(groups) < 2 && len(unknown) > 0:
+		names := strings.Join(nodeNames(unknown), ", ")
+		return []checks.Finding{c.check.Unknown(basis, allNodesTarget, "could not check the %s of %s", c.property, names)}
+	case len(groups) == 1:
+		return []checks.Finding{c.check.Pass(basis, allNodesTarget, "all observed nodes run %s", groups[0].value)}
+	}
+
+	evidence := xslices.Map(groups, func(g nodeGroup) string { return g.value + ": " + g.joinNames() })
+	outliers := xslices.Map(groups[1:], func(g nodeGroup) string { return fmt.Sprintf("%s (%s)", g.joinNames(), g.value) })
+
+	finding := c.mismatch(basis, allNodesTarget, "not all nodes run %s: %s", groups[0].value, strings.Join(outliers, "; ")).
+		Got("%s", strings.Join(evidence, "\n")).
+		Want("one %s on every node", c.property)
+	return []checks.Finding{finding}
+}
+
+// A nodeGroup is a set of nodes that share a value, such as "ubuntu 24.04".
+type nodeGroup struct {
+	value string
+	nodes []string
+}
+
+func (g nodeGroup) joinNames() string { return strings.Join(g.nodes, ", ") }
+
+// groupNodesByValue returns one group for each distinct value, the largest group first.
+func groupNodesByValue(nodes []checks.Vantage, valueOf func(checks.Vantage) string) []nodeGroup {
+	var groups []nodeGroup
+	for _, node := range nodes {
+		value := valueOf(node)
+		i := slices.IndexFunc(groups, func(g nodeGroup) bool { return g.value == value })
+		if i < 0 {
+			i = len(groups)
+			groups = append(groups, nodeGroup{value: value})
+		}
+		groups[i].nodes = append(groups[i].nodes, node.Node)
+	}
+
+	slices.SortStableFunc(groups, func(a, b nodeGroup) int {
+		return cmp.Or(cmp.Compare(len(b.nodes), len(a.nodes)), cmp.Compare(a.value, b.value))
+	})
+	return groups
+}
+
+func nodeNames(nodes []checks.Vantage) []string {
+	return xslices.Map(nodes, func(node checks.Vantage) string { return node.Node })
+}

@@ -1,0 +1,196 @@
+package system
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+var hostnameCheck = &checks.Check{
+	ID:    "system.hostname",
+	Title: "The hostname is the node's fully qualified name",
+	Why: "Carbonio names the server after it in the directory, the mesh, the certificates and Kafka; the 26.6 " +
+		"playbook stops at FQDN MISMATCH.",
+	Manual:  "uname -n; hostname -f",
+	Remedy:  checks.Advise("give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
+	Sources: []platform.Source{platform.Preliminaries, platform.InstallerDevel.On("validate_fqdn_checks")},
+	Probes:  []checks.AnyProbe{hostnameProbe},
+
+	FixFirst: true, // the remedies for /etc/hosts depend on the hostname
+}
+
+var hostnameProbe = checks.NewLocalProbe("hostname", observeHostname)
+
+type hostnameData struct {
+	// Kernel is the current hostname, as "uname -n" prints it.
+	Kernel string `json:"kernel"`
+	// FQDN is the output of "hostname -f".
+	FQDN string `json:"fqdn,omitempty"`
+	// LookupError is the error message of "hostname -f" if that command finds no name.
+	LookupError string `json:"refused,omitempty"`
+	// Static is the name in /etc/hostname, which the next boot sets.
+	// It is empty if there is no such name, and nil if the file was not read.
+	Static *string `json:"static,omitempty"`
+	// Addresses lists the addresses of the network interfaces.
+	Addresses []netip.Addr `json:"addresses,omitempty"`
+}
+
+func observeHostname(ctx context.Context, host checks.Host) (hostnameData, error) {
+	kernelName, err := host.Machine.Hostname()
+	if err != nil {
+		return hostnameData{}, err
+	}
+	data := hostnameData{Kernel: kernelName, Addresses: reachableAddresses(host)}
+
+	content, err := host.ReadFile("/etc/hostname")
+	switch {
+	case err == nil:
+		data.Static = new(parseStaticHostname(content))
+	case errors.Is(err, fs.ErrNotExist):
+		data.Static = new("")
+	default:
+		return data, err
+	}
+
+	output, err := host.Run(ctx, "hostname", "-f")
+	if exitErr, ok := errors.AsType[*checks.ExitError](err); ok {
+		data.LookupError = exitErr.Error()
+		return data, nil
+	}
+	data.FQDN = strings.TrimSpace(output)
+	return data, err
+}
+
+// parseStaticHostname returns the first line of /etc/hostname that is neither blank nor a comment (hostname(5)).
+func parseStaticHostname(content string) string {
+	for line := range strings.Lines(content) {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+			return line
+		}
+	}
+	return ""
+}
+
+const maxRecordedAddresses = 16
+
+// reachableAddresses returns the addresses at which other nodes may reach this machine.
+func reachableAddresses(host checks.Host) []netip.Addr {
+	// An error is ignored, because the addresses serve only to make a remedy more specific.
+	interfaces, _ := host.Machine.Interfaces()
+
+	var addresses []netip.Addr
+	for _, link := range interfaces {
+		for _, prefix := range link.Addresses {
+			if prefix.Addr().IsGlobalUnicast() && !link.Loopback && len(addresses) < maxRecordedAddresses {
+				addresses = append(addresses, prefix.Addr())
+			}
+		}
+	}
+	return addresses
+}
+
+// judgeHostname returns a finding for the first problem with the current hostname, with "hostname -f", or with the
+// hostname after the next boot.
+func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
+	node, data := result.Vantage, result.data
+	setHostname := checks.SetHostnameRemedy(result.node, data.Kernel)
+	editHosts := hostsLineRemedy(result)
+
+	lowerName := strings.ToLower(node)
+	needsExactName := result.node.Phase == checks.Preinstall && result.node.Release.Requires(platform.ExactHostname)
+
+	switch {
+	case !strings.Contains(data.Kernel, "."):
+		return hostnameCheck.Fail(result, node, "the hostname %s is not fully qualified", data.Kernel).
+			Got("uname -n: %s", data.Kernel).
+			Want("a name with its domain").
+			WithRemedy(setHostname)
+
+	case !platform.ValidFQDN(data.Kernel):
+		return hostnameCheck.Fail(result, node, "the hostname %s is not a valid name", data.Kernel).
+			Got("uname -n: %s", data.Kernel).
+			Want("labels of letters, digits and inner hyphens").
+			WithRemedy(setHostname)
+
+	case !strings.EqualFold(data.Kernel, node):
+		return hostnameCheck.Fail(result, node, "the hostname is %s, but the node is called %s", data.Kernel, node).
+			Got("uname -n: %s", data.Kernel).
+			Want("%s", node).
+			WithRemedy(setHostname)
+
+	case data.LookupError != "":
+		return hostnameCheck.Fail(result, node, "hostname -f finds no name").
+			Got("%s", data.LookupError).
+			Want("%s", node).
+			WithRemedy(editHosts).
+			CausedBy(checks.HostsSelfRef(node))
+
+	case !result.Proof().IsComplete():
+		return hostnameCheck.Unknown(result, node,
+			"the hostname is %s, but hostname -f could not be run: %s", data.Kernel, result.ProbeError())
+
+	case !strings.EqualFold(strings.TrimSuffix(data.FQDN, "."), node):
+		return hostnameCheck.Fail(result, node, "hostname -f prints %q, but the node is called %s", data.FQDN, node).
+			Got("hostname -f: %s", data.FQDN).
+			Want("%s", node).
+			WithRemedy(editHosts).
+			CausedBy(checks.HostsSelfRef(node))
+
+	case needsExactName && data.FQDN != lowerName:
+		remedy := checks.Advise("write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").
+			Then(checks.RunHere("hostnamectl set-hostname " + lowerName))
+		return hostnameCheck.Fail(result, node,
+			"hostname -f prints %q, and the installer stops unless it is exactly %s", data.FQDN, lowerName).
+			WithSources(platform.InstallerDevel.On("validate_fqdn_checks")).
+			WithRemedy(remedy, node)
+	}
+	return judgeHostnameAfterBoot(result, setHostname)
+}
+
+// judgeHostnameAfterBoot returns the finding on whether a correct hostname survives the next boot.
+func judgeHostnameAfterBoot(result nodeResult[hostnameData], setHostname checks.Remedy) checks.Finding {
+	node, data := result.Vantage, result.data
+
+	switch {
+	case data.Static == nil || strings.EqualFold(*data.Static, node):
+		return hostnameCheck.Pass(result, node, "the hostname is %s", data.Kernel)
+	case *data.Static == "":
+		return hostnameCheck.Warn(result, node, "the hostname is %s, but none is set for the next boot", data.Kernel).
+			Got("no name in /etc/hostname").
+			Want("%s", node).
+			WithRemedy(setHostname)
+	}
+
+	return hostnameCheck.Fail(result, node,
+		"the hostname is %s, but will be %s after the next boot", data.Kernel, *data.Static).
+		Got("/etc/hostname: %s", *data.Static).
+		Want("%s", node).
+		WithRemedy(setHostname)
+}
+
+// hostsLineRemedy returns a remedy that makes the node's line the first one in /etc/hosts.
+// The order matters because "hostname -f" prints the first name on the first line that has the hostname.
+func hostsLineRemedy(result nodeResult[hostnameData]) checks.Remedy {
+	node := result.Vantage
+	isUsable := func(address netip.Addr) bool { return address.IsValid() && !address.IsLoopback() }
+
+	address := result.scope.Node(node).Address
+	if !isUsable(address) && len(result.data.Addresses) == 1 {
+		address = result.data.Addresses[0]
+	}
+	if !isUsable(address) || !platform.ValidFQDN(node) {
+		return checks.Advise(
+			"make this the first line of /etc/hosts: the node's address (ip -br address), its full name, its short name")
+	}
+
+	shortName, _, _ := strings.Cut(node, ".")
+	line := fmt.Sprintf("%s %s %s", address, node, shortName)
+	command := fmt.Sprintf(`[ "$(hostname -f)" = %s ] || sed -i -e '1i %s' -e '/^%[2]s$/d' /etc/hosts`, node, line)
+	return checks.RunHere(command).Repeatable()
+}

@@ -1,0 +1,239 @@
+package system
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+var localeCheck = &checks.Check{
+	ID:    "system.locale",
+	Title: "The system locale is en_US.UTF-8, and it is generated",
+	Why: "Another locale changes the collation of PostgreSQL and the command output that Carbonio's scripts " +
+		"look for. From 26.12 on the installer also refuses another LANGUAGE, and another locale in its own " +
+		"login, to which ssh forwards that of the control node.",
+	Manual: "cat /etc/default/locale /etc/locale.conf; locale; locale -a | grep en_US",
+	Remedy: checks.RunHere("localectl set-locale LANG=en_US.utf8"),
+	Sources: []platform.Source{
+		platform.Requirements.On("locale"),
+		platform.InstallerGates.On("validate_system_locale, from 26.12"),
+	},
+	Probes: []checks.AnyProbe{localeProbe},
+}
+
+var localeProbe = checks.NewLocalProbe("locale", observeLocale)
+
+type localeData struct {
+	Files []localeFile `json:"files"`
+	// LinkedAtBoot is set if every boot replaces /etc/default/locale with a link to /etc/locale.conf.
+	// Ubuntu 24.04 does that, through tmpfiles.d(5).
+	LinkedAtBoot bool `json:"linked,omitempty"`
+	// Generated lists the en_US locales that the machine has.
+	Generated []string `json:"generated"`
+	// NoGenerator is set if the program locale-gen, from Ubuntu's package "locales", is missing.
+	NoGenerator bool `json:"no_generator,omitempty"`
+	// Login holds the locale variables of the SSH login that ran the probe. It is empty outside an SSH login.
+	Login map[string]string `json:"login,omitempty"`
+}
+
+// A localeFile sets LANG, LANGUAGE and the LC_ variables for the whole system.
+type localeFile struct {
+	Path string            `json:"path"`
+	Vars map[string]string `json:"vars"`
+}
+
+const (
+	ubuntuLocalePath = "/etc/default/locale"
+	rhelLocalePath   = "/etc/locale.conf"
+	// debianTmpfilesPath lists the links that Ubuntu and Debian create at boot.
+	debianTmpfilesPath = "/usr/lib/tmpfiles.d/debian.conf"
+	// environmentPath is read by pam_env(8) at every login. Its LC_ variables apply on top of the system locale.
+	environmentPath = "/etc/environment"
+)
+
+var localeFilePaths = []string{ubuntuLocalePath, rhelLocalePath, environmentPath}
+
+func observeLocale(ctx context.Context, host checks.Host) (localeData, error) {
+	files, err := readLocaleFiles(host)
+	if err != nil {
+		return localeData{}, err
+	}
+
+	bootLinks, err := host.ReadFile(debianTmpfilesPath)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return localeData{}, err
+	}
+
+	login, err := readLoginLocale(host)
+	if err != nil {
+		return localeData{}, err
+	}
+
+	data := localeData{
+		Files:        files,
+		LinkedAtBoot: strings.Contains(bootLinks, ubuntuLocalePath),
+		NoGenerator:  findTool(host, "locale-gen").Path == "",
+		Login:        login,
+	}
+
+	output, err := host.Run(ctx, "locale", "-a")
+	data.Generated = xslices.Filter(strings.Fields(output), func(name string) bool {
+		return strings.HasPrefix(name, "en_US")
+	})
+	return data, err
+}
+
+// readLocaleFiles returns the locale files that exist. It leaves out /etc/environment if that sets no locale variable.
+func readLocaleFiles(host checks.Host) ([]localeFile, error) {
+	var files []localeFile
+	for _, path := range localeFilePaths {
+		content, err := host.ReadFile(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		vars := parseAssignments(content)
+		maps.DeleteFunc(vars, func(key, _ string) bool { return !isLocaleVariable(key) })
+		if path != environmentPath || len(vars) > 0 {
+			files = append(files, localeFile{path, vars})
+		}
+	}
+	return files, nil
+}
+
+func isLocaleVariable(key string) bool {
+	return key == "LANG" || key == "LANGUAGE" || strings.HasPrefix(key, "LC_")
+}
+
+// judgeLocale returns a finding for the first problem with the system locale. Its remedy fixes all of the problems.
+func judgeLocale(result nodeResult[localeData]) checks.Finding {
+	data := result.data
+	fail := func(format string, args ...any) checks.Finding {
+		return localeCheck.Fail(result, result.Vantage, format, args...).
+			Want("LANG=en_US.UTF-8").
+			WithRemedy(data.remedy(result.node.OS))
+	}
+
+	systemFiles := data.systemFiles(result.node.OS)
+	if len(systemFiles) == 0 {
+		return fail("no locale is set for the system").Got("neither %s nor %s", ubuntuLocalePath, rhelLocalePath)
+	}
+
+	for i, file := range systemFiles {
+		when := ""
+		if i > 0 {
+			when = " after a reboot"
+		}
+
+		lang := file.Vars["LANG"]
+		if lang == "" {
+			return fail("no locale is set for the system%s", when).Got("no LANG in %s", file.Path)
+		}
+		if !isUSEnglishUTF8(lang) {
+			return fail("the system locale is not en_US.UTF-8%s", when).Got("LANG=%s in %s", lang, file.Path)
+		}
+	}
+
+	loginFiles := slices.Concat(systemFiles, data.filesAt(environmentPath))
+	for _, file := range loginFiles {
+		for _, key := range slices.Sorted(maps.Keys(file.Vars)) {
+			if value := file.Vars[key]; strings.HasPrefix(key, "LC_") && isForeignLocale(key, value) {
+				return fail("%s overrides the system locale", key).Got("%s=%s in %s", key, value, file.Path)
+			}
+		}
+	}
+
+	switch {
+	case !result.Proof().IsComplete():
+		return localeCheck.UnknownFromProbe(result, result.Vantage)
+	case !slices.ContainsFunc(data.Generated, isUSEnglishUTF8):
+		return fail("en_US.UTF-8 is set but not generated").Got("locale -a does not list en_US.utf8")
+	}
+	return judgeLoginLocale(result, loginFiles)
+}
+
+// filesAt returns the locale file with that path, or nil if the file does not exist.
+func (d localeData) filesAt(path string) []localeFile {
+	return xslices.Filter(d.Files, func(file localeFile) bool { return file.Path == path })
+}
+
+// systemFiles returns the file that sets the system locale: the distribution's own file, or else the other one.
+// A second file follows if the next boot will use it instead and its variables differ.
+func (d localeData) systemFiles(os checks.OS) []localeFile {
+	ubuntu, rhel := d.filesAt(ubuntuLocalePath), d.filesAt(rhelLocalePath)
+
+	switch {
+	case isRHEL(os) && len(rhel) > 0, len(ubuntu) == 0:
+		return rhel
+	case d.LinkedAtBoot && len(rhel) > 0 && !maps.Equal(ubuntu[0].Vars, rhel[0].Vars):
+		return slices.Concat(ubuntu, rhel)
+	}
+	return ubuntu
+}
+
+// remedy returns the commands that fix every problem with the system locale.
+func (d localeData) remedy(os checks.OS) checks.Remedy {
+	var commands []string
+
+	files := d.systemFiles(os)
+	if len(files) > 1 {
+		// Somebody replaced the link with a file, and the next boot would restore the link anyway.
+		commands = append(commands, "ln -sf ../locale.conf "+ubuntuLocalePath)
+	}
+	commands = append(commands, removeOverridesCommands(slices.Concat(files, d.filesAt(environmentPath)))...)
+
+	if !slices.ContainsFunc(d.Generated, isUSEnglishUTF8) {
+		if d.NoGenerator && !isRHEL(os) {
+			commands = append(commands, "apt-get install -y locales")
+		}
+		generate := ubuntuOrRHEL(os, "locale-gen en_US.UTF-8", "dnf install -y glibc-langpack-en")
+		commands = append(commands, "locale -a | grep -qx en_US.utf8 || "+generate)
+	}
+
+	if len(files) != 1 || !isUSEnglishUTF8(files[0].Vars["LANG"]) {
+		setLang := ubuntuOrRHEL(os, "update-locale LANG=en_US.UTF-8", "localectl set-locale LANG=en_US.utf8")
+		commands = append(commands, setLang)
+	}
+	return localeRemedy(commands)
+}
+
+// localeRemedy returns a remedy that runs the commands, and that a playbook may apply without a person's decision.
+func localeRemedy(commands []string) checks.Remedy {
+	showState := "locale -a; grep -E 'LANG|LC_' " + strings.Join(localeFilePaths, " ")
+	return checks.RunHere(strings.Join(commands, "\n")).Automatable(showState)
+}
+
+// removeOverridesCommands returns the commands that delete the variables that override the system locale from files.
+func removeOverridesCommands(files []localeFile) []string {
+	var commands []string
+	for _, file := range files {
+		keys := xslices.Filter(slices.Sorted(maps.Keys(file.Vars)), func(key string) bool {
+			isOverride := key != "LANG" || file.Path == environmentPath
+			isSafeName := strings.Trim(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == ""
+			return isForeignLocale(key, file.Vars[key]) && isOverride && isSafeName
+		})
+
+		if len(keys) > 0 && slices.Contains(localeFilePaths, file.Path) {
+			commands = append(commands,
+				fmt.Sprintf(`sed -i --follow-symlinks -E '/^\s*(export )?(%s)=/d' %s`, strings.Join(keys, "|"), file.Path))
+		}
+	}
+	return commands
+}
+
+// isUSEnglishUTF8 reports whether value is en_US.UTF-8 in any spelling that glibc accepts, such as en_US.utf8.
+func isUSEnglishUTF8(value string) bool {
+	language, codeset, _ := strings.Cut(value, ".")
+	return language == "en_US" && strings.ToLower(strings.ReplaceAll(codeset, "-", "")) == "utf8"
+}

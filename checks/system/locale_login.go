@@ -1,0 +1,86 @@
+package system
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// localeCategories are the LC_ variables that locale(1) prints. Terminals send others too, such as LC_TERMINAL.
+var localeCategories = strings.Fields(`LC_ALL LC_CTYPE LC_NUMERIC LC_TIME LC_COLLATE LC_MONETARY LC_MESSAGES
+	LC_PAPER LC_NAME LC_ADDRESS LC_TELEPHONE LC_MEASUREMENT LC_IDENTIFICATION`)
+
+// readLoginLocale returns the locale variables of the current SSH login, including those that the client forwarded.
+// It returns nil outside an SSH login. Under "carbonio-check fleet" the login is Ansible's own.
+func readLoginLocale(host checks.Host) (map[string]string, error) {
+	vars, err := host.Environ("LANG", "LC_", "SSH_CONNECTION")
+	if vars["SSH_CONNECTION"] == "" {
+		return nil, err
+	}
+
+	maps.DeleteFunc(vars, func(key, _ string) bool {
+		return key != "LANG" && key != "LANGUAGE" && !slices.Contains(localeCategories, key)
+	})
+	return vars, nil
+}
+
+// firstForeignVariable returns the name of the first variable whose value the installer refuses, or "".
+func firstForeignVariable(vars map[string]string) string {
+	for _, key := range slices.Sorted(maps.Keys(vars)) {
+		if isForeignLocale(key, vars[key]) {
+			return key
+		}
+	}
+	return ""
+}
+
+// isForeignLocale reports whether a locale variable selects anything other than US English.
+func isForeignLocale(key, value string) bool {
+	if key != "LANGUAGE" {
+		return value != "" && !isUSEnglishUTF8(value)
+	}
+
+	return slices.ContainsFunc(strings.Split(value, ":"), func(language string) bool {
+		name, _, _ := strings.Cut(language, ".")
+		return name != "" && name != "en" && name != "en_US"
+	})
+}
+
+// judgeLoginLocale returns the finding on the locale that a login gets on a system whose own locale is right.
+// It only warns, because the installer's changelog announces this test for 26.12 and the 26.9 installer continues.
+func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.Finding {
+	const refused = ", which the installer refuses from 26.12 on"
+	source := platform.InstallerGates.On("validate_system_locale")
+
+	pass := localeCheck.Pass(result, result.Vantage, "the system locale is en_US.UTF-8")
+	if result.node.Phase != checks.Preinstall {
+		return pass
+	}
+
+	for _, file := range files {
+		if key := firstForeignVariable(file.Vars); key != "" {
+			return localeCheck.Warn(result, result.Vantage, "%s names another language"+refused, key).
+				Got("%s=%s in %s", key, file.Vars[key], file.Path).
+				Want("no %s, or one of en_US", key).
+				WithRemedy(localeRemedy(removeOverridesCommands(files))).
+				WithSources(source)
+		}
+	}
+
+	key := firstForeignVariable(result.data.Login)
+	if key == "" {
+		return pass
+	}
+
+	remedy := checks.Advise(
+		"ssh forwards the locale of the machine that you come from; there, before you log in again or run the playbook:").
+		Then(checks.Run(`unset LANGUAGE "${!LC_@}"; export LANG=en_US.UTF-8`))
+	return localeCheck.Warn(result, result.Vantage, "this SSH login has another locale than the system"+refused).
+		Got("%s=%s", key, result.data.Login[key]).
+		Want("en_US.UTF-8").
+		WithSources(source).
+		WithRemedy(remedy)
+}

@@ -1,0 +1,139 @@
+package system
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+var osCheck = &checks.Check{
+	ID:    checks.SystemOSID,
+	Title: "The operating system is supported, and the same on every node",
+	Why: "Packages exist only for the supported distributions. The playbooks distinguish nodes by component, " +
+		"not by operating system, and expect the same one everywhere.",
+	Manual: "cat /etc/os-release",
+	Remedy: checks.Advise("reinstall the node with a supported system: Ubuntu Server 22.04 or 24.04, RHEL 8 or 9 (from Carbonio 25.6 on)"),
+	Sources: []platform.Source{
+		platform.Requirements,
+		platform.Changelog.On("25.6.0"),
+		platform.AnsibleSetup.On("all nodes run the same supported system"),
+	},
+	Probes: []checks.AnyProbe{osProbe},
+}
+
+var archCheck = &checks.Check{
+	ID:      "system.arch",
+	Title:   "The machine is x86_64",
+	Why:     "The package repository holds amd64 packages only.",
+	Manual:  "uname -m",
+	Remedy:  checks.Advise("move the node to an x86_64 machine"),
+	Sources: []platform.Source{platform.Requirements25, platform.Preliminaries.On("arch=amd64")},
+	Probes:  []checks.AnyProbe{osProbe},
+}
+
+var minimizedCheck = &checks.Check{
+	ID:      "system.minimized",
+	Title:   "Ubuntu Server is not minimized",
+	Why:     "A minimized Ubuntu lacks commands that the packages' scripts call; the 26.6 playbook refuses it.",
+	Manual:  "ls /etc/update-motd.d/60-unminimize",
+	Remedy:  checks.RunHere("unminimize     # if it is not found: apt-get install unminimize"),
+	Sources: []platform.Source{platform.Requirements, platform.InstallerDevel.On("validate_ubuntu_installation")},
+	Phases:  preinstallOnly,
+	Probes:  []checks.AnyProbe{osProbe},
+}
+
+var osProbe = checks.NewLocalProbe("base", observeOS)
+
+// osData holds the facts about the operating system that the scope lacks. The scope has its name and version.
+type osData struct {
+	Architecture string `json:"architecture"`
+	Minimized    bool   `json:"minimized"`
+	// MinimizedErr is set if the probe could not find out whether Ubuntu is minimized.
+	MinimizedErr checks.ProbeError `json:"minimized_unseen,omitzero"`
+}
+
+func observeOS(_ context.Context, host checks.Host) (osData, error) {
+	minimized, err := host.Exists("/etc/update-motd.d/60-unminimize")
+	return osData{
+		Architecture: host.Machine.Architecture(),
+		Minimized:    minimized,
+		MinimizedErr: optionalProbeError(err),
+	}, nil
+}
+
+// judgeOS returns the finding on whether the node's Carbonio release supports its operating system.
+func judgeOS(result nodeResult[osData]) checks.Finding {
+	node, os := result.Vantage, result.node.OS
+	if os.ID == "" {
+		return osCheck.Unknown(result, node, "/etc/os-release could not be read")
+	}
+
+	release := result.node.Release
+	ubuntuVersions, rhelVersions := release.Systems()
+	isSupportedUbuntu := isUbuntu(os) && slices.Contains(ubuntuVersions, os.Version)
+	hasSupportedRHELVersion := slices.Contains(rhelVersions, majorVersion(os))
+
+	name := cmp.Or(os.Pretty, strings.TrimSpace(os.ID+" "+os.Version))
+	want := fmt.Sprintf("Ubuntu Server %s, or RHEL %s",
+		strings.Join(ubuntuVersions, " or "), strings.Join(rhelVersions, " or "))
+
+	var finding checks.Finding
+	switch {
+	case isSupportedUbuntu, os.ID == "rhel" && hasSupportedRHELVersion:
+		return osCheck.Pass(result, node, "%s is supported by Carbonio %s", name, release)
+	case os.ID == "rhel" && majorVersion(os) == "9":
+		finding = osCheck.Warn(result, node, "Carbonio %s supports RHEL 9 only as a beta", release)
+	case isRHEL(os) && os.ID != "rhel" && hasSupportedRHELVersion:
+		finding = osCheck.Warn(result, node, "%s is not listed as supported, though the playbooks handle it", name)
+	default:
+		finding = osCheck.Fail(result, node, "%s is not supported by Carbonio %s", name, release).
+			WithRemedy(checks.Advise("reinstall "+node+" with "+want), node)
+	}
+	return finding.Got("%s", name).Want("%s", want)
+}
+
+// compareOperatingSystems returns the finding on whether all nodes run the same operating system.
+// The minor versions of RHEL count as one system.
+func compareOperatingSystems(input judgeInput) []checks.Finding {
+	comparison := nodeComparison{
+		check:    osCheck,
+		property: "system",
+		mismatch: osCheck.Warn,
+		value: func(node checks.Vantage) string {
+			version := ubuntuOrRHEL(node.OS, node.OS.Version, majorVersion(node.OS))
+			return strings.TrimSpace(node.OS.ID + " " + version)
+		},
+	}
+	return comparison.judge(input, input.scope.Vantages)
+}
+
+func judgeArchitecture(result nodeResult[osData]) checks.Finding {
+	architecture := result.data.Architecture
+	switch architecture {
+	case "":
+		return archCheck.Unknown(result, result.Vantage, "could not check the architecture")
+	case "amd64":
+		return archCheck.Pass(result, result.Vantage, "the machine is x86_64")
+	}
+
+	return archCheck.Fail(result, result.Vantage, "Carbonio has no packages for %s", architecture).
+		Got("%s", architecture).
+		Want("amd64")
+}
+
+func judgeMinimized(result nodeResult[osData]) checks.Finding {
+	switch {
+	case result.data.MinimizedErr.Code != "":
+		return minimizedCheck.CouldNotCheck(result, result.Vantage, "%s", result.data.MinimizedErr)
+	case result.data.Minimized:
+		return minimizedCheck.Fail(result, result.Vantage, "this is a minimized Ubuntu").
+			Got("/etc/update-motd.d/60-unminimize exists").
+			Want("Ubuntu Server")
+	}
+	return minimizedCheck.Pass(result, result.Vantage, "Ubuntu Server is not minimized")
+}

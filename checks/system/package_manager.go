@@ -1,0 +1,72 @@
+package system
+
+import (
+	"context"
+	"errors"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+var packageManagerCheck = &checks.Check{
+	ID:    "system.packages",
+	Title: "The package manager is free, and no package is half installed",
+	Why: "The playbook installs Carbonio package by package. While another program installs some, as Ubuntu " +
+		"does by itself after the first boot, it waits for a minute and gives up on that node. And where a " +
+		"package was broken off earlier, apt tries that one again each time, and returns its error for any " +
+		"other.",
+	Manual:  "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend",
+	Remedy:  checks.RunHere("dpkg --configure -a && apt-get -f install"),
+	Sources: []platform.Source{platform.AptModule.On("lock_timeout"), platform.ManPages.On("dpkg(1)")},
+	Phases:  preinstallOnly,
+	Probes:  []checks.AnyProbe{packageManagerProbe},
+}
+
+var packageManagerProbe = checks.NewLocalProbe("manager", observePackageManager)
+
+// maxBrokenPackages limits the number of half-installed packages that the probe records.
+const maxBrokenPackages = 50
+
+// packageManagerData lists the obstacles that may keep apt or dnf from installing anything.
+type packageManagerData struct {
+	// Broken lists the half-installed packages. Only dpkg has such a state.
+	Broken []packages.Package `json:"broken,omitempty"`
+	// LockHolders lists the processes that are installing packages now.
+	LockHolders []packages.LockHolder `json:"busy,omitempty"`
+}
+
+func observePackageManager(_ context.Context, host checks.Host) (packageManagerData, error) {
+	heldOrIncomplete, listErr := packages.HeldOrIncomplete(host)
+	broken := xslices.Filter(heldOrIncomplete, func(p packages.Package) bool { return !p.IsFullyInstalled() })
+	broken = broken[:min(len(broken), maxBrokenPackages)]
+
+	holders, lockErr := packages.LockHolders(host)
+	return packageManagerData{Broken: broken, LockHolders: holders}, errors.Join(listErr, lockErr)
+}
+
+// judgePackageManager returns a warning if the package manager is busy, or a failure for half-installed packages.
+// A busy package manager comes first, because it may be about to finish those packages.
+func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
+	node, data := result.Vantage, result.data
+
+	if len(data.LockHolders) > 0 {
+		holder := data.LockHolders[0]
+		return packageManagerCheck.Warn(result, node,
+			"packages are being installed or removed right now, by process %d (%s)", holder.PID, holder.Name).
+			WithRemedy(checks.Advise("wait until it has finished"))
+	}
+
+	if len(data.Broken) > 0 {
+		return packageManagerCheck.Fail(result, node,
+			"the installation of %s was not completed", packages.JoinNames(data.Broken)).
+			Got("%s", packages.FormatStates(data.Broken)).
+			Want("installed").
+			CausedBy(checks.FreeSpaceRef("/boot"), checks.FreeSpaceRef("/"), checks.FreeSpaceRef("/var"))
+	}
+
+	message := ubuntuOrRHEL(result.node.OS,
+		"nothing is being installed, and no package is half installed", "nothing is being installed")
+	return packageManagerCheck.Pass(result, node, "%s", message)
+}

@@ -1,0 +1,170 @@
+package system
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+var portsCheck = &checks.Check{
+	ID:    "system.ports",
+	Title: "Every port that the node's components need is free",
+	Why: "A service whose port is in use does not start. Under Ansible, carbonio-bootstrap prints the conflict " +
+		"and continues.",
+	Manual:  "ss -Hlntup",
+	Remedy:  checks.RunHere("ss -lntup     # as root; then disable the service of the process that has the port"),
+	Sources: []platform.Source{platform.Bootstrap.On("checkPortConflicts"), platform.Requirements.On("network")},
+	Phases:  preinstallOnly,
+	Probes:  []checks.AnyProbe{socketsProbe},
+}
+
+var socketsProbe = checks.NewLocalProbe("sockets", observeSockets)
+
+func observeSockets(ctx context.Context, host checks.Host) ([]checks.Listener, error) {
+	return host.Machine.Listeners(ctx)
+}
+
+// An occupiedPort is a port that Carbonio needs and that another program listens on.
+type occupiedPort struct {
+	required platform.Port
+	// label names the port in findings, as in "25/tcp".
+	label     string
+	listeners []checks.Listener
+}
+
+// judgePorts returns a failure for each occupied port.
+func judgePorts(result nodeResult[[]checks.Listener]) []checks.Finding {
+	required := result.scope.Node(result.Vantage).Listens(result.node.Release)
+
+	var findings []checks.Finding
+	for _, port := range findOccupiedPorts(required, result.data) {
+		holder, remedy := port.holderAndRemedy(result.node.OS)
+		findings = append(findings, portsCheck.Fail(result, port.label,
+			"%s (%s, %s) is in use by %s", port.label, port.required.Purpose, portComponentName(port.required), holder).
+			Got("%s", port.formatAddresses()).
+			Want("free").
+			WithRemedy(remedy).
+			CausedBy(port.conflictRefs()...))
+	}
+
+	// If the socket list is incomplete, Pass returns an unknown finding, which stands for the remaining ports.
+	if len(findings) == 0 || !result.Proof().IsComplete() {
+		findings = append(findings,
+			portsCheck.Pass(result, result.Vantage, "every port that the node's components need is free"))
+	}
+	return findings
+}
+
+// portComponentName returns the name of the component that needs the port, or "every node".
+func portComponentName(port platform.Port) string {
+	if port.Component == platform.Every {
+		return "every node"
+	}
+	return port.Component.Title()
+}
+
+// selfProcessName is this program's process name. The program holds ports only during a run, for "fleet --listen" or
+// to query a server over UDP, so they do not count as occupied.
+const selfProcessName = "carbonio-check"
+
+// findOccupiedPorts returns the required ports that the listeners block, ordered by number. It sorts listeners in place.
+func findOccupiedPorts(required []platform.Port, listeners []checks.Listener) []occupiedPort {
+	slices.SortStableFunc(listeners, func(a, b checks.Listener) int {
+		return cmp.Or(
+			cmp.Compare(a.Port, b.Port),
+			cmp.Compare(a.Protocol, b.Protocol),
+			a.Address.Compare(b.Address),
+			cmp.Compare(a.PID, b.PID),
+		)
+	})
+
+	var occupied []occupiedPort
+	for _, listener := range listeners {
+		i := slices.IndexFunc(required, func(port platform.Port) bool { return blocksPort(listener, port) })
+		if i < 0 || listener.Process == selfProcessName {
+			continue
+		}
+
+		label := fmt.Sprintf("%d/%s", listener.Port, listener.Protocol)
+		if len(occupied) == 0 || occupied[len(occupied)-1].label != label {
+			occupied = append(occupied, occupiedPort{required: required[i], label: label})
+		}
+		last := &occupied[len(occupied)-1]
+		last.listeners = append(last.listeners, listener)
+	}
+	return occupied
+}
+
+var ipv4Loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
+// blocksPort reports whether the listener would keep Carbonio from binding the port.
+// A port that Carbonio binds on all addresses is blocked by a listener on any address.
+// A port that it binds on 127.0.0.1 is not blocked by a listener on 127.0.0.53 or on the LAN.
+func blocksPort(listener checks.Listener, port platform.Port) bool {
+	// An SSH server is expected to be running already.
+	isSSH := port.Number == 22
+
+	// The video server uses whichever UDP ports of its range are free. Any program may hold one of them, because the
+	// range overlaps the kernel's ephemeral ports.
+	isMediaRange := port.Protocol == "udp" && port.Last != 0
+
+	if isSSH || isMediaRange || !port.Covers(listener.Port, listener.Protocol) {
+		return false
+	}
+	return !port.Local || listener.Address.IsUnspecified() || listener.Address == ipv4Loopback
+}
+
+// conflictRefs returns the finding about the conflicting program that holds the port, or nil for another program.
+// That finding is the root cause, because the program has to be removed anyway.
+func (p occupiedPort) conflictRefs() []checks.FindingRef {
+	process := p.listeners[0].Process
+	for _, program := range conflictingPrograms {
+		if process != "" && (program.ownsProcess(process) || program.listener == process) {
+			return []checks.FindingRef{conflictsCheck.Ref(program.name)}
+		}
+	}
+	return nil
+}
+
+// holderAndRemedy returns a description of the process that holds the port, and a remedy that stops that process.
+// The remedy looks the process up again, so it does nothing once the port is free.
+func (p occupiedPort) holderAndRemedy(os checks.OS) (checks.Text, checks.Remedy) {
+	listener := p.listeners[0]
+	holder := checks.Textf("%s (pid %d)", cmp.Or(listener.Process, "a process"), listener.PID)
+
+	listSockets := fmt.Sprintf("ss -Hlntup 'sport = :%d'", listener.Port)
+	findByHand := checks.RunHere(listSockets + "     # as root; then disable the service of that process").Repeatable()
+
+	switch {
+	case listener.PID == 0:
+		return checks.Textf("a process that only root can see"), findByHand
+	case !checks.IsShellSafe(listener.Process):
+		return holder, findByHand
+	case listener.Process == "systemd":
+		listUnits := fmt.Sprintf("systemctl list-sockets --full --no-legend | awk '$1 ~ /:%d$/ {print $2}'", listener.Port)
+		return checks.Textf("systemd, for a socket unit"), runUnlessInstalled(os, listUnits+pipeToDisableUnits)
+	}
+
+	listUnits := listSockets + ` | grep -oP '"` + regexp.QuoteMeta(listener.Process) + `",pid=\K\d+' | xargs -r ps -o unit=`
+	if listener.Process == "postgres" {
+		// On Ubuntu, postgresql@16-main cannot be disabled. The remedy disables postgresql.service, which starts it.
+		listUnits += " | sed 's/@.*//'"
+	}
+	return holder, runUnlessInstalled(os, listUnits+pipeToDisableUnits)
+}
+
+// formatAddresses returns the distinct addresses on which the port is in use, separated by commas.
+func (p occupiedPort) formatAddresses() string {
+	addresses := xslices.Map(p.listeners, func(listener checks.Listener) string {
+		return netip.AddrPortFrom(listener.Address, uint16(listener.Port)).String()
+	})
+	return strings.Join(slices.Compact(addresses), ", ")
+}

@@ -1,0 +1,127 @@
+package system
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// releaseCheck is judged from the scope. It needs osProbe only as proof that the node was examined.
+var releaseCheck = &checks.Check{
+	ID:    "system.release",
+	Title: "All nodes run the same Carbonio release, and carbonio-check knows it",
+	Why: "The services of a platform are released and tested together: nodes of different releases may not " +
+		"understand each other. This version of carbonio-check does not know the ports, services and " +
+		"requirements of a newer release.",
+	Manual: "cat /opt/zextras/.version     # on every node",
+	Remedy: checks.Advise("on the nodes that are behind, in the order of the release notes").
+		Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")),
+	Sources: []platform.Source{platform.Changelog, platform.Policy.On("another patch release is a warning")},
+	Phases:  installedOnly,
+	Probes:  []checks.AnyProbe{osProbe},
+}
+
+// judgeRelease returns the finding on whether the node's Carbonio release could be read.
+// It returns nil for a node without Carbonio.
+func judgeRelease(result nodeResult[osData]) []checks.Finding {
+	node := result.node
+	if node.Phase != checks.Health {
+		return nil
+	}
+
+	var finding checks.Finding
+	switch {
+	case node.LacksVersionFile():
+		finding = releaseCheck.Skip(result, result.Vantage,
+			"there is no /opt/zextras/.version on this node, so it is judged as Carbonio %s", node.Release)
+	case !node.HasKnownRelease():
+		finding = releaseCheck.Unknown(result, result.Vantage,
+			"the installed release could not be read, so the node is judged as Carbonio %s: %s",
+			node.Release, node.ReleaseFrom)
+	default:
+		finding = releaseCheck.Pass(result, result.Vantage,
+			"Carbonio %s is installed (%s)", node.Release, node.ReleaseFrom)
+	}
+	return []checks.Finding{finding}
+}
+
+// warnOfNewerRelease returns one warning for the whole platform if a node has a Carbonio release that is newer than
+// any that carbonio-check knows. If an upgrade is planned, it leaves that warning to the check upgrade.path.
+func warnOfNewerRelease(input judgeInput) []checks.Finding {
+	newest := platform.Newest
+	for result := range osProbe.Results(input.observations) {
+		if series := input.scope.Vantage(result.Vantage).Release.Series(); newest.Before(series) {
+			newest = series
+		}
+	}
+	if newest == platform.Newest || !input.scope.Upgrade.IsZero() {
+		return nil
+	}
+
+	// releaseCheck applies only to installed nodes, so osCheck carries the warning before the installation.
+	check := osCheck
+	if slices.ContainsFunc(input.scope.Vantages, isInstalled) {
+		check = releaseCheck
+	}
+
+	finding := check.Warn(checks.Inferred(""), "Carbonio "+newest.String(),
+		"Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows",
+		newest, platform.Newest).
+		WithRemedy(checks.Advise("on the machine that judges, install a newer carbonio-check"))
+	return []checks.Finding{finding}
+}
+
+// isInstalled reports whether Carbonio is installed on the node.
+func isInstalled(node checks.Vantage) bool { return node.Phase == checks.Health }
+
+// compareReleases returns the finding on whether all installed nodes run the same Carbonio release.
+// A different patch release is a warning, and a different series is a failure.
+func compareReleases(input judgeInput) []checks.Finding {
+	nodes := xslices.Filter(input.scope.Vantages, func(node checks.Vantage) bool {
+		return isInstalled(node) && !node.LacksVersionFile()
+	})
+
+	var newest platform.Release
+	for _, node := range nodes {
+		if node.HasKnownRelease() && newest.Before(node.Release) {
+			newest = node.Release
+		}
+	}
+	outdated := xslices.Filter(nodes, func(node checks.Vantage) bool {
+		return node.HasKnownRelease() && node.Release != newest
+	})
+
+	comparison := nodeComparison{
+		check:    releaseCheck,
+		property: "release",
+		mismatch: releaseCheck.Warn,
+		value:    knownReleaseName,
+	}
+	if slices.ContainsFunc(outdated, func(node checks.Vantage) bool { return node.Release.Series() != newest.Series() }) {
+		comparison.mismatch = releaseCheck.Fail
+	}
+
+	return xslices.Map(comparison.judge(input, nodes), func(finding checks.Finding) checks.Finding {
+		return finding.WithRemedy(upgradeRemedy(outdated), nodeNames(outdated)...)
+	})
+}
+
+// knownReleaseName returns a name such as "Carbonio 26.6.0", or "" if the node's release could not be read.
+func knownReleaseName(node checks.Vantage) string {
+	if !node.HasKnownRelease() {
+		return ""
+	}
+	return "Carbonio " + node.Release.String()
+}
+
+// upgradeRemedy returns the commands that upgrade each of the nodes to the newest release.
+func upgradeRemedy(nodes []checks.Vantage) checks.Remedy {
+	var remedy checks.Remedy
+	for _, node := range nodes {
+		command := ubuntuOrRHEL(node.OS, "apt-get update && apt-get dist-upgrade", "dnf upgrade")
+		remedy = remedy.Then(checks.RunOn(node.Node, command+"     # in the order of the release notes"))
+	}
+	return remedy
+}

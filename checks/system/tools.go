@@ -1,0 +1,152 @@
+package system
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+var toolsCheck = &checks.Check{
+	ID:    "system.tools",
+	Title: "Python 3 and Perl are installed, and Ansible can use that Python",
+	Why: "Ansible runs Python on every node, and Carbonio's own tools are Perl. ansible-core 2.17 and newer " +
+		"fail with the Python 3.6 of RHEL 8.",
+	Manual: "python3 --version; perl --version",
+	Remedy: checks.RunHere("apt-get install -y python3 perl     # Ubuntu\n" +
+		"dnf install -y python3 perl         # RHEL"),
+	Sources: []platform.Source{
+		platform.Requirements,
+		platform.Changelog.On("ZCT-1937"),
+		platform.Changelog.On("ZTD-670"),
+	},
+	Probes: []checks.AnyProbe{toolsProbe},
+}
+
+var toolsProbe = checks.NewLocalProbe("tools", observeTools)
+
+// toolData describes a program that Carbonio or Ansible needs.
+type toolData struct {
+	Name string `json:"name"`
+	// Path is empty if the program was not found.
+	Path             string   `json:"path,omitempty"`
+	Version          string   `json:"version,omitempty"`
+	MissingLibraries []string `json:"missing,omitempty"`
+	// Err is set if the program could not be searched for or examined.
+	Err checks.ProbeError `json:"unseen,omitzero"`
+}
+
+// pythonVersionPattern matches the version in "Python 3.10.12".
+var pythonVersionPattern = regexp.MustCompile(`[0-9]+\.[0-9]+\S*`)
+
+func observeTools(ctx context.Context, host checks.Host) ([]toolData, error) {
+	python := findTool(host, "python3")
+	if python.Path != "" {
+		output, err := host.Run(ctx, python.Path, "--version")
+		python.Version = pythonVersionPattern.FindString(output)
+		python.Err = optionalProbeError(err)
+	}
+
+	netcat := findTool(host, "netcat")
+	if netcat.Path != "" {
+		output, err := host.Run(ctx, "ldd", netcat.Path)
+		netcat.MissingLibraries = parseMissingLibraries(output)
+		netcat.Err = optionalProbeError(err)
+	}
+
+	return []toolData{python, findTool(host, "perl"), netcat}, nil
+}
+
+// findTool searches the standard directories for a program and returns its location.
+func findTool(host checks.Host, name string) toolData {
+	var lastErr error
+	for _, dir := range []string{"/usr/bin", "/bin", "/usr/local/bin", "/usr/sbin", "/sbin"} {
+		exists, err := host.Exists(path.Join(dir, name))
+		if exists {
+			return toolData{Name: name, Path: path.Join(dir, name)}
+		}
+		lastErr = cmp.Or(err, lastErr)
+	}
+	return toolData{Name: name, Err: optionalProbeError(lastErr)}
+}
+
+// parseMissingLibraries returns the libraries that ldd lists in lines such as "libbsd.so.0 => not found".
+func parseMissingLibraries(lddOutput string) []string {
+	var missing []string
+	for line := range strings.Lines(lddOutput) {
+		if name, location, ok := strings.Cut(line, "=>"); ok && strings.TrimSpace(location) == "not found" {
+			missing = append(missing, strings.TrimSpace(name))
+		}
+	}
+	return missing
+}
+
+// judgeTools returns one finding for each program.
+// It judges netcat only on an installed RHEL node, where service-discover calls it and it may lack a library.
+func judgeTools(result nodeResult[[]toolData]) []checks.Finding {
+	needsNetcat := isInstalled(result.node) && isRHEL(result.node.OS)
+
+	var findings []checks.Finding
+	for _, tool := range result.data {
+		if tool.Name != "netcat" || needsNetcat && tool.Path != "" {
+			findings = append(findings, judgeTool(result, tool))
+		}
+	}
+	return findings
+}
+
+func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
+	switch {
+	case len(tool.MissingLibraries) > 0:
+		return toolsCheck.Fail(result, tool.Name,
+			"%s does not start: %s is missing", tool.Path, strings.Join(tool.MissingLibraries, ", ")).
+			WithRemedy(checks.RunHere("dnf install -y libbsd"))
+
+	case tool.Name == "netcat" && tool.Err.Code != "":
+		return toolsCheck.Unknown(result, tool.Name, "could not check whether %s starts: %s", tool.Path, tool.Err)
+
+	case tool.Name == "netcat":
+		return toolsCheck.Pass(result, tool.Name, "netcat has the libraries it needs")
+
+	case tool.Path == "" && tool.Err.Code != "":
+		return toolsCheck.Unknown(result, tool.Name, "could not check whether %s is installed: %s", tool.Name, tool.Err)
+
+	case tool.Path == "":
+		install := ubuntuOrRHEL(result.node.OS, "apt-get", "dnf") + " install -y " + tool.Name
+		return toolsCheck.Fail(result, tool.Name, "%s is not installed", tool.Name).
+			WithRemedy(checks.RunHere(install), tool.Name)
+
+	case tool.Name == "python3":
+		return judgePythonVersion(result, tool)
+	}
+	return toolsCheck.Pass(result, tool.Name, "%s is installed", tool.Name)
+}
+
+func judgePythonVersion(basis checks.Basis, python toolData) checks.Finding {
+	switch {
+	case python.Version == "":
+		return toolsCheck.Unknown(basis, python.Name,
+			"could not read the version of %s: %s", python.Path, cmp.Or(python.Err.String(), "it prints none"))
+
+	case isBeforePython37(python.Version):
+		return toolsCheck.Warn(basis, python.Name, "Python %s is too old for ansible-core 2.17 and newer", python.Version).
+			Got("%s %s", python.Path, python.Version).
+			Want("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
+			WithRemedy(checks.Advise("on the control node").Then(checks.Run("pip install 'ansible-core>=2.15.13,<2.17'")))
+	}
+	return toolsCheck.Pass(basis, python.Name, "Python %s is installed", python.Version)
+}
+
+// isBeforePython37 reports whether version is Python 3.0 to 3.6.
+// The modules of ansible-core 2.17 need Python 3.7 on the nodes where they run.
+func isBeforePython37(version string) bool {
+	rest, isPython3 := strings.CutPrefix(version, "3.")
+	minorText, _, _ := strings.Cut(rest, ".")
+	minor, err := strconv.Atoi(minorText)
+	return isPython3 && err == nil && minor < 7
+}

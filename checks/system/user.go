@@ -1,0 +1,70 @@
+package system
+
+import (
+	"context"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// userCheck is the catalogue entry. The reports, the command "explain" and the reference pages show its texts.
+var userCheck = &checks.Check{
+	ID:    "system.user",
+	Title: "No user zextras exists before the installation",
+	Why: "The packages create the user with its home, shell and limits; one that already exists keeps its own, " +
+		"and the services do not start.",
+	Manual:  "grep ^zextras: /etc/passwd",
+	Remedy:  checks.Advise("remove the user zextras, or rename it if somebody uses it"),
+	Sources: []platform.Source{platform.Requirements},
+	Phases:  preinstallOnly,
+	Probes:  []checks.AnyProbe{userProbe},
+}
+
+// userProbe runs observeUser once on every node. Saved observations identify the probe by its kind, "user".
+var userProbe = checks.NewLocalProbe("user", observeUser)
+
+// A passwdEntry is the line of the user zextras in /etc/passwd. It travels from the probe to the judge as JSON.
+type passwdEntry struct {
+	// Name is empty if the user zextras does not exist.
+	Name string `json:"name,omitempty"`
+	UID  string `json:"uid,omitempty"`
+	Home string `json:"home,omitempty"`
+}
+
+// observeUser returns the entry of the user zextras. Like every probe, it collects facts through host and decides
+// nothing. If it returns an error and no data, the check is reported as unknown.
+func observeUser(_ context.Context, host checks.Host) (passwdEntry, error) {
+	passwd, err := host.ReadFile("/etc/passwd")
+	if err != nil {
+		return passwdEntry{}, err
+	}
+
+	for line := range strings.Lines(passwd) {
+		// The fields of a line are name:password:UID:GID:comment:home:shell.
+		fields := strings.Split(line, ":")
+		if fields[0] != "zextras" || len(fields) < 2 {
+			continue
+		}
+
+		if len(fields) < 6 {
+			return passwdEntry{Name: fields[0]}, nil
+		}
+		return passwdEntry{Name: fields[0], UID: fields[2], Home: fields[5]}, nil
+	}
+	return passwdEntry{}, nil
+}
+
+// judgeUser returns a failure if the user zextras exists. Like every judge, it decides from the data and does no I/O.
+func judgeUser(result nodeResult[passwdEntry]) checks.Finding {
+	user := result.data
+	if user.Name == "" {
+		return userCheck.Pass(result, result.Vantage, "no user zextras exists")
+	}
+
+	const removeUser = "userdel zextras     # or, if somebody uses it: usermod -l zextras-old zextras"
+	return userCheck.Fail(result, result.Vantage, "the user zextras already exists").
+		Got("user %s, uid %s, home %s", user.Name, user.UID, user.Home).
+		Want("no such user in /etc/passwd").
+		WithRemedy(runUnlessInstalled(result.node.OS, removeUser))
+}
