@@ -7,82 +7,101 @@ import (
 	"carbonio-check/checks"
 )
 
-// An autofsMap is a line of auto.master(5): the maps of a directory, or direct ones.
+// An autofsMap is a line of auto.master(5), which assigns a map file to a directory.
 type autofsMap struct {
-	at, file string
-	options  []string
+	// dir is the directory below which the map mounts its entries. It is "/-" for a direct map, whose keys are full paths.
+	dir     string
+	file    string
+	options []string
 }
 
-// autofsEntry finds what the maps of autofs mount at a point, and in which
-// file. Only maps that are files are read; one of a program or a directory server has
-// no entry.
-func autofsEntry(host checks.Host, point string) (e *entry, file string) {
-	for _, m := range autofsMaps(host) {
+// findAutofsEntry returns the autofs entry for a mount point and the path of its map, or nil if there is none.
+// It reads only maps that are files, so it finds nothing in a map that a program or LDAP provides.
+func findAutofsEntry(host checks.Host, point string) (entry *mountEntry, mapPath string) {
+	for _, m := range readAutofsMaps(host) {
+		isDirect := m.dir == "/-"
 		key := point
-		if m.at != "/-" {
-			if path.Dir(point) != m.at {
+		if !isDirect {
+			if path.Dir(point) != m.dir {
 				continue
 			}
 			key = path.Base(point)
 		}
-		text, _ := host.ReadFile(m.file) // without one there is no entry
-		for line := range strings.Lines(text) {
-			f := strings.Fields(line)
-			if len(f) < 2 || strings.HasPrefix(f[0], "#") || f[0] != key && (f[0] != "*" || m.at == "/-") {
+
+		// A map that cannot be read is treated as empty.
+		content, _ := host.ReadFile(m.file)
+		for line := range strings.Lines(content) {
+			fields := strings.Fields(line)
+			if len(fields) < 2 || strings.HasPrefix(fields[0], "#") {
 				continue
 			}
-			return mapEntry(f[1:], key, m.options), m.file
+			if fields[0] == key || fields[0] == "*" && !isDirect {
+				return parseAutofsEntry(fields[1:], key, m.options), m.file
+			}
 		}
 	}
 	return nil, ""
 }
 
-// autofsMaps reads /etc/auto.master, and the files that Debian and RHEL add to it.
-func autofsMaps(host checks.Host) []autofsMap {
-	files, _ := host.Glob("etc/auto.master.d/*.autofs") // everybody may read it
-	var out []autofsMap
-	for _, file := range append([]string{"etc/auto.master"}, files...) {
-		text, _ := host.ReadFile(file)
-		for line := range strings.Lines(text) {
-			f := strings.Fields(line)
-			if len(f) < 2 || !strings.HasPrefix(f[0], "/") {
-				continue // a comment, or +auto.master
-			}
-			m := autofsMap{at: path.Clean(f[0]), file: strings.TrimPrefix(f[1], "file:")}
-			if !strings.Contains(m.file, "/") {
-				m.file = path.Join("/etc", m.file)
-			}
-			for _, o := range f[2:] {
-				if o, ok := strings.CutPrefix(o, "-"); ok && !strings.HasPrefix(o, "-") {
-					m.options = append(m.options, splitOptions(o)...)
-				}
-			}
-			if path.IsAbs(m.file) {
-				out = append(out, m)
+// readAutofsMaps returns the maps in /etc/auto.master and in /etc/auto.master.d, which Debian and RHEL include.
+func readAutofsMaps(host checks.Host) []autofsMap {
+	// Errors are ignored, because every user may read these files.
+	included, _ := host.Glob("etc/auto.master.d/*.autofs")
+
+	var found []autofsMap
+	for _, file := range append([]string{"etc/auto.master"}, included...) {
+		content, _ := host.ReadFile(file)
+		for line := range strings.Lines(content) {
+			if m, ok := parseAutoMasterLine(line); ok {
+				found = append(found, m)
 			}
 		}
 	}
-	return out
+	return found
 }
 
-// mapEntry reads autofs(5): [-options] location, where :/dev/sdb1 is a disk.
-func mapEntry(f []string, key string, options []string) *entry {
-	e := entry{Options: options}
-	for _, word := range f {
-		if o, ok := strings.CutPrefix(word, "-"); ok {
-			e.Options = append(e.Options, splitOptions(o)...)
-			continue
+// parseAutoMasterLine returns the map in a line of auto.master.
+// It returns false for a comment, for an inclusion such as "+auto.master", and for a map that is not a file.
+func parseAutoMasterLine(line string) (autofsMap, bool) {
+	fields := strings.Fields(line)
+	if len(fields) < 2 || !strings.HasPrefix(fields[0], "/") {
+		return autofsMap{}, false
+	}
+
+	m := autofsMap{dir: path.Clean(fields[0]), file: strings.TrimPrefix(fields[1], "file:")}
+	if !strings.Contains(m.file, "/") {
+		m.file = path.Join("/etc", m.file)
+	}
+
+	// Mount options follow a single hyphen. Options with two hyphens are for the automount daemon.
+	for _, field := range fields[2:] {
+		if options, ok := strings.CutPrefix(field, "-"); ok && !strings.HasPrefix(options, "-") {
+			m.options = append(m.options, splitOptions(options)...)
 		}
-		e.Spec = strings.ReplaceAll(strings.TrimPrefix(word, ":"), "&", key)
 	}
-	e.Type = "nfs"
-	for _, o := range e.Options {
-		if t, ok := strings.CutPrefix(o, "fstype="); ok {
-			e.Type = t
+	return m, path.IsAbs(m.file)
+}
+
+// parseAutofsEntry returns the entry for the fields "[-options] location" that follow the key in a map (autofs(5)).
+// A location such as :/dev/sdb1 is a local disk.
+func parseAutofsEntry(fields []string, key string, mapOptions []string) *mountEntry {
+	entry := mountEntry{Type: "nfs", Options: mapOptions}
+	for _, field := range fields {
+		if options, ok := strings.CutPrefix(field, "-"); ok {
+			entry.Options = append(entry.Options, splitOptions(options)...)
+		} else {
+			entry.Spec = strings.ReplaceAll(strings.TrimPrefix(field, ":"), "&", key)
 		}
 	}
-	if e.Type == "bind" {
-		e.Type, e.Options = "none", append(e.Options, "bind")
+
+	for _, option := range entry.Options {
+		if fsType, ok := strings.CutPrefix(option, "fstype="); ok {
+			entry.Type = fsType
+		}
 	}
-	return new(e.needed())
+	if entry.Type == "bind" {
+		entry.Type = "none"
+		entry.Options = append(entry.Options, "bind")
+	}
+	return new(entry.withoutCredentials())
 }

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func TestObserveDamage(t *testing.T) {
+func TestObserveDiskErrors(t *testing.T) {
 	const (
 		root   = "29 1 8:2 / / rw,relatime shared:1 - xfs /dev/sda2 rw\n"
 		opt    = "96 29 253:0 / /opt rw,relatime shared:48 - ext4 /dev/mapper/vg-opt rw\n"
@@ -34,6 +34,7 @@ md127 : inactive sdg[1](S) sdh[0](S)
 unused devices: <none>
 `
 	)
+
 	for name, c := range map[string]struct {
 		files map[string]string
 		want  string
@@ -57,7 +58,7 @@ unused devices: <none>
 				files["proc/self/mountinfo"] += opt
 			}
 			maps.Copy(files, c.files)
-			got, err := observeDamage(t.Context(), checks.Host{Files: checkstest.FakeFiles(files)}, checks.Target[checks.NoParams]{})
+			got, err := observeDiskErrors(t.Context(), checks.Host{Files: checkstest.FakeFiles(files)})
 			require.NoError(t, err)
 			text, err := json.Marshal(got)
 			require.NoError(t, err)
@@ -65,7 +66,7 @@ unused devices: <none>
 		})
 	}
 
-	// Another system's files do not show it.
-	_, err := observeDamage(t.Context(), checks.Host{Files: checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": root + opt})}, checks.Target[checks.NoParams]{})
+	// The files of another system, read with --root, do not show the kernel's error counts.
+	_, err := observeDiskErrors(t.Context(), checks.Host{Files: checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": root + opt})})
 	require.Error(t, err)
 }

@@ -1,189 +1,225 @@
 package storage
 
 import (
-	"fmt"
+	"cmp"
 	"path"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
-// An entry says what is mounted, and how: a line of fstab(5), or a mount unit.
-type entry struct {
-	Spec    string   `json:"spec"` // "UUID=…", "/dev/sdb1", "nas:/mail"
+// A mountEntry configures a mount. It comes from a line of fstab(5), a mount unit or an autofs map.
+type mountEntry struct {
+	// Spec names the file system to mount, such as "UUID=…", "/dev/sdb1" or "nas:/mail".
+	Spec    string   `json:"spec"`
 	Type    string   `json:"type"`
 	Options []string `json:"options"`
-	Line    int      `json:"line,omitempty"`    // of /etc/fstab
-	Written string   `json:"written,omitempty"` // the mount point, where fstab spells it otherwise: "/opt/", or a link
-	point   string
+	// Line is the entry's line number in /etc/fstab.
+	Line int `json:"line,omitempty"`
+	// WrittenPoint is the mount point as fstab spells it, such as "/opt/" or a link. It is empty for the canonical path.
+	WrittenPoint string `json:"written,omitempty"`
+	point        string
 }
 
-// fstabEscapes are those that getmntent(3) knows, which reads fstab for systemd.
-var fstabEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`, `\\`, `\`)
+// fstabUnescaper decodes the escapes that getmntent(3) knows. systemd reads fstab with that function.
+var fstabUnescaper = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`, `\\`, `\`)
 
-// parseFstab reads fstab(5) as systemd-fstab-generator does. Of two lines for one
-// mount point, systemd takes the first (mount -a the last).
-func parseFstab(text string, follow func(string) string) []entry {
-	var out []entry
-	n, known := 0, map[string]bool{}
-	for line := range strings.Lines(text) {
-		n++
-		f := strings.FieldsFunc(strings.TrimRight(line, "\r\n"), func(r rune) bool { return r == ' ' || r == '\t' })
-		if len(f) < 2 || strings.HasPrefix(f[0], "#") {
+// parseFstab returns the entries of fstab(5) that systemd-fstab-generator uses. resolve canonicalizes a mount point.
+// Of two lines for one mount point, systemd takes the first, whereas "mount -a" takes the last.
+func parseFstab(fstab string, resolve func(string) string) []mountEntry {
+	var entries []mountEntry
+	isListed := map[string]bool{}
+	lineNumber := 0
+
+	for line := range strings.Lines(fstab) {
+		lineNumber++
+
+		fields := strings.FieldsFunc(strings.TrimRight(line, "\r\n"), func(r rune) bool { return r == ' ' || r == '\t' })
+		if len(fields) < 2 || strings.HasPrefix(fields[0], "#") {
 			continue
 		}
-		f = append(f, "", "")
-		for i, field := range f {
-			f[i] = fstabEscapes.Replace(field)
-		}
-		point := follow(path.Clean(f[1]))
-		if !path.IsAbs(f[1]) || known[point] || f[2] == "swap" || f[2] == "autofs" {
+
+		// The fields for the type and the options may be absent.
+		fields = xslices.Map(append(fields, "", ""), fstabUnescaper.Replace)
+		spec, writtenPoint, fsType, options := fields[0], fields[1], fields[2], fields[3]
+
+		point := resolve(path.Clean(writtenPoint))
+		if !path.IsAbs(writtenPoint) || isListed[point] || fsType == "swap" || fsType == "autofs" {
 			continue
 		}
-		known[point] = true
-		e := entry{Spec: f[0], Type: f[2], Options: splitOptions(f[3]), Line: n, point: point}
-		if f[1] != point {
-			e.Written = f[1]
+		isListed[point] = true
+
+		entry := mountEntry{Spec: spec, Type: fsType, Options: splitOptions(options), Line: lineNumber, point: point}
+		if writtenPoint != point {
+			entry.WrittenPoint = writtenPoint
 		}
-		out = append(out, e.needed())
+		entries = append(entries, entry.withoutCredentials())
 	}
-	return out
-}
-
-// needed is the entry without the login to another machine.
-func (e entry) needed() entry {
-	if !strings.HasPrefix(node(e.Spec), "/dev/") { // the label of a disk may look like a login
-		e.Spec = platform.RedactSource(e.Spec)
-	}
-	e.Options = neededOptions(e.Type, e.Options)
-	return e
-}
-
-// withoutLogin are the types of file systems whose options never hold a credential.
-var withoutLogin = []string{"", "auto", "none", "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "tmpfs", "overlay", "autofs", "nfs", "nfs4"}
-
-// neededOptions leaves out the values that no judge reads, where one of them may be a credential.
-func neededOptions(fstype string, options []string) []string {
-	if slices.Contains(withoutLogin, fstype) {
-		return options
-	}
-	out := slices.Clone(options)
-	for i, o := range out {
-		if name, _, valued := strings.Cut(o, "="); valued && name != "comment" && !strings.HasPrefix(name, "x-systemd.") {
-			out[i] = name + "=" + platform.Redacted
-		}
-	}
-	return out
+	return entries
 }
 
 func splitOptions(list string) []string {
 	if list == "" {
 		return nil
 	}
-	options := strings.Split(list, ",")
-	for i, o := range options {
-		options[i] = text.Trim(o)
-	}
-	return options
+	return xslices.Map(strings.Split(list, ","), text.Trim)
 }
 
-// tags are what mount(8) takes instead of a device, and the directory in which
-// udev has a link of that name.
-var tags = map[string]string{
-	"UUID": "by-uuid", "LABEL": "by-label", "PARTUUID": "by-partuuid", "PARTLABEL": "by-partlabel", "ID": "by-id",
+// withoutCredentials returns the entry with any credentials for a remote file system redacted.
+func (e mountEntry) withoutCredentials() mountEntry {
+	// A local device is left alone, because a disk label may look like a login.
+	if !e.namesDevice() {
+		e.Spec = platform.RedactSource(e.Spec)
+	}
+	e.Options = redactOptions(e.Type, e.Options)
+	return e
 }
 
-// node is the device file that a tag stands for; anything else is itself.
-func node(spec string) string {
-	tag, value, _ := strings.Cut(spec, "=")
-	by, known := tags[tag]
-	if !known {
-		return spec
-	}
-	if n := len(value); n > 1 && (value[0] == '"' || value[0] == '\'') && value[n-1] == value[0] {
-		value = value[1 : n-1]
-	}
-	return "/dev/disk/" + by + "/" + encodeName(value)
+// credentialFreeTypes are the file system types whose mount options never hold a credential.
+var credentialFreeTypes = []string{
+	"", "auto", "none", "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "tmpfs", "overlay", "autofs", "nfs", "nfs4",
 }
 
-// encodeName writes a label as udev names its link: "mail data" is mail\x20data
-// (libudev, udev_util_encode_string).
-func encodeName(s string) string {
-	var out strings.Builder
-	for _, r := range s {
-		switch {
-		case r == utf8.RuneError, r < utf8.RuneSelf && !strings.ContainsRune(plainLetters+"#+-.:=@_", r):
-			fmt.Fprintf(&out, `\x%02x`, r)
-		default:
-			out.WriteRune(r)
+// redactOptions returns the mount options with their values redacted, if the file system type may take a credential.
+// It keeps the values that the judges need, which are those of comment= and of the x-systemd options.
+func redactOptions(fsType string, options []string) []string {
+	if slices.Contains(credentialFreeTypes, fsType) {
+		return options
+	}
+
+	redacted := slices.Clone(options)
+	for i, option := range redacted {
+		name, _, hasValue := strings.Cut(option, "=")
+		if hasValue && name != "comment" && !strings.HasPrefix(name, "x-systemd.") {
+			redacted[i] = name + "=" + platform.Redacted
 		}
 	}
-	return out.String()
+	return redacted
 }
 
-const plainLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-
-// has says whether an option is given, with whatever value.
-func (e entry) has(option string) bool {
-	return slices.ContainsFunc(e.Options, func(o string) bool { return o == option || strings.HasPrefix(o, option+"=") })
+// mountsSameAs reports whether two entries have the same source, type and options.
+func (e mountEntry) mountsSameAs(other mountEntry) bool {
+	return e.Spec == other.Spec && e.Type == other.Type && slices.Equal(e.Options, other.Options)
 }
 
-// last says whether, of an option and its opposite, the first is the last given.
-func (e entry) last(option, opposite string) bool {
-	for _, o := range slices.Backward(e.Options) {
-		if o == option || o == opposite {
-			return o == option
+// namesDevice reports whether the entry's source is a path in /dev or a tag such as UUID=.
+func (e mountEntry) namesDevice() bool { return strings.HasPrefix(devicePathForSpec(e.Spec), "/dev/") }
+
+// hasInvalidDevice reports whether the entry is for a disk but its source is neither a path nor a tag.
+// It is also true for a source that begins with ";", which does not start a comment in fstab.
+func (e mountEntry) hasInvalidDevice() bool {
+	needsDisk := slices.Contains([]string{"ext2", "ext3", "ext4", "xfs", "btrfs"}, e.Type) && !e.isBind()
+
+	// systemd runs mount in the root directory, so dev/sdb1 is a valid path too.
+	source := devicePathForSpec(e.Spec)
+	isPath := path.IsAbs(source) || strings.HasPrefix(source, "dev/")
+
+	return strings.HasPrefix(source, ";") || needsDisk && !isPath
+}
+
+// hasOption reports whether the entry has the named option, with or without a value.
+func (e mountEntry) hasOption(name string) bool {
+	return slices.ContainsFunc(e.Options, func(option string) bool {
+		return option == name || strings.HasPrefix(option, name+"=")
+	})
+}
+
+// isNoAuto reports whether the entry has the option noauto, and no later option auto cancels it.
+func (e mountEntry) isNoAuto() bool {
+	for _, option := range slices.Backward(e.Options) {
+		if option == "noauto" || option == "auto" {
+			return option == "noauto"
 		}
 	}
 	return false
 }
 
-// bind says whether it mounts a directory a second time.
-func (e entry) bind() bool {
-	return (e.has("bind") || e.has("rbind")) && !strings.HasPrefix(node(e.Spec), "/dev/")
+// isBind reports whether the entry configures a bind mount of a directory.
+func (e mountEntry) isBind() bool {
+	return (e.hasOption("bind") || e.hasOption("rbind")) && !e.namesDevice()
 }
 
-// automount says whether it is mounted on the first access.
-func (e entry) automount() bool {
-	return e.has("x-systemd.automount") || slices.Contains(e.Options, "comment=systemd.automount")
+// isAutomount reports whether systemd mounts the entry on the first access.
+func (e mountEntry) isAutomount() bool {
+	return e.hasOption("x-systemd.automount") || slices.Contains(e.Options, "comment=systemd.automount")
 }
 
-// targets are the units that start the mount of a line of fstab.
-func (e entry) targets() []string {
-	var out []string
-	for _, o := range e.Options {
-		for _, by := range []string{"x-systemd.wanted-by=", "x-systemd.required-by="} {
-			if unit, ok := strings.CutPrefix(o, by); ok {
-				out = append(out, unit)
+// startingUnits returns the systemd units that pull in the mount of a line in fstab.
+func (e mountEntry) startingUnits() []string {
+	var units []string
+	for _, option := range e.Options {
+		for _, prefix := range []string{"x-systemd.wanted-by=", "x-systemd.required-by="} {
+			if unit, ok := strings.CutPrefix(option, prefix); ok {
+				units = append(units, unit)
 			}
 		}
 	}
-	if len(out) == 0 && !e.last("noauto", "auto") {
-		out = []string{"local-fs.target"}
+
+	if len(units) == 0 && !e.isNoAuto() {
+		return []string{"local-fs.target"}
 	}
-	return out
+	return units
 }
 
-// forbids lists which of ro, noexec and nosuid hold for a mount with these options:
-// user, users, group and owner imply some (mount(8)), and the last word counts.
-func (e entry) forbids() []string {
-	holds := map[string]bool{}
-	for _, o := range e.Options {
-		switch o {
+// restrictions returns those of "ro", "noexec" and "nosuid" that the entry's options put in effect.
+// The options user, users, group and owner imply some of them, and a later option overrides an earlier one (mount(8)).
+func (e mountEntry) restrictions() []string {
+	inEffect := map[string]bool{}
+	for _, option := range e.Options {
+		switch option {
 		case "ro", "rw":
-			holds["ro"] = o == "ro"
+			inEffect["ro"] = option == "ro"
 		case "exec", "noexec":
-			holds["noexec"] = o == "noexec"
+			inEffect["noexec"] = option == "noexec"
 		case "suid", "nosuid":
-			holds["nosuid"] = o == "nosuid"
+			inEffect["nosuid"] = option == "nosuid"
 		case "user", "users":
-			holds["noexec"], holds["nosuid"] = true, true
+			inEffect["noexec"] = true
+			inEffect["nosuid"] = true
 		case "group", "owner":
-			holds["nosuid"] = true
+			inEffect["nosuid"] = true
 		}
 	}
-	return slices.DeleteFunc([]string{"ro", "noexec", "nosuid"}, func(o string) bool { return !holds[o] })
+
+	return slices.DeleteFunc([]string{"ro", "noexec", "nosuid"}, func(option string) bool { return !inEffect[option] })
+}
+
+// acceptsType reports whether the entry can mount a file system of the given type.
+// mount(8) accepts a list of types, a list of excluded types that begins with "no", and types that match anything.
+func (e mountEntry) acceptsType(fsType string) bool {
+	wildcardTypes := []string{"", "auto", "none", "fuse"}
+	if slices.Contains(wildcardTypes, e.Type) || e.isBind() || strings.HasPrefix(e.Type, "no") {
+		return true
+	}
+
+	return slices.ContainsFunc(strings.Split(e.Type, ","), func(listed string) bool {
+		return canonicalFilesystemType(listed) == canonicalFilesystemType(fsType)
+	})
+}
+
+// canonicalFilesystemType returns one name for the types that the kernel and the mount helpers name differently.
+func canonicalFilesystemType(fsType string) string {
+	aliases := map[string]string{"nfs4": "nfs", "smb3": "cifs", "smbfs": "cifs", "ntfs-3g": "fuseblk", "ntfs": "fuseblk"}
+	fsType = strings.TrimPrefix(fsType, "fuse.")
+	return cmp.Or(aliases[fsType], fsType)
+}
+
+// otherSubvolumeOption returns the option that selects a btrfs subvolume other than the mounted one, or "".
+func (e mountEntry) otherSubvolumeOption(mount activeMount) string {
+	if mount.Type != "btrfs" {
+		return ""
+	}
+
+	for _, option := range e.Options {
+		name, selectsByName := strings.CutPrefix(option, "subvol=")
+		isOtherName := selectsByName && path.Join("/", name) != mount.Root
+		isOtherID := strings.HasPrefix(option, "subvolid=") && !slices.Contains(mount.Options, option)
+		if isOtherName || isOtherID {
+			return option
+		}
+	}
+	return ""
 }

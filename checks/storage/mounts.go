@@ -2,8 +2,6 @@ package storage
 
 import (
 	"errors"
-	"io/fs"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,146 +11,126 @@ import (
 	"carbonio-check/platform"
 )
 
-// A mount is a line of /proc/self/mountinfo.
-type mount struct {
-	Device  string   `json:"device"` // "8:17", the same for every mount of one file system
-	Root    string   `json:"root"`   // the directory of the file system that is mounted; a bind mount's is not "/"
-	Point   string   `json:"point"`
-	Type    string   `json:"type"`
-	Source  string   `json:"source"`
-	Options []string `json:"options"` // of the mount, then of the file system
+// An activeMount is a line of /proc/self/mountinfo.
+type activeMount struct {
+	// Device is the device number, such as "8:17". All mounts of one file system have the same number.
+	Device string `json:"device"`
+	// Root is the directory within the file system that is mounted. A bind mount may have a root other than "/".
+	Root   string `json:"root"`
+	Point  string `json:"point"`
+	Type   string `json:"type"`
+	Source string `json:"source"`
+	// Options lists the mount's own options, followed by those of the file system.
+	Options []string `json:"options"`
 }
 
-// String is what mount(8) prints.
-func (m mount) String() string {
+// String returns the mount in the format that mount(8) prints.
+func (m activeMount) String() string {
 	return m.Source + " on " + m.Point + " type " + m.Type + " (" + strings.Join(m.Options, ",") + ")"
 }
 
-func (m mount) inMemory() bool { return m.Type == "tmpfs" || m.Type == "ramfs" }
+func (m activeMount) isInMemory() bool { return m.Type == "tmpfs" || m.Type == "ramfs" }
 
-// remote says whether another machine, or a user program, serves the file system.
-func (m mount) remote() bool {
-	network := []string{"nfs", "nfs4", "cifs", "smb3", "9p", "ceph", "glusterfs", "ocfs2", "gfs2", "lustre", "afs"}
-	return slices.Contains(network, m.Type) || strings.HasPrefix(m.Type, "fuse")
+// isRemote reports whether another machine, or a FUSE program, serves the file system.
+func (m activeMount) isRemote() bool {
+	networkTypes := []string{"nfs", "nfs4", "cifs", "smb3", "9p", "ceph", "glusterfs", "ocfs2", "gfs2", "lustre", "afs"}
+	return slices.Contains(networkTypes, m.Type) || strings.HasPrefix(m.Type, "fuse")
 }
 
-// fixed says whether free space means nothing: memory, images that are always
-// full, and automount points with nothing mounted.
-func (m mount) fixed() bool {
-	return m.inMemory() || slices.Contains([]string{"squashfs", "iso9660", "erofs", "autofs"}, m.Type)
+// hasNoDiskSpace reports whether free disk space is meaningless for the mount. That is so for file systems in memory,
+// for read-only images, which are always full, and for automount points with nothing mounted.
+func (m activeMount) hasNoDiskSpace() bool {
+	return m.isInMemory() || slices.Contains([]string{"squashfs", "iso9660", "erofs", "autofs"}, m.Type)
 }
 
-// disk says whether it is a whole file system on a disk of this machine.
-func (m mount) disk() bool {
-	return !m.fixed() && !m.remote() && m.Type != "overlay" &&
-		(m.Root == "/" && strings.HasPrefix(m.Source, "/dev/") || m.Type == "btrfs" || m.Type == "zfs")
+// isLocalDisk reports whether the mount is a whole file system, subvolume or dataset on one of this machine's disks.
+func (m activeMount) isLocalDisk() bool {
+	if m.hasNoDiskSpace() || m.isRemote() || m.Type == "overlay" {
+		return false
+	}
+
+	isWholeDevice := m.Root == "/" && strings.HasPrefix(m.Source, "/dev/")
+	return isWholeDevice || m.Type == "btrfs" || m.Type == "zfs"
 }
 
-// readMounts reads those of this machine, of which one holds every path.
-func readMounts(host checks.Host) ([]mount, error) {
-	text, err := host.ReadFile("proc/self/mountinfo")
+// readMounts returns this machine's mounts. It returns an error unless they include a mount of "/".
+func readMounts(host checks.Host) ([]activeMount, error) {
+	mountinfo, err := host.ReadFile("proc/self/mountinfo")
 	if err != nil {
 		return nil, err
 	}
-	mounts := parseMounts(text)
-	if _, ok := holder(mounts, "/"); !ok {
+
+	mounts := parseMountinfo(mountinfo)
+	if _, ok := findMount(mounts, "/"); !ok {
 		return nil, errors.New("/proc/self/mountinfo shows no mount of /")
 	}
 	return mounts, nil
 }
 
-// parseMounts reads proc_pid_mountinfo(5):
+// parseMountinfo returns the mounts in lines of the format proc_pid_mountinfo(5):
 //
 //	137 69 8:17 / /opt rw,noatime shared:7 - ext4 /dev/sdb1 rw,errors=remount-ro
-func parseMounts(text string) []mount {
-	var out []mount
-	for line := range strings.Lines(text) {
-		// Neither half can hold " - ": a space inside a name is written \040.
+func parseMountinfo(mountinfo string) []activeMount {
+	var mounts []activeMount
+	for line := range strings.Lines(mountinfo) {
+		// The separator " - " cannot occur in a name, because mountinfo writes a space in a name as \040.
 		left, right, ok := strings.Cut(line, " - ")
-		f, g := strings.Fields(left), strings.Fields(right)
-		if !ok || len(f) < 6 || len(g) < 2 {
+		mountFields, filesystemFields := strings.Fields(left), strings.Fields(right)
+		if !ok || len(mountFields) < 6 || len(filesystemFields) < 2 {
 			continue
 		}
-		options := strings.Split(f[5], ",")
-		if len(g) > 2 {
-			options = append(options, strings.Split(g[2], ",")...)
+
+		fsType := filesystemFields[0]
+		options := strings.Split(mountFields[5], ",")
+		if len(filesystemFields) > 2 {
+			options = append(options, strings.Split(filesystemFields[2], ",")...)
 		}
-		out = append(out, mount{
-			Device: f[2], Root: unescape(f[3]), Point: unescape(f[4]),
-			Type: g[0], Source: platform.RedactSource(unescape(g[1])), Options: neededOptions(g[0], distinct(options)),
+
+		mounts = append(mounts, activeMount{
+			Device:  mountFields[2],
+			Root:    unescapeOctal(mountFields[3]),
+			Point:   unescapeOctal(mountFields[4]),
+			Type:    fsType,
+			Source:  platform.RedactSource(unescapeOctal(filesystemFields[1])),
+			Options: redactOptions(fsType, dedupeOptions(options)),
 		})
 	}
-	return out
+	return mounts
 }
 
-// distinct drops duplicates, and "rw" beside "ro": either the mount or the file
-// system makes it read-only.
-func distinct(options []string) []string {
-	readOnly := slices.Contains(options, "ro")
-	var out []string
-	for _, o := range options {
-		if !slices.Contains(out, o) && (o != "rw" || !readOnly) {
-			out = append(out, o)
+// dedupeOptions returns the options without duplicates. It also drops "rw" if "ro" is present, because either the
+// mount or the file system can make a mount read-only.
+func dedupeOptions(options []string) []string {
+	isReadOnly := slices.Contains(options, "ro")
+
+	var unique []string
+	for _, option := range options {
+		if !slices.Contains(unique, option) && (option != "rw" || !isReadOnly) {
+			unique = append(unique, option)
 		}
 	}
-	return out
+	return unique
 }
 
-var escaped = regexp.MustCompile(`\\[0-3][0-7]{2}`)
+var octalEscapePattern = regexp.MustCompile(`\\[0-3][0-7]{2}`)
 
-// unescape turns \040 into a space, as mountinfo and fstab write it.
-func unescape(s string) string {
-	return escaped.ReplaceAllStringFunc(s, func(code string) string {
-		b, _ := strconv.ParseUint(code[1:], 8, 8) // it matched
-		return string([]byte{byte(b)})
+// unescapeOctal returns s with escapes such as \040, which mountinfo writes for a space, replaced by their bytes.
+func unescapeOctal(s string) string {
+	return octalEscapePattern.ReplaceAllStringFunc(s, func(escape string) string {
+		// Parsing cannot fail, because the pattern matches only octal numbers that fit in a byte.
+		value, _ := strconv.ParseUint(escape[1:], 8, 8)
+		return string([]byte{byte(value)})
 	})
 }
 
-// holder is the mount that holds a path: the deepest, and the last of those
-// mounted over each other.
-func holder(mounts []mount, name string) (mount, bool) {
-	var best mount
-	for _, m := range mounts {
-		if within(name, m.Point) && len(m.Point) >= len(best.Point) {
-			best = m
+// findMount returns the mount that holds a path, which is the one with the longest matching mount point.
+// Of several mounts on that mount point it returns the last, which hides the others.
+func findMount(mounts []activeMount, name string) (activeMount, bool) {
+	var best activeMount
+	for _, mount := range mounts {
+		if isWithin(name, mount.Point) && len(mount.Point) >= len(best.Point) {
+			best = mount
 		}
 	}
 	return best, best.Point != ""
-}
-
-// within says whether a path is the directory or below it.
-func within(name, dir string) bool {
-	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
-}
-
-// mostLinks is how many symbolic links a path may take, as in Linux (path_resolution(7)).
-const mostLinks = 40
-
-// follow resolves the symbolic links of a path.
-func follow(host checks.Host, name string) string {
-	for range mostLinks {
-		next := withoutLink(host, name)
-		if next == name {
-			break
-		}
-		name = next
-	}
-	return name
-}
-
-// withoutLink replaces the first directory of a path that is a link.
-func withoutLink(host checks.Host, name string) string {
-	for at := 1; at < len(name) && path.IsAbs(name); at++ {
-		if at != len(name)-1 && name[at+1] != '/' {
-			continue
-		}
-		dir, rest := name[:at+1], name[at+1:]
-		if target, err := fs.ReadLink(host.Files, dir[1:]); err == nil {
-			if !path.IsAbs(target) {
-				target = path.Join(path.Dir(dir), target)
-			}
-			return path.Join(target, rest)
-		}
-	}
-	return name
 }

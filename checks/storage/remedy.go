@@ -10,157 +10,215 @@ import (
 	"carbonio-check/checks"
 )
 
-// fstabLine mounts what is mounted now.
-func (v volume) fstabLine() string {
-	options, check := "defaults", 0
-	if v.bound() {
-		return fmt.Sprintf("%s %s none bind 0 0", v.spec(), v.Mount.Point)
-	}
-	switch m := v.Mount; {
-	case m.Type == "btrfs":
-		options += ",subvol=" + m.Root
-	case m.remote():
-		options += ",_netdev"
-	case strings.HasPrefix(m.Type, "ext"):
-		check = 2
-	}
-	return fmt.Sprintf("%s %s %s %s 0 %d", v.spec(), v.Mount.Point, v.Mount.Type, options, check)
-}
+// The functions in this file return an empty command or remedy if a value is not safe to paste into a shell.
+// The finding then shows the general remedy from the catalogue.
 
-// listed adds it to fstab. Empty, and the catalogue speaks, where it would not be safe
-// to paste; so with all that follow.
-func (v volume) listed() checks.Remedy {
-	if !checks.IsShellSafe(v.spec(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
-		return nil
-	}
-	add := checks.RunHere(fmt.Sprintf(`! mountpoint -q %s || findmnt --fstab -M %[1]s || printf '\n%%s\n' '%s' >> /etc/fstab`, v.Mount.Point, v.fstabLine()) + reload)
-	if v.Mount.Point == optDir && v.lasts() { // another disk may be there for a day, and would then hold up the boot
-		add = add.Automatable("cat " + fstabFile)
-	}
-	return add.Then(checks.RunHere("findmnt --verify").Repeatable())
-}
+// daemonReloadLine is appended to a command that changes fstab or a unit, so that systemd notices the change.
+const daemonReloadLine = "\nsystemctl daemon-reload"
 
-const reload = "\nsystemctl daemon-reload"
+// These are the positions of two fields in a line of fstab, counted from 0.
+const (
+	fstabDeviceField = 0
+	fstabTypeField   = 2
+)
 
-// lasts says whether its spec is certain to name the same after a reboot.
-func (v volume) lasts() bool { return v.bound() || v.Boot.UUID != "" }
-
-// mend leaves a change of fstab or of the unit to a playbook. A map of autofs serves other mounts too.
-func (v volume) mend(change string) checks.Remedy {
+// preferredSpec returns the best name for the mounted file system in fstab. That is its UUID if known, because
+// /dev/sdb1 may be another disk after a reboot. For a bind mount it is the source directory.
+func (v mountedVolume) preferredSpec() string {
 	switch {
-	case v.Boot.Map != "":
-		return checks.RunHere(change)
-	case v.Boot.Unit != "":
-		return checks.RunHere(change).Automatable("cat " + v.dropIns() + "/*")
-	}
-	return checks.RunHere(change).Automatable("cat " + fstabFile)
-}
-
-// rename names what is mounted now, in place of something that cannot be mounted.
-func (v volume) rename() checks.Remedy {
-	change := v.change(0, "What", v.spec())
-	if !v.lasts() {
-		return checks.RunHere(change)
-	}
-	return v.mend(change)
-}
-
-// edit runs a script of sed on its line of fstab, wherever that is by then.
-func (v volume) edit(script string) string {
-	e := v.Boot.Fstab
-	spec, point := `[^#[:space:]]\S*`, cmp.Or(e.Written, v.Mount.Point)
-	if !checks.IsShellSafe(point) {
-		return ""
-	}
-	if checks.IsShellSafe(e.Spec) {
-		spec = regexp.QuoteMeta(e.Spec)
-	}
-	return fmt.Sprintf(`sed -i -E '\!^\s*%s\s+%s(\s|$)!{%s}' /etc/fstab`, spec, regexp.QuoteMeta(point), script) + reload
-}
-
-// spec names what is mounted by its UUID when that is known: /dev/sdb1 may be
-// another disk after a reboot. A bind mount is named by its directory.
-func (v volume) spec() string {
-	switch {
-	case v.bound():
-		return v.Boot.Directory
+	case v.isBindMount():
+		return v.Boot.BindSource
 	case v.Boot.UUID != "":
 		return "UUID=" + v.Boot.UUID
 	}
 	return v.Mount.Source
 }
 
-// bound says whether it is, or is to be, a directory that is mounted a second time.
-func (v volume) bound() bool {
-	if e := v.Boot.entry(); e != nil {
-		return e.bind()
+// hasStableSpec reports whether preferredSpec is certain to name the same file system after a reboot.
+func (v mountedVolume) hasStableSpec() bool { return v.isBindMount() || v.Boot.UUID != "" }
+
+// isBindMount reports whether the volume is configured as a bind mount or, without a configuration, is one now.
+func (v mountedVolume) isBindMount() bool {
+	if entry := v.Boot.effectiveEntry(); entry != nil {
+		return entry.isBind()
 	}
 	return v.Mount.Root != "/" && v.Mount.Type != "btrfs"
 }
 
-// change puts another word in a field of the line of fstab, or in its place in the
-// unit.
-func (v volume) change(field int, key, to string) string {
-	b := v.Boot
-	switch {
-	case !checks.IsShellSafe(to), b.Map != "" && !checks.IsShellSafe(b.Map):
-		return ""
-	case b.Unit != "":
-		return v.dropIn(key, to)
-	case b.Map != "":
-		return "vi " + b.Map + "\nsystemctl reload autofs"
+// fstabLine returns a line for /etc/fstab that reproduces the current mount.
+func (v mountedVolume) fstabLine() string {
+	mount := v.Mount
+	if v.isBindMount() {
+		return fmt.Sprintf("%s %s none bind 0 0", v.preferredSpec(), mount.Point)
 	}
-	return v.edit(fmt.Sprintf(`s|^(\s*(\S+\s+){%d})\S+|\1%s|`, field, to))
+
+	options := "defaults"
+	fsckPass := 0
+	switch {
+	case mount.Type == "btrfs":
+		options += ",subvol=" + mount.Root
+	case mount.isRemote():
+		options += ",_netdev"
+	case strings.HasPrefix(mount.Type, "ext"):
+		fsckPass = 2
+	}
+	return fmt.Sprintf("%s %s %s %s 0 %d", v.preferredSpec(), mount.Point, mount.Type, options, fsckPass)
 }
 
-// replace puts an option in the place of each of some.
-func (v volume) replace(with map[string]string) string {
-	b := v.Boot
-	options := slices.Clone(b.entry().Options)
-	var edits, changed []string
-	for i, o := range options {
-		if to := with[o]; to != "" {
-			options[i], changed = to, append(changed, o, to)
-			edits = append(edits, fmt.Sprintf(`s!([[:space:],-])%s(,|[[:space:]]|$)!\1%s\2!`, o, to))
+// addToFstabRemedy returns a remedy that adds the current mount to /etc/fstab.
+func (v mountedVolume) addToFstabRemedy() checks.Remedy {
+	if !checks.IsShellSafe(v.preferredSpec(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
+		return nil
+	}
+
+	command := fmt.Sprintf(`! mountpoint -q %s || findmnt --fstab -M %[1]s || printf '\n%%s\n' '%s' >> /etc/fstab`,
+		v.Mount.Point, v.fstabLine())
+	remedy := checks.RunHere(command + daemonReloadLine)
+
+	// A playbook may add only /opt. Another disk may be attached just for a day, and its line would then delay the boot.
+	if v.Mount.Point == optDir && v.hasStableSpec() {
+		remedy = remedy.Automatable("cat " + fstabPath)
+	}
+	return remedy.Then(checks.RunHere("findmnt --verify").Repeatable())
+}
+
+// configChangeRemedy returns a remedy that runs command, which edits the volume's configuration.
+// A playbook may apply a change to fstab or a unit, but not to an autofs map, because a map serves other mounts too.
+func (v mountedVolume) configChangeRemedy(command string) checks.Remedy {
+	switch {
+	case v.Boot.AutofsMap != "":
+		return checks.RunHere(command)
+	case v.Boot.Unit != "":
+		return checks.RunHere(command).Automatable("cat " + v.quotedDropInDir() + "/*")
+	}
+	return checks.RunHere(command).Automatable("cat " + fstabPath)
+}
+
+// correctDeviceRemedy returns a remedy that replaces an unusable device name with the device that is mounted now.
+func (v mountedVolume) correctDeviceRemedy() checks.Remedy {
+	command := v.setFieldCommand(fstabDeviceField, "What", v.preferredSpec())
+	if !v.hasStableSpec() {
+		return checks.RunHere(command)
+	}
+	return v.configChangeRemedy(command)
+}
+
+// editFstabLineCommand returns a command that runs a sed script on the volume's line in fstab.
+// The command finds the line by its content, because the line number may have changed before the command runs.
+func (v mountedVolume) editFstabLineCommand(script string) string {
+	entry := v.Boot.Fstab
+
+	point := cmp.Or(entry.WrittenPoint, v.Mount.Point)
+	if !checks.IsShellSafe(point) {
+		return ""
+	}
+
+	specPattern := `[^#[:space:]]\S*`
+	if checks.IsShellSafe(entry.Spec) {
+		specPattern = regexp.QuoteMeta(entry.Spec)
+	}
+
+	command := fmt.Sprintf(`sed -i -E '\!^\s*%s\s+%s(\s|$)!{%s}' /etc/fstab`, specPattern, regexp.QuoteMeta(point), script)
+	return command + daemonReloadLine
+}
+
+// setFieldCommand returns a command that sets a value in the volume's configuration.
+// fstabField is the value's position in a line of fstab, and unitKey is the name of the same value in a mount unit.
+func (v mountedVolume) setFieldCommand(fstabField int, unitKey, value string) string {
+	switch {
+	case !checks.IsShellSafe(value), v.hasUnsafeMapPath():
+		return ""
+	case v.Boot.Unit != "":
+		return v.writeDropInCommand(unitKey, value)
+	case v.Boot.AutofsMap != "":
+		return "vi " + v.Boot.AutofsMap + "\nsystemctl reload autofs"
+	}
+	return v.editFstabLineCommand(fmt.Sprintf(`s|^(\s*(\S+\s+){%d})\S+|\1%s|`, fstabField, value))
+}
+
+// hasUnsafeMapPath reports whether the volume has an autofs map whose path is not safe to paste into a shell.
+func (v mountedVolume) hasUnsafeMapPath() bool {
+	return v.Boot.AutofsMap != "" && !checks.IsShellSafe(v.Boot.AutofsMap)
+}
+
+// replaceOptionsCommand returns a command that replaces mount options in the volume's configuration.
+// replacements maps an old option to its new one.
+func (v mountedVolume) replaceOptionsCommand(replacements map[string]string) string {
+	options := slices.Clone(v.Boot.effectiveEntry().Options)
+
+	var substitutions, pastedValues []string
+	for i, option := range options {
+		replacement := replacements[option]
+		if replacement == "" {
+			continue
 		}
+
+		options[i] = replacement
+		pastedValues = append(pastedValues, option, replacement)
+		substitutions = append(substitutions,
+			fmt.Sprintf(`s!([[:space:],-])%s(,|[[:space:]]|$)!\1%s\2!`, option, replacement))
 	}
-	edit := strings.Join(edits, "; ")
+	script := strings.Join(substitutions, "; ")
+
 	switch {
-	case !checks.IsShellSafe(changed...), b.Map != "" && !checks.IsShellSafe(b.Map):
+	case !checks.IsShellSafe(pastedValues...), v.hasUnsafeMapPath():
 		return ""
-	case b.Map != "":
-		return fmt.Sprintf("sed -i -E '%s' %s\nsystemctl reload autofs", edit, b.Map)
-	case b.Unit != "":
-		return v.dropIn("Options", strings.Join(options, ","))
+	case v.Boot.AutofsMap != "":
+		return fmt.Sprintf("sed -i -E '%s' %s\nsystemctl reload autofs", script, v.Boot.AutofsMap)
+	case v.Boot.Unit != "":
+		return v.writeDropInCommand("Options", strings.Join(options, ","))
 	}
-	return v.edit(edit)
+	return v.editFstabLineCommand(script)
 }
 
-// dropIn is a file that has the last word on a setting of a mount unit.
-func (v volume) dropIn(key, value string) string {
+// writeDropInCommand returns a command that overrides one setting of the volume's mount unit with a drop-in.
+// The drop-in's name begins with "zz-", so that systemd reads it last.
+func (v mountedVolume) writeDropInCommand(key, value string) string {
 	if !checks.IsShellSafe(value, strings.ReplaceAll(v.Boot.Unit, `\`, "")) {
 		return ""
 	}
-	return fmt.Sprintf(`[ ! -e %s ] || { mkdir -p %s; printf '[Mount]\n%s=%s\n' > %[2]s/zz-%[5]s.conf; }`,
-		quoted(v.Boot.Unit), v.dropIns(), key, value, strings.ToLower(key)) + reload
+
+	command := fmt.Sprintf(`[ ! -e %s ] || { mkdir -p %s; printf '[Mount]\n%s=%s\n' > %[2]s/zz-%[5]s.conf; }`,
+		quoteUnitName(v.Boot.Unit), v.quotedDropInDir(), key, value, strings.ToLower(key))
+	return command + daemonReloadLine
 }
 
-func (v volume) dropIns() string {
-	return quoted("/etc/systemd/system/" + unitName(v.Mount.Point, ".mount") + ".d")
+func (v mountedVolume) quotedDropInDir() string {
+	return quoteUnitName("/etc/systemd/system/" + pathToUnitName(v.Mount.Point, ".mount") + ".d")
 }
 
-// remount changes options until the next boot. What is read-only may be so after an error.
-func remount(point, options string) checks.Remedy {
-	fix := checks.RunHere(fmt.Sprintf("! mountpoint -q %s || mount -o remount,%s %[1]s", point, options))
-	if strings.Contains(options, "rw") {
-		return fix
+// reformatOptCommand returns the commands that format the disk of /opt with ext4, if its file system is unsuitable.
+func (l nodeLayout) reformatOptCommand() string {
+	device, fsType := l.OptMount.Source, l.OptMount.Type
+	if !strings.HasPrefix(device, "/dev/") || !checks.IsShellSafe(device) || unsuitableFilesystems[fsType] == "" {
+		return ""
 	}
-	return fix.Automatable("findmnt -no OPTIONS " + point)
+
+	deleteOldLine := ""
+	if l.OptBoot.Fstab != nil {
+		deleteOldLine = l.optVolume().editFstabLineCommand("d") + "\n"
+	}
+
+	return fmt.Sprintf(
+		"if findmnt -t %s -S %s -M /opt && umount /opt && mkfs.ext4 %[2]s; then     # it deletes what is there: copy that first\n"+
+			"%secho \"UUID=$(blkid -s UUID -o value %[2]s) /opt ext4 defaults 0 2\" >> /etc/fstab\n"+
+			"systemctl daemon-reload && mount /opt; fi",
+		fsType, device, deleteOldLine)
 }
 
-// quoted is the name of a unit in a command: a backslash is the only mark in it
-// that a shell would take for something.
-func quoted(unit string) string {
+// remountRemedy returns a remedy that changes a mount's options until the next boot.
+// A playbook must not remount read-write, because the kernel may have made the file system read-only after an error.
+func remountRemedy(point, options string) checks.Remedy {
+	remedy := checks.RunHere(fmt.Sprintf("! mountpoint -q %s || mount -o remount,%s %[1]s", point, options))
+	if strings.Contains(options, "rw") {
+		return remedy
+	}
+	return remedy.Automatable("findmnt -no OPTIONS " + point)
+}
+
+// quoteUnitName returns a unit's name or path, quoted for a shell if necessary.
+// The backslash is the only character in a unit name that is special to a shell.
+func quoteUnitName(unit string) string {
 	if checks.IsShellSafe(unit) {
 		return unit
 	}

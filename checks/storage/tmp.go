@@ -7,38 +7,35 @@ import (
 	"carbonio-check/checks"
 )
 
-const tmpDir = "/tmp"
-
-var scratches = &checks.Probe[checks.NoParams, scratch]{
-	Kind:    "tmp",
-	Targets: layoutTargets,
-	Observe: observeScratch,
-}
-
-// A scratch is the mount that holds /tmp. The playbooks do not reboot: only how it is now counts.
-type scratch struct {
+// tmpMountData describes the mount that holds /tmp. Only its current state matters, because the playbooks do not reboot.
+type tmpMountData struct {
 	Point  string `json:"point"`
 	NoExec bool   `json:"noexec,omitempty"`
 }
 
-func observeScratch(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (scratch, error) {
+func observeTmpMount(_ context.Context, host checks.Host) (tmpMountData, error) {
 	mounts, err := readMounts(host)
-	m, _ := holder(mounts, follow(host, tmpDir))
-	return scratch{m.Point, slices.Contains(m.Options, "noexec")}, err
+	mount, _ := findMount(mounts, resolveLinks(host, tmpDir))
+	return tmpMountData{Point: mount.Point, NoExec: slices.Contains(mount.Options, "noexec")}, err
 }
 
-func judgeScratch(s checks.ProbeResult[checks.NoParams, scratch]) checks.Finding {
-	seen, got := s.Data()
-	switch {
-	case !got:
-		return tmpOptions.UnknownFromProbe(s, tmpDir)
-	case seen.NoExec:
-		return tmpOptions.Fail(s, tmpDir, "/tmp is mounted noexec: the playbook cannot run its script for pending-setups there").
-			Got("noexec on %s", seen.Point).Want("exec").WithRemedy(remountExec(seen.Point), seen.Point)
+func judgeTmpMount(result checks.LocalResult[tmpMountData]) checks.Finding {
+	data, hasData := result.Data()
+	if !hasData {
+		return tmpCheck.UnknownFromProbe(result, tmpDir)
 	}
-	return tmpOptions.Pass(s, tmpDir, "programs in /tmp may be run")
+	if !data.NoExec {
+		return tmpCheck.Pass(result, tmpDir, "programs in /tmp may be run")
+	}
+
+	return tmpCheck.Fail(result, tmpDir,
+		"/tmp is mounted noexec: the playbook cannot run its script for pending-setups there").
+		Got("noexec on %s", data.Point).
+		Want("exec").
+		WithRemedy(remountExecRemedy(data.Point), data.Point)
 }
 
-func remountExec(point string) checks.Remedy {
-	return remount(point, "exec").Then(checks.Advise("this lasts until the next boot: run Carbonio's playbook before it"))
+func remountExecRemedy(point string) checks.Remedy {
+	return remountRemedy(point, "exec").
+		Then(checks.Advise("this lasts until the next boot: run Carbonio's playbook before it"))
 }

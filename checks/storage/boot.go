@@ -1,0 +1,226 @@
+package storage
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform/text"
+)
+
+// A bootConfig predicts the mounts of the next boot from the machine's configuration files.
+//
+// It does not query systemd, because "systemctl show" describes the current mount, and the units in /run reflect
+// fstab as of the last daemon-reload. It reads unit files in the order of systemd.unit(5), and fstab in the way of
+// systemd-fstab-generator(8).
+type bootConfig struct {
+	host   checks.Host
+	mounts []activeMount
+	units  unitFileIndex
+	fstab  []mountEntry
+	// fstabFlaws maps a mount point to the invisible character or wrong encoding that corrupts its line in fstab.
+	fstabFlaws map[string]text.Flaw
+	// fstabErr is set if /etc/fstab exists but could not be read.
+	fstabErr checks.ProbeError
+	started  bootDependencies
+}
+
+func readBootConfig(host checks.Host, mounts []activeMount) bootConfig {
+	units := indexUnitFiles(host)
+	config := bootConfig{host: host, mounts: mounts, units: units, started: units.resolveBootDependencies()}
+
+	content, err := host.ReadFile("etc/fstab")
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		config.fstabErr = checks.ClassifyError(err)
+	}
+	if isFstabDisabled(host) {
+		return config
+	}
+	config.fstabFlaws = findFstabFlaws(content)
+
+	// systemd-fstab-generator ignores devices in a container whose /sys is read-only. Outside a container, a read-only
+	// /sys only means that this process runs as a service with ProtectKernelTunables.
+	sys, _ := findMount(mounts, "/sys")
+	ignoresDevices := isInContainer(host) && sys.Point == "/sys" && slices.Contains(sys.Options, "ro")
+
+	entries := parseFstab(content, func(point string) string { return resolveLinks(host, point) })
+	config.fstab = xslices.Filter(entries, func(e mountEntry) bool { return !ignoresDevices || !e.namesDevice() })
+
+	// A mount that the boot starts also pulls in the mounts of the directories above it.
+	for _, entry := range config.fstab {
+		if entry.isAutomount() {
+			config.started.paths = append(config.started.paths, path.Dir(entry.point))
+		} else if config.started.includesAny(entry.startingUnits()) {
+			config.started.paths = append(config.started.paths, entry.point)
+		}
+	}
+	return config
+}
+
+// isFstabDisabled reports whether the kernel command line makes systemd-fstab-generator(8) ignore /etc/fstab.
+func isFstabDisabled(host checks.Host) bool {
+	cmdline, _ := host.ReadFile("proc/cmdline")
+	parameters := strings.Fields(cmdline)
+	return slices.Contains(parameters, "fstab=no") || slices.Contains(parameters, "fstab=0")
+}
+
+// predictMount returns how the next boot treats point, compared with the mount that holds point now.
+func (c bootConfig) predictMount(current activeMount, point string) bootMount {
+	boot := bootMount{
+		ReadErr:    c.fstabErr,
+		UUID:       findDeviceUUID(c.host, current.Source),
+		BindSource: c.findBindSource(current),
+	}
+
+	if i := slices.IndexFunc(c.fstab, func(e mountEntry) bool { return e.point == point }); i >= 0 {
+		boot.Fstab = &c.fstab[i]
+	}
+	c.applyMountUnit(&boot, point)
+	c.setBootState(&boot, point)
+
+	if boot.Fstab == nil && boot.Unit == "" {
+		if boot.Entry, boot.AutofsMap = findAutofsEntry(c.host, point); boot.AutofsMap != "" {
+			boot.Enabled = c.started.units["autofs.service"]
+			boot.Automount = true
+		}
+	}
+
+	// A corrupted line matters only if fstab decides and no other line for the mount point takes effect.
+	flaw := c.fstabFlaws[point]
+	if boot.sourceFile() == fstabPath && (boot.Fstab == nil || boot.Fstab.Line == flaw.Line) {
+		boot.Flaw = flaw
+	}
+
+	if entry := boot.effectiveEntry(); entry != nil {
+		boot.BootDevice, boot.CurrentDevice, boot.DiskMissing = c.identifyDevices(*entry, current)
+	}
+	return boot
+}
+
+// findMissingMounts returns the mounts for data directories that the next boot will make but that do not exist now.
+// An automount that is waiting for its first access counts as mounted.
+func (c bootConfig) findMissingMounts() []missingMount {
+	var missing []missingMount
+	for _, point := range c.candidateMountPoints() {
+		parent, _ := findMount(c.mounts, point)
+		isMounted := parent.Point == point || parent.Type == "autofs"
+		if !isDataDirectory(point) || isMounted || len(missing) == maxFilesystems {
+			continue
+		}
+
+		boot := c.predictMount(parent, point)
+		entry := boot.effectiveEntry()
+		isUnknown := entry == nil && boot.Unit == "" && boot.ReadErr != checks.ProbeError{}
+		isExpected := entry != nil && boot.isMountedAfterBoot() && !(activeMount{Type: entry.Type}).hasNoDiskSpace()
+
+		if isUnknown || isExpected {
+			missing = append(missing, missingMount{point, parent, boot})
+		}
+	}
+	return missing
+}
+
+// candidateMountPoints returns the sorted mount points that the next boot may mount.
+func (c bootConfig) candidateMountPoints() []string {
+	var points []string
+
+	// Lines that nothing can start are left out here, because examining thousands of lines would take seconds.
+	required := c.started.requiredDirectories()
+	for _, entry := range c.fstab {
+		if entry.isAutomount() || len(entry.startingUnits()) > 0 || required[entry.point] {
+			points = append(points, entry.point)
+		}
+	}
+
+	// Only the administrator's mount units count. A packaged unit, such as var-lib-machines.mount, may have conditions.
+	for name := range c.started.units {
+		if path.Ext(name) != ".mount" {
+			continue
+		}
+		if file, _, _ := c.units.findUnitFile(name, adminUnitDirs); file != "" {
+			points = append(points, unitNameToPath(name))
+		}
+	}
+	return xslices.SortedUnique(points)
+}
+
+// applyMountUnit sets boot.Unit and boot.Entry, or boot.Fault, if a unit file or a drop-in overrides fstab for point.
+func (c bootConfig) applyMountUnit(boot *bootMount, point string) {
+	name := pathToUnitName(point, ".mount")
+
+	// A line in fstab generates a unit that overrides packaged units, but not the administrator's.
+	dirs := allUnitDirs
+	settings := unitSettings{}
+	if boot.Fstab != nil {
+		dirs = adminUnitDirs
+		settings = unitSettings{
+			"Mount.What":    {boot.Fstab.Spec},
+			"Mount.Type":    {boot.Fstab.Type},
+			"Mount.Options": {strings.Join(boot.Fstab.Options, ",")},
+		}
+	}
+
+	file, content, err := c.units.findUnitFile(name, dirs)
+	switch {
+	case err != nil:
+		boot.ReadErr = checks.ClassifyError(err)
+		return
+	case file != "":
+		boot.Unit = file
+		settings = unitSettings{}
+		settings.addFile(content)
+	case boot.Fstab == nil:
+		return
+	}
+
+	lastDropIn := c.units.applyDropIns(name, settings)
+	entry := mountEntry{
+		Spec:    settings.lastValue("Mount.What"),
+		Type:    settings.lastValue("Mount.Type"),
+		Options: splitOptions(settings.lastValue("Mount.Options")),
+	}.withoutCredentials()
+
+	isFstabUnchanged := file == "" && (lastDropIn == "" || entry.mountsSameAs(*boot.Fstab))
+	if isFstabUnchanged {
+		return
+	}
+
+	where := settings.lastValue("Mount.Where")
+	switch {
+	case file != "" && content == "":
+		boot.Fault = unitFaultMasked
+	case where != "" && path.Clean(where) != point:
+		boot.Fault = unitFaultWrongWhere
+	case entry.Spec == "":
+		boot.Fault = unitFaultNoWhat
+	default:
+		boot.Unit = cmp.Or(file, lastDropIn)
+		boot.Entry = &entry
+	}
+}
+
+// setBootState sets boot.Enabled if the next boot will mount point, and boot.Automount if it will set up an automount
+// there.
+func (c bootConfig) setBootState(boot *bootMount, point string) {
+	name := pathToUnitName(point, ".automount")
+	isFstabAutomount := boot.Fstab != nil && boot.Fstab.isAutomount()
+
+	dirs := allUnitDirs
+	if isFstabAutomount {
+		dirs = adminUnitDirs
+	}
+
+	// The error is ignored, because systemd does not use an unreadable unit file either.
+	file, content, _ := c.units.findUnitFile(name, dirs)
+	isMasked := file != "" && content == ""
+	boot.Automount = isFstabAutomount && !isMasked || content != "" && c.started.units[name]
+
+	isConfigured := boot.Fstab != nil || boot.Unit != ""
+	isStartedByFstab := boot.Fstab != nil && !isFstabAutomount && c.started.includesAny(boot.Fstab.startingUnits())
+	boot.Enabled = isConfigured && c.started.includesMount(point) || isStartedByFstab
+}

@@ -1,0 +1,173 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// diskErrorsData holds the disk problems that the kernel has recorded.
+// Of the file systems, only ext4 keeps an error count. XFS shuts down at its first error.
+type diskErrorsData struct {
+	Filesystems []ext4Errors    `json:"files,omitempty"`
+	Arrays      []degradedArray `json:"arrays,omitempty"`
+	// Examined is the number of ext4 file systems and RAID arrays that the probe examined, including healthy ones.
+	Examined int `json:"looked,omitempty"`
+}
+
+// ext4Errors describes the errors that the kernel has found on one ext4 file system.
+type ext4Errors struct {
+	// Point is the mount point. It is empty if this process does not see the file system mounted.
+	Point  string    `json:"point,omitempty"`
+	Source string    `json:"source"`
+	Count  int       `json:"errors"`
+	LastAt time.Time `json:"last,omitzero"`
+}
+
+// A degradedArray is a software RAID array (md(4)) that lacks at least one disk.
+type degradedArray struct {
+	Name       string `json:"name"`
+	Disks      int    `json:"disks"`
+	Missing    int    `json:"missing"`
+	Rebuilding bool   `json:"rebuilding,omitempty"`
+}
+
+// mdstatArrayPattern matches an active array in /proc/mdstat. It captures the array's name, the number of disks that
+// it should have, the number that it has, and the word "recovery" if it is being rebuilt:
+//
+//	md0 : active raid1 sdb1[1] sda1[0](F)
+//	      1048512 blocks super 1.2 [2/1] [_U]
+//	      [===>......]  recovery = 17.3% (181632/1048064) finish=0.5min
+var mdstatArrayPattern = regexp.MustCompile(`(?m)^(md\S*) : active.*\n.*\[(\d+)/(\d+)\](?:.*\n[ \t]+.*(recovery))?`)
+
+func observeDiskErrors(_ context.Context, host checks.Host) (diskErrorsData, error) {
+	mounts, err := readMounts(host)
+	if err != nil {
+		return diskErrorsData{}, err
+	}
+
+	countFiles, err := host.Glob("sys/fs/ext4/*/errors_count")
+	if err != nil {
+		return diskErrorsData{}, err
+	}
+	if len(countFiles) == 0 && slices.ContainsFunc(mounts, func(m activeMount) bool { return m.Type == "ext4" }) {
+		return diskErrorsData{}, errors.New("/sys does not show the file systems that are mounted")
+	}
+
+	data := diskErrorsData{Examined: len(countFiles)}
+	for _, file := range countFiles {
+		if count := readIntOrZero(host, file); count > 0 && len(data.Filesystems) < maxFilesystems {
+			data.Filesystems = append(data.Filesystems, describeExt4Errors(host, mounts, path.Dir(file), count))
+		}
+	}
+
+	// The error is ignored, because a machine without RAID arrays may have no /proc/mdstat.
+	mdstat, _ := host.ReadFile("proc/mdstat")
+	for _, match := range mdstatArrayPattern.FindAllStringSubmatch(mdstat, maxFilesystems) {
+		data.Examined++
+
+		disks, _ := strconv.Atoi(match[2])
+		present, _ := strconv.Atoi(match[3])
+		if present < disks {
+			array := degradedArray{Name: match[1], Disks: disks, Missing: disks - present, Rebuilding: match[4] != ""}
+			data.Arrays = append(data.Arrays, array)
+		}
+	}
+	return data, nil
+}
+
+// describeExt4Errors returns the error details of the file system that has the directory sysDir in /sys/fs/ext4.
+func describeExt4Errors(host checks.Host, mounts []activeMount, sysDir string, count int) ext4Errors {
+	kernelName := path.Base(sysDir)
+	details := ext4Errors{Source: "/dev/" + kernelName, Count: count}
+
+	if seconds := readIntOrZero(host, sysDir+"/last_error_time"); seconds > 0 {
+		details.LastAt = time.Unix(int64(seconds), 0).UTC()
+	}
+
+	// If the device number cannot be read, the file system is reported under its kernel name.
+	device, _ := host.ReadFile("sys/class/block/" + kernelName + "/dev")
+	i := slices.IndexFunc(mounts, func(m activeMount) bool { return m.Device == strings.TrimSpace(device) && m.Root == "/" })
+	if i >= 0 {
+		details.Point = mounts[i].Point
+		details.Source = mounts[i].Source
+	}
+	return details
+}
+
+// judgeDiskErrors returns a finding for each damaged file system and each degraded array, or else one for the node.
+func judgeDiskErrors(result checks.LocalResult[diskErrorsData]) []checks.Finding {
+	node := result.Vantage
+
+	data, hasData := result.Data()
+	if !hasData {
+		return []checks.Finding{diskErrorsCheck.UnknownFromProbe(result, node)}
+	}
+
+	var findings []checks.Finding
+	for _, filesystem := range data.Filesystems {
+		findings = append(findings, judgeExt4Errors(result, filesystem))
+	}
+	for _, array := range data.Arrays {
+		findings = append(findings, judgeDegradedArray(result, array))
+	}
+
+	switch {
+	case len(findings) > 0:
+		return findings
+	case data.Examined == 0:
+		return []checks.Finding{
+			diskErrorsCheck.Skip(result, node, "there is neither ext4 nor an array: nothing else records errors"),
+		}
+	}
+	return []checks.Finding{diskErrorsCheck.Pass(result, node, "no errors are recorded, and no array lacks a disk")}
+}
+
+func judgeExt4Errors(basis checks.Basis, filesystem ext4Errors) checks.Finding {
+	var lastError checks.Text
+	if !filesystem.LastAt.IsZero() {
+		lastError = checks.Textf(", the last on %s", checks.Amount(filesystem.LastAt.Format(time.DateOnly)))
+	}
+
+	target := cmp.Or(filesystem.Point, filesystem.Source)
+	return diskErrorsCheck.Warn(basis, target, "the kernel has found errors on the file system of %s", target).
+		Got("errors: %d%s", filesystem.Count, lastError).
+		WithRemedy(checks.RunHere(filesystem.repairCommand()))
+}
+
+func judgeDegradedArray(basis checks.Basis, array degradedArray) checks.Finding {
+	name := array.Name
+	if array.Rebuilding {
+		return diskErrorsCheck.Warn(basis, name, "the array %s is being rebuilt: until then it cannot lose another disk", name).
+			WithRemedy(checks.RunHere("cat /proc/mdstat     # how long it takes").Repeatable())
+	}
+
+	// The count is a string, because fingerprints ignore numbers and the loss of another disk must count as a change.
+	missing := strconv.Itoa(array.Missing)
+	command := "mdadm --detail /dev/" + name + "     # then replace the disk: mdadm /dev/" + name + " --add /dev/sdX1"
+	return diskErrorsCheck.Fail(basis, name, "the array %s lacks %s of its %d disks", name, missing, array.Disks).
+		WithRemedy(checks.RunHere(command), name)
+}
+
+// repairCommand returns a command that checks the file system, which also clears its error count.
+// The root file system can be checked only during a boot.
+func (e ext4Errors) repairCommand() string {
+	switch {
+	case e.Point == "/":
+		return "systemctl reboot     # it is checked at the start, because of its errors"
+	case e.Point == "" || !checks.IsShellSafe(e.Point, e.Source):
+		return ""
+	}
+
+	return fmt.Sprintf("umount %s && e2fsck -fy %s && mount %s     # after stopping what uses it: fuser -vm %s",
+		e.Point, e.Source, e.Point, e.Point)
+}

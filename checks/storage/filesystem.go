@@ -1,0 +1,86 @@
+package storage
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// filesystemParams identifies the file system that filesystemProbe measures.
+type filesystemParams struct {
+	// Device is the device number, such as "8:17".
+	Device string `json:"device"`
+}
+
+// filesystemData describes how full a file system is and how much it could grow.
+type filesystemData struct {
+	checks.DiskUsage
+	// LogicalVolume is the device-mapper name of the LVM volume. It is set only if the volume group has spare space.
+	LogicalVolume string `json:"volume,omitempty"`
+	// SpareBytes is the space in the LVM volume group that no logical volume uses.
+	SpareBytes uint64 `json:"spare,omitempty"`
+}
+
+type filesystemResult = checks.ProbeResult[filesystemParams, filesystemData]
+
+// watchedPaths returns the directories whose file systems matter for the node's components.
+func watchedPaths(node platform.Node) []string {
+	paths := []string{"/", optDir, zextrasDir, "/var", "/var/lib", "/var/log", "/var/cache", bootDir, "/usr", tmpDir}
+	if node.Has(platform.Kafka, platform.ZooKeeper) {
+		// Kafka and ZooKeeper both keep their data in this directory.
+		paths = append(paths, "/var/lib/queue")
+	}
+	if node.Has(platform.Database) {
+		// PostgreSQL uses the first directory on Ubuntu and the second on RHEL.
+		paths = append(paths, "/var/lib/postgresql", "/var/lib/pgsql")
+	}
+	return paths
+}
+
+// filesystemTargets returns the file systems that hold a watched path or are mounted below /opt, each only once.
+// Each is a separate target, so that a mount whose server is gone affects no other verdict.
+func filesystemTargets(scope checks.Scope, host checks.Host) ([]checks.Target[filesystemParams], error) {
+	mounts, err := readMounts(host)
+	if err != nil {
+		return nil, fmt.Errorf("the mounts cannot be read: %w", err)
+	}
+	node := scope.Node(scope.Self().Node)
+
+	var targets []checks.Target[filesystemParams]
+	addTarget := func(mount activeMount) {
+		isListed := slices.ContainsFunc(targets, func(target checks.Target[filesystemParams]) bool {
+			return target.Ask.Device == mount.Device || target.Name == mount.Point
+		})
+		if !isListed && !mount.hasNoDiskSpace() && len(targets) < maxFilesystems {
+			params := filesystemParams{mount.Device}
+			targets = append(targets, checks.Target[filesystemParams]{Name: mount.Point, Node: node.Name, Ask: params})
+		}
+	}
+
+	for _, dir := range watchedPaths(node) {
+		if mount, ok := findMount(mounts, resolveLinks(host, dir)); ok {
+			addTarget(mount)
+		}
+	}
+	for _, mount := range mounts {
+		if strings.HasPrefix(mount.Point, optDir+"/") {
+			addTarget(mount)
+		}
+	}
+	return targets, nil
+}
+
+func observeFilesystem(
+	ctx context.Context, host checks.Host, target checks.Target[filesystemParams],
+) (filesystemData, error) {
+	usage, err := host.Machine.Usage(ctx, target.Name)
+	data := filesystemData{DiskUsage: usage}
+	if err == nil {
+		data.LogicalVolume, data.SpareBytes = findSpareLVMSpace(host, target.Ask.Device)
+	}
+	return data, err
+}

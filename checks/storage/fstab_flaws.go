@@ -1,0 +1,52 @@
+package storage
+
+import (
+	"path"
+	"regexp"
+	"strings"
+
+	"carbonio-check/platform/text"
+)
+
+// findFstabFlaws returns the invisible characters and encoding problems that change the meaning of a line in fstab.
+// The key of each flaw is the mount point that a person would read in the line.
+func findFstabFlaws(fstab string) map[string]text.Flaw {
+	flaws := map[string]text.Flaw{}
+	record := func(flaw text.Flaw, lines string) {
+		asDisplayed := text.Clean(text.Newlines(text.Decode(lines)))
+		for _, entry := range parseFstab(asDisplayed, path.Clean) {
+			flaws[entry.point] = flaw
+		}
+	}
+
+	if flaw, _ := text.Encoding(fstab); flaw.Encoding != "" {
+		record(flaw, fstab)
+		return flaws
+	}
+
+	lineNumber := 0
+	for line := range strings.Lines(fstab) {
+		lineNumber++
+
+		flaw, found := text.Misread(line, func(line string) any { return parseFstab(line, path.Clean) })
+		if found && isAccidentalFlaw(flaw, line) {
+			flaw.Line = lineNumber
+			record(flaw, line)
+		}
+	}
+	return flaws
+}
+
+// nonASCIIDevicePattern matches a device name at the start of a line, up to its first character that is not ASCII.
+var nonASCIIDevicePattern = regexp.MustCompile(`^\s*(\w*UUID=|/dev/)[[:graph:]]*[^[:ascii:]]`)
+
+// isAccidentalFlaw reports whether an unusual character in a line of fstab cannot be intended.
+// A label, a path or a password may legitimately contain a typographic dash or a Latin-1 letter.
+func isAccidentalFlaw(flaw text.Flaw, line string) bool {
+	if flaw.Encoding != "" {
+		return flaw.Line > 0 && len(text.Fields(text.Clean(line))) != len(text.Fields(line))
+	}
+
+	device := nonASCIIDevicePattern.FindString(line)
+	return text.IsInvisible(flaw.Char) || device != "" && !strings.Contains(device, "label/")
+}

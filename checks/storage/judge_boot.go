@@ -1,0 +1,208 @@
+package storage
+
+import (
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/platform/text"
+)
+
+// responsibleCheck returns the check that reports on the volume.
+func (v mountedVolume) responsibleCheck() *checks.Check {
+	if v.Mount.Point == optDir {
+		return optMountCheck
+	}
+	return dataDisksCheck
+}
+
+// judgeAfterBoot returns the finding on whether a mount comes back unchanged after a reboot.
+// In a container, a mount that none of the container's files configures is left to the host.
+func (l nodeLayout) judgeAfterBoot(volume mountedVolume) checks.Finding {
+	check := volume.responsibleCheck()
+	point, source := volume.Mount.Point, volume.Mount.Source
+	boot, entry := volume.Boot, volume.Boot.effectiveEntry()
+	isConfigured := entry != nil || boot.Unit != ""
+
+	switch {
+	case boot.Fault != "":
+		return l.judgeUnitFault(volume)
+
+	case l.InContainer && !isConfigured:
+		return check.Skip(l, point, "in a container, the host decides whether %s is mounted again after a reboot", point)
+
+	case boot.Flaw != text.Flaw{}:
+		return l.judgeFstabFlaw(volume)
+
+	case entry != nil && entry.hasInvalidDevice():
+		return l.judgeInvalidDevice(volume)
+
+	case boot.DiskMissing:
+		return check.Fail(l, point,
+			"%s mounts %s from %s, which does not exist: the next boot will wait for it until it times out",
+			boot.sourceFile(), point, entry.Spec).
+			Got("%s", entry.Spec).
+			Want("%s", volume.preferredSpec()).
+			WithRemedy(volume.correctDeviceRemedy())
+
+	case isConfigured && !boot.isMountedAfterBoot():
+		return l.judgeNotStarted(volume)
+
+	case entry != nil:
+		return l.compareWithBootEntry(volume)
+
+	case boot.Enabled:
+		return check.Pass(l, point, "%s is a separate mount (%s), mounted at boot by %s", point, source, boot.Unit)
+
+	case volume.Mount.Type == "zfs":
+		return check.Pass(l, point, "%s is a separate mount (%s), mounted at boot by ZFS", point, source)
+
+	case boot.ReadErr != checks.ProbeError{}:
+		return check.Unknown(l, point,
+			"%s is a separate mount; could not check whether it is mounted at boot: %s", point, boot.ReadErr)
+
+	case volume.isBindMount() && boot.BindSource == "":
+		commands := "findmnt -o SOURCE " + point +
+			"     # shows the DIRECTORY in brackets\nvi /etc/fstab     # add: DIRECTORY " + point + " none bind 0 0"
+		return check.Fail(l, point, "%s is a bind mount now, but not after a reboot: it is not in /etc/fstab", point).
+			Got("%s", volume.Mount).
+			Want("DIRECTORY %s none bind 0 0", point).
+			WithRemedy(checks.RunHere(commands), point)
+	}
+
+	return check.Fail(l, point, "%s is mounted now, but not after a reboot: it is not in /etc/fstab", point).
+		Got("%s", volume.Mount).
+		Want("%s", volume.fstabLine()).
+		WithRemedy(volume.addToFstabRemedy())
+}
+
+// judgeUnitFault returns the failure for a mount unit that systemd will not start.
+// A correct line in fstab does not help, because the unit file overrides that line.
+func (l nodeLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
+	check := volume.responsibleCheck()
+	point, boot := volume.Mount.Point, volume.Boot
+
+	switch boot.Fault {
+	case unitFaultWrongWhere:
+		return check.Fail(l, point,
+			"%s is for another directory than its name says: systemd does not mount %s", boot.Unit, point).
+			Want("Where=%s", point).
+			WithRemedy(volume.configChangeRemedy(volume.writeDropInCommand("Where", point)))
+
+	case unitFaultNoWhat:
+		return check.Fail(l, point, "%s does not say what to mount: systemd does not mount %s", boot.Unit, point).
+			Want("What=%s", volume.preferredSpec()).
+			WithRemedy(checks.RunHere(volume.writeDropInCommand("What", volume.preferredSpec())))
+	}
+
+	unit := pathToUnitName(point, ".mount")
+	remedy := checks.RunHere("systemctl unmask " + quoteUnitName(unit))
+	if boot.Fstab == nil {
+		remedy = remedy.Then(volume.addToFstabRemedy())
+	}
+	return check.Fail(l, point, "%s is masked: %s is not mounted at boot, whatever /etc/fstab says", unit, point).
+		Got("%s", boot.Unit).
+		Want("no such mask").
+		WithRemedy(remedy)
+}
+
+// judgeFstabFlaw returns the failure for a line in fstab that an invisible character or a wrong encoding corrupts.
+func (l nodeLayout) judgeFstabFlaw(volume mountedVolume) checks.Finding {
+	point, flaw := volume.Mount.Point, volume.Boot.Flaw
+	remedy := checks.RunHere(flaw.MendAt(fstabPath, point) + daemonReloadLine).Automatable("cat " + fstabPath)
+	return volume.responsibleCheck().Fail(l, point, "%s", flaw.Misleads(fstabPath, "the next boot")).WithRemedy(remedy)
+}
+
+// judgeInvalidDevice returns the failure for an entry whose first field cannot be the name of a device.
+func (l nodeLayout) judgeInvalidDevice(volume mountedVolume) checks.Finding {
+	point, spec := volume.Mount.Point, volume.Boot.effectiveEntry().Spec
+
+	finding := volume.responsibleCheck().Fail(l, point,
+		"%s mounts %s from %s, which is not a device: the next boot cannot mount it", volume.Boot.sourceFile(), point, spec)
+	if strings.HasPrefix(spec, ";") {
+		finding = finding.WithEvidence("note", "only # begins a comment there")
+	}
+	return finding.Got("%s", spec).Want("%s", volume.preferredSpec()).WithRemedy(volume.correctDeviceRemedy())
+}
+
+// judgeNotStarted returns the failure for a mount that is configured but that nothing starts at boot.
+func (l nodeLayout) judgeNotStarted(volume mountedVolume) checks.Finding {
+	check := volume.responsibleCheck()
+	point, boot := volume.Mount.Point, volume.Boot
+
+	mountUnit := quoteUnitName(pathToUnitName(point, ".mount"))
+	enableMount := checks.RunHere(systemd.SystemctlIfExists("add-wants local-fs.target", mountUnit)).
+		Automatable("ls /etc/systemd/system/local-fs.target.wants")
+
+	switch {
+	case boot.AutofsMap != "":
+		enableAutofs := checks.RunHere(systemd.SystemctlIfExists("enable", "autofs")).
+			Automatable("systemctl is-enabled autofs")
+		return check.Fail(l, point, "%s is mounted by autofs (%s), which is not started at boot", point, boot.AutofsMap).
+			WithRemedy(enableAutofs)
+
+	case boot.Unit != "":
+		return check.Fail(l, point, "%s is not enabled: %s is not mounted at boot", boot.Unit, point).
+			WithRemedy(enableMount)
+
+	case boot.Fstab.isAutomount():
+		automountUnit := pathToUnitName(point, ".automount")
+		return check.Fail(l, point, "%s is masked: nothing mounts %s after a reboot", automountUnit, point).
+			WithRemedy(checks.RunHere("systemctl unmask " + quoteUnitName(automountUnit)))
+
+	case boot.Fstab.isNoAuto():
+		return check.Fail(l, point, "/etc/fstab has noauto for %s: it is not mounted at boot", point).
+			Got("%s", strings.Join(boot.Fstab.Options, ",")).
+			Want("no noauto").
+			WithRemedy(volume.configChangeRemedy(volume.replaceOptionsCommand(map[string]string{"noauto": "auto"})))
+	}
+
+	return check.Fail(l, point,
+		"/etc/fstab starts %s with %s, which no boot reaches", point, strings.Join(boot.Fstab.startingUnits(), ", ")).
+		Got("%s", strings.Join(boot.Fstab.Options, ",")).
+		WithRemedy(enableMount)
+}
+
+// compareWithBootEntry returns the finding on whether the next boot mounts the same device, file system type and
+// subvolume that are mounted now.
+func (l nodeLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
+	check := volume.responsibleCheck()
+	mount, point := volume.Mount, volume.Mount.Point
+	boot, entry := volume.Boot, volume.Boot.effectiveEntry()
+	file := boot.sourceFile()
+	wrongSubvolume := entry.otherSubvolumeOption(mount)
+
+	switch {
+	case mount.Type == "autofs":
+		return check.Unknown(l, point, "nothing is mounted on the automount point %s yet", point)
+
+	case boot.BootDevice != "" && boot.CurrentDevice != "" && boot.BootDevice != boot.CurrentDevice:
+		return check.Fail(l, point,
+			"the next boot mounts %s on %s (%s), not %s, which is mounted now", entry.Spec, point, file, mount.Source).
+			Got("%s: %s", entry.Spec, boot.BootDevice).
+			Want("%s", volume.preferredSpec()).
+			WithRemedy(checks.RunHere(volume.setFieldCommand(fstabDeviceField, "What", volume.preferredSpec())))
+
+	case !entry.acceptsType(mount.Type):
+		return check.Fail(l, point, "the next boot mounts %s as %s (%s), but it is %s", point, entry.Type, file, mount.Type).
+			Got("%s", entry.Type).
+			Want("%s", mount.Type).
+			WithRemedy(volume.configChangeRemedy(volume.setFieldCommand(fstabTypeField, "Type", mount.Type)))
+
+	case wrongSubvolume != "":
+		command := volume.replaceOptionsCommand(map[string]string{wrongSubvolume: "subvol=" + mount.Root})
+		return check.Fail(l, point,
+			"the next boot mounts another subvolume on %s (%s) than %s, which is mounted now", point, file, mount.Root).
+			Got("%s", wrongSubvolume).
+			Want("subvol=%s", mount.Root).
+			WithRemedy(checks.RunHere(command))
+
+	case boot.Automount && !boot.Enabled, boot.AutofsMap != "":
+		return check.Pass(l, point,
+			"%s is a separate mount (%s), mounted on the first access by %s", point, mount.Source, file)
+
+	case boot.Unit != "":
+		return check.Pass(l, point, "%s is a separate mount (%s), mounted at boot by %s", point, mount.Source, boot.Unit)
+	}
+	return check.Pass(l, point, "%s is a separate mount (%s), listed in /etc/fstab", point, mount.Source)
+}

@@ -1,0 +1,228 @@
+package storage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
+	"carbonio-check/platform"
+)
+
+const (
+	bytesPerGB  = 1e9
+	bytesPerGiB = 1 << 30
+
+	// minUsableDiskFraction allows for the space that a file system keeps for itself.
+	// A disk that is sold as 100 GB shows a few per cent less.
+	minUsableDiskFraction = 0.95
+
+	// minFreeBytes is the free space below which a file system counts as full. Carbonio's zmcontrol uses this limit.
+	minFreeBytes = 100e6
+)
+
+// judgeUsage returns two findings for a file system: one on its free space and one on its free inodes.
+func judgeUsage(scope checks.Scope, result filesystemResult) []checks.Finding {
+	point := result.Target.Name
+
+	usage, hasData := result.Data()
+	if !hasData {
+		return []checks.Finding{spaceCheck.UnknownFromProbe(result, point), inodesCheck.UnknownFromProbe(result, point)}
+	}
+	if usage.Total == 0 {
+		const noSize = "%s has no size of its own"
+		return []checks.Finding{spaceCheck.Skip(result, point, noSize, point), inodesCheck.Skip(result, point, noSize, point)}
+	}
+
+	return []checks.Finding{judgeFreeSpace(scope, result, usage), judgeFreeInodes(scope, result, usage)}
+}
+
+func judgeFreeSpace(scope checks.Scope, result filesystemResult, usage filesystemData) checks.Finding {
+	finding := judgeResource(result, resourceUsage{
+		check:          spaceCheck,
+		name:           "space",
+		freePercent:    toPercent(usage.Free, usage.Total),
+		minFreePercent: spaceFreeSetting.Value(scope),
+		isExhausted:    usage.Free < minFreeBytes,
+		summary:        checks.Textf("%s of %s free", formatBytes(usage.Free), formatBytes(usage.Total)),
+		duFormat:       "du -xh --max-depth=3 %s | sort -h | tail -20",
+	})
+
+	if result.Target.Name == bootDir && len(finding.Remedy) > 0 {
+		finding = finding.WithRemedy(packages.RemoveOldKernelsRemedy(scope.Vantage(result.Vantage).OS))
+	}
+	return finding.
+		WithMeasurement(freeRatioMetric, float64(usage.Free)/float64(usage.Total)).
+		WithMeasurement(freeBytesMetric, float64(usage.Free))
+}
+
+func judgeFreeInodes(scope checks.Scope, result filesystemResult, usage filesystemData) checks.Finding {
+	if usage.Inodes == 0 {
+		point := result.Target.Name
+		return inodesCheck.Skip(result, point, "the file system of %s creates inodes as it needs them", point)
+	}
+
+	return judgeResource(result, resourceUsage{
+		check:          inodesCheck,
+		name:           "inodes",
+		freePercent:    toPercent(usage.InodesFree, usage.Inodes),
+		minFreePercent: inodesFreeSetting.Value(scope),
+		isExhausted:    usage.InodesFree == 0,
+		summary:        checks.Textf("%d of %d inodes free", usage.InodesFree, usage.Inodes),
+		duFormat:       "du -x --inodes --max-depth=3 %s | sort -n | tail -20",
+	})
+}
+
+// A resourceUsage describes how much is left of a file system's space or inodes.
+type resourceUsage struct {
+	check          *checks.Check
+	name           string
+	freePercent    float64
+	minFreePercent float64
+	isExhausted    bool
+	summary        checks.Text
+	// duFormat is the command that lists the largest consumers, with %s in place of the mount point.
+	duFormat string
+}
+
+// judgeResource returns a failure if the resource is exhausted, and a warning if less than the minimum is free.
+func judgeResource(result filesystemResult, resource resourceUsage) checks.Finding {
+	point := result.Target.Name
+	summary := checks.Textf("%s (%.0f %%)", resource.summary, resource.freePercent)
+
+	var finding checks.Finding
+	switch {
+	case resource.isExhausted:
+		finding = resource.check.Fail(result, point, "%s is out of %s", point, resource.name)
+	case resource.freePercent < resource.minFreePercent:
+		finding = resource.check.Warn(result, point, "%s is running out of %s", point, resource.name)
+	default:
+		return resource.check.Pass(result, point, "%s has %s", point, summary)
+	}
+
+	usage, _ := result.Data()
+	remedy := checks.RunHere(usage.growCommand()).Then(checks.RunHere(fmt.Sprintf(resource.duFormat, point)))
+	return finding.
+		Got("%s%s", summary, usage.spareSpaceNote()).
+		Want("%g %% free", resource.minFreePercent).
+		WithRemedy(remedy, point)
+}
+
+// A sizeRequirement is an amount of disk space that a node needs.
+type sizeRequirement struct {
+	gigabytes float64
+	reason    string
+}
+
+// judgeSize returns the findings on whether the disks are large enough for the node's sizing profile and, on a
+// mailstore, for its users. If /opt is on the root file system, that disk must hold both the system and the mail.
+func (l nodeLayout) judgeSize(scope checks.Scope, filesystems []filesystemResult) []checks.Finding {
+	profile := platform.ProfileFor(checks.SizingProfiles.Value(scope), scope.Node(l.Vantage), scope.Topology)
+	system := sizeRequirement{profile.DiskGB, fmt.Sprintf("%g GB for the system (profile %s)", profile.DiskGB, profile.Name)}
+
+	var mail sizeRequirement
+	if users := usersSetting.Value(scope); l.isMailstore && users > 0 {
+		quotaGB := quotaSetting.Value(scope)
+		mail.gigabytes = float64(users) * quotaGB
+		mail.reason = fmt.Sprintf("%d users × %g GB = %g GB of mail", users, quotaGB, mail.gigabytes)
+	}
+
+	if l.isOptOnRootDevice() || !l.isMailstore {
+		return []checks.Finding{l.judgeTotalSize("/", filesystems, system, mail)}
+	}
+
+	var systemFilesystems, mailFilesystems []filesystemResult
+	for _, result := range filesystems {
+		if result.Target.Ask.Device == l.OptMount.Device || isWithin(result.Target.Name, optDir) {
+			mailFilesystems = append(mailFilesystems, result)
+		} else {
+			systemFilesystems = append(systemFilesystems, result)
+		}
+	}
+
+	findings := []checks.Finding{l.judgeTotalSize("/", systemFilesystems, system)}
+	if mail.gigabytes > 0 {
+		findings = append(findings, l.judgeTotalSize(optDir, mailFilesystems, mail))
+	}
+	return findings
+}
+
+// judgeTotalSize returns the finding on whether the file systems together meet the requirements.
+// A file system that could not be measured matters only if the others are too small.
+func (l nodeLayout) judgeTotalSize(
+	target string, filesystems []filesystemResult, requirements ...sizeRequirement,
+) checks.Finding {
+	requiredGB, calculation := sumRequirements(requirements)
+	if requiredGB == 0 {
+		return sizeCheck.Skip(l, target, "policy.profiles has no size for the components of this node")
+	}
+
+	var (
+		totalBytes                     uint64
+		mostGrowable                   filesystemData
+		measured                       []filesystemResult
+		measuredNames, unmeasuredNames []string
+	)
+	for _, result := range filesystems {
+		usage, hasData := result.Data()
+		if !hasData {
+			unmeasuredNames = append(unmeasuredNames, result.Target.Name)
+			continue
+		}
+
+		totalBytes += usage.Total
+		measured = append(measured, result)
+		measuredNames = append(measuredNames, result.Target.Name)
+		if usage.SpareBytes > mostGrowable.SpareBytes {
+			mostGrowable = usage
+		}
+	}
+	slices.Sort(measuredNames)
+	slices.Sort(unmeasuredNames)
+
+	basis := checks.Combine(measured...)
+	switch {
+	case float64(totalBytes) >= requiredGB*bytesPerGB*minUsableDiskFraction:
+		return sizeCheck.Pass(basis, target, "%s, where %g GB are required", formatBytes(totalBytes), requiredGB)
+	case len(filesystems) == 0:
+		return sizeCheck.Unknown(l, target, "the size of %s was not checked", target)
+	case len(unmeasuredNames) > 0:
+		return sizeCheck.Unknown(l, target, "could not check the size of %s", strings.Join(unmeasuredNames, ", "))
+	}
+
+	return sizeCheck.Warn(basis, target,
+		"%s: %s, where %g GB are required", strings.Join(measuredNames, ", "), formatBytes(totalBytes), requiredGB).
+		Got("%s%s", formatBytes(totalBytes), mostGrowable.spareSpaceNote()).
+		Want("%g GB (%.0f GiB)", requiredGB, requiredGB*bytesPerGB/bytesPerGiB).
+		WithEvidence("sum", "%s", calculation).
+		WithRemedy(checks.RunHere(cmp.Or(l.createOptVolumeCommand(), mostGrowable.growCommand())))
+}
+
+// sumRequirements returns the total size of the requirements, and a text that shows how the total was calculated.
+func sumRequirements(requirements []sizeRequirement) (totalGB float64, calculation string) {
+	var reasons []string
+	for _, requirement := range requirements {
+		if requirement.gigabytes > 0 {
+			totalGB += requirement.gigabytes
+			reasons = append(reasons, requirement.reason)
+		}
+	}
+
+	calculation = strings.Join(reasons, " + ")
+	if len(reasons) > 1 {
+		calculation += fmt.Sprintf(" = %g GB", totalGB)
+	}
+	return totalGB, calculation
+}
+
+func toPercent(part, whole uint64) float64 { return float64(part) / float64(whole) * 100 }
+
+// formatBytes returns a size in both common units, as in "107 GB (100 GiB)". A size below 1 GB is given in MB.
+func formatBytes(n uint64) checks.Amount {
+	if n < bytesPerGB {
+		return checks.Amount(fmt.Sprintf("%.0f MB", float64(n)/1e6))
+	}
+	return checks.Amount(fmt.Sprintf("%.0f GB (%.0f GiB)", float64(n)/bytesPerGB, float64(n)/bytesPerGiB))
+}
