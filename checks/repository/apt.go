@@ -2,7 +2,6 @@ package repository
 
 import (
 	"cmp"
-	"encoding/hex"
 	"maps"
 	"net/url"
 	"path"
@@ -10,476 +9,264 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
 
-// aptLists reads the files of apt in its order, as apt does: pkgSourceList::ReadMainList
-// in https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/sourcelist.cc. An entry
-// with a problem is the first of its file that stops apt; those behind it are read
-// all the same, for what they are meant to be.
-func aptLists(files []source) []entry {
+// parseAptLists returns the entries of all source lists, in the order in which apt reads them. It follows
+// pkgSourceList::ReadMainList in https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/sourcelist.cc.
+//
+// apt stops at a file's first entry with a problem. The later entries are still returned, to show their intent, but
+// they are not tested for conflicts.
+func parseAptLists(files []sourceFile) []repoEntry {
 	files = slices.Clone(files)
-	slices.SortStableFunc(files, func(a, b source) int {
+	slices.SortStableFunc(files, func(a, b sourceFile) int {
 		return cmp.Or(cmp.Compare(path.Dir(a.Path), path.Dir(b.Path)), cmp.Compare(a.Path, b.Path))
 	})
-	var out []entry
-	archives := map[string]options{}
-	for _, f := range files {
-		entries := parse(f.Path, f.Text)
-		stopped := false
-		for i := range entries {
-			if e := &entries[i]; !stopped {
-				e.conflict(archives)
-				stopped = e.Problem != ""
+
+	var entries []repoEntry
+	optionsByArchive := map[string]entryOptions{}
+	for _, file := range files {
+		fileEntries := parseSourceFile(file.Path, file.Text)
+		for i := range fileEntries {
+			fileEntries[i].detectConflict(optionsByArchive)
+			if fileEntries[i].Problem != "" {
+				break
 			}
 		}
-		out = append(out, entries...)
+		entries = append(entries, fileEntries...)
 	}
-	return out
+	return entries
 }
 
-// parseList reads one-line entries: sources.list(5).
-func parseList(content string) []entry {
-	var out []entry
-	for i, l := range strings.Split(content, "\n") {
-		l, _, _ = strings.Cut(l, "\x00")
-		if l = strings.Trim(uncommented(l), " \t\r"); l != "" && len(out) <= maxEntries {
-			e := listEntry(l)
-			e.Line, e.Raw = i+1, l
-			out = append(out, e)
-		}
-	}
-	return out
-}
-
-// uncommented cuts a comment off a line. In the options, a # is none.
-func uncommented(l string) string {
-	open := 0
-	for i := range len(l) {
-		switch l[i] {
-		case '[':
-			open++
-		case ']':
-			open--
-		case '#':
-			if open <= 0 {
-				return l[:i]
-			}
-		}
-	}
-	return l
-}
-
-// listEntry reads one line as Type::ParseLine does.
-func listEntry(line string) entry {
-	i := strings.IndexAny(line, " \t\v")
-	if i < 0 {
-		i = len(line)
-	}
-	kind := line[:i]
+// validateAptFields returns the first problem with the entry's URIs, suites and components, and the offending word.
+func (e repoEntry) validateAptFields() (entryProblem, string) {
 	switch {
-	case strings.HasPrefix(kind, text.Mark):
-		return entry{Problem: byteOrderMark}
-	case kind == line || kind != "deb" && kind != "deb-src":
-		return entry{Problem: unknownType, Word: kind}
+	case len(e.URIs) == 0:
+		return problemNoURL, ""
+	case len(e.Suites) == 0:
+		return problemNoSuite, ""
+	case !strings.Contains(e.URIs[0], ":"):
+		return problemNotURL, e.URIs[0]
 	}
-	w := &scanner{text: line, at: i}
-	w.skip()
-	given := options{}
-	if w.next('[') {
-		if p, word := given.read(w); p != "" {
-			return entry{Problem: p, Word: word}
+
+	for _, suite := range e.Suites {
+		isExactPath := strings.HasSuffix(suite, "/")
+		if isExactPath && len(e.Components) > 0 {
+			return problemPathWithComponent, suite
+		}
+		if !isExactPath && len(e.Components) == 0 {
+			return problemNoComponent, ""
 		}
 	}
-	e := entry{Source: kind == "deb-src", options: given}
-	uri, ok := w.word()
-	if !ok {
-		return entry{Problem: tooFewWords}
-	}
-	e.URIs = []string{uri}
-	dist, ok := w.word()
-	if !ok {
-		return entry{Problem: tooFewWords}
-	}
-	e.Suites = []string{dist}
-	for word, ok := w.word(); ok; word, ok = w.word() {
-		e.Components = append(e.Components, word)
-	}
-	e.Problem, e.Word = e.malformed()
-	return e
-}
 
-// options are those of an entry, by their names in a one-line entry: "arch", "arch+",
-// "signed-by".
-type options map[string]string
-
-// read reads options up to the closing bracket.
-func (o options) read(w *scanner) (problem, string) {
-	for !w.next(']') {
-		word, ok := w.word()
-		if !ok {
-			return unclosedOptions, ""
-		}
-		if strings.HasSuffix(word, "]") { // the last one may touch the bracket
-			word = word[:len(word)-1]
-			for w.at == len(w.text) || w.text[w.at] != ']' {
-				w.at--
-			}
-		}
-		key, value, _ := strings.Cut(word, "=")
-		switch {
-		case key == "" || value == "":
-			if !strings.Contains(w.text, "]") {
-				return unclosedOptions, ""
-			}
-			if slices.ContainsFunc(slices.Collect(maps.Values(o)), func(s string) bool { return strings.Contains(s, "]") }) {
-				return touchingBracket, ""
-			}
-			return badOption, word
-		}
-		o[key] = value
-	}
-	return "", ""
-}
-
-// A scanner takes words off a line as apt's ParseQuoteWord does: in quotes and in
-// brackets a blank does not end one, and %20 is a blank.
-type scanner struct {
-	text string
-	at   int
-}
-
-func (w *scanner) skip() {
-	for w.at < len(w.text) && blank(w.text[w.at]) {
-		w.at++
-	}
-}
-
-// next takes a character, and the blanks behind it, if it is the next one.
-func (w *scanner) next(c byte) bool {
-	if w.at == len(w.text) || w.text[w.at] != c {
-		return false
-	}
-	w.at++
-	w.skip()
-	return true
-}
-
-func (w *scanner) word() (string, bool) {
-	end := w.at
-	for ; end < len(w.text) && !blank(w.text[end]); end++ {
-		if closing, ok := map[byte]string{'"': `"`, '[': "]"}[w.text[end]]; ok {
-			i := strings.Index(w.text[end+1:], closing)
-			if i < 0 {
-				return "", false
-			}
-			end += 1 + i
-		}
-	}
-	if end == w.at {
-		return "", false
-	}
-	word := escaped.ReplaceAllStringFunc(strings.ReplaceAll(w.text[w.at:end], `"`, ""), func(s string) string {
-		n, _ := hex.DecodeString(s[1:])
-		return string(n)
-	})
-	w.at = end
-	w.skip()
-	return word, true
-}
-
-var escaped = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
-
-// blank is isspace(3) in the C locale.
-func blank(c byte) bool { return text.IsBlank(rune(c)) }
-
-// malformed is what is wrong with the words of an entry.
-func (e entry) malformed() (problem, string) {
-	if len(e.URIs) == 0 {
-		return noURL, ""
-	}
-	if len(e.Suites) == 0 {
-		return noSuite, ""
-	}
-	if !strings.Contains(e.URIs[0], ":") {
-		return notURL, e.URIs[0]
-	}
-	for _, s := range e.Suites {
-		switch exact := strings.HasSuffix(s, "/"); {
-		case exact && len(e.Components) > 0:
-			return pathWithComponent, s
-		case !exact && len(e.Components) == 0:
-			return noComponent, ""
-		}
-	}
-	for _, u := range e.URIs {
-		if !strings.Contains(u, ":") {
-			return notURL, u
+	for _, uri := range e.URIs {
+		if !strings.Contains(uri, ":") {
+			return problemNotURL, uri
 		}
 	}
 	return "", ""
 }
 
-// parseSources reads deb822 stanzas as apt's pkgTagFile does: a comment is a whole
-// line, and a line without a colon becomes part of the name of the next field.
-func parseSources(content string) []entry {
-	var kept strings.Builder
-	var numbers []int // of the lines that are kept
-	for i, l := range strings.Split(content, "\n") {
-		if !strings.HasPrefix(l, "#") {
-			kept.WriteString(l + "\n")
-			numbers = append(numbers, i+1)
-		}
-	}
-	var out []entry
-	line := 0 // of those that are kept
-	for rest := kept.String() + "\n"; text.Trim(rest) != "" && len(out) <= maxEntries; {
-		fields, behind, ok := stanza(rest)
-		content := rest[:len(rest)-len(behind)]
-		begin := strings.IndexFunc(content, func(r rune) bool { return !text.IsBlank(r) })
-		if len(fields) > 0 || !ok {
-			e := entry{Problem: notField}
-			if ok {
-				e = stanzaEntry(fields)
-			}
-			e.Line = numbers[line+strings.Count(content[:max(begin, 0)], "\n")]
-			e.Raw, _, _ = strings.Cut(content[max(begin, 0):], "\n")
-			out = append(out, e)
-		}
-		line += strings.Count(content, "\n")
-		rest = behind
-	}
-	return out
-}
-
-// stanza reads the fields up to a blank line: pkgTagSection::Scan. It is not ok where
-// the text has a line without a colon and no field behind it.
-func stanza(content string) (fields map[string]string, rest string, ok bool) {
-	fields = map[string]string{}
-	name, start := "", 0
-	keep := func(end int) {
-		if start > 0 {
-			fields[strings.ToLower(name)] = text.Trim(content[start:end])
-		}
-	}
-	for at := 0; at < len(content); at++ {
-		if !blank(content[at]) {
-			keep(at)
-			colon := strings.IndexByte(content[at:], ':')
-			if colon < 0 {
-				return fields, "", false
-			}
-			name = text.Trim(content[at : at+colon])
-			for at += colon + 1; at < len(content) && blank(content[at]); at++ {
-				if content[at] == '\n' && !strings.HasPrefix(content[at+1:], " ") {
-					break
-				}
-			}
-			start = at
-		}
-		end := strings.IndexByte(content[min(at, len(content)):], '\n')
-		if end < 0 {
-			return fields, "", false
-		}
-		for at += end; strings.HasPrefix(content[at+1:], "\r"); at++ {
-		}
-		if strings.HasPrefix(content[at+1:], "\n") {
-			keep(at)
-			return fields, strings.TrimLeft(content[at:], "\r\n"), true
-		}
-	}
-	return fields, "", false
-}
-
-// stanzaEntry takes from the fields what Type::ParseStanza does.
-func stanzaEntry(fields map[string]string) entry {
-	e := entry{options: options{}, Source: true}
-	types, ok := fields["types"]
-	if !ok {
-		return entry{Problem: noTypes}
-	}
-	for _, t := range text.Fields(types) {
-		if t != "deb" && t != "deb-src" {
-			return entry{Problem: unknownType, Word: t}
-		}
-		e.Source = e.Source && t == "deb-src"
-	}
-	e.URIs, e.Suites, e.Components = text.Fields(fields["uris"]), text.Fields(fields["suites"]), text.Fields(fields["components"])
-	for name, option := range map[string]string{"architectures": "arch", "architectures-add": "arch+", "architectures-remove": "arch-"} {
-		if v, ok := fields[name]; ok {
-			e.options[option] = strings.Join(text.Fields(v), ",")
-		}
-	}
-	for _, option := range []string{"trusted", "signed-by", "check-valid-until", "valid-until-min", "valid-until-max", "check-date", "date-max-future"} {
-		if v, ok := fields[option]; ok {
-			e.options[option] = v
-		}
-	}
-	if e.Disabled = aptBool(fields["enabled"]) == "no" || types == ""; !e.Disabled {
-		e.Problem, e.Word = e.malformed()
-	}
-	return e
-}
-
-// aptBool is what apt takes a word for: "yes", "no", or neither, "" (StringToBool).
-func aptBool(word string) string {
-	switch w := strings.ToLower(word); {
-	case slices.Contains([]string{"no", "false", "without", "off", "disable"}, w), zero.MatchString(w):
+// parseAptBool returns "yes" or "no" as apt's StringToBool reads the word, or "" if the word is neither.
+func parseAptBool(word string) string {
+	word = strings.ToLower(word)
+	switch {
+	case slices.Contains([]string{"no", "false", "without", "off", "disable"}, word), numberZeroPattern.MatchString(word):
 		return "no"
-	case slices.Contains([]string{"yes", "true", "with", "on", "enable"}, w), one.MatchString(w):
+	case slices.Contains([]string{"yes", "true", "with", "on", "enable"}, word), numberOnePattern.MatchString(word):
 		return "yes"
 	}
 	return ""
 }
 
 var (
-	zero = regexp.MustCompile(`^[+-]?(0x)?0+$`)
-	one  = regexp.MustCompile(`^\+?(0x)?0*1$`)
+	numberZeroPattern    = regexp.MustCompile(`^[+-]?(0x)?0+$`)
+	numberOnePattern     = regexp.MustCompile(`^\+?(0x)?0*1$`)
+	leadingDigitsPattern = regexp.MustCompile(`^\d*`)
+	fingerprintPattern   = regexp.MustCompile(`^[0-9A-F]{40}!?$`)
 )
 
-// arches are those that apt asks an archive for; nil where the entry does not say, and
-// they are the system's own.
-func (o options) arches() []string {
-	base, given := o["arch"]
-	plus, minus := o["arch+"], o["arch-"]
-	if !given && plus+minus == "" {
+// architectures returns the architectures that apt fetches for an entry with these options.
+// It returns nil if no option selects any, which means the system's own.
+func (o entryOptions) architectures() []string {
+	base, hasBase := o["arch"]
+	added, removed := o["arch+"], o["arch-"]
+	if !hasBase && added == "" && removed == "" {
 		return nil
 	}
-	if !given {
+
+	if !hasBase {
 		base = "amd64"
 	}
-	all := words(base + "," + plus)
-	return slices.DeleteFunc(all, func(a string) bool { return slices.Contains(words(minus), a) })
+	return slices.DeleteFunc(splitList(base+","+added), func(arch string) bool {
+		return slices.Contains(splitList(removed), arch)
+	})
 }
 
-// conflict finds what cannot be said twice of one archive, and remembers what the
-// entry says: debSLTypeDebian::CreateItemInternal in
-// https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/deb/debmetaindex.cc. An
-// archive is a URL, whatever its scheme and login, and a suite. apt 2.0 to 2.8 take an entry
-// without a key and then one with it, and refuse the other order.
-func (e *entry) conflict(archives map[string]options) {
+// detectConflict sets the entry's problem if it contradicts an earlier entry for the same archive, and records its own
+// options in optionsByArchive. An archive is a URL, without its scheme and login, together with a suite.
+//
+// It follows debSLTypeDebian::CreateItemInternal in
+// https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/deb/debmetaindex.cc.
+// apt 2.0 to 2.8 accept an entry without a key that is followed by one with a key, but reject the opposite order.
+func (e *repoEntry) detectConflict(optionsByArchive map[string]entryOptions) {
+	// This pseudo-option holds the location of the first entry for an archive.
+	const firstEntryKey = "first"
+
 	if e.Problem != "" || e.Disabled {
 		return
 	}
-	mine := e.ofArchive()
-	if signedBy := e.options["signed-by"]; signedBy != "" && mine["signed-by"] == "" {
-		e.Problem, e.Word = badSignedBy, signedBy
+
+	current := e.archiveOptions()
+	if signedBy := e.options["signed-by"]; signedBy != "" && current["signed-by"] == "" {
+		e.Problem, e.ProblemWord = problemBadSignedBy, signedBy
 		return
 	}
-	for _, a := range e.archives() {
-		before, known := archives[a]
-		if !known {
-			archives[a] = maps.Clone(mine)
-			archives[a]["first"] = e.String()
+
+	for _, archive := range e.archiveKeys() {
+		earlier, isKnown := optionsByArchive[archive]
+		if !isKnown {
+			optionsByArchive[archive] = maps.Clone(current)
+			optionsByArchive[archive][firstEntryKey] = e.String()
 			continue
 		}
-		if before["signed-by"] == "" && mine["signed-by"] != "" {
-			e.Rival = before["first"]
+
+		if earlier["signed-by"] == "" && current["signed-by"] != "" {
+			e.ConflictsWith = earlier[firstEntryKey]
 		}
-		for _, o := range slices.Sorted(maps.Keys(mine)) {
-			switch first := before[o]; {
-			case first == mine[o]:
-			case first == "" && (o == "signed-by" || strings.Contains(o, "-max") || strings.HasSuffix(o, "-min")):
-				before[o] = mine[o] // said for the first time
-			default:
-				e.Problem, e.Word, e.Rival = conflicting, o, before["first"]
-				return
-			}
+		if option := mergeArchiveOptions(earlier, current); option != "" {
+			e.Problem, e.ProblemWord = problemConflictingOptions, option
+			e.ConflictsWith = earlier[firstEntryKey]
+			return
 		}
 	}
 }
 
-// ofArchive are the options that hold for the whole archive, in the form in which apt compares them.
-func (e *entry) ofArchive() options {
-	mine := options{"signed-by": normalized(e.options["signed-by"])}
-	for _, o := range []string{"allow-insecure", "allow-weak", "allow-downgrade-to-insecure"} {
-		mine[o] = strings.TrimPrefix(aptBool(e.options[o]), "no")
-	}
-	for _, o := range []string{"trusted", "check-valid-until", "check-date"} {
-		mine[o] = ""
-		if v, ok := e.options[o]; ok {
-			mine[o] = cmp.Or(aptBool(v), "no")
+// mergeArchiveOptions adds to earlier the options that a later entry may set for the first time.
+// It returns the name of the first option in which the two conflict, or "".
+func mergeArchiveOptions(earlier, later entryOptions) (conflictingOption string) {
+	for _, name := range slices.Sorted(maps.Keys(later)) {
+		if earlier[name] == later[name] {
+			continue
 		}
+
+		mayBeSetLater := name == "signed-by" || strings.Contains(name, "-max") || strings.HasSuffix(name, "-min")
+		if earlier[name] != "" || !mayBeSetLater {
+			return name
+		}
+		earlier[name] = later[name]
 	}
-	for _, o := range []string{"valid-until-max", "valid-until-min", "date-max-future"} {
-		mine[o] = strings.TrimLeft(digits.FindString(e.options[o]), "0")
-	}
-	return mine
+	return ""
 }
 
-var digits = regexp.MustCompile(`^\d*`)
+// archiveOptions returns the entry's options that apply to a whole archive, in the form in which apt compares them.
+func (e *repoEntry) archiveOptions() entryOptions {
+	normalized := entryOptions{"signed-by": normalizeSignedBy(e.options["signed-by"])}
 
-// maxArchives bounds what one entry may name: URLs times suites. A real one names a few.
-const maxArchives = 100
+	// For these options, "no" is the same as no value.
+	for _, name := range []string{"allow-insecure", "allow-weak", "allow-downgrade-to-insecure"} {
+		normalized[name] = strings.TrimPrefix(parseAptBool(e.options[name]), "no")
+	}
 
-// archives are the archives of an entry, as apt tells them apart.
-func (e entry) archives() []string {
-	var out []string
+	// These options have three states: "yes", "no" and unset.
+	for _, name := range []string{"trusted", "check-valid-until", "check-date"} {
+		normalized[name] = ""
+		if value, isSet := e.options[name]; isSet {
+			normalized[name] = cmp.Or(parseAptBool(value), "no")
+		}
+	}
+
+	for _, name := range []string{"valid-until-max", "valid-until-min", "date-max-future"} {
+		normalized[name] = strings.TrimLeft(leadingDigitsPattern.FindString(e.options[name]), "0")
+	}
+	return normalized
+}
+
+// maxArchivesPerEntry limits the combinations of URL and suite in one entry. A real entry has only a few.
+const maxArchivesPerEntry = 100
+
+// archiveKeys returns a string for each combination of the entry's URLs and suites, such as "host/path/dists/noble/".
+// apt treats entries with the same string as one archive.
+func (e repoEntry) archiveKeys() []string {
+	var keys []string
 	for _, uri := range e.URIs {
-		for _, s := range e.Suites {
-			if len(out) == maxArchives {
-				return out
+		for _, suite := range e.Suites {
+			if len(keys) == maxArchivesPerEntry {
+				return keys
 			}
-			if !strings.HasSuffix(s, "/") {
-				s = "dists/" + s + "/"
+
+			dir := suite
+			if !strings.HasSuffix(suite, "/") {
+				dir = "dists/" + suite + "/"
 			}
-			out = append(out, placeOf(strings.TrimSuffix(uri, "/")+"/"+strings.TrimPrefix(s, "/")))
+			keys = append(keys, stripSchemeAndLogin(strings.TrimSuffix(uri, "/")+"/"+strings.TrimPrefix(dir, "/")))
 		}
 	}
-	return out
+	return keys
 }
 
-// placeOf is a URL without its scheme and login.
-func placeOf(uri string) string {
-	if plain, err := url.PathUnescape(uri); err == nil { // apt encodes what it would fetch
-		uri = plain
+// stripSchemeAndLogin returns the host and path of a URL, with percent escapes and apt's $(ARCH) expanded.
+func stripSchemeAndLogin(uri string) string {
+	// apt percent-encodes the URLs that it prints.
+	if unescaped, err := url.PathUnescape(uri); err == nil {
+		uri = unescaped
 	}
-	_, place, _ := strings.Cut(strings.ReplaceAll(uri, "$(ARCH)", "amd64"), ":")
-	if host, ok := strings.CutPrefix(place, "//"); ok {
-		name, rest, _ := strings.Cut(host, "/")
-		place = name[strings.LastIndex(name, "@")+1:] + "/" + rest
+
+	_, location, _ := strings.Cut(strings.ReplaceAll(uri, "$(ARCH)", "amd64"), ":")
+	authorityAndPath, hasAuthority := strings.CutPrefix(location, "//")
+	if !hasAuthority {
+		return location
 	}
-	return place
+
+	authority, rest, _ := strings.Cut(authorityAndPath, "/")
+	return authority[strings.LastIndex(authority, "@")+1:] + "/" + rest
 }
 
-// normalized is a signed-by as apt compares it (NormalizeSignedBy): a key, or paths and
-// fingerprints; empty where it is none of them.
-func normalized(signedBy string) string {
-	if strings.Contains(signedBy, armour) {
-		return embeddedKey(signedBy)
+// normalizeSignedBy returns a value of signed-by in the form in which apt compares it (NormalizeSignedBy in apt).
+// It returns "" unless the value is an embedded key or a list of paths and fingerprints.
+func normalizeSignedBy(signedBy string) string {
+	if strings.Contains(signedBy, armourHeader) {
+		return unfoldEmbeddedKey(signedBy)
 	}
-	all := keys(signedBy)
-	for i, k := range all {
-		if strings.HasPrefix(k, "/") {
+
+	keys := splitSignedBy(signedBy)
+	for i, key := range keys {
+		if strings.HasPrefix(key, "/") {
 			continue
 		}
-		if all[i] = strings.ToUpper(k); !fingerprint.MatchString(all[i]) {
+		if !isFingerprint(key) {
 			return ""
 		}
+		keys[i] = strings.ToUpper(key)
 	}
-	return strings.Join(all, ",")
+	return strings.Join(keys, ",")
 }
 
-var fingerprint = regexp.MustCompile(`^[0-9A-F]{40}!?$`)
+// isFingerprint reports whether a value of signed-by is a fingerprint, which names a key in apt's system-wide keyring.
+func isFingerprint(key string) bool { return fingerprintPattern.MatchString(strings.ToUpper(key)) }
 
-// keys are the paths and fingerprints of a signed-by; a key in the list itself is embedded.
-func keys(signedBy string) []string {
-	if strings.Contains(signedBy, armour) {
-		return []string{embedded}
+// embeddedKeyMarker stands in repoEntry.Keys for a key that is written into the deb822 stanza itself.
+const embeddedKeyMarker = "in the file itself"
+
+// splitSignedBy returns the paths and fingerprints in a value of signed-by, or embeddedKeyMarker for an embedded key.
+func splitSignedBy(signedBy string) []string {
+	if strings.Contains(signedBy, armourHeader) {
+		return []string{embeddedKeyMarker}
 	}
 	return strings.FieldsFunc(signedBy, func(r rune) bool { return r == ',' || text.IsBlank(r) })
 }
 
-// embeddedKey is a key in a stanza, without what keeps its lines in there.
-func embeddedKey(signedBy string) string {
-	lines := strings.Split(signedBy, "\n")
-	for i, l := range lines {
-		if lines[i] = text.Trim(l); lines[i] == "." {
+// unfoldEmbeddedKey returns a key from a deb822 field without the indentation, and with "." turned into blank lines.
+func unfoldEmbeddedKey(signedBy string) string {
+	lines := xslices.Map(strings.Split(signedBy, "\n"), text.Trim)
+	for i, line := range lines {
+		if line == "." {
 			lines[i] = ""
 		}
 	}
 	return strings.Join(lines, "\n")
 }
 
-// embedded marks a key that is written into the stanza itself.
-const embedded = "in the file itself"
+// isSpaceByte reports whether c is white space according to isspace(3) in the C locale.
+func isSpaceByte(c byte) bool { return text.IsBlank(rune(c)) }

@@ -9,164 +9,226 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A section is one of a .repo file, its options in order of the file.
-type section struct {
-	id      string
-	line    int
+// An iniSection is one [section] of a dnf configuration file.
+type iniSection struct {
+	id   string
+	line int
+	// raw is the section's header line.
 	raw     string
 	options map[string]string
 }
 
-// ini reads a .repo file as libdnf does:
+// parseINI returns the sections of a dnf configuration file, up to the first syntax error. It also returns that error
+// and its line number, because dnf ignores the whole file then. It follows
 // https://github.com/rpm-software-management/libdnf/blob/dnf-4-master/libdnf/utils/iniparser/iniparser.cpp.
-// At a line that it does not understand, dnf leaves out the whole file.
-func ini(file string) (out []section, bad problem, line int) {
-	current, known := 0, map[string]int{}
-	name, value := "", []string(nil) // of the option that an indented line continues
-	end := func() {
-		if name != "" {
-			out[current].options[name] = strings.Join(value, "\n")
-		}
-		name, value = "", nil
-	}
-	defer func() { end() }()
-	for i, l := range strings.Split(text.CutMark(file), "\n") {
-		line = i + 1
-		content := strings.Trim(l, " \t\r")
-		switch {
-		case l == "" || l[0] == '#' || l[0] == ';':
-			end()
-		case content == "":
-		case content[0] == '[':
-			end()
-			id, problem := sectionOf(content)
-			if problem != "" {
-				return out, problem, line
-			}
-			if at, twice := known[id]; twice { // more of the same
-				current = at
-			} else if len(out) <= maxEntries {
-				current, known[id] = len(out), len(out)
-				out = append(out, section{id, line, content, map[string]string{}})
-			}
-		case len(out) == 0:
-			return out, noSection, line
-		case l[0] != content[0] && name == "":
-			return out, strayIndent, line
-		case l[0] != content[0]:
-			value = append(value, content)
-		default:
-			end()
-			key, v, ok := strings.Cut(content, "=")
-			if !ok || key == "" {
-				return out, notOption, line
-			}
-			name, value = strings.TrimRight(key, " \t"), []string{strings.Trim(v, " \t\r")}
+func parseINI(content string) (sections []iniSection, problem entryProblem, problemLine int) {
+	parser := iniParser{indexByID: map[string]int{}}
+
+	for i, line := range strings.Split(text.CutMark(content), "\n") {
+		if problem = parser.parseLine(line, i+1); problem != "" {
+			problemLine = i + 1
+			break
 		}
 	}
-	return out, "", 0
+
+	parser.endOption()
+	return parser.sections, problem, problemLine
 }
 
-// sectionOf is the name in a line "[name]". dnf overlooks one character behind it.
-func sectionOf(line string) (string, problem) {
-	id, rest, closed := strings.Cut(line[1:], "]")
-	behind := strings.TrimLeft(rest[:max(len(rest)-1, 0)], " \t\r")
+// An iniParser holds the state of parseINI between two lines.
+type iniParser struct {
+	sections  []iniSection
+	indexByID map[string]int
+	// current is the index of the section that receives the next option.
+	current int
+	// optionName and optionLines hold the option that an indented line would continue.
+	optionName  string
+	optionLines []string
+}
+
+// parseLine consumes one line and returns its syntax error, if it has one.
+func (p *iniParser) parseLine(line string, number int) entryProblem {
+	trimmed := strings.Trim(line, " \t\r")
+
 	switch {
-	case !closed:
-		return "", unclosedSection
+	case line == "" || line[0] == '#' || line[0] == ';':
+		p.endOption()
+		return ""
+
+	case trimmed == "":
+		// Unlike an empty line, a line of white space does not end the current option.
+		return ""
+
+	case trimmed[0] == '[':
+		p.endOption()
+		return p.beginSection(trimmed, number)
+
+	case len(p.sections) == 0:
+		return problemNoSection
+
+	case line[0] != trimmed[0]:
+		if p.optionName == "" {
+			return problemStrayIndent
+		}
+		p.optionLines = append(p.optionLines, trimmed)
+		return ""
+	}
+
+	p.endOption()
+	name, value, ok := strings.Cut(trimmed, "=")
+	if !ok || name == "" {
+		return problemNotOption
+	}
+	p.optionName = strings.TrimRight(name, " \t")
+	p.optionLines = []string{strings.Trim(value, " \t\r")}
+	return ""
+}
+
+// beginSection makes the section with this header the current one. A repeated header continues the earlier section.
+func (p *iniParser) beginSection(header string, lineNumber int) entryProblem {
+	id, problem := parseSectionHeader(header)
+	if problem != "" {
+		return problem
+	}
+
+	if index, isRepeated := p.indexByID[id]; isRepeated {
+		p.current = index
+	} else if len(p.sections) <= maxEntriesPerFile {
+		p.current = len(p.sections)
+		p.indexByID[id] = p.current
+		p.sections = append(p.sections, iniSection{id: id, line: lineNumber, raw: header, options: map[string]string{}})
+	}
+	return ""
+}
+
+// endOption stores the pending option in the current section.
+func (p *iniParser) endOption() {
+	if p.optionName != "" {
+		p.sections[p.current].options[p.optionName] = strings.Join(p.optionLines, "\n")
+	}
+	p.optionName, p.optionLines = "", nil
+}
+
+// parseSectionHeader returns the name in a line "[name]". Like dnf, it overlooks one character after the bracket.
+func parseSectionHeader(header string) (string, entryProblem) {
+	id, rest, isClosed := strings.Cut(header[1:], "]")
+	trailing := strings.TrimLeft(rest[:max(len(rest)-1, 0)], " \t\r")
+
+	switch {
+	case !isClosed:
+		return "", problemUnclosedSection
 	case id == "":
-		return "", emptySection
-	case behind != "" && behind[0] != '#' && behind[0] != ';':
-		return "", textBehindSection
+		return "", problemEmptySection
+	case trailing != "" && trailing[0] != '#' && trailing[0] != ';':
+		return "", problemTextAfterSection
 	}
 	return id, ""
 }
 
-// parseRepo reads the repositories of a .repo file: dnf.conf(5).
-func parseRepo(content string) []entry {
-	sections, bad, at := ini(content)
-	var out []entry
-	for _, s := range sections {
-		e := entry{ID: s.id, Line: s.line, Raw: s.raw, options: options{}}
-		for name, value := range s.options {
-			e.options[name] = unquoted(value)
-		}
-		if strings.Trim(s.id, idCharacters) != "" {
-			e.Problem, e.Word = badSection, s.id
-		}
-		if s.id != "main" {
-			out = append(out, e.dnf())
+// parseRepoFile returns the repositories in a .repo file (dnf.conf(5)).
+// If the file has a syntax error, every entry carries that error, because dnf ignores the whole file.
+func parseRepoFile(content string) []repoEntry {
+	sections, problem, problemLine := parseINI(content)
+
+	var entries []repoEntry
+	for _, section := range sections {
+		if section.id != "main" {
+			entries = append(entries, entryFromSection(section))
 		}
 	}
-	if bad == "" {
-		return out
+	if problem == "" {
+		return entries
 	}
-	if len(out) == 0 {
-		out = []entry{{}}
+
+	if len(entries) == 0 {
+		entries = []repoEntry{{}}
 	}
-	raw := strings.TrimRight(strings.Split(content, "\n")[at-1], "\r")
-	for i := range out {
-		out[i].Line, out[i].Raw, out[i].Problem = at, raw, bad
+	raw := strings.TrimRight(strings.Split(content, "\n")[problemLine-1], "\r")
+	for i := range entries {
+		entries[i].Line = problemLine
+		entries[i].Raw = raw
+		entries[i].Problem = problem
 	}
-	return out
+	return entries
 }
 
-// dnf takes from the options what dnf does.
-func (e entry) dnf() entry {
-	e.URIs = words(strings.Join([]string{e.options["baseurl"], e.options["mirrorlist"], e.options["metalink"]}, " "))
-	for i, u := range e.URIs {
-		if strings.HasPrefix(u, "/") {
-			e.URIs[i] = "file://" + u
+// repoIDCharacters are the characters that dnf allows in a repository ID.
+const repoIDCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:"
+
+// entryFromSection returns the repository that dnf makes of a section.
+func entryFromSection(section iniSection) repoEntry {
+	options := entryOptions{}
+	for name, value := range section.options {
+		options[name] = unquoteValue(value)
+	}
+
+	entry := repoEntry{
+		ID:       section.id,
+		Line:     section.line,
+		Raw:      section.raw,
+		URIs:     splitList(strings.Join([]string{options["baseurl"], options["mirrorlist"], options["metalink"]}, " ")),
+		Keys:     splitList(options["gpgkey"]),
+		Disabled: parseDNFBool(options["enabled"]) == "no",
+		Unsigned: parseDNFBool(options["gpgcheck"]) != "yes" && parseDNFBool(options["repo_gpgcheck"]) != "yes",
+		options:  options,
+	}
+	for i, uri := range entry.URIs {
+		if strings.HasPrefix(uri, "/") {
+			entry.URIs[i] = "file://" + uri
 		}
 	}
-	e.Keys = words(e.options["gpgkey"])
-	e.Disabled = dnfBool(e.options["enabled"]) == "no"
-	e.Unsigned = dnfBool(e.options["gpgcheck"]) != "yes" && dnfBool(e.options["repo_gpgcheck"]) != "yes"
-	if e.Problem == "" && !e.Disabled && len(e.URIs) == 0 {
-		e.Problem = noBaseURL
+
+	switch {
+	case strings.Trim(section.id, repoIDCharacters) != "":
+		entry.Problem, entry.ProblemWord = problemBadSectionName, section.id
+	case !entry.Disabled && len(entry.URIs) == 0:
+		entry.Problem = problemNoBaseURL
 	}
-	return e
+	return entry
 }
 
-// dnfBool is what dnf takes a word for: "yes", "no", or neither, "", and it keeps what
-// holds without the option.
-func dnfBool(word string) string {
-	switch w := strings.ToLower(word); {
-	case slices.Contains([]string{"1", "yes", "true", "on"}, w):
+// parseDNFBool returns "yes" or "no" as dnf reads the word. It returns "" for any other word, for which dnf keeps the
+// option's default.
+func parseDNFBool(word string) string {
+	switch strings.ToLower(word) {
+	case "1", "yes", "true", "on":
 		return "yes"
-	case slices.Contains([]string{"0", "no", "false", "off"}, w):
+	case "0", "no", "false", "off":
 		return "no"
 	}
 	return ""
 }
 
-// repos reads the .repo files in dnf's order: of two repositories with one ID, the
-// first is the one that counts.
-func repos(files []source) []entry {
+// parseRepoFiles returns the repositories of all .repo files, in the order in which dnf reads them.
+// Of two repositories with the same ID, dnf uses the first.
+func parseRepoFiles(files []sourceFile) []repoEntry {
 	files = slices.Clone(files)
-	slices.SortStableFunc(files, func(a, b source) int {
-		return cmp.Or(cmp.Compare(slices.Index(dnfDirs, path.Dir(a.Path)), slices.Index(dnfDirs, path.Dir(b.Path))),
-			cmp.Compare(strings.TrimSuffix(a.Path, ".repo"), strings.TrimSuffix(b.Path, ".repo")))
+	slices.SortStableFunc(files, func(a, b sourceFile) int {
+		return cmp.Or(
+			cmp.Compare(slices.Index(dnfReposDirs, path.Dir(a.Path)), slices.Index(dnfReposDirs, path.Dir(b.Path))),
+			cmp.Compare(strings.TrimSuffix(a.Path, ".repo"), strings.TrimSuffix(b.Path, ".repo")),
+		)
 	})
-	var out []entry
-	known := map[string]string{}
-	for _, f := range files {
-		for _, e := range parse(f.Path, f.Text) {
-			if first, twice := known[e.ID]; twice && e.Problem == "" {
-				e.Problem, e.Word = listedTwice, first
-			} else if e.Problem == "" {
-				known[e.ID] = e.String()
+
+	var entries []repoEntry
+	locationByID := map[string]string{}
+	for _, file := range files {
+		for _, entry := range parseSourceFile(file.Path, file.Text) {
+			if entry.Problem == "" {
+				if first, isDuplicate := locationByID[entry.ID]; isDuplicate {
+					entry.Problem, entry.ProblemWord = problemDuplicateID, first
+				} else {
+					locationByID[entry.ID] = entry.String()
+				}
 			}
-			out = append(out, e)
+			entries = append(entries, entry)
 		}
 	}
-	return out
+	return entries
 }
 
-const idCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:"
-
-// unquoted takes off the quotes around a value, as libdnf does.
-func unquoted(value string) string {
+// unquoteValue returns an option's value without the quotes around it, as libdnf reads it.
+func unquoteValue(value string) string {
 	if n := len(value); n > 1 && value[0] == value[n-1] && (value[0] == '"' || value[0] == '\'') {
 		return value[1 : n-1]
 	}

@@ -2,153 +2,206 @@ package repository
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
-// The commands here find what they change by its content: by the time one is pasted, another may
-// have moved the lines, or it has been pasted before. Each is empty where it is not safe to paste.
+// The commands in this file find a line by its content and not by its number, because another remedy may have moved
+// the lines, or the same command may have run before. A function returns "" if its command would not be safe to paste.
 
-// literal is the regular expression of sed for a text, between single quotes and bars. What an
-// observation does not keep of the text may be anything.
-func literal(s string) string {
-	script := strings.ContainsAny(s, "`;|\n") // it is not to look like one
-	var b strings.Builder
+// A trustedText is an argument of formatCommand that this package has built or escaped itself, so it is not validated.
+type trustedText string
+
+// A quotedListLine is an argument of formatCommand that holds a one-line apt entry and stands between single quotes.
+type quotedListLine string
+
+// These are the characters from a file that are safe to paste into a shell, unquoted or between single quotes.
+const (
+	safeWordCharacters   = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._:-"
+	safeQuotedCharacters = safeWordCharacters + " []=,+@~"
+)
+
+// formatCommand is like fmt.Sprintf, but returns "" if a string argument is redacted or is not safe to paste into a
+// shell. A finding with an empty remedy shows the general remedy from the catalogue.
+func formatCommand(format string, args ...any) string {
+	for _, arg := range args {
+		var value, allowed string
+		switch arg := arg.(type) {
+		case string:
+			value, allowed = arg, safeWordCharacters
+		case quotedListLine:
+			value, allowed = string(arg), safeQuotedCharacters
+		}
+
+		if strings.Trim(value, allowed) != "" || strings.Contains(value, platform.Redacted) {
+			return ""
+		}
+	}
+	return fmt.Sprintf(format, args...)
+}
+
+// sedLiteral returns a regular expression for sed that matches s. It is safe between single quotes and with "|" as the
+// delimiter. The parts of s that were redacted or truncated match any text.
+func sedLiteral(s string) string {
+	// Text that resembles a shell script is written entirely in hexadecimal, so that nobody mistakes it for a command.
+	resemblesScript := strings.ContainsAny(s, "`;|\n")
+
+	var pattern strings.Builder
 	for _, r := range strings.ReplaceAll(s, platform.Redacted, "…") {
 		switch {
 		case r == '…', r == utf8.RuneError:
-			b.WriteString(".*")
+			pattern.WriteString(".*")
 		case strings.ContainsRune(`[*.^$\`, r):
-			b.WriteString(`\` + string(r))
-		case r == ']', !script && strings.ContainsRune(inQuote+`<>"()`, r):
-			b.WriteRune(r)
+			pattern.WriteString(`\` + string(r))
+		case r == ']', !resemblesScript && strings.ContainsRune(safeQuotedCharacters+`<>"()`, r):
+			pattern.WriteRune(r)
 		default:
-			for _, c := range []byte(string(r)) {
-				fmt.Fprintf(&b, `\x%02x`, c)
+			for _, b := range []byte(string(r)) {
+				fmt.Fprintf(&pattern, `\x%02x`, b)
 			}
 		}
 	}
-	return b.String()
+	return pattern.String()
 }
 
-// lineOf is the address of a one-line entry.
-func lineOf(raw string) command { return command(`\|^\s*` + literal(clip(raw)) + `\s*\(#.*\)\?$|`) }
+// sedLineAddress returns a sed address that selects a one-line entry, with or without a trailing comment.
+func sedLineAddress(raw string) trustedText {
+	return trustedText(`\|^\s*` + sedLiteral(truncateQuote(raw)) + `\s*\(#.*\)\?$|`)
+}
 
-// edited runs sed with these arguments on a file, if that is still there.
-func edited(file, format string, words ...any) string {
-	arguments := pasted(format, words...)
-	if arguments == "" {
+// sedCommand returns a command that edits file in place, if the file still exists. format gives sed's arguments.
+func sedCommand(file, format string, args ...any) string {
+	sedArguments := formatCommand(format, args...)
+	if sedArguments == "" {
 		return ""
 	}
-	return pasted("[ ! -e %s ] || sed -i %s %[1]s", file, command(arguments))
+	return formatCommand("[ ! -e %s ] || sed -i %s %[1]s", file, trustedText(sedArguments))
 }
 
-// commentedOut makes a line of a list a comment.
-func commentedOut(file, raw string) string { return edited(file, "'%ss/^/# /'", lineOf(raw)) }
-
-// keptOnce makes all repetitions of a line comments.
-func keptOnce(file, raw string) string {
-	return edited(file, "'0,%sb; %[1]ss/^/# /'", lineOf(raw))
+// commentOutCommand returns a command that turns the line raw into a comment.
+func commentOutCommand(file, raw string) string {
+	return sedCommand(file, "'%ss/^/# /'", sedLineAddress(raw))
 }
 
-// rewritten puts another entry in the place of a line.
-func rewritten(file, raw, entry string) string {
-	return edited(file, "'%sc %s'", lineOf(raw), listLine(entry))
+// commentOutDuplicatesCommand returns a command that turns every occurrence of the line raw but the first into a comment.
+func commentOutDuplicatesCommand(file, raw string) string {
+	return sedCommand(file, "'0,%sb; %[1]ss/^/# /'", sedLineAddress(raw))
 }
 
-// reworded puts another word in the place of a whole one.
-func reworded(file, word, by string) string {
-	return edited(file, `'s|\([[:space:]=:,"]\)%s\([[:space:],"].*\)\?$|\1%s\2|'`, command(literal(word)), by)
+// replaceLineCommand returns a command that replaces the line raw with newLine.
+func replaceLineCommand(file, raw, newLine string) string {
+	return sedCommand(file, "'%sc %s'", sedLineAddress(raw), quotedListLine(newLine))
 }
 
-// setAside renames a file so that it is not read, and keeps one that was set aside before.
-func setAside(file string) string {
-	return pasted("[ ! -e %s ] || mv --backup=numbered %[1]s %[1]s.disabled", file)
+// replaceWordCommand returns a command that replaces a whole word, such as a URL.
+func replaceWordCommand(file, oldWord, newWord string) string {
+	return sedCommand(file,
+		`'s|\([[:space:]=:,"]\)%s\([[:space:],"].*\)\?$|\1%s\2|'`, trustedText(sedLiteral(oldWord)), newWord)
 }
 
-// mended takes a flaw out of every line of a file: none of them means it.
-func mended(file string, f text.Flaw) string {
-	if f.Mend(file) == "" {
+// rewriteEntryCommand returns a command that replaces a one-line entry with a copy that modify has changed.
+// It returns "" for any other format, and if a part of the entry is redacted or not safe to paste.
+func rewriteEntryCommand(entry repoEntry, modify func(*repoEntry)) string {
+	if !isOneLineList(entry.File) || len(entry.URIs) != 1 {
 		return ""
 	}
-	return pasted("[ ! -e %s ] || %s", file, command(f.Mend(file)))
+
+	entry.options = maps.Clone(entry.options)
+	modify(&entry)
+
+	fields := []string{"deb"}
+	if len(entry.options) > 0 {
+		options := xslices.Map(slices.Sorted(maps.Keys(entry.options)), func(name string) string {
+			return name + "=" + entry.options[name]
+		})
+		fields = append(fields, "["+strings.Join(options, " ")+"]")
+	}
+	fields = slices.Concat(fields, entry.URIs, entry.Suites, entry.Components)
+
+	return replaceLineCommand(entry.File, entry.Raw, strings.Join(fields, " "))
 }
 
-// download writes a key. The old one stays unless a whole key has arrived.
-func download(url, file string, binary bool) string {
-	var convert command
+// limitToAMD64 changes an entry's options to select amd64, the only architecture for which Carbonio has packages.
+// An entry without such options is left alone, because it already uses the system's architecture.
+func limitToAMD64(entry *repoEntry) {
+	if entry.Arches == nil {
+		return
+	}
+
+	delete(entry.options, "arch+")
+	delete(entry.options, "arch-")
+	entry.options["arch"] = "amd64"
+}
+
+// disableFileCommand returns a command that renames a file so that the package manager ignores it.
+// A file that was disabled earlier is kept as a numbered backup.
+func disableFileCommand(file string) string {
+	return formatCommand("[ ! -e %s ] || mv --backup=numbered %[1]s %[1]s.disabled", file)
+}
+
+// removeFlawCommand returns a command that removes a flaw from every line of a file, because no line needs it.
+func removeFlawCommand(file string, flaw text.Flaw) string {
+	command := flaw.Mend(file)
+	if command == "" {
+		return ""
+	}
+	return formatCommand("[ ! -e %s ] || %s", file, trustedText(command))
+}
+
+// downloadKeyCommand returns a command that downloads a key to file, and converts it if binary is set.
+// The old file is replaced only if a valid key has arrived.
+func downloadKeyCommand(url, file string, binary bool) string {
+	var convert trustedText
 	if binary {
 		convert = " | gpg --dearmor"
 	}
-	return pasted("wget -O- -T 20 -t 2 \"%s\"%s > %s.new &&\ngpg --show-keys %[3]s.new && chmod 644 %[3]s.new && mv %[3]s.new %[3]s", command(url), convert, file)
+
+	return formatCommand(
+		"wget -O- -T 20 -t 2 \"%s\"%s > %s.new &&\ngpg --show-keys %[3]s.new && chmod 644 %[3]s.new && mv %[3]s.new %[3]s",
+		trustedText(url), convert, file)
 }
 
-// unlessWritten runs commands unless the file has been given an entry in the meantime.
-func unlessWritten(file, commands string) string {
+// unlessConfiguredCommand returns a command that runs commands only if file still has no repository entry.
+func unlessConfiguredCommand(file, commands string) string {
 	if commands == "" {
 		return ""
 	}
 	return fmt.Sprintf("grep -qsE '^(deb |baseurl)' %s || (%s)", file, commands)
 }
 
-// propose is a change that somebody has to agree to: it drops what was written, or chooses a source.
-func (s system) propose(change string) checks.Remedy { return s.refreshed(checks.RunHere(change)) }
-
-// mend is a change of files that needs no decision.
-func (s system) mend(change string, files ...string) checks.Remedy {
-	if !checks.IsShellSafe(files...) {
-		return s.propose(change)
-	}
-	return s.refreshed(checks.RunHere(change).Automatable("cat " + strings.Join(files, " ")))
+// manualRemedy returns a remedy that a person must approve, because it discards configuration or chooses a source.
+func (s packageSystem) manualRemedy(command string) checks.Remedy {
+	return s.thenRefresh(checks.RunHere(command))
 }
 
-// refreshed has the package manager read its lists after a change. That is no task for a
-// playbook: it fails as long as any other list is wrong.
-func (s system) refreshed(change checks.Remedy) checks.Remedy {
-	if change == nil {
+// automaticRemedy returns a remedy that a playbook may apply, because its change to the files needs no decision.
+func (s packageSystem) automaticRemedy(command string, files ...string) checks.Remedy {
+	if !checks.IsShellSafe(files...) {
+		return s.manualRemedy(command)
+	}
+	return s.thenRefresh(checks.RunHere(command).Automatable("cat " + strings.Join(files, " ")))
+}
+
+// thenRefresh returns the remedy followed by a refresh of the package lists, or nil for an empty remedy.
+// A playbook does not run the refresh, because it fails as long as any other source list is wrong.
+func (s packageSystem) thenRefresh(remedy checks.Remedy) checks.Remedy {
+	if remedy == nil {
 		return nil
 	}
-	return change.Then(checks.RunHere(s.refresh).Repeatable())
+	return remedy.Then(checks.RunHere(s.refreshCommand).Repeatable())
 }
 
-// either is the first remedy, or without one the second.
-func either(first, second checks.Remedy) checks.Remedy {
-	if first == nil {
-		return second
+// remedyOrFallback returns preferred, or fallback if preferred is empty.
+func remedyOrFallback(preferred, fallback checks.Remedy) checks.Remedy {
+	if preferred == nil {
+		return fallback
 	}
-	return first
-}
-
-// A command is text of our own, which a remedy may hold as it is.
-type command string
-
-// A listLine is an entry of apt, for between single quotes.
-type listLine string
-
-// What is safe to paste of a file: as a word, and between single quotes.
-const (
-	inWord  = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._:-"
-	inQuote = inWord + " []=,+@~"
-)
-
-// pasted is a remedy; empty, and the catalogue speaks, where a word from a file is not
-// safe to paste.
-func pasted(format string, words ...any) string {
-	for _, w := range words {
-		safe, text := "", ""
-		switch w := w.(type) {
-		case string:
-			safe, text = inWord, w
-		case listLine:
-			safe, text = inQuote, string(w)
-		}
-		if strings.Trim(text, safe) != "" || strings.Contains(text, platform.Redacted) {
-			return ""
-		}
-	}
-	return fmt.Sprintf(format, words...)
+	return preferred
 }

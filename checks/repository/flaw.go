@@ -1,82 +1,116 @@
 package repository
 
 import (
-	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/platform/text"
 )
 
-// stanzaFields are those of a .sources file that say what is fetched.
-var stanzaFields = []string{"types", "uris", "suites", "components", "architectures", "signed-by", "enabled", "trusted"}
+// judgedDeb822Fields are the fields of a .sources file that decide which packages apt fetches.
+var judgedDeb822Fields = []string{
+	"types", "uris", "suites", "components", "architectures", "signed-by", "enabled", "trusted",
+}
 
-// flawOf is the first flaw that changes what the package manager makes of a file. One in a
-// comment, a description or a disabled entry does not.
-func flawOf(file, content string) text.Flaw {
+// findSourceFlaw returns the first invisible character or encoding problem that changes how the package manager reads
+// a source file. It ignores a flaw in a comment, a description or a disabled entry.
+func findSourceFlaw(file, content string) text.Flaw {
 	if flaw, _ := text.Encoding(content); flaw.Encoding != "" {
 		return flaw
 	}
-	if path.Ext(file) == ".repo" {
+	if isRepoFile(file) {
 		content = text.CutMark(content)
 	}
-	if whole := text.Trim(content); strings.Contains(whole, "\r") && !strings.Contains(whole, "\n") { // to its reader it is one line
-		flaw, _ := text.InLine(1, whole)
+
+	// If the lines end with carriage returns alone, the package manager reads the whole file as one line.
+	if trimmed := text.Trim(content); strings.Contains(trimmed, "\r") && !strings.Contains(trimmed, "\n") {
+		flaw, _ := text.InLine(1, trimmed)
 		return flaw
 	}
-	entries := parse(file, content)
+
+	entries := parseSourceFile(file, content)
 	for i, line := range strings.Split(content, "\n") {
-		line = significant(file, line)
+		line = cutSourceComment(file, line)
 		flaw, found := text.InLine(i+1, line)
 		if !found || len(entries) == 0 || text.IsBlank(flaw.Char) {
 			continue
 		}
-		if e := entries[entryAt(entries, flaw.Line)]; !e.Disabled && matters(file, line) || e.Problem != "" && !strings.ContainsAny(line, ":=") {
+
+		entry := entries[entryIndexForLine(entries, flaw.Line)]
+		changesEntry := !entry.Disabled && isSignificantLine(file, line)
+		breaksSyntax := entry.Problem != "" && !strings.ContainsAny(line, ":=")
+		if changesEntry || breaksSyntax {
 			return flaw
 		}
 	}
 	return text.Flaw{}
 }
 
-// entryAt is the entry of a file to which a line belongs.
-func entryAt(entries []entry, line int) int {
-	after, _ := slices.BinarySearchFunc(entries, line+1, func(e entry, line int) int { return e.Line - line })
-	return max(after-1, 0)
+// entryIndexForLine returns the index of the entry that contains a line. The entries must be from one file.
+func entryIndexForLine(entries []repoEntry, line int) int {
+	next, _ := slices.BinarySearchFunc(entries, line+1, func(entry repoEntry, line int) int { return entry.Line - line })
+	return max(next-1, 0)
 }
 
-// significant is a line without its comment.
-func significant(file, line string) string {
+// cutSourceComment returns a line of a source file without its comment and its trailing carriage returns.
+func cutSourceComment(file, line string) string {
 	switch {
-	case path.Ext(file) == ".list":
-		line, _, _ = strings.Cut(uncommented(line), "\x00")
+	case isOneLineList(file):
+		line, _, _ = strings.Cut(cutListComment(line), "\x00")
 	case strings.HasPrefix(line, "#"), strings.HasPrefix(line, ";"):
 		return ""
 	}
 	return strings.TrimRight(line, "\r")
 }
 
-// matters says whether a line looks like one that is judged, or like a comment, which it is not.
-func matters(file, line string) bool {
+// isSignificantLine reports whether a line, as a person sees it, holds a setting that is judged.
+// It is also true for a line that only appears to be a comment, because a flaw precedes its "#".
+func isSignificantLine(file, line string) bool {
 	line = text.Trim(text.Clean(line))
 	option, _, _ := strings.Cut(line, "=")
 	field, _, _ := strings.Cut(strings.ToLower(line), ":")
-	return path.Ext(file) == ".list" || strings.HasPrefix(line, "#") || strings.HasPrefix(line, "http") ||
-		slices.Contains(repoOptions, text.Trim(option)) || slices.Contains(stanzaFields, text.Trim(field))
+
+	return isOneLineList(file) || strings.HasPrefix(line, "#") || strings.HasPrefix(line, "http") ||
+		slices.Contains(judgedRepoOptions, text.Trim(option)) || slices.Contains(judgedDeb822Fields, text.Trim(field))
 }
 
-// spoil marks the entries that the flaw of their file keeps from being what they look like.
-func (f source) spoil(all []entry) {
-	first := slices.IndexFunc(all, func(e entry) bool { return e.File == f.Path })
+// markFlawedEntries sets problemTextFlaw on those of the entries that the file's flaw affects.
+// A flaw without a line number, such as a wrong encoding, affects all of the file's entries.
+func (f sourceFile) markFlawedEntries(entries []repoEntry) {
+	first := slices.IndexFunc(entries, func(entry repoEntry) bool { return entry.File == f.Path })
 	if first < 0 || f.Flaw == (text.Flaw{}) {
 		return
 	}
-	own := all[first:]
-	if end := slices.IndexFunc(own, func(e entry) bool { return e.File != f.Path }); end >= 0 {
-		own = own[:end]
+
+	fileEntries := entries[first:]
+	if end := slices.IndexFunc(fileEntries, func(entry repoEntry) bool { return entry.File != f.Path }); end >= 0 {
+		fileEntries = fileEntries[:end]
 	}
-	for i := range own {
-		if f.Flaw.Line == 0 || i == entryAt(own, f.Flaw.Line) {
-			own[i].Problem, own[i].Word = flawed, f.Flaw.String()
+
+	for i := range fileEntries {
+		if f.Flaw.Line == 0 || i == entryIndexForLine(fileEntries, f.Flaw.Line) {
+			fileEntries[i].Problem, fileEntries[i].ProblemWord = problemTextFlaw, f.Flaw.String()
 		}
 	}
+}
+
+var (
+	// quoteOrCommentPattern matches the parts of a configuration file in which any character may be intended.
+	quoteOrCommentPattern = regexp.MustCompile(`"[^"\n]*"|(#|//|(?m:^;)|Explanation:)[^\r\n]*|/\*(?s:.*?)\*/`)
+	nonNewlinePattern     = regexp.MustCompile(`[^\n]`)
+)
+
+// findConfigFlaw returns a configuration file's wrong encoding, or its first invisible character outside quotes and
+// comments.
+func findConfigFlaw(content string) text.Flaw {
+	if flaw, found := text.Encoding(content); found {
+		return flaw
+	}
+
+	blanked := quoteOrCommentPattern.ReplaceAllStringFunc(content, func(match string) string {
+		return nonNewlinePattern.ReplaceAllString(match, " ")
+	})
+	flaw, _ := text.Find(blanked)
+	return flaw
 }

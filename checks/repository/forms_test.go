@@ -22,8 +22,8 @@ const (
 	rhel9Repo   = "[zextras]\nname=Zextras\u00a0– ours\n and more\nbaseurl=https://repo.zextras.io/release/rhel9\n"
 )
 
-// beside are files together with those that a healthy node has beside Carbonio's list.
-func beside(files map[string]string) map[string]string {
+// withHealthyFiles returns the files together with the others that a healthy node has.
+func withHealthyFiles(files map[string]string) map[string]string {
 	all := map[string]string{
 		pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary,
 		"etc/yum.repos.d/pgdg.repo": "[pgdg16]\nbaseurl=https://download.postgresql.org/pub/repos/yum/16/redhat/rhel-$releasever-$basearch\n",
@@ -32,13 +32,13 @@ func beside(files map[string]string) map[string]string {
 	return all
 }
 
-func unasked(files fs.FS) checks.Host {
+func hostWithoutPackageManager(files fs.FS) checks.Host {
 	return checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}}
 }
 
-// Each slip is one finding that names it. Its remedy holds where the lines have moved, and when it
-// is pasted twice.
-func TestSlipsAreNamedAndMended(t *testing.T) {
+// Each typo gives one finding that names it.
+// The remedy works even if the lines have moved, and when it is run twice.
+func TestTyposAreReportedAndFixed(t *testing.T) {
 	const stanzas, url = "etc/apt/sources.list.d/zextras.sources", "https://repo.zextras.io/release/ubuntu"
 	for _, tt := range []struct{ file, good, right, wrong, want string }{
 		{zextrasList, jammyLine, "https", "htpps", "no method for a URL that begins with htpps"},
@@ -68,55 +68,60 @@ func TestSlipsAreNamedAndMended(t *testing.T) {
 		if tt.file == zextrasRepo {
 			system = rhel9
 		}
-		disk := checkstest.NewDisk(t, beside(map[string]string{tt.file: content}))
-		bad := slices.DeleteFunc(faults(t, system, unasked(disk.Files())), func(f checks.Finding) bool { return len(f.Needs) > 0 })
+
+		disk := checkstest.NewDisk(t, withHealthyFiles(map[string]string{tt.file: content}))
+		bad := slices.DeleteFunc(problemFindings(t, system, hostWithoutPackageManager(disk.Files())), func(f checks.Finding) bool { return len(f.Needs) > 0 })
 		if !assert.Len(t, bad, 1, "%q\n%s", content, checkstest.RenderFindings(bad)) {
 			continue
 		}
 		assert.Contains(t, bad[0].Message.String(), tt.want)
 		require.NoError(t, os.WriteFile(filepath.Join(string(disk), tt.file), []byte("# added since\n"+content), 0o600))
+
 		disk.RunRemedy(t, bad[0].Remedy.String()+"\n"+bad[0].Remedy.String())
-		assert.Empty(t, checkstest.RenderFindings(faults(t, system, unasked(disk.Files()))), bad[0].Remedy)
+		assert.Empty(t, checkstest.RenderFindings(problemFindings(t, system, hostWithoutPackageManager(disk.Files()))), bad[0].Remedy)
 	}
 }
 
-// The words are those of apt 2.6.
+// The error messages in this test are those of apt 2.6.
 func TestEveryErrorOfAptCounts(t *testing.T) {
-	files := checkstest.FakeFiles(beside(map[string]string{
+	files := checkstest.FakeFiles(withHealthyFiles(map[string]string{
 		zextrasList: jammyLine, "etc/apt/apt.conf.d/95proxy": "Acquire::http::Proxy \"http://me:secret@proxy:3128\"\n", "etc/apt/preferences.d/pin": "Pin: origin x\n",
 	}))
+
 	for _, tt := range []struct{ command, says, want string }{
-		{AptLists, "E: Syntax error /etc/apt/apt.conf.d/95proxy:2: Extra junk at end of file", `fail .*95proxy.*\n.*semicolon`},
-		{AptLists, "E: Words of a later release", `fail .*the configuration of apt`},
-		{AptLists, "W: Unable to read /etc/apt/apt.conf.d/95proxy - open (13: Permission denied)", `unknown .*95proxy`},
-		{AptLists, "E: Could not get lock /var/lib/apt/lists/lock", `^unknown .*the configuration of apt`},
-		{AptPins, "E: Invalid record in the preferences file /etc/apt/preferences.d/pin, no Package header", `fail .*preferences.d/pin`},
+		{AptListsCommand, "E: Syntax error /etc/apt/apt.conf.d/95proxy:2: Extra junk at end of file", `fail .*95proxy.*\n.*semicolon`},
+		{AptListsCommand, "E: Words of a later release", `fail .*the configuration of apt`},
+		{AptListsCommand, "W: Unable to read /etc/apt/apt.conf.d/95proxy - open (13: Permission denied)", `unknown .*95proxy`},
+		{AptListsCommand, "E: Could not get lock /var/lib/apt/lists/lock", `^unknown .*the configuration of apt`},
+		{AptPinsCommand, "E: Invalid record in the preferences file /etc/apt/preferences.d/pin, no Package header", `fail .*preferences.d/pin`},
 	} {
-		host := unasked(files)
+		host := hostWithoutPackageManager(files)
 		host.Run = func(_ context.Context, _ string, args ...string) (string, error) {
 			if args[1] != tt.command {
 				return "", fs.ErrNotExist
 			}
 			return tt.says + "\n", &checks.ExitError{Code: 100}
 		}
-		bad := faults(t, jammy, host)
+
+		bad := problemFindings(t, jammy, host)
 		assert.Len(t, bad, 1)
 		assert.Regexp(t, tt.want, checkstest.RenderFindings(bad))
 	}
 }
 
-func TestWhatIsNotAskedDoesNotPass(t *testing.T) {
+func TestUnqueriedConfigDoesNotPass(t *testing.T) {
 	for file, content := range map[string]string{
 		"etc/apt/apt.conf.d/95proxy": "x", "etc/apt/preferences": "x", "etc/dnf/dnf.conf": "x",
 		"etc/apt/sources.list.d/s3.list": "deb s3://bucket jammy main\n",
 		"etc/apt/sources.list":           strings.Repeat("#", checks.MaxFileSize+1), zextrasList: strings.Repeat("#", checks.MaxFileSize+1),
 		zextrasRepo: strings.Replace(rhel9Repo, "rhel9", "$ours", 1),
 	} {
-		files, system := beside(map[string]string{zextrasList: jammyLine, zextrasRepo: rhel9Repo}), rhel9
+		files, system := withHealthyFiles(map[string]string{zextrasList: jammyLine, zextrasRepo: rhel9Repo}), rhel9
 		if files[file] = content; strings.HasPrefix(file, "etc/apt") {
 			system = jammy
 		}
-		got := checkstest.RenderFindings(faults(t, system, unasked(checkstest.FakeFiles(files))))
+
+		got := checkstest.RenderFindings(problemFindings(t, system, hostWithoutPackageManager(checkstest.FakeFiles(files))))
 		assert.Contains(t, got, "unknown repository.syntax", file)
 		assert.NotContains(t, got, "fail ", file)
 	}
@@ -125,19 +130,19 @@ func TestWhatIsNotAskedDoesNotPass(t *testing.T) {
 func TestNoSecretIsKeptInAnotherEncoding(t *testing.T) {
 	for _, pad := range []string{"\x00", "\x00\x00\x00"} {
 		content := "\xff\xfe" + pad[1:] + strings.Join(strings.Split("deb https://me:~@repo.zextras.io/release/ubuntu jammy main # ~\n", ""), pad) + pad
-		host := unasked(checkstest.FakeFiles(beside(map[string]string{zextrasList: content})))
-		assert.NotContains(t, string(checkstest.Observe(t, Module, scope(jammy), host)[0].Data), "~")
-		assert.Contains(t, checkstest.RenderFindings(faults(t, jammy, host)), "it has the encoding UTF-")
+		host := hostWithoutPackageManager(checkstest.FakeFiles(withHealthyFiles(map[string]string{zextrasList: content})))
+		assert.NotContains(t, string(checkstest.Observe(t, Module, singleNodeScope(jammy), host)[0].Data), "~")
+		assert.Contains(t, checkstest.RenderFindings(problemFindings(t, jammy, host)), "it has the encoding UTF-")
 	}
 }
 
-func TestOptionsThatAreTakenAndIgnored(t *testing.T) {
+func TestSilentlyIgnoredOptions(t *testing.T) {
 	for content, flawed := range map[string]bool{
 		"\ufeffAcquire::http::Proxy \"x\";": true, "Acquire::http::Proxy\u00a0\"x\";": true, "/* “a”\n– */ A \"–\"; // it’s\r\n": false,
 	} {
-		files := checkstest.FakeFiles(beside(map[string]string{zextrasList: jammyLine, "etc/apt/apt.conf.d/95proxy": content}))
-		assert.Equal(t, flawed, strings.Contains(checkstest.RenderFindings(faults(t, jammy, unasked(files))), "apt may ignore"), content)
+		files := checkstest.FakeFiles(withHealthyFiles(map[string]string{zextrasList: jammyLine, "etc/apt/apt.conf.d/95proxy": content}))
+		assert.Equal(t, flawed, strings.Contains(checkstest.RenderFindings(problemFindings(t, jammy, hostWithoutPackageManager(files))), "apt may ignore"), content)
 	}
-	files := checkstest.FakeFiles(beside(map[string]string{zextrasRepo: rhel9Repo, "etc/dnf/dnf.conf": "\ufeff[main]\nproxy\u00a0=x\n"}))
-	assert.Contains(t, checkstest.RenderFindings(faults(t, rhel9, unasked(files))), "a no-break space at line 2, column 6, so dnf may ignore")
+	files := checkstest.FakeFiles(withHealthyFiles(map[string]string{zextrasRepo: rhel9Repo, "etc/dnf/dnf.conf": "\ufeff[main]\nproxy\u00a0=x\n"}))
+	assert.Contains(t, checkstest.RenderFindings(problemFindings(t, rhel9, hostWithoutPackageManager(files))), "a no-break space at line 2, column 6, so dnf may ignore")
 }

@@ -4,170 +4,250 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// judgeMixed finds several channels, several suites, or a duplicate on a node.
-func (v view) judgeMixed() checks.Finding {
-	node, all := v.Vantage, v.channels()
-	var wrong []checks.FindingRef
-	var saw []string
-	suites, same := map[string]bool{}, map[string]bool{}
-	for _, e := range v.carbonio {
-		what := strings.Join(slices.Concat(e.URIs, e.Suites), " ")
-		same[what] = true
-		saw = append(saw, e.String()+" "+clip(what))
-		for _, s := range e.Suites {
-			suites[s] = true
-			if s != v.is {
-				wrong = append(wrong, suite.Ref(e.String()))
-			}
-		}
-	}
-	var f checks.Finding
+// allNodesTarget is the target of a finding about all nodes together.
+const allNodesTarget = "all nodes"
+
+// judgeChannel returns the finding on whether a Carbonio entry uses the release channel.
+func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
+	urls := truncateQuote(strings.Join(entry.URIs, " "))
+	channels := entry.channels()
+	unknownChannels := xslices.Filter(channels, func(channel string) bool {
+		return channel != channelRelease && channel != channelRC && channel != ""
+	})
+
 	switch {
-	case len(v.carbonio) == 0:
-		return v.none(mixed)
-	case len(all) > 1:
-		f = differ(all)(v, node, "the node takes Carbonio from %d channels: %s", len(all), some(all))
-	case len(suites) > 1:
-		f = mixed.Fail(v, node, "the node takes Carbonio from %d suites", len(suites)).CausedBy(wrong...)
-	case len(same) < len(v.carbonio):
-		f = mixed.Warn(v, node, "the same repository is configured more than once: the package manager warns at every update")
-	case v.unread != "":
-		return mixed.Unknown(v, node, "one channel was seen, %s, but %s", some(all), v.unread)
-	default:
-		return mixed.Pass(v, node, "one channel: %s", some(all))
+	case slices.Contains(channels, channelRC):
+		return channelCheck.Warn(n, entry.String(), "RC is not for production").
+			Got("%s", urls).
+			Want("the release channel").
+			WithRemedy(n.manualRemedy(sedCommand(entry.File, "'s|/rc/|/release/|'")))
+
+	case len(unknownChannels) > 0:
+		return channelCheck.Warn(n, entry.String(), "%s is neither RELEASE nor RC", truncateQuote(unknownChannels[0])).
+			Got("%s", urls).
+			Want("the release channel")
+
+	case slices.Contains(channels, channelRelease):
+		return channelCheck.Pass(n, entry.String(), "RELEASE")
 	}
-	return f.Got("%s", strings.Join(saw[:min(len(saw), 6)], "\n")).Want("one entry").WithRemedy(v.keepOne())
+	return channelCheck.Skip(n, entry.String(), "the URL names no channel").Got("%s", urls)
 }
 
-// keepOne disables all entries but one: of the release channel, for this system, and in
-// the file that the manual writes, as far as there is such a one.
-func (v view) keepOne() checks.Remedy {
-	merit := func(e entry) int {
-		n := 0
-		for i, good := range []bool{e.File == v.expected, slices.Equal(e.Suites, []string{v.is}), slices.Equal(e.channels(), []string{release})} {
-			if good {
-				n += 1 << i
+// channelsInUse returns the distinct channels of the node's Carbonio entries, sorted.
+func (n nodeSources) channelsInUse() []string {
+	var channels []string
+	for _, entry := range n.carbonioEntries {
+		for _, channel := range entry.channels() {
+			channels = append(channels, cmp.Or(truncateQuote(channel), channelUnnamed))
+		}
+	}
+	return xslices.SortedUnique(channels)
+}
+
+// mixedChannelsVerdict returns the method that reports a mixture of these channels.
+// It is Warn if one of them is unnamed, because that repository may be a mirror of another. Otherwise it is Fail.
+func mixedChannelsVerdict(channels []string) func(b checks.Basis, target, format string, args ...any) checks.Finding {
+	if slices.Contains(channels, channelUnnamed) {
+		return mixedCheck.Warn
+	}
+	return mixedCheck.Fail
+}
+
+// judgeMixed returns the finding on whether one node has several channels, several suites or a duplicate entry.
+func (n nodeSources) judgeMixed() checks.Finding {
+	const maxEvidenceLines = 6
+
+	if len(n.carbonioEntries) == 0 {
+		return n.noEntryFinding(mixedCheck)
+	}
+
+	var evidence []string
+	var wrongSuiteRefs []checks.FindingRef
+	suites := map[string]bool{}
+	repositories := map[string]bool{}
+	for _, entry := range n.carbonioEntries {
+		repository := strings.Join(slices.Concat(entry.URIs, entry.Suites), " ")
+		repositories[repository] = true
+		evidence = append(evidence, entry.String()+" "+truncateQuote(repository))
+
+		for _, suite := range entry.Suites {
+			suites[suite] = true
+			if suite != n.osRelease {
+				wrongSuiteRefs = append(wrongSuiteRefs, suiteCheck.Ref(entry.String()))
 			}
 		}
-		return n
 	}
-	best := slices.MaxFunc(v.carbonio, func(a, b entry) int { return merit(a) - merit(b) })
-	var out, files []string
-	for _, e := range v.carbonio {
-		off := ""
-		switch {
-		case e.String() == best.String():
+
+	channels := n.channelsInUse()
+	var finding checks.Finding
+	switch {
+	case len(channels) > 1:
+		finding = mixedChannelsVerdict(channels)(n, n.Vantage,
+			"the node takes Carbonio from %d channels: %s", len(channels), listNames(channels))
+	case len(suites) > 1:
+		finding = mixedCheck.Fail(n, n.Vantage, "the node takes Carbonio from %d suites", len(suites)).
+			CausedBy(wrongSuiteRefs...)
+	case len(repositories) < len(n.carbonioEntries):
+		finding = mixedCheck.Warn(n, n.Vantage,
+			"the same repository is configured more than once: the package manager warns at every update")
+	case n.incompleteReason != "":
+		return mixedCheck.Unknown(n, n.Vantage, "one channel was seen, %s, but %s", listNames(channels), n.incompleteReason)
+	default:
+		return mixedCheck.Pass(n, n.Vantage, "one channel: %s", listNames(channels))
+	}
+
+	return finding.
+		Got("%s", strings.Join(evidence[:min(len(evidence), maxEvidenceLines)], "\n")).
+		Want("one entry").
+		WithRemedy(n.keepOneEntryRemedy())
+}
+
+// keepOneEntryRemedy returns a remedy that disables all Carbonio entries but the best one.
+// A playbook may apply it only if the entries are identical lines, because then there is nothing to choose.
+func (n nodeSources) keepOneEntryRemedy() checks.Remedy {
+	best := slices.MaxFunc(n.carbonioEntries, func(a, b repoEntry) int { return n.rankEntry(a) - n.rankEntry(b) })
+
+	var commands, files []string
+	for _, entry := range n.carbonioEntries {
+		if entry.String() == best.String() {
 			continue
-		case e.ID != "":
-			off = pasted("dnf config-manager --save --setopt=%s.enabled=0", e.ID)
-		case path.Ext(e.File) == ".list" && e.File == best.File && e.Raw == best.Raw:
-			off = keptOnce(e.File, e.Raw)
-		case path.Ext(e.File) == ".list":
-			off = commentedOut(e.File, e.Raw)
-		case e.File != best.File && named(e.File, "zextras", "carbonio"):
-			off = setAside(e.File)
 		}
-		if off == "" {
+
+		command := disableEntryCommand(entry, best)
+		if command == "" {
 			return nil
 		}
-		out, files = append(out, off), append(files, e.File)
+		commands = append(commands, command)
+		files = append(files, entry.File)
 	}
-	change := strings.Join(slices.Compact(out), "\n")
-	if slices.ContainsFunc(v.carbonio, func(e entry) bool { return path.Ext(e.File) != ".list" || e.Raw != best.Raw }) {
-		return v.propose(change)
+	script := strings.Join(slices.Compact(commands), "\n")
+
+	if xslices.All(n.carbonioEntries, func(e repoEntry) bool { return isOneLineList(e.File) && e.Raw == best.Raw }) {
+		return n.automaticRemedy(script, slices.Compact(files)...)
 	}
-	return v.mend(change, slices.Compact(files)...)
+	return n.manualRemedy(script)
 }
 
-// drift compares the channels of all nodes. One that did not look, or whose sources are not
-// in the record or were not seen whole, may have another.
-func drift(scope checks.Scope, views []view) []checks.Finding {
-	const target = "all nodes"
-	who := map[string][]string{}
-	var nodes, all, seen, hidden []string
-	var why []checks.FindingRef
-	for _, at := range scope.Vantages {
-		nodes = append(nodes, at.Node)
+// rankEntry returns a higher number for an entry that is more worth keeping.
+// The release channel matters most, then the right suite, then the file name that the manual uses.
+func (n nodeSources) rankEntry(entry repoEntry) int {
+	rank := 0
+	if slices.Equal(entry.channels(), []string{channelRelease}) {
+		rank += 4
 	}
-	looked := slices.Clip(nodes)
-	for _, n := range scope.Topology.Nodes {
-		if len(n.Components) > 0 && !slices.Contains(looked, n.Name) {
-			nodes, why = append(nodes, n.Name), append(why, checks.PingRef(n.Name))
-		}
+	if slices.Equal(entry.Suites, []string{n.osRelease}) {
+		rank += 2
 	}
-	for _, n := range nodes {
-		if !slices.ContainsFunc(views, func(v view) bool { return v.Vantage == n && v.complete() }) {
-			hidden = append(hidden, n)
-		}
+	if entry.File == n.standardPath {
+		rank++
 	}
-	for _, v := range views {
-		if c := v.channels(); len(c) > 0 {
-			seen, all = append(seen, v.Vantage), append(all, c...)
-			who[some(c)] = append(who[some(c)], v.Vantage)
-		}
-	}
-	names := slices.Sorted(maps.Keys(who))
-	proof := checks.Combine(views...).PlatformWide()
+	return rank
+}
+
+// disableEntryCommand returns a command that disables entry without affecting kept, or "" if there is none.
+func disableEntryCommand(entry, kept repoEntry) string {
 	switch {
-	case len(nodes) < 2, len(seen) < 2 && len(hidden) == 0:
-		return nil
-	case len(scope.Vantages) < 2:
-		return []checks.Finding{mixed.Skip(checks.Unobserved(""), target, "checked from one node only")}
-	case len(seen) < 2:
-		return []checks.Finding{mixed.Unknown(proof, target, "could not check the channel of every node").WithEvidence("unseen", "%s", some(hidden)).CausedBy(why...)}
-	case len(names) == 1 && len(hidden) > 0:
-		return []checks.Finding{mixed.Unknown(proof, target, "%d nodes take Carbonio from one channel, %s; could not check the others", len(seen), names[0]).
-			WithEvidence("unseen", "%s", some(hidden)).CausedBy(why...)}
-	case len(names) == 1:
-		return []checks.Finding{mixed.Pass(proof, target, "all %d nodes take Carbonio from one channel: %s", len(seen), names[0])}
+	case entry.ID != "":
+		return formatCommand("dnf config-manager --save --setopt=%s.enabled=0", entry.ID)
+	case isOneLineList(entry.File) && entry.File == kept.File && entry.Raw == kept.Raw:
+		return commentOutDuplicatesCommand(entry.File, entry.Raw)
+	case isOneLineList(entry.File):
+		return commentOutCommand(entry.File, entry.Raw)
+	case entry.File != kept.File && isNamedAfterCarbonio(entry.File):
+		return disableFileCommand(entry.File)
 	}
-	var saw, odd []string
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(len(who[b]), len(who[a])) })
-	for _, c := range names {
-		saw, odd = append(saw, c+" on "+some(who[c])), append(odd, fmt.Sprintf("%s (%s)", some(who[c]), c))
-	}
-	return []checks.Finding{differ(all)(proof, target, "not all nodes take Carbonio from %s: %s", names[0], strings.Join(odd[1:], "; ")).
-		Got("%s", strings.Join(saw, "\n")).Want("one channel on all nodes")}
+	return ""
 }
 
-// complete says whether every entry for Carbonio was seen.
-func (v view) complete() bool { return v.Proof().IsComplete() && v.self.OS.ID != "" && v.unread == "" }
+// compareChannels returns the finding on whether all nodes use the same channel, or nil if there is nothing to compare.
+// The result cannot be a pass while any node was not fully observed, because that node may use another channel.
+func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
+	expected, unreachableRefs := expectedNodes(scope)
+	unobserved := xslices.Filter(expected, func(name string) bool {
+		return !slices.ContainsFunc(nodes, func(n nodeSources) bool { return n.Vantage == name && n.isFullyObserved() })
+	})
 
-// unnamed is the channel of a repository whose URL names none.
-const unnamed = "unnamed"
+	var allChannels []string
+	nodesWithChannel := 0
+	nodesByChannel := map[string][]string{}
+	for _, node := range nodes {
+		if channels := node.channelsInUse(); len(channels) > 0 {
+			nodesWithChannel++
+			allChannels = append(allChannels, channels...)
 
-// channels are those of the node, sorted, each once.
-func (v view) channels() []string {
-	var out []string
-	for _, e := range v.carbonio {
-		for _, c := range e.channels() {
-			out = append(out, cmp.Or(clip(c), unnamed))
+			label := listNames(channels)
+			nodesByChannel[label] = append(nodesByChannel[label], node.Vantage)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	if len(expected) < 2 || nodesWithChannel < 2 && len(unobserved) == 0 {
+		return nil
+	}
+
+	labels := slices.Sorted(maps.Keys(nodesByChannel))
+	basis := checks.Combine(nodes...).PlatformWide()
+
+	var finding checks.Finding
+	switch {
+	case len(scope.Vantages) < 2:
+		finding = mixedCheck.Skip(checks.Unobserved(""), allNodesTarget, "checked from one node only")
+
+	case nodesWithChannel < 2:
+		finding = mixedCheck.Unknown(basis, allNodesTarget, "could not check the channel of every node").
+			WithEvidence("unseen", "%s", listNames(unobserved)).
+			CausedBy(unreachableRefs...)
+
+	case len(labels) == 1 && len(unobserved) > 0:
+		finding = mixedCheck.Unknown(basis, allNodesTarget,
+			"%d nodes take Carbonio from one channel, %s; could not check the others", nodesWithChannel, labels[0]).
+			WithEvidence("unseen", "%s", listNames(unobserved)).
+			CausedBy(unreachableRefs...)
+
+	case len(labels) == 1:
+		finding = mixedCheck.Pass(basis, allNodesTarget,
+			"all %d nodes take Carbonio from one channel: %s", nodesWithChannel, labels[0])
+
+	default:
+		finding = judgeDifferentChannels(basis, nodesByChannel, allChannels)
+	}
+	return []checks.Finding{finding}
 }
 
-// differ is the finding that there are several channels: a warning if one is
-// unnamed, as it may be a mirror of another.
-func differ(channels []string) func(b checks.Basis, target, format string, args ...any) checks.Finding {
-	if slices.Contains(channels, unnamed) {
-		return mixed.Warn
+// expectedNodes returns the names of the nodes that ran probes, followed by the inventory's other Carbonio nodes.
+// For each of the latter it also returns the ping finding, which may explain why the node ran no probes.
+func expectedNodes(scope checks.Scope) (names []string, unreachableRefs []checks.FindingRef) {
+	vantages := xslices.Map(scope.Vantages, func(vantage checks.Vantage) string { return vantage.Node })
+
+	names = slices.Clone(vantages)
+	for _, node := range scope.Topology.Nodes {
+		if len(node.Components) > 0 && !slices.Contains(vantages, node.Name) {
+			names = append(names, node.Name)
+			unreachableRefs = append(unreachableRefs, checks.PingRef(node.Name))
+		}
 	}
-	return mixed.Fail
+	return names, unreachableRefs
 }
 
-func some(names []string) string {
-	const few = 4
-	if len(names) > few {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:few], ", "), len(names)-few)
-	}
-	return strings.Join(names, ", ")
+// judgeDifferentChannels returns the finding that names the nodes whose channels differ from those of the majority.
+func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]string, channels []string) checks.Finding {
+	labels := slices.Sorted(maps.Keys(nodesByChannel))
+	slices.SortStableFunc(labels, func(a, b string) int {
+		return cmp.Compare(len(nodesByChannel[b]), len(nodesByChannel[a]))
+	})
+
+	evidence := xslices.Map(labels, func(label string) string { return label + " on " + listNames(nodesByChannel[label]) })
+	outliers := xslices.Map(labels[1:], func(label string) string {
+		return fmt.Sprintf("%s (%s)", listNames(nodesByChannel[label]), label)
+	})
+
+	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
+		"not all nodes take Carbonio from %s: %s", labels[0], strings.Join(outliers, "; ")).
+		Got("%s", strings.Join(evidence, "\n")).
+		Want("one channel on all nodes")
 }

@@ -11,204 +11,281 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgeKeys judges each key once, and each Carbonio entry that names none.
-func (v view) judgeKeys() []checks.Finding {
-	var out []checks.Finding
-	done := map[string]bool{"": true}
-	for _, e := range slices.Concat(v.carbonio, v.postgres) {
-		if len(e.Keys) == 0 && e.ofCarbonio() || e.Unsigned && v.apt {
-			out = append(out, v.noKey(e))
+// judgeKeys returns one finding for each key file of Carbonio and PostgreSQL, and one for each entry that names no key.
+func (n nodeSources) judgeKeys() []checks.Finding {
+	var findings []checks.Finding
+
+	// isJudged holds key paths and entry locations. The empty path stands for the keys that are not local files.
+	isJudged := map[string]bool{"": true}
+
+	for _, entry := range slices.Concat(n.carbonioEntries, n.postgresEntries) {
+		if len(entry.Keys) == 0 && entry.isCarbonio() || entry.Unsigned && n.usesApt {
+			findings = append(findings, n.judgeEntryWithoutKey(entry))
 			continue
 		}
-		for _, name := range e.Keys {
-			if v.apt && isFingerprint(name) && !done[e.String()] {
-				done[e.String()] = true
-				out = append(out, v.judgeFingerprint(name, e))
+
+		for _, key := range entry.Keys {
+			if n.usesApt && isFingerprint(key) && !isJudged[entry.String()] {
+				isJudged[entry.String()] = true
+				findings = append(findings, n.judgeFingerprint(key, entry))
 			}
-			if name == embedded && e.mentions("repo.zextras.io") && !bytes.Contains(dearmor(embeddedKey(e.options["signed-by"])), zextrasID) {
-				out = append(out, key.Warn(v, e.String(), "the key in the entry is not the one that the manual names").Want("key %s", zextrasShort).WithRemedy(v.propose(v.anew(e))))
+
+			if key == embeddedKeyMarker && entry.embedsWrongKey() {
+				findings = append(findings,
+					keyCheck.Warn(n, entry.String(), "the key in the entry is not the one that the manual names").
+						Want("key %s", zextrasKeyID).
+						WithRemedy(n.manualRemedy(n.reconfigureCommand(entry))))
 			}
-			if p := keyPath(name); !done[p] {
-				done[p] = true
-				out = append(out, v.judgeKey(p, e))
+
+			if keyPath := keyFilePath(key); !isJudged[keyPath] {
+				isJudged[keyPath] = true
+				findings = append(findings, n.judgeKeyFile(keyPath, entry))
 			}
 		}
 	}
+
 	switch {
-	case len(v.carbonio) == 0:
-		out = append(out, v.none(key))
-	case len(out) == 0:
-		out = append(out, key.Pass(v, v.carbonio[0].String(), "the entry contains its key, or says where to get it"))
+	case len(n.carbonioEntries) == 0:
+		findings = append(findings, n.noEntryFinding(keyCheck))
+	case len(findings) == 0:
+		findings = append(findings,
+			keyCheck.Pass(n, n.carbonioEntries[0].String(), "the entry contains its key, or says where to get it"))
 	}
-	return out
+	return findings
 }
 
-// noKey judges an entry that names no key: right for dnf, which the playbook
-// itself tells not to look, and for apt with the key in the
-// keyring of the whole system, as on focal.
-func (v view) noKey(e entry) checks.Finding {
+// embedsWrongKey reports whether the entry is for repo.zextras.io but its embedded key is not Zextras' key.
+func (e repoEntry) embedsWrongKey() bool {
+	return e.mentions("repo.zextras.io") && !containsZextrasKeyID(unfoldEmbeddedKey(e.options["signed-by"]))
+}
+
+// judgeEntryWithoutKey returns the finding for an entry that uses no key of its own.
+// That is correct for dnf without signature checks, which is how the playbook configures it. It is also correct for
+// apt if the key is in the system-wide keyring, as on Ubuntu 20.04.
+func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
+	target := entry.String()
+
 	switch {
-	case e.Unsigned && v.apt:
-		_, ring := e.signer()
-		return key.Warn(v, e.String(), "trusted=yes: apt installs packages without checking who signed them").
-			Want("signed-by=%s", ring).WithRemedy(v.signed(e))
-	case e.Unsigned:
-		return key.Pass(v, e.String(), "dnf does not need a key, as in the playbook's own file")
-	case !v.apt:
-		return key.Warn(v, e.String(), "dnf is configured to check signatures, but has no key for it").
-			Want("gpgkey=%s", zextrasKeyDNF).WithRemedy(checks.RunHere(pasted("dnf config-manager --save --setopt=%s.gpgkey="+zextrasKeyDNF, e.ID)))
+	case entry.Unsigned && n.usesApt:
+		_, keyringPath := entry.vendorKey()
+		return keyCheck.Warn(n, target, "trusted=yes: apt installs packages without checking who signed them").
+			Want("signed-by=%s", keyringPath).
+			WithRemedy(n.addSignedByRemedy(entry))
+
+	case entry.Unsigned:
+		return keyCheck.Pass(n, target, "dnf does not need a key, as in the playbook's own file")
+
+	case !n.usesApt:
+		setKey := formatCommand("dnf config-manager --save --setopt=%s.gpgkey="+zextrasDNFKeyURL, entry.ID)
+		return keyCheck.Warn(n, target, "dnf is configured to check signatures, but has no key for it").
+			Want("gpgkey=%s", zextrasDNFKeyURL).
+			WithRemedy(checks.RunHere(setKey))
 	}
-	if in := v.trusted(); in != "" {
-		return key.Pass(v, e.String(), "the key is in the system-wide keyring, %s", in)
+
+	if keyring := n.findSystemKeyringWithZextrasKey(); keyring != "" {
+		return keyCheck.Pass(n, target, "the key is in the system-wide keyring, %s", keyring)
 	}
-	return key.Warn(v, e.String(), "the entry names no key, and the system-wide keyring does not contain that of Zextras").
-		Got("no signed-by").Want("signed-by=/usr/share/keyrings/zextras.gpg").WithRemedy(v.signed(e))
+	return keyCheck.Warn(n, target, "the entry names no key, and the system-wide keyring does not contain that of Zextras").
+		Got("no signed-by").
+		Want("signed-by=/usr/share/keyrings/zextras.gpg").
+		WithRemedy(n.addSignedByRemedy(entry))
 }
 
-// signer is where the key of an entry is from, and where the manual puts it.
-func (e entry) signer() (url, file string) {
-	if e.ofPostgres() {
-		return postgresKey, postgresRing
+// vendorKey returns the URL of the key that signs the entry's repository, and the path where the manual stores it.
+func (e repoEntry) vendorKey() (url, keyringPath string) {
+	if e.isPostgres() {
+		return postgresKeyURL, postgresKeyringPath
 	}
-	return zextrasKey, zextrasRing
+	return zextrasKeyURL, zextrasKeyringPath
 }
 
-// rekey is a change that gives an entry the vendor's key. A mirror may sign with its own.
-func (v view) rekey(e entry, change string, files ...string) checks.Remedy {
-	if !v.apt || !e.mentions("//repo.zextras.io/", "//apt.postgresql.org/") {
-		return v.propose(change)
+// vendorKeyRemedy returns a remedy that runs command, which installs the vendor's key for the entry.
+// A playbook may apply it only for apt and the vendor's own host, because a mirror may sign with its own key.
+func (n nodeSources) vendorKeyRemedy(entry repoEntry, command string, files ...string) checks.Remedy {
+	if !n.usesApt || !entry.mentions("//repo.zextras.io/", "//apt.postgresql.org/") {
+		return n.manualRemedy(command)
 	}
-	return v.mend(change, files...)
+	return n.automaticRemedy(command, files...)
 }
 
-// signed is how to give an entry its key.
-func (v view) signed(e entry) checks.Remedy {
-	url, ring := e.signer()
-	entry := v.changed(e, func(e *entry) {
+// addSignedByRemedy returns a remedy that downloads the vendor's key and makes the entry use it.
+func (n nodeSources) addSignedByRemedy(entry repoEntry) checks.Remedy {
+	url, keyringPath := entry.vendorKey()
+
+	rewrite := rewriteEntryCommand(entry, func(e *repoEntry) {
 		delete(e.options, "trusted")
-		e.options["signed-by"] = ring
+		e.options["signed-by"] = keyringPath
 	})
-	if entry == "" {
+	if rewrite == "" {
 		return nil
 	}
-	return v.rekey(e, download(url, ring, true)+" &&\n("+entry+")", ring, e.File)
+
+	command := downloadKeyCommand(url, keyringPath, true) + " &&\n(" + rewrite + ")"
+	return n.vendorKeyRemedy(entry, command, keyringPath, entry.File)
 }
 
-// trusted is the file of the system-wide keyring that contains Zextras' key; empty if none does.
-func (v view) trusted() string {
-	for _, k := range v.Keys {
-		if k.Zextras && (path.Dir(k.Path) == trustedDir || k.Path == trustedFile) {
-			return k.Path
+// findSystemKeyringWithZextrasKey returns the file of apt's system-wide keyring that has Zextras' key, or "".
+func (n nodeSources) findSystemKeyringWithZextrasKey() string {
+	for _, key := range n.Keys {
+		if key.HasZextrasID && (path.Dir(key.Path) == aptTrustedDir || key.Path == aptTrustedKeyringPath) {
+			return key.Path
 		}
 	}
 	return ""
 }
 
-// judgeFingerprint judges an entry that names a key of the system-wide keyring.
-func (v view) judgeFingerprint(name string, e entry) checks.Finding {
-	switch in := v.trusted(); {
-	case !strings.HasSuffix(strings.TrimSuffix(strings.ToUpper(name), "!"), zextrasShort):
-		return key.Unknown(v, e.String(), "the entry names its key by a fingerprint that is not that of Zextras: could not check whether the system-wide keyring contains it")
-	case in == "":
-		return key.Fail(v, e.String(), "the entry names its key by its fingerprint, and the system-wide keyring does not contain it").
-			Got("%s", name).Want("signed-by=/usr/share/keyrings/zextras.gpg").WithRemedy(v.signed(e))
-	default:
-		return key.Pass(v, e.String(), "the key is in the system-wide keyring, %s", in)
+// judgeFingerprint returns the finding for an entry that names a key in the system-wide keyring by its fingerprint.
+func (n nodeSources) judgeFingerprint(fingerprint string, entry repoEntry) checks.Finding {
+	if !strings.HasSuffix(strings.TrimSuffix(strings.ToUpper(fingerprint), "!"), zextrasKeyID) {
+		return keyCheck.Unknown(n, entry.String(),
+			"the entry names its key by a fingerprint that is not that of Zextras: could not check whether the system-wide keyring contains it")
 	}
+
+	if keyring := n.findSystemKeyringWithZextrasKey(); keyring != "" {
+		return keyCheck.Pass(n, entry.String(), "the key is in the system-wide keyring, %s", keyring)
+	}
+	return keyCheck.Fail(n, entry.String(),
+		"the entry names its key by its fingerprint, and the system-wide keyring does not contain it").
+		Got("%s", fingerprint).
+		Want("signed-by=/usr/share/keyrings/zextras.gpg").
+		WithRemedy(n.addSignedByRemedy(entry))
 }
 
-// zextrasShort is the ID of Zextras' key, the end of its fingerprint.
-const zextrasShort = "52FD40243E584A21"
-
-func (v view) judgeKey(p string, e entry) checks.Finding {
-	i := slices.IndexFunc(v.Keys, func(k keyFile) bool { return k.Path == p })
+// judgeKeyFile returns the finding on a key file that the entry names.
+func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Finding {
+	i := slices.IndexFunc(n.Keys, func(key keyFile) bool { return key.Path == keyPath })
 	if i < 0 {
-		return key.Unknown(v, p, "the key of %s was not examined", e)
+		return keyCheck.Unknown(n, keyPath, "the key of %s was not examined", entry)
 	}
-	k := v.Keys[i]
-	if bad := k.fault(v.apt); bad.message != "" {
-		return key.Fail(v, p, "%s", bad.message).Got("%s", bad.saw).Want("%s", bad.want).
-			WithEvidence("for", "%s", e).WithRemedy(either(bad.fix, v.rekey(e, cmp.Or(fetch(p, e), v.imported()), p)))
+	key := n.Keys[i]
+	replaceKey := cmp.Or(redownloadKeyCommand(keyPath, entry), n.importKeyCommand())
+
+	if fault := key.findFault(n.usesApt); fault.message != "" {
+		return keyCheck.Fail(n, keyPath, "%s", fault.message).
+			Got("%s", fault.got).
+			Want("%s", fault.want).
+			WithEvidence("for", "%s", entry).
+			WithRemedy(remedyOrFallback(fault.remedy, n.vendorKeyRemedy(entry, replaceKey, keyPath)))
 	}
-	if k.Unseen.Code != "" {
-		return key.Unknown(v, p, "the key could not be read: %s", k.Unseen)
+
+	if key.ReadErr.Code != "" {
+		return keyCheck.Unknown(n, keyPath, "the key could not be read: %s", key.ReadErr)
 	}
-	if e.mentions("repo.zextras.io") && !k.Zextras {
-		return key.Warn(v, p, "the key is not the one that the manual names").
-			Want("key %s", zextrasShort).WithEvidence("for", "%s", e).WithRemedy(checks.RunHere(cmp.Or(fetch(p, e), v.imported())))
+	if entry.mentions("repo.zextras.io") && !key.HasZextrasID {
+		return keyCheck.Warn(n, keyPath, "the key is not the one that the manual names").
+			Want("key %s", zextrasKeyID).
+			WithEvidence("for", "%s", entry).
+			WithRemedy(checks.RunHere(replaceKey))
 	}
-	return key.Pass(v, p, "the key exists, is readable and has the right format")
+	return keyCheck.Pass(n, keyPath, "the key exists, is readable and has the right format")
 }
 
-// imported is how dnf gets a key whatever the entry says of it; apt has no such way.
-func (v view) imported() string {
-	if v.apt {
+// importKeyCommand returns the command that gives dnf Zextras' key regardless of the entry. It returns "" for apt,
+// which has no such command.
+func (s packageSystem) importKeyCommand() string {
+	if s.usesApt {
 		return ""
 	}
-	return "rpm --import " + zextrasKeyDNF
+	return "rpm --import " + zextrasDNFKeyURL
 }
 
-// A fault is what is wrong with a key; the zero value is none.
-type fault struct {
-	message, saw, want string
-	fix                checks.Remedy
-}
+// redownloadKeyCommand returns a command that downloads the entry's key again, in the format that the file name calls
+// for. It returns "" if the file name implies no format.
+func redownloadKeyCommand(keyPath string, entry repoEntry) string {
+	url, _ := entry.vendorKey()
+	extension := path.Ext(keyPath)
 
-// fault judges a key as the package manager takes it. apt reads it as its own user _apt.
-func (k keyFile) fault(apt bool) fault {
 	switch {
-	case k.Missing:
-		return fault{"the key does not exist", "no such file", k.Path, nil}
-	case apt && k.Closed != "":
-		return fault{"apt's own user _apt cannot enter the directory of the key", k.Closed + " is closed to other users", "mode 0755", checks.RunHere(pasted("chmod 755 %s", k.Closed))}
-	case k.Mode == 0: // not even seen
-		return fault{}
-	case !k.Mode.IsRegular():
-		return fault{"the key is not a regular file", k.Mode.Type().String(), "a regular file", nil}
-	case apt && k.Mode.Perm()&0o004 == 0:
-		open := checks.RunHere(pasted("[ ! -e %s ] || chmod 644 %[1]s", k.Path)).Automatable("stat -Lc %a " + k.Path)
-		return fault{"apt's own user _apt cannot read the key", fmt.Sprintf("mode %04o", k.Mode.Perm()), "mode 0644", open}
-	case k.Size == 0:
-		return fault{"the key is empty: its download failed", "0 bytes", "an OpenPGP key", nil}
-	case k.Unseen.Code != "":
-		return fault{}
-	}
-	return k.formFault(apt)
-}
-
-// formFault judges what the file holds. apt goes by its name: binary keys from .gpg, armoured ones
-// from .asc, nothing from other names (apt-key's is_supported_keyring).
-func (k keyFile) formFault(apt bool) fault {
-	ext := path.Ext(k.Path)
-	begins := fmt.Sprintf("begins with %q", k.Head[:min(len(k.Head), 16)])
-	binary := len(k.Head) > 0 && slices.Contains([]byte{0x98, 0x99, 0xc6}, k.Head[0])
-	armoured := bytes.HasPrefix(bytes.TrimSpace(k.Head), []byte("-----BEGIN PGP"))
-	switch {
-	case len(k.Head) > 12 && string(k.Head[8:12]) == "KBXf":
-		return fault{"the key is in GnuPG's keybox format, which no package manager accepts", begins, "the output of gpg --export", nil}
-	case !armoured && !binary:
-		return fault{"the file is not an OpenPGP key", begins, "an OpenPGP public key", nil}
-	case apt && ext != ".gpg" && ext != ".asc":
-		return fault{"apt reads keys only from files named .gpg or .asc", k.Path, "a name that ends in .gpg", nil}
-	case apt && ext == ".gpg" && armoured:
-		return fault{"the key is armoured, but apt accepts only binary keys in a .gpg file", begins, "the output of gpg --dearmor", nil}
-	case apt && ext == ".asc" && binary:
-		return fault{"the key is binary, but apt accepts only armoured keys in an .asc file", begins, "-----BEGIN PGP PUBLIC KEY BLOCK-----", nil}
-	}
-	return fault{}
-}
-
-// fetch is how to download the key again, in the format that its name calls for;
-// empty if that is not known.
-func fetch(p string, e entry) string {
-	url, _ := e.signer()
-	switch dnf := path.Ext(e.File) == ".repo"; {
-	case dnf && e.ofPostgres():
+	case isRepoFile(entry.File) && entry.isPostgres():
 		return "dnf -y reinstall pgdg-redhat-repo"
-	case dnf:
-		return download(zextrasKeyDNF, p, false)
-	case path.Ext(p) == ".asc", path.Ext(p) == ".gpg":
-		return download(url, p, path.Ext(p) == ".gpg")
+	case isRepoFile(entry.File):
+		return downloadKeyCommand(zextrasDNFKeyURL, keyPath, false)
+	case extension == ".asc", extension == ".gpg":
+		return downloadKeyCommand(url, keyPath, extension == ".gpg")
 	}
 	return ""
+}
+
+// A keyFault describes why a package manager cannot use a key file. The zero value means that no fault was found.
+type keyFault struct {
+	message, got, want string
+	// remedy is nil if the fault is fixed by downloading the key again.
+	remedy checks.Remedy
+}
+
+// findFault returns the first reason why the package manager cannot use the key file.
+// apt reads keys as its own user, _apt, so the file must be readable by everybody.
+func (k keyFile) findFault(usesApt bool) keyFault {
+	switch {
+	case k.Missing:
+		return keyFault{message: "the key does not exist", got: "no such file", want: k.Path}
+
+	case usesApt && k.ClosedDir != "":
+		return keyFault{
+			message: "apt's own user _apt cannot enter the directory of the key",
+			got:     k.ClosedDir + " is closed to other users",
+			want:    "mode 0755",
+			remedy:  checks.RunHere(formatCommand("chmod 755 %s", k.ClosedDir)),
+		}
+
+	case k.Mode == 0:
+		// The probe could not read the file's metadata, so nothing more is known.
+		return keyFault{}
+
+	case !k.Mode.IsRegular():
+		return keyFault{message: "the key is not a regular file", got: k.Mode.Type().String(), want: "a regular file"}
+
+	case usesApt && k.Mode.Perm()&0o004 == 0:
+		makeReadable := formatCommand("[ ! -e %s ] || chmod 644 %[1]s", k.Path)
+		return keyFault{
+			message: "apt's own user _apt cannot read the key",
+			got:     fmt.Sprintf("mode %04o", k.Mode.Perm()),
+			want:    "mode 0644",
+			remedy:  checks.RunHere(makeReadable).Automatable("stat -Lc %a " + k.Path),
+		}
+
+	case k.Size == 0:
+		return keyFault{message: "the key is empty: its download failed", got: "0 bytes", want: "an OpenPGP key"}
+
+	case k.ReadErr.Code != "":
+		return keyFault{}
+	}
+	return k.findFormatFault(usesApt)
+}
+
+// publicKeyPacketTags are the possible first bytes of a binary OpenPGP public key.
+var publicKeyPacketTags = []byte{0x98, 0x99, 0xc6}
+
+// findFormatFault returns the reason why the file's content is not a key that the package manager accepts.
+// apt reads binary keys from .gpg files, armoured keys from .asc files, and no other files (is_supported_keyring in
+// apt-key).
+func (k keyFile) findFormatFault(usesApt bool) keyFault {
+	extension := path.Ext(k.Path)
+	isKeybox := len(k.Head) > 12 && string(k.Head[8:12]) == "KBXf"
+	isBinary := len(k.Head) > 0 && slices.Contains(publicKeyPacketTags, k.Head[0])
+	isArmoured := bytes.HasPrefix(bytes.TrimSpace(k.Head), []byte("-----BEGIN PGP"))
+
+	wrongContent := func(message, want string) keyFault {
+		return keyFault{message: message, got: fmt.Sprintf("begins with %q", k.Head[:min(len(k.Head), 16)]), want: want}
+	}
+
+	switch {
+	case isKeybox:
+		return wrongContent("the key is in GnuPG's keybox format, which no package manager accepts",
+			"the output of gpg --export")
+	case !isArmoured && !isBinary:
+		return wrongContent("the file is not an OpenPGP key", "an OpenPGP public key")
+	case usesApt && extension != ".gpg" && extension != ".asc":
+		return keyFault{
+			message: "apt reads keys only from files named .gpg or .asc",
+			got:     k.Path,
+			want:    "a name that ends in .gpg",
+		}
+	case usesApt && extension == ".gpg" && isArmoured:
+		return wrongContent("the key is armoured, but apt accepts only binary keys in a .gpg file",
+			"the output of gpg --dearmor")
+	case usesApt && extension == ".asc" && isBinary:
+		return wrongContent("the key is binary, but apt accepts only armoured keys in an .asc file", armourHeader)
+	}
+	return keyFault{}
 }

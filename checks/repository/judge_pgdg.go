@@ -8,101 +8,146 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgePGDG judges PostgreSQL's repository. A missing one is a warning, as the
-// playbook configures it.
-func (v view) judgePGDG() checks.Finding {
-	const target = "PostgreSQL's repository"
-	if len(v.postgres) == 0 {
-		i := slices.IndexFunc(v.entries, func(e entry) bool { return e.ofPostgres() && !e.Disabled && !e.Source && e.Problem != "" })
-		if i >= 0 {
-			e := v.entries[i]
-			if e.Problem.undecided() {
-				return pgdg.Unknown(v, target, "%s: %s", e, e.Problem.about(e.Word))
-			}
-			return pgdg.Fail(v, target, "%s is not understood: %s", e, e.Problem.about(e.Word)).Got("%s", clip(e.Raw)).CausedBy(syntax.Ref(e.File)).WithRemedy(v.propose(v.installPGDG()))
-		}
-		if v.unread != "" {
-			return pgdg.Unknown(v, target, "none was found, but %s", v.unread)
-		}
-		f := pgdg.Warn(v, target, "it is not configured: the playbook configures it, but a manual installation must do so itself")
-		return f.Want("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").WithRemedy(v.createPGDG())
+// pgdgTarget is the target of the finding about PostgreSQL's repository.
+const pgdgTarget = "PostgreSQL's repository"
+
+// judgePGDG returns the finding on the repository of the PostgreSQL project (PGDG).
+func (n nodeSources) judgePGDG() checks.Finding {
+	if len(n.postgresEntries) == 0 {
+		return n.judgeMissingPGDG()
 	}
-	for _, e := range v.postgres {
-		if f, said := v.judgeURLs(pgdg, target, e); said {
-			return f
+
+	for _, entry := range n.postgresEntries {
+		if finding, found := n.judgeURLs(pgdgCheck, pgdgTarget, entry); found {
+			return finding
 		}
 	}
-	if v.apt {
-		return v.aptPGDG(target)
+
+	if n.usesApt {
+		return n.judgeAptPGDG()
 	}
-	return v.dnfPGDG(target)
+	return n.judgeDNFPGDG()
 }
 
-// aptPGDG wants the suite of this system, and of that the component main: the servers
-// are there, and in the one called 15 there is only what main no longer holds.
-func (v view) aptPGDG(target string) checks.Finding {
-	want := v.is + "-pgdg"
-	servers := func(e entry) bool {
-		return slices.Contains(e.Components, "main") && (e.Arches == nil || slices.Contains(e.Arches, "amd64"))
-	}
-	for _, e := range v.postgres {
-		if e.mentions("-pgdg") && !slices.ContainsFunc(e.Suites, func(s string) bool { return strings.HasPrefix(s, want) }) {
-			f := pgdg.Fail(v, target, "%s is for another release of the operating system", e).
-				Got("%s", clip(strings.Join(e.Suites, " "))).Want("%s", want)
-			return f.WithRemedy(either(v.mend(v.changed(e, func(e *entry) { e.Suites = []string{want} }), e.File), v.propose(v.installPGDG())))
+// judgeMissingPGDG returns the finding for a node without a usable entry for PostgreSQL's repository.
+// If there is no entry at all, that is only a warning, because the playbook adds one.
+func (n nodeSources) judgeMissingPGDG() checks.Finding {
+	for _, entry := range n.entries {
+		if !entry.isPostgres() || !entry.providesPackages() || entry.Problem == "" {
+			continue
 		}
+
+		description := entry.Problem.describe(entry.ProblemWord)
+		if entry.Problem.isUndecided() {
+			return pgdgCheck.Unknown(n, pgdgTarget, "%s: %s", entry, description)
+		}
+		return pgdgCheck.Fail(n, pgdgTarget, "%s is not understood: %s", entry, description).
+			Got("%s", truncateQuote(entry.Raw)).
+			CausedBy(syntaxCheck.Ref(entry.File)).
+			WithRemedy(n.manualRemedy(n.configurePGDGCommand()))
 	}
-	if e := v.postgres[0]; e.mentions("-pgdg") && !slices.ContainsFunc(v.postgres, servers) {
-		f := pgdg.Fail(v, target, "%s does not take the component main for amd64, in which PostgreSQL 16 is", e).
-			Got("%s", clip(e.Raw)).Want("%s main", want)
-		return f.WithRemedy(either(v.mend(v.changed(e, func(e *entry) {
-			forAMD64(e)
-			e.Components = []string{"main"}
-		}), e.File), v.propose(v.installPGDG())))
+
+	if n.incompleteReason != "" {
+		return pgdgCheck.Unknown(n, pgdgTarget, "none was found, but %s", n.incompleteReason)
 	}
-	return pgdg.Pass(v, target, "%s", v.postgres[0])
+	return pgdgCheck.Warn(n, pgdgTarget,
+		"it is not configured: the playbook configures it, but a manual installation must do so itself").
+		Want("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").
+		WithRemedy(n.addPGDGRemedy())
 }
 
-// dnfPGDG wants the repository of PostgreSQL 16, and RHEL's own module disabled:
-// on RHEL 8 its default stream overrides PGDG.
-func (v view) dnfPGDG(target string) checks.Finding {
-	state := ""
-	modules, _, _ := ini(v.Module)
-	for _, m := range modules {
-		state = m.options["state"]
+// judgeAptPGDG returns a failure unless the entries have this system's suite and the component main for amd64.
+// The servers are in main. A component such as "15" holds only the packages that main no longer has.
+func (n nodeSources) judgeAptPGDG() checks.Finding {
+	wantSuite := n.osRelease + "-pgdg"
+	rewriteRemedy := func(entry repoEntry, modify func(*repoEntry)) checks.Remedy {
+		rewrite := n.automaticRemedy(rewriteEntryCommand(entry, modify), entry.File)
+		return remedyOrFallback(rewrite, n.manualRemedy(n.configurePGDGCommand()))
 	}
-	const disable = "dnf -qy module disable postgresql"
+
+	for _, entry := range n.postgresEntries {
+		hasSuite := slices.ContainsFunc(entry.Suites, func(suite string) bool { return strings.HasPrefix(suite, wantSuite) })
+		if entry.mentions("-pgdg") && !hasSuite {
+			return pgdgCheck.Fail(n, pgdgTarget, "%s is for another release of the operating system", entry).
+				Got("%s", truncateQuote(strings.Join(entry.Suites, " "))).
+				Want("%s", wantSuite).
+				WithRemedy(rewriteRemedy(entry, func(e *repoEntry) { e.Suites = []string{wantSuite} }))
+		}
+	}
+
+	first := n.postgresEntries[0]
+	providesServers := slices.ContainsFunc(n.postgresEntries, func(entry repoEntry) bool {
+		return slices.Contains(entry.Components, "main") && entry.includesAMD64()
+	})
+	if first.mentions("-pgdg") && !providesServers {
+		return pgdgCheck.Fail(n, pgdgTarget, "%s does not take the component main for amd64, in which PostgreSQL 16 is", first).
+			Got("%s", truncateQuote(first.Raw)).
+			Want("%s main", wantSuite).
+			WithRemedy(rewriteRemedy(first, func(e *repoEntry) {
+				limitToAMD64(e)
+				e.Components = []string{"main"}
+			}))
+	}
+	return pgdgCheck.Pass(n, pgdgTarget, "%s", first)
+}
+
+// judgeDNFPGDG returns the finding on whether the repository for PostgreSQL 16 is enabled and RHEL's own module
+// "postgresql" is disabled. On RHEL 8, that module's default stream overrides PGDG.
+func (n nodeSources) judgeDNFPGDG() checks.Finding {
+	const disableModule = "dnf -qy module disable postgresql"
+
+	moduleState := ""
+	if sections, _, _ := parseINI(n.PostgresModule); len(sections) > 0 {
+		moduleState = sections[len(sections)-1].options["state"]
+	}
+
 	switch {
-	case !slices.ContainsFunc(v.postgres, func(e entry) bool { return e.mentions("16") }):
-		return pgdg.Fail(v, target, "it is configured, but not enabled for PostgreSQL 16").
-			Got("%s", clip(v.postgres[0].Raw)).Want("[pgdg16] with enabled=1").WithRemedy(checks.RunHere("dnf config-manager --set-enabled pgdg16"))
-	case state == "enabled":
-		return pgdg.Fail(v, target, "the system's own postgresql module is enabled and overrides this repository").
-			Got("state=%s", state).Want("state=disabled in %s", moduleFile).WithRemedy(checks.RunHere(disable))
-	case state != "disabled" && v.is == "8":
-		return pgdg.Warn(v, target, "the system's own postgresql module is not disabled, and its default stream overrides this repository: the playbook disables the module, but a manual installation must do so itself").
-			Want("state=disabled in %s", moduleFile).WithRemedy(checks.RunHere(disable))
+	case !slices.ContainsFunc(n.postgresEntries, func(entry repoEntry) bool { return entry.mentions("16") }):
+		return pgdgCheck.Fail(n, pgdgTarget, "it is configured, but not enabled for PostgreSQL 16").
+			Got("%s", truncateQuote(n.postgresEntries[0].Raw)).
+			Want("[pgdg16] with enabled=1").
+			WithRemedy(checks.RunHere("dnf config-manager --set-enabled pgdg16"))
+
+	case moduleState == "enabled":
+		return pgdgCheck.Fail(n, pgdgTarget, "the system's own postgresql module is enabled and overrides this repository").
+			Got("state=%s", moduleState).
+			Want("state=disabled in %s", postgresModulePath).
+			WithRemedy(checks.RunHere(disableModule))
+
+	case moduleState != "disabled" && n.osRelease == "8":
+		return pgdgCheck.Warn(n, pgdgTarget,
+			"the system's own postgresql module is not disabled, and its default stream overrides this repository: the playbook disables the module, but a manual installation must do so itself").
+			Want("state=disabled in %s", postgresModulePath).
+			WithRemedy(checks.RunHere(disableModule))
 	}
-	return pgdg.Pass(v, target, "%s", v.postgres[0])
+	return pgdgCheck.Pass(n, pgdgTarget, "%s", n.postgresEntries[0])
 }
 
-// createPGDG configures it where there is none. An installed node would get another PostgreSQL
-// with its next update.
-func (v view) createPGDG() checks.Remedy {
-	if !v.apt || !v.supported() || v.self.Phase == checks.Health {
-		return v.propose(v.installPGDG())
+// addPGDGRemedy returns a remedy that configures PostgreSQL's repository on a node that has none.
+// On an installed node a person must decide, because the next update would install another build of PostgreSQL.
+func (n nodeSources) addPGDGRemedy() checks.Remedy {
+	if !n.usesApt || !n.isSupportedRelease() || n.node.Phase == checks.Health {
+		return n.manualRemedy(n.configurePGDGCommand())
 	}
-	add := fmt.Sprintf(`printf '\n%%s\n' '`+pgdgLine+`' >> `+pgdgFile, v.is)
-	return v.mend(unlessWritten(pgdgFile, download(postgresKey, postgresRing, true)+" &&\n"+add), pgdgFile)
+
+	downloadKey := downloadKeyCommand(postgresKeyURL, postgresKeyringPath, true)
+	appendEntry := fmt.Sprintf(`printf '\n%%s\n' '`+pgdgAptLineFormat+`' >> `+pgdgListPath, n.osRelease)
+	return n.automaticRemedy(unlessConfiguredCommand(pgdgListPath, downloadKey+" &&\n"+appendEntry), pgdgListPath)
 }
 
-func (v view) installPGDG() string {
-	switch {
-	case !v.supported():
+// configurePGDGCommand returns the manual's commands for PostgreSQL's repository, or "" on an unsupported system.
+func (s packageSystem) configurePGDGCommand() string {
+	if !s.isSupportedRelease() {
 		return ""
-	case v.apt:
-		return download(postgresKey, postgresRing, true) + " &&\n" + fmt.Sprintf(`echo "`+pgdgLine+`" > `+pgdgFile, v.is)
 	}
-	return fmt.Sprintf("dnf -y install https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm", v.is) +
-		"\ndnf -qy module disable postgresql"
+
+	if s.usesApt {
+		writeEntry := fmt.Sprintf(`echo "`+pgdgAptLineFormat+`" > `+pgdgListPath, s.osRelease)
+		return downloadKeyCommand(postgresKeyURL, postgresKeyringPath, true) + " &&\n" + writeEntry
+	}
+
+	installRepo := fmt.Sprintf(
+		"dnf -y install https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm",
+		s.osRelease)
+	return installRepo + "\ndnf -qy module disable postgresql"
 }

@@ -12,102 +12,138 @@ import (
 	"carbonio-check/platform"
 )
 
-// byPlaybook holds the nodes to the rule of the playbook that is run next, if it has one: it
-// compares whole URLs, not channels. Its refusal takes the place of a milder finding; a
-// failure stays, for it names the same fault.
-func byPlaybook(scope checks.Scope, views []view, found []checks.Finding) []checks.Finding {
-	for _, refusal := range refusals(scope, views, found) {
-		at := slices.IndexFunc(found, func(f checks.Finding) bool {
-			return f.Check == mixed && f.Vantage == refusal.Vantage
+// applyPlaybookRule returns findings with the failures added at which the next playbook would stop.
+//
+// Newer playbooks require exactly one repository URL on all nodes, which is stricter than one channel. Such a failure
+// replaces a milder finding of repository.mixed. An existing failure stays, because it describes the same fault.
+func applyPlaybookRule(scope checks.Scope, nodes []nodeSources, findings []checks.Finding) []checks.Finding {
+	for _, failure := range predictPlaybookFailures(scope, nodes, findings) {
+		i := slices.IndexFunc(findings, func(finding checks.Finding) bool {
+			return finding.Check == mixedCheck && finding.Vantage == failure.Vantage
 		})
+
 		switch {
-		case at < 0:
-			found = append(found, refusal)
-		case found[at].Status != checks.Fail:
-			found[at] = refusal
+		case i < 0:
+			findings = append(findings, failure)
+		case findings[i].Status != checks.Fail:
+			findings[i] = failure
 		}
 	}
-	return found
+	return findings
 }
 
-// refusals are where the playbook stops: at a node, or at the difference between them.
-func refusals(scope checks.Scope, views []view, found []checks.Finding) []checks.Finding {
-	upgrade := !scope.Upgrade.IsZero()
-	views = xslices.Filter(views, func(v view) bool {
-		return v.complete() && v.known != nil && (upgrade || v.self.Phase == checks.Preinstall) &&
-			cmp.Or(scope.Upgrade, v.self.Release).Requires(platform.OneRepository)
+// predictPlaybookFailures returns a failure for each node at which the playbook stops, and one if the nodes' URLs differ.
+func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings []checks.Finding) []checks.Finding {
+	isUpgrade := !scope.Upgrade.IsZero()
+	nodes = xslices.Filter(nodes, func(n nodeSources) bool {
+		runsPlaybook := isUpgrade || n.node.Phase == checks.Preinstall
+		return n.isFullyObserved() && n.isUbuntuOrRHEL() && runsPlaybook &&
+			cmp.Or(scope.Upgrade, n.node.Release).Requires(platform.OneRepository)
 	})
-	var out []checks.Finding
-	who := map[string][]string{}
-	for _, v := range views {
-		switch urls := v.playbookURLs(); {
+
+	var failures []checks.Finding
+	nodesByURL := map[string][]string{}
+	for _, n := range nodes {
+		urls := n.playbookURLs()
+
+		switch {
 		case len(urls) == 1:
-			who[urls[0]] = append(who[urls[0]], v.Vantage)
+			nodesByURL[urls[0]] = append(nodesByURL[urls[0]], n.Vantage)
+
 		case len(urls) > 1:
-			out = append(out, mixed.Fail(v, v.Vantage, "the node has %d URLs for Carbonio, and the playbook stops unless there is one", len(urls)).
-				Got("%s", some(urls)).Want("one entry").WithRemedy(v.keepOne()))
-		case upgrade && len(v.carbonio) == 0:
-			out = append(out, v.withoutRepository(found))
-		case upgrade, slices.ContainsFunc(v.carbonio, func(e entry) bool { return hasVendorName(e.ID + e.File) }) && !v.apt: // dnf prints both
-			out = append(out, mixed.Fail(v, v.Vantage, "the playbook finds no URL of Carbonio's repository, and stops: it takes only one of HTTP or HTTPS with zextras in it").
-				Got("%s", clip(strings.Join(v.carbonio[0].URIs, " "))).WithRemedy(checks.Advise("serve the mirror under a host name or a path with zextras in it, and use that URL on every node")))
+			failures = append(failures, mixedCheck.Fail(n, n.Vantage,
+				"the node has %d URLs for Carbonio, and the playbook stops unless there is one", len(urls)).
+				Got("%s", listNames(urls)).
+				Want("one entry").
+				WithRemedy(n.keepOneEntryRemedy()))
+
+		case isUpgrade && len(n.carbonioEntries) == 0:
+			failures = append(failures, n.missingRepositoryFailure(findings))
+
+		case isUpgrade, n.dnfPrintsVendorName():
+			const advice = "serve the mirror under a host name or a path with zextras in it, and use that URL on every node"
+			failures = append(failures, mixedCheck.Fail(n, n.Vantage,
+				"the playbook finds no URL of Carbonio's repository, and stops: it takes only one of HTTP or HTTPS with zextras in it").
+				Got("%s", truncateQuote(strings.Join(n.carbonioEntries[0].URIs, " "))).
+				WithRemedy(checks.Advise(advice)))
+
 		default:
-			who[v.defaultURL()] = append(who[v.defaultURL()], v.Vantage)
+			url := n.installerDefaultURL()
+			nodesByURL[url] = append(nodesByURL[url], n.Vantage)
 		}
 	}
-	if len(who) > 1 {
-		out = append(out, differentURLs(views, who))
+
+	if len(nodesByURL) > 1 {
+		failures = append(failures, differentURLsFailure(nodes, nodesByURL))
 	}
-	return out
+	return failures
 }
 
-// withoutRepository is the refusal of a node that has no usable entry, which other checks explain.
-func (v view) withoutRepository(found []checks.Finding) checks.Finding {
-	f := mixed.Fail(v, v.Vantage, "the node has no repository of Carbonio, and the playbook stops").WithRemedy(file.Remedy)
-	for _, other := range found {
-		if other.Vantage == v.Vantage && other.Status == checks.Fail && (other.Check == file || other.Check == syntax) {
-			f = f.CausedBy(other.Check.Ref(other.Target))
+// dnfPrintsVendorName reports whether "zextras" is in the ID or file name of a Carbonio repository.
+// dnf prints both, so the installer then considers the repository configured and does not fall back to its default.
+func (n nodeSources) dnfPrintsVendorName() bool {
+	return !n.usesApt && slices.ContainsFunc(n.carbonioEntries, func(entry repoEntry) bool {
+		return containsVendorName(entry.ID + entry.File)
+	})
+}
+
+// missingRepositoryFailure returns the failure for a node without a usable Carbonio entry.
+// Its causes are the node's failures of repository.file and repository.syntax among findings.
+func (n nodeSources) missingRepositoryFailure(findings []checks.Finding) checks.Finding {
+	failure := mixedCheck.Fail(n, n.Vantage, "the node has no repository of Carbonio, and the playbook stops").
+		WithRemedy(fileCheck.Remedy)
+
+	for _, other := range findings {
+		mayExplain := other.Check == fileCheck || other.Check == syntaxCheck
+		if mayExplain && other.Vantage == n.Vantage && other.Status == checks.Fail {
+			failure = failure.CausedBy(other.Check.Ref(other.Target))
 		}
 	}
-	return f
+	return failure
 }
 
-func differentURLs(views []view, who map[string][]string) checks.Finding {
-	var saw []string
-	for _, url := range slices.Sorted(maps.Keys(who)) {
-		saw = append(saw, clip(url)+" on "+some(who[url]))
-	}
-	return mixed.Fail(checks.Combine(views...).PlatformWide(), "all nodes", "the nodes take Carbonio from %d URLs, and the playbook stops unless all have the same", len(who)).
-		Got("%s", strings.Join(saw, "\n")).Want("one URL on all nodes")
+func differentURLsFailure(nodes []nodeSources, nodesByURL map[string][]string) checks.Finding {
+	evidence := xslices.Map(slices.Sorted(maps.Keys(nodesByURL)), func(url string) string {
+		return truncateQuote(url) + " on " + listNames(nodesByURL[url])
+	})
+
+	return mixedCheck.Fail(checks.Combine(nodes...).PlatformWide(), allNodesTarget,
+		"the nodes take Carbonio from %d URLs, and the playbook stops unless all have the same", len(nodesByURL)).
+		Got("%s", strings.Join(evidence, "\n")).
+		Want("one URL on all nodes")
 }
 
-// webURL captures a URL without its login and its last slash, as apt update prints it.
-var webURL = regexp.MustCompile(`^(https?://)(?:[^/]*@)?(.*?)/?$`)
+// printedURLPattern captures the parts of an HTTP URL that "apt update" prints: the scheme, and the rest without the
+// login and the final slash.
+var printedURLPattern = regexp.MustCompile(`^(https?://)(?:[^/]*@)?(.*?)/?$`)
 
-func hasVendorName(s string) bool { return strings.Contains(strings.ToLower(s), "zextras") }
+func containsVendorName(s string) bool { return strings.Contains(strings.ToLower(s), "zextras") }
 
-// playbookURLs are those that the playbook takes for Carbonio's, sorted, each once.
-func (v view) playbookURLs() []string {
-	var out []string
-	expand := strings.NewReplacer("$releasever", v.is, "${releasever}", v.is)
-	for _, e := range v.carbonio {
-		if !v.apt && len(e.URIs) > 1 && slices.ContainsFunc(e.URIs, hasVendorName) {
-			return e.URIs // dnf prints them on one line, and the playbook counts them all
+// playbookURLs returns the distinct URLs that the playbook recognises as Carbonio's repository.
+func (n nodeSources) playbookURLs() []string {
+	variables := strings.NewReplacer("$releasever", n.osRelease, "${releasever}", n.osRelease)
+
+	var urls []string
+	for _, entry := range n.carbonioEntries {
+		// dnf prints all URLs of a repository on one line, so the playbook counts them all if any one matches.
+		if !n.usesApt && len(entry.URIs) > 1 && slices.ContainsFunc(entry.URIs, containsVendorName) {
+			return entry.URIs
 		}
-		for _, uri := range e.URIs {
-			if m := webURL.FindStringSubmatch(expand.Replace(uri)); m != nil && hasVendorName(m[2]) {
-				out = append(out, m[1]+m[2])
+
+		for _, uri := range entry.URIs {
+			match := printedURLPattern.FindStringSubmatch(variables.Replace(uri))
+			if match != nil && containsVendorName(match[2]) {
+				urls = append(urls, match[1]+match[2])
 			}
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return xslices.SortedUnique(urls)
 }
 
-// defaultURL is what the installer assumes for a node on which it finds none.
-func (v view) defaultURL() string {
-	if v.apt {
+// installerDefaultURL returns the URL that the installer assumes for a node on which it finds no Carbonio repository.
+func (s packageSystem) installerDefaultURL() string {
+	if s.usesApt {
 		return "https://repo.zextras.io/release/ubuntu"
 	}
-	return "https://repo.zextras.io/release/rhel" + v.is
+	return "https://repo.zextras.io/release/rhel" + s.osRelease
 }

@@ -1,285 +1,322 @@
 package repository
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
 
-func (v view) judgeSyntax(f parsed) checks.Finding {
-	if r, ok := v.refusalIn(f.source); ok {
-		return v.stops(r)
+// judgeSyntax returns the finding on whether one of Carbonio's source files has a valid, enabled entry.
+func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
+	if rejected, ok := n.findFileProblem(file.sourceFile); ok {
+		return n.judgeRejection(rejected)
 	}
-	active := 0
-	for _, e := range f.entries {
-		if !e.ofCarbonio() {
+
+	hasEnabledEntry := false
+	for _, entry := range xslices.Filter(file.entries, repoEntry.isCarbonio) {
+		if entry.Problem != "" {
+			return n.judgeRejection(n.rejectionForEntry(entry))
+		}
+		if !entry.providesPackages() {
 			continue
 		}
-		switch {
-		case e.Problem != "":
-			return v.stops(v.refusalOf(e))
-		case e.Disabled || e.Source:
-			continue
-		case e.Rival != "":
-			return syntax.Warn(v, f.Path, "%s names no key for the same URL and suite: apt takes both only as long as that one comes first, and else reads no list at all", e.Rival).
-				Got("%s", clip(e.Raw)).Want("one entry").WithRemedy(v.propose(v.without(e.Rival)))
-		case v.apt && e.Arches != nil && !slices.Contains(e.Arches, "amd64"):
-			return syntax.Fail(v, f.Path, "line %d is not for amd64, the only architecture that Carbonio has", e.Line).
-				Got("%s", clip(strings.Join(e.Arches, ", "))).Want("amd64").WithRemedy(v.mend(v.changed(e, forAMD64), e.File))
-		case v.apt && e.mentions("repo.zextras.io") && len(e.Components) > 0 && !slices.Contains(e.Components, "main"):
-			return syntax.Fail(v, f.Path, "line %d does not name the component main, the only one that Carbonio has", e.Line).
-				Got("%s", clip(strings.Join(e.Components, " "))).Want("main").WithRemedy(v.mend(v.changed(e, func(e *entry) { e.Components = []string{"main"} }), e.File))
+
+		if finding, found := n.findEntryMistake(entry); found {
+			return finding
 		}
-		if found, said := v.judgeURLs(syntax, f.Path, e); said {
-			return found
-		}
-		active++
+		hasEnabledEntry = true
 	}
+
 	switch {
-	case active == 0 && len(v.carbonio) > 0:
-		return syntax.Skip(v, f.Path, "it has no enabled entry; %s is in use", v.carbonio[0].File)
-	case active == 0:
-		return syntax.Fail(v, f.Path, "it has no enabled entry, only comments or disabled ones").Want("%s", v.sample()).WithRemedy(v.propose(v.enable(f)))
+	case hasEnabledEntry:
+		return syntaxCheck.Pass(n, file.Path, "its entry is valid and enabled")
+	case len(n.carbonioEntries) > 0:
+		return syntaxCheck.Skip(n, file.Path, "it has no enabled entry; %s is in use", n.carbonioEntries[0].File)
 	}
-	return syntax.Pass(v, f.Path, "its entry is valid and enabled")
+	return syntaxCheck.Fail(n, file.Path, "it has no enabled entry, only comments or disabled ones").
+		Want("%s", n.sampleEntry()).
+		WithRemedy(n.manualRemedy(n.enableEntryCommand(file)))
 }
 
-// judgeOthers judges the lists that are not Carbonio's: one that apt does not understand
-// stops it altogether, and one that may not be read may be such.
-func (v view) judgeOthers() []checks.Finding {
-	var out []checks.Finding
-	done := map[string]bool{}
-	for _, f := range v.ours {
-		done[f.Path] = true
+// findEntryMistake returns the finding for a Carbonio entry that is well-formed but will not work as intended.
+func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, found bool) {
+	lacksMain := len(entry.Components) > 0 && !slices.Contains(entry.Components, "main")
+
+	switch {
+	case entry.ConflictsWith != "":
+		return syntaxCheck.Warn(n, entry.File,
+			"%s names no key for the same URL and suite: apt takes both only as long as that one comes first, and else reads no list at all",
+			entry.ConflictsWith).
+			Got("%s", truncateQuote(entry.Raw)).
+			Want("one entry").
+			WithRemedy(n.manualRemedy(n.removeEntryCommand(entry.ConflictsWith))), true
+
+	case n.usesApt && !entry.includesAMD64():
+		return syntaxCheck.Fail(n, entry.File,
+			"line %d is not for amd64, the only architecture that Carbonio has", entry.Line).
+			Got("%s", truncateQuote(strings.Join(entry.Arches, ", "))).
+			Want("amd64").
+			WithRemedy(n.automaticRemedy(rewriteEntryCommand(entry, limitToAMD64), entry.File)), true
+
+	case n.usesApt && entry.mentions("repo.zextras.io") && lacksMain:
+		command := rewriteEntryCommand(entry, func(e *repoEntry) { e.Components = []string{"main"} })
+		return syntaxCheck.Fail(n, entry.File,
+			"line %d does not name the component main, the only one that Carbonio has", entry.Line).
+			Got("%s", truncateQuote(strings.Join(entry.Components, " "))).
+			Want("main").
+			WithRemedy(n.automaticRemedy(command, entry.File)), true
 	}
-	add := func(f checks.Finding) {
-		if !done[f.Target] {
-			out, done[f.Target] = append(out, f), true
+	return n.judgeURLs(syntaxCheck, entry.File, entry)
+}
+
+// judgeOtherFiles returns at most one finding for each faulty source file that is not Carbonio's.
+// Such files matter because one malformed list stops apt altogether, and an unreadable list may be malformed.
+func (n nodeSources) judgeOtherFiles() []checks.Finding {
+	isJudged := map[string]bool{}
+	for _, file := range n.carbonioFiles {
+		isJudged[file.Path] = true
+	}
+
+	var findings []checks.Finding
+	add := func(finding checks.Finding) {
+		if !isJudged[finding.Target] {
+			isJudged[finding.Target] = true
+			findings = append(findings, finding)
 		}
 	}
-	for _, f := range v.Files {
-		if r, ok := v.refusalIn(f); ok && (path.Ext(f.Path) == ".repo") != v.apt {
-			add(v.stops(r))
+
+	for _, file := range n.Files {
+		if rejected, ok := n.findFileProblem(file); ok && n.readsFile(file.Path) {
+			add(n.judgeRejection(rejected))
 		}
 	}
-	if !v.apt {
-		return out
+	if !n.usesApt {
+		return findings
 	}
-	for _, r := range v.Refused {
-		add(v.stops(r))
+
+	for _, rejected := range n.Rejected {
+		add(n.judgeRejection(rejected))
 	}
-	for _, f := range v.Files {
-		switch f.Unseen.Code {
+
+	for _, file := range n.Files {
+		switch file.ReadErr.Code {
 		case checks.CodePermissionDenied:
-			add(syntax.Unknown(v, f.Path, "user %d cannot read it, and one malformed list stops apt: run carbonio-check as root", v.UID))
+			add(syntaxCheck.Unknown(n, file.Path,
+				"user %d cannot read it, and one malformed list stops apt: run carbonio-check as root", n.UID))
 		case checks.CodeTooLarge:
-			if v.Apt == nil {
-				add(syntax.CouldNotCheck(v, f.Path, "%s", f.Unseen))
+			if n.Apt == nil {
+				add(syntaxCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr))
 			}
 		case "":
-			for _, e := range v.entries {
-				if e.File == f.Path && e.Problem != "" && path.Ext(f.Path) != ".repo" {
-					add(v.stops(v.refusalOf(e)))
+			for _, entry := range n.entries {
+				if entry.File == file.Path && entry.Problem != "" && !isRepoFile(file.Path) {
+					add(n.judgeRejection(n.rejectionForEntry(entry)))
 				}
 			}
 		}
 	}
-	return out
+	return findings
 }
 
-// refusalIn is what is wrong with a file, in whomever's entry: what apt refuses, or else a flaw.
-func (v view) refusalIn(f source) (refusal, bool) {
-	if i := slices.IndexFunc(v.Refused, func(r refusal) bool { return r.Path == f.Path }); i >= 0 {
-		return v.Refused[i], true
+// findFileProblem returns the problem that affects a whole file: apt's rejection of any entry in it, or else its flaw.
+func (n nodeSources) findFileProblem(file sourceFile) (rejectedList, bool) {
+	if rejected, ok := n.rejectionForFile(file.Path); ok {
+		return rejected, true
 	}
-	return refusal{Path: f.Path, Code: flawed, Flaw: f.Flaw}, f.Flaw != text.Flaw{}
+	return rejectedList{Path: file.Path, Code: problemTextFlaw, Flaw: file.Flaw}, file.Flaw != text.Flaw{}
 }
 
-// refusalOf is what was recorded of an entry with a problem.
-func (v view) refusalOf(e entry) refusal {
-	for _, r := range v.Refused {
-		if r.Path == e.File && (r.Line == e.Line || r.Line == 0) {
-			return r
+// rejectionForEntry returns the rejection that the probe recorded for a faulty entry, or one made from the entry.
+func (n nodeSources) rejectionForEntry(entry repoEntry) rejectedList {
+	for _, rejected := range n.Rejected {
+		if rejected.Path == entry.File && rejected.coversLine(entry.Line) {
+			return rejected
 		}
 	}
-	return refused(e)
+	return newRejectedList(entry)
 }
 
-// stops is the finding about a list that the package manager does not understand.
-func (v view) stops(r refusal) checks.Finding {
-	target, what := r.Path, r.Code.about(r.Word)
-	if target == "" {
-		target = "the lists of apt"
+// judgeRejection returns the finding for a source file that the package manager cannot use.
+func (n nodeSources) judgeRejection(rejected rejectedList) checks.Finding {
+	target := cmp.Or(rejected.Path, "the lists of apt")
+
+	message := rejected.Code.describe(rejected.Word)
+	if rejected.Line > 0 {
+		message = fmt.Sprintf("line %d: %s", rejected.Line, message)
 	}
-	if r.Line > 0 {
-		what = fmt.Sprintf("line %d: %s", r.Line, what)
+	if rejected.Code.isUndecided() {
+		return syntaxCheck.Unknown(n, target, "%s", message).Got("%s", truncateQuote(rejected.Raw))
 	}
-	if r.Code.undecided() {
-		return syntax.Unknown(v, target, "%s", what).Got("%s", clip(r.Raw))
+	if rejected.Flaw != (text.Flaw{}) {
+		message = problemTextFlaw.describe(rejected.Flaw.String())
 	}
-	if r.Flaw != (text.Flaw{}) {
-		what = flawed.about(r.Flaw.String())
+
+	finding := syntaxCheck.Fail(n, target, "%s", message+n.consequenceClause(rejected.Code))
+	if rejected.Raw != "" {
+		finding = finding.Got("%s", truncateQuote(rejected.Raw))
 	}
+	if rejected.AptMessage != "" {
+		finding = finding.WithEvidence("apt", "%s", rejected.AptMessage)
+	}
+	return n.withRejectionRemedy(finding, rejected)
+}
+
+// consequenceClause returns the end of a message, which states how the package manager reacts to the problem.
+func (n nodeSources) consequenceClause(problem entryProblem) string {
 	switch {
-	case r.Code == flawed:
-		what += ", so " + v.manager() + " misreads it"
-	case r.Code == noMethod:
-		what += ", and apt therefore ends with an error"
-	case v.apt && r.Code != notRead:
-		what += ", and apt therefore reads no list at all"
+	case problem == problemTextFlaw:
+		return ", so " + n.managerName() + " misreads it"
+	case problem == problemNoMethod:
+		return ", and apt therefore ends with an error"
+	case n.usesApt && problem != problemNotRead:
+		return ", and apt therefore reads no list at all"
 	}
-	f := syntax.Fail(v, target, "%s", what)
-	if r.Raw != "" {
-		f = f.Got("%s", clip(r.Raw))
-	}
-	if r.Apt != "" {
-		f = f.WithEvidence("apt", "%s", r.Apt)
-	}
-	fix := v.propose(v.withdraw(r))
-	switch fixed := repaired(r.Raw); {
-	case r.Flaw != text.Flaw{}:
-		fix = v.mend(mended(r.Path, r.Flaw), r.Path)
-	case r.Code == noMethod:
-		fix = either(v.mend(v.rescheme(r), r.Path), fix)
-	case path.Ext(r.Path) == ".list" && r.Line > 0 && fixed != "" && r.Code != conflicting && r.Code != notRead:
-		f = f.Want("%s", fixed)
-		fix = either(v.mend(rewritten(r.Path, r.Raw, fixed), r.Path), fix)
-	case v.ofCarbonio(r):
-		f = f.Want("%s", v.sample())
-	}
-	return f.WithRemedy(fix)
+	return ""
 }
 
-// rescheme corrects the URL that apt has no method for.
-func (v view) rescheme(r refusal) string {
-	urls := listEntry(r.Raw).URIs
-	for _, e := range v.entries {
-		if e.File == r.Path && e.Line == r.Line {
-			urls = e.URIs
+// withRejectionRemedy returns the finding with a remedy that repairs the rejected entry if possible, or else removes it.
+func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected rejectedList) checks.Finding {
+	file := rejected.Path
+	remove := n.manualRemedy(n.removeRejectedCommand(rejected))
+
+	repairedLine := repairListLine(rejected.Raw)
+	isRepairable := isOneLineList(file) && rejected.Line > 0 && repairedLine != "" &&
+		rejected.Code != problemConflictingOptions && rejected.Code != problemNotRead
+
+	switch {
+	case rejected.Flaw != text.Flaw{}:
+		return finding.WithRemedy(n.automaticRemedy(removeFlawCommand(file, rejected.Flaw), file))
+
+	case rejected.Code == problemNoMethod:
+		return finding.WithRemedy(remedyOrFallback(n.automaticRemedy(n.correctSchemeCommand(rejected), file), remove))
+
+	case isRepairable:
+		repair := n.automaticRemedy(replaceLineCommand(file, rejected.Raw, repairedLine), file)
+		return finding.Want("%s", repairedLine).WithRemedy(remedyOrFallback(repair, remove))
+
+	case n.isCarbonioFile(file):
+		return finding.Want("%s", n.sampleEntry()).WithRemedy(remove)
+	}
+	return finding.WithRemedy(remove)
+}
+
+// correctSchemeCommand returns a command that corrects a mistyped URL scheme in the rejected entry, or "".
+func (n nodeSources) correctSchemeCommand(rejected rejectedList) string {
+	urls := parseListLine(rejected.Raw).URIs
+	for _, entry := range n.entries {
+		if entry.File == rejected.Path && entry.Line == rejected.Line {
+			urls = entry.URIs
 		}
 	}
+
 	for _, url := range urls {
-		if meant := meantURL(url); meant != "" {
-			return reworded(r.Path, url, meant)
+		if corrected := correctURL(url); corrected != "" {
+			return replaceWordCommand(rejected.Path, url, corrected)
 		}
 	}
 	return ""
 }
 
-// ofCarbonio says whether a list that was refused is Carbonio's.
-func (v view) ofCarbonio(r refusal) bool {
-	return slices.ContainsFunc(v.ours, func(f parsed) bool { return f.Path == r.Path })
+func (n nodeSources) isCarbonioFile(path string) bool {
+	return slices.ContainsFunc(n.carbonioFiles, func(file parsedFile) bool { return file.Path == path })
 }
 
-// withdraw takes out what the package manager does not understand. Carbonio's own
-// is written anew.
-func (v view) withdraw(r refusal) string {
-	aside := setAside(r.Path)
-	if path.Ext(r.Path) == ".list" && r.Line > 0 {
-		aside = commentedOut(r.Path, r.Raw)
+// removeRejectedCommand returns commands that disable the rejected line or file.
+// If that would leave the node without a Carbonio entry, the commands also write the manual's entry.
+func (n nodeSources) removeRejectedCommand(rejected rejectedList) string {
+	file := rejected.Path
+	isConflict := rejected.Code == problemConflictingOptions
+
+	disable := disableFileCommand(file)
+	if isOneLineList(file) && rejected.Line > 0 {
+		disable = commentOutCommand(file, rejected.Raw)
 	}
+
 	switch {
-	case r.Path == "" || r.Code == notRead || aside == "":
+	case file == "" || rejected.Code == problemNotRead || disable == "":
 		return ""
-	case r.Code == conflicting && r.Path == v.expected: // the other one is to go
-		return v.without(r.Rival)
-	case !v.ofCarbonio(r) || r.Code == conflicting || len(v.carbonio) > 0:
-		return aside
-	case v.install() == "":
+	case isConflict && file == n.standardPath:
+		// Of two conflicting entries, the one in the standard file stays.
+		return n.removeEntryCommand(rejected.ConflictsWith)
+	case !n.isCarbonioFile(file) || isConflict || len(n.carbonioEntries) > 0:
+		return disable
+	case n.configureCommand() == "":
 		return ""
-	case r.Path == v.expected:
-		return v.install()
+	case file == n.standardPath:
+		return n.configureCommand()
 	}
-	return aside + "\n" + v.install()
+	return disable + "\n" + n.configureCommand()
 }
 
-// without takes out an entry; where it is in a stanza, Carbonio's own is written anew.
-func (v view) without(rival string) string {
-	for _, e := range v.entries {
-		if off := commentedOut(e.File, e.Raw); e.String() == rival && path.Ext(e.File) == ".list" && off != "" {
-			return off
+// removeEntryCommand returns a command that comments out the one-line entry at location.
+// For an entry in any other format, it returns the commands that rewrite Carbonio's standard file instead.
+func (n nodeSources) removeEntryCommand(location string) string {
+	for _, entry := range n.entries {
+		if entry.String() != location || !isOneLineList(entry.File) {
+			continue
+		}
+		if command := commentOutCommand(entry.File, entry.Raw); command != "" {
+			return command
 		}
 	}
-	return v.install()
+	return n.configureCommand()
 }
 
-// changed writes a one-line entry anew, with a change; empty for a stanza, and where what
-// else is in the entry is not known or not safe to paste.
-func (v view) changed(e entry, change func(*entry)) string {
-	if path.Ext(e.File) != ".list" || len(e.URIs) != 1 {
-		return ""
-	}
-	e.options = maps.Clone(e.options)
-	change(&e)
-	words := []string{"deb"}
-	if len(e.options) > 0 {
-		var given []string
-		for _, name := range slices.Sorted(maps.Keys(e.options)) {
-			given = append(given, name+"="+e.options[name])
+// enableEntryCommand returns a command that enables the file's disabled Carbonio entry, or else writes a new entry.
+func (n nodeSources) enableEntryCommand(file parsedFile) string {
+	for _, entry := range file.entries {
+		if !entry.isCarbonio() || !entry.Disabled {
+			continue
 		}
-		words = append(words, "["+strings.Join(given, " ")+"]")
-	}
-	words = slices.Concat(words, e.URIs, e.Suites, e.Components)
-	return rewritten(e.File, e.Raw, strings.Join(words, " "))
-}
 
-// forAMD64 makes an entry one for the only architecture that Carbonio has.
-func forAMD64(e *entry) {
-	if e.Arches == nil {
-		return // it is for that of the system
-	}
-	delete(e.options, "arch+")
-	delete(e.options, "arch-")
-	e.options["arch"] = "amd64"
-}
-
-// enable is how to use a file in which nothing is enabled.
-func (v view) enable(f parsed) string {
-	for _, e := range f.entries {
-		if e.ofCarbonio() && e.Disabled && e.ID != "" {
-			return pasted("dnf config-manager --save --setopt=%s.enabled=1", e.ID)
+		if entry.ID != "" {
+			return formatCommand("dnf config-manager --save --setopt=%s.enabled=1", entry.ID)
 		}
-		if e.ofCarbonio() && e.Disabled {
-			return edited(f.Path, "'s/^[Ee]nabled:.*/Enabled: yes/'")
-		}
+		return sedCommand(file.Path, "'s/^[Ee]nabled:.*/Enabled: yes/'")
 	}
-	return v.install()
-}
-
-// repaired is a one-line entry without what keeps apt from understanding it, as
-// comes from a page that it was copied from; empty where that is not enough.
-func repaired(raw string) string {
-	l := strings.Join(text.Fields(text.Clean(raw)), " ")
-	l = touching.ReplaceAllString(l, "$1 [")
-	if strings.Count(l, "[") == 1 && !strings.Contains(l, "]") {
-		l = strings.Replace(l, " http", "] http", 1)
-	}
-	l = glued.ReplaceAllString(l, "$1 $2")
-	switch e := listEntry(l); e.Problem {
-	case pathWithComponent:
-		if strings.Trim(e.Word, "./") == "" {
-			return ""
-		}
-		l = strings.Replace(l, " "+e.Word+" ", " "+strings.TrimRight(e.Word, "/")+" ", 1)
-	case noComponent:
-		if mention.MatchString(l) {
-			l += " main"
-		}
-	}
-	e := listEntry(l)
-	if e.conflict(map[string]options{}); e.Problem != "" || l == raw {
-		return ""
-	}
-	return l
+	return n.configureCommand()
 }
 
 var (
-	touching = regexp.MustCompile(`^(deb(?:-src)?)\[`)
-	glued    = regexp.MustCompile(`^(deb(?:-src)?\s+\[[^\]]*\])([^\s])`)
+	noBlankBeforeOptionsPattern = regexp.MustCompile(`^(deb(?:-src)?)\[`)
+	noBlankAfterOptionsPattern  = regexp.MustCompile(`^(deb(?:-src)?\s+\[[^\]]*\])([^\s])`)
 )
+
+// repairListLine returns a one-line entry without the mistakes that come from copying it from a web page.
+// It returns "" if it changed nothing, or if apt would still reject the line.
+func repairListLine(raw string) string {
+	line := strings.Join(text.Fields(text.Clean(raw)), " ")
+	line = noBlankBeforeOptionsPattern.ReplaceAllString(line, "$1 [")
+	if strings.Count(line, "[") == 1 && !strings.Contains(line, "]") {
+		line = strings.Replace(line, " http", "] http", 1)
+	}
+	line = noBlankAfterOptionsPattern.ReplaceAllString(line, "$1 $2")
+
+	entry := parseListLine(line)
+	switch entry.Problem {
+	case problemPathWithComponent:
+		suite := entry.ProblemWord
+		if strings.Trim(suite, "./") == "" {
+			return ""
+		}
+		line = strings.Replace(line, " "+suite+" ", " "+strings.TrimRight(suite, "/")+" ", 1)
+	case problemNoComponent:
+		if carbonioOrPGDGPattern.MatchString(line) {
+			line += " main"
+		}
+	}
+
+	// With no other entries to conflict with, detectConflict only validates signed-by.
+	repaired := parseListLine(line)
+	repaired.detectConflict(map[string]entryOptions{})
+	if repaired.Problem != "" || line == raw {
+		return ""
+	}
+	return line
+}

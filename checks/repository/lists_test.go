@@ -26,13 +26,13 @@ const (
 	noList      = ", and apt therefore reads no list at all"
 )
 
-// What administrators had, and what apt 2.6 says of it (fixtures/real proves it against apt
-// itself). want is "status check [target]: part of the message".
-func TestListsThatPeopleHad(t *testing.T) {
+// These are source lists that administrators really had. fixtures/real verifies the verdicts against apt 2.6.
+// An expected finding has the form "status check [target]: part of the message".
+func TestRealWorldLists(t *testing.T) {
 	for name, tt := range map[string]struct {
 		files map[string]string
 		want  []string
-		fix   string // part of the remedy of the first
+		fix   string // This is a part of the first finding's remedy.
 	}{
 		"as in the manual": {nil, nil, ""},
 		"apt-no-space-after-bracket": {
@@ -136,10 +136,10 @@ func TestListsThatPeopleHad(t *testing.T) {
 		"a login in the URL and another suite": {
 			map[string]string{zextrasList: "deb [signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@mirror.example.com/zextras/release focal main\n"},
 			[]string{"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the suite is not the one for this system"},
-			"", // what stands for the login is none
+			"", // A redacted login must not end up in a remedy.
 		},
 		"another key in the stanza itself": {
-			map[string]string{zextrasList: "", "etc/apt/sources.list.d/carbonio.sources": strings.Replace(oneStanza, " /usr/share/keyrings/zextras.gpg\n", "\n "+armour+"\n .\n mQINBGc=\n -----END PGP PUBLIC KEY BLOCK-----\n", 1)},
+			map[string]string{zextrasList: "", "etc/apt/sources.list.d/carbonio.sources": strings.Replace(oneStanza, " /usr/share/keyrings/zextras.gpg\n", "\n "+armourHeader+"\n .\n mQINBGc=\n -----END PGP PUBLIC KEY BLOCK-----\n", 1)},
 			[]string{"warn repository.key [/etc/apt/sources.list.d/carbonio.sources:1]: the key in the entry is not the one that the manual names"},
 			"",
 		},
@@ -180,9 +180,10 @@ func TestListsThatPeopleHad(t *testing.T) {
 				"usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary,
 			}
 			maps.Copy(files, tt.files)
-			pasteAll(t, files)
-			bad := faults(t, jammy, checks.Host{Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
+			applyRemediesUntilClean(t, files)
+			bad := problemFindings(t, jammy, checks.Host{Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 			require.Len(t, bad, len(tt.want), "%s", checkstest.RenderFindings(bad))
+
 			for i, f := range bad {
 				require.Contains(t, string(f.Status)+" "+f.Check.ID+" ["+f.Target+"]: "+f.Message.String(), tt.want[i])
 				if i == 0 && tt.fix != "" {
@@ -195,21 +196,23 @@ func TestListsThatPeopleHad(t *testing.T) {
 	}
 }
 
-// pasteAll pastes what is said of the files until nothing more is said.
-func pasteAll(t *testing.T, files map[string]string) {
+// applyRemediesUntilClean runs the remedies on the files until no problem is left.
+func applyRemediesUntilClean(t *testing.T, files map[string]string) {
 	t.Helper()
 	disk := checkstest.NewDisk(t, files)
 	require.NoError(t, os.WriteFile(filepath.Join(string(disk), "usr/share/fetched"), []byte(binary), 0o600))
+
 	var bad []checks.Finding
-	for range 4 { // apt reads no list until the last is whole
-		bad = faults(t, jammy, checks.Host{Files: disk.Files(), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
+	for range 4 { // One round is not enough, because apt reads no list until all are valid.
+		bad = problemFindings(t, jammy, checks.Host{Files: disk.Files(), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 		for _, f := range bad {
 			require.NotRegexp(t, `sed [^']*'[1-9]`, f.Remedy.String(), "a line is named by its number")
+
 			disk.RunRemedy(t, f.Remedy.String(), "wget() { cat /usr/share/fetched; }", "gpg() { cat; }")
 			for _, step := range f.Remedy {
 				if step.State != "" && !strings.Contains(step.Run, "wget") {
 					disk.RunRemedy(t, `before=$(`+step.State+")\n"+step.Run+"\n"+`[ "$before" = "$(`+step.State+`)" ]`)
-					checkstest.NewDisk(t, nil).RunRemedy(t, step.Run) // where the file is gone
+					checkstest.NewDisk(t, nil).RunRemedy(t, step.Run) // The remedy must also be harmless if the file is gone.
 				}
 			}
 		}
@@ -222,20 +225,21 @@ var (
 	rhel9 = checks.OS{ID: "rhel", Version: "9.4"}
 )
 
-// faults are the findings that are not in order.
-func faults(t *testing.T, os checks.OS, host checks.Host) []checks.Finding {
+// problemFindings returns the host's findings that neither pass nor are skipped.
+func problemFindings(t *testing.T, os checks.OS, host checks.Host) []checks.Finding {
 	t.Helper()
-	return slices.DeleteFunc(checkstest.ObserveAndJudge(t, Module, scope(os), host), func(f checks.Finding) bool {
+	return slices.DeleteFunc(checkstest.ObserveAndJudge(t, Module, singleNodeScope(os), host), func(f checks.Finding) bool {
 		return f.Status == checks.Pass || f.Status == checks.Skip
 	})
 }
 
-// Where apt is, its word counts more than our reading: what it takes is understood, and
-// what it refuses is not.
-func TestAptIsAsked(t *testing.T) {
+// If apt is installed, its verdict overrides that of our parser,
+// both when it accepts a list and when it rejects one.
+func TestAptOverridesOurParser(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{
 		zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary,
 	})
+
 	run := func(out string, code int) checks.Command {
 		return func(_ context.Context, name string, args ...string) (string, error) {
 			require.Equal(t, []string{"sh", "-c", "exec apt-get update --print-uris 2>&1"}, append([]string{name}, args...), "nothing else is run")
@@ -245,80 +249,86 @@ func TestAptIsAsked(t *testing.T) {
 			return out, nil
 		}
 	}
-	look := func(out string, code int) []checks.Finding {
-		return faults(t, jammy, checks.Host{Files: files, Run: run(out, code), Machine: checkstest.FakeMachine{}})
+
+	findingsFor := func(out string, code int) []checks.Finding {
+		return problemFindings(t, jammy, checks.Host{Files: files, Run: run(out, code), Machine: checkstest.FakeMachine{}})
 	}
+
 	const indexes = "'https://repo.zextras.io/release/ubuntu/dists/jammy/InRelease' x 0 \n" +
 		"'https://repo.zextras.io/release/ubuntu/dists/jammy/main/binary-amd64/Packages.xz' x 0 \n" +
 		"'https://apt.postgresql.org/pub/repos/apt/dists/jammy-pgdg/main/binary-amd64/Packages.xz' x 0 \n"
-	require.Empty(t, look(indexes, 0))
-	require.Empty(t, look("", 127), "apt is not there")
-	require.Empty(t, look("E: Could not open lock file /var/lib/apt/lists/lock\n", 100), "not about its lists")
+	require.Empty(t, findingsFor(indexes, 0))
+	require.Empty(t, findingsFor("", 127), "apt is not there")
+	require.Empty(t, findingsFor("E: Could not open lock file /var/lib/apt/lists/lock\n", 100), "not about its lists")
 
-	bad := look(indexes[:strings.LastIndex(indexes, "'https")], 0)
+	bad := findingsFor(indexes[:strings.LastIndex(indexes, "'https")], 0)
 	require.Len(t, bad, 2, "apt reads other directories")
 	require.Equal(t, "PostgreSQL's repository", bad[1].Target)
 
-	bad = look("E: Malformed entry 7 in list file /etc/apt/sources.list.d/zextras.list (a new rule)\nE: The list of sources could not be read.\n", 100)
+	bad = findingsFor("E: Malformed entry 7 in list file /etc/apt/sources.list.d/zextras.list (a new rule)\nE: The list of sources could not be read.\n", 100)
 	require.Len(t, bad, 1)
-	require.Equal(t, syntax, bad[0].Check)
+	require.Equal(t, syntaxCheck, bad[0].Check)
 	require.Equal(t, "Malformed entry 7 in list file /etc/apt/sources.list.d/zextras.list (a new rule)", bad[0].Evidence["apt"].String())
 
-	bad = look("E: Type 'x' is not known on line 1 in source list /etc/apt/sources.list.d/other.list\nE: Conflicting values set for option Signed-By regarding source https://me:secret@h/ x: a != b\n", 100)
+	bad = findingsFor("E: Type 'x' is not known on line 1 in source list /etc/apt/sources.list.d/other.list\nE: Conflicting values set for option Signed-By regarding source https://me:secret@h/ x: a != b\n", 100)
 	require.Len(t, bad, 2)
 	require.Equal(t, "/etc/apt/sources.list.d/other.list", bad[0].Target)
 	require.NotContains(t, checkstest.RenderFindings(bad), "secret")
 
 	files[zextrasList].Data = []byte("deb [arch=amd64 new] https://repo.zextras.io/release/ubuntu jammy main\n")
-	require.Len(t, look("", 127), 1)
-	bad = look(indexes, 0)
+	require.Len(t, findingsFor("", 127), 1)
+
+	bad = findingsFor(indexes, 0)
 	require.Len(t, bad, 1)
 	require.Equal(t, checks.Unknown, bad[0].Status, "a newer apt may take more")
 }
 
-// A list that apt may not read itself is one that may stop it when root asks.
+// A list that the current user cannot read is unknown, because it may stop apt when root runs it.
 func TestUnreadableListIsUnknown(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary, "etc/apt/sources.list.d/vendor.list": "x"})
-	bad := faults(t, jammy, checks.Host{Files: checkstest.DenyingFS{MapFS: files, Shut: func(name string) bool { return name == "etc/apt/sources.list.d/vendor.list" }}, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{User: 1000}})
-	require.Equal(t, syntax, bad[0].Check)
+	bad := problemFindings(t, jammy, checks.Host{Files: checkstest.DenyingFS{MapFS: files, Shut: func(name string) bool { return name == "etc/apt/sources.list.d/vendor.list" }}, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{User: 1000}})
+	require.Equal(t, syntaxCheck, bad[0].Check)
 	require.Equal(t, checks.Unknown, bad[0].Status)
 	require.Equal(t, "/etc/apt/sources.list.d/vendor.list", bad[0].Target)
 }
 
-// dnf is asked by its library, and its word counts; its variables are filled in.
-func TestDNFIsAsked(t *testing.T) {
+// The answer of dnf's library overrides that of our parser, and has dnf's variables expanded.
+func TestDNFOverridesOurParser(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{
 		"etc/yum.repos.d/zextras.repo":        "[zextras]\nname=x\nbaseurl=https://repo.zextras.io/$channel/rhel9\nenabled=1\nrepo_gpgcheck=1\ngpgkey=https://k\n",
 		"etc/dnf/modules.d/postgresql.module": "[postgresql]\nstate=disabled\n",
 	})
-	answer := []dnfRepo{{ID: "zextras", Path: "/etc/yum.repos.d/zextras.repo", URLs: []string{"https://u:secret@repo.zextras.io/rc/rhel9", ""}, Enabled: true, Checked: true, Keys: []string{"https://k"}}}
-	look := func() string {
-		out, err := json.Marshal(dnfSaid{Repos: answer})
+
+	answer := []dnfRepo{{ID: "zextras", Path: "/etc/yum.repos.d/zextras.repo", URLs: []string{"https://u:secret@repo.zextras.io/rc/rhel9", ""}, Enabled: true, ChecksSignatures: true, Keys: []string{"https://k"}}}
+	findingsFor := func() string {
+		out, err := json.Marshal(dnfScriptOutput{Repos: answer})
 		require.NoError(t, err)
-		return checkstest.RenderFindings(faults(t, rhel9, checks.Host{Files: files, Machine: checkstest.FakeMachine{}, Run: func(_ context.Context, name string, args ...string) (string, error) {
+		return checkstest.RenderFindings(problemFindings(t, rhel9, checks.Host{Files: files, Machine: checkstest.FakeMachine{}, Run: func(_ context.Context, name string, args ...string) (string, error) {
 			if name != "/usr/libexec/platform-python" || len(args) < 3 || args[0] != "-I" {
 				return "", os.ErrNotExist
 			}
 			return string(out), nil
 		}}))
 	}
-	require.Contains(t, look(), "RC is not for production")
-	require.NotContains(t, look(), "secret")
+	require.Contains(t, findingsFor(), "RC is not for production")
+	require.NotContains(t, findingsFor(), "secret")
+
 	answer[0].Enabled = false
-	require.Contains(t, look(), "it has no enabled entry")
+	require.Contains(t, findingsFor(), "it has no enabled entry")
+
 	answer = nil
-	require.Contains(t, look(), "the package manager does not read it")
+	require.Contains(t, findingsFor(), "the package manager does not read it")
 }
 
-// Remedies for RHEL are dnf's, whatever is wrong.
+// On RHEL, every remedy uses dnf and not apt.
 func TestRemediesFollowTheFamily(t *testing.T) {
 	const manual = "[zextras]\nname=zextras\nbaseurl=https://repo.zextras.io/release/rhel9\nenabled=1\nrepo_gpgcheck=1\ngpgcheck=0\ngpgkey=https://repo.zextras.io/repomd.xml.key\n"
 	for _, text := range []string{
 		"", "#", "x\n", "[zextras\n", strings.Replace(manual, "enabled=1", "enabled=0", 1), strings.Replace(manual, "release", "rc", 1), strings.Replace(manual, "rhel9", "rhel8", 1), manual + strings.Replace(strings.Replace(manual, "release", "rc", 1), "[zextras]", "[rc]", 1),
 		strings.Replace(manual, "gpgkey=https://repo.zextras.io/repomd.xml.key\n", "", 1), strings.Replace(manual, "gpgkey=https://repo.zextras.io/repomd.xml.key", "gpgkey=file:///etc/pki/it's", 1), strings.Replace(manual, "baseurl=", "baseurl ", 1), manual,
 	} {
-		bad := faults(t, rhel9, checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/yum.repos.d/zextras.repo": text}), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
-		require.NotEmpty(t, bad) // of PostgreSQL's repository there is none
+		bad := problemFindings(t, rhel9, checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/yum.repos.d/zextras.repo": text}), Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
+		require.NotEmpty(t, bad) // The files do not configure PostgreSQL's repository.
 		for _, f := range bad {
 			remedy := f.Remedy
 			if len(remedy) == 0 {
@@ -329,17 +339,19 @@ func TestRemediesFollowTheFamily(t *testing.T) {
 	}
 }
 
-// A node of the inventory that did not look may take another channel, unless only one looked.
-func TestNodesThatDidNotLook(t *testing.T) {
+// An unobserved node in the inventory makes the channel comparison unknown, unless only one node was observed.
+func TestUnobservedNodes(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary})
 	sc := checkstest.Scope(checkstest.Node("db1.example.com", "10.0.0.1", platform.Database), checkstest.Node("db2.example.com", "10.0.0.2", platform.Mailstore), checkstest.Node("db3.example.com", "10.0.0.3", platform.Proxy))
 	var all []checks.Observation
 	sc.Vantages = nil
+
 	for _, n := range sc.Topology.Nodes {
 		sc.Vantages = append(sc.Vantages, checks.Vantage{Node: n.Name, Phase: checks.Preinstall, Release: platform.R26_6, OS: jammy})
 		one := checks.Scope{Topology: sc.Topology, Release: platform.R26_6, Vantages: sc.Vantages[len(sc.Vantages)-1:]}
 		all = append(all, checkstest.Observe(t, Module, one, checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})...)
 	}
+
 	verdict := func(n int) string {
 		part := sc
 		part.Vantages = sc.Vantages[:n]
@@ -349,6 +361,7 @@ func TestNodesThatDidNotLook(t *testing.T) {
 				return string(f.Status) + " " + f.Evidence["unseen"].String()
 			}
 		}
+
 		return ""
 	}
 	require.Equal(t, "skip ", verdict(1))
@@ -356,7 +369,7 @@ func TestNodesThatDidNotLook(t *testing.T) {
 	require.Equal(t, "pass ", verdict(3))
 }
 
-// Whatever a file holds, it is read in a moment, and with bounds.
+// Parsing takes little time and memory, regardless of a file's content.
 func TestSlowLargeFiles(t *testing.T) {
 	for _, unit := range []string{
 		"x\n", "[", "#", "[#", "deb [a=b", "deb a b c\n", "Types: deb\nURIs: a:\nSuites: b\nComponents: c\n\n", "a:b\n", "\n", "a\n\n", "[a]\n", " x\n", "[a]\nb=c\n d\n", "Types: deb\nURIs: " + strings.Repeat("a: ", 2000) + "\nSuites: " + strings.Repeat("b ", 2000) + "\nComponents: c\n\n",
@@ -366,8 +379,8 @@ func TestSlowLargeFiles(t *testing.T) {
 			if p == "/x.repo" {
 				text = "[z]\na=b\n" + text
 			}
-			files := []source{{Path: p, Text: text}}
-			require.LessOrEqual(t, len(append(aptLists(files), repos(files)...)), 2*maxEntries+2, "%.20q", unit)
+			files := []sourceFile{{Path: p, Text: text}}
+			require.LessOrEqual(t, len(append(parseAptLists(files), parseRepoFiles(files)...)), 2*maxEntriesPerFile+2, "%.20q", unit)
 		}
 	}
 }
@@ -376,14 +389,16 @@ func FuzzLists(f *testing.F) {
 	f.Add(jammyLine, oneStanza, "[a]\nb=c\n d\n")
 	f.Add("\ufeff"+"deb [a=\"b] c\" d]e%20\x00", "a\n\n:\n b\r\n\r\nTypes:", "[x\n[]\n[y] z\n =\n")
 	f.Fuzz(func(t *testing.T, list, stanzas, repo string) {
-		for _, e := range append(aptLists([]source{{Path: "/x.list", Text: list}, {Path: "/x.sources", Text: stanzas}}), repos([]source{{Path: "/x.repo", Text: repo}})...) {
+		for _, e := range append(parseAptLists([]sourceFile{{Path: "/x.list", Text: list}, {Path: "/x.sources", Text: stanzas}}), parseRepoFiles([]sourceFile{{Path: "/x.repo", Text: repo}})...) {
 			require.Positive(t, e.Line)
-			require.NotContains(t, e.Problem.about("w"), "%!")
-			_, known := meanings[e.Problem]
+			require.NotContains(t, e.Problem.describe("w"), "%!")
+
+			_, known := problemDescriptions[e.Problem]
 			require.True(t, known || e.Problem == "", "%q", e.Problem)
 		}
-		if fixed := repaired(list); fixed != "" {
-			require.Empty(t, listEntry(fixed).Problem)
+
+		if fixed := repairListLine(list); fixed != "" {
+			require.Empty(t, parseListLine(fixed).Problem)
 		}
 	})
 }

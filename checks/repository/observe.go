@@ -1,9 +1,7 @@
 package repository
 
 import (
-	"bytes"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,284 +11,201 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
-// sources are the files of apt or dnf that concern Carbonio and PostgreSQL.
-type sources struct {
-	UID   int      `json:"uid"` // the user who looked
-	Files []source `json:"files,omitempty"`
-	// Unlisted is why there may be more of them.
-	Unlisted checks.ProbeError `json:"unlisted,omitzero"`
-	Ignored  []string          `json:"ignored,omitempty"` // named after Carbonio, but not read by the package manager
-	// Refused are the lists, of whomever, that apt does not understand. It then reads none.
-	Refused []refusal `json:"refused,omitempty"`
-	// Apt is what apt itself said; nil where it is not there, or did not say.
-	Apt      *aptAnswer `json:"apt,omitempty"`
-	DNF      *dnfAnswer `json:"dnf,omitempty"`
-	AptSetup setup      `json:"apt_setup,omitzero"`
-	DNFSetup setup      `json:"dnf_setup,omitzero"`
-	// Main are the defaults in dnf.conf that a repository may leave out.
-	Main map[string]string `json:"main,omitempty"`
-	Keys []keyFile         `json:"keys,omitempty"`
-	// Module is the text of dnf's state of the postgresql module; empty without one.
-	Module string `json:"module,omitempty"`
+// sourcesData holds the parts of apt's or dnf's configuration that concern Carbonio and PostgreSQL.
+type sourcesData struct {
+	// UID identifies the user who ran the probe.
+	UID   int          `json:"uid"`
+	Files []sourceFile `json:"files,omitempty"`
+	// ListErr is set if not all source files could be listed, so there may be more of them.
+	ListErr checks.ProbeError `json:"unlisted,omitzero"`
+	// IgnoredPaths lists the files that are named after Carbonio but that the package manager does not read.
+	IgnoredPaths []string `json:"ignored,omitempty"`
+	// Rejected holds the source lists of any vendor that apt cannot parse. One such list stops apt altogether.
+	Rejected []rejectedList `json:"refused,omitempty"`
+	// Apt is apt's own view of the source lists. It is nil if apt is absent or did not answer.
+	Apt *aptReport `json:"apt,omitempty"`
+	// DNF is dnf's own view of the repositories. It is nil if dnf is absent or did not answer.
+	DNF       *dnfReport   `json:"dnf,omitempty"`
+	AptConfig configReport `json:"apt_setup,omitzero"`
+	DNFConfig configReport `json:"dnf_setup,omitzero"`
+	// DNFDefaults holds the signature options in dnf.conf, which apply to a repository that does not set them.
+	DNFDefaults map[string]string `json:"main,omitempty"`
+	Keys        []keyFile         `json:"keys,omitempty"`
+	// PostgresModule is the content of dnf's state file for the module "postgresql". It is empty without that file.
+	PostgresModule string `json:"module,omitempty"`
 }
 
-// A source is one file, as far as it is [needed].
-type source struct {
-	Path   string            `json:"path"`
-	Text   string            `json:"text,omitempty"`
-	Unseen checks.ProbeError `json:"unseen,omitzero"` // why it was not read
-	Flaw   text.Flaw         `json:"flaw,omitzero"`
-}
-
-// A keyFile is a file that an entry names as its key, or one of apt's own keyring.
-type keyFile struct {
-	Path    string      `json:"path"`
-	Missing bool        `json:"missing,omitempty"`
-	Mode    fs.FileMode `json:"mode,omitempty"`
-	// Closed is the first directory on the path that other users may not enter.
-	Closed  string            `json:"closed,omitempty"`
-	Size    int64             `json:"size"`
-	Head    []byte            `json:"head,omitempty"`    // the first bytes
-	Zextras bool              `json:"zextras,omitempty"` // it contains the ID of Zextras' key
-	Unseen  checks.ProbeError `json:"unseen,omitzero"`   // why it was not read
+// A sourceFile is one configuration file of apt or dnf.
+type sourceFile struct {
+	Path string `json:"path"`
+	// Text is the file's content without its comments and secrets (see stripSecrets).
+	Text    string            `json:"text,omitempty"`
+	ReadErr checks.ProbeError `json:"unseen,omitzero"`
+	Flaw    text.Flaw         `json:"flaw,omitzero"`
 }
 
 const (
-	aptFile     = "/etc/apt/sources.list"
-	aptDir      = "/etc/apt/sources.list.d"
-	trustedDir  = "/etc/apt/trusted.gpg.d"
-	trustedFile = "/etc/apt/trusted.gpg"
-	dnfDir      = "/etc/yum.repos.d"
-	dnfFile     = "/etc/dnf/dnf.conf"
-	moduleFile  = "/etc/dnf/modules.d/postgresql.module"
+	aptSourcesListPath = "/etc/apt/sources.list"
+	aptSourcesDir      = "/etc/apt/sources.list.d"
+	dnfReposDir        = "/etc/yum.repos.d"
+	dnfConfPath        = "/etc/dnf/dnf.conf"
+	postgresModulePath = "/etc/dnf/modules.d/postgresql.module"
 
-	maxFiles = 200 // of a directory; a real one holds a dozen
-	maxKeys  = 100
-	maxText  = 8 << 20 // bytes of all files together; a real machine's are some kilobytes
-	headSize = 40      // bytes of a key that show its format
+	// maxFilesPerDir limits the files that are read from one directory. A real directory has about a dozen.
+	maxFilesPerDir = 200
+	// maxTotalBytes limits the size of all source files together. A real machine has a few kilobytes.
+	maxTotalBytes = 8 << 20
 )
 
-// dnfDirs are dnf's reposdir, unless dnf.conf names others.
-var dnfDirs = []string{dnfDir, "/etc/yum/repos.d", "/etc/distro.repos.d"}
+// dnfReposDirs is the default value of dnf's option reposdir, which dnf.conf may override.
+var dnfReposDirs = []string{dnfReposDir, "/etc/yum/repos.d", "/etc/distro.repos.d"}
 
-// observe reads the configuration of whichever package manager there is, and asks it. That
-// not everything could be listed is a fact beside what was read.
-func observe(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (sources, error) {
-	s := sources{UID: host.Machine.UID()}
-	paths := []string{aptFile}
+// observeSources reads the configuration of both package managers, and queries whichever is installed.
+// If only some files could be listed, it returns those and records the error in the data.
+func observeSources(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (sourcesData, error) {
+	data := sourcesData{UID: host.Machine.UID()}
 	var errs []error
-	for _, dir := range append([]string{aptDir}, dnfDirs...) {
-		names, err := list(host, dir)
+
+	paths := []string{aptSourcesListPath}
+	for _, dir := range append([]string{aptSourcesDir}, dnfReposDirs...) {
+		dirPaths, err := listDir(host, dir)
 		errs = append(errs, err)
-		paths = append(paths, names...)
+		paths = append(paths, dirPaths...)
 	}
-	var lists []source // of apt, whole
-	size := 0
-	for _, p := range paths {
-		if !taken(p) {
-			if named(p, "zextras", "carbonio") {
-				s.Ignored = append(s.Ignored, p)
+
+	aptLists, err := data.readFiles(host, paths)
+	errs = append(errs, err)
+
+	data.queryPackageManagers(ctx, host, aptLists)
+	data.Keys = readKeyFiles(host, data.Files)
+	errs = append(errs, data.readDNFSettings(host))
+
+	if err := errors.Join(errs...); err != nil {
+		if len(data.Files) == 0 {
+			return sourcesData{}, err
+		}
+		data.ListErr = checks.ClassifyError(err)
+	}
+	return data, nil
+}
+
+// readFiles records the files that concern Carbonio or PostgreSQL. It returns all readable source lists of apt with
+// their full content, because an error in any of them stops apt. That content is never recorded.
+func (d *sourcesData) readFiles(host checks.Host, paths []string) (aptLists []sourceFile, err error) {
+	totalBytes := 0
+	for _, filePath := range paths {
+		if !isSourceFileName(filePath) {
+			if isNamedAfterCarbonio(filePath) {
+				d.IgnoredPaths = append(d.IgnoredPaths, filePath)
 			}
 			continue
 		}
-		if size > maxText {
-			errs = append(errs, fmt.Errorf("the files are larger than %d bytes together", maxText))
-			break
+		if totalBytes > maxTotalBytes {
+			return aptLists, fmt.Errorf("the files are larger than %d bytes together", maxTotalBytes)
 		}
-		f, content, concerns := read(host, p)
-		size += len(content)
-		apt := path.Ext(p) != ".repo"
-		if concerns {
-			s.Files = append(s.Files, f)
+
+		file, content, isRelevant := readSourceFile(host, filePath)
+		totalBytes += len(content)
+
+		if isRelevant {
+			d.Files = append(d.Files, file)
 		}
-		if apt && f.Unseen.Code == "" {
-			lists = append(lists, source{Path: p, Text: content, Flaw: f.Flaw})
+		if !isRepoFile(filePath) && file.ReadErr.Code == "" {
+			aptLists = append(aptLists, sourceFile{Path: filePath, Text: content, Flaw: file.Flaw})
 		}
 	}
-	s.ask(ctx, host, lists)
-	s.Keys = readKeys(host, s.Files)
-	errs = append(errs, s.readDNF(host))
-	if err := errors.Join(errs...); err != nil {
-		if len(s.Files) == 0 {
-			return sources{}, err
-		}
-		s.Unlisted = checks.ClassifyError(err)
-	}
-	return s, nil
+	return aptLists, nil
 }
 
-// readDNF reads what dnf keeps beside its repositories.
-func (s *sources) readDNF(host checks.Host) error {
-	var err error
-	if s.Module, err = host.ReadFile(moduleFile); errors.Is(err, fs.ErrNotExist) {
-		err = nil
+// readDNFSettings records the state of the module "postgresql" and the defaults in dnf.conf.
+func (d *sourcesData) readDNFSettings(host checks.Host) error {
+	var moduleErr error
+	if d.PostgresModule, moduleErr = host.ReadFile(postgresModulePath); errors.Is(moduleErr, fs.ErrNotExist) {
+		moduleErr = nil
 	}
-	content, mainErr := host.ReadFile(dnfFile)
-	if errors.Is(mainErr, fs.ErrNotExist) {
-		mainErr = nil
+
+	conf, confErr := host.ReadFile(dnfConfPath)
+	if errors.Is(confErr, fs.ErrNotExist) {
+		confErr = nil
 	}
-	if flaw := setupFlaw(text.CutMark(content)); flaw != (text.Flaw{}) {
-		s.DNFSetup.Flawed = []source{{Path: dnfFile, Flaw: flaw}}
+	if flaw := findConfigFlaw(text.CutMark(conf)); flaw != (text.Flaw{}) {
+		d.DNFConfig.Flawed = []sourceFile{{Path: dnfConfPath, Flaw: flaw}}
 	}
-	sections, _, _ := ini(content)
-	if i := slices.IndexFunc(sections, func(s section) bool { return s.id == "main" }); i >= 0 {
-		main := sections[i].options
-		s.Main = map[string]string{"gpgcheck": clip(main["gpgcheck"]), "repo_gpgcheck": clip(main["repo_gpgcheck"])}
+
+	sections, _, _ := parseINI(conf)
+	if i := slices.IndexFunc(sections, func(s iniSection) bool { return s.id == "main" }); i >= 0 {
+		d.DNFDefaults = map[string]string{
+			"gpgcheck":      truncateQuote(sections[i].options["gpgcheck"]),
+			"repo_gpgcheck": truncateQuote(sections[i].options["repo_gpgcheck"]),
+		}
 	}
-	return errors.Join(err, mainErr)
+	return errors.Join(moduleErr, confErr)
 }
 
-// list names the files of a directory in order; none if it does not exist.
-func list(host checks.Host, dir string) ([]string, error) {
+// listDir returns the sorted paths of the files in dir. It returns no error if dir does not exist.
+func listDir(host checks.Host, dir string) ([]string, error) {
 	entries, err := fs.ReadDir(host.Files, dir[1:])
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		err = nil
-	case len(entries) > maxFiles:
-		entries, err = entries[:maxFiles], fmt.Errorf("%s holds more than %d files", dir, maxFiles)
+	case len(entries) > maxFilesPerDir:
+		entries = entries[:maxFilesPerDir]
+		err = fmt.Errorf("%s holds more than %d files", dir, maxFilesPerDir)
 	}
-	var out []string
-	for _, e := range entries {
-		out = append(out, path.Join(dir, e.Name()))
-	}
-	return out, err
+	return xslices.Map(entries, func(entry fs.DirEntry) string { return path.Join(dir, entry.Name()) }), err
 }
 
-// taken says whether the package manager reads a file of this name at all:
-// sources.list(5), dnf.conf(5).
-func taken(p string) bool {
-	switch base := path.Base(p); path.Ext(p) {
+// isSourceFileName reports whether apt or dnf reads a file with this name (sources.list(5), dnf.conf(5)).
+func isSourceFileName(file string) bool {
+	name := path.Base(file)
+	switch path.Ext(file) {
 	case ".list", ".sources":
-		return aptName.MatchString(base)
+		return aptFileNamePattern.MatchString(name)
 	case ".repo":
-		return base[0] != '.'
+		return name[0] != '.'
 	}
 	return false
 }
 
-var aptName = regexp.MustCompile(`^[A-Za-z0-9_:-][A-Za-z0-9_:.-]*$`)
+var (
+	// aptFileNamePattern matches the file names that apt accepts in its configuration directories.
+	aptFileNamePattern = regexp.MustCompile(`^[A-Za-z0-9_:-][A-Za-z0-9_:.-]*$`)
 
-// read also returns the whole text, and says whether the file concerns us: by its name, by
-// its content, or because we may not read its content.
-func read(host checks.Host, p string) (f source, content string, concerns bool) {
-	content, err := host.ReadFile(p)
-	f = source{Path: p}
-	ours := named(p, "zextras", "carbonio", "pgdg")
+	// carbonioOrPGDGPattern matches text that refers to Carbonio's or PostgreSQL's repository.
+	carbonioOrPGDGPattern = regexp.MustCompile(`(?i)zextras|postgresql\.org|-pgdg`)
+)
+
+// readSourceFile returns a file in the form in which it is recorded, and its full content. isRelevant reports whether
+// the file concerns Carbonio or PostgreSQL, by its name or content, or may do so because it could not be read.
+func readSourceFile(host checks.Host, filePath string) (file sourceFile, content string, isRelevant bool) {
+	file = sourceFile{Path: filePath}
+	hasRelevantName := isNamedAfterCarbonio(filePath) || isNamedAfterPGDG(filePath)
+
+	content, err := host.ReadFile(filePath)
 	if err != nil {
-		f.Unseen = checks.ClassifyError(err)
-		if info, err := fs.Stat(host.Files, p[1:]); err == nil && info.Size() > checks.MaxFileSize { // our limit, not the package manager's
-			f.Unseen.Code = checks.CodeTooLarge
+		file.ReadErr = checks.ClassifyError(err)
+
+		// The size limit is carbonio-check's own, so the package manager may still read the file.
+		if info, err := fs.Stat(host.Files, filePath[1:]); err == nil && info.Size() > checks.MaxFileSize {
+			file.ReadErr.Code = checks.CodeTooLarge
 		}
-		return f, "", f.Unseen.Code != checks.CodeOther || ours
+		return file, "", file.ReadErr.Code != checks.CodeOther || hasRelevantName
 	}
-	f.Flaw = flawOf(p, content)
-	meant := content
-	if f.Flaw.Line == 0 && f.Flaw.Encoding != "" { // else no comment or secret would be recognised
-		if meant = text.Decode(content); strings.Contains(meant, "\x00") {
-			meant = platform.Redacted
+	file.Flaw = findSourceFlaw(filePath, content)
+
+	// A file in another encoding is decoded first. Otherwise its comments and secrets would not be recognised.
+	decoded := content
+	if file.Flaw.Line == 0 && file.Flaw.Encoding != "" {
+		if decoded = text.Decode(content); strings.Contains(decoded, "\x00") {
+			decoded = platform.Redacted
 		}
 	}
-	f.Text = needed(p, meant)
-	return f, content, ours || mention.MatchString(meant)
+
+	file.Text = stripSecrets(filePath, decoded)
+	return file, content, hasRelevantName || carbonioOrPGDGPattern.MatchString(decoded)
 }
-
-var mention = regexp.MustCompile(`(?i)zextras|postgresql\.org|-pgdg`)
-
-// readKeys looks at every key that an entry names, and at apt's own keyring where
-// an entry of Carbonio names none.
-func readKeys(host checks.Host, files []source) []keyFile {
-	var out []keyFile
-	add := func(p string) {
-		if p != "" && len(out) < maxKeys && !slices.ContainsFunc(out, func(k keyFile) bool { return k.Path == p }) {
-			out = append(out, readKey(host, p))
-		}
-	}
-	trusted, _ := list(host, trustedDir) // what cannot be listed cannot be read either
-	trusted = append(trusted[:min(len(trusted), maxKeys/2)], trustedFile)
-	for _, f := range files {
-		for _, e := range parse(f.Path, f.Text) {
-			for _, k := range e.Keys {
-				add(keyPath(k))
-			}
-			if e.ofCarbonio() && (len(e.Keys) == 0 || slices.ContainsFunc(e.Keys, isFingerprint)) {
-				for _, p := range trusted {
-					add(p)
-				}
-			}
-		}
-	}
-	return out
-}
-
-// keyPath is the file that signed-by or gpgkey names; empty for a fingerprint,
-// a URL, a key in the file itself, and a path that only dnf can fill in.
-func keyPath(k string) string {
-	k = strings.TrimPrefix(k, "file://")
-	if !strings.HasPrefix(k, "/") || strings.Contains(k, "$") {
-		return ""
-	}
-	return path.Clean(k)
-}
-
-func readKey(host checks.Host, p string) keyFile {
-	k := keyFile{Path: p, Closed: closed(host, p)}
-	info, err := fs.Stat(host.Files, p[1:])
-	if errors.Is(err, fs.ErrNotExist) {
-		k.Missing = true
-		return k
-	}
-	var content string
-	if err == nil {
-		k.Mode, k.Size = info.Mode(), info.Size()
-		content, err = host.ReadFile(p)
-	}
-	if err != nil {
-		k.Unseen = checks.ClassifyError(err)
-		return k
-	}
-	k.Head = []byte(content[:min(len(content), headSize)])
-	k.Zextras = bytes.Contains(dearmor(content), zextrasID)
-	return k
-}
-
-// closed is the first directory on the path of a file that other users may not enter.
-func closed(host checks.Host, p string) string {
-	for i, r := range p {
-		if r != '/' || i == 0 {
-			continue
-		}
-		info, err := fs.Stat(host.Files, p[1:i])
-		if err == nil && info.IsDir() && info.Mode().Perm()&0o001 == 0 {
-			return p[:i]
-		}
-	}
-	return ""
-}
-
-// zextrasID is the ID of Zextras' key. The key's signature
-// on itself holds it, in any encoding but the armour (RFC 9580 §5.2.3.12).
-var zextrasID = []byte{0x52, 0xfd, 0x40, 0x24, 0x3e, 0x58, 0x4a, 0x21}
-
-// dearmor decodes the blocks of an armoured key; any other text is as it is.
-func dearmor(content string) []byte {
-	if !strings.Contains(content, armour) {
-		return []byte(content)
-	}
-	var out []byte
-	for _, block := range strings.Split(strings.ReplaceAll(content, "\r\n", "\n"), armour)[1:] {
-		_, body, _ := strings.Cut(block, "\n\n") // after the headers
-		body, _, _ = strings.Cut(body, "\n=")    // before the checksum
-		body, _, _ = strings.Cut(body, "\n-")
-		b, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(body, "\n", ""))
-		if err == nil {
-			out = append(out, b...)
-		}
-	}
-	return out
-}
-
-const armour = "-----BEGIN PGP PUBLIC KEY BLOCK-----"

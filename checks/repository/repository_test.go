@@ -24,14 +24,14 @@ const (
 	binary = "\x99\x02\x0d\x04the rest of a key in its binary form \x52\xfd\x40\x24\x3e\x58\x4a\x21 and more"
 )
 
-func scope(os checks.OS) checks.Scope {
+func singleNodeScope(os checks.OS) checks.Scope {
 	return checks.Scope{
 		Release:  platform.R26_6,
 		Vantages: []checks.Vantage{{Node: "db1.example.com", Phase: checks.Preinstall, Release: platform.R26_6, OS: os}},
 	}
 }
 
-var noble = checks.OS{ID: "ubuntu", Version: "24.04", Codename: "noble"}
+var ubuntuNoble = checks.OS{ID: "ubuntu", Version: "24.04", Codename: "noble"}
 
 func TestObserve(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{
@@ -45,15 +45,17 @@ func TestObserve(t *testing.T) {
 		"usr/share/keyrings/zextras.gpg":             binary,
 		"etc/apt/trusted.gpg.d/ubuntu-keyring-1.gpg": "\x99 another",
 	})
+
 	files["usr/share/keyrings"] = &fstest.MapFile{Mode: fs.ModeDir | 0o700}
 	files["etc/apt/sources.list.d/carbonio.list"] = &fstest.MapFile{Mode: fs.ModeNamedPipe}
-	seen := checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{User: 1000}})
+	seen := checkstest.Observe(t, Module, singleNodeScope(ubuntuNoble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{User: 1000}})
 	require.Len(t, seen, 1)
 	require.Nil(t, seen[0].Unseen)
 	require.NotContains(t, string(seen[0].Data), "secret")
 
-	var s sources
+	var s sourcesData
 	require.NoError(t, json.Unmarshal(seen[0].Data, &s))
+
 	var paths []string
 	for _, f := range s.Files {
 		paths = append(paths, f.Path)
@@ -62,54 +64,57 @@ func TestObserve(t *testing.T) {
 		"/etc/apt/sources.list.d/carbonio.list", "/etc/apt/sources.list.d/mirror.list",
 		"/etc/apt/sources.list.d/zextras.list", "/etc/yum.repos.d/zextras.repo",
 	}, paths, "files that do not concern us stay where they are")
-	require.Contains(t, s.Files[0].Unseen.Words, "not a regular file")
-	require.Equal(t, []string{"/etc/apt/sources.list.d/zextras.list.save"}, s.Ignored)
-	require.Equal(t, "[postgresql]\nstate=disabled\n", s.Module)
+	require.Contains(t, s.Files[0].ReadErr.Words, "not a regular file")
+	require.Equal(t, []string{"/etc/apt/sources.list.d/zextras.list.save"}, s.IgnoredPaths)
+	require.Equal(t, "[postgresql]\nstate=disabled\n", s.PostgresModule)
 	require.Equal(t, 1000, s.UID)
 
 	require.Equal(t, "/etc/apt/trusted.gpg.d/ubuntu-keyring-1.gpg", s.Keys[0].Path, "mirror.list names no key")
 	require.Equal(t, keyFile{Path: "/etc/apt/trusted.gpg", Missing: true}, s.Keys[1])
 	require.Equal(t, keyFile{
-		Path: "/usr/share/keyrings/zextras.gpg", Mode: 0o644, Closed: "/usr/share/keyrings",
-		Size: int64(len(binary)), Head: []byte(binary)[:headSize], Zextras: true,
+		Path: "/usr/share/keyrings/zextras.gpg", Mode: 0o644, ClosedDir: "/usr/share/keyrings",
+		Size: int64(len(binary)), Head: []byte(binary)[:keyHeadBytes], HasZextrasID: true,
 	}, s.Keys[2])
 }
 
 func TestObserveBounds(t *testing.T) {
 	files := fstest.MapFS{}
-	for i := range maxFiles + 1 {
+	for i := range maxFilesPerDir + 1 {
 		files[fmt.Sprintf("etc/apt/sources.list.d/%d.list", i)] = &fstest.MapFile{Data: []byte("deb x")}
 	}
-	seen := checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
+
+	seen := checkstest.Observe(t, Module, singleNodeScope(ubuntuNoble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 	require.Contains(t, seen[0].Unseen.Words, "more than 200 files")
-	for _, f := range find(noble, seen...) {
+
+	for _, f := range judgeObservations(ubuntuNoble, seen...) {
 		require.Equal(t, checks.Unknown, f.Status, "%+v", f)
 	}
 
-	// What was read beside them counts; that there is no more does not.
+	// The files that could be read are still judged, but the list of files is marked as incomplete.
 	files["etc/apt/sources.list"] = &fstest.MapFile{Data: []byte("deb https://apt.postgresql.org/pub/repos/apt noble-pgdg main\n")}
-	seen = checkstest.Observe(t, Module, scope(noble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
+	seen = checkstest.Observe(t, Module, singleNodeScope(ubuntuNoble), checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 	require.Nil(t, seen[0].Unseen)
-	for _, f := range find(noble, seen...) {
+
+	for _, f := range judgeObservations(ubuntuNoble, seen...) {
 		switch f.Check {
-		case file:
+		case fileCheck:
 			require.Equal(t, checks.Unknown, f.Status)
 			require.Contains(t, f.Message.String(), "more than 200 files")
-		case pgdg:
+		case pgdgCheck:
 			require.Equal(t, checks.Pass, f.Status)
 		}
 	}
 }
 
-// An armoured key holds the ID in base64 only.
+// The key ID is found in an armoured key, where it is encoded in base64.
 func TestKeyIDInArmour(t *testing.T) {
 	const armoured = "-----BEGIN PGP PUBLIC KEY BLOCK-----\nComment: x\n\nmQINBHJlc3Qgb2YgYSBrZXkgUv1AJD5YSiEgYW5k\nIG1vcmU=\n=abcd\n-----END PGP PUBLIC KEY BLOCK-----\n"
 	files := checkstest.FakeFiles(map[string]string{"etc/apt/keyrings/zextras.asc": armoured})
-	require.True(t, readKey(checks.Host{Files: files}, "/etc/apt/keyrings/zextras.asc").Zextras)
-	require.NotPanics(t, func() { dearmor(armour + "no blank line") })
+	require.True(t, readKeyFile(checks.Host{Files: files}, "/etc/apt/keyrings/zextras.asc").HasZextrasID)
+	require.NotPanics(t, func() { dearmor(armourHeader + "no blank line") })
 }
 
-// What is wrong with a key depends on the package manager and on the file's name.
+// Whether a key file is usable depends on the package manager and on the file's name.
 func TestKeyFaults(t *testing.T) {
 	armoured := []byte("-----BEGIN PGP PUBLIC KEY BLOCK-----")
 	for want, k := range map[string]keyFile{
@@ -119,15 +124,15 @@ func TestKeyFaults(t *testing.T) {
 		"the key is binary, but apt accepts only armoured keys in an .asc file": {Path: "/k/d.asc", Mode: 0o644, Size: 9, Head: []byte(binary)},
 		"apt's own user _apt cannot read the key":                               {Path: "/k/it's.asc", Mode: 0o600, Size: 9},
 	} {
-		bad := k.fault(true)
+		bad := k.findFault(true)
 		require.Equal(t, want, bad.message)
-		require.Empty(t, bad.fix, "no name that is not plain ends up in a command")
+		require.Empty(t, bad.remedy, "no name that is not plain ends up in a command")
 	}
-	require.Empty(t, keyFile{Path: "/k/c.key", Mode: 0o600, Size: 9, Head: armoured}.fault(false), "dnf reads it as root, whatever its name")
+	require.Empty(t, keyFile{Path: "/k/c.key", Mode: 0o600, Size: 9, Head: armoured}.findFault(false), "dnf reads it as root, whatever its name")
 }
 
 func TestParseList(t *testing.T) {
-	for content, want := range map[string]entry{
+	for content, want := range map[string]repoEntry{
 		"deb https://repo.zextras.io/release/ubuntu noble main": {
 			URIs: []string{"https://repo.zextras.io/release/ubuntu"}, Suites: []string{"noble"}, Components: []string{"main"},
 		},
@@ -136,40 +141,42 @@ func TestParseList(t *testing.T) {
 			Keys: []string{"/k.gpg"}, Arches: []string{"amd64", "arm64"},
 		},
 		"deb [trusted=with] https://h/ ./":    {URIs: []string{"https://h/"}, Suites: []string{"./"}, Unsigned: true},
-		"deb-src https://h/ noble main":       {URIs: []string{"https://h/"}, Suites: []string{"noble"}, Components: []string{"main"}, Source: true},
+		"deb-src https://h/ noble main":       {URIs: []string{"https://h/"}, Suites: []string{"noble"}, Components: []string{"main"}, SourceOnly: true},
 		"deb [arch+=arm64] https://h/ a main": {URIs: []string{"https://h/"}, Suites: []string{"a"}, Components: []string{"main"}, Arches: []string{"amd64", "arm64"}},
 		"deb [arch-=amd64] https://h/ a main": {URIs: []string{"https://h/"}, Suites: []string{"a"}, Components: []string{"main"}, Arches: []string{}},
 		"deb https://h/%20x a \"b c\"":        {URIs: []string{"https://h/ x"}, Suites: []string{"a"}, Components: []string{"b c"}},
-		"deb [signed-by=] https://h/ a main":  {Problem: badOption, Word: "signed-by="},
-		"deb [arch] https://h/ a main":        {Problem: badOption, Word: "arch"},
-		"deb [arch=amd64 https://h/ a main":   {Problem: unclosedOptions},
-		"deb [arch=amd64]https://h/ a main":   {Problem: touchingBracket},
-		"deb[arch=amd64] https://h/ a main":   {Problem: unknownType, Word: "deb[arch=amd64]"},
-		"\ufeffdeb https://h/ a main":         {Problem: byteOrderMark},
-		"dev https://h/ noble main":           {Problem: unknownType, Word: "dev"},
-		"deb https://h/":                      {Problem: tooFewWords},
-		"deb":                                 {Problem: unknownType, Word: "deb"},
-		"deb noble https://h/ main":           {Problem: notURL, Word: "noble"},
-		"deb https://h/ noble":                {Problem: noComponent},
-		"deb https://h/ noble/ main":          {Problem: pathWithComponent, Word: "noble/"},
+		"deb [signed-by=] https://h/ a main":  {Problem: problemBadOption, ProblemWord: "signed-by="},
+		"deb [arch] https://h/ a main":        {Problem: problemBadOption, ProblemWord: "arch"},
+		"deb [arch=amd64 https://h/ a main":   {Problem: problemUnclosedOptions},
+		"deb [arch=amd64]https://h/ a main":   {Problem: problemNoBlankAfterBracket},
+		"deb[arch=amd64] https://h/ a main":   {Problem: problemUnknownType, ProblemWord: "deb[arch=amd64]"},
+		"\ufeffdeb https://h/ a main":         {Problem: problemByteOrderMark},
+		"dev https://h/ noble main":           {Problem: problemUnknownType, ProblemWord: "dev"},
+		"deb https://h/":                      {Problem: problemTooFewWords},
+		"deb":                                 {Problem: problemUnknownType, ProblemWord: "deb"},
+		"deb noble https://h/ main":           {Problem: problemNotURL, ProblemWord: "noble"},
+		"deb https://h/ noble":                {Problem: problemNoComponent},
+		"deb https://h/ noble/ main":          {Problem: problemPathWithComponent, ProblemWord: "noble/"},
 	} {
-		got := parse("/x.list", "\n# comment\n"+content+"\r\n")
+		got := parseSourceFile("/x.list", "\n# comment\n"+content+"\r\n")
 		require.Len(t, got, 1, content)
 		require.Equal(t, 3, got[0].Line)
+
 		got[0].File, got[0].Raw, got[0].Line, got[0].options = "", "", 0, nil
 		if len(got[0].Keys) == 0 {
 			got[0].Keys = nil
 		}
+
 		if want.Problem != "" {
-			got[0] = entry{Problem: got[0].Problem, Word: got[0].Word}
+			got[0] = repoEntry{Problem: got[0].Problem, ProblemWord: got[0].ProblemWord}
 		}
 		require.Equal(t, want, got[0], content)
-		require.NotContains(t, got[0].Problem.about(got[0].Word), "%", content)
+		require.NotContains(t, got[0].Problem.describe(got[0].ProblemWord), "%", content)
 	}
 }
 
 func TestParseSources(t *testing.T) {
-	got := parse("/x.sources", `# Carbonio
+	got := parseSourceFile("/x.sources", `# Carbonio
 Types: deb
 URIs: https://repo.zextras.io/release/ubuntu
 Suites: noble
@@ -198,20 +205,20 @@ components: main
 `)
 	require.Len(t, got, 3)
 	require.Equal(t, "/x.sources:2", got[0].String())
-	require.Equal(t, []string{embedded}, got[0].Keys)
+	require.Equal(t, []string{embeddedKeyMarker}, got[0].Keys)
 	require.Equal(t, []string{"amd64"}, got[0].Arches)
 	require.Empty(t, got[0].Problem)
 	require.True(t, got[1].Disabled)
-	require.False(t, got[1].Source)
+	require.False(t, got[1].SourceOnly)
 	require.Equal(t, []string{"a", "b"}, got[1].Suites)
 	require.Equal(t, 22, got[2].Line)
-	require.Equal(t, noURL, got[2].Problem, "the line without a colon takes the next field's name")
-	require.Equal(t, notField, parse("/x.sources", "Types: deb\nnonsense\n")[0].Problem)
-	require.Equal(t, noTypes, parse("/x.sources", "\ufeff"+"Types: deb\nURIs: https://h/\n")[0].Problem)
+	require.Equal(t, problemNoURL, got[2].Problem, "the line without a colon takes the next field's name")
+	require.Equal(t, problemNotField, parseSourceFile("/x.sources", "Types: deb\nnonsense\n")[0].Problem)
+	require.Equal(t, problemNoTypes, parseSourceFile("/x.sources", "\ufeff"+"Types: deb\nURIs: https://h/\n")[0].Problem)
 }
 
 func TestParseRepo(t *testing.T) {
-	got := parse("/x.repo", "\ufeff"+"# x\n[zextras] # y\nname=zextras\nbaseurl = https://a/rhel8,\n  https://b/rhel8\nenabled=1\n#repo_gpgcheck=1\ngpgcheck=0\n"+
+	got := parseSourceFile("/x.repo", "\ufeff"+"# x\n[zextras] # y\nname=zextras\nbaseurl = https://a/rhel8,\n  https://b/rhel8\nenabled=1\n#repo_gpgcheck=1\ngpgcheck=0\n"+
 		"[off]\nbaseurl='https://c'\nenabled=0\nrepo_gpgcheck=1\ngpgkey=file:///k https://k\n[empty]\nname=x\n[a/b]\nbaseurl=x\n[main]\nx=y\n")
 	require.Len(t, got, 4)
 	require.Equal(t, []string{"https://a/rhel8", "https://b/rhel8"}, got[0].URIs)
@@ -221,39 +228,40 @@ func TestParseRepo(t *testing.T) {
 	require.Equal(t, []string{"https://c"}, got[1].URIs)
 	require.False(t, got[1].Unsigned)
 	require.Equal(t, []string{"file:///k", "https://k"}, got[1].Keys)
-	require.Equal(t, noBaseURL, got[2].Problem)
-	require.Equal(t, badSection, got[3].Problem)
-	for text, want := range map[string]problem{
-		"[a]\nbaseurl=x\n[bad\nbaseurl=x\n": unclosedSection,
-		"[a]\nbaseurl=x\n[]\n":              emptySection,
-		"[a] bc\nbaseurl=x\n":               textBehindSection,
-		"baseurl=x\n[a]\n":                  noSection,
-		"[a]\n baseurl=x\n":                 strayIndent,
-		"[a]\nbaseurl\n":                    notOption,
-		"[a]\n=x\n":                         notOption,
+	require.Equal(t, problemNoBaseURL, got[2].Problem)
+	require.Equal(t, problemBadSectionName, got[3].Problem)
+
+	for text, want := range map[string]entryProblem{
+		"[a]\nbaseurl=x\n[bad\nbaseurl=x\n": problemUnclosedSection,
+		"[a]\nbaseurl=x\n[]\n":              problemEmptySection,
+		"[a] bc\nbaseurl=x\n":               problemTextAfterSection,
+		"baseurl=x\n[a]\n":                  problemNoSection,
+		"[a]\n baseurl=x\n":                 problemStrayIndent,
+		"[a]\nbaseurl\n":                    problemNotOption,
+		"[a]\n=x\n":                         problemNotOption,
 	} {
-		require.Equal(t, want, parse("/x.repo", text)[0].Problem, text)
+		require.Equal(t, want, parseSourceFile("/x.repo", text)[0].Problem, text)
 	}
 }
 
 func TestChannel(t *testing.T) {
 	for url, want := range map[string]string{
-		"https://repo.zextras.io/release/ubuntu":         release,
-		"https://repo.zextras.io/rc/rhel9":               rc,
+		"https://repo.zextras.io/release/ubuntu":         channelRelease,
+		"https://repo.zextras.io/rc/rhel9":               channelRC,
 		"https://repo.zextras.io/devel/ubuntu":           "devel",
-		"https://mirror.example.com/zextras/rc/ubuntu":   rc,
+		"https://mirror.example.com/zextras/rc/ubuntu":   channelRC,
 		"https://mirror.example.com/carbonio/ubuntu":     "",
 		"https://repo.zextras.io":                        "",
 		"http://[::1/release":                            "",
 		"https://repo.zextras.io.example.com/any/ubuntu": "",
 	} {
-		require.Equal(t, want, channelOf(url), url)
+		require.Equal(t, want, channelInURL(url), url)
 	}
 }
 
 func TestFindingsAreUnique(t *testing.T) {
 	text := strings.Repeat(line, 3) + "deb https://repo.zextras.io/rc/ubuntu jammy main\nnonsense\n"
-	unique(t, find(noble, seen(t, source{Path: "/etc/apt/sources.list.d/zextras.list", Text: text})))
+	requireUniqueFindings(t, judgeObservations(ubuntuNoble, observationOfFile(t, sourceFile{Path: "/etc/apt/sources.list.d/zextras.list", Text: text})))
 }
 
 func FuzzJudge(f *testing.F) {
@@ -262,12 +270,13 @@ func FuzzJudge(f *testing.F) {
 	f.Add("[zextras]\nbaseurl=https://repo.zextras.io/release/rhel$releasever\n gpgkey=file:///k'$(reboot)\n", uint8(2))
 	f.Add("deb [signed-by=/k;reboot.gpg] https://repo.zextras.io/rc/ubuntu jam'$(reboot)my main", uint8(0))
 	f.Fuzz(func(t *testing.T, text string, kind uint8) {
-		path, os := []string{"/a/zextras.list", "/a/zextras.sources", "/a/zextras.repo"}[kind%3], noble
+		path, os := []string{"/a/zextras.list", "/a/zextras.sources", "/a/zextras.repo"}[kind%3], ubuntuNoble
 		if kind%3 == 2 {
 			os = checks.OS{ID: "rhel", Version: "9.4"}
 		}
-		findings := find(os, seen(t, source{Path: path, Text: text}))
-		unique(t, findings)
+
+		findings := judgeObservations(os, observationOfFile(t, sourceFile{Path: path, Text: text}))
+		requireUniqueFindings(t, findings)
 		checkstest.RequireValidFindings(t, Module, findings, nil)
 		for _, found := range findings {
 			require.NotContains(t, found.Remedy.String(), "$(")
@@ -276,23 +285,23 @@ func FuzzJudge(f *testing.F) {
 	})
 }
 
-// seen is a look that saw one file, and the keys that it names.
-func seen(t *testing.T, f source) checks.Observation {
+// observationOfFile returns an observation that holds one source file and the keys that the file names.
+func observationOfFile(t *testing.T, f sourceFile) checks.Observation {
 	t.Helper()
-	s := sources{Files: []source{f}}
-	s.Keys = readKeys(checks.Host{Files: fstest.MapFS{}}, s.Files)
+	s := sourcesData{Files: []sourceFile{f}}
+	s.Keys = readKeyFiles(checks.Host{Files: fstest.MapFS{}}, s.Files)
 	data, err := json.Marshal(s)
 	require.NoError(t, err)
-	return checks.Observation{Kind: configuration.Kind, Vantage: "db1.example.com", Data: data}
+	return checks.Observation{Kind: sourcesProbe.Kind, Vantage: "db1.example.com", Data: data}
 }
 
-// find judges what was seen on a system.
-func find(os checks.OS, seen ...checks.Observation) []checks.Finding {
-	findings, _ := judge(scope(os), checks.NewObservations(seen))
+// judgeObservations returns the findings for observations from a node with that operating system.
+func judgeObservations(os checks.OS, seen ...checks.Observation) []checks.Finding {
+	findings, _ := judge(singleNodeScope(os), checks.NewObservations(seen))
 	return findings
 }
 
-func unique(t *testing.T, findings []checks.Finding) {
+func requireUniqueFindings(t *testing.T, findings []checks.Finding) {
 	t.Helper()
 	twice := map[string]bool{}
 	for _, f := range findings {

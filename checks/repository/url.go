@@ -10,116 +10,172 @@ import (
 )
 
 var (
-	// aptMethods are the schemes that apt fetches as it is installed; addedMethods those for which
-	// it needs a setting or another package.
-	aptMethods   = []string{"http", "https", "file", "copy", "cdrom", "mirror", "mirror+http", "mirror+https", "mirror+file", "mirror+copy"}
-	addedMethods = []string{"ftp", "ssh", "rsh", "mirror+ftp", "s3", "gs", "tor", "tor+http", "tor+https", "spacewalk", "ar+https"}
-	// dnfSchemes are those of dnf, and of its plugins.
+	// builtinAptSchemes are the URL schemes that a default installation of apt can fetch.
+	builtinAptSchemes = []string{
+		"http", "https", "file", "copy", "cdrom", "mirror", "mirror+http", "mirror+https", "mirror+file", "mirror+copy",
+	}
+
+	// optionalAptSchemes are the URL schemes that apt can fetch only with a setting or an extra package.
+	optionalAptSchemes = []string{
+		"ftp", "ssh", "rsh", "mirror+ftp", "s3", "gs", "tor", "tor+http", "tor+https", "spacewalk", "ar+https",
+	}
+
+	// dnfSchemes are the URL schemes that dnf and its plugins can fetch.
 	dnfSchemes = []string{"http", "https", "ftp", "ftps", "sftp", "file", "s3"}
 )
 
-// methodless are the entries whose scheme apt is not known to have a method for.
-func methodless(host checks.Host, entries []entry) []refusal {
-	var out []refusal
-	for _, e := range entries {
-		for _, uri := range e.URIs {
+// findUnsupportedSchemes returns a rejection for each enabled entry whose URL scheme apt may have no method for.
+func findUnsupportedSchemes(host checks.Host, entries []repoEntry) []rejectedList {
+	var rejected []rejectedList
+	for _, entry := range entries {
+		for _, uri := range entry.URIs {
 			scheme, _, _ := strings.Cut(uri, ":")
-			if e.Disabled || slices.Contains(aptMethods, scheme) || len(out) == maxRefused {
+			if entry.Disabled || slices.Contains(builtinAptSchemes, scheme) || len(rejected) == maxRecordedProblems {
 				continue
 			}
-			e.Problem, e.Word = noMethod, scheme
-			if there, _ := host.Exists("usr/lib/apt/methods/" + scheme); there || slices.Contains(addedMethods, scheme) {
-				e.Problem = addedMethod
+
+			entry.Problem, entry.ProblemWord = problemNoMethod, scheme
+			hasMethod, _ := host.Exists("usr/lib/apt/methods/" + scheme)
+			if hasMethod || slices.Contains(optionalAptSchemes, scheme) {
+				entry.Problem = problemOptionalMethod
 			}
-			out = once(out, refused(e))
+			rejected = appendUniqueCapped(rejected, newRejectedList(entry))
 		}
 	}
-	return out
+	return rejected
 }
 
 var (
-	// web is a URL with a host, to which a path can be added.
-	web = regexp.MustCompile(`(?i)^https?://([^/]*@)?(\[[0-9a-f:.]+\]|[^/:@\s<>'",#]+)(:\d*)?([/?][^\s<>"#]*)?$`)
-	// inChannel is a place in a channel of Carbonio's own repository, and rhel is what
-	// the manual has there beside ubuntu.
-	inChannel = regexp.MustCompile(`(?i)^repo\.zextras\.io/(release|rc)(?:/(.*))?$`)
-	rhel      = regexp.MustCompile(`^rhel\d+$`)
+	// validHTTPURLPattern matches an HTTP or HTTPS URL that has a host and to which a path can be appended.
+	validHTTPURLPattern = regexp.MustCompile(`(?i)^https?://([^/]*@)?(\[[0-9a-f:.]+\]|[^/:@\s<>'",#]+)(:\d*)?([/?][^\s<>"#]*)?$`)
+
+	// zextrasChannelPathPattern captures the channel in a location on repo.zextras.io, and the path below the channel.
+	zextrasChannelPathPattern = regexp.MustCompile(`(?i)^repo\.zextras\.io/(release|rc)(?:/(.*))?$`)
+
+	// rhelDirPattern matches the name of a channel's directory for RHEL, such as "rhel9".
+	rhelDirPattern = regexp.MustCompile(`^rhel\d+$`)
+
+	// mistypedSchemePattern matches a misspelled or missing "https://" before a host name.
+	mistypedSchemePattern = regexp.MustCompile(`^(?i:[htps]{3,6}[:;]?/+)?([\w-]+\.)`)
 )
 
-// A badURL is one from which nothing can be fetched.
-type badURL struct {
-	url, why, meant string
-	fatal           bool // also beside a good one
+// A urlProblem describes a URL from which no packages can be fetched.
+type urlProblem struct {
+	url string
+	// reason completes a sentence that begins with the URL. It is empty if the URL has no problem.
+	reason string
+	// corrected is the URL that was probably intended, or "" if that cannot be guessed.
+	corrected string
+	// isFatal is set if the URL breaks the entry even when the entry also has a good URL.
+	isFatal bool
 }
 
-// readURL says what is wrong with a URL that the package manager takes until it fetches.
-func (v view) readURL(e entry, url string) badURL {
-	scheme, rest, _ := strings.Cut(strings.ToLower(url), ":")
-	bad := badURL{url: url, meant: meantURL(url), fatal: v.apt}
-	switch m := inChannel.FindStringSubmatch(path.Clean(placeOf(url))); {
-	case !v.apt && strings.Contains(url, "$"): // see judgeURLs
-	case !v.apt && strings.IndexAny(url, "#;") == 0:
-		bad.why, bad.fatal = "is taken for a URL: dnf knows no comment after a value", true
-	case !v.apt && scheme != "file" && !strings.HasPrefix(rest, "//"):
-		bad.why, bad.fatal = "is not a URL", true
-	case !v.apt && !slices.Contains(dnfSchemes, scheme):
-		bad.why = "does not begin with a protocol that dnf knows"
-	case (scheme == "http" || scheme == "https") && !web.MatchString(url):
-		bad.why = "is not a URL"
-	case m == nil, v.apt && len(e.Components) == 0:
-	case v.apt && m[2] != "ubuntu":
-		bad.why, bad.meant = "is not where the manual has Carbonio's packages", "https://repo.zextras.io/"+m[1]+"/ubuntu"
-	case !v.apt && !rhel.MatchString(m[2]):
-		bad.why, bad.meant = "is not where the manual has Carbonio's packages", "https://repo.zextras.io/"+m[1]+"/rhel"+v.is
-	}
-	return bad
-}
+// startsLikeComment reports whether a URL in a .repo file is really the start of a comment after a value.
+func startsLikeComment(url string) bool { return strings.IndexAny(url, "#;") == 0 }
 
-// mistyped is https:// with a slip, or none of it, before a host.
-var mistyped = regexp.MustCompile(`^(?i:[htps]{3,6}[:;]?/+)?([\w-]+\.)`)
+// diagnoseURL returns the problem of a URL that the package manager accepts until it tries to fetch it.
+func (n nodeSources) diagnoseURL(entry repoEntry, url string) urlProblem {
+	scheme, afterScheme, _ := strings.Cut(strings.ToLower(url), ":")
+	usesDNF := !n.usesApt
+	problem := urlProblem{url: url, corrected: correctURL(url), isFatal: n.usesApt}
 
-// meantURL is a URL without the quotes or brackets around it, and with its scheme corrected;
-// empty where that is not enough.
-func meantURL(url string) string {
-	meant := strings.Trim(url, `<>()'"`)
-	if !strings.HasPrefix(meant, "http://") {
-		meant = mistyped.ReplaceAllString(meant, "https://$1")
-	}
-	if meant == url || !web.MatchString(meant) {
-		return ""
-	}
-	return meant
-}
-
-// judgeURLs judges the URLs of an entry, if anything is to be said. dnf tries one after the other.
-func (v view) judgeURLs(c *checks.Check, target string, e entry) (f checks.Finding, said bool) {
-	var all []badURL
-	for _, url := range e.URIs {
-		if bad := v.readURL(e, url); bad.why != "" {
-			all = append(all, bad)
+	switch {
+	case usesDNF && strings.Contains(url, "$"):
+		// A URL with an unexpanded variable cannot be diagnosed. judgeURLs reports it as unknown.
+	case usesDNF && startsLikeComment(url):
+		problem.reason = "is taken for a URL: dnf knows no comment after a value"
+		problem.isFatal = true
+	case usesDNF && scheme != "file" && !strings.HasPrefix(afterScheme, "//"):
+		problem.reason = "is not a URL"
+		problem.isFatal = true
+	case usesDNF && !slices.Contains(dnfSchemes, scheme):
+		problem.reason = "does not begin with a protocol that dnf knows"
+	case (scheme == "http" || scheme == "https") && !validHTTPURLPattern.MatchString(url):
+		problem.reason = "is not a URL"
+	default:
+		if corrected := n.correctZextrasPath(entry, url); corrected != "" {
+			problem.reason = "is not where the manual has Carbonio's packages"
+			problem.corrected = corrected
 		}
 	}
-	if len(all) == 0 {
-		unfilled := !v.apt && v.DNF == nil && e.mentions("$")
-		return c.Unknown(v, target, "the URL has a variable that only dnf can fill in, and it could not be asked"), unfilled
-	}
-	bad, say := all[0], c.Warn
-	if len(all) == len(e.URIs) || slices.ContainsFunc(all, func(b badURL) bool { return b.fatal }) {
-		say = c.Fail
-	}
-	f = say(v, target, "%s %s", clip(bad.url), bad.why)
-	switch {
-	case strings.IndexAny(bad.url, "#;") == 0:
-		f = f.WithRemedy(v.mend(edited(e.File, `-E '/^baseurl/s/\s+[#;].*//'`), e.File))
-	case bad.meant != "" && v.spelled(e.File, bad.url):
-		f = f.Want("%s", clip(bad.meant)).WithRemedy(v.mend(reworded(e.File, bad.url, bad.meant), e.File))
-	case bad.meant != "":
-		f = f.Want("%s", clip(bad.meant))
-	}
-	return f, true
+	return problem
 }
 
-// spelled says whether a word stands in a file as it is, and not with variables or quotes.
-func (v view) spelled(file, word string) bool {
-	return slices.ContainsFunc(v.Files, func(f source) bool { return f.Path == file && strings.Contains(f.Text, word) })
+// correctZextrasPath returns the manual's URL if url names a channel on repo.zextras.io but a wrong directory in it.
+// It returns "" for any other URL, and for an apt entry that gives an exact path instead of a suite.
+func (n nodeSources) correctZextrasPath(entry repoEntry, url string) string {
+	match := zextrasChannelPathPattern.FindStringSubmatch(path.Clean(stripSchemeAndLogin(url)))
+	if match == nil {
+		return ""
+	}
+
+	channel, dir := match[1], match[2]
+	switch {
+	case n.usesApt && len(entry.Components) > 0 && dir != "ubuntu":
+		return "https://repo.zextras.io/" + channel + "/ubuntu"
+	case !n.usesApt && !rhelDirPattern.MatchString(dir):
+		return "https://repo.zextras.io/" + channel + "/rhel" + n.osRelease
+	}
+	return ""
+}
+
+// correctURL returns url without the quotes or brackets around it, and with its scheme corrected.
+// It returns "" if it changed nothing, or if the result is still not a valid URL.
+func correctURL(url string) string {
+	corrected := strings.Trim(url, `<>()'"`)
+	if !strings.HasPrefix(corrected, "http://") {
+		corrected = mistypedSchemePattern.ReplaceAllString(corrected, "https://$1")
+	}
+
+	if corrected == url || !validHTTPURLPattern.MatchString(corrected) {
+		return ""
+	}
+	return corrected
+}
+
+// judgeURLs returns a finding for the entry's first bad URL, or false if there is nothing to report.
+// dnf tries an entry's URLs in turn, so a bad URL next to a good one may be only a warning.
+func (n nodeSources) judgeURLs(check *checks.Check, target string, entry repoEntry) (checks.Finding, bool) {
+	var problems []urlProblem
+	for _, url := range entry.URIs {
+		if problem := n.diagnoseURL(entry, url); problem.reason != "" {
+			problems = append(problems, problem)
+		}
+	}
+
+	if len(problems) == 0 {
+		hasUnexpandedVariable := !n.usesApt && n.DNF == nil && entry.mentions("$")
+		if !hasUnexpandedVariable {
+			return checks.Finding{}, false
+		}
+		return check.Unknown(n, target, "the URL has a variable that only dnf can fill in, and it could not be asked"), true
+	}
+
+	report := check.Warn
+	if len(problems) == len(entry.URIs) || slices.ContainsFunc(problems, func(p urlProblem) bool { return p.isFatal }) {
+		report = check.Fail
+	}
+	first := problems[0]
+	finding := report(n, target, "%s %s", truncateQuote(first.url), first.reason)
+
+	if startsLikeComment(first.url) {
+		removeComment := sedCommand(entry.File, `-E '/^baseurl/s/\s+[#;].*//'`)
+		return finding.WithRemedy(n.automaticRemedy(removeComment, entry.File)), true
+	}
+	if first.corrected == "" {
+		return finding, true
+	}
+
+	finding = finding.Want("%s", truncateQuote(first.corrected))
+	if n.fileContains(entry.File, first.url) {
+		finding = finding.WithRemedy(n.automaticRemedy(replaceWordCommand(entry.File, first.url, first.corrected), entry.File))
+	}
+	return finding, true
+}
+
+// fileContains reports whether a source file contains url literally, and not in a form with variables or quotes.
+func (n nodeSources) fileContains(path, url string) bool {
+	return slices.ContainsFunc(n.Files, func(file sourceFile) bool {
+		return file.Path == path && strings.Contains(file.Text, url)
+	})
 }

@@ -1,0 +1,98 @@
+package repository
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform/text"
+)
+
+// judgeManagerConfig returns the findings on the package manager's general configuration and pins.
+// It returns nil if they have no problem.
+func (n nodeSources) judgeManagerConfig() []checks.Finding {
+	generalTarget := "the configuration of " + n.managerName()
+	config := n.DNFConfig
+	if n.usesApt {
+		config = n.AptConfig
+	}
+
+	var findings []checks.Finding
+	hasError := map[string]bool{}
+	for _, configErr := range config.Errors {
+		if target := cmp.Or(configErr.Path, generalTarget); !hasError[target] {
+			hasError[target] = true
+			findings = append(findings, n.judgeConfigError(target, configErr))
+		}
+	}
+
+	for _, file := range config.DeniedPaths {
+		findings = append(findings, syntaxCheck.Unknown(n, file,
+			"user %d cannot read it, and one malformed line stops apt: run carbonio-check as root", n.UID))
+	}
+	if len(findings) == 0 {
+		findings = n.judgeQueryOutcome(generalTarget, config)
+	}
+
+	for _, file := range config.Flawed {
+		if !hasError[file.Path] {
+			findings = append(findings, syntaxCheck.Warn(n, file.Path,
+				"it has %s, so %s may ignore what it says", file.Flaw.String(), n.managerName()).
+				WithRemedy(n.automaticRemedy(removeFlawCommand(file.Path, file.Flaw), file.Path)))
+		}
+	}
+	return findings
+}
+
+// judgeQueryOutcome returns a finding if the package manager could not be run or printed warnings, and nil otherwise.
+func (n nodeSources) judgeQueryOutcome(target string, config configReport) []checks.Finding {
+	if config.QueryErr.Code != "" {
+		return []checks.Finding{syntaxCheck.Unknown(n, target,
+			"only %s can judge it, and could not be asked: %s", n.managerName(), config.QueryErr)}
+	}
+
+	warnings := xslices.Filter(config.Warnings, func(warning string) bool { return !n.isAboutFaultyEntry(warning) })
+	if len(warnings) == 0 {
+		return nil
+	}
+
+	finding := syntaxCheck.Warn(n, target, "dnf ignores a part of it").
+		WithEvidence("dnf", "%s", strings.Join(warnings, "\n")).
+		WithRemedy(checks.RunHere("dnf repolist     # correct what it names"))
+	return []checks.Finding{finding}
+}
+
+// isAboutFaultyEntry reports whether a warning from dnf names an entry that already has a finding of its own.
+func (n nodeSources) isAboutFaultyEntry(warning string) bool {
+	return slices.ContainsFunc(n.entries, func(entry repoEntry) bool {
+		isNamed := strings.Contains(warning, entry.File) || entry.ID != "" && strings.Contains(warning, " "+entry.ID)
+		return entry.Problem != "" && isNamed
+	})
+}
+
+func (n nodeSources) judgeConfigError(target string, configErr configError) checks.Finding {
+	file, manager := configErr.Path, n.managerName()
+
+	if configErr.LacksSemicolon {
+		addSemicolon := sedCommand(file, `-E 's/%s/\1;/'`, trustedText(missingSemicolonRegexp))
+		return syntaxCheck.Fail(n, target, "a line does not end with a semicolon, and apt therefore ends with an error").
+			WithEvidence("apt", "%s", configErr.Message).
+			WithRemedy(n.automaticRemedy(addSemicolon, file))
+	}
+
+	if configErr.Flaw != (text.Flaw{}) {
+		return syntaxCheck.Fail(n, target, "it has %s, and %s ends with an error", configErr.Flaw.String(), manager).
+			WithEvidence(manager, "%s", configErr.Message).
+			WithRemedy(n.automaticRemedy(removeFlawCommand(file, configErr.Flaw), file))
+	}
+
+	validate := "dnf repolist"
+	if n.usesApt {
+		validate = "apt-get update --print-uris >/dev/null && apt-cache policy >/dev/null"
+	}
+	return syntaxCheck.Fail(n, target, "%s ends with an error", manager).
+		Got("%s", configErr.Message).
+		WithRemedy(checks.RunHere(validate + "     # correct what it names, and paste this again"))
+}

@@ -1,0 +1,113 @@
+package repository
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// A packageSystem describes a node's package manager, and the values that select Carbonio's repository for it.
+type packageSystem struct {
+	// usesApt is set for apt and clear for dnf.
+	usesApt bool
+	osName  string
+	// osRelease selects the repository. It is the codename on Ubuntu and the major version on RHEL.
+	osRelease string
+	// supportedReleases lists the values of osRelease for which Carbonio has packages.
+	supportedReleases []string
+	// standardPath is the source file that the Carbonio manual and the playbook write.
+	standardPath   string
+	refreshCommand string
+}
+
+// packageSystemFor returns the node's package system, or the zero value if the node is neither Ubuntu nor RHEL.
+func packageSystemFor(node checks.Vantage) packageSystem {
+	switch node.OS.Family() {
+	case "ubuntu":
+		codenames := []string{"jammy", "noble"}
+		if node.Release.Before(platform.R25_6) {
+			codenames = []string{"focal", "jammy"}
+		}
+		return packageSystem{
+			usesApt:           true,
+			osName:            "Ubuntu",
+			osRelease:         node.OS.Codename,
+			supportedReleases: codenames,
+			standardPath:      aptSourcesDir + "/zextras.list",
+			refreshCommand:    "apt update",
+		}
+
+	case "rhel":
+		major, _, _ := strings.Cut(node.OS.Version, ".")
+		return packageSystem{
+			osName:            "RHEL",
+			osRelease:         major,
+			supportedReleases: []string{"8", "9"},
+			standardPath:      dnfReposDir + "/zextras.repo",
+			refreshCommand:    "dnf makecache",
+		}
+	}
+	return packageSystem{}
+}
+
+// isUbuntuOrRHEL reports whether Carbonio has packages for any release of the node's distribution.
+func (s packageSystem) isUbuntuOrRHEL() bool { return s.supportedReleases != nil }
+
+// isSupportedRelease reports whether Carbonio has packages for this release of the operating system.
+func (s packageSystem) isSupportedRelease() bool {
+	return slices.Contains(s.supportedReleases, s.osRelease)
+}
+
+// managerName returns "apt" or "dnf".
+func (s packageSystem) managerName() string {
+	name, _, _ := strings.Cut(s.refreshCommand, " ")
+	return name
+}
+
+// readsFile reports whether a source file belongs to this package manager and not to the other one.
+func (s packageSystem) readsFile(file string) bool { return isRepoFile(file) != s.usesApt }
+
+// sampleEntry returns Carbonio's entry as the manual prints it. For an unsupported system it uses the newest release.
+func (s packageSystem) sampleEntry() string {
+	release := s.osRelease
+	if !s.isSupportedRelease() {
+		release = s.supportedReleases[len(s.supportedReleases)-1]
+	}
+
+	if s.usesApt {
+		return fmt.Sprintf(zextrasAptLineFormat, channelRelease, release)
+	}
+	return "[zextras]\nname=zextras\nbaseurl=https://repo.zextras.io/release/rhel" + release + "\nenabled=1"
+}
+
+// configureCommand returns the manual's commands that configure Carbonio's repository, overwriting the standard file.
+// It returns "" on an unsupported system.
+func (s packageSystem) configureCommand() string { return s.writeEntryCommand(" > ") }
+
+// writeEntryCommand returns commands that write Carbonio's entry to the standard file with the given shell redirection.
+func (s packageSystem) writeEntryCommand(redirect string) string {
+	switch {
+	case !s.isSupportedRelease():
+		return ""
+	case s.usesApt:
+		downloadKey := downloadKeyCommand(zextrasKeyURL, zextrasKeyringPath, true)
+		return downloadKey + " &&\n" + `echo "` + s.sampleEntry() + `"` + redirect + s.standardPath
+	}
+	return fmt.Sprintf(printZextrasRepoFormat, s.osRelease) + redirect + s.standardPath
+}
+
+// reconfigureCommand returns commands that replace an entry for repo.zextras.io with the manual's entry.
+// It returns "" for a mirror.
+func (s packageSystem) reconfigureCommand(entry repoEntry) string {
+	disable := disableFileCommand(entry.File)
+	switch {
+	case !entry.mentions("repo.zextras.io"), disable == "":
+		return ""
+	case entry.File == s.standardPath:
+		return s.configureCommand()
+	}
+	return disable + "\n" + s.configureCommand()
+}

@@ -1,0 +1,326 @@
+package repository
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+	"carbonio-check/platform/text"
+)
+
+// A rejectedList is a source list that the package manager cannot use, with the first entry that is at fault.
+type rejectedList struct {
+	Path string `json:"path,omitempty"`
+	Line int    `json:"line,omitempty"`
+	// Raw is the text of the faulty line.
+	Raw  string       `json:"raw,omitempty"`
+	Code entryProblem `json:"code"`
+	// Word is the word of the faulty line that the problem's description quotes.
+	Word string `json:"word,omitempty"`
+	// ConflictsWith is the location of an earlier entry that sets other options for the same URL and suite.
+	ConflictsWith string `json:"rival,omitempty"`
+	// AptMessage is the error that apt itself printed.
+	AptMessage string    `json:"apt,omitempty"`
+	Flaw       text.Flaw `json:"flaw,omitzero"`
+}
+
+// An aptReport is the result of "apt-get update --print-uris". Its errors are in sourcesData.Rejected.
+type aptReport struct {
+	// Indexes lists the URLs of the package indexes that apt would fetch for Carbonio and PostgreSQL.
+	Indexes []string `json:"indexes,omitempty"`
+}
+
+// A dnfReport lists the repositories of Carbonio and PostgreSQL as dnf understands them, with variables expanded.
+type dnfReport struct {
+	Repos []dnfRepo `json:"repos,omitempty"`
+}
+
+type dnfRepo struct {
+	ID      string   `json:"id"`
+	Path    string   `json:"path"`
+	URLs    []string `json:"urls,omitempty"`
+	Enabled bool     `json:"enabled,omitempty"`
+	// ChecksSignatures is set if gpgcheck or repo_gpgcheck is on.
+	ChecksSignatures bool     `json:"checked,omitempty"`
+	Keys             []string `json:"keys,omitempty"`
+}
+
+const (
+	maxRecordedProblems = 20
+	maxRecordedIndexes  = 100
+
+	// queryTimeFraction is the part of the probe's time in which the package managers must answer.
+	// If they are slower, the judges rely on the parsed files alone.
+	queryTimeFraction = 0.6
+)
+
+// queryPackageManagers records the problems of the source files, as far as possible from apt and dnf themselves.
+// Their answers take precedence over the results of our parsers.
+func (d *sourcesData) queryPackageManagers(ctx context.Context, host checks.Host, aptLists []sourceFile) {
+	ctx, cancel := checks.WithTimeFraction(ctx, queryTimeFraction)
+	defer cancel()
+
+	entries := parseAptLists(aptLists)
+	d.Rejected = findSyntaxErrors(entries)
+	if len(d.Rejected) == 0 {
+		// apt searches for its download methods only after it has parsed every list.
+		d.Rejected = findUnsupportedSchemes(host, entries)
+	}
+
+	if len(entries) > 0 || mayHaveAptConfig(host, aptConfPath) {
+		d.queryApt(ctx, host, entries)
+	}
+	d.AptConfig.queryAptPins(ctx, host)
+	d.AptConfig.recordAptFlaws(host)
+
+	d.Rejected = d.Rejected[:min(len(d.Rejected), maxRecordedProblems)]
+	for i, rejected := range d.Rejected {
+		if j := slices.IndexFunc(aptLists, func(file sourceFile) bool { return file.Path == rejected.Path }); j >= 0 {
+			d.Rejected[i] = rejected.withFlaw(aptLists[j].Flaw)
+		}
+	}
+
+	if slices.ContainsFunc(d.Files, func(file sourceFile) bool { return isRepoFile(file.Path) }) {
+		d.queryDNF(ctx, host)
+	}
+}
+
+// findSyntaxErrors returns the first problem of each file that has one.
+func findSyntaxErrors(entries []repoEntry) []rejectedList {
+	var rejected []rejectedList
+	isRejected := map[string]bool{}
+	for _, entry := range entries {
+		if entry.Problem != "" && !isRejected[entry.File] {
+			isRejected[entry.File] = true
+			rejected = append(rejected, newRejectedList(entry))
+		}
+	}
+	return rejected
+}
+
+// newRejectedList returns the record of an entry's problem, with secrets redacted.
+func newRejectedList(entry repoEntry) rejectedList {
+	return rejectedList{
+		Path:          entry.File,
+		Line:          entry.Line,
+		Raw:           truncateQuote(platform.Redact(entry.Raw)),
+		Code:          entry.Problem,
+		Word:          truncateQuote(platform.Redact(entry.ProblemWord)),
+		ConflictsWith: entry.ConflictsWith,
+	}
+}
+
+// withFlaw returns r with its file's flaw as the cause, unless the flaw is in another one-line entry.
+// Text in a wrong encoding is dropped, because secrets in it cannot be recognised.
+func (r rejectedList) withFlaw(flaw text.Flaw) rejectedList {
+	if flaw.Line == 0 || flaw.Line == r.Line || strings.HasSuffix(r.Path, ".sources") {
+		r.Flaw = flaw
+	}
+	if r.Flaw.Encoding != "" {
+		r.Raw, r.Word = "", ""
+	}
+	return r
+}
+
+// queryApt records the indexes that apt would fetch, and the errors that it prints.
+// An error is about a source list or about apt's configuration. After the latter kind, apt has not read the lists.
+func (d *sourcesData) queryApt(ctx context.Context, host checks.Host, entries []repoEntry) {
+	output, messages, err := d.AptConfig.runApt(ctx, host, AptListsCommand)
+	if err != nil {
+		if mayHaveAptConfig(host, aptConfPath) {
+			d.AptConfig.QueryErr = checks.ClassifyError(err)
+		}
+		return
+	}
+
+	var listMessages []string
+	for _, message := range messages {
+		isAboutList := sourceListPathPattern.MatchString(message) || aptOptionErrorPattern.MatchString(message) ||
+			slices.ContainsFunc(d.Rejected, func(r rejectedList) bool { return r.matchesAptError(message) })
+		if isAboutList {
+			listMessages = append(listMessages, message)
+		} else {
+			d.AptConfig.recordError(host, configPathPattern.FindString(message), message)
+		}
+	}
+
+	if len(messages) == 0 || len(listMessages) > 0 {
+		d.Apt = &aptReport{Indexes: parseRelevantIndexes(output, entries)}
+		d.Rejected = confirmRejections(d.Rejected, listMessages)
+	}
+}
+
+// parseRelevantIndexes returns the URLs of Carbonio's and PostgreSQL's package indexes in the output of
+// "apt-get update --print-uris".
+func parseRelevantIndexes(output string, entries []repoEntry) []string {
+	var archives []string
+	for _, entry := range entries {
+		if entry.isCarbonio() || entry.isPostgres() {
+			archives = append(archives, entry.archiveKeys()...)
+		}
+	}
+
+	var indexes []string
+	for line := range strings.Lines(output) {
+		uri, isURI := strings.CutPrefix(line, "'")
+		uri, _, _ = strings.Cut(uri, "' ")
+		dir, _, isIndex := strings.Cut(uri, "/Packages")
+		isRelevant := slices.ContainsFunc(archives, func(archive string) bool {
+			return strings.HasPrefix(stripSchemeAndLogin(uri), archive)
+		})
+
+		if isURI && isIndex && isRelevant && len(indexes) < maxRecordedIndexes {
+			indexes = append(indexes, platform.Redact(dir+"/Packages"))
+		}
+	}
+	return indexes
+}
+
+// Most of apt's errors name the source list, but those about an option or a download method do not. See
+// https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/sourcelist.cc.
+var (
+	sourceListPathPattern = regexp.MustCompile(`/etc/apt/sources\.list(?:\.d/[A-Za-z0-9_:.-]+\.(?:list|sources))?`)
+	aptOptionErrorPattern = regexp.MustCompile(`^(Conflicting values|Invalid value) set`)
+)
+
+// matchesAptError reports whether an error message of apt describes the same problem as r.
+func (r rejectedList) matchesAptError(message string) bool {
+	if r.Code == problemNoMethod || r.Code == problemOptionalMethod {
+		return strings.Contains(message, "/methods/"+r.Word+" ") || strings.Contains(message, "method '"+r.Word+"'")
+	}
+
+	isOptionProblem := r.Code == problemConflictingOptions || r.Code == problemBadSignedBy
+	return r.Path == sourceListPathPattern.FindString(message) ||
+		isOptionProblem && aptOptionErrorPattern.MatchString(message)
+}
+
+// confirmRejections returns a rejection for each of apt's error messages, with the details from our parser if it found
+// the same problem. It drops the problems that only our parser found.
+func confirmRejections(parsed []rejectedList, aptMessages []string) []rejectedList {
+	var confirmed []rejectedList
+	for _, message := range aptMessages {
+		matching := xslices.Filter(parsed, func(r rejectedList) bool { return r.matchesAptError(message) })
+		if len(matching) == 0 {
+			matching = []rejectedList{{Path: sourceListPathPattern.FindString(message), Code: problemRejectedByApt}}
+		}
+
+		for _, rejected := range matching {
+			rejected.AptMessage = truncateQuote(message)
+			if rejected.Code == problemOptionalMethod {
+				rejected.Code = problemNoMethod
+			}
+			confirmed = append(confirmed, rejected)
+		}
+	}
+	return confirmed
+}
+
+// dnfScriptOutput is the JSON document that [DNFScript] prints.
+type dnfScriptOutput struct {
+	Repos  []dnfRepo `json:"repos"`
+	Error  string    `json:"error"`
+	Logged []string  `json:"logged"`
+}
+
+// queryDNF records the repositories, warnings and errors that dnf's library reports.
+func (d *sourcesData) queryDNF(ctx context.Context, host checks.Host) {
+	output, err := runDNFScript(ctx, host)
+
+	// An error from dnf blames its configuration, unless it comes from a lack of privileges or resources.
+	if output.Error != "" {
+		_, err = host.ReadFile(dnfConfPath)
+		if environmentErrorPattern.MatchString(output.Error) {
+			err = errors.New(output.Error)
+		} else if !errors.Is(err, fs.ErrPermission) {
+			d.DNFConfig.recordError(host, configPathPattern.FindString(output.Error), platform.Redact(output.Error))
+			return
+		}
+	}
+
+	if err != nil {
+		if hasDNFConf, _ := host.Exists(dnfConfPath); hasDNFConf {
+			d.DNFConfig.QueryErr = checks.ClassifyError(err)
+		}
+		return
+	}
+
+	d.DNF = &dnfReport{output.relevantRepos()}
+	for _, warning := range output.Logged {
+		if d.isConfigWarning(warning) {
+			d.DNFConfig.Warnings = appendUniqueCapped(d.DNFConfig.Warnings, truncateQuote(platform.Redact(warning)))
+		}
+	}
+}
+
+// runDNFScript runs DNFScript and returns its output. On RHEL 8, dnf's library is installed only for platform-python.
+func runDNFScript(ctx context.Context, host checks.Host) (dnfScriptOutput, error) {
+	stdout, err := host.Run(ctx, "/usr/libexec/platform-python", "-I", "-c", DNFScript)
+	if err != nil {
+		stdout, err = host.Run(ctx, "/usr/bin/python3", "-I", "-c", DNFScript)
+	}
+
+	var output dnfScriptOutput
+	decodeErr := json.Unmarshal([]byte(stdout), &output)
+	return output, cmp.Or(err, decodeErr)
+}
+
+// isConfigWarning reports whether a warning from dnf points to a real mistake in its configuration.
+func (d *sourcesData) isConfigWarning(warning string) bool {
+	isAboutDeniedFile := slices.ContainsFunc(d.Files, func(file sourceFile) bool {
+		return file.ReadErr.Code == checks.CodePermissionDenied && strings.Contains(warning, file.Path)
+	})
+
+	// A repository without a name is harmless, because dnf uses its ID instead.
+	isAboutMissingName := strings.Contains(warning, "is missing name")
+
+	return !isAboutDeniedFile && !isAboutMissingName && !environmentErrorPattern.MatchString(warning)
+}
+
+// relevantRepos returns the repositories of Carbonio and PostgreSQL, with their secrets redacted.
+func (o dnfScriptOutput) relevantRepos() []dnfRepo {
+	redact := func(urls []string) []string {
+		return xslices.Map(xslices.Filter(urls, func(url string) bool { return url != "" }), platform.Redact)
+	}
+
+	var repos []dnfRepo
+	for _, repo := range o.Repos {
+		searched := strings.Join(append([]string{repo.Path, repo.ID}, repo.URLs...), " ")
+		isRelevant := carbonioOrPGDGPattern.MatchString(searched) ||
+			isNamedAfterCarbonio(repo.Path) || isNamedAfterPGDG(repo.Path)
+
+		if isRelevant && len(repos) < maxRecordedIndexes {
+			repo.URLs = redact(repo.URLs)
+			repo.Keys = redact(repo.Keys)
+			repos = append(repos, repo)
+		}
+	}
+	return repos
+}
+
+// DNFScript is a Python program that prints the repositories as dnf's library understands them. Unlike the dnf command,
+// the library needs no cache and writes no log. See https://dnf.readthedocs.io/en/latest/api_base.html.
+const DNFScript = `import dnf, json, logging
+said = {"logged": []}
+log = logging.Handler(logging.WARNING)
+log.emit = lambda record: said["logged"].append(record.getMessage())
+logging.getLogger("dnf").handlers = [log]
+try:
+    b = dnf.Base()
+    b.conf.read()
+    b.conf.substitutions.update_from_etc(b.conf.installroot)
+    b.conf.substitutions["releasever"] = b.conf.substitutions.get("releasever") or ""
+    b.read_all_repos()
+    said["repos"] = [{"id": r.id, "path": r.repofile,
+        "urls": list(r.baseurl) + [u for u in (r.mirrorlist, r.metalink) if u], "enabled": bool(r.enabled),
+        "checked": bool(r.gpgcheck or r.repo_gpgcheck), "keys": list(r.gpgkey)} for r in b.repos.all()]
+except dnf.exceptions.Error as e:
+    said["error"] = str(e)
+print(json.dumps(said))`
