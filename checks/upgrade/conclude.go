@@ -11,151 +11,170 @@ import (
 	"carbonio-check/platform"
 )
 
-// conclude judges from what others found whether the platform can bear the restarts.
+// conclude returns the findings on whether the platform can bear the upgrade's restarts.
+// It derives them from the findings of other modules, and returns nil if no upgrade is planned.
 func conclude(scope checks.Scope, findings []checks.Finding, _ []checks.Cluster) []checks.Finding {
 	if scope.Upgrade.IsZero() {
-		return nil // nobody asked
-	}
-	of := func(ids ...string) []checks.Finding {
-		return xslices.Filter(findings, func(f checks.Finding) bool { return slices.Contains(ids, f.Check.ID) })
-	}
-	losses := of(checks.ResilienceToleranceID)
-	out := judgeRest(of(checks.TransientCheckIDs...))
-	for _, f := range losses {
-		if _, node := scope.Topology.Node(f.Target); node {
-			out = append(out, judgeRestart(f, out))
-		}
-	}
-	return append(out, judgeWindow(scope, losses))
-}
-
-// judgeRest judges whether anything is in motion: a warning is enough to wait.
-func judgeRest(found []checks.Finding) []checks.Finding {
-	by := func(status checks.Status) []checks.Finding {
-		return xslices.Filter(found, func(f checks.Finding) bool { return f.Status == status })
-	}
-	moving, failed, unseen := by(checks.Warn), by(checks.Fail), by(checks.Unknown)
-	seen := len(by(checks.Pass)) + len(moving) + len(failed)
-	basis := checks.Inferred("")
-	const target = "clusters"
-	switch {
-	case len(moving) > 0:
-		return []checks.Finding{settled.Fail(basis, target, "work is still in progress or pending").Got("%s", said(moving))}
-	case len(failed) > 0:
-		return []checks.Finding{needing(settled.Fail(basis, target, "a cluster is degraded").Got("%s", said(failed)), failed)}
-	case len(unseen) > 0:
-		return []checks.Finding{needing(settled.Unknown(basis, target, "could not check whether the clusters have settled").Got("%s", said(unseen)), unseen)}
-	case seen == 0:
 		return nil
 	}
-	return []checks.Finding{settled.Pass(basis, target, "no work is in progress or pending")}
-}
 
-func needing(f checks.Finding, all []checks.Finding) checks.Finding {
-	for _, n := range all {
-		f = f.CausedBy(n.Check.Ref(n.Target))
-	}
-	return f
-}
+	// The check resilience.tolerance has a finding for each node, on the services that would stop without that node.
+	nodeLosses := findingsOfChecks(findings, checks.ResilienceToleranceID)
 
-// said is what findings say, each once, from however many nodes.
-func said(all []checks.Finding) checks.TextLines {
-	var out checks.TextLines
-	for _, f := range all {
-		line := checks.Textf("%s: %s", f.Check.ID, f.Message)
-		if !slices.ContainsFunc(out, func(o checks.Text) bool { return o.String() == line.String() }) {
-			out = append(out, line)
+	conclusions := judgeClustersSettled(findingsOfChecks(findings, checks.TransientCheckIDs...))
+	for _, loss := range nodeLosses {
+		if _, isNode := scope.Topology.Node(loss.Target); isNode {
+			conclusions = append(conclusions, judgeRestart(loss, conclusions))
 		}
 	}
-	return out
+	return append(conclusions, judgeWindow(scope, nodeLosses))
 }
 
-// judgeRestart judges the restart of one node by what its loss would stop. rest is what
-// was found of the clusters, which explains it.
-func judgeRestart(loss checks.Finding, rest []checks.Finding) checks.Finding {
+func findingsOfChecks(findings []checks.Finding, checkIDs ...string) []checks.Finding {
+	return xslices.Filter(findings, func(f checks.Finding) bool { return slices.Contains(checkIDs, f.Check.ID) })
+}
+
+func findingsWithStatus(findings []checks.Finding, status checks.Status) []checks.Finding {
+	return xslices.Filter(findings, func(f checks.Finding) bool { return f.Status == status })
+}
+
+// judgeClustersSettled returns one finding on whether the clusters have finished their work, or nil if none was checked.
+// Its argument holds the findings about temporary states, such as a replica that is catching up. A warning among them
+// is reason enough to postpone the upgrade.
+func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
+	const target = "clusters"
+	basis := checks.Inferred("")
+
+	inProgress := findingsWithStatus(transient, checks.Warn)
+	failed := findingsWithStatus(transient, checks.Fail)
+	unknown := findingsWithStatus(transient, checks.Unknown)
+
+	var finding checks.Finding
+	switch {
+	case len(inProgress) > 0:
+		finding = settledCheck.Fail(basis, target, "work is still in progress or pending").
+			Got("%s", distinctMessages(inProgress))
+	case len(failed) > 0:
+		finding = settledCheck.Fail(basis, target, "a cluster is degraded").
+			Got("%s", distinctMessages(failed)).
+			CausedBy(findingRefs(failed)...)
+	case len(unknown) > 0:
+		finding = settledCheck.Unknown(basis, target, "could not check whether the clusters have settled").
+			Got("%s", distinctMessages(unknown)).
+			CausedBy(findingRefs(unknown)...)
+	case len(findingsWithStatus(transient, checks.Pass)) > 0:
+		finding = settledCheck.Pass(basis, target, "no work is in progress or pending")
+	default:
+		return nil
+	}
+	return []checks.Finding{finding}
+}
+
+func findingRefs(findings []checks.Finding) []checks.FindingRef {
+	return xslices.Map(findings, func(f checks.Finding) checks.FindingRef { return f.Check.Ref(f.Target) })
+}
+
+// distinctMessages returns a line "check: message" for each finding. A line that several nodes report appears once.
+func distinctMessages(findings []checks.Finding) checks.TextLines {
+	var lines checks.TextLines
+	for _, finding := range findings {
+		line := checks.Textf("%s: %s", finding.Check.ID, finding.Message)
+		if !slices.ContainsFunc(lines, func(other checks.Text) bool { return other.String() == line.String() }) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// judgeRestart returns the finding on whether a node can be restarted now, given the finding on the loss of that node.
+// If it cannot, the failures among the earlier conclusions are named as possible causes.
+func judgeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding {
 	basis, node := checks.Inferred(loss.Vantage), loss.Target
-	var f checks.Finding
+
 	switch loss.Status {
 	case checks.Pass:
-		return settled.Pass(basis, node, "%s can be restarted: %s", node, loss.Message)
+		return settledCheck.Pass(basis, node, "%s can be restarted: %s", node, loss.Message)
 	case checks.Unknown:
-		return settled.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
-	default:
-		f = settled.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).WithRemedy(loss.Remedy)
+		return settledCheck.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
 	}
-	for _, r := range rest {
-		if r.Status == checks.Fail && r.Target != node {
-			f = f.CausedBy(append(r.Needs, r.Check.Ref(r.Target))...)
+
+	finding := settledCheck.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).WithRemedy(loss.Remedy)
+	for _, other := range earlier {
+		if other.Status == checks.Fail && other.Target != node {
+			finding = finding.CausedBy(other.Needs...).CausedBy(other.Check.Ref(other.Target))
 		}
 	}
-	return f
+	return finding
 }
 
-// A play is a part of the playbook that upgrades and restarts nodes: those that hold one
-// of the components and had no turn before. The order is that of the playbook.
-type play struct {
+// An upgradePlay is an Ansible play in the upgrade playbook. It upgrades and restarts the nodes that have one of its
+// components, unless an earlier play has handled them.
+type upgradePlay struct {
 	components []platform.Component
-	together   bool // all of its nodes at once, however redundant
+	// allAtOnce is set if the play restarts all of its nodes together, and clear if it takes them one at a time.
+	allAtOnce bool
 }
 
-var plays = []play{
-	{[]platform.Component{platform.Database, platform.Directory, platform.Replica}, false},
-	{[]platform.Component{platform.Mesh}, false},
-	{[]platform.Component{platform.DBConnector}, false},
-	{[]platform.Component{platform.Mailstore}, false},
-	{[]platform.Component{platform.Files}, true},
-	{[]platform.Component{platform.Proxy}, true},
-	{[]platform.Component{platform.Chats}, true},
-	{[]platform.Component{platform.Video}, true},
-	{[]platform.Component{platform.Every}, true},
+// upgradePlays lists the plays in the order of the vendor's playbook. It restarts some groups, such as all proxies or
+// all MTAs, at the same time, regardless of what the manual says about redundancy.
+var upgradePlays = []upgradePlay{
+	{components: []platform.Component{platform.Database, platform.Directory, platform.Replica}},
+	{components: []platform.Component{platform.Mesh}},
+	{components: []platform.Component{platform.DBConnector}},
+	{components: []platform.Component{platform.Mailstore}},
+	{components: []platform.Component{platform.Files}, allAtOnce: true},
+	{components: []platform.Component{platform.Proxy}, allAtOnce: true},
+	{components: []platform.Component{platform.Chats}, allAtOnce: true},
+	{components: []platform.Component{platform.Video}, allAtOnce: true},
+	{components: []platform.Component{platform.Every}, allAtOnce: true},
 }
 
-// turns are the nodes in the order in which they restart: those of one turn together.
-func turns(nodes []platform.Node) [][]platform.Node {
-	var out [][]platform.Node
-	done := map[string]bool{}
-	for _, p := range plays {
-		var group []platform.Node
-		for _, n := range nodes {
-			if done[n.Name] || !n.Has(p.components...) {
-				continue
-			}
-			done[n.Name] = true
-			if !p.together {
-				out = append(out, []platform.Node{n})
-			} else {
-				group = append(group, n)
+// restartBatches returns the nodes in the order in which the playbook restarts them. A batch restarts together.
+func restartBatches(nodes []platform.Node) [][]platform.Node {
+	var batches [][]platform.Node
+	isHandled := map[string]bool{}
+
+	for _, play := range upgradePlays {
+		var playNodes []platform.Node
+		for _, node := range nodes {
+			if !isHandled[node.Name] && node.Has(play.components...) {
+				isHandled[node.Name] = true
+				playNodes = append(playNodes, node)
 			}
 		}
-		if len(group) > 0 {
-			out = append(out, group)
+
+		if play.allAtOnce && len(playNodes) > 0 {
+			batches = append(batches, playNodes)
+		} else {
+			batches = slices.AppendSeq(batches, slices.Chunk(playNodes, 1))
 		}
 	}
-	return out
+	return batches
 }
 
-// judgeWindow says in which order the nodes restart, and what stops with each.
-func judgeWindow(scope checks.Scope, losses []checks.Finding) checks.Finding {
+// judgeWindow returns a finding whose evidence lists the order of the restarts, and the services that stop with each.
+func judgeWindow(scope checks.Scope, nodeLosses []checks.Finding) checks.Finding {
+	nonRedundantServices := func(node string) string {
+		for _, loss := range nodeLosses {
+			if loss.Target == node {
+				return loss.Evidence["by design"].String()
+			}
+		}
+		return ""
+	}
+
 	var lines []string
-	for i, turn := range turns(scope.Topology.Nodes) {
-		var names []string
-		for _, n := range turn {
-			names = append(names, n.Name)
-		}
-		stops := cluster.DescribeRestartImpact(scope.Topology.Nodes, turn, func(node string) string {
-			for _, f := range losses {
-				if f.Target == node {
-					return f.Evidence["by design"].String()
-				}
-			}
-			return ""
-		})
-		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(names, " and "), stops))
+	for i, batch := range restartBatches(scope.Topology.Nodes) {
+		impact := cluster.DescribeRestartImpact(scope.Topology.Nodes, batch, nonRedundantServices)
+		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(nodeNames(batch), " and "), impact))
 	}
-	f := window.Pass(checks.Inferred(""), everyNode, "the order of the playbook, and what stops with each node")
-	unseen := xslices.Filter(losses, func(f checks.Finding) bool { return f.Status == checks.Unknown })
-	if len(unseen) > 0 || len(losses) == 0 {
-		f = needing(window.Unknown(checks.Inferred(""), everyNode, "could not determine what stops with each node: some clusters were not checked"), unseen)
+
+	basis := checks.Inferred("")
+	finding := windowCheck.Pass(basis, allNodesTarget, "the order of the playbook, and what stops with each node")
+	if unknown := findingsWithStatus(nodeLosses, checks.Unknown); len(unknown) > 0 || len(nodeLosses) == 0 {
+		finding = windowCheck.Unknown(basis, allNodesTarget,
+			"could not determine what stops with each node: some clusters were not checked").
+			CausedBy(findingRefs(unknown)...)
 	}
-	return f.Got("%s", strings.Join(lines, "\n"))
+	return finding.Got("%s", strings.Join(lines, "\n"))
 }

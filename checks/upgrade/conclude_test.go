@@ -8,12 +8,12 @@ import (
 	"carbonio-check/platform"
 )
 
-// What others say, as they say it.
+// These stand in for the checks of other modules, whose findings conclude reads.
 var (
-	losing  = &checks.Check{ID: checks.ResilienceToleranceID}
-	pending = &checks.Check{ID: "mesh.pending"}
-	copies  = &checks.Check{ID: "postgres.replicas"}
-	other   = &checks.Check{ID: "postgres.connections"}
+	toleranceStub   = &checks.Check{ID: checks.ResilienceToleranceID}
+	meshPendingStub = &checks.Check{ID: "mesh.pending"}
+	replicasStub    = &checks.Check{ID: "postgres.replicas"}
+	connectionsStub = &checks.Check{ID: "postgres.connections"}
 )
 
 func TestConclude(t *testing.T) {
@@ -26,19 +26,22 @@ func TestConclude(t *testing.T) {
 		checkstest.Node("proxy2.example.com", "", platform.Proxy),
 		checkstest.Node("mta1.example.com", "", platform.MTA),
 	}
+
 	fine := []checks.Finding{
-		losing.Pass(seen, "platform", "no cluster that was looked at has stopped"),
-		losing.Pass(seen, "svc1.example.com", "losing svc1.example.com stops only what is not redundant by design: Kafka transactions").WithEvidence("by design", "Kafka transactions"),
-		pending.Pass(seen, "svc1.example.com", "nothing is pending"),
-		other.Warn(seen, "svc1.example.com", "90 of 100 connections are used"),
+		toleranceStub.Pass(seen, "platform", "no cluster that was looked at has stopped"),
+		toleranceStub.Pass(seen, "svc1.example.com", "losing svc1.example.com stops only what is not redundant by design: Kafka transactions").WithEvidence("by design", "Kafka transactions"),
+		meshPendingStub.Pass(seen, "svc1.example.com", "nothing is pending"),
+		connectionsStub.Warn(seen, "svc1.example.com", "90 of 100 connections are used"),
 	}
-	risk := losing.Warn(seen, "svc2.example.com", "losing svc2.example.com as well stops: mesh")
+
+	risk := toleranceStub.Warn(seen, "svc2.example.com", "losing svc2.example.com as well stops: mesh")
 	risk.Remedy = checks.Advise("bring back svc1.example.com")
+
 	for name, findings := range map[string][]checks.Finding{
 		"at-rest":   fine,
-		"in-motion": append(fine[:3:3], copies.Warn(seen, "svc2.example.com", "svc2.example.com is 4 s behind and catching up"), risk),
-		"broken":    append(fine[:3:3], copies.Fail(seen, "svc2.example.com", "svc2.example.com does not replicate"), risk),
-		"unseen":    {losing.Unknown(seen, "svc1.example.com", "what the loss of svc1.example.com stops is unknown"), copies.Unknown(seen, "svc1.example.com", "could not be seen")},
+		"in-motion": append(fine[:3:3], replicasStub.Warn(seen, "svc2.example.com", "svc2.example.com is 4 s behind and catching up"), risk),
+		"broken":    append(fine[:3:3], replicasStub.Fail(seen, "svc2.example.com", "svc2.example.com does not replicate"), risk),
+		"unseen":    {toleranceStub.Unknown(seen, "svc1.example.com", "what the loss of svc1.example.com stops is unknown"), replicasStub.Unknown(seen, "svc1.example.com", "could not be seen")},
 		"nothing":   nil,
 	} {
 		t.Run(name, func(t *testing.T) {

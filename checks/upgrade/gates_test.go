@@ -14,8 +14,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// onMailstore is what a check finds on a mailstore of 26.6.
-func onMailstore(t *testing.T, check *checks.Check, to platform.Release, files, outputs map[string]string) string {
+// renderOnMailstore returns one check's rendered findings for a mailstore that runs Carbonio 26.6.
+func renderOnMailstore(t *testing.T, check *checks.Check, to platform.Release, files, outputs map[string]string) string {
 	t.Helper()
 	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.1", platform.Mailstore))
 	scope.Upgrade, scope.Vantages[0].Release, scope.Vantages[0].ReleaseFrom = to, platform.R26_6, "/opt/zextras/.version"
@@ -23,7 +23,7 @@ func onMailstore(t *testing.T, check *checks.Check, to platform.Release, files, 
 	return checkstest.RenderFindings(slices.DeleteFunc(checkstest.ObserveAndJudge(t, Module, scope, host), func(f checks.Finding) bool { return f.Check != check }))
 }
 
-// What the playbook makes of a licence is in fixtures/conformance.
+// fixtures/conformance records how the real playbook reacts to these licences.
 func TestLicence(t *testing.T) {
 	for want, changes := range map[string][]string{
 		`^fail.*\n.*up to 26.6, not 26.9`: {`Version":""`, `Version":"26.6"`},
@@ -33,8 +33,8 @@ func TestLicence(t *testing.T) {
 		`^unknown.*\n.*no release`:        {`Version":""`, `Version":"latest"`},
 	} {
 		outputs := map[string]string{"carbonio --json core getLicenseInfo": carbonio.Says("carbonio/licence", changes...)}
-		assert.Regexp(t, want, onMailstore(t, licensed, platform.R26_9, nil, outputs))
-		assert.Regexp(t, `^skip`, onMailstore(t, licensed, platform.R26_6, nil, outputs))
+		assert.Regexp(t, want, renderOnMailstore(t, licenceCheck, platform.R26_9, nil, outputs))
+		assert.Regexp(t, `^skip`, renderOnMailstore(t, licenceCheck, platform.R26_6, nil, outputs))
 	}
 }
 
@@ -47,15 +47,15 @@ func TestStores(t *testing.T) {
 		`^unknown.*\n.*unknown form`:            {`"values"`, `"others"`},
 	} {
 		outputs := map[string]string{"carbonio --json core listBuckets all": carbonio.Says("carbonio/buckets", changes...)}
-		assert.Regexp(t, want, onMailstore(t, stores, platform.R26_9, nil, outputs))
-		assert.Regexp(t, `^skip`, onMailstore(t, stores, platform.R26_6, nil, outputs))
+		assert.Regexp(t, want, renderOnMailstore(t, storesCheck, platform.R26_9, nil, outputs))
+		assert.Regexp(t, `^skip`, renderOnMailstore(t, storesCheck, platform.R26_6, nil, outputs))
 	}
 }
 
 func TestKnownIssues(t *testing.T) {
 	const file = "etc/carbonio/carbonio-prometheus/prometheus.yml"
 	found := func(pkg, text string) string {
-		return onMailstore(t, steps, platform.R26_6,
+		return renderOnMailstore(t, stepsCheck, platform.R26_6,
 			map[string]string{"var/lib/dpkg/status": fmt.Sprintf("Package: %s\nStatus: install ok installed\n", pkg), file: text},
 			map[string]string{"dpkg-query -W -f ${Conffiles} carbonio-prometheus": " /" + file + " d41d8cd98f00b204e9800998ecf8427e"})
 	}
@@ -67,7 +67,7 @@ func TestKnownIssues(t *testing.T) {
 func TestNewerRelease(t *testing.T) {
 	files := map[string]string{"var/lib/dpkg/status": "Package: carbonio-advanced\nStatus: install ok installed\n"}
 	later := platform.Release{Year: 99, Month: 3}
-	assert.Equal(t, onMailstore(t, steps, platform.Newest, files, nil), onMailstore(t, steps, later, files, nil))
-	assert.Equal(t, 1, strings.Count(onMailstore(t, allowed, later, files, nil), "is judged as"))
-	assert.Contains(t, onMailstore(t, allowed, later, nil, nil), "is judged as", "also where no node was seen")
+	assert.Equal(t, renderOnMailstore(t, stepsCheck, platform.Newest, files, nil), renderOnMailstore(t, stepsCheck, later, files, nil))
+	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, pathCheck, later, files, nil), "is judged as"))
+	assert.Contains(t, renderOnMailstore(t, pathCheck, later, nil, nil), "is judged as", "also where no node was seen")
 }

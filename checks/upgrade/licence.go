@@ -11,68 +11,94 @@ import (
 	"carbonio-check/platform"
 )
 
-// A licence is what the playbook reads of it.
-type licence struct {
-	Present bool `json:"present,omitempty"` // it has a type, and that is not None
+// licenceData holds the parts of the licence that the upgrade playbook examines.
+type licenceData struct {
+	// Present is set if the licence has a type other than "None".
+	Present bool `json:"present,omitempty"`
 	Expired bool `json:"expired,omitempty"`
-	// Runs is the release that is installed, and Limit the last that it covers; zero: it names none.
-	Runs  platform.Release `json:"runs,omitzero"`
-	Limit platform.Release `json:"limit,omitzero"`
+	// InstalledRelease is the licence's field carbonioVersion. It is zero if the field is empty.
+	InstalledRelease platform.Release `json:"runs,omitzero"`
+	// MaxRelease is the newest release that the licence covers. It is zero if the licence sets no limit.
+	MaxRelease platform.Release `json:"limit,omitzero"`
 }
 
-var yearMonth = regexp.MustCompile(`\d+\.\d+`)
-
-func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (licence, error) {
-	var answer map[string]any // the types of its fields are not documented
-	if err := carbonio.RunJSON(ctx, host, &answer, "core", "getLicenseInfo"); err != nil {
-		return licence{}, err
+func observeLicence(ctx context.Context, host checks.Host) (licenceData, error) {
+	// The reply is decoded loosely, because the types of its fields are not documented.
+	var reply map[string]any
+	if err := carbonio.RunJSON(ctx, host, &reply, "core", "getLicenseInfo"); err != nil {
+		return licenceData{}, err
 	}
 	field := func(name string) string {
-		if answer[name] == nil {
+		if reply[name] == nil {
 			return ""
 		}
-		return strings.ToLower(strings.TrimSpace(fmt.Sprint(answer[name])))
+		return strings.ToLower(strings.TrimSpace(fmt.Sprint(reply[name])))
 	}
-	l := licence{Present: field("type") != "" && field("type") != "none", Expired: field("expired") == "true"}
-	var err error
-	if l.Runs, err = seriesIn(field("carbonioVersion")); err != nil {
-		return licence{}, err
+
+	installed, err := parseLicenceVersion(field("carbonioVersion"))
+	if err != nil {
+		return licenceData{}, err
 	}
-	if l.Limit, err = seriesIn(field("maxCarbonioVersion")); err != nil {
-		return licence{}, err
+	maxRelease, err := parseLicenceVersion(field("maxCarbonioVersion"))
+	if err != nil {
+		return licenceData{}, err
 	}
-	return l, nil
+
+	return licenceData{
+		Present:          field("type") != "" && field("type") != "none",
+		Expired:          field("expired") == "true",
+		InstalledRelease: installed,
+		MaxRelease:       maxRelease,
+	}, nil
 }
 
-// seriesIn reads a version of the licence as the playbook does, without the patch.
-func seriesIn(version string) (platform.Release, error) {
-	r, err := platform.ParseRelease(yearMonth.FindString(version))
+// releaseSeriesPattern matches the year and month of a Carbonio version, such as "26.6" in "26.6.1".
+var releaseSeriesPattern = regexp.MustCompile(`\d+\.\d+`)
+
+// parseLicenceVersion returns the release in a licence field without its patch number, as the playbook reads it.
+// An empty field is no error.
+func parseLicenceVersion(version string) (platform.Release, error) {
+	release, err := platform.ParseRelease(releaseSeriesPattern.FindString(version))
 	if err != nil && version != "" {
-		return r, fmt.Errorf("the licence names %q, which is no release", checks.TruncateDetail(version))
+		return release, fmt.Errorf("the licence names %q, which is no release", checks.TruncateDetail(version))
 	}
-	return r, nil
+	return release, nil
 }
 
-// judgeLicence judges what a mailstore says of the licence, which all of them share.
-func judgeLicence(scope checks.Scope, s checks.ProbeResult[checks.NoParams, licence]) checks.Finding {
+// judgeLicence returns the finding on the licence as one mailstore reports it. All mailstores share one licence.
+func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) checks.Finding {
 	const target = "licence"
-	l, got := s.Data()
-	to := scope.Upgrade.Series()
-	switch {
-	case !to.Requires(platform.ValidLicence):
-		return licensed.Skip(s, target, "the playbook of %s does not ask for the licence", to)
-	case !got:
-		return licensed.UnknownFromProbe(s, target).CausedBy(checks.UnitRef("carbonio-appserver", s.Vantage))
-	case l.Expired:
-		return licensed.Fail(s, target, "the licence has expired: the playbook stops and asks")
-	case l.Runs.IsZero() && !l.Present:
-		return licensed.Fail(s, target, "no licence is active: the playbook stops and asks")
-	case !l.Limit.IsZero() && l.Limit.Before(to) && l.Runs != to:
-		return licensed.Fail(s, target, "the licence covers Carbonio up to %s, not %s: the playbook stops and asks", l.Limit, to).
-			Got("maxCarbonioVersion %s", l.Limit).Want("%s or newer", to)
-	case l.Runs.IsZero():
-		return licensed.Warn(s, target, "the licence names no carbonioVersion: the playbook treats it as missing, and asks").
-			WithRemedy(checks.Advise("have Zextras confirm that it covers " + to.String() + ", then give ansible-playbook -e carbonio_version_check_force=true"))
+
+	newRelease := scope.Upgrade.Series()
+	if !newRelease.Requires(platform.ValidLicence) {
+		return licenceCheck.Skip(result, target, "the playbook of %s does not ask for the licence", newRelease)
 	}
-	return licensed.Pass(s, target, "the licence allows the upgrade to %s", to)
+
+	licence, hasData := result.Data()
+	if !hasData {
+		return licenceCheck.UnknownFromProbe(result, target).CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage))
+	}
+	exceedsLimit := !licence.MaxRelease.IsZero() && licence.MaxRelease.Before(newRelease)
+
+	switch {
+	case licence.Expired:
+		return licenceCheck.Fail(result, target, "the licence has expired: the playbook stops and asks")
+
+	case licence.InstalledRelease.IsZero() && !licence.Present:
+		return licenceCheck.Fail(result, target, "no licence is active: the playbook stops and asks")
+
+	case exceedsLimit && licence.InstalledRelease != newRelease:
+		return licenceCheck.Fail(result, target,
+			"the licence covers Carbonio up to %s, not %s: the playbook stops and asks", licence.MaxRelease, newRelease).
+			Got("maxCarbonioVersion %s", licence.MaxRelease).
+			Want("%s or newer", newRelease)
+
+	case licence.InstalledRelease.IsZero():
+		advice := "have Zextras confirm that it covers " + newRelease.String() +
+			", then give ansible-playbook -e carbonio_version_check_force=true"
+		return licenceCheck.Warn(result, target,
+			"the licence names no carbonioVersion: the playbook treats it as missing, and asks").
+			WithRemedy(checks.Advise(advice))
+	}
+	return licenceCheck.Pass(result, target, "the licence allows the upgrade to %s", newRelease)
 }

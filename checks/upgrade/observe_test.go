@@ -16,20 +16,18 @@ import (
 	"carbonio-check/fixtures/carbonio"
 )
 
-var none checks.Target[checks.NoParams]
-
-func TestServer(t *testing.T) {
+func TestObserveSoftware(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"var/lib/dpkg/status":                       "Package: carbonio-advanced\nStatus: install ok installed\n",
 		"var/lib/postgresql/12/main/PG_VERSION":     "12",
 		"var/lib/postgresql/12/main/postmaster.pid": "811",
-		"var/lib/postgresql/16/main/PG_VERSION":     "16", // installed, and not running
+		"var/lib/postgresql/16/main/PG_VERSION":     "16", // This version is installed but not running.
 		"var/lib/postgresql/.psql_history":          "",
 		"opt/kafka/config/server.properties":        "# process.roles=broker\nbroker.id=1\n zookeeper.connect=localhost:2181\n",
 	})}
-	got, err := observeServer(t.Context(), host, none)
+	got, err := observeSoftware(t.Context(), host)
 	require.NoError(t, err)
-	require.Equal(t, server{Advanced: true, Postgres: []int{12}, ZooKeeper: true}, got)
+	require.Equal(t, softwareData{HasAdvanced: true, PostgresVersions: []int{12}, UsesZooKeeper: true}, got)
 }
 
 func TestPackages(t *testing.T) {
@@ -43,32 +41,34 @@ func TestPackages(t *testing.T) {
 		"etc/carbonio/x/mongooseim.toml.dpkg-dist":   "",
 		"opt/zextras/conf/localconfig.xml.dpkg-dist": "",
 	})
+
 	files["var/lib/dpkg/lock-frontend"] = &fstest.MapFile{Sys: &syscall.Stat_t{Ino: 398608}}
-	got, err := observePackages(t.Context(), checks.Host{Files: files}, none)
+	got, err := observePackages(t.Context(), checks.Host{Files: files})
 	require.NoError(t, err)
-	require.Equal(t, packageState{
-		Unusual: []packages.Package{{Name: "carbonio-mta", Want: "hold", State: "installed"}},
-		Locked:  []packages.LockHolder{{PID: 4711, Name: "unattended-upgr"}}, Undecided: []string{"/etc/janus/janus.jcfg.dpkg-dist"}, Reboot: true,
+	require.Equal(t, packagesData{
+		HeldOrIncomplete: []packages.Package{{Name: "carbonio-mta", Want: "hold", State: "installed"}},
+		LockHolders:      []packages.LockHolder{{PID: 4711, Name: "unattended-upgr"}}, UnmergedConfigs: []string{"/etc/janus/janus.jcfg.dpkg-dist"}, RebootPending: true,
 	}, got)
 
-	for want, exit := range map[bool]error{true: &checks.ExitError{Code: 1}, false: nil} { // RHEL
+	for want, exit := range map[bool]error{true: &checks.ExitError{Code: 1}, false: nil} { // On RHEL, the exit status of needs-restarting decides.
 		rhel := checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{"proc/locks": ""}),
 			Run:   func(context.Context, string, ...string) (string, error) { return "", exit },
 		}
-		got, err := observePackages(t.Context(), rhel, none)
+
+		got, err := observePackages(t.Context(), rhel)
 		require.NoError(t, err)
-		require.Equal(t, want, got.Reboot)
+		require.Equal(t, want, got.RebootPending)
 	}
 }
 
-// What we may not read is not taken for empty.
+// An unreadable directory is an error, and is not treated as empty.
 func TestUnreadableConfiguration(t *testing.T) {
 	host := checks.Host{Files: checkstest.DenyingFS{
 		MapFS: checkstest.FakeFiles(map[string]string{"proc/locks": "", "etc/carbonio/files/config.toml": ""}),
 		Shut:  func(name string) bool { return name == "etc/carbonio/files" },
 	}, Run: checkstest.FakeCommands(nil)}
-	_, err := observePackages(t.Context(), host, none)
+	_, err := observePackages(t.Context(), host)
 	require.ErrorIs(t, err, fs.ErrPermission)
 }
 
@@ -76,54 +76,57 @@ func TestRepositories(t *testing.T) {
 	apt := "apt-get indextargets --format $(REPO_URI)|$(ORIGIN)|$(SOURCESENTRY) Created-By: Packages"
 	for command, c := range map[string]struct {
 		prints string
-		want   []repository
+		want   []enabledRepository
 	}{
 		apt: {
 			"http://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:1\nhttp://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:2\nhttps://ann:geheim@repo.example.com/x/||/etc/apt/sources.list:7\n",
-			[]repository{{"http://deb.debian.org/debian/", "Debian", "/etc/apt/sources.list.d/debian.sources"}, {"https://[redacted]@repo.example.com/x/", "", "/etc/apt/sources.list"}},
+			[]enabledRepository{{"http://deb.debian.org/debian/", "Debian", "/etc/apt/sources.list.d/debian.sources"}, {"https://[redacted]@repo.example.com/x/", "", "/etc/apt/sources.list"}},
 		},
-		"dnf -q repolist --enabled": {"repo id     repo name\n*epel   Extra Packages\nzextras  zextras\n", []repository{{Name: "epel"}, {Name: "zextras"}}},
+		"dnf -q repolist --enabled": {"repo id     repo name\n*epel   Extra Packages\nzextras  zextras\n", []enabledRepository{{Name: "epel"}, {Name: "zextras"}}},
 	} {
-		got, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{command: c.prints})}, none)
+		got, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{command: c.prints})})
 		require.NoError(t, err)
 		require.Equal(t, c.want, got)
 	}
-	_, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{apt: ""})}, none)
+
+	_, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{apt: ""})})
 	require.Error(t, err, "no repository at all is not a clean machine")
 }
 
 func TestOperations(t *testing.T) {
 	const command = "carbonio --json core getAllOperations"
-	ask := func(prints map[string]string) (running, error) {
-		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.FakeCommands(prints)}, none)
+	observeWith := func(prints map[string]string) (operationsData, error) {
+		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.FakeCommands(prints)})
 	}
-	got, err := ask(map[string]string{command: carbonio.Says("carbonio/operations", "[]", "[{},{}]")})
+
+	got, err := observeWith(map[string]string{command: carbonio.Says("carbonio/operations", "[]", "[{},{}]")})
 	require.NoError(t, err)
-	require.Equal(t, running{Count: 2}, got)
+	require.Equal(t, operationsData{Count: 2}, got)
+
 	for _, answer := range []string{carbonio.Says("carbonio/empty"), carbonio.Says("carbonio/operations", "[]", "7"), "", `{"ok":true,"resp`} {
-		_, err = ask(map[string]string{command: answer})
+		_, err = observeWith(map[string]string{command: answer})
 		require.Error(t, err, "%q is not an empty list", answer)
 	}
 }
 
-func TestSmallDisks(t *testing.T) {
+func TestFindSmallFilesystems(t *testing.T) {
 	machine := checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": {Total: 9}, "/var": {Total: 8}, "/var/log": {Total: 8}, "/boot": {Total: 2, Free: 1}}}
-	got, err := smallDisks(t.Context(), checks.Host{Machine: machine})
+	got, err := findSmallFilesystems(t.Context(), checks.Host{Machine: machine})
 	require.NoError(t, err)
-	require.Equal(t, []disk{{"/boot", 1}}, got)
+	require.Equal(t, []freeDiskSpace{{"/boot", 1}}, got)
 }
 
-func TestRoom(t *testing.T) {
+func TestObserveDiskSpace(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{"etc/zextras/a": "1234", "opt/zextras/conf/x/y": "123456", "bck/2025-12-30/ldap.bak": "dn:", "bck/2025-12-31/ldap.bak": ""})
 	at := time.Date(2025, 12, 30, 4, 0, 0, 0, time.UTC)
 	files["bck/2025-12-30/ldap.bak"].ModTime = at
-	files["bck/2025-12-31/ldap.bak"].ModTime = at.Add(24 * time.Hour) // empty: the disk was full
-	files[directoryData] = &fstest.MapFile{Data: make([]byte, 100), Sys: &syscall.Stat_t{Blocks: 2}}
+	files["bck/2025-12-31/ldap.bak"].ModTime = at.Add(24 * time.Hour) // This newer dump is empty, as if the disk had been full.
+	files[ldapDatabasePath] = &fstest.MapFile{Data: make([]byte, 100), Sys: &syscall.Stat_t{Blocks: 2}}
 	machine := checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": {Free: 1}, "/opt/zextras": {Free: 2}, "/var": {Free: 3}, "/bck": {Free: 4}}}
-	got, err := observeRoom(t.Context(), checks.Host{Files: files, Machine: machine}, none)
+	got, err := observeDiskSpace(t.Context(), checks.Host{Files: files, Machine: machine})
 	require.NoError(t, err)
-	require.Equal(t, room{
-		Disks: []disk{{"/", 1}, {"/opt/zextras", 2}, {"/var", 3}}, Backup: disk{"/bck", 4},
-		Saves: 10 + 2*1024, Dumped: at, Dump: "/bck/2025-12-30/ldap.bak",
+	require.Equal(t, diskSpaceData{
+		Disks: []freeDiskSpace{{"/", 1}, {"/opt/zextras", 2}, {"/var", 3}}, Backup: freeDiskSpace{"/bck", 4},
+		BackupBytes: 10 + 2*1024, DumpedAt: at, DumpPath: "/bck/2025-12-30/ldap.bak",
 	}, got)
 }

@@ -10,86 +10,123 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeSteps judges what the releases between the oldest node's and the new one require.
-func judgeSteps(scope checks.Scope, servers []serverSight) []checks.Finding {
-	if len(servers) == 0 {
+// judgeSteps returns a finding for each manual step that the releases between the oldest installed one and the new one
+// require, or one pass if there is none.
+func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
+	if len(results) == 0 {
 		return nil
 	}
-	basis := checks.Combine(servers...).PlatformWide()
-	var out []checks.Finding
-	var from platform.Release
-	for _, s := range servers {
-		if v := scope.Vantage(s.Vantage); v.HasKnownRelease() && (from.IsZero() || v.Release.Before(from)) {
-			from = v.Release
-		}
-		out = append(out, judgeServer(scope, s)...)
+	basis := checks.Combine(results...).PlatformWide()
+
+	var findings []checks.Finding
+	for _, result := range results {
+		findings = append(findings, judgeObsoleteSoftware(scope, result)...)
 	}
-	if from.IsZero() {
-		return append(out, steps.Unknown(basis, everyNode, "could not list the steps to %s: no node reports which release is installed", scope.Upgrade))
+
+	oldest := oldestInstalledRelease(scope, results)
+	if oldest.IsZero() {
+		return append(findings, stepsCheck.Unknown(basis, allNodesTarget,
+			"could not list the steps to %s: no node reports which release is installed", scope.Upgrade))
 	}
-	for _, c := range scope.Upgrade.ChangesSince(from) { // which rest on the releases, whatever else was seen
-		for _, step := range c.Steps {
-			if applies(step, scope, servers) {
-				out = append(out, steps.Warn(checks.Inferred(""), step.Name, "%s: %s", c.Release, step.Says).WithRemedy(remedy(step, scope)).WithSources(step.Source))
+
+	// These findings follow from the release numbers alone, so they hold even if a probe was incomplete.
+	for _, change := range scope.Upgrade.ChangesSince(oldest) {
+		for _, step := range change.Steps {
+			if stepApplies(step, scope, results) {
+				findings = append(findings, stepsCheck.Warn(checks.Inferred(""), step.Name, "%s: %s", change.Release, step.Says).
+					WithRemedy(stepRemedy(step, scope)).
+					WithSources(step.Source))
 			}
 		}
 	}
-	if len(out) == 0 {
-		return []checks.Finding{steps.Pass(basis, everyNode, "between %s and %s there is nothing to do by hand", from, scope.Upgrade)}
+
+	if len(findings) == 0 {
+		return []checks.Finding{
+			stepsCheck.Pass(basis, allNodesTarget, "between %s and %s there is nothing to do by hand", oldest, scope.Upgrade),
+		}
 	}
-	return out
+	return findings
 }
 
-// applies says whether the platform has what the step is about. Without a mailstore that
-// looked, the edition is not known, and the step is named.
-func applies(s platform.Step, scope checks.Scope, servers []serverSight) bool {
-	community := cluster.Poll(servers, func(o serverSight) cluster.Tristate {
-		seen, got := o.Data()
-		if !got || !scope.Node(o.Vantage).Has(platform.Mailstore) {
+// oldestInstalledRelease returns the oldest release on the nodes that ran the probe, or zero if none is known.
+func oldestInstalledRelease(scope checks.Scope, results []softwareResult) platform.Release {
+	var oldest platform.Release
+	for _, result := range results {
+		if node := scope.Vantage(result.Vantage); node.HasKnownRelease() && (oldest.IsZero() || node.Release.Before(oldest)) {
+			oldest = node.Release
+		}
+	}
+	return oldest
+}
+
+// stepApplies reports whether the platform has the component and the edition that a manual step concerns.
+// If no mailstore was observed, the edition is unknown, and a step for the commercial edition applies.
+func stepApplies(step platform.Step, scope checks.Scope, results []softwareResult) bool {
+	lacksAdvanced := cluster.Poll(results, func(result softwareResult) cluster.Tristate {
+		data, hasData := result.Data()
+		if !hasData || !scope.Node(result.Vantage).Has(platform.Mailstore) {
 			return cluster.Unknown
 		}
-		return cluster.FromBool(!seen.Advanced)
+		return cluster.FromBool(!data.HasAdvanced)
 	})
-	return (s.With == "" || len(scope.Topology.With(s.With)) > 0) && !(s.Commercial && len(community.Yes) > 0 && len(community.No) == 0)
+
+	isCommunityEdition := len(lacksAdvanced.Yes) > 0 && len(lacksAdvanced.No) == 0
+	if step.Commercial && isCommunityEdition {
+		return false
+	}
+	return step.With == "" || len(scope.Topology.With(step.With)) > 0
 }
 
-func remedy(s platform.Step, scope checks.Scope) checks.Remedy {
-	if s.Run == "" {
-		return checks.Advise(s.Advice)
+// stepRemedy returns the step's command for each node that it concerns, or its advice if it has no command.
+func stepRemedy(step platform.Step, scope checks.Scope) checks.Remedy {
+	if step.Run == "" {
+		return checks.Advise(step.Advice)
 	}
-	var out checks.Remedy
-	for _, n := range scope.Topology.With(s.With) {
-		out = out.Then(checks.RunOn(n.Name, s.Run))
+
+	var remedy checks.Remedy
+	for _, node := range scope.Topology.With(step.With) {
+		remedy = remedy.Then(checks.RunOn(node.Name, step.Run))
 	}
-	return out
+	return remedy
 }
 
-// judgeServer judges what must be replaced on a node before the upgrade, or with it.
-func judgeServer(scope checks.Scope, s serverSight) []checks.Finding {
-	seen, got := s.Data()
-	if !got {
-		return []checks.Finding{steps.UnknownFromProbe(s, s.Vantage)}
+// minPostgresVersion is the major version of PostgreSQL that Carbonio needs before it is upgraded.
+const minPostgresVersion = 16
+
+// judgeObsoleteSoftware returns a finding for each thing on a node that must be replaced before or during the upgrade.
+func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.Finding {
+	data, hasData := result.Data()
+	if !hasData {
+		return []checks.Finding{stepsCheck.UnknownFromProbe(result, result.Vantage)}
 	}
-	out := judgeIssues(scope, s, seen)
-	const major = 16
-	if len(seen.Postgres) > 0 && slices.Max(seen.Postgres) < major {
-		runs, needs := strconv.Itoa(slices.Max(seen.Postgres)), strconv.Itoa(major)
-		out = append(out, steps.Fail(s, "PostgreSQL", "%s runs PostgreSQL %s, and Carbonio needs %s before it is upgraded", s.Vantage, runs, needs).
-			Got("PostgreSQL %s", runs).Want("PostgreSQL %s", needs).
-			WithRemedy(checks.RunHere(upgradePostgres(scope.Vantage(s.Vantage).OS, runs, needs))).WithSources(platform.Changelog.On("25.3: PostgreSQL 12 is no longer supported")))
+	findings := judgeKnownIssues(scope, result, data)
+
+	if len(data.PostgresVersions) > 0 && slices.Max(data.PostgresVersions) < minPostgresVersion {
+		running, needed := strconv.Itoa(slices.Max(data.PostgresVersions)), strconv.Itoa(minPostgresVersion)
+		findings = append(findings, stepsCheck.Fail(result, "PostgreSQL",
+			"%s runs PostgreSQL %s, and Carbonio needs %s before it is upgraded", result.Vantage, running, needed).
+			Got("PostgreSQL %s", running).
+			Want("PostgreSQL %s", needed).
+			WithRemedy(checks.RunHere(upgradePostgresCommand(scope.Vantage(result.Vantage).OS, running, needed))).
+			WithSources(platform.Changelog.On("25.3: PostgreSQL 12 is no longer supported")))
 	}
-	if seen.ZooKeeper && !scope.Upgrade.Before(platform.R25_9) {
-		out = append(out, steps.Warn(s, "Kafka", "25.9: Kafka keeps its metadata in ZooKeeper, which KRaft replaced: the playbook does not migrate it").
-			WithRemedy(checks.Advise("before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage")).
+
+	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.R25_9) {
+		const advice = "before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage"
+		findings = append(findings, stepsCheck.Warn(result, "Kafka",
+			"25.9: Kafka keeps its metadata in ZooKeeper, which KRaft replaced: the playbook does not migrate it").
+			WithRemedy(checks.Advise(advice)).
 			WithSources(platform.Cluster.On("25.9.0 replaces ZooKeeper by KRaft")))
 	}
-	return out
+	return findings
 }
 
-// upgradePostgres moves the databases to the new major version.
-func upgradePostgres(os checks.OS, from, to string) string {
+// upgradePostgresCommand returns the commands that move the databases from one major version to another.
+func upgradePostgresCommand(os checks.OS, from, to string) string {
 	if os.Family() == "ubuntu" {
-		return fmt.Sprintf("apt-get install postgresql-%s\npg_lsclusters     # only if the package made an empty %s main: pg_dropcluster --stop %s main\npg_upgradecluster %s main", to, to, to, from)
+		return fmt.Sprintf(
+			"apt-get install postgresql-%s\npg_lsclusters     # only if the package made an empty %s main: pg_dropcluster --stop %s main\npg_upgradecluster %s main",
+			to, to, to, from)
 	}
 	return fmt.Sprintf("dnf install postgresql%s-server     # then pg_upgrade, as the manual says", to)
 }

@@ -11,58 +11,79 @@ import (
 	"carbonio-check/platform"
 )
 
-// A connector is how Carbonio reaches a bucket, without the credentials.
-type connector struct {
+// An s3Connector is Carbonio's configuration for one bucket, without the credentials.
+type s3Connector struct {
 	Bucket string `json:"bucket"`
 	Type   string `json:"type"`
 }
 
-func observeStores(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) ([]connector, error) {
-	var answer struct {
+func observeStores(ctx context.Context, host checks.Host) ([]s3Connector, error) {
+	var reply struct {
 		Values []struct{ BucketName, StoreType string }
 	}
-	if err := carbonio.DecodeBuckets(ctx, host, &answer); err != nil {
+	if err := carbonio.DecodeBuckets(ctx, host, &reply); err != nil {
 		return nil, err
 	}
-	out := []connector{}
-	for _, v := range answer.Values {
-		out = append(out, connector{checks.TruncateDetail(v.BucketName), checks.TruncateDetail(v.StoreType)})
+
+	connectors := []s3Connector{}
+	for _, bucket := range reply.Values {
+		connectors = append(connectors, s3Connector{
+			Bucket: checks.TruncateDetail(bucket.BucketName),
+			Type:   checks.TruncateDetail(bucket.StoreType),
+		})
 	}
-	if answer.Values == nil || slices.ContainsFunc(out, func(c connector) bool { return c.Type == "" }) {
+
+	if reply.Values == nil || slices.ContainsFunc(connectors, func(c s3Connector) bool { return c.Type == "" }) {
 		return nil, errors.New("the list of buckets has an unknown form, or names no types")
 	}
-	return out, nil
+	return connectors, nil
 }
 
-// is takes the admin panel's Custom_S3 for the command line's CustomS3.
-func (c connector) is(storeType string) bool {
+// hasType reports whether the connector is of that type. The admin panel's "Custom_S3" equals the command line's
+// "CustomS3".
+func (c s3Connector) hasType(storeType string) bool {
 	return strings.EqualFold(strings.ReplaceAll(c.Type, "_", ""), storeType)
 }
 
-// judgeStores judges the connectors, which all mailstores share.
-func judgeStores(scope checks.Scope, s checks.ProbeResult[checks.NoParams, []connector]) checks.Finding {
+// judgeStores returns a warning for the S3 connectors whose type the upgrade drops. All mailstores share the connectors.
+func judgeStores(scope checks.Scope, result checks.LocalResult[[]s3Connector]) checks.Finding {
 	const target = "S3 connectors"
-	var from platform.Release
-	if v := scope.Vantage(s.Vantage); v.HasKnownRelease() {
-		from = v.Release
+
+	droppedTypes := droppedStoreTypes(scope, scope.Vantage(result.Vantage))
+	if len(droppedTypes) == 0 {
+		return storesCheck.Skip(result, target, "no release on the way to %s drops a type of connector", scope.Upgrade)
 	}
-	var dropped, left []string
-	for _, c := range scope.Upgrade.ChangesSince(from) {
-		dropped = append(dropped, c.DroppedStores...)
+
+	connectors, hasData := result.Data()
+	if !hasData {
+		return storesCheck.UnknownFromProbe(result, target).CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage))
 	}
-	seen, got := s.Data()
-	for _, c := range seen {
-		if slices.ContainsFunc(dropped, c.is) && len(left) < mostNamed {
-			left = append(left, c.Bucket+" ("+c.Type+")")
+
+	var affected []string
+	for _, connector := range connectors {
+		if slices.ContainsFunc(droppedTypes, connector.hasType) && len(affected) < maxListedItems {
+			affected = append(affected, connector.Bucket+" ("+connector.Type+")")
 		}
 	}
-	switch {
-	case len(dropped) == 0:
-		return stores.Skip(s, target, "no release on the way to %s drops a type of connector", scope.Upgrade)
-	case !got:
-		return stores.UnknownFromProbe(s, target).CausedBy(checks.UnitRef("carbonio-appserver", s.Vantage))
-	case len(left) > 0:
-		return stores.Warn(s, target, "for Carbonio %s, %s must be migrated to Standard S3", scope.Upgrade, strings.Join(left, ", "))
+
+	if len(affected) > 0 {
+		return storesCheck.Warn(result, target,
+			"for Carbonio %s, %s must be migrated to Standard S3", scope.Upgrade, strings.Join(affected, ", "))
 	}
-	return stores.Pass(s, target, "no connector is of a type that must be migrated")
+	return storesCheck.Pass(result, target, "no connector is of a type that must be migrated")
+}
+
+// droppedStoreTypes returns the connector types that the releases between the node's and the new one drop.
+// If the node's release is unknown, every release up to the new one counts.
+func droppedStoreTypes(scope checks.Scope, node checks.Vantage) []string {
+	var installed platform.Release
+	if node.HasKnownRelease() {
+		installed = node.Release
+	}
+
+	var types []string
+	for _, change := range scope.Upgrade.ChangesSince(installed) {
+		types = append(types, change.DroppedStores...)
+	}
+	return types
 }

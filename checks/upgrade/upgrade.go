@@ -1,26 +1,39 @@
-// Package upgrade checks whether an installed platform is fit to be upgraded to a
-// release: what the releases on the way require, what stops the package manager, what
-// would be lost, and what stops while each node restarts.
+// Package upgrade checks whether an installed platform is ready to be upgraded to the release in Scope.Upgrade.
+//
+// Most checks have a probe that runs on every node, and a file with the probe's data and its judge:
+//
+//   - path.go and steps.go: whether the release can be reached, and which manual steps the releases on the way need.
+//     Both use the probe in software.go.
+//   - licence.go and stores.go: the licence and the S3 connectors, as the mailstores report them.
+//   - packages.go, repositories.go and operations.go: anything that would stop or disturb the package manager.
+//   - disk_space.go and backup.go: space for the new packages, and a recent LDAP dump.
+//
+// The checks upgrade.settled and upgrade.window have no probe. conclude.go derives them from other modules' findings.
 package upgrade
 
 import (
+	"context"
+	"slices"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
 
-// Module is the subject.
+// Module holds the checks whose IDs begin with "upgrade.".
 var Module = &checks.Module{
-	Name:     "upgrade",
-	Checks:   []*checks.Check{allowed, steps, licensed, stores, installed, repositories, operations, settled, backup, space, window},
-	Settings: []checks.AnySetting{dumpAge, freeSpace},
+	Name: "upgrade",
+	Checks: []*checks.Check{
+		pathCheck, stepsCheck, licenceCheck, storesCheck, packagesCheck, repositoriesCheck, operationsCheck,
+		settledCheck, backupCheck, spaceCheck, windowCheck,
+	},
+	Settings: []checks.AnySetting{dumpAgeSetting, freeSpaceSetting},
 	Judge:    judge,
 	Conclude: conclude,
 	Local:    true,
 }
 
-// Unexamined is what a fit platform may still fail for: no check can see it.
+// Unexamined lists the risks of an upgrade that no check covers. A report shows them to the user.
 var Unexamined = []string{
 	"whether backups, snapshots and the directory's dump are kept elsewhere, and can be restored",
 	"whether the new packages install together: apt-get -s dist-upgrade, or dnf upgrade --assumeno",
@@ -28,58 +41,92 @@ var Unexamined = []string{
 	"clients, scripts and monitoring that need what the new release changes or removes",
 }
 
-var (
-	dumpAge = &checks.Setting[platform.Duration]{
-		Key:     "policy.dump_age",
-		Default: platform.Duration(24 * time.Hour),
-		Doc:     "How old the newest dump of the directory may be before an upgrade.",
-		Unit:    "a duration such as 24h",
-		Sources: []platform.Source{platform.Policy},
-		Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(365*24*time.Hour)),
-	}
-	freeSpace = &checks.Setting[float64]{
-		Key:     "policy.upgrade_space_gb",
-		Default: 5,
-		Doc:     "How much space the file systems of /, /opt/zextras and /var must each have free before an upgrade.",
-		Unit:    "GB of 10^9 bytes",
-		Sources: []platform.Source{platform.Policy},
-		Within:  checks.Between(0.0, 1e6),
-	}
+const (
+	// allNodesTarget is the target of a finding about all nodes together.
+	allNodesTarget = "all nodes"
+
+	// maxListedItems limits the packages, files, repositories or connectors that are named for one node.
+	maxListedItems = 50
 )
 
-var (
-	planned = []checks.Phase{checks.Upgrade}
+// judge returns the findings of every check that has a probe. This module has no clusters.
+func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	software := slices.Collect(softwareProbe.Results(observations))
+	findings := slices.Concat(judgePath(scope, software), judgeSteps(scope, software))
 
-	serverLook  = &checks.Probe[checks.NoParams, server]{Kind: "server", Targets: self, Observe: observeServer}
-	packageLook = &checks.Probe[checks.NoParams, packageState]{
-		Kind:    "packages",
-		Targets: self,
-		Observe: observePackages,
+	for result := range licenceProbe.Results(observations) {
+		findings = append(findings, judgeLicence(scope, result))
 	}
-	repositoryLook = &checks.Probe[checks.NoParams, []repository]{
-		Kind:    "repositories",
-		Targets: self,
-		Observe: observeRepositories,
-		Timeout: 20 * time.Second,
+	for result := range storesProbe.Results(observations) {
+		findings = append(findings, judgeStores(scope, result))
 	}
-	operationLook = &checks.Probe[checks.NoParams, running]{
-		Kind:    "operations",
-		Root:    checks.RootForCarbonioCommands,
-		Targets: self,
-		Observe: observeOperations,
-		Timeout: checks.CarbonioCommandTimeout,
-		Certain: checks.AlwaysConclusive[running],
+	for result := range packagesProbe.Results(observations) {
+		findings = append(findings, judgePackages(result)...)
 	}
-	roomLook = &checks.Probe[checks.NoParams, room]{Kind: "room", Targets: self, Observe: observeRoom}
-)
+	for result := range repositoriesProbe.Results(observations) {
+		findings = append(findings, judgeRepositories(result))
+	}
+	for result := range operationsProbe.Results(observations) {
+		findings = append(findings, judgeOperations(result))
+	}
 
-// self is the node that looks.
-func self(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	name := scope.Self().Node
-	return []checks.Target[checks.NoParams]{{Name: name, Node: name}}, nil
+	diskSpace := slices.Collect(diskSpaceProbe.Results(observations))
+	for _, result := range diskSpace {
+		findings = append(findings, judgePackageSpace(scope, result)...)
+		findings = append(findings, judgeBackupSpace(result))
+	}
+	return append(findings, judgeLDAPDump(scope, diskSpace)...), nil
 }
 
-var allowed = &checks.Check{
+var dumpAgeSetting = &checks.Setting[platform.Duration]{
+	Key:     "policy.dump_age",
+	Default: platform.Duration(24 * time.Hour),
+	Doc:     "How old the newest dump of the directory may be before an upgrade.",
+	Unit:    "a duration such as 24h",
+	Sources: []platform.Source{platform.Policy},
+	Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(365*24*time.Hour)),
+}
+
+var freeSpaceSetting = &checks.Setting[float64]{
+	Key:     "policy.upgrade_space_gb",
+	Default: 5,
+	Doc:     "How much space the file systems of /, /opt/zextras and /var must each have free before an upgrade.",
+	Unit:    "GB of 10^9 bytes",
+	Sources: []platform.Source{platform.Policy},
+	Within:  checks.Between(0.0, 1e6),
+}
+
+var (
+	softwareProbe   = checks.NewLocalProbe("server", observeSoftware)
+	packagesProbe   = checks.NewLocalProbe("packages", observePackages)
+	diskSpaceProbe  = checks.NewLocalProbe("room", observeDiskSpace)
+	operationsProbe = newCarbonioCommandProbe("operations", observeOperations)
+	licenceProbe    = newCarbonioCommandProbe("licence", observeLicence)
+	storesProbe     = newCarbonioCommandProbe("stores", observeStores)
+)
+
+// repositoriesProbe has a long timeout, because dnf is slow to start.
+var repositoriesProbe = func() *checks.LocalProbe[[]enabledRepository] {
+	probe := checks.NewLocalProbe("repositories", observeRepositories)
+	probe.Timeout = 20 * time.Second
+	return probe
+}()
+
+// newCarbonioCommandProbe returns a local probe that runs Carbonio's command line, which needs root and is slow.
+func newCarbonioCommandProbe[Data any](
+	kind string, observe func(context.Context, checks.Host) (Data, error),
+) *checks.LocalProbe[Data] {
+	probe := checks.NewLocalProbe(kind, observe)
+	probe.Root = checks.RootForCarbonioCommands
+	probe.Timeout = checks.CarbonioCommandTimeout
+	probe.Certain = checks.AlwaysConclusive[Data]
+	return probe
+}
+
+// upgradeOnly is the value of Check.Phases for checks that run only when an upgrade is planned.
+var upgradeOnly = []checks.Phase{checks.Upgrade}
+
+var pathCheck = &checks.Check{
 	ID:    "upgrade.path",
 	Title: "Every node can be upgraded to the release, and its operating system supports it",
 	Why: "The packages of a release exist only for the systems that it supports, and one node that is left " +
@@ -88,11 +135,11 @@ var allowed = &checks.Check{
 	Manual:  "cat /opt/zextras/.version /etc/os-release     # on every node",
 	Remedy:  checks.Advise("upgrade the operating system first, as the manual says under Operating System Upgrade"),
 	Sources: []platform.Source{platform.UpgradeSystem, platform.Changelog.On("25.6.0 drops Ubuntu 20.04")},
-	Phases:  planned,
-	Probes:  []checks.AnyProbe{serverLook},
+	Phases:  upgradeOnly,
+	Probes:  []checks.AnyProbe{softwareProbe},
 }
 
-var steps = &checks.Check{
+var stepsCheck = &checks.Check{
 	ID:    "upgrade.steps",
 	Title: "The releases on the way require nothing to be done by hand",
 	Why: "The playbook upgrades packages. What a release changes besides, such as quotas, Kafka's metadata or " +
@@ -103,11 +150,39 @@ var steps = &checks.Check{
 		"grep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
 	Remedy:  checks.Advise("follow the release notes of every release on the way"),
 	Sources: []platform.Source{platform.Changelog, platform.Upgrade, platform.UpgradeGates},
-	Phases:  planned,
-	Probes:  []checks.AnyProbe{serverLook},
+	Phases:  upgradeOnly,
+	Probes:  []checks.AnyProbe{softwareProbe},
 }
 
-var installed = &checks.Check{
+var licenceCheck = &checks.Check{
+	ID:    "upgrade.licence",
+	Title: "The licence is active, and covers the new release",
+	Why: "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, " +
+		"or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the " +
+		"platform may be unsupported afterwards.",
+	Manual:     "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
+	Remedy:     checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
+	Sources:    []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
+	Phases:     upgradeOnly,
+	Components: []platform.Component{platform.Mailstore},
+	Probes:     []checks.AnyProbe{licenceProbe},
+}
+
+var storesCheck = &checks.Check{
+	ID:    "upgrade.stores",
+	Title: "No S3 connector is of a type that the new release drops",
+	Why: "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that " +
+		"connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are " +
+		"kept behind them.",
+	Manual:     "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
+	Remedy:     checks.Advise("before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
+	Sources:    []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
+	Phases:     upgradeOnly,
+	Components: []platform.Component{platform.Mailstore},
+	Probes:     []checks.AnyProbe{storesProbe},
+}
+
+var packagesCheck = &checks.Check{
 	ID:    "upgrade.packages",
 	Title: "The package manager can upgrade everything, and nothing is left over from the last time",
 	Why: "A held package stays behind, a half-configured one or a lock stops the playbook on that node with the " +
@@ -116,11 +191,11 @@ var installed = &checks.Check{
 		"find /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
 	Remedy:  checks.RunHere("dpkg --configure -a && apt-get -f install"),
 	Sources: []platform.Source{platform.Upgrade, platform.ManPages.On("dpkg(1), apt-mark(8)")},
-	Phases:  planned,
-	Probes:  []checks.AnyProbe{packageLook},
+	Phases:  upgradeOnly,
+	Probes:  []checks.AnyProbe{packagesProbe},
 }
 
-var repositories = &checks.Check{
+var repositoriesCheck = &checks.Check{
 	ID:    "upgrade.repositories",
 	Title: "Only the repositories of the system, Carbonio and PostgreSQL are enabled",
 	Why: "The playbook upgrades all packages of all enabled repositories, not only Carbonio's: other software " +
@@ -128,11 +203,11 @@ var repositories = &checks.Check{
 	Manual:  "apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u     # RHEL: dnf repolist --enabled",
 	Remedy:  checks.Advise("disable the repositories that the playbook must not upgrade from, and enable them again afterwards"),
 	Sources: []platform.Source{platform.Upgrade},
-	Phases:  planned,
-	Probes:  []checks.AnyProbe{repositoryLook},
+	Phases:  upgradeOnly,
+	Probes:  []checks.AnyProbe{repositoriesProbe},
 }
 
-var operations = &checks.Check{
+var operationsCheck = &checks.Check{
 	ID:    "upgrade.operations",
 	Title: "No operation of Carbonio is running",
 	Why: "The upgrade restarts every mailstore. A move of mailboxes or volumes, a backup or a restore that runs " +
@@ -140,12 +215,12 @@ var operations = &checks.Check{
 	Manual:     "su - zextras -c 'carbonio core getAllOperations'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio core getAllOperations'     # wait until it lists none").Repeatable(),
 	Sources:    []platform.Source{platform.CoreModule},
-	Phases:     planned,
+	Phases:     upgradeOnly,
 	Components: []platform.Component{platform.Mailstore},
-	Probes:     []checks.AnyProbe{operationLook},
+	Probes:     []checks.AnyProbe{operationsProbe},
 }
 
-var settled = &checks.Check{
+var settledCheck = &checks.Check{
 	ID:    "upgrade.settled",
 	Title: "The clusters have settled, and each node can be restarted without stopping more than usual",
 	Why: "The upgrade restarts one node after the other. A replica that still catches up, a setup that waits, " +
@@ -153,10 +228,10 @@ var settled = &checks.Check{
 	Manual:  "carbonio-check kafka zookeeper postgres directory mesh resilience",
 	Remedy:  checks.Run("carbonio-check kafka zookeeper postgres directory mesh resilience     # before the upgrade, until none of them warns"),
 	Sources: []platform.Source{platform.UpgradePlaybook.On("the order of its plays"), platform.Policy},
-	Phases:  planned,
+	Phases:  upgradeOnly,
 }
 
-var backup = &checks.Check{
+var backupCheck = &checks.Check{
 	ID:    "upgrade.backup",
 	Title: "The directory has been dumped recently, and /bck has room for what the playbook saves",
 	Why: "Nothing undoes an upgrade of the directory but its dump. The playbook writes one, and a copy of the " +
@@ -164,13 +239,16 @@ var backup = &checks.Check{
 		"the node.",
 	Manual: "ls -l /bck/*/ldap.bak; df -h /bck /\n" +
 		"du -shc /opt/zextras/conf /opt/zextras/common/conf /etc/zextras /etc/carbonio /opt/zextras/data/ldap/mdb",
-	Remedy:  dump,
-	Sources: []platform.Source{platform.Upgrade.On("make a backup"), platform.UpgradePlaybook.On("pre-upgrade-cmds.yml")},
-	Phases:  planned,
-	Probes:  []checks.AnyProbe{roomLook},
+	Remedy: dumpLDAPRemedy,
+	Sources: []platform.Source{
+		platform.Upgrade.On("make a backup"),
+		platform.UpgradePlaybook.On("pre-upgrade-cmds.yml"),
+	},
+	Phases: upgradeOnly,
+	Probes: []checks.AnyProbe{diskSpaceProbe},
 }
 
-var space = &checks.Check{
+var spaceCheck = &checks.Check{
 	ID:    "upgrade.space",
 	Title: "The file systems have room for the new packages",
 	Why: "All packages are downloaded before the first is unpacked, and old and new files exist side by side. A " +
@@ -180,11 +258,11 @@ var space = &checks.Check{
 	Remedy: checks.RunHere(`apt-get clean     # RHEL: dnf clean packages
 journalctl --vacuum-size=500M`),
 	Sources: []platform.Source{platform.Policy.On("upgrade_space_gb")},
-	Phases:  planned,
-	Probes:  []checks.AnyProbe{roomLook},
+	Phases:  upgradeOnly,
+	Probes:  []checks.AnyProbe{diskSpaceProbe},
 }
 
-var window = &checks.Check{
+var windowCheck = &checks.Check{
 	ID:    checks.UpgradeWindowID,
 	Title: "It is known in which order the nodes restart, and what stops meanwhile",
 	Why: "Users notice an upgrade when what they use restarts. The playbook restarts some nodes one after the " +
@@ -192,55 +270,9 @@ var window = &checks.Check{
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",
 	Remedy:  checks.Run("carbonio-check resilience     # what each node carries"),
 	Sources: []platform.Source{platform.UpgradePlaybook.On("playbooks/carbonio_upgrade.yml")},
-	Phases:  planned,
+	Phases:  upgradeOnly,
 }
 
-// dump is the manual's own way.
-var dump = checks.Run("su - zextras -c '/opt/zextras/libexec/zmslapcat /tmp && /opt/zextras/libexec/zmslapcat -c /tmp'").
+// dumpLDAPRemedy dumps LDAP in the way that the Carbonio manual describes.
+var dumpLDAPRemedy = checks.Run("su - zextras -c '/opt/zextras/libexec/zmslapcat /tmp && /opt/zextras/libexec/zmslapcat -c /tmp'").
 	Then(checks.Advise("then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine"))
-
-var licenceLook = &checks.Probe[checks.NoParams, licence]{
-	Kind:    "licence",
-	Root:    checks.RootForCarbonioCommands,
-	Targets: self,
-	Observe: observeLicence,
-	Timeout: checks.CarbonioCommandTimeout,
-	Certain: checks.AlwaysConclusive[licence],
-}
-
-var licensed = &checks.Check{
-	ID:    "upgrade.licence",
-	Title: "The licence is active, and covers the new release",
-	Why: "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, " +
-		"or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the " +
-		"platform may be unsupported afterwards.",
-	Manual:     "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
-	Remedy:     checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
-	Sources:    []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
-	Phases:     planned,
-	Components: []platform.Component{platform.Mailstore},
-	Probes:     []checks.AnyProbe{licenceLook},
-}
-
-var storeLook = &checks.Probe[checks.NoParams, []connector]{
-	Kind:    "stores",
-	Root:    checks.RootForCarbonioCommands,
-	Targets: self,
-	Observe: observeStores,
-	Timeout: checks.CarbonioCommandTimeout,
-	Certain: checks.AlwaysConclusive[[]connector],
-}
-
-var stores = &checks.Check{
-	ID:    "upgrade.stores",
-	Title: "No S3 connector is of a type that the new release drops",
-	Why: "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that " +
-		"connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are " +
-		"kept behind them.",
-	Manual:     "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
-	Remedy:     checks.Advise("before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
-	Sources:    []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
-	Phases:     planned,
-	Components: []platform.Component{platform.Mailstore},
-	Probes:     []checks.AnyProbe{storeLook},
-}

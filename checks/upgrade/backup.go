@@ -1,0 +1,150 @@
+package upgrade
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"syscall"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+const (
+	// backupDir is where the upgrade playbook saves the configuration and the LDAP dump.
+	backupDir = "/bck"
+
+	ldapDatabasePath = "opt/zextras/data/ldap/mdb/db/data.mdb"
+)
+
+// estimateBackupSize returns the number of bytes that the playbook copies to /bck. That is the configuration and, on an
+// LDAP server, two copies of the dump. A dump is no larger than the database.
+func estimateBackupSize(host checks.Host) (uint64, error) {
+	configDirs := []string{"opt/zextras/conf", "opt/zextras/common/conf", "etc/zextras", "etc/carbonio"}
+
+	var total uint64
+	err := walkFiles(host, configDirs, func(_ string, entry fs.DirEntry) {
+		// An error means that the file was removed during the walk.
+		if info, err := entry.Info(); err == nil {
+			total += allocatedBytes(info)
+		}
+	})
+	if err != nil {
+		return total, err
+	}
+
+	database, err := fs.Stat(host.Files, ldapDatabasePath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return total, nil
+	}
+	if err != nil {
+		return total, err
+	}
+	return total + 2*allocatedBytes(database), nil
+}
+
+// allocatedBytes returns the disk space that a file occupies.
+// The length would mislead, because an LMDB file is sparse and as long as the database may ever become.
+func allocatedBytes(info fs.FileInfo) uint64 {
+	const bytesPerBlock = 512
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return uint64(stat.Blocks) * bytesPerBlock
+	}
+	return uint64(info.Size())
+}
+
+// findNewestLDAPDump returns the newest non-empty dump in the places that the playbook and the Carbonio manual use.
+func findNewestLDAPDump(host checks.Host) (dumpPath string, modified time.Time, err error) {
+	playbookDumps, err := host.Glob("bck/*/ldap.bak")
+
+	for _, name := range append(playbookDumps, "tmp/ldap.bak") {
+		info, statErr := fs.Stat(host.Files, name)
+		switch {
+		case errors.Is(statErr, fs.ErrPermission):
+			err = statErr
+		case statErr == nil && info.Size() > 0 && info.ModTime().After(modified):
+			dumpPath = path.Join("/", name)
+			modified = info.ModTime().UTC()
+		}
+	}
+	return dumpPath, modified, err
+}
+
+// judgeBackupSpace returns a failure unless /bck has room for the playbook's backup, with a margin of a tenth.
+func judgeBackupSpace(result diskSpaceResult) checks.Finding {
+	data, hasData := result.Data()
+	if !hasData {
+		return backupCheck.UnknownFromProbe(result, backupDir)
+	}
+
+	backupSize, free := formatGB(data.BackupBytes), formatGB(data.Backup.Free)
+	neededBytes := data.BackupBytes + data.BackupBytes/10
+	if data.Backup.Free >= neededBytes {
+		return backupCheck.Pass(result, backupDir, "what the playbook saves takes %s, and %s are free", backupSize, free)
+	}
+
+	const findSpace = "ls -lt /bck     # remove what is old, or mount a larger file system there\ndu -xh --max-depth=2 / | sort -h | tail"
+	return backupCheck.Fail(result, backupDir,
+		"%s: the playbook saves %s to /bck, where %s are free", result.Vantage, backupSize, free).
+		Got("%s", free).
+		Want("%s", formatGB(neededBytes)).
+		WithRemedy(checks.RunHere(findSpace).Repeatable())
+}
+
+// judgeLDAPDump returns one finding on the age of the newest dump on any LDAP master, or nil if none ran the probe.
+func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Finding {
+	const target = "directory"
+
+	masters := xslices.Filter(results, func(result diskSpaceResult) bool {
+		return scope.Node(result.Vantage).Has(platform.Directory)
+	})
+	if len(masters) == 0 {
+		return nil
+	}
+
+	var newest diskSpaceData
+	newestResult := masters[0]
+	for _, result := range masters {
+		if data, hasData := result.Data(); hasData && data.DumpedAt.After(newest.DumpedAt) {
+			newest, newestResult = data, result
+		}
+	}
+
+	basis := checks.Combine(masters...).PlatformWide()
+	remedy := dumpLDAPRemedy.OnNode(masters[0].Vantage)
+	maxAge := time.Duration(dumpAgeSetting.Value(scope))
+	age := newestResult.At.Sub(newest.DumpedAt).Round(time.Hour)
+
+	var finding checks.Finding
+	switch {
+	case !newest.DumpedAt.IsZero() && age <= maxAge:
+		// One recent dump is enough, even if another master could not be examined.
+		finding = backupCheck.Pass(basis.AcceptPartial(), target,
+			"%s on %s is from the last %s", newest.DumpPath, newestResult.Vantage, formatHoursOrDays(maxAge))
+
+	case !basis.IsComplete():
+		finding = backupCheck.UnknownFromProbe(basis, target)
+
+	case newest.DumpedAt.IsZero():
+		finding = backupCheck.Warn(basis, target, "no dump of the directory was found in /bck or /tmp of its servers").
+			WithRemedy(remedy)
+
+	default:
+		finding = backupCheck.Warn(basis, target,
+			"the newest dump of the directory, %s on %s, is %s old", newest.DumpPath, newestResult.Vantage, formatHoursOrDays(age)).
+			Got("%s", checks.Amount(newest.DumpedAt.Format(time.DateTime+" UTC"))).
+			WithRemedy(remedy)
+	}
+	return []checks.Finding{finding}
+}
+
+// formatHoursOrDays returns a duration in whole hours, or in whole days if it is longer than two days.
+func formatHoursOrDays(d time.Duration) checks.Amount {
+	if d > 48*time.Hour {
+		return checks.Amount(fmt.Sprintf("%d days", int(d.Hours()/24)))
+	}
+	return checks.Amount(fmt.Sprintf("%d hours", int(d.Hours())))
+}

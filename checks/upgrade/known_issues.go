@@ -1,0 +1,105 @@
+package upgrade
+
+import (
+	"context"
+	"crypto/md5"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// knownIssuesSource is the section of the upgrade manual that lists the problems that interrupt the package manager.
+var knownIssuesSource = platform.Upgrade.On("known issues")
+
+// configGeneratorPackage conflicts with service-discover-template, which replaced it in Carbonio 24.5.
+const configGeneratorPackage = "config-generator"
+
+// conffilePrompts lists the configuration files for which dpkg prompts if they were modified, with the manual's answer.
+var conffilePrompts = []struct{ packageName, file, answer string }{
+	{
+		packageName: "carbonio-prometheus",
+		file:        "/etc/carbonio/carbonio-prometheus/prometheus.yml",
+		answer:      "answer Y, for the new file; the playbook keeps the old one, so replace it by prometheus.yml.dpkg-dist afterwards",
+	},
+	{
+		packageName: "carbonio-message-dispatcher",
+		file:        "/etc/carbonio/message-dispatcher/mongooseim.toml",
+		answer:      "answer N, to keep the file, as the playbook does",
+	},
+}
+
+// findModifiedConffiles returns the files in conffilePrompts that differ from the version in their installed package.
+func findModifiedConffiles(ctx context.Context, host checks.Host, installed []string) ([]string, error) {
+	var modified []string
+	for _, prompt := range conffilePrompts {
+		i := slices.IndexFunc(installed, func(name string) bool { return strings.TrimSuffix(name, "-ce") == prompt.packageName })
+		if i < 0 {
+			continue
+		}
+
+		// ErrNotExist means that the file or dpkg is absent. Either way there is no prompt, because rpm never prompts.
+		differs, err := differsFromPackage(ctx, host, installed[i], prompt.file)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return modified, err
+		}
+		if differs {
+			modified = append(modified, prompt.file)
+		}
+	}
+	return modified, nil
+}
+
+// differsFromPackage reports whether a configuration file differs from the MD5 sum that dpkg has recorded for it.
+func differsFromPackage(ctx context.Context, host checks.Host, packageName, file string) (bool, error) {
+	content, err := host.ReadFile(file)
+	if err != nil {
+		return false, err
+	}
+
+	conffiles, err := host.Run(ctx, "dpkg-query", "-W", "-f", "${Conffiles}", packageName)
+	for line := range strings.Lines(conffiles) {
+		// A line holds a path and a sum. A line with a third field, "obsolete", is ignored.
+		if fields := strings.Fields(line); len(fields) == 2 && fields[0] == file {
+			return fields[1] != fmt.Sprintf("%x", md5.Sum([]byte(content))), err
+		}
+	}
+	return false, err
+}
+
+// judgeKnownIssues returns a finding for each known issue that would interrupt the package manager on a node.
+func judgeKnownIssues(scope checks.Scope, result softwareResult, data softwareData) []checks.Finding {
+	node := result.Vantage
+	var findings []checks.Finding
+
+	if data.HasConfigGenerator {
+		command := "apt-get install service-discover-template"
+		if scope.Vantage(node).OS.Family() == "rhel" {
+			command = "rpm -e --nodeps " + configGeneratorPackage
+		}
+		findings = append(findings, stepsCheck.Fail(result, configGeneratorPackage,
+			"%s has the package %s, which conflicts with its successor and stops the upgrade", node, configGeneratorPackage).
+			WithRemedy(checks.RunHere(command+"     # right before the upgrade")).
+			WithSources(knownIssuesSource))
+	}
+
+	for _, prompt := range conffilePrompts {
+		if slices.Contains(data.ModifiedConffiles, prompt.file) {
+			findings = append(findings, stepsCheck.Warn(result, path.Base(prompt.file),
+				"%s: %s was modified: if the new package changes it too, an upgrade by hand waits for an answer",
+				node, prompt.file).
+				WithRemedy(checks.Advise(prompt.answer)).
+				WithSources(knownIssuesSource))
+		}
+	}
+
+	if data.ConffilesErr.Code != "" {
+		findings = append(findings, stepsCheck.CouldNotCheck(result, "configuration files", "%s", data.ConffilesErr))
+	}
+	return findings
+}

@@ -1,0 +1,105 @@
+package upgrade
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// judgePath returns a finding for each node on whether it can be upgraded to the new release.
+// It adds a finding if some nodes were not checked, and one if the release is newer than carbonio-check knows.
+func judgePath(scope checks.Scope, results []softwareResult) []checks.Finding {
+	if len(results) == 0 {
+		return nil
+	}
+	findings := xslices.Map(results, func(result softwareResult) checks.Finding { return judgeNodePath(scope, result) })
+
+	unchecked := xslices.Filter(nodeNames(scope.Topology.Nodes), func(name string) bool {
+		return !slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool { return vantage.Node == name })
+	})
+	if len(unchecked) > 0 {
+		findings = append(findings, pathCheck.Unknown(checks.Combine(results...).PlatformWide(), allNodesTarget,
+			"%d of %d nodes were not checked: run carbonio-check observe on each, and judge the files together",
+			len(unchecked), len(scope.Topology.Nodes)).
+			WithEvidence("not seen", "%s", strings.Join(unchecked, "\n")))
+	}
+
+	if newRelease := scope.Upgrade; platform.Newest.Before(newRelease.Series()) {
+		advice := "on the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio "
+		findings = append(findings, pathCheck.Warn(checks.Inferred(""), "Carbonio "+newRelease.String(),
+			"Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows: what else it requires is in its release notes",
+			newRelease, platform.Newest).
+			WithRemedy(checks.Advise(advice+newRelease.String())))
+	}
+	return findings
+}
+
+func nodeNames(nodes []platform.Node) []string {
+	return xslices.Map(nodes, func(node platform.Node) string { return node.Name })
+}
+
+// judgeNodePath returns a failure if the upgrade would be a downgrade, or if the new release does not support the
+// node's operating system.
+func judgeNodePath(scope checks.Scope, result softwareResult) checks.Finding {
+	name := result.Vantage
+	if _, hasData := result.Data(); !hasData {
+		return pathCheck.UnknownFromProbe(result, name)
+	}
+
+	node, newRelease := scope.Vantage(name), scope.Upgrade
+	osName := strings.TrimSpace(node.OS.ID + " " + node.OS.Version)
+
+	switch {
+	case node.OS.ID == "":
+		return pathCheck.Unknown(result, name, "the operating system of %s is not known", name)
+
+	case !node.HasKnownRelease() && !node.LacksVersionFile():
+		return pathCheck.Unknown(result, name,
+			"the release that is installed on %s could not be read: %s", name, node.ReleaseFrom)
+
+	case node.HasKnownRelease() && newRelease.Before(node.Release):
+		return pathCheck.Fail(result, name,
+			"%s already runs Carbonio %s: it cannot be downgraded to %s", name, node.Release, newRelease).
+			WithRemedy(checks.Run("carbonio-check all --phase upgrade --to " + node.Release.String()))
+
+	case !supportsOS(newRelease, node.OS):
+		ubuntuVersions, rhelVersions := newRelease.Systems()
+		return pathCheck.Fail(result, name, "%s runs %s, which Carbonio %s does not support", name, osName, newRelease).
+			Got("%s", osName).
+			Want("Ubuntu %s, or RHEL %s", strings.Join(ubuntuVersions, " or "), strings.Join(rhelVersions, " or ")).
+			WithRemedy(upgradeOSRemedy(node.OS))
+	}
+
+	installed := "Carbonio"
+	if node.HasKnownRelease() {
+		installed += " " + node.Release.String()
+	}
+	return pathCheck.Pass(result, name, "%s on %s can be upgraded to %s", installed, osName, newRelease)
+}
+
+// supportsOS reports whether a Carbonio release has packages for the operating system.
+func supportsOS(release platform.Release, os checks.OS) bool {
+	ubuntuVersions, rhelVersions := release.Systems()
+
+	switch os.Family() {
+	case "ubuntu":
+		return slices.Contains(ubuntuVersions, os.Version)
+	case "rhel":
+		major, _, _ := strings.Cut(os.Version, ".")
+		return slices.Contains(rhelVersions, major)
+	}
+	return false
+}
+
+// upgradeOSRemedy returns the steps that give a node a newer operating system, in the order of the Carbonio manual.
+func upgradeOSRemedy(os checks.OS) checks.Remedy {
+	if os.Family() == "ubuntu" {
+		return checks.RunHere("apt-get update && apt-get dist-upgrade     # Carbonio, to the newest release for this system\n" +
+			"do-release-upgrade                           # then the system").
+			Then(checks.Advise("then put the codename of the new system into the repositories of Carbonio and PostgreSQL, and upgrade once more"))
+	}
+	return checks.Advise("install a new node with the newer system, move the data and services there, and remove this one: RHEL is not upgraded in place")
+}
