@@ -9,36 +9,45 @@ import (
 	"carbonio-check/checks"
 )
 
-// Amount writes what was measured as people do, by the unit with which the name of its
-// metric ends: "3.2 ms", "81 days", "93 %", "12.4 GB".
-func Amount(metric string, value float64) string {
+const secondsPerDay = 86400
+
+// FormatAmount returns a measured value in a form for people, such as "3.2 ms", "81 days", "93 %" or "12.4 GB".
+// It takes the unit from the suffix of the metric's name.
+func FormatAmount(metric string, value float64) string {
 	if value == 0 {
-		value = 0 // not "-0"
+		value = 0 // This turns a negative zero, which would print as "-0", into a positive one.
 	}
+
 	switch {
 	case strings.HasSuffix(metric, "_bytes_per_second"):
-		return size(value) + "/s"
+		return formatBytes(value) + "/s"
 	case strings.HasSuffix(metric, "_bytes"):
-		return size(value)
+		return formatBytes(value)
 	case strings.HasSuffix(metric, "_ratio"):
 		return fmt.Sprintf("%.0f %%", 100*value)
-	case !strings.HasSuffix(metric, "_seconds"):
-		return checks.FormatNumber(value, 6)
-	case math.Abs(value) >= 2*86400:
-		return fmt.Sprintf("%.0f days", value/86400)
-	case math.Abs(value) < 1:
-		return checks.FormatNumber(1000*value, 3) + " ms"
+	case strings.HasSuffix(metric, "_seconds"):
+		return formatSeconds(value)
 	}
-	return time.Duration(value * float64(time.Second)).Round(time.Second).String()
+	return checks.FormatNumber(value, 6)
 }
 
-// size is in powers of ten, as disks and networks are sold.
-func size(n float64) string {
-	for _, unit := range []string{"B", "kB", "MB", "GB"} {
-		if math.Abs(n) < 1000 {
-			return checks.FormatNumber(n, 3) + " " + unit
-		}
-		n /= 1000
+func formatSeconds(seconds float64) string {
+	switch {
+	case math.Abs(seconds) >= 2*secondsPerDay:
+		return fmt.Sprintf("%.0f days", seconds/secondsPerDay)
+	case math.Abs(seconds) < 1:
+		return checks.FormatNumber(1000*seconds, 3) + " ms"
 	}
-	return checks.FormatNumber(n, 3) + " TB"
+	return time.Duration(seconds * float64(time.Second)).Round(time.Second).String()
+}
+
+// formatBytes returns a size in decimal units, which is how disks and networks are sold.
+func formatBytes(size float64) string {
+	for _, unit := range []string{"B", "kB", "MB", "GB"} {
+		if math.Abs(size) < 1000 {
+			return checks.FormatNumber(size, 3) + " " + unit
+		}
+		size /= 1000
+	}
+	return checks.FormatNumber(size, 3) + " TB"
 }

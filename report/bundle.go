@@ -14,45 +14,57 @@ import (
 	"carbonio-check/runner"
 )
 
-// Bundle writes what whoever helps needs to see as a compressed tar archive: the report, as
-// text and as JSON, and the observations that it was made from, which carbonio-check judge
-// reads. All of it in one folder, with checksums.
-func Bundle(w io.Writer, r Report, nodes []runner.Node) error {
-	z := gzip.NewWriter(w)
-	b := bundle{tar: tar.NewWriter(z), folder: "carbonio-check-" + r.Run.Started.UTC().Format("20060102-150405"), at: r.Run.Started}
-	b.add("report.txt", func(w io.Writer) error { return TTY(w, r, terminal.Terminal{Width: widest, Verbose: true}) })
-	b.add("report.json", func(w io.Writer) error { return JSON(w, r) })
-	for _, n := range nodes {
-		b.add("observations-"+n.Name()+".json", func(w io.Writer) error { return runner.Write(w, n) })
+// WriteBundle writes a support bundle as a compressed tar archive. Its one directory holds the report as text and
+// as JSON, each node's observations in the format that "carbonio-check judge" reads, and their checksums.
+func WriteBundle(w io.Writer, report Report, runs []runner.NodeRun) error {
+	compressor := gzip.NewWriter(w)
+	bundle := bundleWriter{
+		archive: tar.NewWriter(compressor),
+		dir:     "carbonio-check-" + report.Run.Started.UTC().Format("20060102-150405"),
+		modTime: report.Run.Started,
 	}
-	b.add("SHA256SUMS", func(w io.Writer) error {
-		_, err := w.Write(b.sums.Bytes())
+
+	bundle.addFile("report.txt", func(w io.Writer) error {
+		return WriteTerminal(w, report, terminal.Terminal{Width: maxPageWidth, Verbose: true})
+	})
+	bundle.addFile("report.json", func(w io.Writer) error { return WriteJSON(w, report) })
+	for _, run := range runs {
+		bundle.addFile("observations-"+run.Name()+".json", func(w io.Writer) error {
+			return runner.WriteObservations(w, run)
+		})
+	}
+	bundle.addFile("SHA256SUMS", func(w io.Writer) error {
+		_, err := w.Write(bundle.checksums.Bytes())
 		return err
 	})
-	return errors.Join(b.err, b.tar.Close(), z.Close())
+
+	return errors.Join(bundle.firstErr, bundle.archive.Close(), compressor.Close())
 }
 
-// A bundle is an archive being written.
-type bundle struct {
-	tar    *tar.Writer
-	folder string
-	at     time.Time
-	sums   bytes.Buffer
-	err    error // the first
+// A bundleWriter adds files to the archive of a support bundle. After an error it adds no more.
+type bundleWriter struct {
+	archive   *tar.Writer
+	dir       string
+	modTime   time.Time
+	checksums bytes.Buffer // a line for each file so far, in the format of sha256sum
+	firstErr  error
 }
 
-// add writes a file, which tar wants to know the size of before.
-func (b *bundle) add(name string, write func(io.Writer) error) {
-	if b.err != nil {
+// addFile adds a file with the output of writeContent. It buffers the output, because tar needs the size first.
+func (b *bundleWriter) addFile(name string, writeContent func(io.Writer) error) {
+	if b.firstErr != nil {
 		return
 	}
-	var text bytes.Buffer
-	if b.err = write(&text); b.err != nil {
+
+	var content bytes.Buffer
+	if b.firstErr = writeContent(&content); b.firstErr != nil {
 		return
 	}
-	fmt.Fprintf(&b.sums, "%x  %s\n", sha256.Sum256(text.Bytes()), name)
-	b.err = b.tar.WriteHeader(&tar.Header{Name: b.folder + "/" + name, Mode: 0o600, Size: int64(text.Len()), ModTime: b.at})
-	if b.err == nil {
-		_, b.err = b.tar.Write(text.Bytes())
+	fmt.Fprintf(&b.checksums, "%x  %s\n", sha256.Sum256(content.Bytes()), name)
+
+	header := &tar.Header{Name: b.dir + "/" + name, Mode: 0o600, Size: int64(content.Len()), ModTime: b.modTime}
+	if b.firstErr = b.archive.WriteHeader(header); b.firstErr != nil {
+		return
 	}
+	_, b.firstErr = b.archive.Write(content.Bytes())
 }

@@ -1,5 +1,7 @@
 package report
 
+// This file draws the changes between two runs for a terminal.
+
 import (
 	"fmt"
 	"io"
@@ -8,144 +10,208 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
 
-// Changes writes what differs from a run of an earlier time: nothing where nothing does.
-func Changes(w io.Writer, r Report, since time.Time, changes []Change, t terminal.Terminal) error {
+// maxNodesInError is how many nodes an error message names before it counts the rest.
+const maxNodesInError = 2
+
+// WriteDiff writes the changes between two reports, or nothing if there are none.
+// The result worse reports whether any problem is new. The reports must have at least one vantage in common.
+func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse bool, err error) {
+	nodesBefore, nodesAfter := before.VantageNames(), after.VantageNames()
+	renames := DetectRenames(nodesBefore, after.AllNodeNames())
+
+	haveCommonNode := len(renames) > 0 ||
+		slices.ContainsFunc(nodesBefore, func(node string) bool { return slices.Contains(nodesAfter, node) })
+	if len(nodesBefore) > 0 && len(nodesAfter) > 0 && !haveCommonNode {
+		return false, fmt.Errorf("the reports are of different nodes, %s and %s: compare two of the same node",
+			listWithAnd(nodesBefore, maxNodesInError), listWithAnd(nodesAfter, maxNodesInError))
+	}
+
+	known := before.KnownProblems()
+	for i := range known {
+		known[i].Result = renames.Result(known[i].Result)
+	}
+	changes := Compare(known, after)
+
+	worse = len(changesOfKind(changes, ChangeNew)) > 0
+	return worse, WriteChanges(w, after, before.Run.Started, changes, term)
+}
+
+// WriteChanges writes how the report differs from the run that started at since, or nothing if there are no changes.
+// A zero time means that there was no earlier run.
+func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change, term terminal.Terminal) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	p := newPage(r, t, levels[0])
-	if t.Verbose {
-		p.detail = everything
+
+	detail := detailLevels[0]
+	if term.Verbose {
+		detail = verboseDetail
 	}
-	p.Flow(0, 2, terminal.Span{Text: changed(r, changes), Style: terminal.Bold}, terminal.Span{Text: sinceThen(since) + cutShort(r.Run), Style: terminal.Dim})
-	for _, kind := range []Kind{Appeared, Changed, Settled, Still} {
-		shown := map[string]bool{}
-		for _, c := range of(kind, changes) {
-			shown[c.Key()] = true
-		}
-		for _, s := range sections {
-			entries := fold(r.Findings, s.status, func(f Result) bool { return shown[f.Key()] && s.belongs(f) })
-			p.section(strings.ToUpper(string(kind)+": "+s.title), s.status, entries)
-		}
+	page := newTerminalPage(report, term, detail)
+	page.WriteParagraph(0, 2, boldSpan(changesHeadline(report, changes)), dimSpan(periodSuffix(since, report.Run)))
+
+	for _, kind := range []ChangeKind{ChangeNew, ChangeModified, ChangeSettled, ChangeReminder} {
+		page.drawCurrentProblems(kind, changes, report.Findings)
 	}
-	p.past(Flapping, checks.Warn, changes)
-	p.waived(results(of(Excused, changes)))
-	p.past(Unchecked, checks.Unknown, changes)
-	p.past(Gone, checks.Skip, changes)
-	p.past(Fixed, checks.Pass, changes)
-	_, err := w.Write(p.Bytes())
+	page.drawPastProblems(ChangeFlapping, checks.Warn, changes)
+	page.drawWaived(changedResults(changesOfKind(changes, ChangeWaived)))
+	page.drawPastProblems(ChangeUnchecked, checks.Unknown, changes)
+	page.drawPastProblems(ChangeGone, checks.Skip, changes)
+	page.drawPastProblems(ChangeFixed, checks.Pass, changes)
+
+	_, err := w.Write(page.Bytes())
 	return err
 }
 
-// changed counts: "svc1.example.com: 2 new, 1 fixed".
-func changed(r Report, changes []Change) string {
-	who := many(len(r.Run.Vantages), "node")
-	if len(r.Run.Vantages) == 1 {
-		who = r.Run.Vantages[0].Node
-	}
-	var counts []string
-	for _, kind := range kinds {
-		found := results(of(kind, changes))
-		if kind != Appeared { // it may be from a stored run
-			markOwn(found)
-		}
-		if n := countFaults(found, func(Result) bool { return true }); n > 0 {
-			counts = append(counts, fmt.Sprintf("%d %s%s", n, kind, bySection(kind, found)))
-		}
-	}
-	return who + ": " + strings.Join(counts, ", ")
+func changesOfKind(changes []Change, kind ChangeKind) []Change {
+	return xslices.Filter(changes, func(change Change) bool { return change.Kind == kind })
 }
 
-// bySection tells apart what is new, where it is not all of one sort: " (16 to fix, 10 warnings)".
-func bySection(kind Kind, found []Result) string {
+// changedResults returns a copy of the result of each change.
+func changedResults(changes []Change) []Result {
+	return xslices.Map(changes, func(change Change) Result { return change.Result })
+}
+
+// changesHeadline returns a text such as "svc1.example.com: 2 new, 1 fixed".
+func changesHeadline(report Report, changes []Change) string {
+	nodes := english.Count(len(report.Run.Vantages), "node")
+	if len(report.Run.Vantages) == 1 {
+		nodes = report.Run.Vantages[0].Node
+	}
+
 	var counts []string
-	for _, s := range sections {
-		switch n := countFaults(found, func(f Result) bool { return f.Status == s.status && s.belongs(f) }); {
-		case n == 0:
-		case s.status == checks.Warn:
-			counts = append(counts, many(n, "warning"))
-		default:
-			counts = append(counts, fmt.Sprintf("%d %s", n, strings.ToLower(s.title)))
+	for _, kind := range changeKinds {
+		results := changedResults(changesOfKind(changes, kind))
+		if len(results) == 0 {
+			continue
+		}
+
+		breakdown := ""
+		if kind == ChangeNew {
+			breakdown = sectionBreakdown(results)
+		} else {
+			markSelfReported(results) // The results may come from a stored run, which does not keep these marks.
+		}
+		faultCount := countFaults(results, func(Result) bool { return true })
+		counts = append(counts, fmt.Sprintf("%d %s%s", faultCount, kind, breakdown))
+	}
+	return nodes + ": " + strings.Join(counts, ", ")
+}
+
+// sectionBreakdown returns a suffix such as " (16 to fix, 10 warnings)", or "" if the results are all in one section.
+func sectionBreakdown(results []Result) string {
+	var counts []string
+	for _, section := range problemSections {
+		count := countFaults(results, func(result Result) bool {
+			return result.Status == section.status && section.include(result)
+		})
+		if count == 0 {
+			continue
+		}
+
+		if section.status == checks.Warn {
+			counts = append(counts, english.Count(count, "warning"))
+		} else {
+			counts = append(counts, fmt.Sprintf("%d %s", count, strings.ToLower(section.title)))
 		}
 	}
-	if kind != Appeared || len(counts) < 2 {
+
+	if len(counts) < 2 {
 		return ""
 	}
 	return " (" + strings.Join(counts, ", ") + ")"
 }
 
-func sinceThen(t time.Time) string {
-	if t.IsZero() {
-		return "  (first run)"
+// periodSuffix returns the text after the headline. It gives the time of the earlier run, and mentions an interrupt.
+func periodSuffix(since time.Time, run RunInfo) string {
+	suffix := "  (first run)"
+	if !since.IsZero() {
+		suffix = "  since " + since.UTC().Format("2006-01-02 15:04 UTC")
 	}
-	return "  since " + t.UTC().Format("2006-01-02 15:04 UTC")
-}
-
-func cutShort(run Run) string {
 	if run.Interrupted {
-		return ", interrupted: the rest was not checked"
+		suffix += ", interrupted: the rest was not checked"
 	}
-	return ""
+	return suffix
 }
 
-// of are the changes of one kind.
-func of(kind Kind, changes []Change) []Change {
-	return slices.DeleteFunc(slices.Clone(changes), func(c Change) bool { return c.Kind != kind })
-}
-
-func results(changes []Change) []Result {
-	out := make([]Result, len(changes))
-	for i, c := range changes {
-		out[i] = c.Result
+// drawCurrentProblems draws the changes of one kind as full entries, in sections such as "NEW: TO FIX".
+func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, results []Result) {
+	hasChanged := map[string]bool{}
+	for _, change := range changesOfKind(changes, kind) {
+		hasChanged[change.Key()] = true
 	}
-	return out
+
+	for _, section := range problemSections {
+		entries := collapseResults(results, section.status, func(result Result) bool {
+			return hasChanged[result.Key()] && section.include(result)
+		})
+		p.drawSection(collapsedSection{string(kind) + ": " + section.title, section.status, entries})
+	}
 }
 
-// past lists what is not there now, or may not be the next time, as it was last seen.
-func (p *page) past(kind Kind, status checks.Status, changes []Change) {
-	changes = of(kind, changes)
-	for i, c := range changes {
-		if i == 0 {
-			p.Blank()
-			p.Flow(0, 0, terminal.Span{Text: strings.ToUpper(string(kind)), Style: terminal.Bold})
+// drawPastProblems briefly lists the changes of one kind, each problem as it was last reported, ordered by reason.
+// Each line gets the symbol of the given status.
+func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Status, changes []Change) {
+	changes = changesOfKind(changes, kind)
+	if len(changes) == 0 {
+		return
+	}
+	p.drawHeading(strings.ToUpper(string(kind)))
+
+	isDrawn := map[string]bool{} // by reason
+	for _, change := range changes {
+		if isDrawn[change.Reason] {
+			continue
 		}
-		same := func(o Change) bool { return o.Reason == c.Reason }
-		if slices.IndexFunc(changes, same) < i {
-			continue // listed with the first one
-		}
+		isDrawn[change.Reason] = true
+
 		indent := 2
-		if c.Reason != "" {
-			p.Flow(indent, 4, terminal.Span{Text: c.Reason})
+		if change.Reason != "" {
+			p.WriteParagraph(indent, 4, plainSpan(change.Reason))
 			indent = 4
 		}
-		p.were(indent, status, slices.DeleteFunc(slices.Clone(changes), func(o Change) bool { return !same(o) }))
+		sameReason := xslices.Filter(changes, func(other Change) bool { return other.Reason == change.Reason })
+		p.drawPastLines(indent, symbolStatus, sameReason)
 	}
 }
 
-// were lists problems as they were.
-func (p *page) were(indent int, status checks.Status, changes []Change) {
-	since := map[string]time.Time{} // the earliest, by check
-	were := results(changes)
-	for i, c := range changes {
-		if first := since[c.Check]; first.IsZero() || c.Since.Before(first) {
-			since[c.Check] = c.Since
+// drawPastLines draws one line for each distinct problem among the changes, with the date on which it began.
+func (p *terminalPage) drawPastLines(indent int, symbolStatus checks.Status, changes []Change) {
+	firstFound := map[string]time.Time{} // by check
+	for _, change := range changes {
+		if earliest := firstFound[change.Check]; earliest.IsZero() || change.Since.Before(earliest) {
+			firstFound[change.Check] = change.Since
 		}
-		were[i].Evidence, were[i].Steps = nil, nil // what nobody needs any more tells nothing apart
 	}
-	markOwn(were)
-	remarks := overTargets(overVantages(were))
-	if p.detail != everything {
-		remarks = condensed(remarks)
+
+	// Evidence and remedies are not shown here, so they must not keep lines apart.
+	results := changedResults(changes)
+	for i := range results {
+		results[i].Evidence = nil
+		results[i].Steps = nil
 	}
-	for _, r := range remarks {
-		e := &entry{remarks: []*remark{r}}
-		when := "  was: "
-		if at := since[r.check]; !at.IsZero() {
-			when = "  since " + at.UTC().Format(time.DateOnly) + ": "
+	markSelfReported(results)
+
+	lines := collapseTargets(collapseVantages(results))
+	if !p.isVerbose() {
+		lines = summarizeLocalFaults(lines)
+	}
+
+	for _, line := range lines {
+		prefix := "  was: "
+		if since := firstFound[line.check]; !since.IsZero() {
+			prefix = "  since " + since.UTC().Format(time.DateOnly) + ": "
 		}
-		p.Flow(indent, indent+4, mark(status), terminal.Span{Text: " " + r.check, Style: terminal.Bold}, times(e), terminal.Span{Text: when + p.say(r)})
+		p.WriteParagraph(indent, indent+4,
+			statusSymbol(symbolStatus),
+			boldSpan(" "+line.check),
+			resultCountSpan(len(line.results)),
+			plainSpan(prefix+p.lineText(line)),
+		)
 	}
 }

@@ -3,69 +3,78 @@ package report
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 )
 
-// fresh is how long Checkmk takes a report for current: a day, as the timer runs.
-const fresh = 24 * time.Hour
+// checkmkCacheLifetime is how long Checkmk treats a report as current. The systemd timer runs once a day.
+const checkmkCacheLifetime = 24 * time.Hour
 
-// Checkmk writes a section of local checks, for the spool directory of the agent or for a script
-// in its local directory: a service for the verdict, and one for each subject that applies, each
-// with its age. One empty or malformed line would cost all local checks of the node.
-func Checkmk(w io.Writer, r Report) error {
-	var out strings.Builder
-	out.WriteString("<<<local:sep(0)>>>\n")
-	service := func(state int, name, text string) {
-		fmt.Fprintf(&out, "cached(%d,%.0f) %d %q - %s\n", r.Run.Started.Add(r.Run.Duration).Unix(), fresh.Seconds(), state, name, plain(text))
+// WriteCheckmk writes a section of Checkmk local checks, for the agent's spool directory or for a script in its
+// local directory. It has one service for the verdict, and one for each subject that applies.
+// A single empty or malformed line would make Checkmk discard all local checks of the node.
+func WriteCheckmk(w io.Writer, report Report) error {
+	var output strings.Builder
+	writeService := func(state int, name, text string) {
+		fmt.Fprintf(&output, "cached(%d,%.0f) %d %q - %s\n",
+			report.Run.endTime().Unix(), checkmkCacheLifetime.Seconds(), state, name, escapeMonitorText(text))
 	}
-	service(r.NagiosCode(), "Carbonio", headline(r)+": "+counts(r))
+
+	output.WriteString("<<<local:sep(0)>>>\n")
+	writeService(report.NagiosExitCode(), "Carbonio", verdictHeadline(report)+": "+describeCounts(report))
+
 	var subjects []string
-	findings := map[string][]Result{}
-	for _, f := range r.Findings {
-		if f.Status == checks.Skip && f.BlockedBy == nil {
-			continue // does not apply
+	resultsBySubject := map[string][]Result{}
+	for _, result := range report.Findings {
+		if isInapplicable := result.Status == checks.Skip && result.BlockedBy == nil; isInapplicable {
+			continue
 		}
-		if subject := f.Subject(); !slices.Contains(subjects, subject) {
+
+		subject := result.Subject()
+		if resultsBySubject[subject] == nil {
 			subjects = append(subjects, subject)
 		}
-		findings[f.Subject()] = append(findings[f.Subject()], f)
+		resultsBySubject[subject] = append(resultsBySubject[subject], result)
 	}
+
+	describer := newDescriber(report)
 	for _, subject := range subjects {
-		state, text := newWording(r).stateOf(findings[subject])
-		service(state, "Carbonio "+subject, text)
+		state, text := describer.checkmkServiceState(resultsBySubject[subject])
+		writeService(state, "Carbonio "+subject, text)
 	}
-	_, err := io.WriteString(w, out.String())
+
+	_, err := io.WriteString(w, output.String())
 	return err
 }
 
-// stateOf is the state of a subject with these findings, and why. What is only a consequence of
-// other subjects does not count, but if there is nothing else, the subject was not seen.
-func (w wording) stateOf(findings []Result) (state int, text string) {
-	var s Summary
-	for _, f := range findings {
-		s.add(f)
+// checkmkServiceState returns the state and the status text for a subject with the given results.
+// Blocked results do not count. If there are no others, the state is unknown.
+func (d describer) checkmkServiceState(results []Result) (state int, text string) {
+	var summary Summary
+	for _, result := range results {
+		summary.add(result)
 	}
-	said := w.gravest(findings)
-	if s.Waived > 0 {
-		said = append(said, fmt.Sprintf("%d waived", s.Waived))
+
+	parts := d.describeWorstProblems(results)
+	if summary.Waived > 0 {
+		parts = append(parts, fmt.Sprintf("%d waived", summary.Waived))
 	}
-	if s.Pass > 0 {
-		said = append(said, fmt.Sprintf("%d passed", s.Pass))
+	if summary.Pass > 0 {
+		parts = append(parts, fmt.Sprintf("%d passed", summary.Pass))
 	}
-	text = strings.Join(said, "; ")
+	text = strings.Join(parts, "; ")
+
 	switch {
-	case s.Fail > 0:
+	case summary.Fail > 0:
 		return nagiosCritical, text
-	case s.Unknown > 0:
+	case summary.Unknown > 0:
 		return NagiosUnknown, text
-	case s.Warn > 0:
+	case summary.Warn > 0:
 		return nagiosWarning, text
-	case s.Pass+s.Waived > 0:
+	case summary.Pass+summary.Waived > 0:
 		return nagiosOK, text
 	}
-	return NagiosUnknown, "not checked, because of " + findings[0].BlockedBy.String()
+	return NagiosUnknown, "not checked, because of " + results[0].BlockedBy.String()
 }

@@ -1,250 +1,295 @@
 package report
 
+// This file compares the problems of a report with those of an earlier run.
+//
+// A problem is recognised by its check, target and vantage, and never by its text. Only a pass fixes it. A target
+// that is missing from the next run may be healthy, but it may also have been unmounted, or no longer be checked.
+
 import (
 	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// A Kind says how a finding differs from an earlier run.
-type Kind string
+// A ChangeKind says how a finding differs from an earlier run.
+type ChangeKind string
 
 // The kinds of change, in the order in which they are shown.
 const (
-	Appeared  Kind = "new"               // it was not there, or was less bad
-	Changed   Kind = "changed"           // its evidence is different, or it is less bad
-	Settled   Kind = "settled"           // it no longer comes and goes, and is still there
-	Still     Kind = "still"             // it is there for so long that it is shown again
-	Flapping  Kind = "flapping"          // it comes and goes
-	Excused   Kind = "waived"            // it is there, and does not count any more
-	Unchecked Kind = "no longer checked" // nobody looks any more: it may still be there
-	Gone      Kind = "gone"              // what was looked at no longer has it, and nothing passes in its place
-	Fixed     Kind = "fixed"             // its check passes
+	ChangeNew       ChangeKind = "new"               // the problem is new, or has become worse
+	ChangeModified  ChangeKind = "changed"           // the problem has other evidence, or has become less serious
+	ChangeSettled   ChangeKind = "settled"           // the problem has stopped flapping, and is still present
+	ChangeReminder  ChangeKind = "still"             // the problem has lasted so long that it is shown again
+	ChangeFlapping  ChangeKind = "flapping"          // the problem comes and goes
+	ChangeWaived    ChangeKind = "waived"            // the problem is still present, but is now waived
+	ChangeUnchecked ChangeKind = "no longer checked" // the check did not run, so the problem may still be present
+	ChangeGone      ChangeKind = "gone"              // the problem's target has disappeared, without a pass
+	ChangeFixed     ChangeKind = "fixed"             // the check now passes
+
+	noChange ChangeKind = ""
 )
 
-// kinds are all of them, in that order.
-var kinds = []Kind{Appeared, Changed, Settled, Still, Flapping, Excused, Unchecked, Gone, Fixed}
+// changeKinds lists all kinds of change in the order in which they are shown.
+var changeKinds = []ChangeKind{
+	ChangeNew, ChangeModified, ChangeSettled, ChangeReminder, ChangeFlapping,
+	ChangeWaived, ChangeUnchecked, ChangeGone, ChangeFixed,
+}
 
-// A Change is a finding that differs from an earlier run. One that is not there now is as it was.
+// A Change is a finding that differs from an earlier run.
+// If the problem is no longer reported, Result is the one from the earlier run.
 type Change struct {
-	Kind Kind
+	Kind ChangeKind
 	Result
-	Since  time.Time // when it was first found; zero where that is unknown
-	Reason string    // why it is no longer checked
+	Since  time.Time // when the problem was first found; zero if that is not known
+	Reason string    // for ChangeUnchecked, why the check did not run
 }
 
-// Key is what makes a finding the same one in another run: never its text.
-func (r Result) Key() string { return r.Check + "\x00" + r.Target + "\x00" + r.Vantage }
-
-// Problem says whether somebody should look at the finding. What another one explains is
-// not, unless something has stopped; nor is what is waived.
-func (r Result) Problem() bool {
-	return r.Waived == nil && (r.Status == checks.Warn || r.Status == checks.Unknown || r.Status == checks.Fail)
-}
-
-// A Known is a problem of an earlier run, with what tells later whether it is fixed, gone, or
-// only no longer looked for.
+// A Known is a problem from an earlier run. It has the context that is needed to tell later whether the problem
+// is fixed, gone, or only no longer checked.
 type Known struct {
 	Result
-	// Alone: the same check passed nothing else from there. Such a check names what is wrong, and
-	// when that is put right it passes as a whole.
-	Alone bool     `json:"alone,omitempty"`
-	Given []string `json:"given,omitempty"` // the options that said what to look at
+	// Alone is set if the same check had no pass from the same vantage. Such a check uses the faulty item as its
+	// target, such as a line of a file. Once that is fixed, it passes with a different target.
+	Alone bool `json:"alone,omitempty"`
+	// Given lists the run's inputs without which less is checked, such as "inventory (-i)".
+	Given []string `json:"given,omitempty"`
 }
 
-// Known are the problems of the report.
-func (r Report) Known() []Known {
-	passes := map[place]bool{}
-	for _, f := range r.Findings {
-		passes[f.place()] = passes[f.place()] || f.Status == checks.Pass
+// KnownProblems returns the report's problems in the form that [Compare] needs for a later run.
+func (r Report) KnownProblems() []Known {
+	hasPass := map[checkOnVantage]bool{}
+	for _, result := range r.Findings {
+		if result.Status == checks.Pass {
+			hasPass[result.checkOnVantage()] = true
+		}
 	}
-	var out []Known
-	for _, f := range r.Problems() {
-		out = append(out, Known{f, !passes[f.place()], r.Run.given()})
-	}
-	return out
+
+	return xslices.Map(r.Problems(), func(problem Result) Known {
+		return Known{Result: problem, Alone: !hasPass[problem.checkOnVantage()], Given: r.Run.givenInputs()}
+	})
 }
 
-// given are the options without which less is looked at.
-func (r Run) given() []string {
-	var out []string
+// givenInputs returns the value of Known.Given for this run.
+func (r RunInfo) givenInputs() []string {
+	var inputs []string
 	if r.Inventory != "" {
-		out = append(out, "inventory (-i)")
+		inputs = append(inputs, "inventory (-i)")
 	}
 	if len(r.Config) > 0 {
-		out = append(out, "configuration (-c)")
+		inputs = append(inputs, "configuration (-c)")
 	}
-	return out
+	return inputs
 }
 
-// Compare says what has changed since a run that had these problems. Only a pass fixes one.
-// What could not be seen this time, or is hidden behind another problem, has not changed.
-func Compare(before []Known, after Report) []Change {
-	known, seen := map[string]Known{}, map[string]bool{}
-	for _, b := range before {
-		known[b.Key()] = b
+// Compare returns how the report differs from an earlier run that had the given problems.
+// A problem that is now blocked by a root cause, or hidden because its check could not be made, is unchanged.
+func Compare(earlier []Known, current Report) []Change {
+	earlierByKey := map[string]Known{}
+	for _, problem := range earlier {
+		earlierByKey[problem.Key()] = problem
 	}
-	var out []Change
-	restated := restated(known, after)
-	for _, f := range after.Findings {
-		seen[f.Key()] = true
-		b, was := known[f.Key()]
-		if !was && !f.Problem() {
-			continue
-		}
-		switch kind := compare(b.Result, f, was); kind {
-		case "":
-		case Fixed:
-			out = append(out, Change{Kind: kind, Result: b.Result})
-		case Appeared:
-			if !was && restated[Ref{f.Check, f.Target}] == f.Status {
-				kind = Changed
+	regrouped := findRegroupedProblems(earlierByKey, current)
+
+	var changes []Change
+	isInCurrent := map[string]bool{}
+	for _, result := range current.Findings {
+		isInCurrent[result.Key()] = true
+
+		var change Change
+		if problem, wasKnown := earlierByKey[result.Key()]; wasKnown {
+			change = compareResults(problem.Result, result)
+		} else if result.IsProblem() {
+			change = Change{Kind: ChangeNew, Result: result}
+			if regrouped[result.ref()] == result.Status {
+				change.Kind = ChangeModified
 			}
-			out = append(out, Change{Kind: kind, Result: f})
-		case Unchecked:
-			out = append(out, Change{Kind: kind, Result: b.Result, Reason: f.Message})
-		default:
-			out = append(out, Change{Kind: kind, Result: f})
+		}
+
+		if change.Kind != noChange {
+			changes = append(changes, change)
 		}
 	}
-	v := newOutcomes(after)
-	for _, b := range before {
-		if seen[b.Key()] {
+
+	outcomes := newOutcomeIndex(current)
+	for _, problem := range earlier {
+		if isInCurrent[problem.Key()] {
 			continue
 		}
-		if kind, why := v.missing(b); kind != "" {
-			out = append(out, Change{Kind: kind, Result: b.Result, Reason: why})
+		if kind, reason := outcomes.explainAbsence(problem); kind != noChange {
+			changes = append(changes, Change{Kind: kind, Result: problem.Result, Reason: reason})
 		}
 	}
-	return out
+	return changes
 }
 
-// restated are the checks and targets that sum up what a release before 0.3 knew one by one, with
-// the worst status that was known. Since then a sum in the place of an edge is a fault that has grown.
-func restated(known map[string]Known, after Report) map[Ref]checks.Status {
-	out := map[Ref]checks.Status{}
-	for _, f := range after.Findings {
-		if f.BlockedBy == nil || out[*f.BlockedBy] == checks.Fail {
+// findRegroupedProblems returns the groups in the report whose members a release before 0.3 reported one by one,
+// each with the worst status that was known. Such a group is not a new problem.
+// After a run of a later release, a group that replaces a single path means that the fault has grown.
+func findRegroupedProblems(earlierByKey map[string]Known, current Report) map[Ref]checks.Status {
+	regrouped := map[Ref]checks.Status{}
+	for _, result := range current.Findings {
+		if result.BlockedBy == nil || regrouped[*result.BlockedBy] == checks.Fail {
 			continue
 		}
-		b, was := known[f.Key()]
-		if was && b.Fingerprint == "" && (f.unsummed().Status == b.Status || f.BlockedBy.Check == checks.NetworkPingID && f.Check == checks.NetworkPingID) {
-			out[*f.BlockedBy] = b.Status
+
+		earlier, wasKnown := earlierByKey[result.Key()]
+		if !wasKnown || earlier.Fingerprint != "" { // Only results from before 0.3 lack a fingerprint.
+			continue
+		}
+
+		isPingBlockedByPing := result.Check == checks.NetworkPingID && result.BlockedBy.Check == checks.NetworkPingID
+		if isPingBlockedByPing || result.beforeGrouping().Status == earlier.Status {
+			regrouped[*result.BlockedBy] = earlier.Status
 		}
 	}
-	return out
+	return regrouped
 }
 
-// compare says how a finding differs from what it was; empty where it does not.
-func compare(before, now Result, was bool) Kind {
-	rank := func(r Result) int { return slices.Index(checks.Statuses, r.Status) }
+// compareResults returns the change from an earlier problem to the current result with the same key.
+// Its Kind is noChange if there is nothing to report.
+func compareResults(earlier, current Result) Change {
 	switch {
-	case now.Waived != nil && was:
-		return Excused
-	case now.Waived != nil, !now.Problem() && now.BlockedBy != nil:
-		return ""
-	case now.Status == checks.Skip:
-		return Unchecked
-	case now.Status == checks.Pass:
-		return Fixed
-	case !was, rank(now) > rank(before), now.Stopped && !before.Stopped:
-		return Appeared
-	case now.Status != before.Status, now.differs(before):
-		return Changed
+	case current.Waived != nil:
+		return Change{Kind: ChangeWaived, Result: current}
+	case !current.IsProblem() && current.BlockedBy != nil:
+		return Change{}
+	case current.Status == checks.Skip:
+		return Change{Kind: ChangeUnchecked, Result: earlier, Reason: current.Message}
+	case current.Status == checks.Pass:
+		return Change{Kind: ChangeFixed, Result: earlier}
+	case severityOf(current.Status) > severityOf(earlier.Status), current.Stopped && !earlier.Stopped:
+		return Change{Kind: ChangeNew, Result: current}
+	case current.Status != earlier.Status, current.hasChangedSince(earlier):
+		return Change{Kind: ChangeModified, Result: current}
 	}
-	return ""
+	return Change{}
 }
 
-// differs says whether the evidence is another, but for amounts: a disk that fills has other
-// numbers each night and is one problem. Runs of before 0.3 have no fingerprints.
-func (r Result) differs(before Result) bool {
-	return before.Fingerprint != "" && r.Fingerprint != before.Fingerprint
+// hasChangedSince reports whether the message or evidence differs from the earlier result, ignoring amounts.
+// A disk that keeps filling is still the same problem. It returns false if the earlier result has no fingerprint.
+func (r Result) hasChangedSince(earlier Result) bool {
+	return earlier.Fingerprint != "" && r.Fingerprint != earlier.Fingerprint
 }
 
-// A place is a check, and from where it looked.
-type place struct{ check, vantage string }
+type checkOnVantage struct{ check, vantage string }
 
-func (r Result) place() place { return place{r.Check, r.Vantage} }
+func (r Result) checkOnVantage() checkOnVantage { return checkOnVantage{r.Check, r.Vantage} }
 
-// outcomes are what a run found of each check, so that what is missing from it can be explained.
-type outcomes struct {
-	Report
-	names   []string
-	of      map[place]*outcome
-	anybody map[string]*outcome // the same from all nodes together
+// A checkOutcome summarises the results of one check.
+type checkOutcome struct {
+	wasJudged        bool // at least one result is a pass, a warning or a failure
+	hasPass          bool
+	hasCountedPasses bool // some passes are counted instead of listed by target
+	hasProblem       bool // at least one result is a warning or failure that is not waived
+	hasUnknown       bool // at least one result is unknown, or blocked by a root cause
+	skipReason       string
 }
 
-// An outcome is what was found of one check.
-type outcome struct {
-	judged, passes, problems, counted, unseen bool
-
-	skipped string // why
-}
-
-func newOutcomes(r Report) outcomes {
-	v := outcomes{r, r.Names(), map[place]*outcome{}, map[string]*outcome{}}
-	for _, f := range r.Findings {
-		if v.of[f.place()] == nil {
-			v.of[f.place()] = &outcome{}
-		}
-		if v.anybody[f.Check] == nil {
-			v.anybody[f.Check] = &outcome{}
-		}
-		v.of[f.place()].add(f)
-		v.anybody[f.Check].add(f)
-	}
-	return v
-}
-
-func (o *outcome) add(f Result) {
+func (o checkOutcome) including(result Result) checkOutcome {
 	switch {
-	case f.Status == checks.Unknown, f.BlockedBy != nil:
-		o.unseen = true
-	case f.Status == checks.Skip:
-		o.skipped = f.Message
+	case result.Status == checks.Unknown, result.BlockedBy != nil:
+		o.hasUnknown = true
+	case result.Status == checks.Skip:
+		o.skipReason = result.Message
 	default:
-		o.judged = true
-		o.passes, o.problems = o.passes || f.Status == checks.Pass, o.problems || f.Problem()
-		o.counted = o.counted || f.Passes > 0
+		o.wasJudged = true
+		o.hasPass = o.hasPass || result.Status == checks.Pass
+		o.hasCountedPasses = o.hasCountedPasses || result.Passes > 0
+		o.hasProblem = o.hasProblem || result.IsProblem()
 	}
+	return o
 }
 
-// missing says what has become of a problem of which the run says nothing; empty where that is
-// not known.
-func (v outcomes) missing(b Known) (Kind, string) {
-	if from := b.Vantage; from != "" && !slices.Contains(v.Nodes(), from) {
-		switch {
-		case len(v.Platform.Nodes) > 0 && !slices.Contains(v.names, from):
-			return Gone, ""
-		case slices.ContainsFunc(v.Findings, func(f Result) bool { return f.Target == from && f.Problem() }):
-			return "", "" // which says why the node did not look
-		}
-		return Unchecked, from + " sent no observations"
+// An outcomeIndex holds the outcome of each check in a report, to explain why an earlier problem is absent from it.
+type outcomeIndex struct {
+	report    Report
+	nodeNames []string
+	byVantage map[checkOnVantage]checkOutcome
+	byCheck   map[string]checkOutcome // the outcomes over all vantages
+}
+
+func newOutcomeIndex(report Report) outcomeIndex {
+	index := outcomeIndex{
+		report:    report,
+		nodeNames: report.AllNodeNames(),
+		byVantage: map[checkOnVantage]checkOutcome{},
+		byCheck:   map[string]checkOutcome{},
 	}
-	o := v.of[b.place()]
-	if o == nil { // the nodes speak together, or no longer do
-		o = v.anybody[b.Check]
-		if o != nil && o.problems {
-			return "", ""
+
+	for _, result := range report.Findings {
+		key := result.checkOnVantage()
+		index.byVantage[key] = index.byVantage[key].including(result)
+		index.byCheck[result.Check] = index.byCheck[result.Check].including(result)
+	}
+	return index
+}
+
+// explainAbsence returns what has become of an earlier problem for which the report has no result.
+// It returns noChange if that is not known. The reason is set only for ChangeUnchecked.
+func (x outcomeIndex) explainAbsence(problem Known) (kind ChangeKind, reason string) {
+	run := x.report.Run
+	if problem.Vantage != "" && !slices.Contains(x.report.VantageNames(), problem.Vantage) {
+		return x.explainAbsentVantage(problem.Vantage)
+	}
+
+	outcome, wasRun := x.byVantage[problem.checkOnVantage()]
+	if !wasRun { // The check may have changed between platform-wide findings and findings for each node.
+		outcome, wasRun = x.byCheck[problem.Check]
+		if outcome.hasProblem {
+			return noChange, ""
 		}
 	}
-	_, node, _ := cutNode(b.Target)
-	lacking := slices.DeleteFunc(slices.Clone(b.Given), func(option string) bool { return slices.Contains(v.Run.given(), option) })
+
+	missingInputs := xslices.Filter(problem.Given, func(input string) bool {
+		return !slices.Contains(run.givenInputs(), input)
+	})
+	isAboutKnownNode := slices.Contains(x.nodeNames, checks.ParseTargetName(problem.Target).Node)
+
 	switch {
-	case o == nil && len(v.Run.Asked)+len(v.Run.Skipped) > 0:
-		return Unchecked, "not requested"
-	case o == nil:
-		return Unchecked, "this version has no such check"
-	case o.unseen && (b.Alone || !o.judged):
-		return "", ""
-	case !o.judged:
-		return Unchecked, o.skipped
-	case len(lacking) > 0:
-		return Unchecked, "not configured: no " + strings.Join(lacking, ", no ")
-	case o.passes && b.Alone, o.counted && slices.Contains(v.names, node):
-		return Fixed, ""
+	case !wasRun && len(run.Asked)+len(run.Skipped) > 0:
+		return ChangeUnchecked, "not requested"
+	case !wasRun:
+		return ChangeUnchecked, "this version has no such check"
+	case outcome.hasUnknown && (problem.Alone || !outcome.wasJudged):
+		return noChange, ""
+	case !outcome.wasJudged:
+		return ChangeUnchecked, outcome.skipReason
+	case len(missingInputs) > 0:
+		return ChangeUnchecked, "not configured: no " + strings.Join(missingInputs, ", no ")
+	case outcome.hasPass && problem.Alone, outcome.hasCountedPasses && isAboutKnownNode:
+		return ChangeFixed, ""
 	}
-	return Gone, ""
+	return ChangeGone, ""
+}
+
+// explainAbsentVantage is explainAbsence for the problems of a node that ran no probes this time.
+func (x outcomeIndex) explainAbsentVantage(node string) (kind ChangeKind, reason string) {
+	hasLeftPlatform := len(x.report.Platform.Nodes) > 0 && !slices.Contains(x.nodeNames, node)
+	if hasLeftPlatform {
+		return ChangeGone, ""
+	}
+
+	// A current problem about the node already says why it ran no probes.
+	if slices.ContainsFunc(x.report.Findings, func(result Result) bool { return result.Target == node && result.IsProblem() }) {
+		return noChange, ""
+	}
+	return ChangeUnchecked, node + " sent no observations"
+}
+
+// ExitCodeForChanges returns the exit code for a run in which only new problems count:
+// 1 if there is a new failure, else 3 if something has become unknown, else 0.
+func ExitCodeForChanges(changes []Change) int {
+	code := exitOK
+	for _, change := range changes {
+		switch {
+		case change.Kind == ChangeNew && change.Status == checks.Fail:
+			return exitFailed
+		case change.Kind == ChangeNew && change.Status == checks.Unknown:
+			code = exitUndetermined
+		}
+	}
+	return code
 }

@@ -15,36 +15,36 @@ import (
 )
 
 func TestDiff(t *testing.T) {
-	before, after := scenario{run: run("svc1")}, scenario{run: run("svc1")}
+	before, after := scenario{run: newRun("svc1")}, scenario{run: newRun("svc1")}
 	before.add(
-		seen(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed"),
-		seen(checks.Warn, "clock.offset", "svc1", "off by 0.6 s"),
-		seen(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Got("%s of %s free (%d %%)", checks.Amount("12 GB"), checks.Amount("100 GB"), 12),
-		seen(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Got("10.0.0.1"),
-		seen(checks.Fail, "dns.forward", "svc2", "does not resolve"),
-		seen(checks.Pass, "dns.resolvers", "10.0.0.53", "responds"))
+		newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed"),
+		newFinding(checks.Warn, "clock.offset", "svc1", "off by 0.6 s"),
+		newFinding(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Got("%s of %s free (%d %%)", checks.Amount("12 GB"), checks.Amount("100 GB"), 12),
+		newFinding(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Got("10.0.0.1"),
+		newFinding(checks.Fail, "dns.forward", "svc2", "does not resolve"),
+		newFinding(checks.Pass, "dns.resolvers", "10.0.0.53", "responds"))
 	after.add(
-		seen(checks.Pass, "hosts.syntax", "/etc/hosts:4", "good"),
-		seen(checks.Fail, "clock.offset", "svc1", "off by 6 s"),
-		seen(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Got("%s of %s free (%d %%)", checks.Amount("11.5 GB"), checks.Amount("100 GB"), 11),
-		seen(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Got("10.0.0.2"),
-		seen(checks.Unknown, "dns.resolvers", "10.0.0.53", "could not be seen"),
-		blocked("dns.forward", "svc2", "dns.resolvers", "10.0.0.53"))
+		newFinding(checks.Pass, "hosts.syntax", "/etc/hosts:4", "good"),
+		newFinding(checks.Fail, "clock.offset", "svc1", "off by 6 s"),
+		newFinding(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Got("%s of %s free (%d %%)", checks.Amount("11.5 GB"), checks.Amount("100 GB"), 11),
+		newFinding(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Got("10.0.0.2"),
+		newFinding(checks.Unknown, "dns.resolvers", "10.0.0.53", "could not be seen"),
+		newBlocked("dns.forward", "svc2", "dns.resolvers", "10.0.0.53"))
 	var b bytes.Buffer
 	older, newer := before.report(Options{}), after.report(Options{})
-	worse, err := Diff(&b, older, newer, terminal.Terminal{Width: terminal.Classic})
+	worse, err := WriteDiff(&b, older, newer, terminal.Terminal{Width: terminal.DefaultWidth})
 	require.NoError(t, err)
 	require.True(t, worse)
 	checkstest.Golden(t, "testdata/changes.txt", b.String())
 
 	b.Reset()
-	worse, err = Diff(&b, newer, newer, terminal.Terminal{})
+	worse, err = WriteDiff(&b, newer, newer, terminal.Terminal{})
 	require.NoError(t, err)
 	require.False(t, worse)
 	require.Empty(t, b.String(), "quiet when equal")
 
-	elsewhere := scenario{run: run("svc2")}
-	_, err = Diff(&b, newer, elsewhere.report(Options{}), terminal.Terminal{})
+	elsewhere := scenario{run: newRun("svc2")}
+	_, err = WriteDiff(&b, newer, elsewhere.report(Options{}), terminal.Terminal{})
 	require.ErrorContains(t, err, "of different nodes, svc1.example.com and svc2.example.com")
 }
 
@@ -69,31 +69,33 @@ func TestAmount(t *testing.T) {
 		"1000 ms":  {"network_rtt_seconds", 0.9997},
 		"1000 MB":  {"storage_free_bytes", 999.7e6},
 	} {
-		assert.Equal(t, want, Amount(c.metric, c.value))
+		assert.Equal(t, want, FormatAmount(c.metric, c.value))
 	}
 }
 
-// A report of the first release is read, and what it called otherwise is the same finding.
+// A report of the first release can be read, and its renamed checks match the current ones.
 func TestReadReleased(t *testing.T) {
 	text, err := os.ReadFile("testdata/released-v1.json")
 	require.NoError(t, err)
 	old, err := Read("old.json", text)
 	require.NoError(t, err)
 	found := map[string]Result{}
+
 	for _, f := range old.Findings {
 		found[f.Check+" "+f.Target] = f
 	}
+
 	require.Contains(t, found, "resilience.tolerance ")
 	require.Contains(t, found, "repository.mixed all nodes")
 	require.Equal(t, []Source{{Title: "repo-info; SEED-HA"}}, found["repository.channel /etc/apt/sources.list.d/zextras.list:1"].Sources)
 	require.Equal(t, "inventory.groups [mtaServers]", found["inventory.sizes [mtaServers]"].BlockedBy.String())
 
-	now := scenario{run: run("mbox1")}
+	now := scenario{run: newRun("mbox1")}
 	now.add(
-		from("mbox1", seen(checks.Warn, "repository.channel", "/etc/apt/sources.list.d/zextras.list:1", "RC is not for production")),
-		from("", seen(checks.Pass, "inventory.groups", "[docsServers]", "is there")))
+		withVantage("mbox1", newFinding(checks.Warn, "repository.channel", "/etc/apt/sources.list.d/zextras.list:1", "RC is not for production")),
+		withVantage("", newFinding(checks.Pass, "inventory.groups", "[docsServers]", "is there")))
 	var b bytes.Buffer
-	worse, err := Diff(&b, old, now.report(Options{}), terminal.Terminal{Width: terminal.Classic})
+	worse, err := WriteDiff(&b, old, now.report(Options{}), terminal.Terminal{Width: terminal.DefaultWidth})
 	require.NoError(t, err)
 	require.False(t, worse)
 	require.Contains(t, b.String(), "inventory.groups")
@@ -103,10 +105,10 @@ func TestReadReleased(t *testing.T) {
 	require.EqualError(t, err, "new.json: carbonio-check/report/v9 is from a newer carbonio-check, and this one knows v2: install the newer one here to read it")
 }
 
-// The first run has nothing to be compared with: everything is new.
+// In the first run, every problem is new.
 func TestChangesOfTheFirstRun(t *testing.T) {
-	r := faults().report(Options{})
+	r := faultsScenario().report(Options{})
 	var b bytes.Buffer
-	require.NoError(t, Changes(&b, r, time.Time{}, Compare(nil, r), terminal.Terminal{Width: terminal.Classic}))
+	require.NoError(t, WriteChanges(&b, r, time.Time{}, Compare(nil, r), terminal.Terminal{Width: terminal.DefaultWidth}))
 	assert.Contains(t, b.String(), "svc1.example.com: 23 new (20 to fix, 2 warnings, 1 unknown)  (first run)\n")
 }

@@ -8,48 +8,62 @@ import (
 	"carbonio-check/checks"
 )
 
-// annotations is how many of each kind GitHub shows of one step; the rest vanishes
-// without a word (https://github.com/orgs/community/discussions/68471).
-const annotations = 10
+// maxAnnotationsPerLevel is how many errors, and how many warnings, GitHub shows for one step.
+// It silently drops the rest (https://github.com/orgs/community/discussions/68471).
+const maxAnnotationsPerLevel = 10
 
-// GitHub writes the report as workflow commands, which a run of GitHub Actions shows as
-// annotations: an error for each cause, a warning for what will hurt or was not seen.
-func GitHub(w io.Writer, r Report) error {
-	var errs, warnings []string
-	words := newWording(r)
-	for _, s := range sections {
-		for _, e := range fold(r.Findings, s.status, s.belongs) {
-			remarks := condensed(e.remarks)
-			text := words.located(remarks[0], mostNames)
-			if n := len(remarks); n > 1 {
-				text += fmt.Sprintf("\nand %d more", n-1)
-			}
-			if fix := words.fix(e.findings()); len(e.causes) == 0 && fix != "" {
-				text += "\nfix:\n" + fix
-			}
-			line := " title=" + property.Replace(e.remarks[0].check) + "::" + message.Replace(text)
-			if s.status == checks.Fail {
-				errs = append(errs, "::error"+line)
+// These escapers follow actions/toolkit, packages/core/src/command.ts.
+var (
+	githubMessageEscaper  = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
+	githubPropertyEscaper = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
+)
+
+// WriteGitHub writes the report as workflow commands, which GitHub Actions shows as annotations.
+// Each failure becomes an error, each warning or unknown becomes a warning, and the verdict becomes a notice.
+func WriteGitHub(w io.Writer, report Report) error {
+	describer := newDescriber(report)
+
+	var errorLines, warningLines []string
+	for _, section := range problemSections {
+		for _, entry := range section.entries(report.Findings) {
+			arguments := describer.annotationArguments(entry)
+			if section.status == checks.Fail {
+				errorLines = append(errorLines, "::error"+arguments)
 			} else {
-				warnings = append(warnings, "::warning"+line)
+				warningLines = append(warningLines, "::warning"+arguments)
 			}
 		}
 	}
-	_, err := fmt.Fprintf(w, "%s%s::notice title=carbonio-check::%s\n", shown(errs, "::error"), shown(warnings, "::warning"), message.Replace(headline(r)+extent(r)+": "+counts(r)))
+
+	verdict := verdictHeadline(report) + verdictQualifier(report) + ": " + describeCounts(report)
+	_, err := fmt.Fprintf(w, "%s%s::notice title=carbonio-check::%s\n",
+		joinAnnotations(errorLines, "::error"),
+		joinAnnotations(warningLines, "::warning"),
+		githubMessageEscaper.Replace(verdict))
 	return err
 }
 
-// shown are the lines that GitHub shows, of which the last counts those that it does not.
-func shown(lines []string, command string) string {
-	if len(lines) > annotations {
-		more := len(lines) - annotations + 1
-		lines = append(lines[:annotations-1:annotations-1], fmt.Sprintf("%s title=carbonio-check::and %d more: the log has all", command, more))
+// annotationArguments returns the title and message of an entry's annotation, which follow the command's name.
+func (d describer) annotationArguments(entry *problemEntry) string {
+	lines := summarizeLocalFaults(entry.lines)
+	message := d.describeLine(lines[0], maxNamesInList)
+	if len(lines) > 1 {
+		message += fmt.Sprintf("\nand %d more", len(lines)-1)
 	}
-	return strings.Join(append(lines, ""), "\n")
+	if fix := d.fixText(entry.results()); !entry.isConsequence() && fix != "" {
+		message += "\nfix:\n" + fix
+	}
+
+	return " title=" + githubPropertyEscaper.Replace(entry.lines[0].check) + "::" + githubMessageEscaper.Replace(message)
 }
 
-// The escapes of actions/toolkit, packages/core/src/command.ts.
-var (
-	message  = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
-	property = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
-)
+// joinAnnotations returns the annotations of one level, each on a line.
+// If there are more than GitHub shows, the last line counts the rest.
+func joinAnnotations(annotations []string, command string) string {
+	if len(annotations) > maxAnnotationsPerLevel {
+		const kept = maxAnnotationsPerLevel - 1
+		rest := fmt.Sprintf("%s title=carbonio-check::and %d more: the log has all", command, len(annotations)-kept)
+		annotations = append(annotations[:kept:kept], rest)
+	}
+	return strings.Join(append(annotations, ""), "\n")
+}

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"embed"
 	"fmt"
 	"html/template"
@@ -10,157 +9,186 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/report/browser"
 	"carbonio-check/runner"
 )
 
-var (
-	//go:embed html
-	files embed.FS
+//go:embed html
+var htmlFiles embed.FS
 
-	pages = browser.Parse(files, template.FuncMap{
-		"anchor":   func(title string) string { return strings.ToLower(strings.ReplaceAll(title, " ", "-")) },
-		"byCount":  byCount,
-		"class":    func(v runner.Verdict) string { return cmp.Or(colours[v], "unknown") },
-		"counts":   counts,
-		"extent":   extent,
-		"facts":    facts,
-		"headline": headline,
-		"join":     strings.Join,
-		"list":     list,
-		"many":     many,
-		"mark":     func(s checks.Status) string { return mark(s).Text },
-		"missing":  notConfigured,
-		"online":   func(address string) bool { return strings.HasPrefix(address, "https://") },
-		"restarts": restarts,
-		"spare":    Cluster.spare,
-		"subjects": sumUp,
-		"took":     took,
-		"words":    Summary.words,
-		"worst":    Summary.worst,
-	})
-)
+var htmlTemplate = browser.ParsePage(htmlFiles, template.FuncMap{
+	"anchorID":            func(title string) string { return strings.ToLower(strings.ReplaceAll(title, " ", "-")) },
+	"countNoun":           english.Count,
+	"describeCounts":      describeCounts,
+	"describeDuration":    describeDuration,
+	"describeTotals":      describeTotals,
+	"headerFacts":         headerFacts,
+	"isHTTPS":             func(address string) bool { return strings.HasPrefix(address, "https://") },
+	"join":                strings.Join,
+	"listMissingSettings": listMissingSettings,
+	"listWithAnd":         listWithAnd,
+	"reasonsByFrequency":  reasonsByFrequency,
+	"restartPlan":         restartPlan,
+	"statusSymbol":        func(status checks.Status) string { return statusSymbol(status).Text },
+	"toleranceCell":       toleranceCell,
+	"totalsBySubject":     totalsBySubject,
+	"verdictClass":        verdictClass,
+	"verdictHeadline":     verdictHeadline,
+	"verdictQualifier":    verdictQualifier,
+	"worstStatus":         Summary.worstStatus,
+})
 
-// colours are the classes of the verdicts.
-var colours = map[runner.Verdict]string{runner.Ready: "pass", runner.Passed: "pass", runner.NotReady: "fail", runner.Failed: "fail"}
+// WriteHTML writes the report as one self-contained HTML page.
+// The page is complete even without its style and script, which Jenkins blocks.
+func WriteHTML(w io.Writer, report Report) error { return WriteHTMLWithTrends(w, report, nil) }
 
-// HTML writes the report as one page that needs nothing from elsewhere. Without its
-// style and its script, which Jenkins forbids, it still says everything.
-func HTML(w io.Writer, r Report) error { return HTMLWithTrends(w, r, nil) }
-
-// HTMLWithTrends also has charts of earlier runs.
-func HTMLWithTrends(w io.Writer, r Report, trends []Chart) error {
-	return pages.Execute(w, newView(r, trends))
+// WriteHTMLWithTrends is like [WriteHTML], and adds charts of the values that earlier runs measured.
+func WriteHTMLWithTrends(w io.Writer, report Report, trends []Chart) error {
+	return htmlTemplate.Execute(w, newHTMLPage(report, trends))
 }
 
-// A Chart shows how a metric has developed.
+// A Chart shows how one metric has developed over several runs.
 type Chart struct {
 	Metric string
 	Curves []Curve
-	More   int // that changed less
+	More   int // the number of curves that are left out because they changed less
 }
 
-// A Curve is the line of one target, and what there is to say of it.
+// A Curve shows the values of a metric for one target.
 type Curve struct {
-	Width, Height int
-	Points        string // of an SVG polyline
-	Runs          int
-	Of, Amounts   string
+	Width, Height int    // the size of the drawing, in pixels
+	Points        string // the points attribute of an SVG polyline
+	Runs          int    // the number of runs that measured a value
+	Of            string // the target and vantage of the measurements
+	Amounts       string // the latest value and the range, in words
 }
 
-// A view is what the templates see: the report, and in methods what takes some work.
-type view struct {
+// An htmlPage is the data for the templates in the directory html. They use its exported fields and methods,
+// including those of the embedded types, by name.
+type htmlPage struct {
 	Report
-	*survey
-	wording
-	Trends   []Chart
-	Problems []section  // what is wrong or unknown
-	Shared   []*article // those of them that lie on no node
+	*platformSurvey
+	describer
 
-	standings map[string]*standing
+	Trends              []Chart
+	Sections            []htmlSection // the sections that have at least one problem
+	PlatformWideEntries []*htmlEntry  // the problems that lie on no particular node
+
+	healthByNode map[string]*nodeHealth
 }
 
-func newView(r Report, trends []Chart) *view {
-	v := &view{Report: r, survey: newSurvey(r), wording: newWording(r), Trends: trends, standings: map[string]*standing{}}
-	for _, s := range sections {
-		var articles []*article
-		for _, e := range fold(v.Findings, s.status, s.belongs) {
-			articles = append(articles, v.article(s.status, e))
-		}
-		if len(articles) > 0 {
-			v.Problems = append(v.Problems, section{Title: s.title, Entries: articles})
-		}
-	}
-	v.number()
-	v.assign()
-	return v
-}
-
-// Name is what the report is about: a node, or the domain of several.
-func (v *view) Name() string {
-	members := v.wording.members
-	if len(members) < 2 {
-		return strings.Join(members, "")
-	}
-	return strings.TrimPrefix(sharedDomain(members), ".")
-}
-
-// A section has the entries of one status, or what does not count for one reason.
-type section struct {
+// An htmlSection is a titled part of the page. It has either the Entries of one problem section,
+// or the Items of one waiver.
+type htmlSection struct {
 	Title   string
-	Entries []*article
-	Items   []item
+	Entries []*htmlEntry
+	Items   []htmlListItem
 }
 
-// Waived is what does not count, by the reason.
-func (v *view) Waived() []section {
-	var out []section
-	for _, g := range waived(v.Findings, false) {
-		s := section{Title: g.why.String()}
-		for i, r := range g.remarks {
-			s.Items = append(s.Items, item{Status: g.statuses[i], Check: r.check, Text: v.located(r, mostListed)})
+func newHTMLPage(report Report, trends []Chart) *htmlPage {
+	page := &htmlPage{
+		Report:         report,
+		platformSurvey: newPlatformSurvey(report),
+		describer:      newDescriber(report),
+		Trends:         trends,
+		healthByNode:   map[string]*nodeHealth{},
+	}
+
+	for _, section := range problemSections {
+		var entries []*htmlEntry
+		for _, entry := range section.entries(report.Findings) {
+			entries = append(entries, page.newHTMLEntry(section.status, entry))
 		}
-		out = append(out, s)
-	}
-	return out
-}
-
-// words count what became of checks.
-func (s Summary) words() string {
-	return nonzero(fmt.Sprintf("%d failed", s.Fail), fmt.Sprintf("%d unknown", s.Unknown), fmt.Sprintf("%d with a warning", s.Warn),
-		fmt.Sprintf("%d waived", s.Waived), fmt.Sprintf("%d passed", s.Pass))
-}
-
-// nonzero joins counts, without those that are zero.
-func nonzero(counts ...string) string {
-	return strings.Join(slices.DeleteFunc(counts, func(c string) bool { return strings.HasPrefix(c, "0 ") }), ", ")
-}
-
-// mostPassed messages of a check that passed are written. The others are counted.
-const mostPassed = 30
-
-// Passed is what was seen where the check passed, and how often.
-func (s *sum) Passed() []string {
-	times := map[string]int{}
-	var out []string
-	for _, message := range s.passed {
-		if times[message] == 0 && len(out) < mostPassed {
-			out = append(out, message)
+		if len(entries) > 0 {
+			page.Sections = append(page.Sections, htmlSection{Title: section.title, Entries: entries})
 		}
-		times[message]++
 	}
-	more := s.Pass
-	for i, message := range out {
-		if n := times[message]; n > 1 {
-			out[i] = fmt.Sprintf("%s ×%d", message, n)
-		}
-		more -= times[message]
-	}
-	if more > 0 {
-		out = append(out, fmt.Sprintf("and %d more", more))
-	}
-	return out
+
+	page.numberAndLinkEntries()
+	page.assignProblemsToNodes()
+	return page
 }
 
-// NotLookedAt is how many did not apply, or were not configured.
-func (v *view) NotLookedAt() int { return v.Summary.Skip - v.Summary.Blocked }
+// verdictClass returns the CSS class for a verdict.
+func verdictClass(verdict runner.Verdict) string {
+	switch verdict {
+	case runner.VerdictReady, runner.VerdictPassed:
+		return "pass"
+	case runner.VerdictNotReady, runner.VerdictFailed:
+		return "fail"
+	}
+	return "unknown"
+}
+
+// PlatformName returns the name of the only observed node, or the common domain of several.
+func (p *htmlPage) PlatformName() string {
+	if len(p.observedNodes) < 2 {
+		return strings.Join(p.observedNodes, "")
+	}
+	return strings.TrimPrefix(commonDomainSuffix(p.observedNodes), ".")
+}
+
+// WaiverSections returns a section for each waiver, with the problems that it covers.
+func (p *htmlPage) WaiverSections() []htmlSection {
+	var sections []htmlSection
+	for _, waived := range findWaiverSections(p.Findings, false) {
+		section := htmlSection{Title: waived.waiver.String()}
+		for _, line := range waived.lines {
+			section.Items = append(section.Items, htmlListItem{
+				Status: line.status,
+				Check:  line.check,
+				Text:   p.describeLine(line.entryLine, maxPreviewItems),
+			})
+		}
+		sections = append(sections, section)
+	}
+	return sections
+}
+
+// InapplicableCount returns how many findings are skips because their check does not apply or is not configured.
+func (p *htmlPage) InapplicableCount() int { return p.Summary.Skip - p.Summary.Blocked }
+
+// describeTotals returns a text such as "1 failed, 12 passed". It returns "" if there are only skips.
+func describeTotals(summary Summary) string {
+	return joinNonZeroCounts(
+		fmt.Sprintf("%d failed", summary.Fail),
+		fmt.Sprintf("%d unknown", summary.Unknown),
+		fmt.Sprintf("%d with a warning", summary.Warn),
+		fmt.Sprintf("%d waived", summary.Waived),
+		fmt.Sprintf("%d passed", summary.Pass),
+	)
+}
+
+// joinNonZeroCounts joins phrases such as "3 failed" with commas, and leaves out those whose number is 0.
+func joinNonZeroCounts(counts ...string) string {
+	return strings.Join(slices.DeleteFunc(counts, func(count string) bool { return strings.HasPrefix(count, "0 ") }), ", ")
+}
+
+// maxPassMessages is how many distinct pass messages of one check the page lists before it counts the rest.
+const maxPassMessages = 30
+
+// PassSummary returns the distinct messages of a check's passes, each with the number of times that it occurred.
+func (t *resultTotals) PassSummary() []string {
+	var messages []string
+	occurrences := map[string]int{}
+	for _, message := range t.passMessages {
+		if occurrences[message] == 0 && len(messages) < maxPassMessages {
+			messages = append(messages, message)
+		}
+		occurrences[message]++
+	}
+
+	unlisted := t.Pass
+	for i, message := range messages {
+		unlisted -= occurrences[message]
+		if occurrences[message] > 1 {
+			messages[i] = fmt.Sprintf("%s ×%d", message, occurrences[message])
+		}
+	}
+
+	if unlisted > 0 {
+		messages = append(messages, english.AndMore(unlisted))
+	}
+	return messages
+}

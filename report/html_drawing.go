@@ -1,114 +1,133 @@
 package report
 
+// This file arranges the nodes as boxes in tiers, for the drawing of the platform at the top of the HTML page.
+
 import (
 	"cmp"
 	"slices"
 
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// tiers are the rows of the drawing, from the users down. A node stands in the first one
-// that has a component of it.
-var tiers = []struct {
+// platformTiers are the rows of the drawing, starting with the one closest to the users.
+var platformTiers = []struct {
 	title      string
 	components []platform.Component
 }{
 	{"Access", []platform.Component{platform.Proxy, platform.MTA, platform.Video}},
-	{"Applications", []platform.Component{platform.Files, platform.Docs, platform.Tasks, platform.Preview, platform.Chats}},
+	{"Applications", []platform.Component{
+		platform.Files, platform.Docs, platform.Tasks, platform.Preview, platform.Chats,
+	}},
 	{"Mailstores", []platform.Component{platform.Mailstore}},
-	{"Data", []platform.Component{platform.Database, platform.Directory, platform.Replica, platform.Mesh, platform.Kafka, platform.ZooKeeper}},
+	{"Data", []platform.Component{
+		platform.Database, platform.Directory, platform.Replica, platform.Mesh, platform.Kafka, platform.ZooKeeper,
+	}},
 	{"Other nodes", nil},
 }
 
-// tier is the index of the one that a node stands in.
-func tier(n Node) int {
-	for i, t := range tiers {
-		if slices.ContainsFunc(t.components, func(c platform.Component) bool { return slices.Contains(n.Components, c.Title()) }) {
+// tierIndexOf returns the index of the first tier that has one of the node's components, or else of the last tier.
+func tierIndexOf(node Node) int {
+	isOnNode := func(component platform.Component) bool { return slices.Contains(node.Components, component.Title()) }
+	for i, tier := range platformTiers {
+		if slices.ContainsFunc(tier.components, isOnNode) {
 			return i
 		}
 	}
-	return len(tiers) - 1
+	return len(platformTiers) - 1
 }
 
-// What fits on the first screen.
+// These limits keep the drawing within the first screen.
 const (
-	mostSingly = 20 // nodes of a platform, for each to have a box of its own
-	mostBoxes  = 8  // in a tier of a larger one
+	maxSeparateNodes = 20 // on a platform with more nodes, similar nodes share a box
+	maxBoxesPerTier  = 8  // applies only to a platform with more than maxSeparateNodes
 )
 
-// Large says whether the platform has too many nodes to show each.
-func (v *view) Large() bool { return len(v.Platform.Nodes) > mostSingly }
+// IsLargePlatform reports whether the platform has too many nodes to show each one separately.
+func (p *htmlPage) IsLargePlatform() bool { return len(p.Platform.Nodes) > maxSeparateNodes }
 
-// A layer is a tier with its nodes.
-type layer struct {
+// A drawnTier is one row of the drawing.
+type drawnTier struct {
 	Title string
-	Boxes []*box
-	More  int // nodes without a box, of which none is worse than those with one
+	Boxes []*nodeBox
+	// OmittedNodes counts the nodes without a box. None of them is in a worse state than a node that has one.
+	OmittedNodes int
 }
 
-// A box is a node or, on a large platform, all of a tier that have the same problems.
-type box struct {
-	*standing
-	Nodes      []string
-	Components []string
-	Cut        []string // the nodes to which a connection fails
+// A nodeBox shows one node. On a large platform it shows all nodes of a tier with the same components and problems.
+type nodeBox struct {
+	*nodeHealth
+	Nodes            []string
+	Components       []string
+	UnreachablePeers []string // the nodes to which a connection from this one fails
 }
 
-// Drawing is the platform.
-func (v *view) Drawing() []layer {
-	layers, cut := make([]layer, len(tiers)), map[string][]string{}
-	for _, way := range v.breaks() {
-		cut[way.from] = append(cut[way.from], v.Short(way.to))
+// DrawnTiers returns the tiers that have nodes.
+func (p *htmlPage) DrawnTiers() []drawnTier {
+	unreachablePeers := map[string][]string{}
+	for _, pair := range p.brokenPaths() {
+		unreachablePeers[pair.from] = append(unreachablePeers[pair.from], p.ShortName(pair.to))
 	}
-	for _, n := range v.Platform.Nodes {
-		l, b := &layers[tier(n)], &box{v.Standing(n.Name), []string{v.Short(n.Name)}, n.Components, cut[n.Name]}
-		if i := slices.IndexFunc(l.Boxes, b.like); v.Large() && i >= 0 {
-			l.Boxes[i].Nodes = append(l.Boxes[i].Nodes, b.Nodes...)
+
+	tiers := make([]drawnTier, len(platformTiers))
+	for _, node := range p.Platform.Nodes {
+		box := &nodeBox{
+			nodeHealth:       p.HealthOf(node.Name),
+			Nodes:            []string{p.ShortName(node.Name)},
+			Components:       node.Components,
+			UnreachablePeers: unreachablePeers[node.Name],
+		}
+
+		tier := &tiers[tierIndexOf(node)]
+		if i := slices.IndexFunc(tier.Boxes, box.looksTheSameAs); p.IsLargePlatform() && i >= 0 {
+			tier.Boxes[i].Nodes = append(tier.Boxes[i].Nodes, box.Nodes...)
 		} else {
-			l.Boxes = append(l.Boxes, b)
+			tier.Boxes = append(tier.Boxes, box)
 		}
 	}
-	for i := range layers {
-		layers[i].Title = tiers[i].title
-		if v.Large() {
-			layers[i].trim()
+
+	for i := range tiers {
+		tiers[i].Title = platformTiers[i].title
+		if p.IsLargePlatform() {
+			tiers[i].keepWorstBoxes()
 		}
 	}
-	layers = slices.DeleteFunc(layers, func(l layer) bool { return l.Boxes == nil })
-	if len(layers) == 1 { // as of a single server, which is all tiers
-		layers[0].Title = many(len(v.Platform.Nodes), "node")
+
+	tiers = slices.DeleteFunc(tiers, func(tier drawnTier) bool { return tier.Boxes == nil })
+	if len(tiers) == 1 { // A tier's title would mislead here, because a single server belongs to all tiers.
+		tiers[0].Title = english.Count(len(p.Platform.Nodes), "node")
 	}
-	return layers
+	return tiers
 }
 
-func (b *box) like(o *box) bool {
-	return slices.Equal(b.Own, o.Own) && slices.Equal(b.Suffered, o.Suffered) && b.Silent == o.Silent && b.Waived == o.Waived &&
-		slices.Equal(b.Components, o.Components) && slices.Equal(b.Cut, o.Cut)
+// looksTheSameAs reports whether two boxes differ in nothing but the names of their nodes.
+func (b *nodeBox) looksTheSameAs(other *nodeBox) bool {
+	return slices.Equal(b.OwnProblems, other.OwnProblems) &&
+		slices.Equal(b.AffectedBy, other.AffectedBy) &&
+		b.IsUnobserved == other.IsUnobserved &&
+		b.hasWaivedProblem == other.hasWaivedProblem &&
+		slices.Equal(b.Components, other.Components) &&
+		slices.Equal(b.UnreachablePeers, other.UnreachablePeers)
 }
 
-// trim keeps the worst boxes.
-func (l *layer) trim() {
-	slices.SortStableFunc(l.Boxes, func(a, b *box) int {
-		return cmp.Or(slices.Index(states, a.State())-slices.Index(states, b.State()), a.urgency()-b.urgency())
+// keepWorstBoxes sorts the boxes with the worst first, and counts those beyond maxBoxesPerTier as omitted.
+func (t *drawnTier) keepWorstBoxes() {
+	stateRank := func(box *nodeBox) int { return slices.Index(nodeStatesWorstFirst, box.State()) }
+	slices.SortStableFunc(t.Boxes, func(a, b *nodeBox) int {
+		return cmp.Or(stateRank(a)-stateRank(b), a.firstProblemNumber()-b.firstProblemNumber())
 	})
-	kept := min(len(l.Boxes), mostBoxes)
-	for _, b := range l.Boxes[kept:] {
-		l.More += len(b.Nodes)
+
+	kept := min(len(t.Boxes), maxBoxesPerTier)
+	for _, box := range t.Boxes[kept:] {
+		t.OmittedNodes += len(box.Nodes)
 	}
-	l.Boxes = l.Boxes[:kept]
+	t.Boxes = t.Boxes[:kept]
 }
 
-// urgency is the number of its first problem.
-func (s *standing) urgency() int {
-	if len(s.Own) == 0 {
-		return 0
-	}
-	return s.Own[0].Number
-}
-
-// Legend has the states that some node is in.
-func (v *view) Legend() []state {
-	return slices.DeleteFunc(slices.Clone(states), func(s state) bool {
-		return !slices.ContainsFunc(v.Platform.Nodes, func(n Node) bool { return v.Standing(n.Name).State() == s })
+// LegendStates returns the states that at least one node is in.
+func (p *htmlPage) LegendStates() []nodeState {
+	return xslices.Filter(nodeStatesWorstFirst, func(state nodeState) bool {
+		return slices.ContainsFunc(p.Platform.Nodes, func(node Node) bool { return p.HealthOf(node.Name).State() == state })
 	})
 }

@@ -2,173 +2,216 @@ package report
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
 )
 
-// An article is an entry: what is wrong, what to do about it, and every finding that it
-// combines.
-type article struct {
-	Status         checks.Status
-	ID             string // to link to: its check, with a number from the second one on
-	Number         int    // by which the drawing refers to it; none for a consequence
-	Open           bool   // else only its heading shows at first
-	Heading, Check string
-	Where          string // the nodes that report it
-	Blocks         string
-	Evidence       []fact // that all findings share
-	Details        string // how many there are
-	Remarks        []item
-	Findings       []item
-	Sources        []Source
-	Causes         []*article
-	Remedy         checks.Remedy // of many, the first
-	Fixes          int           // how many there are then
-	AllFixes       string
+const (
+	// maxPreviewItems limits a list whose items are all available elsewhere on the page.
+	maxPreviewItems = 5
+	// maxFindingsPerEntry limits the findings listed under one entry, because a page of many megabytes opens slowly.
+	maxFindingsPerEntry = 500
+)
 
-	entry *entry
+// An htmlEntry is a problemEntry prepared for the template "entry".
+type htmlEntry struct {
+	Status checks.Status
+	ID     string // the HTML id: the check's ID, with a number appended from the check's second entry on
+	Number int    // the number by which the platform drawing refers to the entry; 0 for a consequence
+	IsOpen bool   // the entry is expanded when the page loads
+
+	Heading       string
+	Check         string // the check's ID; empty if the entry covers several checks
+	VantageSuffix string // names the nodes that reported the problem
+	BlockedChecks string // describes the checks that the problem blocks
+	Lines         []htmlListItem
+	Evidence      []htmlEvidence // the evidence that all findings of the entry share
+	Causes        []*htmlEntry   // for a consequence, the entries of its root causes
+
+	DetailsLabel string // counts the findings and sources, which are collapsed below this label
+	Findings     []htmlListItem
+	Sources      []Source
+
+	// Remedy holds the steps of all remedies, or of only the first if there are many.
+	Remedy checks.Remedy
+	// FixCount and AllFixes are the number and the text of all remedies. They are set only if there are many.
+	FixCount int
+	AllFixes string
+
+	entry *problemEntry
 }
 
-// An item is a line of a list.
-type item struct {
-	Status            checks.Status
-	Check, Text, From string
-	Evidence          []fact
+// An htmlListItem is one item of a list on the page.
+type htmlListItem struct {
+	Status               checks.Status
+	Check, Text, Vantage string
+	Evidence             []htmlEvidence
 }
 
-// A fact is a piece of evidence.
-type fact struct {
+// An htmlEvidence is one named piece of evidence, split into lines.
+type htmlEvidence struct {
 	Name  string
 	Lines []string
 }
 
-// articles are those of all sections, the most urgent first.
-func (v *view) articles() []*article {
-	var all []*article
-	for _, s := range v.Problems {
-		all = append(all, s.Entries...)
-	}
-	return all
+func newHTMLEvidence(evidence map[string]string) []htmlEvidence {
+	return xslices.Map(allEvidenceRows(evidence), func(row detailRow) htmlEvidence {
+		return htmlEvidence{Name: row.label, Lines: strings.Split(row.text, "\n")}
+	})
 }
 
-// number gives the entries their numbers and addresses, and links consequences to their causes.
-func (v *view) number() {
-	all, last, ofCheck := v.articles(), 0, map[string]int{}
-	for _, a := range all {
-		a.ID = a.entry.remarks[0].check
-		if ofCheck[a.ID]++; ofCheck[a.ID] > 1 {
-			a.ID += fmt.Sprint("-", ofCheck[a.ID])
-		}
-		if len(a.entry.causes) == 0 {
-			last++
-			a.Number = last
-			continue
-		}
-		for _, cause := range all {
-			if slices.ContainsFunc(cause.entry.findings(), func(f Result) bool { return slices.Contains(a.entry.causes, Ref{f.Check, f.Target}.String()) }) {
-				a.Causes = append(a.Causes, cause)
-			}
-		}
+func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *htmlEntry {
+	if entry.hasSingleCheck() {
+		entry.lines = summarizeLocalFaults(entry.lines)
 	}
-}
+	first := entry.lines[0]
+	results := entry.results()
+	sharedEvidence := entry.sharedEvidence()
 
-// Explained names the causes of a consequence, also those that are waived and have no entry.
-func (a *article) Explained() []string { return a.entry.causes }
-
-// mostListed lines of a list are in sight, where all of them are elsewhere on the page.
-const mostListed = 5
-
-// Urgent are the entries to begin with.
-func (v *view) Urgent() []*article {
-	all := v.articles()
-	return all[:min(len(all), mostListed)]
-}
-
-// Later are the others.
-func (v *view) Later() []*article { return v.articles()[len(v.Urgent()):] }
-
-func (v *view) article(status checks.Status, e *entry) *article {
-	if e.oneCheck() {
-		e.remarks = condensed(e.remarks)
+	prepared := &htmlEntry{
+		Status:   status,
+		IsOpen:   status == checks.Fail || p.Summary.Fail == 0,
+		Heading:  p.messageWithTargets(first, maxPreviewItems),
+		Check:    first.check,
+		Evidence: newHTMLEvidence(sharedEvidence),
+		Sources:  results[0].Sources,
+		entry:    entry,
 	}
-	first, findings, shared := e.remarks[0], e.findings(), e.facts()
-	a := &article{
-		Status: status, Open: status == checks.Fail || v.Summary.Fail == 0, Heading: v.saying(first, mostListed), Check: first.check,
-		Evidence: newFacts(shared), Sources: findings[0].Sources, entry: e,
-	}
+
 	switch {
-	case len(e.remarks) == 1:
-		a.Where = v.where(first, mostListed)
-	case e.oneCheck():
-		a.Where = fmt.Sprintf("%s and %d more like it", v.where(first, mostListed), len(e.remarks)-1)
-	default:
-		a.Heading, a.Check = first.message, ""
+	case len(entry.lines) == 1:
+		prepared.VantageSuffix = p.vantageSuffix(first, maxPreviewItems)
+	case entry.hasSingleCheck():
+		prepared.VantageSuffix = fmt.Sprintf("%s and %d more like it",
+			p.vantageSuffix(first, maxPreviewItems), len(entry.lines)-1)
+	default: // Several checks are unknown for the same reason, which becomes the heading.
+		prepared.Heading = first.message
+		prepared.Check = ""
 	}
-	if remedies := v.remedies(findings); len(remedies) > detailed {
-		a.Remedy, a.Fixes, a.AllFixes = remedies[0], len(remedies), v.fix(findings)
-	} else {
-		a.Remedy = slices.Concat(remedies...)
+
+	if len(entry.lines) > 1 {
+		prepared.Lines = listItemsUpTo(entry.lines, maxPreviewItems, "", func(line *entryLine) htmlListItem {
+			return p.lineItem(entry, line)
+		})
 	}
-	if n := e.blocks(); n > 0 {
-		a.Blocks = alsoBlocks(n, e.blocked)
+	if entry.blockedCount() > 0 {
+		prepared.BlockedChecks = entry.describeBlocked()
 	}
-	if len(e.remarks) > 1 {
-		a.Remarks = limited(e.remarks, mostListed, "", func(r *remark) item { return v.remark(e, r) })
-	}
-	details := []string{many(len(a.Sources), "source")}
-	if len(findings) > 1 {
-		details = slices.Insert(details, 0, many(len(findings), "finding"))
-		a.Findings = limited(findings, mostFindings, ": -o json has them", func(f Result) item { return v.finding(f, shared) })
-	}
-	a.Details = nonzero(details...)
-	return a
+
+	p.addRemedies(prepared, results)
+	p.addDetails(prepared, results, sharedEvidence)
+	return prepared
 }
 
-// limited makes items of the first ones, and says how many more there are.
-func limited[T any](all []T, most int, where string, of func(T) item) []item {
-	var out []item
-	for _, one := range all[:min(len(all), most)] {
-		out = append(out, of(one))
+func (p *htmlPage) addRemedies(entry *htmlEntry, results []Result) {
+	remedies := p.distinctRemedies(results)
+	if len(remedies) <= maxDetailedItems {
+		entry.Remedy = slices.Concat(remedies...)
+		return
 	}
-	if more := len(all) - most; more > 0 {
-		out = append(out, item{Text: fmt.Sprintf("and %d more%s", more, where)})
-	}
-	return out
+
+	entry.Remedy = remedies[0]
+	entry.FixCount = len(remedies)
+	entry.AllFixes = p.fixText(results)
 }
 
-// remark is one of several of an entry.
-func (v *view) remark(e *entry, r *remark) item {
-	if e.oneCheck() {
-		return item{Text: v.located(r, mostNames)}
+// addDetails fills in the collapsed part of an entry, which lists its findings if there are several.
+func (p *htmlPage) addDetails(entry *htmlEntry, results []Result, sharedEvidence map[string]string) {
+	var counts []string
+	if len(results) > 1 {
+		counts = append(counts, english.Count(len(results), "finding"))
+		entry.Findings = listItemsUpTo(results, maxFindingsPerEntry, ": -o json has them",
+			func(result Result) htmlListItem { return p.resultItem(result, sharedEvidence) })
 	}
-	return item{Check: r.check, Text: v.located(r.targetsAlone(mostNames), mostNames)}
+
+	counts = append(counts, english.Count(len(entry.Sources), "source"))
+	entry.DetailsLabel = joinNonZeroCounts(counts...)
 }
 
-// mostFindings of one entry are written: a page of many megabytes opens slowly.
-const mostFindings = 500
-
-// finding is one of several of an entry, with the evidence that they do not share.
-func (v *view) finding(f Result, shared map[string]string) item {
-	own := maps.Clone(f.Evidence)
-	maps.DeleteFunc(own, func(name, _ string) bool { _, ok := shared[name]; return ok })
-	out := item{Text: v.saying(&remark{message: f.Message, targets: []string{f.Target}}, 1), Evidence: newFacts(own)}
-	if len(v.Run.Vantages) > 1 {
-		out.From = f.Vantage
+// listItemsUpTo returns list items for the first limit values. A last item counts the rest, and ends with hint.
+func listItemsUpTo[T any](values []T, limit int, hint string, toItem func(T) htmlListItem) []htmlListItem {
+	items := xslices.Map(values[:min(len(values), limit)], toItem)
+	if omitted := len(values) - limit; omitted > 0 {
+		items = append(items, htmlListItem{Text: english.AndMore(omitted) + hint})
 	}
-	return out
+	return items
 }
 
-// newFacts are what was seen and what was wanted, then the rest.
-func newFacts(of map[string]string) []fact {
-	var out []fact
-	for _, r := range evidence(of, checks.Fail) {
-		out = append(out, fact{r.label, strings.Split(r.text, "\n")})
+// lineItem returns the list item for one of several lines of an entry.
+func (p *htmlPage) lineItem(entry *problemEntry, line *entryLine) htmlListItem {
+	if entry.hasSingleCheck() {
+		return htmlListItem{Text: p.describeLine(line, maxNamesInList)}
 	}
-	return out
+	return htmlListItem{Check: line.check, Text: p.describeLine(line.withTargetsOnly(maxNamesInList), maxNamesInList)}
 }
 
-// Local says whether the nodes that report the entry are where it lies.
-func (a *article) Local() bool { return a.entry.remarks[0].local() }
+// resultItem returns the list item for one of several results of an entry, with the evidence that is its own.
+func (p *htmlPage) resultItem(result Result, sharedEvidence map[string]string) htmlListItem {
+	item := htmlListItem{
+		Text:     p.messageWithTargets(&entryLine{message: result.Message, targets: []string{result.Target}}, 1),
+		Evidence: newHTMLEvidence(evidenceExcept(result.Evidence, sharedEvidence)),
+	}
+	if len(p.Run.Vantages) > 1 {
+		item.Vantage = result.Vantage
+	}
+	return item
+}
+
+// allEntries returns the entries of all sections, the most urgent first.
+func (p *htmlPage) allEntries() []*htmlEntry {
+	var entries []*htmlEntry
+	for _, section := range p.Sections {
+		entries = append(entries, section.Entries...)
+	}
+	return entries
+}
+
+// UrgentEntries returns the first few entries, which the page lists under "Start here".
+func (p *htmlPage) UrgentEntries() []*htmlEntry {
+	entries := p.allEntries()
+	return entries[:min(len(entries), maxPreviewItems)]
+}
+
+// RemainingEntries returns the entries that come after the urgent ones.
+func (p *htmlPage) RemainingEntries() []*htmlEntry { return p.allEntries()[len(p.UrgentEntries()):] }
+
+// numberAndLinkEntries gives each entry a unique ID. It numbers the entries that need a fix, and links each
+// consequence to the entries of its root causes.
+func (p *htmlPage) numberAndLinkEntries() {
+	entries := p.allEntries()
+	entriesPerCheck := map[string]int{}
+	lastNumber := 0
+
+	for _, entry := range entries {
+		check := entry.entry.lines[0].check
+		entriesPerCheck[check]++
+		entry.ID = check
+		if entriesPerCheck[check] > 1 {
+			entry.ID += fmt.Sprint("-", entriesPerCheck[check])
+		}
+
+		if entry.entry.isConsequence() {
+			entry.Causes = xslices.Filter(entries, entry.isCausedBy)
+		} else {
+			lastNumber++
+			entry.Number = lastNumber
+		}
+	}
+}
+
+// isCausedBy reports whether one of the other entry's results is a root cause of this entry.
+func (e *htmlEntry) isCausedBy(other *htmlEntry) bool {
+	return slices.ContainsFunc(other.entry.results(), func(result Result) bool {
+		return slices.Contains(e.entry.rootCauses, result.ref().String())
+	})
+}
+
+// CauseNames returns the names of the entry's root causes, including waived ones, which have no entry to link to.
+func (e *htmlEntry) CauseNames() []string { return e.entry.rootCauses }
+
+// IsLocalFault reports whether the problem lies on the nodes that reported it.
+func (e *htmlEntry) IsLocalFault() bool { return e.entry.lines[0].isLocalFault() }

@@ -5,10 +5,10 @@ import (
 	"io"
 )
 
-// JSON writes the report as docs/report.schema.json describes it.
-func JSON(w io.Writer, r Report) error {
-	e := json.NewEncoder(w)
-	e.SetEscapeHTML(false) // <, > and & are harmless in JSON, and people read it
-	e.SetIndent("", "  ")
-	return e.Encode(r)
+// WriteJSON writes the report in the format that docs/report.schema.json describes.
+func WriteJSON(w io.Writer, report Report) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetEscapeHTML(false) // People read this output, and <, > and & are harmless in JSON.
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(report)
 }

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// The shape is the one that Jenkins' junit-10.xsd and GitLab's unit test
-// reports share (docs/junit.xsd). encoding/xml escapes, and replaces what XML
-// 1.0 cannot hold; there is no CDATA, which it would copy as it is.
+// These types describe the XML that both Jenkins (junit-10.xsd) and GitLab accept. See docs/junit.xsd.
+// They use no CDATA, because encoding/xml would copy it without replacing the characters that XML 1.0 forbids.
 type (
 	junitReport struct {
 		XMLName  xml.Name      `xml:"testsuites"`
@@ -54,111 +54,116 @@ type (
 		Message string `xml:"message,attr"`
 		junitText
 	}
-	// junitText is escaped already: encoding/xml writes the end of a line as &#xA;, which
-	// some readers show as it stands.
+	// A junitText holds text that is already escaped. Create it with newJUnitText.
 	junitText struct {
 		Text string `xml:",innerxml"`
 	}
 )
 
-// everywhere is the suite, and the node, of findings on the whole platform.
-const everywhere = "platform"
+// platformSuiteName is the name and hostname of the test suite for findings that belong to no node.
+const platformSuiteName = "platform"
 
-// JUnit writes the report as JUnit XML: a case for each check and target, from however many
-// nodes it is seen. Readers know a test again by its suite, class and name, so none of the
-// three depends on what was found.
-func JUnit(w io.Writer, r Report) error {
-	report := junitReport{Name: "carbonio-check", Time: seconds(r.Run.Duration)}
-	suites := map[string]*junitSuite{}
-	suite := func(vantage checks.Vantage) *junitSuite {
-		s := suites[vantage.Node]
-		if s == nil {
-			s = newSuite(r.Run, vantage)
-			suites[vantage.Node] = s
-			report.Suites = append(report.Suites, s)
-		}
-		return s
-	}
-	for _, v := range r.Run.Vantages {
-		suite(v)
-	}
-	for _, g := range gather(r) {
-		node := g.findings[0].Vantage
-		if len(r.Run.Vantages) > 1 { // which of them have something to say differs from run to run
-			_, node, _ = cutNode(g.name.Target)
-		}
-		if suites[node] == nil {
-			node = ""
-		}
-		suite(checks.Vantage{Node: node}).add(g.testcase(r.options))
-	}
-	for _, s := range report.Suites {
-		report.Tests += s.Tests
-		report.Failures += s.Failures
-		report.Errors += s.Errors
-	}
+// WriteJUnit writes the report as JUnit XML, with one test suite for each node.
+//
+// Each check and target is one test case, however many nodes reported it. With a case for each finding, a node
+// that is down would be 40 red tests, and the report of 300 nodes would take 171 MB; GitLab accepts 30 MB.
+// CI servers identify a test by its suite, class and name, so none of these depends on the outcome.
+func WriteJUnit(w io.Writer, report Report) error {
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
 	}
-	e := xml.NewEncoder(w)
-	e.Indent("", "  ")
-	if err := e.Encode(report); err != nil {
+
+	encoder := xml.NewEncoder(w)
+	encoder.Indent("", "  ")
+	if err := encoder.Encode(newJUnitReport(report)); err != nil {
 		return err
 	}
+
 	_, err := io.WriteString(w, "\n")
 	return err
 }
 
-func newSuite(run Run, v checks.Vantage) *junitSuite {
-	node := cmp.Or(v.Node, everywhere)
-	s := &junitSuite{
-		Name: node, Hostname: node, Time: seconds(run.Duration),
-		// Ant's form, which every reader takes: UTC, without a zone.
-		Timestamp: run.Started.UTC().Format("2006-01-02T15:04:05"),
-	}
-	for _, p := range []junitProperty{
-		{"run", run.ID},
-		{"version", run.Tool},
-		{"release", release(run, v)},
-		{"phase", string(v.Phase)},
-		{"upgrade", run.Upgrade},
-		{"os", cmp.Or(v.OS.Pretty, strings.TrimSpace(v.OS.ID+" "+v.OS.Version))},
-	} {
-		if p.Value != "" {
-			s.Properties = append(s.Properties, p)
+func newJUnitReport(report Report) junitReport {
+	document := junitReport{Name: "carbonio-check", Time: formatJUnitSeconds(report.Run.Duration)}
+
+	suitesByNode := map[string]*junitSuite{}
+	ensureSuite := func(vantage checks.Vantage) {
+		if suitesByNode[vantage.Node] == nil {
+			suitesByNode[vantage.Node] = newJUnitSuite(report.Run, vantage)
+			document.Suites = append(document.Suites, suitesByNode[vantage.Node])
 		}
 	}
-	return s
-}
-
-// release is the node's own, or the platform's.
-func release(run Run, v checks.Vantage) string {
-	if v.Release.IsZero() {
-		return run.Release
+	for _, vantage := range report.Run.Vantages {
+		ensureSuite(vantage)
 	}
-	return v.Release.String()
+
+	for _, testCase := range collectTestCases(report) {
+		node := testCase.results[0].Vantage
+		if len(report.Run.Vantages) > 1 {
+			// The target decides the suite, because the vantages that report on it differ from run to run.
+			node = checks.ParseTargetName(testCase.name.Target).Node
+		}
+		if suitesByNode[node] == nil {
+			node = ""
+			ensureSuite(checks.Vantage{})
+		}
+		suitesByNode[node].add(testCase.toJUnit(report.options))
+	}
+
+	for _, suite := range document.Suites {
+		document.Tests += suite.Tests
+		document.Failures += suite.Failures
+		document.Errors += suite.Errors
+	}
+	return document
 }
 
-func (s *junitSuite) add(c junitCase) {
+func newJUnitSuite(run RunInfo, vantage checks.Vantage) *junitSuite {
+	release := run.Release
+	if !vantage.Release.IsZero() {
+		release = vantage.Release.String()
+	}
+	properties := []junitProperty{
+		{"run", run.ID},
+		{"version", run.Tool},
+		{"release", release},
+		{"phase", string(vantage.Phase)},
+		{"upgrade", run.Upgrade},
+		{"os", cmp.Or(vantage.OS.Pretty, strings.TrimSpace(vantage.OS.ID+" "+vantage.OS.Version))},
+	}
+
+	name := cmp.Or(vantage.Node, platformSuiteName)
+	return &junitSuite{
+		Name:     name,
+		Hostname: name,
+		// Every reader accepts Ant's form of the timestamp, which is UTC without a zone.
+		Timestamp:  run.Started.UTC().Format("2006-01-02T15:04:05"),
+		Time:       formatJUnitSeconds(run.Duration),
+		Properties: xslices.Filter(properties, func(property junitProperty) bool { return property.Value != "" }),
+	}
+}
+
+func (s *junitSuite) add(testCase junitCase) {
 	s.Tests++
 	switch {
-	case c.Failure != nil:
+	case testCase.Failure != nil:
 		s.Failures++
-	case c.Error != nil:
+	case testCase.Error != nil:
 		s.Errors++
-	case c.Skipped != nil:
+	case testCase.Skipped != nil:
 		s.Skipped++
 	}
-	s.Cases = append(s.Cases, c)
+	s.Cases = append(s.Cases, testCase)
 }
 
-// lined escapes a text and keeps its lines.
-func lined(s string) string {
-	var b strings.Builder
-	_ = xml.EscapeText(&b, []byte(s)) // a Builder takes everything
-	return strings.NewReplacer("&#xA;", "\n", "&#x9;", "\t").Replace(b.String())
+// newJUnitText returns the text escaped for XML, but with literal line breaks and tabs.
+// encoding/xml would write a line break as "&#xA;", which some readers display unchanged.
+func newJUnitText(text string) junitText {
+	var escaped strings.Builder
+	_ = xml.EscapeText(&escaped, []byte(text)) // Writing to a strings.Builder cannot fail.
+	return junitText{strings.NewReplacer("&#xA;", "\n", "&#x9;", "\t").Replace(escaped.String())}
 }
 
-func seconds(d time.Duration) string {
-	return strconv.FormatFloat(max(d, 0).Seconds(), 'f', 3, 64)
+func formatJUnitSeconds(duration time.Duration) string {
+	return strconv.FormatFloat(max(duration, 0).Seconds(), 'f', 3, 64)
 }

@@ -4,179 +4,216 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// A gathering is what becomes one case of JUnit.
-type gathering struct {
-	wording
+// A testCaseResults holds the results that make up one JUnit test case.
+type testCaseResults struct {
+	describer
 	name         Ref
-	findings     []Result
-	consequences []Result // of those
+	results      []Result
+	consequences []Result // the results whose root cause is in this test case
 }
 
-var lineNumber = regexp.MustCompile(`:\d+( |$)`)
-
-// caseName leaves out the number of a line, which changes with each line that is added above.
-func caseName(f Result) Ref {
-	if f.lines {
-		return Ref{f.Check, lineNumber.ReplaceAllString(f.Target, "$1")}
+// testCaseName returns the check and target that name the result's test case.
+// It leaves out a line number, which would change whenever a line is added above.
+func testCaseName(result Result) Ref {
+	if result.checkTraits().Lines {
+		return Ref{Check: result.Check, Target: withoutLineNumber(result.Target)}
 	}
-	return Ref{f.Check, f.Target}
+	return result.ref()
 }
 
-// gather sorts the findings into cases, in the order of their first ones.
-func gather(r Report) []*gathering {
-	var all []*gathering
-	by, words := map[Ref]*gathering{}, newWording(r)
-	applies := map[string]bool{}
-	for _, f := range r.Findings {
-		applies[f.Check] = applies[f.Check] || weight(f) != inapplicable
-	}
-	for _, f := range r.Findings {
-		if f.Target == "" && weight(f) == inapplicable && applies[f.Check] {
-			continue // that a check of the MTAs is not for the other nodes is no skipped test
-		}
-		name := caseName(f)
-		if by[name] == nil {
-			by[name] = &gathering{wording: words, name: name}
-			all = append(all, by[name])
-		}
-		by[name].findings = append(by[name].findings, f)
-		by[Ref{f.Check, f.Target}] = by[name]
-	}
-	for _, f := range r.Findings {
-		if cause := f.cause(); cause != nil && by[*cause] != nil {
-			by[*cause].consequences = append(by[*cause].consequences, f)
+// collectTestCases sorts the report's results into test cases, in the order in which the cases first appear.
+func collectTestCases(report Report) []*testCaseResults {
+	appliesSomewhere := map[string]bool{} // by check
+	for _, result := range report.Findings {
+		if caseOutcomeOf(result) != caseInapplicable {
+			appliesSomewhere[result.Check] = true
 		}
 	}
-	return all
+
+	describer := newDescriber(report)
+	var cases []*testCaseResults
+	casesByRef := map[Ref]*testCaseResults{}
+	for _, result := range report.Findings {
+		// A check for MTAs is skipped on all other nodes, but that does not make it a skipped test.
+		if result.Target == "" && caseOutcomeOf(result) == caseInapplicable && appliesSomewhere[result.Check] {
+			continue
+		}
+
+		name := testCaseName(result)
+		if casesByRef[name] == nil {
+			casesByRef[name] = &testCaseResults{describer: describer, name: name}
+			cases = append(cases, casesByRef[name])
+		}
+		testCase := casesByRef[name]
+		testCase.results = append(testCase.results, result)
+		casesByRef[result.ref()] = testCase // Consequences refer to the target with its line number.
+	}
+
+	for _, result := range report.Findings {
+		if cause := result.rootCause(); cause != nil && casesByRef[*cause] != nil {
+			casesByRef[*cause].consequences = append(casesByRef[*cause].consequences, result)
+		}
+	}
+	return cases
 }
 
-// cause is what the finding is a consequence of, or nil.
-func (r Result) cause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
+// A caseOutcome is the meaning of a result for its test case. The highest outcome among its results decides a case.
+type caseOutcome int
 
-// What a finding is to its case, which goes by the last of these that it has.
 const (
-	inapplicable = iota
-	passing
-	consequent
-	excused
-	warning
-	undetermined
-	failing
+	caseInapplicable caseOutcome = iota
+	casePassed
+	caseConsequence
+	caseWaived
+	caseWarning
+	caseUnknown
+	caseFailed
 )
 
-func weight(f Result) int {
+func caseOutcomeOf(result Result) caseOutcome {
 	switch {
-	case f.cause() != nil:
-		return consequent
-	case f.Waived != nil:
-		return excused
-	case f.Status == checks.Skip:
-		return inapplicable
-	case f.Status == checks.Pass:
-		return passing
-	case f.Status == checks.Warn:
-		return warning
-	case f.Status == checks.Fail:
-		return failing
+	case result.rootCause() != nil:
+		return caseConsequence
+	case result.Waived != nil:
+		return caseWaived
+	case result.Status == checks.Skip:
+		return caseInapplicable
+	case result.Status == checks.Pass:
+		return casePassed
+	case result.Status == checks.Warn:
+		return caseWarning
+	case result.Status == checks.Fail:
+		return caseFailed
 	}
-	return undetermined
+	return caseUnknown
 }
 
-func (g *gathering) testcase(opts Options) junitCase {
-	slices.SortStableFunc(g.findings, func(a, b Result) int { return weight(b) - weight(a) })
-	f := g.findings[0]
-	longest := slices.MaxFunc(g.findings, func(a, b Result) int { return cmp.Compare(a.Took, b.Took) })
-	c := junitCase{Class: "carbonio." + f.Subject(), Name: f.Check, Time: seconds(longest.Took)}
-	if g.name.Target != "" {
-		c.Name += "[" + g.name.Target + "]"
+// toJUnit returns the XML element for the test case. It sorts the results so that the deciding one is first.
+func (c *testCaseResults) toJUnit(options Options) junitCase {
+	slices.SortStableFunc(c.results, func(a, b Result) int { return cmp.Compare(caseOutcomeOf(b), caseOutcomeOf(a)) })
+	deciding := c.results[0]
+	slowest := slices.MaxFunc(c.results, func(a, b Result) int { return cmp.Compare(a.Took, b.Took) })
+
+	element := junitCase{
+		Class: "carbonio." + deciding.Subject(),
+		Name:  deciding.Check,
+		Time:  formatJUnitSeconds(slowest.Took),
 	}
-	outcome := func(message, text string) *junitOutcome {
-		return &junitOutcome{f.Check, message, junitText{lined(text)}}
+	if c.name.Target != "" {
+		element.Name += "[" + c.name.Target + "]"
 	}
-	switch w := weight(f); {
-	case w == inapplicable:
-		c.Skipped = outcome(f.Message, f.Message)
-	case w == consequent:
-		c.Skipped = outcome(f.unsummed().Message, "a consequence of "+f.cause().String()+"\n"+witnesses(g.troubles()))
-	case w == excused:
-		c.Skipped = outcome(f.Waived.String(), f.Waived.String()+"\n"+string(f.Status)+": "+g.details())
-	case w == failing, w == warning && opts.FailOnWarn:
-		c.Failure = outcome(f.Message, g.details())
-	case w == warning:
-		c.Out = &junitText{lined("warning: " + g.details())}
-	case w == undetermined:
-		c.Error = outcome(f.Message, g.details())
+
+	newOutcome := func(message, text string) *junitOutcome {
+		return &junitOutcome{Type: deciding.Check, Message: message, junitText: newJUnitText(text)}
 	}
-	return c
+
+	outcome := caseOutcomeOf(deciding)
+	if outcome == caseWarning && options.FailOnWarn {
+		outcome = caseFailed
+	}
+
+	switch outcome {
+	case casePassed: // A passing test case has no child element.
+	case caseInapplicable:
+		element.Skipped = newOutcome(deciding.Message, deciding.Message)
+	case caseConsequence:
+		text := "a consequence of " + deciding.rootCause().String() + "\n" + seenFromLine(c.relevantResults())
+		element.Skipped = newOutcome(deciding.beforeGrouping().Message, text)
+	case caseWaived:
+		waiver := deciding.Waived.String()
+		element.Skipped = newOutcome(waiver, waiver+"\n"+string(deciding.Status)+": "+c.detailsText())
+	case caseWarning:
+		text := newJUnitText("warning: " + c.detailsText())
+		element.Out = &text
+	case caseUnknown:
+		element.Error = newOutcome(deciding.Message, c.detailsText())
+	case caseFailed:
+		element.Failure = newOutcome(deciding.Message, c.detailsText())
+	}
+	return element
 }
 
-// troubles are the findings that the text of the case is about: all that count, or else those
-// that are like the first.
-func (g *gathering) troubles() []Result {
-	least := min(weight(g.findings[0]), warning)
-	return slices.DeleteFunc(slices.Clone(g.findings), func(f Result) bool { return weight(f) < least })
+// relevantResults returns the results that the text of the case describes. Those are all of its problems or,
+// if it has none, the results with the same outcome as the deciding one.
+func (c *testCaseResults) relevantResults() []Result {
+	threshold := min(caseOutcomeOf(c.results[0]), caseWarning)
+	return xslices.Filter(c.results, func(result Result) bool { return caseOutcomeOf(result) >= threshold })
 }
 
-// witnesses is a line that names the nodes which found something; none for the platform's word.
-func witnesses(findings []Result) string {
-	var nodes []string
-	for _, f := range findings {
-		if f.Vantage != "" {
-			nodes = append(nodes, f.Vantage)
+// seenFromLine returns a line that names the vantages of the results, or "" if all results are platform-wide.
+func seenFromLine(results []Result) string {
+	var vantages []string
+	for _, result := range results {
+		if result.Vantage != "" {
+			vantages = append(vantages, result.Vantage)
 		}
 	}
-	if len(nodes) == 0 {
+
+	if len(vantages) == 0 {
 		return ""
 	}
-	return "seen from: " + list(slices.Compact(nodes), mostNames) + "\n"
+	return "seen from: " + listWithAnd(slices.Compact(vantages), maxNamesInList) + "\n"
 }
 
-// details are what a reader of a failed case wants to know. GitLab shows nothing else, and
-// so they begin with the message.
-func (g *gathering) details() string {
-	var b strings.Builder
-	remarks := overVantages(g.troubles())
-	for _, r := range remarks[:min(len(remarks), mostNames)] {
-		f := r.findings[0]
-		if f.Target != g.name.Target {
-			fmt.Fprintf(&b, "%s: ", f.Target)
-		}
-		fmt.Fprintf(&b, "%s\n%s", f.Message, witnesses(r.findings))
-		for _, name := range slices.Sorted(maps.Keys(f.Evidence)) {
-			fmt.Fprintf(&b, "%s: %s\n", name, f.Evidence[name])
-		}
-		if fix := g.fix(r.findings); fix != "" {
-			fmt.Fprintf(&b, "fix: %s\n", fix)
-		}
+// detailsText returns the body of a test case with a problem: its messages, evidence, fixes, consequences and
+// sources. It repeats the message, because GitLab shows only the body.
+func (c *testCaseResults) detailsText() string {
+	var text strings.Builder
+
+	lines := collapseVantages(c.relevantResults())
+	for _, line := range lines[:min(len(lines), maxNamesInList)] {
+		c.writeLineDetails(&text, line)
 	}
-	if more := len(remarks) - mostNames; more > 0 {
-		fmt.Fprintf(&b, "and %d more\n", more)
+	if omitted := len(lines) - maxNamesInList; omitted > 0 {
+		fmt.Fprintf(&text, "and %d more\n", omitted)
 	}
-	g.writeConsequences(&b)
-	for _, s := range g.findings[0].Sources {
-		fmt.Fprintf(&b, "source: %s (%s)\n", s.Title, s.Address)
+
+	c.writeConsequences(&text)
+	for _, source := range c.results[0].Sources {
+		fmt.Fprintf(&text, "source: %s (%s)\n", source.Title, source.Address)
 	}
-	return b.String()
+	return text.String()
 }
 
-func (g *gathering) writeConsequences(b *strings.Builder) {
-	e, stopped := &entry{}, map[string]bool{}
-	for _, c := range g.consequences {
-		if text := c.Check + ": " + c.Message; !c.Stopped {
-			e.block(c.Check)
-		} else if !stopped[text] {
-			stopped[text] = true
-			fmt.Fprintf(b, "stopped: %s\n", text)
+func (c *testCaseResults) writeLineDetails(text *strings.Builder, line *entryLine) {
+	result := line.results[0]
+	if result.Target != c.name.Target {
+		fmt.Fprintf(text, "%s: ", result.Target)
+	}
+	fmt.Fprintf(text, "%s\n%s", result.Message, seenFromLine(line.results))
+
+	for _, name := range slices.Sorted(maps.Keys(result.Evidence)) {
+		fmt.Fprintf(text, "%s: %s\n", name, result.Evidence[name])
+	}
+	if fix := c.fixText(line.results); fix != "" {
+		fmt.Fprintf(text, "fix: %s\n", fix)
+	}
+}
+
+// writeConsequences lists each outage that the test case causes, and counts the checks that it blocks.
+func (c *testCaseResults) writeConsequences(text *strings.Builder) {
+	var blocked problemEntry
+	isListed := map[string]bool{}
+	for _, consequence := range c.consequences {
+		if !consequence.Stopped {
+			blocked.countBlocked(consequence.Check)
+			continue
+		}
+
+		if outage := consequence.Check + ": " + consequence.Message; !isListed[outage] {
+			isListed[outage] = true
+			fmt.Fprintf(text, "stopped: %s\n", outage)
 		}
 	}
-	if len(e.blocked) > 0 {
-		fmt.Fprintln(b, alsoBlocks(e.blocks(), e.blocked))
+
+	if blocked.blockedCount() > 0 {
+		fmt.Fprintln(text, blocked.describeBlocked())
 	}
 }

@@ -15,15 +15,16 @@ import (
 	"carbonio-check/checks"
 )
 
-// checkJUnit reads the rendering back, and adds up.
+// checkJUnit parses the report's JUnit XML, verifies its totals, and returns it.
 func checkJUnit(t *testing.T, r Report) junitReport {
 	t.Helper()
-	document := render(t, JUnit, r)
+	document := render(t, WriteJUnit, r)
 	require.NotContains(t, document, "CDATA")
 	var got junitReport
 	require.NoError(t, xml.Unmarshal([]byte(document), &got), document)
 	names := map[[2]string]bool{}
 	var all junitSuite
+
 	for _, s := range got.Suites {
 		var counted junitSuite
 		for _, c := range s.Cases {
@@ -35,15 +36,19 @@ func checkJUnit(t *testing.T, r Report) junitReport {
 		require.Equal(t, []int{counted.Tests, counted.Failures, counted.Errors, counted.Skipped},
 			[]int{s.Tests, s.Failures, s.Errors, s.Skipped}, s.Name)
 	}
+
 	require.Equal(t, []int{all.Tests, all.Failures, all.Errors}, []int{got.Tests, got.Failures, got.Errors})
 	gathered := 0
-	for _, g := range gather(r) {
-		gathered += len(g.findings)
+
+	for _, g := range collectTestCases(r) {
+		gathered += len(g.results)
 	}
+
 	require.Equal(t, len(r.Findings), gathered, "a finding is in no case, or in two")
 	if !r.options.FailOnWarn {
 		require.Equal(t, r.Summary.Causes, all.Failures, "a failure is a cause, as on the terminal")
 	}
+
 	return got
 }
 
@@ -55,12 +60,14 @@ func TestJUnitAddsUp(t *testing.T) {
 }
 
 func TestJUnitStatuses(t *testing.T) {
-	s := scenario{run: run("svc1", "svc2")}
+	s := scenario{run: newRun("svc1", "svc2")}
+
 	for _, status := range []checks.Status{checks.Pass, checks.Fail, checks.Unknown, checks.Skip, checks.Warn} {
-		s.add(seen(status, "dns."+string(status), "mbox1.example.com", "<said>\tso").WithRemedy(checks.Run("dig")))
+		s.add(newFinding(status, "dns."+string(status), "mbox1.example.com", "<said>\tso").WithRemedy(checks.Run("dig")))
 	}
-	s.add(seen(checks.Pass, "dns.skip", "mbox2.example.com", "fine"), seen(checks.Pass, "dns.pass", "mbox2.example.com", "fine"))
-	s.add(from("svc2", seen(checks.Unknown, "dns.fail", "mbox1.example.com", "not seen")))
+
+	s.add(newFinding(checks.Pass, "dns.skip", "mbox2.example.com", "fine"), newFinding(checks.Pass, "dns.pass", "mbox2.example.com", "fine"))
+	s.add(withVantage("svc2", newFinding(checks.Unknown, "dns.fail", "mbox1.example.com", "not seen")))
 	cases := junitCases(t, s.report(Options{}))
 	require.Len(t, cases, 7)
 	of := func(check string) junitCase { return cases["platform carbonio.dns "+check+"[mbox1.example.com]"] }
@@ -76,26 +83,26 @@ func TestJUnitStatuses(t *testing.T) {
 	require.Nil(t, of("dns.warn").Out)
 }
 
-// What another failure explains is in its case.
+// The test case of a root cause lists its consequences.
 func TestJUnitConsequences(t *testing.T) {
-	for name, r := range map[string]Report{"faults": faults().report(Options{}), "stopped": stopped().report(Options{})} {
-		document := render(t, JUnit, r)
+	for name, r := range map[string]Report{"faults": faultsScenario().report(Options{}), "stopped": outageScenario().report(Options{})} {
+		document := render(t, WriteJUnit, r)
 		require.Contains(t, document, "also blocks", name)
 		require.Regexp(t, `<skipped .*>a consequence of `, document, name)
 		require.Equal(t, name == "stopped", strings.Contains(document, "\nstopped: "), name)
 	}
 }
 
-// A report that was cut to what has changed may have the consequence alone.
+// A report that was reduced to its changes may have a consequence without its root cause.
 func TestJUnitWithoutTheCause(t *testing.T) {
-	r := faults().report(Options{})
+	r := faultsScenario().report(Options{})
 	r.Findings = slices.DeleteFunc(r.Findings, func(f Result) bool { return f.BlockedBy == nil })
 	require.NotEmpty(t, r.Findings)
-	require.Contains(t, render(t, JUnit, r), `name="`+r.Findings[0].Check)
+	require.Contains(t, render(t, WriteJUnit, r), `name="`+r.Findings[0].Check)
 }
 
 func TestJUnitSuites(t *testing.T) {
-	suites := checkJUnit(t, fleet().report(Options{})).Suites
+	suites := checkJUnit(t, fleetScenario().report(Options{})).Suites
 	require.Len(t, suites, 16, "15 nodes and the platform")
 	require.Equal(t, "mbox1.example.com", suites[3].Hostname)
 	require.Equal(t, "2026-07-01T09:30:00", suites[3].Timestamp)
@@ -111,7 +118,7 @@ func TestJUnitSuites(t *testing.T) {
 	require.Equal(t, "carbonio.hosts", suites[15].Cases[0].Class)
 }
 
-// junitCases are the cases as a CI server knows them again: by suite, class and name.
+// junitCases returns the test cases by suite, class and name, which is how a CI server identifies them.
 func junitCases(t *testing.T, r Report) map[string]junitCase {
 	t.Helper()
 	cases := map[string]junitCase{}
@@ -125,13 +132,14 @@ func junitCases(t *testing.T, r Report) map[string]junitCase {
 
 func TestJUnitNamesDoNotDependOnTheOutcome(t *testing.T) {
 	syntax := &checks.Check{ID: "hosts.syntax", Lines: true}
+
 	for target, status := range map[string]checks.Status{"/etc/hosts": checks.Pass, "/etc/hosts:2": checks.Fail, "/etc/hosts:3": checks.Warn} {
 		for _, nodes := range [][]string{{"svc1"}, {"svc1", "svc2"}} {
-			s := scenario{run: run("svc1", "svc2")}
+			s := scenario{run: newRun("svc1", "svc2")}
 			for _, node := range nodes {
-				file := from(node, seen(status, syntax.ID, target, "so"))
+				file := withVantage(node, newFinding(status, syntax.ID, target, "so"))
 				file.Check = syntax
-				s.add(file, from(node, seen(status, "certificate.served", "svc2.example.com:443", "so")))
+				s.add(file, withVantage(node, newFinding(status, "certificate.served", "svc2.example.com:443", "so")))
 			}
 			require.Equal(t, []string{
 				"platform carbonio.hosts hosts.syntax[/etc/hosts]",
@@ -142,13 +150,13 @@ func TestJUnitNamesDoNotDependOnTheOutcome(t *testing.T) {
 }
 
 func TestJUnitNamesEachLineInTheText(t *testing.T) {
-	s := scenario{run: run("svc1")}
+	s := scenario{run: newRun("svc1")}
 	for _, target := range []string{"/etc/hosts:2", "/etc/hosts:5"} {
-		f := seen(checks.Fail, "hosts.syntax", target, "wrong")
+		f := newFinding(checks.Fail, "hosts.syntax", target, "wrong")
 		f.Check = &checks.Check{ID: "hosts.syntax", Lines: true}
 		s.add(f)
 	}
-	document := render(t, JUnit, s.report(Options{}))
+	document := render(t, WriteJUnit, s.report(Options{}))
 	require.Equal(t, 1, strings.Count(document, "<testcase"))
 	require.Regexp(t, `(?s)/etc/hosts:2: wrong.*/etc/hosts:5: wrong`, document)
 }
@@ -159,6 +167,7 @@ func TestJUnitSchema(t *testing.T) {
 	if err != nil {
 		t.Skip("xmllint is not installed (libxml2-utils)")
 	}
+
 	valid := func(document string) bool {
 		file := filepath.Join(t.TempDir(), "report.xml")
 		require.NoError(t, os.WriteFile(file, []byte(document), 0o600))
@@ -166,12 +175,15 @@ func TestJUnitSchema(t *testing.T) {
 		t.Log(string(out))
 		return err == nil
 	}
+
 	for name, s := range scenarios() {
 		for _, o := range []Options{{}, {FailOnWarn: true}} {
-			require.True(t, valid(render(t, JUnit, s.report(o))), name)
+			require.True(t, valid(render(t, WriteJUnit, s.report(o))), name)
 		}
 	}
-	good := render(t, JUnit, faults().report(Options{}))
+
+	good := render(t, WriteJUnit, faultsScenario().report(Options{}))
+
 	for what, change := range map[string][2]string{
 		"two cases of one name": {`"hosts.nodes[svc3.example.com]"`, `"hosts.nodes[svc2.example.com]"`},
 		"a suite without host":  {`hostname="svc1.example.com"`, ``},
@@ -184,9 +196,9 @@ func TestJUnitSchema(t *testing.T) {
 }
 
 func TestJUnitSkipsACheckOnlyIfItAppliesNowhere(t *testing.T) {
-	s := scenario{run: run("svc1", "mta1")}
-	s.add(seen(checks.Skip, "mail.queue", "", "no MTA on this node"))
-	require.Contains(t, render(t, JUnit, s.report(Options{})), "<skipped")
-	s.add(from("mta1", seen(checks.Pass, "mail.queue", fqdn("mta1"), "empty")))
-	require.NotContains(t, render(t, JUnit, s.report(Options{})), "<skipped")
+	s := scenario{run: newRun("svc1", "mta1")}
+	s.add(newFinding(checks.Skip, "mail.queue", "", "no MTA on this node"))
+	require.Contains(t, render(t, WriteJUnit, s.report(Options{})), "<skipped")
+	s.add(withVantage("mta1", newFinding(checks.Pass, "mail.queue", fqdn("mta1"), "empty")))
+	require.NotContains(t, render(t, WriteJUnit, s.report(Options{})), "<skipped")
 }

@@ -4,72 +4,108 @@ import (
 	"fmt"
 	"io"
 	"strings"
-
-	"carbonio-check/checks"
 )
 
-// Markdown writes the report for a ticket or a merge request: the verdict, then each
-// cause with what was seen and its fix, ready to paste.
-func Markdown(w io.Writer, r Report) error {
-	m := markdown{wording: newWording(r)}
-	fmt.Fprintf(&m.out, "**%s**%s: %s\n\ncarbonio-check %s", headline(r), escape(extent(r)), counts(r), escape(r.Run.Tool))
-	for _, fact := range facts(r) {
-		m.out.WriteString(" · " + escape(fact))
+// WriteMarkdown writes the report for a ticket or a merge request.
+// It has the verdict, and then each problem with its evidence and its fix.
+func WriteMarkdown(w io.Writer, report Report) error {
+	writer := &markdownWriter{describer: newDescriber(report)}
+
+	writer.writeHeader(report)
+	for _, section := range problemSections {
+		writer.writeSection(section.title, section.entries(report.Findings))
 	}
-	m.out.WriteString("\n")
-	for _, s := range sections {
-		m.section(s.title, fold(r.Findings, s.status, s.belongs))
-	}
-	m.waived(r.Findings)
-	_, err := io.WriteString(w, m.out.String())
+	writer.writeWaived(report.Findings)
+
+	_, err := io.WriteString(w, writer.String())
 	return err
 }
 
-type markdown struct {
-	out strings.Builder
-	wording
+// A markdownWriter builds the Markdown text of a report.
+type markdownWriter struct {
+	strings.Builder
+	describer
 }
 
-func (m *markdown) section(title string, entries []*entry) {
+func (w *markdownWriter) writeHeader(report Report) {
+	fmt.Fprintf(w, "**%s**%s: %s\n\ncarbonio-check %s",
+		verdictHeadline(report), escapeMarkdown(verdictQualifier(report)), describeCounts(report),
+		escapeMarkdown(report.Run.Tool))
+
+	for _, fact := range headerFacts(report) {
+		w.WriteString(" · " + escapeMarkdown(fact))
+	}
+	w.WriteString("\n")
+}
+
+func (w *markdownWriter) writeSection(title string, entries []*problemEntry) {
 	if len(entries) == 0 {
 		return
 	}
-	fmt.Fprintf(&m.out, "\n## %s\n", title)
-	for _, e := range entries {
-		fmt.Fprintf(&m.out, "\n### %s\n\n", e.remarks[0].check)
-		for i, r := range e.remarks {
-			if i == mostRemarks {
-				fmt.Fprintf(&m.out, "- and %d more\n", len(e.remarks)-i)
-				break
-			}
-			fmt.Fprintf(&m.out, "- %s\n", escape(m.located(r, mostNames)))
+
+	fmt.Fprintf(w, "\n## %s\n", title)
+	for _, entry := range entries {
+		w.writeEntry(entry)
+	}
+}
+
+func (w *markdownWriter) writeEntry(entry *problemEntry) {
+	fmt.Fprintf(w, "\n### %s\n\n", entry.lines[0].check)
+	for i, line := range entry.lines {
+		if i == maxLinesPerEntry {
+			fmt.Fprintf(w, "- and %d more\n", len(entry.lines)-i)
+			break
 		}
-		for _, row := range evidence(e.facts(), checks.Fail) {
-			m.block(row.label, row.text)
-		}
-		if len(e.causes) > 0 {
-			fmt.Fprintf(&m.out, "\nCause: %s\n", escape(strings.Join(e.causes, ", ")))
-		} else {
-			m.block("fix", m.fix(e.findings()))
+		fmt.Fprintf(w, "- %s\n", escapeMarkdown(w.describeLine(line, maxNamesInList)))
+	}
+
+	for _, row := range allEvidenceRows(entry.sharedEvidence()) {
+		w.writeCodeBlock(row.label, row.text)
+	}
+
+	if entry.isConsequence() {
+		fmt.Fprintf(w, "\nCause: %s\n", escapeMarkdown(strings.Join(entry.rootCauses, ", ")))
+	} else {
+		w.writeCodeBlock("fix", w.fixText(entry.results()))
+	}
+}
+
+// writeWaived lists the waived problems, each under its waiver.
+func (w *markdownWriter) writeWaived(results []Result) {
+	sections := findWaiverSections(results, false)
+	if len(sections) == 0 {
+		return
+	}
+
+	w.WriteString("\n## Waived\n")
+	for _, section := range sections {
+		fmt.Fprintf(w, "\n%s\n\n", escapeMarkdown(section.waiver.String()))
+		for _, line := range section.lines {
+			description := escapeMarkdown(w.describeLine(line.entryLine, maxNamesInList))
+			fmt.Fprintf(w, "- %s: %s %s\n", line.status, line.check, description)
 		}
 	}
 }
 
-// block is a text as it is. Its fence is longer than any run of backticks in it.
-func (m *markdown) block(label, text string) {
+// writeCodeBlock writes the label, and the text verbatim inside a fence that is longer than any run of backticks
+// in it. It writes nothing for an empty text.
+func (w *markdownWriter) writeCodeBlock(label, text string) {
 	if text == "" {
 		return
 	}
+
 	fence := "```"
 	for strings.Contains(text, fence) {
 		fence += "`"
 	}
-	fmt.Fprintf(&m.out, "\n%s:\n\n%s\n%s\n%s\n", label, fence, text, fence)
+	fmt.Fprintf(w, "\n%s:\n\n%s\n%s\n%s\n", label, fence, text, fence)
 }
 
-// escape keeps a text from being markup: CommonMark takes a backslash before any mark.
-func escape(text string) string {
-	return markup.Replace(text)
-}
+// escapeMarkdown returns the text with a backslash before each character that could start markup.
+// CommonMark allows a backslash before any punctuation.
+func escapeMarkdown(text string) string { return markdownEscaper.Replace(text) }
 
-var markup = strings.NewReplacer(`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "<", `\<`, ">", `\>`, "[", `\[`, "]", `\]`, "|", `\|`, "#", `\#`, "&", `\&`, "~", `\~`, "@", `\@`, "!", `\!`)
+var markdownEscaper = strings.NewReplacer(
+	`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "<", `\<`, ">", `\>`, "[", `\[`, "]", `\]`,
+	"|", `\|`, "#", `\#`, "&", `\&`, "~", `\~`, "@", `\@`, "!", `\!`,
+)

@@ -12,17 +12,17 @@ import (
 	"carbonio-check/checks"
 )
 
-func many40(status checks.Status) scenario {
-	s := scenario{run: run("svc1")}
+func fortyProblemsScenario(status checks.Status) scenario {
+	s := scenario{run: newRun("svc1")}
 	for i := range 40 {
-		s.add(seen(status, fmt.Sprintf("a.c%d", i), "x", "::error::a | b, 100 %%\nnext"))
+		s.add(newFinding(status, fmt.Sprintf("a.c%d", i), "x", "::error::a | b, 100 %%\nnext"))
 	}
 	return s
 }
 
-// A bar in a message would be read as performance data, and a second line as detail.
+// Nagios would read a "|" in a message as performance data, and a second line as details.
 func TestNagiosIsOneLineWithOneBar(t *testing.T) {
-	out := render(t, Nagios, many40(checks.Fail).report(Options{}))
+	out := render(t, WriteNagios, fortyProblemsScenario(checks.Fail).report(Options{}))
 	require.Equal(t, 1, strings.Count(out, "|"), out)
 	require.Equal(t, 1, strings.Count(out, "\n"), out)
 	require.Less(t, len(out), 4096)
@@ -30,43 +30,47 @@ func TestNagiosIsOneLineWithOneBar(t *testing.T) {
 
 func TestNagiosCode(t *testing.T) {
 	for statuses, want := range map[string]int{"pass": 0, "pass warn": 1, "warn unknown": 3, "unknown fail": 2, "skip": 3} {
-		s := scenario{run: run("svc1")}
+		s := scenario{run: newRun("svc1")}
 		for status := range strings.FieldsSeq(statuses) {
-			s.add(seen(checks.Status(status), "a.b", "", "said"))
+			s.add(newFinding(checks.Status(status), "a.b", "", "said"))
 		}
-		require.Equal(t, want, s.report(Options{}).NagiosCode(), statuses)
+		require.Equal(t, want, s.report(Options{}).NagiosExitCode(), statuses)
 	}
 }
 
-// Consul keeps the end of 4,096 bytes, and a literal \n breaks a line of Checkmk, where one that
-// is malformed costs all local checks of the node.
+// Consul keeps only the last 4,096 bytes. A literal \n breaks a line for Checkmk, which then discards all local
+// checks of the node.
 func TestMonitorsGetWholeLines(t *testing.T) {
-	s := scenario{run: run("svc1")}
+	s := scenario{run: newRun("svc1")}
+
 	for i := range 40 {
-		s.add(seen(checks.Fail, fmt.Sprintf("a%d.b", i%3), fmt.Sprint(i), "%s", strings.Repeat(`é|\n"' `, 1000)))
+		s.add(newFinding(checks.Fail, fmt.Sprintf("a%d.b", i%3), fmt.Sprint(i), "%s", strings.Repeat(`é|\n"' `, 1000)))
 	}
-	s.add(blocked("c.d", "x", "a1.b", "1"), seen(checks.Skip, "e.f", "", "does not apply"))
-	nagios := render(t, Nagios, s.report(Options{}))
+
+	s.add(newBlocked("c.d", "x", "a1.b", "1"), newFinding(checks.Skip, "e.f", "", "does not apply"))
+	nagios := render(t, WriteNagios, s.report(Options{}))
 	require.Less(t, len(nagios), 4096)
 	require.True(t, utf8.ValidString(nagios))
 	require.Contains(t, nagios, " | causes=40;;0 ")
-	require.Less(t, len(NagiosError(errors.New(strings.Repeat("x|", 4000)))), 4096)
+	require.Less(t, len(NagiosErrorLine(errors.New(strings.Repeat("x|", 4000)))), 4096)
 
-	checkmk := render(t, Checkmk, s.report(Options{}))
+	checkmk := render(t, WriteCheckmk, s.report(Options{}))
 	checkmk, found := strings.CutPrefix(checkmk, "<<<local:sep(0)>>>\n")
 	require.True(t, found)
 	require.Equal(t, 5, strings.Count(checkmk, "\n"), "the verdict, and four subjects that apply")
+
 	for line := range strings.Lines(checkmk) {
 		require.Regexp(t, `^cached\(1782898202,86400\) [23] "Carbonio( [a-c]\d?)?" - [^|]+\n$`, line)
 		require.NotContains(t, line, `\n`)
 	}
+
 	require.Contains(t, checkmk, `3 "Carbonio c" - not checked, because of a1.b 1`)
 }
 
-// GitHub shows ten annotations of a kind, and says nothing of the others.
+// GitHub shows ten annotations of each level, and silently drops the rest.
 func TestGitHubShowsTen(t *testing.T) {
 	for status, command := range map[checks.Status]string{checks.Fail: "::error ", checks.Warn: "::warning "} {
-		out := render(t, GitHub, many40(status).report(Options{}))
+		out := render(t, WriteGitHub, fortyProblemsScenario(status).report(Options{}))
 		require.Equal(t, 10, strings.Count("\n"+out, "\n"+command), out)
 		require.Contains(t, out, "and 31 more")
 		for line := range strings.Lines(out) {
@@ -75,14 +79,13 @@ func TestGitHubShowsTen(t *testing.T) {
 	}
 }
 
-// A series for each target of each node would be a thousand times as many, and a
-// timestamp makes the collector skip the file.
+// The number of series must not grow with the platform, and a timestamp would make the collector skip the file.
 func TestPrometheusIsBounded(t *testing.T) {
-	s := scenario{run: run("svc1", "svc2")}
+	s := scenario{run: newRun("svc1", "svc2")}
 	for i := range 1000 {
-		s.add(seen(checks.Fail, "network.port", fmt.Sprint(i), `closed "now"`))
+		s.add(newFinding(checks.Fail, "network.port", fmt.Sprint(i), `closed "now"`))
 	}
-	out := render(t, Prometheus, s.report(Options{}))
+	out := render(t, WritePrometheus, s.report(Options{}))
 	require.Less(t, strings.Count(out, "\n"), 40)
 	for line := range strings.Lines(out) {
 		if !strings.HasPrefix(line, "#") {
@@ -91,28 +94,28 @@ func TestPrometheusIsBounded(t *testing.T) {
 	}
 }
 
-// One metric of every pair of nodes does not displace the others, and no series is given twice.
+// A metric for every pair of nodes does not displace the other metrics, and no series appears twice.
 func TestPrometheusMeasured(t *testing.T) {
 	rtt := &checks.Metric{Name: "network_rtt_seconds", Doc: "The round trip."}
 	free := &checks.Metric{Name: "storage_free_bytes", Doc: "The free space."}
-	s := scenario{run: run("svc1")}
+	s := scenario{run: newRun("svc1")}
 	for i := range 1200 {
-		s.add(seen(checks.Pass, "network.ping", fmt.Sprint(i), "responds").WithMeasurement(rtt, 0.001))
+		s.add(newFinding(checks.Pass, "network.ping", fmt.Sprint(i), "responds").WithMeasurement(rtt, 0.001))
 	}
 	for range 2 {
-		s.add(seen(checks.Pass, "storage.space", `/a"b`, "free").WithMeasurement(free, 1.5e9))
+		s.add(newFinding(checks.Pass, "storage.space", `/a"b`, "free").WithMeasurement(free, 1.5e9))
 	}
-	out := render(t, Prometheus, s.report(Options{}))
+	out := render(t, WritePrometheus, s.report(Options{}))
 	require.Equal(t, 1, strings.Count(out, "\ncarbonio_check_storage_free_bytes{target=\"/a\\\"b\",vantage=\"svc1.example.com\"} 1.5e+09\n"), out)
 	require.Equal(t, 999, strings.Count(out, "\ncarbonio_check_network_rtt_seconds{"))
 	require.Contains(t, out, "\ncarbonio_check_omitted_measurements 201\n")
 }
 
-// Nothing that a server said is markup, or ends a block.
+// Text from a server can neither become markup nor end a code block.
 func TestMarkdownIsText(t *testing.T) {
-	s := scenario{run: run("svc1")}
-	s.add(seen(checks.Fail, "a.b", "x", "<script> *bold* [link](http://x) @all").Got("```\n# a heading").WithRemedy(checks.Run("echo ````")))
-	out := render(t, Markdown, s.report(Options{}))
+	s := scenario{run: newRun("svc1")}
+	s.add(newFinding(checks.Fail, "a.b", "x", "<script> *bold* [link](http://x) @all").Got("```\n# a heading").WithRemedy(checks.Run("echo ````")))
+	out := render(t, WriteMarkdown, s.report(Options{}))
 	require.Contains(t, out, `\<script\> \*bold\* \[link\](http://x) \@all`)
 	require.Contains(t, out, "\n````\n```\n# a heading\n````\n")
 	require.Contains(t, out, "\n`````\necho ````\n`````\n")

@@ -5,71 +5,85 @@ import (
 	"io"
 	"strings"
 	"unicode/utf8"
+
+	"carbonio-check/report/terminal"
 )
 
-// worstCauses is how many of them a monitor's one line names.
-const worstCauses = 5
+const (
+	// maxMonitorProblems is how many problems the status line for a monitoring system names.
+	maxMonitorProblems = 5
+	// maxMonitorTextBytes limits the text in a status line. The whole line must stay below 4,096 bytes,
+	// because Consul keeps only the end of a longer one.
+	maxMonitorTextBytes = 3000
+)
 
-// mostText is how many bytes of text such a line has: with all the rest it must be shorter than
-// 4,096, of which Consul keeps only the end.
-const mostText = 3000
-
-// Nagios writes one line for Nagios and Icinga: the state, the worst causes, and
-// performance data after a bar. Evidence stays out: monitors are read by many.
-func Nagios(w io.Writer, r Report) error {
-	text := strings.Join(append([]string{headline(r) + ": " + counts(r)}, newWording(r).gravest(r.Findings)...), "; ")
-	s := r.Summary
-	_, err := fmt.Fprintf(w, "%s - %s | causes=%d;;0 failed=%d warnings=%d unknown=%d passed=%d time=%.3fs\n",
-		[...]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}[r.NagiosCode()], plain(text),
-		s.Causes, s.Fail, s.Warn, s.Unknown, s.Pass, max(r.Run.Duration, 0).Seconds())
-	return err
-}
-
-// NagiosError is the line of a run that was not possible.
-func NagiosError(err error) string { return "UNKNOWN - " + plain(line(err.Error())) }
-
-// gravest are the worst causes among these findings.
-func (w wording) gravest(findings []Result) []string {
-	var out []string
-	for _, s := range sections {
-		for _, e := range fold(findings, s.status, s.belongs) {
-			out = append(out, e.remarks[0].check+" "+w.located(condensed(e.remarks)[0], 1))
-		}
-	}
-	return out[:min(len(out), worstCauses)]
-}
-
-// plain is a text that a monitor takes as it is: after a bar would be performance data, and
-// a backslash with an n would break the line.
-func plain(text string) string {
-	text = strings.NewReplacer("|", "/", `\n`, `\ n`).Replace(text)
-	if len(text) <= mostText {
-		return text
-	}
-	cut := mostText
-	for !utf8.RuneStart(text[cut]) {
-		cut--
-	}
-	return text[:cut] + "…"
-}
-
-// The exit status of Nagios' plugins.
+// The exit codes of a Nagios plugin. Checkmk uses the same numbers for its states.
 const (
 	nagiosOK = iota
 	nagiosWarning
 	nagiosCritical
+	// NagiosUnknown is the plugin's exit code if the state could not be determined.
 	NagiosUnknown
 )
 
-// NagiosCode is the exit status for Nagios.
-func (r Report) NagiosCode() int {
+// nagiosStateNames holds the name of each plugin exit code.
+var nagiosStateNames = [...]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
+
+// WriteNagios writes one status line for Nagios or Icinga, with the state, the worst problems and performance data.
+// It leaves out the evidence, because many people can read a monitoring system.
+func WriteNagios(w io.Writer, report Report) error {
+	parts := []string{verdictHeadline(report) + ": " + describeCounts(report)}
+	parts = append(parts, newDescriber(report).describeWorstProblems(report.Findings)...)
+
+	summary := report.Summary
+	_, err := fmt.Fprintf(w, "%s - %s | causes=%d;;0 failed=%d warnings=%d unknown=%d passed=%d time=%.3fs\n",
+		nagiosStateNames[report.NagiosExitCode()], escapeMonitorText(strings.Join(parts, "; ")),
+		summary.Causes, summary.Fail, summary.Warn, summary.Unknown, summary.Pass,
+		max(report.Run.Duration, 0).Seconds())
+	return err
+}
+
+// NagiosErrorLine returns the status line for an error that prevented the run.
+func NagiosErrorLine(err error) string {
+	return "UNKNOWN - " + escapeMonitorText(terminal.SanitizeLine(err.Error()))
+}
+
+// NagiosExitCode returns the exit code for a run as a Nagios plugin.
+func (r Report) NagiosExitCode() int {
 	switch {
 	case r.Summary.Fail > 0:
 		return nagiosCritical
-	case r.ExitCode() != 0 && r.ExitCode() != 4:
+	case r.ExitCode() != exitOK && r.ExitCode() != exitWarnings:
 		return NagiosUnknown
 	case r.Summary.Warn > 0:
 		return nagiosWarning
 	}
 	return nagiosOK
+}
+
+// describeWorstProblems returns a short description for each of the first maxMonitorProblems entries.
+func (d describer) describeWorstProblems(results []Result) []string {
+	var descriptions []string
+	for _, section := range problemSections {
+		for _, entry := range section.entries(results) {
+			firstLine := summarizeLocalFaults(entry.lines)[0]
+			descriptions = append(descriptions, entry.lines[0].check+" "+d.describeLine(firstLine, 1))
+		}
+	}
+	return descriptions[:min(len(descriptions), maxMonitorProblems)]
+}
+
+// escapeMonitorText returns the text in a form that fits into a status line, cut to maxMonitorTextBytes.
+// A "|" would start the performance data, and a literal `\n` would break the line.
+func escapeMonitorText(text string) string {
+	text = strings.NewReplacer("|", "/", `\n`, `\ n`).Replace(text)
+	if len(text) <= maxMonitorTextBytes {
+		return text
+	}
+
+	end := maxMonitorTextBytes
+	for !utf8.RuneStart(text[end]) {
+		end--
+	}
+	return text[:end] + "…"
 }

@@ -13,9 +13,9 @@ import (
 	"carbonio-check/runner"
 )
 
-// TestObservationsSchema holds the schema against what is written.
+// TestObservationsSchema validates each line of an observations file against the published schema.
 func TestObservationsSchema(t *testing.T) {
-	schema := compile(t, "../docs/observations.schema.json")
+	schema := compileSchema(t, "../docs/observations.schema.json")
 	target := checks.Target[json.RawMessage]{Name: "mbox1:9092", Node: "mbox1", Address: "10.0.0.7:9092", Ask: json.RawMessage(`{"tcp":[9092]}`)}
 	node := runner.Node{
 		Run:     runner.Run{ID: "1", Tool: "0.2", Started: time.Unix(0, 0).UTC(), Took: time.Second},
@@ -26,13 +26,15 @@ func TestObservationsSchema(t *testing.T) {
 			Data: json.RawMessage(`{"open":true}`), Unseen: &checks.ProbeError{Code: checks.CodeTimeout, Words: "5s"},
 		}},
 	}
+
 	var b bytes.Buffer
 	require.NoError(t, runner.Write(&b, node))
 	lines := strings.Split(strings.TrimSpace(b.String()), "\n")
 	require.Len(t, lines, 5)
+
 	for i, change := range [][2]string{{"/v3", "/v1"}, {`"nodes"`, `"node"`}, {`"name"`, `"called"`}, {`"kind"`, `"sort"`}, {"sha256:", "md5:"}} {
-		require.NoError(t, validate(t, schema, lines[i]))
+		require.NoError(t, validateJSON(t, schema, lines[i]))
 		require.Contains(t, lines[i], change[0])
-		require.Error(t, validate(t, schema, strings.Replace(lines[i], change[0], change[1], 1)))
+		require.Error(t, validateJSON(t, schema, strings.Replace(lines[i], change[0], change[1], 1)))
 	}
 }

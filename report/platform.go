@@ -6,51 +6,61 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
+	"carbonio-check/report/terminal"
 )
 
-// Platform is what the report is about: its nodes, and the services that several of them
-// carry together.
+// A Platform lists the nodes and clusters that a report is about.
 type Platform struct {
 	Nodes    []Node    `json:"nodes"`
 	Clusters []Cluster `json:"clusters,omitempty"`
 }
 
-// A Node is one of the platform, with the names of its components.
+// A Node is a node of the platform, with the titles of its components.
 type Node struct {
 	Name       string   `json:"name"`
 	Components []string `json:"components,omitempty"`
 }
 
-// A Cluster is a service of several nodes, as all that looked saw it together.
+// A Cluster is a service that runs on several nodes. Its state is merged from the observations of all vantages.
 type Cluster struct {
 	Service string   `json:"service"`
-	Check   string   `json:"check"` // that says what it can lose
+	Check   string   `json:"check"` // the ID of the check that judges the cluster's failure tolerance
 	Leader  string   `json:"leader,omitempty"`
 	Members []string `json:"members"`
-	Able    []string `json:"able"`   // of these, the ones that vote or could take over now
-	Unseen  []string `json:"unseen"` // of these, the ones for which that is unknown
-	// Spare is how many more it can lose for certain, whichever they are; below zero it has
-	// stopped, or may have.
+	Able    []string `json:"able"`   // the members that vote, or could take over now
+	Unseen  []string `json:"unseen"` // the members whose state is unknown
+	// Spare is how many more members the cluster can certainly lose, whichever they are.
+	// If it is negative, the cluster has stopped or may have stopped.
 	Spare int `json:"spare"`
 }
 
 func newPlatform(nodes []platform.Node, clusters []checks.Cluster) Platform {
-	out := Platform{Nodes: make([]Node, len(nodes))}
-	for i, n := range nodes {
-		one := Node{Name: line(n.Name)}
-		for _, c := range n.Components {
-			one.Components = append(one.Components, line(c.Title()))
-		}
-		out.Nodes[i] = one
-	}
-	for _, c := range cluster.Merge(clusters) {
-		spare, _ := cluster.FailureTolerance(c)
-		out.Clusters = append(out.Clusters, Cluster{
-			Service: line(c.Service), Check: line(c.Check.ID), Leader: line(c.Leader),
-			Members: lines(c.Members), Able: lines(c.Able), Unseen: lines(c.Unseen), Spare: spare,
+	published := Platform{Nodes: make([]Node, len(nodes))}
+	for i, node := range nodes {
+		published.Nodes[i].Name = terminal.SanitizeLine(node.Name)
+		published.Nodes[i].Components = xslices.Map(node.Components, func(component platform.Component) string {
+			return terminal.SanitizeLine(component.Title())
 		})
 	}
-	slices.SortStableFunc(out.Clusters, func(a, b Cluster) int { return strings.Compare(a.Service, b.Service) })
-	return out
+
+	for _, merged := range cluster.Merge(clusters) {
+		tolerance, _ := cluster.FailureTolerance(merged)
+		published.Clusters = append(published.Clusters, Cluster{
+			Service: terminal.SanitizeLine(merged.Service),
+			Check:   terminal.SanitizeLine(merged.Check.ID),
+			Leader:  terminal.SanitizeLine(merged.Leader),
+			Members: sanitizeLines(merged.Members),
+			Able:    sanitizeLines(merged.Able),
+			Unseen:  sanitizeLines(merged.Unseen),
+			Spare:   tolerance,
+		})
+	}
+	slices.SortStableFunc(published.Clusters, func(a, b Cluster) int { return strings.Compare(a.Service, b.Service) })
+	return published
+}
+
+func (p Platform) nodeNames() []string {
+	return xslices.Map(p.Nodes, func(node Node) string { return node.Name })
 }

@@ -11,198 +11,240 @@ import (
 	"text/template"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// ErrNoInventory is why there is no playbook of a run that was given none.
+// ErrNoInventory is returned by [WritePlaybook] for a run without an inventory.
 var ErrNoInventory = errors.New("--output playbook needs an inventory: name it with -i")
-
-// Playbook writes the remedies as an Ansible playbook: a task for each step that
-// [checks.Remedy.Mends], and comments for all else.
-func Playbook(w io.Writer, r Report) error {
-	if len(r.Run.Inventories) == 0 {
-		return ErrNoInventory
-	}
-	p := newPlay(r)
-	for _, e := range inPlayOrder(r.Findings) {
-		p.add(e)
-	}
-	t, err := template.New("").Delims("<%", "%>").
-		Funcs(template.FuncMap{"comment": yamlComment, "literal": yamlLiteral, "list": yamlList}).Parse(playbookTemplate)
-	if err != nil {
-		return err
-	}
-	return t.Execute(w, p)
-}
 
 //go:embed playbook.tmpl
 var playbookTemplate string
 
-// A play is the only one of its playbook. With one for each fault, Ansible would give up as soon
-// as all hosts of one had failed.
-type play struct {
-	Run       Run
-	Inventory string // as arguments
-	Problems  [][]playItem
+// WritePlaybook writes the remedies as an Ansible playbook. Each step that is marked with
+// [checks.Remedy.Automatable] becomes a task, and every other step becomes a comment.
+func WritePlaybook(w io.Writer, report Report) error {
+	if len(report.Run.Inventories) == 0 {
+		return ErrNoInventory
+	}
 
-	words    wording
-	excluded map[string]string // by node of the inventory: why it gets no tasks, if so
-	hosts    map[string]bool
+	play := newAnsiblePlay(report)
+	for _, entry := range entriesInPlayOrder(report.Findings) {
+		play.addProblem(entry)
+	}
+
+	// The default delimiters would clash with those of Jinja.
+	parsed, err := template.New("").
+		Delims("<%", "%>").
+		Funcs(template.FuncMap{"comment": yamlComment, "literal": yamlLiteral, "list": yamlList}).
+		Parse(playbookTemplate)
+	if err != nil {
+		return err
+	}
+	return parsed.Execute(w, play)
 }
 
-// A playItem is a task or, without hosts, a comment.
+// An ansiblePlay is the data for playbook.tmpl. The playbook has a single play. With one play for each problem,
+// Ansible would stop as soon as all hosts of one play had failed.
+type ansiblePlay struct {
+	Run           RunInfo
+	InventoryArgs string       // the -i arguments for the commands that the playbook suggests
+	Problems      [][]playItem // the tasks and comments for each problem
+
+	describer describer
+	// exclusionReasons has a key for each node of the inventory. The value is why it gets no tasks, or "".
+	exclusionReasons map[string]string
+	hasTask          map[string]bool // by node
+}
+
+// A playItem is a task if it has Hosts, and a comment otherwise.
 type playItem struct {
-	Heading     string // of the comment, unless the one before has the same
-	Comment     string
+	Heading string // the heading of a comment; it is not repeated if the previous item has the same
+	Comment string
+
 	Name        string
 	Hosts, Tags []string
 	checks.Step
 }
 
-func newPlay(r Report) *play {
-	p := &play{Run: r.Run, Inventory: "-i INVENTORY", words: newWording(r), excluded: map[string]string{}, hosts: map[string]bool{}}
-	if checks.IsShellSafe(r.Run.Inventories...) {
-		p.Inventory = "-i " + strings.Join(r.Run.Inventories, " -i ")
+func newAnsiblePlay(report Report) *ansiblePlay {
+	play := &ansiblePlay{
+		Run:              report.Run,
+		InventoryArgs:    "-i INVENTORY",
+		describer:        newDescriber(report),
+		exclusionReasons: map[string]string{},
+		hasTask:          map[string]bool{},
 	}
-	for _, n := range r.Platform.Nodes {
-		if p.excluded[n.Name] = ""; isPattern(n.Name) {
-			p.excluded[n.Name] = "Ansible would take the name of the node for a pattern"
+	if checks.IsShellSafe(report.Run.Inventories...) {
+		play.InventoryArgs = "-i " + strings.Join(report.Run.Inventories, " -i ")
+	}
+
+	for _, node := range report.Platform.Nodes {
+		play.exclusionReasons[node.Name] = ""
+		if looksLikeHostPattern(node.Name) {
+			play.exclusionReasons[node.Name] = "Ansible would take the name of the node for a pattern"
 		}
 	}
-	for _, f := range r.Findings {
-		if f.Waived != nil && f.Waived.Node != "" {
-			p.excluded[f.Waived.Node] = "the node is under maintenance"
+	for _, result := range report.Findings {
+		if result.Waived != nil && result.Waived.Node != "" {
+			play.exclusionReasons[result.Waived.Node] = "the node is under maintenance"
 		}
 	}
-	return p
+	return play
 }
 
-// Hosts are those that have a task.
-func (p *play) Hosts() []string { return slices.Sorted(maps.Keys(p.hosts)) }
+// Hosts returns the sorted names of the nodes that have at least one task.
+func (p *ansiblePlay) Hosts() []string { return slices.Sorted(maps.Keys(p.hasTask)) }
 
-// inPlayOrder are the problems in the order of the checks, which has causes first; but host names
-// come before the hosts files that depend on them, and what could not be checked comes last.
-func inPlayOrder(findings []Result) []*entry {
-	place := map[string]int{}
-	for i, f := range findings {
-		place[f.Check] = i
-	}
-	place["system.hostname"] = -1
-	rank := func(e *entry) int {
-		if len(e.causes) > 0 {
-			return len(findings)
+// entriesInPlayOrder returns the problems in catalogue order, which puts causes before their effects.
+// Checks with FixFirst come before all others. Outages with a root cause follow at the end, and then the unknowns.
+func entriesInPlayOrder(results []Result) []*problemEntry {
+	positions := map[string]int{} // by check
+	for i, result := range results {
+		positions[result.Check] = i
+		if result.checkTraits().FixFirst {
+			positions[result.Check] = -1
 		}
-		return place[e.remarks[0].check]
 	}
-	entries := append(fold(findings, checks.Fail, unwaived), fold(findings, checks.Warn, unwaived)...)
-	slices.SortStableFunc(entries, func(a, b *entry) int { return rank(a) - rank(b) })
-	return append(entries, fold(findings, checks.Unknown, unwaived)...)
+
+	rank := func(entry *problemEntry) int {
+		if entry.isConsequence() {
+			return len(results)
+		}
+		return positions[entry.lines[0].check]
+	}
+
+	entries := slices.Concat(
+		collapseResults(results, checks.Fail, Result.isNotWaived),
+		collapseResults(results, checks.Warn, Result.isNotWaived),
+	)
+	slices.SortStableFunc(entries, func(a, b *problemEntry) int { return rank(a) - rank(b) })
+	return append(entries, collapseResults(results, checks.Unknown, Result.isNotWaived)...)
 }
 
-// add adds a problem: what was found, and what to do.
-func (p *play) add(e *entry) {
-	var items []playItem
-	findings := e.findings()
-	for _, r := range e.remarks {
-		items = append(items, playItem{Comment: strings.ToUpper(string(findings[0].Status)) + " " + r.check + ": " + p.words.located(r, mostNames)})
+// addProblem adds a comment that describes the entry, followed by the items for its remedies.
+func (p *ansiblePlay) addProblem(entry *problemEntry) {
+	results := entry.results()
+	status := strings.ToUpper(string(results[0].Status))
+
+	items := xslices.Map(entry.lines, func(line *entryLine) playItem {
+		return playItem{Comment: status + " " + line.check + ": " + p.describer.describeLine(line, maxNamesInList)}
+	})
+	for _, remedy := range findSharedRemedies(results) {
+		items = append(items, p.remedyItems(results[0], remedy)...)
 	}
-	for _, r := range shareRemedies(findings) {
-		items = append(items, p.remedy(findings[0], r)...)
-	}
+
 	p.Problems = append(p.Problems, items)
 }
 
-// remedy makes tasks of its steps up to the first change that is left to a person, on which
-// the later ones may depend.
-func (p *play) remedy(f Result, r *sharedRemedy) []playItem {
+// remedyItems returns the tasks and comments for one remedy. After the first command that a person must run,
+// no step becomes a task, because it may depend on that command.
+func (p *ansiblePlay) remedyItems(result Result, remedy *sharedRemedy) []playItem {
 	var items []playItem
-	var manual checks.Remedy
-	heading := "Not a task: " + whyManual(f, r.steps)
-	flush := func() {
-		if len(manual) > 0 {
-			items, manual = append(items, p.byHand(heading, manual, r.nodes)), nil
+	var manualSteps checks.Remedy
+	heading := "Not a task: " + manualFixReason(result, remedy.steps)
+
+	flushManualSteps := func() {
+		if len(manualSteps) > 0 {
+			items = append(items, p.commentItem(heading, manualSteps, remedy.nodes))
+			manualSteps = nil
 		}
 	}
-	held := f.Status == checks.Unknown
-	for _, s := range r.steps {
-		if held = held || s.Run != "" && !s.Repeatable; held || s.State == "" {
-			manual = append(manual, s)
+
+	needsPerson := result.Status == checks.Unknown
+	for _, step := range remedy.steps {
+		needsPerson = needsPerson || step.Run != "" && !step.Repeatable
+		if needsPerson || step.State == "" {
+			manualSteps = append(manualSteps, step)
 			continue
 		}
+
 		heading = "By hand, if needed:"
-		flush()
-		items = append(items, p.task(f, s, r.nodes)...)
+		flushManualSteps()
+		items = append(items, p.taskItems(result, step, remedy.nodes)...)
 	}
-	if held {
-		heading = "Not a task: " + whyManual(f, manual)
+
+	if needsPerson {
+		heading = "Not a task: " + manualFixReason(result, manualSteps)
 	}
-	flush()
+	flushManualSteps()
 	return items
 }
 
-// task is a step for those of its nodes that Ansible may change, and a comment for each other one.
-func (p *play) task(f Result, s checks.Step, nodes []string) []playItem {
-	if !s.Here {
-		nodes = []string{s.Node}
+// taskItems returns one task for the nodes that Ansible may change, and a comment for each other node of the step.
+func (p *ansiblePlay) taskItems(result Result, step checks.Step, nodes []string) []playItem {
+	if !step.Here {
+		nodes = []string{step.Node}
 	}
+	task := playItem{
+		Name: result.Check + ": " + result.checkTitle,
+		Tags: []string{result.Subject(), result.Check},
+		Step: step,
+	}
+
 	var items []playItem
-	task := playItem{Name: f.Check + ": " + f.title, Tags: []string{f.Subject(), f.Check}, Step: s}
 	for _, node := range nodes {
-		if why, known := p.excluded[node]; why != "" || !known {
-			items = append(items, p.byHand("Not a task: "+cmp.Or(why, "the node is not in the inventory"), checks.Remedy{s}, []string{node}))
+		if reason, isInInventory := p.exclusionReasons[node]; reason != "" || !isInInventory {
+			heading := "Not a task: " + cmp.Or(reason, "the node is not in the inventory")
+			items = append(items, p.commentItem(heading, checks.Remedy{step}, []string{node}))
 			continue
 		}
-		task.Hosts, p.hosts[node] = append(task.Hosts, node), true
+		task.Hosts = append(task.Hosts, node)
+		p.hasTask[node] = true
 	}
+
 	if len(task.Hosts) > 0 {
 		items = append(items, task)
 	}
 	return items
 }
 
-func (p *play) byHand(heading string, steps checks.Remedy, nodes []string) playItem {
-	var lines []string
-	for _, r := range pasteLines(p.words.forNodes(steps, nodes, false)) {
-		lines = append(lines, "  "+r.text)
-	}
+// commentItem returns a comment with steps that a person must carry out on the nodes.
+func (p *ansiblePlay) commentItem(heading string, steps checks.Remedy, nodes []string) playItem {
+	rows := remedyRows(p.describer.addressRemedy(steps, nodes, false))
+	lines := xslices.Map(rows, func(row detailRow) string { return "  " + row.text })
 	return playItem{Heading: heading, Comment: strings.Join(lines, "\n")}
 }
 
-// whyManual is why steps are left to a person.
-func whyManual(f Result, steps checks.Remedy) string {
+// manualFixReason returns why the steps of the result's remedy are left to a person.
+func manualFixReason(result Result, steps checks.Remedy) string {
 	switch {
-	case f.Status == checks.Unknown:
+	case result.Status == checks.Unknown:
 		return "it could not be checked"
-	case !slices.ContainsFunc(steps, func(s checks.Step) bool { return !s.Repeatable }):
+	case xslices.All(steps, func(step checks.Step) bool { return step.Repeatable }):
 		return "somebody has to look at it and decide"
 	}
-	switch f.Subject() {
-	case "inventory", "control", "dns", "loadbalancer", "s3":
+
+	switch result.moduleTraits().RemedyScope {
+	case checks.RemedyOutsideNode:
 		return "a node cannot fix this by itself"
-	case "network":
+	case checks.RemedyInNetwork:
 		return "a change to a firewall or the network can end connections"
-	case "directory", "mesh", "postgres", "zookeeper", "kafka", "replica", "resilience":
+	case checks.RemedyInCluster:
 		return "it concerns a cluster"
-	case "storage", "backup":
+	case checks.RemedyOnStorage:
 		return "it needs a decision about disks or data"
+	default:
+		return "it needs a decision, or may stop something"
 	}
-	return "it needs a decision, or may stop something"
 }
 
-// YAML is written here and not by the library, which does not keep comments between tasks in
-// their place. All text has been through [Result.clean]: a line ends with \n and nothing else.
+// The functions below write YAML by hand, because the YAML library does not keep comments between tasks in place.
+// They rely on all text being sanitized, so that "\n" is the only line break.
 
+// yamlComment returns the text as comment lines at the indentation of a task.
 func yamlComment(text string) string { return "    # " + strings.ReplaceAll(text, "\n", "\n    # ") }
 
-func yamlList(plain []string) string { return `["` + strings.Join(plain, `", "`) + `"]` }
+// yamlList returns a flow sequence of the items, which must not contain characters that need escaping.
+func yamlList(items []string) string { return `["` + strings.Join(items, `", "`) + `"]` }
 
-// yamlLiteral is the value of a task's variable, which Ansible takes as it is.
+// yamlLiteral returns the text as a block scalar for a task's variable, which Ansible will not expand.
 func yamlLiteral(text string) string {
-	head := "|-"
+	header := "|-"
 	if strings.TrimSpace(text) != text {
-		head = "|2-"
+		header = "|2-"
 	}
-	if jinja.MatchString(text) {
-		head = "!unsafe " + head
+	if jinjaStartPattern.MatchString(text) {
+		header = "!unsafe " + header
 	}
-	return strings.ReplaceAll(head+"\n"+text, "\n", "\n          ")
+	return strings.ReplaceAll(header+"\n"+text, "\n", "\n          ")
 }

@@ -13,11 +13,12 @@ import (
 	"carbonio-check/runner"
 )
 
-// playbookOf is that for findings on the nodes a, b and "a,b", and its tasks as YAML reads them: `["a"] command`.
-func playbookOf(t *testing.T, findings ...checks.Finding) (playbook string, tasks []string) {
+// renderPlaybook returns the playbook for findings on the nodes a, b and "a,b". It also returns the tasks as a YAML
+// parser reads them, each in the form `["a"] command`.
+func renderPlaybook(t *testing.T, findings ...checks.Finding) (playbook string, tasks []string) {
 	t.Helper()
 	nodes := []platform.Node{{Name: "a"}, {Name: "b"}, {Name: "a,b"}}
-	playbook = render(t, Playbook, New(Run{Inventories: []string{"inventory"}}, nodes, runner.Judgement{Findings: findings}, Options{}))
+	playbook = render(t, WritePlaybook, New(RunInfo{Inventories: []string{"inventory"}}, nodes, runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{}))
 	require.True(t, strings.HasSuffix(playbook, "check again: carbonio-check fleet -i inventory\"\n"), playbook)
 	var plays []struct {
 		Tasks []struct {
@@ -25,47 +26,53 @@ func playbookOf(t *testing.T, findings ...checks.Finding) (playbook string, task
 			Vars struct{ Fix string }
 		}
 	}
+
 	document, err := platform.ParseYAML([]byte(playbook))
 	require.NoError(t, err, playbook)
 	require.NoError(t, document.Load(&plays))
 	all := plays[0].Tasks
+
 	for _, task := range all[:len(all)-1] {
 		tasks = append(tasks, strings.TrimPrefix(task.When, "inventory_hostname in ")+" "+task.Vars.Fix)
 	}
+
 	return playbook, tasks
 }
 
-func mending(command string) checks.Remedy { return checks.RunHere(command).Automatable("cat /etc/x") }
+func automatableRemedy(command string) checks.Remedy {
+	return checks.RunHere(command).Automatable("cat /etc/x")
+}
 
 func failureOn(node, id string, fix checks.Remedy) checks.Finding {
-	return check(id).Fail(checks.Inferred(node), node, "it is wrong").WithRemedy(fix)
+	return fakeCheck(id).Fail(checks.Inferred(node), node, "it is wrong").WithRemedy(fix)
 }
 
 func TestPlaybookOrder(t *testing.T) {
-	warning := failureOn("a", "system.hostname", mending("name"))
+	warning := failureOn("a", "system.hostname", automatableRemedy("name"))
 	warning.Status = checks.Warn
-	_, tasks := playbookOf(t,
-		failureOn("a", "hosts.self", mending("one").Then(checks.RunHere("look").Repeatable(), mending("two"))),
-		failureOn("a", "system.locale", mending("locale")), failureOn("b", "system.locale", mending("locale")),
-		warning, failureOn("", "clock.timezone", mending("zone").OnNode("b")),
-		failureOn("a", "services.units", mending("start")), failureOn("b", "services.units", checks.RunHere("start")))
+	_, tasks := renderPlaybook(t,
+		failureOn("a", "hosts.self", automatableRemedy("one").Then(checks.RunHere("look").Repeatable(), automatableRemedy("two"))),
+		failureOn("a", "system.locale", automatableRemedy("locale")), failureOn("b", "system.locale", automatableRemedy("locale")),
+		warning, failureOn("", "clock.timezone", automatableRemedy("zone").OnNode("b")),
+		failureOn("a", "services.units", automatableRemedy("start")), failureOn("b", "services.units", checks.RunHere("start")))
 	assert.Equal(t, []string{`["a"] name`, `["a"] one`, `["a"] two`, `["a", "b"] locale`, `["b"] zone`, `["a"] start`}, tasks)
 }
 
 func TestPlaybookSaysWhySomethingIsNoTask(t *testing.T) {
-	unknown, waived := failureOn("a", "hosts.self", mending("x")), failureOn("b", "hosts.nodes", mending("waived"))
+	unknown, waived := failureOn("a", "hosts.self", automatableRemedy("x")), failureOn("b", "hosts.nodes", automatableRemedy("waived"))
 	unknown.Status, waived.Waived = checks.Unknown, &checks.Waived{Node: "b"}
+
 	for why, f := range map[string]checks.Finding{
 		"look at it and decide": failureOn("a", "hosts.self", checks.RunHere("x").Repeatable()),
 		"a cluster":             failureOn("a", "kafka.brokers", checks.RunHere("x")),
-		"disks or data":         failureOn("a", "storage.disks", checks.RunHere("mkfs").Then(mending("x"))),
-		"needs a decision":      failureOn("a", "hosts.self", mending("x\x1b")),
-		"not in the inventory":  failureOn("control", "hosts.self", mending("x")),
-		"a pattern":             failureOn("a,b", "hosts.self", mending("x")),
-		"under maintenance":     failureOn("", "clock.timezone", mending("x").OnNode("b")),
+		"disks or data":         failureOn("a", "storage.disks", checks.RunHere("mkfs").Then(automatableRemedy("x"))),
+		"needs a decision":      failureOn("a", "hosts.self", automatableRemedy("x\x1b")),
+		"not in the inventory":  failureOn("control", "hosts.self", automatableRemedy("x")),
+		"a pattern":             failureOn("a,b", "hosts.self", automatableRemedy("x")),
+		"under maintenance":     failureOn("", "clock.timezone", automatableRemedy("x").OnNode("b")),
 		"could not be checked":  unknown,
 	} {
-		playbook, tasks := playbookOf(t, f, waived)
+		playbook, tasks := renderPlaybook(t, f, waived)
 		assert.Empty(t, tasks, why)
 		assert.Regexp(t, "# Not a task: .*"+why+"(?s).*#   x", playbook)
 		assert.NotContains(t, playbook, "waived")
@@ -74,13 +81,13 @@ func TestPlaybookSaysWhySomethingIsNoTask(t *testing.T) {
 
 func TestPlaybookKeepsTextAsText(t *testing.T) {
 	const task, command = "\n    - shell: a\r    - shell: b\u2028    - shell: c\u0085    - shell: d", "  echo '{{ 6 * 7 }}'\n---\n# a: b"
-	f := failureOn("a", "hosts.self", checks.Advise(task).Then(mending(command)))
+	f := failureOn("a", "hosts.self", checks.Advise(task).Then(automatableRemedy(command)))
 	f.Message = checks.Textf("%s", task)
-	playbook, tasks := playbookOf(t, f)
+	playbook, tasks := renderPlaybook(t, f)
 	assert.Equal(t, []string{`["a"] ` + command}, tasks)
 	assert.Contains(t, playbook, "fix: !unsafe")
 }
 
 func TestPlaybookNeedsAnInventory(t *testing.T) {
-	require.ErrorContains(t, Playbook(io.Discard, Report{}), "needs an inventory")
+	require.ErrorContains(t, WritePlaybook(io.Discard, Report{}), "needs an inventory")
 }

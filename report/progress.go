@@ -13,112 +13,121 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// refresh is how often the live line may change; more often nobody reads it.
-const refresh = 100 * time.Millisecond
+const (
+	// progressRefreshInterval is how often the progress line may change. Nobody could read faster updates.
+	progressRefreshInterval = 100 * time.Millisecond
+	// maxProgressLabels is how many running probes the progress line names.
+	maxProgressLabels = 3
+)
 
-// Progress draws one live line on a terminal: how far the run is, and what it
-// still waits for. What runs longest comes first, because that is what one waits
-// for. Its methods may be called from many goroutines.
+// Progress draws a live line on a terminal, with the number of finished probes and the names of running ones.
+// The oldest running probes come first, because the run is waiting for those. It is safe for concurrent use.
 type Progress struct {
-	w     io.Writer
-	width int
+	output    io.Writer
+	width     int
+	shownLine string // used only by the drawing goroutine
 
-	mu      sync.Mutex
-	total   int
-	ended   int
-	running []string // in the order in which they began
-	drawn   string
-
-	stop, stopped chan struct{}
+	mu            sync.Mutex
+	total         int
+	ended         int
+	running       []string      // the labels of the running probes, the oldest first
+	stopRequested chan struct{} // nil while no goroutine is drawing
+	stopped       chan struct{}
 }
 
-// NewProgress makes the progress of a run on a terminal of that width.
+// NewProgress returns a Progress that draws on a terminal with the given width.
 func NewProgress(w io.Writer, width int) *Progress {
 	if width <= 0 {
-		width = terminal.Classic
+		width = terminal.DefaultWidth
 	}
-	return &Progress{w: w, width: width}
+	return &Progress{output: w, width: width}
 }
 
-// Start begins to draw. A run that is over before the first refresh leaves the
-// terminal untouched.
+// Start adds to the total number of probes, and starts drawing unless it already has.
+// A run that ends before the first refresh leaves the terminal untouched.
 func (p *Progress) Start(total int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.total += total
-	if p.stop != nil {
+	if p.stopRequested != nil {
 		return
 	}
-	p.stop, p.stopped = make(chan struct{}), make(chan struct{})
-	go p.draw(p.stop, p.stopped)
+
+	p.stopRequested = make(chan struct{})
+	p.stopped = make(chan struct{})
+	go p.drawUntilStopped(p.stopRequested, p.stopped)
 }
 
-// Began notes that a look began.
-func (p *Progress) Began(what string) {
+// Began records that the probe with this label has started.
+func (p *Progress) Began(label string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.running = append(p.running, what)
+	p.running = append(p.running, label)
 }
 
-// Ended notes that a look ended.
-func (p *Progress) Ended(what string) {
+// Ended records that the probe with this label has ended.
+func (p *Progress) Ended(label string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.ended++
-	if i := slices.Index(p.running, what); i >= 0 {
+	if i := slices.Index(p.running, label); i >= 0 {
 		p.running = slices.Delete(p.running, i, i+1)
 	}
 }
 
-// Stop erases the line and returns when nothing more will be drawn.
+// Stop erases the line, and returns once nothing more will be drawn.
 func (p *Progress) Stop() {
 	p.mu.Lock()
-	stop, stopped := p.stop, p.stopped
-	p.stop = nil
+	stopRequested, stopped := p.stopRequested, p.stopped
+	p.stopRequested = nil
 	p.mu.Unlock()
-	if stop == nil {
-		return
+
+	if stopRequested != nil {
+		close(stopRequested)
+		<-stopped
 	}
-	close(stop)
-	<-stopped
 }
 
-func (p *Progress) draw(stop, stopped chan struct{}) {
+func (p *Progress) drawUntilStopped(stopRequested, stopped chan struct{}) {
 	defer close(stopped)
-	tick := time.NewTicker(refresh)
-	defer tick.Stop()
+	ticker := time.NewTicker(progressRefreshInterval)
+	defer ticker.Stop()
+
 	for {
 		select {
-		case <-tick.C:
-			p.show(p.line())
-		case <-stop:
-			p.show("")
+		case <-ticker.C:
+			p.replaceLine(p.currentLine())
+		case <-stopRequested:
+			p.replaceLine("")
 			return
 		}
 	}
 }
 
-// line is what there is to say; nothing when nothing runs.
-func (p *Progress) line() string {
+// currentLine returns the text to show now, or "" if no probe is running.
+func (p *Progress) currentLine() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.running) == 0 {
 		return ""
 	}
-	first := p.running[:min(len(p.running), 3)]
-	s := fmt.Sprintf("  %d of %d  %s", p.ended, max(p.total, p.ended+len(p.running)), line(strings.Join(first, ", ")))
-	if more := len(p.running) - len(first); more > 0 {
-		s += fmt.Sprintf(" and %d more", more)
+
+	oldest := p.running[:min(len(p.running), maxProgressLabels)]
+	total := max(p.total, p.ended+len(p.running))
+	line := fmt.Sprintf("  %d of %d  %s", p.ended, total, terminal.SanitizeLine(strings.Join(oldest, ", ")))
+	if others := len(p.running) - len(oldest); others > 0 {
+		line += fmt.Sprintf(" and %d more", others)
 	}
-	return ansi.Truncate(s, p.width-1, "...")
+	return ansi.Truncate(line, p.width-1, "...")
 }
 
-// show replaces the contents of the line. A terminal that went away is no
-// reason to stop looking.
-func (p *Progress) show(s string) {
-	if s == p.drawn {
+// replaceLine overwrites the live line. It ignores errors, because a closed terminal is no reason to stop the run.
+func (p *Progress) replaceLine(line string) {
+	if line == p.shownLine {
 		return
 	}
-	p.drawn = s
-	_, _ = io.WriteString(p.w, "\r"+ansi.EraseLineRight+s)
+	p.shownLine = line
+	_, _ = io.WriteString(p.output, "\r"+ansi.EraseLineRight+line)
 }

@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// fakeScreen is a terminal. It embeds nothing: a promoted WriteString would be
+// A fakeScreen records the output for a terminal. It embeds no buffer, because a promoted WriteString method would be
 // called instead of Write.
 type fakeScreen struct {
 	mu      sync.Mutex
@@ -30,14 +30,14 @@ func (s *fakeScreen) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// all is everything that was written, and in how many strokes.
+// all returns everything that was written, and the number of writes.
 func (s *fakeScreen) all() (string, int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.written, s.drawn
 }
 
-// line is what stands in the live line now.
+// line returns the current content of the live line.
 func (s *fakeScreen) line() string {
 	written, _ := s.all()
 	return written[strings.LastIndex(written, "\x1b[K")+3:]
@@ -50,18 +50,18 @@ func TestProgress(t *testing.T) {
 		p.Start(9)
 		p.Began("hosts.file")
 		p.Ended("hosts.file")
-		time.Sleep(refresh + 1)
+		time.Sleep(progressRefreshInterval + 1)
 		written, _ := s.all()
 		require.Empty(t, written, "nothing runs, nothing is said")
 
 		for _, what := range []string{"ping mbox1", "ping \x1b[2J", "ping mbox3", "ping mbox4", "ping mbox5"} {
 			p.Began(what)
 		}
-		time.Sleep(refresh)
+		time.Sleep(progressRefreshInterval)
 		require.Equal(t, "  1 of 9  ping mbox1, ping �[2J, ping mbox3 and 2 more", s.line())
 		p.Ended("ping mbox1")
 		p.Ended("ping mbox3")
-		time.Sleep(refresh)
+		time.Sleep(progressRefreshInterval)
 		require.Equal(t, "  3 of 9  ping �[2J, ping mbox4, ping mbox5", s.line())
 
 		_, before := s.all()
@@ -92,11 +92,11 @@ func TestProgressFitsItsLine(t *testing.T) {
 	for _, width := range []int{0, 1, 2, 10, 40} {
 		p := NewProgress(nil, width)
 		p.Began(strings.Repeat("東京", 40))
-		require.Less(t, len([]rune(p.line())), max(p.width, 1), "width %d: %q", width, p.line())
+		require.Less(t, len([]rune(p.currentLine())), max(p.width, 1), "width %d: %q", width, p.currentLine())
 	}
 }
 
-// TestProgressOfNothing: what never started leaves no trace.
+// A Progress that was never started writes nothing.
 func TestProgressOfNothing(t *testing.T) {
 	s := &fakeScreen{}
 	p := NewProgress(s, 80)
@@ -111,6 +111,7 @@ func TestProgressFromManyGoroutines(t *testing.T) {
 	p := NewProgress(&fakeScreen{}, 80)
 	p.Start(1000)
 	var wg sync.WaitGroup
+
 	for i := range 100 {
 		wg.Go(func() {
 			for range 10 {
@@ -119,6 +120,7 @@ func TestProgressFromManyGoroutines(t *testing.T) {
 			}
 		})
 	}
+
 	wg.Wait()
 	p.Stop()
 	require.Empty(t, p.running)

@@ -10,92 +10,136 @@ import (
 	"carbonio-check/checks"
 )
 
-// mostMeasured is how many measured values are written: Prometheus keeps a series for each.
-const mostMeasured = 1000
+// maxPrometheusSamples limits the measured values that are written, because Prometheus keeps a series for each.
+const maxPrometheusSamples = 1000
 
-// Prometheus writes the report for the textfile collector of the node exporter. There is
-// one series a check, whatever the size of the platform, a bounded number of measured
-// values, and no timestamp, for which the collector would refuse the whole file.
-func Prometheus(w io.Writer, r Report) error {
-	var out strings.Builder
-	metric := func(name, help string) {
-		fmt.Fprintf(&out, "# HELP carbonio_check_%s %s\n# TYPE carbonio_check_%s gauge\n", name, help, name)
-	}
-	metric("info", "The version of carbonio-check and the release of Carbonio that it judged by.")
-	fmt.Fprintf(&out, "carbonio_check_info{version=%s,release=%s} 1\n", label(r.Run.Tool), label(r.Run.Release))
-	metric("last_run_timestamp_seconds", "When the last run ended.")
-	fmt.Fprintf(&out, "carbonio_check_last_run_timestamp_seconds %d\n", r.Run.Started.Add(r.Run.Duration).Unix())
-	metric("last_run_duration_seconds", "How long the last run took.")
-	fmt.Fprintf(&out, "carbonio_check_last_run_duration_seconds %.3f\n", max(r.Run.Duration, 0).Seconds())
-	metric("exit_status", "The exit status of the last run: 0 nothing failed, 1 something failed, 3 something is unknown.")
-	fmt.Fprintf(&out, "carbonio_check_exit_status %d\n", r.ExitCode())
-	metric("findings", "The findings of the last run, by status.")
-	s := r.Summary
-	for _, c := range []struct {
-		status checks.Status
-		count  int
-	}{{checks.Pass, s.Pass}, {checks.Warn, s.Warn}, {checks.Fail, s.Fail}, {checks.Skip, s.Skip}, {checks.Unknown, s.Unknown}, {"waived", s.Waived}} {
-		fmt.Fprintf(&out, "carbonio_check_findings{status=%s} %d\n", label(string(c.status)), c.count)
-	}
-	metric("status", "The worst finding of a check: 0 passed, 1 skipped or waived, 2 warning, 3 unknown, 4 failed.")
-	worst := map[string]int{}
-	var names []string
-	for _, f := range r.Findings {
-		if _, known := worst[f.Check]; !known {
-			names = append(names, f.Check)
-		}
-		status := f.Status
-		if f.Waived != nil {
-			status = checks.Skip
-		}
-		worst[f.Check] = max(worst[f.Check], slices.Index(checks.Statuses, status))
-	}
-	for _, name := range names {
-		fmt.Fprintf(&out, "carbonio_check_status{check=%s} %d\n", label(name), worst[name])
-	}
-	left, omitted := mostMeasured, 0
-	for _, series := range measured(r.Findings) {
-		shown := series.values[:min(len(series.values), left)]
-		left, omitted = left-len(shown), omitted+len(series.values)-len(shown)
-		if len(shown) > 0 {
-			metric(series.metric, r.metrics[series.metric])
-			out.WriteString(strings.Join(shown, ""))
-		}
-	}
-	metric("omitted_measurements", fmt.Sprintf("How many measured values are missing here: only %d are written.", mostMeasured))
-	fmt.Fprintf(&out, "carbonio_check_omitted_measurements %d\n", omitted)
-	_, err := io.WriteString(w, out.String())
+// WritePrometheus writes the report for the textfile collector of the node exporter.
+//
+// It writes one series for each check, whatever the size of the platform, and a limited number of measured values.
+// It writes no timestamps, because the collector would reject the whole file.
+func WritePrometheus(w io.Writer, report Report) error {
+	var output prometheusWriter
+	output.writeRunMetrics(report)
+	output.writeFindingCounts(report.Summary)
+	output.writeCheckStatuses(report.Findings)
+	output.writeMeasurements(report)
+
+	_, err := io.WriteString(w, output.String())
 	return err
 }
 
-// A series is the values of one metric, each a line.
-type series struct {
-	metric string
-	values []string
+// A prometheusWriter builds a file in the Prometheus text format.
+type prometheusWriter struct{ strings.Builder }
+
+// declareGauge writes the HELP and TYPE lines that precede the samples of a metric.
+func (w *prometheusWriter) declareGauge(name, help string) {
+	fmt.Fprintf(w, "# HELP carbonio_check_%s %s\n# TYPE carbonio_check_%s gauge\n", name, help, name)
 }
 
-// measured are the values of each metric. Those with the fewest come first: the round
-// trips between all nodes must not displace the free space.
-func measured(findings []Result) []series {
-	values, seen := map[string][]string{}, map[string]bool{}
-	for _, f := range findings {
-		for name, value := range f.Measured {
-			id := fmt.Sprintf("carbonio_check_%s{target=%s,vantage=%s}", name, label(f.Target), label(f.Vantage))
-			if !seen[id] { // twice the same makes the file invalid
-				seen[id] = true
-				values[name] = append(values[name], fmt.Sprintf("%s %v\n", id, value))
+func (w *prometheusWriter) writeRunMetrics(report Report) {
+	run := report.Run
+
+	w.declareGauge("info", "The version of carbonio-check and the release of Carbonio that it judged by.")
+	fmt.Fprintf(w, "carbonio_check_info{version=%s,release=%s} 1\n", quoteLabel(run.Tool), quoteLabel(run.Release))
+
+	w.declareGauge("last_run_timestamp_seconds", "When the last run ended.")
+	fmt.Fprintf(w, "carbonio_check_last_run_timestamp_seconds %d\n", run.endTime().Unix())
+
+	w.declareGauge("last_run_duration_seconds", "How long the last run took.")
+	fmt.Fprintf(w, "carbonio_check_last_run_duration_seconds %.3f\n", max(run.Duration, 0).Seconds())
+
+	w.declareGauge("exit_status",
+		"The exit status of the last run: 0 nothing failed, 1 something failed, 3 something is unknown.")
+	fmt.Fprintf(w, "carbonio_check_exit_status %d\n", report.ExitCode())
+}
+
+func (w *prometheusWriter) writeFindingCounts(summary Summary) {
+	writeCount := func(status checks.Status, count int) {
+		fmt.Fprintf(w, "carbonio_check_findings{status=%s} %d\n", quoteLabel(string(status)), count)
+	}
+
+	w.declareGauge("findings", "The findings of the last run, by status.")
+	writeCount(checks.Pass, summary.Pass)
+	writeCount(checks.Warn, summary.Warn)
+	writeCount(checks.Fail, summary.Fail)
+	writeCount(checks.Skip, summary.Skip)
+	writeCount(checks.Unknown, summary.Unknown)
+	writeCount("waived", summary.Waived)
+}
+
+func (w *prometheusWriter) writeCheckStatuses(results []Result) {
+	var checkIDs []string
+	worstSeverities := map[string]int{}
+	for _, result := range results {
+		if _, isKnown := worstSeverities[result.Check]; !isKnown {
+			checkIDs = append(checkIDs, result.Check)
+		}
+
+		status := result.Status
+		if result.Waived != nil {
+			status = checks.Skip
+		}
+		worstSeverities[result.Check] = max(worstSeverities[result.Check], severityOf(status))
+	}
+
+	w.declareGauge("status",
+		"The worst finding of a check: 0 passed, 1 skipped or waived, 2 warning, 3 unknown, 4 failed.")
+	for _, checkID := range checkIDs {
+		fmt.Fprintf(w, "carbonio_check_status{check=%s} %d\n", quoteLabel(checkID), worstSeverities[checkID])
+	}
+}
+
+// writeMeasurements writes up to maxPrometheusSamples measured values, and the number of omitted ones.
+func (w *prometheusWriter) writeMeasurements(report Report) {
+	room := maxPrometheusSamples
+	omitted := 0
+	for _, family := range collectMetricFamilies(report.Findings) {
+		samples := family.sampleLines[:min(len(family.sampleLines), room)]
+		room -= len(samples)
+		omitted += len(family.sampleLines) - len(samples)
+
+		if len(samples) > 0 {
+			w.declareGauge(family.name, report.metricDocs[family.name])
+			w.WriteString(strings.Join(samples, ""))
+		}
+	}
+
+	w.declareGauge("omitted_measurements",
+		fmt.Sprintf("How many measured values are missing here: only %d are written.", maxPrometheusSamples))
+	fmt.Fprintf(w, "carbonio_check_omitted_measurements %d\n", omitted)
+}
+
+// A metricFamily holds the samples of one metric, each as a complete line.
+type metricFamily struct {
+	name        string
+	sampleLines []string
+}
+
+// collectMetricFamilies returns the measured values by metric. The metrics with the fewest samples come first,
+// so that the round trips between all nodes do not displace values such as the free disk space.
+func collectMetricFamilies(results []Result) []metricFamily {
+	linesByMetric := map[string][]string{}
+	isWritten := map[string]bool{}
+	for _, result := range results {
+		for metric, value := range result.Measured {
+			series := fmt.Sprintf("carbonio_check_%s{target=%s,vantage=%s}",
+				metric, quoteLabel(result.Target), quoteLabel(result.Vantage))
+			if !isWritten[series] { // A duplicate series would make the whole file invalid.
+				isWritten[series] = true
+				linesByMetric[metric] = append(linesByMetric[metric], fmt.Sprintf("%s %v\n", series, value))
 			}
 		}
 	}
-	var out []series
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		out = append(out, series{name, values[name]})
+
+	var families []metricFamily
+	for _, metric := range slices.Sorted(maps.Keys(linesByMetric)) {
+		families = append(families, metricFamily{metric, linesByMetric[metric]})
 	}
-	slices.SortStableFunc(out, func(a, b series) int { return len(a.values) - len(b.values) })
-	return out
+	slices.SortStableFunc(families, func(a, b metricFamily) int { return len(a.sampleLines) - len(b.sampleLines) })
+	return families
 }
 
-// label is a value in quotes, by the rules of Prometheus' text format.
-func label(value string) string {
+// quoteLabel returns a label value, quoted and escaped for the Prometheus text format.
+func quoteLabel(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(value) + `"`
 }

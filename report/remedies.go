@@ -1,5 +1,7 @@
 package report
 
+// This file combines the remedies of several results into text that an administrator can paste into a shell.
+
 import (
 	"fmt"
 	"regexp"
@@ -8,144 +10,170 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
 
-// A sharedRemedy is what some nodes that looked are to do alike, each for itself.
+// A sharedRemedy is a remedy that each of several vantages needs.
 type sharedRemedy struct {
-	steps checks.Remedy // [forAnyNode]
-	nodes []string      // sorted
+	steps checks.Remedy // the steps as returned by nodeNeutralRemedy
+	nodes []string      // the vantages that need the remedy, sorted
 }
 
-// shareRemedies are those of several findings, each once.
-func shareRemedies(findings []Result) []*sharedRemedy {
-	var all []*sharedRemedy
-	known := map[string]*sharedRemedy{}
-	for _, f := range findings {
-		steps := forAnyNode(f)
+// findSharedRemedies returns the distinct remedies of the results, each with the vantages that need it.
+func findSharedRemedies(results []Result) []*sharedRemedy {
+	var remedies []*sharedRemedy
+	remediesByKey := map[string]*sharedRemedy{}
+	for _, result := range results {
+		steps := nodeNeutralRemedy(result)
 		if len(steps) == 0 {
 			continue
 		}
-		key := fmt.Sprint([]checks.Step(steps)) // with the marks: one node may need a decision
-		if known[key] == nil {
-			known[key] = &sharedRemedy{steps: steps}
-			all = append(all, known[key])
+
+		// The key includes all fields, because the same command may be repeatable on one node and not on another.
+		key := fmt.Sprint([]checks.Step(steps))
+		if remediesByKey[key] == nil {
+			remediesByKey[key] = &sharedRemedy{steps: steps}
+			remedies = append(remedies, remediesByKey[key])
 		}
-		known[key].nodes = append(known[key].nodes, f.Vantage)
+		remediesByKey[key].nodes = append(remediesByKey[key].nodes, result.Vantage)
 	}
-	for _, r := range all {
-		slices.Sort(r.nodes)
-		r.nodes = slices.Compact(r.nodes)
+
+	for _, remedy := range remedies {
+		remedy.nodes = xslices.SortedUnique(remedy.nodes)
 	}
-	return all
+	return remedies
 }
 
-// remedies are those of several findings, each once, with their nodes.
-func (w wording) remedies(findings []Result) []checks.Remedy {
-	several := slices.ContainsFunc(findings, func(f Result) bool { return f.Vantage != findings[0].Vantage })
-	var all []checks.Remedy
-	for _, r := range shareRemedies(findings) {
-		all = append(all, w.forNodes(r.steps, r.nodes, several))
-	}
-	return all
-}
-
-// forAnyNode is the remedy of a finding without the name of the node that looked.
-func forAnyNode(f Result) checks.Remedy {
-	steps := slices.Clone(f.Steps)
-	for i, s := range steps {
-		steps[i].Here = f.Vantage != "" && s.Node == f.Vantage && (s.Here || f.own)
+// nodeNeutralRemedy returns the result's remedy with the vantage's name removed from the steps that run there.
+// Those steps have Here set instead, so the remedies of different nodes can be compared.
+func nodeNeutralRemedy(result Result) checks.Remedy {
+	steps := slices.Clone(result.Steps)
+	for i, step := range steps {
+		runsOnVantage := result.Vantage != "" && step.Node == result.Vantage
+		steps[i].Here = runsOnVantage && (step.Here || result.isSelfReported)
 	}
 	return steps.ForVantage("")
 }
 
-// forNodes names them again. Where several nodes are concerned, Ansible saves logging in to each.
-func (w wording) forNodes(r checks.Remedy, nodes []string, several bool) checks.Remedy {
-	remote := several && w.byAnsible(r, nodes)
-	for i, s := range r {
+// distinctRemedies returns each remedy of the results once, addressed to the nodes that need it.
+func (d describer) distinctRemedies(results []Result) []checks.Remedy {
+	hasSeveralVantages := slices.ContainsFunc(results, func(result Result) bool {
+		return result.Vantage != results[0].Vantage
+	})
+
+	return xslices.Map(findSharedRemedies(results), func(remedy *sharedRemedy) checks.Remedy {
+		return d.addressRemedy(remedy.steps, remedy.nodes, hasSeveralVantages)
+	})
+}
+
+// addressRemedy fills the nodes into the steps of a node-neutral remedy, in place, and returns it.
+// With preferAnsible, it turns the steps into Ansible commands if that is safe, which saves a login on each node.
+func (d describer) addressRemedy(remedy checks.Remedy, nodes []string, preferAnsible bool) checks.Remedy {
+	useAnsible := preferAnsible && d.canRunWithAnsible(remedy, nodes)
+
+	for i := range remedy {
+		step := &remedy[i]
+		if !step.Here {
+			continue
+		}
+
 		switch {
-		case !s.Here:
-		case remote:
-			r[i].Node, r[i].Run = "the control node", w.ansible(nodes, s.Run)
+		case useAnsible:
+			step.Node = "the control node"
+			step.Run = d.ansibleCommand(nodes, step.Run)
 		case len(nodes) == 1:
-			r[i].Node = nodes[0]
+			step.Node = nodes[0]
 		default:
-			r[i].Node = w.from(nodes, len(nodes))
+			step.Node = d.listVantages(nodes, len(nodes))
 		}
 	}
-	return r
+	return remedy
 }
 
-// jinja is what begins a template.
-var jinja = regexp.MustCompile(`\{[{%#]`)
+// canRunWithAnsible reports whether the remedy may run unattended on all of the nodes at once.
+// That requires repeatable commands, because any other might ask a question, or restart a service everywhere.
+func (d describer) canRunWithAnsible(remedy checks.Remedy, nodes []string) bool {
+	hasUsableInventory := len(d.run.Inventories) > 0 && checks.IsShellSafe(d.run.Inventories...)
+	if !hasUsableInventory || slices.ContainsFunc(nodes, looksLikeHostPattern) {
+		return false
+	}
 
-// mangled is what Ansible would take out of a command for itself, or change: templates, options
-// of its module, the lines of a here-document, and some escapes (parsing/splitter.py).
-var mangled = regexp.MustCompile(jinja.String() + `|<<|(^|\s)(chdir|creates|removes|executable|stdin\w*|strip_empty_ends|warn)=|\\[=NUu\s]|\\x.?[^[:xdigit:]]`)
-
-// paired says whether Ansible finds the end of every quotation. It knows no comments, and takes a
-// backslash for an escape everywhere.
-func paired(commands string) bool {
-	return quotations.MatchString(strings.NewReplacer(`\'`, "", `\"`, "").Replace(commands))
+	return xslices.All(remedy, func(step checks.Step) bool {
+		return step.Run == "" || step.Here && step.Repeatable && survivesAnsibleParsing(step.Run)
+	})
 }
 
-var quotations = regexp.MustCompile(`^([^'"]|'[^']*'|"[^"]*")*$`)
+var (
+	// jinjaStartPattern matches the start of a Jinja expression, statement or comment.
+	jinjaStartPattern = regexp.MustCompile(`\{[{%#]`)
 
-// isPattern says whether Ansible or a shell would take the name of a node for more than that.
-func isPattern(node string) bool {
+	// ansibleSyntaxPattern matches the parts of a command that Ansible would remove or change: templates,
+	// here-documents, options of the shell module, and some escapes. See Ansible's parsing/splitter.py.
+	ansibleSyntaxPattern = regexp.MustCompile(jinjaStartPattern.String() +
+		`|<<|(^|\s)(chdir|creates|removes|executable|stdin\w*|strip_empty_ends|warn)=|\\[=NUu\s]|\\x.?[^[:xdigit:]]`)
+
+	// balancedQuotesPattern matches a text in which every opening quote has a closing one.
+	balancedQuotesPattern = regexp.MustCompile(`^([^'"]|'[^']*'|"[^"]*")*$`)
+)
+
+// survivesAnsibleParsing reports whether Ansible passes the commands to the shell unchanged.
+// Ansible rejects unbalanced quotes even in a comment, and treats a backslash as an escape everywhere.
+func survivesAnsibleParsing(commands string) bool {
+	withoutEscapedQuotes := strings.NewReplacer(`\'`, "", `\"`, "").Replace(commands)
+	return balancedQuotesPattern.MatchString(withoutEscapedQuotes) && !ansibleSyntaxPattern.MatchString(commands)
+}
+
+// looksLikeHostPattern reports whether Ansible or a shell would read the node's name as more than one host name.
+func looksLikeHostPattern(node string) bool {
 	return !checks.IsShellSafe(node) || strings.ContainsAny(node, ",:@") || node == "all"
 }
 
-// byAnsible says whether a remedy may run on these nodes at once, with nobody there to answer.
-func (w wording) byAnsible(r checks.Remedy, nodes []string) bool {
-	return len(w.run.Inventories) > 0 && checks.IsShellSafe(w.run.Inventories...) && !slices.ContainsFunc(nodes, isPattern) &&
-		!slices.ContainsFunc(r, func(s checks.Step) bool {
-			return s.Run != "" && (!s.Here || !s.Repeatable || !paired(s.Run) || mangled.MatchString(s.Run))
-		})
-}
-
-// ansible runs commands on nodes, as root like the playbooks of Carbonio.
-func (w wording) ansible(nodes []string, commands string) string {
+// ansibleCommand returns an ad hoc command that runs the commands on the nodes. Like Carbonio's playbooks,
+// it logs in as root.
+func (d describer) ansibleCommand(nodes []string, commands string) string {
 	return fmt.Sprintf("ansible %s -i %s -u root -b -m shell -a 'executable=/bin/bash %s'",
-		w.hosts(nodes), strings.Join(w.run.Inventories, " -i "), strings.ReplaceAll(commands, "'", `'\''`))
+		d.ansibleHostPattern(nodes), strings.Join(d.run.Inventories, " -i "), strings.ReplaceAll(commands, "'", `'\''`))
 }
 
-// hosts is Ansible's pattern for nodes. Of many it names the few others, such as one that is down.
-func (w wording) hosts(nodes []string) string {
-	if w.all(nodes) && len(nodes) == w.run.Nodes {
+// ansibleHostPattern returns the pattern that selects the nodes. If they are most of a large platform,
+// the pattern excludes the few others instead, such as one node that is down.
+func (d describer) ansibleHostPattern(nodes []string) string {
+	if d.areAllObservedNodes(nodes) && len(nodes) == d.run.Nodes {
 		return "all"
 	}
-	if len(nodes) > mostNames && 2*len(nodes) > len(w.listed) {
-		others := cluster.Difference(w.listed, nodes)
-		if len(others)+len(nodes) == len(w.listed) && !slices.ContainsFunc(others, isPattern) {
+
+	if len(nodes) > maxNamesInList && 2*len(nodes) > len(d.platformNodes) {
+		others := cluster.Difference(d.platformNodes, nodes)
+		areAllInPlatform := len(others)+len(nodes) == len(d.platformNodes)
+		if areAllInPlatform && !slices.ContainsFunc(others, looksLikeHostPattern) {
 			return "'" + strings.Join(append([]string{"all"}, others...), ",!") + "'"
 		}
 	}
 	return strings.Join(nodes, ",")
 }
 
-// pasteLines are the lines of remedies, all of which may be pasted: advice is a comment, and so is
-// the node before what is for it.
-func pasteLines(remedies ...checks.Remedy) []row {
-	var rows []row
-	node := ""
-	for _, s := range slices.Concat(remedies...) {
-		if s.Node != "" && s.Node != node {
-			node = s.Node
-			rows = append(rows, row{text: "# on " + node, style: terminal.Cyan, comment: true})
+// remedyRows returns the lines of the remedies. All of them can be pasted into a shell, because advice and the
+// names of nodes are written as comments.
+func remedyRows(remedies ...checks.Remedy) []detailRow {
+	var rows []detailRow
+	currentNode := ""
+	for _, step := range slices.Concat(remedies...) {
+		if step.Node != "" && step.Node != currentNode {
+			currentNode = step.Node
+			rows = append(rows, detailRow{text: "# on " + currentNode, style: terminal.StyleCyan, isComment: true})
 		}
-		for _, line := range s.Lines() {
-			rows = append(rows, row{text: line, style: terminal.Cyan, paste: s.Run != "", comment: s.Run == ""})
+
+		isCommand := step.Run != ""
+		for _, line := range step.Lines() {
+			rows = append(rows, detailRow{text: line, style: terminal.StyleCyan, isCommand: isCommand, isComment: !isCommand})
 		}
 	}
 	return rows
 }
 
-// fix is what to do about findings, as a text to paste.
-func (w wording) fix(findings []Result) string {
-	var lines []string
-	for _, r := range pasteLines(w.remedies(findings)...) {
-		lines = append(lines, r.text)
-	}
-	return strings.Join(lines, "\n")
+// fixText returns the remedies of the results as one text that can be pasted into a shell.
+func (d describer) fixText(results []Result) string {
+	rows := remedyRows(d.distinctRemedies(results)...)
+	return strings.Join(xslices.Map(rows, func(row detailRow) string { return row.text }), "\n")
 }

@@ -18,7 +18,7 @@ import (
 	"carbonio-check/runner"
 )
 
-// render renders into a string.
+// render returns the output of a format for the report.
 func render(t testing.TB, with func(io.Writer, Report) error, r Report) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -26,27 +26,28 @@ func render(t testing.TB, with func(io.Writer, Report) error, r Report) string {
 	return b.String()
 }
 
-// tty is TTY on a given terminal.
-func tty(t terminal.Terminal) func(io.Writer, Report) error {
-	return func(w io.Writer, r Report) error { return TTY(w, r, t) }
+// terminalWriter returns a function that calls WriteTerminal for the given terminal.
+func terminalWriter(t terminal.Terminal) func(io.Writer, Report) error {
+	return func(w io.Writer, r Report) error { return WriteTerminal(w, r, t) }
 }
 
 func TestGolden(t *testing.T) {
 	renderings := map[string]func(io.Writer, Report) error{
-		"json":        JSON,
-		"xml":         JUnit,
-		"md":          Markdown,
-		"github.txt":  GitHub,
-		"nagios.txt":  Nagios,
-		"checkmk.txt": Checkmk,
-		"prom":        Prometheus,
-		"80.txt":      tty(terminal.Terminal{Width: 80}),
-		"40.txt":      tty(terminal.Terminal{Width: 40}),
-		"120.txt":     tty(terminal.Terminal{Width: 120}),
-		"color.txt":   tty(terminal.Terminal{Width: 80, Color: true}),
-		"verbose.txt": tty(terminal.Terminal{Width: 80, Verbose: true}),
-		"ascii.txt":   tty(terminal.Terminal{Width: 80, ASCII: true}),
+		"json":        WriteJSON,
+		"xml":         WriteJUnit,
+		"md":          WriteMarkdown,
+		"github.txt":  WriteGitHub,
+		"nagios.txt":  WriteNagios,
+		"checkmk.txt": WriteCheckmk,
+		"prom":        WritePrometheus,
+		"80.txt":      terminalWriter(terminal.Terminal{Width: 80}),
+		"40.txt":      terminalWriter(terminal.Terminal{Width: 40}),
+		"120.txt":     terminalWriter(terminal.Terminal{Width: 120}),
+		"color.txt":   terminalWriter(terminal.Terminal{Width: 80, Color: true}),
+		"verbose.txt": terminalWriter(terminal.Terminal{Width: 80, Verbose: true}),
+		"ascii.txt":   terminalWriter(terminal.Terminal{Width: 80, ASCII: true}),
 	}
+
 	for name, s := range scenarios() {
 		for suffix, with := range renderings {
 			t.Run(name+"."+suffix, func(t *testing.T) {
@@ -78,10 +79,10 @@ func TestExitCode(t *testing.T) {
 		{verdict: runner.Undetermined, statuses: "pass", cut: true, exit: 130},
 		{verdict: runner.NotReady, statuses: "fail", cut: true, exit: 130},
 	} {
-		s := scenario{run: run("svc1"), verdict: c.verdict}
+		s := scenario{run: newRun("svc1"), verdict: c.verdict}
 		s.run.Interrupted = c.cut
 		for status := range strings.FieldsSeq(c.statuses) {
-			s.add(seen(checks.Status(status), "a.b", "", "said"))
+			s.add(newFinding(checks.Status(status), "a.b", "", "said"))
 		}
 		r := s.report(c.options)
 		require.Equal(t, c.verdict, r.Verdict)
@@ -90,25 +91,24 @@ func TestExitCode(t *testing.T) {
 	}
 }
 
-// Causes are counted, each once, from however many nodes they were seen; what has
-// stopped for a cause is none of its own.
+// A root cause counts once, however many nodes report it. An outage with a root cause does not count as another.
 func TestCausesAreCounted(t *testing.T) {
-	require.Equal(t, 2, stopped().report(Options{}).Summary.Causes)
-	require.Equal(t, 1, stopped().report(Options{}).Summary.Blocked)
-	require.Equal(t, 4, fleet().report(Options{}).Summary.Causes)
+	require.Equal(t, 2, outageScenario().report(Options{}).Summary.Causes)
+	require.Equal(t, 1, outageScenario().report(Options{}).Summary.Blocked)
+	require.Equal(t, 4, fleetScenario().report(Options{}).Summary.Causes)
 }
 
-// TestNewSanitisesEverything puts an escape into every string there is.
+// TestNewSanitisesEverything puts an escape sequence into every string of the input.
 func TestNewSanitisesEverything(t *testing.T) {
 	const bad = "\x1b]0;x\a"
-	run := Run{ID: bad, Tool: bad, Release: bad, Inventory: bad, Assumed: bad, Asked: []string{bad}, Notes: []string{bad}, Vantages: []checks.Vantage{{
+	run := RunInfo{ID: bad, Tool: bad, Release: bad, Inventory: bad, Assumed: bad, Asked: []string{bad}, Notes: []string{bad}, Vantages: []checks.Vantage{{
 		Node: bad, Phase: bad, ReleaseFrom: bad, OS: checks.OS{ID: bad, Version: bad, Codename: bad, Like: bad, Pretty: bad},
 	}}}
-	cause := check(bad).Ref(bad)
+	cause := fakeCheck(bad).Ref(bad)
 	nodes := []platform.Node{{Name: bad, Components: []platform.Component{bad}}}
-	clusters := []checks.Cluster{{Check: check(bad), Service: bad, Leader: bad, Members: []string{bad}, Able: []string{bad}, Unseen: []string{bad}}}
+	clusters := []checks.Cluster{{Check: fakeCheck(bad), Service: bad, Leader: bad, Members: []string{bad}, Able: []string{bad}, Unseen: []string{bad}}}
 	r := New(run, nodes, runner.Judgement{Clusters: clusters, Findings: []checks.Finding{{
-		Check: check(bad), Target: bad, Vantage: bad, Status: bad, Message: checks.Textf(bad), Reason: checks.Textf(bad), Evidence: map[string]checks.Text{bad: checks.Textf(bad)},
+		Check: fakeCheck(bad), Target: bad, Vantage: bad, Status: bad, Message: checks.Textf(bad), Reason: checks.Textf(bad), Evidence: map[string]checks.Text{bad: checks.Textf(bad)},
 		Remedy: checks.RunOn(bad, bad).Then(checks.Advise(bad)), Sources: []platform.Source{{Title: bad, Address: "https://example.com", Detail: bad}}, Cause: &cause,
 		Waived: &checks.Waived{Reason: bad, Node: bad},
 	}}, Coverage: runner.Coverage{Skipped: map[string]int{bad: 1}}}, Options{})
@@ -118,11 +118,14 @@ func TestNewSanitisesEverything(t *testing.T) {
 }
 
 func TestJSONSchema(t *testing.T) {
-	schema := compile(t, "../docs/report.schema.json")
+	schema := compileSchema(t, "../docs/report.schema.json")
+
 	for name, s := range scenarios() {
-		require.NoError(t, validate(t, schema, render(t, JSON, s.report(Options{}))), name)
+		require.NoError(t, validateJSON(t, schema, render(t, WriteJSON, s.report(Options{}))), name)
 	}
-	good := render(t, JSON, faults().report(Options{}))
+
+	good := render(t, WriteJSON, faultsScenario().report(Options{}))
+
 	for what, change := range map[string][2]string{
 		"another schema":    {`report/v2"`, `report/v1"`},
 		"another verdict":   {`"verdict": "not-ready"`, `"verdict": "perhaps"`},
@@ -133,11 +136,11 @@ func TestJSONSchema(t *testing.T) {
 		"no time":           {`"2026-07-01T09:30:00Z"`, `"yesterday"`},
 	} {
 		require.Contains(t, good, change[0])
-		require.Error(t, validate(t, schema, strings.Replace(good, change[0], change[1], 1)), what)
+		require.Error(t, validateJSON(t, schema, strings.Replace(good, change[0], change[1], 1)), what)
 	}
 }
 
-func compile(t *testing.T, file string) *jsonschema.Schema {
+func compileSchema(t *testing.T, file string) *jsonschema.Schema {
 	t.Helper()
 	c := jsonschema.NewCompiler()
 	c.AssertFormat()
@@ -146,25 +149,25 @@ func compile(t *testing.T, file string) *jsonschema.Schema {
 	return schema
 }
 
-func validate(t *testing.T, schema *jsonschema.Schema, document string) error {
+func validateJSON(t *testing.T, schema *jsonschema.Schema, document string) error {
 	t.Helper()
 	v, err := jsonschema.UnmarshalJSON(strings.NewReader(document))
 	require.NoError(t, err)
 	return schema.Validate(v)
 }
 
-// full is a disk without room.
-type full struct{}
+// A fullDiskWriter fails every write, like a full disk.
+type fullDiskWriter struct{}
 
-func (full) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
+func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
 
 func TestWriteErrors(t *testing.T) {
-	for name, with := range map[string]func(io.Writer, Report) error{"json": JSON, "junit": JUnit, "tty": tty(terminal.Terminal{})} {
-		require.ErrorContains(t, with(full{}, faults().report(Options{})), "no space left", name)
+	for name, with := range map[string]func(io.Writer, Report) error{"json": WriteJSON, "junit": WriteJUnit, "tty": terminalWriter(terminal.Terminal{})} {
+		require.ErrorContains(t, with(fullDiskWriter{}, faultsScenario().report(Options{})), "no space left", name)
 	}
 }
 
-// FuzzReport draws hostile findings in every way there is.
+// FuzzReport writes hostile findings in every format.
 func FuzzReport(f *testing.F) {
 	f.Add("\x1b[2J\u202e", "a\nb\tc \xff]]>&<", "sed -i 's/a/b/' x # y\r\nz", 40)
 	f.Add("x", strings.Repeat("東京 ", 30), "…", 1)
@@ -179,30 +182,30 @@ func FuzzReport(f *testing.F) {
 	})
 }
 
-// hostileReport has the three strings in every place.
+// hostileReport returns a report that has the three strings in all of its fields.
 func hostileReport(a, b, c string) Report {
-	s := scenario{run: run("svc1", "svc2")}
-	cause := check(a).Ref(b)
+	s := scenario{run: newRun("svc1", "svc2")}
+	cause := fakeCheck(a).Ref(b)
 	s.run.Assumed, s.run.Vantages[1].Node, s.run.Vantages[1].OS.Pretty = a, b, c
 	for _, status := range []checks.Status{checks.Fail, checks.Warn, checks.Unknown, checks.Skip, checks.Pass} {
 		for i, text := range []string{a, b, c, a, b} {
 			s.add(
-				checks.Finding{Check: check(a), Target: b, Vantage: c, Status: status, Message: checks.Textf("%s", text)}.Got("%s", b).WithEvidence(c, "%s", a).WithRemedy(checks.Run(c).Then(checks.Advise(c))),
-				checks.Finding{Check: check("x.y"), Target: fmt.Sprint(b, i), Vantage: b, Status: status, Message: checks.Textf("%s%s", text, b), Cause: &cause},
+				checks.Finding{Check: fakeCheck(a), Target: b, Vantage: c, Status: status, Message: checks.Textf("%s", text)}.Got("%s", b).WithEvidence(c, "%s", a).WithRemedy(checks.Run(c).Then(checks.Advise(c))),
+				checks.Finding{Check: fakeCheck("x.y"), Target: fmt.Sprint(b, i), Vantage: b, Status: status, Message: checks.Textf("%s%s", text, b), Cause: &cause},
 			)
 		}
 	}
 	return s.report(Options{})
 }
 
-// A subject that waits for a failure of another one is not one that does not apply.
+// A subject that is blocked by a failure is not shown as one that does not apply.
 func TestBlockedSubject(t *testing.T) {
-	s := scenario{run: run("svc1")}
+	s := scenario{run: newRun("svc1")}
 	s.add(
-		seen(checks.Fail, "dns.resolvers", "10.0.0.53", "does not respond"),
-		blocked("network.outbound", "repo.zextras.io:443", "dns.resolvers", "10.0.0.53"),
-		seen(checks.Skip, "video.ports", "", "no video server"))
-	text := render(t, tty(terminal.Terminal{Width: terminal.Classic}), s.report(Options{}))
+		newFinding(checks.Fail, "dns.resolvers", "10.0.0.53", "does not respond"),
+		newBlocked("network.outbound", "repo.zextras.io:443", "dns.resolvers", "10.0.0.53"),
+		newFinding(checks.Skip, "video.ports", "", "no video server"))
+	text := render(t, terminalWriter(terminal.Terminal{Width: terminal.DefaultWidth}), s.report(Options{}))
 	require.Contains(t, text, "– blocked by a failure: network\n")
 	require.Contains(t, text, "– does not apply here: video\n")
 }

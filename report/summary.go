@@ -1,5 +1,7 @@
 package report
 
+// This file describes a run as a whole: its verdict, its counts and its circumstances.
+
 import (
 	"cmp"
 	"fmt"
@@ -8,214 +10,233 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/runner"
 )
 
-// headline is the verdict in a word or two: "NOT READY".
-func headline(r Report) string {
-	if to := r.Run.Upgrade; to != "" {
-		switch r.Verdict {
-		case runner.Ready:
-			return "FIT TO UPGRADE to " + to
-		case runner.NotReady:
-			return "NOT FIT TO UPGRADE to " + to
+// verdictHeadline returns the verdict in capitals, such as "NOT READY".
+func verdictHeadline(report Report) string {
+	if release := report.Run.Upgrade; release != "" {
+		switch report.Verdict {
+		case runner.VerdictReady:
+			return "FIT TO UPGRADE to " + release
+		case runner.VerdictNotReady:
+			return "NOT FIT TO UPGRADE to " + release
 		}
 	}
-	return strings.ToUpper(strings.ReplaceAll(string(r.Verdict), "-", " "))
+	return strings.ToUpper(strings.ReplaceAll(string(report.Verdict), "-", " "))
 }
 
-// facts are what the header says of a run.
-func facts(r Report) []string {
-	var out []string
-	members := r.members()
-	looked := len(members)
-	switch nodes := many(len(r.Platform.Nodes), "node"); {
-	case looked > 1:
-		out = append(out, fmt.Sprintf("%s, seen from %d", nodes, looked))
-	case len(r.Platform.Nodes) > 0:
-		out = append(out, nodes)
-	}
-	if looked > 0 {
-		out = append(out, phase(members))
-	}
-	if r.Run.Release != "" {
-		out = append(out, "Carbonio "+r.Run.Release+sign(r.Run.Release, members))
-	}
-	return out
-}
+// verdictQualifier returns a suffix such as " (only dns)" if the verdict does not cover all checks and nodes.
+func verdictQualifier(report Report) string {
+	observedCount, nodeCount := len(report.platformVantages()), len(report.Platform.Nodes)
+	requested, skipped := report.Run.Asked, report.Run.Skipped
 
-// members are the vantages that are nodes of the platform, if any is: the machine that the
-// playbooks are run from is none.
-func (r Report) members() []checks.Vantage {
-	return checks.FilterPlatformVantages(r.Run.Vantages, func(node string) bool {
-		return slices.ContainsFunc(r.Platform.Nodes, func(n Node) bool { return n.Name == node })
-	})
-}
-
-// sign is what the release was read from; where nodes differ, on how many it is.
-func sign(release string, members []checks.Vantage) string {
-	with, from := 0, map[string]bool{}
-	for _, v := range members {
-		if v.Release.String() == release {
-			with++
-			from[v.ReleaseFrom] = true
-		}
-	}
-	switch all := len(members); {
-	case with < all:
-		return fmt.Sprintf(" on %d of %d", with, all)
-	case len(from) == 1 && !from[""]:
-		for f := range from {
-			return " (" + f + ")"
-		}
-	}
-	return ""
-}
-
-// phase is the moment in the life of the nodes that looked.
-func phase(vantages []checks.Vantage) string {
-	installed := 0
-	for _, v := range vantages {
-		if v.Phase == checks.Health {
-			installed++
-		}
-	}
-	switch all := len(vantages); installed {
-	case 0:
-		return "before installation"
-	case all:
-		return "installed"
-	default:
-		return fmt.Sprintf("installed on %d of %d", installed, all)
-	}
-}
-
-// extent is what the verdict is about, where that is not everything.
-func extent(r Report) string {
-	looked, nodes := len(r.members()), len(r.Platform.Nodes)
-	switch asked, skipped := r.Run.Asked, r.Run.Skipped; {
-	case r.Verdict == runner.Ready && looked > 1 && looked < nodes:
-		return fmt.Sprintf(" (%d of %s)", looked, many(nodes, "node"))
-	case r.Verdict == runner.NothingChecked:
-	case len(asked) > 0 && len(skipped) > 0:
-		return " (only " + list(asked, mostNames) + ", without " + list(skipped, mostNames) + ")"
-	case len(asked) > 0:
-		return " (only " + list(asked, mostNames) + ")"
-	case len(skipped) > 0:
-		return " (without " + list(skipped, mostNames) + ")"
-	}
-	return ""
-}
-
-// took is how long the run lasted.
-func took(run Run) string {
-	s := fmt.Sprintf("%.1f s", max(run.Duration, 0).Seconds())
-	if run.Interrupted {
-		s += ", interrupted"
-	}
-	return s
-}
-
-// notConfigured names what was skipped because only the user can make it possible.
-func notConfigured(r Report) string {
-	var out []string
-	for _, reason := range slices.Sorted(maps.Keys(r.Coverage.Skipped)) {
-		if what, ok := strings.CutPrefix(reason, "not configured: "); ok {
-			name, _, _ := strings.Cut(what, " ")
-			out = append(out, name)
-		}
-	}
-	return strings.Join(out, ", ")
-}
-
-// counts are those of the summary.
-func counts(r Report) string {
-	if r.Verdict == runner.NothingChecked {
-		return why(r.Coverage.Skipped)
-	}
-	var out []string
-	add := func(n int, what string) {
-		if n > 0 {
-			out = append(out, what)
-		}
-	}
-	s := r.Summary
-	causes := many(s.Causes, "cause")
 	switch {
-	case s.Blocked > 0:
-		causes += fmt.Sprintf(" (%d failed, %d blocked)", s.Fail, s.Blocked)
-	case s.Fail != s.Causes:
-		causes += fmt.Sprintf(" (%d failed)", s.Fail)
+	case report.Verdict == runner.VerdictNothingChecked:
+		return ""
+	case report.Verdict == runner.VerdictReady && observedCount > 1 && observedCount < nodeCount:
+		return fmt.Sprintf(" (%d of %s)", observedCount, english.Count(nodeCount, "node"))
+	case len(requested) > 0 && len(skipped) > 0:
+		return " (only " + listWithAnd(requested, maxNamesInList) + ", without " + listWithAnd(skipped, maxNamesInList) + ")"
+	case len(requested) > 0:
+		return " (only " + listWithAnd(requested, maxNamesInList) + ")"
+	case len(skipped) > 0:
+		return " (without " + listWithAnd(skipped, maxNamesInList) + ")"
 	}
-	warnings := many(s.Warn, "warning")
-	if r.options.FailOnWarn {
-		warnings += " (--fail-on warn)"
-	}
-	add(s.Fail, causes)
-	add(s.Unknown, fmt.Sprintf("%d unknown", s.Unknown))
-	add(s.Warn, warnings)
-	add(s.Waived, fmt.Sprintf("%d waived", s.Waived))
-	return strings.Join(append(out, fmt.Sprintf("%d passed", s.Pass)), ", ")
+	return ""
 }
 
-// why names the reasons for which nothing was checked, the most frequent first.
-func why(skipped map[string]int) string {
-	reasons := byCount(skipped)
+// describeCounts returns a text such as "2 causes (5 failed), 1 warning, 80 passed".
+// If nothing was checked, it returns the reasons instead.
+func describeCounts(report Report) string {
+	if report.Verdict == runner.VerdictNothingChecked {
+		return explainNothingChecked(report.Coverage.Skipped)
+	}
+
+	summary := report.Summary
+	var parts []string
+	if summary.Fail > 0 {
+		parts = append(parts, describeCauseCount(summary))
+	}
+	if summary.Unknown > 0 {
+		parts = append(parts, fmt.Sprintf("%d unknown", summary.Unknown))
+	}
+	if summary.Warn > 0 {
+		warnings := english.Count(summary.Warn, "warning")
+		if report.options.FailOnWarn {
+			warnings += " (--fail-on warn)"
+		}
+		parts = append(parts, warnings)
+	}
+	if summary.Waived > 0 {
+		parts = append(parts, fmt.Sprintf("%d waived", summary.Waived))
+	}
+
+	parts = append(parts, fmt.Sprintf("%d passed", summary.Pass))
+	return strings.Join(parts, ", ")
+}
+
+// describeCauseCount returns the number of root causes, with the numbers of failed and blocked findings if those
+// add information.
+func describeCauseCount(summary Summary) string {
+	causes := english.Count(summary.Causes, "cause")
+	switch {
+	case summary.Blocked > 0:
+		return causes + fmt.Sprintf(" (%d failed, %d blocked)", summary.Fail, summary.Blocked)
+	case summary.Fail != summary.Causes:
+		return causes + fmt.Sprintf(" (%d failed)", summary.Fail)
+	}
+	return causes
+}
+
+// explainNothingChecked returns the two most frequent reasons for which checks were skipped.
+func explainNothingChecked(skipCounts map[string]int) string {
+	reasons := reasonsByFrequency(skipCounts)
 	if len(reasons) == 0 {
 		return "nothing was requested"
 	}
 	return strings.Join(reasons[:min(len(reasons), 2)], "; ")
 }
 
-// byCount are the reasons, the most frequent first.
-func byCount(skipped map[string]int) []string {
-	return slices.SortedStableFunc(maps.Keys(skipped), func(a, b string) int {
-		return cmp.Or(cmp.Compare(skipped[b], skipped[a]), cmp.Compare(a, b))
+// reasonsByFrequency returns the skip reasons, the most frequent first.
+func reasonsByFrequency(skipCounts map[string]int) []string {
+	return slices.SortedStableFunc(maps.Keys(skipCounts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(skipCounts[b], skipCounts[a]), cmp.Compare(a, b))
 	})
 }
 
-// A sum is what became of a check, or of those of a subject, everywhere.
-type sum struct {
-	Summary
-	Name   string
-	Checks []*sum
-	passed []string // what the check said where it passed
+// listMissingSettings returns the flags and settings whose absence made checks skip, separated by commas.
+func listMissingSettings(report Report) string {
+	var names []string
+	for _, reason := range slices.Sorted(maps.Keys(report.Coverage.Skipped)) {
+		if setting, ok := strings.CutPrefix(reason, "not configured: "); ok {
+			name, _, _ := strings.Cut(setting, " ")
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
-// sumUp counts findings by subject and check, in the order of their first ones.
-func sumUp(findings []Result) []*sum {
-	var subjects []*sum
-	known := map[string]*sum{}
-	find := func(name string, among *[]*sum) *sum {
-		if known[name] == nil {
-			known[name] = &sum{Name: name}
-			*among = append(*among, known[name])
-		}
-		return known[name]
+// headerFacts returns the items of a report's header: the number of nodes, their phase, and the Carbonio release.
+func headerFacts(report Report) []string {
+	vantages := report.platformVantages()
+	nodeCount := english.Count(len(report.Platform.Nodes), "node")
+
+	var facts []string
+	switch {
+	case len(vantages) > 1:
+		facts = append(facts, fmt.Sprintf("%s, seen from %d", nodeCount, len(vantages)))
+	case len(report.Platform.Nodes) > 0:
+		facts = append(facts, nodeCount)
 	}
-	for _, f := range findings {
-		subject := find(f.Subject(), &subjects)
-		check := find(f.Check, &subject.Checks)
-		subject.add(f)
-		check.add(f)
-		if f.Status == checks.Pass && f.Waived == nil {
-			check.passed = append(check.passed, f.Message)
+	if len(vantages) > 0 {
+		facts = append(facts, describePhase(vantages))
+	}
+	if release := report.Run.Release; release != "" {
+		facts = append(facts, "Carbonio "+release+releaseSuffix(release, vantages))
+	}
+	return facts
+}
+
+// releaseSuffix returns " on 3 of 5" if not all vantages have the release. Otherwise it returns, in parentheses,
+// where the release was read from, provided that this is the same on all of them.
+func releaseSuffix(release string, vantages []checks.Vantage) string {
+	var origins []string
+	for _, vantage := range vantages {
+		if vantage.Release.String() == release {
+			origins = append(origins, vantage.ReleaseFrom)
+		}
+	}
+	if len(origins) < len(vantages) {
+		return fmt.Sprintf(" on %d of %d", len(origins), len(vantages))
+	}
+
+	if origins = xslices.SortedUnique(origins); len(origins) == 1 && origins[0] != "" {
+		return " (" + origins[0] + ")"
+	}
+	return ""
+}
+
+// describePhase returns a text that says on how many of the vantages Carbonio is installed.
+func describePhase(vantages []checks.Vantage) string {
+	installed := 0
+	for _, vantage := range vantages {
+		if vantage.Phase == checks.Health {
+			installed++
+		}
+	}
+
+	switch installed {
+	case 0:
+		return "before installation"
+	case len(vantages):
+		return "installed"
+	}
+	return fmt.Sprintf("installed on %d of %d", installed, len(vantages))
+}
+
+// describeDuration returns how long the run took, such as "1.2 s" or "0.4 s, interrupted".
+func describeDuration(run RunInfo) string {
+	text := fmt.Sprintf("%.1f s", max(run.Duration, 0).Seconds())
+	if run.Interrupted {
+		text += ", interrupted"
+	}
+	return text
+}
+
+// restartPlan returns a summary of the order in which to restart the nodes, followed by one item for each step.
+// It returns nil unless an upgrade was checked, or the check of the restart order was requested by name.
+func restartPlan(report Report) []string {
+	isOrderRequested := slices.ContainsFunc(report.Run.Asked, func(name string) bool {
+		return strings.HasPrefix(checks.ResilienceOrderID, name)
+	})
+
+	for _, result := range report.Findings {
+		isPlan := result.Check == checks.UpgradeWindowID || result.Check == checks.ResilienceOrderID && isOrderRequested
+		if !isPlan || result.Status != checks.Pass {
+			continue
+		}
+
+		plan := []string{result.Message}
+		for step := range strings.Lines(result.Evidence[evidenceGot]) {
+			plan = append(plan, strings.TrimSpace(step))
+		}
+		return plan
+	}
+	return nil
+}
+
+// A resultTotals counts the results of one subject or one check, from all vantages.
+type resultTotals struct {
+	Summary
+	Name         string          // the subject's name or the check's ID
+	Checks       []*resultTotals // for a subject, the totals of each of its checks
+	passMessages []string        // for a check, the message of each pass
+}
+
+// totalsBySubject returns the totals of each subject, in the order in which the subjects first appear.
+func totalsBySubject(results []Result) []*resultTotals {
+	totalsByName := map[string]*resultTotals{}
+	findOrAdd := func(name string, siblings *[]*resultTotals) *resultTotals {
+		if totalsByName[name] == nil {
+			totalsByName[name] = &resultTotals{Name: name}
+			*siblings = append(*siblings, totalsByName[name])
+		}
+		return totalsByName[name]
+	}
+
+	var subjects []*resultTotals
+	for _, result := range results {
+		subject := findOrAdd(result.Subject(), &subjects)
+		subject.add(result)
+
+		check := findOrAdd(result.Check, &subject.Checks)
+		check.add(result)
+		if result.Status == checks.Pass && result.Waived == nil {
+			check.passMessages = append(check.passMessages, result.Message)
 		}
 	}
 	return subjects
-}
-
-// worst is the status that a reader must know of first.
-func (s Summary) worst() checks.Status {
-	switch {
-	case s.Fail > 0:
-		return checks.Fail
-	case s.Unknown > 0:
-		return checks.Unknown
-	case s.Warn > 0:
-		return checks.Warn
-	case s.Pass > 0:
-		return checks.Pass
-	}
-	return checks.Skip
 }

@@ -1,80 +1,55 @@
 package report
 
-import (
-	"fmt"
+import "carbonio-check/checks"
 
-	"carbonio-check/checks"
-	"carbonio-check/report/terminal"
-)
-
-// A group is all that does not count for one reason.
-type group struct {
-	why      Waived
-	size     int // with the consequences, which have no remarks
-	statuses []checks.Status
-	remarks  []*remark // one for each of the statuses, the worst first
+// A waiverSection holds the results that one waiver or maintenance window covers.
+type waiverSection struct {
+	waiver      Waived
+	resultCount int          // includes the consequences, which have no lines
+	lines       []waivedLine // the most serious first
 }
 
-// waived makes the groups, in the order of their first findings: condensed, unless each node is to
-// have its say.
-func waived(findings []Result, each bool) []*group {
-	var groups []*group
-	by := map[Waived]*group{}
-	for _, f := range findings {
-		if f.Waived == nil {
+// A waivedLine is a line of a waiverSection, with the status of its results.
+type waivedLine struct {
+	*entryLine
+	status checks.Status
+}
+
+// findWaiverSections returns one section for each waiver, in the order in which the waivers first appear.
+// Unless listEveryNode is set, each local fault is shown by one example.
+func findWaiverSections(results []Result, listEveryNode bool) []*waiverSection {
+	var sections []*waiverSection
+	sectionsByWaiver := map[Waived]*waiverSection{}
+	for _, result := range results {
+		if result.Waived == nil {
 			continue
 		}
-		if by[*f.Waived] == nil {
-			by[*f.Waived] = &group{why: *f.Waived}
-			groups = append(groups, by[*f.Waived])
+
+		waiver := *result.Waived
+		if sectionsByWaiver[waiver] == nil {
+			sectionsByWaiver[waiver] = &waiverSection{waiver: waiver}
+			sections = append(sections, sectionsByWaiver[waiver])
 		}
-		by[*f.Waived].size++
+		sectionsByWaiver[waiver].resultCount++
 	}
-	for _, g := range groups {
-		for _, status := range []checks.Status{checks.Fail, checks.Unknown, checks.Warn} {
-			for _, e := range fold(findings, status, func(f Result) bool { return f.Waived != nil && *f.Waived == g.why }) {
-				if !each {
-					e.remarks = condensed(e.remarks)
-				}
-				for _, r := range e.remarks {
-					g.statuses, g.remarks = append(g.statuses, status), append(g.remarks, r)
-				}
-			}
-		}
+
+	for _, section := range sections {
+		section.collectLines(results, listEveryNode)
 	}
-	return groups
+	return sections
 }
 
-// waived draws what does not count, and why.
-func (p *page) waived(findings []Result) {
-	groups := waived(findings, p.detail == everything)
-	if len(groups) == 0 {
-		return
-	}
-	p.Blank()
-	p.Flow(0, 0, terminal.Span{Text: "WAIVED", Style: terminal.Bold})
-	for _, g := range groups {
-		p.Flow(2, 4, terminal.Span{Text: g.why.String()}, terminal.Span{Text: fmt.Sprintf("  ×%d", g.size), Style: terminal.Dim})
-		for i, r := range g.remarks {
-			if i == p.detail.remarks {
-				p.omitted = true
-				p.Flow(4, 6, terminal.Span{Text: fmt.Sprintf("and %d more", len(g.remarks)-i), Style: terminal.Dim})
-				break
-			}
-			p.Flow(4, 8, mark(g.statuses[i]), terminal.Span{Text: " " + r.check + "  " + p.say(r), Style: terminal.Dim})
-		}
-	}
-}
+func (s *waiverSection) collectLines(results []Result, listEveryNode bool) {
+	isCovered := func(result Result) bool { return result.Waived != nil && *result.Waived == s.waiver }
 
-// waived lists what does not count, and why.
-func (m *markdown) waived(findings []Result) {
-	for i, g := range waived(findings, false) {
-		if i == 0 {
-			m.out.WriteString("\n## Waived\n")
-		}
-		fmt.Fprintf(&m.out, "\n%s\n\n", escape(g.why.String()))
-		for k, r := range g.remarks {
-			fmt.Fprintf(&m.out, "- %s: %s %s\n", g.statuses[k], r.check, escape(m.located(r, mostNames)))
+	for _, status := range []checks.Status{checks.Fail, checks.Unknown, checks.Warn} {
+		for _, entry := range collapseResults(results, status, isCovered) {
+			if !listEveryNode {
+				entry.lines = summarizeLocalFaults(entry.lines)
+			}
+			for _, line := range entry.lines {
+				s.lines = append(s.lines, waivedLine{line, status})
+			}
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package browser has what all pages of HTML share: the layout, its style, and the policy
-// that lets nothing in from elsewhere.
+// Package browser provides the parts that all HTML reports share: the page layout, the base style, and a Content
+// Security Policy that forbids loading anything from elsewhere.
 package browser
 
 import (
@@ -11,35 +11,42 @@ import (
 )
 
 //go:embed layout.html style.css
-var shared embed.FS
+var sharedFiles embed.FS
 
-// Parse reads a kind of page from the folder html: templates, of which "title" and "body"
-// go into the layout, and a style.css, which adds to the one that all pages have. If there
-// is a script.js, it runs when the page is there; the page must be whole without it,
-// because where reports are archived it is often forbidden.
-func Parse(page fs.FS, funcs template.FuncMap) *template.Template {
-	style := "\n" + read(shared, "style.css") + read(page, "html/style.css")
-	script := read(page, "html/script.js")
-	policy := "default-src 'none'; base-uri 'none'; form-action 'none'; style-src " + source(style)
+// ParsePage returns the template for one kind of page, built from the directory "html" in pageFiles.
+// It panics if a template is invalid. The directory holds:
+//
+//   - *.html, which must define the templates "title" and "body" for the layout;
+//   - style.css, which is appended to the base style;
+//   - optionally script.js, which runs once the page has loaded. The page must be complete without it, because
+//     servers that archive reports often block scripts.
+func ParsePage(pageFiles fs.FS, funcs template.FuncMap) *template.Template {
+	style := "\n" + readOptional(sharedFiles, "style.css") + readOptional(pageFiles, "html/style.css")
+	script := readOptional(pageFiles, "html/script.js")
+
+	policy := "default-src 'none'; base-uri 'none'; form-action 'none'; style-src " + hashSource(style)
 	if script != "" {
-		policy += "; script-src " + source(script)
+		policy += "; script-src " + hashSource(script)
 	}
-	t := template.New("layout.html").Funcs(funcs).Funcs(template.FuncMap{
+
+	page := template.New("layout.html").Funcs(funcs).Funcs(template.FuncMap{
 		"style":  func() template.CSS { return template.CSS(style) },
 		"script": func() template.JS { return template.JS(script) },
 		"policy": func() string { return policy },
 	})
-	return template.Must(template.Must(t.ParseFS(shared, "layout.html")).ParseFS(page, "html/*.html"))
+	page = template.Must(page.ParseFS(sharedFiles, "layout.html"))
+	return template.Must(page.ParseFS(pageFiles, "html/*.html"))
 }
 
-// read is a file, or nothing where there is none.
-func read(files fs.FS, name string) string {
-	text, _ := fs.ReadFile(files, name)
-	return string(text)
+// readOptional returns the content of a file, or "" if it does not exist.
+func readOptional(files fs.FS, name string) string {
+	content, _ := fs.ReadFile(files, name)
+	return string(content)
 }
 
-// source allows one style or script, by its hash: https://www.w3.org/TR/CSP3/#grammardef-hash-source
-func source(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+// hashSource returns the policy expression that allows exactly this inline style or script.
+// See https://www.w3.org/TR/CSP3/#grammardef-hash-source.
+func hashSource(content string) string {
+	digest := sha256.Sum256([]byte(content))
+	return "'sha256-" + base64.StdEncoding.EncodeToString(digest[:]) + "'"
 }

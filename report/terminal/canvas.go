@@ -1,212 +1,176 @@
-// Package terminal lays out text for a person, and makes what came from a file or
-// a server safe to show.
+// Package terminal lays out text for a terminal, and makes untrusted text safe to display.
+//
+// [Detect] finds out the width, colours and character set of the output. A [Canvas] then wraps styled [Span]
+// values to that width. The canvas does not sanitize its input, so pass any text from a file or a server through
+// [SanitizeLine] or [SanitizeText] first.
 package terminal
 
 import (
 	"bytes"
-	"io"
 	"iter"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/charmbracelet/lipgloss"
 	"github.com/charmbracelet/x/ansi"
-	"github.com/muesli/termenv"
 )
 
-// A Terminal is what something is drawn for.
-type Terminal struct {
-	Width   int  // in columns; 0: not known
-	Height  int  // in lines; 0: nothing scrolls away, as in a file
-	Color   bool // it shows colours
-	ASCII   bool // it shows nothing but ASCII
-	Verbose bool // nothing is summed up
-}
-
-// A Style is how a piece of text looks where there are colours: the sixteen
-// that follow the theme of the terminal, and none for what matters most often.
-type Style int
-
-// The styles.
-const (
-	Normal Style = iota
-	Bold
-	Dim
-	Green
-	Yellow
-	Red
-	Magenta
-	Cyan
-)
-
-// styles are drawn for sixteen colours, wherever the program runs: whether there
-// are any is for the Terminal to say.
-var styles = func() map[Style]lipgloss.Style {
-	r := lipgloss.NewRenderer(io.Discard)
-	r.SetColorProfile(termenv.ANSI)
-	color := func(n string) lipgloss.Style { return r.NewStyle().Foreground(lipgloss.Color(n)) }
-	return map[Style]lipgloss.Style{
-		Bold:    r.NewStyle().Bold(true),
-		Dim:     r.NewStyle().Faint(true),
-		Green:   color("2").Bold(true),
-		Yellow:  color("3").Bold(true),
-		Red:     color("1").Bold(true),
-		Magenta: color("5").Bold(true),
-		Cyan:    color("6"),
-	}
-}()
-
-// A Span is text in one style. The spaces before a word are kept, unless the
-// line breaks there; those at the end are not.
+// A Span is a piece of text in one style.
+// In a paragraph, the spaces before a word are kept unless the line breaks there. Trailing spaces are dropped.
 type Span struct {
 	Text  string
 	Style Style
-	Whole bool // no line breaks within it
+	Whole bool // the text is wrapped as if it were a single word
 }
 
-// Narrower than that nothing reads well; where there is no terminal, the width is
-// the classic one.
-const (
-	narrowest = 32
-	Classic   = 80
-)
+// minWidth is the smallest number of columns that a Canvas uses. Narrower text is unreadable.
+const minWidth = 32
 
-// A Canvas lays out text in lines of a width.
+// A Canvas collects text and wraps it to a fixed width.
 type Canvas struct {
-	out   bytes.Buffer
-	width int
-	color bool
-	ascii bool
+	buffer    bytes.Buffer
+	width     int
+	useColor  bool
+	asciiOnly bool
 }
 
-// NewCanvas makes an empty one.
-func NewCanvas(t Terminal) *Canvas {
-	width := t.Width
+// NewCanvas returns an empty canvas for the terminal.
+func NewCanvas(term Terminal) *Canvas {
+	width := term.Width
 	if width <= 0 {
-		width = Classic
+		width = DefaultWidth
 	}
-	return &Canvas{width: max(width, narrowest), color: t.Color, ascii: t.ASCII}
+	return &Canvas{width: max(width, minWidth), useColor: term.Color, asciiOnly: term.ASCII}
 }
 
-// write puts a span on the page as it is.
-func (c *Canvas) write(s Span) {
-	if c.color && s.Style != Normal && s.Text != "" {
-		s.Text = styles[s.Style].Render(s.Text)
-	}
-	c.out.WriteString(s.Text)
+// Bytes returns everything that has been written.
+func (c *Canvas) Bytes() []byte { return c.buffer.Bytes() }
+
+// LineCount returns the number of lines that have been written.
+func (c *Canvas) LineCount() int { return bytes.Count(c.buffer.Bytes(), []byte{'\n'}) }
+
+// RowCount returns how many rows the text fills on a terminal with the given number of columns.
+// That can exceed LineCount, because the terminal wraps long lines such as commands.
+func (c *Canvas) RowCount(columns int) int {
+	return strings.Count(ansi.Hardwrap(c.buffer.String(), columns, true), "\n")
 }
 
-// Bytes is what was drawn.
-func (c *Canvas) Bytes() []byte { return c.out.Bytes() }
-
-// Lines is how many lines were drawn.
-func (c *Canvas) Lines() int { return bytes.Count(c.out.Bytes(), []byte{'\n'}) }
-
-// Rows is how many rows of a terminal they fill: it wraps a command that is longer than it is wide.
-func (c *Canvas) Rows(columns int) int {
-	return strings.Count(ansi.Hardwrap(c.out.String(), columns, true), "\n")
-}
-
-// Width is how many columns a line may take.
+// Width returns the number of columns to which paragraphs are wrapped.
 func (c *Canvas) Width() int { return c.width }
 
-// Blank draws an empty line.
-func (c *Canvas) Blank() { c.out.WriteByte('\n') }
+// TextWidth returns how many columns the text takes on this canvas.
+func (c *Canvas) TextWidth(text string) int { return ansi.StringWidth(c.transliterate(text)) }
 
-func (c *Canvas) indent(columns int) { c.out.WriteString(strings.Repeat(" ", columns)) }
+// WriteNewline ends the current line. Between paragraphs it writes an empty line.
+func (c *Canvas) WriteNewline() { c.buffer.WriteByte('\n') }
 
-// Flow writes Spans as one paragraph: its first line is indented by first, the
-// others at hang, and lines break between words. Only a word that is longer
-// than a line is broken.
-func (c *Canvas) Flow(first, hang int, spans ...Span) {
-	c.indent(first)
-	column, empty := first, true
-	for _, s := range spans {
-		line := Span{Style: s.Style} // the part of s in this line
-		for gap, word := range words(c.shown(s.Text), s.Whole) {
-			for piece := range strings.SplitSeq(ansi.Hardwrap(word, c.width-hang, true), "\n") {
-				width := ansi.StringWidth(piece)
-				if column+gap+width > c.width {
-					gap = 0
-					if !empty {
-						c.write(line)
-						c.Blank()
-						c.indent(hang)
-						line.Text, column = "", hang
+// WriteLine writes the spans as one indented line, however long it is.
+func (c *Canvas) WriteLine(indent int, spans ...Span) {
+	c.writeSpaces(indent)
+	c.writeSpans(spans)
+	c.WriteNewline()
+}
+
+// WriteParagraph writes the spans wrapped to the canvas's width. The first line starts at column firstIndent,
+// and the others at hangingIndent. Lines break between words, and within a word only if it is longer than a line.
+func (c *Canvas) WriteParagraph(firstIndent, hangingIndent int, spans ...Span) {
+	c.writeSpaces(firstIndent)
+	column := firstIndent
+	isAtStart := true
+
+	for _, span := range spans {
+		pending := "" // the part of this span that is on the current line
+		for spaces, word := range splitWords(c.transliterate(span.Text), span.Whole) {
+			for piece := range strings.SplitSeq(ansi.Hardwrap(word, c.width-hangingIndent, true), "\n") {
+				pieceWidth := ansi.StringWidth(piece)
+
+				if column+spaces+pieceWidth > c.width {
+					spaces = 0
+					if !isAtStart {
+						c.writeStyled(pending, span.Style)
+						c.WriteNewline()
+						c.writeSpaces(hangingIndent)
+						pending = ""
+						column = hangingIndent
 					}
 				}
-				line.Text += strings.Repeat(" ", gap) + piece
-				column += gap + width
-				gap, empty = 0, false
+
+				pending += strings.Repeat(" ", spaces) + piece
+				column += spaces + pieceWidth
+				spaces = 0
+				isAtStart = false
 			}
 		}
-		c.write(line)
+		c.writeStyled(pending, span.Style)
 	}
-	c.Blank()
+	c.WriteNewline()
 }
 
-// Line writes Spans in one line, however long.
-func (c *Canvas) Line(first int, spans ...Span) {
-	c.indent(first)
-	for _, s := range spans {
-		c.write(Span{Text: c.shown(s.Text), Style: s.Style})
-	}
-	c.Blank()
-}
-
-// words yields the words of s, or the whole of it as one, and how many spaces
-// come before each.
-func words(s string, whole bool) iter.Seq2[int, string] {
+// splitWords yields each word of the text with the number of spaces before it.
+// If asOneWord is set, everything after the leading spaces counts as one word.
+func splitWords(text string, asOneWord bool) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		for {
-			word := strings.TrimLeft(s, " ")
-			gap := len(s) - len(word)
+			word := strings.TrimLeft(text, " ")
+			spaces := len(text) - len(word)
 			if word == "" {
 				return
 			}
-			if !whole {
+
+			if !asOneWord {
 				word, _, _ = strings.Cut(word, " ")
 			}
-			if !yield(gap, word) {
+			if !yield(spaces, word) {
 				return
 			}
-			s = s[gap+len(word):]
+			text = text[spaces+len(word):]
 		}
 	}
 }
 
-// Grid writes cells in as many columns as the width takes, row by row.
-func (c *Canvas) Grid(indent int, cells [][]Span) {
-	const gutter = 4
+// gridGutter is the number of spaces between the columns of a grid.
+const gridGutter = 4
+
+// WriteGrid writes the cells row by row, in as many aligned columns as fit.
+func (c *Canvas) WriteGrid(indent int, cells [][]Span) {
 	columns := len(cells)
-	for columns > 1 && indent+sum(c.widths(cells, columns))+gutter*(columns-1) > c.width {
+	for columns > 1 && indent+c.gridWidth(cells, columns) > c.width {
 		columns--
 	}
+
 	if columns == 1 {
 		for _, cell := range cells {
-			c.Flow(indent, indent+2, cell...)
+			c.WriteParagraph(indent, indent+2, cell...)
 		}
 		return
 	}
-	widths := c.widths(cells, columns)
+
+	widths := c.columnWidths(cells, columns)
 	for i, cell := range cells {
 		column := i % columns
 		if column == 0 {
-			c.indent(indent)
+			c.writeSpaces(indent)
 		}
-		for _, s := range cell {
-			c.write(Span{Text: c.shown(s.Text), Style: s.Style})
-		}
+		c.writeSpans(cell)
+
 		if column == columns-1 || i == len(cells)-1 {
-			c.Blank()
+			c.WriteNewline()
 		} else {
-			c.indent(widths[column] - c.cellWidth(cell) + gutter)
+			c.writeSpaces(widths[column] - c.cellWidth(cell) + gridGutter)
 		}
 	}
 }
 
-// widths are those of the columns of a grid.
-func (c *Canvas) widths(cells [][]Span, columns int) []int {
+// gridWidth returns the total width of the cells when they are arranged in the given number of columns.
+func (c *Canvas) gridWidth(cells [][]Span, columns int) int {
+	total := gridGutter * (columns - 1)
+	for _, width := range c.columnWidths(cells, columns) {
+		total += width
+	}
+	return total
+}
+
+// columnWidths returns the width of the widest cell in each column.
+func (c *Canvas) columnWidths(cells [][]Span, columns int) []int {
 	widths := make([]int, columns)
 	for i, cell := range cells {
 		widths[i%columns] = max(widths[i%columns], c.cellWidth(cell))
@@ -216,38 +180,45 @@ func (c *Canvas) widths(cells [][]Span, columns int) []int {
 
 func (c *Canvas) cellWidth(cell []Span) int {
 	width := 0
-	for _, s := range cell {
-		width += c.Measure(s.Text)
+	for _, span := range cell {
+		width += c.TextWidth(span.Text)
 	}
 	return width
 }
 
-// Measure is how many columns s takes.
-func (c *Canvas) Measure(s string) int { return ansi.StringWidth(c.shown(s)) }
+func (c *Canvas) writeSpaces(count int) { c.buffer.WriteString(strings.Repeat(" ", count)) }
 
-// shown is s as the terminal can show it.
-func (c *Canvas) shown(s string) string {
-	if !c.ascii || printable(s, ' ') {
-		return s
+// writeSpans writes the spans without wrapping them.
+func (c *Canvas) writeSpans(spans []Span) {
+	for _, span := range spans {
+		c.writeStyled(c.transliterate(span.Text), span.Style)
 	}
+}
+
+func (c *Canvas) writeStyled(text string, style Style) {
+	if c.useColor && style != StyleNormal && text != "" {
+		text = ansiStyles[style].Render(text)
+	}
+	c.buffer.WriteString(text)
+}
+
+// transliterate returns the text unchanged, unless the terminal shows only ASCII.
+// Then it spells out the symbols that carbonio-check uses, and replaces any other non-ASCII character by "?".
+func (c *Canvas) transliterate(text string) string {
+	if !c.asciiOnly || isPrintableASCII(text, ' ') {
+		return text
+	}
+
 	return strings.Map(func(r rune) rune {
 		if r >= utf8.RuneSelf {
 			return '?'
 		}
 		return r
-	}, spelled.Replace(s))
+	}, asciiSpellings.Replace(text))
 }
 
-// spelled is how the characters that we use ourselves are spelled in ASCII.
-var spelled = strings.NewReplacer(
+// asciiSpellings replaces the symbols in carbonio-check's own output by ASCII equivalents.
+var asciiSpellings = strings.NewReplacer(
 	"±", "+-", "✓", "+", "✗", "x", "–", "-", "—", "-", "…", "...", "×", "x", "→", "->", "≤", "<=", "≥", ">=",
 	"‘", "'", "’", "'", "“", `"`, "”", `"`,
 )
-
-func sum(n []int) int {
-	total := 0
-	for _, v := range n {
-		total += v
-	}
-	return total
-}

@@ -26,23 +26,24 @@ func TestSanitise(t *testing.T) {
 		"tab\tnul\x00":                                 "tab nul�",
 		"a\u0301\u0301\u0301\u0301\u0301\u0301\u0301b": "a\u0301\u0301\u0301\u0301b",
 	} {
-		require.Equal(t, want, Line(in), "%q", in)
-		require.Equal(t, want, Text(in), "%q", in)
+		require.Equal(t, want, SanitizeLine(in), "%q", in)
+		require.Equal(t, want, SanitizeText(in), "%q", in)
 	}
-	require.Equal(t, "two lines�", Line("two\r\nlines\r"))
-	require.Equal(t, "two\nlines�", Text("two\r\nlines\r"))
+
+	require.Equal(t, "two lines�", SanitizeLine("two\r\nlines\r"))
+	require.Equal(t, "two\nlines�", SanitizeText("two\r\nlines\r"))
 }
 
-func TestBound(t *testing.T) {
-	require.Equal(t, strings.Repeat("x", maxString), Line(strings.Repeat("x", maxString)))
+func TestTruncateString(t *testing.T) {
+	require.Equal(t, strings.Repeat("x", maxStringBytes), SanitizeLine(strings.Repeat("x", maxStringBytes)))
 	for _, s := range []string{"x", "é", "東", "\U0001f600", "\x1b"} {
-		long := strings.Repeat(s, maxString+1)
-		got := Line(long)
-		require.LessOrEqual(t, len(got), maxString)
+		long := strings.Repeat(s, maxStringBytes+1)
+		got := SanitizeLine(long)
+		require.LessOrEqual(t, len(got), maxStringBytes)
 		require.True(t, utf8.ValidString(got))
 		head, tail, ok := strings.Cut(got, "… (")
 		require.True(t, ok, got[len(got)-40:])
-		require.Equal(t, fmt.Sprintf("%d bytes more)", len(safe(long, ' '))-len(head)), tail)
-		require.Equal(t, got, Line(got), "cleaning twice is cleaning once")
+		require.Equal(t, fmt.Sprintf("%d bytes more)", len(replaceUnsafeRunes(long, ' '))-len(head)), tail)
+		require.Equal(t, got, SanitizeLine(got), "cleaning twice is cleaning once")
 	}
 }

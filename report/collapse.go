@@ -1,0 +1,340 @@
+package report
+
+// This file collapses results into the entries that a person reads. It changes no status and no count.
+//
+// Suppose that a firewall blocks ports 389 and 636 of svc1, and 14 nodes notice it. That gives 28 results, which
+// collapse in three steps:
+//
+//  1. collapseVantages makes one line of the 14 results that say the same thing about port 389, and another line
+//     for port 636. Each lists its 14 vantages.
+//  2. collapseTargets makes one line of those two, if they differ only in the target. That line lists both ports.
+//  3. collapseLines puts the lines that have the same check and remedy, or the same fault, into one entry.
+//
+// The reader then sees one heading, marked "×28", with one fix. The skips that the runner attributed to these
+// failures are not listed, but counted below the heading as "also blocks 9 checks".
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// maxDetailedItems is the number of similar items, such as the lines of an entry, up to which each is shown in full.
+const maxDetailedItems = 3
+
+// A problemSection is one of the categories into which reports sort their problems.
+type problemSection struct {
+	title   string
+	status  checks.Status
+	include func(Result) bool // selects among the results that have the status
+}
+
+// problemSections lists the sections in the order in which they are shown, the most serious first.
+var problemSections = []problemSection{
+	{"Stopped", checks.Fail, func(result Result) bool { return result.Stopped }},
+	{"To fix", checks.Fail, func(result Result) bool { return !result.Stopped && result.Waived == nil }},
+	{"Warnings", checks.Warn, Result.isNotWaived},
+	{"Unknown", checks.Unknown, Result.isNotWaived},
+}
+
+// entries returns the section's entries for the given results.
+func (s problemSection) entries(results []Result) []*problemEntry {
+	return collapseResults(results, s.status, s.include)
+}
+
+// A problemEntry is one item of a report, which a person deals with in one go. Its lines belong to one check, and
+// describe one fault or have the same remedy. Unknowns of several checks share an entry if their reason is the same.
+type problemEntry struct {
+	lines []*entryLine
+
+	blockedChecks []blockedCheck // the skips for which this entry is the root cause, counted by check
+	consequences  []Result       // the skips and outages for which this entry is the root cause
+	causesOutage  bool           // at least one of the consequences is an outage
+	rootCauses    []string       // if this entry is an outage, the findings that caused it
+}
+
+// An entryLine is one statement of one check, with the targets that it is about and the vantages that made it.
+type entryLine struct {
+	check    string
+	message  string
+	pattern  string // the message with a placeholder for the target's name, if that occurs in it
+	targets  []string
+	vantages []string
+	evidence map[string]string // the evidence that all of the line's results share
+	results  []Result          // the results that were collapsed into the line
+
+	// similarNodes is set if the line is an example of a local fault, and lists the nodes that have this fault.
+	similarNodes []string
+}
+
+// A blockedCheck counts the results of one check that a root cause has turned into skips.
+type blockedCheck struct {
+	check string
+	count int
+}
+
+// collapseResults returns the entries for the results that have the given status, and for which include returns
+// true. The causes of outages come first, then the entries that block the most checks, then the rest in order.
+func collapseResults(results []Result, status checks.Status, include func(Result) bool) []*problemEntry {
+	selected := xslices.Filter(results, func(result Result) bool { return result.Status == status && include(result) })
+
+	entries := collapseLines(collapseTargets(collapseVantages(selected)), status)
+	linkCausesAndConsequences(entries, results)
+
+	urgency := func(entry *problemEntry) int {
+		if entry.causesOutage {
+			return len(results) + entry.blockedCount()
+		}
+		return entry.blockedCount()
+	}
+	slices.SortStableFunc(entries, func(a, b *problemEntry) int { return urgency(b) - urgency(a) })
+	return entries
+}
+
+// collapseVantages returns one line for each statement that any number of vantages make about the same target.
+// It also collapses a statement that several nodes each make about themselves, and then calls them "the node".
+func collapseVantages(results []Result) []*entryLine {
+	type statement struct {
+		fault           faultKey
+		target, message string
+	}
+
+	var lines []*entryLine
+	linesByStatement := map[statement]*entryLine{}
+	for _, result := range results {
+		message := cmp.Or(result.Reason, result.Message)
+		key := statement{result.faultKey(), result.Target, message}
+		if result.isSelfReported {
+			key.target = ""
+			key.message = strings.ReplaceAll(message, result.Vantage, "the node")
+		}
+
+		line := linesByStatement[key]
+		switch {
+		case line == nil:
+			line = &entryLine{
+				check:    result.Check,
+				message:  message,
+				pattern:  cmp.Or(result.Pattern, message),
+				targets:  []string{result.Target},
+				evidence: maps.Clone(result.Evidence),
+			}
+			linesByStatement[key] = line
+			lines = append(lines, line)
+
+		case result.isSelfReported: // The line now covers several nodes, so it must no longer name the first.
+			line.message = key.message
+			line.pattern = key.message
+			line.targets[0] = result.targetWithoutNode()
+		}
+
+		line.vantages = append(line.vantages, result.Vantage)
+		line.results = append(line.results, result)
+		keepSharedEvidence(line.evidence, result.Evidence)
+	}
+	return lines
+}
+
+// collapseTargets combines the lines in which the same vantages make the same statement about different targets.
+// A few such lines stay separate if their evidence or remedies differ.
+func collapseTargets(lines []*entryLine) []*entryLine {
+	type statement struct{ check, pattern, vantages string }
+
+	var statements []statement
+	linesByStatement := map[statement][]*entryLine{}
+	for _, line := range lines {
+		key := statement{line.check, line.pattern, strings.Join(line.vantages, "\n")}
+		if linesByStatement[key] == nil {
+			statements = append(statements, key)
+		}
+		linesByStatement[key] = append(linesByStatement[key], line)
+	}
+
+	var collapsed []*entryLine
+	for _, key := range statements {
+		similar := linesByStatement[key]
+		if len(similar) > maxDetailedItems || differOnlyInTarget(similar) {
+			collapsed = append(collapsed, collapseIntoFirst(similar))
+		} else {
+			collapsed = append(collapsed, similar...)
+		}
+	}
+	return collapsed
+}
+
+// differOnlyInTarget reports whether lines with the same pattern also have the same evidence and remedy.
+func differOnlyInTarget(lines []*entryLine) bool {
+	return xslices.All(lines, func(line *entryLine) bool {
+		return maps.Equal(line.evidence, lines[0].evidence) && line.remedyText() == lines[0].remedyText()
+	})
+}
+
+// collapseIntoFirst adds the targets and results of all lines to the first one, and returns that line.
+func collapseIntoFirst(lines []*entryLine) *entryLine {
+	first := lines[0]
+	for _, line := range lines[1:] {
+		first.message = first.pattern
+		first.targets = append(first.targets, line.targets...)
+		first.results = append(first.results, line.results...)
+		keepSharedEvidence(first.evidence, line.evidence)
+	}
+	return first
+}
+
+// collapseLines returns one entry for each set of lines with the same fault, or the same check and remedy.
+// Unknowns are never joined by fault. They are joined by message if several checks have the same one.
+func collapseLines(lines []*entryLine, status checks.Status) []*problemEntry {
+	type entryKey struct{ check, message, remedy string }
+	isSharedMessage := findMessagesOfSeveralChecks(lines)
+
+	var entries []*problemEntry
+	entriesByKey := map[entryKey]*problemEntry{}
+	entriesByFault := map[faultKey]*problemEntry{}
+	for _, line := range lines {
+		key := entryKey{check: line.check, remedy: line.remedyText()}
+		if status == checks.Unknown && isSharedMessage[line.message] {
+			key = entryKey{message: line.message, remedy: key.remedy}
+		}
+
+		entry := cmp.Or(entriesByFault[line.faultKey()], entriesByKey[key])
+		if entry == nil {
+			entry = &problemEntry{}
+			entries = append(entries, entry)
+		}
+		entry.lines = append(entry.lines, line)
+
+		entriesByKey[key] = entry
+		if status != checks.Unknown {
+			entriesByFault[line.faultKey()] = entry
+		}
+	}
+	return entries
+}
+
+// findMessagesOfSeveralChecks returns the set of messages that occur in the lines of more than one check.
+func findMessagesOfSeveralChecks(lines []*entryLine) map[string]bool {
+	shared := map[string]bool{}
+	firstChecks := map[string]string{}
+	for _, line := range lines {
+		if firstCheck, ok := firstChecks[line.message]; !ok {
+			firstChecks[line.message] = line.check
+		} else if firstCheck != line.check {
+			shared[line.message] = true
+		}
+	}
+	return shared
+}
+
+// linkCausesAndConsequences records in each entry its root causes, and its consequences among the results.
+func linkCausesAndConsequences(entries []*problemEntry, results []Result) {
+	entriesByRef := map[Ref]*problemEntry{}
+	for _, entry := range entries {
+		for _, result := range entry.results() {
+			entriesByRef[result.ref()] = entry
+			if result.CausedBy != nil && !slices.Contains(entry.rootCauses, result.CausedBy.String()) {
+				entry.rootCauses = append(entry.rootCauses, result.CausedBy.String())
+			}
+		}
+	}
+
+	for _, result := range results {
+		cause := result.rootCause()
+		if cause == nil || entriesByRef[*cause] == nil {
+			continue
+		}
+
+		entry := entriesByRef[*cause]
+		entry.consequences = append(entry.consequences, result)
+		entry.causesOutage = entry.causesOutage || result.Stopped
+		if result.BlockedBy != nil {
+			entry.countBlocked(result.Check)
+		}
+	}
+}
+
+// countBlocked counts one result of the check as blocked by this entry.
+func (e *problemEntry) countBlocked(check string) {
+	i := slices.IndexFunc(e.blockedChecks, func(blocked blockedCheck) bool { return blocked.check == check })
+	if i < 0 {
+		i = len(e.blockedChecks)
+		e.blockedChecks = append(e.blockedChecks, blockedCheck{check: check})
+	}
+	e.blockedChecks[i].count++
+}
+
+// blockedCount returns how many results are skipped because of this entry.
+func (e *problemEntry) blockedCount() int {
+	total := 0
+	for _, blocked := range e.blockedChecks {
+		total += blocked.count
+	}
+	return total
+}
+
+// results returns the results that were collapsed into the entry.
+func (e *problemEntry) results() []Result {
+	var results []Result
+	for _, line := range e.lines {
+		results = append(results, line.results...)
+	}
+	return results
+}
+
+func (e *problemEntry) resultCount() int {
+	count := 0
+	for _, line := range e.lines {
+		count += len(line.results)
+	}
+	return count
+}
+
+// sharedEvidence returns the evidence that all lines of the entry have in common.
+func (e *problemEntry) sharedEvidence() map[string]string {
+	shared := maps.Clone(e.lines[0].evidence)
+	for _, line := range e.lines[1:] {
+		keepSharedEvidence(shared, line.evidence)
+	}
+	return shared
+}
+
+// hasSingleCheck reports whether all lines of the entry belong to the same check.
+func (e *problemEntry) hasSingleCheck() bool {
+	return xslices.All(e.lines, func(line *entryLine) bool { return line.check == e.lines[0].check })
+}
+
+// isConsequence reports whether the entry is an outage that another finding caused. Such an entry shows no fix.
+func (e *problemEntry) isConsequence() bool { return len(e.rootCauses) > 0 }
+
+func (l *entryLine) faultKey() faultKey { return l.results[0].faultKey() }
+
+// remedyText returns the remedy of the line's first result, without the name of the node that reported it.
+func (l *entryLine) remedyText() string { return nodeNeutralRemedy(l.results[0]).String() }
+
+// withTargetsOnly returns a line that lists up to maxNames of the targets instead of the message.
+// It is for an entry whose heading already shows the message.
+func (l *entryLine) withTargetsOnly(maxNames int) *entryLine {
+	return &entryLine{
+		message:  listTargets(l.targets, maxNames),
+		targets:  []string{""},
+		vantages: l.vantages,
+		results:  l.results,
+	}
+}
+
+// keepSharedEvidence deletes from evidence every item that has a different value in other.
+func keepSharedEvidence(evidence, other map[string]string) {
+	maps.DeleteFunc(evidence, func(name, value string) bool { return other[name] != value })
+}
+
+// evidenceExcept returns a copy of evidence without the items that are named in shared.
+func evidenceExcept(evidence, shared map[string]string) map[string]string {
+	remaining := maps.Clone(evidence)
+	for name := range shared {
+		delete(remaining, name)
+	}
+	return remaining
+}

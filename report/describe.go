@@ -1,0 +1,189 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
+)
+
+// maxNamesInList is how many targets or nodes a list names before it counts the rest.
+const maxNamesInList = 16
+
+// A describer puts entries and remedies into words, for all formats that people read.
+type describer struct {
+	run           RunInfo
+	shortNames    map[string]string // by full node name; nil if two nodes would get the same short name
+	observedNodes []string          // the platform's nodes that ran probes, sorted
+	platformNodes []string          // all nodes of the platform
+}
+
+func newDescriber(report Report) describer {
+	observed := xslices.Map(report.platformVantages(), func(vantage checks.Vantage) string { return vantage.Node })
+	slices.Sort(observed)
+
+	return describer{
+		run:           report.Run,
+		shortNames:    shortenNodeNames(report.AllNodeNames()),
+		observedNodes: observed,
+		platformNodes: report.Platform.nodeNames(),
+	}
+}
+
+// shortenNodeNames maps each node name to its first label. It returns nil if two nodes have the same first label.
+func shortenNodeNames(nodes []string) map[string]string {
+	shortNames := map[string]string{}
+	isTaken := map[string]bool{}
+	for _, node := range nodes {
+		if shortNames[node] != "" {
+			continue
+		}
+
+		label, _, _ := strings.Cut(node, ".")
+		if isTaken[label] {
+			return nil
+		}
+		isTaken[label] = true
+		shortNames[node] = label
+	}
+	return shortNames
+}
+
+// ShortName returns the node's name without its domain, unless that would be ambiguous.
+func (d describer) ShortName(node string) string { return cmp.Or(d.shortNames[node], node) }
+
+// describeLine returns the line's message with its targets and vantages. Each list has up to maxNames names.
+func (d describer) describeLine(line *entryLine, maxNames int) string {
+	return d.messageWithTargets(line, maxNames) + d.vantageSuffix(line, maxNames)
+}
+
+// messageWithTargets returns the line's message, with up to maxNames targets added unless it is clear without them.
+func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
+	if len(line.targets) > 1 {
+		targets := listTargets(line.targets, maxNames)
+		if strings.Contains(line.message, checks.Placeholder) {
+			return line.message + ": " + targets
+		}
+		return targets + ": " + line.message
+	}
+
+	target := line.targets[0]
+	isOnlyVantage := len(d.run.Vantages) == 1 && target == d.run.Vantages[0].Node
+	if isOnlyVantage || mentionsName(line.message, target) {
+		return line.message
+	}
+	return target + ": " + line.message
+}
+
+// vantageSuffix returns a suffix that names the nodes which reported the line, such as " (on all 15 nodes)".
+// It returns "" if the report has one vantage, or if the message already names the line's only vantage.
+func (d describer) vantageSuffix(line *entryLine, maxNames int) string {
+	vantages := d.listVantages(line.vantages, maxNames)
+	isInMessage := len(line.vantages) == 1 && mentionsName(d.messageWithTargets(line, maxNames), line.vantages[0])
+
+	var parts []string
+	if vantages != "" && !isInMessage {
+		preposition := "from "
+		if line.isLocalFault() {
+			preposition = "on "
+		}
+		parts = append(parts, preposition+vantages)
+	}
+	if line.similarNodes != nil {
+		parts = append(parts, "similar on "+d.listVantages(line.similarNodes, maxNames))
+	}
+
+	if parts == nil {
+		return ""
+	}
+	return " (" + strings.Join(parts, "; ") + ")"
+}
+
+// listVantages returns up to maxNames short names of the vantages, or a phrase such as "all 15 nodes".
+// It returns "" if the report has only one vantage, and for a platform-wide finding.
+func (d describer) listVantages(vantages []string, maxNames int) string {
+	switch {
+	case len(d.run.Vantages) < 2 || len(vantages) == 0 || vantages[0] == "":
+		return ""
+	case len(vantages) > 2 && (d.areAllObservedNodes(vantages) || len(vantages) == len(d.run.Vantages)):
+		return fmt.Sprintf("all %d nodes", len(vantages))
+	}
+	return listWithAnd(xslices.Map(vantages, d.ShortName), maxNames)
+}
+
+// areAllObservedNodes reports whether the nodes are exactly the platform's nodes that ran probes.
+func (d describer) areAllObservedNodes(nodes []string) bool {
+	return slices.Equal(slices.Sorted(slices.Values(nodes)), d.observedNodes)
+}
+
+// mentionsName reports whether the text contains the name as whole words. So "mbox12" does not mention "mbox1".
+func mentionsName(text, name string) bool {
+	if !strings.Contains(text, name) {
+		return false
+	}
+
+	nameWords := padWords(name)
+	hasNoWords := nameWords == "  "
+	return hasNoWords || strings.Contains(padWords(text), nameWords)
+}
+
+// padWords returns the runs of letters and digits in the text, with one space before, between and after them.
+func padWords(text string) string {
+	words := strings.FieldsFunc(text, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
+	return " " + strings.Join(words, " ") + " "
+}
+
+// listTargets is like listWithAnd, but writes the common domain of many targets only once, at the end.
+func listTargets(targets []string, maxNames int) string {
+	domain := commonDomainSuffix(targets)
+	if len(targets) <= maxDetailedItems || domain == "" {
+		return listWithAnd(targets, maxNames)
+	}
+
+	shortened := xslices.Map(targets, func(target string) string { return strings.TrimSuffix(target, domain) })
+	return listWithAnd(shortened, maxNames) + " (" + domain + ")"
+}
+
+// commonDomainSuffix returns the domain of the first name with a leading dot, if all names end with it, or else "".
+func commonDomainSuffix(names []string) string {
+	_, domain, _ := strings.Cut(names[0], ".")
+	suffix := "." + domain
+	if !xslices.All(names, func(name string) bool { return strings.HasSuffix(name, suffix) }) {
+		return ""
+	}
+	return suffix
+}
+
+// listWithAnd returns "a, b and c", or "a, b and 3 more" if there are more than limit items.
+// It exceeds the limit by one rather than write "and 1 more". There must be at least one item.
+func listWithAnd(items []string, limit int) string {
+	last := len(items) - 1
+	switch {
+	case last == 0:
+		return items[0]
+	case last > limit:
+		return english.ListUpTo(items, limit)
+	}
+	return strings.Join(items[:last], ", ") + " and " + items[last]
+}
+
+// describeBlocked returns a text such as "also blocks 3 checks: 2 network.port, kafka.brokers".
+// The check with the most blocked results comes first.
+func (e *problemEntry) describeBlocked() string {
+	byCount := slices.SortedStableFunc(slices.Values(e.blockedChecks), func(a, b blockedCheck) int {
+		return cmp.Compare(b.count, a.count)
+	})
+
+	parts := xslices.Map(byCount, func(blocked blockedCheck) string {
+		if blocked.count == 1 || len(byCount) == 1 {
+			return blocked.check
+		}
+		return fmt.Sprintf("%d %s", blocked.count, blocked.check)
+	})
+	return fmt.Sprintf("also blocks %s: %s", english.Count(e.blockedCount(), "check"), strings.Join(parts, ", "))
+}

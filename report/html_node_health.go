@@ -1,0 +1,146 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/runner"
+)
+
+// A nodeHealth relates one node to the problems of the report.
+type nodeHealth struct {
+	OwnProblems      []*htmlEntry // the problems that lie on the node
+	AffectedBy       []*htmlEntry // the failures elsewhere from which the node suffers
+	IsUnobserved     bool         // the report has no observations from the node
+	hasWaivedProblem bool
+}
+
+// HealthOf returns the health of the named node, which it creates on first use.
+func (p *htmlPage) HealthOf(node string) *nodeHealth {
+	if p.healthByNode[node] == nil {
+		isUnobserved := !p.IsVantage[node] || p.Verdict == runner.VerdictNothingChecked
+		p.healthByNode[node] = &nodeHealth{IsUnobserved: isUnobserved}
+	}
+	return p.healthByNode[node]
+}
+
+// assignProblemsToNodes fills in the health of each node that a problem lies on or affects.
+func (p *htmlPage) assignProblemsToNodes() {
+	for _, result := range p.Findings {
+		if result.Waived == nil {
+			continue
+		}
+		for _, node := range p.nodesAtFault(result) {
+			p.HealthOf(node).hasWaivedProblem = true
+		}
+	}
+
+	for _, entry := range p.allEntries() {
+		p.assignEntryToNodes(entry)
+	}
+}
+
+// assignEntryToNodes adds the entry to the health of the nodes on which it lies. If it is a failure, it is also
+// added to the health of the other nodes that it affects.
+func (p *htmlPage) assignEntryToNodes(entry *htmlEntry) {
+	results := xslices.Filter(entry.entry.results(), func(result Result) bool { return result.CausedBy == nil })
+
+	isAssigned := map[string]bool{}
+	for _, result := range results {
+		nodes := p.nodesAtFault(result)
+		if nodes == nil && result.Status == checks.Unknown && p.isNode[result.Vantage] {
+			nodes = []string{result.Vantage}
+		}
+		for _, node := range nodes {
+			if health := p.HealthOf(node); !isAssigned[node] {
+				isAssigned[node] = true
+				health.OwnProblems = append(health.OwnProblems, entry)
+			}
+		}
+	}
+
+	if len(isAssigned) == 0 {
+		p.PlatformWideEntries = append(p.PlatformWideEntries, entry)
+	}
+	if entry.Status != checks.Fail {
+		return
+	}
+
+	for _, result := range append(results, entry.entry.consequences...) {
+		for _, node := range p.nodesAffected(result) {
+			if health := p.HealthOf(node); !isAssigned[node] {
+				isAssigned[node] = true
+				health.AffectedBy = append(health.AffectedBy, entry)
+			}
+		}
+	}
+}
+
+func (h *nodeHealth) countOwnProblems(status checks.Status) int {
+	return len(xslices.Filter(h.OwnProblems, func(entry *htmlEntry) bool { return entry.Status == status }))
+}
+
+// firstProblemNumber returns the number of the node's most urgent problem, or 0 if it has none.
+func (h *nodeHealth) firstProblemNumber() int {
+	if len(h.OwnProblems) == 0 {
+		return 0
+	}
+	return h.OwnProblems[0].Number
+}
+
+// A nodeState is the appearance of a node in the drawing: its CSS class, its symbol, and its text in the legend.
+type nodeState struct{ Class, Symbol, Meaning string }
+
+var (
+	nodeStateFaulty     = nodeState{"fail", "✗", "has a fault"}
+	nodeStateAffected   = nodeState{"affected", "◌", "affected by a fault elsewhere"}
+	nodeStateUnknown    = nodeState{"unknown", "?", "not fully checked"}
+	nodeStateWarning    = nodeState{"warn", "!", "has a warning"}
+	nodeStateNotCounted = nodeState{"skip", "–", "not observed, or waived"}
+	nodeStateHealthy    = nodeState{"pass", "✓", "no fault found on the node"}
+)
+
+// nodeStatesWorstFirst orders the states for the legend, and for choosing which nodes of a large platform to draw.
+var nodeStatesWorstFirst = []nodeState{
+	nodeStateFaulty, nodeStateAffected, nodeStateUnknown, nodeStateWarning, nodeStateNotCounted, nodeStateHealthy,
+}
+
+// State returns the worst state that applies to the node.
+func (h *nodeHealth) State() nodeState {
+	switch {
+	case h.countOwnProblems(checks.Fail) > 0:
+		return nodeStateFaulty
+	case len(h.AffectedBy) > 0:
+		return nodeStateAffected
+	case h.countOwnProblems(checks.Unknown) > 0:
+		return nodeStateUnknown
+	case len(h.OwnProblems) > 0:
+		return nodeStateWarning
+	case h.IsUnobserved, h.hasWaivedProblem:
+		return nodeStateNotCounted
+	}
+	return nodeStateHealthy
+}
+
+// Description returns everything that applies to the node, such as "1 fault, 2 warnings".
+func (h *nodeHealth) Description() string {
+	parts := []string{
+		english.Count(h.countOwnProblems(checks.Fail), "fault"),
+		fmt.Sprintf("%d unknown", h.countOwnProblems(checks.Unknown)),
+		english.Count(h.countOwnProblems(checks.Warn), "warning"),
+	}
+
+	if len(h.AffectedBy) > 0 {
+		parts = append(parts, "affected by "+english.Count(len(h.AffectedBy), "fault")+" elsewhere")
+	}
+	if h.hasWaivedProblem {
+		parts = append(parts, "waived problems")
+	}
+	if h.IsUnobserved {
+		parts = append(parts, "not observed")
+	}
+	return cmp.Or(joinNonZeroCounts(parts...), "no problems")
+}

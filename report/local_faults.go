@@ -1,0 +1,136 @@
+package report
+
+// This file recognises local faults: problems that several nodes each have on their own machine.
+//
+// Suppose that all fifteen nodes were installed from one image with too little disk space. Each reports
+// "svc1.example.com has 12 GB; it needs 50", with its own name and numbers. These results have fifteen different
+// targets and messages, but the administrator has one thing to fix. Because only the affected node reports each
+// of them, and the messages are the same apart from their values, they get the same faultKey. They then count as
+// one cause, and share one entry.
+//
+// Where such an entry would be too long, summarizeLocalFaults shows the first node as an example, followed by
+// "(similar on all 15 nodes)".
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+)
+
+// A faultKey is the same for all results that describe one fault.
+//
+// Usually that means the same check and target, from any number of vantages. For a local fault it means the same
+// check, the same target apart from its node, and the same message apart from its values.
+type faultKey struct{ check, target, messageForm string }
+
+// lineNumberPattern matches the line number in a target such as "/etc/hosts:2".
+var lineNumberPattern = regexp.MustCompile(`:\d+( |$)`)
+
+func withoutLineNumber(target string) string { return lineNumberPattern.ReplaceAllString(target, "$1") }
+
+func (r Result) faultKey() faultKey {
+	switch {
+	case r.isSelfReported:
+		return faultKey{r.Check, r.targetWithoutNode(), r.messageForm}
+	case r.isLocalCheck() && r.hasPathTarget() && lineNumberPattern.MatchString(r.Target):
+		// The same wrong line may have a different number on each node.
+		return faultKey{r.Check, withoutLineNumber(r.Target), r.messageForm}
+	}
+	return faultKey{r.Check, r.Target, ""}
+}
+
+// countFaults returns the number of distinct faults among the results for which include returns true.
+func countFaults(results []Result, include func(Result) bool) int {
+	faults := map[faultKey]bool{}
+	for _, result := range results {
+		if include(result) {
+			faults[result.faultKey()] = true
+		}
+	}
+	return len(faults)
+}
+
+// markSelfReported marks each problem whose target is on its own vantage, unless another vantage reports a
+// problem for the same check and target. It also sets parsedTarget for every problem.
+func markSelfReported(results []Result) {
+	reportedByOthers := map[Ref]bool{}
+	for i := range results {
+		result := &results[i]
+		if !result.hasProblemStatus() {
+			continue
+		}
+
+		result.parsedTarget = checks.ParseTargetName(result.Target)
+		if node := result.parsedTarget.Node; node != result.Vantage || node == "" {
+			reportedByOthers[result.ref()] = true
+		}
+	}
+
+	for i := range results {
+		result := &results[i]
+		result.isSelfReported = result.hasProblemStatus() && !reportedByOthers[result.ref()]
+	}
+}
+
+// targetWithoutNode returns the service or port in the target of a self-reported result, or "" if it has neither.
+func (r Result) targetWithoutNode() string { return r.parsedTarget.Service + r.parsedTarget.Port }
+
+func (r Result) hasPathTarget() bool { return strings.HasPrefix(r.Target, "/") }
+
+// isLocalCheck reports whether the result is about its vantage's own machine, whatever its target is called.
+func (r Result) isLocalCheck() bool {
+	if r.Vantage == "" {
+		return false
+	}
+
+	module := r.moduleTraits()
+	return module.Local || r.checkTraits().Local || r.hasPathTarget() && !module.SharedFiles
+}
+
+// isLocalFault reports whether the line's fault lies on the nodes that reported it.
+func (l *entryLine) isLocalFault() bool {
+	return l.results[0].isSelfReported || l.results[0].isLocalCheck()
+}
+
+// summarizeLocalFaults replaces the lines of each local fault by a single example, if they stand for more than
+// maxDetailedItems results. All other lines are returned unchanged.
+func summarizeLocalFaults(lines []*entryLine) []*entryLine {
+	linesByFault := map[faultKey][]*entryLine{}
+	for _, line := range lines {
+		linesByFault[line.faultKey()] = append(linesByFault[line.faultKey()], line)
+	}
+
+	var summarized []*entryLine
+	for _, line := range lines {
+		sameFault := &problemEntry{lines: linesByFault[line.faultKey()]}
+		switch {
+		case len(sameFault.lines) == 1 || !line.isLocalFault() || sameFault.resultCount() <= maxDetailedItems:
+			summarized = append(summarized, line)
+		case line == sameFault.lines[0]:
+			summarized = append(summarized, sameFault.asExample()...)
+		}
+	}
+	return summarized
+}
+
+// asExample returns one line that shows the entry's first result as an example for all of them.
+// If all results come from one node, it returns the entry's lines unchanged.
+func (e *problemEntry) asExample() []*entryLine {
+	results := e.results()
+	nodes := map[string]bool{}
+	for _, result := range results {
+		nodes[result.Vantage] = true
+	}
+	if len(nodes) == 1 {
+		return e.lines
+	}
+
+	example := collapseVantages(results[:1])[0]
+	example.results = results
+	example.evidence = e.sharedEvidence()
+	example.similarNodes = slices.Sorted(maps.Keys(nodes))
+	return []*entryLine{example}
+}

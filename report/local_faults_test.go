@@ -1,0 +1,153 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/report/terminal"
+)
+
+// localFaultScenario returns a platform whose nodes all have the same local fault.
+func localFaultScenario(remedy func(node string) checks.Remedy) scenario {
+	s := scenario{run: newRun(platformNodes...)}
+	s.run.Inventories = []string{"inventory"}
+	for _, node := range platformNodes {
+		name := fqdn(node)
+		s.add(fakeCheck("clock.synchronized").Fail(checks.Inferred(name), name, "the clock of %s is not synchronised", name).WithRemedy(remedy(name)))
+	}
+	return s
+}
+
+func renderOnScreen(t *testing.T, s scenario, height int) string {
+	t.Helper()
+	var b strings.Builder
+	require.NoError(t, WriteTerminal(&b, s.report(Options{}), terminal.Terminal{Width: maxPageWidth, Height: height}))
+	return b.String()
+}
+
+func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
+	s := localFaultScenario(func(string) checks.Remedy { return checks.RunHere("echo 'it' > /etc/x").Repeatable() })
+	const once = "the clock of the node is not synchronised (on all 15 nodes)"
+	got := renderOnScreen(t, s, 0)
+	assert.Contains(t, got, "NOT READY: 1 cause (15 failed)")
+	assert.Contains(t, got, "clock.synchronized  ×15  "+once)
+	assert.Contains(t, got, `ansible all -i inventory -u root -b -m shell -a 'executable=/bin/bash echo '\''it'\'' > /etc/x'`)
+
+	for i := range s.findings {
+		s.findings[i].Waived = &checks.Waived{Reason: "containers"}
+	}
+	assert.Contains(t, renderOnScreen(t, s, 0), once)
+}
+
+func TestRemediesOfSeveralNodes(t *testing.T) {
+	fix := func(remedy func(string) checks.Remedy) string {
+		r := localFaultScenario(remedy).report(Options{})
+		return newDescriber(r).fixText(r.Findings[:2])
+	}
+	assert.Equal(t, "# on svc1 and svc2\nreboot", fix(func(node string) checks.Remedy { return checks.RunOn(node, "reboot") }), "not at once")
+	assert.Equal(t, "# on svc1 and svc2\necho {{fqdn}}", fix(func(string) checks.Remedy { return checks.RunHere("echo {{fqdn}}").Repeatable() }))
+	assert.Equal(t, `# on the control node
+ansible svc1.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc1.example.com'
+ansible svc2.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc2.example.com'`,
+		fix(func(node string) checks.Remedy { return checks.RunHere("hostname " + node).Repeatable() }))
+}
+
+func TestDifferentMessagesAreDifferentCauses(t *testing.T) {
+	s := localFaultScenario(func(string) checks.Remedy { return nil })
+	s.findings[0].Message = checks.Textf("the clock stands still")
+	assert.Equal(t, 2, s.report(Options{}).Summary.Causes)
+}
+
+func TestOneTargetIsOneEntryWhateverItsRemedies(t *testing.T) {
+	s := scenario{run: newRun(platformNodes...)}
+	for _, node := range platformNodes[1:] {
+		s.add(withVantage(node, newFinding(checks.Fail, "network.port", "svc1.example.com:389/tcp", "closed to %s", node)).WithRemedy(checks.RunOn("svc1", "ufw allow from "+node)))
+	}
+	got := render(t, WriteMarkdown, s.report(Options{}))
+	assert.Equal(t, 1, strings.Count(got, "###"))
+	assert.Equal(t, 14, strings.Count(got, "ufw allow"))
+}
+
+func TestEveryFormatNamesTheNode(t *testing.T) {
+	s := scenario{run: newRun(platformNodes...)}
+	for i := range maxPageLines { // so that the screen has no room for evidence
+		s.add(withVantage("mta2", newFinding(checks.Fail, fmt.Sprint("system.tool", i), "python3", "python3 is missing")))
+	}
+	const want = "python3 is missing (on mta2)"
+	assert.Contains(t, renderOnScreen(t, s, 0), want)
+	for _, format := range []func(io.Writer, Report) error{WriteMarkdown, WriteGitHub, WriteNagios, WriteCheckmk, WriteHTML} {
+		assert.Contains(t, strings.ReplaceAll(render(t, format, s.report(Options{})), `<span class="soft">`, ""), want)
+	}
+}
+
+func TestCauseOfAnOutageComesFirst(t *testing.T) {
+	findings := []Result{
+		{Check: "network.ping", Target: "video1", Status: checks.Fail},
+		{Check: "network.port", Status: checks.Skip, BlockedBy: &Ref{"network.ping", "video1"}},
+		{Check: "zookeeper.mode", Target: "svc3", Status: checks.Fail},
+		{Check: "kafka.transactions", Status: checks.Fail, Stopped: true, CausedBy: &Ref{"zookeeper.mode", "svc3"}},
+	}
+	assert.Equal(t, "zookeeper.mode", collapseResults(findings, checks.Fail, problemSections[1].include)[0].lines[0].check)
+}
+
+func TestAShortTerminalEndsWithTheVerdict(t *testing.T) {
+	whole := renderOnScreen(t, faultsScenario(), 0)
+	assert.Equal(t, whole, renderOnScreen(t, faultsScenario(), 2*maxPageLines))
+	end, found := strings.CutPrefix(renderOnScreen(t, faultsScenario(), 24), whole)
+	require.True(t, found)
+	assert.Regexp(t, `(?s)^\nNOT READY.*\nFIRST\n  ✗ .* fix `, end)
+	assert.Less(t, strings.Count(end, "\n"), 24)
+}
+
+func TestNoPartOfAdviceBecomesACommand(t *testing.T) {
+	s := localFaultScenario(func(string) checks.Remedy { return checks.Advise(strings.Repeat("reboot ", 40)) })
+	assert.Regexp(t, `fix +# reboot.*\n +# reboot.*\n +# reboot.*\n\n`, renderOnScreen(t, s, 0))
+}
+
+// The terminal wraps long commands, so even a short report, or its first fix, may not fit on the screen.
+func TestLongFixLeavesTheVerdictVisible(t *testing.T) {
+	s := localFaultScenario(func(string) checks.Remedy { return checks.Run(strings.Repeat("x", 24*maxPageWidth)) })
+	assert.Regexp(t, `\nNOT READY.*\nFIRST\n.*clock.synchronized.*\n +fix +see above\n$`, renderOnScreen(t, s, 24))
+}
+
+func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
+	s := scenario{run: newRun(platformNodes...)}
+	for i, node := range platformNodes {
+		s.add(withVantage(node, newFinding(checks.Fail, "hosts.syntax", fmt.Sprint("/etc/hosts:", i+1), "the name comes first")))
+	}
+	got := render(t, WriteNagios, s.report(Options{}))
+	assert.Contains(t, got, "1 cause (15 failed)")
+	assert.Contains(t, got, "/etc/hosts:1: the name comes first (on svc1; similar on all 15 nodes)")
+}
+
+func TestATargetWithinAWordIsNamed(t *testing.T) {
+	s := scenario{run: newRun("svc1")}
+	s.add(newFinding(checks.Fail, "site.command", "port", "no report"))
+	assert.Contains(t, renderOnScreen(t, s, 0), "port: no report")
+}
+
+func TestSpareLinesAreUsedForFixes(t *testing.T) {
+	s := scenario{run: newRun("svc1")}
+	for i := range maxPageLines / 2 {
+		s.add(newFinding(checks.Fail, fmt.Sprint("system.tool", i), "", "missing").WithRemedy(checks.Run("install it")))
+	}
+	assert.Equal(t, maxPageLines, strings.Count(renderOnScreen(t, s, 0), "\n"))
+}
+
+func TestHostPatternExcludesTheFewOtherNodes(t *testing.T) {
+	var w describer
+	for i := range 3 * maxNamesInList {
+		w.platformNodes = append(w.platformNodes, fmt.Sprint("n", i))
+	}
+	assert.Equal(t, "'all,!n0,!n1'", w.ansibleHostPattern(w.platformNodes[2:]))
+	assert.Equal(t, "n0,n1", w.ansibleHostPattern(w.platformNodes[:2]))
+	assert.NotContains(t, w.ansibleHostPattern(append([]string{"unlisted"}, w.platformNodes[2:]...)), "all")
+	w.platformNodes[0] = "n0:22"
+	assert.NotContains(t, w.ansibleHostPattern(w.platformNodes[2:]), "all", "Ansible could not be told to leave it out")
+}

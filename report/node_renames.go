@@ -1,0 +1,59 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+)
+
+// NodeRenames maps the earlier names of nodes to their current names.
+type NodeRenames map[string]string
+
+// DetectRenames returns the earlier nodes that have changed from a short name to a fully qualified one, or back.
+// Which of the two a machine reports depends on its hostname, /etc/hosts and DNS, but it is the same node.
+func DetectRenames(earlier, current []string) NodeRenames {
+	renames := NodeRenames{}
+	for _, earlierName := range earlier {
+		if slices.Contains(current, earlierName) {
+			continue
+		}
+
+		earlierLabel, _, wasQualified := strings.Cut(earlierName, ".")
+		for _, currentName := range current {
+			label, _, isQualified := strings.Cut(currentName, ".")
+			if label == earlierLabel && isQualified != wasQualified {
+				renames[earlierName] = currentName
+				break
+			}
+		}
+	}
+	return renames
+}
+
+// Node returns the current name of a node.
+func (r NodeRenames) Node(name string) string {
+	if currentName, ok := r[name]; ok {
+		return currentName
+	}
+	return name
+}
+
+// Target returns the target with the current name of its node.
+func (r NodeRenames) Target(target string) string {
+	parsed := checks.ParseTargetName(target)
+	parsed.Node = r.Node(parsed.Node)
+	return parsed.String()
+}
+
+// Result returns the result with the current node names in its vantage and target. If either changes, the
+// fingerprint is cleared, so that the earlier name in the evidence does not count as a change.
+func (r NodeRenames) Result(result Result) Result {
+	vantage, target := r.Node(result.Vantage), r.Target(result.Target)
+	if vantage != result.Vantage || target != result.Target {
+		result.Vantage = vantage
+		result.Target = target
+		result.Fingerprint = ""
+	}
+	return result
+}

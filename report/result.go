@@ -1,0 +1,250 @@
+package report
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// A Result is a finding in its published form, with plain and sanitized strings.
+type Result struct {
+	Check    string            `json:"check"`
+	Target   string            `json:"target"`
+	Vantage  string            `json:"vantage"` // the node that ran the probe; empty for a platform-wide finding
+	Status   checks.Status     `json:"status"`
+	Message  string            `json:"message"`
+	Evidence map[string]string `json:"evidence,omitempty"`
+	// Pattern is a problem's Reason or Message with a placeholder instead of the target's name, if that occurs in it.
+	// Results that say the same thing about different targets have the same pattern.
+	Pattern string `json:"pattern,omitempty"`
+	// Reason is why the check could not be made. It is set only if the message says nothing else.
+	Reason string `json:"reason,omitempty"`
+	// Fingerprint is a hash of a problem's message and evidence. It stays the same if only amounts change.
+	Fingerprint string `json:"fingerprint,omitempty"`
+	// Measured holds the values of the check's metrics, by metric name.
+	Measured map[string]float64 `json:"measured,omitempty"`
+	Remedy   string             `json:"remedy,omitempty"`
+	Steps    checks.Remedy      `json:"steps,omitempty"`  // the remedy as separate steps
+	Source   string             `json:"source,omitempty"` // the titles of Sources in one string
+	Sources  []Source           `json:"sources,omitempty"`
+	// BlockedBy is the root cause or group that turned this finding into a skip.
+	BlockedBy *Ref `json:"blocked_by,omitempty"`
+	// Stopped marks an outage, in which something that the platform needs no longer works.
+	Stopped bool `json:"stopped,omitempty"`
+	// CausedBy is the root cause of an outage, if another failure explains it.
+	CausedBy *Ref `json:"caused_by,omitempty"`
+	// Waived is set if the finding does not count towards the verdict, and gives the reason.
+	Waived *Waived `json:"waived,omitempty"`
+	// Passes is the number of passed targets for which this result stands, if they are counted instead of listed.
+	Passes int `json:"passes,omitempty"`
+	// Took is the duration of the probe. Only the JUnit format shows it.
+	Took time.Duration `json:"-"`
+
+	// liveCheck and liveModule are nil for a result that was read from a file. Use checkTraits and moduleTraits.
+	liveCheck  *checks.Check
+	liveModule *checks.Module
+
+	checkTitle string
+	// messageForm is a problem's message without its values. See [checks.Text.WithoutValues].
+	messageForm string
+	// ungrouped is the finding's own verdict if a group has replaced it, and nil otherwise.
+	ungrouped *ownVerdict
+
+	// markSelfReported sets isSelfReported and parsedTarget.
+	isSelfReported bool
+	parsedTarget   checks.TargetName
+}
+
+// An ownVerdict is the status and message that the judge gave a finding.
+type ownVerdict struct {
+	status  checks.Status
+	message string
+}
+
+// A Source is a document that states a requirement.
+type Source struct {
+	Title   string `json:"title"`
+	Address string `json:"address"`
+}
+
+// Waived describes the waiver or maintenance window that covers a finding.
+type Waived struct {
+	Until  string `json:"until"`
+	Reason string `json:"reason"`
+	Node   string `json:"node,omitempty"` // the node under maintenance; empty for a waiver
+}
+
+// String returns a text such as "waived until 2027-01-31: the new disks arrive in January".
+func (w Waived) String() string {
+	if w.Node != "" {
+		return fmt.Sprintf("maintenance of %s until %s: %s", w.Node, w.Until, w.Reason)
+	}
+	return fmt.Sprintf("waived until %s: %s", w.Until, w.Reason)
+}
+
+// A Ref identifies the findings of one check on one target.
+type Ref struct {
+	Check  string `json:"check"`
+	Target string `json:"target"`
+}
+
+// String returns a text such as "network.ping mbox2.example.com".
+func (r Ref) String() string { return strings.TrimSpace(r.Check + " " + r.Target) }
+
+// newResult returns the published form of a finding. The module may be nil if it is not known.
+func newResult(finding checks.Finding, module *checks.Module) Result {
+	steps := finding.Remedy.ForVantage(finding.Vantage)
+	result := Result{
+		Check:      finding.Check.ID,
+		Target:     finding.Target,
+		Vantage:    finding.Vantage,
+		Status:     finding.Status,
+		Message:    finding.Message.String(),
+		Reason:     finding.Reason.String(),
+		Evidence:   map[string]string{},
+		Remedy:     steps.String(),
+		Steps:      steps,
+		Stopped:    finding.Stopped,
+		Passes:     finding.Passes,
+		Took:       finding.Took,
+		liveCheck:  finding.Check,
+		liveModule: module,
+		checkTitle: finding.Check.Title,
+	}
+
+	for name, text := range finding.Evidence {
+		result.Evidence[name] = text.String()
+	}
+	for _, measurement := range finding.Measurements {
+		if result.Measured == nil {
+			result.Measured = map[string]float64{}
+		}
+		result.Measured[measurement.Metric.Name] = measurement.Value
+	}
+
+	if result.hasProblemStatus() {
+		result.Fingerprint = computeFingerprint(finding)
+		result.Pattern = messagePattern(finding)
+		result.messageForm = finding.Message.WithoutValues()
+	}
+	if waived := finding.Waived; waived != nil {
+		result.Waived = &Waived{Until: waived.Until.String(), Reason: waived.Reason, Node: waived.Node}
+	}
+
+	result.setSources(finding)
+	result.setRootCause(finding)
+	return result.sanitized()
+}
+
+func (r *Result) setSources(finding checks.Finding) {
+	var titles []string
+	for _, source := range finding.Sources {
+		r.Sources = append(r.Sources, Source{Title: source.String(), Address: source.Address})
+		titles = append(titles, source.String())
+	}
+	r.Source = strings.Join(titles, "; ")
+}
+
+func (r *Result) setRootCause(finding checks.Finding) {
+	if finding.Cause == nil {
+		return
+	}
+
+	cause := &Ref{Check: finding.Cause.Check(), Target: finding.Cause.Target()}
+	if finding.Status != checks.Skip {
+		r.CausedBy = cause
+		return
+	}
+
+	r.BlockedBy = cause
+	if original := finding.Original; original != nil && original.Grouped {
+		r.ungrouped = &ownVerdict{original.Status, original.Message.String()}
+	}
+}
+
+// messagePattern returns the value of Result.Pattern for a finding.
+func messagePattern(finding checks.Finding) string {
+	text := finding.Message
+	if finding.Reason.String() != "" {
+		text = finding.Reason
+	}
+
+	if pattern := text.WithoutName(finding.Target); pattern != text.String() {
+		return pattern
+	}
+	return ""
+}
+
+// computeFingerprint returns a hash of the finding's message and evidence, without the amounts in them.
+func computeFingerprint(finding checks.Finding) string {
+	digest := sha256.New()
+	fmt.Fprintln(digest, finding.Message.WithoutAmounts())
+	for _, name := range slices.Sorted(maps.Keys(finding.Evidence)) {
+		fmt.Fprintln(digest, name, finding.Evidence[name].WithoutAmounts())
+	}
+	return hex.EncodeToString(digest.Sum(nil)[:8])
+}
+
+// Subject returns the subject of the result's check: "dns" for "dns.forward".
+func (r Result) Subject() string { return subjectOf(r.Check) }
+
+func subjectOf(checkID string) string {
+	subject, _, _ := strings.Cut(checkID, ".")
+	return subject
+}
+
+// Key returns a string that identifies the finding across runs. It consists of the check, target and vantage,
+// and never depends on the message.
+func (r Result) Key() string { return r.Check + "\x00" + r.Target + "\x00" + r.Vantage }
+
+// IsProblem reports whether the result is a failure, a warning or an unknown that is not waived.
+// A consequence of a root cause is a skip, and so is not a problem, unless it is an outage.
+func (r Result) IsProblem() bool {
+	return r.Waived == nil && (r.Status == checks.Warn || r.Status == checks.Unknown || r.Status == checks.Fail)
+}
+
+// hasProblemStatus reports whether the result is neither a pass nor a skip. It may be waived.
+func (r Result) hasProblemStatus() bool { return r.Status != checks.Pass && r.Status != checks.Skip }
+
+func (r Result) isNotWaived() bool { return r.Waived == nil }
+
+// isRootCause reports whether the result is a failure that is not waived and has no cause itself.
+func (r Result) isRootCause() bool {
+	return r.Status == checks.Fail && r.Waived == nil && r.CausedBy == nil
+}
+
+func (r Result) ref() Ref { return Ref{Check: r.Check, Target: r.Target} }
+
+// rootCause returns the finding of which this result is a consequence, or nil.
+func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
+
+// beforeGrouping returns the result with its own status and message, if a group has replaced them.
+// The connection matrix uses it to show which paths fail, and how.
+func (r Result) beforeGrouping() Result {
+	if r.ungrouped != nil && r.ungrouped.message != "" {
+		r.Status = r.ungrouped.status
+		r.Message = r.ungrouped.message
+	}
+	return r
+}
+
+// checkTraits returns the result's check. For a stored result it returns a stand-in that has only the traits.
+func (r Result) checkTraits() *checks.Check { return cmp.Or(r.liveCheck, storedCheckTraits(r.Check)) }
+
+// moduleTraits returns the result's module. For a stored result it returns a stand-in that has only the traits.
+func (r Result) moduleTraits() *checks.Module {
+	if r.liveModule != nil {
+		return r.liveModule
+	}
+	return storedModuleTraits(r.Subject())
+}
+
+// severityOf returns the rank of a status, from 0 for a pass up to the highest for a failure.
+func severityOf(status checks.Status) int { return slices.Index(checks.Statuses, status) }

@@ -1,0 +1,118 @@
+package report
+
+// This file makes every string in a report safe to display. See [terminal.SanitizeLine] for what is replaced.
+
+import (
+	"maps"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/report/terminal"
+	"carbonio-check/runner"
+)
+
+// sanitizeInPlace sanitizes each of the strings as a single line.
+func sanitizeInPlace(fields ...*string) {
+	for _, field := range fields {
+		*field = terminal.SanitizeLine(*field)
+	}
+}
+
+// sanitizeLines returns a copy of the strings, each sanitized as a single line. The result is never nil.
+func sanitizeLines(lines []string) []string {
+	sanitized := make([]string, len(lines))
+	for i, line := range lines {
+		sanitized[i] = terminal.SanitizeLine(line)
+	}
+	return sanitized
+}
+
+func sanitizeRunInfo(run RunInfo) RunInfo {
+	sanitizeInPlace(&run.ID, &run.Tool, &run.Release, &run.Upgrade, &run.Inventory, &run.Assumed)
+	for _, list := range []*[]string{&run.Config, &run.Asked, &run.Skipped, &run.Notes, &run.Unexamined} {
+		*list = sanitizeLines(*list)
+	}
+
+	vantages := make([]checks.Vantage, len(run.Vantages))
+	for i, vantage := range run.Vantages {
+		sanitizeInPlace(&vantage.Node, &vantage.ReleaseFrom)
+		vantage.Phase = checks.Phase(terminal.SanitizeLine(string(vantage.Phase)))
+		vantage.OS = checks.OS{
+			ID:       terminal.SanitizeLine(vantage.OS.ID),
+			Version:  terminal.SanitizeLine(vantage.OS.Version),
+			Codename: terminal.SanitizeLine(vantage.OS.Codename),
+			Like:     terminal.SanitizeLine(vantage.OS.Like),
+			Pretty:   terminal.SanitizeLine(vantage.OS.Pretty),
+		}
+		vantages[i] = vantage
+	}
+	run.Vantages = vantages
+	return run
+}
+
+func sanitizeCoverage(coverage runner.Coverage) runner.Coverage {
+	skipped := map[string]int{}
+	for reason, count := range coverage.Skipped {
+		skipped[terminal.SanitizeLine(reason)] += count
+	}
+	coverage.Skipped = skipped
+	return coverage
+}
+
+// sanitized returns the result with every string made safe to display. An invalid status becomes unknown.
+func (r Result) sanitized() Result {
+	sanitizeInPlace(&r.Check, &r.Target, &r.Vantage, &r.Message, &r.Pattern, &r.Reason, &r.Fingerprint, &r.Source)
+	sanitizeInPlace(&r.messageForm, &r.checkTitle)
+	r.Remedy = terminal.SanitizeText(r.Remedy)
+	r.Steps = sanitizeSteps(r.Steps)
+	r.Evidence = sanitizeEvidence(r.Evidence)
+
+	if !slices.Contains(checks.Statuses, r.Status) {
+		r.Status = checks.Unknown
+	}
+	for i := range r.Sources {
+		sanitizeInPlace(&r.Sources[i].Title)
+	}
+	for _, cause := range []*Ref{r.BlockedBy, r.CausedBy} {
+		if cause != nil {
+			sanitizeInPlace(&cause.Check, &cause.Target)
+		}
+	}
+
+	if r.Waived != nil {
+		waived := *r.Waived
+		sanitizeInPlace(&waived.Until, &waived.Reason, &waived.Node)
+		r.Waived = &waived
+	}
+	if r.ungrouped != nil {
+		r.ungrouped = &ownVerdict{r.ungrouped.status, terminal.SanitizeText(r.ungrouped.message)}
+	}
+	return r
+}
+
+// sanitizeSteps returns a sanitized copy of the steps. A command that had to be altered is no longer the one
+// that its judge marked as safe to automate, so it loses that mark.
+func sanitizeSteps(steps checks.Remedy) checks.Remedy {
+	steps = slices.Clone(steps)
+	for i := range steps {
+		step := &steps[i]
+		if terminal.SanitizeText(step.Run) != step.Run || terminal.SanitizeText(step.State) != step.State {
+			step.Repeatable = false
+			step.State = ""
+		}
+
+		step.Node = terminal.SanitizeLine(step.Node)
+		step.Run = terminal.SanitizeText(step.Run)
+		step.Advice = terminal.SanitizeText(step.Advice)
+	}
+	return steps
+}
+
+func sanitizeEvidence(evidence map[string]string) map[string]string {
+	sanitized := make(map[string]string, len(evidence))
+	// Two names may become equal, so they are sorted to make the result deterministic.
+	for _, name := range slices.Sorted(maps.Keys(evidence)) {
+		sanitized[terminal.SanitizeLine(name)] = terminal.SanitizeText(evidence[name])
+	}
+	return sanitized
+}

@@ -1,0 +1,219 @@
+package report
+
+// This file rearranges the results by node and by network path, and decides which node a problem lies on.
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+)
+
+// A platformSurvey indexes a report's results by node and by network path.
+// Its exported fields are used by the HTML templates.
+type platformSurvey struct {
+	isNode    map[string]bool // by name, for the nodes of the platform
+	IsVantage map[string]bool // by name, for the nodes that ran probes
+
+	worstReadings   map[metricOnNode]Result // the result with the worst value of each gauge on each node
+	replicationLags map[subjectOnNode]replicationLag
+
+	Paths            map[nodePair]*pathState
+	isReachable      map[string]bool // by name, for the nodes that at least one other node reached
+	hasCountedPasses map[string]bool // by name, for the vantages whose passing paths are counted instead of listed
+}
+
+type (
+	metricOnNode  struct{ metric, node string }
+	subjectOnNode struct{ subject, node string }
+)
+
+// A replicationLag is the largest value of a lag metric for one cluster member.
+type replicationLag struct {
+	metric string
+	value  float64
+}
+
+// A nodePair identifies the network path from one node to another.
+type nodePair struct{ from, to string }
+
+// A pathState summarises the results of the network checks for one path.
+type pathState struct {
+	worstStatus     checks.Status
+	rttSeconds      float64  // 0 if the round trip was not measured
+	lossRatio       float64  // 1 if no packet came back
+	failureMessages []string // the message of each failure on the path
+	failedCheck     string   // the ID of the last failed check without its subject, such as "port"
+}
+
+// The metrics that the HTML report shades by their size.
+const (
+	clockOffsetMetric = "clock_offset_seconds"
+	rttMetric         = "network_rtt_seconds"
+)
+
+// A nodeGauge is a column of the table of nodes. It shows each node's worst value of one metric.
+type nodeGauge struct {
+	Title   string
+	metric  string
+	isWorse func(a, b float64) bool
+}
+
+var nodeGauges = []nodeGauge{
+	{"Clock", clockOffsetMetric, func(a, b float64) bool { return math.Abs(a) > math.Abs(b) }},
+	{"Free space", "storage_free_ratio", func(a, b float64) bool { return a < b }},
+	{"Certificate", "certificate_remaining_seconds", func(a, b float64) bool { return a < b }},
+	{"Deferred mail", "mail_deferred_messages", func(a, b float64) bool { return a > b }},
+}
+
+func newPlatformSurvey(report Report) *platformSurvey {
+	survey := &platformSurvey{
+		isNode:           map[string]bool{},
+		IsVantage:        map[string]bool{},
+		worstReadings:    map[metricOnNode]Result{},
+		replicationLags:  map[subjectOnNode]replicationLag{},
+		Paths:            map[nodePair]*pathState{},
+		isReachable:      map[string]bool{},
+		hasCountedPasses: map[string]bool{},
+	}
+	for _, node := range report.Platform.Nodes {
+		survey.isNode[node.Name] = true
+	}
+	for _, vantage := range report.Run.Vantages {
+		survey.IsVantage[vantage.Node] = true
+	}
+
+	for _, result := range report.Findings {
+		survey.addMeasurements(result)
+		if result.moduleTraits().ChecksPaths {
+			survey.addPathResult(result.beforeGrouping())
+		}
+	}
+
+	for pair, path := range survey.Paths {
+		survey.isReachable[pair.to] = survey.isReachable[pair.to] || path.lossRatio < 1
+	}
+	return survey
+}
+
+// addMeasurements keeps those of the result's gauge values and replication lags that are the worst so far.
+func (s *platformSurvey) addMeasurements(result Result) {
+	for metric, value := range result.Measured {
+		if i := slices.IndexFunc(nodeGauges, func(gauge nodeGauge) bool { return gauge.metric == metric }); i >= 0 {
+			key := metricOnNode{metric, result.Vantage}
+			if worst, ok := s.worstReadings[key]; !ok || nodeGauges[i].isWorse(value, worst.Measured[metric]) {
+				s.worstReadings[key] = result
+			}
+		}
+
+		member := subjectOnNode{result.Subject(), result.Target}
+		if strings.Contains(metric, "_lag_") && value > s.replicationLags[member].value {
+			s.replicationLags[member] = replicationLag{metric, value}
+		}
+	}
+}
+
+// addPathResult records a result about the path from its vantage to the node in its target.
+func (s *platformSurvey) addPathResult(result Result) {
+	if result.Passes > 0 {
+		s.hasCountedPasses[result.Vantage] = true
+		return
+	}
+
+	destinations := s.nodesNamedIn(result.Target)
+	if destinations == nil || result.Vantage == "" || result.Vantage == destinations[0] || result.Status == checks.Skip {
+		return
+	}
+
+	pair := nodePair{result.Vantage, destinations[0]}
+	if s.Paths[pair] == nil {
+		s.Paths[pair] = &pathState{worstStatus: checks.Pass}
+	}
+	s.Paths[pair].add(result)
+}
+
+func (p *pathState) add(result Result) {
+	if severityOf(result.Status) > severityOf(p.worstStatus) {
+		p.worstStatus = result.Status
+	}
+	p.rttSeconds = max(p.rttSeconds, result.Measured[rttMetric])
+	p.lossRatio = max(p.lossRatio, result.Measured["network_loss_ratio"])
+
+	if result.Status == checks.Fail {
+		p.failureMessages = append(p.failureMessages, result.Message)
+		_, p.failedCheck, _ = strings.Cut(result.Check, ".")
+	}
+}
+
+// pathBetween returns the state of the path from one node to another, or nil if it was not checked.
+func (s *platformSurvey) pathBetween(from, to string) *pathState {
+	path := s.Paths[nodePair{from, to}]
+	if path == nil && from != to && s.hasCountedPasses[from] {
+		return &pathState{worstStatus: checks.Pass}
+	}
+	return path
+}
+
+// hasFailingPath reports whether a check fails on the path from a node to any of the given nodes.
+func (s *platformSurvey) hasFailingPath(from Node, nodes []Node) bool {
+	return slices.ContainsFunc(nodes, func(to Node) bool {
+		path := s.pathBetween(from.Name, to.Name)
+		return path != nil && path.worstStatus == checks.Fail
+	})
+}
+
+// isPathBroken reports whether a check fails on the path although its destination is up.
+// If no node reaches the destination, that node is at fault and not the path.
+func (s *platformSurvey) isPathBroken(pair nodePair) bool {
+	path := s.Paths[pair]
+	return path != nil && len(path.failureMessages) > 0 && s.isReachable[pair.to]
+}
+
+// nodesNamedIn returns the nodes of the platform whose names occur as words in the text.
+func (s *platformSurvey) nodesNamedIn(text string) []string {
+	var nodes []string
+	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" :,()", c) }) {
+		if s.isNode[word] {
+			nodes = append(nodes, word)
+		}
+	}
+	return nodes
+}
+
+// nodesAtFault returns the nodes on which the result's problem lies.
+// A node that only reports a problem of a cluster, a bucket or a DNS zone is not among them.
+func (s *platformSurvey) nodesAtFault(result Result) []string {
+	switch {
+	case result.isLocalCheck():
+		return []string{result.Vantage}
+	case result.moduleTraits().BlamesNoNode:
+		return nil
+	}
+	if nodes := s.nodesNamedIn(result.Target); nodes != nil {
+		return nodes
+	}
+
+	// A node must be named in both the message and the remedy. A message also names the nodes that saw the
+	// problem, and a remedy may name any member that has the tools.
+	var nodes []string
+	for _, step := range result.Steps {
+		if slices.Contains(s.nodesNamedIn(result.Message), step.Node) {
+			nodes = append(nodes, step.Node)
+		}
+	}
+	return nodes
+}
+
+// nodesAffected returns the nodes that suffer from the result's problem. For a broken path that is the vantage.
+func (s *platformSurvey) nodesAffected(result Result) []string {
+	if !result.moduleTraits().ChecksPaths || result.isLocalCheck() {
+		return s.nodesAtFault(result)
+	}
+
+	destinations := s.nodesNamedIn(result.Target)
+	if destinations != nil && s.isPathBroken(nodePair{result.Vantage, destinations[0]}) {
+		return []string{result.Vantage}
+	}
+	return nil
+}

@@ -1,0 +1,101 @@
+package report
+
+// This file chooses how much detail the terminal report shows, so that it fits on one screen.
+// The output of --verbose and -o json has everything that is left out.
+
+import (
+	"math"
+
+	"carbonio-check/report/terminal"
+)
+
+const (
+	maxPageWidth     = 120 // in columns; longer lines are hard to read
+	maxPageLines     = 60  // the length of a report without --verbose
+	maxLinesPerEntry = 16
+	maxFixLines      = 16 // for the remedies of one entry
+)
+
+// unlimited is the value of a limit in a detailLevel that does not apply.
+const unlimited = math.MaxInt
+
+// A detailLevel is a set of limits for drawing a report.
+type detailLevel struct {
+	showEvidence bool
+	maxLines     int // the lines of one entry
+	maxNames     int // the names in a list of targets or nodes
+	// maxFixLines limits the lines of an entry's remedies. If it is 0, only the first entries show a fix at all.
+	maxFixLines int
+	maxEntries  int // the entries of one section
+	// maxMinorEntries limits the entries that are unknown. If maxFixLines is 0, it also limits the warnings.
+	maxMinorEntries int
+	maxNotes        int // the notes about the run
+}
+
+// verboseDetail is the level of --verbose, which leaves nothing out.
+var verboseDetail = detailLevel{true, unlimited, unlimited, unlimited, unlimited, unlimited, unlimited}
+
+// detailLevels are tried in order until the report fits on a screen. The columns are the fields of detailLevel.
+var detailLevels = []detailLevel{
+	{true, maxLinesPerEntry, maxNamesInList, maxFixLines, unlimited, unlimited, unlimited},
+	{true, 6, 6, 4, unlimited, 8, 8},
+	{false, 3, 4, 4, unlimited, 4, 4},
+	{false, 2, 2, 2, unlimited, 2, 2},
+	{false, 1, 2, 0, unlimited, 2, 2},
+	{false, 1, 2, 0, 12, 2, 2},
+	{false, 1, 2, 0, 8, 1, 2},
+	{false, 1, 2, 0, 3, 1, 2},
+}
+
+func leastDetail() detailLevel { return detailLevels[len(detailLevels)-1] }
+
+// drawFittedPage returns the report drawn at the highest level of detail that fits into maxPageLines.
+// Any remaining room is used for the fixes of further entries.
+func drawFittedPage(report Report, sections []collapsedSection, term terminal.Terminal) *terminalPage {
+	draw := func(detail detailLevel, lineBudget, guaranteedFixes int) *terminalPage {
+		page := newTerminalPage(report, term, detail)
+		page.lineBudget = lineBudget
+		page.guaranteedFixes = guaranteedFixes
+		page.drawReport(report, sections)
+		return page
+	}
+
+	if term.Verbose {
+		return draw(verboseDetail, 0, 1)
+	}
+
+	for _, detail := range detailLevels {
+		page := draw(detail, maxPageLines, 1)
+		if page.isOverBudget() {
+			continue
+		}
+
+		for fixes := 2; page.hasOmissions && page.guaranteedFixes <= 0; fixes++ {
+			longer := draw(detail, maxPageLines, fixes)
+			if longer.RowCount(longer.Width()) > maxPageLines {
+				break
+			}
+			page = longer
+		}
+		return page
+	}
+
+	return draw(leastDetail(), 0, 1)
+}
+
+// drawRecap returns a short page that repeats the verdict and the first entry, for when they have scrolled away.
+func drawRecap(report Report, sections []collapsedSection, term terminal.Terminal) *terminalPage {
+	page := newTerminalPage(report, term, leastDetail())
+	page.drawVerdictAndFirstEntry(report, sections)
+	if page.fitsOn(term) {
+		return page
+	}
+
+	// The fix would push the verdict off the screen again.
+	page = newTerminalPage(report, term, leastDetail())
+	page.guaranteedFixes = 0
+	if page.drawVerdictAndFirstEntry(report, sections) {
+		page.drawRows(6, []detailRow{{label: "fix", text: "see above", style: terminal.StyleDim}})
+	}
+	return page
+}

@@ -1,0 +1,62 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/report/terminal"
+)
+
+// drawNetworkMatrix draws the status of the path from each node to each other one, if any path fails.
+// Only the rows of nodes with a failing path have cells.
+func (p *terminalPage) drawNetworkMatrix(report Report) {
+	survey := newPlatformSurvey(report)
+	nodes := report.Platform.Nodes
+	hasFailingPath := func(from Node) bool { return survey.hasFailingPath(from, nodes) }
+	if len(report.Run.Vantages) < 2 || !slices.ContainsFunc(nodes, hasFailingPath) {
+		return
+	}
+
+	const indent = 2
+	numberWidth := len(strconv.Itoa(len(nodes)))
+	nameWidth := 0
+	for _, node := range nodes {
+		nameWidth = max(nameWidth, p.TextWidth(p.ShortName(node.Name)))
+	}
+	rowLabelWidth := numberWidth + 1 + nameWidth + 1
+	cellWidth := numberWidth + 1
+	if indent+rowLabelWidth+len(nodes)*cellWidth > p.Width() {
+		return // The HTML report can show a larger matrix.
+	}
+
+	p.drawHeading("NETWORK", plainSpan("  from each node to each other one, where something fails"))
+	columnNumbers := []terminal.Span{paddingSpan(rowLabelWidth)}
+	for i := range nodes {
+		columnNumbers = append(columnNumbers, dimSpan(fmt.Sprintf("%*d", cellWidth, i+1)))
+	}
+	p.WriteLine(indent, columnNumbers...)
+
+	for i, from := range nodes {
+		name := p.ShortName(from.Name)
+		row := []terminal.Span{dimSpan(fmt.Sprintf("%*d", numberWidth, i+1)), plainSpan(" " + name)}
+		if hasFailingPath(from) {
+			row = append(row, paddingSpan(nameWidth-p.TextWidth(name)+1))
+			for _, to := range nodes {
+				row = append(row, paddingSpan(numberWidth), pathSymbol(survey.pathBetween(from.Name, to.Name)))
+			}
+		}
+		p.WriteLine(indent, row...)
+	}
+}
+
+func paddingSpan(width int) terminal.Span { return plainSpan(fmt.Sprintf("%*s", width, "")) }
+
+// pathSymbol returns the symbol for the status of a path, which is nil if it was not checked.
+func pathSymbol(path *pathState) terminal.Span {
+	if path == nil {
+		return statusSymbol(checks.Skip)
+	}
+	return statusSymbol(path.worstStatus)
+}
