@@ -5,52 +5,68 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report"
 )
 
-// A curve is drawn in these pixels, with room for its line.
+// The size of a curve's drawing, in pixels. The margin leaves room for the thickness of the line.
 const (
-	curveWidth, curveHeight = 240, 40
-	curveEdge               = 3
+	curveWidth  = 240
+	curveHeight = 40
+	curveMargin = 3
 )
 
-// Charts are how the numbers have developed: of each metric the trends that changed most.
+// Charts returns a chart for each metric, for the HTML report. Each shows the trends that changed most.
 func Charts(runs []Run) []report.Chart {
-	var out []report.Chart
-	for _, group := range byMetric(Trends(runs)) {
-		if len(group[0].Points) < 2 {
-			continue // nothing has developed
+	var charts []report.Chart
+	for _, trends := range splitByMetric(Trends(runs)) {
+		if len(trends[0].Points) < 2 {
+			continue // A single point makes no curve.
 		}
-		chart := report.Chart{Metric: group[0].Metric, More: max(len(group)-mostTrends, 0)}
-		for _, t := range group[:len(group)-chart.More] {
-			chart.Curves = append(chart.Curves, report.Curve{
-				Width: curveWidth, Height: curveHeight, Points: t.polyline(),
-				Runs: len(t.Points), Of: t.of(), Amounts: t.amounts(t.Values()),
-			})
-		}
-		out = append(out, chart)
+
+		shown := trends[:min(len(trends), maxTrendsPerMetric)]
+		charts = append(charts, report.Chart{
+			Metric: trends[0].Metric,
+			Curves: xslices.Map(shown, Trend.toCurve),
+			More:   len(trends) - len(shown),
+		})
 	}
-	return out
+	return charts
 }
 
-// polyline are the points of the curve, by their times and values.
-func (t Trend) polyline() string {
+func (t Trend) toCurve() report.Curve {
+	return report.Curve{
+		Width:   curveWidth,
+		Height:  curveHeight,
+		Points:  t.polylinePoints(),
+		Runs:    len(t.Points),
+		Of:      t.describeTarget(),
+		Amounts: t.describeAmounts(t.Values()),
+	}
+}
+
+// polylinePoints returns the trend as the points attribute of an SVG polyline, with time on the x axis.
+func (t Trend) polylinePoints() string {
 	values := t.Values()
-	low, high := slices.Min(values), slices.Max(values)
-	if report.Amount(t.Metric, low) == report.Amount(t.Metric, high) {
-		high = low // nobody would see the difference
+	lowest, highest := slices.Min(values), slices.Max(values)
+	if report.FormatAmount(t.Metric, lowest) == report.FormatAmount(t.Metric, highest) {
+		highest = lowest // A difference that is too small to print is drawn as a flat line.
 	}
-	first, last := t.Points[0].At, t.Points[len(t.Points)-1].At
-	place := func(value, least, most, length float64) float64 {
-		if most <= least {
-			return length / 2
-		}
-		return curveEdge + (value-least)/(most-least)*(length-2*curveEdge)
+	start, end := float64(t.Points[0].At.Unix()), float64(t.newestPoint().At.Unix())
+
+	coordinates := xslices.Map(t.Points, func(point Point) string {
+		x := scaleToPixels(float64(point.At.Unix()), start, end, curveWidth)
+		y := curveHeight - scaleToPixels(point.Value, lowest, highest, curveHeight)
+		return fmt.Sprintf("%.1f,%.1f", x, y)
+	})
+	return strings.Join(coordinates, " ")
+}
+
+// scaleToPixels returns the position of a value on an axis that runs from lowest to highest, inside the margins.
+// If that range is empty, it returns the middle of the axis.
+func scaleToPixels(value, lowest, highest, axisLength float64) float64 {
+	if highest <= lowest {
+		return axisLength / 2
 	}
-	var out []string
-	for _, p := range t.Points {
-		x := place(float64(p.At.Unix()), float64(first.Unix()), float64(last.Unix()), curveWidth)
-		out = append(out, fmt.Sprintf("%.1f,%.1f", x, curveHeight-place(p.Value, low, high, curveHeight)))
-	}
-	return strings.Join(out, " ")
+	return curveMargin + (value-lowest)/(highest-lowest)*(axisLength-2*curveMargin)
 }

@@ -17,22 +17,23 @@ import (
 
 const week = 7 * 24 * time.Hour
 
-var first = time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
+var firstNight = time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
 
-// found is a finding of svc1 about itself.
-func found(check string, status checks.Status, message string) report.Result {
+// newResult returns a result that svc1 reports about itself.
+func newResult(check string, status checks.Status, message string) report.Result {
 	return report.Result{Check: check, Target: "svc1", Vantage: "svc1", Status: status, Message: message}
 }
 
-func reportOf(at time.Time, findings ...report.Result) report.Report {
-	return report.Report{Run: report.Run{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}}, Findings: findings}
+func newReport(at time.Time, findings ...report.Result) report.Report {
+	return report.Report{Run: report.RunInfo{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}}, Findings: findings}
 }
 
-// A month of nights: each fault is reported when it comes and when it goes, once a week
-// while it lasts, and no longer when it comes and goes, or while it is waived.
+// TestAMonth simulates a month of nightly runs. Each problem is shown when it appears, when it is fixed, and once a
+// week in between. It is not shown while it is flapping or waived.
 func TestAMonth(t *testing.T) {
 	var last Run
 	var got []string
+
 	for night := 1; night <= 30; night++ {
 		disk, dns, queue, quorum := checks.Pass, checks.Pass, checks.Pass, checks.Pass
 		if night >= 3 && night < 14 {
@@ -50,22 +51,23 @@ func TestAMonth(t *testing.T) {
 		if night >= 28 {
 			quorum = checks.Fail
 		}
-		expiring := found("certificate.expiry", checks.Fail, "it expires")
+		expiring := newResult("certificate.expiry", checks.Fail, "it expires")
 		if night >= 15 && night < 24 {
 			expiring.Waived = &report.Waived{Until: "2026-12-23", Reason: "the new one is ordered"}
 		}
-		r := reportOf(first.AddDate(0, 0, night-1),
-			found("storage.space", disk, fmt.Sprintf("/opt has %d GB free", 50-night)),
-			found("dns.forward", dns, "could not be seen"),
-			found("mail.queue", queue, "messages wait"),
-			found("kafka.quorum", quorum, "the quorum is lost"),
+		r := newReport(firstNight.AddDate(0, 0, night-1),
+			newResult("storage.space", disk, fmt.Sprintf("/opt has %d GB free", 50-night)),
+			newResult("dns.forward", dns, "could not be seen"),
+			newResult("mail.queue", queue, "messages wait"),
+			newResult("kafka.quorum", quorum, "the quorum is lost"),
 			expiring)
-		next, changes := last.Next(r, week)
+		next, changes := last.Advance(r, week)
 		for _, c := range changes {
 			got = append(got, fmt.Sprintf("%d: %s %s %s", night, c.Kind, c.Check, c.Status))
 		}
 		last = next
 	}
+
 	assert.Equal(t, []string{
 		"1: new certificate.expiry fail",
 		"3: new storage.space warn",
@@ -86,17 +88,18 @@ func TestAMonth(t *testing.T) {
 	}, got)
 }
 
-// What lasts is shown again, also after the clock was set back.
+// A lasting problem is shown again, even after the clock has been set back.
 func TestReminders(t *testing.T) {
-	disk := found("storage.space", checks.Warn, "/opt is running out of space")
-	last, changes := Run{}.Next(reportOf(first, disk), week)
+	disk := newResult("storage.space", checks.Warn, "/opt is running out of space")
+	last, changes := Run{}.Advance(newReport(firstNight, disk), week)
 	require.Len(t, changes, 1)
+
 	for _, c := range []struct {
 		days int
-		kind report.Kind
-	}{{6, ""}, {7, report.Still}, {8, ""}, {-300, ""}, {-294, ""}, {-293, report.Still}} {
-		last, changes = last.Next(reportOf(first.AddDate(0, 0, c.days), disk), week)
-		kind := report.Kind("")
+		kind report.ChangeKind
+	}{{6, ""}, {7, report.ChangeReminder}, {8, ""}, {-300, ""}, {-294, ""}, {-293, report.ChangeReminder}} {
+		last, changes = last.Advance(newReport(firstNight.AddDate(0, 0, c.days), disk), week)
+		kind := report.ChangeKind("")
 		if len(changes) > 0 {
 			kind = changes[0].Kind
 		}
@@ -104,13 +107,14 @@ func TestReminders(t *testing.T) {
 	}
 }
 
-// nights are what is said of a problem, night by night: x where it is there, w where it is only a
-// warning, a dot where it is not, s where nobody looks, and ? where it cannot be seen.
-func nights(pattern string) string {
+// simulateNights returns the changes that are shown for one problem, night by night. In the pattern, "x" is a
+// failure, "w" a warning, "." a pass, "s" a skip, and "?" an unknown.
+func simulateNights(pattern string) string {
 	var last Run
 	out := ""
+
 	for i, night := range pattern {
-		f := found("storage.space", checks.Fail, "/opt is full")
+		f := newResult("storage.space", checks.Fail, "/opt is full")
 		switch night {
 		case '.':
 			f.Status = checks.Pass
@@ -121,17 +125,17 @@ func nights(pattern string) string {
 		case '?':
 			f.Status, f.BlockedBy = checks.Skip, &report.Ref{Check: "system.os"}
 		}
-		next, changes := last.Next(reportOf(first.AddDate(0, 0, i), f), week)
+		next, changes := last.Advance(newReport(firstNight.AddDate(0, 0, i), f), week)
 		for _, c := range changes {
 			out += fmt.Sprintf("%d %s, ", i+1, c.Kind)
 		}
 		last = next
 	}
+
 	return strings.TrimSuffix(out, ", ")
 }
 
-// What comes and goes is silent no longer than it does so, and what nobody looks at is not new
-// when somebody does.
+// A problem is silenced only while it is flapping. A problem that was not checked for a while is not new afterwards.
 func TestNights(t *testing.T) {
 	for pattern, want := range map[string]string{
 		"x.x.xxxxxxxxxxxx": "1 new, 2 fixed, 3 new, 4 flapping, 7 settled, 14 still",
@@ -144,28 +148,28 @@ func TestNights(t *testing.T) {
 		"x????????x":       "1 new, 10 still",
 		"x????????.":       "1 new, 10 fixed",
 	} {
-		assert.Equal(t, want, nights(pattern), pattern)
+		assert.Equal(t, want, simulateNights(pattern), pattern)
 	}
 }
 
-// A run whose changes nobody was shown leaves them to the next one.
-func TestUntold(t *testing.T) {
-	disk := found("storage.space", checks.Fail, "/opt is full")
-	quiet, _ := Run{}.Next(reportOf(first), week)
-	unheard, changes := quiet.Next(reportOf(first.AddDate(0, 0, 1), disk), week)
+// Changes that were not shown to anybody are shown by the next run.
+func TestUnreportedChangesStayNew(t *testing.T) {
+	disk := newResult("storage.space", checks.Fail, "/opt is full")
+	quiet, _ := Run{}.Advance(newReport(firstNight), week)
+	unheard, changes := quiet.Advance(newReport(firstNight.AddDate(0, 0, 1), disk), week)
 	require.Len(t, changes, 1)
-	s := open(t, t.TempDir())
-	require.NoError(t, s.Keep(unheard.Untold(quiet)))
-	now := reportOf(first.AddDate(0, 0, 2), disk)
-	last, _, err := s.Last(now, "")
+	s := openStore(t, t.TempDir())
+	require.NoError(t, s.Save(unheard.WithChangesUnreported(quiet)))
+	now := newReport(firstNight.AddDate(0, 0, 2), disk)
+	last, _, err := s.LastComparableRun(now, "")
 	require.NoError(t, err)
-	assert.Equal(t, first, last.Told)
-	_, again := last.Next(now, week)
+	assert.Equal(t, firstNight, last.Told)
+	_, again := last.Advance(now, week)
 	require.Len(t, again, 1)
-	assert.Equal(t, report.Appeared, again[0].Kind)
+	assert.Equal(t, report.ChangeNew, again[0].Kind)
 }
 
-func open(t *testing.T, dir string) *Store {
+func openStore(t *testing.T, dir string) *Store {
 	t.Helper()
 	s, err := Open(dir)
 	require.NoError(t, err)
@@ -173,82 +177,90 @@ func open(t *testing.T, dir string) *Store {
 	return s
 }
 
-// A file that was cut, anywhere, costs itself: the run before it counts.
+// A file that is truncated at any point is skipped, and the run before it is used.
 func TestACutFile(t *testing.T) {
 	dir := t.TempDir()
-	s := open(t, dir)
+	s := openStore(t, dir)
+
 	for i := range 2 {
-		run, _ := Run{}.Next(reportOf(first.AddDate(0, 0, i), found("dns.mx", checks.Fail, "wrong")), week)
-		require.NoError(t, s.Keep(run))
+		run, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, i), newResult("dns.mx", checks.Fail, "wrong")), week)
+		require.NoError(t, s.Save(run))
 	}
-	names, err := files(dir)
+
+	names, err := listRunFiles(dir)
 	require.NoError(t, err)
 	require.Len(t, names, 2)
 	all, err := os.ReadFile(names[1])
 	require.NoError(t, err)
+
 	for n := range all {
 		require.NoError(t, os.WriteFile(names[1], all[:n], 0o600))
-		last, damaged, err := s.Last(reportOf(first), "")
+		last, damaged, err := s.LastComparableRun(newReport(firstNight), "")
 		require.NoError(t, err)
 		require.Len(t, damaged, 1, "%d of %d bytes", n, len(all))
-		require.Equal(t, first, last.Started)
-		runs, _, err := Runs(dir, Newest)
+		require.Equal(t, firstNight, last.Started)
+		runs, _, err := ReadRuns(dir, NewestRuns)
 		require.NoError(t, err)
 		require.Len(t, runs, 1)
 	}
+
 	require.NoError(t, os.Remove(names[0]))
-	_, _, err = s.Last(reportOf(first), "")
+	_, _, err = s.LastComparableRun(newReport(firstNight), "")
 	require.EqualError(t, err, "none of the earlier runs can be read")
 }
 
 func TestTheStoreIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	s := open(t, dir)
+	s := openStore(t, dir)
 	_, err := Open(dir)
 	require.ErrorIs(t, err, ErrBusy)
 	require.ErrorContains(t, err, fmt.Sprintf("another run uses %s: process %d on", dir, os.Getpid()))
-	require.NoError(t, s.Keep(Run{Schema: "carbonio-check/history/v9", Started: first}))
-	_, _, err = s.Last(reportOf(first), "")
+	require.NoError(t, s.Save(Run{Schema: "carbonio-check/history/v9", Started: firstNight}))
+	_, _, err = s.LastComparableRun(newReport(firstNight), "")
 	require.ErrorContains(t, err, `history/v9 is from a newer carbonio-check`)
-	runs, damaged, err := Runs(dir, Newest)
+	runs, damaged, err := ReadRuns(dir, NewestRuns)
 	require.NoError(t, err)
 	require.Empty(t, runs)
 	require.Len(t, damaged, 1)
-	last, _, err := Latest(dir)
+	last, _, err := ReadLatestSummary(dir)
 	require.NoError(t, err)
-	require.Equal(t, first, last.Started, "every version has the date")
+	require.Equal(t, firstNight, last.Started, "every version has the date")
 	file := filepath.Join(dir, "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	_, err = Open(file)
 	require.ErrorContains(t, err, "cannot keep the state in "+file)
 }
 
-// What a killed run left is removed, and old runs make room for new ones, whatever their times.
+// The leftovers of a killed run are removed. Old runs make room for new ones, whatever their timestamps are.
 func TestTheStoreStaysSmall(t *testing.T) {
 	dir := t.TempDir()
-	left := filepath.Join(dir, unfinished+"1")
+	left := filepath.Join(dir, tempFilePrefix+"1")
 	require.NoError(t, os.WriteFile(left, []byte("half"), 0o600))
-	s := open(t, dir)
+	s := openStore(t, dir)
 	assert.NoFileExists(t, left)
-	for i := range mostRuns + 2 {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf(numbered, i+1)), nil, 0o600))
+
+	for i := range maxStoredRuns + 2 {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf(runFileFormat, i+1)), nil, 0o600))
 	}
-	require.NoError(t, s.Keep(Run{Schema: Schema, Started: first.AddDate(-1, 0, 0)}))
-	names, err := files(dir)
+
+	require.NoError(t, s.Save(Run{Schema: Schema, Started: firstNight.AddDate(-1, 0, 0)}))
+	names, err := listRunFiles(dir)
 	require.NoError(t, err)
-	assert.Len(t, names, mostRuns)
-	last, _, err := Latest(dir)
+	assert.Len(t, names, maxStoredRuns)
+
+	last, _, err := ReadLatestSummary(dir)
 	require.NoError(t, err)
-	assert.Equal(t, first.AddDate(-1, 0, 0), last.Started, "the newest is the one that was written last")
-	info, err := os.Stat(names[mostRuns-1])
+	assert.Equal(t, firstNight.AddDate(-1, 0, 0), last.Started, "the newest is the one that was written last")
+
+	info, err := os.Stat(names[maxStoredRuns-1])
 	require.NoError(t, err)
 	assert.Equal(t, os.FileMode(0o600), info.Mode())
 }
 
-// However many runs there are, few are read whole: the newest is, and of a short history each.
-func TestChoices(t *testing.T) {
+// A filter selects few runs of a long history, always including the newest, and every run of a short one.
+func TestRunFilters(t *testing.T) {
 	for runs, want := range map[int][2]int{1: {1, 1}, 30: {30, 30}, 60: {30, 60}, 61: {30, 31}, 400: {30, 58}} {
-		for i, choice := range []Choice{Newest, Spread} {
+		for i, choice := range []RunFilter{NewestRuns, EvenlySpacedRuns} {
 			n := 0
 			for newer := range runs {
 				if choice(newer, runs) {
@@ -263,29 +275,35 @@ func TestChoices(t *testing.T) {
 
 func TestTrends(t *testing.T) {
 	var runs []Run
+
 	for day := range 10 {
-		r := found("storage.space", checks.Pass, "")
+		r := newResult("storage.space", checks.Pass, "")
 		r.Measured = map[string]float64{"storage_free_bytes": float64(100-2*day) * 1e9, "storage_free_ratio": 0.5}
-		next, _ := Run{}.Next(reportOf(first.AddDate(0, 0, day), r), week)
+		next, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, day), r), week)
 		runs = append(runs, next)
 	}
+
 	trends := Trends(runs)
 	require.Len(t, trends, 2)
-	at, falls := trends[0].Empty()
+	at, falls := trends[0].PredictZero()
 	require.True(t, falls)
-	assert.Equal(t, first.AddDate(0, 0, 50).Format(time.DateOnly), at.Format(time.DateOnly), "2 GB a day, of 100")
-	_, falls = trends[1].Empty()
+	assert.Equal(t, firstNight.AddDate(0, 0, 50).Format(time.DateOnly), at.Format(time.DateOnly), "2 GB a day, of 100")
+
+	_, falls = trends[1].PredictZero()
 	assert.False(t, falls)
 	assert.Equal(t, "▇▇▆▅▄▄▃▂▁▁                      82 GB (82 GB to 100 GB), used up on 2027-01-20  svc1",
-		strings.Replace(trends[0].line(false), "█", "▇", 1))
+		strings.Replace(trends[0].formatLine(false), "█", "▇", 1))
 	var page strings.Builder
-	require.NoError(t, report.HTMLWithTrends(&page, report.Report{}, Charts(runs)))
+	require.NoError(t, report.WriteHTMLWithTrends(&page, report.Report{}, Charts(runs)))
 	assert.Contains(t, page.String(), `points="3.0,3.0 29.0,`)
 	assert.Contains(t, page.String(), `237.0,37.0"/></svg> svc1, <b>82 GB (82 GB to 100 GB), used up on 2027-01-20</b>`)
 	assert.Empty(t, Charts(runs[:1]), "nothing has developed")
+
 	runs[9].Nodes = []string{"svc1.example.com"} // as it is called from then on
+
 	for i := range runs[9].Measured {
 		runs[9].Measured[i].Target, runs[9].Measured[i].Vantage = "svc1.example.com", "svc1.example.com"
 	}
+
 	assert.Len(t, Trends(runs)[0].Points, 10)
 }

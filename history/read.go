@@ -17,18 +17,23 @@ import (
 	"carbonio-check/runner"
 )
 
-// mostOfARun is how much is read of one, uncompressed.
-const mostOfARun = 64 << 20
+// maxRunBytes limits how much of a run file is read after decompression.
+const maxRunBytes = 64 << 20
 
-// foreign is the error of a file that is whole, and of no version that this one knows.
-type foreign struct{ error }
+// An unknownVersionError is the error for an intact run file in a format that this release does not know.
+type unknownVersionError struct{ error }
 
-// Latest is how the newest run ended; the zero value where there is none.
-func Latest(dir string) (Run, []string, error) {
-	files, err := files(dir)
-	var damaged []string
-	for _, file := range slices.Backward(files) {
-		run, err := read(file, head)
+func isUnknownVersion(err error) bool {
+	_, ok := errors.AsType[unknownVersionError](err)
+	return ok
+}
+
+// ReadLatestSummary returns the newest readable run in dir, without its problems and measurements.
+// It returns the zero Run if there is none. It skips damaged files, and returns a message about each of them.
+func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
+	paths, err := listRunFiles(dir)
+	for _, path := range slices.Backward(paths) {
+		run, err := readRunFile(path, decodeSummary)
 		if err == nil {
 			return run, damaged, nil
 		}
@@ -37,113 +42,148 @@ func Latest(dir string) (Run, []string, error) {
 	return Run{}, damaged, err
 }
 
-// Runs are those that are kept in a folder, the oldest first, also while another process has
-// the store. What cannot be read costs itself, and is named. The numbers of a year of a large
-// platform are hundreds of megabytes: only some runs are read whole, of the others how they ended.
-func Runs(dir string, choice Choice) (runs []Run, damaged []string, err error) {
-	files, err := files(dir)
-	names := map[string]string{} // most are the same in all runs
-	same := func(name string) string {
-		if _, known := names[name]; !known {
+// ReadRuns returns the runs in dir, the oldest first. It works even while another process has the store open.
+// It skips damaged files, and returns a message about each of them.
+//
+// Only the runs that readInFull selects have their problems and measurements.
+// For 400 runs of 70 nodes, all measurements would take 470 MB.
+func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, err error) {
+	paths, err := listRunFiles(dir)
+
+	// Most names are the same in all runs, so each is kept in memory only once.
+	names := map[string]string{}
+	intern := func(name string) string {
+		if _, isKnown := names[name]; !isKnown {
 			names[name] = name
 		}
 		return names[name]
 	}
-	for i, file := range files {
-		part := head
-		if choice(len(files)-1-i, len(files)) {
-			part = whole
+
+	for i, path := range paths {
+		decode := decodeSummary
+		if readInFull(len(paths)-1-i, len(paths)) {
+			decode = decodeFullRun
 		}
-		run, err := read(file, part)
+
+		run, err := readRunFile(path, decode)
 		if err != nil {
 			damaged = append(damaged, err.Error())
 			continue
 		}
-		for i, m := range run.Measured {
-			run.Measured[i] = Measurement{same(m.Metric), same(m.Target), same(m.Vantage), m.Value}
+
+		for k, m := range run.Measured {
+			run.Measured[k] = Measurement{intern(m.Metric), intern(m.Target), intern(m.Vantage), m.Value}
 		}
 		runs = append(runs, run)
 	}
 	return runs, damaged, err
 }
 
-// A Choice of runs goes by how many are newer, and how many there are.
-type Choice func(newer, runs int) bool
+// A RunFilter reports whether to select a run, given how many runs are newer and how many there are in total.
+type RunFilter func(newer, total int) bool
 
-// Newest are as many as a curve on the terminal has points.
-func Newest(newer, _ int) bool { return newer < mostPoints }
+// NewestRuns is the [RunFilter] that selects as many of the newest runs as a sparkline has points.
+func NewestRuns(newer, _ int) bool { return newer < maxSparklinePoints }
 
-// Spread are up to twice as many, evenly from the oldest to the newest.
-func Spread(newer, runs int) bool { return newer%(1+(runs-1)/(2*mostPoints)) == 0 }
+// EvenlySpacedRuns is the [RunFilter] that selects up to 60 runs, including the newest, spread over the whole history.
+func EvenlySpacedRuns(newer, total int) bool {
+	stride := 1 + (total-1)/(2*maxSparklinePoints)
+	return newer%stride == 0
+}
 
-// read reads a file: the whole run, or its head.
-func read(file string, part func(io.Reader) (Run, error)) (Run, error) {
-	f, err := openOwn(file, os.O_RDONLY)
+// readRunFile decompresses a run file, and decodes it with decodeSummary or decodeFullRun.
+func readRunFile(path string, decode func(io.Reader) (Run, error)) (Run, error) {
+	file, err := openRegularFile(path, os.O_RDONLY)
 	if err != nil {
 		return Run{}, err
 	}
-	defer f.Close()
+	defer file.Close()
+
 	var run Run
-	z, err := gzip.NewReader(f)
+	decompressor, err := gzip.NewReader(file)
 	if err == nil {
-		run, err = part(io.LimitReader(z, mostOfARun))
+		run, err = decode(io.LimitReader(decompressor, maxRunBytes))
 	}
-	switch _, newer := errors.AsType[foreign](err); {
-	case newer:
-		return Run{}, fmt.Errorf("%s: %w", file, err)
+
+	switch {
+	case isUnknownVersion(err):
+		return Run{}, fmt.Errorf("%s: %w", path, err)
 	case err != nil:
-		return Run{}, fmt.Errorf("%s is damaged: %w", file, err)
+		return Run{}, fmt.Errorf("%s is damaged: %w", path, err)
 	}
-	run.Verdict = runner.Verdict(terminal.Line(string(run.Verdict)))
+
+	run.Verdict = runner.Verdict(terminal.SanitizeLine(string(run.Verdict)))
 	return run, nil
 }
 
-// head reads how a run ended, which every version writes before the long lists.
-func head(r io.Reader) (run Run, err error) {
-	fields := map[string]any{
-		"schema": &run.Schema, "started": &run.Started, "nodes": &run.Nodes, "machine": &run.Machine, "verdict": &run.Verdict, "summary": &run.Summary,
+// decodeSummary decodes only the start of a run. Every version writes the summary before the long lists.
+func decodeSummary(input io.Reader) (Run, error) {
+	var run Run
+	destinations := map[string]any{
+		"schema":  &run.Schema,
+		"started": &run.Started,
+		"nodes":   &run.Nodes,
+		"machine": &run.Machine,
+		"verdict": &run.Verdict,
+		"summary": &run.Summary,
 	}
-	d := json.NewDecoder(r)
-	_, err = d.Token()
-	for err == nil {
-		var name json.Token
-		if name, err = d.Token(); err != nil || name == "problems" || name == json.Delim('}') {
-			break
+
+	decoder := json.NewDecoder(input)
+	if _, err := decoder.Token(); err != nil { // This token is the opening brace.
+		return run, err
+	}
+
+	for {
+		token, err := decoder.Token()
+		if err != nil || token == "problems" || token == json.Delim('}') {
+			return run, err
 		}
-		key, _ := name.(string)
-		err = d.Decode(cmp.Or(fields[key], any(new(json.RawMessage))))
+
+		key, _ := token.(string)
+		destination, isWanted := destinations[key]
+		if !isWanted {
+			destination = new(json.RawMessage)
+		}
+		if err := decoder.Decode(destination); err != nil {
+			return run, err
+		}
 	}
-	return run, err
 }
 
-// whole reads a run of any version that was released.
-func whole(r io.Reader) (Run, error) {
-	text, err := io.ReadAll(r) // to the end: its checksum says whether it is whole
+// decodeFullRun decodes a whole run in any released format.
+func decodeFullRun(input io.Reader) (Run, error) {
+	content, err := io.ReadAll(input) // Reading to the end makes gzip verify its checksum.
 	if err != nil {
 		return Run{}, err
 	}
-	run, err := head(bytes.NewReader(text))
+
+	summary, err := decodeSummary(bytes.NewReader(content))
 	if err != nil {
-		return run, err
+		return summary, err
 	}
-	switch version, err := platform.VersionOf(run.Schema, Schema); version {
-	case 1:
-		return v1(text)
-	default:
-		return run, foreign{err}
+
+	version, err := platform.VersionOf(summary.Schema, Schema)
+	if version != 1 {
+		return summary, unknownVersionError{err}
 	}
+	return decodeRunV1(content)
 }
 
-// v1 is of 0.2.0 and later. In 0.2.0 each run counted as told.
-func v1(text []byte) (Run, error) {
-	var run struct {
+// decodeRunV1 decodes version 1, which 0.2.0 and later write.
+// 0.2.0 did not write "told", because it showed the changes of every run.
+func decodeRunV1(content []byte) (Run, error) {
+	var stored struct {
 		Run
 		Told *time.Time `json:"told"`
 	}
-	err := json.Unmarshal(text, &run)
-	run.Run.Told = *cmp.Or(run.Told, &run.Started)
-	for i, p := range run.Problems {
-		run.Problems[i].Result, run.Problems[i].Past = p.Stored(), terminal.Line(p.Past)
+	err := json.Unmarshal(content, &stored)
+
+	run := stored.Run
+	run.Told = *cmp.Or(stored.Told, &run.Started)
+	for i := range run.Problems {
+		problem := &run.Problems[i]
+		problem.Result = problem.UpgradeStored()
+		problem.Past = terminal.SanitizeLine(problem.Past)
 	}
-	return run.Run, err
+	return run, err
 }

@@ -20,225 +20,267 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// What is kept at most: more than a year of nights.
 const (
-	mostRuns  = 400
-	mostBytes = 64 << 20 // of all files together
+	// maxStoredRuns is enough for more than a year of nightly runs.
+	maxStoredRuns = 400
+	// maxStoreBytes limits the total size of the run files.
+	maxStoreBytes = 64 << 20
 )
 
-// A Store is a folder with the files of earlier runs. One process at a time has it.
+const (
+	// runFileFormat names a run's file by a sequence number, and not by its time, because a clock may be set back.
+	runFileFormat = "run-%08d.json.gz"
+	// tempFilePrefix starts the name of a run's file while it is being written.
+	tempFilePrefix = ".unfinished-"
+	// lockHolderPrefix starts the content of the lock file, which describes the process that holds the lock.
+	lockHolderPrefix = "process "
+)
+
+// A Store is a directory with the files of earlier runs. Only one process at a time can have it open.
 type Store struct {
-	dir  string
-	lock *os.File
+	dir      string
+	lockFile *os.File
 }
 
-// ErrBusy is the error of a store that another process has.
+// ErrBusy is wrapped by the error that [Open] returns if another process has the store open.
 var ErrBusy = errors.New("another run uses")
 
-// Open takes the store in a folder, and makes the folder where there is none.
+// Open locks and returns the store in dir. It creates the directory if necessary.
 func Open(dir string) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, unusable(dir, err)
+		return nil, unusableDirError(dir, err)
 	}
-	lock, err := openOwn(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE)
-	if err != nil {
-		return nil, unusable(dir, err)
-	}
-	holder, _ := io.ReadAll(io.LimitReader(lock, 200))
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		lock.Close()
-		return nil, fmt.Errorf("%w %s: %s", ErrBusy, dir, cmp.Or(strings.TrimSpace(string(holder)), err.Error()))
-	}
-	const process = "process "
-	if len(holder) > 0 && !strings.HasPrefix(string(holder), process) {
-		lock.Close()
-		return nil, unusable(dir, errors.New("its file lock is somebody else's"))
-	}
-	name, _ := os.Hostname()
-	_ = lock.Truncate(0)
-	_, _ = lock.WriteAt(fmt.Appendf(nil, "%s%d on %s, since %s\n", process, os.Getpid(), name, time.Now().UTC().Format("2006-01-02 15:04:05 UTC")), 0)
-	s := &Store{dir, lock}
-	s.tidy()
-	return s, nil
-}
 
-// openOwn opens a file of the store. The folder may be another user's: a link is not followed,
-// and a pipe not waited for.
-func openOwn(name string, flags int) (*os.File, error) {
-	f, err := os.OpenFile(name, flags|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0o600)
-	if errors.Is(err, syscall.ELOOP) {
-		return nil, fmt.Errorf("%s is a link", name)
-	} else if err != nil {
+	lockFile, err := acquireLock(dir)
+	if err != nil {
 		return nil, err
 	}
-	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
-		f.Close()
-		return nil, cmp.Or(err, fmt.Errorf("%s is no regular file", name))
-	}
-	return f, nil
+
+	store := &Store{dir: dir, lockFile: lockFile}
+	store.removeTempFiles()
+	return store, nil
 }
 
-func unusable(dir string, err error) error {
-	if path, ok := errors.AsType[*fs.PathError](err); ok {
-		err = path.Err
+// Close releases the store's lock.
+func (s *Store) Close() { _ = s.lockFile.Close() }
+
+// acquireLock locks the store's lock file and returns it.
+// It writes a description of this process into the file, which other processes show in their error.
+func acquireLock(dir string) (*os.File, error) {
+	lockFile, err := openRegularFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE)
+	if err != nil {
+		return nil, unusableDirError(dir, err)
+	}
+
+	holder, _ := io.ReadAll(io.LimitReader(lockFile, 200))
+	if err := syscall.Flock(int(lockFile.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		lockFile.Close()
+		return nil, fmt.Errorf("%w %s: %s", ErrBusy, dir, cmp.Or(strings.TrimSpace(string(holder)), err.Error()))
+	}
+	if len(holder) > 0 && !strings.HasPrefix(string(holder), lockHolderPrefix) {
+		lockFile.Close()
+		return nil, unusableDirError(dir, errors.New("its file lock is somebody else's"))
+	}
+
+	hostname, _ := os.Hostname()
+	now := time.Now().UTC().Format("2006-01-02 15:04:05 UTC")
+	_ = lockFile.Truncate(0)
+	_, _ = lockFile.WriteAt(fmt.Appendf(nil, "%s%d on %s, since %s\n", lockHolderPrefix, os.Getpid(), hostname, now), 0)
+	return lockFile, nil
+}
+
+// openRegularFile opens a file of the store, and rejects anything but a regular file.
+// It neither follows a symbolic link nor waits for a pipe, because the directory may belong to another user.
+func openRegularFile(path string, flags int) (*os.File, error) {
+	file, err := os.OpenFile(path, flags|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0o600)
+	if errors.Is(err, syscall.ELOOP) {
+		return nil, fmt.Errorf("%s is a link", path)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		file.Close()
+		return nil, cmp.Or(err, fmt.Errorf("%s is no regular file", path))
+	}
+	return file, nil
+}
+
+func unusableDirError(dir string, err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathErr.Err
 	}
 	return fmt.Errorf("cannot keep the state in %s: %w (--state DIR names another folder)", dir, err)
 }
 
-// Close gives the store back.
-func (s *Store) Close() { _ = s.lock.Close() }
-
-// tidy removes what a run left behind that was killed while it wrote.
-func (s *Store) tidy() {
-	left, _ := find(s.dir, unfinished+"*")
-	for _, file := range left {
-		_ = os.Remove(file)
+// removeTempFiles removes the files that were left by a process that was killed while writing.
+func (s *Store) removeTempFiles() {
+	paths, _ := listMatchingFiles(s.dir, tempFilePrefix+"*")
+	for _, path := range paths {
+		_ = os.Remove(path)
 	}
 }
 
-const (
-	unfinished = ".unfinished-"
-	numbered   = "run-%08d.json.gz" // as a clock may be set back
-)
-
-// files are those of the runs, the oldest first.
-func files(dir string) ([]string, error) {
-	return find(dir, "run-"+strings.Repeat("[0-9]", 8)+".json.gz")
+// listRunFiles returns the paths of the run files in dir, the oldest first.
+func listRunFiles(dir string) ([]string, error) {
+	return listMatchingFiles(dir, "run-"+strings.Repeat("[0-9]", 8)+".json.gz")
 }
 
-// find gives the files of a pattern; none where there is no folder.
-func find(dir, pattern string) (out []string, err error) {
-	all, err := os.ReadDir(dir)
+// listMatchingFiles returns the sorted paths of the files in dir that match a glob. A missing dir is not an error.
+func listMatchingFiles(dir, glob string) ([]string, error) {
+	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	for _, file := range all {
-		if ok, _ := filepath.Match(pattern, file.Name()); ok {
-			out = append(out, filepath.Join(dir, file.Name()))
+
+	var paths []string
+	for _, entry := range entries {
+		if matches, _ := filepath.Match(glob, entry.Name()); matches {
+			paths = append(paths, filepath.Join(dir, entry.Name()))
 		}
 	}
-	return out, err
+	return paths, err
 }
 
-// Last is the newest run of the nodes of a report, with the names that they have there; the zero
-// value where there is none yet. A damaged file costs itself, and is named. Where there are runs
-// and the report can be compared with none of them, the error says why.
-func (s *Store) Last(r report.Report, machine string) (last Run, damaged []string, err error) {
-	files, err := files(s.dir)
+// LastComparableRun returns the newest stored run that shares a node with the report. Its problems use the node
+// names of the report. The machine is the value for [Run.Machine], or "".
+//
+// It returns the zero Run if the store is empty, and an error if the store has runs but none is comparable.
+// It skips damaged files, and returns a message about each of them.
+func (s *Store) LastComparableRun(current report.Report, machine string) (last Run, damaged []string, err error) {
+	paths, err := listRunFiles(s.dir)
 	if err != nil {
-		return last, nil, err
+		return Run{}, nil, err
 	}
-	var others []string
-	for _, file := range slices.Backward(files) {
-		run, err := read(file, head)
-		renamed, own := run.of(r, machine)
-		if err == nil && !own {
-			if len(others) == 0 {
-				others = run.Nodes
+
+	var foreignNodes []string // the nodes of the newest run that is not comparable
+	for _, path := range slices.Backward(paths) {
+		run, err := readRunFile(path, decodeSummary)
+		renames := run.detectRenames(current.AllNodeNames(), machine)
+		if err == nil && !run.sharesNodeWith(current, renames) {
+			if len(foreignNodes) == 0 {
+				foreignNodes = run.Nodes
 			}
 			continue
 		}
+
 		if err == nil {
-			run, err = read(file, whole)
+			run, err = readRunFile(path, decodeFullRun)
 		}
-		if _, newer := errors.AsType[foreign](err); newer {
-			return last, damaged, err
-		} else if err != nil {
+		if isUnknownVersion(err) {
+			return Run{}, damaged, err
+		}
+		if err != nil {
 			damaged = append(damaged, err.Error())
 			continue
 		}
-		for i, p := range run.Problems {
-			run.Problems[i].Result = renamed.Result(p.Result)
+
+		for i, problem := range run.Problems {
+			run.Problems[i].Result = renames.Result(problem.Result)
 		}
 		return run, damaged, nil
 	}
+
 	switch {
-	case len(others) > 0:
-		err = fmt.Errorf("the state is of %s, not of %s: give each node a state of its own with --state", terminal.Line(others[0]), r.Nodes()[0])
+	case len(foreignNodes) > 0:
+		err = fmt.Errorf("the state is of %s, not of %s: give each node a state of its own with --state",
+			terminal.SanitizeLine(foreignNodes[0]), current.VantageNames()[0])
 	case len(damaged) > 0:
 		err = errors.New("none of the earlier runs can be read")
 	}
-	return last, damaged, err
+	return Run{}, damaged, err
 }
 
-// of says whether it is a run of the nodes of a report, and which of them have other names there.
-func (r Run) of(now report.Report, machine string) (report.Renamed, bool) {
-	renamed := r.renamed(now.Names(), machine)
-	return renamed, len(r.Nodes) == 0 || slices.ContainsFunc(r.Nodes, func(node string) bool {
-		return slices.Contains(now.Nodes(), renamed.Node(node))
+// sharesNodeWith reports whether a node of the run is also a vantage of the report.
+// A run without any nodes is comparable with every report.
+func (r Run) sharesNodeWith(current report.Report, renames report.NodeRenames) bool {
+	return len(r.Nodes) == 0 || slices.ContainsFunc(r.Nodes, func(node string) bool {
+		return slices.Contains(current.VantageNames(), renames.Node(node))
 	})
 }
 
-// renamed says which nodes of the run have other names among these, of which the first looked:
-// system.hostname has machines renamed.
-func (r Run) renamed(names []string, machine string) report.Renamed {
-	out := report.Rename(r.Nodes, names)
-	if machine != "" && machine == r.Machine && len(r.Nodes) == 1 && !slices.Contains(names, r.Nodes[0]) {
-		out[r.Nodes[0]] = names[0]
+// detectRenames returns the run's nodes that have another name among currentNames, which start with the vantages.
+// It recognises a single node by its machine even under a new name, because system.hostname recommends renaming.
+func (r Run) detectRenames(currentNames []string, machine string) report.NodeRenames {
+	renames := report.DetectRenames(r.Nodes, currentNames)
+
+	isSameMachine := machine != "" && machine == r.Machine && len(r.Nodes) == 1
+	if isSameMachine && !slices.Contains(currentNames, r.Nodes[0]) {
+		renames[r.Nodes[0]] = currentNames[0]
 	}
-	return out
+	return renames
 }
 
-// Keep adds a run, whole or not at all, and removes the oldest ones that are too many.
-func (s *Store) Keep(run Run) error {
-	files, err := files(s.dir)
+// Save adds the run to the store atomically, and removes the oldest runs if the store exceeds its limits.
+func (s *Store) Save(run Run) error {
+	paths, err := listRunFiles(s.dir)
 	if err != nil {
 		return err
 	}
-	number := 0
-	if len(files) > 0 {
-		_, _ = fmt.Sscanf(filepath.Base(files[len(files)-1]), numbered, &number)
+
+	lastNumber := 0
+	if len(paths) > 0 {
+		_, _ = fmt.Sscanf(filepath.Base(paths[len(paths)-1]), runFileFormat, &lastNumber)
 	}
-	name := filepath.Join(s.dir, fmt.Sprintf(numbered, number+1))
-	if err := s.write(name, run); err != nil {
+	path := filepath.Join(s.dir, fmt.Sprintf(runFileFormat, lastNumber+1))
+
+	if err := s.writeRunFile(path, run); err != nil {
 		return fmt.Errorf("the state could not be written, so the next run reports the same again: %w", err)
 	}
-	return prune(append(files, name))
+	return pruneOldRuns(append(paths, path))
 }
 
-func (s *Store) write(name string, run Run) error {
-	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
-	if err := errors.Join(json.NewEncoder(z).Encode(run), z.Close()); err != nil {
+// writeRunFile writes the run to a temporary file, and renames that to path once it is safely on disk.
+func (s *Store) writeRunFile(path string, run Run) error {
+	var compressed bytes.Buffer
+	compressor := gzip.NewWriter(&compressed)
+	if err := errors.Join(json.NewEncoder(compressor).Encode(run), compressor.Close()); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(s.dir, unfinished+"*") // 0600
+
+	tempFile, err := os.CreateTemp(s.dir, tempFilePrefix+"*") // CreateTemp uses mode 0600.
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(b.Bytes())
-	err = cmp.Or(err, f.Sync(), f.Close())
+
+	_, err = tempFile.Write(compressed.Bytes())
+	err = cmp.Or(err, tempFile.Sync(), tempFile.Close())
 	if err == nil {
-		err = os.Rename(f.Name(), name)
+		err = os.Rename(tempFile.Name(), path)
 	}
 	if err != nil {
-		_ = f.Close()
-		_ = os.Remove(f.Name())
+		_ = os.Remove(tempFile.Name())
 		return err
 	}
-	return sync(s.dir)
+
+	return syncDir(s.dir)
 }
 
-// sync makes the new name of a file survive a crash.
-func sync(dir string) error {
-	d, err := os.Open(dir)
+// syncDir flushes the directory to disk, so that a rename in it survives a crash.
+func syncDir(dir string) error {
+	file, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
-	defer d.Close()
-	return d.Sync()
+	defer file.Close()
+	return file.Sync()
 }
 
-func prune(files []string) error {
-	size := int64(0)
-	for i, file := range slices.Backward(files) {
-		info, err := os.Lstat(file)
+// pruneOldRuns removes the oldest of the run files until the rest are within maxStoredRuns and maxStoreBytes.
+// It always keeps the newest file.
+func pruneOldRuns(paths []string) error {
+	var totalBytes int64
+	for i, path := range slices.Backward(paths) {
+		info, err := os.Lstat(path)
 		if err != nil {
 			return err
 		}
-		size += info.Size()
-		if i < len(files)-1 && (len(files)-i > mostRuns || size > mostBytes) {
-			if err := os.Remove(file); err != nil {
+		totalBytes += info.Size()
+
+		runCount := len(paths) - i
+		if runCount > 1 && (runCount > maxStoredRuns || totalBytes > maxStoreBytes) {
+			if err := os.Remove(path); err != nil {
 				return err
 			}
 		}

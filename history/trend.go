@@ -2,98 +2,183 @@ package history
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 )
 
-// A Trend is how a number that was measured has developed, from the oldest run to the newest.
+// maxTrendsPerMetric is how many trends of one metric are shown, unless the output is verbose.
+const maxTrendsPerMetric = 4
+
+// A Trend holds the values of one metric for one target and vantage, from the oldest run to the newest.
 type Trend struct {
 	Metric, Target, Vantage string
 	Points                  []Point
 }
 
-// A Point is what one run measured.
+// A Point is the value that one run measured.
 type Point struct {
 	At    time.Time
 	Value float64
 }
 
-// Trends are those of everything that the newest run measured, sorted by metric, then by
-// how much each has changed.
+// Trends returns a trend for each value that the newest run measured.
+// They are sorted by metric, and within a metric those that changed most come first.
 func Trends(runs []Run) []Trend {
 	if len(runs) == 0 {
 		return nil
 	}
-	trends, last := map[string]*Trend{}, runs[len(runs)-1]
-	for _, m := range last.Measured {
-		trends[m.key()] = &Trend{Metric: terminal.Line(m.Metric), Target: terminal.Line(m.Target), Vantage: terminal.Line(m.Vantage)}
+	newest := runs[len(runs)-1]
+
+	trendsByKey := map[string]*Trend{}
+	for _, measurement := range newest.Measured {
+		trendsByKey[measurement.seriesKey()] = &Trend{
+			Metric:  terminal.SanitizeLine(measurement.Metric),
+			Target:  terminal.SanitizeLine(measurement.Target),
+			Vantage: terminal.SanitizeLine(measurement.Vantage),
+		}
 	}
-	for _, r := range runs {
-		renamed := r.renamed(last.Nodes, last.Machine)
-		for _, m := range r.Measured {
-			if len(renamed) > 0 {
-				m.Target, m.Vantage = renamed.Target(m.Target), renamed.Node(m.Vantage)
+
+	for _, run := range runs {
+		renames := run.detectRenames(newest.Nodes, newest.Machine)
+		for _, measurement := range run.Measured {
+			if len(renames) > 0 {
+				measurement.Target = renames.Target(measurement.Target)
+				measurement.Vantage = renames.Node(measurement.Vantage)
 			}
-			if t := trends[m.key()]; t != nil {
-				t.Points = append(t.Points, Point{r.Started, m.Value})
+			if trend := trendsByKey[measurement.seriesKey()]; trend != nil {
+				trend.Points = append(trend.Points, Point{run.Started, measurement.Value})
 			}
 		}
 	}
-	out := make([]Trend, 0, len(trends))
-	for _, t := range trends {
-		out = append(out, *t)
+
+	trends := make([]Trend, 0, len(trendsByKey))
+	for _, trend := range trendsByKey {
+		trends = append(trends, *trend)
 	}
-	slices.SortStableFunc(out, func(a, b Trend) int {
-		return cmp.Or(cmp.Compare(a.Metric, b.Metric), cmp.Compare(b.moved(), a.moved()), cmp.Compare(a.Target, b.Target), cmp.Compare(a.Vantage, b.Vantage))
-	})
-	return out
+	slices.SortStableFunc(trends, compareTrends)
+	return trends
 }
 
-// Values are those of the points.
+func compareTrends(a, b Trend) int {
+	return cmp.Or(
+		cmp.Compare(a.Metric, b.Metric),
+		cmp.Compare(b.relativeRange(), a.relativeRange()),
+		cmp.Compare(a.Target, b.Target),
+		cmp.Compare(a.Vantage, b.Vantage),
+	)
+}
+
+// splitByMetric returns the sorted trends as one slice for each metric.
+func splitByMetric(trends []Trend) [][]Trend {
+	var byMetric [][]Trend
+	for _, trend := range trends {
+		if last := len(byMetric) - 1; last >= 0 && byMetric[last][0].Metric == trend.Metric {
+			byMetric[last] = append(byMetric[last], trend)
+		} else {
+			byMetric = append(byMetric, []Trend{trend})
+		}
+	}
+	return byMetric
+}
+
+// Values returns the value of each point, the oldest first.
 func (t Trend) Values() []float64 {
-	out := make([]float64, len(t.Points))
-	for i, p := range t.Points {
-		out[i] = p.Value
+	values := make([]float64, len(t.Points))
+	for i, point := range t.Points {
+		values[i] = point.Value
 	}
-	return out
+	return values
 }
 
-// Last is the newest value.
-func (t Trend) Last() float64 { return t.Points[len(t.Points)-1].Value }
+// Last returns the newest value.
+func (t Trend) Last() float64 { return t.newestPoint().Value }
 
-// moved is how far the values are apart, as a share of the largest.
-func (t Trend) moved() float64 {
+func (t Trend) newestPoint() Point { return t.Points[len(t.Points)-1] }
+
+// relativeRange returns the difference between the highest and lowest value, divided by the largest magnitude.
+func (t Trend) relativeRange() float64 {
 	values := t.Values()
-	low, high := slices.Min(values), slices.Max(values)
-	if high == low {
+	lowest, highest := slices.Min(values), slices.Max(values)
+	if highest == lowest {
 		return 0
 	}
-	return (high - low) / max(high, -low)
+	return (highest - lowest) / max(highest, -lowest)
 }
 
-// Empty is when the value will be zero if it goes on as it did: by the straight line that is
-// nearest to its points. False where it does not fall, or less than a week is known.
-func (t Trend) Empty() (time.Time, bool) {
-	const least = 7 * 24 * time.Hour
-	if len(t.Points) < 3 || t.Points[len(t.Points)-1].At.Sub(t.Points[0].At) < least {
+const (
+	// minPredictionPeriod is how much time a trend must cover before it is extrapolated.
+	minPredictionPeriod = 7 * 24 * time.Hour
+	// maxPredictionHours is ten years. A prediction that lies further ahead is of no use.
+	maxPredictionHours = 10 * 365 * 24
+)
+
+// PredictZero returns when the value will reach zero, according to a least-squares line through the points.
+// It returns false if the value is not falling, if the points cover less than a week, or if that time is in
+// the past or more than ten years away.
+func (t Trend) PredictZero() (time.Time, bool) {
+	if len(t.Points) < 3 {
 		return time.Time{}, false
 	}
-	n, first := float64(len(t.Points)), t.Points[0].At
-	var x, y, xx, xy float64
-	for _, p := range t.Points {
-		at := p.At.Sub(first).Hours()
-		x, y, xx, xy = x+at, y+p.Value, xx+at*at, xy+at*p.Value
-	}
-	slope := (n*xy - x*y) / (n*xx - x*x)
-	if !(slope < 0) { // also where all points are of one moment
+	period := t.newestPoint().At.Sub(t.Points[0].At)
+	if period < minPredictionPeriod {
 		return time.Time{}, false
 	}
-	left := -((y-slope*x)/n)/slope - t.Points[len(t.Points)-1].At.Sub(first).Hours()
-	const years = 10 * 365 * 24 // what is farther off is none of our business
-	if left < 0 || left > years {
+
+	slope, intercept := t.fitLine()
+	if isFalling := slope < 0; !isFalling { // The slope is NaN if all points have the same time.
 		return time.Time{}, false
 	}
-	return t.Points[len(t.Points)-1].At.Add(time.Duration(left * float64(time.Hour))), true
+
+	hoursLeft := -intercept/slope - period.Hours()
+	if hoursLeft < 0 || hoursLeft > maxPredictionHours {
+		return time.Time{}, false
+	}
+	return t.newestPoint().At.Add(time.Duration(hoursLeft * float64(time.Hour))), true
+}
+
+// fitLine returns the least-squares line through the points, with time measured in hours since the first point.
+func (t Trend) fitLine() (slope, intercept float64) {
+	var sumX, sumY, sumXX, sumXY float64
+	for _, point := range t.Points {
+		x := point.At.Sub(t.Points[0].At).Hours()
+		sumX += x
+		sumY += point.Value
+		sumXX += x * x
+		sumXY += x * point.Value
+	}
+
+	n := float64(len(t.Points))
+	slope = (n*sumXY - sumX*sumY) / (n*sumXX - sumX*sumX)
+	return slope, (sumY - slope*sumX) / n
+}
+
+// describeAmounts returns the newest value and the range of the given values.
+// For a falling amount of bytes other than a replication lag, it adds the date when none will be left.
+func (t Trend) describeAmounts(values []float64) string {
+	text := report.FormatAmount(t.Metric, t.Last())
+
+	lowest := report.FormatAmount(t.Metric, slices.Min(values))
+	highest := report.FormatAmount(t.Metric, slices.Max(values))
+	if highest != lowest {
+		text += fmt.Sprintf(" (%s to %s)", lowest, highest)
+	}
+
+	isCapacity := strings.HasSuffix(t.Metric, "_bytes") && !strings.Contains(t.Metric, "lag")
+	if usedUp, ok := t.PredictZero(); ok && isCapacity {
+		text += ", used up on " + usedUp.UTC().Format(time.DateOnly)
+	}
+	return text
+}
+
+// describeTarget returns the trend's target, followed by its vantage if that is another node.
+func (t Trend) describeTarget() string {
+	if t.Target == t.Vantage {
+		return t.Target
+	}
+	return strings.TrimSuffix(strings.TrimSpace(t.Target+" from "+t.Vantage), " from")
 }

@@ -1,0 +1,50 @@
+// This file keeps the names of release 0.3.0 working. Nothing in the project uses them.
+
+package history
+
+import (
+	"io"
+	"time"
+
+	"carbonio-check/report"
+	"carbonio-check/report/terminal"
+)
+
+// Deprecated: Use [Run.WithChangesUnreported].
+func (r Run) Untold(last Run) Run { return r.WithChangesUnreported(last) }
+
+// Deprecated: Use [Run.Advance].
+func (last Run) Next(r report.Report, remind time.Duration) (Run, []report.Change) {
+	return last.Advance(r, remind)
+}
+
+// Deprecated: Use [ReadRuns].
+func Runs(dir string, choice RunFilter) (runs []Run, damaged []string, err error) {
+	return ReadRuns(dir, choice)
+}
+
+// Deprecated: Use [ReadLatestSummary].
+func Latest(dir string) (Run, []string, error) { return ReadLatestSummary(dir) }
+
+// Deprecated: Use [RunFilter].
+type Choice = RunFilter
+
+// Deprecated: Use [NewestRuns].
+func Newest(newer, runs int) bool { return NewestRuns(newer, runs) }
+
+// Deprecated: Use [EvenlySpacedRuns].
+func Spread(newer, runs int) bool { return EvenlySpacedRuns(newer, runs) }
+
+// Deprecated: Use [WriteTerminal].
+func TTY(w io.Writer, runs []Run, t terminal.Terminal) error { return WriteTerminal(w, runs, t) }
+
+// Deprecated: Use [Trend.PredictZero].
+func (t Trend) Empty() (time.Time, bool) { return t.PredictZero() }
+
+// Deprecated: Use [Store.Save].
+func (s *Store) Keep(run Run) error { return s.Save(run) }
+
+// Deprecated: Use [Store.LastComparableRun].
+func (s *Store) Last(r report.Report, machine string) (last Run, damaged []string, err error) {
+	return s.LastComparableRun(r, machine)
+}

@@ -1,0 +1,135 @@
+package history
+
+import (
+	"strings"
+	"time"
+
+	"carbonio-check/report"
+)
+
+// A Problem is a finding that needs attention, as it was last reported, together with its recent history.
+type Problem struct {
+	report.Known
+	Since    time.Time `json:"since"`    // when the problem last appeared
+	Reported time.Time `json:"reported"` // when the problem was last shown to the user
+	// Past has one character for each recent run that checked for the problem, the newest last.
+	// An "x" means that the problem was present, and a "." that it was absent.
+	Past     string `json:"past"`
+	Flapping bool   `json:"flapping,omitempty"`
+	// Unchecked is set once the user has been told that the problem's check no longer runs.
+	Unchecked bool `json:"unchecked,omitempty"`
+}
+
+// The characters of Problem.Past.
+const (
+	presentMark = "x"
+	absentMark  = "."
+)
+
+const (
+	// flappingWindowRuns is how many runs decide whether a problem is flapping. Icinga uses 20
+	// (https://icinga.com/docs/icinga-2/latest/doc/08-advanced-topics/), which would be three weeks of nightly runs.
+	flappingWindowRuns = 10
+	// flappingStartThreshold is the weighted share of state changes above which a problem starts flapping.
+	flappingStartThreshold = 0.30
+	// flappingStopThreshold is the weighted share of state changes below which a problem stops flapping.
+	flappingStopThreshold = 0.25
+	// settledSuffix is the end of Problem.Past for a problem that has stayed for three runs, and so is not flapping.
+	settledSuffix = presentMark + presentMark + presentMark
+)
+
+// isOpen reports whether the problem was present in the last run that checked for it.
+func (p *Problem) isOpen() bool { return strings.HasSuffix(p.Past, presentMark) }
+
+// wasRecentlyPresent reports whether the problem was present within the flapping window. If not, it is forgotten.
+func (p *Problem) wasRecentlyPresent() bool { return strings.Contains(p.Past, presentMark) }
+
+// advance updates the problem with one more run, and returns the change to show to the user, if there is one.
+// The change is the one that report.Compare found, or nil. isPresent says whether the run found the problem.
+func (p *Problem) advance(
+	change *report.Change, isPresent bool, now time.Time, remindAfter time.Duration,
+) (toShow report.Change, show bool) {
+	wasOpen, wasFlapping := p.isOpen(), p.Flapping
+
+	if change != nil && change.Kind == report.ChangeUnchecked {
+		if p.Unchecked || !wasOpen { // The user already knows, or the problem was absent anyway.
+			return report.Change{}, false
+		}
+		p.Unchecked = true
+		return p.markReported(*change, now), true
+	}
+
+	// Without a change or a result, the check could not be made, or a root cause hides the problem.
+	if change == nil && !isPresent && (wasOpen || wasFlapping) {
+		return report.Change{}, false
+	}
+
+	p.recordRun(isPresent, now)
+	isReminderDue := isPresent && now.Sub(p.Reported) >= remindAfter
+
+	switch {
+	case wasFlapping && change != nil && change.Kind == report.ChangeNew: // The flapping problem has become worse.
+		toShow = *change
+	case p.Flapping && (!wasFlapping || isReminderDue):
+		toShow = report.Change{Kind: report.ChangeFlapping, Result: p.Result}
+	case p.Flapping:
+		return report.Change{}, false
+	case wasFlapping && isPresent:
+		toShow = report.Change{Kind: report.ChangeSettled, Result: p.Result}
+	case change != nil:
+		toShow = *change
+	case isReminderDue:
+		toShow = report.Change{Kind: report.ChangeReminder, Result: p.Result}
+	default:
+		return report.Change{}, false
+	}
+	return p.markReported(toShow, now), true
+}
+
+// recordRun adds a run that checked for the problem to its history, and decides again whether it is flapping.
+func (p *Problem) recordRun(isPresent bool, now time.Time) {
+	p.Unchecked = false
+	if isPresent && !p.isOpen() {
+		p.Since = now
+	}
+	if p.Reported.After(now) { // The clock has been set back.
+		p.Reported = now
+	}
+
+	if isPresent {
+		p.Past += presentMark
+	} else {
+		p.Past += absentMark
+	}
+	p.Past = p.Past[max(0, len(p.Past)-flappingWindowRuns):]
+	p.Flapping = isFlapping(p.Past, p.Flapping)
+}
+
+// markReported records that the change is shown to the user, and returns it with the time when the problem began.
+func (p *Problem) markReported(change report.Change, now time.Time) report.Change {
+	p.Reported = now
+	p.Result = change.Result
+	change.Since = p.Since
+	return change
+}
+
+// isFlapping reports whether a problem with this history comes and goes. It follows Icinga's method:
+// recent state changes weigh more than old ones, and stopping has a lower threshold than starting.
+func isFlapping(past string, wasFlapping bool) bool {
+	if strings.HasSuffix(past, settledSuffix) {
+		return false
+	}
+
+	changeShare := 0.0
+	for i := 1; i < len(past); i++ {
+		if past[i] != past[i-1] {
+			age := float64(len(past)-1-i) / (flappingWindowRuns - 1)
+			changeShare += (1.15 - 0.35*age) / flappingWindowRuns
+		}
+	}
+
+	if wasFlapping {
+		return changeShare >= flappingStopThreshold
+	}
+	return changeShare > flappingStartThreshold
+}
