@@ -1,62 +1,101 @@
 package postgres
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
-// recordsCollation is the first version that keeps the version of a database's collation.
-const recordsCollation = 150000
+// minCollationTrackingVersion is PostgreSQL 15, the first release that records the collation version of a database.
+const minCollationTrackingVersion = 150000
 
-// mismatched finds the databases of which PostgreSQL warns at each login. One in the C locale has no version.
-const mismatched = "SELECT datname, datcollversion, pg_database_collation_actual_version(oid) FROM pg_database " +
+// collationMismatchQuery finds the databases for which PostgreSQL logs a collation warning at each login.
+// It never returns a database in the C locale, which has no collation version.
+const collationMismatchQuery = "SELECT datname, datcollversion, pg_database_collation_actual_version(oid) FROM pg_database " +
 	"WHERE datallowconn AND datcollversion <> pg_database_collation_actual_version(oid) ORDER BY datname LIMIT 100"
 
-// collations are the answer to that query.
-type collations struct {
-	Mismatches []mismatch        `json:"mismatches,omitempty"`
-	Unseen     checks.ProbeError `json:"unseen,omitzero"`
+// collationData is the result of collationMismatchQuery.
+type collationData struct {
+	Mismatches []collationMismatch `json:"mismatches,omitempty"`
+	QueryError checks.ProbeError   `json:"unseen,omitzero"`
 }
 
-type mismatch struct {
+// A collationMismatch is a database whose recorded collation version differs from the operating system's.
+type collationMismatch struct {
 	Database string `json:"database"`
 	Recorded string `json:"recorded"`
 	Actual   string `json:"actual"`
 }
 
-func judgeCollation(s checks.ProbeResult[ask, server], said server) checks.Finding {
-	name := s.Target.Node
-	switch c := said.Collations; {
-	case said.Version < recordsCollation:
-		return collation.Skip(s, name, "before version 15 PostgreSQL does not record the version of a database's collation")
-	case c == nil:
-		return collation.Unknown(s, name, "%s was not asked for its collations", name)
-	case c.Unseen != checks.ProbeError{}:
-		return collation.CouldNotCheck(s, name, "%s", c.Unseen)
-	case len(c.Mismatches) == 0:
-		return collation.Pass(s, name, "no database on %s has a collation version mismatch", name)
+// queryCollations returns the databases with a collation mismatch. It is separate from serverStateQuery, because
+// older versions lack the SQL function that it uses, and because that function fails if a locale is missing.
+func queryCollations(ctx context.Context, conn *pgconn.PgConn) *collationData {
+	results, err := conn.Exec(ctx, collationMismatchQuery).ReadAll()
+	if err == nil && (len(results) != 1 || len(results[0].Rows) > maxListEntries || !hasColumnCount(results[0], 3)) {
+		err = errUnexpectedResults
 	}
-	var names []string
-	var lines checks.TextLines
-	for _, m := range said.Collations.Mismatches {
-		names = append(names, m.Database)
-		lines = append(lines, checks.Textf("%s: built with %s, the system has %s", m.Database, m.Recorded, m.Actual))
+	if err != nil {
+		return &collationData{QueryError: checks.ClassifyError(err)}
 	}
-	f := collation.Warn(s, name, "databases on %s have a collation version mismatch: %s", name, list(names)).Got("%s", lines).Want("the same version")
-	if said.Recovery {
-		return f.WithRemedy(checks.Advise("a replica has the indexes of the leader: give all database nodes the same operating system release, then rebuild them on the leader"))
+
+	data := &collationData{}
+	for _, row := range results[0].Rows {
+		data.Mismatches = append(data.Mismatches, collationMismatch{
+			Database: string(row[0]),
+			Recorded: string(row[1]),
+			Actual:   string(row[2]),
+		})
 	}
-	return f.WithRemedy(reindex(name, names), names...)
+	return data
 }
 
-// reindex records the new version only of a database whose indexes were rebuilt. With -d, psql
-// would take a name with "=" in it for a connection string.
-func reindex(node string, databases []string) checks.Remedy {
-	var lines []string
-	for _, d := range databases {
-		lines = append(lines, fmt.Sprintf(`su - postgres -c 'PGDATABASE=%s psql -v ON_ERROR_STOP=1 -c "REINDEX DATABASE \"%[1]s\"" -c "ALTER DATABASE \"%[1]s\" REFRESH COLLATION VERSION"'`, d))
+// judgeCollation checks that no database on the server has a collation version mismatch.
+func judgeCollation(result loginResult, data sqlData) checks.Finding {
+	node := result.Target.Node
+	switch {
+	case data.Version < minCollationTrackingVersion:
+		return collationCheck.Skip(result, node,
+			"before version 15 PostgreSQL does not record the version of a database's collation")
+	case data.Collations == nil:
+		return collationCheck.Unknown(result, node, "%s was not asked for its collations", node)
+	case data.Collations.QueryError != checks.ProbeError{}:
+		return collationCheck.CouldNotCheck(result, node, "%s", data.Collations.QueryError)
+	case len(data.Collations.Mismatches) == 0:
+		return collationCheck.Pass(result, node, "no database on %s has a collation version mismatch", node)
 	}
-	return checks.Advise("on the leader, in a maintenance window: each table is locked while its indexes are rebuilt").Then(checks.RunOn(node, strings.Join(lines, "\n")))
+
+	var databases []string
+	var evidence checks.TextLines
+	for _, mismatch := range data.Collations.Mismatches {
+		databases = append(databases, mismatch.Database)
+		evidence = append(evidence,
+			checks.Textf("%s: built with %s, the system has %s", mismatch.Database, mismatch.Recorded, mismatch.Actual))
+	}
+
+	finding := collationCheck.Warn(result, node,
+		"databases on %s have a collation version mismatch: %s", node, formatNames(databases)).
+		Got("%s", evidence).
+		Want("the same version")
+	if data.InRecovery {
+		return finding.WithRemedy(checks.Advise(
+			"a replica has the indexes of the leader: give all database nodes the same operating system release, then rebuild them on the leader"))
+	}
+	return finding.WithRemedy(reindexRemedy(node, databases), databases...)
+}
+
+// reindexRemedy returns the commands that rebuild each database's indexes and, only if that succeeds, record the new
+// collation version. They use PGDATABASE because psql -d would treat a name containing "=" as a connection string.
+func reindexRemedy(node string, databases []string) checks.Remedy {
+	commands := xslices.Map(databases, func(database string) string {
+		return fmt.Sprintf(
+			`su - postgres -c 'PGDATABASE=%s psql -v ON_ERROR_STOP=1 -c "REINDEX DATABASE \"%[1]s\"" -c "ALTER DATABASE \"%[1]s\" REFRESH COLLATION VERSION"'`,
+			database)
+	})
+	return checks.Advise("on the leader, in a maintenance window: each table is locked while its indexes are rebuilt").
+		Then(checks.RunOn(node, strings.Join(commands, "\n")))
 }

@@ -6,144 +6,226 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
-// owned are the databases that Carbonio creates, each owned by the user of the same
-// name.
-var owned = []string{
+// carbonioDatabases lists the databases that Carbonio creates. Each must be owned by the user of the same name.
+var carbonioDatabases = []string{
 	"abq", "activesync", "auth", "carbonio-docs-connector-db", "carbonio-files-db",
 	"carbonio_adm", "core", "ha", "powerstore",
 }
 
-// judgeLogins judges what each node said to the login. Every node holds the same
-// databases: one of them is enough for the owners.
-func (v view) judgeLogins(scope checks.Scope, vantage string, seen checks.Observations) []checks.Finding {
-	var out, unseen []checks.Finding
-	read := false
-	for s := range logins.Results(seen) {
-		if s.Vantage != vantage {
+// judgeLogins returns the findings that are based on the logins from one vantage.
+// All nodes hold the same databases, so the owners are judged only on the first node that accepted the login.
+func (c clusterState) judgeLogins(scope checks.Scope, vantage string, observations checks.Observations) []checks.Finding {
+	var findings, unknownOwners []checks.Finding
+	ownersJudged := false
+
+	for result := range loginProbe.Results(observations) {
+		if result.Vantage != vantage {
 			continue
 		}
-		name := s.Target.Node
-		said, _ := s.Data()
-		if said.Version > 0 {
-			if out = append(out, judgeConnections(scope, s, said), judgeSlots(scope, s, said), judgeCollation(s, said)); !read {
-				out = append(out, judgeOwners(s, said)...)
-			}
-			read = true
+
+		data, _ := result.Data()
+		if data.Version <= 0 {
+			login := c.judgeFailedLogin(result, data)
+			findings = append(findings,
+				login,
+				blockedByLogin(slotsCheck, result, login),
+				blockedByLogin(collationCheck, result, login),
+			)
+			unknownOwners = append(unknownOwners, blockedByLogin(databasesCheck, result, login))
 			continue
 		}
-		f := judgeRefusal(s, said)
-		if l, led := v.leader(); led && l.Node() == name {
-			f = f.AsOutage()
+
+		findings = append(findings,
+			judgeConnections(scope, result, data),
+			judgeSlots(scope, result, data),
+			judgeCollation(result, data),
+		)
+		if !ownersJudged {
+			findings = append(findings, judgeOwners(result, data)...)
+			ownersJudged = true
 		}
-		other := (*checks.Check).Unknown
-		if v.comingUp(name) && (said.Contact.State == peer.Refused || said.Refusal.Code == startingUp) {
-			f = connections.Skip(s, name, "PostgreSQL on %s is not running yet", name)
-		}
-		if said.Insecure != "" || f.Status == checks.Skip { // which is said once
-			other = (*checks.Check).Skip
-		}
-		out = append(out, f)
-		for _, c := range []*checks.Check{slots, collation} {
-			out = append(out, other(c, s, name, "%s", f.Message).CausedBy(connections.Ref(name)).CausedBy(f.Needs...))
-		}
-		unseen = append(unseen, other(databases, s, name, "%s", f.Message).CausedBy(connections.Ref(name)).CausedBy(f.Needs...))
 	}
-	if !read {
-		out = append(out, unseen...)
+
+	if !ownersJudged {
+		findings = append(findings, unknownOwners...)
 	}
-	return out
+	return findings
 }
 
-// judgeRefusal judges a login that did not succeed.
-func judgeRefusal(s checks.ProbeResult[ask, server], said server) checks.Finding {
-	name := s.Target.Node
-	_, got := s.Data()
-	switch code := said.Refusal.Code; {
-	case !got:
-		return connections.UnknownFromProbe(s, name).CausedBy(agreement.Ref(name), checks.PortRef(name, portPostgres, "tcp"))
-	case said.Contact.State != "":
-		return connections.Unknown(s, name, "PostgreSQL on %s %s", name, said.Contact).CausedBy(agreement.Ref(name), replicas.Ref(name), checks.PortRef(name, portPostgres, "tcp"))
-	case said.Insecure != "":
-		return connections.Unknown(s, name, "the login was not sent to %s, whose identity could not be verified: %s", name, said.Insecure).
-			WithRemedy(checks.Advise("give PostgreSQL a certificate; or, if the network in between can be trusted, name the node in logins.postgres_unverified"))
-	case code == tooMany:
-		return connections.Fail(s, name, "PostgreSQL on %s refuses logins: too many connections", name).Got("%s", said.Refusal.Words).Want("free connections").WithRemedy(connections.Remedy.OnNode(name).Repeatable())
-	case code == startingUp:
-		return connections.Warn(s, name, "PostgreSQL on %s does not accept logins at the moment", name).Got("%s", said.Refusal.Words).Want("logins").WithRemedy(journal(name))
-	case said.Refusal.denied():
-		return connections.Unknown(s, name, "PostgreSQL on %s does not accept the login that the configuration names", name).Got("%s", said.Refusal.Words)
+// judgeFailedLogin returns the finding of postgres.connections for a node on which the login did not succeed.
+func (c clusterState) judgeFailedLogin(result loginResult, data sqlData) checks.Finding {
+	node := result.Target.Node
+	notAcceptingYet := data.Contact.State == peer.Refused || data.Refusal.Code == sqlStateCannotConnectNow
+	if notAcceptingYet && c.isReplicaStarting(node) {
+		return connectionsCheck.Skip(result, node, "PostgreSQL on %s is not running yet", node)
 	}
-	return connections.Fail(s, name, "PostgreSQL on %s refuses logins", name).Got("%s: %s", said.Refusal.Code, said.Refusal.Words).Want("logins").WithRemedy(journal(name))
+
+	finding := explainFailedLogin(result, data)
+	if leader, ok := c.soleLeader(); ok && leader.Node() == node {
+		return finding.AsOutage()
+	}
+	return finding
 }
 
-func judgeConnections(scope checks.Scope, s checks.ProbeResult[ask, server], said server) checks.Finding {
-	name, most := s.Target.Node, fullness.Value(scope)
-	saw := checks.Textf("%d of %d connections", said.Connections, said.Limit)
+// blockedByLogin returns the finding for a check that needs a session, after the login failed.
+// If the login was skipped or deliberately not sent, the check is skipped, so that the reason is reported only once.
+func blockedByLogin(check *checks.Check, result loginResult, login checks.Finding) checks.Finding {
+	node := result.Target.Node
+
+	finding := check.Unknown(result, node, "%s", login.Message)
+	if data, _ := result.Data(); data.UnverifiedReason != "" || login.Status == checks.Skip {
+		finding = check.Skip(result, node, "%s", login.Message)
+	}
+	return finding.CausedBy(connectionsCheck.Ref(node)).CausedBy(login.Needs...)
+}
+
+// explainFailedLogin returns a finding whose status and message depend on how the login failed.
+func explainFailedLogin(result loginResult, data sqlData) checks.Finding {
+	node := result.Target.Node
+	refusal := data.Refusal
+	_, hasData := result.Data()
+
 	switch {
-	case said.Limit == 0: // by an older carbonio-check
-		return connections.Unknown(s, name, "%s was not asked for its connections", name)
-	case said.Connections*100 > said.Limit*most:
-		return connections.Warn(s, name, "PostgreSQL on %s uses %s", name, saw).Got("%s", saw).Want("at most %d %%", most).
-			WithRemedy(connections.Remedy.OnNode(name).Repeatable())
+	case !hasData:
+		return connectionsCheck.UnknownFromProbe(result, node).
+			CausedBy(agreementCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"))
+	case data.Contact.State != "":
+		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s %s", node, data.Contact).
+			CausedBy(agreementCheck.Ref(node), replicasCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"))
+	case data.UnverifiedReason != "":
+		return connectionsCheck.Unknown(result, node,
+			"the login was not sent to %s, whose identity could not be verified: %s", node, data.UnverifiedReason).
+			WithRemedy(checks.Advise(
+				"give PostgreSQL a certificate; or, if the network in between can be trusted, name the node in logins.postgres_unverified"))
+	case refusal.Code == sqlStateTooManyConnections:
+		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins: too many connections", node).
+			Got("%s", refusal.Message).
+			Want("free connections").
+			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
+	case refusal.Code == sqlStateCannotConnectNow:
+		return connectionsCheck.Warn(result, node, "PostgreSQL on %s does not accept logins at the moment", node).
+			Got("%s", refusal.Message).
+			Want("logins").
+			WithRemedy(showJournalRemedy(node))
+	case refusal.isAuthFailure():
+		return connectionsCheck.Unknown(result, node,
+			"PostgreSQL on %s does not accept the login that the configuration names", node).
+			Got("%s", refusal.Message)
 	}
-	return connections.Pass(s, name, "PostgreSQL on %s accepts logins and uses %s", name, saw)
+	return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins", node).
+		Got("%s: %s", refusal.Code, refusal.Message).
+		Want("logins").
+		WithRemedy(showJournalRemedy(node))
 }
 
-// judgeSlots judges the slots of one server by the worst of them. On a replica
-// Patroni keeps the same slots, unused, and moves them on.
-func judgeSlots(scope checks.Scope, s checks.ProbeResult[ask, server], said server) checks.Finding {
-	name, most := s.Target.Node, int64(slotWAL.Value(scope))<<20
-	var lines checks.TextLines
-	var lost, idle []string
-	for _, slot := range said.Slots {
-		state := map[bool]string{true: "used", false: "not used"}[slot.Active]
-		line := checks.Textf("%s: %s, keeps %s", slot.Name, state, size(slot.Kept))
-		if slot.Status != "" {
-			line = checks.Textf("%s %s", line, slot.Status)
-		}
-		lines = append(lines, line)
+// judgeConnections checks that a server has connections to spare.
+func judgeConnections(scope checks.Scope, result loginResult, data sqlData) checks.Finding {
+	node := result.Target.Node
+	// Older versions of carbonio-check did not record the connections.
+	if data.MaxConnections == 0 {
+		return connectionsCheck.Unknown(result, node, "%s was not asked for its connections", node)
+	}
+
+	usage := checks.Textf("%d of %d connections", data.Connections, data.MaxConnections)
+	maxPercent := connectionUsageSetting.Value(scope)
+	if data.Connections*100 > data.MaxConnections*maxPercent {
+		return connectionsCheck.Warn(result, node, "PostgreSQL on %s uses %s", node, usage).
+			Got("%s", usage).
+			Want("at most %d %%", maxPercent).
+			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
+	}
+	return connectionsCheck.Pass(result, node, "PostgreSQL on %s accepts logins and uses %s", node, usage)
+}
+
+// judgeSlots returns one finding for a server's replication slots, based on the worst of them.
+// An inactive slot alone is no problem, because Patroni keeps inactive copies on replicas and advances them.
+func judgeSlots(scope checks.Scope, result loginResult, data sqlData) checks.Finding {
+	node := result.Target.Node
+	// Older versions of carbonio-check recorded neither the connections nor the slots.
+	if data.MaxConnections == 0 {
+		return slotsCheck.Unknown(result, node, "%s was not asked for its replication slots", node)
+	}
+
+	maxRetainedBytes := int64(slotWALSetting.Value(scope)) << 20
+	var lost, abandoned []string
+	for _, slot := range data.Slots {
 		switch {
-		case slot.Status == "lost" || slot.Status == "unreserved":
+		case slot.WALStatus == "lost" || slot.WALStatus == "unreserved":
 			lost = append(lost, slot.Name)
-		case !slot.Active && slot.Kept > most:
-			idle = append(idle, slot.Name)
+		case !slot.Active && slot.RetainedBytes > maxRetainedBytes:
+			abandoned = append(abandoned, slot.Name)
 		}
 	}
-	if len(lines) == 0 {
-		lines = checks.TextLines{checks.Textf("no slot")}
-	}
+	evidence := describeSlots(data.Slots)
+
 	switch {
-	case said.Limit == 0:
-		return slots.Unknown(s, name, "%s was not asked for its replication slots", name)
 	case len(lost) > 0:
-		return slots.Fail(s, name, "WAL that a replica still needs is removed on %s, or will be: %s", name, list(lost)).Got("%s", lines).Want("reserved").
-			WithRemedy(checks.RunOn(name, "psql -c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'   # which replica is it? It must be copied again").Repeatable())
-	case len(idle) > 0:
-		return slots.Warn(s, name, "a replication slot on %s keeps WAL that nobody fetches: %s", name, list(idle)).Got("%s", lines).Want("at most %s", size(most)).WithRemedy(slots.Remedy.OnNode(name).Repeatable())
+		const command = "psql -c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'   # which replica is it? It must be copied again"
+		return slotsCheck.Fail(result, node,
+			"WAL that a replica still needs is removed on %s, or will be: %s", node, formatNames(lost)).
+			Got("%s", evidence).
+			Want("reserved").
+			WithRemedy(checks.RunOn(node, command).Repeatable())
+	case len(abandoned) > 0:
+		return slotsCheck.Warn(result, node,
+			"a replication slot on %s keeps WAL that nobody fetches: %s", node, formatNames(abandoned)).
+			Got("%s", evidence).
+			Want("at most %s", formatSize(maxRetainedBytes)).
+			WithRemedy(slotsCheck.Remedy.OnNode(node).Repeatable())
 	}
-	return slots.Pass(s, name, "no replication slot on %s keeps WAL that nobody fetches (slots: %d)", name, len(said.Slots)).Got("%s", lines)
+	return slotsCheck.Pass(result, node,
+		"no replication slot on %s keeps WAL that nobody fetches (slots: %d)", node, len(data.Slots)).
+		Got("%s", evidence)
 }
 
-func judgeOwners(b checks.Basis, s server) []checks.Finding {
-	var out []checks.Finding
-	n := 0
-	for _, d := range s.Databases {
-		if !slices.Contains(owned, d.Name) {
-			continue
-		}
-		if n++; d.Owner != d.Name {
-			out = append(out, databases.Fail(b, d.Name, "the database %s is owned by %s", d.Name, d.Owner).Got("%s", d.Owner).Want("%s", d.Name).
-				WithRemedy(checks.Run(fmt.Sprintf(`psql -c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'   # on the leader`, d.Name))))
-		}
+// describeSlots returns one line of evidence for each replication slot.
+func describeSlots(slots []replicationSlot) checks.TextLines {
+	if len(slots) == 0 {
+		return checks.TextLines{checks.Textf("no slot")}
 	}
-	switch {
-	case n == 0:
-		out = append(out, databases.Warn(b, subject, "PostgreSQL has no Carbonio database").Got("none").Want("%s", list(owned)).
-			WithRemedy(checks.Run("carbonio-mailbox-db-bootstrap carbonio_adm 127.0.0.1   # on a database connector; likewise carbonio-files-db-bootstrap, …")))
-	case len(out) == 0:
-		out = append(out, databases.Pass(b, subject, "all Carbonio databases (%d) are owned by the user of the same name", n))
+
+	return xslices.Map(slots, func(slot replicationSlot) checks.Text {
+		usage := "not used"
+		if slot.Active {
+			usage = "used"
+		}
+
+		line := checks.Textf("%s: %s, keeps %s", slot.Name, usage, formatSize(slot.RetainedBytes))
+		if slot.WALStatus != "" {
+			return checks.Textf("%s %s", line, slot.WALStatus)
+		}
+		return line
+	})
+}
+
+// judgeOwners returns a failure for each Carbonio database with the wrong owner, or else one finding for all of them.
+func judgeOwners(basis checks.Basis, data sqlData) []checks.Finding {
+	databases := xslices.Filter(data.Databases, func(d databaseInfo) bool {
+		return slices.Contains(carbonioDatabases, d.Name)
+	})
+	if len(databases) == 0 {
+		const command = "carbonio-mailbox-db-bootstrap carbonio_adm 127.0.0.1   # on a database connector; likewise carbonio-files-db-bootstrap, …"
+		warning := databasesCheck.Warn(basis, clusterTarget, "PostgreSQL has no Carbonio database").
+			Got("none").
+			Want("%s", formatNames(carbonioDatabases)).
+			WithRemedy(checks.Run(command))
+		return []checks.Finding{warning}
 	}
-	return out
+
+	misowned := xslices.Filter(databases, func(d databaseInfo) bool { return d.Owner != d.Name })
+	if len(misowned) == 0 {
+		return []checks.Finding{databasesCheck.Pass(basis, clusterTarget,
+			"all Carbonio databases (%d) are owned by the user of the same name", len(databases))}
+	}
+
+	return xslices.Map(misowned, func(database databaseInfo) checks.Finding {
+		command := fmt.Sprintf(`psql -c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'   # on the leader`, database.Name)
+		return databasesCheck.Fail(basis, database.Name, "the database %s is owned by %s", database.Name, database.Owner).
+			Got("%s", database.Owner).
+			Want("%s", database.Name).
+			WithRemedy(checks.Run(command))
+	})
 }

@@ -11,84 +11,135 @@ import (
 	"carbonio-check/checks/cluster"
 )
 
-// judgeConfiguration compares what all members share with the playbook's.
-func (v view) judgeConfiguration() checks.Finding {
-	if len(v.those(func(m member) bool { return m.Config != nil })) == 0 {
-		return v.becauseStoreless(v.Unknown(configuration, "no member reports the settings of the cluster"))
-	}
-	var saw, want, differ []string
-	for _, name := range slices.Sorted(maps.Keys(playbook)) {
-		saw = append(saw, fmt.Sprintf("%s: %d", name, v.setting(name)))
-		if wanted := playbook[name]; v.setting(name) != wanted {
-			differ, want = append(differ, name), append(want, fmt.Sprintf("%s: %d", name, wanted))
-		}
-	}
-	if len(differ) > 0 {
-		return configuration.Warn(v.proof, subject, "Patroni's settings differ from those of the playbook: %s", list(differ)).
-			Got("%s", strings.Join(saw, "\n")).Want("%s", strings.Join(want, "\n"))
-	}
-	return configuration.Pass(v.proof, subject, "Patroni's settings are those of the playbook").Got("%s", strings.Join(saw, "\n"))
+// playbookSettings holds the cluster-wide Patroni settings from the playbook's patroni.config.yaml.
+// Times are in seconds, and the lag is in bytes.
+var playbookSettings = map[string]int64{
+	"ttl":                     30,
+	"loop_wait":               10,
+	"retry_timeout":           10,
+	"maximum_lag_on_failover": playbookMaxLagBytes,
 }
 
-// judgePending warns of what will interrupt the service, or has yet to. Carbonio's members
-// advertise loopback, so patronictl would restart the node that it runs on, whichever it names.
-func (v view) judgePending() checks.Finding {
-	var pending checks.TextLines
-	var fix checks.Remedy
-	var nodes []string
-	reporting := slices.Concat( // the leader is restarted last
-		v.those(func(m member) bool { return (m.Status != nil || m.Cluster != nil) && !m.last().led() }),
-		v.those(func(m member) bool { return (m.Status != nil || m.Cluster != nil) && m.last().led() }),
+// judgeConfiguration compares Patroni's cluster-wide settings with the playbook's.
+func (c clusterState) judgeConfiguration() checks.Finding {
+	if !c.hasMemberWith(func(m clusterMember) bool { return m.Config != nil }) {
+		return c.causedByLostDCS(c.Unknown(configurationCheck, "no member reports the settings of the cluster"))
+	}
+
+	var got, want, changedKeys []string
+	for _, key := range slices.Sorted(maps.Keys(playbookSettings)) {
+		value := c.numericSetting(key)
+		got = append(got, fmt.Sprintf("%s: %d", key, value))
+		if value != playbookSettings[key] {
+			changedKeys = append(changedKeys, key)
+			want = append(want, fmt.Sprintf("%s: %d", key, playbookSettings[key]))
+		}
+	}
+
+	if len(changedKeys) > 0 {
+		return configurationCheck.Warn(c.provenance, clusterTarget,
+			"Patroni's settings differ from those of the playbook: %s", formatNames(changedKeys)).
+			Got("%s", strings.Join(got, "\n")).
+			Want("%s", strings.Join(want, "\n"))
+	}
+	return configurationCheck.Pass(c.provenance, clusterTarget, "Patroni's settings are those of the playbook").
+		Got("%s", strings.Join(got, "\n"))
+}
+
+// judgePaused checks that automatic failover is not paused. A pause applies to the whole cluster, so one member's
+// report is enough. It is a failure and not a warning, because no replica takes over during a pause.
+func (c clusterState) judgePaused() checks.Finding {
+	if reporters := c.membersReportingPause(); len(reporters) > 0 {
+		return pausedCheck.Fail(c.provenance, clusterTarget,
+			"automatic failover is paused, according to %s", formatNodes(reporters)).
+			Got("maintenance mode").
+			Want("automatic failover")
+	}
+
+	if !c.hasMemberWith(clusterMember.hasResponded) {
+		return c.Unknown(pausedCheck, "no member reports whether automatic failover is paused")
+	}
+	return pausedCheck.Pass(c.provenance, clusterTarget, "automatic failover is enabled%s", c.missingStatusSuffix())
+}
+
+// judgePending warns about pending or scheduled restarts and switchovers, which will interrupt the service.
+func (c clusterState) judgePending() checks.Finding {
+	// The replicas come first, so that the remedy restarts the leader last.
+	members := slices.Concat(
+		c.filterMembers(func(m clusterMember) bool { return m.hasResponded() && !m.latestStatus().hasLeaderRole() }),
+		c.filterMembers(func(m clusterMember) bool { return m.hasResponded() && m.latestStatus().hasLeaderRole() }),
 	)
-	for _, m := range reporting {
-		nodes = append(nodes, m.Node())
-		switch s := m.last(); {
-		case s.Scheduled != nil:
-			pending = append(pending, checks.Textf("PostgreSQL on %s will be restarted at %s", m.Node(), checks.Amount(checks.TruncateDetail(s.Scheduled.Schedule))))
-			fix = fix.Then(checks.RunOn(m.Node(), patronictl+"flush carbonio-psql-cluster "+m.Node()+" restart"+onRHEL))
-		case s.Restart:
-			pending = append(pending, checks.Textf("PostgreSQL on %s applies changed settings only after a restart", m.Node()))
-			fix = fix.Then(checks.RunOn(m.Node(), patronictl+"restart carbonio-psql-cluster "+m.Node()+" --pending   # asks for confirmation"))
-		}
+	if len(members) == 0 {
+		return c.Unknown(pendingCheck, "no member reports what is scheduled")
 	}
-	if led := v.those(func(m member) bool { return m.last().led() && m.last().Restart }); len(led) > 0 && len(fix) > 1 {
-		fix = fix.Then(checks.Advise("then check again: a setting that was lowered reaches the replicas only after the leader"))
+
+	restarts, restartRemedy := describePendingRestarts(members)
+	switchover, switchoverRemedy := c.describeScheduledSwitchover(members)
+	pending := slices.Concat(restarts, switchover)
+	if len(pending) == 0 {
+		return pendingCheck.Pass(c.provenance, clusterTarget,
+			"no restart is pending, and nothing is scheduled%s", c.missingStatusSuffix())
 	}
-	for _, m := range reporting {
-		if m.Cluster != nil && m.Cluster.Scheduled != nil {
-			s := m.Cluster.Scheduled
-			pending = append(pending, checks.Textf("a switchover is scheduled for %s: from %s to %s", checks.Amount(checks.TruncateDetail(s.At)), checks.TruncateDetail(cmp.Or(s.From, "any")), checks.TruncateDetail(cmp.Or(s.To, "any"))))
-			fix = fix.Then(checks.Run(patronictl + "flush carbonio-psql-cluster switchover" + onRHEL))
-			if v.loopback() {
-				pending = append(pending, checks.Textf("it will not take place: with their connect_address the members cannot ask each other"))
-				fix = fix.Then(checks.Advise("to move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over"))
-			}
-			break
-		}
-	}
-	switch {
-	case len(pending) > 0:
-		return unfinished.Warn(v.proof, subject, "%s", checks.JoinTexts(pending, ", ")).Got("%s", pending).Want("nothing").WithRemedy(fix, nodes...)
-	case len(reporting) == 0:
-		return v.Unknown(unfinished, "no member reports what is scheduled")
-	}
-	return unfinished.Pass(v.proof, subject, "no restart is pending, and nothing is scheduled%s", v.missing())
+
+	return pendingCheck.Warn(c.provenance, clusterTarget, "%s", checks.JoinTexts(pending, ", ")).
+		Got("%s", pending).
+		Want("nothing").
+		WithRemedy(restartRemedy.Then(switchoverRemedy), cluster.NodeNames(members)...)
 }
 
-// judgeSynchronous says something only where commits wait for a replica, which is
-// not Carbonio's own setup.
-func (v view) judgeSynchronous() []checks.Finding {
-	l, led := v.leader()
-	switch {
-	case v.waiting():
-		others := v.those(func(m member) bool { return m.Node() != l.Node() })
-		f := replicas.Fail(v.proof, subject, "no replica is synchronous: every write waits until one is").
-			Got("synchronous_mode_strict").Want("a synchronous standby").AsOutage().
-			WithRemedy(cluster.RunOnEach(others, log).Repeatable().Then(checks.Advise("or, to accept writes that only the leader has: " + patronictl + "edit-config -s synchronous_mode_strict=false")))
-		return []checks.Finding{cluster.CausedByMembers(cluster.CausedByMembers(f, agreement, others), replicas, others)}
-	case !v.enabled("synchronous_mode") || len(v.reporting()) == 0 || !led || len(v.standbys()) > 0:
-		return nil
+// describePendingRestarts returns a line and a remedy for each member with a scheduled or pending restart.
+// Each command runs on the member itself. Carbonio's members advertise a loopback address, so patronictl always
+// restarts the local node, whichever member it names.
+func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.Remedy) {
+	var lines checks.TextLines
+	var remedy checks.Remedy
+	leaderNeedsRestart := false
+
+	for _, member := range members {
+		node := member.Node()
+		status := member.latestStatus()
+		leaderNeedsRestart = leaderNeedsRestart || status.hasLeaderRole() && status.RestartPending
+
+		switch {
+		case status.ScheduledRestart != nil:
+			at := checks.Amount(checks.TruncateDetail(status.ScheduledRestart.Schedule))
+			lines = append(lines, checks.Textf("PostgreSQL on %s will be restarted at %s", node, at))
+			remedy = remedy.Then(checks.RunOn(node,
+				patronictlPrefix+"flush carbonio-psql-cluster "+node+" restart"+rhelConfigHint))
+		case status.RestartPending:
+			lines = append(lines, checks.Textf("PostgreSQL on %s applies changed settings only after a restart", node))
+			remedy = remedy.Then(checks.RunOn(node,
+				patronictlPrefix+"restart carbonio-psql-cluster "+node+" --pending   # asks for confirmation"))
+		}
 	}
-	return []checks.Finding{replicas.Warn(v.proof, subject, "no replica is synchronous, although synchronous mode is on").
-		Got("synchronous_mode").Want("a synchronous standby").WithRemedy(checks.Run(patronictl + "list" + onRHEL))}
+
+	if leaderNeedsRestart && len(remedy) > 1 {
+		remedy = remedy.Then(checks.Advise(
+			"then check again: a setting that was lowered reaches the replicas only after the leader"))
+	}
+	return lines, remedy
+}
+
+// describeScheduledSwitchover returns a description and a remedy if one of the members lists a scheduled switchover.
+func (c clusterState) describeScheduledSwitchover(members []clusterMember) (checks.TextLines, checks.Remedy) {
+	i := slices.IndexFunc(members, func(m clusterMember) bool { return m.Cluster != nil && m.Cluster.Switchover != nil })
+	if i < 0 {
+		return nil, nil
+	}
+	switchover := members[i].Cluster.Switchover
+
+	lines := checks.TextLines{checks.Textf("a switchover is scheduled for %s: from %s to %s",
+		checks.Amount(checks.TruncateDetail(switchover.At)),
+		checks.TruncateDetail(cmp.Or(switchover.From, "any")),
+		checks.TruncateDetail(cmp.Or(switchover.To, "any")),
+	)}
+	remedy := checks.Run(patronictlPrefix + "flush carbonio-psql-cluster switchover" + rhelConfigHint)
+
+	if c.hasSharedAPIAddress() {
+		lines = append(lines, checks.Textf(
+			"it will not take place: with their connect_address the members cannot ask each other"))
+		remedy = remedy.Then(checks.Advise(
+			"to move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over"))
+	}
+	return lines, remedy
 }

@@ -1,220 +1,265 @@
 package postgres
 
 import (
-	"slices"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/platform"
 )
 
-// A chance is whether a member that does not lead could take over now; why, and what
-// to do about it, where that is not sure.
-type chance struct {
-	able cluster.Tristate
-	why  checks.Text
-	fix  checks.Remedy
+// A failoverReadiness records whether a member that does not lead could take over now.
+type failoverReadiness struct {
+	canTakeOver cluster.Tristate
+	// reason explains why the member cannot or may not take over. It is empty if the member can.
+	reason checks.Text
+	remedy checks.Remedy
 }
 
-func no(why any) chance      { return chance{able: cluster.No, why: checks.Textf("%s", why)} }
-func perhaps(why any) chance { return chance{able: cluster.Unknown, why: checks.Textf("%s", why)} }
-
-// chance judges by Patroni's own rules: is_healthiest_node in
-// https://github.com/patroni/patroni/blob/v4.0.4/patroni/ha.py. The first that applies decides.
-func (v view) chance(m member, replication checks.Finding) chance {
-	l, _ := v.leader()
-	listed, said := l.entry(m.Target), m.last()
-	asynchronous := v.isSynchronous() && l.Cluster != nil && !listed.synchronous()
-	untag := checks.RunOn(m.Node(), "grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:\nsystemctl reload patroni")
-	for _, rule := range []struct {
-		applies bool
-		chance
-	}{
-		{len(v.pausing()) > 0, no("automatic failover is paused")},
-		{len(v.reporting()) > 0 && !v.named(m), no("it is not a member of this cluster")},
-		{!m.silent() && m.differs(v.reference()), no("it is not a member of this cluster")},
-		{said.Tags.nofailover() || listed.Tags.nofailover(), chance{cluster.No, checks.Textf("its tags exclude it: nofailover"), untag}},
-		{said.NoWatchdog, no("its watchdog cannot be used")},
-		{v.failsafe(), perhaps("the members continue without their store")},
-		{v.lost(m), no("it has lost the store of the leader lock")},
-		{v.waiting(), no("it is not a synchronous standby")},
-		{asynchronous && v.enabled("synchronous_mode_strict"), perhaps("it is not a synchronous standby yet")},
-		{v.neverSynchronous(l), perhaps("no replica is synchronous, and whether one ever was decides")},
-		{asynchronous, no("it is not a synchronous standby")},
-	} {
-		if rule.applies {
-			return rule.chance
-		}
-	}
-	if m.silent() {
-		return v.throughLeader(m)
-	}
-	return v.replicating(m, l, replication)
+// notReady returns the readiness of a member that cannot take over. reason is a string or a [checks.Text].
+func notReady(reason any) failoverReadiness {
+	return failoverReadiness{canTakeOver: cluster.No, reason: checks.Textf("%s", reason)}
 }
 
-// replicating is the chance of a replica that nothing excludes: whether it has what the leader
-// wrote.
-func (v view) replicating(m, l member, replication checks.Finding) chance {
-	s, failed := m.last(), replication.Status == checks.Fail
+// maybeReady returns the readiness of a member that may or may not take over. reason is a string or a [checks.Text].
+func maybeReady(reason any) failoverReadiness {
+	return failoverReadiness{canTakeOver: cluster.Unknown, reason: checks.Textf("%s", reason)}
+}
+
+// assessReadiness returns whether Patroni would promote the member. replication is the member's postgres.replicas
+// finding. The rules follow is_healthiest_node in https://github.com/patroni/patroni/blob/v4.0.4/patroni/ha.py, and
+// fixtures/real/patroni_promise_test.go verifies them against real servers. The first rule that applies decides.
+func (c clusterState) assessReadiness(member clusterMember, replication checks.Finding) failoverReadiness {
+	leader, _ := c.soleLeader()
+	status := member.latestStatus()
+	listing := leader.listingOf(member.Target)
+	isAsynchronous := c.promotesOnlySynchronous() && leader.Cluster != nil && !listing.isSynchronousStandby()
+
 	switch {
-	case failed && s.State != running, s.State == copying:
-		return no(replication.Message)
-	case v.lags(m, l):
-		return no("it is further behind than maximum_lag_on_failover")
-	case failed && v.streams(m) == "" && (s.Timeline <= 0 || s.Timeline >= l.Status.Timeline):
-		return perhaps("it does not stream") // so close behind it could, but not for long
-	case failed:
-		return no(replication.Message)
-	case replication.Status == checks.Unknown, slices.Contains(changing, s.State):
-		return perhaps(replication.Message)
-	case m.Cluster == nil:
-		return perhaps("it does not report the cluster")
-	}
-	return chance{able: cluster.Yes}
-}
-
-// differs says whether a member holds another database, or is of another cluster,
-// than the one it is compared with.
-func (m member) differs(reference status) bool {
-	return m.Status.Patroni.Scope != reference.Patroni.Scope ||
-		reference.System != "" && m.Status.System != "" && m.Status.System != reference.System
-}
-
-// isSynchronous says whether only synchronous standbys may take over.
-func (v view) isSynchronous() bool {
-	return v.enabled("synchronous_mode") || len(v.standbys()) > 0
-}
-
-// knowsNone is the last version of Patroni that promotes any replica in synchronous mode
-// as long as none was ever synchronous (https://patroni.readthedocs.io/en/latest/releases.html#version-3-1-1).
-const knowsNone = "3.1.0"
-
-// neverSynchronous says whether no replica is synchronous, and Patroni may take any of them if
-// none ever was.
-func (v view) neverSynchronous(leader member) bool {
-	return v.isSynchronous() && len(v.standbys()) == 0 && newer(leader.last().Patroni.Version, knowsNone) == knowsNone
-}
-
-// standbys are the synchronous ones, according to the store.
-func (v view) standbys() []string {
-	var out []string
-	all := v.reporting()
-	if len(all) == 0 {
-		return nil
-	}
-	for _, e := range all[0].Cluster.Members { // all of them tell what the store holds
-		if e.synchronous() {
-			out = append(out, e.Name)
+	case len(c.membersReportingPause()) > 0:
+		return notReady("automatic failover is paused")
+	case c.isMissingFromListings(member), c.isForeign(member):
+		return notReady("it is not a member of this cluster")
+	case status.Tags.forbidsPromotion() || listing.Tags.forbidsPromotion():
+		return failoverReadiness{
+			canTakeOver: cluster.No,
+			reason:      checks.Textf("its tags exclude it: nofailover"),
+			remedy: checks.RunOn(member.Node(),
+				"grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:\nsystemctl reload patroni"),
 		}
+	case status.WatchdogFailed:
+		return notReady("its watchdog cannot be used")
+	case c.isFailsafeActive():
+		return maybeReady("the members continue without their store")
+	case c.hasLostDCS(member):
+		return notReady("it has lost the store of the leader lock")
+	case c.areCommitsBlocked():
+		return notReady("it is not a synchronous standby")
+	case isAsynchronous && c.isModeEnabled("synchronous_mode_strict"):
+		return maybeReady("it is not a synchronous standby yet")
+	case c.mayPromoteAnyReplica(leader):
+		return maybeReady("no replica is synchronous, and whether one ever was decides")
+	case isAsynchronous:
+		return notReady("it is not a synchronous standby")
 	}
-	return out
+
+	if member.lacksStatus() {
+		return c.assessUnreachableReplica(member, leader)
+	}
+	return c.assessReplicaData(member, leader, replication)
 }
 
-// lags says whether Patroni would not promote the replica. It compares with what the
-// leader had written when it last told the store. What a busy leader writes while we
-// ask the two of them is no lag: both comparisons must agree.
-func (v view) lags(m, l member) bool {
-	limit, s := v.setting("maximum_lag_on_failover"), m.last()
-	if l.Status != nil && l.Status.XLog.Location-max(s.XLog.Received, s.XLog.Replayed) <= limit {
+// assessReplicaData returns the readiness of a replica that no rule excludes, based on how current its data is.
+func (c clusterState) assessReplicaData(replica, leader clusterMember, replication checks.Finding) failoverReadiness {
+	status := replica.latestStatus()
+	failed := replication.Status == checks.Fail
+
+	switch {
+	case failed && status.State != stateRunning, status.State == stateCreatingReplica:
+		return notReady(replication.Message)
+	case c.exceedsFailoverLag(replica, leader):
+		return notReady("it is further behind than maximum_lag_on_failover")
+	case failed && c.replicationState(replica) == "" && (status.Timeline <= 0 || status.Timeline >= leader.Status.Timeline):
+		// The replica is close enough to take over now, but it may not be in a minute.
+		return maybeReady("it does not stream")
+	case failed:
+		return notReady(replication.Message)
+	case replication.Status == checks.Unknown, status.isInTransition():
+		return maybeReady(replication.Message)
+	case replica.Cluster == nil:
+		return maybeReady("it does not report the cluster")
+	}
+	return failoverReadiness{canTakeOver: cluster.Yes}
+}
+
+// assessUnreachableReplica returns the readiness of a replica whose Patroni returned no status, from the leader's data.
+// If the replica streams and its host was not reached, only the path from the probing node may be broken.
+// If its host was reached, its Patroni hangs.
+func (c clusterState) assessUnreachableReplica(replica, leader clusterMember) failoverReadiness {
+	isStreaming := c.replicationState(replica) == stateStreaming
+	lag := leader.listingOf(replica.Target).Lag
+	isCloseBehind := lag >= 0 && int64(lag) <= c.numericSetting("maximum_lag_on_failover")
+	problem := checks.Textf("Patroni on it %s", replica.Contact)
+
+	switch {
+	case !isStreaming && replica.Contact.State == "":
+		return maybeReady("it could not be checked")
+	case !isStreaming, replica.Contact.State == peer.Refused:
+		return notReady(problem)
+	case !replica.Contact.ReachedHost() && isCloseBehind:
+		return failoverReadiness{canTakeOver: cluster.Yes}
+	}
+	return maybeReady(problem)
+}
+
+// promotesOnlySynchronous reports whether Patroni restricts a failover to synchronous standbys.
+func (c clusterState) promotesOnlySynchronous() bool {
+	return c.isModeEnabled("synchronous_mode") || c.listsSynchronousStandby()
+}
+
+// lastLenientPatroniVersion is the last Patroni version that, in synchronous mode, promotes any replica if none has
+// ever been synchronous (https://patroni.readthedocs.io/en/latest/releases.html#version-3-1-1).
+const lastLenientPatroniVersion = "3.1.0"
+
+// mayPromoteAnyReplica reports whether synchronous mode has no standby, on a Patroni that may then promote any replica.
+func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
+	version := leader.latestStatus().Patroni.Version
+	isLenient := newerVersion(version, lastLenientPatroniVersion) == lastLenientPatroniVersion
+	return isLenient && c.promotesOnlySynchronous() && !c.listsSynchronousStandby()
+}
+
+// exceedsFailoverLag reports whether the replica is too far behind for Patroni to promote it.
+//
+// Patroni measures the lag from the position that the leader last wrote to the DCS. A busy leader also writes between
+// the probe's requests, which is not real lag. The probed positions and Patroni's own figure must therefore agree.
+func (c clusterState) exceedsFailoverLag(replica, leader clusterMember) bool {
+	limit := c.numericSetting("maximum_lag_on_failover")
+	wal := replica.latestStatus().WAL
+	if leader.hasStatus() && leader.Status.WAL.Written-max(wal.Received, wal.Replayed) <= limit {
 		return false
 	}
-	listed := max(m.entry(m.Target).Lag, l.entry(m.Target).Lag)
-	return listed == unknownLag || int64(listed) > limit
+
+	listedLag := max(replica.listingOf(replica.Target).Lag, leader.listingOf(replica.Target).Lag)
+	return listedLag == unknownLag || int64(listedLag) > limit
 }
 
-// throughLeader is what the leader's own list says of a replica that streams and that
-// perhaps only we cannot reach. Where its node was reached, its Patroni is stuck.
-func (v view) throughLeader(m member) chance {
-	l, _ := v.leader()
-	stuck := checks.Textf("Patroni on it %s", m.Contact)
-	switch lag := l.entry(m.Target).Lag; {
-	case v.streams(m) != streaming && m.Contact.State == "":
-		return perhaps("it could not be checked")
-	case v.streams(m) != streaming, m.Contact.State == peer.Refused:
-		return no(stuck)
-	case !m.Contact.ReachedHost() && lag >= 0 && int64(lag) <= v.setting("maximum_lag_on_failover"):
-		return chance{able: cluster.Yes}
+// toClusters returns PostgreSQL in the form from which failure tolerance is computed.
+// available sorts the members by whether they lead or can take over.
+func (c clusterState) toClusters(available cluster.PollResult[clusterMember]) []checks.Cluster {
+	service := checks.Cluster{
+		Check:   toleranceCheck,
+		Vantage: c.Vantage,
+		Service: "PostgreSQL",
+		Needs:   1,
+		Members: cluster.NodeNames(c.Members),
+		Able:    cluster.NodeNames(available.Yes),
+		Unseen:  cluster.NodeNames(available.Unseen),
 	}
-	return perhaps(stuck)
-}
+	// In strict synchronous mode every commit waits for a second member.
+	if c.isStrictlySynchronous() {
+		service.Needs = 2
+	}
 
-// clusters are for those who conclude. The lock is in the mesh: without it the leader
-// gives up its role, however many database nodes work. While it is not known who leads,
-// it is not known who could take over either.
-func (v view) clusters(able cluster.PollResult[member]) []checks.Cluster {
-	c := checks.Cluster{
-		Check: tolerance, Vantage: v.Vantage, Service: "PostgreSQL", Needs: 1,
-		Members: cluster.NodeNames(v.Members), Able: cluster.NodeNames(able.Yes), Unseen: cluster.NodeNames(able.Unseen),
-	}
-	if v.enabled("synchronous_mode") && v.enabled("synchronous_mode_strict") {
-		c.Needs = 2 // a write waits for a second one
-	}
-	leading := v.leading()
-	if len(leading.Yes) != 1 || leading.ExactlyOne() != cluster.Yes && cluster.Survives(c, 1) == cluster.Yes {
-		c.Able, c.Unseen = nil, c.Members
+	// While the leader is uncertain, it is also uncertain which members could take over.
+	leaders := c.pollLeaders()
+	mayHaveSecondLeader := leaders.ExactlyOne() != cluster.Yes
+	if len(leaders.Yes) != 1 || mayHaveSecondLeader && cluster.Survives(service, 1) == cluster.Yes {
+		service.Able = nil
+		service.Unseen = service.Members
 	} else {
-		c.Leader = leading.Yes[0].Node()
+		service.Leader = leaders.Yes[0].Node()
 	}
-	if !v.outlivesMesh() {
-		c.Rests = []string{"mesh"}
-		return []checks.Cluster{c}
+
+	// The leader lock is in Consul. Without Consul the leader steps down, however many database nodes work.
+	if !c.survivesConsulLoss() {
+		service.Rests = []string{"mesh"}
+		return []checks.Cluster{service}
 	}
-	failover := c
-	failover.Service, failover.Rests = "PostgreSQL failover", []string{"mesh"}
-	return []checks.Cluster{c, failover}
+
+	failover := service
+	failover.Service = "PostgreSQL failover"
+	failover.Rests = []string{"mesh"}
+	return []checks.Cluster{service, failover}
 }
 
-// outlivesMesh says whether failsafe mode keeps the leader at work without the mesh. For that
-// it must reach every other member, so none may be lost together with a mesh server
+// survivesConsulLoss reports whether Patroni's failsafe mode keeps the leader working without Consul.
+//
+// For that the leader must reach the API of every other member, which Carbonio's loopback addresses prevent. No member
+// may be a Consul server either, because the failure that stops Consul could then also remove that member
 // (check_failsafe_topology in https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py).
-func (v view) outlivesMesh() bool {
-	atRisk := func(m member) bool { return m.silent() || v.scope.Node(m.Node()).Has(platform.Mesh) }
-	return v.failsafe() || v.enabled("failsafe_mode") && !v.loopback() && !slices.ContainsFunc(v.Members, atRisk)
+func (c clusterState) survivesConsulLoss() bool {
+	if c.isFailsafeActive() {
+		return true
+	}
+
+	isAtRisk := func(m clusterMember) bool { return m.lacksStatus() || c.scope.Node(m.Node()).Has(platform.Mesh) }
+	return c.isModeEnabled("failsafe_mode") && !c.hasSharedAPIAddress() && !c.hasMemberWith(isAtRisk)
 }
 
-func (v view) judgeTolerance(c checks.Cluster, chances map[string]chance) checks.Finding {
-	leading := v.leading()
-	spare, _ := cluster.FailureTolerance(c)
-	stops := func(format string, args ...any) checks.Finding {
-		f := tolerance.Fail(v.proof, subject, format, args...).Got("%s", v.chances(c, chances)).Want("at least two that lead or can take over").CausedBy(paused.Ref(subject), replicas.Ref(subject))
-		for _, m := range v.Members {
-			f = f.CausedBy(agreement.Ref(m.Node()), unlocked.Ref(m.Node()), replicas.Ref(m.Node()))
-			if fix := chances[m.Node()].fix; len(fix) > 0 {
-				f.Remedy = fix
-			}
+// judgeTolerance checks that PostgreSQL can lose at least one more database node. readiness is keyed by node.
+func (c clusterState) judgeTolerance(service checks.Cluster, readiness map[string]failoverReadiness) checks.Finding {
+	if !c.hasMemberWith(clusterMember.hasStatus) {
+		return c.Unknown(toleranceCheck, "no member reports its status")
+	}
+	leaders := c.pollLeaders()
+	if len(leaders.Yes) != 1 {
+		return c.Unknown(toleranceCheck, "without exactly one leader it is unknown how many nodes can be lost").
+			CausedBy(leaderCheck.Ref(clusterTarget))
+	}
+
+	survivesOneLoss := cluster.Survives(service, 1)
+	evidence := c.describeReadiness(service, readiness)
+
+	var failure checks.Finding
+	switch {
+	case c.areCommitsBlocked():
+		failure = toleranceCheck.Fail(c.provenance, clusterTarget,
+			"PostgreSQL has stopped: every write waits for a synchronous standby")
+	case c.isFailsafeActive():
+		failure = toleranceCheck.Fail(c.provenance, clusterTarget,
+			"PostgreSQL will stop if any database node is lost as well: the members continue in failsafe mode")
+	case survivesOneLoss == cluster.Yes:
+		spare, _ := cluster.FailureTolerance(service)
+		return toleranceCheck.Pass(c.provenance, clusterTarget,
+			"%d of %d database nodes work: %d more can be lost", len(service.Able), len(service.Members), spare)
+	case survivesOneLoss == cluster.Unknown && len(service.Able) == 0:
+		return c.Unknown(toleranceCheck,
+			"%s may be a leader as well: it is unknown how many nodes can be lost", formatNodes(leaders.Unseen)).
+			CausedBy(leaderCheck.Ref(clusterTarget))
+	case survivesOneLoss == cluster.Unknown:
+		finding := c.Unknown(toleranceCheck,
+			"only %s is known to work%s", formatNames(service.Able), c.missingStatusSuffix()).
+			Got("%s", evidence)
+		return cluster.CausedByMembers(c.causedByLostDCS(finding), replicasCheck, c.Members)
+	case service.Needs > 1:
+		failure = toleranceCheck.Fail(c.provenance, clusterTarget,
+			"writes will wait for ever if any of %s is lost as well: synchronous_mode_strict is on",
+			formatNames(service.Able))
+	default:
+		failure = toleranceCheck.Fail(c.provenance, clusterTarget,
+			"PostgreSQL will stop if %s is lost as well", formatNames(service.Able))
+	}
+
+	failure = failure.
+		Got("%s", evidence).
+		Want("at least two that lead or can take over").
+		CausedBy(pausedCheck.Ref(clusterTarget), replicasCheck.Ref(clusterTarget))
+	for _, node := range cluster.NodeNames(c.Members) {
+		failure = failure.CausedBy(agreementCheck.Ref(node), unlockedCheck.Ref(node), replicasCheck.Ref(node))
+		if remedy := readiness[node].remedy; len(remedy) > 0 {
+			failure.Remedy = remedy
 		}
-		return f
 	}
-	switch answer := cluster.Survives(c, 1); {
-	case len(v.those(member.silent)) == len(v.Members):
-		return v.Unknown(tolerance, "no member reports its status")
-	case len(leading.Yes) != 1:
-		return v.Unknown(tolerance, "without exactly one leader it is unknown how many nodes can be lost").CausedBy(leader.Ref(subject))
-	case v.waiting():
-		return stops("PostgreSQL has stopped: every write waits for a synchronous standby")
-	case v.failsafe():
-		return stops("PostgreSQL will stop if any database node is lost as well: the members continue in failsafe mode")
-	case answer == cluster.Yes:
-		return tolerance.Pass(v.proof, subject, "%d of %d database nodes work: %d more can be lost", len(c.Able), len(c.Members), spare)
-	case answer == cluster.Unknown && len(c.Able) == 0:
-		return v.Unknown(tolerance, "%s may be a leader as well: it is unknown how many nodes can be lost", list(cluster.NodeNames(leading.Unseen))).CausedBy(leader.Ref(subject))
-	case answer == cluster.Unknown:
-		f := v.Unknown(tolerance, "only %s is known to work%s", list(c.Able), v.missing()).Got("%s", v.chances(c, chances))
-		return cluster.CausedByMembers(v.becauseStoreless(f), replicas, v.Members)
-	}
-	if c.Needs > 1 {
-		return stops("writes will wait for ever if any of %s is lost as well: synchronous_mode_strict is on", list(c.Able))
-	}
-	return stops("PostgreSQL will stop if %s is lost as well", list(c.Able))
+	return failure
 }
 
-// chances says who of the members leads or can take over, and why the others cannot.
-func (v view) chances(c checks.Cluster, chances map[string]chance) checks.TextLines {
-	lines := checks.TextLines{checks.Textf("%d of %d database nodes lead or can take over", len(c.Able), len(c.Members))}
-	for _, m := range v.Members {
-		if why := chances[m.Node()].why; why.String() != "" {
-			lines = append(lines, checks.Textf("%s: %s", m.Node(), why))
+// describeReadiness returns the number of members that lead or can take over, and the reason for each other member.
+func (c clusterState) describeReadiness(service checks.Cluster, readiness map[string]failoverReadiness) checks.TextLines {
+	lines := checks.TextLines{
+		checks.Textf("%d of %d database nodes lead or can take over", len(service.Able), len(service.Members)),
+	}
+	for _, node := range cluster.NodeNames(c.Members) {
+		if reason := readiness[node].reason; reason.String() != "" {
+			lines = append(lines, checks.Textf("%s: %s", node, reason))
 		}
 	}
 	return lines

@@ -11,104 +11,134 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/xtime"
 )
 
-const unitPatroni = "patroni.service"
+const patroniUnit = "patroni.service"
 
-// observeUnits asks for Patroni and for everything that would start PostgreSQL
-// beside it: the unit of Ubuntu, its instances, and the unit of RHEL.
-func observeUnits(ctx context.Context, host checks.Host, _ target) ([]systemd.Unit, error) {
-	return systemd.Show(ctx, host, unitPatroni, "postgresql.service", "postgresql-16.service", "postgresql@*.service")
+// observeUnits returns Patroni's systemd unit and every unit that could start PostgreSQL without Patroni:
+// Ubuntu's unit, RHEL's unit and Ubuntu's instance units.
+func observeUnits(ctx context.Context, host checks.Host, _ nodeTarget) ([]systemd.Unit, error) {
+	return systemd.Show(ctx, host, patroniUnit, "postgresql.service", "postgresql-16.service", "postgresql@*.service")
 }
 
-// A balancer is HAProxy on this node: what listens on its ports, and the servers in
-// its statistics.
-type balancer struct {
-	Ports    map[int]string `json:"ports"` // the process that listens on each; empty where we may not know
-	Backends []backend      `json:"backends,omitempty"`
-	Unread   string         `json:"unread,omitempty"` // why there are no statistics
+// haproxyData describes HAProxy on the local node.
+type haproxyData struct {
+	// Ports maps each of HAProxy's ports that has a listener to the name of the listening process.
+	// The name is empty if the user may not read it.
+	Ports   map[int]string  `json:"ports"`
+	Servers []haproxyServer `json:"backends,omitempty"`
+	// StatsError is the reason why HAProxy's statistics could not be read.
+	StatsError string `json:"unread,omitempty"`
 }
 
-// A backend is a server that HAProxy sends connections to.
-type backend struct {
-	Proxy   string `json:"proxy"` // "region_one", "ldap_service_back"
+// An haproxyServer is a server to which HAProxy forwards connections, as listed in HAProxy's statistics.
+type haproxyServer struct {
+	// Proxy is the section of haproxy.cfg that defines the server, such as "region_one" or "ldap_service_back".
+	Proxy   string `json:"proxy"`
 	Name    string `json:"name"`
 	Address string `json:"address,omitempty"`
-	Status  string `json:"status"` // "UP", "DOWN", "UP 1/2", "no check", "MAINT"
-	Check   string `json:"check,omitempty"`
+	// Status is a value such as "UP", "DOWN", "UP 1/2", "no check" or "MAINT".
+	Status string `json:"status"`
+	// CheckStatus is the result of HAProxy's last health check, such as "L7OK".
+	CheckStatus string `json:"check,omitempty"`
 }
 
-// changing: "UP 1/3" goes down with the next failed checks, "DOWN 1/2" up with the
-// next good ones (https://docs.haproxy.org/2.8/management.html#9.1).
-func (b backend) changing() bool { return strings.Contains(b.Status, "/") }
+// isTransitioning reports whether the server's status is about to change. "UP 1/3" goes down after the next failed
+// health checks, and "DOWN 1/2" comes up after the next good ones (https://docs.haproxy.org/2.8/management.html#9.1).
+func (s haproxyServer) isTransitioning() bool { return strings.Contains(s.Status, "/") }
 
-var localhost = []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()}
+var localhostAddresses = []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()}
 
-func observeHAProxy(ctx context.Context, host checks.Host, _ target) (balancer, error) {
-	sockets, err := host.Machine.Listeners(ctx)
+// observeHAProxy returns the listeners on HAProxy's ports and, if the statistics port is open, HAProxy's servers.
+func observeHAProxy(ctx context.Context, host checks.Host, _ nodeTarget) (haproxyData, error) {
+	listeners, err := host.Machine.Listeners(ctx)
 	if err != nil {
-		return balancer{}, err
+		return haproxyData{}, err
 	}
-	b := balancer{Ports: map[int]string{}}
-	for _, s := range sockets {
-		ours := s.Protocol == "tcp" && slices.Contains([]int{portPostgres, portDirectory, portStats}, s.Port)
-		// Carbonio connects to localhost; other addresses may belong to others.
-		local := s.Address.IsUnspecified() || slices.Contains(localhost, s.Address.Unmap())
-		if _, known := b.Ports[s.Port]; ours && local && !known {
-			b.Ports[s.Port] = s.Process
-		}
+
+	data := haproxyData{Ports: haproxyPortOwners(listeners)}
+	if _, hasStats := data.Ports[haproxyStatsPort]; !hasStats {
+		return data, nil
 	}
-	if _, listens := b.Ports[portStats]; !listens {
-		return b, nil
-	}
+
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
-	c := newClient(host.Network, at("127.0.0.1", portStats))
-	defer c.Close()
-	b.Backends, err = c.backends(ctx)
-	// A state that is about to change is waited for, as long as there is time.
-	for err == nil && slices.ContainsFunc(b.Backends, backend.changing) && settled(ctx) {
-		if later, err := c.backends(ctx); err == nil {
-			b.Backends = later
+	client := newHTTPClient(host.Network, joinHostPort("127.0.0.1", haproxyStatsPort))
+	defer client.Close()
+
+	// While there is time, wait for the servers whose status is about to change.
+	data.Servers, err = client.fetchHAProxyServers(ctx)
+	for err == nil && slices.ContainsFunc(data.Servers, haproxyServer.isTransitioning) && xtime.Sleep(ctx, requeryDelay) {
+		if servers, err := client.fetchHAProxyServers(ctx); err == nil {
+			data.Servers = servers
 		}
 	}
+
 	if errors.Is(ctx.Err(), context.Canceled) {
-		return b, ctx.Err()
+		return data, ctx.Err()
 	}
 	if err != nil {
-		b.Unread = err.Error()
+		data.StatsError = err.Error()
 	}
-	return b, nil
+	return data, nil
 }
 
-func (c client) backends(ctx context.Context) ([]backend, error) {
-	a, err := c.get(ctx, "/;csv")
+// haproxyPortOwners returns the process that listens on each of HAProxy's ports. Carbonio connects to localhost,
+// so listeners on other addresses are ignored.
+func haproxyPortOwners(listeners []checks.Listener) map[int]string {
+	ports := []int{postgresPort, ldapPort, haproxyStatsPort}
+
+	owners := map[int]string{}
+	for _, listener := range listeners {
+		isHAProxyPort := listener.Protocol == "tcp" && slices.Contains(ports, listener.Port)
+		servesLocalhost := listener.Address.IsUnspecified() || slices.Contains(localhostAddresses, listener.Address.Unmap())
+		if _, found := owners[listener.Port]; isHAProxyPort && servesLocalhost && !found {
+			owners[listener.Port] = listener.Process
+		}
+	}
+	return owners
+}
+
+func (c httpClient) fetchHAProxyServers(ctx context.Context) ([]haproxyServer, error) {
+	response, err := c.getOK(ctx, "/;csv")
 	if err != nil {
 		return nil, err
 	}
-	return parseStats(a.Body)
+	return parseHAProxyStats(response.Body)
 }
 
-// parseStats reads the servers from HAProxy's statistics: a header with the names of
-// the columns, and a line for each frontend, backend and server.
-func parseStats(text []byte) ([]backend, error) {
-	r := csv.NewReader(bytes.NewReader(bytes.TrimLeft(text, "# ")))
-	r.FieldsPerRecord, r.LazyQuotes = -1, true
-	rows, err := r.ReadAll()
-	for _, name := range []string{"pxname", "svname", "status"} {
-		if err != nil || len(rows) == 0 || !slices.Contains(rows[0], name) {
-			return nil, errors.New("they are not in HAProxy's format")
-		}
+// parseHAProxyStats returns the servers in HAProxy's CSV statistics. The statistics have a header with the column
+// names, and then one row for each frontend, backend and server.
+func parseHAProxyStats(text []byte) ([]haproxyServer, error) {
+	reader := csv.NewReader(bytes.NewReader(bytes.TrimLeft(text, "# ")))
+	reader.FieldsPerRecord = -1
+	reader.LazyQuotes = true
+
+	rows, err := reader.ReadAll()
+	hasColumn := func(name string) bool { return slices.Contains(rows[0], name) }
+	if err != nil || len(rows) == 0 || !xslices.All([]string{"pxname", "svname", "status"}, hasColumn) {
+		return nil, errors.New("they are not in HAProxy's format")
 	}
-	out := []backend{}
+	header := rows[0]
+
+	servers := []haproxyServer{}
 	for _, row := range rows[1:] {
-		of := map[string]string{}
-		for i, name := range rows[0][:min(len(rows[0]), len(row))] {
-			of[name] = row[i]
+		fields := map[string]string{}
+		for i, column := range header[:min(len(header), len(row))] {
+			fields[column] = row[i]
 		}
-		if name := of["svname"]; name != "FRONTEND" && name != "BACKEND" {
-			out = append(out, backend{of["pxname"], name, of["addr"], of["status"], of["check_status"]})
+
+		if name := fields["svname"]; name != "FRONTEND" && name != "BACKEND" {
+			servers = append(servers, haproxyServer{
+				Proxy:       fields["pxname"],
+				Name:        name,
+				Address:     fields["addr"],
+				Status:      fields["status"],
+				CheckStatus: fields["check_status"],
+			})
 		}
 	}
-	return out, nil
+	return servers, nil
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -16,60 +15,80 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 )
 
-// A server is what PostgreSQL on one node reports itself.
-type server struct {
-	// Contact is how the attempt to connect ended where it failed, Insecure why the
-	// login was not sent, Refusal how it was answered; the rest is empty then.
-	Contact  peer.Contact `json:"contact,omitzero"`
-	Insecure string       `json:"insecure,omitempty"`
-	Refusal  refusal      `json:"refusal,omitzero"`
-
-	Version     int         `json:"version,omitempty"` // 160004
-	Recovery    bool        `json:"recovery,omitempty"`
-	ReadOnly    bool        `json:"read_only,omitempty"`   // for everybody, by default_transaction_read_only
-	Limit       int         `json:"limit,omitempty"`       // max_connections
-	Connections int         `json:"connections,omitempty"` // those in use
-	Databases   []database  `json:"databases,omitempty"`
-	Slots       []slot      `json:"slots,omitempty"`
-	Collations  *collations `json:"collations,omitempty"`
+// loginParams holds the PostgreSQL login, and the transports over which it may be sent.
+type loginParams struct {
+	platform.Login
+	// Socket is the path of PostgreSQL's Unix socket. It is set only if the target is the local node.
+	Socket string `json:"socket,omitempty"`
+	// Unverified is set if the administrator allows the login without a verified certificate.
+	Unverified bool `json:"unverified,omitempty"`
 }
 
-// A refusal is an error that the server itself reported: a code of
-// https://www.postgresql.org/docs/16/errcodes-appendix.html, and its words.
-type refusal struct {
-	Code  string `json:"code"`
-	Words string `json:"words,omitempty"`
+type loginResult = checks.ProbeResult[loginParams, sqlData]
+
+// sqlData is the state that PostgreSQL on one node reports in a session.
+// If Contact, UnverifiedReason or Refusal is set, there was no session and all other fields are empty.
+type sqlData struct {
+	// Contact records how the attempt to connect failed.
+	Contact peer.Contact `json:"contact,omitzero"`
+	// UnverifiedReason explains why the server's identity could not be verified, in which case no login was sent.
+	UnverifiedReason string       `json:"insecure,omitempty"`
+	Refusal          loginRefusal `json:"refusal,omitzero"`
+
+	// Version is server_version_num, such as 160004 for PostgreSQL 16.4.
+	Version    int  `json:"version,omitempty"`
+	InRecovery bool `json:"recovery,omitempty"`
+	// ReadOnly is set if default_transaction_read_only is on for all users and databases.
+	ReadOnly       bool              `json:"read_only,omitempty"`
+	MaxConnections int               `json:"limit,omitempty"`
+	Connections    int               `json:"connections,omitempty"`
+	Databases      []databaseInfo    `json:"databases,omitempty"`
+	Slots          []replicationSlot `json:"slots,omitempty"`
+	Collations     *collationData    `json:"collations,omitempty"`
 }
 
-// The codes that are told apart.
+// A loginRefusal is the error with which PostgreSQL rejected a login.
+type loginRefusal struct {
+	// Code is an SQLSTATE code (https://www.postgresql.org/docs/16/errcodes-appendix.html).
+	Code    string `json:"code"`
+	Message string `json:"words,omitempty"`
+}
+
 const (
-	tooMany    = "53300"
-	startingUp = "57P03"
-	notAllowed = "28000" // whoever it is: by pg_hba.conf, or as another user of the operating system
+	sqlStateTooManyConnections = "53300"
+	sqlStateCannotConnectNow   = "57P03"
+	// sqlStateInvalidAuthorization rejects a login whatever its password: either pg_hba.conf does not allow it,
+	// or it came from the wrong operating system user.
+	sqlStateInvalidAuthorization = "28000"
 )
 
-// denied says whether the user or the password was not accepted.
-func (r refusal) denied() bool { return strings.HasPrefix(r.Code, "28") }
+// isAuthFailure reports whether PostgreSQL rejected the user or the password.
+func (r loginRefusal) isAuthFailure() bool { return strings.HasPrefix(r.Code, "28") }
 
-type database struct {
+type databaseInfo struct {
 	Name  string `json:"name"`
 	Owner string `json:"owner"`
 }
 
-// A slot keeps WAL for one replica.
-type slot struct {
-	Name   string `json:"name"`
-	Active bool   `json:"active,omitempty"`
-	Kept   int64  `json:"kept,omitempty"`   // bytes
-	Status string `json:"status,omitempty"` // "reserved", "extended", "unreserved", "lost"; not before PostgreSQL 13
+// A replicationSlot retains the WAL that one replica has not received yet.
+type replicationSlot struct {
+	Name          string `json:"name"`
+	Active        bool   `json:"active,omitempty"`
+	RetainedBytes int64  `json:"kept,omitempty"`
+	// WALStatus is "reserved", "extended", "unreserved" or "lost". It is empty before PostgreSQL 13.
+	WALStatus string `json:"status,omitempty"`
 }
 
-// question is everything that is asked, in one round trip. A setting of our own user
-// is nobody else's; wal_status is not in every version. Without pg_read_all_stats the
-// backend_type of others' sessions is null, but their database and user are not.
-const question = `SELECT current_setting('server_version_num'), pg_is_in_recovery(),
+// serverStateQuery reads the server's state, its databases and its replication slots in one round trip.
+//
+// It ignores a default_transaction_read_only that applies only to the probe's own user or database. It reads
+// wal_status through JSON, because older versions lack that column. It also counts sessions by database and user,
+// because the backend_type of other users' sessions is null without the role pg_read_all_stats.
+const serverStateQuery = `SELECT current_setting('server_version_num'), pg_is_in_recovery(),
  coalesce((SELECT setting FROM pg_settings WHERE name = 'default_transaction_read_only' AND source NOT IN ('user', 'database', 'database user')), 'off'),
  current_setting('max_connections'), (SELECT count(*) FROM pg_stat_activity WHERE coalesce(backend_type = 'client backend', datid IS NOT NULL AND usesysid IS NOT NULL));
 SELECT datname, pg_get_userbyid(datdba) FROM pg_database WHERE NOT datistemplate ORDER BY datname;
@@ -77,199 +96,248 @@ SELECT slot_name, active, coalesce(pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()
  coalesce(to_jsonb(s)->>'wal_status', '') FROM pg_replication_slots s ORDER BY slot_name LIMIT 100`
 
 const (
-	// everywhere is a database that every server has.
-	everywhere = "postgres"
-	// methods are the ways to log in that do not reveal the password to whoever
-	// listens: all but "password", which sends it in the clear.
-	methods = "none,md5,scram-sha-256"
-	// maxMessage bounds a single message of the server, in bytes.
-	maxMessage = 1 << 16
+	// maintenanceDatabase is the database that the probe connects to, because every server has it.
+	maintenanceDatabase = "postgres"
+	// allowedAuthMethods omits the method "password", which would send the password in clear text.
+	allowedAuthMethods = "none,md5,scram-sha-256"
+	// maxServerMessageBytes limits the size of a single protocol message from PostgreSQL.
+	maxServerMessageBytes = 1 << 16
 )
 
-func observeLogin(ctx context.Context, host checks.Host, t checks.Target[ask]) (server, error) {
-	if t.Address == "" {
-		return server{}, checks.ErrNoAddress
+var errUnexpectedResults = errors.New("the results are not those of the query")
+
+// observeLogin logs in to one PostgreSQL server over the best available transport, and returns the server's state.
+func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (sqlData, error) {
+	if target.Address == "" {
+		return sqlData{}, checks.ErrNoAddress
 	}
-	password, err := host.Secret(t.Ask.Password)
+	password, err := host.Secret(target.Ask.Password)
 	if err != nil {
-		return server{}, fmt.Errorf("password: %w", err)
+		return sqlData{}, fmt.Errorf("password: %w", err)
 	}
+
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
-	var s server
-	for _, w := range ways(host, t) {
+
+	var data sqlData
+	for _, transport := range allowedTransports(host, target) {
+		isSocket := transport.socketPath != ""
 		network := host.Network
-		if w.socket != "" {
+		if isSocket {
 			network = peer.LocalServiceNetwork(host, "postgres")
 		}
-		s, err = w.logIn(ctx, &dialer{Network: network}, t, password)
-		elsewhere := w.socket != "" && (err != nil || s.Contact.State != "" || s.Refusal.Code == notAllowed) // a refused password is not tried again
-		if ctx.Err() != nil || s.Insecure == "" && !elsewhere {
+		data, err = transport.logInAndQuery(ctx, &trackingDialer{Network: network}, target, password)
+
+		// Only a problem of the transport leads to another attempt. A rejected password is never sent again.
+		socketUnusable := isSocket &&
+			(err != nil || data.Contact.State != "" || data.Refusal.Code == sqlStateInvalidAuthorization)
+		tryNext := socketUnusable || data.UnverifiedReason != ""
+		if !tryNext || ctx.Err() != nil {
 			break
 		}
 	}
-	return s, err
+	return data, err
 }
 
-// A way is what a login goes over.
-type way struct {
-	socket string
-	tls    *tls.Config // nil: none
-	last   bool        // there is no other one, if this fails
+// A loginTransport is one way to reach PostgreSQL: a Unix socket, TLS or plain TCP.
+type loginTransport struct {
+	socketPath string
+	// tlsConfig is nil if the transport is not encrypted.
+	tlsConfig *tls.Config
 }
 
-// ways are those that the login may go over, the best first: md5 and even SCRAM tell
-// whoever answers enough to try passwords, so he has to prove who he is.
-func ways(host checks.Host, t checks.Target[ask]) []way {
-	var out []way
-	if t.Ask.Socket != "" {
-		out = append(out, way{socket: t.Ask.Socket, last: true})
+// allowedTransports returns the transports over which the login may be sent, safest first. The server must prove its
+// identity unless the administrator waives that, because md5 and even SCRAM reveal enough to guess passwords offline.
+func allowedTransports(host checks.Host, target checks.Target[loginParams]) []loginTransport {
+	var transports []loginTransport
+	if target.Ask.Socket != "" {
+		transports = append(transports, loginTransport{socketPath: target.Ask.Socket})
 	}
+
 	roots, _ := peer.TrustedRoots(host)
-	out = append(out, way{tls: &tls.Config{RootCAs: roots, ServerName: t.Node}})
-	if t.Ask.Unverified {
-		out = append(out, way{tls: &tls.Config{InsecureSkipVerify: true}}, way{last: true}) //nolint:gosec // the administrator allows it
+	transports = append(transports, loginTransport{tlsConfig: &tls.Config{RootCAs: roots, ServerName: target.Node}})
+
+	if target.Ask.Unverified {
+		unverifiedTLS := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // The administrator allows this.
+		plainTCP := loginTransport{}
+		transports = append(transports, loginTransport{tlsConfig: unverifiedTLS}, plainTCP)
 	}
-	return out
+	return transports
 }
 
-func (w way) logIn(ctx context.Context, network *dialer, t checks.Target[ask], password string) (server, error) {
-	conf, err := w.configure(ctx, network, t, password)
+// logInAndQuery opens a session over the transport and returns the server's state, or the reason why the login failed.
+func (t loginTransport) logInAndQuery(
+	ctx context.Context, dialer *trackingDialer, target checks.Target[loginParams], password string,
+) (sqlData, error) {
+	config, err := t.newConfig(ctx, dialer, target, password)
 	if err != nil {
-		return server{}, err
+		return sqlData{}, err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	conn, err := pgconn.ConnectConfig(ctx, conf)
-	said, answered := errors.AsType[*pgconn.PgError](err)
-	switch {
-	case err == nil:
-	case answered:
-		return server{Refusal: refusal{said.Code, checks.TruncateDetail(said.Message)}}, nil
-	case !network.accepted.Load():
-		contact, err := peer.ClassifyDialError(ctx, err)
-		return server{Contact: contact}, err
-	case ctx.Err() != nil:
-		return server{}, ctx.Err()
-	case !w.last:
-		return server{Insecure: checks.TruncateDetail(errors.Unwrap(err).Error())}, nil
-	default:
-		return server{}, errors.Unwrap(err) // without the user's name
+	conn, err := pgconn.ConnectConfig(ctx, config)
+	if err != nil {
+		return t.describeFailedLogin(ctx, dialer, err)
 	}
-	defer func() { cancel(); <-conn.CleanupDone() }() // after an error it would take long
+	defer func() {
+		// Without the cancellation, pgconn's cleanup would take a long time after an error.
+		cancel()
+		<-conn.CleanupDone()
+	}()
 	defer conn.Close(ctx)
-	results, err := conn.Exec(ctx, question).ReadAll()
+
+	results, err := conn.Exec(ctx, serverStateQuery).ReadAll()
 	if err != nil {
-		return server{}, cmp.Or(ctx.Err(), err)
+		return sqlData{}, cmp.Or(ctx.Err(), err)
 	}
-	s, err := read(results)
-	if s.Version >= recordsCollation {
-		s.Collations = readCollations(ctx, conn)
+	data, err := parseServerState(results)
+	if data.Version >= minCollationTrackingVersion {
+		data.Collations = queryCollations(ctx, conn)
 	}
-	return s, err
+	return data, err
 }
 
-// readCollations asks by itself: older versions lack the function, and it fails for a missing locale.
-func readCollations(ctx context.Context, conn *pgconn.PgConn) *collations {
-	results, err := conn.Exec(ctx, mismatched).ReadAll()
-	if err == nil && (len(results) != 1 || len(results[0].Rows) > maxListed || slices.ContainsFunc(results[0].Rows, func(row [][]byte) bool { return len(row) != 3 })) {
-		err = errors.New("the results are not those of the query")
+// describeFailedLogin converts an error of pgconn.ConnectConfig into the probe's data or error.
+func (t loginTransport) describeFailedLogin(ctx context.Context, dialer *trackingDialer, err error) (sqlData, error) {
+	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return sqlData{Refusal: loginRefusal{Code: pgErr.Code, Message: checks.TruncateDetail(pgErr.Message)}}, nil
 	}
-	if err != nil {
-		return &collations{Unseen: checks.ClassifyError(err)}
+	if !dialer.accepted.Load() {
+		contact, err := peer.ClassifyDialError(ctx, err)
+		return sqlData{Contact: contact}, err
 	}
-	c := &collations{}
-	for _, row := range results[0].Rows {
-		c.Mismatches = append(c.Mismatches, mismatch{string(row[0]), string(row[1]), string(row[2])})
+	if ctx.Err() != nil {
+		return sqlData{}, ctx.Err()
 	}
-	return c
+
+	// The outer error contains the user name, which must not be recorded.
+	cause := errors.Unwrap(err)
+	if t.tlsConfig != nil {
+		return sqlData{UnverifiedReason: checks.TruncateDetail(cause.Error())}, nil
+	}
+	return sqlData{}, cause
 }
 
-// configure makes a configuration that depends on nothing but its arguments: not on
-// the environment, nor on files of the user.
-func (w way) configure(ctx context.Context, network checks.Network, t checks.Target[ask], password string) (*pgconn.Config, error) {
-	server, err := netip.ParseAddrPort(t.Address)
+// newConfig returns a connection configuration that depends only on its arguments, and not on environment variables
+// or the user's files.
+func (t loginTransport) newConfig(
+	ctx context.Context, network checks.Network, target checks.Target[loginParams], password string,
+) (*pgconn.Config, error) {
+	server, err := netip.ParseAddrPort(target.Address)
 	if err != nil {
 		return nil, err
 	}
-	conf, err := pgconn.ParseConfig("host=localhost user=x password=x dbname=x sslmode=disable connect_timeout=0 target_session_attrs=any")
+	config, err := pgconn.ParseConfig(
+		"host=localhost user=x password=x dbname=x sslmode=disable connect_timeout=0 target_session_attrs=any")
 	if err != nil {
 		return nil, errors.New("the PG… variables of the environment cannot be used")
 	}
-	conf.Host, conf.Port = server.Addr().String(), server.Port()
-	conf.User, conf.Password, conf.Database = t.Ask.User, password, everywhere
-	conf.TLSConfig, conf.Fallbacks = w.tls, nil
-	conf.RuntimeParams = map[string]string{"application_name": "carbonio-check"}
-	conf.RequireAuth = methods
-	conf.MaxProtocolMessageBodyLen = maxMessage
-	conf.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
-	conf.DialFunc = func(_ context.Context, protocol, address string) (net.Conn, error) {
-		if w.socket != "" {
-			protocol, address = "unix", w.socket
+
+	config.Host = server.Addr().String()
+	config.Port = server.Port()
+	config.User = target.Ask.User
+	config.Password = password
+	config.Database = maintenanceDatabase
+	config.TLSConfig = t.tlsConfig
+	config.Fallbacks = nil
+	config.RuntimeParams = map[string]string{"application_name": "carbonio-check"}
+	config.RequireAuth = allowedAuthMethods
+	config.MaxProtocolMessageBodyLen = maxServerMessageBytes
+
+	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
+	config.DialFunc = func(_ context.Context, protocol, address string) (net.Conn, error) {
+		if t.socketPath != "" {
+			protocol, address = "unix", t.socketPath
 		}
 		conn, err := network.Dial(ctx, protocol, address)
 		if err != nil {
 			return nil, err
 		}
-		return &bounded{conn, maxBody, context.AfterFunc(ctx, func() { conn.Close() })}, nil
+		return newLimitedConn(ctx, conn), nil
 	}
-	return conf, nil
+	return config, nil
 }
 
-// A bounded connection ends with its context, and after maxBody bytes: pgconn keeps
-// every row, and may continue in the background after an error.
-type bounded struct {
+// A limitedConn is a connection that closes when its context ends, and fails after reading maxResponseBytes.
+// The limits are needed because pgconn keeps every row in memory, and may keep reading after an error.
+type limitedConn struct {
 	net.Conn
-	left int
-	stop func() bool
+	remainingBytes   int
+	stopContextWatch func() bool
 }
 
-func (b *bounded) Read(p []byte) (int, error) {
-	if b.left <= 0 {
-		return 0, fmt.Errorf("the response is larger than %d bytes", maxBody)
+func newLimitedConn(ctx context.Context, conn net.Conn) *limitedConn {
+	return &limitedConn{
+		Conn:             conn,
+		remainingBytes:   maxResponseBytes,
+		stopContextWatch: context.AfterFunc(ctx, func() { conn.Close() }),
 	}
-	n, err := b.Conn.Read(p[:min(len(p), b.left)])
-	b.left -= n
+}
+
+func (c *limitedConn) Read(p []byte) (int, error) {
+	if c.remainingBytes <= 0 {
+		return 0, fmt.Errorf("the response is larger than %d bytes", maxResponseBytes)
+	}
+
+	n, err := c.Conn.Read(p[:min(len(p), c.remainingBytes)])
+	c.remainingBytes -= n
 	return n, err
 }
 
-func (b *bounded) Close() error {
-	b.stop()
-	return b.Conn.Close()
+func (c *limitedConn) Close() error {
+	c.stopContextWatch()
+	return c.Conn.Close()
 }
 
-// read decodes the results, and assumes nothing of their shape.
-func read(results []*pgconn.Result) (server, error) {
-	unexpected := errors.New("the results are not those of the query")
-	for i, columns := range []int{5, 2, 4} {
-		if len(results) != 3 || slices.ContainsFunc(results[i].Rows, func(row [][]byte) bool { return len(row) != columns }) {
-			return server{}, unexpected
-		}
+// parseServerState decodes the results of serverStateQuery. It returns an error if they have an unexpected shape.
+func parseServerState(results []*pgconn.Result) (sqlData, error) {
+	if len(results) != 3 {
+		return sqlData{}, errUnexpectedResults
 	}
-	if len(results[0].Rows) != 1 || len(results[2].Rows) > maxListed {
-		return server{}, unexpected
+	state, databases, slots := results[0], results[1], results[2]
+	hasExpectedColumns := hasColumnCount(state, 5) && hasColumnCount(databases, 2) && hasColumnCount(slots, 4)
+	if !hasExpectedColumns || len(state.Rows) != 1 || len(slots.Rows) > maxListEntries {
+		return sqlData{}, errUnexpectedResults
 	}
-	one := results[0].Rows[0]
-	whole := func(text []byte) int {
-		n, err := strconv.Atoi(string(text))
-		if err != nil || n < 0 {
-			return -1
-		}
-		return n
+
+	stateRow := state.Rows[0]
+	data := sqlData{
+		Version:        parseCount(stateRow[0]),
+		InRecovery:     string(stateRow[1]) == "t",
+		ReadOnly:       string(stateRow[2]) == "on",
+		MaxConnections: parseCount(stateRow[3]),
+		Connections:    parseCount(stateRow[4]),
 	}
-	s := server{
-		Version: whole(one[0]), Recovery: string(one[1]) == "t", ReadOnly: string(one[2]) == "on",
-		Limit: whole(one[3]), Connections: whole(one[4]),
+	if data.Version <= 0 || data.MaxConnections <= 0 || data.Connections < 0 {
+		return sqlData{}, errUnexpectedResults
 	}
-	if min(s.Version, s.Limit) <= 0 || s.Connections < 0 {
-		return server{}, unexpected
+
+	for _, row := range databases.Rows {
+		data.Databases = append(data.Databases, databaseInfo{Name: string(row[0]), Owner: string(row[1])})
 	}
-	for _, row := range results[1].Rows {
-		s.Databases = append(s.Databases, database{string(row[0]), string(row[1])})
+	for _, row := range slots.Rows {
+		retained, _ := strconv.ParseInt(string(row[2]), 10, 64)
+		data.Slots = append(data.Slots, replicationSlot{
+			Name:          string(row[0]),
+			Active:        string(row[1]) == "t",
+			RetainedBytes: retained,
+			WALStatus:     string(row[3]),
+		})
 	}
-	for _, row := range results[2].Rows {
-		kept, _ := strconv.ParseInt(string(row[2]), 10, 64)
-		s.Slots = append(s.Slots, slot{string(row[0]), string(row[1]) == "t", kept, string(row[3])})
+	return data, nil
+}
+
+// hasColumnCount reports whether every row of the result has the given number of columns.
+func hasColumnCount(result *pgconn.Result, columns int) bool {
+	return xslices.All(result.Rows, func(row [][]byte) bool { return len(row) == columns })
+}
+
+// parseCount returns the non-negative integer in text, or -1 if text is anything else.
+func parseCount(text []byte) int {
+	n, err := strconv.Atoi(string(text))
+	if err != nil || n < 0 {
+		return -1
 	}
-	return s, nil
+	return n
 }

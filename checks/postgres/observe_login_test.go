@@ -15,16 +15,16 @@ import (
 	"carbonio-check/platform"
 )
 
-// A script answers one connection that has got through the start-up.
-type script func(b *pgproto3.Backend, conn net.Conn)
+// A sessionScript plays the server's side of one connection, after the startup message.
+type sessionScript func(b *pgproto3.Backend, conn net.Conn)
 
-// serve is a PostgreSQL without encryption that follows the script.
-func serve(t *testing.T, play script) string {
+// serveScript starts a fake PostgreSQL without TLS that follows the script, and returns its address.
+func serveScript(t *testing.T, play sessionScript) string {
 	t.Helper()
-	return checkstest.Serve(t, func(conn net.Conn) { answerOne(conn, play) })
+	return checkstest.Serve(t, func(conn net.Conn) { handleConnection(conn, play) })
 }
 
-func answerOne(conn net.Conn, play script) {
+func handleConnection(conn net.Conn, play sessionScript) {
 	_ = conn.SetDeadline(time.Now().Add(5 * time.Second))
 	b := pgproto3.NewBackend(conn, conn)
 	first, err := b.ReceiveStartupMessage()
@@ -38,34 +38,35 @@ func answerOne(conn net.Conn, play script) {
 	play(b, conn)
 }
 
-func logIn(t *testing.T, ctx context.Context, address string) (server, error) {
+func observeLoginAt(t *testing.T, ctx context.Context, address string) (sqlData, error) {
 	t.Helper()
 	host := checks.Host{Network: checkstest.FakeNetwork{}, Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil }}
-	return observeLogin(ctx, host, checks.Target[ask]{
+	return observeLogin(ctx, host, checks.Target[loginParams]{
 		Name: "svc1.example.com", Node: "svc1.example.com", Address: address,
-		Ask: ask{Login: platform.Login{User: "carbonio_adm", Password: platform.SecretRef{Env: "PASSWORD"}}, Unverified: true},
+		Ask: loginParams{Login: platform.Login{User: "carbonio_adm", Password: platform.SecretRef{Env: "PASSWORD"}}, Unverified: true},
 	})
 }
 
-// rows answers the questions.
-func rows(b *pgproto3.Backend) {
+// serveHealthySession accepts the login and answers the probe's two queries.
+func serveHealthySession(b *pgproto3.Backend) {
 	b.Send(&pgproto3.AuthenticationOk{})
 	b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 	_ = b.Flush()
-	reply(b, [][][]string{
+	replyToQuery(b, [][][]string{
 		{{"160004", "f", "on", "500", "61"}},
 		{{"core", "core"}, {"ha", "carbonio_adm"}},
 		{{"svc2_example_com", "t", "0", "reserved"}, {"old", "f", "3221225472", "extended"}},
 	})
-	reply(b, [][][]string{{{"core", "2.31", "2.35"}}})
-	_, _ = b.Receive() // Terminate
+	replyToQuery(b, [][][]string{{{"core", "2.31", "2.35"}}})
+	_, _ = b.Receive() // The client ends with a Terminate message.
 }
 
-// reply answers one query.
-func reply(b *pgproto3.Backend, results [][][]string) {
+// replyToQuery reads one query and sends the result sets.
+func replyToQuery(b *pgproto3.Backend, results [][][]string) {
 	if _, err := b.Receive(); err != nil {
 		return
 	}
+
 	row := func(values ...string) {
 		d := &pgproto3.DataRow{}
 		for _, v := range values {
@@ -73,6 +74,7 @@ func reply(b *pgproto3.Backend, results [][][]string) {
 		}
 		b.Send(d)
 	}
+
 	for _, rows := range results {
 		columns := &pgproto3.RowDescription{}
 		for range rows[0] {
@@ -84,25 +86,27 @@ func reply(b *pgproto3.Backend, results [][][]string) {
 		}
 		b.Send(&pgproto3.CommandComplete{CommandTag: []byte("SELECT")})
 	}
+
 	b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 	_ = b.Flush()
 }
 
 func TestObserveSQL(t *testing.T) {
-	got, err := logIn(t, within(t, time.Minute), serve(t, func(b *pgproto3.Backend, _ net.Conn) { rows(b) }))
+	got, err := observeLoginAt(t, timeoutContext(t, time.Minute), serveScript(t, func(b *pgproto3.Backend, _ net.Conn) { serveHealthySession(b) }))
 	require.NoError(t, err)
-	require.Equal(t, server{
-		Version: 160004, ReadOnly: true, Limit: 500, Connections: 61,
-		Databases:  []database{{"core", "core"}, {"ha", "carbonio_adm"}},
-		Slots:      []slot{{"svc2_example_com", true, 0, "reserved"}, {"old", false, 3 << 30, "extended"}},
-		Collations: &collations{Mismatches: []mismatch{{"core", "2.31", "2.35"}}},
+	require.Equal(t, sqlData{
+		Version: 160004, ReadOnly: true, MaxConnections: 500, Connections: 61,
+		Databases:  []databaseInfo{{"core", "core"}, {"ha", "carbonio_adm"}},
+		Slots:      []replicationSlot{{"svc2_example_com", true, 0, "reserved"}, {"old", false, 3 << 30, "extended"}},
+		Collations: &collationData{Mismatches: []collationMismatch{{"core", "2.31", "2.35"}}},
 	}, got)
 }
 
 func TestObserveSQLBadly(t *testing.T) {
-	ctx := endingWith(t.Context())
+	ctx := withManualDeadline(t.Context())
+
 	for name, c := range map[string]struct {
-		play script
+		play sessionScript
 		want string
 	}{
 		"cleartext password": {func(b *pgproto3.Backend, conn net.Conn) {
@@ -127,7 +131,7 @@ func TestObserveSQLBadly(t *testing.T) {
 			}
 		}, "the response is larger than 1048576 bytes"},
 		"silence": {func(_ *pgproto3.Backend, conn net.Conn) {
-			ctx.pass()
+			ctx.expire()
 			_, _ = conn.Read(make([]byte, 1))
 		}, "deadline"},
 		"silence after the question": {func(b *pgproto3.Backend, conn net.Conn) {
@@ -135,13 +139,13 @@ func TestObserveSQLBadly(t *testing.T) {
 			b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 			_ = b.Flush()
 			_, _ = b.Receive()
-			ctx.pass()
+			ctx.expire()
 			_, _ = conn.Read(make([]byte, 1))
 		}, "deadline"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ctx = endingWith(t.Context())
-			_, err := logIn(t, ctx, serve(t, c.play))
+			ctx = withManualDeadline(t.Context())
+			_, err := observeLoginAt(t, ctx, serveScript(t, c.play))
 			require.ErrorContains(t, err, c.want)
 			require.NotContains(t, err.Error(), "hunter2")
 		})

@@ -1,67 +1,69 @@
-// Package postgres checks the database cluster: Patroni on every database node,
-// PostgreSQL behind it, and HAProxy in front of it.
+// Package postgres checks the database cluster: Patroni on every database node, PostgreSQL behind it, and HAProxy in
+// front of it.
+//
+// There are four probes. observe_patroni.go reads Patroni's REST API on every database node, and observe_login.go
+// runs SQL queries if a login is configured. observe_local.go reads the systemd units and the HAProxy statistics of
+// the local node. The Patroni and SQL results are combined into one clusterState for each node that ran the probes
+// (state.go), and each state is judged separately. Start reading at judgePostgres in judge.go.
+//
+// Patroni elects the leader through a lock in a distributed configuration store (DCS), which in Carbonio is Consul.
+// Messages call the DCS "the store". The playbook is Carbonio's HA setup for Ansible.
 package postgres
 
 import (
-	"net"
-	"slices"
-	"strconv"
-	"strings"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/platform"
 )
 
-// Module is the subject.
+// Module holds the PostgreSQL checks, their settings and their judge.
 var Module = &checks.Module{
-	Name:        "postgres",
-	Checks:      catalogue,
-	Settings:    []checks.AnySetting{login, unverified, replicaLag, fullness, slotWAL},
-	Judge:       judge,
+	Name:   "postgres",
+	Checks: allChecks,
+	Settings: []checks.AnySetting{
+		loginSetting,
+		unverifiedNodesSetting,
+		replicaLagSetting,
+		connectionUsageSetting,
+		slotWALSetting,
+	},
+	Judge:       judgePostgres,
 	RemedyScope: checks.RemedyInCluster,
 }
 
-var catalogue = []*checks.Check{
-	agreement, unlocked, leader, replicas, paused, timeline, configuration, unfinished,
-	service, haproxy, connections, slots, databases, collation, version, tolerance,
+var allChecks = []*checks.Check{
+	agreementCheck, unlockedCheck, leaderCheck, replicasCheck,
+	pausedCheck, timelineCheck, configurationCheck, pendingCheck,
+	serviceCheck, haproxyCheck, connectionsCheck, slotsCheck,
+	databasesCheck, collationCheck, versionCheck, toleranceCheck,
 }
 
-// subject is the target of what is said of the whole cluster.
-const subject = "postgres"
+// clusterTarget is the target of findings about the database cluster as a whole.
+const clusterTarget = "postgres"
 
-// The ports (Carbonio's HA setup).
+// Carbonio's HA setup uses these ports.
 const (
-	portPostgres  = 5432
-	portPatroni   = 8008
-	portDirectory = 389
-	portStats     = 7000
-)
-
-// socket is where PostgreSQL listens for logins from its own machine, on Ubuntu and
-// RHEL alike.
-const socket = "/var/run/postgresql/.s.PGSQL.5432"
-
-// patronictl needs to be told its configuration, which has another name on RHEL.
-const (
-	patronictl = "patronictl -c /etc/patroni/config.yml "
-	onRHEL     = "   # RHEL: -c /etc/patroni/patroni.yml"
+	postgresPort     = 5432
+	patroniPort      = 8008
+	ldapPort         = 389
+	haproxyStatsPort = 7000
 )
 
 var (
-	installed = []checks.Phase{checks.Health}
-	// near: other nodes need not reach the ports of a database node (platform.Rules).
-	near = []platform.Component{platform.Database, platform.DBConnector}
+	healthPhaseOnly = []checks.Phase{checks.Health}
+
+	// clientComponents lists the components whose nodes must reach the database ports (see platform.Rules).
+	clientComponents = []platform.Component{platform.Database, platform.DBConnector}
 )
 
-var login = checks.LoginSetting("logins.postgres",
+var loginSetting = checks.LoginSetting("logins.postgres",
 	"The PostgreSQL user to log in as, and where the password is: a file or an environment variable. This login reads the version, the role of each server and the owners of the databases.",
 	"{user: carbonio_adm, password: {file: /root/carbonio-inventory_postgrespassword}}",
 	platform.Troubleshooting.On("databases"))
 
-// unverified names what the password may be sent to although it has not proved who it
-// is: Carbonio's PostgreSQL has no certificate.
-var unverified = &checks.Setting[[]string]{
+// unverifiedNodesSetting lists the nodes that may receive the password without proving their identity. The setting
+// is needed because Carbonio's PostgreSQL has no certificate.
+var unverifiedNodesSetting = &checks.Setting[[]string]{
 	Key: "logins.postgres_unverified",
 	Doc: "The database nodes that may be logged in to over the network although their certificate cannot be " +
 		"verified, or without TLS. To all others the login is sent only over TLS with a certificate that is " +
@@ -70,7 +72,7 @@ var unverified = &checks.Setting[[]string]{
 	Sources: []platform.Source{platform.Policy},
 }
 
-var replicaLag = &checks.Setting[int]{
+var replicaLagSetting = &checks.Setting[int]{
 	Key:     "policy.postgres_lag",
 	Default: 16,
 	Unit:    "MiB",
@@ -80,7 +82,7 @@ var replicaLag = &checks.Setting[int]{
 	Within:  checks.Between(1, 1<<20),
 }
 
-var fullness = &checks.Setting[int]{
+var connectionUsageSetting = &checks.Setting[int]{
 	Key:     "policy.postgres_connections",
 	Default: 80,
 	Unit:    "per cent",
@@ -89,7 +91,7 @@ var fullness = &checks.Setting[int]{
 	Within:  checks.Between(1, 100),
 }
 
-var slotWAL = &checks.Setting[int]{
+var slotWALSetting = &checks.Setting[int]{
 	Key:     "policy.postgres_slot",
 	Default: 1024,
 	Unit:    "MiB",
@@ -98,51 +100,51 @@ var slotWAL = &checks.Setting[int]{
 	Within:  checks.Between(1, 1<<20),
 }
 
-// An ask is the login, and what it may be sent over.
-type ask struct {
-	platform.Login
-	Socket     string `json:"socket,omitempty"`     // of this node's own PostgreSQL
-	Unverified bool   `json:"unverified,omitempty"` // the administrator allows it
+var patroniProbe = &checks.Probe[checks.NoParams, patroniData]{
+	Kind:    "member",
+	Targets: patroniTargets,
+	Observe: observePatroni,
 }
 
-type target = checks.Target[checks.NoParams]
+var loginProbe = &checks.Probe[loginParams, sqlData]{
+	Kind:    "sql",
+	Targets: loginTargets,
+	Observe: observeLogin,
+}
+
+var unitsProbe = &checks.Probe[checks.NoParams, []systemd.Unit]{
+	Kind:    "service",
+	Targets: unitTargets,
+	Observe: observeUnits,
+}
+
+var haproxyProbe = &checks.Probe[checks.NoParams, haproxyData]{
+	Kind:    "haproxy",
+	Targets: haproxyTargets,
+	Observe: observeHAProxy,
+}
 
 var (
-	members = &checks.Probe[checks.NoParams, answer]{
-		Kind:    "member",
-		Targets: memberTargets,
-		Observe: observeMember,
-	}
-	logins   = &checks.Probe[ask, server]{Kind: "sql", Targets: loginTargets, Observe: observeLogin}
-	services = &checks.Probe[checks.NoParams, []systemd.Unit]{
-		Kind:    "service",
-		Targets: serviceTargets,
-		Observe: observeUnits,
-	}
-	balancers = &checks.Probe[checks.NoParams, balancer]{
-		Kind:    "haproxy",
-		Targets: balancerTargets,
-		Observe: observeHAProxy,
-	}
-
-	byPatroni = []checks.AnyProbe{members}
-	byBoth    = []checks.AnyProbe{members, logins}
+	patroniProbes         = []checks.AnyProbe{patroniProbe}
+	patroniAndLoginProbes = []checks.AnyProbe{patroniProbe, loginProbe}
 )
 
-var agreement = &checks.Check{
+var agreementCheck = &checks.Check{
 	ID:    checks.PostgresAgreementID,
 	Title: "Every database node responds, and all report the same cluster",
 	Why: "A node that Patroni has lost, or that belongs to another cluster, is not a replica: it cannot take " +
 		"over when the leader fails.",
-	Manual:     "curl -s http://svc1.example.com:8008/cluster   # compare with every other database node",
-	Remedy:     checks.Run("systemctl status patroni; journalctl -u patroni -n 50\n" + patronictl + "list" + onRHEL),
+	Manual: "curl -s http://svc1.example.com:8008/cluster   # compare with every other database node",
+	Remedy: checks.Run(
+		"systemctl status patroni; journalctl -u patroni -n 50\n" + patronictlPrefix + "list" + rhelConfigHint,
+	),
 	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml"), platform.Patroni},
-	Phases:     installed,
-	Components: near,
-	Probes:     byPatroni,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniProbes,
 }
 
-var unlocked = &checks.Check{
+var unlockedCheck = &checks.Check{
 	ID:    "postgres.unlocked",
 	Title: "Every member can reach the store of the leader lock, and one of them holds the lock",
 	Why: "Patroni keeps the lock in the mesh. A leader that cannot renew it becomes read-only after 30 seconds, " +
@@ -151,129 +153,142 @@ var unlocked = &checks.Check{
 	Remedy: checks.Run(`consul members; journalctl -u service-discover -n 50
 grep -A4 ^consul: /etc/patroni/config.yml   # RHEL: patroni.yml; is the token still valid?`),
 	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml: consul, ttl 30"), platform.Patroni},
-	Phases:     installed,
-	Components: near,
-	Probes:     byPatroni,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniProbes,
 }
 
-var leader = &checks.Check{
+var leaderCheck = &checks.Check{
 	ID:    checks.PostgresLeaderID,
 	Title: "Exactly one database node is the leader",
 	Why: "Without a leader nothing can be written, and HAProxy refuses every connection. With two, each accepts " +
 		"writes that the other never sees.",
-	Manual:     patronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
-	Remedy:     checks.Run(patronictl + "list" + onRHEL + "\njournalctl -u patroni -n 50   # on every database node: why does none of them take the lock?"),
+	Manual: patronictlPrefix + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
+	Remedy: checks.Run(
+		patronictlPrefix + "list" + rhelConfigHint + "\njournalctl -u patroni -n 50   # on every database node: why does none of them take the lock?",
+	),
 	Sources:    []platform.Source{platform.RedundantStatus, platform.Patroni},
-	Phases:     installed,
-	Components: near,
-	Probes:     byBoth,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniAndLoginProbes,
 }
 
-var unreplayed = &checks.Metric{
+var replayLagMetric = &checks.Metric{
 	Name: "postgres_lag_bytes",
 	Doc:  "How much WAL of the leader the replica has not replayed.",
 }
 
-var replicas = &checks.Check{
+var replicasCheck = &checks.Check{
 	ID:    checks.PostgresReplicasID,
 	Title: "Every other database node streams from the leader and keeps up",
 	Why: "A replica that does not stream holds old data. Patroni refuses to promote a replica that is more than " +
 		"1 MiB behind, and one that still has to replay what it received takes that long to take over.",
-	Manual:     patronictl + "list\npsql -c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
-	Remedy:     checks.Run("journalctl -u patroni -n 50   # on the replica\n" + room),
-	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml: maximum_lag_on_failover 1048576"), platform.Patroni.On("patronictl")},
-	Phases:     installed,
-	Components: near,
-	Probes:     byBoth,
-	Needs:      []*checks.Check{agreement},
-	Metrics:    []*checks.Metric{unreplayed},
+	Manual: patronictlPrefix + "list\npsql -c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
+	Remedy: checks.Run("journalctl -u patroni -n 50   # on the replica\n" + showWALDiskCommand),
+	Sources: []platform.Source{
+		platform.Cluster.On("patroni.config.yaml: maximum_lag_on_failover 1048576"),
+		platform.Patroni.On("patronictl"),
+	},
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniAndLoginProbes,
+	Needs:      []*checks.Check{agreementCheck},
+	Metrics:    []*checks.Metric{replayLagMetric},
 }
 
-var paused = &checks.Check{
+var pausedCheck = &checks.Check{
 	ID:    "postgres.paused",
 	Title: "Automatic failover is not paused",
 	Why: "While Patroni is paused it only watches: when the leader fails, no other node takes over until " +
 		"someone intervenes.",
-	Manual:     patronictl + "list   # reports Maintenance mode: on",
-	Remedy:     checks.Run(patronictl + "resume --wait" + onRHEL),
+	Manual:     patronictlPrefix + "list   # reports Maintenance mode: on",
+	Remedy:     checks.Run(patronictlPrefix + "resume --wait" + rhelConfigHint),
 	Sources:    []platform.Source{platform.Patroni.On("pause")},
-	Phases:     installed,
-	Components: near,
-	Probes:     byPatroni,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniProbes,
 }
 
-var timeline = &checks.Check{
+var timelineCheck = &checks.Check{
 	ID:    "postgres.timeline",
 	Title: "The leader is on the newest timeline and has not changed recently",
 	Why: "Each failover starts a new timeline. A leader on an older one lacks the writes of the newer; two " +
 		"nodes that each began the same one hold different rows although they replicate; unplanned failovers " +
 		"are the first sign of a failing node, disk or network.",
-	Manual:     patronictl + "history\ncurl -s http://svc1.example.com:8008/history",
-	Remedy:     checks.Run("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'   # on every database node: why did the leader change?"),
+	Manual: patronictlPrefix + "history\ncurl -s http://svc1.example.com:8008/history",
+	Remedy: checks.Run(
+		"journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'   # on every database node: why did the leader change?",
+	),
 	Sources:    []platform.Source{platform.Policy.On("failovers within a day"), platform.Patroni},
-	Phases:     installed,
-	Components: near,
-	Probes:     byPatroni,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniProbes,
 }
 
-var configuration = &checks.Check{
+var configurationCheck = &checks.Check{
 	ID:    "postgres.configuration",
 	Title: "Patroni's settings are those that the playbook gives it",
 	Why: "A shorter ttl or retry_timeout turns a moment without the mesh into a failover, a longer one delays " +
 		"it; with a larger maximum_lag_on_failover a failover may lose more writes.",
-	Manual:     "curl -s http://svc1.example.com:8008/config",
-	Remedy:     checks.Run(patronictl + "edit-config   # ttl: 30, loop_wait: 10, retry_timeout: 10, maximum_lag_on_failover: 1048576; asks for confirmation"),
+	Manual: "curl -s http://svc1.example.com:8008/config",
+	Remedy: checks.Run(
+		patronictlPrefix + "edit-config   # ttl: 30, loop_wait: 10, retry_timeout: 10, maximum_lag_on_failover: 1048576; asks for confirmation",
+	),
 	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml"), platform.Patroni.On("dynamic configuration")},
-	Phases:     installed,
-	Components: near,
-	Probes:     byPatroni,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniProbes,
 }
 
-var unfinished = &checks.Check{
+var pendingCheck = &checks.Check{
 	ID:    "postgres.pending",
 	Title: "No restart of PostgreSQL is pending, and nothing is scheduled",
 	Why: "A scheduled restart or switchover interrupts every connection. A setting that waits for a restart " +
 		"takes effect at the next failover, when nobody expects it.",
-	Manual:     patronictl + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
-	Remedy:     checks.Run(patronictl + "list" + onRHEL),
+	Manual:     patronictlPrefix + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
+	Remedy:     checks.Run(patronictlPrefix + "list" + rhelConfigHint),
 	Sources:    []platform.Source{platform.Patroni.On("scheduled_switchover, scheduled_restart, pending_restart")},
-	Phases:     installed,
-	Components: near,
-	Probes:     byPatroni,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniProbes,
 	Since:      "0.2",
 }
 
-var connections = &checks.Check{
+var connectionsCheck = &checks.Check{
 	ID:    "postgres.connections",
 	Title: "PostgreSQL on every database node accepts logins, and has connections to spare",
 	Why: "When all connections are taken, every further login is refused, although Patroni and HAProxy still " +
 		"report a healthy leader: they keep theirs.",
-	Manual:     "psql -c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
-	Remedy:     checks.Run("psql -c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'   # who holds them?"),
+	Manual: "psql -c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
+	Remedy: checks.Run(
+		"psql -c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'   # who holds them?",
+	),
 	Sources:    []platform.Source{platform.Policy, platform.HAConfiguration},
-	Phases:     installed,
-	Components: near,
-	Probes:     []checks.AnyProbe{logins},
-	Wants:      login,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{loginProbe},
+	Wants:      loginSetting,
 	Since:      "0.2",
 }
 
-var slots = &checks.Check{
+var slotsCheck = &checks.Check{
 	ID:    "postgres.slots",
 	Title: "No replication slot keeps WAL that nobody fetches",
 	Why: "A slot keeps the WAL that its replica has not received yet. One that nobody uses any more fills the " +
 		"disk, and PostgreSQL stops.",
-	Manual:     "psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
-	Remedy:     checks.Run("psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'   # bring its replica back, or drop the slot if no replica needs it any more"),
+	Manual: "psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
+	Remedy: checks.Run(
+		"psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'   # bring its replica back, or drop the slot if no replica needs it any more",
+	),
 	Sources:    []platform.Source{platform.Policy, platform.Cluster.On("patroni.config.yaml: use_slots true")},
-	Phases:     installed,
-	Components: near,
-	Probes:     []checks.AnyProbe{logins},
-	Wants:      login,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{loginProbe},
+	Wants:      loginSetting,
 	Since:      "0.2",
 }
 
-var service = &checks.Check{
+var serviceCheck = &checks.Check{
 	ID:    "postgres.service",
 	Title: "PostgreSQL is started by Patroni, not by systemd",
 	Why: "A PostgreSQL that systemd starts at boot runs outside the cluster: Patroni cannot start its own, or " +
@@ -283,12 +298,12 @@ var service = &checks.Check{
 	Remedy: checks.RunHere(`systemctl disable --now postgresql.service   # RHEL: postgresql-16.service
 systemctl enable --now patroni.service`),
 	Sources:    []platform.Source{platform.Cluster.On("install_patroni")},
-	Phases:     installed,
+	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.Database},
-	Probes:     []checks.AnyProbe{services},
+	Probes:     []checks.AnyProbe{unitsProbe},
 }
 
-var haproxy = &checks.Check{
+var haproxyCheck = &checks.Check{
 	ID:    "postgres.haproxy",
 	Title: "HAProxy on this node listens and forwards to the right servers",
 	Why: "Carbonio's services reach PostgreSQL and the directory through HAProxy on their own node. It must " +
@@ -298,136 +313,70 @@ var haproxy = &checks.Check{
 	Remedy: checks.RunHere(`haproxy -c -f /etc/haproxy/haproxy.cfg
 journalctl -u haproxy -n 50   # why does its check fail?`).Repeatable(),
 	Sources: []platform.Source{platform.Cluster.On("haproxy.cfg")},
-	// The statistics show which server is up; the members report which should be.
-	Phases: installed,
-	Probes: []checks.AnyProbe{balancers, members},
+	Phases:  healthPhaseOnly,
+	// HAProxy's statistics show which server receives writes, and Patroni reports which one should.
+	Probes: []checks.AnyProbe{haproxyProbe, patroniProbe},
 }
 
-var databases = &checks.Check{
+var databasesCheck = &checks.Check{
 	ID:    "postgres.databases",
 	Title: "Every database is owned by the user of the same name",
 	Why: "A service logs in as the user of its database and alters its tables during an upgrade, which " +
 		"otherwise fails with: permission denied for database.",
-	Manual:     "psql -c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
-	Remedy:     checks.Advise("on the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)"),
+	Manual: "psql -c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
+	Remedy: checks.Advise(
+		"on the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)",
+	),
 	Sources:    []platform.Source{platform.Troubleshooting.On("databases")},
-	Phases:     installed,
-	Components: near,
-	Probes:     []checks.AnyProbe{logins},
-	Wants:      login,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{loginProbe},
+	Wants:      loginSetting,
 }
 
-var version = &checks.Check{
-	ID:    "postgres.version",
-	Title: "Every database node runs the same PostgreSQL version, and the one that the release needs",
-	Why: "Carbonio supports one major version of PostgreSQL. Nodes with different major versions cannot " +
-		"replicate; with different minor versions a failover also changes the version.",
-	Manual:     "psql -c 'SHOW server_version'\nls /usr/lib/postgresql /usr/pgsql-*",
-	Remedy:     checks.Run("apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" + patronictl + "restart carbonio-psql-cluster   # asks for confirmation"),
-	Sources:    []platform.Source{platform.Changelog.On("25.6.0"), platform.HAConfiguration},
-	Phases:     installed,
-	Components: near,
-	Probes:     byBoth,
-}
-
-var tolerance = &checks.Check{
-	ID:         "postgres.tolerance",
-	Title:      "PostgreSQL can lose one more database node",
-	Why:        "With only one node left, the next failure or reboot stops Carbonio.",
-	Manual:     patronictl + "list",
-	Remedy:     checks.Run("systemctl start patroni   # on the node that is missing\n" + patronictl + "list" + onRHEL),
-	Sources:    []platform.Source{platform.HAConfiguration.On("two database nodes")},
-	Phases:     installed,
-	Components: near,
-	Probes:     byBoth,
-	Clusters:   true,
-}
-
-func memberTargets(scope checks.Scope, _ checks.Host) ([]target, error) {
-	return databaseNodes(scope, clustered(scope), portPatroni, checks.NoParams{}), nil
-}
-
-func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[ask], error) {
-	who := login.Value(scope)
-	targets := databaseNodes(scope, who.User != "" && host.Secret != nil, portPostgres, ask{Login: who})
-	for i, t := range targets {
-		targets[i].Ask.Unverified = slices.ContainsFunc(unverified.Value(scope), func(name string) bool { return strings.EqualFold(name, t.Node) })
-		if host.Files == nil || !strings.EqualFold(t.Node, scope.Self().Node) {
-			continue
-		}
-		if there, _ := host.Exists(socket); there {
-			targets[i].Ask.Socket = socket
-		}
-	}
-	return targets, nil
-}
-
-// databaseNodes are a port of each database node, where they are wanted.
-func databaseNodes[Ask any](scope checks.Scope, wanted bool, port int, ask Ask) []checks.Target[Ask] {
-	if !wanted {
-		return nil
-	}
-	var out []checks.Target[Ask]
-	for _, n := range scope.Topology.With(platform.Database) {
-		out = append(out, checks.Target[Ask]{Name: n.Name, Node: n.Name, Address: n.At(port), Ask: ask})
-	}
-	return out
-}
-
-func serviceTargets(scope checks.Scope, _ checks.Host) ([]target, error) {
-	known := clustered(scope) || scope.Topology.Inventory == nil
-	return self(scope, known && scope.Node(scope.Self().Node).Has(platform.Database))
-}
-
-func balancerTargets(scope checks.Scope, _ checks.Host) ([]target, error) {
-	return self(scope, len(balanced(scope, scope.Self().Node)) > 0)
-}
-
-// self is this node, where it has something to look at.
-func self(scope checks.Scope, wanted bool) ([]target, error) {
-	if !wanted {
-		return nil, nil
-	}
-	n := scope.Node(scope.Self().Node)
-	return []target{{Name: n.Name, Node: n.Name}}, nil
-}
-
-// clustered says whether Patroni is installed: the playbooks do so where the
-// inventory has two database nodes.
-func clustered(scope checks.Scope) bool { return len(scope.Topology.With(platform.Database)) > 1 }
-
-// balanced are the ports that HAProxy has to listen on at a node. In a cluster the
-// playbook installs it on every node except those of the directory, which need
-// 389 for themselves (install_haproxy, haproxy.cfg).
-func balanced(scope checks.Scope, name string) []int {
-	n := scope.Node(name)
-	if scope.Topology.Inventory == nil || !clustered(scope) || n.Has(platform.Directory, platform.Replica) {
-		return nil
-	}
-	var out []int
-	if n.Has(platform.DBConnector) {
-		out = append(out, portPostgres)
-	}
-	if len(scope.Topology.With(platform.Directory)) > 1 {
-		out = append(out, portDirectory)
-	}
-	return append(out, portStats)
-}
-
-// at names a port of a node: "mbox1.example.com:5432".
-func at(node string, port int) string { return net.JoinHostPort(node, strconv.Itoa(port)) }
-
-var collation = &checks.Check{
+var collationCheck = &checks.Check{
 	ID:    "postgres.collation",
 	Title: "The indexes of every database were built with the collation that the system has now",
 	Why: "A newer operating system may sort text differently. An index that was built before then misses rows, " +
 		"and a unique one lets duplicates in, while PostgreSQL only logs \"has a collation version mismatch\".",
-	Manual:     "psql -c '" + mismatched + "'",
-	Remedy:     checks.Advise("on the leader, in a maintenance window, for each of these databases: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION"),
+	Manual: "psql -c '" + collationMismatchQuery + "'",
+	Remedy: checks.Advise(
+		"on the leader, in a maintenance window, for each of these databases: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION",
+	),
 	Sources:    []platform.Source{platform.Upgrade.On("known issues: collation version mismatch")},
-	Phases:     installed,
-	Components: near,
-	Probes:     []checks.AnyProbe{logins},
-	Wants:      login,
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{loginProbe},
+	Wants:      loginSetting,
 	Since:      "0.3",
+}
+
+var versionCheck = &checks.Check{
+	ID:    "postgres.version",
+	Title: "Every database node runs the same PostgreSQL version, and the one that the release needs",
+	Why: "Carbonio supports one major version of PostgreSQL. Nodes with different major versions cannot " +
+		"replicate; with different minor versions a failover also changes the version.",
+	Manual: "psql -c 'SHOW server_version'\nls /usr/lib/postgresql /usr/pgsql-*",
+	Remedy: checks.Run(
+		"apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" + patronictlPrefix + "restart carbonio-psql-cluster   # asks for confirmation",
+	),
+	Sources:    []platform.Source{platform.Changelog.On("25.6.0"), platform.HAConfiguration},
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniAndLoginProbes,
+}
+
+var toleranceCheck = &checks.Check{
+	ID:     "postgres.tolerance",
+	Title:  "PostgreSQL can lose one more database node",
+	Why:    "With only one node left, the next failure or reboot stops Carbonio.",
+	Manual: patronictlPrefix + "list",
+	Remedy: checks.Run(
+		"systemctl start patroni   # on the node that is missing\n" + patronictlPrefix + "list" + rhelConfigHint,
+	),
+	Sources:    []platform.Source{platform.HAConfiguration.On("two database nodes")},
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     patroniAndLoginProbes,
+	Clusters:   true,
 }

@@ -22,8 +22,8 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
-// scopeOf is a platform of two database nodes, seen from one of its nodes.
-func scopeOf(self string, inventory bool) checks.Scope {
+// twoDatabaseScope returns the scope of a platform with two database nodes, as seen from the node self.
+func twoDatabaseScope(self string, inventory bool) checks.Scope {
 	s := checkstest.Scope(
 		checkstest.Node("svc1.example.com", "10.0.0.1", platform.Database, platform.Directory),
 		checkstest.Node("svc2.example.com", "10.0.0.2", platform.Database, platform.Directory),
@@ -37,8 +37,8 @@ func scopeOf(self string, inventory bool) checks.Scope {
 	return s
 }
 
-// seenOf is a record of one look.
-func seenOf(t *testing.T, vantage, kind, node string, data any) checks.Observations {
+// singleObservation returns the observations of a run that made only one probe.
+func singleObservation(t *testing.T, vantage, kind, node string, data any) checks.Observations {
 	t.Helper()
 	raw, err := json.Marshal(data)
 	require.NoError(t, err)
@@ -51,27 +51,28 @@ func seenOf(t *testing.T, vantage, kind, node string, data any) checks.Observati
 func TestTargets(t *testing.T) {
 	members := []string{"member svc1.example.com 10.0.0.1:8008", "member svc2.example.com 10.0.0.2:8008"}
 	withSecret := checks.Host{Secret: func(platform.SecretRef) (string, error) { return "", nil }}
-	withLogin := scopeOf("svc1.example.com", true)
-	login.Set(withLogin.Settings, platform.Login{User: "carbonio_adm", Password: platform.SecretRef{File: "/root/pg"}})
-	one := scopeOf("svc1.example.com", true)
+	withLogin := twoDatabaseScope("svc1.example.com", true)
+	loginSetting.Set(withLogin.Settings, platform.Login{User: "carbonio_adm", Password: platform.SecretRef{File: "/root/pg"}})
+	one := twoDatabaseScope("svc1.example.com", true)
 	one.Topology.Nodes = one.Topology.Nodes[:1]
+
 	for name, c := range map[string]struct {
 		scope checks.Scope
 		host  checks.Host
 		want  []string
 	}{
-		"database node":           {scopeOf("svc1.example.com", true), checks.Host{}, append(members, "service svc1.example.com ")},
-		"connector":               {scopeOf("mbox1.example.com", true), checks.Host{}, append(members, "haproxy mbox1.example.com ")},
-		"neither":                 {scopeOf("mta1.example.com", true), checks.Host{}, append(members, "haproxy mta1.example.com ")},
-		"no inventory":            {scopeOf("mbox1.example.com", false), checks.Host{}, members},
+		"database node":           {twoDatabaseScope("svc1.example.com", true), checks.Host{}, append(members, "service svc1.example.com ")},
+		"connector":               {twoDatabaseScope("mbox1.example.com", true), checks.Host{}, append(members, "haproxy mbox1.example.com ")},
+		"neither":                 {twoDatabaseScope("mta1.example.com", true), checks.Host{}, append(members, "haproxy mta1.example.com ")},
+		"no inventory":            {twoDatabaseScope("mbox1.example.com", false), checks.Host{}, members},
 		"one database node":       {one, checks.Host{}, nil},
 		"a login, and no secrets": {withLogin, checks.Host{}, append(members, "service svc1.example.com ")},
 		"a login": {withLogin, withSecret, append(members,
 			"sql svc1.example.com 10.0.0.1:5432", "sql svc2.example.com 10.0.0.2:5432", "service svc1.example.com ")},
 	} {
 		var got []string
-		for _, look := range Module.Probes() {
-			plan, err := look.Plan(c.scope, c.host)
+		for _, probe := range Module.Probes() {
+			plan, err := probe.Plan(c.scope, c.host)
 			require.NoError(t, err)
 			for _, p := range plan {
 				got = append(got, p.Kind+" "+p.Target.Name+" "+p.Target.Address)
@@ -80,11 +81,13 @@ func TestTargets(t *testing.T) {
 		}
 		require.Equal(t, c.want, got, name)
 	}
-	require.Equal(t, []int{389, 7000}, balanced(scopeOf("mta1.example.com", true), "mta1.example.com"))
+
+	require.Equal(t, []int{389, 7000}, expectedHAProxyPorts(twoDatabaseScope("mta1.example.com", true), "mta1.example.com"))
 }
 
 func TestLoginSetting(t *testing.T) {
-	require.Empty(t, login.Value(scopeOf("svc1.example.com", true)))
+	require.Empty(t, loginSetting.Value(twoDatabaseScope("svc1.example.com", true)))
+
 	for text, wrong := range map[string]string{
 		`{"user": "carbonio_adm", "password": {"file": "/root/pg"}}`: "",
 		`{}`:                            "",
@@ -92,7 +95,7 @@ func TestLoginSetting(t *testing.T) {
 		`{"password": {"env": "PG"}}`:   "logins.postgres: user is missing",
 		`{"user": "x", "pass": "word"}`: "unknown field",
 	} {
-		_, err := login.Decode(checkstest.StrictDecoder([]byte(text)))
+		_, err := loginSetting.Decode(checkstest.StrictDecoder([]byte(text)))
 		if wrong == "" {
 			require.NoError(t, err, text)
 			continue
@@ -102,21 +105,24 @@ func TestLoginSetting(t *testing.T) {
 }
 
 func TestOneDatabaseNode(t *testing.T) {
-	scope := scopeOf("svc1.example.com", true)
+	scope := twoDatabaseScope("svc1.example.com", true)
 	scope.Topology.Nodes = scope.Topology.Nodes[:1]
-	findings, clusters := judge(scope, checks.NewObservations(nil))
+	findings, clusters := judgePostgres(scope, checks.NewObservations(nil))
 	require.Empty(t, clusters)
-	said := map[*checks.Check]checks.Status{}
+
+	outcomes := map[*checks.Check]checks.Status{}
 	for _, f := range findings {
-		said[f.Check] = f.Status
+		outcomes[f.Check] = f.Status
 	}
-	for _, c := range catalogue {
-		if c != version && c.Wants == nil { // these are for who logs in
-			require.Equal(t, checks.Skip, said[c], c.ID)
+
+	for _, c := range allChecks {
+		if c != versionCheck && c.Wants == nil { // The other checks depend on a login.
+			require.Equal(t, checks.Skip, outcomes[c], c.ID)
 		}
 	}
-	findings, _ = judge(scope, seenOf(t, "svc1.example.com", "sql", "svc1.example.com", server{Version: 160004}))
-	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == version })
+
+	findings, _ = judgePostgres(scope, singleObservation(t, "svc1.example.com", "sql", "svc1.example.com", sqlData{Version: 160004}))
+	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == versionCheck })
 	require.Equal(t, checks.Pass, findings[i].Status)
 }
 
@@ -126,7 +132,7 @@ func TestClusters(t *testing.T) {
 	for name, c := range map[string]struct{ members, able, unseen []string }{
 		"well-patroni-4":           {two, two, nil},
 		"replica-not-streaming":    {two, two[:1], nil},
-		"two-vantages-one-cut-off": {two, two, nil}, // the leader streams to the one that is silent
+		"two-vantages-one-cut-off": {two, two, nil}, // The leader streams to the unreachable member.
 		"real-replica-killed":      {three, two, nil},
 		"no-leader":                {two, nil, two},
 		"nobody-responds":          {two, nil, two},
@@ -136,11 +142,11 @@ func TestClusters(t *testing.T) {
 		"replica-gone-of-two":      {two, two[:1], nil},
 	} {
 		read := checkstest.ReadCase(t, Module, name)
-		_, clusters := judge(read.Scope, checks.NewObservations(read.Seen))
+		_, clusters := judgePostgres(read.Scope, checks.NewObservations(read.Seen))
 		require.Len(t, clusters, len(read.Scope.Vantages), name)
 		for i, got := range clusters {
 			want := checks.Cluster{
-				Check: tolerance, Vantage: read.Scope.Vantages[i].Node, Service: "PostgreSQL",
+				Check: toleranceCheck, Vantage: read.Scope.Vantages[i].Node, Service: "PostgreSQL",
 				Members: c.members, Able: c.able, Unseen: c.unseen, Needs: 1, Rests: []string{"mesh"},
 			}
 			require.Equal(t, want.Members, got.Members, name)
@@ -155,8 +161,8 @@ func TestClusters(t *testing.T) {
 	}
 }
 
-// edited is a case in which texts are replaced, given in pairs.
-func edited(t *testing.T, name string, pairs ...string) checkstest.Case {
+// editedCase reads a recorded case and replaces strings in its data. pairs alternates old and new strings.
+func editedCase(t *testing.T, name string, pairs ...string) checkstest.Case {
 	t.Helper()
 	c := checkstest.ReadCase(t, Module, name)
 	for i, o := range c.Seen {
@@ -165,9 +171,9 @@ func edited(t *testing.T, name string, pairs ...string) checkstest.Case {
 	return c
 }
 
-const onLoopback = `"api_url": "http://127.0.0.1:8008/patroni", "host"`
+const loopbackAPIFragment = `"api_url": "http://127.0.0.1:8008/patroni", "host"`
 
-// Failsafe mode keeps the leader without the mesh only while it reaches every other member.
+// Failsafe mode keeps the leader working without Consul only if the leader can reach every other member.
 func TestFailsafeMode(t *testing.T) {
 	for name, c := range map[string]struct {
 		host   string
@@ -176,48 +182,48 @@ func TestFailsafeMode(t *testing.T) {
 	}{
 		"on nodes of their own": {`"host"`, platform.Directory, "PostgreSQL failover"},
 		"on mesh servers":       {`"host"`, platform.Mesh, "PostgreSQL"},
-		"advertising loopback":  {onLoopback, platform.Directory, "PostgreSQL"},
+		"advertising loopback":  {loopbackAPIFragment, platform.Directory, "PostgreSQL"},
 	} {
-		read := edited(t, "synchronous", `"ttl"`, `"failsafe_mode": true, "ttl"`, `"host"`, c.host)
+		read := editedCase(t, "synchronous", `"ttl"`, `"failsafe_mode": true, "ttl"`, `"host"`, c.host)
 		for i, n := range read.Scope.Topology.Nodes {
 			if n.Has(platform.Database) {
 				read.Scope.Topology.Nodes[i].Components = []platform.Component{platform.Database, c.beside}
 			}
 		}
-		_, clusters := judge(read.Scope, checks.NewObservations(read.Seen))
+		_, clusters := judgePostgres(read.Scope, checks.NewObservations(read.Seen))
 		i := slices.IndexFunc(clusters, func(c checks.Cluster) bool { return len(c.Rests) > 0 })
 		require.Equal(t, c.rests, clusters[i].Service, name)
 	}
 }
 
 func TestSwitchoverOnLoopback(t *testing.T) {
-	c := edited(t, "pending", `"host"`, onLoopback)
-	findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
+	c := editedCase(t, "pending", `"host"`, loopbackAPIFragment)
+	findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
 	require.Contains(t, checkstest.RenderFindings(findings), "it will not take place")
 }
 
-// Whether writes wait, the leader knows better than the store.
+// The leader's own replication state decides whether writes wait, even if the DCS disagrees.
 func TestWritesWait(t *testing.T) {
 	for _, name := range []string{"synchronous-strict", "synchronous-strict-without-standby"} {
 		for state, want := range map[string]bool{"sync": false, "quorum": false, "async": true} {
-			c := edited(t, name, `"application_name"`, `"sync_state": "`+state+`", "application_name"`)
-			findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
+			c := editedCase(t, name, `"application_name"`, `"sync_state": "`+state+`", "application_name"`)
+			findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
 			require.Equal(t, want, slices.ContainsFunc(findings, func(f checks.Finding) bool { return f.Stopped }), "%s: %s", name, state)
 		}
 	}
 }
 
-// TestSeenThroughTheLeader: a member that does not respond to us is able to take over
-// only where the leader lists it as close behind, and as allowed to.
+// An unreachable member can take over only if the leader lists it with little lag and without excluding tags.
 func TestSeenThroughTheLeader(t *testing.T) {
 	const silent = `{"contact":{"state":"silent"}}`
+
 	for name, c := range map[string]struct {
 		lag, contact string
 		want         checks.Status
 	}{
 		"close behind":     {`"lag": 0`, silent, checks.Pass},
 		"unplanned":        {`"lag": 0, "tags": {"clonefrom": true, "nofailover": false, "failover_priority": 0}`, silent, checks.Pass},
-		"nosync":           {`"lag": 0, "tags": {"nosync": true}`, silent, checks.Pass}, // of interest in synchronous mode only
+		"nosync":           {`"lag": 0, "tags": {"nosync": true}`, silent, checks.Pass}, // nosync matters only in synchronous mode.
 		"far behind":       {`"lag": 2097152`, silent, checks.Unknown},
 		"lag unknown":      {`"lag": "unknown"`, silent, checks.Unknown},
 		"nofailover":       {`"lag": 0, "tags": {"nofailover": true}`, silent, checks.Fail},
@@ -231,14 +237,14 @@ func TestSeenThroughTheLeader(t *testing.T) {
 				read.Seen[i].Data = []byte(c.contact)
 			}
 		}
-		findings, clusters := judge(read.Scope, checks.NewObservations(read.Seen))
-		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == tolerance && f.Vantage == "mbox2.example.com" })
+		findings, clusters := judgePostgres(read.Scope, checks.NewObservations(read.Seen))
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == toleranceCheck && f.Vantage == "mbox2.example.com" })
 		require.Equal(t, c.want, findings[i].Status, name)
 		require.Equal(t, c.want == checks.Unknown, slices.Contains(clusters[1].Unseen, "svc2.example.com"), name)
 	}
 }
 
-// What another node sees at work has not stopped.
+// A missing leader is not an outage if another node finds a working one.
 func TestNoLeaderFromHereOnly(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "two-vantages-one-cut-off")
 	c.Seen = slices.DeleteFunc(c.Seen, func(o checks.Observation) bool { return o.Vantage == "mbox2.example.com" })
@@ -246,57 +252,57 @@ func TestNoLeaderFromHereOnly(t *testing.T) {
 		o.Vantage = "mbox2.example.com"
 		c.Seen = append(c.Seen, o)
 	}
-	findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
-	said := map[string]checks.Finding{}
+
+	findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
+	outcomes := map[string]checks.Finding{}
 	for _, f := range findings {
-		if f.Check == leader {
-			said[f.Vantage] = f
+		if f.Check == leaderCheck {
+			outcomes[f.Vantage] = f
 		}
 	}
-	require.Equal(t, checks.Pass, said["mbox1.example.com"].Status)
-	require.Equal(t, checks.Fail, said["mbox2.example.com"].Status)
-	require.False(t, said["mbox2.example.com"].Stopped)
+
+	require.Equal(t, checks.Pass, outcomes["mbox1.example.com"].Status)
+	require.Equal(t, checks.Fail, outcomes["mbox2.example.com"].Status)
+	require.False(t, outcomes["mbox2.example.com"].Stopped)
 }
 
-// Without an inventory the leader may be a node that nobody knows.
+// Without an inventory, the leader may be a node that was not probed.
 func TestPartOfACluster(t *testing.T) {
-	for name, want := range map[string]*checks.Check{"no-leader": leader, "a-stranger": agreement} {
+	for name, want := range map[string]*checks.Check{"no-leader": leaderCheck, "a-stranger": agreementCheck} {
 		c := checkstest.ReadCase(t, Module, name)
 		c.Scope.Topology.Inventory = nil
-		findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
-		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == want && f.Target == subject })
+		findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == want && f.Target == clusterTarget })
 		require.Equal(t, checks.Unknown, findings[i].Status, name)
 		require.NotContains(t, findings[i].Message.String(), "not in the inventory")
 	}
 }
 
-// Nothing passes on the whole cluster by a look that was broken off.
-func TestBrokenOff(t *testing.T) {
+func TestInterruptedProbesPassNothing(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "well-patroni-4")
 	for i, o := range c.Seen {
-		if o.Kind == members.Kind {
+		if o.Kind == patroniProbe.Kind {
 			c.Seen[i].Unseen = &checks.ProbeError{Code: checks.CodeInterrupted}
 		}
 	}
-	findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
+	findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
 	for _, f := range findings {
-		if f.Target == subject && f.Check != databases {
+		if f.Target == clusterTarget && f.Check != databasesCheck {
 			require.Equal(t, checks.Unknown, f.Status, f.Check.ID)
 		}
 	}
 }
 
-// Without an inventory one database node says nothing of a cluster, unless Patroni is
-// installed on it.
+// Without an inventory, a single database node counts as part of a cluster only if Patroni is installed on it.
 func TestOneDatabaseNodeOfMany(t *testing.T) {
 	const node = "svc1.example.com"
-	scope := scopeOf(node, false)
+	scope := twoDatabaseScope(node, false)
 	scope.Topology.Nodes = scope.Topology.Nodes[:1]
-	targets, err := serviceTargets(scope, checks.Host{})
+	targets, err := unitTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, targets, 1)
 	for load, want := range map[string]checks.Status{"loaded": checks.Unknown, systemd.LoadNotFound: checks.Skip} {
-		findings, _ := judge(scope, seenOf(t, node, "service", node, []systemd.Unit{{Name: unitPatroni, Load: load}}))
+		findings, _ := judgePostgres(scope, singleObservation(t, node, "service", node, []systemd.Unit{{Name: patroniUnit, Load: load}}))
 		require.NotEmpty(t, findings)
 		for _, f := range findings {
 			require.Equal(t, want, f.Status, f.Check.ID)
@@ -304,40 +310,40 @@ func TestOneDatabaseNodeOfMany(t *testing.T) {
 	}
 }
 
-// Before 3.1.1 Patroni promoted any replica where none had ever been synchronous; tried
-// with 3.0.2. The store alone knows whether one was.
+// Before 3.1.1, Patroni promoted any replica if none had ever been synchronous (verified with 3.0.2). Only the DCS
+// knows whether one ever was.
 func TestNeverSynchronous(t *testing.T) {
 	for version, want := range map[string]checks.Status{"3.0.2": checks.Unknown, "3.1.0": checks.Unknown, "3.1.1": checks.Fail, "4.0.4": checks.Fail} {
 		c := checkstest.ReadCase(t, Module, "synchronous-without-standby")
 		for i, o := range c.Seen {
 			c.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"version": "4.0.4"`), []byte(`"version": "`+version+`"`))
 		}
-		findings, _ := judge(c.Scope, checks.NewObservations(c.Seen))
-		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == tolerance })
+		findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == toleranceCheck })
 		require.Equal(t, want, findings[i].Status, version)
 	}
 }
 
 func TestNewer(t *testing.T) {
 	for _, c := range [][2]string{{"3.3.10", "4.0.0"}, {"3.3.9", "3.3.10"}, {"4.0", "4.0.1"}, {"", "4.0.1"}} {
-		require.Equal(t, c[1], newer(c[0], c[1]))
-		require.Equal(t, c[1], newer(c[1], c[0]))
+		require.Equal(t, c[1], newerVersion(c[0], c[1]))
+		require.Equal(t, c[1], newerVersion(c[1], c[0]))
 	}
 }
 
-// Whatever a member reports, it is judged.
+// The judge returns findings for any data that a member may report.
 func FuzzJudgeAnswer(f *testing.F) {
 	f.Add([]byte(`{"status": {"state": "running", "role": "replica", "scheduled_restart": {}}, "later": {"state": "starting"}, "date": "2026-11-22T01:00:00Z"}`))
 	f.Add([]byte(`{"status": {"state": "running", "role": "primary", "tags": {"failover_priority": "x"}}, "config": {"ttl": -1, "synchronous_mode": 1e308}, "cluster": {"members": [{}]}}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		raw := func(text string) checks.Observation {
-			return checks.Observation{Subject: Module.Name, Kind: members.Kind, Vantage: "mbox1.example.com", Data: json.RawMessage(text)}
+			return checks.Observation{Subject: Module.Name, Kind: patroniProbe.Kind, Vantage: "mbox1.example.com", Data: json.RawMessage(text)}
 		}
-		seen := []checks.Observation{raw(`{"status": ` + leaderStatus + `, "cluster": ` + clusterView + `}`), raw(string(data))}
+		seen := []checks.Observation{raw(`{"status": ` + leaderStatusJSON + `, "cluster": ` + clusterJSON + `}`), raw(string(data))}
 		for i, name := range []string{"svc1.example.com", "svc2.example.com"} {
 			seen[i].Target = checks.Target[json.RawMessage]{Name: name, Node: name, Address: "10.0.0.1:8008"}
 		}
-		findings, clusters := judge(scopeOf("mbox1.example.com", true), checks.NewObservations(seen))
+		findings, clusters := judgePostgres(twoDatabaseScope("mbox1.example.com", true), checks.NewObservations(seen))
 		require.NotEmpty(t, findings)
 		require.NotEmpty(t, clusters)
 	})

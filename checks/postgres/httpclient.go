@@ -1,0 +1,110 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"sync/atomic"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// maxResponseBytes limits the data read from Patroni, HAProxy or PostgreSQL. Real responses have a few kilobytes.
+const maxResponseBytes = 1 << 20
+
+// An httpClient queries one HTTP server. It also tracks how far its connections got, which a request's error alone
+// does not show.
+type httpClient struct {
+	*peer.HTTPClient
+	*trackingDialer
+	baseURL string
+}
+
+func newHTTPClient(network checks.Network, address string) httpClient {
+	dialer := &trackingDialer{Network: network}
+	return httpClient{
+		HTTPClient:     peer.NewHTTPClient(dialer, maxResponseBytes, 0),
+		trackingDialer: dialer,
+		baseURL:        "http://" + address,
+	}
+}
+
+// getOK requests the path, and returns an error unless the response has status 200.
+func (c httpClient) getOK(ctx context.Context, path string) (peer.HTTPResponse, error) {
+	response, err := c.Get(ctx, c.baseURL+path, nil)
+	if err == nil && response.Status != http.StatusOK {
+		err = fmt.Errorf("HTTP status %d", response.Status)
+	}
+	return response, err
+}
+
+// fetchJSON requests the path, and returns the decoded body and the response header.
+// Its errors name only the path, because the probe's target already has the address.
+func fetchJSON[T any](ctx context.Context, client httpClient, path string) (T, http.Header, error) {
+	response, err := client.getOK(ctx, path)
+
+	// A body of null would decode without an error.
+	if err == nil && strings.TrimSpace(string(response.Body)) == "null" {
+		err = peer.ErrNotJSON
+	}
+
+	var value T
+	if err == nil {
+		err = response.DecodeJSON(&value)
+	}
+	if err != nil {
+		return *new(T), nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return value, response.Header, nil
+}
+
+// classifyFailure returns how the connection of a failed request ended. The client must have sent no other request.
+// If the server sent an unusable response, it returns requestErr instead.
+func (c httpClient) classifyFailure(ctx context.Context, requestErr error) (peer.Contact, error) {
+	if !c.accepted.Load() {
+		return peer.ClassifyDialError(ctx, requestErr)
+	}
+
+	contact, err := peer.ClassifyIOError(ctx, requestErr)
+	if contact.State != peer.ConnectionBroken {
+		return contact, err
+	}
+	// net/http uses unexported errors for a server that closes the connection without sending anything.
+	if !c.received.Load() {
+		return peer.Contact{State: peer.HungUp}, nil
+	}
+	return peer.Contact{}, requestErr
+}
+
+// A trackingDialer records whether any of its connections was accepted, and whether any received data.
+type trackingDialer struct {
+	checks.Network
+	accepted, received atomic.Bool
+}
+
+func (d *trackingDialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := d.Network.Dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+
+	d.accepted.Store(true)
+	return &trackedConn{Conn: conn, dialer: d}, nil
+}
+
+// A trackedConn is a connection that notifies its trackingDialer when it receives data.
+type trackedConn struct {
+	net.Conn
+	dialer *trackingDialer
+}
+
+func (c *trackedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.dialer.received.Store(true)
+	}
+	return n, err
+}

@@ -1,0 +1,174 @@
+package postgres
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeMembership checks that Patroni on one node responds and belongs to this cluster.
+func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
+	node := member.Node()
+	switch {
+	case member.Target.Address == "":
+		return agreementCheck.UnknownAddress(member, node, node)
+	case member.lacksStatus() && member.Contact.State != "":
+		return agreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
+			Got("%s", member.Contact).
+			Want("a response on port %s", strconv.Itoa(patroniPort)).
+			WithRemedy(checks.RunOn(node, "systemctl status patroni; "+showJournalCommand).Repeatable()).
+			CausedBy(checks.PingRef(node), checks.PortRef(node, patroniPort, "tcp"))
+	case member.lacksStatus():
+		return agreementCheck.UnknownFromProbe(member, node)
+	}
+
+	status := member.Status
+	reference := c.referenceStatus()
+	remedy := agreementCheck.Remedy.OnNode(node).Repeatable()
+
+	switch {
+	case status.hasOtherSystemID(reference):
+		return agreementCheck.Fail(member, node, "%s holds a different database from the other nodes", node).
+			Got("system identifier %s", status.SystemID).
+			Want("%s", reference.SystemID).
+			WithRemedy(remedy)
+	case status.Patroni.Scope != reference.Patroni.Scope:
+		return agreementCheck.Fail(member, node, "%s belongs to another cluster", node).
+			Got("scope %s", status.Patroni.Scope).
+			Want("scope %s", reference.Patroni.Scope).
+			WithRemedy(remedy)
+	case c.isMissingFromListings(member):
+		finding := agreementCheck.Fail(member, node, "Patroni on %s responds, but the cluster does not list it", node).
+			Got("not among the members").
+			Want("a member %s", member.patroniName).
+			WithRemedy(remedy)
+		// A member's entry in the DCS expires when the member can no longer renew it.
+		if c.hasLostDCS(member) {
+			return finding.CausedBy(unlockedCheck.Ref(node))
+		}
+		return finding
+	case member.Cluster == nil:
+		return agreementCheck.Unknown(member, node, "%s does not report the cluster: %s", node, member.ClusterError).
+			CausedBy(unlockedCheck.Ref(node))
+	}
+	return agreementCheck.Pass(member, node, "%s responds as a member of %s", node, status.Patroni.Scope).
+		WithEvidence("version", "Patroni %s", status.Patroni.Version)
+}
+
+// judgeAgreement checks that all members list the same members and the same lock holder, and that the list matches the
+// inventory. It does not compare WAL positions, which change all the time.
+func (c clusterState) judgeAgreement() checks.Finding {
+	reporters := c.membersWithListing()
+	if len(reporters) == 0 {
+		return c.causedByLostDCS(c.Unknown(agreementCheck, "no member reports the cluster"))
+	}
+
+	distinctListings := map[string]bool{}
+	var lines []string
+	for _, reporter := range reporters {
+		names := reporter.Cluster.sortedMemberNames()
+		holder := reporter.Cluster.lockHolder()
+		distinctListings[strings.ToLower(strings.Join(names, "\n")+"\n"+holder)] = true
+		lines = append(lines, fmt.Sprintf("%s: %s; leader: %s", reporter.Node(), formatNames(names), cmp.Or(holder, "none")))
+	}
+	evidence := strings.Join(lines, "\n")
+
+	if len(distinctListings) > 1 {
+		finding := agreementCheck.Fail(c.provenance, clusterTarget, "the members report different clusters").
+			Got("%s", evidence).
+			Want("the same from every member")
+		if len(c.pollLeaders().Yes) > 1 {
+			finding = finding.CausedBy(leaderCheck.Ref(clusterTarget))
+		}
+		return c.causedByLostDCS(finding)
+	}
+
+	names := reporters[0].Cluster.sortedMemberNames()
+	duplicates := duplicateNames(names)
+	unexpected := xslices.Filter(names, func(name string) bool {
+		return !c.hasMemberWith(func(m clusterMember) bool { return strings.EqualFold(m.patroniName, name) })
+	})
+
+	switch {
+	case len(duplicates) > 0:
+		return agreementCheck.Fail(c.provenance, clusterTarget, "the cluster lists %s twice", formatNames(duplicates)).
+			Got("%s", evidence).
+			Want("every member once")
+	case len(unexpected) > 0 && c.scope.Topology.Inventory == nil:
+		return c.Unknown(agreementCheck,
+			"without an inventory only a part of the cluster was asked, which also lists %s", formatNames(unexpected)).
+			Got("%s", evidence)
+	case len(unexpected) > 0:
+		return agreementCheck.Warn(c.provenance, clusterTarget,
+			"the cluster has a member that is not in the inventory: %s", formatNames(unexpected)).
+			Got("%s", evidence).
+			Want("only members that are in the inventory").
+			WithRemedy(checks.Run(patronictlPrefix + "list   # add the node to postgresServers, or stop Patroni there"))
+	case len(names) == 0:
+		return c.Unknown(agreementCheck, "no member reports who belongs to the cluster")
+	case len(reporters) < len(c.Members):
+		finding := c.Unknown(agreementCheck, "not every member reports the cluster%s", c.missingStatusSuffix())
+		return c.causedByLostDCS(finding.Got("%s", evidence))
+	}
+	return agreementCheck.Pass(c.provenance, clusterTarget,
+		"every member reports the same cluster: %s", formatNames(names))
+}
+
+// duplicateNames returns each name that occurs more than once in a sorted list.
+func duplicateNames(sortedNames []string) []string {
+	var duplicates []string
+	for i := 1; i < len(sortedNames); i++ {
+		if sortedNames[i] == sortedNames[i-1] {
+			duplicates = append(duplicates, sortedNames[i])
+		}
+	}
+	return slices.Compact(duplicates)
+}
+
+// judgeDCSAccess checks that a member can reach the DCS, and finds a holder of the leader lock there.
+// A free lock in a healthy DCS is reported as a consequence of the missing leader.
+func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
+	node := member.Node()
+	if member.lacksStatus() {
+		return unlockedCheck.Unknown(member, node, "%s reports nothing about the store", node).
+			CausedBy(agreementCheck.Ref(node))
+	}
+
+	evidence := checks.Textf("this version of Patroni does not report when it last saw the store")
+	if sinceContact, ok := member.timeSinceDCSContact(); ok {
+		evidence = checks.Textf("store last seen %v before the response", sinceContact)
+	}
+	status := member.latestStatus()
+	staleHolder := c.staleLockHolder(member)
+
+	var failure checks.Finding
+	switch {
+	case status.FailsafeActive:
+		failure = unlockedCheck.Fail(member, node,
+			"%s has lost the store of the leader lock; the members continue in failsafe mode", node).
+			CausedBy(checks.MeshLeaderRef("mesh"))
+	case staleHolder != "":
+		failure = unlockedCheck.Fail(member, node,
+			"the store that %s reads is outdated: %s holds the leader lock there, but is a replica", node, staleHolder).
+			CausedBy(checks.MeshLeaderRef("mesh"))
+	case c.hasLostDCS(member):
+		failure = unlockedCheck.Fail(member, node, "%s has lost the store of the leader lock", node).
+			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node))
+	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
+		failure = unlockedCheck.Fail(member, node, "no member holds the leader lock, according to %s", node).
+			CausedBy(leaderCheck.Ref(clusterTarget))
+	default:
+		return unlockedCheck.Pass(member, node, "%s can reach the store and knows who holds the leader lock", node).
+			Got("%s", evidence)
+	}
+
+	return failure.
+		Got("%s", evidence).
+		Want("seen within %v, and the lock held", c.lockTTL()).
+		WithRemedy(unlockedCheck.Remedy.OnNode(node).Repeatable())
+}

@@ -1,0 +1,221 @@
+package postgres
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+type haproxyResult = checks.ProbeResult[checks.NoParams, haproxyData]
+
+// A backendNode is a server in HAProxy's statistics that was matched to a node of the platform.
+type backendNode struct {
+	haproxyServer
+	node string
+}
+
+// Node returns the name of the node that the server runs on.
+func (b backendNode) Node() string { return b.node }
+
+func (b backendNode) isUp() bool { return b.Status == "UP" }
+
+func (b backendNode) lacksHealthCheck() bool { return b.Status == "no check" }
+
+// receivesTraffic reports whether HAProxy forwards connections to the server.
+func (b backendNode) receivesTraffic() bool { return b.isUp() || b.lacksHealthCheck() }
+
+// skipHAProxy returns the finding for a node of a clustered platform that is not expected to run HAProxy.
+func skipHAProxy(scope checks.Scope, vantage string) checks.Finding {
+	unobserved := checks.Unobserved(vantage)
+	if scope.Topology.Inventory == nil {
+		return haproxyCheck.Skip(unobserved, "", "without an inventory it is unknown which nodes need HAProxy")
+	}
+	return haproxyCheck.Skip(unobserved, "", "a directory server has no HAProxy: it needs port 389 itself")
+}
+
+// judgeHAProxyPort checks that HAProxy listens on one port and forwards it to the right servers.
+func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Finding {
+	node := result.Target.Name
+	target := joinHostPort(node, port)
+	data, ok := result.Data()
+	if !ok {
+		return haproxyCheck.UnknownFromProbe(result, target)
+	}
+
+	process, hasListener := data.Ports[port]
+	if !hasListener {
+		const command = "haproxy -c -f /etc/haproxy/haproxy.cfg && systemctl restart haproxy\njournalctl -u haproxy -n 50"
+		return haproxyCheck.Fail(result, target, "nothing listens on port %s of %s", strconv.Itoa(port), node).
+			Got("no listener").
+			Want("haproxy").
+			WithRemedy(checks.RunHere(command))
+	}
+	if process != "" && process != "haproxy" {
+		command := fmt.Sprintf(
+			"ss -lntp 'sport = :%d'   # disable its unit: systemctl disable --now …\nsystemctl restart haproxy", port)
+		return haproxyCheck.Fail(result, target,
+			"port %s of %s is taken by %s, not by HAProxy", strconv.Itoa(port), node, process).
+			Got("%s", process).
+			Want("haproxy").
+			WithRemedy(checks.RunHere(command))
+	}
+
+	_, hasStatsListener := data.Ports[haproxyStatsPort]
+	switch {
+	case !result.Proof().IsComplete():
+		// The probe reads the statistics last, so an incomplete result lacks them.
+		return haproxyCheck.UnknownFromProbe(result, target)
+	case port == haproxyStatsPort && data.StatsError != "":
+		return haproxyCheck.Unknown(result, target, "the statistics cannot be read: %s", data.StatsError)
+	case port == haproxyStatsPort:
+		return haproxyCheck.Pass(result, target, "HAProxy on %s provides its statistics", node)
+	case !hasStatsListener || data.StatsError != "":
+		return haproxyCheck.Unknown(result, target,
+			"something listens, but without statistics it is unknown where it forwards to").
+			CausedBy(haproxyCheck.Ref(joinHostPort(node, haproxyStatsPort)))
+	}
+	return c.judgeBackends(result, data, target, port)
+}
+
+// judgeBackends checks that HAProxy knows every server behind the PostgreSQL or LDAP port, and uses the right ones.
+func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, target string, port int) checks.Finding {
+	component := platform.Database
+	noun := "database node"
+	judgeRouting := c.judgePostgresRouting
+	if port == ldapPort {
+		component = platform.Directory
+		noun = "directory server"
+		judgeRouting = judgeLDAPRouting
+	}
+
+	expected := c.nodesWith(component)
+	backends := c.matchBackends(data.Servers, component, port)
+	if len(backends) == 0 {
+		return haproxyCheck.Fail(result, target, "HAProxy knows no %s", noun).
+			Got("no server").
+			Want("%s", formatNames(expected))
+	}
+
+	finding := judgeRouting(result, target, backends)
+	if changing := xslices.Filter(backends, backendNode.isTransitioning); len(changing) > 0 {
+		finding = haproxyCheck.Warn(result, target,
+			"the state of %s is changing, according to HAProxy", formatNodes(changing)).
+			Want("UP or DOWN")
+	}
+
+	missing := cluster.Difference(expected, cluster.NodeNames(backends))
+	leader, hasLeader := c.soleLeader()
+	allDown := !slices.ContainsFunc(backends, backendNode.receivesTraffic)
+	switch {
+	case port == postgresPort && hasLeader && slices.Contains(missing, leader.Node()):
+		finding = haproxyCheck.Fail(result, target, "HAProxy does not know %s, the leader", leader.Node()).
+			Want("%s", formatNames(expected)).
+			WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
+	case port == ldapPort && finding.Status == checks.Fail && len(missing) > 0 && allDown:
+		finding = haproxyCheck.Fail(result, target,
+			"HAProxy considers %s down, and does not know %s", formatNodes(backends), formatNames(missing)).
+			Want("%s up", formatNames(expected))
+	case finding.Status != checks.Fail && len(missing) > 0:
+		finding = haproxyCheck.Warn(result, target,
+			"HAProxy does not know every %s: when those it knows fail, it has none to forward to", noun).
+			Want("%s", formatNames(expected))
+		if port == postgresPort {
+			finding = finding.WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
+		}
+	}
+
+	lines := xslices.Map(backends, func(b backendNode) string {
+		return strings.TrimSpace(fmt.Sprintf("%s (%s/%s): %s %s", b.node, b.Proxy, b.Name, b.Status, b.CheckStatus))
+	})
+	return finding.Got("%s", strings.Join(lines, "\n"))
+}
+
+// judgePostgresRouting checks that HAProxy marks the leader as up, and no other database node.
+// HAProxy's health check queries Patroni on each node, and only the leader responds with status 200.
+func (c clusterState) judgePostgresRouting(result haproxyResult, target string, backends []backendNode) checks.Finding {
+	if unchecked := xslices.Filter(backends, backendNode.lacksHealthCheck); len(unchecked) > 0 {
+		return haproxyCheck.Fail(result, target, "HAProxy does not ask Patroni on %s for the leader", formatNodes(unchecked)).
+			Want("check port %s", strconv.Itoa(patroniPort))
+	}
+
+	upNodes := cluster.NodeNames(xslices.Filter(backends, backendNode.isUp))
+	if len(upNodes) == 0 {
+		nodes := c.nodesWith(platform.Database)
+		command := "for node in " + strings.Join(nodes, " ") +
+			`; do curl -s -o /dev/null -w "$node %{http_code}\n" http://$node:8008/; done   # 200 is what HAProxy waits for`
+		return haproxyCheck.Fail(result, target,
+			"HAProxy has no leader to forward to: it considers every database node down").
+			Want("the leader up").
+			CausedBy(leaderCheck.Ref(clusterTarget)).
+			WithRemedy(checks.RunHere(command).Repeatable(), nodes...)
+	}
+	if len(upNodes) > 1 {
+		return haproxyCheck.Fail(result, target, "HAProxy sends writes to %s", formatNames(upNodes)).
+			Want("only the leader up").
+			CausedBy(leaderCheck.Ref(clusterTarget))
+	}
+
+	upNode := upNodes[0]
+	leader, hasLeader := c.soleLeader()
+	if !hasLeader {
+		return haproxyCheck.Unknown(result, target,
+			"HAProxy forwards only to %s, which could not be confirmed as the leader", upNode).
+			CausedBy(leaderCheck.Ref(clusterTarget))
+	}
+	if !strings.EqualFold(upNode, leader.Node()) {
+		return haproxyCheck.Fail(result, target, "HAProxy forwards to %s, but the leader is %s", upNode, leader.Node()).
+			Want("%s up", leader.Node())
+	}
+	return haproxyCheck.Pass(result, target, "HAProxy forwards to %s, the leader", upNode)
+}
+
+// judgeLDAPRouting checks that HAProxy forwards to every LDAP master that it knows.
+func judgeLDAPRouting(result haproxyResult, target string, backends []backendNode) checks.Finding {
+	down := xslices.Filter(backends, func(b backendNode) bool { return !b.receivesTraffic() })
+	if len(down) == 0 {
+		return haproxyCheck.Pass(result, target, "HAProxy forwards to %d directory servers", len(backends))
+	}
+
+	finding := haproxyCheck.Fail(result, target, "HAProxy considers every directory server down")
+	if len(down) < len(backends) {
+		finding = haproxyCheck.Fail(result, target,
+			"HAProxy considers %s down: if the other fails too, there is no directory", formatNodes(down))
+	}
+
+	for _, backend := range down {
+		finding = finding.CausedBy(checks.PortRef(backend.node, ldapPort, "tcp"), checks.PingRef(backend.node))
+	}
+	return finding.Want("both up")
+}
+
+// nodesWith returns the names of the nodes that have the component.
+func (c clusterState) nodesWith(component platform.Component) []string {
+	return xslices.Map(c.scope.Topology.With(component), func(node platform.Node) string { return node.Name })
+}
+
+// matchBackends returns HAProxy's servers that belong to a node with the component. In the playbook's haproxy.cfg,
+// database servers are named after their nodes, and LDAP servers are numbered in inventory order. A server with any
+// other name is matched by its address.
+func (c clusterState) matchBackends(servers []haproxyServer, component platform.Component, port int) []backendNode {
+	nodes := c.scope.Topology.With(component)
+
+	var backends []backendNode
+	for _, server := range servers {
+		for i, node := range nodes {
+			matchesName := component == platform.Database && strings.EqualFold(server.Name, node.Name)
+			matchesNumber := component == platform.Directory && server.Name == "ldap-"+strconv.Itoa(i+1)
+			matchesAddress := server.Address != "" && server.Address == node.At(port)
+			if matchesName || matchesNumber || matchesAddress {
+				backends = append(backends, backendNode{haproxyServer: server, node: node.Name})
+				break
+			}
+		}
+	}
+	return backends
+}

@@ -1,0 +1,158 @@
+package postgres
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// recentFailoverWindow is how long a failover causes a warning. With this policy a daily run reports each one once.
+const recentFailoverWindow = 24 * time.Hour
+
+// judgeTimeline checks that the leader is on the newest known timeline, and that there was no recent failover.
+func (c clusterState) judgeTimeline() checks.Finding {
+	leader, hasLeader := c.soleLeader()
+	if forked, ok := c.forkedMember(); ok {
+		return c.reportTimelineFork(leader, forked)
+	}
+
+	history := c.longestHistory()
+	newest, source := c.newestTimeline(history)
+	if newest == 0 {
+		return c.Unknown(timelineCheck, "no member reports its timeline")
+	}
+	newestText := strconv.Itoa(newest)
+
+	hasLeaderStatus := hasLeader && leader.hasStatus()
+	if hasLeaderStatus && leader.Status.Timeline > 0 && leader.Status.Timeline < newest {
+		const command = patronictlPrefix +
+			"history\npg_controldata /var/lib/postgresql/16/main | grep -i timeline   # on every database node, before any data is discarded"
+		return timelineCheck.Fail(c.provenance, clusterTarget,
+			"the leader %s is on timeline %s, which is older than timeline %s of %s",
+			leader.Node(), strconv.Itoa(leader.Status.Timeline), newestText, source).
+			Got("%s", c.describeRoles()).
+			Want("a leader on timeline %s", newestText).
+			WithRemedy(checks.Run(command))
+	}
+
+	if recent := c.describeRecentFailovers(history); len(recent) > 0 {
+		return timelineCheck.Warn(c.provenance, clusterTarget,
+			"the leader has changed in the last 24 hours (failovers: %s)", formatFailoverCount(len(recent), history)).
+			Got("%s", recent[max(0, len(recent)-maxItemsInMessage):]).
+			Want("no unplanned failover")
+	}
+
+	if !hasLeaderStatus || c.pollLeaders().ExactlyOne() != cluster.Yes {
+		finding := c.Unknown(timelineCheck, "there is no single leader to compare with timeline %s", newestText)
+		return c.causedByLostDCS(finding).CausedBy(leaderCheck.Ref(clusterTarget))
+	}
+	historyWasRead := c.hasMemberWith(func(m clusterMember) bool { return m.hasStatus() && m.HistoryError == nil })
+	if len(history) == 0 && !historyWasRead {
+		return c.causedByLostDCS(c.Unknown(timelineCheck, "no member reports the history of failovers"))
+	}
+	return timelineCheck.Pass(c.provenance, clusterTarget,
+		"timeline %s is the newest, and the leader has not changed in the last 24 hours%s",
+		newestText, c.missingStatusSuffix())
+}
+
+// longestHistory returns the longest list of failovers that any member reported.
+func (c clusterState) longestHistory() []failoverEvent {
+	var longest []failoverEvent
+	for _, member := range c.Members {
+		if history := parseFailovers(member.History); len(history) > len(longest) {
+			longest = history
+		}
+	}
+	return longest
+}
+
+// newestTimeline returns the highest known timeline, or 0 if none is known.
+// It also returns the source of that number, which is a node name or "the history".
+func (c clusterState) newestTimeline(history []failoverEvent) (timeline int, source string) {
+	for _, member := range c.Members {
+		if member.hasStatus() && member.Status.Timeline > timeline {
+			timeline, source = member.Status.Timeline, member.Node()
+		}
+	}
+
+	if len(history) > 0 && history[len(history)-1].newTimeline() > timeline {
+		return history[len(history)-1].newTimeline(), "the history"
+	}
+	return timeline, source
+}
+
+// describeRecentFailovers returns one line for each failover within recentFailoverWindow of the latest probe.
+func (c clusterState) describeRecentFailovers(history []failoverEvent) checks.TextLines {
+	now := slices.MaxFunc(c.Members, func(a, b clusterMember) int { return a.At.Compare(b.At) }).At
+
+	var lines checks.TextLines
+	for _, event := range history {
+		if event.at.IsZero() || now.Sub(event.at) >= recentFailoverWindow {
+			continue
+		}
+		at := checks.Amount(event.at.UTC().Format(time.RFC3339))
+		lines = append(lines, checks.Textf("%s: timeline %s, leader: %s",
+			at, strconv.Itoa(event.newTimeline()), cmp.Or(event.newLeader, "?")))
+	}
+	return lines
+}
+
+// formatFailoverCount returns the number of recent failovers. It adds "or more" if they fill the recorded history,
+// because the probe then may have dropped others.
+func formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount {
+	dated := xslices.Filter(history, func(event failoverEvent) bool { return !event.at.IsZero() })
+	if len(history) >= maxRecordedFailovers && recentCount == len(dated) {
+		return checks.Amount(strconv.Itoa(recentCount) + " or more")
+	}
+	return checks.Amount(strconv.Itoa(recentCount))
+}
+
+// forkedMember returns the member that began the leader's timeline according to the history, if that is not the leader.
+//
+// Every promotion begins a new timeline, so both members chose the same number, each while the other was away. Patroni
+// then neither rewinds the replica nor corrects the history
+// (update_cluster_history in https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py).
+func (c clusterState) forkedMember() (clusterMember, bool) {
+	leader, _ := c.soleLeader()
+	status := leader.latestStatus()
+	history := parseFailovers(leader.History)
+	if len(history) == 0 || !status.isRunningLeader() || status.Role == roleStandbyLeader {
+		return clusterMember{}, false
+	}
+
+	lastFailover := history[len(history)-1]
+	if lastFailover.newTimeline() != status.Timeline {
+		return clusterMember{}, false
+	}
+
+	for _, member := range c.Members {
+		if member.Node() != leader.Node() && strings.EqualFold(member.patroniName, lastFailover.newLeader) {
+			return member, true
+		}
+	}
+	return clusterMember{}, false
+}
+
+// reportTimelineFork returns the failure for a leader and another member that each began the same timeline.
+func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Finding {
+	node := forked.Node()
+	timeline := strconv.Itoa(leader.latestStatus().Timeline)
+
+	remedy := recopyForkedReplicaRemedy(node)
+	if len(c.Members) > 2 {
+		remedy = remedy.Then(checks.Advise("likewise reinit every replica that followed " + node + " while it led"))
+	}
+
+	return timelineCheck.Fail(c.provenance, clusterTarget,
+		"%s and %s each began timeline %s: replication does not make their databases equal again",
+		leader.Node(), node, timeline).
+		Got("%s leads on timeline %s, which %s began according to the history", leader.Node(), timeline, node).
+		Want("a timeline that the leader began").
+		WithRemedy(remedy, node)
+}

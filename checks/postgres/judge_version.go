@@ -1,0 +1,142 @@
+package postgres
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// supportedMajorVersion is the major version of PostgreSQL that Carbonio supports.
+const supportedMajorVersion = 16
+
+// majorVersion returns the major part of a PostgreSQL version number: 16 for 160004.
+func majorVersion(version int) int { return version / 10000 }
+
+// formatVersion returns a PostgreSQL version number in its usual form: "16.4" for 160004.
+func formatVersion(version int) string {
+	return fmt.Sprintf("%d.%d", majorVersion(version), version%10000)
+}
+
+// isTooOldFor reports whether the Carbonio release needs a newer major version of PostgreSQL.
+func isTooOldFor(version int, release platform.Release) bool {
+	return majorVersion(version) < supportedMajorVersion && !release.Before(platform.R25_6)
+}
+
+// newerVersion returns the newer of two dotted versions, such as "4.0.5". It compares each part as a number.
+func newerVersion(a, b string) string {
+	partsA, partsB := strings.Split(a, "."), strings.Split(b, ".")
+	for i := range min(len(partsA), len(partsB)) {
+		// Of two numbers without leading zeros, the longer one is the larger.
+		order := cmp.Or(cmp.Compare(len(partsA[i]), len(partsB[i])), cmp.Compare(partsA[i], partsB[i]))
+		if order > 0 {
+			return a
+		}
+		if order < 0 {
+			return b
+		}
+	}
+	return max(a, b)
+}
+
+// judgeMemberVersions compares a member's versions of PostgreSQL and Patroni with those of the other members.
+func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
+	node := member.Node()
+	version, provenance := member.postgresVersion()
+	if version <= 0 {
+		if c.isReplicaStarting(node) {
+			return versionCheck.Skip(member, node, "PostgreSQL on %s is not running yet", node)
+		}
+		return versionCheck.Unknown(member, node, "%s does not report its version of PostgreSQL", node).
+			CausedBy(agreementCheck.Ref(node), replicasCheck.Ref(node), leaderCheck.Ref(clusterTarget))
+	}
+
+	newestOfSameMajor := 0
+	for _, other := range c.Members {
+		if otherVersion, _ := other.postgresVersion(); majorVersion(otherVersion) == majorVersion(version) {
+			newestOfSameMajor = max(newestOfSameMajor, otherVersion)
+		}
+	}
+	finding := judgePostgresVersion(c.scope, provenance, node, version, newestOfSameMajor)
+	if finding.Status == checks.Fail {
+		return finding
+	}
+
+	// If the reference member's version is too old, that member fails instead of this one.
+	reference := c.referenceStatus().ServerVersion
+	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
+	if majorDiffers && !isTooOldFor(reference, c.scope.Vantage(node).Release) {
+		const command = "grep -E 'bin_dir|data_dir' /etc/patroni/config.yml   # RHEL: patroni.yml; replicas need the major version of the leader"
+		return versionCheck.Fail(provenance, node,
+			"%s runs PostgreSQL %s, another node runs %s: different major versions cannot replicate",
+			node, formatVersion(version), formatVersion(reference)).
+			Got("%s", formatVersion(version)).
+			Want("the same major version on every node").
+			WithRemedy(checks.RunOn(node, command).Repeatable())
+	}
+
+	if warning, isOutdated := c.warnOfOlderPatroni(member); isOutdated && finding.Status == checks.Pass {
+		return warning
+	}
+	return finding
+}
+
+// warnOfOlderPatroni returns a warning and true if another member runs a newer version of Patroni.
+func (c clusterState) warnOfOlderPatroni(member clusterMember) (checks.Finding, bool) {
+	newest := ""
+	for _, other := range c.Members {
+		newest = newerVersion(newest, other.latestStatus().Patroni.Version)
+	}
+	status := member.latestStatus()
+	if status.Patroni.Version == "" || status.Patroni.Version == newest {
+		return checks.Finding{}, false
+	}
+
+	restart := "systemctl restart patroni"
+	if status.hasLeaderRole() {
+		restart = moveLeaderCommand
+	}
+
+	node := member.Node()
+	got, want := checks.TruncateDetail(status.Patroni.Version), checks.TruncateDetail(newest)
+	warning := versionCheck.Warn(member, node, "%s runs Patroni %s, another node runs %s", node, got, want).
+		Got("%s", got).
+		Want("%s", want).
+		WithRemedy(checks.RunOn(node, "apt-get install --only-upgrade patroni   # RHEL: dnf update patroni\n"+restart))
+	return warning, true
+}
+
+// judgePostgresVersion checks that a node runs the supported major version of PostgreSQL, and is not behind newest,
+// the highest version that any node runs within the same major version.
+func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, version, newest int) checks.Finding {
+	release := scope.Vantage(node).Release
+	got, supported := formatVersion(version), strconv.Itoa(supportedMajorVersion)
+
+	switch {
+	case isTooOldFor(version, release):
+		const command = "pg_lsclusters   # pg_upgradecluster or pg_upgrade to 16, as the release notes describe"
+		return versionCheck.Fail(basis, node,
+			"%s runs PostgreSQL %s, but Carbonio %s needs %s", node, got, release, supported).
+			Got("%s", got).
+			Want("%s", supported).
+			WithRemedy(checks.RunOn(node, command).Repeatable())
+
+	case majorVersion(version) > supportedMajorVersion:
+		return versionCheck.Warn(basis, node, "%s runs PostgreSQL %s, which is newer than Carbonio supports", node, got).
+			Got("%s", got).
+			Want("%s", supported)
+
+	case version < newest:
+		command := "apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" +
+			patronictlPrefix + "restart carbonio-psql-cluster " + node + rhelConfigHint
+		return versionCheck.Warn(basis, node,
+			"%s runs PostgreSQL %s, another node runs %s", node, got, formatVersion(newest)).
+			Got("%s", got).
+			Want("%s", formatVersion(newest)).
+			WithRemedy(checks.RunOn(node, command), node)
+	}
+	return versionCheck.Pass(basis, node, "%s runs PostgreSQL %s", node, got)
+}

@@ -1,0 +1,370 @@
+package postgres
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+)
+
+type patroniResult = checks.ProbeResult[checks.NoParams, patroniData]
+
+// A clusterMember is one database node, with the data that its Patroni and its PostgreSQL reported.
+type clusterMember struct {
+	patroniResult
+	patroniData
+	// patroniName is the member's name in Patroni, which may differ from the node name.
+	patroniName string
+	// sql is empty if no login is configured or PostgreSQL did not respond.
+	sql           sqlData
+	sqlProvenance checks.Provenance
+}
+
+// Node returns the name of the node that the member runs on.
+func (m clusterMember) Node() string { return m.Target.Node }
+
+// hasStatus reports whether Patroni returned the member's status.
+func (m clusterMember) hasStatus() bool { return m.Status != nil }
+
+// lacksStatus reports whether Patroni did not return the member's status.
+func (m clusterMember) lacksStatus() bool { return m.Status == nil }
+
+// hasSQLData reports whether the probe logged in to the member's PostgreSQL and read its state.
+func (m clusterMember) hasSQLData() bool { return m.sql.Version > 0 }
+
+// hasResponded reports whether Patroni returned the member's status or its list of the cluster.
+func (m clusterMember) hasResponded() bool { return m.Status != nil || m.Cluster != nil }
+
+// postgresVersion returns PostgreSQL's version number, or 0 if it is unknown, and the provenance of that number.
+func (m clusterMember) postgresVersion() (int, checks.Provenance) {
+	if m.hasStatus() && m.Status.ServerVersion > 0 {
+		return m.Status.ServerVersion, m.Proof()
+	}
+	return m.sql.Version, m.sqlProvenance
+}
+
+// isPostgresDown reports whether, according to Patroni, PostgreSQL is neither running nor changing its state.
+func (m clusterMember) isPostgresDown() bool {
+	status := m.latestStatus()
+	return m.hasStatus() && status.State != stateRunning && status.State != stateStreaming && !status.isInTransition()
+}
+
+// timeSinceDCSContact returns how long before its response the member last reached the DCS, and whether that is known.
+// Both times come from the member's own clock, so clock skew does not matter.
+func (m clusterMember) timeSinceDCSContact() (time.Duration, bool) {
+	if m.lacksStatus() || m.Status.DCSLastSeen <= 0 || m.Date.IsZero() {
+		return 0, false
+	}
+	return max(0, m.Date.Sub(time.Unix(m.Status.DCSLastSeen, 0))), true
+}
+
+// A clusterState is the database cluster as observed from one node. A firewall may hide different members from
+// different nodes.
+type clusterState struct {
+	cluster.View[clusterMember]
+	scope checks.Scope
+	// provenance is the basis of findings about the whole cluster. It combines every probe that returned data.
+	provenance checks.Provenance
+}
+
+// buildClusterStates returns the state of the cluster for each node that ran the Patroni probe, keyed by that node.
+func buildClusterStates(scope checks.Scope, observations checks.Observations) map[string]clusterState {
+	type loginKey struct{ vantage, node string }
+	logins := map[loginKey]loginResult{}
+	for result := range loginProbe.Results(observations) {
+		logins[loginKey{result.Vantage, result.Target.Node}] = result
+	}
+
+	newMember := func(result patroniResult) clusterMember {
+		data, _ := result.Data()
+		login := logins[loginKey{result.Vantage, result.Target.Node}]
+		sql, _ := login.Data()
+		return clusterMember{patroniResult: result, patroniData: data, sql: sql, sqlProvenance: login.Proof()}
+	}
+
+	states := map[string]clusterState{}
+	for _, view := range cluster.ViewsByVantage(observations, patroniProbe, newMember) {
+		for i, member := range view.Members {
+			view.Members[i].patroniName = findPatroniName(member, view.Members)
+		}
+		states[view.Vantage] = clusterState{View: view, scope: scope, provenance: combineProvenance(view.Members)}
+	}
+	return states
+}
+
+// findPatroniName returns the member's name in Patroni. It prefers the member's own status, then any member's list of
+// the cluster, and falls back to the node name.
+func findPatroniName(member clusterMember, members []clusterMember) string {
+	if member.hasStatus() && member.Status.Patroni.Name != "" {
+		return member.Status.Patroni.Name
+	}
+
+	for _, reporter := range append([]clusterMember{member}, members...) {
+		if name := reporter.listingOf(member.Target).Name; name != "" {
+			return name
+		}
+	}
+	return member.Node()
+}
+
+// combineProvenance returns the combined provenance of the probes that returned data, or of all if none did.
+func combineProvenance(members []clusterMember) checks.Provenance {
+	var withData []checks.Provenance
+	for _, member := range members {
+		if _, ok := member.Data(); ok {
+			withData = append(withData, member.Proof())
+		}
+		if member.hasSQLData() {
+			withData = append(withData, member.sqlProvenance)
+		}
+	}
+
+	if len(withData) == 0 {
+		return checks.Combine(members...)
+	}
+	return checks.Combine(withData...)
+}
+
+func (c clusterState) filterMembers(keep func(clusterMember) bool) []clusterMember {
+	return xslices.Filter(c.Members, keep)
+}
+
+func (c clusterState) hasMemberWith(matches func(clusterMember) bool) bool {
+	return slices.ContainsFunc(c.Members, matches)
+}
+
+// membersWithListing returns the members that returned their list of the cluster.
+func (c clusterState) membersWithListing() []clusterMember {
+	return c.filterMembers(func(m clusterMember) bool { return m.Cluster != nil })
+}
+
+// isMissingFromListings reports whether at least one member lists the cluster, and no list includes this member.
+func (c clusterState) isMissingFromListings(member clusterMember) bool {
+	listsMember := func(reporter clusterMember) bool {
+		return slices.ContainsFunc(reporter.Cluster.Members, func(listed listedMember) bool {
+			return strings.EqualFold(listed.Name, member.patroniName)
+		})
+	}
+
+	reporters := c.membersWithListing()
+	return len(reporters) > 0 && !slices.ContainsFunc(reporters, listsMember)
+}
+
+// isLeader reports whether the member is a leader, according to its Patroni or its PostgreSQL.
+//
+// A member may still accept writes when its Patroni does not respond, or got no response from PostgreSQL. It is known
+// not to lead only if PostgreSQL is in recovery, refuses connections, or streams from another member.
+func (c clusterState) isLeader(member clusterMember) cluster.Tristate {
+	status := member.latestStatus()
+	if status.isRunningLeader() || member.hasSQLData() && !member.sql.InRecovery {
+		return cluster.Yes
+	}
+
+	refusesConnections := member.sql.Contact.State == peer.Refused || member.PostgresContact.State == peer.Refused
+	if member.hasSQLData() || refusesConnections || c.replicationState(member) == stateStreaming {
+		return cluster.No
+	}
+
+	if member.lacksStatus() || status.hasLeaderRole() && status.isInTransition() {
+		return cluster.Unknown
+	}
+	return cluster.No
+}
+
+// pollLeaders returns the members sorted by whether they are leaders.
+func (c clusterState) pollLeaders() cluster.PollResult[clusterMember] {
+	return cluster.Poll(c.Members, c.isLeader)
+}
+
+// soleLeader returns the leader and true if exactly one member is known to lead.
+// Otherwise it returns an empty member and false.
+func (c clusterState) soleLeader() (clusterMember, bool) {
+	leaders := c.pollLeaders().Yes
+	if len(leaders) != 1 {
+		return clusterMember{}, false
+	}
+	return leaders[0], true
+}
+
+// lockHolder returns the member that holds the leader lock.
+// It returns false if no member does, or if the members disagree about the holder.
+func (c clusterState) lockHolder() (clusterMember, bool) {
+	reporters := c.membersWithListing()
+	holders := c.filterMembers(func(member clusterMember) bool {
+		return slices.ContainsFunc(reporters, func(reporter clusterMember) bool {
+			return strings.EqualFold(reporter.Cluster.lockHolder(), member.patroniName)
+		})
+	})
+
+	if len(holders) != 1 {
+		return clusterMember{}, false
+	}
+	return holders[0], true
+}
+
+// referenceStatus returns the status that the members are compared with to find foreign ones.
+// That is the leader's status or, without one, the status that most members agree with.
+func (c clusterState) referenceStatus() memberStatus {
+	if leader, _ := c.soleLeader(); leader.hasStatus() {
+		return *leader.Status
+	}
+
+	var reference memberStatus
+	largestGroup := 0
+	members := c.filterMembers(clusterMember.hasStatus)
+	for _, member := range members {
+		group := xslices.Filter(members, func(other clusterMember) bool {
+			return other.Status.SystemID == member.Status.SystemID && !other.Status.isForeignTo(*member.Status)
+		})
+		if len(group) > largestGroup {
+			reference, largestGroup = *member.Status, len(group)
+		}
+	}
+	return reference
+}
+
+// isForeign reports whether the member's status shows that it belongs to another cluster or holds another database.
+func (c clusterState) isForeign(member clusterMember) bool {
+	return member.hasStatus() && member.Status.isForeignTo(c.referenceStatus())
+}
+
+// acceptsWrites reports whether the cluster has exactly one leader, and that leader can commit transactions.
+func (c clusterState) acceptsWrites() bool {
+	leader, ok := c.soleLeader()
+	return ok && leader.latestStatus().Role != roleStandbyLeader && !leader.sql.ReadOnly && !c.areCommitsBlocked()
+}
+
+// isStrictlySynchronous reports whether commits must wait for a synchronous standby even when there is none.
+func (c clusterState) isStrictlySynchronous() bool {
+	return c.isModeEnabled("synchronous_mode") && c.isModeEnabled("synchronous_mode_strict")
+}
+
+// areCommitsBlocked reports whether every commit waits for a synchronous standby that does not exist.
+//
+// The leader's own replication state takes precedence over the DCS. Until Patroni has chosen a standby, any streaming
+// replica can confirm commits. The DCS also keeps listing a lost standby for a while.
+func (c clusterState) areCommitsBlocked() bool {
+	leader, ok := c.soleLeader()
+	if !ok || !c.isStrictlySynchronous() {
+		return false
+	}
+
+	status := leader.latestStatus()
+	reportsSyncStates := xslices.All(status.Replication, func(s walSender) bool { return s.SyncState != "" })
+	if !status.isRunningLeader() || !reportsSyncStates {
+		return len(c.membersWithListing()) > 0 && !c.listsSynchronousStandby()
+	}
+	return !slices.ContainsFunc(status.Replication, func(s walSender) bool {
+		return s.SyncState == "sync" || s.SyncState == "quorum"
+	})
+}
+
+// listsSynchronousStandby reports whether the DCS lists at least one synchronous standby.
+func (c clusterState) listsSynchronousStandby() bool {
+	// All members read the same DCS, so the first list is enough.
+	reporters := c.membersWithListing()
+	return len(reporters) > 0 && slices.ContainsFunc(reporters[0].Cluster.Members, listedMember.isSynchronousStandby)
+}
+
+// isReplicaStarting reports whether the node is a replica whose PostgreSQL is being copied or started.
+// The check postgres.replicas already warns about such a node.
+func (c clusterState) isReplicaStarting(node string) bool {
+	startingStates := []string{stateCreatingReplica, "starting", "restarting"}
+	return c.hasMemberWith(func(member clusterMember) bool {
+		status := member.latestStatus()
+		return member.Node() == node && !status.hasLeaderRole() && slices.Contains(startingStates, status.State)
+	})
+}
+
+// hasSharedAPIAddress reports whether all members advertise the same API address, as with Carbonio's 127.0.0.1.
+// A member that tries to query another one then queries itself.
+func (c clusterState) hasSharedAPIAddress() bool {
+	return slices.ContainsFunc(c.membersWithListing(), func(reporter clusterMember) bool {
+		listed := reporter.Cluster.Members
+		return len(listed) > 1 && xslices.All(listed, func(m listedMember) bool {
+			return m.APIURL != "" && m.APIURL == listed[0].APIURL
+		})
+	})
+}
+
+// replicationState returns the state of the member's replication connection, as reported by the sending member.
+// It returns "" if no member sends WAL to it.
+func (c clusterState) replicationState(member clusterMember) string {
+	state := ""
+	for _, sender := range c.Members {
+		state = cmp.Or(sender.latestStatus().replicationStateOf(member.patroniName), state)
+		if state == stateStreaming {
+			break
+		}
+	}
+	return state
+}
+
+// hasLostDCS reports whether the member cannot reach the DCS, or reads outdated data from it.
+func (c clusterState) hasLostDCS(member clusterMember) bool {
+	if c.staleLockHolder(member) != "" {
+		return true
+	}
+
+	status := member.latestStatus()
+	sinceContact, _ := member.timeSinceDCSContact()
+	return member.hasStatus() &&
+		(status.FailsafeActive || sinceContact > c.lockTTL() || status.Unlocked && member.Cluster == nil)
+}
+
+// staleLockHolder returns the node that the member lists as the lock holder, if that node is in fact a running replica.
+// Otherwise it returns "". Such outdated data can come from a Consul that has lost its quorum but still responds.
+func (c clusterState) staleLockHolder(member clusterMember) string {
+	if member.Cluster == nil {
+		return ""
+	}
+
+	for _, other := range c.Members {
+		isListedHolder := strings.EqualFold(other.patroniName, member.Cluster.lockHolder())
+		if isListedHolder && other.latestStatus().State == stateRunning && c.isLeader(other) == cluster.No {
+			return other.Node()
+		}
+	}
+	return ""
+}
+
+// lockTTL returns how long a leader keeps the lock without renewing it. Patroni enforces a minimum of 20 seconds.
+func (c clusterState) lockTTL() time.Duration {
+	return time.Duration(min(max(c.numericSetting("ttl"), 20), 1<<31)) * time.Second
+}
+
+// numericSetting returns a number from Patroni's cluster-wide configuration. If no member reports a usable value,
+// it returns the playbook's value, which is also Patroni's default.
+func (c clusterState) numericSetting(key string) int64 {
+	for _, member := range c.Members {
+		if value, ok := parseJSONNumber(member.Config[key]); ok && value >= 0 && value < 1<<53 {
+			return int64(value)
+		}
+	}
+	return playbookSettings[key]
+}
+
+// isModeEnabled reports whether any member reports the Patroni mode as on. Patroni accepts the booleans of YAML 1.1.
+func (c clusterState) isModeEnabled(key string) bool {
+	return c.hasMemberWith(func(member clusterMember) bool {
+		value := strings.ToLower(strings.Trim(string(member.Config[key]), `"`))
+		return slices.Contains([]string{"true", "on", "yes", "1", "quorum"}, value)
+	})
+}
+
+// isFailsafeActive reports whether the members currently run without the DCS, in Patroni's failsafe mode.
+func (c clusterState) isFailsafeActive() bool {
+	return c.hasMemberWith(func(m clusterMember) bool { return m.latestStatus().FailsafeActive })
+}
+
+// membersReportingPause returns the members that report that automatic failover is paused.
+func (c clusterState) membersReportingPause() []clusterMember {
+	return c.filterMembers(func(m clusterMember) bool {
+		return m.latestStatus().Paused || m.Cluster != nil && m.Cluster.Paused
+	})
+}

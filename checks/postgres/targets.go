@@ -1,0 +1,106 @@
+package postgres
+
+import (
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// postgresSocketPath is the Unix socket on which PostgreSQL accepts local logins, on both Ubuntu and RHEL.
+const postgresSocketPath = "/var/run/postgresql/.s.PGSQL.5432"
+
+// A nodeTarget is the target of a probe that has no parameters.
+type nodeTarget = checks.Target[checks.NoParams]
+
+// isPatroniCluster reports whether the platform runs Patroni. The playbook installs Patroni if the inventory has at
+// least two database nodes.
+func isPatroniCluster(scope checks.Scope) bool {
+	return len(scope.Topology.With(platform.Database)) > 1
+}
+
+// patroniTargets returns the Patroni API of every database node, or nothing if there is no cluster.
+func patroniTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
+	if !isPatroniCluster(scope) {
+		return nil, nil
+	}
+
+	return xslices.Map(scope.Topology.With(platform.Database), func(node platform.Node) nodeTarget {
+		return nodeTarget{Name: node.Name, Node: node.Name, Address: node.At(patroniPort)}
+	}), nil
+}
+
+// loginTargets returns the PostgreSQL port of every database node, or nothing if no login is configured.
+func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginParams], error) {
+	login := loginSetting.Value(scope)
+	if login.User == "" || host.Secret == nil {
+		return nil, nil
+	}
+
+	var targets []checks.Target[loginParams]
+	for _, node := range scope.Topology.With(platform.Database) {
+		isThisNode := func(name string) bool { return strings.EqualFold(name, node.Name) }
+		params := loginParams{
+			Login:      login,
+			Unverified: slices.ContainsFunc(unverifiedNodesSetting.Value(scope), isThisNode),
+		}
+		if host.Files != nil && isThisNode(scope.Self().Node) {
+			if exists, _ := host.Exists(postgresSocketPath); exists {
+				params.Socket = postgresSocketPath
+			}
+		}
+
+		targets = append(targets, checks.Target[loginParams]{
+			Name:    node.Name,
+			Node:    node.Name,
+			Address: node.At(postgresPort),
+			Ask:     params,
+		})
+	}
+	return targets, nil
+}
+
+// unitTargets returns the local node if it is a database node that may be part of a Patroni cluster.
+func unitTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
+	node := scope.Node(scope.Self().Node)
+	mayBeClustered := isPatroniCluster(scope) || scope.Topology.Inventory == nil
+	if !mayBeClustered || !node.Has(platform.Database) {
+		return nil, nil
+	}
+	return []nodeTarget{{Name: node.Name, Node: node.Name}}, nil
+}
+
+// haproxyTargets returns the local node if it should run HAProxy.
+func haproxyTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
+	if len(expectedHAProxyPorts(scope, scope.Self().Node)) == 0 {
+		return nil, nil
+	}
+
+	node := scope.Node(scope.Self().Node)
+	return []nodeTarget{{Name: node.Name, Node: node.Name}}, nil
+}
+
+// expectedHAProxyPorts returns the ports on which HAProxy must listen on a node. In a cluster the playbook installs
+// HAProxy on every node except the LDAP servers, which need port 389 themselves (install_haproxy, haproxy.cfg).
+func expectedHAProxyPorts(scope checks.Scope, nodeName string) []int {
+	node := scope.Node(nodeName)
+	if scope.Topology.Inventory == nil || !isPatroniCluster(scope) || node.Has(platform.Directory, platform.Replica) {
+		return nil
+	}
+
+	var ports []int
+	if node.Has(platform.DBConnector) {
+		ports = append(ports, postgresPort)
+	}
+	if len(scope.Topology.With(platform.Directory)) > 1 {
+		ports = append(ports, ldapPort)
+	}
+	return append(ports, haproxyStatsPort)
+}
+
+// joinHostPort returns an address such as "mbox1.example.com:5432".
+func joinHostPort(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
