@@ -29,6 +29,7 @@ var Module = &checks.Module{
 	Settings:    []checks.AnySetting{maxRTTSetting, minMTUSetting, outboundSetting, traceSetting},
 	Judge:       judge,
 	RemedyScope: checks.RemedyInNetwork,
+	ChecksPaths: true,
 }
 
 var (
