@@ -10,12 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/schematest"
 	"carbonio-check/runner"
 )
 
 // TestObservationsSchema validates each line of an observations file against the published schema.
 func TestObservationsSchema(t *testing.T) {
-	schema := compileSchema(t, "../docs/observations.schema.json")
+	schema := schematest.CompileClosed(t, "../docs/observations.schema.json")
 	target := checks.Target[json.RawMessage]{Name: "mbox1:9092", Node: "mbox1", Address: "10.0.0.7:9092", Ask: json.RawMessage(`{"tcp":[9092]}`)}
 	node := runner.Node{
 		Run:     runner.Run{ID: "1", Tool: "0.2", Started: time.Unix(0, 0).UTC(), Took: time.Second},

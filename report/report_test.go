@@ -2,9 +2,13 @@ package report
 
 import (
 	"bytes"
+	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -13,6 +17,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/schematest"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -118,7 +123,7 @@ func TestNewSanitisesEverything(t *testing.T) {
 }
 
 func TestJSONSchema(t *testing.T) {
-	schema := compileSchema(t, "../docs/report.schema.json")
+	schema := schematest.CompileClosed(t, "../docs/report.schema.json")
 
 	for name, s := range scenarios() {
 		require.NoError(t, validateJSON(t, schema, render(t, WriteJSON, s.report(Options{}))), name)
@@ -140,13 +145,84 @@ func TestJSONSchema(t *testing.T) {
 	}
 }
 
-func compileSchema(t *testing.T, file string) *jsonschema.Schema {
-	t.Helper()
-	c := jsonschema.NewCompiler()
-	c.AssertFormat()
-	schema, err := c.Compile(file)
+// The published schema must accept the reports of every release with the same format version, past or future.
+func TestPublishedSchemaAcceptsOtherReleases(t *testing.T) {
+	schema := schematest.Compile(t, "../docs/report.schema.json")
+
+	future := strings.ReplaceAll(render(t, WriteJSON, faultsScenario().report(Options{})), `"check":`, `"mood": "", "check":`)
+	require.NoError(t, validateJSON(t, schema, strings.Replace(future, "{", `{"mood": "",`, 1)))
+
+	paths, err := filepath.Glob("../fixtures/released/testdata/*/*.json.gz")
 	require.NoError(t, err)
-	return schema
+
+	validated := 0
+	for _, path := range paths {
+		if document := readGzipFile(t, path); strings.Contains(document, `"`+Schema+`"`) {
+			require.NoError(t, validateJSON(t, schema, document), path)
+			validated++
+		}
+	}
+	require.Positive(t, validated)
+}
+
+func readGzipFile(t *testing.T, path string) string {
+	t.Helper()
+	compressed, err := os.ReadFile(path)
+	require.NoError(t, err)
+
+	decompressor, err := gzip.NewReader(bytes.NewReader(compressed))
+	require.NoError(t, err)
+	content, err := io.ReadAll(decompressor)
+	require.NoError(t, err)
+	return string(content)
+}
+
+// Only a finding that the runner turned into a skip has an own status. An outage keeps its status.
+func TestOwnStatus(t *testing.T) {
+	basis := checks.Inferred("n1")
+	probes := []checks.AnyProbe{checks.NewLocalProbe("p", func(context.Context, checks.Host) (int, error) { return 0, nil })}
+	check := &checks.Check{
+		ID:      "m.a",
+		Title:   "t",
+		Why:     "w",
+		Manual:  "m",
+		Remedy:  checks.Run("fix"),
+		Sources: []platform.Source{platform.Policy},
+		Probes:  probes,
+	}
+
+	group := check.Warn(basis, "group", "all are slow").AsGroup()
+	findings := []checks.Finding{
+		check.Fail(basis, "root", "down"),
+		check.Fail(basis, "failed", "closed").CausedBy(check.Ref("root")),
+		check.Unknown(basis, "unknown", "no reply").CausedBy(check.Ref("root")),
+		check.Fail(basis, "outage", "no quorum").CausedBy(check.Ref("root")).AsOutage(),
+		check.Skip(basis, "skipped", "does not apply"),
+		check.Warn(basis, "member", "slow").InGroup(group),
+		group,
+	}
+	suite, err := checks.Assemble(&checks.Module{
+		Name:   "m",
+		Checks: []*checks.Check{check},
+		Judge:  func(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) { return findings, nil },
+	})
+	require.NoError(t, err)
+
+	run := runner.MergedRun{Scope: checks.Scope{Vantages: []checks.Vantage{{Node: "n1"}}}}
+	statuses := map[string][2]checks.Status{}
+	for _, result := range New(RunInfo{}, nil, runner.Judge(suite, run), Options{}).Findings {
+		statuses[result.Target] = [2]checks.Status{result.Status, result.OwnStatus}
+	}
+
+	require.Equal(t, map[string][2]checks.Status{
+		"root":    {checks.Fail},
+		"failed":  {checks.Skip, checks.Fail},
+		"unknown": {checks.Skip, checks.Unknown},
+		"outage":  {checks.Fail},
+		"skipped": {checks.Skip},
+		"member":  {checks.Skip, checks.Warn},
+		"group":   {checks.Warn},
+	}, statuses)
 }
 
 func validateJSON(t *testing.T, schema *jsonschema.Schema, document string) error {

@@ -15,12 +15,15 @@ import (
 
 // A Result is a finding in its published form, with plain and sanitized strings.
 type Result struct {
-	Check    string            `json:"check"`
-	Target   string            `json:"target"`
-	Vantage  string            `json:"vantage"` // the node that ran the probe; empty for a platform-wide finding
-	Status   checks.Status     `json:"status"`
-	Message  string            `json:"message"`
-	Evidence map[string]string `json:"evidence,omitempty"`
+	Check   string        `json:"check"`
+	Target  string        `json:"target"`
+	Vantage string        `json:"vantage"` // the node that ran the probe; empty for a platform-wide finding
+	Status  checks.Status `json:"status"`
+	// OwnStatus is the status that the judge gave a finding before a root cause or a group turned it into a skip.
+	// It is empty unless BlockedBy is set, and in reports of releases before 0.4.0.
+	OwnStatus checks.Status     `json:"own_status,omitempty"`
+	Message   string            `json:"message"`
+	Evidence  map[string]string `json:"evidence,omitempty"`
 	// Pattern is a problem's Reason or Message with a placeholder instead of the target's name, if that occurs in it.
 	// Results that say the same thing about different targets have the same pattern.
 	Pattern string `json:"pattern,omitempty"`
@@ -164,8 +167,11 @@ func (r *Result) setRootCause(finding checks.Finding) {
 	}
 
 	r.BlockedBy = cause
-	if original := finding.Original; original != nil && original.Grouped {
-		r.ungrouped = &ownVerdict{original.Status, original.Message.String()}
+	if original := finding.Original; original != nil {
+		r.OwnStatus = original.Status
+		if original.Grouped {
+			r.ungrouped = &ownVerdict{original.Status, original.Message.String()}
+		}
 	}
 }
 

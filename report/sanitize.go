@@ -70,6 +70,10 @@ func (r Result) sanitized() Result {
 	if !slices.Contains(checks.Statuses, r.Status) {
 		r.Status = checks.Unknown
 	}
+	if r.OwnStatus != "" && !slices.Contains(checks.Statuses, r.OwnStatus) {
+		r.OwnStatus = checks.Unknown
+	}
+
 	for i := range r.Sources {
 		sanitizeInPlace(&r.Sources[i].Title)
 	}

@@ -116,6 +116,7 @@ func newBlocked(id, target, byCheck, byTarget string) checks.Finding {
 	f := newFinding(checks.Skip, id, target, "blocked by %s %s", byCheck, byTarget)
 	cause := fakeCheck(byCheck).Ref(byTarget)
 	f.Cause = &cause
+	f.Original = &checks.OriginalVerdict{Status: checks.Unknown, Message: checks.Textf("could not check")}
 	return f
 }
 

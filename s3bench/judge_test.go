@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/schematest"
 	"carbonio-check/report/terminal"
 )
 
@@ -348,8 +349,7 @@ func TestTTY(t *testing.T) {
 }
 
 func TestJSONFollowsItsSchema(t *testing.T) {
-	schema, err := jsonschema.NewCompiler().Compile("../docs/s3bench.schema.json")
-	require.NoError(t, err)
+	schema := schematest.CompileClosed(t, "../docs/s3bench.schema.json")
 
 	mail := troubledResult()
 	mail.Config = Config{Workload: WorkloadMail}.WithDefaults()
@@ -367,7 +367,7 @@ func TestJSONFollowsItsSchema(t *testing.T) {
 		assert.Equal(t, r.Steps, again.Steps)
 		assert.Equal(t, r.Config, again.Config)
 	}
-	_, err = ParseResult([]byte(`{"schema":"carbonio-check/report/v1"}`))
+	_, err := ParseResult([]byte(`{"schema":"carbonio-check/report/v1"}`))
 	assert.Error(t, err)
 }
 

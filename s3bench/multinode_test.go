@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/schematest"
 	"carbonio-check/report/terminal"
 )
 
@@ -42,8 +43,7 @@ func TestMultiNodeResult(t *testing.T) {
 		checkstest.Golden(t, "testdata/"+name+".txt", b.String())
 	}
 
-	schema, err := jsonschema.NewCompiler().Compile("../docs/s3bench-together.schema.json")
-	require.NoError(t, err)
+	schema := schematest.CompileClosed(t, "../docs/s3bench-together.schema.json")
 
 	for _, together := range []MultiNodeResult{both, failing, empty} {
 		var b bytes.Buffer
