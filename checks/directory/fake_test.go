@@ -30,49 +30,52 @@ import (
 	"carbonio-check/platform"
 )
 
-// secret is the password of cn=config on every fake.
-const secret = "s3cret"
+// rootPassword is the password of cn=config on every fake server.
+const rootPassword = "s3cret"
 
-// A fake is a directory server that answers what it holds.
-type fake struct {
-	tls      *tls.Config // nil: it refuses StartTLS
-	mute     bool        // it shakes hands, and answers no question
-	csns     func(asked int) []string
-	ids      []string
-	syncrepl []string
-	links    map[string]string // the connection by provider
-	entries  string
-	glue     []string                     // what only stands in for an entry
-	unstored bool                         // the root entry is made up for who asks
-	barred   string                       // olcReadOnly
-	used     string                       // pages of 1000
-	reflects func(password string) string // what it says when it refuses a login
-	refuses  int                          // the code with which it refuses changes
-	told     string
-	shelf    *shelf // where canaries land
-	keeps    bool   // it deletes nothing itself
+// A fakeServer is an LDAP server whose responses come from its fields.
+type fakeServer struct {
+	tls  *tls.Config // The server refuses StartTLS if tls is nil.
+	mute bool        // A mute server completes the handshake but answers no search.
 
-	mu      sync.Mutex
-	asked   int
-	bound   map[int]bool
-	release chan struct{}
+	csns            func(query int) []string
+	ids             []string
+	syncrepl        []string
+	links           map[string]string // links maps each provider to the value of olmSRConnection.
+	entries         string
+	glue            []string // glue holds the DNs of placeholder entries.
+	rootIsSynthetic bool     // A synthetic root entry is generated for each search and is not stored.
+	readOnly        string   // readOnly is the value of olcReadOnly.
+	usedLogPages    string   // The access log has a maximum of 1000 pages.
+
+	loginErrorText   func(password string) string // If loginErrorText is set, every login fails with its result.
+	receivedPassword string
+	writeResultCode  int // If writeResultCode is not 0, every add fails with that code.
+	store            *entryStore
+	refusesDeletes   bool
+
+	mu         sync.Mutex
+	csnQueries int
+	bound      map[int]bool
+	release    chan struct{}
 }
 
-// A shelf holds entries; servers that share one replicate at once.
-type shelf struct {
-	mu      sync.Mutex
-	entries map[string]bool
-	deleted int
-	stuck   bool   // nothing can be taken away
-	added   func() // called when something was added
+// An entryStore holds the canary entries. Fake servers that share one store replicate instantly.
+type entryStore struct {
+	mu             sync.Mutex
+	entries        map[string]bool
+	deleted        int
+	refusesDeletes bool
+	onAdd          func()
 }
 
-// start serves the fake, and returns where.
-func (f *fake) start(t *testing.T) string {
+// start runs the fake server and returns its address.
+func (f *fakeServer) start(t *testing.T) string {
 	t.Helper()
 	f.bound, f.release = map[int]bool{}, make(chan struct{})
 	server, err := gldap.NewServer(gldap.WithLogger(hclog.New(&hclog.LoggerOptions{Output: io.Discard})))
 	require.NoError(t, err)
+
 	mux, err := gldap.NewMux()
 	require.NoError(t, err)
 	require.NoError(t, mux.Bind(f.bind))
@@ -81,19 +84,20 @@ func (f *fake) start(t *testing.T) string {
 	require.NoError(t, mux.Add(f.add))
 	require.NoError(t, mux.Delete(f.delete))
 	require.NoError(t, server.Router(mux))
-	address := unused(t)
+
+	address := unusedAddress(t)
 	done := make(chan struct{})
 	go func() { defer close(done); _ = server.Run(address) }()
 	for !server.Ready() {
 		time.Sleep(time.Millisecond)
 	}
+
 	t.Cleanup(func() { close(f.release); _ = server.Stop(); <-done })
 	return address
 }
 
-// unused is an address that nobody listens on: not the usual one, where another
-// test might take the port before we do.
-func unused(t *testing.T) string {
+// unusedAddress returns a free address. It avoids 127.0.0.1, where another test might take the port first.
+func unusedAddress(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.89.0.1:0")
 	require.NoError(t, err)
@@ -101,7 +105,7 @@ func unused(t *testing.T) string {
 	return l.Addr().String()
 }
 
-func (f *fake) startTLS(w *gldap.ResponseWriter, r *gldap.Request) {
+func (f *fakeServer) startTLS(w *gldap.ResponseWriter, r *gldap.Request) {
 	code := gldap.ResultSuccess
 	if f.tls == nil {
 		code = gldap.ResultProtocolError
@@ -114,53 +118,58 @@ func (f *fake) startTLS(w *gldap.ResponseWriter, r *gldap.Request) {
 	}
 }
 
-func (f *fake) bind(w *gldap.ResponseWriter, r *gldap.Request) {
+func (f *fakeServer) bind(w *gldap.ResponseWriter, r *gldap.Request) {
 	m, err := r.GetSimpleBindMessage()
 	code := gldap.ResultInvalidCredentials
-	if err == nil && f.reflects != nil {
-		f.told = string(m.Password)
-		_ = w.Write(r.NewBindResponse(gldap.WithResponseCode(code), gldap.WithDiagnosticMessage(f.reflects(f.told))))
+	if err == nil && f.loginErrorText != nil {
+		f.receivedPassword = string(m.Password)
+		_ = w.Write(r.NewBindResponse(gldap.WithResponseCode(code), gldap.WithDiagnosticMessage(f.loginErrorText(f.receivedPassword))))
 		return
 	}
-	if err == nil && m.UserName == root && string(m.Password) == secret {
+
+	if err == nil && m.UserName == rootDN && string(m.Password) == rootPassword {
 		code = gldap.ResultSuccess
 		f.mu.Lock()
 		f.bound[r.ConnectionID()] = true
 		f.mu.Unlock()
 	}
+
 	_ = w.Write(r.NewBindResponse(gldap.WithResponseCode(code)))
 }
 
-func (f *fake) search(w *gldap.ResponseWriter, r *gldap.Request) {
+func (f *fakeServer) search(w *gldap.ResponseWriter, r *gldap.Request) {
 	if f.mute {
 		<-f.release
 	}
+
 	m, err := r.GetSearchMessage()
 	if err != nil {
 		return
 	}
+
 	f.mu.Lock()
 	allowed := f.bound[r.ConnectionID()]
 	f.mu.Unlock()
 	give := func(dn string, attributes map[string][]string) {
 		_ = w.Write(r.NewSearchResponseEntry(dn, gldap.WithAttributes(attributes)))
 	}
+
 	code := gldap.ResultNoSuchObject
 	if allowed && m.BaseDN == "" && m.Scope == gldap.WholeSubtree {
-		f.givesGlue(w, r)
+		f.sendGlueEntries(w, r)
 		code = gldap.ResultSuccess
-	} else if (m.BaseDN == "" || allowed) && f.gives(m.BaseDN, give) {
+	} else if (m.BaseDN == "" || allowed) && f.sendEntries(m.BaseDN, give) {
 		code = gldap.ResultSuccess
 	}
+
 	_ = w.Write(r.NewSearchDoneResponse(gldap.WithResponseCode(code)))
 }
 
-// givesGlue gives what stands in for other entries. The attributes come in the
-// order in which slapd sends them: those that are stored first.
-func (f *fake) givesGlue(w *gldap.ResponseWriter, r *gldap.Request) {
+// sendGlueEntries sends the root entry and the placeholder entries. Like slapd, it sends stored attributes first.
+func (f *fakeServer) sendGlueEntries(w *gldap.ResponseWriter, r *gldap.Request) {
 	root := r.NewSearchResponseEntry("")
 	names := []string{"contextCSN", "entryDN"}
-	if f.unstored {
+	if f.rootIsSynthetic {
 		slices.Reverse(names)
 	}
 	for _, name := range names {
@@ -172,81 +181,85 @@ func (f *fake) givesGlue(w *gldap.ResponseWriter, r *gldap.Request) {
 	}
 }
 
-// gives gives what is found at and below an entry, if there is one.
-func (f *fake) gives(base string, give func(dn string, attributes map[string][]string)) bool {
+// sendEntries sends the entries at and below base, and reports whether base exists.
+func (f *fakeServer) sendEntries(base string, give func(dn string, attributes map[string][]string)) bool {
 	switch base {
 	case "":
 		f.mu.Lock()
-		asked := f.asked
-		f.asked++
+		query := f.csnQueries
+		f.csnQueries++
 		f.mu.Unlock()
-		give("", map[string][]string{"contextCSN": f.csns(asked)})
+		give("", map[string][]string{"contextCSN": f.csns(query)})
 	case "cn=config":
 		give("cn=config", map[string][]string{"olcServerID": f.ids})
-		give("olcDatabase={3}mdb,cn=config", map[string][]string{"olcSuffix": {""}, "olcSyncrepl": f.syncrepl, "olcMirrorMode": {"TRUE"}, "olcReadOnly": {f.barred}})
+		give("olcDatabase={3}mdb,cn=config", map[string][]string{"olcSuffix": {""}, "olcSyncrepl": f.syncrepl, "olcMirrorMode": {"TRUE"}, "olcReadOnly": {f.readOnly}})
 	case "cn=Databases,cn=Monitor":
-		give("cn=Database 2", map[string][]string{"namingContexts": {"cn=accesslog"}, "olmMDBPagesMax": {"1000"}, "olmMDBPagesUsed": {f.used}, "olmMDBEntries": {"7"}})
+		give("cn=Database 2", map[string][]string{"namingContexts": {"cn=accesslog"}, "olmMDBPagesMax": {"1000"}, "olmMDBPagesUsed": {f.usedLogPages}, "olmMDBEntries": {"7"}})
 		give("cn=Database 3", map[string][]string{"namingContexts": {""}, "olmMDBPagesMax": {"1000"}, "olmMDBPagesUsed": {"40"}, "olmMDBEntries": {f.entries}})
 		for provider, conn := range f.links {
 			give("cn=Consumer", map[string][]string{"olmSRProviderURIList": {provider}, "olmSRConnection": {conn}, "olmSRSyncPhase": {"Persist"}})
 		}
-	case canaryParent: // none is left
+	case canaryParentDN:
 	case "cn=Start,cn=Time,cn=Monitor":
 		give(base, map[string][]string{"monitorTimestamp": {"20251122004800Z"}})
 	default:
-		f.shelf.mu.Lock()
-		there := f.shelf.entries[base]
-		f.shelf.mu.Unlock()
+		f.store.mu.Lock()
+		there := f.store.entries[base]
+		f.store.mu.Unlock()
 		if there {
 			give(base, map[string][]string{"entryCSN": {csn1[:len(csn1)-8] + f.ids[0] + csn1[len(csn1)-7:]}})
 		}
 		return there
 	}
+
 	return true
 }
 
-func (f *fake) add(w *gldap.ResponseWriter, r *gldap.Request) {
+func (f *fakeServer) add(w *gldap.ResponseWriter, r *gldap.Request) {
 	m, err := r.GetAddMessage()
 	if err != nil {
 		return
 	}
-	if f.refuses != 0 {
-		_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse), gldap.WithResponseCode(f.refuses), gldap.WithDiagnosticMessage("operation restricted")))
+
+	if f.writeResultCode != 0 {
+		_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse), gldap.WithResponseCode(f.writeResultCode), gldap.WithDiagnosticMessage("operation restricted")))
 		return
 	}
-	f.shelf.mu.Lock()
-	f.shelf.entries[m.DN] = true
-	f.shelf.mu.Unlock()
-	if f.shelf.added != nil {
-		f.shelf.added()
+
+	f.store.mu.Lock()
+	f.store.entries[m.DN] = true
+	f.store.mu.Unlock()
+	if f.store.onAdd != nil {
+		f.store.onAdd()
 	}
+
 	_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse), gldap.WithResponseCode(gldap.ResultSuccess)))
 }
 
-func (f *fake) delete(w *gldap.ResponseWriter, r *gldap.Request) {
+func (f *fakeServer) delete(w *gldap.ResponseWriter, r *gldap.Request) {
 	m, err := r.GetDeleteMessage()
 	if err != nil {
 		return
 	}
 	code := gldap.ResultUnwillingToPerform
-	f.shelf.mu.Lock()
-	if !f.keeps && !f.shelf.stuck {
+	f.store.mu.Lock()
+	if !f.refusesDeletes && !f.store.refusesDeletes {
 		code = gldap.ResultSuccess
-		delete(f.shelf.entries, m.DN)
-		f.shelf.deleted++
+		delete(f.store.entries, m.DN)
+		f.store.deleted++
 	}
-	f.shelf.mu.Unlock()
+	f.store.mu.Unlock()
 	_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationDelResponse), gldap.WithResponseCode(code)))
 }
 
-// An authority signs the certificates of the fakes.
-type authorityOf struct {
+// A testCA signs the certificates of the fake servers.
+type testCA struct {
 	pem  string
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
 
-func newAuthority(t *testing.T) authorityOf {
+func newTestCA(t *testing.T) testCA {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
@@ -256,10 +269,10 @@ func newAuthority(t *testing.T) authorityOf {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, cert, cert, key.Public(), key)
 	require.NoError(t, err)
-	return authorityOf{string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), cert, key}
+	return testCA{string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), cert, key}
 }
 
-func (a authorityOf) issue(t *testing.T, from, until time.Time, common string, names ...string) *tls.Config {
+func (a testCA) issue(t *testing.T, from, until time.Time, common string, names ...string) *tls.Config {
 	t.Helper()
 	cert := &x509.Certificate{
 		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: common}, DNSNames: names, NotBefore: from, NotAfter: until,
@@ -270,73 +283,74 @@ func (a authorityOf) issue(t *testing.T, from, until time.Time, common string, n
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: a.key}}}
 }
 
-// A lab is two masters of which the tests serve what they like.
-type lab struct {
-	ca    authorityOf
-	scope checks.Scope
-	host  checks.Host
-	at    map[string]string // where an address of the platform really is
-	fails error             // of a dial to where nobody listens
+// A testPlatform has two LDAP masters, for which each test starts the fake servers that it needs.
+type testPlatform struct {
+	ca              testCA
+	scope           checks.Scope
+	host            checks.Host
+	listenAddresses map[string]string // listenAddresses maps a platform address to the address of its fake.
+	dialError       error             // dialError is returned for an address that has no fake.
 }
 
 const (
-	one = "ldap1.example.com"
-	two = "ldap2.example.com"
+	firstMaster  = "ldap1.example.com"
+	secondMaster = "ldap2.example.com"
 )
 
-// localConfig is Carbonio's, of keys and their values.
+// localConfig returns the text of Carbonio's localconfig.xml for alternating keys and values.
 var localConfig = carbonio.LocalConfig
 
-func newLab(t *testing.T) *lab {
+func newTestPlatform(t *testing.T) *testPlatform {
 	t.Helper()
-	l := &lab{ca: newAuthority(t), at: map[string]string{}, fails: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}}
-	l.scope = checkstest.Scope(checkstest.Node(one, "10.0.0.1", platform.Directory), checkstest.Node(two, "10.0.0.2", platform.Directory))
+	l := &testPlatform{ca: newTestCA(t), listenAddresses: map[string]string{}, dialError: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}}
+	l.scope = checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.Directory), checkstest.Node(secondMaster, "10.0.0.2", platform.Directory))
 	l.scope.Topology.Inventory = &platform.Inventory{}
 	l.host = checks.Host{
 		Files: checkstest.FakeFiles(map[string]string{
 			"opt/zextras/conf/ca/ca.pem":       l.ca.pem,
-			"opt/zextras/conf/localconfig.xml": localConfig("ldap_root_password", secret),
+			"opt/zextras/conf/localconfig.xml": localConfig("ldap_root_password", rootPassword),
 		}),
 		Machine: checkstest.FakeMachine{},
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-			if at := l.at[address]; at != "" {
+			if at := l.listenAddresses[address]; at != "" {
 				return (&net.Dialer{}).DialContext(ctx, network, at)
 			}
-			return nil, l.fails
+			return nil, l.dialError
 		}},
 	}
+
 	return l
 }
 
-// serve puts a fake at a master's port 389.
-func (l *lab) serve(t *testing.T, i int, f *fake) {
+// serve starts f as port 389 of the node with index i.
+func (l *testPlatform) serve(t *testing.T, i int, f *fakeServer) {
 	t.Helper()
-	l.at[netip.AddrPortFrom(l.scope.Topology.Nodes[i].Address, 389).String()] = f.start(t)
+	l.listenAddresses[netip.AddrPortFrom(l.scope.Topology.Nodes[i].Address, 389).String()] = f.start(t)
 }
 
-// well is a fake that is as it should be: the one of two masters at i.
-func (l *lab) well(t *testing.T, i int, s *shelf) *fake {
+// healthyServer returns a correctly configured fake for the master with index i, which is 0 or 1.
+func (l *testPlatform) healthyServer(t *testing.T, i int, s *entryStore) *fakeServer {
 	t.Helper()
-	names := []string{one, two}
+	names := []string{firstMaster, secondMaster}
 	other := "ldap://" + names[1-i] + ":389/"
-	return &fake{
+	return &fakeServer{
 		tls:      l.ca.issue(t, time.Now().Add(-time.Hour), time.Now().AddDate(0, 1, 0), names[i], names[i]),
 		csns:     func(int) []string { return []string{csn1, csn2} },
 		ids:      []string{string('1' + rune(i))},
-		syncrepl: []string{"{0}rid=100 provider=" + other + " bindmethod=simple binddn=uid=zmreplica,cn=admins,cn=zimbra credentials=" + secret + " starttls=critical filter=\"(objectclass=*)\""},
+		syncrepl: []string{"{0}rid=100 provider=" + other + " bindmethod=simple binddn=uid=zmreplica,cn=admins,cn=zimbra credentials=" + rootPassword + " starttls=critical filter=\"(objectclass=*)\""},
 		links:    map[string]string{other: "IP=10.0.0.1:389"},
-		entries:  "100", used: "40", shelf: s,
+		entries:  "100", usedLogPages: "40", store: s,
 	}
 }
 
 const (
-	csn1  = "20261122004857.148561Z#000000#001#000000"
-	csn2  = "20261122004857.204598Z#000000#002#000000"
-	later = "20261122004900.304598Z#000000#002#000000"
+	csn1      = "20261122004857.148561Z#000000#001#000000"
+	csn2      = "20261122004857.204598Z#000000#002#000000"
+	laterCSN2 = "20261122004900.304598Z#000000#002#000000"
 )
 
-// find gives the findings of a check as "status target: message".
-func find(findings []checks.Finding, check *checks.Check) []string {
+// renderFindingsOf returns the findings of one check as "status target: message".
+func renderFindingsOf(findings []checks.Finding, check *checks.Check) []string {
 	var out []string
 	for _, f := range findings {
 		if f.Check == check {
@@ -346,33 +360,33 @@ func find(findings []checks.Finding, check *checks.Check) []string {
 	return out
 }
 
-// plenty is for a look that ends long before, on any machine.
-const plenty = 30 * time.Second
+// generousTimeout is far longer than a probe of responding servers takes on any machine.
+const generousTimeout = 30 * time.Second
 
-// look observes the servers within a time, and judges.
-func (l *lab) look(t *testing.T, timeout time.Duration) (snapshot, []checks.Finding) {
+// observeAndJudge probes the servers within the timeout, and returns the data and the findings.
+func (l *testPlatform) observeAndJudge(t *testing.T, timeout time.Duration) (directorySnapshot, []checks.Finding) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
-	seen, err := observe(ctx, l.host, l.target(t))
+	data, err := observeServers(ctx, l.host, l.target(t))
 	require.NoError(t, err)
-	for _, word := range []string{secret, "credentials"} {
-		require.NotContains(t, string(raw(t, seen)), word)
+	for _, word := range []string{rootPassword, "credentials"} {
+		require.NotContains(t, string(mustMarshal(t, data)), word)
 	}
-	return seen, judged(t, l.scope, servers, l.target(t), seen, nil)
+	return data, judgeObservation(t, l.scope, serversProbe, l.target(t), data, nil)
 }
 
-// target is all servers.
-func (l *lab) target(t *testing.T) checks.Target[ask] {
+// target returns the single target of the servers probe.
+func (l *testPlatform) target(t *testing.T) checks.Target[serversParams] {
 	t.Helper()
-	targets, err := targets(l.scope, l.host)
+	targets, err := serversTargets(l.scope, l.host)
 	require.NoError(t, err)
 	require.Len(t, targets, 1)
 	return targets[0]
 }
 
-// statuses gives "check target" of what is not a pass.
-func statuses(findings []checks.Finding) map[string]checks.Status {
+// problemStatuses returns the status of every finding that neither passed nor was skipped, keyed by "check target".
+func problemStatuses(findings []checks.Finding) map[string]checks.Status {
 	out := map[string]checks.Status{}
 	for _, f := range findings {
 		if f.Status != checks.Pass && f.Status != checks.Skip {

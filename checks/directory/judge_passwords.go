@@ -5,38 +5,60 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 )
 
-func judgePasswords(s checks.ProbeResult[trial, binds]) checks.Finding {
-	node := s.Target.Name
-	seen, got := s.Data()
-	switch {
-	case !got:
-		f := passwords.UnknownFromProbe(s, node)
-		for _, m := range s.Target.Ask.Masters {
-			f = f.CausedBy(reachable.Ref(m.Name), checks.PortRef(m.Name, ldapPort, "tcp"), checks.PingRef(m.Name))
+// judgePasswords checks that a master accepted all of a node's LDAP passwords.
+func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) checks.Finding {
+	node := result.Target.Name
+	data, ok := result.Data()
+	if !ok {
+		finding := passwordsCheck.UnknownFromProbe(result, node)
+		for _, master := range cluster.NodeNames(result.Target.Ask.Masters) {
+			finding = finding.CausedBy(
+				reachableCheck.Ref(master), checks.PortRef(master, ldapPort, "tcp"), checks.PingRef(master))
 		}
-		return f
-	case len(seen.Accepted)+len(seen.Refused) == 0:
-		return passwords.Skip(s, node, "the local configuration of %s has no password for the directory", node)
-	case len(seen.Refused) == 0:
-		return passwords.Pass(s, node, "the directory accepts the passwords of %s: %s", node, strings.Join(seen.Accepted, ", "))
+		return finding
 	}
-	verdict, stops := passwords.Fail, "its services cannot log in"
-	if i := slices.IndexFunc(accounts, func(a account) bool { return slices.Contains(seen.Refused, a.key) }); i >= 0 { // the worst is the first
-		if stops = accounts[i].stops; accounts[i].minor {
-			verdict = passwords.Warn
-		}
+
+	if len(data.Accepted)+len(data.Refused) == 0 {
+		return passwordsCheck.Skip(result, node, "the local configuration of %s has no password for the directory", node)
 	}
-	return verdict(s, node, "the directory refuses %s of %s: %s", strings.Join(seen.Refused, ", "), node, stops).
-		Got("invalid credentials (49), from %s", seen.Master).Want("the login is accepted").
-		WithRemedy(setPasswords(seen.Refused...), seen.Refused...)
+	if len(data.Refused) == 0 {
+		return passwordsCheck.Pass(result, node,
+			"the directory accepts the passwords of %s: %s", node, strings.Join(data.Accepted, ", "))
+	}
+
+	account := mostImportantAccount(data.Refused)
+	verdict := passwordsCheck.Fail
+	if account.isMinor {
+		verdict = passwordsCheck.Warn
+	}
+	return verdict(result, node,
+		"the directory refuses %s of %s: %s", strings.Join(data.Refused, ", "), node, account.impact).
+		Got("invalid credentials (49), from %s", data.Master).
+		Want("the login is accepted").
+		WithRemedy(setPasswordsRemedy(data.Refused...), data.Refused...)
 }
 
-// setPasswords ends with the command that asks, which would take a line after it for the answer.
-func setPasswords(keys ...string) checks.Remedy {
-	list := strings.Join(keys, " ")
-	return checks.Advise("the master on which they were last changed shows the right ones: su - zextras -c 'zmlocalconfig -s "+list+"'").Then(
+// mostImportantAccount returns the first of serviceAccounts that has one of the password keys.
+// If all keys are unknown, it returns an account with a generic impact.
+func mostImportantAccount(passwordKeys []string) serviceAccount {
+	for _, account := range serviceAccounts {
+		if slices.Contains(passwordKeys, account.passwordKey) {
+			return account
+		}
+	}
+	return serviceAccount{impact: "its services cannot log in"}
+}
+
+// setPasswordsRemedy returns the steps that set the passwords in a node's local configuration.
+// The prompting command comes last, because it would read any line pasted after it as a password.
+func setPasswordsRemedy(passwordKeys ...string) checks.Remedy {
+	keys := strings.Join(passwordKeys, " ")
+	return checks.Advise("the master on which they were last changed shows the right ones: su - zextras -c 'zmlocalconfig -s "+keys+"'").Then(
 		checks.Advise("enter them when asked, and then restart Carbonio on the node"),
-		checks.RunHere(`su - zextras -c 'for key in `+list+`; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done'`))
+		checks.RunHere(`su - zextras -c 'for key in `+keys+
+			`; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done'`),
+	)
 }

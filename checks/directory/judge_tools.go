@@ -10,118 +10,185 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-type report = checks.ProbeResult[checks.NoParams, outputs]
+type toolsResult = checks.ProbeResult[checks.NoParams, toolsData]
 
-func judgeTools(scope checks.Scope, r report) []checks.Finding {
-	said, got := r.Data()
-	v := snapshot{Members: membersOf(serversOf(scope.Topology))}
-	switch {
-	case !got:
-		return []checks.Finding{tools.UnknownFromProbe(r, "zmreplchk")}
-	case len(v.Members) < 2 && scope.Topology.Inventory == nil:
-		return []checks.Finding{unlisted(tools, r, "zmreplchk")}
-	case len(v.Members) < 2:
-		return []checks.Finding{tools.Skip(r, "zmreplchk", "the platform has only one directory server: nothing is replicated")}
-	case len(v.masters()) < 2:
-		return []checks.Finding{v.judgeReplchk(r, said.Replchk, said.Before)}
+// The findings about Carbonio's replication tools have the tool's name as their target.
+const (
+	replchkTarget = "zmreplchk"
+	mmrToolTarget = "zmldapmmrtool"
+)
+
+// judgeTools returns a finding for zmreplchk and, if the platform has several masters, one for zmldapmmrtool.
+func judgeTools(scope checks.Scope, result toolsResult) []checks.Finding {
+	data, ok := result.Data()
+	if !ok {
+		return []checks.Finding{toolsCheck.UnknownFromProbe(result, replchkTarget)}
 	}
-	return []checks.Finding{v.judgeReplchk(r, said.Replchk, said.Before), v.judgeMMRTool(r, said.MMRTool)}
+
+	expected := directorySnapshot{Members: newServerStates(listLDAPServers(scope.Topology))}
+	if len(expected.Members) < 2 {
+		if scope.Topology.Inventory == nil {
+			return []checks.Finding{unknownWithoutInventory(toolsCheck, result, replchkTarget)}
+		}
+		return []checks.Finding{toolsCheck.Skip(result, replchkTarget,
+			"the platform has only one directory server: nothing is replicated")}
+	}
+
+	findings := []checks.Finding{judgeReplchk(result, data, expected)}
+	if len(expected.masters()) >= 2 {
+		findings = append(findings, judgeMMRTool(result, data.MMRTool, expected))
+	}
+	return findings
 }
 
-func (v snapshot) judgeReplchk(r report, o output[[]status], before []status) checks.Finding {
-	const target = "zmreplchk"
-	switch {
-	case o.Unseen != checks.ProbeError{}:
-		return tools.Unknown(r, target, "zmreplchk did not run: %s", o.Unseen)
-	case o.Failed != "":
-		return tools.Fail(r, target, "zmreplchk could not query the servers").Got("%s", o.Failed)
+// judgeReplchk checks that zmreplchk knows every expected master, and reports every server as in sync.
+func judgeReplchk(result toolsResult, data toolsData, expected directorySnapshot) checks.Finding {
+	output := data.Replchk
+	if isError(output.RunError) {
+		return toolsCheck.Unknown(result, replchkTarget, "zmreplchk did not run: %s", output.RunError)
 	}
-	var evidence checks.TextLines
-	for _, s := range o.Said {
-		evidence = append(evidence, checks.Textf("%s: %s Code: %s Status: %s", s.Role, s.URL, strconv.Itoa(s.Code), s.text()))
+	if output.FailureMessage != "" {
+		return toolsCheck.Fail(result, replchkTarget, "zmreplchk could not query the servers").
+			Got("%s", output.FailureMessage)
 	}
-	for _, m := range v.Members {
-		// If ldap_master_url names one master, it prints no master at all.
-		at := slices.IndexFunc(o.Said, func(s status) bool { return m.same(hostOf(s.URL)) })
-		if at < 0 && len(v.masters()) > 1 && !m.Replica {
-			return tools.Fail(r, target, "zmreplchk does not know the master %s", m.Name).Got("%s", evidence).Want("every master in ldap_master_url")
+
+	statuses := output.Parsed
+	evidence := checks.TextLines(xslices.Map(statuses, func(s replchkStatus) checks.Text {
+		return checks.Textf("%s: %s Code: %s Status: %s", s.Role, s.URL, strconv.Itoa(s.Code), s.statusText())
+	}))
+
+	for _, server := range expected.Members {
+		i := slices.IndexFunc(statuses, func(s replchkStatus) bool { return server.matchesHost(ldapURLHost(s.URL)) })
+
+		// If ldap_master_url names only one master, zmreplchk prints no master at all.
+		if i < 0 && server.isMaster() && len(expected.masters()) > 1 {
+			return toolsCheck.Fail(result, replchkTarget, "zmreplchk does not know the master %s", server.Name).
+				Got("%s", evidence).
+				Want("every master in ldap_master_url")
 		}
-		if at >= 0 && o.Said[at].idle() {
-			return tools.Fail(r, target, "zmreplchk reports that %s is not a replicating master", m.Name).Got("%s", evidence).
-				Want("a ServerID and CSNs").CausedBy(serverID.Ref(m.Name))
-		}
-	}
-	same := v.agree(o.Said)
-	bad := xslices.Filter(o.Said, func(s status) bool { return s.Code != inSync && (s.Code != outOfSync || !same && !s.moved(before)) })
-	moving := xslices.Filter(o.Said, func(s status) bool { return s.Code == outOfSync && s.moved(before) })
-	switch {
-	case len(o.Said) == 0:
-		return tools.Unknown(r, target, "the output of zmreplchk is in an unknown format")
-	case len(bad) == 0 && len(moving) > 0 && !same:
-		return tools.Pass(r, target, "zmreplchk reports %s behind, and receiving changes", hostOf(moving[0].URL)).Got("%s", evidence)
-	case len(bad) == 0:
-		return tools.Pass(r, target, "zmreplchk reports every server in sync").Got("%s", evidence)
-	}
-	f := tools.Fail(r, target, "zmreplchk reports %s: %s", hostOf(bad[0].URL), bad[0].text()).Got("%s", evidence).Want("Code: 0 Status: In Sync")
-	for _, s := range bad {
-		if m := v.named(s.URL); m != nil {
-			f = f.CausedBy(reachable.Ref(m.Name), csn.Ref(m.Name))
+		if i >= 0 && statuses[i].isNonReplicatingMaster() {
+			return toolsCheck.Fail(result, replchkTarget,
+				"zmreplchk reports that %s is not a replicating master", server.Name).
+				Got("%s", evidence).
+				Want("a ServerID and CSNs").
+				CausedBy(serverIDCheck.Ref(server.Name))
 		}
 	}
-	return f
+
+	if len(statuses) == 0 {
+		return toolsCheck.Unknown(result, replchkTarget, "the output of zmreplchk is in an unknown format")
+	}
+	return judgeReplchkCodes(result, data, expected).Got("%s", evidence)
 }
 
-// text is the status in its own words; how far behind a server is differs each time.
-func (s status) text() checks.Text {
-	if s.Code == outOfSync {
+// judgeReplchkCodes returns the verdict on the status codes that zmreplchk printed.
+// "Out of sync" is not a failure if the CSNs agree after all, or if the server advanced since the first run.
+func judgeReplchkCodes(result toolsResult, data toolsData, expected directorySnapshot) checks.Finding {
+	csnsAgree := expected.haveSameCSNs(data.Replchk.Parsed)
+
+	var failing, catchingUp []replchkStatus
+	for _, status := range data.Replchk.Parsed {
+		switch {
+		case status.Code == replchkCodeInSync, status.isOutOfSync() && csnsAgree:
+			continue
+		case status.isOutOfSync() && status.hasAdvancedSince(data.FirstReplchk):
+			catchingUp = append(catchingUp, status)
+		default:
+			failing = append(failing, status)
+		}
+	}
+
+	if len(failing) > 0 {
+		finding := toolsCheck.Fail(result, replchkTarget,
+			"zmreplchk reports %s: %s", ldapURLHost(failing[0].URL), failing[0].statusText()).
+			Want("Code: 0 Status: In Sync")
+		for _, status := range failing {
+			if server := expected.serverAtURL(status.URL); server != nil {
+				finding = finding.CausedBy(reachableCheck.Ref(server.Name), csnCheck.Ref(server.Name))
+			}
+		}
+		return finding
+	}
+
+	// directory.csn judges how far behind such a server may be.
+	if len(catchingUp) > 0 {
+		return toolsCheck.Pass(result, replchkTarget,
+			"zmreplchk reports %s behind, and receiving changes", ldapURLHost(catchingUp[0].URL))
+	}
+	return toolsCheck.Pass(result, replchkTarget, "zmreplchk reports every server in sync")
+}
+
+// statusText returns the status as zmreplchk printed it.
+// For a server that is out of sync, the status is its lag, which is marked as an amount because it changes in each run.
+func (s replchkStatus) statusText() checks.Text {
+	if s.isOutOfSync() {
 		return checks.Textf("%s", checks.Amount(s.Status))
 	}
 	return checks.Textf("%s", s.Status)
 }
 
-// idle says that the server is a master that replicates nothing, for which
-// zmreplchk prints "CSNs Retrieved" and 0.
-func (s status) idle() bool {
-	return s.Role == "Master" && s.Code == inSync && (len(s.CSNs) == 0 || strings.Trim(s.ServerID, "0") == "")
+// isNonReplicatingMaster reports whether the server is a master without CSNs or without a server ID.
+// zmreplchk prints "CSNs Retrieved" and the success code 0 for such a master.
+func (s replchkStatus) isNonReplicatingMaster() bool {
+	lacksServerID := strings.Trim(s.ServerID, "0") == ""
+	return s.Role == "Master" && s.Code == replchkCodeInSync && (len(s.CSNs) == 0 || lacksServerID)
 }
 
-// moved says that the server got changes since it was reported before: how far it
-// may be behind is for directory.csn.
-func (s status) moved(before []status) bool {
-	i := slices.IndexFunc(before, func(b status) bool { return b.URL == s.URL })
-	return i >= 0 && len(s.CSNs) > 0 && !slices.Equal(slices.Sorted(slices.Values(before[i].CSNs)), slices.Sorted(slices.Values(s.CSNs)))
+// hasAdvancedSince reports whether the server's CSNs differ from those in an earlier run of zmreplchk.
+func (s replchkStatus) hasAdvancedSince(earlierRun []replchkStatus) bool {
+	i := slices.IndexFunc(earlierRun, func(earlier replchkStatus) bool { return earlier.URL == s.URL })
+	if i < 0 || len(s.CSNs) == 0 {
+		return false
+	}
+	return !slices.Equal(slices.Sorted(slices.Values(earlierRun[i].CSNs)), slices.Sorted(slices.Values(s.CSNs)))
 }
 
-// agree says that the CSNs that zmreplchk printed are the same after all: it
-// compares them one by one, although they come in no particular order.
-func (v snapshot) agree(all []status) bool {
-	return len(all) > 0 && len(all[0].CSNs) > 0 && !slices.ContainsFunc(all, func(s status) bool {
-		return !maps.Equal(v.vector(s.CSNs), v.vector(all[0].CSNs))
-	})
+// haveSameCSNs reports whether zmreplchk printed the same CSNs for every server. The tool itself can miss that,
+// because it compares the CSNs by position although servers return them in any order.
+func (s directorySnapshot) haveSameCSNs(statuses []replchkStatus) bool {
+	if len(statuses) == 0 || len(statuses[0].CSNs) == 0 {
+		return false
+	}
+
+	first := s.parseCSNs(statuses[0].CSNs)
+	return xslices.All(statuses, func(status replchkStatus) bool { return maps.Equal(s.parseCSNs(status.CSNs), first) })
 }
 
-func (v snapshot) judgeMMRTool(r report, o output[mmr]) checks.Finding {
-	const target = "zmldapmmrtool"
+// judgeMMRTool checks that zmldapmmrtool reports a server ID, and an agreement with every other expected master.
+func judgeMMRTool(result toolsResult, output toolOutput[mmrToolReport], expected directorySnapshot) checks.Finding {
+	node := result.Vantage
+	report := output.Parsed
+
 	switch {
-	case o.Unseen != checks.ProbeError{}:
-		return tools.Unknown(r, target, "zmldapmmrtool did not run: %s", o.Unseen)
-	case o.Failed != "":
-		return tools.Fail(r, target, "zmldapmmrtool could not read the configuration").Got("%s", o.Failed)
-	case o.Said.Error != "":
-		return tools.Fail(r, target, "zmldapmmrtool reports no multi-master configuration on this node").Got("%s", o.Said.Error).
-			Want("Master Server ID, and an agreement with each other master").CausedBy(serverID.Ref(r.Vantage), agreements.Ref(r.Vantage))
-	case o.Said.ServerID == "":
-		return tools.Unknown(r, target, "the output of zmldapmmrtool is in an unknown format")
+	case isError(output.RunError):
+		return toolsCheck.Unknown(result, mmrToolTarget, "zmldapmmrtool did not run: %s", output.RunError)
+	case output.FailureMessage != "":
+		return toolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool could not read the configuration").
+			Got("%s", output.FailureMessage)
+	case report.Error != "":
+		return toolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool reports no multi-master configuration on this node").
+			Got("%s", report.Error).
+			Want("Master Server ID, and an agreement with each other master").
+			CausedBy(serverIDCheck.Ref(node), agreementsCheck.Ref(node))
+	case report.ServerID == "":
+		return toolsCheck.Unknown(result, mmrToolTarget, "the output of zmldapmmrtool is in an unknown format")
 	}
-	missing := xslices.Filter(v.masters(), func(m *member) bool { return !m.same(r.Vantage) })
-	var lines checks.TextLines
-	for _, a := range o.Said.Agreements {
-		lines = append(lines, checks.Textf("rid: %s URI: %s TLS: %s", a.RID, a.Provider, a.TLS))
-		missing = xslices.Filter(missing, func(m *member) bool { return !m.same(hostOf(a.Provider)) })
-	}
+
+	evidence := checks.TextLines(xslices.Map(report.Agreements, func(a syncAgreement) checks.Text {
+		return checks.Textf("rid: %s URI: %s TLS: %s", a.RID, a.Provider, a.TLS)
+	}))
+	missing := xslices.Filter(expected.masters(), func(master *serverState) bool {
+		isWithMaster := func(a syncAgreement) bool { return master.matchesHost(ldapURLHost(a.Provider)) }
+		return !master.matchesHost(node) && !slices.ContainsFunc(report.Agreements, isWithMaster)
+	})
+
 	if len(missing) > 0 {
-		return tools.Fail(r, target, "zmldapmmrtool reports no agreement with %s", names(missing)).
-			Got("%s", lines).Want("an agreement with each other master").CausedBy(agreements.Ref(r.Vantage))
+		return toolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool reports no agreement with %s", formatNodes(missing)).
+			Got("%s", evidence).
+			Want("an agreement with each other master").
+			CausedBy(agreementsCheck.Ref(node))
 	}
-	return tools.Pass(r, target, "zmldapmmrtool reports server ID %s and an agreement with each other master", o.Said.ServerID).Got("%s", lines)
+	return toolsCheck.Pass(result, mmrToolTarget,
+		"zmldapmmrtool reports server ID %s and an agreement with each other master", report.ServerID).
+		Got("%s", evidence)
 }

@@ -10,145 +10,195 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/xtime"
+
+	"github.com/go-ldap/ldap/v3"
 )
 
 const (
-	// canaryParent is where the entries are written: Carbonio's own
-	// configuration, which every server replicates.
-	canaryParent = "cn=zimbra"
-	canaryPrefix = "carbonio-check-"
-	// pollInterval is how often the others are asked for an entry.
-	pollInterval = 25 * time.Millisecond
-	// arrivalTime is how long an entry may take: longer than a busy server needs,
-	// shorter than the 60 s after which Carbonio reconnects a broken link.
-	arrivalTime = 10 * time.Second
-	// requestTimeout is how long one request may take.
-	requestTimeout = 3 * time.Second
-	// canaryGrace is for deleting the entries after an interrupt.
-	canaryGrace = 10 * time.Second
+	// canaryParentDN is where the test entries are written. It holds Carbonio's own configuration, which every server
+	// replicates.
+	canaryParentDN   = "cn=zimbra"
+	canaryNamePrefix = "carbonio-check-"
+
+	canaryPollInterval = 25 * time.Millisecond
+	// canaryArrivalTimeout is how long a test entry may take to replicate. It is longer than a busy server needs, and
+	// shorter than the 60 seconds after which Carbonio reconnects a broken link.
+	canaryArrivalTimeout = 10 * time.Second
+	canaryRequestTimeout = 3 * time.Second
+	// canaryCleanupGrace is the time for deleting the test entries after an interrupt or a timeout.
+	canaryCleanupGrace = 10 * time.Second
 )
 
-// A write is an entry written on one master, and whether the others got it.
-type write struct {
-	Node  string            `json:"node"`
-	DN    string            `json:"dn,omitempty"`
-	Error checks.ProbeError `json:"error,omitzero"` // why nothing was written
-	// Refused is the result code (RFC 4511, 4.1.9) with which the server refused.
-	Refused  uint16            `json:"refused,omitempty"`
-	Arrivals []arrival         `json:"arrivals,omitempty"`
-	Waited   time.Duration     `json:"waited,omitempty"` // for those that never had it
-	Left     checks.ProbeError `json:"left,omitzero"`    // why it could not be removed
+// A canaryWrite records a test entry that was written on one master, and whether it arrived on the other servers.
+type canaryWrite struct {
+	Node string `json:"node"`
+	DN   string `json:"dn,omitempty"`
+	// WriteError is the reason why the entry was not written.
+	WriteError checks.ProbeError `json:"error,omitzero"`
+	// ResultCode is the LDAP result code (RFC 4511, section 4.1.9) with which the master refused the entry.
+	ResultCode uint16          `json:"refused,omitempty"`
+	Arrivals   []canaryArrival `json:"arrivals,omitempty"`
+	// Waited is how long the probe waited for the entry to arrive on the other servers.
+	Waited time.Duration `json:"waited,omitempty"`
+	// CleanupError is the reason why the entry could not be deleted afterwards.
+	CleanupError checks.ProbeError `json:"left,omitzero"`
 }
 
-// An arrival is the entry on one of the other servers.
-type arrival struct {
-	server
-	After   time.Duration     `json:"after,omitempty"`  // the write; zero: it never arrived
-	Unasked checks.ProbeError `json:"unasked,omitzero"` // why it could not be asked
-	// Moved says that other changes of that master arrived meanwhile: it is behind.
-	Moved bool `json:"moved,omitempty"`
+// A canaryArrival records whether a test entry arrived on one of the other servers.
+type canaryArrival struct {
+	ldapServer
+	// Delay is the time from the write to the arrival, or zero if the entry did not arrive.
+	Delay time.Duration `json:"after,omitempty"`
+	// QueryError is the reason why the server could not be queried for the entry.
+	QueryError checks.ProbeError `json:"unasked,omitzero"`
+	// ReceivedOthers is set if other changes from the same master arrived meanwhile, so the server is merely behind.
+	ReceivedOthers bool `json:"moved,omitempty"`
 }
 
-// observeCanary writes an entry on each master at the same time, watches the
-// others, and removes what it wrote whatever happens: the connections outlive
-// the look by its grace period.
-func observeCanary(ctx context.Context, host checks.Host, t checks.Target[ask]) ([]write, error) {
-	end, _ := ctx.Deadline()
-	life, cancel := checks.CleanupContext(ctx, time.Until(end)+canaryGrace-time.Second)
-	defer cancel()
-	opening, stop := checks.WithTimeFraction(ctx, 0.25)
-	defer stop()
-	p := newPeers(life, opening, host, t.Ask)
-	defer p.close()
-	parallel(len(p.Members), func(i int) {
-		m := p.Members[i]
-		defer survive(&m.LDAP.Unseen)
-		if p.connect(m) {
-			m.session.within(life)
-			m.session.conn.SetTimeout(requestTimeout)
+// observeCanary writes a test entry on every master at once, and waits for each to arrive on the other servers.
+// It always tries to delete the entries. For that, its sessions outlive ctx by the probe's grace period.
+func observeCanary(ctx context.Context, host checks.Host, target checks.Target[serversParams]) ([]canaryWrite, error) {
+	deadline, _ := ctx.Deadline()
+	sessionCtx, cancelSessions := checks.CleanupContext(ctx, time.Until(deadline)+canaryCleanupGrace-time.Second)
+	defer cancelSessions()
+	connectCtx, cancelConnect := checks.WithTimeFraction(ctx, 0.25)
+	defer cancelConnect()
+
+	pool := newSessionPool(sessionCtx, connectCtx, host, target.Ask)
+	defer pool.closeAll()
+	forEachConcurrently(pool.Members, func(_ int, server *serverState) {
+		defer recordPanic(&server.LDAP.ProbeError)
+		if pool.connect(server) {
+			server.session.useDeadlineOf(sessionCtx)
+			server.session.conn.SetTimeout(canaryRequestTimeout)
 		}
 	})
-	masters := p.masters()
-	out := make([]write, len(masters))
-	parallel(len(out), func(i int) {
-		m, w := masters[i], &out[i]
-		defer survive(&w.Left)
-		if w.Node, w.Error = m.Name, cmp.Or(m.closed(), m.NoLogin); w.Error == (checks.ProbeError{}) {
-			w.try(ctx, m, p.Members)
+
+	masters := pool.masters()
+	writes := make([]canaryWrite, len(masters))
+	forEachConcurrently(masters, func(i int, master *serverState) {
+		write := &writes[i]
+		defer recordPanic(&write.CleanupError)
+
+		write.Node = master.Name
+		write.WriteError = cmp.Or(master.connectionError(), master.LoginError)
+		if !isError(write.WriteError) {
+			write.testReplication(ctx, master, pool.Members)
 		}
 	})
+
+	// The writes are returned even after an interrupt, because they name the entries that could not be deleted.
 	if errors.Is(ctx.Err(), context.Canceled) {
-		return out, ctx.Err() // all that matters now is what could not be removed
+		return writes, ctx.Err()
 	}
-	return out, nil
+	return writes, nil
 }
 
-// try writes an entry on a master, waits for it to arrive, and removes it.
-func (w *write) try(ctx context.Context, m *member, all []*member) {
+// testReplication writes a test entry on master, waits for it to arrive on the other servers, and deletes it.
+func (w *canaryWrite) testReplication(ctx context.Context, master *serverState, servers []*serverState) {
 	if err := ctx.Err(); err != nil {
-		w.Error = checks.ClassifyError(err)
+		w.WriteError = checks.ClassifyError(err)
 		return
 	}
-	name := canaryPrefix + strings.ToLower(rand.Text())
-	w.DN = "cn=" + name + "," + canaryParent
-	defer func() { w.remove(m, all) }()
-	if err := m.session.add(w.DN, name, "written by carbonio-check to test replication; it may be deleted"); err != nil {
-		w.Error = m.session.why(err)
-		if w.Refused = refusal(err); w.Refused != 0 {
-			w.DN = "" // nothing to remove
+
+	others := xslices.Filter(servers, func(server *serverState) bool { return server != master })
+	name := canaryNamePrefix + strings.ToLower(rand.Text())
+	w.DN = "cn=" + name + "," + canaryParentDN
+	defer w.deleteEntry(master, others)
+
+	err := master.session.addEntry(w.DN, name, "written by carbonio-check to test replication; it may be deleted")
+	if err != nil {
+		w.WriteError = master.session.toProbeError(err)
+		w.ResultCode = serverResultCode(err)
+		// After a refusal there is nothing to delete. After any other error the entry may exist.
+		if isServerRefusal(err) {
+			w.DN = ""
 		}
 		return
 	}
-	written, others := time.Now(), xslices.Filter(all, func(other *member) bool { return other != m })
+	writtenAt := time.Now()
+
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.95)
 	defer cancel()
-	ctx, cancel = context.WithTimeout(ctx, arrivalTime)
+	ctx, cancel = context.WithTimeout(ctx, canaryArrivalTimeout)
 	defer cancel()
-	w.Arrivals = make([]arrival, len(others))
-	sid := m.session.serverIDOf(w.DN)
-	parallel(len(others), func(i int) { w.Arrivals[i].await(ctx, others[i], w.DN, sid) })
-	w.Waited = time.Since(written)
+
+	w.Arrivals = make([]canaryArrival, len(others))
+	masterID := master.session.readWriterID(w.DN)
+	forEachConcurrently(others, func(i int, server *serverState) {
+		w.Arrivals[i].waitForEntry(ctx, server, w.DN, masterID)
+	})
+	w.Waited = time.Since(writtenAt)
 }
 
-// await polls a server for an entry until it has it. sid is the ID of the server
-// that it was written on.
-func (a *arrival) await(ctx context.Context, m *member, dn, sid string) {
-	a.server = server{Name: m.Name}
-	defer survive(&a.Unasked)
-	began, had := time.Now(), ""
-	if a.Unasked = cmp.Or(m.closed(), m.NoLogin); a.Unasked == (checks.ProbeError{}) {
-		had = m.session.lastOf(sid)
+// waitForEntry polls the server until it has the entry or ctx ends. masterID is the server ID of the entry's writer.
+func (a *canaryArrival) waitForEntry(ctx context.Context, server *serverState, dn, masterID string) {
+	a.ldapServer = ldapServer{Name: server.Name}
+	defer recordPanic(&a.QueryError)
+
+	a.QueryError = cmp.Or(server.connectionError(), server.LoginError)
+	if isError(a.QueryError) {
+		return
 	}
-	for a.Unasked == (checks.ProbeError{}) {
-		there, err := m.session.has(dn)
-		switch {
-		case err != nil:
-			a.Unasked = m.session.why(err)
-		case there:
-			a.After = time.Since(began)
+
+	start := time.Now()
+	initialCSN := server.session.readLastCSN(masterID)
+	for {
+		exists, err := server.session.entryExists(dn)
+		if err != nil {
+			a.QueryError = server.session.toProbeError(err)
 			return
-		case !sleep(ctx, pollInterval):
-			a.Moved = had != "" && m.session.lastOf(sid) > had
+		}
+		if exists {
+			a.Delay = time.Since(start)
+			return
+		}
+
+		if !xtime.Sleep(ctx, canaryPollInterval) {
+			a.ReceivedOthers = initialCSN != "" && server.session.readLastCSN(masterID) > initialCSN
 			return
 		}
 	}
 }
 
-// remove deletes the entry where it was written or, if that server does not
-// respond any more, on another that has it.
-func (w *write) remove(m *member, all []*member) {
+// deleteEntry deletes the test entry on the master that wrote it or, if that fails, on another master.
+func (w *canaryWrite) deleteEntry(master *serverState, others []*serverState) {
 	if w.DN == "" {
 		return
 	}
-	err := m.session.remove(w.DN)
-	if err == nil || missing(err) {
+	err := master.session.deleteEntry(w.DN)
+	if err == nil || isNoSuchObject(err) {
 		return
 	}
-	for _, other := range all {
-		// Not on one that does not have it yet, where it would appear later.
-		if other != m && other.User != "" && !other.Replica && other.session.remove(w.DN) == nil {
+
+	// On another master, "no such object" is not a success, because the entry may still arrive there.
+	for _, server := range others {
+		if server.User != "" && server.isMaster() && server.session.deleteEntry(w.DN) == nil {
 			return
 		}
 	}
-	w.Left = m.session.why(err)
+	w.CleanupError = master.session.toProbeError(err)
+}
+
+// readWriterID returns the ID of the server that last changed the entry, or "" if that is unknown.
+func (s *ldapSession) readWriterID(dn string) string {
+	entries, _ := s.search(dn, ldap.ScopeBaseObject, anyEntryFilter, "entryCSN")
+	for _, entry := range entries {
+		if serverID := csnServerID(entry.GetAttributeValue("entryCSN")); serverID != "" {
+			return serverID
+		}
+	}
+	return ""
+}
+
+// readLastCSN returns the last CSN with the given server ID that this server has, or "" if there is none.
+func (s *ldapSession) readLastCSN(serverID string) string {
+	csns, _ := s.readCSNs()
+	for _, csn := range csns {
+		if serverID != "" && csnServerID(csn) == serverID {
+			return csn
+		}
+	}
+	return ""
 }

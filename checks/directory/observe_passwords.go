@@ -8,132 +8,171 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/go-ldap/ldap/v3"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/platform"
 )
 
-// An account is what a service of Carbonio logs in to the directory as.
-type account struct {
-	key   string // of its password, in the local configuration
-	dn    string
-	users []platform.Component // on other nodes the password is not used, and may be anything
-	stops string
-	minor bool // mail and ordinary logins work without it
+// A serviceAccount is an LDAP account that one of Carbonio's services logs in with.
+type serviceAccount struct {
+	// passwordKey is the key of the account's password in Carbonio's local configuration.
+	passwordKey string
+	dn          string
+	// usedBy lists the components that log in with the account. Other nodes may have any value for its password.
+	usedBy []platform.Component
+	// impact describes the effect of a wrong password, as the end of a message.
+	impact string
+	// isMinor is set if mail delivery and ordinary logins work without the account.
+	isMinor bool
 }
 
-// accounts are those that carbonio-bootstrap tries when it sets up a node (setup.pl).
-var accounts = []account{
-	{key: "zimbra_ldap_password", dn: "uid=zimbra,cn=admins,cn=zimbra", users: []platform.Component{platform.Every}, stops: "its services and its mesh agent will not start again"},
-	{key: "ldap_postfix_password", dn: "uid=zmpostfix,cn=appaccts,cn=zimbra", users: []platform.Component{platform.MTA}, stops: "Postfix cannot look up recipients with it"},
-	{key: "ldap_amavis_password", dn: "uid=zmamavis,cn=appaccts,cn=zimbra", users: []platform.Component{platform.MTA}, stops: "amavis cannot look up recipients with it"},
-	{key: "ldap_nginx_password", dn: "uid=zmnginx,cn=appaccts,cn=zimbra", users: []platform.Component{platform.Proxy}, stops: "nginx cannot log in on behalf of users with it", minor: true},
-	// An agreement that exists has its own copy.
-	{key: "ldap_replication_password", dn: "uid=zmreplica,cn=admins,cn=zimbra", users: directoryNodes, stops: "a replication agreement that is made or changed there will not work", minor: true},
+// serviceAccounts lists the accounts that carbonio-bootstrap tries when it sets up a node (setup.pl),
+// most important first.
+var serviceAccounts = []serviceAccount{
+	{
+		passwordKey: "zimbra_ldap_password",
+		dn:          "uid=zimbra,cn=admins,cn=zimbra",
+		usedBy:      []platform.Component{platform.Every},
+		impact:      "its services and its mesh agent will not start again",
+	},
+	{
+		passwordKey: "ldap_postfix_password",
+		dn:          "uid=zmpostfix,cn=appaccts,cn=zimbra",
+		usedBy:      []platform.Component{platform.MTA},
+		impact:      "Postfix cannot look up recipients with it",
+	},
+	{
+		passwordKey: "ldap_amavis_password",
+		dn:          "uid=zmamavis,cn=appaccts,cn=zimbra",
+		usedBy:      []platform.Component{platform.MTA},
+		impact:      "amavis cannot look up recipients with it",
+	},
+	{
+		passwordKey: "ldap_nginx_password",
+		dn:          "uid=zmnginx,cn=appaccts,cn=zimbra",
+		usedBy:      []platform.Component{platform.Proxy},
+		impact:      "nginx cannot log in on behalf of users with it",
+		isMinor:     true,
+	},
+	{
+		// Existing replication agreements keep working, because each has its own copy of the password.
+		passwordKey: "ldap_replication_password",
+		dn:          "uid=zmreplica,cn=admins,cn=zimbra",
+		usedBy:      serverComponents,
+		impact:      "a replication agreement that is made or changed there will not work",
+		isMinor:     true,
+	},
 }
 
-// A trial is the passwords that a node uses, and where to try them.
-type trial struct {
-	Masters    []server             `json:"masters,omitempty"`
+// passwordParams holds a node's components, which decide the passwords to try, and the masters to try them on.
+type passwordParams struct {
+	Masters    []ldapServer         `json:"masters,omitempty"`
 	Components []platform.Component `json:"components,omitempty"`
 }
 
-// binds are the answers of one master, by the keys of the passwords.
-type binds struct {
-	Master   string   `json:"master,omitempty"` // empty: the node has no password
+// passwordData records which of a node's passwords one master accepted. It lists their keys, never their values.
+type passwordData struct {
+	// Master is empty if the node has no LDAP passwords.
+	Master   string   `json:"master,omitempty"`
 	Accepted []string `json:"accepted,omitempty"`
 	Refused  []string `json:"refused,omitempty"`
 }
 
-func passwordTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[trial], error) {
-	self := scope.Node(scope.Self().Node)
-	ask := trial{Components: self.Components}
-	for _, s := range serversOf(scope.Topology) {
-		if !s.Replica {
-			ask.Masters = append(ask.Masters, s)
-		}
+// observePasswords tries the node's LDAP passwords on the first master that responds with a valid certificate.
+func observePasswords(ctx context.Context, host checks.Host, target checks.Target[passwordParams]) (passwordData, error) {
+	passwords, err := readLocalPasswords(host, platform.Node{Components: target.Ask.Components})
+	if err != nil || len(passwords) == 0 {
+		return passwordData{}, err
 	}
-	return []checks.Target[trial]{{Name: self.Name, Node: self.Name, Ask: ask}}, nil
-}
 
-// observePasswords tries them on the first master that responds and proves who it is.
-func observePasswords(ctx context.Context, host checks.Host, t checks.Target[trial]) (binds, error) {
-	secrets, err := passwordsOf(host, platform.Node{Components: t.Ask.Components})
-	if err != nil || len(secrets) == 0 {
-		return binds{}, err
-	}
-	masters := t.Ask.Masters
+	masters := target.Ask.Masters
 	if len(masters) == 0 {
-		masters = configuredMasters(ctx, host)
+		masters = readConfiguredMasters(ctx, host)
 	}
-	var first error
+
+	var firstErr error
 	for i, master := range masters {
-		turn, cancel := checks.WithTimeFraction(ctx, 0.9/float64(len(masters)-i))
-		seen, err := bindEach(turn, host, master, secrets)
+		// The masters that have not been tried yet share the remaining time equally.
+		masterCtx, cancel := checks.WithTimeFraction(ctx, 0.9/float64(len(masters)-i))
+		data, err := tryPasswords(masterCtx, host, master, passwords)
 		cancel()
 		if err == nil {
-			return seen, nil
+			return data, nil
 		}
-		first = cmp.Or(first, fmt.Errorf("%s: %w", master.Name, err))
+		firstErr = cmp.Or(firstErr, fmt.Errorf("%s: %w", master.Name, err))
 	}
-	return binds{}, cmp.Or(ctx.Err(), first, errors.New("no directory master is known"))
+	return passwordData{}, cmp.Or(ctx.Err(), firstErr, errors.New("no directory master is known"))
 }
 
-// passwordsOf are those that the node has and uses, by their keys.
-func passwordsOf(host checks.Host, node platform.Node) (map[string]string, error) {
-	out := map[string]string{}
-	for _, a := range accounts {
-		if !node.Has(a.users...) {
+// readLocalPasswords returns, by key, the LDAP passwords that the node's components use and its configuration has.
+func readLocalPasswords(host checks.Host, node platform.Node) (map[string]string, error) {
+	passwords := map[string]string{}
+	for _, account := range serviceAccounts {
+		if !node.Has(account.usedBy...) {
 			continue
 		}
-		password, err := carbonio.LocalConfig(host, a.key)
+
+		password, err := carbonio.LocalConfig(host, account.passwordKey)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 		if password != "" {
-			out[a.key] = password
+			passwords[account.passwordKey] = password
 		}
 	}
-	return out, nil
+	return passwords, nil
 }
 
-// configuredMasters are those of the local configuration, for a node without an inventory.
-func configuredMasters(ctx context.Context, host checks.Host) []server {
-	urls, _ := carbonio.LocalConfig(host, "ldap_master_url") // the passwords came from the same file
-	var out []server
-	for url := range strings.FieldsSeq(urls) {
-		s := server{Name: hostOf(url)}
-		if found, err := host.Network.Lookup(ctx, s.Name); err == nil && len(found) > 0 {
-			s.Address = found[0]
+// readConfiguredMasters returns the masters in Carbonio's local configuration, for a run without an inventory.
+func readConfiguredMasters(ctx context.Context, host checks.Host) []ldapServer {
+	// A read error is ignored, because the passwords were just read from the same file.
+	urls, _ := carbonio.LocalConfig(host, "ldap_master_url")
+
+	var masters []ldapServer
+	for ldapURL := range strings.FieldsSeq(urls) {
+		master := ldapServer{Name: ldapURLHost(ldapURL)}
+		if addresses, err := host.Network.Lookup(ctx, master.Name); err == nil && len(addresses) > 0 {
+			master.Address = addresses[0]
 		}
-		out = append(out, s)
+		masters = append(masters, master)
 	}
-	return out
+	return masters
 }
 
-func bindEach(ctx context.Context, host checks.Host, master server, secrets map[string]string) (binds, error) {
-	p := newPeers(ctx, ctx, host, ask{Servers: []server{master}})
-	defer p.close()
-	m := p.Members[0]
-	if !p.connect(m) {
-		return binds{}, errors.New(m.closed().String())
+// tryPasswords logs in to one master with each password, and returns which ones the master accepted.
+func tryPasswords(
+	ctx context.Context, host checks.Host, master ldapServer, passwords map[string]string,
+) (passwordData, error) {
+	pool := newSessionPool(ctx, ctx, host, serversParams{Servers: []ldapServer{master}})
+	defer pool.closeAll()
+
+	server := pool.Members[0]
+	if !pool.connect(server) {
+		return passwordData{}, errors.New(server.connectionError().String())
 	}
-	if err := m.untrusted(); err != nil {
-		return binds{}, err
+	if err := server.verifyIdentity(); err != nil {
+		return passwordData{}, err
 	}
-	seen := binds{Master: m.Name}
-	for _, a := range accounts {
-		if secrets[a.key] == "" {
+
+	data := passwordData{Master: server.Name}
+	for _, account := range serviceAccounts {
+		password := passwords[account.passwordKey]
+		if password == "" {
 			continue
 		}
-		switch err := m.session.conn.Bind(a.dn, secrets[a.key]); {
+
+		err := server.session.conn.Bind(account.dn, password)
+		switch {
 		case err == nil:
-			seen.Accepted = append(seen.Accepted, a.key)
-		case refusal(err) == codeCredentials:
-			seen.Refused = append(seen.Refused, a.key)
+			data.Accepted = append(data.Accepted, account.passwordKey)
+		case serverResultCode(err) == ldap.LDAPResultInvalidCredentials:
+			// The server returns this code for a wrong password and also for an unknown user.
+			data.Refused = append(data.Refused, account.passwordKey)
 		default:
-			return binds{}, fmt.Errorf("login as %s failed: %s", a.dn, m.session.why(err))
+			return passwordData{}, fmt.Errorf("login as %s failed: %s", account.dn, server.session.toProbeError(err))
 		}
 	}
-	return seen, nil
+	return data, nil
 }

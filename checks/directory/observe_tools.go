@@ -9,38 +9,43 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xtime"
 )
 
 const (
-	replchk = "/opt/zextras/libexec/zmreplchk"
-	mmrtool = "/opt/zextras/libexec/zmldapmmrtool -q"
+	zmreplchkPath     = "/opt/zextras/libexec/zmreplchk"
+	zmldapmmrtoolPath = "/opt/zextras/libexec/zmldapmmrtool"
 
-	// zmreplchk must find a server out of sync this many times, so far apart.
-	tries      = 3
-	retryAfter = 2 * time.Second
+	// maxReplchkRuns is how often zmreplchk is run while it reports a server as out of sync.
+	maxReplchkRuns    = 3
+	replchkRetryDelay = 2 * time.Second
 )
 
-// outputs are those of Carbonio's own programs.
-type outputs struct {
-	Replchk output[[]status] `json:"replchk"`
-	// Before is what zmreplchk said the first time, where it had to be asked again.
-	Before  []status    `json:"before,omitempty"`
-	MMRTool output[mmr] `json:"mmrtool"`
+// toolsData holds the output of Carbonio's own replication tools.
+type toolsData struct {
+	// Replchk is the output of the last run of zmreplchk.
+	Replchk toolOutput[[]replchkStatus] `json:"replchk"`
+	// FirstReplchk is the output of the first run of zmreplchk. It is set only if there was more than one run.
+	FirstReplchk []replchkStatus           `json:"before,omitempty"`
+	MMRTool      toolOutput[mmrToolReport] `json:"mmrtool"`
 }
 
-// An output is what a program printed, parsed as its source explains.
-type output[T any] struct {
-	Said   T                 `json:"said,omitzero"`
-	Failed string            `json:"failed,omitempty"` // its last words, if it failed
-	Unseen checks.ProbeError `json:"unseen,omitzero"`  // why it did not run
+// A toolOutput is the parsed output of one run of a program.
+type toolOutput[T any] struct {
+	Parsed T `json:"said,omitzero"`
+	// FailureMessage is the program's error output, if it exited with a status other than 0.
+	FailureMessage string `json:"failed,omitempty"`
+	// RunError is the reason why the program could not be run.
+	RunError checks.ProbeError `json:"unseen,omitzero"`
 }
 
-// A status is one server in the output of zmreplchk.
-type status struct {
-	Role     string   `json:"role"` // "Master", "Replica"
+// A replchkStatus is the status of one server in the output of zmreplchk.
+type replchkStatus struct {
+	Role     string   `json:"role"` // Role is "Master" or "Replica".
 	URL      string   `json:"url"`
 	ServerID string   `json:"server_id,omitempty"`
 	Code     int      `json:"code"`
@@ -48,92 +53,119 @@ type status struct {
 	CSNs     []string `json:"csns,omitempty"`
 }
 
-// The codes of zmreplchk, from its source.
+// These status codes come from the source code of zmreplchk.
 const (
-	inSync    = 0
-	outOfSync = 6
+	replchkCodeInSync    = 0
+	replchkCodeOutOfSync = 6
 )
 
-// mmr is the output of zmldapmmrtool.
-type mmr struct {
-	ServerID   string      `json:"server_id,omitempty"`
-	Agreements []agreement `json:"agreements,omitempty"`
-	Error      string      `json:"error,omitempty"` // it exits with 0 all the same
+func (s replchkStatus) isOutOfSync() bool { return s.Code == replchkCodeOutOfSync }
+
+// An mmrToolReport is the output of zmldapmmrtool -q.
+type mmrToolReport struct {
+	ServerID   string          `json:"server_id,omitempty"`
+	Agreements []syncAgreement `json:"agreements,omitempty"`
+	// Error is the first error that the tool printed. The tool exits with status 0 even then.
+	Error string `json:"error,omitempty"`
 }
 
-func observePrograms(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (outputs, error) {
-	var o outputs
-	parallel(2, func(i int) {
-		if i == 0 {
-			o.MMRTool = run(ctx, host, parseMMR, "/opt/zextras/libexec/zmldapmmrtool", "-q")
-			return
-		}
-		for try := 1; ; try++ {
-			o.Replchk = run(ctx, host, parseReplchk, replchk)
-			lags := slices.ContainsFunc(o.Replchk.Said, func(s status) bool { return s.Code == outOfSync })
-			if !lags || try == tries || !sleep(ctx, retryAfter) {
-				return
-			}
-			if try == 1 {
-				o.Before = o.Replchk.Said
-			}
-		}
-	})
-	return o, nil
+// observeTools runs zmldapmmrtool and zmreplchk at the same time, and returns their parsed output.
+func observeTools(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (toolsData, error) {
+	var data toolsData
+	var tools sync.WaitGroup
+	tools.Go(func() { data.MMRTool = runTool(ctx, host, parseMMRTool, zmldapmmrtoolPath, "-q") })
+	tools.Go(func() { data.Replchk, data.FirstReplchk = runReplchkUntilInSync(ctx, host) })
+	tools.Wait()
+	return data, nil
 }
 
-// run runs a program. Its exit status means little: both exit with 0 when they
-// report a problem, and with another status only when they failed themselves.
-func run[T any](ctx context.Context, host checks.Host, parse func(string) T, program string, args ...string) output[T] {
-	text, err := host.Zextras(ctx, program, args...)
-	o := output[T]{Said: parse(text)}
-	exit, exited := errors.AsType[*checks.ExitError](err)
-	switch {
-	case errors.Is(err, fs.ErrNotExist), exited && (exit.Code == 126 || exit.Code == 127):
-		o.Unseen = failed("it is not installed")
-	case exited:
-		o.Failed = cmp.Or(exit.Stderr, exit.Error())
-	case err != nil:
-		o.Unseen = checks.ClassifyError(err)
+// runReplchkUntilInSync repeats zmreplchk while it reports a server as out of sync, up to maxReplchkRuns times.
+// It returns the last output and, if there was more than one run, the first.
+func runReplchkUntilInSync(ctx context.Context, host checks.Host) (toolOutput[[]replchkStatus], []replchkStatus) {
+	var first []replchkStatus
+	for run := 1; ; run++ {
+		output := runTool(ctx, host, parseReplchk, zmreplchkPath)
+
+		reportsLag := slices.ContainsFunc(output.Parsed, replchkStatus.isOutOfSync)
+		if !reportsLag || run == maxReplchkRuns || !xtime.Sleep(ctx, replchkRetryDelay) {
+			return output, first
+		}
+		if run == 1 {
+			first = output.Parsed
+		}
 	}
-	return o
+}
+
+// runTool runs one of Carbonio's replication tools as the user zextras, and returns its parsed output.
+// Both tools exit with status 0 when they report a problem. Any other status means that the tool itself failed.
+func runTool[T any](
+	ctx context.Context, host checks.Host, parse func(string) T, program string, args ...string,
+) toolOutput[T] {
+	text, err := host.Zextras(ctx, program, args...)
+	output := toolOutput[T]{Parsed: parse(text)}
+
+	// A shell exits with 126 if a program is not executable, and with 127 if it does not exist.
+	exitErr, exited := errors.AsType[*checks.ExitError](err)
+	switch {
+	case errors.Is(err, fs.ErrNotExist), exited && (exitErr.Code == 126 || exitErr.Code == 127):
+		output.RunError = newProbeError("it is not installed")
+	case exited:
+		output.FailureMessage = cmp.Or(exitErr.Stderr, exitErr.Error())
+	case err != nil:
+		output.RunError = checks.ClassifyError(err)
+	}
+	return output
 }
 
 var (
-	replchkLine = regexp.MustCompile(`^(Master|Replica): (ldaps?://\S+)(?: ServerID: ?(\S*))? Code: (\d+) Status: (.*?)(?: CSNs:)?$`)
-	serverLine  = regexp.MustCompile(`^Master Server ID: (\S+)`)
-	ridLine     = regexp.MustCompile(`^rid: (\S*) URI: (\S*) TLS: ?(\S*)$`)
-	errorLine   = regexp.MustCompile(`^(?i:error): (.+)$`)
+	replchkStatusPattern = regexp.MustCompile(
+		`^(Master|Replica): (ldaps?://\S+)(?: ServerID: ?(\S*))? Code: (\d+) Status: (.*?)(?: CSNs:)?$`)
+
+	mmrServerIDPattern  = regexp.MustCompile(`^Master Server ID: (\S+)`)
+	mmrAgreementPattern = regexp.MustCompile(`^rid: (\S*) URI: (\S*) TLS: ?(\S*)$`)
+	mmrErrorPattern     = regexp.MustCompile(`^(?i:error): (.+)$`)
 )
 
-// parseReplchk parses the output of zmreplchk: a line per server, followed by
-// its CSNs, one per line.
-func parseReplchk(text string) []status {
-	var out []status
+// parseReplchk returns the servers in the output of zmreplchk, which has one line for each server, followed by one line
+// for each of that server's CSNs.
+func parseReplchk(text string) []replchkStatus {
+	var statuses []replchkStatus
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
-		if m := replchkLine.FindStringSubmatch(line); m != nil && len(out) < maxValues {
-			code, _ := strconv.Atoi(m[4]) // out of range it is no known code either
-			out = append(out, status{Role: m[1], URL: m[2], ServerID: m[3], Code: code, Status: m[5]})
-		} else if n := len(out); n > 0 && csnForm.MatchString(line) && len(out[n-1].CSNs) < maxValues {
-			out[n-1].CSNs = append(out[n-1].CSNs, line)
+
+		if match := replchkStatusPattern.FindStringSubmatch(line); match != nil && len(statuses) < maxRecordedValues {
+			// A number that is out of range becomes the largest int, which is not a known code either.
+			code, _ := strconv.Atoi(match[4])
+			statuses = append(statuses, replchkStatus{
+				Role:     match[1],
+				URL:      match[2],
+				ServerID: match[3],
+				Code:     code,
+				Status:   match[5],
+			})
+		} else if len(statuses) > 0 && csnPattern.MatchString(line) {
+			current := &statuses[len(statuses)-1]
+			current.CSNs = limitValues(append(current.CSNs, line))
 		}
 	}
-	return out
+	return statuses
 }
 
-// parseMMR parses the output of zmldapmmrtool -q.
-func parseMMR(text string) mmr {
-	var out mmr
+// parseMMRTool returns the server ID, the agreements and the first error in the output of zmldapmmrtool -q.
+func parseMMRTool(text string) mmrToolReport {
+	var report mmrToolReport
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
-		if m := serverLine.FindStringSubmatch(line); m != nil {
-			out.ServerID = m[1]
-		} else if m := ridLine.FindStringSubmatch(line); m != nil && len(out.Agreements) < maxValues {
-			out.Agreements = append(out.Agreements, agreement{RID: m[1], Provider: m[2], TLS: m[3]})
-		} else if m := errorLine.FindStringSubmatch(line); m != nil && out.Error == "" {
-			out.Error = m[1]
+
+		if match := mmrServerIDPattern.FindStringSubmatch(line); match != nil {
+			report.ServerID = match[1]
+		}
+		if match := mmrAgreementPattern.FindStringSubmatch(line); match != nil && len(report.Agreements) < maxRecordedValues {
+			report.Agreements = append(report.Agreements, syncAgreement{RID: match[1], Provider: match[2], TLS: match[3]})
+		}
+		if match := mmrErrorPattern.FindStringSubmatch(line); match != nil && report.Error == "" {
+			report.Error = match[1]
 		}
 	}
-	return out
+	return report
 }

@@ -14,7 +14,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// The first master is away in each case, and the second answers.
+// In every case the first master is down, so the probe tries the passwords on the second.
 func TestPasswords(t *testing.T) {
 	for name, c := range map[string]struct {
 		node        platform.Component
@@ -23,21 +23,21 @@ func TestPasswords(t *testing.T) {
 		want        checks.Status
 		says        string
 	}{
-		"old ones that it does not use": {platform.Mailstore, two, false, checks.Pass, "zimbra_ldap_password"},
-		"without an inventory":          {platform.Mailstore, two, true, checks.Pass, "zimbra_ldap_password"},
-		"that of Postfix is old":        {platform.MTA, two, false, checks.Fail, "refuses ldap_postfix_password of"},
-		"that of nginx is old":          {platform.Proxy, two, false, checks.Warn, "refuses ldap_nginx_password of"},
+		"old ones that it does not use": {platform.Mailstore, secondMaster, false, checks.Pass, "zimbra_ldap_password"},
+		"without an inventory":          {platform.Mailstore, secondMaster, true, checks.Pass, "zimbra_ldap_password"},
+		"that of Postfix is old":        {platform.MTA, secondMaster, false, checks.Fail, "refuses ldap_postfix_password of"},
+		"that of nginx is old":          {platform.Proxy, secondMaster, false, checks.Warn, "refuses ldap_nginx_password of"},
 		"another server answers":        {platform.Mailstore, "other.example.com", false, checks.Unknown, "could not check"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLab(t)
-			l.at["10.0.0.2:389"] = checkstest.Serve(t, fakeldap.Options{
+			l := newTestPlatform(t)
+			l.listenAddresses["10.0.0.2:389"] = checkstest.Serve(t, fakeldap.Options{
 				TLS:      l.ca.issue(t, time.Now().Add(-time.Hour), time.Now().AddDate(0, 1, 0), c.certified, c.certified),
 				Accounts: map[string]string{"uid=zimbra,cn=admins,cn=zimbra": "of-today", "uid=zmamavis,cn=appaccts,cn=zimbra": "of-today"},
 			}.Talk)
 			l.host.Files = checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": l.ca.pem, "opt/zextras/conf/localconfig.xml": localConfig(
 				"zimbra_ldap_password", "of-today", "ldap_amavis_password", "of-today", "ldap_postfix_password", "of-old", "ldap_nginx_password", "of-old",
-				"ldap_master_url", "ldap://"+one+":389 ldap://"+two+":389")})
+				"ldap_master_url", "ldap://"+firstMaster+":389 ldap://"+secondMaster+":389")})
 			l.host.Network = checkstest.FakeNetwork{DialFunc: l.host.Network.Dial, LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
 				return []netip.Addr{l.scope.Node(name).Address}, nil
 			}}
@@ -45,9 +45,9 @@ func TestPasswords(t *testing.T) {
 			if !c.noInventory {
 				scope.Topology.Nodes = append(scope.Topology.Nodes, l.scope.Topology.Nodes...)
 			}
-			seen := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{passwords}}, scope, l.host)
-			require.NotContains(t, string(seen[0].Data), "of-")
-			findings, _ := judge(scope, checks.NewObservations(seen))
+			data := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{passwordsCheck}}, scope, l.host)
+			require.NotContains(t, string(data[0].Data), "of-")
+			findings, _ := judgeDirectory(scope, checks.NewObservations(data))
 			require.Equal(t, c.want, findings[0].Status)
 			require.Contains(t, checkstest.RenderFindings(findings), c.says)
 		})

@@ -5,92 +5,119 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 )
 
-// syncreplLog shows why a link is down. The lines with the reason begin with slap_client_connect
-// or do_syncrep2; those of do_syncrepl only give a number.
-const syncreplLog = "journalctl -u carbonio-openldap | grep -E 'syncrep|slap_client'"
+const (
+	// showSyncreplLogCommand shows why a replication link is down. The lines with the reason begin with
+	// slap_client_connect or do_syncrep2. Those that begin with do_syncrepl give only an error number.
+	showSyncreplLogCommand = "journalctl -u carbonio-openldap | grep -E 'syncrep|slap_client'"
 
-// whyDown finds out why a server gets no changes, which only its log says.
-func whyDown(m *member) checks.Remedy {
-	return checks.RunOn(m.Name, syncreplLog).Repeatable().Then(checks.Advise(`slap_client_connect: wrong password (49), certificate, or network
+	runCanaryCommand = "carbonio-check directory --canary   # writes on each master and checks that it arrives everywhere"
+)
+
+var waitForReconnectRemedy = checks.Advise("check again in a minute: the server connects by itself")
+
+func showSyncreplLogRemedy(node string) checks.Remedy {
+	return checks.RunOn(node, showSyncreplLogCommand).Repeatable()
+}
+
+// diagnoseLinkRemedy returns the command that shows a server's replication log, and explains its usual errors.
+// The reason why a server receives no changes appears only in that log.
+func diagnoseLinkRemedy(node string) checks.Remedy {
+	return showSyncreplLogRemedy(node).Then(checks.Advise(`slap_client_connect: wrong password (49), certificate, or network
 Size limit exceeded: the other server needs olcSizeLimit: unlimited in olcDatabase={3}mdb,cn=config
 mods check, or an undefined attribute: the schema of the other server has more`))
 }
 
-// slapd is the command that starts, stops or restarts a server. Before Ubuntu 24.04 and RHEL 9
-// zmcontrol runs it, and systemctl would neither stop that one nor may it start another. A node
-// that did not look is taken to have the system of the one that did.
-func (v view) slapd(m *member, verb string) string {
-	os := v.scope.Vantage(m.Name).OS
-	if os.ID == "" {
-		os = v.scope.Vantage(v.Vantage).OS
+// slapdCommand returns the command that applies action, which is "start", "stop" or "restart", to an LDAP server.
+//
+// Before Ubuntu 24.04 and RHEL 9, zmcontrol runs slapd. systemctl would not stop that process, and must not start a
+// second one. If the server's operating system is unknown, it is assumed to be the same as the probing node's.
+func (d directoryState) slapdCommand(server *serverState, action string) string {
+	system := d.scope.Vantage(server.Name).OS
+	if system.ID == "" {
+		system = d.scope.Vantage(d.Vantage).OS
 	}
-	if os.UsesZmcontrol() {
-		return "su - zextras -c 'ldap " + verb + "'"
+
+	if system.UsesZmcontrol() {
+		return "su - zextras -c 'ldap " + action + "'"
 	}
-	return "systemctl " + verb + " carbonio-openldap"
+	return "systemctl " + action + " carbonio-openldap"
 }
 
-// revive is what to do about a server that does not respond. Only one that was seen to hang is
-// restarted: one that was not reached may be at work for all others.
-func (v view) revive(m *member) checks.Remedy {
-	status := reachable.Remedy.OnNode(m.Name).Repeatable()
-	switch c := m.LDAP.Contact; {
-	case c.State == peer.AcceptsButSilent:
-		return checks.RunOn(m.Name, v.slapd(m, "restart")+"   # it hangs: no disk space, or no threads left")
-	case !c.ReachedHost() && m.Address.IsValid():
-		return checks.RunHere(fmt.Sprintf("ip route get %s; ping -c 3 %[1]s   # the network may be at fault, not the server", m.Address.WithZone(""))).Repeatable().Then(status)
+// unresponsiveServerRemedy returns the remedy for a server that does not respond. It restarts only a server that hangs.
+// A server that the probe did not reach may be working for all other nodes.
+func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Remedy {
+	contact := server.LDAP.Contact
+	if contact.State == peer.AcceptsButSilent {
+		return checks.RunOn(server.Name,
+			d.slapdCommand(server, "restart")+"   # it hangs: no disk space, or no threads left")
 	}
-	return status
+
+	showStatus := reachableCheck.Remedy.OnNode(server.Name).Repeatable()
+	if !contact.ReachedHost() && server.Address.IsValid() {
+		testNetwork := fmt.Sprintf("ip route get %s; ping -c 3 %[1]s   # the network may be at fault, not the server",
+			server.Address.WithZone(""))
+		return checks.RunHere(testNetwork).Repeatable().Then(showStatus)
+	}
+	return showStatus
 }
 
 const (
-	exports = "/opt/zextras/data/ldap/merge"
-	mainDB  = "/opt/zextras/data/ldap/mdb/db"
+	// mergeDir is the directory on each server in which the remedies export and merge the LDAP entries.
+	mergeDir        = "/opt/zextras/data/ldap/merge"
+	mainDatabaseDir = "/opt/zextras/data/ldap/mdb/db"
 
-	// exportNow has what was written since the first export.
-	exportNow = "su - zextras -c '/opt/zextras/libexec/zmslapcat " + exports + "/now'"
+	// secondExportCommand exports the entries again, to include the changes made since the first export.
+	secondExportCommand = "su - zextras -c '/opt/zextras/libexec/zmslapcat " + mergeDir + "/now'"
 
-	// union prints every entry of several exports once: the copy that was changed last, and no
-	// placeholder where there is the entry. The order in which they first appear has parents before
-	// their children, as slapadd needs them.
-	union = `perl -00 -ne 's/\n //g; ($dn) = /(.*)/; $csn = /^objectClass: glue$/m ? "" : /^entryCSN: (.*)/m && $1;
+	// mergeExportsCommand prints each entry of several LDIF exports once. It prefers the copy that was changed last, and
+	// a real entry to a placeholder. It keeps the order of first appearance, in which parents precede their children,
+	// as slapadd requires.
+	mergeExportsCommand = `perl -00 -ne 's/\n //g; ($dn) = /(.*)/; $csn = /^objectClass: glue$/m ? "" : /^entryCSN: (.*)/m && $1;
   unless ($entry{$dn}) { push @order, $dn; warn "adding $dn\n" if $ARGV ne "now/ldap.bak" }
   $entry{$dn} = [$csn, $_] if not $entry{$dn} or $csn gt $entry{$dn}[0];
   END { print $entry{$_}[1] for @order }'`
 )
 
-// export saves the entries of servers. It comes before all else: a server that compares its
-// entries with another one's deletes those that the other one lacks.
-func export(servers []*member) (out checks.Remedy) {
-	for _, m := range servers {
-		out = out.Then(checks.RunOn(m.Name, "install -d -o zextras -g zextras -m 700 "+exports+" && su - zextras -c '/opt/zextras/libexec/zmslapcat "+exports+"'"))
-	}
-	return out
+// exportRemedy returns the commands that export each server's entries. It must precede all other repair steps, because
+// a server that compares its entries with a provider's deletes those that the provider lacks.
+func exportRemedy(servers []*serverState) checks.Remedy {
+	return cluster.RunOnEach(servers,
+		"install -d -o zextras -g zextras -m 700 "+mergeDir+" && su - zextras -c '/opt/zextras/libexec/zmslapcat "+mergeDir+"'")
 }
 
-// merge gives servers what any of the exported ones holds, one after the other, so that the
-// directory stays up. No server is loaded from just one other: a count says which has more, not
-// which has all.
-func (v view) merge(into, exported []*member) (out checks.Remedy) {
-	for _, m := range into {
-		commands := []string{"cd " + exports}
+// mergeRemedy returns the commands that reload each of the servers in toReload with the entries of all exported servers.
+// The servers are reloaded one at a time, so that the directory stays available.
+//
+// A server is never loaded from just one other, because the entry counts show which server has more, but not which has
+// all. An entry that was deleted on only one server comes back, so the commands print every entry that they add.
+func (d directoryState) mergeRemedy(toReload, exported []*serverState) checks.Remedy {
+	var remedy checks.Remedy
+	for _, server := range toReload {
+		commands := []string{"cd " + mergeDir}
 		for _, other := range exported {
-			if other != m {
-				commands = append(commands, fmt.Sprintf(`ssh -n %s "%s >&2 && cat %s/{now/,}ldap.bak" > %[1]s.ldif`, other.Name, exportNow, exports))
+			if other != server {
+				commands = append(commands, fmt.Sprintf(`ssh -n %s "%s >&2 && cat %s/{now/,}ldap.bak" > %[1]s.ldif`,
+					other.Name, secondExportCommand, mergeDir))
 			}
 		}
+
 		commands = append(commands,
-			v.slapd(m, "stop"),
-			exportNow,
-			union+" now/ldap.bak ldap.bak *.ldif > merged && chown zextras: merged",
-			"mv "+mainDB+" "+mainDB+".before-$(date +%s) && install -d -o zextras -g zextras -m 700 "+mainDB,
-			"su - zextras -c '/opt/zextras/libexec/zmslapadd "+exports+"/merged'",
-			v.slapd(m, "start"))
-		out = out.Then(checks.RunOn(m.Name, strings.Join(commands, " &&\n")))
+			d.slapdCommand(server, "stop"),
+			secondExportCommand,
+			mergeExportsCommand+" now/ldap.bak ldap.bak *.ldif > merged && chown zextras: merged",
+			"mv "+mainDatabaseDir+" "+mainDatabaseDir+
+				".before-$(date +%s) && install -d -o zextras -g zextras -m 700 "+mainDatabaseDir,
+			"su - zextras -c '/opt/zextras/libexec/zmslapadd "+mergeDir+"/merged'",
+			d.slapdCommand(server, "start"),
+		)
+		remedy = remedy.Then(checks.RunOn(server.Name, strings.Join(commands, " &&\n")))
 	}
-	return out.Then(checks.Advise("read the lines that say \"adding\": an entry that was deleted or renamed on only one server, or meanwhile, is back, and must be deleted again\n" +
-		"once the checks pass, remove " + exports + " and " + mainDB + ".before-* on each server: they hold passwords"))
+
+	return remedy.Then(checks.Advise(
+		"read the lines that say \"adding\": an entry that was deleted or renamed on only one server, or meanwhile, is back, and must be deleted again\n" +
+			"once the checks pass, remove " + mergeDir + " and " + mainDatabaseDir + ".before-* on each server: they hold passwords"))
 }

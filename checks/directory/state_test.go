@@ -13,32 +13,33 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-// counted is a server that holds so many entries, one of them stored for the CSNs.
-func counted(node string, n int64, stored *bool, glue ...string) *member {
-	m := member3(node, csn1, csn2)
-	m.Last.Entries, m.Root, m.Glue = &n, stored, glue
+// serverWithEntries returns a server with n entries. stored is whether they include the root entry, or nil if that
+// is unknown.
+func serverWithEntries(node string, n int64, stored *bool, glue ...string) *serverState {
+	m := serverWithCSNs(node, csn1, csn2)
+	m.Last.Entries, m.StoresRootEntry, m.GlueEntries = &n, stored, glue
 	return m
 }
 
-// One entry less is one account less, unless it is known to be the entry that
-// only holds the CSNs.
+// A difference of one entry is a failure, unless it is known to be the root entry that holds only the CSNs.
 func TestEntries(t *testing.T) {
 	yes, no := true, false
+
 	for name, c := range map[string]struct {
-		members []*member
+		members []*serverState
 		want    string
 	}{
-		"the same":             {[]*member{counted("a", 9, &yes), counted("b", 9, &yes)}, "pass all 2 servers"},
-		"one without the root": {[]*member{counted("a", 9, &yes), counted("b", 8, &no)}, "pass all 2 servers"},
-		"one is lost":          {[]*member{counted("a", 9, &yes), counted("b", 8, &yes)}, "fail the servers agree"},
-		"behind the root":      {[]*member{counted("a", 9, &no), counted("b", 9, &yes)}, "fail the servers agree"},
-		"nobody knows":         {[]*member{counted("a", 9, nil), counted("b", 8, nil)}, "unknown the number of entries on a, b"},
-		"equal, perhaps":       {[]*member{counted("a", 9, &yes), counted("b", 9, nil)}, "unknown the number of entries on b"},
-		"two are lost":         {[]*member{counted("a", 10, nil), counted("b", 8, nil)}, "fail the servers agree"},
-		"a placeholder":        {[]*member{counted("a", 9, &yes), counted("b", 9, &yes, "ou=people,dc=example,dc=com")}, "fail b lacks parent entries"},
+		"the same":             {[]*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 9, &yes)}, "pass all 2 servers"},
+		"one without the root": {[]*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 8, &no)}, "pass all 2 servers"},
+		"one is lost":          {[]*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 8, &yes)}, "fail the servers agree"},
+		"behind the root":      {[]*serverState{serverWithEntries("a", 9, &no), serverWithEntries("b", 9, &yes)}, "fail the servers agree"},
+		"nobody knows":         {[]*serverState{serverWithEntries("a", 9, nil), serverWithEntries("b", 8, nil)}, "unknown the number of entries on a, b"},
+		"equal, perhaps":       {[]*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 9, nil)}, "unknown the number of entries on b"},
+		"two are lost":         {[]*serverState{serverWithEntries("a", 10, nil), serverWithEntries("b", 8, nil)}, "fail the servers agree"},
+		"a placeholder":        {[]*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 9, &yes, "ou=people,dc=example,dc=com")}, "fail b lacks parent entries"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := seeing(t, c.members...)
+			v := stateWithInventory(t, c.members...)
 			f := v.judgeEntries()
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), c.want), "%s %s", f.Status, f.Message)
 			if f.Status == checks.Fail {
@@ -46,50 +47,51 @@ func TestEntries(t *testing.T) {
 			}
 		})
 	}
-	busy := counted("b", 8, &yes)
+
+	busy := serverWithEntries("b", 8, &yes)
 	busy.Last.Busy = true
-	v := seeing(t, counted("a", 9, &yes), busy)
+	v := stateWithInventory(t, serverWithEntries("a", 9, &yes), busy)
 	require.Equal(t, checks.Skip, v.judgeEntries().Status, "counted while changes arrived")
 }
 
-// What a server shows of its glue is told apart on the wire.
+// The probe distinguishes a stored root entry, a synthetic one and placeholder entries.
 func TestGlueIsRead(t *testing.T) {
 	t.Parallel()
-	l := newLab(t)
-	a, b := l.well(t, 0, nil), l.well(t, 1, nil)
-	a.unstored, a.entries = true, "99"
+	l := newTestPlatform(t)
+	a, b := l.healthyServer(t, 0, nil), l.healthyServer(t, 1, nil)
+	a.rootIsSynthetic, a.entries = true, "99"
 	l.serve(t, 0, a)
 	l.serve(t, 1, b)
-	seen, findings := l.look(t, plenty)
-	require.False(t, *seen.Members[0].Root)
-	require.True(t, *seen.Members[1].Root)
-	require.Empty(t, statuses(findings), checkstest.RenderFindings(findings))
+	data, findings := l.observeAndJudge(t, generousTimeout)
+	require.False(t, *data.Members[0].StoresRootEntry)
+	require.True(t, *data.Members[1].StoresRootEntry)
+	require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
 
-	l = newLab(t)
-	b = l.well(t, 1, nil)
+	l = newTestPlatform(t)
+	b = l.healthyServer(t, 1, nil)
 	b.glue = []string{"ou=people,dc=example,dc=com"}
-	l.serve(t, 0, l.well(t, 0, nil))
+	l.serve(t, 0, l.healthyServer(t, 0, nil))
 	l.serve(t, 1, b)
-	_, findings = l.look(t, plenty)
-	require.Equal(t, map[string]checks.Status{"entries " + all: checks.Fail}, statuses(findings), checkstest.RenderFindings(findings))
+	_, findings = l.observeAndJudge(t, generousTimeout)
+	require.Equal(t, map[string]checks.Status{"entries " + directoryTarget: checks.Fail}, problemStatuses(findings), checkstest.RenderFindings(findings))
 }
 
-// A server that is behind and receiving changes is in motion; one that receives
-// none of those it lacks is not, whatever else moves.
-func TestBehindInMotion(t *testing.T) {
+// A lagging server is judged by its lag if it receives the missing changes. It fails if it receives only other
+// changes.
+func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 	at := func(second int, id string) string {
 		return time.Date(2026, 11, 22, 0, 0, second, 0, time.UTC).Format("20060102150405.000000Z") + "#000000#" + id + "#000000"
 	}
-	moving := func(node string, first, last []string) *member {
-		m := member3(node, last...)
+	moving := func(node string, first, last []string) *serverState {
+		m := serverWithCSNs(node, last...)
 		m.First.CSNs = first
 		return m
 	}
-	ahead := func(by int) *member {
+	ahead := func(by int) *serverState {
 		return moving("a", []string{at(100, "001"), at(50, "002")}, []string{at(by, "001"), at(50, "002")})
 	}
 	for name, c := range map[string]struct {
-		ahead, behind *member
+		ahead, behind *serverState
 		want          string
 	}{
 		"by little":              {ahead(103), moving("b", []string{at(90, "001"), at(50, "002")}, []string{at(98, "001"), at(50, "002")}), "pass b is receiving changes, 5s behind"},
@@ -100,178 +102,188 @@ func TestBehindInMotion(t *testing.T) {
 		"what it lacked arrived": {ahead(103), moving("b", []string{at(90, "001"), at(50, "002")}, []string{at(100, "001"), at(50, "002")}), "pass b has every change"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := seeing(t, c.ahead, c.behind)
-			f := v.judgeCSN(v.Members[1], v.goal())
+			v := stateWithInventory(t, c.ahead, c.behind)
+			f := v.judgeCSN(v.Members[1], v.convergenceTarget())
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), c.want), "%s %s", f.Status, f.Message)
 			if f.Status == checks.Pass {
 				require.Empty(t, f.Remedy)
 			}
 		})
 	}
-	// While it compares everything with another server its changes stand still.
+	// A server's CSNs do not advance during a full refresh.
 	fetching := moving("b", []string{at(98, "001"), at(50, "002")}, []string{at(98, "001"), at(50, "002")})
-	fetching.First.Links = []link{{Provider: "ldap://a:389/", Connected: true, Phase: "Fallback Refresh", LastContact: "20261122010000Z"}}
-	fetching.Last.Links = []link{{Provider: "ldap://a:389/", Connected: true, Phase: "Fallback Refresh", LastContact: "20261122010003Z"}}
-	v := seeing(t, ahead(103), fetching)
-	require.Contains(t, v.judgeCSN(v.Members[1], v.goal()).Message.String(), "b is receiving changes, 5s behind")
+	fetching.First.Links = []replicationLink{{Provider: "ldap://a:389/", Connected: true, Phase: "Fallback Refresh", LastContact: "20261122010000Z"}}
+	fetching.Last.Links = []replicationLink{{Provider: "ldap://a:389/", Connected: true, Phase: "Fallback Refresh", LastContact: "20261122010003Z"}}
+	v := stateWithInventory(t, ahead(103), fetching)
+	require.Contains(t, v.judgeCSN(v.Members[1], v.convergenceTarget()).Message.String(), "b is receiving changes, 5s behind")
 	fetching.Last.CSNs = nil
-	v = seeing(t, ahead(103), fetching)
-	require.Equal(t, checks.Warn, v.judgeCSN(v.Members[1], v.goal()).Status, "a new server that is being filled")
+	v = stateWithInventory(t, ahead(103), fetching)
+	require.Equal(t, checks.Warn, v.judgeCSN(v.Members[1], v.convergenceTarget()).Status, "a new server that is being filled")
 	fetching.Last.Links = fetching.First.Links
-	v = seeing(t, ahead(103), fetching)
-	require.Equal(t, checks.Fail, v.judgeCSN(v.Members[1], v.goal()).Status, "nothing comes over the link")
+	v = stateWithInventory(t, ahead(103), fetching)
+	require.Equal(t, checks.Fail, v.judgeCSN(v.Members[1], v.convergenceTarget()).Status, "nothing comes over the link")
 
-	once := member3("b", at(98, "001"), at(50, "002"))
+	once := serverWithCSNs("b", at(98, "001"), at(50, "002"))
 	once.Last.At = once.First.At
-	v = seeing(t, ahead(103), once)
-	require.Equal(t, checks.Unknown, v.judgeCSN(v.Members[1], v.goal()).Status, "it was not read again")
+	v = stateWithInventory(t, ahead(103), once)
+	require.Equal(t, checks.Unknown, v.judgeCSN(v.Members[1], v.convergenceTarget()).Status, "it was not read again")
 }
 
-// On the wire: what moves on with each reading is not read again for ever, and
-// is no failure.
+// A server that advances with every reading passes, and the probe does not keep reading it.
 func TestBulkLoad(t *testing.T) {
 	t.Parallel()
-	l := newLab(t)
-	ahead, behind := l.well(t, 0, nil), l.well(t, 1, nil)
+	l := newTestPlatform(t)
+	ahead, behind := l.healthyServer(t, 0, nil), l.healthyServer(t, 1, nil)
 	csnAt := func(n int) string {
 		return time.Date(2026, 11, 22, 0, 48, 57, 0, time.UTC).Add(time.Duration(n)*100*time.Millisecond).Format("20060102150405.000000Z") + "#000000#001#000000"
 	}
-	ahead.csns = func(asked int) []string { return []string{csnAt(500 + asked), csn2} }
-	behind.csns = func(asked int) []string { return []string{csnAt(400 + asked), csn2} }
+	ahead.csns = func(query int) []string { return []string{csnAt(500 + query), csn2} }
+	behind.csns = func(query int) []string { return []string{csnAt(400 + query), csn2} }
 	l.serve(t, 0, ahead)
 	l.serve(t, 1, behind)
-	_, findings := l.look(t, plenty)
-	require.Empty(t, statuses(findings), checkstest.RenderFindings(findings))
-	require.Contains(t, find(findings, csn)[1], "is receiving changes")
+	_, findings := l.observeAndJudge(t, generousTimeout)
+	require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
+	require.Contains(t, renderFindingsOf(findings, csnCheck)[1], "is receiving changes")
 }
 
-// A master that is set to read-only is counted out, and is a failure of its own.
+// A read-only master fails directory.writable, and does not count as a spare.
 func TestReadOnly(t *testing.T) {
-	l := newLab(t)
-	barred := l.well(t, 1, nil)
-	barred.barred = "TRUE"
-	l.serve(t, 0, l.well(t, 0, nil))
+	l := newTestPlatform(t)
+	barred := l.healthyServer(t, 1, nil)
+	barred.readOnly = "TRUE"
+	l.serve(t, 0, l.healthyServer(t, 0, nil))
 	l.serve(t, 1, barred)
-	_, findings := l.look(t, plenty)
-	require.Equal(t, map[string]checks.Status{"writable " + two: checks.Fail, "tolerance " + all: checks.Fail}, statuses(findings), checkstest.RenderFindings(findings))
-	require.Contains(t, find(findings, tolerance)[0], "only one master accepts changes")
+	_, findings := l.observeAndJudge(t, generousTimeout)
+	require.Equal(t, map[string]checks.Status{"writable " + secondMaster: checks.Fail, "tolerance " + directoryTarget: checks.Fail}, problemStatuses(findings), checkstest.RenderFindings(findings))
+	require.Contains(t, renderFindingsOf(findings, toleranceCheck)[0], "only one master accepts changes")
 	require.Contains(t, checkstest.RenderFindings(findings), "dn: olcdatabase={3}mdb,cn=config\n    changetype: modify\n    delete: olcReadOnly")
 	require.NotContains(t, checkstest.RenderFindings(findings), "slapmodify")
 }
 
-// Where the setting is for the whole server it locks cn=config too.
-func TestUnbar(t *testing.T) {
+// A server-wide restriction also locks cn=config, so its remedy must edit the configuration offline.
+func TestAllowWritesCommands(t *testing.T) {
 	for name, c := range map[string]struct {
-		barred      []barrier
+		barred      []writeRestriction
 		want, never string
 	}{
-		"a database": {[]barrier{{"olcDatabase={3}mdb,cn=config", "olcReadOnly", "TRUE"}}, "ldapmodify -x -ZZ", "systemctl"},
-		"all":        {[]barrier{{"cn=config", "olcReadOnly", "TRUE"}}, "slapmodify -n 0", "ldapmodify -x"},
-		"frontend":   {[]barrier{{"olcDatabase={-1}frontend,cn=config", "olcRestrict", "write"}}, "slapmodify -n 0", "ldapmodify -x"},
-		"a trick":    {[]barrier{{"olcDatabase={3}mdb\nEOF\nreboot\n,cn=config", "olcReadOnly\nx", "TRUE"}}, "systemctl restart", "reboot"},
-		"another":    {[]barrier{{"olcDatabase={3}mdb\nEOF\nreboot\n,cn=config", "olcReadOnly", "TRUE"}}, "dn: cn=config", "reboot"},
+		"a database": {[]writeRestriction{{"olcDatabase={3}mdb,cn=config", "olcReadOnly", "TRUE"}}, "ldapmodify -x -ZZ", "systemctl"},
+		"all":        {[]writeRestriction{{"cn=config", "olcReadOnly", "TRUE"}}, "slapmodify -n 0", "ldapmodify -x"},
+		"frontend":   {[]writeRestriction{{"olcDatabase={-1}frontend,cn=config", "olcRestrict", "write"}}, "slapmodify -n 0", "ldapmodify -x"},
+		"a trick":    {[]writeRestriction{{"olcDatabase={3}mdb\nEOF\nreboot\n,cn=config", "olcReadOnly\nx", "TRUE"}}, "systemctl restart", "reboot"},
+		"another":    {[]writeRestriction{{"olcDatabase={3}mdb\nEOF\nreboot\n,cn=config", "olcReadOnly", "TRUE"}}, "dn: cn=config", "reboot"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := member3("a")
-			m.Config = &config{Barred: c.barred}
-			require.Contains(t, seeing(t, m).unbar(m), c.want)
-			require.NotContains(t, seeing(t, m).unbar(m), c.never)
+			m := serverWithCSNs("a")
+			m.Config = &replicationConfig{WriteRestrictions: c.barred}
+			require.Contains(t, stateWithInventory(t, m).allowWritesCommands(m), c.want)
+			require.NotContains(t, stateWithInventory(t, m).allowWritesCommands(m), c.never)
 		})
 	}
 }
 
-// A full database is the cause of what its victims show.
+// A full database is named as the cause of the changes that other servers lack.
 func TestFull(t *testing.T) {
 	t.Parallel()
-	l := newLab(t)
-	full, behind := l.well(t, 0, nil), l.well(t, 1, nil)
-	full.used = "999"
+	l := newTestPlatform(t)
+	full, behind := l.healthyServer(t, 0, nil), l.healthyServer(t, 1, nil)
+	full.usedLogPages = "999"
 	full.csns = func(int) []string { return []string{"20261122004950.148561Z#000000#001#000000", csn2} }
 	l.serve(t, 0, full)
 	l.serve(t, 1, behind)
-	_, findings := l.look(t, plenty)
-	require.Equal(t, checks.Fail, statuses(findings)["space "+one], checkstest.RenderFindings(findings))
-	require.Contains(t, find(findings, space)[0], "cn=accesslog of "+one+" is full: changes made there reach no other server")
+	_, findings := l.observeAndJudge(t, generousTimeout)
+	require.Equal(t, checks.Fail, problemStatuses(findings)["space "+firstMaster], checkstest.RenderFindings(findings))
+	require.Contains(t, renderFindingsOf(findings, spaceCheck)[0], "cn=accesslog of "+firstMaster+" is full: changes made there reach no other server")
+
 	for _, f := range findings {
-		if f.Check == csn && f.Target == two {
-			require.Contains(t, f.Needs, space.Ref(one))
+		if f.Check == csnCheck && f.Target == secondMaster {
+			require.Contains(t, f.Needs, spaceCheck.Ref(firstMaster))
 		}
 	}
 }
 
 func TestUsed(t *testing.T) {
-	v := seeing(t, member3("a"))
+	v := stateWithInventory(t, serverWithCSNs("a"))
+
 	for _, c := range []struct {
-		d    database
+		d    databaseUsage
 		full bool
 		used float64
 	}{
-		{database{Max: 64, Used: 63, Free: 28}, true, 98},                    // as measured: MDB_MAP_FULL
-		{database{Max: 50, Used: 49, Free: 19}, true, 98},                    // as measured: result 80
-		{database{Max: 20971520, Used: 20971519, Free: 10000000}, false, 52}, // purged, and free again
-		{database{Max: 16384, Used: 63, Free: 28}, false, 0},
-		{database{}, false, 0},
-		{database{Max: 10, Used: -5, Free: 1 << 62}, true, 0},
+		{databaseUsage{Max: 64, Used: 63, Free: 28}, true, 98},                    // A real server returned MDB_MAP_FULL with these numbers.
+		{databaseUsage{Max: 50, Used: 49, Free: 19}, true, 98},                    // A real server returned result code 80 with these numbers.
+		{databaseUsage{Max: 20971520, Used: 20971519, Free: 10000000}, false, 52}, // A purge has freed half of the pages.
+		{databaseUsage{Max: 16384, Used: 63, Free: 28}, false, 0},
+		{databaseUsage{}, false, 0},
+		{databaseUsage{Max: 10, Used: -5, Free: 1 << 62}, true, 0},
 	} {
-		require.Equal(t, c.full, v.full(c.d), c.d)
-		require.InDelta(t, c.used, c.d.used(), 1, c.d)
+		require.Equal(t, c.full, v.isFull(c.d), c.d)
+		require.InDelta(t, c.used, c.d.usedPercent(), 1, c.d)
 	}
 }
 
-// After a change that is dated in the future the next ones are lost.
+// A change that is dated in the future fails, as long as a master still uses its server ID.
 func TestFuture(t *testing.T) {
-	with := func(node, id string, csns ...string) *member {
-		m := member3(node, csns...)
-		m.Config = &config{ServerIDs: []string{id}}
+	with := func(node, id string, csns ...string) *serverState {
+		m := serverWithCSNs(node, csns...)
+		m.Config = &replicationConfig{ServerIDs: []string{id}}
 		return m
 	}
+
 	const future = "20261122020000.000000Z#000000#002#000000"
-	v := seeing(t, with("a", "1", csn1, future), with("b", "2", csn1, future))
+	v := stateWithInventory(t, with("a", "1", csn1, future), with("b", "2", csn1, future))
 	f := v.judgeClock()
 	require.Equal(t, checks.Fail, f.Status)
 	require.Contains(t, f.Message.String(), "the last change of server ID 2 is dated in the future")
 	require.Contains(t, f.Remedy.String(), "# on b\n")
 	require.NotContains(t, f.Remedy.String(), "# on a\n")
 	require.Contains(t, f.Remedy.String(), "olcServerID: 4\n", "an ID without changes")
-	v = seeing(t, with("a", "1", csn1, future), with("b", "4", csn1, future))
+
+	v = stateWithInventory(t, with("a", "1", csn1, future), with("b", "4", csn1, future))
 	require.Equal(t, checks.Pass, v.judgeClock().Status, "the ID is in use no more")
-	v = seeing(t, member3("a", csn1, future), member3("b", csn1, future))
+
+	v = stateWithInventory(t, serverWithCSNs("a", csn1, future), serverWithCSNs("b", csn1, future))
 	require.Equal(t, checks.Fail, v.judgeClock().Status, "seen without a login")
-	v = seeing(t, with("a", "1", csn1, csn2), with("b", "2", csn1, csn2))
+
+	v = stateWithInventory(t, with("a", "1", csn1, csn2), with("b", "2", csn1, csn2))
 	require.Equal(t, checks.Pass, v.judgeClock().Status)
-	v = seeing(t, member3("a"), member3("b"))
+
+	v = stateWithInventory(t, serverWithCSNs("a"), serverWithCSNs("b"))
 	require.Equal(t, checks.Unknown, v.judgeClock().Status, "no change was seen at all")
-	v = seeing(t, member3("a"))
+
+	v = stateWithInventory(t, serverWithCSNs("a"))
 	require.Equal(t, checks.Skip, v.judgeClock().Status)
-	v = seeing(t, down("a", false), down("b", false))
+
+	v = stateWithInventory(t, downServer("a", false), downServer("b", false))
 	require.Equal(t, checks.Unknown, v.judgeClock().Status)
 }
 
-// A server that nothing arrives on is no spare, nor is one that holds nothing.
-func TestUseless(t *testing.T) {
-	from := func(m *member, hosts ...string) *member {
-		m.Config = &config{Multi: true}
+// A server that replicates from no other, or holds no data, does not count as a spare.
+func TestUnsyncedServerIsNoSpare(t *testing.T) {
+	from := func(m *serverState, hosts ...string) *serverState {
+		m.Config = &replicationConfig{MultiMaster: true}
 		for _, h := range hosts {
-			m.Config.Agreements = append(m.Config.Agreements, agreement{RID: "100", Provider: "ldap://" + h + ":389/"})
+			m.Config.Agreements = append(m.Config.Agreements, syncAgreement{RID: "100", Provider: "ldap://" + h + ":389/"})
 		}
 		m.Last.CSNs, m.First.CSNs = []string{csn1}, []string{csn1}
 		return m
 	}
-	empty := from(up("b", false), "a")
+
+	empty := from(upServer("b", false), "a")
 	empty.Last.CSNs = nil
+
 	for name, c := range map[string]struct {
-		members []*member
+		members []*serverState
 		want    string
 	}{
-		"both":                {[]*member{from(up("a", false), "b"), from(up("b", false), "a")}, "pass 1 of 2 servers can be lost"},
-		"a stranger":          {[]*member{from(up("a", false), "b"), from(up("b", false))}, "fail only one directory server is left"},
-		"of another platform": {[]*member{from(up("a", false), "b"), from(up("b", false), "old")}, "fail only one directory server is left"},
-		"an empty one":        {[]*member{from(up("a", false), "b"), empty}, "fail only one directory server is left"},
-		"the only master":     {[]*member{from(up("a", false)), from(up("b", true), "a")}, "pass 1 of 2 servers can be lost"},
-		"a replica of nobody": {[]*member{from(up("a", false)), from(up("b", true))}, "fail only one directory server is left"},
+		"both":                {[]*serverState{from(upServer("a", false), "b"), from(upServer("b", false), "a")}, "pass 1 of 2 servers can be lost"},
+		"a stranger":          {[]*serverState{from(upServer("a", false), "b"), from(upServer("b", false))}, "fail only one directory server is left"},
+		"of another platform": {[]*serverState{from(upServer("a", false), "b"), from(upServer("b", false), "old")}, "fail only one directory server is left"},
+		"an empty one":        {[]*serverState{from(upServer("a", false), "b"), empty}, "fail only one directory server is left"},
+		"the only master":     {[]*serverState{from(upServer("a", false)), from(upServer("b", true), "a")}, "pass 1 of 2 servers can be lost"},
+		"a replica of nobody": {[]*serverState{from(upServer("a", false)), from(upServer("b", true))}, "fail only one directory server is left"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, clusters := seeing(t, c.members...).judgeTolerance()
+			f, clusters := stateWithInventory(t, c.members...).judgeTolerance()
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), c.want), "%s %s", f.Status, f.Message)
 			if f.Status == checks.Fail {
 				require.Equal(t, []string{"a"}, clusters[0].Able)
@@ -280,12 +292,12 @@ func TestUseless(t *testing.T) {
 	}
 }
 
-// What one vantage could read of a server counts for the others as well.
+// A server's configuration, as read from one node, also counts for the findings of other nodes.
 func TestReadOnlySeenByAnother(t *testing.T) {
-	barred := member3("b", csn1)
-	barred.Config = &config{Multi: true, Agreements: []agreement{{Provider: "ldap://a:389/"}}, Barred: []barrier{{"cn=config", "olcReadOnly", "TRUE"}}}
-	v := seeing(t, member3("a", csn1), member3("b", csn1))
-	v.everywhere = []*member{barred}
+	barred := serverWithCSNs("b", csn1)
+	barred.Config = &replicationConfig{MultiMaster: true, Agreements: []syncAgreement{{Provider: "ldap://a:389/"}}, WriteRestrictions: []writeRestriction{{"cn=config", "olcReadOnly", "TRUE"}}}
+	v := stateWithInventory(t, serverWithCSNs("a", csn1), serverWithCSNs("b", csn1))
+	v.serversFromAllVantages = []*serverState{barred}
 	f, clusters := v.judgeTolerance()
 	require.Equal(t, checks.Fail, f.Status, f.Message)
 	require.Len(t, clusters, 2)
@@ -293,52 +305,51 @@ func TestReadOnlySeenByAnother(t *testing.T) {
 	require.Equal(t, []string{"a"}, clusters[1].Able)
 }
 
-// A refusal is the server's word: a failure where nobody could write there, else
-// unknown.
+// A refused write is a failure if the result code applies to every client. Otherwise the check is unknown.
 func TestCanaryRefused(t *testing.T) {
 	for code, want := range map[int]checks.Status{53: checks.Fail, 80: checks.Fail, 10: checks.Fail, 50: checks.Unknown, 51: checks.Unknown} {
-		l, shared := newLab(t), &shelf{entries: map[string]bool{}}
-		refusing := l.well(t, 1, shared)
-		refusing.refuses = code
-		l.serve(t, 0, l.well(t, 0, shared))
+		l, shared := newTestPlatform(t), &entryStore{entries: map[string]bool{}}
+		refusing := l.healthyServer(t, 1, shared)
+		refusing.writeResultCode = code
+		l.serve(t, 0, l.healthyServer(t, 0, shared))
 		l.serve(t, 1, refusing)
-		findings := l.write(t, plenty)
-		require.Equal(t, map[string]checks.Status{"canary " + two: want}, statuses(findings), checkstest.RenderFindings(findings))
+		findings := l.runCanary(t, generousTimeout)
+		require.Equal(t, map[string]checks.Status{"canary " + secondMaster: want}, problemStatuses(findings), checkstest.RenderFindings(findings))
 	}
 }
 
-// What is receiving other changes of the same master has not lost this one.
+// A server that is receiving other changes from the same master is only slow, which is a warning.
 func TestCanaryUnderLoad(t *testing.T) {
 	t.Parallel()
-	checkstest.RetryIfOverloaded(t, hurry, func(a *checkstest.Attempt) {
-		l, here, there := newLab(t), &shelf{entries: map[string]bool{}}, &shelf{entries: map[string]bool{}}
-		loading := l.well(t, 1, there)
-		loading.csns = func(asked int) []string {
-			return []string{fmt.Sprintf("202611220048%02d.148561Z#000000#001#000000", asked%60), csn2}
+	checkstest.RetryIfOverloaded(t, maxSchedulingDelay, func(a *checkstest.Attempt) {
+		l, here, there := newTestPlatform(t), &entryStore{entries: map[string]bool{}}, &entryStore{entries: map[string]bool{}}
+		loading := l.healthyServer(t, 1, there)
+		loading.csns = func(query int) []string {
+			return []string{fmt.Sprintf("202611220048%02d.148561Z#000000#001#000000", query%60), csn2}
 		}
-		l.serve(t, 0, l.well(t, 0, here))
+		l.serve(t, 0, l.healthyServer(t, 0, here))
 		l.serve(t, 1, loading)
-		findings := l.write(t, 5*time.Second)
-		require.Equal(a, map[string]checks.Status{"canary " + one: checks.Warn, "canary " + two: checks.Fail}, statuses(findings), checkstest.RenderFindings(findings))
+		findings := l.runCanary(t, 5*time.Second)
+		require.Equal(a, map[string]checks.Status{"canary " + firstMaster: checks.Warn, "canary " + secondMaster: checks.Fail}, problemStatuses(findings), checkstest.RenderFindings(findings))
 	})
 }
 
-// The password that a server is sent is hidden before it is sent, wherever it is from:
-// whatever a server makes of it, the runner leaves it out of the observation.
+// The password is registered as a secret before it is sent, so the runner removes it even if a server echoes it.
 func TestPasswordIsHidden(t *testing.T) {
-	l := newLab(t)
-	first := l.well(t, 0, nil)
+	l := newTestPlatform(t)
+	first := l.healthyServer(t, 0, nil)
 	var hidden []string
 	l.host.Learned = func(s string) { hidden = append(hidden, s) }
-	first.reflects = func(password string) string {
+	first.loginErrorText = func(password string) string {
 		require.Contains(t, hidden, password)
 		return "no: " + password
 	}
+
 	l.serve(t, 0, first)
-	l.serve(t, 1, l.well(t, 1, nil))
-	ctx, cancel := context.WithTimeout(t.Context(), plenty)
+	l.serve(t, 1, l.healthyServer(t, 1, nil))
+	ctx, cancel := context.WithTimeout(t.Context(), generousTimeout)
 	defer cancel()
-	_, err := observe(ctx, l.host, l.target(t))
+	_, err := observeServers(ctx, l.host, l.target(t))
 	require.NoError(t, err)
-	require.Equal(t, secret, first.told)
+	require.Equal(t, rootPassword, first.receivedPassword)
 }

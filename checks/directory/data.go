@@ -1,0 +1,210 @@
+package directory
+
+import (
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+)
+
+// ldapTimeLayout parses the timestamps in cn=monitor, such as "20261122004858Z".
+const ldapTimeLayout = "20060102150405Z"
+
+// A directorySnapshot is the state of all LDAP servers, read at the same time.
+type directorySnapshot struct {
+	Members []*serverState `json:"members"`
+	// Rounds counts how often the servers were read. The probe reads them again while they differ.
+	Rounds int `json:"rounds"`
+	// CarbonioCAFiles counts the files with Carbonio's own CA certificates that the probe trusted.
+	// Without any, the issuer of a server's certificate cannot be judged.
+	CarbonioCAFiles int `json:"authorities"`
+}
+
+// masters returns the servers that are meant to accept writes.
+func (s directorySnapshot) masters() []*serverState {
+	return xslices.Filter(s.Members, (*serverState).isMaster)
+}
+
+// otherMasters returns the masters except server. These are the providers that server may replicate from.
+func (s directorySnapshot) otherMasters(server *serverState) []*serverState {
+	return xslices.Filter(s.masters(), func(master *serverState) bool { return master != server })
+}
+
+// serverAtURL returns the server that an LDAP URL points to, or nil if that is not one of the platform's servers.
+func (s directorySnapshot) serverAtURL(ldapURL string) *serverState {
+	host := ldapURLHost(ldapURL)
+	for _, server := range s.Members {
+		if server.matchesHost(host) {
+			return server
+		}
+	}
+	return nil
+}
+
+// A serverState is everything that the probe read from one LDAP server.
+type serverState struct {
+	ldapServer
+	LDAP  portResult `json:"ldap"`
+	LDAPS portResult `json:"ldaps"`
+	// StartTLSError is the reason why the connection to port 389 is not encrypted.
+	StartTLSError string `json:"no_starttls,omitempty"`
+
+	// User is the DN that the probe logged in as. It is empty if the server was read anonymously.
+	User string `json:"user,omitempty"`
+	// LoginError is the reason why the server was read anonymously.
+	LoginError checks.ProbeError `json:"no_login,omitzero"`
+
+	First *replicationReading `json:"first,omitempty"`
+	// Last is the last reading that succeeded. It is the same as First if no later one did.
+	Last *replicationReading `json:"last,omitempty"`
+
+	Config      *replicationConfig `json:"config,omitempty"`
+	ConfigError checks.ProbeError  `json:"no_config,omitzero"`
+
+	// StoresRootEntry records whether the database stores an entry with the empty DN, which holds only the CSNs.
+	// It is nil if that is unknown.
+	StoresRootEntry *bool `json:"root,omitempty"`
+	// GlueEntries holds the DNs of placeholder entries, which stand in for parent entries that the server lacks.
+	GlueEntries []string `json:"glue,omitempty"`
+	// StartTime is the LDAP timestamp of the server's start, or empty if that is unknown.
+	StartTime string `json:"started,omitempty"`
+
+	// session is set only while the probe runs, and only if the connection succeeded.
+	session *ldapSession
+}
+
+// newServerStates returns an empty state for each server.
+func newServerStates(servers []ldapServer) []*serverState {
+	return xslices.Map(servers, func(server ldapServer) *serverState { return &serverState{ldapServer: server} })
+}
+
+// connectionError returns the reason why the server cannot be queried, or the zero value if it can.
+func (s *serverState) connectionError() checks.ProbeError {
+	if isError(s.LDAP.ProbeError) {
+		return s.LDAP.ProbeError
+	}
+	if s.LDAP.Contact.State != peer.Open {
+		return newProbeError("the server " + s.LDAP.Contact.String())
+	}
+	return checks.ProbeError{}
+}
+
+// certificateFault returns the problem with one of the server's certificates, or "" if there is none.
+// Like libldap, it accepts a matching common name if the certificate has no other names.
+func (s ldapServer) certificateFault(certificate *peer.Certificate, at time.Time) peer.CertificateFault {
+	if certificate == nil {
+		return ""
+	}
+
+	fault := certificate.Fault(at)
+	if fault == peer.NameMismatch && certificate.HasOnlyCommonName(s.Name) {
+		return ""
+	}
+	return fault
+}
+
+// entryCount returns the number of real entries on the server, without placeholders and the root entry.
+// If isExact is false, the count is unknown or may include the root entry.
+func (s *serverState) entryCount() (count int64, isExact bool) {
+	if s.Last == nil || s.Last.Entries == nil {
+		return 0, false
+	}
+
+	count = *s.Last.Entries - int64(len(s.GlueEntries))
+	if s.StoresRootEntry != nil && *s.StoresRootEntry {
+		count--
+	}
+	return count, s.StoresRootEntry != nil
+}
+
+// A portResult is the outcome of connecting to one port of an LDAP server.
+type portResult struct {
+	Contact peer.Contact `json:"contact,omitzero"`
+	// ProbeError is the reason why the port could not be tried. It is not the server's fault.
+	ProbeError  checks.ProbeError `json:"unseen,omitzero"`
+	Certificate *peer.Certificate `json:"certificate,omitempty"`
+}
+
+// setOutcome stores the result of peer.ClassifyDialError or peer.ClassifyIOError.
+func (p *portResult) setOutcome(contact peer.Contact, err error) {
+	p.Contact = contact
+	if err != nil {
+		p.ProbeError = checks.ClassifyError(err)
+	}
+}
+
+// A replicationReading is one server's replication state at one moment.
+type replicationReading struct {
+	At time.Time `json:"at"`
+	// CSNs holds the values of contextCSN in the root DSE, in the order in which the server returned them.
+	CSNs     []string          `json:"csns,omitempty"`
+	CSNError checks.ProbeError `json:"no_csn,omitzero"`
+	Links    []replicationLink `json:"links,omitempty"`
+	// Entries counts the entries in the main database, which has the empty suffix. Canary entries are not counted.
+	Entries *int64 `json:"entries,omitempty"`
+	// Canaries holds the DNs of the entries that --canary wrote and that are still on the server.
+	Canaries     []string          `json:"canaries,omitempty"`
+	Databases    []databaseUsage   `json:"databases,omitempty"`
+	MonitorError checks.ProbeError `json:"no_monitor,omitzero"`
+	// Busy is set if changes arrived while the entries were being counted.
+	Busy bool `json:"busy,omitempty"`
+}
+
+// A databaseUsage shows how full one of a server's LMDB databases is. All sizes are in pages.
+type databaseUsage struct {
+	Suffix string `json:"suffix"`
+	Max    int64  `json:"max"`
+	// Used counts the pages up to the highest one that was ever used, so it includes the Free pages.
+	Used     int64 `json:"used"`
+	Free     int64 `json:"free,omitempty"`
+	ReadOnly bool  `json:"read_only,omitempty"`
+}
+
+// A replicationLink is a server's connection to one of its providers, as cn=monitor reports it.
+// Its times are LDAP timestamps.
+type replicationLink struct {
+	Provider  string `json:"provider"`
+	Connected bool   `json:"connected"`
+	// Phase is "Persist" once the server has fetched all existing data and only waits for new changes.
+	Phase       string `json:"phase,omitempty"`
+	LastContact string `json:"last_contact,omitempty"`
+	NextConnect string `json:"next_connect,omitempty"`
+	// LastConnect is the time of the last attempt to connect. It is recorded only while the link is down.
+	LastConnect string `json:"last_connect,omitempty"`
+}
+
+// isPersisting reports whether the link is connected and has finished fetching the existing data.
+func (l replicationLink) isPersisting() bool { return l.Connected && l.Phase == "Persist" }
+
+// replicationConfig holds the replication settings from a server's cn=config.
+type replicationConfig struct {
+	ServerIDs  []string        `json:"server_ids,omitempty"`
+	Agreements []syncAgreement `json:"agreements,omitempty"`
+	// MultiMaster is olcMirrorMode or olcMultiProvider, which lets a server accept writes although it replicates.
+	MultiMaster       bool               `json:"multi,omitempty"`
+	WriteRestrictions []writeRestriction `json:"barred,omitempty"`
+}
+
+// A writeRestriction is an olcReadOnly or olcRestrict setting that makes a server refuse writes.
+type writeRestriction struct {
+	// Entry is the DN that holds the setting, such as "olcDatabase={3}mdb,cn=config".
+	Entry     string `json:"entry"`
+	Attribute string `json:"attribute"`
+	Value     string `json:"value"`
+}
+
+// A syncAgreement is a replication agreement, from olcSyncrepl.
+// Only these fields are recorded, because the attribute also holds the replication password.
+type syncAgreement struct {
+	RID      string `json:"rid"`
+	Provider string `json:"provider"`
+	TLS      string `json:"tls,omitempty"`
+}
+
+func newProbeError(message string) checks.ProbeError {
+	return checks.ProbeError{Code: checks.CodeOther, Words: message}
+}
+
+// isError reports whether probeErr holds an error. The zero value means success.
+func isError(probeErr checks.ProbeError) bool { return probeErr != checks.ProbeError{} }

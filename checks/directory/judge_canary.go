@@ -1,0 +1,113 @@
+package directory
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+type canaryResult = checks.ProbeResult[serversParams, []canaryWrite]
+
+// writeRefusalCodes lists the LDAP result codes which mean that a server accepts no writes from any client
+// (RFC 4511, appendix A). All other codes are about the login or the entry.
+var writeRefusalCodes = []uint16{ldap.LDAPResultReferral, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultOther}
+
+// judgeCanary returns one finding for each master on which a test entry was to be written.
+func judgeCanary(scope checks.Scope, result canaryResult) []checks.Finding {
+	writes, _ := result.Data()
+	if len(writes) == 0 {
+		return []checks.Finding{canaryCheck.UnknownFromProbe(result, directoryTarget)}
+	}
+
+	return xslices.Map(writes, func(write canaryWrite) checks.Finding {
+		// A skip means that no other server is known, but without an inventory there may be some.
+		finding := judgeCanaryWrite(result, write)
+		if finding.Status == checks.Skip && scope.Topology.Inventory == nil {
+			return unknownWithoutInventory(canaryCheck, result, write.Node)
+		}
+		return finding
+	})
+}
+
+// judgeCanaryWrite checks that one test entry was written, arrived on every other server, and was deleted again.
+func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
+	node := write.Node
+	switch {
+	case isError(write.CleanupError):
+		command := fmt.Sprintf("ldapdelete -x -ZZ -H ldap://%s:389 -D cn=config -W '%s'", node, write.DN)
+		return canaryCheck.Fail(result, node, "the entry written on %s could not be removed", node).
+			Got("%s", write.CleanupError).
+			WithEvidence("entry", "%s", checks.Amount(write.DN)).
+			WithRemedy(checks.Run(command))
+	case isError(result.ProbeError()):
+		return canaryCheck.UnknownFromProbe(result, node)
+	case slices.Contains(writeRefusalCodes, write.ResultCode):
+		return canaryCheck.Fail(result, node, "%s refuses changes", node).
+			Got("%s", write.WriteError).
+			Want("the change is accepted").
+			CausedBy(writableCheck.Ref(node), spaceCheck.Ref(node), agreementsCheck.Ref(node))
+	case isError(write.WriteError):
+		return canaryCheck.Unknown(result, node, "nothing was written on %s: %s", node, write.WriteError)
+	case len(write.Arrivals) == 0:
+		return canaryCheck.Skip(result, node, "there is no other server to replicate to")
+	}
+
+	arrivals := cluster.Poll(write.Arrivals, canaryArrival.hasArrived)
+	finding := judgeCanaryArrivals(result, write, arrivals)
+	if len(arrivals.Yes) == 0 {
+		return finding
+	}
+
+	delays := checks.TextLines(xslices.Map(arrivals.Yes, func(arrival canaryArrival) checks.Text {
+		return checks.Textf("%s after %s", arrival.Name, arrival.roundedDelay())
+	}))
+	return finding.Got("%s", delays)
+}
+
+// judgeCanaryArrivals returns the verdict on whether a test entry arrived on the other servers.
+func judgeCanaryArrivals(
+	result canaryResult, write canaryWrite, arrivals cluster.PollResult[canaryArrival],
+) checks.Finding {
+	node := write.Node
+	missed := arrivals.No
+
+	switch {
+	case len(missed) > 0 && xslices.All(missed, func(a canaryArrival) bool { return a.ReceivedOthers }):
+		finding := canaryCheck.Warn(result, node,
+			"%s had not received what was written on %s after %s, but was receiving changes",
+			formatNodes(missed), node, roundForMessage(write.Waited))
+		return cluster.CausedByMembers(finding, csnCheck, missed).
+			WithRemedy(checks.Run("carbonio-check directory --canary   # again, once less is being written"))
+
+	case len(missed) > 0:
+		finding := canaryCheck.Fail(result, node, "what was written on %s did not arrive on %s within %s",
+			node, formatNodes(missed), roundForMessage(write.Waited))
+		finding = cluster.CausedByMembers(finding, agreementsCheck, missed)
+		finding = cluster.CausedByMembers(finding, monitorCheck, missed)
+		return finding.WithRemedy(cluster.RunOnEach(missed, showSyncreplLogCommand).Repeatable())
+
+	case len(arrivals.Unseen) > 0:
+		first := arrivals.Unseen[0]
+		finding := canaryCheck.Unknown(result, node,
+			"could not check whether the change made on %s arrived on %s: %s", node, first.Name, first.QueryError)
+		return cluster.CausedByMembers(finding, reachableCheck, arrivals.Unseen)
+	}
+
+	slowest := slices.Max(xslices.Map(arrivals.Yes, canaryArrival.roundedDelay))
+	return canaryCheck.Pass(result, node, "what is written on %s arrives everywhere within %s", node, slowest)
+}
+
+func (a canaryArrival) hasArrived() cluster.Tristate {
+	if isError(a.QueryError) {
+		return cluster.Unknown
+	}
+	return cluster.FromBool(a.Delay > 0)
+}
+
+func (a canaryArrival) roundedDelay() time.Duration { return a.Delay.Round(100 * time.Microsecond) }

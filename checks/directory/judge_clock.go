@@ -1,0 +1,92 @@
+package directory
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeClock checks that no change is dated in the future, by the clock of the probing node.
+// After such a change, the master gives its next changes lower CSNs, and the other servers ignore them.
+func (d directoryState) judgeClock() checks.Finding {
+	readable := xslices.Filter(d.Members, (*serverState).hasReadableCSNs)
+	if len(readable) == 0 {
+		first := d.Members[0]
+		return clockCheck.Unknown(d, directoryTarget,
+			"no last change could be read: %s", first.reasonForMissingData(first.Last.CSNError))
+	}
+	if xslices.All(readable, func(server *serverState) bool { return len(server.Last.CSNs) == 0 }) {
+		if len(d.Members) == 1 {
+			return d.skipForSingleServer(clockCheck, d.Members[0])
+		}
+		return clockCheck.Unknown(d, directoryTarget, "no server shows a contextCSN")
+	}
+
+	future := d.futureCSNs(readable)
+	if len(future) == 0 {
+		return clockCheck.Pass(d, directoryTarget, "no change is dated in the future")
+	}
+
+	// A future CSN is harmless once no master uses its server ID any more.
+	affected := xslices.Filter(d.masters(), func(master *serverState) bool {
+		return slices.ContainsFunc(d.bestKnownState(master).serverIDs(), func(id string) bool { return future[id] != "" })
+	})
+	allIDsKnown := xslices.All(d.masters(), func(m *serverState) bool { return d.bestKnownState(m).Config != nil })
+	if len(affected) == 0 && allIDsKnown {
+		return clockCheck.Pass(d, directoryTarget, "no master has the server ID of a change that is dated in the future")
+	}
+	return d.reportFutureCSNs(future, affected, readable[0].Last.At)
+}
+
+// futureCSNs returns the newest CSN of each server ID that is dated too far after the reading in which it was found.
+func (d directoryState) futureCSNs(servers []*serverState) csnVector {
+	tolerance := time.Duration(futureToleranceSetting.Value(d.scope))
+
+	future := csnVector{}
+	for _, server := range servers {
+		for serverID, csn := range d.latestCSNs(server) {
+			if csnTime(csn).Sub(server.Last.At) > tolerance {
+				future[serverID] = max(future[serverID], csn)
+			}
+		}
+	}
+	return future
+}
+
+// reportFutureCSNs returns the failure for CSNs that are later than now. The remedy gives each affected master a new
+// server ID, under which its next changes replicate again.
+func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverState, now time.Time) checks.Finding {
+	var ids []string
+	var evidence checks.TextLines
+	for _, serverID := range slices.Sorted(maps.Keys(future)) {
+		id := formatServerID(serverID)
+		ids = append(ids, id)
+		date := checks.Amount(csnTime(future[serverID]).Format(time.DateTime))
+		evidence = append(evidence, checks.Textf("server ID %s: %s UTC", id, date))
+	}
+
+	// The wrong clock may be the probing node's, or that of a master.
+	causes := []checks.FindingRef{checks.ClockOffsetRef(d.Vantage)}
+	var remedy checks.Remedy
+	for _, master := range affected {
+		causes = append(causes, checks.ClockOffsetRef(master.Name))
+		remedy = remedy.Then(
+			checks.RunOn(master.Name, "timedatectl   # first the clock must be right"),
+			d.renumberRemedy(master),
+			checks.RunOn(master.Name,
+				"carbonio-check directory   # what did not arrive before is still missing: directory.entries adds it"),
+		)
+	}
+
+	return clockCheck.Fail(d, directoryTarget,
+		"the last change of server ID %s is dated in the future: until then, others ignore what is changed there",
+		strings.Join(ids, ", ")).
+		Got("%s", evidence).
+		Want("at the latest %s UTC", checks.Amount(now.UTC().Format(time.DateTime))).
+		WithRemedy(remedy).
+		CausedBy(causes...)
+}

@@ -1,0 +1,215 @@
+package directory
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeCSN checks that a server has every change in target, which holds the changes that any server had at first.
+func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.Finding {
+	node := server.Name
+	if server.isResponding() != cluster.Yes || !server.hasReadableCSNs() {
+		return d.unknownForServer(csnCheck, server, server.Last.CSNError)
+	}
+	if len(server.Last.CSNs) == 0 {
+		return d.judgeServerWithoutCSNs(server)
+	}
+
+	csns := d.latestCSNs(server)
+	gaps := d.findGaps(server, target)
+	if lagGaps := xslices.Filter(gaps, func(gap csnGap) bool { return !gap.isOnlyOnOrigin() }); len(lagGaps) > 0 {
+		if !d.willCloseOnReconnect(server, lagGaps) {
+			return d.judgeLaggingServer(server, lagGaps)
+		}
+		return csnCheck.Warn(d, node, "%s lacks changes of a server that was restarted, until it connects to it again", node).
+			Got("%s", csns.format()).
+			Want("%s", target.format()).
+			WithMeasurement(lagMetric, d.maxLag(csns).Seconds()).
+			WithRemedy(waitForReconnectRemedy)
+	}
+
+	if len(gaps) > 0 {
+		return csnCheck.Warn(d, node,
+			"%s has no changes of server ID %s: %s made them when it was set up, or they were never replicated",
+			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name).
+			Got("%s", csns.format()).
+			Want("%s", target.format()).
+			WithRemedy(checks.Run(runCanaryCommand))
+	}
+
+	if unread := xslices.Filter(d.Members, func(s *serverState) bool { return !s.hasReadableCSNs() }); len(unread) > 0 {
+		finding := csnCheck.Unknown(d, node,
+			"%s has every change that was seen; those of %s are unknown", node, formatNodes(unread))
+		return cluster.CausedByMembers(finding, reachableCheck, unread).Got("%s", csns.format())
+	}
+
+	if len(target) == 0 {
+		return csnCheck.Pass(d, node, "nothing has been written since the masters got their server IDs").
+			Got("%s", checks.Amount(strings.Join(server.Last.CSNs, "\n")))
+	}
+	return csnCheck.Pass(d, node, "%s has every change that any other server has", node).
+		Got("%s", csns.format()).
+		WithMeasurement(lagMetric, 0)
+}
+
+// judgeServerWithoutCSNs returns the finding for a server whose contextCSN has no values.
+func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Finding {
+	node := server.Name
+	switch {
+	case server.isRefreshing():
+		return csnCheck.Warn(d, node, "%s is still fetching its entries", node).
+			Got("no contextCSN").
+			Want("a contextCSN for each master").
+			WithRemedy(showSyncreplLogRemedy(node))
+	case server.hasNeverSynced():
+		return csnCheck.Fail(d, node, "%s does not replicate: it has no contextCSN", node).
+			Got("no contextCSN").
+			Want("a contextCSN for each master").
+			WithRemedy(diagnoseLinkRemedy(node))
+	}
+	return csnCheck.Unknown(d, node, "%s shows no contextCSN: it does not replicate, or reading it is not allowed", node)
+}
+
+// willCloseOnReconnect reports whether every gap can be filled over a link that only waits for its next attempt.
+func (d directoryState) willCloseOnReconnect(server *serverState, gaps []csnGap) bool {
+	return xslices.All(gaps, func(gap csnGap) bool {
+		return slices.ContainsFunc(server.Last.Links, func(link replicationLink) bool {
+			return d.isAwaitingReconnect(server, link) && d.canFillGap(link, gap)
+		})
+	})
+}
+
+// canFillGap reports whether the link's provider has some of the missing changes.
+func (d directoryState) canFillGap(link replicationLink, gap csnGap) bool {
+	return slices.Contains(gap.sources, d.serverAtURL(link.Provider))
+}
+
+// judgeLaggingServer returns the finding for a server that lacks changes.
+// The server fails if any gap is stuck. Otherwise the verdict depends on how far behind it is.
+func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) checks.Finding {
+	node := server.Name
+
+	// A brief lag is normal, so a verdict needs two readings that are far enough apart.
+	waited := server.Last.At.Sub(server.First.At)
+	if waited < settleDuration/2 {
+		reason := newProbeError("it lacks changes that others have, and could not be read again")
+		return d.unknownForServer(csnCheck, server, reason)
+	}
+
+	csns := d.latestCSNs(server)
+	lag := d.maxLag(csns)
+	isStuck := slices.ContainsFunc(gaps, csnGap.isStuck)
+	diverged := d.findDivergedSource(csns, gaps)
+
+	var finding checks.Finding
+	switch {
+	case isStuck && diverged != nil:
+		finding = csnCheck.Fail(d, node, "%s and %s have diverged: each lacks changes of the other, even after %s",
+			node, diverged.Name, roundForMessage(waited))
+	case isStuck:
+		finding = csnCheck.Fail(d, node, "%s lacks changes that others have, even after %s", node, roundForMessage(waited))
+	case lag <= time.Duration(lagWarnSetting.Value(d.scope)):
+		finding = csnCheck.Pass(d, node, "%s is receiving changes, %s behind", node, roundForMessage(lag))
+	case lag <= time.Duration(lagFailSetting.Value(d.scope)):
+		finding = csnCheck.Warn(d, node, "%s is receiving changes, but is %s behind", node, roundForMessage(lag))
+	default:
+		finding = csnCheck.Fail(d, node, "%s is receiving changes, but is %s behind", node, roundForMessage(lag))
+	}
+
+	finding = d.addLagDetails(finding, server, gaps).
+		Got("%s", csns.format()).
+		Want("%s", d.convergenceTarget().format()).
+		WithMeasurement(lagMetric, lag.Seconds())
+	if finding.Status == checks.Pass {
+		return finding
+	}
+	return finding.WithRemedy(showSyncreplLogRemedy(node))
+}
+
+// addLagDetails returns finding with the server's distance from each other server, and the possible causes of its gaps.
+func (d directoryState) addLagDetails(finding checks.Finding, server *serverState, gaps []csnGap) checks.Finding {
+	node := server.Name
+	csns := d.latestCSNs(server)
+
+	var distances checks.TextLines
+	for _, other := range d.Members {
+		if distance := d.describeDistance(csns, other); distance != "" {
+			distances = append(distances, checks.Textf("to %s: %s", other.Name, distance))
+			finding = finding.CausedBy(reachableCheck.Ref(other.Name))
+		}
+	}
+
+	isBrokenLinkToSource := func(link replicationLink) bool {
+		return !link.Connected && slices.ContainsFunc(gaps, func(gap csnGap) bool { return d.canFillGap(link, gap) })
+	}
+	if slices.ContainsFunc(server.Last.Links, isBrokenLinkToSource) {
+		finding = finding.CausedBy(monitorCheck.Ref(node))
+	}
+
+	finding = finding.CausedBy(serverIDCheck.Ref(node), agreementsCheck.Ref(node), spaceCheck.Ref(node))
+	for _, gap := range gaps {
+		// A source cannot pass on its changes if its access log is full.
+		finding = cluster.CausedByMembers(finding, spaceCheck, gap.sources)
+	}
+	return finding.WithEvidence("lag", "%s", distances)
+}
+
+// maxLag returns the longest time by which a CSN in csns is older than another server's CSN with the same server ID.
+func (d directoryState) maxLag(csns csnVector) time.Duration {
+	lag := time.Duration(0)
+	for _, other := range xslices.Filter(d.Members, (*serverState).hasReadableCSNs) {
+		for serverID, otherCSN := range d.latestCSNs(other) {
+			if csn := csns[serverID]; csn != "" && otherCSN > csn {
+				lag = max(lag, csnTime(otherCSN).Sub(csnTime(csn)))
+			}
+		}
+	}
+	return lag
+}
+
+// describeDistance returns, for each server ID, how far csns is behind (-) or ahead of (+) the other server.
+// The times come from the clocks of the writing masters. It returns "" if there is no difference or no data.
+func (d directoryState) describeDistance(csns csnVector, other *serverState) checks.Amount {
+	if !other.hasReadableCSNs() {
+		return ""
+	}
+	otherCSNs := d.latestCSNs(other)
+	serverIDs := cluster.Union(slices.Collect(maps.Keys(csns)), slices.Collect(maps.Keys(otherCSNs)))
+
+	var differences []string
+	for _, serverID := range serverIDs {
+		csn, otherCSN := csns[serverID], otherCSNs[serverID]
+		switch {
+		case csn == otherCSN:
+			continue
+		case csn == "":
+			differences = append(differences, "has nothing of server ID "+formatServerID(serverID))
+		case otherCSN == "":
+			differences = append(differences, "is the only one with changes of server ID "+formatServerID(serverID))
+		default:
+			offset := csnTime(csn).Sub(csnTime(otherCSN)).Round(time.Millisecond)
+			differences = append(differences,
+				fmt.Sprintf("%+.3fs for server ID %s", offset.Seconds(), formatServerID(serverID)))
+		}
+	}
+	return checks.Amount(strings.Join(differences, ", "))
+}
+
+// findDivergedSource returns a server that has changes from the gaps but itself lacks changes in csns, or nil.
+func (d directoryState) findDivergedSource(csns csnVector, gaps []csnGap) *serverState {
+	for _, gap := range gaps {
+		for _, source := range gap.sources {
+			if len(d.findGaps(source, csns)) > 0 {
+				return source
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,107 @@
+package directory
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeEntries checks that all servers hold the same number of entries, and that none has placeholders.
+// The counts are comparable only if the servers have the same CSNs and received no change while they were counted.
+func (d directoryState) judgeEntries() checks.Finding {
+	var counted, uncounted []*serverState
+	for _, server := range d.Members {
+		if server.isResponding() == cluster.Yes && server.hasReadableCSNs() && server.Last.Entries != nil {
+			counted = append(counted, server)
+		} else {
+			uncounted = append(uncounted, server)
+		}
+	}
+
+	areComparable := xslices.All(counted, func(server *serverState) bool {
+		return !server.Last.Busy && maps.Equal(d.latestCSNs(server), d.latestCSNs(counted[0]))
+	})
+	if !areComparable {
+		return entriesCheck.Skip(d, directoryTarget,
+			"the servers differ in their last changes, or are receiving some, so their numbers of entries may differ too")
+	}
+
+	finding := d.compareEntryCounts(counted, uncounted)
+	if len(counted) > 0 {
+		evidence := checks.TextLines(xslices.Map(counted, func(server *serverState) checks.Text {
+			return checks.Textf("%d on %s", server.approximateEntryCount(), server.Name)
+		}))
+		finding = finding.Got("%s", evidence).WithMeasurement(entriesMetric, float64(highestEntryCount(counted)))
+	}
+
+	for _, server := range d.Members {
+		finding = finding.CausedBy(reachableCheck.Ref(server.Name), serverIDCheck.Ref(server.Name))
+	}
+	return finding
+}
+
+// compareEntryCounts returns the verdict on the servers' entry counts, without the counts as evidence.
+func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) checks.Finding {
+	if withGlue := xslices.Filter(counted, func(s *serverState) bool { return len(s.GlueEntries) > 0 }); len(withGlue) > 0 {
+		return entriesCheck.Fail(d, directoryTarget,
+			"%s lacks parent entries: it has only placeholders for them", formatNodes(withGlue)).
+			Want("the entries themselves").
+			WithEvidence("placeholders", "%s", strings.Join(withGlue[0].GlueEntries, "\n")).
+			WithRemedy(d.restoreEntriesRemedy(withGlue), cluster.NodeNames(d.Members)...)
+	}
+
+	// If a count may include the root entry, a difference of one proves nothing.
+	inexact := xslices.Filter(counted, func(server *serverState) bool { return server.StoresRootEntry == nil })
+	allowedDifference := int64(min(1, len(inexact)))
+
+	highest := highestEntryCount(counted)
+	incomplete := xslices.Filter(counted, func(s *serverState) bool { return s.approximateEntryCount() < highest })
+	lacksEntries := func(s *serverState) bool { return highest-s.approximateEntryCount() > allowedDifference }
+
+	switch {
+	case slices.ContainsFunc(incomplete, lacksEntries):
+		return entriesCheck.Fail(d, directoryTarget,
+			"the servers agree on their last changes but hold different numbers of entries").
+			Want("the same number of entries").
+			WithRemedy(d.restoreEntriesRemedy(incomplete), cluster.NodeNames(d.Members)...)
+	case len(inexact) > 0:
+		return entriesCheck.Unknown(d, directoryTarget,
+			"the number of entries on %s may include one that holds only the last changes: the numbers cannot be compared",
+			formatNodes(inexact))
+	case len(uncounted) > 0:
+		server := uncounted[0]
+		reason := server.reasonForMissingData(server.LoginError, server.Last.MonitorError, server.Last.CSNError)
+		return entriesCheck.Unknown(d, directoryTarget, "the entries of %s could not be counted: %s", server.Name, reason)
+	}
+	return entriesCheck.Pass(d, directoryTarget, "all %d servers hold the same number of entries", len(d.Members))
+}
+
+// approximateEntryCount returns the server's entry count, which may include the root entry.
+func (s *serverState) approximateEntryCount() int64 {
+	count, _ := s.entryCount()
+	return count
+}
+
+// highestEntryCount returns the largest entry count among the servers, or 0 if there are no servers.
+func highestEntryCount(servers []*serverState) int64 {
+	if len(servers) == 0 {
+		return 0
+	}
+	return slices.Max(xslices.Map(servers, (*serverState).approximateEntryCount))
+}
+
+// restoreEntriesRemedy returns the commands that give the incomplete servers the entries that the others hold.
+// If only replicas are incomplete, the masters keep running. Otherwise every server is reloaded.
+func (d directoryState) restoreEntriesRemedy(incomplete []*serverState) checks.Remedy {
+	servers := d.respondingServers()
+
+	toReload := incomplete
+	if slices.ContainsFunc(incomplete, (*serverState).isMaster) {
+		toReload = servers
+	}
+	return exportRemedy(servers).Then(d.mergeRemedy(toReload, servers))
+}

@@ -1,0 +1,153 @@
+package directory
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// maxReconnectDelay is how soon a link must be due for its next attempt to count as waiting.
+// Carbonio's agreements retry every minute (ldapenable-mmr.pl), and the rest is a margin.
+const maxReconnectDelay = 70 * time.Second
+
+// judgeMonitor checks that all of a server's replication links are up, according to cn=monitor.
+func (d directoryState) judgeMonitor(server *serverState) checks.Finding {
+	switch {
+	case d.hasInventory && len(d.Members) == 1:
+		return d.skipForSingleServer(monitorCheck, server)
+	case d.hasInventory && d.isOnlyMaster(server):
+		return d.skipForOnlyOne(monitorCheck, server, "master: it replicates from no other")
+	case server.isResponding() != cluster.Yes:
+		return d.unknownForServer(monitorCheck, server)
+	case !server.hasMonitorData():
+		return d.unknownForServer(monitorCheck, server, server.LoginError, server.Last.MonitorError)
+	}
+
+	if links := server.Last.Links; len(links) > 0 {
+		return d.judgeLinks(server).Got("%s", checks.TextLines(xslices.Map(links, replicationLink.describe)))
+	}
+
+	if d.isOnlyMaster(server) {
+		return unknownWithoutInventory(monitorCheck, d, server.Name)
+	}
+	if server.Config != nil && len(server.Config.Agreements) == 0 {
+		return monitorCheck.Fail(d, server.Name, "%s has no replication link", server.Name).
+			CausedBy(agreementsCheck.Ref(server.Name))
+	}
+	return d.unknownForServer(monitorCheck, server, newProbeError("cn=monitor lists no link"))
+}
+
+// judgeLinks sorts a server's links by their condition, and returns the finding for the worst condition.
+func (d directoryState) judgeLinks(server *serverState) checks.Finding {
+	var broken, neverStarted, refreshing, awaitingReconnect []string
+	var causes []checks.FindingRef
+	for _, link := range server.Last.Links {
+		provider := d.serverAtURL(link.Provider)
+		switch {
+		case link.isPersisting():
+			continue
+		case link.Connected:
+			refreshing = append(refreshing, link.Provider)
+		case d.hasOnlySetupChanges(server, provider):
+			neverStarted = append(neverStarted, provider.Name)
+		case d.isAwaitingReconnect(server, link):
+			awaitingReconnect = append(awaitingReconnect, provider.Name)
+		default:
+			broken = append(broken, link.Provider)
+			causes = append(causes, brokenLinkCauses(server, provider)...)
+		}
+	}
+
+	node := server.Name
+	var finding checks.Finding
+	switch {
+	case len(broken) > 0:
+		finding = monitorCheck.Fail(d, node, "%s is not connected to %s", node, strings.Join(broken, ", ")).
+			WithRemedy(diagnoseLinkRemedy(node)).
+			CausedBy(causes...).
+			CausedBy(spaceCheck.Ref(node))
+	case len(neverStarted) > 0:
+		finding = monitorCheck.Warn(d, node,
+			"%s does not replicate from %s yet: each has only changes of its own, from when it was set up",
+			node, strings.Join(neverStarted, ", ")).
+			WithRemedy(checks.Run(runCanaryCommand))
+	case len(refreshing) > 0:
+		finding = monitorCheck.Warn(d, node, "%s is still fetching data from %s", node, strings.Join(refreshing, ", "))
+	case len(awaitingReconnect) > 0:
+		finding = monitorCheck.Warn(d, node, "%s has not tried to connect to %s since that server was restarted",
+			node, strings.Join(awaitingReconnect, ", ")).
+			WithRemedy(waitForReconnectRemedy)
+	default:
+		return monitorCheck.Pass(d, node, "%s is connected to every server it replicates from", node)
+	}
+	return finding.Want("connected, Persist")
+}
+
+// hasOnlySetupChanges reports whether consumer has changes of its own, and has never received any of provider's.
+// slapd refuses to start replicating if the consumer has a state of its own and the provider has none (LDAP result 53).
+// One write on the provider resolves that.
+func (d directoryState) hasOnlySetupChanges(consumer, provider *serverState) bool {
+	gaps := d.findGaps(consumer, d.convergenceTarget())
+	return len(consumer.Last.CSNs) > 0 && slices.ContainsFunc(gaps, func(gap csnGap) bool {
+		return gap.isOnlyOnOrigin() && gap.sources[0] == provider
+	})
+}
+
+// isAwaitingReconnect reports whether a link is down, has not been tried since its provider started, and is due soon.
+// A pending attempt alone proves nothing, because a link with a wrong password always has one too.
+func (d directoryState) isAwaitingReconnect(consumer *serverState, link replicationLink) bool {
+	provider := d.serverAtURL(link.Provider)
+	if link.Connected || provider == nil {
+		return false
+	}
+
+	providerStart, startErr := time.Parse(ldapTimeLayout, provider.StartTime)
+	lastAttempt, lastErr := time.Parse(ldapTimeLayout, link.LastConnect)
+	nextAttempt, nextErr := time.Parse(ldapTimeLayout, link.NextConnect)
+	if cmp.Or(startErr, lastErr, nextErr) != nil {
+		return false
+	}
+	return !lastAttempt.After(providerStart) && nextAttempt.Sub(consumer.Last.At).Abs() < maxReconnectDelay
+}
+
+// brokenLinkCauses returns the findings that could explain a broken link.
+// provider is nil if the link points to a server outside the platform.
+func brokenLinkCauses(consumer, provider *serverState) []checks.FindingRef {
+	if provider == nil {
+		return []checks.FindingRef{agreementsCheck.Ref(consumer.Name)}
+	}
+
+	// A provider closes the connection if its access log is full.
+	causes := []checks.FindingRef{reachableCheck.Ref(provider.Name), spaceCheck.Ref(provider.Name)}
+
+	// A server without any CSN breaks its links in both directions, because it has no changes to offer.
+	for _, server := range []*serverState{consumer, provider} {
+		if server.hasNeverSynced() {
+			causes = append(causes, csnCheck.Ref(server.Name))
+		}
+	}
+	return causes
+}
+
+// describe returns a line such as "ldap://srv2:389/ connected, Persist, last contact 2026-11-22 00:48:58".
+func (l replicationLink) describe() checks.Text {
+	state := checks.Textf("not connected, next try %s", formatLDAPTime(l.NextConnect))
+	if l.Connected {
+		state = checks.Textf("connected")
+	}
+	return checks.Textf("%s %s, %s, last contact %s", l.Provider, state, l.Phase, formatLDAPTime(l.LastContact))
+}
+
+// formatLDAPTime returns an LDAP timestamp in readable form. slapd uses the year 1 to mean "never".
+func formatLDAPTime(timestamp string) checks.Amount {
+	at, err := time.Parse(ldapTimeLayout, timestamp)
+	if err != nil || at.Year() <= 1 {
+		return "never"
+	}
+	return checks.Amount(at.Format(time.DateTime))
+}

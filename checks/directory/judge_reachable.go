@@ -1,0 +1,88 @@
+package directory
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+)
+
+// judgeReachable checks that a server responds on port 389, offers StartTLS and has a valid certificate.
+func (d directoryState) judgeReachable(server *serverState) checks.Finding {
+	node := server.Name
+	contact := server.LDAP.Contact
+
+	switch {
+	case server.isResponding() == cluster.Unknown:
+		return d.unknownForServer(reachableCheck, server)
+	case contact.State == peer.ConnectionBroken:
+		return reachableCheck.Fail(d, node, "%s does not speak LDAP correctly on port 389", node).Got("%s", contact.Words)
+	case contact.State != peer.Open:
+		return reachableCheck.Fail(d, node, "%s %s", node, contact).
+			Got("%s", cmp.Or(server.StartTLSError, string(contact.State))).
+			Want("LDAP on 389/tcp").
+			CausedBy(checks.PingRef(node), checks.PortRef(node, ldapPort, "tcp")).
+			WithRemedy(d.unresponsiveServerRemedy(server))
+	case server.StartTLSError != "":
+		return reachableCheck.Fail(d, node, "%s refuses StartTLS on port 389", node).
+			Got("%s", server.StartTLSError).
+			Want("StartTLS, which replication requires")
+	}
+
+	for _, certificate := range []*peer.Certificate{server.LDAP.Certificate, server.LDAPS.Certificate} {
+		fault := server.certificateFault(certificate, d.At)
+		// Without Carbonio's CA certificates, the probing node cannot tell whether an issuer is trusted.
+		issuerIsUnverifiable := d.CarbonioCAFiles == 0 && (fault == peer.UntrustedCA || fault == peer.NoCertificate)
+		if fault != "" && !issuerIsUnverifiable {
+			return d.reportCertificateFault(node, certificate, fault)
+		}
+	}
+	return d.judgeLDAPSPort(server)
+}
+
+// reportCertificateFault returns a failure for a certificate outside its validity period, and otherwise a warning.
+func (d directoryState) reportCertificateFault(
+	node string, certificate *peer.Certificate, fault peer.CertificateFault,
+) checks.Finding {
+	finding := reachableCheck.Warn(d, node, "other servers may reject the certificate of %s", node)
+	if fault == peer.Expired || fault == peer.NotYetValid {
+		const command = "su - zextras -c 'zmcertmgr createcrt self -new -days 1825 && zmcertmgr deploycrt self'   # or deploy the renewed commercial certificate"
+		finding = reachableCheck.Fail(d, node,
+			"the certificate of %s is not valid now: replication over TLS stops at the next connection", node).
+			WithRemedy(checks.RunOn(node, command))
+	}
+	if fault == peer.NameMismatch {
+		finding = finding.WithEvidence("names", "%s", cmp.Or(strings.Join(certificate.Names, ", "), certificate.Common))
+	}
+
+	return finding.
+		Got("%s", certificate.DescribeFault(d.At, node)).
+		WithEvidence("subject", "%s", certificate.Subject).
+		WithEvidence("issuer", "%s", certificate.Issuer)
+}
+
+// judgeLDAPSPort returns the finding for a server that works on port 389. Carbonio uses port 636 only if ldap_url names
+// it, so a closed port passes. A listener on that port that does not speak TLS causes a warning.
+func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
+	node := server.Name
+	pass := reachableCheck.Pass(d, node, "%s responds on port 389 and offers StartTLS", node)
+	if certificate := server.LDAP.Certificate; certificate != nil {
+		pass = pass.WithEvidence("certificate", "valid until %s", checks.Amount(certificate.Until.Format(time.DateOnly)))
+	}
+
+	const unusedPortFormat = "%s; Carbonio does not use it"
+	ldaps := server.LDAPS
+	switch {
+	case isError(ldaps.ProbeError):
+		return pass.WithEvidence("636", unusedPortFormat, ldaps.ProbeError)
+	case ldaps.Contact.State == peer.HungUp || ldaps.Contact.State == peer.ConnectionBroken:
+		return reachableCheck.Warn(d, node, "%s listens on port 636 but does not speak TLS there", node).
+			Got("%s", ldaps.Contact)
+	case ldaps.Certificate == nil:
+		return pass.WithEvidence("636", unusedPortFormat, ldaps.Contact)
+	}
+	return pass.WithEvidence("636", "TLS")
+}

@@ -1,0 +1,97 @@
+package directory
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeServerID checks that a master has exactly one server ID, and that no other master has the same.
+func (d directoryState) judgeServerID(server *serverState) checks.Finding {
+	node := server.Name
+	switch {
+	case server.Replica:
+		return serverIDCheck.Skip(d, node, "%s is a replica, which needs no server ID", node)
+	case d.isOnlyMaster(server):
+		return d.skipForOnlyOne(serverIDCheck, server, "master, which needs no server ID")
+	case server.Config == nil:
+		return d.unknownForServer(serverIDCheck, server, server.ConfigError)
+	}
+
+	ids := server.serverIDs()
+	if len(ids) != 1 || ids[0] == unsetServerID {
+		return serverIDCheck.Fail(d, node, "%s has no valid server ID", node).
+			Got("%s", strings.Join(server.Config.ServerIDs, ", ")).
+			Want("one olcServerID, 1 or higher, that no other master has").
+			WithRemedy(d.renumberAndMergeRemedy(server), cluster.NodeNames(d.Members)...)
+	}
+	id := ids[0]
+
+	sameID := cluster.Poll(d.otherMasters(server), func(other *serverState) cluster.Tristate {
+		if other.Config == nil {
+			return cluster.Unknown
+		}
+		return cluster.FromBool(slices.Contains(other.serverIDs(), id))
+	})
+	if len(sameID.Yes) > 0 {
+		return d.reportDuplicateServerID(server, sameID.Yes[0], id)
+	}
+	if len(sameID.Unseen) > 0 {
+		finding := serverIDCheck.Unknown(d, node,
+			"%s has server ID %s; that of %s is unknown", node, formatServerID(id), formatNodes(sameID.Unseen))
+		return cluster.CausedByMembers(finding, reachableCheck, sameID.Unseen)
+	}
+	return serverIDCheck.Pass(d, node, "%s has server ID %s, and no other master has it", node, formatServerID(id))
+}
+
+// reportDuplicateServerID returns the failure for a master that shares its ID with other.
+// The master that comes first in the inventory keeps the ID, so that the two findings have one cause and one remedy.
+func (d directoryState) reportDuplicateServerID(server, other *serverState, id string) checks.Finding {
+	finding := serverIDCheck.Fail(d, server.Name,
+		"%s and %s have the same server ID: each loses changes of the other", server.Name, other.Name).
+		Got("%s", formatServerID(id)).
+		Want("a different server ID for each")
+
+	toRenumber := server
+	if slices.Index(d.Members, server) < slices.Index(d.Members, other) {
+		toRenumber = other
+		finding = finding.CausedBy(serverIDCheck.Ref(other.Name))
+	}
+	return finding.WithRemedy(d.renumberAndMergeRemedy(toRenumber), cluster.NodeNames(d.Members)...)
+}
+
+// renumberAndMergeRemedy returns the commands that give a master a new ID and then merge the data of all servers.
+// The merge is needed even if the entry counts agree, because each server may have missed equally many entries.
+// It also restarts the servers, whose links would otherwise keep using the old ID.
+func (d directoryState) renumberAndMergeRemedy(master *serverState) checks.Remedy {
+	servers := d.respondingServers()
+	return exportRemedy(servers).Then(d.renumberRemedy(master), d.mergeRemedy(servers, servers))
+}
+
+// renumberRemedy returns the command that gives a master an ID that no known master or CSN uses.
+// The candidates start at the master's position and advance by the number of servers, so two masters never get the same.
+func (d directoryState) renumberRemedy(master *serverState) checks.Remedy {
+	usedIDs := slices.Collect(maps.Keys(d.convergenceTarget()))
+	for _, server := range d.Members {
+		usedIDs = append(usedIDs, d.bestKnownState(server).serverIDs()...)
+	}
+
+	id := slices.Index(d.Members, master) + 1
+	for slices.Contains(usedIDs, fmt.Sprintf("%03x", id)) {
+		id += len(d.Members)
+	}
+	remedy := checks.RunOn(master.Name, fmt.Sprintf(
+		"ldapmodify -x -ZZ -H ldap://%s -D cn=config -W <<EOF\ndn: cn=config\nchangetype: modify\nreplace: olcServerID\nolcServerID: %d\nEOF",
+		master.Name, id))
+
+	if unread := xslices.Filter(d.masters(), func(m *serverState) bool { return m.Config == nil }); len(unread) > 0 {
+		advice := fmt.Sprintf("make sure first that %s does not have ID %d", formatNodes(unread), id)
+		return checks.Advise(advice).Then(remedy)
+	}
+	return remedy
+}

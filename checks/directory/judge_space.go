@@ -1,0 +1,106 @@
+package directory
+
+import (
+	"fmt"
+
+	"carbonio-check/checks"
+)
+
+// maxPagesPerChange is the most database pages that one change may need.
+const maxPagesPerChange = 16
+
+// isMain reports whether this is the database that holds Carbonio's entries. The other one is the access log.
+func (u databaseUsage) isMain() bool { return u.Suffix == "" }
+
+func (u databaseUsage) displayName() string {
+	if u.isMain() {
+		return "the main database"
+	}
+	return "the database " + u.Suffix
+}
+
+// availablePages returns the pages that slapd can still use. It cannot yet reuse the pages that its last few changes
+// freed, so those do not count.
+func (u databaseUsage) availablePages() int64 {
+	neverUsed := max(u.Max-u.Used, 0)
+	reusable := max(u.Free-4*maxPagesPerChange, 0)
+	return min(neverUsed+reusable, u.Max)
+}
+
+// usedPercent returns the percentage of the database's maximum size that is not available.
+func (u databaseUsage) usedPercent() float64 {
+	if u.Max <= 0 {
+		return 0
+	}
+	return 100 * (1 - float64(u.availablePages())/float64(u.Max))
+}
+
+// isFullerThan reports whether a smaller fraction of this database is available than of the other.
+func (u databaseUsage) isFullerThan(other databaseUsage) bool {
+	return u.availablePages()*other.Max < other.availablePages()*u.Max
+}
+
+// isFull reports whether the database has no room for another change, or has reached the limit for a failure.
+func (d directoryState) isFull(database databaseUsage) bool {
+	if database.Max <= 0 {
+		return false
+	}
+	return database.availablePages() < maxPagesPerChange || database.usedPercent() >= usageFailSetting.Value(d.scope)
+}
+
+// judgeSpace checks that the fullest of a server's databases still has room.
+func (d directoryState) judgeSpace(server *serverState) checks.Finding {
+	if !server.hasMonitorData() {
+		return d.unknownForServer(spaceCheck, server, server.LoginError, server.Last.MonitorError)
+	}
+	if len(server.Last.Databases) == 0 {
+		return d.unknownForServer(spaceCheck, server, newProbeError("cn=monitor does not list the size of any database"))
+	}
+
+	var evidence checks.TextLines
+	fullest := server.Last.Databases[0]
+	for _, database := range server.Last.Databases {
+		evidence = append(evidence,
+			checks.Textf("%s: %.0f%% of %d pages", database.displayName(), database.usedPercent(), database.Max))
+		if database.isFullerThan(fullest) {
+			fullest = database
+		}
+	}
+
+	node := server.Name
+	warnPercent := usageWarnSetting.Value(d.scope)
+	var finding checks.Finding
+	switch {
+	case d.isFull(fullest) && !fullest.isMain():
+		finding = spaceCheck.Fail(d, node,
+			"%s of %s is full: changes made there reach no other server", fullest.displayName(), node)
+	case d.isFull(fullest):
+		finding = spaceCheck.Fail(d, node,
+			"%s of %s is full: it accepts no changes, and none arrive from others", fullest.displayName(), node)
+	case fullest.usedPercent() >= warnPercent:
+		finding = spaceCheck.Warn(d, node, "%s of %s is %.0f%% full", fullest.displayName(), node, fullest.usedPercent())
+	default:
+		return spaceCheck.Pass(d, node, "the databases of %s have room", node).Got("%s", evidence)
+	}
+
+	return finding.
+		Got("%s", evidence).
+		Want("less than %g%%", warnPercent).
+		WithRemedy(doubleDatabaseRemedy(node, fullest), node)
+}
+
+// doubleDatabaseRemedy returns the commands that double the maximum size of a database.
+func doubleDatabaseRemedy(node string, database databaseUsage) checks.Remedy {
+	const pageBytes = 4096
+
+	// In Carbonio's cn=config, database 2 is the access log and database 3 holds the entries.
+	databaseNumber := 2
+	if database.isMain() {
+		databaseNumber = 3
+	}
+
+	return checks.RunOn(node, fmt.Sprintf(
+		"df -h /opt/zextras/data/ldap\nldapmodify -x -ZZ -H ldap://%s -D cn=config -W <<EOF\ndn: olcDatabase={%d}mdb,cn=config\nchangetype: modify\nreplace: olcDbMaxSize\nolcDbMaxSize: %d\nEOF\n"+
+			"carbonio-check directory   # changes made while it was full may be missing on other servers",
+		node, databaseNumber, 2*pageBytes*database.Max))
+}

@@ -1,0 +1,210 @@
+package directory
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeTolerance checks that the directory can lose one more server, and returns the clusters that show it.
+// Reads need one working server, and writes need one working master.
+func (d directoryState) judgeTolerance() (checks.Finding, []checks.Cluster) {
+	readers := cluster.Poll(d.Members, d.canServeReads)
+	writers := cluster.Poll(d.masters(), d.canAcceptWrites)
+	clusters := d.toClusters(readers, writers)
+
+	if len(d.Members) == 1 {
+		if !d.hasInventory {
+			return unknownWithoutInventory(toleranceCheck, d, directoryTarget), nil
+		}
+		return toleranceCheck.Skip(d, directoryTarget, "there is only one directory server: none can be lost"), clusters
+	}
+
+	evidence, remedy := d.describeAvailability(readers)
+	finding := d.judgeSpareServers(readers, writers).Got("%s", evidence)
+	if finding.Status == checks.Fail {
+		finding = finding.WithRemedy(remedy, cluster.NodeNames(d.Members)...)
+	}
+
+	for _, check := range []*checks.Check{reachableCheck, spaceCheck} {
+		finding = cluster.CausedByMembers(finding, check, d.Members)
+	}
+	for _, check := range []*checks.Check{writableCheck, agreementsCheck, csnCheck} {
+		finding = cluster.CausedByMembers(finding, check, writers.No)
+	}
+	return cluster.CausedByMembers(finding, csnCheck, readers.No), clusters
+}
+
+// toClusters returns the cluster for reads and, if it differs, the cluster for writes.
+// It returns nil without an inventory, because the known servers may be only a part of the directory.
+func (d directoryState) toClusters(readers, writers cluster.PollResult[*serverState]) []checks.Cluster {
+	if !d.hasInventory {
+		return nil
+	}
+
+	newCluster := func(service string, members []*serverState, able cluster.PollResult[*serverState]) checks.Cluster {
+		return checks.Cluster{
+			Check:   toleranceCheck,
+			Vantage: d.Vantage,
+			Service: service,
+			Needs:   1,
+			Members: cluster.NodeNames(members),
+			Able:    cluster.NodeNames(able.Yes),
+			Unseen:  cluster.NodeNames(able.Unseen),
+		}
+	}
+
+	clusters := []checks.Cluster{newCluster("directory", d.Members, readers)}
+	if len(d.masters()) < len(d.Members) || len(writers.Yes) != len(readers.Yes) {
+		clusters = append(clusters, newCluster("directory writes", d.masters(), writers))
+	}
+	return clusters
+}
+
+// describeAvailability returns how many servers respond and why the others cannot take over, with a remedy for each.
+func (d directoryState) describeAvailability(readers cluster.PollResult[*serverState]) (checks.Text, checks.Remedy) {
+	responding := cluster.Poll(d.Members, (*serverState).isResponding)
+	respondingMasters := xslices.Filter(responding.Yes, (*serverState).isMaster)
+	facts := []checks.Text{checks.Textf("%d of %d servers respond, %d of %d masters",
+		len(responding.Yes), len(d.Members), len(respondingMasters), len(d.masters()))}
+
+	var remedy checks.Remedy
+	for _, server := range responding.No {
+		facts = append(facts, checks.Textf("%s %s", server.Name, server.LDAP.Contact))
+		remedy = remedy.Then(d.unresponsiveServerRemedy(server))
+	}
+	for _, server := range responding.Yes {
+		if failure, ok := d.explainUnusableServer(server); ok {
+			facts = append(facts, failure.Message)
+			remedy = remedy.Then(failure.Remedy)
+		}
+	}
+
+	if len(readers.Unseen) > 0 {
+		facts = append(facts, checks.Textf("%d could not be checked", len(readers.Unseen)))
+	}
+	return checks.JoinTexts(facts, "; "), remedy
+}
+
+// judgeSpareServers returns the verdict on how many servers are left for reads and for writes.
+// Without an inventory, two working masters still pass. With fewer, unknown servers might make up the difference.
+func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*serverState]) checks.Finding {
+	masterCount := len(d.masters())
+	hasSpareReader := readers.AtLeast(2)
+	hasEnoughWriters := writers.AtLeast(min(2, masterCount))
+
+	switch {
+	case !d.hasInventory && (hasSpareReader == cluster.No || writers.AtLeast(2) == cluster.No):
+		return unknownWithoutInventory(toleranceCheck, d, directoryTarget)
+	case readers.None() == cluster.Yes:
+		finding := toleranceCheck.Fail(d, directoryTarget, "no directory server responds")
+		return d.asOutageUnlessWorking(finding, d.serversFromAllVantages)
+	case writers.AtLeast(1) == cluster.No:
+		finding := toleranceCheck.Fail(d, directoryTarget, "no master accepts changes: the directory can only be read")
+		return d.asOutageUnlessWorking(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
+	case hasSpareReader == cluster.No:
+		return toleranceCheck.Fail(d, directoryTarget, "only one directory server is left: losing it stops everything")
+	case hasEnoughWriters == cluster.No:
+		return toleranceCheck.Fail(d, directoryTarget,
+			"only one master accepts changes: without it the directory can only be read")
+	case hasSpareReader == cluster.Unknown || hasEnoughWriters == cluster.Unknown:
+		return toleranceCheck.Unknown(d, directoryTarget,
+			"not every server could be checked: %s", formatNodes(readers.Unseen))
+	}
+
+	spare := len(readers.Yes) - 1
+	if masterCount == 1 {
+		return toleranceCheck.Pass(d, directoryTarget,
+			"%d of %d servers can be lost; without the only master the directory can only be read", spare, len(d.Members))
+	}
+	if slices.ContainsFunc(writers.Yes, func(m *serverState) bool { return d.bestKnownState(m).Config == nil }) {
+		return toleranceCheck.Pass(d, directoryTarget,
+			"%d of %d servers can be lost; a login is needed to check that each master accepts changes",
+			spare, len(d.Members))
+	}
+	return toleranceCheck.Pass(d, directoryTarget,
+		"%d of %d servers can be lost; changes need one of %d masters", spare, len(d.Members), len(writers.Yes))
+}
+
+// asOutageUnlessWorking returns the failure marked as an outage, unless one of the servers can serve reads.
+// The servers may have been observed from other nodes.
+func (d directoryState) asOutageUnlessWorking(finding checks.Finding, servers []*serverState) checks.Finding {
+	if len(cluster.Poll(servers, d.canServeReads).Yes) > 0 {
+		return finding
+	}
+	return finding.AsOutage()
+}
+
+// isIsolated reports whether the server is known to hold none of the others' data, or to replicate from none of them.
+// Such a server is no spare, even if it responds.
+func (d directoryState) isIsolated(server *serverState) bool {
+	known := d.bestKnownState(server)
+	switch {
+	case len(d.Members) < 2 || known.Config == nil || known.Last == nil:
+		return false
+	case known.hasNeverSynced():
+		return true
+	case d.isOnlyMaster(server):
+		return false
+	case !d.hasInventory:
+		// Without an inventory, any agreement may be with a valid server that was not probed.
+		return len(known.Config.Agreements) == 0
+	}
+
+	return !slices.ContainsFunc(d.Members, func(other *serverState) bool {
+		return other != server && d.hasAgreementWith(known, other)
+	})
+}
+
+// canServeReads reports whether clients could use the server for reads.
+func (d directoryState) canServeReads(server *serverState) cluster.Tristate {
+	responding := server.isResponding()
+	if responding == cluster.Yes && d.isIsolated(server) {
+		return cluster.No
+	}
+	return responding
+}
+
+// canAcceptWrites reports whether clients could use the master for writes.
+// If no node could read its configuration, a responding master is assumed to accept them.
+func (d directoryState) canAcceptWrites(master *serverState) cluster.Tristate {
+	known := d.bestKnownState(master)
+
+	// With a full database, a master either refuses changes or cannot pass them on.
+	hasFullDatabase := known.Last != nil && slices.ContainsFunc(known.Last.Databases, d.isFull)
+	actsAsReplica := known.Config != nil && len(known.Config.Agreements) > 0 && !known.Config.MultiMaster
+	isRestricted := len(known.describeWriteRestrictions()) > 0
+
+	if master.isResponding() == cluster.Yes && (hasFullDatabase || actsAsReplica || isRestricted) {
+		return cluster.No
+	}
+	return d.canServeReads(master)
+}
+
+// explainUnusableServer returns the failure of another check that explains why a responding server cannot take over.
+// That check is judged again here, because it may not apply to the probing node, or may not have been selected.
+func (d directoryState) explainUnusableServer(server *serverState) (checks.Finding, bool) {
+	isUnusable := d.canServeReads(server) == cluster.No || server.isMaster() && d.canAcceptWrites(server) == cluster.No
+	if !isUnusable {
+		return checks.Finding{}, false
+	}
+
+	// In this copy of the state, the server is replaced by the version whose configuration could be read.
+	known := d.bestKnownState(server)
+	d.Members = slices.Clone(d.Members)
+	d.Members[slices.Index(d.Members, server)] = known
+
+	for _, finding := range []checks.Finding{
+		d.judgeWritable(known),
+		d.judgeSpace(known),
+		d.judgeAgreements(known),
+		d.judgeCSN(known, d.convergenceTarget()),
+	} {
+		if finding.Status == checks.Fail {
+			return finding, true
+		}
+	}
+	return checks.Finding{}, false
+}

@@ -1,0 +1,257 @@
+package directory
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// maxRecordedValues limits the values that a probe records of one attribute or list.
+// For example, there is one CSN for each server ID, and a platform has two or three.
+const maxRecordedValues = 64
+
+// limitValues returns the first maxRecordedValues values.
+func limitValues(values []string) []string { return values[:min(len(values), maxRecordedValues)] }
+
+// takeReading reads the server's replication state into First and Last.
+// If a later reading fails, the server keeps its previous one.
+func (s *serverState) takeReading() {
+	session := s.session
+	reading := &replicationReading{At: time.Now().UTC()}
+
+	reading.CSNs, reading.CSNError = session.readCSNs()
+	if session.connectionErr != nil && s.First == nil {
+		s.LDAP.setOutcome(session.classifyContact(session.connectionErr))
+	}
+
+	reading.readMonitor(session)
+	if reading.Entries != nil {
+		reading.subtractCanaries(session)
+
+		// The entries were counted after the CSNs were read, so the count matches them only if they have not changed.
+		csnsAfterCount, _ := session.readCSNs()
+		reading.Busy = !slices.Equal(csnsAfterCount, reading.CSNs)
+	}
+
+	if s.First == nil {
+		s.First, s.Last = reading, reading
+	} else if session.connectionErr == nil && !isError(reading.CSNError) {
+		s.Last = reading
+	}
+}
+
+// readCSNs returns the values of contextCSN. Carbonio's suffix is empty, so they are in the root DSE.
+// The attribute is operational, so the server returns it only if it is requested by name.
+func (s *ldapSession) readCSNs() ([]string, checks.ProbeError) {
+	entries, probeErr := s.search("", ldap.ScopeBaseObject, anyEntryFilter, "contextCSN")
+	if len(entries) == 0 {
+		return nil, probeErr
+	}
+	return limitValues(entries[len(entries)-1].GetAttributeValues("contextCSN")), probeErr
+}
+
+// readMonitor reads the replication links, the entry count and the database sizes from cn=monitor. The search starts
+// below cn=Monitor, because Carbonio lets its administrators read that entry's children but not the entry itself.
+func (r *replicationReading) readMonitor(session *ldapSession) {
+	entries, probeErr := session.search("cn=Databases,cn=Monitor", ldap.ScopeWholeSubtree,
+		"(|(objectClass=olmSyncReplInstance)(olmMDBEntries=*))",
+		"olmSRProviderURIList", "olmSRConnection", "olmSRSyncPhase",
+		"olmSRLastContact", "olmSRNextConnect", "olmSRLastConnect",
+		"olmMDBEntries", "namingContexts", "olmMDBPagesMax", "olmMDBPagesUsed", "olmMDBPagesFree", "readOnly")
+	r.MonitorError = probeErr
+
+	for _, entry := range entries {
+		if link := parseReplicationLink(entry); link.Provider != "" {
+			r.Links = append(r.Links, link)
+		}
+
+		suffixes := entry.GetAttributeValues("namingContexts")
+		count, err := strconv.ParseInt(entry.GetAttributeValue("olmMDBEntries"), 10, 64)
+		if err == nil && slices.Contains(suffixes, "") {
+			r.Entries = &count
+		}
+
+		if maxPages := parsePageCount(entry, "olmMDBPagesMax"); maxPages > 0 && len(suffixes) > 0 {
+			r.Databases = append(r.Databases, databaseUsage{
+				Suffix:   suffixes[0],
+				Max:      maxPages,
+				Used:     parsePageCount(entry, "olmMDBPagesUsed"),
+				Free:     parsePageCount(entry, "olmMDBPagesFree"),
+				ReadOnly: entry.GetAttributeValue("readOnly") == "TRUE",
+			})
+		}
+	}
+
+	slices.SortStableFunc(r.Links, func(a, b replicationLink) int { return strings.Compare(a.Provider, b.Provider) })
+	slices.SortStableFunc(r.Databases, func(a, b databaseUsage) int { return strings.Compare(a.Suffix, b.Suffix) })
+}
+
+// parseReplicationLink returns the link that an entry of cn=monitor describes. Provider is empty for other entries.
+func parseReplicationLink(entry *ldap.Entry) replicationLink {
+	link := replicationLink{
+		Provider:    entry.GetAttributeValue("olmSRProviderURIList"),
+		Connected:   entry.GetAttributeValue("olmSRConnection") != "",
+		Phase:       entry.GetAttributeValue("olmSRSyncPhase"),
+		LastContact: entry.GetAttributeValue("olmSRLastContact"),
+		NextConnect: entry.GetAttributeValue("olmSRNextConnect"),
+	}
+	if !link.Connected {
+		link.LastConnect = entry.GetAttributeValue("olmSRLastConnect")
+	}
+	return link
+}
+
+// parsePageCount returns the attribute's value as a number, or 0 if it is missing, invalid or negative.
+func parsePageCount(entry *ldap.Entry, attribute string) int64 {
+	count, err := strconv.ParseInt(entry.GetAttributeValue(attribute), 10, 64)
+	if err != nil {
+		return 0
+	}
+	return max(count, 0)
+}
+
+// subtractCanaries removes the entries that --canary wrote from the entry count. A server that catches up from two
+// masters at once may apply the addition of a canary after its deletion, and so keep it. That is no loss of data.
+func (r *replicationReading) subtractCanaries(session *ldapSession) {
+	canaries, _ := session.search(canaryParentDN, ldap.ScopeSingleLevel, "(cn="+canaryNamePrefix+"*)", "cn")
+
+	r.Canaries = limitValues(xslices.Map(canaries, func(entry *ldap.Entry) string { return entry.DN }))
+	*r.Entries -= int64(len(canaries))
+}
+
+// readStartTime reads when the server was started, which needs a login.
+// Without that time, a broken link to the server is never attributed to a restart.
+func (s *serverState) readStartTime() {
+	if s.User == "" {
+		return
+	}
+
+	entries, _ := s.session.search("cn=Start,cn=Time,cn=Monitor", ldap.ScopeBaseObject, anyEntryFilter, "monitorTimestamp")
+	for _, entry := range entries {
+		s.StartTime = entry.GetAttributeValue("monitorTimestamp")
+	}
+}
+
+// readGlueEntries reads the placeholder entries, and whether the root entry is stored. Both are part of the server's
+// entry count, where they could hide the loss of a real entry.
+func (s *serverState) readGlueEntries() {
+	if s.User == "" {
+		return
+	}
+
+	// The server hides glue entries unless the request has the ManageDsaIT control.
+	request := newSearchRequest("", ldap.ScopeWholeSubtree, "(|(entryDN=)(objectClass=glue))", "entryDN", "contextCSN")
+	request.Controls = []ldap.Control{ldap.NewControlManageDsaIT(true)}
+	result, err := s.session.conn.Search(request)
+	if err != nil && !ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) {
+		return
+	}
+	// For any login except rootDN, an empty result may mean that the entries are hidden.
+	if s.User != rootDN && len(result.Entries) == 0 {
+		return
+	}
+
+	storesRoot := false
+	for _, entry := range result.Entries {
+		if entry.DN == "" {
+			storesRoot = isStoredRootEntry(entry)
+		} else {
+			s.GlueEntries = append(s.GlueEntries, entry.DN)
+		}
+	}
+	s.StoresRootEntry = &storesRoot
+	s.GlueEntries = limitValues(s.GlueEntries)
+}
+
+// isStoredRootEntry reports whether the entry with the empty DN comes from the database.
+//
+// A server that fetched its entries by replication stores this entry to hold its CSNs. A server that was loaded from a
+// file stores none until its first checkpoint, and slapd generates one for each search (back-mdb/id2entry.c). Only the
+// order of the attributes tells the two apart: a stored contextCSN comes before entryDN, and a generated one after it.
+func isStoredRootEntry(entry *ldap.Entry) bool {
+	position := func(name string) int {
+		return slices.IndexFunc(entry.Attributes, func(a *ldap.EntryAttribute) bool { return a.Name == name })
+	}
+
+	csnPosition := position("contextCSN")
+	return csnPosition >= 0 && csnPosition < position("entryDN")
+}
+
+// readConfig reads the replication settings from cn=config. It sets either Config or ConfigError.
+func (s *serverState) readConfig() {
+	if s.User == "" {
+		s.ConfigError = s.LoginError
+		return
+	}
+
+	entries, probeErr := s.session.search("cn=config", ldap.ScopeWholeSubtree,
+		"(|(objectClass=olcGlobal)(olcSyncrepl=*)(olcReadOnly=TRUE)(olcRestrict=*))",
+		"olcServerID", "olcSyncrepl", "olcMirrorMode", "olcMultiProvider", "olcReadOnly", "olcRestrict", "olcSuffix")
+	if isError(probeErr) {
+		s.ConfigError = probeErr
+		return
+	}
+
+	config := &replicationConfig{}
+	for _, entry := range entries {
+		config.ServerIDs = append(config.ServerIDs, limitValues(entry.GetAttributeValues("olcServerID"))...)
+
+		// The agreements of database 0 replicate cn=config itself, and not Carbonio's data.
+		if strings.HasPrefix(strings.ToLower(entry.DN), "olcdatabase={0}config,") {
+			continue
+		}
+		for _, value := range limitValues(entry.GetAttributeValues("olcSyncrepl")) {
+			config.Agreements = append(config.Agreements, parseAgreement(value))
+		}
+		if entry.GetAttributeValue("olcMirrorMode") == "TRUE" || entry.GetAttributeValue("olcMultiProvider") == "TRUE" {
+			config.MultiMaster = true
+		}
+		config.WriteRestrictions = append(config.WriteRestrictions, parseWriteRestrictions(entry)...)
+	}
+	s.Config = config
+}
+
+// writeOperations lists the values of olcRestrict that prevent changes to the directory.
+var writeOperations = []string{"all", "write", "add", "delete", "modify"}
+
+// parseWriteRestrictions returns the settings in an entry of cn=config that prevent changes to Carbonio's data.
+// Such settings can be on the whole server, on the frontend, or on the database with the empty suffix.
+func parseWriteRestrictions(entry *ldap.Entry) []writeRestriction {
+	dn := strings.ToLower(entry.DN)
+	isServerWide := dn == "cn=config" || dn == "olcdatabase={-1}frontend,cn=config"
+	if !isServerWide && !slices.Contains(entry.GetAttributeValues("olcSuffix"), "") {
+		return nil
+	}
+
+	var restrictions []writeRestriction
+	if value := entry.GetAttributeValue("olcReadOnly"); value == "TRUE" {
+		restrictions = append(restrictions, writeRestriction{Entry: entry.DN, Attribute: "olcReadOnly", Value: value})
+	}
+
+	isWrite := func(operation string) bool { return slices.Contains(writeOperations, operation) }
+	for _, value := range limitValues(entry.GetAttributeValues("olcRestrict")) {
+		if slices.ContainsFunc(strings.Fields(value), isWrite) {
+			restrictions = append(restrictions, writeRestriction{Entry: entry.DN, Attribute: "olcRestrict", Value: value})
+		}
+	}
+	return restrictions
+}
+
+// syncreplOptionPattern matches one key=value option in olcSyncrepl. The value may be in double quotes.
+var syncreplOptionPattern = regexp.MustCompile(`([\w-]+)=("[^"]*"|\S*)`)
+
+// parseAgreement returns the agreement in a value of olcSyncrepl. It drops all other options, including the password.
+func parseAgreement(value string) syncAgreement {
+	options := map[string]string{}
+	for _, match := range syncreplOptionPattern.FindAllStringSubmatch(value, -1) {
+		options[strings.ToLower(match[1])] = strings.Trim(match[2], `"`)
+	}
+	return syncAgreement{RID: options["rid"], Provider: options["provider"], TLS: options["starttls"]}
+}

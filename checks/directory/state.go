@@ -1,0 +1,123 @@
+package directory
+
+import (
+	"cmp"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+)
+
+type serversResult = checks.ProbeResult[serversParams, directorySnapshot]
+
+// nothingReadError is the reason given for missing data when the observation records no more specific one.
+var nothingReadError = newProbeError("nothing was read")
+
+// A directoryState is the state of all LDAP servers as observed from one node.
+type directoryState struct {
+	serversResult
+	directorySnapshot
+	scope checks.Scope
+	// hasInventory is false if the servers were discovered without an inventory. Usually only one is known then,
+	// and there may be others.
+	hasInventory bool
+	// serversFromAllVantages holds the servers as observed from every node, including this one.
+	serversFromAllVantages []*serverState
+}
+
+// buildDirectoryStates returns one state for each node that ran the servers probe.
+func buildDirectoryStates(scope checks.Scope, observations checks.Observations) []directoryState {
+	var states []directoryState
+	var allServers []*serverState
+	for result := range serversProbe.Results(observations) {
+		state := newDirectoryState(scope, result)
+		states = append(states, state)
+		allServers = append(allServers, state.Members...)
+	}
+
+	for i := range states {
+		states[i].serversFromAllVantages = allServers
+	}
+	return states
+}
+
+// newDirectoryState returns the state for one probe result, in which every server has a Last reading.
+// If the probe returned no servers, the state holds the platform's servers, each with the probe's error.
+func newDirectoryState(scope checks.Scope, result serversResult) directoryState {
+	snapshot, _ := result.Data()
+	snapshot.Members = slices.DeleteFunc(snapshot.Members, func(server *serverState) bool { return server == nil })
+
+	if len(snapshot.Members) == 0 {
+		emptyObservation := checks.ProbeError{Code: checks.CodeDefect, Words: "the observation lists no server"}
+		snapshot.Members = newServerStates(listLDAPServers(scope.Topology))
+		for _, server := range snapshot.Members {
+			server.LDAP.ProbeError = cmp.Or(result.ProbeError(), emptyObservation)
+		}
+	}
+
+	// An observation that comes from a file may lack any field, so fill in the ones that the judges rely on.
+	for _, server := range snapshot.Members {
+		if contact := server.LDAP.Contact.State; contact == "" || contact == peer.Open && server.First == nil {
+			server.LDAP.ProbeError = cmp.Or(server.LDAP.ProbeError, nothingReadError)
+		}
+		server.First = cmp.Or(server.First, server.Last)
+		server.Last = cmp.Or(server.Last, server.First, &replicationReading{CSNError: nothingReadError})
+	}
+
+	return directoryState{
+		serversResult:     result,
+		directorySnapshot: snapshot,
+		scope:             scope,
+		hasInventory:      scope.Topology.Inventory != nil,
+	}
+}
+
+// isResponding reports whether the server responded to an LDAP request, even if with an error.
+func (s *serverState) isResponding() cluster.Tristate {
+	if isError(s.LDAP.ProbeError) {
+		return cluster.Unknown
+	}
+	return cluster.FromBool(s.LDAP.Contact.State == peer.Open)
+}
+
+// hasMonitorData reports whether the probe logged in to the server and read cn=monitor.
+func (s *serverState) hasMonitorData() bool {
+	return s.isResponding() == cluster.Yes && s.User != "" && !isError(s.Last.MonitorError)
+}
+
+// reasonForMissingData returns the server's connection error or, without one, the first of the candidates that is set.
+func (s *serverState) reasonForMissingData(candidates ...checks.ProbeError) checks.ProbeError {
+	return cmp.Or(s.connectionError(), cmp.Or(candidates...), nothingReadError)
+}
+
+func (d directoryState) respondingServers() []*serverState {
+	return cluster.Poll(d.Members, (*serverState).isResponding).Yes
+}
+
+// isOnlyMaster reports whether the server is a master and no other master is known.
+func (d directoryState) isOnlyMaster(server *serverState) bool {
+	return server.isMaster() && len(d.masters()) == 1
+}
+
+// hasAgreementWith reports whether consumer is configured to replicate from provider. consumer.Config must not be nil.
+func (d directoryState) hasAgreementWith(consumer, provider *serverState) bool {
+	return slices.ContainsFunc(consumer.Config.Agreements, func(agreement syncAgreement) bool {
+		return d.serverAtURL(agreement.Provider) == provider
+	})
+}
+
+// bestKnownState returns the server's state from a node that could read its configuration.
+// It returns server itself if this node could, or if no node could.
+func (d directoryState) bestKnownState(server *serverState) *serverState {
+	if server.Config != nil {
+		return server
+	}
+
+	for _, other := range d.serversFromAllVantages {
+		if other.Name == server.Name && other.Config != nil {
+			return other
+		}
+	}
+	return server
+}

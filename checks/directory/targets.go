@@ -1,0 +1,109 @@
+package directory
+
+import (
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// serversParams lists the LDAP servers that a probe connects to, and the login that it uses.
+type serversParams struct {
+	Servers []ldapServer   `json:"servers"`
+	Login   platform.Login `json:"login,omitzero"`
+	// HasLocalLogin is set if the probing node is an LDAP server, whose local configuration has the cn=config password.
+	HasLocalLogin bool `json:"installed,omitempty"`
+}
+
+// An ldapServer identifies one of the platform's LDAP servers.
+type ldapServer struct {
+	Name    string     `json:"node"`
+	Address netip.Addr `json:"address,omitzero"`
+	Replica bool       `json:"replica,omitempty"`
+}
+
+// Node returns the name of the node that the server runs on.
+func (s ldapServer) Node() string { return s.Name }
+
+func (s ldapServer) isMaster() bool { return !s.Replica }
+
+// matchesHost reports whether the host part of an LDAP URL, which is a name or an address, refers to this server.
+func (s ldapServer) matchesHost(host string) bool {
+	if address, err := netip.ParseAddr(host); err == nil {
+		return address == s.Address
+	}
+	return strings.EqualFold(strings.TrimSuffix(host, "."), s.Name)
+}
+
+// ldapURLHost returns the host of the first URL in a space-separated list, or "" if that URL is invalid.
+func ldapURLHost(urls string) string {
+	first, _, _ := strings.Cut(strings.TrimSpace(urls), " ")
+	parsed, err := url.Parse(first)
+	if err != nil {
+		return ""
+	}
+	return parsed.Hostname()
+}
+
+// listLDAPServers returns the platform's LDAP servers, masters first.
+func listLDAPServers(topology platform.Topology) []ldapServer {
+	var servers []ldapServer
+	for _, node := range topology.With(platform.Directory) {
+		servers = append(servers, ldapServer{Name: node.Name, Address: node.Address})
+	}
+	for _, node := range topology.With(platform.Replica) {
+		if !node.Has(platform.Directory) {
+			servers = append(servers, ldapServer{Name: node.Name, Address: node.Address, Replica: true})
+		}
+	}
+	return servers
+}
+
+// isInstalledLocally reports whether Carbonio is installed on the local node with at least one of the components.
+func isInstalledLocally(scope checks.Scope, components ...platform.Component) bool {
+	return scope.Self().Phase == checks.Health && scope.Node(scope.Self().Node).Has(components...)
+}
+
+// serversTargets returns a single target that covers all LDAP servers, or nothing if none is known.
+func serversTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serversParams], error) {
+	params := serversParams{
+		Servers:       listLDAPServers(scope.Topology),
+		Login:         loginSetting.Value(scope),
+		HasLocalLogin: isInstalledLocally(scope, serverComponents...),
+	}
+	if len(params.Servers) == 0 {
+		return nil, nil
+	}
+	return []checks.Target[serversParams]{{Name: directoryTarget, Ask: params}}, nil
+}
+
+// canaryTargets returns the same target as serversTargets if --canary is given, and nothing otherwise.
+func canaryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[serversParams], error) {
+	if !canarySetting.Value(scope) {
+		return nil, nil
+	}
+	return serversTargets(scope, host)
+}
+
+// toolsTargets returns the local node if it is an installed LDAP master.
+func toolsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+	if !isInstalledLocally(scope, platform.Directory) {
+		return nil, nil
+	}
+
+	node := scope.Node(scope.Self().Node).Name
+	return []checks.Target[checks.NoParams]{{Name: node, Node: node}}, nil
+}
+
+// passwordTargets returns the local node, with the masters on which its passwords can be tried.
+func passwordTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[passwordParams], error) {
+	node := scope.Node(scope.Self().Node)
+	params := passwordParams{
+		Masters:    xslices.Filter(listLDAPServers(scope.Topology), ldapServer.isMaster),
+		Components: node.Components,
+	}
+	return []checks.Target[passwordParams]{{Name: node.Name, Node: node.Name, Ask: params}}, nil
+}
