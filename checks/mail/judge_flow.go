@@ -40,7 +40,7 @@ func judgeFlow(result checks.ProbeResult[mailAccount, deliveryData]) checks.Find
 		return flowCheck.Fail(result, mta, "%s accepts no mail: it %s", mta, delivery.Contact).
 			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
 
-	case delivery.ArrivedAfter == 0 && cleanupFailed:
+	case cleanupFailed:
 		return flowCheck.Unknown(result, mta,
 			"could not check whether a message through %s arrived: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID)

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
 	recorded "carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
 )
@@ -32,5 +34,22 @@ func TestClamdSocket(t *testing.T) {
 				return (&net.Dialer{}).DialContext(ctx, "tcp", at)
 			}},
 		}))
+	}
+}
+
+func TestMariaDBHandshake(t *testing.T) {
+	for packet, want := range map[string]peer.ContactState{
+		"\x4a\x00\x00\x00\x0a5.5.5": peer.Open,
+		"\x17\x00\x00\x00\xff\x10":  peer.WrongProtocol, // The server reports too many connections.
+		"\x4a\x00\x00\x01\x0a5.5.5": peer.WrongProtocol,
+		"":                          peer.HungUp,
+	} {
+		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", checkstest.Serve(t, replyAndClose(packet)))
+		require.NoError(t, err)
+
+		contact, err := mariaDBHandshake(t.Context(), conn)
+		conn.Close()
+		require.NoError(t, err)
+		assert.Equal(t, want, contact.State, "%q", packet)
 	}
 }

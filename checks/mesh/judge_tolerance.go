@@ -119,7 +119,7 @@ func (s meshState) judgeTolerance(servers checks.Cluster) checks.Finding {
 		return toleranceCheck.Pass(s, meshTarget,
 			"the mesh can lose %d more of its %d servers", tolerance, len(servers.Members)).
 			Got("%s", got)
-	case len(s.awaitingVote) > 0 && len(servers.Able)+len(s.awaitingVote) > servers.Needs:
+	case len(servers.Able)+len(s.awaitingVote) > servers.Needs:
 		return toleranceCheck.Warn(s, meshTarget,
 			"the mesh can lose no server before %s has its vote", joinServerNames(s.awaitingVote)).
 			Got("%s", got).

@@ -56,3 +56,29 @@ func TestPromotable(t *testing.T) {
 		require.Equal(t, c.want, checkstest.RenderFindings(got), name)
 	}
 }
+
+func TestPromotionPrerequisites(t *testing.T) {
+	here := checks.Inferred(mbox2)
+	storageCheck := &checks.Check{ID: checks.S3CarbonioID}
+	accountsPass := accountsCheck.Pass(here, mbox1, "each has a replica")
+	stoppedKafka := func(vantage string, members ...string) []checks.Cluster {
+		return []checks.Cluster{{Vantage: vantage, Service: "Kafka", Members: members, Needs: 1}}
+	}
+
+	for name, c := range map[string]struct {
+		findings []checks.Finding
+		clusters []checks.Cluster
+		want     checks.Status
+	}{
+		"the licence has failed":          {[]checks.Finding{accountsPass, licenceCheck.Fail(here, "licence", "")}, nil, checks.Fail},
+		"the object storage has failed":   {[]checks.Finding{accountsPass, storageCheck.Fail(here, "bucket", "")}, nil, checks.Fail},
+		"the accounts are unknown":        {[]checks.Finding{accountsCheck.Unknown(here, mbox1, "")}, nil, checks.Unknown},
+		"Kafka is down for the platform":  {[]checks.Finding{accountsPass}, stoppedKafka("", "svc1"), checks.Fail},
+		"Kafka is down from another node": {[]checks.Finding{accountsPass}, stoppedKafka(mbox1, "svc1"), checks.Pass},
+		"Kafka has no known members":      {[]checks.Finding{accountsPass}, stoppedKafka(mbox2), checks.Pass},
+	} {
+		got := conclude(checks.Scope{}, c.findings, c.clusters)
+		require.Len(t, got, 1, name)
+		require.Equal(t, c.want, got[0].Status, name)
+	}
+}

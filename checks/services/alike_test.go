@@ -96,7 +96,7 @@ func proxyFiles(name string) map[string]string {
 	return map[string]string{
 		"opt/zextras/conf/nginx.conf":                        "working_directory /opt/zextras;\ninclude /opt/zextras/conf/nginx/includes/nginx.conf.web;\n#include /opt/zextras/conf/nginx/includes/nginx.conf.mail;\ninclude /opt/zextras/conf/nginx/includes/nginx.conf.gone;\n",
 		includes + "nginx.conf.web":                          "http\n{\n    include /opt/zextras/common/conf/mime.types;\n    proxy_read_timeout 60s;\n    include /opt/zextras/conf/nginx/extensions/upstream-*.conf;\n}\n",
-		"opt/zextras/conf/nginx/extensions/upstream-x.conf":  "server {\n  server_name " + name + "; # its own\n  zm_observeup_handlers https://proxy1.example.com:7072 https://proxy2.example.com:7072;\n  zm_observeup_master_auth_password \"hunter2\";\n  proxy_set_header Authorization \"Basic aHVudGVyMg\";\n}\n",
+		"opt/zextras/conf/nginx/extensions/upstream-x.conf":  "server {\n  server_name " + name + "; # its own\n  zm_lookup_handlers https://proxy1.example.com:7072 https://proxy2.example.com:7072;\n  zm_lookup_master_auth_password \"hunter2\";\n  proxy_set_header Authorization \"Basic aHVudGVyMg\";\n}\n",
 		"opt/zextras/conf/nginx/extensions/upstream-x.saved": "nothing of_this;\n",
 		includes + "nginx.conf.mail":                         "left_by " + name + "-" + name + ";\n",
 	}
@@ -111,7 +111,7 @@ func TestConfigurationOfNginx(t *testing.T) {
 	}
 	require.ElementsMatch(t, []string{
 		"nginx.conf working_directory", "nginx.conf include", "nginx.conf.web http", "nginx.conf.web include", "nginx.conf.web proxy_read_timeout",
-		"upstream-x.conf server", "upstream-x.conf server_name", "upstream-x.conf zm_observeup_handlers",
+		"upstream-x.conf server", "upstream-x.conf server_name", "upstream-x.conf zm_lookup_handlers",
 	}, names)
 	require.Equal(t, "60s", got["nginx.conf.web proxy_read_timeout"].Value)
 

@@ -2,6 +2,7 @@ package services
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,12 +21,7 @@ func TestPackagesOfARelease(t *testing.T) {
 		scope := checks.Scope{Topology: inv.Topology(), Release: r}
 		var observations []checks.Observation
 		for i, names := range installed {
-			var held packagesData
-			for name := range strings.FieldsSeq(names) {
-				held.Packages = append(held.Packages, packages.Package{Name: "carbonio-" + name})
-			}
-			data, err := json.Marshal(held)
-			require.NoError(t, err)
+			data := encodePackages(t, names)
 			node := scope.Topology.Nodes[i].Name
 			scope.Vantages = append(scope.Vantages, checks.Vantage{Node: node, Release: r, ReleaseFrom: "/opt/zextras/.version"})
 			observations = append(observations, checks.Observation{Kind: packagesProbe.Kind, Vantage: node, Data: data})
@@ -41,7 +37,90 @@ func TestPackagesOfARelease(t *testing.T) {
 
 	assert.Equal(t, []string{"carbonio-storages on b", "carbonio-license-service on a"}, missing(platform.R26_9, "advanced storages", "core"))
 	assert.Empty(t, missing(platform.R26_9, "advanced storages", "storages license-service"))
-	assert.Empty(t, missing(platform.R26_9, "advanced storages"), "the other master was not observations")
+	assert.Empty(t, missing(platform.R26_9, "advanced storages"), "the other master was not probed")
 	assert.Empty(t, missing(platform.R26_9, "core", "core"), "Community Edition")
 	assert.Empty(t, missing(platform.R26_6, "advanced", "core"))
+}
+
+func TestWhichNodeShouldGetANewPackage(t *testing.T) {
+	const previewAndDatabase = "[previewServers]\na\n[postgresServers]\nb\n"
+	const unreadable = "?"
+
+	for name, c := range map[string]struct {
+		inventory string
+		// installed holds the packages of nodes a and b, without the prefix "carbonio-".
+		installed [2]string
+		change    func(*checks.Scope)
+		want      []string
+	}{
+		"without a DB connector, the database node": {
+			inventory: previewAndDatabase,
+			installed: [2]string{"advanced", "core"},
+			want:      []string{"warn carbonio-preview-db on b"},
+		},
+		"none, if any node has the package": {
+			inventory: previewAndDatabase,
+			installed: [2]string{"advanced preview-db", "core"},
+		},
+		"none, if the candidate's packages are unknown": {
+			inventory: previewAndDatabase,
+			installed: [2]string{"advanced", unreadable},
+		},
+		"none, if no node could host the package": {
+			inventory: "[previewServers]\na\nb\n",
+			installed: [2]string{"advanced", "core"},
+		},
+		"none without an inventory": {
+			inventory: previewAndDatabase,
+			installed: [2]string{"advanced", "core"},
+			change:    func(scope *checks.Scope) { scope.Topology.Inventory = nil },
+		},
+		"none, if the candidate's release is only assumed": {
+			inventory: previewAndDatabase,
+			installed: [2]string{"advanced", "core"},
+			change:    func(scope *checks.Scope) { scope.Vantages[1].ReleaseFrom = checks.ReleaseFromDefault },
+		},
+	} {
+		inventory, err := platform.ParseInventory("inventory", strings.NewReader(c.inventory))
+		require.NoError(t, err, name)
+		scope := checks.Scope{Topology: inventory.Topology(), Release: platform.R26_9}
+
+		var observations []checks.Observation
+		for i, node := range []string{"a", "b"} {
+			scope.Vantages = append(scope.Vantages,
+				checks.Vantage{Node: node, Release: scope.Release, ReleaseFrom: "/opt/zextras/.version"})
+
+			observation := checks.Observation{Kind: packagesProbe.Kind, Vantage: node}
+			if c.installed[i] == unreadable {
+				observation.Unseen = &checks.ProbeError{Code: checks.CodeTimeout}
+			} else {
+				observation.Data = encodePackages(t, c.installed[i])
+			}
+			observations = append(observations, observation)
+		}
+		if c.change != nil {
+			c.change(&scope)
+		}
+
+		var got []string
+		results := slices.Collect(packagesProbe.Results(checks.NewObservations(observations)))
+		for _, finding := range judgeNewPackages(scope, results) {
+			got = append(got, string(finding.Status)+" "+finding.Target)
+		}
+		assert.Equal(t, c.want, got, name)
+	}
+}
+
+// encodePackages returns the data of the packages probe for a list of names without the prefix "carbonio-".
+func encodePackages(t *testing.T, names string) json.RawMessage {
+	t.Helper()
+
+	var data packagesData
+	for name := range strings.FieldsSeq(names) {
+		data.Packages = append(data.Packages, packages.Package{Name: "carbonio-" + name})
+	}
+
+	encoded, err := json.Marshal(data)
+	require.NoError(t, err)
+	return encoded
 }

@@ -13,6 +13,7 @@ func TestNoPlaybookStartsWhatAnotherNodeMayHaveTakenOver(t *testing.T) {
 	} {
 		s := serviceStatus{serviceInfo: serviceForUnit(unit)}
 		assert.Equal(t, task, s.startRemedyVia("start", unit)[0].State != "", unit)
+		assert.Equal(t, task, s.startRemedyVia("enable --now", "carbonio-other.target")[0].State != "", unit)
 		assert.Empty(t, s.startRemedyVia("enable --now", "carbonio.target")[0].State)
 	}
 }
