@@ -98,7 +98,7 @@ var defaultMaxDistance = map[string]time.Duration{
 func (s serverResult) Node() string { return s.Target.Name }
 
 // isUsable reports whether the server returned a time that the node's time service would accept.
-func (s serverResult) isUsable() bool { return s.Best != nil && s.unusableReason().String() == "" }
+func (s serverResult) isUsable() bool { return s.unusableReason().String() == "" }
 
 // collectNodeClocks groups the observations by node, and returns the nodes sorted by name.
 // Time servers count as agreeing if their offsets differ by at most the tolerance.

@@ -93,7 +93,9 @@ func (l offsetLimits) hasAccurateClock(node nodeClock) bool {
 // Another node confirms the server if its own clock or its other servers agree with that server.
 // The result is false if no other node has a trusted server.
 func (l offsetLimits) hasUnconfirmedServer(node nodeClock, nodes []nodeClock) bool {
-	witnesses := xslices.Filter(nodes, func(other nodeClock) bool { return other.name != node.name && len(other.trusted) > 0 })
+	witnesses := xslices.Filter(nodes, func(other nodeClock) bool {
+		return other.name != node.name && len(other.trusted) > 0
+	})
 	if len(node.trusted) != 1 || len(witnesses) == 0 {
 		return false
 	}

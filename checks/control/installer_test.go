@@ -44,3 +44,24 @@ func TestEnvironment(t *testing.T) {
 		require.Contains(t, summarizeFindings(checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), m.host())), "pass control.collections zxbot.carbonio_install", environ)
 	}
 }
+
+func TestValidatesInventory(t *testing.T) {
+	for _, test := range []struct {
+		name, version string
+		want          bool
+	}{
+		{installCollection, "26.6.0", true},
+		{installCollection, "26.3.1", false},
+		{installCollection, "", false},
+		{"community.general", "26.6.0", false},
+	} {
+		got := collection{Name: test.name, Version: test.version}.validatesInventory()
+		require.Equal(t, test.want, got, "%s %s", test.name, test.version)
+	}
+}
+
+func TestVersionNumberAt(t *testing.T) {
+	for part, want := range map[string]int{"19": 19, "2rc1": 2, "3-dev": 3, "dev": 0, "-1": 0, "": 0} {
+		require.Equal(t, want, versionNumberAt([]string{part}, 0), part)
+	}
+}

@@ -166,6 +166,7 @@ func TestSecrets(t *testing.T) {
 		"none before the install":     {"standard-single-26.6", "control", checks.Preinstall, hostWithSecretFiles(), []string{"skip "}},
 		"none, redundant, before":     {"healthy-rur-26.6", "control", checks.Preinstall, hostWithSecretFiles(), []string{"skip "}},
 		"none on a node":              {"healthy-rur-26.6", "srv1.example.com", checks.Health, hostWithSecretFiles(), []string{"skip "}},
+		"some on a node":              {"standard-single-26.6", "srv1.example.com", checks.Health, hostWithSecretFiles(all[:2]...), []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"}},
 		"none where playbooks run":    {"standard-single-26.6", "control", checks.Health, hostWithSecretFiles(), []string{"fail _consulpassword", "fail _ldap_password", "fail _postgrespassword"}},
 		"one missing, health":         {"standard-single-26.6", "control", checks.Health, hostWithSecretFiles(all[:2]...), []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"}},
 		"one missing, HA additions":   {"healthy-rur-26.6", "control", checks.Preinstall, hostWithSecretFiles(all[:2]...), []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"}},

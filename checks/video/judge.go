@@ -231,10 +231,12 @@ func parsePortRange(text string) (first, last int, ok bool) {
 	from, to, _ := strings.Cut(text, "-")
 	first, firstErr := strconv.Atoi(strings.TrimSpace(from))
 	last, lastErr := strconv.Atoi(strings.TrimSpace(to))
-	if first > last {
-		first, last = last, first
+	if cmp.Or(firstErr, lastErr) != nil {
+		return 0, 0, false
 	}
-	return first, last, firstErr == nil && lastErr == nil && first > 0 && last <= 65535
+
+	first, last = min(first, last), max(first, last)
+	return first, last, first > 0 && last <= 65535
 }
 
 // setConfigValueCommand returns the shell commands that set a key in janus.jcfg and restart Janus.

@@ -140,3 +140,16 @@ func observeWithoutJanus(t *testing.T, disk checkstest.Disk) []checks.Finding {
 		DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED },
 	}})
 }
+
+func TestParsePortRange(t *testing.T) {
+	for text, want := range map[string][2]int{"1-65535": {1, 65535}, "40000 - 20000": {20000, 40000}, "5-5": {5, 5}} {
+		first, last, ok := parsePortRange(text)
+		require.True(t, ok, text)
+		require.Equal(t, want, [2]int{first, last}, text)
+	}
+
+	for _, text := range []string{"", "20000", "0-100", "1-65536", "x-100", "100-x"} {
+		_, _, ok := parsePortRange(text)
+		require.False(t, ok, text)
+	}
+}
