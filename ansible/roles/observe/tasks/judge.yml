@@ -12,6 +12,12 @@
       changed_when: false
       failed_when: carbonio_check_report.rc == 2
 
+    # A registered variable belongs to the nodes. Users' later plays also read it on localhost.
+    - name: Keep the result on localhost
+      ansible.builtin.set_fact:
+        carbonio_check_report: "{{ carbonio_check_report }}"
+      delegate_facts: true
+
     - name: Report
       ansible.builtin.debug:
         var: carbonio_check_report.stdout_lines
