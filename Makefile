@@ -1,28 +1,28 @@
-# carbonio-check. Go, git and make are all it takes.
+# Building needs only Go, git and make. "make help" lists the targets.
 
 VERSION  ?= $(shell sed -n 's/^version: //p' ansible/galaxy.yml)
 GO       ?= go
 BIN      := carbonio-check
 LDFLAGS  := -s -w -X main.release=$(VERSION)
-# Everything is compiled in one way, so only once, in whatever folder; with the race detector, which
-# needs a C compiler, in another. Without one the same tests run without it.
+# All targets use the same build flags, so they share Go's build cache, even between checkouts.
+# Only the race detector needs cgo. Without a C compiler the tests run without it.
 export GOFLAGS += -trimpath
 export CGO_ENABLED = 0
-# Else each of the test programs sleeps for a second when it ends.
+# By default every test binary with the race detector sleeps for a second before it exits.
 export GORACE ?= atexit_sleep_ms=0
 RACE     := $(shell command -v gcc >/dev/null 2>&1 && echo -race)
-# Many tests wait for sockets: with one package for each processor, these would idle.
-AT_ONCE  := -p $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
-TEST     := $(if $(RACE),CGO_ENABLED=1 )$(GO) test $(RACE) $(AT_ONCE) -count=1 -timeout 30m
+# Many tests wait for sockets, so two packages are tested for each CPU.
+PACKAGES_IN_PARALLEL := -p $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
+TEST     := $(if $(RACE),CGO_ENABLED=1 )$(GO) test $(RACE) $(PACKAGES_IN_PARALLEL) -count=1 -timeout 30m
 TOOL     := $(GO) tool -modfile=tools.mod
-# An installed linter that can read .golangci.yml and this version of Go will do.
+# Use an installed golangci-lint if it works, because building the one in tools.mod takes minutes.
 LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
 FUZZTIME ?= 20s
 RUN      ?= .
-# Fifteen nodes and all their servers share this machine, which may be busy.
-PATIENT  := --timeout 6s
+# The demo runs fifteen nodes and their servers in one process, so it needs a longer timeout on a busy machine.
+DEMO_FLAGS := --timeout 6s
 PREFIX   ?= /usr/local
-# Another prefix, such as a home directory, has its own etc, unless the machine is configured already.
+# A prefix other than /usr or /usr/local gets its own etc, unless /etc already holds a configuration.
 SYSCONFDIR ?= $(if $(filter /usr /usr/local,$(PREFIX:/=))$(wildcard $(DESTDIR)/etc/carbonio-check/config.yaml),/etc,$(PREFIX)/etc)
 CONFIG   := $(SYSCONFDIR)/carbonio-check/config.yaml
 SHARE    := $(DESTDIR)$(PREFIX)/share
@@ -30,12 +30,15 @@ UNITS    := $(DESTDIR)$(PREFIX)/lib/systemd/system
 # Whoever publishes packages sets this to 'Name <address>'.
 MAINTAINER ?= the carbonio-check authors
 
-.PHONY: build install uninstall packages reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
+.PHONY: build help install uninstall packages reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
 
-build: ## the static binary
+build: ## build the static binary
 	$(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
 
-install: build ## below $(DESTDIR)$(PREFIX): what the packages hold; a configuration if there is none
+help: ## list the targets
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+install: build ## install below DESTDIR and PREFIX; an existing configuration is kept
 	install -D -m 0755 $(BIN) $(DESTDIR)$(PREFIX)/bin/carbonio-check
 	for page in packaging/*.[157]; do \
 	  section=$(SHARE)/man/man$${page##*.} && mkdir -p $$section && gzip -9nc $$page > $$section/$${page##*/}.gz || exit 1; \
@@ -51,87 +54,88 @@ install: build ## below $(DESTDIR)$(PREFIX): what the packages hold; a configura
 	sed -i 's|/usr/bin/|$(PREFIX)/bin/|; s|/etc/carbonio-check/config.yaml|$(CONFIG)|' $(UNITS)/carbonio-check.service
 	test -e $(DESTDIR)$(CONFIG) || { install -D -m 0644 packaging/config.yaml $(DESTDIR)$(CONFIG) && sed -i 's|/usr/|$(PREFIX)/|' $(DESTDIR)$(CONFIG); }
 
-uninstall: ## what install put there, except the configuration
+uninstall: ## remove the installed files, except the configuration
 	rm -f $(DESTDIR)$(PREFIX)/bin/carbonio-check $(UNITS)/carbonio-check.service $(UNITS)/carbonio-check.timer
 	for page in packaging/*.[157]; do rm -f $(SHARE)/man/man$${page##*.}/$${page##*/}.gz || exit 1; done
 	rm -f $(SHARE)/bash-completion/completions/carbonio-check $(SHARE)/zsh/site-functions/_carbonio-check $(SHARE)/fish/vendor_completions.d/carbonio-check.fish
 	rm -rf $(SHARE)/carbonio-check $(SHARE)/doc/carbonio-check
 
-packages: ## deb and rpm, an SBOM and SHA256SUMS in dist/; SIGN_KEY=… signs with that key of GnuPG
+packages: ## write deb and rpm packages, an SBOM and SHA256SUMS to dist/; SIGN_KEY=… signs them with GnuPG
 	VERSION='$(VERSION)' TAGS='$(TAGS)' MAINTAINER='$(MAINTAINER)' SIGN_KEY='$(SIGN_KEY)' packaging/build
 
-reproducible: packages ## the same again, elsewhere: it must give the same bytes
+reproducible: packages ## build the packages again elsewhere, and check that the bytes are the same
 	elsewhere=$$(mktemp -d) && trap 'rm -rf "$$elsewhere"' EXIT && cp -a . "$$elsewhere" && \
 	  TZ=Asia/Tokyo $(MAKE) -C "$$elsewhere" packages && cmp dist/SHA256SUMS "$$elsewhere/dist/SHA256SUMS"
 
-run: build ## check this very machine; a red verdict is a verdict, not a failure of make
+run: build ## check this machine; a bad verdict does not fail make
 	./$(BIN) all || test $$? -ne 2
 
-demo: build ## a made-up platform of 15 nodes: healthy and with faults, before the installation and after it, and before an upgrade
-	./$(BIN) demo $(PATIENT)
-	./$(BIN) demo --broken $(PATIENT); test $$? -eq 1
-	./$(BIN) demo --installed $(PATIENT)
-	./$(BIN) demo --installed --broken $(PATIENT); test $$? -eq 1
-	./$(BIN) demo --upgrade $(PATIENT)
+demo: build ## check a simulated platform of 15 nodes, healthy and broken, in every phase
+	./$(BIN) demo $(DEMO_FLAGS)
+	./$(BIN) demo --broken $(DEMO_FLAGS); test $$? -eq 1
+	./$(BIN) demo --installed $(DEMO_FLAGS)
+	./$(BIN) demo --installed --broken $(DEMO_FLAGS); test $$? -eq 1
+	./$(BIN) demo --upgrade $(DEMO_FLAGS)
 
-test: ## unit, golden, command-line and race tests; no root, no network
+test: ## run the unit, golden, command-line and race tests; needs no root and no network
 	@test -n "$(RACE)" || echo 'make test: no gcc: running without the race detector'
 	$(TEST) -skip '^TestSlow' ./...
 
-test-slow: ## the tests that take long by themselves, left out of the above; without the race detector
-	$(GO) test $(AT_ONCE) -count=1 -timeout 30m -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+test-slow: ## run the tests named TestSlow…, without the race detector
+	$(GO) test $(PACKAGES_IN_PARALLEL) -count=1 -timeout 30m -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
-generate: ## the pages, samples and lists that are drawn from the catalogue
+generate: ## rewrite the pages, samples and lists that are generated from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'README|Page|Sample|^TestMan[A-Z]' -update
 	$(GO) test ./subjects -run 'Messages|Looks' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
 
-record: ## what release VERSION accepts and writes, to which all later ones are held: fixtures/released
+record: ## record what this version accepts and writes, in fixtures/released
 	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecord$$' -release '$(VERSION)'
 
-conformance: ## record where Carbonio's playbooks in the folders PLAYBOOKS stop, and compare: fixtures/conformance
+conformance: ## compare our checks with the gates of Carbonio's playbooks in the directories PLAYBOOKS
 	$(if $(PLAYBOOKS),,$(error name the folders of the collections: make conformance PLAYBOOKS=../carbonio-install-ansible))
 	$(GO) test -count=1 -timeout 30m ./fixtures/conformance -playbooks '$(abspath $(PLAYBOOKS))' $(if $(PYTHON),-python '$(PYTHON)')
 
-test-real: ## against real servers on loopback, as root on Debian or Ubuntu: it installs what is missing, minutes the first time
+test-real: ## test against real servers; needs root on Debian or Ubuntu, and installs what is missing
 	$(GO) test -tags real -count=1 -parallel 4 -timeout 60m -run '$(RUN)' ./fixtures/real/...
 
 test-long: RUN := ^TestLong
-test-long: ## 100 looks at each real cluster, twelve busy nodes, 10,000 simulated networks; as root: an hour or two, for the night
+test-long: ## test real clusters under load and 10,000 simulated networks; needs root and an hour or two
 	$(GO) test -tags 'real long' -count=1 -parallel 1 -timeout 180m -v -run '$(RUN)' ./checks/network ./fixtures/real/...
 
-lint: ## golangci-lint, the installed one or that of tools.mod: .golangci.yml; and that it builds for macOS
+lint: ## run golangci-lint, compare the Go API with that of 0.3.0, and build for macOS
 	$(LINTER) run ./...
+	fixtures/released/apidiff
 	GOOS=darwin $(GO) build -o /dev/null ./cmd/carbonio-check
 
-soak: ## a thousand runs on the demo platform: the same verdicts, and nothing left behind; an hour
+soak: ## run the demo a thousand times, and check that nothing changes or leaks; takes an hour
 	$(GO) test -tags soak -count=1 -timeout 5h -v -run '^TestSoak$$' ./cmd/carbonio-check
 
-vulnerabilities: ## known ones in what the program uses: https://pkg.go.dev/vuln
+vulnerabilities: ## list known vulnerabilities of our dependencies (https://pkg.go.dev/vuln)
 	@said=$$($(TOOL) govulncheck -tags '$(TAGS)' ./cmd/carbonio-check 2>&1); code=$$?; echo "$$said"; \
 	case $$said in *'fetching vulnerabilities'*) echo 'not checked: the database cannot be reached from here' ;; *) exit $$code ;; esac
 
-bench: ## Go benchmarks and whole processes: docs/benchmarks.md
+bench: ## run the Go benchmarks; see docs/benchmarks.md
 	$(GO) test -run '^$$' -bench . -benchtime 5x ./...
 
-bench-peers: ## beside traceroute, fping, nmap and others, as root: writes its table in docs/benchmarks.md
+bench-peers: ## compare with traceroute, fping, nmap and others, and update docs/benchmarks.md; needs root
 	$(GO) test -tags real -count=1 -timeout 30m -v ./fixtures/bench -update
 
-bench-quick: ## some of it, in half a minute: it fails where ours is far slower than wanted
+bench-quick: ## run part of bench-peers in half a minute, and fail if we are far too slow
 	$(GO) test -tags real -count=1 -v -run 'Peers/(the_paths_to_14|pings_of_14|140_closed|the_names)' ./fixtures/bench -rounds 3 -slack 5
 
-bench-s3: ## object storage, side by side with its peers; as root also behind 1 Gbit/s
+bench-s3: ## compare s3bench with its peers; as root also on a link of 1 Gbit/s
 	$(GO) run ./fixtures/real/bench
 
-bench-clusters: ## Kafka, ZooKeeper, Patroni, LDAP and Consul, as root, side by side with their own tools
+bench-clusters: ## compare with the tools of Kafka, ZooKeeper, Patroni, LDAP and Consul; needs root
 	$(GO) test -tags real -run '^$$' -bench . -benchtime 5x -timeout 20m ./fixtures/real
 
-fuzz: ## every fuzz target for FUZZTIME
+fuzz: ## run every fuzz target for FUZZTIME
 	@$(GO) list ./... | while read -r pkg; do \
 	  $(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' | while read -r name; do \
 	    echo "$$pkg $$name"; $(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x $$pkg || exit 1; \
 	  done || exit 1; \
 	done
 
-clean:
+clean: ## remove the binary and dist/
 	rm -rf $(BIN) dist
