@@ -2,116 +2,113 @@ package subjects_test
 
 import (
 	"encoding/json"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/platform"
 )
 
 var (
-	// To insert before the first line, or to go on from line 0, is right at any time.
-	lineNumber = regexp.MustCompile(`\bsed .*(?:['"; ][1-9]\d*(?:,\d+)? ?(?:s[/|#]|[acd]\b|\{)|['"](?:[2-9]|\d\d+)i\b)|\b(?:vim?|nano|editor) \+\d+|\bNR ?== ?\d`)
-	processID  = regexp.MustCompile(`\b(?:ps|lsof|strace|top) [^|;\n]*-\w*p ?\d+|\b(?:kill|jstack|jcmd|systemctl status)(?: -\w+)* \d+|--pid[ =]\d+|/proc/\d\d+|_backend\(\d+|\bpid ?(?:=|IN \() ?\d+`)
-	example    = regexp.MustCompile(`[\w.-]*\bexample\.(?:com|net|org)\b|\b(?:192\.0\.2|198\.51\.100|203\.0\.113|(?:10\.\d+|172\.16|192\.168)\.\d+)\.[1-9]\d*`)
-	comment    = regexp.MustCompile(`(?m)(^|\s)# [^'\n]*$`)
+	// lineNumberPattern matches a command that addresses a line by its number. Inserting before line 1 and starting
+	// at line 0 are allowed, because they stay right when the file changes.
+	lineNumberPattern   = regexp.MustCompile(`\bsed .*(?:['"; ][1-9]\d*(?:,\d+)? ?(?:s[/|#]|[acd]\b|\{)|['"](?:[2-9]|\d\d+)i\b)|\b(?:vim?|nano|editor) \+\d+|\bNR ?== ?\d`)
+	processIDPattern    = regexp.MustCompile(`\b(?:ps|lsof|strace|top) [^|;\n]*-\w*p ?\d+|\b(?:kill|jstack|jcmd|systemctl status)(?: -\w+)* \d+|--pid[ =]\d+|/proc/\d\d+|_backend\(\d+|\bpid ?(?:=|IN \() ?\d+`)
+	exampleValuePattern = regexp.MustCompile(`[\w.-]*\bexample\.(?:com|net|org)\b|\b(?:192\.0\.2|198\.51\.100|203\.0\.113|(?:10\.\d+|172\.16|192\.168)\.\d+)\.[1-9]\d*`)
+	shellCommentPattern = regexp.MustCompile(`(?m)(^|\s)# [^'\n]*$`)
 )
 
-// unfit is what makes commands wrong an hour later, or on any platform but that of an example.
-func unfit(commands, known string) []string {
-	commands = comment.ReplaceAllString(commands, "")
-	out := append(lineNumber.FindAllString(commands, -1), processID.FindAllString(commands, -1)...)
-	for _, value := range example.FindAllString(commands, -1) {
-		if !strings.Contains(known, value) {
-			out = append(out, value)
+// findFragileValues returns the parts of commands that could be wrong an hour later, such as line numbers and
+// process IDs, and the example names and addresses that do not occur in the input.
+func findFragileValues(commands, input string) []string {
+	commands = shellCommentPattern.ReplaceAllString(commands, "")
+
+	fragile := slices.Concat(lineNumberPattern.FindAllString(commands, -1), processIDPattern.FindAllString(commands, -1))
+	for _, value := range exampleValuePattern.FindAllString(commands, -1) {
+		if !strings.Contains(input, value) {
+			fragile = append(fragile, value)
 		}
 	}
-	return out
+	return fragile
 }
 
-func TestUnfitCommands(t *testing.T) {
+func TestFindFragileValues(t *testing.T) {
 	for _, command := range []string{
-		"sed -i '12s/^/# /' f", "sed -i -e '3,4d' f", "vi +3 f", "stop $(ps -o unit= -p 1412)", "kill -9 77", "dig mbox1.example.com", "ping 192.0.2.1",
+		"sed -i '12s/^/# /' f",
+		"sed -i -e '3,4d' f",
+		"vi +3 f",
+		"stop $(ps -o unit= -p 1412)",
+		"kill -9 77",
+		"dig mbox1.example.com",
+		"ping 192.0.2.1",
 	} {
-		assert.NotEmpty(t, unfit(command, ""), command)
+		assert.NotEmpty(t, findFragileValues(command, ""), command)
 	}
-	assert.Empty(t, unfit("sed -i '1i 10.0.0.1 a' f; psql -p 5432   # as for example.com", "10.0.0.1"))
+	assert.Empty(t, findFragileValues("sed -i '1i 10.0.0.1 a' f; psql -p 5432   # as for example.com", "10.0.0.1"))
 }
 
-// What a report shows for each recorded case, the catalogue's remedy too, may be pasted at any time.
+// The remedy for each problem of each recorded case can be pasted at any later time, and has no example values.
 func TestSlowRemediesHoldOnlyWhatIsKnownAndLasts(t *testing.T) {
-	for _, m := range catalogue(t).Modules() {
-		t.Run(m.Name, func(t *testing.T) {
-			for name, c := range judgedElsewhere(t, m) {
-				for _, f := range c.findings {
-					if f.Status != checks.Fail && f.Status != checks.Warn {
-						continue
-					}
-					if len(f.Remedy) == 0 {
-						f.Remedy = f.Check.Remedy
-					}
-					for _, step := range f.Remedy {
-						if wrong := unfit(step.Run, c.known); len(wrong) > 0 {
-							t.Errorf("%s: %s: %q in %q", name, f.Check.ID, wrong, step.Run)
-						}
-					}
+	for _, module := range programSuite(t).Modules() {
+		t.Run(module.Name, func(t *testing.T) {
+			for name, judged := range judgeInAnotherDomain(t, module) {
+				for _, finding := range judged.findings {
+					assertRemedyLasts(t, name, finding, judged.input)
 				}
 			}
 		})
 	}
 }
 
-// A judged case is what is found in it, and the text of all that was given.
-type judged struct {
+func assertRemedyLasts(t *testing.T, caseName string, finding checks.Finding, input string) {
+	if finding.Status != checks.Fail && finding.Status != checks.Warn {
+		return
+	}
+
+	remedy := finding.Remedy
+	if len(remedy) == 0 {
+		remedy = finding.Check.Remedy
+	}
+	for _, step := range remedy {
+		assert.Empty(t, findFragileValues(step.Run, input), "%s: %s: %s", caseName, finding.Check.ID, step.Run)
+	}
+}
+
+// A judgedCase holds the findings of a case, and the text of everything that the judge was given.
+type judgedCase struct {
 	findings []checks.Finding
-	known    string
+	input    string
 }
 
-// judgedElsewhere judges the cases of a subject in another domain than that of our examples.
-func judgedElsewhere(t *testing.T, m *checks.Module) map[string]judged {
+// judgeInAnotherDomain judges a module's cases with elsewhere.com in place of example.com, so that an example name
+// in a remedy cannot be mistaken for an observed one.
+func judgeInAnotherDomain(t *testing.T, module *checks.Module) map[string]judgedCase {
 	t.Helper()
-	out, folder := map[string]judged{}, filepath.Join("../checks", m.Name, "testdata")
-	for name, text := range renamed(t, folder, "*.ini") {
-		inv, err := platform.ParseInventory("inventory", strings.NewReader(text))
-		require.NoError(t, err)
-		scope := checks.Scope{Topology: inv.Topology(), Release: platform.Newest, Vantages: []checks.Vantage{{Node: "control", Phase: checks.Preinstall}}}
-		out[name] = judged{checkstest.ObserveAndJudge(t, m, scope, checks.Host{Files: fstest.MapFS{}}), text}
+	files := map[string]string{}
+	for _, pattern := range []string{"*.ini", "*.txtar", "scopes/*", "variants/*"} {
+		maps.Copy(files, readFiles(t, testdataDir(module), pattern))
 	}
-	files := renamed(t, folder, "*.txtar")
-	if len(files) == 0 {
-		return out
-	}
-	maps.Copy(files, renamed(t, folder, "scopes/*"))
-	for _, c := range checkstest.ReadCases(t, m, string(checkstest.NewDisk(t, files))) {
-		findings, _ := m.Judge(c.Scope, checks.NewObservations(c.Seen))
-		given, _, _ := strings.Cut(files[c.Name+".txtar"], "-- want --")
-		topology, err := json.Marshal(c.Scope.Topology)
-		require.NoError(t, err)
-		out[c.Name] = judged{findings, given + string(topology)}
-	}
-	return out
-}
 
-// renamed reads files, with elsewhere.com for example.com.
-func renamed(t *testing.T, folder, pattern string) map[string]string {
-	t.Helper()
-	names, err := fs.Glob(os.DirFS(folder), pattern)
-	require.NoError(t, err)
-	out := map[string]string{}
-	for _, name := range names {
-		text, err := os.ReadFile(filepath.Join(folder, name))
-		require.NoError(t, err)
-		out[name] = strings.ReplaceAll(string(text), "example", "elsewhere")
+	judged := map[string]judgedCase{}
+	for name, content := range files {
+		files[name] = strings.ReplaceAll(content, "example", "elsewhere")
+		if strings.HasSuffix(name, ".ini") {
+			judged[name] = judgedCase{judgeInventory(t, module, files[name]), files[name]}
+		}
 	}
-	return out
+
+	for _, testCase := range recordedCases(t, module, string(checkstest.NewDisk(t, files))) {
+		input, err := json.Marshal([]any{testCase.Seen, testCase.Scope.Topology, testCase.Scope.Settings})
+		require.NoError(t, err)
+
+		findings, _ := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
+		judged[testCase.Name] = judgedCase{findings, string(input)}
+	}
+	return judged
 }

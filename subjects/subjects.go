@@ -1,4 +1,7 @@
-// Package subjects names the subjects of carbonio-check.
+// Package subjects lists all modules of carbonio-check. A new module runs only once it is added to [Assemble].
+//
+// The tests here enforce the rules that span modules: the direction of imports, the references between checks, and
+// the recorded cases that every check must have.
 package subjects
 
 import (
@@ -30,9 +33,8 @@ import (
 	"carbonio-check/checks/zookeeper"
 )
 
-// Assemble puts the subjects together, in the order of a report: what the
-// administrator wrote, what the machine is, what is between the machines, what
-// runs on them, and what all of it can lose.
+// Assemble returns the suite of all modules in report order: first the administrator's own files, then each machine,
+// the network between the machines, the services on them, and last the platform as a whole.
 func Assemble() (checks.Suite, error) {
 	return checks.Assemble(
 		inventory.Module,

@@ -13,40 +13,45 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// opensItself are the files that open others without platform/text, and what they open.
-var opensItself = map[string]string{
-	"cmd/carbonio-check/brief.go": "the program",
-	"cmd/carbonio-check/verbs.go": "observations, which may be a pipe, for runner.Reader",
-	"cmd/carbonio-check/fleet":    "/proc",
-	"fleet/":                      "the program, and what its playbook wrote",
-	"history/":                    "its own folder",
-	"machine/owner_linux.go":      "/proc",
-	"report/browser/":             "what is embedded",
+// directFileReaders lists the path prefixes of the code that may open files without platform/text, each with the
+// files that it opens.
+var directFileReaders = map[string]string{
+	"internal/cli/fleetproto/request.go": "the program itself",
+	"internal/cli/records/read.go":       "observations, which may come from a pipe, for runner.Reader",
+	"internal/cli/fleetrun/exclusive.go": "/proc",
+	"fleet/":                             "the program itself, and the output of its playbook",
+	"history/":                           "its own directory",
+	"machine/owner_linux.go":             "/proc",
+	"report/browser/":                    "embedded files",
 }
 
-// Files that others wrote are read through platform/text, which Host.ReadFile does too, and no
-// other package knows a byte order mark or an invisible character.
+// Files that other people wrote are read through platform/text, as Host.ReadFile does. No other package may deal
+// with byte order marks, encodings or invisible characters.
 func TestOneWayInForText(t *testing.T) {
-	spelled := regexp.MustCompile(`(?i)\\(ufeff|u00a0|u200b|xef\\xbb|xff\\xfe|xfe\\xff|xc2\\xa0)|unicode/utf16|x/text/encoding`)
-	kernel := regexp.MustCompile(`"/(proc|sys)/`)
-	for name, file := range sources(t) {
-		within := func(folder string) bool { return strings.HasPrefix(name, folder) }
-		if slices.ContainsFunc([]string{"platform/text/", "fixtures/", "checks/checkstest/"}, within) {
+	encodingDetailPattern := regexp.MustCompile(
+		`(?i)\\(ufeff|u00a0|u200b|xef\\xbb|xff\\xfe|xfe\\xff|xc2\\xa0)|unicode/utf16|x/text/encoding`)
+	kernelFilePattern := regexp.MustCompile(`"/(proc|sys)/`)
+
+	for name, file := range sourceFiles(t) {
+		isPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+		if slices.ContainsFunc([]string{"platform/text/", "fixtures/", "checks/checkstest/"}, isPrefix) {
 			continue
 		}
-		excused := slices.ContainsFunc(slices.Collect(maps.Keys(opensItself)), within)
-		ast.Inspect(file, func(n ast.Node) bool {
-			switch n := n.(type) {
+		mayOpenFiles := slices.ContainsFunc(slices.Collect(maps.Keys(directFileReaders)), isPrefix)
+
+		for node := range ast.Preorder(file) {
+			switch node := node.(type) {
 			case *ast.BasicLit:
-				if (n.Kind == token.STRING || n.Kind == token.CHAR) && spelled.MatchString(n.Value) {
-					assert.Fail(t, "this is for platform/text to know", "%s: %s", name, n.Value)
+				if node.Kind == token.STRING || node.Kind == token.CHAR {
+					assert.NotRegexp(t, encodingDetailPattern, node.Value, "%s: leave this to platform/text", name)
 				}
+
 			case *ast.CallExpr:
-				if !excused && slices.Contains([]string{"os.ReadFile", "os.Open", "fs.ReadFile"}, types.ExprString(n.Fun)) {
-					assert.Regexp(t, kernel, types.ExprString(n), "%s: use text.ReadFile or Host.ReadFile", name)
+				opensFile := slices.Contains([]string{"os.ReadFile", "os.Open", "fs.ReadFile"}, types.ExprString(node.Fun))
+				if opensFile && !mayOpenFiles {
+					assert.Regexp(t, kernelFilePattern, types.ExprString(node), "%s: use text.ReadFile or Host.ReadFile", name)
 				}
 			}
-			return true
-		})
+		}
 	}
 }

@@ -1,0 +1,147 @@
+package subjects_test
+
+import (
+	"io/fs"
+	"os"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/platform"
+)
+
+// A reviewer can tell a correction from a regression only if the case says what it is meant to show.
+func TestEveryCaseHasASentence(t *testing.T) {
+	for _, module := range programSuite(t).Modules() {
+		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+			assert.Regexp(t, `^\S+( \S+){2,}\.$`, testCase.Description,
+				"%s: %s must start with a sentence that says what it shows", module.Name, testCase.Name)
+		}
+	}
+}
+
+// checksWithoutAProblemCase lists the checks that need no recorded failure or warning, each with the reason.
+var checksWithoutAProblemCase = map[string]string{}
+
+// A check that no recorded case makes fail or warn might never do so.
+func TestEveryCheckHasAFailingOrWarningCase(t *testing.T) {
+	for _, module := range programSuite(t).Modules() {
+		hasProblem := map[*checks.Check]bool{}
+		for _, finding := range judgeAllCases(t, module) {
+			if finding.Status == checks.Fail || finding.Status == checks.Warn {
+				hasProblem[finding.Check] = true
+			}
+		}
+
+		for _, check := range module.Checks {
+			_, isExcused := checksWithoutAProblemCase[check.ID]
+			if isExcused {
+				assert.False(t, hasProblem[check], "%s has a case now: remove its exception", check.ID)
+				continue
+			}
+			assert.True(t, hasProblem[check], "add a case to checks/%s/testdata in which %s fails or warns",
+				module.Name, check.ID)
+		}
+	}
+}
+
+// judgeAllCases returns the findings of all of a module's cases, variants and inventories.
+func judgeAllCases(t *testing.T, module *checks.Module) []checks.Finding {
+	var all []checks.Finding
+	for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		findings, _ := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
+		all = append(all, findings...)
+	}
+
+	for _, inventory := range readFiles(t, testdataDir(module), "*.ini") {
+		all = append(all, judgeInventory(t, module, inventory)...)
+	}
+	return all
+}
+
+// judgeInventory returns the findings of running a module on a control node that has nothing but an inventory.
+func judgeInventory(t *testing.T, module *checks.Module, text string) []checks.Finding {
+	inventory, err := platform.ParseInventory("inventory", strings.NewReader(text))
+	require.NoError(t, err)
+
+	scope := checks.Scope{
+		Topology: inventory.Topology(),
+		Release:  platform.Newest,
+		Vantages: []checks.Vantage{{Node: "control", Phase: checks.Preinstall}},
+	}
+	return checkstest.ObserveAndJudge(t, module, scope, checks.Host{Files: fstest.MapFS{}})
+}
+
+// readFiles returns the content of the files that match a pattern, by their path below dir.
+func readFiles(t *testing.T, dir, pattern string) map[string]string {
+	names, err := fs.Glob(os.DirFS(dir), pattern)
+	require.NoError(t, err)
+
+	contents := map[string]string{}
+	for _, name := range names {
+		content, err := fs.ReadFile(os.DirFS(dir), name)
+		require.NoError(t, err)
+		contents[name] = string(content)
+	}
+	return contents
+}
+
+// References between modules are strings, so only a test can show that each names a real check and a plausible target:
+// a node of the same case, or a target that the check has in some case.
+func TestCausesReferToExistingFindings(t *testing.T) {
+	type cause struct {
+		ref       checks.FindingRef
+		caseName  string
+		caseNodes map[string]bool
+	}
+	var causes []cause
+	exists := map[checks.FindingRef]bool{}
+
+	suite := programSuite(t)
+	for _, module := range suite.Modules() {
+		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+			findings, clusters := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
+			checkstest.RequireValidFindings(t, module, findings, clusters)
+
+			caseNodes := namesInCase(testCase)
+			for _, finding := range findings {
+				exists[finding.Check.Ref(finding.Target)] = true
+				for _, ref := range finding.Needs {
+					causes = append(causes, cause{ref, module.Name + " " + testCase.Name, caseNodes})
+				}
+			}
+		}
+	}
+	require.Greater(t, len(causes), 200)
+
+	for _, cause := range causes {
+		if !assert.NotNil(t, suite.Check(cause.ref.Check()), "%s refers to the unknown check %s", cause.caseName, cause.ref) {
+			continue
+		}
+
+		target := strings.ToLower(cause.ref.Target())
+		isPlausible := exists[cause.ref] || cause.caseNodes[target] || cause.caseNodes[checks.ParseTargetName(target).Node]
+		assert.True(t, isPlausible, "%s refers to %s, but that check never has this target", cause.caseName, cause.ref)
+	}
+}
+
+// namesInCase returns the lower-case names of a case's nodes, vantages and targets.
+func namesInCase(testCase checkstest.Case) map[string]bool {
+	names := map[string]bool{}
+	for _, node := range testCase.Scope.Topology.Nodes {
+		names[strings.ToLower(node.Name)] = true
+	}
+	for _, vantage := range testCase.Scope.Vantages {
+		names[strings.ToLower(vantage.Node)] = true
+	}
+	for _, observation := range testCase.Seen {
+		names[strings.ToLower(observation.Target.Node)] = true
+		names[strings.ToLower(observation.Target.Name)] = true
+	}
+	return names
+}

@@ -1,0 +1,195 @@
+package subjects_test
+
+import (
+	"fmt"
+	"go/ast"
+	"go/token"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks/checkstest"
+)
+
+// allowedImports lists, by directory, the project packages that it may import. Both sides include subdirectories.
+// The longest matching directory applies. Everybody may import the small helpers below internal.
+var allowedImports = map[string][]string{
+	"ansible":         nil,
+	"checks":          {"platform", "checks"},
+	"checks/s3":       {"platform", "checks", "s3bench"},
+	"cmd":             everyPackage,
+	"fixtures":        {"platform", "checks", "fixtures", "machine", "s3bench", "runner"},
+	"fleet":           {"ansible", "report/terminal"},
+	"history":         {"platform", "runner", "report"},
+	"internal":        nil,
+	"internal/cli":    everyPackage,
+	"machine":         {"platform", "checks", "machine"},
+	"platform":        {"platform/text"},
+	"report":          {"platform", "checks", "runner", "report"},
+	"report/browser":  nil,
+	"report/terminal": nil,
+	"runner":          {"platform", "checks"},
+	"s3bench":         {"s3bench", "report/terminal", "report/browser", "platform"},
+	"subjects":        {"checks"},
+}
+
+var everyPackage = []string{
+	"ansible", "checks", "fixtures", "fleet", "history", "internal", "machine", "platform", "report", "runner",
+	"s3bench", "subjects",
+}
+
+// sharedCheckPackages are the packages below checks that are not modules, and that modules may therefore import.
+var sharedCheckPackages = []string{"cluster", "packages", "systemd", "carbonio", "peer", "checkstest"}
+
+func isWithin(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
+
+func mayImport(dir, imported string) bool {
+	if isWithin(imported, "internal") && !isWithin(imported, "internal/cli") {
+		return true
+	}
+	if name, isBelowChecks := strings.CutPrefix(imported, "checks/"); isBelowChecks && isWithin(dir, "checks") {
+		return slices.Contains(sharedCheckPackages, name)
+	}
+
+	for ; dir != "."; dir = path.Dir(dir) {
+		if allowed, found := allowedImports[dir]; found {
+			return slices.ContainsFunc(allowed, func(allowedDir string) bool { return isWithin(imported, allowedDir) })
+		}
+	}
+	return false
+}
+
+func importPaths(t *testing.T, file *ast.File) []string {
+	var paths []string
+	for _, spec := range file.Imports {
+		importPath, err := strconv.Unquote(spec.Path.Value)
+		require.NoError(t, err)
+		paths = append(paths, importPath)
+	}
+	return paths
+}
+
+// Imports run one way, from the command down to the platform, and no module imports another.
+func TestImports(t *testing.T) {
+	for name, file := range sourceFiles(t) {
+		for _, importPath := range importPaths(t, file) {
+			if imported, isOurs := strings.CutPrefix(importPath, "carbonio-check/"); isOurs {
+				assert.True(t, mayImport(path.Dir(name), imported), "%s imports %s", name, imported)
+			}
+		}
+	}
+}
+
+// Each of these libraries is imported by exactly one file, so that it can be replaced.
+func TestLibraries(t *testing.T) {
+	for _, library := range []string{
+		"github.com/beevik/ntp",
+		"github.com/charmbracelet/lipgloss",
+		"github.com/go-ldap/ldap",
+		"github.com/jackc/pgx",
+		"github.com/miekg/dns",
+		"github.com/prometheus-community/pro-bing",
+		"github.com/shirou/gopsutil",
+		"go.yaml.in/yaml",
+	} {
+		var importers []string
+		for name, file := range sourceFiles(t) {
+			importsLibrary := slices.ContainsFunc(importPaths(t, file), func(p string) bool { return isWithin(p, library) })
+			if importsLibrary && !isWithin(name, "fixtures") {
+				importers = append(importers, name)
+			}
+		}
+		assert.Len(t, importers, 1, "the files that import %s", library)
+	}
+}
+
+func TestConcludedChecksReferToExistingChecks(t *testing.T) {
+	suite := programSuite(t)
+	for _, check := range suite.Checks() {
+		for _, id := range check.From {
+			assert.NotNil(t, suite.Check(id), "%s is concluded from %s", check.ID, id)
+		}
+	}
+}
+
+// Observations files store the kinds of probes, so a renamed kind makes old files unreadable.
+func TestProbeKinds(t *testing.T) {
+	var kinds strings.Builder
+	for _, module := range programSuite(t).Modules() {
+		for _, probe := range module.Probes() {
+			fmt.Fprintf(&kinds, "%s.%s\n", module.Name, probe.Name())
+		}
+	}
+	checkstest.Golden(t, "testdata/probes.txt", kinds.String())
+}
+
+// Every citation in platform/sources.go has a title and an address, and is used.
+func TestSources(t *testing.T) {
+	const sourcesFile = "platform/sources.go"
+	files := sourceFiles(t)
+
+	isUsed := map[string]bool{}
+	for name, file := range files {
+		ast.Inspect(file, func(node ast.Node) bool {
+			if ident, ok := node.(*ast.Ident); ok && name != sourcesFile && path.Base(name) != "deprecated.go" {
+				isUsed[ident.Name] = true
+			}
+			return true
+		})
+	}
+
+	citations := 0
+	for _, spec := range packageVariables(files[sourcesFile]) {
+		if literal, ok := spec.Values[0].(*ast.CompositeLit); ok {
+			citations++
+			assert.Len(t, literal.Elts, 2, "%s: want a title and an address", spec.Names[0])
+			assert.True(t, isUsed[spec.Names[0].Name], "nothing cites %s", spec.Names[0])
+		}
+	}
+	require.NotZero(t, citations)
+
+	const settingsPage = "docs/configuration.md"
+	require.FileExists(t, "../"+settingsPage)
+	for _, check := range programSuite(t).Checks() {
+		for _, source := range check.Sources {
+			isValid := strings.HasPrefix(source.Address, "https://") || source.Address == settingsPage
+			assert.True(t, isValid, "%s: %s", check.ID, source.Address)
+		}
+	}
+}
+
+// A module that subjects.go does not list would be tested, but never run.
+func TestEverySubjectIsAssembled(t *testing.T) {
+	var assembled, declared []string
+	for _, module := range programSuite(t).Modules() {
+		assembled = append(assembled, "checks/"+module.Name)
+	}
+
+	for name, file := range sourceFiles(t) {
+		isModule := func(spec *ast.ValueSpec) bool { return spec.Names[0].Name == "Module" }
+		if isWithin(name, "checks") && slices.ContainsFunc(packageVariables(file), isModule) {
+			declared = append(declared, path.Dir(name))
+		}
+	}
+	assert.ElementsMatch(t, declared, assembled)
+}
+
+// packageVariables returns a file's package-level variables that have an initial value.
+func packageVariables(file *ast.File) []*ast.ValueSpec {
+	var specs []*ast.ValueSpec
+	for _, decl := range file.Decls {
+		if general, ok := decl.(*ast.GenDecl); ok && general.Tok == token.VAR {
+			for _, spec := range general.Specs {
+				if spec := spec.(*ast.ValueSpec); len(spec.Values) > 0 {
+					specs = append(specs, spec)
+				}
+			}
+		}
+	}
+	return specs
+}
