@@ -11,8 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/miekg/dns"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/xslices"
@@ -205,7 +203,7 @@ func (x *serverExchange) send(query *dnsQuery) error {
 // receive handles replies until at most maxPending queries are pending, or the deadline has passed.
 // It returns the socket's error if nothing listens on the port, there is no route, or the context has ended.
 func (x *serverExchange) receive(deadline time.Time, maxPending int) error {
-	buffer := make([]byte, dns.MaxMsgSize)
+	buffer := make([]byte, maxPacketBytes)
 	for {
 		// Set the deadline before checking tcpFinished, because a TCP worker interrupts the read by resetting it.
 		_ = x.conn.SetReadDeadline(deadline)
@@ -255,9 +253,6 @@ func (x *serverExchange) sendFollowUps(answered *dnsQuery) error {
 	}
 	return nil
 }
-
-// noEDNSRcodes are the response codes with which a server that does not support EDNS rejects a query.
-var noEDNSRcodes = []int{dns.RcodeFormatError, dns.RcodeNotImplemented, dns.RcodeBadVers}
 
 // handlePacket processes one UDP packet from the server.
 // It ignores a packet that answers no pending query, because a forged reply may arrive before the real one.
@@ -318,11 +313,7 @@ func (x *serverExchange) queryOverTCP(query *dnsQuery) {
 	stopWatching := context.AfterFunc(x.ctx, func() { conn.Close() })
 	defer stopWatching()
 
-	stream := &dns.Conn{Conn: conn}
-	var packet []byte
-	if err = stream.WriteMsg(query.message()); err == nil {
-		packet, err = stream.ReadMsgHeader(nil)
-	}
+	packet, err := query.roundTripTCP(conn)
 	if packet == nil {
 		query.Contact, query.localErr = peer.ClassifyIOError(x.ctx, err)
 		return

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -22,7 +23,12 @@ const (
 	maxRecordedValues = 64
 	// maxCNAMEChain limits the aliases that are followed. Resolvers give up earlier; BIND follows 11.
 	maxCNAMEChain = 16
+	// maxPacketBytes is the size of the largest possible DNS message.
+	maxPacketBytes = dns.MaxMsgSize
 )
+
+// noEDNSRcodes are the response codes with which a server that does not support EDNS rejects a query.
+var noEDNSRcodes = []int{dns.RcodeFormatError, dns.RcodeNotImplemented, dns.RcodeBadVers}
 
 // A dnsQuery is a question in flight. Its dnsAnswer is filled in when the reply arrives.
 type dnsQuery struct {
@@ -63,6 +69,15 @@ func (q *dnsQuery) message() *dns.Msg {
 		message.SetEdns0(ednsPayloadBytes, false)
 	}
 	return message
+}
+
+// roundTripTCP sends the query over a TCP connection, and returns the packet of the reply, or nil.
+func (q *dnsQuery) roundTripTCP(conn net.Conn) ([]byte, error) {
+	stream := &dns.Conn{Conn: conn}
+	if err := stream.WriteMsg(q.message()); err != nil {
+		return nil, err
+	}
+	return stream.ReadMsgHeader(nil)
 }
 
 // unpackReply returns the message in packet. Unlike the DNS library, it also returns an error if a section has fewer
