@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/secrets"
 )
 
 // The defaults of [Options]. Probes mostly wait, so their concurrency does not depend on the number of CPUs.
@@ -127,7 +128,7 @@ func Observe(
 		redactor:    secretRedactor{targetNames: plan.targetNames()},
 	}
 	defer o.timerDelays.stop()
-	o.host = o.redactor.wrapHost(host)
+	o.host = secrets.Watch(host, o.redactor.register)
 
 	attempts := o.runPlan(ctx, plan)
 	o.retryOverloaded(ctx, plan, attempts)

@@ -2,16 +2,14 @@ package runner
 
 import (
 	"bytes"
-	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
 	"unicode"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/secrets"
 	"carbonio-check/platform"
 )
 
@@ -43,36 +41,13 @@ const (
 // peerTextKey is the JSON key under which peer.Contact and [checks.ProbeError] store free text from a peer.
 const peerTextKey = "words"
 
-// wrapHost returns a host that registers each secret that it hands to a probe, or that a probe finds by itself.
-func (r *secretRedactor) wrapHost(host checks.Host) checks.Host {
-	host.Learned = r.register
-
-	if readSecret := host.Secret; readSecret != nil {
-		host.Secret = func(ref platform.SecretRef) (string, error) {
-			value, err := readSecret(ref)
-			r.register(value)
-			return value, err
-		}
-	}
-	return host
-}
-
 // register adds a secret, along with the encodings in which a server might repeat it.
 func (r *secretRedactor) register(value string) {
-	encodings := []string{
-		value,
-		url.QueryEscape(value),
-		url.PathEscape(value),
-		base64.StdEncoding.EncodeToString([]byte(value)),
-		base64.RawURLEncoding.EncodeToString([]byte(value)),
-		hex.EncodeToString([]byte(value)),
-	}
-
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, encoded := range encodings {
+	for _, encoded := range secrets.Encodings(value) {
 		isRegistered := slices.ContainsFunc(r.secrets, func(secret knownSecret) bool { return secret.value == encoded })
-		if encoded != "" && !isRegistered {
+		if !isRegistered {
 			r.secrets = append(r.secrets, knownSecret{encoded, r.isDistinctive(encoded)})
 		}
 	}

@@ -8,18 +8,16 @@ package debuglog
 
 import (
 	"cmp"
-	"encoding/base64"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"log"
 	"log/slog"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -47,35 +45,14 @@ func Install(w io.Writer) *Redactor {
 
 // WatchHost returns a host that registers each credential that it reads for a probe, or that a probe reports to it.
 func (r *Redactor) WatchHost(host checks.Host) checks.Host {
-	host.Learned = r.register
-
-	if readSecret := host.Secret; readSecret != nil {
-		host.Secret = func(ref platform.SecretRef) (string, error) {
-			secret, err := readSecret(ref)
-			r.register(secret)
-			return secret, err
-		}
-	}
-	return host
+	return secrets.Watch(host, r.register)
 }
 
 // register adds a credential, along with the encodings in which it might be part of a URL or an argument.
 func (r *Redactor) register(secret string) {
-	if secret == "" {
-		return
-	}
-	encodings := []string{
-		secret,
-		url.QueryEscape(secret),
-		url.PathEscape(secret),
-		base64.StdEncoding.EncodeToString([]byte(secret)),
-		base64.RawURLEncoding.EncodeToString([]byte(secret)),
-		hex.EncodeToString([]byte(secret)),
-	}
-
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.secrets = xslices.SortedUnique(append(r.secrets, encodings...))
+	r.secrets = xslices.SortedUnique(append(r.secrets, secrets.Encodings(secret)...))
 	slices.SortStableFunc(r.secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 }
 
