@@ -25,42 +25,43 @@ import (
 	"carbonio-check/platform"
 )
 
-type ask struct {
+type portParams struct {
 	Port int `json:"port"`
 }
 
-type seen struct {
+type portData struct {
 	Open bool `json:"open"`
 }
 
-// ports is a look of the tests.
-var ports = &checks.Probe[ask, seen]{
+var portProbe = &checks.Probe[portParams, portData]{
 	Kind: "port", Timeout: 3 * time.Second,
-	Targets: func(s checks.Scope, _ checks.Host) ([]checks.Target[ask], error) {
+	Targets: func(s checks.Scope, _ checks.Host) ([]checks.Target[portParams], error) {
 		if len(s.Vantages) == 0 {
 			return nil, errors.New("nobody looks")
 		}
-		return []checks.Target[ask]{{Name: "svc1", Node: "svc1", Address: "10.0.0.1:9092", Ask: ask{9092}}}, nil
+		return []checks.Target[portParams]{{Name: "svc1", Node: "svc1", Address: "10.0.0.1:9092", Ask: portParams{9092}}}, nil
 	},
-	Observe: func(_ context.Context, _ checks.Host, t checks.Target[ask]) (seen, error) {
+	Observe: func(_ context.Context, _ checks.Host, t checks.Target[portParams]) (portData, error) {
 		switch t.Ask.Port {
 		case 1:
-			return seen{}, errors.New("nothing seen")
+			return portData{}, errors.New("nothing seen")
 		case 2:
-			return seen{Open: true}, errors.New("broken off")
+			return portData{Open: true}, errors.New("broken off")
 		}
-		return seen{Open: t.Ask.Port == 9092}, nil
+		return portData{Open: t.Ask.Port == 9092}, nil
 	},
 }
 
-func entry(id string, looks ...checks.AnyProbe) *checks.Check {
+func newCheck(id string, looks ...checks.AnyProbe) *checks.Check {
 	return &checks.Check{ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("r"), Sources: []platform.Source{platform.Policy}, Probes: looks}
 }
 
-func judge(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) { return nil, nil }
+func judgeNothing(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	return nil, nil
+}
 
-func TestALookIsTypedFromEndToEnd(t *testing.T) {
-	plan, err := ports.Plan(checkstest.Scope(checkstest.Node("svc1", "10.0.0.1")), checks.Host{})
+func TestProbeIsTypedFromEndToEnd(t *testing.T) {
+	plan, err := portProbe.Plan(checkstest.Scope(checkstest.Node("svc1", "10.0.0.1")), checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, plan, 1)
 	assert.JSONEq(t, `{"port":9092}`, string(plan[0].Target.Ask))
@@ -68,11 +69,11 @@ func TestALookIsTypedFromEndToEnd(t *testing.T) {
 	data, err := plan[0].Observe(t.Context(), checks.Host{})
 	require.NoError(t, err)
 	assert.JSONEq(t, `{"open":true}`, string(data))
-	_, err = ports.Plan(checks.Scope{}, checks.Host{})
+	_, err = portProbe.Plan(checks.Scope{}, checks.Host{})
 	require.ErrorContains(t, err, "nobody looks")
 
 	o := checks.Observation{Subject: "m", Kind: "port", Target: plan[0].Target, Vantage: "svc2", Data: data}
-	for s := range ports.Results(checks.NewObservations([]checks.Observation{o, {Kind: "other"}})) {
+	for s := range portProbe.Results(checks.NewObservations([]checks.Observation{o, {Kind: "other"}})) {
 		got, ok := s.Data()
 		assert.True(t, ok)
 		assert.True(t, got.Open)
@@ -80,17 +81,17 @@ func TestALookIsTypedFromEndToEnd(t *testing.T) {
 		assert.Equal(t, "svc2", s.Vantage)
 		assert.Zero(t, s.ProbeError())
 	}
-	for range ports.Results(checks.NewObservations([]checks.Observation{o, o})) {
+	for range portProbe.Results(checks.NewObservations([]checks.Observation{o, o})) {
 		break // a judge may stop
 	}
 }
 
-// An error beside nothing is nothing seen; beside something it is a part.
-func TestWhatWasSeenBeforeAnErrorIsAPart(t *testing.T) {
+// An error with zero data means no data. With other data it means incomplete data.
+func TestDataWithAnErrorIsIncomplete(t *testing.T) {
 	for port, want := range map[int]string{1: "", 2: `{"open":true}`} {
-		l := *ports
-		l.Targets = func(checks.Scope, checks.Host) ([]checks.Target[ask], error) {
-			return []checks.Target[ask]{{Name: "x", Ask: ask{port}}}, nil
+		l := *portProbe
+		l.Targets = func(checks.Scope, checks.Host) ([]checks.Target[portParams], error) {
+			return []checks.Target[portParams]{{Name: "x", Ask: portParams{port}}}, nil
 		}
 		plan, err := l.Plan(checks.Scope{}, checks.Host{})
 		require.NoError(t, err)
@@ -100,22 +101,22 @@ func TestWhatWasSeenBeforeAnErrorIsAPart(t *testing.T) {
 	}
 }
 
-// sights are what a judge gets of these observations.
-func sights(all ...checks.Observation) []checks.ProbeResult[ask, seen] {
-	var out []checks.ProbeResult[ask, seen]
+// decodeResults returns the results that a judge would get from the observations.
+func decodeResults(all ...checks.Observation) []checks.ProbeResult[portParams, portData] {
+	var out []checks.ProbeResult[portParams, portData]
 	for i := range all {
 		all[i].Kind = "port"
 	}
-	for s := range ports.Results(checks.NewObservations(all)) {
+	for s := range portProbe.Results(checks.NewObservations(all)) {
 		out = append(out, s)
 	}
 	return out
 }
 
-var check = entry("m.port", ports)
+var portCheck = newCheck("m.port", portProbe)
 
-// Nothing passes that was not seen whole, and nothing fails that was not seen.
-func TestAFindingRestsOnWhatWasSeen(t *testing.T) {
+// A pass needs complete data, and a failure needs some data.
+func TestVerdictsNeedData(t *testing.T) {
 	whole := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{"open":true}`)}
 	part := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{"open":true}`), Unseen: &checks.ProbeError{Code: checks.CodeTimeout, Words: "5s"}}
 	none := checks.Observation{Vantage: "n1", Unseen: &checks.ProbeError{Code: checks.CodePermissionDenied, Words: "not for you"}}
@@ -123,7 +124,7 @@ func TestAFindingRestsOnWhatWasSeen(t *testing.T) {
 	altered := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{"open":"perhaps"}`)}
 	foreign := checks.Observation{Vantage: "n1", Data: json.RawMessage(`{}`)}
 	foreign.Target.Ask = json.RawMessage(`[]`)
-	s := sights(whole, part, none, empty, altered, foreign)
+	s := decodeResults(whole, part, none, empty, altered, foreign)
 	for i, want := range []struct{ pass, fail checks.Status }{
 		{checks.Pass, checks.Fail},
 		{checks.Unknown, checks.Fail},
@@ -132,47 +133,47 @@ func TestAFindingRestsOnWhatWasSeen(t *testing.T) {
 		{checks.Unknown, checks.Unknown},
 		{checks.Unknown, checks.Unknown},
 	} {
-		pass, fail, warn := check.Pass(s[i], "x", "open"), check.Fail(s[i], "x", "closed"), check.Warn(s[i], "x", "slow")
+		pass, fail, warn := portCheck.Pass(s[i], "x", "open"), portCheck.Fail(s[i], "x", "closed"), portCheck.Warn(s[i], "x", "slow")
 		assert.Equal(t, want.pass, pass.Status, i)
 		assert.Equal(t, want.fail, fail.Status, i)
 		assert.Equal(t, want.fail == checks.Unknown, warn.Status == checks.Unknown, i)
 		assert.Equal(t, want.fail == checks.Unknown, fail.Defect, "a verdict on nothing is a defect")
 	}
-	assert.Equal(t, "could not check: no response within 5s", check.Pass(s[1], "x", "open").Message.String())
-	assert.Equal(t, "could not check: not for you", check.UnknownFromProbe(s[2], "x").Message.String())
-	assert.Equal(t, checks.Pass, check.Pass(s[1].Proof().AcceptPartial(), "x", "what was seen is enough").Status)
-	assert.Equal(t, checks.Unknown, check.Pass(checks.Provenance{}, "x", "nothing").Status)
-	assert.Equal(t, checks.Unknown, check.Pass(checks.Unobserved("n1"), "x", "nothing").Status)
-	assert.Equal(t, checks.Skip, check.Skip(checks.Unobserved("n1"), "x", "does not apply").Status)
-	assert.Equal(t, checks.Pass, check.Pass(checks.Inferred("n1"), "x", "fine").Status)
+	assert.Equal(t, "could not check: no response within 5s", portCheck.Pass(s[1], "x", "open").Message.String())
+	assert.Equal(t, "could not check: not for you", portCheck.UnknownFromProbe(s[2], "x").Message.String())
+	assert.Equal(t, checks.Pass, portCheck.Pass(s[1].Proof().AcceptPartial(), "x", "what was seen is enough").Status)
+	assert.Equal(t, checks.Unknown, portCheck.Pass(checks.Provenance{}, "x", "nothing").Status)
+	assert.Equal(t, checks.Unknown, portCheck.Pass(checks.Unobserved("n1"), "x", "nothing").Status)
+	assert.Equal(t, checks.Skip, portCheck.Skip(checks.Unobserved("n1"), "x", "does not apply").Status)
+	assert.Equal(t, checks.Pass, portCheck.Pass(checks.Inferred("n1"), "x", "fine").Status)
 }
 
-func TestTogether(t *testing.T) {
+func TestCombine(t *testing.T) {
 	at := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	s := sights(
+	s := decodeResults(
 		checks.Observation{Vantage: "n1", At: at, Took: time.Second, Data: json.RawMessage(`{}`)},
 		checks.Observation{Vantage: "n1", At: at.Add(time.Hour), Took: time.Minute, Data: json.RawMessage(`{}`)},
 		checks.Observation{Vantage: "n2", Unseen: &checks.ProbeError{Code: checks.CodeInterrupted}},
 	)
-	f := check.Pass(checks.Combine(s[:2]...), "x", "both")
+	f := portCheck.Pass(checks.Combine(s[:2]...), "x", "both")
 	assert.Equal(t, checks.Pass, f.Status)
 	assert.Equal(t, "n1", f.Vantage)
 	assert.Equal(t, at.Add(time.Hour), f.At)
 	assert.Equal(t, time.Minute, f.Took)
-	f = check.Pass(checks.Combine(s...), "x", "all")
+	f = portCheck.Pass(checks.Combine(s...), "x", "all")
 	assert.Equal(t, checks.Unknown, f.Status, "one was not seen")
 	assert.True(t, checks.Combine(s[:2]...).IsComplete())
 	assert.False(t, checks.Combine(s...).IsComplete())
 	assert.Equal(t, "could not check: the run was interrupted", f.Message.String())
 	assert.Empty(t, f.Vantage, "from different nodes it is the platform's")
-	assert.Equal(t, checks.Fail, check.Fail(checks.Combine(s...), "x", "one is wrong").Status)
-	assert.Empty(t, check.Pass(checks.Combine(s[:1]...).PlatformWide(), "x", "p").Vantage)
-	assert.True(t, check.Pass(checks.Combine[checks.Provenance](), "x", "of nobody").Defect)
+	assert.Equal(t, checks.Fail, portCheck.Fail(checks.Combine(s...), "x", "one is wrong").Status)
+	assert.Empty(t, portCheck.Pass(checks.Combine(s[:1]...).PlatformWide(), "x", "p").Vantage)
+	assert.True(t, portCheck.Pass(checks.Combine[checks.Provenance](), "x", "of nobody").Defect)
 }
 
-func TestAFindingIsMadeInSteps(t *testing.T) {
-	base := check.Fail(checks.Inferred("n1"), "x", "%d of %d", 1, 2)
-	f := base.Got("a").Want("b").WithEvidence("c", "d").WithRemedy(checks.Run("do")).WithSources(platform.Policy).CausedBy(checks.PingRef("svc1"), check.Ref("y"))
+func TestFindingBuilders(t *testing.T) {
+	base := portCheck.Fail(checks.Inferred("n1"), "x", "%d of %d", 1, 2)
+	f := base.Got("a").Want("b").WithEvidence("c", "d").WithRemedy(checks.Run("do")).WithSources(platform.Policy).CausedBy(checks.PingRef("svc1"), portCheck.Ref("y"))
 	assert.Equal(t, "1 of 2", f.Message.String())
 	assert.Equal(t, map[string]checks.Text{"seen": checks.Textf("a"), "want": checks.Textf("b"), "c": checks.Textf("d")}, f.Evidence)
 	assert.Equal(t, "do", f.Remedy.String())
@@ -182,9 +183,9 @@ func TestAFindingIsMadeInSteps(t *testing.T) {
 	assert.Empty(t, base.Evidence, "steps leave what they start from as it is")
 	assert.Empty(t, base.Needs)
 	assert.True(t, base.AsOutage().Stopped)
-	assert.False(t, check.Pass(checks.Inferred("n1"), "x", "p").AsOutage().Stopped, "what passes has not stopped")
-	assert.Equal(t, "m.port", check.Ref("").String())
-	without := check.UnknownAddress(checks.Unobserved("n1"), "x", "svc1")
+	assert.False(t, portCheck.Pass(checks.Inferred("n1"), "x", "p").AsOutage().Stopped, "what passes has not stopped")
+	assert.Equal(t, "m.port", portCheck.Ref("").String())
+	without := portCheck.UnknownAddress(checks.Unobserved("n1"), "x", "svc1")
 	assert.Equal(t, []checks.FindingRef{checks.HostsEntryRef("svc1"), checks.DNSForwardRef("svc1")}, without.Needs)
 }
 
@@ -195,7 +196,7 @@ func TestARemedyNamesItsNode(t *testing.T) {
 	}
 }
 
-func TestNeedsNameTheirTargets(t *testing.T) {
+func TestFindingRefs(t *testing.T) {
 	for want, n := range map[string]checks.FindingRef{
 		"network.port svc1:9092/tcp": checks.PortRef("svc1", 9092, "tcp"),
 		"network.ping svc1":          checks.PingRef("svc1"),
@@ -216,11 +217,11 @@ func TestNeedsNameTheirTargets(t *testing.T) {
 
 func TestAssembleRefusesABadCatalogue(t *testing.T) {
 	good := func() *checks.Module {
-		return &checks.Module{Name: "m", Checks: []*checks.Check{entry("m.a", ports), entry("m.b", ports)}, Judge: judge}
+		return &checks.Module{Name: "m", Checks: []*checks.Check{newCheck("m.a", portProbe), newCheck("m.b", portProbe)}, Judge: judgeNothing}
 	}
 	_, err := checks.Assemble(good())
 	require.NoError(t, err)
-	other := *ports
+	other := *portProbe
 	setting := &checks.Setting[bool]{Key: "policy.n", Doc: "d"}
 	with := func(settings ...checks.AnySetting) func(*checks.Module) {
 		return func(m *checks.Module) { m.Settings = settings }
@@ -237,14 +238,18 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 		"m.a: a source lacks its title":               func(m *checks.Module) { m.Checks[0].Sources = []platform.Source{{Title: "t"}} },
 		"m.a: has no Probes: what is it judged from?": func(m *checks.Module) { m.Checks[0].Probes = nil },
 		"m.a: needs itself, in a ring":                func(m *checks.Module) { m.Checks[0].Needs, m.Checks[1].Needs = m.Checks[1:], m.Checks[:1] },
-		"m.a: needs a check that m does not":          func(m *checks.Module) { m.Checks[0].Needs = []*checks.Check{entry("m.c", ports)} },
+		"m.a: needs a check that m does not":          func(m *checks.Module) { m.Checks[0].Needs = []*checks.Check{newCheck("m.c", portProbe)} },
 		"m.a: wants a setting that m does not":        func(m *checks.Module) { m.Checks[0].Wants = setting },
 		`two probes are of kind "port"`:               func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&other} },
-		`a probe cannot be of kind ""`:                func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{}} },
-		`a probe cannot be of kind "plan"`:            func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "plan"}} },
-		`the probe "x" lacks Targets`:                 func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "x"}} },
+		`a probe cannot be of kind ""`:                func(m *checks.Module) { m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[portParams, portData]{}} },
+		`a probe cannot be of kind "plan"`: func(m *checks.Module) {
+			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[portParams, portData]{Kind: "plan"}}
+		},
+		`the probe "x" lacks Targets`: func(m *checks.Module) {
+			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[portParams, portData]{Kind: "x"}}
+		},
 		`the probe "x" lacks Observe`: func(m *checks.Module) {
-			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[ask, seen]{Kind: "x", Targets: ports.Targets}}
+			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[portParams, portData]{Kind: "x", Targets: portProbe.Targets}}
 		},
 		`m.a: the metric "x" does not begin with "m_"`: func(m *checks.Module) { m.Checks[0].Metrics = []*checks.Metric{{Name: "x", Doc: "d"}} },
 		"m.a: the metric m_x has no Doc":               func(m *checks.Module) { m.Checks[0].Metrics = []*checks.Metric{{Name: "m_x"}} },
@@ -276,10 +281,10 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 }
 
 func TestASuiteKnowsItsParts(t *testing.T) {
-	a, b := entry("m.a", ports), entry("m.b", ports)
+	a, b := newCheck("m.a", portProbe), newCheck("m.b", portProbe)
 	setting := &checks.Setting[int]{Key: "policy.n", Doc: "d", Within: checks.Between(0, 1)}
-	m := &checks.Module{Name: "m", Checks: []*checks.Check{a, b}, Judge: judge, Settings: []checks.AnySetting{setting}}
-	n := &checks.Module{Name: "n", Checks: []*checks.Check{entry("n.a", ports)}, Judge: judge, Settings: []checks.AnySetting{setting}}
+	m := &checks.Module{Name: "m", Checks: []*checks.Check{a, b}, Judge: judgeNothing, Settings: []checks.AnySetting{setting}}
+	n := &checks.Module{Name: "n", Checks: []*checks.Check{newCheck("n.a", portProbe)}, Judge: judgeNothing, Settings: []checks.AnySetting{setting}}
 	s, err := checks.Assemble(m, n)
 	require.NoError(t, err)
 	assert.Equal(t, []*checks.Module{m, n}, s.Modules())
@@ -287,7 +292,7 @@ func TestASuiteKnowsItsParts(t *testing.T) {
 	assert.Same(t, a, s.Check("m.a"))
 	assert.Nil(t, s.Check("m.x"))
 	assert.Same(t, m, s.Module(a))
-	assert.Nil(t, s.Module(check))
+	assert.Nil(t, s.Module(portCheck))
 	assert.Equal(t, []checks.AnySetting{setting, checks.Waivers, checks.MaintenanceWindows}, s.Settings(), "one that two share is one")
 	assert.Len(t, m.Probes(), 1)
 	of := func(subject, kind, data string) error {
@@ -363,8 +368,7 @@ func TestScope(t *testing.T) {
 	}
 }
 
-// Each reason in words, in one place.
-func TestUnseenInWords(t *testing.T) {
+func TestProbeErrorString(t *testing.T) {
 	for want, u := range map[string]checks.ProbeError{
 		checks.ErrNoAddress.Error():                                 {Code: checks.CodeNoAddress},
 		"no response within 5s":                                     {Code: checks.CodeTimeout, Words: "5s"},
@@ -380,7 +384,7 @@ func TestUnseenInWords(t *testing.T) {
 	}
 }
 
-func TestWhyAnErrorIsNothingSeen(t *testing.T) {
+func TestClassifyError(t *testing.T) {
 	for code, err := range map[checks.ErrorCode]error{
 		checks.CodeNoAddress:        fmt.Errorf("look: %w", checks.ErrNoAddress),
 		checks.CodeInterrupted:      context.Canceled,
@@ -425,13 +429,13 @@ func TestErrors(t *testing.T) {
 	assert.True(t, strings.HasSuffix(icmp.Error(), "host unreachable, according to 10.0.0.1"))
 }
 
-func TestMeasured(t *testing.T) {
+func TestWithMeasurement(t *testing.T) {
 	m := &checks.Metric{Name: "m_x"}
-	f := check.Pass(checks.Inferred("n1"), "x", "fine").WithMeasurement(m, math.NaN()).WithMeasurement(m, math.Inf(1)).WithMeasurement(m, 2)
+	f := portCheck.Pass(checks.Inferred("n1"), "x", "fine").WithMeasurement(m, math.NaN()).WithMeasurement(m, math.Inf(1)).WithMeasurement(m, 2)
 	assert.Equal(t, []checks.Measurement{{Metric: m, Value: 2}}, f.Measurements, "what is no number was not measured")
 }
 
-// What is in a folder that may not be read is not nothing.
+// An unreadable directory is an error, not an empty result.
 func TestGlob(t *testing.T) {
 	h := checks.Host{Files: checkstest.DenyingFS{
 		MapFS: fstest.MapFS{"etc/cron.d/mail": {}, "var/spool/cron/root": {}}, Shut: func(name string) bool { return name == "var/spool/cron" },

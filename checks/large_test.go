@@ -8,36 +8,35 @@ import (
 	"carbonio-check/checks"
 )
 
-// An account is what a look at a whole platform's mailboxes would keep of each.
-type account struct {
+// accountData holds the fields that a probe of all mailboxes would keep for each.
+type accountData struct {
 	Name string `json:"name"`
 	Host string `json:"host"`
 	Size int64  `json:"size"`
 }
 
-type accounts struct {
-	Accounts []account `json:"accounts"`
-	// Cut says that there are more than were kept.
+type accountList struct {
+	Accounts []accountData `json:"accounts"`
+	// Cut is set if the list was truncated.
 	Cut bool `json:"cut,omitempty"`
 }
 
-// BenchmarkLargeLook carries 50,000 accounts from a look to a judge: what the
-// largest look to come costs in time and memory.
-func BenchmarkLargeLook(b *testing.B) {
+// BenchmarkLargeProbe measures the time and memory that it takes to carry 50,000 accounts from a probe to a judge.
+func BenchmarkLargeProbe(b *testing.B) {
 	const most = 50_000
-	look := &checks.Probe[checks.NoParams, accounts]{
+	look := &checks.Probe[checks.NoParams, accountList]{
 		Kind: "accounts",
 		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
 			return []checks.Target[checks.NoParams]{{Name: "accounts"}}, nil
 		},
-		Observe: func(context.Context, checks.Host, checks.Target[checks.NoParams]) (accounts, error) {
-			seen := accounts{Accounts: make([]account, 0, most)}
+		Observe: func(context.Context, checks.Host, checks.Target[checks.NoParams]) (accountList, error) {
+			seen := accountList{Accounts: make([]accountData, 0, most)}
 			for i := range most + 1 {
 				if len(seen.Accounts) == most {
 					seen.Cut = true
 					break
 				}
-				seen.Accounts = append(seen.Accounts, account{fmt.Sprintf("user%05d@example.com", i), "mbox1.example.com", int64(i) << 20})
+				seen.Accounts = append(seen.Accounts, accountData{fmt.Sprintf("user%05d@example.com", i), "mbox1.example.com", int64(i) << 20})
 			}
 			return seen, nil
 		},

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What could not be written to a file, or told from another target, is not planned.
+// Planning refuses a target that is too large for an observations file, or is listed twice.
 func TestTargetsAreBoundedAndUnique(t *testing.T) {
 	a, b := Target[string]{Name: "a", Address: "1"}, Target[string]{Name: "a", Address: "2"}
 	long := strings.Repeat("x", maxParamsSize)
@@ -33,15 +33,15 @@ func TestTargetsAreBoundedAndUnique(t *testing.T) {
 	}
 }
 
-// A server may say a lot; what it says is cut between two characters.
-func TestAReasonIsShort(t *testing.T) {
+// A server's long error text is cut at a character boundary.
+func TestErrorDetailIsTruncated(t *testing.T) {
 	why := ClassifyError(errors.New("x" + strings.Repeat("é", maxDetailSize)))
 	require.LessOrEqual(t, len(why.Words), maxDetailSize+len("…"))
 	require.True(t, utf8.ValidString(why.Words))
 	require.True(t, strings.HasSuffix(why.Words, "é…"))
 }
 
-func TestShare(t *testing.T) {
+func TestWithTimeFraction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left := func(ctx context.Context) time.Duration {
 			part, cancel := WithTimeFraction(ctx, 0.5)

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestWritten(t *testing.T) {
+func TestFormatSetting(t *testing.T) {
 	for want, value := range map[string]any{"1000000": 1e6, "2.5": 2.5, "576": 576, "90d": platform.Duration(2160 * time.Hour)} {
 		assert.Equal(t, want, checks.FormatSetting(value))
 	}

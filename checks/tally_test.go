@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 )
 
-// What passes too often is counted for each node, and everything else is kept.
+// Above the limit, passes are counted for each node, and other findings are kept.
 func TestTally(t *testing.T) {
 	metric := &checks.Metric{Name: "m"}
 	often, seldom := &checks.Check{ID: "m.often"}, &checks.Check{ID: "m.seldom"}
@@ -42,7 +42,7 @@ func TestTally(t *testing.T) {
 	again.Add(all...)
 	require.Len(t, again.Findings(), 4)
 
-	// What several nodes say of a target is said once, whose remedy it may be; anything else is something else.
+	// Identical findings of several nodes are merged. Findings that differ in any way are not.
 	alike := checks.Scope{}.NewTally()
 	for i := range 3 * checks.MaxListedFindings {
 		node, target := fmt.Sprintf("n%d", i/(checks.MaxListedFindings/10)), fmt.Sprint(i%(checks.MaxListedFindings/10))
@@ -60,7 +60,7 @@ func TestTally(t *testing.T) {
 	require.Empty(t, all[0].Needs, "what explains the word of one node does not explain that of thirty")
 	require.Equal(t, "n0", all[checks.MaxListedFindings/10].Vantage)
 
-	// Of two nodes the other is one, and what was said once for many is never summed up again.
+	// Two nodes give "1 other node", and a merged finding is not merged again.
 	two := checks.Scope{}.NewTally()
 	for i := range checks.MaxListedFindings + 2 {
 		two.Add(often.Warn(checks.Inferred(fmt.Sprintf("n%d", i%2)), fmt.Sprint(i/2), "slow"))

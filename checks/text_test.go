@@ -10,8 +10,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// Numbers that move from night to night are no news; addresses, names and versions are.
-func TestSteady(t *testing.T) {
+// Amounts may change between runs without being news. Addresses, names and versions may not.
+func TestWithoutAmounts(t *testing.T) {
 	say := checks.Textf
 	night := time.Date(2026, 12, 24, 3, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
@@ -31,7 +31,7 @@ func TestSteady(t *testing.T) {
 	}
 }
 
-func TestAround(t *testing.T) {
+func TestWithoutName(t *testing.T) {
 	text := checks.Textf("%s: %s", "svc1", checks.Textf("port %s of svc1 is closed for %d s", "svc1:25", 12))
 	assert.Equal(t, "svc1: port svc1:25 of svc1 is closed for 12 s", text.String())
 	assert.Equal(t, "…: port …:25 of svc1 is closed for 12 s", text.WithoutName("svc1"))
@@ -39,7 +39,7 @@ func TestAround(t *testing.T) {
 	assert.Equal(t, "/: full", checks.Textf("%s: full", "/").WithoutName("/"), "so short a name is found within words")
 }
 
-// A remedy names the node where it is pasted, and a name that is not a plain one is left out.
+// A remedy names the node where it is pasted, unless the name is not safe for a shell.
 func TestRemedy(t *testing.T) {
 	r := checks.Advise("free some space").Then(checks.RunHere("df -h"), checks.RunOn("svc2", "df -h"), checks.RunOn("$(reboot)", "df -h"))
 	assert.Equal(t, "# free some space\ndf -h\n# on svc2\ndf -h\ndf -h", r.String(), "as the catalogue shows it")
@@ -49,8 +49,8 @@ func TestRemedy(t *testing.T) {
 	assert.True(t, checks.Run("df -h").Repeatable()[0].Repeatable)
 }
 
-// The name is found also within an error.
-func TestAroundAnError(t *testing.T) {
+// The name is also replaced inside an error.
+func TestWithoutNameInAnError(t *testing.T) {
 	said := checks.Textf("%s after %s: %v", "svc1:25", time.Second, errors.New("svc1 refused"))
 	assert.Equal(t, "…:25 after 1s: … refused", said.WithoutName("svc1"))
 }

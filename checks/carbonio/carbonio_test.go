@@ -14,45 +14,45 @@ import (
 	"carbonio-check/fixtures/carbonio"
 )
 
-// prints is a host whose carbonio command prints this, and ends so.
-func prints(text string, err error) checks.Host {
+// hostWithOutput returns a host whose carbonio command returns the given output and error.
+func hostWithOutput(text string, err error) checks.Host {
 	return checks.Host{Zextras: func(context.Context, string, ...string) (string, error) { return text, err }}
 }
 
-// ceHost has the carbonio command of the Community Edition, which knows only prov.
-var ceHost = checks.Host{Files: checkstest.FakeFiles(nil), Zextras: prints("usage: …", &checks.ExitError{Name: "carbonio", Code: 1}).Zextras}
+// communityHost has the carbonio command of the Community Edition, which knows only prov.
+var communityHost = checks.Host{Files: checkstest.FakeFiles(nil), Zextras: hostWithOutput("usage: …", &checks.ExitError{Name: "carbonio", Code: 1}).Zextras}
 
 func TestCommunityEdition(t *testing.T) {
-	_, err := Run(t.Context(), ceHost, "prov", "-l", "gs", "mbox1.example.com")
+	_, err := Run(t.Context(), communityHost, "prov", "-l", "gs", "mbox1.example.com")
 	require.ErrorContains(t, err, "exited with status 1", "prov is there in every edition")
-	_, err = Run(t.Context(), ceHost, "core", "getAllOperations")
+	_, err = Run(t.Context(), communityHost, "core", "getAllOperations")
 	require.ErrorIs(t, err, checks.ErrNotInEdition)
 	require.Equal(t, checks.CodeNotInEdition, checks.ClassifyError(err).Code)
 }
 
-func TestAsk(t *testing.T) {
+func TestRunJSON(t *testing.T) {
 	exit := &checks.ExitError{Name: "carbonio", Code: 1}
 	for name, c := range map[string]struct {
 		host  checks.Host
 		want  int
 		error string
 	}{
-		"an answer":             {prints("\x1b[32mworking…\x1b[0m\n"+carbonio.Says("carbonio/licence"), nil), 6, ""},
-		"without ok":            {prints(carbonio.Says("carbonio/licence", `"ok":true,`, ""), nil), 6, ""},
-		"refused":               {prints(carbonio.Says("carbonio/refused"), exit), 0, "carbonio: no licence"},
-		"refused as a message":  {prints(carbonio.Says("carbonio/refused", `"error":{`, "", "}}", "}"), nil), 0, "carbonio: no licence"},
-		"refused as a text":     {prints(carbonio.Says("carbonio/refused", `{"message":`, "", "}}", "}"), nil), 0, `carbonio: "no licence"`},
-		"refused without words": {prints(`{"ok":false}`, nil), 0, "carbonio: it gives no reason"},
-		"no mailbox":            {prints(carbonio.Says("carbonio/no-mailbox"), exit), 0, ErrAppserverDown.Error()},
-		"no mailbox, as error":  {prints("", &checks.ExitError{Code: 1, Stderr: carbonio.Says("carbonio/no-mailbox")}), 0, ErrAppserverDown.Error()},
+		"an answer":             {hostWithOutput("\x1b[32mworking…\x1b[0m\n"+carbonio.Says("carbonio/licence"), nil), 6, ""},
+		"without ok":            {hostWithOutput(carbonio.Says("carbonio/licence", `"ok":true,`, ""), nil), 6, ""},
+		"refused":               {hostWithOutput(carbonio.Says("carbonio/refused"), exit), 0, "carbonio: no licence"},
+		"refused as a message":  {hostWithOutput(carbonio.Says("carbonio/refused", `"error":{`, "", "}}", "}"), nil), 0, "carbonio: no licence"},
+		"refused as a text":     {hostWithOutput(carbonio.Says("carbonio/refused", `{"message":`, "", "}}", "}"), nil), 0, `carbonio: "no licence"`},
+		"refused without words": {hostWithOutput(`{"ok":false}`, nil), 0, "carbonio: it gives no reason"},
+		"no mailbox":            {hostWithOutput(carbonio.Says("carbonio/no-mailbox"), exit), 0, ErrAppserverDown.Error()},
+		"no mailbox, as error":  {hostWithOutput("", &checks.ExitError{Code: 1, Stderr: carbonio.Says("carbonio/no-mailbox")}), 0, ErrAppserverDown.Error()},
 		"no command":            {checks.Host{Zextras: checkstest.FakeCommands(nil)}, 0, "carbonio-advanced is not installed"},
-		"no java":               {prints("", &checks.ExitError{Code: 127}), 0, "carbonio-advanced is not installed"},
-		"Community Edition":     {ceHost, 0, checks.ErrNotInEdition.Error()},
-		"a text":                {prints("accountCount 912", nil), 0, "carbonio core getLicenseInfo printed no JSON that can be read"},
-		"cut off":               {prints(carbonio.Says("carbonio/licence")[:30], nil), 0, "printed no JSON that can be read"},
-		"another form":          {prints(carbonio.Says("carbonio/empty", "{}", "[1]"), nil), 0, "printed no JSON that can be read"},
-		"nothing":               {prints(`{"ok":true}`, nil), 0, "it has no response"},
-		"a failure":             {prints("", exit), 0, "carbonio exited with status 1"},
+		"no java":               {hostWithOutput("", &checks.ExitError{Code: 127}), 0, "carbonio-advanced is not installed"},
+		"Community Edition":     {communityHost, 0, checks.ErrNotInEdition.Error()},
+		"a text":                {hostWithOutput("accountCount 912", nil), 0, "carbonio core getLicenseInfo printed no JSON that can be read"},
+		"cut off":               {hostWithOutput(carbonio.Says("carbonio/licence")[:30], nil), 0, "printed no JSON that can be read"},
+		"another form":          {hostWithOutput(carbonio.Says("carbonio/empty", "{}", "[1]"), nil), 0, "printed no JSON that can be read"},
+		"nothing":               {hostWithOutput(`{"ok":true}`, nil), 0, "it has no response"},
+		"a failure":             {hostWithOutput("", exit), 0, "carbonio exited with status 1"},
 	} {
 		var got struct{ AccountCount int }
 		err := RunJSON(t.Context(), c.host, &got, "core", "getLicenseInfo")

@@ -7,24 +7,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A failing keeps what a test says.
-type failing struct {
+// An errorRecorder collects the errors that a test reports.
+type errorRecorder struct {
 	testing.TB
-	said string
+	messages string
 }
 
-func (*failing) Helper()             {}
-func (f *failing) Error(args ...any) { f.said += fmt.Sprintln(args...) }
+func (*errorRecorder) Helper()             {}
+func (f *errorRecorder) Error(args ...any) { f.messages += fmt.Sprintln(args...) }
 
-// Only what differs is said, and how often.
-func TestSame(t *testing.T) {
-	var f failing
+// Only the differing items are reported, once for each occurrence.
+func TestAssertSameItems(t *testing.T) {
+	var f errorRecorder
 	AssertSameItems(&f, []string{"a", "b", "b", "c"}, []string{"c", "b", "a", "d", "d", "b"})
-	require.Equal(t, "too much: d\ntoo much: d\n", f.said)
-	f.said = ""
+	require.Equal(t, "too much: d\ntoo much: d\n", f.messages)
+	f.messages = ""
 	AssertSameItems(&f, []string{"a", "b", "b"}, []string{"b", "c"}, "of letters")
-	require.Equal(t, "of letters\ntoo much: c\nmissing: a\nmissing: b\n", f.said)
-	f.said = ""
+	require.Equal(t, "of letters\ntoo much: c\nmissing: a\nmissing: b\n", f.messages)
+	f.messages = ""
 	AssertSameItems(&f, []string{"a", "b"}, []string{"b", "a"})
-	require.Empty(t, f.said)
+	require.Empty(t, f.messages)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What fails while the machine is busy is tried again, and counts once it passes.
-func TestUnhurried(t *testing.T) {
+// An attempt that fails on a busy machine is repeated until it passes.
+func TestRetryIfOverloaded(t *testing.T) {
 	attempts := 0
 	RetryIfOverloaded(t, 0, func(t *Attempt) { // nobody waits for less than no time
 		attempts++

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks/storage"
 )
 
-// What is recorded is read as what was seen, and nothing else.
+// A recorded case holds the module's own observations, and no others.
 func TestRecord(t *testing.T) {
 	file := `{"node":"mbox1","scope":{"release":"26.6","vantages":[{"node":"mbox1","phase":"health","os":{"id":"ubuntu","version":"24.04","codename":"noble"}}]}}
 {"topology":{"nodes":[{"name":"mbox1","components":["applicationServers"]}]}}

@@ -12,24 +12,24 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-type answers = []cluster.Tristate
+type tristates = []cluster.Tristate
 
-// A statement on several is known only as far as it was seen.
-func TestQuantifiers(t *testing.T) {
+// A statement about several members is unknown if the unobserved ones could change it.
+func TestPoll(t *testing.T) {
 	const un, no, yes = cluster.Unknown, cluster.No, cluster.Yes
 	for _, tt := range []struct {
-		said                            answers
+		said                            tristates
 		every, none, one, two, majority cluster.Tristate
 	}{
-		{answers{}, un, yes, no, no, no},
-		{answers{yes, yes, yes}, yes, no, no, yes, yes},
-		{answers{yes, yes, un}, un, no, no, yes, yes},
-		{answers{yes, un, un}, un, no, un, un, un},
-		{answers{yes, no, un}, no, no, un, un, un},
-		{answers{yes, no, no}, no, no, yes, no, no},
-		{answers{no, no, no}, no, yes, no, no, no},
-		{answers{no, no, un}, no, un, un, no, no},
-		{answers{un, un, un}, un, un, un, un, un},
+		{tristates{}, un, yes, no, no, no},
+		{tristates{yes, yes, yes}, yes, no, no, yes, yes},
+		{tristates{yes, yes, un}, un, no, no, yes, yes},
+		{tristates{yes, un, un}, un, no, un, un, un},
+		{tristates{yes, no, un}, no, no, un, un, un},
+		{tristates{yes, no, no}, no, no, yes, no, no},
+		{tristates{no, no, no}, no, yes, no, no, no},
+		{tristates{no, no, un}, no, un, un, no, no},
+		{tristates{un, un, un}, un, un, un, un, un},
 	} {
 		c := cluster.Poll(tt.said, func(a cluster.Tristate) cluster.Tristate { return a })
 		assert.Equal(t, tt.every, c.Every(), "every of %v", tt.said)
@@ -42,9 +42,8 @@ func TestQuantifiers(t *testing.T) {
 	assert.Equal(t, no, cluster.FromBool(false))
 }
 
-// What a cluster can lose is counted over those who are able; those who were not
-// seen may be.
-func TestSpare(t *testing.T) {
+// The lower bound counts the available members, and the upper bound also the unobserved ones.
+func TestFailureTolerance(t *testing.T) {
 	c := checks.Cluster{Members: []string{"a", "b", "c"}, Able: []string{"a", "b"}, Unseen: []string{"c"}, Needs: 2}
 	least, most := cluster.FailureTolerance(c)
 	assert.Equal(t, []int{0, 1}, []int{least, most})
@@ -58,8 +57,8 @@ func TestSpare(t *testing.T) {
 	assert.Equal(t, []int{-1, 0}, []int{least, most}, "a set of two of which one was not seen")
 }
 
-// What one node sees at work has stopped for none.
-func TestAtWork(t *testing.T) {
+// A service that works from one vantage is no outage from any.
+func TestClearRefutedOutages(t *testing.T) {
 	leader, tolerance := &checks.Check{ID: "m.leader"}, &checks.Check{ID: "m.tolerance"}
 	said := func() []checks.Finding {
 		return []checks.Finding{
@@ -80,13 +79,13 @@ func TestAtWork(t *testing.T) {
 	assert.Equal(t, []bool{false, true, false, false}, stopped(func(c *checks.Check) bool { return c == tolerance }))
 }
 
-type member struct {
+type testMember struct {
 	checks.ProbeResult[checks.NoParams, int]
 }
 
-func (m member) Node() string { return m.Target.Node }
+func (m testMember) Node() string { return m.Target.Node }
 
-func TestViews(t *testing.T) {
+func TestViewsByVantage(t *testing.T) {
 	look := &checks.Probe[checks.NoParams, int]{
 		Kind:    "k",
 		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) { return nil, nil },
@@ -98,12 +97,12 @@ func TestViews(t *testing.T) {
 			all = append(all, checks.Observation{Kind: "k", Vantage: from, Target: checks.Target[json.RawMessage]{Node: of}, Data: json.RawMessage("1")})
 		}
 	}
-	views := cluster.ViewsByVantage(checks.NewObservations(all), look, func(s checks.ProbeResult[checks.NoParams, int]) member { return member{s} })
+	views := cluster.ViewsByVantage(checks.NewObservations(all), look, func(s checks.ProbeResult[checks.NoParams, int]) testMember { return testMember{s} })
 	assert.Len(t, views, 2)
 	assert.Equal(t, "n1", views[0].Vantage)
 	assert.Equal(t, []string{"a", "b"}, cluster.NodeNames(views[0].Members))
 	check := &checks.Check{ID: "m.mode", Probes: []checks.AnyProbe{look}}
 	f := cluster.CausedByMembers(check.Fail(checks.Combine(views[0].Members...), "m", "no"), check, views[0].Members)
 	assert.Equal(t, []checks.FindingRef{check.Ref("a"), check.Ref("b")}, f.Needs)
-	assert.Len(t, xslices.Filter(views[0].Members, func(m member) bool { return m.Node() == "a" }), 1)
+	assert.Len(t, xslices.Filter(views[0].Members, func(m testMember) bool { return m.Node() == "a" }), 1)
 }

@@ -14,7 +14,7 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-const status = `Package: zlib1g
+const dpkgStatusSample = `Package: zlib1g
 Status: install ok installed
 Architecture: amd64
 Description: compression library
@@ -37,7 +37,7 @@ Status: install ok installed
 `
 
 func TestDpkg(t *testing.T) {
-	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: status})}
+	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: dpkgStatusSample})}
 	got, err := InstalledNames(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []string{"bash", "nginx-core", "zlib1g"}, got)
@@ -46,9 +46,9 @@ func TestDpkg(t *testing.T) {
 	require.Equal(t, []Package{{"bash", "", "install", stateInstalled}, {"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"zlib1g", "", "install", stateInstalled}}, all)
 }
 
-func TestUnusual(t *testing.T) {
+func TestHeldOrIncomplete(t *testing.T) {
 	const held = "\nPackage: carbonio-mta\nStatus: hold ok installed\n"
-	got, err := HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: status + held})})
+	got, err := HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: dpkgStatusSample + held})})
 	require.NoError(t, err)
 	require.Equal(t, []Package{{"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"carbonio-mta", "", "hold", stateInstalled}}, got)
 	got, err = HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(nil)})
@@ -56,7 +56,7 @@ func TestUnusual(t *testing.T) {
 	require.Empty(t, got)
 }
 
-func TestOfCarbonio(t *testing.T) {
+func TestIsCarbonioName(t *testing.T) {
 	for name, want := range map[string]bool{"carbonio-mta": true, "service-discover-agent": true, "bash": false, "carbonio-check": false} {
 		require.Equal(t, want, IsCarbonioName(name), name)
 	}
@@ -88,7 +88,7 @@ func TestRPM(t *testing.T) {
 }
 
 func FuzzReadStatus(f *testing.F) {
-	f.Add(status)
+	f.Add(dpkgStatusSample)
 	f.Add("Package: \nStatus: a b c\r\n\n: \nPackage")
 	f.Fuzz(func(t *testing.T, text string) {
 		all, _ := parseDpkgStatus(strings.NewReader(text))

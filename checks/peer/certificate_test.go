@@ -22,14 +22,13 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// day 0 of the certificates of the tests.
+// epoch is day 0 of the test certificates.
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func day(n int) time.Time { return epoch.Add(time.Duration(n) * 24 * time.Hour) }
 
-// issue makes a certificate that is valid between two days; without an issuer it
-// signs itself.
-func issue(t *testing.T, from, to int, issuer *x509.Certificate, signer *ecdsa.PrivateKey, change func(*x509.Certificate)) (*x509.Certificate, *ecdsa.PrivateKey) {
+// issueCertificate returns a certificate that is valid between two days. Without an issuer it is self-signed.
+func issueCertificate(t *testing.T, from, to int, issuer *x509.Certificate, signer *ecdsa.PrivateKey, change func(*x509.Certificate)) (*x509.Certificate, *ecdsa.PrivateKey) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
@@ -49,17 +48,16 @@ func issue(t *testing.T, from, to int, issuer *x509.Certificate, signer *ecdsa.P
 	return out, key
 }
 
-func authority(t *testing.T, from, to int) (*x509.Certificate, *ecdsa.PrivateKey) {
-	return issue(t, from, to, nil, nil, func(c *x509.Certificate) {
+func newCA(t *testing.T, from, to int) (*x509.Certificate, *ecdsa.PrivateKey) {
+	return issueCertificate(t, from, to, nil, nil, func(c *x509.Certificate) {
 		c.IsCA, c.KeyUsage, c.Subject.CommonName, c.DNSNames, c.IPAddresses = true, x509.KeyUsageCertSign, "CA", nil, nil
 	})
 }
 
-// What is wrong with a certificate is judged by when it was seen, not by the
-// clock of whoever examines it.
+// A certificate is judged for the time of the observation, not for the current time.
 func TestCertificates(t *testing.T) {
-	ca, caKey := authority(t, 0, 1000)
-	leaf, _ := issue(t, 100, 200, ca, caKey, func(*x509.Certificate) {})
+	ca, caKey := newCA(t, 0, 1000)
+	leaf, _ := issueCertificate(t, 100, 200, ca, caKey, func(*x509.Certificate) {})
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
 	c := peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", roots)
@@ -77,31 +75,31 @@ func TestCertificates(t *testing.T) {
 	assert.Equal(t, peer.UntrustedCA, peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool()).Fault(day(150)))
 	assert.Equal(t, peer.NoCertificate, peer.ExamineCertificate(nil, "svc1.example.com", roots).Fault(day(150)))
 
-	// An authority that was renewed has other dates than what it issued before.
-	renewed, renewedKey := authority(t, 190, 1000)
-	old, _ := issue(t, 100, 200, renewed, renewedKey, func(*x509.Certificate) {})
+	// A renewed CA has other dates than the certificates that it issued before.
+	renewed, renewedKey := newCA(t, 190, 1000)
+	old, _ := issueCertificate(t, 100, 200, renewed, renewedKey, func(*x509.Certificate) {})
 	pool := x509.NewCertPool()
 	pool.AddCert(renewed)
 	assert.Empty(t, peer.ExamineCertificate([]*x509.Certificate{old}, "svc1.example.com", pool).Fault(day(195)))
 
-	// An authority that ends first takes what it signed with it.
-	dying, dyingKey := authority(t, 0, 160)
-	orphan, _ := issue(t, 100, 200, dying, dyingKey, func(*x509.Certificate) {})
+	// A certificate expires with its CA, if the CA expires first.
+	dying, dyingKey := newCA(t, 0, 160)
+	orphan, _ := issueCertificate(t, 100, 200, dying, dyingKey, func(*x509.Certificate) {})
 	pool = x509.NewCertPool()
 	pool.AddCert(dying)
 	c = peer.ExamineCertificate([]*x509.Certificate{orphan}, "svc1.example.com", pool)
 	assert.Empty(t, c.Fault(day(155)))
 	assert.Equal(t, "expired on 2026-06-10", c.DescribeFault(day(170), "svc1.example.com"))
 
-	// A chain ends with the first of its certificates that does.
-	middle, middleKey := issue(t, 120, 150, ca, caKey, func(c *x509.Certificate) { c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign })
-	below, _ := issue(t, 100, 200, middle, middleKey, func(*x509.Certificate) {})
+	// A chain expires when the first of its certificates does.
+	middle, middleKey := issueCertificate(t, 120, 150, ca, caKey, func(c *x509.Certificate) { c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign })
+	below, _ := issueCertificate(t, 100, 200, middle, middleKey, func(*x509.Certificate) {})
 	c = peer.ExamineCertificate([]*x509.Certificate{below, middle}, "svc1.example.com", roots)
 	assert.Empty(t, c.Fault(day(130)))
 	assert.Equal(t, peer.Expired, c.Fault(day(160)))
 	assert.Equal(t, peer.NotYetValid, c.Fault(day(110)))
 
-	bare, _ := issue(t, 100, 200, ca, caKey, func(c *x509.Certificate) { c.DNSNames, c.IPAddresses = nil, nil })
+	bare, _ := issueCertificate(t, 100, 200, ca, caKey, func(c *x509.Certificate) { c.DNSNames, c.IPAddresses = nil, nil })
 	c = peer.ExamineCertificate([]*x509.Certificate{bare}, "svc1.example.com", roots)
 	assert.True(t, c.HasOnlyCommonName("svc1.example.com"))
 	assert.False(t, c.HasOnlyCommonName("svc2.example.com"))
@@ -109,7 +107,7 @@ func TestCertificates(t *testing.T) {
 }
 
 func TestRoots(t *testing.T) {
-	ca, _ := authority(t, 0, 1000)
+	ca, _ := newCA(t, 0, 1000)
 	text := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw}))
 	roots, ours := peer.TrustedRoots(checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": text, "opt/zextras/conf/ca/ca.key": "none"})})
 	assert.Equal(t, 1, ours)
@@ -119,8 +117,8 @@ func TestRoots(t *testing.T) {
 	assert.Zero(t, ours)
 }
 
-// serve answers every request with f, at an address that only it has.
-func serve(t *testing.T, f http.HandlerFunc) (checks.Network, string) {
+// serveHTTP returns a network and an address at which f answers every request.
+func serveHTTP(t *testing.T, f http.HandlerFunc) (checks.Network, string) {
 	t.Helper()
 	s := httptest.NewServer(f)
 	t.Cleanup(s.Close)

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// How a contact ended is the peer's; what is ours is an error.
+// A failure of the peer is a Contact. A failure on our side is an error.
 func TestContacts(t *testing.T) {
 	ctx := t.Context()
 	gone, cancel := context.WithCancel(ctx)

@@ -15,14 +15,14 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-func within(t *testing.T, d time.Duration) context.Context {
+func contextWithTimeout(t *testing.T, d time.Duration) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-func TestAsk(t *testing.T) {
+func TestFetchGreeting(t *testing.T) {
 	for name, c := range map[string]struct {
 		says, line string
 		want       peer.Contact
@@ -38,20 +38,20 @@ func TestAsk(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			at := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.WriteString(conn, c.says) })
-			line, got, err := peer.FetchGreeting(within(t, time.Minute), checkstest.FakeNetwork{}, at, peer.LMTPGreeting)
+			line, got, err := peer.FetchGreeting(contextWithTimeout(t, time.Minute), checkstest.FakeNetwork{}, at, peer.LMTPGreeting)
 			require.NoError(t, err)
 			require.Equal(t, c.line, line)
 			require.Equal(t, c.want, got)
 		})
 	}
 	at := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
-	_, got, err := peer.FetchGreeting(within(t, 50*time.Millisecond), checkstest.FakeNetwork{}, at, peer.LMTPGreeting)
+	_, got, err := peer.FetchGreeting(contextWithTimeout(t, 50*time.Millisecond), checkstest.FakeNetwork{}, at, peer.LMTPGreeting)
 	require.NoError(t, err)
 	require.Equal(t, peer.Contact{State: peer.AcceptsButSilent}, got)
 }
 
-// A server that hangs up because many nodes connect at once is not a wrong one.
-func TestAskABusyServer(t *testing.T) {
+// A server may hang up because many nodes connect at once, so the greeting is fetched again.
+func TestFetchGreetingRetries(t *testing.T) {
 	var mu sync.Mutex
 	busy := []string{"", "Exceeded MaxStartups\r\n"}
 	at := checkstest.Serve(t, func(conn net.Conn) {
@@ -63,7 +63,7 @@ func TestAskABusyServer(t *testing.T) {
 		}
 		_, _ = io.WriteString(conn, says)
 	})
-	line, got, err := peer.FetchGreeting(within(t, time.Minute), checkstest.FakeNetwork{}, at, peer.SSHGreeting)
+	line, got, err := peer.FetchGreeting(contextWithTimeout(t, time.Minute), checkstest.FakeNetwork{}, at, peer.SSHGreeting)
 	require.NoError(t, err)
 	require.Equal(t, "SSH-2.0-OpenSSH_9.6p1", line)
 	require.Equal(t, peer.Contact{State: peer.Open}, got)

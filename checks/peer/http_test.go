@@ -17,28 +17,28 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// gone is a connection whose end is read before anything can be written.
-type gone struct {
+// A closedConn returns io.EOF before anything can be written to it.
+type closedConn struct {
 	net.Conn
 	closed chan struct{}
 }
 
-func (gone) Read([]byte) (int, error) { return 0, io.EOF }
+func (closedConn) Read([]byte) (int, error) { return 0, io.EOF }
 
-func (g gone) Write([]byte) (int, error) {
+func (g closedConn) Write([]byte) (int, error) {
 	<-g.closed
 	return 0, net.ErrClosed
 }
 
-func (g gone) Close() error {
+func (g closedConn) Close() error {
 	close(g.closed)
 	return nil
 }
 
-// A server that hangs up at once is the same, whichever of reading and writing sees it first.
-func TestClientOfOneWhoHangsUp(t *testing.T) {
+// A server that hangs up at once gives the same error, whether the read or the write notices first.
+func TestHTTPServerThatHangsUp(t *testing.T) {
 	client := peer.NewHTTPClient(checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
-		return gone{closed: make(chan struct{})}, nil
+		return closedConn{closed: make(chan struct{})}, nil
 	}}, 1, time.Minute)
 	defer client.Close()
 	_, err := client.Get(t.Context(), "http://127.0.0.1/", nil)
@@ -47,7 +47,7 @@ func TestClientOfOneWhoHangsUp(t *testing.T) {
 	require.Equal(t, peer.Contact{State: peer.HungUp}, contact)
 }
 
-func TestAClientReadsNoMoreThanItCanBear(t *testing.T) {
+func TestHTTPClientLimits(t *testing.T) {
 	for name, tt := range map[string]struct {
 		answer http.HandlerFunc
 		err    string
@@ -69,7 +69,7 @@ func TestAClientReadsNoMoreThanItCanBear(t *testing.T) {
 		}, "not the expected JSON"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			network, url := serve(t, tt.answer)
+			network, url := serveHTTP(t, tt.answer)
 			c := peer.NewHTTPClient(network, 1<<20, time.Minute)
 			defer c.Close()
 			a, err := c.Get(t.Context(), url, http.Header{"X-Token": {"s"}})
@@ -87,7 +87,7 @@ func TestAClientReadsNoMoreThanItCanBear(t *testing.T) {
 	}
 }
 
-func TestAClientsErrors(t *testing.T) {
+func TestHTTPClientErrors(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
@@ -101,8 +101,8 @@ func TestAClientsErrors(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// What a server says of an error is one line, short, and without our secrets.
-func TestWordsOfAServer(t *testing.T) {
+// A server's error text is cut to one short line, without our secrets.
+func TestErrorText(t *testing.T) {
 	of := func(body string, secrets ...string) string {
 		return peer.HTTPResponse{Body: []byte(body)}.ErrorText(secrets...)
 	}

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// Who listens on a port of this machine is told something only if the service's own user does.
-func TestOwn(t *testing.T) {
+// A local port is dialled only if root or the service's user listens on it.
+func TestLocalServiceNetwork(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
@@ -20,7 +20,7 @@ func TestOwn(t *testing.T) {
 	for owner, says := range map[string]string{
 		"root": "", "service-discover": "", "nobody": "not asked: the user nobody listens on " + address + ", and not service-discover", "": "not asked: could not check what listens on",
 	} {
-		host := checks.Host{Network: here{}, Owner: func(net.Conn) (string, error) {
+		host := checks.Host{Network: realDialer{}, Owner: func(net.Conn) (string, error) {
 			if owner == "" {
 				return "", errors.New("/proc is not there")
 			}
@@ -37,9 +37,9 @@ func TestOwn(t *testing.T) {
 	}
 }
 
-// here is a network that dials for real.
-type here struct{ checks.Network }
+// realDialer is a network that dials for real.
+type realDialer struct{ checks.Network }
 
-func (here) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (realDialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, network, address)
 }

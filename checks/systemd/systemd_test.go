@@ -11,7 +11,7 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-const listing = `Id=carbonio-nginx.service
+const basicOutput = `Id=carbonio-nginx.service
 LoadState=loaded
 ActiveState=active
 SubState=running
@@ -26,7 +26,7 @@ UnitFileState=
 
 func TestShow(t *testing.T) {
 	host := checks.Host{Run: checkstest.FakeCommands(map[string]string{
-		"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState carbonio-nginx.service carbonio-milter.service": listing,
+		"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState carbonio-nginx.service carbonio-milter.service": basicOutput,
 	})}
 	got, err := Show(t.Context(), host, "carbonio-nginx.service", "carbonio-milter.service")
 	require.NoError(t, err)
@@ -39,7 +39,7 @@ func TestShow(t *testing.T) {
 	require.EqualError(t, err, "systemctl show lists no unit")
 }
 
-const history = `Type=notify
+const detailsOutput = `Type=notify
 Id=carbonio-appserver.service
 LoadState=loaded
 ActiveState=active
@@ -61,10 +61,10 @@ ActiveEnterTimestampMonotonic=0
 TriggeredBy=carbonio-certbot.timer
 `
 
-func TestHistories(t *testing.T) {
+func TestShowDetails(t *testing.T) {
 	host := checks.Host{
 		Files: checkstest.FakeFiles(map[string]string{"proc/uptime": "100.50 380.12\n"}),
-		Run:   checkstest.FakeCommands(map[string]string{"systemctl show --property=" + DetailProperties + " a b": history}),
+		Run:   checkstest.FakeCommands(map[string]string{"systemctl show --property=" + DetailProperties + " a b": detailsOutput}),
 	}
 	got, err := ShowDetails(t.Context(), host, "a", "b")
 	require.NoError(t, err)
@@ -78,7 +78,7 @@ func TestHistories(t *testing.T) {
 }
 
 func FuzzBlocks(f *testing.F) {
-	f.Add(listing + history)
+	f.Add(basicOutput + detailsOutput)
 	f.Add("Id=\n\n=\n\nId=x")
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, of := range parsePropertyBlocks(text) {
