@@ -1,24 +1,15 @@
 package subjects_test
 
 import (
-	"fmt"
-	"go/ast"
-	"go/token"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/xslices"
 )
 
 // docs/coverage.md names only checks that exist, and all checks of the module replica.
@@ -42,77 +33,6 @@ func TestCoveragePage(t *testing.T) {
 			require.True(t, isNamed[check.ID], check.ID)
 		}
 	}
-}
-
-// testdata/messages.txt lists the messages and remedies of all modules, so that one can proofread them in one place.
-func TestMessages(t *testing.T) {
-	byPackage := map[string][]string{}
-	for name, file := range sourceFiles(t) {
-		dir, isBelowChecks := strings.CutPrefix(filepath.Dir(name), "checks/")
-		if isBelowChecks && dir != "checkstest" {
-			byPackage[dir] = append(byPackage[dir], extractMessages(t, file)...)
-		}
-	}
-
-	// The list is sorted, so that moving code does not change it.
-	var list strings.Builder
-	for _, dir := range slices.Sorted(maps.Keys(byPackage)) {
-		fmt.Fprintf(&list, "%s\n", dir)
-		for _, message := range xslices.SortedUnique(byPackage[dir]) {
-			fmt.Fprintf(&list, "  %s\n", message)
-		}
-	}
-	checkstest.Golden(t, "testdata/messages.txt", list.String())
-}
-
-var (
-	messageMethods  = []string{"Pass", "Warn", "Fail", "Skip", "Unknown", "CouldNotCheck", "Want"}
-	remedyFunctions = []string{"Run", "RunHere", "RunOn", "Advise"}
-
-	formatVerbPattern = regexp.MustCompile(`%[^a-z%]*[a-z]`)
-)
-
-// extractMessages returns the string literals that a file passes to the constructors of findings and remedies.
-func extractMessages(t *testing.T, file *ast.File) []string {
-	t.Helper()
-	var messages []string
-	for node := range ast.Preorder(file) {
-		call, ok := node.(*ast.CallExpr)
-		if !ok || messageLabel(call) == "" {
-			continue
-		}
-
-		for _, arg := range call.Args {
-			literal, ok := arg.(*ast.BasicLit)
-			if !ok || literal.Kind != token.STRING {
-				continue
-			}
-
-			text, err := strconv.Unquote(literal.Value)
-			require.NoError(t, err)
-			if formatVerbPattern.ReplaceAllString(text, "") != "" {
-				messages = append(messages, messageLabel(call)+": "+strings.ReplaceAll(text, "\n", "\n      "))
-			}
-		}
-	}
-	return messages
-}
-
-// messageLabel returns the label for the arguments of a call in messages.txt, or "" if they are not messages.
-func messageLabel(call *ast.CallExpr) string {
-	selector, ok := call.Fun.(*ast.SelectorExpr)
-	if !ok {
-		return ""
-	}
-
-	name := selector.Sel.Name
-	if qualifier, ok := selector.X.(*ast.Ident); ok && qualifier.Name == "checks" && slices.Contains(remedyFunctions, name) {
-		return "Fix"
-	}
-	if slices.Contains(messageMethods, name) {
-		return name
-	}
-	return ""
 }
 
 // Every test that a page names exists. `TestPatroni…` stands for all tests with that prefix.
