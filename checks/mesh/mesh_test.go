@@ -128,7 +128,7 @@ func TestSetting(t *testing.T) {
 }
 
 // A member or service name comes from the network. If it is not shell-safe, it must not appear in a remedy.
-func TestUnsafeNamesStayOutOfRemedies(t *testing.T) {
+func TestOddNames(t *testing.T) {
 	require.NotContains(t, meshState{servers: []serverName{"$(reboot)"}}.forceLeaveRemedy("$(reboot)").String(), "reboot")
 	require.Empty(t, unitForService("carbonio-$(reboot)"))
 }
@@ -281,7 +281,7 @@ func TestObserve(t *testing.T) {
 
 // While the agent is down, any user can listen on its port. The probe must send such a listener neither the token
 // nor any request.
-func TestObserveRejectsForeignListener(t *testing.T) {
+func TestObserveStranger(t *testing.T) {
 	c := &fakeConsul{bodies: healthyBodies, requests: make(chan string, 100)}
 	server := httptest.NewServer(c)
 	defer server.Close()
