@@ -69,9 +69,10 @@ func parseListLine(line string) repoEntry {
 		}
 	}
 
-	uri, hasURI := scanner.nextWord()
+	// A line without a URI has no suite either.
+	uri, _ := scanner.nextWord()
 	suite, hasSuite := scanner.nextWord()
-	if !hasURI || !hasSuite {
+	if !hasSuite {
 		return repoEntry{Problem: problemTooFewWords}
 	}
 	entry.URIs = []string{uri}

@@ -46,6 +46,7 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 
 // findEntryMistake returns the finding for a Carbonio entry that is well-formed but will not work as intended.
 func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, found bool) {
+	// Only the entries of apt have architectures and components.
 	lacksMain := len(entry.Components) > 0 && !slices.Contains(entry.Components, "main")
 
 	switch {
@@ -57,14 +58,14 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 			Want("one entry").
 			WithRemedy(n.manualRemedy(n.removeEntryCommand(entry.ConflictsWith))), true
 
-	case n.usesApt && !entry.includesAMD64():
+	case !entry.includesAMD64():
 		return syntaxCheck.Fail(n, entry.File,
 			"line %d is not for amd64, the only architecture that Carbonio has", entry.Line).
 			Got("%s", truncateQuote(strings.Join(entry.Arches, ", "))).
 			Want("amd64").
 			WithRemedy(n.automaticRemedy(rewriteEntryCommand(entry, limitToAMD64), entry.File)), true
 
-	case n.usesApt && entry.mentions("repo.zextras.io") && lacksMain:
+	case entry.mentions("repo.zextras.io") && lacksMain:
 		command := rewriteEntryCommand(entry, func(e *repoEntry) { e.Components = []string{"main"} })
 		return syntaxCheck.Fail(n, entry.File,
 			"line %d does not name the component main, the only one that Carbonio has", entry.Line).
@@ -115,7 +116,7 @@ func (n nodeSources) judgeOtherFiles() []checks.Finding {
 			}
 		case "":
 			for _, entry := range n.entries {
-				if entry.File == file.Path && entry.Problem != "" && !isRepoFile(file.Path) {
+				if entry.File == file.Path && entry.Problem != "" {
 					add(n.judgeRejection(n.rejectionForEntry(entry)))
 				}
 			}

@@ -123,8 +123,8 @@ func (l nodeLayout) judgeSize(scope checks.Scope, filesystems []filesystemResult
 	system := sizeRequirement{profile.DiskGB, fmt.Sprintf("%g GB for the system (profile %s)", profile.DiskGB, profile.Name)}
 
 	var mail sizeRequirement
-	if users := usersSetting.Value(scope); l.isMailstore && users > 0 {
-		quotaGB := quotaSetting.Value(scope)
+	if l.isMailstore {
+		users, quotaGB := usersSetting.Value(scope), quotaSetting.Value(scope)
 		mail.gigabytes = float64(users) * quotaGB
 		mail.reason = fmt.Sprintf("%d users × %g GB = %g GB of mail", users, quotaGB, mail.gigabytes)
 	}

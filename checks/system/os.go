@@ -88,7 +88,7 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 		return osCheck.Pass(result, node, "%s is supported by Carbonio %s", name, release)
 	case os.ID == "rhel" && majorVersion(os) == "9":
 		finding = osCheck.Warn(result, node, "Carbonio %s supports RHEL 9 only as a beta", release)
-	case isRHEL(os) && os.ID != "rhel" && hasSupportedRHELVersion:
+	case isRHEL(os) && hasSupportedRHELVersion:
 		finding = osCheck.Warn(result, node, "%s is not listed as supported, though the playbooks handle it", name)
 	default:
 		finding = osCheck.Fail(result, node, "%s is not supported by Carbonio %s", name, release).

@@ -108,7 +108,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 	var newest diskSpaceData
 	newestResult := masters[0]
 	for _, result := range masters {
-		if data, hasData := result.Data(); hasData && data.DumpedAt.After(newest.DumpedAt) {
+		if data, _ := result.Data(); data.DumpedAt.After(newest.DumpedAt) {
 			newest, newestResult = data, result
 		}
 	}

@@ -71,3 +71,26 @@ func TestNewerRelease(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, pathCheck, later, files, nil), "is judged as"))
 	assert.Contains(t, renderOnMailstore(t, pathCheck, later, nil, nil), "is judged as", "also where no node was seen")
 }
+
+func TestLicenceLimits(t *testing.T) {
+	const noVersion = `"carbonioVersion":"26.6.0",`
+	for name, test := range map[string]struct {
+		changes []string
+		want    string
+	}{
+		"it covers the new release": {[]string{`Version":""`, `Version":"26.9"`}, `^pass`},
+		"the new release is installed already": {
+			[]string{`"26.6.0"`, `"26.9.0"`, `Version":""`, `Version":"26.6"`}, `^pass`,
+		},
+		"it has a version but no type":    {[]string{`"type"`, `"kind"`}, `^pass`},
+		"it has neither version nor type": {[]string{`"type"`, `"kind"`, noVersion, ""}, `^fail.*\n.*no licence is active`},
+	} {
+		outputs := map[string]string{"carbonio --json core getLicenseInfo": carbonio.Says("carbonio/licence", test.changes...)}
+		assert.Regexp(t, test.want, renderOnMailstore(t, licenceCheck, platform.R26_9, nil, outputs), name)
+	}
+}
+
+func TestNewerReleaseOnlyWarns(t *testing.T) {
+	findings := renderOnMailstore(t, pathCheck, platform.Release{Year: 99, Month: 3}, nil, nil)
+	assert.Contains(t, findings, "warn upgrade.path [Carbonio 99.3]")
+}
