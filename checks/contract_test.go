@@ -53,7 +53,7 @@ var portProbe = &checks.Probe[portParams, portData]{
 }
 
 func newCheck(id string, looks ...checks.AnyProbe) *checks.Check {
-	return &checks.Check{ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("r"), Sources: []platform.Source{platform.Policy}, Probes: looks}
+	return &checks.Check{ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("r"), Sources: []platform.Source{platform.SourcePolicy}, Probes: looks}
 }
 
 func judgeNothing(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
@@ -173,11 +173,11 @@ func TestCombine(t *testing.T) {
 
 func TestFindingBuilders(t *testing.T) {
 	base := portCheck.Fail(checks.Inferred("n1"), "x", "%d of %d", 1, 2)
-	f := base.Got("a").Want("b").WithEvidence("c", "d").WithRemedy(checks.Run("do")).WithSources(platform.Policy).CausedBy(checks.PingRef("svc1"), portCheck.Ref("y"))
+	f := base.Got("a").Want("b").WithEvidence("c", "d").WithRemedy(checks.Run("do")).WithSources(platform.SourcePolicy).CausedBy(checks.PingRef("svc1"), portCheck.Ref("y"))
 	assert.Equal(t, "1 of 2", f.Message.String())
 	assert.Equal(t, map[string]checks.Text{"seen": checks.Textf("a"), "want": checks.Textf("b"), "c": checks.Textf("d")}, f.Evidence)
 	assert.Equal(t, "do", f.Remedy.String())
-	assert.Equal(t, []platform.Source{platform.Policy}, f.Sources)
+	assert.Equal(t, []platform.Source{platform.SourcePolicy}, f.Sources)
 	assert.Equal(t, "network.ping svc1", f.Needs[0].String())
 	assert.Equal(t, "m.port y", f.Needs[1].String())
 	assert.Empty(t, base.Evidence, "steps leave what they start from as it is")
@@ -350,17 +350,17 @@ func TestSettings(t *testing.T) {
 		require.ErrorContains(t, err, "want 0 to 100", "what is no number is outside")
 	}
 	assert.Equal(t, "0 to 100", share.About().Bounds)
-	require.NoError(t, checks.SizingProfiles.Check(platform.Profiles))
+	require.NoError(t, checks.SizingProfiles.Check(platform.DefaultSizingProfiles))
 	require.Error(t, checks.SizingProfiles.Check([]platform.Profile{{MemoryGB: math.NaN()}}))
 }
 
 func TestScope(t *testing.T) {
-	s := checkstest.Scope(checkstest.Node("svc1", "10.0.0.1", platform.Kafka))
+	s := checkstest.Scope(checkstest.Node("svc1", "10.0.0.1", platform.ComponentKafka))
 	assert.Equal(t, "svc1", s.Self().Node)
 	assert.Equal(t, platform.Newest, s.Vantage("svc1").Release)
-	s.Release = platform.R25_6
-	assert.Equal(t, platform.R25_6, s.Vantage("elsewhere").Release, "who is not known has the platform's")
-	assert.True(t, s.Node("svc1").Has(platform.Kafka))
+	s.Release = platform.Release25_6
+	assert.Equal(t, platform.Release25_6, s.Vantage("elsewhere").Release, "who is not known has the platform's")
+	assert.True(t, s.Node("svc1").Has(platform.ComponentKafka))
 	assert.Equal(t, platform.Node{Name: "x"}, s.Node("x"))
 	assert.Zero(t, checks.Scope{}.Self())
 	for id, family := range map[string]string{"ubuntu": "ubuntu", "debian": "ubuntu", "rocky": "rhel", "arch": "arch"} {

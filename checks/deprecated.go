@@ -550,21 +550,6 @@ type Stamped = TimestampedConn
 // Deprecated: Use [NeighbourTable].
 type Neighbouring = NeighbourTable
 
-// Deprecated: Use [PingResult].
-type Echo = PingResult
-
-// Deprecated: Use [TraceResult].
-type Path = TraceResult
-
-// Deprecated: Use [PathMTU].
-type MTU = PathMTU
-
-// Deprecated: Use [DiskUsage].
-type Usage = DiskUsage
-
-// Deprecated: Use [KernelClock].
-type Clock = KernelClock
-
 // Deprecated: Use [MaxFileSize].
 const MaxFile = MaxFileSize
 

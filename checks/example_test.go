@@ -86,7 +86,7 @@ func Example() {
 	observed := runner.ObserveNode(context.Background(), suite, everything, scope, host, runner.Options{}, time.Now())
 
 	// Observations of more nodes could be merged here, for example from files.
-	merged, err := runner.Merge([]runner.NodeRun{observed})
+	merged, err := runner.Merge([]runner.Node{observed})
 	if err != nil {
 		log.Fatal(err)
 	}

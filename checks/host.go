@@ -83,15 +83,15 @@ type Machine interface {
 	CPUs(ctx context.Context) (int, error)
 	// Memory returns the total memory in bytes.
 	Memory(ctx context.Context) (uint64, error)
-	Usage(ctx context.Context, path string) (DiskUsage, error)
+	Usage(ctx context.Context, path string) (Usage, error)
 	Listeners(ctx context.Context) ([]Listener, error)
 	Processes(ctx context.Context) ([]Process, error)
 	Interfaces() ([]Interface, error)
-	Clock() (KernelClock, error)
+	Clock() (Clock, error)
 }
 
-// DiskUsage is the size and free space of a file system, as statfs(2) reports them.
-type DiskUsage struct {
+// Usage is the size and free space of a file system, as statfs(2) reports them.
+type Usage struct {
 	Total      uint64 `json:"total"` // in bytes
 	Free       uint64 `json:"free"`  // the bytes available to users other than root
 	Inodes     uint64 `json:"inodes"`
@@ -121,8 +121,8 @@ type Interface struct {
 	Addresses []netip.Prefix `json:"addresses"`
 }
 
-// KernelClock is the synchronisation state of the kernel's clock, as adjtimex(2) reports it.
-type KernelClock struct {
+// Clock is the synchronisation state of the kernel's clock, as adjtimex(2) reports it.
+type Clock struct {
 	Synchronized bool          `json:"synchronized"`
 	MaxError     time.Duration `json:"max_error"`
 }

@@ -37,7 +37,7 @@ func (h Host) ReadUpTo(name string, limit int) (string, error) {
 	}
 	defer file.Close()
 
-	return text.Read("/"+name, file, limit)
+	return text.ReadLimited("/"+name, file, limit)
 }
 
 // Exists reports whether a path exists. It returns an error if that cannot be determined.

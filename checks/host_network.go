@@ -19,11 +19,11 @@ type Network interface {
 	// If no name server responds, the error is context.DeadlineExceeded, which says nothing about the name.
 	Lookup(ctx context.Context, name string) ([]netip.Addr, error)
 	// Ping sends count ICMP echo requests.
-	Ping(ctx context.Context, address netip.Addr, count int) (PingResult, error)
+	Ping(ctx context.Context, address netip.Addr, count int) (Echo, error)
 	// Trace lists the routers on the way to an address. It needs no privileges.
-	Trace(ctx context.Context, address netip.Addr) (TraceResult, error)
+	Trace(ctx context.Context, address netip.Addr) (Path, error)
 	// PathMTU finds the largest packet, up to limit, that reaches an address without fragmentation.
-	PathMTU(ctx context.Context, address netip.Addr, limit int) (PathMTU, error)
+	PathMTU(ctx context.Context, address netip.Addr, limit int) (MTU, error)
 }
 
 // ListeningNetwork is an optional interface of a [Network] that can also accept traffic.
@@ -70,8 +70,8 @@ const (
 	StopProhibitRoute  = "prohibited by the local kernel"
 )
 
-// A PingResult summarises the replies to a few pings.
-type PingResult struct {
+// Echo summarises the replies to a few ICMP echo requests (pings).
+type Echo struct {
 	Sent     int           `json:"sent"`
 	Received int           `json:"received"`
 	Min      time.Duration `json:"min,omitempty"`
@@ -85,7 +85,7 @@ type PingResult struct {
 
 // Rounded returns the result with its round-trip times rounded to 0.1 ms, and at least 0.1 ms.
 // Finer differences are only noise. Without them many nodes have identical results, which are stored once.
-func (r PingResult) Rounded() PingResult {
+func (r Echo) Rounded() Echo {
 	if r.Received <= 0 {
 		return r
 	}
@@ -97,8 +97,8 @@ func (r PingResult) Rounded() PingResult {
 	return r
 }
 
-// A TraceResult is the route to an address, as far as the routers reveal it.
-type TraceResult struct {
+// A Path is the route to an address, as far as the routers reveal it.
+type Path struct {
 	// Hops lists the routers by distance, up to the last one that answered. It includes silent routers.
 	Hops []Hop `json:"hops"`
 	// Reached is set if the destination itself answered.
@@ -115,8 +115,8 @@ type Hop struct {
 	RTT     time.Duration `json:"rtt,omitempty"`
 }
 
-// PathMTU is the size of the largest packet that crosses a path without fragmentation, headers included.
-type PathMTU struct {
+// MTU is the size of the largest packet that crosses a path without fragmentation, headers included.
+type MTU struct {
 	Bytes int `json:"bytes"`
 	// Hop is the router that reported the size. It is zero for a black hole, and if the limit was reached.
 	Hop netip.Addr `json:"hop,omitzero"`

@@ -146,7 +146,7 @@ func DirectoryPasswordsRef(node string) FindingRef { return FindingRef{Directory
 
 // OutboundSMTPRef returns a reference to the finding that the node reaches port 25 on the Internet.
 func OutboundSMTPRef() FindingRef {
-	return FindingRef{NetworkOutboundID, platform.MailProvider + ":25"}
+	return FindingRef{NetworkOutboundID, platform.PublicMailExchanger + ":25"}
 }
 
 // AddressRefs returns references to the findings that explain why a node has no known address.

@@ -145,7 +145,7 @@ func IsShellSafe(words ...string) bool {
 // SetHostnameRemedy returns the remedy that gives a machine its node's name, or nil if that is not a valid FQDN.
 // Once Carbonio is installed, its services know the machine by its current name, so a rename is left to a person.
 func SetHostnameRemedy(vantage Vantage, currentName string) Remedy {
-	if !platform.ValidFQDN(vantage.Node) {
+	if !platform.IsValidFQDN(vantage.Node) {
 		return nil
 	}
 

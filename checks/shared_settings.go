@@ -9,13 +9,13 @@ import (
 // SizingProfiles holds the minimum hardware of each kind of node. The modules system and storage both use it.
 var SizingProfiles = &Setting[[]platform.Profile]{
 	Key:     "policy.profiles",
-	Default: platform.Profiles,
+	Default: platform.DefaultSizingProfiles,
 	Doc: "The minimum size of a node with any of these components (Ansible groups); without components, of a " +
 		"single server. A list given here replaces the built-in one.",
 	Sources: []platform.Source{
-		platform.SingleServer.On("2024-2025"),
-		platform.MultiServer.On("2023-11"),
-		platform.Requirements,
+		platform.SourceManualSingleServer.WithDetail("2024-2025"),
+		platform.SourceManualMultiServer.WithDetail("2023-11"),
+		platform.SourceManualRequirements,
 	},
 	Sample: "- {name: mailstore, components: [applicationServers], cpus: 8, memory_gb: 32, disk_gb: 50}",
 	Check:  validateProfiles,
@@ -35,12 +35,12 @@ func validateProfiles(profiles []platform.Profile) error {
 
 // LoginSetting returns a setting for an optional login. Its default is the zero value.
 func LoginSetting(key, doc, sample string, sources ...platform.Source) *Setting[platform.Login] {
-	return optionalSetting(key, doc, sample, sources, platform.Login.Check)
+	return optionalSetting(key, doc, sample, sources, platform.Login.Validate)
 }
 
 // SecretSetting returns a setting for an optional reference to a secret. Its default is the zero value.
 func SecretSetting(key, doc, sample string, sources ...platform.Source) *Setting[platform.SecretRef] {
-	return optionalSetting(key, doc, sample, sources, platform.SecretRef.Check)
+	return optionalSetting(key, doc, sample, sources, platform.SecretRef.Validate)
 }
 
 // optionalSetting returns a setting that accepts the zero value, and validates any other.

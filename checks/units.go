@@ -9,15 +9,15 @@ import (
 
 // unitByComponent maps a component to the systemd unit that listens on most of its ports.
 var unitByComponent = map[platform.Component]string{
-	platform.Directory: "carbonio-openldap",
-	platform.Replica:   "carbonio-openldap",
-	platform.MTA:       "carbonio-postfix",
-	platform.Proxy:     "carbonio-nginx",
-	platform.Mailstore: "carbonio-appserver",
-	platform.Mesh:      "service-discover",
-	platform.Video:     "carbonio-videoserver",
-	platform.Kafka:     "carbonio-kafka",
-	platform.ZooKeeper: "carbonio-zookeeper",
+	platform.ComponentDirectory:        "carbonio-openldap",
+	platform.ComponentDirectoryReplica: "carbonio-openldap",
+	platform.ComponentMTA:              "carbonio-postfix",
+	platform.ComponentProxy:            "carbonio-nginx",
+	platform.ComponentMailstore:        "carbonio-appserver",
+	platform.ComponentMesh:             "service-discover",
+	platform.ComponentVideo:            "carbonio-videoserver",
+	platform.ComponentKafka:            "carbonio-kafka",
+	platform.ComponentZooKeeper:        "carbonio-zookeeper",
 }
 
 // unitByPortNumber lists the ports that belong to another unit than the main one of their component.

@@ -110,7 +110,7 @@ func readEvents(stdout io.Reader, handleEvent func(taskEvent)) string {
 func findErrorLine(output string) string {
 	lastLine := ""
 	for line := range strings.Lines(output) {
-		line = terminal.Line(strings.TrimSpace(line))
+		line = terminal.SanitizeLine(strings.TrimSpace(line))
 		if strings.Contains(line, "ERROR") || strings.Contains(line, " error: ") {
 			return line
 		}

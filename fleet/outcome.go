@@ -93,7 +93,7 @@ func (h *hostState) apply(event taskEvent) {
 		if event.Task == prepareTaskName {
 			h.mayHaveRunDir = false
 		}
-		h.recordFailure(event.Task, terminal.Line(event.Message), taskTimeoutPattern.MatchString(event.Message))
+		h.recordFailure(event.Task, terminal.SanitizeLine(event.Message), taskTimeoutPattern.MatchString(event.Message))
 	}
 }
 

@@ -162,7 +162,7 @@ func decodeFullRun(input io.Reader) (Run, error) {
 		return summary, err
 	}
 
-	version, err := platform.VersionOf(summary.Schema, Schema)
+	version, err := platform.ParseSchemaVersion(summary.Schema, Schema)
 	if version != 1 {
 		return summary, unknownVersionError{err}
 	}

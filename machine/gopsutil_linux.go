@@ -97,11 +97,11 @@ func (localMachine) Memory(ctx context.Context) (uint64, error) {
 
 // Usage returns the space and inodes of the file system that holds path. On a mount whose server is gone,
 // statfs cannot be interrupted, so the call is abandoned in its goroutine when ctx ends.
-func (m localMachine) Usage(ctx context.Context, path string) (checks.DiskUsage, error) {
+func (m localMachine) Usage(ctx context.Context, path string) (checks.Usage, error) {
 	select {
 	case m.statfsSlots <- struct{}{}:
 	case <-ctx.Done():
-		return checks.DiskUsage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxHangingStatfs, ctx.Err())
+		return checks.Usage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxHangingStatfs, ctx.Err())
 	}
 
 	type statfsResult struct {
@@ -117,12 +117,12 @@ func (m localMachine) Usage(ctx context.Context, path string) (checks.DiskUsage,
 
 	select {
 	case <-ctx.Done():
-		return checks.DiskUsage{}, fmt.Errorf("statfs %s does not return (a dead mount?): %w", path, ctx.Err())
+		return checks.Usage{}, fmt.Errorf("statfs %s does not return (a dead mount?): %w", path, ctx.Err())
 	case result := <-results:
 		if result.err != nil {
-			return checks.DiskUsage{}, fmt.Errorf("statfs %s: %w", path, result.err)
+			return checks.Usage{}, fmt.Errorf("statfs %s: %w", path, result.err)
 		}
-		return checks.DiskUsage{
+		return checks.Usage{
 			Total:      result.usage.Total,
 			Free:       result.usage.Free,
 			Inodes:     result.usage.InodesTotal,
@@ -216,14 +216,14 @@ func (localMachine) Interfaces() ([]checks.Interface, error) {
 }
 
 // Clock returns the state of the kernel's clock. It changes nothing, because adjtimex without modes only reads.
-func (localMachine) Clock() (checks.KernelClock, error) {
+func (localMachine) Clock() (checks.Clock, error) {
 	var timex unix.Timex
 	state, err := unix.Adjtimex(&timex)
 	if err != nil {
-		return checks.KernelClock{}, fmt.Errorf("adjtimex: %w", err)
+		return checks.Clock{}, fmt.Errorf("adjtimex: %w", err)
 	}
 
-	return checks.KernelClock{
+	return checks.Clock{
 		Synchronized: state != unix.TIME_ERROR && timex.Status&unix.STA_UNSYNC == 0,
 		MaxError:     time.Duration(timex.Maxerror) * time.Microsecond,
 	}, nil

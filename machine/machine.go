@@ -59,10 +59,10 @@ func (offlineMachine) Hostname() (string, error)              { return "", errNo
 func (offlineMachine) Architecture() string                   { return "" }
 func (offlineMachine) CPUs(context.Context) (int, error)      { return 0, errNotRunning }
 func (offlineMachine) Memory(context.Context) (uint64, error) { return 0, errNotRunning }
-func (offlineMachine) Clock() (checks.KernelClock, error)     { return checks.KernelClock{}, errNotRunning }
+func (offlineMachine) Clock() (checks.Clock, error)           { return checks.Clock{}, errNotRunning }
 
-func (offlineMachine) Usage(context.Context, string) (checks.DiskUsage, error) {
-	return checks.DiskUsage{}, errNotRunning
+func (offlineMachine) Usage(context.Context, string) (checks.Usage, error) {
+	return checks.Usage{}, errNotRunning
 }
 
 func (offlineMachine) Listeners(context.Context) ([]checks.Listener, error) {

@@ -59,7 +59,7 @@ func (Net) Lookup(ctx context.Context, name string) ([]netip.Addr, error) {
 }
 
 // Ping sends count ICMP echo requests and waits for the replies until ctx ends. A missing reply is not an error.
-func (Net) Ping(ctx context.Context, address netip.Addr, count int) (checks.PingResult, error) {
+func (Net) Ping(ctx context.Context, address netip.Addr, count int) (checks.Echo, error) {
 	started := time.Now()
 	ping, err := path.Ping(ctx, address, count)
 	logNetworkOperation(ctx, "ping ended", address.String(), started, err,
@@ -68,7 +68,7 @@ func (Net) Ping(ctx context.Context, address netip.Addr, count int) (checks.Ping
 }
 
 // Trace returns the routers on the way to address.
-func (Net) Trace(ctx context.Context, address netip.Addr) (checks.TraceResult, error) {
+func (Net) Trace(ctx context.Context, address netip.Addr) (checks.Path, error) {
 	started := time.Now()
 	trace, err := path.Trace(ctx, address)
 	logNetworkOperation(ctx, "trace ended", address.String(), started, err,
@@ -77,7 +77,7 @@ func (Net) Trace(ctx context.Context, address netip.Addr) (checks.TraceResult, e
 }
 
 // PathMTU returns the size of the largest packet, up to limit bytes, that reaches address without fragmentation.
-func (Net) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.PathMTU, error) {
+func (Net) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.MTU, error) {
 	started := time.Now()
 	mtu, err := path.DiscoverMTU(ctx, address, limit)
 
@@ -85,7 +85,7 @@ func (Net) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.P
 	// hole. Echo replies are not limited, so a ping of the full size can still prove that the path is good.
 	isInconclusive := errors.Is(err, path.ErrNoReply) || mtu.BlackHole
 	if isInconclusive && isLargePingAnswered(ctx, address, limit) {
-		mtu, err = checks.PathMTU{Bytes: limit}, nil
+		mtu, err = checks.MTU{Bytes: limit}, nil
 	}
 
 	logNetworkOperation(ctx, "path MTU search ended", address.String(), started, err,

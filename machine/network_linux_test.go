@@ -166,7 +166,7 @@ func TestPing(t *testing.T) {
 
 		echo, err = Net{}.Ping(shortContext(t), deadAddress, 3)
 		require.NoError(t, err)
-		require.Equal(t, checks.PingResult{Sent: 3}, echo)
+		require.Equal(t, checks.Echo{Sent: 3}, echo)
 	})
 }
 
@@ -193,7 +193,7 @@ func TestPingWithoutRoute(t *testing.T) {
 	netsim.Start(t, netsim.Network{})
 	echo, err := Net{}.Ping(t.Context(), netip.MustParseAddr("192.0.2.1"), 3)
 	require.NoError(t, err)
-	require.Equal(t, checks.PingResult{Sent: 3, Stop: "network unreachable"}, echo)
+	require.Equal(t, checks.Echo{Sent: 3, Stop: "network unreachable"}, echo)
 }
 
 // runWithBothPingSockets runs a test with a raw socket, and again as an ordinary user with a datagram socket.
@@ -218,7 +218,7 @@ func TestPingImpostor(t *testing.T) {
 	runWithBothPingSockets(t, netsim.Network{Impostor: netip.MustParseAddr("10.77.1.99")}, func(t *testing.T) {
 		echo, err := Net{}.Ping(shortContext(t), deadAddress, 3)
 		require.NoError(t, err)
-		require.Equal(t, checks.PingResult{Sent: 3}, echo)
+		require.Equal(t, checks.Echo{Sent: 3}, echo)
 		echo, err = Net{}.Ping(t.Context(), liveAddress, 3)
 		require.NoError(t, err)
 		require.Equal(t, 3, echo.Received)
@@ -232,7 +232,7 @@ func TestPingNotDelivered(t *testing.T) {
 		runWithBothPingSockets(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: code}, func(t *testing.T) {
 			echo, err := Net{}.Ping(t.Context(), liveAddress, 3)
 			require.NoError(t, err)
-			require.Equal(t, checks.PingResult{Sent: 3, Stop: reason, By: netip.MustParseAddr("10.76.2.1")}, echo)
+			require.Equal(t, checks.Echo{Sent: 3, Stop: reason, By: netip.MustParseAddr("10.76.2.1")}, echo)
 		})
 	}
 }
@@ -242,7 +242,7 @@ func TestPingGarbage(t *testing.T) {
 	runWithBothPingSockets(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: 1, Garbage: 4}, func(t *testing.T) {
 		echo, err := Net{}.Ping(shortContext(t), liveAddress, 1)
 		require.NoError(t, err)
-		require.Equal(t, checks.PingResult{Sent: 1, Stop: "host unreachable", By: netip.MustParseAddr("10.76.2.1")}, echo)
+		require.Equal(t, checks.Echo{Sent: 1, Stop: "host unreachable", By: netip.MustParseAddr("10.76.2.1")}, echo)
 	})
 }
 
@@ -253,7 +253,7 @@ func TestPingHalfWay(t *testing.T) {
 	defer cancel()
 	echo, err := Net{}.Ping(ctx, deadAddress, 3)
 	require.NoError(t, err)
-	require.Equal(t, checks.PingResult{Sent: 1}, echo)
+	require.Equal(t, checks.Echo{Sent: 1}, echo)
 }
 
 func TestPingInterrupted(t *testing.T) {
@@ -269,7 +269,7 @@ func TestPathMTUByPing(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, NoUDP: true})
 	mtu, err := Net{}.PathMTU(shortContext(t), liveAddress, 1500)
 	require.NoError(t, err)
-	require.Equal(t, checks.PathMTU{Bytes: 1500}, mtu)
+	require.Equal(t, checks.MTU{Bytes: 1500}, mtu)
 }
 
 // A host that has reached its rate limit for ICMP errors is not mistaken for a black hole.
@@ -277,7 +277,7 @@ func TestPathMTUOfALimitedHost(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, Limited: 1280})
 	mtu, err := Net{}.PathMTU(shortContext(t), liveAddress, 1500)
 	require.NoError(t, err)
-	require.Equal(t, checks.PathMTU{Bytes: 1500}, mtu)
+	require.Equal(t, checks.MTU{Bytes: 1500}, mtu)
 }
 
 func TestPathMTUUnknown(t *testing.T) {

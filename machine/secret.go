@@ -15,7 +15,7 @@ const maxSecretFileBytes = 4 << 10
 // ReadSecret returns the credential to which ref refers: an environment variable, or the first line of a file.
 // Its errors never contain any part of the credential.
 func ReadSecret(ref platform.SecretRef) (string, error) {
-	if err := ref.Check(); err != nil {
+	if err := ref.Validate(); err != nil {
 		return "", err
 	}
 	if ref.File != "" {
@@ -32,7 +32,7 @@ func ReadSecret(ref platform.SecretRef) (string, error) {
 // readSecretFile returns the first line of a file, without invisible characters at its ends.
 // It refuses a file that every user may access.
 func readSecretFile(path string) (string, error) {
-	file, err := text.Open(path)
+	file, err := text.OpenRegularFile(path)
 	if err != nil {
 		return "", err
 	}
@@ -46,16 +46,16 @@ func readSecretFile(path string) (string, error) {
 		return "", fmt.Errorf("%s is accessible to every user of this machine: chmod o= %s", path, path)
 	}
 
-	content, err := text.Read(path, file, maxSecretFileBytes)
+	content, err := text.ReadLimited(path, file, maxSecretFileBytes)
 	if err != nil {
 		return "", err
 	}
-	content = text.Decode(content)
-	if flaw, _ := text.Encoding(content); flaw.Encoding != "" {
-		return "", flaw.In(path)
+	content = text.DecodeToUTF8(content)
+	if flaw, _ := text.FindFileEncodingProblem(content); flaw.Encoding != "" {
+		return "", flaw.AsFileError(path)
 	}
 
-	firstLine, _, _ := strings.Cut(text.Newlines(content), "\n")
+	firstLine, _, _ := strings.Cut(text.NormalizeNewlines(content), "\n")
 	secret := strings.TrimFunc(firstLine, text.IsInvisible)
 	if secret == "" {
 		return "", fmt.Errorf("the first line of %s is empty", path)

@@ -106,7 +106,7 @@ func componentsFromPackages(installed []string) []platform.Component {
 		communityEditionName := strings.TrimSuffix(name, "-advanced") + "-ce"
 		return slices.Contains(installed, name) || slices.Contains(installed, communityEditionName)
 	}
-	database, _ := platform.Database.Info()
+	database, _ := platform.ComponentDatabase.Info()
 
 	var components []platform.Component
 	for _, info := range platform.Components {
@@ -115,9 +115,9 @@ func componentsFromPackages(installed []string) []platform.Component {
 		// zextras/sps-carbonio-ha-ansible-setup).
 		var isPresent bool
 		switch info.Component {
-		case platform.Database:
+		case platform.ComponentDatabase:
 			isPresent = hasPostgresServer(installed)
-		case platform.DBConnector:
+		case platform.ComponentDBConnector:
 			isPresent = !hasPostgresServer(installed) && slices.ContainsFunc(database.Packages, isInstalled)
 		default:
 			isPresent = slices.ContainsFunc(info.Packages, isInstalled)
@@ -129,7 +129,7 @@ func componentsFromPackages(installed []string) []platform.Component {
 	}
 
 	if len(components) == 0 {
-		return []platform.Component{platform.Every}
+		return []platform.Component{platform.ComponentAny}
 	}
 	return components
 }

@@ -42,20 +42,20 @@ func TestComponents(t *testing.T) {
 		"before the installation": {[]string{"postgresql-16", "python3", "postfix"}, nil},
 		"a mailstore with its database connector": {
 			[]string{"carbonio-appserver", "carbonio-files-db", "carbonio-mailbox-db", "service-discover-agent"},
-			[]platform.Component{platform.DBConnector, platform.Mailstore},
+			[]platform.Component{platform.ComponentDBConnector, platform.ComponentMailstore},
 		},
 		"a database with the -db packages": {
 			[]string{"carbonio-files-db", "postgresql-16", "service-discover-agent"},
-			[]platform.Component{platform.Database},
+			[]platform.Component{platform.ComponentDatabase},
 		},
 		"a database under Patroni, its connectors moved away": {
 			[]string{"patroni", "postgresql16-server", "service-discover-agent"},
-			[]platform.Component{platform.Database},
+			[]platform.Component{platform.ComponentDatabase},
 		},
-		"a node of Kafka alone": {[]string{"service-discover-agent"}, []platform.Component{platform.Every}},
+		"a node of Kafka alone": {[]string{"service-discover-agent"}, []platform.Component{platform.ComponentAny}},
 		"core": {
 			[]string{"carbonio-directory-server", "carbonio-message-broker", "service-discover-server"},
-			[]platform.Component{platform.Directory, platform.Mesh},
+			[]platform.Component{platform.ComponentDirectory, platform.ComponentMesh},
 		},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, test.want, componentsFromPackages(test.installed)) })
@@ -70,7 +70,7 @@ func TestInstalled(t *testing.T) {
 
 	got, err := InstalledComponents(t.Context(), host)
 	require.NoError(t, err)
-	require.Equal(t, []platform.Component{platform.MTA}, got)
+	require.Equal(t, []platform.Component{platform.ComponentMTA}, got)
 
 	host.Run = checkstest.FakeCommands(nil)
 	_, err = InstalledComponents(t.Context(), host)

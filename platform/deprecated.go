@@ -390,14 +390,11 @@ type Rule = ReachabilityRule
 // Deprecated: Use [ReachabilityRules].
 var Rules = ReachabilityRules
 
-// Deprecated: Use [SizingProfile].
-type Profile = SizingProfile
-
 // Deprecated: Use [DefaultSizingProfiles].
 var Profiles = DefaultSizingProfiles
 
 // Deprecated: Use [SizingProfileFor].
-func ProfileFor(profiles []SizingProfile, n Node, t Topology) SizingProfile {
+func ProfileFor(profiles []Profile, n Node, t Topology) Profile {
 	return SizingProfileFor(profiles, n, t)
 }
 

@@ -31,14 +31,14 @@ func TestParseRelease(t *testing.T) {
 }
 
 func TestSizingProfileFor(t *testing.T) {
-	profileFor := func(n Node, t Topology) SizingProfile { return SizingProfileFor(DefaultSizingProfiles, n, t) }
+	profileFor := func(n Node, t Topology) Profile { return SizingProfileFor(DefaultSizingProfiles, n, t) }
 	mail := Node{Name: "mbox1", Components: []Component{ComponentMailstore, ComponentDBConnector}}
 	both := Node{Name: "both", Components: []Component{ComponentMTA, ComponentMailstore}}
 	none := Node{Name: "none"}
 	t15 := Topology{Nodes: []Node{mail, both, none}}
 
 	got := profileFor(mail, t15)
-	assert.Equal(t, SizingProfile{Name: "mailstore", CPUs: 4, MemoryGB: 16, DiskGB: 30}, got)
+	assert.Equal(t, Profile{Name: "mailstore", CPUs: 4, MemoryGB: 16, DiskGB: 30}, got)
 	assert.Equal(t, "MTA and proxy, mailstore", profileFor(both, t15).Name)
 	assert.EqualValues(t, 16, profileFor(both, t15).MemoryGB, "the larger of the two")
 	assert.Zero(t, profileFor(none, t15))

@@ -1,8 +1,8 @@
 package platform
 
-// A SizingProfile is the minimum hardware for a node that has any of the profile's components.
+// A Profile is the minimum hardware for a node that has any of the profile's components.
 // A profile without components applies to a single server.
-type SizingProfile struct {
+type Profile struct {
 	Name       string      `yaml:"name" json:"name"`
 	Components []Component `yaml:"components" json:"components"`
 	CPUs       int         `yaml:"cpus" json:"cpus"`
@@ -14,7 +14,7 @@ type SizingProfile struct {
 
 // DefaultSizingProfiles holds the minimum hardware given in earlier editions of the Carbonio manual.
 // The current manual gives no figures, because sizing is now agreed with Zextras.
-var DefaultSizingProfiles = []SizingProfile{
+var DefaultSizingProfiles = []Profile{
 	// The single-server figures are from the Carbonio manual's Scenario Single Server (2024-2025).
 	{
 		Name:       "single server",
@@ -79,8 +79,8 @@ var DefaultSizingProfiles = []SizingProfile{
 
 // SizingProfileFor returns the minimum hardware for a node. For each resource, that is the largest value among the
 // profiles that apply to the node. The name of the result lists those profiles.
-func SizingProfileFor(profiles []SizingProfile, node Node, topology Topology) SizingProfile {
-	var combined SizingProfile
+func SizingProfileFor(profiles []Profile, node Node, topology Topology) Profile {
+	var combined Profile
 	for _, profile := range profiles {
 		if !profile.appliesTo(node, topology) {
 			continue
@@ -99,7 +99,7 @@ func SizingProfileFor(profiles []SizingProfile, node Node, topology Topology) Si
 
 // appliesTo reports whether the profile sets a minimum for the node.
 // If the node is the whole platform, only profiles without components apply.
-func (p SizingProfile) appliesTo(node Node, topology Topology) bool {
+func (p Profile) appliesTo(node Node, topology Topology) bool {
 	if len(topology.Nodes) == 1 {
 		return len(p.Components) == 0
 	}

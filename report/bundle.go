@@ -16,7 +16,7 @@ import (
 
 // WriteBundle writes a support bundle as a compressed tar archive. Its one directory holds the report as text and
 // as JSON, each node's observations in the format that "carbonio-check judge" reads, and their checksums.
-func WriteBundle(w io.Writer, report Report, runs []runner.NodeRun) error {
+func WriteBundle(w io.Writer, report Report, runs []runner.Node) error {
 	compressor := gzip.NewWriter(w)
 	bundle := bundleWriter{
 		archive: tar.NewWriter(compressor),

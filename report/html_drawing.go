@@ -16,13 +16,13 @@ var platformTiers = []struct {
 	title      string
 	components []platform.Component
 }{
-	{"Access", []platform.Component{platform.Proxy, platform.MTA, platform.Video}},
+	{"Access", []platform.Component{platform.ComponentProxy, platform.ComponentMTA, platform.ComponentVideo}},
 	{"Applications", []platform.Component{
-		platform.Files, platform.Docs, platform.Tasks, platform.Preview, platform.Chats,
+		platform.ComponentFiles, platform.ComponentDocs, platform.ComponentTasks, platform.ComponentPreview, platform.ComponentChats,
 	}},
-	{"Mailstores", []platform.Component{platform.Mailstore}},
+	{"Mailstores", []platform.Component{platform.ComponentMailstore}},
 	{"Data", []platform.Component{
-		platform.Database, platform.Directory, platform.Replica, platform.Mesh, platform.Kafka, platform.ZooKeeper,
+		platform.ComponentDatabase, platform.ComponentDirectory, platform.ComponentDirectoryReplica, platform.ComponentMesh, platform.ComponentKafka, platform.ComponentZooKeeper,
 	}},
 	{"Other nodes", nil},
 }

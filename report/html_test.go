@@ -38,14 +38,14 @@ func clusteredReport() Report {
 		newFinding(checks.Fail, "postgres.replicas", fqdn("svc2"), "%s is behind", fqdn("svc2")).WithMeasurement(&checks.Metric{Name: "postgres_lag_bytes"}, 3<<30),
 	)
 	r := s.report(Options{})
-	data := []string{platform.Database.Title(), platform.Directory.Title(), platform.Kafka.Title()}
+	data := []string{platform.ComponentDatabase.Title(), platform.ComponentDirectory.Title(), platform.ComponentKafka.Title()}
 	r.Platform = Platform{
 		Nodes: []Node{
 			{fqdn("svc1"), data},
 			{fqdn("svc2"), data},
 			{fqdn("svc3"), data},
-			{fqdn("mta1"), []string{platform.MTA.Title()}},
-			{fqdn("mbox1"), []string{platform.Mailstore.Title()}},
+			{fqdn("mta1"), []string{platform.ComponentMTA.Title()}},
+			{fqdn("mbox1"), []string{platform.ComponentMailstore.Title()}},
 			{Name: fqdn("spare")},
 		},
 		Clusters: []Cluster{

@@ -19,9 +19,9 @@ func TestObservationsSchema(t *testing.T) {
 	schema := schematest.CompileClosed(t, "../docs/observations.schema.json")
 	target := checks.Target[json.RawMessage]{Name: "mbox1:9092", Node: "mbox1", Address: "10.0.0.7:9092", Ask: json.RawMessage(`{"tcp":[9092]}`)}
 	node := runner.Node{
-		Run:     runner.Run{ID: "1", Tool: "0.2", Started: time.Unix(0, 0).UTC(), Took: time.Second},
+		Run:     runner.RunInfo{ID: "1", Tool: "0.2", Started: time.Unix(0, 0).UTC(), Took: time.Second},
 		Scope:   checks.Scope{Vantages: []checks.Vantage{{Node: fqdn("svc1")}}},
-		Planned: runner.Planned{"network.ports": {{Name: "mbox1:9092", Node: "mbox1", Address: "10.0.0.7:9092"}}},
+		Planned: runner.PlannedTargets{"network.ports": {{Name: "mbox1:9092", Node: "mbox1", Address: "10.0.0.7:9092"}}},
 		Observations: []checks.Observation{{
 			Subject: "network", Kind: "ports", Vantage: fqdn("svc1"), At: time.Unix(0, 0).UTC(), Took: time.Second, Target: target,
 			Data: json.RawMessage(`{"open":true}`), Unseen: &checks.ProbeError{Code: checks.CodeTimeout, Words: "5s"},
@@ -29,7 +29,7 @@ func TestObservationsSchema(t *testing.T) {
 	}
 
 	var b bytes.Buffer
-	require.NoError(t, runner.Write(&b, node))
+	require.NoError(t, runner.WriteObservations(&b, node))
 	lines := strings.Split(strings.TrimSpace(b.String()), "\n")
 	require.Len(t, lines, 5)
 

@@ -72,17 +72,17 @@ func TestExitCode(t *testing.T) {
 		cut      bool
 		exit     int
 	}{
-		{verdict: runner.NothingChecked, exit: 3},
-		{verdict: runner.Ready, statuses: "pass skip", exit: 0},
-		{verdict: runner.Passed, statuses: "pass", exit: 0},
-		{verdict: runner.Ready, statuses: "pass warn", exit: 0},
-		{verdict: runner.Ready, statuses: "pass warn", options: Options{FailOnWarn: true}, exit: 4},
-		{verdict: runner.Ready, statuses: "pass", options: Options{FailOnWarn: true}, exit: 0},
-		{verdict: runner.Undetermined, statuses: "pass warn unknown", options: Options{FailOnWarn: true}, exit: 3},
-		{verdict: runner.NotReady, statuses: "pass warn unknown fail", options: Options{FailOnWarn: true}, exit: 1},
-		{verdict: runner.Failed, statuses: "fail", exit: 1},
-		{verdict: runner.Undetermined, statuses: "pass", cut: true, exit: 130},
-		{verdict: runner.NotReady, statuses: "fail", cut: true, exit: 130},
+		{verdict: runner.VerdictNothingChecked, exit: 3},
+		{verdict: runner.VerdictReady, statuses: "pass skip", exit: 0},
+		{verdict: runner.VerdictPassed, statuses: "pass", exit: 0},
+		{verdict: runner.VerdictReady, statuses: "pass warn", exit: 0},
+		{verdict: runner.VerdictReady, statuses: "pass warn", options: Options{FailOnWarn: true}, exit: 4},
+		{verdict: runner.VerdictReady, statuses: "pass", options: Options{FailOnWarn: true}, exit: 0},
+		{verdict: runner.VerdictUndetermined, statuses: "pass warn unknown", options: Options{FailOnWarn: true}, exit: 3},
+		{verdict: runner.VerdictNotReady, statuses: "pass warn unknown fail", options: Options{FailOnWarn: true}, exit: 1},
+		{verdict: runner.VerdictFailed, statuses: "fail", exit: 1},
+		{verdict: runner.VerdictUndetermined, statuses: "pass", cut: true, exit: 130},
+		{verdict: runner.VerdictNotReady, statuses: "fail", cut: true, exit: 130},
 	} {
 		s := scenario{run: newRun("svc1"), verdict: c.verdict}
 		s.run.Interrupted = c.cut
@@ -187,7 +187,7 @@ func TestOwnStatus(t *testing.T) {
 		Why:     "w",
 		Manual:  "m",
 		Remedy:  checks.Run("fix"),
-		Sources: []platform.Source{platform.Policy},
+		Sources: []platform.Source{platform.SourcePolicy},
 		Probes:  probes,
 	}
 

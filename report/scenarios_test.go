@@ -27,16 +27,16 @@ type scenario struct {
 
 // report returns the scenario's report. Unless the scenario sets a verdict, it is derived from the findings.
 func (s scenario) report(opts Options) Report {
-	j := runner.Judgement{Findings: s.findings, Verdict: runner.NothingChecked, Coverage: s.coverage, Modules: catalogue().Modules()}
+	j := runner.Judgement{Findings: s.findings, Verdict: runner.VerdictNothingChecked, Coverage: s.coverage, Modules: catalogue().Modules()}
 
 	for _, f := range s.findings {
 		switch {
 		case f.Status == checks.Fail:
-			j.Verdict = runner.NotReady
-		case f.Status == checks.Unknown && j.Verdict != runner.NotReady, s.run.Interrupted && j.Verdict != runner.NotReady:
-			j.Verdict = runner.Undetermined
-		case f.Status != checks.Skip && j.Verdict == runner.NothingChecked:
-			j.Verdict = runner.Ready
+			j.Verdict = runner.VerdictNotReady
+		case f.Status == checks.Unknown && j.Verdict != runner.VerdictNotReady, s.run.Interrupted && j.Verdict != runner.VerdictNotReady:
+			j.Verdict = runner.VerdictUndetermined
+		case f.Status != checks.Skip && j.Verdict == runner.VerdictNothingChecked:
+			j.Verdict = runner.VerdictReady
 		}
 	}
 
@@ -99,7 +99,7 @@ func newFinding(status checks.Status, id, target, format string, args ...any) ch
 		Took: 12 * time.Millisecond,
 	}
 	if status == checks.Fail || status == checks.Warn {
-		f.Sources = []platform.Source{platform.Requirements.On("network")}
+		f.Sources = []platform.Source{platform.SourceManualRequirements.WithDetail("network")}
 	}
 	return f
 }
@@ -140,7 +140,7 @@ func newRun(vantages ...string) RunInfo {
 	}
 	for _, v := range vantages {
 		r.Vantages = append(r.Vantages, checks.Vantage{
-			Node: fqdn(v), Phase: checks.Preinstall, Release: platform.R26_6, ReleaseFrom: "/opt/zextras/.version",
+			Node: fqdn(v), Phase: checks.Preinstall, Release: platform.Release26_6, ReleaseFrom: "/opt/zextras/.version",
 			OS: checks.OS{ID: "ubuntu", Version: "24.04", Codename: "noble", Like: "debian", Pretty: "Ubuntu 24.04.1 LTS"},
 		})
 	}
@@ -183,7 +183,7 @@ func faultsScenario() scenario {
 	s.pass("inventory.groups", 9)
 	s.add(checks.Finding{
 		Check: fakeCheck("inventory.redundancy"), Target: "videoServers", Status: checks.Warn,
-		Message: checks.Textf("%s has one node: meetings stop with it", "videoServers"), Sources: []platform.Source{platform.ScenarioHA},
+		Message: checks.Textf("%s has one node: meetings stop with it", "videoServers"), Sources: []platform.Source{platform.SourceManualScenarioHA},
 		Remedy: checks.Advise("name a second node in [videoServers]"),
 	})
 
@@ -265,7 +265,7 @@ func fleetScenario() scenario {
 	}
 
 	s.add(checks.Finding{
-		Check: fakeCheck("inventory.brokers"), Target: "svc3.example.com", Status: checks.Fail, Sources: []platform.Source{platform.KafkaDocs},
+		Check: fakeCheck("inventory.brokers"), Target: "svc3.example.com", Status: checks.Fail, Sources: []platform.Source{platform.SourceKafkaDocs},
 		Message: checks.Textf("%s has broker_id=4, and the three must be 1, 2, 3", fqdn("svc3")), Remedy: checks.Advise("broker_id=3 in [kafka]"),
 	})
 
@@ -322,7 +322,7 @@ func nothingCheckedScenario() scenario {
 
 // subsetScenario returns a run of selected checks, one of which lacks a required setting.
 func subsetScenario() scenario {
-	s := scenario{run: newRun("svc1"), verdict: runner.Passed, coverage: runner.Coverage{Asked: 2, Looked: 1, Skipped: map[string]int{"not configured: --canary": 1}}}
+	s := scenario{run: newRun("svc1"), verdict: runner.VerdictPassed, coverage: runner.Coverage{Asked: 2, Looked: 1, Skipped: map[string]int{"not configured: --canary": 1}}}
 	s.run.Asked = []string{"directory"}
 	s.pass("directory.csn", 1)
 	s.add(newFinding(checks.Skip, "directory.canary", "", "not configured: --canary"))
@@ -332,7 +332,7 @@ func subsetScenario() scenario {
 // notesScenario returns a platform with mixed releases and a truncated observations file.
 func notesScenario() scenario {
 	s := scenario{run: newRun("svc1", "svc2", "svc3")}
-	s.run.Vantages[1].Release = platform.R25_9
+	s.run.Vantages[1].Release = platform.Release25_9
 	s.run.Notes = []string{"svc2.json: the observations of svc2.example.com: it is truncated: its last line is missing"}
 	s.pass("hosts.syntax", 5)
 	s.add(withVantage("svc2", newUnknown("hosts.nodes", "", "the observations of svc2.example.com are not whole")))
@@ -341,7 +341,7 @@ func notesScenario() scenario {
 
 // waiversScenario returns a platform with waived findings.
 func waiversScenario() scenario {
-	s := scenario{run: newRun("svc1"), verdict: runner.Ready}
+	s := scenario{run: newRun("svc1"), verdict: runner.VerdictReady}
 	day, night := parseDate("2027-01-31"), parseDate("2026-07-01T22:00+02:00")
 	s.pass("hosts.syntax", 5)
 	ports := newFinding(checks.Fail, "system.ports", "25/tcp", "port 25/tcp is held by master").WithRemedy(checks.Run("systemctl disable --now postfix"))

@@ -20,7 +20,7 @@ func Read(name string, content []byte) (Report, error) {
 		return stored, fmt.Errorf("%s: %w", name, err)
 	}
 	// One type decodes every known version, because versions have only gained fields.
-	if _, err := platform.VersionOf(stored.Schema, Schema); err != nil {
+	if _, err := platform.ParseSchemaVersion(stored.Schema, Schema); err != nil {
 		return stored, fmt.Errorf("%s: %w", name, err)
 	}
 

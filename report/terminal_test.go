@@ -85,20 +85,20 @@ func TestTTYVerdict(t *testing.T) {
 		return strings.Split(render(t, terminalWriter(terminal.Terminal{Width: 120}), s.report(options)), "\n")[2]
 	}
 
-	require.Equal(t, "NOT READY: 3 causes, 2 warnings, 4 passed   2.1 s", of(runner.NotReady, "fail fail fail warn warn pass pass pass pass skip", Options{}, false))
-	require.Equal(t, "READY: 1 warning, 1 passed   2.1 s", of(runner.Ready, "pass warn", Options{}, false))
-	require.Equal(t, "READY: 1 warning (--fail-on warn), 1 passed   2.1 s", of(runner.Ready, "pass warn", Options{FailOnWarn: true}, false))
-	require.Equal(t, "UNDETERMINED: 1 unknown, 1 passed   2.1 s", of(runner.Undetermined, "pass unknown", Options{}, false))
-	require.Equal(t, "UNDETERMINED: 1 passed   2.1 s, interrupted", of(runner.Undetermined, "pass", Options{}, true))
-	require.Equal(t, "NOTHING CHECKED: nothing was requested   2.1 s", of(runner.NothingChecked, "", Options{}, false))
+	require.Equal(t, "NOT READY: 3 causes, 2 warnings, 4 passed   2.1 s", of(runner.VerdictNotReady, "fail fail fail warn warn pass pass pass pass skip", Options{}, false))
+	require.Equal(t, "READY: 1 warning, 1 passed   2.1 s", of(runner.VerdictReady, "pass warn", Options{}, false))
+	require.Equal(t, "READY: 1 warning (--fail-on warn), 1 passed   2.1 s", of(runner.VerdictReady, "pass warn", Options{FailOnWarn: true}, false))
+	require.Equal(t, "UNDETERMINED: 1 unknown, 1 passed   2.1 s", of(runner.VerdictUndetermined, "pass unknown", Options{}, false))
+	require.Equal(t, "UNDETERMINED: 1 passed   2.1 s, interrupted", of(runner.VerdictUndetermined, "pass", Options{}, true))
+	require.Equal(t, "NOTHING CHECKED: nothing was requested   2.1 s", of(runner.VerdictNothingChecked, "", Options{}, false))
 }
 
 // Before an upgrade, the verdict says whether the platform is fit for it.
 func TestTTYUpgrade(t *testing.T) {
 	for verdict, want := range map[runner.Verdict]string{
-		runner.Ready:        "FIT TO UPGRADE to 26.6: 1 passed",
-		runner.NotReady:     "NOT FIT TO UPGRADE to 26.6: 1 passed",
-		runner.Undetermined: "UNDETERMINED: 1 passed",
+		runner.VerdictReady:        "FIT TO UPGRADE to 26.6: 1 passed",
+		runner.VerdictNotReady:     "NOT FIT TO UPGRADE to 26.6: 1 passed",
+		runner.VerdictUndetermined: "UNDETERMINED: 1 passed",
 	} {
 		s := scenario{run: newRun("svc1"), verdict: verdict}
 		s.run.Upgrade, s.run.Unexamined = "26.6", []string{"whether backups can be restored"}
@@ -253,8 +253,8 @@ func TestHeaderCountsTheNodesItDescribes(t *testing.T) {
 	node := func(phase checks.Phase, release platform.Release, from string) checks.Vantage {
 		return checks.Vantage{Node: "n", Phase: phase, Release: release, ReleaseFrom: from}
 	}
-	old, young := node(checks.Health, platform.R25_6, "a file"), node(checks.Preinstall, platform.R26_6, "--release")
-	flagged := node(checks.Health, platform.R25_6, "--release")
+	old, young := node(checks.Health, platform.Release25_6, "a file"), node(checks.Preinstall, platform.Release26_6, "--release")
+	flagged := node(checks.Health, platform.Release25_6, "--release")
 	for want, vantages := range map[string][]checks.Vantage{
 		"installed (a file)":            {old, old},
 		"installed":                     {old, flagged},

@@ -73,7 +73,7 @@ func PredictSkipReasons(
 	plan := NewPlan(ctx, suite, selection, scope, host, options.withDefaults().Timeout)
 	self := newVantageNode(scope, scope.Self())
 
-	merged, err := Merge([]NodeRun{{
+	merged, err := Merge([]Node{{
 		Asked:        selection,
 		Scope:        scope,
 		Planned:      plan.Targets(),

@@ -54,14 +54,11 @@ func (s Selection) Skipped() []string { return s.SkippedNames() }
 // Deprecated: Use [AllSubjects].
 const All = AllSubjects
 
-// Deprecated: Use [NodeRun].
-type Node = NodeRun
+// Deprecated: Use [Node.ApplyRetry].
+func (n *Node) Retried(later Node) { n.ApplyRetry(later) }
 
-// Deprecated: Use [NodeRun.ApplyRetry].
-func (n *NodeRun) Retried(later NodeRun) { n.ApplyRetry(later) }
-
-// Deprecated: Use [NodeRun.UpdateObservations].
-func (n *NodeRun) Renew(later NodeRun) { n.UpdateObservations(later) }
+// Deprecated: Use [Node.UpdateObservations].
+func (n *Node) Renew(later Node) { n.UpdateObservations(later) }
 
 // Deprecated: Use [MergedRun.UnknownMaintenanceNodeNotes].
 func (r MergedRun) Misnamed() []string { return r.UnknownMaintenanceNodeNotes() }
@@ -108,7 +105,7 @@ type Trailer = FileTrailer
 type Run = RunInfo
 
 // Deprecated: Use [WriteObservations].
-func Write(w io.Writer, n NodeRun) error { return WriteObservations(w, n) }
+func Write(w io.Writer, n Node) error { return WriteObservations(w, n) }
 
 // Deprecated: Use [KindPlanFailure].
 const KindPlan = KindPlanFailure

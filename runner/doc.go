@@ -26,7 +26,7 @@
 //
 // # File
 //
-// A [NodeRun] holds everything that one node observed. [WriteObservations] stores it as JSON Lines, and a [Reader]
+// A [Node] holds everything that one node observed. [WriteObservations] stores it as JSON Lines, and a [Reader]
 // loads it, upgrading the formats of earlier releases on the way. The file begins with its plan and ends with a
 // digest, so the reader can tell a truncated file from a modified one, and knows which observations are missing.
 // See file_write.go, file_read.go, deduplicate.go and released.go.

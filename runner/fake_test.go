@@ -102,9 +102,9 @@ func withAllProbesPlanned(suite checks.Suite, r MergedRun) MergedRun {
 			planned[m.Name+"."+l.Name()] = nil
 		}
 	}
-	r.nodes = map[string]NodeRun{}
+	r.nodes = map[string]Node{}
 	for _, v := range r.Scope.Vantages {
-		r.nodes[v.Node] = NodeRun{Asked: r.Asked, Planned: planned}
+		r.nodes[v.Node] = Node{Asked: r.Asked, Planned: planned}
 	}
 	return r
 }

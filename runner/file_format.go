@@ -71,8 +71,8 @@ type RunInfo struct {
 	Interrupted bool          `json:"interrupted,omitempty"`
 }
 
-// A NodeRun holds everything that one node observed in one run. It is the content of an observations file.
-type NodeRun struct {
+// A Node holds everything that one node observed in one run. It is the content of an observations file.
+type Node struct {
 	Run   RunInfo
 	Asked Selection    // the checks that were selected on this node
 	Scope checks.Scope // the scope, with this node as its only vantage
@@ -92,7 +92,7 @@ type NodeRun struct {
 }
 
 // Name returns the name of the node that ran the probes.
-func (n NodeRun) Name() string { return n.Scope.Self().Node }
+func (n Node) Name() string { return n.Scope.Self().Node }
 
 // UserSettings returns the settings that differ from their defaults, by key and encoded as JSON.
 func UserSettings(suite checks.Suite, scope checks.Scope) map[string]json.RawMessage {

@@ -14,17 +14,17 @@ import (
 const maxNameBytes = 255
 
 // parseHeader returns the run that a header line describes, still without topology and observations.
-func parseHeader(line []byte) (NodeRun, error) {
+func parseHeader(line []byte) (Node, error) {
 	if err := validateSchema(line); err != nil {
-		return NodeRun{}, err
+		return Node{}, err
 	}
 
 	var header FileHeader
 	if err := json.Unmarshal(line, &header); err != nil {
-		return NodeRun{}, unreadableHeaderError(err)
+		return Node{}, unreadableHeaderError(err)
 	}
 	if err := header.validate(); err != nil {
-		return NodeRun{}, unreadableHeaderError(err)
+		return Node{}, unreadableHeaderError(err)
 	}
 	header.Scope.Vantages[0].Node = normalizeNodeName(header.Node)
 
@@ -33,7 +33,7 @@ func parseHeader(line []byte) (NodeRun, error) {
 		planned[kind] = nil
 	}
 
-	return NodeRun{
+	return Node{
 		Run:      header.Run,
 		Asked:    header.selection(),
 		Scope:    header.Scope,
@@ -49,7 +49,7 @@ func validateSchema(line []byte) error {
 		return unreadableHeaderError(err)
 	}
 
-	version, err := platform.VersionOf(header.Schema, Schema)
+	version, err := platform.ParseSchemaVersion(header.Schema, Schema)
 	if err != nil {
 		return err
 	}

@@ -43,9 +43,9 @@ type Reader struct {
 // Damage within a node's section is recorded in that run's Fault, and does not affect other nodes. The error
 // describes damage that belongs to no node, and the readable runs are returned with it. The name is that of the
 // file, for use in messages.
-func (r *Reader) Read(name string, input io.Reader) ([]NodeRun, error) {
+func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 	parser := fileParser{Reader: r, fileName: name}
-	lines := bufio.NewReader(textfile.NewReader(input))
+	lines := bufio.NewReader(textfile.NewUTF8Reader(input))
 	blankLines := 0
 
 	for {
@@ -53,7 +53,7 @@ func (r *Reader) Read(name string, input io.Reader) ([]NodeRun, error) {
 		r.lineBuffer = line
 		parser.lineNumber++
 
-		if line = bytes.Trim(line, textfile.Mark+" \t\r\n"); len(line) > 0 {
+		if line = bytes.Trim(line, textfile.ByteOrderMark+" \t\r\n"); len(line) > 0 {
 			parser.parseLine(line)
 		} else {
 			blankLines++
@@ -115,7 +115,7 @@ type fileParser struct {
 	*Reader
 	fileName   string
 	lineNumber int
-	runs       []NodeRun
+	runs       []Node
 	fileErrors []error // the errors that belong to no node's section
 
 	// The remaining fields describe the current section.
@@ -141,7 +141,7 @@ func (p *fileParser) isInSection() bool { return p.state == sectionOpen || p.sta
 func (p *fileParser) hasReadNothing() bool { return len(p.runs) == 0 && len(p.fileErrors) == 0 }
 
 // currentRun returns the run whose section is being read.
-func (p *fileParser) currentRun() *NodeRun { return &p.runs[len(p.runs)-1] }
+func (p *fileParser) currentRun() *Node { return &p.runs[len(p.runs)-1] }
 
 // addFileError records an error that belongs to no node's section. A lineNumber of 0 means the whole file.
 func (p *fileParser) addFileError(lineNumber int, format string, args ...any) {
@@ -285,7 +285,7 @@ func (p *fileParser) parseTopology(line []byte) {
 			return
 		}
 		if topology.Inventory != nil {
-			topology.Inventory = topology.Inventory.Needed() // Releases up to 0.2.0 stored more of the inventory.
+			topology.Inventory = topology.Inventory.WithOnlyNeededValues() // Releases up to 0.2.0 stored more of the inventory.
 		}
 
 		p.lastTopology = topology

@@ -19,10 +19,10 @@ import (
 var testStart = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 // newNodeRun returns the run of a node that observed two targets.
-func newNodeRun(name string) NodeRun {
-	n := NodeRun{
+func newNodeRun(name string) Node {
+	n := Node{
 		Run:     RunInfo{ID: "run of " + name, Tool: "0.2", Started: testStart, Took: time.Second},
-		Scope:   checks.Scope{Release: platform.R25_6, Vantages: []checks.Vantage{{Node: name, Phase: checks.Preinstall, Release: platform.R25_6}}},
+		Scope:   checks.Scope{Release: platform.Release25_6, Vantages: []checks.Vantage{{Node: name, Phase: checks.Preinstall, Release: platform.Release25_6}}},
 		Planned: PlannedTargets{"m.look": {{Name: "t0", Node: "svc1", Address: "10.0.0.1:1"}, {Name: "t1"}}},
 	}
 	for _, t := range n.Planned["m.look"] {
@@ -34,7 +34,7 @@ func newNodeRun(name string) NodeRun {
 	return n
 }
 
-func writeFile(t testing.TB, nodes ...NodeRun) string {
+func writeFile(t testing.TB, nodes ...Node) string {
 	t.Helper()
 	var b bytes.Buffer
 	for _, n := range nodes {
@@ -43,7 +43,7 @@ func writeFile(t testing.TB, nodes ...NodeRun) string {
 	return b.String()
 }
 
-func readFile(t testing.TB, text string) []NodeRun {
+func readFile(t testing.TB, text string) []Node {
 	t.Helper()
 	nodes, err := new(Reader).Read("f", strings.NewReader(text))
 	require.NoError(t, err)
@@ -224,14 +224,14 @@ func TestReaderSharesIdenticalData(t *testing.T) {
 	one, two := newNodeRun("n1"), newNodeRun("n2")
 	common := json.RawMessage(`{"a":"` + strings.Repeat("x", 2*minCachedDataBytes) + `"}`)
 
-	for _, n := range []NodeRun{one, two} {
+	for _, n := range []Node{one, two} {
 		n.Observations[0].Data = common
 	}
 
 	two.Observations[0].Target.Ask = json.RawMessage(`{"b":1,"data":2}`)
 	got := readFile(t, writeFile(t, one, two, one))
 
-	for i, want := range []NodeRun{one, two, one} {
+	for i, want := range []Node{one, two, one} {
 		assert.Empty(t, got[i].Fault)
 		assert.Equal(t, want.Observations, got[i].Observations)
 	}
@@ -382,17 +382,17 @@ func TestWhoWasToldOtherwiseIsUnknown(t *testing.T) {
 	}})
 	all := []platform.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}
 	inventory := func(group string) platform.Topology {
-		return platform.Topology{Nodes: all, Inventory: &platform.Inventory{File: "inventory", Groups: []platform.Group{{Name: group}}}}
+		return platform.Topology{Nodes: all, Inventory: &platform.Inventory{File: "inventory", Groups: []platform.InventoryGroup{{Name: group}}}}
 	}
 
 	for name, c := range map[string]struct {
-		change func(*NodeRun) // of n1, which would be the first
+		change func(*Node) // of n1, which would be the first
 		says   string
 	}{
-		"another inventory": {func(n *NodeRun) { n.Scope.Topology = inventory("other") }, "it was observed with a different inventory than n2: observe both with the same one"},
-		"another upgrade":   {func(n *NodeRun) { n.Scope.Upgrade = platform.Newest }, "it was not observed for the same upgrade as n2: observe both with the same --phase and --to"},
+		"another inventory": {func(n *Node) { n.Scope.Topology = inventory("other") }, "it was observed with a different inventory than n2: observe both with the same one"},
+		"another upgrade":   {func(n *Node) { n.Scope.Upgrade = platform.Newest }, "it was not observed for the same upgrade as n2: observe both with the same --phase and --to"},
 	} {
-		nodes := []NodeRun{newNodeRun("n1"), newNodeRun("n2"), newNodeRun("n3")}
+		nodes := []Node{newNodeRun("n1"), newNodeRun("n2"), newNodeRun("n3")}
 		for i := range nodes {
 			nodes[i].Scope.Topology = inventory("kafka")
 		}
@@ -422,7 +422,7 @@ func TestWhoWasToldOtherwiseIsUnknown(t *testing.T) {
 
 // A node that the inventory lacks is named in a note, and not judged.
 func TestNodeOutsideTheInventoryIsNotJudged(t *testing.T) {
-	nodes := []NodeRun{newNodeRun("n1"), newNodeRun("stranger")}
+	nodes := []Node{newNodeRun("n1"), newNodeRun("stranger")}
 	for i := range nodes {
 		nodes[i].Scope.Topology = platform.Topology{Inventory: &platform.Inventory{}, Nodes: []platform.Node{{Name: "n1"}}}
 	}
@@ -437,7 +437,7 @@ func TestNodeOutsideTheInventoryIsNotJudged(t *testing.T) {
 
 // A node without the inventory has not probed the rest of the platform.
 func TestNodeObservedWithoutTheInventoryIsNotJudged(t *testing.T) {
-	nodes := []NodeRun{newNodeRun("n1"), newNodeRun("n2")}
+	nodes := []Node{newNodeRun("n1"), newNodeRun("n2")}
 	both := []platform.Node{{Name: "n1"}, {Name: "n2"}}
 	nodes[0].Scope.Topology = platform.Topology{Inventory: &platform.Inventory{}, Nodes: both}
 	nodes[1].Scope.Topology = platform.Topology{Nodes: both[1:]}
@@ -457,15 +457,15 @@ func TestPlatformReleaseIsTheMajorityRelease(t *testing.T) {
 		return majorityRelease(all).String()
 	}
 
-	assert.Equal(t, "25.6", of(platform.R25_9, platform.R25_6, platform.R25_6))
-	assert.Equal(t, "25.9", of(platform.R25_9, platform.R25_6))
+	assert.Equal(t, "25.6", of(platform.Release25_9, platform.Release25_6, platform.Release25_6))
+	assert.Equal(t, "25.9", of(platform.Release25_9, platform.Release25_6))
 
-	nodes := []NodeRun{newNodeRun("n1"), newNodeRun("n2"), newNodeRun("n3")}
-	nodes[1].Scope.Vantages[0].Release = platform.R26_6
+	nodes := []Node{newNodeRun("n1"), newNodeRun("n2"), newNodeRun("n3")}
+	nodes[1].Scope.Vantages[0].Release = platform.Release26_6
 	r, err := Merge(nodes)
 	require.NoError(t, err)
-	assert.Equal(t, platform.R25_6, r.Scope.Release)
-	assert.Equal(t, platform.R26_6, r.Scope.Vantages[1].Release, "each keeps its own")
+	assert.Equal(t, platform.Release25_6, r.Scope.Release)
+	assert.Equal(t, platform.Release26_6, r.Scope.Vantages[1].Release, "each keeps its own")
 }
 
 // The judging machine's thresholds apply. A note names the files that were made with other thresholds.
@@ -475,7 +475,7 @@ func TestDifferingSettingsAreNoted(t *testing.T) {
 	m.Settings = []checks.AnySetting{mtu}
 	suite := newSuite(t, m)
 	lax := checks.Scope{Settings: checks.Settings{"policy.mtu": 68}}
-	nodes := []NodeRun{newNodeRun("n1"), newNodeRun("n2")}
+	nodes := []Node{newNodeRun("n1"), newNodeRun("n2")}
 	nodes[0].Settings = UserSettings(suite, lax)
 	r := readAndMerge(t, writeFile(t, nodes...))
 	assert.Equal(t, 1500, mtu.Value(r.Scope), "none is taken from a file")
@@ -498,7 +498,7 @@ func TestDifferingSettingsAreNoted(t *testing.T) {
 
 func TestMergedTopologies(t *testing.T) {
 	a := platform.Topology{Nodes: []platform.Node{{Name: "n1"}}}
-	b := platform.Topology{Nodes: []platform.Node{{Name: "n1", Components: []platform.Component{platform.MTA}}, {Name: "n2"}}}
+	b := platform.Topology{Nodes: []platform.Node{{Name: "n1", Components: []platform.Component{platform.ComponentMTA}}, {Name: "n2"}}}
 	assert.Equal(t, b.Nodes, mergeTopologies([]platform.Topology{a, b}).Nodes)
 	with := platform.Topology{Inventory: &platform.Inventory{File: "i"}}
 	for _, pair := range [][2]platform.Topology{{with, a}, {a, with}, {with, with}} {

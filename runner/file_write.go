@@ -14,7 +14,7 @@ import (
 )
 
 // WriteObservations writes the run of one node as an observations file. See [Schema] for the format.
-func WriteObservations(w io.Writer, run NodeRun) error {
+func WriteObservations(w io.Writer, run Node) error {
 	header := FileHeader{
 		Schema:   Schema,
 		Run:      run.Run,

@@ -154,7 +154,7 @@ func TestFindingsAreCompletedFromTheCatalogueAndSorted(t *testing.T) {
 	var got []string
 
 	for _, f := range judgeModule(t, newModule(constantJudge(
-		b.Pass(n1, "mbox10", "p"), b.Fail(n1, "mbox9", "f").WithRemedy(checks.Run("its own")).WithSources(platform.Policy),
+		b.Pass(n1, "mbox10", "p"), b.Fail(n1, "mbox9", "f").WithRemedy(checks.Run("its own")).WithSources(platform.SourcePolicy),
 		a.Warn(n1, "z", "w"), a.Pass(n1, "y", "p"),
 	), a, b), testScope) {
 		words := []string{f.Check.ID, f.Target, f.Remedy.String()}
@@ -164,7 +164,7 @@ func TestFindingsAreCompletedFromTheCatalogueAndSorted(t *testing.T) {
 		got = append(got, strings.Join(words, "|"))
 	}
 
-	assert.Equal(t, []string{"m.a|y|", "m.a|z|the remedy|the source", "m.b|mbox9|its own|" + platform.Policy.Title, "m.b|mbox10|"}, got)
+	assert.Equal(t, []string{"m.a|y|", "m.a|z|the remedy|the source", "m.b|mbox9|its own|" + platform.SourcePolicy.Title, "m.b|mbox10|"}, got)
 }
 
 // A finding that breaks the contract is always reported, whatever its status and whatever was selected.
@@ -325,7 +325,7 @@ var canarySetting = &checks.Setting[bool]{Flag: "canary", Doc: "d"}
 func TestCheckWithRequiredSetting(t *testing.T) {
 	l := newProbe(0, observeConstant)
 	c := newCheck("m.a", l)
-	c.Wants, c.Components = canarySetting, []platform.Component{platform.Mailstore}
+	c.Wants, c.Components = canarySetting, []platform.Component{platform.ComponentMailstore}
 	m := newModule(nil, c)
 	m.Settings = []checks.AnySetting{canarySetting}
 	suite := newSuite(t, m)
@@ -344,10 +344,10 @@ func TestCheckWithRequiredSetting(t *testing.T) {
 		return Judge(suite, withAllProbesPlanned(suite, MergedRun{Asked: sel, Scope: s})).Findings[0].Message.String()
 	}
 
-	assert.Equal(t, "not configured: --canary", say(Selection{}, with(false, platform.Mailstore)))
-	assert.Equal(t, "no Mailstore & Provisioning on this node", say(Selection{}, with(true, platform.MTA)))
-	assert.Empty(t, skipReasonFor(c, named, with(true, platform.MTA), testScope.Self()), "named and given: it is looked at")
-	assert.NotEmpty(t, skipReasonFor(c, named, with(false, platform.MTA), testScope.Self()))
+	assert.Equal(t, "not configured: --canary", say(Selection{}, with(false, platform.ComponentMailstore)))
+	assert.Equal(t, "no Mailstore & Provisioning on this node", say(Selection{}, with(true, platform.ComponentMTA)))
+	assert.Empty(t, skipReasonFor(c, named, with(true, platform.ComponentMTA), testScope.Self()), "named and given: it is looked at")
+	assert.NotEmpty(t, skipReasonFor(c, named, with(false, platform.ComponentMTA), testScope.Self()))
 
 	key := &checks.Setting[string]{Key: "s3", Doc: "d"}
 	assert.Equal(t, "not configured: s3 in the configuration (-c)", notConfiguredReason(key))

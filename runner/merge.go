@@ -24,15 +24,15 @@ type MergedRun struct {
 	Partial      bool
 	Observations []checks.Observation
 
-	nodes map[string]NodeRun // by node name
+	nodes map[string]Node // by node name
 }
 
 // Nodes returns the runs that were merged, sorted by node name.
-func (m MergedRun) Nodes() []NodeRun {
+func (m MergedRun) Nodes() []Node {
 	return slices.SortedStableFunc(maps.Values(m.nodes), compareNodeNames)
 }
 
-func compareNodeNames(a, b NodeRun) int { return strings.Compare(a.Name(), b.Name()) }
+func compareNodeNames(a, b Node) int { return strings.Compare(a.Name(), b.Name()) }
 
 // normalizeNodeName returns the name as topologies spell it: in lower case and without a final dot.
 func normalizeNodeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
@@ -41,7 +41,7 @@ func normalizeNodeName(name string) string { return strings.ToLower(strings.Trim
 //
 // A bad input affects only its own node, whose missing observations become unknown. An input is bad if its file
 // is truncated or modified, if it used another inventory or upgrade target, or if the inventory lacks its node.
-func Merge(runs []NodeRun) (MergedRun, error) {
+func Merge(runs []Node) (MergedRun, error) {
 	runs, duplicateNotes, err := sortAndDropRepeats(runs)
 	if err != nil {
 		return MergedRun{}, err
@@ -57,7 +57,7 @@ func Merge(runs []NodeRun) (MergedRun, error) {
 		Scope:   reference.Scope,
 		Notes:   append(duplicateNotes, tieNotes...),
 		Partial: len(tieNotes) > 0,
-		nodes:   map[string]NodeRun{},
+		nodes:   map[string]Node{},
 	}
 	merged.Scope.Vantages = nil
 	merged.Scope.Topology = agreedTopology(runs, reference)
@@ -86,7 +86,7 @@ func Merge(runs []NodeRun) (MergedRun, error) {
 
 // sortAndDropRepeats returns a copy of the runs, sorted by node name. A file that was given twice is kept once,
 // with a note. Two different runs of one node cannot be judged together, and are an error.
-func sortAndDropRepeats(runs []NodeRun) (unique []NodeRun, notes []string, err error) {
+func sortAndDropRepeats(runs []Node) (unique []Node, notes []string, err error) {
 	for _, run := range slices.SortedStableFunc(slices.Values(runs), compareNodeNames) {
 		if len(unique) == 0 || unique[len(unique)-1].Name() != run.Name() {
 			unique = append(unique, run)
@@ -104,7 +104,7 @@ func sortAndDropRepeats(runs []NodeRun) (unique []NodeRun, notes []string, err e
 }
 
 // mergeRunInfo returns the first run's ID and version, with a start and duration that span all runs.
-func mergeRunInfo(runs []NodeRun) RunInfo {
+func mergeRunInfo(runs []Node) RunInfo {
 	merged := runs[0].Run
 	var latestEnd time.Time
 	for _, run := range runs {
@@ -121,7 +121,7 @@ func mergeRunInfo(runs []NodeRun) RunInfo {
 	return merged
 }
 
-func mergeSelections(runs []NodeRun) Selection {
+func mergeSelections(runs []Node) Selection {
 	merged := runs[0].Asked
 	for _, run := range runs {
 		merged = merged.union(run.Asked)
@@ -131,20 +131,20 @@ func mergeSelections(runs []NodeRun) Selection {
 
 // pickReferenceRun returns a run with the inventory and upgrade target that most runs have.
 // Runs with an inventory take precedence over runs without. In a tie the first run wins, and the notes say so.
-func pickReferenceRun(runs []NodeRun) (reference NodeRun, tieNotes []string) {
-	var setups [][]NodeRun // the runs, grouped by inventory and upgrade target
+func pickReferenceRun(runs []Node) (reference Node, tieNotes []string) {
+	var setups [][]Node // the runs, grouped by inventory and upgrade target
 	for _, run := range runs {
-		i := slices.IndexFunc(setups, func(setup []NodeRun) bool {
+		i := slices.IndexFunc(setups, func(setup []Node) bool {
 			return run.hasInventory() == setup[0].hasInventory() && describeSetupMismatch(run, setup[0]) == ""
 		})
 		if i < 0 {
-			setups = append(setups, []NodeRun{run})
+			setups = append(setups, []Node{run})
 		} else {
 			setups[i] = append(setups[i], run)
 		}
 	}
 
-	slices.SortStableFunc(setups, func(a, b []NodeRun) int {
+	slices.SortStableFunc(setups, func(a, b []Node) int {
 		switch {
 		case a[0].hasInventory() == b[0].hasInventory():
 			return len(b) - len(a)
@@ -165,11 +165,11 @@ func pickReferenceRun(runs []NodeRun) (reference NodeRun, tieNotes []string) {
 	return reference, tieNotes
 }
 
-func (n NodeRun) hasInventory() bool { return n.Scope.Topology.Inventory != nil }
+func (n Node) hasInventory() bool { return n.Scope.Topology.Inventory != nil }
 
 // describeSetupMismatch returns a message if the run had another upgrade target or inventory than reference,
 // and "" otherwise.
-func describeSetupMismatch(run, reference NodeRun) string {
+func describeSetupMismatch(run, reference Node) string {
 	if run.Scope.Upgrade != reference.Scope.Upgrade {
 		return fmt.Sprintf(
 			"it was not observed for the same upgrade as %s: observe both with the same --phase and --to",
@@ -187,8 +187,8 @@ func describeSetupMismatch(run, reference NodeRun) string {
 // isSameInventory reports whether two inventories have the same groups, hosts and variables.
 // It ignores the other fields, which differ between releases of carbonio-check.
 func isSameInventory(a, b *platform.Inventory) bool {
-	isSameHost := func(a, b platform.Host) bool { return a.Name == b.Name && slices.Equal(a.Vars, b.Vars) }
-	isSameGroup := func(a, b platform.Group) bool {
+	isSameHost := func(a, b platform.InventoryHost) bool { return a.Name == b.Name && slices.Equal(a.Vars, b.Vars) }
+	isSameGroup := func(a, b platform.InventoryGroup) bool {
 		return a.Name == b.Name &&
 			slices.Equal(a.Vars, b.Vars) &&
 			slices.Equal(a.Children, b.Children) &&
@@ -198,7 +198,7 @@ func isSameInventory(a, b *platform.Inventory) bool {
 }
 
 // agreedTopology returns the topology of the runs that match reference, with the addresses on which they agree.
-func agreedTopology(runs []NodeRun, reference NodeRun) platform.Topology {
+func agreedTopology(runs []Node, reference Node) platform.Topology {
 	var matching, fromMembers []platform.Topology
 	for _, run := range runs {
 		if describeSetupMismatch(run, reference) != "" {
@@ -211,7 +211,7 @@ func agreedTopology(runs []NodeRun, reference NodeRun) platform.Topology {
 			fromMembers = append(fromMembers, run.Scope.Topology)
 		}
 	}
-	return mergeTopologies(matching).Agreed(fromMembers)
+	return mergeTopologies(matching).WithMajorityAddresses(fromMembers)
 }
 
 // mergeTopologies returns the first topology that has an inventory, or else the union of the nodes of all.
@@ -246,7 +246,7 @@ func hasNode(topology platform.Topology, name string) bool {
 
 // exclusionReason returns why the run cannot be judged as a part of the platform, or "" if it can.
 // A node that lacked the inventory did not probe its peers, and would show each cluster with a single member.
-func exclusionReason(topology platform.Topology, run NodeRun) string {
+func exclusionReason(topology platform.Topology, run Node) string {
 	switch {
 	case topology.Inventory == nil || run.Asked.RunsAnywhere():
 		return ""
@@ -260,7 +260,7 @@ func exclusionReason(topology platform.Topology, run NodeRun) string {
 
 // addRun adds a node as a vantage, with its observations. If the run has a fault other than truncation,
 // all of its observations are replaced by probe errors.
-func (m *MergedRun) addRun(run NodeRun) {
+func (m *MergedRun) addRun(run Node) {
 	if run.Fault != "" {
 		m.Notes = append(m.Notes, fmt.Sprintf("%s: the observations of %s: %s", run.File, run.Name(), run.Fault))
 		m.Partial = true
@@ -279,7 +279,7 @@ func (m *MergedRun) addRun(run NodeRun) {
 }
 
 // addMissingObservations adds a probe error for each planned target that has no observation in the run.
-func (m *MergedRun) addMissingObservations(run NodeRun) {
+func (m *MergedRun) addMissingObservations(run Node) {
 	condition := "cannot be used"
 	if run.Cut {
 		condition = "are incomplete"

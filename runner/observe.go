@@ -84,14 +84,14 @@ func (noProgress) Ended(string) {}
 func ObserveNode(
 	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host,
 	options Options, started time.Time,
-) NodeRun {
+) Node {
 	options = options.withDefaults()
 	plan := NewPlan(ctx, suite, selection, scope, host, options.Timeout)
 
 	options.Progress.Start(plan.Len())
 	observations := Observe(ctx, plan, host, scope.Self().Node, options)
 
-	return NodeRun{
+	return Node{
 		Run: RunInfo{
 			ID:          NewID(),
 			Tool:        options.Tool,

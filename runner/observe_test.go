@@ -283,13 +283,13 @@ func TestOnlySelectedChecksAreProbed(t *testing.T) {
 func TestInapplicableChecksAreSkippedAndNotProbed(t *testing.T) {
 	for why, c := range map[string]*checks.Check{
 		"Carbonio is not installed yet":                   {Phases: []checks.Phase{checks.Health}},
-		"no Mailstore & Provisioning, Kafka on this node": {Components: []platform.Component{platform.Mailstore, platform.Kafka}},
+		"no Mailstore & Provisioning, Kafka on this node": {Components: []platform.Component{platform.ComponentMailstore, platform.ComponentKafka}},
 	} {
 		full := newCheck("m.a", newProbe(1, func(context.Context, fakeTarget) (any, error) { panic("looked at") }))
 		full.Phases, full.Components = c.Phases, c.Components
 		m := newModule(nil, full)
 		scope := testScope
-		scope.Topology = platform.Topology{Nodes: []platform.Node{{Name: "n1", Components: []platform.Component{platform.MTA}}}}
+		scope.Topology = platform.Topology{Nodes: []platform.Node{{Name: "n1", Components: []platform.Component{platform.ComponentMTA}}}}
 		assert.Zero(t, NewPlan(t.Context(), newSuite(t, m), Selection{}, scope, checks.Host{}, time.Second).Len())
 
 		findings := judgeModule(t, m, scope)

@@ -16,7 +16,7 @@ var accountPattern = regexp.MustCompile(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\bui
 // Pseudonymised returns a copy of the run in which each account name is replaced by a pseudonym.
 // The same name and key always give the same pseudonym. System users of the nodes, such as
 // root@svc1.example.com, keep their names.
-func (n NodeRun) Pseudonymised(key []byte) NodeRun {
+func (n Node) Pseudonymised(key []byte) Node {
 	replaceAccount := func(account string) string {
 		if uid, ok := strings.CutPrefix(account, "uid="); ok {
 			return "uid=" + pseudonymFor(uid, key)

@@ -13,7 +13,7 @@ import (
 // An account gets the same pseudonym everywhere, and nothing else changes.
 func TestPseudonyms(t *testing.T) {
 	text := json.RawMessage(`{"worst":["Ann@example.com","bob@example.com"],"dn":"uid=ann,ou=people,dc=example,dc=com","by":"root@svc1.example.com","n":5}`)
-	n := NodeRun{
+	n := Node{
 		Scope:        checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{{Name: "svc1.example.com"}}}},
 		Settings:     map[string]json.RawMessage{"mailbox": json.RawMessage(`{"user":"ann@example.com"}`)},
 		Observations: []checks.Observation{{Data: text, Unseen: &checks.ProbeError{Words: "no mailbox ann@example.com"}}},

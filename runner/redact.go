@@ -72,7 +72,7 @@ func (r *secretRedactor) redact(observation *checks.Observation) {
 		isPeerText := key == peerTextKey
 		for _, secret := range secrets {
 			if secret.isDistinctive || isPeerText {
-				text = strings.ReplaceAll(text, secret.value, platform.Redacted)
+				text = strings.ReplaceAll(text, secret.value, platform.RedactionMarker)
 			}
 			if isPeerText {
 				text = redactTruncatedSecret(text, secret.value)
@@ -88,7 +88,7 @@ func redactTruncatedSecret(text, secret string) string {
 	trimmed := strings.TrimSuffix(text, "…")
 	for length := min(len(secret)-1, len(trimmed)); length >= minRedactedPrefixBytes; length-- {
 		if before, ok := strings.CutSuffix(trimmed, secret[:length]); ok {
-			return before + platform.Redacted
+			return before + platform.RedactionMarker
 		}
 	}
 	return text

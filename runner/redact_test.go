@@ -113,7 +113,7 @@ func TestTruncatedSecretIsRedacted(t *testing.T) {
 		return leakyData{Contact: peer.Contact{State: peer.ConnectionBroken, Words: "you sent correct-ho"}}, errors.New(strings.Repeat("x", 1020) + p)
 	})
 	assert.Contains(t, string(o.Data), `"you sent [redacted]"`)
-	assert.Contains(t, o.Unseen.Words, "x"+platform.Redacted)
+	assert.Contains(t, o.Unseen.Words, "x"+platform.RedactionMarker)
 	assert.NotContains(t, o.Unseen.Words, "corr")
 }
 

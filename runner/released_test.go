@@ -110,7 +110,7 @@ func TestOneInventoryOfTwoReleases(t *testing.T) {
 	var file bytes.Buffer
 
 	for name, topology := range map[string]platform.Topology{"mta1": now, "mta2": then} {
-		require.NoError(t, WriteObservations(&file, NodeRun{Scope: checks.Scope{Topology: topology, Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}}}))
+		require.NoError(t, WriteObservations(&file, Node{Scope: checks.Scope{Topology: topology, Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}}}))
 	}
 
 	nodes, err := new(Reader).Read("both", &file)

@@ -44,7 +44,7 @@ func (s Selection) runsProbesOf(checkID string) bool {
 
 // ApplyRetry replaces all observations of each probe that the retry ran. A target that has disappeared, such as a
 // resolver that was removed, therefore no longer counts.
-func (n *NodeRun) ApplyRetry(retry NodeRun) {
+func (n *Node) ApplyRetry(retry Node) {
 	kept := slices.DeleteFunc(n.Observations, func(observation checks.Observation) bool {
 		_, wasRetried := retry.Planned[qualifiedKind(observation.Subject, probeKindOf(&observation))]
 		return wasRetried
@@ -57,7 +57,7 @@ func (n *NodeRun) ApplyRetry(retry NodeRun) {
 // UpdateObservations adds the observations of a later run, each replacing the earlier one of its probe and target.
 // In a run that was read from a file, one observation may cover many targets. Use this method on such a run only
 // to add other probes.
-func (n *NodeRun) UpdateObservations(later NodeRun) {
+func (n *Node) UpdateObservations(later Node) {
 	updated := map[observationKey]bool{}
 	for _, observation := range later.Observations {
 		updated[newObservationKey(observation)] = true

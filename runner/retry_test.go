@@ -23,7 +23,7 @@ func TestRetryReplacesAllObservationsOfItsProbes(t *testing.T) {
 		assert.True(t, s.IsSelected("m.b"), "it is judged from the same look")
 		return targets, nil
 	}
-	observe := func(sel Selection) NodeRun {
+	observe := func(sel Selection) Node {
 		return ObserveNode(t.Context(), newSuite(t, newModule(nil, newCheck("m.a", look), newCheck("m.b", look))), sel, testScope, checks.Host{}, Options{}, time.Now())
 	}
 	node := observe(Selection{})

@@ -64,7 +64,7 @@ func unknownNameError(name string, known []string) error {
 		noun = "check"
 	}
 
-	if nearest := platform.Nearest(name, known); nearest != "" {
+	if nearest := platform.NearestWord(name, known); nearest != "" {
 		return fmt.Errorf("unknown %s %q: did you mean %s?", noun, name, nearest)
 	}
 	return fmt.Errorf("unknown %s %q: see carbonio-check list", noun, name)

@@ -51,7 +51,7 @@ func (c *findingCollector) applyWaivers() []checks.Finding {
 	var warnings []checks.Finding
 	for k, waiver := range waivers {
 		if warning, ok := c.staleWaiverWarning(waiver, isMatched[k], now); ok {
-			warnings = append(warnings, warning.WithSources(platform.Policy))
+			warnings = append(warnings, warning.WithSources(platform.SourcePolicy))
 		}
 	}
 	return warnings
@@ -140,7 +140,7 @@ func (m MergedRun) UnknownMaintenanceNodeNotes() []string {
 		}
 
 		note := "maintenance of " + window.Node + ": there is no such node in the inventory"
-		if nearest := platform.Nearest(window.Node, nodeNames); nearest != "" {
+		if nearest := platform.NearestWord(window.Node, nodeNames); nearest != "" {
 			note += ": did you mean " + nearest + "?"
 		}
 		notes = append(notes, note)

@@ -28,7 +28,7 @@ func WriteDiff(w io.Writer, names [2]string, olderJSON, newerJSON []byte) (worse
 	for _, change := range CompareResults(older, newer) {
 		if change.Step != currentStep {
 			currentStep = change.Step
-			fmt.Fprintln(w, terminal.Line(currentStep))
+			fmt.Fprintln(w, terminal.SanitizeLine(currentStep))
 		}
 
 		writeMetricChange(w, change, names)
@@ -37,13 +37,13 @@ func WriteDiff(w io.Writer, names [2]string, olderJSON, newerJSON []byte) (worse
 		}
 	}
 
-	fmt.Fprintf(w, "verdict: %s -> %s\n", terminal.Line(older.Verdict), terminal.Line(newer.Verdict))
+	fmt.Fprintf(w, "verdict: %s -> %s\n", terminal.SanitizeLine(older.Verdict), terminal.SanitizeLine(newer.Verdict))
 	return worse, nil
 }
 
 // writeMetricChange writes one line with the old and new value of a metric, or with the only file that has it.
 func writeMetricChange(w io.Writer, change MetricChange, names [2]string) {
-	metric := terminal.Line(change.What)
+	metric := terminal.SanitizeLine(change.What)
 	if change.Only != "" {
 		name := map[string]string{"old": names[0], "new": names[1]}[change.Only]
 		fmt.Fprintf(w, "  %-11s only in %s\n", metric, name)

@@ -13,7 +13,7 @@ import (
 //go:embed html
 var htmlTemplateFiles embed.FS
 
-var htmlReportTemplate = browser.Parse(htmlTemplateFiles, template.FuncMap{
+var htmlReportTemplate = browser.ParsePage(htmlTemplateFiles, template.FuncMap{
 	"blocks":  latencyKindsForGroup,
 	"charts":  buildCharts,
 	"class":   verdictCSSClass,

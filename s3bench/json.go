@@ -36,7 +36,7 @@ func ParseResult(encoded []byte) (Result, error) {
 func (r *Result) sanitizeTexts() {
 	sanitize := func(texts ...*string) {
 		for _, text := range texts {
-			*text = terminal.Line(*text)
+			*text = terminal.SanitizeLine(*text)
 		}
 	}
 	sanitizeList := func(texts []string) {

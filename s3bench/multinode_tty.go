@@ -36,12 +36,12 @@ func WriteMultiNodeTTY(w io.Writer, result MultiNodeResult, term terminal.Termin
 		}
 	}
 
-	page.Blank()
+	page.WriteNewline()
 	for _, node := range result.Nodes {
 		page.writeNodeSummary(node)
 	}
 
-	page.Blank()
+	page.WriteNewline()
 	page.writeOverallVerdict(result.Verdict, "")
 
 	_, err := w.Write(page.Bytes())
@@ -53,10 +53,10 @@ func WriteMultiNodeTTY(w io.Writer, result MultiNodeResult, term terminal.Termin
 func (p *terminalPage) writeMultiNodeGroup(result MultiNodeResult, group []StepResult) {
 	nameWidth := len(totalsRowLabel)
 	for _, node := range result.Nodes {
-		nameWidth = max(nameWidth, p.Measure(node.Node))
+		nameWidth = max(nameWidth, p.TextWidth(node.Node))
 	}
 
-	p.Blank()
+	p.WriteNewline()
 	p.writeBoldLine(group[0].groupTitle() + ", " + group[0].Unit)
 
 	stepsPerTable := max(1, (p.Width()-nameWidth)/(2*nodeRateColumnWidth))
@@ -84,13 +84,13 @@ func (p *terminalPage) writeMultiNodeTableHeader(steps []StepResult, nameWidth i
 
 // writeNodeRow writes one node's rates, alone and together, for each of the steps.
 func (p *terminalPage) writeNodeRow(node NodeResults, steps []StepResult, nameWidth int) {
-	cells := []string{node.Node, strings.Repeat(" ", nameWidth-p.Measure(node.Node))}
+	cells := []string{node.Node, strings.Repeat(" ", nameWidth-p.TextWidth(node.Node))}
 	for _, step := range steps {
 		alone, together := node.findStepPair(step)
 		cells = append(cells, p.alignRateCell(alone.formatRate()), p.alignRateCell(together.formatRate()))
 	}
 
-	p.Line(0, terminal.Span{Text: strings.Join(cells, "")})
+	p.WriteLine(0, terminal.Span{Text: strings.Join(cells, "")})
 }
 
 // writeTotalsRow writes, for each step, the combined rate of all nodes running together.
@@ -116,14 +116,14 @@ func (p *terminalPage) writeTotalsRow(totals []StepTotal, steps []StepResult, na
 
 // alignRateCell returns text right-aligned in a column of the multi-node table, with at least one leading space.
 func (p *terminalPage) alignRateCell(text string) string {
-	return strings.Repeat(" ", max(1, nodeRateColumnWidth-p.Measure(text))) + text
+	return strings.Repeat(" ", max(1, nodeRateColumnWidth-p.TextWidth(text))) + text
 }
 
 // writeNodeSummary writes a node's verdicts from the simultaneous run, and the problems of both of its runs.
 func (p *terminalPage) writeNodeSummary(node NodeResults) {
 	p.writeBoldLine(node.Node)
 	if node.Failed != "" {
-		p.Flow(2, 4, terminal.Span{Text: "? " + node.Failed})
+		p.WriteParagraph(2, 4, terminal.Span{Text: "? " + node.Failed})
 	}
 
 	for _, result := range []*Result{node.Alone, node.Together} {

@@ -54,15 +54,15 @@ func newTerminalPage(term terminal.Terminal) *terminalPage {
 
 // writeWrapped writes indented text, wrapped to the width of the terminal.
 func (p *terminalPage) writeWrapped(indent int, text string) {
-	p.Flow(indent, indent, terminal.Span{Text: text})
+	p.WriteParagraph(indent, indent, terminal.Span{Text: text})
 }
 
 func (p *terminalPage) writeBoldLine(text string) {
-	p.Line(0, terminal.Span{Text: text, Style: terminal.Bold})
+	p.WriteLine(0, terminal.Span{Text: text, Style: terminal.StyleBold})
 }
 
 func (p *terminalPage) writeDimLine(text string) {
-	p.Line(0, terminal.Span{Text: text, Style: terminal.Dim})
+	p.WriteLine(0, terminal.Span{Text: text, Style: terminal.StyleDim})
 }
 
 // writeTitle writes the first line of the report, which names the program version and the workload.
@@ -82,7 +82,7 @@ func (p *terminalPage) writeHeader(result Result) {
 // writeGroup writes the steps for one operation and object size.
 // On a narrow terminal, the times to first and to last byte get separate tables.
 func (p *terminalPage) writeGroup(group []StepResult) {
-	p.Blank()
+	p.WriteNewline()
 	p.writeBoldLine(group[0].groupTitle())
 
 	kinds := latencyKindsForGroup(group)
@@ -109,17 +109,17 @@ func (p *terminalPage) writeStepTable(group []StepResult, kinds []latencyKind) {
 			latencies.WriteString("  " + formatLatencyColumns(kind.extract(step)))
 		}
 
-		p.Line(0,
+		p.WriteLine(0,
 			terminal.Span{Text: fmt.Sprintf("%*d", threadsColumnWidth, step.Threads)},
-			terminal.Span{Text: fmt.Sprintf("%*s", rateColumnWidth-spreadWidth, step.formatRate()), Style: terminal.Bold},
-			terminal.Span{Text: fmt.Sprintf("%-5s", step.formatSpread()), Style: terminal.Dim},
+			terminal.Span{Text: fmt.Sprintf("%*s", rateColumnWidth-spreadWidth, step.formatRate()), Style: terminal.StyleBold},
+			terminal.Span{Text: fmt.Sprintf("%-5s", step.formatSpread()), Style: terminal.StyleDim},
 			terminal.Span{Text: latencies.String()},
 		)
 	}
 
 	if len(group) > 1 {
 		sparklines := strings.TrimRight(p.formatSparklineRow(group, kinds), " ")
-		p.Line(0, terminal.Span{Text: sparklines, Style: terminal.Cyan})
+		p.WriteLine(0, terminal.Span{Text: sparklines, Style: terminal.StyleCyan})
 	}
 }
 
@@ -190,11 +190,11 @@ func (p *terminalPage) formatSparklineRow(group []StepResult, kinds []latencyKin
 // formatSparkline returns a sparkline, right-aligned in width. If not all values fit, it shows the last ones.
 func (p *terminalPage) formatSparkline(values []float64, width int) string {
 	values = values[max(0, len(values)-width+1):]
-	return strings.Repeat(" ", width-len(values)) + terminal.Spark(values, p.asciiOnly)
+	return strings.Repeat(" ", width-len(values)) + terminal.Sparkline(values, p.asciiOnly)
 }
 
 func (p *terminalPage) writeFooter(result Result) {
-	p.Blank()
+	p.WriteNewline()
 	p.writeCriteria(result)
 	p.writeNotesAndLeftovers(result)
 
@@ -202,23 +202,23 @@ func (p *terminalPage) writeFooter(result Result) {
 	if result.Interrupted {
 		suffix = " (INTERRUPTED)"
 	}
-	p.Blank()
+	p.WriteNewline()
 	p.writeOverallVerdict(result.Verdict, suffix)
 }
 
 // writeCriteria writes one line for each criterion, with the measured and the required value.
 func (p *terminalPage) writeCriteria(result Result) {
 	for _, criterion := range result.Verdicts {
-		mark := terminal.Span{Text: "✓", Style: terminal.Green}
+		mark := terminal.Span{Text: "✓", Style: terminal.StyleGreen}
 		switch criterion.Verdict {
 		case VerdictBelowPolicy:
-			mark = terminal.Span{Text: "✗", Style: terminal.Red}
+			mark = terminal.Span{Text: "✗", Style: terminal.StyleRed}
 		case VerdictUndetermined:
 			mark = terminal.Span{Text: "?"}
 		}
 
 		text := fmt.Sprintf(" %-10s  %s; want %s", criterion.Name, criterion.Message, criterion.Want)
-		p.Flow(2, 16, mark, terminal.Span{Text: text})
+		p.WriteParagraph(2, 16, mark, terminal.Span{Text: text})
 	}
 }
 
@@ -235,19 +235,19 @@ func (p *terminalPage) writeNotesAndLeftovers(result Result) {
 		return
 	}
 
-	p.Blank()
-	p.Line(0, terminal.Span{Text: fmt.Sprintf("LEFT IN THE BUCKET (%d)", len(result.Left)), Style: terminal.Red})
+	p.WriteNewline()
+	p.WriteLine(0, terminal.Span{Text: fmt.Sprintf("LEFT IN THE BUCKET (%d)", len(result.Left)), Style: terminal.StyleRed})
 	for _, line := range english.Truncate(result.Left, maxLeftoversShown) {
-		p.Line(2, terminal.Span{Text: line})
+		p.WriteLine(2, terminal.Span{Text: line})
 	}
-	p.Line(2, terminal.Span{Text: "to remove them: " + cmp.Or(result.Remove, "carbonio-check s3bench clean")})
+	p.WriteLine(2, terminal.Span{Text: "to remove them: " + cmp.Or(result.Remove, "carbonio-check s3bench clean")})
 }
 
 // writeOverallVerdict writes the last line of the report: the verdict in capitals, followed by suffix.
 func (p *terminalPage) writeOverallVerdict(verdict, suffix string) {
-	style := terminal.Green
+	style := terminal.StyleGreen
 	if verdict == VerdictBelowPolicy || verdict == VerdictUndetermined {
-		style = terminal.Red
+		style = terminal.StyleRed
 	}
-	p.Line(0, terminal.Span{Text: strings.ToUpper(verdict) + suffix, Style: style})
+	p.WriteLine(0, terminal.Span{Text: strings.ToUpper(verdict) + suffix, Style: style})
 }

@@ -27,7 +27,7 @@ var maxAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.backup_age",
 	Default: platform.Duration(36 * time.Hour),
 	Doc:     "How old the last SmartScan, and the last dump of the directory, may be. Both are made every night.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Hour), platform.Duration(90*24*time.Hour)),
 }
 
@@ -79,7 +79,7 @@ var (
 // mailstoreTargets returns the local node if it is an installed mailstore, and no target otherwise.
 func mailstoreTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	node := scope.Node(scope.Self().Node)
-	if scope.Self().Phase != checks.Health || !node.Has(platform.Mailstore) {
+	if scope.Self().Phase != checks.Health || !node.Has(platform.ComponentMailstore) {
 		return nil, nil
 	}
 	return []checks.Target[checks.NoParams]{{Name: node.Name, Node: node.Name}}, nil
@@ -87,7 +87,7 @@ func mailstoreTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks
 
 var (
 	healthPhase        = []checks.Phase{checks.Health}
-	mailstoreComponent = []platform.Component{platform.Mailstore}
+	mailstoreComponent = []platform.Component{platform.ComponentMailstore}
 )
 
 var moduleCheck = &checks.Check{
@@ -97,7 +97,7 @@ var moduleCheck = &checks.Check{
 		"nights is lost; without SmartScan too, nothing is backed up.",
 	Manual:     "su - zextras -c 'carbonio backup getServices'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doStartService module'"),
-	Sources:    []platform.Source{platform.BackupPages},
+	Sources:    []platform.Source{platform.SourceManualBackup},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{servicesProbe},
@@ -110,7 +110,7 @@ var smartScanCheck = &checks.Check{
 		"not see, such as accounts, domains and the configuration, is only in the last SmartScan.",
 	Manual:     "su - zextras -c 'carbonio --json backup getBackupInfo'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doSmartScan start'"),
-	Sources:    []platform.Source{platform.BackupPages, platform.Policy.On("backup_age")},
+	Sources:    []platform.Source{platform.SourceManualBackup, platform.SourcePolicy.WithDetail("backup_age")},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{smartScanProbe, destinationProbe},
@@ -125,7 +125,7 @@ var filesystemCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio config get server $(zmhostname) ZxBackup_DestPath'\n" +
 		"df -h /opt/zextras/backup/zextras /opt/zextras/store /opt/zextras/db",
 	Remedy:     checks.RunHere("lsblk -f     # mount a disk of its own at /opt/zextras/backup/zextras, with the files that are there now").Repeatable(),
-	Sources:    []platform.Source{platform.BackupPages.On("mount a storage device at your target location")},
+	Sources:    []platform.Source{platform.SourceManualBackup.WithDetail("mount a storage device at your target location")},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{destinationProbe},
@@ -138,7 +138,7 @@ var spaceCheck = &checks.Check{
 		"backup.",
 	Manual:     "df -h /opt/zextras/backup/zextras /opt/zextras/store",
 	Remedy:     checks.RunHere("df -h /opt/zextras/backup/zextras /opt/zextras/store     # enlarge the first").Repeatable(),
-	Sources:    []platform.Source{platform.BackupPages.On("at least 80% of primary + secondary volume size")},
+	Sources:    []platform.Source{platform.SourceManualBackup.WithDetail("at least 80% of primary + secondary volume size")},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{destinationProbe},
@@ -152,7 +152,7 @@ var ldapDumpCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio backup check-ldap-dump'\n" +
 		"find /opt/zextras/backup/zextras -maxdepth 2 -iname '*ldap*' -mtime -2",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doBackupLDAP start'"),
-	Sources:    []platform.Source{platform.BackupPages.On("LDAP backup"), platform.Policy.On("backup_age")},
+	Sources:    []platform.Source{platform.SourceManualBackup.WithDetail("LDAP backup"), platform.SourcePolicy.WithDetail("backup_age")},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{ldapDumpProbe, destinationProbe},
@@ -165,7 +165,7 @@ var bucketCheck = &checks.Check{
 	Why:        "What empties or loses the bucket, loses mail and backup together; Carbonio does not support it either.",
 	Manual:     "su - zextras -c 'carbonio core listBuckets all'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio core listBuckets all'     # create another bucket, and move the backup there: carbonio backup migrateBackupVolume").Repeatable(),
-	Sources:    []platform.Source{platform.CoreModule.On("one bucket for either storage or backup")},
+	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("one bucket for either storage or backup")},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{bucketsProbe},

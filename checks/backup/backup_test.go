@@ -33,7 +33,7 @@ const (
 
 // backupInfoOutput returns the output of getBackupInfo for a SmartScan of the given age.
 func backupInfoOutput(ago time.Duration) string {
-	return carbonio.Says("carbonio/backup-info", "1798675200000", strconv.FormatInt(time.Now().Add(-ago).UnixMilli(), 10))
+	return carbonio.Output("carbonio/backup-info", "1798675200000", strconv.FormatInt(time.Now().Add(-ago).UnixMilli(), 10))
 }
 
 // servicesOutput returns the output of getServices in which the named services are stopped.
@@ -42,7 +42,7 @@ func servicesOutput(names ...string) string {
 	for _, name := range names {
 		oldnew = append(oldnew, name+`":{"running":true`, name+`":{"running":false`)
 	}
-	return carbonio.Says("carbonio/backup-services", oldnew...)
+	return carbonio.Output("carbonio/backup-services", oldnew...)
 }
 
 // healthyOutputs returns the output of each command on a healthy mailstore.
@@ -50,9 +50,9 @@ func healthyOutputs() map[string]string {
 	return map[string]string{
 		getServicesCommand: servicesOutput(),
 		getInfoCommand:     backupInfoOutput(8 * time.Hour),
-		checkDumpCommand:   carbonio.Says("carbonio/ldap-dump"),
-		getPathCommand:     carbonio.Says("carbonio/backup-path"),
-		listBucketsCommand: carbonio.Says("carbonio/buckets-with-backup"),
+		checkDumpCommand:   carbonio.Output("carbonio/ldap-dump"),
+		getPathCommand:     carbonio.Output("carbonio/backup-path"),
+		listBucketsCommand: carbonio.Output("carbonio/buckets-with-backup"),
 		dfCommand:          "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdc1 900000000000 500000000000\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n/opt/zextras/db /dev/sdb1 1000000000000 600000000000\n",
 	}
 }
@@ -78,7 +78,7 @@ func checkMailstore(t *testing.T, outputs map[string]string, files fs.FS) []chec
 		}
 		return text, err
 	}
-	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.1", platform.Mailstore))
+	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.1", platform.ComponentMailstore))
 	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: files, Run: run, Zextras: run})
 }
 
@@ -90,25 +90,25 @@ func TestBackup(t *testing.T) {
 		want            string // want lists the findings that do not pass.
 	}{
 		"healthy":                    {"", "", fresh, ""},
-		"module stopped":             {getServicesCommand, carbonio.Says("carbonio/module-stopped"), fresh, "fail module"},
+		"module stopped":             {getServicesCommand, carbonio.Output("carbonio/module-stopped"), fresh, "fail module"},
 		"no scanner":                 {getServicesCommand, servicesOutput("smartscan-cron", "backup-realtime"), fresh, "fail module"},
 		"no realtime scanner":        {getServicesCommand, servicesOutput("backup-realtime"), fresh, "warn module"},
-		"another form of services":   {getServicesCommand, carbonio.Listing(), fresh, "unknown module"},
+		"another form of services":   {getServicesCommand, carbonio.JSONListing(), fresh, "unknown module"},
 		"services as text":           {getServicesCommand, "services\n  module\n", fresh, "unknown module"},
 		"old SmartScan":              {getInfoCommand, backupInfoOutput(50 * time.Hour), fresh, "fail smartscan"},
-		"SmartScan by its archive":   {getInfoCommand, carbonio.Says("carbonio/empty"), fresh, ""},
-		"nothing says when":          {getInfoCommand, carbonio.Says("carbonio/empty"), fstest.MapFS{}, "unknown smartscan, unknown ldap"},
+		"SmartScan by its archive":   {getInfoCommand, carbonio.Output("carbonio/empty"), fresh, ""},
+		"nothing says when":          {getInfoCommand, carbonio.Output("carbonio/empty"), fstest.MapFS{}, "unknown smartscan, unknown ldap"},
 		"old dump":                   {"", "", backupFiles(50 * time.Hour), "fail ldap"},
-		"no dump possible":           {checkDumpCommand, carbonio.Says("carbonio/refused"), fresh, "warn ldap"},
+		"no dump possible":           {checkDumpCommand, carbonio.Output("carbonio/refused"), fresh, "warn ldap"},
 		"same file system":           {dfCommand, "File Filesystem 1B-blocks Avail\n/mnt/backup /dev/sdb1 9 5\n/opt/zextras/store /dev/sdb1 9 5\n/opt/zextras/db /dev/sdb1 9 5\n", fresh, "warn filesystem, skip space"},
 		"beside the database":        {dfCommand, "/mnt/backup /dev/sdb1 9 5\n/opt/zextras/store /dev/sdc1 9 5\n/opt/zextras/db /dev/sdb1 9 5\n", fresh, "warn filesystem"},
 		"too small":                  {dfCommand, "/mnt/backup /dev/sdc1 300000000000 5\n/opt/zextras/store /dev/sdb1 1000000000000 600000000000\n", fresh, "warn space"},
 		"not mounted":                {dfCommand, "exit 1: df: /mnt/backup: No such file or directory", fresh, "unknown filesystem, unknown space"},
-		"an inherited path":          {getPathCommand, carbonio.Says("carbonio/backup-path-inherited", "/opt/zextras/backup/zextras", "/mnt/backup"), fresh, ""},
-		"no path":                    {getPathCommand, carbonio.Listing(), fresh, "unknown filesystem, unknown space, unknown ldap"},
-		"one bucket":                 {listBucketsCommand, carbonio.Says("carbonio/buckets", "unused", "srv1"), fresh, "fail bucket"},
-		"one bucket under two names": {listBucketsCommand, carbonio.Says("carbonio/buckets-with-backup", "archive", "carbonio-ha"), fresh, "fail bucket"},
-		"appserver away":             {getServicesCommand, carbonio.Says("carbonio/no-mailbox"), fresh, "unknown module"},
+		"an inherited path":          {getPathCommand, carbonio.Output("carbonio/backup-path-inherited", "/opt/zextras/backup/zextras", "/mnt/backup"), fresh, ""},
+		"no path":                    {getPathCommand, carbonio.JSONListing(), fresh, "unknown filesystem, unknown space, unknown ldap"},
+		"one bucket":                 {listBucketsCommand, carbonio.Output("carbonio/buckets", "unused", "srv1"), fresh, "fail bucket"},
+		"one bucket under two names": {listBucketsCommand, carbonio.Output("carbonio/buckets-with-backup", "archive", "carbonio-ha"), fresh, "fail bucket"},
+		"appserver away":             {getServicesCommand, carbonio.Output("carbonio/no-mailbox"), fresh, "unknown module"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			outputs := healthyOutputs()
@@ -149,11 +149,11 @@ func FuzzParse(f *testing.F) {
 
 func TestBucketsAsConnectors(t *testing.T) {
 	advanced := fstest.MapFS{"usr/share/carbonio-advanced-cli/carbonio-advanced-cli.jar": {}}
-	for _, old := range []string{"exit 1: usage", "usage", carbonio.Says("carbonio/refused")} {
+	for _, old := range []string{"exit 1: usage", "usage", carbonio.Output("carbonio/refused")} {
 		outputs := healthyOutputs()
 		outputs[listBucketsCommand] = old
 		assert.Contains(t, checkstest.RenderFindings(checkMailstore(t, outputs, advanced)), "unknown backup.bucket")
-		outputs["carbonio --json powerstore s3Connector list"] = carbonio.Says("carbonio/connectors", "unused", "srv1")
+		outputs["carbonio --json powerstore s3Connector list"] = carbonio.Output("carbonio/connectors", "unused", "srv1")
 		assert.Contains(t, checkstest.RenderFindings(checkMailstore(t, outputs, advanced)), "fail backup.bucket")
 	}
 }

@@ -135,7 +135,7 @@ func parseDiskFree(output string) []volumeUsage {
 
 		volumes = append(volumes, volumeUsage{
 			Path:   fields[0],
-			Source: platform.RedactSource(fields[1]),
+			Source: platform.RedactMountSource(fields[1]),
 			Size:   size,
 			Free:   free,
 		})

@@ -37,20 +37,20 @@ func TestRunJSON(t *testing.T) {
 		want  int
 		error string
 	}{
-		"an answer":             {hostWithOutput("\x1b[32mworking…\x1b[0m\n"+carbonio.Says("carbonio/licence"), nil), 6, ""},
-		"without ok":            {hostWithOutput(carbonio.Says("carbonio/licence", `"ok":true,`, ""), nil), 6, ""},
-		"refused":               {hostWithOutput(carbonio.Says("carbonio/refused"), exit), 0, "carbonio: no licence"},
-		"refused as a message":  {hostWithOutput(carbonio.Says("carbonio/refused", `"error":{`, "", "}}", "}"), nil), 0, "carbonio: no licence"},
-		"refused as a text":     {hostWithOutput(carbonio.Says("carbonio/refused", `{"message":`, "", "}}", "}"), nil), 0, `carbonio: "no licence"`},
+		"an answer":             {hostWithOutput("\x1b[32mworking…\x1b[0m\n"+carbonio.Output("carbonio/licence"), nil), 6, ""},
+		"without ok":            {hostWithOutput(carbonio.Output("carbonio/licence", `"ok":true,`, ""), nil), 6, ""},
+		"refused":               {hostWithOutput(carbonio.Output("carbonio/refused"), exit), 0, "carbonio: no licence"},
+		"refused as a message":  {hostWithOutput(carbonio.Output("carbonio/refused", `"error":{`, "", "}}", "}"), nil), 0, "carbonio: no licence"},
+		"refused as a text":     {hostWithOutput(carbonio.Output("carbonio/refused", `{"message":`, "", "}}", "}"), nil), 0, `carbonio: "no licence"`},
 		"refused without words": {hostWithOutput(`{"ok":false}`, nil), 0, "carbonio: it gives no reason"},
-		"no mailbox":            {hostWithOutput(carbonio.Says("carbonio/no-mailbox"), exit), 0, ErrAppserverDown.Error()},
-		"no mailbox, as error":  {hostWithOutput("", &checks.ExitError{Code: 1, Stderr: carbonio.Says("carbonio/no-mailbox")}), 0, ErrAppserverDown.Error()},
+		"no mailbox":            {hostWithOutput(carbonio.Output("carbonio/no-mailbox"), exit), 0, ErrAppserverDown.Error()},
+		"no mailbox, as error":  {hostWithOutput("", &checks.ExitError{Code: 1, Stderr: carbonio.Output("carbonio/no-mailbox")}), 0, ErrAppserverDown.Error()},
 		"no command":            {checks.Host{Zextras: checkstest.FakeCommands(nil)}, 0, "carbonio-advanced is not installed"},
 		"no java":               {hostWithOutput("", &checks.ExitError{Code: 127}), 0, "carbonio-advanced is not installed"},
 		"Community Edition":     {communityHost, 0, checks.ErrNotInEdition.Error()},
 		"a text":                {hostWithOutput("accountCount 912", nil), 0, "carbonio core getLicenseInfo printed no JSON that can be read"},
-		"cut off":               {hostWithOutput(carbonio.Says("carbonio/licence")[:30], nil), 0, "printed no JSON that can be read"},
-		"another form":          {hostWithOutput(carbonio.Says("carbonio/empty", "{}", "[1]"), nil), 0, "printed no JSON that can be read"},
+		"cut off":               {hostWithOutput(carbonio.Output("carbonio/licence")[:30], nil), 0, "printed no JSON that can be read"},
+		"another form":          {hostWithOutput(carbonio.Output("carbonio/empty", "{}", "[1]"), nil), 0, "printed no JSON that can be read"},
 		"nothing":               {hostWithOutput(`{"ok":true}`, nil), 0, "it has no response"},
 		"a failure":             {hostWithOutput("", exit), 0, "carbonio exited with status 1"},
 	} {
@@ -66,8 +66,8 @@ func TestRunJSON(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(carbonio.Says("carbonio/refused"))
-	f.Add("working " + carbonio.Listing("{}"))
+	f.Add(carbonio.Output("carbonio/refused"))
+	f.Add("working " + carbonio.JSONListing("{}"))
 	f.Fuzz(func(t *testing.T, text string) {
 		var into map[string]any
 		if err := decodeEnvelope(text, &into); err == nil {
@@ -77,7 +77,7 @@ func FuzzDecode(f *testing.F) {
 }
 
 func TestLocalConfig(t *testing.T) {
-	config := carbonio.LocalConfig("zimbra_server_hostname", "mbox1.example.com", "ldap_root_password", "s3 &amp; cret")
+	config := carbonio.LocalConfigXML("zimbra_server_hostname", "mbox1.example.com", "ldap_root_password", "s3 &amp; cret")
 	var learned []string
 	host := checks.Host{
 		Files:   checkstest.FakeFiles(map[string]string{strings.TrimPrefix(localConfigPath, "/"): config}),
@@ -103,6 +103,6 @@ func TestRemedy(t *testing.T) {
 }
 
 func FuzzParseServer(f *testing.F) {
-	f.Add(carbonio.Says("prov/mesh-server"))
+	f.Add(carbonio.Output("prov/mesh-server"))
 	f.Fuzz(func(_ *testing.T, text string) { _, _ = parseEnabledServices(text) })
 }

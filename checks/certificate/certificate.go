@@ -26,14 +26,14 @@ var deploymentSetting = &checks.Setting[platform.CertificateFiles]{
 	Doc: "A certificate to check before it is deployed. The files are those that `zmcertmgr verifycrt comm` " +
 		"gets: the chain holds the intermediate certificates, then the root.",
 	Sample:  `{certificate: commercial.crt, key: commercial.key, chain: commercial_ca.crt}`,
-	Sources: []platform.Source{platform.Certificates},
-	Check:   platform.CertificateFiles.Check,
+	Sources: []platform.Source{platform.SourceManualCertificates},
+	Check:   platform.CertificateFiles.Validate,
 }
 
 var (
 	warnDaysSetting = newExpirySetting("policy.certificate_warn", 30, "there is a warning", "a quarter",
-		platform.CoreUtils.On("zmcertmgr checkcrtexpiration"))
-	failDaysSetting = newExpirySetting("policy.certificate_fail", 7, "the check fails", "an eighth", platform.Policy)
+		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"))
+	failDaysSetting = newExpirySetting("policy.certificate_fail", 7, "the check fails", "an eighth", platform.SourcePolicy)
 )
 
 // newExpirySetting returns a setting for the number of days before expiry at which certificate.expiry reports a problem.
@@ -67,7 +67,7 @@ var pemCheck = &checks.Check{
 		"one that mail or an editor has changed: blank lines, indentation, UTF-16.",
 	Manual:  "file commercial.crt commercial.key commercial_ca.crt\nopenssl x509 -noout -subject -in commercial.crt",
 	Remedy:  checks.Advise("convert the file to PEM with openssl, or ask the CA for a PEM file"),
-	Sources: []platform.Source{platform.Certificates, platform.ScenarioHA.On("certificates in PEM format")},
+	Sources: []platform.Source{platform.SourceManualCertificates, platform.SourceManualScenarioHA.WithDetail("certificates in PEM format")},
 	Probes:  []checks.AnyProbe{filesProbe},
 	Wants:   deploymentSetting,
 }
@@ -79,7 +79,7 @@ var keyCheck = &checks.Check{
 		"root only: nginx and slapd run as zextras.",
 	Manual:  "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
 	Remedy:  checks.Advise("use the key that the certificate was requested with, without a passphrase and readable by the user zextras"),
-	Sources: []platform.Source{platform.Certificates, platform.CoreUtils.On("zmcertmgr verifycrtkey")},
+	Sources: []platform.Source{platform.SourceManualCertificates, platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtkey")},
 	Probes:  []checks.AnyProbe{filesProbe},
 	Wants:   deploymentSetting,
 	Needs:   []*checks.Check{pemCheck},
@@ -93,7 +93,7 @@ var chainCheck = &checks.Check{
 	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
 		"openssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
 	Remedy:  checks.Advise("get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last"),
-	Sources: []platform.Source{platform.Certificates, platform.CoreUtils.On("zmcertmgr verifycrtchain"), platform.RFC5246.On("§7.4.2")},
+	Sources: []platform.Source{platform.SourceManualCertificates, platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtchain"), platform.SourceRFC5246.WithDetail("§7.4.2")},
 	Probes:  []checks.AnyProbe{filesProbe},
 	Wants:   deploymentSetting,
 	Needs:   []*checks.Check{pemCheck, strengthCheck},
@@ -105,7 +105,7 @@ var namesCheck = &checks.Check{
 	Why:     "Browsers warn of any other name, and mobile apps refuse to connect.",
 	Manual:  "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
 	Remedy:  checks.Advise("request a certificate for the public name with zmcertmgr createcsr comm -new, and have it signed"),
-	Sources: []platform.Source{platform.Certificates, platform.Installer.On("webmailHostname")},
+	Sources: []platform.Source{platform.SourceManualCertificates, platform.SourceInstallPlaybook.WithDetail("webmailHostname")},
 	Probes:  []checks.AnyProbe{filesProbe, portProbe},
 	Wants:   deploymentSetting,
 	Needs:   []*checks.Check{pemCheck},
@@ -124,7 +124,7 @@ var expiryCheck = &checks.Check{
 	Manual: "su - zextras -c 'zmcertmgr checkcrtexpiration -days 30'\n" +
 		"openssl x509 -noout -enddate -in /opt/zextras/conf/ca/ca.pem",
 	Remedy:  checks.RunHere("su - zextras -c 'zmcertmgr viewdeployedcrt'     # find out who issued it, and renew it there").Repeatable(),
-	Sources: []platform.Source{platform.CoreUtils.On("zmcertmgr checkcrtexpiration"), platform.Policy.On("certificate_warn, certificate_fail")},
+	Sources: []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"), platform.SourcePolicy.WithDetail("certificate_warn, certificate_fail")},
 	Probes:  []checks.AnyProbe{filesProbe, portProbe},
 	Wants:   deploymentSetting,
 	Needs:   []*checks.Check{pemCheck},
@@ -137,7 +137,7 @@ var strengthCheck = &checks.Check{
 	Why:     "Current systems refuse RSA keys of less than 2048 bits, and signatures with SHA-1 or MD5.",
 	Manual:  "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
 	Remedy:  checks.Advise("request a new certificate with zmcertmgr createcsr comm -new -keysize 2048 -digest sha256, and have it signed"),
-	Sources: []platform.Source{platform.CoreUtils.On("zmcertmgr: at least 2048 bits, sha256"), platform.ManPages.On("SSL_CTX_set_security_level(3), level 2")},
+	Sources: []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr: at least 2048 bits, sha256"), platform.SourceManPages.WithDetail("SSL_CTX_set_security_level(3), level 2")},
 	Probes:  []checks.AnyProbe{filesProbe},
 	Wants:   deploymentSetting,
 	Needs:   []*checks.Check{pemCheck},
@@ -151,8 +151,8 @@ var servedCheck = &checks.Check{
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\n" +
 		"openssl s_client -connect mta1.example.com:25 -starttls smtp < /dev/null | openssl x509 -noout -enddate",
 	Remedy:     checks.RunHere("su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'"),
-	Sources:    []platform.Source{platform.CoreUtils.On("zmcertmgr deploycrt: restart services to use the new certificates")},
+	Sources:    []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr deploycrt: restart services to use the new certificates")},
 	Phases:     []checks.Phase{checks.Health},
-	Components: []platform.Component{platform.Proxy, platform.MTA, platform.Directory, platform.Replica, platform.Mailstore},
+	Components: []platform.Component{platform.ComponentProxy, platform.ComponentMTA, platform.ComponentDirectory, platform.ComponentDirectoryReplica, platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{filesProbe, portProbe},
 }

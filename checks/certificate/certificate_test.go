@@ -286,10 +286,10 @@ func issueSHA1(t *testing.T, file func(name, text string) string, root keyPair) 
 // judgeBeforeInstall returns the findings for a certificate that is about to be deployed on a new node.
 func judgeBeforeInstall(t *testing.T, s fileSet) []checks.Finding {
 	t.Helper()
-	scope := checkstest.Scope(checkstest.Node("proxy1.example.com", "10.0.0.1", platform.Proxy))
+	scope := checkstest.Scope(checkstest.Node("proxy1.example.com", "10.0.0.1", platform.ComponentProxy))
 	scope.Vantages[0].Phase = checks.Preinstall
-	scope.Topology.Inventory = &platform.Inventory{Groups: []platform.Group{
-		{Name: string(platform.Proxy), Vars: []platform.Var{{Key: "webmailHostname", Value: publicName}}},
+	scope.Topology.Inventory = &platform.Inventory{Groups: []platform.InventoryGroup{
+		{Name: string(platform.ComponentProxy), Vars: []platform.InventoryVar{{Key: "webmailHostname", Value: publicName}}},
 	}}
 	deploymentSetting.Set(scope.Settings, platform.CertificateFiles{Certificate: "/tmp/crt", Key: "/tmp/key", Chain: "/tmp/chain"})
 	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(map[string]string{"tmp/crt": s.crt, "tmp/key": s.key, "tmp/chain": s.chain})})

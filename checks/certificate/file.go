@@ -71,10 +71,10 @@ func readPEMFile(host checks.Host, name string) (*pemFile, error) {
 func parsePEMFile(content string) *pemFile {
 	file := &pemFile{format: formatUnknown, content: content}
 	blocks, skipped := parsePEMBlocks(content)
-	encodingFlaw, _ := text.Encoding(content)
+	encodingFlaw, _ := text.FindFileEncodingProblem(content)
 
 	switch {
-	case text.Trim(content) == "":
+	case text.TrimBlanks(content) == "":
 		file.format = formatEmpty
 	case encodingFlaw.Encoding != "":
 		file.Flaw = encodingFlaw
@@ -87,7 +87,7 @@ func parsePEMFile(content string) *pemFile {
 	case identifyDER([]byte(content)) != "":
 		file.format = formatDER
 		file.Holds = identifyDER([]byte(content))
-	case looseMarkerPattern.MatchString(text.Clean(content)):
+	case looseMarkerPattern.MatchString(text.ReplaceOddCharacters(content)):
 		file.pemFault = skipped
 	default:
 		// The content may be base64 without BEGIN and END lines. If it is not, identifyDER returns "".

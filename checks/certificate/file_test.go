@@ -71,7 +71,7 @@ func TestCausesAreNamed(t *testing.T) {
 func TestServiceCanReadItsKey(t *testing.T) {
 	const conf = "opt/zextras/conf"
 	leaf := issueCertificate(t, keyPair{}, newECDSAKey(t), keepDefaults)
-	scope := checkstest.Scope(checkstest.Node("proxy1.example.com", "", platform.Proxy, platform.MTA))
+	scope := checkstest.Scope(checkstest.Node("proxy1.example.com", "", platform.ComponentProxy, platform.ComponentMTA))
 	for name, tt := range map[string]struct {
 		file       string
 		mode       fs.FileMode

@@ -202,7 +202,7 @@ func judgeChain(result filesResult, data filesData) checks.Finding {
 // judgeNames judges whether the certificate is valid for the webmail's public name.
 // The leaf is nil if a port presented no certificate.
 func judgeNames(scope checks.Scope, basis checks.Basis, target string, leaf *leafCertificate) checks.Finding {
-	publicName, problem := scope.Topology.Webmail()
+	publicName, problem := scope.Topology.WebmailHostname()
 	switch {
 	case problem != "":
 		return namesCheck.Skip(basis, target, "%s", problem)

@@ -105,9 +105,9 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 	case file.format == formatEmpty:
 		return pemCheck.Fail(basis, name, "%s is empty", name).WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
 	case file.format == formatByteOrderMark:
-		mark, _ := text.Encoding(text.Mark)
+		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
 		return pemCheck.Fail(basis, name, "%s begins with a byte order mark, which some programs reject", name).
-			WithRemedy(checks.RunHere(mark.Mend(name)), name)
+			WithRemedy(checks.RunHere(mark.FixCommand(name)), name)
 	case file.pemFault != pemFault{}:
 		return judgeDamage(basis, file)
 
@@ -165,11 +165,11 @@ func judgeDamage(basis checks.Basis, file observedFile) checks.Finding {
 		repair = "sed -i -E --follow-symlinks '" + damage.sedScript + "' " + file.name
 	}
 
-	if file.Flaw != (text.Flaw{}) {
+	if file.Flaw != (text.EncodingProblem{}) {
 		finding = pemCheck.Fail(basis, file.name, "OpenSSL cannot use %s: it has %s", file.name, file.Flaw.String())
 		// An editor replaces several hyphens with one dash, so turning the dash into one hyphen would not repair the line.
-		if text.Clean(string(file.Flaw.Char)) != "-" {
-			repair = cmp.Or(file.Flaw.Mend(file.name), repair)
+		if text.ReplaceOddCharacters(string(file.Flaw.Char)) != "-" {
+			repair = cmp.Or(file.Flaw.FixCommand(file.name), repair)
 		}
 	}
 

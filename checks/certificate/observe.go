@@ -201,7 +201,7 @@ func (d *filesData) observeChainFile(host checks.Host, params filesParams, serve
 	}
 
 	// OpenSSL 3 accepts a byte order mark but keytool does not, so the mark is an error only in the chain file.
-	if _, hasMark := text.Encoding(chainFile.content); hasMark && chainFile.format == formatPEM {
+	if _, hasMark := text.FindFileEncodingProblem(chainFile.content); hasMark && chainFile.format == formatPEM {
 		chainFile.format = formatByteOrderMark
 	}
 

@@ -26,9 +26,9 @@ const (
 
 // A pemFault tells where and how a PEM file is damaged. It contains none of the file's content, which may be secret.
 type pemFault struct {
-	Damage pemDamage `json:"damage,omitempty"`
-	Line   int       `json:"line,omitempty"`
-	Flaw   text.Flaw `json:"flaw,omitzero"`
+	Damage pemDamage            `json:"damage,omitempty"`
+	Line   int                  `json:"line,omitempty"`
+	Flaw   text.EncodingProblem `json:"flaw,omitzero"`
 }
 
 // A pemBlock is the part of a PEM file from a BEGIN line to its END line.
@@ -62,7 +62,7 @@ func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemFault) {
 	markAllowedAt := 0
 	for i := 0; i < len(lines); i++ {
 		if i == markAllowedAt {
-			lines[i] = text.CutMark(lines[i])
+			lines[i] = text.TrimByteOrderMark(lines[i])
 		}
 
 		begin := beginLinePattern.FindStringSubmatch(lines.trimmed(i))
@@ -75,7 +75,7 @@ func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemFault) {
 		case strings.HasPrefix(lines[i], "\x00"):
 			// OpenSSL treats a line that starts with a NUL byte as the end of the file.
 			return blocks, cmp.Or(skipped, lines.faultAt(i, damageNotBase64))
-		case skipped.Line == 0 && !strings.HasPrefix(lines[i], "#") && looseMarkerPattern.MatchString(text.Clean(lines[i])):
+		case skipped.Line == 0 && !strings.HasPrefix(lines[i], "#") && looseMarkerPattern.MatchString(text.ReplaceOddCharacters(lines[i])):
 			skipped = lines.faultAt(i, classifyMarkerDamage(lines[i]))
 		}
 	}
@@ -89,7 +89,7 @@ func (l pemLines) trimmed(i int) string {
 
 // faultAt returns a fault for line i, including any invisible or look-alike character in that line.
 func (l pemLines) faultAt(i int, damage pemDamage) pemFault {
-	flaw, _ := text.InLine(i+1, strings.TrimRight(l[i], "\r"))
+	flaw, _ := text.FindProblemInLine(i+1, strings.TrimRight(l[i], "\r"))
 	return pemFault{Damage: damage, Line: i + 1, Flaw: flaw}
 }
 
@@ -102,7 +102,7 @@ func (l pemLines) parseBlock(start int, label string) (block pemBlock, end int) 
 		case l.trimmed(end) == "-----END "+label+"-----":
 			block.fault = l.decodeBody(&block, start+1, end)
 			return block, end
-		case strings.Contains(text.Clean(l[end]), "END "+label):
+		case strings.Contains(text.ReplaceOddCharacters(l[end]), "END "+label):
 			block.fault = l.faultAt(end, classifyMarkerDamage(l[end]))
 			return block, end
 		}

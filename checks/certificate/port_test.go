@@ -92,7 +92,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	}
 	files["opt/zextras/conf/domaincerts/example.com.crt"], files["opt/zextras/conf/domaincerts/example.com.key"] = encodeCertificates(site), encodePrivateKey(t, site)
 
-	found := judgeInstalledNode(t, platform.Proxy, map[string]string{
+	found := judgeInstalledNode(t, platform.ComponentProxy, map[string]string{
 		"443": serveTLS(t, nil, site), "993": serveTLS(t, nil, renewed), "143": serveTLS(t, dialoguesByPort["143"], old), "110": serveTLS(t, dialoguesByPort["110"], renewed),
 	}, files)
 	assert.Equal(t, map[string]string{
@@ -103,7 +103,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 		"node1.example.com:110": "pass node1.example.com:110 presents /opt/zextras/conf/nginx.crt",
 	}, verdictsByTarget(found, servedCheck))
 
-	found = judgeInstalledNode(t, platform.MTA, map[string]string{
+	found = judgeInstalledNode(t, platform.ComponentMTA, map[string]string{
 		"25": serveTLS(t, dialoguesByPort["25"], renewed), "587": serveTLS(t, startTLSDialogue{{"", "220 x\r\n"}, {"EHLO carbonio-check\r\n", "250 x\r\n"}}, keyPair{}),
 		"465": serveTLS(t, startTLSDialogue{{"", "421 too busy\r\n"}}, keyPair{}),
 	}, files)
@@ -111,11 +111,11 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	assert.Equal(t, "skip node1.example.com:587 offers no TLS", verdictsByTarget(found, servedCheck)["node1.example.com:587"])
 	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:465"], "unknown could not check: ")
 
-	found = judgeInstalledNode(t, platform.Directory, map[string]string{"389": serveTLS(t, dialoguesByPort["389"], renewed), "636": serveTLS(t, nil, old)}, files)
+	found = judgeInstalledNode(t, platform.ComponentDirectory, map[string]string{"389": serveTLS(t, dialoguesByPort["389"], renewed), "636": serveTLS(t, nil, old)}, files)
 	assert.Equal(t, "pass node1.example.com:389 presents /opt/zextras/conf/slapd.crt", verdictsByTarget(found, servedCheck)["node1.example.com:389"])
 	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:636"], "no longer deployed")
 
-	found = judgeInstalledNode(t, platform.Mailstore, map[string]string{"7071": serveTLS(t, nil, old)}, files)
+	found = judgeInstalledNode(t, platform.ComponentMailstore, map[string]string{"7071": serveTLS(t, nil, old)}, files)
 	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:7071"], "skip the keystore of the mailbox is not opened")
 	assert.Contains(t, verdictsByTarget(found, expiryCheck)["node1.example.com:7071"], "pass the certificate of node1.example.com:7071 is valid until")
 }
@@ -148,7 +148,7 @@ func TestOddTLS(t *testing.T) {
 		"no TLS at all": {func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") }, "unknown could not check"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			found := judgeInstalledNode(t, platform.Mailstore, map[string]string{"7071": checkstest.Serve(t, c.serve)}, nil)
+			found := judgeInstalledNode(t, platform.ComponentMailstore, map[string]string{"7071": checkstest.Serve(t, c.serve)}, nil)
 			const at = "node1.example.com:7071"
 			assert.Contains(t, cmp.Or(verdictsByTarget(found, expiryCheck)[at], verdictsByTarget(found, servedCheck)[at]), c.want)
 		})
@@ -190,7 +190,7 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 
 // Files and directories that an unprivileged user cannot read yield unknown findings.
 func TestFilesThatMayNotBeRead(t *testing.T) {
-	scope := checkstest.Scope(checkstest.Node("node1.example.com", "", platform.Proxy))
+	scope := checkstest.Scope(checkstest.Node("node1.example.com", "", platform.ComponentProxy))
 	found := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.DenyingFS{}})
 	require.NotEmpty(t, found)
 	for _, f := range found {

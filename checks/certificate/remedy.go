@@ -81,7 +81,7 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) (remedy checks.Re
 // The remedy names the master that created the CA, because the CA takes its name from that node.
 func renewCarbonioCARemedy(scope checks.Scope, commonName string) checks.Remedy {
 	master := ""
-	if node, _ := scope.Topology.Node(commonName); node.Has(platform.Directory) {
+	if node, _ := scope.Topology.Node(commonName); node.Has(platform.ComponentDirectory) {
 		master = node.Name
 	}
 

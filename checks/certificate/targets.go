@@ -51,7 +51,7 @@ func fileTargets(scope checks.Scope, host checks.Host) ([]filesTarget, error) {
 	}
 
 	if files := deploymentSetting.Value(scope); files.Certificate != "" {
-		publicName, _ := scope.Topology.Webmail()
+		publicName, _ := scope.Topology.WebmailHostname()
 		add(files.Certificate, filesParams{Use: useDeployment, Key: files.Key, Chain: files.Chain, Name: publicName})
 	}
 	if self.Phase != checks.Health {
@@ -59,14 +59,14 @@ func fileTargets(scope checks.Scope, host checks.Host) ([]filesTarget, error) {
 	}
 
 	add(carbonioCAPath, filesParams{Use: useCarbonioCA})
-	if node.Has(platform.Directory, platform.Replica) {
+	if node.Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
 		add(carbonioConfDir+"/slapd.crt", filesParams{Use: useLDAP, Key: carbonioConfDir + "/slapd.key"})
 	}
-	if node.Has(platform.MTA) {
+	if node.Has(platform.ComponentMTA) {
 		add(carbonioConfDir+"/smtpd.crt", filesParams{Use: useMTA, Key: carbonioConfDir + "/smtpd.key"})
 	}
 
-	if node.Has(platform.Proxy) {
+	if node.Has(platform.ComponentProxy) {
 		add(carbonioConfDir+"/nginx.crt", filesParams{Use: useProxy, Key: carbonioConfDir + "/nginx.key"})
 		for _, file := range listBySuffix(host, domainCertsDir, ".crt") {
 			if stem := strings.TrimSuffix(file, ".crt"); path.Ext(stem) != ".ca" {
@@ -113,10 +113,10 @@ var tlsPortsByComponent = []struct {
 	components []platform.Component
 	ports      []int
 }{
-	{useProxy, []platform.Component{platform.Proxy}, []int{443, 993, 995, 143, 110}},
-	{useMTA, []platform.Component{platform.MTA}, []int{25, 465, 587}},
-	{useLDAP, []platform.Component{platform.Directory, platform.Replica}, []int{389, 636}},
-	{useMailbox, []platform.Component{platform.Mailstore}, []int{7071}},
+	{useProxy, []platform.Component{platform.ComponentProxy}, []int{443, 993, 995, 143, 110}},
+	{useMTA, []platform.Component{platform.ComponentMTA}, []int{25, 465, 587}},
+	{useLDAP, []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}, []int{389, 636}},
+	{useMailbox, []platform.Component{platform.ComponentMailstore}, []int{7071}},
 }
 
 // portTargets returns this node's TLS ports. It returns none before Carbonio is installed.
@@ -126,7 +126,7 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portParams]
 		return nil, nil
 	}
 	node := scope.Node(self.Node)
-	publicName, _ := scope.Topology.Webmail()
+	publicName, _ := scope.Topology.WebmailHostname()
 
 	var targets []checks.Target[portParams]
 	for _, service := range tlsPortsByComponent {
@@ -142,7 +142,7 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portParams]
 			targets = append(targets, checks.Target[portParams]{
 				Name:    formatSocket(node.Name, port),
 				Node:    node.Name,
-				Address: node.At(port),
+				Address: node.AddressWithPort(port),
 				Ask:     portParams{Use: service.use, Number: port, Name: serverName},
 			})
 		}

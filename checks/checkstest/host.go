@@ -81,11 +81,11 @@ type FakeMachine struct {
 	User       int
 	Cores      int
 	Bytes      uint64
-	Usages     map[string]checks.DiskUsage
+	Usages     map[string]checks.Usage
 	Sockets    []checks.Listener
 	Programs   []checks.Process
 	Links      []checks.Interface
-	ClockState checks.KernelClock
+	ClockState checks.Clock
 	Err        error // returned by every method that can fail
 }
 
@@ -94,7 +94,7 @@ func (m FakeMachine) Architecture() string                   { return m.Arch }
 func (m FakeMachine) UID() int                               { return m.User }
 func (m FakeMachine) CPUs(context.Context) (int, error)      { return m.Cores, m.Err }
 func (m FakeMachine) Memory(context.Context) (uint64, error) { return m.Bytes, m.Err }
-func (m FakeMachine) Clock() (checks.KernelClock, error)     { return m.ClockState, m.Err }
+func (m FakeMachine) Clock() (checks.Clock, error)           { return m.ClockState, m.Err }
 func (m FakeMachine) Interfaces() ([]checks.Interface, error) {
 	return m.Links, m.Err
 }
@@ -107,11 +107,11 @@ func (m FakeMachine) Processes(context.Context) ([]checks.Process, error) {
 	return m.Programs, m.Err
 }
 
-func (m FakeMachine) Usage(_ context.Context, path string) (checks.DiskUsage, error) {
+func (m FakeMachine) Usage(_ context.Context, path string) (checks.Usage, error) {
 	if u, ok := m.Usages[path]; ok {
 		return u, m.Err
 	}
-	return checks.DiskUsage{}, fmt.Errorf("statfs %s: %w", path, os.ErrNotExist)
+	return checks.Usage{}, fmt.Errorf("statfs %s: %w", path, os.ErrNotExist)
 }
 
 // A FakeNetwork is a [checks.Network] whose methods call its fields.
@@ -119,9 +119,9 @@ func (m FakeMachine) Usage(_ context.Context, path string) (checks.DiskUsage, er
 type FakeNetwork struct {
 	DialFunc   func(ctx context.Context, network, address string) (net.Conn, error)
 	LookupFunc func(ctx context.Context, name string) ([]netip.Addr, error)
-	PingFunc   func(ctx context.Context, address netip.Addr, count int) (checks.PingResult, error)
-	TraceFunc  func(ctx context.Context, address netip.Addr) (checks.TraceResult, error)
-	MTUFunc    func(ctx context.Context, address netip.Addr, limit int) (checks.PathMTU, error)
+	PingFunc   func(ctx context.Context, address netip.Addr, count int) (checks.Echo, error)
+	TraceFunc  func(ctx context.Context, address netip.Addr) (checks.Path, error)
+	MTUFunc    func(ctx context.Context, address netip.Addr, limit int) (checks.MTU, error)
 }
 
 // Dial calls DialFunc, or else opens a real connection.
@@ -146,25 +146,25 @@ func (n FakeNetwork) Lookup(ctx context.Context, name string) ([]netip.Addr, err
 }
 
 // Ping calls PingFunc.
-func (n FakeNetwork) Ping(ctx context.Context, address netip.Addr, count int) (checks.PingResult, error) {
+func (n FakeNetwork) Ping(ctx context.Context, address netip.Addr, count int) (checks.Echo, error) {
 	if n.PingFunc == nil {
-		return checks.PingResult{}, os.ErrPermission
+		return checks.Echo{}, os.ErrPermission
 	}
 	return n.PingFunc(ctx, address, count)
 }
 
 // Trace calls TraceFunc.
-func (n FakeNetwork) Trace(ctx context.Context, address netip.Addr) (checks.TraceResult, error) {
+func (n FakeNetwork) Trace(ctx context.Context, address netip.Addr) (checks.Path, error) {
 	if n.TraceFunc == nil {
-		return checks.TraceResult{}, os.ErrPermission
+		return checks.Path{}, os.ErrPermission
 	}
 	return n.TraceFunc(ctx, address)
 }
 
 // PathMTU calls MTUFunc.
-func (n FakeNetwork) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.PathMTU, error) {
+func (n FakeNetwork) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.MTU, error) {
 	if n.MTUFunc == nil {
-		return checks.PathMTU{}, os.ErrPermission
+		return checks.MTU{}, os.ErrPermission
 	}
 	return n.MTUFunc(ctx, address, limit)
 }

@@ -47,7 +47,7 @@ var serviceCheck = &checks.Check{
 	Remedy: checks.RunHere("timedatectl set-ntp true     # where timedatectl shows NTP service: n/a, instead:\n" +
 		"# apt-get install -y chrony && systemctl enable --now chrony\n" +
 		"# dnf install -y chrony && systemctl enable --now chronyd     # RHEL"),
-	Sources: []platform.Source{platform.ScenarioHA.On("timedatectl must show NTP service: active")},
+	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show NTP service: active")},
 	Probes:  machineProbeOnly,
 }
 
@@ -60,9 +60,9 @@ var sourcesCheck = &checks.Check{
 		"chrony: server ntp.ubuntu.com iburst in /etc/chrony/chrony.conf (RHEL: /etc/chrony.conf), then: systemctl restart chronyd\n" +
 		"timesyncd: NTP=ntp.ubuntu.com in /etc/systemd/timesyncd.conf, then: systemctl restart systemd-timesyncd"),
 	Sources: []platform.Source{
-		platform.Policy,
-		platform.ScenarioHA.On("the clocks must be synchronised"),
-		platform.RFC5905.On("which replies must not be used"),
+		platform.SourcePolicy,
+		platform.SourceManualScenarioHA.WithDetail("the clocks must be synchronised"),
+		platform.SourceRFC5905.WithDetail("which replies must not be used"),
 	},
 	Probes: machineAndServerProbes,
 }
@@ -76,7 +76,7 @@ var synchronizedCheck = &checks.Check{
 	Remedy: checks.RunHere("timedatectl set-ntp true\n" +
 		"timedatectl                # until it shows System clock synchronized: yes\n" +
 		"chronyc makestep           # chrony: step at once"),
-	Sources: []platform.Source{platform.ScenarioHA.On("timedatectl must show System clock synchronized: yes")},
+	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show System clock synchronized: yes")},
 	Needs:   []*checks.Check{serviceCheck, sourcesCheck},
 	Probes:  machineProbeOnly,
 }
@@ -94,7 +94,7 @@ var offsetCheck = &checks.Check{
 	Manual: "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # only asks",
 	Remedy: checks.RunHere("chronyc makestep                          # chrony\n" +
 		"systemctl restart systemd-timesyncd       # timesyncd"),
-	Sources: []platform.Source{platform.Policy.On("clock_warn and clock_fail: the manual gives no number")},
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("clock_warn and clock_fail: the manual gives no number")},
 	Needs:   []*checks.Check{sourcesCheck},
 	Probes:  machineAndServerProbes,
 	Metrics: []*checks.Metric{offsetMetric},
@@ -107,7 +107,7 @@ var rtcCheck = &checks.Check{
 		"saving time.",
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
 	Remedy:  checks.RunHere("timedatectl set-local-rtc 0").Automatable("timedatectl show -p LocalRTC"),
-	Sources: []platform.Source{platform.ScenarioHA.On("timedatectl must show RTC in local TZ: no")},
+	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show RTC in local TZ: no")},
 	Probes:  machineProbeOnly,
 }
 
@@ -118,7 +118,7 @@ var timezoneCheck = &checks.Check{
 		"different time zones are hard to compare.",
 	Manual:  "timedatectl | grep 'Time zone'",
 	Remedy:  checks.RunHere("timedatectl set-timezone Etc/UTC     # or yours: the same on every node"),
-	Sources: []platform.Source{platform.Bootstrap, platform.Policy.On("the same on every node")},
+	Sources: []platform.Source{platform.SourceBootstrapScript, platform.SourcePolicy.WithDetail("the same on every node")},
 	Probes:  machineProbeOnly,
 }
 
@@ -127,7 +127,7 @@ var ntpServersSetting = &checks.Setting[[]string]{
 	Default: []string{"ntp.ubuntu.com"},
 	Doc: "The time servers to query when the machine's own configuration has none: a name or an address, with " +
 		":port if it is not 123.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Check: func(names []string) error {
 		_, err := parseServers(names)
 		return err
@@ -140,7 +140,7 @@ var warnOffsetSetting = &checks.Setting[platform.Duration]{
 	Unit:    "a duration, such as 500ms",
 	Doc: "How far a node's clock may be off, or differ from the others', before there is a warning; time " +
 		"servers that differ by no more than this agree.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Hour)),
 }
 
@@ -150,7 +150,7 @@ var failOffsetSetting = &checks.Setting[platform.Duration]{
 	Unit:    "a duration, such as 5s",
 	Doc: "How far a node's clock may be off, or differ from the others', before the check fails. Kerberos " +
 		"rejects five minutes.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(24*time.Hour)),
 }
 

@@ -241,14 +241,14 @@ func TestObserveMachine(t *testing.T) {
 		Files: files,
 		Run:   checkstest.FakeCommands(map[string]string{timedatectlCommand: "Timezone=Europe/Rome\nLocalRTC=yes\nNTP=yes\nNTPSynchronized=no\nCanNTP=yes\n"}),
 		Machine: checkstest.FakeMachine{
-			ClockState: checks.KernelClock{Synchronized: true, MaxError: time.Millisecond},
+			ClockState: checks.Clock{Synchronized: true, MaxError: time.Millisecond},
 			Programs:   []checks.Process{{PID: 1, Name: "systemd"}, {PID: 7, Name: "chronyd"}, {PID: 8, Name: "chronyd"}, {PID: 9, Name: "systemd-timesyn"}, {PID: 10, Name: "sshd"}},
 		},
 	}
 	m, err := observeMachine(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, machineData{
-		Kernel:       &checks.KernelClock{Synchronized: true, MaxError: time.Millisecond},
+		Kernel:       &checks.Clock{Synchronized: true, MaxError: time.Millisecond},
 		Timedatectl:  map[string]string{"Timezone": "Europe/Rome", "LocalRTC": "yes", "NTP": "yes", "NTPSynchronized": "no", "CanNTP": "yes"},
 		Services:     []string{"chronyd", "systemd-timesyncd"},
 		AllProcesses: true,
@@ -285,7 +285,7 @@ func TestObserveMachineWithAHangingBus(t *testing.T) {
 			}
 			return "", context.Cause(ctx)
 		},
-		Machine: checkstest.FakeMachine{ClockState: checks.KernelClock{Synchronized: true}},
+		Machine: checkstest.FakeMachine{ClockState: checks.Clock{Synchronized: true}},
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
@@ -554,7 +554,7 @@ func TestWrongClockEndToEnd(t *testing.T) {
 		Files:   checkstest.FakeFiles(map[string]string{"etc/chrony.conf": "server 127.0.0.1 port " + port + "\n"}),
 		Run:     checkstest.FakeCommands(nil),
 		Network: checkstest.FakeNetwork{},
-		Machine: checkstest.FakeMachine{ClockState: checks.KernelClock{Synchronized: true}, Programs: []checks.Process{{PID: 1, Name: "init"}, {PID: 9, Name: "chronyd"}}},
+		Machine: checkstest.FakeMachine{ClockState: checks.Clock{Synchronized: true}, Programs: []checks.Process{{PID: 1, Name: "init"}, {PID: 9, Name: "chronyd"}}},
 	})
 	verdicts := map[string]checks.Status{}
 	for _, f := range found {

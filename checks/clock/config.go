@@ -84,7 +84,7 @@ type timeConfig struct {
 	// FlawedFile is the first file that the service misreads because of an invisible or look-alike character.
 	FlawedFile string `json:"flawed,omitempty"`
 	// Flaw describes the misleading character in FlawedFile.
-	Flaw text.Flaw `json:"flaw,omitzero"`
+	Flaw text.EncodingProblem `json:"flaw,omitzero"`
 	// ReadErr is set if a configuration file was too large to read.
 	ReadErr checks.ProbeError `json:"unread,omitzero"`
 
@@ -97,7 +97,7 @@ type timeConfig struct {
 func (c *timeConfig) readFile(host checks.Host, file string, significant func(string) any) string {
 	content, err := host.ReadFile(file)
 	c.Denied = c.Denied || errors.Is(err, fs.ErrPermission)
-	if errors.As(err, new(text.TooLarge)) {
+	if errors.As(err, new(text.TooLargeError)) {
 		c.ReadErr = checks.ClassifyError(err)
 	}
 

@@ -180,7 +180,7 @@ var chronyDirectives = text.Fields(`
 // An unknown directive or a trailing comment is only suspect, because a newer chronyd may accept it.
 // A directive with an invisible or look-alike character is an error in every version.
 func (p *chronyParser) validateOtherDirective(file string, line int, directive string, args []string) {
-	_, hasFlaw := text.InLine(line, directive)
+	_, hasFlaw := text.FindProblemInLine(line, directive)
 	hasComment := slices.ContainsFunc(args, func(arg string) bool { return arg[0] == '#' })
 
 	switch {
@@ -250,7 +250,7 @@ func (c *timeConfig) validateWithChronyd(ctx context.Context, host checks.Host) 
 
 	if exit, exited := errors.AsType[*checks.ExitError](err); exited {
 		if _, message, isFatal := strings.Cut(exit.Stderr, "Fatal error : "); isFatal {
-			c.SyntaxError = checks.TruncateDetail(text.Trim(message))
+			c.SyntaxError = checks.TruncateDetail(text.TrimBlanks(message))
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 // recordFlaw records the first invisible or look-alike character that changes how the service reads its files.
 func (c *timeConfig) recordFlaw(file, content string, significant func(string) any) {
-	if flaw, found := text.Misread(content, significant); found && c.FlawedFile == "" {
+	if flaw, found := text.FindMisreading(content, significant); found && c.FlawedFile == "" {
 		c.Flaw = flaw
 		c.FlawedFile = "/" + file
 	}
@@ -30,7 +30,7 @@ func significantNTPLines(content string) any {
 func significantSystemdLines(content string) any {
 	var lines []string
 	for _, line := range systemdLines(content) {
-		if visible := text.Trim(text.Clean(line)); visible != "" && visible[0] != '#' && visible[0] != ';' {
+		if visible := text.TrimBlanks(text.ReplaceOddCharacters(line)); visible != "" && visible[0] != '#' && visible[0] != ';' {
 			lines = append(lines, line)
 		}
 	}

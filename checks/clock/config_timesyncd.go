@@ -30,7 +30,7 @@ func readTimesyncdConfig(host checks.Host) timeConfig {
 			}
 
 			key, value, _ := strings.Cut(line, "=")
-			key = text.Trim(key)
+			key = text.TrimBlanks(key)
 			if key == "Servers" { // Servers is the former name of the NTP key, and systemd still accepts it.
 				key = "NTP"
 			}
@@ -67,8 +67,8 @@ func systemdLines(content string) iter.Seq2[int, string] {
 		var pending string
 		var startLine int
 
-		for i, line := range strings.Split(text.Newlines(text.CutMark(content)), "\n") {
-			line = text.Trim(line)
+		for i, line := range strings.Split(text.NormalizeNewlines(text.TrimByteOrderMark(content)), "\n") {
+			line = text.TrimBlanks(line)
 			isComment := strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";")
 			if pending == "" {
 				startLine = i + 1
@@ -81,7 +81,7 @@ func systemdLines(content string) iter.Seq2[int, string] {
 				continue
 			}
 
-			if !yield(startLine, text.Trim(pending+line)) {
+			if !yield(startLine, text.TrimBlanks(pending+line)) {
 				return
 			}
 			pending = ""
@@ -107,7 +107,7 @@ func timesyncdFiles(host checks.Host) []string {
 
 // assignServerList applies an assignment as systemd does: a list adds to the earlier ones, and an empty list clears them.
 func (c *timeConfig) assignServerList(file, list string) {
-	if text.Trim(list) == "" {
+	if text.TrimBlanks(list) == "" {
 		*c = timeConfig{}
 	}
 	c.addServerList(file, list)

@@ -79,7 +79,7 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 		Then(checks.RunHere("timedatectl                # until it shows System clock synchronized: yes").Repeatable()))
 }
 
-func isKernelSynchronized(kernel checks.KernelClock) bool {
+func isKernelSynchronized(kernel checks.Clock) bool {
 	return kernel.Synchronized || kernel.MaxError > 0 && kernel.MaxError < maxSynchronizedError
 }
 

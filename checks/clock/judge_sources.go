@@ -164,11 +164,11 @@ func (n nodeClock) judgeFlawedFile(serverMayRespond bool) checks.Finding {
 		verdict = sourcesCheck.Warn
 	}
 
-	finding := verdict(n.basis, n.name, "%s", config.Flaw.Misleads(config.FlawedFile, config.Service))
+	finding := verdict(n.basis, n.name, "%s", config.Flaw.DescribeMisreading(config.FlawedFile, config.Service))
 	if config.SyntaxError != "" {
 		finding = finding.Got("%s refuses it: %s", config.Service, config.SyntaxError)
 	}
-	return finding.WithRemedy(n.editConfigRemedy(config.FlawedFile, config.Flaw.Mend(config.FlawedFile)), config.FlawedFile)
+	return finding.WithRemedy(n.editConfigRemedy(config.FlawedFile, config.Flaw.FixCommand(config.FlawedFile)), config.FlawedFile)
 }
 
 // judgeSuspectLine returns the unknown finding that replaces a pass when only chronyd could tell if a line is valid.

@@ -14,7 +14,7 @@ import (
 
 // machineData is the state and the configuration of a node's clock.
 type machineData struct {
-	Kernel *checks.KernelClock `json:"kernel,omitempty"`
+	Kernel *checks.Clock `json:"kernel,omitempty"`
 	// Timedatectl holds the properties NTP, NTPSynchronized, CanNTP, Timezone and LocalRTC.
 	// It is empty if systemd's bus is not available.
 	Timedatectl map[string]string `json:"timedatectl,omitempty"`

@@ -115,7 +115,7 @@ func (n nodeClock) sourcesFile() string {
 }
 
 func (n nodeClock) unusableServerRemedy(server serverResult) checks.Remedy {
-	if server.ResolveErr != "" && platform.ValidFQDN(server.Node()) {
+	if server.ResolveErr != "" && platform.IsValidFQDN(server.Node()) {
 		return checks.RunHere("getent ahosts " + server.Node() +
 			"; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve it, or name another server in " +
 			n.sourcesFile()).Repeatable()

@@ -14,7 +14,7 @@ import (
 func DescribeRestartImpact(nodes, batch []platform.Node, stopsByDesign func(node string) string) string {
 	var stopped []string
 	for _, node := range batch {
-		if node.Has(platform.Mailstore) {
+		if node.Has(platform.ComponentMailstore) {
 			stopped = append(stopped, "access to the mailboxes on "+node.Name)
 		}
 		if service := stopsByDesign(node.Name); service != "" && !slices.Contains(stopped, service) {

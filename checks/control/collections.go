@@ -117,7 +117,7 @@ func parseManifest(content string) (version string, dependencies map[string]stri
 // validatesInventory reports whether c is a Carbonio collection of a release that validates the inventory's values.
 func (c collection) validatesInventory() bool {
 	release, err := platform.ParseRelease(c.Version)
-	return isCarbonioCollection(c.Name) && err == nil && release.Requires(platform.LowerCaseNames)
+	return isCarbonioCollection(c.Name) && err == nil && release.Requires(platform.GateLowerCaseNames)
 }
 
 // actualDependencies returns the declared dependencies plus those that the playbooks use without declaring them.

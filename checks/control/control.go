@@ -62,7 +62,7 @@ var ansibleCheck = &checks.Check{
 		"and leave out what they had no module for.",
 	Manual:  "ansible --version; ansible-community --version",
 	Remedy:  checks.RunHere(installAnsibleByOSFamily["ubuntu"]),
-	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
+	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Probes:  []checks.AnyProbe{controllerProbe},
 }
 
@@ -75,9 +75,9 @@ var collectionsCheck = &checks.Check{
 	Manual: "ansible-galaxy collection list | grep -E '^#|zxbot|community.postgresql|community.general|ansible.posix|ansible.utils'",
 	Remedy: checks.Run("ansible-galaxy collection install zxbot.carbonio_install -U"),
 	Sources: []platform.Source{
-		platform.AnsibleSetup.On("Install Carbonio playbook"),
-		platform.AnsibleUpgrade.On("the collection has the same main version"),
-		platform.Installer.On("galaxy.yml"),
+		platform.SourceManualAnsibleSetup.WithDetail("Install Carbonio playbook"),
+		platform.SourceManualAnsibleUpgrade.WithDetail("the collection has the same main version"),
+		platform.SourceInstallPlaybook.WithDetail("galaxy.yml"),
 	},
 	Probes: []checks.AnyProbe{controllerProbe},
 }
@@ -90,7 +90,7 @@ var sshCheck = &checks.Check{
 		"runs carbonio-check: run it as the user who runs the playbooks.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
 	Remedy:  checks.Advise("on the control node, log in to the node with ssh -v -o BatchMode=yes: it shows where the login fails"),
-	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
+	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Probes:  []checks.AnyProbe{controllerProbe, loginProbe},
 }
 
@@ -101,7 +101,7 @@ var FleetNodesCheck = &checks.Check{
 	Why:     "A node that does not report is missing from the verdict on the platform.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
 	Remedy:  checks.Advise("on the control node, run ansible -m ping -vvv for the node, with your inventory: it shows where Ansible fails"),
-	Sources: []platform.Source{platform.AnsibleSetup.On("requirements")},
+	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Needs:   []*checks.Check{sshCheck},
 	Probes:  []checks.AnyProbe{visitProbe},
 }
@@ -130,6 +130,6 @@ var inventoryCheck = &checks.Check{
 		"the one that was checked.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
 	Remedy:  checks.Advise("on the control node, run ansible-inventory --graph with your inventory: its warnings name the line"),
-	Sources: []platform.Source{platform.AnsibleSetup},
+	Sources: []platform.Source{platform.SourceManualAnsibleSetup},
 	Probes:  []checks.AnyProbe{controllerProbe, inventoryProbe},
 }

@@ -191,7 +191,7 @@ func (m machineState) judgeAnsible() checks.Finding {
 		return blocked(m, m.Vantage, "the virtual environment of Ansible has no netaddr: the playbook stops").
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
-			WithSources(platform.InstallerDevel.On("ansible_controller_dependencies")).
+			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("ansible_controller_dependencies")).
 			WithRemedy(installNetaddr, ansible.Interpreter)
 
 	case ansible.Bundle == "":
@@ -204,7 +204,7 @@ func (m machineState) judgeAnsible() checks.Finding {
 			"the virtual environment of Ansible has no netaddr: the playbooks need it from 26.6 on").
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
-			WithSources(platform.Cluster.On("ansible_controller_dependencies")).
+			WithSources(platform.SourceHAPlaybook.WithDetail("ansible_controller_dependencies")).
 			WithRemedy(installNetaddr, ansible.Interpreter)
 	}
 

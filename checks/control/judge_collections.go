@@ -66,7 +66,7 @@ func (m machineState) requiredCollections() []string {
 		return []string{upgradeCollection}
 	case isRunning, installedByHand:
 		return m.installedCarbonioCollections()
-	case len(m.scope.Topology.With(platform.Kafka)) > 0:
+	case len(m.scope.Topology.NodesWith(platform.ComponentKafka)) > 0:
 		return []string{
 			installCollection,
 			carbonioCollectionPrefix + "kafka",

@@ -47,7 +47,7 @@ var unsupportedAnsibleFlags = []string{
 }
 
 // hostVarTable holds inventory variables, keyed by variable name and then by host name.
-type hostVarTable map[string]map[string]platform.Var
+type hostVarTable map[string]map[string]platform.InventoryVar
 
 // loginTargets returns the inventory's nodes, or none if this machine is not a control node.
 // The control node itself is included if it is in the inventory, because Ansible also reaches it through SSH.
@@ -64,7 +64,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 
 	hostVars := hostVarTable{}
 	for _, key := range slices.Concat(supportedHostVars, unsupportedHostVars) {
-		hostVars[key] = inventory.Values(key)
+		hostVars[key] = inventory.VarByHost(key)
 	}
 
 	visits, isFleetRun := FleetVisits.Value(scope)

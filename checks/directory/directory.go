@@ -52,7 +52,7 @@ const (
 
 var loginSetting = checks.LoginSetting("logins.directory",
 	"The login for cn=config and cn=monitor of the directory servers, and for the entries that --canary writes. Not needed when run as root or zextras on a directory server: the login for cn=config is then read from Carbonio's local configuration.",
-	"{user: cn=config, password: {file: /root/ldap.password}}", platform.CoreUtils.On("replchk.pl"))
+	"{user: cn=config, password: {file: /root/ldap.password}}", platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"))
 
 var canarySetting = &checks.Setting[bool]{
 	Flag: "canary",
@@ -66,7 +66,7 @@ var lagWarnSetting = &checks.Setting[platform.Duration]{
 	Unit:    "a duration, such as 30s",
 	Doc: "How far a directory server that is receiving changes may be behind another one before there is a " +
 		"warning. One that receives none while others have more fails at once.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
 }
 
@@ -75,7 +75,7 @@ var lagFailSetting = &checks.Setting[platform.Duration]{
 	Default: platform.Duration(5 * time.Minute),
 	Unit:    "a duration, such as 5m",
 	Doc:     "How far a directory server that is receiving changes may be behind another one before the check fails.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
 }
 
@@ -85,7 +85,7 @@ var futureToleranceSetting = &checks.Setting[platform.Duration]{
 	Unit:    "a duration, such as 5s",
 	Doc: "How far in the future the last change of the directory may be dated, by the clock of the node that " +
 		"looks.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Second), platform.Duration(24*time.Hour)),
 }
 
@@ -101,7 +101,7 @@ func newUsageSetting(key string, defaultPercent float64, consequence string) *ch
 		Default: defaultPercent,
 		Unit:    "per cent",
 		Doc:     "How much of its maximum size (olcDbMaxSize) a database of a directory server may use before " + consequence + ".",
-		Sources: []platform.Source{platform.Policy},
+		Sources: []platform.Source{platform.SourcePolicy},
 		Within:  checks.Between(0.0, 100),
 	}
 }
@@ -110,9 +110,9 @@ var (
 	healthPhaseOnly = []checks.Phase{checks.Health}
 
 	// serverComponents limits a check to the LDAP servers, because only they know the login for cn=config and cn=monitor.
-	serverComponents = []platform.Component{platform.Directory, platform.Replica}
+	serverComponents = []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}
 	// clientComponents adds the mailstores, for the checks that also work with anonymous LDAP access.
-	clientComponents = append(slices.Clone(serverComponents), platform.Mailstore)
+	clientComponents = append(slices.Clone(serverComponents), platform.ComponentMailstore)
 
 	dependsOnReachable = []*checks.Check{reachableCheck}
 )
@@ -170,8 +170,8 @@ var reachableCheck = &checks.Check{
 	Remedy: checks.Run(`systemctl status carbonio-openldap     # Ubuntu 22.04, RHEL 8: su - zextras -c 'ldap status'
 journalctl -u carbonio-openldap -n 50`),
 	Sources: []platform.Source{
-		platform.Requirements.On("network"),
-		platform.CoreUtils.On("ldap.sh: 389 and ldapi, and 636 only where ldap_url says so"),
+		platform.SourceManualRequirements.WithDetail("network"),
+		platform.SourceCoreUtilsRepo.WithDetail("ldap.sh: 389 and ldapi, and 636 only where ldap_url says so"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -187,8 +187,8 @@ var passwordsCheck = &checks.Check{
 		"ldapwhoami -x -ZZ -H ldap://svc1.example.com -D uid=zimbra,cn=admins,cn=zimbra -W",
 	Remedy: setPasswordsRemedy("zimbra_ldap_password"),
 	Sources: []platform.Source{
-		platform.Troubleshooting.On("directory server, update credentials"),
-		platform.Bootstrap.On("checkLdapBind"),
+		platform.SourceManualTroubleshooting.WithDetail("directory server, update credentials"),
+		platform.SourceBootstrapScript.WithDetail("checkLdapBind"),
 	},
 	Phases: healthPhaseOnly,
 	Probes: []checks.AnyProbe{passwordsProbe},
@@ -205,8 +205,8 @@ var serverIDCheck = &checks.Check{
 		"export every master (zmslapcat), then give each an olcServerID of its own in cn=config, and restart the one that changed",
 	),
 	Sources: []platform.Source{
-		platform.Cluster.On("install_multimaster: IDs 1 and 2"),
-		platform.OpenLDAP.On("multi-provider"),
+		platform.SourceHAPlaybook.WithDetail("install_multimaster: IDs 1 and 2"),
+		platform.SourceOpenLDAPDocs.WithDetail("multi-provider"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -223,7 +223,7 @@ var agreementsCheck = &checks.Check{
 	Remedy: checks.Advise(
 		"on that server, add the missing agreement with zmldapenable-mmr, under a rid that zmldapmmrtool -q does not list",
 	),
-	Sources:    []platform.Source{platform.Cluster.On("install_multimaster"), platform.CoreUtils.On("ldapenable-mmr.pl")},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_multimaster"), platform.SourceCoreUtilsRepo.WithDetail("ldapenable-mmr.pl")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serverProbes,
@@ -238,8 +238,8 @@ var writableCheck = &checks.Check{
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=config '(|(olcReadOnly=TRUE)(olcRestrict=*))' olcReadOnly olcRestrict   # on each master",
 	Remedy: checks.Advise("in cn=config of that server, set olcReadOnly to FALSE and delete olcRestrict"),
 	Sources: []platform.Source{
-		platform.OpenLDAP.On("slapd-config: olcReadOnly, olcRestrict"),
-		platform.Cluster.On("haproxy.cfg: the second master is the backup of the first"),
+		platform.SourceOpenLDAPDocs.WithDetail("slapd-config: olcReadOnly, olcRestrict"),
+		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: the second master is the backup of the first"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -255,7 +255,7 @@ var spaceCheck = &checks.Check{
 		"log of changes is full accepts them, and no other server ever gets them.",
 	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(olmMDBPagesMax=*)' namingContexts olmMDBPagesMax olmMDBPagesUsed olmMDBPagesFree",
 	Remedy:     checks.Advise("in cn=config of that server, raise olcDbMaxSize of the database"),
-	Sources:    []platform.Source{platform.Policy, platform.OpenLDAP.On("slapd-mdb: maxsize; slapd-monitor: olmMDBPages")},
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: maxsize; slapd-monitor: olmMDBPages")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serverProbes,
@@ -272,9 +272,9 @@ var clockCheck = &checks.Check{
 	Remedy: checks.Run(`timedatectl   # first the clock must be right
 carbonio-check directory   # from a node with the login of cn=config: the finding gives the commands for a server ID without such changes`),
 	Sources: []platform.Source{
-		platform.Policy,
-		platform.RFC4533,
-		platform.OpenLDAP.On("replication: the clocks of all masters must agree"),
+		platform.SourcePolicy,
+		platform.SourceRFC4533,
+		platform.SourceOpenLDAPDocs.WithDetail("replication: the clocks of all masters must agree"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -294,7 +294,7 @@ var csnCheck = &checks.Check{
 	Manual: "for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done\n" +
 		"su - zextras -c /opt/zextras/libexec/zmreplchk",
 	Remedy:     checks.Run(showSyncreplLogCommand + "   # on the server that is behind"),
-	Sources:    []platform.Source{platform.HAStatus.On("zmreplchk"), platform.CoreUtils.On("replchk.pl"), platform.RFC4533},
+	Sources:    []platform.Source{platform.SourceManualHAStatus.WithDetail("zmreplchk"), platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"), platform.SourceRFC4533},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     serverProbes,
@@ -316,7 +316,7 @@ var entriesCheck = &checks.Check{
 	Remedy: checks.Run(
 		"carbonio-check directory   # from a node with the login of cn=config: the finding gives the commands that give each server what it lacks",
 	),
-	Sources:    []platform.Source{platform.Policy, platform.OpenLDAP.On("slapd-mdb: olmMDBEntries")},
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: olmMDBEntries")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serverProbes,
@@ -330,7 +330,7 @@ var monitorCheck = &checks.Check{
 		"arrive.",
 	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(objectClass=olmSyncReplInstance)'",
 	Remedy:     checks.Run(showSyncreplLogCommand + "   # on the server whose link is down"),
-	Sources:    []platform.Source{platform.OpenLDAP.On("slapd-monitor: olmSyncReplInstance")},
+	Sources:    []platform.Source{platform.SourceOpenLDAPDocs.WithDetail("slapd-monitor: olmSyncReplInstance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serverProbes,
@@ -345,9 +345,9 @@ var toolsCheck = &checks.Check{
 	Manual: "su - zextras -c /opt/zextras/libexec/zmreplchk\n" +
 		"su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'",
 	Remedy:     checks.RunHere("su - zextras -c 'zmlocalconfig ldap_master_url ldap_url'   # must name every master, the node's own first").Repeatable(),
-	Sources:    []platform.Source{platform.HAStatus, platform.CoreUtils.On("replchk.pl, ldapmmrtool.pl")},
+	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceCoreUtilsRepo.WithDetail("replchk.pl, ldapmmrtool.pl")},
 	Phases:     healthPhaseOnly,
-	Components: []platform.Component{platform.Directory},
+	Components: []platform.Component{platform.ComponentDirectory},
 	Probes:     []checks.AnyProbe{toolsProbe},
 }
 
@@ -363,7 +363,7 @@ var canaryCheck = &checks.Check{
 		"ldapsearch -x -ZZ -H ldap://svc2.example.com -D cn=config -W -s base -b cn=canary,cn=zimbra\n" +
 		"ldapdelete -x -ZZ -H ldap://svc1.example.com -D cn=config -W cn=canary,cn=zimbra",
 	Remedy:     checks.Run(showSyncreplLogCommand + "   # on the server where it did not arrive"),
-	Sources:    []platform.Source{platform.Policy, platform.DirectoryReplica.On("a test account is replicated")},
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualDirectoryReplica.WithDetail("a test account is replicated")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{canaryProbe},
@@ -380,8 +380,8 @@ var toleranceCheck = &checks.Check{
 		"carbonio-check directory   # on a directory server: it says which server cannot take over, and why",
 	),
 	Sources: []platform.Source{
-		platform.ScenarioHA,
-		platform.Cluster.On("haproxy.cfg: the second master is the backup of the first"),
+		platform.SourceManualScenarioHA,
+		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: the second master is the backup of the first"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,

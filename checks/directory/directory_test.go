@@ -84,7 +84,7 @@ func TestTargets(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, canaries, 1)
 
-	l.scope.Topology.Nodes = append([]platform.Node{checkstest.Node("r.example.com", "10.0.0.3", platform.Replica)}, l.scope.Topology.Nodes...)
+	l.scope.Topology.Nodes = append([]platform.Node{checkstest.Node("r.example.com", "10.0.0.3", platform.ComponentDirectoryReplica)}, l.scope.Topology.Nodes...)
 	l.scope.Vantages[0].Node = "mbox1.example.com"
 	require.False(t, l.target(t).Ask.HasLocalLogin, "no JVM is started there")
 	require.True(t, l.target(t).Ask.Servers[2].Replica, "the masters come first")
@@ -376,7 +376,7 @@ func TestUnprobedServerIsUnknown(t *testing.T) {
 func TestSilentBesideOneThatCatchesUp(t *testing.T) {
 	t.Parallel()
 	l := newTestPlatform(t)
-	l.scope.Topology.Nodes = append(l.scope.Topology.Nodes, checkstest.Node("ldap3.example.com", "10.0.0.3", platform.Directory))
+	l.scope.Topology.Nodes = append(l.scope.Topology.Nodes, checkstest.Node("ldap3.example.com", "10.0.0.3", platform.ComponentDirectory))
 	ahead, behind := l.healthyServer(t, 0, nil), l.healthyServer(t, 1, nil)
 	ahead.csns = func(int) []string { return []string{laterCSN2, csn1} }
 	behind.csns = func(asked int) []string {
@@ -604,25 +604,25 @@ func TestParseReplchk(t *testing.T) {
 		{"Master", "ldap://svc1.example.com:389", "1", 6, "0y 0M 0w 0d 0h 0m 35", []string{newer, other}},
 		{"Master", "ldap://svc2.example.com:389", "2", 6, "0y 0M 0w 0d 0h 0m 35", []string{older, other}},
 		{"Replica", "ldap://svc3.example.com:389", "", 0, "In Sync", []string{newer, other}},
-	}, parseReplchk(carbonio.Says("zmreplchk/down")+carbonio.Says("zmreplchk/ahead")))
+	}, parseReplchk(carbonio.Output("zmreplchk/down")+carbonio.Output("zmreplchk/ahead")))
 }
 
 func agreementWith(node string) string {
-	return carbonio.Says("zmldapmmrtool/master", "svc2.example.com", node, "TLS: ", "TLS: critical")
+	return carbonio.Output("zmldapmmrtool/master", "svc2.example.com", node, "TLS: ", "TLS: critical")
 }
 
 func TestParseMMR(t *testing.T) {
 	require.Equal(t, mmrToolReport{ServerID: "1", Agreements: []syncAgreement{{"100", "ldap://srv2.example.com:389/", "critical"}}},
 		parseMMRTool(agreementWith("srv2.example.com")))
 	require.Equal(t, mmrToolReport{ServerID: "1", Agreements: []syncAgreement{{"100", "ldap://srv2.example.com:389/", ""}}},
-		parseMMRTool(carbonio.Says("zmldapmmrtool/master", "svc2", "srv2")))
+		parseMMRTool(carbonio.Output("zmldapmmrtool/master", "svc2", "srv2")))
 	require.Equal(t, mmrToolReport{Error: "No Server ID found.  This does not appear to be a multi-master server."},
-		parseMMRTool(carbonio.Says("zmldapmmrtool/single")))
+		parseMMRTool(carbonio.Output("zmldapmmrtool/single")))
 }
 
 func TestTools(t *testing.T) {
 	header := func(node, id, code string) string {
-		first, _, _ := strings.Cut(carbonio.Says("zmreplchk/in-sync", "svc1.example.com", node, "ID: 1", "ID: "+id, "Code: 0", "Code: "+code), "\n")
+		first, _, _ := strings.Cut(carbonio.Output("zmreplchk/in-sync", "svc1.example.com", node, "ID: 1", "ID: "+id, "Code: 0", "Code: "+code), "\n")
 		return first + "\n"
 	}
 
@@ -639,8 +639,8 @@ func TestTools(t *testing.T) {
 		"down":                {header(firstMaster, "1", "0") + csn1 + "\n" + header(secondMaster, "", "4"), agrees, map[string]checks.Status{"tools zmreplchk": checks.Fail}},
 		"one in the settings": {"", agrees, map[string]checks.Status{"tools zmreplchk": checks.Fail}},
 		"no server ID":        {header(firstMaster, "0", "0") + csn1 + "\n" + header(secondMaster, "2", "0") + csn1 + "\n", agrees, map[string]checks.Status{"tools zmreplchk": checks.Fail}},
-		"not multi-master":    {well, carbonio.Says("zmldapmmrtool/single"), map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
-		"no agreement":        {well, carbonio.Says("zmldapmmrtool/no-agreement"), map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
+		"not multi-master":    {well, carbonio.Output("zmldapmmrtool/single"), map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
+		"no agreement":        {well, carbonio.Output("zmldapmmrtool/no-agreement"), map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
 		"another's agreement": {well, strings.ReplaceAll(agrees, secondMaster, "old.example.com"), map[string]checks.Status{"tools zmldapmmrtool": checks.Fail}},
 		"not a word":          {well, "", map[string]checks.Status{"tools zmldapmmrtool": checks.Unknown}},
 	} {
@@ -680,7 +680,7 @@ func TestToolsRun(t *testing.T) {
 	l := newTestPlatform(t)
 	l.host.Zextras = func(_ context.Context, name string, _ ...string) (string, error) {
 		if name == zmreplchkPath {
-			return "", &checks.ExitError{Name: name, Code: 255, Stderr: strings.TrimSpace(carbonio.Says("zmreplchk/no-password"))}
+			return "", &checks.ExitError{Name: name, Code: 255, Stderr: strings.TrimSpace(carbonio.Output("zmreplchk/no-password"))}
 		}
 		return "", &checks.ExitError{Name: name, Code: 127, Stderr: "not found"}
 	}
@@ -1058,7 +1058,7 @@ func FuzzAgreement(f *testing.F) {
 }
 
 func FuzzReplchk(f *testing.F) {
-	f.Add(carbonio.Says("zmreplchk/ahead"))
+	f.Add(carbonio.Output("zmreplchk/ahead"))
 	f.Fuzz(func(t *testing.T, s string) {
 		require.LessOrEqual(t, len(parseReplchk(s)), maxRecordedValues)
 		parseMMRTool(s)
@@ -1080,7 +1080,7 @@ func FuzzJudge(f *testing.F) {
 		for _, kind := range []string{serversProbe.Kind, toolsProbe.Kind, canaryProbe.Kind} {
 			seen = append(seen, checks.Observation{Subject: Module.Name, Kind: kind, Vantage: firstMaster, Data: data})
 		}
-		scope := checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.Directory), checkstest.Node(secondMaster, "", platform.Directory))
+		scope := checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.ComponentDirectory), checkstest.Node(secondMaster, "", platform.ComponentDirectory))
 		findings, clusters := judgeDirectory(scope, checks.NewObservations(seen))
 		checkstest.RequireValidFindings(t, Module, findings, clusters)
 	})

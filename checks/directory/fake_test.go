@@ -298,12 +298,12 @@ const (
 )
 
 // localConfig returns the text of Carbonio's localconfig.xml for alternating keys and values.
-var localConfig = carbonio.LocalConfig
+var localConfig = carbonio.LocalConfigXML
 
 func newTestPlatform(t *testing.T) *testPlatform {
 	t.Helper()
 	l := &testPlatform{ca: newTestCA(t), listenAddresses: map[string]string{}, dialError: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}}
-	l.scope = checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.Directory), checkstest.Node(secondMaster, "10.0.0.2", platform.Directory))
+	l.scope = checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.ComponentDirectory), checkstest.Node(secondMaster, "10.0.0.2", platform.ComponentDirectory))
 	l.scope.Topology.Inventory = &platform.Inventory{}
 	l.host = checks.Host{
 		Files: checkstest.FakeFiles(map[string]string{

@@ -23,18 +23,18 @@ func TestPasswords(t *testing.T) {
 		want        checks.Status
 		says        string
 	}{
-		"old ones that it does not use": {platform.Mailstore, secondMaster, false, checks.Pass, "zimbra_ldap_password"},
-		"without an inventory":          {platform.Mailstore, secondMaster, true, checks.Pass, "zimbra_ldap_password"},
-		"that of Postfix is old":        {platform.MTA, secondMaster, false, checks.Fail, "refuses ldap_postfix_password of"},
-		"that of nginx is old":          {platform.Proxy, secondMaster, false, checks.Warn, "refuses ldap_nginx_password of"},
-		"another server answers":        {platform.Mailstore, "other.example.com", false, checks.Unknown, "could not check"},
+		"old ones that it does not use": {platform.ComponentMailstore, secondMaster, false, checks.Pass, "zimbra_ldap_password"},
+		"without an inventory":          {platform.ComponentMailstore, secondMaster, true, checks.Pass, "zimbra_ldap_password"},
+		"that of Postfix is old":        {platform.ComponentMTA, secondMaster, false, checks.Fail, "refuses ldap_postfix_password of"},
+		"that of nginx is old":          {platform.ComponentProxy, secondMaster, false, checks.Warn, "refuses ldap_nginx_password of"},
+		"another server answers":        {platform.ComponentMailstore, "other.example.com", false, checks.Unknown, "could not check"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestPlatform(t)
 			l.listenAddresses["10.0.0.2:389"] = checkstest.Serve(t, fakeldap.Options{
 				TLS:      l.ca.issue(t, time.Now().Add(-time.Hour), time.Now().AddDate(0, 1, 0), c.certified, c.certified),
 				Accounts: map[string]string{"uid=zimbra,cn=admins,cn=zimbra": "of-today", "uid=zmamavis,cn=appaccts,cn=zimbra": "of-today"},
-			}.Talk)
+			}.ServeConn)
 			l.host.Files = checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": l.ca.pem, "opt/zextras/conf/localconfig.xml": localConfig(
 				"zimbra_ldap_password", "of-today", "ldap_amavis_password", "of-today", "ldap_postfix_password", "of-old", "ldap_nginx_password", "of-old",
 				"ldap_master_url", "ldap://"+firstMaster+":389 ldap://"+secondMaster+":389")})

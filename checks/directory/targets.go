@@ -51,11 +51,11 @@ func ldapURLHost(urls string) string {
 // listLDAPServers returns the platform's LDAP servers, masters first.
 func listLDAPServers(topology platform.Topology) []ldapServer {
 	var servers []ldapServer
-	for _, node := range topology.With(platform.Directory) {
+	for _, node := range topology.NodesWith(platform.ComponentDirectory) {
 		servers = append(servers, ldapServer{Name: node.Name, Address: node.Address})
 	}
-	for _, node := range topology.With(platform.Replica) {
-		if !node.Has(platform.Directory) {
+	for _, node := range topology.NodesWith(platform.ComponentDirectoryReplica) {
+		if !node.Has(platform.ComponentDirectory) {
 			servers = append(servers, ldapServer{Name: node.Name, Address: node.Address, Replica: true})
 		}
 	}
@@ -90,7 +90,7 @@ func canaryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[server
 
 // toolsTargets returns the local node if it is an installed LDAP master.
 func toolsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	if !isInstalledLocally(scope, platform.Directory) {
+	if !isInstalledLocally(scope, platform.ComponentDirectory) {
 		return nil, nil
 	}
 

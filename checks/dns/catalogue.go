@@ -21,7 +21,7 @@ var resolverTimeSetting = &checks.Setting[platform.Duration]{
 	Default: platform.Duration(200 * time.Millisecond),
 	Unit:    "a duration, such as 500ms",
 	Doc:     "A resolver with a longer median response time is a warning.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Minute)),
 }
 
@@ -30,10 +30,10 @@ var dkimSelectorSetting = &checks.Setting[string]{
 	Unit: "a name",
 	Doc: "The selector of the DKIM key of the mail domain. Without it, it is read from the directory, as root " +
 		"or zextras on an MTA.",
-	Sources: []platform.Source{platform.RFC6376.On("§3.1")},
+	Sources: []platform.Source{platform.SourceRFC6376.WithDetail("§3.1")},
 	Sample:  "2025mail",
 	Check: func(s string) error {
-		if s != "" && !platform.ValidFQDN(s+"."+exampleDomain) {
+		if s != "" && !platform.IsValidFQDN(s+"."+exampleDomain) {
 			return errors.New("a selector is of letters, digits, hyphens and dots")
 		}
 		return nil
@@ -45,7 +45,7 @@ var mailAddressesSetting = &checks.Setting[[]string]{
 	Unit: "a list of addresses",
 	Doc: "The public addresses that the platform's mail leaves from, as receivers see them, where a router " +
 		"translates those of the MTAs. Without it, each MTA's own public addresses.",
-	Sources: []platform.Source{platform.Preliminaries.On("DNS: at least one public address with an A record")},
+	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record")},
 	Sample:  "[203.0.113.124]",
 	Check: func(addresses []string) error {
 		for _, address := range addresses {
@@ -68,10 +68,10 @@ var resolversCheck = &checks.Check{
 	Manual: "cat /etc/resolv.conf\nresolvectl status\ndig mbox1.example.com @10.0.0.53",
 	Remedy: checks.RunHere("resolvectl status   # then configure resolvers that respond, with netplan or nmcli").Repeatable(),
 	Sources: []platform.Source{
-		platform.Requirements.On("each node must resolve all others"),
-		platform.MonitoringPage,
-		platform.ManPages.On("resolv.conf(5)"),
-		platform.Policy.On("the response time"),
+		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
+		platform.SourceManualMonitoring,
+		platform.SourceManPages.WithDetail("resolv.conf(5)"),
+		platform.SourcePolicy.WithDetail("the response time"),
 	},
 	Probes: []checks.AnyProbe{resolvConfProbe, resolverProbe},
 }
@@ -84,9 +84,9 @@ var forwardCheck = &checks.Check{
 	Manual: "dig +short video.example.com\nnslookup video.example.com",
 	Remedy: checks.Advise("add an A record for the node on the DNS server"),
 	Sources: []platform.Source{
-		platform.Requirements.On("each node must resolve all others"),
-		platform.ScenarioHA.On("an empty answer is a DNS resolution problem"),
-		platform.Bootstrap.On("lookupHostName"),
+		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
+		platform.SourceManualScenarioHA.WithDetail("an empty answer is a DNS resolution problem"),
+		platform.SourceBootstrapScript.WithDetail("lookupHostName"),
 	},
 	Probes: resolverAndHostsProbes,
 }
@@ -98,7 +98,7 @@ var hostsAgreeCheck = &checks.Check{
 		"under the same name.",
 	Manual:  "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
 	Remedy:  checks.Advise("correct the line of the node in /etc/hosts, or its A record on the DNS server"),
-	Sources: []platform.Source{platform.ScenarioHA, platform.Requirements},
+	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
 	Needs:   []*checks.Check{forwardCheck},
 	Probes:  resolverAndHostsProbes,
 }
@@ -111,8 +111,8 @@ var reverseCheck = &checks.Check{
 	Manual: "dig +short -x 203.0.113.124",
 	Remedy: checks.Advise("add a PTR record for the address; for a public one, ask the provider that assigned it"),
 	Sources: []platform.Source{
-		platform.Preliminaries.On("DNS: A, MX and PTR must be configured"),
-		platform.Policy.On("internal addresses"),
+		platform.SourceManualPreliminaries.WithDetail("DNS: A, MX and PTR must be configured"),
+		platform.SourcePolicy.WithDetail("internal addresses"),
 	},
 	Probes: resolverProbeOnly,
 }
@@ -126,9 +126,9 @@ var mxCheck = &checks.Check{
 	Remedy: checks.Advise("on the DNS server, an MX record whose target has an A record, such as: example.com. IN MX 10 mail.example.com.").
 		Then(checks.Run("host -t MX example.com")),
 	Sources: []platform.Source{
-		platform.Preliminaries.On("DNS"),
-		platform.Bootstrap,
-		platform.RFC2181.On("§10.3: the target is not an alias"),
+		platform.SourceManualPreliminaries.WithDetail("DNS"),
+		platform.SourceBootstrapScript,
+		platform.SourceRFC2181.WithDetail("§10.3: the target is not an alias"),
 	},
 	Probes: resolverProbeOnly,
 }
@@ -141,8 +141,8 @@ var publicNameCheck = &checks.Check{
 	Manual: "host -t A mail.example.com",
 	Remedy: checks.Advise("add an A record with the public address for the webmailHostname of the inventory"),
 	Sources: []platform.Source{
-		platform.Preliminaries.On("DNS: at least one public address with an A record"),
-		platform.Installer.On("webmailHostname"),
+		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
+		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
 	},
 	Probes: resolverProbeOnly,
 }
@@ -156,8 +156,8 @@ var spfCheck = &checks.Check{
 	Remedy: checks.Advise(`on the DNS server, one SPF record, such as: example.com. IN TXT "v=spf1 mx -all"`).
 		Then(checks.Run("host -t TXT example.com")),
 	Sources: []platform.Source{
-		platform.Preliminaries.On("DNS: recommended"),
-		platform.RFC7208.On("§3.2, §4.5, §4.6.4"),
+		platform.SourceManualPreliminaries.WithDetail("DNS: recommended"),
+		platform.SourceRFC7208.WithDetail("§3.2, §4.5, §4.6.4"),
 	},
 	Probes: resolverProbeOnly,
 }
@@ -171,9 +171,9 @@ var dmarcCheck = &checks.Check{
 	Remedy: checks.Advise(`on the DNS server, one DMARC record, such as: _dmarc.example.com. IN TXT "v=DMARC1; p=quarantine; rua=mailto:postmaster@example.com"`).
 		Then(checks.Run("host -t TXT _dmarc.example.com")),
 	Sources: []platform.Source{
-		platform.Preliminaries.On("DNS: recommended"),
-		platform.RFC9989,
-		platform.RFC7489.On("§6.3, §6.6.3"),
+		platform.SourceManualPreliminaries.WithDetail("DNS: recommended"),
+		platform.SourceRFC9989,
+		platform.SourceRFC7489.WithDetail("§6.3, §6.6.3"),
 	},
 	Probes: resolverProbeOnly,
 }
@@ -187,11 +187,11 @@ var dkimCheck = &checks.Check{
 		"dig +short TXT SELECTOR._domainkey.example.com",
 	Remedy:     checks.Advise("on one MTA, as zextras: /opt/zextras/libexec/zmdkimkeyutil -a -d DOMAIN (-u replaces a key); then add the record that it prints on the DNS server"),
 	Phases:     []checks.Phase{checks.Health},
-	Components: []platform.Component{platform.MTA},
+	Components: []platform.Component{platform.ComponentMTA},
 	Sources: []platform.Source{
-		platform.Preliminaries.On("DKIM: recommended"),
-		platform.RFC6376.On("§3.6.1"),
-		platform.RFC7489.On("§3.1.1, alignment"),
+		platform.SourceManualPreliminaries.WithDetail("DKIM: recommended"),
+		platform.SourceRFC6376.WithDetail("§3.6.1"),
+		platform.SourceRFC7489.WithDetail("§3.1.1, alignment"),
 	},
 	Probes: []checks.AnyProbe{dkimProbe, resolverProbe},
 }
@@ -204,10 +204,10 @@ var outgoingCheck = &checks.Check{
 	Manual:     "su - zextras -c '" + carbonio.PostconfPath + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",
 	Remedy:     checks.Advise("at the provider of the address, set its PTR record to the name that the MTA gives; on the DNS server, add the address to the SPF record"),
 	Phases:     []checks.Phase{checks.Health},
-	Components: []platform.Component{platform.MTA},
+	Components: []platform.Component{platform.ComponentMTA},
 	Sources: []platform.Source{
-		platform.Preliminaries.On("DNS: PTR must be configured, SPF is recommended"),
-		platform.RFC7208.On("§4.6.2"),
+		platform.SourceManualPreliminaries.WithDetail("DNS: PTR must be configured, SPF is recommended"),
+		platform.SourceRFC7208.WithDetail("§4.6.2"),
 	},
 	Probes: []checks.AnyProbe{outgoingProbe},
 }

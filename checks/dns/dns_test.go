@@ -72,17 +72,17 @@ const (
 
 // healthyZone returns a zone with all the right records, except for the given changes.
 func healthyZone(change map[string]fakedns.Answer) fakedns.Zone {
-	zone := fakedns.Records(map[string][]string{
-		core:                             {"A 10.0.0.1"},
-		mbox:                             {"A 10.0.0.7"},
-		"mail.example.com":               {"A 203.0.113.124"},
-		"webmail.example.com":            {"A 203.0.113.125"},
-		"example.com":                    {"MX 10 mail.example.com.", spfCheck, `TXT "some-verification=1"`},
-		"_dmarc.example.com":             {dmarcCheck},
-		"_spf.example.net":               {`TXT "v=spf1 ip4:198.51.100.0/24 -all"`},
-		fakedns.Reverse("10.0.0.1"):      {"PTR " + core + "."},
-		fakedns.Reverse("10.0.0.7"):      {"PTR " + mbox + "."},
-		fakedns.Reverse("203.0.113.124"): {"PTR mail.example.com."},
+	zone := fakedns.ZoneFromRecords(map[string][]string{
+		core:                                 {"A 10.0.0.1"},
+		mbox:                                 {"A 10.0.0.7"},
+		"mail.example.com":                   {"A 203.0.113.124"},
+		"webmail.example.com":                {"A 203.0.113.125"},
+		"example.com":                        {"MX 10 mail.example.com.", spfCheck, `TXT "some-verification=1"`},
+		"_dmarc.example.com":                 {dmarcCheck},
+		"_spf.example.net":                   {`TXT "v=spf1 ip4:198.51.100.0/24 -all"`},
+		fakedns.ReverseName("10.0.0.1"):      {"PTR " + core + "."},
+		fakedns.ReverseName("10.0.0.7"):      {"PTR " + mbox + "."},
+		fakedns.ReverseName("203.0.113.124"): {"PTR mail.example.com."},
 	})
 	maps.Copy(zone, change)
 	return zone
@@ -117,8 +117,8 @@ var (
 // stubZone returns the zone of a systemd-resolved that answers the nodes from /etc/hosts and all else with rcode rest.
 func stubZone(rest int) fakedns.Zone {
 	return fakedns.Zone{
-		core: localAnswer("A 10.0.0.1"), fakedns.Reverse("10.0.0.1"): localAnswer("PTR " + core + "."),
-		mbox: localAnswer("A 10.0.0.7"), fakedns.Reverse("10.0.0.7"): localAnswer("PTR " + mbox + "."), "*": rcode(rest),
+		core: localAnswer("A 10.0.0.1"), fakedns.ReverseName("10.0.0.1"): localAnswer("PTR " + core + "."),
+		mbox: localAnswer("A 10.0.0.7"), fakedns.ReverseName("10.0.0.7"): localAnswer("PTR " + mbox + "."), "*": rcode(rest),
 	}
 }
 
@@ -273,8 +273,8 @@ var scenarios = map[string]scenario{
 	"a_local_server_reads_hosts": { // dnsmasq behaves like this.
 		files: map[string]string{"etc/resolv.conf": "nameserver 127.0.0.1\n"},
 		zones: map[string]fakedns.Zone{"127.0.0.1": healthyZone(map[string]fakedns.Answer{
-			core: localAnswer("A 10.0.0.1"), fakedns.Reverse("10.0.0.1"): localAnswer("PTR " + core + "."),
-			mbox: localAnswer("A 10.0.0.7"), fakedns.Reverse("10.0.0.7"): localAnswer("PTR " + mbox + "."),
+			core: localAnswer("A 10.0.0.1"), fakedns.ReverseName("10.0.0.1"): localAnswer("PTR " + core + "."),
+			mbox: localAnswer("A 10.0.0.7"), fakedns.ReverseName("10.0.0.7"): localAnswer("PTR " + mbox + "."),
 		})},
 		want: nodesUnknown,
 	},
@@ -325,9 +325,9 @@ var scenarios = map[string]scenario{
 	},
 	"ptr_missing_or_wrong": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
-			fakedns.Reverse("10.0.0.1"):      records("PTR old.example.com."),
-			fakedns.Reverse("10.0.0.7"):      rcode(mdns.RcodeServerFailure),
-			fakedns.Reverse("203.0.113.124"): rcode(mdns.RcodeNameError),
+			fakedns.ReverseName("10.0.0.1"):      records("PTR old.example.com."),
+			fakedns.ReverseName("10.0.0.7"):      rcode(mdns.RcodeServerFailure),
+			fakedns.ReverseName("203.0.113.124"): rcode(mdns.RcodeNameError),
 		})),
 		want: []string{"warn dns.reverse core.example.com", "warn dns.reverse mbox1.example.com", "fail dns.reverse mail.example.com"},
 	},
@@ -357,9 +357,9 @@ var scenarios = map[string]scenario{
 	},
 	"mx_of_a_provider": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
-			"MX example.com":                records("MX 10 in.provider.net."),
-			"in.provider.net":               records("A 198.51.100.1"),
-			fakedns.Reverse("198.51.100.1"): records("PTR farm7.provider.net."),
+			"MX example.com":                    records("MX 10 in.provider.net."),
+			"in.provider.net":                   records("A 198.51.100.1"),
+			fakedns.ReverseName("198.51.100.1"): records("PTR farm7.provider.net."),
 		})),
 	},
 	"mx_two_wrong": {
@@ -395,7 +395,7 @@ var scenarios = map[string]scenario{
 	"names_that_only_ansible_knows": {
 		change: func(s *checks.Scope) {
 			for i := range s.Topology.Inventory.Groups {
-				s.Topology.Inventory.Groups[i].Vars[0].Opaque = platform.Vaulted
+				s.Topology.Inventory.Groups[i].Vars[0].Opaque = platform.OpaqueVaulted
 			}
 		},
 		want: []string{"unknown dns.public webmailHostname", "unknown dns.mx mail domain", "unknown dns.spf mail domain", "unknown dns.dmarc mail domain"},
@@ -440,7 +440,7 @@ const (
 
 // provOutput returns the output of `carbonio prov gd` for a domain with a DKIM key.
 func provOutput(d, selector string) string {
-	return carbonio.Says("prov/domain-with-key", "SIGNER", d, "SELECTOR", selector, "KEY1", signingKey[:200], "KEY2", signingKey[200:])
+	return carbonio.Output("prov/domain-with-key", "SIGNER", d, "SELECTOR", selector, "KEY1", signingKey[:200], "KEY2", signingKey[200:])
 }
 
 func dkimRecord(record string) fakedns.Answer {
@@ -478,7 +478,7 @@ func TestDKIM(t *testing.T) {
 		"of an unknown kind":    {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("k=dsa; p=AAAA")}, status: checks.Warn, message: "k=dsa"},
 		"ed25519":               {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("k=ed25519; p=11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=")}, status: checks.Pass},
 		"cannot be looked up":   {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": rcode(mdns.RcodeServerFailure)}, status: checks.Unknown, message: "could not be looked up"},
-		"no key at all":         {prov: carbonio.Says("prov/domain"), status: checks.Warn, message: "no DKIM key is set up"},
+		"no key at all":         {prov: carbonio.Output("prov/domain"), status: checks.Warn, message: "no DKIM key is set up"},
 		"another domain":        {prov: provOutput("example.net", "s1"), status: checks.Warn, message: "is signed for example.net"},
 		"the domain above":      {prov: provOutput("com", "s1"), status: checks.Warn, message: "is signed for com"},
 		"below, relaxed":        {prov: provOutput("mail.example.com", "s1"), zone: map[string]fakedns.Answer{"s1._domainkey.mail.example.com": splitDKIMRecord("", signingKey)}, status: checks.Pass},
@@ -490,7 +490,7 @@ func TestDKIM(t *testing.T) {
 			t.Parallel()
 			s := healthyScope()
 			s.Vantages[0].Phase = checks.Health
-			s.Topology.Nodes[0].Components = []platform.Component{platform.MTA}
+			s.Topology.Nodes[0].Components = []platform.Component{platform.ComponentMTA}
 			s.Settings["dkim_selector"] = c.set
 
 			host := checks.Host{
@@ -522,7 +522,7 @@ func TestOutgoing(t *testing.T) {
 	six := []string{"2001:DB8::25"}
 	dual := func(spf, address string) map[string]fakedns.Answer {
 		zone := record(spf)
-		zone[fakedns.Reverse(six[0])], zone[name] = records("PTR "+name+"."), records("A "+ptr, "AAAA "+address)
+		zone[fakedns.ReverseName(six[0])], zone[name] = records("PTR "+name+"."), records("A "+ptr, "AAAA "+address)
 		zone["near.example.com"] = records("AAAA 2001:db8::99")
 		return zone
 	}
@@ -538,8 +538,8 @@ func TestOutgoing(t *testing.T) {
 		"its own public address":      {addresses: []string{}, own: ptr, status: checks.Pass, message: ptr},
 		"a private address":           {addresses: []string{}, own: "10.0.0.1", status: checks.Skip, message: "mail_addresses is not set"},
 		"through a relay":             {relay: "[relay.example.net]:587", status: checks.Skip, message: "sends through [relay.example.net]:587"},
-		"no PTR":                      {zone: map[string]fakedns.Answer{fakedns.Reverse(ptr): rcode(mdns.RcodeNameError)}, status: checks.Fail, message: "has no PTR record"},
-		"PTR not answered":            {zone: map[string]fakedns.Answer{fakedns.Reverse(ptr): rcode(mdns.RcodeServerFailure)}, status: checks.Unknown, message: "could not be looked up"},
+		"no PTR":                      {zone: map[string]fakedns.Answer{fakedns.ReverseName(ptr): rcode(mdns.RcodeNameError)}, status: checks.Fail, message: "has no PTR record"},
+		"PTR not answered":            {zone: map[string]fakedns.Answer{fakedns.ReverseName(ptr): rcode(mdns.RcodeServerFailure)}, status: checks.Unknown, message: "could not be looked up"},
 		"a name that leads away":      {zone: map[string]fakedns.Answer{name: records("A 203.0.113.9")}, status: checks.Fail, message: "does not resolve back"},
 		"another HELO":                {helo: "mta1.example.com", status: checks.Warn, message: "calls itself mta1.example.com, but the name"},
 		"IPv6":                        {addresses: six, zone: dual("ip6:2001:db8::25 -all", six[0]), status: checks.Pass},
@@ -565,7 +565,7 @@ func TestOutgoing(t *testing.T) {
 			t.Parallel()
 			s := healthyScope()
 			s.Vantages[0].Phase = checks.Health
-			s.Topology.Nodes[0].Components = []platform.Component{platform.MTA}
+			s.Topology.Nodes[0].Components = []platform.Component{platform.ComponentMTA}
 			if c.addresses == nil {
 				c.addresses = []string{ptr}
 			}
@@ -603,12 +603,12 @@ func healthyScope() checks.Scope {
 		Vantages: []checks.Vantage{{Node: core, Phase: checks.Preinstall}},
 		Topology: platform.Topology{
 			Nodes: []platform.Node{
-				{Name: core, Components: []platform.Component{platform.Directory}, Address: netip.MustParseAddr("10.0.0.1"), AddressFrom: "ansible_host"},
+				{Name: core, Components: []platform.Component{platform.ComponentDirectory}, Address: netip.MustParseAddr("10.0.0.1"), AddressFrom: "ansible_host"},
 				{Name: mbox, Address: netip.MustParseAddr("10.0.0.7"), AddressFrom: "ansible_host"},
 			},
-			Inventory: &platform.Inventory{Groups: []platform.Group{
-				{Name: string(platform.Proxy), Vars: []platform.Var{{Key: "webmailHostname", Value: "webmail.example.com"}}},
-				{Name: string(platform.Directory), Vars: []platform.Var{{Key: "default_domain", Value: "example.com"}}},
+			Inventory: &platform.Inventory{Groups: []platform.InventoryGroup{
+				{Name: string(platform.ComponentProxy), Vars: []platform.InventoryVar{{Key: "webmailHostname", Value: "webmail.example.com"}}},
+				{Name: string(platform.ComponentDirectory), Vars: []platform.InventoryVar{{Key: "default_domain", Value: "example.com"}}},
 			}},
 		},
 	}

@@ -59,30 +59,30 @@ func TestAsk(t *testing.T) {
 		chain[fmt.Sprintf("c%d.example.com", i)] = []string{fmt.Sprintf("CNAME c%d.example.com.", i+1)}
 	}
 	server := startServer(t, fakedns.Zone{
-		"good.example.com":             {Records: []string{"A 10.0.0.2", "A 10.0.0.1", "AAAA 2001:db8::1"}},
-		"gone.example.com":             {Rcode: dns.RcodeNameError},
-		"empty.example.com":            {},
-		"servfail.example.com":         {Rcode: dns.RcodeServerFailure},
-		"refused.example.com":          {Rcode: dns.RcodeRefused},
-		"silent.example.com":           {Silent: true},
-		"late.example.com":             {Records: []string{"A 10.0.0.1"}, Delay: 20 * time.Millisecond},
-		"lost.example.com":             {Records: []string{"A 10.0.0.1"}, Lose: 1},
-		"forged.example.com":           {Records: []string{"A 10.0.0.1"}, Forged: true},
-		"onlyforged.example.com":       {Forged: true, Silent: true},
-		"garbage.example.com":          {Garbage: true},
-		"truncated.example.com":        {Records: []string{"A 10.0.0.1"}, Truncate: true},
-		"notcp.example.com":            {Records: []string{"A 10.0.0.1"}, Truncate: true, NoTCP: true},
-		"noedns.example.com":           {Records: []string{"A 10.0.0.1"}, NoEDNS: true},
-		"dropsedns.example.com":        {Records: []string{"A 10.0.0.1"}, LoseEDNS: true},
-		"many.example.com":             {Records: many},
-		"alias.example.com":            {Records: []string{"CNAME good.example.com."}},
-		"loop.example.com":             {Records: []string{"CNAME pool.example.com."}},
-		"pool.example.com":             {Records: []string{"CNAME loop.example.com."}},
-		"text.example.com":             {Records: []string{`TXT "v=spf1 " "-all"`, `TXT "a\027[31mb\"c"`}},
-		"mx.example.com":               {Records: []string{"MX 10 Mail.example.com.", "MX 0 ."}},
-		fakedns.Reverse("10.0.0.7"):    {Records: []string{"PTR mbox1.example.com."}},
-		fakedns.Reverse("2001:db8::7"): {Records: []string{"CNAME alias7.example.com."}},
-		"alias7.example.com":           {Records: []string{"PTR mbox1.example.com."}},
+		"good.example.com":                 {Records: []string{"A 10.0.0.2", "A 10.0.0.1", "AAAA 2001:db8::1"}},
+		"gone.example.com":                 {Rcode: dns.RcodeNameError},
+		"empty.example.com":                {},
+		"servfail.example.com":             {Rcode: dns.RcodeServerFailure},
+		"refused.example.com":              {Rcode: dns.RcodeRefused},
+		"silent.example.com":               {Silent: true},
+		"late.example.com":                 {Records: []string{"A 10.0.0.1"}, Delay: 20 * time.Millisecond},
+		"lost.example.com":                 {Records: []string{"A 10.0.0.1"}, Lose: 1},
+		"forged.example.com":               {Records: []string{"A 10.0.0.1"}, Forged: true},
+		"onlyforged.example.com":           {Forged: true, Silent: true},
+		"garbage.example.com":              {Garbage: true},
+		"truncated.example.com":            {Records: []string{"A 10.0.0.1"}, Truncate: true},
+		"notcp.example.com":                {Records: []string{"A 10.0.0.1"}, Truncate: true, NoTCP: true},
+		"noedns.example.com":               {Records: []string{"A 10.0.0.1"}, NoEDNS: true},
+		"dropsedns.example.com":            {Records: []string{"A 10.0.0.1"}, LoseEDNS: true},
+		"many.example.com":                 {Records: many},
+		"alias.example.com":                {Records: []string{"CNAME good.example.com."}},
+		"loop.example.com":                 {Records: []string{"CNAME pool.example.com."}},
+		"pool.example.com":                 {Records: []string{"CNAME loop.example.com."}},
+		"text.example.com":                 {Records: []string{`TXT "v=spf1 " "-all"`, `TXT "a\027[31mb\"c"`}},
+		"mx.example.com":                   {Records: []string{"MX 10 Mail.example.com.", "MX 0 ."}},
+		fakedns.ReverseName("10.0.0.7"):    {Records: []string{"PTR mbox1.example.com."}},
+		fakedns.ReverseName("2001:db8::7"): {Records: []string{"CNAME alias7.example.com."}},
+		"alias7.example.com":               {Records: []string{"PTR mbox1.example.com."}},
 	})
 	for name, c := range map[string]struct {
 		within time.Duration
@@ -132,7 +132,7 @@ func TestAsk(t *testing.T) {
 		require.Equal(t, len(many)-maxRecordedValues, got.OmittedValues)
 	})
 	t.Run("a chain of a thousand aliases", func(t *testing.T) {
-		got := queryOne(t, startServer(t, fakedns.Records(chain)), ampleTimeout, "A", "c0.example.com")
+		got := queryOne(t, startServer(t, fakedns.ZoneFromRecords(chain)), ampleTimeout, "A", "c0.example.com")
 		require.Equal(t, "NOERROR", got.Rcode)
 		require.Len(t, got.Aliases, maxCNAMEChain)
 	})
@@ -465,7 +465,7 @@ func TestSlowSPFIsBounded(t *testing.T) {
 }
 
 func FuzzSigning(f *testing.F) {
-	f.Add(carbonio.Says("prov/domain-with-key"), "v=DKIM1; k=rsa; p=AA==")
+	f.Add(carbonio.Output("prov/domain-with-key"), "v=DKIM1; k=rsa; p=AA==")
 	f.Fuzz(func(t *testing.T, prov, record string) {
 		s, err := parseProvDKIM(prov, "example.com")
 		if err == nil {

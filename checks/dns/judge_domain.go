@@ -14,7 +14,7 @@ import (
 // judgeMailDomain judges the MX, SPF and DMARC records of the mail domain.
 func (v vantageState) judgeMailDomain() []checks.Finding {
 	domainChecks := []*checks.Check{mxCheck, spfCheck, dmarcCheck}
-	if reason := explainOpaqueVariable(v.topology, platform.Directory, "default_domain"); reason != "" {
+	if reason := explainOpaqueVariable(v.topology, platform.ComponentDirectory, "default_domain"); reason != "" {
 		return xslices.Map(domainChecks, func(check *checks.Check) checks.Finding {
 			return check.Unknown(checks.Unobserved(v.Vantage), "mail domain", "%s", reason)
 		})
@@ -158,10 +158,10 @@ func (v vantageState) exchangerNames() []string {
 
 // judgePublicName judges whether the webmail's public name resolves to public addresses.
 func (v vantageState) judgePublicName() checks.Finding {
-	if reason := explainOpaqueVariable(v.topology, platform.Proxy, "webmailHostname"); reason != "" {
+	if reason := explainOpaqueVariable(v.topology, platform.ComponentProxy, "webmailHostname"); reason != "" {
 		return publicNameCheck.Unknown(checks.Unobserved(v.Vantage), "webmailHostname", "%s", reason)
 	}
-	name, problem := v.topology.Webmail()
+	name, problem := v.topology.WebmailHostname()
 	if problem != "" {
 		return publicNameCheck.Skip(checks.Unobserved(v.Vantage), "webmailHostname", "%s", problem)
 	}

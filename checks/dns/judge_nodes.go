@@ -205,7 +205,7 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 		}
 
 		for i, record := range j.expected {
-			if topology.Nodes[i].Guessed() && recordType == "A" {
+			if topology.Nodes[i].HasGuessedAddress() && recordType == "A" {
 				record.address = ""
 			}
 			if gap.nodeIndexes[i] && checks.IsShellSafe(record.name) {

@@ -31,7 +31,7 @@ func judgeWithRcode(t *testing.T, rcode string, milliseconds ...int) []checks.Fi
 		answers = append(answers, a, ptr)
 	}
 
-	record := runner.Record{Scope: checks.Scope{Topology: platform.Topology{Nodes: nodes}}}
+	record := runner.MergedRun{Scope: checks.Scope{Topology: platform.Topology{Nodes: nodes}}}
 	for i, n := range nodes {
 		data, err := json.Marshal(resolverData{Answers: answers, MedianLatency: time.Duration(milliseconds[i]) * time.Millisecond})
 		require.NoError(t, err)

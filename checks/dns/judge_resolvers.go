@@ -20,11 +20,11 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 	case !ok:
 		return resolversCheck.UnknownFromProbe(result, resolvConfPath)
 
-	case conf.Flaw != text.Flaw{}:
+	case conf.Flaw != text.EncodingProblem{}:
 		report := failOrWarn(resolversCheck, conf.flawHidesAllServers())
-		return report(result, resolvConfPath, "%s", conf.Flaw.Misleads(resolvConfPath, "the system")).
+		return report(result, resolvConfPath, "%s", conf.Flaw.DescribeMisreading(resolvConfPath, "the system")).
 			Got("it asks %s", strings.Join(conf.Servers, ", ")).
-			WithRemedy(checks.RunHere(conf.Flaw.Mend(resolvConfPath)))
+			WithRemedy(checks.RunHere(conf.Flaw.FixCommand(resolvConfPath)))
 
 	case len(conf.BadLines) > 0:
 		remedy := checks.RunHere("grep -ni nameserver " + resolvConfPath +

@@ -13,7 +13,7 @@ import (
 // platformNames returns the names of the mail exchangers, the webmail and all nodes. The PTR record of a public
 // address may hold any of them, because several machines may share that address.
 func (v vantageState) platformNames() []string {
-	webmail, _ := v.topology.Webmail()
+	webmail, _ := v.topology.WebmailHostname()
 	names := append(v.exchangerNames(), webmail)
 	for _, node := range v.topology.Nodes {
 		names = append(names, node.Name)
@@ -27,7 +27,7 @@ func (v vantageState) judgeExchangerPTRs() []checks.Finding {
 	var findings []checks.Finding
 	for _, name := range v.exchangerNames() {
 		_, isNode := v.topology.Node(name)
-		inMailDomain := strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(v.topology.Domain()))
+		inMailDomain := strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(v.topology.MailDomain()))
 		if addresses := v.publicAddresses(name); !isNode && inMailDomain && len(addresses) > 0 {
 			findings = append(findings, v.judgePTRs(name, addresses, v.platformNames()))
 		}
@@ -72,7 +72,7 @@ func (v vantageState) judgeNodePTR(node platform.Node, platformNames []string) c
 		return finding
 	case node.AddressFrom == hostsPath:
 		return finding.CausedBy(forwardCheck.Ref(node.Name))
-	case node.Guessed() && v.resolvesToOtherAddress(node):
+	case node.HasGuessedAddress() && v.resolvesToOtherAddress(node):
 		return reverseCheck.Skip(unobserved, node.Name,
 			"%s, the ansible_host of %s, is not its address in DNS", node.Address, node.Name)
 	}

@@ -15,13 +15,13 @@ const maxDomainLength = 253
 
 // mailDomain returns the domain that receives the platform's mail, or the reason why it cannot be looked up.
 func mailDomain(topology platform.Topology) (domain, problem string) {
-	domain = topology.Domain()
+	domain = topology.MailDomain()
 	topLevel := strings.ToLower(domain[strings.LastIndex(domain, ".")+1:])
 
 	switch {
 	case domain == "":
 		return "", "no node has a fully qualified name, so there is no mail domain"
-	case !platform.ValidFQDN(domain):
+	case !platform.IsValidFQDN(domain):
 		return "", domain + " cannot be a mail domain"
 	case slices.Contains(privateTopLevelDomains, topLevel):
 		return "", domain + " is for internal use only: it cannot be looked up from outside"
@@ -40,7 +40,7 @@ var privateTopLevelDomains = []string{
 func localMTADomain(scope checks.Scope) (string, bool) {
 	self := scope.Self()
 	domain, problem := mailDomain(scope.Topology)
-	return domain, problem == "" && self.Phase == checks.Health && scope.Node(self.Node).Has(platform.MTA)
+	return domain, problem == "" && self.Phase == checks.Health && scope.Node(self.Node).Has(platform.ComponentMTA)
 }
 
 // explainOpaqueVariable returns a message if a group variable of the inventory has a value that only Ansible can

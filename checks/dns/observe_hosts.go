@@ -30,7 +30,7 @@ func observeHostsFile(_ context.Context, host checks.Host, target checks.Target[
 		return nil, err
 	}
 
-	entries := platform.HostsMap(platform.ParseHosts(content))
+	entries := platform.AddressesByHostName(platform.ParseHosts(content))
 	data := hostsAddresses{}
 	for _, name := range target.Ask {
 		name = strings.ToLower(name)

@@ -36,7 +36,7 @@ func initialQuestions(topology platform.Topology) []dnsQuestion {
 		}
 	}
 
-	if name, problem := topology.Webmail(); problem == "" {
+	if name, problem := topology.WebmailHostname(); problem == "" {
 		questions = append(questions, dnsQuestion{"A", name})
 	}
 	if domain, problem := mailDomain(topology); problem == "" {

@@ -49,7 +49,7 @@ type resolvConf struct {
 	// TrailingServers follow the first address on a nameserver line, so they are never queried.
 	TrailingServers []string `json:"beside,omitempty"`
 	// Flaw is an invisible character or an encoding problem that hides a server from the C library.
-	Flaw text.Flaw `json:"flaw,omitzero"`
+	Flaw text.EncodingProblem `json:"flaw,omitzero"`
 	// NoUpstream is set if systemd-resolved reports that it has no server to forward to.
 	NoUpstream bool `json:"alone,omitempty"`
 	// InterfaceAddresses are the IPv4 addresses of the node's interfaces except loopback.
@@ -70,7 +70,9 @@ func (c resolvConf) realServers() []string {
 }
 
 // flawHidesAllServers reports whether an encoding problem keeps the C library from using any listed server.
-func (c resolvConf) flawHidesAllServers() bool { return c.UsesDefault && c.Flaw != text.Flaw{} }
+func (c resolvConf) flawHidesAllServers() bool {
+	return c.UsesDefault && c.Flaw != text.EncodingProblem{}
+}
 
 func resolvConfTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
 	return []checks.Target[checks.NoParams]{{Name: resolvConfPath}}, nil
@@ -130,8 +132,8 @@ func readResolvConf(host checks.Host) (resolvConf, error) {
 
 // findResolvConfFlaw returns the invisible character or encoding problem that changes how the C library reads the
 // nameserver lines, or the zero value if there is none.
-func findResolvConfFlaw(content string) text.Flaw {
-	flaw, _ := text.Misread(content, func(content string) any {
+func findResolvConfFlaw(content string) text.EncodingProblem {
+	flaw, _ := text.FindMisreading(content, func(content string) any {
 		// Bad lines are compared too, because a flaw before the keyword keeps a line from even counting as bad.
 		conf := parseResolvConf(content)
 		return []any{conf.Servers, len(conf.BadLines)}

@@ -20,9 +20,9 @@ var syntaxCheck = &checks.Check{
 	Manual: "grep -nvE '^[[:space:]]*(#|$|[0-9a-fA-F.:]+[[:space:]]+[[:alnum:]])' /etc/hosts",
 	Remedy: checks.Advise("write the line as ADDRESS FQDN SHORTNAME, for example: 172.16.0.10 srv1.example.com srv1"),
 	Sources: []platform.Source{
-		platform.Preliminaries,
-		platform.ManPages.On("hosts(5)"),
-		platform.ScenarioHA.On("prints the line reversed"),
+		platform.SourceManualPreliminaries,
+		platform.SourceManPages.WithDetail("hosts(5)"),
+		platform.SourceManualScenarioHA.WithDetail("prints the line reversed"),
 	},
 	Probes: fileAndMachineProbes,
 	Lines:  true,
@@ -38,10 +38,10 @@ var localhostCheck = &checks.Check{
 	Manual: `grep -Pc '^(?!\s*#).*(?:^|\s)localhost(?:\s|$)' /etc/hosts   # exactly 1` + "\n" + `grep -E '^127\.0\.0\.1\s.*\blocalhost\b' /etc/hosts`,
 	Remedy: checks.Advise("keep only `127.0.0.1 localhost`; if IPv6 must stay, its line is `::1 ip6-localhost ip6-loopback`"),
 	Sources: []platform.Source{
-		platform.Preliminaries,
-		platform.Installer.On("hosts_check.yml"),
-		platform.IPv6Page,
-		platform.Changelog.On("CO-3608"),
+		platform.SourceManualPreliminaries,
+		platform.SourceInstallPlaybook.WithDetail("hosts_check.yml"),
+		platform.SourceManualIPv6,
+		platform.SourceReleaseNotes.WithDetail("CO-3608"),
 	},
 	Probes: fileAndMachineProbes,
 }
@@ -55,10 +55,10 @@ var selfCheck = &checks.Check{
 	Manual: "hostname -f\ngetent ahostsv4 $(hostname -f)\nip -br address",
 	Remedy: checks.Advise("write the node's own line as ADDRESS FQDN SHORTNAME, and remove its name from every 127.x line"),
 	Sources: []platform.Source{
-		platform.Preliminaries,
-		platform.ServiceDiscover.On("CheckHostnameAddress"),
-		platform.Bootstrap.On("lookupHostName"),
-		platform.InstallerDevel.On("validate_fqdn_checks.yml"),
+		platform.SourceManualPreliminaries,
+		platform.SourceServiceDiscoverRepo.WithDetail("CheckHostnameAddress"),
+		platform.SourceBootstrapScript.WithDetail("lookupHostName"),
+		platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks.yml"),
 	},
 	Probes: fileAndMachineProbes,
 }
@@ -70,7 +70,7 @@ var nodesCheck = &checks.Check{
 		"mesh, the directory, the database and mail to that node.",
 	Manual:  "for n in mbox1.example.com svc1.example.com; do grep -wn \"$n\" /etc/hosts || echo \"$n is missing\"; done",
 	Remedy:  checks.Advise("add the line to /etc/hosts: ADDRESS FQDN SHORTNAME"),
-	Sources: []platform.Source{platform.ScenarioHA, platform.Preliminaries},
+	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualPreliminaries},
 	Probes:  fileAndMachineProbes,
 }
 
@@ -81,7 +81,7 @@ var duplicatesCheck = &checks.Check{
 		"connections go to the wrong machine.",
 	Manual:  "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
 	Remedy:  checks.Advise("keep one line for each node in /etc/hosts, and comment out the others"),
-	Sources: []platform.Source{platform.Preliminaries.On("one line for each node"), platform.ManPages.On("hosts(5)")},
+	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("one line for each node"), platform.SourceManPages.WithDetail("hosts(5)")},
 	Probes:  fileAndMachineProbes,
 }
 
@@ -91,7 +91,7 @@ var ipv6Check = &checks.Check{
 	Why:     "Carbonio's services find each other over IPv4; nothing listens on an IPv6 address.",
 	Manual:  "grep -nE '^[[:space:]]*[0-9a-fA-F]*:' /etc/hosts",
 	Remedy:  checks.Advise("comment the line out; `::1 ip6-localhost ip6-loopback` may stay"),
-	Sources: []platform.Source{platform.Requirements, platform.IPv6Page},
+	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceManualIPv6},
 	Probes:  fileAndMachineProbes,
 	Lines:   true,
 }
@@ -102,7 +102,7 @@ var agreementCheck = &checks.Check{
 	Why:     "Nodes that disagree about an address split the platform: a service is up for some and down for others.",
 	Manual:  "ansible all -i inventory -m command -a 'getent ahostsv4 mbox1.example.com'",
 	Remedy:  checks.Advise("put the same line into /etc/hosts of every node: ADDRESS FQDN SHORTNAME"),
-	Sources: []platform.Source{platform.Requirements, platform.ScenarioHA},
+	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceManualScenarioHA},
 	Probes:  fileAndMachineProbes,
 }
 
@@ -114,8 +114,8 @@ var precedenceCheck = &checks.Check{
 	Manual: "grep ^hosts: /etc/nsswitch.conf\ngetent ahostsv4 $(hostname -f)",
 	Remedy: checks.Advise("in /etc/nsswitch.conf, files before dns: `hosts: files dns`"),
 	Sources: []platform.Source{
-		platform.ManPages.On("nsswitch.conf(5)"),
-		platform.Requirements.On("each node must resolve all others"),
+		platform.SourceManPages.WithDetail("nsswitch.conf(5)"),
+		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
 	},
 	Probes: []checks.AnyProbe{nsswitchProbe},
 }
@@ -128,7 +128,7 @@ var managedCheck = &checks.Check{
 		"the same to the lines of localhost and of the own name in its containers.",
 	Manual:  "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
 	Remedy:  checks.RunHere("echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/99-etc-hosts.cfg").Repeatable(),
-	Sources: []platform.Source{platform.CloudInit.On("Update Etc Hosts"), platform.Proxmox},
+	Sources: []platform.Source{platform.SourceCloudInitDocs.WithDetail("Update Etc Hosts"), platform.SourceProxmoxContainerRepo},
 	Probes:  []checks.AnyProbe{rewriterProbe, hostsFileProbe},
 	Since:   "0.2",
 }

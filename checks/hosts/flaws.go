@@ -16,36 +16,36 @@ var runOnCommentPattern = regexp.MustCompile(`#[^\n]*\r[ \t]*\d`)
 
 // findFileWideFlaw returns an encoding problem that hides lines from the system and that would be lost when the
 // comments are stripped. It returns the zero value if there is none.
-func findFileWideFlaw(content string) text.Flaw {
-	if flaw, _ := text.Encoding(content); flaw.Encoding != "" {
+func findFileWideFlaw(content string) text.EncodingProblem {
+	if flaw, _ := text.FindFileEncodingProblem(content); flaw.Encoding != "" {
 		return flaw
 	}
 
 	match := runOnCommentPattern.FindStringIndex(content)
 	if match == nil {
-		return text.Flaw{}
+		return text.EncodingProblem{}
 	}
 
 	lineStart := strings.LastIndex(content[:match[0]], "\n") + 1
 	lineNumber := strings.Count(content[:lineStart], "\n") + 1
-	flaw, _ := text.InLine(lineNumber, content[lineStart:match[1]])
+	flaw, _ := text.FindProblemInLine(lineNumber, content[lineStart:match[1]])
 	return flaw
 }
 
 // visibleFields returns the fields of a line as a person sees them, without invisible characters or the comment.
 func visibleFields(line platform.HostsLine) []string {
 	entry, _, _ := strings.Cut(line.Raw, "#")
-	return text.Fields(text.Clean(text.Newlines(text.Unreplaced(entry))))
+	return text.Fields(text.ReplaceOddCharacters(text.NormalizeNewlines(text.RestoreInvalidBytes(entry))))
 }
 
 // findLineFlaw returns the first invisible or misleading character before the line's comment, if there is one.
-func findLineFlaw(line platform.HostsLine) (text.Flaw, bool) {
+func findLineFlaw(line platform.HostsLine) (text.EncodingProblem, bool) {
 	entry, _, _ := strings.Cut(line.Raw, "#")
-	return text.InLine(line.Line, text.Unreplaced(entry))
+	return text.FindProblemInLine(line.Line, text.RestoreInvalidBytes(entry))
 }
 
 // flawHiding returns the encoding problem that keeps the system from finding name, or the zero value.
-func (f nodeFile) flawHiding(name string) text.Flaw {
+func (f nodeFile) flawHiding(name string) text.EncodingProblem {
 	for _, line := range f.malformedByName[name] {
 		if flaw, found := findLineFlaw(line); found {
 			return flaw
@@ -66,7 +66,7 @@ func (f nodeFile) judgeFlawedLine(line platform.HostsLine) (checks.Finding, bool
 		return f.isNodeName(name) || name == "localhost" && len(f.lookup(name)) == 0
 	})
 	report := failOrWarn(syntaxCheck, hidesNeededName)
-	return report(f, lineLocation(line), "%s", flaw.Misleads(hostsPath, "the system")).
+	return report(f, lineLocation(line), "%s", flaw.DescribeMisreading(hostsPath, "the system")).
 		Got("%s", formatLines(line)).
 		WithRemedy(removeFlawRemedy(hostsPath, flaw)), true
 }

@@ -27,9 +27,9 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 func coreScope() checks.Scope {
 	return checks.Scope{
 		Topology: platform.Topology{Nodes: []platform.Node{
-			{Name: "core.example.com"}, {Name: "mbox1.example.com", Components: []platform.Component{platform.Mailstore}},
+			{Name: "core.example.com"}, {Name: "mbox1.example.com", Components: []platform.Component{platform.ComponentMailstore}},
 		}},
-		Release:  platform.R26_6,
+		Release:  platform.Release26_6,
 		Vantages: []checks.Vantage{{Node: "core.example.com", Phase: checks.Preinstall}},
 	}
 }

@@ -37,7 +37,7 @@ func newHostsIndex(content string, topology platform.Topology) *hostsIndex {
 	}
 
 	for _, line := range index.lines {
-		if line.Read() {
+		if line.IsUsedByResolver() {
 			addLineByName(index.linesByName, line, strings.ToLower)
 			if _, found := index.firstLineByAddress[line.Address]; !found {
 				index.firstLineByAddress[line.Address] = line

@@ -16,7 +16,7 @@ import (
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	tally := scope.NewTally()
 	for result := range nsswitchProbe.Results(observations) {
-		tally.Add(judgePrecedence(result, scope.Topology.Domain()))
+		tally.Add(judgePrecedence(result, scope.Topology.MailDomain()))
 	}
 
 	fleet := collectFiles(scope, observations, tally)
@@ -147,7 +147,7 @@ func appendToRemedies(findings []checks.Finding, extraSteps checks.Remedy) []che
 // withSyntaxCauses returns finding with the syntax problems that would explain why name is not found.
 // Either the whole file is missing or misread, or the lines that contain name are malformed.
 func (f nodeFile) withSyntaxCauses(finding checks.Finding, name string) checks.Finding {
-	if f.Missing || f.Flaw != (text.Flaw{}) {
+	if f.Missing || f.Flaw != (text.EncodingProblem{}) {
 		return finding.CausedBy(syntaxCheck.Ref(hostsPath))
 	}
 

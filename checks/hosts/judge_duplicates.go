@@ -66,7 +66,7 @@ func (f nodeFile) judgeSharedAddresses() []checks.Finding {
 	nodesByAddress := map[netip.Addr][]string{}
 	lastNodeLine := map[netip.Addr]platform.HostsLine{}
 	for _, line := range f.lines {
-		if !line.Read() || !isNonLoopbackIPv4Line(line) || line.Address.IsUnspecified() {
+		if !line.IsUsedByResolver() || !isNonLoopbackIPv4Line(line) || line.Address.IsUnspecified() {
 			continue
 		}
 		for _, name := range line.Names {

@@ -18,8 +18,8 @@ func (f nodeFile) judgeSyntax() []checks.Finding {
 		finding := syntaxCheck.Fail(f, hostsPath, "%s does not exist", hostsPath)
 		return []checks.Finding{finding.WithRemedy(f.addNodesRemedy(f.scope.Topology.Nodes))}
 	}
-	if f.Flaw != (text.Flaw{}) {
-		finding := syntaxCheck.Fail(f, hostsPath, "%s", f.Flaw.Misleads(hostsPath, "the system"))
+	if f.Flaw != (text.EncodingProblem{}) {
+		finding := syntaxCheck.Fail(f, hostsPath, "%s", f.Flaw.DescribeMisreading(hostsPath, "the system"))
 		return []checks.Finding{finding.WithRemedy(removeFlawRemedy(hostsPath, f.Flaw))}
 	}
 
@@ -33,10 +33,10 @@ func (f nodeFile) judgeSyntax() []checks.Finding {
 }
 
 var syntaxProblemMessages = map[string]string{
-	platform.HostsReversed:   "the name comes before the address: the system ignores the line",
-	platform.HostsNotAddress: "the line does not begin with an address: the system ignores it",
-	platform.HostsNoName:     "there is no name after the address: the system ignores the line",
-	platform.HostsBadName:    "one of the names is not a valid host name and cannot be looked up",
+	platform.HostsProblemReversed:   "the name comes before the address: the system ignores the line",
+	platform.HostsProblemNotAddress: "the line does not begin with an address: the system ignores it",
+	platform.HostsProblemNoName:     "there is no name after the address: the system ignores the line",
+	platform.HostsProblemBadName:    "one of the names is not a valid host name and cannot be looked up",
 }
 
 // judgeMalformedLine returns a failure if the line hides a node or was clearly meant to name a machine.
@@ -49,14 +49,14 @@ func (f nodeFile) judgeMalformedLine(line platform.HostsLine) checks.Finding {
 	want := "an address, the full name, the short name"
 	remedy := manualEditRemedy(line)
 	switch line.Problem {
-	case platform.HostsReversed:
+	case platform.HostsProblemReversed:
 		want = formatHostsLine(line.Address, line.Names...)
 		remedy = replaceLineRemedy(line, want)
-	case platform.HostsBadName:
+	case platform.HostsProblemBadName:
 		want = "names of letters, digits, hyphens and dots, not ending in a dot"
 	}
 
-	serious := line.Problem == platform.HostsReversed || slices.ContainsFunc(line.Names, f.isNodeName)
+	serious := line.Problem == platform.HostsProblemReversed || slices.ContainsFunc(line.Names, f.isNodeName)
 	return failOrWarn(syntaxCheck, serious)(f, lineLocation(line), "%s", syntaxProblemMessages[line.Problem]).
 		Got("%s", formatLines(line)).
 		Want("%s", truncateText(want)).
@@ -90,7 +90,7 @@ func (f nodeFile) judgeLocalhost() checks.Finding {
 		return kept < 0 || line.Line != correct[kept].Line
 	})
 	remedy := localhostRemedy(kept < 0, surplus)
-	if flaw := f.flawHiding("localhost"); missing && flaw != (text.Flaw{}) {
+	if flaw := f.flawHiding("localhost"); missing && flaw != (text.EncodingProblem{}) {
 		remedy = removeFlawRemedy(hostsPath, flaw)
 	}
 
@@ -105,7 +105,7 @@ func (f nodeFile) judgeLocalhost() checks.Finding {
 // missing is set if localhost does not resolve to 127.0.0.1. counted are the lines that the playbook counts.
 func (f nodeFile) localhostProblems(missing bool, counted []platform.HostsLine) (serious bool, problems []checks.Text) {
 	vantage := f.scope.Vantage(f.Vantage)
-	playbookWantsOne := vantage.Release.Requires(platform.OneLocalhost)
+	playbookWantsOne := vantage.Release.Requires(platform.GateOneLocalhost)
 	addProblem := func(isSerious bool, problem checks.Text, consequence string) {
 		if isSerious {
 			serious = true
@@ -115,11 +115,11 @@ func (f nodeFile) localhostProblems(missing bool, counted []platform.HostsLine) 
 	}
 
 	if missing {
-		breaksZmconfigd := f.scope.Node(f.Vantage).Has(platform.Mailstore) && vantage.Release.Before(platform.R26_6)
+		breaksZmconfigd := f.scope.Node(f.Vantage).Has(platform.ComponentMailstore) && vantage.Release.Before(platform.Release26_6)
 		addProblem(breaksZmconfigd, checks.Textf("there is no line `127.0.0.1 localhost`"),
 			", without which zmconfigd does not start on a mailstore")
 	}
-	if slices.ContainsFunc(counted, func(line platform.HostsLine) bool { return line.Read() && line.Address.Is6() }) {
+	if slices.ContainsFunc(counted, func(line platform.HostsLine) bool { return line.IsUsedByResolver() && line.Address.Is6() }) {
 		addProblem(true, checks.Textf("localhost is on an IPv6 line"), "")
 	}
 	if len(counted) == 0 && playbookWantsOne && vantage.Phase == checks.Preinstall {
@@ -136,7 +136,7 @@ func (f nodeFile) localhostProblems(missing bool, counted []platform.HostsLine) 
 func (f nodeFile) judgeIPv6() []checks.Finding {
 	var problems []checks.Finding
 	for _, line := range f.lines {
-		if line.Read() && line.Address.Is6() && !isStockIPv6Line(line) {
+		if line.IsUsedByResolver() && line.Address.Is6() && !isStockIPv6Line(line) {
 			problems = append(problems, f.judgeIPv6Line(line))
 		}
 	}

@@ -78,9 +78,9 @@ func judgePrecedence(result checks.LocalResult[lookupOrder], domain string) chec
 	queriesDNS := order.resolvingService(simulatedName{inDNS: true, isDotLocal: isDotLocal}) != ""
 	hostsFileBeatsDNS := hostsFileWins(simulatedName{inDNS: true})
 
-	if order.Flaw != (text.Flaw{}) {
+	if order.Flaw != (text.EncodingProblem{}) {
 		report := failOrWarn(precedenceCheck, !hostsFileBeatsDNS || !queriesDNS)
-		return report(result, nsswitchPath, "%s", order.Flaw.Misleads(nsswitchPath, "the system")).
+		return report(result, nsswitchPath, "%s", order.Flaw.DescribeMisreading(nsswitchPath, "the system")).
 			WithRemedy(removeFlawRemedy(nsswitchPath, order.Flaw))
 	}
 	if order.MalformedLine > 0 {

@@ -101,7 +101,7 @@ func (f nodeFile) judgeSelfLine(line platform.HostsLine, want string) checks.Fin
 // otherNodeAtLocalAddress returns the name of another node whose address is on this machine, or "" if there is none.
 func (f nodeFile) otherNodeAtLocalAddress() string {
 	for _, node := range f.scope.Topology.Nodes {
-		if slices.Contains(f.Addresses, node.Address) && platform.ValidFQDN(node.Name) && !f.isLocalNode(node.Name) {
+		if slices.Contains(f.Addresses, node.Address) && platform.IsValidFQDN(node.Name) && !f.isLocalNode(node.Name) {
 			return node.Name
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func TestLocalhostAsThePlaybookCountsIt(t *testing.T) {
 	const other = "10.0.0.9 other.example.com"
 	s := coreScope()
-	s.Vantages[0].Release = platform.R25_12
+	s.Vantages[0].Release = platform.Release25_12
 	for _, text := range []string{
 		other + "\n", other + "\n127.0.0.1 LOCALHOST\n", other + "\n127.0.0.1 localhost#hunter2\n",
 		other + " # not localhost hunter2\n127.0.0.1 localhost\n",

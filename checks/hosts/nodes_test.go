@@ -16,7 +16,7 @@ import (
 )
 
 func TestNodeThatOnlyTheInventoryKnows(t *testing.T) {
-	record := runner.Record{Scope: checkstest.Scope(
+	record := runner.MergedRun{Scope: checkstest.Scope(
 		checkstest.Node("svc1.example.com", "10.0.0.1"), checkstest.Node("svc2.example.com", "10.0.0.2"), checkstest.Node("gone1.example.com", ""),
 	)}
 	record.Scope.Vantages = nil

@@ -23,8 +23,8 @@ type lookupOrder struct {
 	// Such a line makes every lookup fail, whichever database it configures.
 	MalformedLine int `json:"malformed,omitempty"`
 	// ResolvedStopped is set if the service "resolve" is listed but systemd-resolved is not running.
-	ResolvedStopped bool      `json:"stopped,omitempty"`
-	Flaw            text.Flaw `json:"flaw,omitzero"`
+	ResolvedStopped bool                 `json:"stopped,omitempty"`
+	Flaw            text.EncodingProblem `json:"flaw,omitzero"`
 }
 
 // An nssService is one source of host names in nsswitch.conf, such as "files" or "dns".
@@ -67,7 +67,7 @@ func observeNsswitch(_ context.Context, host checks.Host, target checks.Target[c
 	}
 
 	order := parseNsswitch(content)
-	order.Flaw, _ = text.Misread(content, func(content string) any { return parseNsswitch(content) })
+	order.Flaw, _ = text.FindMisreading(content, func(content string) any { return parseNsswitch(content) })
 
 	// In an image that systemd has not booted (sd_booted(3)), no service runs, so none counts as stopped.
 	booted, _ := host.Exists("/run/systemd/system")

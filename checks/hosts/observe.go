@@ -22,7 +22,7 @@ type hostsFileData struct {
 	Text    string `json:"text"`
 	Missing bool   `json:"missing,omitempty"`
 	// Flaw is an encoding problem that cannot be detected from Text, because stripping the comments removed it.
-	Flaw text.Flaw `json:"flaw,omitzero"`
+	Flaw text.EncodingProblem `json:"flaw,omitzero"`
 }
 
 func observeHostsFile(

@@ -31,7 +31,7 @@ func (f nodeFile) expectedAddress(node platform.Node) (address netip.Addr, guess
 		stated = netip.Addr{}
 	}
 	if len(actual) == 0 || slices.Contains(actualIPv4, stated) {
-		return stated, node.Guessed()
+		return stated, node.HasGuessedAddress()
 	}
 	return netip.Addr{}, false
 }
@@ -65,7 +65,7 @@ func (f nodeFile) findIncompleteLine(node platform.Node) (platform.HostsLine, bo
 
 // addNodeRemedy returns a remedy that gives node one line with its full and its short name.
 func (f nodeFile) addNodeRemedy(node platform.Node) checks.Remedy {
-	if !platform.ValidFQDN(node.Name) {
+	if !platform.IsValidFQDN(node.Name) {
 		return nil
 	}
 	if line, found := f.findIncompleteLine(node); found {
@@ -87,7 +87,7 @@ func (f nodeFile) addNodesRemedy(nodes []platform.Node) checks.Remedy {
 	var specialCases checks.Remedy
 	for _, node := range nodes {
 		_, hasIncompleteLine := f.findIncompleteLine(node)
-		if !hasIncompleteLine && platform.ValidFQDN(node.Name) && isUsableInCommand(f.expectedLine(node)) {
+		if !hasIncompleteLine && platform.IsValidFQDN(node.Name) && isUsableInCommand(f.expectedLine(node)) {
 			newLines = append(newLines, f.expectedLine(node))
 		} else if len(f.lookup(node.Name)) == 0 {
 			specialCases = specialCases.Then(f.addNodeRemedy(node))
@@ -166,7 +166,7 @@ func (f nodeFile) dropIPv6Remedy(line platform.HostsLine, name string) checks.Re
 	switch {
 	case slices.ContainsFunc(f.lookup(node.Name), isIPv4Line):
 		return commentOutRemedy(line)
-	case !platform.ValidFQDN(node.Name) || !isUsableInCommand(f.expectedLine(node)):
+	case !platform.IsValidFQDN(node.Name) || !isUsableInCommand(f.expectedLine(node)):
 		return manualEditRemedy(line)
 	}
 	return f.manualIfGuessed(commentOutRemedy(line).Then(f.addNodeRemedy(node)), node)
@@ -192,7 +192,7 @@ func (f nodeFile) addSelfRemedy() checks.Remedy {
 		return nil
 	case isLocalhostName(node.Name):
 		return f.renameMachineRemedy()
-	case !platform.ValidFQDN(node.Name):
+	case !platform.IsValidFQDN(node.Name):
 		address, _ := f.expectedAddress(node)
 		short := shortHostname(node.Name)
 		return checks.Advise(fmt.Sprintf("first give the node its full name:\n  hostnamectl set-hostname %s.DOMAIN\n"+

@@ -32,7 +32,7 @@ func rootCauses(t *testing.T, text string) []checks.Finding {
 	s.Topology.Nodes[1].AddressFrom = "ansible_host"
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	return xslices.Filter(runner.Judge(suite, runner.Record{Scope: s, Observations: coreObservations(t, text)}).Findings, func(f checks.Finding) bool {
+	return xslices.Filter(runner.Judge(suite, runner.MergedRun{Scope: s, Observations: coreObservations(t, text)}).Findings, func(f checks.Finding) bool {
 		return f.Status == checks.Fail || f.Status == checks.Warn
 	})
 }

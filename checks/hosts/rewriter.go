@@ -144,7 +144,7 @@ func readCloudInitTemplate(host checks.Host) (hostsRewriter, error) {
 // templateHasLine reports whether a line of /etc/hosts is in the template too.
 func (r hostsRewriter) templateHasLine(line platform.HostsLine) bool {
 	return slices.ContainsFunc(platform.ParseHosts(r.TemplateText), func(other platform.HostsLine) bool {
-		return other.Read() && other.Address == line.Address && slices.Equal(other.Names, line.Names)
+		return other.IsUsedByResolver() && other.Address == line.Address && slices.Equal(other.Names, line.Names)
 	})
 }
 
@@ -195,7 +195,7 @@ func (fleet fleetFiles) judgeManaged(result checks.LocalResult[hostsRewriter]) c
 		return managedCheck.Warn(result, hostsPath,
 			"at every start of the container Proxmox rewrites the lines between BEGIN PVE and END PVE").
 			Want("%s", proxmoxIgnorePath).
-			WithSources(platform.Proxmox).
+			WithSources(platform.SourceProxmoxContainerRepo).
 			WithRemedy(rewriter.persistRemedy())
 	}
 

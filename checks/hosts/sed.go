@@ -28,8 +28,8 @@ func editFileRemedy(path, commands string) checks.Remedy {
 	return checks.RunHere(commands).Automatable("cat " + path)
 }
 
-func removeFlawRemedy(path string, flaw text.Flaw) checks.Remedy {
-	return editFileRemedy(path, flaw.Mend(path))
+func removeFlawRemedy(path string, flaw text.EncodingProblem) checks.Remedy {
+	return editFileRemedy(path, flaw.FixCommand(path))
 }
 
 // withoutAutomation returns the same remedy, marked so that only a person runs it and no playbook does.

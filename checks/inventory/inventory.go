@@ -33,7 +33,7 @@ var groupsCheck = &checks.Check{
 		"hosts, and the hosts of a misspelled group get no component.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
 	Remedy:  checks.Advise("in the inventory: add the missing group, empty if it has no hosts"),
-	Sources: []platform.Source{platform.Installer.On("README, workstreamservers_check"), platform.Cluster.On("CHANGELOG")},
+	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("README, workstreamservers_check"), platform.SourceHAPlaybook.WithDetail("CHANGELOG")},
 	Probes:  inventoryProbes,
 }
 
@@ -44,7 +44,7 @@ var sizesCheck = &checks.Check{
 		"configured for two databases and two directory servers, and the mesh has one or three servers.",
 	Manual:  "ansible postgresServers:masterDirectoryServers:serviceDiscoverServers -i carbonio-inventory --list-hosts",
 	Remedy:  checks.Advise("correct the hosts of the group in the inventory"),
-	Sources: []platform.Source{platform.Installer.On("pre_installation_checks"), platform.Cluster.On("haproxy.cfg.j2")},
+	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("pre_installation_checks"), platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2")},
 	Needs:   []*checks.Check{groupsCheck},
 	Probes:  inventoryProbes,
 }
@@ -56,7 +56,7 @@ var rolesCheck = &checks.Check{
 		"duplicated or swapped they stop, or overwrite the platform's data with an empty copy.",
 	Manual:  "grep -E 'patroni_role|ldap_role' carbonio-inventory",
 	Remedy:  checks.Advise("in the inventory, give the first host of [postgresServers] patroni_role=primary and the others secondary; the first of [masterDirectoryServers] ldap_role=master and the others mmr"),
-	Sources: []platform.Source{platform.HAConfiguration, platform.Cluster.On("README")},
+	Sources: []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("README")},
 	Needs:   []*checks.Check{groupsCheck},
 	Probes:  inventoryProbes,
 }
@@ -68,7 +68,7 @@ var brokersCheck = &checks.Check{
 		"another number of brokers, the quorum never forms.",
 	Manual:  "sed -n '/^\\[kafka\\]/,/^\\[postgres/p' carbonio-inventory",
 	Remedy:  checks.Advise("in the inventory, list three hosts in [kafka], with broker_id=1, 2 and 3 in that order; before 25.9 also three in [zookeeper_servers], each with a zookeeper_id"),
-	Sources: []platform.Source{platform.HAConfiguration, platform.Cluster.On("server.properties.j2")},
+	Sources: []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("server.properties.j2")},
 	Needs:   []*checks.Check{groupsCheck},
 	Probes:  inventoryProbes,
 }
@@ -80,7 +80,7 @@ var hostsCheck = &checks.Check{
 		"misspelled domain ends up in all of them.",
 	Manual:  "ansible all -i carbonio-inventory --list-hosts",
 	Remedy:  checks.Advise("correct the name in the inventory to what hostname -f prints on that node"),
-	Sources: []platform.Source{platform.Preliminaries.On("naming"), valueValidationSource},
+	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("naming"), valueValidationSource},
 	Probes:  inventoryProbes,
 }
 
@@ -103,7 +103,7 @@ var conflictsCheck = &checks.Check{
 		"one of the two will not start.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
 	Remedy:  checks.Advise("move one of the two components to another host"),
-	Sources: []platform.Source{platform.Cluster.On("install_haproxy, haproxy.cfg.j2"), platform.Redundant},
+	Sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("install_haproxy, haproxy.cfg.j2"), platform.SourceManualScenarioRedundant},
 	Probes:  inventoryProbes,
 }
 
@@ -114,7 +114,7 @@ var secretsCheck = &checks.Check{
 		"the platform's; later ones stop. Whoever can read the files controls the platform.",
 	Manual:  "ls -l carbonio-inventory_*",
 	Remedy:  checks.Advise("where the playbooks run: copy the files from the folder that the platform was installed from, with mode 600"),
-	Sources: []platform.Source{platform.HAConfiguration, platform.Cluster.On("password-checks")},
+	Sources: []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("password-checks")},
 	Probes:  inventoryProbes,
 }
 
@@ -124,16 +124,16 @@ var redundancyCheck = &checks.Check{
 	Why:     "A component that runs on a single node stops with it, however redundant the others are.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
 	Remedy:  checks.Advise("add a second host to the group in the inventory and install it there"),
-	Sources: []platform.Source{platform.ScenarioHA, platform.Redundant},
+	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualScenarioRedundant},
 	Probes:  inventoryProbes,
 }
 
 // These sources are cited by several inventory rules.
 var (
-	haproxySources            = []platform.Source{platform.Cluster.On("haproxy.cfg.j2")}
-	connectorPlacementSources = []platform.Source{platform.HAConfiguration, platform.Cluster.On("README")}
-	valueValidationSource     = platform.InstallerDevel.On("inventory_values_checks")
-	varsCommentSource         = platform.Installer.On("CHANGELOG 26.3.1")
-	zooKeeperRemovalSource    = platform.Cluster.On("CHANGELOG 25.9")
-	singleServerSources       = []platform.Source{platform.InstallerDevel.On("single_server_checks")}
+	haproxySources            = []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2")}
+	connectorPlacementSources = []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("README")}
+	valueValidationSource     = platform.SourceInstallPlaybookDevel.WithDetail("inventory_values_checks")
+	varsCommentSource         = platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3.1")
+	zooKeeperRemovalSource    = platform.SourceHAPlaybook.WithDetail("CHANGELOG 25.9")
+	singleServerSources       = []platform.Source{platform.SourceInstallPlaybookDevel.WithDetail("single_server_checks")}
 )

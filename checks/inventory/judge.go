@@ -95,14 +95,14 @@ func newLinter(scope checks.Scope, basis checks.Basis) *linter {
 
 	l.isFreshInstall = !slices.ContainsFunc(scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
 	l.singleServerInstall = l.isFreshInstall && len(scope.Topology.Nodes) == 1 &&
-		scope.Release.Requires(platform.SingleServerGroups)
+		scope.Release.Requires(platform.GateSingleServerGroups)
 
 	switch {
-	case len(l.hostsIn(platform.Kafka)) > 0:
+	case len(l.hostsIn(platform.ComponentKafka)) > 0:
 		l.redundancyReason = "[kafka] has hosts"
-	case len(l.hostsIn(platform.Database)) > 1:
+	case len(l.hostsIn(platform.ComponentDatabase)) > 1:
 		l.redundancyReason = "[postgresServers] has several hosts"
-	case len(l.hostsIn(platform.Directory)) > 1:
+	case len(l.hostsIn(platform.ComponentDirectory)) > 1:
 		l.redundancyReason = "[masterDirectoryServers] has several hosts"
 	}
 	return l
@@ -131,7 +131,7 @@ func (l *linter) isStandard() bool { return !l.isRedundant() }
 func (l *linter) hasNoCarbonioGroup() bool { return len(l.missingGroups) == len(platform.Components) }
 
 // usesKRaft reports whether Kafka elects its own controller in this release, and so needs no ZooKeeper.
-func (l *linter) usesKRaft() bool { return !l.scope.Release.Before(platform.R25_9) }
+func (l *linter) usesKRaft() bool { return !l.scope.Release.Before(platform.Release25_9) }
 
 // nextPlaybookRelease returns the release of the playbook that will read the inventory next.
 func (l *linter) nextPlaybookRelease() platform.Release {
@@ -148,7 +148,7 @@ func (l *linter) withRedundancyReason(finding checks.Finding) checks.Finding {
 
 // hostsIn returns the names of the hosts in a component's group, in inventory order.
 func (l *linter) hostsIn(group platform.Component) []string {
-	return xslices.Map(l.inventory.Members(string(group)), func(host platform.Host) string { return host.Name })
+	return xslices.Map(l.inventory.Members(string(group)), func(host platform.InventoryHost) string { return host.Name })
 }
 
 // fileOrMain returns the file name recorded for an inventory entry. An empty name stands for the main inventory file.
@@ -160,7 +160,7 @@ func (l *linter) judgeDuplicateKeys(check *checks.Check, kind platform.KeyKind) 
 		if duplicate.Kind != kind {
 			continue
 		}
-		if kind == platform.HostKey {
+		if kind == platform.KeyKindHost {
 			l.reportHostListedTwice(duplicate.Key, duplicate.Group, duplicate.First, duplicate.Line)
 			continue
 		}

@@ -25,13 +25,13 @@ const maxGroupNameLength = 64
 
 // isStandardGroup reports whether a standard installation reads the group, which must then be declared.
 func isStandardGroup(group string) bool {
-	return group != string(platform.Kafka) && group != string(platform.ZooKeeper)
+	return group != string(platform.ComponentKafka) && group != string(platform.ComponentZooKeeper)
 }
 
 // judgeGroups reports groups that are missing, misspelled or unknown to Carbonio.
 func (l *linter) judgeGroups() {
 	file := l.inventory.File
-	l.judgeDuplicateKeys(groupsCheck, platform.GroupKey)
+	l.judgeDuplicateKeys(groupsCheck, platform.KeyKindGroup)
 
 	if l.hasNoCarbonioGroup() {
 		l.add(groupsCheck.Fail(l, file, "%s has no Carbonio group: is it the right file?", file).
@@ -42,9 +42,9 @@ func (l *linter) judgeGroups() {
 
 	// A byte order mark is harmless in YAML, but observations up to version 0.2.0 record it for both formats.
 	if l.inventory.BOM && !l.inventory.YAML {
-		mark, _ := text.Encoding(text.Mark)
+		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
 		l.add(groupsCheck.Fail(l, file, "%s begins with a byte order mark, and Ansible cannot read its first line", file).
-			WithRemedy(checks.Run(mark.Mend(file))))
+			WithRemedy(checks.Run(mark.FixCommand(file))))
 	}
 
 	misspellings := map[string]string{}
@@ -52,7 +52,7 @@ func (l *linter) judgeGroups() {
 		if slices.Contains(carbonioGroups, group.Name) || len(group.Name) > maxGroupNameLength {
 			continue
 		}
-		if intended := platform.Nearest(group.Name, l.missingGroups); intended != "" && misspellings[intended] == "" {
+		if intended := platform.NearestWord(group.Name, l.missingGroups); intended != "" && misspellings[intended] == "" {
 			misspellings[intended] = group.Name
 		} else {
 			l.judgeCustomGroup(group)
@@ -82,7 +82,7 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 		declaration = name + ":\n  hosts:"
 	}
 
-	required := isStandardGroup(name) && (name != string(platform.Chats) || l.nextPlaybookRelease().Requires(platform.ChatsGroup))
+	required := isStandardGroup(name) && (name != string(platform.ComponentChats) || l.nextPlaybookRelease().Requires(platform.GateChatsGroup))
 	switch {
 	case misspelling != "" && required:
 		l.add(groupsCheck.Fail(l, target,
@@ -94,16 +94,16 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 	case required:
 		l.add(groupsCheck.Fail(l, target, "%s is missing: the playbooks stop when they read it", target).
 			WithRemedy(placement.Then(checks.Run(declaration + "   # and its hosts below it, if it has any"))))
-	case name == string(platform.ZooKeeper) && l.isRedundant() && l.usesKRaft():
+	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
 		l.add(groupsCheck.Warn(l, target, "%s is missing: the manual keeps it, empty, for older playbooks", target).
 			WithRemedy(placement.Then(checks.Run(declaration))).
-			WithSources(platform.RedundantInstall, zooKeeperRemovalSource))
+			WithSources(platform.SourceManualRedundantInstallation, zooKeeperRemovalSource))
 	}
 }
 
 // judgeCustomGroup judges a group that Carbonio does not know.
 // Such a group is valid in Ansible, and harmless as long as each of its hosts is also in a Carbonio group.
-func (l *linter) judgeCustomGroup(group platform.Group) {
+func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 	var unassigned []string
 	for _, host := range group.Hosts {
 		if !l.hasComponent[strings.ToLower(host.Name)] {
@@ -115,7 +115,7 @@ func (l *linter) judgeCustomGroup(group platform.Group) {
 	}
 
 	var hint string
-	if intended := platform.Nearest(group.Name, carbonioGroups); intended != "" {
+	if intended := platform.NearestWord(group.Name, carbonioGroups); intended != "" {
 		hint = fmt.Sprintf(" (did you mean %s?)", sectionHeader(intended))
 	}
 
@@ -137,22 +137,22 @@ type conflictRule struct {
 
 var conflictRules = []conflictRule{
 	{
-		first:   platform.DBConnector,
-		second:  platform.Database,
+		first:   platform.ComponentDBConnector,
+		second:  platform.ComponentDatabase,
 		applies: (*linter).isRedundant,
 		reason:  "HAProxy and PostgreSQL both use port 5432",
 		sources: haproxySources,
 	},
 	{
-		first:   platform.DBConnector,
-		second:  platform.Directory,
+		first:   platform.ComponentDBConnector,
+		second:  platform.ComponentDirectory,
 		applies: (*linter).isRedundant,
 		reason:  "HAProxy is not installed on directory servers, and the connectors need it",
-		sources: []platform.Source{platform.Cluster.On("install_haproxy")},
+		sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("install_haproxy")},
 	},
 	{
-		first:   platform.Directory,
-		second:  platform.Replica,
+		first:   platform.ComponentDirectory,
+		second:  platform.ComponentDirectoryReplica,
 		applies: appliesAlways,
 		reason:  "a directory server is either a master or a replica",
 		sources: installerSources("README"),
@@ -172,16 +172,16 @@ func (l *linter) judgeConflicts() {
 		}
 	}
 
-	replicas := l.hostsIn(platform.Replica)
-	if len(l.hostsIn(platform.Directory)) > 1 && len(replicas) > 0 {
-		target := sectionHeader(platform.Replica)
+	replicas := l.hostsIn(platform.ComponentDirectoryReplica)
+	if len(l.hostsIn(platform.ComponentDirectory)) > 1 && len(replicas) > 0 {
+		target := sectionHeader(platform.ComponentDirectoryReplica)
 		remedy := checks.Advise("make the replica a master, then remove the hosts of " + target).
 			Then(checks.Run("ansible-playbook zxbot.carbonio_ldap.carbonio_promote_mmr -i " + shellQuote(l.inventory.File)))
 		l.add(conflictsCheck.Warn(l, target,
 			"%s has %s although there is a second master: on a redundant platform it is empty",
 			target, formatHostCount(len(replicas))).
 			Got("%s", strings.Join(replicas, ", ")).
-			WithSources(platform.HAInstallation, platform.Redundant).
+			WithSources(platform.SourceManualHAInstallation, platform.SourceManualScenarioRedundant).
 			WithRemedy(remedy))
 	}
 }

@@ -23,7 +23,7 @@ func (l *linter) judgeHosts() {
 	hostsByDomain := map[string][]string{}
 
 	for _, group := range l.inventory.Groups {
-		firstListing := map[string]platform.Host{}
+		firstListing := map[string]platform.InventoryHost{}
 		for _, host := range group.Hosts {
 			l.judgeRepeatedListing(group.Name, host, firstListing)
 			if judged[host.Name] {
@@ -44,14 +44,14 @@ func (l *linter) judgeHosts() {
 		}
 	}
 
-	l.judgeDuplicateKeys(hostsCheck, platform.HostKey)
+	l.judgeDuplicateKeys(hostsCheck, platform.KeyKindHost)
 	l.judgeDomainTypos(hostsByDomain)
 	l.judgeSharedAddresses()
 }
 
 // judgeRepeatedListing reports a host that one file lists twice in a group, and records the host in firstListing.
 // Another file may list the host again to give it variables, and Ansible counts the host only once.
-func (l *linter) judgeRepeatedListing(group string, host platform.Host, firstListing map[string]platform.Host) {
+func (l *linter) judgeRepeatedListing(group string, host platform.InventoryHost, firstListing map[string]platform.InventoryHost) {
 	first, isRepeated := firstListing[host.Name]
 	switch {
 	case !isRepeated:
@@ -59,7 +59,7 @@ func (l *linter) judgeRepeatedListing(group string, host platform.Host, firstLis
 	case first.File == host.File && first.Line > 0:
 		l.reportHostListedTwice(host.Name, group, first.Line, host.Line)
 		// Clearing the line number keeps a third listing from being reported again.
-		firstListing[host.Name] = platform.Host{}
+		firstListing[host.Name] = platform.InventoryHost{}
 	}
 }
 
@@ -72,8 +72,8 @@ func (l *linter) reportHostListedTwice(host, group string, firstLine, secondLine
 // judgeSharedAddresses reports hosts with the same ansible_host and port, which usually results from a copied line.
 // The port is compared too, because several machines may share one address.
 func (l *linter) judgeSharedAddresses() {
-	addresses := l.inventory.HostVars("ansible_host")
-	ports := l.inventory.HostVars("ansible_port")
+	addresses := l.inventory.KnownValuesByHost("ansible_host")
+	ports := l.inventory.KnownValuesByHost("ansible_port")
 
 	hostByEndpoint := map[string]string{}
 	for _, node := range l.scope.Topology.Nodes {
@@ -108,7 +108,7 @@ func (l *linter) hostNameProblem(name, earlierSpelling string) (problem, want st
 		return fmt.Sprintf("is also spelled %s: Ansible treats them as two hosts", earlierSpelling), earlierSpelling
 	case addressErr == nil:
 		problem = "is an address, and would become the name of the node everywhere"
-	case platform.ValidFQDN(name):
+	case platform.IsValidFQDN(name):
 		return l.playbookNameProblem(name)
 	case fromFirstInvalid != "":
 		invalid, _ := utf8.DecodeRuneInString(fromFirstInvalid)
@@ -131,7 +131,7 @@ var topLevelDomainPattern = regexp.MustCompile(`\.[a-z]{2,}$`)
 // It returns two empty strings if the name is accepted. The rules are those of fqdn_check in zxbot.sps_ansible_addons.
 func (l *linter) playbookNameProblem(name string) (problem, want string) {
 	playbookWillRun := l.isFreshInstall || !l.scope.Upgrade.IsZero()
-	if !playbookWillRun || !l.nextPlaybookRelease().Requires(platform.LowerCaseNames) {
+	if !playbookWillRun || !l.nextPlaybookRelease().Requires(platform.GateLowerCaseNames) {
 		return "", ""
 	}
 
@@ -195,7 +195,7 @@ func isDomainTypo(a, b string) bool {
 		}
 
 		onlyNumbersDiffer := digitsPattern.ReplaceAllString(labelA, "") == digitsPattern.ReplaceAllString(labelB, "")
-		if onlyNumbersDiffer || platform.Nearest(labelA, []string{labelB}) == "" {
+		if onlyNumbersDiffer || platform.NearestWord(labelA, []string{labelB}) == "" {
 			return false
 		}
 		differing++

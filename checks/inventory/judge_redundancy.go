@@ -18,7 +18,7 @@ func (l *linter) judgeRedundancy() {
 
 	for _, info := range platform.Components {
 		nodes := l.hostsIn(info.Component)
-		if len(nodes) == 0 || info.HA == 0 || info.Component == platform.ZooKeeper && l.usesKRaft() {
+		if len(nodes) == 0 || info.HA == 0 || info.Component == platform.ComponentZooKeeper && l.usesKRaft() {
 			continue
 		}
 
@@ -28,7 +28,7 @@ func (l *linter) judgeRedundancy() {
 		}
 
 		// For these components, inventory.sizes or inventory.brokers already reports too few hosts.
-		hasFixedSize := info.Quorum || info.Component == platform.Database || info.Component == platform.Directory
+		hasFixedSize := info.Quorum || info.Component == platform.ComponentDatabase || info.Component == platform.ComponentDirectory
 		if canLose == 0 && info.HA != 1 && hasFixedSize {
 			continue
 		}
@@ -46,7 +46,7 @@ func (l *linter) judgeComponentRedundancy(info platform.ComponentInfo, nodes []s
 	nodeList := strings.Join(nodes, ", ")
 
 	switch {
-	case info.Component == platform.Chats && canLose > 0:
+	case info.Component == platform.ComponentChats && canLose > 0:
 		critical := strings.Join(l.chatsSinglePointsOfFailure(nodes), " or ")
 		return redundancyCheck.Pass(l, name, "%s has %d nodes, but still stops if %s fails", name, len(nodes), critical).
 			Got("%s", nodeList)
@@ -66,9 +66,9 @@ func (l *linter) chatsSinglePointsOfFailure(chatsNodes []string) []string {
 	critical := []string{chatsNodes[0] + " (message dispatcher)"}
 
 	// The message broker runs on the first LDAP master, and from 26.6 on the last Consul server.
-	candidates := l.hostsIn(platform.Directory)
-	if !l.scope.Release.Before(platform.R26_6) {
-		candidates = l.hostsIn(platform.Mesh)
+	candidates := l.hostsIn(platform.ComponentDirectory)
+	if !l.scope.Release.Before(platform.Release26_6) {
+		candidates = l.hostsIn(platform.ComponentMesh)
 		slices.Reverse(candidates)
 	}
 	if len(candidates) > 0 {
@@ -80,9 +80,9 @@ func (l *linter) chatsSinglePointsOfFailure(chatsNodes []string) []string {
 // redundancyCaveat returns a note on how the loss of a node still affects a redundant component, or "" if it does not.
 func (l *linter) redundancyCaveat(component platform.Component, nodes []string) string {
 	switch {
-	case component == platform.Kafka:
+	case component == platform.ComponentKafka:
 		return "topics have 2 copies: transactions wait while a broker that has one of them is down"
-	case component == platform.Proxy && !l.scope.Release.Before(platform.R26_3):
+	case component == platform.ComponentProxy && !l.scope.Release.Before(platform.Release26_3):
 		return "memcached runs only on " + nodes[0]
 	}
 	return ""

@@ -18,8 +18,8 @@ func (l *linter) judgeRoles() {
 		l.add(rolesCheck.Skip(l, l.inventory.File, "this is a standard inventory: one database and one directory server need no role"))
 		return
 	}
-	l.add(l.judgeGroupRoles(platform.Database, "patroni_role", "primary", "secondary"))
-	l.add(l.judgeGroupRoles(platform.Directory, "ldap_role", "master", "mmr"))
+	l.add(l.judgeGroupRoles(platform.ComponentDatabase, "patroni_role", "primary", "secondary"))
+	l.add(l.judgeGroupRoles(platform.ComponentDirectory, "ldap_role", "master", "mmr"))
 }
 
 // judgeGroupRoles judges whether the variable key is leaderRole on the group's first host, and followerRole on the rest.
@@ -33,7 +33,7 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 		return finding
 	}
 
-	roles := l.inventory.HostVars(key)
+	roles := l.inventory.KnownValuesByHost(key)
 	actual := formatHostLines(hosts, key, roles)
 	leaders := xslices.Filter(hosts, func(host string) bool { return roles[host] == leaderRole })
 	invalid := xslices.Filter(hosts, func(host string) bool { return roles[host] != leaderRole && roles[host] != followerRole })
@@ -75,7 +75,7 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 
 // findUnreadableValue returns an unknown finding and true if only Ansible can read the variable on one of the hosts.
 func (l *linter) findUnreadableValue(check *checks.Check, hosts []string, key, target string) (checks.Finding, bool) {
-	byHost := l.inventory.Values(key)
+	byHost := l.inventory.VarByHost(key)
 	for _, host := range hosts {
 		if opaque := byHost[host].Opaque; opaque != "" {
 			return check.Unknown(l, target, "%s of %s is %s, which only Ansible can read", key, host, opaque), true
@@ -113,17 +113,17 @@ func (l *linter) judgeBrokers() {
 	switch {
 	case l.isStandard():
 		l.add(brokersCheck.Skip(l, l.inventory.File, "this is a standard inventory: no Kafka"))
-	case len(l.hostsIn(platform.Kafka)) == 0:
-		l.add(l.groupSizeFinding(brokersCheck.Warn, platform.Kafka, "without Kafka no mailbox has a replica", formatHostCount(3)))
+	case len(l.hostsIn(platform.ComponentKafka)) == 0:
+		l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ComponentKafka, "without Kafka no mailbox has a replica", formatHostCount(3)))
 	case !l.usesKRaft():
-		l.add(l.judgeMemberIDs(platform.Kafka, "broker_id", false))
-		l.add(l.judgeMemberIDs(platform.ZooKeeper, "zookeeper_id", false))
+		l.add(l.judgeMemberIDs(platform.ComponentKafka, "broker_id", false))
+		l.add(l.judgeMemberIDs(platform.ComponentZooKeeper, "zookeeper_id", false))
 
 	default:
-		l.add(l.judgeMemberIDs(platform.Kafka, "broker_id", true))
-		if len(l.hostsIn(platform.ZooKeeper)) > 0 {
-			advice := "remove the hosts of " + sectionHeader(platform.ZooKeeper) + ", and keep the empty group in the inventory"
-			l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ZooKeeper, "since 25.9 Kafka does not need ZooKeeper", noHostsPhrase).
+		l.add(l.judgeMemberIDs(platform.ComponentKafka, "broker_id", true))
+		if len(l.hostsIn(platform.ComponentZooKeeper)) > 0 {
+			advice := "remove the hosts of " + sectionHeader(platform.ComponentZooKeeper) + ", and keep the empty group in the inventory"
+			l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ComponentZooKeeper, "since 25.9 Kafka does not need ZooKeeper", noHostsPhrase).
 				WithSources(zooKeeperRemovalSource).
 				WithRemedy(checks.Advise(advice)))
 		}
@@ -135,7 +135,7 @@ func (l *linter) judgeBrokers() {
 func (l *linter) judgeMemberIDs(group platform.Component, key string, ordered bool) checks.Finding {
 	target := sectionHeader(group)
 	hosts := l.hostsIn(group)
-	ids := l.inventory.HostVars(key)
+	ids := l.inventory.KnownValuesByHost(key)
 	actual := cmp.Or(formatHostLines(hosts, key, ids), noHostsPhrase)
 
 	if len(hosts) != 3 {

@@ -37,12 +37,12 @@ func (l *linter) isSingleServerInstall() bool { return l.singleServerInstall }
 
 // videoNeedsChats reports whether the inventory has video servers and the next playbook requires Chats for them.
 func (l *linter) videoNeedsChats() bool {
-	return len(l.hostsIn(platform.Video)) > 0 && l.nextPlaybookRelease().Requires(platform.ChatsGroup)
+	return len(l.hostsIn(platform.ComponentVideo)) > 0 && l.nextPlaybookRelease().Requires(platform.GateChatsGroup)
 }
 
 // installerSources returns a source list that cites one role or file of the Carbonio installer collection.
 func installerSources(part string) []platform.Source {
-	return []platform.Source{platform.Installer.On(part)}
+	return []platform.Source{platform.SourceInstallPlaybook.WithDetail(part)}
 }
 
 // groupSizeFinding returns the finding for a group that has the wrong number of hosts.
@@ -62,8 +62,8 @@ func (l *linter) judgeSizes() {
 		}
 	}
 	l.judgeConnectorPlacement()
-	if len(l.hostsIn(platform.Syslog)) > 1 && !l.singleServerInstall {
-		l.add(l.groupSizeFinding(sizesCheck.Warn, platform.Syslog, "the platform logs only to the first", formatHostCount(1)).
+	if len(l.hostsIn(platform.ComponentSyslog)) > 1 && !l.singleServerInstall {
+		l.add(l.groupSizeFinding(sizesCheck.Warn, platform.ComponentSyslog, "the platform logs only to the first", formatHostCount(1)).
 			WithSources(installerSources("execute-master-directory-bootstrap")...))
 	}
 	if len(l.findings) > before {
@@ -81,20 +81,20 @@ func (l *linter) judgeSizes() {
 // judgeConnectorPlacement reports database connectors in a standard installation, which must have none,
 // and connectors of a redundant platform that are not on the mailstores.
 func (l *linter) judgeConnectorPlacement() {
-	connectors := l.hostsIn(platform.DBConnector)
+	connectors := l.hostsIn(platform.ComponentDBConnector)
 	if len(connectors) == 0 {
 		return
 	}
-	mailstores := l.hostsIn(platform.Mailstore)
-	target := sectionHeader(platform.DBConnector)
+	mailstores := l.hostsIn(platform.ComponentMailstore)
+	target := sectionHeader(platform.ComponentDBConnector)
 
 	// Before 24.12 the connectors were a separate role, and the single-server collection's own example filled the group.
-	isOldSingleServer := l.scope.Release.Before(platform.R24_12) && len(l.scope.Topology.Nodes) == 1
+	isOldSingleServer := l.scope.Release.Before(platform.Release24_12) && len(l.scope.Topology.Nodes) == 1
 	onMailstores := slices.Equal(slices.Sorted(slices.Values(connectors)), slices.Sorted(slices.Values(mailstores)))
 
 	switch {
 	case l.isStandard() && l.isFreshInstall && !isOldSingleServer:
-		l.add(l.groupSizeFinding(sizesCheck.Fail, platform.DBConnector, "the standard playbook stops unless it is empty", noHostsPhrase).
+		l.add(l.groupSizeFinding(sizesCheck.Fail, platform.ComponentDBConnector, "the standard playbook stops unless it is empty", noHostsPhrase).
 			WithSources(installerSources("dbconnectors_checks")...).
 			WithRemedy(checks.Advise("empty " + target + " for the standard installation, and fill it again for the redundancy playbooks")))
 	case l.isRedundant() && !onMailstores:
@@ -110,86 +110,86 @@ func (l *linter) judgeConnectorPlacement() {
 // sizeRules lists the required group sizes. With any other size, the playbooks stop or leave hosts out.
 var sizeRules = []sizeRule{
 	{
-		group:   platform.MTA,
+		group:   platform.ComponentMTA,
 		applies: appliesAlways,
 		reason:  "without one there is no mail",
 		sources: installerSources("README"),
 	},
 	{
-		group:   platform.Proxy,
+		group:   platform.ComponentProxy,
 		applies: appliesAlways,
 		reason:  "without one there is no webmail",
 		sources: installerSources("README"),
 	},
 	{
-		group:   platform.Mailstore,
+		group:   platform.ComponentMailstore,
 		applies: appliesAlways,
 		reason:  "without one there is no mailbox",
 		sources: installerSources("README"),
 	},
 	{
-		group:   platform.Database,
+		group:   platform.ComponentDatabase,
 		applies: (*linter).isStandard,
 		allowed: []int{1},
 		reason:  "the standard playbook expects one; the redundancy playbooks add the others",
 		sources: installerSources("postgres_checks"),
 	},
 	{
-		group:   platform.Database,
+		group:   platform.ComponentDatabase,
 		applies: (*linter).isRedundant,
 		allowed: []int{2},
 		reason:  "HAProxy is configured for the first two",
 		sources: haproxySources,
 	},
 	{
-		group:   platform.Directory,
+		group:   platform.ComponentDirectory,
 		applies: (*linter).isStandard,
 		allowed: []int{1},
 		reason:  "the standard playbook expects one; the redundancy playbooks add the others",
 		sources: installerSources("directory_server_checks"),
 	},
 	{
-		group:   platform.Directory,
+		group:   platform.ComponentDirectory,
 		applies: (*linter).isRedundant,
 		allowed: []int{2},
 		reason:  "HAProxy is configured for the first two",
 		sources: haproxySources,
 	},
 	{
-		group:   platform.Mesh,
+		group:   platform.ComponentMesh,
 		applies: (*linter).isStandard,
 		allowed: []int{1, 3},
 		reason:  "the mesh elects its leader among 1 or 3 servers",
 		sources: installerSources("consul_checks"),
 	},
 	{
-		group:   platform.Mesh,
+		group:   platform.ComponentMesh,
 		applies: (*linter).isRedundant,
 		allowed: []int{3},
 		reason:  "Patroni needs a mesh of three to elect its leader",
-		sources: append(installerSources("consul_checks"), platform.ScenarioHA),
+		sources: append(installerSources("consul_checks"), platform.SourceManualScenarioHA),
 	},
 	{
-		group:   platform.DBConnector,
+		group:   platform.ComponentDBConnector,
 		applies: (*linter).isRedundant,
 		reason:  "the redundancy playbooks move the database connectors there",
 		sources: connectorPlacementSources,
 	},
 	{
-		group:   platform.Chats,
+		group:   platform.ComponentChats,
 		applies: (*linter).videoNeedsChats,
 		reason:  "[videoServers] needs Chats, and the playbooks stop without it",
 		sources: installerSources("workstreamservers_check"),
 	},
 	{
-		group:   platform.Syslog,
+		group:   platform.ComponentSyslog,
 		applies: (*linter).isSingleServerInstall,
 		allowed: []int{0},
 		reason:  "on a single server the playbook stops unless it is empty",
 		sources: singleServerSources,
 	},
 	{
-		group:   platform.Replica,
+		group:   platform.ComponentDirectoryReplica,
 		applies: (*linter).isSingleServerInstall,
 		allowed: []int{0},
 		reason:  "on a single server the playbook stops unless it is empty",

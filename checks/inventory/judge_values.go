@@ -21,11 +21,11 @@ var manualPlaceholders = []string{
 
 // judgeValues reports variables that are invalid, misspelled or missing.
 func (l *linter) judgeValues() {
-	l.judgeDuplicateKeys(valuesCheck, platform.VarKey)
+	l.judgeDuplicateKeys(valuesCheck, platform.KeyKindVariable)
 
 	// A host range such as mbox[1:3] gives one variable to several hosts, but each line is judged only once.
 	judged := map[string]bool{}
-	judgeOnce := func(variable platform.Var, inVarsSection bool) {
+	judgeOnce := func(variable platform.InventoryVar, inVarsSection bool) {
 		target := fmt.Sprintf("%s:%d %s", l.fileOrMain(variable.File), variable.Line, variable.Key)
 		if !judged[target] {
 			judged[target] = true
@@ -50,21 +50,21 @@ func (l *linter) judgeValues() {
 		}
 	}
 
-	if l.isFreshInstall || l.scope.Upgrade.Requires(platform.LowerCaseNames) {
-		l.requireVariable(platform.Video, "public_ip_address",
+	if l.isFreshInstall || l.scope.Upgrade.Requires(platform.GateLowerCaseNames) {
+		l.requireVariable(platform.ComponentVideo, "public_ip_address",
 			"the playbook writes it to the video server, and stops without it",
-			platform.Installer.On("configure-videoserver"), valueValidationSource)
+			platform.SourceInstallPlaybook.WithDetail("configure-videoserver"), valueValidationSource)
 	}
 	if l.isRedundant() {
-		l.requireVariable(platform.Database, "postgres_version",
+		l.requireVariable(platform.ComponentDatabase, "postgres_version",
 			"the Patroni playbook finds PostgreSQL by it, and stops without it",
-			platform.Cluster.On("configure_postgres"))
+			platform.SourceHAPlaybook.WithDetail("configure_postgres"))
 	}
 }
 
 // requireVariable reports each host in the group that lacks the variable.
 func (l *linter) requireVariable(group platform.Component, key, reason string, sources ...platform.Source) {
-	valueByHost := l.inventory.Values(key)
+	valueByHost := l.inventory.VarByHost(key)
 	for _, host := range l.hostsIn(group) {
 		if _, ok := valueByHost[host]; !ok {
 			l.add(valuesCheck.Fail(l, host+" "+key, "%s has no %s: %s", host, key, reason).WithSources(sources...))
@@ -80,7 +80,7 @@ type varLocation struct {
 
 // resolveValue returns the variable's value, with any template evaluated for the hosts that use this definition.
 // It returns false if only Ansible can determine the value.
-func (l *linter) resolveValue(variable platform.Var) (string, bool) {
+func (l *linter) resolveValue(variable platform.InventoryVar) (string, bool) {
 	if variable.Opaque == "" {
 		return variable.Value, true
 	}
@@ -88,7 +88,7 @@ func (l *linter) resolveValue(variable platform.Var) (string, bool) {
 	// The evaluation is cached by variable name, because a large inventory may have a template for every host.
 	if l.templateValues[variable.Key] == nil {
 		evaluated := map[varLocation]string{}
-		byHost := l.inventory.Values(variable.Key)
+		byHost := l.inventory.VarByHost(variable.Key)
 		for _, host := range slices.Sorted(maps.Keys(byHost)) {
 			if effective := byHost[host]; effective.Opaque == "" {
 				evaluated[varLocation{effective.File, effective.Line}] = effective.Value
@@ -106,7 +106,7 @@ var trailingCommentPattern = regexp.MustCompile(`^(.*?)\s+[#;]`)
 
 // judgeVariable judges one definition of a variable.
 // In a :vars section of an INI inventory, Ansible treats a trailing comment as part of the value.
-func (l *linter) judgeVariable(target string, variable platform.Var, inVarsSection bool) {
+func (l *linter) judgeVariable(target string, variable platform.InventoryVar, inVarsSection bool) {
 	key := variable.Key
 	if l.reportInvisibleCharacter(target, variable) {
 		return
@@ -139,30 +139,30 @@ func (l *linter) judgeVariable(target string, variable platform.Var, inVarsSecti
 
 // reportInvisibleCharacter adds a finding if the variable's value or name has an invisible or look-alike character.
 // It returns true if it added a finding.
-func (l *linter) reportInvisibleCharacter(target string, variable platform.Var) bool {
+func (l *linter) reportInvisibleCharacter(target string, variable platform.InventoryVar) bool {
 	value, _, _ := strings.Cut(variable.Value, " #")
 
 	part, verdict := "value", valuesCheck.Fail
-	flaw, found := text.InLine(variable.Line, value)
+	flaw, found := text.FindProblemInLine(variable.Line, value)
 	if !found {
 		part, verdict = "name", valuesCheck.Warn
-		flaw, found = text.InLine(variable.Line, variable.Key)
+		flaw, found = text.FindProblemInLine(variable.Line, variable.Key)
 	}
 	if !found {
 		return false
 	}
 
-	l.add(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part, text.Trim(text.Clean(variable.Key))).
-		WithRemedy(checks.Run(flaw.MendAt(l.fileOrMain(variable.File), variable.Key))))
+	l.add(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part, text.TrimBlanks(text.ReplaceOddCharacters(variable.Key))).
+		WithRemedy(checks.Run(flaw.FixCommandForKey(l.fileOrMain(variable.File), variable.Key))))
 	return true
 }
 
 // judgeUnusedVariable judges a variable that the Carbonio playbooks do not read.
 // Most such variables belong to Ansible or to the administrator, so only likely mistakes are reported.
-func (l *linter) judgeUnusedVariable(target string, variable platform.Var, inVarsSection bool) {
+func (l *linter) judgeUnusedVariable(target string, variable platform.InventoryVar, inVarsSection bool) {
 	var intended string
 	if !strings.HasPrefix(variable.Key, "ansible_") {
-		intended = platform.Nearest(variable.Key, platform.PlaybookVars)
+		intended = platform.NearestWord(variable.Key, platform.PlaybookVars)
 	}
 
 	switch {
@@ -179,13 +179,13 @@ func (l *linter) judgeUnusedVariable(target string, variable platform.Var, inVar
 func (l *linter) valueProblem(key, value string) (verdictFunc, string) {
 	switch key {
 	case "webmailHostname", "default_domain":
-		if !platform.ValidFQDN(value) {
+		if !platform.IsValidFQDN(value) {
 			return valuesCheck.Fail, "is not a valid name such as webmail.example.com"
 		}
 		if problem, _ := l.playbookNameProblem(value); problem != "" {
 			return valuesCheck.Fail, problem
 		}
-		if key == "default_domain" && l.scope.Release.Before(platform.R26_3) {
+		if key == "default_domain" && l.scope.Release.Before(platform.Release26_3) {
 			return valuesCheck.Warn, "is not read before 26.3: the domain will be that of the directory server"
 		}
 

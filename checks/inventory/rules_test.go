@@ -227,16 +227,16 @@ func runRuleCases(t *testing.T, cases map[string]ruleCase) {
 }
 
 // findGroup returns a pointer to the named group, so that a test can change the parsed inventory.
-func findGroup(scope checks.Scope, name string) *platform.Group {
+func findGroup(scope checks.Scope, name string) *platform.InventoryGroup {
 	groups := scope.Topology.Inventory.Groups
-	return &groups[slices.IndexFunc(groups, func(group platform.Group) bool { return group.Name == name })]
+	return &groups[slices.IndexFunc(groups, func(group platform.InventoryGroup) bool { return group.Name == name })]
 }
 
 func TestCommentsBelongToValuesOnlyInVarsSections(t *testing.T) {
 	t.Run("a quoted host variable may contain a hash", func(t *testing.T) {
 		scope := ruleCase{base: redundantInventory}.scope(t)
 		host := &findGroup(scope, "postgresServers").Hosts[0]
-		host.Vars = append(host.Vars, platform.Var{Key: "rack", Value: "row #3", Line: 12})
+		host.Vars = append(host.Vars, platform.InventoryVar{Key: "rack", Value: "row #3", Line: 12})
 		host.Vars[0].Value = "16 #2"
 
 		requireProblems(t, scope, "warn inventory.values inventory:12 postgres_version: postgres_version is not 16")
@@ -245,7 +245,7 @@ func TestCommentsBelongToValuesOnlyInVarsSections(t *testing.T) {
 	t.Run("a second file may be in INI format although the first is YAML", func(t *testing.T) {
 		scope := ruleCase{base: redundantInventory}.scope(t)
 		scope.Topology.Inventory.YAML = true
-		findGroup(scope, "proxyServers").Vars = []platform.Var{
+		findGroup(scope, "proxyServers").Vars = []platform.InventoryVar{
 			{Key: "webmailHostname", Value: "mail.example.com # ours", File: "extra.ini", Line: 2},
 		}
 
@@ -256,7 +256,7 @@ func TestCommentsBelongToValuesOnlyInVarsSections(t *testing.T) {
 func TestAnotherFileMayListAHostAgain(t *testing.T) {
 	scope := ruleCase{base: singleServerInventory}.scope(t)
 	group := findGroup(scope, "mtaServers")
-	group.Hosts = append(group.Hosts, platform.Host{Name: "srv1.example.com", File: "extra.ini", Line: 2})
+	group.Hosts = append(group.Hosts, platform.InventoryHost{Name: "srv1.example.com", File: "extra.ini", Line: 2})
 
 	requireProblems(t, scope)
 }

@@ -79,7 +79,7 @@ func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint)
 func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint brokerEndpoint) checks.Finding {
 	node := broker.Node()
 	resolved := strings.Join(broker.ResolvedAddresses, ", ")
-	addressIsGuess := c.scope.Node(node).Guessed()
+	addressIsGuess := c.scope.Node(node).HasGuessedAddress()
 
 	if endpoint.isExpectedFor(node) {
 		switch {

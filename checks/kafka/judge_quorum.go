@@ -157,7 +157,7 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 		return quorumCheck.Unknown(c, clusterTarget,
 			"could not check whether the brokers run with KRaft: %s", c.responding[0].ConfigError)
 	}
-	if c.scope.Release.Before(platform.R25_9) {
+	if c.scope.Release.Before(platform.Release25_9) {
 		return quorumCheck.Skip(c, clusterTarget, "the brokers leave elections to ZooKeeper, as before 25.9")
 	}
 
@@ -196,7 +196,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 		return finding
 	}
 
-	if c.scope.Release.Before(platform.R25_9) {
+	if c.scope.Release.Before(platform.Release25_9) {
 		return quorumCheck.Warn(c, clusterTarget,
 			"Kafka runs with KRaft; Carbonio %s still uses ZooKeeper", c.scope.Release).
 			Got("KRaft").

@@ -73,7 +73,7 @@ var (
 	healthPhaseOnly = []checks.Phase{checks.Health}
 
 	// clientComponents lists the components whose nodes are allowed to reach the broker port.
-	clientComponents = []platform.Component{platform.Kafka, platform.Mailstore}
+	clientComponents = []platform.Component{platform.ComponentKafka, platform.ComponentMailstore}
 )
 
 var brokersCheck = &checks.Check{
@@ -86,7 +86,7 @@ var brokersCheck = &checks.Check{
 	Remedy: checks.Run(
 		"systemctl restart carbonio-kafka.service; journalctl -u carbonio-kafka.service -n 50   # on that node",
 	),
-	Sources:    []platform.Source{platform.HAStatus, platform.HAConfiguration},
+	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     clusterProbes,
@@ -102,7 +102,7 @@ var advertisedCheck = &checks.Check{
 	Remedy: checks.Advise(
 		"on that node, put its full name into the PLAINTEXT part of advertised.listeners in " + serverPropertiesPath + ", then restart carbonio-kafka",
 	),
-	Sources:    []platform.Source{platform.Cluster.On("server.properties"), platform.ActiveReplica},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties"), platform.SourceManualActiveReplica},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     clusterProbes,
@@ -118,7 +118,7 @@ var controllerCheck = &checks.Check{
 		"grep cluster.id /var/lib/queue/kafka/logs/meta.properties",
 	Remedy: checks.Run(`grep cluster.id /var/lib/queue/kafka/logs/meta.properties   # on every broker
 systemctl restart carbonio-kafka.service                    # on the one that differs`),
-	Sources:    []platform.Source{platform.Cluster.On("all logs are formatted with one cluster ID")},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("all logs are formatted with one cluster ID")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     clusterProbes,
@@ -135,8 +135,8 @@ var quorumCheck = &checks.Check{
 		"journalctl -u carbonio-kafka.service -n 50   # on every broker; each must reach port 9093 of the others",
 	),
 	Sources: []platform.Source{
-		platform.Cluster.On("server.properties"),
-		platform.Policy.On("the time since the last fetch"),
+		platform.SourceHAPlaybook.WithDetail("server.properties"),
+		platform.SourcePolicy.WithDetail("the time since the last fetch"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -152,7 +152,7 @@ var partitionsCheck = &checks.Check{
 		"/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --unavailable-partitions",
 	Remedy: checks.Run(`/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe --under-replicated-partitions
 journalctl -u carbonio-kafka.service -n 50   # on the broker that is missing from Isr`),
-	Sources:    []platform.Source{platform.KafkaDocs, platform.Cluster},
+	Sources:    []platform.Source{platform.SourceKafkaDocs, platform.SourceHAPlaybook},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     clusterProbes,
@@ -167,7 +167,7 @@ var replicationCheck = &checks.Check{
 	Remedy: checks.Advise(
 		"give each partition two replicas with /opt/kafka/bin/kafka-reassign-partitions.sh, and set default.replication.factor=2 in " + serverPropertiesPath,
 	),
-	Sources:    []platform.Source{platform.Cluster.On("server.properties: default.replication.factor=2")},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties: default.replication.factor=2")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     clusterProbes,
@@ -181,7 +181,7 @@ var transactionsCheck = &checks.Check{
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --topic __transaction_state",
 	Remedy: checks.Run(`/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe --topic __transaction_state
 systemctl start carbonio-kafka.service   # on the brokers that are missing from Isr`),
-	Sources:    []platform.Source{platform.Cluster.On("server.properties: transaction.state.log.min.isr=2")},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties: transaction.state.log.min.isr=2")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     clusterProbes,
@@ -195,7 +195,7 @@ var toleranceCheck = &checks.Check{
 		"/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
 	Remedy: checks.Advise("restart no broker before all are back").
 		Then(checks.Run("systemctl status carbonio-kafka.service")),
-	Sources:    []platform.Source{platform.ActiveReplica, platform.Policy},
+	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     clusterProbes,

@@ -41,21 +41,21 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 // threeBrokerScope returns the scope of a platform with three brokers, as seen from the first.
 func threeBrokerScope() checks.Scope {
 	var nodes []platform.Node
-	group := platform.Group{Name: string(platform.Kafka)}
+	group := platform.InventoryGroup{Name: string(platform.ComponentKafka)}
 	for i := range 3 {
 		name := fmt.Sprintf("svc%d.example.com", i+1)
-		nodes = append(nodes, checkstest.Node(name, fmt.Sprintf("10.0.0.%d", 11+i), platform.Kafka))
-		group.Hosts = append(group.Hosts, platform.Host{Name: name, Vars: []platform.Var{{Key: "broker_id", Value: fmt.Sprint(i)}}})
+		nodes = append(nodes, checkstest.Node(name, fmt.Sprintf("10.0.0.%d", 11+i), platform.ComponentKafka))
+		group.Hosts = append(group.Hosts, platform.InventoryHost{Name: name, Vars: []platform.InventoryVar{{Key: "broker_id", Value: fmt.Sprint(i)}}})
 	}
 	s := checkstest.Scope(nodes...)
-	s.Topology.Inventory = &platform.Inventory{Groups: []platform.Group{group}}
+	s.Topology.Inventory = &platform.Inventory{Groups: []platform.InventoryGroup{group}}
 	return s
 }
 
 func TestTargets(t *testing.T) {
 	s := threeBrokerScope()
 	s.Topology.Nodes[2].Address = netip.Addr{}
-	s.Topology.Nodes = append(s.Topology.Nodes, checkstest.Node("mbox1.example.com", "10.0.0.20", platform.Mailstore))
+	s.Topology.Nodes = append(s.Topology.Nodes, checkstest.Node("mbox1.example.com", "10.0.0.20", platform.ComponentMailstore))
 	got, err := brokerTargets(s, checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, got, 3)
@@ -473,7 +473,7 @@ func TestSlowObserveMany(t *testing.T) {
 func newPipeHost(f func(net.Conn)) checks.Host {
 	host := newRedirectingHost(nil)
 	network := host.Network.(checkstest.FakeNetwork)
-	network.DialFunc = pipe.Dial(f)
+	network.DialFunc = pipe.Dialer(f)
 	host.Network = network
 	return host
 }

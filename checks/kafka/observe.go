@@ -25,15 +25,15 @@ const maxMetadataEntries = 100_000
 func brokerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[brokerParams], error) {
 	var idByNode map[string]string
 	if scope.Topology.Inventory != nil {
-		idByNode = scope.Topology.Inventory.HostVars("broker_id")
+		idByNode = scope.Topology.Inventory.KnownValuesByHost("broker_id")
 	}
 
 	var targets []checks.Target[brokerParams]
-	for _, node := range scope.Topology.With(platform.Kafka) {
+	for _, node := range scope.Topology.NodesWith(platform.ComponentKafka) {
 		targets = append(targets, checks.Target[brokerParams]{
 			Name:    node.Name,
 			Node:    node.Name,
-			Address: node.At(brokerPort),
+			Address: node.AddressWithPort(brokerPort),
 			Ask:     brokerParams{ID: idByNode[node.Name]},
 		})
 	}

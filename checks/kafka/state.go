@@ -100,7 +100,7 @@ func newClusterState(scope checks.Scope, view cluster.View[brokerState]) cluster
 		}
 	}
 	// If no broker reports its mode, the Carbonio release decides.
-	if c.mode == "" && !scope.Release.Before(platform.R25_9) {
+	if c.mode == "" && !scope.Release.Before(platform.Release25_9) {
 		c.mode = modeKRaft
 	}
 

@@ -15,9 +15,9 @@ var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 	Doc: "The public names that the load balancer answers for: of the proxies and of the MTAs, which may be the " +
 		"same. Without it, that of the proxies is webmailHostname of the inventory, and that of the MTAs is not " +
 		"checked.",
-	Sources: []platform.Source{platform.ScenarioHA.On("load balancers"), platform.Installer.On("webmailHostname")},
+	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("load balancers"), platform.SourceInstallPlaybook.WithDetail("webmailHostname")},
 	Sample:  "{proxy: mail.example.com, mta: mx.example.com}",
-	Check:   platform.PublicNames.Check,
+	Check:   platform.PublicNames.Validate,
 }
 
 var idleSetting = &checks.Setting[bool]{
@@ -29,7 +29,7 @@ var idleSetting = &checks.Setting[bool]{
 
 // probingComponents are the components whose nodes run these checks. A mailstore is never behind the load balancer,
 // and a node that is often cannot connect to itself through it.
-var probingComponents = []platform.Component{platform.Mailstore}
+var probingComponents = []platform.Component{platform.ComponentMailstore}
 
 var portsCheck = &checks.Check{
 	ID:    "loadbalancer.ports",
@@ -41,9 +41,9 @@ var portsCheck = &checks.Check{
 		"openssl s_client -connect mx.example.com:587 -starttls smtp -quiet",
 	Remedy: checks.Advise("on the load balancer: forward the port, in TCP mode, to the same port of each member"),
 	Sources: []platform.Source{
-		platform.ScenarioHA.On("load balancers"),
-		platform.Requirements.On("network"),
-		platform.ProxySource.On("nginx templates"),
+		platform.SourceManualScenarioHA.WithDetail("load balancers"),
+		platform.SourceManualRequirements.WithDetail("network"),
+		platform.SourceProxyRepo.WithDetail("nginx templates"),
 	},
 	Phases:     []checks.Phase{checks.Health},
 	Components: probingComponents,
@@ -57,7 +57,7 @@ var proxyProtocolCheck = &checks.Check{
 		"for the first words of the user: TLS fails, and the first command is an error.",
 	Manual:     "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
 	Remedy:     checks.Advise(`on the load balancer, HAProxy: remove send-proxy and send-proxy-v2 from the server lines; others call it "PROXY protocol"`),
-	Sources:    []platform.Source{platform.ProxySource.On("nginx templates"), platform.HAProxyDocs.On("send-proxy")},
+	Sources:    []platform.Source{platform.SourceProxyRepo.WithDetail("nginx templates"), platform.SourceHAProxyDocs.WithDetail("send-proxy")},
 	Phases:     []checks.Phase{checks.Health},
 	Components: probingComponents,
 	Probes:     []checks.AnyProbe{portProbe},
@@ -70,7 +70,7 @@ var backendsCheck = &checks.Check{
 		"fails. With one that is used though it is dead, every second connection fails.",
 	Manual:     "for i in 1 2 3 4; do openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; done",
 	Remedy:     checks.Advise("on the load balancer: the state of each member, and the health check that decides it"),
-	Sources:    []platform.Source{platform.ScenarioHA.On("load balancers"), platform.RFC8446.On("§2.2, resumption")},
+	Sources:    []platform.Source{platform.SourceManualScenarioHA.WithDetail("load balancers"), platform.SourceRFC8446.WithDetail("§2.2, resumption")},
 	Phases:     []checks.Phase{checks.Health},
 	Components: probingComponents,
 	Probes:     []checks.AnyProbe{backendsProbe},
@@ -85,9 +85,9 @@ var webSocketCheck = &checks.Check{
 	Manual: "curl -si --http1.1 -m 3 -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Protocol: xmpp' -H 'Sec-WebSocket-Key: " + sampleWebSocketKey + "' https://mail.example.com" + chatsWebSocketPath + "   # 101",
 	Remedy: checks.Advise("on the load balancer: forward port 443 in TCP mode, or pass on the headers Upgrade and Connection over HTTP/1.1; on a firewall: allow WebSocket on port 443"),
 	Sources: []platform.Source{
-		platform.Requirements.On("network, WebSocket"),
-		platform.ProxySource.On("nginx templates"),
-		platform.DispatcherSource.On("mongooseim.toml"),
+		platform.SourceManualRequirements.WithDetail("network, WebSocket"),
+		platform.SourceProxyRepo.WithDetail("nginx templates"),
+		platform.SourceMessageDispatcherRepo.WithDetail("mongooseim.toml"),
 	},
 	Phases:     []checks.Phase{checks.Health},
 	Components: probingComponents,
@@ -102,7 +102,7 @@ var timeoutsCheck = &checks.Check{
 		"log in, again and again.",
 	Manual:     "time openssl s_client -connect mail.example.com:993 -quiet   # and again to a proxy itself",
 	Remedy:     checks.Advise("on the load balancer, HAProxy: timeout client 30m, timeout server 30m"),
-	Sources:    []platform.Source{platform.Cluster.On("haproxy.cfg: 30 minutes"), platform.RFC2177},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg: 30 minutes"), platform.SourceRFC2177},
 	Phases:     []checks.Phase{checks.Health},
 	Components: probingComponents,
 	Probes:     []checks.AnyProbe{idleProbe},

@@ -42,7 +42,7 @@ func judgePublicNames(scope checks.Scope, observations checks.Observations) []ch
 	}
 
 	var findings []checks.Finding
-	hasPublicName := publicName(scope, platform.Proxy) != "" || publicName(scope, platform.MTA) != ""
+	hasPublicName := publicName(scope, platform.ComponentProxy) != "" || publicName(scope, platform.ComponentMTA) != ""
 	for _, vantage := range scope.Vantages {
 		if !hasPublicName {
 			for _, check := range []*checks.Check{portsCheck, proxyProtocolCheck, backendsCheck} {

@@ -54,10 +54,10 @@ func newFakePlatform(t *testing.T) *fakePlatform {
 	for name, address := range map[string]string{"proxy1.example.com": "10.0.0.31", "proxy2.example.com": "10.0.0.32", "mta1.example.com": "10.0.0.21", "mta2.example.com": "10.0.0.22"} {
 		secure := selfSignedConfig(t, "mail.example.com")
 		for _, port := range fakemail.Ports {
-			if s := serviceOnPort(port); (s.component == platform.MTA) != strings.HasPrefix(name, "mta") {
+			if s := serviceOnPort(port); (s.component == platform.ComponentMTA) != strings.HasPrefix(name, "mta") {
 				continue
 			}
-			l.servers[netip.AddrPortFrom(netip.MustParseAddr(address), uint16(port)).String()] = checkstest.Serve(t, fakemail.Server{Name: name, Port: port, TLS: secure}.Talk)
+			l.servers[netip.AddrPortFrom(netip.MustParseAddr(address), uint16(port)).String()] = checkstest.Serve(t, fakemail.Server{Name: name, Port: port, TLS: secure}.ServeConn)
 		}
 	}
 	return l
@@ -78,7 +78,7 @@ func (l *fakePlatform) dial(ctx context.Context, network, address string) (net.C
 	at := address
 	if name, port, _ := net.SplitHostPort(address); name == "mail.example.com" || name == "mx.example.com" {
 		members := []string{"10.0.0.31", "10.0.0.32"}
-		if serviceOnPort(l.port(port)).component == platform.MTA {
+		if serviceOnPort(l.port(port)).component == platform.ComponentMTA {
 			members = []string{"10.0.0.21", "10.0.0.22"}
 		}
 		l.mu.Lock()
@@ -116,10 +116,10 @@ func (l *fakePlatform) lookup(context.Context, string) ([]netip.Addr, error) {
 func (l *fakePlatform) problems(t *testing.T) []string {
 	t.Helper()
 	scope := checkstest.Scope(
-		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.Mailstore),
-		checkstest.Node("proxy1.example.com", "10.0.0.31", platform.Proxy), checkstest.Node("proxy2.example.com", "10.0.0.32", platform.Proxy),
-		checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA), checkstest.Node("mta2.example.com", "10.0.0.22", platform.MTA),
-		checkstest.Node("wsc1.example.com", "10.0.0.41", platform.Chats),
+		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore),
+		checkstest.Node("proxy1.example.com", "10.0.0.31", platform.ComponentProxy), checkstest.Node("proxy2.example.com", "10.0.0.32", platform.ComponentProxy),
+		checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA), checkstest.Node("mta2.example.com", "10.0.0.22", platform.ComponentMTA),
+		checkstest.Node("wsc1.example.com", "10.0.0.41", platform.ComponentChats),
 	)
 	publicNamesSetting.Set(scope.Settings, platform.PublicNames{Proxy: "mail.example.com", MTA: "mx.example.com"})
 	findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(nil), Network: checkstest.FakeNetwork{DialFunc: l.dial, LookupFunc: l.lookup}})

@@ -40,14 +40,14 @@ const (
 // The HTTP requests are ones that nginx answers by itself, because any other page would test a mailstore.
 var publicServices = []publicService{
 	{
-		component:    platform.Proxy,
+		component:    platform.ComponentProxy,
 		port:         80,
 		purpose:      "HTTP",
 		request:      httpGetRequest("/"),
 		replyPattern: httpOKOrRedirectPattern,
 	},
 	{
-		component:    platform.Proxy,
+		component:    platform.ComponentProxy,
 		port:         443,
 		purpose:      "HTTPS",
 		implicitTLS:  true,
@@ -56,7 +56,7 @@ var publicServices = []publicService{
 		essential:    true,
 	},
 	{
-		component:    platform.Proxy,
+		component:    platform.ComponentProxy,
 		port:         110,
 		purpose:      "POP3",
 		greeting:     peer.POP3Greeting,
@@ -64,24 +64,24 @@ var publicServices = []publicService{
 		replyPattern: regexp.MustCompile(`^\+OK`),
 	},
 	{
-		component:    platform.Proxy,
+		component:    platform.ComponentProxy,
 		port:         143,
 		purpose:      "IMAP",
 		greeting:     peer.IMAPGreeting,
 		request:      "a LOGOUT\r\n",
 		replyPattern: regexp.MustCompile(`^(\* BYE|a OK)`),
 	},
-	{component: platform.Proxy, port: 993, purpose: "IMAPS", implicitTLS: true, greeting: peer.IMAPGreeting},
-	{component: platform.Proxy, port: 995, purpose: "POP3S", implicitTLS: true, greeting: peer.POP3Greeting},
-	{component: platform.Proxy, port: chatsPort, purpose: "Chats", implicitTLS: true},
-	{component: platform.Proxy, port: adminPanelPort, purpose: "admin panel", implicitTLS: true},
-	{component: platform.Proxy, port: 8636, purpose: "address book", implicitTLS: true},
+	{component: platform.ComponentProxy, port: 993, purpose: "IMAPS", implicitTLS: true, greeting: peer.IMAPGreeting},
+	{component: platform.ComponentProxy, port: 995, purpose: "POP3S", implicitTLS: true, greeting: peer.POP3Greeting},
+	{component: platform.ComponentProxy, port: chatsPort, purpose: "Chats", implicitTLS: true},
+	{component: platform.ComponentProxy, port: adminPanelPort, purpose: "admin panel", implicitTLS: true},
+	{component: platform.ComponentProxy, port: 8636, purpose: "address book", implicitTLS: true},
 
 	// Nothing is sent on port 25, because postscreen penalizes a client that speaks before the greeting is complete.
-	{component: platform.MTA, port: 25, purpose: "SMTP", greeting: peer.SMTPGreeting, essential: true},
-	{component: platform.MTA, port: 465, purpose: "submission over TLS", implicitTLS: true, greeting: peer.SMTPGreeting},
+	{component: platform.ComponentMTA, port: 25, purpose: "SMTP", greeting: peer.SMTPGreeting, essential: true},
+	{component: platform.ComponentMTA, port: 465, purpose: "submission over TLS", implicitTLS: true, greeting: peer.SMTPGreeting},
 	{
-		component:    platform.MTA,
+		component:    platform.ComponentMTA,
 		port:         587,
 		purpose:      "submission",
 		greeting:     peer.SMTPGreeting,
@@ -128,13 +128,13 @@ type backendNode struct {
 // publicName returns the name by which users reach the proxies or the MTAs, or "" if it is not known.
 func publicName(scope checks.Scope, component platform.Component) string {
 	configured := publicNamesSetting.Value(scope)
-	if component == platform.MTA {
+	if component == platform.ComponentMTA {
 		return configured.MTA
 	}
 
 	if scope.Topology.Inventory != nil && configured.Proxy == "" {
-		webmail, _ := scope.Topology.Inventory.GroupVar(platform.Proxy, "webmailHostname")
-		if webmail.Opaque == "" && platform.ValidFQDN(webmail.Value) {
+		webmail, _ := scope.Topology.Inventory.GroupVar(platform.ComponentProxy, "webmailHostname")
+		if webmail.Opaque == "" && platform.IsValidFQDN(webmail.Value) {
 			return webmail.Value
 		}
 	}
@@ -147,7 +147,9 @@ func targetHostname(target string) string {
 	return name
 }
 
-func hasChats(scope checks.Scope) bool { return len(scope.Topology.With(platform.Chats)) > 0 }
+func hasChats(scope checks.Scope) bool {
+	return len(scope.Topology.NodesWith(platform.ComponentChats)) > 0
+}
 
 // serviceTargets returns a target for each service on one of the ports whose public name is known.
 // The port of Chats is left out on a platform without Chats.
@@ -160,10 +162,10 @@ func serviceTargets(scope checks.Scope, ports ...int) []serviceTarget {
 		}
 
 		params := serviceParams{Port: service.port}
-		for _, node := range scope.Topology.With(service.component) {
+		for _, node := range scope.Topology.NodesWith(service.component) {
 			backend := backendNode{Name: node.Name}
 			if node.Address.IsValid() {
-				backend.Address = node.At(service.port)
+				backend.Address = node.AddressWithPort(service.port)
 			}
 			params.Backends = append(params.Backends, backend)
 		}

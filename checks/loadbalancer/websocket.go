@@ -153,7 +153,7 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 // dispatcherRefs returns the findings that would explain a failure of the message dispatcher.
 // The dispatcher runs on the first Chats node.
 func dispatcherRefs(scope checks.Scope) []checks.FindingRef {
-	chatsNodes := scope.Topology.With(platform.Chats)
+	chatsNodes := scope.Topology.NodesWith(platform.ComponentChats)
 	if len(chatsNodes) == 0 {
 		return nil
 	}

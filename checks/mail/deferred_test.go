@@ -24,7 +24,7 @@ func TestShortQueueIsJudgedByDeferralReason(t *testing.T) {
 	}
 
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.11", platform.Mailstore), checkstest.Node("mbox2.example.com", ""))
+	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore), checkstest.Node("mbox2.example.com", ""))
 	for name, c := range map[string]struct {
 		reasons  []string
 		age      time.Duration

@@ -24,7 +24,7 @@ import (
 // statusesOnMTA runs the first probe of a check on an MTA, and returns the status of each finding.
 func statusesOnMTA(t *testing.T, check *checks.Check, host checks.Host) (statuses []checks.Status) {
 	t.Helper()
-	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA))
+	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA))
 	plan, err := check.Probes[0].Plan(scope, host)
 	require.NoError(t, err)
 
@@ -42,7 +42,7 @@ func statusesOnMTA(t *testing.T, check *checks.Check, host checks.Host) (statuse
 
 func TestMaildrop(t *testing.T) {
 	for arrival, want := range map[int64]checks.Status{1: checks.Warn, time.Now().Unix(): checks.Pass} {
-		listed := recorded.Says("postqueue/maildrop", "1798107107", strconv.FormatInt(arrival, 10))
+		listed := recorded.Output("postqueue/maildrop", "1798107107", strconv.FormatInt(arrival, 10))
 		host := checks.Host{Files: checkstest.FakeFiles(nil), Zextras: checkstest.FakeCommands(map[string]string{postqueuePath + " -j": listed})}
 		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, queueCheck, host))
 	}
@@ -50,8 +50,8 @@ func TestMaildrop(t *testing.T) {
 
 func TestLookups(t *testing.T) {
 	for stderr, want := range map[string]checks.Status{
-		"":                                   checks.Pass,
-		recorded.Says("postmap/query-error"): checks.Fail,
+		"":                                     checks.Pass,
+		recorded.Output("postmap/query-error"): checks.Fail,
 		"postmap: warning: main.cf, line 9: overriding earlier entry":           checks.Pass,
 		"postmap: fatal: open /opt/zextras/conf/ldap-vmd.cf: Permission denied": checks.Unknown,
 	} {
@@ -65,11 +65,11 @@ func TestLookups(t *testing.T) {
 func TestOnlyFiltersInUseAreProbed(t *testing.T) {
 	main := map[string]string{"smtpd_milters": "inet:[::1]:7026, { inet:scan.example.com:11332, default_action=accept }, unix:/run/milter"}
 	want := []mailFilter{{Address: "[::1]:7026", Milter: true}, {Address: "scan.example.com:11332", Milter: true}}
-	got, err := parseFilters(main, recorded.Says("postconf/without-opendkim"))
+	got, err := parseFilters(main, recorded.Output("postconf/without-opendkim"))
 	require.NoError(t, err)
 	assert.Equal(t, want, got)
 
-	got, err = parseFilters(main, recorded.Says("postconf/with-opendkim"))
+	got, err = parseFilters(main, recorded.Output("postconf/with-opendkim"))
 	require.NoError(t, err)
 	assert.Equal(t, append(want, mailFilter{Address: "127.0.0.1:10032"}, mailFilter{Address: "localhost:8465", Milter: true}), got)
 }
@@ -81,18 +81,18 @@ func TestFilters(t *testing.T) {
 		unit             string
 		want             []checks.Status
 	}{
-		"healthy":    {fakemail.Amavis, fakemail.Milter, "", []checks.Status{checks.Pass, checks.Pass, checks.Pass}},
+		"healthy":    {fakemail.ServeAmavis, fakemail.ServeMilter, "", []checks.Status{checks.Pass, checks.Pass, checks.Pass}},
 		"stopped":    {nil, nil, "", []checks.Status{checks.Fail, checks.Fail, checks.Fail}},
 		"silent":     {hang, hang, "", []checks.Status{checks.Warn, checks.Warn, checks.Fail}},
 		"starting":   {nil, nil, "ActiveState=activating\nSubState=start\n", []checks.Status{checks.Unknown, checks.Unknown, checks.Unknown}},
-		"restarting": {fakemail.Amavis, nil, "ActiveState=activating\nSubState=auto-restart\n", []checks.Status{checks.Pass, checks.Pass, checks.Fail}},
+		"restarting": {fakemail.ServeAmavis, nil, "ActiveState=activating\nSubState=auto-restart\n", []checks.Status{checks.Pass, checks.Pass, checks.Fail}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			assert.Equal(t, c.want, statusesOnMTA(t, filtersCheck, checks.Host{
 				Run: func(context.Context, string, ...string) (string, error) { return "Id=a.service\n" + c.unit, nil },
 				Zextras: checkstest.FakeCommands(map[string]string{
-					carbonio.PostconfPath + " -x content_filter smtpd_milters non_smtpd_milters": recorded.Says("postconf/filters"),
-					carbonio.PostconfPath + " -Px */*/content_filter */*/smtpd_milters":          recorded.Says("postconf/with-opendkim"),
+					carbonio.PostconfPath + " -x content_filter smtpd_milters non_smtpd_milters": recorded.Output("postconf/filters"),
+					carbonio.PostconfPath + " -Px */*/content_filter */*/smtpd_milters":          recorded.Output("postconf/with-opendkim"),
 				}),
 				Network: checkstest.FakeNetwork{DialFunc: func(_ context.Context, _, address string) (net.Conn, error) {
 					talk := c.amavis
@@ -113,7 +113,7 @@ func TestFilters(t *testing.T) {
 }
 
 func FuzzFilters(f *testing.F) {
-	f.Add(recorded.Says("postconf/with-opendkim", "10032", "10030")) // The filter leads back to itself.
+	f.Add(recorded.Output("postconf/with-opendkim", "10032", "10030")) // The filter leads back to itself.
 	f.Fuzz(func(t *testing.T, text string) {
 		found, _ := parseFilters(map[string]string{"content_filter": text}, text)
 		require.LessOrEqual(t, len(found), maxFilters)

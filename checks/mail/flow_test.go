@@ -122,7 +122,7 @@ func startMailSystem(t *testing.T, mta fakemail.Server, s *fakeIMAPServer) mailS
 	certified.Close()
 
 	imap := checkstest.Serve(t, func(c net.Conn) { s.serve(c, config) })
-	smtp := checkstest.Serve(t, mta.Talk)
+	smtp := checkstest.Serve(t, mta.ServeConn)
 
 	return mailSystem{s, checks.Host{
 		Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": string(ca)}),

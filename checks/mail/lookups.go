@@ -48,7 +48,7 @@ func judgeLookup(scope checks.Scope, result checks.LocalResult[lookupData]) chec
 	mta := result.Target.Name
 
 	var ldapCauses []checks.FindingRef
-	for _, server := range scope.Topology.With(platform.Directory) {
+	for _, server := range scope.Topology.NodesWith(platform.ComponentDirectory) {
 		ldapCauses = append(ldapCauses,
 			checks.DirectoryRef(server.Name), checks.PortRef(server.Name, ldapPort, "tcp"), checks.PingRef(server.Name))
 	}

@@ -58,7 +58,7 @@ func newMessageCountSetting(key string, limit int, doc string) *checks.Setting[i
 		Default: limit,
 		Unit:    "a number of messages",
 		Doc:     "How many " + doc,
-		Sources: []platform.Source{platform.Policy},
+		Sources: []platform.Source{platform.SourcePolicy},
 		Within:  checks.Between(0, 10_000_000),
 	}
 }
@@ -68,13 +68,13 @@ const day = 24 * time.Hour
 var (
 	incomingWarnSetting = newAgeSetting("policy.mail_incoming", 15*time.Minute,
 		"How long a new message may wait before Postfix first tries to deliver it.",
-		platform.Policy)
+		platform.SourcePolicy)
 	signaturesWarnSetting = newAgeSetting("policy.signatures_warn", 3*day,
 		"How old the signatures of the virus scanner may be before there is a warning. New ones are published every day, with few exceptions.",
-		platform.Policy)
+		platform.SourcePolicy)
 	signaturesFailSetting = newAgeSetting("policy.signatures_fail", 7*day,
 		"How old the signatures of the virus scanner may be before the check fails.",
-		platform.ClamAV.On("a database older than 7 days is outdated"))
+		platform.SourceClamAVDocs.WithDetail("a database older than 7 days is outdated"))
 )
 
 // newAgeSetting returns a limit on an age, which may be set to between one minute and one year.
@@ -98,7 +98,7 @@ var testMailboxSetting = &checks.Setting[mailAccount]{
 	Sample: `server: mail.example.com        # port 993, or server: name:port
 user: carbonio-check@example.com
 password: {file: /root/mailbox.password}`,
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Check:   mailAccount.validate,
 }
 
@@ -110,7 +110,7 @@ var mailFlowSetting = &checks.Setting[bool]{
 
 var (
 	healthPhase  = []checks.Phase{checks.Health}
-	mtaComponent = []platform.Component{platform.MTA}
+	mtaComponent = []platform.Component{platform.ComponentMTA}
 )
 
 var (
@@ -195,7 +195,7 @@ var queueCheck = &checks.Check{
 		"relay has taken none for an hour.",
 	Manual:     "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
 	Remedy:     checks.RunHere("su - zextras -c '" + postqueuePath + " -p' | grep '(' | sort | uniq -c | sort -rn | head   # why it waits").Repeatable(),
-	Sources:    []platform.Source{platform.Policy, platform.Postfix.On("postqueue.1.html"), platform.CoreUtils.On("postfix-prometheus.pl")},
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourcePostfixDocs.WithDetail("postqueue.1.html"), platform.SourceCoreUtilsRepo.WithDetail("postfix-prometheus.pl")},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{queueProbe},
@@ -210,7 +210,7 @@ var lookupsCheck = &checks.Check{
 	Manual: asZextras(lookupCommand) + "     # prints nothing",
 	Remedy: checks.RunHere(asZextras(lookupCommand) + "     # says why: password, certificate or network\n" +
 		"systemctl restart carbonio-postfix     # writes its tables anew from the local configuration; Ubuntu 22.04, RHEL 8: su - zextras -c 'zmmtactl restart'"),
-	Sources:    []platform.Source{platform.CoreUtils.On("mtainit.sh"), platform.Postfix.On("postmap.1.html, ldap_table.5.html")},
+	Sources:    []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"), platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html")},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{lookupProbe},
@@ -223,7 +223,7 @@ var filtersCheck = &checks.Check{
 		"may be switched off, so those are asked that the configuration of Postfix names with a TCP port.",
 	Manual:     asZextras(carbonio.PostconfPath+" -n; "+carbonio.PostconfPath+" -P") + " | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
 	Remedy:     checks.RunHere("ss -ltnp; grep -iE 'amavis|milter' /var/log/carbonio.log | tail").Repeatable(),
-	Sources:    []platform.Source{platform.MonitoringPage.On("MTA"), platform.MTASource.On("postfix_master.cf.in")},
+	Sources:    []platform.Source{platform.SourceManualMonitoring.WithDetail("MTA"), platform.SourceMTARepo.WithDetail("postfix_master.cf.in")},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{filtersProbe},
@@ -237,9 +237,9 @@ var socketsCheck = &checks.Check{
 	Manual: "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\n" +
 		"su - zextras -c 'mysqladmin ping'     # on a mailstore",
 	Remedy:     checks.RunHere("ss -lxp | grep /run/carbonio; ls -l /run/carbonio").Repeatable(),
-	Sources:    []platform.Source{platform.MonitoringPage.On("ClamAV, MariaDB"), platform.CarbonioCore.On("clamd.conf.in"), platform.CoreUtils.On("mycnf.sh")},
+	Sources:    []platform.Source{platform.SourceManualMonitoring.WithDetail("ClamAV, MariaDB"), platform.SourceCoreRepo.WithDetail("clamd.conf.in"), platform.SourceCoreUtilsRepo.WithDetail("mycnf.sh")},
 	Phases:     healthPhase,
-	Components: []platform.Component{platform.MTA, platform.Mailstore},
+	Components: []platform.Component{platform.ComponentMTA, platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{socketProbe},
 }
 
@@ -251,7 +251,7 @@ var antivirusCheck = &checks.Check{
 	Manual: "echo PING | nc 127.0.0.1 3310\necho VERSION | nc 127.0.0.1 3310\ntail /opt/zextras/log/freshclam.log",
 	Remedy: checks.RunHere(`systemctl restart carbonio-antivirus     # Ubuntu 22.04, RHEL 8: su - zextras -c 'zmclamdctl restart'
 tail /opt/zextras/log/clamd.log`),
-	Sources:    []platform.Source{platform.MonitoringPage.On("ClamAV"), platform.ClamAV, platform.Policy.On("the age")},
+	Sources:    []platform.Source{platform.SourceManualMonitoring.WithDetail("ClamAV"), platform.SourceClamAVDocs, platform.SourcePolicy.WithDetail("the age")},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{antivirusProbe},
@@ -265,7 +265,7 @@ var relayCheck = &checks.Check{
 	Manual: "# on a machine whose address is not in mynetworks: the answer to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy:  checks.Run("su - zextras -c '" + carbonio.PostconfPath + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs $(zmhostname) zimbraMtaMyNetworks'     # on the MTA; only the platform's own networks belong there"),
-	Sources: []platform.Source{platform.Postfix.On("SMTPD_ACCESS_README.html"), platform.Bootstrap.On("zimbraMtaMyNetworks")},
+	Sources: []platform.Source{platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"), platform.SourceBootstrapScript.WithDetail("zimbraMtaMyNetworks")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{mynetworksProbe, relayProbe},
 }
@@ -280,7 +280,7 @@ var blocklistsCheck = &checks.Check{
 		"outside, while every service runs.",
 	Manual:     "su - zextras -c '" + carbonio.PostconfPath + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # for each list: no answer",
 	Remedy:     localResolverRemedy,
-	Sources:    []platform.Source{platform.RFC5782.On("§5"), platform.Postfix.On("postconf.5.html, reject_rbl_client and postscreen_dnsbl_sites")},
+	Sources:    []platform.Source{platform.SourceRFC5782.WithDetail("§5"), platform.SourcePostfixDocs.WithDetail("postconf.5.html, reject_rbl_client and postscreen_dnsbl_sites")},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{blocklistsProbe},
@@ -297,7 +297,7 @@ var flowCheck = &checks.Check{
 		"' | curl --url smtp://mta1.example.com --mail-rcpt carbonio-check@example.com --upload-file -\n" +
 		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
 	Remedy:     checks.Run("grep 'status=' /var/log/carbonio.log | grep carbonio-check | tail     # on the MTA: where the message went, and what was answered"),
-	Sources:    []platform.Source{platform.Policy, platform.MonitoringPage},
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualMonitoring},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{flowProbe},

@@ -32,9 +32,9 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 // A node probes its own services and the other MTAs.
 func TestTargets(t *testing.T) {
 	nodes := []platform.Node{
-		checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA),
-		checkstest.Node("mta2.example.com", "", platform.MTA),
-		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.Mailstore),
+		checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA),
+		checkstest.Node("mta2.example.com", "", platform.ComponentMTA),
+		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore),
 	}
 	for node, want := range map[string]string{
 		"mta1.example.com":  "queue mta1.example.com, postfix mta1.example.com, clamd mta1.example.com 127.0.0.1:3310, relay mta2.example.com",
@@ -166,8 +166,8 @@ func TestObserveRelay(t *testing.T) {
 		server func(net.Conn)
 		want   relayAttempt
 	}{
-		"refuses":       {fakemail.Server{Port: 25, Refuses: denied, Take: sent}.Talk, relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: self, Refusal: denied}},
-		"relays":        {fakemail.Server{Port: 25, Take: sent}.Talk, relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: self, Accepted: true}},
+		"refuses":       {fakemail.Server{Port: 25, Refuses: denied, Take: sent}.ServeConn, relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: self, Refusal: denied}},
+		"relays":        {fakemail.Server{Port: 25, Take: sent}.ServeConn, relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: self, Accepted: true}},
 		"is no MTA":     {replyAndClose("HTTP/1.1 400 Bad Request\r\n"), relayAttempt{Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, Source: self}},
 		"never ends":    {replyAndClose(strings.Repeat("220-and\r\n", maxSMTPReplyBytes/8)), relayAttempt{Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, Source: self}},
 		"hangs up":      {replyAndClose(""), relayAttempt{Contact: peer.Contact{State: peer.HungUp}, Source: self}},
@@ -197,11 +197,11 @@ func closedAddress(t *testing.T) string {
 }
 
 func TestObserveScanner(t *testing.T) {
-	listening := checkstest.Serve(t, fakemail.Scanner("ClamAV 1.4.3/27434/Mon Oct 21 08:55:12 2024"))
+	listening := checkstest.Serve(t, fakemail.ClamdHandler("ClamAV 1.4.3/27434/Mon Oct 21 08:55:12 2024"))
 	web := checkstest.Serve(t, replyAndClose("HTTP/1.1 400 Bad Request\r\n"))
 	away := closedAddress(t)
 	services := func(name string) map[string]string {
-		return map[string]string{"carbonio prov -l gs mta1.example.com zimbraServiceEnabled": carbonio.Says("prov/mesh-agent", "svc1", "mta1", "stats", name)}
+		return map[string]string{"carbonio prov -l gs mta1.example.com zimbraServiceEnabled": carbonio.Output("prov/mesh-agent", "svc1", "mta1", "stats", name)}
 	}
 
 	for name, c := range map[string]struct {
@@ -218,7 +218,7 @@ func TestObserveScanner(t *testing.T) {
 		"nobody says":     {at: away, want: "refused  0001-01-01 running:false disabled:false unasked:error"},
 	} {
 		host := checks.Host{
-			Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", "mta1.example.com")}),
+			Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname", "mta1.example.com")}),
 			Machine: checkstest.FakeMachine{Programs: c.programs}, Network: checkstest.FakeNetwork{}, Zextras: checkstest.FakeCommands(c.commands),
 		}
 

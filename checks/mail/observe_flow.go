@@ -41,7 +41,7 @@ func (a mailAccount) validate() error {
 	if a.serverName() == "" || !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
 		return errors.New("want the name of the IMAP server as server, and an e-mail address as user")
 	}
-	if err := a.Password.Check(); err != nil {
+	if err := a.Password.Validate(); err != nil {
 		return fmt.Errorf("password: %w", err)
 	}
 	return nil

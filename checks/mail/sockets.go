@@ -26,14 +26,14 @@ type socketDaemon struct {
 var socketDaemons = []socketDaemon{
 	{
 		daemon:        daemon{name: "ClamAV", unit: "carbonio-antivirus", script: "zmclamdctl"},
-		component:     platform.MTA,
+		component:     platform.ComponentMTA,
 		configPath:    "/opt/zextras/conf/clamd.conf",
 		socketPattern: regexp.MustCompile(`(?m)^LocalSocket[ \t]+(/\S{1,107})`),
 		handshake:     clamdHandshake,
 	},
 	{
 		daemon:        daemon{name: "MariaDB", unit: "carbonio-appserver-db", script: "mysql.server"},
-		component:     platform.Mailstore,
+		component:     platform.ComponentMailstore,
 		configPath:    "/opt/zextras/conf/my.cnf",
 		socketPattern: regexp.MustCompile(`(?m)^socket[ \t]*=[ \t]*(/\S{1,107})`),
 		handshake:     mariaDBHandshake,
@@ -95,7 +95,7 @@ func observeSocket(ctx context.Context, host checks.Host, target nodeTarget) (so
 	}
 
 	data.Starting = server.isStarting(ctx, host)
-	if server.component == platform.MTA {
+	if server.component == platform.ComponentMTA {
 		tcpContact, err := dialAndHandshake(ctx, host.Network, "tcp", clamdAddress, clamdHandshake)
 		if err != nil {
 			return socketData{}, err
@@ -151,7 +151,7 @@ func judgeSocket(result checks.LocalResult[socketData]) checks.Finding {
 	}
 
 	finding = finding.CausedBy(checks.UnitRef(server.unit, node))
-	if server.component == platform.Mailstore {
+	if server.component == platform.ComponentMailstore {
 		// zmcontrol treats MariaDB as a part of the mailbox service.
 		finding = finding.CausedBy(checks.UnitRef("carbonio-appserver", node))
 	}

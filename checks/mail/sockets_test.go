@@ -18,7 +18,7 @@ import (
 )
 
 func TestClamdSocket(t *testing.T) {
-	at := checkstest.Serve(t, fakemail.Scanner(""))
+	at := checkstest.Serve(t, fakemail.ClamdHandler(""))
 	for want, errs := range map[checks.Status]map[string]error{
 		checks.Pass:    nil,
 		checks.Fail:    {"unix": syscall.ENOENT},
@@ -26,7 +26,7 @@ func TestClamdSocket(t *testing.T) {
 		checks.Unknown: {"unix": syscall.EACCES},
 	} {
 		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, socketsCheck, checks.Host{
-			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/clamd.conf": recorded.Says("conf/clamd.conf")}), Run: checkstest.FakeCommands(nil),
+			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/clamd.conf": recorded.Output("conf/clamd.conf")}), Run: checkstest.FakeCommands(nil),
 			Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, kind, address string) (net.Conn, error) {
 				if errs[kind] != nil {
 					return nil, &net.OpError{Op: "dial", Net: kind, Addr: &net.UnixAddr{Name: address}, Err: os.NewSyscallError("connect", errs[kind])}

@@ -13,7 +13,7 @@ type nodeTarget = checks.Target[checks.NoParams]
 func localMTATargets(address string) func(checks.Scope, checks.Host) ([]nodeTarget, error) {
 	return func(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 		self := scope.Node(scope.Self().Node)
-		if !self.Has(platform.MTA) {
+		if !self.Has(platform.ComponentMTA) {
 			return nil, nil
 		}
 		return []nodeTarget{{Name: self.Name, Node: self.Name, Address: address}}, nil
@@ -23,9 +23,9 @@ func localMTATargets(address string) func(checks.Scope, checks.Host) ([]nodeTarg
 // relayTargets returns every MTA except the local node, because an MTA always relays for itself.
 func relayTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 	var targets []nodeTarget
-	for _, mta := range scope.Topology.With(platform.MTA) {
+	for _, mta := range scope.Topology.NodesWith(platform.ComponentMTA) {
 		if mta.Name != scope.Self().Node {
-			targets = append(targets, nodeTarget{Name: mta.Name, Node: mta.Name, Address: mta.At(smtpPort)})
+			targets = append(targets, nodeTarget{Name: mta.Name, Node: mta.Name, Address: mta.AddressWithPort(smtpPort)})
 		}
 	}
 	return targets, nil
@@ -33,7 +33,7 @@ func relayTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 
 // flowTargets returns every MTA, including the local node. It returns none unless --mail-flow is given on an MTA.
 func flowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[mailAccount], error) {
-	if !mailFlowSetting.Value(scope) || !scope.Node(scope.Self().Node).Has(platform.MTA) {
+	if !mailFlowSetting.Value(scope) || !scope.Node(scope.Self().Node).Has(platform.ComponentMTA) {
 		return nil, nil
 	}
 
@@ -43,11 +43,11 @@ func flowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[mailAccount
 	}
 
 	var targets []checks.Target[mailAccount]
-	for _, mta := range scope.Topology.With(platform.MTA) {
+	for _, mta := range scope.Topology.NodesWith(platform.ComponentMTA) {
 		targets = append(targets, checks.Target[mailAccount]{
 			Name:    mta.Name,
 			Node:    mta.Name,
-			Address: mta.At(smtpPort),
+			Address: mta.AddressWithPort(smtpPort),
 			Ask:     account,
 		})
 	}

@@ -234,5 +234,5 @@ func (c consulClient) redactToken(decoded any) error {
 	if len(token) == 0 || !bytes.Contains(encoded, token) {
 		return nil
 	}
-	return json.Unmarshal(bytes.ReplaceAll(encoded, token, []byte(platform.Redacted)), decoded)
+	return json.Unmarshal(bytes.ReplaceAll(encoded, token, []byte(platform.RedactionMarker)), decoded)
 }

@@ -107,8 +107,8 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 			Want("alive all the time").
 			WithRemedy(checks.RunOn(name, command).Repeatable())
 
-	case s.hasInventory() && member.isServer() != node.Has(platform.Mesh):
-		wantRole := formatMeshRole(node.Has(platform.Mesh))
+	case s.hasInventory() && member.isServer() != node.Has(platform.ComponentMesh):
+		wantRole := formatMeshRole(node.Has(platform.ComponentMesh))
 		remedy := checks.Advise(
 			"correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on " + name + " as " + wantRole)
 		return membersCheck.Fail(s, name,

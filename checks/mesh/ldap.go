@@ -29,7 +29,7 @@ func ldapTargets(scope checks.Scope, host checks.Host) ([]checks.Target[daemonRo
 	// If the unit cannot be read, the node is checked only if the inventory lists it as a mesh server.
 	unit, _ := host.ReadFile("/lib/systemd/system/service-discover.service")
 	match := daemonRolePattern.FindStringSubmatch(unit)
-	if match == nil && !scope.Node(self).Has(platform.Mesh) {
+	if match == nil && !scope.Node(self).Has(platform.ComponentMesh) {
 		return nil, nil
 	}
 

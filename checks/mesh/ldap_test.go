@@ -19,19 +19,19 @@ func TestLDAPMustMatchDaemonRole(t *testing.T) {
 		unit, listed string
 		want         checks.Status
 	}{
-		{platform.MTA, "agent", "server", checks.Fail},
-		{platform.MTA, "agent", "agent", checks.Pass},
-		{platform.Mesh, "server", "server", checks.Pass},
-		{platform.Mesh, "server", "agent", checks.Fail},
-		{platform.MTA, "server", "server", checks.Pass}, // The inventory does not know this server.
+		{platform.ComponentMTA, "agent", "server", checks.Fail},
+		{platform.ComponentMTA, "agent", "agent", checks.Pass},
+		{platform.ComponentMesh, "server", "server", checks.Pass},
+		{platform.ComponentMesh, "server", "agent", checks.Fail},
+		{platform.ComponentMTA, "server", "server", checks.Pass}, // The inventory does not know this server.
 	} {
 		scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", c.in))
 		host := checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{
-				"lib/systemd/system/service-discover.service": carbonio.Says("service-discoverd/agent-unit", "agent", c.unit),
-				"opt/zextras/conf/localconfig.xml":            carbonio.LocalConfig("zimbra_server_hostname", "svc1.example.com"),
+				"lib/systemd/system/service-discover.service": carbonio.Output("service-discoverd/agent-unit", "agent", c.unit),
+				"opt/zextras/conf/localconfig.xml":            carbonio.LocalConfigXML("zimbra_server_hostname", "svc1.example.com"),
 			}),
-			Zextras: checkstest.FakeCommands(map[string]string{"carbonio prov -l gs svc1.example.com zimbraServiceEnabled": carbonio.Says("prov/mesh-" + c.listed)}),
+			Zextras: checkstest.FakeCommands(map[string]string{"carbonio prov -l gs svc1.example.com zimbraServiceEnabled": carbonio.Output("prov/mesh-" + c.listed)}),
 		}
 
 		found, _ := judge(scope, checks.NewObservations(checkstest.Observe(t, only, scope, host)))

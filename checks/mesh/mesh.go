@@ -65,7 +65,7 @@ const (
 
 var meshTokenSetting = checks.SecretSetting("logins.mesh_token",
 	"Where the administration token of the mesh is: a file or an environment variable. Not needed when run as root on a mesh server, which holds the token.",
-	"{file: /root/mesh.token}", platform.Troubleshooting.On("mesh"))
+	"{file: /root/mesh.token}", platform.SourceManualTroubleshooting.WithDetail("mesh"))
 
 var (
 	healthPhase = []checks.Phase{checks.Health}
@@ -108,7 +108,7 @@ var agentCheck = &checks.Check{
 	Manual: "systemctl status service-discover\ncurl -s http://127.0.0.1:8500/v1/status/leader",
 	Remedy: checks.RunHere(`systemctl restart service-discover
 journalctl -u service-discover -n 50     # it does not start while LDAP is down`),
-	Sources: []platform.Source{platform.HAStatus, platform.ServiceDiscover},
+	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhase,
 	Probes:  agentProbeOnly,
 }
@@ -120,7 +120,7 @@ var leaderCheck = &checks.Check{
 		"Carbonio's services stop one by one. Two leaders mean two separate meshes.",
 	Manual:  "curl -s http://127.0.0.1:8500/v1/status/leader     # \"IP:8300\"; \"\" means no leader",
 	Remedy:  checks.Run(diagnoseElectionCommand),
-	Sources: []platform.Source{platform.HAStatus, platform.Installer.On("CHANGELOG 25.9.2")},
+	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceInstallPlaybook.WithDetail("CHANGELOG 25.9.2")},
 	Phases:  healthPhase,
 	Probes:  agentProbeOnly,
 }
@@ -133,7 +133,7 @@ var peersCheck = &checks.Check{
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/peers\n" +
 		"consul operator raft list-peers     # with CONSUL_HTTP_TOKEN",
 	Remedy:  checks.Run(restartAgentCommand + "     # on the server that is missing or has no vote"),
-	Sources: []platform.Source{platform.ScenarioHA.On("three for quorum"), platform.Installer.On("consul_checks")},
+	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("three for quorum"), platform.SourceInstallPlaybook.WithDetail("consul_checks")},
 	Phases:  healthPhase,
 	Probes:  agentProbeOnly,
 }
@@ -145,7 +145,7 @@ var membersCheck = &checks.Check{
 		"with it each time.",
 	Manual:  "consul members\njournalctl -u service-discover --since -1h | grep EventMember",
 	Remedy:  checks.Run(restartAgentCommand + gossipPortsHint),
-	Sources: []platform.Source{platform.HAStatus, platform.Troubleshooting.On("mesh")},
+	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceManualTroubleshooting.WithDetail("mesh")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{agentProbe, journalProbe},
 }
@@ -156,7 +156,7 @@ var autopilotCheck = &checks.Check{
 	Why:     "Autopilot is the mesh's own view of its servers: alive, caught up with the leader, stable.",
 	Manual:  "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
 	Remedy:  checks.Run(restartAgentCommand + "     # on the unhealthy server"),
-	Sources: []platform.Source{platform.Consul.On("operator/autopilot"), platform.ScenarioHA},
+	Sources: []platform.Source{platform.SourceConsulDocs.WithDetail("operator/autopilot"), platform.SourceManualScenarioHA},
 	Phases:  healthPhase,
 	Probes:  agentProbeOnly,
 }
@@ -168,7 +168,7 @@ var servicesCheck = &checks.Check{
 		"is as good as stopped.",
 	Manual:  "curl -s http://127.0.0.1:8500/v1/health/state/critical",
 	Remedy:  checks.Run("systemctl list-units 'carbonio-*'     # on that node"),
-	Sources: []platform.Source{platform.HAStatus, platform.CarbonioCore.On("the .hcl files of the services"), platform.Changelog.On("CO-3821")},
+	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceCoreRepo.WithDetail("the .hcl files of the services"), platform.SourceReleaseNotes.WithDetail("CO-3821")},
 	Phases:  healthPhase,
 	Probes:  agentProbeOnly,
 }
@@ -180,7 +180,7 @@ var toleranceCheck = &checks.Check{
 		"30 seconds, and services cannot find each other.",
 	Manual:   "consul members | grep server; curl -s http://127.0.0.1:8500/v1/status/peers",
 	Remedy:   checks.Run(restartAgentCommand + "     # on the mesh server that is down"),
-	Sources:  []platform.Source{platform.ScenarioHA, platform.Consul.On("the quorum is n/2+1")},
+	Sources:  []platform.Source{platform.SourceManualScenarioHA, platform.SourceConsulDocs.WithDetail("the quorum is n/2+1")},
 	Phases:   healthPhase,
 	Probes:   agentProbeOnly,
 	Clusters: true,
@@ -193,7 +193,7 @@ var tokenCheck = &checks.Check{
 		"them. Members and services are visible without it, because each agent has its own token.",
 	Manual:  "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg | tar xOf - consul-acl-secret.json | jq .SecretID -r",
 	Remedy:  checks.Advise("run carbonio-check as root on a mesh server, which holds the token, or name a file with the token under logins.mesh_token in the configuration"),
-	Sources: []platform.Source{platform.Troubleshooting.On("mesh"), platform.ServiceDiscover},
+	Sources: []platform.Source{platform.SourceManualTroubleshooting.WithDetail("mesh"), platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhase,
 	Probes:  agentProbeOnly,
 }
@@ -206,7 +206,7 @@ var ldapCheck = &checks.Check{
 		"directory master is known to remove the entry.",
 	Manual:  "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",
 	Remedy:  checks.RunHere("su - zextras -c 'zmprov -l ms $(zmhostname) +zimbraServiceInstalled service-discover +zimbraServiceEnabled service-discover'"),
-	Sources: []platform.Source{platform.RedundantStatus, platform.ServiceDiscover, platform.Changelog.On("ZCT-1765")},
+	Sources: []platform.Source{platform.SourceManualRedundantStatus, platform.SourceServiceDiscoverRepo, platform.SourceReleaseNotes.WithDetail("ZCT-1765")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{ldapProbe},
 }
@@ -218,7 +218,7 @@ var pendingCheck = &checks.Check{
 		"has run, the service has no credentials, cannot be found, or keeps its old settings.",
 	Manual:  "ls /etc/zextras/pending-setups.d",
 	Remedy:  checks.RunHere("pending-setups -a     # as root; asks for the cluster credential password"),
-	Sources: []platform.Source{platform.Changelog.On("CO-2745, CO-3732"), platform.PendingSetups},
+	Sources: []platform.Source{platform.SourceReleaseNotes.WithDetail("CO-2745, CO-3732"), platform.SourceManualPendingSetups},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{pendingSetupsProbe},
 }

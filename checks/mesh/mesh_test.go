@@ -600,7 +600,7 @@ func TestObserveNode(t *testing.T) {
 			"etc/zextras/pending-setups.d/carbonio-files.sh":        "",
 			"etc/zextras/pending-setups.d/carbonio-tasks.sh.rpmnew": "",
 			"etc/zextras/pending-setups.d/done/carbonio-mta.sh":     "",
-			"opt/zextras/conf/localconfig.xml":                      carbonio.LocalConfig("zimbra_server_hostname", "svc1.example.com"),
+			"opt/zextras/conf/localconfig.xml":                      carbonio.LocalConfigXML("zimbra_server_hostname", "svc1.example.com"),
 		}),
 		Run: checkstest.FakeCommands(map[string]string{
 			journal: "2026-11-22T00:10:00.000Z [INFO]  agent.server.serf.lan: serf: EventMemberFailed: agent-mbox1-example-com 172.16.0.21\n" +
@@ -608,10 +608,10 @@ func TestObserveNode(t *testing.T) {
 				"2026-11-22T00:20:00.000Z [INFO]  agent.client.serf.lan: serf: EventMemberFailed: agent-mbox1-example-com 172.16.0.21\n",
 		}),
 		Zextras: checkstest.FakeCommands(map[string]string{
-			ldap: carbonio.Says("prov/mesh-server"),
+			ldap: carbonio.Output("prov/mesh-server"),
 		}),
 	}
-	scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", platform.Mesh))
+	scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", platform.ComponentMesh))
 
 	lost, err := observeOnlyTarget(t, journalProbe, scope, host)
 	require.NoError(t, err)

@@ -44,7 +44,7 @@ func agentTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[agentParam
 		Name:    agentAddress,
 		Node:    self,
 		Address: agentAddress,
-		Ask:     agentParams{Token: meshTokenSetting.Value(scope), Server: scope.Node(self).Has(platform.Mesh)},
+		Ask:     agentParams{Token: meshTokenSetting.Value(scope), Server: scope.Node(self).Has(platform.ComponentMesh)},
 	}}, nil
 }
 

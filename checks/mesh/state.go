@@ -172,7 +172,7 @@ func (s *meshState) classifyServers(health *autopilotHealth) {
 func (s meshState) findServers() []serverName {
 	var servers []serverName
 	if s.hasInventory() || len(s.Members.Value) == 0 {
-		for _, node := range s.scope.Topology.With(platform.Mesh) {
+		for _, node := range s.scope.Topology.NodesWith(platform.ComponentMesh) {
 			servers = append(servers, serverName(node.Name))
 		}
 		return servers

@@ -29,7 +29,7 @@ var pingCheck = &checks.Check{
 		"services with it; a slow or lossy link makes the mesh, the directory and the databases flap.",
 	Manual:  "ping -c3 mbox2.example.com",
 	Remedy:  checks.Run(showNetworkCommand + "   # on both nodes"),
-	Sources: []platform.Source{platform.ScenarioHA.On("ping between all pairs"), platform.Policy.On("the round trip")},
+	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("ping between all pairs"), platform.SourcePolicy.WithDetail("the round trip")},
 	Probes:  []checks.AnyProbe{nodeProbe, arpProbe},
 	Metrics: []*checks.Metric{rttMetric, lossMetric},
 }
@@ -40,7 +40,7 @@ var pathCheck = &checks.Check{
 	Why:     "When a node does not respond, look at the last router that does.",
 	Manual:  "tracepath -n mbox2.example.com\nmtr -rwnc3 mbox2.example.com",
 	Remedy:  checks.Run("ip route   # here, and on the last router that responded"),
-	Sources: []platform.Source{platform.ScenarioHA.On("tracepath and mtr between all pairs")},
+	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("tracepath and mtr between all pairs")},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{nodeProbe},
 }
@@ -53,7 +53,7 @@ var mtuCheck = &checks.Check{
 		"inside a platform.",
 	Manual:  "tracepath -n mbox2.example.com\nping -M do -s 1472 -c3 mbox2.example.com",
 	Remedy:  checks.Advise(`give every node the same MTU (and set policy.mtu, if it is below 1500); let ICMP "fragmentation needed" through every firewall`),
-	Sources: []platform.Source{platform.Policy.On("the MTU")},
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the MTU")},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{nodeProbe},
 }
@@ -66,7 +66,7 @@ var portCheck = &checks.Check{
 		"refusal got through.",
 	Manual:  "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
 	Remedy:  checks.Advise("open the port to the other nodes in every firewall in between (ufw allow; RHEL: firewall-cmd --add-port)"),
-	Sources: []platform.Source{platform.Requirements.On("network"), platform.Cluster},
+	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
 	// nodeProbe is needed because a ping may show that a node is alive although none of its ports responds.
 	Probes: []checks.AnyProbe{nodeProbe, portsProbe, arpProbe},
 }
@@ -80,7 +80,7 @@ var TranslationCheck = &checks.Check{
 	Manual: "# on svc1: tcpdump -ni any tcp port 8301\n# on mbox1: nc -zv svc1.example.com 8301",
 	Remedy: checks.Advise("on the router between the two: exempt the platform's addresses from masquerading").
 		Then(checks.Run("iptables -t nat -S POSTROUTING; nft list ruleset")),
-	Sources: []platform.Source{platform.Requirements.On("network")},
+	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Probes:  []checks.AnyProbe{listenerProbe},
 }
 
@@ -90,9 +90,9 @@ var outboundCheck = &checks.Check{
 	Why: "Without the package repositories the installation stops halfway; without the licence server a licence " +
 		"can be neither activated nor renewed. Many providers block outgoing port 25: then no mail leaves an " +
 		"MTA that has no relay.",
-	Manual:  "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.MailProvider + " 25     # on an MTA",
+	Manual:  "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
 	Remedy:  checks.Advise("open the port to this host in the outbound firewall, or set a proxy for apt or dnf"),
-	Sources: []platform.Source{platform.Preliminaries, platform.Requirements, platform.Installer.On("set-repos")},
+	Sources: []platform.Source{platform.SourceManualPreliminaries, platform.SourceManualRequirements, platform.SourceInstallPlaybook.WithDetail("set-repos")},
 	Probes:  []checks.AnyProbe{outboundProbe},
 	Local:   true,
 }
@@ -105,8 +105,8 @@ var interfaceCheck = &checks.Check{
 	Manual: "ip -br addr\ngetent ahostsv4 \"$(hostname -f)\"",
 	Remedy: checks.Advise("in /etc/hosts, give the node's name the address of its internal interface (ip -br addr), and remove the name from every other line"),
 	Sources: []platform.Source{
-		platform.ServiceDiscover.On("CheckHostnameAddress"),
-		platform.Requirements.On("network"),
+		platform.SourceServiceDiscoverRepo.WithDetail("CheckHostnameAddress"),
+		platform.SourceManualRequirements.WithDetail("network"),
 	},
 	Probes: []checks.AnyProbe{interfacesProbe},
 }

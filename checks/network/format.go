@@ -8,7 +8,7 @@ import (
 	"carbonio-check/internal/english"
 )
 
-// These are two values of checks.TraceResult.Stop, which gives the reason why a trace ended before its target.
+// These are two values of checks.Path.Stop, which gives the reason why a trace ended before its target.
 const (
 	traceStopNoReply = "no reply"
 	traceStopLoop    = "loop"
@@ -18,7 +18,7 @@ const (
 const unknownStateFormat = "%q is not a known outcome of a connection: the file was changed, or was written by a newer version"
 
 // describePathEnd returns where and why a trace ended before its target.
-func describePathEnd(path checks.TraceResult) checks.Text {
+func describePathEnd(path checks.Path) checks.Text {
 	reason := ""
 	if path.Stop != "" && path.Stop != traceStopNoReply {
 		reason = ": " + path.Stop
@@ -37,7 +37,7 @@ func describePathEnd(path checks.TraceResult) checks.Text {
 }
 
 // formatHops returns one line for each hop of a trace, like tracepath, and a last line with how the trace ended.
-func formatHops(path checks.TraceResult) checks.TextLines {
+func formatHops(path checks.Path) checks.TextLines {
 	var lines checks.TextLines
 	for _, hop := range path.Hops {
 		reply := checks.Textf("*")
@@ -50,7 +50,7 @@ func formatHops(path checks.TraceResult) checks.TextLines {
 }
 
 // lastHop returns the last hop of a trace, or the zero value if it has none.
-func lastHop(path checks.TraceResult) checks.Hop {
+func lastHop(path checks.Path) checks.Hop {
 	if len(path.Hops) == 0 {
 		return checks.Hop{}
 	}
@@ -58,7 +58,7 @@ func lastHop(path checks.TraceResult) checks.Hop {
 }
 
 // describeLostPings returns how many pings were lost, with the ICMP error and its sender if there was one.
-func (p *platformIndex) describeLostPings(ping checks.PingResult) checks.Text {
+func (p *platformIndex) describeLostPings(ping checks.Echo) checks.Text {
 	lost := checks.Textf("%d of %d lost", ping.Sent-ping.Received, ping.Sent)
 	switch {
 	case ping.Stop == "":
@@ -69,7 +69,7 @@ func (p *platformIndex) describeLostPings(ping checks.PingResult) checks.Text {
 	return checks.Textf("%s: %s according to %s", lost, ping.Stop, p.icmpSenderName(ping.By))
 }
 
-func formatRoundTrips(ping checks.PingResult) checks.Text {
+func formatRoundTrips(ping checks.Echo) checks.Text {
 	return checks.Textf("min %s, avg %s, max %s", formatMillis(ping.Min), formatMillis(ping.Avg), formatMillis(ping.Max))
 }
 

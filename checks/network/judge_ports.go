@@ -35,7 +35,7 @@ func (v *vantageState) judgePorts(result portsProbeResult) {
 	results := v.portResultsFor(result)
 	basis := result.Proof().AcceptPartial()
 	if len(v.cachedEdges) == 0 || !slices.Equal(v.cachedEdges[0].To.Components, to.Components) {
-		v.cachedEdges = platform.Between(v.self.Node, to.Node, v.Release)
+		v.cachedEdges = platform.EdgesBetween(v.self.Node, to.Node, v.Release)
 	}
 
 	// On a large platform, the ports of a node are only counted if they all pass.

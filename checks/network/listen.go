@@ -58,7 +58,7 @@ func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listene
 		if node.Name == self.Name || scope.Self().Phase == checks.Health {
 			continue
 		}
-		for _, edge := range platform.Between(node, self, scope.Release) {
+		for _, edge := range platform.EdgesBetween(node, self, scope.Release) {
 			required[portOfEdge(edge)] = true
 		}
 	}

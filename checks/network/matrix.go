@@ -44,7 +44,7 @@ func (o portOutcome) blocker(from, to netip.Addr) packetBlocker {
 }
 
 // pingBlocker returns the place that blocked the pings from one address to another.
-func pingBlocker(ping checks.PingResult, from, to netip.Addr) packetBlocker {
+func pingBlocker(ping checks.Echo, from, to netip.Addr) packetBlocker {
 	if ping.Stop != "" && ping.Stop != checks.StopLocalFirewall && !ping.By.IsValid() {
 		return blockerSenderRoute
 	}

@@ -23,9 +23,9 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 // threeNodes returns a platform whose first node is the vantage, and whose last node has no address.
 func threeNodes() checks.Scope {
 	s := checkstest.Scope(
-		checkstest.Node("svc1.example.com", "10.0.0.11", platform.Mesh, platform.Kafka),
-		checkstest.Node("svc2.example.com", "10.0.0.12", platform.Mesh, platform.Kafka),
-		checkstest.Node("mbox1.example.com", "", platform.Mailstore),
+		checkstest.Node("svc1.example.com", "10.0.0.11", platform.ComponentMesh, platform.ComponentKafka),
+		checkstest.Node("svc2.example.com", "10.0.0.12", platform.ComponentMesh, platform.ComponentKafka),
+		checkstest.Node("mbox1.example.com", "", platform.ComponentMailstore),
 	)
 	s.Vantages[0].Node, s.Vantages[0].Phase = "SVC1.example.com", checks.Preinstall
 	return s

@@ -68,13 +68,13 @@ func nodeTargets(scope checks.Scope, host checks.Host) ([]checks.Target[nodePara
 // nodeData holds the measurements of another node. A measurement is nil if it failed or was not made.
 // If it failed, the error field beside it gives the reason.
 type nodeData struct {
-	Ping      *checks.PingResult  `json:"echo,omitempty"`
-	PingError *checks.ProbeError  `json:"echo_unseen,omitempty"`
-	Path      *checks.TraceResult `json:"path,omitempty"`
-	PathError *checks.ProbeError  `json:"path_unseen,omitempty"`
-	MTU       *checks.PathMTU     `json:"mtu,omitempty"`
-	MTUError  *checks.ProbeError  `json:"mtu_unseen,omitempty"`
-	Ports     []outcomeGroup      `json:"ports,omitempty"`
+	Ping      *checks.Echo       `json:"echo,omitempty"`
+	PingError *checks.ProbeError `json:"echo_unseen,omitempty"`
+	Path      *checks.Path       `json:"path,omitempty"`
+	PathError *checks.ProbeError `json:"path_unseen,omitempty"`
+	MTU       *checks.MTU        `json:"mtu,omitempty"`
+	MTUError  *checks.ProbeError `json:"mtu_unseen,omitempty"`
+	Ports     []outcomeGroup     `json:"ports,omitempty"`
 }
 
 // wasPinged reports whether any ping was sent to the node. An unprivileged user may not be allowed to send one.

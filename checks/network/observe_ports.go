@@ -39,7 +39,7 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portsByProt
 	self := scope.Self()
 
 	var targets []checks.Target[portsByProtocol]
-	for _, edge := range scope.Topology.Edges(scope.Node(self.Node), self.Release) {
+	for _, edge := range scope.Topology.EdgesFrom(scope.Node(self.Node), self.Release) {
 		// The edges arrive grouped by their destination node.
 		if len(targets) == 0 || targets[len(targets)-1].Node != edge.To.Name {
 			targets = append(targets, checks.Target[portsByProtocol]{

@@ -46,14 +46,14 @@ func observeSvc2(ctx context.Context, t *testing.T, n checkstest.FakeNetwork, tr
 // healthyNetwork returns a network on which everything answers.
 func healthyNetwork() checkstest.FakeNetwork {
 	return checkstest.FakeNetwork{
-		PingFunc: func(_ context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
-			return checks.PingResult{Sent: count, Received: count, Min: time.Millisecond, Avg: 2 * time.Millisecond, Max: 3 * time.Millisecond}, nil
+		PingFunc: func(_ context.Context, _ netip.Addr, count int) (checks.Echo, error) {
+			return checks.Echo{Sent: count, Received: count, Min: time.Millisecond, Avg: 2 * time.Millisecond, Max: 3 * time.Millisecond}, nil
 		},
-		TraceFunc: func(_ context.Context, a netip.Addr) (checks.TraceResult, error) {
-			return checks.TraceResult{Hops: []checks.Hop{{TTL: 1, Address: a, RTT: 1}}, Reached: true}, nil
+		TraceFunc: func(_ context.Context, a netip.Addr) (checks.Path, error) {
+			return checks.Path{Hops: []checks.Hop{{TTL: 1, Address: a, RTT: 1}}, Reached: true}, nil
 		},
-		MTUFunc: func(_ context.Context, _ netip.Addr, limit int) (checks.PathMTU, error) {
-			return checks.PathMTU{Bytes: limit}, nil
+		MTUFunc: func(_ context.Context, _ netip.Addr, limit int) (checks.MTU, error) {
+			return checks.MTU{Bytes: limit}, nil
 		},
 	}
 }
@@ -80,11 +80,11 @@ func TestObserveSilentNodeByItsPorts(t *testing.T) {
 	require.NoError(t, err)
 	defer l.Close()
 	n := healthyNetwork()
-	n.PingFunc = func(_ context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
-		return checks.PingResult{Sent: count}, nil
+	n.PingFunc = func(_ context.Context, _ netip.Addr, count int) (checks.Echo, error) {
+		return checks.Echo{Sent: count}, nil
 	}
-	n.TraceFunc = func(context.Context, netip.Addr) (checks.TraceResult, error) {
-		return checks.TraceResult{Stop: traceStopNoReply}, nil
+	n.TraceFunc = func(context.Context, netip.Addr) (checks.Path, error) {
+		return checks.Path{Stop: traceStopNoReply}, nil
 	}
 	at := portsByProtocol{tcp: []int{portNumber(l.Addr())}}
 	data, err := observeNode(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, checks.Target[nodeParams]{Address: "127.0.0.1", Ask: nodeParams{Pings: 1, MTU: 1500, Ports: at}})
@@ -96,15 +96,15 @@ func TestObserveSilentNodeByItsPorts(t *testing.T) {
 func TestObserveDeadNode(t *testing.T) {
 	n := healthyNetwork()
 	var waited time.Time
-	n.PingFunc = func(ctx context.Context, _ netip.Addr, count int) (checks.PingResult, error) {
+	n.PingFunc = func(ctx context.Context, _ netip.Addr, count int) (checks.Echo, error) {
 		<-ctx.Done()
 		waited, _ = ctx.Deadline()
-		return checks.PingResult{Sent: count}, nil
+		return checks.Echo{Sent: count}, nil
 	}
-	n.TraceFunc = func(ctx context.Context, _ netip.Addr) (checks.TraceResult, error) {
+	n.TraceFunc = func(ctx context.Context, _ netip.Addr) (checks.Path, error) {
 		until, _ := ctx.Deadline()
 		require.True(t, until.After(waited), "the ping leaves time for the path")
-		return checks.TraceResult{Stop: "no reply"}, nil
+		return checks.Path{Stop: "no reply"}, nil
 	}
 	n.MTUFunc = nil
 	require.JSONEq(t, `{"echo":{"sent":3,"received":0},"path":{"hops":null,"reached":false,"stop":"no reply"}}`,

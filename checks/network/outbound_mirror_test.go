@@ -20,7 +20,7 @@ func TestOutboundOfAnMTA(t *testing.T) {
 		list, postfix = "etc/apt/sources.list.d/zextras.list", "opt/zextras/common/conf/main.cf"
 		own, entry    = "mirror.example.com:80", "deb http://mirror.example.com/zextras/release/ubuntu jammy main\n"
 		repo, key     = "repo.zextras.io:443", "keyserver.ubuntu.com:443"
-		provider      = platform.MailProvider + ":25"
+		provider      = platform.PublicMailExchanger + ":25"
 	)
 	for name, c := range map[string]struct {
 		file, text   string
@@ -33,7 +33,7 @@ func TestOutboundOfAnMTA(t *testing.T) {
 		"a mirror that is down": {list, entry, []string{own}, []string{"fail " + own, "skip " + repo, "skip " + key}},
 		"one of two is down":    {list, entry + "deb https://repo.zextras.io/release/ubuntu jammy main\n", []string{repo}, []string{"warn " + repo, "skip " + key}},
 	} {
-		scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.MTA))
+		scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA))
 		scope.Vantages[0].OS.ID = "ubuntu"
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{c.file: c.text}), Network: checkstest.FakeNetwork{
 			LookupFunc: lookupSucceeds,

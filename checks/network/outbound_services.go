@@ -39,7 +39,7 @@ func (o Outbound) String() string { return net.JoinHostPort(o.Host, strconv.Itoa
 func (o Outbound) validate() error {
 	_, addressErr := netip.ParseAddr(o.Host)
 	switch {
-	case addressErr != nil && !platform.ValidFQDN(o.Host):
+	case addressErr != nil && !platform.IsValidFQDN(o.Host):
 		return fmt.Errorf("host %q is neither a full name nor an address", o.Host)
 	case o.Port < 1 || o.Port > 65535:
 		return fmt.Errorf("port %d: want 1 to 65535", o.Port)
@@ -50,7 +50,7 @@ func (o Outbound) validate() error {
 	}
 
 	for _, component := range o.Components {
-		if _, known := component.Info(); !known && component != platform.Every {
+		if _, known := component.Info(); !known && component != platform.ComponentAny {
 			return fmt.Errorf("there is no component %q", component)
 		}
 	}
@@ -75,12 +75,12 @@ func requiredServices(scope checks.Scope, vantage checks.Vantage) []Outbound {
 }
 
 var (
-	everyComponent     = []platform.Component{platform.Every}
-	postgresComponents = []platform.Component{platform.Database, platform.DBConnector, platform.Chats}
+	everyComponent     = []platform.Component{platform.ComponentAny}
+	postgresComponents = []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector, platform.ComponentChats}
 
-	preliminariesSources = []platform.Source{platform.Preliminaries}
-	repositorySources    = []platform.Source{platform.Preliminaries, platform.Installer.On("set-repos")}
-	requirementsSources  = []platform.Source{platform.Requirements.On("network")}
+	preliminariesSources = []platform.Source{platform.SourceManualPreliminaries}
+	repositorySources    = []platform.Source{platform.SourceManualPreliminaries, platform.SourceInstallPlaybook.WithDetail("set-repos")}
+	requirementsSources  = []platform.Source{platform.SourceManualRequirements.WithDetail("network")}
 )
 
 var defaultOutboundServices = []Outbound{
@@ -134,36 +134,36 @@ var defaultOutboundServices = []Outbound{
 	{
 		Host:       "archive.apache.org",
 		Port:       443,
-		Components: []platform.Component{platform.Kafka},
+		Components: []platform.Component{platform.ComponentKafka},
 		Why:        "Kafka tarball (or use the offline playbook)",
-		Sources:    []platform.Source{platform.Cluster},
+		Sources:    []platform.Source{platform.SourceHAPlaybook},
 	},
 	{
 		Host:       "dlcdn.apache.org",
 		Port:       443,
-		Components: []platform.Component{platform.ZooKeeper},
+		Components: []platform.Component{platform.ComponentZooKeeper},
 		Why:        "ZooKeeper tarball",
-		Until:      platform.R25_9,
-		Sources:    []platform.Source{platform.ClusterZooKeeper},
+		Until:      platform.Release25_9,
+		Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper},
 	},
 	{
 		Host:       "api.zextras.io",
 		Port:       443,
-		Components: []platform.Component{platform.Mailstore},
+		Components: []platform.Component{platform.ComponentMailstore},
 		Why:        "licence activation and renewal",
-		Sources:    []platform.Source{platform.License},
+		Sources:    []platform.Source{platform.SourceManualLicense},
 	},
 	{
-		Host:       platform.MailProvider,
+		Host:       platform.PublicMailExchanger,
 		Port:       smtpPort,
-		Components: []platform.Component{platform.MTA},
+		Components: []platform.Component{platform.ComponentMTA},
 		Why:        "mail to the Internet",
 		Sources:    requirementsSources,
 	},
 	{
 		Host:       "notification.zextras.io",
 		Port:       443,
-		Components: []platform.Component{platform.Chats},
+		Components: []platform.Component{platform.ComponentChats},
 		Why:        "mobile push",
 		Optional:   true,
 		Sources:    requirementsSources,

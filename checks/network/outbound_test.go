@@ -39,16 +39,16 @@ func outboundTargetNames(t *testing.T, scope checks.Scope) string {
 
 func TestServicesByReleaseAndSystem(t *testing.T) {
 	scope := threeNodes()
-	scope.Vantages[0].Release = platform.R25_6
+	scope.Vantages[0].Release = platform.Release25_6
 	scope.Vantages[0].OS.ID = "rocky"
-	scope.Topology.Nodes[0].Components = []platform.Component{platform.ZooKeeper}
+	scope.Topology.Nodes[0].Components = []platform.Component{platform.ComponentZooKeeper}
 	require.Equal(t, "repo.zextras.io:443 dl.fedoraproject.org:443 dlcdn.apache.org:443", outboundTargetNames(t, scope))
 }
 
 // The judge uses its own policy.outbound. A probed service that is not on that list is ignored, and a listed
 // service that was not probed is unknown.
 func TestJudgeUsesItsOwnServiceList(t *testing.T) {
-	every := []platform.Component{platform.Every}
+	every := []platform.Component{platform.ComponentAny}
 	scope := threeNodes()
 	outboundSetting.Set(scope.Settings, []Outbound{
 		{Host: "mirror.example.com", Port: 443, Components: every, Why: "our mirror"},
@@ -73,7 +73,7 @@ func TestSettings(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, Module.Settings, 4)
 	require.NoError(t, outboundSetting.Check(outboundSetting.Default))
-	every := []platform.Component{platform.Every}
+	every := []platform.Component{platform.ComponentAny}
 	for wrong, o := range map[string]Outbound{
 		"neither a full name nor": {Host: "mirror", Port: 443, Components: every},
 		"host \"x;y\"":            {Host: "x;y", Port: 443, Components: every},

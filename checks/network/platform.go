@@ -88,7 +88,7 @@ func (p *platformIndex) vantageNode(vantage string) *nodeInfo {
 // own name to another. If the node's address was only a guess, it is replaced by the resolved one.
 // listed is the node as the inventory alone describes it.
 func (n *nodeInfo) detectManagementAddress(listed platform.Node, interfaces interfacesData) {
-	if !listed.Guessed() || !interfaces.hasAddress(listed.Address) {
+	if !listed.HasGuessedAddress() || !interfaces.hasAddress(listed.Address) {
 		return
 	}
 	resolved := interfaces.resolvedLocalAddress(listed.Address)
@@ -96,7 +96,7 @@ func (n *nodeInfo) detectManagementAddress(listed platform.Node, interfaces inte
 		return
 	}
 
-	if n.Guessed() {
+	if n.HasGuessedAddress() {
 		n.Address = resolved
 		n.AddressFrom = "its own name"
 	}

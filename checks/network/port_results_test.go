@@ -16,7 +16,7 @@ import (
 
 func TestPortsThatNeedNotListen(t *testing.T) {
 	const from, to = "node1.example.com", "node2.example.com"
-	scope := checkstest.Scope(checkstest.Node(from, "10.0.0.1", platform.Proxy, platform.Mailstore), checkstest.Node(to, "10.0.0.2", platform.Mailstore, platform.Video))
+	scope := checkstest.Scope(checkstest.Node(from, "10.0.0.1", platform.ComponentProxy, platform.ComponentMailstore), checkstest.Node(to, "10.0.0.2", platform.ComponentMailstore, platform.ComponentVideo))
 	scope.EveryPass = true
 	targets, err := portTargets(scope, checks.Host{})
 	require.NoError(t, err)

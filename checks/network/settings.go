@@ -13,7 +13,7 @@ var maxRTTSetting = &checks.Setting[platform.Duration]{
 	Default: platform.Duration(10 * time.Millisecond),
 	Unit:    "a duration, such as 10ms",
 	Doc:     "A longer round trip between two nodes is a warning; 0 turns this off.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(0, platform.Duration(time.Minute)),
 }
 
@@ -22,7 +22,7 @@ var minMTUSetting = &checks.Setting[int]{
 	Default: 1500,
 	Unit:    "bytes",
 	Doc:     "A smaller path MTU between two nodes is a warning.",
-	Sources: []platform.Source{platform.Policy.On("that of Ethernet")},
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("that of Ethernet")},
 	Within:  checks.Clamped(576, 65535),
 }
 
@@ -39,9 +39,9 @@ var outboundSetting = &checks.Setting[[]Outbound]{
 		`of apt or dnf take Carbonio from a mirror, that is asked in place of repo.zextras.io and the key server; ` +
 		`an MTA with a relay does not need the built-in server on port 25.`,
 	Sources: []platform.Source{
-		platform.Preliminaries,
-		platform.Requirements.On("network"),
-		platform.Installer.On("set-repos"),
+		platform.SourceManualPreliminaries,
+		platform.SourceManualRequirements.WithDetail("network"),
+		platform.SourceInstallPlaybook.WithDetail("set-repos"),
 	},
 	Sample: `- {host: repo.zextras.io, port: 443, components: ["*"], why: Carbonio packages}`,
 	Check: func(services []Outbound) error {

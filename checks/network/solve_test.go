@@ -39,18 +39,18 @@ func newSimulation(r *rand.Rand) *simulation {
 
 var trafficBetweenRoles = sync.OnceValue(func() [][]trafficSet {
 	roles := [][]platform.Component{
-		{platform.Mesh, platform.Directory, platform.Database, platform.Kafka},
-		{platform.Mesh, platform.Monitoring, platform.Syslog},
-		{platform.Mailstore, platform.DBConnector},
-		{platform.MTA},
-		{platform.Proxy},
-		{platform.Video},
+		{platform.ComponentMesh, platform.ComponentDirectory, platform.ComponentDatabase, platform.ComponentKafka},
+		{platform.ComponentMesh, platform.ComponentMonitoring, platform.ComponentSyslog},
+		{platform.ComponentMailstore, platform.ComponentDBConnector},
+		{platform.ComponentMTA},
+		{platform.ComponentProxy},
+		{platform.ComponentVideo},
 	}
 	out := make([][]trafficSet, len(roles))
 	for i, from := range roles {
 		for _, to := range roles {
 			set := trafficAnyPing | trafficEveryPing
-			for _, e := range platform.Between(platform.Node{Components: from}, platform.Node{Components: to}, platform.R26_6) {
+			for _, e := range platform.EdgesBetween(platform.Node{Components: from}, platform.Node{Components: to}, platform.Release26_6) {
 				set |= transportPort{e.Number, e.Port.Protocol}.traffic()
 			}
 			out[i] = append(out[i], set)

@@ -27,7 +27,7 @@ const (
 // requiredPorts are all ports that some node must reach on another, sorted by number.
 var requiredPorts = func() []transportPort {
 	var ports []transportPort
-	for _, rule := range platform.Rules {
+	for _, rule := range platform.ReachabilityRules {
 		ports = append(ports, portsByProtocol{rule.Protocol: rule.Ports}.flatten()...)
 	}
 	slices.SortStableFunc(ports, comparePorts)

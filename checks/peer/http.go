@@ -105,7 +105,7 @@ func (r HTTPResponse) ErrorText(secrets ...string) string {
 	text := string(r.Body)
 	for _, secret := range secrets {
 		if secret != "" {
-			text = strings.ReplaceAll(text, secret, platform.Redacted)
+			text = strings.ReplaceAll(text, secret, platform.RedactionMarker)
 		}
 	}
 

@@ -85,11 +85,11 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 
 // judgeBackends checks that HAProxy knows every server behind the PostgreSQL or LDAP port, and uses the right ones.
 func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, target string, port int) checks.Finding {
-	component := platform.Database
+	component := platform.ComponentDatabase
 	noun := "database node"
 	judgeRouting := c.judgePostgresRouting
 	if port == ldapPort {
-		component = platform.Directory
+		component = platform.ComponentDirectory
 		noun = "directory server"
 		judgeRouting = judgeLDAPRouting
 	}
@@ -146,7 +146,7 @@ func (c clusterState) judgePostgresRouting(result haproxyResult, target string, 
 
 	upNodes := cluster.NodeNames(xslices.Filter(backends, backendNode.isUp))
 	if len(upNodes) == 0 {
-		nodes := c.nodesWith(platform.Database)
+		nodes := c.nodesWith(platform.ComponentDatabase)
 		command := "for node in " + strings.Join(nodes, " ") +
 			`; do curl -s -o /dev/null -w "$node %{http_code}\n" http://$node:8008/; done   # 200 is what HAProxy waits for`
 		return haproxyCheck.Fail(result, target,
@@ -196,21 +196,21 @@ func judgeLDAPRouting(result haproxyResult, target string, backends []backendNod
 
 // nodesWith returns the names of the nodes that have the component.
 func (c clusterState) nodesWith(component platform.Component) []string {
-	return xslices.Map(c.scope.Topology.With(component), func(node platform.Node) string { return node.Name })
+	return xslices.Map(c.scope.Topology.NodesWith(component), func(node platform.Node) string { return node.Name })
 }
 
 // matchBackends returns HAProxy's servers that belong to a node with the component. In the playbook's haproxy.cfg,
 // database servers are named after their nodes, and LDAP servers are numbered in inventory order. A server with any
 // other name is matched by its address.
 func (c clusterState) matchBackends(servers []haproxyServer, component platform.Component, port int) []backendNode {
-	nodes := c.scope.Topology.With(component)
+	nodes := c.scope.Topology.NodesWith(component)
 
 	var backends []backendNode
 	for _, server := range servers {
 		for i, node := range nodes {
-			matchesName := component == platform.Database && strings.EqualFold(server.Name, node.Name)
-			matchesNumber := component == platform.Directory && server.Name == "ldap-"+strconv.Itoa(i+1)
-			matchesAddress := server.Address != "" && server.Address == node.At(port)
+			matchesName := component == platform.ComponentDatabase && strings.EqualFold(server.Name, node.Name)
+			matchesNumber := component == platform.ComponentDirectory && server.Name == "ldap-"+strconv.Itoa(i+1)
+			matchesAddress := server.Address != "" && server.Address == node.AddressWithPort(port)
 			if matchesName || matchesNumber || matchesAddress {
 				backends = append(backends, backendNode{haproxyServer: server, node: node.Name})
 				break

@@ -191,7 +191,9 @@ func (c clusterState) survivesConsulLoss() bool {
 		return true
 	}
 
-	isAtRisk := func(m clusterMember) bool { return m.lacksStatus() || c.scope.Node(m.Node()).Has(platform.Mesh) }
+	isAtRisk := func(m clusterMember) bool {
+		return m.lacksStatus() || c.scope.Node(m.Node()).Has(platform.ComponentMesh)
+	}
 	return c.isModeEnabled("failsafe_mode") && !c.hasSharedAPIAddress() && !c.hasMemberWith(isAtRisk)
 }
 

@@ -23,7 +23,7 @@ func formatVersion(version int) string {
 
 // isTooOldFor reports whether the Carbonio release needs a newer major version of PostgreSQL.
 func isTooOldFor(version int, release platform.Release) bool {
-	return majorVersion(version) < supportedMajorVersion && !release.Before(platform.R25_6)
+	return majorVersion(version) < supportedMajorVersion && !release.Before(platform.Release25_6)
 }
 
 // newerVersion returns the newer of two dotted versions, such as "4.0.5". It compares each part as a number.

@@ -53,13 +53,13 @@ var (
 	healthPhaseOnly = []checks.Phase{checks.Health}
 
 	// clientComponents lists the components whose nodes must reach the database ports (see platform.Rules).
-	clientComponents = []platform.Component{platform.Database, platform.DBConnector}
+	clientComponents = []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector}
 )
 
 var loginSetting = checks.LoginSetting("logins.postgres",
 	"The PostgreSQL user to log in as, and where the password is: a file or an environment variable. This login reads the version, the role of each server and the owners of the databases.",
 	"{user: carbonio_adm, password: {file: /root/carbonio-inventory_postgrespassword}}",
-	platform.Troubleshooting.On("databases"))
+	platform.SourceManualTroubleshooting.WithDetail("databases"))
 
 // unverifiedNodesSetting lists the nodes that may receive the password without proving their identity. The setting
 // is needed because Carbonio's PostgreSQL has no certificate.
@@ -69,7 +69,7 @@ var unverifiedNodesSetting = &checks.Setting[[]string]{
 		"verified, or without TLS. To all others the login is sent only over TLS with a certificate that is " +
 		"valid for the node's name, or over the local socket.",
 	Sample:  "[svc1.example.com, svc2.example.com]",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 }
 
 var replicaLagSetting = &checks.Setting[int]{
@@ -78,7 +78,7 @@ var replicaLagSetting = &checks.Setting[int]{
 	Unit:    "MiB",
 	Doc: "How far a replica that makes progress may be behind before there is a warning; what Patroni's own " +
 		"maximum_lag_on_failover excludes from a failover always is one.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(1, 1<<20),
 }
 
@@ -87,7 +87,7 @@ var connectionUsageSetting = &checks.Setting[int]{
 	Default: 80,
 	Unit:    "per cent",
 	Doc:     "The share of PostgreSQL's connections that may be in use before there is a warning.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(1, 100),
 }
 
@@ -96,7 +96,7 @@ var slotWALSetting = &checks.Setting[int]{
 	Default: 1024,
 	Unit:    "MiB",
 	Doc:     "The WAL that a replication slot which nobody uses may keep before there is a warning.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(1, 1<<20),
 }
 
@@ -138,7 +138,7 @@ var agreementCheck = &checks.Check{
 	Remedy: checks.Run(
 		"systemctl status patroni; journalctl -u patroni -n 50\n" + patronictlPrefix + "list" + rhelConfigHint,
 	),
-	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml"), platform.Patroni},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbes,
@@ -152,7 +152,7 @@ var unlockedCheck = &checks.Check{
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
 	Remedy: checks.Run(`consul members; journalctl -u service-discover -n 50
 grep -A4 ^consul: /etc/patroni/config.yml   # RHEL: patroni.yml; is the token still valid?`),
-	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml: consul, ttl 30"), platform.Patroni},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: consul, ttl 30"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbes,
@@ -167,7 +167,7 @@ var leaderCheck = &checks.Check{
 	Remedy: checks.Run(
 		patronictlPrefix + "list" + rhelConfigHint + "\njournalctl -u patroni -n 50   # on every database node: why does none of them take the lock?",
 	),
-	Sources:    []platform.Source{platform.RedundantStatus, platform.Patroni},
+	Sources:    []platform.Source{platform.SourceManualRedundantStatus, platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniAndLoginProbes,
@@ -186,8 +186,8 @@ var replicasCheck = &checks.Check{
 	Manual: patronictlPrefix + "list\npsql -c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
 	Remedy: checks.Run("journalctl -u patroni -n 50   # on the replica\n" + showWALDiskCommand),
 	Sources: []platform.Source{
-		platform.Cluster.On("patroni.config.yaml: maximum_lag_on_failover 1048576"),
-		platform.Patroni.On("patronictl"),
+		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: maximum_lag_on_failover 1048576"),
+		platform.SourcePatroniDocs.WithDetail("patronictl"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -203,7 +203,7 @@ var pausedCheck = &checks.Check{
 		"someone intervenes.",
 	Manual:     patronictlPrefix + "list   # reports Maintenance mode: on",
 	Remedy:     checks.Run(patronictlPrefix + "resume --wait" + rhelConfigHint),
-	Sources:    []platform.Source{platform.Patroni.On("pause")},
+	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("pause")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbes,
@@ -219,7 +219,7 @@ var timelineCheck = &checks.Check{
 	Remedy: checks.Run(
 		"journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'   # on every database node: why did the leader change?",
 	),
-	Sources:    []platform.Source{platform.Policy.On("failovers within a day"), platform.Patroni},
+	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("failovers within a day"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbes,
@@ -234,7 +234,7 @@ var configurationCheck = &checks.Check{
 	Remedy: checks.Run(
 		patronictlPrefix + "edit-config   # ttl: 30, loop_wait: 10, retry_timeout: 10, maximum_lag_on_failover: 1048576; asks for confirmation",
 	),
-	Sources:    []platform.Source{platform.Cluster.On("patroni.config.yaml"), platform.Patroni.On("dynamic configuration")},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"), platform.SourcePatroniDocs.WithDetail("dynamic configuration")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbes,
@@ -247,7 +247,7 @@ var pendingCheck = &checks.Check{
 		"takes effect at the next failover, when nobody expects it.",
 	Manual:     patronictlPrefix + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
 	Remedy:     checks.Run(patronictlPrefix + "list" + rhelConfigHint),
-	Sources:    []platform.Source{platform.Patroni.On("scheduled_switchover, scheduled_restart, pending_restart")},
+	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("scheduled_switchover, scheduled_restart, pending_restart")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbes,
@@ -263,7 +263,7 @@ var connectionsCheck = &checks.Check{
 	Remedy: checks.Run(
 		"psql -c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'   # who holds them?",
 	),
-	Sources:    []platform.Source{platform.Policy, platform.HAConfiguration},
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
@@ -280,7 +280,7 @@ var slotsCheck = &checks.Check{
 	Remedy: checks.Run(
 		"psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'   # bring its replica back, or drop the slot if no replica needs it any more",
 	),
-	Sources:    []platform.Source{platform.Policy, platform.Cluster.On("patroni.config.yaml: use_slots true")},
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: use_slots true")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
@@ -297,9 +297,9 @@ var serviceCheck = &checks.Check{
 		"systemctl is-active postgresql@16-main.service patroni.service",
 	Remedy: checks.RunHere(`systemctl disable --now postgresql.service   # RHEL: postgresql-16.service
 systemctl enable --now patroni.service`),
-	Sources:    []platform.Source{platform.Cluster.On("install_patroni")},
+	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_patroni")},
 	Phases:     healthPhaseOnly,
-	Components: []platform.Component{platform.Database},
+	Components: []platform.Component{platform.ComponentDatabase},
 	Probes:     []checks.AnyProbe{unitsProbe},
 }
 
@@ -312,7 +312,7 @@ var haproxyCheck = &checks.Check{
 		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,18",
 	Remedy: checks.RunHere(`haproxy -c -f /etc/haproxy/haproxy.cfg
 journalctl -u haproxy -n 50   # why does its check fail?`).Repeatable(),
-	Sources: []platform.Source{platform.Cluster.On("haproxy.cfg")},
+	Sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg")},
 	Phases:  healthPhaseOnly,
 	// HAProxy's statistics show which server receives writes, and Patroni reports which one should.
 	Probes: []checks.AnyProbe{haproxyProbe, patroniProbe},
@@ -327,7 +327,7 @@ var databasesCheck = &checks.Check{
 	Remedy: checks.Advise(
 		"on the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)",
 	),
-	Sources:    []platform.Source{platform.Troubleshooting.On("databases")},
+	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
@@ -343,7 +343,7 @@ var collationCheck = &checks.Check{
 	Remedy: checks.Advise(
 		"on the leader, in a maintenance window, for each of these databases: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION",
 	),
-	Sources:    []platform.Source{platform.Upgrade.On("known issues: collation version mismatch")},
+	Sources:    []platform.Source{platform.SourceManualUpgrade.WithDetail("known issues: collation version mismatch")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
@@ -360,7 +360,7 @@ var versionCheck = &checks.Check{
 	Remedy: checks.Run(
 		"apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" + patronictlPrefix + "restart carbonio-psql-cluster   # asks for confirmation",
 	),
-	Sources:    []platform.Source{platform.Changelog.On("25.6.0"), platform.HAConfiguration},
+	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("25.6.0"), platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniAndLoginProbes,
@@ -374,7 +374,7 @@ var toleranceCheck = &checks.Check{
 	Remedy: checks.Run(
 		"systemctl start patroni   # on the node that is missing\n" + patronictlPrefix + "list" + rhelConfigHint,
 	),
-	Sources:    []platform.Source{platform.HAConfiguration.On("two database nodes")},
+	Sources:    []platform.Source{platform.SourceManualHAConfiguration.WithDetail("two database nodes")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniAndLoginProbes,

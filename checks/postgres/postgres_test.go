@@ -25,10 +25,10 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 // twoDatabaseScope returns the scope of a platform with two database nodes, as seen from the node self.
 func twoDatabaseScope(self string, inventory bool) checks.Scope {
 	s := checkstest.Scope(
-		checkstest.Node("svc1.example.com", "10.0.0.1", platform.Database, platform.Directory),
-		checkstest.Node("svc2.example.com", "10.0.0.2", platform.Database, platform.Directory),
-		checkstest.Node("mbox1.example.com", "", platform.DBConnector, platform.Mailstore),
-		checkstest.Node("mta1.example.com", "", platform.MTA),
+		checkstest.Node("svc1.example.com", "10.0.0.1", platform.ComponentDatabase, platform.ComponentDirectory),
+		checkstest.Node("svc2.example.com", "10.0.0.2", platform.ComponentDatabase, platform.ComponentDirectory),
+		checkstest.Node("mbox1.example.com", "", platform.ComponentDBConnector, platform.ComponentMailstore),
+		checkstest.Node("mta1.example.com", "", platform.ComponentMTA),
 	)
 	s.Vantages[0].Node = self
 	if inventory {
@@ -180,14 +180,14 @@ func TestFailsafeMode(t *testing.T) {
 		beside platform.Component
 		rests  string
 	}{
-		"on nodes of their own": {`"host"`, platform.Directory, "PostgreSQL failover"},
-		"on mesh servers":       {`"host"`, platform.Mesh, "PostgreSQL"},
-		"advertising loopback":  {loopbackAPIFragment, platform.Directory, "PostgreSQL"},
+		"on nodes of their own": {`"host"`, platform.ComponentDirectory, "PostgreSQL failover"},
+		"on mesh servers":       {`"host"`, platform.ComponentMesh, "PostgreSQL"},
+		"advertising loopback":  {loopbackAPIFragment, platform.ComponentDirectory, "PostgreSQL"},
 	} {
 		read := editedCase(t, "synchronous", `"ttl"`, `"failsafe_mode": true, "ttl"`, `"host"`, c.host)
 		for i, n := range read.Scope.Topology.Nodes {
-			if n.Has(platform.Database) {
-				read.Scope.Topology.Nodes[i].Components = []platform.Component{platform.Database, c.beside}
+			if n.Has(platform.ComponentDatabase) {
+				read.Scope.Topology.Nodes[i].Components = []platform.Component{platform.ComponentDatabase, c.beside}
 			}
 		}
 		_, clusters := judgePostgres(read.Scope, checks.NewObservations(read.Seen))

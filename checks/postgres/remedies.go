@@ -84,7 +84,7 @@ func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor back
 
 	var commands []string
 	for _, node := range missingNodes {
-		host := leader.listingOf(nodeTarget{Node: node, Address: c.scope.Node(node).At(patroniPort)}).Host
+		host := leader.listingOf(nodeTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}).Host
 		if !checks.IsShellSafe(node, host, anchor.Name) || strings.Contains(anchor.Name, "/") {
 			return nil
 		}

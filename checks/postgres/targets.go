@@ -20,7 +20,7 @@ type nodeTarget = checks.Target[checks.NoParams]
 // isPatroniCluster reports whether the platform runs Patroni. The playbook installs Patroni if the inventory has at
 // least two database nodes.
 func isPatroniCluster(scope checks.Scope) bool {
-	return len(scope.Topology.With(platform.Database)) > 1
+	return len(scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
 }
 
 // patroniTargets returns the Patroni API of every database node, or nothing if there is no cluster.
@@ -29,8 +29,8 @@ func patroniTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 		return nil, nil
 	}
 
-	return xslices.Map(scope.Topology.With(platform.Database), func(node platform.Node) nodeTarget {
-		return nodeTarget{Name: node.Name, Node: node.Name, Address: node.At(patroniPort)}
+	return xslices.Map(scope.Topology.NodesWith(platform.ComponentDatabase), func(node platform.Node) nodeTarget {
+		return nodeTarget{Name: node.Name, Node: node.Name, Address: node.AddressWithPort(patroniPort)}
 	}), nil
 }
 
@@ -42,7 +42,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	}
 
 	var targets []checks.Target[loginParams]
-	for _, node := range scope.Topology.With(platform.Database) {
+	for _, node := range scope.Topology.NodesWith(platform.ComponentDatabase) {
 		isThisNode := func(name string) bool { return strings.EqualFold(name, node.Name) }
 		params := loginParams{
 			Login:      login,
@@ -57,7 +57,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 		targets = append(targets, checks.Target[loginParams]{
 			Name:    node.Name,
 			Node:    node.Name,
-			Address: node.At(postgresPort),
+			Address: node.AddressWithPort(postgresPort),
 			Ask:     params,
 		})
 	}
@@ -68,7 +68,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 func unitTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 	node := scope.Node(scope.Self().Node)
 	mayBeClustered := isPatroniCluster(scope) || scope.Topology.Inventory == nil
-	if !mayBeClustered || !node.Has(platform.Database) {
+	if !mayBeClustered || !node.Has(platform.ComponentDatabase) {
 		return nil, nil
 	}
 	return []nodeTarget{{Name: node.Name, Node: node.Name}}, nil
@@ -88,15 +88,15 @@ func haproxyTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 // HAProxy on every node except the LDAP servers, which need port 389 themselves (install_haproxy, haproxy.cfg).
 func expectedHAProxyPorts(scope checks.Scope, nodeName string) []int {
 	node := scope.Node(nodeName)
-	if scope.Topology.Inventory == nil || !isPatroniCluster(scope) || node.Has(platform.Directory, platform.Replica) {
+	if scope.Topology.Inventory == nil || !isPatroniCluster(scope) || node.Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
 		return nil
 	}
 
 	var ports []int
-	if node.Has(platform.DBConnector) {
+	if node.Has(platform.ComponentDBConnector) {
 		ports = append(ports, postgresPort)
 	}
-	if len(scope.Topology.With(platform.Directory)) > 1 {
+	if len(scope.Topology.NodesWith(platform.ComponentDirectory)) > 1 {
 		ports = append(ports, ldapPort)
 	}
 	return append(ports, haproxyStatsPort)

@@ -25,7 +25,7 @@ func judgeBrokers(scope checks.Scope, result brokersResult) []checks.Finding {
 	}
 
 	data, _ := result.Data()
-	kafkaNodes := scope.Topology.With(platform.Kafka)
+	kafkaNodes := scope.Topology.NodesWith(platform.ComponentKafka)
 
 	var findings []checks.Finding
 	for _, broker := range data.Brokers {
@@ -61,7 +61,7 @@ func judgeBrokerConnection(result brokersResult, broker configuredBroker) (check
 func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	target := result.Target.Name
 	data, _ := result.Data()
-	kafkaNodes := scope.Topology.With(platform.Kafka)
+	kafkaNodes := scope.Topology.NodesWith(platform.ComponentKafka)
 
 	expected := xslices.Map(kafkaNodes, formatBrokerAddress)
 	remedy := carbonio.CommandRemedy(result.Vantage, "config", "set", "global", "brokers", strings.Join(expected, ","))

@@ -161,10 +161,10 @@ func judgeWatchedMailstore(scope checks.Scope, result habeatResult, habeat habea
 
 // isFullMailstoreName reports whether name is fully qualified and, if there is an inventory, one of its mailstores.
 func isFullMailstoreName(scope checks.Scope, name string) bool {
-	inInventory := slices.ContainsFunc(scope.Topology.With(platform.Mailstore), func(node platform.Node) bool {
+	inInventory := slices.ContainsFunc(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) bool {
 		return strings.EqualFold(node.Name, name)
 	})
-	return platform.ValidFQDN(name) && (inInventory || scope.Topology.Inventory == nil)
+	return platform.IsValidFQDN(name) && (inInventory || scope.Topology.Inventory == nil)
 }
 
 // judgeInvalidWatchedName returns the failure for a watched name that is not a mailstore's full name.
@@ -176,7 +176,7 @@ func judgeInvalidWatchedName(scope checks.Scope, result habeatResult, watched st
 		watched).
 		Got("appserver_vmname: %s", watched)
 
-	mailstores := scope.Topology.With(platform.Mailstore)
+	mailstores := scope.Topology.NodesWith(platform.ComponentMailstore)
 	i := slices.IndexFunc(mailstores, func(node platform.Node) bool { return matchesNodeName(watched, node.Name) })
 	if i < 0 {
 		return finding

@@ -107,7 +107,7 @@ func (r replicaStatus) position() replicaPosition {
 // a summary.
 func observeAccounts(ctx context.Context, host checks.Host, target checks.Target[accountsParams]) (accountsData, error) {
 	mailstore, params := target.Name, target.Ask
-	if !platform.ValidFQDN(mailstore) { // The name becomes a part of an LDAP filter.
+	if !platform.IsValidFQDN(mailstore) { // The name becomes a part of an LDAP filter.
 		return accountsData{}, fmt.Errorf("%s is no name of a mailstore", checks.TruncateDetail(mailstore))
 	}
 

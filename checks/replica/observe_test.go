@@ -38,13 +38,13 @@ func observeAsJSON[Params, Data any](
 
 func TestObserveLicence(t *testing.T) {
 	const whole = `{"type":"Purchased","included":true,"quantity":1000,"ends":"2026-12-31T00:00:00Z","accounts":6,"seats":1000}`
-	with := func(oldnew ...string) string { return carbonio.Says("carbonio/licence", oldnew...) }
+	with := func(oldnew ...string) string { return carbonio.Output("carbonio/licence", oldnew...) }
 
 	for text, want := range map[string]string{
 		with(): whole,
 		with(`"1000"`, "1000", "1798675200000", `"2026-12-31"`):                        whole,
 		with("1000", "unlimited", "1798675200000", "0"):                                `{"type":"Purchased","included":true,"accounts":6,"seats":0}`,
-		carbonio.Says("carbonio/licence-of-modules"):                                   `{"type":"Trial","included":false,"expired":true,"ends":"2026-01-31T00:00:00Z","accounts":0,"seats":0}`,
+		carbonio.Output("carbonio/licence-of-modules"):                                 `{"type":"Trial","included":false,"expired":true,"ends":"2026-01-31T00:00:00Z","accounts":0,"seats":0}`,
 		with("ha_basic", "other"):                                                      whole,
 		with("ha_basic", "other", `addon","quantity":"1000"`, `addon","quantity":"0"`): `{"type":"Purchased","ends":"2026-12-31T00:00:00Z","accounts":6,"seats":1000}`,
 		with("1798675200000", `"soon"`):                                                `carbonio core getLicenseInfo printed no JSON that can be read: "soon" is no date that is known`,
@@ -64,9 +64,9 @@ func TestObserveLicence(t *testing.T) {
 
 func TestObserveModule(t *testing.T) {
 	for text, want := range map[string]string{
-		carbonio.Says("carbonio/module-running"): `{"running":true}`,
-		carbonio.Says("carbonio/module-stopped"): `{"running":false,"because":"not licensed"}`,
-		carbonio.Says("carbonio/empty"):          "carbonio ha getServices does not say whether its module runs",
+		carbonio.Output("carbonio/module-running"): `{"running":true}`,
+		carbonio.Output("carbonio/module-stopped"): `{"running":false,"because":"not licensed"}`,
+		carbonio.Output("carbonio/empty"):          "carbonio ha getServices does not say whether its module runs",
 	} {
 		host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json ha getServices": text})}
 		require.Equal(t, want, observeAsJSON(t, serviceProbe, host, checks.Target[serviceParams]{Ask: serviceParams{"ha"}}))
@@ -81,15 +81,15 @@ func TestObserveBrokers(t *testing.T) {
 	require.NoError(t, err)
 	closed.Close()
 	set := func(value string) string {
-		return carbonio.Says("carbonio/brokers", "svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092", value)
+		return carbonio.Output("carbonio/brokers", "svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092", value)
 	}
 
 	for text, want := range map[string]string{
 		set(open.Addr().String() + "," + closed.Addr().String()): `{"brokers":[{"address":"` + open.Addr().String() + `","contact":{"state":"open"}},{"address":"` + closed.Addr().String() + `","contact":{"state":"refused"}}]}`,
-		carbonio.Says("carbonio/brokers-not-set"):                "{}",
-		carbonio.Listing():              "carbonio config get does not list brokers",
-		set("svc1"):                     "carbonio config get global brokers printed no list of brokers: svc1",
-		set(strings.Repeat("a:1,", 33)): "carbonio config get global brokers lists 33 brokers",
+		carbonio.Output("carbonio/brokers-not-set"):              "{}",
+		carbonio.JSONListing():                                   "carbonio config get does not list brokers",
+		set("svc1"):                                              "carbonio config get global brokers printed no list of brokers: svc1",
+		set(strings.Repeat("a:1,", 33)):                          "carbonio config get global brokers lists 33 brokers",
 	} {
 		host := checks.Host{Network: checkstest.FakeNetwork{}, Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json config get global brokers": text})}
 		require.Equal(t, want, observeAsJSON(t, brokersProbe, host, checks.Target[checks.NoParams]{}))
@@ -98,13 +98,13 @@ func TestObserveBrokers(t *testing.T) {
 
 // accountStatusJSON returns one account in the output of getAccountStatus, with the given replicas.
 func accountStatusJSON(name, id string, sequence int, replicas ...string) string {
-	return strings.Replace(carbonio.Account(name, id, mbox1, replicas...), "5210", strconv.Itoa(sequence), 1)
+	return strings.Replace(carbonio.AccountStatus(name, id, mbox1, replicas...), "5210", strconv.Itoa(sequence), 1)
 }
 
 // replicaJSON returns one replica in the output of getAccountStatus. It writes one flag as a JSON boolean and the
 // other as a string, because the probe must accept both.
 func replicaJSON(destination string, available, connected bool, priority, sequence int) string {
-	return carbonio.Says("carbonio/replica", mbox2, destination, "5208", strconv.Itoa(sequence), `"priority":10`, fmt.Sprint(`"priority":`, priority),
+	return carbonio.Output("carbonio/replica", mbox2, destination, "5208", strconv.Itoa(sequence), `"priority":10`, fmt.Sprint(`"priority":`, priority),
 		`"available":true`, fmt.Sprint(`"available":`, available), `Kafka":true`, fmt.Sprintf(`Kafka":"%t"`, connected))
 }
 
@@ -114,9 +114,9 @@ func fakeCarbonioCommand(first, second, people, exempt string) checks.Command {
 	return func(_ context.Context, _ string, args ...string) (string, error) {
 		switch line := strings.Join(args, " "); {
 		case strings.HasPrefix(line, "--json MailReplica getAccountStatus mailHost"):
-			return carbonio.Listing(first), nil
+			return carbonio.JSONListing(first), nil
 		case strings.HasPrefix(line, "--json MailReplica getAccountStatus accounts 9e94f5e0-"):
-			return carbonio.Listing(second), nil
+			return carbonio.JSONListing(second), nil
 		case strings.HasPrefix(line, "prov -l sa (&"):
 			return exempt, nil
 		case strings.HasPrefix(line, "prov -l sa ("):
@@ -207,20 +207,20 @@ func TestObserveHabeat(t *testing.T) {
 	address, port, err := net.SplitHostPort(agent.Listener.Addr().String())
 	require.NoError(t, err)
 
-	started, _, _ := strings.Cut(carbonio.Says("habeat/log", "14:55", "15:00"), "\n")
+	started, _, _ := strings.Cut(carbonio.Output("habeat/log", "14:55", "15:00"), "\n")
 	changed := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	files := fstest.MapFS{
-		"etc/habeat/habeat.yml":                  {Data: []byte(carbonio.Says("habeat/habeat.yml", "127.0.0.1", address, "8500", port) + "  token: 4546546-7725-ff01-07e1-b55a4b90620a\n")},
-		"var/log/habeat.log":                     {ModTime: changed, Data: []byte(strings.Repeat("x", maxLogTailBytes) + "\n" + carbonio.Says("habeat/log") + started + "\nTraceback (most recent call last):\n")},
+		"etc/habeat/habeat.yml":                  {Data: []byte(carbonio.Output("habeat/habeat.yml", "127.0.0.1", address, "8500", port) + "  token: 4546546-7725-ff01-07e1-b55a4b90620a\n")},
+		"var/log/habeat.log":                     {ModTime: changed, Data: []byte(strings.Repeat("x", maxLogTailBytes) + "\n" + carbonio.Output("habeat/log") + started + "\nTraceback (most recent call last):\n")},
 		"var/tmp/appserverprom-habeat-appserver": {ModTime: changed},
 	}
 	host := checks.Host{
 		Files: files, Run: checkstest.FakeCommands(map[string]string{
-			"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState habeat.timer": carbonio.Says("systemctl/habeat-timer"),
+			"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState habeat.timer": carbonio.Output("systemctl/habeat-timer"),
 		}),
-		Network: checkstest.FakeNetwork{PingFunc: func(_ context.Context, a netip.Addr, _ int) (checks.PingResult, error) {
+		Network: checkstest.FakeNetwork{PingFunc: func(_ context.Context, a netip.Addr, _ int) (checks.Echo, error) {
 			require.Equal(t, "10.0.0.21", a.String())
-			return checks.PingResult{Sent: 3, Received: 2}, nil
+			return checks.Echo{Sent: 3, Received: 2}, nil
 		}},
 	}
 
@@ -245,10 +245,10 @@ func TestObserveHabeat(t *testing.T) {
 }
 
 func TestObserveActivate(t *testing.T) {
-	file := carbonio.Says("activateReplica/activateReplica.yml")
+	file := carbonio.Output("activateReplica/activateReplica.yml")
 	files := fstest.MapFS{
 		"usr/local/sbin/activateReplica.pl":  {Mode: 0o700},
-		"usr/local/sbin/activateReplica.yml": {Data: []byte(carbonio.Says("activateReplica/activateReplica.yml", "x-7-secret", "****", "mbox2.example.com", "replicaServer")), Mode: 0o644},
+		"usr/local/sbin/activateReplica.yml": {Data: []byte(carbonio.Output("activateReplica/activateReplica.yml", "x-7-secret", "****", "mbox2.example.com", "replicaServer")), Mode: 0o644},
 		"opt/zextras/one.yml":                {Data: []byte(file), Mode: 0o640},
 	}
 
@@ -277,7 +277,7 @@ func TestAccountTargets(t *testing.T) {
 		require.Equal(t, "MailReplica", got[0].Ask.Command)
 	}
 
-	scope.Vantages[0].Release = platform.R25_6
+	scope.Vantages[0].Release = platform.Release25_6
 	got, err := serviceTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, "ha", got[0].Ask.Command)

@@ -41,7 +41,7 @@ var maxLagSetting = &checks.Setting[int]{
 	Unit:    "changes",
 	Doc: "How many changes of a mailbox its replica may be behind before that is reported. One that stands " +
 		"still is a failure, one that is catching up a warning.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0, 1_000_000_000),
 }
 
@@ -50,7 +50,7 @@ var licenceDaysSetting = &checks.Setting[int]{
 	Default: 30,
 	Unit:    "days",
 	Doc:     "How many days before the end of the licence there is a warning.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0, 3650),
 }
 
@@ -107,7 +107,7 @@ var (
 	}
 
 	healthPhase        = []checks.Phase{checks.Health}
-	mailstoreComponent = []platform.Component{platform.Mailstore}
+	mailstoreComponent = []platform.Component{platform.ComponentMailstore}
 )
 
 var licenceCheck = &checks.Check{
@@ -116,7 +116,7 @@ var licenceCheck = &checks.Check{
 	Why:        "Without it the service that replicates does not start, and no replica can be promoted.",
 	Manual:     "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -A2",
 	Remedy:     checks.Advise("extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions"),
-	Sources:    []platform.Source{platform.ActiveReplica.On("licensed for enabled accounts"), platform.License},
+	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("licensed for enabled accounts"), platform.SourceManualLicense},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{licenceProbe, brokersProbe},
@@ -130,7 +130,7 @@ var brokersCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio config get global brokers'\n" +
 		"su - zextras -c 'carbonio MailReplica test svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092'     # before 25.9: carbonio ha test",
 	Remedy:     checks.Advise("list every Kafka broker as HOST:9092, separated by commas, with carbonio config set global brokers"),
-	Sources:    []platform.Source{platform.ActiveReplica.On("port 9092 reachable from each mailstore"), platform.HAStatus},
+	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("port 9092 reachable from each mailstore"), platform.SourceManualHAStatus},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{brokersProbe},
@@ -143,7 +143,7 @@ var serviceCheck = &checks.Check{
 		"replicas that it holds can be promoted.",
 	Manual:     "su - zextras -c 'carbonio MailReplica getServices'     # before 25.9: carbonio ha getServices",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio MailReplica doStartService module'     # before 25.9: carbonio ha doStartService module"),
-	Sources:    []platform.Source{platform.HAStatus.On("running true"), platform.UserMailReplica},
+	Sources:    []platform.Source{platform.SourceManualHAStatus.WithDetail("running true"), platform.SourceManualUserMailReplica},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{serviceProbe, brokersProbe},
@@ -156,7 +156,7 @@ var accountsCheck = &checks.Check{
 		"replica is paused, cut off or behind loses its latest changes.",
 	Manual:     "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
 	Remedy:     checks.Advise("give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up"),
-	Sources:    []platform.Source{platform.ActiveReplica.On("monitoring"), platform.UserMailReplica.On("monitoring"), platform.Policy.On("how far behind")},
+	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("monitoring"), platform.SourceManualUserMailReplica.WithDetail("monitoring"), platform.SourcePolicy.WithDetail("how far behind")},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{accountsProbe, brokersProbe},
@@ -169,7 +169,7 @@ var orphansCheck = &checks.Check{
 		"room, and counts for the licence.",
 	Manual:     "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # compare with carbonio prov -l gaa",
 	Remedy:     checks.Advise("remove the orphaned replicas with carbonio MailReplica removeAccountDestination (before 25.9: carbonio ha)"),
-	Sources:    []platform.Source{platform.ActiveReplica.On("deletion"), platform.HAUtils.On("purgedb.sh")},
+	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("deletion"), platform.SourceHAUtilsRepo.WithDetail("purgedb.sh")},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{accountsProbe, brokersProbe},
@@ -183,7 +183,7 @@ var promotableCheck = &checks.Check{
 		"which a mailstore is lost is the wrong one to learn what is missing.",
 	Manual:     "carbonio-check replica.promotable --of mbox1.example.com",
 	Remedy:     checks.RunHere("carbonio-check replica kafka directory postgres mesh s3     # what is missing, and how to fix it").Repeatable(),
-	Sources:    []platform.Source{platform.ActiveReplica.On("promotion"), platform.Habeat},
+	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("promotion"), platform.SourceHabeatRepo},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{accountsProbe, brokersProbe},
@@ -201,7 +201,7 @@ var notificationsCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio prov -l sa \"(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))\"'\n" +
 		"su - zextras -c 'carbonio core getNotification'",
 	Remedy:     checks.Advise("make an active account a global administrator, in the admin panel or by its attribute zimbraIsAdminAccount"),
-	Sources:    []platform.Source{platform.ActiveReplica.On("the Global Administrator is notified"), platform.Mailbox.On("SearchAccountsCommandHandler")},
+	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("the Global Administrator is notified"), platform.SourceMailboxRepo.WithDetail("SearchAccountsCommandHandler")},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{administratorsProbe, brokersProbe},
@@ -218,7 +218,7 @@ var habeatCheck = &checks.Check{
 		"ls -l /var/tmp/appserver*\n" +
 		"curl -s http://127.0.0.1:8500/v1/agent/members     # without a token, as habeat asks",
 	Remedy:  checks.Advise("enable habeat.timer; in /etc/habeat/habeat.yml, set appserver_vmname to the full name of the mailstore, as carbonio prov gas prints it"),
-	Sources: []platform.Source{platform.Habeat, platform.HAPromotion},
+	Sources: []platform.Source{platform.SourceHabeatRepo, platform.SourceManualHAPromotion},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{habeatProbe},
 }
@@ -230,7 +230,7 @@ var activateCheck = &checks.Check{
 		"scheduled, and if its file names a mailstore.",
 	Manual:  "grep -r activateReplica /etc/cron* /var/spool/cron\ncat /usr/local/sbin/activateReplica.yml",
 	Remedy:  checks.RunHere("echo '*/30 * * * * root /usr/local/sbin/activateReplica.pl /usr/local/sbin/activateReplica.yml' > /etc/cron.d/activate-replica     # with the name of its file"),
-	Sources: []platform.Source{platform.HAActivation, platform.HAUtils.On("activateReplica.pl")},
+	Sources: []platform.Source{platform.SourceManualHAActivation, platform.SourceHAUtilsRepo.WithDetail("activateReplica.pl")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{activateProbe},
 }

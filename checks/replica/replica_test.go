@@ -28,10 +28,10 @@ func BenchmarkAccounts(b *testing.B) {
 	var names strings.Builder
 	for i := range accountCount {
 		name := fmt.Sprintf("user%05d@example.com", i)
-		accounts = append(accounts, carbonio.Account(name, fmt.Sprintf("9e94f5e0-8e0d-4f61-93aa-%012x", i), mbox1, carbonio.Says("carbonio/replica")))
+		accounts = append(accounts, carbonio.AccountStatus(name, fmt.Sprintf("9e94f5e0-8e0d-4f61-93aa-%012x", i), mbox1, carbonio.Output("carbonio/replica")))
 		names.WriteString(name + "\n")
 	}
-	listed := carbonio.Listing(accounts...)
+	listed := carbonio.JSONListing(accounts...)
 	host := checks.Host{Zextras: func(_ context.Context, _ string, args ...string) (string, error) {
 		switch {
 		case args[0] == "--json":

@@ -17,7 +17,7 @@ type plainTarget = checks.Target[checks.NoParams]
 func mayReplicate(scope checks.Scope) bool {
 	topology := scope.Topology
 	return topology.Inventory == nil ||
-		len(topology.With(platform.Mailstore)) > 1 && len(topology.With(platform.Kafka)) > 0
+		len(topology.NodesWith(platform.ComponentMailstore)) > 1 && len(topology.NodesWith(platform.ComponentKafka)) > 0
 }
 
 // platformWideTarget returns a Targets function for a thing that all mailstores share, such as the licence.
@@ -32,7 +32,7 @@ func platformWideTarget(name string) func(checks.Scope, checks.Host) ([]plainTar
 
 // replicaSubcommand returns the subcommand of the carbonio tool that manages replicas on the local node's release.
 func replicaSubcommand(scope checks.Scope) string {
-	if scope.Self().Release.Before(platform.R25_9) {
+	if scope.Self().Release.Before(platform.Release25_9) {
 		return "ha"
 	}
 	return "MailReplica"
@@ -75,7 +75,7 @@ func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accounts
 
 	params := accountsParams{Command: replicaSubcommand(scope), MaxLag: maxLagSetting.Value(scope)}
 	if scope.Topology.Inventory != nil {
-		params.Mailstores = xslices.Map(scope.Topology.With(platform.Mailstore), func(n platform.Node) string {
+		params.Mailstores = xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(n platform.Node) string {
 			return n.Name
 		})
 	}
@@ -83,7 +83,7 @@ func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accounts
 	mailstore := scope.Self().Node
 	if requested := mailstoreSetting.Value(scope); requested != "" {
 		candidates := params.Mailstores
-		if len(candidates) == 0 && platform.ValidFQDN(requested) {
+		if len(candidates) == 0 && platform.IsValidFQDN(requested) {
 			candidates = []string{requested}
 		}
 

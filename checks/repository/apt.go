@@ -259,7 +259,7 @@ func splitSignedBy(signedBy string) []string {
 
 // unfoldEmbeddedKey returns a key from a deb822 field without the indentation, and with "." turned into blank lines.
 func unfoldEmbeddedKey(signedBy string) string {
-	lines := xslices.Map(strings.Split(signedBy, "\n"), text.Trim)
+	lines := xslices.Map(strings.Split(signedBy, "\n"), text.TrimBlanks)
 	for i, line := range lines {
 		if line == "." {
 			lines[i] = ""

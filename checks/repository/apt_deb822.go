@@ -14,7 +14,7 @@ func parseDeb822(content string) []repoEntry {
 
 	var entries []repoEntry
 	linesConsumed := 0
-	for rest := uncommented + "\n"; text.Trim(rest) != "" && len(entries) <= maxEntriesPerFile; {
+	for rest := uncommented + "\n"; text.TrimBlanks(rest) != "" && len(entries) <= maxEntriesPerFile; {
 		fields, remainder, ok := scanStanza(rest)
 		stanza := rest[:len(rest)-len(remainder)]
 
@@ -57,7 +57,7 @@ func scanStanza(content string) (fields map[string]string, rest string, ok bool)
 	var valueStart int
 	endField := func(end int) {
 		if valueStart > 0 {
-			fields[strings.ToLower(name)] = text.Trim(content[valueStart:end])
+			fields[strings.ToLower(name)] = text.TrimBlanks(content[valueStart:end])
 		}
 	}
 
@@ -70,7 +70,7 @@ func scanStanza(content string) (fields map[string]string, rest string, ok bool)
 			if colon < 0 {
 				return fields, "", false
 			}
-			name = text.Trim(content[pos : pos+colon])
+			name = text.TrimBlanks(content[pos : pos+colon])
 			valueStart = skipToFieldValue(content, pos+colon+1)
 			pos = valueStart
 		}

@@ -52,7 +52,7 @@ func parseListLine(line string) repoEntry {
 	}
 
 	entryType := line[:typeEnd]
-	if strings.HasPrefix(entryType, text.Mark) {
+	if strings.HasPrefix(entryType, text.ByteOrderMark) {
 		return repoEntry{Problem: problemByteOrderMark}
 	}
 	if entryType == line || entryType != "deb" && entryType != "deb-src" {

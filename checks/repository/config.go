@@ -30,9 +30,9 @@ type configReport struct {
 
 // A configError is an error in the configuration that makes the package manager exit.
 type configError struct {
-	Message string    `json:"words"`
-	Path    string    `json:"path,omitempty"`
-	Flaw    text.Flaw `json:"flaw,omitzero"`
+	Message string               `json:"words"`
+	Path    string               `json:"path,omitempty"`
+	Flaw    text.EncodingProblem `json:"flaw,omitzero"`
 	// LacksSemicolon is set if a line in apt's configuration does not end with a semicolon.
 	LacksSemicolon bool `json:"unended,omitempty"`
 }
@@ -171,7 +171,7 @@ func (r *configReport) recordAptFlaws(host checks.Host) {
 	for _, file := range files {
 		// The error is ignored, because apt itself reports the files that it may not read.
 		content, _ := host.ReadFile(file)
-		if flaw := findConfigFlaw(content); flaw != (text.Flaw{}) {
+		if flaw := findConfigFlaw(content); flaw != (text.EncodingProblem{}) {
 			r.Flawed = appendUniqueCapped(r.Flawed, sourceFile{Path: file, Flaw: flaw})
 		}
 	}

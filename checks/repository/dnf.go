@@ -24,7 +24,7 @@ type iniSection struct {
 func parseINI(content string) (sections []iniSection, problem entryProblem, problemLine int) {
 	parser := iniParser{indexByID: map[string]int{}}
 
-	for i, line := range strings.Split(text.CutMark(content), "\n") {
+	for i, line := range strings.Split(text.TrimByteOrderMark(content), "\n") {
 		if problem = parser.parseLine(line, i+1); problem != "" {
 			problemLine = i + 1
 			break

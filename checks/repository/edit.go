@@ -40,7 +40,7 @@ func formatCommand(format string, args ...any) string {
 			value, allowed = string(arg), safeQuotedCharacters
 		}
 
-		if strings.Trim(value, allowed) != "" || strings.Contains(value, platform.Redacted) {
+		if strings.Trim(value, allowed) != "" || strings.Contains(value, platform.RedactionMarker) {
 			return ""
 		}
 	}
@@ -54,7 +54,7 @@ func sedLiteral(s string) string {
 	resemblesScript := strings.ContainsAny(s, "`;|\n")
 
 	var pattern strings.Builder
-	for _, r := range strings.ReplaceAll(s, platform.Redacted, "…") {
+	for _, r := range strings.ReplaceAll(s, platform.RedactionMarker, "…") {
 		switch {
 		case r == '…', r == utf8.RuneError:
 			pattern.WriteString(".*")
@@ -147,8 +147,8 @@ func disableFileCommand(file string) string {
 }
 
 // removeFlawCommand returns a command that removes a flaw from every line of a file, because no line needs it.
-func removeFlawCommand(file string, flaw text.Flaw) string {
-	command := flaw.Mend(file)
+func removeFlawCommand(file string, flaw text.EncodingProblem) string {
+	command := flaw.FixCommand(file)
 	if command == "" {
 		return ""
 	}

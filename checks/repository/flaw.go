@@ -15,24 +15,24 @@ var judgedDeb822Fields = []string{
 
 // findSourceFlaw returns the first invisible character or encoding problem that changes how the package manager reads
 // a source file. It ignores a flaw in a comment, a description or a disabled entry.
-func findSourceFlaw(file, content string) text.Flaw {
-	if flaw, _ := text.Encoding(content); flaw.Encoding != "" {
+func findSourceFlaw(file, content string) text.EncodingProblem {
+	if flaw, _ := text.FindFileEncodingProblem(content); flaw.Encoding != "" {
 		return flaw
 	}
 	if isRepoFile(file) {
-		content = text.CutMark(content)
+		content = text.TrimByteOrderMark(content)
 	}
 
 	// If the lines end with carriage returns alone, the package manager reads the whole file as one line.
-	if trimmed := text.Trim(content); strings.Contains(trimmed, "\r") && !strings.Contains(trimmed, "\n") {
-		flaw, _ := text.InLine(1, trimmed)
+	if trimmed := text.TrimBlanks(content); strings.Contains(trimmed, "\r") && !strings.Contains(trimmed, "\n") {
+		flaw, _ := text.FindProblemInLine(1, trimmed)
 		return flaw
 	}
 
 	entries := parseSourceFile(file, content)
 	for i, line := range strings.Split(content, "\n") {
 		line = cutSourceComment(file, line)
-		flaw, found := text.InLine(i+1, line)
+		flaw, found := text.FindProblemInLine(i+1, line)
 		if !found || len(entries) == 0 || text.IsBlank(flaw.Char) {
 			continue
 		}
@@ -44,7 +44,7 @@ func findSourceFlaw(file, content string) text.Flaw {
 			return flaw
 		}
 	}
-	return text.Flaw{}
+	return text.EncodingProblem{}
 }
 
 // entryIndexForLine returns the index of the entry that contains a line. The entries must be from one file.
@@ -67,19 +67,19 @@ func cutSourceComment(file, line string) string {
 // isSignificantLine reports whether a line, as a person sees it, holds a setting that is judged.
 // It is also true for a line that only appears to be a comment, because a flaw precedes its "#".
 func isSignificantLine(file, line string) bool {
-	line = text.Trim(text.Clean(line))
+	line = text.TrimBlanks(text.ReplaceOddCharacters(line))
 	option, _, _ := strings.Cut(line, "=")
 	field, _, _ := strings.Cut(strings.ToLower(line), ":")
 
 	return isOneLineList(file) || strings.HasPrefix(line, "#") || strings.HasPrefix(line, "http") ||
-		slices.Contains(judgedRepoOptions, text.Trim(option)) || slices.Contains(judgedDeb822Fields, text.Trim(field))
+		slices.Contains(judgedRepoOptions, text.TrimBlanks(option)) || slices.Contains(judgedDeb822Fields, text.TrimBlanks(field))
 }
 
 // markFlawedEntries sets problemTextFlaw on those of the entries that the file's flaw affects.
 // A flaw without a line number, such as a wrong encoding, affects all of the file's entries.
 func (f sourceFile) markFlawedEntries(entries []repoEntry) {
 	first := slices.IndexFunc(entries, func(entry repoEntry) bool { return entry.File == f.Path })
-	if first < 0 || f.Flaw == (text.Flaw{}) {
+	if first < 0 || f.Flaw == (text.EncodingProblem{}) {
 		return
 	}
 
@@ -103,14 +103,14 @@ var (
 
 // findConfigFlaw returns a configuration file's wrong encoding, or its first invisible character outside quotes and
 // comments.
-func findConfigFlaw(content string) text.Flaw {
-	if flaw, found := text.Encoding(content); found {
+func findConfigFlaw(content string) text.EncodingProblem {
+	if flaw, found := text.FindFileEncodingProblem(content); found {
 		return flaw
 	}
 
 	blanked := quoteOrCommentPattern.ReplaceAllStringFunc(content, func(match string) string {
 		return nonNewlinePattern.ReplaceAllString(match, " ")
 	})
-	flaw, _ := text.Find(blanked)
+	flaw, _ := text.FindProblem(blanked)
 	return flaw
 }

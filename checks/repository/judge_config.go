@@ -82,7 +82,7 @@ func (n nodeSources) judgeConfigError(target string, configErr configError) chec
 			WithRemedy(n.automaticRemedy(addSemicolon, file))
 	}
 
-	if configErr.Flaw != (text.Flaw{}) {
+	if configErr.Flaw != (text.EncodingProblem{}) {
 		return syntaxCheck.Fail(n, target, "it has %s, and %s ends with an error", configErr.Flaw.String(), manager).
 			WithEvidence(manager, "%s", configErr.Message).
 			WithRemedy(n.automaticRemedy(removeFlawCommand(file, configErr.Flaw), file))

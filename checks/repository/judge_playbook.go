@@ -38,7 +38,7 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 	nodes = xslices.Filter(nodes, func(n nodeSources) bool {
 		runsPlaybook := isUpgrade || n.node.Phase == checks.Preinstall
 		return n.isFullyObserved() && n.isUbuntuOrRHEL() && runsPlaybook &&
-			cmp.Or(scope.Upgrade, n.node.Release).Requires(platform.OneRepository)
+			cmp.Or(scope.Upgrade, n.node.Release).Requires(platform.GateOneRepository)
 	})
 
 	var failures []checks.Finding

@@ -23,7 +23,7 @@ func (n nodeSources) judgeSuites() []checks.Finding {
 			Got("%s", n.osRelease).
 			Want("%s", want).
 			WithRemedy(checks.Advise("reinstall the node with " + want)).
-			WithSources(platform.Requirements).
+			WithSources(platform.SourceManualRequirements).
 			CausedBy(checks.OSRef(n.Vantage))
 		return []checks.Finding{finding}
 

@@ -130,7 +130,7 @@ func (n nodeSources) findFileProblem(file sourceFile) (rejectedList, bool) {
 	if rejected, ok := n.rejectionForFile(file.Path); ok {
 		return rejected, true
 	}
-	return rejectedList{Path: file.Path, Code: problemTextFlaw, Flaw: file.Flaw}, file.Flaw != text.Flaw{}
+	return rejectedList{Path: file.Path, Code: problemTextFlaw, Flaw: file.Flaw}, file.Flaw != text.EncodingProblem{}
 }
 
 // rejectionForEntry returns the rejection that the probe recorded for a faulty entry, or one made from the entry.
@@ -154,7 +154,7 @@ func (n nodeSources) judgeRejection(rejected rejectedList) checks.Finding {
 	if rejected.Code.isUndecided() {
 		return syntaxCheck.Unknown(n, target, "%s", message).Got("%s", truncateQuote(rejected.Raw))
 	}
-	if rejected.Flaw != (text.Flaw{}) {
+	if rejected.Flaw != (text.EncodingProblem{}) {
 		message = problemTextFlaw.describe(rejected.Flaw.String())
 	}
 
@@ -191,7 +191,7 @@ func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected reject
 		rejected.Code != problemConflictingOptions && rejected.Code != problemNotRead
 
 	switch {
-	case rejected.Flaw != text.Flaw{}:
+	case rejected.Flaw != text.EncodingProblem{}:
 		return finding.WithRemedy(n.automaticRemedy(removeFlawCommand(file, rejected.Flaw), file))
 
 	case rejected.Code == problemNoMethod:
@@ -292,7 +292,7 @@ var (
 // repairListLine returns a one-line entry without the mistakes that come from copying it from a web page.
 // It returns "" if it changed nothing, or if apt would still reject the line.
 func repairListLine(raw string) string {
-	line := strings.Join(text.Fields(text.Clean(raw)), " ")
+	line := strings.Join(text.Fields(text.ReplaceOddCharacters(raw)), " ")
 	line = noBlankBeforeOptionsPattern.ReplaceAllString(line, "$1 [")
 	if strings.Count(line, "[") == 1 && !strings.Contains(line, "]") {
 		line = strings.Replace(line, " http", "] http", 1)

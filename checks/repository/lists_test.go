@@ -342,13 +342,13 @@ func TestRemediesFollowTheFamily(t *testing.T) {
 // An unobserved node in the inventory makes the channel comparison unknown, unless only one node was observed.
 func TestUnobservedNodes(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{zextrasList: jammyLine, pgdgList: jammyPGDG, "usr/share/keyrings/zextras.gpg": binary, "usr/share/keyrings/postgres.gpg": binary})
-	sc := checkstest.Scope(checkstest.Node("db1.example.com", "10.0.0.1", platform.Database), checkstest.Node("db2.example.com", "10.0.0.2", platform.Mailstore), checkstest.Node("db3.example.com", "10.0.0.3", platform.Proxy))
+	sc := checkstest.Scope(checkstest.Node("db1.example.com", "10.0.0.1", platform.ComponentDatabase), checkstest.Node("db2.example.com", "10.0.0.2", platform.ComponentMailstore), checkstest.Node("db3.example.com", "10.0.0.3", platform.ComponentProxy))
 	var all []checks.Observation
 	sc.Vantages = nil
 
 	for _, n := range sc.Topology.Nodes {
-		sc.Vantages = append(sc.Vantages, checks.Vantage{Node: n.Name, Phase: checks.Preinstall, Release: platform.R26_6, OS: jammy})
-		one := checks.Scope{Topology: sc.Topology, Release: platform.R26_6, Vantages: sc.Vantages[len(sc.Vantages)-1:]}
+		sc.Vantages = append(sc.Vantages, checks.Vantage{Node: n.Name, Phase: checks.Preinstall, Release: platform.Release26_6, OS: jammy})
+		one := checks.Scope{Topology: sc.Topology, Release: platform.Release26_6, Vantages: sc.Vantages[len(sc.Vantages)-1:]}
 		all = append(all, checkstest.Observe(t, Module, one, checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})...)
 	}
 

@@ -44,9 +44,9 @@ type sourcesData struct {
 type sourceFile struct {
 	Path string `json:"path"`
 	// Text is the file's content without its comments and secrets (see stripSecrets).
-	Text    string            `json:"text,omitempty"`
-	ReadErr checks.ProbeError `json:"unseen,omitzero"`
-	Flaw    text.Flaw         `json:"flaw,omitzero"`
+	Text    string               `json:"text,omitempty"`
+	ReadErr checks.ProbeError    `json:"unseen,omitzero"`
+	Flaw    text.EncodingProblem `json:"flaw,omitzero"`
 }
 
 const (
@@ -133,7 +133,7 @@ func (d *sourcesData) readDNFSettings(host checks.Host) error {
 	if errors.Is(confErr, fs.ErrNotExist) {
 		confErr = nil
 	}
-	if flaw := findConfigFlaw(text.CutMark(conf)); flaw != (text.Flaw{}) {
+	if flaw := findConfigFlaw(text.TrimByteOrderMark(conf)); flaw != (text.EncodingProblem{}) {
 		d.DNFConfig.Flawed = []sourceFile{{Path: dnfConfPath, Flaw: flaw}}
 	}
 
@@ -201,8 +201,8 @@ func readSourceFile(host checks.Host, filePath string) (file sourceFile, content
 	// A file in another encoding is decoded first. Otherwise its comments and secrets would not be recognised.
 	decoded := content
 	if file.Flaw.Line == 0 && file.Flaw.Encoding != "" {
-		if decoded = text.Decode(content); strings.Contains(decoded, "\x00") {
-			decoded = platform.Redacted
+		if decoded = text.DecodeToUTF8(content); strings.Contains(decoded, "\x00") {
+			decoded = platform.RedactionMarker
 		}
 	}
 

@@ -28,7 +28,7 @@ func packageSystemFor(node checks.Vantage) packageSystem {
 	switch node.OS.Family() {
 	case "ubuntu":
 		codenames := []string{"jammy", "noble"}
-		if node.Release.Before(platform.R25_6) {
+		if node.Release.Before(platform.Release25_6) {
 			codenames = []string{"focal", "jammy"}
 		}
 		return packageSystem{

@@ -157,7 +157,7 @@ func TestRepairListLine(t *testing.T) {
 }
 
 func TestCommandsQuoteNothingUnsafe(t *testing.T) {
-	assert.Empty(t, formatCommand("'%s'", quotedListLine("deb https://"+platform.Redacted+"@a/ noble main")))
+	assert.Empty(t, formatCommand("'%s'", quotedListLine("deb https://"+platform.RedactionMarker+"@a/ noble main")))
 	assert.Equal(t, `\x61\x3b\x62`, sedLiteral("a;b"))
 	assert.Empty(t, keyFilePath("file:///etc/pki/key-$releasever"))
 }

@@ -25,7 +25,7 @@ func TestPlaybookURLsOfDNF(t *testing.T) {
 		{"https://mirror.example.com/release/rhel9", checks.Health, false}, // No playbook is about to run on an installed node.
 	} {
 		s := singleNodeScope(checks.OS{ID: "rhel", Version: "9.4"})
-		s.Vantages[0].Release, s.Vantages[0].Phase = platform.R26_9, c.phase
+		s.Vantages[0].Release, s.Vantages[0].Phase = platform.Release26_9, c.phase
 		files := checkstest.FakeFiles(map[string]string{"etc/yum.repos.d/zextras.repo": "[zextras]\nbaseurl=" + c.baseurl + "\n"})
 		all := checkstest.ObserveAndJudge(t, Module, s, checks.Host{Files: files, Run: checkstest.FakeCommands(nil), Machine: checkstest.FakeMachine{}})
 		assert.Equal(t, c.stops, slices.ContainsFunc(all, func(f checks.Finding) bool { return f.Check == mixedCheck && f.Status == checks.Fail }), c)

@@ -28,8 +28,8 @@ type rejectedList struct {
 	// ConflictsWith is the location of an earlier entry that sets other options for the same URL and suite.
 	ConflictsWith string `json:"rival,omitempty"`
 	// AptMessage is the error that apt itself printed.
-	AptMessage string    `json:"apt,omitempty"`
-	Flaw       text.Flaw `json:"flaw,omitzero"`
+	AptMessage string               `json:"apt,omitempty"`
+	Flaw       text.EncodingProblem `json:"flaw,omitzero"`
 }
 
 // An aptReport is the result of "apt-get update --print-uris". Its errors are in sourcesData.Rejected.
@@ -120,7 +120,7 @@ func newRejectedList(entry repoEntry) rejectedList {
 
 // withFlaw returns r with its file's flaw as the cause, unless the flaw is in another one-line entry.
 // Text in a wrong encoding is dropped, because secrets in it cannot be recognised.
-func (r rejectedList) withFlaw(flaw text.Flaw) rejectedList {
+func (r rejectedList) withFlaw(flaw text.EncodingProblem) rejectedList {
 	if flaw.Line == 0 || flaw.Line == r.Line || strings.HasSuffix(r.Path, ".sources") {
 		r.Flaw = flaw
 	}

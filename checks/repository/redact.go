@@ -19,7 +19,7 @@ func stripSecrets(file, content string) string {
 
 	for i, line := range lines {
 		// start is the position after a byte order mark, if the line has one.
-		start := len(line) - len(text.CutMark(line))
+		start := len(line) - len(text.TrimByteOrderMark(line))
 		isComment := strings.HasPrefix(line[start:], "#") || isRepoFile(file) && strings.HasPrefix(line[start:], ";")
 
 		switch {
@@ -53,7 +53,7 @@ func redactRepoLine(line string, keepContinuation bool) (string, bool) {
 		// The usual mark for redacted text has square brackets, which would begin a section here.
 		return " …", false
 	case isOption && !slices.Contains(judgedRepoOptions, strings.TrimRight(name, " \t")):
-		return name + "=" + platform.Redacted, false
+		return name + "=" + platform.RedactionMarker, false
 	}
 	return line, true
 }

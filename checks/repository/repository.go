@@ -45,8 +45,8 @@ var fileCheck = &checks.Check{
 		"apt list 2>/dev/null | grep -c ^carbonio   # RHEL: dnf list available",
 	Remedy: checks.Advise("configure the repository as the manual says under Preliminaries, Repositories"),
 	Sources: []platform.Source{
-		platform.ScenarioHA, repositoriesManualSection,
-		platform.Installer.On("set-zextras-repos"),
+		platform.SourceManualScenarioHA, repositoriesManualSection,
+		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
 	},
 	Probes: allProbes,
 }
@@ -58,7 +58,7 @@ var syntaxCheck = &checks.Check{
 		"malformed file, and both ignore a disabled entry: Carbonio is not found.",
 	Manual:  "apt-get update --print-uris; apt-cache policy   # RHEL: dnf repolist -v zextras",
 	Remedy:  checks.Advise("write the entry as the manual says under Preliminaries, Repositories: for Ubuntu in zextras.list, for RHEL in zextras.repo"),
-	Sources: []platform.Source{repositoriesManualSection, platform.ManPages.On("sources.list(5), dnf.conf(5)")},
+	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("sources.list(5), dnf.conf(5)")},
 	Needs:   []*checks.Check{fileCheck},
 	Probes:  allProbes,
 }
@@ -71,7 +71,7 @@ var suiteCheck = &checks.Check{
 	Manual: ". /etc/os-release; echo $VERSION_CODENAME $VERSION_ID\n" +
 		"grep -rE 'zextras' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null",
 	Remedy:  checks.Advise("put the codename of this system (Ubuntu), or rhel8 or rhel9 (RHEL), in the repository's entry"),
-	Sources: []platform.Source{repositoriesManualSection, platform.Requirements},
+	Sources: []platform.Source{repositoriesManualSection, platform.SourceManualRequirements},
 	Probes:  allProbes,
 	Lines:   true,
 }
@@ -83,7 +83,7 @@ var channelCheck = &checks.Check{
 		"production.",
 	Manual:  "grep -rhoE 'repo\\.zextras\\.io/[a-z]+' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null | sort -u",
 	Remedy:  checks.Advise("for production, replace rc with release in the repository's URL on every node, then run apt update (RHEL: dnf makecache)"),
-	Sources: []platform.Source{repositoriesManualSection.On("the channels"), platform.ScenarioHA},
+	Sources: []platform.Source{repositoriesManualSection.WithDetail("the channels"), platform.SourceManualScenarioHA},
 	Probes:  allProbes,
 	Lines:   true,
 }
@@ -95,7 +95,7 @@ var keyCheck = &checks.Check{
 		"format, apt ignores the repository.",
 	Manual:  "ls -lL /usr/share/keyrings/zextras.gpg\ngpg --show-keys /usr/share/keyrings/zextras.gpg",
 	Remedy:  checks.RunHere(downloadKeyCommand(zextrasKeyURL, zextrasKeyringPath, true)),
-	Sources: []platform.Source{repositoriesManualSection, platform.ManPages.On("apt-key(8)")},
+	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("apt-key(8)")},
 	Probes:  allProbes,
 	Lines:   true,
 }
@@ -107,8 +107,8 @@ var pgdgCheck = &checks.Check{
 		"repository itself; a manual installation fails without it.",
 	Manual:     "apt-cache policy postgresql-16\ndnf -q module list --enabled postgresql   # RHEL: none",
 	Remedy:     checks.Advise("configure apt.postgresql.org (Ubuntu), or install pgdg-redhat-repo and run dnf -qy module disable postgresql (RHEL), as the manual says under Preliminaries"),
-	Sources:    []platform.Source{platform.Preliminaries.On("PostgreSQL"), platform.Installer.On("set-repos")},
-	Components: []platform.Component{platform.Database, platform.DBConnector, platform.Chats},
+	Sources:    []platform.Source{platform.SourceManualPreliminaries.WithDetail("PostgreSQL"), platform.SourceInstallPlaybook.WithDetail("set-repos")},
+	Components: []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector, platform.ComponentChats},
 	Probes:     allProbes,
 }
 
@@ -120,11 +120,11 @@ var mixedCheck = &checks.Check{
 		"all nodes have one and the same URL; they count only those with zextras in them.",
 	Manual:  "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
 	Remedy:  checks.Advise("keep one entry for Carbonio on each node, with one URL, the same on all of them"),
-	Sources: []platform.Source{platform.ScenarioHA, platform.InstallerGates, platform.UpgradeGates, platform.Policy},
+	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceInstallPlaybookGates, platform.SourceUpgradePlaybookGates, platform.SourcePolicy},
 	Probes:  allProbes,
 }
 
-var repositoriesManualSection = platform.Preliminaries.On("Repositories")
+var repositoriesManualSection = platform.SourceManualPreliminaries.WithDetail("Repositories")
 
 // These are the URLs, paths and entries that the Carbonio manual uses to configure the repositories.
 const (

@@ -26,8 +26,8 @@ const (
 
 func singleNodeScope(os checks.OS) checks.Scope {
 	return checks.Scope{
-		Release:  platform.R26_6,
-		Vantages: []checks.Vantage{{Node: "db1.example.com", Phase: checks.Preinstall, Release: platform.R26_6, OS: os}},
+		Release:  platform.Release26_6,
+		Vantages: []checks.Vantage{{Node: "db1.example.com", Phase: checks.Preinstall, Release: platform.Release26_6, OS: os}},
 	}
 }
 

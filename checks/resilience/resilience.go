@@ -31,8 +31,8 @@ var toleranceCheck = &checks.Check{
 		"carbonio-check kafka postgres directory mesh   # bring back what is down, and let what is behind catch up, before the node named here is restarted, upgraded or switched off",
 	),
 	Sources: []platform.Source{
-		platform.ScenarioHA,
-		platform.Cluster.On("patroni.config.yaml.j2: the mesh decides who leads; server.properties.j2: min.isr 2 of 2 replicas"),
+		platform.SourceManualScenarioHA,
+		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml.j2: the mesh decides who leads; server.properties.j2: min.isr 2 of 2 replicas"),
 	},
 	Phases: []checks.Phase{checks.Health},
 }
@@ -46,6 +46,6 @@ var orderCheck = &checks.Check{
 		"be down together take a service with them.",
 	Manual:  "carbonio-check resilience     # after each restart, before the next",
 	Remedy:  checks.Run("carbonio-check kafka postgres directory mesh   # bring back what is down first"),
-	Sources: []platform.Source{platform.ScenarioHA},
+	Sources: []platform.Source{platform.SourceManualScenarioHA},
 	Phases:  []checks.Phase{checks.Health},
 }

@@ -22,7 +22,7 @@ const svc1, svc2, svc3 = "svc1.example.com", "svc2.example.com", "svc3.example.c
 
 // These checks stand in for the tolerance checks of the other modules.
 var (
-	kafkaTolerance     = &checks.Check{ID: "kafka.tolerance", Clusters: true, Components: []platform.Component{platform.Kafka}}
+	kafkaTolerance     = &checks.Check{ID: "kafka.tolerance", Clusters: true, Components: []platform.Component{platform.ComponentKafka}}
 	postgresTolerance  = &checks.Check{ID: "postgres.tolerance", Clusters: true}
 	directoryTolerance = &checks.Check{ID: "directory.tolerance", Clusters: true}
 	meshTolerance      = &checks.Check{ID: "mesh.tolerance", Clusters: true}
@@ -118,9 +118,9 @@ func toleranceFindings(scope checks.Scope, findings []checks.Finding, clusters [
 // Nodes share a restart round if each component keeps one node. No order is given while a node is down.
 func TestOrder(t *testing.T) {
 	scope := checks.Scope{Topology: platform.Topology{Inventory: &platform.Inventory{}, Nodes: []platform.Node{
-		checkstest.Node(svc1, "", platform.Kafka, platform.Mesh), checkstest.Node(svc2, "", platform.Kafka, platform.Mesh), checkstest.Node(svc3, "", platform.Kafka, platform.Mesh),
-		checkstest.Node(mbox1, "", platform.Mailstore), checkstest.Node("mbox2.example.com", "", platform.Mailstore),
-		checkstest.Node("mta1.example.com", "", platform.MTA), checkstest.Node("mta2.example.com", "", platform.MTA), checkstest.Node("docs1.example.com", "", platform.Docs),
+		checkstest.Node(svc1, "", platform.ComponentKafka, platform.ComponentMesh), checkstest.Node(svc2, "", platform.ComponentKafka, platform.ComponentMesh), checkstest.Node(svc3, "", platform.ComponentKafka, platform.ComponentMesh),
+		checkstest.Node(mbox1, "", platform.ComponentMailstore), checkstest.Node("mbox2.example.com", "", platform.ComponentMailstore),
+		checkstest.Node("mta1.example.com", "", platform.ComponentMTA), checkstest.Node("mta2.example.com", "", platform.ComponentMTA), checkstest.Node("docs1.example.com", "", platform.ComponentDocs),
 	}}}
 	orderFinding := func(clusters []checks.Cluster) checks.Finding {
 		all := concludeResilience(scope, nil, clusters)
@@ -173,7 +173,7 @@ func TestConclude(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{
-				checkstest.Node(svc1, "", platform.Kafka), checkstest.Node(svc2, "", platform.Kafka), checkstest.Node(svc3, "", platform.Kafka),
+				checkstest.Node(svc1, "", platform.ComponentKafka), checkstest.Node(svc2, "", platform.ComponentKafka), checkstest.Node(svc3, "", platform.ComponentKafka),
 			}}}
 			got := toleranceFindings(scope, c.findings, c.clusters)
 			checkstest.RequireValidFindings(t, Module, got, nil)
@@ -217,7 +217,7 @@ func TestStoppedStatus(t *testing.T) {
 // A cluster without members, or one that its module could not observe, is not reported as stopped.
 func TestAClusterWithoutMembersHasNotStopped(t *testing.T) {
 	require.Empty(t, toleranceFindings(checks.Scope{}, nil, []checks.Cluster{{Check: meshTolerance, Service: "mesh", Needs: 1}}))
-	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(mbox1, "", platform.Mailstore)}}}
+	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(mbox1, "", platform.ComponentMailstore)}}}
 	for _, f := range toleranceFindings(scope, findingsWithStatus(meshTolerance, checks.Unknown), nil) {
 		require.Equal(t, checks.Unknown, f.Status, f.Message)
 	}
@@ -225,7 +225,7 @@ func TestAClusterWithoutMembersHasNotStopped(t *testing.T) {
 
 // If a module fails and returns no cluster, the failure tolerance of its nodes is unknown.
 func TestFailedWithoutACluster(t *testing.T) {
-	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(svc1, "", platform.Kafka)}}}
+	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(svc1, "", platform.ComponentKafka)}}}
 	for _, f := range toleranceFindings(scope, findingsWithStatus(kafkaTolerance, checks.Fail), referenceClusters()[4:5]) {
 		if f.Target != svc2 {
 			require.Equal(t, checks.Unknown, f.Status, f.Message)

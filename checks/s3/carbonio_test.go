@@ -24,14 +24,14 @@ func TestParseBuckets(t *testing.T) {
 		want    []carbonioBucket
 		secrets []string
 	}{
-		"text":                          {carbonio.Says("carbonio/buckets-as-text"), both, key},
-		"JSON":                          {carbonio.Says("carbonio/buckets-with-backup"), both, append(key, key...)},
-		"words before":                  {"Loading\n" + carbonio.Says("carbonio/buckets"), both[:1], key},
-		"none":                          {carbonio.Listing(), nil, nil},
+		"text":                          {carbonio.Output("carbonio/buckets-as-text"), both, key},
+		"JSON":                          {carbonio.Output("carbonio/buckets-with-backup"), both, append(key, key...)},
+		"words before":                  {"Loading\n" + carbonio.Output("carbonio/buckets"), both[:1], key},
+		"none":                          {carbonio.JSONListing(), nil, nil},
 		"nothing":                       {"", nil, nil},
 		"words that are no listing":     {"Unable to connect\n", nil, nil},
-		"an error in JSON":              {carbonio.Says("carbonio/refused"), nil, nil},
-		"a command for a UUID, in JSON": {carbonio.Says("carbonio/buckets", sampleUUID, "$(reboot)"), nil, key},
+		"an error in JSON":              {carbonio.Output("carbonio/refused"), nil, nil},
+		"a command for a UUID, in JSON": {carbonio.Output("carbonio/buckets", sampleUUID, "$(reboot)"), nil, key},
 		"a command for a UUID":          {"bucketName hsm\nuuid $(reboot)\n", nil, nil},
 	} {
 		got, secrets, err := parseBucketList(c.text)
@@ -44,19 +44,19 @@ func TestParseBuckets(t *testing.T) {
 
 func TestParseVolumes(t *testing.T) {
 	for current, want := range map[string]bool{"true": true, `"true"`: true, "1": true, "false": false, "0": false} {
-		got, err := parseVolumes(carbonio.Says("carbonio/volumes", `"isCurrent":true`, `"isCurrent":`+current))
+		got, err := parseVolumes(carbonio.Output("carbonio/volumes", `"isCurrent":true`, `"isCurrent":`+current))
 		require.NoError(t, err)
 		require.Equal(t, []primaryVolume{{Name: "centralized-ha", Current: &want, Centralized: new(true), Store: "S3"}}, got, current)
 	}
-	for _, text := range []string{"", "primaries\n  name message1", carbonio.Says("carbonio/empty"), carbonio.Says("carbonio/volumes", "primaries", "others")} {
+	for _, text := range []string{"", "primaries\n  name message1", carbonio.Output("carbonio/empty"), carbonio.Output("carbonio/volumes", "primaries", "others")} {
 		_, err := parseVolumes(text)
 		require.Error(t, err, text)
 	}
 }
 
 func FuzzParseCarbonio(f *testing.F) {
-	f.Add(carbonio.Says("carbonio/buckets-as-text"))
-	f.Add(carbonio.Says("carbonio/buckets"))
+	f.Add(carbonio.Output("carbonio/buckets-as-text"))
+	f.Add(carbonio.Output("carbonio/buckets"))
 	f.Add(`[[[[{"primaries":{"name":{}}}]]]]`)
 	f.Fuzz(func(t *testing.T, text string) {
 		buckets, _, _ := parseBucketList(text)
@@ -84,8 +84,8 @@ func TestObserveCarbonio(t *testing.T) {
 		test = "carbonio core testS3Connection " + sampleUUID
 		vols = "carbonio --json powerstore getAllVolumes"
 	)
-	listing, ok := carbonio.Says("carbonio/buckets", "carbonio-ha", "hsm", "powerstore", "other"), carbonio.Says("carbonio/connection-ok")
-	volumes := carbonio.Says("carbonio/volumes")
+	listing, ok := carbonio.Output("carbonio/buckets", "carbonio-ha", "hsm", "powerstore", "other"), carbonio.Output("carbonio/connection-ok")
+	volumes := carbonio.Output("carbonio/volumes")
 	for name, c := range map[string]struct {
 		host  checks.Host
 		want  string // The probe's expected data, as JSON.

@@ -52,9 +52,9 @@ func verdictToFinding(check *checks.Check, result benchmarkResult, run s3bench.R
 
 	var finding checks.Finding
 	switch {
-	case verdict.Verdict == s3bench.OK:
+	case verdict.Verdict == s3bench.VerdictOK:
 		finding = check.Pass(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).Want("%s", verdict.Want)
-	case verdict.Verdict == s3bench.Below:
+	case verdict.Verdict == s3bench.VerdictBelowPolicy:
 		finding = check.Fail(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).Want("%s", verdict.Want)
 	case run.Stopped != "":
 		finding = check.Unknown(result, target, "%s: the measurement ended early: %s", message, run.Stopped)

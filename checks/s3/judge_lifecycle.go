@@ -63,7 +63,7 @@ func (b bucketState) judgeLifecycle() checks.Finding {
 // See https://docs.aws.amazon.com/AmazonS3/latest/userguide/restoring-objects.html.
 func (b bucketState) inspectTieringRemedy() checks.Remedy {
 	for _, rule := range b.Rules {
-		if slices.ContainsFunc(rule.Moves, func(move store.Move) bool { return move.Class == "INTELLIGENT_TIERING" }) {
+		if slices.ContainsFunc(rule.Moves, func(move store.LifecycleTransition) bool { return move.Class == "INTELLIGENT_TIERING" }) {
 			return checks.Run(b.awsCommand() + " s3api list-bucket-intelligent-tiering-configurations --bucket " + b.Target.Ask.Bucket).
 				Then(checks.Advise("INTELLIGENT_TIERING is harmless if this lists no archive tier; otherwise:"))
 		}
@@ -81,7 +81,7 @@ const (
 )
 
 // assessRule returns a description of a lifecycle rule's actions, and how much they harm the mail that they apply to.
-func assessRule(rule store.Rule) (effect string, harm harmLevel) {
+func assessRule(rule store.LifecycleRule) (effect string, harm harmLevel) {
 	var actions []string
 	if rule.Deletes != "" {
 		actions = append(actions, "deletes "+describeRuleScope(rule)+" ("+rule.Deletes+")")
@@ -106,14 +106,14 @@ func assessRule(rule store.Rule) (effect string, harm harmLevel) {
 	if len(actions) == 0 {
 		return "only tidies up uploads and old versions", harmNone
 	}
-	if strings.HasPrefix(rule.Prefix, store.Root) {
+	if strings.HasPrefix(rule.Prefix, store.RootPrefix) {
 		harm = harmNone
 	}
 	return strings.Join(actions, ", "), harm
 }
 
 // describeRuleScope returns a phrase for the objects that a lifecycle rule applies to.
-func describeRuleScope(rule store.Rule) string {
+func describeRuleScope(rule store.LifecycleRule) string {
 	switch {
 	case rule.Prefix != "" && rule.Limited:
 		return "some objects below " + rule.Prefix
@@ -125,7 +125,7 @@ func describeRuleScope(rule store.Rule) string {
 	return "all objects"
 }
 
-func formatRuleName(rule store.Rule) string {
+func formatRuleName(rule store.LifecycleRule) string {
 	if rule.ID == "" {
 		return "a rule without an ID"
 	}

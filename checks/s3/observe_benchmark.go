@@ -28,7 +28,7 @@ func observeBenchmark(ctx context.Context, host checks.Host, target bucketTarget
 
 	result, err := s3bench.Run(ctx, client, s3bench.Config{}, nil)
 	if err != nil {
-		return benchmarkData{RunErr: err.Error(), Locked: errors.Is(err, s3bench.ErrLocked)}, ctx.Err()
+		return benchmarkData{RunErr: err.Error(), Locked: errors.Is(err, s3bench.ErrObjectLock)}, ctx.Err()
 	}
 	return benchmarkData{Result: &result}, ctx.Err()
 }

@@ -49,7 +49,7 @@ type bucketData struct {
 	// Lock is set if the bucket has object lock.
 	Lock bool `json:"lock,omitempty"`
 	// Rules are the bucket's enabled lifecycle rules.
-	Rules []store.Rule `json:"rules,omitempty"`
+	Rules []store.LifecycleRule `json:"rules,omitempty"`
 	// UnreadProperties names the bucket properties that could not be read.
 	UnreadProperties []string `json:"unread,omitempty"`
 	// Leftovers lists the objects that the probe wrote but could not delete.
@@ -131,7 +131,7 @@ func (s *bucketSession) runStep(ctx context.Context, name string, run stepFunc) 
 
 	mismatch, err := run(ctx)
 	storeErr, _ := errors.AsType[*store.Error](err)
-	isTransient := newStepOutcome(name, err).isServerError() || storeErr != nil && storeErr.Lost()
+	isTransient := newStepOutcome(name, err).isServerError() || storeErr != nil && storeErr.IsConnectionLost()
 	if isTransient && xtime.Sleep(ctx, retryDelay) {
 		mismatch, err = run(ctx)
 	}
@@ -163,7 +163,7 @@ func (s *bucketSession) runWithCleanup(ctx context.Context, write func(context.C
 
 // runReadOnlySteps lists the bucket and reads its properties. It reports whether it is safe to write to the bucket.
 func (s *bucketSession) runReadOnlySteps(ctx context.Context) bool {
-	listing := s.runStep(ctx, stepList, func(ctx context.Context) (string, error) { return "", s.client.Exists(ctx) })
+	listing := s.runStep(ctx, stepList, func(ctx context.Context) (string, error) { return "", s.client.VerifyAccess(ctx) })
 	if !listing.allowsFurtherSteps() {
 		return false
 	}
@@ -181,7 +181,7 @@ func (s *bucketSession) readProperties(ctx context.Context) {
 	if s.data.Versioning, err = s.client.Versioning(ctx); err != nil {
 		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyVersioning)
 	}
-	if s.data.Lock, err = s.client.Lock(ctx); err != nil {
+	if s.data.Lock, err = s.client.HasObjectLock(ctx); err != nil {
 		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyLock)
 	}
 	if s.data.Rules, err = s.client.Lifecycle(ctx); err != nil {
@@ -218,7 +218,7 @@ type plannedStep struct {
 // planWriteSteps returns the steps that write, read back and delete the test objects, in order.
 func (s *bucketSession) planWriteSteps() []plannedStep {
 	body := randomBytes(probeObjectSize)
-	var upload store.Upload
+	var upload store.MultipartUpload
 
 	return []plannedStep{
 		{stepPut, "", func(ctx context.Context) (string, error) { return "", s.putProbeObject(ctx, body) }},
@@ -235,7 +235,7 @@ func (s *bucketSession) planWriteSteps() []plannedStep {
 			_, err := s.namespace.UploadPart(ctx, upload, 1, bytes.NewReader(randomBytes(uploadPartSize)), uploadPartSize)
 			return "", err
 		}},
-		{stepAbortUpload, stepCreateUpload, func(ctx context.Context) (string, error) { return "", s.namespace.Abort(ctx, upload) }},
+		{stepAbortUpload, stepCreateUpload, func(ctx context.Context) (string, error) { return "", s.namespace.AbortMultipart(ctx, upload) }},
 		{stepCompleteUpload, stepCreateUpload, func(ctx context.Context) (string, error) { return s.verifyMultipart(ctx, body) }},
 
 		{stepDelete, "", func(ctx context.Context) (string, error) { return "", s.namespace.Delete(ctx, probeObject) }},
@@ -267,7 +267,7 @@ func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (misma
 	if err != nil {
 		return "", err
 	}
-	if _, err := s.namespace.Complete(ctx, upload, []store.Part{part}); err != nil {
+	if _, err := s.namespace.CompleteMultipart(ctx, upload, []store.UploadedPart{part}); err != nil {
 		return "", err
 	}
 
@@ -277,7 +277,7 @@ func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (misma
 // verifyChecksumPut writes an object with a checksum and reads it back.
 // A server that does not support HTTP trailers may store the trailer as part of the content.
 func (s *bucketSession) verifyChecksumPut(ctx context.Context, body []byte, inTrailer bool) (mismatch string, err error) {
-	if err := s.namespace.PutChecked(ctx, checksumObject, body, inTrailer); err != nil {
+	if err := s.namespace.PutWithChecksum(ctx, checksumObject, body, inTrailer); err != nil {
 		return "", err
 	}
 	return s.readAndCompare(ctx, checksumObject, body, 0, -1)
@@ -351,7 +351,7 @@ func (s *bucketSession) verifyListing(ctx context.Context, wantListed bool) (mis
 		return "", err
 	}
 
-	listed := slices.ContainsFunc(objects, func(object store.Object) bool { return object.Key == s.namespace.Key(probeObject) })
+	listed := slices.ContainsFunc(objects, func(object store.ListedObject) bool { return object.Key == s.namespace.Key(probeObject) })
 	switch {
 	case wantListed && !listed:
 		return "the listing does not show the object just written", nil

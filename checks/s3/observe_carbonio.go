@@ -122,7 +122,7 @@ func truncateOutput(output string) string {
 
 func redactSecrets(text string, secrets []string) string {
 	for _, secret := range secrets {
-		text = strings.ReplaceAll(text, secret, platform.Redacted)
+		text = strings.ReplaceAll(text, secret, platform.RedactionMarker)
 	}
 	return text
 }

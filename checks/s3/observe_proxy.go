@@ -29,7 +29,7 @@ func isAcceptedWithoutPort(ctx context.Context, host checks.Host, bucket platfor
 
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	return newStepOutcome(stepList, client.Exists(ctx)).provesSignature()
+	return newStepOutcome(stepList, client.VerifyAccess(ctx)).provesSignature()
 }
 
 // A fixedAddressNetwork opens every connection to the same address.

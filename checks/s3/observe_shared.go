@@ -132,7 +132,7 @@ func (e *markerExchange) sampleObjects(ctx context.Context) {
 	}
 
 	for _, object := range objects {
-		if !strings.HasPrefix(object.Key, store.Root) && len(e.data.Sample) < maxSampledObjects {
+		if !strings.HasPrefix(object.Key, store.RootPrefix) && len(e.data.Sample) < maxSampledObjects {
 			e.data.Sample = append(e.data.Sample, shortHash(object.Key + "\x00" + object.ETag)[:12])
 		}
 	}
@@ -170,7 +170,7 @@ func (e *markerExchange) waitForMarkers(ctx context.Context) {
 
 // markerAuthor returns the other mailstore that wrote the marker with this key, or "" if the key is not such a marker.
 func (e *markerExchange) markerAuthor(key string) string {
-	_, name, _ := store.Name(key)
+	_, name, _ := store.ParseKey(key)
 	node, isMarker := strings.CutPrefix(name, markerPrefix)
 
 	i := slices.IndexFunc(e.params.Others, func(other string) bool { return strings.EqualFold(other, node) })
@@ -183,7 +183,7 @@ func (e *markerExchange) markerAuthor(key string) string {
 // readNewMarkers reads the other mailstores' markers that have appeared since the last call.
 // A failure stays recorded until a later call succeeds, because a missing marker proves nothing after a failure.
 func (e *markerExchange) readNewMarkers(ctx context.Context) {
-	objects, err := e.session.client.List(ctx, store.Root, maxListedMarkers)
+	objects, err := e.session.client.List(ctx, store.RootPrefix, maxListedMarkers)
 	if ctx.Err() != nil {
 		// The end of the waiting time is not a failure of the server.
 		return

@@ -91,7 +91,7 @@ var BucketsSetting = &checks.Setting[[]platform.Bucket]{
 		"they are: in an environment variable, or on the first line of a file. carbonio-check writes only below " +
 		"carbonio-check/ in the bucket, and removes what it wrote; it writes nothing to a bucket with object " +
 		"lock.",
-	Sources: []platform.Source{platform.HAObjectStorage, platform.CoreModule},
+	Sources: []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
 	Check:   validateBuckets,
 	Sample: `- endpoint: https://s3.example.com:9000    # scheme, name and port, nothing else
   bucket: carbonio-ha                      # it must exist
@@ -106,7 +106,7 @@ var BucketsSetting = &checks.Setting[[]platform.Bucket]{
 var BenchmarkSetting = &checks.Setting[bool]{
 	Flag: "benchmark",
 	Doc: fmt.Sprintf("Also benchmark each bucket, after everything else: this writes up to %d GiB, reads at least as much, and deletes it again.",
-		s3bench.DefaultBytes>>30),
+		s3bench.DefaultMaxBytes>>30),
 }
 
 var minThroughputSetting = &checks.Setting[float64]{
@@ -114,7 +114,7 @@ var minThroughputSetting = &checks.Setting[float64]{
 	Default: 100,
 	Unit:    "MB/s",
 	Doc:     "The minimum read throughput of the object storage, in MB/s (10^6 bytes).",
-	Sources: []platform.Source{platform.S3Benchmark},
+	Sources: []platform.Source{platform.SourceManualS3Benchmark},
 	Within:  checks.Clamped(0.0, 1e6),
 }
 
@@ -123,7 +123,7 @@ var maxTTFBSetting = &checks.Setting[platform.Duration]{
 	Default: platform.Duration(50 * time.Millisecond),
 	Unit:    "duration",
 	Doc:     "The average time to the first byte of an object must be below this.",
-	Sources: []platform.Source{platform.S3Benchmark},
+	Sources: []platform.Source{platform.SourceManualS3Benchmark},
 	Within:  checks.Clamped(platform.Duration(time.Microsecond), platform.Duration(time.Minute)),
 }
 
@@ -133,7 +133,7 @@ var maxDegradationSetting = &checks.Setting[float64]{
 	Unit:    "times",
 	Doc: "How many times worse throughput or time to first byte may get with more threads: the manual requires " +
 		"them to be stable, but gives no number.",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(1.0, 1000.0),
 }
 
@@ -148,7 +148,7 @@ func BenchmarkLimits(scope checks.Scope) s3bench.Limits {
 
 var (
 	healthPhaseOnly = []checks.Phase{checks.Health}
-	mailstoresOnly  = []platform.Component{platform.Mailstore}
+	mailstoresOnly  = []platform.Component{platform.ComponentMailstore}
 
 	bucketProbeOnly    = []checks.AnyProbe{bucketProbe}
 	carbonioProbeOnly  = []checks.AnyProbe{carbonioProbe}
@@ -164,7 +164,7 @@ var endpointCheck = &checks.Check{
 		"openssl s_client -connect s3.example.com:9000 -servername s3.example.com </dev/null | openssl x509 -noout -dates -ext subjectAltName\n" +
 		"curl -sSI https://s3.example.com:9000/",
 	Remedy:     checks.Advise("check endpoint in the configuration; if the certificate is from a CA of your own, set ca_file there too"),
-	Sources:    []platform.Source{platform.HAObjectStorage, platform.ScenarioHA.On("reachable from both mailstores"), platform.Policy.On("TLS")},
+	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualScenarioHA.WithDetail("reachable from both mailstores"), platform.SourcePolicy.WithDetail("TLS")},
 	Components: mailstoresOnly,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
@@ -178,7 +178,7 @@ var clockCheck = &checks.Check{
 	Manual: "curl -sSI https://s3.example.com:9000/ | grep -i ^date; date -u",
 	Remedy: checks.Run(`chronyc makestep     # on the side whose clock is wrong: see clock.offset
 systemctl restart systemd-timesyncd     # if it uses that instead`),
-	Sources:    []platform.Source{platform.AmazonS3.On("error RequestTimeTooSkewed: 15 minutes")},
+	Sources:    []platform.Source{platform.SourceAmazonS3Docs.WithDetail("error RequestTimeTooSkewed: 15 minutes")},
 	Components: mailstoresOnly,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
@@ -190,7 +190,7 @@ var regionCheck = &checks.Check{
 	Why:        "The region is part of every signature: with the wrong one every request is rejected.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-location --bucket carbonio-ha",
 	Remedy:     checks.Advise("use the region of the bucket, in the configuration and in carbonio core doCreateBucket"),
-	Sources:    []platform.Source{platform.CoreModule.On("region is mandatory for S3")},
+	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("region is mandatory for S3")},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
 	Wants:      BucketsSetting,
@@ -202,7 +202,7 @@ var credentialsCheck = &checks.Check{
 	Why:        "Carbonio uses the same keys for every message.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
 	Remedy:     checks.Advise("issue new keys on the object storage, and store them where access_key and secret_key point"),
-	Sources:    []platform.Source{platform.HAObjectStorage, platform.CoreModule},
+	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
 	Needs:      []*checks.Check{regionCheck},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -218,7 +218,7 @@ var bucketCheck = &checks.Check{
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-versioning --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-object-lock-configuration --bucket carbonio-ha",
 	Remedy:     checks.Advise("create a dedicated bucket, without versioning and object lock"),
-	Sources:    []platform.Source{platform.CoreModule.On("the bucket must exist"), platform.Policy.On("no rules")},
+	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("the bucket must exist"), platform.SourcePolicy.WithDetail("no rules")},
 	Needs:      []*checks.Check{credentialsCheck, regionCheck},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -233,7 +233,7 @@ var lifecycleCheck = &checks.Check{
 		"completed, or old versions, are harmless.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
 	Remedy:     checks.Advise("remove the lifecycle rules that delete or archive objects from the bucket"),
-	Sources:    []platform.Source{platform.Policy.On("no rules"), platform.AmazonS3.On("LifecycleRule")},
+	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("no rules"), platform.SourceAmazonS3Docs.WithDetail("LifecycleRule")},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -248,7 +248,7 @@ var operationsCheck = &checks.Check{
 		"messages are uploaded in parts, and a proxy may limit their size.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
 	Remedy:     checks.Advise("check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them"),
-	Sources:    []platform.Source{platform.Storages.On("the minimal actions"), platform.AmazonS3},
+	Sources:    []platform.Source{platform.SourceManualStorages.WithDetail("the minimal actions"), platform.SourceAmazonS3Docs},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -262,7 +262,7 @@ var permissionsCheck = &checks.Check{
 		"without AbortMultipartUpload half-written mail stays.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 rm s3://carbonio-ha/probe",
 	Remedy:     checks.Advise("allow s3:PutObject, s3:GetObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucket on the bucket and on bucket/*"),
-	Sources:    []platform.Source{platform.Storages.On("the minimal actions")},
+	Sources:    []platform.Source{platform.SourceManualStorages.WithDetail("the minimal actions")},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -279,7 +279,7 @@ var integrityCheck = &checks.Check{
 		"is opened.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
 	Remedy:     checks.Advise("bypass the proxies and caches in front of the object storage, and check again; if nothing changes, ask its vendor"),
-	Sources:    []platform.Source{platform.Policy},
+	Sources:    []platform.Source{platform.SourcePolicy},
 	Needs:      readBackPrerequisites,
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -293,7 +293,7 @@ var consistencyCheck = &checks.Check{
 		"errors for mail that exists.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
 	Remedy:     checks.Advise("disable caches in front of the object storage, and sites that replicate with a delay; ask its vendor for read-after-write consistency"),
-	Sources:    []platform.Source{platform.Policy, platform.AmazonS3.On("strong read-after-write consistency")},
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceAmazonS3Docs.WithDetail("strong read-after-write consistency")},
 	Needs:      readBackPrerequisites,
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -308,7 +308,7 @@ var sharedCheck = &checks.Check{
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe     # on one mailstore\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe -                 # on the other",
 	Remedy:     checks.Advise("configure the same endpoint and bucket on every mailstore, then check s3.shared on all of them at once, with the verb fleet"),
-	Sources:    []platform.Source{platform.HAObjectStorage, platform.ScenarioHA.On("one centralised storage")},
+	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualScenarioHA.WithDetail("one centralised storage")},
 	Components: mailstoresOnly,
 	Probes:     []checks.AnyProbe{sharedProbe},
 	Wants:      BucketsSetting,
@@ -320,7 +320,7 @@ var volumesCheck = &checks.Check{
 	Why:        "Mail on a local volume cannot be served by anybody else while its mailstore is down.",
 	Manual:     "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
 	Remedy:     checks.Advise("on every mailstore, add the centralised volume (carbonio powerstore doCreateVolume Centralized) and make it the current one (doUpdateVolume)"),
-	Sources:    []platform.Source{platform.HAObjectStorage, platform.CoreModule, platform.Storages},
+	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule, platform.SourceManualStorages},
 	Phases:     healthPhaseOnly,
 	Components: mailstoresOnly,
 	Probes:     carbonioProbeOnly,
@@ -334,7 +334,7 @@ var carbonioCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio core listBuckets all'\n" +
 		"su - zextras -c 'carbonio core testS3Connection UUID'     # connection ok",
 	Remedy:     checks.Advise("correct the endpoint and the keys of the bucket with carbonio core doUpdateBucket"),
-	Sources:    []platform.Source{platform.CoreModule, platform.HAObjectStorage.On("connection ok")},
+	Sources:    []platform.Source{platform.SourceManualCoreModule, platform.SourceManualHAObjectStorage.WithDetail("connection ok")},
 	Phases:     healthPhaseOnly,
 	Components: mailstoresOnly,
 	Probes:     carbonioProbeOnly,
@@ -357,7 +357,7 @@ var throughputCheck = &checks.Check{
 		"is slow for everybody.",
 	Manual:     benchmarkCommand,
 	Remedy:     slowStorageRemedy,
-	Sources:    []platform.Source{platform.S3Benchmark.On("at least 100 MB/s for primary storage")},
+	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("at least 100 MB/s for primary storage")},
 	Needs:      readBackPrerequisites,
 	Components: mailstoresOnly,
 	Probes:     benchmarkProbeOnly,
@@ -376,7 +376,7 @@ var ttfbCheck = &checks.Check{
 	Why:        "Every message that is opened waits for it.",
 	Manual:     benchmarkCommand,
 	Remedy:     slowStorageRemedy,
-	Sources:    []platform.Source{platform.S3Benchmark.On("average time to first byte below 50 ms")},
+	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("average time to first byte below 50 ms")},
 	Needs:      readBackPrerequisites,
 	Components: mailstoresOnly,
 	Probes:     benchmarkProbeOnly,
@@ -390,7 +390,7 @@ var stabilityCheck = &checks.Check{
 	Why:        "Storage that slows down with more readers fails in the morning, when everybody arrives.",
 	Manual:     benchmarkCommand,
 	Remedy:     slowStorageRemedy,
-	Sources:    []platform.Source{platform.S3Benchmark.On("stable with more threads"), platform.Policy.On("not more than twice as bad")},
+	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("stable with more threads"), platform.SourcePolicy.WithDetail("not more than twice as bad")},
 	Needs:      readBackPrerequisites,
 	Components: mailstoresOnly,
 	Probes:     benchmarkProbeOnly,
@@ -401,7 +401,7 @@ var stabilityCheck = &checks.Check{
 func validateBuckets(buckets []platform.Bucket) error {
 	listed := map[string]bool{}
 	for i, bucket := range buckets {
-		if err := bucket.Check(); err != nil {
+		if err := bucket.Validate(); err != nil {
 			return fmt.Errorf("bucket %d: %w", i+1, err)
 		}
 		if listed[bucket.String()] {

@@ -72,7 +72,7 @@ func newTestMailstore(t *testing.T, server *fakes3.Server, node string, change f
 	}
 	var nodes []platform.Node
 	for _, m := range append([]string{node}, others...) {
-		nodes = append(nodes, checkstest.Node(m, "", platform.Mailstore))
+		nodes = append(nodes, checkstest.Node(m, "", platform.ComponentMailstore))
 	}
 	p := testMailstore{server: server, scope: checkstest.Scope(nodes...)}
 	p.scope.Vantages[0].Phase = checks.Preinstall
@@ -693,7 +693,7 @@ func TestBuckets(t *testing.T) {
 }
 
 func TestTargets(t *testing.T) {
-	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "", platform.Mailstore), checkstest.Node("mbox2.example.com", "", platform.Mailstore))
+	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "", platform.ComponentMailstore), checkstest.Node("mbox2.example.com", "", platform.ComponentMailstore))
 	names := func() (out []string) {
 		for _, look := range Module.Probes() {
 			plan, err := look.Plan(scope, checks.Host{})
@@ -789,7 +789,7 @@ func TestContacts(t *testing.T) {
 func TestMeasurement(t *testing.T) {
 	p := newTestMailstore(t, startFakeS3(t, fakes3.Options{ObjectLock: true}), "mbox1.example.com", nil)
 	BenchmarkSetting.Set(p.scope.Settings, true)
-	require.JSONEq(t, `{"locked": true, "refused": "`+s3bench.ErrLocked.Error()+`"}`, string(runProbes(t.Context(), t, p, benchmarkProbe)[0].Data))
+	require.JSONEq(t, `{"locked": true, "refused": "`+s3bench.ErrObjectLock.Error()+`"}`, string(runProbes(t.Context(), t, p, benchmarkProbe)[0].Data))
 	p.host.Secret = nil
 	require.JSONEq(t, `{"unopened": "credentials cannot be fetched here"}`, string(runProbes(t.Context(), t, p, benchmarkProbe)[0].Data))
 }

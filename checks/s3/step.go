@@ -108,12 +108,12 @@ func newStepOutcome(name string, err error) stepOutcome {
 
 	outcome.Error = err.Error()
 	if storeErr, ok := errors.AsType[*store.Error](err); ok {
-		outcome.Code = storeErr.Meaning()
+		outcome.Code = storeErr.CanonicalCode()
 		outcome.Status = storeErr.Status
 		outcome.Region = storeErr.Region
 		outcome.NotS3 = storeErr.Alien
-		outcome.Throttled = storeErr.Throttled()
-		outcome.Full = storeErr.Full()
+		outcome.Throttled = storeErr.IsThrottled()
+		outcome.Full = storeErr.IsStorageFull()
 	}
 	return outcome
 }
@@ -127,7 +127,7 @@ func (s stepOutcome) isAccessDenied() bool {
 
 // isServerError reports whether the server failed for an internal reason, other than throttling or lack of space.
 func (s stepOutcome) isServerError() bool {
-	return store.ServerFault(s.Status, s.Code) && !s.Throttled && !s.Full
+	return store.IsServerFault(s.Status, s.Code) && !s.Throttled && !s.Full
 }
 
 // isBodylessHead reports whether the step was a HEAD request, whose response has a status but no error code.

@@ -51,7 +51,7 @@ func observeConfigurationOf(t *testing.T, host checks.Host, node string, compone
 
 func TestConfigurationOfPostfix(t *testing.T) {
 	observe := func(text, node, address string) configDigests {
-		return observeConfigurationOf(t, hostWithConfig(map[string]string{"opt/zextras/common/conf/main.cf": text}, address), node, platform.MTA)
+		return observeConfigurationOf(t, hostWithConfig(map[string]string{"opt/zextras/common/conf/main.cf": text}, address), node, platform.ComponentMTA)
 	}
 	got := observe(sampleMainCF, "mta1.example.com", "10.0.0.31/24")
 	values := map[string]string{}
@@ -104,7 +104,7 @@ func proxyFiles(name string) map[string]string {
 
 func TestConfigurationOfNginx(t *testing.T) {
 	files := proxyFiles("proxy1.example.com")
-	got := observeConfigurationOf(t, hostWithConfig(files, "10.0.0.41/24"), "proxy1.example.com", platform.Proxy)
+	got := observeConfigurationOf(t, hostWithConfig(files, "10.0.0.41/24"), "proxy1.example.com", platform.ComponentProxy)
 	names := []string{}
 	for name := range got {
 		names = append(names, name)
@@ -116,9 +116,9 @@ func TestConfigurationOfNginx(t *testing.T) {
 	require.Equal(t, "60s", got["nginx.conf.web proxy_read_timeout"].Value)
 
 	other := proxyFiles("proxy2.example.com")
-	require.Empty(t, differingSettings(got, observeConfigurationOf(t, hostWithConfig(other, "10.0.0.42/24"), "proxy2.example.com", platform.Proxy)))
+	require.Empty(t, differingSettings(got, observeConfigurationOf(t, hostWithConfig(other, "10.0.0.42/24"), "proxy2.example.com", platform.ComponentProxy)))
 	other["opt/zextras/conf/nginx/includes/nginx.conf.web"] = strings.Replace(other["opt/zextras/conf/nginx/includes/nginx.conf.web"], "60s", "300s", 1)
-	require.Equal(t, []string{"nginx.conf.web proxy_read_timeout"}, differingSettings(got, observeConfigurationOf(t, hostWithConfig(other, "10.0.0.42/24"), "proxy2.example.com", platform.Proxy)))
+	require.Equal(t, []string{"nginx.conf.web proxy_read_timeout"}, differingSettings(got, observeConfigurationOf(t, hostWithConfig(other, "10.0.0.42/24"), "proxy2.example.com", platform.ComponentProxy)))
 }
 
 const sampleJanusConfig = `general: {
@@ -141,7 +141,7 @@ nat: { nat_1_1_mapping = "1.2.3.4" }
 func TestConfigurationOfJanus(t *testing.T) {
 	require.Equal(t, settingCounts{"event_loops": {"32": 1}, "stun_server": {"10.0.0.51": 1}}, parseJanusConfig(sampleJanusConfig))
 	observe := func(text, address string) configDigests {
-		return observeConfigurationOf(t, hostWithConfig(map[string]string{"etc/janus/janus.jcfg": text}, address), "video.example.com", platform.Video)
+		return observeConfigurationOf(t, hostWithConfig(map[string]string{"etc/janus/janus.jcfg": text}, address), "video.example.com", platform.ComponentVideo)
 	}
 	other := strings.NewReplacer("10.0.0.51", "10.0.0.52", "20000-30000", "30001-40000").Replace(sampleJanusConfig)
 	require.Empty(t, differingSettings(observe(sampleJanusConfig, "10.0.0.51/24"), observe(other, "10.0.0.52/24")))
@@ -150,15 +150,15 @@ func TestConfigurationOfJanus(t *testing.T) {
 func TestUnreadableConfigurationIsAnError(t *testing.T) {
 	host := hostWithConfig(map[string]string{"opt/zextras/common/conf/main.cf": sampleMainCF}, "10.0.0.31/24")
 	host.Zextras = func(context.Context, string, ...string) (string, error) { return "", fs.ErrPermission }
-	_, err := observeConfiguration(t.Context(), host, checks.Target[platform.Component]{Ask: platform.MTA})
+	_, err := observeConfiguration(t.Context(), host, checks.Target[platform.Component]{Ask: platform.ComponentMTA})
 	require.ErrorIs(t, err, fs.ErrPermission)
-	_, err = observeConfiguration(t.Context(), host, checks.Target[platform.Component]{Ask: platform.Proxy})
+	_, err = observeConfiguration(t.Context(), host, checks.Target[platform.Component]{Ask: platform.ComponentProxy})
 	require.ErrorIs(t, err, fs.ErrNotExist)
 }
 
 // A platform with one MTA has nothing to compare, and its MTA runs no command for it.
 func TestSingleMTAIsNotProbed(t *testing.T) {
-	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.31", platform.MTA))
+	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.31", platform.ComponentMTA))
 	targets, err := configurationTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, targets, 1, "without an inventory nobody knows how many there are")

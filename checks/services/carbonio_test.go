@@ -37,11 +37,11 @@ func runCheck(t *testing.T, c *checks.Check, scope checks.Scope, host checks.Hos
 // runHealthCheck runs services.health against a fake service that is in a recorded state, such as "auth.database-down".
 func runHealthCheck(t *testing.T, scope checks.Scope, state string, oldnew ...string) ([]checks.Finding, string) {
 	t.Helper()
-	server := httptest.NewServer(carbonio.Health("carbonio-"+state, oldnew...))
+	server := httptest.NewServer(carbonio.HealthHandler("carbonio-"+state, oldnew...))
 	defer server.Close()
 	name, _, _ := strings.Cut(state, ".")
 	host := hostDialingOnly(server.Listener.Addr().String())
-	host.Files = checkstest.FakeFiles(map[string]string{meshDefinitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-" + name)})
+	host.Files = checkstest.FakeFiles(map[string]string{meshDefinitionsDir + "/a.hcl": carbonio.Output("hcl/carbonio-" + name)})
 	return runCheck(t, healthCheck, scope, host)
 }
 
@@ -74,10 +74,10 @@ func TestHealthOfEachService(t *testing.T) {
 
 func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {
 	run := func(oldnew ...string) ([]checks.Finding, string) {
-		server := httptest.NewServer(carbonio.Health("carbonio-tasks.quarkus", oldnew...))
+		server := httptest.NewServer(carbonio.HealthHandler("carbonio-tasks.quarkus", oldnew...))
 		defer server.Close()
 		host := hostDialingOnly(server.Listener.Addr().String())
-		host.Files = checkstest.FakeFiles(map[string]string{meshDefinitionsDir + "/a.hcl": carbonio.Says("hcl/carbonio-tasks", "/rest/health/ready/", "/q/health/live")})
+		host.Files = checkstest.FakeFiles(map[string]string{meshDefinitionsDir + "/a.hcl": carbonio.Output("hcl/carbonio-tasks", "/rest/health/ready/", "/q/health/live")})
 		return runCheck(t, healthCheck, checkstest.Scope(checkstest.Node("a", "")), host)
 	}
 	_, got := run()
@@ -88,8 +88,8 @@ func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {
 }
 
 func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {
-	for component, want := range map[platform.Component]string{platform.Video: "^warn ", platform.Files: "^pass "} {
-		scope := checkstest.Scope(checkstest.Node("a", "", platform.Chats, component))
+	for component, want := range map[platform.Component]string{platform.ComponentVideo: "^warn ", platform.ComponentFiles: "^pass "} {
+		scope := checkstest.Scope(checkstest.Node("a", "", platform.ComponentChats, component))
 		scope.Topology.Inventory = &platform.Inventory{}
 		_, got := runHealthCheck(t, scope, "ws-collaboration.video-down")
 		assert.Regexp(t, want, got)
@@ -126,7 +126,7 @@ func hostWithUnits(paths []string, units ...string) checks.Host {
 }
 
 func unitInState(state, name string, changes ...string) string {
-	return carbonio.Changed(carbonio.Unit(name, "multi-user.target", carbonio.Says("systemctl/"+state)), changes...)
+	return carbonio.WithUnitProperties(carbonio.RunningUnit(name, "multi-user.target", carbonio.Output("systemctl/"+state)), changes...)
 }
 
 func TestUnitsInTransition(t *testing.T) {
@@ -161,8 +161,8 @@ func TestUnitsInTransition(t *testing.T) {
 func TestExportersAreNeededOnlyWithMonitoring(t *testing.T) {
 	const exporter = "carbonio-prometheus-node-exporter"
 	host := hostWithUnits(nil, meshAgentUnitState, unitInState("switched-off", exporter+".service"))
-	host.Files.(fstest.MapFS)[meshDefinitionsDir+"/a.hcl"] = &fstest.MapFile{Data: []byte(carbonio.Says("hcl/" + exporter))}
-	for component, want := range map[platform.Component]string{platform.Monitoring: "^warn .*exporter on a does not run", platform.Files: "^pass "} {
+	host.Files.(fstest.MapFS)[meshDefinitionsDir+"/a.hcl"] = &fstest.MapFile{Data: []byte(carbonio.Output("hcl/" + exporter))}
+	for component, want := range map[platform.Component]string{platform.ComponentMonitoring: "^warn .*exporter on a does not run", platform.ComponentFiles: "^pass "} {
 		_, got := runCheck(t, unitsCheck, checkstest.Scope(checkstest.Node("a", "", component)), host)
 		assert.Regexp(t, want, got)
 	}
@@ -176,7 +176,7 @@ func ubuntu2204Scope(c platform.Component) checks.Scope {
 
 var (
 	initFiles          = []string{"opt/zextras/bin/zmcontrol", "etc/init.d/carbonio", "etc/rc3.d/S99carbonio"}
-	meshAgentUnitState = carbonio.Unit("service-discover.service", "multi-user.target")
+	meshAgentUnitState = carbonio.RunningUnit("service-discover.service", "multi-user.target")
 )
 
 func TestInitScriptStartsMailAtBoot(t *testing.T) {
@@ -185,12 +185,12 @@ func TestInitScriptStartsMailAtBoot(t *testing.T) {
 		files        []string
 		change, want string
 	}{
-		{platform.MTA, initFiles, "", "^pass everything"},
-		{platform.MTA, initFiles[:2], "", "^fail .* the mail services$"},
-		{platform.MTA, []string{initFiles[0], initFiles[2]}, "", "^fail .* the mail services$"},
-		{platform.MTA, initFiles, "LoadState=masked", "^fail .* the mail services$"},
-		{platform.MTA, nil, "", "^pass .* the init script was not checked"},
-		{platform.Files, initFiles[:2], "", "^pass "},
+		{platform.ComponentMTA, initFiles, "", "^pass everything"},
+		{platform.ComponentMTA, initFiles[:2], "", "^fail .* the mail services$"},
+		{platform.ComponentMTA, []string{initFiles[0], initFiles[2]}, "", "^fail .* the mail services$"},
+		{platform.ComponentMTA, initFiles, "LoadState=masked", "^fail .* the mail services$"},
+		{platform.ComponentMTA, nil, "", "^pass .* the init script was not checked"},
+		{platform.ComponentFiles, initFiles[:2], "", "^pass "},
 	} {
 		_, got := runCheck(t, bootCheck, ubuntu2204Scope(c.on), hostWithUnits(c.files, meshAgentUnitState, unitInState("init-script", "carbonio.service", c.change)))
 		assert.Regexp(t, c.want, got, c)
@@ -200,8 +200,8 @@ func TestInitScriptStartsMailAtBoot(t *testing.T) {
 func TestZmcontrolBesideSystemd(t *testing.T) {
 	run := func(status, agent, script string) string {
 		host := hostWithUnits(initFiles, agent, unitInState("init-script", "carbonio.service", script))
-		host.Zextras = checkstest.FakeCommands(map[string]string{"zmcontrol status": carbonio.Says(status)})
-		_, got := runCheck(t, unitsCheck, ubuntu2204Scope(platform.MTA), host)
+		host.Zextras = checkstest.FakeCommands(map[string]string{"zmcontrol status": carbonio.Output(status)})
+		_, got := runCheck(t, unitsCheck, ubuntu2204Scope(platform.ComponentMTA), host)
 		return got
 	}
 	assert.Contains(t, run("zmcontrol/stopped", meshAgentUnitState, ""), "fail carbonio-postfix")
@@ -210,7 +210,7 @@ func TestZmcontrolBesideSystemd(t *testing.T) {
 	assert.Equal(t, `fail service-discover on a keeps failing: systemd has restarted it 7 times
 fail carbonio-openldap on a is stopped
 fail carbonio-appserver on a is stopped`, run("configd/status", unitInState("between-attempts", "service-discover.service"), ""))
-	assert.Len(t, parseZmcontrolStatus(carbonio.Says("configd/status")), 6)
+	assert.Len(t, parseZmcontrolStatus(carbonio.Output("configd/status")), 6)
 }
 
 func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
@@ -219,7 +219,7 @@ func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
 		"directory-down": "does not respond", "directory-busy": "cannot search", "no-user": "user", "no-urls": "names no directory",
 		"no-localconfig": "localconfig.xml", "not-set-up": "main.json",
 	} {
-		hits := findSignatures(carbonio.Says("service-discoverd/"+name), logSource{Unit: meshAgentJournal}, time.Time{})
+		hits := findSignatures(carbonio.Output("service-discoverd/"+name), logSource{Unit: meshAgentJournal}, time.Time{})
 		if !assert.Len(t, hits, 1, name) {
 			continue
 		}
@@ -236,11 +236,11 @@ func TestPackagesOfAComponent(t *testing.T) {
 		on              platform.Component
 		installed, want string
 	}{
-		{platform.Replica, "carbonio-directory-server", "^pass "},
-		{platform.Replica, "carbonio-core", "^fail .*replicaDirectoryServers.*$"},
-		{platform.Kafka, "carbonio-directory-server", "^warn .*masterDirectoryServers. or .replicaDirectoryServers.*$"},
-		{platform.Files, "carbonio-files-ce", "^pass "},
-		{platform.Video, "carbonio-videoserver-ce", "^pass "},
+		{platform.ComponentDirectoryReplica, "carbonio-directory-server", "^pass "},
+		{platform.ComponentDirectoryReplica, "carbonio-core", "^fail .*replicaDirectoryServers.*$"},
+		{platform.ComponentKafka, "carbonio-directory-server", "^warn .*masterDirectoryServers. or .replicaDirectoryServers.*$"},
+		{platform.ComponentFiles, "carbonio-files-ce", "^pass "},
+		{platform.ComponentVideo, "carbonio-videoserver-ce", "^pass "},
 	} {
 		scope := checkstest.Scope(checkstest.Node("a", "", c.on))
 		scope.Topology.Inventory = &platform.Inventory{}

@@ -18,7 +18,7 @@ import (
 // Nothing listens on this node, so every port fails except those that the test case lists.
 func TestPortsThatAreSwitchedOff(t *testing.T) {
 	const node = "mail.example.com"
-	scope := checkstest.Scope(checkstest.Node(node, "10.0.0.1", platform.Proxy, platform.Mailstore, platform.MTA))
+	scope := checkstest.Scope(checkstest.Node(node, "10.0.0.1", platform.ComponentProxy, platform.ComponentMailstore, platform.ComponentMTA))
 	for name, c := range map[string]struct {
 		change []string
 		err    error
@@ -33,9 +33,9 @@ func TestPortsThatAreSwitchedOff(t *testing.T) {
 		"without root":   {nil, fs.ErrPermission, []int{80, 110, 143, 993, 995, 3310, 7110, 7143, 7993, 7995}, checks.Unknown},
 	} {
 		observations := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{portsCheck}}, scope, checks.Host{
-			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", node)}),
+			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname", node)}),
 			Zextras: func(context.Context, string, ...string) (string, error) {
-				return carbonio.Says("prov/gs-switches", c.change...), c.err
+				return carbonio.Output("prov/gs-switches", c.change...), c.err
 			},
 			Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }},
 			Machine: checkstest.FakeMachine{},

@@ -81,7 +81,7 @@ func (r redundantRole) judgeNodes(scope checks.Scope, results []configurationRes
 func (r redundantRole) judgeUnprobedNodes(scope checks.Scope, results []configurationResult) (checks.Finding, bool) {
 	var names, reasons []string
 	var causes []checks.FindingRef
-	for _, node := range scope.Topology.With(r.component) {
+	for _, node := range scope.Topology.NodesWith(r.component) {
 		i := slices.IndexFunc(results, func(result configurationResult) bool { return result.Vantage == node.Name })
 		if scope.IsJoining(node.Name) || i >= 0 && results[i].Proof().IsComplete() {
 			continue

@@ -30,11 +30,11 @@ var unitsByDependencyName = map[string]string{
 
 // optionalComponentsByDependency maps a dependency to its component, if a platform may be planned without it.
 var optionalComponentsByDependency = map[string]platform.Component{
-	"previewer_service":       platform.Preview,
-	"carbonio-preview":        platform.Preview,
-	"videoserver_service":     platform.Video,
-	"carbonio-docs-connector": platform.Docs,
-	"carbonio-docs-editor":    platform.Docs,
+	"previewer_service":       platform.ComponentPreview,
+	"carbonio-preview":        platform.ComponentPreview,
+	"videoserver_service":     platform.ComponentVideo,
+	"carbonio-docs-connector": platform.ComponentDocs,
+	"carbonio-docs-editor":    platform.ComponentDocs,
 }
 
 // judgeHealth returns a finding on the health that a service reports for itself and for its dependencies.
@@ -147,7 +147,7 @@ func (r healthReply) downDependencies(topology platform.Topology) (required, opt
 		}
 
 		component, mayBeAbsent := optionalComponentsByDependency[dependency.Name]
-		isUnplanned := mayBeAbsent && topology.Inventory != nil && len(topology.With(component)) == 0
+		isUnplanned := mayBeAbsent && topology.Inventory != nil && len(topology.NodesWith(component)) == 0
 		switch {
 		case !dependency.Optional:
 			required = append(required, dependency.Name)

@@ -30,7 +30,7 @@ func judgeNewPackages(scope checks.Scope, results []packagesResult) []checks.Fin
 				finding := packagesCheck.Warn(result, checks.ServiceTarget(newPackage.Name, result.Vantage),
 					"%s lacks %s, which the playbooks install from %s on", result.Vantage, newPackage.Name, change.Release).
 					WithRemedy(remedy).
-					WithSources(platform.Changelog.On(change.Release.String()))
+					WithSources(platform.SourceReleaseNotes.WithDetail(change.Release.String()))
 				findings = append(findings, finding)
 			}
 		}
@@ -40,8 +40,8 @@ func judgeNewPackages(scope checks.Scope, results []packagesResult) []checks.Fin
 
 // nodesLackingPackage returns the results of the nodes that should get the package. If the platform needs only one
 // copy, it returns the first such node, and only if every node that might have the package was probed.
-func nodesLackingPackage(scope checks.Scope, results []packagesResult, required platform.Package) []packagesResult {
-	isDeployed := func(component platform.Component) bool { return len(scope.Topology.With(component)) > 0 }
+func nodesLackingPackage(scope checks.Scope, results []packagesResult, required platform.AddedPackage) []packagesResult {
+	isDeployed := func(component platform.Component) bool { return len(scope.Topology.NodesWith(component)) > 0 }
 	i := slices.IndexFunc(required.On, isDeployed)
 	if i < 0 || !isDeployed(required.With) {
 		return nil
@@ -58,7 +58,7 @@ func nodesLackingPackage(scope checks.Scope, results []packagesResult, required 
 		return lacking
 	}
 
-	allCandidatesLackIt := len(lackingAmong(required.On...)) >= len(scope.Topology.With(required.On...))
+	allCandidatesLackIt := len(lackingAmong(required.On...)) >= len(scope.Topology.NodesWith(required.On...))
 	if anyNodeHasPackage(results, required.Name) || !allCandidatesLackIt {
 		return nil
 	}

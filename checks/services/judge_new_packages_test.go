@@ -35,11 +35,11 @@ func TestPackagesOfARelease(t *testing.T) {
 		return targets
 	}
 
-	assert.Equal(t, []string{"carbonio-storages on b", "carbonio-license-service on a"}, missing(platform.R26_9, "advanced storages", "core"))
-	assert.Empty(t, missing(platform.R26_9, "advanced storages", "storages license-service"))
-	assert.Empty(t, missing(platform.R26_9, "advanced storages"), "the other master was not probed")
-	assert.Empty(t, missing(platform.R26_9, "core", "core"), "Community Edition")
-	assert.Empty(t, missing(platform.R26_6, "advanced", "core"))
+	assert.Equal(t, []string{"carbonio-storages on b", "carbonio-license-service on a"}, missing(platform.Release26_9, "advanced storages", "core"))
+	assert.Empty(t, missing(platform.Release26_9, "advanced storages", "storages license-service"))
+	assert.Empty(t, missing(platform.Release26_9, "advanced storages"), "the other master was not probed")
+	assert.Empty(t, missing(platform.Release26_9, "core", "core"), "Community Edition")
+	assert.Empty(t, missing(platform.Release26_6, "advanced", "core"))
 }
 
 func TestWhichNodeShouldGetANewPackage(t *testing.T) {
@@ -83,7 +83,7 @@ func TestWhichNodeShouldGetANewPackage(t *testing.T) {
 	} {
 		inventory, err := platform.ParseInventory("inventory", strings.NewReader(c.inventory))
 		require.NoError(t, err, name)
-		scope := checks.Scope{Topology: inventory.Topology(), Release: platform.R26_9}
+		scope := checks.Scope{Topology: inventory.Topology(), Release: platform.Release26_9}
 
 		var observations []checks.Observation
 		for i, node := range []string{"a", "b"} {

@@ -15,7 +15,7 @@ import (
 type packagesResult = checks.LocalResult[packagesData]
 
 // relocatedComponents are the components whose packages the playbooks install on other nodes than the component's.
-var relocatedComponents = []platform.Component{platform.Database, platform.DBConnector, platform.Syslog}
+var relocatedComponents = []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector, platform.ComponentSyslog}
 
 // judgePackages returns the findings on the packages of each node, and on the comparison between nodes.
 func judgePackages(scope checks.Scope, observations checks.Observations) []checks.Finding {
@@ -65,16 +65,16 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 	var findings []checks.Finding
 	for _, info := range platform.Components {
 		component, title := info.Component, info.Name
-		if len(info.Packages) == 0 || component == platform.Replica || slices.Contains(relocatedComponents, component) {
+		if len(info.Packages) == 0 || component == platform.ComponentDirectoryReplica || slices.Contains(relocatedComponents, component) {
 			continue
 		}
 
 		// An LDAP replica has the same package as an LDAP master, so both are judged here.
 		groups := "[" + string(component) + "]"
-		if component == platform.Directory {
-			groups += " or [" + string(platform.Replica) + "]"
-			if node.Has(platform.Replica) {
-				component, title = platform.Replica, platform.Replica.Title()
+		if component == platform.ComponentDirectory {
+			groups += " or [" + string(platform.ComponentDirectoryReplica) + "]"
+			if node.Has(platform.ComponentDirectoryReplica) {
+				component, title = platform.ComponentDirectoryReplica, platform.ComponentDirectoryReplica.Title()
 			}
 		}
 

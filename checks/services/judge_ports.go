@@ -103,14 +103,14 @@ func portCauses(scope checks.Scope, node string, protocol portProtocol) []checks
 	}
 
 	var causes []checks.FindingRef
-	for _, port := range scope.Node(node).Listens(scope.Vantage(node).Release) {
+	for _, port := range scope.Node(node).ListeningPorts(scope.Vantage(node).Release) {
 		if port.Number == protocol.Port && port.Protocol == "tcp" {
 			causes = checks.PortOwnerRefs(node, port)
 		}
 	}
 
 	// The proxy forwards XMPP to the message dispatcher, which runs on the first Chats node.
-	if chats := scope.Topology.With(platform.Chats); protocol.Name == xmppProtocol.Name && len(chats) > 0 {
+	if chats := scope.Topology.NodesWith(platform.ComponentChats); protocol.Name == xmppProtocol.Name && len(chats) > 0 {
 		dispatcherNode := chats[0].Name
 		causes = append(causes,
 			checks.PingRef(dispatcherNode), checks.UnitRef("carbonio-message-dispatcher", dispatcherNode))

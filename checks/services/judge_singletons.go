@@ -24,20 +24,20 @@ var singletonServices = []singletonService{
 		packageName: "carbonio-message-broker",
 		name:        "the message broker",
 		impact:      "Chats does not work without it",
-		neededBy:    platform.Chats,
+		neededBy:    platform.ComponentChats,
 	},
 	{
 		packageName: "carbonio-message-dispatcher",
 		name:        "the message dispatcher",
 		impact:      "Chats does not work without it",
-		neededBy:    platform.Chats,
+		neededBy:    platform.ComponentChats,
 	},
 	{
 		packageName: "carbonio-memcached",
 		name:        "memcached",
 		impact:      "the proxies look up each login without it",
-		since:       platform.R26_3,
-		neededBy:    platform.Proxy,
+		since:       platform.Release26_3,
+		neededBy:    platform.ComponentProxy,
 	},
 }
 
@@ -48,7 +48,7 @@ func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Find
 
 	var findings []checks.Finding
 	for _, service := range singletonServices {
-		if scope.Release.Before(service.since) || len(scope.Topology.With(service.neededBy)) == 0 {
+		if scope.Release.Before(service.since) || len(scope.Topology.NodesWith(service.neededBy)) == 0 {
 			continue
 		}
 

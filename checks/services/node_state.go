@@ -110,7 +110,7 @@ func newNodeState(scope checks.Scope, units checks.LocalResult[unitsData], zmcon
 	data, _ := units.Data()
 
 	// On a single server without monitoring, the 26.6 installer disables the exporters but leaves their definitions.
-	if len(scope.Topology.With(platform.Monitoring)) == 0 {
+	if len(scope.Topology.NodesWith(platform.ComponentMonitoring)) == 0 {
 		data.MeshServices = xslices.Filter(data.MeshServices, func(name string) bool {
 			return !strings.HasPrefix(name, "carbonio-prometheus-")
 		})
@@ -159,7 +159,7 @@ func (n *nodeState) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
 	info := serviceForZmcontrolName(entry.Name)
 
 	// From 26.3 until 26.6, zmcontrol reports a running memcached as stopped (Carbonio issue CO-3808).
-	isMisreported := entry.Name == "memcached" && !n.Release.Before(platform.R26_3) && n.Release.Before(platform.R26_6)
+	isMisreported := entry.Name == "memcached" && !n.Release.Before(platform.Release26_3) && n.Release.Before(platform.Release26_6)
 	switch {
 	case entry.Running, isMisreported:
 		return serviceStatus{serviceInfo: info, state: stateRunning}

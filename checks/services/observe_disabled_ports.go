@@ -35,7 +35,7 @@ func disabledPortsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]
 	node := scope.Node(scope.Self().Node)
 
 	var optionalPorts []int
-	for _, port := range node.Listens(scope.Self().Release) {
+	for _, port := range node.ListeningPorts(scope.Self().Release) {
 		if disablingAttributesByPort[port.Number] != nil || port.Number == clamdPort {
 			optionalPorts = append(optionalPorts, port.Number)
 		}

@@ -144,9 +144,9 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtoco
 	node := scope.Node(self.Node)
 
 	var targets []checks.Target[portProtocol]
-	for _, port := range node.Listens(self.Release) {
+	for _, port := range node.ListeningPorts(self.Release) {
 		protocol, isKnown := protocolsByPort[port.Number]
-		if !isKnown || port.Protocol != "tcp" || port.Component == platform.Every || port.Component == platform.DBConnector {
+		if !isKnown || port.Protocol != "tcp" || port.Component == platform.ComponentAny || port.Component == platform.ComponentDBConnector {
 			continue
 		}
 		if port.Number == memcachedPort && !runsMemcached(scope, node) {
@@ -154,12 +154,12 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtoco
 		}
 
 		protocol.Port = port.Number
-		if port.Number == xmppPort && len(scope.Topology.With(platform.Chats)) == 0 {
+		if port.Number == xmppPort && len(scope.Topology.NodesWith(platform.ComponentChats)) == 0 {
 			// Without a Chats node the proxy has no XMPP server to forward to, so only TLS is tested.
 			protocol.Request, protocol.ReplyPrefix = "", ""
 		}
 
-		address := node.At(port.Number)
+		address := node.AddressWithPort(port.Number)
 		if port.Local {
 			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(port.Number))
 		}
@@ -175,8 +175,8 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtoco
 
 // runsMemcached reports whether a proxy node should run memcached. From release 26.3, only the first proxy does.
 func runsMemcached(scope checks.Scope, node platform.Node) bool {
-	proxies := scope.Topology.With(platform.Proxy)
-	return scope.Self().Release.Before(platform.R26_3) || len(proxies) > 0 && proxies[0].Name == node.Name
+	proxies := scope.Topology.NodesWith(platform.ComponentProxy)
+	return scope.Self().Release.Before(platform.Release26_3) || len(proxies) > 0 && proxies[0].Name == node.Name
 }
 
 // observePort connects to a port of the local node, and returns whether the server replies in the expected protocol.

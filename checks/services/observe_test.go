@@ -31,8 +31,8 @@ import (
 )
 
 var (
-	filesHCL     = carbonio.Says("hcl/carbonio-files")
-	memcachedHCL = carbonio.Says("hcl/carbonio-memcached")
+	filesHCL     = carbonio.Output("hcl/carbonio-files")
+	memcachedHCL = carbonio.Output("hcl/carbonio-memcached")
 )
 
 // unusualHCL uses the rest of the syntax: comments, quoted keys, and a "name" in a nested block.
@@ -69,31 +69,31 @@ func TestObserveControl(t *testing.T) {
 		return observeZmcontrol(t.Context(), host, checks.Target[checks.NoParams]{})
 	}
 	exit := &checks.ExitError{Name: "zmcontrol", Code: 1}
-	got, err := observe(carbonio.Says("zmcontrol/stopped"), exit)
+	got, err := observe(carbonio.Output("zmcontrol/stopped"), exit)
 	require.NoError(t, err, "it exits with 1 when a service is stopped")
 	require.Len(t, got, 9)
 	require.Equal(t, zmcontrolService{Name: "mta", Detail: "zmsaslauthdctl is not running"}, got[4])
 	require.Equal(t, []zmcontrolService{
 		{Name: "mailbox", Running: true}, {Name: "service webapp", Running: true}, {Name: "stats", Running: true}, {Name: "config service", Running: true},
-	}, parseZmcontrolStatus(carbonio.Says("zmcontrol/mailstore")), "modules are no services")
+	}, parseZmcontrolStatus(carbonio.Output("zmcontrol/mailstore")), "modules are no services")
 
 	for text, want := range map[string]string{
-		carbonio.Says("zmcontrol/no-services"): "Cannot determine services",
-		carbonio.Says("zmcontrol/timeout"):     "gave up: Timeout after 180 seconds",
-		"":                                     "lists no service",
+		carbonio.Output("zmcontrol/no-services"): "Cannot determine services",
+		carbonio.Output("zmcontrol/timeout"):     "gave up: Timeout after 180 seconds",
+		"":                                       "lists no service",
 	} {
 		_, err := observe(text, exit)
 		require.ErrorContains(t, err, want)
 	}
 
-	_, err = observe("", &checks.ExitError{Name: "zmcontrol", Code: 255, Stderr: carbonio.Says("zmcontrol/other-user")})
+	_, err = observe("", &checks.ExitError{Name: "zmcontrol", Code: 255, Stderr: carbonio.Output("zmcontrol/other-user")})
 	require.ErrorContains(t, err, "Run as the zextras user!")
 	_, err = observe("", context.DeadlineExceeded)
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 }
 
 func FuzzParseControl(f *testing.F) {
-	f.Add(carbonio.Says("zmcontrol/stopped"))
+	f.Add(carbonio.Output("zmcontrol/stopped"))
 	f.Add("\t\tx\n\ta Stopped\n\t\t\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, c := range parseZmcontrolStatus(text) {
@@ -106,7 +106,7 @@ func FuzzParseControl(f *testing.F) {
 // zmcontrol is run only on systems where it starts the services.
 func TestControlTargets(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/bin/zmcontrol": "#!"})}
-	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.7", platform.Mailstore))
+	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.7", platform.ComponentMailstore))
 	for version, want := range map[string]int{"22.04": 1, "24.04": 0} {
 		scope.Vantages[0].OS.Version = version
 		targets, err := zmcontrolTargets(scope, host)
@@ -169,7 +169,7 @@ func TestObserveHealthWithoutReply(t *testing.T) {
 func TestHealthTargets(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"etc/zextras/service-discover/a.hcl": filesHCL, "etc/zextras/service-discover/b.hcl": memcachedHCL,
-		"etc/zextras/service-discover/c.hcl": carbonio.Says("hcl/carbonio-mailbox-admin"),
+		"etc/zextras/service-discover/c.hcl": carbonio.Output("hcl/carbonio-mailbox-admin"),
 	})}
 	got, err := healthTargets(checkstest.Scope(checkstest.Node("a", "")), host)
 	require.NoError(t, err)
@@ -289,8 +289,8 @@ func TestObservePort(t *testing.T) {
 // memcached is probed only on the first proxy.
 func TestPortTargets(t *testing.T) {
 	scope := checkstest.Scope(
-		checkstest.Node("mta1.example.com", "10.0.0.7", platform.MTA, platform.Proxy),
-		checkstest.Node("proxy2.example.com", "10.0.0.8", platform.Proxy))
+		checkstest.Node("mta1.example.com", "10.0.0.7", platform.ComponentMTA, platform.ComponentProxy),
+		checkstest.Node("proxy2.example.com", "10.0.0.8", platform.ComponentProxy))
 	describeTargets := func() string {
 		targets, err := portTargets(scope, checks.Host{})
 		require.NoError(t, err)
@@ -308,8 +308,8 @@ func TestPortTargets(t *testing.T) {
 
 // Without a Chats node to forward to, the proxy's XMPP port is tested only for TLS.
 func TestPortTargetsOfChats(t *testing.T) {
-	for begins, c := range map[string]platform.Component{"": platform.Files, xmppProtocol.ReplyPrefix: platform.Chats} {
-		targets, err := portTargets(checkstest.Scope(checkstest.Node("proxy1.example.com", "10.0.0.7", platform.Proxy, c)), checks.Host{})
+	for begins, c := range map[string]platform.Component{"": platform.ComponentFiles, xmppProtocol.ReplyPrefix: platform.ComponentChats} {
+		targets, err := portTargets(checkstest.Scope(checkstest.Node("proxy1.example.com", "10.0.0.7", platform.ComponentProxy, c)), checks.Host{})
 		require.NoError(t, err)
 		i := slices.IndexFunc(targets, func(t checks.Target[portProtocol]) bool { return t.Ask.Port == 5222 })
 		require.Equal(t, begins, targets[i].Ask.ReplyPrefix)
@@ -319,8 +319,8 @@ func TestPortTargetsOfChats(t *testing.T) {
 
 func TestMeshedTargets(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
-		"etc/zextras/service-discover/a.hcl": carbonio.Says("hcl/carbonio-message-broker"),
-		"etc/zextras/service-discover/b.hcl": carbonio.Says("hcl/carbonio-message-dispatcher-xmpp", "127.78.0.11:10000", "nowhere"),
+		"etc/zextras/service-discover/a.hcl": carbonio.Output("hcl/carbonio-message-broker"),
+		"etc/zextras/service-discover/b.hcl": carbonio.Output("hcl/carbonio-message-dispatcher-xmpp", "127.78.0.11:10000", "nowhere"),
 		"etc/zextras/service-discover/c.hcl": memcachedHCL,
 	})}
 	got, err := meshPortTargets(checkstest.Scope(checkstest.Node("svc1", "")), host)
@@ -395,7 +395,7 @@ func TestObserveDescriptors(t *testing.T) {
 func TestObserveLog(t *testing.T) {
 	now := time.Now()
 	refused := func(ago time.Duration) string {
-		return carbonio.Says("mailbox/no-database", "2026-01-02 10:00:00", now.Add(-ago).Format(mailboxLogTimeLayout))
+		return carbonio.Output("mailbox/no-database", "2026-01-02 10:00:00", now.Add(-ago).Format(mailboxLogTimeLayout))
 	}
 
 	dir := t.TempDir()
@@ -405,10 +405,10 @@ func TestObserveLog(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	write(mailboxLogPath, refused(0)+strings.Repeat("x\n", maxLogTailBytes)+refused(3*time.Hour)+refused(2*time.Minute)+"  at java.net\n"+refused(time.Minute))
-	write(pendingSetupsLogDir+"/2026-01-01T10:00:00.log", carbonio.Says("pending-setups/wrong-password"))
-	write(pendingSetupsLogDir+"/2026-01-02T10:00:00.log", carbonio.Says("pending-setups/failed"))
+	write(pendingSetupsLogDir+"/2026-01-01T10:00:00.log", carbonio.Output("pending-setups/wrong-password"))
+	write(pendingSetupsLogDir+"/2026-01-02T10:00:00.log", carbonio.Output("pending-setups/failed"))
 	host := checks.Host{Files: os.DirFS(dir), Machine: checkstest.FakeMachine{}, Run: checkstest.FakeCommands(map[string]string{
-		"journalctl -u service-discover --since -1h -n 5000 -o short-iso -q --no-pager": carbonio.Says("service-discoverd/away-too-long"),
+		"journalctl -u service-discover --since -1h -n 5000 -o short-iso -q --no-pager": carbonio.Output("service-discoverd/away-too-long"),
 	})}
 
 	observe := func(l logSource) string {

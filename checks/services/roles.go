@@ -31,7 +31,7 @@ type redundantRole struct {
 
 var redundantRoles = []redundantRole{
 	{
-		component:    platform.MTA,
+		component:    platform.ComponentMTA,
 		pluralName:   "MTAs",
 		configPath:   postfixConfigPath,
 		readSettings: readPostfixSettings,
@@ -39,7 +39,7 @@ var redundantRoles = []redundantRole{
 		fixCommands:  "su - zextras -c '/opt/zextras/libexec/configrewrite mta'\n/opt/zextras/common/sbin/postfix reload",
 	},
 	{
-		component:    platform.Proxy,
+		component:    platform.ComponentProxy,
 		pluralName:   "proxies",
 		configPath:   nginxConfigPath,
 		readSettings: readNginxSettings,
@@ -48,7 +48,7 @@ var redundantRoles = []redundantRole{
 			nginxConfigPath + " -s reload'",
 	},
 	{
-		component:    platform.Video,
+		component:    platform.ComponentVideo,
 		pluralName:   "video servers",
 		configPath:   janusConfigPath,
 		readSettings: readJanusSettings,
@@ -64,7 +64,7 @@ func configurationTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[pl
 
 	var targets []checks.Target[platform.Component]
 	for _, role := range redundantRoles {
-		isOnlyNode := scope.Topology.Inventory != nil && len(scope.Topology.With(role.component)) < 2
+		isOnlyNode := scope.Topology.Inventory != nil && len(scope.Topology.NodesWith(role.component)) < 2
 		if self.Has(role.component) && !isOnlyNode {
 			targets = append(targets, checks.Target[platform.Component]{
 				Name: role.configPath,

@@ -123,7 +123,7 @@ var unitsCheck = &checks.Check{
 		"that is still starting is no failure: a mailbox takes minutes.",
 	Manual:  listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
 	Remedy:  checks.RunHere("systemctl --failed\njournalctl -u carbonio-appserver -n 50"),
-	Sources: []platform.Source{platform.Targets, platform.CoreUtils.On("zmcontrol status"), platform.Mailbox.On("carbonio-appserver.service")},
+	Sources: []platform.Source{platform.SourceManualSystemdTargets, platform.SourceCoreUtilsRepo.WithDetail("zmcontrol status"), platform.SourceMailboxRepo.WithDetail("carbonio-appserver.service")},
 	Phases:  healthPhase,
 	Probes:  serviceStateProbes,
 }
@@ -135,7 +135,7 @@ var platformCheck = &checks.Check{
 		"systemd do. Where both start them, two of one kind use the same data.",
 	Manual:  "systemctl is-enabled carbonio-directory-server.target carbonio-appserver.target carbonio-proxy.target carbonio-mta.target",
 	Remedy:  checks.RunHere("systemctl list-unit-files 'carbonio*.target'").Repeatable(),
-	Sources: []platform.Source{platform.Targets, platform.CoreUtils.On("Systemd.pm")},
+	Sources: []platform.Source{platform.SourceManualSystemdTargets, platform.SourceCoreUtilsRepo.WithDetail("Systemd.pm")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{unitsProbe},
 }
@@ -148,7 +148,7 @@ var bootCheck = &checks.Check{
 	Manual: "systemctl list-dependencies --plain default.target | grep carbonio\n" +
 		"ls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
 	Remedy:  checks.RunHere("systemctl enable carbonio.target"),
-	Sources: []platform.Source{platform.Targets, platform.Changelog.On("CO-3709, CO-3531"), platform.CarbonioCore.On("PKGBUILD")},
+	Sources: []platform.Source{platform.SourceManualSystemdTargets, platform.SourceReleaseNotes.WithDetail("CO-3709, CO-3531"), platform.SourceCoreRepo.WithDetail("PKGBUILD")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{unitsProbe},
 }
@@ -162,7 +162,7 @@ var healthCheck = &checks.Check{
 		"curl -si http://127.78.0.2:10000/health/           # files\n" +
 		"curl -si http://127.0.0.1:8742/zx/auth/health/ready     # logins",
 	Remedy:  checks.RunHere(listUnitsCommand).Repeatable(),
-	Sources: []platform.Source{platform.Mailbox.On("health"), platform.FilesSource.On("health"), platform.ChatsSource.On("health")},
+	Sources: []platform.Source{platform.SourceMailboxRepo.WithDetail("health"), platform.SourceFilesRepo.WithDetail("health"), platform.SourceChatsRepo.WithDetail("health")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{healthProbe},
 }
@@ -174,7 +174,7 @@ var registeredCheck = &checks.Check{
 		"critical checks shows it.",
 	Manual:  "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
 	Remedy:  checks.RunHere(pendingSetupsCommand),
-	Sources: []platform.Source{platform.Mailbox.On("carbonio-mailbox.hcl"), platform.PendingSetups, platform.Consul.On("agent/services")},
+	Sources: []platform.Source{platform.SourceMailboxRepo.WithDetail("carbonio-mailbox.hcl"), platform.SourceManualPendingSetups, platform.SourceConsulDocs.WithDetail("agent/services")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{registrationProbe},
 }
@@ -186,7 +186,7 @@ var portsCheck = &checks.Check{
 		"POP3, IMAP, plain HTTP and the virus scanner are skipped where the directory has them switched off.",
 	Manual:  "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
 	Remedy:  checks.RunHere("ss -ltnp").Repeatable(),
-	Sources: []platform.Source{platform.Requirements.On("network"), platform.MTASource.On("postfix_master.cf.in"), platform.ProxySource.On("the templates of nginx"), platform.BrokerSource.On("rabbitmq.conf"), platform.DispatcherSource.On("mongooseim.toml")},
+	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceMTARepo.WithDetail("postfix_master.cf.in"), platform.SourceProxyRepo.WithDetail("the templates of nginx"), platform.SourceMessageBrokerRepo.WithDetail("rabbitmq.conf"), platform.SourceMessageDispatcherRepo.WithDetail("mongooseim.toml")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe},
 }
@@ -198,7 +198,7 @@ var packagesCheck = &checks.Check{
 		"different versions of one service do not understand each other.",
 	Manual:  "dpkg -l 'carbonio*' 'service-discover*'     # on each node",
 	Remedy:  checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade"),
-	Sources: []platform.Source{platform.Installer.On("vars")},
+	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("vars")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{packagesProbe},
 }
@@ -210,7 +210,7 @@ var singletonCheck = &checks.Check{
 		"the platform is. The loss of their node stops them; two of them do not know of each other.",
 	Manual:  "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each node",
 	Remedy:  checks.Run("systemctl disable --now carbonio-message-broker     # on all nodes but one"),
-	Sources: []platform.Source{platform.Redundant, platform.Installer.On("CHANGELOG 26.3")},
+	Sources: []platform.Source{platform.SourceManualScenarioRedundant, platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{packagesProbe},
 }
@@ -223,9 +223,9 @@ var alikeCheck = &checks.Check{
 		"break off. Names, addresses and the ports for calls are each node's own.",
 	Manual:     "/opt/zextras/common/sbin/postconf -n     # on each MTA\ngrep -r client_max_body_size /opt/zextras/conf/nginx/includes     # on each proxy\ngrep -vE '^[[:space:]]*#|_secret' " + janusConfigPath + "     # on each video server",
 	Remedy:     checks.Run("su - zextras -c '/opt/zextras/libexec/configrewrite mta proxy'     # writes both again from what the directory has for the server"),
-	Sources:    []platform.Source{platform.ScenarioHA, platform.CoreUtils.On("configd.cf, configrewrite"), platform.ProxySource.On("the templates of nginx"), platform.VideoSource.On("janus.jcfg.patch")},
+	Sources:    []platform.Source{platform.SourceManualScenarioHA, platform.SourceCoreUtilsRepo.WithDetail("configd.cf, configrewrite"), platform.SourceProxyRepo.WithDetail("the templates of nginx"), platform.SourceVideoServerRepo.WithDetail("janus.jcfg.patch")},
 	Phases:     healthPhase,
-	Components: []platform.Component{platform.MTA, platform.Proxy, platform.Video},
+	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy, platform.ComponentVideo},
 	Probes:     []checks.AnyProbe{configurationProbe},
 }
 
@@ -237,7 +237,7 @@ var exposedCheck = &checks.Check{
 		"on 6071 belongs behind a VPN.",
 	Manual:  "ip -br addr\nss -ltnup",
 	Remedy:  checks.RunHere("ufw status     # close the internal ports for the public address").Repeatable(),
-	Sources: []platform.Source{platform.Requirements.On("network")},
+	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{exposureProbe},
 }
@@ -249,7 +249,7 @@ var limitsCheck = &checks.Check{
 		"connections and serves none, and its log says \"Too many open files\".",
 	Manual:  "ls /proc/$(pidof -s nginx)/fd | wc -l; grep 'open files' /proc/$(pidof -s nginx)/limits",
 	Remedy:  checks.RunHere("cat /etc/security/limits.d/10-carbonio.conf     # nofile 524288 for zextras; in a unit LimitNOFILE").Repeatable(),
-	Sources: []platform.Source{platform.CarbonioCore.On("10-carbonio.conf"), platform.ManPages.On("proc_pid_limits(5)")},
+	Sources: []platform.Source{platform.SourceCoreRepo.WithDetail("10-carbonio.conf"), platform.SourceManPages.WithDetail("proc_pid_limits(5)")},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{descriptorsProbe},
 }
@@ -261,7 +261,7 @@ var logsCheck = &checks.Check{
 		"hour is read, or its end.",
 	Manual:  "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
 	Remedy:  checks.RunHere("journalctl -u service-discover --since -1h").Repeatable(),
-	Sources: []platform.Source{platform.Troubleshooting, platform.ServiceDiscover},
+	Sources: []platform.Source{platform.SourceManualTroubleshooting, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhase,
 	Probes:  []checks.AnyProbe{logProbe},
 }

@@ -25,7 +25,7 @@ func TestADeadMailstoreIsOneCause(t *testing.T) {
 		}
 		found++
 		var causes []string
-		for _, f := range runner.Judge(suite, runner.Record{Scope: c.Scope, Observations: c.Seen}).Findings {
+		for _, f := range runner.Judge(suite, runner.MergedRun{Scope: c.Scope, Observations: c.Seen}).Findings {
 			if f.Status == checks.Fail {
 				causes = append(causes, f.Check.Ref(f.Target).String())
 			}

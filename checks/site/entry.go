@@ -85,7 +85,7 @@ func (e *Entry) validateCommand() error {
 func rejectNullListItems(entry *platform.YAMLNode) error {
 	isNull := func(item *platform.YAMLNode) bool { return item.ShortTag() == "!!null" }
 	for _, field := range entry.Content {
-		if platform.IsList(field) && slices.ContainsFunc(field.Content, isNull) {
+		if platform.IsYAMLList(field) && slices.ContainsFunc(field.Content, isNull) {
 			return errors.New("in a list, ~, null and an empty value need quotes")
 		}
 	}
@@ -104,7 +104,7 @@ func (e *Entry) validatePlacement() error {
 	}
 
 	for _, component := range e.Components {
-		if _, ok := component.Info(); !ok && component != platform.Every {
+		if _, ok := component.Info(); !ok && component != platform.ComponentAny {
 			hint := cmp.Or(didYouMean(string(component), known), ": want one of "+strings.Join(known, ", "))
 			return fmt.Errorf("unknown component %q%s", component, hint)
 		}
@@ -142,7 +142,7 @@ func fullAndShortNames(nodes ...platform.Node) []string {
 
 // didYouMean returns a message suffix that suggests the most similar known word, or "" if none is similar.
 func didYouMean(word string, known []string) string {
-	if nearest := platform.Nearest(word, known); nearest != "" {
+	if nearest := platform.NearestWord(word, known); nearest != "" {
 		return ": did you mean " + nearest + "?"
 	}
 	return ""

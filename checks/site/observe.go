@@ -121,7 +121,7 @@ func redactPasswords(text string, args []string) string {
 
 		isLongOption := match[1] == ""
 		if value != "" && (isLongOption || !nonPasswordPattern.MatchString(value)) {
-			text = strings.ReplaceAll(text, value, platform.Redacted)
+			text = strings.ReplaceAll(text, value, platform.RedactionMarker)
 		}
 	}
 	return text

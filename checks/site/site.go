@@ -27,7 +27,7 @@ var entriesSetting = &checks.Setting[[]Entry]{
 		"unknown). Each has a name, a command (a list, run without a shell), and the components (Ansible " +
 		"groups) or nodes that it runs on; title, reason, remedy and user are optional. Nothing is run if group " +
 		"or others may write to the configuration, the program, or their folders.",
-	Sources: []platform.Source{platform.Plugins},
+	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Check:   validateUniqueNames,
 	Sample: `- name: relay
   command: [check_smtp, -H, relay.example.com]
@@ -57,7 +57,7 @@ var commandCheck = &checks.Check{
 		"that names another user needs root.",
 	Manual:  "/usr/lib/nagios/plugins/check_smtp -H relay.example.com; echo $?",
 	Remedy:  checks.Advise("run the command by hand for its full output: it is under site: in the configuration"),
-	Sources: []platform.Source{platform.Plugins},
+	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Probes:  []checks.AnyProbe{commandProbe},
 	Wants:   entriesSetting,
 }

@@ -24,7 +24,7 @@ type bootConfig struct {
 	units  unitFileIndex
 	fstab  []mountEntry
 	// fstabFlaws maps a mount point to the invisible character or wrong encoding that corrupts its line in fstab.
-	fstabFlaws map[string]text.Flaw
+	fstabFlaws map[string]text.EncodingProblem
 	// fstabErr is set if /etc/fstab exists but could not be read.
 	fstabErr checks.ProbeError
 	started  bootDependencies

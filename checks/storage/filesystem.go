@@ -18,7 +18,7 @@ type filesystemParams struct {
 
 // filesystemData describes how full a file system is and how much it could grow.
 type filesystemData struct {
-	checks.DiskUsage
+	checks.Usage
 	// LogicalVolume is the device-mapper name of the LVM volume. It is set only if the volume group has spare space.
 	LogicalVolume string `json:"volume,omitempty"`
 	// SpareBytes is the space in the LVM volume group that no logical volume uses.
@@ -30,11 +30,11 @@ type filesystemResult = checks.ProbeResult[filesystemParams, filesystemData]
 // watchedPaths returns the directories whose file systems matter for the node's components.
 func watchedPaths(node platform.Node) []string {
 	paths := []string{"/", optDir, zextrasDir, "/var", "/var/lib", "/var/log", "/var/cache", bootDir, "/usr", tmpDir}
-	if node.Has(platform.Kafka, platform.ZooKeeper) {
+	if node.Has(platform.ComponentKafka, platform.ComponentZooKeeper) {
 		// Kafka and ZooKeeper both keep their data in this directory.
 		paths = append(paths, "/var/lib/queue")
 	}
-	if node.Has(platform.Database) {
+	if node.Has(platform.ComponentDatabase) {
 		// PostgreSQL uses the first directory on Ubuntu and the second on RHEL.
 		paths = append(paths, "/var/lib/postgresql", "/var/lib/pgsql")
 	}
@@ -78,7 +78,7 @@ func observeFilesystem(
 	ctx context.Context, host checks.Host, target checks.Target[filesystemParams],
 ) (filesystemData, error) {
 	usage, err := host.Machine.Usage(ctx, target.Name)
-	data := filesystemData{DiskUsage: usage}
+	data := filesystemData{Usage: usage}
 	if err == nil {
 		data.LogicalVolume, data.SpareBytes = findSpareLVMSpace(host, target.Ask.Device)
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestFstabWithInvisibleCharacters(t *testing.T) {
 	judged := func(fstab string) checks.Finding {
-		found := checkstest.ObserveAndJudge(t, Module, singleNodeScope(platform.Mailstore), checks.Host{
+		found := checkstest.ObserveAndJudge(t, Module, singleNodeScope(platform.ComponentMailstore), checks.Host{
 			Files: withUdevDisks(map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": fstab}), Machine: checkstest.FakeMachine{},
 		})
 

@@ -65,14 +65,14 @@ func splitOptions(list string) []string {
 	if list == "" {
 		return nil
 	}
-	return xslices.Map(strings.Split(list, ","), text.Trim)
+	return xslices.Map(strings.Split(list, ","), text.TrimBlanks)
 }
 
 // withoutCredentials returns the entry with any credentials for a remote file system redacted.
 func (e mountEntry) withoutCredentials() mountEntry {
 	// A local device is left alone, because a disk label may look like a login.
 	if !e.namesDevice() {
-		e.Spec = platform.RedactSource(e.Spec)
+		e.Spec = platform.RedactMountSource(e.Spec)
 	}
 	e.Options = redactOptions(e.Type, e.Options)
 	return e
@@ -94,7 +94,7 @@ func redactOptions(fsType string, options []string) []string {
 	for i, option := range redacted {
 		name, _, hasValue := strings.Cut(option, "=")
 		if hasValue && name != "comment" && !strings.HasPrefix(name, "x-systemd.") {
-			redacted[i] = name + "=" + platform.Redacted
+			redacted[i] = name + "=" + platform.RedactionMarker
 		}
 	}
 	return redacted

@@ -10,16 +10,16 @@ import (
 
 // findFstabFlaws returns the invisible characters and encoding problems that change the meaning of a line in fstab.
 // The key of each flaw is the mount point that a person would read in the line.
-func findFstabFlaws(fstab string) map[string]text.Flaw {
-	flaws := map[string]text.Flaw{}
-	record := func(flaw text.Flaw, lines string) {
-		asDisplayed := text.Clean(text.Newlines(text.Decode(lines)))
+func findFstabFlaws(fstab string) map[string]text.EncodingProblem {
+	flaws := map[string]text.EncodingProblem{}
+	record := func(flaw text.EncodingProblem, lines string) {
+		asDisplayed := text.ReplaceOddCharacters(text.NormalizeNewlines(text.DecodeToUTF8(lines)))
 		for _, entry := range parseFstab(asDisplayed, path.Clean) {
 			flaws[entry.point] = flaw
 		}
 	}
 
-	if flaw, _ := text.Encoding(fstab); flaw.Encoding != "" {
+	if flaw, _ := text.FindFileEncodingProblem(fstab); flaw.Encoding != "" {
 		record(flaw, fstab)
 		return flaws
 	}
@@ -28,7 +28,7 @@ func findFstabFlaws(fstab string) map[string]text.Flaw {
 	for line := range strings.Lines(fstab) {
 		lineNumber++
 
-		flaw, found := text.Misread(line, func(line string) any { return parseFstab(line, path.Clean) })
+		flaw, found := text.FindMisreading(line, func(line string) any { return parseFstab(line, path.Clean) })
 		if found && isAccidentalFlaw(flaw, line) {
 			flaw.Line = lineNumber
 			record(flaw, line)
@@ -42,9 +42,9 @@ var nonASCIIDevicePattern = regexp.MustCompile(`^\s*(\w*UUID=|/dev/)[[:graph:]]*
 
 // isAccidentalFlaw reports whether an unusual character in a line of fstab cannot be intended.
 // A label, a path or a password may legitimately contain a typographic dash or a Latin-1 letter.
-func isAccidentalFlaw(flaw text.Flaw, line string) bool {
+func isAccidentalFlaw(flaw text.EncodingProblem, line string) bool {
 	if flaw.Encoding != "" {
-		return flaw.Line > 0 && len(text.Fields(text.Clean(line))) != len(text.Fields(line))
+		return flaw.Line > 0 && len(text.Fields(text.ReplaceOddCharacters(line))) != len(text.Fields(line))
 	}
 
 	device := nonASCIIDevicePattern.FindString(line)

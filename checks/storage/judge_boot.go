@@ -31,7 +31,7 @@ func (l nodeLayout) judgeAfterBoot(volume mountedVolume) checks.Finding {
 	case l.InContainer && !isConfigured:
 		return check.Skip(l, point, "in a container, the host decides whether %s is mounted again after a reboot", point)
 
-	case boot.Flaw != text.Flaw{}:
+	case boot.Flaw != text.EncodingProblem{}:
 		return l.judgeFstabFlaw(volume)
 
 	case entry != nil && entry.hasInvalidDevice():
@@ -109,8 +109,8 @@ func (l nodeLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 // judgeFstabFlaw returns the failure for a line in fstab that an invisible character or a wrong encoding corrupts.
 func (l nodeLayout) judgeFstabFlaw(volume mountedVolume) checks.Finding {
 	point, flaw := volume.Mount.Point, volume.Boot.Flaw
-	remedy := checks.RunHere(flaw.MendAt(fstabPath, point) + daemonReloadLine).Automatable("cat " + fstabPath)
-	return volume.responsibleCheck().Fail(l, point, "%s", flaw.Misleads(fstabPath, "the next boot")).WithRemedy(remedy)
+	remedy := checks.RunHere(flaw.FixCommandForKey(fstabPath, point) + daemonReloadLine).Automatable("cat " + fstabPath)
+	return volume.responsibleCheck().Fail(l, point, "%s", flaw.DescribeMisreading(fstabPath, "the next boot")).WithRemedy(remedy)
 }
 
 // judgeInvalidDevice returns the failure for an entry whose first field cannot be the name of a device.

@@ -38,7 +38,7 @@ func judgeLayout(
 	layout := nodeLayout{
 		LocalResult: result,
 		layoutData:  data,
-		isMailstore: scope.Node(result.Vantage).Has(platform.Mailstore),
+		isMailstore: scope.Node(result.Vantage).Has(platform.ComponentMailstore),
 		isInstalled: scope.Vantage(result.Vantage).Phase != checks.Preinstall,
 	}
 	for _, filesystem := range filesystems {
@@ -148,7 +148,7 @@ func (l nodeLayout) judgeOptWithoutMount() checks.Finding {
 		finding := l.judgeUnitFault(intended)
 		return finding.WithRemedy(finding.Remedy.Then(checks.RunHere("mount /opt")))
 
-	case boot.Flaw != text.Flaw{}:
+	case boot.Flaw != text.EncodingProblem{}:
 		return l.judgeFstabFlaw(intended)
 
 	case boot.effectiveEntry() != nil && boot.isMountedAfterBoot() && !boot.DiskMissing:

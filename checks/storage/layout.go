@@ -76,7 +76,7 @@ type bootMount struct {
 	// CurrentDevice is the device that is mounted now, with links resolved. It is empty if that is not known.
 	CurrentDevice string `json:"mounted,omitempty"`
 	// Flaw is an invisible character or a wrong encoding that corrupts the mount point's line in fstab.
-	Flaw text.Flaw `json:"flaw,omitzero"`
+	Flaw text.EncodingProblem `json:"flaw,omitzero"`
 }
 
 // A unitFault is a reason why systemd refuses to start a mount unit.

@@ -91,7 +91,7 @@ func parseMountinfo(mountinfo string) []activeMount {
 			Root:    unescapeOctal(mountFields[3]),
 			Point:   unescapeOctal(mountFields[4]),
 			Type:    fsType,
-			Source:  platform.RedactSource(unescapeOctal(filesystemFields[1])),
+			Source:  platform.RedactMountSource(unescapeOctal(filesystemFields[1])),
 			Options: redactOptions(fsType, dedupeOptions(options)),
 		})
 	}

@@ -76,7 +76,7 @@ func newMinFreeSetting(key, resource string) *checks.Setting[float64] {
 		Default: 10,
 		Doc:     "The minimum share of its " + resource + " that a file system must have free.",
 		Unit:    "per cent",
-		Sources: []platform.Source{platform.Policy},
+		Sources: []platform.Source{platform.SourcePolicy},
 		Within:  checks.Clamped(0.0, 100),
 	}
 }
@@ -85,7 +85,7 @@ var usersSetting = &checks.Setting[int]{
 	Key:     "policy.users",
 	Doc:     "How many users a mailstore must have room for; 0 leaves mail out of the calculation.",
 	Unit:    "users",
-	Sources: []platform.Source{platform.Requirements.On("the sizing example")},
+	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("the sizing example")},
 	Within:  checks.Clamped(0, 1_000_000_000),
 }
 
@@ -94,7 +94,7 @@ var quotaSetting = &checks.Setting[float64]{
 	Default: 5,
 	Doc:     "How much mail each user may keep.",
 	Unit:    "GB of 10^9 bytes",
-	Sources: []platform.Source{platform.Requirements.On("the sizing example: 150 users of 5 GB")},
+	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("the sizing example: 150 users of 5 GB")},
 	Within:  checks.Clamped(0.0, 1e6),
 }
 
@@ -123,11 +123,11 @@ var optMountCheck = &checks.Check{
 		"if it is empty, format it with mkfs.ext4; add it to /etc/fstab: UUID=… /opt ext4 defaults 0 2\n" +
 			"then, before anything is installed below /opt: systemctl daemon-reload && mount /opt")),
 	Sources: []platform.Source{
-		platform.ScenarioHA.On("primary storage mounted on /opt"),
-		platform.Redundant.On("primary storage mounted on /opt"),
-		platform.ManPages.On("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
+		platform.SourceManualScenarioHA.WithDetail("primary storage mounted on /opt"),
+		platform.SourceManualScenarioRedundant.WithDetail("primary storage mounted on /opt"),
+		platform.SourceManPages.WithDetail("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
 	},
-	Components: []platform.Component{platform.Mailstore},
+	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{layoutProbe},
 }
 
@@ -140,7 +140,7 @@ var dataDisksCheck = &checks.Check{
 	Manual: "findmnt -lo TARGET,SOURCE,FSTYPE,OPTIONS --real\nfindmnt --verify\ncat /etc/fstab",
 	Remedy: checks.RunHere("findmnt --verify     # then list each disk in /etc/fstab, by its UUID: lsblk -f").Repeatable(),
 	Sources: []platform.Source{
-		platform.ManPages.On("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
+		platform.SourceManPages.WithDetail("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
 	},
 	Probes: []checks.AnyProbe{layoutProbe},
 	Since:  "0.2",
@@ -156,9 +156,9 @@ var optOptionsCheck = &checks.Check{
 	Remedy: checks.RunHere("mount -o remount,rw,exec,suid /opt         # now\n" +
 		"vi /etc/fstab                              # and permanently: remove ro, noexec and nosuid"),
 	Sources: []platform.Source{
-		platform.CarbonioCore.On("postinst, setcap"),
-		platform.CoreUtils.On("postinst, setcap"),
-		platform.ManPages.On("mount(8)"),
+		platform.SourceCoreRepo.WithDetail("postinst, setcap"),
+		platform.SourceCoreUtilsRepo.WithDetail("postinst, setcap"),
+		platform.SourceManPages.WithDetail("mount(8)"),
 	},
 	Probes: []checks.AnyProbe{layoutProbe},
 }
@@ -172,8 +172,8 @@ var tmpCheck = &checks.Check{
 	Manual: "findmnt -n -o OPTIONS -T /tmp",
 	Remedy: remountExecRemedy(tmpDir),
 	Sources: []platform.Source{
-		platform.Installer.On("execute-carbonio-pending-setups"),
-		platform.UpgradePlaybook.On("execute-carbonio-pending-setups"),
+		platform.SourceInstallPlaybook.WithDetail("execute-carbonio-pending-setups"),
+		platform.SourceUpgradePlaybook.WithDetail("execute-carbonio-pending-setups"),
 	},
 	Phases: []checks.Phase{checks.Preinstall, checks.Upgrade},
 	Probes: []checks.AnyProbe{tmpProbe},
@@ -187,7 +187,7 @@ var diskErrorsCheck = &checks.Check{
 		"way, and without a word.",
 	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat",
 	Remedy:  checks.RunHere("dmesg -T | grep -iE 'i/o error|ext4-fs error'     # which disk it is; then smartctl -a /dev/sdX").Repeatable(),
-	Sources: []platform.Source{platform.Ext4, platform.ManPages.On("md(4), e2fsck(8)")},
+	Sources: []platform.Source{platform.SourceExt4Docs, platform.SourceManPages.WithDetail("md(4), e2fsck(8)")},
 	Probes:  []checks.AnyProbe{diskErrorsProbe},
 }
 
@@ -205,8 +205,8 @@ var spaceCheck = &checks.Check{
 	Manual: "df -h / /opt /var /var/log /boot /usr /tmp",
 	Remedy: checks.RunHere("du -xh --max-depth=3 / | sort -h | tail -20     # find what fills it"),
 	Sources: []platform.Source{
-		platform.Policy.On("space_free"),
-		platform.CoreUtils.On("zmcontrol, zimbra_disk_threshold (100 MB)"),
+		platform.SourcePolicy.WithDetail("space_free"),
+		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol, zimbra_disk_threshold (100 MB)"),
 	},
 	Probes:  []checks.AnyProbe{filesystemProbe},
 	Metrics: []*checks.Metric{freeRatioMetric, freeBytesMetric},
@@ -218,7 +218,7 @@ var inodesCheck = &checks.Check{
 	Why:     "Every message is a file: without inodes nothing can be delivered, however much space df shows.",
 	Manual:  "df -i / /opt /var /var/log /boot /usr /tmp",
 	Remedy:  checks.RunHere("du -x --inodes --max-depth=3 / | sort -n | tail -20     # find what uses them"),
-	Sources: []platform.Source{platform.Policy.On("inodes_free")},
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("inodes_free")},
 	Probes:  []checks.AnyProbe{filesystemProbe},
 }
 
@@ -232,9 +232,9 @@ var sizeCheck = &checks.Check{
 	Manual: "df -H / /opt /var     # -H counts in GB, -h in GiB",
 	Remedy: checks.RunHere("lsblk     # find the disk to enlarge; or agree on its size with Zextras, and set profiles, users and quota_gb in the configuration").Repeatable(),
 	Sources: []platform.Source{
-		platform.Policy.On("profiles, users, quota_gb"),
-		platform.Requirements.On("the sizing example"),
-		platform.Subiquity.On("sizing-policy"),
+		platform.SourcePolicy.WithDetail("profiles, users, quota_gb"),
+		platform.SourceManualRequirements.WithDetail("the sizing example"),
+		platform.SourceUbuntuAutoinstallDocs.WithDetail("sizing-policy"),
 	},
 	Probes: []checks.AnyProbe{layoutProbe, filesystemProbe},
 }

@@ -117,13 +117,13 @@ func TestTargets(t *testing.T) {
 
 		return strings.Join(out, " ")
 	}
-	require.Equal(t, "/ /opt /opt/zextras/store", names(platform.Mailstore))
-	require.Equal(t, "/ /opt /var/lib/queue /opt/zextras/store", names(platform.Kafka))
+	require.Equal(t, "/ /opt /opt/zextras/store", names(platform.ComponentMailstore))
+	require.Equal(t, "/ /opt /var/lib/queue /opt/zextras/store", names(platform.ComponentKafka))
 
 	host.Files = checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": ubuntuMountinfo + "142 30 252:1 / /boot rw - ext4 /dev/vda1 rw\n143 30 252:3 / /var/log rw - ext4 /dev/vda3 rw\n"})
-	require.Equal(t, "/ /opt /var/log /boot /opt/zextras/store", names(platform.Mailstore))
+	require.Equal(t, "/ /opt /var/log /boot /opt/zextras/store", names(platform.ComponentMailstore))
 
-	_, err := filesystemTargets(singleNodeScope(platform.Kafka), checks.Host{Files: checkstest.FakeFiles(nil)})
+	_, err := filesystemTargets(singleNodeScope(platform.ComponentKafka), checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.ErrorIs(t, err, fs.ErrNotExist)
 
 	here, err := layoutProbe.Targets(singleNodeScope(), host)
@@ -409,20 +409,20 @@ func TestObserveStaleMount(t *testing.T) {
 
 type staleMountMachine struct{ checkstest.FakeMachine }
 
-func (staleMountMachine) Usage(ctx context.Context, _ string) (checks.DiskUsage, error) {
+func (staleMountMachine) Usage(ctx context.Context, _ string) (checks.Usage, error) {
 	<-ctx.Done()
-	return checks.DiskUsage{}, ctx.Err()
+	return checks.Usage{}, ctx.Err()
 }
 
 // The probes and the judge together find no problem on a healthy mailstore.
 func TestObserveAndJudgeHealthyMailstore(t *testing.T) {
-	scope := singleNodeScope(platform.Mailstore)
+	scope := singleNodeScope(platform.ComponentMailstore)
 	usersSetting.Set(scope.Settings, 150)
-	room := checks.DiskUsage{Total: 900 * bytesPerGB, Free: 800 * bytesPerGB, Inodes: 100, InodesFree: 99}
+	room := checks.Usage{Total: 900 * bytesPerGB, Free: 800 * bytesPerGB, Inodes: 100, InodesFree: 99}
 
 	for _, f := range checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
 		Files:   withUdevDisks(map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": "UUID=0c6d /opt ext4 defaults 0 2\n/dev/vdc /opt/zextras/store xfs\n", "sys/fs/ext4/vdb1/errors_count": "0\n"}),
-		Machine: checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": room, "/opt": room, "/opt/zextras/store": room}},
+		Machine: checkstest.FakeMachine{Usages: map[string]checks.Usage{"/": room, "/opt": room, "/opt/zextras/store": room}},
 	}) {
 		require.Equal(t, checks.Pass, f.Status, checkstest.RenderFindings([]checks.Finding{f}))
 	}
@@ -446,13 +446,13 @@ func TestSpareLVMSpace(t *testing.T) {
 
 // A configured list of sizing profiles replaces the built-in list.
 func TestProfiles(t *testing.T) {
-	scope := singleNodeScope(platform.Mailstore)
-	checks.SizingProfiles.Set(scope.Settings, []platform.Profile{{Name: "large", Components: []platform.Component{platform.Mailstore}, DiskGB: 500}})
-	room := checks.DiskUsage{Total: 100 * bytesPerGB, Free: 90 * bytesPerGB}
+	scope := singleNodeScope(platform.ComponentMailstore)
+	checks.SizingProfiles.Set(scope.Settings, []platform.Profile{{Name: "large", Components: []platform.Component{platform.ComponentMailstore}, DiskGB: 500}})
+	room := checks.Usage{Total: 100 * bytesPerGB, Free: 90 * bytesPerGB}
 
 	for _, f := range checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
 		Files:   withUdevDisks(map[string]string{"proc/self/mountinfo": ubuntuMountinfo}),
-		Machine: checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": room, "/opt": room, "/opt/zextras/store": room}},
+		Machine: checkstest.FakeMachine{Usages: map[string]checks.Usage{"/": room, "/opt": room, "/opt/zextras/store": room}},
 	}) {
 		if f.Check == sizeCheck {
 			require.Equal(t, checks.Warn, f.Status)

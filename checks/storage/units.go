@@ -49,8 +49,8 @@ func (s unitSettings) listValues(keys ...string) []string {
 // addFile adds the settings of a unit file or drop-in, which has the format of systemd.syntax(7).
 func (s unitSettings) addFile(content string) {
 	var section, continued string
-	for line := range strings.Lines(text.Newlines(text.CutMark(content))) {
-		line = text.Trim(line)
+	for line := range strings.Lines(text.NormalizeNewlines(text.TrimByteOrderMark(content))) {
+		line = text.TrimBlanks(line)
 
 		// A comment is ignored even between the parts of a continued line.
 		if strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";") {
@@ -67,7 +67,7 @@ func (s unitSettings) addFile(content string) {
 		if header, ok := strings.CutPrefix(line, "["); ok {
 			section = strings.TrimSuffix(header, "]")
 		} else if key, value, ok := strings.Cut(line, "="); ok {
-			s.assign(section+"."+text.Trim(key), strings.ReplaceAll(text.Trim(value), "%%", "%"))
+			s.assign(section+"."+text.TrimBlanks(key), strings.ReplaceAll(text.TrimBlanks(value), "%%", "%"))
 		}
 	}
 }

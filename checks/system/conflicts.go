@@ -21,9 +21,9 @@ var conflictsCheck = &checks.Check{
 		"dpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'",
 	Remedy: checks.Advise("remove its packages, or disable its service with systemctl disable --now"),
 	Sources: []platform.Source{
-		platform.Requirements.On("only Carbonio on a node"),
-		platform.Bootstrap,
-		platform.Cluster.On("install_haproxy"),
+		platform.SourceManualRequirements.WithDetail("only Carbonio on a node"),
+		platform.SourceBootstrapScript,
+		platform.SourceHAPlaybook.WithDetail("install_haproxy"),
 	},
 	Probes: []checks.AnyProbe{conflictingPackagesProbe, conflictingProcessesProbe},
 }

@@ -19,7 +19,7 @@ var hostnameCheck = &checks.Check{
 		"playbook stops at FQDN MISMATCH.",
 	Manual:  "uname -n; hostname -f",
 	Remedy:  checks.Advise("give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
-	Sources: []platform.Source{platform.Preliminaries, platform.InstallerDevel.On("validate_fqdn_checks")},
+	Sources: []platform.Source{platform.SourceManualPreliminaries, platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks")},
 	Probes:  []checks.AnyProbe{hostnameProbe},
 
 	FixFirst: true, // the remedies for /etc/hosts depend on the hostname
@@ -103,7 +103,7 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 	editHosts := hostsLineRemedy(result)
 
 	lowerName := strings.ToLower(node)
-	needsExactName := result.node.Phase == checks.Preinstall && result.node.Release.Requires(platform.ExactHostname)
+	needsExactName := result.node.Phase == checks.Preinstall && result.node.Release.Requires(platform.GateExactHostname)
 
 	switch {
 	case !strings.Contains(data.Kernel, "."):
@@ -112,7 +112,7 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 			Want("a name with its domain").
 			WithRemedy(setHostname)
 
-	case !platform.ValidFQDN(data.Kernel):
+	case !platform.IsValidFQDN(data.Kernel):
 		return hostnameCheck.Fail(result, node, "the hostname %s is not a valid name", data.Kernel).
 			Got("uname -n: %s", data.Kernel).
 			Want("labels of letters, digits and inner hyphens").
@@ -147,7 +147,7 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 			Then(checks.RunHere("hostnamectl set-hostname " + lowerName))
 		return hostnameCheck.Fail(result, node,
 			"hostname -f prints %q, and the installer stops unless it is exactly %s", data.FQDN, lowerName).
-			WithSources(platform.InstallerDevel.On("validate_fqdn_checks")).
+			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks")).
 			WithRemedy(remedy, node)
 	}
 	return judgeHostnameAfterBoot(result, setHostname)
@@ -184,7 +184,7 @@ func hostsLineRemedy(result nodeResult[hostnameData]) checks.Remedy {
 	if !isUsable(address) && len(result.data.Addresses) == 1 {
 		address = result.data.Addresses[0]
 	}
-	if !isUsable(address) || !platform.ValidFQDN(node) {
+	if !isUsable(address) || !platform.IsValidFQDN(node) {
 		return checks.Advise(
 			"make this the first line of /etc/hosts: the node's address (ip -br address), its full name, its short name")
 	}

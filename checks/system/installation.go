@@ -26,9 +26,9 @@ var installationCheck = &checks.Check{
 		"ls /etc/zextras/pending-setups.d",
 	Remedy: checks.RunHere("dpkg --configure -a && apt-get -f install\ncarbonio-bootstrap\npending-setups -a"),
 	Sources: []platform.Source{
-		platform.CoreUtils.On("setup.pl, getInstallStatus"),
-		platform.CarbonioCore.On("postinst"),
-		platform.PendingSetups,
+		platform.SourceCoreUtilsRepo.WithDetail("setup.pl, getInstallStatus"),
+		platform.SourceCoreRepo.WithDetail("postinst"),
+		platform.SourceManualPendingSetups,
 	},
 	Phases: installedOnly,
 	Probes: []checks.AnyProbe{installationProbe},
@@ -119,7 +119,7 @@ func lastBootstrapStage(history string) string {
 }
 
 // bootstrappedComponents are the components that carbonio-bootstrap configures.
-var bootstrappedComponents = []platform.Component{platform.Directory, platform.MTA, platform.Proxy, platform.Mailstore}
+var bootstrappedComponents = []platform.Component{platform.ComponentDirectory, platform.ComponentMTA, platform.ComponentProxy, platform.ComponentMailstore}
 
 // judgeInstallation returns a failure for the first step of the installation that was not completed.
 func judgeInstallation(result nodeResult[installationData]) checks.Finding {
@@ -166,7 +166,7 @@ func compareEditions(input judgeInput) []checks.Finding {
 	var withoutAdvanced []string
 	for result := range installationProbe.Results(input.observations) {
 		data, hasData := result.Data()
-		if !hasData || !input.scope.Node(result.Vantage).Has(platform.Mailstore) {
+		if !hasData || !input.scope.Node(result.Vantage).Has(platform.ComponentMailstore) {
 			continue
 		}
 

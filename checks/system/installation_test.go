@@ -19,15 +19,15 @@ func TestObserveInstallation(t *testing.T) {
 		want  installationData
 	}{
 		"complete": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Says("bootstrap/complete") + carbonio.Says("bootstrap/interrupted")},
+			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Output("bootstrap/complete") + carbonio.Output("bootstrap/interrupted")},
 			installationData{HasCore: true, HasVersionFile: true, Stage: bootstrapDoneStage},
 		},
 		"stopped in the directory": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Says("bootstrap/interrupted")},
+			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Output("bootstrap/interrupted")},
 			installationData{HasCore: true, HasVersionFile: true, Stage: "configSetupLdap"},
 		},
 		"restored without its history": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/conf/localconfig.xml": carbonio.LocalConfig("zimbra_server_hostname", "a.example.com")},
+			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname", "a.example.com")},
 			installationData{HasCore: true, HasVersionFile: true, HasServerName: true},
 		},
 		"half of the packages": {

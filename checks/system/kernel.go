@@ -17,7 +17,7 @@ var kernelCheck = &checks.Check{
 		"updated and never started, shows on the day when everything runs on the other.",
 	Manual:  "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
 	Remedy:  checks.Run("sysctl --system     # after the files in /etc/sysctl.d are the same on both; a new kernel needs a reboot"),
-	Sources: []platform.Source{platform.ScenarioHA},
+	Sources: []platform.Source{platform.SourceManualScenarioHA},
 	Probes:  []checks.AnyProbe{kernelProbe},
 }
 

@@ -19,7 +19,7 @@ var leftoversCheck = &checks.Check{
 		"leaves it with the old passwords and keys, or stops at \"setup of service-discover already performed\".",
 	Manual:  "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
 	Remedy:  checks.Advise("move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
-	Sources: []platform.Source{platform.Installer.On("bootstrap_carbonio"), platform.ServiceDiscover.On("setup")},
+	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("bootstrap_carbonio"), platform.SourceServiceDiscoverRepo.WithDetail("setup")},
 	Phases:  preinstallOnly,
 	Probes:  []checks.AnyProbe{leftoversProbe},
 }

@@ -23,8 +23,8 @@ var localeCheck = &checks.Check{
 	Manual: "cat /etc/default/locale /etc/locale.conf; locale; locale -a | grep en_US",
 	Remedy: checks.RunHere("localectl set-locale LANG=en_US.utf8"),
 	Sources: []platform.Source{
-		platform.Requirements.On("locale"),
-		platform.InstallerGates.On("validate_system_locale, from 26.12"),
+		platform.SourceManualRequirements.WithDetail("locale"),
+		platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale, from 26.12"),
 	},
 	Probes: []checks.AnyProbe{localeProbe},
 }

@@ -53,7 +53,7 @@ func isForeignLocale(key, value string) bool {
 // It only warns, because the installer's changelog announces this test for 26.12 and the 26.9 installer continues.
 func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.Finding {
 	const refused = ", which the installer refuses from 26.12 on"
-	source := platform.InstallerGates.On("validate_system_locale")
+	source := platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale")
 
 	pass := localeCheck.Pass(result, result.Vantage, "the system locale is en_US.UTF-8")
 	if result.node.Phase != checks.Preinstall {

@@ -13,7 +13,7 @@ import (
 
 func judgeBeforeInstallation(t *testing.T, r platform.Release, files map[string]string) []checks.Finding {
 	t.Helper()
-	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.1", platform.MTA))
+	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.1", platform.ComponentMTA))
 	scope.Vantages[0].Phase, scope.Vantages[0].Release = checks.Preinstall, r
 	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
 		Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(map[string]string{"locale -a": "en_US.utf8\n"}), Machine: checkstest.FakeMachine{},
@@ -33,7 +33,7 @@ func TestLocaleOfALogin(t *testing.T) {
 		{"", ssh + "LC_TIME=de_DE.UTF-8", checks.Warn},
 		{"", ssh + "LC_CTYPE=UTF-8", checks.Warn}, // macOS sends this value.
 	} {
-		all := judgeBeforeInstallation(t, platform.R26_9, map[string]string{"etc/default/locale": "LANG=en_US.UTF-8\n" + c.file, "proc/self/environ": c.environ})
+		all := judgeBeforeInstallation(t, platform.Release26_9, map[string]string{"etc/default/locale": "LANG=en_US.UTF-8\n" + c.file, "proc/self/environ": c.environ})
 		assert.Equal(t, c.want, all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == localeCheck })].Status, "%q", c)
 	}
 }

@@ -19,9 +19,9 @@ var osCheck = &checks.Check{
 	Manual: "cat /etc/os-release",
 	Remedy: checks.Advise("reinstall the node with a supported system: Ubuntu Server 22.04 or 24.04, RHEL 8 or 9 (from Carbonio 25.6 on)"),
 	Sources: []platform.Source{
-		platform.Requirements,
-		platform.Changelog.On("25.6.0"),
-		platform.AnsibleSetup.On("all nodes run the same supported system"),
+		platform.SourceManualRequirements,
+		platform.SourceReleaseNotes.WithDetail("25.6.0"),
+		platform.SourceManualAnsibleSetup.WithDetail("all nodes run the same supported system"),
 	},
 	Probes: []checks.AnyProbe{osProbe},
 }
@@ -32,7 +32,7 @@ var archCheck = &checks.Check{
 	Why:     "The package repository holds amd64 packages only.",
 	Manual:  "uname -m",
 	Remedy:  checks.Advise("move the node to an x86_64 machine"),
-	Sources: []platform.Source{platform.Requirements25, platform.Preliminaries.On("arch=amd64")},
+	Sources: []platform.Source{platform.SourceManualRequirements2025, platform.SourceManualPreliminaries.WithDetail("arch=amd64")},
 	Probes:  []checks.AnyProbe{osProbe},
 }
 
@@ -42,7 +42,7 @@ var minimizedCheck = &checks.Check{
 	Why:     "A minimized Ubuntu lacks commands that the packages' scripts call; the 26.6 playbook refuses it.",
 	Manual:  "ls /etc/update-motd.d/60-unminimize",
 	Remedy:  checks.RunHere("unminimize     # if it is not found: apt-get install unminimize"),
-	Sources: []platform.Source{platform.Requirements, platform.InstallerDevel.On("validate_ubuntu_installation")},
+	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceInstallPlaybookDevel.WithDetail("validate_ubuntu_installation")},
 	Phases:  preinstallOnly,
 	Probes:  []checks.AnyProbe{osProbe},
 }
@@ -74,7 +74,7 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 	}
 
 	release := result.node.Release
-	ubuntuVersions, rhelVersions := release.Systems()
+	ubuntuVersions, rhelVersions := release.SupportedSystems()
 	isSupportedUbuntu := isUbuntu(os) && slices.Contains(ubuntuVersions, os.Version)
 	hasSupportedRHELVersion := slices.Contains(rhelVersions, majorVersion(os))
 

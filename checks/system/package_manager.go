@@ -19,7 +19,7 @@ var packageManagerCheck = &checks.Check{
 		"other.",
 	Manual:  "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend",
 	Remedy:  checks.RunHere("dpkg --configure -a && apt-get -f install"),
-	Sources: []platform.Source{platform.AptModule.On("lock_timeout"), platform.ManPages.On("dpkg(1)")},
+	Sources: []platform.Source{platform.SourceAnsibleAptDocs.WithDetail("lock_timeout"), platform.SourceManPages.WithDetail("dpkg(1)")},
 	Phases:  preinstallOnly,
 	Probes:  []checks.AnyProbe{packageManagerProbe},
 }

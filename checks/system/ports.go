@@ -21,7 +21,7 @@ var portsCheck = &checks.Check{
 		"and continues.",
 	Manual:  "ss -Hlntup",
 	Remedy:  checks.RunHere("ss -lntup     # as root; then disable the service of the process that has the port"),
-	Sources: []platform.Source{platform.Bootstrap.On("checkPortConflicts"), platform.Requirements.On("network")},
+	Sources: []platform.Source{platform.SourceBootstrapScript.WithDetail("checkPortConflicts"), platform.SourceManualRequirements.WithDetail("network")},
 	Phases:  preinstallOnly,
 	Probes:  []checks.AnyProbe{socketsProbe},
 }
@@ -42,7 +42,7 @@ type occupiedPort struct {
 
 // judgePorts returns a failure for each occupied port.
 func judgePorts(result nodeResult[[]checks.Listener]) []checks.Finding {
-	required := result.scope.Node(result.Vantage).Listens(result.node.Release)
+	required := result.scope.Node(result.Vantage).ListeningPorts(result.node.Release)
 
 	var findings []checks.Finding
 	for _, port := range findOccupiedPorts(required, result.data) {
@@ -65,7 +65,7 @@ func judgePorts(result nodeResult[[]checks.Listener]) []checks.Finding {
 
 // portComponentName returns the name of the component that needs the port, or "every node".
 func portComponentName(port platform.Port) string {
-	if port.Component == platform.Every {
+	if port.Component == platform.ComponentAny {
 		return "every node"
 	}
 	return port.Component.Title()

@@ -17,7 +17,7 @@ var selinuxCheck = &checks.Check{
 		"sockets and their files below /opt/zextras.",
 	Manual:  "getenforce; grep ^SELINUX= /etc/selinux/config",
 	Remedy:  checks.RunHere("setenforce 0\n" + setPermissiveCommand),
-	Sources: []platform.Source{platform.Requirements.On("RHEL 8 and 9")},
+	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9")},
 	Probes:  []checks.AnyProbe{selinuxProbe},
 }
 

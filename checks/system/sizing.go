@@ -30,9 +30,9 @@ var memoryCheck = &checks.Check{
 }
 
 var sizingSources = []platform.Source{
-	platform.SingleServer.On("2024-2025"),
-	platform.MultiServer.On("2023-11"),
-	platform.Policy.On("sizes are agreed with Zextras"),
+	platform.SourceManualSingleServer.WithDetail("2024-2025"),
+	platform.SourceManualMultiServer.WithDetail("2023-11"),
+	platform.SourcePolicy.WithDetail("sizes are agreed with Zextras"),
 }
 
 var (
@@ -61,7 +61,7 @@ const (
 
 // sizingProfile returns the minimum size of a machine for the node's components.
 func sizingProfile(scope checks.Scope, node string) platform.Profile {
-	return platform.ProfileFor(checks.SizingProfiles.Value(scope), scope.Node(node), scope.Topology)
+	return platform.SizingProfileFor(checks.SizingProfiles.Value(scope), scope.Node(node), scope.Topology)
 }
 
 func judgeCPU(result nodeResult[int]) checks.Finding {
@@ -88,12 +88,12 @@ func judgeMemory(result nodeResult[uint64]) checks.Finding {
 	memory := checks.Textf("%.1f GiB", float64(memoryBytes)/bytesPerGiB)
 
 	switch {
-	case result.scope.Node(node).Has(platform.Files) && hasLessMemory(memoryBytes, minFilesMemoryGB):
+	case result.scope.Node(node).Has(platform.ComponentFiles) && hasLessMemory(memoryBytes, minFilesMemoryGB):
 		advice := fmt.Sprintf("give %s %g GB of memory", node, max(profile.MemoryGB, minFilesMemoryGB))
 		return memoryCheck.Fail(result, node, "Files needs 4 GB to start, and its node at least %d GB", minFilesMemoryGB).
 			Got("%s", memory).
 			Want("at least %d GB", minFilesMemoryGB).
-			WithSources(platform.Requirements).
+			WithSources(platform.SourceManualRequirements).
 			WithRemedy(checks.Advise(advice), node)
 
 	case profile.MemoryGB == 0:

@@ -21,9 +21,9 @@ var toolsCheck = &checks.Check{
 	Remedy: checks.RunHere("apt-get install -y python3 perl     # Ubuntu\n" +
 		"dnf install -y python3 perl         # RHEL"),
 	Sources: []platform.Source{
-		platform.Requirements,
-		platform.Changelog.On("ZCT-1937"),
-		platform.Changelog.On("ZTD-670"),
+		platform.SourceManualRequirements,
+		platform.SourceReleaseNotes.WithDetail("ZCT-1937"),
+		platform.SourceReleaseNotes.WithDetail("ZTD-670"),
 	},
 	Probes: []checks.AnyProbe{toolsProbe},
 }

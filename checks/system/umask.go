@@ -23,9 +23,9 @@ var umaskCheck = &checks.Check{
 	Manual: "ssh root@svc1.example.com umask     # 0022",
 	Remedy: checks.RunHere("grep -ri umask /etc/login.defs /etc/pam.d /etc/profile.d /etc/*bashrc /root/.bashrc     # set 022 there until Carbonio is installed").Repeatable(),
 	Sources: []platform.Source{
-		platform.Cluster.On("install_patroni"),
-		platform.Installer.On("set-zextras-repos"),
-		platform.ManPages.On("pam_umask(8)"),
+		platform.SourceHAPlaybook.WithDetail("install_patroni"),
+		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
+		platform.SourceManPages.WithDetail("pam_umask(8)"),
 	},
 	Phases: preinstallOnly,
 	Probes: []checks.AnyProbe{umaskProbe},
@@ -153,7 +153,7 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 
 	finding := umaskCheck.Warn(result, node,
 		"root's umask is %s: services cannot read the files that the playbook writes without a mode", octal)
-	runsPatroni := result.scope.Node(node).Has(platform.Database) && len(result.scope.Topology.With(platform.Database)) > 1
+	runsPatroni := result.scope.Node(node).Has(platform.ComponentDatabase) && len(result.scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
 	if runsPatroni && !data.BashrcDenied {
 		finding = umaskCheck.Fail(result, node,
 			"root's umask is %s: Patroni cannot read the configuration that the playbook writes", octal)

@@ -24,7 +24,7 @@ var updatesCheck = &checks.Check{
 		"grep -r '^.nrconf{restart}' /etc/needrestart     # on Ubuntu 24.04, without it: automatically\n" +
 		"systemctl is-enabled apt-daily-upgrade.timer     # RHEL: dnf-automatic.timer, and /etc/dnf/automatic.conf",
 	Remedy:  checks.RunHere(aptExcludeCarbonioCommand).Repeatable(),
-	Sources: []platform.Source{platform.UbuntuUpdates, platform.Needrestart, platform.DNFAutomatic, platform.Upgrade},
+	Sources: []platform.Source{platform.SourceUbuntuUpdatesDocs, platform.SourceUbuntuNeedrestartNotice, platform.SourceDNFAutomaticDocs, platform.SourceManualUpgrade},
 	Probes:  []checks.AnyProbe{updatesProbe},
 }
 

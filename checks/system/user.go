@@ -16,7 +16,7 @@ var userCheck = &checks.Check{
 		"and the services do not start.",
 	Manual:  "grep ^zextras: /etc/passwd",
 	Remedy:  checks.Advise("remove the user zextras, or rename it if somebody uses it"),
-	Sources: []platform.Source{platform.Requirements},
+	Sources: []platform.Source{platform.SourceManualRequirements},
 	Phases:  preinstallOnly,
 	Probes:  []checks.AnyProbe{userProbe},
 }

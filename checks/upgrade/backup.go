@@ -99,7 +99,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 	const target = "directory"
 
 	masters := xslices.Filter(results, func(result diskSpaceResult) bool {
-		return scope.Node(result.Vantage).Has(platform.Directory)
+		return scope.Node(result.Vantage).Has(platform.ComponentDirectory)
 	})
 	if len(masters) == 0 {
 		return nil

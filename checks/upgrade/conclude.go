@@ -118,15 +118,15 @@ type upgradePlay struct {
 // upgradePlays lists the plays in the order of the vendor's playbook. It restarts some groups, such as all proxies or
 // all MTAs, at the same time, regardless of what the manual says about redundancy.
 var upgradePlays = []upgradePlay{
-	{components: []platform.Component{platform.Database, platform.Directory, platform.Replica}},
-	{components: []platform.Component{platform.Mesh}},
-	{components: []platform.Component{platform.DBConnector}},
-	{components: []platform.Component{platform.Mailstore}},
-	{components: []platform.Component{platform.Files}, allAtOnce: true},
-	{components: []platform.Component{platform.Proxy}, allAtOnce: true},
-	{components: []platform.Component{platform.Chats}, allAtOnce: true},
-	{components: []platform.Component{platform.Video}, allAtOnce: true},
-	{components: []platform.Component{platform.Every}, allAtOnce: true},
+	{components: []platform.Component{platform.ComponentDatabase, platform.ComponentDirectory, platform.ComponentDirectoryReplica}},
+	{components: []platform.Component{platform.ComponentMesh}},
+	{components: []platform.Component{platform.ComponentDBConnector}},
+	{components: []platform.Component{platform.ComponentMailstore}},
+	{components: []platform.Component{platform.ComponentFiles}, allAtOnce: true},
+	{components: []platform.Component{platform.ComponentProxy}, allAtOnce: true},
+	{components: []platform.Component{platform.ComponentChats}, allAtOnce: true},
+	{components: []platform.Component{platform.ComponentVideo}, allAtOnce: true},
+	{components: []platform.Component{platform.ComponentAny}, allAtOnce: true},
 }
 
 // restartBatches returns the nodes in the order in which the playbook restarts them. A batch restarts together.

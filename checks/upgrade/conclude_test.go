@@ -19,12 +19,12 @@ var (
 func TestConclude(t *testing.T) {
 	seen := checks.Inferred("")
 	nodes := []platform.Node{
-		checkstest.Node("svc1.example.com", "", platform.Mesh, platform.Database, platform.Directory),
-		checkstest.Node("svc2.example.com", "", platform.Mesh, platform.Database, platform.Directory),
-		checkstest.Node("mbox1.example.com", "", platform.Mailstore),
-		checkstest.Node("proxy1.example.com", "", platform.Proxy),
-		checkstest.Node("proxy2.example.com", "", platform.Proxy),
-		checkstest.Node("mta1.example.com", "", platform.MTA),
+		checkstest.Node("svc1.example.com", "", platform.ComponentMesh, platform.ComponentDatabase, platform.ComponentDirectory),
+		checkstest.Node("svc2.example.com", "", platform.ComponentMesh, platform.ComponentDatabase, platform.ComponentDirectory),
+		checkstest.Node("mbox1.example.com", "", platform.ComponentMailstore),
+		checkstest.Node("proxy1.example.com", "", platform.ComponentProxy),
+		checkstest.Node("proxy2.example.com", "", platform.ComponentProxy),
+		checkstest.Node("mta1.example.com", "", platform.ComponentMTA),
 	}
 
 	fine := []checks.Finding{

@@ -17,8 +17,8 @@ import (
 // renderOnMailstore returns one check's rendered findings for a mailstore that runs Carbonio 26.6.
 func renderOnMailstore(t *testing.T, check *checks.Check, to platform.Release, files, outputs map[string]string) string {
 	t.Helper()
-	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.1", platform.Mailstore))
-	scope.Upgrade, scope.Vantages[0].Release, scope.Vantages[0].ReleaseFrom = to, platform.R26_6, "/opt/zextras/.version"
+	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.1", platform.ComponentMailstore))
+	scope.Upgrade, scope.Vantages[0].Release, scope.Vantages[0].ReleaseFrom = to, platform.Release26_6, "/opt/zextras/.version"
 	host := checks.Host{Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(outputs), Zextras: checkstest.FakeCommands(outputs), Machine: checkstest.FakeMachine{}}
 	return checkstest.RenderFindings(slices.DeleteFunc(checkstest.ObserveAndJudge(t, Module, scope, host), func(f checks.Finding) bool { return f.Check != check }))
 }
@@ -32,9 +32,9 @@ func TestLicence(t *testing.T) {
 		`^warn.*\n.*no carbonioVersion`:   {`"carbonioVersion":"26.6.0",`, ""},
 		`^unknown.*\n.*no release`:        {`Version":""`, `Version":"latest"`},
 	} {
-		outputs := map[string]string{"carbonio --json core getLicenseInfo": carbonio.Says("carbonio/licence", changes...)}
-		assert.Regexp(t, want, renderOnMailstore(t, licenceCheck, platform.R26_9, nil, outputs))
-		assert.Regexp(t, `^skip`, renderOnMailstore(t, licenceCheck, platform.R26_6, nil, outputs))
+		outputs := map[string]string{"carbonio --json core getLicenseInfo": carbonio.Output("carbonio/licence", changes...)}
+		assert.Regexp(t, want, renderOnMailstore(t, licenceCheck, platform.Release26_9, nil, outputs))
+		assert.Regexp(t, `^skip`, renderOnMailstore(t, licenceCheck, platform.Release26_6, nil, outputs))
 	}
 }
 
@@ -46,16 +46,16 @@ func TestStores(t *testing.T) {
 		`^unknown`:                              {"storeType", "kind"},
 		`^unknown.*\n.*unknown form`:            {`"values"`, `"others"`},
 	} {
-		outputs := map[string]string{"carbonio --json core listBuckets all": carbonio.Says("carbonio/buckets", changes...)}
-		assert.Regexp(t, want, renderOnMailstore(t, storesCheck, platform.R26_9, nil, outputs))
-		assert.Regexp(t, `^skip`, renderOnMailstore(t, storesCheck, platform.R26_6, nil, outputs))
+		outputs := map[string]string{"carbonio --json core listBuckets all": carbonio.Output("carbonio/buckets", changes...)}
+		assert.Regexp(t, want, renderOnMailstore(t, storesCheck, platform.Release26_9, nil, outputs))
+		assert.Regexp(t, `^skip`, renderOnMailstore(t, storesCheck, platform.Release26_6, nil, outputs))
 	}
 }
 
 func TestKnownIssues(t *testing.T) {
 	const file = "etc/carbonio/carbonio-prometheus/prometheus.yml"
 	found := func(pkg, text string) string {
-		return renderOnMailstore(t, stepsCheck, platform.R26_6,
+		return renderOnMailstore(t, stepsCheck, platform.Release26_6,
 			map[string]string{"var/lib/dpkg/status": fmt.Sprintf("Package: %s\nStatus: install ok installed\n", pkg), file: text},
 			map[string]string{"dpkg-query -W -f ${Conffiles} carbonio-prometheus": " /" + file + " d41d8cd98f00b204e9800998ecf8427e"})
 	}
@@ -85,8 +85,8 @@ func TestLicenceLimits(t *testing.T) {
 		"it has a version but no type":    {[]string{`"type"`, `"kind"`}, `^pass`},
 		"it has neither version nor type": {[]string{`"type"`, `"kind"`, noVersion, ""}, `^fail.*\n.*no licence is active`},
 	} {
-		outputs := map[string]string{"carbonio --json core getLicenseInfo": carbonio.Says("carbonio/licence", test.changes...)}
-		assert.Regexp(t, test.want, renderOnMailstore(t, licenceCheck, platform.R26_9, nil, outputs), name)
+		outputs := map[string]string{"carbonio --json core getLicenseInfo": carbonio.Output("carbonio/licence", test.changes...)}
+		assert.Regexp(t, test.want, renderOnMailstore(t, licenceCheck, platform.Release26_9, nil, outputs), name)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // knownIssuesSource is the section of the upgrade manual that lists the problems that interrupt the package manager.
-var knownIssuesSource = platform.Upgrade.On("known issues")
+var knownIssuesSource = platform.SourceManualUpgrade.WithDetail("known issues")
 
 // configGeneratorPackage conflicts with service-discover-template, which replaced it in Carbonio 24.5.
 const configGeneratorPackage = "config-generator"

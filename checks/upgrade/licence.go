@@ -70,7 +70,7 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 	const target = "licence"
 
 	newRelease := scope.Upgrade.Series()
-	if !newRelease.Requires(platform.ValidLicence) {
+	if !newRelease.Requires(platform.GateValidLicence) {
 		return licenceCheck.Skip(result, target, "the playbook of %s does not ask for the licence", newRelease)
 	}
 

@@ -99,18 +99,18 @@ func TestOperations(t *testing.T) {
 		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.FakeCommands(prints)})
 	}
 
-	got, err := observeWith(map[string]string{command: carbonio.Says("carbonio/operations", "[]", "[{},{}]")})
+	got, err := observeWith(map[string]string{command: carbonio.Output("carbonio/operations", "[]", "[{},{}]")})
 	require.NoError(t, err)
 	require.Equal(t, operationsData{Count: 2}, got)
 
-	for _, answer := range []string{carbonio.Says("carbonio/empty"), carbonio.Says("carbonio/operations", "[]", "7"), "", `{"ok":true,"resp`} {
+	for _, answer := range []string{carbonio.Output("carbonio/empty"), carbonio.Output("carbonio/operations", "[]", "7"), "", `{"ok":true,"resp`} {
 		_, err = observeWith(map[string]string{command: answer})
 		require.Error(t, err, "%q is not an empty list", answer)
 	}
 }
 
 func TestFindSmallFilesystems(t *testing.T) {
-	machine := checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": {Total: 9}, "/var": {Total: 8}, "/var/log": {Total: 8}, "/boot": {Total: 2, Free: 1}}}
+	machine := checkstest.FakeMachine{Usages: map[string]checks.Usage{"/": {Total: 9}, "/var": {Total: 8}, "/var/log": {Total: 8}, "/boot": {Total: 2, Free: 1}}}
 	got, err := findSmallFilesystems(t.Context(), checks.Host{Machine: machine})
 	require.NoError(t, err)
 	require.Equal(t, []freeDiskSpace{{"/boot", 1}}, got)
@@ -122,7 +122,7 @@ func TestObserveDiskSpace(t *testing.T) {
 	files["bck/2025-12-30/ldap.bak"].ModTime = at
 	files["bck/2025-12-31/ldap.bak"].ModTime = at.Add(24 * time.Hour) // This newer dump is empty, as if the disk had been full.
 	files[ldapDatabasePath] = &fstest.MapFile{Data: make([]byte, 100), Sys: &syscall.Stat_t{Blocks: 2}}
-	machine := checkstest.FakeMachine{Usages: map[string]checks.DiskUsage{"/": {Free: 1}, "/opt/zextras": {Free: 2}, "/var": {Free: 3}, "/bck": {Free: 4}}}
+	machine := checkstest.FakeMachine{Usages: map[string]checks.Usage{"/": {Free: 1}, "/opt/zextras": {Free: 2}, "/var": {Free: 3}, "/bck": {Free: 4}}}
 	got, err := observeDiskSpace(t.Context(), checks.Host{Files: files, Machine: machine})
 	require.NoError(t, err)
 	require.Equal(t, diskSpaceData{

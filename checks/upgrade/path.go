@@ -66,7 +66,7 @@ func judgeNodePath(scope checks.Scope, result softwareResult) checks.Finding {
 			WithRemedy(checks.Run("carbonio-check all --phase upgrade --to " + node.Release.String()))
 
 	case !supportsOS(newRelease, node.OS):
-		ubuntuVersions, rhelVersions := newRelease.Systems()
+		ubuntuVersions, rhelVersions := newRelease.SupportedSystems()
 		return pathCheck.Fail(result, name, "%s runs %s, which Carbonio %s does not support", name, osName, newRelease).
 			Got("%s", osName).
 			Want("Ubuntu %s, or RHEL %s", strings.Join(ubuntuVersions, " or "), strings.Join(rhelVersions, " or ")).
@@ -82,7 +82,7 @@ func judgeNodePath(scope checks.Scope, result softwareResult) checks.Finding {
 
 // supportsOS reports whether a Carbonio release has packages for the operating system.
 func supportsOS(release platform.Release, os checks.OS) bool {
-	ubuntuVersions, rhelVersions := release.Systems()
+	ubuntuVersions, rhelVersions := release.SupportedSystems()
 
 	switch os.Family() {
 	case "ubuntu":

@@ -61,10 +61,10 @@ func oldestInstalledRelease(scope checks.Scope, results []softwareResult) platfo
 
 // stepApplies reports whether the platform has the component and the edition that a manual step concerns.
 // If no mailstore was observed, the edition is unknown, and a step for the commercial edition applies.
-func stepApplies(step platform.Step, scope checks.Scope, results []softwareResult) bool {
+func stepApplies(step platform.UpgradeStep, scope checks.Scope, results []softwareResult) bool {
 	lacksAdvanced := cluster.Poll(results, func(result softwareResult) cluster.Tristate {
 		data, hasData := result.Data()
-		if !hasData || !scope.Node(result.Vantage).Has(platform.Mailstore) {
+		if !hasData || !scope.Node(result.Vantage).Has(platform.ComponentMailstore) {
 			return cluster.Unknown
 		}
 		return cluster.FromBool(!data.HasAdvanced)
@@ -74,17 +74,17 @@ func stepApplies(step platform.Step, scope checks.Scope, results []softwareResul
 	if step.Commercial && isCommunityEdition {
 		return false
 	}
-	return step.With == "" || len(scope.Topology.With(step.With)) > 0
+	return step.With == "" || len(scope.Topology.NodesWith(step.With)) > 0
 }
 
 // stepRemedy returns the step's command for each node that it concerns, or its advice if it has no command.
-func stepRemedy(step platform.Step, scope checks.Scope) checks.Remedy {
+func stepRemedy(step platform.UpgradeStep, scope checks.Scope) checks.Remedy {
 	if step.Run == "" {
 		return checks.Advise(step.Advice)
 	}
 
 	var remedy checks.Remedy
-	for _, node := range scope.Topology.With(step.With) {
+	for _, node := range scope.Topology.NodesWith(step.With) {
 		remedy = remedy.Then(checks.RunOn(node.Name, step.Run))
 	}
 	return remedy
@@ -108,15 +108,15 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 			Got("PostgreSQL %s", running).
 			Want("PostgreSQL %s", needed).
 			WithRemedy(checks.RunHere(upgradePostgresCommand(scope.Vantage(result.Vantage).OS, running, needed))).
-			WithSources(platform.Changelog.On("25.3: PostgreSQL 12 is no longer supported")))
+			WithSources(platform.SourceReleaseNotes.WithDetail("25.3: PostgreSQL 12 is no longer supported")))
 	}
 
-	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.R25_9) {
+	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.Release25_9) {
 		const advice = "before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage"
 		findings = append(findings, stepsCheck.Warn(result, "Kafka",
 			"25.9: Kafka keeps its metadata in ZooKeeper, which KRaft replaced: the playbook does not migrate it").
 			WithRemedy(checks.Advise(advice)).
-			WithSources(platform.Cluster.On("25.9.0 replaces ZooKeeper by KRaft")))
+			WithSources(platform.SourceHAPlaybook.WithDetail("25.9.0 replaces ZooKeeper by KRaft")))
 	}
 	return findings
 }

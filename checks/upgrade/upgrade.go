@@ -83,7 +83,7 @@ var dumpAgeSetting = &checks.Setting[platform.Duration]{
 	Default: platform.Duration(24 * time.Hour),
 	Doc:     "How old the newest dump of the directory may be before an upgrade.",
 	Unit:    "a duration such as 24h",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(365*24*time.Hour)),
 }
 
@@ -92,7 +92,7 @@ var freeSpaceSetting = &checks.Setting[float64]{
 	Default: 5,
 	Doc:     "How much space the file systems of /, /opt/zextras and /var must each have free before an upgrade.",
 	Unit:    "GB of 10^9 bytes",
-	Sources: []platform.Source{platform.Policy},
+	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0.0, 1e6),
 }
 
@@ -134,7 +134,7 @@ var pathCheck = &checks.Check{
 		"more from the repository of the new system.",
 	Manual:  "cat /opt/zextras/.version /etc/os-release     # on every node",
 	Remedy:  checks.Advise("upgrade the operating system first, as the manual says under Operating System Upgrade"),
-	Sources: []platform.Source{platform.UpgradeSystem, platform.Changelog.On("25.6.0 drops Ubuntu 20.04")},
+	Sources: []platform.Source{platform.SourceManualOSUpgrade, platform.SourceReleaseNotes.WithDetail("25.6.0 drops Ubuntu 20.04")},
 	Phases:  upgradeOnly,
 	Probes:  []checks.AnyProbe{softwareProbe},
 }
@@ -149,7 +149,7 @@ var stepsCheck = &checks.Check{
 		"ls -d /var/lib/postgresql/*/main\n" +
 		"grep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
 	Remedy:  checks.Advise("follow the release notes of every release on the way"),
-	Sources: []platform.Source{platform.Changelog, platform.Upgrade, platform.UpgradeGates},
+	Sources: []platform.Source{platform.SourceReleaseNotes, platform.SourceManualUpgrade, platform.SourceUpgradePlaybookGates},
 	Phases:  upgradeOnly,
 	Probes:  []checks.AnyProbe{softwareProbe},
 }
@@ -162,9 +162,9 @@ var licenceCheck = &checks.Check{
 		"platform may be unsupported afterwards.",
 	Manual:     "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
 	Remedy:     checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
-	Sources:    []platform.Source{platform.UpgradeGates.On("confirm_carbonio_license"), platform.License},
+	Sources:    []platform.Source{platform.SourceUpgradePlaybookGates.WithDetail("confirm_carbonio_license"), platform.SourceManualLicense},
 	Phases:     upgradeOnly,
-	Components: []platform.Component{platform.Mailstore},
+	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{licenceProbe},
 }
 
@@ -176,9 +176,9 @@ var storesCheck = &checks.Check{
 		"kept behind them.",
 	Manual:     "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
 	Remedy:     checks.Advise("before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
-	Sources:    []platform.Source{platform.Changelog.On("26.9: Storage types and S3 connectors")},
+	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("26.9: Storage types and S3 connectors")},
 	Phases:     upgradeOnly,
-	Components: []platform.Component{platform.Mailstore},
+	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{storesProbe},
 }
 
@@ -190,7 +190,7 @@ var packagesCheck = &checks.Check{
 	Manual: "apt-mark showhold; dpkg --audit; ls /run/reboot-required\n" +
 		"find /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
 	Remedy:  checks.RunHere("dpkg --configure -a && apt-get -f install"),
-	Sources: []platform.Source{platform.Upgrade, platform.ManPages.On("dpkg(1), apt-mark(8)")},
+	Sources: []platform.Source{platform.SourceManualUpgrade, platform.SourceManPages.WithDetail("dpkg(1), apt-mark(8)")},
 	Phases:  upgradeOnly,
 	Probes:  []checks.AnyProbe{packagesProbe},
 }
@@ -202,7 +202,7 @@ var repositoriesCheck = &checks.Check{
 		"is upgraded too, untested, in the middle of it.",
 	Manual:  "apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u     # RHEL: dnf repolist --enabled",
 	Remedy:  checks.Advise("disable the repositories that the playbook must not upgrade from, and enable them again afterwards"),
-	Sources: []platform.Source{platform.Upgrade},
+	Sources: []platform.Source{platform.SourceManualUpgrade},
 	Phases:  upgradeOnly,
 	Probes:  []checks.AnyProbe{repositoriesProbe},
 }
@@ -214,9 +214,9 @@ var operationsCheck = &checks.Check{
 		"then is cut off half way.",
 	Manual:     "su - zextras -c 'carbonio core getAllOperations'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio core getAllOperations'     # wait until it lists none").Repeatable(),
-	Sources:    []platform.Source{platform.CoreModule},
+	Sources:    []platform.Source{platform.SourceManualCoreModule},
 	Phases:     upgradeOnly,
-	Components: []platform.Component{platform.Mailstore},
+	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{operationsProbe},
 }
 
@@ -227,7 +227,7 @@ var settledCheck = &checks.Check{
 		"or a member that is down turns the next restart into an outage.",
 	Manual:  "carbonio-check kafka zookeeper postgres directory mesh resilience",
 	Remedy:  checks.Run("carbonio-check kafka zookeeper postgres directory mesh resilience     # before the upgrade, until none of them warns"),
-	Sources: []platform.Source{platform.UpgradePlaybook.On("the order of its plays"), platform.Policy},
+	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("the order of its plays"), platform.SourcePolicy},
 	Phases:  upgradeOnly,
 }
 
@@ -241,8 +241,8 @@ var backupCheck = &checks.Check{
 		"du -shc /opt/zextras/conf /opt/zextras/common/conf /etc/zextras /etc/carbonio /opt/zextras/data/ldap/mdb",
 	Remedy: dumpLDAPRemedy,
 	Sources: []platform.Source{
-		platform.Upgrade.On("make a backup"),
-		platform.UpgradePlaybook.On("pre-upgrade-cmds.yml"),
+		platform.SourceManualUpgrade.WithDetail("make a backup"),
+		platform.SourceUpgradePlaybook.WithDetail("pre-upgrade-cmds.yml"),
 	},
 	Phases: upgradeOnly,
 	Probes: []checks.AnyProbe{diskSpaceProbe},
@@ -257,7 +257,7 @@ var spaceCheck = &checks.Check{
 	Manual: "df -h / /opt/zextras /var /boot /var/log",
 	Remedy: checks.RunHere(`apt-get clean     # RHEL: dnf clean packages
 journalctl --vacuum-size=500M`),
-	Sources: []platform.Source{platform.Policy.On("upgrade_space_gb")},
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("upgrade_space_gb")},
 	Phases:  upgradeOnly,
 	Probes:  []checks.AnyProbe{diskSpaceProbe},
 }
@@ -269,7 +269,7 @@ var windowCheck = &checks.Check{
 		"other, and others all at once, however redundant they are.",
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",
 	Remedy:  checks.Run("carbonio-check resilience     # what each node carries"),
-	Sources: []platform.Source{platform.UpgradePlaybook.On("playbooks/carbonio_upgrade.yml")},
+	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("playbooks/carbonio_upgrade.yml")},
 	Phases:  upgradeOnly,
 }
 

@@ -72,7 +72,7 @@ func inventoryPublicAddresses(inventory *platform.Inventory) map[string]string {
 		return nil
 	}
 
-	addresses := inventory.HostVars("public_ip_address")
+	addresses := inventory.KnownValuesByHost("public_ip_address")
 	maps.DeleteFunc(addresses, func(_, address string) bool {
 		_, err := netip.ParseAddr(address)
 		return err != nil
@@ -192,7 +192,7 @@ func (s videoServer) serversSharingAddress(
 ) (names []string, position int) {
 	address := cmp.Or(valueOrEmpty(s.config.PublicAddress), s.inventoryAddress)
 
-	for _, node := range s.topology.With(platform.Video) {
+	for _, node := range s.topology.NodesWith(platform.ComponentVideo) {
 		nodeAddress := cmp.Or(valueOrEmpty(configs[node.Name].PublicAddress), inventoryAddresses[node.Name])
 		if node.Name == s.Vantage {
 			position = len(names)

@@ -26,7 +26,7 @@ const (
 )
 
 var (
-	videoComponents = []platform.Component{platform.Video}
+	videoComponents = []platform.Component{platform.ComponentVideo}
 	healthPhaseOnly = []checks.Phase{checks.Health}
 )
 
@@ -40,10 +40,10 @@ var natCheck = &checks.Check{
 	Remedy: checks.Advise("in " + janusConfigPath + ", the address at which users reach this node: nat_1_1_mapping = \"…\"").
 		Then(checks.RunHere(restartJanusCommand)),
 	Sources: []platform.Source{
-		platform.VideoSource.On("PKGBUILD"),
-		platform.VideoNote,
-		platform.InstallerDevel.On("public_ip_address"),
-		platform.Janus.On("nat_1_1_mapping"),
+		platform.SourceVideoServerRepo.WithDetail("PKGBUILD"),
+		platform.SourceManualVideoAddress,
+		platform.SourceInstallPlaybookDevel.WithDetail("public_ip_address"),
+		platform.SourceJanusDocs.WithDetail("nat_1_1_mapping"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: videoComponents,
@@ -56,7 +56,7 @@ var portsCheck = &checks.Check{
 	Why:        "Chats asks Janus on its own node for each call. The mesh only sees that something listens there.",
 	Manual:     "curl -s http://127.0.0.1:8088/janus/info",
 	Remedy:     checks.RunHere("systemctl status carbonio-videoserver; journalctl -u carbonio-videoserver -n 50").Repeatable(),
-	Sources:    []platform.Source{platform.VideoSource.On("janus.transport.http.jcfg")},
+	Sources:    []platform.Source{platform.SourceVideoServerRepo.WithDetail("janus.transport.http.jcfg")},
 	Phases:     healthPhaseOnly,
 	Components: videoComponents,
 	Probes:     []checks.AnyProbe{janusProbe},
@@ -70,7 +70,7 @@ var rangeCheck = &checks.Check{
 	Manual: "grep rtp_port_range " + janusConfigPath + "   # on each video server",
 	Remedy: checks.Advise("in " + janusConfigPath + ": rtp_port_range = \"20000-40000\"").
 		Then(checks.RunHere(restartJanusCommand)),
-	Sources:    []platform.Source{platform.FullRedundant.On("UDP video streaming"), platform.Requirements.On("network")},
+	Sources:    []platform.Source{platform.SourceManualScenarioFullRedundant.WithDetail("UDP video streaming"), platform.SourceManualRequirements.WithDetail("network")},
 	Phases:     healthPhaseOnly,
 	Components: videoComponents,
 	Probes:     []checks.AnyProbe{configProbe},

@@ -28,7 +28,7 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // packagedConfig is an excerpt of the janus.jcfg that Carbonio's package installs.
-var packagedConfig = carbonio.Says("janus/janus.jcfg")
+var packagedConfig = carbonio.Output("janus/janus.jcfg")
 
 // observeWithJanus returns the findings for a node with the given janus.jcfg and a fake Janus.
 func observeWithJanus(t *testing.T, file string, janus http.HandlerFunc) []checks.Finding {
@@ -41,7 +41,7 @@ func observeWithJanus(t *testing.T, file string, janus http.HandlerFunc) []check
 		files["etc/janus/janus.jcfg"] = file
 	}
 
-	scope := checkstest.Scope(checkstest.Node("video1.example.com", "10.0.0.51", platform.Video))
+	scope := checkstest.Scope(checkstest.Node("video1.example.com", "10.0.0.51", platform.ComponentVideo))
 	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
 		Files: checkstest.FakeFiles(files),
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -134,7 +134,7 @@ func observeWithoutJanus(t *testing.T, disk checkstest.Disk) []checks.Finding {
 	t.Helper()
 	inv, err := platform.ParseInventory("inventory", strings.NewReader("[videoServers]\nvideo1.example.com public_ip_address=203.0.113.7\n"))
 	require.NoError(t, err)
-	scope := checkstest.Scope(checkstest.Node("video1.example.com", "10.0.0.51", platform.Video))
+	scope := checkstest.Scope(checkstest.Node("video1.example.com", "10.0.0.51", platform.ComponentVideo))
 	scope.Topology.Inventory = inv
 	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: disk.Files(), Network: checkstest.FakeNetwork{
 		DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED },

@@ -60,7 +60,7 @@ func (e ensembleState) judgeAllChecks(summary checks.Cluster) []checks.Finding {
 func skipOnKRaftReleases(scope checks.Scope) []checks.Finding {
 	var findings []checks.Finding
 	for _, vantage := range scope.Vantages {
-		if vantage.Release.Before(platform.R25_9) {
+		if vantage.Release.Before(platform.Release25_9) {
 			continue
 		}
 		for _, check := range allChecks {
@@ -255,7 +255,7 @@ func (e ensembleState) judgeBrokers() checks.Finding {
 	if !e.hasInventory() {
 		return e.unknownWithoutInventory(brokersCheck)
 	}
-	idByNode := e.scope.Topology.Inventory.HostVars("broker_id")
+	idByNode := e.scope.Topology.Inventory.KnownValuesByHost("broker_id")
 	if len(idByNode) == 0 {
 		return brokersCheck.Skip(e, ensembleTarget, "the inventory names no broker_id")
 	}

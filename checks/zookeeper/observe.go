@@ -62,16 +62,16 @@ func (s serverData) hasContactProblem() bool { return s.Contact != peer.Contact{
 
 // serverTargets returns the servers of the ensemble. It returns none for releases that no longer use ZooKeeper.
 func serverTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	if !scope.Self().Release.Before(platform.R25_9) {
+	if !scope.Self().Release.Before(platform.Release25_9) {
 		return nil, nil
 	}
 
 	var targets []checks.Target[checks.NoParams]
-	for _, node := range scope.Topology.With(platform.ZooKeeper) {
+	for _, node := range scope.Topology.NodesWith(platform.ComponentZooKeeper) {
 		targets = append(targets, checks.Target[checks.NoParams]{
 			Name:    node.Name,
 			Node:    node.Name,
-			Address: node.At(clientPort),
+			Address: node.AddressWithPort(clientPort),
 		})
 	}
 	return targets, nil

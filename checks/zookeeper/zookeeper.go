@@ -41,7 +41,7 @@ var (
 	healthPhaseOnly = []checks.Phase{checks.Health}
 
 	// serverComponents limits the checks to ZooKeeper nodes, because the client port is not meant for other nodes.
-	serverComponents = []platform.Component{platform.ZooKeeper}
+	serverComponents = []platform.Component{platform.ComponentZooKeeper}
 )
 
 var modeCheck = &checks.Check{
@@ -53,7 +53,7 @@ var modeCheck = &checks.Check{
 	Remedy: checks.Run(
 		"systemctl restart carbonio-zookeeper.service; journalctl -u carbonio-zookeeper.service -n 50   # on that node",
 	),
-	Sources:    []platform.Source{platform.HAStatus, platform.ClusterZooKeeper.On("zoo.cfg")},
+	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     ensembleProbes,
@@ -68,7 +68,7 @@ var agreementCheck = &checks.Check{
 	Remedy: checks.Run(
 		"systemctl restart carbonio-zookeeper.service   # on the server that differs: it takes the data from the leader",
 	),
-	Sources:    []platform.Source{platform.ZooKeeperDocs, platform.Policy.On("the distance")},
+	Sources:    []platform.Source{platform.SourceZooKeeperDocs, platform.SourcePolicy.WithDetail("the distance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     ensembleProbes,
@@ -82,7 +82,7 @@ var brokersCheck = &checks.Check{
 	Remedy: checks.Run(
 		"systemctl restart carbonio-kafka.service; journalctl -u carbonio-kafka.service -n 50   # on the broker that is missing",
 	),
-	Sources:    []platform.Source{platform.ClusterZooKeeper, platform.HAConfiguration},
+	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     ensembleProbes,
@@ -95,7 +95,7 @@ var toleranceCheck = &checks.Check{
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Mode   # on every server",
 	Remedy: checks.Advise("restart no server before all are back").
 		Then(checks.Run("systemctl status carbonio-zookeeper.service")),
-	Sources:    []platform.Source{platform.ClusterZooKeeper.On("zoo.cfg"), platform.Policy},
+	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"), platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     ensembleProbes,

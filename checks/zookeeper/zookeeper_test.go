@@ -50,11 +50,11 @@ func TestZxidIsAnAmount(t *testing.T) {
 
 func TestTargets(t *testing.T) {
 	s := checks.Scope{
-		Vantages: []checks.Vantage{{Node: "svc1.example.com", Release: platform.R25_6}},
+		Vantages: []checks.Vantage{{Node: "svc1.example.com", Release: platform.Release25_6}},
 		Topology: platform.Topology{Nodes: []platform.Node{
-			{Name: "svc1.example.com", Address: netip.MustParseAddr("10.0.0.11"), Components: []platform.Component{platform.ZooKeeper}},
-			{Name: "svc2.example.com", Components: []platform.Component{platform.ZooKeeper}},
-			{Name: "mbox1.example.com", Components: []platform.Component{platform.Mailstore}},
+			{Name: "svc1.example.com", Address: netip.MustParseAddr("10.0.0.11"), Components: []platform.Component{platform.ComponentZooKeeper}},
+			{Name: "svc2.example.com", Components: []platform.Component{platform.ComponentZooKeeper}},
+			{Name: "mbox1.example.com", Components: []platform.Component{platform.ComponentMailstore}},
 		}},
 	}
 
@@ -67,7 +67,7 @@ func TestTargets(t *testing.T) {
 	_, err = observeServer(t.Context(), checks.Host{}, got[1])
 	require.ErrorIs(t, err, checks.ErrNoAddress)
 
-	s.Vantages[0].Release = platform.R25_9
+	s.Vantages[0].Release = platform.Release25_9
 	got, err = serverTargets(s, checks.Host{})
 	require.NoError(t, err)
 	require.Empty(t, got)

@@ -38,7 +38,7 @@ func judgeWithMutatedConfig(t *testing.T, seed uint64) {
 	suite := assembleSuite(t)
 	sample, err := os.ReadFile(sampleConfigPath)
 	require.NoError(t, err)
-	text := mutate.New(seed, 0).Text(string(sample))
+	text := mutate.New(seed, 0).MutateText(string(sample))
 	parsed, err := config.Parse(suite, []config.File{{Path: "config.yaml", Content: []byte(text)}})
 	if err != nil {
 		require.NotContains(t, err.Error(), "panic")
@@ -46,7 +46,7 @@ func judgeWithMutatedConfig(t *testing.T, seed uint64) {
 		return
 	}
 	platforms := []demo.Options{{Installed: true}, {Broken: true}, {Installed: true, Broken: true}}
-	record := demotest.Record(t, suite, platforms[seed%uint64(len(platforms))])
+	record := demotest.MergedRun(t, suite, platforms[seed%uint64(len(platforms))])
 	parsed.ApplyTo(&record.Scope)
 	for _, f := range runner.Judge(suite, record).Findings {
 		require.False(t, f.Defect, "%s: %s\n%s", f.Check.ID, f.Message, text)
@@ -76,18 +76,18 @@ func newMutatedReportTest(tb testing.TB) func(*testing.T, uint64) {
 	var text strings.Builder
 	return func(t *testing.T, seed uint64) {
 		once.Do(func() {
-			original = reporting.Build(suite, demotest.Record(t, suite, demo.Options{Broken: true}), nil, reporting.Options{})
+			original = reporting.Build(suite, demotest.MergedRun(t, suite, demo.Options{Broken: true}), nil, reporting.Options{})
 			original.Findings = original.Problems()
-			require.NoError(t, report.JSON(&text, original))
+			require.NoError(t, report.WriteJSON(&text, original))
 		})
 
-		r, err := report.Read("report.json", []byte(mutate.New(seed, 0).Text(text.String())))
+		r, err := report.Read("report.json", []byte(mutate.New(seed, 0).MutateText(text.String())))
 		if err != nil {
 			return
 		}
 
-		_, _ = report.Diff(io.Discard, r, original, terminal.Terminal{Width: terminal.Classic})
-		_, _ = report.Diff(io.Discard, original, r, terminal.Terminal{Width: terminal.Classic})
-		require.NoError(t, report.TTY(io.Discard, r, terminal.Terminal{Width: terminal.Classic}))
+		_, _ = report.WriteDiff(io.Discard, r, original, terminal.Terminal{Width: terminal.DefaultWidth})
+		_, _ = report.WriteDiff(io.Discard, original, r, terminal.Terminal{Width: terminal.DefaultWidth})
+		require.NoError(t, report.WriteTerminal(io.Discard, r, terminal.Terminal{Width: terminal.DefaultWidth}))
 	}
 }

@@ -49,7 +49,7 @@ or there is none.`,
 
 // showHistory writes the runs that are stored in stateDir, and the trends of their measurements.
 func showHistory(env app.Env, stateDir string, verbose bool) error {
-	runs, damagedFiles, err := history.Runs(stateDir, history.Newest)
+	runs, damagedFiles, err := history.ReadRuns(stateDir, history.NewestRuns)
 	if err != nil {
 		return err
 	}
@@ -58,15 +58,15 @@ func showHistory(env app.Env, stateDir string, verbose bool) error {
 		return errors.New("there are no runs in " + stateDir + " yet: carbonio-check all --changes records them")
 	}
 
-	screen := terminal.Of(env.Stdout)
+	screen := terminal.Detect(env.Stdout)
 	screen.Verbose = verbose
-	return history.TTY(env.Stdout, runs, screen)
+	return history.WriteTerminal(env.Stdout, runs, screen)
 }
 
 // checkLastRunAge prints the reason and returns app.ExitFailed if the last stored run is missing or older than
 // maxAge. A run dated in the future fails too, because until that date it would hide that the runs have stopped.
 func checkLastRunAge(env app.Env, stateDir string, maxAge time.Duration) error {
-	lastRun, damagedFiles, err := history.Latest(stateDir)
+	lastRun, damagedFiles, err := history.ReadLatestSummary(stateDir)
 	env.Warn(damagedFiles...)
 	if err != nil {
 		return err

@@ -28,12 +28,12 @@ import (
 // problems, and a waiver that ends on the 20th. On all other nights nothing is printed.
 func TestSlowAMonthOfNights(t *testing.T) {
 	suite := assembleSuite(t)
-	healthy := demotest.At(t, suite, demo.Options{Installed: true})
+	healthy := demotest.ObserveOnce(t, suite, demo.Options{Installed: true})
 	from := map[string][]runner.Node{}
-	for _, single := range demo.Singles() {
+	for _, single := range demo.SingleFaults() {
 		switch name := single.Findings[0]; name {
 		case "storage.space /", "mail.antivirus mta2.example.com", "backup.module mbox1.example.com":
-			from[name] = demotest.At(t, suite, single.Options).Nodes
+			from[name] = demotest.ObserveOnce(t, suite, single.Options).Nodes
 		}
 	}
 
@@ -67,7 +67,7 @@ waivers:
 			}
 
 			n.Run.Started = time.Date(2026, 7, night, 3, 0, 0, 0, time.UTC)
-			require.NoError(t, runner.Write(&file, n))
+			require.NoError(t, runner.WriteObservations(&file, n))
 		}
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "seen"), file.Bytes(), 0o600))
 		judge := exec.Command("carbonio-check", "judge", "seen", "--changes", "--state", "state", "-c", "config.yaml")
@@ -115,7 +115,7 @@ func BenchmarkAYearOfNights(b *testing.B) {
 	store, err := history.Open(filepath.Join(dir, "state"))
 	require.NoError(b, err)
 	for night := range 400 {
-		require.NoError(b, store.Keep(newNightlyRun(time.Now().AddDate(0, 0, night-400), 70)))
+		require.NoError(b, store.Save(newNightlyRun(time.Now().AddDate(0, 0, night-400), 70)))
 	}
 
 	store.Close()
@@ -138,7 +138,7 @@ func BenchmarkAYearOfNights(b *testing.B) {
 
 // newNightlyRun returns a stored run of the given number of nodes, each of which has pinged all others.
 func newNightlyRun(at time.Time, nodes int) history.Run {
-	run := history.Run{Schema: history.Schema, Started: at, Told: at, Verdict: runner.NotReady}
+	run := history.Run{Schema: history.Schema, Started: at, Told: at, Verdict: runner.VerdictNotReady}
 	for i := range nodes {
 		run.Nodes = append(run.Nodes, fmt.Sprintf("mbox%02d.example.com", i))
 	}

@@ -65,7 +65,7 @@ func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []str
 	defer cancel()
 
 	// The files are read in a goroutine that can be abandoned, because a pipe without a writer blocks for ever.
-	var record runner.Record
+	var record runner.MergedRun
 	var result report.Report
 	finished := make(chan error, 1)
 	go func() {

@@ -26,15 +26,15 @@ func TestSlowFilesOfFifteenNodes(t *testing.T) {
 		"repository.mixed all nodes":  "not all nodes take Carbonio from release: proxy2.example.com (rc)",
 	} {
 		t.Run(finding, func(t *testing.T) {
-			singles := demo.Singles()
-			i := slices.IndexFunc(singles, func(s demo.Single) bool { return s.Options.Installed && slices.Contains(s.Findings, finding) })
+			singles := demo.SingleFaults()
+			i := slices.IndexFunc(singles, func(s demo.SingleFault) bool { return s.Options.Installed && slices.Contains(s.Findings, finding) })
 			require.GreaterOrEqual(t, i, 0)
 
 			suite := assembleSuite(t)
 			dir, args := t.TempDir(), []string{"judge", "-o", "json"}
-			for _, n := range demotest.At(t, suite, singles[i].Options).With(demotest.At(t, suite, singles[i].Healthy())) {
+			for _, n := range demotest.ObserveOnce(t, suite, singles[i].Options).CompletedFrom(demotest.ObserveOnce(t, suite, singles[i].HealthyOptions())) {
 				var b bytes.Buffer
-				require.NoError(t, runner.Write(&b, n)) // This is the format of carbonio-check observe.
+				require.NoError(t, runner.WriteObservations(&b, n)) // This is the format of carbonio-check observe.
 				args = append(args, n.Name()+".json")
 				require.NoError(t, os.WriteFile(filepath.Join(dir, n.Name()+".json"), b.Bytes(), 0o600))
 			}

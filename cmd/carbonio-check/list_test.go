@@ -16,11 +16,11 @@ import (
 func TestSlowListAgreesWithARun(t *testing.T) {
 	suite := assembleSuite(t)
 	for _, o := range []demo.Options{{}, {Installed: true}} {
-		nodes := demotest.At(t, suite, o).Nodes
-		demotest.Bubble(t, func(t *testing.T) {
+		nodes := demotest.ObserveOnce(t, suite, o).Nodes
+		demotest.RunInBubble(t, func(t *testing.T) {
 			p := demotest.Start(t, o)
 			for _, n := range nodes {
-				reasons, err := runner.Inapplicable(t.Context(), suite, n.Asked, n.Scope, p.Host(n.Name()), runner.Options{})
+				reasons, err := runner.PredictSkipReasons(t.Context(), suite, n.Asked, n.Scope, p.Host(n.Name()), runner.Options{})
 				require.NoError(t, err)
 				record, err := demo.Merge([]runner.Node{n})
 				require.NoError(t, err)

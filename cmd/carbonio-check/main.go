@@ -51,7 +51,7 @@ func runProgram(args []string) int {
 		return int(app.ExitCannotRun)
 	}
 
-	stdout := &terminal.Output{File: os.Stdout}
+	stdout := &terminal.ErrorTrackingFile{File: os.Stdout}
 	root := newRootCommand(suite)
 	root.SetArgs(args)
 	root.SetOut(stdout)
@@ -75,7 +75,7 @@ func handleCommandError(err error, args []string) int {
 
 	// Nagios would read the usual status 2, "could not run", as a critical service.
 	if requestsNagiosOutput(args) {
-		fmt.Println(report.NagiosError(err))
+		fmt.Println(report.NagiosErrorLine(err))
 		return report.NagiosUnknown
 	}
 	return printError(err)
@@ -83,7 +83,7 @@ func handleCommandError(err error, args []string) int {
 
 // printError writes err to standard error and returns the exit status of a command that could not run.
 func printError(err error) int {
-	fmt.Fprintf(os.Stderr, "carbonio-check: %s\n", terminal.Text(err.Error()))
+	fmt.Fprintf(os.Stderr, "carbonio-check: %s\n", terminal.SanitizeText(err.Error()))
 	return int(app.ExitCannotRun)
 }
 

@@ -52,7 +52,7 @@ func injectEightFaults(node int, o *checks.Observation) {
 func observeHundredNodes(t *testing.T, fault func(int, *checks.Observation)) []runner.Node {
 	t.Helper()
 	var templates []runner.Node
-	demotest.Bubble(t, func(t *testing.T) {
+	demotest.RunInBubble(t, func(t *testing.T) {
 		templates = demotest.Start(t, demo.Options{}).ObserveFrom(t.Context(), assembleSuite(t), []string{"mbox1.example.com"}, runner.Options{})
 	})
 
@@ -73,7 +73,7 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 	r := reporting.Build(assembleSuite(t), record, nil, reporting.Options{})
 	assert.Equal(t, 8, r.Summary.Causes)
 	wide := terminal.Terminal{Width: 120}
-	tty := func(w io.Writer, r report.Report) error { return report.TTY(w, r, wide) }
+	tty := func(w io.Writer, r report.Report) error { return report.WriteTerminal(w, r, wide) }
 	render := func(write func(io.Writer, report.Report) error) string {
 		var b strings.Builder
 		require.NoError(t, write(&b, r))
@@ -91,23 +91,23 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 
 	assert.LessOrEqual(t, rows, 60)
 	assert.Equal(t, 6, countOnAllNodes(render(tty)))
-	assert.Equal(t, 8, strings.Count(render(report.HTML), "<article"))
-	assert.Equal(t, 3, strings.Count(render(report.HTML), `<li class="node`))
+	assert.Equal(t, 8, strings.Count(render(report.WriteHTML), "<article"))
+	assert.Equal(t, 3, strings.Count(render(report.WriteHTML), `<li class="node`))
 
-	stored, err := report.Read("report.json", []byte(render(report.JSON)))
+	stored, err := report.Read("report.json", []byte(render(report.WriteJSON)))
 	require.NoError(t, err)
 	var diff strings.Builder
-	_, err = report.Diff(&diff, report.Report{}, stored, wide)
+	_, err = report.WriteDiff(&diff, report.Report{}, stored, wide)
 	require.NoError(t, err)
 	assert.Regexp(t, `^99 nodes: 8 new `, diff.String())
 
 	for i, f := range r.Findings {
-		if f.Problem() {
+		if f.IsProblem() {
 			r.Findings[i].Waived = &report.Waived{Reason: "a new image is on its way"}
 		}
 	}
 
-	for _, write := range []func(io.Writer, report.Report) error{tty, report.HTML, report.Markdown} {
+	for _, write := range []func(io.Writer, report.Report) error{tty, report.WriteHTML, report.WriteMarkdown} {
 		assert.Equal(t, 6, countOnAllNodes(render(write)))
 	}
 }

@@ -42,7 +42,7 @@ func writeObservations(ctx context.Context, env app.Env, opts observe.Options, i
 	ctx, cancel := app.WithDeadline(ctx, opts.Deadline)
 	defer cancel()
 
-	write := runner.Write
+	write := runner.WriteObservations
 	if isFleetNode {
 		var err error
 		if opts.FleetRequest, err = fleetproto.ReadRequest(env.Stdin); err != nil {

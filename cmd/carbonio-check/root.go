@@ -153,7 +153,7 @@ func explainFlagError(cmd *cobra.Command, err error) error {
 	cmd.Flags().VisitAll(addKnownFlag)
 	cmd.InheritedFlags().VisitAll(addKnownFlag)
 
-	if suggestion := platform.Nearest(unknownFlag, knownFlags); suggestion != "" {
+	if suggestion := platform.NearestWord(unknownFlag, knownFlags); suggestion != "" {
 		return fmt.Errorf("unknown flag %s: did you mean %s?", unknownFlag, suggestion)
 	}
 	return fmt.Errorf("unknown flag %s: see %s", unknownFlag, helpCommand)

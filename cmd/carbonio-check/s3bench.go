@@ -82,14 +82,14 @@ func addBucketFlags(cmd *cobra.Command, opts *bench.BucketOptions) {
 func addWorkloadFlags(cmd *cobra.Command, opts *bench.WorkloadOptions) {
 	flags := cmd.Flags()
 
-	flags.StringVar(&opts.Config.Workload, "workload", s3bench.Ladder, "`NAME`: "+strings.Join(s3bench.Workloads, ", "))
+	flags.StringVar(&opts.Config.Workload, "workload", s3bench.WorkloadLadder, "`NAME`: "+strings.Join(s3bench.Workloads, ", "))
 	completeFlagValues(cmd, "workload", s3bench.Workloads...)
 
 	flags.StringSliceVar(&opts.ObjectSizes, "sizes", nil, "sizes of the objects (default: 64KiB,1MiB,4MiB)")
 	flags.IntSliceVar(&opts.Config.Threads, "threads", []int{2, 4, 6}, "how many requests at once, step by step")
-	flags.DurationVar(&opts.Config.Duration, "duration", s3bench.DefaultDuration,
+	flags.DurationVar(&opts.Config.Duration, "duration", s3bench.DefaultStepDuration,
 		"how long one step may take; it ends when its rate has settled")
-	flags.Int64Var(&opts.Config.Objects, "objects", s3bench.DefaultObjects, "how many requests one step may make")
+	flags.Int64Var(&opts.Config.Objects, "objects", s3bench.DefaultMaxObjects, "how many requests one step may make")
 	flags.StringVar(&opts.MaxBytes, "bytes", "4GiB", "how much may be written in total")
 	flags.Uint64Var(&opts.Config.Seed, "seed", 0, "seed of the random content (default: a new one each time)")
 	flags.BoolVar(&opts.Config.AllowObjectLock, "allow-object-lock", false,

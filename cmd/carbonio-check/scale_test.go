@@ -66,7 +66,7 @@ func (c largePlatform) nodeObservations(i int) runner.Node {
 	result.Scope.Topology.Nodes = c.nodes
 	result.Scope.Vantages = slices.Clone(c.template.Scope.Vantages)
 	result.Scope.Vantages[0].Node = current.Name
-	result.Planned, result.Observations = runner.Planned{}, nil
+	result.Planned, result.Observations = runner.PlannedTargets{}, nil
 	for probe := range c.template.Planned {
 		result.Planned[probe] = nil
 	}
@@ -76,7 +76,7 @@ func (c largePlatform) nodeObservations(i int) runner.Node {
 		o.Vantage = current.Name
 		result.Observations = append(result.Observations, o)
 		probe := o.Subject + "." + o.Kind
-		result.Planned[probe] = append(result.Planned[probe], runner.Target{Name: o.Target.Name, Node: o.Target.Node, Address: o.Target.Address})
+		result.Planned[probe] = append(result.Planned[probe], runner.PlannedTarget{Name: o.Target.Name, Node: o.Target.Node, Address: o.Target.Address})
 	}
 
 	for _, o := range c.template.Observations {
@@ -236,7 +236,7 @@ func testCountingMatchesListing(t *testing.T, name string) {
 	t.Helper()
 	suite := assembleSuite(t)
 	var templates []runner.Node
-	demotest.Bubble(t, func(t *testing.T) {
+	demotest.RunInBubble(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{})
 		templates = p.ObserveFrom(t.Context(), suite, []string{"mbox1.example.com"}, runner.Options{})
 	})
@@ -278,7 +278,7 @@ func testCountingMatchesListing(t *testing.T, name string) {
 		},
 	}[name]
 	large := newLargePlatform(templates[0], nodeCount)
-	large.nodes[9].Components = append(slices.Clone(large.self.Components), platform.Mesh) // The other nodes must reach more ports on this one.
+	large.nodes[9].Components = append(slices.Clone(large.self.Components), platform.ComponentMesh) // The other nodes must reach more ports on this one.
 	var files bytes.Buffer
 	for i := range nodeCount {
 		n := large.nodeObservations(i)
@@ -289,7 +289,7 @@ func testCountingMatchesListing(t *testing.T, name string) {
 		for k := range n.Observations {
 			change(i, &n.Observations[k])
 		}
-		require.NoError(t, runner.Write(&files, n))
+		require.NoError(t, runner.WriteObservations(&files, n))
 	}
 
 	nodes, err := new(runner.Reader).Read("files", &files)
@@ -340,7 +340,7 @@ func BenchmarkJudgePlatform(b *testing.B) {
 			for i := range n {
 				file, err := os.Create(filepath.Join(b.TempDir(), "node.json"))
 				require.NoError(b, err)
-				require.NoError(b, runner.Write(file, large.nodeObservations(i)))
+				require.NoError(b, runner.WriteObservations(file, large.nodeObservations(i)))
 				require.NoError(b, file.Close())
 				files = append(files, file.Name())
 			}
@@ -357,8 +357,8 @@ func BenchmarkJudgePlatform(b *testing.B) {
 				b.ReportMetric(float64(memory.HeapSys)/1e6, "MB-heap")
 				b.ReportMetric(float64(r.Summary.Pass), "passed")
 				b.ReportMetric(float64(r.Summary.Fail+r.Summary.Warn+r.Summary.Unknown), "others")
-				b.ReportMetric(renderedMegabytes(b, report.JUnit, r), "MB-junit")
-				b.ReportMetric(renderedMegabytes(b, report.JSON, r), "MB-json")
+				b.ReportMetric(renderedMegabytes(b, report.WriteJUnit, r), "MB-junit")
+				b.ReportMetric(renderedMegabytes(b, report.WriteJSON, r), "MB-json")
 				b.ReportMetric((processorTime(b) - before).Seconds(), "s-CPU")
 			}
 		})

@@ -26,8 +26,8 @@ func TestSoak(t *testing.T) {
 	var settled resourceUsage
 	for i := range *soakRuns {
 		at := i % len(options)
-		var record runner.Record
-		demotest.Bubble(t, func(t *testing.T) {
+		var record runner.MergedRun
+		demotest.RunInBubble(t, func(t *testing.T) {
 			var err error
 			record, err = demo.Observe(t.Context(), suite, options[at], runner.Options{})
 			require.NoError(t, err)

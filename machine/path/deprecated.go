@@ -26,7 +26,7 @@ func TimeStamp(control []byte) time.Time { return ParseTimestamp(control) }
 var ErrSilent = ErrNoReply
 
 // Deprecated: Use [DiscoverMTU].
-func MTU(ctx context.Context, target netip.Addr, limit int) (checks.PathMTU, error) {
+func MTU(ctx context.Context, target netip.Addr, limit int) (checks.MTU, error) {
 	return DiscoverMTU(ctx, target, limit)
 }
 

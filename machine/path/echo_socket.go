@@ -293,7 +293,7 @@ func (s *echoSocket) dropPendingRequests(session *pingSession) {
 }
 
 // resultFor returns the current result of a session.
-func (s *echoSocket) resultFor(session *pingSession) checks.PingResult {
+func (s *echoSocket) resultFor(session *pingSession) checks.Echo {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return session.result()

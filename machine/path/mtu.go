@@ -35,10 +35,10 @@ var commonMTUs = []int{1500, 1450, 1400}
 //
 // A healthy path takes one round trip and two probes. The number of probes is kept low because a Linux host sends
 // six ICMP errors at once and then only one a second (icmp_ratelimit), and the checks of UDP ports need them too.
-func DiscoverMTU(ctx context.Context, target netip.Addr, limit int) (checks.PathMTU, error) {
+func DiscoverMTU(ctx context.Context, target netip.Addr, limit int) (checks.MTU, error) {
 	socket, err := openProbeSocket(ctx, target, true)
 	if err != nil {
-		return checks.PathMTU{}, err
+		return checks.MTU{}, err
 	}
 	defer socket.close()
 
@@ -65,25 +65,25 @@ type burstResult struct {
 }
 
 // run starts with an estimate of limit bytes, and lowers it until a probe of that size arrives.
-func (s *mtuSearch) run(limit int) (checks.PathMTU, error) {
-	estimate := checks.PathMTU{Bytes: limit}
+func (s *mtuSearch) run(limit int) (checks.MTU, error) {
+	estimate := checks.MTU{Bytes: limit}
 
 	for range maxMTUReductions {
 		burst, err := s.sendBurst(estimate.Bytes, min(safePacketBytes, estimate.Bytes))
 		switch {
 		case err != nil:
-			return checks.PathMTU{}, err
+			return checks.MTU{}, err
 		case burst.largestArrived == estimate.Bytes:
 			return estimate, nil
 		case burst.reportedMTU > 0:
-			estimate = checks.PathMTU{Bytes: burst.reportedMTU, Hop: burst.reportedBy}
+			estimate = checks.MTU{Bytes: burst.reportedMTU, Hop: burst.reportedBy}
 		case burst.largestArrived > 0:
 			return s.confirmBlackHole(estimate, burst.largestArrived)
 		case estimate.Bytes < limit:
 			// The MTU that a router reported earlier is valid even though the target does not reply.
 			return estimate, nil
 		default:
-			return checks.PathMTU{}, ErrNoReply
+			return checks.MTU{}, ErrNoReply
 		}
 	}
 	return estimate, nil
@@ -92,7 +92,7 @@ func (s *mtuSearch) run(limit int) (checks.PathMTU, error) {
 // confirmBlackHole is called when a small probe arrived and the large one vanished without an ICMP message.
 // A single packet can be lost anywhere, so it sends the large probe again. It adds probes of the common sizes
 // in between, to find the largest that arrives.
-func (s *mtuSearch) confirmBlackHole(estimate checks.PathMTU, largestArrived int) (checks.PathMTU, error) {
+func (s *mtuSearch) confirmBlackHole(estimate checks.MTU, largestArrived int) (checks.MTU, error) {
 	sizes := []int{estimate.Bytes}
 	for _, size := range commonMTUs {
 		if size < estimate.Bytes && size > largestArrived {
@@ -103,13 +103,13 @@ func (s *mtuSearch) confirmBlackHole(estimate checks.PathMTU, largestArrived int
 	burst, err := s.sendBurst(sizes...)
 	switch {
 	case err != nil:
-		return checks.PathMTU{}, err
+		return checks.MTU{}, err
 	case burst.largestArrived == estimate.Bytes:
 		return estimate, nil
 	case burst.reportedMTU > 0:
-		return checks.PathMTU{Bytes: burst.reportedMTU, Hop: burst.reportedBy}, nil
+		return checks.MTU{Bytes: burst.reportedMTU, Hop: burst.reportedBy}, nil
 	}
-	return checks.PathMTU{Bytes: max(largestArrived, burst.largestArrived), BlackHole: true}, nil
+	return checks.MTU{Bytes: max(largestArrived, burst.largestArrived), BlackHole: true}, nil
 }
 
 // sendBurst sends a probe of each size; the sizes must be in descending order. It waits until the largest probe has

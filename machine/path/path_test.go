@@ -78,7 +78,7 @@ func routerAddresses(from, to int) (s string) {
 }
 
 // formatTrace returns a trace in the form "10.76.1.1 * reached".
-func formatTrace(t *testing.T, p checks.TraceResult) string {
+func formatTrace(t *testing.T, p checks.Path) string {
 	t.Helper()
 	var parts []string
 	for i, h := range p.Hops {
@@ -105,21 +105,21 @@ func TestMTU(t *testing.T) {
 	for name, c := range map[string]struct {
 		net   netsim.Network
 		limit int
-		want  checks.PathMTU
+		want  checks.MTU
 		err   error
 	}{
-		"ethernet":              {netsim.Network{Hops: 3, RTT: time.Millisecond}, 1500, checks.PathMTU{Bytes: 1500}, nil},
-		"tunnel":                {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1420}, 1500, checks.PathMTU{Bytes: 1420, Hop: routerAddress(2)}, nil},
-		"narrower than floor":   {netsim.Network{Hops: 3, MTUHop: 1, MTU: 600}, 1500, checks.PathMTU{Bytes: 600, Hop: routerAddress(1)}, nil},
-		"black hole":            {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, BlackHole: true}, 1500, checks.PathMTU{Bytes: 1400, BlackHole: true}, nil},
-		"black hole, VXLAN":     {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1450, BlackHole: true}, 1500, checks.PathMTU{Bytes: 1450, BlackHole: true}, nil},
-		"tight black hole":      {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1300, BlackHole: true}, 1500, checks.PathMTU{Bytes: 1280, BlackHole: true}, nil},
-		"own interface":         {netsim.Network{Hops: 2}, 9000, checks.PathMTU{Bytes: 1500}, nil},
-		"a lie of the router":   {netsim.Network{Hops: 3, MTUHop: 2, MTU: 20}, 1500, checks.PathMTU{}, path.ErrNoReply},
-		"host mute":             {netsim.Network{Hops: 3, NoUDP: true}, 1500, checks.PathMTU{}, path.ErrNoReply},
-		"tunnel, and host mute": {netsim.Network{Hops: 3, NoUDP: true, MTUHop: 1, MTU: 1400}, 1500, checks.PathMTU{Bytes: 1400, Hop: routerAddress(1)}, nil},
-		"small limit":           {netsim.Network{Hops: 3}, 576, checks.PathMTU{Bytes: 576}, nil},
-		"garbage":               {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, Garbage: 50}, 1500, checks.PathMTU{Bytes: 1400, Hop: routerAddress(2)}, nil},
+		"ethernet":              {netsim.Network{Hops: 3, RTT: time.Millisecond}, 1500, checks.MTU{Bytes: 1500}, nil},
+		"tunnel":                {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1420}, 1500, checks.MTU{Bytes: 1420, Hop: routerAddress(2)}, nil},
+		"narrower than floor":   {netsim.Network{Hops: 3, MTUHop: 1, MTU: 600}, 1500, checks.MTU{Bytes: 600, Hop: routerAddress(1)}, nil},
+		"black hole":            {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, BlackHole: true}, 1500, checks.MTU{Bytes: 1400, BlackHole: true}, nil},
+		"black hole, VXLAN":     {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1450, BlackHole: true}, 1500, checks.MTU{Bytes: 1450, BlackHole: true}, nil},
+		"tight black hole":      {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1300, BlackHole: true}, 1500, checks.MTU{Bytes: 1280, BlackHole: true}, nil},
+		"own interface":         {netsim.Network{Hops: 2}, 9000, checks.MTU{Bytes: 1500}, nil},
+		"a lie of the router":   {netsim.Network{Hops: 3, MTUHop: 2, MTU: 20}, 1500, checks.MTU{}, path.ErrNoReply},
+		"host mute":             {netsim.Network{Hops: 3, NoUDP: true}, 1500, checks.MTU{}, path.ErrNoReply},
+		"tunnel, and host mute": {netsim.Network{Hops: 3, NoUDP: true, MTUHop: 1, MTU: 1400}, 1500, checks.MTU{Bytes: 1400, Hop: routerAddress(1)}, nil},
+		"small limit":           {netsim.Network{Hops: 3}, 576, checks.MTU{Bytes: 576}, nil},
+		"garbage":               {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, Garbage: 50}, 1500, checks.MTU{Bytes: 1400, Hop: routerAddress(2)}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			netsim.Start(t, c.net)
@@ -147,7 +147,7 @@ func TestAsNobody(t *testing.T) {
 	require.Equal(t, "10.76.1.1 10.76.2.1 10.77.1.1 reached", formatTrace(t, got))
 	mtu, err := path.DiscoverMTU(t.Context(), liveAddress, 1500)
 	require.NoError(t, err)
-	require.Equal(t, checks.PathMTU{Bytes: 1400, Hop: routerAddress(2)}, mtu)
+	require.Equal(t, checks.MTU{Bytes: 1400, Hop: routerAddress(2)}, mtu)
 }
 
 func TestLoopback(t *testing.T) {
@@ -156,7 +156,7 @@ func TestLoopback(t *testing.T) {
 	require.Equal(t, "127.0.0.1 reached", formatTrace(t, got))
 	mtu, err := path.DiscoverMTU(t.Context(), localhost, 1500)
 	require.NoError(t, err)
-	require.Equal(t, checks.PathMTU{Bytes: 1500}, mtu)
+	require.Equal(t, checks.MTU{Bytes: 1500}, mtu)
 }
 
 // If no neighbour answers the ARP request, the local kernel reports the host as unreachable.

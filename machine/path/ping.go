@@ -21,18 +21,18 @@ const pingInterval = 50 * time.Millisecond
 // Only replies from the target count. If a router reports a request as undeliverable, the result names the router
 // and the reason. The library pro-bing is not used here because it can do neither: it accepts a reply from any
 // address, and hides ICMP errors, so that "host unreachable" would look like silence.
-func Ping(ctx context.Context, target netip.Addr, count int) (checks.PingResult, error) {
+func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error) {
 	_, err := sourceAddressFor(target)
 	if reason := routeFailureReason(err); reason != "" {
-		return checks.PingResult{Sent: count, Stop: reason}, nil
+		return checks.Echo{Sent: count, Stop: reason}, nil
 	}
 	if err != nil {
-		return checks.PingResult{}, err
+		return checks.Echo{}, err
 	}
 
 	socket, err := acquireEchoSocket()
 	if err != nil {
-		return checks.PingResult{}, err
+		return checks.Echo{}, err
 	}
 	defer socket.release()
 
@@ -53,7 +53,7 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.PingResult,
 		// EPERM for the first request means that the local firewall blocks pings. Later it means a rate limit.
 		err := socket.sendRequest(session)
 		if errors.Is(err, unix.EPERM) && i == 0 {
-			return checks.PingResult{Sent: count, Stop: checks.StopLocalFirewall}, nil
+			return checks.Echo{Sent: count, Stop: checks.StopLocalFirewall}, nil
 		}
 		if err != nil {
 			return socket.resultFor(session), err
@@ -72,7 +72,7 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.PingResult,
 // A pingSession is the state of one call of [Ping]. The mutex of the echoSocket guards it.
 type pingSession struct {
 	target   netip.Addr
-	stats    checks.PingResult
+	stats    checks.Echo
 	totalRTT time.Duration
 	// rejection is the latest ICMP error about one of the session's requests.
 	rejection ICMPMessage
@@ -94,7 +94,7 @@ func (s *pingSession) addReply(rtt time.Duration) {
 }
 
 // result returns the session's statistics, and the reason for lost requests if a router gave one.
-func (s *pingSession) result() checks.PingResult {
+func (s *pingSession) result() checks.Echo {
 	result := s.stats
 	if result.Received > 0 {
 		result.Avg = s.totalRTT / time.Duration(result.Received)

@@ -36,13 +36,13 @@ const (
 //
 // The trace ends when the target and every router before it have replied, when the missing routers have had
 // 1.5 times the target's round-trip time, or when ctx ends.
-func Trace(ctx context.Context, target netip.Addr) (checks.TraceResult, error) {
+func Trace(ctx context.Context, target netip.Addr) (checks.Path, error) {
 	socket, err := openProbeSocket(ctx, target, false)
 	if reason := routeFailureReason(err); reason != "" {
-		return checks.TraceResult{Stop: reason}, nil
+		return checks.Path{Stop: reason}, nil
 	}
 	if err != nil {
-		return checks.TraceResult{}, err
+		return checks.Path{}, err
 	}
 	defer socket.close()
 
@@ -196,7 +196,7 @@ func (t *traceState) recordRejection(reply ICMPMessage, ttl int) {
 }
 
 // result returns the hops up to the end of the path, and the reason if the path does not reach the target.
-func (t *traceState) result() checks.TraceResult {
+func (t *traceState) result() checks.Path {
 	var hops []checks.Hop
 	for ttl := 1; ttl <= min(t.endTTL(), maxTTL); ttl++ {
 		hop := t.hops[ttl]
@@ -204,17 +204,17 @@ func (t *traceState) result() checks.TraceResult {
 		hops = append(hops, hop)
 	}
 	if t.hasReachedTarget() {
-		return checks.TraceResult{Hops: hops, Reached: true}
+		return checks.Path{Hops: hops, Reached: true}
 	}
 
 	hops = trimTrailingHops(hops, t.socket.source)
 	if t.rejectReason != "" {
-		return checks.TraceResult{Hops: hops, Stop: t.rejectReason}
+		return checks.Path{Hops: hops, Stop: t.rejectReason}
 	}
 	if count := hopsUntilLoop(hops); count > 0 {
-		return checks.TraceResult{Hops: hops[:count], Stop: "loop"}
+		return checks.Path{Hops: hops[:count], Stop: "loop"}
 	}
-	return checks.TraceResult{Hops: hops, Stop: "no reply"}
+	return checks.Path{Hops: hops, Stop: "no reply"}
 }
 
 // trimTrailingHops removes the uninformative hops from the end of a path that does not reach its target:

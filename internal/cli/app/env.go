@@ -48,7 +48,7 @@ type Env struct {
 // Warn writes each message to standard error, on a line of its own and without control characters.
 func (e Env) Warn(messages ...string) {
 	for _, message := range messages {
-		fmt.Fprintln(e.Stderr, "carbonio-check:", terminal.Line(message))
+		fmt.Fprintln(e.Stderr, "carbonio-check:", terminal.SanitizeLine(message))
 	}
 }
 
@@ -58,7 +58,7 @@ func (e Env) LiveTerminal() (*os.File, bool) {
 	if e.DebugRedactor != nil {
 		return nil, false
 	}
-	return terminal.Live(e.Stderr)
+	return terminal.AsLiveTerminal(e.Stderr)
 }
 
 // StartProgress starts the live progress display, and returns it with the function that stops it.
@@ -69,7 +69,7 @@ func (e Env) StartProgress() (progress runner.Progress, stop func()) {
 		return nil, func() {}
 	}
 
-	display := report.NewProgress(screen, terminal.Width(screen))
+	display := report.NewProgress(screen, terminal.DetectWidth(screen))
 	return display, display.Stop
 }
 

@@ -47,7 +47,7 @@ func TestShares(t *testing.T) {
 	outcome := fleet.Outcome{Files: map[string]string{}, Failed: map[string]fleet.Failure{"down": {Why: "ssh: refused"}}}
 	for host, claimedName := range map[string]string{"honest": "HONEST", "forger": "honest", "noisy": ""} {
 		outcome.Files[host] = filepath.Join(dir, host)
-		text, err := json.Marshal(s3bench.Result{Schema: s3bench.Schema, Node: claimedName, Left: []string{"a"}, Remove: "rm -r /"})
+		text, err := json.Marshal(s3bench.Result{Schema: s3bench.ResultSchema, Node: claimedName, Left: []string{"a"}, Remove: "rm -r /"})
 		require.NoError(t, err)
 		if claimedName == "" {
 			text = []byte("Hello!")

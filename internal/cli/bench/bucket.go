@@ -38,14 +38,14 @@ func selectBucket(suite checks.Suite, opts BucketOptions) (platform.Bucket, conf
 	}
 
 	if opts.Bucket.Endpoint == "" {
-		bucket, err := findConfiguredBucket(s3.Buckets.Value(loaded.Scope()), opts)
+		bucket, err := findConfiguredBucket(s3.BucketsSetting.Value(loaded.Scope()), opts)
 		return bucket, loaded, err
 	}
 
 	bucket := opts.Bucket
 	bucket.AccessKey = fileOrEnvSecret(opts.AccessKeyPath, "AWS_ACCESS_KEY_ID")
 	bucket.SecretKey = fileOrEnvSecret(opts.SecretKeyPath, "AWS_SECRET_ACCESS_KEY")
-	return bucket, loaded, bucket.Check()
+	return bucket, loaded, bucket.Validate()
 }
 
 // findConfiguredBucket returns the one configured bucket that matches --bucket. Without that flag, all buckets match.
@@ -91,5 +91,5 @@ func openBucket(bucket platform.Bucket, request *fleetproto.Request) (*store.Sto
 			return nil, err
 		}
 	}
-	return s3.Open(host, bucket)
+	return s3.OpenBucket(host, bucket)
 }

@@ -51,8 +51,8 @@ func Clean(ctx context.Context, env app.Env, opts CleanOptions) error {
 
 	listCtx, cancel := context.WithTimeout(ctx, opts.Deadline/2)
 	defer cancel()
-	leftovers, listErr := store.Leftovers(listCtx, client, opts.RunID)
-	isTruncated := errors.Is(listErr, store.ErrMore)
+	leftovers, listErr := store.ListLeftovers(listCtx, client, opts.RunID)
+	isTruncated := errors.Is(listErr, store.ErrListingTruncated)
 	if listErr != nil && !isTruncated {
 		return listErr
 	}
@@ -101,7 +101,7 @@ func summarizeLeftovers(leftovers []store.Leftover) leftoverSummary {
 			summary.legacyCount++
 		}
 
-		if isRemovable || object.Unnamed() {
+		if isRemovable || object.NeedsRunID() {
 			summary.fromRuns = append(summary.fromRuns, object)
 		} else {
 			summary.foreign = append(summary.foreign, object)
@@ -122,7 +122,7 @@ func removeLeftovers(
 
 	ctx, cancel := context.WithTimeout(ctx, opts.Deadline/2)
 	defer cancel()
-	remaining, err := store.Remove(ctx, client, leftovers)
+	remaining, err := store.RemoveLeftovers(ctx, client, leftovers)
 	fmt.Fprintf(env.Stdout, "%d removed\n", removableCount-len(remaining))
 	if err == nil {
 		return nil
@@ -173,7 +173,7 @@ func printRuns(w io.Writer, objects []store.Leftover, cleanCommand string) {
 
 	for _, runID := range runIDs {
 		printRunSummary(w, runID, objectsByRun[runID])
-		if objectsByRun[runID][0].Unnamed() {
+		if objectsByRun[runID][0].NeedsRunID() {
 			fmt.Fprintln(w, "  it looks like a run of carbonio-check 0.1.0; to remove it:", cleanCommand, "--run="+runID)
 		}
 	}
@@ -194,6 +194,6 @@ func printRunSummary(w io.Writer, runID string, objects []store.Leftover) {
 	}
 
 	fmt.Fprintf(w, "%s%s/  %d objects, %d open uploads, %s, last written %s\n",
-		store.Root, runID, len(objects)-openUploads, openUploads,
-		s3bench.Size(totalBytes), lastWritten.UTC().Format("2006-01-02 15:04:05 UTC"))
+		store.RootPrefix, runID, len(objects)-openUploads, openUploads,
+		s3bench.FormatSize(totalBytes), lastWritten.UTC().Format("2006-01-02 15:04:05 UTC"))
 }

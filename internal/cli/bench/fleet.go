@@ -24,9 +24,9 @@ import (
 const maxResultBytes = 4 << 20
 
 // FleetFormats are the output formats of a benchmark on several nodes.
-var FleetFormats = []output.Format[s3bench.Together]{
-	{Name: "tty", Render: s3bench.TogetherTTY},
-	output.PlainFormat("json", func(w io.Writer, result s3bench.Together) error { return s3bench.JSON(w, result) }),
+var FleetFormats = []output.Format[s3bench.MultiNodeResult]{
+	{Name: "tty", Render: s3bench.WriteMultiNodeTTY},
+	output.PlainFormat("json", func(w io.Writer, result s3bench.MultiNodeResult) error { return s3bench.WriteJSON(w, result) }),
 }
 
 // FleetOptions are the flags of carbonio-check fleet s3bench.
@@ -70,11 +70,11 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 
 	play := newBenchmarkPlay(opts, request, workload)
 	if play.Nodes == 0 {
-		return fmt.Errorf("%s has no mailstore: the group %s is empty", request.Inventory.File, platform.Mailstore)
+		return fmt.Errorf("%s has no mailstore: the group %s is empty", request.Inventory.File, platform.ComponentMailstore)
 	}
 
 	fmt.Fprintf(env.Stderr, "writing at most %s from each of %d mailstores, twice, below %s in %s, and deleting it again\n",
-		s3bench.Size(workload.Bytes), play.Nodes, store.Root, bucket)
+		s3bench.FormatSize(workload.Bytes), play.Nodes, store.RootPrefix, bucket)
 	outcome, err := fleetrun.RunPlay(ctx, env, play, workDir)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 		return app.ExitInterrupted
 	}
 
-	result := s3bench.NewTogether(readNodeResults(outcome, opts.Bucket.CleanCommand), s3.Limits(loaded.Scope()))
+	result := s3bench.NewMultiNodeResult(readNodeResults(outcome, opts.Bucket.CleanCommand), s3.BenchmarkLimits(loaded.Scope()))
 	if err := destinations.Write(result); err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func newBenchmarkRequest(env app.Env, inventoryPaths []string, bucket platform.B
 
 // newBenchmarkPlay returns the play that runs the benchmark on the mailstores of the request's inventory.
 func newBenchmarkPlay(opts FleetOptions, request *fleetproto.Request, workload s3bench.Config) fleet.Play {
-	mailstores := request.Inventory.Topology().With(platform.Mailstore)
+	mailstores := request.Inventory.Topology().NodesWith(platform.ComponentMailstore)
 
 	return fleet.Play{
 		Playbook:  fleet.PlaybookBenchmark,
@@ -120,7 +120,7 @@ func newBenchmarkPlay(opts FleetOptions, request *fleetproto.Request, workload s
 		ID:        request.RunID,
 		Brief:     request,
 		Options:   workloadArgs(workload.WithDefaults()),
-		Time:      2*workload.Longest() + fleetrun.DefaultDeadline,
+		Time:      2*workload.MaxRunTime() + fleetrun.DefaultDeadline,
 		Nodes:     len(mailstores),
 		Ansible:   opts.AnsibleArgs,
 	}
@@ -152,10 +152,10 @@ func joinNumbers[T int | int64](numbers []T) string {
 }
 
 // readNodeResults returns the measurements of each node, or the reason why the node has none.
-func readNodeResults(outcome fleet.Outcome, cleanCommand string) []s3bench.Share {
-	var shares []s3bench.Share
+func readNodeResults(outcome fleet.Outcome, cleanCommand string) []s3bench.NodeResults {
+	var shares []s3bench.NodeResults
 	for host, failure := range outcome.Failed {
-		shares = append(shares, s3bench.Share{Node: host, Failed: failure.Why})
+		shares = append(shares, s3bench.NodeResults{Node: host, Failed: failure.Why})
 	}
 
 	for host, path := range outcome.Files {
@@ -166,7 +166,7 @@ func readNodeResults(outcome fleet.Outcome, cleanCommand string) []s3bench.Share
 		alone, aloneErr := readNodeResult(host, path+fleet.SoloBenchmarkFileSuffix, cleanCommand)
 		together, togetherErr := readNodeResult(host, path, cleanCommand)
 
-		share := s3bench.Share{Node: host, Alone: alone, Together: together}
+		share := s3bench.NodeResults{Node: host, Alone: alone, Together: together}
 		if err := errors.Join(aloneErr, togetherErr); err != nil {
 			share.Failed = err.Error()
 		}
@@ -184,7 +184,7 @@ func readNodeResult(host, path, cleanCommand string) (*s3bench.Result, error) {
 		return nil, err
 	}
 
-	result, err := s3bench.Read([]byte(text.Decode(content)))
+	result, err := s3bench.ParseResult([]byte(text.DecodeToUTF8(content)))
 	if err != nil {
 		return nil, fmt.Errorf("its output is not a benchmark result: %w", err)
 	}

@@ -19,16 +19,16 @@ const minRedrawInterval = 200 * time.Millisecond
 
 // startProgress returns a function that shows the benchmark's step, rate and written bytes on a terminal, and one
 // that erases that line and may be called twice. The first function is nil if standard error is not a terminal.
-func startProgress(env app.Env) (show func(s3bench.Update), stop func()) {
+func startProgress(env app.Env) (show func(s3bench.ProgressUpdate), stop func()) {
 	screen, isLive := env.LiveTerminal()
 	if !isLive {
 		return nil, func() {}
 	}
 
-	line := &progressLine{screen: screen, width: terminal.Width(screen)}
-	show = func(update s3bench.Update) {
+	line := &progressLine{screen: screen, width: terminal.DetectWidth(screen)}
+	show = func(update s3bench.ProgressUpdate) {
 		line.draw(fmt.Sprintf("  step %d of %d  %s, %d threads  %.1f %s  %s written",
-			update.Step, update.Steps, update.What, update.Threads, update.Rate, update.Unit, s3bench.Size(update.Written)))
+			update.Step, update.Steps, update.What, update.Threads, update.Rate, update.Unit, s3bench.FormatSize(update.Written)))
 	}
 	return show, line.erase
 }

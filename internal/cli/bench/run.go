@@ -25,10 +25,10 @@ import (
 
 // ResultFormats are the output formats of a benchmark on one node.
 var ResultFormats = []output.Format[s3bench.Result]{
-	{Name: "tty", Render: s3bench.TTY},
-	output.PlainFormat("json", func(w io.Writer, result s3bench.Result) error { return s3bench.JSON(w, result) }),
-	output.PlainFormat("csv", s3bench.CSV),
-	output.PlainFormat("html", s3bench.HTML),
+	{Name: "tty", Render: s3bench.WriteTTY},
+	output.PlainFormat("json", func(w io.Writer, result s3bench.Result) error { return s3bench.WriteJSON(w, result) }),
+	output.PlainFormat("csv", s3bench.WriteCSV),
+	output.PlainFormat("html", s3bench.WriteHTML),
 }
 
 // Options are the flags of carbonio-check s3bench.
@@ -80,13 +80,13 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	defer client.Close()
 
 	fmt.Fprintf(env.Stderr, "writing at most %s below %s in %s, and deleting it again\n",
-		s3bench.Size(workload.Bytes), store.Root, bucket)
+		s3bench.FormatSize(workload.Bytes), store.RootPrefix, bucket)
 	result, err := measure(ctx, env, opts, client, workload)
 	if err != nil {
 		return err
 	}
 
-	result.JudgeBy(s3.Limits(loaded.Scope()))
+	result.ApplyLimits(s3.BenchmarkLimits(loaded.Scope()))
 	if err := destinations.Write(result); err != nil {
 		return err
 	}
@@ -164,9 +164,9 @@ func exitErrorForResult(result s3bench.Result) error {
 // exitErrorForVerdict returns the non-zero exit status for a benchmark's verdict, or nil if the verdict is good.
 func exitErrorForVerdict(verdict string) error {
 	switch verdict {
-	case s3bench.Below:
+	case s3bench.VerdictBelowPolicy:
 		return app.ExitFailed
-	case s3bench.Undetermined:
+	case s3bench.VerdictUndetermined:
 		return app.ExitUndetermined
 	}
 	return nil

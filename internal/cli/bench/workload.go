@@ -54,7 +54,7 @@ func parseWorkload(opts WorkloadOptions) (s3bench.Config, error) {
 		// The seed has only 32 bits so that every JSON reader keeps it exact.
 		workload.Seed = uint64(rand.Uint32())
 	}
-	return workload, workload.WithDefaults().Check()
+	return workload, workload.WithDefaults().Validate()
 }
 
 // parseSize returns the number of bytes in a size such as "64KiB", "4M" or "4000000".

@@ -28,7 +28,7 @@ var phaseDescriptions = map[checks.Phase]string{
 // RequestedChecks returns the checks that the user asked for, in the order of the suite.
 // It leaves out the checks that are only selected as dependencies.
 func RequestedChecks(suite checks.Suite, selection runner.Selection) []*checks.Check {
-	return xslices.Filter(suite.Checks(), func(check *checks.Check) bool { return selection.AskedFor(check.ID) })
+	return xslices.Filter(suite.Checks(), func(check *checks.Check) bool { return selection.IsRequested(check.ID) })
 }
 
 // WriteList writes a line with the ID and title of each check, and the reason if the check does not apply here.
@@ -36,7 +36,7 @@ func WriteList(w io.Writer, listed []*checks.Check, inapplicable map[*checks.Che
 	for _, check := range listed {
 		remark := ""
 		if reason := inapplicable[check]; reason != "" {
-			remark = " (not here: " + terminal.Line(reason) + ")"
+			remark = " (not here: " + terminal.SanitizeLine(reason) + ")"
 		}
 		fmt.Fprintf(w, "%-26s %s%s\n", check.ID, check.Title, remark)
 	}

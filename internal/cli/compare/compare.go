@@ -46,11 +46,11 @@ func Files(env app.Env, oldPath, newPath string, opts records.ReadOptions) (gotW
 
 	switch {
 	case older.benchmark != nil && newer.benchmark != nil:
-		return s3bench.Diff(env.Stdout, [2]string{oldPath, newPath}, older.benchmark, newer.benchmark)
+		return s3bench.WriteDiff(env.Stdout, [2]string{oldPath, newPath}, older.benchmark, newer.benchmark)
 	case older.benchmark != nil || newer.benchmark != nil:
 		return false, fmt.Errorf("only one of %s and %s is a benchmark: they cannot be compared", oldPath, newPath)
 	}
-	return report.Diff(env.Stdout, older.report, newer.report, terminal.Of(env.Stdout))
+	return report.WriteDiff(env.Stdout, older.report, newer.report, terminal.Detect(env.Stdout))
 }
 
 func loadFile(env app.Env, file string, opts records.ReadOptions) (comparedFile, error) {
@@ -58,7 +58,7 @@ func loadFile(env app.Env, file string, opts records.ReadOptions) (comparedFile,
 	if err != nil {
 		return comparedFile{}, err
 	}
-	content := []byte(text.Decode(raw))
+	content := []byte(text.DecodeToUTF8(raw))
 
 	schema, err := detectSchema(file, content)
 	if err != nil {
@@ -67,13 +67,13 @@ func loadFile(env app.Env, file string, opts records.ReadOptions) (comparedFile,
 
 	// The schema's version is ignored here, because the reader of each kind of file checks it.
 	switch path.Dir(schema) {
-	case path.Dir(s3bench.Schema):
+	case path.Dir(s3bench.ResultSchema):
 		return comparedFile{benchmark: content}, validateBenchmark(file, content)
 
 	case path.Dir(report.Schema):
 		stored, err := report.Read(file, content)
 		if err != nil {
-			return comparedFile{}, fmt.Errorf("%s: %w", file, runner.Altered(cmp.Or(errors.Unwrap(err), err)))
+			return comparedFile{}, fmt.Errorf("%s: %w", file, runner.DescribeJSONError(cmp.Or(errors.Unwrap(err), err)))
 		}
 		return comparedFile{report: stored}, nil
 
@@ -86,7 +86,7 @@ func loadFile(env app.Env, file string, opts records.ReadOptions) (comparedFile,
 	}
 
 	return comparedFile{}, fmt.Errorf("%s: schema %q: want %s, %s or %s",
-		file, schema, report.Schema, runner.Schema, s3bench.Schema)
+		file, schema, report.Schema, runner.Schema, s3bench.ResultSchema)
 }
 
 // detectSchema returns the schema field of the first JSON value in content.
@@ -113,8 +113,8 @@ func detectSchema(file string, content []byte) (string, error) {
 // invalidJSONError returns an error with the line at which content stops being JSON.
 // If the cause is a wrong encoding or an invisible character, the error names that cause.
 func invalidJSONError(file, content string, decodeErr error) error {
-	if flaw, found := text.Encoding(content); found {
-		return flaw.In(file)
+	if flaw, found := text.FindFileEncodingProblem(content); found {
+		return flaw.AsFileError(file)
 	}
 
 	location := file
@@ -123,10 +123,10 @@ func invalidJSONError(file, content string, decodeErr error) error {
 		before := content[:offset]
 		line := strings.Count(before, "\n") + 1
 
-		if flaw, _ := text.InLine(line, content[offset:]); flaw.Column == 1 {
+		if flaw, _ := text.FindProblemInLine(line, content[offset:]); flaw.Column == 1 {
 			lineStart := strings.LastIndex(before, "\n") + 1
 			flaw.Column += utf8.RuneCountInString(before[lineStart:])
-			return flaw.In(file)
+			return flaw.AsFileError(file)
 		}
 		location = fmt.Sprintf("%s:%d", file, line)
 	}
@@ -136,8 +136,8 @@ func invalidJSONError(file, content string, decodeErr error) error {
 // validateBenchmark returns an error if a benchmark file was edited or holds several results.
 // Of several results, only the oldest would be compared.
 func validateBenchmark(file string, content []byte) error {
-	if _, err := s3bench.Read(content); err != nil {
-		return fmt.Errorf("%s: %w", file, runner.Altered(err))
+	if _, err := s3bench.ParseResult(content); err != nil {
+		return fmt.Errorf("%s: %w", file, runner.DescribeJSONError(err))
 	}
 
 	decoder := json.NewDecoder(bytes.NewReader(content))

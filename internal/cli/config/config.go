@@ -79,7 +79,7 @@ func ReadFiles(paths []string) ([]File, error) {
 			return nil, err
 		}
 
-		file := File{Path: path, Content: []byte(text.Decode(content))}
+		file := File{Path: path, Content: []byte(text.DecodeToUTF8(content))}
 		if err := machine.VerifyProtected(path); err != nil {
 			file.Unprotected = err.Error()
 		}
@@ -150,7 +150,7 @@ func (c *Config) override(doc document, isFirstInFile bool) {
 
 // parseDocuments returns the YAML documents of a file. On an error it returns the documents before the invalid one.
 func parseDocuments(schema schema, file File) ([]document, error) {
-	yamlDocuments, syntaxErr := platform.YAMLDocuments(file.Path, string(file.Content))
+	yamlDocuments, syntaxErr := platform.ParseYAMLDocuments(file.Path, string(file.Content))
 
 	var documents []document
 	for _, yamlDocument := range yamlDocuments {
@@ -168,7 +168,7 @@ func parseDocuments(schema schema, file File) ([]document, error) {
 // explainInvisibleCharacters returns an error that names the invisible or look-alike character that caused
 // parseErr. If there is no such character, it returns parseErr.
 func explainInvisibleCharacters(schema schema, file File, parseErr error) error {
-	return text.Explain(file.Path, string(file.Content), parseErr, func(cleaned string) error {
+	return text.ExplainParseError(file.Path, string(file.Content), parseErr, func(cleaned string) error {
 		_, err := parseDocuments(schema, File{Path: file.Path, Content: []byte(cleaned)})
 		return err
 	})

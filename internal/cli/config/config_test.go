@@ -59,7 +59,7 @@ s3:
 			Endpoint: "http://10.0.0.7:9000", Bucket: "carbonio-backup",
 			AccessKey: access, SecretKey: platform.SecretRef{File: filepath.Join(filepath.Dir(file), "keys/s3")},
 		},
-	}, s3.Buckets.Value(loaded.Scope()))
+	}, s3.BucketsSetting.Value(loaded.Scope()))
 	require.Len(t, loaded.Settings, 1, "all other settings keep their defaults")
 	require.Empty(t, loaded.Notes)
 }

@@ -31,7 +31,7 @@ func isNull(node *platform.YAMLNode) bool { return node.ShortTag() == "!!null" }
 
 // readSection reads the YAML mapping of a section, such as "policy". The top level is the section "".
 func (d document) readSection(section string, node *platform.YAMLNode) error {
-	if !platform.IsMapping(node) {
+	if !platform.IsYAMLMapping(node) {
 		if isNull(node) {
 			return nil
 		}

@@ -24,7 +24,7 @@ func (d document) unknownKeyError(section string, key *platform.YAMLNode) error 
 	// The keys of the current section come first, because the first of two equally similar keys is suggested.
 	localKeys := xslices.Filter(allKeys, func(known string) bool { return sectionsByKey[known][section] })
 	candidates := slices.Concat(localKeys, allKeys)
-	suggestion := platform.Nearest(key.Value, candidates)
+	suggestion := platform.NearestWord(key.Value, candidates)
 	validSections := sectionsByKey[suggestion]
 
 	place := "below " + strings.Join(slices.Sorted(maps.Keys(validSections)), " or ")
@@ -59,7 +59,7 @@ func (d document) wrongFormError(spec valueSpec, node *platform.YAMLNode) error 
 // decodingError returns the error for a value that could not be decoded. It keeps the message of a type that
 // decodes itself, such as a waiver. It replaces the YAML library's messages, which name Go types and repeat the value.
 func (d document) decodingError(spec valueSpec, node *platform.YAMLNode, err error) error {
-	line, message := platform.YAMLError(err)
+	line, message := platform.DescribeYAMLError(err)
 	if strings.Contains(message, "!!") || strings.Contains(message, " in type ") {
 		message = spec.key + ": a key or a value that does not belong here"
 	}
@@ -77,7 +77,7 @@ func inSection(section string) string {
 // didYouMean returns the end of an error message that suggests the candidate most similar to word.
 // It returns "" if no candidate is similar.
 func didYouMean(word string, candidates []string) string {
-	if suggestion := platform.Nearest(word, candidates); suggestion != "" {
+	if suggestion := platform.NearestWord(word, candidates); suggestion != "" {
 		return fmt.Sprintf(": did you mean %s?", suggestion)
 	}
 	return ""

@@ -43,7 +43,7 @@ var proseKeySuffixes = []string{".reason", ".why", ".title", ".remedy"}
 // It only corrects values that can have a single meaning. For any other mismatch it returns an error that
 // describes the expected form.
 func (d document) normalize(spec valueSpec, node *platform.YAMLNode) (*platform.YAMLNode, error) {
-	if node.Alias != nil && platform.IsScalar(node.Alias) {
+	if node.Alias != nil && platform.IsYAMLScalar(node.Alias) {
 		node = node.Alias
 	}
 	fieldKeys, _ := spec.fields()
@@ -56,9 +56,9 @@ func (d document) normalize(spec valueSpec, node *platform.YAMLNode) (*platform.
 		return node, nil
 	case spec.Kind() == reflect.Slice:
 		return d.normalizeList(spec, node)
-	case spec.Kind() == reflect.Struct && platform.IsMapping(node):
+	case spec.Kind() == reflect.Struct && platform.IsYAMLMapping(node):
 		return node, d.normalizeFields(spec, node)
-	case len(fieldKeys) > 0 || !platform.IsScalar(node):
+	case len(fieldKeys) > 0 || !platform.IsYAMLScalar(node):
 		return nil, d.wrongFormError(spec, node)
 	}
 	return d.normalizeScalar(spec, node)
@@ -66,11 +66,11 @@ func (d document) normalize(spec valueSpec, node *platform.YAMLNode) (*platform.
 
 // normalizeList normalizes each entry of a list. A single word or mapping becomes a list of one entry.
 func (d document) normalizeList(spec valueSpec, node *platform.YAMLNode) (*platform.YAMLNode, error) {
-	if platform.IsScalar(node) && !singleWordPattern.MatchString(node.Value) {
+	if platform.IsYAMLScalar(node) && !singleWordPattern.MatchString(node.Value) {
 		return nil, d.wrongFormError(spec, node)
 	}
-	if !platform.IsList(node) {
-		node = platform.ListOf(node)
+	if !platform.IsYAMLList(node) {
+		node = platform.WrapInYAMLList(node)
 	}
 
 	entrySpec := spec
@@ -153,7 +153,7 @@ func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*pla
 
 // noteInvisibleCharacter adds a note if a string that is not free text contains an invisible or look-alike character.
 func (d document) noteInvisibleCharacter(spec valueSpec, node *platform.YAMLNode) {
-	flaw, found := text.InLine(node.Line, node.Value)
+	flaw, found := text.FindProblemInLine(node.Line, node.Value)
 	if !found || slices.Contains(proseKeySuffixes, path.Ext(spec.key)) {
 		return
 	}
@@ -163,7 +163,7 @@ func (d document) noteInvisibleCharacter(spec valueSpec, node *platform.YAMLNode
 	remedy := "type it again"
 	if !spec.isListEntry {
 		plainKey := spec.key[strings.LastIndex(spec.key, ".")+1:]
-		remedy = flaw.MendAt(d.path, plainKey)
+		remedy = flaw.FixCommandForKey(d.path, plainKey)
 	}
 	d.addNote(spec, node, flaw.Name()+" is part of the value; to mend it: "+remedy)
 }

@@ -60,7 +60,7 @@ func TestReadRequest(t *testing.T) {
 func TestDecompressObservationsAcceptsBothForms(t *testing.T) {
 	node := runner.Node{Scope: checks.Scope{Vantages: []checks.Vantage{{Node: "mta1", Phase: checks.Health}}}}
 	var plain, compressed bytes.Buffer
-	require.NoError(t, runner.Write(&plain, node))
+	require.NoError(t, runner.WriteObservations(&plain, node))
 	require.NoError(t, WriteObservations(&compressed, node))
 	want := plain.String()
 

@@ -21,7 +21,7 @@ const (
 func WriteObservations(w io.Writer, node runner.Node) error {
 	encoder := base64.NewEncoder(base64.StdEncoding, w)
 	compressor := gzip.NewWriter(encoder)
-	return errors.Join(runner.Write(compressor, node), compressor.Close(), encoder.Close())
+	return errors.Join(runner.WriteObservations(compressor, node), compressor.Close(), encoder.Close())
 }
 
 // DecompressObservations returns a reader of the plain observations that [WriteObservations] encoded.

@@ -67,7 +67,7 @@ func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths 
 	if err != nil {
 		return nil, err
 	}
-	inventory = inventory.Needed()
+	inventory = inventory.WithOnlyNeededValues()
 	inventory.Path = "" // The files beside the inventory exist only on the control node.
 
 	configFiles, err := readConfigFiles(configPaths)

@@ -35,13 +35,13 @@ func TestFleetReadsWhatItAskedFor(t *testing.T) {
 		"n1": parseInventory(text).Topology(),
 		"n2": parseInventory(text + "[kafka]\nn2\n").Topology(),
 		"n3": {Nodes: []platform.Node{{Name: "n3"}}, Inventory: request.Inventory},
-		"n4": parseInventory(text).Topology().Resolve(map[string][]netip.Addr{"n1": {netip.MustParseAddr("10.0.0.1")}}, nil),
+		"n4": parseInventory(text).Topology().ResolveAddresses(map[string][]netip.Addr{"n1": {netip.MustParseAddr("10.0.0.1")}}, nil),
 	} {
 		outcome.Files[name] = filepath.Join(t.TempDir(), name)
 		file, err := os.Create(outcome.Files[name])
 		require.NoError(t, err)
 		require.NoError(t, fleetproto.WriteObservations(file, runner.Node{
-			Run:   runner.Run{ID: request.RunID},
+			Run:   runner.RunInfo{ID: request.RunID},
 			Scope: checks.Scope{Topology: topology, Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}},
 		}))
 		require.NoError(t, file.Close())
@@ -102,5 +102,5 @@ func TestSkippingControlKeepsTheCheckForMissingNodes(t *testing.T) {
 	skipped := skippedOnNodes([]string{control.Module.Name})
 
 	assert.Len(t, skipped, len(control.Module.Checks)-1)
-	assert.NotContains(t, skipped, control.EveryNode.ID)
+	assert.NotContains(t, skipped, control.FleetNodesCheck.ID)
 }

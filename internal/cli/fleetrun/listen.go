@@ -71,7 +71,7 @@ func Listen(ctx context.Context, env app.Env, opts observe.Options, runDir strin
 
 	ctx, cancel := app.WithDeadline(ctx, opts.Deadline)
 	defer cancel()
-	observer, err := observe.NewObserver(ctx, env, opts, []string{network.Translation.ID})
+	observer, err := observe.NewObserver(ctx, env, opts, []string{network.TranslationCheck.ID})
 	if err != nil {
 		return err
 	}

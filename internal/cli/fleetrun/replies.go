@@ -55,7 +55,7 @@ func readReply(reader *runner.Reader, request *fleetproto.Request, host, path st
 	// With --listen, a second file holds the connections that the node received.
 	listeners, err := records.ReadFile(reader, path+fleet.ListenerFileSuffix)
 	if err == nil && len(listeners) == 1 && listeners[0].Run.ID == request.RunID && listeners[0].Name() == node.Name() {
-		node.Renew(listeners[0])
+		node.UpdateObservations(listeners[0])
 	}
 	return node, nil
 }

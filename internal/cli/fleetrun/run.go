@@ -53,21 +53,21 @@ type Options struct {
 // The record includes the control node's observations of the inventory and of its access to the nodes.
 func Observe(
 	ctx context.Context, env app.Env, opts Options, merger records.Merger, names []string,
-) (runner.Record, error) {
+) (runner.MergedRun, error) {
 	selection, err := selectChecks(env.Suite, names, opts.Probes.Skip)
 	if err != nil {
-		return runner.Record{}, err
+		return runner.MergedRun{}, err
 	}
 
 	request, err := fleetproto.NewRequest(env.Suite, env.Version, opts.Probes.InventoryPaths, opts.Probes.ConfigPaths)
 	if err != nil {
-		return runner.Record{}, err
+		return runner.MergedRun{}, err
 	}
 	request.ControlNodeTestsLogins = true
 
 	workDir, release, err := AcquireWorkDir()
 	if err != nil {
-		return runner.Record{}, err
+		return runner.MergedRun{}, err
 	}
 	defer release()
 
@@ -76,14 +76,14 @@ func Observe(
 	started := time.Now()
 	outcome, err := RunPlay(ctx, env, play, workDir)
 	if err != nil {
-		return runner.Record{}, err
+		return runner.MergedRun{}, err
 	}
 
 	nodes, visits := readReplies(request, outcome)
 	leftovers := LeftoverNotes(outcome, request.RunID)
 	if ctx.Err() != nil && len(nodes) == 0 {
 		env.Warn(leftovers...)
-		return runner.Record{}, app.ExitInterrupted
+		return runner.MergedRun{}, app.ExitInterrupted
 	}
 	addLoginOptions(visits, play.Inventory, play.Ansible)
 
@@ -91,7 +91,7 @@ func Observe(
 	defer cancel()
 	controlNode, err := observeControlNode(controlCtx, env, opts.Probes, selection, visits, started)
 	if err != nil {
-		return runner.Record{}, err
+		return runner.MergedRun{}, err
 	}
 
 	nodes = addControlNode(nodes, controlNode)
@@ -102,7 +102,7 @@ func Observe(
 
 	record, err := merger.Merge(nodes)
 	if err != nil {
-		return runner.Record{}, err
+		return runner.MergedRun{}, err
 	}
 	record.Notes = slices.Concat(record.Notes, playbookNotes, leftovers)
 
@@ -118,7 +118,7 @@ func selectChecks(suite checks.Suite, names, skip []string) (runner.Selection, e
 		return runner.Selection{}, err
 	}
 
-	if slices.Contains(skip, control.EveryNode.ID) {
+	if slices.Contains(skip, control.FleetNodesCheck.ID) {
 		return runner.Selection{}, errors.New(
 			"--skip: control.nodes says which nodes are missing from the report: leave a node out with -- --limit")
 	}
@@ -127,9 +127,9 @@ func selectChecks(suite checks.Suite, names, skip []string) (runner.Selection, e
 
 // newObservePlay returns the play that runs the selected checks on every node.
 func newObservePlay(opts Options, request *fleetproto.Request, selection runner.Selection) fleet.Play {
-	subjects := selection.Asked()
-	if !selection.All() {
-		subjects = append(slices.Clip(subjects), control.EveryNode.ID)
+	subjects := selection.RequestedNames()
+	if !selection.IsAll() {
+		subjects = append(slices.Clip(subjects), control.FleetNodesCheck.ID)
 	}
 
 	return fleet.Play{
@@ -186,7 +186,7 @@ func skippedOnNodes(skip []string) []string {
 
 	skipped := slices.DeleteFunc(slices.Clone(skip), func(name string) bool { return name == control.Module.Name })
 	for _, check := range control.Module.Checks {
-		if check != control.EveryNode {
+		if check != control.FleetNodesCheck {
 			skipped = append(skipped, check.ID)
 		}
 	}
@@ -208,7 +208,7 @@ func observeControlNode(
 	ctx context.Context, env app.Env, opts observe.Options,
 	selection runner.Selection, visits map[string]control.Visit, started time.Time,
 ) (runner.Node, error) {
-	checkIDs := []string{control.EveryNode.ID}
+	checkIDs := []string{control.FleetNodesCheck.ID}
 	for _, check := range slices.Concat(inventory.Module.Checks, control.Module.Checks) {
 		if selection.Has(check.ID) && !slices.Contains(checkIDs, check.ID) {
 			checkIDs = append(checkIDs, check.ID)
@@ -237,6 +237,6 @@ func addControlNode(nodes []runner.Node, controlNode runner.Node) []runner.Node 
 		return append(nodes, controlNode)
 	}
 
-	nodes[i].Renew(controlNode)
+	nodes[i].UpdateObservations(controlNode)
 	return nodes
 }

@@ -86,7 +86,7 @@ func notInInventoryError(name, inventoryPath string, topology platform.Topology,
 	}
 
 	nodeNames := xslices.Map(topology.Nodes, func(node platform.Node) string { return node.Name })
-	if suggestion := platform.Nearest(name, nodeNames); suggestion != "" {
+	if suggestion := platform.NearestWord(name, nodeNames); suggestion != "" {
 		return fmt.Errorf("--as %s: no such node in %s: did you mean %s?", name, inventoryPath, suggestion)
 	}
 	return fmt.Errorf("--as %s: no such node in %s", name, inventoryPath)

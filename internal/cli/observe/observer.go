@@ -84,5 +84,5 @@ func InapplicableChecks(
 	if err != nil {
 		return nil, err
 	}
-	return runner.Inapplicable(ctx, env.Suite, selection, scope, host, runner.Options{Timeout: opts.Timeout})
+	return runner.PredictSkipReasons(ctx, env.Suite, selection, scope, host, runner.Options{Timeout: opts.Timeout})
 }

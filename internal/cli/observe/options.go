@@ -56,7 +56,7 @@ type Options struct {
 func (o Options) Validate() error {
 	validPhases := []checks.Phase{"", checks.Preinstall, checks.Health, checks.Upgrade}
 	// The domain is appended because --as also accepts a short name.
-	isValidName := o.NodeName == "" || platform.ValidFQDN(o.NodeName+".example")
+	isValidName := o.NodeName == "" || platform.IsValidFQDN(o.NodeName+".example")
 
 	switch {
 	case !slices.Contains(validPhases, o.Phase):
@@ -94,7 +94,7 @@ func (o Options) HasInventory() bool {
 // SelectChecks returns the checks that the names of subjects and checks select, without the skipped ones.
 func SelectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
 	skipped, err := runner.Select(suite, skip)
-	if slices.Contains(skip, runner.All) {
+	if slices.Contains(skip, runner.AllSubjects) {
 		err = errors.New("no check would be left")
 	}
 	if err != nil {

@@ -34,7 +34,7 @@ type ObserveFunc func(context.Context, runner.Selection) runner.Node
 // A check that passes on a retry is not a failure, but the record gets a note with its first message.
 func Retry(
 	ctx context.Context, env app.Env, opts RetryOptions, merger records.Merger, node runner.Node, observe ObserveFunc,
-) (runner.Record, error) {
+) (runner.MergedRun, error) {
 	record, err := recordForNode(merger, node)
 	if err != nil || opts.MaxRetries == 0 && opts.MaxWait == 0 {
 		return record, err
@@ -43,7 +43,7 @@ func Retry(
 	first := runner.Judge(env.Suite, record)
 	latest := first
 	for retries := 0; opts.MaxRetries == 0 || retries < opts.MaxRetries; retries++ {
-		failing := latest.Failing()
+		failing := latest.ChecksToRetry()
 		pause, hasTimeLeft := opts.nextPause(node.Run.Started)
 		if failing == nil || !hasTimeLeft {
 			break
@@ -56,13 +56,13 @@ func Retry(
 			break
 		}
 
-		retried := observe(ctx, node.Asked.Again(failing))
+		retried := observe(ctx, node.Asked.ForRetry(failing))
 		if ctx.Err() != nil {
 			// An interrupted retry is incomplete, so the earlier observations are kept.
 			break
 		}
 
-		node.Retried(retried)
+		node.ApplyRetry(retried)
 		if record, err = recordForNode(merger, node); err != nil {
 			return record, err
 		}
@@ -86,7 +86,7 @@ func (o RetryOptions) nextPause(runStarted time.Time) (pause time.Duration, hasT
 }
 
 // recordForNode returns the record of one node, to be judged with the configuration with which it was observed.
-func recordForNode(merger records.Merger, node runner.Node) (runner.Record, error) {
+func recordForNode(merger records.Merger, node runner.Node) (runner.MergedRun, error) {
 	record, err := merger.Merge([]runner.Node{node})
 	record.Scope.Settings = node.Scope.Settings
 	record.Scope.Notes = node.Scope.Notes

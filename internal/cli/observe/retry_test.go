@@ -68,7 +68,7 @@ func TestRetryProbesFailedChecksUntilTheyPass(t *testing.T) {
 	require.NoError(t, err)
 
 	assert.Equal(t, 2, retries)
-	assert.Equal(t, runner.Passed, runner.Judge(env.Suite, record).Verdict)
+	assert.Equal(t, runner.VerdictPassed, runner.Judge(env.Suite, record).Verdict)
 	require.Len(t, record.Notes, 1)
 	assert.Regexp(t, `^hosts.syntax failed, then passed: .*the name comes before the address`, record.Notes[0])
 }

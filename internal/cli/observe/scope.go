@@ -66,7 +66,7 @@ func openHost(env app.Env, opts Options, selection runner.Selection) (checks.Hos
 }
 
 // isInventoryOnly reports whether only checks of the inventory file are selected. They need no network.
-func isInventoryOnly(selection runner.Selection) bool { return selection.Only("inventory") }
+func isInventoryOnly(selection runner.Selection) bool { return selection.HasOnlySubjects("inventory") }
 
 // setFleetInputs sets the inputs that the modules need on a node of a fleet run.
 func setFleetInputs(inputs *checks.Inputs, opts Options) {
@@ -143,7 +143,7 @@ func (b scopeBuilder) upgradeTarget(isInstalled bool) (platform.Release, error) 
 	if err != nil {
 		return platform.Release{}, fmt.Errorf("--to: %w", err)
 	}
-	if !isInstalled && !b.selection.Anywhere() {
+	if !isInstalled && !b.selection.RunsAnywhere() {
 		return platform.Release{}, errors.New(
 			"there is no Carbonio on this machine to upgrade: before an installation, run carbonio-check all --phase preinstall")
 	}
@@ -179,7 +179,7 @@ func (b scopeBuilder) detectRelease() (release platform.Release, source string, 
 
 	// A node that runs only Kafka has no version file, but ZooKeeper shows that its release is an old one.
 	if hasZooKeeper, _ := carbonio.HasZooKeeper(b.host); hasZooKeeper {
-		return platform.R25_6, checks.ReleaseFromZooKeeperDefault, nil
+		return platform.Release25_6, checks.ReleaseFromZooKeeperDefault, nil
 	}
 	return platform.Newest, checks.ReleaseFromDefault, nil
 }
@@ -203,12 +203,12 @@ func (b scopeBuilder) loadTopology(
 
 	var topology platform.Topology
 	if inventory == nil {
-		topology = platform.WithoutInventory(nodeName, installed, hostsLines)
+		topology = platform.TopologyWithoutInventory(nodeName, installed, hostsLines)
 	} else {
 		topology = inventory.Topology()
 		if inventoryName, found := findNodeName(topology, nodeName); found {
 			nodeName = inventoryName
-		} else if !b.selection.Anywhere() {
+		} else if !b.selection.RunsAnywhere() {
 			return "", platform.Topology{}, notInInventoryError(nodeName, inventory.File, topology, b.opts.NodeName != "")
 		}
 	}
@@ -217,7 +217,7 @@ func (b scopeBuilder) loadTopology(
 	if !isInventoryOnly(b.selection) {
 		lookup = func(name string) ([]netip.Addr, error) { return b.host.Network.Lookup(ctx, name) }
 	}
-	return nodeName, topology.Resolve(platform.HostsMap(hostsLines), lookup), nil
+	return nodeName, topology.ResolveAddresses(platform.AddressesByHostName(hostsLines), lookup), nil
 }
 
 // localName returns the name under which this machine is looked up in the inventory.

@@ -32,16 +32,16 @@ func PlainFormat[R any](name string, render func(io.Writer, R) error) Format[R] 
 // ReportFormats returns the formats in which a report can be written. The caller may modify the slice.
 func ReportFormats() []Format[report.Report] {
 	return []Format[report.Report]{
-		{Name: "tty", Render: report.TTY},
-		PlainFormat("json", report.JSON),
-		PlainFormat("junit", report.JUnit),
-		PlainFormat("html", report.HTML),
-		PlainFormat("markdown", report.Markdown),
-		PlainFormat("github", report.GitHub),
-		PlainFormat("nagios", report.Nagios),
-		PlainFormat("checkmk", report.Checkmk),
-		PlainFormat("prometheus", report.Prometheus),
-		PlainFormat("playbook", report.Playbook),
+		{Name: "tty", Render: report.WriteTerminal},
+		PlainFormat("json", report.WriteJSON),
+		PlainFormat("junit", report.WriteJUnit),
+		PlainFormat("html", report.WriteHTML),
+		PlainFormat("markdown", report.WriteMarkdown),
+		PlainFormat("github", report.WriteGitHub),
+		PlainFormat("nagios", report.WriteNagios),
+		PlainFormat("checkmk", report.WriteCheckmk),
+		PlainFormat("prometheus", report.WritePrometheus),
+		PlainFormat("playbook", report.WritePlaybook),
 	}
 }
 
@@ -59,7 +59,7 @@ func findFormat[R any](formats []Format[R], name string) (Format[R], error) {
 	}
 
 	names := FormatNames(formats)
-	if suggestion := platform.Nearest(name, names); suggestion != "" {
+	if suggestion := platform.NearestWord(name, names); suggestion != "" {
 		return Format[R]{}, fmt.Errorf("--output %q: did you mean %s?", name, suggestion)
 	}
 	return Format[R]{}, fmt.Errorf("--output %q: want one of %s", name, strings.Join(names, ", "))

@@ -64,7 +64,7 @@ func (d *Destinations[R]) addStdout(format Format[R], stdout io.Writer) error {
 		}
 	}
 
-	d.opened = append(d.opened, destination[R]{format: format, terminal: terminal.Of(stdout), writer: stdout})
+	d.opened = append(d.opened, destination[R]{format: format, terminal: terminal.Detect(stdout), writer: stdout})
 	return nil
 }
 
@@ -85,7 +85,7 @@ func (d *Destinations[R]) addFile(format Format[R], path string) error {
 
 	d.opened = append(d.opened, destination[R]{
 		format:   format,
-		terminal: terminal.Terminal{Width: terminal.Classic},
+		terminal: terminal.Terminal{Width: terminal.DefaultWidth},
 		writer:   file.handle,
 		file:     file,
 	})

@@ -22,7 +22,7 @@ func NewMerger(pseudonymise bool) Merger {
 }
 
 // Merge returns the record of the nodes. It may overwrite the elements of nodes.
-func (m Merger) Merge(nodes []runner.Node) (runner.Record, error) {
+func (m Merger) Merge(nodes []runner.Node) (runner.MergedRun, error) {
 	if m.pseudonymKey != nil {
 		for i, node := range nodes {
 			nodes[i] = node.Pseudonymised(m.pseudonymKey)

@@ -37,21 +37,21 @@ type ReadOptions struct {
 
 // Read returns the record of the observation files at paths. The path "-" is standard input.
 // An unreadable file becomes a note and makes the record partial. Read fails if no file is readable.
-func Read(env app.Env, paths []string, opts ReadOptions) (runner.Record, error) {
+func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, error) {
 	nodes, readErrs := readFilesConcurrently(env.Stdin, paths)
 	if len(nodes) == 0 {
-		return runner.Record{}, errors.Join(readErrs...)
+		return runner.MergedRun{}, errors.Join(readErrs...)
 	}
 
 	if opts.Release != "" {
 		if err := overrideRelease(nodes, opts.Release); err != nil {
-			return runner.Record{}, err
+			return runner.MergedRun{}, err
 		}
 	}
 
 	record, err := NewMerger(opts.Pseudonymise).Merge(attachListenerResults(nodes))
 	if err != nil {
-		return runner.Record{}, err
+		return runner.MergedRun{}, err
 	}
 	for _, err := range readErrs {
 		record.Notes = append(record.Notes, "not judged: "+err.Error())
@@ -60,11 +60,11 @@ func Read(env app.Env, paths []string, opts ReadOptions) (runner.Record, error) 
 
 	loaded, err := config.Load(env.Suite, opts.ConfigPaths...)
 	if err != nil {
-		return runner.Record{}, err
+		return runner.MergedRun{}, err
 	}
 	loaded.ApplyTo(&record.Scope)
 
-	record.Compare(env.Suite, env.Version)
+	record.NoteIncompatibilities(env.Suite, env.Version)
 	return record, nil
 }
 
@@ -145,7 +145,7 @@ func attachListenerResults(nodes []runner.Node) []runner.Node {
 
 	for i := range mainNodes {
 		if listener, ok := listenersByFile[mainNodes[i].File]; ok {
-			mainNodes[i].Renew(listener)
+			mainNodes[i].UpdateObservations(listener)
 		}
 	}
 	return mainNodes

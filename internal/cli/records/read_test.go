@@ -65,7 +65,7 @@ func TestManyFilesKeepTheirOrder(t *testing.T) {
 		}
 
 		var text bytes.Buffer
-		require.NoError(t, runner.Write(&text, runner.Node{Scope: checks.Scope{Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}}}))
+		require.NoError(t, runner.WriteObservations(&text, runner.Node{Scope: checks.Scope{Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}}}))
 		require.NoError(t, os.WriteFile(files[i], text.Bytes(), 0o600))
 		want = append(want, name)
 	}

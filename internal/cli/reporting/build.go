@@ -10,7 +10,7 @@ import (
 )
 
 // Build judges the record and returns its report. The report's header names the files in configPaths.
-func Build(suite checks.Suite, record runner.Record, configPaths []string, opts Options) report.Report {
+func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, opts Options) report.Report {
 	record.Scope.EveryPass = opts.EveryPass
 
 	return report.New(
@@ -22,9 +22,9 @@ func Build(suite checks.Suite, record runner.Record, configPaths []string, opts 
 }
 
 // describeRun returns the header of the record's report.
-func describeRun(record runner.Record, configPaths []string) report.Run {
+func describeRun(record runner.MergedRun, configPaths []string) report.RunInfo {
 	scope := record.Scope
-	run := report.Run{
+	run := report.RunInfo{
 		ID:          record.Run.ID,
 		Tool:        record.Run.Tool,
 		Started:     record.Run.Started,
@@ -34,14 +34,14 @@ func describeRun(record runner.Record, configPaths []string) report.Run {
 		Assumed:     scope.Topology.Assumed,
 		Config:      configPaths,
 		Vantages:    scope.Vantages,
-		Asked:       record.Asked.Asked(),
-		Skipped:     record.Asked.Skipped(),
-		Notes:       slices.Concat(record.Notes, scope.Notes, record.Misnamed()),
+		Asked:       record.Asked.RequestedNames(),
+		Skipped:     record.Asked.SkippedNames(),
+		Notes:       slices.Concat(record.Notes, scope.Notes, record.UnknownMaintenanceNodeNotes()),
 	}
 
 	if !scope.Upgrade.IsZero() {
 		run.Upgrade = scope.Upgrade.String()
-		if record.Asked.All() {
+		if record.Asked.IsAll() {
 			run.Unexamined = upgrade.Unexamined
 		}
 	}

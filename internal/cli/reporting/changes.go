@@ -41,15 +41,15 @@ func (p *Publisher) renderChanges(w io.Writer, result report.Report, screen term
 	if !p.comparison.isValid {
 		// The next run treats every problem as reported, so a summary must not hide any of them.
 		screen.Verbose = true
-		return report.TTY(w, result, screen)
+		return report.WriteTerminal(w, result, screen)
 	}
-	return report.Changes(w, result, p.comparison.previous.Told, p.comparison.changes, screen)
+	return report.WriteChanges(w, result, p.comparison.previous.Told, p.comparison.changes, screen)
 }
 
 // renderHTMLWithTrends writes the HTML report with charts of the measurements of earlier runs.
 func (p *Publisher) renderHTMLWithTrends(w io.Writer, result report.Report, _ terminal.Terminal) error {
-	runs, _, _ := history.Runs(p.opts.StateDir, history.Spread) // If the runs are unreadable, the page has no charts.
-	return report.HTMLWithTrends(w, result, history.Charts(append(runs, p.comparison.current)))
+	runs, _, _ := history.ReadRuns(p.opts.StateDir, history.EvenlySpacedRuns) // If the runs are unreadable, the page has no charts.
+	return report.WriteHTMLWithTrends(w, result, history.Charts(append(runs, p.comparison.current)))
 }
 
 // writeAndStore compares the report with the previous run, writes it, and stores the run for the next comparison.
@@ -69,22 +69,22 @@ func (p *Publisher) writeAndStore(result report.Report) error {
 	run := p.comparison.current
 	wasShown := p.comparison.wasRendered || p.opts.FailOn == FailOnNew
 	if writeErr != nil || !wasShown {
-		run = run.Untold(p.comparison.previous)
+		run = run.WithChangesUnreported(p.comparison.previous)
 	}
-	if err := p.store.Keep(run); err != nil {
+	if err := p.store.Save(run); err != nil {
 		p.env.Warn(err.Error())
 	}
 	return writeErr
 }
 
 func (p *Publisher) compareWithPrevious(result report.Report) {
-	previous, damagedFiles, err := p.store.Last(result, p.MachineFingerprint)
+	previous, damagedFiles, err := p.store.LastComparableRun(result, p.MachineFingerprint)
 	p.env.Warn(damagedFiles...)
 	if err != nil {
 		p.warnNotCompared(err)
 	}
 
-	current, changes := previous.Next(result, p.opts.RemindAfter)
+	current, changes := previous.Advance(result, p.opts.RemindAfter)
 	current.Machine = p.MachineFingerprint
 	p.comparison = comparison{isValid: err == nil, previous: previous, current: current, changes: changes}
 }
@@ -97,5 +97,5 @@ func (p *Publisher) warnNotCompared(reason error) {
 
 // isMissingResult reports whether a change consists only of a result that is unknown or absent now.
 func isMissingResult(change report.Change) bool {
-	return change.Status == checks.Unknown || change.Kind == report.Gone || change.Kind == report.Unchecked
+	return change.Status == checks.Unknown || change.Kind == report.ChangeGone || change.Kind == report.ChangeUnchecked
 }

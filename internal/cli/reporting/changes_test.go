@@ -35,7 +35,7 @@ func TestChangesOfAnInterruptedRun(t *testing.T) {
 		require.NoError(t, err)
 
 		require.NoError(t, publisher.write(report.Report{
-			Run:      report.Run{Started: time.Now(), Interrupted: run.interrupted, Vantages: []checks.Vantage{{Node: "svc1"}}},
+			Run:      report.RunInfo{Started: time.Now(), Interrupted: run.interrupted, Vantages: []checks.Vantage{{Node: "svc1"}}},
 			Findings: []report.Result{newResult("dns.mx", checks.Fail), newResult("clock.offset", run.clockStatus)},
 		}))
 		publisher.Close()

@@ -75,7 +75,7 @@ func (p *Publisher) openOutputs() error {
 }
 
 func (p *Publisher) renderBundle(w io.Writer, result report.Report) error {
-	return report.Bundle(w, result, p.nodes)
+	return report.WriteBundle(w, result, p.nodes)
 }
 
 // Close closes the outputs and releases the state directory.
@@ -87,7 +87,7 @@ func (p *Publisher) Close() {
 }
 
 // PublishRecord judges the record and publishes its report, as [Build] and [Publisher.Publish] do.
-func (p *Publisher) PublishRecord(record runner.Record, configPaths []string) error {
+func (p *Publisher) PublishRecord(record runner.MergedRun, configPaths []string) error {
 	return p.Publish(Build(p.env.Suite, record, configPaths, p.opts), record.Nodes())
 }
 
@@ -115,9 +115,9 @@ func (p *Publisher) write(result report.Report) error {
 func (p *Publisher) exitCode(result report.Report) int {
 	switch {
 	case p.opts.isNagiosPlugin():
-		return result.NagiosCode()
+		return result.NagiosExitCode()
 	case p.opts.FailOn == FailOnNew && p.comparison.isValid && !result.Run.Interrupted:
-		return report.Failing(p.comparison.changes)
+		return report.ExitCodeForChanges(p.comparison.changes)
 	}
 	return result.ExitCode()
 }

@@ -43,8 +43,8 @@ func WriteTable(w io.Writer, scope checks.Scope, now time.Time) (anyExpired bool
 			row.until.String(),
 			formatTimeLeft(timeLeft),
 			row.check,
-			terminal.Line(strings.TrimSpace(row.target)),
-			terminal.Line(row.reason),
+			terminal.SanitizeLine(strings.TrimSpace(row.target)),
+			terminal.SanitizeLine(row.reason),
 		}
 		fmt.Fprintln(table, strings.Join(cells, "\t"))
 	}
