@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -70,4 +71,82 @@ func TestResolverLatencyIsJudgedByMajority(t *testing.T) {
 	require.Len(t, judgeWithRcode(t, "NOERROR", 1, 700, 700), 2)
 	require.Len(t, judgeWithRcode(t, "NOERROR", 1, 700), 1, "no majority")
 	require.Len(t, judgeWithRcode(t, "NOERROR", 1, 1, 1200), 1, "its queries had to be sent again")
+}
+
+// On a large platform, records that are as expected are only counted. That shortcut must never hide a problem.
+func TestCountingPassesHidesNoProblem(t *testing.T) {
+	for _, base := range checkstest.ReadCases(t, Module, "testdata") {
+		for _, c := range append(base.Variants(t, Module), base) {
+			require.Equal(t, nodeRecordProblems(c, 0), nodeRecordProblems(c, checks.MaxListedFindings+1), c.Name)
+		}
+	}
+}
+
+// nodeRecordProblems returns the rendered findings about the nodes' records, except the passes.
+// The tally already holds earlierPasses passes of each check.
+func nodeRecordProblems(c checkstest.Case, earlierPasses int) string {
+	c.Scope.EveryPass = false
+	tally := c.Scope.NewTally()
+	for _, check := range []*checks.Check{forwardCheck, hostsAgreeCheck, reverseCheck} {
+		pass := check.Pass(checks.Inferred("earlier"), "earlier", "passes")
+		for range earlierPasses {
+			tally.Add(pass)
+		}
+	}
+
+	vantages := collectVantages(c.Scope, checks.NewObservations(c.Seen))
+	judge := newNodeRecordsJudge(tally, vantages)
+	for _, vantage := range vantages {
+		judge.judgeVantage(vantage)
+	}
+	return checkstest.RenderFindings(xslices.Filter(tally.Findings(), func(f checks.Finding) bool { return f.Status != checks.Pass }))
+}
+
+func TestResolverLatencyThresholds(t *testing.T) {
+	require.Empty(t, judgeWithRcode(t, "NOERROR", 200, 200, 999), "most nodes are exactly at the limit")
+	require.Len(t, judgeWithRcode(t, "NOERROR", 200, 200, 1000), 1, "after a second the queries were sent again")
+}
+
+func TestTypicalLatencies(t *testing.T) {
+	vantage := func(name, server string, latency time.Duration, upstream ...string) vantageState {
+		resolver := resolverState{resolverData: resolverData{MedianLatency: latency}, answerIndex: &answerIndex{}}
+		resolver.Target.Name = server
+		if latency > 0 {
+			resolver.conclusiveCount = 1
+		}
+		return vantageState{
+			View: cluster.View[resolverState]{Vantage: name, Members: []resolverState{resolver}},
+			conf: resolvConf{Upstream: upstream},
+		}
+	}
+
+	require.Equal(t, map[string]time.Duration{
+		"10.0.0.53":               1,
+		"127.0.0.53 to 10.0.0.53": 2,
+		"127.0.0.53 on c":         3,
+	}, typicalLatencies([]vantageState{
+		vantage("a", "10.0.0.53", 1, "10.0.0.53"),
+		vantage("b", "127.0.0.53", 2, "10.0.0.53"),
+		vantage("c", "127.0.0.53", 3),
+		vantage("d", "10.0.0.54", 0),
+	}))
+}
+
+func TestAllResolversReturn(t *testing.T) {
+	question := dnsQuestion{"A", "core.example.com"}
+	resolver := func(server, rcode string, isLocal bool) resolverState {
+		answer := dnsAnswer{dnsQuestion: question, Rcode: rcode, Values: []string{"10.0.0.1"}, IsLocal: isLocal}
+		state := resolverState{answerIndex: newAnswerIndex(resolverData{Answers: []dnsAnswer{answer}})}
+		state.Target.Name = server
+		return state
+	}
+	allReturnTheAddress := func(resolvers ...resolverState) bool {
+		return vantageState{View: cluster.View[resolverState]{Members: resolvers}}.allResolversReturn(question, "10.0.0.1")
+	}
+
+	fromDNS := resolver("10.0.0.53", "NOERROR", false)
+	fromHostsFile := resolver("127.0.0.1", "NOERROR", true)
+	require.True(t, allReturnTheAddress(fromDNS, fromHostsFile))
+	require.False(t, allReturnTheAddress(fromHostsFile))
+	require.False(t, allReturnTheAddress(fromDNS, resolver("10.0.0.54", "SERVFAIL", false)))
 }

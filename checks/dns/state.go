@@ -167,10 +167,10 @@ func (v vantageState) repliesTo(recordType, name string) ([]resolverReply, check
 	bases := make([]checks.Provenance, len(v.Members))
 	for i, resolver := range v.Members {
 		bases[i] = resolver.Proof()
-		answer, wasSent := resolver.byQuestion[question]
+		answer := resolver.byQuestion[question]
 		isWorking := resolver.responds != cluster.No && resolver.conclusiveCount > 0
 		isFinal := answer.Rcode != "" || resolver.probeCompleted() && answer.hasOutcome()
-		if !isWorking || !wasSent || !isFinal {
+		if !isWorking || !isFinal {
 			continue
 		}
 
@@ -186,8 +186,8 @@ func (v vantageState) repliesTo(recordType, name string) ([]resolverReply, check
 func (v vantageState) resolvesLocally(recordType, name string) bool {
 	question := dnsQuestion{recordType, name}.normalized()
 	return slices.ContainsFunc(v.Members, func(resolver resolverState) bool {
-		answer, wasSent := resolver.byQuestion[question]
-		return wasSent && resolver.answeredLocally(answer) && len(answer.Values) > 0
+		answer := resolver.byQuestion[question]
+		return resolver.answeredLocally(answer) && len(answer.Values) > 0
 	})
 }
 

@@ -3,6 +3,7 @@ package hosts
 import (
 	"encoding/json"
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -54,4 +55,43 @@ func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
 	}
 	require.Len(t, out.Findings(), 1)
 	require.Equal(t, len(all), out.Findings()[0].Passes)
+}
+
+// On a large platform, correct lines are only counted. That shortcut must never hide a problem.
+func TestCountingPassesHidesNoProblem(t *testing.T) {
+	for _, base := range checkstest.ReadCases(t, Module, "testdata") {
+		for _, c := range append(base.Variants(t, Module), base) {
+			require.Equal(t, nodeProblems(c, 0), nodeProblems(c, checks.MaxListedFindings+1), c.Name)
+		}
+	}
+}
+
+// nodeProblems returns the rendered findings of hosts.nodes, except the passes.
+// The tally already holds earlierPasses passes of that check.
+func nodeProblems(c checkstest.Case, earlierPasses int) string {
+	c.Scope.EveryPass = false
+	tally := c.Scope.NewTally()
+	pass := nodesCheck.Pass(checks.Inferred("earlier"), "earlier", "passes")
+	for range earlierPasses {
+		tally.Add(pass)
+	}
+
+	var findings []checks.Finding
+	for _, file := range collectFiles(c.Scope, checks.NewObservations(c.Seen), tally).files {
+		findings = append(findings, file.judgeNodes(tally, nil, nil)...)
+	}
+	return checkstest.RenderFindings(xslices.Filter(findings, func(f checks.Finding) bool { return f.Status != checks.Pass }))
+}
+
+func TestIsSingleCorrectLine(t *testing.T) {
+	addresses := xslices.Map([]string{"10.0.0.1", "2001:db8::1", "0.0.0.0"}, netip.MustParseAddr)
+	for line, want := range map[string]bool{
+		"10.0.0.1 core.example.com core": true,
+		"10.0.0.1 core core.example.com": false,
+		"10.0.0.9 core.example.com":      false,
+		"2001:db8::1 core.example.com":   false,
+		"0.0.0.0 core.example.com":       false,
+	} {
+		require.Equal(t, want, isSingleCorrectLine(platform.ParseHosts(line), "core.example.com", addresses), line)
+	}
 }

@@ -51,9 +51,8 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 func onlyBackendsAreReachable(results []serviceResult) bool {
 	anyBackendResponds := false
 	for _, result := range results {
-		data, ok := result.Data()
-		unreachable := data.State == peer.NoResponse || data.State == peer.Unreachable || data.State == peer.Rejected
-		if !ok || !unreachable {
+		data, _ := result.Data()
+		if data.State != peer.NoResponse && data.State != peer.Unreachable && data.State != peer.Rejected {
 			return false
 		}
 		anyBackendResponds = anyBackendResponds || len(data.respondingBackends()) > 0

@@ -216,3 +216,115 @@ func TestEachPortHasABitAndARule(t *testing.T) {
 		require.Len(t, s.traffic().firewallRanges(s.protocol), 1, s)
 	}
 }
+
+// linksByPair describes a matrix by its links, keyed by {from, to}. All other links are empty.
+type linksByPair map[[2]int]linkState
+
+func (links linksByPair) matrix(nodeCount int) linkMatrix {
+	matrix := newLinkMatrix(nodeCount)
+	for pair, link := range links {
+		matrix[pair[0]][pair[1]] = link
+	}
+	return matrix
+}
+
+func TestFaultOfOneLink(t *testing.T) {
+	failed := linkState{passed: trafficAnyPing, failed: sshTraffic}
+	rejected := linkState{passed: trafficAnyPing, failed: sshTraffic, blocker: blockerTargetFirewall}
+	gossipFailed := linkState{passed: trafficAnyPing | sshTraffic, failed: gossipTCPTraffic}
+	impostor := linkState{passed: trafficAnyPing, reachesImpostor: true}
+
+	// want is the fault to which the failure from node 0 to node 1 must be attributed.
+	for name, c := range map[string]struct {
+		links linksByPair
+		want  networkFault
+	}{
+		"only the sender has an impostor": {
+			linksByPair{{0, 1}: failed, {2, 0}: impostor},
+			networkFault{faultDuplicateAddress, 0},
+		},
+		"both ends have an impostor that a third node reaches": {
+			linksByPair{{0, 1}: failed, {2, 0}: impostor, {2, 1}: impostor},
+			networkFault{faultDuplicateAddress, 1},
+		},
+		"each end reaches the impostor of the other": {
+			linksByPair{{0, 1}: impostor, {1, 0}: impostor},
+			networkFault{faultDuplicateAddress, 1},
+		},
+		"the replies go to the impostor of the sender": {
+			linksByPair{{0, 1}: failed, {1, 0}: impostor, {2, 1}: impostor},
+			networkFault{faultDuplicateAddress, 0},
+		},
+		"the rejection may come from the impostor": {
+			linksByPair{{0, 1}: rejected, {2, 1}: impostor},
+			networkFault{faultDuplicateAddress, 1},
+		},
+		"one rejection among the failures of a sender": {
+			linksByPair{{0, 1}: rejected, {0, 2}: failed, {0, 3}: failed, {2, 3}: {passed: sshTraffic}},
+			networkFault{faultAtNode, 0},
+		},
+		"both ends are faulty, and others reach the port": {
+			linksByPair{{0, 1}: failed, {0, 2}: failed, {0, 3}: failed, {2, 1}: gossipFailed, {3, 1}: gossipFailed},
+			networkFault{faultAtNode, 0},
+		},
+	} {
+		var got []networkFault
+		for fault, edges := range c.links.matrix(4).solve().faults {
+			if slices.ContainsFunc(edges, func(edge trafficEdge) bool { return edge.from == 0 && edge.to == 1 }) {
+				got = append(got, fault)
+			}
+		}
+		require.Equal(t, []networkFault{c.want}, got, name)
+	}
+}
+
+func TestPartitionNeedsAFailureBetweenItsGroups(t *testing.T) {
+	// SSH was only tried within two pairs of nodes, so those pairs are not the groups of a partition.
+	links := linksByPair{
+		{0, 1}: {failed: sshTraffic},
+		{1, 0}: {passed: sshTraffic},
+		{2, 3}: {passed: sshTraffic},
+		{0, 2}: {failed: gossipTCPTraffic},
+	}
+	require.Empty(t, links.matrix(4).solve().partitionOf)
+}
+
+func TestOfTwoEqualPartitionsThatOfTheLowerPortWins(t *testing.T) {
+	links := linksByPair{
+		{0, 1}: {passed: sshTraffic, failed: gossipTCPTraffic},
+		{2, 3}: {passed: sshTraffic},
+		{0, 2}: {passed: gossipTCPTraffic, failed: sshTraffic},
+		{1, 3}: {passed: gossipTCPTraffic},
+	}
+	require.Equal(t, []int{1, 1, 2, 2}, links.matrix(4).solve().partitionOf)
+}
+
+func TestVertexCoverKeepsNodesThatAreCertainlyAtFault(t *testing.T) {
+	silent := linkState{failed: sshTraffic}
+	rejected := linkState{failed: sshTraffic, blocker: blockerTargetFirewall}
+
+	for name, c := range map[string]struct {
+		links linksByPair
+		want  []bool
+	}{
+		"a sender that blocks": {
+			linksByPair{{0, 1}: {failed: sshTraffic, blocker: blockerSenderRoute}},
+			[]bool{true, false, false, false, false},
+		},
+		"two targets that reject even replies": {
+			linksByPair{{0, 1}: rejected, {1, 0}: silent, {0, 2}: rejected, {2, 0}: silent},
+			[]bool{false, true, true, false, false},
+		},
+		"a rejecting target whose links other faulty nodes would cover": {
+			linksByPair{
+				{0, 1}: rejected, {1, 0}: silent, {2, 1}: silent,
+				{0, 3}: silent, {0, 4}: silent, {3, 0}: silent, {4, 0}: silent,
+				{2, 3}: silent, {2, 4}: silent, {3, 2}: silent,
+			},
+			[]bool{true, true, true, false, false},
+		},
+	} {
+		matrix := c.links.matrix(5)
+		require.Equal(t, c.want, matrix.greedyVertexCover(matrix.failedEdges()), name)
+	}
+}

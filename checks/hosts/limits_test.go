@@ -1,0 +1,43 @@
+package hosts
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+func TestFormatLimits(t *testing.T) {
+	assert.Equal(t, "1, 2, 3, 4", formatList([]int{1, 2, 3, 4}))
+	assert.Equal(t, "1, 2, 3, 4, and 1 more", formatList([]int{1, 2, 3, 4, 5}))
+
+	longest := strings.Repeat("a", maxTextBytes)
+	assert.Equal(t, longest, truncateText(longest))
+	assert.Equal(t, longest+"…", truncateText(longest+"a"))
+	assert.True(t, isUsableInCommand(longest))
+	assert.False(t, isUsableInCommand(longest+"a"))
+}
+
+func TestFindingsOfOneCheckAreLimited(t *testing.T) {
+	syntaxTargets := func(badLines int) []string {
+		findings := judgeAndValidate(t, coreObservations(t, validHosts+strings.Repeat("note\n", badLines)))
+		findings = xslices.Filter(findings, func(f checks.Finding) bool { return f.Check == syntaxCheck })
+		return xslices.Map(findings, func(f checks.Finding) string { return f.Target })
+	}
+
+	assert.NotContains(t, syntaxTargets(maxFindingsPerCheck), "/etc/hosts (others)")
+	assert.Contains(t, syntaxTargets(maxFindingsPerCheck+1), "/etc/hosts (others)")
+}
+
+func TestLocalhostRemedyIsLimited(t *testing.T) {
+	surplus := func(n int) []platform.HostsLine {
+		return platform.ParseHosts(strings.Repeat("127.0.1.1 localhost\n", n))
+	}
+
+	assert.Contains(t, localhostRemedy(false, surplus(maxFindingsPerCheck)).String(), "sed")
+	assert.Equal(t, localhostCheck.Remedy, localhostRemedy(false, surplus(maxFindingsPerCheck+1)))
+}

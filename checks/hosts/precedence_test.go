@@ -1,0 +1,39 @@
+package hosts
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+)
+
+func TestFilesFirstRemedyIsManualIfItDropsAService(t *testing.T) {
+	for services, wantAutomatable := range map[string]bool{
+		"dns files":     true,
+		"sss dns files": false,
+		"dns files sss": false,
+	} {
+		remedy := parseNsswitch("hosts: " + services + "\n").filesFirstRemedy()
+		assert.Equal(t, wantAutomatable, remedy[0].State != "", services)
+	}
+}
+
+func TestOnlyMDNSClaimsDotLocal(t *testing.T) {
+	name := simulatedName{isDotLocal: true}
+	assert.Equal(t, "notfound", lookupOrder{}.lookupStatus(nssService{Name: "mdns4_minimal"}, name))
+	assert.Equal(t, "unavail", lookupOrder{}.lookupStatus(nssService{Name: "sss"}, name))
+}
+
+// An invisible character fails only if the order that the system really reads is wrong.
+func TestStatusOfAnInvisibleCharacterInNsswitch(t *testing.T) {
+	for services, want := range map[string]checks.Status{
+		"files dns myhostname\u200b": checks.Warn,
+		"files\u200b dns":            checks.Fail,
+		"files dns\u200b":            checks.Fail,
+	} {
+		files := checkstest.FakeFiles(filesWithNsswitch("hosts: " + services + "\n"))
+		assert.Equal(t, want, findingCase{check: precedenceCheck}.find(t, files).Status, "%q", services)
+	}
+}
