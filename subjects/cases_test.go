@@ -26,35 +26,49 @@ func TestEveryCaseHasASentence(t *testing.T) {
 }
 
 // checksWithoutAProblemCase lists the checks that need no recorded failure or warning, each with the reason.
-var checksWithoutAProblemCase = map[string]string{}
+var checksWithoutAProblemCase = map[string]string{
+	"control.nodes":    "it only passes or is unknown, because a node that was not reached may be healthy",
+	"resilience.order": "it only describes the order of restarts",
+	"upgrade.window":   "it only describes which services stop during the upgrade",
+}
 
 // A check that no recorded case makes fail or warn might never do so.
 func TestEveryCheckHasAFailingOrWarningCase(t *testing.T) {
-	for _, module := range programSuite(t).Modules() {
-		hasProblem := map[*checks.Check]bool{}
-		for _, finding := range judgeAllCases(t, module) {
+	suite := programSuite(t)
+
+	hasProblem := map[*checks.Check]bool{}
+	for _, module := range suite.Modules() {
+		for _, finding := range judgeAllCases(t, suite, module) {
 			if finding.Status == checks.Fail || finding.Status == checks.Warn {
 				hasProblem[finding.Check] = true
 			}
 		}
+	}
 
-		for _, check := range module.Checks {
-			_, isExcused := checksWithoutAProblemCase[check.ID]
-			if isExcused {
-				assert.False(t, hasProblem[check], "%s has a case now: remove its exception", check.ID)
-				continue
-			}
-			assert.True(t, hasProblem[check], "add a case to checks/%s/testdata in which %s fails or warns",
-				module.Name, check.ID)
+	for _, check := range suite.Checks() {
+		if _, isExcused := checksWithoutAProblemCase[check.ID]; isExcused {
+			assert.False(t, hasProblem[check], "%s has a case now: remove its exception", check.ID)
+			continue
 		}
+		assert.True(t, hasProblem[check], "add a case to checks/%s/testdata in which %s fails or warns",
+			suite.Module(check).Name, check.ID)
 	}
 }
 
-// judgeAllCases returns the findings of all of a module's cases, variants and inventories.
-func judgeAllCases(t *testing.T, module *checks.Module) []checks.Finding {
+// judgeAllCases returns the findings of all of a module's cases, variants and inventories, and the findings that
+// other modules conclude from the cases.
+func judgeAllCases(t *testing.T, suite checks.Suite, module *checks.Module) []checks.Finding {
 	var all []checks.Finding
 	for _, testCase := range recordedCases(t, module, testdataDir(module)) {
-		findings, _ := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
+		findings, clusters := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
+
+		// The module upgrade concludes only if an upgrade is planned.
+		testCase.Scope.Upgrade = platform.Newest
+		for _, concluding := range suite.Modules() {
+			if concluding.Conclude != nil {
+				findings = append(findings, concluding.Conclude(testCase.Scope, findings, clusters)...)
+			}
+		}
 		all = append(all, findings...)
 	}
 

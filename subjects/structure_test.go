@@ -14,28 +14,30 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/xslices"
 )
 
 // allowedImports lists, by directory, the project packages that it may import. Both sides include subdirectories.
 // The longest matching directory applies. Everybody may import the small helpers below internal.
 var allowedImports = map[string][]string{
-	"ansible":         nil,
-	"checks":          {"platform", "checks"},
-	"checks/s3":       {"platform", "checks", "s3bench"},
-	"cmd":             everyPackage,
-	"fixtures":        {"platform", "checks", "fixtures", "machine", "s3bench", "runner"},
-	"fleet":           {"ansible", "report/terminal"},
-	"history":         {"platform", "runner", "report"},
-	"internal":        nil,
-	"internal/cli":    everyPackage,
-	"machine":         {"platform", "checks", "machine"},
-	"platform":        {"platform/text"},
-	"report":          {"platform", "checks", "runner", "report"},
-	"report/browser":  nil,
-	"report/terminal": nil,
-	"runner":          {"platform", "checks"},
-	"s3bench":         {"s3bench", "report/terminal", "report/browser", "platform"},
-	"subjects":        {"checks"},
+	"ansible":          nil,
+	"checks":           {"platform", "checks"},
+	"checks/s3":        {"platform", "checks", "s3bench"},
+	"cmd":              everyPackage,
+	"fixtures":         {"platform", "checks", "fixtures", "machine", "s3bench", "runner"},
+	"fleet":            {"ansible", "report/terminal"},
+	"history":          {"platform", "runner", "report"},
+	"internal":         nil,
+	"internal/cli":     everyPackage,
+	"internal/secrets": {"checks", "platform"},
+	"machine":          {"platform", "checks", "machine"},
+	"platform":         {"platform/text"},
+	"report":           {"platform", "checks", "runner", "report"},
+	"report/browser":   nil,
+	"report/terminal":  nil,
+	"runner":           {"platform", "checks"},
+	"s3bench":          {"s3bench", "report/terminal", "report/browser", "platform"},
+	"subjects":         {"checks"},
 }
 
 var everyPackage = []string{
@@ -85,7 +87,7 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// Each of these libraries is imported by exactly one file, so that it can be replaced.
+// Each of these libraries is imported by exactly one package, so that it can be replaced.
 func TestLibraries(t *testing.T) {
 	for _, library := range []string{
 		"github.com/beevik/ntp",
@@ -101,10 +103,10 @@ func TestLibraries(t *testing.T) {
 		for name, file := range sourceFiles(t) {
 			importsLibrary := slices.ContainsFunc(importPaths(t, file), func(p string) bool { return isWithin(p, library) })
 			if importsLibrary && !isWithin(name, "fixtures") {
-				importers = append(importers, name)
+				importers = append(importers, path.Dir(name))
 			}
 		}
-		assert.Len(t, importers, 1, "the files that import %s", library)
+		assert.Len(t, xslices.SortedUnique(importers), 1, "the packages that import %s", library)
 	}
 }
 

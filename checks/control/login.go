@@ -170,6 +170,11 @@ const (
 // A busy SSH server drops some connections at random.
 const maxLoginAttempts = 3
 
+// observeLogin returns the outcome of logging in to a node.
+//
+// It runs ssh rather than using a library, because only ssh reads the keys, the agent, known_hosts and its
+// configuration as it will for Ansible. The login runs nothing but "true", stores no host key and shares no connection.
+// Ansible's further options, such as a jump host or a password, are not followed, so with them a failure is unknown.
 func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (loginOutcome, error) {
 	params := target.Ask
 	if params.KnownState != "" {

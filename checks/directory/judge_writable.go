@@ -10,6 +10,10 @@ import (
 )
 
 // judgeWritable checks that a master is not set to read-only.
+//
+// It reads the configuration instead of trying a write, which only --canary does. A write in every run would fill the
+// change log, and must not happen on some servers. A vantage without a login assumes that a responding master accepts
+// writes, unless another vantage found that it does not.
 func (d directoryState) judgeWritable(server *serverState) checks.Finding {
 	node := server.Name
 	if server.Replica {
