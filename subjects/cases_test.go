@@ -5,7 +5,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -78,9 +77,10 @@ func judgeAllCases(t *testing.T, suite checks.Suite, module *checks.Module) []ch
 	return all
 }
 
-// judgeInventory returns the findings of running a module on a control node that has nothing but an inventory.
+// judgeInventory returns the findings of running a module on a control node that has an inventory,
+// and beside it one password file that everybody can read.
 func judgeInventory(t *testing.T, module *checks.Module, text string) []checks.Finding {
-	inventory, err := platform.ParseInventory("inventory", strings.NewReader(text))
+	inventory, err := platform.ParseInventory("/inventory", strings.NewReader(text))
 	require.NoError(t, err)
 
 	scope := checks.Scope{
@@ -88,7 +88,8 @@ func judgeInventory(t *testing.T, module *checks.Module, text string) []checks.F
 		Release:  platform.Newest,
 		Vantages: []checks.Vantage{{Node: "control", Phase: checks.Preinstall}},
 	}
-	return checkstest.ObserveAndJudge(t, module, scope, checks.Host{Files: fstest.MapFS{}})
+	files := checkstest.FakeFiles(map[string]string{"inventory": text, "inventory_consulpassword": "secret"})
+	return checkstest.ObserveAndJudge(t, module, scope, checks.Host{Files: files})
 }
 
 // readFiles returns the content of the files that match a pattern, by their path below dir.
