@@ -29,128 +29,206 @@ import (
 type startTLSDialogue [][2]string
 
 var dialoguesByPort = map[string]startTLSDialogue{
-	"25":  {{"", "220-mta1 ESMTP\r\n220 mta1\r\n"}, {"EHLO carbonio-check\r\n", "250-mta1\r\n250-starttls\r\n250 8BITMIME\r\n"}, {"STARTTLS\r\n", "220 go\r\n"}},
+	"25": {
+		{"", "220-mta1 ESMTP\r\n220 mta1\r\n"},
+		{"EHLO carbonio-check\r\n", "250-mta1\r\n250-starttls\r\n250 8BITMIME\r\n"},
+		{"STARTTLS\r\n", "220 go\r\n"},
+	},
 	"143": {{"", "* OK IMAP4 ready\r\n"}, {"a STARTTLS\r\n", "a OK Begin\r\n"}},
 	"110": {{"", "+OK\r\n"}, {"STLS\r\n", "+OK\r\n"}},
-	"389": {{"\x30\x1d\x02\x01\x01\x77\x18\x80\x161.3.6.1.4.1.1466.20037", "\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x00\x04\x00\x04\x00"}},
+	"389": {
+		{
+			"\x30\x1d\x02\x01\x01\x77\x18\x80\x161.3.6.1.4.1.1466.20037",
+			"\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x00\x04\x00\x04\x00",
+		},
+	},
 }
 
 // serveTLS starts a server that presents a certificate after the dialogue, and returns its address.
-func serveTLS(t *testing.T, said startTLSDialogue, s keyPair) string {
+func serveTLS(t *testing.T, dialogue startTLSDialogue, pair keyPair) string {
 	t.Helper()
+
 	config := &tls.Config{}
-	if s.cert != nil {
-		config.Certificates = []tls.Certificate{{Certificate: [][]byte{s.cert.Raw}, PrivateKey: s.key}}
+	if pair.cert != nil {
+		config.Certificates = []tls.Certificate{{Certificate: [][]byte{pair.cert.Raw}, PrivateKey: pair.key}}
 	}
-	return checkstest.Serve(t, func(c net.Conn) {
-		for _, turn := range said {
-			heard := make([]byte, len(turn[0]))
-			if _, err := io.ReadFull(c, heard); err != nil || string(heard) != turn[0] {
+
+	return checkstest.Serve(t, func(conn net.Conn) {
+		for _, turn := range dialogue {
+			request := make([]byte, len(turn[0]))
+			if _, err := io.ReadFull(conn, request); err != nil || string(request) != turn[0] {
 				return
 			}
-			_, _ = io.WriteString(c, turn[1])
+			_, _ = io.WriteString(conn, turn[1])
 		}
-		if s.cert != nil {
-			_ = tls.Server(c, config).Handshake()
+
+		if pair.cert != nil {
+			_ = tls.Server(conn, config).Handshake()
 		}
-		_, _ = io.Copy(io.Discard, bufio.NewReader(c))
+
+		_, _ = io.Copy(io.Discard, bufio.NewReader(conn))
 	})
 }
 
 // judgeInstalledNode returns the findings for an installed node with the given files.
 // Connections to the node's ports are redirected to the given test servers.
-func judgeInstalledNode(t *testing.T, component platform.Component, at map[string]string, files map[string]string) []checks.Finding {
+func judgeInstalledNode(
+	t *testing.T, component platform.Component, serversByPort map[string]string, files map[string]string,
+) []checks.Finding {
 	t.Helper()
+
 	scope := checkstest.Scope(checkstest.Node("node1.example.com", "10.0.0.1", component))
+
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		_, number, _ := net.SplitHostPort(address)
-		if at[number] == "" {
+		_, port, _ := net.SplitHostPort(address)
+		if serversByPort[port] == "" {
 			return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 		}
-		return (&net.Dialer{}).DialContext(ctx, network, at[number])
+		return (&net.Dialer{}).DialContext(ctx, network, serversByPort[port])
 	}
-	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(files), Network: checkstest.FakeNetwork{DialFunc: dial}})
+
+	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
+		Files:   checkstest.FakeFiles(files),
+		Network: checkstest.FakeNetwork{DialFunc: dial},
+	})
 }
 
 // verdictsByTarget returns the verdicts of one check, keyed by target.
-func verdictsByTarget(found []checks.Finding, c *checks.Check) map[string]string {
-	out := map[string]string{}
-	for _, f := range found {
-		if f.Check == c {
-			out[f.Target] = string(f.Status) + " " + f.Message.String()
+func verdictsByTarget(findings []checks.Finding, check *checks.Check) map[string]string {
+	verdicts := map[string]string{}
+	for _, finding := range findings {
+		if finding.Check == check {
+			verdicts[finding.Target] = string(finding.Status) + " " + finding.Message.String()
 		}
 	}
-	return out
+
+	return verdicts
 }
 
 func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	ca := issueCertificate(t, keyPair{}, newECDSAKey(t), asCA("CA", time.Now().AddDate(3, 0, 0)))
-	old, renewed, site := issueCertificate(t, ca, newECDSAKey(t), keepDefaults), issueCertificate(t, ca, newECDSAKey(t), keepDefaults), issueCertificate(t, ca, newECDSAKey(t), keepDefaults)
+	old := issueCertificate(t, ca, newECDSAKey(t), keepDefaults)
+	renewed := issueCertificate(t, ca, newECDSAKey(t), keepDefaults)
+	site := issueCertificate(t, ca, newECDSAKey(t), keepDefaults)
 	files := map[string]string{"opt/zextras/conf/ca/ca.pem": encodeCertificates(ca)}
-	for _, name := range []string{"nginx", "smtpd", "slapd"} {
-		files["opt/zextras/conf/"+name+".crt"], files["opt/zextras/conf/"+name+".key"] = encodeCertificates(renewed), encodePrivateKey(t, renewed)
-	}
-	files["opt/zextras/conf/domaincerts/example.com.crt"], files["opt/zextras/conf/domaincerts/example.com.key"] = encodeCertificates(site), encodePrivateKey(t, site)
 
-	found := judgeInstalledNode(t, platform.ComponentProxy, map[string]string{
-		"443": serveTLS(t, nil, site), "993": serveTLS(t, nil, renewed), "143": serveTLS(t, dialoguesByPort["143"], old), "110": serveTLS(t, dialoguesByPort["110"], renewed),
+	for _, name := range []string{"nginx", "smtpd", "slapd"} {
+		files["opt/zextras/conf/"+name+".crt"] = encodeCertificates(renewed)
+		files["opt/zextras/conf/"+name+".key"] = encodePrivateKey(t, renewed)
+	}
+
+	files["opt/zextras/conf/domaincerts/example.com.crt"] = encodeCertificates(site)
+	files["opt/zextras/conf/domaincerts/example.com.key"] = encodePrivateKey(t, site)
+
+	findings := judgeInstalledNode(t, platform.ComponentProxy, map[string]string{
+		"443": serveTLS(t, nil, site),
+		"993": serveTLS(t, nil, renewed),
+		"143": serveTLS(t, dialoguesByPort["143"], old),
+		"110": serveTLS(t, dialoguesByPort["110"], renewed),
 	}, files)
+
 	assert.Equal(t, map[string]string{
 		"node1.example.com:443": "pass node1.example.com:443 presents /opt/zextras/conf/domaincerts/example.com.crt",
 		"node1.example.com:993": "pass node1.example.com:993 presents /opt/zextras/conf/nginx.crt",
 		"node1.example.com:995": "skip nothing listens on node1.example.com:995",
 		"node1.example.com:143": "fail node1.example.com:143 presents a certificate that is no longer deployed",
 		"node1.example.com:110": "pass node1.example.com:110 presents /opt/zextras/conf/nginx.crt",
-	}, verdictsByTarget(found, servedCheck))
+	}, verdictsByTarget(findings, servedCheck))
 
-	found = judgeInstalledNode(t, platform.ComponentMTA, map[string]string{
-		"25": serveTLS(t, dialoguesByPort["25"], renewed), "587": serveTLS(t, startTLSDialogue{{"", "220 x\r\n"}, {"EHLO carbonio-check\r\n", "250 x\r\n"}}, keyPair{}),
+	findings = judgeInstalledNode(t, platform.ComponentMTA, map[string]string{
+		"25":  serveTLS(t, dialoguesByPort["25"], renewed),
+		"587": serveTLS(t, startTLSDialogue{{"", "220 x\r\n"}, {"EHLO carbonio-check\r\n", "250 x\r\n"}}, keyPair{}),
 		"465": serveTLS(t, startTLSDialogue{{"", "421 too busy\r\n"}}, keyPair{}),
 	}, files)
-	assert.Equal(t, "pass node1.example.com:25 presents /opt/zextras/conf/smtpd.crt", verdictsByTarget(found, servedCheck)["node1.example.com:25"])
-	assert.Equal(t, "skip node1.example.com:587 offers no TLS", verdictsByTarget(found, servedCheck)["node1.example.com:587"])
-	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:465"], "unknown could not check: ")
 
-	found = judgeInstalledNode(t, platform.ComponentDirectory, map[string]string{"389": serveTLS(t, dialoguesByPort["389"], renewed), "636": serveTLS(t, nil, old)}, files)
-	assert.Equal(t, "pass node1.example.com:389 presents /opt/zextras/conf/slapd.crt", verdictsByTarget(found, servedCheck)["node1.example.com:389"])
-	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:636"], "no longer deployed")
+	assert.Equal(t, "pass node1.example.com:25 presents /opt/zextras/conf/smtpd.crt",
+		verdictsByTarget(findings, servedCheck)["node1.example.com:25"])
+	assert.Equal(t, "skip node1.example.com:587 offers no TLS",
+		verdictsByTarget(findings, servedCheck)["node1.example.com:587"])
+	assert.Contains(t, verdictsByTarget(findings, servedCheck)["node1.example.com:465"], "unknown could not check: ")
 
-	found = judgeInstalledNode(t, platform.ComponentMailstore, map[string]string{"7071": serveTLS(t, nil, old)}, files)
-	assert.Contains(t, verdictsByTarget(found, servedCheck)["node1.example.com:7071"], "skip the keystore of the mailbox is not opened")
-	assert.Contains(t, verdictsByTarget(found, expiryCheck)["node1.example.com:7071"], "pass the certificate of node1.example.com:7071 is valid until")
+	findings = judgeInstalledNode(t, platform.ComponentDirectory,
+		map[string]string{"389": serveTLS(t, dialoguesByPort["389"], renewed), "636": serveTLS(t, nil, old)}, files)
+	assert.Equal(t, "pass node1.example.com:389 presents /opt/zextras/conf/slapd.crt",
+		verdictsByTarget(findings, servedCheck)["node1.example.com:389"])
+	assert.Contains(t, verdictsByTarget(findings, servedCheck)["node1.example.com:636"], "no longer deployed")
+
+	findings = judgeInstalledNode(t, platform.ComponentMailstore, map[string]string{"7071": serveTLS(t, nil, old)},
+		files)
+	assert.Contains(t, verdictsByTarget(findings, servedCheck)["node1.example.com:7071"],
+		"skip the keystore of the mailbox is not opened")
+	assert.Contains(t, verdictsByTarget(findings, expiryCheck)["node1.example.com:7071"],
+		"pass the certificate of node1.example.com:7071 is valid until")
 }
 
 // The probe records the certificate even if the server's TLS is unusual.
 func TestOddTLS(t *testing.T) {
-	ours := issueCertificate(t, keyPair{}, newECDSAKey(t), keepDefaults)
-	escaping := issueCertificate(t, keyPair{}, newECDSAKey(t), func(c *x509.Certificate) { c.Subject.CommonName, c.DNSNames = "\x1b[2J\nevil", nil })
-	config := func(s keyPair, change func(*tls.Config)) *tls.Config {
-		c := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{s.cert.Raw}, PrivateKey: s.key}}}
+	normal := issueCertificate(t, keyPair{}, newECDSAKey(t), keepDefaults)
+	escaping := issueCertificate(t, keyPair{}, newECDSAKey(t), func(c *x509.Certificate) {
+		c.Subject.CommonName = "\x1b[2J\nevil"
+		c.DNSNames = nil
+	})
+
+	config := func(pair keyPair, change func(*tls.Config)) *tls.Config {
+		c := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{pair.cert.Raw}, PrivateKey: pair.key}}}
 		change(c)
 		return c
 	}
+
 	serve := func(c *tls.Config) func(net.Conn) {
-		return func(conn net.Conn) { _ = tls.Server(conn, c).Handshake(); _, _ = io.Copy(io.Discard, conn) }
+		return func(conn net.Conn) {
+			_ = tls.Server(conn, c).Handshake()
+			_, _ = io.Copy(io.Discard, conn)
+		}
 	}
+
 	const valid = "pass the certificate of node1.example.com:7071 is valid until"
-	for name, c := range map[string]struct {
+
+	tests := map[string]struct {
 		serve func(net.Conn)
 		want  string
 	}{
-		"TLS 1.0 only":           {serve(config(ours, func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS10, tls.VersionTLS10 })), valid},
-		"wants one of ours, 1.2": {serve(config(ours, func(c *tls.Config) { c.ClientAuth, c.MaxVersion = tls.RequireAnyClientCert, tls.VersionTLS12 })), valid},
-		"wants one of ours, 1.3": {serve(config(ours, func(c *tls.Config) { c.ClientAuth = tls.RequireAnyClientCert })), valid},
-		"an escaping name":       {serve(config(escaping, func(*tls.Config) {})), valid},
-		"byte by byte":           {func(conn net.Conn) { serve(config(ours, func(*tls.Config) {}))(byteByByteConn{conn}) }, valid},
-		"a key of 16,384 bits": {
-			serve(config(keyPair{cert: newHugeKeyCertificate(t), key: ours.key}, func(*tls.Config) {})), "unknown could not check",
+		"TLS 1.0 only": {
+			serve: serve(config(normal, func(c *tls.Config) {
+				c.MinVersion = tls.VersionTLS10
+				c.MaxVersion = tls.VersionTLS10
+			})),
+			want: valid,
 		},
-		"no TLS at all": {func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") }, "unknown could not check"},
-	} {
+		"client certificate required, TLS 1.2": {
+			serve: serve(config(normal, func(c *tls.Config) {
+				c.ClientAuth = tls.RequireAnyClientCert
+				c.MaxVersion = tls.VersionTLS12
+			})),
+			want: valid,
+		},
+		"client certificate required, TLS 1.3": {
+			serve: serve(config(normal, func(c *tls.Config) { c.ClientAuth = tls.RequireAnyClientCert })),
+			want:  valid,
+		},
+		"a name with control characters": {serve: serve(config(escaping, func(*tls.Config) {})), want: valid},
+		"byte by byte": {
+			serve: func(conn net.Conn) { serve(config(normal, func(*tls.Config) {}))(byteByByteConn{conn}) },
+			want:  valid,
+		},
+		"a key of 16,384 bits": {
+			serve: serve(config(keyPair{cert: newHugeKeyCertificate(t), key: normal.key}, func(*tls.Config) {})),
+			want:  "unknown could not check",
+		},
+		"no TLS at all": {
+			serve: func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") },
+			want:  "unknown could not check",
+		},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			found := judgeInstalledNode(t, platform.ComponentMailstore, map[string]string{"7071": checkstest.Serve(t, c.serve)}, nil)
-			const at = "node1.example.com:7071"
-			assert.Contains(t, cmp.Or(verdictsByTarget(found, expiryCheck)[at], verdictsByTarget(found, servedCheck)[at]), c.want)
+			findings := judgeInstalledNode(t, platform.ComponentMailstore,
+				map[string]string{"7071": checkstest.Serve(t, test.serve)}, nil)
+			const target = "node1.example.com:7071"
+			assert.Contains(t,
+				cmp.Or(verdictsByTarget(findings, expiryCheck)[target],
+					verdictsByTarget(findings, servedCheck)[target]), test.want)
 		})
 	}
 }
@@ -158,9 +236,9 @@ func TestOddTLS(t *testing.T) {
 // byteByByteConn writes one byte at a time.
 type byteByByteConn struct{ net.Conn }
 
-func (s byteByByteConn) Write(b []byte) (int, error) {
+func (c byteByByteConn) Write(b []byte) (int, error) {
 	for i := range b {
-		if _, err := s.Conn.Write(b[i : i+1]); err != nil {
+		if _, err := c.Conn.Write(b[i : i+1]); err != nil {
 			return i, err
 		}
 	}
@@ -169,21 +247,60 @@ func (s byteByByteConn) Write(b []byte) (int, error) {
 
 // If a service refuses to start TLS, its certificate is not reported as wrong.
 func TestServicesThatDoNotStartTLS(t *testing.T) {
-	for name, tt := range map[string]struct {
-		number, component string
-		said              startTLSDialogue
-		want              string
+	tests := map[string]struct {
+		port, component string
+		dialogue        startTLSDialogue
+		want            string
 	}{
-		"SMTP, too busy":    {"25", "mtaServers", startTLSDialogue{{"", "421 4.3.2 too many connections\r\n"}}, "unknown could not check: 421 \"4.3.2 too many connections\""},
-		"SMTP, not now":     {"25", "mtaServers", startTLSDialogue{dialoguesByPort["25"][0], dialoguesByPort["25"][1], {"STARTTLS\r\n", "454 not now\r\n"}}, "unknown could not check: 454 \"not now\""},
-		"IMAP refuses":      {"143", "proxyServers", startTLSDialogue{dialoguesByPort["143"][0], {"a STARTTLS\r\n", "a BAD no\r\n"}}, "skip node1.example.com:143 offers no TLS"},
-		"another greeting":  {"110", "proxyServers", startTLSDialogue{{"", "SSH-2.0\r\n"}}, "unknown could not check: the greeting does not begin with +OK"},
-		"LDAP refuses":      {"389", "masterDirectoryServers", startTLSDialogue{{dialoguesByPort["389"][0][0], "\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x01\x04\x00\x04\x00"}}, "skip node1.example.com:389 offers no TLS"},
-		"LDAP, and is none": {"389", "masterDirectoryServers", startTLSDialogue{{dialoguesByPort["389"][0][0], "HTTP/1.1 400\r\n"}}, "unknown could not check: the response to StartTLS is not one of LDAP"},
-	} {
+		"SMTP, too busy": {
+			port:      "25",
+			component: "mtaServers",
+			dialogue:  startTLSDialogue{{"", "421 4.3.2 too many connections\r\n"}},
+			want:      "unknown could not check: 421 \"4.3.2 too many connections\"",
+		},
+		"SMTP, not now": {
+			port:      "25",
+			component: "mtaServers",
+			dialogue: startTLSDialogue{
+				dialoguesByPort["25"][0],
+				dialoguesByPort["25"][1],
+				{"STARTTLS\r\n", "454 not now\r\n"},
+			},
+			want: "unknown could not check: 454 \"not now\"",
+		},
+		"IMAP refuses": {
+			port:      "143",
+			component: "proxyServers",
+			dialogue:  startTLSDialogue{dialoguesByPort["143"][0], {"a STARTTLS\r\n", "a BAD no\r\n"}},
+			want:      "skip node1.example.com:143 offers no TLS",
+		},
+		"another greeting": {
+			port:      "110",
+			component: "proxyServers",
+			dialogue:  startTLSDialogue{{"", "SSH-2.0\r\n"}},
+			want:      "unknown could not check: the greeting does not begin with +OK",
+		},
+		"LDAP refuses": {
+			port:      "389",
+			component: "masterDirectoryServers",
+			dialogue: startTLSDialogue{
+				{dialoguesByPort["389"][0][0], "\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x01\x04\x00\x04\x00"},
+			},
+			want: "skip node1.example.com:389 offers no TLS",
+		},
+		"not an LDAP server": {
+			port:      "389",
+			component: "masterDirectoryServers",
+			dialogue:  startTLSDialogue{{dialoguesByPort["389"][0][0], "HTTP/1.1 400\r\n"}},
+			want:      "unknown could not check: the response to StartTLS is not one of LDAP",
+		},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			found := judgeInstalledNode(t, platform.Component(tt.component), map[string]string{tt.number: serveTLS(t, tt.said, keyPair{})}, nil)
-			assert.Equal(t, tt.want, verdictsByTarget(found, servedCheck)["node1.example.com:"+tt.number])
+			findings := judgeInstalledNode(t, platform.Component(test.component),
+				map[string]string{test.port: serveTLS(t, test.dialogue, keyPair{})}, nil)
+			assert.Equal(t, test.want, verdictsByTarget(findings, servedCheck)["node1.example.com:"+test.port])
 		})
 	}
 }
@@ -191,26 +308,31 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 // Files and directories that an unprivileged user cannot read yield unknown findings.
 func TestFilesThatMayNotBeRead(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("node1.example.com", "", platform.ComponentProxy))
-	found := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.DenyingFS{}})
-	require.NotEmpty(t, found)
-	for _, f := range found {
-		if f.Check != namesCheck && f.Check != servedCheck {
-			assert.Equal(t, checks.Unknown, f.Status, checkstest.RenderFindings([]checks.Finding{f}))
+	findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.DenyingFS{}})
+	require.NotEmpty(t, findings)
+
+	for _, finding := range findings {
+		if finding.Check != namesCheck && finding.Check != servedCheck {
+			assert.Equal(t, checks.Unknown, finding.Status, checkstest.RenderFindings([]checks.Finding{finding}))
 		}
 	}
-	assert.Contains(t, verdictsByTarget(found, pemCheck), "/opt/zextras/conf/domaincerts/*.crt")
-	assert.Contains(t, verdictsByTarget(found, pemCheck), "/opt/zextras/common/certbot/etc/letsencrypt/live/*/fullchain.pem")
+
+	assert.Contains(t, verdictsByTarget(findings, pemCheck), "/opt/zextras/conf/domaincerts/*.crt")
+	assert.Contains(t, verdictsByTarget(findings, pemCheck),
+		"/opt/zextras/common/certbot/etc/letsencrypt/live/*/fullchain.pem")
 }
 
 func FuzzFiles(f *testing.F) {
 	f.Add("-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n")
 	f.Add("\x30\x03\x02\x01\x03")
 	f.Add("-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\nMAA=\n-----END EC PRIVATE KEY-----\n")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"c": text, "k": text})}
-		b, err := observeFiles(t.Context(), host, filesTarget{Name: "/c", Ask: filesParams{useDeployment, "/k", "/c", publicName}})
-		if err == nil && b.CertFormat == formatPEM && !strings.Contains(text, "CERTIFICATE-----") {
-			t.Error("a certificate where there is none")
+		data, err := observeFiles(t.Context(), host,
+			filesTarget{Name: "/c", Ask: filesParams{useDeployment, "/k", "/c", publicName}})
+		if err == nil && data.CertFormat == formatPEM && !strings.Contains(text, "CERTIFICATE-----") {
+			t.Error("found a PEM certificate in a file that has none")
 		}
 	})
 }
@@ -218,12 +340,17 @@ func FuzzFiles(f *testing.F) {
 // newHugeKeyCertificate returns a certificate whose key is too large to verify in time. The key is not a real one.
 func newHugeKeyCertificate(t *testing.T) *x509.Certificate {
 	t.Helper()
-	n := new(big.Int).Lsh(big.NewInt(1), 16383)
+
+	modulus := new(big.Int).Lsh(big.NewInt(1), 16383)
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().AddDate(1, 0, 0)}
-	by := newECDSAKey(t)
-	raw, err := x509.CreateCertificate(rand.Reader, template, template, &rsa.PublicKey{N: n.Add(n, big.NewInt(1)), E: 65537}, by)
+	signer := newECDSAKey(t)
+
+	raw, err := x509.CreateCertificate(rand.Reader, template, template,
+		&rsa.PublicKey{N: modulus.Add(modulus, big.NewInt(1)), E: 65537}, signer)
 	require.NoError(t, err)
+
 	cert, err := x509.ParseCertificate(raw)
 	require.NoError(t, err)
+
 	return cert
 }

@@ -13,34 +13,80 @@ import (
 
 func TestFormsThatTimesyncdReads(t *testing.T) {
 	for _, content := range []string{"[Time]\nServers=a\n", "# “ours”\r[Time]\rNTP=a\r", "\ufeff[Time]\r\nNTP=a\r\n"} {
-		c := readTimesyncdConfig(checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/systemd/timesyncd.conf": content})})
-		assert.Equal(t, timeConfig{File: "/etc/systemd/timesyncd.conf", Servers: []timeServer{{"a", ntpPort}}}, c)
+		config := readTimesyncdConfig(checks.Host{
+			Files: checkstest.FakeFiles(map[string]string{"etc/systemd/timesyncd.conf": content}),
+		})
+		assert.Equal(t, timeConfig{File: "/etc/systemd/timesyncd.conf", Servers: []timeServer{{"a", ntpPort}}}, config)
 	}
 }
 
 func TestConfigWithInvisibleCharacters(t *testing.T) {
-	const chrony, good = "etc/chrony.conf", "refclock SHM 0\n"
-	for _, c := range []struct {
+	const (
+		chrony = "etc/chrony.conf"
+		good   = "refclock SHM 0\n"
+	)
+
+	tests := []struct {
 		file, content string
-		status        checks.Status
-		want          string
+		wantStatus    checks.Status
+		wantText      string
 	}{
-		{chrony, good + "server\u00a0a\n", checks.Fail, "a no-break space at line 2, column 7"},
-		{chrony, "\ufeff# ours\n" + good, checks.Fail, "a byte order mark"},
-		{chrony, "# ours\r" + good, checks.Fail, "a carriage return"},
-		{chrony, "# “ours”\r\nRTCsync\r\n" + good, checks.Pass, "follows SHM 0"},
-		{chrony, good + "restrict default\n", checks.Unknown, "line 2 of /etc/chrony.conf"},
-		{chrony, good + "rtcsync # ours\n", checks.Unknown, "line 2 of /etc/chrony.conf"},
-		{chrony, good + strings.Repeat("#", checks.MaxFileSize), checks.Unknown, "is larger than"},
-		{"etc/systemd/timesyncd.conf", "[Time]\nNTP\u00a0=a\n", checks.Fail, "a no-break space at line 2, column 4"},
-		{"etc/ntp.conf", "server\u00a0a\n", checks.Fail, "a no-break space at line 1, column 7"},
-	} {
-		found := checkstest.ObserveAndJudge(t, Module, checkstest.Scope(checkstest.Node("core.example.com", "")), checks.Host{
-			Files: checkstest.FakeFiles(map[string]string{c.file: c.content}), Run: checkstest.FakeCommands(nil),
-			Network: checkstest.FakeNetwork{}, Machine: checkstest.FakeMachine{},
+		{
+			file:       chrony,
+			content:    good + "server\u00a0a\n",
+			wantStatus: checks.Fail,
+			wantText:   "a no-break space at line 2, column 7",
+		},
+		{file: chrony, content: "\ufeff# ours\n" + good, wantStatus: checks.Fail, wantText: "a byte order mark"},
+		{file: chrony, content: "# ours\r" + good, wantStatus: checks.Fail, wantText: "a carriage return"},
+		{file: chrony, content: "# “ours”\r\nRTCsync\r\n" + good, wantStatus: checks.Pass, wantText: "follows SHM 0"},
+		{
+			file:       chrony,
+			content:    good + "restrict default\n",
+			wantStatus: checks.Unknown,
+			wantText:   "line 2 of /etc/chrony.conf",
+		},
+		{
+			file:       chrony,
+			content:    good + "rtcsync # ours\n",
+			wantStatus: checks.Unknown,
+			wantText:   "line 2 of /etc/chrony.conf",
+		},
+		{
+			file:       chrony,
+			content:    good + strings.Repeat("#", checks.MaxFileSize),
+			wantStatus: checks.Unknown,
+			wantText:   "is larger than",
+		},
+		{
+			file:       "etc/systemd/timesyncd.conf",
+			content:    "[Time]\nNTP\u00a0=a\n",
+			wantStatus: checks.Fail,
+			wantText:   "a no-break space at line 2, column 4",
+		},
+		{
+			file:       "etc/ntp.conf",
+			content:    "server\u00a0a\n",
+			wantStatus: checks.Fail,
+			wantText:   "a no-break space at line 1, column 7",
+		},
+	}
+
+	for _, test := range tests {
+		scope := checkstest.Scope(checkstest.Node("core.example.com", ""))
+
+		findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
+			Files:   checkstest.FakeFiles(map[string]string{test.file: test.content}),
+			Run:     checkstest.FakeCommands(nil),
+			Network: checkstest.FakeNetwork{},
+			Machine: checkstest.FakeMachine{},
 		})
-		f := found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == sourcesCheck })]
-		assert.Equal(t, c.status, f.Status, c.want)
-		assert.Contains(t, f.Message.String(), c.want)
+
+		finding := findings[slices.IndexFunc(findings, func(finding checks.Finding) bool {
+			return finding.Check == sourcesCheck
+		})]
+
+		assert.Equal(t, test.wantStatus, finding.Status, test.wantText)
+		assert.Contains(t, finding.Message.String(), test.wantText)
 	}
 }

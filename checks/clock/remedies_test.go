@@ -11,13 +11,18 @@ import (
 
 func TestTimeSectionRemedyIsIdempotent(t *testing.T) {
 	const file = "etc/systemd/timesyncd.conf"
-	var n nodeClock
-	n.machine.Config.IgnoredLines = []string{"/" + file + ":1", "/" + file + ":2"}
-	fix := n.addTimeSectionRemedy().String()
-	disk := checkstest.NewDisk(t, map[string]string{file: "# added since\nNTP=a\nNTP=b\n[time]\nFallbackNTP=c\n[Time]\nNTP=d\n"})
-	disk.RunRemedy(t, fix+"\n[ $restarted ]", "systemctl() { restarted=yes; }")
-	disk.RunRemedy(t, fix, "systemctl() { false; }")
-	checkstest.NewDisk(t, nil).RunRemedy(t, fix, "systemctl() { false; }")
+	var node nodeClock
+	node.machine.Config.IgnoredLines = []string{"/" + file + ":1", "/" + file + ":2"}
+	script := node.addTimeSectionRemedy().String()
+
+	disk := checkstest.NewDisk(t, map[string]string{
+		file: "# added since\nNTP=a\nNTP=b\n[time]\nFallbackNTP=c\n[Time]\nNTP=d\n",
+	})
+
+	disk.RunRemedy(t, script+"\n[ $restarted ]", "systemctl() { restarted=yes; }")
+	disk.RunRemedy(t, script, "systemctl() { false; }")
+	checkstest.NewDisk(t, nil).RunRemedy(t, script, "systemctl() { false; }")
+
 	got, err := fs.ReadFile(disk.Files(), file)
 	require.NoError(t, err)
 	require.Equal(t, "# added since\n[Time]\nNTP=a\nNTP=b\n[time]\n[Time]\nFallbackNTP=c\n[Time]\nNTP=d\n", string(got))

@@ -11,9 +11,9 @@ import (
 )
 
 func TestUndeclaredDependency(t *testing.T) {
-	m := healthyControlNode()
-	m.removeDir("ansible/utils")
-	findings := checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), m.host())
+	node := healthyControlNode()
+	node.removeDir("ansible/utils")
+	findings := checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), node.host())
 	require.Contains(t, summarizeFindings(findings), "fail control.collections ansible.utils")
 	require.Contains(t, checkstest.RenderFindings(findings), "ansible-galaxy collection install ansible.utils\n")
 }
@@ -21,32 +21,43 @@ func TestUndeclaredDependency(t *testing.T) {
 func TestInstallerWithoutNetaddr(t *testing.T) {
 	host := healthyControlNode().host()
 	run := host.Run
+
 	host.Run = func(ctx context.Context, name string, args ...string) (string, error) {
-		out, err := run(ctx, name, args...)
-		return strings.Replace(out, `"virtual": false, "netaddr": true`, `"virtual": true`, 1), err
+		output, err := run(ctx, name, args...)
+		return strings.Replace(output, `"virtual": false, "netaddr": true`, `"virtual": true`, 1), err
 	}
-	require.Contains(t, summarizeFindings(checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), host)), "fail control.ansible control.example.com")
+
+	findings := checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), host)
+	require.Contains(t, summarizeFindings(findings), "fail control.ansible control.example.com")
 }
 
 func TestEnvironment(t *testing.T) {
-	for environ, uid := range map[string]int{
+	tests := map[string]int{
 		"ANSIBLE_COLLECTIONS_PATH=/nowhere:/srv/ci/collections":                       0,
 		"ANSIBLE_COLLECTIONS_PATH=ci/collections\x00ANSIBLE_COLLECTIONS_PATHS=/other": 1000,
 		"ANSIBLE_HOME=/srv/ci":               1000,
 		"ANSIBLE_CONFIG=/srv/ci":             0,
 		"ANSIBLE_CONFIG=/srv/ci/ansible.cfg": 0,
-	} {
-		m := healthyControlNode()
-		m.removeDir("root/.ansible")
-		m.uid, m.files["proc/self/environ"] = uid, "TERM=xterm\x00"+environ+"\x00"
-		m.files["srv/ci/ansible.cfg"] = "[defaults]\ncollections_path = collections\n"
-		m.files["srv/ci/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json"] = manifestJSON("26.6.0", "")
-		require.Contains(t, summarizeFindings(checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), m.host())), "pass control.collections zxbot.carbonio_install", environ)
+	}
+
+	for environ, uid := range tests {
+		node := healthyControlNode()
+		node.removeDir("root/.ansible")
+		node.uid = uid
+		node.files["proc/self/environ"] = "TERM=xterm\x00" + environ + "\x00"
+		node.files["srv/ci/ansible.cfg"] = "[defaults]\ncollections_path = collections\n"
+
+		node.files["srv/ci/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json"] = manifestJSON(
+			"26.6.0", "",
+		)
+
+		findings := checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), node.host())
+		require.Contains(t, summarizeFindings(findings), "pass control.collections zxbot.carbonio_install", environ)
 	}
 }
 
 func TestValidatesInventory(t *testing.T) {
-	for _, test := range []struct {
+	tests := []struct {
 		name, version string
 		want          bool
 	}{
@@ -54,7 +65,9 @@ func TestValidatesInventory(t *testing.T) {
 		{installCollection, "26.3.1", false},
 		{installCollection, "", false},
 		{"community.general", "26.6.0", false},
-	} {
+	}
+
+	for _, test := range tests {
 		got := collection{Name: test.name, Version: test.version}.validatesInventory()
 		require.Equal(t, test.want, got, "%s %s", test.name, test.version)
 	}

@@ -23,38 +23,54 @@ const sampleGraphOutput = `@all:
 `
 
 func TestInventoryIsComparedWithAnsible(t *testing.T) {
-	for want, c := range map[string]struct {
-		out    string
-		err    error
-		status checks.Status
+	tests := map[string]struct {
+		output     string
+		err        error
+		wantStatus checks.Status
 	}{
-		"the same hosts": {sampleGraphOutput, nil, checks.Pass},
-		"does not find mbox2.example.com in [applicationServers]": {strings.Replace(sampleGraphOutput, "mbox2", "mbox1", 1), nil, checks.Fail},
-		`finds "mta" in [mtaServers]`:                             {sampleGraphOutput + "  |  |--mta\n", nil, checks.Fail},
-		"refuses":                                                 {"", &checks.ExitError{Code: 1, Stderr: "hunter2 ERROR! Completely failed to parse inventory source /srv/x"}, checks.Fail},
-		"exited with status 250":                                  {"", &checks.ExitError{Code: 250, Stderr: "hunter2"}, checks.Unknown},
-		"printed no groups":                                       {"", nil, checks.Unknown},
-	} {
-		m := healthyControlNode()
-		m.files["srv/carbonio-inventory"] = sampleInventory
-		host := m.host()
+		"the same hosts": {output: sampleGraphOutput, wantStatus: checks.Pass},
+		"does not find mbox2.example.com in [applicationServers]": {
+			output:     strings.Replace(sampleGraphOutput, "mbox2", "mbox1", 1),
+			wantStatus: checks.Fail,
+		},
+		`finds "mta" in [mtaServers]`: {output: sampleGraphOutput + "  |  |--mta\n", wantStatus: checks.Fail},
+		"refuses": {
+			err: &checks.ExitError{
+				Code:   1,
+				Stderr: "hunter2 ERROR! Completely failed to parse inventory source /srv/x",
+			},
+			wantStatus: checks.Fail,
+		},
+		"exited with status 250": {err: &checks.ExitError{Code: 250, Stderr: "hunter2"}, wantStatus: checks.Unknown},
+		"printed no groups":      {wantStatus: checks.Unknown},
+	}
+
+	for want, test := range tests {
+		node := healthyControlNode()
+		node.files["srv/carbonio-inventory"] = sampleInventory
+		host := node.host()
+
 		host.Run = func(ctx context.Context, name string, args ...string) (string, error) {
 			if slices.Contains(args, "ansible-inventory") {
-				return c.out, c.err
+				return test.output, test.err
 			}
-			return m.host().Run(ctx, name, args...)
+			return node.host().Run(ctx, name, args...)
 		}
-		found := checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), host)
-		f := found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == inventoryCheck })]
-		assert.Equal(t, c.status, f.Status, want)
-		assert.Contains(t, f.Message.String(), want)
-		assert.NotContains(t, checkstest.RenderFindings(found), "hunter2")
+
+		findings := checkstest.ObserveAndJudge(t, Module, controlNodeScope(t), host)
+		finding := findings[slices.IndexFunc(findings, func(finding checks.Finding) bool {
+			return finding.Check == inventoryCheck
+		})]
+
+		assert.Equal(t, test.wantStatus, finding.Status, want)
+		assert.Contains(t, finding.Message.String(), want)
+		assert.NotContains(t, checkstest.RenderFindings(findings), "hunter2")
 	}
 }
 
 func FuzzGraph(f *testing.F) {
 	f.Add(sampleGraphOutput)
-	f.Fuzz(func(t *testing.T, out string) {
-		assert.LessOrEqual(t, len(parseInventoryGraph(out)), len(comparedGroups))
+	f.Fuzz(func(t *testing.T, output string) {
+		assert.LessOrEqual(t, len(parseInventoryGraph(output)), len(comparedGroups))
 	})
 }

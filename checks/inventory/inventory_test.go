@@ -22,18 +22,23 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 // scopeFromInventoryFile returns the scope for an inventory file, whose first line states the release and the phase.
 func scopeFromInventoryFile(t *testing.T, file string) checks.Scope {
 	t.Helper()
-	b, err := os.ReadFile(file)
+
+	content, err := os.ReadFile(file)
 	require.NoError(t, err)
-	first, _, _ := strings.Cut(string(b), "\n")
-	words := strings.Fields(first)
-	require.Len(t, words, 3, "%s: want # release=R phase=P", file)
-	release, err := platform.ParseRelease(strings.TrimPrefix(words[1], "release="))
+
+	firstLine, _, _ := strings.Cut(string(content), "\n")
+	fields := strings.Fields(firstLine)
+	require.Len(t, fields, 3, "%s: want # release=R phase=P", file)
+
+	release, err := platform.ParseRelease(strings.TrimPrefix(fields[1], "release="))
 	require.NoError(t, err)
-	inv := readCaseInventory(t, file, b)
-	inv.Path = "/srv/carbonio-inventory"
-	phase := checks.Phase(strings.TrimPrefix(words[2], "phase="))
+
+	inventory := readCaseInventory(t, file, content)
+	inventory.Path = "/srv/carbonio-inventory"
+	phase := checks.Phase(strings.TrimPrefix(fields[2], "phase="))
+
 	return checks.Scope{
-		Topology: inv.Topology(),
+		Topology: inventory.Topology(),
 		Release:  release,
 		Vantages: []checks.Vantage{{Node: "control.example.com", Phase: phase}},
 	}
@@ -42,27 +47,32 @@ func scopeFromInventoryFile(t *testing.T, file string) checks.Scope {
 // readCaseInventory parses a case's inventory. A .folder case is an archive whose first file is the inventory.
 func readCaseInventory(t *testing.T, file string, text []byte) *platform.Inventory {
 	t.Helper()
+
 	if filepath.Ext(file) != ".folder" {
-		inv, err := platform.ParseInventory("carbonio-inventory", strings.NewReader(string(text)))
+		inventory, err := platform.ParseInventory("carbonio-inventory", strings.NewReader(string(text)))
 		require.NoError(t, err)
-		return inv
+		return inventory
 	}
+
 	t.Chdir(t.TempDir())
 	files := txtar.Parse(text).Files
-	for _, f := range files {
-		require.NoError(t, os.MkdirAll(filepath.Dir(f.Name), 0o755))
-		require.NoError(t, os.WriteFile(f.Name, f.Data, 0o600))
+
+	for _, member := range files {
+		require.NoError(t, os.MkdirAll(filepath.Dir(member.Name), 0o755))
+		require.NoError(t, os.WriteFile(member.Name, member.Data, 0o600))
 	}
-	inv, err := platform.ReadInventory(files[0].Name)
+
+	inventory, err := platform.ReadInventory(files[0].Name)
 	require.NoError(t, err)
-	return inv
+
+	return inventory
 }
 
 // hostWithSecretFiles returns a machine that has the inventory and the password files with the given suffixes.
 func hostWithSecretFiles(secrets ...string) checks.Host {
 	files := fstest.MapFS{"srv/carbonio-inventory": {Mode: 0o644}}
-	for _, s := range secrets {
-		files["srv/carbonio-inventory"+s] = &fstest.MapFile{Data: []byte("x"), Mode: 0o600}
+	for _, suffix := range secrets {
+		files["srv/carbonio-inventory"+suffix] = &fstest.MapFile{Data: []byte("x"), Mode: 0o600}
 	}
 	return checks.Host{Files: files}
 }
@@ -72,10 +82,13 @@ func TestJudge(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.[if][no]*")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
+
 	for _, file := range files {
 		file, err := filepath.Abs(file)
 		require.NoError(t, err)
+
 		name := strings.TrimSuffix(file, filepath.Ext(file))
+
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			scope := scopeFromInventoryFile(t, file)
 			findings := checkstest.ObserveAndJudge(t, Module, scope, hostWithSecretFiles(secretFileSuffixes...))
@@ -87,12 +100,13 @@ func TestJudge(t *testing.T) {
 
 func requireUniqueFindings(t *testing.T, findings []checks.Finding) {
 	t.Helper()
+
 	type key struct{ check, target, vantage string }
-	seen := map[key]bool{}
-	for _, f := range findings {
-		k := key{f.Check.ID, f.Target, f.Vantage}
-		require.False(t, seen[k], "%v is there twice", k)
-		seen[k] = true
+	reported := map[key]bool{}
+	for _, finding := range findings {
+		id := key{finding.Check.ID, finding.Target, finding.Vantage}
+		require.False(t, reported[id], "duplicate finding %v", id)
+		reported[id] = true
 	}
 }
 
@@ -101,8 +115,10 @@ func TestHealthyIsQuiet(t *testing.T) {
 		scope := scopeFromInventoryFile(t, "testdata/"+name+".ini")
 		for _, phase := range []checks.Phase{checks.Preinstall, checks.Health} {
 			scope.Vantages[0].Phase = phase
-			for _, f := range checkstest.ObserveAndJudge(t, Module, scope, hostWithSecretFiles(secretFileSuffixes...)) {
-				require.Contains(t, []checks.Status{checks.Pass, checks.Skip}, f.Status, "%s %s: %+v", name, phase, f)
+			for _, finding := range checkstest.ObserveAndJudge(t, Module, scope,
+				hostWithSecretFiles(secretFileSuffixes...)) {
+				require.Contains(t, []checks.Status{checks.Pass, checks.Skip}, finding.Status, "%s %s: %+v", name,
+					phase, finding)
 			}
 		}
 	}
@@ -111,85 +127,201 @@ func TestHealthyIsQuiet(t *testing.T) {
 func TestWithoutInventory(t *testing.T) {
 	var scope checks.Scope
 	require.Empty(t, checkstest.Observe(t, Module, scope, checks.Host{}))
+
 	findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{})
 	require.Len(t, findings, len(catalogue))
-	for _, f := range findings {
-		require.Equal(t, checks.Skip, f.Status)
-		require.Equal(t, "no inventory given: -i FILE", f.Message.String())
+
+	for _, finding := range findings {
+		require.Equal(t, checks.Skip, finding.Status)
+		require.Equal(t, "no inventory given: -i FILE", finding.Message.String())
 	}
 }
 
 // The inventory is judged once for the platform, and the password files once for each vantage.
 func TestJudgeOfTheFleet(t *testing.T) {
 	scope := scopeFromInventoryFile(t, "testdata/healthy-ha-25.6.ini")
-	find := func(seen ...checks.Observation) []checks.Finding {
-		findings, _ := judge(scope, checks.NewObservations(seen))
+	judgeAll := func(observations ...checks.Observation) []checks.Finding {
+		findings, _ := judge(scope, checks.NewObservations(observations))
 		requireUniqueFindings(t, findings)
 		return findings
 	}
-	one := checkstest.Observe(t, Module, scope, hostWithSecretFiles(secretFileSuffixes...))[0]
-	alone := find(one)
+
+	fromControl := checkstest.Observe(t, Module, scope, hostWithSecretFiles(secretFileSuffixes...))[0]
+	alone := judgeAll(fromControl)
 	scope.Vantages = append(scope.Vantages, checks.Vantage{Node: "mbox1.example.com", Phase: checks.Health})
-	other := checkstest.Observe(t, Module, scope, hostWithSecretFiles())[0]
-	other.Vantage = "mbox1.example.com"
-	both := find(other, one)
-	require.ElementsMatch(t, both, find(one, other))
+	fromMailstore := checkstest.Observe(t, Module, scope, hostWithSecretFiles())[0]
+	fromMailstore.Vantage = "mbox1.example.com"
+
+	both := judgeAll(fromMailstore, fromControl)
+	require.ElementsMatch(t, both, judgeAll(fromControl, fromMailstore))
 	require.Len(t, both, len(alone)+1)
-	for _, f := range both {
-		require.Equal(t, f.Check == secretsCheck, f.Vantage != "", "%+v", f)
+
+	for _, finding := range both {
+		require.Equal(t, finding.Check == secretsCheck, finding.Vantage != "", "%+v", finding)
 	}
 
 	// An interrupted probe on one vantage does not affect the findings from the other.
-	other.Data, other.Unseen = nil, &checks.ProbeError{Code: checks.CodeInterrupted}
-	halves := find(other, one)
-	require.Len(t, halves, len(both))
-	for _, f := range halves {
-		require.Equal(t, f.Check == secretsCheck && f.Vantage == "mbox1.example.com", f.Status == checks.Unknown, "%+v", f)
+	fromMailstore.Data = nil
+	fromMailstore.Unseen = &checks.ProbeError{Code: checks.CodeInterrupted}
+
+	partial := judgeAll(fromMailstore, fromControl)
+	require.Len(t, partial, len(both))
+
+	for _, finding := range partial {
+		require.Equal(t, finding.Check == secretsCheck && finding.Vantage == "mbox1.example.com",
+			finding.Status == checks.Unknown, "%+v", finding)
 	}
-	require.Empty(t, find(other), "the runner says why")
+
+	require.Empty(t, judgeAll(fromMailstore), "the runner reports the interruption")
 }
 
 func TestSecrets(t *testing.T) {
-	all := secretFileSuffixes
-	with := func(h checks.Host, suffix string, mode fs.FileMode, data string) checks.Host {
-		h.Files.(fstest.MapFS)["srv/carbonio-inventory"+suffix] = &fstest.MapFile{Data: []byte(data), Mode: mode}
-		return h
+	suffixes := secretFileSuffixes
+	withFile := func(host checks.Host, suffix string, mode fs.FileMode, data string) checks.Host {
+		host.Files.(fstest.MapFS)["srv/carbonio-inventory"+suffix] = &fstest.MapFile{Data: []byte(data), Mode: mode}
+		return host
 	}
-	for name, c := range map[string]struct {
+
+	tests := map[string]struct {
 		inventory string
 		vantage   string
 		phase     checks.Phase
 		host      checks.Host
 		want      []string
 	}{
-		"all there":                   {"healthy-rur-26.6", "control", checks.Health, hostWithSecretFiles(all...), []string{"pass _consulpassword", "pass _ldap_password", "pass _postgrespassword", "pass _postgresreplicapassword"}},
-		"none before the install":     {"standard-single-26.6", "control", checks.Preinstall, hostWithSecretFiles(), []string{"skip "}},
-		"none, redundant, before":     {"healthy-rur-26.6", "control", checks.Preinstall, hostWithSecretFiles(), []string{"skip "}},
-		"none on a node":              {"healthy-rur-26.6", "srv1.example.com", checks.Health, hostWithSecretFiles(), []string{"skip "}},
-		"some on a node":              {"standard-single-26.6", "srv1.example.com", checks.Health, hostWithSecretFiles(all[:2]...), []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"}},
-		"none where playbooks run":    {"standard-single-26.6", "control", checks.Health, hostWithSecretFiles(), []string{"fail _consulpassword", "fail _ldap_password", "fail _postgrespassword"}},
-		"one missing, health":         {"standard-single-26.6", "control", checks.Health, hostWithSecretFiles(all[:2]...), []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"}},
-		"one missing, HA additions":   {"healthy-rur-26.6", "control", checks.Preinstall, hostWithSecretFiles(all[:2]...), []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"}},
-		"one missing, first run":      {"standard-single-26.6", "control", checks.Preinstall, hostWithSecretFiles(all[:2]...), []string{"pass _ldap_password", "pass _postgrespassword"}},
-		"no replica password, health": {"healthy-rur-26.6", "control", checks.Health, hostWithSecretFiles(all[:3]...), []string{"pass _consulpassword", "pass _ldap_password", "pass _postgrespassword", "warn _postgresreplicapassword"}},
-		"world-readable":              {"standard-single-26.6", "control", checks.Health, with(hostWithSecretFiles(all[:3]...), all[0], 0o644, "x"), []string{"fail _postgrespassword", "pass _consulpassword", "pass _ldap_password"}},
-		"group-readable":              {"standard-single-26.6", "control", checks.Preinstall, with(hostWithSecretFiles(), all[0], 0o640, "x"), []string{"warn _postgrespassword"}},
-		"empty":                       {"standard-single-26.6", "control", checks.Preinstall, with(hostWithSecretFiles(), all[0], 0o600, ""), []string{"fail _postgrespassword"}},
-		"inventory elsewhere":         {"standard-single-26.6", "control", checks.Health, checks.Host{Files: fstest.MapFS{}}, []string{"skip "}},
-		"unreadable":                  {"standard-single-26.6", "control", checks.Health, checks.Host{Files: checkstest.DenyingFS{}}, []string{"unknown "}},
-	} {
+		"all present": {
+			inventory: "healthy-rur-26.6",
+			vantage:   "control",
+			phase:     checks.Health,
+			host:      hostWithSecretFiles(suffixes...),
+			want: []string{
+				"pass _consulpassword",
+				"pass _ldap_password",
+				"pass _postgrespassword",
+				"pass _postgresreplicapassword",
+			},
+		},
+		"none before the install": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Preinstall,
+			host:      hostWithSecretFiles(),
+			want:      []string{"skip "},
+		},
+		"none, redundant, before": {
+			inventory: "healthy-rur-26.6",
+			vantage:   "control",
+			phase:     checks.Preinstall,
+			host:      hostWithSecretFiles(),
+			want:      []string{"skip "},
+		},
+		"none on a node": {
+			inventory: "healthy-rur-26.6",
+			vantage:   "srv1.example.com",
+			phase:     checks.Health,
+			host:      hostWithSecretFiles(),
+			want:      []string{"skip "},
+		},
+		"some on a node": {
+			inventory: "standard-single-26.6",
+			vantage:   "srv1.example.com",
+			phase:     checks.Health,
+			host:      hostWithSecretFiles(suffixes[:2]...),
+			want:      []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"},
+		},
+		"none where playbooks run": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Health,
+			host:      hostWithSecretFiles(),
+			want:      []string{"fail _consulpassword", "fail _ldap_password", "fail _postgrespassword"},
+		},
+		"one missing, health": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Health,
+			host:      hostWithSecretFiles(suffixes[:2]...),
+			want:      []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"},
+		},
+		"one missing, HA additions": {
+			inventory: "healthy-rur-26.6",
+			vantage:   "control",
+			phase:     checks.Preinstall,
+			host:      hostWithSecretFiles(suffixes[:2]...),
+			want:      []string{"fail _consulpassword", "pass _ldap_password", "pass _postgrespassword"},
+		},
+		"one missing, first run": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Preinstall,
+			host:      hostWithSecretFiles(suffixes[:2]...),
+			want:      []string{"pass _ldap_password", "pass _postgrespassword"},
+		},
+		"no replica password, health": {
+			inventory: "healthy-rur-26.6",
+			vantage:   "control",
+			phase:     checks.Health,
+			host:      hostWithSecretFiles(suffixes[:3]...),
+			want: []string{
+				"pass _consulpassword",
+				"pass _ldap_password",
+				"pass _postgrespassword",
+				"warn _postgresreplicapassword",
+			},
+		},
+		"world-readable": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Health,
+			host:      withFile(hostWithSecretFiles(suffixes[:3]...), suffixes[0], 0o644, "x"),
+			want:      []string{"fail _postgrespassword", "pass _consulpassword", "pass _ldap_password"},
+		},
+		"group-readable": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Preinstall,
+			host:      withFile(hostWithSecretFiles(), suffixes[0], 0o640, "x"),
+			want:      []string{"warn _postgrespassword"},
+		},
+		"empty": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Preinstall,
+			host:      withFile(hostWithSecretFiles(), suffixes[0], 0o600, ""),
+			want:      []string{"fail _postgrespassword"},
+		},
+		"inventory elsewhere": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Health,
+			host:      checks.Host{Files: fstest.MapFS{}},
+			want:      []string{"skip "},
+		},
+		"unreadable": {
+			inventory: "standard-single-26.6",
+			vantage:   "control",
+			phase:     checks.Health,
+			host:      checks.Host{Files: checkstest.DenyingFS{}},
+			want:      []string{"unknown "},
+		},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			scope := scopeFromInventoryFile(t, "testdata/"+c.inventory+".ini")
-			scope.Vantages = []checks.Vantage{{Node: c.vantage, Phase: c.phase}}
+			scope := scopeFromInventoryFile(t, "testdata/"+test.inventory+".ini")
+			scope.Vantages = []checks.Vantage{{Node: test.vantage, Phase: test.phase}}
+
 			var got []string
-			for _, f := range checkstest.ObserveAndJudge(t, Module, scope, c.host) {
-				if f.Check == secretsCheck {
-					require.Equal(t, c.vantage, f.Vantage)
-					got = append(got, string(f.Status)+" "+strings.TrimPrefix(f.Target, "carbonio-inventory"))
+			for _, finding := range checkstest.ObserveAndJudge(t, Module, scope, test.host) {
+				if finding.Check == secretsCheck {
+					require.Equal(t, test.vantage, finding.Vantage)
+					got = append(got,
+						string(finding.Status)+" "+strings.TrimPrefix(finding.Target, "carbonio-inventory"))
 				}
 			}
+
 			slices.Sort(got)
-			require.Equal(t, c.want, got)
+			require.Equal(t, test.want, got)
 		})
 	}
 }
@@ -204,9 +336,9 @@ func TestBOM(t *testing.T) {
 }
 
 func TestIsDomainTypo(t *testing.T) {
-	for _, c := range []struct {
-		a, b string
-		want bool
+	tests := []struct {
+		domain, other string
+		want          bool
 	}{
 		{"example.con", "example.com", true},
 		{"exmaple.com", "example.com", true},
@@ -214,7 +346,9 @@ func TestIsDomainTypo(t *testing.T) {
 		{"dmz.example.com", "example.com", false},
 		{"dc2.example.com", "dc1.example.com", false},
 		{"exmaple.con", "example.com", false},
-	} {
-		require.Equal(t, c.want, isDomainTypo(c.a, c.b), "%s %s", c.a, c.b)
+	}
+
+	for _, test := range tests {
+		require.Equal(t, test.want, isDomainTypo(test.domain, test.other), "%s %s", test.domain, test.other)
 	}
 }

@@ -35,6 +35,7 @@ type ruleCase struct {
 
 func (c ruleCase) scope(t *testing.T) checks.Scope {
 	t.Helper()
+
 	file := "testdata/" + c.base + ".ini"
 	content, err := os.ReadFile(file)
 	require.NoError(t, err)
@@ -46,14 +47,17 @@ func (c ruleCase) scope(t *testing.T) checks.Scope {
 	scope := scopeFromInventoryFile(t, file)
 	scope.Topology = inventory.Topology()
 	scope.Vantages[0].Phase = cmp.Or(c.phase, scope.Vantages[0].Phase)
+
 	if c.release != "" {
 		scope.Release, err = platform.ParseRelease(c.release)
 		require.NoError(t, err)
 	}
+
 	if c.upgrade != "" {
 		scope.Upgrade, err = platform.ParseRelease(c.upgrade)
 		require.NoError(t, err)
 	}
+
 	return scope
 }
 
@@ -61,24 +65,32 @@ func (c ruleCase) scope(t *testing.T) checks.Scope {
 func problemsIn(t *testing.T, scope checks.Scope) []checks.Finding {
 	t.Helper()
 	findings := checkstest.ObserveAndJudge(t, Module, scope, hostWithSecretFiles(secretFileSuffixes...))
-	return slices.DeleteFunc(findings, func(f checks.Finding) bool { return f.Status == checks.Pass || f.Status == checks.Skip })
+	return slices.DeleteFunc(findings, func(f checks.Finding) bool {
+		return f.Status == checks.Pass || f.Status == checks.Skip
+	})
 }
 
 // requireProblems requires one problem for each wanted line, in order, and no others.
 func requireProblems(t *testing.T, scope checks.Scope, want ...string) []checks.Finding {
 	t.Helper()
+
 	problems := problemsIn(t, scope)
 	require.Len(t, problems, len(want), checkstest.RenderFindings(problems))
 
-	for i, f := range problems {
-		line := string(f.Status) + " " + f.Check.ID + " " + f.Target + ": " + f.Message.String()
+	for i, problem := range problems {
+		line := string(problem.Status) + " " + problem.Check.ID + " " + problem.Target + ": " + problem.Message.String()
 		require.True(t, strings.HasPrefix(line, want[i]), "got  %s\nwant %s", line, want[i])
 	}
+
 	return problems
 }
 
 func TestGroupRules(t *testing.T) {
-	const chats, video = "[workStreamServers]\nsrv1.example.com\n", "srv1.example.com public_ip_address=8.9.10.11\n"
+	const (
+		chats = "[workStreamServers]\nsrv1.example.com\n"
+		video = "srv1.example.com public_ip_address=8.9.10.11\n"
+	)
+
 	runRuleCases(t, map[string]ruleCase{
 		"before 25.3 the Chats group is optional, even with a video server": {
 			base: singleServerInventory, release: "24.12", replace: []string{chats, ""},
@@ -100,18 +112,24 @@ func TestGroupRules(t *testing.T) {
 			want: []string{"warn inventory.brokers [kafka]"},
 		},
 		"a custom group with the longest examined name is reported": {
-			base: singleServerInventory, release: "26.3", extra: "[" + strings.Repeat("g", 64) + "]\nsrv2.example.com\n",
-			want: []string{"warn inventory.groups [ggg"},
+			base:    singleServerInventory,
+			release: "26.3",
+			extra:   "[" + strings.Repeat("g", 64) + "]\nsrv2.example.com\n",
+			want:    []string{"warn inventory.groups [ggg"},
 		},
 		"a custom group with a longer name is ignored": {
-			base: singleServerInventory, release: "26.3", extra: "[" + strings.Repeat("g", 65) + "]\nsrv2.example.com\n",
+			base:    singleServerInventory,
+			release: "26.3",
+			extra:   "[" + strings.Repeat("g", 65) + "]\nsrv2.example.com\n",
 		},
 	})
 }
 
 func TestSizeRules(t *testing.T) {
 	syslogOnSrv1 := []string{"[syslogServer]", "[syslogServer]\nsrv1.example.com"}
-	connectorOn := func(host string) []string { return []string{"[dbsConnectorServers]", "[dbsConnectorServers]\n" + host} }
+	connectorOn := func(host string) []string {
+		return []string{"[dbsConnectorServers]", "[dbsConnectorServers]\n" + host}
+	}
 
 	runRuleCases(t, map[string]ruleCase{
 		"before 26.6 a single server may be the syslog server": {
@@ -121,8 +139,9 @@ func TestSizeRules(t *testing.T) {
 			base: singleServerInventory, phase: checks.Health, replace: syslogOnSrv1,
 		},
 		"a single server that is listed in two spellings is reported once as a syslog server": {
-			base: singleServerInventory, replace: []string{"[syslogServer]", "[syslogServer]\nsrv1.example.com\nSRV1.example.com"},
-			want: []string{"fail inventory.sizes [syslogServer]", "fail inventory.hosts SRV1.example.com"},
+			base:    singleServerInventory,
+			replace: []string{"[syslogServer]", "[syslogServer]\nsrv1.example.com\nSRV1.example.com"},
+			want:    []string{"fail inventory.sizes [syslogServer]", "fail inventory.hosts SRV1.example.com"},
 		},
 		"before 24.12 connectors are allowed only on a single server": {
 			base: singleServerInventory, release: "24.9", replace: connectorOn("srv2.example.com"),
@@ -163,14 +182,18 @@ func TestHostRules(t *testing.T) {
 			want: []string{"fail inventory.hosts dmz-1: dmz-1 is a short name"},
 		},
 		"a host that is listed three times is reported once": {
-			base: singleServerInventory, replace: []string{"[mtaServers]\n", "[mtaServers]\nsrv1.example.com\nsrv1.example.com\n"},
-			want: []string{"warn inventory.hosts srv1.example.com in [mtaServers]"},
+			base:    singleServerInventory,
+			replace: []string{"[mtaServers]\n", "[mtaServers]\nsrv1.example.com\nsrv1.example.com\n"},
+			want:    []string{"warn inventory.hosts srv1.example.com in [mtaServers]"},
 		},
 	})
 }
 
 func TestBrokerRules(t *testing.T) {
-	const zooKeepers = "[zookeeper_servers]\nsrv1.example.com zookeeper_id=1\nsrv2.example.com zookeeper_id=2\nsrv3.example.com zookeeper_id=3\n"
+	const zooKeepers = "[zookeeper_servers]\n" +
+		"srv1.example.com zookeeper_id=1\n" +
+		"srv2.example.com zookeeper_id=2\n" +
+		"srv3.example.com zookeeper_id=3\n"
 
 	runRuleCases(t, map[string]ruleCase{
 		"with ZooKeeper the broker IDs may be in any order": {
@@ -179,7 +202,9 @@ func TestBrokerRules(t *testing.T) {
 		},
 		"a broker ID that overflows is not a number": {
 			base: redundantInventory, replace: []string{"broker_id=1", "broker_id=99999999999999999999"},
-			want: []string{`fail inventory.brokers [kafka]: broker_id of srv1.example.com is "99999999999999999999", not`},
+			want: []string{
+				`fail inventory.brokers [kafka]: broker_id of srv1.example.com is "99999999999999999999", not`,
+			},
 		},
 	})
 }
@@ -194,6 +219,7 @@ func TestValueRules(t *testing.T) {
 	withAddress := func(address, want string) ruleCase {
 		return ruleCase{base: singleServerInventory, replace: []string{"8.9.10.11", address}, want: []string{want}}
 	}
+
 	withVars := func(vars string, want ...string) ruleCase {
 		return ruleCase{base: singleServerInventory, extra: "\n[proxyServers:vars]\n" + vars + "\n", want: want}
 	}
@@ -204,12 +230,15 @@ func TestValueRules(t *testing.T) {
 		"a public address that is multicast":   withAddress("224.0.0.1", "fail inventory.values"),
 		"a public address that is link-local":  withAddress("169.254.0.1", "fail inventory.values"),
 
-		"a webmail name that is a URL":        withVars("webmailHostname=https://mail.example.com", "fail inventory.values"),
+		"a webmail name that is a URL": withVars("webmailHostname=https://mail.example.com",
+			"fail inventory.values"),
 		"a webmail name with capital letters": withVars("webmailHostname=Mail.example.com", "fail inventory.values"),
 		"an invisible character in a name":    withVars("webmail\u200bHostname=mail.example.com", "warn inventory.values"),
 
 		"a webmail name before 26.3": {
-			base: singleServerInventory, release: "25.12", extra: "\n[proxyServers:vars]\nwebmailHostname=mail.example.com\n",
+			base:    singleServerInventory,
+			release: "25.12",
+			extra:   "\n[proxyServers:vars]\nwebmailHostname=mail.example.com\n",
 		},
 		"an upgrade to 26.6 needs the public address": {
 			base: singleServerInventory, phase: checks.Health, release: "26.3", upgrade: "26.6",
@@ -221,8 +250,8 @@ func TestValueRules(t *testing.T) {
 
 func runRuleCases(t *testing.T, cases map[string]ruleCase) {
 	t.Helper()
-	for name, c := range cases {
-		t.Run(name, func(t *testing.T) { requireProblems(t, c.scope(t), c.want...) })
+	for name, test := range cases {
+		t.Run(name, func(t *testing.T) { requireProblems(t, test.scope(t), test.want...) })
 	}
 }
 
@@ -245,6 +274,7 @@ func TestCommentsBelongToValuesOnlyInVarsSections(t *testing.T) {
 	t.Run("a second file may be in INI format although the first is YAML", func(t *testing.T) {
 		scope := ruleCase{base: redundantInventory}.scope(t)
 		scope.Topology.Inventory.YAML = true
+
 		findGroup(scope, "proxyServers").Vars = []platform.InventoryVar{
 			{Key: "webmailHostname", Value: "mail.example.com # ours", File: "extra.ini", Line: 2},
 		}
@@ -270,20 +300,23 @@ func TestByteOrderMarkIsHarmlessInYAML(t *testing.T) {
 }
 
 func TestMisspelledGroupIsRenamedOnlyIfThatIsSafe(t *testing.T) {
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		group      string
 		yaml, want bool
 	}{
 		"INI":             {group: "mtaServer", want: true},
 		"YAML":            {group: "mtaServer", yaml: true},
 		"quote in a name": {group: "mtaServer'"},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			scope := ruleCase{base: singleServerInventory}.scope(t)
 			scope.Topology.Inventory.YAML = test.yaml
 			findGroup(scope, "mtaServers").Name = test.group
 
-			problems := requireProblems(t, scope, "fail inventory.groups [mtaServers]", "fail inventory.sizes [mtaServers]")
+			problems := requireProblems(t, scope, "fail inventory.groups [mtaServers]",
+				"fail inventory.sizes [mtaServers]")
 			require.Equal(t, test.want, strings.Contains(problems[0].Remedy.String(), "sed -i"))
 		})
 	}

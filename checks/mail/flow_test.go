@@ -46,6 +46,7 @@ func (s *fakeIMAPServer) remainingMessages() []string {
 	for _, folder := range arrivalFolders {
 		remaining = append(remaining, xslices.Filter(s.messages[folder], func(m string) bool { return m != "" })...)
 	}
+
 	return remaining
 }
 
@@ -54,12 +55,13 @@ func (s *fakeIMAPServer) serve(c net.Conn, config *tls.Config) {
 	fmt.Fprint(conn, "* OK IMAP4 ready\r\n")
 
 	folder := ""
-	for in := bufio.NewScanner(conn); in.Scan(); {
-		tag, line, _ := strings.Cut(in.Text(), " ")
+	for scanner := bufio.NewScanner(conn); scanner.Scan(); {
+		tag, line, _ := strings.Cut(scanner.Text(), " ")
 		s.mu.Lock()
-		end := "OK done"
+		status := "OK done"
 		fields := strings.Fields(line)
 		verb := fields[0]
+
 		if verb == "UID" {
 			verb = fields[1]
 		}
@@ -67,32 +69,37 @@ func (s *fakeIMAPServer) serve(c net.Conn, config *tls.Config) {
 		messages := s.messages[folder]
 		switch {
 		case verb == s.refuse:
-			end = "NO not here"
+			status = "NO not here"
 		case verb == "LOGIN":
 			s.logins = append(s.logins, line)
 		case verb == "SELECT" && s.messages[fields[1]] == nil:
-			end = "NO there is no such folder"
+			status = "NO there is no such folder"
+
 		case verb == "SELECT":
 			folder = fields[1]
 			fmt.Fprintf(conn, "* OK [UIDNEXT %d] predicted\r\n", len(s.messages[folder]))
+
 		case verb == "SEARCH":
 			fmt.Fprint(conn, "* SEARCH")
-			for i, m := range messages {
-				if strings.Contains(m, "Subject: "+testMessageSubject) && strings.Contains(m, "old") {
+			for i, message := range messages {
+				if strings.Contains(message, "Subject: "+testMessageSubject) && strings.Contains(message, "old") {
 					fmt.Fprintf(conn, " %d", i)
 				}
 			}
 			fmt.Fprint(conn, "\r\n")
+
 		case verb == "FETCH":
 			var from int
 			fmt.Sscanf(fields[2], "%d", &from)
-			for i, m := range messages {
-				id := m[strings.Index(m, "Message-ID:")+1:]
+			for i, message := range messages {
+				id := message[strings.Index(message, "Message-ID:")+1:]
 				id, _, _ = strings.Cut("M"+id, "\r\n")
-				if m != "" && (i == from || i > from && strings.HasSuffix(fields[2], ":*")) {
-					fmt.Fprintf(conn, "* 1 FETCH (UID %d BODY[HEADER.FIELDS (MESSAGE-ID)] {%d}\r\n%s\r\n\r\n)\r\n", i, len(id)+4, id)
+				if message != "" && (i == from || i > from && strings.HasSuffix(fields[2], ":*")) {
+					fmt.Fprintf(conn, "* 1 FETCH (UID %d BODY[HEADER.FIELDS (MESSAGE-ID)] {%d}\r\n%s\r\n\r\n)\r\n", i,
+						len(id)+4, id)
 				}
 			}
+
 		case verb == "STORE":
 			s.marked = fields[2]
 		case verb == "EXPUNGE" && fields[2] == s.marked:
@@ -101,7 +108,7 @@ func (s *fakeIMAPServer) serve(c net.Conn, config *tls.Config) {
 			messages[uid] = ""
 		}
 		s.mu.Unlock()
-		fmt.Fprintf(conn, "%s %s\r\n", tag, end)
+		fmt.Fprintf(conn, "%s %s\r\n", tag, status)
 	}
 }
 
@@ -113,108 +120,147 @@ type mailSystem struct {
 }
 
 // startMailSystem starts the MTA and the IMAP server. The test decides through mta.Take how mail is delivered.
-func startMailSystem(t *testing.T, mta fakemail.Server, s *fakeIMAPServer) mailSystem {
+func startMailSystem(t *testing.T, mta fakemail.Server, mailbox *fakeIMAPServer) mailSystem {
 	t.Helper()
-	certified := httptest.NewTLSServer(nil) // The certificate of httptest is valid for example.com.
-	config := certified.TLS.Clone()
-	config.NextProtos = nil
-	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certified.Certificate().Raw})
-	certified.Close()
 
-	imap := checkstest.Serve(t, func(c net.Conn) { s.serve(c, config) })
+	tlsServer := httptest.NewTLSServer(nil) // The certificate of httptest is valid for example.com.
+	config := tlsServer.TLS.Clone()
+	config.NextProtos = nil
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: tlsServer.Certificate().Raw})
+	tlsServer.Close()
+
+	imap := checkstest.Serve(t, func(c net.Conn) { mailbox.serve(c, config) })
 	smtp := checkstest.Serve(t, mta.ServeConn)
 
-	return mailSystem{s, checks.Host{
-		Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": string(ca)}),
-		Machine: checkstest.FakeMachine{Name: "mta1.example.com"},
-		Secret:  func(platform.SecretRef) (string, error) { return `a "secret"\`, nil },
-		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-			if address == "example.com:993" {
-				address = imap
-			}
-			return (&net.Dialer{}).DialContext(ctx, network, address)
-		}},
-	}, checks.Target[mailAccount]{Name: "mta1.example.com", Address: smtp, Ask: mailAccount{
-		Server: "example.com", User: "test@example.com", Password: platform.SecretRef{Env: "MAILBOX"},
-	}}}
+	return mailSystem{
+		imap: mailbox,
+		host: checks.Host{
+			Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": string(ca)}),
+			Machine: checkstest.FakeMachine{Name: "mta1.example.com"},
+			Secret:  func(platform.SecretRef) (string, error) { return `a "secret"\`, nil },
+			Network: checkstest.FakeNetwork{
+				DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+					if address == "example.com:993" {
+						address = imap
+					}
+					return (&net.Dialer{}).DialContext(ctx, network, address)
+				},
+			},
+		},
+		target: checks.Target[mailAccount]{
+			Name:    "mta1.example.com",
+			Address: smtp,
+			Ask: mailAccount{
+				Server:   "example.com",
+				User:     "test@example.com",
+				Password: platform.SecretRef{Env: "MAILBOX"},
+			},
+		},
+	}
 }
 
 const (
-	foreignMessage   = "Subject: hello\r\nMessage-ID: <1@example.org>\r\n"
-	lookalikeMessage = "Subject: " + testMessageSubject + "\r\nMessage-ID: <2@example.org>\r\nold\r\n" // lookalikeMessage has the test subject, but a foreign Message-ID.
+	foreignMessage = "Subject: hello\r\nMessage-ID: <1@example.org>\r\n"
+	// lookalikeMessage has the test subject, but a foreign Message-ID.
+	lookalikeMessage = "Subject: " + testMessageSubject + "\r\nMessage-ID: <2@example.org>\r\nold\r\n"
 	staleTestMessage = "Subject: " + testMessageSubject + "\r\nMessage-ID: <carbonio-check-x@example.com>\r\nold\r\n"
 )
 
 func TestFlow(t *testing.T) {
-	for folder := range map[string]bool{"INBOX": true, "Junk": true} {
-		s := &fakeIMAPServer{messages: map[string][]string{"INBOX": {"", foreignMessage, lookalikeMessage, staleTestMessage}, "Junk": {foreignMessage}}}
-		o := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) { s.deliver(folder, m) }}, s)
-		got, err := observeFlow(t.Context(), o.host, o.target)
+	for _, folder := range []string{"INBOX", "Junk"} {
+		mailbox := &fakeIMAPServer{
+			messages: map[string][]string{
+				"INBOX": {"", foreignMessage, lookalikeMessage, staleTestMessage},
+				"Junk":  {foreignMessage},
+			},
+		}
+
+		system := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) { mailbox.deliver(folder, m) }},
+			mailbox)
+		got, err := observeFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Equal(t, peer.Open, got.State)
 		require.Equal(t, folder, got.Folder)
 		require.Positive(t, got.ArrivedAfter)
 		require.Zero(t, got.CleanupErr)
-		require.Equal(t, []string{foreignMessage, lookalikeMessage, foreignMessage}, s.remainingMessages(), "what is ours is gone, and nothing else")
-		require.Equal(t, `LOGIN "test@example.com" "a \"secret\"\\"`, s.logins[0])
+		require.Equal(t, []string{foreignMessage, lookalikeMessage, foreignMessage}, mailbox.remainingMessages(),
+			"only the test messages may be deleted")
+		require.Equal(t, `LOGIN "test@example.com" "a \"secret\"\\"`, mailbox.logins[0])
 	}
 }
 
 // A message that is in transit when the user interrupts the run is still awaited and removed.
 func TestFlowInterrupted(t *testing.T) {
-	s := &fakeIMAPServer{messages: map[string][]string{"INBOX": {foreignMessage}}}
+	mailbox := &fakeIMAPServer{messages: map[string][]string{"INBOX": {foreignMessage}}}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
+
 	var late sync.WaitGroup
-	o := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) {
-		late.Go(func() {
-			interrupt()
-			<-ctx.Done()
-			s.deliver("INBOX", m)
-		})
-	}}, s)
-	_, err := observeFlow(ctx, o.host, o.target)
+
+	system := startMailSystem(t, fakemail.Server{
+		Port: 25,
+		Take: func(m string) {
+			late.Go(func() {
+				interrupt()
+				<-ctx.Done()
+				mailbox.deliver("INBOX", m)
+			})
+		},
+	}, mailbox)
+
+	_, err := observeFlow(ctx, system.host, system.target)
 	require.ErrorIs(t, err, context.Canceled)
+
 	late.Wait()
-	require.Equal(t, []string{foreignMessage}, s.remainingMessages())
+	require.Equal(t, []string{foreignMessage}, mailbox.remainingMessages())
 }
 
 func TestFlowFails(t *testing.T) {
-	sent := func(string) { t.Error("a message was sent that nobody could remove") }
+	failIfSent := func(string) { t.Error("a message was sent although it could not be removed afterwards") }
+
 	t.Run("refused by the MTA", func(t *testing.T) {
-		o := startMailSystem(t, fakemail.Server{Port: 25, Refuses: "550 5.1.1 unknown"}, &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
-		got, err := observeFlow(t.Context(), o.host, o.target)
+		system := startMailSystem(t, fakemail.Server{Port: 25, Refuses: "550 5.1.1 unknown"},
+			&fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
+		got, err := observeFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Equal(t, "550 5.1.1 unknown", got.Refusal)
 		require.Empty(t, got.ID)
 	})
+
 	t.Run("a wrong password", func(t *testing.T) {
-		o := startMailSystem(t, fakemail.Server{Port: 25, Take: sent}, &fakeIMAPServer{refuse: "LOGIN"})
-		got, err := observeFlow(t.Context(), o.host, o.target)
+		system := startMailSystem(t, fakemail.Server{Port: 25, Take: failIfSent}, &fakeIMAPServer{refuse: "LOGIN"})
+		got, err := observeFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Contains(t, got.OpenErr.Words, "not here")
 	})
-	t.Run("another certificate", func(t *testing.T) {
-		s := &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}}
-		o := startMailSystem(t, fakemail.Server{Port: 25, Take: sent}, s)
-		o.host.Files = checkstest.FakeFiles(nil)
-		got, err := observeFlow(t.Context(), o.host, o.target)
+
+	t.Run("an untrusted certificate", func(t *testing.T) {
+		mailbox := &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}}
+		system := startMailSystem(t, fakemail.Server{Port: 25, Take: failIfSent}, mailbox)
+		system.host.Files = checkstest.FakeFiles(nil)
+
+		got, err := observeFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Contains(t, got.OpenErr.Words, "the certificate of example.com is not trusted")
-		require.Empty(t, s.logins, "the password went to a stranger")
+		require.Empty(t, mailbox.logins, "the password must not be sent to an untrusted server")
 	})
+
 	t.Run("cannot be removed", func(t *testing.T) {
-		s := &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}, refuse: "EXPUNGE"}
-		o := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) { s.deliver("INBOX", m) }}, s)
-		got, err := observeFlow(t.Context(), o.host, o.target)
+		mailbox := &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}, refuse: "EXPUNGE"}
+		system := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) { mailbox.deliver("INBOX", m) }},
+			mailbox)
+
+		got, err := observeFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Positive(t, got.ArrivedAfter)
 		require.Contains(t, got.CleanupErr.Words, "not here")
 	})
-	t.Run("nobody listens", func(t *testing.T) {
-		o := startMailSystem(t, fakemail.Server{Port: 25}, &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
-		o.target.Address = closedAddress(t)
-		got, err := observeFlow(t.Context(), o.host, o.target)
+
+	t.Run("nothing listens", func(t *testing.T) {
+		system := startMailSystem(t, fakemail.Server{Port: 25},
+			&fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
+		system.target.Address = closedAddress(t)
+		got, err := observeFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Equal(t, peer.Refused, got.State)
 	})
@@ -222,7 +268,8 @@ func TestFlowFails(t *testing.T) {
 
 func TestMailAccountValidation(t *testing.T) {
 	secret := platform.SecretRef{Env: "MAILBOX"}
-	for a, good := range map[mailAccount]bool{
+
+	tests := map[mailAccount]bool{
 		{}: true,
 		{Server: "mail.example.com", User: "a@example.com", Password: secret}:      true,
 		{Server: "mail.example.com:7993", User: "a@example.com", Password: secret}: true,
@@ -230,9 +277,12 @@ func TestMailAccountValidation(t *testing.T) {
 		{Server: "mail.example.com", User: "a@example.com> b@c", Password: secret}: false,
 		{User: "a@example.com", Password: secret}:                                  false,
 		{Server: "mail.example.com", User: "a@example.com"}:                        false,
-	} {
-		require.Equal(t, good, a.validate() == nil, "%+v", a)
 	}
+
+	for account, wantValid := range tests {
+		require.Equal(t, wantValid, account.validate() == nil, "%+v", account)
+	}
+
 	require.Equal(t, "mail.example.com:993", mailAccount{Server: "mail.example.com"}.serverAddress())
 	require.Equal(t, "mail.example.com:7993", mailAccount{Server: "mail.example.com:7993"}.serverAddress())
 	require.Equal(t, "mail.example.com", mailAccount{Server: "mail.example.com:7993"}.serverName())

@@ -36,67 +36,101 @@ func TestTargets(t *testing.T) {
 		checkstest.Node("mta2.example.com", "", platform.ComponentMTA),
 		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore),
 	}
-	for node, want := range map[string]string{
-		"mta1.example.com":  "queue mta1.example.com, postfix mta1.example.com, clamd mta1.example.com 127.0.0.1:3310, relay mta2.example.com",
+
+	tests := map[string]string{
+		"mta1.example.com": "queue mta1.example.com, postfix mta1.example.com, " +
+			"clamd mta1.example.com 127.0.0.1:3310, relay mta2.example.com",
 		"mbox1.example.com": "relay mta1.example.com 10.0.0.21:25, relay mta2.example.com",
-	} {
+	}
+
+	for node, want := range tests {
 		scope := checkstest.Scope(nodes...)
 		scope.Vantages[0].Node = node
+
 		var got []string
 		for _, probe := range []checks.AnyProbe{queueProbe, mynetworksProbe, antivirusProbe, relayProbe} {
 			plan, err := probe.Plan(scope, checks.Host{})
 			require.NoError(t, err)
-			for _, p := range plan {
-				got = append(got, strings.TrimSpace(p.Kind+" "+p.Target.Name+" "+p.Target.Address))
+			for _, planned := range plan {
+				got = append(got, strings.TrimSpace(planned.Kind+" "+planned.Target.Name+" "+planned.Target.Address))
 			}
 		}
+
 		require.Equal(t, want, strings.Join(got, ", "))
 	}
 }
 
 // postqueueLine returns the line that "postqueue -j" of Postfix 3.7 prints for a message.
 func postqueueLine(queue string, arrival int, reason string) string {
-	return fmt.Sprintf(`{"queue_name": %q, "queue_id": "87697A4229F", "arrival_time": %d, "message_size": 296, "forced_expire": false, "sender": "ann@example.com", `+
-		`"recipients": [{"address": "bob@example.org", "delay_reason": %q}, {"address": "eve@example.org"}]}`+"\n", queue, arrival, reason)
+	return fmt.Sprintf(`{"queue_name": %q, "queue_id": "87697A4229F", "arrival_time": %d, "message_size": 296, `+
+		`"forced_expire": false, "sender": "ann@example.com", `+
+		`"recipients": [{"address": "bob@example.org", "delay_reason": %q}, {"address": "eve@example.org"}]}`+"\n",
+		queue, arrival, reason)
 }
 
 func TestObserveQueue(t *testing.T) {
 	greylisted := func(address string) string {
-		return "host mx.example.org[203.0.113.9] said: 450 4.2.0 <" + address + ">: Greylisted (in reply to RCPT TO command)"
-	}
-	full := errors.New("output larger than 67108864 bytes")
-	at := func(unix int64) time.Time { return time.Unix(unix, 0).UTC() }
-	three := postqueueLine(deferredQueue, 1000, greylisted("bob@example.org")) + postqueueLine(deferredQueue, 900, "delivery temporarily suspended: "+greylisted("eve@example.org")) + postqueueLine(deferredQueue, 950, "") + postqueueLine("active", 990, "")
-	counted := queueData{
-		Queues:  map[string]messageTally{deferredQueue: {3, at(900)}, "active": {1, at(990)}},
-		Reasons: []deferralReason{{greylisted("…"), 2, at(900)}},
+		return "host mx.example.org[203.0.113.9] said: 450 4.2.0 <" + address +
+			">: Greylisted (in reply to RCPT TO command)"
 	}
 
-	for name, c := range map[string]struct {
-		text  string
-		err   error
-		want  queueData
-		error string
+	tooLarge := errors.New("output larger than 67108864 bytes")
+	unixTime := func(unix int64) time.Time { return time.Unix(unix, 0).UTC() }
+
+	listing := postqueueLine(deferredQueue, 1000, greylisted("bob@example.org")) +
+		postqueueLine(deferredQueue, 900, "delivery temporarily suspended: "+greylisted("eve@example.org")) +
+		postqueueLine(deferredQueue, 950, "") + postqueueLine("active", 990, "")
+
+	counted := queueData{
+		Queues:  map[string]messageTally{deferredQueue: {3, unixTime(900)}, "active": {1, unixTime(990)}},
+		Reasons: []deferralReason{{greylisted("…"), 2, unixTime(900)}},
+	}
+
+	tests := map[string]struct {
+		text    string
+		err     error
+		want    queueData
+		wantErr string
 	}{
-		"an empty queue":     {"", nil, queueData{Queues: map[string]messageTally{}}, ""},
-		"counted":            {three, nil, counted, ""},
-		"more than is read":  {three + postqueueLine(deferredQueue, 1, "")[:50], full, counted, "larger than"},
-		"no JSON":            {three + "Mail queue is empty\n", nil, counted, "Mail queue is empty"},
-		"JSON of another":    {"{}\n", nil, queueData{Queues: map[string]messageTally{}}, "cannot be read: {}"},
-		"the system is down": {"", &checks.ExitError{Name: postqueuePath, Code: 69, Stderr: "mail system is down"}, queueData{}, "mail system is down"},
-	} {
-		host := checks.Host{Files: checkstest.FakeFiles(nil), Zextras: func(_ context.Context, name string, args ...string) (string, error) {
-			require.Equal(t, "/opt/zextras/common/sbin/postqueue -j", strings.Join(append([]string{name}, args...), " "))
-			return c.text, c.err
-		}}
+		"an empty queue": {want: queueData{Queues: map[string]messageTally{}}},
+		"counted":        {text: listing, want: counted},
+		"truncated output": {
+			text:    listing + postqueueLine(deferredQueue, 1, "")[:50],
+			err:     tooLarge,
+			want:    counted,
+			wantErr: "larger than",
+		},
+		"no JSON": {text: listing + "Mail queue is empty\n", want: counted, wantErr: "Mail queue is empty"},
+		"unrelated JSON": {
+			text:    "{}\n",
+			want:    queueData{Queues: map[string]messageTally{}},
+			wantErr: "cannot be read: {}",
+		},
+		"the system is down": {
+			err:     &checks.ExitError{Name: postqueuePath, Code: 69, Stderr: "mail system is down"},
+			want:    queueData{},
+			wantErr: "mail system is down",
+		},
+	}
+
+	for name, test := range tests {
+		host := checks.Host{
+			Files: checkstest.FakeFiles(nil),
+			Zextras: func(_ context.Context, name string, args ...string) (string, error) {
+				require.Equal(t, "/opt/zextras/common/sbin/postqueue -j",
+					strings.Join(append([]string{name}, args...), " "))
+				return test.text, test.err
+			},
+		}
 
 		got, err := observeQueue(t.Context(), host, checks.Target[checks.NoParams]{})
-		if c.error == "" {
+		if test.wantErr == "" {
 			require.NoError(t, err, name)
 		} else {
-			require.ErrorContains(t, err, c.error, name)
+			require.ErrorContains(t, err, test.wantErr, name)
 		}
-		require.Equal(t, c.want, got, name)
+
+		require.Equal(t, test.want, got, name)
 	}
 }
 
@@ -109,15 +143,20 @@ func TestSlowReasonsAreBounded(t *testing.T) {
 			text.WriteString(postqueueLine(deferredQueue, 1000, "mail transport unavailable"))
 		}
 	}
+
 	data, err := parseQueueListing(text.String())
 	require.NoError(t, err)
 	require.Equal(t, 6*maxTrackedReasons, data.Queues[deferredQueue].Messages)
-	require.Equal(t, deferralReason{"mail transport unavailable", 2 * maxTrackedReasons, time.Unix(1000, 0).UTC()}, data.Reasons[0])
+	require.Equal(t, deferralReason{"mail transport unavailable", 2 * maxTrackedReasons, time.Unix(1000, 0).UTC()},
+		data.Reasons[0])
 }
 
 // BenchmarkCountQueue parses a full queue of a large platform.
 func BenchmarkCountQueue(b *testing.B) {
-	text := strings.Repeat(postqueueLine(deferredQueue, 1000, "connect to mbox1.example.com[10.0.0.11]:7025: Connection refused"), 200_000)
+	text := strings.Repeat(
+		postqueueLine(deferredQueue, 1000, "connect to mbox1.example.com[10.0.0.11]:7025: Connection refused"), 200_000,
+	)
+
 	b.ReportAllocs()
 	for b.Loop() {
 		data, err := parseQueueListing(text)
@@ -133,15 +172,18 @@ func (deniedFS) Open(name string) (fs.File, error) {
 }
 
 func TestCountCorrupt(t *testing.T) {
-	folder := "opt/zextras/data/postfix/spool/corrupt"
-	for want, files := range map[string]fs.FS{
-		"0 error":  checkstest.FakeFiles(map[string]string{folder: "a file"}),
+	dir := "opt/zextras/data/postfix/spool/corrupt"
+
+	tests := map[string]fs.FS{
+		"0 error":  checkstest.FakeFiles(map[string]string{dir: "a file"}),
 		"0 denied": deniedFS{},
 		"0 ":       checkstest.FakeFiles(nil),
-		"2 ":       checkstest.FakeFiles(map[string]string{folder + "/87697A4229F": "", folder + "/7CC7DA4229D": ""}),
-	} {
-		n, readErr := countCorruptMessages(checks.Host{Files: files})
-		require.Equal(t, want, fmt.Sprintf("%d %s", n, readErr.Code))
+		"2 ":       checkstest.FakeFiles(map[string]string{dir + "/87697A4229F": "", dir + "/7CC7DA4229D": ""}),
+	}
+
+	for want, files := range tests {
+		count, readErr := countCorruptMessages(checks.Host{Files: files})
+		require.Equal(t, want, fmt.Sprintf("%d %s", count, readErr.Code))
 	}
 }
 
@@ -149,9 +191,11 @@ func TestObserveConfiguration(t *testing.T) {
 	host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{
 		"/opt/zextras/common/sbin/postconf -x mynetworks": "mynetworks = 127.0.0.0/8, [::1]/128 10.0.0.0/24\n",
 	})}
+
 	got, err := observeMynetworks(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"127.0.0.0/8", "[::1]/128", "10.0.0.0/24"}, got.Networks)
+
 	host.Zextras = checkstest.FakeCommands(map[string]string{"/opt/zextras/common/sbin/postconf -x mynetworks": "?"})
 	_, err = observeMynetworks(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.Error(t, err)
@@ -159,25 +203,63 @@ func TestObserveConfiguration(t *testing.T) {
 
 func TestObserveRelay(t *testing.T) {
 	const denied = "454 4.7.1 <postmaster@example.net>: Relay access denied"
-	self := netip.MustParseAddr("127.0.0.1")
-	sent := func(string) { t.Error("a message was sent") }
+	loopback := netip.MustParseAddr("127.0.0.1")
+	failIfSent := func(string) { t.Error("a message was sent") }
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		server func(net.Conn)
 		want   relayAttempt
 	}{
-		"refuses":       {fakemail.Server{Port: 25, Refuses: denied, Take: sent}.ServeConn, relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: self, Refusal: denied}},
-		"relays":        {fakemail.Server{Port: 25, Take: sent}.ServeConn, relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: self, Accepted: true}},
-		"is no MTA":     {replyAndClose("HTTP/1.1 400 Bad Request\r\n"), relayAttempt{Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, Source: self}},
-		"never ends":    {replyAndClose(strings.Repeat("220-and\r\n", maxSMTPReplyBytes/8)), relayAttempt{Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, Source: self}},
-		"hangs up":      {replyAndClose(""), relayAttempt{Contact: peer.Contact{State: peer.HungUp}, Source: self}},
-		"is overloaded": {replyAndClose("421 4.3.2 All server ports are busy\r\n"), relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: self, Refusal: "421 4.3.2 All server ports are busy"}},
-	} {
-
-		got, err := observeRelay(t.Context(), checks.Host{Machine: checkstest.FakeMachine{Name: "mbox1.example.com"}, Network: checkstest.FakeNetwork{}}, checks.Target[checks.NoParams]{Address: checkstest.Serve(t, c.server)})
-		require.NoError(t, err, name)
-		require.Equal(t, c.want, got, name)
+		"refuses": {
+			server: fakemail.Server{Port: 25, Refuses: denied, Take: failIfSent}.ServeConn,
+			want:   relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: loopback, Refusal: denied},
+		},
+		"relays": {
+			server: fakemail.Server{Port: 25, Take: failIfSent}.ServeConn,
+			want:   relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: loopback, Accepted: true},
+		},
+		"is not an MTA": {
+			server: replyAndClose("HTTP/1.1 400 Bad Request\r\n"),
+			want: relayAttempt{
+				Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"},
+				Source:  loopback,
+			},
+		},
+		"never ends": {
+			server: replyAndClose(strings.Repeat("220-and\r\n", maxSMTPReplyBytes/8)),
+			want: relayAttempt{
+				Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"},
+				Source:  loopback,
+			},
+		},
+		"hangs up": {
+			server: replyAndClose(""),
+			want:   relayAttempt{Contact: peer.Contact{State: peer.HungUp}, Source: loopback},
+		},
+		"is overloaded": {
+			server: replyAndClose("421 4.3.2 All server ports are busy\r\n"),
+			want: relayAttempt{
+				Contact: peer.Contact{State: peer.Open},
+				Source:  loopback,
+				Refusal: "421 4.3.2 All server ports are busy",
+			},
+		},
 	}
+
+	for name, test := range tests {
+
+		host := checks.Host{
+			Machine: checkstest.FakeMachine{Name: "mbox1.example.com"},
+			Network: checkstest.FakeNetwork{},
+		}
+
+		target := checks.Target[checks.NoParams]{Address: checkstest.Serve(t, test.server)}
+
+		got, err := observeRelay(t.Context(), host, target)
+		require.NoError(t, err, name)
+		require.Equal(t, test.want, got, name)
+	}
+
 	_, err := observeRelay(t.Context(), checks.Host{}, checks.Target[checks.NoParams]{})
 	require.ErrorIs(t, err, checks.ErrNoAddress)
 }
@@ -190,57 +272,91 @@ func replyAndClose(reply string) func(net.Conn) {
 // closedAddress returns a loopback address on which nothing listens.
 func closedAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	require.NoError(t, l.Close())
-	return l.Addr().String()
+	require.NoError(t, listener.Close())
+	return listener.Addr().String()
 }
 
 func TestObserveScanner(t *testing.T) {
 	listening := checkstest.Serve(t, fakemail.ClamdHandler("ClamAV 1.4.3/27434/Mon Oct 21 08:55:12 2024"))
 	web := checkstest.Serve(t, replyAndClose("HTTP/1.1 400 Bad Request\r\n"))
-	away := closedAddress(t)
+	closed := closedAddress(t)
+
 	services := func(name string) map[string]string {
-		return map[string]string{"carbonio prov -l gs mta1.example.com zimbraServiceEnabled": carbonio.Output("prov/mesh-agent", "svc1", "mta1", "stats", name)}
+		return map[string]string{
+			"carbonio prov -l gs mta1.example.com zimbraServiceEnabled": carbonio.Output("prov/mesh-agent", "svc1",
+				"mta1", "stats", name),
+		}
 	}
 
-	for name, c := range map[string]struct {
-		at       string
+	tests := map[string]struct {
+		address  string
 		programs []checks.Process
 		commands map[string]string
 		want     string
 	}{
-		"responds":        {at: listening, want: "open ClamAV 1.4.3 2024-10-21 running:false disabled:false unasked:"},
-		"another program": {at: web, want: "stranger  0001-01-01 running:false disabled:false unasked:"},
-		"starts":          {at: away, programs: []checks.Process{{Name: "clamd"}}, want: "refused  0001-01-01 running:true disabled:false unasked:"},
-		"is down":         {at: away, commands: services("antivirus"), want: "refused  0001-01-01 running:false disabled:false unasked:"},
-		"is disabled":     {at: away, commands: services("mta"), want: "refused  0001-01-01 running:false disabled:true unasked:"},
-		"nobody says":     {at: away, want: "refused  0001-01-01 running:false disabled:false unasked:error"},
-	} {
+		"responds": {
+			address: listening,
+			want:    "open ClamAV 1.4.3 2024-10-21 running:false disabled:false unasked:",
+		},
+		"another program": {address: web, want: "stranger  0001-01-01 running:false disabled:false unasked:"},
+		"starts": {
+			address:  closed,
+			programs: []checks.Process{{Name: "clamd"}},
+			want:     "refused  0001-01-01 running:true disabled:false unasked:",
+		},
+		"is down": {
+			address:  closed,
+			commands: services("antivirus"),
+			want:     "refused  0001-01-01 running:false disabled:false unasked:",
+		},
+		"is disabled": {
+			address:  closed,
+			commands: services("mta"),
+			want:     "refused  0001-01-01 running:false disabled:true unasked:",
+		},
+		"LDAP cannot be queried": {
+			address: closed,
+			want:    "refused  0001-01-01 running:false disabled:false unasked:error",
+		},
+	}
+
+	for name, test := range tests {
 		host := checks.Host{
-			Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname", "mta1.example.com")}),
-			Machine: checkstest.FakeMachine{Programs: c.programs}, Network: checkstest.FakeNetwork{}, Zextras: checkstest.FakeCommands(c.commands),
+			Files: checkstest.FakeFiles(map[string]string{
+				"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname",
+					"mta1.example.com"),
+			}),
+			Machine: checkstest.FakeMachine{Programs: test.programs},
+			Network: checkstest.FakeNetwork{},
+			Zextras: checkstest.FakeCommands(test.commands),
 		}
 
-		got, err := observeAntivirus(t.Context(), host, checks.Target[checks.NoParams]{Address: c.at})
+		got, err := observeAntivirus(t.Context(), host, checks.Target[checks.NoParams]{Address: test.address})
 		require.NoError(t, err, name)
+
 		if !got.Signatures.IsZero() {
 			got.Signatures = got.Signatures.Local()
 		}
-		require.Equal(t, c.want, fmt.Sprintf("%s %s %s running:%v disabled:%v unasked:%s",
-			got.State, got.Version, got.Signatures.Format(time.DateOnly), got.Running, got.Disabled, got.EnabledErr.Code), name)
+
+		require.Equal(t, test.want, fmt.Sprintf("%s %s %s running:%v disabled:%v unasked:%s",
+			got.State, got.Version, got.Signatures.Format(time.DateOnly), got.Running, got.Disabled,
+			got.EnabledErr.Code),
+			name)
 	}
 }
 
 // clamd prints the date with ctime(3).
 func TestSignaturesInLocalTime(t *testing.T) {
-	_, made := parseClamdVersion("ClamAV 1.4.3/27434/Mon Oct 21 21:55:12 2024", time.FixedZone("NZDT", 13*3600))
-	require.Equal(t, time.Date(2024, 10, 21, 8, 55, 12, 0, time.UTC), made)
+	_, builtAt := parseClamdVersion("ClamAV 1.4.3/27434/Mon Oct 21 21:55:12 2024", time.FixedZone("NZDT", 13*3600))
+	require.Equal(t, time.Date(2024, 10, 21, 8, 55, 12, 0, time.UTC), builtAt)
 }
 
 func FuzzCountQueue(f *testing.F) {
 	f.Add(postqueueLine(deferredQueue, 1000, "mail transport unavailable"))
 	f.Add(`{"queue_name":"hold","arrival_time":-9223372036854775808}`)
+
 	f.Fuzz(func(t *testing.T, text string) {
 		data, _ := parseQueueListing(text)
 		require.LessOrEqual(t, len(data.Reasons), maxReportedReasons)

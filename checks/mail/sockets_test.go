@@ -18,32 +18,47 @@ import (
 )
 
 func TestClamdSocket(t *testing.T) {
-	at := checkstest.Serve(t, fakemail.ClamdHandler(""))
-	for want, errs := range map[checks.Status]map[string]error{
+	clamd := checkstest.Serve(t, fakemail.ClamdHandler(""))
+
+	tests := map[checks.Status]map[string]error{
 		checks.Pass:    nil,
 		checks.Fail:    {"unix": syscall.ENOENT},
 		checks.Skip:    {"unix": syscall.ENOENT, "tcp": syscall.ECONNREFUSED},
 		checks.Unknown: {"unix": syscall.EACCES},
-	} {
+	}
+
+	for want, errs := range tests {
 		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, socketsCheck, checks.Host{
-			Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/clamd.conf": recorded.Output("conf/clamd.conf")}), Run: checkstest.FakeCommands(nil),
-			Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, kind, address string) (net.Conn, error) {
-				if errs[kind] != nil {
-					return nil, &net.OpError{Op: "dial", Net: kind, Addr: &net.UnixAddr{Name: address}, Err: os.NewSyscallError("connect", errs[kind])}
-				}
-				return (&net.Dialer{}).DialContext(ctx, "tcp", at)
-			}},
+			Files: checkstest.FakeFiles(map[string]string{
+				"opt/zextras/conf/clamd.conf": recorded.Output("conf/clamd.conf"),
+			}),
+			Run: checkstest.FakeCommands(nil),
+			Network: checkstest.FakeNetwork{
+				DialFunc: func(ctx context.Context, kind, address string) (net.Conn, error) {
+					if errs[kind] != nil {
+						return nil, &net.OpError{
+							Op:   "dial",
+							Net:  kind,
+							Addr: &net.UnixAddr{Name: address},
+							Err:  os.NewSyscallError("connect", errs[kind]),
+						}
+					}
+					return (&net.Dialer{}).DialContext(ctx, "tcp", clamd)
+				},
+			},
 		}))
 	}
 }
 
 func TestMariaDBHandshake(t *testing.T) {
-	for packet, want := range map[string]peer.ContactState{
+	tests := map[string]peer.ContactState{
 		"\x4a\x00\x00\x00\x0a5.5.5": peer.Open,
 		"\x17\x00\x00\x00\xff\x10":  peer.WrongProtocol, // The server reports too many connections.
 		"\x4a\x00\x00\x01\x0a5.5.5": peer.WrongProtocol,
 		"":                          peer.HungUp,
-	} {
+	}
+
+	for packet, want := range tests {
 		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", checkstest.Serve(t, replyAndClose(packet)))
 		require.NoError(t, err)
 

@@ -11,49 +11,83 @@ import (
 
 // Whether a promotion is possible depends on the findings that other modules made from the same node.
 func TestPromotable(t *testing.T) {
-	here, elsewhere := checks.Inferred(mbox2), checks.Inferred(mbox1)
+	here := checks.Inferred(mbox2)
+	elsewhere := checks.Inferred(mbox1)
 	kafka := &checks.Check{ID: "kafka.tolerance", Clusters: true}
-	store := &checks.Check{ID: checks.S3CarbonioID}
-	three := []string{"svc1", "svc2", "svc3"}
-	able := func(n int, unseen ...string) checks.Cluster {
-		return checks.Cluster{Check: kafka, Vantage: mbox2, Service: "Kafka", Needs: 2, Members: three, Able: three[:n], Unseen: unseen}
+	storageCheck := &checks.Check{ID: checks.S3CarbonioID}
+	members := []string{"svc1", "svc2", "svc3"}
+
+	kafkaWith := func(n int, unknown ...string) checks.Cluster {
+		return checks.Cluster{
+			Check:   kafka,
+			Vantage: mbox2,
+			Service: "Kafka",
+			Needs:   2,
+			Members: members,
+			Able:    members[:n],
+			Unseen:  unknown,
+		}
 	}
+
 	accountsPass := accountsCheck.Pass(here, mbox1, "each has a replica")
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		cluster checks.Cluster
 		others  []checks.Finding
 		want    string
 	}{
-		"all works": {
-			able(2),
-			[]checks.Finding{accountsPass, licenceCheck.Pass(here, "licence", ""), store.Pass(here, "b", ""), serviceCheck.Fail(here, mbox1, "it is down"), licenceCheck.Fail(elsewhere, "licence", "")},
-			"pass replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  the accounts of mbox1.example.com can be promoted: each has a replica\n  works: Kafka\n",
+		"everything works": {
+			cluster: kafkaWith(2),
+			others: []checks.Finding{
+				accountsPass,
+				licenceCheck.Pass(here, "licence", ""),
+				storageCheck.Pass(here, "b", ""),
+				serviceCheck.Fail(here, mbox1, "it is down"),
+				licenceCheck.Fail(elsewhere, "licence", ""),
+			},
+			want: "pass replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
+				"  the accounts of mbox1.example.com can be promoted: each has a replica\n" +
+				"  works: Kafka\n",
 		},
 		"no Kafka": {
-			able(1),
-			[]checks.Finding{accountsPass, kafka.Fail(here, "kafka", "stopped")},
-			"STOPPED fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  no account of mbox1.example.com can be promoted now: stopped: Kafka\n  needs: kafka.tolerance kafka\n",
+			cluster: kafkaWith(1),
+			others:  []checks.Finding{accountsPass, kafka.Fail(here, "kafka", "stopped")},
+			want: "STOPPED fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
+				"  no account of mbox1.example.com can be promoted now: stopped: Kafka\n" +
+				"  needs: kafka.tolerance kafka\n",
 		},
-		"Kafka unseen": {
-			able(1, "svc3"),
-			[]checks.Finding{accountsPass},
-			"unknown replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  could not check whether the accounts of mbox1.example.com can be promoted: some prerequisites were not checked\n  not seen: Kafka\n",
+		"Kafka's state is unknown": {
+			cluster: kafkaWith(1, "svc3"),
+			others:  []checks.Finding{accountsPass},
+			want: "unknown replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
+				"  could not check whether the accounts of mbox1.example.com can be promoted: some prerequisites were not checked\n" +
+				"  not seen: Kafka\n",
 		},
 		"the service here is stopped": {
-			able(3),
-			[]checks.Finding{accountsPass, serviceCheck.Fail(here, mbox2, "stopped")},
-			"fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  no account of mbox1.example.com can be promoted now: a prerequisite has failed\n  needs: replica.service mbox2.example.com\n",
+			cluster: kafkaWith(3),
+			others:  []checks.Finding{accountsPass, serviceCheck.Fail(here, mbox2, "stopped")},
+			want: "fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
+				"  no account of mbox1.example.com can be promoted now: a prerequisite has failed\n" +
+				"  needs: replica.service mbox2.example.com\n",
 		},
 		"an account is cut off": {
-			able(3),
-			[]checks.Finding{accountsCheck.Fail(here, mbox1, "1 of 9")},
-			"fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n  the accounts of mbox1.example.com cannot all be promoted now: 1 of 9\n  needs: replica.accounts mbox1.example.com\n",
+			cluster: kafkaWith(3),
+			others:  []checks.Finding{accountsCheck.Fail(here, mbox1, "1 of 9")},
+			want: "fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
+				"  the accounts of mbox1.example.com cannot all be promoted now: 1 of 9\n" +
+				"  needs: replica.accounts mbox1.example.com\n",
 		},
-		"not replicated": {able(3), []checks.Finding{accountsCheck.Skip(here, "", "no brokers")}, ""},
-	} {
-		got := conclude(checks.Scope{}, c.others, []checks.Cluster{c.cluster, {Service: "ZooKeeper", Members: three, Needs: 2}})
-		require.Equal(t, c.want, checkstest.RenderFindings(got), name)
+		"not replicated": {
+			cluster: kafkaWith(3),
+			others:  []checks.Finding{accountsCheck.Skip(here, "", "no brokers")},
+			want:    "",
+		},
+	}
+
+	for name, test := range tests {
+		got := conclude(checks.Scope{}, test.others,
+			[]checks.Cluster{test.cluster, {Service: "ZooKeeper", Members: members, Needs: 2}})
+		require.Equal(t, test.want, checkstest.RenderFindings(got), name)
 	}
 }
 
@@ -61,24 +95,48 @@ func TestPromotionPrerequisites(t *testing.T) {
 	here := checks.Inferred(mbox2)
 	storageCheck := &checks.Check{ID: checks.S3CarbonioID}
 	accountsPass := accountsCheck.Pass(here, mbox1, "each has a replica")
+
 	stoppedKafka := func(vantage string, members ...string) []checks.Cluster {
 		return []checks.Cluster{{Vantage: vantage, Service: "Kafka", Members: members, Needs: 1}}
 	}
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		findings []checks.Finding
 		clusters []checks.Cluster
 		want     checks.Status
 	}{
-		"the licence has failed":          {[]checks.Finding{accountsPass, licenceCheck.Fail(here, "licence", "")}, nil, checks.Fail},
-		"the object storage has failed":   {[]checks.Finding{accountsPass, storageCheck.Fail(here, "bucket", "")}, nil, checks.Fail},
-		"the accounts are unknown":        {[]checks.Finding{accountsCheck.Unknown(here, mbox1, "")}, nil, checks.Unknown},
-		"Kafka is down for the platform":  {[]checks.Finding{accountsPass}, stoppedKafka("", "svc1"), checks.Fail},
-		"Kafka is down from another node": {[]checks.Finding{accountsPass}, stoppedKafka(mbox1, "svc1"), checks.Pass},
-		"Kafka has no known members":      {[]checks.Finding{accountsPass}, stoppedKafka(mbox2), checks.Pass},
-	} {
-		got := conclude(checks.Scope{}, c.findings, c.clusters)
+		"the licence has failed": {
+			findings: []checks.Finding{accountsPass, licenceCheck.Fail(here, "licence", "")},
+			want:     checks.Fail,
+		},
+		"the object storage has failed": {
+			findings: []checks.Finding{accountsPass, storageCheck.Fail(here, "bucket", "")},
+			want:     checks.Fail,
+		},
+		"the accounts are unknown": {
+			findings: []checks.Finding{accountsCheck.Unknown(here, mbox1, "")},
+			want:     checks.Unknown,
+		},
+		"Kafka is down for the platform": {
+			findings: []checks.Finding{accountsPass},
+			clusters: stoppedKafka("", "svc1"),
+			want:     checks.Fail,
+		},
+		"Kafka is down from another node": {
+			findings: []checks.Finding{accountsPass},
+			clusters: stoppedKafka(mbox1, "svc1"),
+			want:     checks.Pass,
+		},
+		"Kafka has no known members": {
+			findings: []checks.Finding{accountsPass},
+			clusters: stoppedKafka(mbox2),
+			want:     checks.Pass,
+		},
+	}
+
+	for name, test := range tests {
+		got := conclude(checks.Scope{}, test.findings, test.clusters)
 		require.Len(t, got, 1, name)
-		require.Equal(t, c.want, got[0].Status, name)
+		require.Equal(t, test.want, got[0].Status, name)
 	}
 }

@@ -25,17 +25,22 @@ const (
 func BenchmarkAccounts(b *testing.B) {
 	const accountCount = 50_000
 	var accounts []string
+
 	var names strings.Builder
 	for i := range accountCount {
 		name := fmt.Sprintf("user%05d@example.com", i)
-		accounts = append(accounts, carbonio.AccountStatus(name, fmt.Sprintf("9e94f5e0-8e0d-4f61-93aa-%012x", i), mbox1, carbonio.Output("carbonio/replica")))
+		accounts = append(accounts,
+			carbonio.AccountStatus(name, fmt.Sprintf("9e94f5e0-8e0d-4f61-93aa-%012x", i), mbox1,
+				carbonio.Output("carbonio/replica")))
 		names.WriteString(name + "\n")
 	}
-	listed := carbonio.JSONListing(accounts...)
+
+	listing := carbonio.JSONListing(accounts...)
+
 	host := checks.Host{Zextras: func(_ context.Context, _ string, args ...string) (string, error) {
 		switch {
 		case args[0] == "--json":
-			return listed, nil
+			return listing, nil
 		case strings.HasPrefix(args[3], "(&"):
 			return "", nil
 		}
@@ -45,16 +50,22 @@ func BenchmarkAccounts(b *testing.B) {
 	b.ReportAllocs()
 	var start, end syscall.Rusage
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &start))
+
 	for b.Loop() {
-		data, err := observeAccounts(b.Context(), host, checks.Target[accountsParams]{Name: mbox1, Ask: accountsParams{Command: "ha", MaxLag: 100, Mailstores: []string{mbox1, mbox2}}})
+		data, err := observeAccounts(b.Context(), host, checks.Target[accountsParams]{
+			Name: mbox1,
+			Ask:  accountsParams{Command: "ha", MaxLag: 100, Mailstores: []string{mbox1, mbox2}},
+		})
 		require.NoError(b, err)
 		require.Equal(b, accountCount, data.Replicated)
 		require.Empty(b, data.Problems)
 	}
+
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &end))
-	took := float64(end.Utime.Nano()+end.Stime.Nano()-start.Utime.Nano()-start.Stime.Nano()) / 1e9 / float64(b.N)
-	b.ReportMetric(took, "cpu-s/op") // CPU time varies little with the load on the machine.
-	b.ReportMetric(float64(len(listed)), "bytes/listing")
+
+	cpuSeconds := float64(end.Utime.Nano()+end.Stime.Nano()-start.Utime.Nano()-start.Stime.Nano()) / 1e9 / float64(b.N)
+	b.ReportMetric(cpuSeconds, "cpu-s/op") // CPU time varies little with the load on the machine.
+	b.ReportMetric(float64(len(listing)), "bytes/listing")
 }
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
@@ -63,8 +74,14 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // The number of paused replicas changes every night, so it must not change the finding's fingerprint.
 func TestCountsAreAmounts(t *testing.T) {
-	_, one := accountsData{Problems: map[replicaProblem]int{problemPaused: 1, problemMissing: 3}}.countProblems(problemPaused, problemMissing)
-	_, two := accountsData{Problems: map[replicaProblem]int{problemPaused: 2, problemMissing: 4}}.countProblems(problemPaused, problemMissing)
+	_, one := accountsData{Problems: map[replicaProblem]int{problemPaused: 1, problemMissing: 3}}.countProblems(
+		problemPaused, problemMissing,
+	)
+
+	_, two := accountsData{Problems: map[replicaProblem]int{problemPaused: 2, problemMissing: 4}}.countProblems(
+		problemPaused, problemMissing,
+	)
+
 	require.Equal(t, "1 paused, 3 missing", one.String())
 	require.Equal(t, one.WithoutAmounts(), two.WithoutAmounts())
 }
@@ -72,10 +89,13 @@ func TestCountsAreAmounts(t *testing.T) {
 func TestRemovalSparesANewerLock(t *testing.T) {
 	disk := checkstest.NewDisk(t, map[string]string{"var/lock": ""})
 	disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: time.Now().Add(-time.Hour)}.removalCommand())
+
 	file, err := fs.Stat(disk.Files(), "var/lock")
 	require.NoError(t, err)
+
 	for range 2 {
 		disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: file.ModTime()}.removalCommand())
 	}
+
 	require.NoFileExists(t, string(disk)+"/var/lock")
 }

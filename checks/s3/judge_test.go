@@ -12,7 +12,7 @@ import (
 )
 
 func TestIsValidForPathStyle(t *testing.T) {
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		host, certName  string
 		pathStyle, want bool
 	}{
@@ -21,29 +21,41 @@ func TestIsValidForPathStyle(t *testing.T) {
 		"certificate for another name":      {host: "mail.s3.example.com", certName: "www.example.org"},
 		"bucket is not in the host name":    {host: "localhost", certName: "localhost"},
 		"path style is already in use":      {host: "mail.s3.example.com", certName: "s3.example.com", pathStyle: true},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var endpoint endpointState
-			endpoint.Target = bucketTarget{Name: test.host + ":443", Ask: platform.Bucket{Bucket: "mail", PathStyle: test.pathStyle}}
+			endpoint.Target = bucketTarget{
+				Name: test.host + ":443",
+				Ask:  platform.Bucket{Bucket: "mail", PathStyle: test.pathStyle},
+			}
 			require.Equal(t, test.want, endpoint.isValidForPathStyle(peer.Certificate{Names: []string{test.certName}}))
 		})
 	}
 }
 
 func TestBenchmarkMeasurements(t *testing.T) {
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		check *checks.Check
 		value float64
 		want  []checks.Measurement
 	}{
-		"throughput in bytes per second": {throughputCheck, 2, []checks.Measurement{{Metric: readRateMetric, Value: 2e6}}},
-		"first byte in seconds":          {ttfbCheck, 500, []checks.Measurement{{Metric: firstByteMetric, Value: 0.5}}},
-		"throughput not measured":        {throughputCheck, 0, nil},
-		"first byte not measured":        {ttfbCheck, 0, nil},
-		"stability has no metric":        {stabilityCheck, 2, nil},
-	} {
+		"throughput in bytes per second": {
+			throughputCheck,
+			2,
+			[]checks.Measurement{{Metric: readRateMetric, Value: 2e6}},
+		},
+		"first byte in seconds":   {ttfbCheck, 500, []checks.Measurement{{Metric: firstByteMetric, Value: 0.5}}},
+		"throughput not measured": {throughputCheck, 0, nil},
+		"first byte not measured": {ttfbCheck, 0, nil},
+		"stability has no metric": {stabilityCheck, 2, nil},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			finding := verdictToFinding(test.check, benchmarkResult{}, s3bench.Result{}, s3bench.Verdict{Value: test.value})
+			finding := verdictToFinding(test.check, benchmarkResult{}, s3bench.Result{},
+				s3bench.Verdict{Value: test.value})
 			require.Equal(t, test.want, finding.Measurements)
 		})
 	}

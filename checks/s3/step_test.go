@@ -21,7 +21,7 @@ func TestStepClassification(t *testing.T) {
 		"unsupported": stepOutcome.isUnsupported,
 	}
 
-	for _, test := range []struct {
+	tests := []struct {
 		step stepOutcome
 		// want names the predicates that hold, in alphabetical order.
 		want string
@@ -47,7 +47,9 @@ func TestStepClassification(t *testing.T) {
 		{stepOutcome{Status: 404}, "notfound"},
 		{stepOutcome{Status: 404, NotS3: true}, "unsupported"},
 		{stepOutcome{Code: "NotImplemented", Status: 501}, "continue unsupported"},
-	} {
+	}
+
+	for _, test := range tests {
 		test.step.Error = "failed"
 
 		var got []string
@@ -56,6 +58,7 @@ func TestStepClassification(t *testing.T) {
 				got = append(got, name)
 			}
 		}
+
 		assert.Equal(t, test.want, strings.Join(got, " "), "%+v", test.step)
 	}
 }

@@ -37,8 +37,11 @@ relay_password = hunter2
 
 func hostWithConfig(files map[string]string, address string) checks.Host {
 	return checks.Host{
-		Files: checkstest.FakeFiles(files), Zextras: checkstest.FakeCommands(map[string]string{"/opt/zextras/common/sbin/postconf -d": postconfDefaults}),
-		Machine: checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(address)}}}},
+		Files:   checkstest.FakeFiles(files),
+		Zextras: checkstest.FakeCommands(map[string]string{"/opt/zextras/common/sbin/postconf -d": postconfDefaults}),
+		Machine: checkstest.FakeMachine{
+			Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(address)}}},
+		},
 	}
 }
 
@@ -51,13 +54,17 @@ func observeConfigurationOf(t *testing.T, host checks.Host, node string, compone
 
 func TestConfigurationOfPostfix(t *testing.T) {
 	observe := func(text, node, address string) configDigests {
-		return observeConfigurationOf(t, hostWithConfig(map[string]string{"opt/zextras/common/conf/main.cf": text}, address), node, platform.ComponentMTA)
+		return observeConfigurationOf(t,
+			hostWithConfig(map[string]string{"opt/zextras/common/conf/main.cf": text}, address), node,
+			platform.ComponentMTA)
 	}
+
 	got := observe(sampleMainCF, "mta1.example.com", "10.0.0.31/24")
 	values := map[string]string{}
-	for name, s := range got {
-		values[name] = s.Value
+	for name, setting := range got {
+		values[name] = setting.Value
 	}
+
 	require.Equal(t, map[string]string{
 		"message_size_limit":        "52428800",
 		"mydestination":             "localhost mta1.example.com",
@@ -65,20 +72,26 @@ func TestConfigurationOfPostfix(t *testing.T) {
 		"queue_directory":           "/opt/zextras/data/postfix/spool",
 		"smtp_sasl_password_maps":   "lmdb:/opt/zextras/conf/relay_password",
 		"smtpd_sender_restrictions": "check_sender_access lmdb:/opt/zextras/conf/senders permit_mynetworks",
-	}, values, "neither a default, nor a name of its own, nor a password")
+	}, values, "defaults, the node's own name and passwords must be omitted")
 
-	other := strings.NewReplacer("mta1", "mta2", "mail1", "mail2", "127.0.0.0/8, 10.0.0.0/24", "10.0.0.0/24 127.0.0.0/8", "queue_run_delay = 300s\n", "").Replace(sampleMainCF)
+	other := strings.NewReplacer("mta1", "mta2", "mail1", "mail2", "127.0.0.0/8, 10.0.0.0/24",
+		"10.0.0.0/24 127.0.0.0/8", "queue_run_delay = 300s\n", "").Replace(sampleMainCF)
 	require.Empty(t, differingSettings(got, observe(other, "mta2.example.com", "10.0.0.32/24")))
-	require.Equal(t, []string{"message_size_limit"}, differingSettings(got, observe(strings.ReplaceAll(other, "52428800", "1"), "mta2.example.com", "10.0.0.32/24")))
-	require.Equal(t, []string{"smtpd_sender_restrictions"}, differingSettings(got, observe(strings.ReplaceAll(other, "permit_mynetworks", "reject"), "mta2.example.com", "10.0.0.32/24")))
+
+	otherLimit := observe(strings.ReplaceAll(other, "52428800", "1"), "mta2.example.com", "10.0.0.32/24")
+	require.Equal(t, []string{"message_size_limit"}, differingSettings(got, otherLimit))
+
+	otherRules := observe(strings.ReplaceAll(other, "permit_mynetworks", "reject"), "mta2.example.com", "10.0.0.32/24")
+	require.Equal(t, []string{"smtpd_sender_restrictions"}, differingSettings(got, otherRules))
 }
 
 // differingSettings returns the names of the settings in which two configurations differ.
 func differingSettings(a, b configDigests) []string {
 	var observations []checks.Observation
-	for vantage, c := range map[string]configDigests{"a": a, "b": b} {
-		data, _ := json.Marshal(c)
-		observations = append(observations, checks.Observation{Kind: configurationProbe.Kind, Vantage: vantage, Data: data})
+	for vantage, digests := range map[string]configDigests{"a": a, "b": b} {
+		data, _ := json.Marshal(digests)
+		observations = append(observations,
+			checks.Observation{Kind: configurationProbe.Kind, Vantage: vantage, Data: data})
 	}
 
 	results := slices.Collect(configurationProbe.Results(checks.NewObservations(observations)))
@@ -86,6 +99,7 @@ func differingSettings(a, b configDigests) []string {
 	for _, difference := range findDifferences(results) {
 		names = append(names, difference.name)
 	}
+
 	return names
 }
 
@@ -93,10 +107,22 @@ func differingSettings(a, b configDigests) []string {
 // release, and nginx does not read it.
 func proxyFiles(name string) map[string]string {
 	const includes = "opt/zextras/conf/nginx/includes/"
+
 	return map[string]string{
-		"opt/zextras/conf/nginx.conf":                        "working_directory /opt/zextras;\ninclude /opt/zextras/conf/nginx/includes/nginx.conf.web;\n#include /opt/zextras/conf/nginx/includes/nginx.conf.mail;\ninclude /opt/zextras/conf/nginx/includes/nginx.conf.gone;\n",
-		includes + "nginx.conf.web":                          "http\n{\n    include /opt/zextras/common/conf/mime.types;\n    proxy_read_timeout 60s;\n    include /opt/zextras/conf/nginx/extensions/upstream-*.conf;\n}\n",
-		"opt/zextras/conf/nginx/extensions/upstream-x.conf":  "server {\n  server_name " + name + "; # its own\n  zm_lookup_handlers https://proxy1.example.com:7072 https://proxy2.example.com:7072;\n  zm_lookup_master_auth_password \"hunter2\";\n  proxy_set_header Authorization \"Basic aHVudGVyMg\";\n}\n",
+		"opt/zextras/conf/nginx.conf": "working_directory /opt/zextras;\n" +
+			"include /opt/zextras/conf/nginx/includes/nginx.conf.web;\n" +
+			"#include /opt/zextras/conf/nginx/includes/nginx.conf.mail;\n" +
+			"include /opt/zextras/conf/nginx/includes/nginx.conf.gone;\n",
+		includes + "nginx.conf.web": "http\n{\n    include /opt/zextras/common/conf/mime.types;\n" +
+			"    proxy_read_timeout 60s;\n" +
+			"    include /opt/zextras/conf/nginx/extensions/upstream-*.conf;\n" +
+			"}\n",
+		"opt/zextras/conf/nginx/extensions/upstream-x.conf": "server {\n  server_name " + name +
+			"; # its own\n" +
+			"  zm_lookup_handlers https://proxy1.example.com:7072 https://proxy2.example.com:7072;\n" +
+			"  zm_lookup_master_auth_password \"hunter2\";\n" +
+			"  proxy_set_header Authorization \"Basic aHVudGVyMg\";\n" +
+			"}\n",
 		"opt/zextras/conf/nginx/extensions/upstream-x.saved": "nothing of_this;\n",
 		includes + "nginx.conf.mail":                         "left_by " + name + "-" + name + ";\n",
 	}
@@ -104,21 +130,38 @@ func proxyFiles(name string) map[string]string {
 
 func TestConfigurationOfNginx(t *testing.T) {
 	files := proxyFiles("proxy1.example.com")
-	got := observeConfigurationOf(t, hostWithConfig(files, "10.0.0.41/24"), "proxy1.example.com", platform.ComponentProxy)
+	got := observeConfigurationOf(t, hostWithConfig(files, "10.0.0.41/24"), "proxy1.example.com",
+		platform.ComponentProxy)
+
 	names := []string{}
 	for name := range got {
 		names = append(names, name)
 	}
+
 	require.ElementsMatch(t, []string{
-		"nginx.conf working_directory", "nginx.conf include", "nginx.conf.web http", "nginx.conf.web include", "nginx.conf.web proxy_read_timeout",
-		"upstream-x.conf server", "upstream-x.conf server_name", "upstream-x.conf zm_lookup_handlers",
+		"nginx.conf working_directory",
+		"nginx.conf include",
+		"nginx.conf.web http",
+		"nginx.conf.web include",
+		"nginx.conf.web proxy_read_timeout",
+		"upstream-x.conf server",
+		"upstream-x.conf server_name",
+		"upstream-x.conf zm_lookup_handlers",
 	}, names)
+
 	require.Equal(t, "60s", got["nginx.conf.web proxy_read_timeout"].Value)
 
 	other := proxyFiles("proxy2.example.com")
-	require.Empty(t, differingSettings(got, observeConfigurationOf(t, hostWithConfig(other, "10.0.0.42/24"), "proxy2.example.com", platform.ComponentProxy)))
-	other["opt/zextras/conf/nginx/includes/nginx.conf.web"] = strings.Replace(other["opt/zextras/conf/nginx/includes/nginx.conf.web"], "60s", "300s", 1)
-	require.Equal(t, []string{"nginx.conf.web proxy_read_timeout"}, differingSettings(got, observeConfigurationOf(t, hostWithConfig(other, "10.0.0.42/24"), "proxy2.example.com", platform.ComponentProxy)))
+	observeOther := func() configDigests {
+		host := hostWithConfig(other, "10.0.0.42/24")
+		return observeConfigurationOf(t, host, "proxy2.example.com", platform.ComponentProxy)
+	}
+
+	require.Empty(t, differingSettings(got, observeOther()))
+
+	const webConfig = "opt/zextras/conf/nginx/includes/nginx.conf.web"
+	other[webConfig] = strings.Replace(other[webConfig], "60s", "300s", 1)
+	require.Equal(t, []string{"nginx.conf.web proxy_read_timeout"}, differingSettings(got, observeOther()))
 }
 
 const sampleJanusConfig = `general: {
@@ -139,10 +182,14 @@ nat: { nat_1_1_mapping = "1.2.3.4" }
 `
 
 func TestConfigurationOfJanus(t *testing.T) {
-	require.Equal(t, settingCounts{"event_loops": {"32": 1}, "stun_server": {"10.0.0.51": 1}}, parseJanusConfig(sampleJanusConfig))
+	require.Equal(t, settingCounts{"event_loops": {"32": 1}, "stun_server": {"10.0.0.51": 1}},
+		parseJanusConfig(sampleJanusConfig))
+
 	observe := func(text, address string) configDigests {
-		return observeConfigurationOf(t, hostWithConfig(map[string]string{"etc/janus/janus.jcfg": text}, address), "video.example.com", platform.ComponentVideo)
+		return observeConfigurationOf(t, hostWithConfig(map[string]string{"etc/janus/janus.jcfg": text}, address),
+			"video.example.com", platform.ComponentVideo)
 	}
+
 	other := strings.NewReplacer("10.0.0.51", "10.0.0.52", "20000-30000", "30001-40000").Replace(sampleJanusConfig)
 	require.Empty(t, differingSettings(observe(sampleJanusConfig, "10.0.0.51/24"), observe(other, "10.0.0.52/24")))
 }
@@ -161,7 +208,8 @@ func TestSingleMTAIsNotProbed(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.31", platform.ComponentMTA))
 	targets, err := configurationTargets(scope, checks.Host{})
 	require.NoError(t, err)
-	require.Len(t, targets, 1, "without an inventory nobody knows how many there are")
+	require.Len(t, targets, 1, "without an inventory the number of MTAs is unknown")
+
 	scope.Topology.Inventory = &platform.Inventory{}
 	targets, err = configurationTargets(scope, checks.Host{})
 	require.NoError(t, err)
@@ -170,34 +218,55 @@ func TestSingleMTAIsNotProbed(t *testing.T) {
 
 // Only short values that cannot be credentials are displayed.
 func TestDisplayableValue(t *testing.T) {
-	for value, want := range map[string]bool{
-		"10m": true, "yes": true, "$myhostname": true, "[::1]/128": true, "10.0.0.0/24": true, "mail.example.com:25": true, "lmdb:/etc/aliases": true,
-		"aHVudGVyMg": false, "f3a9c1d200b7": false, "/aHVudGVyMg": false, "Basic": false, strings.Repeat("a", 101): false,
-	} {
+	tests := map[string]bool{
+		"10m":                    true,
+		"yes":                    true,
+		"$myhostname":            true,
+		"[::1]/128":              true,
+		"10.0.0.0/24":            true,
+		"mail.example.com:25":    true,
+		"lmdb:/etc/aliases":      true,
+		"aHVudGVyMg":             false,
+		"f3a9c1d200b7":           false,
+		"/aHVudGVyMg":            false,
+		"Basic":                  false,
+		strings.Repeat("a", 101): false,
+	}
+
+	for value, want := range tests {
 		require.Equal(t, want, displayableValue(map[string]int{value: 1}) != "", value)
 	}
 }
 
 func FuzzParseConfiguration(f *testing.F) {
-	for _, text := range []string{sampleMainCF, sampleJanusConfig, "a", " = \n =", "server_name x", "a_b \"c;\" {", "password = x", "\t# x\n y = 1"} {
+	texts := []string{
+		sampleMainCF, sampleJanusConfig, "a", " = \n =", "server_name x", "a_b \"c;\" {",
+		"password = x", "\t# x\n y = 1",
+	}
+
+	for _, text := range texts {
 		f.Add(text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed := settingCounts{}
 		for name, value := range parsePostfixConfig(text) {
 			require.NotContains(t, value, "\n")
 			parsed.add(name, 1, value)
 		}
+
 		for line := range strings.Lines(text) {
 			if name, values := parseNginxDirective(line); name != "" {
 				require.NotEmpty(t, values)
 				parsed.add(name, 1, values...)
 			}
 		}
+
 		require.NotContains(t, parseJanusConfig(text), "api_secret")
-		for name, s := range parsed.digest(regexp.MustCompile(`x`)) {
-			require.NotEmpty(t, s.Digest)
-			require.LessOrEqual(t, len(s.Value), maxDisplayedValueBytes, name)
+
+		for name, setting := range parsed.digest(regexp.MustCompile(`x`)) {
+			require.NotEmpty(t, setting.Digest)
+			require.LessOrEqual(t, len(setting.Value), maxDisplayedValueBytes, name)
 		}
 	})
 }

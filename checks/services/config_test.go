@@ -14,12 +14,14 @@ import (
 )
 
 func TestReadPostfixSettings(t *testing.T) {
-	for mainConfig, want := range map[string]settingCounts{
+	tests := map[string]settingCounts{
 		"relayhost =\n":                       {"relayhost": {"": 1}},
 		"mynetworks = 10.0.0.0/8 ::1\n":       {"mynetworks": {"10.0.0.0/8": 1, "::1": 1}},
 		"mynetworks = !10.0.0.1 10.0.0.0/8\n": {"mynetworks": {"!10.0.0.1 10.0.0.0/8": 1}},
 		"\nmydestination = a,\n\n  b\n":       {"mydestination": {"a b": 1}},
-	} {
+	}
+
+	for mainConfig, want := range tests {
 		host := hostWithConfig(map[string]string{postfixConfigPath[1:]: mainConfig}, "10.0.0.31/24")
 		got, err := readPostfixSettings(t.Context(), host)
 		require.NoError(t, err)
@@ -28,7 +30,7 @@ func TestReadPostfixSettings(t *testing.T) {
 }
 
 func TestWhichNginxFilesAreRead(t *testing.T) {
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		directive string
 		wantRead  bool
 	}{
@@ -36,15 +38,17 @@ func TestWhichNginxFilesAreRead(t *testing.T) {
 		"a file in another directive": {"ssl_dhparam /opt/zextras/conf/extra.conf;", false},
 		"an include outside Carbonio": {"include /etc/extra.conf;", false},
 		"a glob without a directory":  {"include /opt/zextras/conf/missing/*.conf;", false},
-	} {
+	}
+
+	for name, test := range tests {
 		got, err := readNginxSettings(t.Context(), checks.Host{Files: checkstest.FakeFiles(map[string]string{
-			nginxConfigPath[1:]:           c.directive,
+			nginxConfigPath[1:]:           test.directive,
 			"opt/zextras/conf/extra.conf": "gzip on;\ninclude /opt/zextras/conf/extra.conf;",
 			"etc/extra.conf":              "gzip on;",
 		})})
 		require.NoError(t, err, name)
 
-		if c.wantRead {
+		if test.wantRead {
 			assert.Equal(t, map[string]int{"on": 1}, got["extra.conf gzip"], "a file that includes itself is read once")
 		} else {
 			assert.NotContains(t, got, "extra.conf gzip", name)

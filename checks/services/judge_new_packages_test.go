@@ -15,38 +15,43 @@ import (
 )
 
 func TestPackagesOfARelease(t *testing.T) {
-	inv, err := platform.ParseInventory("inventory", strings.NewReader("[masterDirectoryServers]\na\nb\n[mtaServers]\na\nb\n[postgresServers]\na\n"))
+	inventory, err := platform.ParseInventory("inventory",
+		strings.NewReader("[masterDirectoryServers]\na\nb\n[mtaServers]\na\nb\n[postgresServers]\na\n"))
 	require.NoError(t, err)
-	missing := func(r platform.Release, installed ...string) (targets []string) {
-		scope := checks.Scope{Topology: inv.Topology(), Release: r}
+
+	missingPackages := func(release platform.Release, installed ...string) (targets []string) {
+		scope := checks.Scope{Topology: inventory.Topology(), Release: release}
 		var observations []checks.Observation
 		for i, names := range installed {
 			data := encodePackages(t, names)
 			node := scope.Topology.Nodes[i].Name
-			scope.Vantages = append(scope.Vantages, checks.Vantage{Node: node, Release: r, ReleaseFrom: "/opt/zextras/.version"})
+			scope.Vantages = append(scope.Vantages,
+				checks.Vantage{Node: node, Release: release, ReleaseFrom: "/opt/zextras/.version"})
 			observations = append(observations, checks.Observation{Kind: packagesProbe.Kind, Vantage: node, Data: data})
 		}
 
-		for _, f := range judgePackages(scope, checks.NewObservations(observations)) {
-			if strings.Contains(f.Message.String(), "the playbooks install from") {
-				targets = append(targets, f.Target)
+		for _, finding := range judgePackages(scope, checks.NewObservations(observations)) {
+			if strings.Contains(finding.Message.String(), "the playbooks install from") {
+				targets = append(targets, finding.Target)
 			}
 		}
+
 		return targets
 	}
 
-	assert.Equal(t, []string{"carbonio-storages on b", "carbonio-license-service on a"}, missing(platform.Release26_9, "advanced storages", "core"))
-	assert.Empty(t, missing(platform.Release26_9, "advanced storages", "storages license-service"))
-	assert.Empty(t, missing(platform.Release26_9, "advanced storages"), "the other master was not probed")
-	assert.Empty(t, missing(platform.Release26_9, "core", "core"), "Community Edition")
-	assert.Empty(t, missing(platform.Release26_6, "advanced", "core"))
+	assert.Equal(t, []string{"carbonio-storages on b", "carbonio-license-service on a"},
+		missingPackages(platform.Release26_9, "advanced storages", "core"))
+	assert.Empty(t, missingPackages(platform.Release26_9, "advanced storages", "storages license-service"))
+	assert.Empty(t, missingPackages(platform.Release26_9, "advanced storages"), "the other master was not probed")
+	assert.Empty(t, missingPackages(platform.Release26_9, "core", "core"), "Community Edition")
+	assert.Empty(t, missingPackages(platform.Release26_6, "advanced", "core"))
 }
 
 func TestWhichNodeShouldGetANewPackage(t *testing.T) {
 	const previewAndDatabase = "[previewServers]\na\n[postgresServers]\nb\n"
 	const unreadable = "?"
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		inventory string
 		// installed holds the packages of nodes a and b, without the prefix "carbonio-".
 		installed [2]string
@@ -80,9 +85,12 @@ func TestWhichNodeShouldGetANewPackage(t *testing.T) {
 			installed: [2]string{"advanced", "core"},
 			change:    func(scope *checks.Scope) { scope.Vantages[1].ReleaseFrom = checks.ReleaseFromDefault },
 		},
-	} {
-		inventory, err := platform.ParseInventory("inventory", strings.NewReader(c.inventory))
+	}
+
+	for name, test := range tests {
+		inventory, err := platform.ParseInventory("inventory", strings.NewReader(test.inventory))
 		require.NoError(t, err, name)
+
 		scope := checks.Scope{Topology: inventory.Topology(), Release: platform.Release26_9}
 
 		var observations []checks.Observation
@@ -91,23 +99,27 @@ func TestWhichNodeShouldGetANewPackage(t *testing.T) {
 				checks.Vantage{Node: node, Release: scope.Release, ReleaseFrom: "/opt/zextras/.version"})
 
 			observation := checks.Observation{Kind: packagesProbe.Kind, Vantage: node}
-			if c.installed[i] == unreadable {
+			if test.installed[i] == unreadable {
 				observation.Unseen = &checks.ProbeError{Code: checks.CodeTimeout}
 			} else {
-				observation.Data = encodePackages(t, c.installed[i])
+				observation.Data = encodePackages(t, test.installed[i])
 			}
+
 			observations = append(observations, observation)
 		}
-		if c.change != nil {
-			c.change(&scope)
+
+		if test.change != nil {
+			test.change(&scope)
 		}
 
 		var got []string
 		results := slices.Collect(packagesProbe.Results(checks.NewObservations(observations)))
+
 		for _, finding := range judgeNewPackages(scope, results) {
 			got = append(got, string(finding.Status)+" "+finding.Target)
 		}
-		assert.Equal(t, c.want, got, name)
+
+		assert.Equal(t, test.want, got, name)
 	}
 }
 
@@ -122,5 +134,6 @@ func encodePackages(t *testing.T, names string) json.RawMessage {
 
 	encoded, err := json.Marshal(data)
 	require.NoError(t, err)
+
 	return encoded
 }

@@ -18,8 +18,10 @@ func TestObserveFilteredCatalog(t *testing.T) {
 		_, _ = io.WriteString(w, `{"carbonio-files": {"Service": "carbonio-files"}}`)
 	}))
 	defer server.Close()
+
 	for name, hidden := range map[string]bool{"carbonio-files": false, "carbonio-tasks": true} {
-		got, err := observeRegistration(t.Context(), hostDialingOnly(server.Listener.Addr().String()), checks.Target[[]meshServiceDefinition]{Ask: []meshServiceDefinition{{Name: name}}})
+		got, err := observeRegistration(t.Context(), hostDialingOnly(server.Listener.Addr().String()),
+			checks.Target[[]meshServiceDefinition]{Ask: []meshServiceDefinition{{Name: name}}})
 		require.NoError(t, err)
 		require.Equal(t, hidden, got.Hidden, name)
 	}

@@ -18,19 +18,23 @@ func TestJudge(t *testing.T)     { checkstest.RunCases(t, Module) }
 func TestADeadMailstoreIsOneCause(t *testing.T) {
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	found := 0
-	for _, c := range checkstest.ReadCases(t, Module, "testdata") {
-		if !strings.HasPrefix(c.Name, "dead-mailstore") {
+
+	matched := 0
+	for _, testCase := range checkstest.ReadCases(t, Module, "testdata") {
+		if !strings.HasPrefix(testCase.Name, "dead-mailstore") {
 			continue
 		}
-		found++
+
+		matched++
 		var causes []string
-		for _, f := range runner.Judge(suite, runner.MergedRun{Scope: c.Scope, Observations: c.Seen}).Findings {
-			if f.Status == checks.Fail {
-				causes = append(causes, f.Check.Ref(f.Target).String())
+		for _, finding := range runner.Judge(suite, runner.MergedRun{Scope: testCase.Scope, Observations: testCase.Seen}).Findings {
+			if finding.Status == checks.Fail {
+				causes = append(causes, finding.Check.Ref(finding.Target).String())
 			}
 		}
-		require.Equal(t, []string{"services.units mbox1.example.com"}, causes, c.Name)
+
+		require.Equal(t, []string{"services.units mbox1.example.com"}, causes, testCase.Name)
 	}
-	require.Equal(t, 4, found)
+
+	require.Equal(t, 4, matched)
 }

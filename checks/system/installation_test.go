@@ -14,30 +14,54 @@ import (
 
 func TestObserveInstallation(t *testing.T) {
 	const core = "Package: carbonio-core\nStatus: install ok installed\n"
-	for name, c := range map[string]struct {
+
+	tests := map[string]struct {
 		files map[string]string
 		want  installationData
 	}{
 		"complete": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Output("bootstrap/complete") + carbonio.Output("bootstrap/interrupted")},
-			installationData{HasCore: true, HasVersionFile: true, Stage: bootstrapDoneStage},
+			files: map[string]string{
+				"var/lib/dpkg/status":  core,
+				"opt/zextras/.version": "26.6.0",
+				"opt/zextras/.install_history": carbonio.Output("bootstrap/complete") +
+					carbonio.Output("bootstrap/interrupted"),
+			},
+			want: installationData{HasCore: true, HasVersionFile: true, Stage: bootstrapDoneStage},
 		},
 		"stopped in the directory": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/.install_history": carbonio.Output("bootstrap/interrupted")},
-			installationData{HasCore: true, HasVersionFile: true, Stage: "configSetupLdap"},
+			files: map[string]string{
+				"var/lib/dpkg/status":          core,
+				"opt/zextras/.version":         "26.6.0",
+				"opt/zextras/.install_history": carbonio.Output("bootstrap/interrupted"),
+			},
+			want: installationData{HasCore: true, HasVersionFile: true, Stage: "configSetupLdap"},
 		},
 		"restored without its history": {
-			map[string]string{"var/lib/dpkg/status": core, "opt/zextras/.version": "26.6.0", "opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname", "a.example.com")},
-			installationData{HasCore: true, HasVersionFile: true, HasServerName: true},
+			files: map[string]string{
+				"var/lib/dpkg/status":              core,
+				"opt/zextras/.version":             "26.6.0",
+				"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname", "a.example.com"),
+			},
+			want: installationData{HasCore: true, HasVersionFile: true, HasServerName: true},
 		},
 		"half of the packages": {
-			map[string]string{"var/lib/dpkg/status": "Package: carbonio-mta\nStatus: install ok unpacked\n\nPackage: bash\nStatus: install ok half-configured\n", "proc/locks": ""},
-			installationData{Unfinished: []packages.Package{{Name: "carbonio-mta", Want: "install", State: "unpacked"}}},
+			files: map[string]string{
+				"var/lib/dpkg/status": "Package: carbonio-mta\n" +
+					"Status: install ok unpacked\n\n" +
+					"Package: bash\n" +
+					"Status: install ok half-configured\n",
+				"proc/locks": "",
+			},
+			want: installationData{
+				Unfinished: []packages.Package{{Name: "carbonio-mta", Want: "install", State: "unpacked"}},
+			},
 		},
-	} {
-		got, err := observeInstallation(t.Context(), checks.Host{Files: checkstest.FakeFiles(c.files)})
+	}
+
+	for name, test := range tests {
+		got, err := observeInstallation(t.Context(), checks.Host{Files: checkstest.FakeFiles(test.files)})
 		require.NoError(t, err, name)
-		require.Equal(t, c.want, got, name)
+		require.Equal(t, test.want, got, name)
 	}
 
 	_, err := observeInstallation(t.Context(), checks.Host{Files: fstest.MapFS{}, Run: checkstest.FakeCommands(nil)})

@@ -11,18 +11,24 @@ import (
 	"carbonio-check/platform"
 )
 
-func judgeBeforeInstallation(t *testing.T, r platform.Release, files map[string]string) []checks.Finding {
+func judgeBeforeInstallation(t *testing.T, release platform.Release, files map[string]string) []checks.Finding {
 	t.Helper()
+
 	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.1", platform.ComponentMTA))
-	scope.Vantages[0].Phase, scope.Vantages[0].Release = checks.Preinstall, r
+	scope.Vantages[0].Phase = checks.Preinstall
+	scope.Vantages[0].Release = release
+
 	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
-		Files: checkstest.FakeFiles(files), Run: checkstest.FakeCommands(map[string]string{"locale -a": "en_US.utf8\n"}), Machine: checkstest.FakeMachine{},
+		Files:   checkstest.FakeFiles(files),
+		Run:     checkstest.FakeCommands(map[string]string{"locale -a": "en_US.utf8\n"}),
+		Machine: checkstest.FakeMachine{},
 	})
 }
 
 func TestLocaleOfALogin(t *testing.T) {
 	const ssh = "SSH_CONNECTION=10.0.0.9 50000 10.0.0.1 22\x00LANG=en_US.UTF-8\x00"
-	for _, c := range []struct {
+
+	tests := []struct {
 		file, environ string
 		want          checks.Status
 	}{
@@ -32,12 +38,19 @@ func TestLocaleOfALogin(t *testing.T) {
 		{"LANGUAGE=en_GB:en", "", checks.Warn},
 		{"", ssh + "LC_TIME=de_DE.UTF-8", checks.Warn},
 		{"", ssh + "LC_CTYPE=UTF-8", checks.Warn}, // macOS sends this value.
-	} {
-		all := judgeBeforeInstallation(t, platform.Release26_9, map[string]string{"etc/default/locale": "LANG=en_US.UTF-8\n" + c.file, "proc/self/environ": c.environ})
-		assert.Equal(t, c.want, all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == localeCheck })].Status, "%q", c)
+	}
+
+	for _, test := range tests {
+		findings := judgeBeforeInstallation(t, platform.Release26_9, map[string]string{
+			"etc/default/locale": "LANG=en_US.UTF-8\n" + test.file,
+			"proc/self/environ":  test.environ,
+		})
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == localeCheck })
+		assert.Equal(t, test.want, findings[i].Status, "%q", test)
 	}
 }
 
 func TestNewerReleaseBeforeInstallation(t *testing.T) {
-	assert.Contains(t, checkstest.RenderFindings(judgeBeforeInstallation(t, platform.Release{Year: 99, Month: 3}, nil)), "warn system.os [Carbonio 99.3]")
+	findings := judgeBeforeInstallation(t, platform.Release{Year: 99, Month: 3}, nil)
+	assert.Contains(t, checkstest.RenderFindings(findings), "warn system.os [Carbonio 99.3]")
 }

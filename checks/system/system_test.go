@@ -16,14 +16,16 @@ func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 func TestTimeouts(t *testing.T) {
-	for _, l := range Module.Probes() {
-		plan, err := l.Plan(checkstest.Scope(checkstest.Node("mbox1.example.com", "")), checks.Host{})
+	for _, probe := range Module.Probes() {
+		plan, err := probe.Plan(checkstest.Scope(checkstest.Node("mbox1.example.com", "")), checks.Host{})
 		require.NoError(t, err)
+
 		want := time.Duration(0)
-		if l.Name() == "repositories" { // dnf is slow to start.
+		if probe.Name() == "repositories" { // dnf is slow to start.
 			want = 20 * time.Second
 		}
-		require.Equal(t, want, plan[0].Timeout, l.Name())
+
+		require.Equal(t, want, plan[0].Timeout, probe.Name())
 	}
 }
 
@@ -31,10 +33,14 @@ func TestTimeouts(t *testing.T) {
 func TestThisMachine(t *testing.T) {
 	host, err := machine.Local("/", 0)
 	require.NoError(t, err)
-	os, err := machine.ReadOS(host)
+
+	system, err := machine.ReadOS(host)
 	require.NoError(t, err)
-	scope := checks.Scope{Vantages: []checks.Vantage{{Node: "self", Phase: checks.Preinstall, OS: os}}}
-	require.Equal(t, []string{"system.release"}, checksWithoutFindings(checkstest.ObserveAndJudge(t, Module, scope, host)))
+
+	scope := checks.Scope{Vantages: []checks.Vantage{{Node: "self", Phase: checks.Preinstall, OS: system}}}
+	require.Equal(t, []string{"system.release"},
+		checksWithoutFindings(checkstest.ObserveAndJudge(t, Module, scope, host)))
+
 	scope.Vantages[0].Phase = checks.Health
 	require.Empty(t, checksWithoutFindings(checkstest.ObserveAndJudge(t, Module, scope, host)))
 }
@@ -43,31 +49,34 @@ func TestThisMachine(t *testing.T) {
 func TestForeignRoot(t *testing.T) {
 	host, err := machine.Local(t.TempDir(), 0)
 	require.NoError(t, err)
+
 	rhel := checks.OS{ID: "rhel", Version: "9.4"}
 	scope := checks.Scope{Vantages: []checks.Vantage{{Node: "mbox1.example.com", Phase: checks.Preinstall, OS: rhel}}}
-	findings := checkstest.ObserveAndJudge(t, Module, scope, host)
-	require.Equal(t, []string{"system.release"}, checksWithoutFindings(findings), "it is for nodes with Carbonio")
 
-	for _, f := range findings {
-		if f.Check != osCheck {
-			require.NotEqual(t, checks.Pass, f.Status, "%s: %s", f.Check.ID, f.Message)
+	findings := checkstest.ObserveAndJudge(t, Module, scope, host)
+	require.Equal(t, []string{"system.release"}, checksWithoutFindings(findings),
+		"system.release applies only to nodes with Carbonio")
+
+	for _, finding := range findings {
+		if finding.Check != osCheck {
+			require.NotEqual(t, checks.Pass, finding.Status, "%s: %s", finding.Check.ID, finding.Message)
 		}
 	}
 }
 
 // checksWithoutFindings returns the IDs of the catalogue's checks that have no finding.
 func checksWithoutFindings(findings []checks.Finding) []string {
-	spoken := map[*checks.Check]bool{}
-	for _, f := range findings {
-		spoken[f.Check] = true
+	hasFinding := map[*checks.Check]bool{}
+	for _, finding := range findings {
+		hasFinding[finding.Check] = true
 	}
 
-	var out []string
-	for _, c := range catalogue {
-		if !spoken[c] {
-			out = append(out, c.ID)
+	var ids []string
+	for _, check := range catalogue {
+		if !hasFinding[check] {
+			ids = append(ids, check.ID)
 		}
 	}
 
-	return out
+	return ids
 }

@@ -17,33 +17,45 @@ var (
 )
 
 func TestConclude(t *testing.T) {
-	seen := checks.Inferred("")
+	basis := checks.Inferred("")
+
 	nodes := []platform.Node{
-		checkstest.Node("svc1.example.com", "", platform.ComponentMesh, platform.ComponentDatabase, platform.ComponentDirectory),
-		checkstest.Node("svc2.example.com", "", platform.ComponentMesh, platform.ComponentDatabase, platform.ComponentDirectory),
+		checkstest.Node("svc1.example.com", "", platform.ComponentMesh, platform.ComponentDatabase,
+			platform.ComponentDirectory),
+		checkstest.Node("svc2.example.com", "", platform.ComponentMesh, platform.ComponentDatabase,
+			platform.ComponentDirectory),
 		checkstest.Node("mbox1.example.com", "", platform.ComponentMailstore),
 		checkstest.Node("proxy1.example.com", "", platform.ComponentProxy),
 		checkstest.Node("proxy2.example.com", "", platform.ComponentProxy),
 		checkstest.Node("mta1.example.com", "", platform.ComponentMTA),
 	}
 
-	fine := []checks.Finding{
-		toleranceStub.Pass(seen, "platform", "no cluster that was looked at has stopped"),
-		toleranceStub.Pass(seen, "svc1.example.com", "losing svc1.example.com stops only what is not redundant by design: Kafka transactions").WithEvidence("by design", "Kafka transactions"),
-		meshPendingStub.Pass(seen, "svc1.example.com", "nothing is pending"),
-		connectionsStub.Warn(seen, "svc1.example.com", "90 of 100 connections are used"),
+	healthy := []checks.Finding{
+		toleranceStub.Pass(basis, "platform", "no cluster that was looked at has stopped"),
+		toleranceStub.Pass(basis, "svc1.example.com",
+			"losing svc1.example.com stops only what is not redundant by design: Kafka transactions").
+			WithEvidence("by design", "Kafka transactions"),
+		meshPendingStub.Pass(basis, "svc1.example.com", "nothing is pending"),
+		connectionsStub.Warn(basis, "svc1.example.com", "90 of 100 connections are used"),
 	}
 
-	risk := toleranceStub.Warn(seen, "svc2.example.com", "losing svc2.example.com as well stops: mesh")
+	risk := toleranceStub.Warn(basis, "svc2.example.com", "losing svc2.example.com as well stops: mesh")
 	risk.Remedy = checks.Advise("bring back svc1.example.com")
 
-	for name, findings := range map[string][]checks.Finding{
-		"at-rest":   fine,
-		"in-motion": append(fine[:3:3], replicasStub.Warn(seen, "svc2.example.com", "svc2.example.com is 4 s behind and catching up"), risk),
-		"broken":    append(fine[:3:3], replicasStub.Fail(seen, "svc2.example.com", "svc2.example.com does not replicate"), risk),
-		"unseen":    {toleranceStub.Unknown(seen, "svc1.example.com", "what the loss of svc1.example.com stops is unknown"), replicasStub.Unknown(seen, "svc1.example.com", "could not be seen")},
-		"nothing":   nil,
-	} {
+	tests := map[string][]checks.Finding{
+		"at-rest": healthy,
+		"in-motion": append(healthy[:3:3],
+			replicasStub.Warn(basis, "svc2.example.com", "svc2.example.com is 4 s behind and catching up"), risk),
+		"broken": append(healthy[:3:3],
+			replicasStub.Fail(basis, "svc2.example.com", "svc2.example.com does not replicate"), risk),
+		"unseen": {
+			toleranceStub.Unknown(basis, "svc1.example.com", "what the loss of svc1.example.com stops is unknown"),
+			replicasStub.Unknown(basis, "svc1.example.com", "could not be seen"),
+		},
+		"nothing": nil,
+	}
+
+	for name, findings := range tests {
 		t.Run(name, func(t *testing.T) {
 			scope := checks.Scope{Upgrade: platform.Newest, Topology: platform.Topology{Nodes: nodes}}
 			got := conclude(scope, findings, nil)

@@ -23,8 +23,11 @@ func TestObserveSoftware(t *testing.T) {
 		"var/lib/postgresql/12/main/postmaster.pid": "811",
 		"var/lib/postgresql/16/main/PG_VERSION":     "16", // This version is installed but not running.
 		"var/lib/postgresql/.psql_history":          "",
-		"opt/kafka/config/server.properties":        "# process.roles=broker\nbroker.id=1\n zookeeper.connect=localhost:2181\n",
+		"opt/kafka/config/server.properties": "# process.roles=broker\n" +
+			"broker.id=1\n" +
+			" zookeeper.connect=localhost:2181\n",
 	})}
+
 	got, err := observeSoftware(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, softwareData{HasAdvanced: true, PostgresVersions: []int{12}, UsesZooKeeper: true}, got)
@@ -32,9 +35,15 @@ func TestObserveSoftware(t *testing.T) {
 
 func TestPackages(t *testing.T) {
 	files := checkstest.FakeFiles(map[string]string{
-		"var/lib/dpkg/status":                        "Package: bash\nStatus: install ok installed\n\nPackage: carbonio-mta\nStatus: hold ok installed\n",
-		"proc/4711/comm":                             "unattended-upgr\n",
-		"proc/locks":                                 "1: POSIX  ADVISORY  WRITE 4711 fe:00:398608 0 EOF\n2: POSIX  ADVISORY  READ 9 fe:00:398608 0 EOF\n2: -> POSIX  ADVISORY  WRITE 12 fe:00:398608 0 EOF\n3: FLOCK  ADVISORY  WRITE 12 fe:00:1398608 0 EOF\n",
+		"var/lib/dpkg/status": "Package: bash\n" +
+			"Status: install ok installed\n\n" +
+			"Package: carbonio-mta\n" +
+			"Status: hold ok installed\n",
+		"proc/4711/comm": "unattended-upgr\n",
+		"proc/locks": "1: POSIX  ADVISORY  WRITE 4711 fe:00:398608 0 EOF\n" +
+			"2: POSIX  ADVISORY  READ 9 fe:00:398608 0 EOF\n" +
+			"2: -> POSIX  ADVISORY  WRITE 12 fe:00:398608 0 EOF\n" +
+			"3: FLOCK  ADVISORY  WRITE 12 fe:00:1398608 0 EOF\n",
 		"run/reboot-required":                        "*** System restart required ***\n",
 		"etc/janus/janus.jcfg.dpkg-dist":             "",
 		"etc/carbonio/files/config.toml":             "",
@@ -47,10 +56,13 @@ func TestPackages(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, packagesData{
 		HeldOrIncomplete: []packages.Package{{Name: "carbonio-mta", Want: "hold", State: "installed"}},
-		LockHolders:      []packages.LockHolder{{PID: 4711, Name: "unattended-upgr"}}, UnmergedConfigs: []string{"/etc/janus/janus.jcfg.dpkg-dist"}, RebootPending: true,
+		LockHolders:      []packages.LockHolder{{PID: 4711, Name: "unattended-upgr"}},
+		UnmergedConfigs:  []string{"/etc/janus/janus.jcfg.dpkg-dist"},
+		RebootPending:    true,
 	}, got)
 
-	for want, exit := range map[bool]error{true: &checks.ExitError{Code: 1}, false: nil} { // On RHEL, the exit status of needs-restarting decides.
+	// On RHEL, the exit status of needs-restarting decides.
+	for want, exit := range map[bool]error{true: &checks.ExitError{Code: 1}, false: nil} {
 		rhel := checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{"proc/locks": ""}),
 			Run:   func(context.Context, string, ...string) (string, error) { return "", exit },
@@ -64,69 +76,120 @@ func TestPackages(t *testing.T) {
 
 // An unreadable directory is an error, and is not treated as empty.
 func TestUnreadableConfiguration(t *testing.T) {
-	host := checks.Host{Files: checkstest.DenyingFS{
-		MapFS: checkstest.FakeFiles(map[string]string{"proc/locks": "", "etc/carbonio/files/config.toml": ""}),
-		Shut:  func(name string) bool { return name == "etc/carbonio/files" },
-	}, Run: checkstest.FakeCommands(nil)}
+	host := checks.Host{
+		Files: checkstest.DenyingFS{
+			MapFS: checkstest.FakeFiles(map[string]string{"proc/locks": "", "etc/carbonio/files/config.toml": ""}),
+			Shut:  func(name string) bool { return name == "etc/carbonio/files" },
+		},
+		Run: checkstest.FakeCommands(nil),
+	}
+
 	_, err := observePackages(t.Context(), host)
 	require.ErrorIs(t, err, fs.ErrPermission)
 }
 
 func TestRepositories(t *testing.T) {
 	apt := "apt-get indextargets --format $(REPO_URI)|$(ORIGIN)|$(SOURCESENTRY) Created-By: Packages"
-	for command, c := range map[string]struct {
-		prints string
+
+	tests := map[string]struct {
+		output string
 		want   []enabledRepository
 	}{
 		apt: {
-			"http://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:1\nhttp://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:2\nhttps://ann:geheim@repo.example.com/x/||/etc/apt/sources.list:7\n",
-			[]enabledRepository{{"http://deb.debian.org/debian/", "Debian", "/etc/apt/sources.list.d/debian.sources"}, {"https://[redacted]@repo.example.com/x/", "", "/etc/apt/sources.list"}},
+			output: "http://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:1\n" +
+				"http://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:2\n" +
+				"https://ann:geheim@repo.example.com/x/||/etc/apt/sources.list:7\n",
+			want: []enabledRepository{
+				{"http://deb.debian.org/debian/", "Debian", "/etc/apt/sources.list.d/debian.sources"},
+				{"https://[redacted]@repo.example.com/x/", "", "/etc/apt/sources.list"},
+			},
 		},
-		"dnf -q repolist --enabled": {"repo id     repo name\n*epel   Extra Packages\nzextras  zextras\n", []enabledRepository{{Name: "epel"}, {Name: "zextras"}}},
-	} {
-		got, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{command: c.prints})})
+		"dnf -q repolist --enabled": {
+			output: "repo id     repo name\n*epel   Extra Packages\nzextras  zextras\n",
+			want:   []enabledRepository{{Name: "epel"}, {Name: "zextras"}},
+		},
+	}
+
+	for command, test := range tests {
+		got, err := observeRepositories(t.Context(),
+			checks.Host{Run: checkstest.FakeCommands(map[string]string{command: test.output})})
 		require.NoError(t, err)
-		require.Equal(t, c.want, got)
+		require.Equal(t, test.want, got)
 	}
 
 	_, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{apt: ""})})
-	require.Error(t, err, "no repository at all is not a clean machine")
+	require.Error(t, err, "an empty repository list must be an error")
 }
 
 func TestOperations(t *testing.T) {
 	const command = "carbonio --json core getAllOperations"
-	observeWith := func(prints map[string]string) (operationsData, error) {
-		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.FakeCommands(prints)})
+	observeWith := func(outputs map[string]string) (operationsData, error) {
+		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.FakeCommands(outputs)})
 	}
 
 	got, err := observeWith(map[string]string{command: carbonio.Output("carbonio/operations", "[]", "[{},{}]")})
 	require.NoError(t, err)
 	require.Equal(t, operationsData{Count: 2}, got)
 
-	for _, answer := range []string{carbonio.Output("carbonio/empty"), carbonio.Output("carbonio/operations", "[]", "7"), "", `{"ok":true,"resp`} {
-		_, err = observeWith(map[string]string{command: answer})
-		require.Error(t, err, "%q is not an empty list", answer)
+	invalidOutputs := []string{
+		carbonio.Output("carbonio/empty"),
+		carbonio.Output("carbonio/operations", "[]", "7"),
+		"",
+		`{"ok":true,"resp`,
+	}
+
+	for _, output := range invalidOutputs {
+		_, err = observeWith(map[string]string{command: output})
+		require.Error(t, err, "%q is not an empty list", output)
 	}
 }
 
 func TestFindSmallFilesystems(t *testing.T) {
-	machine := checkstest.FakeMachine{Usages: map[string]checks.Usage{"/": {Total: 9}, "/var": {Total: 8}, "/var/log": {Total: 8}, "/boot": {Total: 2, Free: 1}}}
+	machine := checkstest.FakeMachine{
+		Usages: map[string]checks.Usage{
+			"/":        {Total: 9},
+			"/var":     {Total: 8},
+			"/var/log": {Total: 8},
+			"/boot":    {Total: 2, Free: 1},
+		},
+	}
+
 	got, err := findSmallFilesystems(t.Context(), checks.Host{Machine: machine})
 	require.NoError(t, err)
 	require.Equal(t, []freeDiskSpace{{"/boot", 1}}, got)
 }
 
 func TestObserveDiskSpace(t *testing.T) {
-	files := checkstest.FakeFiles(map[string]string{"etc/zextras/a": "1234", "opt/zextras/conf/x/y": "123456", "bck/2025-12-30/ldap.bak": "dn:", "bck/2025-12-31/ldap.bak": ""})
-	at := time.Date(2025, 12, 30, 4, 0, 0, 0, time.UTC)
-	files["bck/2025-12-30/ldap.bak"].ModTime = at
-	files["bck/2025-12-31/ldap.bak"].ModTime = at.Add(24 * time.Hour) // This newer dump is empty, as if the disk had been full.
+	files := checkstest.FakeFiles(map[string]string{
+		"etc/zextras/a":           "1234",
+		"opt/zextras/conf/x/y":    "123456",
+		"bck/2025-12-30/ldap.bak": "dn:",
+		"bck/2025-12-31/ldap.bak": "",
+	})
+
+	dumpedAt := time.Date(2025, 12, 30, 4, 0, 0, 0, time.UTC)
+	files["bck/2025-12-30/ldap.bak"].ModTime = dumpedAt
+
+	// This newer dump is empty, as if the disk had been full.
+	files["bck/2025-12-31/ldap.bak"].ModTime = dumpedAt.Add(24 * time.Hour)
 	files[ldapDatabasePath] = &fstest.MapFile{Data: make([]byte, 100), Sys: &syscall.Stat_t{Blocks: 2}}
-	machine := checkstest.FakeMachine{Usages: map[string]checks.Usage{"/": {Free: 1}, "/opt/zextras": {Free: 2}, "/var": {Free: 3}, "/bck": {Free: 4}}}
+
+	machine := checkstest.FakeMachine{
+		Usages: map[string]checks.Usage{
+			"/":            {Free: 1},
+			"/opt/zextras": {Free: 2},
+			"/var":         {Free: 3},
+			"/bck":         {Free: 4},
+		},
+	}
+
 	got, err := observeDiskSpace(t.Context(), checks.Host{Files: files, Machine: machine})
 	require.NoError(t, err)
 	require.Equal(t, diskSpaceData{
-		Disks: []freeDiskSpace{{"/", 1}, {"/opt/zextras", 2}, {"/var", 3}}, Backup: freeDiskSpace{"/bck", 4},
-		BackupBytes: 10 + 2*1024, DumpedAt: at, DumpPath: "/bck/2025-12-30/ldap.bak",
+		Disks:       []freeDiskSpace{{"/", 1}, {"/opt/zextras", 2}, {"/var", 3}},
+		Backup:      freeDiskSpace{"/bck", 4},
+		BackupBytes: 10 + 2*1024,
+		DumpedAt:    dumpedAt,
+		DumpPath:    "/bck/2025-12-30/ldap.bak",
 	}, got)
 }
