@@ -151,8 +151,11 @@ var ldapDumpCheck = &checks.Check{
 		"leaves the dump out without an error.",
 	Manual: "su - zextras -c 'carbonio backup check-ldap-dump'\n" +
 		"find /opt/zextras/backup/zextras -maxdepth 2 -iname '*ldap*' -mtime -2",
-	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doBackupLDAP start'"),
-	Sources:    []platform.Source{platform.SourceManualBackup.WithDetail("LDAP backup"), platform.SourcePolicy.WithDetail("backup_age")},
+	Remedy: checks.RunHere("su - zextras -c 'carbonio backup doBackupLDAP start'"),
+	Sources: []platform.Source{
+		platform.SourceManualBackup.WithDetail("LDAP backup"),
+		platform.SourcePolicy.WithDetail("backup_age"),
+	},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{ldapDumpProbe, destinationProbe},

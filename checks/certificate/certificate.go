@@ -33,18 +33,22 @@ var deploymentSetting = &checks.Setting[platform.CertificateFiles]{
 var (
 	warnDaysSetting = newExpirySetting("policy.certificate_warn", 30, "there is a warning", "a quarter",
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"))
-	failDaysSetting = newExpirySetting("policy.certificate_fail", 7, "the check fails", "an eighth", platform.SourcePolicy)
+	failDaysSetting = newExpirySetting("policy.certificate_fail", 7, "the check fails", "an eighth",
+		platform.SourcePolicy)
 )
 
 // newExpirySetting returns a setting for the number of days before expiry at which certificate.expiry reports a problem.
-func newExpirySetting(key string, defaultDays int, consequence, lifetimeShare string, source platform.Source) *checks.Setting[int] {
+func newExpirySetting(
+	key string, defaultDays int, consequence, lifetimeShare string, source platform.Source,
+) *checks.Setting[int] {
 	return &checks.Setting[int]{
 		Key:     key,
 		Default: defaultDays,
 		Unit:    "days",
 		Sources: []platform.Source{source},
 		Within:  checks.Between(0, 3650),
-		Doc:     "How long before a certificate expires " + consequence + ", but never more than " + lifetimeShare + " of its lifetime.",
+		Doc: "How long before a certificate expires " + consequence + ", but never more than " + lifetimeShare +
+			" of its lifetime.",
 	}
 }
 
@@ -65,11 +69,14 @@ var pemCheck = &checks.Check{
 	Title: "Certificates and keys are in PEM format",
 	Why: "Carbonio's services and zmcertmgr read PEM only, by OpenSSL. It refuses a file in another format, and " +
 		"one that mail or an editor has changed: blank lines, indentation, UTF-16.",
-	Manual:  "file commercial.crt commercial.key commercial_ca.crt\nopenssl x509 -noout -subject -in commercial.crt",
-	Remedy:  checks.Advise("convert the file to PEM with openssl, or ask the CA for a PEM file"),
-	Sources: []platform.Source{platform.SourceManualCertificates, platform.SourceManualScenarioHA.WithDetail("certificates in PEM format")},
-	Probes:  []checks.AnyProbe{filesProbe},
-	Wants:   deploymentSetting,
+	Manual: "file commercial.crt commercial.key commercial_ca.crt\nopenssl x509 -noout -subject -in commercial.crt",
+	Remedy: checks.Advise("convert the file to PEM with openssl, or ask the CA for a PEM file"),
+	Sources: []platform.Source{
+		platform.SourceManualCertificates,
+		platform.SourceManualScenarioHA.WithDetail("certificates in PEM format"),
+	},
+	Probes: []checks.AnyProbe{filesProbe},
+	Wants:  deploymentSetting,
 }
 
 var keyCheck = &checks.Check{
@@ -77,12 +84,15 @@ var keyCheck = &checks.Check{
 	Title: "Each private key belongs to its certificate, and its service can read it",
 	Why: "A service does not start if its key does not match its certificate, waits for a passphrase, or is for " +
 		"root only: nginx and slapd run as zextras.",
-	Manual:  "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
-	Remedy:  checks.Advise("use the key that the certificate was requested with, without a passphrase and readable by the user zextras"),
-	Sources: []platform.Source{platform.SourceManualCertificates, platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtkey")},
-	Probes:  []checks.AnyProbe{filesProbe},
-	Wants:   deploymentSetting,
-	Needs:   []*checks.Check{pemCheck},
+	Manual: "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
+	Remedy: checks.Advise("use the key that the certificate was requested with, without a passphrase and readable by the user zextras"),
+	Sources: []platform.Source{
+		platform.SourceManualCertificates,
+		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtkey"),
+	},
+	Probes: []checks.AnyProbe{filesProbe},
+	Wants:  deploymentSetting,
+	Needs:  []*checks.Check{pemCheck},
 }
 
 var chainCheck = &checks.Check{
@@ -92,23 +102,30 @@ var chainCheck = &checks.Check{
 		"some of them connect, because they remember it from elsewhere, and others do not.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
 		"openssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
-	Remedy:  checks.Advise("get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last"),
-	Sources: []platform.Source{platform.SourceManualCertificates, platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtchain"), platform.SourceRFC5246.WithDetail("§7.4.2")},
-	Probes:  []checks.AnyProbe{filesProbe},
-	Wants:   deploymentSetting,
-	Needs:   []*checks.Check{pemCheck, strengthCheck},
+	Remedy: checks.Advise("get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last"),
+	Sources: []platform.Source{
+		platform.SourceManualCertificates,
+		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtchain"),
+		platform.SourceRFC5246.WithDetail("§7.4.2"),
+	},
+	Probes: []checks.AnyProbe{filesProbe},
+	Wants:  deploymentSetting,
+	Needs:  []*checks.Check{pemCheck, strengthCheck},
 }
 
 var namesCheck = &checks.Check{
-	ID:      "certificate.names",
-	Title:   "The certificate is valid for the public name of the webmail",
-	Why:     "Browsers warn of any other name, and mobile apps refuse to connect.",
-	Manual:  "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
-	Remedy:  checks.Advise("request a certificate for the public name with zmcertmgr createcsr comm -new, and have it signed"),
-	Sources: []platform.Source{platform.SourceManualCertificates, platform.SourceInstallPlaybook.WithDetail("webmailHostname")},
-	Probes:  []checks.AnyProbe{filesProbe, portProbe},
-	Wants:   deploymentSetting,
-	Needs:   []*checks.Check{pemCheck},
+	ID:     "certificate.names",
+	Title:  "The certificate is valid for the public name of the webmail",
+	Why:    "Browsers warn of any other name, and mobile apps refuse to connect.",
+	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
+	Remedy: checks.Advise("request a certificate for the public name with zmcertmgr createcsr comm -new, and have it signed"),
+	Sources: []platform.Source{
+		platform.SourceManualCertificates,
+		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
+	},
+	Probes: []checks.AnyProbe{filesProbe, portProbe},
+	Wants:  deploymentSetting,
+	Needs:  []*checks.Check{pemCheck},
 }
 
 var remainingValidityMetric = &checks.Metric{
@@ -123,8 +140,11 @@ var expiryCheck = &checks.Check{
 		"and when it expires, all of them stop trusting each other at once. zmcertmgr does not look at it, nor at those of domains.",
 	Manual: "su - zextras -c 'zmcertmgr checkcrtexpiration -days 30'\n" +
 		"openssl x509 -noout -enddate -in /opt/zextras/conf/ca/ca.pem",
-	Remedy:  checks.RunHere("su - zextras -c 'zmcertmgr viewdeployedcrt'     # find out who issued it, and renew it there").Repeatable(),
-	Sources: []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"), platform.SourcePolicy.WithDetail("certificate_warn, certificate_fail")},
+	Remedy: checks.RunHere("su - zextras -c 'zmcertmgr viewdeployedcrt'     # find out who issued it, and renew it there").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"),
+		platform.SourcePolicy.WithDetail("certificate_warn, certificate_fail"),
+	},
 	Probes:  []checks.AnyProbe{filesProbe, portProbe},
 	Wants:   deploymentSetting,
 	Needs:   []*checks.Check{pemCheck},
@@ -132,15 +152,18 @@ var expiryCheck = &checks.Check{
 }
 
 var strengthCheck = &checks.Check{
-	ID:      "certificate.strength",
-	Title:   "Keys and signatures are strong enough for today's clients",
-	Why:     "Current systems refuse RSA keys of less than 2048 bits, and signatures with SHA-1 or MD5.",
-	Manual:  "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
-	Remedy:  checks.Advise("request a new certificate with zmcertmgr createcsr comm -new -keysize 2048 -digest sha256, and have it signed"),
-	Sources: []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr: at least 2048 bits, sha256"), platform.SourceManPages.WithDetail("SSL_CTX_set_security_level(3), level 2")},
-	Probes:  []checks.AnyProbe{filesProbe},
-	Wants:   deploymentSetting,
-	Needs:   []*checks.Check{pemCheck},
+	ID:     "certificate.strength",
+	Title:  "Keys and signatures are strong enough for today's clients",
+	Why:    "Current systems refuse RSA keys of less than 2048 bits, and signatures with SHA-1 or MD5.",
+	Manual: "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
+	Remedy: checks.Advise("request a new certificate with zmcertmgr createcsr comm -new -keysize 2048 -digest sha256, and have it signed"),
+	Sources: []platform.Source{
+		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr: at least 2048 bits, sha256"),
+		platform.SourceManPages.WithDetail("SSL_CTX_set_security_level(3), level 2"),
+	},
+	Probes: []checks.AnyProbe{filesProbe},
+	Wants:  deploymentSetting,
+	Needs:  []*checks.Check{pemCheck},
 }
 
 var servedCheck = &checks.Check{
@@ -150,9 +173,15 @@ var servedCheck = &checks.Check{
 		"until it expires, although every file is right.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\n" +
 		"openssl s_client -connect mta1.example.com:25 -starttls smtp < /dev/null | openssl x509 -noout -enddate",
-	Remedy:     checks.RunHere("su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'"),
-	Sources:    []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr deploycrt: restart services to use the new certificates")},
-	Phases:     []checks.Phase{checks.Health},
-	Components: []platform.Component{platform.ComponentProxy, platform.ComponentMTA, platform.ComponentDirectory, platform.ComponentDirectoryReplica, platform.ComponentMailstore},
-	Probes:     []checks.AnyProbe{filesProbe, portProbe},
+	Remedy:  checks.RunHere("su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'"),
+	Sources: []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr deploycrt: restart services to use the new certificates")},
+	Phases:  []checks.Phase{checks.Health},
+	Components: []platform.Component{
+		platform.ComponentProxy,
+		platform.ComponentMTA,
+		platform.ComponentDirectory,
+		platform.ComponentDirectoryReplica,
+		platform.ComponentMailstore,
+	},
+	Probes: []checks.AnyProbe{filesProbe, portProbe},
 }

@@ -119,7 +119,8 @@ func judgeKey(result filesResult, data filesData) checks.Finding {
 			"the private key %s is damaged, or of a type that carbonio-check cannot read", keyFile).
 			WithRemedy(checks.RunHere("openssl pkey -check -noout -in "+keyFile).Repeatable(), keyFile)
 	case data.KeyFormat != formatPEM:
-		return keyCheck.Unknown(result, certFile, "the private key %s cannot be read", keyFile).CausedBy(pemCheck.Ref(keyFile))
+		return keyCheck.Unknown(result, certFile, "the private key %s cannot be read", keyFile).
+			CausedBy(pemCheck.Ref(keyFile))
 
 	case data.KeyOwner == 1:
 		return keyCheck.Pass(result, certFile, "%s belongs to %s", keyFile, certFile)
@@ -296,7 +297,8 @@ func judgeServed(result portResult, presented *leafCertificate, deployed []files
 		case data.Leaf.Fingerprint == presented.Fingerprint:
 			return servedCheck.Pass(result, socket, "%s presents %s", socket, file.Target.Name)
 		default:
-			expected = append(expected, checks.Textf("%s, valid until %s", file.Target.Name, formatDate(data.Leaf.NotAfter)))
+			expected = append(expected,
+				checks.Textf("%s, valid until %s", file.Target.Name, formatDate(data.Leaf.NotAfter)))
 		}
 	}
 

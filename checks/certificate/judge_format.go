@@ -101,9 +101,11 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 
 	switch {
 	case file.format == formatMissing:
-		return pemCheck.Fail(basis, name, "%s does not exist", name).WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
+		return pemCheck.Fail(basis, name, "%s does not exist", name).
+			WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
 	case file.format == formatEmpty:
-		return pemCheck.Fail(basis, name, "%s is empty", name).WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
+		return pemCheck.Fail(basis, name, "%s is empty", name).
+			WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
 	case file.format == formatByteOrderMark:
 		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
 		return pemCheck.Fail(basis, name, "%s begins with a byte order mark, which some programs reject", name).
@@ -126,7 +128,8 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 	case file.format == formatDER:
 		subcommand := map[contentKind]string{kindCertificate: "x509", kindPrivateKey: "pkey"}[file.expected]
 		command := convertInPlaceCommand(name, file.expected, "openssl "+subcommand+" -inform der -in")
-		return pemCheck.Fail(basis, name, "%s is in DER format", name).Want("PEM").WithRemedy(checks.RunHere(command), name)
+		return pemCheck.Fail(basis, name, "%s is in DER format", name).Want("PEM").
+			WithRemedy(checks.RunHere(command), name)
 
 	case file.format == formatUnknown && file.Holds != "":
 		return pemCheck.Fail(basis, name, "%s lacks the lines BEGIN and END around its %s", name, file.Holds).
@@ -183,7 +186,8 @@ func judgeDamage(basis checks.Basis, file observedFile) checks.Finding {
 func (f observedFile) wrongContentRemedy() checks.Remedy {
 	switch {
 	case f.expected == kindPrivateKey && f.Holds == kindOpenSSHKey:
-		return checks.RunHere("chmod 600 " + f.name + " && ssh-keygen -p -N '' -m PEM -f " + f.name + "     # converts RSA and ECDSA keys")
+		return checks.RunHere("chmod 600 " + f.name + " && ssh-keygen -p -N '' -m PEM -f " + f.name +
+			"     # converts RSA and ECDSA keys")
 	case f.expected == kindPrivateKey:
 		return checks.Advise("use the key that the request was made with: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key")
 	case f.Holds == kindPKCS7 && f.format == formatDER:

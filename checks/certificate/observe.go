@@ -191,7 +191,8 @@ func (d *filesData) observeChainFile(host checks.Host, params filesParams, serve
 	if len(serverCerts) > 0 {
 		now := time.Now()
 		path := buildOpenSSLPath(serverCerts[0], authorities, now)
-		d.recordChain(slices.Concat(serverCerts, authorities), describeLeaf(path, params.Name, path.rootPool(authorities)))
+		d.recordChain(slices.Concat(serverCerts, authorities),
+			describeLeaf(path, params.Name, path.rootPool(authorities)))
 
 		endsInExpiredCA := now.After(d.Leaf.Until) && d.Leaf.Ending == path[len(path)-1].Subject.String()
 		if d.MissingIssuer != "" || endsInExpiredCA {

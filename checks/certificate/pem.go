@@ -75,7 +75,8 @@ func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemFault) {
 		case strings.HasPrefix(lines[i], "\x00"):
 			// OpenSSL treats a line that starts with a NUL byte as the end of the file.
 			return blocks, cmp.Or(skipped, lines.faultAt(i, damageNotBase64))
-		case skipped.Line == 0 && !strings.HasPrefix(lines[i], "#") && looseMarkerPattern.MatchString(text.ReplaceOddCharacters(lines[i])):
+		case skipped.Line == 0 && !strings.HasPrefix(lines[i], "#") &&
+			looseMarkerPattern.MatchString(text.ReplaceOddCharacters(lines[i])):
 			skipped = lines.faultAt(i, classifyMarkerDamage(lines[i]))
 		}
 	}

@@ -33,7 +33,11 @@ var (
 	// machineProbe records the state and the configuration of this machine's clock.
 	machineProbe = checks.NewLocalProbe("machine", observeMachine)
 	// serverProbe measures this machine's clock against one time server.
-	serverProbe = &checks.Probe[checks.NoParams, serverData]{Kind: "server", Targets: timeServerTargets, Observe: observeServer}
+	serverProbe = &checks.Probe[checks.NoParams, serverData]{
+		Kind:    "server",
+		Targets: timeServerTargets,
+		Observe: observeServer,
+	}
 
 	machineProbeOnly       = []checks.AnyProbe{machineProbe}
 	machineAndServerProbes = []checks.AnyProbe{machineProbe, serverProbe}
@@ -116,10 +120,13 @@ var timezoneCheck = &checks.Check{
 	Title: "The time zone is known, and the same on every node",
 	Why: "carbonio-bootstrap takes the time zone of the default class of service from the system; logs in " +
 		"different time zones are hard to compare.",
-	Manual:  "timedatectl | grep 'Time zone'",
-	Remedy:  checks.RunHere("timedatectl set-timezone Etc/UTC     # or yours: the same on every node"),
-	Sources: []platform.Source{platform.SourceBootstrapScript, platform.SourcePolicy.WithDetail("the same on every node")},
-	Probes:  machineProbeOnly,
+	Manual: "timedatectl | grep 'Time zone'",
+	Remedy: checks.RunHere("timedatectl set-timezone Etc/UTC     # or yours: the same on every node"),
+	Sources: []platform.Source{
+		platform.SourceBootstrapScript,
+		platform.SourcePolicy.WithDetail("the same on every node"),
+	},
+	Probes: machineProbeOnly,
 }
 
 var ntpServersSetting = &checks.Setting[[]string]{

@@ -30,7 +30,8 @@ func significantNTPLines(content string) any {
 func significantSystemdLines(content string) any {
 	var lines []string
 	for _, line := range systemdLines(content) {
-		if visible := text.TrimBlanks(text.ReplaceOddCharacters(line)); visible != "" && visible[0] != '#' && visible[0] != ';' {
+		if visible := text.TrimBlanks(text.ReplaceOddCharacters(line)); visible != "" && visible[0] != '#' &&
+			visible[0] != ';' {
 			lines = append(lines, line)
 		}
 	}

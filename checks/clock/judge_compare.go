@@ -69,7 +69,8 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	finding := timezoneCheck.Pass(basis, allNodesTarget, "%d nodes are in %s", knownCount, common)
 	switch {
 	case len(differences) > 0:
-		finding = timezoneCheck.Warn(basis, allNodesTarget, "%s, the others in %s", strings.Join(differences, ", "), common).
+		finding = timezoneCheck.Warn(basis, allNodesTarget, "%s, the others in %s", strings.Join(differences, ", "),
+			common).
 			Got("%s", strings.Join(differences, "\n")).
 			Want("%s", common).
 			WithRemedy(remedy.Then(checks.Advise("or another zone, the same on every node")))
@@ -149,7 +150,8 @@ func (l offsetLimits) judgeSpread(nodes []nodeClock) []checks.Finding {
 
 	farthest := farthestFromMedian(offsets)
 	summary := checks.Textf("up to %v apart according to %s; %s is farthest from the others", roundDuration(spread), server, farthest)
-	extremes := checks.Textf("%s %s, %s %s", fastest.node, formatOffset(fastest.offset), slowest.node, formatOffset(slowest.offset))
+	extremes := checks.Textf("%s %s, %s %s", fastest.node, formatOffset(fastest.offset), slowest.node,
+		formatOffset(slowest.offset))
 
 	var remedy checks.Remedy
 	for _, node := range nodes {

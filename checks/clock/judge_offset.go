@@ -18,7 +18,9 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 		return l.judgeOffsetWithoutMajority(node)
 	}
 
-	nearest := slices.MinFunc(node.trusted, func(a, b serverResult) int { return cmp.Compare(a.Best.Delay, b.Best.Delay) })
+	nearest := slices.MinFunc(node.trusted, func(a, b serverResult) int {
+		return cmp.Compare(a.Best.Delay, b.Best.Delay)
+	})
 	reply := nearest.Best
 	basis := checks.Combine(node.trusted...)
 	description := formatOffset(reply.Offset)

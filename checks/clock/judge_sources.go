@@ -34,7 +34,8 @@ func judgeSources(node nodeClock) []checks.Finding {
 	case len(reasons) > 0 && len(reasons) == len(node.servers):
 		summary = summary.Got("%s", reasons).Want("at least one response")
 		if xslices.All(node.servers, func(server serverResult) bool { return server.ResolveErr != "" }) {
-			summary = summary.CausedBy(checks.ResolversRef(node.name)).WithRemedy(node.unusableServerRemedy(node.servers[0]))
+			summary = summary.CausedBy(checks.ResolversRef(node.name)).
+				WithRemedy(node.unusableServerRemedy(node.servers[0]))
 		}
 		return []checks.Finding{summary}
 	}
@@ -140,7 +141,8 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 		return sourcesCheck.Unknown(n.basis, n.name,
 			"could not check whether %s of %s exists: this root has no devices", missing, config.File)
 	case len(config.MissingDevices) > 0:
-		return verdict(n.basis, n.name, "%s %s: its reference clock %s does not exist", config.Service, consequence, missing).
+		return verdict(n.basis, n.name, "%s %s: its reference clock %s does not exist", config.Service, consequence,
+			missing).
 			Got("in %s: %s", config.File, strings.Join(config.Refclocks, ", ")).
 			Want("a device that exists (ls /dev/ptp* /dev/pps*), or time servers").
 			WithRemedy(n.replaceMissingRefclocksRemedy())
@@ -168,7 +170,8 @@ func (n nodeClock) judgeFlawedFile(serverMayRespond bool) checks.Finding {
 	if config.SyntaxError != "" {
 		finding = finding.Got("%s refuses it: %s", config.Service, config.SyntaxError)
 	}
-	return finding.WithRemedy(n.editConfigRemedy(config.FlawedFile, config.Flaw.FixCommand(config.FlawedFile)), config.FlawedFile)
+	return finding.WithRemedy(n.editConfigRemedy(config.FlawedFile, config.Flaw.FixCommand(config.FlawedFile)),
+		config.FlawedFile)
 }
 
 // judgeSuspectLine returns the unknown finding that replaces a pass when only chronyd could tell if a line is valid.

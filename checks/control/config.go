@@ -84,7 +84,10 @@ func readAnsibleConfig(host checks.Host, preferred []string, inventoryDir, home 
 
 // parseAnsibleConfig parses the content of an ansible.cfg. Relative paths are resolved against dir, the file's directory.
 func parseAnsibleConfig(content, dir, home string) ansibleConfig {
-	config := ansibleConfig{home: home, collectionDirs: []string{home + userCollectionsDir, "/usr/share/ansible/collections"}}
+	config := ansibleConfig{
+		home:           home,
+		collectionDirs: []string{home + userCollectionsDir, "/usr/share/ansible/collections"},
+	}
 
 	section := ""
 	for line := range strings.Lines(content) {

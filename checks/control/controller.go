@@ -66,7 +66,9 @@ func newControllerParams(scope checks.Scope) controllerParams {
 	return controllerParams{}
 }
 
-func observeController(ctx context.Context, host checks.Host, target checks.Target[controllerParams]) (controllerData, error) {
+func observeController(
+	ctx context.Context, host checks.Host, target checks.Target[controllerParams],
+) (controllerData, error) {
 	data, config := inspectControllerFiles(host, target.Ask)
 
 	// The administrator will run the ansible-playbook that the shell finds, so prefer that path.
@@ -94,7 +96,8 @@ func inspectControllerFiles(host checks.Host, params controllerParams) (controll
 	data := controllerData{User: user, Collections: findCollections(host, config.collectionDirs)}
 
 	isInHome := func(c collection) bool { return strings.HasPrefix(c.Path, home+"/") }
-	data.NoPersonalCollections = user != rootUser && !config.collectionsFromEnv && !slices.ContainsFunc(data.Collections, isInHome)
+	data.NoPersonalCollections = user != rootUser && !config.collectionsFromEnv &&
+		!slices.ContainsFunc(data.Collections, isInHome)
 
 	for _, dir := range []string{home + "/.local/bin", "/usr/local/bin", "/usr/bin"} {
 		program := dir + "/" + playbookProgram

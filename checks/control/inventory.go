@@ -73,7 +73,9 @@ var inventoryGraphCommand = []string{
 	"ansible-inventory", "--graph",
 }
 
-func observeAnsibleInventory(ctx context.Context, host checks.Host, target checks.Target[[]string]) (ansibleInventory, error) {
+func observeAnsibleInventory(
+	ctx context.Context, host checks.Host, target checks.Target[[]string],
+) (ansibleInventory, error) {
 	_, home := currentUser(host)
 	args := append([]string{"HOME=" + home}, inventoryGraphCommand...)
 	for _, file := range target.Ask {

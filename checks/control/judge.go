@@ -61,7 +61,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 func (m machineState) judgeInstallation() []checks.Finding {
 	switch {
 	case !m.hasData():
-		return []checks.Finding{ansibleCheck.UnknownFromProbe(m, m.Vantage), collectionsCheck.UnknownFromProbe(m, m.Vantage)}
+		return []checks.Finding{
+			ansibleCheck.UnknownFromProbe(m, m.Vantage),
+			collectionsCheck.UnknownFromProbe(m, m.Vantage),
+		}
 	case m.skipReason != "":
 		return []checks.Finding{
 			ansibleCheck.Skip(m, m.Vantage, "%s", m.skipReason),

@@ -107,7 +107,9 @@ func (m machineState) expectedRelease() (platform.Release, verdictFunc) {
 	return release, collectionsCheck.Warn
 }
 
-func (m machineState) judgeCollection(name string, expected platform.Release, mismatchVerdict verdictFunc) checks.Finding {
+func (m machineState) judgeCollection(
+	name string, expected platform.Release, mismatchVerdict verdictFunc,
+) checks.Finding {
 	active, shadowed := m.findCopies(name)
 	release, err := platform.ParseRelease(active.Version)
 
@@ -137,7 +139,8 @@ func (m machineState) judgeDuplicateCollection(active, shadowed collection) chec
 		older = shadowed
 	}
 
-	return collectionsCheck.Warn(m, active.Name, "%s is installed twice, and Ansible uses %s", active.Name, active.Version).
+	return collectionsCheck.Warn(m, active.Name, "%s is installed twice, and Ansible uses %s", active.Name,
+		active.Version).
 		Got("%s in %s\n%s in %s", active.Version, active.Path, shadowed.Version, shadowed.Path).
 		Want("only the newer one").
 		WithRemedy(checks.RunHere(older.removeCommand()), older.Version, older.Path)

@@ -86,7 +86,8 @@ func judgeVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoPa
 			Got("%s", checks.TruncateDetail(visit.Why)).
 			WithRemedy(remedy, node)
 	case visit.Silent > 0:
-		finding = FleetNodesCheck.Unknown(result, node, "%s did not answer for %s, in the task %q", node, visit.Silent, visit.Task)
+		finding = FleetNodesCheck.Unknown(result, node, "%s did not answer for %s, in the task %q", node, visit.Silent,
+			visit.Task)
 	}
 
 	// The remedy enables pipelining to reproduce a failure that is caused by sudo's requiretty option.

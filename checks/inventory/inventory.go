@@ -20,9 +20,16 @@ var Module = &checks.Module{
 	RemedyScope:  checks.RemedyOutsideNode,
 }
 
-var catalogue = []*checks.Check{groupsCheck, sizesCheck, rolesCheck, brokersCheck, hostsCheck, valuesCheck, conflictsCheck, secretsCheck, redundancyCheck}
+var catalogue = []*checks.Check{
+	groupsCheck, sizesCheck, rolesCheck, brokersCheck, hostsCheck, valuesCheck, conflictsCheck,
+	secretsCheck, redundancyCheck,
+}
 
-var secretFilesProbe = &checks.Probe[inventoryParams, secretFilesData]{Kind: "folder", Targets: inventoryTargets, Observe: observeSecretFiles}
+var secretFilesProbe = &checks.Probe[inventoryParams, secretFilesData]{
+	Kind:    "folder",
+	Targets: inventoryTargets,
+	Observe: observeSecretFiles,
+}
 
 var inventoryProbes = []checks.AnyProbe{secretFilesProbe}
 
@@ -31,10 +38,13 @@ var groupsCheck = &checks.Check{
 	Title: "The inventory declares every group that the playbooks read, with the correct name",
 	Why: "The playbooks read each group by name. They stop at a group that is not declared, even if it has no " +
 		"hosts, and the hosts of a misspelled group get no component.",
-	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("in the inventory: add the missing group, empty if it has no hosts"),
-	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("README, workstreamservers_check"), platform.SourceHAPlaybook.WithDetail("CHANGELOG")},
-	Probes:  inventoryProbes,
+	Manual: "ansible-inventory -i carbonio-inventory --graph",
+	Remedy: checks.Advise("in the inventory: add the missing group, empty if it has no hosts"),
+	Sources: []platform.Source{
+		platform.SourceInstallPlaybook.WithDetail("README, workstreamservers_check"),
+		platform.SourceHAPlaybook.WithDetail("CHANGELOG"),
+	},
+	Probes: inventoryProbes,
 }
 
 var sizesCheck = &checks.Check{
@@ -42,11 +52,14 @@ var sizesCheck = &checks.Check{
 	Title: "Every group has as many hosts as the playbooks expect",
 	Why: "With any other number the playbooks stop or, worse, configure only the first hosts: HAProxy is " +
 		"configured for two databases and two directory servers, and the mesh has one or three servers.",
-	Manual:  "ansible postgresServers:masterDirectoryServers:serviceDiscoverServers -i carbonio-inventory --list-hosts",
-	Remedy:  checks.Advise("correct the hosts of the group in the inventory"),
-	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("pre_installation_checks"), platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2")},
-	Needs:   []*checks.Check{groupsCheck},
-	Probes:  inventoryProbes,
+	Manual: "ansible postgresServers:masterDirectoryServers:serviceDiscoverServers -i carbonio-inventory --list-hosts",
+	Remedy: checks.Advise("correct the hosts of the group in the inventory"),
+	Sources: []platform.Source{
+		platform.SourceInstallPlaybook.WithDetail("pre_installation_checks"),
+		platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2"),
+	},
+	Needs:  []*checks.Check{groupsCheck},
+	Probes: inventoryProbes,
 }
 
 var rolesCheck = &checks.Check{
@@ -66,11 +79,14 @@ var brokersCheck = &checks.Check{
 	Title: "There are three Kafka brokers, with IDs that form a quorum",
 	Why: "The playbook writes the voters as 1, 2, 3 in the order of the group. With other IDs, another order or " +
 		"another number of brokers, the quorum never forms.",
-	Manual:  "sed -n '/^\\[kafka\\]/,/^\\[postgres/p' carbonio-inventory",
-	Remedy:  checks.Advise("in the inventory, list three hosts in [kafka], with broker_id=1, 2 and 3 in that order; before 25.9 also three in [zookeeper_servers], each with a zookeeper_id"),
-	Sources: []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("server.properties.j2")},
-	Needs:   []*checks.Check{groupsCheck},
-	Probes:  inventoryProbes,
+	Manual: "sed -n '/^\\[kafka\\]/,/^\\[postgres/p' carbonio-inventory",
+	Remedy: checks.Advise("in the inventory, list three hosts in [kafka], with broker_id=1, 2 and 3 in that order; before 25.9 also three in [zookeeper_servers], each with a zookeeper_id"),
+	Sources: []platform.Source{
+		platform.SourceManualHAConfiguration,
+		platform.SourceHAPlaybook.WithDetail("server.properties.j2"),
+	},
+	Needs:  []*checks.Check{groupsCheck},
+	Probes: inventoryProbes,
 }
 
 var hostsCheck = &checks.Check{
@@ -101,10 +117,13 @@ var conflictsCheck = &checks.Check{
 	Title: "No host is in two groups that exclude each other",
 	Why: "Some components use the same port, or need something that is not installed together with the other: " +
 		"one of the two will not start.",
-	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("move one of the two components to another host"),
-	Sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("install_haproxy, haproxy.cfg.j2"), platform.SourceManualScenarioRedundant},
-	Probes:  inventoryProbes,
+	Manual: "ansible-inventory -i carbonio-inventory --graph",
+	Remedy: checks.Advise("move one of the two components to another host"),
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("install_haproxy, haproxy.cfg.j2"),
+		platform.SourceManualScenarioRedundant,
+	},
+	Probes: inventoryProbes,
 }
 
 var secretsCheck = &checks.Check{
@@ -112,10 +131,13 @@ var secretsCheck = &checks.Check{
 	Title: "The generated password files are next to the inventory, and only their owner can read them",
 	Why: "If a file is missing, playbooks before 25.12 silently generate a new password, which does not match " +
 		"the platform's; later ones stop. Whoever can read the files controls the platform.",
-	Manual:  "ls -l carbonio-inventory_*",
-	Remedy:  checks.Advise("where the playbooks run: copy the files from the folder that the platform was installed from, with mode 600"),
-	Sources: []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("password-checks")},
-	Probes:  inventoryProbes,
+	Manual: "ls -l carbonio-inventory_*",
+	Remedy: checks.Advise("where the playbooks run: copy the files from the folder that the platform was installed from, with mode 600"),
+	Sources: []platform.Source{
+		platform.SourceManualHAConfiguration,
+		platform.SourceHAPlaybook.WithDetail("password-checks"),
+	},
+	Probes: inventoryProbes,
 }
 
 var redundancyCheck = &checks.Check{
@@ -131,9 +153,12 @@ var redundancyCheck = &checks.Check{
 // These sources are cited by several inventory rules.
 var (
 	haproxySources            = []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2")}
-	connectorPlacementSources = []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("README")}
-	valueValidationSource     = platform.SourceInstallPlaybookDevel.WithDetail("inventory_values_checks")
-	varsCommentSource         = platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3.1")
-	zooKeeperRemovalSource    = platform.SourceHAPlaybook.WithDetail("CHANGELOG 25.9")
-	singleServerSources       = []platform.Source{platform.SourceInstallPlaybookDevel.WithDetail("single_server_checks")}
+	connectorPlacementSources = []platform.Source{
+		platform.SourceManualHAConfiguration,
+		platform.SourceHAPlaybook.WithDetail("README"),
+	}
+	valueValidationSource  = platform.SourceInstallPlaybookDevel.WithDetail("inventory_values_checks")
+	varsCommentSource      = platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3.1")
+	zooKeeperRemovalSource = platform.SourceHAPlaybook.WithDetail("CHANGELOG 25.9")
+	singleServerSources    = []platform.Source{platform.SourceInstallPlaybookDevel.WithDetail("single_server_checks")}
 )

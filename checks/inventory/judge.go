@@ -32,13 +32,15 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	l := newLinter(scope, checks.Combine(withData...).PlatformWide())
 	l.runOrPass(l.judgeGroups, groupsCheck, "every group is declared with the correct name")
 	if l.hasNoCarbonioGroup() {
-		return append(l.findings, skipChecks(catalogue[1:], l, l.inventory.File, "the inventory has no Carbonio group")...), nil
+		return append(l.findings,
+			skipChecks(catalogue[1:], l, l.inventory.File, "the inventory has no Carbonio group")...), nil
 	}
 
 	l.judgeSizes()
 	l.judgeRoles()
 	l.judgeBrokers()
-	l.runOrPass(l.judgeHosts, hostsCheck, "every host name is fully qualified (%s)", formatHostCount(len(scope.Topology.Nodes)))
+	l.runOrPass(l.judgeHosts, hostsCheck, "every host name is fully qualified (%s)",
+		formatHostCount(len(scope.Topology.Nodes)))
 	l.runOrPass(l.judgeValues, valuesCheck, "every variable that the playbooks read has a valid value")
 	l.runOrPass(l.judgeConflicts, conflictsCheck, "no host is in two groups that exclude each other")
 	for _, result := range results {
@@ -50,7 +52,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 }
 
 func skipChecks(skipped []*checks.Check, basis checks.Basis, target, reason string) []checks.Finding {
-	return xslices.Map(skipped, func(check *checks.Check) checks.Finding { return check.Skip(basis, target, "%s", reason) })
+	return xslices.Map(skipped, func(check *checks.Check) checks.Finding {
+		return check.Skip(basis, target, "%s", reason)
+	})
 }
 
 // A linter applies the rules to one inventory and collects their findings.
@@ -93,7 +97,9 @@ func newLinter(scope checks.Scope, basis checks.Basis) *linter {
 		return !declared
 	})
 
-	l.isFreshInstall = !slices.ContainsFunc(scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
+	l.isFreshInstall = !slices.ContainsFunc(scope.Vantages, func(v checks.Vantage) bool {
+		return v.Phase == checks.Health
+	})
 	l.singleServerInstall = l.isFreshInstall && len(scope.Topology.Nodes) == 1 &&
 		scope.Release.Requires(platform.GateSingleServerGroups)
 

@@ -82,14 +82,16 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 		declaration = name + ":\n  hosts:"
 	}
 
-	required := isStandardGroup(name) && (name != string(platform.ComponentChats) || l.nextPlaybookRelease().Requires(platform.GateChatsGroup))
+	required := isStandardGroup(name) &&
+		(name != string(platform.ComponentChats) || l.nextPlaybookRelease().Requires(platform.GateChatsGroup))
 	switch {
 	case misspelling != "" && required:
 		l.add(groupsCheck.Fail(l, target,
 			"%s is missing, and %s is not a Carbonio group: is it misspelled?", target, sectionHeader(misspelling)).
 			WithRemedy(checks.Run(renameCommand)))
 	case misspelling != "":
-		l.add(groupsCheck.Warn(l, target, "%s is not a Carbonio group: did you mean %s?", sectionHeader(misspelling), target).
+		l.add(groupsCheck.Warn(l, target, "%s is not a Carbonio group: did you mean %s?", sectionHeader(misspelling),
+			target).
 			WithRemedy(checks.Run(renameCommand)))
 	case required:
 		l.add(groupsCheck.Fail(l, target, "%s is missing: the playbooks stop when they read it", target).
@@ -165,7 +167,8 @@ func (l *linter) judgeConflicts() {
 		for _, rule := range conflictRules {
 			if rule.applies(l) && node.Has(rule.first) && node.Has(rule.second) {
 				l.add(conflictsCheck.Fail(l, node.Name,
-					"%s is in both %s and %s: %s", node.Name, sectionHeader(rule.first), sectionHeader(rule.second), rule.reason).
+					"%s is in both %s and %s: %s", node.Name, sectionHeader(rule.first), sectionHeader(rule.second),
+					rule.reason).
 					WithSources(rule.sources...))
 				break
 			}

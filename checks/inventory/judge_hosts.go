@@ -51,7 +51,9 @@ func (l *linter) judgeHosts() {
 
 // judgeRepeatedListing reports a host that one file lists twice in a group, and records the host in firstListing.
 // Another file may list the host again to give it variables, and Ansible counts the host only once.
-func (l *linter) judgeRepeatedListing(group string, host platform.InventoryHost, firstListing map[string]platform.InventoryHost) {
+func (l *linter) judgeRepeatedListing(
+	group string, host platform.InventoryHost, firstListing map[string]platform.InventoryHost,
+) {
 	first, isRepeated := firstListing[host.Name]
 	switch {
 	case !isRepeated:

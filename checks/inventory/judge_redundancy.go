@@ -28,7 +28,8 @@ func (l *linter) judgeRedundancy() {
 		}
 
 		// For these components, inventory.sizes or inventory.brokers already reports too few hosts.
-		hasFixedSize := info.Quorum || info.Component == platform.ComponentDatabase || info.Component == platform.ComponentDirectory
+		hasFixedSize := info.Quorum || info.Component == platform.ComponentDatabase ||
+			info.Component == platform.ComponentDirectory
 		if canLose == 0 && info.HA != 1 && hasFixedSize {
 			continue
 		}

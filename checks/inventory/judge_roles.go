@@ -36,7 +36,9 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	roles := l.inventory.KnownValuesByHost(key)
 	actual := formatHostLines(hosts, key, roles)
 	leaders := xslices.Filter(hosts, func(host string) bool { return roles[host] == leaderRole })
-	invalid := xslices.Filter(hosts, func(host string) bool { return roles[host] != leaderRole && roles[host] != followerRole })
+	invalid := xslices.Filter(hosts, func(host string) bool {
+		return roles[host] != leaderRole && roles[host] != followerRole
+	})
 
 	var problem string
 	switch {
@@ -53,7 +55,8 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	case leaders[0] != hosts[0]:
 		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", leaderRole, leaders[0], target)
 	default:
-		return rolesCheck.Pass(l, target, "%s is the %s and the first host in %s", hosts[0], leaderRole, target).Got("%s", actual)
+		return rolesCheck.Pass(l, target, "%s is the %s and the first host in %s", hosts[0], leaderRole, target).
+			Got("%s", actual)
 	}
 
 	// If exactly one host is the leader, the remedy keeps its role and moves it to the top of the group.
@@ -114,7 +117,8 @@ func (l *linter) judgeBrokers() {
 	case l.isStandard():
 		l.add(brokersCheck.Skip(l, l.inventory.File, "this is a standard inventory: no Kafka"))
 	case len(l.hostsIn(platform.ComponentKafka)) == 0:
-		l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ComponentKafka, "without Kafka no mailbox has a replica", formatHostCount(3)))
+		l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ComponentKafka, "without Kafka no mailbox has a replica",
+			formatHostCount(3)))
 	case !l.usesKRaft():
 		l.add(l.judgeMemberIDs(platform.ComponentKafka, "broker_id", false))
 		l.add(l.judgeMemberIDs(platform.ComponentZooKeeper, "zookeeper_id", false))
@@ -123,7 +127,8 @@ func (l *linter) judgeBrokers() {
 		l.add(l.judgeMemberIDs(platform.ComponentKafka, "broker_id", true))
 		if len(l.hostsIn(platform.ComponentZooKeeper)) > 0 {
 			advice := "remove the hosts of " + sectionHeader(platform.ComponentZooKeeper) + ", and keep the empty group in the inventory"
-			l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ComponentZooKeeper, "since 25.9 Kafka does not need ZooKeeper", noHostsPhrase).
+			l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ComponentZooKeeper,
+				"since 25.9 Kafka does not need ZooKeeper", noHostsPhrase).
 				WithSources(zooKeeperRemovalSource).
 				WithRemedy(checks.Advise(advice)))
 		}

@@ -49,7 +49,9 @@ func installerSources(part string) []platform.Source {
 func (l *linter) groupSizeFinding(verdict verdictFunc, group platform.Component, reason, want string) checks.Finding {
 	target := sectionHeader(group)
 	size := formatHostCount(len(l.hostsIn(group)))
-	return l.withRedundancyReason(verdict(l, target, "%s has %s: %s", target, size, reason).Got("%s", size).Want("%s", want))
+	return l.withRedundancyReason(
+		verdict(l, target, "%s has %s: %s", target, size, reason).Got("%s", size).Want("%s", want),
+	)
 }
 
 // judgeSizes judges the number of hosts in each group, and the placement of the database connectors.
@@ -58,12 +60,14 @@ func (l *linter) judgeSizes() {
 
 	for _, rule := range sizeRules {
 		if rule.applies(l) && !rule.allows(len(l.hostsIn(rule.group))) {
-			l.add(l.groupSizeFinding(sizesCheck.Fail, rule.group, rule.reason, rule.describeAllowed()).WithSources(rule.sources...))
+			l.add(l.groupSizeFinding(sizesCheck.Fail, rule.group, rule.reason, rule.describeAllowed()).
+				WithSources(rule.sources...))
 		}
 	}
 	l.judgeConnectorPlacement()
 	if len(l.hostsIn(platform.ComponentSyslog)) > 1 && !l.singleServerInstall {
-		l.add(l.groupSizeFinding(sizesCheck.Warn, platform.ComponentSyslog, "the platform logs only to the first", formatHostCount(1)).
+		l.add(l.groupSizeFinding(sizesCheck.Warn, platform.ComponentSyslog, "the platform logs only to the first",
+			formatHostCount(1)).
 			WithSources(installerSources("execute-master-directory-bootstrap")...))
 	}
 	if len(l.findings) > before {

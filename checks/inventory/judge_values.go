@@ -152,7 +152,8 @@ func (l *linter) reportInvisibleCharacter(target string, variable platform.Inven
 		return false
 	}
 
-	l.add(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part, text.TrimBlanks(text.ReplaceOddCharacters(variable.Key))).
+	l.add(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part,
+		text.TrimBlanks(text.ReplaceOddCharacters(variable.Key))).
 		WithRemedy(checks.Run(flaw.FixCommandForKey(l.fileOrMain(variable.File), variable.Key))))
 	return true
 }

@@ -54,7 +54,9 @@ func inventoryTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[invent
 
 // observeSecretFiles records the size and the permissions of the password files, and never reads their content.
 // Errors are stored in the data instead of being returned, because they must not make the other checks unknown.
-func observeSecretFiles(_ context.Context, host checks.Host, target checks.Target[inventoryParams]) (secretFilesData, error) {
+func observeSecretFiles(
+	_ context.Context, host checks.Host, target checks.Target[inventoryParams],
+) (secretFilesData, error) {
 	var data secretFilesData
 	inventoryPath := target.Ask.Path
 	if inventoryPath == "" {

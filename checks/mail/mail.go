@@ -193,9 +193,13 @@ var queueCheck = &checks.Check{
 		"the sender that it gave up; what is on hold or corrupt it never tries. However few messages wait, it " +
 		"is a failure when port 25 of other servers cannot be reached, or when a mailstore, a filter or the " +
 		"relay has taken none for an hour.",
-	Manual:     "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
-	Remedy:     checks.RunHere("su - zextras -c '" + postqueuePath + " -p' | grep '(' | sort | uniq -c | sort -rn | head   # why it waits").Repeatable(),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourcePostfixDocs.WithDetail("postqueue.1.html"), platform.SourceCoreUtilsRepo.WithDetail("postfix-prometheus.pl")},
+	Manual: "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
+	Remedy: checks.RunHere("su - zextras -c '" + postqueuePath + " -p' | grep '(' | sort | uniq -c | sort -rn | head   # why it waits").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourcePolicy,
+		platform.SourcePostfixDocs.WithDetail("postqueue.1.html"),
+		platform.SourceCoreUtilsRepo.WithDetail("postfix-prometheus.pl"),
+	},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{queueProbe},
@@ -210,7 +214,10 @@ var lookupsCheck = &checks.Check{
 	Manual: asZextras(lookupCommand) + "     # prints nothing",
 	Remedy: checks.RunHere(asZextras(lookupCommand) + "     # says why: password, certificate or network\n" +
 		"systemctl restart carbonio-postfix     # writes its tables anew from the local configuration; Ubuntu 22.04, RHEL 8: su - zextras -c 'zmmtactl restart'"),
-	Sources:    []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"), platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html")},
+	Sources: []platform.Source{
+		platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"),
+		platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html"),
+	},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{lookupProbe},
@@ -221,9 +228,12 @@ var filtersCheck = &checks.Check{
 	Title: "The filters that Postfix passes mail through answer",
 	Why: "While amavis, OpenDKIM or a milter does not answer, mail waits in the queue or is turned away. Each " +
 		"may be switched off, so those are asked that the configuration of Postfix names with a TCP port.",
-	Manual:     asZextras(carbonio.PostconfPath+" -n; "+carbonio.PostconfPath+" -P") + " | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
-	Remedy:     checks.RunHere("ss -ltnp; grep -iE 'amavis|milter' /var/log/carbonio.log | tail").Repeatable(),
-	Sources:    []platform.Source{platform.SourceManualMonitoring.WithDetail("MTA"), platform.SourceMTARepo.WithDetail("postfix_master.cf.in")},
+	Manual: asZextras(carbonio.PostconfPath+" -n; "+carbonio.PostconfPath+" -P") + " | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
+	Remedy: checks.RunHere("ss -ltnp; grep -iE 'amavis|milter' /var/log/carbonio.log | tail").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceManualMonitoring.WithDetail("MTA"),
+		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
+	},
 	Phases:     healthPhase,
 	Components: mtaComponent,
 	Probes:     []checks.AnyProbe{filtersProbe},
@@ -236,8 +246,12 @@ var socketsCheck = &checks.Check{
 		"removed while the server runs, and stays when it is killed: only an answer shows that it works.",
 	Manual: "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\n" +
 		"su - zextras -c 'mysqladmin ping'     # on a mailstore",
-	Remedy:     checks.RunHere("ss -lxp | grep /run/carbonio; ls -l /run/carbonio").Repeatable(),
-	Sources:    []platform.Source{platform.SourceManualMonitoring.WithDetail("ClamAV, MariaDB"), platform.SourceCoreRepo.WithDetail("clamd.conf.in"), platform.SourceCoreUtilsRepo.WithDetail("mycnf.sh")},
+	Remedy: checks.RunHere("ss -lxp | grep /run/carbonio; ls -l /run/carbonio").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceManualMonitoring.WithDetail("ClamAV, MariaDB"),
+		platform.SourceCoreRepo.WithDetail("clamd.conf.in"),
+		platform.SourceCoreUtilsRepo.WithDetail("mycnf.sh"),
+	},
 	Phases:     healthPhase,
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{socketProbe},

@@ -118,11 +118,14 @@ var leaderCheck = &checks.Check{
 	Title: "The mesh has a leader, the same for every node",
 	Why: "Without a leader nothing can be registered or looked up, no database leader is elected, and " +
 		"Carbonio's services stop one by one. Two leaders mean two separate meshes.",
-	Manual:  "curl -s http://127.0.0.1:8500/v1/status/leader     # \"IP:8300\"; \"\" means no leader",
-	Remedy:  checks.Run(diagnoseElectionCommand),
-	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceInstallPlaybook.WithDetail("CHANGELOG 25.9.2")},
-	Phases:  healthPhase,
-	Probes:  agentProbeOnly,
+	Manual: "curl -s http://127.0.0.1:8500/v1/status/leader     # \"IP:8300\"; \"\" means no leader",
+	Remedy: checks.Run(diagnoseElectionCommand),
+	Sources: []platform.Source{
+		platform.SourceManualHAStatus,
+		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 25.9.2"),
+	},
+	Phases: healthPhase,
+	Probes: agentProbeOnly,
 }
 
 var peersCheck = &checks.Check{
@@ -151,14 +154,17 @@ var membersCheck = &checks.Check{
 }
 
 var autopilotCheck = &checks.Check{
-	ID:      "mesh.autopilot",
-	Title:   "The mesh reports itself healthy, and can lose a server",
-	Why:     "Autopilot is the mesh's own view of its servers: alive, caught up with the leader, stable.",
-	Manual:  "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
-	Remedy:  checks.Run(restartAgentCommand + "     # on the unhealthy server"),
-	Sources: []platform.Source{platform.SourceConsulDocs.WithDetail("operator/autopilot"), platform.SourceManualScenarioHA},
-	Phases:  healthPhase,
-	Probes:  agentProbeOnly,
+	ID:     "mesh.autopilot",
+	Title:  "The mesh reports itself healthy, and can lose a server",
+	Why:    "Autopilot is the mesh's own view of its servers: alive, caught up with the leader, stable.",
+	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
+	Remedy: checks.Run(restartAgentCommand + "     # on the unhealthy server"),
+	Sources: []platform.Source{
+		platform.SourceConsulDocs.WithDetail("operator/autopilot"),
+		platform.SourceManualScenarioHA,
+	},
+	Phases: healthPhase,
+	Probes: agentProbeOnly,
 }
 
 var servicesCheck = &checks.Check{
@@ -166,11 +172,15 @@ var servicesCheck = &checks.Check{
 	Title: "No health check in the mesh is critical",
 	Why: "The mesh sends no traffic to a service whose check is critical, whatever systemctl says: the service " +
 		"is as good as stopped.",
-	Manual:  "curl -s http://127.0.0.1:8500/v1/health/state/critical",
-	Remedy:  checks.Run("systemctl list-units 'carbonio-*'     # on that node"),
-	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceCoreRepo.WithDetail("the .hcl files of the services"), platform.SourceReleaseNotes.WithDetail("CO-3821")},
-	Phases:  healthPhase,
-	Probes:  agentProbeOnly,
+	Manual: "curl -s http://127.0.0.1:8500/v1/health/state/critical",
+	Remedy: checks.Run("systemctl list-units 'carbonio-*'     # on that node"),
+	Sources: []platform.Source{
+		platform.SourceManualHAStatus,
+		platform.SourceCoreRepo.WithDetail("the .hcl files of the services"),
+		platform.SourceReleaseNotes.WithDetail("CO-3821"),
+	},
+	Phases: healthPhase,
+	Probes: agentProbeOnly,
 }
 
 var toleranceCheck = &checks.Check{
@@ -178,9 +188,12 @@ var toleranceCheck = &checks.Check{
 	Title: "The mesh can lose one more server",
 	Why: "The mesh works while more than half of its servers do. Without it PostgreSQL accepts no writes after " +
 		"30 seconds, and services cannot find each other.",
-	Manual:   "consul members | grep server; curl -s http://127.0.0.1:8500/v1/status/peers",
-	Remedy:   checks.Run(restartAgentCommand + "     # on the mesh server that is down"),
-	Sources:  []platform.Source{platform.SourceManualScenarioHA, platform.SourceConsulDocs.WithDetail("the quorum is n/2+1")},
+	Manual: "consul members | grep server; curl -s http://127.0.0.1:8500/v1/status/peers",
+	Remedy: checks.Run(restartAgentCommand + "     # on the mesh server that is down"),
+	Sources: []platform.Source{
+		platform.SourceManualScenarioHA,
+		platform.SourceConsulDocs.WithDetail("the quorum is n/2+1"),
+	},
 	Phases:   healthPhase,
 	Probes:   agentProbeOnly,
 	Clusters: true,
@@ -191,11 +204,14 @@ var tokenCheck = &checks.Check{
 	Title: "The mesh's administration token is found and accepted",
 	Why: "Only with this token does the mesh report which servers have a vote and what autopilot says about " +
 		"them. Members and services are visible without it, because each agent has its own token.",
-	Manual:  "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg | tar xOf - consul-acl-secret.json | jq .SecretID -r",
-	Remedy:  checks.Advise("run carbonio-check as root on a mesh server, which holds the token, or name a file with the token under logins.mesh_token in the configuration"),
-	Sources: []platform.Source{platform.SourceManualTroubleshooting.WithDetail("mesh"), platform.SourceServiceDiscoverRepo},
-	Phases:  healthPhase,
-	Probes:  agentProbeOnly,
+	Manual: "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg | tar xOf - consul-acl-secret.json | jq .SecretID -r",
+	Remedy: checks.Advise("run carbonio-check as root on a mesh server, which holds the token, or name a file with the token under logins.mesh_token in the configuration"),
+	Sources: []platform.Source{
+		platform.SourceManualTroubleshooting.WithDetail("mesh"),
+		platform.SourceServiceDiscoverRepo,
+	},
+	Phases: healthPhase,
+	Probes: agentProbeOnly,
 }
 
 var ldapCheck = &checks.Check{
@@ -204,11 +220,15 @@ var ldapCheck = &checks.Check{
 	Why: "service-discover asks the directory at every start, and does not start on a server that is not listed " +
 		"there, nor on an agent that is: the next reboot takes the node out of the mesh. Setting up a second " +
 		"directory master is known to remove the entry.",
-	Manual:  "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",
-	Remedy:  checks.RunHere("su - zextras -c 'zmprov -l ms $(zmhostname) +zimbraServiceInstalled service-discover +zimbraServiceEnabled service-discover'"),
-	Sources: []platform.Source{platform.SourceManualRedundantStatus, platform.SourceServiceDiscoverRepo, platform.SourceReleaseNotes.WithDetail("ZCT-1765")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{ldapProbe},
+	Manual: "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",
+	Remedy: checks.RunHere("su - zextras -c 'zmprov -l ms $(zmhostname) +zimbraServiceInstalled service-discover +zimbraServiceEnabled service-discover'"),
+	Sources: []platform.Source{
+		platform.SourceManualRedundantStatus,
+		platform.SourceServiceDiscoverRepo,
+		platform.SourceReleaseNotes.WithDetail("ZCT-1765"),
+	},
+	Phases: healthPhase,
+	Probes: []checks.AnyProbe{ldapProbe},
 }
 
 var pendingCheck = &checks.Check{
@@ -216,9 +236,12 @@ var pendingCheck = &checks.Check{
 	Title: "No setup script is waiting to be run",
 	Why: "A package that was installed or upgraded leaves its registration in the mesh to a script. Until that " +
 		"has run, the service has no credentials, cannot be found, or keeps its old settings.",
-	Manual:  "ls /etc/zextras/pending-setups.d",
-	Remedy:  checks.RunHere("pending-setups -a     # as root; asks for the cluster credential password"),
-	Sources: []platform.Source{platform.SourceReleaseNotes.WithDetail("CO-2745, CO-3732"), platform.SourceManualPendingSetups},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{pendingSetupsProbe},
+	Manual: "ls /etc/zextras/pending-setups.d",
+	Remedy: checks.RunHere("pending-setups -a     # as root; asks for the cluster credential password"),
+	Sources: []platform.Source{
+		platform.SourceReleaseNotes.WithDetail("CO-2745, CO-3732"),
+		platform.SourceManualPendingSetups,
+	},
+	Phases: healthPhase,
+	Probes: []checks.AnyProbe{pendingSetupsProbe},
 }

@@ -36,7 +36,8 @@ func judgeAccounts(result accountsResult) checks.Finding {
 	}
 
 	broken, brokenSummary := data.countProblems(
-		problemSameMailstore, problemUnavailable, problemNoKafka, problemPaused, problemStalled, problemUnknownDestination)
+		problemSameMailstore, problemUnavailable, problemNoKafka, problemPaused, problemStalled,
+		problemUnknownDestination)
 	degraded, degradedSummary := data.countProblems(problemMissing, problemEqualPriority, problemCatchingUp)
 
 	var finding checks.Finding
@@ -89,7 +90,8 @@ func worstAccountsRemedy(result accountsResult) checks.Remedy {
 	worst := data.Worst[0]
 	var names []string
 	for _, account := range data.Worst {
-		if account.Problem == worst.Problem && account.Destination == worst.Destination && checks.IsShellSafe(account.Name) {
+		if account.Problem == worst.Problem && account.Destination == worst.Destination &&
+			checks.IsShellSafe(account.Name) {
 			names = append(names, account.Name)
 		}
 	}
@@ -103,7 +105,9 @@ func worstAccountsRemedy(result accountsResult) checks.Remedy {
 
 	switch worst.Problem {
 	case problemSameMailstore, problemMissing:
-		if i := slices.IndexFunc(params.Mailstores, func(name string) bool { return name != result.Target.Name }); i >= 0 {
+		if i := slices.IndexFunc(params.Mailstores, func(name string) bool {
+			return name != result.Target.Name
+		}); i >= 0 {
 			return setDestination(params.Mailstores[i], "10")
 		}
 	case problemNoKafka:

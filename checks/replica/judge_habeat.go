@@ -161,9 +161,10 @@ func judgeWatchedMailstore(scope checks.Scope, result habeatResult, habeat habea
 
 // isFullMailstoreName reports whether name is fully qualified and, if there is an inventory, one of its mailstores.
 func isFullMailstoreName(scope checks.Scope, name string) bool {
-	inInventory := slices.ContainsFunc(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) bool {
-		return strings.EqualFold(node.Name, name)
-	})
+	inInventory := slices.ContainsFunc(scope.Topology.NodesWith(platform.ComponentMailstore),
+		func(node platform.Node) bool {
+			return strings.EqualFold(node.Name, name)
+		})
 	return platform.IsValidFQDN(name) && (inInventory || scope.Topology.Inventory == nil)
 }
 

@@ -245,7 +245,9 @@ func (a accountStatus) lagOf(replica replicaStatus) int64 {
 // mayBeMailstore reports whether the inventory lists the destination as a mailstore, or there is no inventory.
 func (p accountsParams) mayBeMailstore(destination string) bool {
 	return len(p.Mailstores) == 0 ||
-		slices.ContainsFunc(p.Mailstores, func(mailstore string) bool { return strings.EqualFold(mailstore, destination) })
+		slices.ContainsFunc(p.Mailstores, func(mailstore string) bool {
+			return strings.EqualFold(mailstore, destination)
+		})
 }
 
 // countAccount adds an account, healthy or not, to the summary.

@@ -111,12 +111,15 @@ var (
 )
 
 var licenceCheck = &checks.Check{
-	ID:         "replica.licence",
-	Title:      "The licence includes the replication of mailboxes, and does not end soon",
-	Why:        "Without it the service that replicates does not start, and no replica can be promoted.",
-	Manual:     "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -A2",
-	Remedy:     checks.Advise("extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions"),
-	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("licensed for enabled accounts"), platform.SourceManualLicense},
+	ID:     "replica.licence",
+	Title:  "The licence includes the replication of mailboxes, and does not end soon",
+	Why:    "Without it the service that replicates does not start, and no replica can be promoted.",
+	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -A2",
+	Remedy: checks.Advise("extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions"),
+	Sources: []platform.Source{
+		platform.SourceManualActiveReplica.WithDetail("licensed for enabled accounts"),
+		platform.SourceManualLicense,
+	},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{licenceProbe, brokersProbe},
@@ -129,8 +132,11 @@ var brokersCheck = &checks.Check{
 		"with one of three, replication stops with that one.",
 	Manual: "su - zextras -c 'carbonio config get global brokers'\n" +
 		"su - zextras -c 'carbonio MailReplica test svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092'     # before 25.9: carbonio ha test",
-	Remedy:     checks.Advise("list every Kafka broker as HOST:9092, separated by commas, with carbonio config set global brokers"),
-	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("port 9092 reachable from each mailstore"), platform.SourceManualHAStatus},
+	Remedy: checks.Advise("list every Kafka broker as HOST:9092, separated by commas, with carbonio config set global brokers"),
+	Sources: []platform.Source{
+		platform.SourceManualActiveReplica.WithDetail("port 9092 reachable from each mailstore"),
+		platform.SourceManualHAStatus,
+	},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{brokersProbe},
@@ -141,9 +147,12 @@ var serviceCheck = &checks.Check{
 	Title: "The service that replicates mailboxes runs on this mailstore",
 	Why: "While it is stopped, the changes of this mailstore's accounts reach no replica, and none of the " +
 		"replicas that it holds can be promoted.",
-	Manual:     "su - zextras -c 'carbonio MailReplica getServices'     # before 25.9: carbonio ha getServices",
-	Remedy:     checks.RunHere("su - zextras -c 'carbonio MailReplica doStartService module'     # before 25.9: carbonio ha doStartService module"),
-	Sources:    []platform.Source{platform.SourceManualHAStatus.WithDetail("running true"), platform.SourceManualUserMailReplica},
+	Manual: "su - zextras -c 'carbonio MailReplica getServices'     # before 25.9: carbonio ha getServices",
+	Remedy: checks.RunHere("su - zextras -c 'carbonio MailReplica doStartService module'     # before 25.9: carbonio ha doStartService module"),
+	Sources: []platform.Source{
+		platform.SourceManualHAStatus.WithDetail("running true"),
+		platform.SourceManualUserMailReplica,
+	},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{serviceProbe, brokersProbe},
@@ -167,9 +176,12 @@ var orphansCheck = &checks.Check{
 	Title: "Each replica is of an account that exists, on a mailstore that exists",
 	Why: "A replica on a mailstore that was removed can never be promoted; one of a deleted account only takes " +
 		"room, and counts for the licence.",
-	Manual:     "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # compare with carbonio prov -l gaa",
-	Remedy:     checks.Advise("remove the orphaned replicas with carbonio MailReplica removeAccountDestination (before 25.9: carbonio ha)"),
-	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("deletion"), platform.SourceHAUtilsRepo.WithDetail("purgedb.sh")},
+	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # compare with carbonio prov -l gaa",
+	Remedy: checks.Advise("remove the orphaned replicas with carbonio MailReplica removeAccountDestination (before 25.9: carbonio ha)"),
+	Sources: []platform.Source{
+		platform.SourceManualActiveReplica.WithDetail("deletion"),
+		platform.SourceHAUtilsRepo.WithDetail("purgedb.sh"),
+	},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{accountsProbe, brokersProbe},
@@ -200,8 +212,11 @@ var notificationsCheck = &checks.Check{
 		"nobody learns how they ended.",
 	Manual: "su - zextras -c 'carbonio prov -l sa \"(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))\"'\n" +
 		"su - zextras -c 'carbonio core getNotification'",
-	Remedy:     checks.Advise("make an active account a global administrator, in the admin panel or by its attribute zimbraIsAdminAccount"),
-	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("the Global Administrator is notified"), platform.SourceMailboxRepo.WithDetail("SearchAccountsCommandHandler")},
+	Remedy: checks.Advise("make an active account a global administrator, in the admin panel or by its attribute zimbraIsAdminAccount"),
+	Sources: []platform.Source{
+		platform.SourceManualActiveReplica.WithDetail("the Global Administrator is notified"),
+		platform.SourceMailboxRepo.WithDetail("SearchAccountsCommandHandler"),
+	},
 	Phases:     healthPhase,
 	Components: mailstoreComponent,
 	Probes:     []checks.AnyProbe{administratorsProbe, brokersProbe},
@@ -228,9 +243,12 @@ var activateCheck = &checks.Check{
 	Title: "activateReplica gives each new account a replica",
 	Why: "A new account has no replica until somebody sets its destination. The script does that, if it is " +
 		"scheduled, and if its file names a mailstore.",
-	Manual:  "grep -r activateReplica /etc/cron* /var/spool/cron\ncat /usr/local/sbin/activateReplica.yml",
-	Remedy:  checks.RunHere("echo '*/30 * * * * root /usr/local/sbin/activateReplica.pl /usr/local/sbin/activateReplica.yml' > /etc/cron.d/activate-replica     # with the name of its file"),
-	Sources: []platform.Source{platform.SourceManualHAActivation, platform.SourceHAUtilsRepo.WithDetail("activateReplica.pl")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{activateProbe},
+	Manual: "grep -r activateReplica /etc/cron* /var/spool/cron\ncat /usr/local/sbin/activateReplica.yml",
+	Remedy: checks.RunHere("echo '*/30 * * * * root /usr/local/sbin/activateReplica.pl /usr/local/sbin/activateReplica.yml' > /etc/cron.d/activate-replica     # with the name of its file"),
+	Sources: []platform.Source{
+		platform.SourceManualHAActivation,
+		platform.SourceHAUtilsRepo.WithDetail("activateReplica.pl"),
+	},
+	Phases: healthPhase,
+	Probes: []checks.AnyProbe{activateProbe},
 }

@@ -75,9 +75,10 @@ func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accounts
 
 	params := accountsParams{Command: replicaSubcommand(scope), MaxLag: maxLagSetting.Value(scope)}
 	if scope.Topology.Inventory != nil {
-		params.Mailstores = xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(n platform.Node) string {
-			return n.Name
-		})
+		params.Mailstores = xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore),
+			func(n platform.Node) string {
+				return n.Name
+			})
 	}
 
 	mailstore := scope.Self().Node
@@ -89,7 +90,8 @@ func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accounts
 
 		i := slices.IndexFunc(candidates, func(candidate string) bool { return matchesNodeName(requested, candidate) })
 		if i < 0 {
-			return nil, fmt.Errorf("--of %s: no such mailstore: want one of %s", requested, strings.Join(candidates, ", "))
+			return nil, fmt.Errorf("--of %s: no such mailstore: want one of %s", requested,
+				strings.Join(candidates, ", "))
 		}
 		mailstore = candidates[i]
 	}

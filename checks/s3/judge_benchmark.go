@@ -45,7 +45,9 @@ func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Find
 }
 
 // verdictToFinding converts a verdict of the s3bench package into a finding of the check.
-func verdictToFinding(check *checks.Check, result benchmarkResult, run s3bench.Result, verdict s3bench.Verdict) checks.Finding {
+func verdictToFinding(
+	check *checks.Check, result benchmarkResult, run s3bench.Result, verdict s3bench.Verdict,
+) checks.Finding {
 	target := result.Target.Name
 	// The message is marked as an amount because it contains measurements, which differ in every run.
 	message := checks.Amount(verdict.Message)
@@ -53,9 +55,11 @@ func verdictToFinding(check *checks.Check, result benchmarkResult, run s3bench.R
 	var finding checks.Finding
 	switch {
 	case verdict.Verdict == s3bench.VerdictOK:
-		finding = check.Pass(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).Want("%s", verdict.Want)
+		finding = check.Pass(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).
+			Want("%s", verdict.Want)
 	case verdict.Verdict == s3bench.VerdictBelowPolicy:
-		finding = check.Fail(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).Want("%s", verdict.Want)
+		finding = check.Fail(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).
+			Want("%s", verdict.Want)
 	case run.Stopped != "":
 		finding = check.Unknown(result, target, "%s: the measurement ended early: %s", message, run.Stopped)
 	default:

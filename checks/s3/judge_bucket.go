@@ -157,7 +157,8 @@ func (b bucketState) diagnoseRejection(first stepOutcome) checks.Finding {
 
 	case slices.Contains(wrongRegionCodes, first.Code) && first.Region != "":
 		advice := "set region: " + first.Region + " in the configuration, and in carbonio core doCreateBucket"
-		return regionCheck.Fail(b, target, "the bucket is in region %s, not in %s", first.Region, cmp.Or(config.Region, "us-east-1")).
+		return regionCheck.Fail(b, target, "the bucket is in region %s, not in %s", first.Region,
+			cmp.Or(config.Region, "us-east-1")).
 			Got("%s", cmp.Or(config.Region, "no region configured")).
 			Want("%s", first.Region).
 			WithRemedy(checks.Advise(advice), first.Region)
@@ -183,12 +184,15 @@ func (b bucketState) judgeRejectedCredentials(first stepOutcome) checks.Finding 
 	if reason == accountBlockedReason || reason == "" {
 		remedy = checks.Advise("enable the account on the object storage, or use the keys of another one, then")
 	}
-	remedy = remedy.Then(checks.RunHere(fmt.Sprintf("aws --endpoint-url %s s3 ls s3://%s", config.Endpoint, config.Bucket)))
+	remedy = remedy.Then(
+		checks.RunHere(fmt.Sprintf("aws --endpoint-url %s s3 ls s3://%s", config.Endpoint, config.Bucket)),
+	)
 	if first.Code == codeSignatureMismatch {
 		remedy = remedy.Then(checks.Advise("if the keys are right, a proxy changes the request; nginx needs: proxy_set_header Host $http_host;"))
 	}
 
-	return credentialsCheck.Fail(b, b.Target.Name, "the object storage rejects the keys: %s", cmp.Or(reason, "it forbids every request")).
+	return credentialsCheck.Fail(b, b.Target.Name, "the object storage rejects the keys: %s",
+		cmp.Or(reason, "it forbids every request")).
 		Got("%s", first.Error).
 		Want("the keys in %s and %s are accepted", config.AccessKey, config.SecretKey).
 		WithRemedy(remedy)
@@ -251,7 +255,8 @@ func (b bucketState) unexpectedSettings() (problems checks.TextLines, remedy che
 		problems = append(problems, checks.Textf("object lock: deleted mail stays until its retention ends"))
 		remedy = checks.Run(b.awsCommand() + " s3 mb s3://" + name + "-2     # object lock cannot be turned off: use a new bucket without it")
 	} else if versioned {
-		remedy = checks.Run(b.awsCommand() + " s3api put-bucket-versioning --bucket " + name + " --versioning-configuration Status=Suspended")
+		remedy = checks.Run(b.awsCommand() + " s3api put-bucket-versioning --bucket " + name +
+			" --versioning-configuration Status=Suspended")
 	}
 	if versioned {
 		problems = append(problems, checks.Textf("versioning: deleted mail stays as old versions, and keeps taking space"))

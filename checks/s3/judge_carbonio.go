@@ -73,7 +73,9 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 	case len(olderLocal) > 0:
 		var remedy checks.Remedy
 		for _, name := range olderLocal {
-			remedy = remedy.Then(carbonio.CommandRemedy(node, "powerstore", "doVolumeToVolumeMove", name, destination.Name))
+			remedy = remedy.Then(
+				carbonio.CommandRemedy(node, "powerstore", "doVolumeToVolumeMove", name, destination.Name),
+			)
 		}
 		return volumesCheck.Warn(result, node, "older mail on %s is not centralised", strings.Join(olderLocal, ", ")).
 			Got("%s", strings.Join(olderLocal, "\n")).
@@ -87,7 +89,9 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 // A bucket without volumes is skipped, because it serves another purpose such as backups.
 func judgeBucketUsages(scope checks.Scope, result carbonioResult, data carbonioData) []checks.Finding {
 	if data.ListErr != "" {
-		return []checks.Finding{volumesCheck.Unknown(result, "buckets", "the buckets could not be listed: %s", data.ListErr)}
+		return []checks.Finding{
+			volumesCheck.Unknown(result, "buckets", "the buckets could not be listed: %s", data.ListErr),
+		}
 	}
 
 	var findings []checks.Finding
@@ -108,19 +112,25 @@ func judgeBucketUsages(scope checks.Scope, result carbonioResult, data carbonioD
 func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores []string) checks.Finding {
 	target := bucket.Name + " " + bucket.UUID
 	missing := xslices.Filter(mailstores, func(node string) bool {
-		return !slices.ContainsFunc(bucket.Usages, func(usage volumeUsage) bool { return matchesNodeName(usage.Server, node) })
+		return !slices.ContainsFunc(bucket.Usages, func(usage volumeUsage) bool {
+			return matchesNodeName(usage.Server, node)
+		})
 	})
 	if len(missing) == 0 {
-		return volumesCheck.Pass(result.Proof().AcceptPartial(), target, "bucket %s is used by every mailstore", bucket.Name)
+		return volumesCheck.Pass(result.Proof().AcceptPartial(), target, "bucket %s is used by every mailstore",
+			bucket.Name)
 	}
 
 	var remedy checks.Remedy
 	existing := bucket.Usages[0]
 	for _, node := range missing {
-		remedy = remedy.Then(carbonio.CommandRemedy(node, "powerstore", "doCreateVolume", "Centralized", existing.Server, existing.Volume))
+		remedy = remedy.Then(carbonio.CommandRemedy(node, "powerstore", "doCreateVolume", "Centralized",
+			existing.Server, existing.Volume))
 	}
 
-	lines := xslices.Map(bucket.Usages, func(usage volumeUsage) string { return "server: " + usage.Server + "  volume: " + usage.Volume })
+	lines := xslices.Map(bucket.Usages, func(usage volumeUsage) string {
+		return "server: " + usage.Server + "  volume: " + usage.Volume
+	})
 	return volumesCheck.Fail(result, target, "bucket %s is not used by %s", bucket.Name, strings.Join(missing, ", ")).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("every mailstore under usage in powerstore volumes").
@@ -146,7 +156,9 @@ func judgeConnectionTests(result carbonioResult) []checks.Finding {
 	case len(data.Buckets) == 0:
 		return []checks.Finding{carbonioCheck.Skip(result, node, "Carbonio has no bucket")}
 	}
-	return xslices.Map(data.Buckets, func(bucket carbonioBucket) checks.Finding { return judgeConnectionTest(result, bucket) })
+	return xslices.Map(data.Buckets, func(bucket carbonioBucket) checks.Finding {
+		return judgeConnectionTest(result, bucket)
+	})
 }
 
 func judgeConnectionTest(result carbonioResult, bucket carbonioBucket) checks.Finding {

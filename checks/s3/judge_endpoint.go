@@ -61,7 +61,8 @@ func (e endpointState) judgeEndpoint() checks.Finding {
 
 	for _, bucket := range e.buckets {
 		if reason := bucket.notS3Reason(); reason != "" {
-			remedy := checks.RunHere("curl -sSi " + e.Target.Ask.Endpoint + "/     # shows what responds there").Repeatable().
+			remedy := checks.RunHere("curl -sSi " + e.Target.Ask.Endpoint + "/     # shows what responds there").
+				Repeatable().
 				Then(checks.Advise("then set endpoint in the configuration to the address and port of the S3 API, not of a console or a web server"))
 			return endpointCheck.Fail(bucket, target, "what responds is not the API of an object storage: %s", reason).
 				Got("%s", reason).
@@ -73,7 +74,8 @@ func (e endpointState) judgeEndpoint() checks.Finding {
 	isUntested := func(address addressData) bool { return address.Contact == peer.Contact{} }
 	switch {
 	case len(e.Addresses) == 0 || slices.ContainsFunc(e.Addresses, isUntested):
-		return endpointCheck.CouldNotCheck(e, target, "%s", cmp.Or(e.ProbeError().String(), "not every address was tried"))
+		return endpointCheck.CouldNotCheck(e, target, "%s",
+			cmp.Or(e.ProbeError().String(), "not every address was tried"))
 	case usesPlainHTTP(e.Target.Ask):
 		return endpointCheck.Warn(e, target, "the object storage is used over plain HTTP: mail crosses the network unencrypted").
 			Got("http").
@@ -173,7 +175,9 @@ func (e endpointState) addressProblem(address addressData) (problem string, reme
 	contact := address.Contact
 	switch {
 	case address.OtherScheme && usesPlainHTTP(e.Target.Ask):
-		return "it speaks TLS, not plain HTTP", checks.Advise("set endpoint: https://" + e.Target.Name + " in the configuration")
+		return "it speaks TLS, not plain HTTP", checks.Advise(
+			"set endpoint: https://" + e.Target.Name + " in the configuration",
+		)
 	case address.OtherScheme:
 		return "it speaks plain HTTP, not TLS",
 			checks.Advise("set endpoint: http://" + e.Target.Name + " in the configuration, or give the object storage a certificate")
@@ -270,7 +274,8 @@ func (e endpointState) judgeClock() checks.Finding {
 	case !ok:
 		return clockCheck.UnknownFromProbe(e, target)
 	case skew == nil:
-		return clockCheck.Unknown(e, target, "the object storage did not report its time").CausedBy(endpointCheck.Ref(target))
+		return clockCheck.Unknown(e, target, "the object storage did not report its time").
+			CausedBy(endpointCheck.Ref(target))
 	}
 
 	description := formatSkew(*skew)

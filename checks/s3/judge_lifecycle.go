@@ -45,7 +45,9 @@ func (b bucketState) judgeLifecycle() checks.Finding {
 		return lifecycleCheck.Warn(b, target, "some of the mail may be affected: %s", strings.Join(risky, "; ")).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
-			WithRemedy(b.inspectTieringRemedy().Then(b.removeRulesRemedy(false, "     # unless no mail is among these objects")))
+			WithRemedy(b.inspectTieringRemedy().Then(
+				b.removeRulesRemedy(false, "     # unless no mail is among these objects"),
+			))
 
 	case slices.Contains(b.UnreadProperties, propertyLifecycle):
 		return lifecycleCheck.Skip(b, target, "the lifecycle rules of the bucket could not be read with these keys")
@@ -63,7 +65,9 @@ func (b bucketState) judgeLifecycle() checks.Finding {
 // See https://docs.aws.amazon.com/AmazonS3/latest/userguide/restoring-objects.html.
 func (b bucketState) inspectTieringRemedy() checks.Remedy {
 	for _, rule := range b.Rules {
-		if slices.ContainsFunc(rule.Moves, func(move store.LifecycleTransition) bool { return move.Class == "INTELLIGENT_TIERING" }) {
+		if slices.ContainsFunc(rule.Moves, func(move store.LifecycleTransition) bool {
+			return move.Class == "INTELLIGENT_TIERING"
+		}) {
 			return checks.Run(b.awsCommand() + " s3api list-bucket-intelligent-tiering-configurations --bucket " + b.Target.Ask.Bucket).
 				Then(checks.Advise("INTELLIGENT_TIERING is harmless if this lists no archive tier; otherwise:"))
 		}

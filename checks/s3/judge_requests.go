@@ -87,7 +87,9 @@ func (b bucketState) judgeOperations() checks.Finding {
 
 func (b bucketState) refusedRequestsRemedy() checks.Remedy {
 	address := b.Target.Address
-	if slices.ContainsFunc(b.Steps, func(step stepOutcome) bool { return step.Status == http.StatusRequestEntityTooLarge }) {
+	if slices.ContainsFunc(b.Steps, func(step stepOutcome) bool {
+		return step.Status == http.StatusRequestEntityTooLarge
+	}) {
 		return checks.Advise("on the proxy in front of " + address + ", if it is nginx: in its server block").
 			Then(checks.Advise("  client_max_body_size 0;     # parts of an upload have 5 MiB and more"))
 	}
@@ -222,7 +224,8 @@ func (b bucketState) judgeReadBack(
 			Got("%s", strings.Join(problems, "\n")).
 			Want("what was written")
 	case len(untested) > 0:
-		return check.Unknown(b, target, "could not be tested: %s", strings.Join(untested, ", ")).CausedBy(operationsCheck.Ref(target))
+		return check.Unknown(b, target, "could not be tested: %s", strings.Join(untested, ", ")).
+			CausedBy(operationsCheck.Ref(target))
 	}
 	return check.Pass(b, target, "%s", passMessage)
 }

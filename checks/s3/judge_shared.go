@@ -98,7 +98,9 @@ func (m mailstoreResult) hasRead(marker *markerObject) bool {
 // Half of the objects in common is enough, because some mail changes between two probes.
 func (m mailstoreResult) seesSameObjectsAs(other mailstoreResult) cluster.Tristate {
 	smallerSize := min(len(m.Sample), len(other.Sample))
-	common := len(xslices.Filter(m.Sample, func(fingerprint string) bool { return slices.Contains(other.Sample, fingerprint) }))
+	common := len(
+		xslices.Filter(m.Sample, func(fingerprint string) bool { return slices.Contains(other.Sample, fingerprint) }),
+	)
 
 	switch {
 	case smallerSize > 0 && 2*common >= smallerSize:
@@ -146,7 +148,8 @@ func (m mailstoreResult) markerOverlap(other mailstoreResult) time.Duration {
 	if m.OwnMarker == nil || other.OwnMarker == nil || m.Written.IsZero() || other.Written.IsZero() {
 		return 0
 	}
-	return min(m.Until.Sub(m.Written), m.Until.Sub(other.Written), other.Until.Sub(m.Written), other.Until.Sub(other.Written))
+	return min(m.Until.Sub(m.Written), m.Until.Sub(other.Written), other.Until.Sub(m.Written),
+		other.Until.Sub(other.Written))
 }
 
 // connectedGroups splits the mailstores into groups whose members are linked, directly or through other members.
@@ -188,7 +191,9 @@ func describeMissingResults(expected []string, results []mailstoreResult) []stri
 	}
 
 	for _, name := range expected {
-		if !slices.ContainsFunc(results, func(result mailstoreResult) bool { return strings.EqualFold(result.Vantage, name) }) {
+		if !slices.ContainsFunc(results, func(result mailstoreResult) bool {
+			return strings.EqualFold(result.Vantage, name)
+		}) {
 			lines = append(lines, name+" did not look")
 		}
 	}

@@ -163,7 +163,9 @@ func (s *bucketSession) runWithCleanup(ctx context.Context, write func(context.C
 
 // runReadOnlySteps lists the bucket and reads its properties. It reports whether it is safe to write to the bucket.
 func (s *bucketSession) runReadOnlySteps(ctx context.Context) bool {
-	listing := s.runStep(ctx, stepList, func(ctx context.Context) (string, error) { return "", s.client.VerifyAccess(ctx) })
+	listing := s.runStep(ctx, stepList, func(ctx context.Context) (string, error) {
+		return "", s.client.VerifyAccess(ctx)
+	})
 	if !listing.allowsFurtherSteps() {
 		return false
 	}
@@ -222,7 +224,11 @@ func (s *bucketSession) planWriteSteps() []plannedStep {
 
 	return []plannedStep{
 		{stepPut, "", func(ctx context.Context) (string, error) { return "", s.putProbeObject(ctx, body) }},
-		{stepGet, "", func(ctx context.Context) (string, error) { return s.readAndCompare(ctx, probeObject, body, 0, -1) }},
+		{
+			stepGet,
+			"",
+			func(ctx context.Context) (string, error) { return s.readAndCompare(ctx, probeObject, body, 0, -1) },
+		},
 		{stepHead, "", func(ctx context.Context) (string, error) { return s.verifySize(ctx, len(body)) }},
 		{stepGetRanges, "", func(ctx context.Context) (string, error) { return s.verifyRanges(ctx, body) }},
 		{stepListAfterPut, "", func(ctx context.Context) (string, error) { return s.verifyListing(ctx, true) }},
@@ -235,15 +241,35 @@ func (s *bucketSession) planWriteSteps() []plannedStep {
 			_, err := s.namespace.UploadPart(ctx, upload, 1, bytes.NewReader(randomBytes(uploadPartSize)), uploadPartSize)
 			return "", err
 		}},
-		{stepAbortUpload, stepCreateUpload, func(ctx context.Context) (string, error) { return "", s.namespace.AbortMultipart(ctx, upload) }},
-		{stepCompleteUpload, stepCreateUpload, func(ctx context.Context) (string, error) { return s.verifyMultipart(ctx, body) }},
+		{
+			stepAbortUpload,
+			stepCreateUpload,
+			func(ctx context.Context) (string, error) { return "", s.namespace.AbortMultipart(ctx, upload) },
+		},
+		{
+			stepCompleteUpload,
+			stepCreateUpload,
+			func(ctx context.Context) (string, error) { return s.verifyMultipart(ctx, body) },
+		},
 
 		{stepDelete, "", func(ctx context.Context) (string, error) { return "", s.namespace.Delete(ctx, probeObject) }},
 		{stepHeadAfterDelete, stepDelete, s.verifyDeleted},
-		{stepListAfterDelete, stepDelete, func(ctx context.Context) (string, error) { return s.verifyListing(ctx, false) }},
+		{
+			stepListAfterDelete,
+			stepDelete,
+			func(ctx context.Context) (string, error) { return s.verifyListing(ctx, false) },
+		},
 
-		{stepHeaderChecksum, stepPut, func(ctx context.Context) (string, error) { return s.verifyChecksumPut(ctx, body, false) }},
-		{stepTrailerChecksum, stepPut, func(ctx context.Context) (string, error) { return s.verifyChecksumPut(ctx, body, true) }},
+		{
+			stepHeaderChecksum,
+			stepPut,
+			func(ctx context.Context) (string, error) { return s.verifyChecksumPut(ctx, body, false) },
+		},
+		{
+			stepTrailerChecksum,
+			stepPut,
+			func(ctx context.Context) (string, error) { return s.verifyChecksumPut(ctx, body, true) },
+		},
 		{stepDeleteMany, stepPut, func(ctx context.Context) (string, error) {
 			return "", s.namespace.DeleteMany(ctx, completedUploadObject, checksumObject)
 		}},
@@ -351,7 +377,9 @@ func (s *bucketSession) verifyListing(ctx context.Context, wantListed bool) (mis
 		return "", err
 	}
 
-	listed := slices.ContainsFunc(objects, func(object store.ListedObject) bool { return object.Key == s.namespace.Key(probeObject) })
+	listed := slices.ContainsFunc(objects, func(object store.ListedObject) bool {
+		return object.Key == s.namespace.Key(probeObject)
+	})
 	switch {
 	case wantListed && !listed:
 		return "the listing does not show the object just written", nil

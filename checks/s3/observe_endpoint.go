@@ -140,7 +140,11 @@ func (p endpointProber) probeAddress(ctx context.Context, address string) (addre
 	if !p.plainHTTP {
 		// Any certificate is accepted here, because the judge reports its faults and the clock must still be read.
 		// No secret is sent over this connection.
-		tlsConn := tls.Client(conn, &tls.Config{ServerName: p.hostname, InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}})
+		tlsConn := tls.Client(conn, &tls.Config{
+			ServerName:         p.hostname,
+			InsecureSkipVerify: true,
+			NextProtos:         []string{"http/1.1"},
+		})
 		if err := tlsConn.HandshakeContext(ctx); err != nil {
 			headerErr, ok := errors.AsType[tls.RecordHeaderError](err)
 			data.OtherScheme = ok && string(headerErr.RecordHeader[:]) == "HTTP/"

@@ -195,7 +195,9 @@ func (e *markerExchange) readNewMarkers(ctx context.Context) {
 
 	for _, object := range objects {
 		author := e.markerAuthor(object.Key)
-		alreadyRead := slices.ContainsFunc(e.data.ReadMarkers, func(marker markerObject) bool { return marker.Key == object.Key })
+		alreadyRead := slices.ContainsFunc(e.data.ReadMarkers, func(marker markerObject) bool {
+			return marker.Key == object.Key
+		})
 		if author == "" || alreadyRead {
 			continue
 		}
@@ -204,7 +206,8 @@ func (e *markerExchange) readNewMarkers(ctx context.Context) {
 		switch {
 		case err == nil:
 			e.awaited = slices.DeleteFunc(e.awaited, func(name string) bool { return name == author })
-			e.data.ReadMarkers = append(e.data.ReadMarkers, markerObject{Key: object.Key, ContentHash: shortHash(string(content))})
+			e.data.ReadMarkers = append(e.data.ReadMarkers,
+				markerObject{Key: object.Key, ContentHash: shortHash(string(content))})
 		case ctx.Err() == nil && !newStepOutcome(stepGet, err).isNotFound():
 			e.data.Failed = new(newStepOutcome(stepGet, err))
 		}

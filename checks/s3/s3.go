@@ -23,9 +23,11 @@ import (
 
 // Module holds the object storage checks and their judge.
 var Module = &checks.Module{
-	Name:        "s3",
-	Checks:      catalogue,
-	Settings:    []checks.AnySetting{BucketsSetting, BenchmarkSetting, minThroughputSetting, maxTTFBSetting, maxDegradationSetting},
+	Name:   "s3",
+	Checks: catalogue,
+	Settings: []checks.AnySetting{
+		BucketsSetting, BenchmarkSetting, minThroughputSetting, maxTTFBSetting, maxDegradationSetting,
+	},
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
 }
@@ -163,8 +165,12 @@ var endpointCheck = &checks.Check{
 	Manual: "getent ahosts s3.example.com\n" +
 		"openssl s_client -connect s3.example.com:9000 -servername s3.example.com </dev/null | openssl x509 -noout -dates -ext subjectAltName\n" +
 		"curl -sSI https://s3.example.com:9000/",
-	Remedy:     checks.Advise("check endpoint in the configuration; if the certificate is from a CA of your own, set ca_file there too"),
-	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualScenarioHA.WithDetail("reachable from both mailstores"), platform.SourcePolicy.WithDetail("TLS")},
+	Remedy: checks.Advise("check endpoint in the configuration; if the certificate is from a CA of your own, set ca_file there too"),
+	Sources: []platform.Source{
+		platform.SourceManualHAObjectStorage,
+		platform.SourceManualScenarioHA.WithDetail("reachable from both mailstores"),
+		platform.SourcePolicy.WithDetail("TLS"),
+	},
 	Components: mailstoresOnly,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
@@ -217,8 +223,11 @@ var bucketCheck = &checks.Check{
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api head-bucket --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-versioning --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-object-lock-configuration --bucket carbonio-ha",
-	Remedy:     checks.Advise("create a dedicated bucket, without versioning and object lock"),
-	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("the bucket must exist"), platform.SourcePolicy.WithDetail("no rules")},
+	Remedy: checks.Advise("create a dedicated bucket, without versioning and object lock"),
+	Sources: []platform.Source{
+		platform.SourceManualCoreModule.WithDetail("the bucket must exist"),
+		platform.SourcePolicy.WithDetail("no rules"),
+	},
 	Needs:      []*checks.Check{credentialsCheck, regionCheck},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -231,9 +240,12 @@ var lifecycleCheck = &checks.Check{
 	Why: "A rule that expires objects deletes mail behind Carbonio's back; one that moves them to an archive " +
 		"makes mail unreadable until somebody restores it. Rules that only remove uploads that were never " +
 		"completed, or old versions, are harmless.",
-	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
-	Remedy:     checks.Advise("remove the lifecycle rules that delete or archive objects from the bucket"),
-	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("no rules"), platform.SourceAmazonS3Docs.WithDetail("LifecycleRule")},
+	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
+	Remedy: checks.Advise("remove the lifecycle rules that delete or archive objects from the bucket"),
+	Sources: []platform.Source{
+		platform.SourcePolicy.WithDetail("no rules"),
+		platform.SourceAmazonS3Docs.WithDetail("LifecycleRule"),
+	},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -246,9 +258,12 @@ var operationsCheck = &checks.Check{
 	Title: "The object storage carries out every request that Carbonio sends",
 	Why: "A gateway that lacks one of them, or a proxy that refuses it, loses the mail that needs it: large " +
 		"messages are uploaded in parts, and a proxy may limit their size.",
-	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
-	Remedy:     checks.Advise("check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them"),
-	Sources:    []platform.Source{platform.SourceManualStorages.WithDetail("the minimal actions"), platform.SourceAmazonS3Docs},
+	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
+	Remedy: checks.Advise("check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them"),
+	Sources: []platform.Source{
+		platform.SourceManualStorages.WithDetail("the minimal actions"),
+		platform.SourceAmazonS3Docs,
+	},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -291,9 +306,12 @@ var consistencyCheck = &checks.Check{
 	Title: "Writes and deletions are visible at once",
 	Why: "Carbonio reads on one mailstore what another has just written; storage that shows it later causes " +
 		"errors for mail that exists.",
-	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
-	Remedy:     checks.Advise("disable caches in front of the object storage, and sites that replicate with a delay; ask its vendor for read-after-write consistency"),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceAmazonS3Docs.WithDetail("strong read-after-write consistency")},
+	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
+	Remedy: checks.Advise("disable caches in front of the object storage, and sites that replicate with a delay; ask its vendor for read-after-write consistency"),
+	Sources: []platform.Source{
+		platform.SourcePolicy,
+		platform.SourceAmazonS3Docs.WithDetail("strong read-after-write consistency"),
+	},
 	Needs:      readBackPrerequisites,
 	Components: mailstoresOnly,
 	Probes:     bucketProbeOnly,
@@ -307,20 +325,27 @@ var sharedCheck = &checks.Check{
 		"bucket, it has nothing to serve.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe     # on one mailstore\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe -                 # on the other",
-	Remedy:     checks.Advise("configure the same endpoint and bucket on every mailstore, then check s3.shared on all of them at once, with the verb fleet"),
-	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualScenarioHA.WithDetail("one centralised storage")},
+	Remedy: checks.Advise("configure the same endpoint and bucket on every mailstore, then check s3.shared on all of them at once, with the verb fleet"),
+	Sources: []platform.Source{
+		platform.SourceManualHAObjectStorage,
+		platform.SourceManualScenarioHA.WithDetail("one centralised storage"),
+	},
 	Components: mailstoresOnly,
 	Probes:     []checks.AnyProbe{sharedProbe},
 	Wants:      BucketsSetting,
 }
 
 var volumesCheck = &checks.Check{
-	ID:         "s3.volumes",
-	Title:      "Every primary volume is centralised, and every mailstore uses the bucket",
-	Why:        "Mail on a local volume cannot be served by anybody else while its mailstore is down.",
-	Manual:     "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
-	Remedy:     checks.Advise("on every mailstore, add the centralised volume (carbonio powerstore doCreateVolume Centralized) and make it the current one (doUpdateVolume)"),
-	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule, platform.SourceManualStorages},
+	ID:     "s3.volumes",
+	Title:  "Every primary volume is centralised, and every mailstore uses the bucket",
+	Why:    "Mail on a local volume cannot be served by anybody else while its mailstore is down.",
+	Manual: "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
+	Remedy: checks.Advise("on every mailstore, add the centralised volume (carbonio powerstore doCreateVolume Centralized) and make it the current one (doUpdateVolume)"),
+	Sources: []platform.Source{
+		platform.SourceManualHAObjectStorage,
+		platform.SourceManualCoreModule,
+		platform.SourceManualStorages,
+	},
 	Phases:     healthPhaseOnly,
 	Components: mailstoresOnly,
 	Probes:     carbonioProbeOnly,
@@ -333,8 +358,11 @@ var carbonioCheck = &checks.Check{
 		"differ from those given to carbonio-check.",
 	Manual: "su - zextras -c 'carbonio core listBuckets all'\n" +
 		"su - zextras -c 'carbonio core testS3Connection UUID'     # connection ok",
-	Remedy:     checks.Advise("correct the endpoint and the keys of the bucket with carbonio core doUpdateBucket"),
-	Sources:    []platform.Source{platform.SourceManualCoreModule, platform.SourceManualHAObjectStorage.WithDetail("connection ok")},
+	Remedy: checks.Advise("correct the endpoint and the keys of the bucket with carbonio core doUpdateBucket"),
+	Sources: []platform.Source{
+		platform.SourceManualCoreModule,
+		platform.SourceManualHAObjectStorage.WithDetail("connection ok"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: mailstoresOnly,
 	Probes:     carbonioProbeOnly,
@@ -385,12 +413,15 @@ var ttfbCheck = &checks.Check{
 }
 
 var stabilityCheck = &checks.Check{
-	ID:         "s3.stability",
-	Title:      "Throughput and time to first byte hold up with more threads",
-	Why:        "Storage that slows down with more readers fails in the morning, when everybody arrives.",
-	Manual:     benchmarkCommand,
-	Remedy:     slowStorageRemedy,
-	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("stable with more threads"), platform.SourcePolicy.WithDetail("not more than twice as bad")},
+	ID:     "s3.stability",
+	Title:  "Throughput and time to first byte hold up with more threads",
+	Why:    "Storage that slows down with more readers fails in the morning, when everybody arrives.",
+	Manual: benchmarkCommand,
+	Remedy: slowStorageRemedy,
+	Sources: []platform.Source{
+		platform.SourceManualS3Benchmark.WithDetail("stable with more threads"),
+		platform.SourcePolicy.WithDetail("not more than twice as bad"),
+	},
 	Needs:      readBackPrerequisites,
 	Components: mailstoresOnly,
 	Probes:     benchmarkProbeOnly,

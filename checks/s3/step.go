@@ -145,7 +145,8 @@ func (s stepOutcome) isConfigError() bool {
 
 // isUnsupported reports whether the server, or a proxy in front of it, refuses this type of request from any client.
 func (s stepOutcome) isUnsupported() bool {
-	hasOtherCause := s.isAccessDenied() || s.isServerError() || s.isConfigError() || s.isNotFound() || s.Throttled || s.Full
+	hasOtherCause := s.isAccessDenied() || s.isServerError() || s.isConfigError() || s.isNotFound() ||
+		s.Throttled || s.Full
 	return s.Status != 0 && !s.succeeded() && !hasOtherCause
 }
 

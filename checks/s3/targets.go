@@ -62,7 +62,9 @@ func sharedTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[sharedPar
 }
 
 func mailstoreNames(scope checks.Scope) []string {
-	return xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) string { return node.Name })
+	return xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) string {
+		return node.Name
+	})
 }
 
 // carbonioTargets returns this node if Carbonio is installed on it, and no target otherwise.

@@ -63,7 +63,12 @@ func observeDescriptors(ctx context.Context, host checks.Host, _ nodeTarget) ([]
 			continue // The process has exited in the meantime.
 		}
 		limit, _ := strconv.Atoi(match[1])
-		usages = append(usages, descriptorUsage{Process: process.Name, PID: process.PID, Open: len(descriptors), Limit: limit})
+		usages = append(usages, descriptorUsage{
+			Process: process.Name,
+			PID:     process.PID,
+			Open:    len(descriptors),
+			Limit:   limit,
+		})
 	}
 	return usages, ctx.Err()
 }

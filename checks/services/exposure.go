@@ -58,7 +58,8 @@ func observeExposure(ctx context.Context, host checks.Host, _ nodeTarget) (expos
 		// A socket on "::" accepts IPv4 connections too.
 		isWildcard := socket.Address.IsUnspecified() && (socket.Address.Is6() || hasPublicIPv4)
 		if isWildcard || slices.Contains(data.Public, socket.Address.Unmap()) {
-			data.Ports = append(data.Ports, exposedPort{Port: socket.Port, Protocol: socket.Protocol, Process: socket.Process})
+			data.Ports = append(data.Ports,
+				exposedPort{Port: socket.Port, Protocol: socket.Protocol, Process: socket.Process})
 		}
 	}
 

@@ -51,7 +51,8 @@ func (d unitsData) isInitScriptStarting() bool {
 // needsInitScript reports whether the node has mail services that only the init script starts at boot.
 func needsInitScript(scope checks.Scope, node string) bool {
 	return scope.Vantage(node).OS.UsesZmcontrol() &&
-		scope.Node(node).Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica, platform.ComponentMTA, platform.ComponentProxy, platform.ComponentMailstore)
+		scope.Node(node).Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica, platform.ComponentMTA,
+			platform.ComponentProxy, platform.ComponentMailstore)
 }
 
 // initScriptFaults returns the reasons why the init script would not run at boot, and the commands that fix them.

@@ -15,7 +15,11 @@ import (
 type packagesResult = checks.LocalResult[packagesData]
 
 // relocatedComponents are the components whose packages the playbooks install on other nodes than the component's.
-var relocatedComponents = []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector, platform.ComponentSyslog}
+var relocatedComponents = []platform.Component{
+	platform.ComponentDatabase,
+	platform.ComponentDBConnector,
+	platform.ComponentSyslog,
+}
 
 // judgePackages returns the findings on the packages of each node, and on the comparison between nodes.
 func judgePackages(scope checks.Scope, observations checks.Observations) []checks.Finding {
@@ -65,7 +69,8 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 	var findings []checks.Finding
 	for _, info := range platform.Components {
 		component, title := info.Component, info.Name
-		if len(info.Packages) == 0 || component == platform.ComponentDirectoryReplica || slices.Contains(relocatedComponents, component) {
+		if len(info.Packages) == 0 || component == platform.ComponentDirectoryReplica ||
+			slices.Contains(relocatedComponents, component) {
 			continue
 		}
 
@@ -190,7 +195,9 @@ func collectPackageVersions(scope checks.Scope, results []packagesResult) []pack
 		system := nodeOS.ID + nodeOS.Version
 
 		for _, pkg := range data.Packages {
-			i := slices.IndexFunc(collected, func(p packageVersions) bool { return p.name == pkg.Name && p.system == system })
+			i := slices.IndexFunc(collected, func(p packageVersions) bool {
+				return p.name == pkg.Name && p.system == system
+			})
 			if i < 0 {
 				i = len(collected)
 				collected = append(collected, packageVersions{name: pkg.Name, system: system})

@@ -153,7 +153,9 @@ func (n *nodeState) startRemedy(service serviceStatus) checks.Remedy {
 	case problemStopped:
 		return service.startRemedyVia("start", unit).Then(checks.RunHere(showLog).Repeatable())
 	}
-	return checks.RunHere("systemctl status " + unit + "\n" + showLog + "     # says why; then systemctl restart " + unit).
+	return checks.RunHere(
+		"systemctl status " + unit + "\n" + showLog + "     # says why; then systemctl restart " + unit,
+	).
 		Repeatable()
 }
 

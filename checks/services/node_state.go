@@ -159,7 +159,8 @@ func (n *nodeState) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
 	info := serviceForZmcontrolName(entry.Name)
 
 	// From 26.3 until 26.6, zmcontrol reports a running memcached as stopped (Carbonio issue CO-3808).
-	isMisreported := entry.Name == "memcached" && !n.Release.Before(platform.Release26_3) && n.Release.Before(platform.Release26_6)
+	isMisreported := entry.Name == "memcached" && !n.Release.Before(platform.Release26_3) &&
+		n.Release.Before(platform.Release26_6)
 	switch {
 	case entry.Running, isMisreported:
 		return serviceStatus{serviceInfo: info, state: stateRunning}

@@ -53,7 +53,9 @@ func observeDisabledPorts(ctx context.Context, host checks.Host, target checks.T
 	// If the listeners cannot be read, every port counts as closed and is looked up in LDAP.
 	listeners, _ := host.Machine.Listeners(ctx)
 	closed := xslices.Filter(target.Ask, func(port int) bool {
-		return !slices.ContainsFunc(listeners, func(l checks.Listener) bool { return l.Protocol == "tcp" && l.Port == port })
+		return !slices.ContainsFunc(listeners, func(l checks.Listener) bool {
+			return l.Protocol == "tcp" && l.Port == port
+		})
 	})
 
 	disabled := disabledPorts{}

@@ -62,7 +62,8 @@ func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource
 				continue
 			}
 		}
-		targets = append(targets, checks.Target[logSource]{Name: cmp.Or(source.File, source.Unit), Node: self, Ask: source})
+		targets = append(targets,
+			checks.Target[logSource]{Name: cmp.Or(source.File, source.Unit), Node: self, Ask: source})
 	}
 	return targets, nil
 }

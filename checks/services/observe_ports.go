@@ -146,7 +146,8 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtoco
 	var targets []checks.Target[portProtocol]
 	for _, port := range node.ListeningPorts(self.Release) {
 		protocol, isKnown := protocolsByPort[port.Number]
-		if !isKnown || port.Protocol != "tcp" || port.Component == platform.ComponentAny || port.Component == platform.ComponentDBConnector {
+		if !isKnown || port.Protocol != "tcp" || port.Component == platform.ComponentAny ||
+			port.Component == platform.ComponentDBConnector {
 			continue
 		}
 		if port.Number == memcachedPort && !runsMemcached(scope, node) {

@@ -121,11 +121,15 @@ var unitsCheck = &checks.Check{
 	Why: "A service that has failed, was masked or is not started takes its part of Carbonio with it. One that " +
 		"dies every few seconds is found active by every look, and does its work only in between. A service " +
 		"that is still starting is no failure: a mailbox takes minutes.",
-	Manual:  listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
-	Remedy:  checks.RunHere("systemctl --failed\njournalctl -u carbonio-appserver -n 50"),
-	Sources: []platform.Source{platform.SourceManualSystemdTargets, platform.SourceCoreUtilsRepo.WithDetail("zmcontrol status"), platform.SourceMailboxRepo.WithDetail("carbonio-appserver.service")},
-	Phases:  healthPhase,
-	Probes:  serviceStateProbes,
+	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
+	Remedy: checks.RunHere("systemctl --failed\njournalctl -u carbonio-appserver -n 50"),
+	Sources: []platform.Source{
+		platform.SourceManualSystemdTargets,
+		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol status"),
+		platform.SourceMailboxRepo.WithDetail("carbonio-appserver.service"),
+	},
+	Phases: healthPhase,
+	Probes: serviceStateProbes,
 }
 
 var platformCheck = &checks.Check{
@@ -133,11 +137,14 @@ var platformCheck = &checks.Check{
 	Title: "Services are controlled either by systemd or by zmcontrol, as the system of the node wants it",
 	Why: "On Ubuntu 22.04 and RHEL 8 zmcontrol starts the services of mail, on newer systems the targets of " +
 		"systemd do. Where both start them, two of one kind use the same data.",
-	Manual:  "systemctl is-enabled carbonio-directory-server.target carbonio-appserver.target carbonio-proxy.target carbonio-mta.target",
-	Remedy:  checks.RunHere("systemctl list-unit-files 'carbonio*.target'").Repeatable(),
-	Sources: []platform.Source{platform.SourceManualSystemdTargets, platform.SourceCoreUtilsRepo.WithDetail("Systemd.pm")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{unitsProbe},
+	Manual: "systemctl is-enabled carbonio-directory-server.target carbonio-appserver.target carbonio-proxy.target carbonio-mta.target",
+	Remedy: checks.RunHere("systemctl list-unit-files 'carbonio*.target'").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceManualSystemdTargets,
+		platform.SourceCoreUtilsRepo.WithDetail("Systemd.pm"),
+	},
+	Phases: healthPhase,
+	Probes: []checks.AnyProbe{unitsProbe},
 }
 
 var bootCheck = &checks.Check{
@@ -147,10 +154,14 @@ var bootCheck = &checks.Check{
 		"failure at night.",
 	Manual: "systemctl list-dependencies --plain default.target | grep carbonio\n" +
 		"ls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
-	Remedy:  checks.RunHere("systemctl enable carbonio.target"),
-	Sources: []platform.Source{platform.SourceManualSystemdTargets, platform.SourceReleaseNotes.WithDetail("CO-3709, CO-3531"), platform.SourceCoreRepo.WithDetail("PKGBUILD")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{unitsProbe},
+	Remedy: checks.RunHere("systemctl enable carbonio.target"),
+	Sources: []platform.Source{
+		platform.SourceManualSystemdTargets,
+		platform.SourceReleaseNotes.WithDetail("CO-3709, CO-3531"),
+		platform.SourceCoreRepo.WithDetail("PKGBUILD"),
+	},
+	Phases: healthPhase,
+	Probes: []checks.AnyProbe{unitsProbe},
 }
 
 var healthCheck = &checks.Check{
@@ -161,10 +172,14 @@ var healthCheck = &checks.Check{
 	Manual: "curl -si http://127.0.0.1:8080/service/health     # mailbox\n" +
 		"curl -si http://127.78.0.2:10000/health/           # files\n" +
 		"curl -si http://127.0.0.1:8742/zx/auth/health/ready     # logins",
-	Remedy:  checks.RunHere(listUnitsCommand).Repeatable(),
-	Sources: []platform.Source{platform.SourceMailboxRepo.WithDetail("health"), platform.SourceFilesRepo.WithDetail("health"), platform.SourceChatsRepo.WithDetail("health")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{healthProbe},
+	Remedy: checks.RunHere(listUnitsCommand).Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceMailboxRepo.WithDetail("health"),
+		platform.SourceFilesRepo.WithDetail("health"),
+		platform.SourceChatsRepo.WithDetail("health"),
+	},
+	Phases: healthPhase,
+	Probes: []checks.AnyProbe{healthProbe},
 }
 
 var registeredCheck = &checks.Check{
@@ -208,11 +223,14 @@ var singletonCheck = &checks.Check{
 	Title: "What can run only once does, on a node that is known",
 	Why: "The message broker, the message dispatcher and memcached have no second instance, however redundant " +
 		"the platform is. The loss of their node stops them; two of them do not know of each other.",
-	Manual:  "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each node",
-	Remedy:  checks.Run("systemctl disable --now carbonio-message-broker     # on all nodes but one"),
-	Sources: []platform.Source{platform.SourceManualScenarioRedundant, platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{packagesProbe},
+	Manual: "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each node",
+	Remedy: checks.Run("systemctl disable --now carbonio-message-broker     # on all nodes but one"),
+	Sources: []platform.Source{
+		platform.SourceManualScenarioRedundant,
+		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3"),
+	},
+	Phases: healthPhase,
+	Probes: []checks.AnyProbe{packagesProbe},
 }
 
 var alikeCheck = &checks.Check{
@@ -247,11 +265,14 @@ var limitsCheck = &checks.Check{
 	Title: "The services have file descriptors left",
 	Why: "Each client takes a file descriptor, a mailbox several for each. A service without any left accepts " +
 		"connections and serves none, and its log says \"Too many open files\".",
-	Manual:  "ls /proc/$(pidof -s nginx)/fd | wc -l; grep 'open files' /proc/$(pidof -s nginx)/limits",
-	Remedy:  checks.RunHere("cat /etc/security/limits.d/10-carbonio.conf     # nofile 524288 for zextras; in a unit LimitNOFILE").Repeatable(),
-	Sources: []platform.Source{platform.SourceCoreRepo.WithDetail("10-carbonio.conf"), platform.SourceManPages.WithDetail("proc_pid_limits(5)")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{descriptorsProbe},
+	Manual: "ls /proc/$(pidof -s nginx)/fd | wc -l; grep 'open files' /proc/$(pidof -s nginx)/limits",
+	Remedy: checks.RunHere("cat /etc/security/limits.d/10-carbonio.conf     # nofile 524288 for zextras; in a unit LimitNOFILE").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceCoreRepo.WithDetail("10-carbonio.conf"),
+		platform.SourceManPages.WithDetail("proc_pid_limits(5)"),
+	},
+	Phases: healthPhase,
+	Probes: []checks.AnyProbe{descriptorsProbe},
 }
 
 var logsCheck = &checks.Check{

@@ -50,9 +50,12 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 	}
 
 	evidence := xslices.Map(groups, func(g nodeGroup) string { return g.value + ": " + g.joinNames() })
-	outliers := xslices.Map(groups[1:], func(g nodeGroup) string { return fmt.Sprintf("%s (%s)", g.joinNames(), g.value) })
+	outliers := xslices.Map(groups[1:], func(g nodeGroup) string {
+		return fmt.Sprintf("%s (%s)", g.joinNames(), g.value)
+	})
 
-	finding := c.mismatch(basis, allNodesTarget, "not all nodes run %s: %s", groups[0].value, strings.Join(outliers, "; ")).
+	finding := c.mismatch(basis, allNodesTarget, "not all nodes run %s: %s", groups[0].value,
+		strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("one %s on every node", c.property)
 	return []checks.Finding{finding}

@@ -56,7 +56,12 @@ var conflictingPrograms = []conflictingProgram{
 	{"Cockpit", []string{"cockpit", "cockpit-ws"}, []string{"cockpit-ws", "cockpit-tls"}, ""},
 	{"Webmin", []string{"webmin"}, []string{"miniserv.pl"}, ""},
 	{"Pgpool", []string{"pgpool2", "pgpool-II*"}, []string{"pgpool"}, ""},
-	{"MariaDB or MySQL", []string{"mariadb-server*", "mysql-server*", "mysql-community-server"}, []string{"mariadbd", "mysqld"}, ""},
+	{
+		"MariaDB or MySQL",
+		[]string{"mariadb-server*", "mysql-server*", "mysql-community-server"},
+		[]string{"mariadbd", "mysqld"},
+		"",
+	},
 	{"BIND", []string{"bind9", "bind"}, []string{"named"}, ""},
 }
 
@@ -93,7 +98,9 @@ func observeConflictingProcesses(ctx context.Context, host checks.Host) ([]strin
 
 	names := []string{}
 	for _, process := range processes {
-		if slices.ContainsFunc(conflictingPrograms, func(p conflictingProgram) bool { return p.ownsProcess(process.Name) }) {
+		if slices.ContainsFunc(conflictingPrograms, func(p conflictingProgram) bool {
+			return p.ownsProcess(process.Name)
+		}) {
 			names = append(names, process.Name)
 		}
 	}

@@ -17,10 +17,13 @@ var hostnameCheck = &checks.Check{
 	Title: "The hostname is the node's fully qualified name",
 	Why: "Carbonio names the server after it in the directory, the mesh, the certificates and Kafka; the 26.6 " +
 		"playbook stops at FQDN MISMATCH.",
-	Manual:  "uname -n; hostname -f",
-	Remedy:  checks.Advise("give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
-	Sources: []platform.Source{platform.SourceManualPreliminaries, platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks")},
-	Probes:  []checks.AnyProbe{hostnameProbe},
+	Manual: "uname -n; hostname -f",
+	Remedy: checks.Advise("give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
+	Sources: []platform.Source{
+		platform.SourceManualPreliminaries,
+		platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks"),
+	},
+	Probes: []checks.AnyProbe{hostnameProbe},
 
 	FixFirst: true, // the remedies for /etc/hosts depend on the hostname
 }

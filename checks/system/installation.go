@@ -119,7 +119,12 @@ func lastBootstrapStage(history string) string {
 }
 
 // bootstrappedComponents are the components that carbonio-bootstrap configures.
-var bootstrappedComponents = []platform.Component{platform.ComponentDirectory, platform.ComponentMTA, platform.ComponentProxy, platform.ComponentMailstore}
+var bootstrappedComponents = []platform.Component{
+	platform.ComponentDirectory,
+	platform.ComponentMTA,
+	platform.ComponentProxy,
+	platform.ComponentMailstore,
+}
 
 // judgeInstallation returns a failure for the first step of the installation that was not completed.
 func judgeInstallation(result nodeResult[installationData]) checks.Finding {
@@ -145,14 +150,16 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 			Want("installed")
 
 	case data.HasCore && !data.HasVersionFile:
-		reinstall := ubuntuOrRHEL(result.node.OS, "apt-get install --reinstall carbonio-core", "dnf reinstall carbonio-core")
+		reinstall := ubuntuOrRHEL(result.node.OS, "apt-get install --reinstall carbonio-core",
+			"dnf reinstall carbonio-core")
 		return stoppedHalfWay("/opt/zextras/.version is missing, which comes with carbonio-core", reinstall)
 
 	case needsBootstrap && data.HasCore && data.Stage == "" && !data.HasServerName:
 		return stoppedHalfWay("carbonio-bootstrap has not been run", bootstrapCommands)
 
 	case needsBootstrap && data.Stage != "" && data.Stage != bootstrapDoneStage:
-		return stoppedHalfWay("carbonio-bootstrap did not get beyond "+checks.TruncateDetail(data.Stage), bootstrapCommands)
+		return stoppedHalfWay("carbonio-bootstrap did not get beyond "+checks.TruncateDetail(data.Stage),
+			bootstrapCommands)
 	}
 	return installationCheck.Pass(result, node, "the installation on %s was completed", node)
 }

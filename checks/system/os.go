@@ -27,24 +27,30 @@ var osCheck = &checks.Check{
 }
 
 var archCheck = &checks.Check{
-	ID:      "system.arch",
-	Title:   "The machine is x86_64",
-	Why:     "The package repository holds amd64 packages only.",
-	Manual:  "uname -m",
-	Remedy:  checks.Advise("move the node to an x86_64 machine"),
-	Sources: []platform.Source{platform.SourceManualRequirements2025, platform.SourceManualPreliminaries.WithDetail("arch=amd64")},
-	Probes:  []checks.AnyProbe{osProbe},
+	ID:     "system.arch",
+	Title:  "The machine is x86_64",
+	Why:    "The package repository holds amd64 packages only.",
+	Manual: "uname -m",
+	Remedy: checks.Advise("move the node to an x86_64 machine"),
+	Sources: []platform.Source{
+		platform.SourceManualRequirements2025,
+		platform.SourceManualPreliminaries.WithDetail("arch=amd64"),
+	},
+	Probes: []checks.AnyProbe{osProbe},
 }
 
 var minimizedCheck = &checks.Check{
-	ID:      "system.minimized",
-	Title:   "Ubuntu Server is not minimized",
-	Why:     "A minimized Ubuntu lacks commands that the packages' scripts call; the 26.6 playbook refuses it.",
-	Manual:  "ls /etc/update-motd.d/60-unminimize",
-	Remedy:  checks.RunHere("unminimize     # if it is not found: apt-get install unminimize"),
-	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceInstallPlaybookDevel.WithDetail("validate_ubuntu_installation")},
-	Phases:  preinstallOnly,
-	Probes:  []checks.AnyProbe{osProbe},
+	ID:     "system.minimized",
+	Title:  "Ubuntu Server is not minimized",
+	Why:    "A minimized Ubuntu lacks commands that the packages' scripts call; the 26.6 playbook refuses it.",
+	Manual: "ls /etc/update-motd.d/60-unminimize",
+	Remedy: checks.RunHere("unminimize     # if it is not found: apt-get install unminimize"),
+	Sources: []platform.Source{
+		platform.SourceManualRequirements,
+		platform.SourceInstallPlaybookDevel.WithDetail("validate_ubuntu_installation"),
+	},
+	Phases: preinstallOnly,
+	Probes: []checks.AnyProbe{osProbe},
 }
 
 var osProbe = checks.NewLocalProbe("base", observeOS)

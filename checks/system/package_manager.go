@@ -17,11 +17,14 @@ var packageManagerCheck = &checks.Check{
 		"does by itself after the first boot, it waits for a minute and gives up on that node. And where a " +
 		"package was broken off earlier, apt tries that one again each time, and returns its error for any " +
 		"other.",
-	Manual:  "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend",
-	Remedy:  checks.RunHere("dpkg --configure -a && apt-get -f install"),
-	Sources: []platform.Source{platform.SourceAnsibleAptDocs.WithDetail("lock_timeout"), platform.SourceManPages.WithDetail("dpkg(1)")},
-	Phases:  preinstallOnly,
-	Probes:  []checks.AnyProbe{packageManagerProbe},
+	Manual: "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend",
+	Remedy: checks.RunHere("dpkg --configure -a && apt-get -f install"),
+	Sources: []platform.Source{
+		platform.SourceAnsibleAptDocs.WithDetail("lock_timeout"),
+		platform.SourceManPages.WithDetail("dpkg(1)"),
+	},
+	Phases: preinstallOnly,
+	Probes: []checks.AnyProbe{packageManagerProbe},
 }
 
 var packageManagerProbe = checks.NewLocalProbe("manager", observePackageManager)

@@ -18,9 +18,12 @@ var releaseCheck = &checks.Check{
 	Manual: "cat /opt/zextras/.version     # on every node",
 	Remedy: checks.Advise("on the nodes that are behind, in the order of the release notes").
 		Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")),
-	Sources: []platform.Source{platform.SourceReleaseNotes, platform.SourcePolicy.WithDetail("another patch release is a warning")},
-	Phases:  installedOnly,
-	Probes:  []checks.AnyProbe{osProbe},
+	Sources: []platform.Source{
+		platform.SourceReleaseNotes,
+		platform.SourcePolicy.WithDetail("another patch release is a warning"),
+	},
+	Phases: installedOnly,
+	Probes: []checks.AnyProbe{osProbe},
 }
 
 // judgeRelease returns the finding on whether the node's Carbonio release could be read.

@@ -153,7 +153,8 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 
 	finding := umaskCheck.Warn(result, node,
 		"root's umask is %s: services cannot read the files that the playbook writes without a mode", octal)
-	runsPatroni := result.scope.Node(node).Has(platform.ComponentDatabase) && len(result.scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
+	runsPatroni := result.scope.Node(node).Has(platform.ComponentDatabase) &&
+		len(result.scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
 	if runsPatroni && !data.BashrcDenied {
 		finding = umaskCheck.Fail(result, node,
 			"root's umask is %s: Patroni cannot read the configuration that the playbook writes", octal)

@@ -23,9 +23,14 @@ var updatesCheck = &checks.Check{
 	Manual: "apt-config dump | grep -E 'Unattended-Upgrade::(Allowed|Origins|Automatic-Reboot|Package-Blacklist)'\n" +
 		"grep -r '^.nrconf{restart}' /etc/needrestart     # on Ubuntu 24.04, without it: automatically\n" +
 		"systemctl is-enabled apt-daily-upgrade.timer     # RHEL: dnf-automatic.timer, and /etc/dnf/automatic.conf",
-	Remedy:  checks.RunHere(aptExcludeCarbonioCommand).Repeatable(),
-	Sources: []platform.Source{platform.SourceUbuntuUpdatesDocs, platform.SourceUbuntuNeedrestartNotice, platform.SourceDNFAutomaticDocs, platform.SourceManualUpgrade},
-	Probes:  []checks.AnyProbe{updatesProbe},
+	Remedy: checks.RunHere(aptExcludeCarbonioCommand).Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceUbuntuUpdatesDocs,
+		platform.SourceUbuntuNeedrestartNotice,
+		platform.SourceDNFAutomaticDocs,
+		platform.SourceManualUpgrade,
+	},
+	Probes: []checks.AnyProbe{updatesProbe},
 }
 
 var updatesProbe = checks.NewLocalProbe("updates", observeUpdates)

@@ -98,7 +98,8 @@ func judgeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding 
 		return settledCheck.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
 	}
 
-	finding := settledCheck.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).WithRemedy(loss.Remedy)
+	finding := settledCheck.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).
+		WithRemedy(loss.Remedy)
 	for _, other := range earlier {
 		if other.Status == checks.Fail && other.Target != node {
 			finding = finding.CausedBy(other.Needs...).CausedBy(other.Check.Ref(other.Target))
@@ -118,7 +119,13 @@ type upgradePlay struct {
 // upgradePlays lists the plays in the order of the vendor's playbook. It restarts some groups, such as all proxies or
 // all MTAs, at the same time, regardless of what the manual says about redundancy.
 var upgradePlays = []upgradePlay{
-	{components: []platform.Component{platform.ComponentDatabase, platform.ComponentDirectory, platform.ComponentDirectoryReplica}},
+	{
+		components: []platform.Component{
+			platform.ComponentDatabase,
+			platform.ComponentDirectory,
+			platform.ComponentDirectoryReplica,
+		},
+	},
 	{components: []platform.Component{platform.ComponentMesh}},
 	{components: []platform.Component{platform.ComponentDBConnector}},
 	{components: []platform.Component{platform.ComponentMailstore}},

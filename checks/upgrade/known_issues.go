@@ -38,7 +38,9 @@ var conffilePrompts = []struct{ packageName, file, answer string }{
 func findModifiedConffiles(ctx context.Context, host checks.Host, installed []string) ([]string, error) {
 	var modified []string
 	for _, prompt := range conffilePrompts {
-		i := slices.IndexFunc(installed, func(name string) bool { return strings.TrimSuffix(name, "-ce") == prompt.packageName })
+		i := slices.IndexFunc(installed, func(name string) bool {
+			return strings.TrimSuffix(name, "-ce") == prompt.packageName
+		})
 		if i < 0 {
 			continue
 		}

@@ -76,7 +76,8 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 
 	licence, hasData := result.Data()
 	if !hasData {
-		return licenceCheck.UnknownFromProbe(result, target).CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage))
+		return licenceCheck.UnknownFromProbe(result, target).
+			CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage))
 	}
 	exceedsLimit := !licence.MaxRelease.IsZero() && licence.MaxRelease.Before(newRelease)
 

@@ -132,7 +132,8 @@ func judgePackages(result checks.LocalResult[packagesData]) []checks.Finding {
 		names := packages.JoinNames(held)
 		findings = append(findings, packagesCheck.Fail(result, "held",
 			"%s: the upgrade will skip these held packages: %s", node, names).
-			WithRemedy(checks.RunHere("apt-mark unhold "+strings.ReplaceAll(names, ",", "")), strings.Split(names, ", ")...))
+			WithRemedy(checks.RunHere("apt-mark unhold "+strings.ReplaceAll(names, ",", "")),
+				strings.Split(names, ", ")...))
 	}
 
 	if len(data.LockHolders) > 0 {

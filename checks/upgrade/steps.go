@@ -33,9 +33,10 @@ func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 	for _, change := range scope.Upgrade.ChangesSince(oldest) {
 		for _, step := range change.Steps {
 			if stepApplies(step, scope, results) {
-				findings = append(findings, stepsCheck.Warn(checks.Inferred(""), step.Name, "%s: %s", change.Release, step.Says).
-					WithRemedy(stepRemedy(step, scope)).
-					WithSources(step.Source))
+				findings = append(findings,
+					stepsCheck.Warn(checks.Inferred(""), step.Name, "%s: %s", change.Release, step.Says).
+						WithRemedy(stepRemedy(step, scope)).
+						WithSources(step.Source))
 			}
 		}
 	}
@@ -52,7 +53,8 @@ func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 func oldestInstalledRelease(scope checks.Scope, results []softwareResult) platform.Release {
 	var oldest platform.Release
 	for _, result := range results {
-		if node := scope.Vantage(result.Vantage); node.HasKnownRelease() && (oldest.IsZero() || node.Release.Before(oldest)) {
+		if node := scope.Vantage(result.Vantage); node.HasKnownRelease() &&
+			(oldest.IsZero() || node.Release.Before(oldest)) {
 			oldest = node.Release
 		}
 	}

@@ -132,11 +132,14 @@ var pathCheck = &checks.Check{
 	Why: "The packages of a release exist only for the systems that it supports, and one node that is left " +
 		"behind breaks the platform. Carbonio is upgraded first, then the system, then Carbonio's packages once " +
 		"more from the repository of the new system.",
-	Manual:  "cat /opt/zextras/.version /etc/os-release     # on every node",
-	Remedy:  checks.Advise("upgrade the operating system first, as the manual says under Operating System Upgrade"),
-	Sources: []platform.Source{platform.SourceManualOSUpgrade, platform.SourceReleaseNotes.WithDetail("25.6.0 drops Ubuntu 20.04")},
-	Phases:  upgradeOnly,
-	Probes:  []checks.AnyProbe{softwareProbe},
+	Manual: "cat /opt/zextras/.version /etc/os-release     # on every node",
+	Remedy: checks.Advise("upgrade the operating system first, as the manual says under Operating System Upgrade"),
+	Sources: []platform.Source{
+		platform.SourceManualOSUpgrade,
+		platform.SourceReleaseNotes.WithDetail("25.6.0 drops Ubuntu 20.04"),
+	},
+	Phases: upgradeOnly,
+	Probes: []checks.AnyProbe{softwareProbe},
 }
 
 var stepsCheck = &checks.Check{
@@ -148,10 +151,14 @@ var stepsCheck = &checks.Check{
 	Manual: "cat /opt/zextras/.version     # then read the release notes from there on\n" +
 		"ls -d /var/lib/postgresql/*/main\n" +
 		"grep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
-	Remedy:  checks.Advise("follow the release notes of every release on the way"),
-	Sources: []platform.Source{platform.SourceReleaseNotes, platform.SourceManualUpgrade, platform.SourceUpgradePlaybookGates},
-	Phases:  upgradeOnly,
-	Probes:  []checks.AnyProbe{softwareProbe},
+	Remedy: checks.Advise("follow the release notes of every release on the way"),
+	Sources: []platform.Source{
+		platform.SourceReleaseNotes,
+		platform.SourceManualUpgrade,
+		platform.SourceUpgradePlaybookGates,
+	},
+	Phases: upgradeOnly,
+	Probes: []checks.AnyProbe{softwareProbe},
 }
 
 var licenceCheck = &checks.Check{
@@ -160,9 +167,12 @@ var licenceCheck = &checks.Check{
 	Why: "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, " +
 		"or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the " +
 		"platform may be unsupported afterwards.",
-	Manual:     "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
-	Remedy:     checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
-	Sources:    []platform.Source{platform.SourceUpgradePlaybookGates.WithDetail("confirm_carbonio_license"), platform.SourceManualLicense},
+	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
+	Remedy: checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
+	Sources: []platform.Source{
+		platform.SourceUpgradePlaybookGates.WithDetail("confirm_carbonio_license"),
+		platform.SourceManualLicense,
+	},
 	Phases:     upgradeOnly,
 	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{licenceProbe},
@@ -225,10 +235,13 @@ var settledCheck = &checks.Check{
 	Title: "The clusters have settled, and each node can be restarted without stopping more than usual",
 	Why: "The upgrade restarts one node after the other. A replica that still catches up, a setup that waits, " +
 		"or a member that is down turns the next restart into an outage.",
-	Manual:  "carbonio-check kafka zookeeper postgres directory mesh resilience",
-	Remedy:  checks.Run("carbonio-check kafka zookeeper postgres directory mesh resilience     # before the upgrade, until none of them warns"),
-	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("the order of its plays"), platform.SourcePolicy},
-	Phases:  upgradeOnly,
+	Manual: "carbonio-check kafka zookeeper postgres directory mesh resilience",
+	Remedy: checks.Run("carbonio-check kafka zookeeper postgres directory mesh resilience     # before the upgrade, until none of them warns"),
+	Sources: []platform.Source{
+		platform.SourceUpgradePlaybook.WithDetail("the order of its plays"),
+		platform.SourcePolicy,
+	},
+	Phases: upgradeOnly,
 }
 
 var backupCheck = &checks.Check{

@@ -49,7 +49,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 		switch {
 		case !ok:
-			findings = append(findings, natCheck.UnknownFromProbe(result, node), rangeCheck.UnknownFromProbe(result, node))
+			findings = append(findings, natCheck.UnknownFromProbe(result, node),
+				rangeCheck.UnknownFromProbe(result, node))
 		case config.Missing:
 			findings = append(findings, judgeMissingConfig(result)...)
 		default:
@@ -59,7 +60,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 				topology:         &scope.Topology,
 				inventoryAddress: addresses[node],
 			}
-			findings = append(findings, server.judgePublicAddress(statuses[node]), server.judgePortRange(configs, addresses))
+			findings = append(findings, server.judgePublicAddress(statuses[node]),
+				server.judgePortRange(configs, addresses))
 		}
 	}
 	return findings, nil
