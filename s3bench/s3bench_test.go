@@ -49,8 +49,8 @@ func startFakeS3(t testing.TB, o fakes3.Options) (*fakes3.Server, *store.Store) 
 	}
 
 	c := store.Config{
-		Endpoint: server.URL(), Bucket: fakes3.Bucket, Region: fakes3.Region, PathStyle: true,
-		CAPEM: server.CAPEM(), AccessKey: fakes3.AccessKey, SecretKey: fakes3.SecretKey,
+		Endpoint: server.URL(), Bucket: fakes3.DefaultBucket, Region: fakes3.DefaultRegion, PathStyle: true,
+		CAPEM: server.CAPEM(), AccessKey: fakes3.DefaultAccessKey, SecretKey: fakes3.DefaultSecretKey,
 	}
 	if o.InProcess {
 		c.Dial = server.Dial
@@ -332,8 +332,8 @@ func TestSlowBytesAreNeverExceeded(t *testing.T) {
 func TestNoSecretIsShown(t *testing.T) {
 	t.Parallel()
 	echo := strings.Join([]string{
-		fakes3.SecretKey, url.QueryEscape(fakes3.SecretKey), fakes3.AccessKey,
-		base64.StdEncoding.EncodeToString([]byte(fakes3.AccessKey + ":" + fakes3.SecretKey)),
+		fakes3.DefaultSecretKey, url.QueryEscape(fakes3.DefaultSecretKey), fakes3.DefaultAccessKey,
+		base64.StdEncoding.EncodeToString([]byte(fakes3.DefaultAccessKey + ":" + fakes3.DefaultSecretKey)),
 	}, " ")
 	for name, from := range map[string]int64{"from the beginning": 0, "in the middle": 30} {
 		t.Run(name, func(t *testing.T) {
@@ -346,7 +346,7 @@ func TestNoSecretIsShown(t *testing.T) {
 				w.Header().Set("Server", echo)
 				w.Header().Set("X-Minio-Error-Desc", echo)
 				w.WriteHeader(http.StatusBadRequest)
-				_, _ = io.WriteString(w, "<Error><Code>Bad"+fakes3.SecretKey+"</Code><Message>"+echo+"\x1b[31m</Message></Error>")
+				_, _ = io.WriteString(w, "<Error><Code>Bad"+fakes3.DefaultSecretKey+"</Code><Message>"+echo+"\x1b[31m</Message></Error>")
 				return true
 			}}, func(t *testing.T, server *fakes3.Server, s *store.Store) {
 				r, err := s3bench.Run(t.Context(), s, smallConfig(s3bench.WorkloadLadder), nil)
@@ -460,7 +460,7 @@ func TestSlowMemory(t *testing.T) {
 func openSinkStore(t testing.TB) (*store.Store, func()) {
 	t.Helper()
 	server := startSinkServer()
-	s, err := store.Open(store.Config{Endpoint: server.URL, Bucket: "bucket", Region: "us-east-1", PathStyle: true, AccessKey: "AKIDFAKES3", SecretKey: fakes3.SecretKey})
+	s, err := store.Open(store.Config{Endpoint: server.URL, Bucket: "bucket", Region: "us-east-1", PathStyle: true, AccessKey: "AKIDFAKES3", SecretKey: fakes3.DefaultSecretKey})
 	require.NoError(t, err)
 	return s, func() { s.Close(); server.Close() }
 }

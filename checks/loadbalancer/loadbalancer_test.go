@@ -172,12 +172,12 @@ func TestFaults(t *testing.T) {
 }
 
 func TestConfiguredNameOverridesTheInventory(t *testing.T) {
-	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.11", platform.Mailstore))
-	scope.Topology.Inventory = &platform.Inventory{Groups: []platform.Group{
-		{Name: string(platform.Proxy), Vars: []platform.Var{{Key: "webmailHostname", Value: "webmail.example.com"}}},
+	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore))
+	scope.Topology.Inventory = &platform.Inventory{Groups: []platform.InventoryGroup{
+		{Name: string(platform.ComponentProxy), Vars: []platform.InventoryVar{{Key: "webmailHostname", Value: "webmail.example.com"}}},
 	}}
-	require.Equal(t, "webmail.example.com", publicName(scope, platform.Proxy))
+	require.Equal(t, "webmail.example.com", publicName(scope, platform.ComponentProxy))
 
 	publicNamesSetting.Set(scope.Settings, platform.PublicNames{Proxy: "mail.example.com"})
-	require.Equal(t, "mail.example.com", publicName(scope, platform.Proxy))
+	require.Equal(t, "mail.example.com", publicName(scope, platform.ComponentProxy))
 }

@@ -132,7 +132,7 @@ func TestMissingAdvancedModulesExplainNoOtherPort(t *testing.T) {
 
 func TestServiceIsNotRequiredFromItsLastRelease(t *testing.T) {
 	scope := threeNodes()
-	scope.Topology.Nodes[0].Components = []platform.Component{platform.ZooKeeper}
-	scope.Vantages[0].Release = platform.R25_9
+	scope.Topology.Nodes[0].Components = []platform.Component{platform.ComponentZooKeeper}
+	scope.Vantages[0].Release = platform.Release25_9
 	assert.NotContains(t, outboundTargetNames(t, scope), "dlcdn.apache.org")
 }

@@ -33,7 +33,7 @@ func TestFaults(t *testing.T) {
 
 	withSecret := func(ref platform.SecretRef, value string) func(*testMailstore) {
 		return func(mailstore *testMailstore) {
-			secrets := map[platform.SecretRef]string{accessRef: fakes3.AccessKey, secretRef: fakes3.SecretKey}
+			secrets := map[platform.SecretRef]string{accessRef: fakes3.DefaultAccessKey, secretRef: fakes3.DefaultSecretKey}
 			secrets[ref] = value
 			mailstore.host.Secret = fakeSecretLookup(secrets)
 		}
@@ -121,7 +121,7 @@ func TestFaults(t *testing.T) {
 			TLS: true,
 			Intercept: func(w http.ResponseWriter, _ *http.Request) bool {
 				return writeResponse(w, 403,
-					"<Error><Code>AccessDenied</Code><Message>Forbidden: No such key: "+fakes3.AccessKey+
+					"<Error><Code>AccessDenied</Code><Message>Forbidden: No such key: "+fakes3.DefaultAccessKey+
 						"</Message></Error>")
 			},
 		}},

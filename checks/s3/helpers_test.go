@@ -48,8 +48,8 @@ func newTestMailstore(
 
 	bucket := platform.Bucket{
 		Endpoint:  strings.Split(server.URL(), ":")[0] + "://" + storageHostname + ":9000",
-		Bucket:    fakes3.Bucket,
-		Region:    fakes3.Region,
+		Bucket:    fakes3.DefaultBucket,
+		Region:    fakes3.DefaultRegion,
 		PathStyle: true,
 		AccessKey: accessRef,
 		SecretKey: secretRef,
@@ -77,8 +77,8 @@ func newTestMailstore(
 		Run:     checkstest.FakeCommands(nil),
 		Machine: checkstest.FakeMachine{},
 		Secret: fakeSecretLookup(map[platform.SecretRef]string{
-			accessRef: fakes3.AccessKey,
-			secretRef: fakes3.SecretKey,
+			accessRef: fakes3.DefaultAccessKey,
+			secretRef: fakes3.DefaultSecretKey,
 		}),
 		Network: networkToServer(server),
 	}

@@ -111,7 +111,7 @@ func requireForeignObjectsIntact(t *testing.T, server *fakes3.Server, foreign []
 	}
 
 	require.Equal(t, foreign, server.Versions(), "the bucket must hold only the foreign objects afterwards")
-	require.Empty(t, server.Uploads())
+	require.Empty(t, server.OpenUploadKeys())
 }
 
 // If the server stops responding midway, the probe ends soon after its timeout and never after the run's deadline.
@@ -213,8 +213,8 @@ func TestSecretsAreNotKept(t *testing.T) {
 	t.Parallel()
 
 	forms := []string{
-		fakes3.SecretKey, fakes3.AccessKey, url.QueryEscape(fakes3.SecretKey), url.PathEscape(fakes3.SecretKey),
-		base64.StdEncoding.EncodeToString([]byte(fakes3.SecretKey)), strings.ReplaceAll(fakes3.SecretKey, "/", `\/`),
+		fakes3.DefaultSecretKey, fakes3.DefaultAccessKey, url.QueryEscape(fakes3.DefaultSecretKey), url.PathEscape(fakes3.DefaultSecretKey),
+		base64.StdEncoding.EncodeToString([]byte(fakes3.DefaultSecretKey)), strings.ReplaceAll(fakes3.DefaultSecretKey, "/", `\/`),
 	}
 
 	echoed := strings.Join(forms, " | ")
@@ -223,8 +223,8 @@ func TestSecretsAreNotKept(t *testing.T) {
 		return func(w http.ResponseWriter, r *http.Request) bool {
 			w.Header().Set("X-Echo", echoed)
 			w.Header().Set("Etag", echoed)
-			w.Header().Set("X-Amz-Version-Id", fakes3.SecretKey)
-			w.Header().Set("X-Amz-Bucket-Region", fakes3.SecretKey)
+			w.Header().Set("X-Amz-Version-Id", fakes3.DefaultSecretKey)
+			w.Header().Set("X-Amz-Bucket-Region", fakes3.DefaultSecretKey)
 			w.WriteHeader(status)
 			_, _ = w.Write([]byte(strings.ReplaceAll(body, "ECHO", echoed+" "+r.Header.Get("Authorization"))))
 			return true

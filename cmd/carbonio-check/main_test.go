@@ -107,9 +107,9 @@ func TestInterruptStillWritesTheReport(t *testing.T) {
 			defer server.Close()
 			config := filepath.Join(t.TempDir(), "config.yaml")
 			require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, "s3: [{endpoint: %q, bucket: %s, path_style: true, access_key: {env: A}, secret_key: {env: B}}]\n",
-				server.URL(), fakes3.Bucket), 0o600))
-			t.Setenv("A", fakes3.AccessKey)
-			t.Setenv("B", fakes3.SecretKey)
+				server.URL(), fakes3.DefaultBucket), 0o600))
+			t.Setenv("A", fakes3.DefaultAccessKey)
+			t.Setenv("B", fakes3.DefaultSecretKey)
 			dir, cmd := startOnFakeRoot(t, "", "-o", "json=report.json", "-c", config, "--benchmark", "s3.throughput", "clock.timezone")
 			<-benchmark
 			require.NoError(t, cmd.Process.Signal(signal))

@@ -29,9 +29,9 @@ import (
 // startObjectStores starts the fake S3 servers for a script in testdata/s3bench: $S3 and $OLD are healthy, $TLS uses
 // HTTPS, $LOCKED has object lock, $NODELETE denies deletions, and $FROZEN does not respond.
 func startObjectStores(env *testscript.Env) error {
-	env.Setenv("AWS_ACCESS_KEY_ID", fakes3.AccessKey)
-	env.Setenv("AWS_SECRET_ACCESS_KEY", fakes3.SecretKey)
-	env.Setenv("BUCKET", fakes3.Bucket)
+	env.Setenv("AWS_ACCESS_KEY_ID", fakes3.DefaultAccessKey)
+	env.Setenv("AWS_SECRET_ACCESS_KEY", fakes3.DefaultSecretKey)
+	env.Setenv("BUCKET", fakes3.DefaultBucket)
 	for name, o := range map[string]fakes3.Options{
 		"S3": {}, "OLD": {}, "TLS": {TLS: true}, "LOCKED": {ObjectLock: true},
 		"FROZEN": {Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
@@ -73,8 +73,8 @@ func scriptPut(ts *testscript.TestScript, _ bool, args []string) {
 // scriptLeave implements "leave SERVER RUN NAME…", which writes objects as a killed benchmark would leave them.
 func scriptLeave(ts *testscript.TestScript, _ bool, args []string) {
 	s, err := store.Open(store.Config{
-		Endpoint: ts.Value(args[0]).(*fakes3.Server).URL(), Bucket: fakes3.Bucket, PathStyle: true,
-		AccessKey: fakes3.AccessKey, SecretKey: fakes3.SecretKey,
+		Endpoint: ts.Value(args[0]).(*fakes3.Server).URL(), Bucket: fakes3.DefaultBucket, PathStyle: true,
+		AccessKey: fakes3.DefaultAccessKey, SecretKey: fakes3.DefaultSecretKey,
 	})
 
 	ts.Check(err)
@@ -121,9 +121,9 @@ func startBenchmark(t *testing.T, change func(*runningBenchmark)) *runningBenchm
 		server.Put(key, []byte("foreign"))
 	}
 
-	b.Cmd = exec.Command("carbonio-check", "s3bench", "--endpoint", server.URL(), "--bucket", fakes3.Bucket, "--sizes", "1000", "--duration", "1m", "--objects", "1000000", "-o", "json=bench.json", "-o", "tty")
+	b.Cmd = exec.Command("carbonio-check", "s3bench", "--endpoint", server.URL(), "--bucket", fakes3.DefaultBucket, "--sizes", "1000", "--duration", "1m", "--objects", "1000000", "-o", "json=bench.json", "-o", "tty")
 	b.Dir = b.dir
-	b.Env = append(os.Environ(), "AWS_ACCESS_KEY_ID="+fakes3.AccessKey, "AWS_SECRET_ACCESS_KEY="+fakes3.SecretKey)
+	b.Env = append(os.Environ(), "AWS_ACCESS_KEY_ID="+fakes3.DefaultAccessKey, "AWS_SECRET_ACCESS_KEY="+fakes3.DefaultSecretKey)
 	b.Stdout, b.Stderr = &b.output, &b.output
 	if change != nil {
 		change(b)
@@ -161,8 +161,8 @@ func (b *runningBenchmark) requireCleanInterrupt(t *testing.T) s3bench.Result {
 		require.True(t, strings.HasPrefix(m.Key, "carbonio-check/"+r.ID+"/"), m.Key)
 	}
 	output := b.output.String() + string(text)
-	assert.NotContains(t, output, fakes3.SecretKey)
-	assert.NotContains(t, output, fakes3.AccessKey)
+	assert.NotContains(t, output, fakes3.DefaultSecretKey)
+	assert.NotContains(t, output, fakes3.DefaultAccessKey)
 
 	return r
 }
@@ -175,7 +175,7 @@ func TestS3benchInterrupted(t *testing.T) {
 			b := startBenchmark(t, nil)
 			title, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(b.Process.Pid), "cmdline"))
 			if err == nil {
-				assert.NotContains(t, string(title), fakes3.SecretKey)
+				assert.NotContains(t, string(title), fakes3.DefaultSecretKey)
 			}
 
 			require.NoError(t, b.Process.Signal(signal))

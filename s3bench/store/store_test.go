@@ -47,8 +47,8 @@ func startFakeS3(t *testing.T, o fakes3.Options) (*fakes3.Server, *store.Store) 
 	}
 
 	c := store.Config{
-		Endpoint: server.URL(), Bucket: fakes3.Bucket, Region: fakes3.Region, PathStyle: true,
-		CAPEM: server.CAPEM(), AccessKey: fakes3.AccessKey, SecretKey: fakes3.SecretKey,
+		Endpoint: server.URL(), Bucket: fakes3.DefaultBucket, Region: fakes3.DefaultRegion, PathStyle: true,
+		CAPEM: server.CAPEM(), AccessKey: fakes3.DefaultAccessKey, SecretKey: fakes3.DefaultSecretKey,
 	}
 	if o.InProcess {
 		c.Dial = server.Dial
@@ -310,13 +310,13 @@ func TestLeftovers(t *testing.T) {
 			left, err := store.RemoveLeftovers(t.Context(), s, found)
 			require.NoError(t, err)
 			assert.Empty(t, left)
-			assert.Empty(t, server.Uploads())
+			assert.Empty(t, server.OpenUploadKeys())
 			found, err = store.ListLeftovers(t.Context(), s, "")
 			require.NoError(t, err)
 			assert.Empty(t, ownedLeftovers(found))
 			var foreign []string
 			for _, v := range before {
-				if string(server.Body(v)) == "foreign" {
+				if string(server.VersionBody(v)) == "foreign" {
 					foreign = append(foreign, v)
 				}
 			}
@@ -374,7 +374,7 @@ func TestLeftoversAtMinIO(t *testing.T) {
 	left, err := store.RemoveLeftovers(t.Context(), s, found)
 	require.NoError(t, err)
 	assert.Empty(t, left)
-	assert.Empty(t, server.Uploads())
+	assert.Empty(t, server.OpenUploadKeys())
 }
 
 // If versioning is suspended, MinIO does not report that a deletion left a delete marker.
@@ -470,22 +470,22 @@ func FuzzName(f *testing.F) {
 }
 
 func TestNoErrorHoldsASecret(t *testing.T) {
-	secrets := []string{fakes3.SecretKey, url.QueryEscape(fakes3.SecretKey), fakes3.AccessKey}
+	secrets := []string{fakes3.DefaultSecretKey, url.QueryEscape(fakes3.DefaultSecretKey), fakes3.DefaultAccessKey}
 	for shift := range 3 {
-		secrets = append(secrets, base64.StdEncoding.EncodeToString([]byte(strings.Repeat("x", shift)+fakes3.SecretKey+"yz")))
+		secrets = append(secrets, base64.StdEncoding.EncodeToString([]byte(strings.Repeat("x", shift)+fakes3.DefaultSecretKey+"yz")))
 	}
 
 	echo := strings.Join(secrets, " ")
 	for name, body := range map[string]string{
-		"xml":  "<Error><Code>" + fakes3.SecretKey + "</Code><Message>" + echo + "</Message><Region>" + fakes3.AccessKey + "</Region></Error>",
+		"xml":  "<Error><Code>" + fakes3.DefaultSecretKey + "</Code><Message>" + echo + "</Message><Region>" + fakes3.DefaultAccessKey + "</Region></Error>",
 		"text": "you sent " + echo,
-		"cut":  strings.Repeat("x", 1020) + fakes3.SecretKey,
+		"cut":  strings.Repeat("x", 1020) + fakes3.DefaultSecretKey,
 		"none": "",
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, s := startFakeS3(t, fakes3.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
 				w.Header().Set("X-Minio-Error-Desc", echo)
-				w.Header().Set("X-Amz-Bucket-Region", fakes3.SecretKey)
+				w.Header().Set("X-Amz-Bucket-Region", fakes3.DefaultSecretKey)
 				w.WriteHeader(http.StatusForbidden)
 				_, _ = io.WriteString(w, body)
 				return true
@@ -500,7 +500,7 @@ func TestNoErrorHoldsASecret(t *testing.T) {
 				var e *store.Error
 				require.ErrorAs(t, err, &e)
 				said := fmt.Sprintf("%v %+v %#v", err, *e, errors.Unwrap(err))
-				for _, secret := range []string{fakes3.SecretKey, url.QueryEscape(fakes3.SecretKey), fakes3.AccessKey, "ZmFrZStzMy9TZWNy", "ha2UrczMvU2VjcmV0"} {
+				for _, secret := range []string{fakes3.DefaultSecretKey, url.QueryEscape(fakes3.DefaultSecretKey), fakes3.DefaultAccessKey, "ZmFrZStzMy9TZWNy", "ha2UrczMvU2VjcmV0"} {
 					assert.NotContains(t, said, secret)
 				}
 				assert.NotRegexp(t, `fake\+|AKIDF`, said, "not a part of it either")
@@ -660,7 +660,7 @@ func TestToleratesWhatTheLibraryRejects(t *testing.T) {
 			require.NoError(t, err)
 			defer server.Close()
 			server.Put("object", []byte("content"))
-			s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.Bucket, PathStyle: true, AccessKey: fakes3.AccessKey, SecretKey: fakes3.SecretKey})
+			s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.DefaultBucket, PathStyle: true, AccessKey: fakes3.DefaultAccessKey, SecretKey: fakes3.DefaultSecretKey})
 			require.NoError(t, err)
 			defer s.Close()
 			require.NoError(t, s.VerifyAccess(t.Context()))
@@ -757,7 +757,7 @@ func TestAccessKeyThatIsAWord(t *testing.T) {
 			server, err := fakes3.Start(fakes3.Options{AccessKey: word, SecretKey: word, Versioning: true})
 			require.NoError(t, err)
 			defer server.Close()
-			s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.Bucket, PathStyle: true, AccessKey: word, SecretKey: word})
+			s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.DefaultBucket, PathStyle: true, AccessKey: word, SecretKey: word})
 			require.NoError(t, err)
 			defer s.Close()
 			n := s.Namespace(testRunID)
@@ -789,7 +789,7 @@ func TestInvalidKeyIsReportedDespiteRegionLookup(t *testing.T) {
 	server, err := fakes3.Start(fakes3.Options{})
 	require.NoError(t, err)
 	defer server.Close()
-	s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.Bucket, PathStyle: true, AccessKey: fakes3.AccessKey, SecretKey: "another"})
+	s, err := store.Open(store.Config{Endpoint: server.URL(), Bucket: fakes3.DefaultBucket, PathStyle: true, AccessKey: fakes3.DefaultAccessKey, SecretKey: "another"})
 	require.NoError(t, err)
 	defer s.Close()
 	assert.Equal(t, "SignatureDoesNotMatch", store.ErrorCode(s.VerifyAccess(t.Context())))
@@ -870,7 +870,7 @@ func FuzzAnswers(f *testing.F) {
 			"head":       func() error { _, err := s.Head(ctx, "carbonio-check/x"); return err },
 		} {
 			if err := request(); err != nil {
-				require.NotContains(t, err.Error(), fakes3.SecretKey, name)
+				require.NotContains(t, err.Error(), fakes3.DefaultSecretKey, name)
 			}
 		}
 	})
