@@ -9,7 +9,7 @@ import (
 
 // Assemble validates modules and returns them as a suite. The error lists every mistake that it found:
 //
-//   - a check with a duplicate or foreign ID, without documentation, or without probes;
+//   - a check with a duplicate ID or another module's prefix, without documentation, or without probes;
 //   - a dependency on a check of another module, or a cycle of dependencies;
 //   - two probes of one kind, or two metrics of one name;
 //   - a setting without a name, with a duplicate name, or with a default outside its bounds.
@@ -35,10 +35,11 @@ func Assemble(modules ...*Module) (Suite, error) {
 
 // A suiteBuilder indexes modules and collects the mistakes in them.
 type suiteBuilder struct {
-	suite         Suite
-	moduleNames   map[string]bool
-	metricNames   map[string]bool
-	settingByName map[string]AnySetting // has an entry for the key and one for the flag
+	suite       Suite
+	moduleNames map[string]bool
+	metricNames map[string]bool
+	// settingByName holds each setting under its configuration key and under its command-line flag.
+	settingByName map[string]AnySetting
 	errs          []error
 }
 
@@ -132,7 +133,8 @@ func (b *suiteBuilder) validateDependencies(module *Module, check *Check) {
 	}
 }
 
-// dependsOn reports whether other can be reached from c through at most maxDepth levels of [Check.Needs].
+// dependsOn reports whether check c depends on the other check, directly or indirectly.
+// It follows at most maxDepth levels of [Check.Needs].
 func (c *Check) dependsOn(other *Check, maxDepth int) bool {
 	return maxDepth > 0 && slices.ContainsFunc(c.Needs, func(dependency *Check) bool {
 		return dependency == other || dependency.dependsOn(other, maxDepth-1)

@@ -4,31 +4,32 @@ import "carbonio-check/platform"
 
 // A Module checks one subject, such as hosts, dns or network. It has no state.
 type Module struct {
-	// Name is the name of the subject. The ID of each check starts with it.
+	// Name is the module's name, such as "dns". The ID of each of its checks starts with this name.
 	Name string
-	// Checks is the module's catalogue, in report order.
+	// Checks lists the module's checks, in the order in which reports show them.
 	Checks []*Check
-	// Settings are the values that a user can change for this subject.
+	// Settings are the values that a user can change for this module.
 	Settings []AnySetting
 	// Judge derives findings from the observations of all nodes. It must be a pure function.
 	Judge func(Scope, Observations) ([]Finding, []Cluster)
-	// Conclude derives further findings from those of earlier modules and of this module's Judge.
-	// It runs before root causes are attributed. With Conclude, one subject can answer a whole question:
-	// upgrade probes packages and disks, and concludes from others' findings whether the clusters can restart.
+	// Conclude derives further findings from the findings of earlier modules and of this module's Judge. It runs before
+	// root causes are attributed. For example, the module "upgrade" probes packages and disks itself, and concludes
+	// from the findings of other modules whether the clusters can restart.
 	Conclude func(Scope, []Finding, []Cluster) []Finding
 
-	// Local is set if each node checks its own machine. A report then blames the node that made a finding,
-	// whatever its target: a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.
+	// Local is set if each node checks only itself. A report then blames the node that made a finding, whatever the
+	// finding's target is. For example, a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.
 	Local bool
 	// RunsAnywhere is set if the checks also work on a machine outside the platform, such as Ansible's control node.
 	RunsAnywhere bool
-	// RemedyScope says how far the module's remedies reach. The playbook cites it when it leaves one to a person.
+	// RemedyScope is the part of the platform that the module's remedies change.
+	// The generated Ansible playbook cites it as the reason for leaving a remedy to a person.
 	RemedyScope RemedyScope
-	// ChecksPaths is set if findings describe the network path from their vantage to the node in their target.
-	// Reports draw the connection matrix from them.
+	// ChecksPaths is set if findings describe the network path from the probing node to the target node.
+	// Reports draw the connection matrix from those findings.
 	ChecksPaths bool
-	// BlamesNoNode is set if a node in a finding's target is not at fault, such as a healthy node that must not
-	// be lost.
+	// BlamesNoNode is set if reports must not blame the node that a finding names as its target.
+	// An example is a healthy node that the platform cannot afford to lose.
 	BlamesNoNode bool
 	// SharedFiles is set if a path in a finding's target is a file of the whole platform, such as the inventory.
 	// Otherwise a report blames the node that read the file.
@@ -38,19 +39,19 @@ type Module struct {
 // A RemedyScope is the part of the platform that a module's remedies change.
 type RemedyScope int
 
-// The remedy scopes. The zero value is a change to the node's own configuration.
+// These are the parts of the platform that a remedy can change. The zero value is the node's own configuration.
 const (
 	RemedyOnNode      RemedyScope = iota
-	RemedyOutsideNode             // the inventory, a DNS zone, a load balancer or a bucket
-	RemedyInNetwork               // firewalls and routes
-	RemedyInCluster               // a service that several nodes run together
-	RemedyOnStorage               // disks and the data on them
+	RemedyOutsideNode             // changes the inventory, a DNS zone, a load balancer or a bucket
+	RemedyInNetwork               // changes firewalls and routes
+	RemedyInCluster               // changes a service that several nodes run together
+	RemedyOnStorage               // changes disks and the data on them
 )
 
-// A Check is an entry of the catalogue. The commands list and explain, the reports and the reference pages are all
-// generated from it.
+// A Check describes one requirement that carbonio-check verifies.
+// The commands "list" and "explain", the reports and the reference pages are all generated from these descriptions.
 type Check struct {
-	// ID is the subject, a dot and a name: "dns.forward".
+	// ID is the module's name, a dot and the check's own name, such as "dns.forward".
 	ID string
 	// Title states the condition under which the check passes: "Every node resolves on every resolver".
 	Title string
@@ -67,11 +68,11 @@ type Check struct {
 	// Components limits the check to nodes with one of these components. If it is empty, the check applies to all.
 	Components []platform.Component
 
-	// Probes collect the data that the check is judged from. If a user selects only this check, only these run.
-	// The list also lets the runner tell "no targets" (skip) from "probed, but not judged" (unknown).
-	// A check without probes gets its findings from [Module.Conclude].
+	// Probes collect the data that the check is judged from. If a user selects only this check, only these run. A check
+	// without findings is skipped if its probes had no targets, and is unknown if they had some. A check without probes
+	// gets its findings from [Module.Conclude].
 	Probes []AnyProbe
-	// Looks is the name that Probes had in 0.3.0. Set either one; [Assemble] copies it to the other.
+	// Looks is the name that Probes had in 0.3.0. Set either field; [Assemble] copies its value to the other field.
 	//
 	// Deprecated: Use Probes.
 	Looks []AnyProbe
@@ -85,7 +86,8 @@ type Check struct {
 	// such as a bucket or --canary. If it is not set, the check is skipped as not configured.
 	Wants AnySetting
 
-	// Clusters is set if the judge returns a [Cluster] for this check, which concluding modules then read.
+	// Clusters is set if the judge returns a [Cluster] for this check, which the [Module.Conclude] of later modules
+	// then reads.
 	Clusters bool
 	// Lines is set if a target can include a line number, as in "/etc/hosts:2".
 	Lines bool
@@ -93,14 +95,16 @@ type Check struct {
 	Metrics []*Metric
 	// Since is the first version of carbonio-check whose probes collect the data that this check needs.
 	// For older observations the check is unknown, so that a missing field is not read as a zero.
-	// A check with a new probe does not need it.
+	// A check that comes with a new probe can leave Since empty.
 	Since string
 	// Local is set if the check examines the node that runs it; see [Module.Local].
 	Local bool
-	// FixFirst is set if the remedies of earlier checks depend on this one, so that the playbook starts with it.
+	// FixFirst is set if this check must be fixed before the remedies of checks that are listed earlier can work.
+	// The generated Ansible playbook then starts with this check's remedy.
 	FixFirst bool
 
-	// assembledProbes is the value of Probes and Looks after the last call of Assemble.
+	// assembledProbes is the value that Assemble last stored in both Probes and its deprecated alias, the field Looks.
+	// It shows which of the two fields was changed since.
 	assembledProbes []AnyProbe
 }
 
@@ -137,9 +141,9 @@ type Cluster struct {
 	Voters []string
 	// Together lists sets of members, such as the replicas of a Kafka partition, that each need a quorum of their own.
 	Together [][]string
-	// Least is the number of available members that each set in Together needs.
+	// Least is the quorum of each member set in the field Together: the number of its members that must be available.
 	Least int
-	// Rests names the services that this one depends on. It stops if one of them does.
+	// Rests names the services that this service depends on. If one of them stops, this service stops too.
 	Rests []string
 	// Leader is the leading member. It is empty if there is no leader, or the leader is unknown.
 	Leader string

@@ -9,8 +9,8 @@ import (
 // may assemble them at once.
 var probeFieldsMutex sync.Mutex
 
-// syncProbeFields makes Probes and its deprecated name Looks equal, and returns their value.
-// The field that was changed since the last call wins; if both were, Probes does.
+// syncProbeFields makes the field Probes and its deprecated alias, the field Looks, equal, and returns their value. The
+// field that was changed since the last call wins. If both were changed, Probes wins.
 func (c *Check) syncProbeFields() []AnyProbe {
 	probeFieldsMutex.Lock()
 	defer probeFieldsMutex.Unlock()

@@ -42,6 +42,6 @@ func CleanupContext(ctx context.Context, timeout time.Duration) (context.Context
 	return context.WithDeadline(context.WithoutCancel(ctx), deadline)
 }
 
-// WaitBeforeRetry pauses before a probe queries a service again that is in transition, such as during an election.
+// WaitBeforeRetry pauses between two queries of a service that is in transition, such as during a leader election.
 // It reports whether there is time left for another query.
 func WaitBeforeRetry(ctx context.Context) bool { return xtime.Sleep(ctx, retryInterval) }

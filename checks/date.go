@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A Date is either a whole day in UTC or a point in time. Waivers and maintenance windows start and end at one.
+// A Date is either a whole day in UTC or a point in time. It marks the start or end of a waiver or maintenance window.
 type Date struct {
 	start      time.Time
 	isWholeDay bool

@@ -16,14 +16,14 @@ const (
 	Pass    Status = "pass"    // the target was observed and meets the requirement
 	Warn    Status = "warn"    // the target works, but will cause trouble
 	Fail    Status = "fail"    // the target was observed and violates the requirement
-	Skip    Status = "skip"    // the check does not apply, or another failure explains its result
+	Skip    Status = "skip"    // the check does not apply, or is blocked by another check's failure
 	Unknown Status = "unknown" // the target could not be observed
 )
 
 // Statuses lists all statuses, from best to worst.
 var Statuses = []Status{Pass, Skip, Warn, Unknown, Fail}
 
-// A Finding is the result of one check on one target, from one vantage.
+// A Finding is the result of one check on one target, as observed from one node.
 // Judges create findings with the methods of [Check], and refine them with the methods of Finding.
 type Finding struct {
 	Check  *Check
@@ -45,29 +45,29 @@ type Finding struct {
 	Sources []platform.Source
 
 	// Needs lists findings that would explain this one if they failed, in addition to those of [Check.Needs].
-	// A cause must have the same vantage, unless one of the two is platform-wide or the cause is a node's finding
-	// about itself.
+	// A cause must come from the same probing node as this finding.
+	// The exceptions are platform-wide findings, and a cause that a node found on itself.
 	Needs []FindingRef
-	// Sums is set if the finding is a group; see [Finding.AsGroup].
+	// Sums is set if the finding is a group, which summarises several related findings; see [Finding.AsGroup].
 	Sums bool
-	// Whole refers to the group that the finding is a member of; see [Finding.InGroup].
+	// Whole refers to the group finding that summarises this finding and related ones; see [Finding.InGroup].
 	Whole FindingRef
-	// Stopped is set if the finding is an outage; see [Finding.AsOutage].
+	// Stopped is set if the finding reports that a needed service has stopped working; see [Finding.AsOutage].
 	Stopped bool
 
 	// Cause refers to the root cause that explains the finding. The runner sets it.
 	Cause *FindingRef
-	// Original is the status and message that the judge gave the finding. The runner sets it when it turns the
-	// finding into a consequence of Cause.
+	// Original holds the status and message that the judge gave the finding.
+	// The runner saves them here before it replaces them by a reference to the finding's root cause.
 	Original *OriginalVerdict
 	// Waived is set by the runner if a waiver or a maintenance window covers the finding.
 	Waived *Waived
 
 	// Passes is the number of passing targets that a [Tally] has merged into this finding, or 0.
 	Passes int
-	// Nodes is the number of vantages whose identical findings a [Tally] has merged into this one, or 0.
+	// Nodes is the number of probing nodes whose identical findings a [Tally] has merged into this one, or 0.
 	Nodes int
-	// Defect is set if the finding reports a bug of ours: a judge broke the contract or panicked.
+	// Defect is set if the finding reports a bug in carbonio-check: a judge panicked or returned an invalid finding.
 	Defect bool
 
 	// At is the time of the observation.
@@ -80,7 +80,8 @@ type Finding struct {
 type OriginalVerdict struct {
 	Status  Status
 	Message Text
-	// Grouped is set if the finding was replaced by its group (see [Finding.AsGroup]).
+	// Grouped is set if a group finding, which summarises related findings, is reported in place of this finding.
+	// See [Finding.AsGroup].
 	Grouped bool
 }
 
@@ -125,8 +126,8 @@ func (c *Check) Unknown(basis Basis, target, format string, args ...any) Finding
 	return c.newFinding(basis.Proof(), Unknown, target, format, args...)
 }
 
-// UnknownFromProbe returns an unknown finding that quotes the probe error of the basis.
-// If the installed edition lacks the probed feature, that is no fault, and the finding is a skip.
+// UnknownFromProbe returns a finding of status Unknown that quotes the error of the probe behind basis.
+// If the installed Carbonio edition lacks the probed feature, that is no fault, and the status is Skip.
 func (c *Check) UnknownFromProbe(basis Basis, target string) Finding {
 	probeErr := basis.Proof().err
 	if probeErr.Code == CodeNotInEdition {
@@ -148,7 +149,8 @@ func (c *Check) UnknownAddress(basis Basis, target, node string) Finding {
 		CausedBy(AddressRefs(node)...)
 }
 
-// verdictWithoutData returns the defect that replaces a verdict which a judge gave without any data.
+// verdictWithoutData returns a finding that reports a bug in a judge, which gave a verdict although the probe had
+// collected no data.
 func (c *Check) verdictWithoutData(provenance Provenance, status Status, target string) Finding {
 	message := DefectMessage("%s says %s of what was not seen", c.ID, status)
 	finding := c.newFinding(provenance, Unknown, target, "%s", message)
@@ -218,15 +220,16 @@ func (f Finding) AsOutage() Finding {
 	return f
 }
 
-// AsGroup marks f as the common cause of other findings of its module (see [Finding.InGroup]).
-// The runner reports f instead of its members, except those that a waiver names or that have another cause.
-// If no member is left, f is dropped. The groups of one check must have different targets.
+// AsGroup marks f as a group: the common cause of other findings of its module, called its members (see
+// [Finding.InGroup]). The runner reports f instead of its members, except those that a waiver names or that have
+// another cause. If no member is left, f is dropped. The groups of one check must have different targets.
 func (f Finding) AsGroup() Finding {
 	f.Sums = true
 	return f
 }
 
-// InGroup makes f a member of a group; see [Finding.AsGroup].
+// InGroup returns f as a member of a group, which is a finding that is reported in place of several related ones.
+// See [Finding.AsGroup].
 func (f Finding) InGroup(group Finding) Finding {
 	f.Whole = group.Check.Ref(group.Target)
 	return f

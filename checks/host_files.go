@@ -57,9 +57,9 @@ func (h Host) Glob(pattern string) ([]string, error) {
 	return matches, cmp.Or(err, files.denied)
 }
 
-// Environ returns the variables of our own environment whose names start with one of the prefixes.
-// The others are withheld because they may hold secrets. Programs started by [Host.Run] do not inherit them.
-// A host that is only a directory (--root) has no variables.
+// Environ returns the variables of our own environment whose names start with one of the prefixes. The others are
+// withheld because they may hold secrets. Programs started by [Host.Run] do not inherit them. If the flag --root makes
+// a directory stand in for the host, there are no variables.
 func (h Host) Environ(prefixes ...string) (map[string]string, error) {
 	environ, err := h.ReadFile("proc/self/environ")
 	if errors.Is(err, fs.ErrNotExist) {

@@ -63,7 +63,8 @@ func (e *RejectedError) Error() string {
 
 func (e *RejectedError) Unwrap() error { return e.Err }
 
-// Reasons why the local kernel refuses to send a packet. Observations store these strings, so they must not change.
+// These are the reasons why the local kernel refuses to send a packet.
+// Observations store these strings, so they must not change.
 const (
 	StopLocalFirewall  = "blocked by the local firewall"
 	StopBlackholeRoute = "blackhole route"
@@ -77,14 +78,14 @@ type Echo struct {
 	Min      time.Duration `json:"min,omitempty"`
 	Avg      time.Duration `json:"avg,omitempty"`
 	Max      time.Duration `json:"max,omitempty"`
-	// Stop is the reported reason why a lost ping was not delivered.
+	// Stop is the reason that a router or the local kernel reported for not delivering a ping.
 	Stop string `json:"stop,omitempty"`
-	// By is the machine that reported Stop. It is the zero address if our own kernel did.
+	// By is the machine that reported a ping as undeliverable. It is the zero address if the local kernel did.
 	By netip.Addr `json:"by,omitzero"`
 }
 
-// Rounded returns the result with its round-trip times rounded to 0.1 ms, and at least 0.1 ms.
-// Finer differences are only noise. Without them many nodes have identical results, which are stored once.
+// Rounded returns the result with its round-trip times rounded to 0.1 ms, and at least 0.1 ms. Finer differences are
+// only noise. After rounding, many nodes have identical results, which are stored only once.
 func (r Echo) Rounded() Echo {
 	if r.Received <= 0 {
 		return r
@@ -118,7 +119,8 @@ type Hop struct {
 // MTU is the size of the largest packet that crosses a path without fragmentation, headers included.
 type MTU struct {
 	Bytes int `json:"bytes"`
-	// Hop is the router that reported the size. It is zero for a black hole, and if the limit was reached.
+	// Hop is the router that reported the maximum packet size.
+	// It is the zero address if larger packets were dropped silently, or if the largest size tried got through.
 	Hop netip.Addr `json:"hop,omitzero"`
 	// BlackHole is set if larger packets are dropped without an ICMP message.
 	BlackHole bool `json:"black_hole,omitempty"`

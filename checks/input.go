@@ -27,7 +27,7 @@ func (in Input[T]) Value(scope Scope) (T, bool) {
 		return value, true
 	}
 
-	// Programs written against 0.3.0 pass inputs among the settings.
+	// Fall back to the settings, because programs written against version 0.3.0 store their inputs there.
 	value, ok := scope.Settings[in.Name].(T)
 	return value, ok
 }

@@ -7,7 +7,7 @@ import (
 
 // A Metric is a number that a check measures and that is worth comparing between runs or nodes.
 type Metric struct {
-	// Name is unique, starts with the subject and ends with the unit: "network_rtt_seconds".
+	// Name is unique, starts with the module's name and ends with the unit: "network_rtt_seconds".
 	// It follows https://prometheus.io/docs/practices/naming/.
 	Name string
 	// Doc describes the metric in one sentence.

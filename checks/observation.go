@@ -26,8 +26,8 @@ type Observation struct {
 	Alike NodeList `json:"alike,omitempty"`
 }
 
-// A NodeList holds node names with their addresses, in the form "NAME ADDRESS, NAME ADDRESS".
-// A platform's lists can have an entry for each pair of nodes, and a string costs less time and memory than a slice.
+// A NodeList holds node names with their addresses, in the form "NAME ADDRESS, NAME ADDRESS". It is a string because
+// that costs less time and memory than a slice, and all lists together can have an entry for each pair of nodes.
 type NodeList string
 
 // Count returns the number of nodes in the list.
@@ -53,14 +53,14 @@ func (l NodeList) All() iter.Seq2[string, string] {
 	}
 }
 
-// Observations holds the observations of one subject from all vantages. A judge reads them with [Probe.Results].
+// Observations holds the observations of one module from all probing nodes. A judge reads them with [Probe.Results].
 type Observations struct {
-	byKind map[string][]Observation // each slice is sorted by vantage, then by target
+	byKind map[string][]Observation // each slice is sorted by probing node, then by target
 	cache  resultCache
 }
 
-// NewObservations indexes the observations of one subject. It sorts them by vantage and target, so that a verdict
-// never depends on which probe finished first.
+// NewObservations indexes the observations of one module.
+// It sorts them by probing node and target, so that a verdict never depends on which probe finished first.
 func NewObservations(observations []Observation) Observations {
 	byKind := GroupObservations(observations, func(o *Observation) string { return o.Kind })
 	for _, ofKind := range byKind {
@@ -95,7 +95,7 @@ func GroupObservations(observations []Observation, keyOf func(*Observation) stri
 	return groups
 }
 
-// ByVantage returns an iterator over the vantages in alphabetical order, each with its own observations.
+// ByVantage returns an iterator over the probing nodes in alphabetical order, each with its own observations.
 func (o Observations) ByVantage() iter.Seq2[string, Observations] {
 	return func(yield func(string, Observations) bool) {
 		remaining := maps.Clone(o.byKind)
@@ -116,7 +116,7 @@ func (o Observations) ByVantage() iter.Seq2[string, Observations] {
 	}
 }
 
-// firstVantage returns the alphabetically first vantage that has an observation.
+// firstVantage returns the alphabetically first name among the nodes that made the observations.
 func firstVantage(byKind map[string][]Observation) (vantage string, found bool) {
 	for _, ofKind := range byKind {
 		if len(ofKind) > 0 && (!found || ofKind[0].Vantage < vantage) {
@@ -126,7 +126,7 @@ func firstVantage(byKind map[string][]Observation) (vantage string, found bool) 
 	return vantage, found
 }
 
-// cutVantage splits off the leading observations that are from the given vantage.
+// cutVantage splits off the leading observations that the given node made.
 func cutVantage(sorted []Observation, vantage string) (ofVantage, rest []Observation) {
 	n := 0
 	for n < len(sorted) && sorted[n].Vantage == vantage {

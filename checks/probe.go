@@ -33,7 +33,7 @@ type Probe[Params, Data any] struct {
 	Alone bool
 	// Optional is set if the probe only helps to explain other results, so that no check is unknown without it.
 	Optional bool
-	// Repeats leaves the parameters out of the observation. Set it if the data already contains them.
+	// Repeats is set if the probe's data repeats its parameters. The parameters are then not stored separately.
 	Repeats bool
 	// Common is set if many nodes of a large platform collect identical data, which is then decoded only once.
 	// A judge must not modify such data.
@@ -56,7 +56,7 @@ type Probe[Params, Data any] struct {
 // returns an error if one of them times out.
 func AlwaysConclusive[Data any](Data) bool { return true }
 
-// Common values of [Probe.Root].
+// These are common explanations of why a probe needs root, for use in [Probe.Root].
 const (
 	RootForCarbonioCommands = "Carbonio's own commands run as the user zextras" // for probes that call [Host.Zextras]
 	RootForJournal          = "the journal of the system is read"
@@ -83,7 +83,7 @@ type AnyProbe interface {
 	Name() string
 	// Privilege returns the reason why the probe needs root, or "" if it does not.
 	Privilege() string
-	// Needed reports whether the probe's checks are unknown without it.
+	// Needed reports whether the checks that use the probe require its data, so that the probe is not optional.
 	Needed() bool
 	// Plan returns a runnable probe for each target.
 	Plan(Scope, Host) ([]PlannedProbe, error)
@@ -105,7 +105,8 @@ type PlannedProbe struct {
 	Run func(context.Context, Host) (ProbeOutput, error)
 	// Observe is like Run, but returns only the JSON.
 	Observe func(context.Context, Host) (json.RawMessage, error)
-	// Certain applies [Probe.Certain] to encoded data. It is nil if the probe has no such function.
+	// Certain reports whether the encoded data can be trusted even if this machine was overloaded.
+	// It is nil if [Probe.Certain] is nil.
 	Certain func(json.RawMessage) bool
 }
 
@@ -113,7 +114,8 @@ type PlannedProbe struct {
 type ProbeOutput struct {
 	// JSON is the encoded data, or nil if there is none.
 	JSON json.RawMessage
-	// Overloaded is set if the data holds a [ProbeError] with [CodeOverloaded] for one of its parts.
+	// Overloaded is set if a part of the data is missing because this machine was overloaded.
+	// The data then holds a [ProbeError] with [CodeOverloaded].
 	Overloaded bool
 }
 
@@ -132,7 +134,7 @@ func (p *Probe[Params, Data]) Name() string { return p.Kind }
 // Privilege returns the reason why the probe needs root, or "" if it does not.
 func (p *Probe[Params, Data]) Privilege() string { return p.Root }
 
-// Needed reports whether the probe's checks are unknown without it.
+// Needed reports whether the checks that use the probe require its data, so that the probe is not optional.
 func (p *Probe[Params, Data]) Needed() bool { return !p.Optional }
 
 // Plan lists the probe's targets and returns a runnable probe for each.

@@ -36,7 +36,7 @@ const (
 	CodePlanningFailed     ErrorCode = "unplanned"   // the probe's targets could not be listed
 	CodeDefect             ErrorCode = "defective"   // a bug of ours, or an observation that cannot be decoded
 	CodeNotInEdition       ErrorCode = "absent"      // the installed edition lacks the feature, which is no fault
-	CodeOther              ErrorCode = "error"       // any other error; ProbeError.Words has the details
+	CodeOther              ErrorCode = "error"       // any other error; the ProbeError holds its text
 )
 
 // String returns the reason as reports show it.

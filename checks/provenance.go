@@ -22,8 +22,8 @@ type Provenance struct {
 // Proof returns p itself, which makes a Provenance a [Basis].
 func (p Provenance) Proof() Provenance { return p }
 
-// Unobserved returns the basis for a finding that a vantage makes without any data.
-// Only skipped and unknown findings can rest on it.
+// Unobserved returns the basis for a finding of the given node that has no data behind it.
+// Such a finding can only have the status Skip or Unknown.
 func Unobserved(vantage string) Provenance { return Provenance{vantage: vantage} }
 
 // Inferred returns the basis for a finding that is concluded from the findings and clusters of other modules.
@@ -31,8 +31,8 @@ func Inferred(vantage string) Provenance {
 	return Provenance{vantage: vantage, hasData: true, complete: true}
 }
 
-// Combine returns the basis for a finding that rests on several results. It has data if any of them has, and is
-// complete only if all of them are. If they come from different nodes, it is platform-wide.
+// Combine returns the basis for a finding that rests on several results. The basis has data if any result has, and is
+// complete only if all results are. If the results come from different nodes, the basis belongs to the whole platform.
 func Combine[B Basis](bases ...B) Provenance {
 	if len(bases) == 0 {
 		return Provenance{}
@@ -61,15 +61,15 @@ func Combine[B Basis](bases ...B) Provenance {
 // IsComplete reports whether all of the data was collected.
 func (p Provenance) IsComplete() bool { return p.complete }
 
-// AcceptPartial returns a provenance that counts as complete if there is any data. Use it for a statement that part
-// of the data is enough for, such as one complete response among several. The contract cannot know which statements
-// those are, so explain each use in a comment.
+// AcceptPartial returns a provenance that counts as complete if there is any data.
+// Use it for a finding that partial data can prove, such as one complete response among several.
+// Only the judge knows when partial data is enough, so explain each use in a comment.
 func (p Provenance) AcceptPartial() Provenance {
 	p.complete = p.hasData
 	return p
 }
 
-// PlatformWide returns a provenance without a vantage, for a finding about the whole platform.
+// PlatformWide returns a provenance that names no probing node, for a finding about the whole platform.
 func (p Provenance) PlatformWide() Provenance {
 	p.vantage = ""
 	return p

@@ -12,8 +12,8 @@ import (
 // A FindingRef refers to a finding by its check ID and target, usually to name it as a possible cause.
 //
 // Within a module, [Check.Ref] creates one. Modules do not import each other, so a reference to another module's check
-// cannot be a pointer. It comes from one of the constructors in this file, which the owning module uses too, so that
-// both spell the target alike.
+// cannot be a pointer. Such a reference comes from a constructor such as [PingRef]. The module that owns the check uses
+// the same constructor, so that both modules spell the target alike.
 type FindingRef struct{ check, target string }
 
 // Ref returns a reference to the check's finding on a target.

@@ -23,13 +23,15 @@ type Step struct {
 	// Repeatable is set if the commands can run unattended any number of times without harm.
 	// Only the judge that wrote them can know that.
 	Repeatable bool `json:"repeatable,omitempty"`
-	// State is a command that prints the state which Run changes. Only [Remedy.Automatable] sets it.
+	// State is a shell command that prints the system state which the step changes, such as "cat /etc/hosts".
+	// Only [Remedy.Automatable] sets it.
 	State string `json:"-"`
-	// Here is set if the step is for the node that made the finding. [Remedy.ForVantage] fills in its name.
+	// Here is set if the step is for the node that made the finding. [Remedy.ForVantage] fills in that node's name.
 	Here bool `json:"-"`
 }
 
-// everyAffectedNode replaces the node of a step if several nodes report the same fault about themselves.
+// everyAffectedNode is shown in place of a node name in a remedy step if several nodes report the same fault about
+// themselves.
 const everyAffectedNode = "each node that sees it"
 
 // Run returns a remedy of commands that can be pasted on any machine.
@@ -97,8 +99,8 @@ func (r Remedy) Automatable(stateCommand string) Remedy {
 	return steps
 }
 
-// ForVantage returns r with the vantage as the node of all steps made by [RunHere].
-// An empty vantage stands for several nodes.
+// ForVantage returns r with the given node name filled into all steps made by [RunHere].
+// An empty name means that several nodes made the finding.
 func (r Remedy) ForVantage(vantage string) Remedy {
 	steps := slices.Clone(r)
 	for i, step := range steps {
@@ -117,7 +119,8 @@ func (s Step) Lines() []string {
 	return strings.Split("# "+strings.ReplaceAll(s.Advice, "\n", "\n# "), "\n")
 }
 
-// String returns the remedy as a script to paste. A comment names the node wherever it changes.
+// String returns the remedy as a script to paste.
+// Wherever the commands move to another node, a shell comment names that node.
 func (r Remedy) String() string {
 	var lines []string
 	currentNode := ""
@@ -142,8 +145,9 @@ func IsShellSafe(words ...string) bool {
 	})
 }
 
-// SetHostnameRemedy returns the remedy that gives a machine its node's name, or nil if that is not a valid FQDN.
-// Once Carbonio is installed, its services know the machine by its current name, so a rename is left to a person.
+// SetHostnameRemedy returns the remedy that sets a node's host name to the name that the platform expects, or nil if
+// that name is not a valid FQDN.
+// Once Carbonio is installed, its services depend on the current host name, so a rename is left to a person.
 func SetHostnameRemedy(vantage Vantage, currentName string) Remedy {
 	if !platform.IsValidFQDN(vantage.Node) {
 		return nil

@@ -23,8 +23,8 @@ type ProbeResult[Params, Data any] struct {
 // If the probe was cut short, the data is incomplete, and no check can pass on it.
 func (r ProbeResult[Params, Data]) Data() (Data, bool) { return r.data, r.hasData }
 
-// An Origin is the part of a [ProbeResult] that does not depend on its types: which node ran the probe, when,
-// and with what error.
+// An Origin is the part of a [ProbeResult] that does not depend on the probe's type parameters: which node ran the
+// probe, when, and with what error.
 type Origin struct {
 	Vantage string
 	At      time.Time
@@ -126,7 +126,8 @@ func (p *Probe[Params, Data]) decodeAll(observations []Observation, cache result
 	return results
 }
 
-// decode returns the result of an observation. One that cannot be decoded has no data, rather than a part of it.
+// decode returns the result that an observation holds.
+// If decoding fails, the result has no data at all, rather than partial data.
 func (p *Probe[Params, Data]) decode(observation *Observation) ProbeResult[Params, Data] {
 	var result ProbeResult[Params, Data]
 	result.source = observation
@@ -146,7 +147,7 @@ func (p *Probe[Params, Data]) decodeCached(observation *Observation, cache resul
 		dataHash:   maphash.Bytes(hashSeed, observation.Data),
 	}
 
-	// Hashes can collide, so compare the bytes too.
+	// The cache key is a hash and can collide, so a cached result is used only if its bytes match too.
 	cached, found := cache[key].(ProbeResult[Params, Data])
 	if found && bytes.Equal(cached.source.Target.Ask, observation.Target.Ask) &&
 		bytes.Equal(cached.source.Data, observation.Data) {
@@ -163,7 +164,8 @@ func (p *Probe[Params, Data]) decodeCached(observation *Observation, cache resul
 	return result
 }
 
-// A resultCache holds the decoded results of probes that set [Probe.Common].
+// A resultCache holds decoded probe results, so that data which is identical on many nodes is decoded only once.
+// See [Probe.Common].
 type resultCache map[resultCacheKey]any
 
 type resultCacheKey struct {

@@ -16,7 +16,8 @@ type Scope struct {
 	Release platform.Release `json:"release"`
 	// Upgrade is the release that the platform is to be upgraded to. It is zero if no upgrade is planned.
 	Upgrade platform.Release `json:"upgrade,omitzero"`
-	// Vantages are the nodes that ran probes, sorted by name. While probes are planned, this machine is the only one.
+	// Vantages are the nodes that ran probes, sorted by name.
+	// While probes are planned, the list holds only this machine.
 	Vantages []Vantage `json:"vantages"`
 
 	// Settings holds the user's settings; read them with [Setting.Value]. They are not stored with observations,
@@ -26,7 +27,7 @@ type Scope struct {
 	Inputs Inputs `json:"-"`
 	// Notes are remarks about the configuration that the report must show.
 	Notes []string `json:"-"`
-	// EveryPass turns off the merging of findings on large platforms; see [Tally].
+	// EveryPass keeps every finding separate. Otherwise similar findings are merged on large platforms; see [Tally].
 	EveryPass bool `json:"-"`
 
 	// isSelected reports whether the user selected a check. It is set only while probes are planned.
@@ -43,7 +44,7 @@ func (s Scope) WithSelection(isSelected func(checkID string) bool) Scope {
 // that no selected check needs.
 func (s Scope) IsSelected(checkID string) bool { return s.isSelected == nil || s.isSelected(checkID) }
 
-// Self returns the vantage of this machine. Use it only while probes are planned.
+// Self returns the description of the node that this program runs on. Use it only while probes are planned.
 func (s Scope) Self() Vantage {
 	if len(s.Vantages) == 0 {
 		return Vantage{}
@@ -51,8 +52,8 @@ func (s Scope) Self() Vantage {
 	return s.Vantages[0]
 }
 
-// Vantage returns the vantage with the given node name.
-// For a node that ran no probes, it returns a vantage with only that name and the platform's release.
+// Vantage returns the description of the probing node with the given name.
+// For a node that ran no probes, the result holds only that name and the platform's Carbonio release.
 func (s Scope) Vantage(node string) Vantage {
 	for _, vantage := range s.Vantages {
 		if vantage.Node == node {
@@ -62,8 +63,8 @@ func (s Scope) Vantage(node string) Vantage {
 	return Vantage{Node: node, Release: s.Release}
 }
 
-// PlatformVantages returns the vantages that are nodes of the platform, which excludes Ansible's control node.
-// If no vantage is a node, it returns all of them.
+// PlatformVantages returns the probing nodes that belong to the platform, which excludes Ansible's control node.
+// If none belongs to the platform, it returns all probing nodes.
 func (s Scope) PlatformVantages() []Vantage {
 	return FilterPlatformVantages(s.Vantages, func(node string) bool {
 		_, found := s.Topology.Node(node)
@@ -71,7 +72,8 @@ func (s Scope) PlatformVantages() []Vantage {
 	})
 }
 
-// FilterPlatformVantages returns the vantages for which isNode returns true, or all of them if there is none.
+// FilterPlatformVantages returns the probing nodes for which isNode returns true.
+// If isNode rejects every one, it returns them all.
 func FilterPlatformVantages(vantages []Vantage, isNode func(string) bool) []Vantage {
 	nodes := xslices.Filter(vantages, func(vantage Vantage) bool { return isNode(vantage.Node) })
 	if len(nodes) == 0 {
@@ -116,7 +118,7 @@ const (
 	ReleaseFromZooKeeperDefault = ReleaseFromDefault + " with ZooKeeper"
 )
 
-// A ReleaseOrigin says how the release of a vantage was determined.
+// A ReleaseOrigin says how the Carbonio release of a node was determined.
 type ReleaseOrigin int
 
 const (
@@ -129,8 +131,8 @@ const (
 	ReleaseStated
 )
 
-// ReleaseOrigin returns how the vantage's release was determined.
-// The released file formats store only the text of ReleaseFrom, and this is the one place that interprets it.
+// ReleaseOrigin returns how the node's Carbonio release was determined.
+// Observations files store that only as text, in the field ReleaseFrom, and no other function interprets the text.
 func (v Vantage) ReleaseOrigin() ReleaseOrigin {
 	switch {
 	case v.ReleaseFrom == "", v.ReleaseFrom == ReleaseFromDefault, v.ReleaseFrom == ReleaseFromZooKeeperDefault:

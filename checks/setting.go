@@ -19,7 +19,8 @@ type Settings map[string]any
 // A Setting is a value that a user can change, such as a threshold that no manual states, a login or a
 // command-line flag. The documentation of the configuration is generated from the settings.
 type Setting[T any] struct {
-	// Key is the setting's path in the configuration file: "policy.ping_rtt", "s3". It is empty for a mere flag.
+	// Key is the setting's path in the configuration file: "policy.ping_rtt", "s3".
+	// It is empty if the setting exists only as a command-line flag.
 	Key string
 	// Flag is the name of the setting's command-line flag. Only bool and string settings can have one.
 	Flag    string
@@ -169,7 +170,8 @@ func Clamped[T number](low, high T) Bounds[T] {
 	}}
 }
 
-// An OutOfRangeError reports a value outside [Clamped] bounds. The caller should warn and go on with Counts.
+// An OutOfRangeError reports a value outside [Clamped] bounds.
+// The caller should warn, and use the nearest bound, which is in the field Counts.
 type OutOfRangeError struct {
 	error
 	// Counts is the nearest bound, which applies instead of the value.

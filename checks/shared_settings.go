@@ -6,7 +6,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// SizingProfiles holds the minimum hardware of each kind of node. The modules system and storage both use it.
+// SizingProfiles is the setting for the minimum hardware of each kind of node.
+// The modules "system" and "storage" both use it.
 var SizingProfiles = &Setting[[]platform.Profile]{
 	Key:     "policy.profiles",
 	Default: platform.DefaultSizingProfiles,
@@ -23,7 +24,7 @@ var SizingProfiles = &Setting[[]platform.Profile]{
 
 func validateProfiles(profiles []platform.Profile) error {
 	for _, profile := range profiles {
-		// These comparisons are also false for NaN.
+		// Test for the valid range rather than the invalid one, so that NaN is rejected too.
 		validMemory := profile.MemoryGB >= 0 && profile.MemoryGB <= 1e6
 		validDisk := profile.DiskGB >= 0 && profile.DiskGB <= 1e9
 		if profile.CPUs < 0 || !validMemory || !validDisk {

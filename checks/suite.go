@@ -63,7 +63,7 @@ func (s Suite) Settings() []AnySetting {
 	return settings
 }
 
-// ValidateKind returns an error if the suite has no probe of the observation's subject and kind.
+// ValidateKind returns an error if the suite has no probe with the observation's module name and probe kind.
 func (s Suite) ValidateKind(observation Observation) error {
 	_, err := s.probeOf(observation)
 	return err

@@ -13,31 +13,34 @@ const MaxListedFindings = 5_000
 // A thousand nodes that ping each other produce a million findings. The tally lists the first [MaxListedFindings]
 // passes of a check, and as many other findings. Beyond that limit it merges all of them:
 //
-//   - Passes become one finding for each vantage, such as "999 targets pass", which keeps the largest value of
+//   - Passes become one finding for each probing node, such as "999 targets pass", with the largest value of
 //     each metric.
-//   - Other findings are merged if they differ only in their vantage. If 999 nodes report that svc2 does not
+//   - Other findings are merged if they differ only in the probing node. If 999 nodes report that svc2 does not
 //     respond, one platform-wide finding is left, with the evidence "from: mbox1 and 998 other nodes".
 //
-// Groups are never merged, and [Scope.EveryPass] turns merging off.
+// Group findings (see [Finding.AsGroup]) are never merged, and [Scope.EveryPass] turns merging off.
 type Tally struct {
 	listAll bool
 	listed  []Finding
-	// listedCount exceeds MaxListedFindings for a class whose findings are being merged.
+	// listedCount counts the passes of each check, and separately its other findings.
+	// Once a count exceeds MaxListedFindings, those findings are merged.
 	listedCount map[findingClass]int
-	// passTotals holds the merged passes of a check, by vantage.
+	// passTotals holds the merged passes of a check, by probing node.
 	passTotals map[*Check]map[string]*Finding
-	// merged holds the other merged findings in the order of their first occurrence, and mergedByKey indexes them.
+	// merged holds the merged findings that are not passes, in the order of their first occurrence. mergedByKey indexes
+	// them.
 	merged      []*mergedFinding
 	mergedByKey map[mergeKey]*mergedFinding
 }
 
-// A findingClass is a set of findings that share one limit: the passes of a check, or its other findings.
+// A findingClass is a set of findings that count together towards MaxListedFindings: either the passes of one check, or
+// all its other findings.
 type findingClass struct {
 	check  *Check
 	isPass bool
 }
 
-// A mergeKey is equal for findings that differ only in their vantage.
+// A mergeKey is equal for findings that differ only in the node that made them.
 type mergeKey struct {
 	check                   *Check
 	status                  Status
@@ -45,7 +48,7 @@ type mergeKey struct {
 	group                   FindingRef
 }
 
-// A mergedFinding stands for the same finding from several vantages.
+// A mergedFinding stands for the same finding made by several nodes.
 type mergedFinding struct {
 	Finding
 	lastVantage  string
@@ -105,7 +108,7 @@ func (t *Tally) CountPasses(check *Check, provenance Provenance, passes int, mea
 	return true
 }
 
-// Findings returns the listed findings, followed by the merged ones.
+// Findings returns the findings that were kept individually, followed by the merged ones.
 func (t *Tally) Findings() []Finding {
 	findings := t.listed
 	for _, byVantage := range t.passTotals {
@@ -125,7 +128,8 @@ func classOf(finding *Finding) findingClass {
 	return findingClass{check: finding.Check, isPass: finding.Status == Pass}
 }
 
-// mergeListed merges the findings of a class that were listed before the class reached its limit.
+// mergeListed replaces the individual findings of one kind, a check's passes or its other findings, by merged ones.
+// It is called when their number first exceeds MaxListedFindings.
 func (t *Tally) mergeListed(class findingClass) {
 	if class.isPass {
 		t.passTotals[class.check] = map[string]*Finding{}
@@ -161,7 +165,8 @@ func (t *Tally) merge(finding *Finding) {
 		t.merged = append(t.merged, merged)
 	}
 
-	// Keep the shortest list of causes, because a cause that applies to only one vantage does not explain all.
+	// Keep the shortest list of possible causes.
+	// A cause that only one node named cannot explain the merged finding of all nodes.
 	if len(finding.Needs) < len(merged.Needs) {
 		merged.Needs = finding.Needs
 	}
@@ -172,7 +177,7 @@ func (t *Tally) merge(finding *Finding) {
 	}
 }
 
-// mergePass adds a pass to the total of its check and vantage.
+// mergePass adds a pass to the one finding that sums up the passes of the same check on the same probing node.
 func (t *Tally) mergePass(pass *Finding) {
 	byVantage := t.passTotals[pass.Check]
 	total := byVantage[pass.Vantage]
@@ -197,7 +202,8 @@ func (t *Tally) mergePass(pass *Finding) {
 	}
 }
 
-// toFinding returns the merged finding. If several vantages made it, it is platform-wide and names the first of them.
+// toFinding returns the merged finding.
+// If several nodes made it, the result is a platform-wide finding that names the first node.
 func (m *mergedFinding) toFinding() Finding {
 	if m.vantageCount <= 1 {
 		return m.Finding

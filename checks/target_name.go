@@ -11,15 +11,17 @@ import "strings"
 //
 // Any other target, such as a path, is returned whole in Node. It then matches no node of the platform.
 type TargetName struct {
-	Service string // "carbonio-files"; also another thing on the node, such as "firewall" or a file
+	// Service is a service such as "carbonio-files", or another thing on the node, such as "firewall" or a file.
+	Service string
 	Node    string
-	Port    string // "7071/tcp"
+	Port    string // the port with its protocol, such as "7071/tcp"
 }
 
 // serviceSeparator stands between the service and the node in a target.
 const serviceSeparator = " on "
 
-// ParseTargetName splits the target of a finding. It is the only place that knows the three forms.
+// ParseTargetName splits the target of a finding.
+// No other function parses the forms "NODE", "SERVICE on NODE" and "NODE:PORT".
 func ParseTargetName(target string) TargetName {
 	if i := strings.LastIndex(target, serviceSeparator); i > 0 {
 		return TargetName{Service: target[:i], Node: target[i+len(serviceSeparator):]}

@@ -26,7 +26,8 @@ type Text struct {
 // as a string.
 func Textf(format string, args ...any) Text {
 	if false {
-		_ = fmt.Sprintf(format, args...) // never runs; it makes go vet check the formats of all callers
+		// This call never runs. It makes go vet check the format strings of all callers.
+		_ = fmt.Sprintf(format, args...)
 	}
 	return Text{format, args}
 }
@@ -40,8 +41,8 @@ const Placeholder = "…"
 // String returns the formatted message.
 func (t Text) String() string { return fmt.Sprintf(t.format, t.args...) }
 
-// WithoutAmounts returns the message with "#" for each amount. The result stays the same from run to run as long
-// as nothing but the amounts changes.
+// WithoutAmounts returns the message with "#" for each number, duration, time or [Amount].
+// The result stays the same from run to run as long as nothing but the amounts changes.
 func (t Text) WithoutAmounts() string {
 	return t.mapArgs(func(arg any) any {
 		if isAmount(arg) {
@@ -52,7 +53,7 @@ func (t Text) WithoutAmounts() string {
 }
 
 // WithoutValues returns the message with a [Placeholder] for each argument, so that it is the same for the same fault
-// on different targets. If no letter would be left, it returns the message without its amounts instead.
+// on different targets. If that would leave no letters, it returns the result of [Text.WithoutAmounts] instead.
 func (t Text) WithoutValues() string {
 	template := t.mapArgs(func(any) any { return verbatimString(Placeholder) }).String()
 	if strings.ContainsFunc(template, unicode.IsLetter) {

@@ -20,7 +20,7 @@ var unitByComponent = map[platform.Component]string{
 	platform.ComponentZooKeeper:        "carbonio-zookeeper",
 }
 
-// unitByPortNumber lists the ports that belong to another unit than the main one of their component.
+// unitByPortNumber maps a port to its systemd unit, for the ports that the main unit of their component does not serve.
 var unitByPortNumber = map[int]string{
 	3310:  "carbonio-antivirus",
 	7026:  "carbonio-milter",
@@ -30,7 +30,7 @@ var unitByPortNumber = map[int]string{
 
 // unitByMeshService lists the Consul services whose systemd unit has a different name.
 var unitByMeshService = map[string]string{
-	"":                                   "service-discover", // the Consul agent
+	"":                                   "service-discover", // no service name stands for the Consul agent
 	"carbonio-mailbox":                   "carbonio-appserver",
 	"carbonio-mailbox-admin":             "carbonio-appserver",
 	"carbonio-mailbox-nslookup":          "carbonio-appserver",

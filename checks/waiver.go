@@ -42,9 +42,9 @@ var MaintenanceWindows = &Setting[[]MaintenanceWindow]{
 // it can be validated like one.
 var globalSettings = &Module{Name: "checks", Settings: []AnySetting{Waivers, MaintenanceWindows}}
 
-// A Waiver accepts the findings of one check until a date. It cannot cover a whole subject, because that would hide
-// new faults. Target and Vantage are patterns of [path.Match], in which * also matches a slash.
-// An empty pattern matches everything.
+// A Waiver accepts the findings of one check until a date. It cannot cover all checks of a module, because that would
+// hide new faults. Target and Vantage are patterns of [path.Match], in which * also matches a slash. An empty pattern
+// matches everything.
 type Waiver struct {
 	Check   string `json:"check" yaml:"check"`
 	Target  string `json:"target,omitempty" yaml:"target"`
@@ -58,7 +58,7 @@ type Waiver struct {
 
 // UnmarshalYAML decodes a waiver, and returns an error if it is incomplete. The YAML reader adds the line number.
 func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
-	type waiver Waiver // has no UnmarshalYAML method, which would recurse
+	type waiver Waiver // a copy of the type without UnmarshalYAML, to avoid endless recursion
 	if err := platform.DecodeYAML(node, (*waiver)(w)); err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func matchesPattern(pattern, text string) bool {
 
 // A MaintenanceWindow is a period during which the findings by or about one node do not count.
 type MaintenanceWindow struct {
-	Node   string `json:"node" yaml:"node"` // the full or the short name
+	Node   string `json:"node" yaml:"node"` // the node's fully qualified or short host name
 	From   Date   `json:"from,omitzero" yaml:"from"`
 	Until  Date   `json:"until" yaml:"until"`
 	Reason string `json:"reason" yaml:"reason"`
@@ -132,7 +132,7 @@ type MaintenanceWindow struct {
 
 // UnmarshalYAML decodes a window, and returns an error if it is incomplete. The YAML reader adds the line number.
 func (w *MaintenanceWindow) UnmarshalYAML(node *platform.YAMLNode) error {
-	type window MaintenanceWindow // has no UnmarshalYAML method, which would recurse
+	type window MaintenanceWindow // a copy of the type without UnmarshalYAML, to avoid endless recursion
 	if err := platform.DecodeYAML(node, (*window)(w)); err != nil {
 		return err
 	}

@@ -25,9 +25,10 @@ type ReleaseChanges struct {
 // A Gate is a precondition that Carbonio's playbooks test. If it fails, they stop before changing anything.
 type Gate int
 
-// These are the gates that only the playbooks of some releases have.
+// These are the preconditions that Carbonio's playbooks test only from a certain release on.
 const (
-	// GateChatsGroup requires the group [workStreamServers], with a host in it if [videoServers] has a host.
+	// GateChatsGroup requires the inventory group [workStreamServers].
+	// That group must have a host if the group [videoServers] has one.
 	GateChatsGroup Gate = iota
 	// GateOneLocalhost requires that exactly one line of /etc/hosts contains the word localhost.
 	GateOneLocalhost
@@ -48,7 +49,8 @@ const (
 type UpgradeStep struct {
 	Name string
 
-	// With limits the step to platforms that have this component. If it is empty, the step applies to all.
+	// With limits the upgrade step to platforms that have this component.
+	// If it is empty, the step applies to every platform.
 	With Component
 
 	// Commercial is true if the step does not apply to the Community Edition.
@@ -57,7 +59,7 @@ type UpgradeStep struct {
 	// Says is the message that explains the change to the administrator.
 	Says string
 
-	// Run is a command to paste on each node that has the component With, and Advice is an instruction in prose.
+	// Run is a command to paste on each node that the upgrade step applies to, and Advice is an instruction in prose.
 	// Exactly one of the two is set.
 	Run, Advice string
 
@@ -72,10 +74,12 @@ type AddedPackage struct {
 	// With is the component that a platform must have to need the package.
 	With Component
 
-	// On lists candidate components. The package belongs on the first of them that has any nodes.
+	// On lists the components that can host the package, in order of preference.
+	// The package belongs on the first component that the platform has.
 	On []Component
 
-	// Each is true if every node of the chosen component needs the package. Otherwise one node is enough.
+	// Each is true if every node of the component that hosts the package needs it installed.
+	// Otherwise one node is enough.
 	Each bool
 }
 
@@ -104,7 +108,8 @@ func (r Release) ChangesSince(from Release) []ReleaseChanges {
 	})
 }
 
-// Requires reports whether the playbooks of release r have the gate. A gate stays once it has been introduced.
+// Requires reports whether the playbooks of release r test the given precondition.
+// Once a release introduces a precondition, all later releases have it too.
 func (r Release) Requires(gate Gate) bool {
 	return slices.ContainsFunc(Releases, func(changes ReleaseChanges) bool {
 		return !r.Before(changes.Release) && slices.Contains(changes.Gates, gate)

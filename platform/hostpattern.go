@@ -136,8 +136,8 @@ func listRangeItems(bounds string) ([]string, error) {
 	return items, nil
 }
 
-// parseRangeBounds returns the two ends of a numeric or alphabetic range as integers, and a function that
-// formats any integer between them. If begin has leading zeros, every item is padded to the width of begin.
+// parseRangeBounds returns the two ends of a numeric or alphabetic range as integers, and a function that formats any
+// integer between them. If the first number has leading zeros, every number is padded to its width.
 func parseRangeBounds(begin, end string) (first, last int, formatItem func(int) string, err error) {
 	width := 1
 	if len(begin) > 1 && begin[0] == '0' {

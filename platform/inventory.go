@@ -26,7 +26,8 @@ type Inventory struct {
 	// YAML is true if the first file is in YAML format rather than INI.
 	YAML bool `json:"yaml,omitempty"`
 
-	// Doubled lists the keys that occur twice in one YAML mapping. Groups and Beside hold only the last occurrence.
+	// Doubled lists the keys that occur twice in one YAML mapping.
+	// As in Ansible, only the last occurrence takes effect, so the rest of the Inventory omits the earlier one.
 	Doubled []DuplicateKey `json:"doubled,omitempty"`
 }
 
@@ -103,7 +104,7 @@ const (
 type VarsFile struct {
 	File string `json:"file"`
 
-	// Source is the index, among the inventory paths given, of the inventory that the file is next to.
+	// Source identifies the inventory that this file is next to, by its index among the paths given to [ReadInventory].
 	Source int `json:"source,omitempty"`
 
 	Group string         `json:"group,omitempty"`
@@ -115,7 +116,8 @@ type VarsFile struct {
 }
 
 // HiddenValue replaces the value of an inventory variable that no check needs (see [Inventory.WithOnlyNeededValues]).
-// It also replaces any value whose variable name suggests a secret, even if a needed template refers to it.
+// It also replaces any value whose variable name suggests a secret, even if a needed variable refers to it in a Jinja
+// template.
 const HiddenValue = "(hidden)"
 
 // Ansible defines these two groups implicitly.
@@ -191,7 +193,7 @@ func (inv *Inventory) hostsInExplicitGroups() map[string]bool {
 }
 
 // fileReadOrder returns the position of each inventory file in reading order.
-// The first file is recorded under the empty name, which the map does not contain and so yields 0.
+// Hosts and groups of the first file have an empty file name, for which the map yields 0.
 func (inv *Inventory) fileReadOrder() map[string]int {
 	positions := map[string]int{}
 	for i, file := range inv.Others {

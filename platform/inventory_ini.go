@@ -156,7 +156,7 @@ func (p *inventoryParser) parseINIHostLine(line string) error {
 		return err
 	}
 
-	// An error names the preceding word instead of the offending word, which may be a secret.
+	// An error about a malformed word quotes the word before it, because the malformed word may be a secret.
 	precedingWord := names[0]
 	for _, word := range words[1:] {
 		key, value, ok := strings.Cut(word, "=")

@@ -61,8 +61,9 @@ type inventoryParser struct {
 	declaredGroups map[string]bool // declaredGroups holds the groups that have a section other than [group:vars].
 	hostCount      int
 
-	path         string // path is the file being parsed, for use in errors.
-	recordedFile string // recordedFile is the value for File fields: the file being parsed, or "" for the first file.
+	path string // path is the file being parsed, for use in errors.
+	// recordedFile is the file name to store with each parsed group, host and variable. It is "" for the first file.
+	recordedFile string
 	line         int
 	groupName    string // groupName is the group whose section is being parsed. It is empty before the first section.
 	sectionKind  string // sectionKind is hostsSection, childrenSection or varsSection.
@@ -89,7 +90,8 @@ func (p *inventoryParser) parseFile(file, content string) error {
 		return fmt.Errorf("%s: %w", file, err)
 	}
 
-	// Ansible cannot read an INI file with a byte order mark. For the first file, a check reports that later.
+	// Ansible cannot read an INI file with a byte order mark.
+	// In the first inventory file the mark is only recorded, so that a check can report it.
 	isINIWithMark := hasByteOrderMark && format == inventoryFormatINI
 	switch {
 	case file == p.inventory.File:

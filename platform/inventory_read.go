@@ -57,8 +57,9 @@ func ReadInventory(paths ...string) (*Inventory, error) {
 
 // An inventoryLoader finds and reads the files of an inventory, and enforces the limits on their number and size.
 type inventoryLoader struct {
-	inventoryFiles []string // inventoryFiles does not include the files in group_vars and host_vars.
-	skippedINIFile string   // skippedINIFile is a file that Ansible ignores in a directory because it ends in .ini.
+	// inventoryFiles lists the inventory files found so far, without those in group_vars and host_vars.
+	inventoryFiles []string
+	skippedINIFile string // skippedINIFile is a file that Ansible ignores in a directory because it ends in .ini.
 	filesRead      int
 	bytesRead      int
 }
@@ -207,7 +208,7 @@ func (l *inventoryLoader) loadVarsDir(
 	for _, name := range names {
 		owner := trimYAMLExtension(name)
 		if !owners[owner] && owners[name] {
-			// The apparent extension is part of the name, as in a host whose name ends in .json.
+			// The whole file name is the host or group name, as for a host whose name ends in .json.
 			owner = name
 		}
 		if !owners[owner] || isShadowedVarsFile(names, owner, name) {
@@ -221,8 +222,8 @@ func (l *inventoryLoader) loadVarsDir(
 	return nil
 }
 
-// isShadowedVarsFile reports whether Ansible ignores the entry name in favour of another of the sortedNames.
-// For each owner, Ansible reads only the first of OWNER, OWNER.yml, OWNER.yaml and OWNER.json that exists.
+// isShadowedVarsFile reports whether Ansible ignores the named file in favour of another file in the same directory.
+// For a host or group NAME, Ansible reads only the first of NAME, NAME.yml, NAME.yaml and NAME.json that exists.
 func isShadowedVarsFile(sortedNames []string, owner, name string) bool {
 	for _, extension := range append([]string{""}, yamlExtensions...) {
 		if owner+extension == name {

@@ -112,8 +112,8 @@ func (inv *Inventory) GroupVar(component Component, key string) (InventoryVar, b
 	return InventoryVar{}, false
 }
 
-// findVar returns the variable that the file sets for key.
-// An encrypted file might set any variable, so it yields an opaque one for every key.
+// findVar returns the variable that the file sets for key. An encrypted file might set any variable, so for such a file
+// it always returns a variable whose value is marked as unknown.
 func (f VarsFile) findVar(key string) (InventoryVar, bool) {
 	if f.Vaulted {
 		return InventoryVar{Key: key, File: f.File, Opaque: OpaqueVaulted}, true
@@ -217,7 +217,7 @@ func (inv *Inventory) groupDepths() map[string]int {
 var varReferencePattern = regexp.MustCompile(`\{\{\s*([A-Za-z_]\w*)\s*\}\}`)
 
 // expandTemplates replaces references such as {{ domain }} in the variables of byHost by the referenced values.
-// A variable stays unchanged and opaque unless all of its templates can be expanded.
+// A variable stays unchanged, with its value marked as unknown, unless all of its templates can be expanded.
 func (inv *Inventory) expandTemplates(byHost map[string]InventoryVar, depthLeft int) {
 	if depthLeft == 0 {
 		return

@@ -19,8 +19,8 @@ var neededAnsibleVars = []string{
 	"ansible_connection", "ansible_ssh_executable", "ansible_group_priority",
 }
 
-// sshArgumentVars lists the Ansible variables that hold ssh arguments.
-// Checks only need to know whether such a value satisfies [AreUsualSSHArgs], so any other value is hidden.
+// sshArgumentVars lists the Ansible variables that hold ssh arguments. Checks only need to know whether the arguments
+// merely tune the connection (see [AreUsualSSHArgs]), so any other arguments are hidden.
 var sshArgumentVars = []string{"ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"}
 
 // WithOnlyNeededValues returns a copy of the inventory that keeps only the values that a probe or a judge reads.
@@ -35,7 +35,7 @@ func (inv *Inventory) WithOnlyNeededValues() *Inventory {
 			return variable
 		}
 
-		// The " #" is kept because a check reports trailing comments that have become part of a value.
+		// Keep a " #" in the hidden value, because a check reports trailing comments that have become part of a value.
 		if strings.Contains(variable.Value, " #") {
 			variable.Value = HiddenValue + " #"
 		} else {

@@ -146,7 +146,7 @@ func isValidYAMLTimestamp(value string) bool {
 	return err == nil && parsed.Year() > 0
 }
 
-// findIndentingTab returns an error for the first tab at the start of a line that is not part of a multi-line value.
+// findIndentingTab returns an error for the first tab at the start of a line outside a multi-line value.
 // YAML 1.2 allows such a tab on an empty line, before a comment and after a dash, but PyYAML does not.
 func findIndentingTab(root *YAMLNode, content string) *lineError {
 	// Valid JSON may contain tabs, because Ansible tries to read a file as JSON before it uses PyYAML.

@@ -44,15 +44,17 @@ var ReachabilityRules = []ReachabilityRule{
 
 // An Edge is a port that one node must be able to reach on another node.
 type Edge struct {
-	To     *Node
-	Number int // Number is the port number to probe, which may lie within the range of Port.
+	To *Node
+	// Number is the single port number to probe. If the field Port is a range, Number lies within it.
+	Number int
 	Port   *Port
 }
 
-// EdgesFrom returns every port that the node from must reach on the other nodes, without duplicates.
-// The edges are in the order of the topology's nodes, and then of [ReachabilityRules].
+// EdgesFrom returns every port that the given node must reach on the other nodes, without duplicates.
+// The ports are in the order of the topology's nodes, and then of [ReachabilityRules].
 func (t Topology) EdgesFrom(from Node, release Release) []Edge {
-	// A large platform has many nodes with the same components, so the edges are computed once for each combination.
+	// A large platform has many nodes with the same components, so the ports to reach are computed once for each
+	// combination of components.
 	type cachedEdges struct {
 		components []Component
 		edges      []Edge
@@ -81,7 +83,7 @@ func (t Topology) EdgesFrom(from Node, release Release) []Edge {
 	return edges
 }
 
-// EdgesBetween returns the ports that the node from must reach on the node to, without duplicates.
+// EdgesBetween returns the ports that the first node must reach on the second node, without duplicates.
 func EdgesBetween(from, to Node, release Release) []Edge {
 	var edges []Edge
 	for _, rule := range ReachabilityRules {

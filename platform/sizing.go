@@ -98,7 +98,7 @@ func SizingProfileFor(profiles []Profile, node Node, topology Topology) Profile 
 }
 
 // appliesTo reports whether the profile sets a minimum for the node.
-// If the node is the whole platform, only profiles without components apply.
+// On a single-server platform, only the profiles that list no components apply.
 func (p Profile) appliesTo(node Node, topology Topology) bool {
 	if len(topology.Nodes) == 1 {
 		return len(p.Components) == 0

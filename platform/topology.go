@@ -16,8 +16,9 @@ type Node struct {
 	// Address is the address at which the other nodes reach this node. It is the zero value if it is unknown.
 	Address netip.Addr `json:"address,omitzero"`
 
-	// AddressFrom names the origin of Address: "/etc/hosts", "DNS", or "inventory" if the inventory lists the node
-	// by its IP address. For the remaining values, see [Node.HasGuessedAddress].
+	// AddressFrom names the origin of Address: "/etc/hosts", "DNS", or "inventory" if the inventory lists the node by
+	// its IP address.
+	// Any other value means that the address was guessed from ansible_host; see [Node.HasGuessedAddress].
 	AddressFrom string `json:"address_from,omitempty"`
 }
 
@@ -119,12 +120,13 @@ func (t Topology) WebmailHostname() (name, problem string) {
 
 	switch {
 	case variable.Opaque != "":
-		// A separate finding explains why the value of webmailHostname is unknown.
+		// The value is encrypted or a template, so only Ansible can evaluate it. A separate finding reports that.
 		return "", "the inventory does not tell webmailHostname"
 	case variable.Value == "":
 		return "", "the inventory sets no webmailHostname"
 	case !IsValidFQDN(variable.Value):
-		// This is a likely mistake, because the Carbonio manual's example has the placeholder webmailPublicHostname.
+		// An unqualified name is a likely mistake, because the example in the Carbonio manual has the placeholder
+		// "webmailPublicHostname".
 		return "", "the inventory's webmailHostname is not a fully qualified name: " + variable.Value
 	}
 	return variable.Value, ""

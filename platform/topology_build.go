@@ -64,11 +64,11 @@ func (n *Node) setAddressFromInventory(name, ansibleHost string) {
 // but with a dead resolver the timeouts of sequential lookups would add up.
 const maxConcurrentLookups = 32
 
-// ResolveAddresses returns a copy of the topology with addresses found in the way that nodes find each other:
-// first in hosts, which is /etc/hosts as returned by [AddressesByHostName], and then with lookup, which may be nil.
+// ResolveAddresses returns a copy of the topology with addresses found in the way that nodes find each other: first in
+// /etc/hosts, as returned by [AddressesByHostName], and then with the lookup function, which may be nil.
 //
-// A node's ansible_host is kept, as a guess, only if neither knows the node. It comes last because it is the
-// control node's route, which often leads over a management network.
+// A node's ansible_host is kept, as a guess, only if neither source knows the node.
+// It comes last because it is the address that Ansible's control node uses, often on a management network.
 func (t Topology) ResolveAddresses(
 	hosts map[string][]netip.Addr,
 	lookup func(name string) ([]netip.Addr, error),

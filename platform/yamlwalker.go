@@ -99,7 +99,8 @@ func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]mappingEnt
 }
 
 // collapseDuplicateKeys returns one entry for each key, like a Python dict: the key keeps the position of its first
-// entry and takes the value of its last. Overriding a merged entry is intentional, so it does not set overriddenLine.
+// entry and takes the value of its last. A key that is written twice is marked as a duplicate. A key that overrides one
+// from a YAML merge (<<) is not marked, because that is intentional.
 func collapseDuplicateKeys(merged, explicit []mappingEntry) []mappingEntry {
 	entries := append(merged, explicit...)
 	positions := map[string]int{}

@@ -10,11 +10,13 @@ import (
 	"carbonio-check/platform"
 )
 
-// A vantageNode is a vantage together with its entry in the topology.
+// A vantageNode is a node that ran probes, together with its entry in the platform's topology.
 type vantageNode struct {
 	checks.Vantage
-	node       platform.Node
-	inTopology bool // false for a machine outside the platform, whose node is the zero value
+	node platform.Node
+	// inTopology is false for a machine outside the platform, such as Ansible's control node.
+	// The topology entry is then the zero value.
+	inTopology bool
 }
 
 func newVantageNode(scope checks.Scope, vantage checks.Vantage) vantageNode {
@@ -22,7 +24,7 @@ func newVantageNode(scope checks.Scope, vantage checks.Vantage) vantageNode {
 	return vantageNode{Vantage: vantage, node: node, inTopology: inTopology}
 }
 
-// skipReason returns why the check does not apply to this vantage, or "" if it applies.
+// skipReason returns why the check does not apply to this node, or "" if it applies.
 // A check that the user named and configured runs whatever the node's components are.
 func (v vantageNode) skipReason(
 	module *checks.Module, check *checks.Check, selection Selection, scope checks.Scope,
@@ -47,7 +49,8 @@ func (v vantageNode) skipReason(
 	return "no " + strings.Join(titles, ", ") + " on this node"
 }
 
-// phaseSkipReason returns why the check does not apply in the vantage's phase, or "" if it applies.
+// phaseSkipReason returns why the check does not apply in the node's phase, such as before the installation.
+// It returns "" if the check applies.
 func phaseSkipReason(check *checks.Check, scope checks.Scope, vantage checks.Vantage) string {
 	switch {
 	case len(check.Phases) == 0, slices.Contains(check.Phases, vantage.Phase):
@@ -64,9 +67,8 @@ func phaseSkipReason(check *checks.Check, scope checks.Scope, vantage checks.Van
 
 // PredictSkipReasons returns the reason for each selected check that a run on this machine would skip.
 //
-// It judges a run that is interrupted before it starts. The only probes that do run are those that find out
-// whether this machine is a control node. A check that needs other probe results to know that it does not apply
-// therefore gets no reason.
+// To find them, it judges a dry run, which runs only the probes that detect an Ansible control node.
+// It therefore misses a skip that depends on the results of other probes.
 func PredictSkipReasons(
 	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host, options Options,
 ) (map[*checks.Check]string, error) {
@@ -91,7 +93,8 @@ func PredictSkipReasons(
 
 	reasons := map[*checks.Check]string{}
 	for check, outcome := range outcomes {
-		if isConcluded(check) { // Its findings mean nothing, because its inputs were not probed.
+		// A check that is derived from other checks has no meaningful findings in a dry run, so they are ignored.
+		if isConcluded(check) {
 			reasons[check] = self.skipReason(suite.Module(check), check, selection, scope)
 		} else if !outcome.judged && !outcome.unknown {
 			reasons[check] = outcome.skipReason
@@ -100,7 +103,7 @@ func PredictSkipReasons(
 	return reasons, nil
 }
 
-// dryRun returns a plan that runs only the probes that examine this machine as a control node.
+// dryRun returns a plan that runs only the probes that examine this machine as Ansible's control node.
 // It records every other probe as interrupted.
 func (p Plan) dryRun(suite checks.Suite, vantage string) Plan {
 	anywhereSubjects := subjectsThatRunAnywhere(suite)

@@ -17,7 +17,8 @@ type probeLimiter struct {
 	maxPerHost              int
 	hosts                   map[string]*hostState
 
-	// Exclusive probes (Probe.Alone) wait for all ordinary probes to end, and then run one at a time.
+	// ordinaryProbes counts the unfinished probes that may run concurrently.
+	// Exclusive probes (see Probe.Alone) wait for all of those to end, and then run one at a time.
 	ordinaryProbes sync.WaitGroup
 	exclusiveSlot  semaphore
 }
@@ -39,7 +40,8 @@ func newProbeLimiter(plan Plan, options Options) *probeLimiter {
 	return limiter
 }
 
-// hostState returns the state of the probe's host. It must not be called concurrently.
+// hostState returns the concurrency limit and responsiveness of the host that the probe connects to.
+// It must not be called concurrently.
 func (l *probeLimiter) hostState(probe scheduledProbe) *hostState {
 	key := probe.hostKey()
 	if l.hosts[key] == nil {

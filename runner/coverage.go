@@ -6,12 +6,12 @@ import (
 	"carbonio-check/checks"
 )
 
-// Coverage counts how much of the selection a judgement covers. Each selected check counts once for each vantage.
+// Coverage counts how many of the selected checks could be judged. Each check counts once for each probing node.
 type Coverage struct {
-	Asked   int            `json:"asked"`             // the number of selected checks times the number of vantages
+	Asked   int            `json:"asked"`             // the number of selected checks times the number of probing nodes
 	Looked  int            `json:"looked_at"`         // the checks with at least one pass, warning or failure
 	Skipped map[string]int `json:"skipped,omitempty"` // the checks that were skipped entirely, by reason
-	Unseen  int            `json:"unseen"`            // the checks that are only unknown or blocked by a root cause
+	Unseen  int            `json:"unseen"`            // the checks with only unknown findings, or blocked by a failure
 }
 
 func countCoverage(suite checks.Suite, run MergedRun, findings []checks.Finding) Coverage {
@@ -54,11 +54,11 @@ func countCoverage(suite checks.Suite, run MergedRun, findings []checks.Finding)
 // A checkOutcome summarises the findings of one check.
 type checkOutcome struct {
 	judged     bool   // at least one finding is a pass, a warning or a failure
-	unknown    bool   // at least one finding is unknown, or blocked by a root cause
-	skipReason string // the message of the first finding that is an ordinary skip
+	unknown    bool   // at least one finding is unknown, or skipped because another check failed
+	skipReason string // the message of the first finding that says the check does not apply
 }
 
-// including returns the outcome with one more finding taken into account.
+// including returns the summary of a check's findings with one more finding taken into account.
 func (o checkOutcome) including(finding *checks.Finding) checkOutcome {
 	isBlocked := finding.Status == checks.Skip && finding.Cause != nil
 	switch {

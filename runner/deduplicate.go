@@ -27,7 +27,8 @@ func deduplicateObservations(observations []checks.Observation) []checks.Observa
 
 	kept := make([]checks.Observation, 0, len(observations))
 	keptIndexes := map[content]int{}
-	duplicateNodes := map[int][]string{} // by index in kept
+	// duplicateNodes maps the index of a kept observation to the other nodes that had the same result.
+	duplicateNodes := map[int][]string{}
 
 	for _, observation := range observations {
 		entry, isNode := nodeListEntry(newPlannedTarget(observation.Target))
@@ -36,7 +37,8 @@ func deduplicateObservations(observations []checks.Observation) []checks.Observa
 			continue
 		}
 
-		probeError, _ := json.Marshal(observation.Unseen) // A ProbeError has only strings, so this cannot fail.
+		// Marshal cannot fail, because a ProbeError holds only strings.
+		probeError, _ := json.Marshal(observation.Unseen)
 		key := content{
 			subject:    observation.Subject,
 			kind:       observation.Kind,

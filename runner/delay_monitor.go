@@ -9,8 +9,8 @@ import (
 // wakeUpInterval is the period of the delayMonitor's timer.
 const wakeUpInterval = 20 * time.Millisecond
 
-// A delayMonitor measures when this machine is overloaded. It sets a short timer again and again, and records
-// each time that the timer fires late. A timeout during such a delay proves nothing about the peer.
+// A delayMonitor measures when this machine is overloaded. It sets a short timer again and again, and records each time
+// that the timer fires late. A timeout during such a delay proves nothing about the probed server.
 //
 // The delays are measured because GOMAXPROCS and load averages say nothing about a container.
 type delayMonitor struct {

@@ -39,11 +39,11 @@
 //
 // # Judge
 //
-// [Judge] calls the judges of all modules in parallel. Then it goes through the modules in catalogue order, and
-// lets each draw conclusions from the findings before it. It does not trust a judge to be complete: every selected
-// check gets a finding for every vantage. A check that does not apply is skipped with the reason, and a check for
-// which the judge returned nothing is unknown, never a pass. A judge that panics or breaks the contract produces a
-// finding that is marked as a defect. See judge.go and judge_gaps.go.
+// [Judge] calls the judges of all modules in parallel. Then it goes through the modules in catalogue order, and lets
+// each draw conclusions from the findings before it. It does not trust a judge to be complete: every selected check
+// gets a finding for every probing node. A check that does not apply is skipped with the reason, and a check for which
+// the judge returned nothing is unknown, never a pass. A judge that panics or breaks the contract produces a finding
+// that is marked as a defect. See judge.go and judge_gaps.go.
 //
 // # Waive
 //

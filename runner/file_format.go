@@ -27,19 +27,20 @@ type FileHeader struct {
 	Schema  string       `json:"schema"`
 	Run     RunInfo      `json:"run"`
 	Node    string       `json:"node"`              // the node that ran the probes
-	Asked   []string     `json:"asked,omitempty"`   // the requested subjects and checks; empty means all
+	Asked   []string     `json:"asked,omitempty"`   // the requested modules and checks; empty means all
 	With    []string     `json:"with,omitempty"`    // the checks on which the requested checks depend
-	Skipped []string     `json:"skipped,omitempty"` // the subjects and checks that were excluded
-	Scope   checks.Scope `json:"scope"`             // the scope without its topology, which is on the next line
-	// Looks lists the "subject.kind" of each probe that was planned.
+	Skipped []string     `json:"skipped,omitempty"` // the modules and checks that were excluded
+	Scope   checks.Scope `json:"scope"`             // the run's scope; the topology has its own line in the file
+	// Looks lists each probe that was planned, as its module and kind, such as "network.port".
 	Looks []string `json:"looks"`
-	// Settings holds the settings that the user changed on this node, by key. They are only compared with the
-	// settings of the judging machine, so that a file made with lax thresholds is never judged by them.
+	// Settings holds the settings that the user changed on this node, by key. They serve only to report differences.
+	// The machine that judges the file applies its own settings, so that lax thresholds on one node cannot hide a
+	// problem.
 	Settings map[string]json.RawMessage `json:"settings,omitempty"`
 }
 
 // A topologyLine is the second line of an observations file.
-// It is separate from the header because it is the same for many nodes, and then is decoded only once.
+// It is separate from the header so that a topology which many nodes share is decoded only once.
 type topologyLine struct {
 	Topology platform.Topology `json:"topology"`
 }
@@ -48,7 +49,8 @@ type topologyLine struct {
 // It is separate from the header because it is decoded only if the file is damaged.
 type plannedLine struct {
 	Planned PlannedTargets `json:"planned"`
-	// Nodes holds, in compact form, the targets that are just a node and its address. Planned holds the others.
+	// Nodes holds, in compact form, the probe targets that consist only of a node name and an address.
+	// All other targets are in the field Planned.
 	Nodes map[string]checks.NodeList `json:"nodes,omitempty"`
 }
 
@@ -75,10 +77,11 @@ type RunInfo struct {
 type Node struct {
 	Run   RunInfo
 	Asked Selection    // the checks that were selected on this node
-	Scope checks.Scope // the scope, with this node as its only vantage
-	// Planned lists the targets of each probe. After reading an intact file it has the keys only.
+	Scope checks.Scope // the scope, with this node as the only probing node
+	// Planned lists the targets of each probe.
+	// After reading an undamaged file it names the probes but lists no targets.
 	Planned      PlannedTargets
-	Settings     map[string]json.RawMessage // the result of [UserSettings] on this node
+	Settings     map[string]json.RawMessage // the settings that the user changed on this node, by key
 	Observations []checks.Observation
 
 	// Fault describes the damage to the file from which the run was read. It is empty for an intact file
@@ -87,8 +90,9 @@ type Node struct {
 	// Cut is set if the file is only truncated, so that the observations in it can be used.
 	Cut bool
 	// File is the name of the file from which the run was read.
-	File   string
-	digest string // the digest of that file's lines, which identifies a file that is given twice
+	File string
+	// digest is the hash of the observations file's lines. It reveals a file that is given twice.
+	digest string
 }
 
 // Name returns the name of the node that ran the probes.

@@ -78,7 +78,7 @@ func (h FileHeader) validate() error {
 	return nil
 }
 
-// selection returns the selection that the header records, with the check names of the current release.
+// selection returns the selected checks that the header records, with old check IDs translated to current ones.
 func (h FileHeader) selection() Selection {
 	for _, names := range [][]string{h.Asked, h.With, h.Skipped} {
 		for i := range names {

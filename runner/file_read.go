@@ -34,7 +34,8 @@ type Reader struct {
 	lastTopology     platform.Topology
 	lastTopologyLine []byte
 	lineBuffer       []byte
-	// dataCache holds the large observations read so far, by the digest of their line from the key "data" on.
+	// dataCache holds the large observations read so far.
+	// Its key is the hash of an observation's JSON line, from the field "data" to the end.
 	dataCache map[[sha256.Size]byte]checks.Observation
 }
 
@@ -102,7 +103,8 @@ func readBoundedLine(input *bufio.Reader, buffer []byte) ([]byte, error) {
 		if errors.Is(err, bufio.ErrBufferFull) {
 			continue
 		}
-		if isTooLong { // If the file ends here, the next call reports that.
+		// Report an overlong line even at the end of the file. The next call then reports io.EOF.
+		if isTooLong {
 			return nil, bufio.ErrTooLong
 		}
 		return buffer, err
@@ -116,23 +118,25 @@ type fileParser struct {
 	fileName   string
 	lineNumber int
 	runs       []Node
-	fileErrors []error // the errors that belong to no node's section
+	fileErrors []error // the errors that cannot be attributed to one node's part of the file
 
-	// The remaining fields describe the current section.
-	state          sectionState
-	digest         hash.Hash
-	rawPlannedLine []byte   // decoded only if the section turns out to be damaged
-	targetCount    int      // how many targets the section's observations cover so far
-	oldFormatLines [][]byte // the lines of a section from an earlier release, to be upgraded when it ends
+	// state and the following fields describe the current section, which is one node's part of the file.
+	state  sectionState
+	digest hash.Hash
+	// rawPlannedLine is the line that lists the planned targets. It is decoded only if the file is damaged.
+	rawPlannedLine []byte
+	targetCount    int // the number of probe targets read so far for the current node
+	// oldFormatLines collects one node's lines in the format of an earlier release, to be converted together.
+	oldFormatLines [][]byte
 }
 
-// A sectionState is the position of a fileParser relative to a node's section.
+// A sectionState says whether a fileParser is before, inside or after a section, which is one node's part of a file.
 type sectionState int
 
 const (
 	sectionNone     sectionState = iota // before the first header, or after an unreadable header
 	sectionOpen                         // between a header and its trailer
-	sectionBadLine                      // after an unreadable observation, which is a truncation if nothing follows
+	sectionBadLine                      // after an unreadable observation; if it is the last line, the file is truncated
 	sectionComplete                     // directly after a trailer
 )
 
@@ -140,10 +144,11 @@ func (p *fileParser) isInSection() bool { return p.state == sectionOpen || p.sta
 
 func (p *fileParser) hasReadNothing() bool { return len(p.runs) == 0 && len(p.fileErrors) == 0 }
 
-// currentRun returns the run whose section is being read.
+// currentRun returns the run of the node whose lines are being read.
 func (p *fileParser) currentRun() *Node { return &p.runs[len(p.runs)-1] }
 
-// addFileError records an error that belongs to no node's section. A lineNumber of 0 means the whole file.
+// addFileError records an error that cannot be attributed to one node's part of the file.
+// A lineNumber of 0 means the whole file.
 func (p *fileParser) addFileError(lineNumber int, format string, args ...any) {
 	location := p.fileName
 	if lineNumber > 0 {
@@ -152,7 +157,7 @@ func (p *fileParser) addFileError(lineNumber int, format string, args ...any) {
 	p.fileErrors = append(p.fileErrors, fmt.Errorf("%s: "+format, append([]any{location}, args...)...))
 }
 
-// setFault records damage to the current section. Only the first fault is kept.
+// setFault records damage to the current node's part of the file. Only the first fault is kept.
 func (p *fileParser) setFault(format string, args ...any) {
 	if run := p.currentRun(); run.Fault == "" {
 		run.Fault = fmt.Sprintf(format, args...)
@@ -168,7 +173,8 @@ var (
 
 // parseLine processes one line that is not blank.
 func (p *fileParser) parseLine(line []byte) {
-	// Contains is much faster than LastIndex, and nearly always false.
+	// Look for the header of a second file within this line.
+	// That is rare, so test with the fast Contains before searching with the slow LastIndex.
 	if bytes.Contains(line[1:], embeddedHeaderPrefix) {
 		headerStart := bytes.LastIndex(line, embeddedHeaderPrefix)
 		p.parseLine(line[:headerStart])
@@ -208,7 +214,7 @@ func (p *fileParser) addToDigest(line []byte) {
 	p.digest.Write([]byte{'\n'})
 }
 
-// openSection ends the current section, and starts the one that has this header.
+// openSection ends the previous node's part of the file, and starts the part that has this header.
 func (p *fileParser) openSection(headerLine []byte) {
 	p.closeSection()
 	if upgradeSteps[headerSchema(headerLine)] != nil {
@@ -231,7 +237,8 @@ func (p *fileParser) openSection(headerLine []byte) {
 	p.addToDigest(headerLine)
 }
 
-// closeSection ends the current section, if there is one. A section without a trailer is marked as truncated.
+// closeSection ends the current node's part of the file, if there is one.
+// A part that lacks its trailer line is marked as truncated.
 func (p *fileParser) closeSection() {
 	if lines := p.oldFormatLines; len(lines) > 0 {
 		p.oldFormatLines = nil
@@ -250,7 +257,8 @@ func (p *fileParser) closeSection() {
 	p.state = sectionNone
 }
 
-// loadPlanIfDamaged decodes the plan of a damaged section, so that Merge can tell which observations are missing.
+// loadPlanIfDamaged decodes the planned targets of a node whose part of the file is damaged, so that Merge can tell
+// which observations are missing.
 func (p *fileParser) loadPlanIfDamaged() {
 	run := p.currentRun()
 	if run.Fault == "" {
@@ -263,7 +271,7 @@ func (p *fileParser) loadPlanIfDamaged() {
 		return
 	}
 
-	// The header names the probes, but their targets are lost.
+	// The list of planned targets is lost, so record a planning failure for each probe that the file's header names.
 	for key := range maps.Clone(run.Planned) {
 		subject, kind, _ := strings.Cut(key, ".")
 		run.Planned.addPlanFailure(subject, kind)
@@ -285,7 +293,8 @@ func (p *fileParser) parseTopology(line []byte) {
 			return
 		}
 		if topology.Inventory != nil {
-			topology.Inventory = topology.Inventory.WithOnlyNeededValues() // Releases up to 0.2.0 stored more of the inventory.
+			// Hide the inventory values that no check needs. Releases up to 0.2.0 stored them in the file.
+			topology.Inventory = topology.Inventory.WithOnlyNeededValues()
 		}
 
 		p.lastTopology = topology
@@ -294,7 +303,8 @@ func (p *fileParser) parseTopology(line []byte) {
 	p.currentRun().Scope.Topology = p.lastTopology
 }
 
-// rejectStrayLine handles a line outside any section. Only the first of several such lines causes an error.
+// rejectStrayLine handles a line that is not between a header and its trailer.
+// Only the first of several such lines causes an error.
 func (p *fileParser) rejectStrayLine() {
 	switch {
 	case p.state == sectionComplete:
@@ -310,7 +320,8 @@ func (p *fileParser) rejectStrayLine() {
 func (p *fileParser) rejectLongLine() {
 	switch {
 	case len(p.oldFormatLines) > 0:
-		p.oldFormatLines = append(p.oldFormatLines, []byte("{")) // An unreadable line stands in for the long one.
+		// Store invalid JSON in place of the overlong line, so that the file still counts as damaged after conversion.
+		p.oldFormatLines = append(p.oldFormatLines, []byte("{"))
 	case !p.isInSection():
 		p.rejectStrayLine()
 	default:
@@ -318,7 +329,8 @@ func (p *fileParser) rejectLongLine() {
 	}
 }
 
-// verifyTrailer completes the current section, and compares its observation count and digest with the trailer.
+// verifyTrailer completes the current node's part of the file, and compares its observation count and digest with those
+// in the trailer line.
 func (p *fileParser) verifyTrailer(line []byte) {
 	p.rejectPrecedingBadLine()
 	p.state = sectionComplete
@@ -347,8 +359,8 @@ func (p *fileParser) verifyTrailer(line []byte) {
 	p.loadPlanIfDamaged()
 }
 
-// rejectDuplicateObservations sets a fault if the current section has two observations of one probe and target.
-// An intact section never has, so this search is needed only for damaged ones.
+// rejectDuplicateObservations marks the current node's run as faulty if it has two observations of one probe and
+// target. Only a damaged file can have such duplicates, so intact files need not be searched.
 func (p *fileParser) rejectDuplicateObservations() {
 	found := map[observationKey]bool{}
 	for _, observation := range p.currentRun().Observations {
@@ -362,8 +374,8 @@ func (p *fileParser) rejectDuplicateObservations() {
 	}
 }
 
-// rejectPrecedingBadLine sets a fault if an unreadable observation precedes the current line.
-// Truncation can damage only the last line, so such a section has been modified.
+// rejectPrecedingBadLine marks the current node's run as faulty if an unreadable observation precedes the current line.
+// Truncation can damage only the last line, so such a file has been modified.
 func (p *fileParser) rejectPrecedingBadLine() {
 	if p.state == sectionBadLine {
 		p.setFault("one of its lines is not an observation")

@@ -22,10 +22,11 @@ func (m *MergedRun) NoteIncompatibilities(suite checks.Suite, version string) {
 }
 
 func (m *MergedRun) noteUnreadableObservations(suite checks.Suite, version string) {
-	unreadableCounts := map[string]int{} // by node
+	unreadableCounts := map[string]int{} // the number of undecodable observations, by node
 	for _, observation := range m.Observations {
 		validate := suite.ValidateData
-		if m.nodes[observation.Vantage].Run.Tool == version { // A version can always decode its own data.
+		// Skip the observations that this same version of carbonio-check made, because it can always decode them.
+		if m.nodes[observation.Vantage].Run.Tool == version {
 			validate = suite.ValidateKind
 		}
 		if observation.Kind != KindPlanFailure && validate(observation) != nil {

@@ -10,9 +10,9 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A Judgement is the outcome of a run.
+// A Judgement holds the findings and the verdict of a run.
 type Judgement struct {
-	// Findings are sorted by check in catalogue order, then by target and vantage.
+	// Findings are sorted by check in catalogue order, then by target and probing node.
 	Findings []checks.Finding
 	Clusters []checks.Cluster
 	Coverage Coverage
@@ -63,13 +63,14 @@ type findingCollector struct {
 	observationsBySubject map[string][]checks.Observation
 	observationsByOrigin  map[observationOrigin][]*checks.Observation
 	vantages              []vantageNode
-	isVantage             map[string]bool // by node name; it includes "", which stands for the whole platform
+	// isVantage holds the names of the nodes that ran probes, and "", which stands for the whole platform.
+	isVantage map[string]bool
 
 	findings []checks.Finding
 	clusters []checks.Cluster
 }
 
-// An observationOrigin is the subject and the vantage that made an observation.
+// An observationOrigin is the module and the node that made an observation.
 type observationOrigin struct{ subject, vantage string }
 
 func newFindingCollector(suite checks.Suite, run MergedRun) *findingCollector {
@@ -152,8 +153,8 @@ func (c *findingCollector) runConclude(module *checks.Module, judged []checks.Fi
 	return append(judged, module.Conclude(c.scopeFor(module), findingsSoFar, slices.Clone(c.clusters))...)
 }
 
-// scopeFor returns the scope to pass to a module. A control node outside the platform counts as a vantage only
-// for the modules that run anywhere, because it ran no probes of the others.
+// scopeFor returns the scope to pass to a module. An Ansible control node outside the platform is listed as a probing
+// node only if the module sets RunsAnywhere, because the probes of other modules do not run there.
 func (c *findingCollector) scopeFor(module *checks.Module) checks.Scope {
 	scope := c.run.Scope
 	if !module.RunsAnywhere {
@@ -201,7 +202,7 @@ func (c *findingCollector) collectClusters(module *checks.Module, clusters []che
 	}
 }
 
-// findContractViolation returns a defect message if the module must not make this finding, and "" otherwise.
+// findContractViolation returns a bug report if the module is not allowed to make this finding, and "" otherwise.
 func (c *findingCollector) findContractViolation(module *checks.Module, finding checks.Finding) string {
 	isDeclared := func(m checks.Measurement) bool { return slices.Contains(finding.Check.Metrics, m.Metric) }
 
@@ -226,7 +227,7 @@ func describeCheck(check *checks.Check) string {
 	return check.ID
 }
 
-// addDefect reports a bug in the module's judge under the module's first check, even if that is not selected.
+// addDefect reports a bug in the module's judge under the module's first check, even if that check is not selected.
 func (c *findingCollector) addDefect(module *checks.Module, message string) {
 	c.findings = append(c.findings, newDefectFinding(module.Checks[0], message))
 }
@@ -244,8 +245,8 @@ func newDefectFinding(check *checks.Check, message string) checks.Finding {
 	return finding
 }
 
-// withCatalogueDefaults returns the finding with the check's remedy and sources, where a problem has none of its
-// own. It also turns an invalid status into a defect, and clears the outage mark of anything but a failure.
+// withCatalogueDefaults returns the finding with the check's general remedy and sources filled in, if it reports a
+// problem and lacks them. It also reports an invalid status as a bug, and lets only a failure count as an outage.
 func withCatalogueDefaults(finding checks.Finding) checks.Finding {
 	if !slices.Contains(checks.Statuses, finding.Status) {
 		defect := checks.DefectMessage("the status %q of: %s", finding.Status, finding.Message)

@@ -1,6 +1,6 @@
 package runner
 
-// This file fills the gaps that judges leave, so that every selected check has a finding for every vantage.
+// This file fills the gaps that judges leave, so that every selected check has a finding for every probing node.
 
 import (
 	"slices"
@@ -9,22 +9,23 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// collectCheck adds the judge's findings for one check, and a skip or an unknown for each vantage that they
-// do not cover. It drops the findings from vantages to which the check does not apply.
+// collectCheck adds the judge's findings for one check. For each probing node without a finding, it adds one of status
+// Skip or Unknown. It drops the findings of nodes to which the check does not apply.
 func (c *findingCollector) collectCheck(module *checks.Module, check *checks.Check, judged []*checks.Finding) {
 	skipReasons := map[string]string{}
 	for _, vantage := range c.vantages {
 		skipReasons[vantage.Node] = c.skipReason(module, check, vantage)
 	}
 
-	hasFinding := map[string]bool{} // by vantage
-	platformPassed := true          // every platform-wide finding is a pass
+	hasFinding := map[string]bool{} // whether the check has a finding, by probing node
+	platformPassed := true          // whether all findings about the whole platform are passes
 	for _, finding := range judged {
 		if c.predatesCheck(finding.Vantage, check) {
 			continue
 		}
 
-		if !finding.Sums { // A group covers no vantage, because it only stands for its members.
+		// A group finding only summarises other findings, so it does not count as a node's result.
+		if !finding.Sums {
 			hasFinding[finding.Vantage] = true
 			if finding.Vantage == "" && finding.Status != checks.Pass {
 				platformPassed = false
@@ -35,7 +36,8 @@ func (c *findingCollector) collectCheck(module *checks.Module, check *checks.Che
 		}
 	}
 
-	// A platform-wide finding covers every vantage, except that a pass does not cover a node without any data.
+	// isCovered reports whether the node has a result. A platform-wide finding counts for every node, but a
+	// platform-wide pass does not count for a node whose probes all failed.
 	isCovered := func(node string) bool {
 		if hasFinding[node] {
 			return true
@@ -66,7 +68,7 @@ func (m MergedRun) selectionOn(node string) Selection {
 	return m.Asked
 }
 
-// skipReason returns why the check does not apply to the vantage, or "" if it applies.
+// skipReason returns why the check does not apply to the given node, or "" if it applies.
 // A check that requires a setting applies wherever its probes ran, because the user configured it there.
 func (c *findingCollector) skipReason(module *checks.Module, check *checks.Check, vantage vantageNode) string {
 	reason := vantage.skipReason(module, check, c.run.selectionOn(vantage.Node), c.run.Scope)
@@ -109,8 +111,8 @@ func (c *findingCollector) allProbesPlanned(module *checks.Module, check *checks
 	})
 }
 
-// fallbackFinding returns the finding for a check and node for which the judge returned none.
-// It is unknown, with the probe error if there is one. It is a skip only if there was nothing to probe.
+// fallbackFinding returns the finding for a check and node for which the judge returned none. The status is Unknown,
+// with the probe error if there is one. The status is Skip only if there was nothing to probe.
 func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.Check, node string) checks.Finding {
 	if isConcluded(check) {
 		return c.noConclusionFinding(check, node)
@@ -139,7 +141,7 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 	return c.notCheckedFinding(check, node)
 }
 
-// notCheckedFinding returns the unknown for a check whose data the node did not collect.
+// notCheckedFinding returns a finding of status Unknown for a check whose data the node did not collect.
 // The message names the node's version of carbonio-check, because an old version is the usual reason.
 func (c *findingCollector) notCheckedFinding(check *checks.Check, node string) checks.Finding {
 	if version := c.run.nodes[node].Run.Tool; version != "" {
@@ -148,8 +150,8 @@ func (c *findingCollector) notCheckedFinding(check *checks.Check, node string) c
 	return check.Unknown(checks.Unobserved(node), "", "was not checked")
 }
 
-// noConclusionFinding returns the finding for a concluded check that produced none.
-// It is unknown if a check that should have reported a cluster is unknown on the node, and a skip otherwise.
+// noConclusionFinding returns a finding for a check that is derived from other checks and produced no finding.
+// The status is Unknown if the node could not judge one of the cluster checks, and Skip otherwise.
 func (c *findingCollector) noConclusionFinding(check *checks.Check, node string) checks.Finding {
 	for _, finding := range c.findings {
 		if finding.Check.Clusters && finding.Vantage == node && finding.Status == checks.Unknown {

@@ -132,7 +132,7 @@ func mergeSelections(runs []Node) Selection {
 // pickReferenceRun returns a run with the inventory and upgrade target that most runs have.
 // Runs with an inventory take precedence over runs without. In a tie the first run wins, and the notes say so.
 func pickReferenceRun(runs []Node) (reference Node, tieNotes []string) {
-	var setups [][]Node // the runs, grouped by inventory and upgrade target
+	var setups [][]Node // the runs, grouped by their inventory and by the release to upgrade to
 	for _, run := range runs {
 		i := slices.IndexFunc(setups, func(setup []Node) bool {
 			return run.hasInventory() == setup[0].hasInventory() && describeSetupMismatch(run, setup[0]) == ""
@@ -167,7 +167,7 @@ func pickReferenceRun(runs []Node) (reference Node, tieNotes []string) {
 
 func (n Node) hasInventory() bool { return n.Scope.Topology.Inventory != nil }
 
-// describeSetupMismatch returns a message if the run had another upgrade target or inventory than reference,
+// describeSetupMismatch returns a message if the run had another upgrade target or inventory than the reference run,
 // and "" otherwise.
 func describeSetupMismatch(run, reference Node) string {
 	if run.Scope.Upgrade != reference.Scope.Upgrade {
@@ -197,7 +197,8 @@ func isSameInventory(a, b *platform.Inventory) bool {
 	return a == b || slices.EqualFunc(a.Groups, b.Groups, isSameGroup)
 }
 
-// agreedTopology returns the topology of the runs that match reference, with the addresses on which they agree.
+// agreedTopology returns the topology of the runs that have the same inventory and upgrade target as the reference run.
+// Each node gets the address that most of those runs found for it.
 func agreedTopology(runs []Node, reference Node) platform.Topology {
 	var matching, fromMembers []platform.Topology
 	for _, run := range runs {
@@ -206,7 +207,8 @@ func agreedTopology(runs []Node, reference Node) platform.Topology {
 		}
 		matching = append(matching, run.Scope.Topology)
 
-		// A control node has no vote on addresses, because it may reach the nodes over another network.
+		// Only the platform's own nodes vote on node addresses.
+		// Ansible's control node may reach them over another network.
 		if run.hasInventory() && hasNode(run.Scope.Topology, run.Name()) {
 			fromMembers = append(fromMembers, run.Scope.Topology)
 		}
@@ -244,7 +246,7 @@ func hasNode(topology platform.Topology, name string) bool {
 	return ok
 }
 
-// exclusionReason returns why the run cannot be judged as a part of the platform, or "" if it can.
+// exclusionReason returns why a node's run must be left out of the merged results, or "" if it can be used.
 // A node that lacked the inventory did not probe its peers, and would show each cluster with a single member.
 func exclusionReason(topology platform.Topology, run Node) string {
 	switch {
@@ -258,8 +260,8 @@ func exclusionReason(topology platform.Topology, run Node) string {
 	return ""
 }
 
-// addRun adds a node as a vantage, with its observations. If the run has a fault other than truncation,
-// all of its observations are replaced by probe errors.
+// addRun adds one node and its observations to the merged run.
+// If the node's run has a fault other than a truncated file, all of its observations are replaced by probe errors.
 func (m *MergedRun) addRun(run Node) {
 	if run.Fault != "" {
 		m.Notes = append(m.Notes, fmt.Sprintf("%s: the observations of %s: %s", run.File, run.Name(), run.Fault))
@@ -315,8 +317,8 @@ func (m *MergedRun) addMissingObservations(run Node) {
 	}
 }
 
-// withoutTargets returns the plan for a run whose observations were discarded.
-// One plan failure replaces all targets of a probe. A probe that had no targets still has none.
+// withoutTargets returns the plan for a run whose observations were discarded. Each probe's targets are replaced by one
+// entry that marks them as unknown. A probe that had no targets still has none.
 func (p PlannedTargets) withoutTargets() PlannedTargets {
 	reduced := PlannedTargets{}
 	for probe, targets := range p {
@@ -334,8 +336,8 @@ func (p PlannedTargets) withoutTargets() PlannedTargets {
 	return reduced
 }
 
-// asAllFailed returns the plan for a run that was made for another platform. Every probe becomes a plan failure,
-// because even the fact that it had no targets says nothing about this platform.
+// asAllFailed returns the plan for a run that was made for another platform. It marks the targets of every probe as
+// unknown. Even an empty target list says nothing about this platform.
 func (p PlannedTargets) asAllFailed() PlannedTargets {
 	failed := PlannedTargets{}
 	for probe := range p {
@@ -346,7 +348,7 @@ func (p PlannedTargets) asAllFailed() PlannedTargets {
 	return failed
 }
 
-// majorityRelease returns the Carbonio release that most vantages have. In a tie the newer release wins.
+// majorityRelease returns the Carbonio release that most probing nodes have. In a tie the newer release wins.
 func majorityRelease(vantages []checks.Vantage) platform.Release {
 	counts := map[platform.Release]int{}
 	for _, vantage := range vantages {

@@ -66,7 +66,7 @@ func (o Options) withDefaults() Options {
 type Progress interface {
 	// Start announces how many probes the run has.
 	Start(probes int)
-	// Began announces that a probe has started. The label is its subject and target name.
+	// Began announces that a probe has started. The label names the probe's module and target.
 	Began(label string)
 	// Ended announces that the probe with this label has ended.
 	Ended(label string)
@@ -193,7 +193,7 @@ func (o *observer) runPlan(ctx context.Context, plan Plan) []probeAttempt {
 	return attempts
 }
 
-// runUnlessFutile runs the probe, unless the run has ended or the probe's host has been given up.
+// runUnlessFutile runs the probe, unless the run has ended or the target host has proved unresponsive.
 func (o *observer) runUnlessFutile(ctx context.Context, probe scheduledProbe, host *hostState) probeAttempt {
 	attempt := o.newAttempt(probe)
 	hasHost := probe.hostKey() != ""
@@ -208,7 +208,8 @@ func (o *observer) runUnlessFutile(ctx context.Context, probe scheduledProbe, ho
 
 	default:
 		attempt = o.runProbe(ctx, probe)
-		// A timeout that may be this machine's fault is not held against the host.
+		// The host counts as responsive if the probe ended in time, or if this machine's overload may have caused the
+		// timeout.
 		host.recordResult(attempt.Took < probe.timeout(o.options) || o.mayBeOverloaded(probe, attempt))
 	}
 
@@ -234,8 +235,8 @@ func (o *observer) runProbe(runCtx context.Context, probe scheduledProbe) probeA
 	o.options.Progress.Began(label)
 	defer o.options.Progress.Ended(label)
 
-	// The probe's deadline means that the peer was slow. The end of the run is not the peer's fault,
-	// so it cancels the probe's context instead of shortening its deadline.
+	// A probe that reaches its own deadline blames the remote server for being slow. The end of the whole run is not
+	// that server's fault, so it cancels the probe's context instead of shortening the probe's deadline.
 	timeout, cleanupTime := probe.timeBudget(runCtx, o.options)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(runCtx), timeout)
 	defer cancel()
@@ -292,8 +293,8 @@ func (p scheduledProbe) timeout(options Options) time.Duration {
 	return options.Timeout
 }
 
-// timeBudget returns how long the probe may run, and how long it may take afterwards to undo its changes.
-// For a probe that writes, both end by the run's deadline, and the cleanup gets at most a quarter of the time left.
+// timeBudget returns how long the probe may run, and how long it may take afterwards to undo its changes. For a probe
+// that makes changes, both periods end by the run's deadline, and the cleanup gets at most a quarter of the time left.
 func (p scheduledProbe) timeBudget(runCtx context.Context, options Options) (timeout, cleanupTime time.Duration) {
 	timeout = p.timeout(options)
 	cleanupTime = p.Grace
@@ -310,7 +311,7 @@ func (p scheduledProbe) timeBudget(runCtx context.Context, options Options) (tim
 var errPanic = errors.New("panic")
 
 // callGuarded runs call in its own goroutine, and turns a panic into an error.
-// If call has not returned by grace after the end of ctx, callGuarded abandons it and returns the error of ctx.
+// Once ctx has ended, it waits for the grace period, and then abandons the call and returns the error of ctx.
 func callGuarded[T any](ctx context.Context, grace time.Duration, call func() (T, error)) (T, error) {
 	type callResult struct {
 		value T

@@ -8,7 +8,7 @@ import (
 	"carbonio-check/checks"
 )
 
-// sortFindings sorts the findings by check in catalogue order, then by target and vantage.
+// sortFindings sorts the findings by check in catalogue order, then by target and probing node.
 func sortFindings(suite checks.Suite, findings []checks.Finding) {
 	positions := map[*checks.Check]int{}
 	for i, check := range suite.Checks() {

@@ -10,8 +10,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// An overloadSign is a reason to suspect that this machine, and not the peer, spoiled a probe's result.
-// The values appear in the debug log.
+// An overloadSign is a reason to suspect that an overload of this machine, and not the probed server, caused a probe's
+// bad result. The values appear in the debug log.
 type overloadSign string
 
 const (
@@ -40,7 +40,8 @@ func (o *observer) retryOverloaded(ctx context.Context, plan Plan, attempts []pr
 		running.Go(func() {
 			defer slots.release()
 
-			// Only a probe that writes has a Grace, and it must not write twice.
+			// A probe with a Grace period for cleanup is one that makes changes.
+			// It is not retried, so that it never writes twice.
 			if probe.Grace == 0 && ctx.Err() == nil {
 				slog.DebugContext(ctx, "retrying probe",
 					"subject", probe.subject, "kind", probe.Kind, "target", probe.Target.Name, "reason", sign)
@@ -90,14 +91,15 @@ func (o *observer) findOverloadSign(probe scheduledProbe, attempt probeAttempt) 
 		return overloadNone
 	}
 
-	// A probe may time out internally long before its deadline. It keeps half of its time for a second source,
-	// and no single connection waits longer than the run's timeout.
+	// A probe counts as slow well before its deadline, because one of its connections may time out earlier.
+	// A connection may get only half of the probe's time, to leave time for a second server, and never gets more than
+	// the run's default timeout.
 	timeout := probe.timeout(o.options)
 	if attempt.Took < min(timeout, o.options.Timeout)*2/5 {
 		return overloadNone
 	}
 
-	// The timers count as late after one long delay, or after many short ones.
+	// This machine counts as overloaded if, during the probe, its timers had one long delay or many short ones.
 	end := attempt.At.Add(attempt.Took)
 	if o.timerDelays.longestDelay(attempt.At, end) > timeout/10 ||
 		o.timerDelays.totalDelay(attempt.At, end) > attempt.Took/4 {

@@ -16,21 +16,23 @@ import (
 
 // A Plan lists the probes to run, once for each target, in the order of the modules and their targets.
 type Plan struct {
-	kinds    []string // the "subject.kind" of each probe whose targets were requested
+	// kinds lists each probe that was asked for its targets, as its module and kind, such as "network.port".
+	kinds    []string
 	probes   []scheduledProbe
-	failures []checks.Observation // one for each probe that could not list its targets
+	failures []checks.Observation // an error observation for each probe that could not list its targets
 }
 
 // Len returns the number of probe runs in the plan.
 func (p Plan) Len() int { return len(p.probes) }
 
-// A scheduledProbe is one probe of a subject, bound to one target.
+// A scheduledProbe is one probe of a module, bound to one target.
 type scheduledProbe struct {
 	subject string
 	checks.PlannedProbe
 }
 
-// qualifiedKind returns "subject.kind", which identifies a probe across modules.
+// qualifiedKind returns a module name and a probe kind joined by a dot, such as "network.port".
+// The result identifies a probe across modules.
 func qualifiedKind(subject, kind string) string { return subject + "." + kind }
 
 func (p scheduledProbe) qualifiedKind() string { return qualifiedKind(p.subject, p.Kind) }
@@ -77,10 +79,11 @@ func (p Plan) startOrder() []int {
 }
 
 // KindPlanFailure is the kind of the observation that stands in for a probe whose targets could not be listed.
-// The observation's target name is the kind of that probe.
+// Such an observation stores the failed probe's kind as its target name.
 const KindPlanFailure = "plan"
 
-// probeKindOf returns the kind of the probe that made the observation, or for which it stands in.
+// probeKindOf returns the kind of the probe that made the observation.
+// For the record of a planning failure, it returns the kind of the probe that could not list its targets.
 func probeKindOf(observation *checks.Observation) string {
 	if observation.Kind == KindPlanFailure {
 		return observation.Target.Name
@@ -92,8 +95,8 @@ func namedTarget(name string) checks.Target[json.RawMessage] {
 	return checks.Target[json.RawMessage]{Name: name}
 }
 
-// PlannedTargets maps each "subject.kind" to its targets. A complete observations file has an observation for
-// each of them. A probe without targets has an empty list, and a probe without an entry was not planned.
+// PlannedTargets maps each probe, named like "network.port", to its targets. A complete observations file has an
+// observation for each target. A probe without targets has an empty list, and a probe without an entry was not planned.
 type PlannedTargets map[string][]PlannedTarget
 
 // A PlannedTarget identifies a target, without its params, in the plan of an observations file.

@@ -26,15 +26,15 @@ type secretRedactor struct {
 type knownSecret struct {
 	value string
 	// isDistinctive is set if the value cannot be mistaken for ordinary data, and so is removed everywhere.
-	// A password such as "carbonio" is also part of many host names, and an altered host name would be judged
-	// wrongly. Such a password is removed only from the free text of peers.
+	// A password such as "carbonio" is also part of many host names, and an altered host name would be judged wrongly.
+	// Such a password is removed only from free text that servers sent.
 	isDistinctive bool
 }
 
 const (
 	// minDistinctiveBytes is the length below which a secret might also occur in ordinary data.
 	minDistinctiveBytes = 8
-	// minRedactedPrefixBytes is the shortest start of a secret that is removed from the end of a truncated text.
+	// minRedactedPrefixBytes is how many bytes of a secret a truncated text must end with for them to be redacted.
 	minRedactedPrefixBytes = 4
 )
 
@@ -82,8 +82,8 @@ func (r *secretRedactor) redact(observation *checks.Observation) {
 	})
 }
 
-// redactTruncatedSecret returns the text without the start of the secret at its end.
-// A peer's text is truncated when it is recorded, and the cut may fall within a secret.
+// redactTruncatedSecret redacts the first part of the secret if the text ends with it.
+// A server's text is truncated when it is recorded, and the cut may fall within a secret.
 func redactTruncatedSecret(text, secret string) string {
 	trimmed := strings.TrimSuffix(text, "…")
 	for length := min(len(secret)-1, len(trimmed)); length >= minRedactedPrefixBytes; length-- {

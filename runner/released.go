@@ -15,8 +15,8 @@ var upgradeSteps = map[string]func(lines [][]byte) [][]byte{
 	"carbonio-check/observations/v1": upgradeFromV1,
 }
 
-// storedAnywhereSubjects supplies [checks.Module.RunsAnywhere] for a selection that is read from a file.
-// The released format does not record that trait, and files are read and merged without a suite.
+// storedAnywhereSubjects names the modules that also run outside the platform (see [checks.Module.RunsAnywhere]).
+// Observations files do not record that property, and they are read and merged without access to the modules.
 // TestStoredAnywhereSubjectsMatchTheModules keeps the list in step with the modules.
 var storedAnywhereSubjects = []string{"inventory", "control"}
 

@@ -1,6 +1,6 @@
 package runner
 
-// This file upgrades the structure of version 1, which 0.1.0 wrote, to version 3.
+// This file upgrades observations files from format version 1, which release 0.1.0 wrote, to format version 3.
 //
 // Version 1 has a header that includes the topology, and then one observation on each line. It has no plan and no
 // trailer. Its errors are texts without codes, and it has a separate observation for each port.
@@ -47,7 +47,8 @@ type (
 	}
 )
 
-// The observation lines of a version 3 file. These types are copies, so that the step's output never changes.
+// These types are the observation lines of a version 3 file.
+// They duplicate the current types, so that later changes to those do not alter the conversion from version 1.
 type (
 	observationV3 struct {
 		Subject string     `json:"subject"`
@@ -68,7 +69,7 @@ type (
 )
 
 // upgradeFromV1 returns one node's lines converted to version 3.
-// It passes unreadable lines on, so that the Reader rejects the file: nobody knows how much else it has lost.
+// Unreadable lines are kept so that the Reader rejects the file, which may have lost other data too.
 func upgradeFromV1(lines [][]byte) [][]byte {
 	var header headerV1
 	if err := decodeLineV1(lines[0], &header); err != nil {

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// dataUpgradesV1 maps the "subject.kind" of version 1 to the function that upgrades such an observation in place.
-// The args are those of the version 1 target. A probe without an entry has kept its format.
+// dataUpgradesV1 maps a probe of file format version 1, named by module and kind, to the function that upgrades its
+// observations in place. The args are those of the version 1 target. A probe without an entry has kept its format.
 var dataUpgradesV1 = map[string]func(observation *observationV3, args []string){
 	"clock.machine":       upgradeClockMachineV1,
 	"clock.server":        upgradeClockServerV1,
@@ -60,7 +60,8 @@ func appendUpgradedV1(observations []observationV3, old observationV1) []observa
 	}
 
 	kind := old.Subject + "." + old.Target.Kind
-	args := append(old.Target.Args, "", "") // The padding lets the upgrades index two args safely.
+	// Append two empty strings as padding, so that the upgrade functions can always read args[0] and args[1].
+	args := append(old.Target.Args, "", "")
 	switch {
 	case kind == "network.port":
 		return mergePortV1(observations, upgraded, args[0])
@@ -68,7 +69,8 @@ func appendUpgradedV1(observations []observationV3, old observationV1) []observa
 	case kind == "hosts.file" && upgraded.Data != nil:
 		return append(observations, splitHostsFileV1(upgraded)...)
 
-	case kind == "storage.plan": // 0.1.0 planned a whole subject at once, so both of its probes failed.
+	// Release 0.1.0 recorded one planning failure for the whole storage module. It applies to both of its probes.
+	case kind == "storage.plan":
 		layout, filesystem := upgraded, upgraded
 		layout.Target.Name = "layout"
 		filesystem.Target.Name = "filesystem"
@@ -114,7 +116,8 @@ func (o jsonObject) upgradeError(oldKey, newKey string) {
 	}
 }
 
-// upgradeContact replaces the text of a failed connection under oldKey by a peer.Contact under "contact".
+// upgradeContact replaces the error text of a failed connection, under oldKey, by a structured connection outcome (a
+// peer.Contact) under the key "contact".
 func (o jsonObject) upgradeContact(oldKey string) {
 	if text := asString(o[oldKey]); text != "" {
 		o["contact"] = contactFromV1(text)
@@ -122,7 +125,8 @@ func (o jsonObject) upgradeContact(oldKey string) {
 	delete(o, oldKey)
 }
 
-// contactStatesV1 maps phrases in the connection errors of 0.1.0 to contact states. The first match counts.
+// contactStatesV1 maps phrases in the connection errors of 0.1.0 to values of peer.ContactState.
+// The first match counts.
 var contactStatesV1 = []struct{ phrase, state string }{
 	{"keeps silent", "mute"},
 	{"nothing listens", "refused"},
@@ -138,7 +142,7 @@ var contactStatesV1 = []struct{ phrase, state string }{
 	{"no way", "unreachable"},
 }
 
-// contactFromV1 returns the peer.Contact for a connection error of 0.1.0.
+// contactFromV1 converts a connection error text of release 0.1.0 to a structured connection outcome (a peer.Contact).
 func contactFromV1(text string) jsonObject {
 	for _, known := range contactStatesV1 {
 		if strings.Contains(text, known.phrase) {
@@ -159,7 +163,8 @@ func (o jsonObject) upgradeDialResult() {
 	}
 }
 
-// upgradeCertificateV1 converts the single fault of a version 1 certificate in place, and returns the certificate.
+// upgradeCertificateV1 converts a recorded TLS certificate from file format version 1, which stored only a single
+// fault. It modifies and returns the certificate.
 func upgradeCertificateV1(certificate jsonObject) jsonObject {
 	switch certificate["why"] {
 	case "name":
@@ -172,8 +177,8 @@ func upgradeCertificateV1(certificate jsonObject) jsonObject {
 	return certificate
 }
 
-// splitHostsFileV1 returns separate observations of /etc/hosts and of the machine, which version 1 had in one.
-// A probe error belongs to the machine, and also to the file if there is no data about the file.
+// splitHostsFileV1 splits a version 1 observation into one of /etc/hosts and one of the machine.
+// A probe error goes to the machine's observation, and also to that of /etc/hosts if it has no data.
 func splitHostsFileV1(combined observationV3) []observationV3 {
 	data := combined.dataObject()
 
@@ -196,7 +201,8 @@ func splitHostsFileV1(combined observationV3) []observationV3 {
 
 // mergePortV1 adds the result for one port to the observation of all ports of its node, which it creates if needed.
 func mergePortV1(observations []observationV3, port observationV3, protocol string) []observationV3 {
-	host, portText, _ := net.SplitHostPort(port.Target.Address) // The node may have had no address.
+	// The error is ignored, because the target's address is missing if the node's address was unknown.
+	host, portText, _ := net.SplitHostPort(port.Target.Address)
 	portNumber, _ := strconv.Atoi(portText)
 	node := port.Target.Node
 
@@ -284,11 +290,13 @@ func upgradeLDAPServersV1(observation *observationV3, args []string) {
 		Servers   any  `json:"seats"`
 		Installed bool `json:"installed"`
 	}
-	_ = json.Unmarshal([]byte(args[0]), &params) // Unreadable params name no server.
+	// If the JSON is unreadable, the list of LDAP servers stays empty.
+	_ = json.Unmarshal([]byte(args[0]), &params)
 	observation.Target.Params = jsonObject{"servers": params.Servers, "installed": params.Installed}
 
 	observation.dataObject().forEachObject("members", func(server jsonObject) {
-		// The key "error" held only failures on an open connection, so a timeout there means that the server hangs.
+		// In version 1, the key "error" held only failures on an open connection, so a timeout there means that the
+		// server hangs. Reword the timeout so that it is classified as a hang.
 		sessionError := strings.Replace(asString(server["error"]), "no answer in time", "keeps silent", 1)
 		server["ldap"] = ldapPortFromV1(asString(server["state"])+sessionError, asObject(server["starttls"]))
 		server["ldaps"] = ldapPortFromV1(asString(server["no_ldaps"]), asObject(server["ldaps"]))
@@ -432,7 +440,7 @@ func upgradeS3SharedV1(observation *observationV3, args []string) {
 	observation.Target.Params = jsonObject{
 		"bucket": json.RawMessage(args[0]),
 		"self":   args[1],
-		"others": args[2:max(2, len(args)-2)], // The last two args are padding.
+		"others": args[2:max(2, len(args)-2)], // This drops the two empty strings that pad the end of args.
 	}
 
 	data := observation.dataObject()

@@ -7,8 +7,9 @@ import (
 	"carbonio-check/checks"
 )
 
-// ChecksToRetry returns the IDs of the checks that failed or are unknown, and of the checks that those block.
-// Waived findings and checks without probes are left out. It returns nil if no failed or unknown check remains.
+// ChecksToRetry returns the IDs of the checks that failed or are unknown, and of the checks that were skipped because
+// of those failures. Waived findings and checks without probes are left out. It returns nil if no failed or unknown
+// check remains.
 func (j Judgement) ChecksToRetry() []string {
 	var checkIDs []string
 	hasProblem := false
@@ -30,8 +31,8 @@ func (j Judgement) ChecksToRetry() []string {
 	return slices.Compact(checkIDs)
 }
 
-// ForRetry returns a selection that runs only the probes of the given checks. The other checks stay selected,
-// so each probe collects as much as it did the first time: those checks are judged from its data too.
+// ForRetry returns a selection that runs only the probes of the given checks.
+// The other checks stay selected because they may share a retried probe, which must then collect their data again too.
 func (s Selection) ForRetry(checkIDs []string) Selection {
 	s.retried = checkIDs
 	return s
@@ -42,8 +43,8 @@ func (s Selection) runsProbesOf(checkID string) bool {
 	return s.Has(checkID) && (s.retried == nil || slices.Contains(s.retried, checkID))
 }
 
-// ApplyRetry replaces all observations of each probe that the retry ran. A target that has disappeared, such as a
-// resolver that was removed, therefore no longer counts.
+// ApplyRetry replaces the observations of each retried probe by those of the retry.
+// A target that has disappeared, such as a resolver that was removed, therefore no longer counts.
 func (n *Node) ApplyRetry(retry Node) {
 	kept := slices.DeleteFunc(n.Observations, func(observation checks.Observation) bool {
 		_, wasRetried := retry.Planned[qualifiedKind(observation.Subject, probeKindOf(&observation))]
@@ -55,8 +56,8 @@ func (n *Node) ApplyRetry(retry Node) {
 }
 
 // UpdateObservations adds the observations of a later run, each replacing the earlier one of its probe and target.
-// In a run that was read from a file, one observation may cover many targets. Use this method on such a run only
-// to add other probes.
+// If n was read from a file, one observation may cover many targets and cannot be replaced, so later must then hold
+// only probes that n lacks.
 func (n *Node) UpdateObservations(later Node) {
 	updated := map[observationKey]bool{}
 	for _, observation := range later.Observations {

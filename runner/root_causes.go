@@ -2,10 +2,10 @@ package runner
 
 // This file attributes findings to root causes and groups, so that one fault is reported once.
 //
-// Root causes. Suppose that mbox2 has no address. Then hosts.nodes fails for it, network.ping cannot reach it, and
-// network.port is unknown for each of its ports. The port findings depend on the ping, and the ping depends on
-// hosts.nodes, which depends on nothing that failed. So hosts.nodes is the root cause, and stays a failure. The
-// others are its consequences, and become skips with the message "blocked by hosts.nodes mbox2".
+// Root causes. Suppose that mbox2 has no address. Then the check hosts.nodes fails for it, the check network.ping
+// cannot reach it, and the check network.port is unknown for each of its ports. The port findings depend on the ping,
+// and the ping depends on hosts.nodes, which depends on nothing that failed. So hosts.nodes is the root cause, and
+// stays a failure. The others are its consequences, and become skips with the message "blocked by hosts.nodes mbox2".
 //
 // A finding depends on the checks that Check.Needs lists for the same target, and on the findings that its judge
 // named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. An
@@ -25,13 +25,14 @@ import (
 	"carbonio-check/checks"
 )
 
-// attributeRootCauses turns each finding that has a root cause into a consequence of it, and drops the groups that
-// have no members. It modifies findings, and returns the shortened slice.
+// attributeRootCauses turns each finding that has a root cause into a consequence of it, and drops each group finding
+// that has no findings left to summarise. It modifies findings, and returns the shortened slice.
 func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []checks.Finding {
 	graph := causeGraph{findings: findings, failures: map[checks.FindingRef][]int{}, groupOf: map[int]int{}}
 	candidates := graph.findGroupCandidates(waivers)
 
-	// Groups take only the members that have no other root cause, so those causes are found first.
+	// Find the root causes among the ordinary findings first.
+	// A group finding then summarises only the findings that have no other root cause.
 	for i := range findings {
 		if !findings[i].Sums {
 			graph.addIfFailure(i)
@@ -48,13 +49,15 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 	}
 	rootCauses = graph.rootCauses()
 
-	// Released reports store a member's own message as evidence, under the name of its own status.
+	// A finding that a group finding replaces keeps its original message as evidence, under a key such as "fail".
+	// The released report format requires that.
 	for member := range graph.groupOf {
 		findings[member] = findings[member].WithEvidence(string(findings[member].Status), "%s", findings[member].Message)
 	}
 
 	for i, root := range rootCauses {
-		// In a dependency cycle the root has a cause itself. Such findings are left unchanged, so none is hidden.
+		// In a dependency cycle, even the root cause has a cause.
+		// The findings of a cycle are left unchanged, so that they do not all hide each other.
 		if _, isInCycle := rootCauses[root]; !isInCycle {
 			_, isGrouped := graph.groupOf[i]
 			markAsConsequence(&findings[i], &findings[root], isGrouped)
@@ -69,8 +72,8 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 // refOf returns the check and target of the finding.
 func refOf(finding *checks.Finding) checks.FindingRef { return finding.Check.Ref(finding.Target) }
 
-// markAsConsequence records the root cause in the finding. Unless the finding is an outage, it becomes a skip,
-// which is waived if the root cause is.
+// markAsConsequence records the root cause in the finding.
+// Unless the finding reports an outage, its status becomes Skip, and it inherits any waiver of the root cause.
 func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
 	cause := refOf(rootCause)
 	finding.Cause = &cause
@@ -90,7 +93,8 @@ func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
 type causeGraph struct {
 	findings []checks.Finding
 	failures map[checks.FindingRef][]int // the failures that can be causes, by check and target
-	groupOf  map[int]int                 // maps each member of a reported group to that group
+	// groupOf maps the index of a finding to the index of the group finding that is reported in its place.
+	groupOf map[int]int
 }
 
 // addIfFailure makes finding i a possible cause of other findings, if it is a failure.
@@ -101,10 +105,11 @@ func (g causeGraph) addIfFailure(i int) {
 	}
 }
 
-// findGroupCandidates returns the possible members of each group, and copies a group's waiver to them.
+// findGroupCandidates returns the findings that each group finding may summarise, and copies the group's waiver to
+// them.
 //
-// A finding is not a candidate if it is waived, if a waiver names it, or if it is worse than its group.
-// A waived group takes only the findings of its own check.
+// A finding is not a candidate if it is waived, if a waiver names it, or if its status is worse than the group's.
+// A waived group summarises only the findings of its own check.
 func (g causeGraph) findGroupCandidates(waivers []checks.Waiver) map[int][]int {
 	groups := map[checks.FindingRef]int{}
 	for i := range g.findings {
@@ -135,8 +140,9 @@ func (g causeGraph) findGroupCandidates(waivers []checks.Waiver) map[int][]int {
 	return candidates
 }
 
-// formGroup makes the group the cause of the candidates that have no other root cause, and reports whether it did.
-// It does nothing unless at least one of those candidates has the same status as the group.
+// formGroup makes a group finding, which summarises related findings, the cause of each candidate that has no other
+// root cause. It reports whether it did. At least one of those candidates must have the same status as the group, or
+// nothing changes.
 func (g causeGraph) formGroup(group int, candidates []int, rootCauses map[int]int) bool {
 	members := slices.DeleteFunc(candidates, func(i int) bool {
 		_, hasCause := rootCauses[i]
@@ -155,8 +161,8 @@ func (g causeGraph) formGroup(group int, candidates []int, rootCauses map[int]in
 	return true
 }
 
-// removeWaivedRootCauses removes the waived failures without a cause of their own from the possible causes,
-// and reports whether there were any. Failures that are waived through maintenance stay.
+// removeWaivedRootCauses stops waived failures from acting as root causes, and reports whether it found any.
+// It keeps a failure that has a cause itself, or that is waived through a maintenance window.
 func (g causeGraph) removeWaivedRootCauses(rootCauses map[int]int) bool {
 	isWaivedRootCause := func(i int) bool {
 		_, hasCause := rootCauses[i]
@@ -208,7 +214,8 @@ func (g causeGraph) rootCause(i int) (int, bool) {
 	}
 }
 
-// directCause returns the group of finding i, or else the first failure on which the finding depends.
+// directCause returns the group finding that summarises finding i, or else the first failure on which finding i
+// depends.
 func (g causeGraph) directCause(i int) (int, bool) {
 	if group, isGrouped := g.groupOf[i]; isGrouped {
 		return group, true
@@ -230,18 +237,19 @@ func (g causeGraph) directCause(i int) (int, bool) {
 	return 0, false
 }
 
-// vantageCanExplain reports whether a failure of the dependency, found from this vantage, explains the finding.
+// vantageCanExplain reports whether a failure of the dependency, as found by the given node, explains the finding.
 func (g causeGraph) vantageCanExplain(vantage string, dependency checks.FindingRef, finding *checks.Finding) bool {
 	switch {
 	case vantage == finding.Vantage, vantage == "":
-		// A failure explains the findings of its own vantage, and a platform-wide failure explains those of all.
+		// A failure explains the findings made by the same node, and a platform-wide failure explains those of all
+		// nodes.
 		return true
 	case finding.Vantage == "" && len(g.failures[dependency]) >= finding.Nodes:
-		// A finding that stands for many nodes is explained only if at least as many nodes found the failure.
+		// A finding that was merged from many nodes is explained only if at least as many nodes found the failure.
 		return true
 	}
 
-	// A failure that a node found on itself explains the findings of all vantages. For example, only a node can
-	// see that its ZooKeeper hangs, but every node sees that the Kafka broker there is down.
+	// A failure that a node found on itself explains the findings of all nodes. For example, only a node can see that
+	// its ZooKeeper hangs, but every node sees that the Kafka broker there is down.
 	return dependency.IsAboutNode(vantage)
 }

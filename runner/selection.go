@@ -12,18 +12,18 @@ import (
 
 // A Selection is the set of checks that a run is about. The zero value selects every check.
 type Selection struct {
-	requested    []string // the subjects and check IDs that the user named
-	dependencies []string // the IDs of the checks from which the requested checks are concluded
-	skipped      []string // the subjects and check IDs that are excluded, even if requested
+	requested    []string // the module names and check IDs that the user gave
+	dependencies []string // the IDs of the checks whose findings the requested checks are derived from
+	skipped      []string // the module names and check IDs that are excluded, even if requested
 	retried      []string // during a retry, the IDs of the only checks whose probes run
-	runsAnywhere bool     // every selected check belongs to a module with RunsAnywhere
+	runsAnywhere bool     // whether all selected checks also work on a machine outside the platform
 }
 
-// AllSubjects is the name that selects every subject on the command line.
+// AllSubjects is the name that selects every module on the command line.
 const AllSubjects = "all"
 
-// Select parses names such as "all", "dns" or "dns.forward". It also selects the checks from which the named
-// checks are concluded. The error for an unknown name suggests the nearest known one.
+// Select parses names such as "all", "dns" or "dns.forward". It also selects the checks whose findings the named checks
+// are derived from. The error for an unknown name suggests the nearest known one.
 func Select(suite checks.Suite, names []string) (Selection, error) {
 	names, err := resolveNames(suite, names)
 	if err != nil || len(names) == 0 || slices.Contains(names, AllSubjects) {
@@ -36,7 +36,7 @@ func Select(suite checks.Suite, names []string) (Selection, error) {
 	return selection, nil
 }
 
-// resolveNames translates subject and check names of earlier releases to the current ones.
+// resolveNames translates module names and check IDs of earlier releases to the current ones.
 // It returns an error for a name that the suite does not have.
 func resolveNames(suite checks.Suite, names []string) ([]string, error) {
 	known := []string{AllSubjects}
@@ -70,9 +70,9 @@ func unknownNameError(name string, known []string) error {
 	return fmt.Errorf("unknown %s %q: see carbonio-check list", noun, name)
 }
 
-// findDependencies returns the IDs of the checks from which the selected checks are concluded.
-// A concluded check that lists none in Check.From depends on every check of an earlier module that reports
-// clusters or is concluded itself.
+// findDependencies returns the IDs of the checks whose findings the selected checks are derived from.
+// A derived check lists them in Check.From.
+// If that list is empty, it depends on each check of an earlier module that reports clusters or is itself derived.
 func findDependencies(suite checks.Suite, selection Selection) []string {
 	var dependencies, earlierInputs []string
 	for _, module := range suite.Modules() {
@@ -108,22 +108,22 @@ func subjectsThatRunAnywhere(suite checks.Suite) []string {
 	return subjects
 }
 
-// Without returns the selection without the subjects and checks that were named in excluded.
+// Without returns the selection without the modules and checks that were named in excluded.
 func (s Selection) Without(excluded Selection) Selection {
 	s.skipped = sortedUnion(s.skipped, excluded.requested)
 	return s
 }
 
-// RequestedNames returns the subjects and checks that the user named. It returns none if everything is selected.
+// RequestedNames returns the modules and checks that the user named. It returns none if everything is selected.
 func (s Selection) RequestedNames() []string { return s.requested }
 
-// SkippedNames returns the subjects and checks that were excluded with [Selection.Without].
+// SkippedNames returns the modules and checks that were excluded with [Selection.Without].
 func (s Selection) SkippedNames() []string { return s.skipped }
 
 // IsAll reports whether every check is selected, apart from the skipped ones.
 func (s Selection) IsAll() bool { return len(s.requested) == 0 }
 
-// HasOnlySubjects reports whether every selected check belongs to one of the given subjects.
+// HasOnlySubjects reports whether every selected check belongs to one of the given modules.
 func (s Selection) HasOnlySubjects(subjects ...string) bool {
 	isInSubjects := func(name string) bool { return slices.Contains(subjects, subjectOf(name)) }
 	return !s.IsAll() && xslices.All(s.requested, isInSubjects) && xslices.All(s.dependencies, isInSubjects)
@@ -142,7 +142,7 @@ func (s Selection) IsRequested(checkID string) bool {
 	return (s.IsAll() || namesInclude(s.requested, checkID)) && !namesInclude(s.skipped, checkID)
 }
 
-// IsNamed reports whether the check is selected through a subject or check name, rather than through "all".
+// IsNamed reports whether the check is selected through its module's name or its own ID, rather than through "all".
 func (s Selection) IsNamed(checkID string) bool { return !s.IsAll() && s.Has(checkID) }
 
 // union returns a selection of the checks that either selection has.
@@ -162,12 +162,12 @@ func (s Selection) union(other Selection) Selection {
 	}
 }
 
-// namesInclude reports whether names contains the check's ID or its subject.
+// namesInclude reports whether names contains the check's ID, such as "dns.forward", or its module's name, "dns".
 func namesInclude(names []string, checkID string) bool {
 	return slices.Contains(names, checkID) || slices.Contains(names, subjectOf(checkID))
 }
 
-// subjectOf returns the subject of a check ID: "dns" for "dns.forward".
+// subjectOf returns the module name in a check ID: "dns" for "dns.forward".
 func subjectOf(checkID string) string {
 	subject, _, _ := strings.Cut(checkID, ".")
 	return subject

@@ -21,7 +21,8 @@ func decideVerdict(run MergedRun, findings []checks.Finding) Verdict {
 	for _, finding := range findings {
 		switch {
 		case finding.Status == checks.Pass && finding.Check.ID == checks.ControlNodesID:
-			// The fleet command adds this check to every selection, so its pass counts only if nothing else was requested.
+			// The command "fleet" adds the check control.nodes to every run.
+			// A pass of that check counts as "something was checked" only if the user requested no other module.
 			anyChecked = anyChecked || run.Asked.HasOnlySubjects(subjectOf(finding.Check.ID))
 		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Warn:
 			anyChecked = true

@@ -57,7 +57,8 @@ func (c *findingCollector) applyWaivers() []checks.Finding {
 	return warnings
 }
 
-// activeMaintenance returns an entry for each node that is in a maintenance window.
+// activeMaintenance returns the maintenance windows that are open at the given time, in the form in which a finding
+// records them.
 func (c *findingCollector) activeMaintenance(now time.Time) []checks.Waived {
 	var active []checks.Waived
 	for _, node := range c.run.Scope.Topology.Nodes {
@@ -70,7 +71,8 @@ func (c *findingCollector) activeMaintenance(now time.Time) []checks.Waived {
 	return active
 }
 
-// waiveForMaintenance waives a finding from or about a node under maintenance. An outage always counts.
+// waiveForMaintenance waives a finding from or about a node under maintenance.
+// A finding that reports a service outage is never waived.
 func waiveForMaintenance(finding *checks.Finding, maintenance []checks.Waived) {
 	if finding.Stopped {
 		return

@@ -11,8 +11,8 @@ import (
 // ListBuckets returns Carbonio's list of buckets as JSON text.
 //
 // The manual of Carbonio 26.9 documents "powerstore s3Connector list", and does not say whether "core listBuckets"
-// still exists. So the old command is tried first and the new one second; fromConnectors reports that only the new
-// one worked. If neither does, the result is that of the old command.
+// still exists. So "core listBuckets" is tried first, and fromConnectors is true if only the s3Connector command
+// worked. If neither works, the result is that of "core listBuckets".
 func ListBuckets(ctx context.Context, host checks.Host) (output string, fromConnectors bool, err error) {
 	output, err = Run(ctx, host, "--json", "core", "listBuckets", "all")
 	_, exited := errors.AsType[*checks.ExitError](err)

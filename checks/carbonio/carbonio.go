@@ -29,7 +29,8 @@ var (
 const (
 	// appserverDownMessage is what the carbonio command prints if it cannot reach carbonio-appserver.
 	appserverDownMessage = "Unable to communicate with server"
-	// advancedCLIPath is the program behind every subcommand except prov (source: carbonio.sh in carbonio-core-utils).
+	// advancedCLIPath is the program behind every subcommand of "carbonio" except "prov" (source: carbonio.sh in
+	// carbonio-core-utils).
 	advancedCLIPath = "/usr/share/carbonio-advanced-cli/carbonio-advanced-cli.jar"
 	// exitCommandNotFound is the exit status of a shell that cannot find a program.
 	exitCommandNotFound = 127
@@ -41,7 +42,8 @@ var ansiEscapePattern = regexp.MustCompile("\x1b\\[[0-9;?]*[a-zA-Z]")
 func Run(ctx context.Context, host checks.Host, args ...string) (string, error) {
 	output, err := host.Zextras(ctx, "carbonio", args...)
 
-	// Test first, because the replacement copies the output, which can list all accounts of a mailstore.
+	// Remove colour codes only if there are any, because that copies the output, which can be very large: it can list
+	// all accounts of a mailstore.
 	if strings.Contains(output, "\x1b") {
 		output = ansiEscapePattern.ReplaceAllString(output, "")
 	}
@@ -58,7 +60,8 @@ func Run(ctx context.Context, host checks.Host, args ...string) (string, error) 
 	return output, err
 }
 
-// isCommunityEdition reports whether the carbonio command lacks all subcommands except prov.
+// isCommunityEdition reports whether the Community Edition is installed, whose carbonio command has only the subcommand
+// "prov".
 func isCommunityEdition(host checks.Host) bool {
 	if host.Files == nil {
 		return false
@@ -83,7 +86,7 @@ func RunJSON(ctx context.Context, host checks.Host, into any, args ...string) er
 func decodeCommandResult(command, output string, runErr error, into any) error {
 	decodeErr := decodeEnvelope(output, into)
 
-	// A refusal also sets the exit status, but its own message says more.
+	// If Carbonio refused the command, prefer its error message to the less informative exit status.
 	if _, refused := errors.AsType[*RefusedError](decodeErr); refused {
 		return decodeErr
 	}
@@ -116,7 +119,8 @@ func decodeEnvelope(output string, into any) error {
 
 	if envelope.OK != nil && !*envelope.OK {
 		var details struct{ Message string }
-		_ = json.Unmarshal(envelope.Error, &details) // an error of another shape is quoted as JSON below
+		// If the server's error has another structure, decoding fails and the raw JSON is quoted instead.
+		_ = json.Unmarshal(envelope.Error, &details)
 		return &RefusedError{cmp.Or(details.Message, envelope.Message, string(envelope.Error), "it gives no reason")}
 	}
 

@@ -13,10 +13,10 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
-// A caseEditor applies the edits of a variant to the sections of a case; see [Case.Variants].
+// A caseEditor derives a variant of a recorded test case by editing its sections; see [Case.Variants].
 type caseEditor struct {
 	sections []txtar.File
-	// selection matches the titles of the sections that the last "in" selected.
+	// selection matches the titles of the sections that the most recent edit command "in SECTION" selected.
 	selection *regexp.Regexp
 }
 

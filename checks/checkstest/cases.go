@@ -42,7 +42,7 @@ type Case struct {
 	archive *txtar.Archive
 }
 
-// The names of the sections of a case that are not observations.
+// These are the titles of the sections of a test case file that hold something other than an observation.
 const (
 	settingsSection     = "settings.json"
 	wantSection         = "want"
@@ -51,7 +51,8 @@ const (
 
 var defaultObservationTime = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
-// An observationSection is the JSON in one section of a case. The section's name supplies the other fields.
+// An observationSection is the JSON in one section of a case.
+// The observation's probing node, kind and target come from the section's title.
 type observationSection struct {
 	Node    string             `json:"node,omitempty"`
 	Address string             `json:"address,omitempty"`

@@ -77,7 +77,8 @@ func judgeCase(
 	return findings, clusters
 }
 
-// RequireValidFindings fails the test if a judge's results break the contract, whatever the observations were.
+// RequireValidFindings fails the test if a judge's results break a rule of package checks that holds for all
+// observations.
 func RequireValidFindings(t *testing.T, module *checks.Module, findings []checks.Finding, clusters []checks.Cluster) {
 	t.Helper()
 	for _, finding := range findings {
@@ -123,7 +124,8 @@ func requireWellFormedMessages(t *testing.T, findings []checks.Finding, observat
 	}
 }
 
-// RequireValidModule fails the test if [checks.Assemble] rejects the module, or a general remedy is harmful.
+// RequireValidModule fails the test if [checks.Assemble] rejects the module, or if a check's default remedy fails
+// [RequireHarmlessRemedy].
 func RequireValidModule(t *testing.T, module *checks.Module) {
 	t.Helper()
 	_, err := checks.Assemble(module)

@@ -28,9 +28,9 @@ func RequireHarmlessRemedy(t *testing.T, check *checks.Check, remedy checks.Reme
 	}
 }
 
-// requireHarmlessUnderAnyFileName guards against users who give their files the same names as our remedies do.
-// It renames each file that a remedy reads after each file that the remedy creates in the current directory,
-// and judges the case again.
+// requireHarmlessUnderAnyFileName fails the test if a remedy could overwrite a user's file that has the same name as a
+// file which the remedy creates in the current directory.
+// It gives each input file each of those names in turn, and judges the case again.
 func requireHarmlessUnderAnyFileName(
 	t *testing.T, module *checks.Module, suite checks.Suite, testCase Case, findings []checks.Finding,
 ) {

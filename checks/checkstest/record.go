@@ -28,7 +28,7 @@ func recordCase(t *testing.T, module *checks.Module, file string) {
 		var line struct {
 			checks.Observation
 			Scope    map[string]json.RawMessage `json:"scope"`
-			Topology json.RawMessage            `json:"topology"` // follows the header, on a line of its own
+			Topology json.RawMessage            `json:"topology"` // in the file, the line after the header
 		}
 		require.NoError(t, json.Unmarshal(encodedLine, &line))
 

@@ -59,7 +59,7 @@ func renderCluster(cluster checks.Cluster) string {
 }
 
 // renderOutcome returns a paragraph for each finding and cluster.
-// Unlike RenderFindings, it also shows groups and measurements.
+// Unlike RenderFindings, it also shows measurements, and which findings are grouped under another.
 func renderOutcome(findings []checks.Finding, clusters []checks.Cluster) []string {
 	var paragraphs []string
 	for _, finding := range findings {

@@ -12,7 +12,7 @@ type shellCommand struct {
 	name          string
 	reads, writes []string
 	isCopy        bool
-	// chain is the same for commands that are joined by && or |.
+	// chain numbers the command chains of a script. Commands that are joined by && or | have the same number.
 	chain int
 }
 
@@ -25,9 +25,9 @@ var (
 	chainSeparators   = []string{"||", ";", "\n"}
 	// commandPrefixes are the words that can precede the name of a program.
 	commandPrefixes = []string{"sudo", "!", "if", "then", "else", "do", "{"}
-	// copyingPrograms write their last operand.
+	// copyingPrograms lists the programs whose last operand is the file that they write.
 	copyingPrograms = []string{"mv", "cp", "scp", "rsync", "install"}
-	// nonReadingPrograms do not use the content of the files that they are given.
+	// nonReadingPrograms lists the programs that never read the content of the files that they are given.
 	nonReadingPrograms = []string{"echo", "printf", "ls", "test", "[", "chmod", "chown", "mkdir", "rm", "touch"}
 	// outputOptions lists, for each program, the options that name a file to write.
 	outputOptions = map[string][]string{

@@ -49,7 +49,8 @@ func (c Case) Variants(t *testing.T, module *checks.Module) []Case {
 	return variants
 }
 
-// runVariants runs a subtest for each variant of a case whose own outcome is baseOutcome.
+// runVariants runs a subtest for each variant of the base case. baseOutcome holds the rendered findings of the base
+// case, with which those of each variant are compared.
 func runVariants(t *testing.T, module *checks.Module, suite checks.Suite, base Case, baseOutcome []string) {
 	t.Helper()
 	archive := base.readVariantsArchive(t)
@@ -107,8 +108,8 @@ func (c Case) deriveVariant(t *testing.T, module *checks.Module, description, ed
 	return variant
 }
 
-// diffOutcomes returns the paragraphs that only one of two outcomes has, marked with "-" and "+".
-// If a paragraph keeps its first line, only that line and the changed ones are shown.
+// diffOutcomes compares two lists of rendered findings, and returns the paragraphs that only one list has, marked with
+// "-" and "+". If a paragraph keeps its first line, only that line and the changed ones are shown.
 func diffOutcomes(before, after []string) string {
 	removed, added := subtractItems(before, after), subtractItems(after, before)
 
@@ -123,7 +124,8 @@ func diffOutcomes(before, after []string) string {
 		oldLines := splitLines(paragraph)
 		i := slices.IndexFunc(added, func(other string) bool { return splitLines(other)[0] == oldLines[0] })
 		if i < 0 {
-			mark("- ", oldLines[:1]) // the base case shows the rest
+			// Show only the first line of a removed finding. Its full text is in the unedited test case.
+			mark("- ", oldLines[:1])
 			continue
 		}
 

@@ -30,14 +30,14 @@ func NodeNames[M Member](members []M) []string {
 	return names
 }
 
-// A View is a cluster as observed from one vantage.
+// A View is a cluster as observed from one probing node.
 type View[M any] struct {
 	Vantage string
 	// Members has an entry for each member that was to be probed, sorted by node.
 	Members []M
 }
 
-// ViewsByVantage converts a probe's results to members, and returns one view for each vantage that ran the probe.
+// ViewsByVantage converts a probe's results to members, and returns one view for each node that ran the probe.
 func ViewsByVantage[Params, Data any, M Member](
 	observations checks.Observations,
 	probe *checks.Probe[Params, Data],
@@ -55,7 +55,7 @@ func ViewsByVantage[Params, Data any, M Member](
 	return views
 }
 
-// CausedByMembers returns the finding with the check's finding on each of the members as a possible cause.
+// CausedByMembers returns the finding with possible causes added: the given check's finding about each member.
 func CausedByMembers[M Member](finding checks.Finding, check *checks.Check, members []M) checks.Finding {
 	for _, member := range members {
 		finding = finding.CausedBy(check.Ref(member.Node()))
@@ -64,13 +64,13 @@ func CausedByMembers[M Member](finding checks.Finding, check *checks.Check, memb
 }
 
 // UnknownWithoutInventory returns the finding for a run without an inventory.
-// Usually only the local member is known then, and it may be just a part of the cluster.
+// Such a run usually knows only the local node, so it cannot judge the whole cluster.
 func UnknownWithoutInventory(check *checks.Check, basis checks.Basis, target, service string) checks.Finding {
 	return check.Unknown(basis, target, "without an inventory it is unknown which nodes run %s", service)
 }
 
-// ClearRefutedOutages removes the outage mark from findings about a service that demonstrably works: either the same
-// check passes on the same target from another vantage, or isWorking returns true. It modifies and returns findings.
+// ClearRefutedOutages stops findings from counting as a service outage if the service demonstrably works: either
+// another node passes the same check on the same target, or isWorking returns true. It modifies and returns findings.
 func ClearRefutedOutages(findings []checks.Finding, isWorking func(*checks.Check) bool) []checks.Finding {
 	for i, finding := range findings {
 		refutes := func(other checks.Finding) bool {

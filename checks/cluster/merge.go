@@ -7,9 +7,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// Merge combines the reports of several vantages into one cluster for each service.
-// A member is available if any vantage found it available, and unknown if no vantage could tell.
-// The leader is kept only if all vantages that name one agree.
+// Merge combines the reports of several probing nodes into one cluster for each service. A member is available if any
+// report says so, and unknown if no report could tell. The leader is kept only if all reports that name a leader agree.
 func Merge(clusters []checks.Cluster) []checks.Cluster {
 	var services []string
 	byService := map[string][]checks.Cluster{}

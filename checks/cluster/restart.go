@@ -9,8 +9,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// DescribeRestartImpact returns a list of the services that stop while a batch of nodes restarts: their mailboxes,
-// the components that no other node has, and the service that stopsByDesign returns for each node, if any.
+// DescribeRestartImpact returns a list of the services that stop while a batch of nodes restarts.
+// The list has the mailboxes on those nodes, the components that no other node has, and any service that the function
+// stopsByDesign names for one of the nodes.
 func DescribeRestartImpact(nodes, batch []platform.Node, stopsByDesign func(node string) string) string {
 	var stopped []string
 	for _, node := range batch {

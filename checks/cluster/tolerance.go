@@ -6,9 +6,9 @@ import (
 	"carbonio-check/checks"
 )
 
-// FailureTolerance returns how many more members, whichever they are, the cluster can lose after losing the given
-// nodes. The lower bound assumes that no unobserved member is available, and the upper bound that all of them are.
-// A negative number means that the cluster has stopped. Services that the cluster depends on are not considered.
+// FailureTolerance returns how many more arbitrary members the cluster can lose after losing the given nodes. The lower
+// bound assumes that all unobserved members are down, and the upper bound that they are all up. A negative number means
+// that the cluster has stopped. Services that the cluster depends on are not considered.
 func FailureTolerance(cluster checks.Cluster, lost ...string) (lower, upper int) {
 	lower = toleranceWith(cluster, Difference(cluster.Able, lost))
 	upper = toleranceWith(cluster, Difference(slices.Concat(cluster.Able, cluster.Unseen), lost))

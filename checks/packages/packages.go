@@ -17,7 +17,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A Package is an entry in the database of dpkg or rpm. Want and State use the terms of dpkg-query(1).
+// A Package is an entry in the database of dpkg or rpm. Its fields Want and State use the terms of dpkg-query(1).
 type Package struct {
 	Name    string `json:"name"`
 	Version string `json:"version,omitempty"`

@@ -29,7 +29,7 @@ type Certificate struct {
 	Common string `json:"common,omitempty"`
 	// Ending is the subject of a CA in the chain that expires before the certificate itself.
 	Ending string `json:"ending,omitempty"`
-	// Untrusted is the reason why the certificate is not trusted at any time.
+	// Untrusted is the reason, other than its validity dates, why the certificate is not trusted.
 	Untrusted string `json:"untrusted,omitempty"`
 	// Misnamed is set if the certificate does not cover the requested host name.
 	Misnamed bool `json:"misnamed,omitempty"`
@@ -40,7 +40,7 @@ type Certificate struct {
 // A CertificateFault is a reason why clients reject a certificate. The zero value means that there is none.
 type CertificateFault string
 
-// The faults that [Certificate.Fault] can return.
+// These are the reasons why clients reject a certificate, as returned by [Certificate.Fault].
 const (
 	Expired       CertificateFault = "expired"
 	NotYetValid   CertificateFault = "not yet valid"
@@ -113,7 +113,8 @@ func findLongestLivedPath(chain []*x509.Certificate, roots *x509.CertPool) ([]*x
 		options.CurrentTime = moment
 		paths, err := chain[0].Verify(options)
 
-		// Prefer any other error to one about dates, which may only be due to the moment that we chose.
+		// Keep the most telling error.
+		// An error about dates may only be due to the verification time that was tried, so any other error replaces it.
 		if err != nil && (verifyErr == nil || !isDateError(err)) {
 			verifyErr = err
 		}
@@ -137,9 +138,9 @@ func isDateError(err error) bool {
 	return ok && invalid.Reason == x509.Expired
 }
 
-// findPathIgnoringDates returns a path whose certificates are never all valid at once, because a CA expired before
-// the certificate that it signed became valid. crypto/x509 cannot skip the date check, so it is given copies that
-// are valid for ever, and a moment at which the root is valid.
+// findPathIgnoringDates returns a path to a root even if its certificates are never all valid at once, as when a CA
+// expired before the certificate that it signed became valid. crypto/x509 cannot skip the date check, so the function
+// verifies copies that never expire, at a time when the root is valid.
 func findPathIgnoringDates(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: chain[0].NotBefore}
 	copies := make([]x509.Certificate, len(chain))
@@ -156,7 +157,8 @@ func findPathIgnoringDates(chain []*x509.Certificate, roots *x509.CertPool) ([]*
 
 	paths, err := copies[0].Verify(options)
 	if isDateError(err) {
-		// Only the root still has its dates, so try again on its last day.
+		// The date error must come from the root CA, because the other certificates were made valid for ever.
+		// Verify again at the last moment at which the root is valid.
 		invalid, _ := errors.AsType[x509.CertificateInvalidError](err)
 		options.CurrentTime = invalid.Cert.NotAfter
 		paths, err = copies[0].Verify(options)

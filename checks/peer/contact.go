@@ -44,10 +44,11 @@ const (
 	AcceptsButSilent ContactState = "mute"        // the peer accepted the connection, but never responded
 	HungUp           ContactState = "hung-up"     // the peer accepted the connection, and closed it without a response
 	WrongProtocol    ContactState = "stranger"    // the peer responded, but not in the expected protocol
-	ConnectionBroken ContactState = "broken"      // the connection failed for another reason, given in Contact.Words
+	ConnectionBroken ContactState = "broken"      // any other failure; the Contact holds the error text
 )
 
-// ReachedHost reports whether the peer's machine itself reacted, as opposed to a firewall on the way or nobody.
+// ReachedHost reports whether the remote machine itself reacted.
+// It is false if a firewall on the way reacted, or if nothing did.
 func (c Contact) ReachedHost() bool {
 	switch c.State {
 	case Open, Refused, AcceptsButSilent, HungUp, WrongProtocol, ConnectionBroken:
@@ -84,7 +85,8 @@ func (c Contact) String() string {
 // It returns an error instead if the cause was on our side, such as too many open files or an interrupted run.
 func ClassifyDialError(ctx context.Context, err error) (Contact, error) {
 	rejection, wasRejected := errors.AsType[*checks.RejectedError](err)
-	_, lookupFailed := errors.AsType[*net.DNSError](err) // then the peer was never dialled
+	// If the name lookup failed, no connection to the server was attempted.
+	_, lookupFailed := errors.AsType[*net.DNSError](err)
 
 	switch {
 	case err == nil:

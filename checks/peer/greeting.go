@@ -13,11 +13,13 @@ import (
 
 // The prefixes of the first line that a server of each protocol sends.
 const (
-	SSHGreeting  = "SSH-" // RFC 4253
-	SMTPGreeting = "220"  // RFC 5321; Postfix's postscreen sends "220-" first, and the rest seconds later
-	LMTPGreeting = "220"  // RFC 2033
-	POP3Greeting = "+OK"  // RFC 1939
-	IMAPGreeting = "* OK" // RFC 9051
+	SSHGreeting = "SSH-" // the start of an SSH server's first line (RFC 4253)
+	// SMTPGreeting starts an SMTP server's first line (RFC 5321).
+	// Postfix's postscreen sends "220-" first, and the rest seconds later.
+	SMTPGreeting = "220"
+	LMTPGreeting = "220"  // the start of an LMTP server's first line (RFC 2033)
+	POP3Greeting = "+OK"  // the start of a POP3 server's first line (RFC 1939)
+	IMAPGreeting = "* OK" // the start of an IMAP server's first line (RFC 9051)
 	// XMPPGreeting is sent only after the client has opened its own stream (RFC 6120).
 	XMPPGreeting = "<stream:stream"
 )
@@ -37,9 +39,9 @@ const (
 	maxGreetingLineSize = 100
 )
 
-// FetchGreeting connects to a TCP address and returns the server's greeting, which must start with prefix.
-// It retries if the server may merely be busy. If no greeting arrives, the line is empty, and the contact gives the
-// reason. For [WrongProtocol], the contact quotes the first line that the server sent instead.
+// FetchGreeting connects to a TCP address and returns the server's greeting, which must start with prefix. It retries
+// if the server may merely be busy. If no greeting arrives, the line is empty, and the returned [Contact] gives the
+// reason. For [WrongProtocol], it quotes the first line that the server sent instead.
 func FetchGreeting(
 	ctx context.Context, network checks.Network, address, prefix string,
 ) (line string, contact Contact, err error) {

@@ -37,7 +37,8 @@ func TrustedRoots(host checks.Host) (roots *x509.CertPool, carbonioFiles int) {
 }
 
 // SelfSignedRoots is like [TrustedRoots], but leaves out Carbonio's intermediate certificates. "zmcertmgr installCA"
-// stores those of a commercial certificate beside the roots, so Carbonio's nodes know them, but other clients do not.
+// stores the intermediates of a commercial certificate beside the roots, so Carbonio's nodes trust them, but other
+// clients do not have them.
 func SelfSignedRoots(host checks.Host) *x509.CertPool {
 	roots := SystemRoots()
 	for _, content := range readCarbonioCAs(host) {

@@ -21,9 +21,9 @@ type UnitDetails struct {
 	Restarts int `json:"restarts,omitempty"`
 	// For is how long the unit has been active, or zero if that is unknown.
 	For time.Duration `json:"for,omitempty"`
-	// By lists the units that want, require or trigger this one. Such a unit can start it even if it is disabled.
+	// By lists the units that want, require or trigger this one. They can start this unit even if it is disabled.
 	By []string `json:"by,omitempty"`
-	// Triggered is set if a timer, socket or path unit starts this unit, so that it need not be running.
+	// Triggered is set if a timer, socket or path unit starts this unit, so that this unit need not be running.
 	Triggered bool `json:"triggered,omitempty"`
 	PID       int  `json:"pid,omitempty"`
 	// Queued is set if systemd has a job for the unit. A started unit stays inactive until its dependencies are up.

@@ -56,7 +56,8 @@ func NewUTF8Reader(r io.Reader) io.Reader {
 	buffered := bufio.NewReader(r)
 	head, err := buffered.Peek(encodingSniffBytes)
 	if err != nil {
-		// Peek has consumed the error, and r may not return it again, so the returned reader replays it.
+		// Peek has consumed the read error, which r may not return a second time.
+		// Return a reader that yields the bytes read so far and then that error.
 		return io.MultiReader(strings.NewReader(TrimByteOrderMark(string(head))), errorReader{err})
 	}
 

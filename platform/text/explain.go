@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// ExplainParseError improves err, the error with which parse rejected the content of a file.
-// It parses the content again with invisible and look-alike characters replaced. If that changes the outcome,
-// it returns an error that names the character; otherwise it returns err.
+// ExplainParseError improves err, the error with which the parse function rejected the content of a file.
+// It parses the content again with invisible and look-alike characters replaced.
+// If that changes the outcome, it returns an error that names the character; otherwise it returns err.
 //
 // The message of err should start with "file:line", so that the character nearest to that line is blamed.
 func ExplainParseError(file, content string, err error, parse func(content string) error) error {
@@ -33,8 +33,8 @@ func ExplainParseError(file, content string, err error, parse func(content strin
 	return cause.AsFileError(file)
 }
 
-// findProblemNearLine returns the last problem up to and including targetLine or, if there is none,
-// the first problem after it. It ignores comments that start with #.
+// findProblemNearLine returns the last encoding problem up to and including targetLine or, if there is none, the first
+// problem after it. It ignores comments that start with #.
 func findProblemNearLine(content string, targetLine int) (nearest EncodingProblem, found bool) {
 	lineNumber := 0
 	for line := range strings.Lines(content) {
@@ -51,8 +51,8 @@ func findProblemNearLine(content string, targetLine int) (nearest EncodingProble
 	return nearest, found
 }
 
-// FindMisreading returns the first problem that makes parse read the content differently from how an editor
-// shows it. It is for parsers that never return an error. A problem that does not change the result of parse,
+// FindMisreading returns the first encoding problem that makes the parse function read the content differently from how
+// an editor shows it. It is for parsers that never return an error. A problem that does not change the parsed result,
 // such as an odd character in a comment, is ignored.
 func FindMisreading(content string, parse func(content string) any) (EncodingProblem, bool) {
 	if problem, _ := FindFileEncodingProblem(content); problem.Encoding != "" {

@@ -17,7 +17,8 @@ type EncodingProblem struct {
 	Column   int    `json:"column,omitempty"` // Column is counted in characters, from 1.
 }
 
-// FindProblem returns the first problem in the content of a file. CRLF line endings are not a problem.
+// FindProblem returns the first wrong encoding or invisible or look-alike character in the content of a file.
+// CRLF line endings are not a problem.
 func FindProblem(content string) (EncodingProblem, bool) {
 	if problem, ok := FindFileEncodingProblem(content); ok {
 		return problem, true
@@ -33,8 +34,8 @@ func FindProblem(content string) (EncodingProblem, bool) {
 	return EncodingProblem{}, false
 }
 
-// FindProblemInLine returns the first problem in one line. The caller must first cut off any part of the line
-// that the consuming program ignores, such as a comment or a final carriage return.
+// FindProblemInLine returns the first invalid byte or invisible or look-alike character in one line. The caller must
+// first cut off any part of the line that the consuming program ignores, such as a comment or a final carriage return.
 func FindProblemInLine(lineNumber int, line string) (EncodingProblem, bool) {
 	return scanLine(lineNumber, line, isOddCharacter)
 }
