@@ -56,10 +56,12 @@ func judgeKernel(scope checks.Scope, observations checks.Observations) ([]checks
 		case swappiness > limit:
 			findings = append(findings,
 				swappinessCheck.Warn(result, node, "vm.swappiness is %d; the limit is %d", swappiness, limit))
+
 		default:
 			findings = append(findings, swappinessCheck.Pass(result, node, "vm.swappiness is %d", swappiness))
 		}
 	}
+
 	return findings, nil
 }
 

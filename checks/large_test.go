@@ -23,41 +23,52 @@ type accountList struct {
 
 // BenchmarkLargeProbe measures the time and memory that it takes to carry 50,000 accounts from a probe to a judge.
 func BenchmarkLargeProbe(b *testing.B) {
-	const most = 50_000
-	look := &checks.Probe[checks.NoParams, accountList]{
+	const maxAccounts = 50_000
+	probe := &checks.Probe[checks.NoParams, accountList]{
 		Kind: "accounts",
 		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
 			return []checks.Target[checks.NoParams]{{Name: "accounts"}}, nil
 		},
 		Observe: func(context.Context, checks.Host, checks.Target[checks.NoParams]) (accountList, error) {
-			seen := accountList{Accounts: make([]accountData, 0, most)}
-			for i := range most + 1 {
-				if len(seen.Accounts) == most {
-					seen.Cut = true
+			list := accountList{Accounts: make([]accountData, 0, maxAccounts)}
+			for i := range maxAccounts + 1 {
+				if len(list.Accounts) == maxAccounts {
+					list.Cut = true
 					break
 				}
-				seen.Accounts = append(seen.Accounts, accountData{fmt.Sprintf("user%05d@example.com", i), "mbox1.example.com", int64(i) << 20})
+
+				list.Accounts = append(list.Accounts, accountData{
+					fmt.Sprintf("user%05d@example.com", i),
+					"mbox1.example.com",
+					int64(i) << 20,
+				})
 			}
-			return seen, nil
+
+			return list, nil
 		},
 	}
+
 	b.ReportAllocs()
+
 	size := 0
 	for b.Loop() {
-		plan, err := look.Plan(checks.Scope{}, checks.Host{})
+		plan, err := probe.Plan(checks.Scope{}, checks.Host{})
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		data, err := plan[0].Observe(b.Context(), checks.Host{})
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		size = len(data)
-		for s := range look.Results(checks.NewObservations([]checks.Observation{{Kind: "accounts", Data: data}})) {
-			if seen, ok := s.Data(); !ok || len(seen.Accounts) != most || !seen.Cut {
-				b.Fatal("not all of them arrived")
+		for result := range probe.Results(checks.NewObservations([]checks.Observation{{Kind: "accounts", Data: data}})) {
+			if list, ok := result.Data(); !ok || len(list.Accounts) != maxAccounts || !list.Cut {
+				b.Fatal("some accounts did not reach the judge")
 			}
 		}
 	}
+
 	b.ReportMetric(float64(size), "bytes/file")
 }

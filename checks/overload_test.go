@@ -18,10 +18,11 @@ func TestOverloadIsFoundAtAnyDepthOfTheData(t *testing.T) {
 		Text    string
 		Scratch part `json:"-"`
 	}
+
 	overloaded := part{&checks.ProbeError{Code: checks.CodeOverloaded}}
 	timedOut := part{&checks.ProbeError{Code: checks.CodeTimeout}}
 
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		data data
 		want bool
 	}{
@@ -31,7 +32,9 @@ func TestOverloadIsFoundAtAnyDepthOfTheData(t *testing.T) {
 		"in map of slices":   {data{ByPort: map[string][]part{"25": {timedOut, overloaded}}}, true},
 		"quoted by a server": {data{Text: `{"code":"starved"}`}, false},
 		"not recorded":       {data{Scratch: overloaded}, false},
-	} {
+	}
+
+	for name, test := range tests {
 		probe := checks.NewLocalProbe("test", func(context.Context, checks.Host) (data, error) { return test.data, nil })
 		plan, err := probe.Plan(checks.Scope{}, checks.Host{})
 		require.NoError(t, err)

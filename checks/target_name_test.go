@@ -9,13 +9,15 @@ import (
 )
 
 func TestParseTargetName(t *testing.T) {
-	for target, want := range map[string]checks.TargetName{
+	tests := map[string]checks.TargetName{
 		"svc1":                    {Node: "svc1"},
 		"carbonio-files on svc1":  {Service: "carbonio-files", Node: "svc1"},
 		"/etc/hosts:2 on svc1":    {Service: "/etc/hosts:2", Node: "svc1"},
 		"loss on port 25 on svc1": {Service: "loss on port 25", Node: "svc1"},
 		"svc1:7071/tcp":           {Node: "svc1", Port: "7071/tcp"},
-	} {
+	}
+
+	for target, want := range tests {
 		assert.Equal(t, want, checks.ParseTargetName(target), target)
 	}
 }

@@ -12,22 +12,37 @@ import (
 
 // Amounts may change between runs without being news. Addresses, names and versions may not.
 func TestWithoutAmounts(t *testing.T) {
-	say := checks.Textf
+	textf := checks.Textf
 	night := time.Date(2026, 12, 24, 3, 0, 0, 0, time.UTC)
-	for _, c := range []struct {
+
+	tests := []struct {
 		a, b checks.Text
 		same bool
 	}{
-		{say("%d of %d voted, %.1f %%", 2, 3, 66.7), say("%d of %d voted, %.1f %%", 3, 3, 100.0), true},
-		{say("%s free", checks.Amount("12 GB")), say("%s free", checks.Amount("9.5 GB")), true},
-		{say("%v behind since %s", time.Minute, night), say("%v behind since %s", time.Hour, night.AddDate(0, 0, 1)), true},
-		{say("slow: %s", say("%v", time.Second)), say("slow: %s", say("%v", time.Minute)), true},
-		{say("%s", checks.TextLines{say("svc1: %#x", 6)}), say("%s", checks.TextLines{say("svc1: %#x", 7)}), true},
-		{say("runs PostgreSQL %s", "16.1"), say("runs PostgreSQL %s", "16.2"), false},
-		{say("%s does not respond", "svc1"), say("%s does not respond", "svc2"), false},
-		{say("%s", checks.TextLines{say("port %s", "389")}), say("%s", checks.TextLines{say("port %s", "636")}), false},
-	} {
-		assert.Equal(t, c.same, c.a.WithoutAmounts() == c.b.WithoutAmounts(), "%s | %s", c.a, c.b)
+		{textf("%d of %d voted, %.1f %%", 2, 3, 66.7), textf("%d of %d voted, %.1f %%", 3, 3, 100.0), true},
+		{textf("%s free", checks.Amount("12 GB")), textf("%s free", checks.Amount("9.5 GB")), true},
+		{
+			textf("%v behind since %s", time.Minute, night),
+			textf("%v behind since %s", time.Hour, night.AddDate(0, 0, 1)),
+			true,
+		},
+		{textf("slow: %s", textf("%v", time.Second)), textf("slow: %s", textf("%v", time.Minute)), true},
+		{
+			textf("%s", checks.TextLines{textf("svc1: %#x", 6)}),
+			textf("%s", checks.TextLines{textf("svc1: %#x", 7)}),
+			true,
+		},
+		{textf("runs PostgreSQL %s", "16.1"), textf("runs PostgreSQL %s", "16.2"), false},
+		{textf("%s does not respond", "svc1"), textf("%s does not respond", "svc2"), false},
+		{
+			textf("%s", checks.TextLines{textf("port %s", "389")}),
+			textf("%s", checks.TextLines{textf("port %s", "636")}),
+			false,
+		},
+	}
+
+	for _, test := range tests {
+		assert.Equal(t, test.same, test.a.WithoutAmounts() == test.b.WithoutAmounts(), "%s | %s", test.a, test.b)
 	}
 }
 
@@ -35,15 +50,18 @@ func TestWithoutName(t *testing.T) {
 	text := checks.Textf("%s: %s", "svc1", checks.Textf("port %s of svc1 is closed for %d s", "svc1:25", 12))
 	assert.Equal(t, "svc1: port svc1:25 of svc1 is closed for 12 s", text.String())
 	assert.Equal(t, "…: port …:25 of svc1 is closed for 12 s", text.WithoutName("svc1"))
-	assert.Equal(t, "after 1s: … refused", checks.Textf("after %s: %v", time.Second, errors.New("svc1 refused")).WithoutName("svc1"))
-	assert.Equal(t, "/: full", checks.Textf("%s: full", "/").WithoutName("/"), "so short a name is found within words")
+	assert.Equal(t, "after 1s: … refused",
+		checks.Textf("after %s: %v", time.Second, errors.New("svc1 refused")).WithoutName("svc1"))
+	assert.Equal(t, "/: full", checks.Textf("%s: full", "/").WithoutName("/"), "a name this short is not replaced")
 }
 
 // A remedy names the node where it is pasted, unless the name is not safe for a shell.
 func TestRemedy(t *testing.T) {
-	r := checks.Advise("free some space").Then(checks.RunHere("df -h"), checks.RunOn("svc2", "df -h"), checks.RunOn("$(reboot)", "df -h"))
-	assert.Equal(t, "# free some space\ndf -h\n# on svc2\ndf -h\ndf -h", r.String(), "as the catalogue shows it")
-	assert.Equal(t, "# free some space\n# on svc1\ndf -h\n# on svc2\ndf -h\ndf -h", r.ForVantage("svc1").String())
+	remedy := checks.Advise("free some space").
+		Then(checks.RunHere("df -h"), checks.RunOn("svc2", "df -h"), checks.RunOn("$(reboot)", "df -h"))
+	assert.Equal(t, "# free some space\ndf -h\n# on svc2\ndf -h\ndf -h", remedy.String(),
+		"the catalogue shows it without a vantage")
+	assert.Equal(t, "# free some space\n# on svc1\ndf -h\n# on svc2\ndf -h\ndf -h", remedy.ForVantage("svc1").String())
 	assert.Equal(t, "# on each node that sees it\ndf -h", checks.RunHere("df -h").ForVantage("").String())
 	assert.Equal(t, "# on svc3\ndf -h", checks.Run("df -h").OnNode("svc3").String())
 	assert.True(t, checks.Run("df -h").Repeatable()[0].Repeatable)
@@ -51,6 +69,6 @@ func TestRemedy(t *testing.T) {
 
 // The name is also replaced inside an error.
 func TestWithoutNameInAnError(t *testing.T) {
-	said := checks.Textf("%s after %s: %v", "svc1:25", time.Second, errors.New("svc1 refused"))
-	assert.Equal(t, "…:25 after 1s: … refused", said.WithoutName("svc1"))
+	message := checks.Textf("%s after %s: %v", "svc1:25", time.Second, errors.New("svc1 refused"))
+	assert.Equal(t, "…:25 after 1s: … refused", message.WithoutName("svc1"))
 }

@@ -142,6 +142,8 @@ func collectMeasurements(current report.Report) []Measurement {
 		}
 	}
 
-	slices.SortStableFunc(measurements, func(a, b Measurement) int { return strings.Compare(a.seriesKey(), b.seriesKey()) })
+	slices.SortStableFunc(measurements, func(a, b Measurement) int {
+		return strings.Compare(a.seriesKey(), b.seriesKey())
+	})
 	return measurements
 }

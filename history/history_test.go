@@ -33,38 +33,45 @@ func newReport(at time.Time, findings ...report.Result) report.Report {
 func TestAMonth(t *testing.T) {
 	var last Run
 	var got []string
-
 	for night := 1; night <= 30; night++ {
 		disk, dns, queue, quorum := checks.Pass, checks.Pass, checks.Pass, checks.Pass
 		if night >= 3 && night < 14 {
 			disk = checks.Warn
 		}
+
 		if night >= 7 && night < 14 {
 			disk = checks.Fail
 		}
+
 		if night >= 10 && night <= 20 && night%2 == 0 {
 			queue = checks.Fail
 		}
+
 		if night == 25 {
 			dns = checks.Unknown
 		}
+
 		if night >= 28 {
 			quorum = checks.Fail
 		}
+
 		expiring := newResult("certificate.expiry", checks.Fail, "it expires")
 		if night >= 15 && night < 24 {
 			expiring.Waived = &report.Waived{Until: "2026-12-23", Reason: "the new one is ordered"}
 		}
-		r := newReport(firstNight.AddDate(0, 0, night-1),
+
+		nightly := newReport(firstNight.AddDate(0, 0, night-1),
 			newResult("storage.space", disk, fmt.Sprintf("/opt has %d GB free", 50-night)),
 			newResult("dns.forward", dns, "could not be seen"),
 			newResult("mail.queue", queue, "messages wait"),
 			newResult("kafka.quorum", quorum, "the quorum is lost"),
 			expiring)
-		next, changes := last.Advance(r, week)
+
+		next, changes := last.Advance(nightly, week)
 		for _, c := range changes {
 			got = append(got, fmt.Sprintf("%d: %s %s %s", night, c.Kind, c.Check, c.Status))
 		}
+
 		last = next
 	}
 
@@ -79,11 +86,11 @@ func TestAMonth(t *testing.T) {
 		"13: flapping mail.queue fail",
 		"14: fixed storage.space fail",
 		"15: waived certificate.expiry fail",
-		"20: flapping mail.queue fail", // still, a week later
+		"20: flapping mail.queue fail", // This is the weekly reminder.
 		"24: new certificate.expiry fail",
 		"25: new dns.forward unknown",
 		"26: fixed dns.forward unknown",
-		"28: fixed mail.queue fail", // a week after it last changed
+		"28: fixed mail.queue fail", // The status last changed a week ago.
 		"28: new kafka.quorum fail",
 	}, got)
 }
@@ -94,16 +101,18 @@ func TestReminders(t *testing.T) {
 	last, changes := Run{}.Advance(newReport(firstNight, disk), week)
 	require.Len(t, changes, 1)
 
-	for _, c := range []struct {
+	tests := []struct {
 		days int
 		kind report.ChangeKind
-	}{{6, ""}, {7, report.ChangeReminder}, {8, ""}, {-300, ""}, {-294, ""}, {-293, report.ChangeReminder}} {
-		last, changes = last.Advance(newReport(firstNight.AddDate(0, 0, c.days), disk), week)
+	}{{6, ""}, {7, report.ChangeReminder}, {8, ""}, {-300, ""}, {-294, ""}, {-293, report.ChangeReminder}}
+
+	for _, test := range tests {
+		last, changes = last.Advance(newReport(firstNight.AddDate(0, 0, test.days), disk), week)
 		kind := report.ChangeKind("")
 		if len(changes) > 0 {
 			kind = changes[0].Kind
 		}
-		assert.Equal(t, c.kind, kind, "after %d days", c.days)
+		assert.Equal(t, test.kind, kind, "after %d days", test.days)
 	}
 }
 
@@ -111,43 +120,46 @@ func TestReminders(t *testing.T) {
 // failure, "w" a warning, "." a pass, "s" a skip, and "?" an unknown.
 func simulateNights(pattern string) string {
 	var last Run
-	out := ""
-
+	shown := ""
 	for i, night := range pattern {
-		f := newResult("storage.space", checks.Fail, "/opt is full")
+		result := newResult("storage.space", checks.Fail, "/opt is full")
 		switch night {
 		case '.':
-			f.Status = checks.Pass
+			result.Status = checks.Pass
 		case 'w':
-			f.Status = checks.Warn
+			result.Status = checks.Warn
 		case 's':
-			f.Status = checks.Skip
+			result.Status = checks.Skip
 		case '?':
-			f.Status, f.BlockedBy = checks.Skip, &report.Ref{Check: "system.os"}
+			result.Status, result.BlockedBy = checks.Skip, &report.Ref{Check: "system.os"}
 		}
-		next, changes := last.Advance(newReport(firstNight.AddDate(0, 0, i), f), week)
+
+		next, changes := last.Advance(newReport(firstNight.AddDate(0, 0, i), result), week)
 		for _, c := range changes {
-			out += fmt.Sprintf("%d %s, ", i+1, c.Kind)
+			shown += fmt.Sprintf("%d %s, ", i+1, c.Kind)
 		}
+
 		last = next
 	}
 
-	return strings.TrimSuffix(out, ", ")
+	return strings.TrimSuffix(shown, ", ")
 }
 
 // A problem is silenced only while it is flapping. A problem that was not checked for a while is not new afterwards.
 func TestNights(t *testing.T) {
-	for pattern, want := range map[string]string{
+	tests := map[string]string{
 		"x.x.xxxxxxxxxxxx": "1 new, 2 fixed, 3 new, 4 flapping, 7 settled, 14 still",
 		"x.x.x.x.x.x.x.x.": "1 new, 2 fixed, 3 new, 4 flapping, 11 flapping",
-		"w.w.w.x":          "1 new, 2 fixed, 3 new, 4 flapping, 7 new", // worse than it was
+		"w.w.w.x":          "1 new, 2 fixed, 3 new, 4 flapping, 7 new", // The failure is worse than the warnings.
 		"xssx":             "1 new, 2 no longer checked",
 		"xsssssssssssssx":  "1 new, 2 no longer checked, 15 still",
 		"xss.x":            "1 new, 2 no longer checked, 4 fixed, 5 new",
 		"x.x.sss.x":        "1 new, 2 fixed, 3 new, 4 flapping",
 		"x????????x":       "1 new, 10 still",
 		"x????????.":       "1 new, 10 fixed",
-	} {
+	}
+
+	for pattern, want := range tests {
 		assert.Equal(t, want, simulateNights(pattern), pattern)
 	}
 }
@@ -156,14 +168,16 @@ func TestNights(t *testing.T) {
 func TestUnreportedChangesStayNew(t *testing.T) {
 	disk := newResult("storage.space", checks.Fail, "/opt is full")
 	quiet, _ := Run{}.Advance(newReport(firstNight), week)
-	unheard, changes := quiet.Advance(newReport(firstNight.AddDate(0, 0, 1), disk), week)
+	unreported, changes := quiet.Advance(newReport(firstNight.AddDate(0, 0, 1), disk), week)
 	require.Len(t, changes, 1)
+
 	s := openStore(t, t.TempDir())
-	require.NoError(t, s.Save(unheard.WithChangesUnreported(quiet)))
+	require.NoError(t, s.Save(unreported.WithChangesUnreported(quiet)))
 	now := newReport(firstNight.AddDate(0, 0, 2), disk)
 	last, _, err := s.LastComparableRun(now, "")
 	require.NoError(t, err)
 	assert.Equal(t, firstNight, last.Told)
+
 	_, again := last.Advance(now, week)
 	require.Len(t, again, 1)
 	assert.Equal(t, report.ChangeNew, again[0].Kind)
@@ -180,51 +194,57 @@ func openStore(t *testing.T, dir string) *Store {
 // A file that is truncated at any point is skipped, and the run before it is used.
 func TestACutFile(t *testing.T) {
 	dir := t.TempDir()
-	s := openStore(t, dir)
+	store := openStore(t, dir)
 
 	for i := range 2 {
 		run, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, i), newResult("dns.mx", checks.Fail, "wrong")), week)
-		require.NoError(t, s.Save(run))
+		require.NoError(t, store.Save(run))
 	}
 
 	names, err := listRunFiles(dir)
 	require.NoError(t, err)
 	require.Len(t, names, 2)
-	all, err := os.ReadFile(names[1])
+
+	content, err := os.ReadFile(names[1])
 	require.NoError(t, err)
 
-	for n := range all {
-		require.NoError(t, os.WriteFile(names[1], all[:n], 0o600))
-		last, damaged, err := s.LastComparableRun(newReport(firstNight), "")
+	for n := range content {
+		require.NoError(t, os.WriteFile(names[1], content[:n], 0o600))
+		last, damaged, err := store.LastComparableRun(newReport(firstNight), "")
 		require.NoError(t, err)
-		require.Len(t, damaged, 1, "%d of %d bytes", n, len(all))
+		require.Len(t, damaged, 1, "%d of %d bytes", n, len(content))
 		require.Equal(t, firstNight, last.Started)
+
 		runs, _, err := ReadRuns(dir, NewestRuns)
 		require.NoError(t, err)
 		require.Len(t, runs, 1)
 	}
 
 	require.NoError(t, os.Remove(names[0]))
-	_, _, err = s.LastComparableRun(newReport(firstNight), "")
+	_, _, err = store.LastComparableRun(newReport(firstNight), "")
 	require.EqualError(t, err, "none of the earlier runs can be read")
 }
 
 func TestTheStoreIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	s := openStore(t, dir)
+	store := openStore(t, dir)
 	_, err := Open(dir)
 	require.ErrorIs(t, err, ErrBusy)
 	require.ErrorContains(t, err, fmt.Sprintf("another run uses %s: process %d on", dir, os.Getpid()))
-	require.NoError(t, s.Save(Run{Schema: "carbonio-check/history/v9", Started: firstNight}))
-	_, _, err = s.LastComparableRun(newReport(firstNight), "")
+	require.NoError(t, store.Save(Run{Schema: "carbonio-check/history/v9", Started: firstNight}))
+
+	_, _, err = store.LastComparableRun(newReport(firstNight), "")
 	require.ErrorContains(t, err, `history/v9 is from a newer carbonio-check`)
+
 	runs, damaged, err := ReadRuns(dir, NewestRuns)
 	require.NoError(t, err)
 	require.Empty(t, runs)
 	require.Len(t, damaged, 1)
+
 	last, _, err := ReadLatestSummary(dir)
 	require.NoError(t, err)
-	require.Equal(t, firstNight, last.Started, "every version has the date")
+	require.Equal(t, firstNight, last.Started, "the start time is readable in every version")
+
 	file := filepath.Join(dir, "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	_, err = Open(file)
@@ -236,14 +256,15 @@ func TestTheStoreStaysSmall(t *testing.T) {
 	dir := t.TempDir()
 	left := filepath.Join(dir, tempFilePrefix+"1")
 	require.NoError(t, os.WriteFile(left, []byte("half"), 0o600))
-	s := openStore(t, dir)
+
+	store := openStore(t, dir)
 	assert.NoFileExists(t, left)
 
 	for i := range maxStoredRuns + 2 {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf(runFileFormat, i+1)), nil, 0o600))
 	}
 
-	require.NoError(t, s.Save(Run{Schema: Schema, Started: firstNight.AddDate(-1, 0, 0)}))
+	require.NoError(t, store.Save(Run{Schema: Schema, Started: firstNight.AddDate(-1, 0, 0)}))
 	names, err := listRunFiles(dir)
 	require.NoError(t, err)
 	assert.Len(t, names, maxStoredRuns)
@@ -260,49 +281,53 @@ func TestTheStoreStaysSmall(t *testing.T) {
 // A filter selects few runs of a long history, always including the newest, and every run of a short one.
 func TestRunFilters(t *testing.T) {
 	for runs, want := range map[int][2]int{1: {1, 1}, 30: {30, 30}, 60: {30, 60}, 61: {30, 31}, 400: {30, 58}} {
-		for i, choice := range []RunFilter{NewestRuns, EvenlySpacedRuns} {
-			n := 0
+		for i, filter := range []RunFilter{NewestRuns, EvenlySpacedRuns} {
+			selected := 0
 			for newer := range runs {
-				if choice(newer, runs) {
-					n++
+				if filter(newer, runs) {
+					selected++
 				}
 			}
-			assert.True(t, choice(0, runs))
-			assert.Equal(t, want[i], n, "of %d", runs)
+
+			assert.True(t, filter(0, runs))
+			assert.Equal(t, want[i], selected, "of %d", runs)
 		}
 	}
 }
 
 func TestTrends(t *testing.T) {
 	var runs []Run
-
 	for day := range 10 {
-		r := newResult("storage.space", checks.Pass, "")
-		r.Measured = map[string]float64{"storage_free_bytes": float64(100-2*day) * 1e9, "storage_free_ratio": 0.5}
-		next, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, day), r), week)
+		result := newResult("storage.space", checks.Pass, "")
+		result.Measured = map[string]float64{"storage_free_bytes": float64(100-2*day) * 1e9, "storage_free_ratio": 0.5}
+		next, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, day), result), week)
 		runs = append(runs, next)
 	}
 
 	trends := Trends(runs)
 	require.Len(t, trends, 2)
+
 	at, falls := trends[0].PredictZero()
 	require.True(t, falls)
-	assert.Equal(t, firstNight.AddDate(0, 0, 50).Format(time.DateOnly), at.Format(time.DateOnly), "2 GB a day, of 100")
+	assert.Equal(t, firstNight.AddDate(0, 0, 50).Format(time.DateOnly), at.Format(time.DateOnly),
+		"100 GB last 50 days at 2 GB a day")
 
 	_, falls = trends[1].PredictZero()
 	assert.False(t, falls)
 	assert.Equal(t, "▇▇▆▅▄▄▃▂▁▁                      82 GB (82 GB to 100 GB), used up on 2027-01-20  svc1",
 		strings.Replace(trends[0].formatLine(false), "█", "▇", 1))
+
 	var page strings.Builder
 	require.NoError(t, report.WriteHTMLWithTrends(&page, report.Report{}, Charts(runs)))
 	assert.Contains(t, page.String(), `points="3.0,3.0 29.0,`)
 	assert.Contains(t, page.String(), `237.0,37.0"/></svg> svc1, <b>82 GB (82 GB to 100 GB), used up on 2027-01-20</b>`)
-	assert.Empty(t, Charts(runs[:1]), "nothing has developed")
+	assert.Empty(t, Charts(runs[:1]), "one run gives no trend")
 
-	runs[9].Nodes = []string{"svc1.example.com"} // as it is called from then on
+	runs[9].Nodes = []string{"svc1.example.com"} // The node now reports its full name.
 
 	for i := range runs[9].Measured {
-		runs[9].Measured[i].Target, runs[9].Measured[i].Vantage = "svc1.example.com", "svc1.example.com"
+		runs[9].Measured[i].Target = "svc1.example.com"
+		runs[9].Measured[i].Vantage = "svc1.example.com"
 	}
 
 	assert.Len(t, Trends(runs)[0].Points, 10)

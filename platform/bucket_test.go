@@ -8,13 +8,16 @@ import (
 
 func TestValidateBucket(t *testing.T) {
 	good := Bucket{
-		Endpoint: "https://s3.example.com:9000", Bucket: "carbonio-ha",
-		AccessKey: SecretRef{Env: "S3_ACCESS_KEY"}, SecretKey: SecretRef{File: "/root/s3.key"},
+		Endpoint:  "https://s3.example.com:9000",
+		Bucket:    "carbonio-ha",
+		AccessKey: SecretRef{Env: "S3_ACCESS_KEY"},
+		SecretKey: SecretRef{File: "/root/s3.key"},
 	}
+
 	require.NoError(t, good.Validate())
 	require.Equal(t, "carbonio-ha at s3.example.com:9000", good.String())
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		change func(*Bucket)
 		want   string
 	}{
@@ -24,7 +27,10 @@ func TestValidateBucket(t *testing.T) {
 		"no host":        {func(b *Bucket) { b.Endpoint = "http://:9000" }, "endpoint is not a URL"},
 		"bucket in path": {func(b *Bucket) { b.Endpoint += "/carbonio-ha" }, "endpoint has more"},
 		"query":          {func(b *Bucket) { b.Endpoint += "?x=hunter2" }, "endpoint has more"},
-		"credentials":    {func(b *Bucket) { b.Endpoint = "http://minio:hunter2@10.0.0.7:9000" }, "endpoint contains credentials"},
+		"credentials": {
+			func(b *Bucket) { b.Endpoint = "http://minio:hunter2@10.0.0.7:9000" },
+			"endpoint contains credentials",
+		},
 		"broken, with credentials": {
 			func(b *Bucket) { b.Endpoint = "http://minio:hunter2%zz@10.0.0.7:bad" }, "endpoint contains credentials",
 		},
@@ -33,11 +39,13 @@ func TestValidateBucket(t *testing.T) {
 		"bucket and key": {func(b *Bucket) { b.Bucket = "a/b" }, "not a bucket name"},
 		"no access key":  {func(b *Bucket) { b.AccessKey = SecretRef{} }, "access_key: want one of env"},
 		"both":           {func(b *Bucket) { b.SecretKey.Env = "X" }, "secret_key: want one of env"},
-	} {
+	}
+
+	for name, test := range tests {
 		b := good
-		c.change(&b)
+		test.change(&b)
 		err := b.Validate()
-		require.ErrorContains(t, err, c.want, name)
+		require.ErrorContains(t, err, test.want, name)
 		require.NotContains(t, err.Error(), "hunter2", name)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 func TestParseErrorsNameTheirCause(t *testing.T) {
 	const vars = "all:\n  vars:\n    k: "
-	for content, want := range map[string]string{
+	tests := map[string]string{
 		vars + "{{ hunter2 }}":       `inv:3: a value that begins with {{ needs quotes`,
 		vars + "{{ hunter2 }}/a":     `inv:3: a value that begins with {{ needs quotes`,
 		vars + "!hunter2":            "inv:3: a tag that Ansible does not know",
@@ -33,7 +33,9 @@ func TestParseErrorsNameTheirCause(t *testing.T) {
 		"[mtaServers\u200b]":         "inv has a zero-width space at line 1, column 12",
 		"[a]\nx.y.z k=a\u00a0b c":    "inv:2: expected key=value",
 		"\xff\xfea\x00:\x00\n\x00":   "inv has the encoding UTF-16",
-	} {
+	}
+
+	for content, want := range tests {
 		_, err := ParseInventory("inv", strings.NewReader(content))
 		if assert.ErrorContains(t, err, want, "%q", content) {
 			assert.NotContains(t, err.Error(), "hunter2")

@@ -32,6 +32,7 @@ func TestParseAsAnsible(t *testing.T) {
 	var meta struct {
 		Hostvars map[string]map[string]any
 	}
+
 	require.NoError(t, json.Unmarshal(want["_meta"], &meta))
 	require.Len(t, meta.Hostvars, 20)
 	require.Len(t, inv.Topology().Nodes, len(meta.Hostvars))
@@ -47,20 +48,24 @@ func TestParseAsAnsible(t *testing.T) {
 	for _, group := range []string{"g", "ungrouped"} {
 		var g struct{ Hosts []string }
 		require.NoError(t, json.Unmarshal(want[group], &g))
+
 		var got []string
 		for _, h := range inv.Members(group) {
 			got = append(got, h.Name)
 		}
 		require.Equal(t, g.Hosts, got)
 	}
+
 	require.Equal(t, inv.Members("g"), inv.Members("up"))
 }
 
 func TestParseKeepsWhatTheLintNeeds(t *testing.T) {
-	inv := mustParseInventory(t, "[b]\nx.example.com k=1\n[a]\ny.example.com\n[b]\r\nx.example.com k=2\n[b:vars]\n k = v # c\n")
+	inv := mustParseInventory(t,
+		"[b]\nx.example.com k=1\n[a]\ny.example.com\n[b]\r\nx.example.com k=2\n[b:vars]\n k = v # c\n")
 	require.Equal(t, []InventoryGroup{
 		{
-			Name: "b", Line: 1,
+			Name: "b",
+			Line: 1,
 			Hosts: []InventoryHost{
 				{Name: "x.example.com", Line: 2, Vars: []InventoryVar{{Key: "k", Value: "1", Line: 2}}},
 				{Name: "x.example.com", Line: 6, Vars: []InventoryVar{{Key: "k", Value: "2", Line: 6}}},
@@ -76,7 +81,11 @@ func TestParseKeepsWhatTheLintNeeds(t *testing.T) {
 
 func TestParseHidesSecrets(t *testing.T) {
 	const secret = "hunter2"
-	inv := mustParseInventory(t, "[a]\nx.y.z ansible_ssh_pass=hunter2 ansible_user=root\n[a:vars]\nLDAP_Password = \"hunter2\" # x\nansible_private_key_file=hunter2\n")
+	inv := mustParseInventory(
+		t,
+		"[a]\nx.y.z ansible_ssh_pass=hunter2 ansible_user=root\n[a:vars]\nLDAP_Password = \"hunter2\" # x\nansible_private_key_file=hunter2\n",
+	)
+
 	b, err := json.Marshal(inv)
 	require.NoError(t, err)
 	require.NotContains(t, string(b), secret)
@@ -97,7 +106,7 @@ func TestParseHidesSecrets(t *testing.T) {
 }
 
 func TestParseRefuses(t *testing.T) {
-	for text, want := range map[string]string{
+	tests := map[string]string{
 		"[a\nx.y.z":                            "inv:1: expected a section: [group]",
 		"[a b]":                                "inv:1: expected a section: [group]",
 		"[a] ; comment":                        "inv:1: expected a section: [group]",
@@ -157,7 +166,9 @@ func TestParseRefuses(t *testing.T) {
 		inventoryWithGroups(maxInventoryGroups + 1):        "inv:1001: more than 1000 groups",
 		strings.Repeat("a[0:9999].y.z\n", 11):              "inv:11: more than 100000 hosts",
 		strings.Repeat("# x\n", maxInventoryFileBytes/4+1): "inv: larger than 4 MiB",
-	} {
+	}
+
+	for text, want := range tests {
 		_, err := ParseInventory("inv", strings.NewReader(text))
 		require.ErrorContains(t, err, want, "%.40q", text)
 	}
@@ -205,22 +216,30 @@ func FuzzParseInventory(f *testing.F) {
 		f.Add(string(b))
 	}
 
-	for _, s := range []string{"a[1:3:2]b[a:c].x:22 k='v' # c", "[a:children]\nb\n[b:children]\na", "[a:vars]\nk=\"v\" # c", "[::1]:22", "\ufeff[a]\r\n", "a\\", "[1:3].x"} {
+	for _, s := range []string{
+		"a[1:3:2]b[a:c].x:22 k='v' # c", "[a:children]\nb\n[b:children]\na", "[a:vars]\nk=\"v\" # c", "[::1]:22",
+		"\ufeff[a]\r\n", "a\\", "[1:3].x",
+	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		inv, err := ParseInventory("inv", strings.NewReader(text))
 		if err != nil {
 			require.Regexp(t, "^inv(:| has )", err.Error())
 			return
 		}
+
 		hosts := inv.hostsInFileOrder()
 		require.LessOrEqual(t, len(hosts), maxInventoryHosts)
+
 		for _, h := range hosts {
 			require.NoError(t, validateHostName(h.Name))
 		}
+
 		topology := inv.Topology()
 		require.LessOrEqual(t, len(topology.Nodes), len(hosts))
+
 		for _, n := range topology.Nodes {
 			require.NotEmpty(t, n.Name)
 		}

@@ -217,7 +217,13 @@ var Ports = slices.Concat(
 	portsOfComponent(ComponentVideo, []Port{
 		{Number: 8090, Protocol: protocolTCP, Purpose: "video servlet", Sources: portTableSources},
 		{Number: 8188, Protocol: protocolTCP, Purpose: "Janus", Sources: portTableSources},
-		{Number: 20000, Last: 40000, Protocol: protocolUDP, Purpose: "audio and video streams", Sources: portTableSources},
+		{
+			Number:   20000,
+			Last:     40000,
+			Protocol: protocolUDP,
+			Purpose:  "audio and video streams",
+			Sources:  portTableSources,
+		},
 	}),
 
 	portsOfComponent(ComponentMonitoring, []Port{

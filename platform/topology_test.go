@@ -15,8 +15,13 @@ func TestTopology(t *testing.T) {
 
 	topology := inv.Topology()
 	require.Len(t, topology.Nodes, 15)
-	require.Equal(t, Node{Name: "svc1.example.com", Components: []Component{ComponentKafka, ComponentZooKeeper, ComponentDatabase, ComponentDirectory, ComponentMesh}}, topology.Nodes[0])
-	require.Equal(t, Node{Name: "mbox1.example.com", Components: []Component{ComponentDBConnector, ComponentMailstore}}, topology.Nodes[3])
+	require.Equal(t, Node{
+		Name:       "svc1.example.com",
+		Components: []Component{ComponentKafka, ComponentZooKeeper, ComponentDatabase, ComponentDirectory, ComponentMesh},
+	}, topology.Nodes[0])
+	require.Equal(t,
+		Node{Name: "mbox1.example.com", Components: []Component{ComponentDBConnector, ComponentMailstore}},
+		topology.Nodes[3])
 	require.Equal(t, "example.com", topology.MailDomain())
 	require.Equal(t, inv, topology.Inventory)
 	require.Empty(t, topology.Assumed)
@@ -37,16 +42,28 @@ stores
 mbox1.example.com
 10.0.0.9
 `)
+
 	require.Equal(t, []Node{
 		{Name: "lb.example.com"},
-		{Name: "MBOX1.example.com", Components: []Component{ComponentMTA, ComponentMailstore}, Address: netip.MustParseAddr("10.0.0.7"), AddressFrom: "ansible_host"},
+		{
+			Name:        "MBOX1.example.com",
+			Components:  []Component{ComponentMTA, ComponentMailstore},
+			Address:     netip.MustParseAddr("10.0.0.7"),
+			AddressFrom: "ansible_host",
+		},
 		{Name: "mbox2.example.com", Components: []Component{ComponentMailstore}},
-		{Name: "10.0.0.9", Components: []Component{ComponentMTA}, Address: netip.MustParseAddr("10.0.0.9"), AddressFrom: "inventory"},
+		{
+			Name:        "10.0.0.9",
+			Components:  []Component{ComponentMTA},
+			Address:     netip.MustParseAddr("10.0.0.9"),
+			AddressFrom: "inventory",
+		},
 	}, inv.Topology().Nodes)
 }
 
 func TestKnownValuesByHost(t *testing.T) {
-	inv := mustParseInventory(t, "[all:vars]\na=all\nb=all\nc=all\n[up:children]\ng\n[up:vars]\na=up\nb=up\n[g]\nx.y.z a=own\n[other]\no.y.z\n")
+	inv := mustParseInventory(t,
+		"[all:vars]\na=all\nb=all\nc=all\n[up:children]\ng\n[up:vars]\na=up\nb=up\n[g]\nx.y.z a=own\n[other]\no.y.z\n")
 	require.Equal(t, map[string]string{"x.y.z": "own", "o.y.z": "all"}, inv.KnownValuesByHost("a"))
 	require.Equal(t, map[string]string{"x.y.z": "up", "o.y.z": "all"}, inv.KnownValuesByHost("b"))
 	require.Equal(t, map[string]string{"x.y.z": "all", "o.y.z": "all"}, inv.KnownValuesByHost("c"))
@@ -62,6 +79,7 @@ func TestResolve(t *testing.T) {
 		{Name: "none.example.com"},
 		{Name: "zero.example.com"},
 	}}
+
 	hosts := map[string][]netip.Addr{
 		"hosts.example.com": {addr("fd00::2"), addr("10.0.0.2")},
 		"loop.example.com":  {addr("127.0.1.1")},
@@ -77,8 +95,10 @@ func TestResolve(t *testing.T) {
 		case "zero.example.com":
 			return []netip.Addr{addr("127.0.1.1")}, nil
 		}
+
 		return nil, errors.New("no such host")
 	})
+
 	require.Equal(t, []Node{
 		{Name: "Hosts.example.com", Address: addr("10.0.0.2"), AddressFrom: "/etc/hosts"},
 		{Name: "loop.example.com", Address: addr("10.0.0.3"), AddressFrom: "DNS"},
@@ -86,7 +106,7 @@ func TestResolve(t *testing.T) {
 		{Name: "none.example.com"},
 		{Name: "zero.example.com"},
 	}, got.Nodes)
-	require.False(t, topology.Nodes[1].Address.IsValid(), "the topology it was made of has changed")
+	require.False(t, topology.Nodes[1].Address.IsValid(), "the original topology must not be modified")
 }
 
 func TestTopologyWithoutInventory(t *testing.T) {
@@ -95,7 +115,8 @@ func TestTopologyWithoutInventory(t *testing.T) {
 	require.Equal(t, "no inventory given: checking this as a single-server installation", alone.Assumed)
 	require.Len(t, alone.Nodes, 1)
 	require.Len(t, alone.Nodes[0].Components, len(Components)-4)
-	require.False(t, alone.Nodes[0].Has(ComponentKafka, ComponentZooKeeper, ComponentDirectoryReplica, ComponentDBConnector))
+	require.False(t,
+		alone.Nodes[0].Has(ComponentKafka, ComponentZooKeeper, ComponentDirectoryReplica, ComponentDBConnector))
 	require.False(t, alone.Nodes[0].Address.IsValid())
 
 	many := ParseHosts("10.0.0.1 core.example.com core\n10.0.0.1 mail.example.com\n10.0.0.2 mbox1.example.com mbox1\nfd00::2 mbox1.example.com\n10.0.0.2 alias.example.com\nproxy1.example.com 10.0.0.3\n")
@@ -123,9 +144,11 @@ neither.example.com ansible_host=10.9.0.3
 `))
 	require.NoError(t, err)
 
-	got := inv.Topology().ResolveAddresses(map[string][]netip.Addr{"hosts.example.com": {addr("10.0.0.1")}}, func(name string) ([]netip.Addr, error) {
-		return map[string][]netip.Addr{"dns.example.com": {addr("10.0.0.2")}}[name], nil
-	})
+	got := inv.Topology().ResolveAddresses(map[string][]netip.Addr{"hosts.example.com": {addr("10.0.0.1")}},
+		func(name string) ([]netip.Addr, error) {
+			return map[string][]netip.Addr{"dns.example.com": {addr("10.0.0.2")}}[name], nil
+		})
+
 	require.Equal(t, []Node{
 		{Name: "hosts.example.com", Address: addr("10.0.0.1"), AddressFrom: "/etc/hosts"},
 		{Name: "dns.example.com", Address: addr("10.0.0.2"), AddressFrom: "DNS"},
@@ -139,9 +162,13 @@ func TestWithMajorityAddresses(t *testing.T) {
 		return Topology{Nodes: []Node{{Name: "a.example.com", Address: netip.MustParseAddr(address), AddressFrom: from}}}
 	}
 
-	guess, right, stale := topologyWith("10.9.0.1", addressGuessedFromAnsibleHost), topologyWith("10.0.0.1", "DNS"), topologyWith("10.0.0.99", "/etc/hosts")
+	guess := topologyWith("10.9.0.1", addressGuessedFromAnsibleHost)
+	right := topologyWith("10.0.0.1", "DNS")
+	stale := topologyWith("10.0.0.99", "/etc/hosts")
 	require.Equal(t, right, guess.WithMajorityAddresses([]Topology{guess, guess, right, {}}))
 	require.Equal(t, right, stale.WithMajorityAddresses([]Topology{stale, right, right}))
 	require.Equal(t, right, guess.WithMajorityAddresses([]Topology{right, stale}))
-	require.Equal(t, topologyWith("10.9.0.1", addressGuessedFromAnsibleHost), guess.WithMajorityAddresses([]Topology{guess}))
+	require.Equal(t, topologyWith("10.9.0.1", addressGuessedFromAnsibleHost), guess.WithMajorityAddresses([]Topology{
+		guess,
+	}))
 }

@@ -17,13 +17,14 @@ func TestValuesSurviveJSON(t *testing.T) {
 		Wait    Duration
 	}
 
-	v := values{Release{25, 9, 2}, Release{}, Duration(1500 * time.Millisecond)}
-	b, err := json.Marshal(v)
+	original := values{Release{25, 9, 2}, Release{}, Duration(1500 * time.Millisecond)}
+	encoded, err := json.Marshal(original)
 	require.NoError(t, err)
-	require.JSONEq(t, `{"Release":"25.9.2","Zero":"","Wait":"1.5s"}`, string(b))
+	require.JSONEq(t, `{"Release":"25.9.2","Zero":"","Wait":"1.5s"}`, string(encoded))
+
 	var got values
-	require.NoError(t, json.Unmarshal(b, &got))
-	require.Equal(t, v, got)
+	require.NoError(t, json.Unmarshal(encoded, &got))
+	require.Equal(t, original, got)
 	require.Error(t, json.Unmarshal([]byte(`{"Wait":"soon"}`), &got))
 	require.Error(t, json.Unmarshal([]byte(`{"Release":"soon"}`), &got))
 }
@@ -38,13 +39,15 @@ func TestLogin(t *testing.T) {
 
 func TestSourceString(t *testing.T) {
 	require.Equal(t, "Carbonio manual, Requirements (26.6)", SourceManualRequirements.String())
-	require.Equal(t, "Carbonio manual, Requirements (26.6): network", SourceManualRequirements.WithDetail("network").String())
-	require.Empty(t, SourceManualRequirements.Detail, "the table stays as it is")
+	require.Equal(t, "Carbonio manual, Requirements (26.6): network",
+		SourceManualRequirements.WithDetail("network").String())
+	require.Empty(t, SourceManualRequirements.Detail, "WithDetail does not modify its receiver")
 }
 
 func TestDisplayFormats(t *testing.T) {
 	require.Equal(t, "10.0.0.7:9092", Node{Address: netip.MustParseAddr("10.0.0.7")}.AddressWithPort(9092))
 	require.Empty(t, Node{}.AddressWithPort(9092))
 	require.Equal(t, "Kafka", ComponentKafka.Title())
-	require.Equal(t, "carbonio-ha at s3.example.com:9000", Bucket{Endpoint: "https://s3.example.com:9000/", Bucket: "carbonio-ha"}.String())
+	require.Equal(t, "carbonio-ha at s3.example.com:9000",
+		Bucket{Endpoint: "https://s3.example.com:9000/", Bucket: "carbonio-ha"}.String())
 }

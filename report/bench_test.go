@@ -12,21 +12,32 @@ import (
 // BenchmarkRender draws reports of 10,000 and 100,000 findings. The time for each finding should be the same.
 func BenchmarkRender(b *testing.B) {
 	for _, n := range []int{10_000, 100_000} {
-		s := scenario{run: newRun("svc1")}
+		fixture := scenario{run: newRun("svc1")}
 		for i := range n {
-			status := []checks.Status{checks.Pass, checks.Pass, checks.Pass, checks.Fail, checks.Warn, checks.Unknown}[i%6]
+			status := []checks.Status{
+				checks.Pass, checks.Pass, checks.Pass, checks.Fail, checks.Warn, checks.Unknown,
+			}[i%6]
 			target := fmt.Sprintf("mbox%d.example.com:%d/tcp", i/10, 8000+i%10)
-			s.add(newFinding(status, fmt.Sprintf("network.port%d", i%10), target, "%s does not answer", target).
+			fixture.add(newFinding(status, fmt.Sprintf("network.port%d", i%10), target, "%s does not answer", target).
 				Got("no response within 1 s").Want("open").WithRemedy(checks.Run("nft list ruleset    # on " + target)))
 		}
-		r := s.report(Options{})
-		for _, c := range []struct {
+
+		report := fixture.report(Options{})
+		for _, test := range []struct {
 			name   string
 			render func(io.Writer, Report) error
-		}{{"json", WriteJSON}, {"junit", WriteJUnit}, {"html", WriteHTML}, {"tty", terminalWriter(terminal.Terminal{Color: true})}} {
-			b.Run(fmt.Sprintf("%s/%d", c.name, n), func(b *testing.B) { perFinding(b, n, func() { _ = c.render(io.Discard, r) }) })
+		}{
+			{"json", WriteJSON},
+			{"junit", WriteJUnit},
+			{"html", WriteHTML},
+			{"tty", terminalWriter(terminal.Terminal{Color: true})},
+		} {
+			b.Run(fmt.Sprintf("%s/%d", test.name, n), func(b *testing.B) {
+				perFinding(b, n, func() { _ = test.render(io.Discard, report) })
+			})
 		}
-		b.Run(fmt.Sprintf("new/%d", n), func(b *testing.B) { perFinding(b, n, func() { s.report(Options{}) }) })
+
+		b.Run(fmt.Sprintf("new/%d", n), func(b *testing.B) { perFinding(b, n, func() { fixture.report(Options{}) }) })
 	}
 }
 

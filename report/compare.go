@@ -273,7 +273,8 @@ func (x outcomeIndex) explainAbsentVantage(node string) (kind ChangeKind, reason
 	}
 
 	// A current problem about the node already says why it ran no probes.
-	if slices.ContainsFunc(x.report.Findings, func(result Result) bool { return result.Target == node && result.IsProblem() }) {
+	isProblemOfNode := func(result Result) bool { return result.Target == node && result.IsProblem() }
+	if slices.ContainsFunc(x.report.Findings, isProblemOfNode) {
 		return noChange, ""
 	}
 	return ChangeUnchecked, node + " sent no observations"

@@ -18,67 +18,132 @@ func TestCompare(t *testing.T) {
 	ping := newFinding(checks.Fail, "network.ping", "mbox1.example.com", "does not respond")
 	pass := func(check, target string) checks.Finding { return newFinding(checks.Pass, check, target, "good") }
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		before, after []checks.Finding
-		run           func(*RunInfo) // what is different the second time
+		run           func(*RunInfo) // run modifies the second run.
 		want          string
 	}{
-		"it passes":                    {before: findingList(ping), after: findingList(pass("network.ping", "mbox1.example.com")), want: "fixed"},
-		"the file passes as a whole":   {before: findingList(newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed")), after: findingList(pass("hosts.syntax", "/etc/hosts")), want: "fixed"},
-		"one of two units is repaired": {before: findingList(newFinding(checks.Fail, "services.units", "a on svc1", "stopped")), after: findingList(newFinding(checks.Fail, "services.units", "b on svc1", "stopped")), want: "new gone"},
-		"it is unmounted": {
-			before: findingList(newFinding(checks.Warn, "storage.space", "/mnt", "is full"), pass("storage.space", "/")),
-			after:  findingList(pass("storage.space", "/")), want: "gone",
+		"the check passes": {
+			before: findingList(ping),
+			after:  findingList(pass("network.ping", "mbox1.example.com")),
+			want:   "fixed",
 		},
-		"the platform passes":   {before: findingList(newUnknown("kafka.quorum", "", "refused")), after: findingList(withVantage("", pass("kafka.quorum", "kafka"))), want: "fixed"},
-		"the platform does not": {before: findingList(newUnknown("kafka.quorum", "", "refused")), after: findingList(withVantage("", newFinding(checks.Fail, "kafka.quorum", "kafka", "lost"))), want: "new"},
-		"it is skipped":         {before: findingList(ping), after: findingList(newFinding(checks.Skip, "network.ping", "", "no other nodes")), want: "no longer checked: no other nodes"},
+		"the file passes as a whole": {
+			before: findingList(newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed")),
+			after:  findingList(pass("hosts.syntax", "/etc/hosts")),
+			want:   "fixed",
+		},
+		"one of two units is repaired": {
+			before: findingList(newFinding(checks.Fail, "services.units", "a on svc1", "stopped")),
+			after:  findingList(newFinding(checks.Fail, "services.units", "b on svc1", "stopped")),
+			want:   "new gone",
+		},
+		"the file system is unmounted": {
+			before: findingList(newFinding(checks.Warn, "storage.space", "/mnt", "is full"), pass("storage.space", "/")),
+			after:  findingList(pass("storage.space", "/")),
+			want:   "gone",
+		},
+		"the platform passes": {
+			before: findingList(newUnknown("kafka.quorum", "", "refused")),
+			after:  findingList(withVantage("", pass("kafka.quorum", "kafka"))),
+			want:   "fixed",
+		},
+		"the platform fails": {
+			before: findingList(newUnknown("kafka.quorum", "", "refused")),
+			after:  findingList(withVantage("", newFinding(checks.Fail, "kafka.quorum", "kafka", "lost"))),
+			want:   "new",
+		},
+		"the check is skipped": {
+			before: findingList(ping),
+			after:  findingList(newFinding(checks.Skip, "network.ping", "", "no other nodes")),
+			want:   "no longer checked: no other nodes",
+		},
 		"a setting is gone": {
 			before: findingList(newFinding(checks.Fail, "s3.endpoint", "https://s3", "refuses")),
-			after:  findingList(newFinding(checks.Skip, "s3.endpoint", "", "not configured: s3 in the configuration (-c)")),
-			want:   "no longer checked: not configured: s3 in the configuration (-c)",
+			after: findingList(newFinding(checks.Skip, "s3.endpoint", "",
+				"not configured: s3 in the configuration (-c)")),
+			want: "no longer checked: not configured: s3 in the configuration (-c)",
 		},
-		"a subject less": {before: findingList(ping), run: func(r *RunInfo) { r.Asked = []string{"dns"} }, want: "no longer checked: not requested"},
-		"a check less":   {before: findingList(ping), want: "no longer checked: this version has no such check"},
+		"the subject is not requested": {
+			before: findingList(ping),
+			run:    func(r *RunInfo) { r.Asked = []string{"dns"} },
+			want:   "no longer checked: not requested",
+		},
+		"the check no longer exists": {
+			before: findingList(ping),
+			want:   "no longer checked: this version has no such check",
+		},
 		"without -i": {
-			before: findingList(ping), after: findingList(pass("network.ping", "svc2.example.com")), run: func(r *RunInfo) { r.Inventory = "" },
-			want: "no longer checked: not configured: no inventory (-i)",
+			before: findingList(ping),
+			after:  findingList(pass("network.ping", "svc2.example.com")),
+			run:    func(r *RunInfo) { r.Inventory = "" },
+			want:   "no longer checked: not configured: no inventory (-i)",
 		},
 		"without -c": {
-			before: findingList(newFinding(checks.Fail, "certificate.expiry", "/root/a.crt", "expires")), after: findingList(pass("certificate.expiry", "/opt/b.crt")),
-			run: func(r *RunInfo) { r.Config = nil }, want: "no longer checked: not configured: no configuration (-c)",
+			before: findingList(newFinding(checks.Fail, "certificate.expiry", "/root/a.crt", "expires")),
+			after:  findingList(pass("certificate.expiry", "/opt/b.crt")),
+			run:    func(r *RunInfo) { r.Config = nil },
+			want:   "no longer checked: not configured: no configuration (-c)",
 		},
-		"a host less": {
-			before: findingList(withVantage("old", ping), pass("network.ping", "svc2.example.com")), after: findingList(pass("network.ping", "svc2.example.com")), want: "gone",
+		"a host was removed": {
+			before: findingList(withVantage("old", ping), pass("network.ping", "svc2.example.com")),
+			after:  findingList(pass("network.ping", "svc2.example.com")),
+			want:   "gone",
 		},
-		"a node that did not look": {before: findingList(withVantage("svc2", ping)), after: findingList(pass("network.ping", "mbox1.example.com")), want: "no longer checked: svc2.example.com sent no observations"},
+		"a node that was not observed": {
+			before: findingList(withVantage("svc2", ping)),
+			after:  findingList(pass("network.ping", "mbox1.example.com")),
+			want:   "no longer checked: svc2.example.com sent no observations",
+		},
 		"a node that is down": {
-			before: findingList(withVantage("svc2", ping)), after: findingList(newUnknown("control.nodes", "svc2.example.com", "unreachable")), want: "new",
+			before: findingList(withVantage("svc2", ping)),
+			after:  findingList(newUnknown("control.nodes", "svc2.example.com", "unreachable")),
+			want:   "new",
 		},
-		"it cannot be seen": {before: findingList(ping), after: findingList(newUnknown("network.ping", "", "no descriptors")), want: "new"},
-		"it is hidden":      {before: findingList(ping), after: findingList(newBlocked("network.ping", "mbox1.example.com", "dns.resolvers", "10.0.0.53"))},
+		"the result is unknown": {
+			before: findingList(ping),
+			after:  findingList(newUnknown("network.ping", "", "no descriptors")),
+			want:   "new",
+		},
+		"the check is blocked": {
+			before: findingList(ping),
+			after:  findingList(newBlocked("network.ping", "mbox1.example.com", "dns.resolvers", "10.0.0.53")),
+		},
 		"passes are counted": {
 			before: findingList(ping, pass("network.ping", "svc2.example.com")),
-			after:  findingList(checks.Finding{Check: fakeCheck("network.ping"), Vantage: fqdn("svc1"), Status: checks.Pass, Passes: 9999}), want: "fixed",
+			after: findingList(checks.Finding{
+				Check:   fakeCheck("network.ping"),
+				Vantage: fqdn("svc1"),
+				Status:  checks.Pass,
+				Passes:  9999,
+			}),
+			want: "fixed",
 		},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			older, newer := scenario{run: newRun("svc1"), findings: c.before}, scenario{run: newRun("svc1"), findings: c.after}
+			older := scenario{run: newRun("svc1"), findings: test.before}
+			newer := scenario{run: newRun("svc1"), findings: test.after}
 			older.run.Config, newer.run.Config = []string{"config.yaml"}, []string{"config.yaml"}
-			if c.run != nil {
-				c.run(&newer.run)
+
+			if test.run != nil {
+				test.run(&newer.run)
 			}
+
 			got := ""
 			for i, change := range Compare(older.report(Options{}).KnownProblems(), newer.report(Options{})) {
 				if i > 0 {
 					got += " "
 				}
+
 				got += string(change.Kind)
 				if change.Reason != "" {
 					got += ": " + change.Reason
 				}
 			}
-			assert.Equal(t, c.want, got)
+
+			assert.Equal(t, test.want, got)
 		})
 	}
 }
@@ -87,16 +152,17 @@ func findingList(f ...checks.Finding) []checks.Finding { return f }
 
 // A machine that now reports its full name is still the same node, as a vantage and as a target.
 func TestDiffAfterRenaming(t *testing.T) {
-	at := func(node string) Report {
-		r := newRun("svc1")
-		r.Vantages[0].Node = node
+	reportOf := func(node string) Report {
+		run := newRun("svc1")
+		run.Vantages[0].Node = node
 		f := newFinding(checks.Fail, "services.units", "carbonio-files on "+node, "is stopped")
 		f.Vantage = node
-		return New(r, []platform.Node{{Name: node}}, runner.Judgement{Findings: []checks.Finding{f}}, Options{})
+		return New(run, []platform.Node{{Name: node}}, runner.Judgement{Findings: []checks.Finding{f}}, Options{})
 	}
+
 	for _, names := range [][2]string{{"svc1", "svc1.example.com"}, {"svc1.example.com", "svc1"}} {
 		var b bytes.Buffer
-		_, err := WriteDiff(&b, at(names[0]), at(names[1]), terminal.Terminal{})
+		_, err := WriteDiff(&b, reportOf(names[0]), reportOf(names[1]), terminal.Terminal{})
 		require.NoError(t, err)
 		assert.Empty(t, b.String())
 	}
@@ -106,12 +172,16 @@ func TestDiffAfterRenaming(t *testing.T) {
 func TestFixedFromSeveralNodes(t *testing.T) {
 	older, newer := scenario{run: newRun("svc1", "svc2")}, scenario{run: newRun("svc1", "svc2")}
 	for _, node := range []string{"svc1", "svc2"} {
-		ping := withVantage(node, newFinding(checks.Fail, "network.ping", "mbox1.example.com", "mbox1.example.com does not respond"))
+		ping := withVantage(node,
+			newFinding(checks.Fail, "network.ping", "mbox1.example.com", "mbox1.example.com does not respond"))
 		older.add(ping.WithRemedy(checks.RunHere("ip route get " + node)))
 		newer.add(withVantage(node, newFinding(checks.Pass, "network.ping", "mbox1.example.com", "responds")))
 	}
+
 	var b bytes.Buffer
-	_, err := WriteDiff(&b, older.report(Options{}), newer.report(Options{}), terminal.Terminal{Width: terminal.DefaultWidth})
+	_, err := WriteDiff(&b, older.report(Options{}), newer.report(Options{}), terminal.Terminal{
+		Width: terminal.DefaultWidth,
+	})
 	require.NoError(t, err)
 	assert.Contains(t, b.String(), "\n  ✓ network.ping  ×2  was: mbox1.example.com does not respond (from svc1")
 }
@@ -120,8 +190,11 @@ func TestFixedFromSeveralNodes(t *testing.T) {
 func TestBrokenPathThatGrowsIntoAGroupIsNew(t *testing.T) {
 	edge := Result{Check: checks.NetworkPingID, Target: "b", Vantage: "a", Status: checks.Fail}
 	part := edge
-	part.Status, part.BlockedBy, part.Evidence = checks.Skip, &Ref{checks.NetworkPingID, "b"}, map[string]string{"fail": "does not respond"}
+	part.Status = checks.Skip
+	part.BlockedBy = &Ref{checks.NetworkPingID, "b"}
+	part.Evidence = map[string]string{"fail": "does not respond"}
 	after := Report{Findings: []Result{{Check: checks.NetworkPingID, Target: "b", Status: checks.Fail}, part}}
+
 	for fingerprint, want := range map[string]ChangeKind{"": ChangeModified, "832b390e7b2abd77": ChangeNew} {
 		edge.Fingerprint = fingerprint
 		changes := Compare([]Known{{Result: edge}}, after)

@@ -19,37 +19,42 @@ func TestDiff(t *testing.T) {
 	before.add(
 		newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed"),
 		newFinding(checks.Warn, "clock.offset", "svc1", "off by 0.6 s"),
-		newFinding(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Got("%s of %s free (%d %%)", checks.Amount("12 GB"), checks.Amount("100 GB"), 12),
+		newFinding(checks.Warn, "storage.space", "/opt", "/opt is running out of space").
+			Got("%s of %s free (%d %%)", checks.Amount("12 GB"), checks.Amount("100 GB"), 12),
 		newFinding(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Got("10.0.0.1"),
 		newFinding(checks.Fail, "dns.forward", "svc2", "does not resolve"),
 		newFinding(checks.Pass, "dns.resolvers", "10.0.0.53", "responds"))
+
 	after.add(
 		newFinding(checks.Pass, "hosts.syntax", "/etc/hosts:4", "good"),
 		newFinding(checks.Fail, "clock.offset", "svc1", "off by 6 s"),
-		newFinding(checks.Warn, "storage.space", "/opt", "/opt is running out of space").Got("%s of %s free (%d %%)", checks.Amount("11.5 GB"), checks.Amount("100 GB"), 11),
+		newFinding(checks.Warn, "storage.space", "/opt", "/opt is running out of space").
+			Got("%s of %s free (%d %%)", checks.Amount("11.5 GB"), checks.Amount("100 GB"), 11),
 		newFinding(checks.Warn, "dns.mx", "example.com", "leads elsewhere").Got("10.0.0.2"),
 		newFinding(checks.Unknown, "dns.resolvers", "10.0.0.53", "could not be seen"),
 		newBlocked("dns.forward", "svc2", "dns.resolvers", "10.0.0.53"))
-	var b bytes.Buffer
+
+	var output bytes.Buffer
 	older, newer := before.report(Options{}), after.report(Options{})
-	worse, err := WriteDiff(&b, older, newer, terminal.Terminal{Width: terminal.DefaultWidth})
+	worse, err := WriteDiff(&output, older, newer, terminal.Terminal{Width: terminal.DefaultWidth})
 	require.NoError(t, err)
 	require.True(t, worse)
-	checkstest.Golden(t, "testdata/changes.txt", b.String())
 
-	b.Reset()
-	worse, err = WriteDiff(&b, newer, newer, terminal.Terminal{})
+	checkstest.Golden(t, "testdata/changes.txt", output.String())
+
+	output.Reset()
+	worse, err = WriteDiff(&output, newer, newer, terminal.Terminal{})
 	require.NoError(t, err)
 	require.False(t, worse)
-	require.Empty(t, b.String(), "quiet when equal")
+	require.Empty(t, output.String(), "equal reports give no output")
 
 	elsewhere := scenario{run: newRun("svc2")}
-	_, err = WriteDiff(&b, newer, elsewhere.report(Options{}), terminal.Terminal{})
+	_, err = WriteDiff(&output, newer, elsewhere.report(Options{}), terminal.Terminal{})
 	require.ErrorContains(t, err, "of different nodes, svc1.example.com and svc2.example.com")
 }
 
 func TestAmount(t *testing.T) {
-	for want, c := range map[string]struct {
+	tests := map[string]struct {
 		metric string
 		value  float64
 	}{
@@ -68,8 +73,10 @@ func TestAmount(t *testing.T) {
 		"0.012 ms": {"clock_offset_seconds", 1.23e-5},
 		"1000 ms":  {"network_rtt_seconds", 0.9997},
 		"1000 MB":  {"storage_free_bytes", 999.7e6},
-	} {
-		assert.Equal(t, want, FormatAmount(c.metric, c.value))
+	}
+
+	for want, test := range tests {
+		assert.Equal(t, want, FormatAmount(test.metric, test.value))
 	}
 }
 
@@ -79,30 +86,37 @@ func TestReadReleased(t *testing.T) {
 	require.NoError(t, err)
 	old, err := Read("old.json", text)
 	require.NoError(t, err)
-	found := map[string]Result{}
 
+	found := map[string]Result{}
 	for _, f := range old.Findings {
 		found[f.Check+" "+f.Target] = f
 	}
 
 	require.Contains(t, found, "resilience.tolerance ")
 	require.Contains(t, found, "repository.mixed all nodes")
-	require.Equal(t, []Source{{Title: "repo-info; SEED-HA"}}, found["repository.channel /etc/apt/sources.list.d/zextras.list:1"].Sources)
+	require.Equal(t, []Source{{Title: "repo-info; SEED-HA"}},
+		found["repository.channel /etc/apt/sources.list.d/zextras.list:1"].Sources)
 	require.Equal(t, "inventory.groups [mtaServers]", found["inventory.sizes [mtaServers]"].BlockedBy.String())
 
 	now := scenario{run: newRun("mbox1")}
 	now.add(
-		withVantage("mbox1", newFinding(checks.Warn, "repository.channel", "/etc/apt/sources.list.d/zextras.list:1", "RC is not for production")),
+		withVantage(
+			"mbox1",
+			newFinding(checks.Warn, "repository.channel", "/etc/apt/sources.list.d/zextras.list:1",
+				"RC is not for production"),
+		),
 		withVantage("", newFinding(checks.Pass, "inventory.groups", "[docsServers]", "is there")))
-	var b bytes.Buffer
-	worse, err := WriteDiff(&b, old, now.report(Options{}), terminal.Terminal{Width: terminal.DefaultWidth})
+
+	var output bytes.Buffer
+	worse, err := WriteDiff(&output, old, now.report(Options{}), terminal.Terminal{Width: terminal.DefaultWidth})
 	require.NoError(t, err)
 	require.False(t, worse)
-	require.Contains(t, b.String(), "inventory.groups")
-	require.NotContains(t, b.String(), "repository.channel")
+	require.Contains(t, output.String(), "inventory.groups")
+	require.NotContains(t, output.String(), "repository.channel")
 
 	_, err = Read("new.json", bytes.Replace(text, []byte("report/v1"), []byte("report/v9"), 1))
-	require.EqualError(t, err, "new.json: carbonio-check/report/v9 is from a newer carbonio-check, and this one knows v2: install the newer one here to read it")
+	require.EqualError(t, err,
+		"new.json: carbonio-check/report/v9 is from a newer carbonio-check, and this one knows v2: install the newer one here to read it")
 }
 
 // In the first run, every problem is new.

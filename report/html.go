@@ -162,7 +162,8 @@ func describeTotals(summary Summary) string {
 
 // joinNonZeroCounts joins phrases such as "3 failed" with commas, and leaves out those whose number is 0.
 func joinNonZeroCounts(counts ...string) string {
-	return strings.Join(slices.DeleteFunc(counts, func(count string) bool { return strings.HasPrefix(count, "0 ") }), ", ")
+	nonZero := slices.DeleteFunc(counts, func(count string) bool { return strings.HasPrefix(count, "0 ") })
+	return strings.Join(nonZero, ", ")
 }
 
 // maxPassMessages is how many distinct pass messages of one check the page lists before it counts the rest.

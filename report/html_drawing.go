@@ -18,11 +18,13 @@ var platformTiers = []struct {
 }{
 	{"Access", []platform.Component{platform.ComponentProxy, platform.ComponentMTA, platform.ComponentVideo}},
 	{"Applications", []platform.Component{
-		platform.ComponentFiles, platform.ComponentDocs, platform.ComponentTasks, platform.ComponentPreview, platform.ComponentChats,
+		platform.ComponentFiles, platform.ComponentDocs, platform.ComponentTasks, platform.ComponentPreview,
+		platform.ComponentChats,
 	}},
 	{"Mailstores", []platform.Component{platform.ComponentMailstore}},
 	{"Data", []platform.Component{
-		platform.ComponentDatabase, platform.ComponentDirectory, platform.ComponentDirectoryReplica, platform.ComponentMesh, platform.ComponentKafka, platform.ComponentZooKeeper,
+		platform.ComponentDatabase, platform.ComponentDirectory, platform.ComponentDirectoryReplica,
+		platform.ComponentMesh, platform.ComponentKafka, platform.ComponentZooKeeper,
 	}},
 	{"Other nodes", nil},
 }
@@ -128,6 +130,8 @@ func (t *drawnTier) keepWorstBoxes() {
 // LegendStates returns the states that at least one node is in.
 func (p *htmlPage) LegendStates() []nodeState {
 	return xslices.Filter(nodeStatesWorstFirst, func(state nodeState) bool {
-		return slices.ContainsFunc(p.Platform.Nodes, func(node Node) bool { return p.HealthOf(node.Name).State() == state })
+		return slices.ContainsFunc(p.Platform.Nodes, func(node Node) bool {
+			return p.HealthOf(node.Name).State() == state
+		})
 	})
 }

@@ -138,7 +138,9 @@ func (p *htmlPage) BrokenPathItems() []htmlListItem {
 // brokenPaths returns the paths on which a check fails although the destination is up, sorted by node names.
 func (p *htmlPage) brokenPaths() []nodePair {
 	pairs := xslices.Filter(slices.Collect(maps.Keys(p.Paths)), p.isPathBroken)
-	slices.SortFunc(pairs, func(a, b nodePair) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
+	slices.SortFunc(pairs, func(a, b nodePair) int {
+		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
+	})
 	return pairs
 }
 

@@ -19,44 +19,91 @@ import (
 
 // clusteredReport returns the report of a platform with clusters, one lost node and one broken path.
 func clusteredReport() Report {
-	s := scenario{run: newRun("svc1", "svc2", "mta1", "mbox1")}
+	fixture := scenario{run: newRun("svc1", "svc2", "mta1", "mbox1")}
 	rtt := &checks.Metric{Name: rttMetric}
 	loss := &checks.Metric{Name: "network_loss_ratio"}
 
-	for _, from1 := range []string{"svc1", "svc2", "mta1", "mbox1"} {
+	for _, from := range []string{"svc1", "svc2", "mta1", "mbox1"} {
 		for i, to := range []string{"svc1", "svc2", "mta1", "mbox1"} {
-			if from1 != to {
-				s.add(withVantage(from1, newFinding(checks.Pass, "network.ping", fqdn(to), "responds").WithMeasurement(rtt, []float64{0.0004, 0.004, 0.04, 0.4}[i])))
+			if from != to {
+				fixture.add(withVantage(
+					from,
+					newFinding(checks.Pass, "network.ping", fqdn(to), "responds").
+						WithMeasurement(rtt, []float64{0.0004, 0.004, 0.04, 0.4}[i]),
+				))
 			}
 		}
-		s.add(withVantage(from1, newFinding(checks.Fail, "network.ping", fqdn("svc3"), "%s does not respond", fqdn("svc3")).WithMeasurement(loss, 1)))
+
+		fixture.add(withVantage(
+			from,
+			newFinding(checks.Fail, "network.ping", fqdn("svc3"), "%s does not respond", fqdn("svc3")).
+				WithMeasurement(loss, 1),
+		))
 	}
 
-	s.add(
-		withVantage("mta1", newFinding(checks.Fail, "network.port", fqdn("svc2")+":389/tcp", "%s does not respond", fqdn("svc2")+":389/tcp")),
-		newFinding(checks.Warn, "clock.offset", fqdn("svc1"), "the clock is slow").WithMeasurement(&checks.Metric{Name: clockOffsetMetric}, -0.3),
-		newFinding(checks.Fail, "postgres.replicas", fqdn("svc2"), "%s is behind", fqdn("svc2")).WithMeasurement(&checks.Metric{Name: "postgres_lag_bytes"}, 3<<30),
+	fixture.add(
+		withVantage(
+			"mta1",
+			newFinding(checks.Fail, "network.port", fqdn("svc2")+":389/tcp", "%s does not respond",
+				fqdn("svc2")+":389/tcp"),
+		),
+		newFinding(checks.Warn, "clock.offset", fqdn("svc1"), "the clock is slow").
+			WithMeasurement(&checks.Metric{Name: clockOffsetMetric}, -0.3),
+		newFinding(checks.Fail, "postgres.replicas", fqdn("svc2"), "%s is behind", fqdn("svc2")).
+			WithMeasurement(&checks.Metric{Name: "postgres_lag_bytes"}, 3<<30),
 	)
-	r := s.report(Options{})
-	data := []string{platform.ComponentDatabase.Title(), platform.ComponentDirectory.Title(), platform.ComponentKafka.Title()}
-	r.Platform = Platform{
+
+	report := fixture.report(Options{})
+	dataTier := []string{
+		platform.ComponentDatabase.Title(),
+		platform.ComponentDirectory.Title(),
+		platform.ComponentKafka.Title(),
+	}
+
+	report.Platform = Platform{
 		Nodes: []Node{
-			{fqdn("svc1"), data},
-			{fqdn("svc2"), data},
-			{fqdn("svc3"), data},
+			{fqdn("svc1"), dataTier},
+			{fqdn("svc2"), dataTier},
+			{fqdn("svc3"), dataTier},
 			{fqdn("mta1"), []string{platform.ComponentMTA.Title()}},
 			{fqdn("mbox1"), []string{platform.ComponentMailstore.Title()}},
 			{Name: fqdn("spare")},
 		},
 		Clusters: []Cluster{
-			{Service: "Kafka", Check: "kafka.tolerance", Leader: fqdn("svc1"), Members: []string{fqdn("svc1"), fqdn("svc2"), fqdn("svc3")}, Able: []string{fqdn("svc1"), fqdn("svc2")}},
-			{Service: "PostgreSQL", Check: "postgres.tolerance", Leader: fqdn("svc1"), Members: []string{fqdn("svc1"), fqdn("svc2")}, Able: []string{fqdn("svc1")}, Spare: -1},
-			{Service: "mesh", Check: "mesh.tolerance", Members: []string{fqdn("svc1"), fqdn("svc2")}, Able: []string{fqdn("svc1")}, Unseen: []string{fqdn("svc2")}, Spare: -1},
-			{Service: "directory", Check: "directory.tolerance", Members: []string{fqdn("svc1"), fqdn("svc2")}, Able: []string{fqdn("svc1"), fqdn("svc2")}, Spare: 1},
+			{
+				Service: "Kafka",
+				Check:   "kafka.tolerance",
+				Leader:  fqdn("svc1"),
+				Members: []string{fqdn("svc1"), fqdn("svc2"), fqdn("svc3")},
+				Able:    []string{fqdn("svc1"), fqdn("svc2")},
+			},
+			{
+				Service: "PostgreSQL",
+				Check:   "postgres.tolerance",
+				Leader:  fqdn("svc1"),
+				Members: []string{fqdn("svc1"), fqdn("svc2")},
+				Able:    []string{fqdn("svc1")},
+				Spare:   -1,
+			},
+			{
+				Service: "mesh",
+				Check:   "mesh.tolerance",
+				Members: []string{fqdn("svc1"), fqdn("svc2")},
+				Able:    []string{fqdn("svc1")},
+				Unseen:  []string{fqdn("svc2")},
+				Spare:   -1,
+			},
+			{
+				Service: "directory",
+				Check:   "directory.tolerance",
+				Members: []string{fqdn("svc1"), fqdn("svc2")},
+				Able:    []string{fqdn("svc1"), fqdn("svc2")},
+				Spare:   1,
+			},
 		},
 	}
 
-	return r
+	return report
 }
 
 // htmlBody returns the HTML page without empty lines, and without its head, which is the same for all reports.
@@ -68,9 +115,15 @@ func htmlBody(t *testing.T, r Report) string {
 }
 
 func TestHTMLGolden(t *testing.T) {
-	for name, r := range map[string]Report{
-		"drawn": clusteredReport(), "faults": faultsScenario().report(Options{}), "stopped": outageScenario().report(Options{}), "hostile": hostileScenario().report(Options{}), "waived": waiversScenario().report(Options{}),
-	} {
+	tests := map[string]Report{
+		"drawn":   clusteredReport(),
+		"faults":  faultsScenario().report(Options{}),
+		"stopped": outageScenario().report(Options{}),
+		"hostile": hostileScenario().report(Options{}),
+		"waived":  waiversScenario().report(Options{}),
+	}
+
+	for name, r := range tests {
 		checkstest.Golden(t, "testdata/"+name+".html", htmlBody(t, r))
 	}
 }
@@ -84,45 +137,64 @@ func TestHTMLIsSelfContained(t *testing.T) {
 	}
 
 	hostile := `"><script>alert(1)</script><img src=x onerror='alert(1)'>%s`
-	s := scenario{run: newRun(hostile, "svc1")}
-	s.run.Notes, s.run.Unexamined = []string{hostile}, []string{hostile}
-	s.add(
-		withVantage(hostile, newFinding(checks.Fail, "dns.mx", hostile, "%s", hostile).Got("%s", hostile).WithEvidence(hostile, "%s", hostile).WithRemedy(checks.Run(hostile).Then(checks.Advise(hostile)))),
-		withVantage(hostile, newFinding(checks.Pass, "dns.mx", hostile, "%s", hostile)), newBlocked("dns.forward", hostile, "dns.mx", hostile),
+	fixture := scenario{run: newRun(hostile, "svc1")}
+	fixture.run.Notes, fixture.run.Unexamined = []string{hostile}, []string{hostile}
+
+	fixture.add(
+		withVantage(
+			hostile,
+			newFinding(checks.Fail, "dns.mx", hostile, "%s", hostile).
+				Got("%s", hostile).
+				WithEvidence(hostile, "%s", hostile).
+				WithRemedy(checks.Run(hostile).Then(checks.Advise(hostile))),
+		),
+		withVantage(hostile, newFinding(checks.Pass, "dns.mx", hostile, "%s", hostile)),
+		newBlocked("dns.forward", hostile, "dns.mx", hostile),
 	)
-	markup := s.report(Options{})
-	markup.Platform = Platform{Nodes: []Node{{hostile, []string{hostile}}}, Clusters: []Cluster{{Service: hostile, Check: hostile, Members: []string{hostile}}}}
+
+	markup := fixture.report(Options{})
+	markup.Platform = Platform{
+		Nodes:    []Node{{hostile, []string{hostile}}},
+		Clusters: []Cluster{{Service: hostile, Check: hostile, Members: []string{hostile}}},
+	}
+
 	reports["markup"] = markup
 	trends := []Chart{{Metric: hostile, Curves: []Curve{{Points: hostile, Of: hostile, Amounts: hostile}}}}
 
 	for name, r := range reports {
 		page := render(t, func(w io.Writer, r Report) error { return WriteHTMLWithTrends(w, r, trends) }, r)
-		assert.NotRegexp(t, `%!|ZgotmplZ|<no value>`, page, "%s: every value has its place", name)
+		assert.NotRegexp(t, `%!|ZgotmplZ|<no value>`, page, "%s: a template value is missing", name)
 		assert.NotContains(t, page, "<img", name)
 		assert.Equal(t, 1, strings.Count(page, "<script"), name)
 
-		_, page, _ = strings.Cut(page, "\n") // the doctype
-		d := xml.NewDecoder(strings.NewReader(regexp.MustCompile(`(?s)<script.*?</script>`).ReplaceAllString(page, "")))
+		_, page, _ = strings.Cut(page, "\n") // Skip the doctype line.
+		decoder := xml.NewDecoder(strings.NewReader(regexp.MustCompile(`(?s)<script.*?</script>`).
+			ReplaceAllString(page, "")))
+
 		ids := map[string]bool{}
 		for {
-			token, err := d.Token()
+			token, err := decoder.Token()
 			if errors.Is(err, io.EOF) {
 				break
 			}
+
 			require.NoError(t, err, name)
 			element, _ := token.(xml.StartElement)
-			for _, a := range element.Attr {
-				switch key := a.Name.Local; key {
+
+			for _, attribute := range element.Attr {
+				switch key := attribute.Name.Local; key {
 				case "href":
-					assert.Regexp(t, `^(https://|#)`, a.Value, name)
+					assert.Regexp(t, `^(https://|#)`, attribute.Value, name)
 				case "id":
-					assert.False(t, ids[a.Value], "%s: two elements are %s", name, a.Value)
-					ids[a.Value] = true
+					assert.False(t, ids[attribute.Value], "%s: two elements have the ID %s", name, attribute.Value)
+					ids[attribute.Value] = true
+
 				default:
 					assert.NotRegexp(t, `^(style|src|on.*)$`, key, name)
 				}
 			}
 		}
+
 		for _, link := range regexp.MustCompile(`href="#(.*?)"`).FindAllStringSubmatch(page, -1) {
 			assert.True(t, ids[link[1]], "%s: %s leads nowhere", name, link[0])
 		}
@@ -131,12 +203,20 @@ func TestHTMLIsSelfContained(t *testing.T) {
 
 // The navigation bar links to each section.
 func TestHTMLContents(t *testing.T) {
-	for name, r := range map[string]Report{"drawn": clusteredReport(), "stopped": outageScenario().report(Options{}), "waived": waiversScenario().report(Options{}), "notes": notesScenario().report(Options{})} {
+	tests := map[string]Report{
+		"drawn":   clusteredReport(),
+		"stopped": outageScenario().report(Options{}),
+		"waived":  waiversScenario().report(Options{}),
+		"notes":   notesScenario().report(Options{}),
+	}
+
+	for name, r := range tests {
 		page := render(t, func(w io.Writer, r Report) error { return WriteHTMLWithTrends(w, r, []Chart{{}}) }, r)
 		contents, _, _ := strings.Cut(page, "</nav>")
 		links := regexp.MustCompile(`<a href="#(.*)">(.*)</a>`).FindAllStringSubmatch(contents, -1)
 		sections := regexp.MustCompile(`<section id="(.*)">\s*<h2>(.*)</h2>`).FindAllStringSubmatch(page, -1)
 		require.Len(t, links, len(sections), name)
+
 		for i, s := range sections {
 			assert.Equal(t, s[1:], links[i][1:], name)
 		}
@@ -145,57 +225,97 @@ func TestHTMLContents(t *testing.T) {
 
 // Passes are counted instead of listed, so that the page of a large platform opens quickly.
 func TestSlowHTMLStaysSmall(t *testing.T) {
-	s := scenario{run: newRun(platformNodes...)}
+	fixture := scenario{run: newRun(platformNodes...)}
 	for range 20 {
-		s.pass("dns.forward", 5000)
+		fixture.pass("dns.forward", 5000)
 	}
+
 	for range 50 {
-		s.add(newFinding(checks.Fail, "network.port", "x", "does not respond").Got("%s", strings.Repeat("x", 100)))
+		fixture.add(newFinding(checks.Fail, "network.port", "x", "does not respond").Got("%s", strings.Repeat("x", 100)))
 	}
-	assert.Less(t, len(render(t, WriteHTML, s.report(Options{}))), 100_000)
+	assert.Less(t, len(render(t, WriteHTML, fixture.report(Options{}))), 100_000)
 }
 
 // A node is red only for a fault that lies on it, and not for one that it reports or suffers from.
 func TestNodeStates(t *testing.T) {
 	const a, b = "a.example.com", "b.example.com"
 
-	for name, c := range map[string]struct {
-		Result // a failure, found by a
+	tests := map[string]struct {
+		Result // Result is a failure that node a reports.
 		a, b   nodeState
 	}{
 		"another node's service": {Result{Check: "zookeeper.mode", Target: b}, nodeStateHealthy, nodeStateFaulty},
-		"a cluster":              {Result{Check: "postgres.paused", Target: "postgres", Message: "according to " + b, Steps: checks.RunOn(a, "resume")}, nodeStateHealthy, nodeStateHealthy},
-		"a member of a cluster":  {Result{Check: "mesh.autopilot", Target: "mesh", Message: b + " is unhealthy", Steps: checks.RunOn(b, "restart")}, nodeStateHealthy, nodeStateFaulty},
-		"its line for another":   {Result{Check: "hosts.nodes", Target: b}, nodeStateFaulty, nodeStateHealthy},
-		"its file":               {Result{Check: "certificate.expiry", Target: "/opt/a.crt"}, nodeStateFaulty, nodeStateHealthy},
-		"a closed port":          {Result{Check: "network.port", Target: b + ":389/tcp"}, nodeStateAffected, nodeStateFaulty},
-		"a node that is down":    {Result{Check: "network.ping", Target: b, Measured: map[string]float64{"network_loss_ratio": 1}}, nodeStateHealthy, nodeStateFaulty},
-		"the last one standing":  {Result{Check: "resilience.tolerance", Target: b}, nodeStateHealthy, nodeStateHealthy},
-		"waived":                 {Result{Check: "zookeeper.mode", Target: b, Waived: &Waived{}}, nodeStateHealthy, nodeStateNotCounted},
-	} {
-		c.Status, c.Vantage = checks.Fail, a
-		v := newHTMLPage(Report{Run: newRun("a", "b"), Platform: Platform{Nodes: []Node{{Name: a}, {Name: b}}}, Findings: []Result{c.Result}}, nil)
-		assert.Equal(t, []nodeState{c.a, c.b}, []nodeState{v.HealthOf(a).State(), v.HealthOf(b).State()}, name)
-		assert.Equal(t, c.a == nodeStateHealthy && c.b == nodeStateHealthy, len(v.PlatformWideEntries) == 1, name)
+		"a cluster": {
+			Result{
+				Check:   "postgres.paused",
+				Target:  "postgres",
+				Message: "according to " + b,
+				Steps:   checks.RunOn(a, "resume"),
+			},
+			nodeStateHealthy,
+			nodeStateHealthy,
+		},
+		"a member of a cluster": {
+			Result{
+				Check:   "mesh.autopilot",
+				Target:  "mesh",
+				Message: b + " is unhealthy",
+				Steps:   checks.RunOn(b, "restart"),
+			},
+			nodeStateHealthy,
+			nodeStateFaulty,
+		},
+		"a's hosts entry for b": {Result{Check: "hosts.nodes", Target: b}, nodeStateFaulty, nodeStateHealthy},
+		"a file on a":           {Result{Check: "certificate.expiry", Target: "/opt/a.crt"}, nodeStateFaulty, nodeStateHealthy},
+		"a closed port":         {Result{Check: "network.port", Target: b + ":389/tcp"}, nodeStateAffected, nodeStateFaulty},
+		"a node that is down": {
+			Result{Check: "network.ping", Target: b, Measured: map[string]float64{"network_loss_ratio": 1}},
+			nodeStateHealthy,
+			nodeStateFaulty,
+		},
+		"the last working member": {Result{Check: "resilience.tolerance", Target: b}, nodeStateHealthy, nodeStateHealthy},
+		"waived": {
+			Result{Check: "zookeeper.mode", Target: b, Waived: &Waived{}},
+			nodeStateHealthy,
+			nodeStateNotCounted,
+		},
+	}
+
+	for name, test := range tests {
+		test.Status = checks.Fail
+		test.Vantage = a
+		page := newHTMLPage(Report{
+			Run:      newRun("a", "b"),
+			Platform: Platform{Nodes: []Node{{Name: a}, {Name: b}}},
+			Findings: []Result{test.Result},
+		}, nil)
+
+		assert.Equal(t, []nodeState{test.a, test.b}, []nodeState{page.HealthOf(a).State(), page.HealthOf(b).State()},
+			name)
+		assert.Equal(t, test.a == nodeStateHealthy && test.b == nodeStateHealthy, len(page.PlatformWideEntries) == 1,
+			name)
 	}
 }
 
 func TestALargePlatformIsDrawnWorstFirst(t *testing.T) {
-	var r Report
-
+	var report Report
 	for i := range 100 {
-		r.Platform.Nodes = append(r.Platform.Nodes, Node{Name: fmt.Sprint("n", i)})
+		report.Platform.Nodes = append(report.Platform.Nodes, Node{Name: fmt.Sprint("n", i)})
 		if i >= 90 {
-			r.Findings = append(r.Findings, Result{Check: fmt.Sprint("mail.c", i), Target: fmt.Sprint("n", i), Status: checks.Fail})
+			report.Findings = append(report.Findings, Result{
+				Check:  fmt.Sprint("mail.c", i),
+				Target: fmt.Sprint("n", i),
+				Status: checks.Fail,
+			})
 		}
 	}
 
-	l := newHTMLPage(r, nil).DrawnTiers()[0]
-	assert.Equal(t, []string{"n90"}, l.Boxes[0].Nodes)
-	assert.Equal(t, 100-maxBoxesPerTier, l.OmittedNodes)
+	tier := newHTMLPage(report, nil).DrawnTiers()[0]
+	assert.Equal(t, []string{"n90"}, tier.Boxes[0].Nodes)
+	assert.Equal(t, 100-maxBoxesPerTier, tier.OmittedNodes)
 
-	r.Findings = r.Findings[:1]
-	rest := newHTMLPage(r, nil).DrawnTiers()[0].Boxes[1]
+	report.Findings = report.Findings[:1]
+	rest := newHTMLPage(report, nil).DrawnTiers()[0].Boxes[1]
 	assert.Len(t, rest.Nodes, 99)
 	assert.Equal(t, nodeStateNotCounted, rest.State(), "a node that was not observed is not green")
 }

@@ -16,37 +16,41 @@ import (
 )
 
 // checkJUnit parses the report's JUnit XML, verifies its totals, and returns it.
-func checkJUnit(t *testing.T, r Report) junitReport {
+func checkJUnit(t *testing.T, report Report) junitReport {
 	t.Helper()
-	document := render(t, WriteJUnit, r)
+	document := render(t, WriteJUnit, report)
 	require.NotContains(t, document, "CDATA")
+
 	var got junitReport
 	require.NoError(t, xml.Unmarshal([]byte(document), &got), document)
 	names := map[[2]string]bool{}
-	var all junitSuite
 
-	for _, s := range got.Suites {
+	var total junitSuite
+	for _, suite := range got.Suites {
 		var counted junitSuite
-		for _, c := range s.Cases {
-			require.False(t, names[[2]string{c.Class, c.Name}], "%s %s stands twice", c.Class, c.Name)
-			names[[2]string{c.Class, c.Name}] = true
-			counted.add(c)
-			all.add(c)
+		for _, testCase := range suite.Cases {
+			require.False(t, names[[2]string{testCase.Class, testCase.Name}], "%s %s appears twice", testCase.Class,
+				testCase.Name)
+			names[[2]string{testCase.Class, testCase.Name}] = true
+			counted.add(testCase)
+			total.add(testCase)
 		}
+
 		require.Equal(t, []int{counted.Tests, counted.Failures, counted.Errors, counted.Skipped},
-			[]int{s.Tests, s.Failures, s.Errors, s.Skipped}, s.Name)
+			[]int{suite.Tests, suite.Failures, suite.Errors, suite.Skipped}, suite.Name)
 	}
 
-	require.Equal(t, []int{all.Tests, all.Failures, all.Errors}, []int{got.Tests, got.Failures, got.Errors})
-	gathered := 0
+	require.Equal(t, []int{total.Tests, total.Failures, total.Errors}, []int{got.Tests, got.Failures, got.Errors})
 
-	for _, g := range collectTestCases(r) {
+	gathered := 0
+	for _, g := range collectTestCases(report) {
 		gathered += len(g.results)
 	}
 
-	require.Equal(t, len(r.Findings), gathered, "a finding is in no case, or in two")
-	if !r.options.FailOnWarn {
-		require.Equal(t, r.Summary.Causes, all.Failures, "a failure is a cause, as on the terminal")
+	require.Equal(t, len(report.Findings), gathered, "a finding is in no case, or in two")
+
+	if !report.options.FailOnWarn {
+		require.Equal(t, report.Summary.Causes, total.Failures, "a failure is a cause, as on the terminal")
 	}
 
 	return got
@@ -60,32 +64,43 @@ func TestJUnitAddsUp(t *testing.T) {
 }
 
 func TestJUnitStatuses(t *testing.T) {
-	s := scenario{run: newRun("svc1", "svc2")}
+	fixture := scenario{run: newRun("svc1", "svc2")}
 
 	for _, status := range []checks.Status{checks.Pass, checks.Fail, checks.Unknown, checks.Skip, checks.Warn} {
-		s.add(newFinding(status, "dns."+string(status), "mbox1.example.com", "<said>\tso").WithRemedy(checks.Run("dig")))
+		fixture.add(newFinding(status, "dns."+string(status), "mbox1.example.com", "<said>\tso").
+			WithRemedy(checks.Run("dig")))
 	}
 
-	s.add(newFinding(checks.Pass, "dns.skip", "mbox2.example.com", "fine"), newFinding(checks.Pass, "dns.pass", "mbox2.example.com", "fine"))
-	s.add(withVantage("svc2", newFinding(checks.Unknown, "dns.fail", "mbox1.example.com", "not seen")))
-	cases := junitCases(t, s.report(Options{}))
+	fixture.add(newFinding(checks.Pass, "dns.skip", "mbox2.example.com", "fine"),
+		newFinding(checks.Pass, "dns.pass", "mbox2.example.com", "fine"))
+	fixture.add(withVantage("svc2", newFinding(checks.Unknown, "dns.fail", "mbox1.example.com", "not seen")))
+	cases := junitCases(t, fixture.report(Options{}))
 	require.Len(t, cases, 7)
-	of := func(check string) junitCase { return cases["platform carbonio.dns "+check+"[mbox1.example.com]"] }
-	require.Equal(t, junitCase{Class: "carbonio.dns", Name: "dns.pass[mbox1.example.com]", Time: "0.012"}, of("dns.pass"))
-	require.Equal(t, "<said> so", of("dns.fail").Failure.Message)
-	require.Contains(t, of("dns.fail").Failure.Text, "&lt;said&gt; so\nseen from: svc1.example.com\nfix: dig\nnot seen\nseen from: svc2.example.com\n")
-	require.NotNil(t, of("dns.unknown").Error)
-	require.NotNil(t, of("dns.skip").Skipped)
-	require.Contains(t, of("dns.warn").Out.Text, "warning: &lt;said&gt; so")
-	require.Nil(t, of("dns.warn").Failure)
-	cases = junitCases(t, s.report(Options{FailOnWarn: true}))
-	require.Equal(t, "<said> so", of("dns.warn").Failure.Message)
-	require.Nil(t, of("dns.warn").Out)
+
+	caseOf := func(check string) junitCase { return cases["platform carbonio.dns "+check+"[mbox1.example.com]"] }
+	require.Equal(t, junitCase{Class: "carbonio.dns", Name: "dns.pass[mbox1.example.com]", Time: "0.012"},
+		caseOf("dns.pass"))
+	require.Equal(t, "<said> so", caseOf("dns.fail").Failure.Message)
+	require.Contains(t, caseOf("dns.fail").Failure.Text,
+		"&lt;said&gt; so\nseen from: svc1.example.com\nfix: dig\nnot seen\nseen from: svc2.example.com\n")
+	require.NotNil(t, caseOf("dns.unknown").Error)
+	require.NotNil(t, caseOf("dns.skip").Skipped)
+	require.Contains(t, caseOf("dns.warn").Out.Text, "warning: &lt;said&gt; so")
+	require.Nil(t, caseOf("dns.warn").Failure)
+
+	cases = junitCases(t, fixture.report(Options{FailOnWarn: true}))
+	require.Equal(t, "<said> so", caseOf("dns.warn").Failure.Message)
+	require.Nil(t, caseOf("dns.warn").Out)
 }
 
 // The test case of a root cause lists its consequences.
 func TestJUnitConsequences(t *testing.T) {
-	for name, r := range map[string]Report{"faults": faultsScenario().report(Options{}), "stopped": outageScenario().report(Options{})} {
+	tests := map[string]Report{
+		"faults":  faultsScenario().report(Options{}),
+		"stopped": outageScenario().report(Options{}),
+	}
+
+	for name, r := range tests {
 		document := render(t, WriteJUnit, r)
 		require.Contains(t, document, "also blocks", name)
 		require.Regexp(t, `<skipped .*>a consequence of `, document, name)
@@ -127,36 +142,46 @@ func junitCases(t *testing.T, r Report) map[string]junitCase {
 			cases[s.Name+" "+c.Class+" "+c.Name] = c
 		}
 	}
+
 	return cases
 }
 
 func TestJUnitNamesDoNotDependOnTheOutcome(t *testing.T) {
 	syntax := &checks.Check{ID: "hosts.syntax", Lines: true}
 
-	for target, status := range map[string]checks.Status{"/etc/hosts": checks.Pass, "/etc/hosts:2": checks.Fail, "/etc/hosts:3": checks.Warn} {
+	tests := map[string]checks.Status{
+		"/etc/hosts":   checks.Pass,
+		"/etc/hosts:2": checks.Fail,
+		"/etc/hosts:3": checks.Warn,
+	}
+
+	for target, status := range tests {
 		for _, nodes := range [][]string{{"svc1"}, {"svc1", "svc2"}} {
-			s := scenario{run: newRun("svc1", "svc2")}
+			fixture := scenario{run: newRun("svc1", "svc2")}
 			for _, node := range nodes {
 				file := withVantage(node, newFinding(status, syntax.ID, target, "so"))
 				file.Check = syntax
-				s.add(file, withVantage(node, newFinding(status, "certificate.served", "svc2.example.com:443", "so")))
+				fixture.add(file,
+					withVantage(node, newFinding(status, "certificate.served", "svc2.example.com:443", "so")))
 			}
+
 			require.Equal(t, []string{
 				"platform carbonio.hosts hosts.syntax[/etc/hosts]",
 				"svc2.example.com carbonio.certificate certificate.served[svc2.example.com:443]",
-			}, slices.Sorted(maps.Keys(junitCases(t, s.report(Options{})))))
+			}, slices.Sorted(maps.Keys(junitCases(t, fixture.report(Options{})))))
 		}
 	}
 }
 
 func TestJUnitNamesEachLineInTheText(t *testing.T) {
-	s := scenario{run: newRun("svc1")}
+	fixture := scenario{run: newRun("svc1")}
 	for _, target := range []string{"/etc/hosts:2", "/etc/hosts:5"} {
 		f := newFinding(checks.Fail, "hosts.syntax", target, "wrong")
 		f.Check = &checks.Check{ID: "hosts.syntax", Lines: true}
-		s.add(f)
+		fixture.add(f)
 	}
-	document := render(t, WriteJUnit, s.report(Options{}))
+
+	document := render(t, WriteJUnit, fixture.report(Options{}))
 	require.Equal(t, 1, strings.Count(document, "<testcase"))
 	require.Regexp(t, `(?s)/etc/hosts:2: wrong.*/etc/hosts:5: wrong`, document)
 }
@@ -168,37 +193,39 @@ func TestJUnitSchema(t *testing.T) {
 		t.Skip("xmllint is not installed (libxml2-utils)")
 	}
 
-	valid := func(document string) bool {
+	isValid := func(document string) bool {
 		file := filepath.Join(t.TempDir(), "report.xml")
 		require.NoError(t, os.WriteFile(file, []byte(document), 0o600))
-		out, err := exec.Command(xmllint, "--noout", "--nonet", "--schema", "../docs/junit.xsd", file).CombinedOutput()
-		t.Log(string(out))
+		output, err := exec.Command(xmllint, "--noout", "--nonet", "--schema", "../docs/junit.xsd", file).CombinedOutput()
+		t.Log(string(output))
 		return err == nil
 	}
 
 	for name, s := range scenarios() {
 		for _, o := range []Options{{}, {FailOnWarn: true}} {
-			require.True(t, valid(render(t, WriteJUnit, s.report(o))), name)
+			require.True(t, isValid(render(t, WriteJUnit, s.report(o))), name)
 		}
 	}
 
 	good := render(t, WriteJUnit, faultsScenario().report(Options{}))
 
-	for what, change := range map[string][2]string{
+	tests := map[string][2]string{
 		"two cases of one name": {`"hosts.nodes[svc3.example.com]"`, `"hosts.nodes[svc2.example.com]"`},
 		"a suite without host":  {`hostname="svc1.example.com"`, ``},
 		"a zoned time":          {`T09:30:00"`, `T09:30:00Z"`},
 		"an unknown element":    {`<failure`, `<disaster/><failure`},
-	} {
+	}
+
+	for name, change := range tests {
 		require.Contains(t, good, change[0])
-		require.False(t, valid(strings.Replace(good, change[0], change[1], 1)), what)
+		require.False(t, isValid(strings.Replace(good, change[0], change[1], 1)), name)
 	}
 }
 
 func TestJUnitSkipsACheckOnlyIfItAppliesNowhere(t *testing.T) {
-	s := scenario{run: newRun("svc1", "mta1")}
-	s.add(newFinding(checks.Skip, "mail.queue", "", "no MTA on this node"))
-	require.Contains(t, render(t, WriteJUnit, s.report(Options{})), "<skipped")
-	s.add(withVantage("mta1", newFinding(checks.Pass, "mail.queue", fqdn("mta1"), "empty")))
-	require.NotContains(t, render(t, WriteJUnit, s.report(Options{})), "<skipped")
+	fixture := scenario{run: newRun("svc1", "mta1")}
+	fixture.add(newFinding(checks.Skip, "mail.queue", "", "no MTA on this node"))
+	require.Contains(t, render(t, WriteJUnit, fixture.report(Options{})), "<skipped")
+	fixture.add(withVantage("mta1", newFinding(checks.Pass, "mail.queue", fqdn("mta1"), "empty")))
+	require.NotContains(t, render(t, WriteJUnit, fixture.report(Options{})), "<skipped")
 }

@@ -15,13 +15,16 @@ import (
 
 // localFaultScenario returns a platform whose nodes all have the same local fault.
 func localFaultScenario(remedy func(node string) checks.Remedy) scenario {
-	s := scenario{run: newRun(platformNodes...)}
-	s.run.Inventories = []string{"inventory"}
+	fixture := scenario{run: newRun(platformNodes...)}
+	fixture.run.Inventories = []string{"inventory"}
 	for _, node := range platformNodes {
 		name := fqdn(node)
-		s.add(fakeCheck("clock.synchronized").Fail(checks.Inferred(name), name, "the clock of %s is not synchronised", name).WithRemedy(remedy(name)))
+		fixture.add(fakeCheck("clock.synchronized").
+			Fail(checks.Inferred(name), name, "the clock of %s is not synchronised", name).
+			WithRemedy(remedy(name)))
 	}
-	return s
+
+	return fixture
 }
 
 func renderOnScreen(t *testing.T, s scenario, height int) string {
@@ -32,17 +35,18 @@ func renderOnScreen(t *testing.T, s scenario, height int) string {
 }
 
 func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
-	s := localFaultScenario(func(string) checks.Remedy { return checks.RunHere("echo 'it' > /etc/x").Repeatable() })
+	fixture := localFaultScenario(func(string) checks.Remedy { return checks.RunHere("echo 'it' > /etc/x").Repeatable() })
 	const once = "the clock of the node is not synchronised (on all 15 nodes)"
-	got := renderOnScreen(t, s, 0)
+	got := renderOnScreen(t, fixture, 0)
 	assert.Contains(t, got, "NOT READY: 1 cause (15 failed)")
 	assert.Contains(t, got, "clock.synchronized  ×15  "+once)
-	assert.Contains(t, got, `ansible all -i inventory -u root -b -m shell -a 'executable=/bin/bash echo '\''it'\'' > /etc/x'`)
+	assert.Contains(t, got,
+		`ansible all -i inventory -u root -b -m shell -a 'executable=/bin/bash echo '\''it'\'' > /etc/x'`)
 
-	for i := range s.findings {
-		s.findings[i].Waived = &checks.Waived{Reason: "containers"}
+	for i := range fixture.findings {
+		fixture.findings[i].Waived = &checks.Waived{Reason: "containers"}
 	}
-	assert.Contains(t, renderOnScreen(t, s, 0), once)
+	assert.Contains(t, renderOnScreen(t, fixture, 0), once)
 }
 
 func TestRemediesOfSeveralNodes(t *testing.T) {
@@ -50,8 +54,13 @@ func TestRemediesOfSeveralNodes(t *testing.T) {
 		r := localFaultScenario(remedy).report(Options{})
 		return newDescriber(r).fixText(r.Findings[:2])
 	}
-	assert.Equal(t, "# on svc1 and svc2\nreboot", fix(func(node string) checks.Remedy { return checks.RunOn(node, "reboot") }), "not at once")
-	assert.Equal(t, "# on svc1 and svc2\necho {{fqdn}}", fix(func(string) checks.Remedy { return checks.RunHere("echo {{fqdn}}").Repeatable() }))
+
+	assert.Equal(t, "# on svc1 and svc2\nreboot",
+		fix(func(node string) checks.Remedy { return checks.RunOn(node, "reboot") }),
+		"a step that is not repeatable is not run through Ansible")
+	assert.Equal(t, "# on svc1 and svc2\necho {{fqdn}}", fix(func(string) checks.Remedy {
+		return checks.RunHere("echo {{fqdn}}").Repeatable()
+	}))
 	assert.Equal(t, `# on the control node
 ansible svc1.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc1.example.com'
 ansible svc2.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc2.example.com'`,
@@ -65,24 +74,33 @@ func TestDifferentMessagesAreDifferentCauses(t *testing.T) {
 }
 
 func TestOneTargetIsOneEntryWhateverItsRemedies(t *testing.T) {
-	s := scenario{run: newRun(platformNodes...)}
+	fixture := scenario{run: newRun(platformNodes...)}
 	for _, node := range platformNodes[1:] {
-		s.add(withVantage(node, newFinding(checks.Fail, "network.port", "svc1.example.com:389/tcp", "closed to %s", node)).WithRemedy(checks.RunOn("svc1", "ufw allow from "+node)))
+		fixture.add(withVantage(node,
+			newFinding(checks.Fail, "network.port", "svc1.example.com:389/tcp", "closed to %s", node)).
+			WithRemedy(checks.RunOn("svc1", "ufw allow from "+node)))
 	}
-	got := render(t, WriteMarkdown, s.report(Options{}))
+
+	got := render(t, WriteMarkdown, fixture.report(Options{}))
 	assert.Equal(t, 1, strings.Count(got, "###"))
 	assert.Equal(t, 14, strings.Count(got, "ufw allow"))
 }
 
 func TestEveryFormatNamesTheNode(t *testing.T) {
-	s := scenario{run: newRun(platformNodes...)}
-	for i := range maxPageLines { // so that the screen has no room for evidence
-		s.add(withVantage("mta2", newFinding(checks.Fail, fmt.Sprint("system.tool", i), "python3", "python3 is missing")))
+	fixture := scenario{run: newRun(platformNodes...)}
+	for i := range maxPageLines { // These findings leave no room for evidence on the screen.
+		fixture.add(withVantage("mta2",
+			newFinding(checks.Fail, fmt.Sprint("system.tool", i), "python3", "python3 is missing")))
 	}
+
 	const want = "python3 is missing (on mta2)"
-	assert.Contains(t, renderOnScreen(t, s, 0), want)
-	for _, format := range []func(io.Writer, Report) error{WriteMarkdown, WriteGitHub, WriteNagios, WriteCheckmk, WriteHTML} {
-		assert.Contains(t, strings.ReplaceAll(render(t, format, s.report(Options{})), `<span class="soft">`, ""), want)
+	assert.Contains(t, renderOnScreen(t, fixture, 0), want)
+
+	for _, format := range []func(io.Writer, Report) error{
+		WriteMarkdown, WriteGitHub, WriteNagios, WriteCheckmk, WriteHTML,
+	} {
+		assert.Contains(t, strings.ReplaceAll(render(t, format, fixture.report(Options{})), `<span class="soft">`, ""),
+			want)
 	}
 }
 
@@ -93,7 +111,9 @@ func TestCauseOfAnOutageComesFirst(t *testing.T) {
 		{Check: "zookeeper.mode", Target: "svc3", Status: checks.Fail},
 		{Check: "kafka.transactions", Status: checks.Fail, Stopped: true, CausedBy: &Ref{"zookeeper.mode", "svc3"}},
 	}
-	assert.Equal(t, "zookeeper.mode", collapseResults(findings, checks.Fail, problemSections[1].include)[0].lines[0].check)
+
+	assert.Equal(t, "zookeeper.mode",
+		collapseResults(findings, checks.Fail, problemSections[1].include)[0].lines[0].check)
 }
 
 func TestAShortTerminalEndsWithTheVerdict(t *testing.T) {
@@ -117,11 +137,13 @@ func TestLongFixLeavesTheVerdictVisible(t *testing.T) {
 }
 
 func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
-	s := scenario{run: newRun(platformNodes...)}
+	fixture := scenario{run: newRun(platformNodes...)}
 	for i, node := range platformNodes {
-		s.add(withVantage(node, newFinding(checks.Fail, "hosts.syntax", fmt.Sprint("/etc/hosts:", i+1), "the name comes first")))
+		fixture.add(withVantage(node,
+			newFinding(checks.Fail, "hosts.syntax", fmt.Sprint("/etc/hosts:", i+1), "the name comes first")))
 	}
-	got := render(t, WriteNagios, s.report(Options{}))
+
+	got := render(t, WriteNagios, fixture.report(Options{}))
 	assert.Contains(t, got, "1 cause (15 failed)")
 	assert.Contains(t, got, "/etc/hosts:1: the name comes first (on svc1; similar on all 15 nodes)")
 }
@@ -133,21 +155,25 @@ func TestATargetWithinAWordIsNamed(t *testing.T) {
 }
 
 func TestSpareLinesAreUsedForFixes(t *testing.T) {
-	s := scenario{run: newRun("svc1")}
+	fixture := scenario{run: newRun("svc1")}
 	for i := range maxPageLines / 2 {
-		s.add(newFinding(checks.Fail, fmt.Sprint("system.tool", i), "", "missing").WithRemedy(checks.Run("install it")))
+		fixture.add(newFinding(checks.Fail, fmt.Sprint("system.tool", i), "", "missing").
+			WithRemedy(checks.Run("install it")))
 	}
-	assert.Equal(t, maxPageLines, strings.Count(renderOnScreen(t, s, 0), "\n"))
+	assert.Equal(t, maxPageLines, strings.Count(renderOnScreen(t, fixture, 0), "\n"))
 }
 
 func TestHostPatternExcludesTheFewOtherNodes(t *testing.T) {
-	var w describer
+	var describe describer
 	for i := range 3 * maxNamesInList {
-		w.platformNodes = append(w.platformNodes, fmt.Sprint("n", i))
+		describe.platformNodes = append(describe.platformNodes, fmt.Sprint("n", i))
 	}
-	assert.Equal(t, "'all,!n0,!n1'", w.ansibleHostPattern(w.platformNodes[2:]))
-	assert.Equal(t, "n0,n1", w.ansibleHostPattern(w.platformNodes[:2]))
-	assert.NotContains(t, w.ansibleHostPattern(append([]string{"unlisted"}, w.platformNodes[2:]...)), "all")
-	w.platformNodes[0] = "n0:22"
-	assert.NotContains(t, w.ansibleHostPattern(w.platformNodes[2:]), "all", "Ansible could not be told to leave it out")
+
+	assert.Equal(t, "'all,!n0,!n1'", describe.ansibleHostPattern(describe.platformNodes[2:]))
+	assert.Equal(t, "n0,n1", describe.ansibleHostPattern(describe.platformNodes[:2]))
+	assert.NotContains(t, describe.ansibleHostPattern(append([]string{"unlisted"}, describe.platformNodes[2:]...)), "all")
+
+	describe.platformNodes[0] = "n0:22"
+	assert.NotContains(t, describe.ansibleHostPattern(describe.platformNodes[2:]), "all",
+		"a host pattern cannot exclude a name with a colon")
 }

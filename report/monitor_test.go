@@ -13,48 +13,57 @@ import (
 )
 
 func fortyProblemsScenario(status checks.Status) scenario {
-	s := scenario{run: newRun("svc1")}
+	fixture := scenario{run: newRun("svc1")}
 	for i := range 40 {
-		s.add(newFinding(status, fmt.Sprintf("a.c%d", i), "x", "::error::a | b, 100 %%\nnext"))
+		fixture.add(newFinding(status, fmt.Sprintf("a.c%d", i), "x", "::error::a | b, 100 %%\nnext"))
 	}
-	return s
+	return fixture
 }
 
 // Nagios would read a "|" in a message as performance data, and a second line as details.
 func TestNagiosIsOneLineWithOneBar(t *testing.T) {
-	out := render(t, WriteNagios, fortyProblemsScenario(checks.Fail).report(Options{}))
-	require.Equal(t, 1, strings.Count(out, "|"), out)
-	require.Equal(t, 1, strings.Count(out, "\n"), out)
-	require.Less(t, len(out), 4096)
+	output := render(t, WriteNagios, fortyProblemsScenario(checks.Fail).report(Options{}))
+	require.Equal(t, 1, strings.Count(output, "|"), output)
+	require.Equal(t, 1, strings.Count(output, "\n"), output)
+	require.Less(t, len(output), 4096)
 }
 
 func TestNagiosCode(t *testing.T) {
-	for statuses, want := range map[string]int{"pass": 0, "pass warn": 1, "warn unknown": 3, "unknown fail": 2, "skip": 3} {
-		s := scenario{run: newRun("svc1")}
+	tests := map[string]int{
+		"pass":         0,
+		"pass warn":    1,
+		"warn unknown": 3,
+		"unknown fail": 2,
+		"skip":         3,
+	}
+
+	for statuses, want := range tests {
+		fixture := scenario{run: newRun("svc1")}
 		for status := range strings.FieldsSeq(statuses) {
-			s.add(newFinding(checks.Status(status), "a.b", "", "said"))
+			fixture.add(newFinding(checks.Status(status), "a.b", "", "said"))
 		}
-		require.Equal(t, want, s.report(Options{}).NagiosExitCode(), statuses)
+		require.Equal(t, want, fixture.report(Options{}).NagiosExitCode(), statuses)
 	}
 }
 
 // Consul keeps only the last 4,096 bytes. A literal \n breaks a line for Checkmk, which then discards all local
 // checks of the node.
 func TestMonitorsGetWholeLines(t *testing.T) {
-	s := scenario{run: newRun("svc1")}
+	fixture := scenario{run: newRun("svc1")}
 
 	for i := range 40 {
-		s.add(newFinding(checks.Fail, fmt.Sprintf("a%d.b", i%3), fmt.Sprint(i), "%s", strings.Repeat(`é|\n"' `, 1000)))
+		fixture.add(newFinding(checks.Fail, fmt.Sprintf("a%d.b", i%3), fmt.Sprint(i), "%s",
+			strings.Repeat(`é|\n"' `, 1000)))
 	}
 
-	s.add(newBlocked("c.d", "x", "a1.b", "1"), newFinding(checks.Skip, "e.f", "", "does not apply"))
-	nagios := render(t, WriteNagios, s.report(Options{}))
+	fixture.add(newBlocked("c.d", "x", "a1.b", "1"), newFinding(checks.Skip, "e.f", "", "does not apply"))
+	nagios := render(t, WriteNagios, fixture.report(Options{}))
 	require.Less(t, len(nagios), 4096)
 	require.True(t, utf8.ValidString(nagios))
 	require.Contains(t, nagios, " | causes=40;;0 ")
 	require.Less(t, len(NagiosErrorLine(errors.New(strings.Repeat("x|", 4000)))), 4096)
 
-	checkmk := render(t, WriteCheckmk, s.report(Options{}))
+	checkmk := render(t, WriteCheckmk, fixture.report(Options{}))
 	checkmk, found := strings.CutPrefix(checkmk, "<<<local:sep(0)>>>\n")
 	require.True(t, found)
 	require.Equal(t, 5, strings.Count(checkmk, "\n"), "the verdict, and four subjects that apply")
@@ -70,24 +79,26 @@ func TestMonitorsGetWholeLines(t *testing.T) {
 // GitHub shows ten annotations of each level, and silently drops the rest.
 func TestGitHubShowsTen(t *testing.T) {
 	for status, command := range map[checks.Status]string{checks.Fail: "::error ", checks.Warn: "::warning "} {
-		out := render(t, WriteGitHub, fortyProblemsScenario(status).report(Options{}))
-		require.Equal(t, 10, strings.Count("\n"+out, "\n"+command), out)
-		require.Contains(t, out, "and 31 more")
-		for line := range strings.Lines(out) {
-			require.True(t, strings.HasPrefix(line, "::"), "a text of others begins a line: %s", line)
+		output := render(t, WriteGitHub, fortyProblemsScenario(status).report(Options{}))
+		require.Equal(t, 10, strings.Count("\n"+output, "\n"+command), output)
+		require.Contains(t, output, "and 31 more")
+		for line := range strings.Lines(output) {
+			require.True(t, strings.HasPrefix(line, "::"), "text from a finding starts a line: %s", line)
 		}
 	}
 }
 
 // The number of series must not grow with the platform, and a timestamp would make the collector skip the file.
 func TestPrometheusIsBounded(t *testing.T) {
-	s := scenario{run: newRun("svc1", "svc2")}
+	fixture := scenario{run: newRun("svc1", "svc2")}
 	for i := range 1000 {
-		s.add(newFinding(checks.Fail, "network.port", fmt.Sprint(i), `closed "now"`))
+		fixture.add(newFinding(checks.Fail, "network.port", fmt.Sprint(i), `closed "now"`))
 	}
-	out := render(t, WritePrometheus, s.report(Options{}))
-	require.Less(t, strings.Count(out, "\n"), 40)
-	for line := range strings.Lines(out) {
+
+	output := render(t, WritePrometheus, fixture.report(Options{}))
+	require.Less(t, strings.Count(output, "\n"), 40)
+
+	for line := range strings.Lines(output) {
 		if !strings.HasPrefix(line, "#") {
 			require.Len(t, strings.Fields(line), 2, line)
 		}
@@ -98,25 +109,34 @@ func TestPrometheusIsBounded(t *testing.T) {
 func TestPrometheusMeasured(t *testing.T) {
 	rtt := &checks.Metric{Name: "network_rtt_seconds", Doc: "The round trip."}
 	free := &checks.Metric{Name: "storage_free_bytes", Doc: "The free space."}
-	s := scenario{run: newRun("svc1")}
+	fixture := scenario{run: newRun("svc1")}
+
 	for i := range 1200 {
-		s.add(newFinding(checks.Pass, "network.ping", fmt.Sprint(i), "responds").WithMeasurement(rtt, 0.001))
+		fixture.add(newFinding(checks.Pass, "network.ping", fmt.Sprint(i), "responds").WithMeasurement(rtt, 0.001))
 	}
+
 	for range 2 {
-		s.add(newFinding(checks.Pass, "storage.space", `/a"b`, "free").WithMeasurement(free, 1.5e9))
+		fixture.add(newFinding(checks.Pass, "storage.space", `/a"b`, "free").WithMeasurement(free, 1.5e9))
 	}
-	out := render(t, WritePrometheus, s.report(Options{}))
-	require.Equal(t, 1, strings.Count(out, "\ncarbonio_check_storage_free_bytes{target=\"/a\\\"b\",vantage=\"svc1.example.com\"} 1.5e+09\n"), out)
-	require.Equal(t, 999, strings.Count(out, "\ncarbonio_check_network_rtt_seconds{"))
-	require.Contains(t, out, "\ncarbonio_check_omitted_measurements 201\n")
+
+	output := render(t, WritePrometheus, fixture.report(Options{}))
+	require.Equal(t, 1,
+		strings.Count(output,
+			"\ncarbonio_check_storage_free_bytes{target=\"/a\\\"b\",vantage=\"svc1.example.com\"} 1.5e+09\n"),
+		output)
+	require.Equal(t, 999, strings.Count(output, "\ncarbonio_check_network_rtt_seconds{"))
+	require.Contains(t, output, "\ncarbonio_check_omitted_measurements 201\n")
 }
 
 // Text from a server can neither become markup nor end a code block.
 func TestMarkdownIsText(t *testing.T) {
 	s := scenario{run: newRun("svc1")}
-	s.add(newFinding(checks.Fail, "a.b", "x", "<script> *bold* [link](http://x) @all").Got("```\n# a heading").WithRemedy(checks.Run("echo ````")))
-	out := render(t, WriteMarkdown, s.report(Options{}))
-	require.Contains(t, out, `\<script\> \*bold\* \[link\](http://x) \@all`)
-	require.Contains(t, out, "\n````\n```\n# a heading\n````\n")
-	require.Contains(t, out, "\n`````\necho ````\n`````\n")
+	s.add(newFinding(checks.Fail, "a.b", "x", "<script> *bold* [link](http://x) @all").
+		Got("```\n# a heading").
+		WithRemedy(checks.Run("echo ````")))
+
+	output := render(t, WriteMarkdown, s.report(Options{}))
+	require.Contains(t, output, `\<script\> \*bold\* \[link\](http://x) \@all`)
+	require.Contains(t, output, "\n````\n```\n# a heading\n````\n")
+	require.Contains(t, output, "\n`````\necho ````\n`````\n")
 }

@@ -18,8 +18,15 @@ import (
 func renderPlaybook(t *testing.T, findings ...checks.Finding) (playbook string, tasks []string) {
 	t.Helper()
 	nodes := []platform.Node{{Name: "a"}, {Name: "b"}, {Name: "a,b"}}
-	playbook = render(t, WritePlaybook, New(RunInfo{Inventories: []string{"inventory"}}, nodes, runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{}))
+	playbook = render(
+		t,
+		WritePlaybook,
+		New(RunInfo{Inventories: []string{"inventory"}}, nodes,
+			runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{}),
+	)
+
 	require.True(t, strings.HasSuffix(playbook, "check again: carbonio-check fleet -i inventory\"\n"), playbook)
+
 	var plays []struct {
 		Tasks []struct {
 			When string
@@ -30,9 +37,9 @@ func renderPlaybook(t *testing.T, findings ...checks.Finding) (playbook string, 
 	document, err := platform.ParseYAML([]byte(playbook))
 	require.NoError(t, err, playbook)
 	require.NoError(t, document.Load(&plays))
-	all := plays[0].Tasks
+	allTasks := plays[0].Tasks
 
-	for _, task := range all[:len(all)-1] {
+	for _, task := range allTasks[:len(allTasks)-1] {
 		tasks = append(tasks, strings.TrimPrefix(task.When, "inventory_hostname in ")+" "+task.Vars.Fix)
 	}
 
@@ -50,19 +57,27 @@ func failureOn(node, id string, fix checks.Remedy) checks.Finding {
 func TestPlaybookOrder(t *testing.T) {
 	warning := failureOn("a", "system.hostname", automatableRemedy("name"))
 	warning.Status = checks.Warn
+
 	_, tasks := renderPlaybook(t,
-		failureOn("a", "hosts.self", automatableRemedy("one").Then(checks.RunHere("look").Repeatable(), automatableRemedy("two"))),
-		failureOn("a", "system.locale", automatableRemedy("locale")), failureOn("b", "system.locale", automatableRemedy("locale")),
+		failureOn("a", "hosts.self",
+			automatableRemedy("one").Then(checks.RunHere("look").Repeatable(), automatableRemedy("two"))),
+		failureOn("a", "system.locale", automatableRemedy("locale")),
+		failureOn("b", "system.locale", automatableRemedy("locale")),
 		warning, failureOn("", "clock.timezone", automatableRemedy("zone").OnNode("b")),
-		failureOn("a", "services.units", automatableRemedy("start")), failureOn("b", "services.units", checks.RunHere("start")))
-	assert.Equal(t, []string{`["a"] name`, `["a"] one`, `["a"] two`, `["a", "b"] locale`, `["b"] zone`, `["a"] start`}, tasks)
+		failureOn("a", "services.units", automatableRemedy("start")),
+		failureOn("b", "services.units", checks.RunHere("start")))
+
+	assert.Equal(t, []string{`["a"] name`, `["a"] one`, `["a"] two`, `["a", "b"] locale`, `["b"] zone`, `["a"] start`},
+		tasks)
 }
 
-func TestPlaybookSaysWhySomethingIsNoTask(t *testing.T) {
-	unknown, waived := failureOn("a", "hosts.self", automatableRemedy("x")), failureOn("b", "hosts.nodes", automatableRemedy("waived"))
-	unknown.Status, waived.Waived = checks.Unknown, &checks.Waived{Node: "b"}
+func TestPlaybookExplainsOmittedFixes(t *testing.T) {
+	unknown := failureOn("a", "hosts.self", automatableRemedy("x"))
+	waived := failureOn("b", "hosts.nodes", automatableRemedy("waived"))
+	unknown.Status = checks.Unknown
+	waived.Waived = &checks.Waived{Node: "b"}
 
-	for why, f := range map[string]checks.Finding{
+	tests := map[string]checks.Finding{
 		"look at it and decide": failureOn("a", "hosts.self", checks.RunHere("x").Repeatable()),
 		"a cluster":             failureOn("a", "kafka.brokers", checks.RunHere("x")),
 		"disks or data":         failureOn("a", "storage.disks", checks.RunHere("mkfs").Then(automatableRemedy("x"))),
@@ -71,10 +86,12 @@ func TestPlaybookSaysWhySomethingIsNoTask(t *testing.T) {
 		"a pattern":             failureOn("a,b", "hosts.self", automatableRemedy("x")),
 		"under maintenance":     failureOn("", "clock.timezone", automatableRemedy("x").OnNode("b")),
 		"could not be checked":  unknown,
-	} {
-		playbook, tasks := renderPlaybook(t, f, waived)
-		assert.Empty(t, tasks, why)
-		assert.Regexp(t, "# Not a task: .*"+why+"(?s).*#   x", playbook)
+	}
+
+	for reason, finding := range tests {
+		playbook, tasks := renderPlaybook(t, finding, waived)
+		assert.Empty(t, tasks, reason)
+		assert.Regexp(t, "# Not a task: .*"+reason+"(?s).*#   x", playbook)
 		assert.NotContains(t, playbook, "waived")
 	}
 }

@@ -30,8 +30,8 @@ func (s *fakeScreen) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// all returns everything that was written, and the number of writes.
-func (s *fakeScreen) all() (string, int) {
+// snapshot returns everything that was written, and the number of writes.
+func (s *fakeScreen) snapshot() (string, int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.written, s.drawn
@@ -39,90 +39,97 @@ func (s *fakeScreen) all() (string, int) {
 
 // line returns the current content of the live line.
 func (s *fakeScreen) line() string {
-	written, _ := s.all()
+	written, _ := s.snapshot()
 	return written[strings.LastIndex(written, "\x1b[K")+3:]
 }
 
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &fakeScreen{}
-		p := NewProgress(s, 60)
-		p.Start(9)
-		p.Began("hosts.file")
-		p.Ended("hosts.file")
+		screen := &fakeScreen{}
+		progress := NewProgress(screen, 60)
+		progress.Start(9)
+		progress.Began("hosts.file")
+		progress.Ended("hosts.file")
 		time.Sleep(progressRefreshInterval + 1)
-		written, _ := s.all()
-		require.Empty(t, written, "nothing runs, nothing is said")
+		written, _ := screen.snapshot()
+		require.Empty(t, written, "nothing is drawn while no probe runs")
 
-		for _, what := range []string{"ping mbox1", "ping \x1b[2J", "ping mbox3", "ping mbox4", "ping mbox5"} {
-			p.Began(what)
+		for _, label := range []string{"ping mbox1", "ping \x1b[2J", "ping mbox3", "ping mbox4", "ping mbox5"} {
+			progress.Began(label)
 		}
-		time.Sleep(progressRefreshInterval)
-		require.Equal(t, "  1 of 9  ping mbox1, ping �[2J, ping mbox3 and 2 more", s.line())
-		p.Ended("ping mbox1")
-		p.Ended("ping mbox3")
-		time.Sleep(progressRefreshInterval)
-		require.Equal(t, "  3 of 9  ping �[2J, ping mbox4, ping mbox5", s.line())
 
-		_, before := s.all()
-		require.Equal(t, 2, before, "it was drawn for each change")
+		time.Sleep(progressRefreshInterval)
+		require.Equal(t, "  1 of 9  ping mbox1, ping �[2J, ping mbox3 and 2 more", screen.line())
+
+		progress.Ended("ping mbox1")
+		progress.Ended("ping mbox3")
+		time.Sleep(progressRefreshInterval)
+		require.Equal(t, "  3 of 9  ping �[2J, ping mbox4, ping mbox5", screen.line())
+
+		_, before := screen.snapshot()
+		require.Equal(t, 2, before, "the line is drawn once for each change")
+
 		time.Sleep(time.Minute)
-		_, after := s.all()
-		require.Equal(t, before, after, "nothing changed, and it was drawn again")
+		_, after := screen.snapshot()
+		require.Equal(t, before, after, "an unchanged line is not drawn again")
+
 		for i := range 1000 {
-			p.Began(fmt.Sprint(i)) // each changes how many more there are
+			progress.Began(fmt.Sprint(i)) // Each call changes the count at the end of the line.
 			time.Sleep(time.Millisecond)
 		}
-		_, after = s.all()
-		require.Greater(t, after, before)
-		require.LessOrEqual(t, after-before, 11, "more than ten times a second")
 
-		p.Stop()
-		require.Empty(t, s.line(), "the line is still there")
-		_, end := s.all()
-		p.Began("late")
-		p.Stop()
+		_, after = screen.snapshot()
+		require.Greater(t, after, before)
+		require.LessOrEqual(t, after-before, 11, "the line is drawn at most ten times a second")
+
+		progress.Stop()
+		require.Empty(t, screen.line(), "Stop clears the line")
+
+		_, end := screen.snapshot()
+		progress.Began("late")
+		progress.Stop()
 		time.Sleep(time.Second)
-		_, late := s.all()
-		require.Equal(t, end, late, "it was drawn after Stop")
+		_, late := screen.snapshot()
+		require.Equal(t, end, late, "nothing is drawn after Stop")
 	})
 }
 
 func TestProgressFitsItsLine(t *testing.T) {
 	for _, width := range []int{0, 1, 2, 10, 40} {
-		p := NewProgress(nil, width)
-		p.Began(strings.Repeat("東京", 40))
-		require.Less(t, len([]rune(p.currentLine())), max(p.width, 1), "width %d: %q", width, p.currentLine())
+		progress := NewProgress(nil, width)
+		progress.Began(strings.Repeat("東京", 40))
+		require.Less(t, len([]rune(progress.currentLine())), max(progress.width, 1), "width %d: %q", width,
+			progress.currentLine())
 	}
 }
 
 // A Progress that was never started writes nothing.
 func TestProgressOfNothing(t *testing.T) {
-	s := &fakeScreen{}
-	p := NewProgress(s, 80)
-	p.Stop()
-	p.Start(0)
-	p.Stop()
-	written, _ := s.all()
+	screen := &fakeScreen{}
+	progress := NewProgress(screen, 80)
+	progress.Stop()
+	progress.Start(0)
+	progress.Stop()
+	written, _ := screen.snapshot()
 	require.Empty(t, written)
 }
 
 func TestProgressFromManyGoroutines(t *testing.T) {
-	p := NewProgress(&fakeScreen{}, 80)
-	p.Start(1000)
-	var wg sync.WaitGroup
+	progress := NewProgress(&fakeScreen{}, 80)
+	progress.Start(1000)
 
+	var wg sync.WaitGroup
 	for i := range 100 {
 		wg.Go(func() {
 			for range 10 {
-				p.Began(fmt.Sprint(i))
-				p.Ended(fmt.Sprint(i))
+				progress.Began(fmt.Sprint(i))
+				progress.Ended(fmt.Sprint(i))
 			}
 		})
 	}
 
 	wg.Wait()
-	p.Stop()
-	require.Empty(t, p.running)
-	require.Equal(t, 1000, p.ended)
+	progress.Stop()
+	require.Empty(t, progress.running)
+	require.Equal(t, 1000, progress.ended)
 }

@@ -166,7 +166,12 @@ func remedyRows(remedies ...checks.Remedy) []detailRow {
 
 		isCommand := step.Run != ""
 		for _, line := range step.Lines() {
-			rows = append(rows, detailRow{text: line, style: terminal.StyleCyan, isCommand: isCommand, isComment: !isCommand})
+			rows = append(rows, detailRow{
+				text:      line,
+				style:     terminal.StyleCyan,
+				isCommand: isCommand,
+				isComment: !isCommand,
+			})
 		}
 	}
 	return rows

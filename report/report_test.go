@@ -24,10 +24,10 @@ import (
 )
 
 // render returns the output of a format for the report.
-func render(t testing.TB, with func(io.Writer, Report) error, r Report) string {
+func render(t testing.TB, write func(io.Writer, Report) error, r Report) string {
 	t.Helper()
 	var b bytes.Buffer
-	require.NoError(t, with(&b, r))
+	require.NoError(t, write(&b, r))
 	return b.String()
 }
 
@@ -53,11 +53,12 @@ func TestGolden(t *testing.T) {
 		"ascii.txt":   terminalWriter(terminal.Terminal{Width: 80, ASCII: true}),
 	}
 
-	for name, s := range scenarios() {
-		for suffix, with := range renderings {
+	for name, fixture := range scenarios() {
+		for suffix, write := range renderings {
 			t.Run(name+"."+suffix, func(t *testing.T) {
-				got := render(t, with, s.report(Options{}))
-				require.Equal(t, got, render(t, with, s.report(Options{})), "the same findings give another report")
+				got := render(t, write, fixture.report(Options{}))
+				require.Equal(t, got, render(t, write, fixture.report(Options{})),
+					"the same findings must give the same report")
 				checkstest.Golden(t, "testdata/"+name+"."+suffix, got)
 			})
 		}
@@ -65,12 +66,12 @@ func TestGolden(t *testing.T) {
 }
 
 func TestExitCode(t *testing.T) {
-	for _, c := range []struct {
-		verdict  runner.Verdict
-		statuses string
-		options  Options
-		cut      bool
-		exit     int
+	tests := []struct {
+		verdict     runner.Verdict
+		statuses    string
+		options     Options
+		interrupted bool
+		exit        int
 	}{
 		{verdict: runner.VerdictNothingChecked, exit: 3},
 		{verdict: runner.VerdictReady, statuses: "pass skip", exit: 0},
@@ -79,19 +80,27 @@ func TestExitCode(t *testing.T) {
 		{verdict: runner.VerdictReady, statuses: "pass warn", options: Options{FailOnWarn: true}, exit: 4},
 		{verdict: runner.VerdictReady, statuses: "pass", options: Options{FailOnWarn: true}, exit: 0},
 		{verdict: runner.VerdictUndetermined, statuses: "pass warn unknown", options: Options{FailOnWarn: true}, exit: 3},
-		{verdict: runner.VerdictNotReady, statuses: "pass warn unknown fail", options: Options{FailOnWarn: true}, exit: 1},
+		{
+			verdict:  runner.VerdictNotReady,
+			statuses: "pass warn unknown fail",
+			options:  Options{FailOnWarn: true},
+			exit:     1,
+		},
 		{verdict: runner.VerdictFailed, statuses: "fail", exit: 1},
-		{verdict: runner.VerdictUndetermined, statuses: "pass", cut: true, exit: 130},
-		{verdict: runner.VerdictNotReady, statuses: "fail", cut: true, exit: 130},
-	} {
-		s := scenario{run: newRun("svc1"), verdict: c.verdict}
-		s.run.Interrupted = c.cut
-		for status := range strings.FieldsSeq(c.statuses) {
-			s.add(newFinding(checks.Status(status), "a.b", "", "said"))
+		{verdict: runner.VerdictUndetermined, statuses: "pass", interrupted: true, exit: 130},
+		{verdict: runner.VerdictNotReady, statuses: "fail", interrupted: true, exit: 130},
+	}
+
+	for _, test := range tests {
+		fixture := scenario{run: newRun("svc1"), verdict: test.verdict}
+		fixture.run.Interrupted = test.interrupted
+		for status := range strings.FieldsSeq(test.statuses) {
+			fixture.add(newFinding(checks.Status(status), "a.b", "", "said"))
 		}
-		r := s.report(c.options)
-		require.Equal(t, c.verdict, r.Verdict)
-		require.Equal(t, c.exit, r.ExitCode(), "%+v", c)
+
+		r := fixture.report(test.options)
+		require.Equal(t, test.verdict, r.Verdict)
+		require.Equal(t, test.exit, r.ExitCode(), "%+v", test)
 		require.Equal(t, len(r.Findings), r.Summary.Pass+r.Summary.Warn+r.Summary.Fail+r.Summary.Skip+r.Summary.Unknown)
 	}
 }
@@ -106,20 +115,58 @@ func TestCausesAreCounted(t *testing.T) {
 // TestNewSanitisesEverything puts an escape sequence into every string of the input.
 func TestNewSanitisesEverything(t *testing.T) {
 	const bad = "\x1b]0;x\a"
-	run := RunInfo{ID: bad, Tool: bad, Release: bad, Inventory: bad, Assumed: bad, Asked: []string{bad}, Notes: []string{bad}, Vantages: []checks.Vantage{{
-		Node: bad, Phase: bad, ReleaseFrom: bad, OS: checks.OS{ID: bad, Version: bad, Codename: bad, Like: bad, Pretty: bad},
-	}}}
+	run := RunInfo{
+		ID:        bad,
+		Tool:      bad,
+		Release:   bad,
+		Inventory: bad,
+		Assumed:   bad,
+		Asked:     []string{bad},
+		Notes:     []string{bad},
+		Vantages: []checks.Vantage{{
+			Node:        bad,
+			Phase:       bad,
+			ReleaseFrom: bad,
+			OS:          checks.OS{ID: bad, Version: bad, Codename: bad, Like: bad, Pretty: bad},
+		}},
+	}
+
 	cause := fakeCheck(bad).Ref(bad)
 	nodes := []platform.Node{{Name: bad, Components: []platform.Component{bad}}}
-	clusters := []checks.Cluster{{Check: fakeCheck(bad), Service: bad, Leader: bad, Members: []string{bad}, Able: []string{bad}, Unseen: []string{bad}}}
-	r := New(run, nodes, runner.Judgement{Clusters: clusters, Findings: []checks.Finding{{
-		Check: fakeCheck(bad), Target: bad, Vantage: bad, Status: bad, Message: checks.Textf(bad), Reason: checks.Textf(bad), Evidence: map[string]checks.Text{bad: checks.Textf(bad)},
-		Remedy: checks.RunOn(bad, bad).Then(checks.Advise(bad)), Sources: []platform.Source{{Title: bad, Address: "https://example.com", Detail: bad}}, Cause: &cause,
-		Waived: &checks.Waived{Reason: bad, Node: bad},
-	}}, Coverage: runner.Coverage{Skipped: map[string]int{bad: 1}}}, Options{})
-	require.NotContains(t, fmt.Sprintf("%+v %+v %+v", r, *r.Findings[0].CausedBy, *r.Findings[0].Waived), "\x1b")
-	require.Equal(t, bad, run.Vantages[0].Node, "what was given was changed")
-	require.Equal(t, checks.Unknown, r.Findings[0].Status)
+
+	clusters := []checks.Cluster{
+		{
+			Check:   fakeCheck(bad),
+			Service: bad,
+			Leader:  bad,
+			Members: []string{bad},
+			Able:    []string{bad},
+			Unseen:  []string{bad},
+		},
+	}
+
+	report := New(run, nodes, runner.Judgement{
+		Clusters: clusters,
+		Findings: []checks.Finding{{
+			Check:    fakeCheck(bad),
+			Target:   bad,
+			Vantage:  bad,
+			Status:   bad,
+			Message:  checks.Textf(bad),
+			Reason:   checks.Textf(bad),
+			Evidence: map[string]checks.Text{bad: checks.Textf(bad)},
+			Remedy:   checks.RunOn(bad, bad).Then(checks.Advise(bad)),
+			Sources:  []platform.Source{{Title: bad, Address: "https://example.com", Detail: bad}},
+			Cause:    &cause,
+			Waived:   &checks.Waived{Reason: bad, Node: bad},
+		}},
+		Coverage: runner.Coverage{Skipped: map[string]int{bad: 1}},
+	}, Options{})
+
+	require.NotContains(t,
+		fmt.Sprintf("%+v %+v %+v", report, *report.Findings[0].CausedBy, *report.Findings[0].Waived), "\x1b")
+	require.Equal(t, bad, run.Vantages[0].Node, "the input must not be modified")
+	require.Equal(t, checks.Unknown, report.Findings[0].Status)
 }
 
 func TestJSONSchema(t *testing.T) {
@@ -131,7 +178,7 @@ func TestJSONSchema(t *testing.T) {
 
 	good := render(t, WriteJSON, faultsScenario().report(Options{}))
 
-	for what, change := range map[string][2]string{
+	tests := map[string][2]string{
 		"another schema":    {`report/v2"`, `report/v1"`},
 		"another verdict":   {`"verdict": "not-ready"`, `"verdict": "perhaps"`},
 		"an unknown key":    {`"verdict"`, `"mood": "", "verdict"`},
@@ -139,9 +186,11 @@ func TestJSONSchema(t *testing.T) {
 		"another status":    {`"status": "warn"`, `"status": "worn"`},
 		"a negative count":  {`"unknown": 1`, `"unknown": -1`},
 		"no time":           {`"2026-07-01T09:30:00Z"`, `"yesterday"`},
-	} {
+	}
+
+	for name, change := range tests {
 		require.Contains(t, good, change[0])
-		require.Error(t, validateJSON(t, schema, strings.Replace(good, change[0], change[1], 1)), what)
+		require.Error(t, validateJSON(t, schema, strings.Replace(good, change[0], change[1], 1)), name)
 	}
 }
 
@@ -149,7 +198,8 @@ func TestJSONSchema(t *testing.T) {
 func TestPublishedSchemaAcceptsOtherReleases(t *testing.T) {
 	schema := schematest.Compile(t, "../docs/report.schema.json")
 
-	future := strings.ReplaceAll(render(t, WriteJSON, faultsScenario().report(Options{})), `"check":`, `"mood": "", "check":`)
+	future := strings.ReplaceAll(render(t, WriteJSON, faultsScenario().report(Options{})), `"check":`,
+		`"mood": "", "check":`)
 	require.NoError(t, validateJSON(t, schema, strings.Replace(future, "{", `{"mood": "",`, 1)))
 
 	paths, err := filepath.Glob("../fixtures/released/testdata/*/*.json.gz")
@@ -162,6 +212,7 @@ func TestPublishedSchemaAcceptsOtherReleases(t *testing.T) {
 			validated++
 		}
 	}
+
 	require.Positive(t, validated)
 }
 
@@ -180,7 +231,10 @@ func readGzipFile(t *testing.T, path string) string {
 // Only a finding that the runner turned into a skip has an own status. An outage keeps its status.
 func TestOwnStatus(t *testing.T) {
 	basis := checks.Inferred("n1")
-	probes := []checks.AnyProbe{checks.NewLocalProbe("p", func(context.Context, checks.Host) (int, error) { return 0, nil })}
+	probes := []checks.AnyProbe{
+		checks.NewLocalProbe("p", func(context.Context, checks.Host) (int, error) { return 0, nil }),
+	}
+
 	check := &checks.Check{
 		ID:      "m.a",
 		Title:   "t",
@@ -201,6 +255,7 @@ func TestOwnStatus(t *testing.T) {
 		check.Warn(basis, "member", "slow").InGroup(group),
 		group,
 	}
+
 	suite, err := checks.Assemble(&checks.Module{
 		Name:   "m",
 		Checks: []*checks.Check{check},
@@ -238,8 +293,14 @@ type fullDiskWriter struct{}
 func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
 
 func TestWriteErrors(t *testing.T) {
-	for name, with := range map[string]func(io.Writer, Report) error{"json": WriteJSON, "junit": WriteJUnit, "tty": terminalWriter(terminal.Terminal{})} {
-		require.ErrorContains(t, with(fullDiskWriter{}, faultsScenario().report(Options{})), "no space left", name)
+	tests := map[string]func(io.Writer, Report) error{
+		"json":  WriteJSON,
+		"junit": WriteJUnit,
+		"tty":   terminalWriter(terminal.Terminal{}),
+	}
+
+	for name, write := range tests {
+		require.ErrorContains(t, write(fullDiskWriter{}, faultsScenario().report(Options{})), "no space left", name)
 	}
 }
 
@@ -249,6 +310,7 @@ func FuzzReport(f *testing.F) {
 	f.Add("x", strings.Repeat("東京 ", 30), "…", 1)
 	f.Add("dns.forward", "mbox1.example.com: … does not answer", strings.Repeat("x", 150), 200)
 	f.Add(" ", "   a            b", "\n\n", 33)
+
 	f.Fuzz(func(t *testing.T, a, b, c string, width int) {
 		r := hostileReport(a, b, c)
 		checkJUnit(t, r)
@@ -260,28 +322,49 @@ func FuzzReport(f *testing.F) {
 
 // hostileReport returns a report that has the three strings in all of its fields.
 func hostileReport(a, b, c string) Report {
-	s := scenario{run: newRun("svc1", "svc2")}
+	fixture := scenario{run: newRun("svc1", "svc2")}
 	cause := fakeCheck(a).Ref(b)
-	s.run.Assumed, s.run.Vantages[1].Node, s.run.Vantages[1].OS.Pretty = a, b, c
+	fixture.run.Assumed, fixture.run.Vantages[1].Node, fixture.run.Vantages[1].OS.Pretty = a, b, c
+
 	for _, status := range []checks.Status{checks.Fail, checks.Warn, checks.Unknown, checks.Skip, checks.Pass} {
 		for i, text := range []string{a, b, c, a, b} {
-			s.add(
-				checks.Finding{Check: fakeCheck(a), Target: b, Vantage: c, Status: status, Message: checks.Textf("%s", text)}.Got("%s", b).WithEvidence(c, "%s", a).WithRemedy(checks.Run(c).Then(checks.Advise(c))),
-				checks.Finding{Check: fakeCheck("x.y"), Target: fmt.Sprint(b, i), Vantage: b, Status: status, Message: checks.Textf("%s%s", text, b), Cause: &cause},
+			fixture.add(
+				checks.Finding{
+					Check:   fakeCheck(a),
+					Target:  b,
+					Vantage: c,
+					Status:  status,
+					Message: checks.Textf("%s", text),
+				}.Got(
+					"%s",
+					b,
+				).
+					WithEvidence(c, "%s", a).
+					WithRemedy(checks.Run(c).Then(checks.Advise(c))),
+				checks.Finding{
+					Check:   fakeCheck("x.y"),
+					Target:  fmt.Sprint(b, i),
+					Vantage: b,
+					Status:  status,
+					Message: checks.Textf("%s%s", text, b),
+					Cause:   &cause,
+				},
 			)
 		}
 	}
-	return s.report(Options{})
+
+	return fixture.report(Options{})
 }
 
 // A subject that is blocked by a failure is not shown as one that does not apply.
 func TestBlockedSubject(t *testing.T) {
-	s := scenario{run: newRun("svc1")}
-	s.add(
+	fixture := scenario{run: newRun("svc1")}
+	fixture.add(
 		newFinding(checks.Fail, "dns.resolvers", "10.0.0.53", "does not respond"),
 		newBlocked("network.outbound", "repo.zextras.io:443", "dns.resolvers", "10.0.0.53"),
 		newFinding(checks.Skip, "video.ports", "", "no video server"))
-	text := render(t, terminalWriter(terminal.Terminal{Width: terminal.DefaultWidth}), s.report(Options{}))
+
+	text := render(t, terminalWriter(terminal.Terminal{Width: terminal.DefaultWidth}), fixture.report(Options{}))
 	require.Contains(t, text, "– blocked by a failure: network\n")
 	require.Contains(t, text, "– does not apply here: video\n")
 }

@@ -44,7 +44,7 @@ func TestStoredGroupMemberKeepsItsOwnVerdict(t *testing.T) {
 		"evidence": {"fail": "no reply"}, "blocked_by": {"check": "network.ping", "target": "mbox1"}}]}`))
 	require.NoError(t, err)
 
-	own := stored.Findings[0].beforeGrouping()
-	assert.Equal(t, checks.Fail, own.Status)
-	assert.Equal(t, "no reply", own.Message)
+	original := stored.Findings[0].beforeGrouping()
+	assert.Equal(t, checks.Fail, original.Status)
+	assert.Equal(t, "no reply", original.Message)
 }

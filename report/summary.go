@@ -39,7 +39,8 @@ func verdictQualifier(report Report) string {
 	case report.Verdict == runner.VerdictReady && observedCount > 1 && observedCount < nodeCount:
 		return fmt.Sprintf(" (%d of %s)", observedCount, english.Count(nodeCount, "node"))
 	case len(requested) > 0 && len(skipped) > 0:
-		return " (only " + listWithAnd(requested, maxNamesInList) + ", without " + listWithAnd(skipped, maxNamesInList) + ")"
+		return " (only " + listWithAnd(requested, maxNamesInList) +
+			", without " + listWithAnd(skipped, maxNamesInList) + ")"
 	case len(requested) > 0:
 		return " (only " + listWithAnd(requested, maxNamesInList) + ")"
 	case len(skipped) > 0:

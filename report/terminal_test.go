@@ -16,28 +16,30 @@ import (
 
 // checkTTY returns the terminal report after verifying each line. Only commands may be wider than the terminal, and
 // without colours there must be no escape sequences.
-func checkTTY(t *testing.T, r Report, on terminal.Terminal) string {
+func checkTTY(t *testing.T, r Report, term terminal.Terminal) string {
 	t.Helper()
-	page := render(t, terminalWriter(on), r)
-	width := terminal.NewCanvas(on).Width()
-	command := false
+	page := render(t, terminalWriter(term), r)
+	width := terminal.NewCanvas(term).Width()
+	inCommand := false
 
-	for l := range strings.Lines(page) {
-		l = strings.TrimSuffix(l, "\n")
-		if strings.ContainsFunc(l, func(c rune) bool {
-			return c < ' ' || c >= 0x7f && c < 0xa0 || on.ASCII && c > '~'
+	for line := range strings.Lines(page) {
+		line = strings.TrimSuffix(line, "\n")
+		if strings.ContainsFunc(line, func(c rune) bool {
+			return c < ' ' || c >= 0x7f && c < 0xa0 || term.ASCII && c > '~'
 		}) {
-			t.Fatalf("%q holds what is not text", l)
+			t.Fatalf("%q contains an unprintable character", line)
 		}
-		switch label := strings.TrimSpace(l[:min(len(l), 12)]); {
+
+		switch label := strings.TrimSpace(line[:min(len(line), 12)]); {
 		case strings.HasPrefix(label, "fix"), strings.HasPrefix(label, "more"):
-			command = true
-		case strings.HasPrefix(l, "       ") && command: // the next line of one
+			inCommand = true
+		case strings.HasPrefix(line, "       ") && inCommand: // The command continues on this line.
 		default:
-			command = false
+			inCommand = false
 		}
-		if !command && ansi.StringWidth(l) > width {
-			t.Fatalf("%q is wider than %d", l, width)
+
+		if !inCommand && ansi.StringWidth(line) > width {
+			t.Fatalf("%q is wider than %d", line, width)
 		}
 	}
 
@@ -76,34 +78,45 @@ func TestTTYColor(t *testing.T) {
 }
 
 func TestTTYVerdict(t *testing.T) {
-	of := func(verdict runner.Verdict, statuses string, options Options, cut bool) string {
-		s := scenario{run: newRun("svc1"), verdict: verdict}
-		s.run.Interrupted = cut
+	verdictLine := func(verdict runner.Verdict, statuses string, options Options, interrupted bool) string {
+		fixture := scenario{run: newRun("svc1"), verdict: verdict}
+		fixture.run.Interrupted = interrupted
 		for i, status := range strings.Fields(statuses) {
-			s.add(newFinding(checks.Status(status), "a.b", fmt.Sprint(i), "said"))
+			fixture.add(newFinding(checks.Status(status), "a.b", fmt.Sprint(i), "said"))
 		}
-		return strings.Split(render(t, terminalWriter(terminal.Terminal{Width: 120}), s.report(options)), "\n")[2]
+		return strings.Split(render(t, terminalWriter(terminal.Terminal{Width: 120}), fixture.report(options)), "\n")[2]
 	}
 
-	require.Equal(t, "NOT READY: 3 causes, 2 warnings, 4 passed   2.1 s", of(runner.VerdictNotReady, "fail fail fail warn warn pass pass pass pass skip", Options{}, false))
-	require.Equal(t, "READY: 1 warning, 1 passed   2.1 s", of(runner.VerdictReady, "pass warn", Options{}, false))
-	require.Equal(t, "READY: 1 warning (--fail-on warn), 1 passed   2.1 s", of(runner.VerdictReady, "pass warn", Options{FailOnWarn: true}, false))
-	require.Equal(t, "UNDETERMINED: 1 unknown, 1 passed   2.1 s", of(runner.VerdictUndetermined, "pass unknown", Options{}, false))
-	require.Equal(t, "UNDETERMINED: 1 passed   2.1 s, interrupted", of(runner.VerdictUndetermined, "pass", Options{}, true))
-	require.Equal(t, "NOTHING CHECKED: nothing was requested   2.1 s", of(runner.VerdictNothingChecked, "", Options{}, false))
+	require.Equal(t, "NOT READY: 3 causes, 2 warnings, 4 passed   2.1 s",
+		verdictLine(runner.VerdictNotReady, "fail fail fail warn warn pass pass pass pass skip", Options{}, false))
+	require.Equal(t, "READY: 1 warning, 1 passed   2.1 s",
+		verdictLine(runner.VerdictReady, "pass warn", Options{}, false))
+	require.Equal(t, "READY: 1 warning (--fail-on warn), 1 passed   2.1 s",
+		verdictLine(runner.VerdictReady, "pass warn", Options{FailOnWarn: true}, false))
+	require.Equal(t, "UNDETERMINED: 1 unknown, 1 passed   2.1 s",
+		verdictLine(runner.VerdictUndetermined, "pass unknown", Options{}, false))
+	require.Equal(t, "UNDETERMINED: 1 passed   2.1 s, interrupted",
+		verdictLine(runner.VerdictUndetermined, "pass", Options{}, true))
+	require.Equal(t, "NOTHING CHECKED: nothing was requested   2.1 s",
+		verdictLine(runner.VerdictNothingChecked, "", Options{}, false))
 }
 
 // Before an upgrade, the verdict says whether the platform is fit for it.
 func TestTTYUpgrade(t *testing.T) {
-	for verdict, want := range map[runner.Verdict]string{
+	tests := map[runner.Verdict]string{
 		runner.VerdictReady:        "FIT TO UPGRADE to 26.6: 1 passed",
 		runner.VerdictNotReady:     "NOT FIT TO UPGRADE to 26.6: 1 passed",
 		runner.VerdictUndetermined: "UNDETERMINED: 1 passed",
-	} {
-		s := scenario{run: newRun("svc1"), verdict: verdict}
-		s.run.Upgrade, s.run.Unexamined = "26.6", []string{"whether backups can be restored"}
-		s.add(newFinding(checks.Pass, checks.UpgradeWindowID, "all nodes", "the order").Got("1. svc1: Kafka\n2. svc2: nothing stops"))
-		got := render(t, terminalWriter(terminal.Terminal{Width: 120}), s.report(Options{}))
+	}
+
+	for verdict, want := range tests {
+		fixture := scenario{run: newRun("svc1"), verdict: verdict}
+		fixture.run.Upgrade = "26.6"
+		fixture.run.Unexamined = []string{"whether backups can be restored"}
+		fixture.add(newFinding(checks.Pass, checks.UpgradeWindowID, "all nodes", "the order").
+			Got("1. svc1: Kafka\n2. svc2: nothing stops"))
+		got := render(t, terminalWriter(terminal.Terminal{Width: 120}), fixture.report(Options{}))
+
 		require.Contains(t, got, "\n"+want)
 		require.Contains(t, got, "\nRESTARTS  the order\n  1. svc1: Kafka\n  2. svc2: nothing stops\n")
 		require.Contains(t, got, "\nNOT EXAMINED\n  – whether backups can be restored\n")
@@ -114,37 +127,43 @@ func TestTTYUpgrade(t *testing.T) {
 func TestTTYReadyOfSomeNodes(t *testing.T) {
 	s := scenario{run: newRun("svc1", "svc2", "svc3")}
 	s.pass("hosts.syntax", 3)
-	require.Contains(t, render(t, terminalWriter(terminal.Terminal{}), s.report(Options{})), "READY (3 of 15 nodes): 3 passed")
+	require.Contains(t, render(t, terminalWriter(terminal.Terminal{}), s.report(Options{})),
+		"READY (3 of 15 nodes): 3 passed")
 }
 
 // Without --verbose the report fits on a screen, however many problems there are.
 func TestTTYFitsOnAScreen(t *testing.T) {
-	s := scenario{run: newRun("svc1", "svc2")}
+	fixture := scenario{run: newRun("svc1", "svc2")}
 
 	for i := range 60 {
-		s.run.Notes = append(s.run.Notes, fmt.Sprintf("file %d is like no other file", i))
+		fixture.run.Notes = append(fixture.run.Notes, fmt.Sprintf("file %d is like no other file", i))
 	}
 
 	for _, status := range []checks.Status{checks.Fail, checks.Warn, checks.Unknown} {
 		for i := range 60 {
-			f := newFinding(status, fmt.Sprintf("subject%d.check%d", i%12, i), fqdn("svc2"), "%s is wrong in way %d of many, and it takes a while to say so in words", fqdn("svc2"), i).
-				Got("this").Want("that").WithRemedy(checks.RunOn(fqdn("svc2"), fmt.Sprintf("command %d\nanother\nand another\nand more", i)))
-			s.add(f)
+			f := newFinding(status, fmt.Sprintf("subject%d.check%d", i%12, i), fqdn("svc2"),
+				"%s is wrong in way %d of many, and it takes a while to say so in words", fqdn("svc2"), i).
+				Got("this").
+				Want("that").
+				WithRemedy(checks.RunOn(fqdn("svc2"), fmt.Sprintf("command %d\nanother\nand another\nand more", i)))
+			fixture.add(f)
 		}
 	}
 
-	r := s.report(Options{})
-	page := render(t, terminalWriter(terminal.Terminal{Width: 80}), r)
+	report := fixture.report(Options{})
+	page := render(t, terminalWriter(terminal.Terminal{Width: 80}), report)
 	require.LessOrEqual(t, strings.Count(page, "\n"), 60)
 	require.Contains(t, page, "file 1 is like no other file\n  note: and 58 more notes")
-	whole := render(t, terminalWriter(terminal.Terminal{Width: 80, Verbose: true}), r)
+
+	whole := render(t, terminalWriter(terminal.Terminal{Width: 80, Verbose: true}), report)
 
 	for i := range 60 {
 		require.Contains(t, whole, fmt.Sprintf("command %d\n", i))
 	}
 
 	for name, s := range scenarios() {
-		require.LessOrEqual(t, strings.Count(render(t, terminalWriter(terminal.Terminal{Width: 80}), s.report(Options{})), "\n"), 60, name)
+		require.LessOrEqual(t,
+			strings.Count(render(t, terminalWriter(terminal.Terminal{Width: 80}), s.report(Options{})), "\n"), 60, name)
 	}
 }
 
@@ -160,9 +179,12 @@ func renderEntries(t *testing.T, r RunInfo, findings ...checks.Finding) string {
 func TestTTYGroupsByRemedy(t *testing.T) {
 	var findings []checks.Finding
 	for i := range 40 {
-		findings = append(findings, newFinding(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", 1000+i), "port %d is held by program%d", 1000+i, i).
-			WithRemedy(checks.Run("systemctl disable --now everything")))
+		findings = append(findings,
+			newFinding(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", 1000+i), "port %d is held by program%d",
+				1000+i, i).
+				WithRemedy(checks.Run("systemctl disable --now everything")))
 	}
+
 	got := renderEntries(t, newRun("svc1"), findings...)
 	require.Equal(t, 1, strings.Count(got, "✗ system.ports  ×40"), got)
 	require.Equal(t, 1, strings.Count(got, "systemctl disable"), got)
@@ -173,8 +195,13 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 	var findings []checks.Finding
 	for i := range 40 {
 		name := fmt.Sprintf("mbox%d.example.com", i)
-		findings = append(findings, newFinding(checks.Fail, "hosts.nodes", name, "%s is not in /etc/hosts", name).WithRemedy(checks.Run("echo "+name)))
+		findings = append(
+			findings,
+			newFinding(checks.Fail, "hosts.nodes", name, "%s is not in /etc/hosts", name).
+				WithRemedy(checks.Run("echo "+name)),
+		)
 	}
+
 	got := renderEntries(t, newRun("svc1"), findings...)
 	require.Contains(t, got, "✗ hosts.nodes  ×40  … is not in /etc/hosts: mbox0, mbox1,")
 	require.Contains(t, got, "mbox15 and 24 more (.example.com)\n      fix    echo mbox0.example.com\n")
@@ -183,8 +210,15 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 
 func TestTTYShowsEvidenceOfAFew(t *testing.T) {
 	got := renderEntries(t, newRun("svc1"),
-		newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed").Got("a 1").Want("1 a").WithRemedy(checks.Run("edit")),
-		newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed").Got("b 2").Want("2 b").WithRemedy(checks.Run("edit")))
+		newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed").
+			Got("a 1").
+			Want("1 a").
+			WithRemedy(checks.Run("edit")),
+		newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed").
+			Got("b 2").
+			Want("2 b").
+			WithRemedy(checks.Run("edit")))
+
 	require.Equal(t, `TO FIX
   ✗ hosts.syntax  ×2
       /etc/hosts:4: reversed
@@ -199,7 +233,8 @@ func TestTTYShowsEvidenceOfAFew(t *testing.T) {
 
 // One node's evidence is never shown as that of other nodes.
 func TestTTYShowsOnlySharedEvidence(t *testing.T) {
-	f := newFinding(checks.Fail, "dns.forward", "a.example.com", "%s has no address", "a.example.com").WithEvidence("resolver", "10.0.0.53")
+	f := newFinding(checks.Fail, "dns.forward", "a.example.com", "%s has no address", "a.example.com").
+		WithEvidence("resolver", "10.0.0.53")
 	got := renderEntries(t, newRun("svc1", "svc2"), f.Got("NXDOMAIN"), withVantage("svc2", f.Got("SERVFAIL")))
 	require.NotContains(t, got, "NXDOMAIN")
 	require.Contains(t, got, "resolver   10.0.0.53")
@@ -212,8 +247,9 @@ func TestTTYCauses(t *testing.T) {
 		newFinding(checks.Fail, "network.ping", "b", "%s does not answer", "b"),
 		withVantage("svc2", newFinding(checks.Pass, "network.ping", "b", "b answers")),
 		newBlocked("network.port", "b:1", "network.ping", "b"),
-		withVantage("svc2", newBlocked("network.port", "b:1", "network.ping", "b")), // the cause may be what another node saw
+		withVantage("svc2", newBlocked("network.port", "b:1", "network.ping", "b")), // The root cause may come from another node.
 		newBlocked("network.mtu", "b", "nothing.there", ""))
+
 	require.Less(t, strings.Index(got, "network.ping"), strings.Index(got, "clock.service"), "the cause comes first")
 	require.Contains(t, got, "also   blocks 2 checks: network.port\n")
 	require.Equal(t, 1, strings.Count(got, "also   blocks"), got)
@@ -223,7 +259,8 @@ func TestTTYCauses(t *testing.T) {
 func TestTTYCauseOnPlatform(t *testing.T) {
 	got := renderEntries(t, newRun("svc1"),
 		withVantage("", newFinding(checks.Fail, "inventory.groups", "", "no group")),
-		newBlocked("dns.mx", "a", "inventory.groups", ""), newBlocked("dns.spf", "a", "inventory.groups", ""), newBlocked("dns.spf", "b", "inventory.groups", ""))
+		newBlocked("dns.mx", "a", "inventory.groups", ""), newBlocked("dns.spf", "a", "inventory.groups", ""),
+		newBlocked("dns.spf", "b", "inventory.groups", ""))
 	require.Contains(t, got, "also   blocks 3 checks: 2 dns.spf, dns.mx\n")
 }
 
@@ -232,20 +269,26 @@ func TestTTYCommandsStayWhole(t *testing.T) {
 	command := "sed -i 's/one thing, and: another/" + strings.Repeat("x", 60) + "/' /etc/hosts   # here, too"
 	got := renderEntries(t, newRun("svc1"),
 		newFinding(checks.Fail, "a.b", "", "said").WithRemedy(checks.Run(command)),
-		newFinding(checks.Fail, "a.d", "", "said").WithRemedy(checks.Run("grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:")),
-		newFinding(checks.Fail, "a.c", "", "said").WithRemedy(checks.Advise("change the line that stands there, and then, after that, change all of the others")))
+		newFinding(checks.Fail, "a.d", "", "said").
+			WithRemedy(checks.Run("grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:")),
+		newFinding(checks.Fail, "a.c", "", "said").
+			WithRemedy(checks.Advise(
+				"change the line that stands there, and then, after that, change all of the others",
+			)))
+
 	require.Contains(t, got, "fix    "+command+"\n")
 	require.Contains(t, got, "# RHEL: patroni.yml; remove nofailover and failover_priority, then:\n")
-	require.Contains(t, got, "fix    # change the line that stands there, and then, after that, change\n             # all of the others\n")
+	require.Contains(t, got,
+		"fix    # change the line that stands there, and then, after that, change\n             # all of the others\n")
 }
 
 func TestTTYInventedNamesAreNotShort(t *testing.T) {
-	r := newRun("svc1", "svc2", "svc3", "mbox1")
-	r.Vantages[3].Node = "svc1.example.org"
+	run := newRun("svc1", "svc2", "svc3", "mbox1")
+	run.Vantages[3].Node = "svc1.example.org"
 	f := newFinding(checks.Fail, "a.b", "", "said")
-	g := f
-	g.Vantage = "svc1.example.org"
-	require.Contains(t, renderEntries(t, r, f, g), "(from svc1.example.com and svc1.example.org)")
+	other := f
+	other.Vantage = "svc1.example.org"
+	require.Contains(t, renderEntries(t, run, f, other), "(from svc1.example.com and svc1.example.org)")
 }
 
 // The header says how many nodes have the phase and release, and where the release was read from.
@@ -253,14 +296,19 @@ func TestHeaderCountsTheNodesItDescribes(t *testing.T) {
 	node := func(phase checks.Phase, release platform.Release, from string) checks.Vantage {
 		return checks.Vantage{Node: "n", Phase: phase, Release: release, ReleaseFrom: from}
 	}
-	old, young := node(checks.Health, platform.Release25_6, "a file"), node(checks.Preinstall, platform.Release26_6, "--release")
+
+	old := node(checks.Health, platform.Release25_6, "a file")
+	young := node(checks.Preinstall, platform.Release26_6, "--release")
 	flagged := node(checks.Health, platform.Release25_6, "--release")
-	for want, vantages := range map[string][]checks.Vantage{
+
+	tests := map[string][]checks.Vantage{
 		"installed (a file)":            {old, old},
 		"installed":                     {old, flagged},
 		"installed on 1 of 2 on 1 of 2": {old, young},
 		"before installation on 0 of 1": {young},
-	} {
+	}
+
+	for want, vantages := range tests {
 		require.Equal(t, want, describePhase(vantages)+releaseSuffix("25.6", vantages))
 	}
 }

@@ -17,7 +17,9 @@ import (
 
 // captureDebugLog redirects the default logger, at debug level, to the returned buffer until the test ends.
 func captureDebugLog(t *testing.T) *bytes.Buffer {
-	previous, previousOutput, previousFlags := slog.Default(), log.Writer(), log.Flags()
+	previous := slog.Default()
+	previousOutput := log.Writer()
+	previousFlags := log.Flags()
 	t.Cleanup(func() {
 		slog.SetDefault(previous)
 		log.SetOutput(previousOutput)
@@ -52,7 +54,8 @@ func TestDebugLogNamesAnUnresponsiveHostOnce(t *testing.T) {
 	}
 
 	synctest.Test(t, func(t *testing.T) {
-		observeAll(t.Context(), t, newRemoteProbe(4, func(int) string { return "192.0.2.1:25" }, hang), Options{PerHost: 1})
+		observeAll(t.Context(), t, newRemoteProbe(4, func(int) string { return "192.0.2.1:25" }, hang),
+			Options{PerHost: 1})
 	})
 
 	assert.Equal(t, 1, strings.Count(output.String(), `msg="giving up on host" host=192.0.2.1`))

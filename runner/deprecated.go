@@ -70,7 +70,14 @@ func (r *MergedRun) Compare(suite checks.Suite, tool string) { r.NoteIncompatibi
 func (j Judgement) Failing() []string { return j.ChecksToRetry() }
 
 // Deprecated: Use [PredictSkipReasons].
-func Inapplicable(ctx context.Context, suite checks.Suite, sel Selection, scope checks.Scope, host checks.Host, opts Options) (map[*checks.Check]string, error) {
+func Inapplicable(
+	ctx context.Context,
+	suite checks.Suite,
+	sel Selection,
+	scope checks.Scope,
+	host checks.Host,
+	opts Options,
+) (map[*checks.Check]string, error) {
 	return PredictSkipReasons(ctx, suite, sel, scope, host, opts)
 }
 

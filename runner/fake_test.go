@@ -48,21 +48,34 @@ func observeConstant(context.Context, fakeTarget) (any, error) { return 1, nil }
 var testSource = platform.Source{Title: "the source", Address: "https://example.com"}
 
 // newCheck returns a valid check that is judged from one probe.
-func newCheck(id string, look checks.AnyProbe, needs ...*checks.Check) *checks.Check {
+func newCheck(id string, probe checks.AnyProbe, needs ...*checks.Check) *checks.Check {
 	return &checks.Check{
-		ID: id, Title: "t", Why: "w", Manual: "m", Remedy: checks.Run("the remedy"), Sources: []platform.Source{testSource},
-		Probes: []checks.AnyProbe{look}, Needs: needs,
+		ID:      id,
+		Title:   "t",
+		Why:     "w",
+		Manual:  "m",
+		Remedy:  checks.Run("the remedy"),
+		Sources: []platform.Source{testSource},
+		Probes:  []checks.AnyProbe{probe},
+		Needs:   needs,
 	}
 }
 
 // newModule returns the module "m" with the given checks. A nil judge returns no findings.
-func newModule(judge func(checks.Scope, checks.Observations) []checks.Finding, all ...*checks.Check) *checks.Module {
-	return &checks.Module{Name: "m", Checks: all, Judge: func(s checks.Scope, r checks.Observations) ([]checks.Finding, []checks.Cluster) {
-		if judge == nil {
-			return nil, nil
-		}
-		return judge(s, r), nil
-	}}
+func newModule(
+	judge func(checks.Scope, checks.Observations) []checks.Finding,
+	moduleChecks ...*checks.Check,
+) *checks.Module {
+	return &checks.Module{
+		Name:   "m",
+		Checks: moduleChecks,
+		Judge: func(scope checks.Scope, r checks.Observations) ([]checks.Finding, []checks.Cluster) {
+			if judge == nil {
+				return nil, nil
+			}
+			return judge(scope, r), nil
+		},
+	}
 }
 
 // constantJudge returns a judge that always returns the given findings.
@@ -80,37 +93,44 @@ func newSuite(t testing.TB, modules ...*checks.Module) checks.Suite {
 var testScope = checks.Scope{Vantages: []checks.Vantage{{Node: "n1", Phase: checks.Preinstall}}}
 
 // observeAll plans and runs the probe, and returns its observations.
-func observeAll(ctx context.Context, t testing.TB, l checks.AnyProbe, opts Options) []checks.Observation {
+func observeAll(ctx context.Context, t testing.TB, probe checks.AnyProbe, opts Options) []checks.Observation {
 	t.Helper()
-	suite := newSuite(t, newModule(nil, newCheck("m.a", l)))
+	suite := newSuite(t, newModule(nil, newCheck("m.a", probe)))
 	plan := NewPlan(ctx, suite, Selection{}, testScope, checks.Host{}, time.Second)
 	return Observe(ctx, plan, checks.Host{}, "n1", opts)
 }
 
 // judgeModule returns the findings of one module for the given observations.
-func judgeModule(t testing.TB, m *checks.Module, scope checks.Scope, seen ...checks.Observation) []checks.Finding {
+func judgeModule(
+	t testing.TB,
+	m *checks.Module,
+	scope checks.Scope,
+	observations ...checks.Observation,
+) []checks.Finding {
 	t.Helper()
 	suite := newSuite(t, m)
-	return Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: scope, Observations: seen})).Findings
+	return Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: scope, Observations: observations})).Findings
 }
 
 // withAllProbesPlanned returns the run with a plan for each vantage that has every probe of the suite.
-func withAllProbesPlanned(suite checks.Suite, r MergedRun) MergedRun {
+func withAllProbesPlanned(suite checks.Suite, run MergedRun) MergedRun {
 	planned := PlannedTargets{}
 	for _, m := range suite.Modules() {
-		for _, l := range m.Probes() {
-			planned[m.Name+"."+l.Name()] = nil
+		for _, probe := range m.Probes() {
+			planned[m.Name+"."+probe.Name()] = nil
 		}
 	}
-	r.nodes = map[string]Node{}
-	for _, v := range r.Scope.Vantages {
-		r.nodes[v.Node] = Node{Asked: r.Asked, Planned: planned}
+
+	run.nodes = map[string]Node{}
+	for _, v := range run.Scope.Vantages {
+		run.nodes[v.Node] = Node{Asked: run.Asked, Planned: planned}
 	}
-	return r
+
+	return run
 }
 
-// seenFrom returns the basis for a finding from the given vantage.
-func seenFrom(node string) checks.Provenance { return checks.Inferred(node) }
+// fromVantage returns the basis for a finding from the given vantage.
+func fromVantage(node string) checks.Provenance { return checks.Inferred(node) }
 
 // skipReasonFor returns why the check of an ordinary module does not apply to the vantage, or "" if it applies.
 func skipReasonFor(check *checks.Check, selection Selection, scope checks.Scope, vantage checks.Vantage) string {

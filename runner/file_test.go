@@ -20,27 +20,36 @@ var testStart = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 // newNodeRun returns the run of a node that observed two targets.
 func newNodeRun(name string) Node {
-	n := Node{
-		Run:     RunInfo{ID: "run of " + name, Tool: "0.2", Started: testStart, Took: time.Second},
-		Scope:   checks.Scope{Release: platform.Release25_6, Vantages: []checks.Vantage{{Node: name, Phase: checks.Preinstall, Release: platform.Release25_6}}},
+	node := Node{
+		Run: RunInfo{ID: "run of " + name, Tool: "0.2", Started: testStart, Took: time.Second},
+		Scope: checks.Scope{
+			Release:  platform.Release25_6,
+			Vantages: []checks.Vantage{{Node: name, Phase: checks.Preinstall, Release: platform.Release25_6}},
+		},
 		Planned: PlannedTargets{"m.look": {{Name: "t0", Node: "svc1", Address: "10.0.0.1:1"}, {Name: "t1"}}},
 	}
-	for _, t := range n.Planned["m.look"] {
-		n.Observations = append(n.Observations, checks.Observation{
-			Subject: "m", Kind: "look", Vantage: name, At: testStart, Data: json.RawMessage(`{"a":1}`),
-			Target: checks.Target[json.RawMessage]{Name: t.Name, Node: t.Node, Address: t.Address},
+
+	for _, t := range node.Planned["m.look"] {
+		node.Observations = append(node.Observations, checks.Observation{
+			Subject: "m",
+			Kind:    "look",
+			Vantage: name,
+			At:      testStart,
+			Data:    json.RawMessage(`{"a":1}`),
+			Target:  checks.Target[json.RawMessage]{Name: t.Name, Node: t.Node, Address: t.Address},
 		})
 	}
-	return n
+
+	return node
 }
 
 func writeFile(t testing.TB, nodes ...Node) string {
 	t.Helper()
-	var b bytes.Buffer
+	var output bytes.Buffer
 	for _, n := range nodes {
-		require.NoError(t, WriteObservations(&b, n))
+		require.NoError(t, WriteObservations(&output, n))
 	}
-	return b.String()
+	return output.String()
 }
 
 func readFile(t testing.TB, text string) []Node {
@@ -58,31 +67,32 @@ func readAndMerge(t testing.TB, text string) MergedRun {
 }
 
 func TestObservationsFileRoundTrip(t *testing.T) {
-	n := newNodeRun("n1")
-	n.Asked = Selection{requested: []string{"m"}, dependencies: []string{"n.a"}}
-	n.Settings = map[string]json.RawMessage{"policy.mtu": json.RawMessage("9000")}
-	got := readFile(t, writeFile(t, n, newNodeRun("n2")))
+	node := newNodeRun("n1")
+	node.Asked = Selection{requested: []string{"m"}, dependencies: []string{"n.a"}}
+	node.Settings = map[string]json.RawMessage{"policy.mtu": json.RawMessage("9000")}
+	got := readFile(t, writeFile(t, node, newNodeRun("n2")))
+
 	require.Len(t, got, 2)
 	assert.Empty(t, got[0].Fault)
-	assert.Equal(t, n.Observations, got[0].Observations)
-	assert.Equal(t, n.Run, got[0].Run)
-	assert.Equal(t, n.Asked, got[0].Asked)
-	assert.Equal(t, PlannedTargets{"m.look": nil}, got[0].Planned, "which targets it had is read only when some are missing")
-	assert.Equal(t, n.Settings, got[0].Settings)
+	assert.Equal(t, node.Observations, got[0].Observations)
+	assert.Equal(t, node.Run, got[0].Run)
+	assert.Equal(t, node.Asked, got[0].Asked)
+	assert.Equal(t, PlannedTargets{"m.look": nil}, got[0].Planned, "planned targets are read only if some are missing")
+	assert.Equal(t, node.Settings, got[0].Settings)
 	assert.Equal(t, "n2", got[1].Name())
 }
 
 // The writer must reject every line that the reader would reject.
 func TestSlowALineThatIsTooLongIsNotWritten(t *testing.T) {
-	n := newNodeRun("n1")
-	n.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", maxLineBytes) + `"`)
-	assert.ErrorContains(t, WriteObservations(&bytes.Buffer{}, n), "longer than")
-	n.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", MaxObservationBytes-2) + `"`)
-	assert.Empty(t, readFile(t, writeFile(t, n))[0].Fault)
+	node := newNodeRun("n1")
+	node.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", maxLineBytes) + `"`)
+	assert.ErrorContains(t, WriteObservations(&bytes.Buffer{}, node), "longer than")
+	node.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", MaxObservationBytes-2) + `"`)
+	assert.Empty(t, readFile(t, writeFile(t, node))[0].Fault)
 }
 
 func TestReadRefuses(t *testing.T) {
-	for name, tt := range map[string]struct{ text, err string }{
+	tests := map[string]struct{ text, err string }{
 		"empty":       {"", "f: no observations in it"},
 		"no header":   {"{}\n", "f:1: not an observations file"},
 		"schema":      {`{"schema":"x/v9"}`, `f:1: schema "x/v9"`},
@@ -90,67 +100,94 @@ func TestReadRefuses(t *testing.T) {
 		"version 2":   {`{"schema":"carbonio-check/observations/v2"}`, "no release has written observations of version 2"},
 		"no vantages": {`{"schema":"` + Schema + `","node":"n1","scope":{}}`, "f:1: unreadable header"},
 		"endless":     {strings.Repeat("x", maxLineBytes+1), "f:1: not an observations file"},
-		"no name":     {strings.ReplaceAll(writeFile(t, newNodeRun("n1")), `"n1"`, `""`), "does not say which node it is from"},
-		"no phase":    {strings.Replace(writeFile(t, newNodeRun("n1")), `"preinstall"`, `"holiday"`, 1), `the phase "holiday" does not exist`},
-		"a long name": {strings.Replace(writeFile(t, newNodeRun("n1")), `"0.2"`, `"`+strings.Repeat("x", 300)+`"`, 1), "no proper name"},
-	} {
-		_, err := new(Reader).Read("f", strings.NewReader(tt.text))
-		assert.ErrorContains(t, err, tt.err, name)
+		"no name": {
+			strings.ReplaceAll(writeFile(t, newNodeRun("n1")), `"n1"`, `""`),
+			"does not say which node it is from",
+		},
+		"no phase": {
+			strings.Replace(writeFile(t, newNodeRun("n1")), `"preinstall"`, `"holiday"`, 1),
+			`the phase "holiday" does not exist`,
+		},
+		"a long name": {
+			strings.Replace(writeFile(t, newNodeRun("n1")), `"0.2"`, `"`+strings.Repeat("x", 300)+`"`, 1),
+			"no proper name",
+		},
+	}
+
+	for name, test := range tests {
+		_, err := new(Reader).Read("f", strings.NewReader(test.text))
+		assert.ErrorContains(t, err, test.err, name)
 	}
 }
 
 // Damage to one node's section is reported, and does not affect other nodes.
 func TestAFaultCostsItsNode(t *testing.T) {
-	whole := writeFile(t, newNodeRun("n1"))
-	lines := strings.SplitAfter(strings.TrimSuffix(whole, "\n"), "\n")
+	intact := writeFile(t, newNodeRun("n1"))
+	lines := strings.SplitAfter(strings.TrimSuffix(intact, "\n"), "\n")
 	head := strings.Join(lines[:3], "")
 
-	for name, tt := range map[string]struct {
+	tests := map[string]struct {
 		text, fault string
-		left        int // observations that are judged
+		left        int // left is the number of observations that can still be judged.
 	}{
 		"cut after a line":      {head + lines[3], "it is truncated", 1},
 		"cut before any":        {head, "it is truncated", 0},
 		"cut within a line":     {head + lines[3] + lines[4][:20] + "\n", "it is truncated", 1},
 		"cut, and no line end":  {head + lines[3] + lines[4][:20] + "«", "it is truncated", 1},
 		"a line is missing":     {head + lines[4] + lines[5], "holds 1 observations, but was written with 2", 0},
-		"a value was changed":   {strings.Replace(whole, `{"a":1}`, `{"a":2}`, 1), "changed after it was written", 0},
-		"the header changed":    {strings.Replace(whole, `"preinstall"`, `"health"`, 1), "changed after it was written", 0},
+		"a value was changed":   {strings.Replace(intact, `{"a":1}`, `{"a":2}`, 1), "changed after it was written", 0},
+		"the header changed":    {strings.Replace(intact, `"preinstall"`, `"health"`, 1), "changed after it was written", 0},
 		"a line is there twice": {head + lines[3] + lines[3] + lines[4] + lines[5], "in it twice", 0},
 		"cut, and a line twice": {head + lines[3] + lines[3], "in it twice", 0},
 		"another node's line":   {head + strings.Replace(lines[3], `"n1"`, `"n2"`, 1) + lines[5], "mixes nodes", 0},
 		"garbage":               {head + "\x00\x01\n" + lines[5], "not an observation", 0},
 		"an unreadable end":     {head + lines[3] + lines[4] + `{"trailer":3}`, "last line is unreadable", 0},
-		"countless nodes":       {strings.Replace(whole, `{"a":1}`, `{"a":1},"alike":"`+strings.Repeat("n 10.0.0.1, ", maxTargetsPerNode)+`"`, 1), "more than 100000 targets", 0},
-		"a giant platform":      {strings.Replace(whole, `"nodes":null`, `"nodes":[`+strings.Repeat(`{},`, maxNodesPerFile)+`{}]`, 1), "names more than 10000 nodes", 0},
-		"an endless line":       {head + lines[3] + strings.Repeat("x", maxLineBytes+1), "never writes", 0},
-	} {
+		"countless nodes": {
+			strings.Replace(intact, `{"a":1}`,
+				`{"a":1},"alike":"`+strings.Repeat("n 10.0.0.1, ", maxTargetsPerNode)+`"`, 1),
+			"more than 100000 targets",
+			0,
+		},
+		"a giant platform": {
+			strings.Replace(intact, `"nodes":null`, `"nodes":[`+strings.Repeat(`{},`, maxNodesPerFile)+`{}]`, 1),
+			"names more than 10000 nodes",
+			0,
+		},
+		"an endless line": {head + lines[3] + strings.Repeat("x", maxLineBytes+1), "never writes", 0},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			text, glued := strings.CutSuffix(tt.text, "«")
+			text, glued := strings.CutSuffix(test.text, "«")
 			if !glued {
 				text = strings.TrimSuffix(text, "\n") + "\n"
 			}
-			r := readAndMerge(t, text+writeFile(t, newNodeRun("n2")))
-			require.NotEmpty(t, r.Notes)
-			assert.Contains(t, r.Notes[0], tt.fault)
-			assert.True(t, r.Partial)
-			seen, unseen := 0, 0
-			for _, o := range r.Observations {
+
+			run := readAndMerge(t, text+writeFile(t, newNodeRun("n2")))
+			require.NotEmpty(t, run.Notes)
+			assert.Contains(t, run.Notes[0], test.fault)
+			assert.True(t, run.Partial)
+
+			complete, missing := 0, 0
+			for _, observation := range run.Observations {
 				switch {
-				case o.Vantage == "n2":
-					assert.Nil(t, o.Unseen, "n2 is whole")
-				case o.Unseen == nil:
-					seen++
+				case observation.Vantage == "n2":
+					assert.Nil(t, observation.Unseen, "the section of n2 is intact")
+				case observation.Unseen == nil:
+					complete++
+
 				default:
-					unseen++
-					assert.Equal(t, checks.CodeObservationMissing, o.Unseen.Code)
+					missing++
+					assert.Equal(t, checks.CodeObservationMissing, observation.Unseen.Code)
 				}
 			}
-			assert.Equal(t, tt.left, seen)
-			if strings.Contains(tt.fault, "it is truncated") {
-				assert.Equal(t, 2-tt.left, unseen, "each planned look is there, seen or not")
+
+			assert.Equal(t, test.left, complete)
+
+			if strings.Contains(test.fault, "it is truncated") {
+				assert.Equal(t, 2-test.left, missing, "each planned target has an observation")
 			} else {
-				assert.Equal(t, 1, unseen, "one stands for all")
+				assert.Equal(t, 1, missing, "one probe error replaces all observations")
 			}
 		})
 	}
@@ -159,13 +196,16 @@ func TestAFaultCostsItsNode(t *testing.T) {
 // Input that expands to a thousand times its size is not read to the end.
 func TestSlowReadingIsBounded(t *testing.T) {
 	header, _, _ := strings.Cut(writeFile(t, newNodeRun("n1")), "\n")
-	for text, says := range map[string]string{
-		strings.Repeat("\n", maxTargetsPerNode+2):                                  "f:100001: more than 100000 of its lines are empty",
-		strings.Repeat(header+"\n", maxNodesPerFile+2):                             "f:10001: it holds observations of more than 10000 nodes",
-		writeFile(t, newNodeRun("n1")) + strings.Repeat("\n", maxTargetsPerNode+2): "f:100007: more than 100000 of its lines are empty",
-	} {
+	tests := map[string]string{
+		strings.Repeat("\n", maxTargetsPerNode+2):      "f:100001: more than 100000 of its lines are empty",
+		strings.Repeat(header+"\n", maxNodesPerFile+2): "f:10001: it holds observations of more than 10000 nodes",
+		writeFile(t, newNodeRun("n1")) +
+			strings.Repeat("\n", maxTargetsPerNode+2): "f:100007: more than 100000 of its lines are empty",
+	}
+
+	for text, want := range tests {
 		_, err := new(Reader).Read("f", strings.NewReader(text))
-		require.ErrorContains(t, err, says)
+		require.ErrorContains(t, err, want)
 	}
 }
 
@@ -183,40 +223,47 @@ func TestFileTruncatedBeforeItsPlanIsUnknown(t *testing.T) {
 
 // Identical results for many nodes are written once, and no node is lost.
 func TestIdenticalObservationsAreDeduplicated(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	n := newNodeRun("n1")
-	n.Planned, n.Observations = PlannedTargets{"m.look": {}}, nil
+	probe := newProbe(0, observeConstant)
+	node := newNodeRun("n1")
+	node.Planned = PlannedTargets{"m.look": {}}
+	node.Observations = nil
 
-	for i, seen := range []string{"1", "2", "1", "1", "2"} {
+	for i, data := range []string{"1", "2", "1", "1", "2"} {
 		name := fmt.Sprintf("mbox%d", 5-i)
-		n.Planned["m.look"] = append(n.Planned["m.look"], PlannedTarget{name, name, "10.0.0.1"})
-		n.Observations = append(n.Observations, checks.Observation{
-			Subject: "m", Kind: "look", Vantage: "n1", At: testStart.Add(time.Duration(i)), Took: time.Duration(i), Data: json.RawMessage(seen),
-			Target: checks.Target[json.RawMessage]{Name: name, Node: name, Address: "10.0.0.1"},
+		node.Planned["m.look"] = append(node.Planned["m.look"], PlannedTarget{name, name, "10.0.0.1"})
+
+		node.Observations = append(node.Observations, checks.Observation{
+			Subject: "m",
+			Kind:    "look",
+			Vantage: "n1",
+			At:      testStart.Add(time.Duration(i)),
+			Took:    time.Duration(i),
+			Data:    json.RawMessage(data),
+			Target:  checks.Target[json.RawMessage]{Name: name, Node: name, Address: "10.0.0.1"},
 		})
 	}
 
-	text := writeFile(t, n)
+	text := writeFile(t, node)
 	assert.Equal(t, 2, strings.Count(text, `{"subject"`))
 
 	var names []string
-
-	for s := range l.Results(checks.NewObservations(readFile(t, text)[0].Observations)) {
+	for s := range probe.Results(checks.NewObservations(readFile(t, text)[0].Observations)) {
 		names = append(names, s.Target.Name+" "+s.Target.Address)
 	}
 
-	assert.Equal(t, []string{"mbox1 10.0.0.1", "mbox2 10.0.0.1", "mbox3 10.0.0.1", "mbox4 10.0.0.1", "mbox5 10.0.0.1"}, names)
+	assert.Equal(t, []string{"mbox1 10.0.0.1", "mbox2 10.0.0.1", "mbox3 10.0.0.1", "mbox4 10.0.0.1", "mbox5 10.0.0.1"},
+		names)
 
 	r := readAndMerge(t, text[:strings.Index(text, `{"subject":"m","kind":"look","target":{"name":"mbox4"`)])
-	unseen := 0
 
+	missing := 0
 	for _, o := range r.Observations {
 		if o.Unseen != nil {
-			unseen++
+			missing++
 		}
 	}
 
-	assert.Equal(t, 2, unseen, "of a cut file, those that are missing")
+	assert.Equal(t, 2, missing, "the targets that were cut off have a probe error")
 }
 
 // Data that several nodes share is decoded once, and each node still gets all of it.
@@ -240,23 +287,28 @@ func TestReaderSharesIdenticalData(t *testing.T) {
 	three.Observations[0].Data = common
 	got = readFile(t, strings.Replace(writeFile(t, one, three), `{"subject"`, `{"subject`, 1))
 	assert.NotEmpty(t, got[0].Fault)
-	assert.Equal(t, three.Observations, got[1].Observations, "a line that is no observation costs no other node")
+	assert.Equal(t, three.Observations, got[1].Observations, "an invalid line does not affect other nodes")
 }
 
 // A line outside any section is reported, and no node's observations are lost.
 func TestStrayLinesAffectNoNode(t *testing.T) {
 	one, two := writeFile(t, newNodeRun("n1")), writeFile(t, newNodeRun("n2"))
 
-	for name, tt := range map[string]struct{ text, err string }{
-		"before":       {"garbage\n" + one + two, "f:1: not an observations file"},
-		"between":      {one + "garbage\nmore of it\n" + two, "f:7: something follows the last line of the observations of n1"},
+	tests := map[string]struct{ text, err string }{
+		"before": {"garbage\n" + one + two, "f:1: not an observations file"},
+		"between": {
+			one + "garbage\nmore of it\n" + two,
+			"f:7: something follows the last line of the observations of n1",
+		},
 		"endless":      {one + strings.Repeat("x", maxLineBytes+1) + "\n" + two, "f:7: something follows"},
 		"a cut header": {one + two[:70] + two, "f:7: unreadable header"},
 		"a bad header": {one + `{"schema":"x/v9"}` + "\n{}\n" + two, `f:7: schema "x/v9"`},
-	} {
-		nodes, err := new(Reader).Read("f", strings.NewReader(tt.text))
-		require.ErrorContains(t, err, tt.err, name)
-		assert.Equal(t, 1, strings.Count(err.Error(), "f:"), "%s: one complaint", name)
+	}
+
+	for name, test := range tests {
+		nodes, err := new(Reader).Read("f", strings.NewReader(test.text))
+		require.ErrorContains(t, err, test.err, name)
+		assert.Equal(t, 1, strings.Count(err.Error(), "f:"), "%s: the error is reported once", name)
 		require.Len(t, nodes, 2, name)
 		assert.Empty(t, nodes[0].Fault, name)
 		assert.Empty(t, nodes[1].Fault, name)
@@ -271,19 +323,22 @@ func TestBlanksDoNotMatter(t *testing.T) {
 
 // A probe that is missing from the plan makes its check unknown. A planned probe without targets does not.
 func TestUnplannedProbeIsUnknown(t *testing.T) {
-	n := newNodeRun("n1")
-	n.Observations = nil
+	node := newNodeRun("n1")
+	node.Observations = nil
 
-	for message, planned := range map[string]PlannedTargets{
+	tests := map[string]PlannedTargets{
 		"was not checked by carbonio-check 0.2": {},
 		"nothing to check":                      {"m.look": {}},
 		"could not check: the observations of n1 are incomplete: it is truncated: its last line is missing": {"m.plan": {{Name: "look"}}},
-	} {
-		n.Planned = planned
-		text := writeFile(t, n)
+	}
+
+	for message, planned := range tests {
+		node.Planned = planned
+		text := writeFile(t, node)
 		if planned["m.plan"] != nil {
 			text = text[:strings.Index(text, `{"trailer"`)]
 		}
+
 		r := readAndMerge(t, text)
 		got := Judge(newSuite(t, newModule(nil, newCheck("m.a", newProbe(0, observeConstant)))), r).Findings
 		require.Len(t, got, 1)
@@ -292,13 +347,14 @@ func TestUnplannedProbeIsUnknown(t *testing.T) {
 }
 
 func TestTargetsWithDifferentAddressesAreDistinct(t *testing.T) {
-	n := newNodeRun("n1")
-	n.Planned = PlannedTargets{"m.look": {{Name: "t0", Address: "10.0.0.1:1"}, {Name: "t0", Address: "10.0.0.2:1"}}}
-	n.Observations = n.Observations[:1]
-	n.Observations[0].Target = namedTarget("t0")
-	n.Observations[0].Target.Address = "10.0.0.2:1"
-	text := writeFile(t, n)
+	node := newNodeRun("n1")
+	node.Planned = PlannedTargets{"m.look": {{Name: "t0", Address: "10.0.0.1:1"}, {Name: "t0", Address: "10.0.0.2:1"}}}
+	node.Observations = node.Observations[:1]
+	node.Observations[0].Target = namedTarget("t0")
+	node.Observations[0].Target.Address = "10.0.0.2:1"
+	text := writeFile(t, node)
 	r := readAndMerge(t, text[:strings.Index(text, `{"trailer"`)])
+
 	require.Len(t, r.Observations, 2)
 	assert.Equal(t, "10.0.0.1:1", r.Observations[1].Target.Address)
 	assert.Equal(t, checks.CodeObservationMissing, r.Observations[1].Unseen.Code)
@@ -308,48 +364,61 @@ func TestTargetsWithDifferentAddressesAreDistinct(t *testing.T) {
 func TestUnknownProbeKindsAreNoted(t *testing.T) {
 	n := newNodeRun("n1")
 	n.Observations[0].Kind = "later"
-	r := readAndMerge(t, writeFile(t, n))
-	assert.False(t, r.Partial)
-	r.NoteIncompatibilities(newSuite(t, newModule(nil, newCheck("m.a", newProbe(0, observeConstant)))), "0.3")
-	assert.True(t, r.Partial)
-	assert.Equal(t, []string{"n1: 1 observations are of a kind that this version does not know (0.2): not judged"}, r.Notes)
+	run := readAndMerge(t, writeFile(t, n))
+	assert.False(t, run.Partial)
+
+	run.NoteIncompatibilities(newSuite(t, newModule(nil, newCheck("m.a", newProbe(0, observeConstant)))), "0.3")
+	assert.True(t, run.Partial)
+	assert.Equal(t, []string{"n1: 1 observations are of a kind that this version does not know (0.2): not judged"},
+		run.Notes)
 }
 
 // The beginning of a file must not pass for a healthy platform.
 func TestWhatACutFileLacksIsUnknown(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a := newCheck("m.a", l)
-	m := &checks.Module{Name: "m", Checks: []*checks.Check{a}, Judge: func(_ checks.Scope, r checks.Observations) (out []checks.Finding, _ []checks.Cluster) {
-		for s := range l.Results(r) {
-			if _, ok := s.Data(); ok {
-				out = append(out, a.Pass(s, s.Target.Name, "seen"))
-			} else {
-				out = append(out, a.UnknownFromProbe(s, s.Target.Name))
+	probe := newProbe(0, observeConstant)
+	check := newCheck("m.a", probe)
+
+	module := &checks.Module{
+		Name:   "m",
+		Checks: []*checks.Check{check},
+		Judge: func(_ checks.Scope, observations checks.Observations) (findings []checks.Finding, _ []checks.Cluster) {
+			for result := range probe.Results(observations) {
+				if _, ok := result.Data(); ok {
+					findings = append(findings, check.Pass(result, result.Target.Name, "seen"))
+				} else {
+					findings = append(findings, check.UnknownFromProbe(result, result.Target.Name))
+				}
 			}
-		}
-		return out, nil
-	}}
+
+			return findings, nil
+		},
+	}
+
 	lines := strings.SplitAfter(writeFile(t, newNodeRun("n1")), "\n")
-	got := Judge(newSuite(t, m), readAndMerge(t, strings.Join(lines[:4], "")))
+	got := Judge(newSuite(t, module), readAndMerge(t, strings.Join(lines[:4], "")))
 	assert.Equal(t, VerdictUndetermined, got.Verdict)
 	require.Len(t, got.Findings, 2)
 	assert.Equal(t, checks.Pass, got.Findings[0].Status)
 	assert.Equal(t, checks.Unknown, got.Findings[1].Status)
 	assert.Contains(t, got.Findings[1].Message.String(), "it is truncated")
-	assert.Equal(t, VerdictReady, Judge(newSuite(t, m), readAndMerge(t, strings.Join(lines, ""))).Verdict)
+	assert.Equal(t, VerdictReady, Judge(newSuite(t, module), readAndMerge(t, strings.Join(lines, ""))).Verdict)
 }
 
 // A check that was selected only on other nodes is unknown on this one.
 func TestCheckNotSelectedOnOneNodeIsUnknown(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a, b := newCheck("m.a", l), newCheck("m.b", l)
+	probe := newProbe(0, observeConstant)
+	checkA, checkB := newCheck("m.a", probe), newCheck("m.b", probe)
 	one := newNodeRun("n1")
 	one.Asked = Selection{requested: []string{"m.a"}}
 	r := readAndMerge(t, writeFile(t, one, newNodeRun("n2")))
 	got := map[string]string{}
-	for _, f := range Judge(newSuite(t, newModule(constantJudge(a.Pass(seenFrom("n1"), "x", "p"), a.Pass(seenFrom("n2"), "x", "p"), b.Pass(seenFrom("n2"), "x", "p")), a, b)), r).Findings {
+	judge := constantJudge(checkA.Pass(fromVantage("n1"), "x", "p"), checkA.Pass(fromVantage("n2"), "x", "p"),
+		checkB.Pass(fromVantage("n2"), "x", "p"))
+
+	for _, f := range Judge(newSuite(t, newModule(judge, checkA, checkB)), r).Findings {
 		got[f.Check.ID+" "+f.Vantage] = string(f.Status) + " " + f.Message.String()
 	}
+
 	assert.Equal(t, map[string]string{
 		"m.a n1": "pass p", "m.a n2": "pass p", "m.b n2": "pass p",
 		"m.b n1": "unknown was not requested on n1",
@@ -357,66 +426,87 @@ func TestCheckNotSelectedOnOneNodeIsUnknown(t *testing.T) {
 }
 
 func TestMerge(t *testing.T) {
-	r := readAndMerge(t, writeFile(t, newNodeRun("N2."), newNodeRun("n1")))
-	assert.Equal(t, []string{"n1", "n2"}, []string{r.Scope.Vantages[0].Node, r.Scope.Vantages[1].Node}, "as topologies spell them")
-	assert.Empty(t, r.Notes)
+	run := readAndMerge(t, writeFile(t, newNodeRun("N2."), newNodeRun("n1")))
+	assert.Equal(t, []string{"n1", "n2"}, []string{run.Scope.Vantages[0].Node, run.Scope.Vantages[1].Node},
+		"node names are normalised")
+	assert.Empty(t, run.Notes)
 
 	_, err := Merge(readFile(t, writeFile(t, newNodeRun("n1"), newNodeRun("N1"))))
 	require.ErrorContains(t, err, "n1 is given twice")
-	r = readAndMerge(t, writeFile(t, newNodeRun("n1"), newNodeRun("n1")))
-	assert.Len(t, r.Scope.Vantages, 1, "the same file, given twice")
-	assert.Contains(t, r.Notes[0], "counted once")
+
+	run = readAndMerge(t, writeFile(t, newNodeRun("n1"), newNodeRun("n1")))
+	assert.Len(t, run.Scope.Vantages, 1, "the same file, given twice")
+	assert.Contains(t, run.Notes[0], "counted once")
+
 	_, err = Merge(nil)
 	require.ErrorContains(t, err, "no observations")
 }
 
 // A node with another inventory or upgrade target is unknown. The others are judged by the majority's.
 func TestWhoWasToldOtherwiseIsUnknown(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a := newCheck("m.a", l)
-	suite := newSuite(t, &checks.Module{Name: "m", Checks: []*checks.Check{a}, Judge: func(_ checks.Scope, r checks.Observations) (out []checks.Finding, _ []checks.Cluster) {
-		for s := range l.Results(r) {
-			out = append(out, a.Pass(s, s.Target.Name, "seen"))
+	probe := newProbe(0, observeConstant)
+	check := newCheck("m.a", probe)
+	judge := func(_ checks.Scope, observations checks.Observations) (findings []checks.Finding, _ []checks.Cluster) {
+		for result := range probe.Results(observations) {
+			findings = append(findings, check.Pass(result, result.Target.Name, "seen"))
 		}
-		return out, nil
-	}})
-	all := []platform.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}
-	inventory := func(group string) platform.Topology {
-		return platform.Topology{Nodes: all, Inventory: &platform.Inventory{File: "inventory", Groups: []platform.InventoryGroup{{Name: group}}}}
+		return findings, nil
 	}
 
-	for name, c := range map[string]struct {
-		change func(*Node) // of n1, which would be the first
-		says   string
+	suite := newSuite(t, &checks.Module{Name: "m", Checks: []*checks.Check{check}, Judge: judge})
+	inventoryNodes := []platform.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}
+	inventory := func(group string) platform.Topology {
+		return platform.Topology{
+			Nodes:     inventoryNodes,
+			Inventory: &platform.Inventory{File: "inventory", Groups: []platform.InventoryGroup{{Name: group}}},
+		}
+	}
+
+	tests := map[string]struct {
+		change func(*Node) // change is applied to n1, the first node.
+		want   string
 	}{
-		"another inventory": {func(n *Node) { n.Scope.Topology = inventory("other") }, "it was observed with a different inventory than n2: observe both with the same one"},
-		"another upgrade":   {func(n *Node) { n.Scope.Upgrade = platform.Newest }, "it was not observed for the same upgrade as n2: observe both with the same --phase and --to"},
-	} {
+		"another inventory": {
+			func(n *Node) { n.Scope.Topology = inventory("other") },
+			"it was observed with a different inventory than n2: observe both with the same one",
+		},
+		"another upgrade": {
+			func(n *Node) { n.Scope.Upgrade = platform.Newest },
+			"it was not observed for the same upgrade as n2: observe both with the same --phase and --to",
+		},
+	}
+
+	for name, test := range tests {
 		nodes := []Node{newNodeRun("n1"), newNodeRun("n2"), newNodeRun("n3")}
 		for i := range nodes {
 			nodes[i].Scope.Topology = inventory("kafka")
 		}
-		c.change(&nodes[0])
-		r := readAndMerge(t, writeFile(t, nodes...))
-		assert.Equal(t, "kafka", r.Scope.Topology.Inventory.Groups[0].Name, name)
-		assert.Zero(t, r.Scope.Upgrade, name)
-		assert.Equal(t, []string{"f: the observations of n1: " + c.says}, r.Notes, name)
 
-		got := Judge(suite, r)
+		test.change(&nodes[0])
+		run := readAndMerge(t, writeFile(t, nodes...))
+		assert.Equal(t, "kafka", run.Scope.Topology.Inventory.Groups[0].Name, name)
+		assert.Zero(t, run.Scope.Upgrade, name)
+		assert.Equal(t, []string{"f: the observations of n1: " + test.want}, run.Notes, name)
+
+		got := Judge(suite, run)
 		assert.Equal(t, VerdictUndetermined, got.Verdict, name)
 
 		statuses := map[string]string{}
 		for _, f := range got.Findings {
 			statuses[f.Vantage+" "+string(f.Status)] = f.Message.String()
 		}
+
 		assert.Equal(t, map[string]string{
-			"n1 unknown": "could not check: the observations of n1 cannot be used: " + c.says, "n2 pass": "seen", "n3 pass": "seen",
+			"n1 unknown": "could not check: the observations of n1 cannot be used: " + test.want,
+			"n2 pass":    "seen",
+			"n3 pass":    "seen",
 		}, statuses, name)
 
-		r, err := Merge(nodes[:2])
+		run, err := Merge(nodes[:2])
 		require.NoError(t, err)
-		assert.Contains(t, r.Notes[0], "split evenly between the inventory and upgrade of n2 and those of n1", "%s: a tie is named", name)
-		assert.True(t, r.Partial)
+		assert.Contains(t, run.Notes[0], "split evenly between the inventory and upgrade of n2 and those of n1",
+			"%s: a tie is named", name)
+		assert.True(t, run.Partial)
 	}
 }
 
@@ -424,13 +514,18 @@ func TestWhoWasToldOtherwiseIsUnknown(t *testing.T) {
 func TestNodeOutsideTheInventoryIsNotJudged(t *testing.T) {
 	nodes := []Node{newNodeRun("n1"), newNodeRun("stranger")}
 	for i := range nodes {
-		nodes[i].Scope.Topology = platform.Topology{Inventory: &platform.Inventory{}, Nodes: []platform.Node{{Name: "n1"}}}
+		nodes[i].Scope.Topology = platform.Topology{
+			Inventory: &platform.Inventory{},
+			Nodes:     []platform.Node{{Name: "n1"}},
+		}
 	}
-	r, err := Merge(nodes)
+
+	run, err := Merge(nodes)
 	require.NoError(t, err)
-	assert.Len(t, r.Scope.Vantages, 1)
-	assert.True(t, r.Partial)
-	assert.Contains(t, r.Notes[0], "stranger is not a node of the inventory")
+	assert.Len(t, run.Scope.Vantages, 1)
+	assert.True(t, run.Partial)
+	assert.Contains(t, run.Notes[0], "stranger is not a node of the inventory")
+
 	_, err = Merge(nodes[1:])
 	require.ErrorContains(t, err, "none of the observed nodes")
 }
@@ -441,31 +536,32 @@ func TestNodeObservedWithoutTheInventoryIsNotJudged(t *testing.T) {
 	both := []platform.Node{{Name: "n1"}, {Name: "n2"}}
 	nodes[0].Scope.Topology = platform.Topology{Inventory: &platform.Inventory{}, Nodes: both}
 	nodes[1].Scope.Topology = platform.Topology{Nodes: both[1:]}
-	r, err := Merge(nodes)
+	run, err := Merge(nodes)
 	require.NoError(t, err)
-	assert.Len(t, r.Scope.Vantages, 1)
-	assert.True(t, r.Partial)
-	assert.Equal(t, []string{"n2 was observed without the inventory of the others: what it saw is not judged"}, r.Notes)
+
+	assert.Len(t, run.Scope.Vantages, 1)
+	assert.True(t, run.Partial)
+	assert.Equal(t, []string{"n2 was observed without the inventory of the others: what it saw is not judged"}, run.Notes)
 }
 
 func TestPlatformReleaseIsTheMajorityRelease(t *testing.T) {
-	of := func(releases ...platform.Release) string {
-		var all []checks.Vantage
+	majority := func(releases ...platform.Release) string {
+		var vantages []checks.Vantage
 		for _, r := range releases {
-			all = append(all, checks.Vantage{Release: r})
+			vantages = append(vantages, checks.Vantage{Release: r})
 		}
-		return majorityRelease(all).String()
+		return majorityRelease(vantages).String()
 	}
 
-	assert.Equal(t, "25.6", of(platform.Release25_9, platform.Release25_6, platform.Release25_6))
-	assert.Equal(t, "25.9", of(platform.Release25_9, platform.Release25_6))
+	assert.Equal(t, "25.6", majority(platform.Release25_9, platform.Release25_6, platform.Release25_6))
+	assert.Equal(t, "25.9", majority(platform.Release25_9, platform.Release25_6))
 
 	nodes := []Node{newNodeRun("n1"), newNodeRun("n2"), newNodeRun("n3")}
 	nodes[1].Scope.Vantages[0].Release = platform.Release26_6
 	r, err := Merge(nodes)
 	require.NoError(t, err)
 	assert.Equal(t, platform.Release25_6, r.Scope.Release)
-	assert.Equal(t, platform.Release26_6, r.Scope.Vantages[1].Release, "each keeps its own")
+	assert.Equal(t, platform.Release26_6, r.Scope.Vantages[1].Release, "each node keeps its own release")
 }
 
 // The judging machine's thresholds apply. A note names the files that were made with other thresholds.
@@ -477,29 +573,34 @@ func TestDifferingSettingsAreNoted(t *testing.T) {
 	lax := checks.Scope{Settings: checks.Settings{"policy.mtu": 68}}
 	nodes := []Node{newNodeRun("n1"), newNodeRun("n2")}
 	nodes[0].Settings = UserSettings(suite, lax)
-	r := readAndMerge(t, writeFile(t, nodes...))
-	assert.Equal(t, 1500, mtu.Value(r.Scope), "none is taken from a file")
+	run := readAndMerge(t, writeFile(t, nodes...))
+	assert.Equal(t, 1500, mtu.Value(run.Scope), "settings are not taken from a file")
 
-	r.NoteIncompatibilities(suite, "0.3")
-	require.Len(t, r.Notes, 1)
-	assert.Equal(t, "n1 was observed with settings other than those used to judge: policy.mtu", r.Notes[0])
+	run.NoteIncompatibilities(suite, "0.3")
+	require.Len(t, run.Notes, 1)
+	assert.Equal(t, "n1 was observed with settings other than those used to judge: policy.mtu", run.Notes[0])
 
-	r = readAndMerge(t, writeFile(t, nodes...))
-	r.Scope.Settings = lax.Settings
-	r.NoteIncompatibilities(suite, "0.3")
-	assert.Contains(t, r.Notes[0], "n2 was observed")
+	run = readAndMerge(t, writeFile(t, nodes...))
+	run.Scope.Settings = lax.Settings
+	run.NoteIncompatibilities(suite, "0.3")
+	assert.Contains(t, run.Notes[0], "n2 was observed")
 
 	nodes[1].Settings = nodes[0].Settings
-	r = readAndMerge(t, writeFile(t, nodes...))
-	r.NoteIncompatibilities(suite, "0.3")
-	assert.Equal(t, []string{"n1, n2 were observed with settings other than those used to judge: policy.mtu"}, r.Notes, "one note of all")
+	run = readAndMerge(t, writeFile(t, nodes...))
+	run.NoteIncompatibilities(suite, "0.3")
+	assert.Equal(t, []string{"n1, n2 were observed with settings other than those used to judge: policy.mtu"},
+		run.Notes, "one note names all nodes")
 	assert.Equal(t, "n1, n2, n3, n4 and 1 more", english.ListUpTo([]string{"n1", "n2", "n3", "n4", "n5"}, maxNodesInNote))
 }
 
 func TestMergedTopologies(t *testing.T) {
 	a := platform.Topology{Nodes: []platform.Node{{Name: "n1"}}}
-	b := platform.Topology{Nodes: []platform.Node{{Name: "n1", Components: []platform.Component{platform.ComponentMTA}}, {Name: "n2"}}}
+	b := platform.Topology{
+		Nodes: []platform.Node{{Name: "n1", Components: []platform.Component{platform.ComponentMTA}}, {Name: "n2"}},
+	}
+
 	assert.Equal(t, b.Nodes, mergeTopologies([]platform.Topology{a, b}).Nodes)
+
 	with := platform.Topology{Inventory: &platform.Inventory{File: "i"}}
 	for _, pair := range [][2]platform.Topology{{with, a}, {a, with}, {with, with}} {
 		assert.Equal(t, "i", mergeTopologies(pair[:]).Inventory.File)
@@ -510,22 +611,26 @@ func FuzzRead(f *testing.F) {
 	f.Add(writeFile(f, newNodeRun("n1"), newNodeRun("n2")))
 	f.Add(strings.Replace(writeFile(f, newNodeRun("n1")), "10.0.0.1", "\x1b[2J", 1))
 	suite := newSuite(f, newModule(nil, newCheck("m.a", newProbe(0, observeConstant))))
+
 	f.Fuzz(func(t *testing.T, text string) {
 		nodes, err := new(Reader).Read("f", strings.NewReader(text))
 		if err != nil {
 			return
 		}
-		r, err := Merge(nodes)
+
+		run, err := Merge(nodes)
 		if err != nil {
 			return
 		}
-		r.NoteIncompatibilities(suite, "0.3")
-		got := Judge(suite, r)
+
+		run.NoteIncompatibilities(suite, "0.3")
+		got := Judge(suite, run)
 		for _, n := range nodes {
 			if n.Fault != "" && got.Verdict == VerdictReady {
-				t.Fatalf("%s: %s, and ready", n.Name(), n.Fault)
+				t.Fatalf("%s has the fault %q, but the verdict is ready", n.Name(), n.Fault)
 			}
 		}
+
 		_ = fmt.Sprint(got)
 	})
 }

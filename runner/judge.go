@@ -194,8 +194,8 @@ func (c *findingCollector) collectClusters(module *checks.Module, clusters []che
 	for _, cluster := range clusters {
 		switch {
 		case cluster.Check == nil || c.suite.Module(cluster.Check) != module:
-			c.addDefect(module,
-				checks.DefectMessage("a cluster of %s, which %s does not have", describeCheck(cluster.Check), module.Name))
+			c.addDefect(module, checks.DefectMessage("a cluster of %s, which %s does not have",
+				describeCheck(cluster.Check), module.Name))
 		case c.run.Asked.Has(cluster.Check.ID):
 			c.clusters = append(c.clusters, cluster)
 		}

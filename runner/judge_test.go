@@ -13,74 +13,96 @@ import (
 )
 
 func TestSelect(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	suite := newSuite(t, newModule(nil, newCheck("m.forward", l), newCheck("m.mx", l)))
+	probe := newProbe(0, observeConstant)
+	suite := newSuite(t, newModule(nil, newCheck("m.forward", probe), newCheck("m.mx", probe)))
 
-	for _, tt := range []struct{ word, err string }{
+	tests := []struct{ word, err string }{
 		{"m", ""},
 		{"m.mx", ""},
 		{"all", ""},
 		{"mm", `unknown subject "mm": did you mean m?`},
 		{"m.foward", `unknown check "m.foward": did you mean m.forward?`},
 		{"quetzalcoatl", `unknown subject "quetzalcoatl": see carbonio-check list`},
-	} {
-		_, err := Select(suite, []string{tt.word})
-		if tt.err == "" {
-			assert.NoError(t, err, tt.word)
+	}
+
+	for _, test := range tests {
+		_, err := Select(suite, []string{test.word})
+		if test.err == "" {
+			assert.NoError(t, err, test.word)
 		} else {
-			assert.EqualError(t, err, tt.err)
+			assert.EqualError(t, err, test.err)
 		}
 	}
 
-	sel, err := Select(suite, []string{"m.mx"})
+	selection, err := Select(suite, []string{"m.mx"})
 	require.NoError(t, err)
-	assert.True(t, sel.Has("m.mx"))
-	assert.False(t, sel.Has("m.forward"))
-	assert.True(t, sel.HasOnlySubjects("m"))
-	assert.False(t, sel.RunsAnywhere())
+	assert.True(t, selection.Has("m.mx"))
+	assert.False(t, selection.Has("m.forward"))
+	assert.True(t, selection.HasOnlySubjects("m"))
+	assert.False(t, selection.RunsAnywhere())
 	assert.False(t, Selection{}.RunsAnywhere(), "all")
 	assert.True(t, FileHeader{Asked: []string{"inventory", "control.ssh"}}.selection().RunsAnywhere())
 
 	suite.Modules()[0].RunsAnywhere = true
-	sel, err = Select(suite, []string{"m.mx"})
+	selection, err = Select(suite, []string{"m.mx"})
 	require.NoError(t, err)
-	assert.True(t, sel.RunsAnywhere())
+	assert.True(t, selection.RunsAnywhere())
 }
 
 // newObservation returns an observation of the test probe from node n1.
-func newObservation(data string, unseen *checks.ProbeError) checks.Observation {
-	return checks.Observation{Subject: "m", Kind: "look", Vantage: "n1", Target: namedTarget("t"), Data: json.RawMessage(data), Unseen: unseen}
+func newObservation(data string, probeError *checks.ProbeError) checks.Observation {
+	return checks.Observation{
+		Subject: "m",
+		Kind:    "look",
+		Vantage: "n1",
+		Target:  namedTarget("t"),
+		Data:    json.RawMessage(data),
+		Unseen:  probeError,
+	}
 }
 
 func TestCheckWithoutFindingsNeverPasses(t *testing.T) {
-	l := newProbe(1, observeConstant)
-	plan := checks.Observation{Subject: "m", Kind: KindPlanFailure, Vantage: "n1", Target: namedTarget("look"), Unseen: &checks.ProbeError{Code: checks.CodePlanningFailed, Words: "no list"}}
+	probe := newProbe(1, observeConstant)
+	plan := checks.Observation{
+		Subject: "m",
+		Kind:    KindPlanFailure,
+		Vantage: "n1",
+		Target:  namedTarget("look"),
+		Unseen:  &checks.ProbeError{Code: checks.CodePlanningFailed, Words: "no list"},
+	}
 
-	for _, tt := range []struct {
-		seen    []checks.Observation
-		status  checks.Status
-		message string
+	tests := []struct {
+		observations []checks.Observation
+		status       checks.Status
+		message      string
 	}{
 		{nil, checks.Skip, "nothing to check"},
 		{[]checks.Observation{newObservation("1", nil)}, checks.Unknown, "checked, but without a result"},
-		{[]checks.Observation{newObservation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})}, checks.Unknown, "could not check: eof"},
+		{
+			[]checks.Observation{newObservation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})},
+			checks.Unknown,
+			"could not check: eof",
+		},
 		{[]checks.Observation{plan}, checks.Unknown, "could not check: no list"},
-	} {
-		f := judgeModule(t, newModule(nil, newCheck("m.a", l)), testScope, tt.seen...)
+	}
+
+	for _, test := range tests {
+		f := judgeModule(t, newModule(nil, newCheck("m.a", probe)), testScope, test.observations...)
 		require.Len(t, f, 1)
-		assert.Equal(t, tt.status, f[0].Status)
-		assert.Equal(t, tt.message, f[0].Message.String())
+		assert.Equal(t, test.status, f[0].Status)
+		assert.Equal(t, test.message, f[0].Message.String())
 	}
 }
 
 func TestConsequencesNameTheRootCause(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	name := newCheck("m.name", l)
-	ping := newCheck("m.ping", l, name)
-	port := newCheck("m.port", l, ping)
-	cluster := newCheck("m.cluster", l)
-	n1, n2 := seenFrom("n1"), seenFrom("n2")
-	m := newModule(constantJudge(
+	probe := newProbe(0, observeConstant)
+	name := newCheck("m.name", probe)
+	ping := newCheck("m.ping", probe, name)
+	port := newCheck("m.port", probe, ping)
+	cluster := newCheck("m.cluster", probe)
+	n1, n2 := fromVantage("n1"), fromVantage("n2")
+
+	module := newModule(constantJudge(
 		name.Fail(n1, "mbox1", "no name"),
 		ping.Fail(n1, "mbox1", "no answer"),
 		port.Unknown(n1, "mbox1", "not tried"),
@@ -88,7 +110,7 @@ func TestConsequencesNameTheRootCause(t *testing.T) {
 		port.Fail(n1, "mbox3", "closed"),
 		cluster.Fail(n1, "kafka", "no leader").CausedBy(port.Ref("mbox3")),
 		port.Fail(n2, "mbox1", "closed from here too"),
-		cluster.Fail(seenFrom(""), "all", "behind").CausedBy(port.Ref("mbox1")),
+		cluster.Fail(fromVantage(""), "all", "behind").CausedBy(port.Ref("mbox1")),
 		cluster.Fail(n1, "quorum", "the quorum is lost").CausedBy(port.Ref("mbox3")).AsOutage(),
 		name.Fail(n2, "n2", "it says so itself"),
 		ping.Fail(n1, "n2", "no answer"),
@@ -96,16 +118,17 @@ func TestConsequencesNameTheRootCause(t *testing.T) {
 		port.Fail(n1, "n2:1", "closed").CausedBy(name.Ref("files on n2")),
 		port.Fail(n1, "n22:1", "closed").CausedBy(name.Ref("files on n22")),
 	), name, ping, port, cluster)
-	scope := checks.Scope{Vantages: []checks.Vantage{{Node: "n1"}, {Node: "n2"}}}
-	got := map[string]string{}
 
-	for _, f := range judgeModule(t, m, scope) {
-		if f.Target != "" {
-			said := string(f.Status) + ": " + f.Message.String()
-			if f.Cause != nil && f.Status == checks.Fail {
-				said += " because of " + f.Cause.String()
+	scope := checks.Scope{Vantages: []checks.Vantage{{Node: "n1"}, {Node: "n2"}}}
+
+	got := map[string]string{}
+	for _, finding := range judgeModule(t, module, scope) {
+		if finding.Target != "" {
+			outcome := string(finding.Status) + ": " + finding.Message.String()
+			if finding.Cause != nil && finding.Status == checks.Fail {
+				outcome += " because of " + finding.Cause.String()
 			}
-			got[f.Check.ID+" "+f.Target+" "+f.Vantage] = said
+			got[finding.Check.ID+" "+finding.Target+" "+finding.Vantage] = outcome
 		}
 	}
 
@@ -129,17 +152,21 @@ func TestConsequencesNameTheRootCause(t *testing.T) {
 }
 
 func TestDependencyCycleHidesNoFinding(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a, b, c := newCheck("m.a", l), newCheck("m.b", l), newCheck("m.c", l)
-	failed := 0
+	probe := newProbe(0, observeConstant)
+	checkA := newCheck("m.a", probe)
+	checkB := newCheck("m.b", probe)
+	checkC := newCheck("m.c", probe)
 
-	for _, f := range judgeModule(t, newModule(constantJudge(
-		a.Fail(seenFrom("n1"), "x", "a").CausedBy(b.Ref("x")),
-		b.Fail(seenFrom("n1"), "x", "b").CausedBy(c.Ref("x")),
-		c.Fail(seenFrom("n1"), "x", "c").CausedBy(a.Ref("x")),
-		a.Fail(seenFrom("n1"), "y", "its own cause").CausedBy(a.Ref("y")),
-	), a, b, c), testScope) {
-		if f.Status == checks.Fail {
+	judge := constantJudge(
+		checkA.Fail(fromVantage("n1"), "x", "a").CausedBy(checkB.Ref("x")),
+		checkB.Fail(fromVantage("n1"), "x", "b").CausedBy(checkC.Ref("x")),
+		checkC.Fail(fromVantage("n1"), "x", "c").CausedBy(checkA.Ref("x")),
+		checkA.Fail(fromVantage("n1"), "y", "its own cause").CausedBy(checkA.Ref("y")),
+	)
+
+	failed := 0
+	for _, finding := range judgeModule(t, newModule(judge, checkA, checkB, checkC), testScope) {
+		if finding.Status == checks.Fail {
 			failed++
 		}
 	}
@@ -148,43 +175,58 @@ func TestDependencyCycleHidesNoFinding(t *testing.T) {
 }
 
 func TestFindingsAreCompletedFromTheCatalogueAndSorted(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a, b := newCheck("m.a", l), newCheck("m.b", l)
-	n1 := seenFrom("n1")
-	var got []string
+	probe := newProbe(0, observeConstant)
+	checkA, checkB := newCheck("m.a", probe), newCheck("m.b", probe)
+	n1 := fromVantage("n1")
 
-	for _, f := range judgeModule(t, newModule(constantJudge(
-		b.Pass(n1, "mbox10", "p"), b.Fail(n1, "mbox9", "f").WithRemedy(checks.Run("its own")).WithSources(platform.SourcePolicy),
-		a.Warn(n1, "z", "w"), a.Pass(n1, "y", "p"),
-	), a, b), testScope) {
-		words := []string{f.Check.ID, f.Target, f.Remedy.String()}
-		for _, s := range f.Sources {
-			words = append(words, s.Title)
+	judge := constantJudge(
+		checkB.Pass(n1, "mbox10", "p"),
+		checkB.Fail(n1, "mbox9", "f").WithRemedy(checks.Run("its own")).WithSources(platform.SourcePolicy),
+		checkA.Warn(n1, "z", "w"), checkA.Pass(n1, "y", "p"),
+	)
+
+	var got []string
+	for _, finding := range judgeModule(t, newModule(judge, checkA, checkB), testScope) {
+		fields := []string{finding.Check.ID, finding.Target, finding.Remedy.String()}
+		for _, s := range finding.Sources {
+			fields = append(fields, s.Title)
 		}
-		got = append(got, strings.Join(words, "|"))
+		got = append(got, strings.Join(fields, "|"))
 	}
 
-	assert.Equal(t, []string{"m.a|y|", "m.a|z|the remedy|the source", "m.b|mbox9|its own|" + platform.SourcePolicy.Title, "m.b|mbox10|"}, got)
+	assert.Equal(t, []string{
+		"m.a|y|",
+		"m.a|z|the remedy|the source",
+		"m.b|mbox9|its own|" + platform.SourcePolicy.Title,
+		"m.b|mbox10|",
+	}, got)
 }
 
 // A finding that breaks the contract is always reported, whatever its status and whatever was selected.
 func TestContractViolationIsADefect(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	own, other, foreign := newCheck("m.a", l), newCheck("m.b", l), newCheck("z.z", l)
-	suite := newSuite(t, newModule(nil, own, other))
+	probe := newProbe(0, observeConstant)
+	checkA := newCheck("m.a", probe)
+	checkB := newCheck("m.b", probe)
+	foreign := newCheck("z.z", probe)
+	suite := newSuite(t, newModule(nil, checkA, checkB))
 
-	for name, f := range map[string]checks.Finding{
-		"another subject's check":      foreign.Fail(seenFrom("n1"), "x", "wrong"),
-		"no check":                     {Status: checks.Pass, Vantage: "n1", Target: "x"},
-		"another check's metric":       other.Fail(seenFrom("n1"), "x", "wrong").WithMeasurement(&checks.Metric{Name: "m_x"}, 1),
-		"a node that did not look":     other.Pass(seenFrom("n9"), "x", "right"),
-		"a status that does not exist": {Check: other, Status: "splendid", Vantage: "n1", Target: "x", Stopped: true},
-	} {
+	tests := map[string]checks.Finding{
+		"another subject's check": foreign.Fail(fromVantage("n1"), "x", "wrong"),
+		"no check":                {Status: checks.Pass, Vantage: "n1", Target: "x"},
+		"another check's metric": checkB.Fail(fromVantage("n1"), "x", "wrong").
+			WithMeasurement(&checks.Metric{Name: "m_x"}, 1),
+		"a node that is no vantage":    checkB.Pass(fromVantage("n9"), "x", "right"),
+		"a status that does not exist": {Check: checkB, Status: "splendid", Vantage: "n1", Target: "x", Stopped: true},
+	}
+
+	for name, finding := range tests {
 		m := suite.Modules()[0]
 		m.Judge = func(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
-			return []checks.Finding{f}, nil
+			return []checks.Finding{finding}, nil
 		}
-		got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: testScope, Asked: Selection{requested: []string{"m.b"}}}))
+
+		got := Judge(suite,
+			withAllProbesPlanned(suite, MergedRun{Scope: testScope, Asked: Selection{requested: []string{"m.b"}}}))
 		assert.Equal(t, VerdictUndetermined, got.Verdict, name)
 		require.NotEmpty(t, got.Findings, name)
 		assert.Equal(t, checks.Unknown, got.Findings[0].Status, name)
@@ -195,159 +237,202 @@ func TestContractViolationIsADefect(t *testing.T) {
 }
 
 func TestPlatformPassDoesNotCoverANodeWithoutData(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a := newCheck("m.a", l)
+	probe := newProbe(0, observeConstant)
+	checkA := newCheck("m.a", probe)
 	both := checks.Scope{Vantages: []checks.Vantage{{Node: "n1"}, {Node: "n2"}}}
-	blind := newObservation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})
-	blind.Vantage = "n2"
+	failedProbe := newObservation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})
+	failedProbe.Vantage = "n2"
 
-	for _, tt := range []struct {
+	tests := []struct {
 		platform checks.Finding
 		findings int
 	}{
-		{a.Pass(seenFrom(""), "all", "agree"), 2},
-		{a.Fail(seenFrom(""), "all", "disagree"), 1},
-		{a.Unknown(seenFrom(""), "all", "n2 was not seen"), 1},
-	} {
-		got := judgeModule(t, newModule(constantJudge(tt.platform), a), both, newObservation("1", nil), blind)
-		assert.Len(t, got, tt.findings, tt.platform.Message.String())
+		{checkA.Pass(fromVantage(""), "all", "agree"), 2},
+		{checkA.Fail(fromVantage(""), "all", "disagree"), 1},
+		{checkA.Unknown(fromVantage(""), "all", "n2 was not seen"), 1},
+	}
+
+	for _, test := range tests {
+		got := judgeModule(t, newModule(constantJudge(test.platform), checkA), both, newObservation("1", nil),
+			failedProbe)
+		assert.Len(t, got, test.findings, test.platform.Message.String())
 	}
 }
 
 // newConcludingModule returns a module that only concludes from the findings of other modules.
-func newConcludingModule(conclude func([]checks.Finding, []checks.Cluster) []checks.Finding, all ...*checks.Check) *checks.Module {
-	for _, c := range all {
+func newConcludingModule(
+	conclude func([]checks.Finding, []checks.Cluster) []checks.Finding,
+	moduleChecks ...*checks.Check,
+) *checks.Module {
+	for _, c := range moduleChecks {
 		c.Probes = nil
 	}
-	return &checks.Module{Name: "c", Checks: all, Conclude: func(_ checks.Scope, f []checks.Finding, c []checks.Cluster) []checks.Finding {
-		return conclude(f, c)
-	}}
+
+	return &checks.Module{
+		Name:   "c",
+		Checks: moduleChecks,
+		Conclude: func(_ checks.Scope, f []checks.Finding, c []checks.Cluster) []checks.Finding {
+			return conclude(f, c)
+		},
+	}
 }
 
 func TestConcludeReceivesEarlierFindings(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a, b := newCheck("m.a", l), newCheck("m.b", l)
-	a.Clusters = true
-	m := &checks.Module{Name: "m", Checks: []*checks.Check{a, b}, Judge: func(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
-		return []checks.Finding{a.Fail(seenFrom("n1"), "x", "wrong")}, []checks.Cluster{{Check: a, Service: "s"}, {Check: newCheck("z.z", l)}, {}}
-	}}
-	all := newCheck("c.all", nil)
-	c := newConcludingModule(func(before []checks.Finding, clusters []checks.Cluster) []checks.Finding {
-		return []checks.Finding{all.Warn(seenFrom("n1"), "", "%d findings, the first of %s; %d clusters", len(before), before[0].Check.ID, len(clusters))}
-	}, all)
-	suite := newSuite(t, m, c)
-	got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: testScope})).Findings
-	last := got[len(got)-1]
-	assert.Equal(t, "4 findings, the first of m.a; 1 clusters", last.Message.String(), "a cluster of a foreign check is none, and a defect")
-	assert.Equal(t, "the remedy", last.Remedy.String(), "completed like any other")
+	probe := newProbe(0, observeConstant)
+	checkA, checkB := newCheck("m.a", probe), newCheck("m.b", probe)
+	checkA.Clusters = true
 
-	for word, brings := range map[string]bool{"c": true, "c.all": true, "m.b": false} {
-		sel, err := Select(suite, []string{word})
-		require.NoError(t, err)
-		assert.Equal(t, brings, sel.Has("m.a"), word)
-		assert.Equal(t, []string{word}, sel.RequestedNames())
+	module := &checks.Module{
+		Name:   "m",
+		Checks: []*checks.Check{checkA, checkB},
+		Judge: func(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
+			clusters := []checks.Cluster{{Check: checkA, Service: "s"}, {Check: newCheck("z.z", probe)}, {}}
+			return []checks.Finding{checkA.Fail(fromVantage("n1"), "x", "wrong")}, clusters
+		},
 	}
 
-	sel, err := Select(suite, nil)
+	concluded := newCheck("c.all", nil)
+	concluding := newConcludingModule(func(before []checks.Finding, clusters []checks.Cluster) []checks.Finding {
+		return []checks.Finding{
+			concluded.Warn(fromVantage("n1"), "", "%d findings, the first of %s; %d clusters", len(before),
+				before[0].Check.ID, len(clusters)),
+		}
+	}, concluded)
+
+	suite := newSuite(t, module, concluding)
+	got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: testScope})).Findings
+	last := got[len(got)-1]
+	assert.Equal(t, "4 findings, the first of m.a; 1 clusters", last.Message.String(),
+		"another module's cluster is dropped as a defect")
+	assert.Equal(t, "the remedy", last.Remedy.String(), "a concluded finding gets the default remedy too")
+
+	for word, selected := range map[string]bool{"c": true, "c.all": true, "m.b": false} {
+		selection, err := Select(suite, []string{word})
+		require.NoError(t, err)
+		assert.Equal(t, selected, selection.Has("m.a"), word)
+		assert.Equal(t, []string{word}, selection.RequestedNames())
+	}
+
+	selection, err := Select(suite, nil)
 	require.NoError(t, err)
-	assert.True(t, sel.Has("m.b"), "nothing selected is everything")
+	assert.True(t, selection.Has("m.b"), "an empty selection selects every check")
 }
 
 // A module may judge some checks and conclude others. Only the concluded checks select other modules.
 func TestJudgedAndConcluded(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a, own, all := newCheck("m.a", l), newCheck("c.own", l), newCheck("c.all", nil)
-	a.Clusters, all.Probes = true, nil
-	c := &checks.Module{
-		Name: "c", Checks: []*checks.Check{own, all},
+	probe := newProbe(0, observeConstant)
+	checkA := newCheck("m.a", probe)
+	judged := newCheck("c.own", probe)
+	concluded := newCheck("c.all", nil)
+	checkA.Clusters = true
+	concluded.Probes = nil
+
+	concluding := &checks.Module{
+		Name:   "c",
+		Checks: []*checks.Check{judged, concluded},
 		Judge: func(checks.Scope, checks.Observations) ([]checks.Finding, []checks.Cluster) {
-			return []checks.Finding{own.Pass(seenFrom("n1"), "x", "seen")}, nil
+			return []checks.Finding{judged.Pass(fromVantage("n1"), "x", "seen")}, nil
 		},
 		Conclude: func(_ checks.Scope, before []checks.Finding, _ []checks.Cluster) []checks.Finding {
-			return []checks.Finding{all.Pass(seenFrom("n1"), "x", "after %s", before[0].Check.ID)}
+			return []checks.Finding{concluded.Pass(fromVantage("n1"), "x", "after %s", before[0].Check.ID)}
 		},
 	}
 
-	suite := newSuite(t, newModule(constantJudge(a.Pass(seenFrom("n1"), "x", "fine")), a), c)
+	suite := newSuite(t, newModule(constantJudge(checkA.Pass(fromVantage("n1"), "x", "fine")), checkA), concluding)
 	got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: testScope})).Findings
 	require.Len(t, got, 3)
 	assert.Equal(t, "seen", got[1].Message.String())
 	assert.Equal(t, "after m.a", got[2].Message.String())
 
-	for word, brings := range map[string]bool{"c.own": false, "c.all": true, "c": true} {
-		sel, err := Select(suite, []string{word})
+	for word, selected := range map[string]bool{"c.own": false, "c.all": true, "c": true} {
+		selection, err := Select(suite, []string{word})
 		require.NoError(t, err)
-		assert.Equal(t, brings, sel.Has("m.a"), word)
+		assert.Equal(t, selected, selection.Has("m.a"), word)
 	}
 }
 
 // A module also concludes from its own findings. A check with From selects only the checks listed there.
 func TestAJudgeThatConcludes(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a, own, all := newCheck("m.a", l), newCheck("c.own", l), newCheck("c.all", l)
-	all.From = []string{"m.a"}
-	c := newModule(constantJudge(own.Pass(seenFrom("n1"), "x", "well")), own, all)
-	c.Name = "c"
-	c.Conclude = func(_ checks.Scope, before []checks.Finding, _ []checks.Cluster) []checks.Finding {
-		return []checks.Finding{all.Pass(seenFrom("n1"), "", "%s and %s", before[0].Check.ID, before[1].Check.ID)}
+	probe := newProbe(0, observeConstant)
+	checkA := newCheck("m.a", probe)
+	judged := newCheck("c.own", probe)
+	concluded := newCheck("c.all", probe)
+	concluded.From = []string{"m.a"}
+	concluding := newModule(constantJudge(judged.Pass(fromVantage("n1"), "x", "well")), judged, concluded)
+	concluding.Name = "c"
+
+	concluding.Conclude = func(_ checks.Scope, before []checks.Finding, _ []checks.Cluster) []checks.Finding {
+		return []checks.Finding{
+			concluded.Pass(fromVantage("n1"), "", "%s and %s", before[0].Check.ID, before[1].Check.ID),
+		}
 	}
 
-	suite := newSuite(t, newModule(constantJudge(a.Pass(seenFrom("n1"), "x", "well")), a), c)
+	suite := newSuite(t, newModule(constantJudge(checkA.Pass(fromVantage("n1"), "x", "well")), checkA), concluding)
 	got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: testScope})).Findings
 	require.Len(t, got, 3)
 	assert.Equal(t, "m.a and c.own", got[2].Message.String())
 
-	for word, brings := range map[string]bool{"c": true, "c.all": true, "c.own": false} {
-		sel, err := Select(suite, []string{word})
+	for word, selected := range map[string]bool{"c": true, "c.all": true, "c.own": false} {
+		selection, err := Select(suite, []string{word})
 		require.NoError(t, err)
-		assert.Equal(t, brings, sel.Has("m.a"), word)
+		assert.Equal(t, selected, selection.Has("m.a"), word)
 	}
 }
 
 // A concluded check without findings is unknown if a cluster could not be checked.
 func TestMissingConclusionIsUnknown(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a, all := newCheck("m.a", l), newCheck("c.all", nil)
-	a.Clusters = true
-	c := newConcludingModule(func([]checks.Finding, []checks.Cluster) []checks.Finding { return nil }, all)
-	of := func(findings ...checks.Finding) checks.Finding {
-		suite := newSuite(t, newModule(constantJudge(findings...), a), c)
+	probe := newProbe(0, observeConstant)
+	checkA, concluded := newCheck("m.a", probe), newCheck("c.all", nil)
+	checkA.Clusters = true
+	concluding := newConcludingModule(func([]checks.Finding, []checks.Cluster) []checks.Finding { return nil }, concluded)
+
+	conclusion := func(findings ...checks.Finding) checks.Finding {
+		suite := newSuite(t, newModule(constantJudge(findings...), checkA), concluding)
 		got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: testScope})).Findings
 		return got[len(got)-1]
 	}
-	assert.Equal(t, checks.Skip, of().Status)
-	assert.Equal(t, checks.Unknown, of(a.Unknown(seenFrom("n1"), "x", "not seen")).Status)
+
+	assert.Equal(t, checks.Skip, conclusion().Status)
+	assert.Equal(t, checks.Unknown, conclusion(checkA.Unknown(fromVantage("n1"), "x", "not seen")).Status)
 }
 
 var canarySetting = &checks.Setting[bool]{Flag: "canary", Doc: "d"}
 
 // A check is skipped without its required setting. With the setting, it runs on any node where it is named.
 func TestCheckWithRequiredSetting(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	c := newCheck("m.a", l)
-	c.Wants, c.Components = canarySetting, []platform.Component{platform.ComponentMailstore}
-	m := newModule(nil, c)
+	probe := newProbe(0, observeConstant)
+	check := newCheck("m.a", probe)
+	check.Wants = canarySetting
+	check.Components = []platform.Component{platform.ComponentMailstore}
+	m := newModule(nil, check)
 	m.Settings = []checks.AnySetting{canarySetting}
 	suite := newSuite(t, m)
-	with := func(on bool, component platform.Component) checks.Scope {
-		s := testScope
-		s.Topology.Nodes = []platform.Node{{Name: "n1", Components: []platform.Component{component}}}
-		s.Settings = checks.Settings{}
+
+	scopeWith := func(on bool, component platform.Component) checks.Scope {
+		scope := testScope
+		scope.Topology.Nodes = []platform.Node{{Name: "n1", Components: []platform.Component{component}}}
+		scope.Settings = checks.Settings{}
+
 		if on {
-			canarySetting.Set(s.Settings, true)
+			canarySetting.Set(scope.Settings, true)
 		}
-		return s
+		return scope
 	}
 
 	named := Selection{requested: []string{"m"}}
-	say := func(sel Selection, s checks.Scope) string {
-		return Judge(suite, withAllProbesPlanned(suite, MergedRun{Asked: sel, Scope: s})).Findings[0].Message.String()
+	firstMessage := func(selection Selection, scope checks.Scope) string {
+		return Judge(suite, withAllProbesPlanned(suite, MergedRun{
+			Asked: selection,
+			Scope: scope,
+		})).Findings[0].Message.String()
 	}
 
-	assert.Equal(t, "not configured: --canary", say(Selection{}, with(false, platform.ComponentMailstore)))
-	assert.Equal(t, "no Mailstore & Provisioning on this node", say(Selection{}, with(true, platform.ComponentMTA)))
-	assert.Empty(t, skipReasonFor(c, named, with(true, platform.ComponentMTA), testScope.Self()), "named and given: it is looked at")
-	assert.NotEmpty(t, skipReasonFor(c, named, with(false, platform.ComponentMTA), testScope.Self()))
+	assert.Equal(t, "not configured: --canary", firstMessage(Selection{}, scopeWith(false, platform.ComponentMailstore)))
+	assert.Equal(t, "no Mailstore & Provisioning on this node",
+		firstMessage(Selection{}, scopeWith(true, platform.ComponentMTA)))
+	assert.Empty(t, skipReasonFor(check, named, scopeWith(true, platform.ComponentMTA), testScope.Self()),
+		"a named check runs if its setting is given")
+	assert.NotEmpty(t, skipReasonFor(check, named, scopeWith(false, platform.ComponentMTA), testScope.Self()))
 
 	key := &checks.Setting[string]{Key: "s3", Doc: "d"}
 	assert.Equal(t, "not configured: s3 in the configuration (-c)", notConfiguredReason(key))
@@ -355,48 +440,97 @@ func TestCheckWithRequiredSetting(t *testing.T) {
 
 // The verdict shows whether it covers all checks or only some.
 func TestVerdict(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	a := newCheck("m.a", l)
-	n1 := seenFrom("n1")
+	probe := newProbe(0, observeConstant)
+	checkA := newCheck("m.a", probe)
+	n1 := fromVantage("n1")
 	named := Selection{requested: []string{"m"}}
 
-	for _, tt := range []struct {
+	tests := []struct {
 		name     string
-		record   MergedRun
+		run      MergedRun
 		findings []checks.Finding
 		want     Verdict
 	}{
-		{"all pass", MergedRun{}, []checks.Finding{a.Pass(n1, "x", "p")}, VerdictReady},
-		{"a subset passes", MergedRun{Asked: named}, []checks.Finding{a.Pass(n1, "x", "p")}, VerdictPassed},
-		{"a warning is no failure", MergedRun{}, []checks.Finding{a.Warn(n1, "x", "w")}, VerdictReady},
-		{"one fails", MergedRun{}, []checks.Finding{a.Fail(n1, "x", "f"), a.Unknown(n1, "y", "u")}, VerdictNotReady},
-		{"a subset fails", MergedRun{Asked: named}, []checks.Finding{a.Fail(n1, "x", "f")}, VerdictFailed},
-		{"one is unknown", MergedRun{}, []checks.Finding{a.Pass(n1, "x", "p"), a.Unknown(n1, "y", "u")}, VerdictUndetermined},
-		{"nothing applies", MergedRun{}, []checks.Finding{a.Skip(n1, "", "no Kafka on this node")}, VerdictNothingChecked},
-		{"nothing applies of a subset", MergedRun{Asked: named}, nil, VerdictNothingChecked},
-		{"interrupted", MergedRun{Run: RunInfo{Interrupted: true}}, []checks.Finding{a.Pass(n1, "x", "p")}, VerdictUndetermined},
-		{"a file that could not be read", MergedRun{Partial: true}, []checks.Finding{a.Pass(n1, "x", "p")}, VerdictUndetermined},
-	} {
-		tt.record.Scope = testScope
-		suite := newSuite(t, newModule(constantJudge(tt.findings...), a))
-		got := Judge(suite, withAllProbesPlanned(suite, tt.record))
-		assert.Equal(t, tt.want, got.Verdict, tt.name)
+		{name: "all pass", run: MergedRun{}, findings: []checks.Finding{checkA.Pass(n1, "x", "p")}, want: VerdictReady},
+		{
+			name:     "a subset passes",
+			run:      MergedRun{Asked: named},
+			findings: []checks.Finding{checkA.Pass(n1, "x", "p")},
+			want:     VerdictPassed,
+		},
+		{
+			name:     "a warning is no failure",
+			run:      MergedRun{},
+			findings: []checks.Finding{checkA.Warn(n1, "x", "w")},
+			want:     VerdictReady,
+		},
+		{
+			name:     "one fails",
+			run:      MergedRun{},
+			findings: []checks.Finding{checkA.Fail(n1, "x", "f"), checkA.Unknown(n1, "y", "u")},
+			want:     VerdictNotReady,
+		},
+		{
+			name:     "a subset fails",
+			run:      MergedRun{Asked: named},
+			findings: []checks.Finding{checkA.Fail(n1, "x", "f")},
+			want:     VerdictFailed,
+		},
+		{
+			name:     "one is unknown",
+			run:      MergedRun{},
+			findings: []checks.Finding{checkA.Pass(n1, "x", "p"), checkA.Unknown(n1, "y", "u")},
+			want:     VerdictUndetermined,
+		},
+		{
+			name:     "nothing applies",
+			run:      MergedRun{},
+			findings: []checks.Finding{checkA.Skip(n1, "", "no Kafka on this node")},
+			want:     VerdictNothingChecked,
+		},
+		{name: "nothing applies of a subset", run: MergedRun{Asked: named}, findings: nil, want: VerdictNothingChecked},
+		{
+			name:     "interrupted",
+			run:      MergedRun{Run: RunInfo{Interrupted: true}},
+			findings: []checks.Finding{checkA.Pass(n1, "x", "p")},
+			want:     VerdictUndetermined,
+		},
+		{
+			name:     "a file that could not be read",
+			run:      MergedRun{Partial: true},
+			findings: []checks.Finding{checkA.Pass(n1, "x", "p")},
+			want:     VerdictUndetermined,
+		},
+	}
+
+	for _, test := range tests {
+		test.run.Scope = testScope
+		suite := newSuite(t, newModule(constantJudge(test.findings...), checkA))
+		got := Judge(suite, withAllProbesPlanned(suite, test.run))
+		assert.Equal(t, test.want, got.Verdict, test.name)
 	}
 }
 
 func TestCoverage(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	pass, skip, blind, part := newCheck("m.pass", l), newCheck("m.skip", l), newCheck("m.blind", l), newCheck("m.part", l)
-	late := newCheck("m.late", l)
+	probe := newProbe(0, observeConstant)
+	pass := newCheck("m.pass", probe)
+	skip := newCheck("m.skip", probe)
+	unknown := newCheck("m.blind", probe)
+	partial := newCheck("m.part", probe)
+	late := newCheck("m.late", probe)
 	late.Phases = []checks.Phase{checks.Health}
-	n1 := seenFrom("n1")
+	n1 := fromVantage("n1")
+
 	suite := newSuite(t, newModule(constantJudge(
-		pass.Pass(n1, "x", "p"), skip.Skip(n1, "", "no Kafka"), blind.Unknown(n1, "", "u"),
-		part.Pass(n1, "x", "p"), part.Unknown(n1, "y", "u"),
-	), pass, skip, blind, part, late))
+		pass.Pass(n1, "x", "p"), skip.Skip(n1, "", "no Kafka"), unknown.Unknown(n1, "", "u"),
+		partial.Pass(n1, "x", "p"), partial.Unknown(n1, "y", "u"),
+	), pass, skip, unknown, partial, late))
+
 	got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: testScope}))
 	assert.Equal(t, Coverage{
-		Asked: 5, Looked: 2, Unseen: 1,
+		Asked:   5,
+		Looked:  2,
+		Unseen:  1,
 		Skipped: map[string]int{"no Kafka": 1, "Carbonio is not installed yet": 1},
 	}, got.Coverage)
 }

@@ -27,15 +27,24 @@ type leakyData struct {
 }
 
 // observeWithPassword returns the redacted observation of a probe that was handed the password.
-func observeWithPassword(t *testing.T, password string, see func(password string) (leakyData, error)) checks.Observation {
+func observeWithPassword(
+	t *testing.T,
+	password string,
+	observe func(password string) (leakyData, error),
+) checks.Observation {
 	t.Helper()
-	return observeWithSecret(t, password, false, see)
+	return observeWithSecret(t, password, false, observe)
 }
 
 // observeWithSecret is like observeWithPassword. If hidden is set, the probe registers the password itself.
-func observeWithSecret(t *testing.T, password string, hidden bool, see func(password string) (leakyData, error)) checks.Observation {
+func observeWithSecret(
+	t *testing.T,
+	password string,
+	hidden bool,
+	observe func(password string) (leakyData, error),
+) checks.Observation {
 	t.Helper()
-	l := &checks.Probe[checks.NoParams, leakyData]{
+	probe := &checks.Probe[checks.NoParams, leakyData]{
 		Kind: "x",
 		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
 			return []checks.Target[checks.NoParams]{{Name: "carbonio1.example.com"}}, nil
@@ -43,16 +52,17 @@ func observeWithSecret(t *testing.T, password string, hidden bool, see func(pass
 		Observe: func(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (leakyData, error) {
 			if hidden {
 				host.RegisterSecret(password)
-				return see(password)
+				return observe(password)
 			}
-			p, err := host.Secret(platform.SecretRef{Env: "P"})
+
+			secret, err := host.Secret(platform.SecretRef{Env: "P"})
 			require.NoError(t, err)
-			return see(p)
+			return observe(secret)
 		},
 	}
 
 	host := checks.Host{Secret: func(platform.SecretRef) (string, error) { return password, nil }}
-	suite := newSuite(t, newModule(nil, newCheck("m.a", l)))
+	suite := newSuite(t, newModule(nil, newCheck("m.a", probe)))
 	plan := NewPlan(t.Context(), suite, Selection{}, testScope, host, time.Second)
 	return Observe(t.Context(), plan, host, "n1", Options{})[0]
 }
@@ -60,71 +70,95 @@ func observeWithSecret(t *testing.T, password string, hidden bool, see func(pass
 // A secret that a probe finds by itself, such as in a local configuration file, is redacted in every encoding.
 func TestALearnedPassword(t *testing.T) {
 	const password = "hunter-2-<&>"
-	for name, form := range map[string]string{
+	tests := map[string]string{
 		"plain": password, "URL": url.QueryEscape(password),
 		"base64": base64.StdEncoding.EncodeToString([]byte(password)), "hex": hex.EncodeToString([]byte(password)),
-	} {
-		o := observeWithSecret(t, password, true, func(string) (leakyData, error) {
+	}
+
+	for name, form := range tests {
+		observation := observeWithSecret(t, password, true, func(string) (leakyData, error) {
 			return leakyData{Said: []string{"no: " + form}}, errors.New("refused: " + form)
 		})
-		assert.NotContains(t, string(o.Data), form, name)
-		assert.Equal(t, "refused: [redacted]", o.Unseen.Words, name)
+		assert.NotContains(t, string(observation.Data), form, name)
+		assert.Equal(t, "refused: [redacted]", observation.Unseen.Words, name)
 	}
-	checks.Host{}.RegisterSecret(password) // where nobody keeps it
+
+	checks.Host{}.RegisterSecret(password) // A host without a callback must not panic.
 }
 
 func TestAServerRepeatsThePassword(t *testing.T) {
 	for _, password := range []string{"hunter-2-<&>", `a"quote\1`, "0d4cf1b6-9d5d-4b6e-8f6e-0c9f2a1f3b7c", "пароль-123"} {
-		o := observeWithPassword(t, password, func(p string) (leakyData, error) {
+		observation := observeWithPassword(t, password, func(secret string) (leakyData, error) {
 			return leakyData{
-				peer.Contact{State: peer.ConnectionBroken, Words: "no such user with " + p},
-				"h." + p,
-				[]string{"is " + p + "!"},
-				map[string]string{p: p},
-			}, errors.New("refused: " + p)
+				Contact: peer.Contact{State: peer.ConnectionBroken, Words: "no such user with " + secret},
+				Host:    "h." + secret,
+				Said:    []string{"is " + secret + "!"},
+				Map:     map[string]string{secret: secret},
+			}, errors.New("refused: " + secret)
 		})
+
 		var got leakyData
-		require.NoError(t, json.Unmarshal(o.Data, &got))
+		require.NoError(t, json.Unmarshal(observation.Data, &got))
 		assert.Equal(t, leakyData{
-			peer.Contact{State: peer.ConnectionBroken, Words: "no such user with [redacted]"},
-			"h.[redacted]",
-			[]string{"is [redacted]!"},
-			map[string]string{"[redacted]": "[redacted]"},
+			Contact: peer.Contact{State: peer.ConnectionBroken, Words: "no such user with [redacted]"},
+			Host:    "h.[redacted]",
+			Said:    []string{"is [redacted]!"},
+			Map:     map[string]string{"[redacted]": "[redacted]"},
 		}, got)
-		assert.Equal(t, "refused: [redacted]", o.Unseen.Words)
+		assert.Equal(t, "refused: [redacted]", observation.Unseen.Words)
 	}
 }
 
 // A weak password may occur in ordinary data. Altering that data would cause a false alarm.
 func TestAPasswordThatIsAWord(t *testing.T) {
 	for _, password := range []string{"carbonio", "carbonio1", "streaming"} {
-		o := observeWithPassword(t, password, func(p string) (leakyData, error) {
-			return leakyData{peer.Contact{State: peer.ConnectionBroken, Words: "who is " + p + "?"}, p + ".example.com", []string{p}, nil}, nil
+		observation := observeWithPassword(t, password, func(secret string) (leakyData, error) {
+			return leakyData{
+				Contact: peer.Contact{State: peer.ConnectionBroken, Words: "who is " + secret + "?"},
+				Host:    secret + ".example.com",
+				Said:    []string{secret},
+				Map:     nil,
+			}, nil
 		})
+
 		var got leakyData
-		require.NoError(t, json.Unmarshal(o.Data, &got))
-		assert.Equal(t, leakyData{peer.Contact{State: peer.ConnectionBroken, Words: "who is [redacted]?"}, password + ".example.com", []string{password}, nil}, got)
+		require.NoError(t, json.Unmarshal(observation.Data, &got))
+		assert.Equal(t, leakyData{
+			Contact: peer.Contact{State: peer.ConnectionBroken, Words: "who is [redacted]?"},
+			Host:    password + ".example.com",
+			Said:    []string{password},
+			Map:     nil,
+		}, got)
 	}
 }
 
 // A peer's text may be truncated in the middle of the password.
 func TestTruncatedSecretIsRedacted(t *testing.T) {
-	o := observeWithPassword(t, "correct-horse-7", func(p string) (leakyData, error) {
-		return leakyData{Contact: peer.Contact{State: peer.ConnectionBroken, Words: "you sent correct-ho"}}, errors.New(strings.Repeat("x", 1020) + p)
+	observation := observeWithPassword(t, "correct-horse-7", func(secret string) (leakyData, error) {
+		return leakyData{
+			Contact: peer.Contact{State: peer.ConnectionBroken, Words: "you sent correct-ho"},
+		}, errors.New(strings.Repeat("x", 1020) + secret)
 	})
-	assert.Contains(t, string(o.Data), `"you sent [redacted]"`)
-	assert.Contains(t, o.Unseen.Words, "x"+platform.RedactionMarker)
-	assert.NotContains(t, o.Unseen.Words, "corr")
+
+	assert.Contains(t, string(observation.Data), `"you sent [redacted]"`)
+	assert.Contains(t, observation.Unseen.Words, "x"+platform.RedactionMarker)
+	assert.NotContains(t, observation.Unseen.Words, "corr")
 }
 
 // Files and mounts can hold secrets that were never registered.
 func TestSecretsByTheirForm(t *testing.T) {
-	o := observeWithPassword(t, "", func(string) (leakyData, error) {
-		return leakyData{Said: []string{"//nas/x /opt cifs username=bob,password=hunter2", "https://bob:hunter2@repo.example.com/?a=hunter2"}}, errors.New("pwd=hunter2")
+	observation := observeWithPassword(t, "", func(string) (leakyData, error) {
+		return leakyData{
+			Said: []string{
+				"//nas/x /opt cifs username=bob,password=hunter2",
+				"https://bob:hunter2@repo.example.com/?a=hunter2",
+			},
+		}, errors.New("pwd=hunter2")
 	})
-	assert.NotContains(t, string(o.Data), "hunter2")
-	assert.Contains(t, string(o.Data), "username=bob")
-	assert.Equal(t, "pwd=[redacted]", o.Unseen.Words)
+
+	assert.NotContains(t, string(observation.Data), "hunter2")
+	assert.Contains(t, string(observation.Data), "username=bob")
+	assert.Equal(t, "pwd=[redacted]", observation.Unseen.Words)
 }
 
 func TestMapJSONStrings(t *testing.T) {
@@ -134,10 +168,17 @@ func TestMapJSONStrings(t *testing.T) {
 		}
 		return s
 	}
-	for in, want := range map[string]string{
-		``: ``, `null`: `null`, `1`: `1`, `"a"`: `"a"`, `{"k":"a\"b","n":12,"o":["k","c"]}`: `{"k":"A\"B","n":12,"o":["k","c"]}`,
+
+	tests := map[string]string{
+		``:                                  ``,
+		`null`:                              `null`,
+		`1`:                                 `1`,
+		`"a"`:                               `"a"`,
+		`{"k":"a\"b","n":12,"o":["k","c"]}`: `{"k":"A\"B","n":12,"o":["k","c"]}`,
 		`{"k":["a","b",{"k":"c"}],"x":"a"}`: `{"k":["A","B",{"k":"C"}],"x":"a"}`,
-	} {
+	}
+
+	for in, want := range tests {
 		assert.Equal(t, want, string(mapJSONStrings([]byte(in), upper)))
 	}
 }

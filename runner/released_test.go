@@ -20,15 +20,19 @@ const recordedV1Path = "testdata/released-v1.json"
 func TestFromV1(t *testing.T) {
 	text, err := os.ReadFile(recordedV1Path)
 	require.NoError(t, err)
+
 	var got bytes.Buffer
 	for node := range strings.SplitSeq(string(text), string(headerPrefix)) {
-		if node == "" { // before the first
+		if node == "" { // The text before the first header is empty.
 			continue
 		}
-		for _, line := range upgradeFromV1(bytes.Split([]byte(string(headerPrefix)+strings.TrimSpace(node)), []byte("\n"))) {
+
+		for _, line := range upgradeFromV1(bytes.Split([]byte(string(headerPrefix)+strings.TrimSpace(node)),
+			[]byte("\n"))) {
 			got.Write(append(line, '\n'))
 		}
 	}
+
 	checkstest.Golden(t, "testdata/released-v1.as-v3.json", got.String())
 }
 
@@ -49,7 +53,7 @@ func TestReadV1(t *testing.T) {
 	cut := readFile(t, string(text[:len(text)-20]))
 	assert.Empty(t, cut[0].Fault)
 	assert.Equal(t, "one of its lines is not an observation", cut[1].Fault)
-	assert.False(t, cut[1].Cut, "what is missing is not known, so nothing of it can be judged")
+	assert.False(t, cut[1].Cut, "the file has no plan, so the missing targets are unknown")
 }
 
 // The upgrade to version 3 must neither fail nor lose a line, whatever the line holds.
@@ -76,20 +80,23 @@ func FuzzFromV1(f *testing.F) {
 func TestReadNewer(t *testing.T) {
 	newer := strings.Replace(writeFile(t, newNodeRun("n1")), Schema, "carbonio-check/observations/v9", 1)
 	nodes, err := new(Reader).Read("f", strings.NewReader(newer+writeFile(t, newNodeRun("n2"))))
-	require.EqualError(t, err, "f:1: carbonio-check/observations/v9 is from a newer carbonio-check, and this one knows v3: install the newer one here to read it")
+	require.EqualError(t, err,
+		"f:1: carbonio-check/observations/v9 is from a newer carbonio-check, and this one knows v3: install the newer one here to read it")
 	require.Len(t, nodes, 1)
 	require.Equal(t, "n2", nodes[0].Name())
 }
 
 // Data that an earlier release did not collect must not be mistaken for the absence of a problem.
 func TestSince(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	old, late := newCheck("m.old", l), newCheck("m.late", l)
-	late.Since = "0.3"
-	n := newNodeRun("n1") // of 0.2
-	seen := seenFrom("n1")
-	m := newModule(constantJudge(old.Pass(seen, "", "seen"), late.Pass(seen, "", "seen")), old, late)
+	probe := newProbe(0, observeConstant)
+	oldCheck, newerCheck := newCheck("m.old", probe), newCheck("m.late", probe)
+	newerCheck.Since = "0.3"
+	n := newNodeRun("n1") // This run is from release 0.2.
+	basis := fromVantage("n1")
+	m := newModule(constantJudge(oldCheck.Pass(basis, "", "seen"), newerCheck.Pass(basis, "", "seen")), oldCheck,
+		newerCheck)
 	got := Judge(newSuite(t, m), readAndMerge(t, writeFile(t, n))).Findings
+
 	require.Len(t, got, 2)
 	assert.Equal(t, checks.Pass, got[0].Status)
 	assert.Equal(t, checks.Unknown, got[1].Status)
@@ -98,8 +105,10 @@ func TestSince(t *testing.T) {
 
 // Nodes may run different releases. 0.2.0 stored more of an inventory's values, and no ranks.
 func TestOneInventoryOfTwoReleases(t *testing.T) {
-	inv, err := platform.ParseInventory("inventory", strings.NewReader("mtaServers:\n  hosts:\n    mta1: {pin: 7741}\n    mta2:\n"))
+	inv, err := platform.ParseInventory("inventory",
+		strings.NewReader("mtaServers:\n  hosts:\n    mta1: {pin: 7741}\n    mta2:\n"))
 	require.NoError(t, err)
+
 	now, then := inv.Topology(), inv.Topology()
 	then.Inventory = inv
 
@@ -108,9 +117,11 @@ func TestOneInventoryOfTwoReleases(t *testing.T) {
 	}
 
 	var file bytes.Buffer
-
 	for name, topology := range map[string]platform.Topology{"mta1": now, "mta2": then} {
-		require.NoError(t, WriteObservations(&file, Node{Scope: checks.Scope{Topology: topology, Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}}}))
+		require.NoError(t,
+			WriteObservations(&file, Node{
+				Scope: checks.Scope{Topology: topology, Vantages: []checks.Vantage{{Node: name, Phase: checks.Health}}},
+			}))
 	}
 
 	nodes, err := new(Reader).Read("both", &file)

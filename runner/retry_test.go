@@ -10,22 +10,29 @@ import (
 )
 
 func TestBlockedChecksAreRetriedWithTheirRootCause(t *testing.T) {
-	look := newProbe(1, observeConstant)
-	a := newCheck("m.a", look)
-	b, c := newCheck("m.b", look, a), newCheck("m.c", look)
-	judge := constantJudge(a.Fail(seenFrom("n1"), "t0", "down"), b.Fail(seenFrom("n1"), "t0", "closed"), c.Pass(seenFrom("n1"), "t0", "fine"))
-	assert.Equal(t, []string{"m.a", "m.b"}, Judgement{Findings: judgeModule(t, newModule(judge, a, b, c), testScope)}.ChecksToRetry())
+	probe := newProbe(1, observeConstant)
+	a := newCheck("m.a", probe)
+	b, c := newCheck("m.b", probe, a), newCheck("m.c", probe)
+	judge := constantJudge(a.Fail(fromVantage("n1"), "t0", "down"), b.Fail(fromVantage("n1"), "t0", "closed"),
+		c.Pass(fromVantage("n1"), "t0", "fine"))
+
+	assert.Equal(t, []string{"m.a", "m.b"},
+		Judgement{Findings: judgeModule(t, newModule(judge, a, b, c), testScope)}.ChecksToRetry())
 }
 
 func TestRetryReplacesAllObservationsOfItsProbes(t *testing.T) {
-	look, targets := newProbe(0, observeConstant), []fakeTarget{{Name: "stays"}, {Name: "goes"}}
-	look.Targets = func(s checks.Scope, _ checks.Host) ([]fakeTarget, error) {
-		assert.True(t, s.IsSelected("m.b"), "it is judged from the same look")
+	probe := newProbe(0, observeConstant)
+	targets := []fakeTarget{{Name: "stays"}, {Name: "goes"}}
+	probe.Targets = func(s checks.Scope, _ checks.Host) ([]fakeTarget, error) {
+		assert.True(t, s.IsSelected("m.b"), "m.b is judged from the same probe")
 		return targets, nil
 	}
-	observe := func(sel Selection) Node {
-		return ObserveNode(t.Context(), newSuite(t, newModule(nil, newCheck("m.a", look), newCheck("m.b", look))), sel, testScope, checks.Host{}, Options{}, time.Now())
+
+	observe := func(selection Selection) Node {
+		return ObserveNode(t.Context(), newSuite(t, newModule(nil, newCheck("m.a", probe), newCheck("m.b", probe))),
+			selection, testScope, checks.Host{}, Options{}, time.Now())
 	}
+
 	node := observe(Selection{})
 	targets = targets[:1]
 	node.ApplyRetry(observe(node.Asked.ForRetry([]string{"m.a"})))

@@ -19,11 +19,14 @@ func parseDate(t testing.TB, text string) (d checks.Date) {
 
 // A waived finding keeps its status, and only the verdict changes.
 func TestWaive(t *testing.T) {
-	l := newProbe(0, observeConstant)
-	ping, port, cluster := newCheck("m.ping", l), newCheck("m.port", l), newCheck("m.cluster", l)
+	probe := newProbe(0, observeConstant)
+	ping := newCheck("m.ping", probe)
+	port := newCheck("m.port", probe)
+	cluster := newCheck("m.cluster", probe)
 	port.Needs = []*checks.Check{ping}
-	n1, n2, all := seenFrom("n1"), seenFrom("n2"), seenFrom("")
+	n1, n2, platformWide := fromVantage("n1"), fromVantage("n2"), fromVantage("")
 	now := time.Date(2027, 1, 31, 12, 0, 0, 0, time.UTC)
+
 	waiver := func(change func(*checks.Waiver)) []checks.Waiver {
 		w := checks.Waiver{Check: "m.ping", Accept: checks.Fail, Reason: "known", Until: parseDate(t, "2027-03-01")}
 		if change != nil {
@@ -44,10 +47,10 @@ func TestWaive(t *testing.T) {
 		return []checks.MaintenanceWindow{w}
 	}
 
-	fine := ping.Pass(n1, "n1", "fine")
+	passing := ping.Pass(n1, "n1", "fine")
 	down := []checks.Finding{ping.Fail(n1, "n2", "no answer"), port.Fail(n1, "n2", "closed")}
 
-	for _, tt := range []struct {
+	tests := []struct {
 		name     string
 		findings []checks.Finding
 		waivers  []checks.Waiver
@@ -56,158 +59,207 @@ func TestWaive(t *testing.T) {
 		verdict  Verdict
 	}{
 		{
-			"a waiver covers its finding",
-			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
-			waiver(nil), nil,
-			[]string{"waived fail n2: no answer"},
-			VerdictReady,
+			name:     "a waiver covers its finding",
+			findings: []checks.Finding{ping.Fail(n1, "n2", "no answer")},
+			waivers:  waiver(nil),
+			windows:  nil,
+			want:     []string{"waived fail n2: no answer"},
+			verdict:  VerdictReady,
 		},
 		{
-			"and not the consequences", down, waiver(nil), nil,
-			[]string{"waived fail n2: no answer", "fail n2: closed"},
-			VerdictNotReady,
+			name:     "a waiver does not cover the consequences",
+			findings: down,
+			waivers:  waiver(nil),
+			windows:  nil,
+			want:     []string{"waived fail n2: no answer", "fail n2: closed"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"which have the next cause", append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").CausedBy(port.Ref("n2"))}, down...), waiver(nil), nil,
-			[]string{"waived fail n2: no answer", "fail n2: closed", "skip kafka: blocked by m.port n2"},
-			VerdictNotReady,
+			name:     "a consequence becomes the next root cause",
+			findings: append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").CausedBy(port.Ref("n2"))}, down...),
+			waivers:  waiver(nil),
+			windows:  nil,
+			want:     []string{"waived fail n2: no answer", "fail n2: closed", "skip kafka: blocked by m.port n2"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"a waived consequence of what is not waived is a consequence",
-			append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").CausedBy(port.Ref("n2"))}, down...),
-			waiver(func(w *checks.Waiver) { w.Check = "m.port" }), nil,
-			[]string{"fail n2: no answer", "skip n2: blocked by m.ping n2", "skip kafka: blocked by m.ping n2"},
-			VerdictNotReady,
+			name:     "a waived consequence stays blocked by its unwaived root cause",
+			findings: append([]checks.Finding{cluster.Fail(n1, "kafka", "behind").CausedBy(port.Ref("n2"))}, down...),
+			waivers:  waiver(func(w *checks.Waiver) { w.Check = "m.port" }),
+			windows:  nil,
+			want:     []string{"fail n2: no answer", "skip n2: blocked by m.ping n2", "skip kafka: blocked by m.ping n2"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"it accepts what is no worse",
-			[]checks.Finding{ping.Warn(n1, "n2", "slow"), ping.Unknown(n1, "n3", "not seen")},
-			waiver(func(w *checks.Waiver) { w.Accept = checks.Warn }), nil,
-			[]string{"waived warn n2: slow", "unknown n3: not seen (worse than its waiver accepts: warn)"},
-			VerdictUndetermined,
+			name:     "a waiver does not cover a worse status",
+			findings: []checks.Finding{ping.Warn(n1, "n2", "slow"), ping.Unknown(n1, "n3", "not seen")},
+			waivers:  waiver(func(w *checks.Waiver) { w.Accept = checks.Warn }),
+			windows:  nil,
+			want:     []string{"waived warn n2: slow", "unknown n3: not seen (worse than its waiver accepts: warn)"},
+			verdict:  VerdictUndetermined,
 		},
 		{
-			"what has stopped is never waived",
-			[]checks.Finding{ping.Fail(n1, "n2", "lost").AsOutage()},
-			waiver(nil), nil,
-			[]string{"fail n2: lost (a waiver does not cover an outage)"},
-			VerdictNotReady,
+			name:     "an outage is never waived",
+			findings: []checks.Finding{ping.Fail(n1, "n2", "lost").AsOutage()},
+			waivers:  waiver(nil),
+			windows:  nil,
+			want:     []string{"fail n2: lost (a waiver does not cover an outage)"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"it is for a target",
-			[]checks.Finding{ping.Fail(n1, "/opt on n2", "a"), ping.Fail(n1, "/opt on n3", "b")},
-			waiver(func(w *checks.Waiver) { w.Target = "*n2" }), nil,
-			[]string{"waived fail /opt on n2: a", "fail /opt on n3: b"},
-			VerdictNotReady,
+			name:     "a waiver can name a target",
+			findings: []checks.Finding{ping.Fail(n1, "/opt on n2", "a"), ping.Fail(n1, "/opt on n3", "b")},
+			waivers:  waiver(func(w *checks.Waiver) { w.Target = "*n2" }),
+			windows:  nil,
+			want:     []string{"waived fail /opt on n2: a", "fail /opt on n3: b"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"seen from a node, which is the target of what has none",
-			[]checks.Finding{ping.Fail(n1, "", "a"), ping.Fail(n2, "", "b")},
-			waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n2", "n2" }), nil,
-			[]string{"fail : a", "waived fail : b"},
-			VerdictNotReady,
+			name:     "the vantage is the target of a finding without one",
+			findings: []checks.Finding{ping.Fail(n1, "", "a"), ping.Fail(n2, "", "b")},
+			waivers:  waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n2", "n2" }),
+			windows:  nil,
+			want:     []string{"fail : a", "waived fail : b"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"the platform's findings too",
-			[]checks.Finding{ping.Fail(all, "mesh", "split")},
-			waiver(nil), nil,
-			[]string{"waived fail mesh: split"},
-			VerdictReady,
+			name:     "a waiver covers platform-wide findings",
+			findings: []checks.Finding{ping.Fail(platformWide, "mesh", "split")},
+			waivers:  waiver(nil),
+			windows:  nil,
+			want:     []string{"waived fail mesh: split"},
+			verdict:  VerdictReady,
 		},
 		{
-			"a day holds to its end, and soon it ends",
-			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
-			until("2027-01-31"), nil,
-			[]string{"warn : its waiver expires soon: 2027-01-31", "waived fail n2: no answer"},
-			VerdictReady,
+			name:     "a waiver holds on its last day, with a warning",
+			findings: []checks.Finding{ping.Fail(n1, "n2", "no answer")},
+			waivers:  until("2027-01-31"),
+			windows:  nil,
+			want:     []string{"warn : its waiver expires soon: 2027-01-31", "waived fail n2: no answer"},
+			verdict:  VerdictReady,
 		},
 		{
-			"then it has expired",
-			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
-			until("2027-01-30"), nil,
-			[]string{"fail n2: no answer (its waiver expired on 2027-01-30)"},
-			VerdictNotReady,
+			name:     "a waiver expires after its last day",
+			findings: []checks.Finding{ping.Fail(n1, "n2", "no answer")},
+			waivers:  until("2027-01-30"),
+			windows:  nil,
+			want:     []string{"fail n2: no answer (its waiver expired on 2027-01-30)"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"a time ends at once, in its zone",
-			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
-			until("2027-01-31T13:00+01:00"), nil,
-			[]string{"fail n2: no answer (its waiver expired on 2027-01-31T13:00+01:00)"},
-			VerdictNotReady,
+			name:     "a waiver with a time expires at that time in its zone",
+			findings: []checks.Finding{ping.Fail(n1, "n2", "no answer")},
+			waivers:  until("2027-01-31T13:00+01:00"),
+			windows:  nil,
+			want:     []string{"fail n2: no answer (its waiver expired on 2027-01-31T13:00+01:00)"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"one that was renewed covers it",
-			[]checks.Finding{ping.Fail(n1, "n2", "no answer")},
-			append(until("2027-01-30"), waiver(nil)...), nil,
-			[]string{"waived fail n2: no answer"},
-			VerdictReady,
+			name:     "a renewed waiver overrides the expired one",
+			findings: []checks.Finding{ping.Fail(n1, "n2", "no answer")},
+			waivers:  append(until("2027-01-30"), waiver(nil)...),
+			windows:  nil,
+			want:     []string{"waived fail n2: no answer"},
+			verdict:  VerdictReady,
 		},
 		{
-			"one that nothing needs is a warning",
-			[]checks.Finding{fine},
-			waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }), nil,
-			[]string{"pass n1: fine", "warn n3: its waiver matches no finding"},
-			VerdictReady,
+			name:     "an unused waiver is a warning",
+			findings: []checks.Finding{passing},
+			waivers:  waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }),
+			windows:  nil,
+			want:     []string{"pass n1: fine", "warn n3: its waiver matches no finding"},
+			verdict:  VerdictReady,
 		},
 		{
-			"but not where something was not seen",
-			[]checks.Finding{fine, ping.Unknown(n1, "n2", "not seen")},
-			waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }), nil,
-			[]string{"pass n1: fine", "unknown n2: not seen"},
-			VerdictUndetermined,
+			name:     "an unused waiver is no warning if a finding is unknown",
+			findings: []checks.Finding{passing, ping.Unknown(n1, "n2", "not seen")},
+			waivers:  waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }),
+			windows:  nil,
+			want:     []string{"pass n1: fine", "unknown n2: not seen"},
+			verdict:  VerdictUndetermined,
 		},
 		{
-			"nor where a node did not look",
-			[]checks.Finding{fine},
-			waiver(nil), nil,
-			[]string{"pass n1: fine"},
-			VerdictReady,
+			name:     "an unused waiver is no warning if a node was not observed",
+			findings: []checks.Finding{passing},
+			waivers:  waiver(nil),
+			windows:  nil,
+			want:     []string{"pass n1: fine"},
+			verdict:  VerdictReady,
 		},
 		{
-			"maintenance covers a node and the consequences", append([]checks.Finding{
+			name: "maintenance covers a node and the consequences",
+			findings: append([]checks.Finding{
 				cluster.Fail(n1, "kafka", "behind").CausedBy(ping.Ref("n2")), ping.Fail(n2, "n1", "no answer"),
-			}, down...), nil, window("", "2027-01-31T14:00Z"),
-			[]string{"waived fail n1: no answer", "waived fail n2: no answer", "waived skip n2: blocked by m.ping n2", "waived skip kafka: blocked by m.ping n2"},
-			VerdictReady,
+			}, down...),
+			waivers: nil,
+			windows: window("", "2027-01-31T14:00Z"),
+			want: []string{
+				"waived fail n1: no answer",
+				"waived fail n2: no answer",
+				"waived skip n2: blocked by m.ping n2",
+				"waived skip kafka: blocked by m.ping n2",
+			},
+			verdict: VerdictReady,
 		},
 		{
-			"but not what has stopped", append([]checks.Finding{
-				cluster.Fail(n2, "kafka", "no leader").AsOutage(), cluster.Fail(n1, "mesh", "no leader").CausedBy(ping.Ref("n2")).AsOutage(),
-			}, down...), nil, window("", "2027-01-31T14:00Z"),
-			[]string{"waived fail n2: no answer", "waived skip n2: blocked by m.ping n2", "fail kafka: no leader", "fail mesh: no leader"},
-			VerdictNotReady,
+			name: "maintenance does not cover an outage",
+			findings: append([]checks.Finding{
+				cluster.Fail(n2, "kafka", "no leader").AsOutage(),
+				cluster.Fail(n1, "mesh", "no leader").CausedBy(ping.Ref("n2")).AsOutage(),
+			}, down...),
+			waivers: nil,
+			windows: window("", "2027-01-31T14:00Z"),
+			want: []string{
+				"waived fail n2: no answer",
+				"waived skip n2: blocked by m.ping n2",
+				"fail kafka: no leader",
+				"fail mesh: no leader",
+			},
+			verdict: VerdictNotReady,
 		},
 		{
-			"before it begins", down[:1], nil, window("2027-01-31T12:01Z", "2027-01-31T14:00Z"),
-			[]string{"fail n2: no answer"},
-			VerdictNotReady,
+			name:     "maintenance has not begun",
+			findings: down[:1],
+			waivers:  nil,
+			windows:  window("2027-01-31T12:01Z", "2027-01-31T14:00Z"),
+			want:     []string{"fail n2: no answer"},
+			verdict:  VerdictNotReady,
 		},
 		{
-			"once it is over", down[:1], nil, window("", "2027-01-31T12:00Z"),
-			[]string{"fail n2: no answer"},
-			VerdictNotReady,
+			name:     "maintenance is over",
+			findings: down[:1],
+			waivers:  nil,
+			windows:  window("", "2027-01-31T12:00Z"),
+			want:     []string{"fail n2: no answer"},
+			verdict:  VerdictNotReady,
 		},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
 			scope := checks.Scope{Settings: checks.Settings{}, Vantages: []checks.Vantage{{Node: "n1"}, {Node: "n2"}}}
 			scope.Topology.Nodes = []platform.Node{{Name: "n1"}, {Name: "n2"}, {Name: "blind"}}
-			checks.Waivers.Set(scope.Settings, tt.waivers)
-			checks.MaintenanceWindows.Set(scope.Settings, tt.windows)
-			suite := newSuite(t, newModule(constantJudge(tt.findings...), ping, port, cluster))
+			checks.Waivers.Set(scope.Settings, test.waivers)
+			checks.MaintenanceWindows.Set(scope.Settings, test.windows)
+			suite := newSuite(t, newModule(constantJudge(test.findings...), ping, port, cluster))
 			got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: scope, Run: RunInfo{Started: now}}))
-			var have []string
-			for _, f := range got.Findings {
-				if f.Message.String() == "nothing to check" {
+
+			var lines []string
+			for _, finding := range got.Findings {
+				if finding.Message.String() == "nothing to check" {
 					continue
 				}
-				line := string(f.Status) + " " + f.Target + ": " + f.Message.String()
-				if f.Waived != nil {
+
+				line := string(finding.Status) + " " + finding.Target + ": " + finding.Message.String()
+				if finding.Waived != nil {
 					line = "waived " + line
 				}
-				have = append(have, line)
+
+				lines = append(lines, line)
 			}
-			assert.Equal(t, tt.want, have)
-			assert.Equal(t, tt.verdict, got.Verdict)
+
+			assert.Equal(t, test.want, lines)
+			assert.Equal(t, test.verdict, got.Verdict)
 		})
 	}
 }

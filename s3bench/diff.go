@@ -57,5 +57,6 @@ func writeMetricChange(w io.Writer, change MetricChange, names [2]string) {
 	case change.Real:
 		assessment = "worse"
 	}
-	fmt.Fprintf(w, "  %-11s %10.2f -> %10.2f  %+7.1f %%  %s\n", metric, change.Old, change.New, change.Percent, assessment)
+	fmt.Fprintf(w, "  %-11s %10.2f -> %10.2f  %+7.1f %%  %s\n",
+		metric, change.Old, change.New, change.Percent, assessment)
 }

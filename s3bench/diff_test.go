@@ -13,33 +13,38 @@ func TestDiff(t *testing.T) {
 		require.NoError(t, WriteJSON(&b, r))
 		return b.Bytes()
 	}
+
 	older, slower := manualLANExample(), manualLANExample()
 	slower.Node = "mbox2.example.com"
 	for i := range slower.Steps {
 		s := &slower.Steps[i]
 		s.Rate, s.Median, s.Low, s.High = s.Rate/4, s.Median/4, s.Low/4, s.High/4
 	}
-	var b bytes.Buffer
-	worse, err := WriteDiff(&b, [2]string{"old", "new"}, asJSON(older), asJSON(slower))
+
+	var output bytes.Buffer
+	worse, err := WriteDiff(&output, [2]string{"old", "new"}, asJSON(older), asJSON(slower))
 	require.NoError(t, err)
 	require.True(t, worse)
-	require.Contains(t, b.String(), "note: not the same")
-	require.Contains(t, b.String(), "worse\n")
-	require.Contains(t, b.String(), "verdict: ")
-	b.Reset()
-	worse, err = WriteDiff(&b, [2]string{"old", "new"}, asJSON(slower), asJSON(older))
+	require.Contains(t, output.String(), "note: not the same")
+	require.Contains(t, output.String(), "worse\n")
+	require.Contains(t, output.String(), "verdict: ")
+
+	output.Reset()
+	worse, err = WriteDiff(&output, [2]string{"old", "new"}, asJSON(slower), asJSON(older))
 	require.NoError(t, err)
-	require.False(t, worse, "better is not worse")
-	require.Contains(t, b.String(), "better\n")
+	require.False(t, worse, "an improvement is not reported as worse")
+	require.Contains(t, output.String(), "better\n")
+
 	more := manualLANExample()
 	more.Steps = append(more.Steps, more.Steps[0])
 	more.Steps[len(more.Steps)-1].Threads = 99
-	b.Reset()
-	_, err = WriteDiff(&b, [2]string{"old", "new"}, asJSON(older), asJSON(more))
+	output.Reset()
+	_, err = WriteDiff(&output, [2]string{"old", "new"}, asJSON(older), asJSON(more))
 	require.NoError(t, err)
-	require.Contains(t, b.String(), "only in new")
+	require.Contains(t, output.String(), "only in new")
+
 	for _, texts := range [][2][]byte{{[]byte("x"), asJSON(older)}, {asJSON(older), []byte("x")}} {
-		_, err = WriteDiff(&b, [2]string{"old", "new"}, texts[0], texts[1])
+		_, err = WriteDiff(&output, [2]string{"old", "new"}, texts[0], texts[1])
 		require.Error(t, err)
 	}
 }

@@ -169,7 +169,8 @@ func judgeTTFB(result Result, settledReads []StepResult, limit time.Duration) Ve
 	average := worst.TTFB.Avg
 	verdict.Verdict = okOrBelowPolicy(average < limitMillis)
 	verdict.Value = average
-	verdict.Seen = fmt.Sprintf("%.1f ms for %s with %s", average, FormatSize(worst.Size), formatThreadCount(worst.Threads))
+	verdict.Seen = fmt.Sprintf("%.1f ms for %s with %s",
+		average, FormatSize(worst.Size), formatThreadCount(worst.Threads))
 	verdict.Message = fmt.Sprintf("at worst, the first byte arrives after %.1f ms on average", average)
 	return verdict
 }

@@ -60,7 +60,7 @@ func latencyAround(avg float64) *LatencySummary {
 }
 
 func ladderResult(steps ...StepResult) Result {
-	r := Result{
+	result := Result{
 		Schema:   ResultSchema,
 		Tool:     "1.2.3",
 		Node:     "mbox1.example.com",
@@ -84,20 +84,20 @@ func ladderResult(steps ...StepResult) Result {
 		Left:    []string{},
 	}
 
-	r.ApplyLimits(manualLimits)
-	return r
+	result.ApplyLimits(manualLimits)
+	return result
 }
 
 // withEndReason returns the step with a different reason for its end.
-func withEndReason(s StepResult, why string) StepResult {
-	s.Ended = why
-	return s
+func withEndReason(step StepResult, reason string) StepResult {
+	step.Ended = reason
+	return step
 }
 
 // unsettledStep returns the step as if it had ended, for the given reason, while its rate was still varying.
-func unsettledStep(s StepResult, why string) StepResult {
-	s.Low, s.High = s.Rate/2, s.Rate*2
-	return withEndReason(s, why)
+func unsettledStep(step StepResult, reason string) StepResult {
+	step.Low, step.High = step.Rate/2, step.Rate*2
+	return withEndReason(step, reason)
 }
 
 // unmeasuredStep returns a GET step whose byte budget ran out before anything was measured.
@@ -118,39 +118,81 @@ func manualWANExample() Result {
 func TestJudge(t *testing.T) {
 	put := readStep(2<<20, 2, 400, 1)
 	put.Op = OpPut
-	for name, c := range map[string]struct {
-		r    Result
-		want string // want has the first letter of the verdicts on throughput, TTFB and stability.
+
+	tests := map[string]struct {
+		result Result
+		want   string // want has the first letter of the verdicts on throughput, TTFB and stability.
 	}{
-		"the manual's good example":    {manualLANExample(), "ooo"},
-		"the manual's bad example":     {manualWANExample(), "boo"},
-		"slow first byte":              {ladderResult(readStep(2<<20, 2, 120, 60), readStep(2<<20, 4, 120, 61), readStep(2<<20, 6, 120, 62)), "obo"},
-		"exactly at the limits":        {ladderResult(readStep(2<<20, 2, 100, 50), readStep(2<<20, 4, 100, 50), readStep(2<<20, 6, 100, 50)), "obo"},
-		"first byte grows too much":    {ladderResult(readStep(2<<20, 2, 120, 10), readStep(2<<20, 4, 120, 20), readStep(2<<20, 6, 120, 40)), "oob"},
-		"it grows, far below concern":  {ladderResult(readStep(2<<20, 2, 120, 1), readStep(2<<20, 4, 120, 4), readStep(2<<20, 6, 120, 9)), "ooo"},
-		"throughput falls":             {ladderResult(readStep(2<<20, 2, 300, 6), readStep(2<<20, 4, 200, 6), readStep(2<<20, 6, 120, 6)), "oob"},
-		"throughput grows, as it must": {ladderResult(readStep(2<<20, 2, 40, 6), readStep(2<<20, 4, 80, 6), readStep(2<<20, 6, 160, 6)), "ooo"},
-		"interrupted after one step":   {ladderResult(readStep(2<<20, 2, 120, 6)), "ouu"},
-		"slow, and interrupted":        {ladderResult(readStep(2<<20, 2, 20, 60)), "ubu"},
-		"the fastest did not settle":   {ladderResult(readStep(2<<20, 2, 80, 6), unsettledStep(readStep(2<<20, 4, 120, 6), EndedDurationLimit), readStep(2<<20, 6, 90, 6)), "uuu"},
-		"one is fast enough":           {ladderResult(readStep(2<<20, 2, 120, 6), unsettledStep(readStep(2<<20, 4, 20, 90), EndedDurationLimit), readStep(2<<20, 6, 120, 6)), "ouu"},
-		"it fell, and did not settle":  {ladderResult(readStep(2<<20, 2, 300, 6), readStep(2<<20, 4, 300, 6), unsettledStep(readStep(2<<20, 6, 20, 6), EndedObjectLimit)), "ouu"},
-		"the bytes were spent":         {ladderResult(readStep(2<<20, 2, 120, 6), readStep(2<<20, 4, 120, 6), unmeasuredStep(6)), "ouu"},
-		"narrow in time":               {ladderResult(readStep(2<<20, 2, 120, 6), withEndReason(readStep(2<<20, 4, 120, 6), EndedDurationLimit), readStep(2<<20, 6, 120, 6)), "ooo"},
-		"only writes":                  {ladderResult(put), "uuu"},
-		"nothing":                      {ladderResult(), "uuu"},
-	} {
+		"the manual's good example": {manualLANExample(), "ooo"},
+		"the manual's bad example":  {manualWANExample(), "boo"},
+		"slow first byte": {
+			ladderResult(readStep(2<<20, 2, 120, 60), readStep(2<<20, 4, 120, 61), readStep(2<<20, 6, 120, 62)),
+			"obo",
+		},
+		"exactly at the limits": {
+			ladderResult(readStep(2<<20, 2, 100, 50), readStep(2<<20, 4, 100, 50), readStep(2<<20, 6, 100, 50)),
+			"obo",
+		},
+		"first byte grows too much": {
+			ladderResult(readStep(2<<20, 2, 120, 10), readStep(2<<20, 4, 120, 20), readStep(2<<20, 6, 120, 40)),
+			"oob",
+		},
+		"first byte grows but stays fast": {
+			ladderResult(readStep(2<<20, 2, 120, 1), readStep(2<<20, 4, 120, 4), readStep(2<<20, 6, 120, 9)),
+			"ooo",
+		},
+		"throughput falls": {
+			ladderResult(readStep(2<<20, 2, 300, 6), readStep(2<<20, 4, 200, 6), readStep(2<<20, 6, 120, 6)),
+			"oob",
+		},
+		"throughput grows with the threads": {
+			ladderResult(readStep(2<<20, 2, 40, 6), readStep(2<<20, 4, 80, 6), readStep(2<<20, 6, 160, 6)),
+			"ooo",
+		},
+		"interrupted after one step": {ladderResult(readStep(2<<20, 2, 120, 6)), "ouu"},
+		"slow, and interrupted":      {ladderResult(readStep(2<<20, 2, 20, 60)), "ubu"},
+		"the fastest did not settle": {
+			ladderResult(readStep(2<<20, 2, 80, 6), unsettledStep(readStep(2<<20, 4, 120, 6), EndedDurationLimit),
+				readStep(2<<20, 6, 90, 6)),
+			"uuu",
+		},
+		"one step is fast enough": {
+			ladderResult(readStep(2<<20, 2, 120, 6), unsettledStep(readStep(2<<20, 4, 20, 90), EndedDurationLimit),
+				readStep(2<<20, 6, 120, 6)),
+			"ouu",
+		},
+		"throughput falls without settling": {
+			ladderResult(readStep(2<<20, 2, 300, 6), readStep(2<<20, 4, 300, 6),
+				unsettledStep(readStep(2<<20, 6, 20, 6), EndedObjectLimit)),
+			"ouu",
+		},
+		"the byte budget ran out": {
+			ladderResult(readStep(2<<20, 2, 120, 6), readStep(2<<20, 4, 120, 6), unmeasuredStep(6)),
+			"ouu",
+		},
+		"time ran out with a narrow interval": {
+			ladderResult(readStep(2<<20, 2, 120, 6), withEndReason(readStep(2<<20, 4, 120, 6), EndedDurationLimit),
+				readStep(2<<20, 6, 120, 6)),
+			"ooo",
+		},
+		"only writes": {ladderResult(put), "uuu"},
+		"no steps":    {ladderResult(), "uuu"},
+	}
+
+	for name, test := range tests {
 		got := ""
-		for _, v := range c.r.Verdicts {
+		for _, v := range test.result.Verdicts {
 			got += v.Verdict[:1]
 		}
-		assert.Equal(t, c.want, got, "%s: %+v", name, c.r.Verdicts)
 
-		want := map[bool]string{true: VerdictBelowPolicy, false: VerdictOK}[strings.Contains(c.want, "b")]
-		if want == VerdictOK && strings.Contains(c.want, "u") {
+		assert.Equal(t, test.want, got, "%s: %+v", name, test.result.Verdicts)
+
+		want := map[bool]string{true: VerdictBelowPolicy, false: VerdictOK}[strings.Contains(test.want, "b")]
+		if want == VerdictOK && strings.Contains(test.want, "u") {
 			want = VerdictUndetermined
 		}
-		assert.Equal(t, want, c.r.Verdict, name)
+
+		assert.Equal(t, want, test.result.Verdict, name)
 	}
 
 	mixed := manualLANExample()
@@ -162,11 +204,11 @@ func TestJudge(t *testing.T) {
 func TestSettled(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	rates := func(n int, rate func(i int) float64) []float64 {
-		out := make([]float64, n)
-		for i := range out {
-			out[i] = rate(i) * (1 + 0.03*random.NormFloat64())
+		samples := make([]float64, n)
+		for i := range samples {
+			samples[i] = rate(i) * (1 + 0.03*random.NormFloat64())
 		}
-		return out
+		return samples
 	}
 
 	even := func(int) float64 { return 100 }
@@ -175,14 +217,16 @@ func TestSettled(t *testing.T) {
 	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + float64(i)*5 })), "still growing")
 	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + 60*float64(i%2) })), "jumps")
 	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + 20*float64(i/10) })), "a step in the middle")
-	assert.False(t, hasSettled(rates(400, func(i int) float64 { return 100 + float64(i)/10 })), "growing slowly, for long")
-	assert.False(t, hasSettled(make([]float64, 20)), "nothing moves")
-	assert.True(t, hasSettled(append(rates(20, even), 0, 500)), "outliers move no median")
+	assert.False(t, hasSettled(rates(400, func(i int) float64 { return 100 + float64(i)/10 })),
+		"growing slowly, for long")
+	assert.False(t, hasSettled(make([]float64, 20)), "all rates are zero")
+	assert.True(t, hasSettled(append(rates(20, even), 0, 500)), "outliers do not move the median")
 }
 
 // The confidence interval must contain the true median in about 95 % of the samples.
 func TestMedianInterval(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
+
 	held := 0
 	for range 2000 {
 		sample := make([]float64, 30)
@@ -194,19 +238,21 @@ func TestMedianInterval(t *testing.T) {
 			held++
 		}
 	}
+
 	assert.InDelta(t, 0.95, float64(held)/2000, 0.035)
 }
 
 func TestAddRequestConservesTotals(t *testing.T) {
-	var r opRecorder
-	r.addRequest(3*time.Millisecond, 47*time.Millisecond, 1000)
-	r.addRequest(20*time.Millisecond, 20*time.Millisecond, 500)
-	sum, took := r.sumBetween(0, 60*time.Millisecond)
+	var recorder opRecorder
+	recorder.addRequest(3*time.Millisecond, 47*time.Millisecond, 1000)
+	recorder.addRequest(20*time.Millisecond, 20*time.Millisecond, 500)
+	sum, took := recorder.sumBetween(0, 60*time.Millisecond)
+
 	assert.InDelta(t, 1500, sum.bytes, 1e-6)
 	assert.InDelta(t, 2, sum.requests, 1e-6)
 	assert.Equal(t, 60*time.Millisecond, took)
 
-	part, _ := r.sumBetween(10*time.Millisecond, 20*time.Millisecond)
+	part, _ := recorder.sumBetween(10*time.Millisecond, 20*time.Millisecond)
 	assert.InDelta(t, 1000.0/4.4, part.bytes, 1e-6)
 }
 
@@ -215,6 +261,7 @@ func TestCompare(t *testing.T) {
 	newer.Steps[0] = readStep(2<<20, 2, 80, 6.01) // The rate is worse, and the latency is unchanged.
 	newer.Steps[1] = readStep(2<<20, 4, 113, 4)   // The rate is unchanged, and the latency is better.
 	newer.Steps[2].Threads = 8
+
 	changes := map[string]MetricChange{}
 	for _, c := range CompareResults(older, newer) {
 		changes[strings.TrimSpace(c.Step+" "+c.What)] = c
@@ -229,9 +276,13 @@ func TestCompare(t *testing.T) {
 	assert.Equal(t, "new", changes["GET 2 MiB, 8 threads"].Only)
 
 	wide, narrow := intervalEstimate{100, 70, 130}, intervalEstimate{100, 99.9, 100.1}
-	assert.False(t, compareEstimates("", "", wide, intervalEstimate{125, 95, 155}, false).Real, "far apart, but neither is certain")
-	assert.False(t, compareEstimates("", "", narrow, intervalEstimate{103, 102.9, 103.1}, false).Real, "certain, but no two runs are alike")
-	assert.False(t, compareEstimates("", "", intervalEstimate{100, 100, 100}, intervalEstimate{200, 200, 200}, false).Real, "a single window")
+	assert.False(t, compareEstimates("", "", wide, intervalEstimate{125, 95, 155}, false).Real,
+		"far apart, but neither is certain")
+	assert.False(t, compareEstimates("", "", narrow, intervalEstimate{103, 102.9, 103.1}, false).Real,
+		"certain, but within the variation between runs")
+	assert.False(t,
+		compareEstimates("", "", intervalEstimate{100, 100, 100}, intervalEstimate{200, 200, 200}, false).Real,
+		"a single window")
 	assert.True(t, compareEstimates("", "", narrow, intervalEstimate{110, 109, 111}, false).Real)
 
 	for _, c := range CompareResults(older, older) {
@@ -240,29 +291,46 @@ func TestCompare(t *testing.T) {
 }
 
 func troubledResult() Result {
-	r := manualWANExample()
-	r.Steps[1].Throttled, r.Steps[1].Errors, r.Steps[1].Samples = 12, 3, []string{"get: Access Denied (AccessDenied, HTTP 403)"}
-	r.Steps[2].Ended, r.Steps[2].Low, r.Steps[2].High = EndedDurationLimit, 10, 24
+	result := manualWANExample()
+	result.Steps[1].Throttled = 12
+	result.Steps[1].Errors = 3
+	result.Steps[1].Samples = []string{"get: Access Denied (AccessDenied, HTTP 403)"}
+	result.Steps[2].Ended = EndedDurationLimit
+	result.Steps[2].Low = 10
+	result.Steps[2].High = 24
 	write := readStep(2<<20, 2, 9.5, 200)
 	write.Op = OpPut
-	nothing := StepResult{Op: OpPut, Size: 2 << 20, Threads: 4, Unit: unitMegabytes, Ended: EndedAllFailed, Errors: 9, Samples: []string{"put: <script>alert(1)</script>"}}
-	r.Steps = append([]StepResult{write, nothing}, r.Steps...)
-	r.Interrupted, r.Stopped = true, "the bucket is full"
-	r.Notes = []string{"the bucket's versioning is enabled: every version was removed"}
-	r.Left = []string{"carbonio-check/0011223344556677/2097152/1"}
-	return r
+
+	nothing := StepResult{
+		Op:      OpPut,
+		Size:    2 << 20,
+		Threads: 4,
+		Unit:    unitMegabytes,
+		Ended:   EndedAllFailed,
+		Errors:  9,
+		Samples: []string{"put: <script>alert(1)</script>"},
+	}
+
+	result.Steps = append([]StepResult{write, nothing}, result.Steps...)
+	result.Interrupted = true
+	result.Stopped = "the bucket is full"
+	result.Notes = []string{"the bucket's versioning is enabled: every version was removed"}
+	result.Left = []string{"carbonio-check/0011223344556677/2097152/1"}
+	return result
 }
 
 // Every output format must show an unmeasured value as absent rather than as zero.
 func TestUnmeasuredValuesAreAbsent(t *testing.T) {
-	r := ladderResult(readStep(2<<20, 2, 120, 6), unmeasuredStep(4), unsettledStep(readStep(2<<20, 6, 120, 6), EndedDurationLimit))
+	result := ladderResult(readStep(2<<20, 2, 120, 6), unmeasuredStep(4),
+		unsettledStep(readStep(2<<20, 6, 120, 6), EndedDurationLimit))
 	want := "not measured: 2 MiB with 4 threads; not settled: 2 MiB with 6 threads; measure again with --duration 30s --bytes 16GiB"
-	assert.Equal(t, want, r.Verdicts[1].Message)
+	assert.Equal(t, want, result.Verdicts[1].Message)
+
 	var asJSON, asCSV, asTTY, asHTML bytes.Buffer
-	require.NoError(t, WriteJSON(&asJSON, r))
-	require.NoError(t, WriteCSV(&asCSV, r))
-	require.NoError(t, WriteTTY(&asTTY, r, terminal.Terminal{Width: 80}))
-	require.NoError(t, WriteHTML(&asHTML, r))
+	require.NoError(t, WriteJSON(&asJSON, result))
+	require.NoError(t, WriteCSV(&asCSV, result))
+	require.NoError(t, WriteTTY(&asTTY, result, terminal.Terminal{Width: 80}))
+	require.NoError(t, WriteHTML(&asHTML, result))
 	assert.Equal(t, 1, strings.Count(asJSON.String(), `"rate": null`))
 
 	rows, err := csv.NewReader(&asCSV).ReadAll()
@@ -271,6 +339,7 @@ func TestUnmeasuredValuesAreAbsent(t *testing.T) {
 	for _, column := range []string{"rate", "rate_median", "rate_low", "rate_high", "ttfb_avg_ms"} {
 		assert.Empty(t, rows[2][slices.Index(rows[0], column)], column)
 	}
+
 	assert.Regexp(t, `(?m)^ +4 +–  +– `, asTTY.String())
 	assert.NotContains(t, asTTY.String(), "0.00")
 	assert.Contains(t, asHTML.String(), "<tr><td>4</td><td><b>–</b></td>")
@@ -278,7 +347,7 @@ func TestUnmeasuredValuesAreAbsent(t *testing.T) {
 	assert.Equal(t, 9*2, strings.Count(asHTML.String(), "<polyline"), "each of nine lines has a gap")
 
 	later := ladderResult(readStep(2<<20, 2, 120, 6), readStep(2<<20, 4, 120, 6), readStep(2<<20, 6, 120, 6))
-	for _, c := range CompareResults(r, later) {
+	for _, c := range CompareResults(result, later) {
 		assert.True(t, c.Old != 0 && c.New != 0 || c.Only == "new", c)
 	}
 }
@@ -288,18 +357,20 @@ func TestLimitsAreDrawn(t *testing.T) {
 	small := readStep(64<<10, 2, 40, 6)
 	put := readStep(2<<20, 2, 80, 6)
 	put.Op = OpPut
-	r := ladderResult(put, small, readStep(2<<20, 2, 120, 6))
-	r.Config.Sizes = []int64{64 << 10, 2 << 20}
+	result := ladderResult(put, small, readStep(2<<20, 2, 120, 6))
+	result.Config.Sizes = []int64{64 << 10, 2 << 20}
+
 	labels := map[string][]string{}
-	for _, g := range groupSteps(r.Steps) {
-		for _, c := range buildCharts(r, g) {
-			if c.Limit != nil {
-				labels[g[0].name()] = append(labels[g[0].name()], c.Title+": "+c.Limit.Label)
-				assert.Greater(t, c.Limit.At, standardChartFrame.Top-0.1)
-				assert.Less(t, c.Limit.At, standardChartFrame.Bottom)
+	for _, group := range groupSteps(result.Steps) {
+		for _, chart := range buildCharts(result, group) {
+			if chart.Limit != nil {
+				labels[group[0].name()] = append(labels[group[0].name()], chart.Title+": "+chart.Limit.Label)
+				assert.Greater(t, chart.Limit.At, standardChartFrame.Top-0.1)
+				assert.Less(t, chart.Limit.At, standardChartFrame.Bottom)
 			}
 		}
 	}
+
 	assert.Equal(t, map[string][]string{
 		"GET 64 KiB": {"Time to first byte, ms: average below 50.0"},
 		"GET 2 MiB":  {"Rate, MB/s: at least 100", "Time to first byte, ms: average below 50.0"},
@@ -308,42 +379,49 @@ func TestLimitsAreDrawn(t *testing.T) {
 
 // An HTML table must have at most eleven columns, because no more fit on a printed page.
 func TestPrintedPageIsWhole(t *testing.T) {
-	var b bytes.Buffer
-	require.NoError(t, WriteHTML(&b, troubledResult()))
+	var output bytes.Buffer
+	require.NoError(t, WriteHTML(&output, troubledResult()))
 
-	for _, row := range regexp.MustCompile(`(?s)<tr>.*?</tr>`).FindAllString(b.String(), -1) {
+	for _, row := range regexp.MustCompile(`(?s)<tr>.*?</tr>`).FindAllString(output.String(), -1) {
 		columns := strings.Count(row, "<td") + strings.Count(row, "<th")
 		if strings.Contains(row, `colspan="8"`) {
 			columns += 7
 		}
 		assert.Equal(t, 11, columns, row)
 	}
-	assert.Regexp(t, `(?s)@media print \{.*\.wide \{ overflow: visible; \}`, b.String())
+
+	assert.Regexp(t, `(?s)@media print \{.*\.wide \{ overflow: visible; \}`, output.String())
 }
 
 func TestTTY(t *testing.T) {
-	for name, c := range map[string]struct {
-		r Result
-		t terminal.Terminal
+	tests := map[string]struct {
+		result Result
+		term   terminal.Terminal
 	}{
 		"good":     {manualLANExample(), terminal.Terminal{Width: 80}},
 		"wide":     {manualLANExample(), terminal.Terminal{Width: 130}},
 		"troubled": {troubledResult(), terminal.Terminal{Width: 80}},
 		"ascii":    {troubledResult(), terminal.Terminal{Width: 80, ASCII: true}},
-	} {
-		var b bytes.Buffer
-		require.NoError(t, WriteTTY(&b, c.r, c.t))
-		checkstest.Golden(t, "testdata/"+name+".txt", b.String())
-		for line := range strings.Lines(b.String()) {
-			assert.LessOrEqual(t, ansi.StringWidth(strings.TrimRight(line, "\n")), c.t.Width, line)
+	}
+
+	for name, test := range tests {
+		var output bytes.Buffer
+		require.NoError(t, WriteTTY(&output, test.result, test.term))
+		checkstest.Golden(t, "testdata/"+name+".txt", output.String())
+
+		for line := range strings.Lines(output.String()) {
+			assert.LessOrEqual(t, ansi.StringWidth(strings.TrimRight(line, "\n")), test.term.Width, line)
 		}
-		assert.NotContains(t, b.String(), "\x1b")
+
+		assert.NotContains(t, output.String(), "\x1b")
+
 		var coloured bytes.Buffer
-		c.t.Color = true
-		require.NoError(t, WriteTTY(&coloured, c.r, c.t))
-		assert.Equal(t, b.String(), ansi.Strip(coloured.String()), "colours add nothing but colours")
-		if c.t.ASCII {
-			assert.NotRegexp(t, `[^\x00-\x7f]`, b.String())
+		test.term.Color = true
+		require.NoError(t, WriteTTY(&coloured, test.result, test.term))
+		assert.Equal(t, output.String(), ansi.Strip(coloured.String()), "colours do not change the text")
+
+		if test.term.ASCII {
+			assert.NotRegexp(t, `[^\x00-\x7f]`, output.String())
 		}
 	}
 }
@@ -354,32 +432,34 @@ func TestJSONFollowsItsSchema(t *testing.T) {
 	mail := troubledResult()
 	mail.Config = Config{Workload: WorkloadMail}.WithDefaults()
 	mail.ApplyLimits(manualLimits)
-	for _, r := range []Result{manualLANExample(), manualWANExample(), troubledResult(), mail, ladderResult()} {
-		var b bytes.Buffer
-		require.NoError(t, WriteJSON(&b, r))
 
-		v, err := jsonschema.UnmarshalJSON(bytes.NewReader(b.Bytes()))
-		require.NoError(t, err)
-		require.NoError(t, schema.Validate(v), b.String())
+	for _, result := range []Result{manualLANExample(), manualWANExample(), troubledResult(), mail, ladderResult()} {
+		var output bytes.Buffer
+		require.NoError(t, WriteJSON(&output, result))
 
-		again, err := ParseResult(b.Bytes())
+		v, err := jsonschema.UnmarshalJSON(bytes.NewReader(output.Bytes()))
 		require.NoError(t, err)
-		assert.Equal(t, r.Steps, again.Steps)
-		assert.Equal(t, r.Config, again.Config)
+		require.NoError(t, schema.Validate(v), output.String())
+
+		again, err := ParseResult(output.Bytes())
+		require.NoError(t, err)
+		assert.Equal(t, result.Steps, again.Steps)
+		assert.Equal(t, result.Config, again.Config)
 	}
+
 	_, err := ParseResult([]byte(`{"schema":"carbonio-check/report/v1"}`))
 	assert.Error(t, err)
 }
 
 func TestCSV(t *testing.T) {
-	r := troubledResult()
-	r.Node = "=cmd()"
+	result := troubledResult()
+	result.Node = "=cmd()"
 	var b bytes.Buffer
-	require.NoError(t, WriteCSV(&b, r))
+	require.NoError(t, WriteCSV(&b, result))
 
 	rows, err := csv.NewReader(&b).ReadAll()
 	require.NoError(t, err)
-	require.Len(t, rows, 1+len(r.Steps))
+	require.Len(t, rows, 1+len(result.Steps))
 	assert.Equal(t, "'=cmd()", rows[1][0])
 
 	column := slices.Index(rows[0], "throttled")
@@ -388,17 +468,20 @@ func TestCSV(t *testing.T) {
 }
 
 func TestHTMLIsSelfContained(t *testing.T) {
-	for _, r := range []Result{manualLANExample(), troubledResult(), ladderResult()} {
-		r.Node, r.Bucket, r.Notes = `"><img src=x onerror=alert(1)>`, `'<b`, []string{"100%s & more"}
+	for _, result := range []Result{manualLANExample(), troubledResult(), ladderResult()} {
+		result.Node = `"><img src=x onerror=alert(1)>`
+		result.Bucket = `'<b`
+		result.Notes = []string{"100%s & more"}
 		var b bytes.Buffer
-		require.NoError(t, WriteHTML(&b, r))
+		require.NoError(t, WriteHTML(&b, result))
 
 		page := b.String()
-		assert.NotRegexp(t, `(?i)<script|<img|<link|@import|url\(|src=|href=|ZgotmplZ|NaN|Inf`, regexp.MustCompile(`&[a-z#0-9]+;[^<]*`).ReplaceAllString(page, ""))
-		assert.NotContains(t, page, "%!", "every value has its place")
+		assert.NotRegexp(t, `(?i)<script|<img|<link|@import|url\(|src=|href=|ZgotmplZ|NaN|Inf`,
+			regexp.MustCompile(`&[a-z#0-9]+;[^<]*`).ReplaceAllString(page, ""))
+		assert.NotContains(t, page, "%!", "no format verb lacks its argument")
 		assert.Contains(t, page, "100%s &amp; more")
 
-		for _, s := range r.Steps {
+		for _, s := range result.Steps {
 			assert.Contains(t, page, s.formatRate())
 		}
 		requireWellFormedHTML(t, page)
@@ -409,9 +492,10 @@ func TestHTMLIsSelfContained(t *testing.T) {
 func requireWellFormedHTML(t *testing.T, page string) {
 	t.Helper()
 	_, page, _ = strings.Cut(page, "\n") // Skip the doctype line.
-	d := xml.NewDecoder(strings.NewReader(page))
+	decoder := xml.NewDecoder(strings.NewReader(page))
+
 	for {
-		_, err := d.Token()
+		_, err := decoder.Token()
 		if errors.Is(err, io.EOF) {
 			return
 		}
@@ -420,7 +504,17 @@ func requireWellFormedHTML(t *testing.T, page string) {
 }
 
 func TestFormatSize(t *testing.T) {
-	for n, want := range map[int64]string{0: "0 B", 1023: "1023 B", 1024: "1 KiB", 64 << 10: "64 KiB", 1536: "1.5 KiB", 4 << 20: "4 MiB", 5 << 40: "5 TiB"} {
+	tests := map[int64]string{
+		0:        "0 B",
+		1023:     "1023 B",
+		1024:     "1 KiB",
+		64 << 10: "64 KiB",
+		1536:     "1.5 KiB",
+		4 << 20:  "4 MiB",
+		5 << 40:  "5 TiB",
+	}
+
+	for n, want := range tests {
 		assert.Equal(t, want, FormatSize(n))
 	}
 }
@@ -435,6 +529,7 @@ func TestMailSizes(t *testing.T) {
 		sizes = append(sizes, size)
 		sum += float64(size)
 	}
+
 	slices.Sort(sizes)
 	assert.InEpsilon(t, mailMedianBytes, sizes[len(sizes)/2], 0.05)
 	assert.InEpsilon(t, 85<<10, sum/float64(len(sizes)), 0.05)
@@ -447,12 +542,13 @@ func FuzzRead(f *testing.F) {
 	var b bytes.Buffer
 	_ = WriteJSON(&b, manualLANExample())
 	f.Add(b.Bytes())
+
 	f.Fuzz(func(t *testing.T, text []byte) {
-		r, err := ParseResult(text)
+		result, err := ParseResult(text)
 		if err != nil {
 			return
 		}
-		CompareResults(r, r)
-		r.ApplyLimits(manualLimits)
+		CompareResults(result, result)
+		result.ApplyLimits(manualLimits)
 	})
 }

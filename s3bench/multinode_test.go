@@ -18,28 +18,41 @@ import (
 func contendedNodeResults() []NodeResults {
 	alone, half, busy := manualLANExample(), manualWANExample(), manualLANExample()
 	again := manualLANExample()
-	return []NodeResults{{Node: "mbox2.example.com", Alone: &again, Together: &half}, {Node: "mbox1.example.com", Alone: &alone, Together: &busy}}
+	return []NodeResults{
+		{Node: "mbox2.example.com", Alone: &again, Together: &half},
+		{Node: "mbox1.example.com", Alone: &alone, Together: &busy},
+	}
 }
 
 func TestMultiNodeResult(t *testing.T) {
 	both := NewMultiNodeResult(contendedNodeResults(), manualLimits)
 	require.Equal(t, "mbox1.example.com", both.Nodes[0].Node)
-	require.Equal(t, VerdictBelowPolicy, both.Verdict, "the worst")
+	require.Equal(t, VerdictBelowPolicy, both.Verdict, "the worst node decides the verdict")
 	require.Len(t, both.Sums, 3)
-	require.Equal(t, StepTotal{Op: OpGet, Size: 2 << 20, Threads: 2, Unit: unitMegabytes, Alone: 223, Together: 128.5}, both.Sums[0])
+	require.Equal(t, StepTotal{Op: OpGet, Size: 2 << 20, Threads: 2, Unit: unitMegabytes, Alone: 223, Together: 128.5},
+		both.Sums[0])
 
-	failing := NewMultiNodeResult(append(contendedNodeResults()[1:], NodeResults{Node: "mbox2.example.com", Failed: "ssh: refused"}), manualLimits)
+	failing := NewMultiNodeResult(
+		append(contendedNodeResults()[1:], NodeResults{Node: "mbox2.example.com", Failed: "ssh: refused"}),
+		manualLimits,
+	)
+
 	require.Equal(t, VerdictUndetermined, failing.Verdict)
-	require.Empty(t, failing.Sums, "a sum without one of them would be too small")
+	require.Empty(t, failing.Sums, "a total without one node would be too small")
 
 	empty := NewMultiNodeResult(nil, manualLimits)
 
-	for name, c := range map[string]struct {
-		t    MultiNodeResult
-		term terminal.Terminal
-	}{"together": {both, terminal.Terminal{Width: 100}}, "failing": {failing, terminal.Terminal{Width: 60, ASCII: true}}} {
+	tests := map[string]struct {
+		result MultiNodeResult
+		term   terminal.Terminal
+	}{
+		"together": {both, terminal.Terminal{Width: 100}},
+		"failing":  {failing, terminal.Terminal{Width: 60, ASCII: true}},
+	}
+
+	for name, test := range tests {
 		var b bytes.Buffer
-		require.NoError(t, WriteMultiNodeTTY(&b, c.t, c.term))
+		require.NoError(t, WriteMultiNodeTTY(&b, test.result, test.term))
 		checkstest.Golden(t, "testdata/"+name+".txt", b.String())
 	}
 
@@ -65,19 +78,25 @@ func TestMaxRunTime(t *testing.T) {
 
 // A result from a remote node must not be able to send control sequences to the user's terminal.
 func TestReadIsSafeToShow(t *testing.T) {
-	r := troubledResult()
+	result := troubledResult()
 	const evil = "\x1b[2J\x1b]0;owned\x07\nOK"
-	r.Notes, r.Left, r.Stopped, r.Verdict = []string{evil}, []string{evil}, evil, evil
-	r.Steps[0].Op, r.Steps[0].Unit, r.Steps[0].Samples, r.Steps[0].Errors = evil, evil, []string{evil}, 1
-	r.Verdicts[0].Message = evil
-	text, err := json.Marshal(r)
+	result.Notes = []string{evil}
+	result.Left = []string{evil}
+	result.Stopped = evil
+	result.Verdict = evil
+	result.Steps[0].Op = evil
+	result.Steps[0].Unit = evil
+	result.Steps[0].Samples = []string{evil}
+	result.Steps[0].Errors = 1
+	result.Verdicts[0].Message = evil
+	text, err := json.Marshal(result)
 	require.NoError(t, err)
 
-	read, err := ParseResult(text)
+	parsed, err := ParseResult(text)
 	require.NoError(t, err)
-	var b bytes.Buffer
-	require.NoError(t, WriteTTY(&b, read, terminal.Terminal{Width: 80}))
-	require.Contains(t, b.String(), "owned")
-	require.NotContains(t, b.String(), "\x1b")
-	require.NotContains(t, b.String(), "\nOK")
+	var output bytes.Buffer
+	require.NoError(t, WriteTTY(&output, parsed, terminal.Terminal{Width: 80}))
+	require.Contains(t, output.String(), "owned")
+	require.NotContains(t, output.String(), "\x1b")
+	require.NotContains(t, output.String(), "\nOK")
 }

@@ -19,15 +19,17 @@ func startSinkServer() *httptest.Server {
 		w.Header().Set("ETag", `"x"`)
 		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 		parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")
-		q := r.URL.Query()
+		query := r.URL.Query()
+
 		switch {
 		case r.Method == http.MethodDelete:
 			w.WriteHeader(http.StatusNoContent)
 		case r.Method != http.MethodGet:
-		case q.Has("versions"):
+		case query.Has("versions"):
 			_, _ = io.WriteString(w, "<ListVersionsResult></ListVersionsResult>")
-		case q.Has("list-type"):
+		case query.Has("list-type"):
 			_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+
 		case len(parts) == 5 || len(parts) == 4:
 			size, _ := strconv.Atoi(parts[3])
 			w.Header().Set("Content-Length", fmt.Sprint(size))
@@ -36,6 +38,7 @@ func startSinkServer() *httptest.Server {
 					return
 				}
 			}
+
 		default:
 			w.WriteHeader(http.StatusNotImplemented)
 		}

@@ -111,7 +111,10 @@ func (p *terminalPage) writeStepTable(group []StepResult, kinds []latencyKind) {
 
 		p.WriteLine(0,
 			terminal.Span{Text: fmt.Sprintf("%*d", threadsColumnWidth, step.Threads)},
-			terminal.Span{Text: fmt.Sprintf("%*s", rateColumnWidth-spreadWidth, step.formatRate()), Style: terminal.StyleBold},
+			terminal.Span{
+				Text:  fmt.Sprintf("%*s", rateColumnWidth-spreadWidth, step.formatRate()),
+				Style: terminal.StyleBold,
+			},
 			terminal.Span{Text: fmt.Sprintf("%-5s", step.formatSpread()), Style: terminal.StyleDim},
 			terminal.Span{Text: latencies.String()},
 		)
@@ -236,7 +239,10 @@ func (p *terminalPage) writeNotesAndLeftovers(result Result) {
 	}
 
 	p.WriteNewline()
-	p.WriteLine(0, terminal.Span{Text: fmt.Sprintf("LEFT IN THE BUCKET (%d)", len(result.Left)), Style: terminal.StyleRed})
+	p.WriteLine(0, terminal.Span{
+		Text:  fmt.Sprintf("LEFT IN THE BUCKET (%d)", len(result.Left)),
+		Style: terminal.StyleRed,
+	})
 	for _, line := range english.Truncate(result.Left, maxLeftoversShown) {
 		p.WriteLine(2, terminal.Span{Text: line})
 	}

@@ -20,11 +20,14 @@ func hostWithOutput(text string, err error) checks.Host {
 }
 
 // communityHost has the carbonio command of the Community Edition, which knows only prov.
-var communityHost = checks.Host{Files: checkstest.FakeFiles(nil), Zextras: hostWithOutput("usage: …", &checks.ExitError{Name: "carbonio", Code: 1}).Zextras}
+var communityHost = checks.Host{
+	Files:   checkstest.FakeFiles(nil),
+	Zextras: hostWithOutput("usage: …", &checks.ExitError{Name: "carbonio", Code: 1}).Zextras,
+}
 
 func TestCommunityEdition(t *testing.T) {
 	_, err := Run(t.Context(), communityHost, "prov", "-l", "gs", "mbox1.example.com")
-	require.ErrorContains(t, err, "exited with status 1", "prov is there in every edition")
+	require.ErrorContains(t, err, "exited with status 1", "prov exists in every edition")
 	_, err = Run(t.Context(), communityHost, "core", "getAllOperations")
 	require.ErrorIs(t, err, checks.ErrNotInEdition)
 	require.Equal(t, checks.CodeNotInEdition, checks.ClassifyError(err).Code)
@@ -32,35 +35,62 @@ func TestCommunityEdition(t *testing.T) {
 
 func TestRunJSON(t *testing.T) {
 	exit := &checks.ExitError{Name: "carbonio", Code: 1}
-	for name, c := range map[string]struct {
-		host  checks.Host
-		want  int
-		error string
+	tests := map[string]struct {
+		host    checks.Host
+		want    int
+		wantErr string
 	}{
-		"an answer":             {hostWithOutput("\x1b[32mworking…\x1b[0m\n"+carbonio.Output("carbonio/licence"), nil), 6, ""},
-		"without ok":            {hostWithOutput(carbonio.Output("carbonio/licence", `"ok":true,`, ""), nil), 6, ""},
-		"refused":               {hostWithOutput(carbonio.Output("carbonio/refused"), exit), 0, "carbonio: no licence"},
-		"refused as a message":  {hostWithOutput(carbonio.Output("carbonio/refused", `"error":{`, "", "}}", "}"), nil), 0, "carbonio: no licence"},
-		"refused as a text":     {hostWithOutput(carbonio.Output("carbonio/refused", `{"message":`, "", "}}", "}"), nil), 0, `carbonio: "no licence"`},
-		"refused without words": {hostWithOutput(`{"ok":false}`, nil), 0, "carbonio: it gives no reason"},
-		"no mailbox":            {hostWithOutput(carbonio.Output("carbonio/no-mailbox"), exit), 0, ErrAppserverDown.Error()},
-		"no mailbox, as error":  {hostWithOutput("", &checks.ExitError{Code: 1, Stderr: carbonio.Output("carbonio/no-mailbox")}), 0, ErrAppserverDown.Error()},
-		"no command":            {checks.Host{Zextras: checkstest.FakeCommands(nil)}, 0, "carbonio-advanced is not installed"},
-		"no java":               {hostWithOutput("", &checks.ExitError{Code: 127}), 0, "carbonio-advanced is not installed"},
-		"Community Edition":     {communityHost, 0, checks.ErrNotInEdition.Error()},
-		"a text":                {hostWithOutput("accountCount 912", nil), 0, "carbonio core getLicenseInfo printed no JSON that can be read"},
-		"cut off":               {hostWithOutput(carbonio.Output("carbonio/licence")[:30], nil), 0, "printed no JSON that can be read"},
-		"another form":          {hostWithOutput(carbonio.Output("carbonio/empty", "{}", "[1]"), nil), 0, "printed no JSON that can be read"},
-		"nothing":               {hostWithOutput(`{"ok":true}`, nil), 0, "it has no response"},
-		"a failure":             {hostWithOutput("", exit), 0, "carbonio exited with status 1"},
-	} {
+		"a valid response": {hostWithOutput("\x1b[32mworking…\x1b[0m\n"+carbonio.Output("carbonio/licence"), nil), 6, ""},
+		"without ok":       {hostWithOutput(carbonio.Output("carbonio/licence", `"ok":true,`, ""), nil), 6, ""},
+		"refused":          {hostWithOutput(carbonio.Output("carbonio/refused"), exit), 0, "carbonio: no licence"},
+		"refused as a message": {
+			hostWithOutput(carbonio.Output("carbonio/refused", `"error":{`, "", "}}", "}"), nil),
+			0,
+			"carbonio: no licence",
+		},
+		"refused as a text": {
+			hostWithOutput(carbonio.Output("carbonio/refused", `{"message":`, "", "}}", "}"), nil),
+			0,
+			`carbonio: "no licence"`,
+		},
+		"refused without a reason": {hostWithOutput(`{"ok":false}`, nil), 0, "carbonio: it gives no reason"},
+		"no mailbox":               {hostWithOutput(carbonio.Output("carbonio/no-mailbox"), exit), 0, ErrAppserverDown.Error()},
+		"no mailbox, as error": {
+			hostWithOutput("", &checks.ExitError{Code: 1, Stderr: carbonio.Output("carbonio/no-mailbox")}),
+			0,
+			ErrAppserverDown.Error(),
+		},
+		"no command":        {checks.Host{Zextras: checkstest.FakeCommands(nil)}, 0, "carbonio-advanced is not installed"},
+		"no java":           {hostWithOutput("", &checks.ExitError{Code: 127}), 0, "carbonio-advanced is not installed"},
+		"Community Edition": {communityHost, 0, checks.ErrNotInEdition.Error()},
+		"plain text": {
+			hostWithOutput("accountCount 912", nil),
+			0,
+			"carbonio core getLicenseInfo printed no JSON that can be read",
+		},
+		"cut off": {
+			hostWithOutput(carbonio.Output("carbonio/licence")[:30], nil),
+			0,
+			"printed no JSON that can be read",
+		},
+		"unexpected JSON type": {
+			hostWithOutput(carbonio.Output("carbonio/empty", "{}", "[1]"), nil),
+			0,
+			"printed no JSON that can be read",
+		},
+		"no response field": {hostWithOutput(`{"ok":true}`, nil), 0, "it has no response"},
+		"a failure":         {hostWithOutput("", exit), 0, "carbonio exited with status 1"},
+	}
+
+	for name, test := range tests {
 		var got struct{ AccountCount int }
-		err := RunJSON(t.Context(), c.host, &got, "core", "getLicenseInfo")
-		require.Equal(t, c.want, got.AccountCount, name)
-		if c.error == "" {
+		err := RunJSON(t.Context(), test.host, &got, "core", "getLicenseInfo")
+		require.Equal(t, test.want, got.AccountCount, name)
+
+		if test.wantErr == "" {
 			require.NoError(t, err, name)
 		} else {
-			require.ErrorContains(t, err, c.error, name)
+			require.ErrorContains(t, err, test.wantErr, name)
 		}
 	}
 }
@@ -77,27 +107,40 @@ func FuzzDecode(f *testing.F) {
 }
 
 func TestLocalConfig(t *testing.T) {
-	config := carbonio.LocalConfigXML("zimbra_server_hostname", "mbox1.example.com", "ldap_root_password", "s3 &amp; cret")
+	config := carbonio.LocalConfigXML("zimbra_server_hostname", "mbox1.example.com", "ldap_root_password",
+		"s3 &amp; cret")
 	var learned []string
+
 	host := checks.Host{
 		Files:   checkstest.FakeFiles(map[string]string{strings.TrimPrefix(localConfigPath, "/"): config}),
 		Learned: func(s string) { learned = append(learned, s) },
 	}
-	for key, want := range map[string]string{"zimbra_server_hostname": "mbox1.example.com", "ldap_root_password": "s3 & cret", "ldap_port": ""} {
+
+	tests := map[string]string{
+		"zimbra_server_hostname": "mbox1.example.com",
+		"ldap_root_password":     "s3 & cret",
+		"ldap_port":              "",
+	}
+
+	for key, want := range tests {
 		got, err := LocalConfig(host, key)
 		require.NoError(t, err)
 		require.Equal(t, want, got)
 	}
+
 	require.Equal(t, []string{"s3 & cret"}, learned)
+
 	_, err := LocalConfig(checks.Host{Files: checkstest.FakeFiles(nil)}, "x")
 	require.ErrorIs(t, err, fs.ErrNotExist)
+
 	_, err = LocalConfig(checks.Host{Files: checkstest.DenyingFS{}}, "x")
 	require.ErrorContains(t, err, "run carbonio-check as root")
 	require.ErrorIs(t, err, fs.ErrPermission)
 }
 
 func TestRemedy(t *testing.T) {
-	require.Equal(t, "# on a\nsu - zextras -c 'carbonio core listBuckets all'", CommandRemedy("a", "core", "listBuckets", "all").String())
+	require.Equal(t, "# on a\nsu - zextras -c 'carbonio core listBuckets all'",
+		CommandRemedy("a", "core", "listBuckets", "all").String())
 	require.Empty(t, CommandRemedy("a", "core", "x'; reboot"))
 	require.Empty(t, CommandRemedy("a", ""))
 }

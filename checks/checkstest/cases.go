@@ -132,7 +132,9 @@ func parseCase(t *testing.T, module *checks.Module, label string, scopeJSON []by
 			scope.Settings = parseSettings(t, module, section.Data)
 		default:
 			observation := parseObservation(t, module, label, section)
-			isInScope := slices.ContainsFunc(scope.Vantages, func(v checks.Vantage) bool { return v.Node == observation.Vantage })
+			isInScope := slices.ContainsFunc(scope.Vantages, func(v checks.Vantage) bool {
+				return v.Node == observation.Vantage
+			})
 			require.True(t, isInScope, "%s: %s is not a vantage of the scope", label, observation.Vantage)
 			observations = append(observations, observation)
 		}
@@ -195,7 +197,12 @@ func parseObservation(t *testing.T, module *checks.Module, label string, section
 	return checks.Observation{
 		Subject: module.Name,
 		Kind:    kind,
-		Target:  checks.Target[json.RawMessage]{Name: target, Node: content.Node, Address: content.Address, Ask: content.Params},
+		Target: checks.Target[json.RawMessage]{
+			Name:    target,
+			Node:    content.Node,
+			Address: content.Address,
+			Ask:     content.Params,
+		},
 		Vantage: vantage,
 		At:      content.At,
 		Took:    content.Took,

@@ -95,7 +95,8 @@ func RequireValidFindings(t *testing.T, module *checks.Module, findings []checks
 			"the check of the cluster %s is missing from Module.Checks of %s", cluster.Service, module.Name)
 		require.True(t, cluster.Check.Clusters, "%s returns clusters, but does not set Clusters", cluster.Check.ID)
 		for _, node := range slices.Concat(cluster.Able, cluster.Unseen) {
-			require.Contains(t, cluster.Members, node, "%s: Able or Unseen lists a node that is no member", cluster.Service)
+			require.Contains(t, cluster.Members, node, "%s: Able or Unseen lists a node that is no member",
+				cluster.Service)
 		}
 	}
 }

@@ -18,13 +18,15 @@ func (f *errorRecorder) Error(args ...any) { f.messages += fmt.Sprintln(args...)
 
 // Only the differing items are reported, once for each occurrence.
 func TestAssertSameItems(t *testing.T) {
-	var f errorRecorder
-	AssertSameItems(&f, []string{"a", "b", "b", "c"}, []string{"c", "b", "a", "d", "d", "b"})
-	require.Equal(t, "too much: d\ntoo much: d\n", f.messages)
-	f.messages = ""
-	AssertSameItems(&f, []string{"a", "b", "b"}, []string{"b", "c"}, "of letters")
-	require.Equal(t, "of letters\ntoo much: c\nmissing: a\nmissing: b\n", f.messages)
-	f.messages = ""
-	AssertSameItems(&f, []string{"a", "b"}, []string{"b", "a"})
-	require.Empty(t, f.messages)
+	var recorder errorRecorder
+	AssertSameItems(&recorder, []string{"a", "b", "b", "c"}, []string{"c", "b", "a", "d", "d", "b"})
+	require.Equal(t, "too much: d\ntoo much: d\n", recorder.messages)
+
+	recorder.messages = ""
+	AssertSameItems(&recorder, []string{"a", "b", "b"}, []string{"b", "c"}, "of letters")
+	require.Equal(t, "of letters\ntoo much: c\nmissing: a\nmissing: b\n", recorder.messages)
+
+	recorder.messages = ""
+	AssertSameItems(&recorder, []string{"a", "b"}, []string{"b", "a"})
+	require.Empty(t, recorder.messages)
 }

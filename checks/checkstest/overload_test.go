@@ -10,15 +10,21 @@ import (
 // An attempt that fails on a busy machine is repeated until it passes.
 func TestRetryIfOverloaded(t *testing.T) {
 	attempts := 0
-	RetryIfOverloaded(t, 0, func(t *Attempt) { // nobody waits for less than no time
+	RetryIfOverloaded(t, 0, func(t *Attempt) { // With a limit of 0, the machine always counts as busy.
 		attempts++
 		require.Equal(t, 3, attempts)
 	})
+
 	require.Equal(t, 3, attempts)
-	a := Attempt{}
-	a.run(func(t *Attempt) { require.Fail(t, "seen"); attempts = 0 })
-	require.Len(t, a.failures, 1)
-	require.Equal(t, 3, attempts, "an attempt ends where it fails")
+
+	attempt := Attempt{}
+	attempt.run(func(t *Attempt) {
+		require.Fail(t, "seen")
+		attempts = 0
+	})
+	require.Len(t, attempt.failures, 1)
+	require.Equal(t, 3, attempts, "an attempt stops at its first fatal failure")
+
 	if runtime.GOOS == "linux" {
 		require.Positive(t, schedulerWaitTime())
 	}

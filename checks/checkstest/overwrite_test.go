@@ -7,7 +7,7 @@ import (
 )
 
 func TestOverwritten(t *testing.T) {
-	for script, want := range map[string]string{
+	tests := map[string]string{
 		"sort /etc/a >/etc/a":                       "/etc/a",
 		"grep -v x < /etc/a | sudo tee /etc/a":      "/etc/a",
 		"openssl pkcs12 -in /tmp/a.crt -out a.crt":  "a.crt",
@@ -20,7 +20,9 @@ func TestOverwritten(t *testing.T) {
 		"mv a a.bad\necho x > a":                    "",
 		"sed -i /x/d a; echo 'a > a' >> a # a > a":  "",
 		"cat /dev/null a >/dev/null 2>&1; ps -o a=": "",
-	} {
+	}
+
+	for script, want := range tests {
 		assert.Equal(t, want, findOverwrittenInput(script), script)
 	}
 }

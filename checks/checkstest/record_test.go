@@ -19,16 +19,19 @@ func TestRecord(t *testing.T) {
 {"subject":"storage","kind":"layout","target":{"name":"mbox1","node":"mbox1"},"vantage":"mbox1","at":"2026-11-27T15:04:13Z","took":1,"unseen":{"code":"denied"}}
 {"observations":3}
 `
+
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("full.json", []byte(file), 0o600))
 	recordCase(t, storage.Module, "full.json")
-	c := ReadCase(t, storage.Module, "full")
-	require.Equal(t, "mbox1", c.Scope.Self().Node)
-	require.Len(t, c.Scope.Topology.Nodes, 1)
+	recorded := ReadCase(t, storage.Module, "full")
+	require.Equal(t, "mbox1", recorded.Scope.Self().Node)
+	require.Len(t, recorded.Scope.Topology.Nodes, 1)
+
 	var lines strings.Builder
-	for _, o := range c.Seen {
+	for _, o := range recorded.Seen {
 		require.Equal(t, "storage", o.Subject)
 		lines.WriteString(o.Kind + " " + o.Target.Name + " " + string(o.Target.Ask) + "\n")
 	}
+
 	require.Equal(t, "filesystem / {\n    \"device\": \"254:0\"\n  }\nlayout mbox1 \n", lines.String())
 }

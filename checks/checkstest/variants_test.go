@@ -15,6 +15,7 @@ func applyEdits(edits string) (string, error) {
 		{Name: "a disk /", Data: []byte(`{"data":{"free":1}}`)},
 		{Name: "b disk /", Data: []byte(`{"data":[1,2]}`)},
 	}}
+
 	for edit := range strings.SplitSeq(edits, "; ") {
 		if err := editor.apply(edit); err != nil {
 			return "", err
@@ -25,11 +26,12 @@ func applyEdits(edits string) (string, error) {
 	for _, section := range editor.sections {
 		lines = append(lines, string(section.Data))
 	}
+
 	return strings.Join(lines, " "), nil
 }
 
 func TestVariantEdits(t *testing.T) {
-	for edits, want := range map[string]string{
+	tests := map[string]string{
 		`in a disk /; set data/free 2`:        `{"data":{"free":2}} {"data":[1,2]}`,
 		`in a disk /; set data/~1opt/- "x y"`: `{"data":{"/opt":["x y"],"free":1}} {"data":[1,2]}`,
 		`in a disk /; delete data/free`:       `{"data":{}} {"data":[1,2]}`,
@@ -38,7 +40,9 @@ func TestVariantEdits(t *testing.T) {
 		`in * disk /; set . {}`:               `{} {}`,
 		`in a *; drop`:                        `{"data":[1,2]}`,
 		`in c disk /; set took 1`:             `{"data":{"free":1}} {"data":[1,2]} {"took":1}`,
-	} {
+	}
+
+	for edits, want := range tests {
 		got, err := applyEdits(edits)
 		require.NoError(t, err, edits)
 		assert.Equal(t, want, got, edits)
@@ -46,14 +50,16 @@ func TestVariantEdits(t *testing.T) {
 }
 
 func TestVariantEditsThatMissAreErrors(t *testing.T) {
-	for edits, want := range map[string]string{
+	tests := map[string]string{
 		`set data 1`:                    "select a section",
 		`in c *`:                        "no section matches",
 		`in a disk /; delete data/used`: `no key "used"`,
 		`in b disk /; set data/2 1`:     "not an index",
 		`in a disk /; set data free`:    "not JSON",
 		`in a disk /; add data 1`:       "want in, set, delete or drop",
-	} {
+	}
+
+	for edits, want := range tests {
 		_, err := applyEdits(edits)
 		assert.ErrorContains(t, err, want, edits)
 	}

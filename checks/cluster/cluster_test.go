@@ -16,51 +16,77 @@ type tristates = []cluster.Tristate
 
 // A statement about several members is unknown if the unobserved ones could change it.
 func TestPoll(t *testing.T) {
-	const un, no, yes = cluster.Unknown, cluster.No, cluster.Yes
-	for _, tt := range []struct {
-		said                            tristates
+	const unknown, no, yes = cluster.Unknown, cluster.No, cluster.Yes
+	tests := []struct {
+		votes                           tristates
 		every, none, one, two, majority cluster.Tristate
 	}{
-		{tristates{}, un, yes, no, no, no},
-		{tristates{yes, yes, yes}, yes, no, no, yes, yes},
-		{tristates{yes, yes, un}, un, no, no, yes, yes},
-		{tristates{yes, un, un}, un, no, un, un, un},
-		{tristates{yes, no, un}, no, no, un, un, un},
-		{tristates{yes, no, no}, no, no, yes, no, no},
-		{tristates{no, no, no}, no, yes, no, no, no},
-		{tristates{no, no, un}, no, un, un, no, no},
-		{tristates{un, un, un}, un, un, un, un, un},
-	} {
-		c := cluster.Poll(tt.said, func(a cluster.Tristate) cluster.Tristate { return a })
-		assert.Equal(t, tt.every, c.Every(), "every of %v", tt.said)
-		assert.Equal(t, tt.none, c.None(), "none of %v", tt.said)
-		assert.Equal(t, tt.one, c.ExactlyOne(), "exactly one of %v", tt.said)
-		assert.Equal(t, tt.two, c.AtLeast(2), "two of %v", tt.said)
-		assert.Equal(t, tt.majority, c.Majority(3), "a majority of %v", tt.said)
+		{votes: tristates{}, every: unknown, none: yes, one: no, two: no, majority: no},
+		{votes: tristates{yes, yes, yes}, every: yes, none: no, one: no, two: yes, majority: yes},
+		{votes: tristates{yes, yes, unknown}, every: unknown, none: no, one: no, two: yes, majority: yes},
+		{
+			votes:    tristates{yes, unknown, unknown},
+			every:    unknown,
+			none:     no,
+			one:      unknown,
+			two:      unknown,
+			majority: unknown,
+		},
+		{votes: tristates{yes, no, unknown}, every: no, none: no, one: unknown, two: unknown, majority: unknown},
+		{votes: tristates{yes, no, no}, every: no, none: no, one: yes, two: no, majority: no},
+		{votes: tristates{no, no, no}, every: no, none: yes, one: no, two: no, majority: no},
+		{votes: tristates{no, no, unknown}, every: no, none: unknown, one: unknown, two: no, majority: no},
+		{
+			votes:    tristates{unknown, unknown, unknown},
+			every:    unknown,
+			none:     unknown,
+			one:      unknown,
+			two:      unknown,
+			majority: unknown,
+		},
 	}
+
+	for _, test := range tests {
+		poll := cluster.Poll(test.votes, func(a cluster.Tristate) cluster.Tristate { return a })
+		assert.Equal(t, test.every, poll.Every(), "every of %v", test.votes)
+		assert.Equal(t, test.none, poll.None(), "none of %v", test.votes)
+		assert.Equal(t, test.one, poll.ExactlyOne(), "exactly one of %v", test.votes)
+		assert.Equal(t, test.two, poll.AtLeast(2), "two of %v", test.votes)
+		assert.Equal(t, test.majority, poll.Majority(3), "a majority of %v", test.votes)
+	}
+
 	assert.Equal(t, yes, cluster.FromBool(true))
 	assert.Equal(t, no, cluster.FromBool(false))
 }
 
 // The lower bound counts the available members, and the upper bound also the unobserved ones.
 func TestFailureTolerance(t *testing.T) {
-	c := checks.Cluster{Members: []string{"a", "b", "c"}, Able: []string{"a", "b"}, Unseen: []string{"c"}, Needs: 2}
-	least, most := cluster.FailureTolerance(c)
-	assert.Equal(t, []int{0, 1}, []int{least, most})
-	assert.Equal(t, cluster.Yes, cluster.Survives(c, 0))
-	assert.Equal(t, cluster.Unknown, cluster.Survives(c, 1))
-	assert.Equal(t, cluster.No, cluster.Survives(c, 2))
-	least, most = cluster.FailureTolerance(c, "a")
-	assert.Equal(t, []int{-1, 0}, []int{least, most})
-	c.Together, c.Least = [][]string{{"a", "c"}}, 2
-	least, most = cluster.FailureTolerance(c)
-	assert.Equal(t, []int{-1, 0}, []int{least, most}, "a set of two of which one was not seen")
+	replicas := checks.Cluster{
+		Members: []string{"a", "b", "c"},
+		Able:    []string{"a", "b"},
+		Unseen:  []string{"c"},
+		Needs:   2,
+	}
+
+	lower, upper := cluster.FailureTolerance(replicas)
+	assert.Equal(t, []int{0, 1}, []int{lower, upper})
+	assert.Equal(t, cluster.Yes, cluster.Survives(replicas, 0))
+	assert.Equal(t, cluster.Unknown, cluster.Survives(replicas, 1))
+	assert.Equal(t, cluster.No, cluster.Survives(replicas, 2))
+
+	lower, upper = cluster.FailureTolerance(replicas, "a")
+	assert.Equal(t, []int{-1, 0}, []int{lower, upper})
+
+	replicas.Together = [][]string{{"a", "c"}}
+	replicas.Least = 2
+	lower, upper = cluster.FailureTolerance(replicas)
+	assert.Equal(t, []int{-1, 0}, []int{lower, upper}, "one member of the replica set was not observed")
 }
 
 // A service that works from one vantage is no outage from any.
 func TestClearRefutedOutages(t *testing.T) {
 	leader, tolerance := &checks.Check{ID: "m.leader"}, &checks.Check{ID: "m.tolerance"}
-	said := func() []checks.Finding {
+	newFindings := func() []checks.Finding {
 		return []checks.Finding{
 			leader.Fail(checks.Inferred("n1"), "m", "no").AsOutage(),
 			leader.Fail(checks.Inferred("n1"), "other", "no").AsOutage(),
@@ -68,15 +94,17 @@ func TestClearRefutedOutages(t *testing.T) {
 			leader.Pass(checks.Inferred("n2"), "m", "yes"),
 		}
 	}
-	stopped := func(works func(*checks.Check) bool) []bool {
-		var out []bool
-		for _, f := range cluster.ClearRefutedOutages(said(), works) {
-			out = append(out, f.Stopped)
+
+	outageFlags := func(works func(*checks.Check) bool) []bool {
+		var flags []bool
+		for _, f := range cluster.ClearRefutedOutages(newFindings(), works) {
+			flags = append(flags, f.Stopped)
 		}
-		return out
+		return flags
 	}
-	assert.Equal(t, []bool{false, true, true, false}, stopped(func(*checks.Check) bool { return false }))
-	assert.Equal(t, []bool{false, true, false, false}, stopped(func(c *checks.Check) bool { return c == tolerance }))
+
+	assert.Equal(t, []bool{false, true, true, false}, outageFlags(func(*checks.Check) bool { return false }))
+	assert.Equal(t, []bool{false, true, false, false}, outageFlags(func(c *checks.Check) bool { return c == tolerance }))
 }
 
 type testMember struct {
@@ -86,22 +114,31 @@ type testMember struct {
 func (m testMember) Node() string { return m.Target.Node }
 
 func TestViewsByVantage(t *testing.T) {
-	look := &checks.Probe[checks.NoParams, int]{
+	probe := &checks.Probe[checks.NoParams, int]{
 		Kind:    "k",
 		Targets: func(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) { return nil, nil },
 		Observe: func(context.Context, checks.Host, checks.Target[checks.NoParams]) (int, error) { return 0, nil },
 	}
-	var all []checks.Observation
-	for _, from := range []string{"n2", "n1"} {
-		for _, of := range []string{"b", "a"} {
-			all = append(all, checks.Observation{Kind: "k", Vantage: from, Target: checks.Target[json.RawMessage]{Node: of}, Data: json.RawMessage("1")})
+
+	var observations []checks.Observation
+	for _, vantage := range []string{"n2", "n1"} {
+		for _, node := range []string{"b", "a"} {
+			observations = append(observations, checks.Observation{
+				Kind:    "k",
+				Vantage: vantage,
+				Target:  checks.Target[json.RawMessage]{Node: node},
+				Data:    json.RawMessage("1"),
+			})
 		}
 	}
-	views := cluster.ViewsByVantage(checks.NewObservations(all), look, func(s checks.ProbeResult[checks.NoParams, int]) testMember { return testMember{s} })
+
+	views := cluster.ViewsByVantage(checks.NewObservations(observations), probe,
+		func(result checks.ProbeResult[checks.NoParams, int]) testMember { return testMember{result} })
 	assert.Len(t, views, 2)
 	assert.Equal(t, "n1", views[0].Vantage)
 	assert.Equal(t, []string{"a", "b"}, cluster.NodeNames(views[0].Members))
-	check := &checks.Check{ID: "m.mode", Probes: []checks.AnyProbe{look}}
+
+	check := &checks.Check{ID: "m.mode", Probes: []checks.AnyProbe{probe}}
 	f := cluster.CausedByMembers(check.Fail(checks.Combine(views[0].Members...), "m", "no"), check, views[0].Members)
 	assert.Equal(t, []checks.FindingRef{check.Ref("a"), check.Ref("b")}, f.Needs)
 	assert.Len(t, xslices.Filter(views[0].Members, func(m testMember) bool { return m.Node() == "a" }), 1)

@@ -45,7 +45,11 @@ func AtWork(findings []checks.Finding, works func(*checks.Check) bool) []checks.
 func On[M Member](members []M, command string) checks.Remedy { return RunOnEach[M](members, command) }
 
 // Deprecated: Use [ViewsByVantage].
-func Views[Ask, Seen any, M Member](r checks.Observations, look *checks.Probe[Ask, Seen], member func(checks.ProbeResult[Ask, Seen]) M) []View[M] {
+func Views[Ask, Seen any, M Member](
+	r checks.Observations,
+	look *checks.Probe[Ask, Seen],
+	member func(checks.ProbeResult[Ask, Seen]) M,
+) []View[M] {
 	return ViewsByVantage[Ask, Seen, M](r, look, member)
 }
 

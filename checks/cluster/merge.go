@@ -35,7 +35,8 @@ func mergeReports(reports []checks.Cluster) checks.Cluster {
 		merged.Least = max(merged.Least, report.Least)
 
 		for _, replicaSet := range report.Together {
-			if !slices.ContainsFunc(merged.Together, func(known []string) bool { return slices.Equal(known, replicaSet) }) {
+			isSameSet := func(known []string) bool { return slices.Equal(known, replicaSet) }
+			if !slices.ContainsFunc(merged.Together, isSameSet) {
 				merged.Together = append(merged.Together, replicaSet)
 			}
 		}

@@ -29,12 +29,14 @@ func TestRealLock(t *testing.T) {
 	require.NoError(t, os.MkdirAll(filepath.Join(root, "var/lib/dpkg"), 0o755))
 	file, err := os.Create(filepath.Join(root, "var/lib/dpkg/lock-frontend"))
 	require.NoError(t, err)
+
 	host := checks.Host{Files: realProcFS{os.DirFS(root)}}
 	require.NoError(t, syscall.FcntlFlock(file.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK}))
 	got, err := LockHolders(host)
 	require.NoError(t, err)
 	require.Equal(t, []LockHolder{{os.Getpid(), "packages.test"}}, got)
 	require.NoError(t, file.Close())
+
 	got, err = LockHolders(host)
 	require.NoError(t, err)
 	require.Empty(t, got)

@@ -12,29 +12,58 @@ import (
 
 func TestOrigins(t *testing.T) {
 	const apt, dnf = "etc/apt/sources.list.d/", "etc/yum.repos.d/"
-	for _, c := range []struct {
+	tests := []struct {
 		file, text string
 		want       []string
 	}{
-		{apt + "zextras.list", "# deb https://repo.zextras.io/ jammy main\ndeb [arch=amd64 trusted=yes] http://Mirror.example.com/a jammy main\n", []string{"mirror.example.com:80"}},
-		{apt + "carbonio.list", "deb https://me:se/cr@et@[2001:db8::1]:8443/a jammy main\n", []string{"[2001:db8::1]:8443"}},
+		{
+			apt + "zextras.list",
+			"# deb https://repo.zextras.io/ jammy main\ndeb [arch=amd64 trusted=yes] http://Mirror.example.com/a jammy main\n",
+			[]string{"mirror.example.com:80"},
+		},
+		{
+			apt + "carbonio.list",
+			"deb https://me:se/cr@et@[2001:db8::1]:8443/a jammy main\n",
+			[]string{"[2001:db8::1]:8443"},
+		},
 		{apt + "zextras.list", "deb file:/srv/mirror jammy main\n", []string{""}},
 		{apt + "zextras.list.save", "deb http://old.example.com/ jammy main\n", nil},
-		{"etc/apt/sources.list", "deb http://a.example.com/ubuntu jammy main # not zextras\ndeb http://b.example.com/zextras jammy main\n", []string{"b.example.com:80"}},
-		{apt + "zextras.sources", "URIs: http://a.example.com\n# off\nEnabled: no\n\nURIs: http://b.example.com\n https://c.example.com\nSuites: noble\n", []string{"b.example.com:80", "c.example.com:443"}},
-		{dnf + "all.repo", "[zextras]\nbaseurl=https://a.example.com/rhel$releasever\ngpgkey=https://repo.zextras.io/key\n[zextras-rc]\nbaseurl=https://b.example.com\nenabled=0\n[epel]\nbaseurl=https://c.example.com\n", []string{"a.example.com:443"}},
-	} {
-		origins, err := RepositoryOrigins(checks.Host{Files: checkstest.FakeFiles(map[string]string{c.file: c.text})})
+		{
+			"etc/apt/sources.list",
+			"deb http://a.example.com/ubuntu jammy main # not zextras\ndeb http://b.example.com/zextras jammy main\n",
+			[]string{"b.example.com:80"},
+		},
+		{
+			apt + "zextras.sources",
+			"URIs: http://a.example.com\n# off\nEnabled: no\n\nURIs: http://b.example.com\n https://c.example.com\nSuites: noble\n",
+			[]string{"b.example.com:80", "c.example.com:443"},
+		},
+		{
+			dnf + "all.repo",
+			"[zextras]\nbaseurl=https://a.example.com/rhel$releasever\ngpgkey=https://repo.zextras.io/key\n[zextras-rc]\nbaseurl=https://b.example.com\nenabled=0\n[epel]\nbaseurl=https://c.example.com\n",
+			[]string{"a.example.com:443"},
+		},
+	}
+
+	for _, test := range tests {
+		origins, err := RepositoryOrigins(checks.Host{
+			Files: checkstest.FakeFiles(map[string]string{test.file: test.text}),
+		})
 		require.NoError(t, err)
+
 		var got []string
 		for _, o := range origins {
 			got = append(got, o.Address)
 		}
-		require.Equal(t, c.want, got, c.text)
+
+		require.Equal(t, test.want, got, test.text)
 	}
+
 	_, err := RepositoryOrigins(checks.Host{Files: checkstest.DenyingFS{
-		MapFS: checkstest.FakeFiles(map[string]string{apt + "zextras.list": ""}), Shut: func(name string) bool { return strings.HasSuffix(name, "zextras.list") },
+		MapFS: checkstest.FakeFiles(map[string]string{apt + "zextras.list": ""}),
+		Shut:  func(name string) bool { return strings.HasSuffix(name, "zextras.list") },
 	}})
+
 	require.Error(t, err)
 }
 

@@ -41,23 +41,41 @@ func TestDpkg(t *testing.T) {
 	got, err := InstalledNames(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []string{"bash", "nginx-core", "zlib1g"}, got)
-	all, err := List(t.Context(), host)
+
+	packages, err := List(t.Context(), host)
 	require.NoError(t, err)
-	require.Equal(t, []Package{{"bash", "", "install", stateInstalled}, {"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"zlib1g", "", "install", stateInstalled}}, all)
+	require.Equal(t, []Package{
+		{Name: "bash", Version: "", Want: "install", State: stateInstalled},
+		{Name: "nginx-core", Version: "1.18.0-6ubuntu14", Want: "hold", State: "half-configured"},
+		{Name: "zlib1g", Version: "", Want: "install", State: stateInstalled},
+	}, packages)
 }
 
 func TestHeldOrIncomplete(t *testing.T) {
 	const held = "\nPackage: carbonio-mta\nStatus: hold ok installed\n"
-	got, err := HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: dpkgStatusSample + held})})
+	got, err := HeldOrIncomplete(checks.Host{
+		Files: checkstest.FakeFiles(map[string]string{dpkgStatusPath: dpkgStatusSample + held}),
+	})
 	require.NoError(t, err)
-	require.Equal(t, []Package{{"nginx-core", "1.18.0-6ubuntu14", "hold", "half-configured"}, {"carbonio-mta", "", "hold", stateInstalled}}, got)
+	require.Equal(t, []Package{
+		{Name: "nginx-core", Version: "1.18.0-6ubuntu14", Want: "hold", State: "half-configured"},
+		{Name: "carbonio-mta", Version: "", Want: "hold", State: stateInstalled},
+	}, got)
+
 	got, err = HeldOrIncomplete(checks.Host{Files: checkstest.FakeFiles(nil)})
-	require.NoError(t, err, "rpm knows neither")
+	require.NoError(t, err, "rpm has no held or incomplete packages")
 	require.Empty(t, got)
 }
 
 func TestIsCarbonioName(t *testing.T) {
-	for name, want := range map[string]bool{"carbonio-mta": true, "service-discover-agent": true, "bash": false, "carbonio-check": false} {
+	tests := map[string]bool{
+		"carbonio-mta":           true,
+		"service-discover-agent": true,
+		"bash":                   false,
+		"carbonio-check":         false,
+	}
+
+	for name, want := range tests {
 		require.Equal(t, want, IsCarbonioName(name), name)
 	}
 }
@@ -73,14 +91,22 @@ func TestDpkgUnreadable(t *testing.T) {
 func TestRPM(t *testing.T) {
 	host := checks.Host{
 		Files: checkstest.FakeFiles(nil),
-		Run:   checkstest.FakeCommands(map[string]string{`rpm -qa --qf %{NAME} %{VERSION}-%{RELEASE}\n`: "kernel 5.14.0-1\nkernel 5.14.0-2\nbash 5.1.8-9\n"}),
+		Run: checkstest.FakeCommands(map[string]string{
+			`rpm -qa --qf %{NAME} %{VERSION}-%{RELEASE}\n`: "kernel 5.14.0-1\nkernel 5.14.0-2\nbash 5.1.8-9\n",
+		}),
 	}
+
 	got, err := InstalledNames(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, []string{"bash", "kernel"}, got)
-	all, err := List(t.Context(), host)
+
+	packages, err := List(t.Context(), host)
 	require.NoError(t, err)
-	require.Equal(t, []Package{{"bash", "5.1.8-9", "", stateInstalled}, {"kernel", "5.14.0-1", "", stateInstalled}, {"kernel", "5.14.0-2", "", stateInstalled}}, all)
+	require.Equal(t, []Package{
+		{Name: "bash", Version: "5.1.8-9", Want: "", State: stateInstalled},
+		{Name: "kernel", Version: "5.14.0-1", Want: "", State: stateInstalled},
+		{Name: "kernel", Version: "5.14.0-2", Want: "", State: stateInstalled},
+	}, packages)
 
 	host.Run = checkstest.FakeCommands(nil)
 	_, err = InstalledNames(t.Context(), host)
@@ -90,9 +116,10 @@ func TestRPM(t *testing.T) {
 func FuzzReadStatus(f *testing.F) {
 	f.Add(dpkgStatusSample)
 	f.Add("Package: \nStatus: a b c\r\n\n: \nPackage")
+
 	f.Fuzz(func(t *testing.T, text string) {
-		all, _ := parseDpkgStatus(strings.NewReader(text))
-		for _, p := range all {
+		packages, _ := parseDpkgStatus(strings.NewReader(text))
+		for _, p := range packages {
 			require.NotEmpty(t, p.Name)
 			require.Contains(t, text, "Package: "+p.Name)
 		}

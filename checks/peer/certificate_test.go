@@ -28,29 +28,46 @@ var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 func day(n int) time.Time { return epoch.Add(time.Duration(n) * 24 * time.Hour) }
 
 // issueCertificate returns a certificate that is valid between two days. Without an issuer it is self-signed.
-func issueCertificate(t *testing.T, from, to int, issuer *x509.Certificate, signer *ecdsa.PrivateKey, change func(*x509.Certificate)) (*x509.Certificate, *ecdsa.PrivateKey) {
+func issueCertificate(
+	t *testing.T,
+	from, to int,
+	issuer *x509.Certificate,
+	signer *ecdsa.PrivateKey,
+	change func(*x509.Certificate),
+) (*x509.Certificate, *ecdsa.PrivateKey) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
-	c := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "svc1.example.com"},
-		NotBefore: day(from), NotAfter: day(to), BasicConstraintsValid: true, DNSNames: []string{"svc1.example.com"},
-		IPAddresses: []net.IP{net.IPv4(10, 0, 0, 1)},
+	template := &x509.Certificate{
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: "svc1.example.com"},
+		NotBefore:             day(from),
+		NotAfter:              day(to),
+		BasicConstraintsValid: true,
+		DNSNames:              []string{"svc1.example.com"},
+		IPAddresses:           []net.IP{net.IPv4(10, 0, 0, 1)},
 	}
-	change(c)
+
+	change(template)
 	if issuer == nil {
-		issuer, signer = c, key
+		issuer = template
+		signer = key
 	}
-	der, err := x509.CreateCertificate(rand.Reader, c, issuer, key.Public(), signer)
+
+	der, err := x509.CreateCertificate(rand.Reader, template, issuer, key.Public(), signer)
 	require.NoError(t, err)
-	out, err := x509.ParseCertificate(der)
+	certificate, err := x509.ParseCertificate(der)
 	require.NoError(t, err)
-	return out, key
+	return certificate, key
 }
 
 func newCA(t *testing.T, from, to int) (*x509.Certificate, *ecdsa.PrivateKey) {
 	return issueCertificate(t, from, to, nil, nil, func(c *x509.Certificate) {
-		c.IsCA, c.KeyUsage, c.Subject.CommonName, c.DNSNames, c.IPAddresses = true, x509.KeyUsageCertSign, "CA", nil, nil
+		c.IsCA = true
+		c.KeyUsage = x509.KeyUsageCertSign
+		c.Subject.CommonName = "CA"
+		c.DNSNames = nil
+		c.IPAddresses = nil
 	})
 }
 
@@ -60,19 +77,25 @@ func TestCertificates(t *testing.T) {
 	leaf, _ := issueCertificate(t, 100, 200, ca, caKey, func(*x509.Certificate) {})
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
-	c := peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", roots)
-	assert.Equal(t, []string{"svc1.example.com", "10.0.0.1"}, c.Names)
+	examined := peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", roots)
+	assert.Equal(t, []string{"svc1.example.com", "10.0.0.1"}, examined.Names)
+
 	for at, want := range map[int]peer.CertificateFault{50: peer.NotYetValid, 150: "", 250: peer.Expired} {
-		assert.Equal(t, want, c.Fault(day(at)), "day %d", at)
+		assert.Equal(t, want, examined.Fault(day(at)), "day %d", at)
 	}
+
 	for at, want := range map[int]string{50: "is not valid before 2026-04-11", 150: "", 250: "expired on 2026-07-20"} {
-		assert.Equal(t, want, c.DescribeFault(day(at), "svc1.example.com"))
+		assert.Equal(t, want, examined.DescribeFault(day(at), "svc1.example.com"))
 	}
-	assert.Equal(t, "is not for svc2.example.com", peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc2.example.com", roots).DescribeFault(day(150), "svc2.example.com"))
-	assert.Contains(t, peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool()).DescribeFault(day(150), ""), "is not trusted: x509: ")
-	assert.Equal(t, "is missing: the server presents none", peer.ExamineCertificate(nil, "", roots).DescribeFault(day(150), ""))
-	assert.Equal(t, peer.NameMismatch, peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc2.example.com", roots).Fault(day(150)))
-	assert.Equal(t, peer.UntrustedCA, peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool()).Fault(day(150)))
+
+	wrongName := peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc2.example.com", roots)
+	untrusted := peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool())
+	assert.Equal(t, "is not for svc2.example.com", wrongName.DescribeFault(day(150), "svc2.example.com"))
+	assert.Contains(t, untrusted.DescribeFault(day(150), ""), "is not trusted: x509: ")
+	assert.Equal(t, "is missing: the server presents none",
+		peer.ExamineCertificate(nil, "", roots).DescribeFault(day(150), ""))
+	assert.Equal(t, peer.NameMismatch, wrongName.Fault(day(150)))
+	assert.Equal(t, peer.UntrustedCA, untrusted.Fault(day(150)))
 	assert.Equal(t, peer.NoCertificate, peer.ExamineCertificate(nil, "svc1.example.com", roots).Fault(day(150)))
 
 	// A renewed CA has other dates than the certificates that it issued before.
@@ -83,38 +106,53 @@ func TestCertificates(t *testing.T) {
 	assert.Empty(t, peer.ExamineCertificate([]*x509.Certificate{old}, "svc1.example.com", pool).Fault(day(195)))
 
 	// A certificate expires with its CA, if the CA expires first.
-	dying, dyingKey := newCA(t, 0, 160)
-	orphan, _ := issueCertificate(t, 100, 200, dying, dyingKey, func(*x509.Certificate) {})
+	expiringCA, expiringKey := newCA(t, 0, 160)
+	orphan, _ := issueCertificate(t, 100, 200, expiringCA, expiringKey, func(*x509.Certificate) {})
 	pool = x509.NewCertPool()
-	pool.AddCert(dying)
-	c = peer.ExamineCertificate([]*x509.Certificate{orphan}, "svc1.example.com", pool)
-	assert.Empty(t, c.Fault(day(155)))
-	assert.Equal(t, "expired on 2026-06-10", c.DescribeFault(day(170), "svc1.example.com"))
+	pool.AddCert(expiringCA)
+	examined = peer.ExamineCertificate([]*x509.Certificate{orphan}, "svc1.example.com", pool)
+
+	assert.Empty(t, examined.Fault(day(155)))
+	assert.Equal(t, "expired on 2026-06-10", examined.DescribeFault(day(170), "svc1.example.com"))
 
 	// A chain expires when the first of its certificates does.
-	middle, middleKey := issueCertificate(t, 120, 150, ca, caKey, func(c *x509.Certificate) { c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign })
-	below, _ := issueCertificate(t, 100, 200, middle, middleKey, func(*x509.Certificate) {})
-	c = peer.ExamineCertificate([]*x509.Certificate{below, middle}, "svc1.example.com", roots)
-	assert.Empty(t, c.Fault(day(130)))
-	assert.Equal(t, peer.Expired, c.Fault(day(160)))
-	assert.Equal(t, peer.NotYetValid, c.Fault(day(110)))
+	intermediate, intermediateKey := issueCertificate(t, 120, 150, ca, caKey, func(c *x509.Certificate) {
+		c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign
+	})
 
-	bare, _ := issueCertificate(t, 100, 200, ca, caKey, func(c *x509.Certificate) { c.DNSNames, c.IPAddresses = nil, nil })
-	c = peer.ExamineCertificate([]*x509.Certificate{bare}, "svc1.example.com", roots)
-	assert.True(t, c.HasOnlyCommonName("svc1.example.com"))
-	assert.False(t, c.HasOnlyCommonName("svc2.example.com"))
-	assert.True(t, c.Misnamed)
+	below, _ := issueCertificate(t, 100, 200, intermediate, intermediateKey, func(*x509.Certificate) {})
+	examined = peer.ExamineCertificate([]*x509.Certificate{below, intermediate}, "svc1.example.com", roots)
+	assert.Empty(t, examined.Fault(day(130)))
+	assert.Equal(t, peer.Expired, examined.Fault(day(160)))
+	assert.Equal(t, peer.NotYetValid, examined.Fault(day(110)))
+
+	withoutSANs, _ := issueCertificate(t, 100, 200, ca, caKey, func(c *x509.Certificate) {
+		c.DNSNames, c.IPAddresses = nil, nil
+	})
+
+	examined = peer.ExamineCertificate([]*x509.Certificate{withoutSANs}, "svc1.example.com", roots)
+	assert.True(t, examined.HasOnlyCommonName("svc1.example.com"))
+	assert.False(t, examined.HasOnlyCommonName("svc2.example.com"))
+	assert.True(t, examined.Misnamed)
 }
 
 func TestRoots(t *testing.T) {
 	ca, _ := newCA(t, 0, 1000)
 	text := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw}))
-	roots, ours := peer.TrustedRoots(checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": text, "opt/zextras/conf/ca/ca.key": "none"})})
-	assert.Equal(t, 1, ours)
+	roots, carbonioRoots := peer.TrustedRoots(checks.Host{
+		Files: checkstest.FakeFiles(map[string]string{
+			"opt/zextras/conf/ca/ca.pem": text,
+			"opt/zextras/conf/ca/ca.key": "none",
+		}),
+	})
+
+	assert.Equal(t, 1, carbonioRoots)
+
 	leaf := peer.ExamineCertificate([]*x509.Certificate{ca}, "x", roots)
 	assert.Empty(t, leaf.Untrusted)
-	_, ours = peer.TrustedRoots(checks.Host{})
-	assert.Zero(t, ours)
+
+	_, carbonioRoots = peer.TrustedRoots(checks.Host{})
+	assert.Zero(t, carbonioRoots)
 }
 
 // serveHTTP returns a network and an address at which f answers every request.

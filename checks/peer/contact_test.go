@@ -21,60 +21,108 @@ import (
 // A failure of the peer is a Contact. A failure on our side is an error.
 func TestContacts(t *testing.T) {
 	ctx := t.Context()
-	gone, cancel := context.WithCancel(ctx)
+	cancelled, cancel := context.WithCancel(ctx)
 	cancel()
-	late, stop := context.WithTimeout(ctx, -time.Second)
+	expired, stop := context.WithTimeout(ctx, -time.Second)
 	defer stop()
-	op := func(errno error) error { return &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", errno)} }
-	rejected := &checks.RejectedError{By: netip.MustParseAddr("10.0.0.1"), Reason: "port unreachable", Err: op(syscall.ECONNREFUSED)}
-	for _, tt := range []struct {
-		ctx   context.Context
-		err   error
-		want  peer.ContactState
-		words string
-	}{
-		{ctx, nil, peer.Open, ""},
-		{ctx, op(syscall.ECONNREFUSED), peer.Refused, "refuses connections: nothing listens on the port"},
-		{ctx, op(syscall.ECONNRESET), peer.Refused, "refuses connections: nothing listens on the port"},
-		{ctx, op(syscall.EHOSTUNREACH), peer.Unreachable, "is unreachable: no route to host"},
-		{ctx, op(syscall.ENETUNREACH), peer.Unreachable, "is unreachable: network is unreachable"},
-		{ctx, op(syscall.ETIMEDOUT), peer.NoResponse, "does not respond"},
-		{ctx, os.ErrDeadlineExceeded, peer.NoResponse, "does not respond"},
-		{late, errors.New("whatever"), peer.NoResponse, "does not respond"},
-		{ctx, rejected, peer.Rejected, "is unreachable according to 10.0.0.1: port unreachable"},
-	} {
-		c, err := peer.ClassifyDialError(tt.ctx, tt.err)
-		require.NoError(t, err)
-		assert.Equal(t, tt.want, c.State, tt.err)
-		assert.Equal(t, tt.words, c.String())
+
+	dialError := func(errno error) error { return &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", errno)} }
+	rejected := &checks.RejectedError{
+		By:     netip.MustParseAddr("10.0.0.1"),
+		Reason: "port unreachable",
+		Err:    dialError(syscall.ECONNREFUSED),
 	}
-	for _, tt := range []struct {
-		ctx   context.Context
-		err   error
-		want  peer.ContactState
-		words string
+
+	for _, test := range []struct {
+		ctx      context.Context
+		err      error
+		want     peer.ContactState
+		wantText string
 	}{
-		{ctx, nil, peer.Open, ""},
-		{ctx, io.EOF, peer.HungUp, "accepts connections and closes them without a response"},
-		{late, errors.New("x"), peer.AcceptsButSilent, "accepts connections but does not respond"},
-		{ctx, errors.New("garbage"), peer.ConnectionBroken, "drops the connection: garbage"},
-		{ctx, &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: 40123}, Err: errors.New("garbage")}, peer.ConnectionBroken, "drops the connection: garbage"},
+		{ctx: ctx, err: nil, want: peer.Open, wantText: ""},
+		{
+			ctx:      ctx,
+			err:      dialError(syscall.ECONNREFUSED),
+			want:     peer.Refused,
+			wantText: "refuses connections: nothing listens on the port",
+		},
+		{
+			ctx:      ctx,
+			err:      dialError(syscall.ECONNRESET),
+			want:     peer.Refused,
+			wantText: "refuses connections: nothing listens on the port",
+		},
+		{
+			ctx:      ctx,
+			err:      dialError(syscall.EHOSTUNREACH),
+			want:     peer.Unreachable,
+			wantText: "is unreachable: no route to host",
+		},
+		{
+			ctx:      ctx,
+			err:      dialError(syscall.ENETUNREACH),
+			want:     peer.Unreachable,
+			wantText: "is unreachable: network is unreachable",
+		},
+		{ctx: ctx, err: dialError(syscall.ETIMEDOUT), want: peer.NoResponse, wantText: "does not respond"},
+		{ctx: ctx, err: os.ErrDeadlineExceeded, want: peer.NoResponse, wantText: "does not respond"},
+		{ctx: expired, err: errors.New("whatever"), want: peer.NoResponse, wantText: "does not respond"},
+		{
+			ctx:      ctx,
+			err:      rejected,
+			want:     peer.Rejected,
+			wantText: "is unreachable according to 10.0.0.1: port unreachable",
+		},
 	} {
-		c, err := peer.ClassifyIOError(tt.ctx, tt.err)
+		contact, err := peer.ClassifyDialError(test.ctx, test.err)
 		require.NoError(t, err)
-		assert.Equal(t, tt.want, c.State, tt.err)
-		assert.Equal(t, tt.words, c.String())
+		assert.Equal(t, test.want, contact.State, test.err)
+		assert.Equal(t, test.wantText, contact.String())
 	}
-	for _, ours := range []func(context.Context, error) (peer.Contact, error){peer.ClassifyDialError, peer.ClassifyIOError} {
-		_, err := ours(gone, op(syscall.ECONNREFUSED))
+
+	for _, test := range []struct {
+		ctx      context.Context
+		err      error
+		want     peer.ContactState
+		wantText string
+	}{
+		{ctx: ctx, err: nil, want: peer.Open, wantText: ""},
+		{ctx: ctx, err: io.EOF, want: peer.HungUp, wantText: "accepts connections and closes them without a response"},
+		{
+			ctx:      expired,
+			err:      errors.New("x"),
+			want:     peer.AcceptsButSilent,
+			wantText: "accepts connections but does not respond",
+		},
+		{ctx: ctx, err: errors.New("garbage"), want: peer.ConnectionBroken, wantText: "drops the connection: garbage"},
+		{
+			ctx:      ctx,
+			err:      &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: 40123}, Err: errors.New("garbage")},
+			want:     peer.ConnectionBroken,
+			wantText: "drops the connection: garbage",
+		},
+	} {
+		contact, err := peer.ClassifyIOError(test.ctx, test.err)
+		require.NoError(t, err)
+		assert.Equal(t, test.want, contact.State, test.err)
+		assert.Equal(t, test.wantText, contact.String())
+	}
+
+	for _, classify := range []func(context.Context, error) (peer.Contact, error){
+		peer.ClassifyDialError,
+		peer.ClassifyIOError,
+	} {
+		_, err := classify(cancelled, dialError(syscall.ECONNREFUSED))
 		require.ErrorIs(t, err, context.Canceled)
-		_, err = ours(ctx, op(syscall.EMFILE))
+		_, err = classify(ctx, dialError(syscall.EMFILE))
 		require.ErrorIs(t, err, syscall.EMFILE)
 	}
+
 	_, err := peer.ClassifyDialError(ctx, errors.New("no such network"))
-	require.Error(t, err, "what nobody knows is not the peer's fault")
-	stranger := peer.Contact{State: peer.WrongProtocol, Words: "ZooKeeper server"}
-	assert.Equal(t, "responds, but not as a ZooKeeper server", stranger.String())
-	assert.True(t, stranger.ReachedHost())
+	require.Error(t, err, "an unrecognised error is not blamed on the peer")
+
+	wrongProtocol := peer.Contact{State: peer.WrongProtocol, Words: "ZooKeeper server"}
+	assert.Equal(t, "responds, but not as a ZooKeeper server", wrongProtocol.String())
+	assert.True(t, wrongProtocol.ReachedHost())
 	assert.False(t, peer.Contact{State: peer.NoResponse}.ReachedHost())
 }

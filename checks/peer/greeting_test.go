@@ -23,29 +23,50 @@ func contextWithTimeout(t *testing.T, d time.Duration) context.Context {
 }
 
 func TestFetchGreeting(t *testing.T) {
-	for name, c := range map[string]struct {
-		says, line string
-		want       peer.Contact
+	tests := map[string]struct {
+		greeting, line string
+		want           peer.Contact
 	}{
-		"LMTP":       {"220 mbox1.example.com LMTP ready\r\n", "220 mbox1.example.com LMTP ready", peer.Contact{State: peer.Open}},
+		"LMTP": {
+			"220 mbox1.example.com LMTP ready\r\n",
+			"220 mbox1.example.com LMTP ready",
+			peer.Contact{State: peer.Open},
+		},
 		"postscreen": {"220-mta1.example.com ESMTP\r\n", "220-mta1.example.com ESMTP", peer.Contact{State: peer.Open}},
-		"busy":       {"421 4.3.2 too many connections\r\n", "", peer.Contact{State: peer.WrongProtocol, Words: "421 4.3.2 too many connections"}},
-		"HTTP":       {"HTTP/1.1 400 Bad Request\r\n\r\n", "", peer.Contact{State: peer.WrongProtocol, Words: "HTTP/1.1 400 Bad Request"}},
-		"hangs up":   {"", "", peer.Contact{State: peer.HungUp}},
-		"a flood":    {strings.Repeat("x", 1<<16), "", peer.Contact{State: peer.WrongProtocol, Words: strings.Repeat("x", 100)}},
-		"binary":     {"\xff\xfe\x00\n", "", peer.Contact{State: peer.WrongProtocol, Words: "\x00"}},
-	} {
+		"busy": {
+			"421 4.3.2 too many connections\r\n",
+			"",
+			peer.Contact{State: peer.WrongProtocol, Words: "421 4.3.2 too many connections"},
+		},
+		"HTTP": {
+			"HTTP/1.1 400 Bad Request\r\n\r\n",
+			"",
+			peer.Contact{State: peer.WrongProtocol, Words: "HTTP/1.1 400 Bad Request"},
+		},
+		"hangs up": {"", "", peer.Contact{State: peer.HungUp}},
+		"a flood": {
+			strings.Repeat("x", 1<<16),
+			"",
+			peer.Contact{State: peer.WrongProtocol, Words: strings.Repeat("x", 100)},
+		},
+		"binary": {"\xff\xfe\x00\n", "", peer.Contact{State: peer.WrongProtocol, Words: "\x00"}},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			at := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.WriteString(conn, c.says) })
-			line, got, err := peer.FetchGreeting(contextWithTimeout(t, time.Minute), checkstest.FakeNetwork{}, at, peer.LMTPGreeting)
+			address := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.WriteString(conn, test.greeting) })
+			line, got, err := peer.FetchGreeting(contextWithTimeout(t, time.Minute), checkstest.FakeNetwork{}, address,
+				peer.LMTPGreeting)
 			require.NoError(t, err)
-			require.Equal(t, c.line, line)
-			require.Equal(t, c.want, got)
+			require.Equal(t, test.line, line)
+			require.Equal(t, test.want, got)
 		})
 	}
-	at := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
-	_, got, err := peer.FetchGreeting(contextWithTimeout(t, 50*time.Millisecond), checkstest.FakeNetwork{}, at, peer.LMTPGreeting)
+
+	address := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
+	_, got, err := peer.FetchGreeting(contextWithTimeout(t, 50*time.Millisecond), checkstest.FakeNetwork{}, address,
+		peer.LMTPGreeting)
 	require.NoError(t, err)
 	require.Equal(t, peer.Contact{State: peer.AcceptsButSilent}, got)
 }
@@ -54,16 +75,22 @@ func TestFetchGreeting(t *testing.T) {
 func TestFetchGreetingRetries(t *testing.T) {
 	var mu sync.Mutex
 	busy := []string{"", "Exceeded MaxStartups\r\n"}
-	at := checkstest.Serve(t, func(conn net.Conn) {
+
+	address := checkstest.Serve(t, func(conn net.Conn) {
 		mu.Lock()
 		defer mu.Unlock()
-		says := "SSH-2.0-OpenSSH_9.6p1\r\n"
+		greeting := "SSH-2.0-OpenSSH_9.6p1\r\n"
+
 		if len(busy) > 0 {
-			says, busy = busy[0], busy[1:]
+			greeting = busy[0]
+			busy = busy[1:]
 		}
-		_, _ = io.WriteString(conn, says)
+
+		_, _ = io.WriteString(conn, greeting)
 	})
-	line, got, err := peer.FetchGreeting(contextWithTimeout(t, time.Minute), checkstest.FakeNetwork{}, at, peer.SSHGreeting)
+
+	line, got, err := peer.FetchGreeting(contextWithTimeout(t, time.Minute), checkstest.FakeNetwork{}, address,
+		peer.SSHGreeting)
 	require.NoError(t, err)
 	require.Equal(t, "SSH-2.0-OpenSSH_9.6p1", line)
 	require.Equal(t, peer.Contact{State: peer.Open}, got)

@@ -37,76 +37,95 @@ func (g closedConn) Close() error {
 
 // A server that hangs up at once gives the same error, whether the read or the write notices first.
 func TestHTTPServerThatHangsUp(t *testing.T) {
-	client := peer.NewHTTPClient(checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
-		return closedConn{closed: make(chan struct{})}, nil
-	}}, 1, time.Minute)
+	client := peer.NewHTTPClient(
+		checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			return closedConn{closed: make(chan struct{})}, nil
+		}}, 1, time.Minute)
 	defer client.Close()
+
 	_, err := client.Get(t.Context(), "http://127.0.0.1/", nil)
-	contact, ours := peer.ClassifyIOError(t.Context(), err)
-	require.NoError(t, ours)
+	contact, probeErr := peer.ClassifyIOError(t.Context(), err)
+	require.NoError(t, probeErr)
 	require.Equal(t, peer.Contact{State: peer.HungUp}, contact)
 }
 
 func TestHTTPClientLimits(t *testing.T) {
-	for name, tt := range map[string]struct {
-		answer http.HandlerFunc
-		err    string
+	tests := map[string]struct {
+		handler http.HandlerFunc
+		err     string
 	}{
-		"fine":  {func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `[{"a":1}]`) }, ""},
-		"large": {func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, strings.Repeat(" ", 2<<20)) }, "larger than 1048576 bytes"},
+		"fine": {func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `[{"a":1}]`) }, ""},
+		"large": {
+			func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, strings.Repeat(" ", 2<<20)) },
+			"larger than 1048576 bytes",
+		},
 		"many": {func(w http.ResponseWriter, _ *http.Request) {
 			io.WriteString(w, "["+strings.Repeat("{},", 300_000)+"{}]")
 		}, "more than 200000 values"},
-		"deep":    {func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, strings.Repeat("[", 100)) }, "nested deeper than 64"},
-		"no JSON": {func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "<html>") }, "not the expected JSON"},
+		"deep": {
+			func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, strings.Repeat("[", 100)) },
+			"nested deeper than 64",
+		},
+		"no JSON": {
+			func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "<html>") },
+			"not the expected JSON",
+		},
 		"broken": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "10")
 			io.WriteString(w, "x")
 		}, "ends early"},
 		"quoted": {func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `[{"b\"[[":"{{{"}]`) }, ""},
-		"elsewhere": {func(w http.ResponseWriter, r *http.Request) {
+		"redirect": {func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, "http://198.51.100.1/", http.StatusFound)
 		}, "not the expected JSON"},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			network, url := serveHTTP(t, tt.answer)
-			c := peer.NewHTTPClient(network, 1<<20, time.Minute)
-			defer c.Close()
-			a, err := c.Get(t.Context(), url, http.Header{"X-Token": {"s"}})
-			var v []map[string]any
+			network, url := serveHTTP(t, test.handler)
+			client := peer.NewHTTPClient(network, 1<<20, time.Minute)
+			defer client.Close()
+
+			response, err := client.Get(t.Context(), url, http.Header{"X-Token": {"s"}})
+			var decoded []map[string]any
 			if err == nil {
-				err = a.DecodeJSON(&v)
+				err = response.DecodeJSON(&decoded)
 			}
-			if tt.err == "" {
+
+			if test.err == "" {
 				require.NoError(t, err)
-				assert.Len(t, v, 1)
+				assert.Len(t, decoded, 1)
 				return
 			}
-			require.ErrorContains(t, err, tt.err)
+
+			require.ErrorContains(t, err, test.err)
 		})
 	}
 }
 
 func TestHTTPClientErrors(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	require.NoError(t, l.Close())
-	c := peer.NewHTTPClient(checkstest.FakeNetwork{}, 1, 0)
-	_, err = c.Get(t.Context(), "http://"+l.Addr().String()+"/secret", nil)
+	require.NoError(t, listener.Close())
+
+	client := peer.NewHTTPClient(checkstest.FakeNetwork{}, 1, 0)
+	_, err = client.Get(t.Context(), "http://"+listener.Addr().String()+"/secret", nil)
 	require.ErrorContains(t, err, "refused")
 	assert.NotContains(t, err.Error(), "/secret")
-	_, err = c.Get(t.Context(), "http://\x00", nil)
+
+	_, err = client.Get(t.Context(), "http://\x00", nil)
 	require.Error(t, err)
-	_, err = netip.ParseAddrPort(l.Addr().String())
+
+	_, err = netip.ParseAddrPort(listener.Addr().String())
 	require.NoError(t, err)
 }
 
 // A server's error text is cut to one short line, without our secrets.
 func TestErrorText(t *testing.T) {
-	of := func(body string, secrets ...string) string {
+	errorText := func(body string, secrets ...string) string {
 		return peer.HTTPResponse{Body: []byte(body)}.ErrorText(secrets...)
 	}
-	assert.Equal(t, "bad token [redacted]", of("  bad token hunter2\nmore", "hunter2", ""))
-	assert.Len(t, of(strings.Repeat("x", 1000)), 200)
-	assert.NotContains(t, of(strings.Repeat("x", 199)+"é"), "\xc3")
+	assert.Equal(t, "bad token [redacted]", errorText("  bad token hunter2\nmore", "hunter2", ""))
+	assert.Len(t, errorText(strings.Repeat("x", 1000)), 200)
+	assert.NotContains(t, errorText(strings.Repeat("x", 199)+"é"), "\xc3")
 }

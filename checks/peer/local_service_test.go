@@ -13,26 +13,37 @@ import (
 
 // A local port is dialled only if root or the service's user listens on it.
 func TestLocalServiceNetwork(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	defer l.Close()
-	address := l.Addr().String()
-	for owner, says := range map[string]string{
-		"root": "", "service-discover": "", "nobody": "not asked: the user nobody listens on " + address + ", and not service-discover", "": "not asked: could not check what listens on",
-	} {
-		host := checks.Host{Network: realDialer{}, Owner: func(net.Conn) (string, error) {
-			if owner == "" {
-				return "", errors.New("/proc is not there")
-			}
-			return owner, nil
-		}}
+	defer listener.Close()
+
+	address := listener.Addr().String()
+	tests := map[string]string{
+		"root":             "",
+		"service-discover": "",
+		"nobody":           "not asked: the user nobody listens on " + address + ", and not service-discover",
+		"":                 "not asked: could not check what listens on",
+	}
+
+	for owner, wantErr := range tests {
+		host := checks.Host{
+			Network: realDialer{},
+			Owner: func(net.Conn) (string, error) {
+				if owner == "" {
+					return "", errors.New("/proc is not there")
+				}
+				return owner, nil
+			},
+		}
+
 		conn, err := LocalServiceNetwork(host, "service-discover").Dial(t.Context(), "tcp", address)
-		if says == "" {
+		if wantErr == "" {
 			require.NoError(t, err)
 			conn.Close()
 			continue
 		}
-		require.ErrorContains(t, err, says)
+
+		require.ErrorContains(t, err, wantErr)
 		require.Nil(t, conn)
 	}
 }

@@ -28,12 +28,14 @@ func TestShow(t *testing.T) {
 	host := checks.Host{Run: checkstest.FakeCommands(map[string]string{
 		"systemctl show --property=Id,LoadState,UnitFileState,ActiveState,SubState carbonio-nginx.service carbonio-milter.service": basicOutput,
 	})}
+
 	got, err := Show(t.Context(), host, "carbonio-nginx.service", "carbonio-milter.service")
 	require.NoError(t, err)
 	require.Equal(t, []Unit{
-		{"carbonio-nginx.service", "loaded", "enabled", "active", "running"},
-		{"carbonio-milter.service", LoadNotFound, "", "inactive", "dead"},
+		{Name: "carbonio-nginx.service", Load: "loaded", File: "enabled", Active: "active", Sub: "running"},
+		{Name: "carbonio-milter.service", Load: LoadNotFound, File: "", Active: "inactive", Sub: "dead"},
 	}, got)
+
 	host.Run = func(context.Context, string, ...string) (string, error) { return "\n\nx\n", nil }
 	_, err = Show(t.Context(), host, "x")
 	require.EqualError(t, err, "systemctl show lists no unit")
@@ -64,16 +66,34 @@ TriggeredBy=carbonio-certbot.timer
 func TestShowDetails(t *testing.T) {
 	host := checks.Host{
 		Files: checkstest.FakeFiles(map[string]string{"proc/uptime": "100.50 380.12\n"}),
-		Run:   checkstest.FakeCommands(map[string]string{"systemctl show --property=" + DetailProperties + " a b": detailsOutput}),
+		Run: checkstest.FakeCommands(map[string]string{
+			"systemctl show --property=" + DetailProperties + " a b": detailsOutput,
+		}),
 	}
+
 	got, err := ShowDetails(t.Context(), host, "a", "b")
 	require.NoError(t, err)
 	require.Equal(t, []UnitDetails{
 		{
-			Unit: Unit{"carbonio-appserver.service", "loaded", "disabled", "active", "running"}, Type: "notify", Result: "success",
-			Restarts: 7, For: 10500 * time.Millisecond, By: []string{"carbonio-appserver.target", "carbonio.target"}, PID: 812,
+			Unit: Unit{
+				Name:   "carbonio-appserver.service",
+				Load:   "loaded",
+				File:   "disabled",
+				Active: "active",
+				Sub:    "running",
+			},
+			Type:     "notify",
+			Result:   "success",
+			Restarts: 7,
+			For:      10500 * time.Millisecond,
+			By:       []string{"carbonio-appserver.target", "carbonio.target"},
+			PID:      812,
 		},
-		{Unit: Unit{"carbonio-certbot.service", "loaded", "", "inactive", "dead"}, By: []string{"carbonio-certbot.timer"}, Triggered: true},
+		{
+			Unit:      Unit{Name: "carbonio-certbot.service", Load: "loaded", File: "", Active: "inactive", Sub: "dead"},
+			By:        []string{"carbonio-certbot.timer"},
+			Triggered: true,
+		},
 	}, got)
 }
 
@@ -81,8 +101,8 @@ func FuzzBlocks(f *testing.F) {
 	f.Add(basicOutput + detailsOutput)
 	f.Add("Id=\n\n=\n\nId=x")
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, of := range parsePropertyBlocks(text) {
-			require.NotEmpty(t, of["Id"])
+		for _, properties := range parsePropertyBlocks(text) {
+			require.NotEmpty(t, properties["Id"])
 		}
 	})
 }

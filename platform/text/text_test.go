@@ -35,9 +35,9 @@ var problemCases = []struct{ file, description, fixed string }{
 }
 
 func TestProblemsAreNamed(t *testing.T) {
-	for _, c := range problemCases {
-		problem, _ := text.FindProblem(c.file)
-		assert.Equal(t, c.description, problem.String())
+	for _, test := range problemCases {
+		problem, _ := text.FindProblem(test.file)
+		assert.Equal(t, test.description, problem.String())
 	}
 	_, found := text.FindProblem("café\t\ufffd\r\n")
 	assert.False(t, found)
@@ -45,39 +45,48 @@ func TestProblemsAreNamed(t *testing.T) {
 
 func TestFixCommandIsIdempotent(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("the commands are GNU's")
+		t.Skip("the commands need GNU tools")
 	}
+
 	file := filepath.Join(t.TempDir(), "it's a file")
 	for _, locale := range []string{"C", "C.UTF-8"} {
-		for _, c := range problemCases {
-			require.NoError(t, os.WriteFile(file, []byte(c.file), 0o600))
-			problem, _ := text.FindProblem(c.file)
-			output, err := exec.Command("sh", "-c", "export LC_ALL="+locale+strings.Repeat("\n"+problem.FixCommand(file), 2)).CombinedOutput()
+		for _, test := range problemCases {
+			require.NoError(t, os.WriteFile(file, []byte(test.file), 0o600))
+			problem, _ := text.FindProblem(test.file)
+			output, err := exec.Command("sh", "-c",
+				"export LC_ALL="+locale+strings.Repeat("\n"+problem.FixCommand(file), 2)).CombinedOutput()
 			require.NoError(t, err, "%s", output)
 
 			got, _ := os.ReadFile(file)
-			assert.Equal(t, c.fixed, string(got), "%s: %s", problem.FixCommand(file), output)
+			assert.Equal(t, test.fixed, string(got), "%s: %s", problem.FixCommand(file), output)
+
 			info, _ := os.Stat(file)
 			assert.EqualValues(t, 0o600, info.Mode())
 		}
 	}
-	assert.Empty(t, text.EncodingProblem{Encoding: "; reboot"}.FixCommand(file), "it may come from a file of observations")
+
+	assert.Empty(t, text.EncodingProblem{Encoding: "; reboot"}.FixCommand(file),
+		"the encoding may come from an untrusted observations file")
 }
 
 func TestFixCommandFindsMovedLine(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("the commands are GNU's")
+		t.Skip("the commands need GNU tools")
 	}
+
 	file := filepath.Join(t.TempDir(), "inventory")
 	problem, _ := text.FindProblem("it's=a–b\n")
 	require.NoError(t, os.WriteFile(file, []byte("password=c–d\nit's=a–b\n"), 0o600))
 	require.NoError(t, exec.Command("sh", "-c", problem.FixCommandForKey(file, "it's")).Run())
+
 	got, _ := os.ReadFile(file)
 	assert.Equal(t, "password=c–d\nit's=a-b\n", string(got))
 }
 
 func TestDecode(t *testing.T) {
-	for _, file := range []string{"aé", "\ufeffaé", "\xff\xfea\x00\xe9\x00", "\xfe\xff\x00a\x00\xe9", "a\x00\xe9\x00", "\x00a\x00\xe9"} {
+	for _, file := range []string{
+		"aé", "\ufeffaé", "\xff\xfea\x00\xe9\x00", "\xfe\xff\x00a\x00\xe9", "a\x00\xe9\x00", "\x00a\x00\xe9",
+	} {
 		assert.Equal(t, "aé", text.DecodeToUTF8(file))
 		got, err := io.ReadAll(text.NewUTF8Reader(iotest.OneByteReader(strings.NewReader(file))))
 		require.NoError(t, err)
@@ -102,9 +111,10 @@ func TestLimit(t *testing.T) {
 }
 
 func FuzzClean(f *testing.F) {
-	for _, c := range problemCases {
-		f.Add(c.file)
+	for _, test := range problemCases {
+		f.Add(test.file)
 	}
+
 	f.Fuzz(func(t *testing.T, file string) {
 		problem, found := text.FindProblem(text.ReplaceOddCharacters(text.DecodeToUTF8(file)))
 		assert.False(t, found, "%s", problem)

@@ -16,7 +16,9 @@ import (
 // The browser hashes exactly the text between the tags, so the policy must do the same.
 func TestPolicyAllowsTheOneStyleAndTheOneScript(t *testing.T) {
 	page := fstest.MapFS{
-		"html/page.html": {Data: []byte(`{{define "title"}}{{.}}{{end}}{{define "body"}}<b title="{{.}}">{{.}}</b>{{end}}`)},
+		"html/page.html": {
+			Data: []byte(`{{define "title"}}{{.}}{{end}}{{define "body"}}<b title="{{.}}">{{.}}</b>{{end}}`),
+		},
 		"html/style.css": {Data: []byte("b > i { color: red; } /* one */\n")},
 	}
 
@@ -24,6 +26,7 @@ func TestPolicyAllowsTheOneStyleAndTheOneScript(t *testing.T) {
 		if script != "" {
 			page["html/script.js"] = &fstest.MapFile{Data: []byte(script)}
 		}
+
 		var b strings.Builder
 		require.NoError(t, ParsePage(page, nil).Execute(&b, `"><script>`))
 		assert.Contains(t, b.String(), `<title>&#34;&gt;&lt;script&gt;</title>`)
@@ -31,11 +34,13 @@ func TestPolicyAllowsTheOneStyleAndTheOneScript(t *testing.T) {
 
 		policy := regexp.MustCompile(`content="(default-src [^"]*)"`).FindStringSubmatch(b.String())
 		require.NotNil(t, policy)
+
 		allowed := html.UnescapeString(policy[1])
 		assert.Contains(t, allowed, "default-src 'none';")
 		assert.NotContains(t, allowed, "unsafe")
 
-		inline := regexp.MustCompile(`(?s)<(style|script)[^>]*>(.*?)</(?:style|script)>`).FindAllStringSubmatch(b.String(), -1)
+		inline := regexp.MustCompile(`(?s)<(style|script)[^>]*>(.*?)</(?:style|script)>`).
+			FindAllStringSubmatch(b.String(), -1)
 		assert.Len(t, inline, 1+min(len(script), 1))
 
 		for _, element := range inline {
@@ -46,7 +51,8 @@ func TestPolicyAllowsTheOneStyleAndTheOneScript(t *testing.T) {
 
 // Text must be legible in both palettes. WCAG 2.2, section 1.4.3, requires a contrast ratio of 4.5.
 func TestContrast(t *testing.T) {
-	palettes := regexp.MustCompile(`(?s):root \{(.*?)\}`).FindAllStringSubmatch(readOptional(sharedFiles, "style.css"), -1)
+	palettes := regexp.MustCompile(`(?s):root \{(.*?)\}`).
+		FindAllStringSubmatch(readOptional(sharedFiles, "style.css"), -1)
 	require.Len(t, palettes, 2, "light and dark")
 
 	for _, palette := range palettes {
@@ -54,12 +60,14 @@ func TestContrast(t *testing.T) {
 		for _, c := range regexp.MustCompile(`--(\w+): (#\w+)`).FindAllStringSubmatch(palette[1], -1) {
 			colour[c[1]] = c[2]
 		}
+
 		for paper, inks := range map[string]string{
 			"paper": "ink soft good warn bad open c0 c1 c2 c3", "panel": "ink soft good warn bad open",
 			"warned": "ink", "failed": "ink", "h0": "ink", "h1": "ink", "h2": "ink", "h3": "ink",
 		} {
 			for ink := range strings.FieldsSeq(inks) {
-				assert.GreaterOrEqual(t, contrast(t, colour[ink], colour[paper]), 4.5, "%s %s on %s %s", ink, colour[ink], paper, colour[paper])
+				assert.GreaterOrEqual(t, contrast(t, colour[ink], colour[paper]), 4.5, "%s %s on %s %s", ink,
+					colour[ink], paper, colour[paper])
 			}
 		}
 	}
@@ -81,17 +89,19 @@ func luminance(t *testing.T, colour string) float64 {
 	}
 
 	sum := 0.0
-
 	for i, weight := range []float64{0.2126, 0.7152, 0.0722} {
 		require.Len(t, hex, 6, colour)
+
 		n, err := strconv.ParseUint(hex[2*i:2*i+2], 16, 8)
 		require.NoError(t, err)
 		c := float64(n) / 255
+
 		if c <= 0.04045 {
 			c /= 12.92
 		} else {
 			c = math.Pow((c+0.055)/1.055, 2.4)
 		}
+
 		sum += weight * c
 	}
 

@@ -11,12 +11,17 @@ import (
 )
 
 func TestParagraphBreaksBetweenWords(t *testing.T) {
-	c := NewCanvas(Terminal{Width: 32})
-	c.WriteParagraph(2, 4, Span{Text: "✗", Style: StyleRed}, Span{Text: " one two three four five six seven"}, Span{Text: "  not broken here", Whole: true})
-	c.WriteParagraph(0, 2, Span{Text: strings.Repeat("x", 40)})
-	require.Equal(t, "  ✗ one two three four five six\n    seven  not broken here\n"+strings.Repeat("x", 30)+"\n  "+strings.Repeat("x", 10)+"\n", string(c.Bytes()))
-	require.Equal(t, 4, c.LineCount())
-	require.Equal(t, 32, c.Width())
+	canvas := NewCanvas(Terminal{Width: 32})
+	canvas.WriteParagraph(2, 4, Span{Text: "✗", Style: StyleRed}, Span{Text: " one two three four five six seven"},
+		Span{Text: "  not broken here", Whole: true})
+	canvas.WriteParagraph(0, 2, Span{Text: strings.Repeat("x", 40)})
+
+	require.Equal(t,
+		"  ✗ one two three four five six\n    seven  not broken here\n"+strings.Repeat("x", 30)+"\n  "+
+			strings.Repeat("x", 10)+"\n",
+		string(canvas.Bytes()))
+	require.Equal(t, 4, canvas.LineCount())
+	require.Equal(t, 32, canvas.Width())
 }
 
 func TestALineIsNeverBroken(t *testing.T) {
@@ -29,21 +34,25 @@ func TestALineIsNeverBroken(t *testing.T) {
 func TestGridTakesAsManyColumnsAsFit(t *testing.T) {
 	cells := [][]Span{{{Text: "one"}}, {{Text: "three"}}, {{Text: "five"}}, {{Text: "seven"}}}
 
-	for width, want := range map[int]string{
+	tests := map[int]string{
 		80: "  one    three    five    seven\n",
 		32: "  one    three    five    seven\n",
-	} {
+	}
+
+	for width, want := range tests {
 		c := NewCanvas(Terminal{Width: width})
 		c.WriteGrid(2, cells)
 		require.Equal(t, want, string(c.Bytes()))
 	}
 
-	c := NewCanvas(Terminal{Width: 32})
-	c.WriteGrid(2, [][]Span{{{Text: strings.Repeat("x", 14)}}, {{Text: strings.Repeat("y", 14)}}})
-	require.Equal(t, "  "+strings.Repeat("x", 14)+"\n  "+strings.Repeat("y", 14)+"\n", string(c.Bytes()), "one column when two do not fit")
-	c = NewCanvas(Terminal{Width: 40})
-	c.WriteGrid(2, append(cells, []Span{{Text: strings.Repeat("z", 12)}}))
-	require.Equal(t, 2, c.LineCount())
+	canvas := NewCanvas(Terminal{Width: 32})
+	canvas.WriteGrid(2, [][]Span{{{Text: strings.Repeat("x", 14)}}, {{Text: strings.Repeat("y", 14)}}})
+	require.Equal(t, "  "+strings.Repeat("x", 14)+"\n  "+strings.Repeat("y", 14)+"\n", string(canvas.Bytes()),
+		"one column when two do not fit")
+
+	canvas = NewCanvas(Terminal{Width: 40})
+	canvas.WriteGrid(2, append(cells, []Span{{Text: strings.Repeat("z", 12)}}))
+	require.Equal(t, 2, canvas.LineCount())
 }
 
 // Colours add only escape sequences, and those do not depend on the environment.
@@ -54,9 +63,10 @@ func TestColours(t *testing.T) {
 			c.WriteParagraph(0, 0, Span{Text: "text", Style: s})
 		}
 	}
+
 	require.NotEqual(t, string(plain.Bytes()), string(colored.Bytes()))
 	require.Equal(t, string(plain.Bytes()), ansi.Strip(string(colored.Bytes())))
-	require.Equal(t, 7, strings.Count(string(colored.Bytes()), "\x1b[0m"), "all but the normal one")
+	require.Equal(t, 7, strings.Count(string(colored.Bytes()), "\x1b[0m"), "every style except the normal one is reset")
 }
 
 func TestASCII(t *testing.T) {
@@ -72,21 +82,27 @@ func TestDetect(t *testing.T) {
 	t.Setenv("LANG", "")
 	t.Setenv("COLUMNS", "")
 	require.Equal(t, Terminal{Width: DefaultWidth}, Detect(&bytes.Buffer{}), "without a locale it is UTF-8")
+
 	t.Setenv("LANG", "C")
 	t.Setenv("COLUMNS", "132")
 	require.Equal(t, Terminal{Width: 132, ASCII: true}, Detect(&bytes.Buffer{}))
+
 	t.Setenv("LC_ALL", "de_DE.UTF-8")
 	require.False(t, Detect(&bytes.Buffer{}).ASCII)
+
 	r, w, err := os.Pipe()
 	require.NoError(t, err)
 	defer r.Close()
 	defer w.Close()
 	require.False(t, Detect(w).Color, "a pipe shows no colours")
 	require.Equal(t, 132, DetectWidth(w))
+
 	t.Setenv("COLUMNS", "wide")
 	require.Equal(t, DefaultWidth, DetectWidth(w))
+
 	_, live := AsLiveTerminal(w)
 	require.False(t, live)
+
 	_, live = AsLiveTerminal(&bytes.Buffer{})
 	require.False(t, live)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestSanitise(t *testing.T) {
-	for in, want := range map[string]string{
+	tests := map[string]string{
 		"plain":                                        "plain",
 		"Köln, 東京, ✓":                                  "Köln, 東京, ✓",
 		"\x1b[31mred\x1b[0m":                           "�[31mred�[0m",
@@ -25,7 +25,9 @@ func TestSanitise(t *testing.T) {
 		"private\ue000 \ufffe":                         "private� �",
 		"tab\tnul\x00":                                 "tab nul�",
 		"a\u0301\u0301\u0301\u0301\u0301\u0301\u0301b": "a\u0301\u0301\u0301\u0301b",
-	} {
+	}
+
+	for in, want := range tests {
 		require.Equal(t, want, SanitizeLine(in), "%q", in)
 		require.Equal(t, want, SanitizeText(in), "%q", in)
 	}
@@ -36,14 +38,16 @@ func TestSanitise(t *testing.T) {
 
 func TestTruncateString(t *testing.T) {
 	require.Equal(t, strings.Repeat("x", maxStringBytes), SanitizeLine(strings.Repeat("x", maxStringBytes)))
+
 	for _, s := range []string{"x", "é", "東", "\U0001f600", "\x1b"} {
 		long := strings.Repeat(s, maxStringBytes+1)
 		got := SanitizeLine(long)
 		require.LessOrEqual(t, len(got), maxStringBytes)
 		require.True(t, utf8.ValidString(got))
+
 		head, tail, ok := strings.Cut(got, "… (")
 		require.True(t, ok, got[len(got)-40:])
 		require.Equal(t, fmt.Sprintf("%d bytes more)", len(replaceUnsafeRunes(long, ' '))-len(head)), tail)
-		require.Equal(t, got, SanitizeLine(got), "cleaning twice is cleaning once")
+		require.Equal(t, got, SanitizeLine(got), "sanitising is idempotent")
 	}
 }

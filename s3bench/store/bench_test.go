@@ -23,22 +23,25 @@ const benchObjectBytes = 1 << 20
 // startNullServer starts a server that responds at once and stores nothing, so that only the client is measured.
 func startNullServer(b *testing.B, secure bool) *httptest.Server {
 	content := make([]byte, benchObjectBytes)
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.Header().Set("ETag", `"x"`)
 		w.Header().Set("Last-Modified", "Sat, 21 Nov 2026 10:00:00 GMT")
+
 		if r.Method == http.MethodGet {
 			w.Header().Set("Content-Length", fmt.Sprint(len(content)))
 			_, _ = w.Write(content)
 		}
 	}))
+
 	if secure {
-		s.StartTLS()
+		server.StartTLS()
 	} else {
-		s.Start()
+		server.Start()
 	}
-	b.Cleanup(s.Close)
-	return s
+
+	b.Cleanup(server.Close)
+	return server
 }
 
 // BenchmarkSeam compares this package with the bare minio.Core, on a server that does no work.
@@ -46,26 +49,41 @@ func BenchmarkSeam(b *testing.B) {
 	for _, secure := range []bool{false, true} {
 		server := startNullServer(b, secure)
 		name := map[bool]string{false: "http", true: "https"}[secure]
+
 		core, err := minio.NewCore(server.Listener.Addr().String(), &minio.Options{
-			Creds: credentials.NewStaticV4("AKIDFAKES3", "fake+s3/Secret=Key", ""), Region: "us-east-1", Secure: secure, BucketLookup: minio.BucketLookupPath,
-			Transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
+			Creds:        credentials.NewStaticV4("AKIDFAKES3", "fake+s3/Secret=Key", ""),
+			Region:       "us-east-1",
+			Secure:       secure,
+			BucketLookup: minio.BucketLookupPath,
+			Transport: &http.Transport{
+				MaxIdleConnsPerHost: 64,
+				DisableCompression:  true,
+				TLSClientConfig:     &tls.Config{InsecureSkipVerify: true},
+			},
 		})
 		require.NoError(b, err)
 
-		s, err := store.Open(store.Config{
-			Endpoint: server.URL, Bucket: "bucket", Region: "us-east-1", PathStyle: true, AccessKey: "AKIDFAKES3", SecretKey: "fake+s3/Secret=Key",
-			CAPEM: serverCertificatePEM(server),
+		bucket, err := store.Open(store.Config{
+			Endpoint:  server.URL,
+			Bucket:    "bucket",
+			Region:    "us-east-1",
+			PathStyle: true,
+			AccessKey: "AKIDFAKES3",
+			SecretKey: "fake+s3/Secret=Key",
+			CAPEM:     serverCertificatePEM(server),
 		})
 		require.NoError(b, err)
 
-		n := s.Namespace(testRunID)
-		run := func(what string, do func(data *store.RandomContent, buffer []byte, i int) error) {
-			b.Run(name+"/"+what, func(b *testing.B) {
+		namespace := bucket.Namespace(testRunID)
+		run := func(operation string, do func(data *store.RandomContent, buffer []byte, i int) error) {
+			b.Run(name+"/"+operation, func(b *testing.B) {
 				b.SetBytes(benchObjectBytes)
 				b.SetParallelism(4) // The parallelism is multiplied by GOMAXPROCS, which gives 8 threads on two CPUs.
 				before := processCPUTime(b)
+
 				b.RunParallel(func(pb *testing.PB) {
-					data, buffer := store.NewRandomContent(1), make([]byte, 256<<10)
+					data := store.NewRandomContent(1)
+					buffer := make([]byte, 256<<10)
 					for i := 0; pb.Next(); i++ {
 						if err := do(data, buffer, i); err != nil {
 							b.Error(err)
@@ -73,18 +91,23 @@ func BenchmarkSeam(b *testing.B) {
 						}
 					}
 				})
+
 				// The CPU time includes the server, whose share is the same for both clients.
 				b.ReportMetric(float64(processCPUTime(b)-before)/1e6/float64(b.N), "cpu-ms/op")
 			})
 		}
-		run("put/core", func(d *store.RandomContent, _ []byte, i int) error {
-			_, err := core.PutObject(b.Context(), "bucket", "key", d.Reset(uint64(i), benchObjectBytes), benchObjectBytes, "", "", minio.PutObjectOptions{DisableContentSha256: true})
+
+		run("put/core", func(content *store.RandomContent, _ []byte, i int) error {
+			_, err := core.PutObject(b.Context(), "bucket", "key", content.Reset(uint64(i), benchObjectBytes),
+				benchObjectBytes, "", "", minio.PutObjectOptions{DisableContentSha256: true})
 			return err
 		})
-		run("put/ours", func(d *store.RandomContent, _ []byte, i int) error {
-			_, err := n.Put(b.Context(), "key", d.Reset(uint64(i), benchObjectBytes), benchObjectBytes)
+
+		run("put/ours", func(content *store.RandomContent, _ []byte, i int) error {
+			_, err := namespace.Put(b.Context(), "key", content.Reset(uint64(i), benchObjectBytes), benchObjectBytes)
 			return err
 		})
+
 		run("get/core", func(_ *store.RandomContent, buffer []byte, _ int) error {
 			body, _, _, err := core.GetObject(b.Context(), "bucket", "key", minio.GetObjectOptions{})
 			if err == nil {
@@ -93,8 +116,9 @@ func BenchmarkSeam(b *testing.B) {
 			}
 			return err
 		})
+
 		run("get/ours", func(_ *store.RandomContent, buffer []byte, _ int) error {
-			body, _, err := s.Get(b.Context(), n.Key("key"), 0, -1)
+			body, _, err := bucket.Get(b.Context(), namespace.Key("key"), 0, -1)
 			if err == nil {
 				_, err = io.CopyBuffer(struct{ io.Writer }{io.Discard}, body, buffer)
 				body.Close()
@@ -121,9 +145,10 @@ func serverCertificatePEM(server *httptest.Server) []byte {
 }
 
 func BenchmarkData(b *testing.B) {
-	d, p := store.NewRandomContent(1), make([]byte, 256<<10)
+	content := store.NewRandomContent(1)
+	p := make([]byte, 256<<10)
 	b.SetBytes(int64(len(p)))
 	for i := 0; b.Loop(); i++ {
-		_, _ = d.Reset(uint64(i), int64(len(p))).Read(p)
+		_, _ = content.Reset(uint64(i), int64(len(p))).Read(p)
 	}
 }

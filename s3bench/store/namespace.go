@@ -317,7 +317,8 @@ func (n *Namespace) DeleteMany(ctx context.Context, names ...string) error {
 	ctx, trace := startTrace(ctx)
 
 	var firstErr error
-	for result := range n.store.client.RemoveObjectsWithResult(ctx, n.store.bucket, objects, minio.RemoveObjectsOptions{}) {
+	results := n.store.client.RemoveObjectsWithResult(ctx, n.store.bucket, objects, minio.RemoveObjectsOptions{})
+	for result := range results {
 		if result.Err != nil {
 			firstErr = cmp.Or(firstErr, n.store.wrapError("delete several", trace, result.Err))
 

@@ -20,6 +20,7 @@ func TestRequestBodyEndsWithItsRequest(t *testing.T) {
 	second := &requestBody{ReadCloser: io.NopCloser(objects), remaining: 6}
 	_, err = second.Read(make([]byte, 2))
 	require.NoError(t, err)
+
 	second.detach()
 	_, err = second.Read(make([]byte, 2))
 	require.Equal(t, io.EOF, err)
