@@ -11,14 +11,14 @@ import (
 )
 
 // A dnsAnswer is a question together with the server's reply, or with the reason why there was no reply.
-// If Rcode, InvalidName and Contact are all empty, the probe ended before the server had time to reply.
+// If it holds neither a reply nor a reason, the probe ended before the server had time to reply.
 type dnsAnswer struct {
 	dnsQuestion
 	// Rcode is the reply's response code, such as "NOERROR" or "NXDOMAIN". It is empty if there was no reply.
 	Rcode string `json:"rcode,omitempty"`
 	// Values holds the sorted record contents: addresses, names, texts, or MX values like "10 mail.example.com".
 	Values []string `json:"values,omitempty"`
-	// OmittedValues counts the records beyond maxRecordedValues, which are not in Values.
+	// OmittedValues counts the reply's records that were left out of Values because of the limit maxRecordedValues.
 	OmittedValues int `json:"more,omitempty"`
 	// Aliases holds the targets of the CNAME records that led to the values, in order.
 	Aliases []string      `json:"aliases,omitempty"`
@@ -31,7 +31,8 @@ type dnsAnswer struct {
 
 	// InvalidName is set if the question was not sent because its name does not fit into a DNS packet.
 	InvalidName bool `json:"invalid,omitempty"`
-	// Contact explains why the server did not reply. If Truncated is set, it describes the TCP attempt.
+	// Contact is the connection outcome that explains why the server did not reply, such as a timeout.
+	// For a query that was repeated over TCP, it describes the TCP attempt.
 	Contact peer.Contact `json:"contact,omitzero"`
 }
 
@@ -41,7 +42,8 @@ func (a dnsAnswer) isConclusive() bool { return a.Rcode == "NOERROR" || a.Rcode 
 // hasNoRecord reports whether the server stated that the record does not exist.
 func (a dnsAnswer) hasNoRecord() bool { return a.isConclusive() && len(a.Values) == 0 }
 
-// hasOutcome reports whether the query ended with a reply or a definite failure, and was not just cut short.
+// hasOutcome reports whether the query ended with a reply or a definite failure, rather than being interrupted by the
+// end of the probe.
 func (a dnsAnswer) hasOutcome() bool {
 	return a.Rcode != "" || a.InvalidName || a.Contact != peer.Contact{}
 }
@@ -49,7 +51,8 @@ func (a dnsAnswer) hasOutcome() bool {
 // timedOut reports whether the server sent nothing at all, not even a truncated reply.
 func (a dnsAnswer) timedOut() bool { return a.Contact.State == peer.NoResponse && !a.Truncated }
 
-// followedValues returns the first few values, which are the ones that follow-up questions are sent for.
+// followedValues returns the answer's first few values.
+// Only these get follow-up queries, such as the address lookup for a mail exchanger.
 func (a dnsAnswer) followedValues() []string { return a.Values[:min(maxFollowedValues, len(a.Values))] }
 
 // describe returns the answer's values, or a short reason why it has none.

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// allChecks is the catalogue, in report order.
+// allChecks lists this package's checks in the order in which reports show them.
 var allChecks = []*checks.Check{
 	resolversCheck, forwardCheck, hostsAgreeCheck, reverseCheck, mxCheck,
 	publicNameCheck, spfCheck, dmarcCheck, dkimCheck, outgoingCheck,
@@ -57,7 +57,7 @@ var mailAddressesSetting = &checks.Setting[[]string]{
 	},
 }
 
-// exampleDomain stands for the mail domain in the catalogue's remedies.
+// exampleDomain is the placeholder for the mail domain in the remedy texts of the checks.
 const exampleDomain = "example.com"
 
 var resolversCheck = &checks.Check{

@@ -35,7 +35,7 @@ type dkimData struct {
 	PublicKey string `json:"key,omitempty"`
 	// FromSetting is set if the selector came from the setting dkim_selector and not from LDAP.
 	FromSetting bool `json:"set,omitempty"`
-	// Answers maps each name server to its answer for the key's TXT record.
+	// Answers maps each name server to its answer to the query for the key's TXT record.
 	Answers map[string]dnsAnswer `json:"answers,omitempty"`
 }
 
@@ -278,6 +278,7 @@ func isDKIMAligned(signingDomain, fromDomain string, strict bool) bool {
 	}
 
 	signingOrg, err := publicsuffix.EffectiveTLDPlusOne(signingDomain)
-	fromOrg, _ := publicsuffix.EffectiveTLDPlusOne(fromDomain) // A public suffix yields "", which matches nothing.
+	// The error is ignored. It occurs for a public suffix such as "co.uk", and the empty result then matches no domain.
+	fromOrg, _ := publicsuffix.EffectiveTLDPlusOne(fromDomain)
 	return !strict && err == nil && signingOrg == fromOrg
 }

@@ -56,7 +56,7 @@ func findDMARCProblem(record string) string {
 		isInvalid := isKnown && !pattern.MatchString(value)
 		_, isRepeated := tags[key]
 		switch {
-		case tag == "": // A record may end with a semicolon.
+		case tag == "": // The tag is empty if the record ends with a semicolon, which is allowed.
 		case !hasValue:
 			return "has an invalid tag: " + tag
 		case isInvalid && key == "p":
@@ -74,7 +74,7 @@ func findDMARCProblem(record string) string {
 	enforces := slices.ContainsFunc([]string{tags["p"], tags["sp"], tags["np"]}, func(policy string) bool {
 		return policy != "" && policy != "none"
 	})
-	// Receivers read a record that has no policy and only requests reports as p=none.
+	// Mail receivers treat a DMARC record that only requests reports (rua=) and has no policy as if it had p=none.
 	onlyRequestsReports := tags["rua"] != "" && !enforces
 
 	switch {
@@ -86,7 +86,7 @@ func findDMARCProblem(record string) string {
 	return ""
 }
 
-// requiresStrictDKIM reports whether the DMARC record of domain, as this vantage resolves it, has adkim=s.
+// requiresStrictDKIM reports whether the DMARC record of domain, as this probing node resolves it, has adkim=s.
 func (v vantageState) requiresStrictDKIM(domain string) bool {
 	for _, name := range dmarcRecordNames(domain) {
 		replies, _ := v.repliesTo("TXT", name)

@@ -20,7 +20,7 @@ import (
 	"carbonio-check/checks"
 )
 
-// Module is the subject "dns".
+// Module bundles the probes, the judge and the checks whose IDs start with "dns.".
 var Module = &checks.Module{
 	Name:        "dns",
 	Checks:      allChecks,

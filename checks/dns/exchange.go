@@ -17,12 +17,14 @@ import (
 )
 
 const (
-	// maxBurstSize is the number of queries sent at once. The smallest common receive buffer holds more packets.
+	// maxBurstSize is the number of queries sent at once.
+	// It is small enough for a burst to fit into the smallest common socket receive buffer.
 	maxBurstSize = 128
-	// burstInterval is the longest wait between two bursts. A resolver on the same network has replied by then.
+	// burstInterval is the longest wait between two bursts of queries.
+	// A resolver on the same network has replied by then.
 	burstInterval = 20 * time.Millisecond
-	// maxQueryRounds is how often unanswered queries are sent. That allows for the loss of a query, and then for the
-	// loss of a follow-up query.
+	// maxQueryRounds is the maximum number of times that an unanswered query is sent.
+	// It is high enough to survive the loss of a query and then the loss of its follow-up query.
 	maxQueryRounds = 4
 	// firstRetryDelay is the longest wait before the first retry. The limit doubles with every round.
 	firstRetryDelay = time.Second
@@ -45,7 +47,7 @@ type serverExchange struct {
 	conn net.Conn
 	// queries holds all queries in the order in which they were added.
 	queries []*dnsQuery
-	// added holds the question of every query, so that no question is sent as two queries.
+	// added is the set of questions that already have a query. It keeps a question from being added twice.
 	added map[dnsQuestion]bool
 	// pending holds the unanswered queries by their DNS message ID.
 	pending map[uint16]*dnsQuery
@@ -94,14 +96,15 @@ func queryServer(
 	return answers, err
 }
 
-// markUnanswered records in each pending query why it got no reply. contact is the final state of the UDP socket.
+// markUnanswered records in each pending query why it got no reply.
+// The contact argument is the connection outcome of the UDP socket.
 func (x *serverExchange) markUnanswered(contact peer.Contact) {
 	if contact.State == peer.Open {
 		contact.State = peer.NoResponse // The socket worked, so the server ignored the queries that are still pending.
 	}
 
 	for _, query := range x.pending {
-		// A follow-up query from the last round had too little time, so its timeout is not the server's fault.
+		// A query that was first sent in the last round had too little time, so its timeout is not the server's fault.
 		sentTooLate := contact.State == peer.NoResponse && query.sendCount < 2
 		if query.Contact.State != peer.WrongProtocol && !sentTooLate {
 			query.Contact = contact
@@ -122,7 +125,7 @@ func (x *serverExchange) run() (err error) {
 	deadline, _ := x.ctx.Deadline()
 	timePerRound := time.Until(deadline) / maxQueryRounds
 	for round := range maxQueryRounds - 1 {
-		// The error is ignored because a lasting one occurs again in the last round.
+		// The error is ignored, because a persistent error occurs again in the last round and is returned then.
 		_ = x.runRound(time.Now().Add(min(timePerRound, firstRetryDelay<<round)))
 		for _, query := range x.pending {
 			query.withoutEDNS = true
@@ -170,7 +173,7 @@ func (x *serverExchange) runRound(deadline time.Time) error {
 		unsent = unsent[len(burst):]
 
 		for _, query := range burst {
-			if !isPending(query) { // A late reply from an earlier round has arrived in the meantime.
+			if !isPending(query) { // A late reply to an earlier attempt has answered the query.
 				continue
 			}
 			if err := x.send(query); err != nil {
@@ -205,7 +208,8 @@ func (x *serverExchange) send(query *dnsQuery) error {
 func (x *serverExchange) receive(deadline time.Time, maxPending int) error {
 	buffer := make([]byte, maxPacketBytes)
 	for {
-		// Set the deadline before checking tcpFinished, because a TCP worker interrupts the read by resetting it.
+		// Set the read deadline before looking for finished TCP queries. A TCP goroutine signals that it has finished
+		// by resetting the deadline, and that signal must not be overwritten.
 		_ = x.conn.SetReadDeadline(deadline)
 		tcpInProgress, err := x.followUpTCPReplies()
 		if err != nil || len(x.pending) <= maxPending && !tcpInProgress {
@@ -218,7 +222,7 @@ func (x *serverExchange) receive(deadline time.Time, maxPending int) error {
 		}
 		switch {
 		case errors.Is(err, os.ErrDeadlineExceeded):
-			// The read also times out early when a TCP worker has finished.
+			// Check that the deadline has really passed, because a finished TCP query also makes the read time out.
 			if !deadline.IsZero() && !time.Now().Before(deadline) {
 				return nil
 			}
@@ -263,7 +267,8 @@ func (x *serverExchange) handlePacket(packet []byte) error {
 	case query == nil:
 		return nil
 	case err != nil && !reply.Truncated:
-		query.Contact = malformedReplyContact // The query stays pending, so a valid reply can still replace this.
+		// Record the malformed reply, but keep the query pending, because a valid reply may still arrive.
+		query.Contact = malformedReplyContact
 		return nil
 	case !query.isAnsweredBy(reply):
 		return nil
@@ -295,7 +300,8 @@ func (x *serverExchange) startTCPQuery(query *dnsQuery) {
 		x.tcpRunning--
 		x.tcpFinished = append(x.tcpFinished, query)
 		x.mu.Unlock()
-		_ = x.conn.SetReadDeadline(time.Now()) // This fails only on a closed socket, which nobody reads any more.
+		// Wake the receive loop. Setting the deadline fails only if the socket is closed, and then nobody is reading.
+		_ = x.conn.SetReadDeadline(time.Now())
 	})
 }
 

@@ -42,7 +42,7 @@ func (v vantageState) judgeMailDomain() []checks.Finding {
 	return findings
 }
 
-// remedyForDomain returns a copy of a catalogue remedy with domain in place of exampleDomain.
+// remedyForDomain returns a copy of a remedy in which the placeholder example.com is replaced by the given domain.
 func remedyForDomain(remedy checks.Remedy, domain string) checks.Remedy {
 	adapted := remedy.Repeatable()
 	for i, step := range adapted {
@@ -53,12 +53,12 @@ func remedyForDomain(remedy checks.Remedy, domain string) checks.Remedy {
 }
 
 // agreedAnswer returns the answer on which all resolvers with a conclusive reply agree.
-// If there is no such answer, or it is incomplete, it returns a finding of check for target instead.
+// If there is no such answer, or it is incomplete, it instead returns a finding for the given check and target.
 func (v vantageState) agreedAnswer(
 	check *checks.Check, target, recordType, name string,
 ) (dnsAnswer, checks.Provenance, *checks.Finding) {
 	replies, basis := v.repliesTo(recordType, name)
-	basis = basis.AcceptPartial() // The reply of one resolver is enough.
+	basis = basis.AcceptPartial() // One resolver's reply is enough evidence.
 	conclusive := xslices.Filter(replies, resolverReply.isConclusive)
 
 	var finding checks.Finding
@@ -201,8 +201,8 @@ type policyRecordKind struct {
 	label string
 	// versionPattern matches the version tag with which a record of this kind begins.
 	versionPattern *regexp.Regexp
-	// evaluate returns the problem of a domain's record, or else a referenced name that could not be looked up.
-	// Both results are empty if the record is valid.
+	// evaluate validates a domain's record. It returns the record's problem, or else a name that the record refers to
+	// and that could not be looked up. Both results are empty if the record is valid.
 	evaluate func(v vantageState, domain, record string) (problem checks.Text, unresolved string)
 }
 
@@ -223,7 +223,7 @@ var (
 	}
 )
 
-// judgePolicyRecord judges the SPF or DMARC record at the first of names that has one.
+// judgePolicyRecord judges the SPF or DMARC record at the first of the given DNS names that has such a record.
 // There are several names for DMARC, because its policy may be inherited from a parent domain.
 func (v vantageState) judgePolicyRecord(kind policyRecordKind, domain, want string, names ...string) checks.Finding {
 	check := kind.check

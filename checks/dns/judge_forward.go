@@ -17,7 +17,8 @@ func (v vantageState) judgeForward(node platform.Node, replies []resolverReply, 
 	switch {
 	case isAddress(node.Name):
 		return forwardCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
-	case !strings.Contains(node.Name, "."): // system.hostname reports a name without a domain.
+	// A node name without a domain is left to the check system.hostname.
+	case !strings.Contains(node.Name, "."):
 		return forwardCheck.Skip(basis, node.Name, "%s has no domain, so it cannot be in DNS", node.Name)
 	case len(replies) == 0:
 		return v.unansweredFinding(forwardCheck, node.Name, dnsQuestion{"A", node.Name}, node.Name)
@@ -50,8 +51,8 @@ func (v vantageState) judgeForward(node platform.Node, replies []resolverReply, 
 	return finding.Got("%s", formatReplies(replies)).Want("%s from every resolver", want)
 }
 
-// judgeWrongReplies returns the finding for a node that some of the replyCount resolvers resolve wrongly or not at all.
-// It is only a warning if the record is merely missing and the name resolves anyway.
+// judgeWrongReplies returns the finding for a node that some resolvers resolve wrongly or not at all.
+// The finding is only a warning if the record is merely missing and the name resolves anyway.
 func (v vantageState) judgeWrongReplies(
 	node platform.Node, basis checks.Provenance,
 	wrong []resolverReply, serversByProblem map[string][]string, replyCount int,
@@ -72,7 +73,7 @@ func (v vantageState) judgeWrongReplies(
 	}
 	finding = finding.WithRemedy(aRecordRemedy(node, v.configuredAddress(node), first), node.Name, first.server)
 
-	// A node without any known address may have been removed from the platform, which hosts.nodes reports.
+	// A node without any known address may have been removed from the platform, which the check hosts.nodes reports.
 	if onlyMissing && !node.Address.IsValid() {
 		finding = finding.CausedBy(checks.HostsEntryRef(node.Name))
 	}
@@ -85,7 +86,8 @@ func (v vantageState) judgeWrongReplies(
 }
 
 // configuredAddress returns the address that an administrator wrote down for the node, or "" if there is none.
-// An address that came from DNS cannot confirm DNS. One from /etc/hosts is ignored if the node does not have it.
+// An address that came from DNS cannot confirm DNS.
+// An address from /etc/hosts is ignored if it is on none of the node's interfaces.
 func (v vantageState) configuredAddress(node platform.Node) string {
 	if !node.Address.IsValid() {
 		return ""
@@ -105,14 +107,16 @@ func (v vantageState) actualAddresses(node platform.Node) []string {
 	return v.interfaceAddresses[strings.ToLower(node.Name)]
 }
 
-// interfacesContradictAddress reports whether the node's interfaces are known and none has its topology address.
+// interfacesContradictAddress reports whether the node's interfaces are known and none of them has the address that the
+// topology lists for the node.
 func (v vantageState) interfacesContradictAddress(node platform.Node) bool {
 	actual := v.actualAddresses(node)
 	return len(actual) > 0 && !slices.Contains(actual, node.Address.String())
 }
 
-// forwardProblem returns the problem with a reply to a node's A question, or "" if there is none.
-// Any of the node's actual addresses is accepted besides the configured one, which may be on a management network.
+// forwardProblem returns the problem with a resolver's reply for a node's A record, or "" if there is none.
+// The reply may hold the configured address or any actual address of the node's interfaces, because the configured
+// address may be on a management network.
 func (r resolverReply) forwardProblem(configured string, actual []string) string {
 	switch {
 	case r.timedOut():
@@ -137,7 +141,7 @@ func (r resolverReply) forwardProblem(configured string, actual []string) string
 }
 
 // describeProblems returns the problems of a node's A record as one text.
-// It names the affected servers unless all replyCount resolvers have the problem.
+// It names the affected servers unless all resolvers that replied have the problem.
 func (v vantageState) describeProblems(
 	node platform.Node, serversByProblem map[string][]string, replyCount int, recordIsMissing bool,
 ) string {
@@ -154,7 +158,8 @@ func (v vantageState) describeProblems(
 	return strings.Join(problems, "; ")
 }
 
-// hostsFileAddresses returns the node's IPv4 addresses in the vantage's /etc/hosts, and whether it is listed at all.
+// hostsFileAddresses returns the node's IPv4 addresses in the probing node's /etc/hosts, and whether it is listed at
+// all.
 func (v vantageState) hostsFileAddresses(node platform.Node) ([]string, bool) {
 	data, _ := v.hostsFile.Data()
 	addresses, listed := data[strings.ToLower(node.Name)]
@@ -162,14 +167,15 @@ func (v vantageState) hostsFileAddresses(node platform.Node) ([]string, bool) {
 }
 
 // compareWithHostsRemedy returns commands that show the node's address in /etc/hosts and in DNS.
-// It changes nothing, because either of the two may be the wrong one.
+// The commands change nothing, because either source may be wrong.
 func compareWithHostsRemedy(node platform.Node, server string) checks.Remedy {
 	return checks.RunHere(fmt.Sprintf(
 		"grep -nw %s /etc/hosts\ndig A %[1]s @%s   # see which of the two is wrong, and correct it",
 		node.Name, server)).Repeatable()
 }
 
-// aRecordRemedy returns the remedy for a wrong reply about a node. address is the right one, or "" if it is not known.
+// aRecordRemedy returns the remedy for a wrong reply about a node.
+// The address argument is the node's correct address, or "" if it is not known.
 func aRecordRemedy(node platform.Node, address string, reply resolverReply) checks.Remedy {
 	dig := fmt.Sprintf("dig A %s @%s", node.Name, reply.server)
 	if !reply.isConclusive() {
@@ -206,7 +212,8 @@ func (v vantageState) judgeHostsAgreement(node platform.Node) checks.Finding {
 		return hostsAgreeCheck.Skip(basis, node.Name, "no DNS server returns an address for %s", node.Name)
 	}
 
-	basis = checks.Combine(basis.AcceptPartial(), v.hostsFile.Proof()) // The reply of one resolver is enough.
+	// One resolver's reply is enough evidence, even if other resolvers did not reply.
+	basis = checks.Combine(basis.AcceptPartial(), v.hostsFile.Proof())
 	differing := slices.IndexFunc(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })
 	if differing < 0 {
 		return hostsAgreeCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on %s", strings.Join(listed, ", "))
@@ -220,12 +227,13 @@ func (v vantageState) judgeHostsAgreement(node platform.Node) checks.Finding {
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
 }
 
-// judgeForwardAcrossVantages returns a failure for each node that resolves to different addresses on different
-// vantages, although dns.forward passes on each of them.
+// judgeForwardAcrossVantages returns a failure for each node whose name resolves to different addresses depending on
+// which node looks it up, although the check dns.forward passes everywhere.
 func judgeForwardAcrossVantages(topology platform.Topology, vantages []vantageState) []checks.Finding {
 	var findings []checks.Finding
 	for _, node := range topology.Nodes {
-		// A configured address is the same for all vantages, and each of them has already been compared with it.
+		// Skip a node that has a configured address, because every DNS answer has already been compared with that
+		// address.
 		if len(vantages) == 0 || vantages[0].configuredAddress(node) != "" {
 			continue
 		}

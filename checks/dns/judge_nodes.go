@@ -10,11 +10,11 @@ import (
 	"carbonio-check/platform"
 )
 
-// A nodeRecordsJudge judges the A and PTR records of every node, from one vantage after another.
-// When most nodes lack a record for the same reason, it groups their findings into a zoneGap.
+// A nodeRecordsJudge judges the A and PTR records of every node, as seen by each probing node in turn.
+// When most nodes lack a record for the same reason, it combines their findings into one finding about the DNS zone.
 type nodeRecordsJudge struct {
 	tally *checks.Tally
-	// expected holds the records of each node, in the order of the topology.
+	// expected holds the DNS name and address that each node should have, in the order of the topology's nodes.
 	expected []expectedRecord
 	gaps     []*zoneGap
 }
@@ -39,8 +39,8 @@ func newNodeRecordsJudge(tally *checks.Tally, vantages []vantageState) *nodeReco
 	return j
 }
 
-// judgeVantage adds the findings of dns.forward, dns.hosts-agree and dns.reverse for one vantage to the tally.
-// On a large platform, records that are exactly as expected are only counted, which is much faster.
+// judgeVantage adds one probing node's findings about A records, PTR records and their agreement with /etc/hosts to the
+// report. On a large platform, records that are exactly as expected are only counted, which is much faster.
 func (j *nodeRecordsJudge) judgeVantage(v vantageState) {
 	platformNames := v.platformNames()
 	dnsBasis := checks.Combine(v.Members...)
@@ -85,8 +85,8 @@ func (j *nodeRecordsJudge) judgeVantage(v vantageState) {
 	j.tally.Add(findings...)
 }
 
-// allResolversReturn reports whether every resolver answers question with exactly value, and at least one of them
-// does so from DNS and not from /etc/hosts.
+// allResolversReturn reports whether every resolver answers the question with exactly the given value, and at least one
+// of them does so from DNS and not from /etc/hosts.
 func (v vantageState) allResolversReturn(question dnsQuestion, value string) bool {
 	fromDNS := false
 	for i := range v.Members {
@@ -107,7 +107,8 @@ type missingRecord struct{ nodeIndex, findingIndex int }
 // The key is "" if the resolvers state that there is no record.
 type missingRecordsByReason map[string][]missingRecord
 
-// addIfMissing adds record if none of the replies has a value and all of them give the same reason.
+// addIfMissing files the record under the reason why its lookup failed.
+// It does so only if no reply has a value and all replies give the same reason.
 func (m missingRecordsByReason) addIfMissing(replies []resolverReply, record missingRecord) {
 	if len(replies) == 0 {
 		return
@@ -119,7 +120,7 @@ func (m missingRecordsByReason) addIfMissing(replies []resolverReply, record mis
 	}
 }
 
-// A zoneGap is a set of resolvers that lack the A records, or the PTR records, of most nodes.
+// A zoneGap describes a set of resolvers that lack the A records, or the PTR records, of most nodes.
 // Either the zone was never filled, or these resolvers do not know it or cannot reach its server.
 type zoneGap struct {
 	check   *checks.Check
@@ -129,11 +130,11 @@ type zoneGap struct {
 	basis         checks.Provenance
 	// nodeIndexes holds the positions in the topology of the nodes that lack the record.
 	nodeIndexes map[int]bool
-	// hasFailure is set if any of the grouped findings is a failure and not only a warning.
+	// hasFailure is set if at least one of the findings about the missing records is a failure rather than a warning.
 	hasFailure bool
 }
 
-// target returns the target of the gap's group finding.
+// target returns the target name of the finding that summarizes the missing records.
 func (g *zoneGap) target() string {
 	if g.failureReason != "" {
 		return "nodes at " + g.servers + " (" + g.failureReason + ")"
@@ -141,8 +142,8 @@ func (g *zoneGap) target() string {
 	return "nodes at " + g.servers
 }
 
-// groupIfMajority makes the findings of the missing records members of a zoneGap, if they cover most nodes.
-// It modifies findings in place. Vantages that use the same resolvers share a gap.
+// groupIfMajority puts the findings about missing records under one summary finding (a zoneGap), if most nodes lack the
+// record. It modifies findings in place. Probing nodes that use the same resolvers share one summary.
 func (j *nodeRecordsJudge) groupIfMajority(
 	v vantageState, findings []checks.Finding, reason string, missing []missingRecord,
 ) {
@@ -169,7 +170,8 @@ func (j *nodeRecordsJudge) groupIfMajority(
 	}
 }
 
-// findOrAddGap returns the known gap with the same check and target as gap. If there is none, it adds and returns gap.
+// findOrAddGap returns the previously recorded gap that has the same check and target as the given gap.
+// If there is none, it records and returns the given gap.
 func (j *nodeRecordsJudge) findOrAddGap(gap *zoneGap) *zoneGap {
 	for _, known := range j.gaps {
 		if known.check == gap.check && known.target() == gap.target() {
@@ -180,7 +182,8 @@ func (j *nodeRecordsJudge) findOrAddGap(gap *zoneGap) *zoneGap {
 	return gap
 }
 
-// reportZoneGaps adds one group finding for each gap to the tally. Its remedy lists the records that are missing.
+// reportZoneGaps reports one summary finding for each set of resolvers that lacks the records of most nodes.
+// The finding's remedy lists the missing records.
 func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 	for _, gap := range j.gaps {
 		recordType := "PTR"

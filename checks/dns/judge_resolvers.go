@@ -104,7 +104,7 @@ func (v vantageState) judgeResolver(resolver resolverState, maxLatency, typicalL
 	return judgeResolverLatency(resolver, maxLatency, typicalLatency)
 }
 
-// failUnresponsiveResolver returns the failure for a resolver that answered no question from DNS.
+// failUnresponsiveResolver returns the failure for a resolver that could not answer any query that needs DNS.
 func (v vantageState) failUnresponsiveResolver(resolver resolverState) checks.Finding {
 	server := resolver.Target.Name
 	remedy := checks.RunHere(fmt.Sprintf(
@@ -141,8 +141,8 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 		return resolversCheck.Pass(basis, server, "%s responds in %s", server, latency).Got("%s", evidence)
 	}
 
-	// All queries leave at once, so one busy moment on this node delays them all. The resolver still passes if it is
-	// fast for most nodes and the queries did not have to be sent again.
+	// All queries are sent at once, so one busy moment on the probing node delays them all.
+	// A slow resolver therefore still passes if it is fast for most nodes and no query had to be sent again.
 	if latency < firstRetryDelay && typicalLatency <= maxLatency {
 		return resolversCheck.Pass(basis, server, "%s responds to most nodes in %s", server, typicalLatency).
 			Got("here %s", evidence)
@@ -170,7 +170,8 @@ func (v vantageState) resolverKey(resolver resolverState) string {
 	return server
 }
 
-// typicalLatencies returns, by resolverKey, the time within which each resolver responds to most of its nodes.
+// typicalLatencies returns the time within which each resolver responds to most of the nodes that use it.
+// The map's keys come from resolverKey.
 func typicalLatencies(vantages []vantageState) map[string]time.Duration {
 	measured := map[string][]time.Duration{}
 	for _, vantage := range vantages {
@@ -191,7 +192,7 @@ func typicalLatencies(vantages []vantageState) map[string]time.Duration {
 }
 
 // judgeAnyResolverResponds judges whether the node can look up names at all. Other checks cite this finding as a cause.
-// If it is a failure, the failures of the individual resolvers explain it.
+// If no resolver responds, the findings about the individual resolvers are in turn its causes.
 func (v vantageState) judgeAnyResolverResponds() checks.Finding {
 	resolvers := v.effectiveResolvers()
 	poll := cluster.Poll(resolvers, func(r resolverState) cluster.Tristate { return r.responds })
@@ -212,7 +213,8 @@ func (r resolverState) sampleName() string {
 	return r.answers[max(slices.IndexFunc(r.answers, dnsAnswer.isQualified), 0)].Name
 }
 
-// describeFailure returns the predicate of a sentence about a server that gave no conclusive answer.
+// describeFailure returns how a server failed to give a conclusive answer, as text that follows the server's name in a
+// message.
 func (r resolverState) describeFailure() checks.Text {
 	first := r.answers[0]
 	allFailAlike := xslices.All(r.answers, func(answer dnsAnswer) bool { return answer.describe() == first.describe() })

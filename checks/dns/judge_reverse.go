@@ -79,7 +79,8 @@ func (v vantageState) judgeNodePTR(node platform.Node, platformNames []string) c
 	return finding
 }
 
-// resolvesToOtherAddress reports whether every resolver gives the node a usable address other than its topology address.
+// resolvesToOtherAddress reports whether every resolver returns a usable address for the node that differs from the
+// address in the topology.
 func (v vantageState) resolvesToOtherAddress(node platform.Node) bool {
 	replies, _ := v.repliesTo("A", node.Name)
 	return len(replies) > 0 && xslices.All(replies, func(reply resolverReply) bool {
@@ -102,15 +103,17 @@ func (v vantageState) judgePTRs(name string, addresses, allowedNames []string) c
 				return judgeWrongPTR(basis, name, address, reply).Got("%s", formatReplies(replies)).Want("%s", name)
 			}
 		}
-		bases = append(bases, basis.AcceptPartial()) // The reply of one resolver is enough.
+		// One resolver's reply is enough evidence, even if other resolvers did not reply.
+		bases = append(bases, basis.AcceptPartial())
 	}
 
 	return reverseCheck.Pass(checks.Combine(bases...), name,
 		"the PTR record of %s is correct", strings.Join(addresses, ", "))
 }
 
-// judgeWrongPTR returns the finding for a reply that lacks the expected PTR record. Only a public address without any
-// record is a failure, because the Carbonio manual requires one there. For a private address it is our recommendation.
+// judgeWrongPTR returns the finding for a reply that lacks the expected PTR record.
+// Only a public address without any record is a failure, because the Carbonio manual requires a PTR record for it.
+// For a private address, a PTR record is only our recommendation.
 func judgeWrongPTR(basis checks.Provenance, name, address string, reply resolverReply) checks.Finding {
 	dig := fmt.Sprintf("dig -x %s @%s", address, reply.server)
 	if !reply.isConclusive() {

@@ -16,7 +16,8 @@ import (
 // maxQuestionsPerServer limits the initial questions to one server, because there are only 65,536 query IDs.
 const maxQuestionsPerServer = 10000
 
-// resolverTargets returns the node's resolvers, including those behind systemd-resolved. Each gets every question.
+// resolverTargets returns the node's resolvers, including those behind systemd-resolved.
+// Each resolver is sent the same list of questions.
 func resolverTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]dnsQuestion], error) {
 	conf, err := readResolvConf(host)
 	if err != nil {
@@ -44,10 +45,11 @@ type resolverData struct {
 	Waited time.Duration `json:"waited,omitempty"`
 	// MedianLatency is the median response time of the conclusive answers, rounded to 0.1 ms.
 	MedianLatency time.Duration `json:"median,omitempty"`
-	// Records holds the answers that consist of a single A or PTR record, in the compact form
-	// "A svc1.example.com 10.0.0.1". A fourth field, "local", stands for [dnsAnswer.IsLocal].
+	// Records holds the answers that consist of a single A or PTR record, in the compact form "A svc1.example.com
+	// 10.0.0.1". A fourth field, "local", marks an answer that may come from /etc/hosts (see [dnsAnswer.IsLocal]).
 	Records []string `json:"records,omitempty"`
-	// Answers holds the answers that do not fit the compact form of Records.
+	// Answers holds the answers that are not a single A or PTR record, or that otherwise cannot be stored as one line
+	// of text in Records.
 	Answers []dnsAnswer `json:"answers,omitempty"`
 }
 
@@ -66,7 +68,8 @@ func observeResolver(ctx context.Context, host checks.Host, target checks.Target
 	return data, err
 }
 
-// compactAnswers returns the answers in their recorded form: sorted, and with one median in place of each latency.
+// compactAnswers converts the answers to the form in which they are stored.
+// It sorts them, and replaces their individual latencies with one median.
 func compactAnswers(answers []dnsAnswer) resolverData {
 	var data resolverData
 	var latencies []time.Duration

@@ -25,7 +25,7 @@ type outgoingData struct {
 	Relay     string   `json:"relay,omitempty"`
 	Helo      string   `json:"helo,omitempty"`
 	Addresses []string `json:"addresses,omitempty"`
-	// Server is the name server that gave Answers.
+	// Server is the name server that was queried for the records in Answers.
 	Server  string      `json:"server,omitempty"`
 	Answers []dnsAnswer `json:"answers,omitempty"`
 }
@@ -41,7 +41,8 @@ func outgoingTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[outgoin
 	return []checks.Target[outgoingParams]{{Name: node, Node: node, Ask: params}}, nil
 }
 
-// observeOutgoing reads the HELO name from Postfix, and makes a receiver's lookups on the first working name server.
+// observeOutgoing reads the HELO name from Postfix, and sends the first working name server the queries that a
+// receiving mail server would make.
 func observeOutgoing(ctx context.Context, host checks.Host, target checks.Target[outgoingParams]) (outgoingData, error) {
 	postfix, err := carbonio.PostfixParameters(ctx, host, "relayhost", "smtp_helo_name")
 	if err != nil {
@@ -79,8 +80,8 @@ func observeOutgoing(ctx context.Context, host checks.Host, target checks.Target
 	return data, nil
 }
 
-// receiverFollowUps returns a function that yields the further lookups of a receiver of mail from the addresses:
-// the forward lookup of each PTR name, and the records that SPF refers to.
+// receiverFollowUps returns a function that yields the follow-up queries that a receiving mail server makes for mail
+// from the given addresses: the forward lookup of each PTR name, and the records that SPF refers to.
 func receiverFollowUps(addresses []string) followUpFunc {
 	planner := newFollowUpPlanner(nil)
 	sendsOverIPv6 := slices.ContainsFunc(addresses, func(address string) bool { return parseAddress(address).Is6() })
@@ -121,7 +122,8 @@ func (a answersByQuestion) values(recordType, name string) ([]string, bool) {
 	return answer.Values, answer.isConclusive()
 }
 
-// judgeOutgoing returns a finding for each address that an MTA sends from, judged as a receiver would.
+// judgeOutgoing returns a finding for each address that an MTA sends from, judged as a receiving mail server would
+// judge it.
 func judgeOutgoing(result outgoingResult) []checks.Finding {
 	data, ok := result.Data()
 	mta := result.Target.Name
@@ -206,7 +208,7 @@ func judgeSenderName(result outgoingResult, answers answersByQuestion, helo, add
 }
 
 // judgeSenderSPF judges whether the domain's SPF record allows mail from address.
-// Problems of the record itself are left to dns.spf.
+// Problems of the record itself are left to the check dns.spf.
 func judgeSenderSPF(result outgoingResult, answers answersByQuestion, address string) checks.Finding {
 	domain := result.Target.Ask.Domain
 	unknown := outgoingCheck.Unknown(result, address, "could not check whether SPF allows %s", address).

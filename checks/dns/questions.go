@@ -18,13 +18,14 @@ type dnsQuestion struct {
 func (q dnsQuestion) normalized() dnsQuestion { return dnsQuestion{q.Type, strings.ToLower(q.Name)} }
 
 // isQualified reports whether the question is a forward lookup of a name with a domain.
-// A healthy resolver may refuse any other question.
+// A healthy resolver may refuse a reverse lookup or a name without a domain.
 func (q dnsQuestion) isQualified() bool { return q.Type != "PTR" && strings.Contains(q.Name, ".") }
 
 // repositoryHostname is the name of Carbonio's package repository, which every node must be able to resolve.
 const repositoryHostname = "repo.zextras.io"
 
-// initialQuestions returns the questions that are sent to every resolver. At least one of them is qualified.
+// initialQuestions returns the questions that are sent to every resolver.
+// At least one of them is for a name with a domain, which no healthy resolver refuses.
 func initialQuestions(topology platform.Topology) []dnsQuestion {
 	var questions []dnsQuestion
 	for _, node := range topology.Nodes {
@@ -60,7 +61,7 @@ const (
 	maxSPFQuestions = 64
 )
 
-// A followUpFunc returns the further questions that an answer raises.
+// A followUpFunc returns the further questions that must be sent because of an answer.
 type followUpFunc func(dnsAnswer) []dnsQuestion
 
 func noFollowUps(dnsAnswer) []dnsQuestion { return nil }
@@ -69,7 +70,7 @@ func noFollowUps(dnsAnswer) []dnsQuestion { return nil }
 // mail domain's public addresses, and the records that an SPF record refers to.
 type followUpPlanner struct {
 	mailDomain string
-	// spfQuestionCount is the number of questions that SPF records have raised so far.
+	// spfQuestionCount is the number of follow-up questions sent so far for the names that SPF records refer to.
 	spfQuestionCount int
 }
 
@@ -82,7 +83,7 @@ func newFollowUpPlanner(questions []dnsQuestion) *followUpPlanner {
 	return planner
 }
 
-// followUps returns the further questions that answer raises.
+// followUps returns the further questions that must be sent because of the given answer.
 func (p *followUpPlanner) followUps(answer dnsAnswer) []dnsQuestion {
 	var questions []dnsQuestion
 	switch answer.Type {

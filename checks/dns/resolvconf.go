@@ -38,7 +38,7 @@ const noUpstreamComment = "# No DNS servers known."
 type resolvConf struct {
 	// Servers are the name servers that the C library queries, in order.
 	Servers []string `json:"servers"`
-	// UsesDefault is set if the file lists no valid server, so that Servers holds defaultNameserver.
+	// UsesDefault is set if the file lists no valid server, so that the C library falls back to 127.0.0.1.
 	UsesDefault bool `json:"default,omitempty"`
 	// SurplusServers are listed after the third nameserver line, so they are never queried.
 	SurplusServers []string `json:"ignored,omitempty"`
@@ -46,7 +46,8 @@ type resolvConf struct {
 	BadLines []string `json:"bad,omitempty"`
 	// Upstream are the servers to which systemd-resolved forwards queries. It is empty if the node does not use it.
 	Upstream []string `json:"upstream,omitempty"`
-	// TrailingServers follow the first address on a nameserver line, so they are never queried.
+	// TrailingServers are the extra addresses after the first one on a nameserver line.
+	// The C library never queries them.
 	TrailingServers []string `json:"beside,omitempty"`
 	// Flaw is an invisible character or an encoding problem that hides a server from the C library.
 	Flaw text.EncodingProblem `json:"flaw,omitzero"`
@@ -85,7 +86,7 @@ func observeResolvConf(_ context.Context, host checks.Host, _ checks.Target[chec
 }
 
 // listInterfaceAddresses returns the node's IPv4 addresses except loopback, or nil if they cannot be read.
-// That is not an error, because the judge uses them only to rule addresses out.
+// A failure to read them is not an error, because the judge uses them only to rule addresses out.
 func listInterfaceAddresses(host checks.Host) []string {
 	if host.Machine == nil {
 		return nil
@@ -134,15 +135,17 @@ func readResolvConf(host checks.Host) (resolvConf, error) {
 // nameserver lines, or the zero value if there is none.
 func findResolvConfFlaw(content string) text.EncodingProblem {
 	flaw, _ := text.FindMisreading(content, func(content string) any {
-		// Bad lines are compared too, because a flaw before the keyword keeps a line from even counting as bad.
+		// Parse each variant of the file, to see whether an invisible character changes its servers or its number of
+		// invalid lines.
+		// That number matters because a line with such a character before "nameserver" is not even counted as invalid.
 		conf := parseResolvConf(content)
 		return []any{conf.Servers, len(conf.BadLines)}
 	})
 	return flaw
 }
 
-// findTrailingServers returns the addresses that follow the first one on a nameserver line and that the C library
-// would have room for. used are the servers that it already queries.
+// findTrailingServers returns the extra addresses after the first one on a nameserver line, as far as they would fit
+// within the C library's limit of three servers. The argument used lists the servers that it already queries.
 func findTrailingServers(content string, used []string) []string {
 	var trailing []string
 	for line := range strings.Lines(content) {

@@ -14,8 +14,9 @@ import (
 // A receiver rejects an SPF record that exceeds one of these limits (RFC 7208 §4.6.4).
 const (
 	maxSPFLookups     = 10
-	maxSPFVoidLookups = 2  // A void lookup is one that returns no record.
-	maxSPFExchangers  = 10 // This limits the MX records behind one mx mechanism.
+	maxSPFVoidLookups = 2 // A void lookup is one that returns no record.
+	// maxSPFExchangers limits the MX records that one "mx" term of an SPF record may resolve to.
+	maxSPFExchangers = 10
 )
 
 // unknownSPFModifier is the name given to any modifier that RFC 7208 does not define. Receivers ignore such a term.
@@ -165,7 +166,7 @@ func isValidDomainSpec(spec string) bool {
 	return endsValidly && isPrintable && len(spec) <= 4*maxDomainLength
 }
 
-// targetDomain returns the domain that the term looks up in the record of recordDomain, with %{d} expanded.
+// targetDomain returns the domain that the term refers to, with the macro %{d} replaced by recordDomain.
 // It returns false if the name is too long, or if it has other macros, which depend on the message.
 func (t spfTerm) targetDomain(recordDomain string) (string, bool) {
 	if t.domainSpec == "" {
@@ -190,8 +191,8 @@ func spfQuestions(domain, record string) []dnsQuestion {
 	return questions
 }
 
-// effectiveSPFTerms returns the terms that a receiver evaluates, in the order of evaluation.
-// A record with "all" ends there and its redirect is ignored (RFC 7208 §5.1). Otherwise the redirect comes last.
+// effectiveSPFTerms returns the terms that a receiver evaluates, in the order of evaluation. Evaluation stops at the
+// term "all", and a redirect is then ignored (RFC 7208 §5.1). Otherwise the redirect comes last.
 func effectiveSPFTerms(terms []spfTerm) []spfTerm {
 	isRedirect := func(term spfTerm) bool { return term.name == "redirect" }
 	isNotRedirect := func(term spfTerm) bool { return !isRedirect(term) }

@@ -23,7 +23,7 @@ type spfEvaluation struct {
 	includePath []string
 	// problem is the first reason found for which receivers reject the record.
 	problem checks.Text
-	// unresolved is a name that the record refers to and that could not be looked up.
+	// unresolved is a DNS name that the SPF record refers to and whose lookup failed.
 	unresolved string
 	// allowAnyoneTerm is the first term that lets every sender pass.
 	allowAnyoneTerm string
@@ -31,8 +31,8 @@ type spfEvaluation struct {
 	allowsSomeone bool
 }
 
-// evaluateSPF returns the problem of the SPF record of domain, or else a referenced name that could not be looked up.
-// Both results are empty if the record is valid.
+// evaluateSPF returns the problem of the SPF record of domain, or else a name that the record refers to and that could
+// not be looked up. Both results are empty if the record is valid.
 func (v vantageState) evaluateSPF(domain, record string) (problem checks.Text, unresolved string) {
 	e := spfEvaluation{vantage: v}
 	e.evaluateRecord(domain, record)
@@ -87,7 +87,7 @@ func (e *spfEvaluation) evaluateRecord(domain, record string) {
 	e.includePath = e.includePath[:len(e.includePath)-1]
 }
 
-// evaluateTerm counts and follows the lookup of one term in the record of domain.
+// evaluateTerm counts the DNS lookup that one term of the domain's SPF record needs, and examines its result.
 func (e *spfEvaluation) evaluateTerm(domain string, term spfTerm) {
 	recordType := spfLookupTypes[term.name]
 	if recordType == "" && term.name != "ptr" {
@@ -133,7 +133,8 @@ func (e *spfEvaluation) evaluateInclude(term spfTerm, target string, texts []str
 		before := e.allowAnyoneTerm
 		e.evaluateRecord(target, records[0])
 
-		// With a qualifier other than "+", a sender that passes the included record does not pass this one.
+		// Only an include with the qualifier "+" lets the senders that pass the included SPF record pass the outer
+		// record.
 		if term.qualifier != "+" {
 			e.allowAnyoneTerm = before
 		}

@@ -118,7 +118,7 @@ func (m *spfMatcher) matchHost(host string, term spfTerm, sender netip.Addr) (bo
 		return false, errSPFUnevaluable
 	}
 
-	// The prefix lengths are valid numbers, because parseSPFTerm has accepted the term.
+	// The term's prefix lengths need no validation below, because parseSPFTerm has already accepted them.
 	bits := sender.BitLen()
 	ipv4Part, ipv6Length, hasIPv6Length := strings.Cut(term.text, "//")
 	switch {

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// A vantageState is everything that one node observed about DNS. Its Members are the node's resolvers.
+// A vantageState is everything that one node observed about DNS. It includes the state of each of the node's resolvers.
 type vantageState struct {
 	cluster.View[resolverState]
 	conf      resolvConf
@@ -25,7 +25,7 @@ type resolverState struct {
 	resolverResult
 	resolverData
 	*answerIndex
-	// responds is Yes if the server gave a conclusive answer from DNS. Answers from /etc/hosts do not count.
+	// responds is cluster.Yes if the server gave a conclusive answer from DNS. Answers from /etc/hosts do not count.
 	responds   cluster.Tristate
 	localNames locallyKnownNames
 }
@@ -33,7 +33,7 @@ type resolverState struct {
 // An answerIndex holds the answers of one server. Nodes that got identical answers share one.
 type answerIndex struct {
 	answers []dnsAnswer
-	// conclusiveCount is the number of conclusive answers. If it is 0, the server is ignored by the record checks.
+	// conclusiveCount is the number of conclusive answers. If it is 0, the checks of DNS records ignore this server.
 	conclusiveCount int
 	// byQuestion holds the answers by their normalized question.
 	byQuestion map[dnsQuestion]dnsAnswer
@@ -53,7 +53,7 @@ func newAnswerIndex(data resolverData) *answerIndex {
 // locallyKnownNames are the names and addresses that a server on a node can resolve without DNS.
 type locallyKnownNames struct {
 	inHostsFile map[string]bool
-	// ofLocalNode holds the node's own lower-case name and its addresses.
+	// ofLocalNode holds the lower-case host name and the addresses of the node that ran the probe.
 	ofLocalNode []string
 }
 
@@ -110,7 +110,7 @@ func collectVantages(scope checks.Scope, observations checks.Observations) []van
 	return vantages
 }
 
-// Node returns the resolver's address, which is its name as a member for package cluster.
+// Node returns the resolver's address. Package cluster calls this method to get the name of a cluster member.
 func (r resolverState) Node() string { return r.Target.Name }
 
 // probeCompleted reports whether the probe ran to its end. Only then is a missing reply the server's fault.
@@ -159,7 +159,8 @@ type resolverReply struct {
 }
 
 // repliesTo returns the answers of the working resolvers to a question, except answers from /etc/hosts.
-// The provenance is complete unless a probe was cut short before its answer arrived.
+// The second result records which probes the answers came from.
+// It is marked incomplete if a probe ended before its answer arrived.
 func (v vantageState) repliesTo(recordType, name string) ([]resolverReply, checks.Provenance) {
 	question := dnsQuestion{recordType, name}.normalized()
 
@@ -191,8 +192,8 @@ func (v vantageState) resolvesLocally(recordType, name string) bool {
 	})
 }
 
-// unansweredFinding returns the unknown finding for a question that no resolver answered from DNS.
-// subject names the record in the message.
+// unansweredFinding returns a finding with the status unknown for a question that no resolver answered from DNS.
+// The subject argument names the record in the message.
 func (v vantageState) unansweredFinding(check *checks.Check, target string, q dnsQuestion, subject string) checks.Finding {
 	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", subject)
 	if v.resolvesLocally(q.Type, q.Name) {
@@ -209,7 +210,8 @@ func (v vantageState) unansweredFinding(check *checks.Check, target string, q dn
 	return finding
 }
 
-// withNoUpstreamCause returns finding with resolv.conf as a possible cause if systemd-resolved has no upstream server.
+// withNoUpstreamCause returns the finding, linked to the finding about resolv.conf as a possible cause if
+// systemd-resolved has no upstream server.
 func (v vantageState) withNoUpstreamCause(finding checks.Finding) checks.Finding {
 	if !v.conf.NoUpstream {
 		return finding

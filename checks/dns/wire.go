@@ -19,7 +19,8 @@ import (
 const (
 	// ednsPayloadBytes is the advertised UDP reply size, which avoids IP fragmentation (DNS flag day 2020).
 	ednsPayloadBytes = 1232
-	// maxRecordedValues limits the values kept from one answer, which may hold thousands, and similar lists.
+	// maxRecordedValues limits how many values of one answer are recorded, because an answer may hold thousands.
+	// Other recorded lists have the same limit.
 	maxRecordedValues = 64
 	// maxCNAMEChain limits the aliases that are followed. Resolvers give up earlier; BIND follows 11.
 	maxCNAMEChain = 16
@@ -52,7 +53,7 @@ func toWireQuestion(question dnsQuestion) (dns.Question, bool) {
 		}
 	}
 
-	// Packing and unpacking escapes the name in the same way as it will be escaped in the replies.
+	// Pack the name into a message and unpack it again, so that it is escaped in the same way as the name in a reply.
 	message := new(dns.Msg).SetQuestion(name, dns.StringToType[question.Type])
 	packet, err := message.Pack()
 	if err != nil || message.Unpack(packet) != nil {

@@ -5,8 +5,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// allChecks is the catalogue, in report order. Every check applies both before and after the installation, because
-// packages and cloud-init keep writing to /etc/hosts.
+// allChecks lists this package's checks in the order in which reports show them. Every check applies both before and
+// after the installation, because packages and cloud-init keep writing to /etc/hosts.
 var allChecks = []*checks.Check{
 	syntaxCheck, localhostCheck, selfCheck, nodesCheck, duplicatesCheck, ipv6Check,
 	agreementCheck, precedenceCheck, managedCheck,

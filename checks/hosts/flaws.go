@@ -44,7 +44,8 @@ func findLineFlaw(line platform.HostsLine) (text.EncodingProblem, bool) {
 	return text.FindProblemInLine(line.Line, text.RestoreInvalidBytes(entry))
 }
 
-// flawHiding returns the encoding problem that keeps the system from finding name, or the zero value.
+// flawHiding returns the encoding problem in /etc/hosts that keeps the system from finding the given host name.
+// It returns the zero value if there is none.
 func (f nodeFile) flawHiding(name string) text.EncodingProblem {
 	for _, line := range f.malformedByName[name] {
 		if flaw, found := findLineFlaw(line); found {

@@ -11,7 +11,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// addressPlaceholder stands in a suggested line for an address that the administrator must fill in.
+// addressPlaceholder appears in a suggested /etc/hosts line in place of an address that the administrator must fill in.
 const addressPlaceholder = "ADDRESS"
 
 const (

@@ -11,7 +11,7 @@ package hosts
 
 import "carbonio-check/checks"
 
-// Module is the subject "hosts".
+// Module bundles the probes, the judge and the checks whose IDs start with "hosts.".
 var Module = &checks.Module{
 	Name:   "hosts",
 	Checks: allChecks,

@@ -20,7 +20,8 @@ type hostsIndex struct {
 	firstLineByAddress map[netip.Addr]platform.HostsLine
 	// nodeNames maps the lower-case name of each platform node to its name in the topology.
 	nodeNames map[string]string
-	// hasNoDuplicates caches a pass of hosts.duplicates, so that identical files are searched only once.
+	// hasNoDuplicates is set once the file has been found free of duplicate names and addresses, so that the identical
+	// files of other nodes are not searched again.
 	hasNoDuplicates bool
 }
 

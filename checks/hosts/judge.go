@@ -58,14 +58,16 @@ type nodeFile struct {
 	machineIdentity
 	*hostsIndex
 
-	// machineError explains why the node's names and addresses are incomplete. It is zero if they are complete.
+	// machineError is the error of the probe that reads the node's host name and addresses.
+	// It is zero if the probe succeeded.
 	machineError checks.ProbeError
 	scope        checks.Scope
 	// interfaceAddresses maps the lower-case name of a probed node to the addresses of its interfaces.
 	interfaceAddresses map[string][]netip.Addr
 }
 
-// collectFiles returns the parsed /etc/hosts of every node. For an unreadable file it adds unknown findings to tally.
+// collectFiles returns the parsed /etc/hosts of every node.
+// For an unreadable file, it adds findings with the status unknown to the given tally.
 func collectFiles(scope checks.Scope, observations checks.Observations, tally *checks.Tally) fleetFiles {
 	machines := map[string]checks.LocalResult[machineIdentity]{}
 	for result := range machineProbe.Results(observations) {
@@ -103,7 +105,7 @@ func collectFiles(scope checks.Scope, observations checks.Observations, tally *c
 	return fleet
 }
 
-// judgeUnreadableFile returns an unknown finding for each check that is judged from this node's /etc/hosts alone.
+// judgeUnreadableFile returns a finding with the status unknown for each check that needs only this node's /etc/hosts.
 func judgeUnreadableFile(result checks.LocalResult[hostsFileData]) []checks.Finding {
 	var findings []checks.Finding
 	for _, check := range allChecks {
@@ -144,8 +146,8 @@ func appendToRemedies(findings []checks.Finding, extraSteps checks.Remedy) []che
 	return findings
 }
 
-// withSyntaxCauses returns finding with the syntax problems that would explain why name is not found.
-// Either the whole file is missing or misread, or the lines that contain name are malformed.
+// withSyntaxCauses returns the finding, linked to the syntax problems that would explain why the given name is not
+// found. Either the whole file is missing or misread, or the lines that contain the name are malformed.
 func (f nodeFile) withSyntaxCauses(finding checks.Finding, name string) checks.Finding {
 	if f.Missing || f.Flaw != (text.EncodingProblem{}) {
 		return finding.CausedBy(syntaxCheck.Ref(hostsPath))
@@ -186,7 +188,7 @@ func (f nodeFile) problemsOrPass(
 		return problems
 	}
 
-	// The status "fail" sorts before "warn", so warnings are omitted first.
+	// Sort failures before warnings ("fail" < "warn"), so that warnings are dropped first when the list is cut short.
 	slices.SortStableFunc(problems, func(a, b checks.Finding) int { return cmp.Compare(a.Status, b.Status) })
 
 	report := failOrWarn(check, problems[maxFindingsPerCheck].Status == checks.Fail)

@@ -12,7 +12,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeAgreement returns a finding for each node on whether all files give it the same address.
+// judgeAgreement returns one finding per node, which states whether all /etc/hosts files give that node the same
+// address.
 func (fleet fleetFiles) judgeAgreement(topology platform.Topology) []checks.Finding {
 	switch len(fleet.files) + len(fleet.unreadableOn) {
 	case 0:
@@ -28,7 +29,8 @@ func (fleet fleetFiles) judgeAgreement(topology platform.Topology) []checks.Find
 	for _, node := range topology.Nodes {
 		vantagesByAddress := map[netip.Addr][]string{}
 		for _, file := range fleet.files {
-			// A loopback address is a problem of a single file, which hosts.self and hosts.nodes report.
+			// Lines with a loopback address are not compared, because the checks hosts.self and hosts.nodes report
+			// them for each file.
 			if lines := xslices.Filter(file.lookup(node.Name), isNonLoopbackIPv4Line); len(lines) > 0 {
 				vantagesByAddress[lines[0].Address] = append(vantagesByAddress[lines[0].Address], file.Vantage)
 			}
@@ -38,8 +40,8 @@ func (fleet fleetFiles) judgeAgreement(topology platform.Topology) []checks.Find
 	return findings
 }
 
-// judgeAgreementOnNode judges the addresses that the files give one node.
-// vantagesByAddress maps each such address to the nodes whose file contains it.
+// judgeAgreementOnNode judges the addresses that the /etc/hosts files give one node. vantagesByAddress maps each such
+// address to the nodes whose file contains it.
 func (fleet fleetFiles) judgeAgreementOnNode(
 	basis checks.Provenance, node platform.Node, vantagesByAddress map[netip.Addr][]string,
 ) checks.Finding {

@@ -20,8 +20,8 @@ func (f nodeFile) judgeDuplicates() []checks.Finding {
 	return f.problemsOrPass(duplicatesCheck, problems, "no name has two addresses, and no two nodes share one")
 }
 
-// judgeAmbiguousNames returns a finding for each name with several IPv4 addresses. That is a failure for a node, and
-// a warning for any other name. localhost is left to hosts.localhost.
+// judgeAmbiguousNames returns a finding for each name with several IPv4 addresses. The finding is a failure for a
+// node's name, and a warning for any other name. The name localhost is left to the check hosts.localhost.
 func (f nodeFile) judgeAmbiguousNames() []checks.Finding {
 	var findings []checks.Finding
 	for _, name := range slices.Sorted(maps.Keys(f.linesByName)) {
@@ -51,7 +51,7 @@ func (f nodeFile) judgeAmbiguousNames() []checks.Finding {
 	return findings
 }
 
-// isAlwaysBesideFullName reports whether every line with shortName also has its full form.
+// isAlwaysBesideFullName reports whether every line with shortName also has the fully qualified form of that name.
 // A duplicate is then reported only for the full name.
 func (f nodeFile) isAlwaysBesideFullName(shortName string) bool {
 	isFullForm := func(name string) bool { return strings.HasPrefix(strings.ToLower(name), shortName+".") }
@@ -85,7 +85,8 @@ func (f nodeFile) judgeSharedAddresses() []checks.Finding {
 		firstLine := f.firstLineByAddress[address]
 
 		if len(nodes) > 1 {
-			// hosts.nodes may know which of the nodes has the wrong line.
+			// Link each node's finding of the check hosts.nodes as a possible cause, because it may show whose line is
+			// wrong.
 			causes := xslices.Map(nodes, nodesCheck.Ref)
 			findings = append(findings, duplicatesCheck.Fail(f, address.String(),
 				"%s is the address of %d nodes: %s", address, len(nodes), formatList(nodes)).

@@ -84,7 +84,8 @@ func (f nodeFile) judgeLocalhost() checks.Finding {
 		return localhostCheck.Pass(f, "localhost", "localhost is 127.0.0.1 only")
 	}
 
-	// The remedy keeps the first correct line that the playbook counts, and removes localhost from the others.
+	// Pick the localhost line that the remedy keeps: the first correct line that Carbonio's installation playbook
+	// recognizes. The remedy removes localhost from all other lines.
 	kept := slices.IndexFunc(correct, playbookCountsLine)
 	surplus := xslices.Filter(counted, func(line platform.HostsLine) bool {
 		return kept < 0 || line.Line != correct[kept].Line
@@ -102,7 +103,8 @@ func (f nodeFile) judgeLocalhost() checks.Finding {
 }
 
 // localhostProblems returns the problems of the localhost lines, and whether any of them is serious.
-// missing is set if localhost does not resolve to 127.0.0.1. counted are the lines that the playbook counts.
+// The argument missing is set if localhost does not resolve to 127.0.0.1.
+// The argument counted holds the lines that Carbonio's installation playbook recognizes as localhost lines.
 func (f nodeFile) localhostProblems(missing bool, counted []platform.HostsLine) (serious bool, problems []checks.Text) {
 	vantage := f.scope.Vantage(f.Vantage)
 	playbookWantsOne := vantage.Release.Requires(platform.GateOneLocalhost)

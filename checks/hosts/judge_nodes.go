@@ -13,9 +13,9 @@ import (
 
 const guessedAddressNote = "guessed from ansible_host: do not use it if it is on a management network"
 
-// judgeNodes returns the hosts.nodes findings of one file. On a large platform, passes go straight to tally instead.
-// addressless holds the group finding of each node that has no address anywhere, and unlisted holds the nodes that
-// are missing from at least one file.
+// judgeNodes judges whether one /etc/hosts resolves every node correctly, and returns the findings. On a large
+// platform, it adds passes directly to tally instead. The argument addressless holds a summary finding for each node
+// that has no address anywhere, and unlisted holds the nodes that are missing from at least one file.
 func (f nodeFile) judgeNodes(
 	tally *checks.Tally, addressless map[string]checks.Finding, unlisted []platform.Node,
 ) []checks.Finding {
@@ -39,7 +39,8 @@ func (f nodeFile) judgeNodes(
 			finding = finding.InGroup(missingGroup)
 		}
 
-		// The tally starts to count passes only after it has received MaxListedFindings of them, so feed it early.
+		// On a large platform, hand each pass to the collected findings at once.
+		// After MaxListedFindings passes the tally only counts further ones, which saves building their findings.
 		if finding.Status == checks.Pass && len(f.scope.Topology.Nodes) > checks.MaxListedFindings {
 			tally.Add(finding)
 			continue
@@ -49,7 +50,8 @@ func (f nodeFile) judgeNodes(
 	return findings
 }
 
-// isSingleCorrectLine reports whether lines is exactly one line, which starts with one of addresses and then name.
+// isSingleCorrectLine reports whether there is exactly one line, and that line starts with one of the given addresses
+// followed by the given name.
 func isSingleCorrectLine(lines []platform.HostsLine, name string, addresses []netip.Addr) bool {
 	if len(lines) != 1 {
 		return false
@@ -61,7 +63,7 @@ func isSingleCorrectLine(lines []platform.HostsLine, name string, addresses []ne
 }
 
 // judgeNode judges how the file resolves one node.
-// actual are the addresses of that node's interfaces, or nil if the node was not probed.
+// The argument actual holds the addresses of that node's interfaces, or nil if the node was not probed.
 func (f nodeFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Finding {
 	lines := f.lookup(node.Name)
 	if len(lines) == 0 {
@@ -85,8 +87,8 @@ func (f nodeFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Find
 	return f.judgeNodeLine(node, ipv4Lines[0], actual)
 }
 
-// selfRefIfLocal returns a reference to hosts.self if node is the local node, and nil otherwise.
-// Another node's hosts.self is about a different file, so it cannot explain a problem in this one.
+// selfRefIfLocal returns a reference to the finding of the check hosts.self, if the given node is the one whose
+// /etc/hosts is being judged. Otherwise it returns nil, because that finding is then about a different file.
 func (f nodeFile) selfRefIfLocal(node platform.Node) []checks.FindingRef {
 	if !f.isLocalNode(node.Name) {
 		return nil
@@ -94,9 +96,9 @@ func (f nodeFile) selfRefIfLocal(node platform.Node) []checks.FindingRef {
 	return []checks.FindingRef{selfCheck.Ref(node.Name)}
 }
 
-// judgeNodeLine judges the IPv4 line that resolves node. The node's actual addresses count more than the inventory,
-// whose ansible_host may be on a management network. A topology address that itself came from an /etc/hosts
-// confirms nothing.
+// judgeNodeLine judges the IPv4 line that resolves node. The addresses of the node's interfaces take precedence over
+// the inventory, whose ansible_host may be on a management network. An expected address that was itself read from an
+// /etc/hosts cannot confirm the line.
 func (f nodeFile) judgeNodeLine(node platform.Node, line platform.HostsLine, actual []netip.Addr) checks.Finding {
 	address := line.Address
 	inInventory := node.AddressFrom == "ansible_host"
@@ -113,7 +115,8 @@ func (f nodeFile) judgeNodeLine(node platform.Node, line platform.HostsLine, act
 		return f.failWrongAddress(node, line,
 			fmt.Sprintf("%s is %s here and %s in the inventory", node.Name, address, node.Address))
 
-	// On the local node's line, the order of the names is reported by hosts.self.
+	// Only the lines of other nodes are tested for the order of their names.
+	// The check hosts.self covers this node's line.
 	case !f.isLocalNode(node.Name) && !strings.EqualFold(line.Names[0], node.Name):
 		want := formatLineWithNameFirst(line, node.Name)
 		return nodesCheck.Warn(f, node.Name,
@@ -147,7 +150,8 @@ func (f nodeFile) lacksNode(node platform.Node) bool {
 	return len(f.linesByName[name]) == 0 && len(f.malformedByName[name]) == 0 && !f.isLocalNode(name)
 }
 
-// unlistedNodes returns the nodes that are missing from at least one file, except those in addressless.
+// unlistedNodes returns the nodes that are missing from at least one file, except the nodes that have no known address
+// at all.
 func (fleet fleetFiles) unlistedNodes(topology platform.Topology, addressless map[string]checks.Finding) []platform.Node {
 	return xslices.Filter(topology.Nodes, func(node platform.Node) bool {
 		if _, found := addressless[node.Name]; found {
@@ -157,8 +161,8 @@ func (fleet fleetFiles) unlistedNodes(topology platform.Topology, addressless ma
 	})
 }
 
-// judgeMissingNodes returns one group finding for a file that lacks several nodes, or false if it lacks at most one.
-// The remedy covers every unlisted node, so that the same command works on all nodes.
+// judgeMissingNodes returns one summary finding for a file that lacks several nodes, or false if it lacks at most one.
+// The remedy covers every node that is missing from any file, so that the same command works on all nodes.
 func (f nodeFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, bool) {
 	missing := xslices.Filter(unlisted, f.lacksNode)
 	if len(missing) < 2 {
@@ -177,7 +181,7 @@ func (f nodeFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, b
 	return finding.AsGroup(), true
 }
 
-// judgeAddresslessNodes returns a group finding, keyed by node name, for each node that is in the inventory but has
+// judgeAddresslessNodes returns a summary finding, keyed by node name, for each node that is in the inventory but has
 // no address there or in any /etc/hosts. Such a node has probably been removed from the platform.
 func (fleet fleetFiles) judgeAddresslessNodes(topology platform.Topology) map[string]checks.Finding {
 	findings := map[string]checks.Finding{}

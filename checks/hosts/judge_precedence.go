@@ -10,7 +10,8 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A simulatedName describes a hypothetical host name by the sources that know it.
+// A simulatedName is a hypothetical host name for simulating a lookup.
+// It records which sources, such as /etc/hosts and DNS, can resolve the name.
 type simulatedName struct {
 	inHostsFile bool
 	inDNS       bool
@@ -20,8 +21,8 @@ type simulatedName struct {
 	isDotLocal bool
 }
 
-// lookupStatus returns the status with which service ends a lookup of name.
-// A service that this function does not know is assumed not to be installed, and so is unavailable.
+// lookupStatus returns the result, such as "success" or "notfound", of looking up the name in one service of
+// nsswitch.conf. An unrecognized service is assumed not to be installed, so its result is "unavail".
 func (o lookupOrder) lookupStatus(service nssService, name simulatedName) string {
 	var found bool
 	switch {
@@ -114,7 +115,8 @@ func judgePrecedence(result checks.LocalResult[lookupOrder], domain string) chec
 		WithRemedy(order.filesFirstRemedy())
 }
 
-// describe returns the hosts line for a finding's evidence, with the actions in a normalized form.
+// describe returns the hosts line of nsswitch.conf for display in a finding.
+// Actions such as [NOTFOUND=return] are normalized.
 func (o lookupOrder) describe() string {
 	if o.IsDefault {
 		return "no hosts: line"
@@ -152,7 +154,8 @@ func (o lookupOrder) filesFirstRemedy() checks.Remedy {
 		`sed -i --follow-symlinks -E 's/^\s*hosts(:|\s).*/hosts: %s/' %s   # where authselect manages the file, change its profile too`,
 		strings.Join(names, " "), nsswitchPath))
 	if dropsUnknownService {
-		return withoutAutomation(remedy) // Somebody may need the service that the command removes.
+		// The command removes an unrecognized lookup service that may still be needed, so a person must review it.
+		return withoutAutomation(remedy)
 	}
 	return remedy
 }

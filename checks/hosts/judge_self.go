@@ -98,7 +98,8 @@ func (f nodeFile) judgeSelfLine(line platform.HostsLine, want string) checks.Fin
 	return selfCheck.Pass(f, name, "%s is %s, an address of this node", name, address)
 }
 
-// otherNodeAtLocalAddress returns the name of another node whose address is on this machine, or "" if there is none.
+// otherNodeAtLocalAddress returns the name of another node whose address is on an interface of the probed node, or ""
+// if there is none.
 func (f nodeFile) otherNodeAtLocalAddress() string {
 	for _, node := range f.scope.Topology.Nodes {
 		if slices.Contains(f.Addresses, node.Address) && platform.IsValidFQDN(node.Name) && !f.isLocalNode(node.Name) {
@@ -108,7 +109,8 @@ func (f nodeFile) otherNodeAtLocalAddress() string {
 	return ""
 }
 
-// looksCloned reports whether this machine has the address of another node, and no machine ran probes as that node.
+// looksCloned reports whether the probed node looks like a copy of another node: it has the other node's address, and
+// no probe results exist under the other node's name.
 func (f nodeFile) looksCloned() bool {
 	other := f.otherNodeAtLocalAddress()
 	return other != "" && f.isLocalNode(f.Hostname) &&

@@ -69,7 +69,8 @@ func observeNsswitch(_ context.Context, host checks.Host, target checks.Target[c
 	order := parseNsswitch(content)
 	order.Flaw, _ = text.FindMisreading(content, func(content string) any { return parseNsswitch(content) })
 
-	// In an image that systemd has not booted (sd_booted(3)), no service runs, so none counts as stopped.
+	// Test whether systemd is running, as sd_booted(3) does.
+	// In an image that is not booted no service runs, so systemd-resolved must not be reported as stopped.
 	booted, _ := host.Exists("/run/systemd/system")
 	resolvedRuns, err := host.Exists("/run/systemd/resolve/io.systemd.Resolve")
 	usesResolved := slices.ContainsFunc(order.Services, func(s nssService) bool { return s.Name == "resolve" })

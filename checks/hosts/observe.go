@@ -21,7 +21,8 @@ type hostsFileData struct {
 	// Text is the content of the file without its comments.
 	Text    string `json:"text"`
 	Missing bool   `json:"missing,omitempty"`
-	// Flaw is an encoding problem that cannot be detected from Text, because stripping the comments removed it.
+	// Flaw is an encoding problem of /etc/hosts.
+	// It is recorded separately because the recorded text, whose comments are stripped, no longer shows it.
 	Flaw text.EncodingProblem `json:"flaw,omitzero"`
 }
 
@@ -35,8 +36,9 @@ func observeHostsFile(
 	return hostsFileData{Text: stripComments(content), Flaw: findFileWideFlaw(content)}, err
 }
 
-// stripComments returns a hosts file without its comments, because people note passwords in them.
-// Each line keeps its number, and just enough of its comment for the playbook's localhost pattern to match as before.
+// stripComments returns a hosts file without its comments, because people note passwords in them. Line numbers do not
+// change. Just enough of each comment remains for the search for localhost in Carbonio's installation playbook to give
+// the same result.
 func stripComments(content string) string {
 	lines := strings.Split(content, "\n")
 	for i, line := range lines {
@@ -51,7 +53,9 @@ func stripComments(content string) string {
 			if matchedBefore {
 				stripped += " # localhost"
 			} else {
-				stripped += "#" // The playbook does not count "localhost#note" as the word localhost.
+				// Keep a "#" that directly follows a name, because Carbonio's installation playbook does not recognize
+				// "localhost#note" as the word localhost.
+				stripped += "#"
 			}
 		}
 		lines[i] = stripped
@@ -88,7 +92,8 @@ func observeMachine(_ context.Context, host checks.Host) (machineIdentity, error
 // readStaticHostname returns the host name that systemd sets at boot, or "" if there is none.
 // That is the first line of /etc/hostname that is not a comment (hostname(5)).
 func readStaticHostname(host checks.Host) string {
-	content, _ := host.ReadFile("/etc/hostname") // Without the file there is simply no name to compare.
+	// The error is ignored, because a missing file just means that no host name is set at boot.
+	content, _ := host.ReadFile("/etc/hostname")
 	for line := range strings.Lines(content) {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
 			return truncateText(line)

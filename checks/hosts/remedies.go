@@ -14,7 +14,7 @@ import (
 var localhostAddress = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
 // expectedAddress returns the address that the platform uses for node, or the zero address if it is not known.
-// guessed is set if the address comes only from ansible_host, which may be on a management network.
+// The result guessed is set if the address comes only from ansible_host, which may be on a management network.
 func (f nodeFile) expectedAddress(node platform.Node) (address netip.Addr, guessed bool) {
 	actual := f.interfaceAddresses[strings.ToLower(node.Name)]
 	actualIPv4 := xslices.Filter(actual, netip.Addr.Is4)
@@ -25,7 +25,8 @@ func (f nodeFile) expectedAddress(node platform.Node) (address netip.Addr, guess
 		return private[0], false
 	}
 
-	// A loopback address in the topology was read from the very file that is wrong.
+	// The node's address from the topology is not trusted if it is a loopback address, because that was read from the
+	// faulty /etc/hosts itself.
 	stated := node.Address
 	if stated.IsLoopback() {
 		stated = netip.Addr{}
@@ -36,7 +37,7 @@ func (f nodeFile) expectedAddress(node platform.Node) (address netip.Addr, guess
 	return netip.Addr{}, false
 }
 
-// isAddressGuessed reports whether only the inventory's ansible_host supports the expected address of node.
+// isAddressGuessed reports whether the node's expected address comes only from ansible_host in the inventory.
 func (f nodeFile) isAddressGuessed(node platform.Node) bool {
 	_, guessed := f.expectedAddress(node)
 	return guessed
@@ -48,7 +49,8 @@ func (f nodeFile) expectedLine(node platform.Node) string {
 	return formatHostsLine(address, node.Name)
 }
 
-// manualIfGuessed returns remedy, which no playbook may run if the address of any of the nodes is only a guess.
+// manualIfGuessed returns the remedy. If the address of any of the nodes is only a guess, it marks the remedy so that
+// only a person runs it and no playbook does.
 func (f nodeFile) manualIfGuessed(remedy checks.Remedy, nodes ...platform.Node) checks.Remedy {
 	if slices.ContainsFunc(nodes, f.isAddressGuessed) {
 		return withoutAutomation(remedy)
@@ -56,7 +58,7 @@ func (f nodeFile) manualIfGuessed(remedy checks.Remedy, nodes ...platform.Node) 
 	return remedy
 }
 
-// findIncompleteLine returns the line that has the address of node but not the full name of any node.
+// findIncompleteLine returns the line that has the given node's address but lacks a fully qualified node name.
 func (f nodeFile) findIncompleteLine(node platform.Node) (platform.HostsLine, bool) {
 	address, _ := f.expectedAddress(node)
 	line, found := f.firstLineByAddress[address]
@@ -108,8 +110,8 @@ func (f nodeFile) correctAddressRemedy(node platform.Node, line platform.HostsLi
 	return f.manualIfGuessed(replaceLineRemedy(line, f.expectedLine(node)), node)
 }
 
-// correctAllFilesRemedy returns a remedy for every file that gives node an address other than its actual ones.
-// It returns nil if the actual addresses are not known.
+// correctAllFilesRemedy returns a remedy that corrects every /etc/hosts in which the node's address is none of its
+// actual interface addresses. It returns nil if those addresses are not known.
 func (fleet fleetFiles) correctAllFilesRemedy(node platform.Node, actual []netip.Addr) checks.Remedy {
 	if len(actual) == 0 {
 		return nil
@@ -122,7 +124,8 @@ func (fleet fleetFiles) correctAllFilesRemedy(node platform.Node, actual []netip
 			continue
 		}
 
-		// Every step names the node whose file is wrong, even a step that is only advice.
+		// Label every step of the remedy with the node whose file is wrong, even a step that is advice and not a
+		// command.
 		for _, step := range file.correctAddressRemedy(node, lines[0]).Then(fleet.persistRemedies[file.Vantage]) {
 			step.Node = file.Vantage
 			step.Here = false
@@ -133,7 +136,7 @@ func (fleet fleetFiles) correctAllFilesRemedy(node platform.Node, actual []netip
 }
 
 // keepOneLineRemedy returns a remedy that comments out the wrong lines of a name with several addresses.
-// If it is not certain which line is right, it returns the catalogue's general advice.
+// If it is not certain which line is right, it returns the check's default remedy.
 func (f nodeFile) keepOneLineRemedy(name string) checks.Remedy {
 	expected, _ := f.expectedAddress(f.scope.Node(f.nodeNames[name]))
 	actual := f.interfaceAddresses[name]
@@ -172,7 +175,8 @@ func (f nodeFile) dropIPv6Remedy(line platform.HostsLine, name string) checks.Re
 	return f.manualIfGuessed(commentOutRemedy(line).Then(f.addNodeRemedy(node)), node)
 }
 
-// renameMachineRemedy returns a remedy that gives the machine the name that the topology has for its address.
+// renameMachineRemedy returns a remedy that changes the host name to that of the node to which the host's address
+// belongs.
 func (f nodeFile) renameMachineRemedy() checks.Remedy {
 	if name := f.otherNodeAtLocalAddress(); name != "" {
 		return checks.RunHere("hostnamectl set-hostname " + name)
@@ -236,8 +240,8 @@ func (f nodeFile) removeSelfFromLoopbackRemedy() checks.Remedy {
 	return remedy
 }
 
-// localhostRemedy returns a remedy that removes localhost from the surplus lines, and adds its line if that is missing.
-// For a file with very many surplus lines, it returns the catalogue's general advice.
+// localhostRemedy returns a remedy that removes localhost from the surplus lines, and adds a localhost line if none
+// exists. For a file with very many surplus lines, it returns the check's default remedy.
 func localhostRemedy(missing bool, surplus []platform.HostsLine) checks.Remedy {
 	if len(surplus) > maxFindingsPerCheck {
 		return localhostCheck.Remedy

@@ -28,7 +28,8 @@ const (
 // (pve-container, PVE::LXC::Setup::Base).
 const proxmoxIgnorePath = "/etc/.pve-ignore.hosts"
 
-// These are the ways in which /etc/hosts is rewritten at boot. The first two are values of manage_etc_hosts.
+// These are the ways in which /etc/hosts is rewritten at boot. "template" and "localhost" are values of cloud-init's
+// setting manage_etc_hosts.
 const (
 	rewriteFromTemplate = "template"  // cloud-init writes the whole file from a template.
 	rewriteLoopbackLine = "localhost" // cloud-init puts the node's own name on a loopback address.
@@ -37,7 +38,8 @@ const (
 
 // A hostsRewriter describes how cloud-init or Proxmox changes /etc/hosts at every boot.
 type hostsRewriter struct {
-	// Mode is one of the rewrite constants, or empty if nothing changes /etc/hosts.
+	// Mode states how /etc/hosts is rewritten at boot: "template", "localhost" or "proxmox".
+	// It is empty if nothing changes the file.
 	Mode string `json:"mode,omitempty"`
 	// TemplatePath is the file from which cloud-init generates /etc/hosts.
 	TemplatePath string `json:"template,omitempty"`
@@ -58,9 +60,11 @@ func rewriterTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams
 }
 
 func observeRewriter(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (hostsRewriter, error) {
-	content, _ := host.ReadFile(hostsPath) // hostsFileProbe reports the error if the file is unreadable.
+	// A read error is ignored here, because the probe that records /etc/hosts reports it.
+	content, _ := host.ReadFile(hostsPath)
 
-	// The Proxmox markers matter only in a container, because the file may have been copied to another machine.
+	// Find out whether this is a container. Proxmox edits /etc/hosts only there; on any other host, its marker comments
+	// may just have been copied along with the file.
 	container, _ := host.ReadFile("/run/systemd/container")
 	if proxmoxMarkerPattern.MatchString(content) && strings.TrimSpace(container) == "lxc" {
 		ignored, err := host.Exists(proxmoxIgnorePath)
@@ -172,7 +176,7 @@ func (r hostsRewriter) persistRemedy() checks.Remedy {
 	return nil
 }
 
-// nodesLostAtBoot returns the nodes that have a line in file but not in the template.
+// nodesLostAtBoot returns the nodes that have a line in /etc/hosts but not in cloud-init's template.
 func (r hostsRewriter) nodesLostAtBoot(file nodeFile) []string {
 	var lost []string
 	for _, node := range file.scope.Topology.Nodes {

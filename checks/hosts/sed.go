@@ -58,7 +58,8 @@ func sedRemedy(line platform.HostsLine, script string) checks.Remedy {
 	return editFileRemedy(hostsPath, "sed -i -E '"+script+"' "+hostsPath)
 }
 
-// sedRegexpForLine returns a regular expression that matches line up to its comment. Group 1 is the comment's start.
+// sedRegexpForLine returns a regular expression that matches line up to its comment.
+// The first capture group matches the start of the comment.
 func sedRegexpForLine(line platform.HostsLine) string {
 	return `^\s*` + strings.ReplaceAll(regexp.QuoteMeta(entryText(line)), " ", `\s+`) + `(\s*(#|$))`
 }
@@ -74,8 +75,8 @@ func commentOutRemedy(line platform.HostsLine) checks.Remedy {
 	return sedRemedy(line, "s/"+sedRegexpForLine(line)+"/# &/")
 }
 
-// removeNamesScript returns a sed script that removes names from every line with the address of line, and deletes a
-// line that has no name left. The script still applies after another edit has removed other names.
+// removeNamesScript returns a sed script that removes names from every line that has the same address as the given
+// line, and deletes a line that has no name left. The script still applies after another edit has removed other names.
 func removeNamesScript(line platform.HostsLine, names ...string) string {
 	address, _, _ := strings.Cut(entryText(line), " ")
 
@@ -102,8 +103,8 @@ func appendLineRemedy(address netip.Addr, name string) checks.Remedy {
 	return editFileRemedy(hostsPath, unlessListedGuard(name)+`printf '\n%s\n' '`+line+"' >> "+hostsPath)
 }
 
-// appendLinesRemedy returns a remedy that adds lines to /etc/hosts, which must not be empty.
-// Every line must satisfy isUsableInCommand.
+// appendLinesRemedy returns a remedy that adds lines to /etc/hosts. The file must not be empty. Every line must satisfy
+// isUsableInCommand.
 func appendLinesRemedy(lines []string) checks.Remedy {
 	if len(lines) == 0 {
 		return nil

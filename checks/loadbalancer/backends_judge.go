@@ -9,8 +9,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgeBackends judges whether the load balancer uses all working backends of one service, and only those.
-// results holds the result of each vantage for that target.
+// judgeBackends judges whether the load balancer uses all working backends of one service, and only those. results
+// holds the result of each probing node for that target.
 func judgeBackends(target string, results []backendsResult) checks.Finding {
 	var complete []backendsResult
 	var data backendsData
@@ -103,7 +103,8 @@ type backendsByState struct {
 	down []string
 	// unrecognizable names the backends that do not resume TLS sessions.
 	unrecognizable []string
-	// reached and unreached name the other backends, by whether a connection through the load balancer arrived there.
+	// reached names the backends at which a connection through the load balancer arrived, and unreached those at which
+	// none did. Both leave out backends that are down or cannot be recognized.
 	reached, unreached []string
 }
 
@@ -124,9 +125,9 @@ func (d backendsData) classifyBackends() backendsByState {
 	return names
 }
 
-// describeMixedCertificates returns the problems of the backends' certificates if some are valid for name and some are
-// not, so that users get now one and now the other. It returns "" if all are invalid, because that is not a matter of
-// the load balancer.
+// describeMixedCertificates returns the certificate problems if only some backends have a valid certificate for the
+// given name, so that users get an error only some of the time.
+// It returns "" if all certificates are invalid, because the load balancer is then not involved.
 func (d backendsData) describeMixedCertificates(now time.Time, name string) string {
 	var problems []string
 	anyValid := false
@@ -147,8 +148,8 @@ func (d backendsData) describeMixedCertificates(now time.Time, name string) stri
 	return strings.Join(problems, ", ")
 }
 
-// mergedWith returns the combined data of two vantages. It modifies the elements of d.Backends.
-// If the two have different numbers of backends, as when d is still empty, it returns other.
+// mergedWith returns the combined data of two probing nodes. It modifies the elements of d.Backends. If the numbers of
+// backends differ, as when d is still empty, it returns the argument unchanged.
 func (d backendsData) mergedWith(other backendsData) backendsData {
 	if len(d.Backends) != len(other.Backends) {
 		return other

@@ -19,10 +19,11 @@ import (
 // backend directly, and then offers the tickets through the public name to see which backend it reaches.
 
 const (
-	// maxConnectionsPerBackend, times the number of backends, limits the connections through the public name.
-	// With two backends, one is then missed by chance in one of thousands of runs.
+	// maxConnectionsPerBackend, multiplied by the number of backends, limits the connections through the load balancer.
+	// With two backends, the probe then misses a working backend by chance only once in thousands of runs.
 	maxConnectionsPerBackend = 8
-	// maxConnectionJitter is the longest random delay before each of the later connections.
+	// maxConnectionJitter is the longest random delay before a connection.
+	// The delay keeps the probe from staying in step with another client of a round-robin load balancer.
 	maxConnectionJitter = 20 * time.Millisecond
 	// maxFailedConnections is the number of failed connections that is enough to report a problem.
 	maxFailedConnections = 2
@@ -36,7 +37,8 @@ type backendsData struct {
 	// Failures is the number of those connections that failed.
 	Failures    int          `json:"failed,omitempty"`
 	LastFailure peer.Contact `json:"lost,omitzero"`
-	// SessionsShared is set if one backend resumed a TLS session of another, so that they cannot be told apart.
+	// SessionsShared is set if one backend resumed a TLS session of another, so that session tickets cannot tell the
+	// backends apart.
 	SessionsShared bool `json:"alike,omitempty"`
 }
 
@@ -45,7 +47,8 @@ type backendStatus struct {
 	Name        string           `json:"name"`
 	Direct      peer.Contact     `json:"direct"`
 	Certificate peer.Certificate `json:"certificate,omitzero"`
-	// ResumesSessions is set if the backend resumes its own TLS sessions. Only then can it be recognized.
+	// ResumesSessions is set if the backend resumes its own TLS sessions.
+	// Only then can the probe recognize it behind the load balancer.
 	ResumesSessions bool `json:"known,omitempty"`
 	// Reached is set if a connection through the public name arrived at this backend.
 	Reached bool `json:"met,omitempty"`
@@ -123,8 +126,8 @@ func (s *backendSurvey) addBackend(ctx context.Context, backend backendNode, roo
 	return nil
 }
 
-// findReachedBackends connects to the public address with the tickets of the backends that were not yet reached.
-// If a backend is down, it uses all its attempts, to see whether the load balancer still sends connections there.
+// findReachedBackends connects to the public address with the tickets of the backends that were not yet reached. If a
+// backend is down, the probe uses all its attempts, to see whether the load balancer still sends connections there.
 func (s *backendSurvey) findReachedBackends(ctx context.Context, publicAddress string) error {
 	data := &s.data
 	for data.Attempts < maxConnectionsPerBackend*len(s.tickets) && data.Failures < maxFailedConnections {
@@ -137,7 +140,8 @@ func (s *backendSurvey) findReachedBackends(ctx context.Context, publicAddress s
 			ticket = s.tickets[backend]
 		}
 
-		// Another client in lockstep, such as another probing node, could keep a round robin on one backend for us.
+		// After several attempts, wait a random time. Otherwise another client that connects in step with this probe
+		// could make a round-robin load balancer send all our connections to the same backend.
 		if data.Attempts >= maxConnectionsPerBackend {
 			time.Sleep(rand.N(maxConnectionJitter))
 		}
@@ -159,7 +163,8 @@ func (s *backendSurvey) findReachedBackends(ctx context.Context, publicAddress s
 	return ctx.Err()
 }
 
-// nextBackendToFind returns the index of the backend whose ticket is offered next, or false if all were reached.
+// nextBackendToFind returns the index of the backend whose TLS session ticket is offered next, or false if all were
+// reached.
 // Each ticket is offered twice in a row, because a round robin might otherwise always lead to the other backend.
 func (d backendsData) nextBackendToFind() (int, bool) {
 	var unreached []int
@@ -213,7 +218,8 @@ func (s *backendSurvey) connect(ctx context.Context, address string, ticket sess
 		_, err = io.WriteString(tlsConn, s.service.requestFor(s.name))
 	}
 	if err == nil {
-		_, err = tlsConn.Read(make([]byte, 1)) // In TLS 1.3 the ticket arrives just before the first data.
+		// Read one byte to receive the session ticket, which in TLS 1.3 arrives just before the first data.
+		_, err = tlsConn.Read(make([]byte, 1))
 	}
 	if err != nil {
 		contact, err := classifyConnectionError(ctx, err)

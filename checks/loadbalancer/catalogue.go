@@ -7,7 +7,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// allChecks is the catalogue, in report order.
+// allChecks lists this package's checks in the order in which reports show them.
 var allChecks = []*checks.Check{portsCheck, proxyProtocolCheck, backendsCheck, webSocketCheck, timeoutsCheck}
 
 var publicNamesSetting = &checks.Setting[platform.PublicNames]{
@@ -27,8 +27,8 @@ var idleSetting = &checks.Setting[bool]{
 		idleTestDuration),
 }
 
-// probingComponents are the components whose nodes run these checks. A mailstore is never behind the load balancer,
-// and a node that is often cannot connect to itself through it.
+// probingComponents are the components whose nodes run these checks. Mailstores are used because they are never behind
+// the load balancer. A backend often cannot connect to itself through the load balancer.
 var probingComponents = []platform.Component{platform.ComponentMailstore}
 
 var portsCheck = &checks.Check{

@@ -36,8 +36,8 @@ func unverifiedTLSConfig(serverName string) *tls.Config {
 	return &tls.Config{ServerName: serverName, InsecureSkipVerify: true} //nolint:gosec // The probes send no secrets.
 }
 
-// classifyConnectionError returns the contact state for an error on an established connection.
-// If the server replied to a TLS handshake in plain text, the state quotes the first bytes of that reply.
+// classifyConnectionError converts an error on an established connection into a connection outcome.
+// If the server replied to a TLS handshake in plain text, the outcome quotes the first bytes of that reply.
 func classifyConnectionError(ctx context.Context, err error) (peer.Contact, error) {
 	if notTLS, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return peer.Contact{State: peer.WrongProtocol, Words: truncateReply(notTLS.RecordHeader[:])}, nil

@@ -16,12 +16,13 @@ import (
 const (
 	// idleTestDuration is longer than the default idle timeouts of load balancers, which are 50 seconds to 5 minutes.
 	idleTestDuration = 330 * time.Second
-	// sameTimeoutTolerance is the largest difference between two connections that the server's own timeout has closed.
+	// sameTimeoutTolerance is how much the lifetimes of two idle connections may differ and still be attributed to the
+	// same server timeout.
 	sameTimeoutTolerance = 5 * time.Second
 )
 
-// idleData records how long an unused connection stayed open through the load balancer, and how long one to a backend
-// did at the same time. The comparison is needed because the server has an idle timeout too.
+// idleData records how long two unused connections stayed open: one through the load balancer, and one directly to a
+// backend. The comparison is needed because the backend has an idle timeout too.
 type idleData struct {
 	Public idleConnection `json:"through"`
 	Direct idleConnection `json:"direct"`
@@ -37,8 +38,8 @@ type idleConnection struct {
 	ClosedByPeer bool `json:"cut,omitempty"`
 }
 
-// idleTargets returns the services on which a server waits longest for a silent client, if --idle was given.
-// The probe never uses its connection, so any other server would close it too soon.
+// idleTargets returns the services to test for idle timeouts, or none unless --idle was given. It picks the services
+// that tolerate a silent client longest, because the probe sends nothing and other servers would disconnect too soon.
 func idleTargets(scope checks.Scope, _ checks.Host) ([]serviceTarget, error) {
 	if !idleSetting.Value(scope) {
 		return nil, nil

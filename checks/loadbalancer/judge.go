@@ -8,11 +8,11 @@ import (
 	"carbonio-check/platform"
 )
 
-// judge returns the findings of all five checks.
+// judge returns the findings of all load balancer checks.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	findings := judgePublicNames(scope, observations)
 
-	// The results of all vantages are combined, because each of them may have reached different backends.
+	// The results of all probing nodes are combined, because each of them may have reached different backends.
 	backendsByTarget := map[string][]backendsResult{}
 	for result := range backendsProbe.Results(observations) {
 		backendsByTarget[result.Target.Name] = append(backendsByTarget[result.Target.Name], result)
@@ -28,8 +28,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return findings, nil
 }
 
-// judgePublicNames judges the ports of every public name from every vantage.
-// If no public name is known, it returns skips that explain how to configure one.
+// judgePublicNames judges the ports of every public name from every probing node.
+// If no public name is known, it returns "skipped" findings that explain how to configure a name.
 func judgePublicNames(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	resultsByVantageAndName := map[string]map[string][]serviceResult{}
 	for result := range portProbe.Results(observations) {

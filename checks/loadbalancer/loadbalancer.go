@@ -15,7 +15,7 @@ import (
 	"carbonio-check/checks"
 )
 
-// Module is the subject "loadbalancer".
+// Module bundles the probes, the judge and the checks whose IDs start with "loadbalancer.".
 var Module = &checks.Module{
 	Name:        "loadbalancer",
 	Checks:      allChecks,

@@ -13,7 +13,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgePublicName judges all services of one public name, as one vantage found them. It sorts results by port.
+// judgePublicName judges all services of one public name, as one probing node found them. It sorts results by port.
 func judgePublicName(name string, results []serviceResult) []checks.Finding {
 	slices.SortStableFunc(results, func(a, b serviceResult) int {
 		return cmp.Compare(a.Target.Ask.Port, b.Target.Ask.Port)
@@ -47,7 +47,8 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 	return append(findings, judgeProxyProtocol(name, results))
 }
 
-// onlyBackendsAreReachable reports whether no port of a public name could be reached, although a backend responds.
+// onlyBackendsAreReachable reports whether no port of a public name could be reached, although a backend responds to a
+// direct connection.
 func onlyBackendsAreReachable(results []serviceResult) bool {
 	anyBackendResponds := false
 	for _, result := range results {
@@ -68,7 +69,7 @@ func (d serviceData) respondingBackends() []string {
 	return xslices.Filter(d.backendNames(), func(name string) bool { return d.Direct[name].State == peer.Open })
 }
 
-// describeResponse returns how the service responded, as the predicate of a sentence.
+// describeResponse returns how the service responded, as text that follows the service's name in a message.
 func (d serviceData) describeResponse() string {
 	if d.State == peer.WrongProtocol {
 		return "does not respond as expected: " + cmp.Or(d.Words, "no words")

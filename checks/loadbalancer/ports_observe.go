@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// maxConnectAttempts is how often a service is tried through its public name. A busy server drops some
-	// connections, and one of two backends may be dead, which loadbalancer.backends reports.
+	// maxConnectAttempts is how often a service is tried through its public name. A busy server drops some connections,
+	// and one of two backends may be dead, which the check loadbalancer.backends reports.
 	maxConnectAttempts = 3
 	connectRetryDelay  = 300 * time.Millisecond
 	// unsolicitedReplyTimeout is how long the probe waits for a server's reply to a PROXY header.
@@ -153,7 +153,8 @@ func (s publicService) readReply(ctx context.Context, reader *bufio.Reader) (ser
 		return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
 	}
 
-	// If the second line is the right reply, the first one answered a line that the load balancer had sent.
+	// Keep the first line. If the expected reply follows as the second line, the server's first line was a response to
+	// something that the load balancer had sent, such as a PROXY header.
 	firstLine := truncateReply(line)
 	if next, _, err := reader.ReadLine(); s.greeting != "" && err == nil && s.replyPattern.Match(next) {
 		return serviceData{Contact: peer.Contact{State: peer.Open}, UnsolicitedReply: firstLine}, nil

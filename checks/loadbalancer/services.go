@@ -27,7 +27,8 @@ type publicService struct {
 	replyPattern *regexp.Regexp
 	// isWebSocket is set if the probe opens a WebSocket in place of the dialogue.
 	isWebSocket bool
-	// essential is set if no platform works without the service. Any other service may be left out on purpose.
+	// essential is set if every platform needs the service.
+	// Other services may be left off the load balancer on purpose.
 	essential bool
 }
 
@@ -102,7 +103,8 @@ func (s publicService) requestFor(name string) string {
 	return strings.ReplaceAll(s.request, "%s", name)
 }
 
-// serviceOnPort returns the entry of publicServices for port. For any other port it returns an entry without a dialogue.
+// serviceOnPort returns the entry of publicServices for port.
+// For any other port it returns an entry with no greeting or request.
 func serviceOnPort(port int) publicService {
 	for _, service := range publicServices {
 		if service.port == port {
@@ -143,7 +145,8 @@ func publicName(scope checks.Scope, component platform.Component) string {
 
 // targetHostname returns the public name in a target such as "mail.example.com:443".
 func targetHostname(target string) string {
-	name, _, _ := net.SplitHostPort(target) // serviceTargets built the target, so it is well formed.
+	// Splitting cannot fail, because this package built the target from a host and a port.
+	name, _, _ := net.SplitHostPort(target)
 	return name
 }
 

@@ -85,7 +85,8 @@ func tryWebSocket(ctx context.Context, conn net.Conn, name string) (serviceData,
 	return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
 }
 
-// judgeWebSockets returns a finding for each vantage's WebSocket probe. It is skipped where HTTPS itself fails.
+// judgeWebSockets returns a finding for each probing node's WebSocket probe.
+// The check is skipped where HTTPS itself fails.
 func judgeWebSockets(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	httpsFailsFrom := map[string]bool{}
 	for result := range portProbe.Results(observations) {
@@ -107,7 +108,7 @@ func judgeWebSockets(scope checks.Scope, observations checks.Observations) []che
 }
 
 // judgeWebSocket judges whether a WebSocket to Chats opens through the public name.
-// It blames the load balancer only for a response that none of the proxies gives directly.
+// It blames the load balancer only if every proxy responds differently when it is contacted directly.
 func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 	target := result.Target.Name
 	data, ok := result.Data()
@@ -150,7 +151,7 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 	return finding.Got("it %s", data.describeResponse()).Want("HTTP 101, and a reply to a ping")
 }
 
-// dispatcherRefs returns the findings that would explain a failure of the message dispatcher.
+// dispatcherRefs returns references to the findings that would explain a failure of the message dispatcher.
 // The dispatcher runs on the first Chats node.
 func dispatcherRefs(scope checks.Scope) []checks.FindingRef {
 	chatsNodes := scope.Topology.NodesWith(platform.ComponentChats)

@@ -30,7 +30,7 @@ func arpTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]netip.A
 }
 
 func observeARPTable(_ context.Context, host checks.Host, target checks.Target[[]netip.Addr]) (arpTable, error) {
-	// The type assertion holds, because arpTargets returns no target otherwise.
+	// The type assertion cannot fail, because arpTargets schedules this probe only on a host that has an ARP table.
 	localMACs, macByAddress, err := host.Network.(checks.NeighbourTable).Neighbours()
 	if err != nil {
 		return arpTable{}, err
@@ -45,11 +45,12 @@ func observeARPTable(_ context.Context, host checks.Host, target checks.Target[[
 	return arpTable{LocalMACs: localMACs, Entries: checks.NodeList(strings.Join(entries, ", "))}, nil
 }
 
-// markImpostors marks the links that lead to another machine with the target node's IP address.
+// markImpostors detects duplicate IP addresses.
+// It marks each link whose packets reach an impostor, which is another machine with the destination node's IP address.
 //
-// A foreign MAC address alone proves nothing, because clouds and bridges substitute their own. So either another node
-// must have the right MAC address, or the target's own traffic to the sender must fail as well. A duplicate address is
-// therefore found only while some node actually reaches the other machine.
+// A foreign MAC address alone proves nothing, because clouds and bridges substitute their own. So a link is marked only
+// if a third node has learned the destination's real MAC address, or if traffic in the opposite direction fails. A
+// duplicate address is therefore found only while some node actually reaches the other machine.
 func (d *networkDiagnosis) markImpostors(observations checks.Observations) {
 	foreignMACs, hasConfirmedMAC := d.compareARPTables(observations)
 	for pair, link := range d.links.allLinks() {
@@ -64,8 +65,9 @@ func (d *networkDiagnosis) markImpostors(observations checks.Observations) {
 	}
 }
 
-// compareARPTables returns the ARP entries whose MAC address is not the target node's, by pair of nodes.
-// It also returns, for each node, whether any other node has the right MAC address for it.
+// compareARPTables compares the MAC address that each node has learned for another node with that node's real MAC
+// address.
+// It returns the mismatches by pair of nodes, and for each node whether anyone has learned its real MAC address.
 func (d *networkDiagnosis) compareARPTables(
 	observations checks.Observations,
 ) (foreignMACs map[trafficEdge]string, hasConfirmedMAC []bool) {

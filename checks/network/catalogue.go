@@ -5,13 +5,13 @@ import (
 	"carbonio-check/platform"
 )
 
-// allChecks is the catalogue, in report order.
+// allChecks lists this package's checks in the order in which reports show them.
 var allChecks = []*checks.Check{
 	pingCheck, pathCheck, mtuCheck, portCheck, TranslationCheck, outboundCheck, interfaceCheck,
 }
 
-// nodeTargets needs these IDs to see which checks are selected. Referring to the checks themselves would be an
-// initialization cycle, because they refer to the probe.
+// These check IDs are constants so that the function nodeTargets can test which checks are selected.
+// Using the check variables there would be an initialization cycle, because they refer to the probe.
 const (
 	pathCheckID = "network.path"
 	mtuCheckID  = "network.mtu"
@@ -71,7 +71,8 @@ var portCheck = &checks.Check{
 	Probes: []checks.AnyProbe{nodeProbe, portsProbe, arpProbe},
 }
 
-// TranslationCheck is the check network.translation. Selecting it makes a node listen, if [ListenFile] is set.
+// TranslationCheck is the check network.translation. It detects address translation between nodes. If it is selected
+// and [ListenFile] is set, the node listens on its unused ports for connections from the other nodes.
 var TranslationCheck = &checks.Check{
 	ID:    "network.translation",
 	Title: "Connections between nodes arrive from the address of the node that makes them",

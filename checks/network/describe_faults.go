@@ -13,13 +13,15 @@ import (
 // maxNamedInMessage is the number of nodes or ports that a message names before it only counts them.
 const maxNamedInMessage = 3
 
-// maxNamedPerPartition is the number of nodes that the evidence names for each group of a partition.
+// maxNamedPerPartition is the number of node names that a finding lists for each side of a network partition.
 const maxNamedPerPartition = 12
 
-// platformBasis is the basis of a root cause, which is inferred from the results of all nodes.
+// platformBasis marks a finding as inferred from the results of all nodes, rather than observed by one node.
+// Findings about root causes use it.
 var platformBasis = checks.Inferred("")
 
-// describeFault returns the finding, with its remedy, for a fault that explains edges.
+// describeFault returns the finding, with its remedy, for a network fault.
+// The edges are the failed traffic between nodes that the fault explains.
 func (d *networkDiagnosis) describeFault(fault networkFault, edges []trafficEdge) checks.Finding {
 	node := d.nodes[fault.node]
 	blockedBySender := xslices.Filter(edges, func(edge trafficEdge) bool {
@@ -43,8 +45,8 @@ func (d *networkDiagnosis) describeFault(fault networkFault, edges []trafficEdge
 	return d.describeBlockedNode(node, edges)
 }
 
-// checkFor returns the check under which a fault is reported. That is network.ping if it was selected and the fault
-// affects more than ports, and network.port otherwise.
+// checkFor returns the check under which a fault is reported. That is the check network.ping if it was selected and the
+// fault affects more than ports, and the check network.port otherwise.
 func (d *networkDiagnosis) checkFor(edges []trafficEdge) *checks.Check {
 	if d.pingSelected && (combinedTraffic(edges)&^allPortTraffic != 0 || d.passedTraffic(edges) == 0) {
 		return pingCheck
@@ -101,7 +103,7 @@ func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding
 	for node, group := range d.partitionOf {
 		members[group] = append(members[group], node)
 	}
-	// members[0] holds the nodes that are in no group.
+	// List the nodes on each side of the partition. Index 0 is skipped, because it holds the nodes that are on no side.
 	groups := xslices.Map(members[1:], func(group []int) string { return d.formatNodes(group, maxNamedPerPartition) })
 
 	return d.checkFor(edges).Fail(platformBasis, "groups of nodes",
@@ -118,7 +120,7 @@ func (d *networkDiagnosis) describePlatformWide(edges []trafficEdge) checks.Find
 		WithRemedy(d.unblockRemedy(edges))
 }
 
-// describeSenderBlock returns the finding for a node whose own firewall or routes keep it from sending on edges.
+// describeSenderBlock returns the finding for a node whose own firewall or routes block its outgoing traffic.
 func (d *networkDiagnosis) describeSenderBlock(node *nodeInfo, edges []trafficEdge) checks.Finding {
 	check := d.checkFor(edges)
 	others := d.formatOtherNodes(destinationNodes(edges))
@@ -176,10 +178,11 @@ func (d *networkDiagnosis) describePacketLoss(node *nodeInfo, edges []trafficEdg
 		WithRemedy(measureLoss.Repeatable(), otherAddress)
 }
 
-// describeBlockedNode returns the finding for a node that has some contact with others, but is at one end of all the
-// failed edges.
+// describeBlockedNode returns the finding for a node that is partly reachable, but is the source or the destination of
+// all the given failed traffic.
 func (d *networkDiagnosis) describeBlockedNode(node *nodeInfo, edges []trafficEdge) checks.Finding {
-	// Edges that fail only for lack of replies would make a one-way block look like one in both directions.
+	// Ignore traffic that fails only because its replies are blocked.
+	// Otherwise a block in one direction would look like a block in both.
 	direct := xslices.Filter(edges, func(edge trafficEdge) bool { return !d.links.failsForLackOfReplies(edge) })
 	if len(direct) > 0 {
 		edges = direct
@@ -197,8 +200,8 @@ func (d *networkDiagnosis) describeBlockedNode(node *nodeInfo, edges []trafficEd
 	return d.failBlockedNode(node, edges).Got("%s", d.formatBlockedTraffic(edges)).Want("a response").WithRemedy(remedy)
 }
 
-// failBlockedNode returns the bare failure for a blocked node. Its target and message depend on the direction of the
-// failed edges.
+// failBlockedNode returns the failure for a node whose traffic is blocked, without evidence or remedy.
+// The finding's target and message depend on whether incoming or outgoing traffic fails.
 func (d *networkDiagnosis) failBlockedNode(node *nodeInfo, edges []trafficEdge) checks.Finding {
 	check := d.checkFor(edges)
 	otherNodes := oppositeNodes(node.index, edges)
@@ -218,7 +221,7 @@ func (d *networkDiagnosis) failBlockedNode(node *nodeInfo, edges []trafficEdge) 
 	case !slices.Contains(destinationNodes(edges), node.index):
 		return check.Fail(platformBasis, checks.ServiceTarget("connections", node.Name),
 			"%s does not reach %s%s", node.Name, others, suffix)
-	case len(otherNodes) == 1: // Either of the two nodes may be at fault.
+	case len(otherNodes) == 1: // With only one other node involved, either end may be at fault.
 		pair := node.Name + " and " + others
 		return check.Fail(platformBasis, pair, "%s do not reach each other%s", pair, suffix)
 	}
@@ -259,7 +262,8 @@ func (d *networkDiagnosis) failedTrafficSuffix(edges []trafficEdge) checks.Text 
 	return checks.Textf(" on %s", failedPorts.String())
 }
 
-// formatBlockedTraffic returns the failed traffic as evidence. It also lists the open traffic if that is the shorter list.
+// formatBlockedTraffic returns the list of blocked traffic for display in a finding.
+// It also lists the traffic that gets through, if that list is shorter.
 func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) string {
 	failed := combinedTraffic(edges)
 	passed := d.passedTraffic(edges) &^ trafficTrace
@@ -273,7 +277,7 @@ func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) string {
 	return "blocked: " + failed.String()
 }
 
-// passedTraffic returns all traffic that gets through on the links of edges.
+// passedTraffic returns all traffic that gets through between the given pairs of nodes.
 func (d *networkDiagnosis) passedTraffic(edges []trafficEdge) trafficSet {
 	var passed trafficSet
 	for _, edge := range edges {
@@ -286,8 +290,8 @@ func (d *networkDiagnosis) blockerOf(edge trafficEdge) packetBlocker {
 	return d.links.linkAt(edge).blocker
 }
 
-// formatOtherNodes returns a few names of the nodes, for a message about a further node.
-// It returns "the other nodes" if they are all the rest of the platform.
+// formatOtherNodes returns the first few names of the given nodes, for a message about a node that cannot communicate
+// with them. It returns "the other nodes" if the list holds every node but one.
 func (d *networkDiagnosis) formatOtherNodes(indexes []int) string {
 	if len(indexes) > 1 && len(indexes) == len(d.nodes)-1 {
 		return "the other nodes"

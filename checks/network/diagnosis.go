@@ -12,11 +12,13 @@ import (
 type networkDiagnosis struct {
 	*platformIndex
 	links linkMatrix
-	// pingSelected is set if network.ping was selected. Otherwise the pings only tested whether nodes are alive.
+	// pingSelected is set if the check network.ping was selected.
+	// Otherwise the pings only tested whether nodes are alive.
 	pingSelected bool
 	// impostorMACs maps a node's index to the MAC address of another machine that uses its IP address.
 	impostorMACs map[int]string
-	// partitionOf holds the group number of each node, if there is a partition.
+	// partitionOf holds, for each node, the number of the side of a network partition that it is on, if the network is
+	// split.
 	partitionOf []int
 	// lossyLinkCount is the number of links that lost some pings but not all.
 	lossyLinkCount int
@@ -32,11 +34,11 @@ type networkDiagnosis struct {
 type rootCause struct {
 	fault   networkFault
 	finding checks.Finding
-	// memberCounts counts the findings that were grouped under this cause, by their status.
+	// memberCounts counts, by status, the findings that this root cause explains.
 	memberCounts map[checks.Status]int
 }
 
-// A linkCause states which traffic of one link a root cause explains.
+// A linkCause pairs a root cause with the traffic from one node to another whose failure it explains.
 type linkCause struct {
 	cause   *rootCause
 	traffic trafficSet
@@ -64,7 +66,8 @@ func diagnose(index *platformIndex, observations checks.Observations) *networkDi
 		d.addFault(fault, assignment.faults[fault])
 	}
 
-	// Large packets are solved separately, because a firewall rule does not explain an MTU black hole, or vice versa.
+	// Find the causes of lost large packets separately, because a firewall rule does not explain an MTU black hole, or
+	// vice versa.
 	blackHoles := largePacketLinks.solve()
 	for _, fault := range blackHoles.sortedFaults() {
 		edges := blackHoles.faults[fault]
@@ -73,8 +76,8 @@ func diagnose(index *platformIndex, observations checks.Observations) *networkDi
 	return d
 }
 
-// addFault adds the root cause for a fault that explains edges.
-// Lost pings are left out of a node's fault unless that fault is packet loss, because they are then a coincidence.
+// addFault records a fault as the root cause of the given failed traffic. Occasional lost pings are attributed to a
+// faulty node only if its fault is packet loss, because otherwise they are a coincidence.
 func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
 	cause := &rootCause{fault: fault}
 	if fault.kind == faultAtNode {
@@ -91,18 +94,21 @@ func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
 	}
 }
 
-// looksLikePacketLoss reports whether the failed edges around node are best explained by packet loss at that node.
+// looksLikePacketLoss reports whether the failed traffic to and from the node is best explained by packet loss at that
+// node.
 func (d *networkDiagnosis) looksLikePacketLoss(node int, edges []trafficEdge) bool {
 	lossy := xslices.Filter(edges, func(edge trafficEdge) bool { return edge.traffic.overlaps(trafficEveryPing) })
 
+	// Require the node to be on a third of all lossy links.
 	// If the whole network loses packets, some lossy links share a node by chance.
 	hasMuchOfTheLoss := 3*len(lossy) >= d.lossyLinkCount
+	// Require half of the node's failed links to show lost pings.
 	// Packet loss makes a port look closed now and then, but not on most links.
 	isMostlyLoss := 2*len(lossy) >= len(edges)
 	return len(oppositeNodes(node, lossy)) > 1 && hasMuchOfTheLoss && isMostlyLoss
 }
 
-// addCause records cause as the explanation for edges.
+// addCause records a root cause as the explanation for the given failed traffic between nodes.
 func (d *networkDiagnosis) addCause(cause *rootCause, edges []trafficEdge) {
 	cause.memberCounts = map[checks.Status]int{}
 	d.causes = append(d.causes, cause)
@@ -112,7 +118,8 @@ func (d *networkDiagnosis) addCause(cause *rootCause, edges []trafficEdge) {
 	}
 }
 
-// buildLinkMatrices fills d.links from the ping and port results, and returns a second matrix for large packets.
+// buildLinkMatrices records in d.links which pings and ports got through between each pair of nodes.
+// It returns a separate matrix with the same information for large packets.
 func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (largePacketLinks linkMatrix) {
 	d.links = newLinkMatrix(len(d.nodes))
 	largePacketLinks = newLinkMatrix(len(d.nodes))
@@ -149,16 +156,16 @@ func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (
 	return largePacketLinks
 }
 
-// mergeLink adds evidence to the link between two nodes. Evidence with failures is ignored if the target was tried at
-// an address other than its platform address, because that is not a fault of the network.
+// mergeLink adds probe results to the link between two nodes. Results with failures are ignored if the destination was
+// probed at an address other than the one that the platform uses for it, because that is not a network fault.
 func (d *networkDiagnosis) mergeLink(from, to *nodeInfo, triedAddress string, evidence linkState) {
 	if evidence.failed == 0 || !to.Address.IsValid() || triedAddress == to.Address.String() {
 		d.links[from.index][to.index].merge(evidence)
 	}
 }
 
-// groupUnderCause returns finding as a member of the root cause that explains it, or unchanged if there is none.
-// The finding is about traffic from one node to another.
+// groupUnderCause attaches a finding about traffic from one node to another to the root cause that explains it, and
+// returns the finding. If no root cause explains it, the finding is unchanged.
 func (d *networkDiagnosis) groupUnderCause(finding checks.Finding, from, to *nodeInfo, traffic trafficSet) checks.Finding {
 	cause := d.findCause(finding, trafficEdge{from: from.index, to: to.index}, traffic)
 	if cause == nil {
@@ -182,7 +189,8 @@ func (d *networkDiagnosis) findCause(finding checks.Finding, pair trafficEdge, t
 		return candidates[i].cause
 	}
 
-	// An unknown finding, and any problem on a dead link, joins the cause of the other failures on its link.
+	// If other traffic between the two nodes has failed, its root cause also explains a finding with the status
+	// unknown, and any problem on a link that lets nothing through. An MTU problem does not count as such a cause.
 	hasOtherFailure := len(candidates) > 0 && candidates[0].cause.finding.Check != mtuCheck
 	if hasOtherFailure && (finding.Status == checks.Unknown || d.links.linkAt(pair).isDead()) {
 		return candidates[max(0, indexExplaining(allPortTraffic))].cause
@@ -195,8 +203,8 @@ func (d *networkDiagnosis) findCause(finding checks.Finding, pair trafficEdge, t
 	return nil
 }
 
-// groupIsolationUnderCause returns the finding that a node reaches no other, as a member of the root cause that
-// explains the most links from that node.
+// groupIsolationUnderCause takes the finding that a node reaches no other node, and returns it attached to the root
+// cause that explains most of that node's failed links.
 func (d *networkDiagnosis) groupIsolationUnderCause(finding checks.Finding, from *nodeInfo) checks.Finding {
 	linkCounts := map[*rootCause]int{}
 	highestCount := 0
@@ -212,8 +220,8 @@ func (d *networkDiagnosis) groupIsolationUnderCause(finding checks.Finding, from
 	return finding
 }
 
-// rootCauseFindings returns the findings of the causes that explain more than one problem, and of every duplicate
-// address. A cause is only a warning unless one of its members is a failure.
+// rootCauseFindings returns a finding for each root cause that explains more than one problem, and for every duplicate
+// IP address. The finding is a failure if any problem that it explains is a failure, and a warning otherwise.
 func (d *networkDiagnosis) rootCauseFindings() []checks.Finding {
 	var findings []checks.Finding
 	for _, cause := range d.causes {
@@ -226,7 +234,8 @@ func (d *networkDiagnosis) rootCauseFindings() []checks.Finding {
 		isDuplicateAddress := cause.fault.kind == faultDuplicateAddress
 		switch {
 		case isDuplicateAddress && problemCount == 0:
-			// The impostor disturbed nothing in this run. A group without members would be dropped from the report.
+			// The duplicate address caused no other problem in this run. Report it as an ordinary finding, because a
+			// summary finding with nothing under it would be dropped from the report.
 			findings = append(findings, finding)
 		case isDuplicateAddress, problemCount > 1:
 			findings = append(findings, finding.AsGroup())

@@ -21,7 +21,7 @@ type interfacesData struct {
 	LookupError string `json:"unresolved,omitempty"`
 }
 
-// interfacesTargets returns the local node, under its name in the topology.
+// interfacesTargets returns the probing node itself as the only target, under the name that the topology has for it.
 func interfacesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	self := scope.Node(scope.Self().Node)
 	return []checks.Target[checks.NoParams]{{Name: self.Name, Node: self.Name}}, nil
@@ -137,7 +137,7 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 }
 
 // hostsLineRemedy returns the advice to put the node's line into /etc/hosts.
-// If the node's topology address is on none of its interfaces, it returns commands that help to find the right one.
+// If the node's expected address is on none of its interfaces, it returns commands that help to find the right address.
 func hostsLineRemedy(data interfacesData, node platform.Node) checks.Remedy {
 	if !data.hasAddress(node.Address) {
 		return checks.RunHere(

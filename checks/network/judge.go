@@ -10,13 +10,13 @@ import (
 	"carbonio-check/platform"
 )
 
-// judge diagnoses the faults of the whole network first, and then judges the results of each vantage.
+// judge diagnoses the faults of the whole network first, and then judges the results of each probing node.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	index := newPlatformIndex(scope, observations)
 	diagnosis := diagnose(index, observations)
 	tally := scope.NewTally()
 
-	// There is a result for every pair of nodes, so only those of one vantage are held in memory at a time.
+	// There is a result for every pair of nodes, so only those of one probing node are held in memory at a time.
 	vantage := &vantageState{networkDiagnosis: diagnosis, tally: tally}
 	isolated := map[string]bool{}
 	for name, vantageObservations := range observations.ByVantage() {
@@ -38,8 +38,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return append(findings, diagnosis.rootCauseFindings()...), nil
 }
 
-// blameIsolatedNodes adds a possible cause to each ping finding that has an isolated node at one end.
-// It modifies findings in place.
+// blameIsolatedNodes links each ping finding whose source or destination reaches no other node to the finding about
+// that isolation, as a possible cause. It modifies findings in place.
 func blameIsolatedNodes(findings []checks.Finding, isolated map[string]bool) {
 	for i, finding := range findings {
 		if finding.Check != pingCheck || finding.Vantage == finding.Target {
@@ -67,15 +67,17 @@ type vantageState struct {
 	// portsIndex maps a node name to its position in portsProbes.
 	portsIndex map[string]int
 
-	// cachedEdges are the required ports of the node judged last. The next node reuses them if it has the same components.
+	// cachedEdges are the ports that must be reachable on the most recently judged destination node.
+	// They are reused if the next destination has the same components.
 	cachedEdges []platform.Edge
 	// isIsolated is set if this node gets no response from any other.
 	isIsolated bool
-	// smallInterfaceMTU is the MTU of this node's interface if that is too small on the way to several nodes, or else 0.
+	// smallInterfaceMTU is the MTU of the probing node's interface, if that MTU limits the packet size to several other
+	// nodes. Otherwise it is 0.
 	smallInterfaceMTU int
 }
 
-// load replaces the state with the results of another vantage. It reuses the memory of the slices.
+// load replaces the state with the results of another probing node. It reuses the memory of the slices.
 func (v *vantageState) load(name string, observations checks.Observations) {
 	*v = vantageState{
 		Vantage:          v.scope.Vantage(name),
@@ -99,7 +101,7 @@ func (v *vantageState) load(name string, observations checks.Observations) {
 	}
 }
 
-// judgePeersAndPorts adds the vantage's findings about the other nodes to the tally.
+// judgePeersAndPorts adds the probing node's findings about the other nodes to the report.
 func (v *vantageState) judgePeersAndPorts() {
 	v.tally.Add(v.judgeIsolation()...)
 	v.tally.Add(v.judgeInterfaceMTU()...)
@@ -113,8 +115,8 @@ func (v *vantageState) judgePeersAndPorts() {
 	}
 }
 
-// report adds a finding about traffic to a node to the tally, linked to the causes that may explain it.
-// A problem that occurred at the node's management address is reported as unknown instead.
+// report records a finding about traffic to a node, linked to the causes that may explain it.
+// A problem gets the status unknown if the node was probed at an address on its management network.
 func (v *vantageState) report(finding checks.Finding, node, triedAddress string, traffic trafficSet) {
 	to := v.nodeNamed(node)
 	if to.isManagementAddress(triedAddress) && finding.Status != checks.Pass && finding.Status != checks.Skip {
@@ -129,12 +131,13 @@ func (v *vantageState) report(finding checks.Finding, node, triedAddress string,
 	v.tally.Add(v.groupUnderCause(finding, v.self, to, traffic))
 }
 
-// lifeSigns is the evidence that one vantage has of whether another node is running.
+// lifeSigns is the evidence that one probing node has of whether another node is running.
 type lifeSigns struct {
 	answeredPingOrTrace bool
 	// respondingPort is the first port that responded, or the zero value if none did.
 	respondingPort transportPort
-	// silentPorts counts the node's ports if nothing responded and every port was tried conclusively. Otherwise it is 0.
+	// silentPorts is the number of ports that were tried, if the node responded to nothing and every attempt was
+	// conclusive. Otherwise it is 0.
 	silentPorts int
 	basis       checks.Provenance
 }
@@ -143,7 +146,7 @@ func (s lifeSigns) hasRespondingPort() bool { return s.respondingPort != transpo
 
 func (s lifeSigns) isAlive() bool { return s.answeredPingOrTrace || s.hasRespondingPort() }
 
-// lifeSignsOf returns the evidence that this vantage has of whether node is running.
+// lifeSignsOf returns the evidence that this probing node has of whether node is running.
 func (v *vantageState) lifeSignsOf(node string) lifeSigns {
 	var signs lifeSigns
 	if i, ok := v.peerIndex[node]; ok {
@@ -157,7 +160,7 @@ func (v *vantageState) lifeSignsOf(node string) lifeSigns {
 	return signs
 }
 
-// addPorts adds the outcomes of the node's ports to the evidence.
+// addPorts records what the connection attempts to a node's ports show about whether the node is running.
 func (s *lifeSigns) addPorts(groups []outcomeGroup, basis checks.Provenance) {
 	s.basis = basis
 

@@ -18,8 +18,8 @@ type listenerLog struct {
 	ports map[transportPort]bool
 	// clients maps a port to the sorted addresses that reached it.
 	clients map[transportPort][]netip.Addr
-	// unheardNodes names the nodes that got a reply although the listener never saw their address.
-	// judgeAgainstListener fills it in, and judgeTranslation reads it afterwards.
+	// unheardNodes names the nodes that got a reply from this node although its listener never saw their address, which
+	// suggests address translation. The list is filled while the ports are judged.
 	unheardNodes []string
 }
 
@@ -62,7 +62,8 @@ func (l *listenerLog) wasAnsweredElsewhere(result portResult, client netip.Addr)
 		(result.State == peer.Refused || len(l.clients[result.transportPort]) == 0)
 }
 
-// judgeAgainstListener judges a port on which the other node listened, when the two ends do not both report success.
+// judgeAgainstListener judges a port on which the destination node ran a test listener.
+// It is called when the client or the listener did not record a successful connection.
 func (p probedPort) judgeAgainstListener() checks.Finding {
 	listener := p.to.listener
 	source := p.from.self.Address
@@ -94,7 +95,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 		return p.judgeUnreachable().CausedBy(checks.PingRef(p.to.Name))
 	}
 
-	// The vantage got a reply, but the listener did not see its address.
+	// The probing node got a reply, but the listener on the destination never saw a packet from its address.
 	listener.unheardNodes = append(listener.unheardNodes, p.from.Node)
 	if !listener.wasAnsweredElsewhere(*p.portResult, source) {
 		return portCheck.Pass(p.basis, p.target, "%s is reachable, from another address (%s)", p.target, purpose)
@@ -106,7 +107,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 }
 
 // judgeTranslation judges whether a router rewrites the source address of connections to the listening node.
-// It must be called after the ports of all vantages have been judged.
+// It must be called after the ports of all probing nodes have been judged.
 func (l *listenerLog) judgeTranslation(scope checks.Scope, node string) checks.Finding {
 	if len(l.ports) == 0 {
 		return TranslationCheck.Skip(l.basis, node, "%s listened on no port: Carbonio is installed, or none is free", node)

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A peerState is another node as one vantage measured it with ping, trace and path MTU discovery.
+// A peerState is another node as one probing node measured it with ping, trace and path MTU discovery.
 type peerState struct {
 	nodeProbeResult
 	nodeData
@@ -20,13 +20,13 @@ type peerState struct {
 	name string
 }
 
-// Node returns the other node's name, which makes a peerState a member for package cluster.
+// Node returns the peer's name. Package cluster calls this method to get the name of a cluster member.
 func (p peerState) Node() string { return p.Target.Node }
 
 func (p peerState) lifeSigns() lifeSigns { return p.from.lifeSignsOf(p.Target.Node) }
 
-// judgeIsolation returns a failure, and sets v.isIsolated, if the vantage gets no response from any of several peers.
-// The fault is then more likely on this node than on all the others.
+// judgeIsolation returns a failure, and sets v.isIsolated, if the probing node gets no response from any of several
+// peers. The fault is then more likely on this node than on all the others.
 func (v *vantageState) judgeIsolation() []checks.Finding {
 	if slices.ContainsFunc(v.peers, func(p peerState) bool { return p.lifeSigns().isAlive() }) {
 		return nil
@@ -57,8 +57,8 @@ func (v *vantageState) judgeIsolation() []checks.Finding {
 	return []checks.Finding{v.groupIsolationUnderCause(finding, v.self)}
 }
 
-// judgeInterfaceMTU returns a single warning, and sets v.smallInterfaceMTU, if the vantage's own interface limits the
-// packet size to several peers alike. The warning replaces one for each of those peers.
+// judgeInterfaceMTU returns a single warning if the MTU of the probing node's interface limits the packet size to
+// several peers, instead of one warning per peer. It then also sets v.smallInterfaceMTU.
 func (v *vantageState) judgeInterfaceMTU() []checks.Finding {
 	limited := xslices.Filter(v.peers, peerState.isLimitedByLocalMTU)
 	if len(limited) < 2 || !xslices.All(limited, func(p peerState) bool { return p.MTU.Bytes == limited[0].MTU.Bytes }) {
@@ -76,15 +76,15 @@ func (v *vantageState) judgeInterfaceMTU() []checks.Finding {
 	return []checks.Finding{finding}
 }
 
-// isLimitedByLocalMTU reports whether the vantage's own interface keeps full-size packets from reaching the peer.
+// isLimitedByLocalMTU reports whether the probing node's own interface keeps full-size packets from reaching the peer.
 func (p peerState) isLimitedByLocalMTU() bool {
 	mtu := p.MTU
 	return mtu != nil && !mtu.BlackHole && !mtu.Hop.IsValid() &&
 		mtu.Bytes < minMTUSetting.Value(p.from.scope) && mtu.Bytes < p.Target.Ask.MTU
 }
 
-// judgePeer adds the ping, path and MTU findings about one peer to the tally.
-// On a large platform, plain passes are only counted.
+// judgePeer adds the ping, path and MTU findings about one peer to the report.
+// On a large platform, passes are counted instead of being listed one by one.
 func (v *vantageState) judgePeer(p *peerState) {
 	report := func(finding checks.Finding, traffic trafficSet) {
 		v.report(finding, p.Target.Node, p.Target.Address, traffic)
@@ -99,7 +99,7 @@ func (v *vantageState) judgePeer(p *peerState) {
 	pingCounted := p.answersPromptly() && v.tally.CountPasses(pingCheck, p.Proof(), 1,
 		checks.Measurement{Metric: lossMetric}, checks.Measurement{Metric: rttMetric, Value: p.Ping.Min.Seconds()})
 	if !pingCounted {
-		// If the peer could not be pinged, its ports stand in for the ping.
+		// The ping finding covers ping traffic. If no ping could be sent, it is based on the ports and covers them too.
 		traffic := trafficAnyPing | trafficEveryPing | allPortTraffic.onlyIf(!p.wasPinged())
 		address := v.nodeNamed(p.name).withAddressSource(p.Target.Address)
 		report(p.withPingMetrics(p.judgePing()).WithEvidence("address", "%s", address), traffic)
@@ -125,7 +125,7 @@ func (p peerState) answersPromptly() bool {
 	return p.wasPinged() && p.Ping.Received >= p.Ping.Sent && (maxRTT <= 0 || p.Ping.Min <= maxRTT)
 }
 
-// receivesFullSizePackets reports whether packets of the size that policy.mtu requires reach the peer.
+// receivesFullSizePackets reports whether packets of the size that the setting policy.mtu requires reach the peer.
 func (p peerState) receivesFullSizePackets() bool {
 	return p.MTU != nil && !p.MTU.BlackHole && p.MTU.Bytes >= minMTUSetting.Value(p.from.scope)
 }
@@ -135,7 +135,8 @@ func (p peerState) needsNoTrace() bool {
 	return p.Path == nil && p.answeredPing() && !p.Target.Ask.Trace
 }
 
-// skipPathsIfUntraced returns a single skip for network.path if no path of the vantage needed a trace.
+// skipPathsIfUntraced returns a single "skipped" finding for the check network.path if no route from the probing node
+// had to be traced.
 func (v *vantageState) skipPathsIfUntraced() []checks.Finding {
 	if len(v.peers) == 0 || !xslices.All(v.peers, peerState.needsNoTrace) {
 		return nil
@@ -145,8 +146,8 @@ func (v *vantageState) skipPathsIfUntraced() []checks.Finding {
 	}
 }
 
-// unknownMeasurement returns the unknown finding for a missing measurement.
-// Its reason is the first of reasons that is not nil, or else the error of the whole probe.
+// unknownMeasurement returns a finding with the status unknown for a missing measurement.
+// The finding cites the first non-nil error among the arguments, or else the error of the whole probe.
 func (p peerState) unknownMeasurement(check *checks.Check, reasons ...*checks.ProbeError) checks.Finding {
 	if reason := cmp.Or(reasons...); reason != nil {
 		return check.CouldNotCheck(p, p.name, "%s", reason)
@@ -254,7 +255,8 @@ func (p peerState) judgeUnansweredPings() checks.Finding {
 		finding = pingCheck.Warn(p, p.name, "%s blocks ping: no response, though %s", p.name, signOfLife).
 			WithRemedy(checks.RunOn(p.name, allowPingCommand))
 	default:
-		// If the trace ended with the same ICMP error as the pings, the message already names that router.
+		// pathEnd describes where the trace ended. It stays empty if the trace got the same ICMP error as the pings,
+		// because the message then already names that router.
 		var pathEnd checks.Text
 		if p.Path != nil && p.Path.Stop != ping.Stop {
 			pathEnd = checks.Textf(", %s", describePathEnd(*p.Path))
@@ -300,7 +302,7 @@ func (p peerState) judgePath() checks.Finding {
 }
 
 // judgeMTU judges the size of the largest packet that reaches the peer.
-// The result is unknown if policy.mtu is now larger than the largest size that the probe tried.
+// The result is unknown if the setting policy.mtu is now larger than the largest size that the probe tried.
 func (p peerState) judgeMTU() checks.Finding {
 	mtu := p.MTU
 	minBytes := minMTUSetting.Value(p.from.scope)

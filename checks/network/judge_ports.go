@@ -12,13 +12,13 @@ import (
 	"carbonio-check/platform"
 )
 
-// A probedPort is one port of another node as one vantage found it, with the context that is needed to judge it.
+// A probedPort is one port of another node as one probing node found it, with the context that is needed to judge it.
 type probedPort struct {
 	*portResult
 	basis checks.Provenance
 	from  *vantageState
 	to    *nodeInfo
-	// spec is the port's entry in the platform's port matrix.
+	// spec describes the port as the platform's list of required ports defines it.
 	spec *platform.Port
 	// target is the target of the finding, such as "svc1.example.com:8301/tcp".
 	target string
@@ -27,9 +27,9 @@ type probedPort struct {
 	nodeIsAlive  bool
 }
 
-// judgePorts adds a finding to the tally for every port that the vantage must reach on one node.
-// The required ports come from the current port matrix, which may differ from the one that the probe used.
-// A port is judged even if the probe did not get to all the others.
+// judgePorts adds a finding to the report for every port that the probing node must reach on one node.
+// The list of required ports is computed anew, so it may differ from the list that the probe used.
+// A port that was tried is judged even if the probe ended before it had tried all ports.
 func (v *vantageState) judgePorts(result portsProbeResult) {
 	to := v.nodeNamed(result.Target.Node)
 	results := v.portResultsFor(result)
@@ -38,7 +38,7 @@ func (v *vantageState) judgePorts(result portsProbeResult) {
 		v.cachedEdges = platform.EdgesBetween(v.self.Node, to.Node, v.Release)
 	}
 
-	// On a large platform, the ports of a node are only counted if they all pass.
+	// Test whether all of the node's ports pass. On a large platform they are then counted instead of being listed.
 	allPass := xslices.All(v.cachedEdges, func(edge platform.Edge) bool {
 		port := results.find(portOfEdge(edge))
 		return port != nil && port.ProbeError.Code == "" && v.passFormat(port, edge.Port, to) != ""
@@ -89,7 +89,8 @@ func (v *vantageState) passFormat(result *portResult, spec *platform.Port, to *n
 		return ""
 	}
 
-	// A refusal comes from the node itself, so the path is open. Before the installation that is all that is needed.
+	// A refused connection proves that no firewall is in the way.
+	// That is enough for a pass if Carbonio is not yet installed on the destination node.
 	targetIsJoining := v.anyInstalled && to.vantage.Phase == checks.Preinstall
 	neitherIsInstalled := v.Phase != checks.Health && to.vantage.Phase != checks.Health
 	switch {
@@ -156,7 +157,7 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 
 // judgeRefused judges a port on which a service should be listening but none is.
 func (p probedPort) judgeRefused() checks.Finding {
-	// A Prometheus exporter is a separate package, which mail does not need.
+	// A missing Prometheus exporter is less serious, because it is a separate package that mail does not need.
 	if p.spec.Exporter {
 		showExporters := fmt.Sprintf("ss -ltnp 'sport = :%d'; systemctl list-units --all '*exporter*'", p.number)
 		return portCheck.Warn(p.basis, p.target,
@@ -252,8 +253,9 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 		WithRemedy(p.openFirewallRemedy())
 }
 
-// openFirewallRemedy returns a remedy that opens the port for this vantage, on the router that rejected it or else on
-// the other node. If that node's operating system is not known, it is assumed to be the same as the vantage's.
+// openFirewallRemedy returns a remedy that opens the port for the probing node. If a router rejected the connection,
+// the remedy is advice for that router. Otherwise it is a firewall command for the destination node, whose operating
+// system is assumed to match the probing node's if it is not known.
 func (p probedPort) openFirewallRemedy() checks.Remedy {
 	source := cmp.Or(nodeAddress(p.from.self.Node), "any")
 	portRange, protocol, _ := strings.Cut(p.spec.String(), "/")

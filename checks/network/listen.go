@@ -146,7 +146,8 @@ func (r *clientRecorder) serveUDP(ctx context.Context, port transportPort, conn 
 	for ctx.Err() == nil {
 		if _, client, err := conn.ReadFrom(make([]byte, 1)); err == nil {
 			r.recordClient(port, client)
-			_, _ = conn.WriteTo([]byte{0}, client) // If the reply is lost, the client reports that.
+			// A write error is ignored, because the client reports a missing reply.
+			_, _ = conn.WriteTo([]byte{0}, client)
 		}
 	}
 }

@@ -23,8 +23,8 @@ const (
 // isOnSender reports whether the sending node's own firewall or routing table blocks the packets.
 func (b packetBlocker) isOnSender() bool { return b >= blockerSenderFirewall }
 
-// blocker returns the place that blocked this attempt to connect from one address to another.
-// "Host unreachable" from the sender itself is not a block, because it only means that ARP got no reply.
+// blocker returns the place, such as a firewall or a router, that blocked this attempt to connect from one address to
+// another. "Host unreachable" from the sender itself is not a block, because it only means that ARP got no reply.
 func (o portOutcome) blocker(from, to netip.Addr) packetBlocker {
 	switch {
 	case o.Words == checks.StopLocalFirewall:
@@ -56,18 +56,19 @@ func pingBlocker(ping checks.Echo, from, to netip.Addr) packetBlocker {
 type linkState struct {
 	passed, failed trafficSet
 	blocker        packetBlocker
-	// answeredElsewhere is set if the sender got a reply although the listening target received nothing.
+	// answeredElsewhere is set if the sender got a reply although the listener on the destination node received
+	// nothing, so another machine must have replied.
 	answeredElsewhere bool
-	// repliesLost is set if the listening target received a packet and the sender got no reply.
+	// repliesLost is set if the listener on the destination node received a packet and the sender got no reply.
 	repliesLost bool
-	// reachesImpostor is set if the sender's packets go to another machine with the target's address.
+	// reachesImpostor is set if the sender's packets go to another machine with the destination node's IP address.
 	reachesImpostor bool
 }
 
 // isDead reports whether some traffic failed on the link and none passed.
 func (l linkState) isDead() bool { return l.passed == 0 && l.failed != 0 }
 
-// merge adds the evidence in other to the link.
+// merge adds the passed and failed traffic that another linkState has recorded to this one.
 func (l *linkState) merge(other linkState) {
 	l.passed |= other.passed
 	l.failed |= other.failed
@@ -86,7 +87,8 @@ func (l *linkState) discountUDPRefusals() {
 	}
 }
 
-// linkFromPings returns the link state that follows from the pings and the trace, and from any fallback ports.
+// linkFromPings returns the link state that follows from the pings and the trace, and from the ports that were tried
+// because the node answered neither.
 func linkFromPings(data nodeData, from, to *nodeInfo) linkState {
 	link := linkFromPorts(newPortResults(data.Ports), from, to)
 	switch {
@@ -124,10 +126,12 @@ func linkFromPorts(results portResults, from, to *nodeInfo) linkState {
 			link.passed |= bit
 
 		case listened && to.listener.heardFrom(result.transportPort, from.Address):
-			link.repliesLost = true // The port itself is open, and the fault is on the way back.
+			// The packet reached the port, so the fault is on the return path.
+			link.repliesLost = true
 
 		case result.State == peer.NoResponse && result.protocol == udp:
-			// A UDP service need not reply, so silence is a failure only if a listener or the kernel had to reply.
+			// A UDP service need not reply. Silence is a failure only if a reply was certain: from our own test
+			// listener, or from the kernel because the port must be closed.
 			mustBeClosed := !result.tcpTwinIsOpen && from.vantage.Phase != checks.Health
 			link.failed |= bit.onlyIf(listened || result.SilentAfterRetries && mustBeClosed)
 
@@ -170,7 +174,8 @@ func (m linkMatrix) isDeadBothWays(edge trafficEdge) bool {
 	return m.linkAt(edge).isDead() && m.linkAt(edge.reversed()).isDead()
 }
 
-// failsForLackOfReplies reports whether edge is silent only because all packets in the opposite direction are blocked.
+// failsForLackOfReplies reports whether the traffic from one node to another gets no response only because all packets
+// in the opposite direction are blocked.
 func (m linkMatrix) failsForLackOfReplies(edge trafficEdge) bool {
 	forward := m.linkAt(edge)
 	backward := m.linkAt(edge.reversed())
@@ -178,8 +183,8 @@ func (m linkMatrix) failsForLackOfReplies(edge trafficEdge) bool {
 	return m.isDeadBothWays(edge) && forward.blocker == blockerUnknown && wayBackIsBlocked
 }
 
-// blockingNode returns the end of edge that is known to block its traffic or the replies to it.
-// It returns false if neither end is known to do so.
+// blockingNode returns whichever of the two nodes is known to block the given traffic or the replies to it.
+// It returns false if neither is known to do so.
 func (m linkMatrix) blockingNode(edge trafficEdge) (node int, known bool) {
 	if m.failsForLackOfReplies(edge) {
 		edge = edge.reversed()
@@ -192,7 +197,8 @@ func (m linkMatrix) blockingNode(edge trafficEdge) (node int, known bool) {
 	return edge.to, blocker == blockerTargetFirewall || m.failsForLackOfReplies(edge.reversed())
 }
 
-// failedEdges returns the failed traffic of every link. Traffic that reached an impostor counts as failed.
+// failedEdges returns the failed traffic of every link.
+// Traffic that reached another machine with the destination's IP address counts as failed.
 func (m linkMatrix) failedEdges() []trafficEdge {
 	var edges []trafficEdge
 	for edge, link := range m.allLinks() {

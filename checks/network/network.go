@@ -22,7 +22,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// Module is the subject "network".
+// Module bundles the probes, the judge and the checks whose IDs start with "network.".
 var Module = &checks.Module{
 	Name:        "network",
 	Checks:      allChecks,

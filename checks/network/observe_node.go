@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// pingCount is the number of pings that are sent to each node for network.ping.
+	// pingCount is the number of pings that are sent to each node for the check network.ping.
 	pingCount = 3
 	// mtuProbeTimeout limits the measurement of the path MTU. A node that responds at all does so within a second.
 	mtuProbeTimeout = time.Second
@@ -23,7 +23,8 @@ type nodeParams struct {
 	MTU int `json:"mtu,omitempty"`
 	// Trace requests a trace of the path even if the node responds to ping.
 	Trace bool `json:"trace,omitempty"`
-	// Ports are TCP ports to try if the node responds to nothing else. It is empty if portsProbe tries them anyway.
+	// Ports are TCP ports to try if the node responds to nothing else.
+	// The list is empty if the separate probe of the ports tries them anyway.
 	Ports portsByProtocol `json:"ports,omitempty"`
 }
 
@@ -65,8 +66,8 @@ func nodeTargets(scope checks.Scope, host checks.Host) ([]checks.Target[nodePara
 	return targets, nil
 }
 
-// nodeData holds the measurements of another node. A measurement is nil if it failed or was not made.
-// If it failed, the error field beside it gives the reason.
+// nodeData holds the measurements of another node. A measurement is nil if it failed or was not made. If it failed, the
+// corresponding error field gives the reason.
 type nodeData struct {
 	Ping      *checks.Echo       `json:"echo,omitempty"`
 	PingError *checks.ProbeError `json:"echo_unseen,omitempty"`
@@ -133,7 +134,8 @@ func observeNode(ctx context.Context, host checks.Host, target checks.Target[nod
 	}
 	if len(params.Ports) > 0 {
 		workers.Go(func() {
-			// The error can be dropped, because each port's outcome records it too.
+			// Try the node's ports as a last sign of life.
+			// The returned error is dropped, because each port's outcome records it too.
 			fallback := checks.Target[portsByProtocol]{Address: target.Address, Ask: params.Ports}
 			data.Ports, _ = observePorts(ctx, host, fallback)
 		})

@@ -24,8 +24,8 @@ const (
 	maxUDPRetries = 2
 )
 
-// expectedGreetings maps each port on which the server speaks first to the start of its greeting. Of any other port
-// the probe only learns that something listens. LDAP, HTTP, PostgreSQL and Consul are spoken by their own subjects.
+// expectedGreetings maps each port on which the server speaks first to the start of its greeting. On any other port,
+// the probe only learns that something listens. Other modules test the protocols of LDAP, HTTP, PostgreSQL and Consul.
 var expectedGreetings = map[int]string{
 	22:   peer.SSHGreeting,
 	25:   peer.SMTPGreeting,
@@ -40,7 +40,7 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portsByProt
 
 	var targets []checks.Target[portsByProtocol]
 	for _, edge := range scope.Topology.EdgesFrom(scope.Node(self.Node), self.Release) {
-		// The edges arrive grouped by their destination node.
+		// The required connections are ordered by destination node, so a new node name starts a new target.
 		if len(targets) == 0 || targets[len(targets)-1].Node != edge.To.Name {
 			targets = append(targets, checks.Target[portsByProtocol]{
 				Name:    edge.To.Name,
@@ -110,7 +110,8 @@ func observePorts(ctx context.Context, host checks.Host, target checks.Target[po
 	}
 	workers.Wait()
 
-	// The runner considers a host alive if a probe of it ends before the deadline, so wait for that if nothing replied.
+	// If no port replied, the probe waits for its deadline before it returns.
+	// The runner would take an earlier return as a sign that the destination is alive.
 	_, hasDeadline := ctx.Deadline()
 	if hasDeadline && probeCtx.Err() != nil && !slices.ContainsFunc(outcomes, portOutcome.ReachedHost) {
 		<-ctx.Done()
@@ -118,14 +119,17 @@ func observePorts(ctx context.Context, host checks.Host, target checks.Target[po
 	return groupByOutcome(ports, outcomes, errs), cmp.Or(errs...)
 }
 
-// groupByOutcome returns the ports grouped by their outcome. The three slices run in parallel.
+// groupByOutcome returns the ports grouped by their outcome.
+// The three slices have one element per port, in the same order.
 func groupByOutcome(ports []transportPort, outcomes []portOutcome, errs []error) []outcomeGroup {
 	var groups []outcomeGroup
 	for i, port := range ports {
 		outcome := outcomes[i]
 		if err := errs[i]; err != nil {
 			if opErr, ok := errors.AsType[*net.OpError](err); ok {
-				err = opErr.Err // The OpError's text includes the port, which would put every port in its own group.
+				// Unwrap the error, because its text includes the port number, which would keep equal outcomes from
+				// being merged.
+				err = opErr.Err
 			}
 			outcome.ProbeError = checks.ClassifyError(err)
 		}

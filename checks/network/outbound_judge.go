@@ -13,7 +13,7 @@ import (
 )
 
 // judgeOutboundServices judges the outside services that a node needs.
-// The list comes from the current policy.outbound, which may differ from the one that the probes used.
+// The list comes from the setting policy.outbound, which may have changed since the probes ran.
 func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observations checks.Observations) []checks.Finding {
 	results := map[string]checks.LocalResult[outboundData]{}
 	for result := range outboundProbe.Results(observations) {
@@ -32,7 +32,8 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 			continue
 		}
 
-		// A mirror may also be an entry of policy.outbound, and each target is reported only once.
+		// A package mirror may also be listed in the setting policy.outbound.
+		// The loop reports each host and port only once.
 		for _, finding := range judgeServiceOrReplacement(vantage, result, service) {
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
 				findings = append(findings, finding)

@@ -20,8 +20,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A node that installs Carbonio from a mirror does not need these two services. The playbook fetches the signing key
-// only if it finds no Carbonio packages (set-zextras-repos.yml).
+// A node that installs Carbonio from a mirror needs neither the package repository nor the server of its signing key.
+// Carbonio's playbook fetches the key only if it finds no Carbonio packages (set-zextras-repos.yml).
 const (
 	zextrasRepositoryAddress = "repo.zextras.io:443"
 	ubuntuKeyServerAddress   = "keyserver.ubuntu.com:443"
@@ -107,7 +107,8 @@ func connectToService(ctx context.Context, host checks.Host, hostPort string) (o
 	if err != nil {
 		return outboundData{}, err
 	}
-	attemptCtx, cancel := checks.WithTimeFraction(ctx, 0.9) // The remaining time is for reporting a timeout.
+	// Use 90% of the time for the attempt, so that a timeout can still be reported before the probe's deadline.
+	attemptCtx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 
 	var data outboundData

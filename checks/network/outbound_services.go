@@ -14,7 +14,8 @@ import (
 
 const smtpPort = 25
 
-// An Outbound is a service outside the platform that some nodes must reach. It is an entry of policy.outbound.
+// An Outbound is a service outside the platform that some nodes must reach.
+// It is an entry of the setting policy.outbound.
 type Outbound struct {
 	Host string `yaml:"host" json:"host"`
 	Port int    `yaml:"port" json:"port"`
@@ -28,7 +29,8 @@ type Outbound struct {
 	Optional bool `yaml:"optional" json:"optional,omitempty"`
 	// Until is the first Carbonio release that no longer needs the service.
 	Until platform.Release `yaml:"until" json:"until,omitzero"`
-	// Sources documents a built-in entry. If it is empty, findings cite the sources of the check.
+	// Sources lists the documents that show why a built-in service is needed.
+	// If it is empty, findings cite the check's sources.
 	Sources []platform.Source `yaml:"-" json:"-"`
 }
 

@@ -7,7 +7,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// A platformIndex holds the facts about the platform that are the same from every vantage.
+// A platformIndex holds the facts about the platform that do not depend on which node ran the probes.
 type platformIndex struct {
 	scope checks.Scope
 	// nodes holds every node in the order of the topology.
@@ -19,20 +19,23 @@ type platformIndex struct {
 	listenersByNode map[string]*listenerLog
 	// anyInstalled is set if Carbonio is installed on at least one node.
 	anyInstalled bool
-	// portResultsFor returns the per-port results of a probe. Identical probe data is converted only once.
+	// portResultsFor converts the result of probing a node's ports into one result per port.
+	// Identical probe data is converted only once.
 	portResultsFor func(portsProbeResult) portResults
 }
 
-// A nodeInfo is everything that is known about a node, independent of the vantage.
+// A nodeInfo is everything that is known about a node, regardless of which node probed it.
 type nodeInfo struct {
 	platform.Node
 	// index is the node's position in the topology, or notInTopology.
 	index int
-	// vantage describes the node's own run. It is the zero value if the node ran no probes.
+	// vantage describes the node in its role as a probing node, such as its operating system and installation phase.
+	// It is the zero value if the node ran no probes.
 	vantage checks.Vantage
-	// listener is nil unless the node listened for this run.
+	// listener records who connected to the node's test listener (fleet --listen). It is nil if the node ran none.
 	listener *listenerLog
-	// managementAddress is the node's ansible_host, if the node itself resolves its name to another of its addresses.
+	// managementAddress is the node's address on a management network: its ansible_host, if the node resolves its own
+	// name to a different one of its addresses.
 	managementAddress string
 }
 
@@ -79,14 +82,14 @@ func (p *platformIndex) nodeNamed(name string) *nodeInfo {
 	return &nodeInfo{Node: platform.Node{Name: name}, index: notInTopology}
 }
 
-// vantageNode returns the node of a vantage, whose name may differ in case from the name in the topology.
+// vantageNode returns the node with the name of a probing node. The name may differ in case from that in the topology.
 func (p *platformIndex) vantageNode(vantage string) *nodeInfo {
 	return p.nodeNamed(p.scope.Node(vantage).Name)
 }
 
 // detectManagementAddress sets n.managementAddress if the node has its ansible_host on one interface but resolves its
-// own name to another. If the node's address was only a guess, it is replaced by the resolved one.
-// listed is the node as the inventory alone describes it.
+// own name to another. If the node's address was only a guess, the resolved address replaces it. The argument listed is
+// the node as the inventory alone describes it.
 func (n *nodeInfo) detectManagementAddress(listed platform.Node, interfaces interfacesData) {
 	if !listed.HasGuessedAddress() || !interfaces.hasAddress(listed.Address) {
 		return
@@ -119,8 +122,8 @@ func (n *nodeInfo) withAddressSource(address string) string {
 	return address
 }
 
-// withWrongAddressCause returns finding with hosts.agree as a possible cause, if the node was tried at an address
-// that is on none of its interfaces.
+// withWrongAddressCause links the finding to the check hosts.agree as a possible cause, if the node was probed at an
+// address that is on none of its interfaces. It returns the finding.
 func (p *platformIndex) withWrongAddressCause(finding checks.Finding, node, triedAddress string) checks.Finding {
 	interfaces, known := p.interfacesByNode[node]
 	address, err := netip.ParseAddr(triedAddress)

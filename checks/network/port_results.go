@@ -7,22 +7,24 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A portResult is the outcome of one port, with the conclusions that follow from the node's other ports.
+// A portResult is the outcome of connecting to one port, with hints for interpreting it, such as whether a refusal may
+// come from a firewall or is normal. The hints are derived from the same node's other ports.
 type portResult struct {
 	transportPort
 	*portOutcome
 	// trafficBit is the port's bit in a trafficSet.
 	trafficBit trafficSet
-	// refusalIsAmbiguous is set if a UDP port was refused while a firewall rejects its TCP twin with the same ICMP error,
-	// "port unreachable". The refusal may then come from the firewall too.
+	// refusalIsAmbiguous is set if a UDP port was refused while a firewall rejects the TCP port with the same number
+	// with the same ICMP error, "port unreachable". The refusal may then come from the firewall too.
 	refusalIsAmbiguous bool
 	// tcpTwinIsOpen is set if the TCP port with the same number is open.
 	tcpTwinIsOpen bool
-	// idleReason explains why a healthy node may refuse connections on this port. It is empty if it may not.
+	// idleReason explains why a healthy node may refuse connections on this port.
+	// It is empty if a healthy node must accept them.
 	idleReason string
 }
 
-// portResults holds the results of all required ports that one vantage tried on one node.
+// portResults holds the results of all required ports that one probing node tried on one node.
 type portResults []portResult
 
 func newPortResults(groups []outcomeGroup) portResults {
@@ -63,7 +65,7 @@ func (r portResults) find(port transportPort) *portResult {
 	return nil
 }
 
-// adminSOAPPort is open on every running mailstore.
+// adminSOAPPort is the port of the admin SOAP API, which is open on every running mailstore.
 const adminSOAPPort = 7071
 
 var (
@@ -82,7 +84,8 @@ var idlePortReasons = map[int]string{
 	8600: "the mesh serves DNS on loopback unless configured otherwise",
 }
 
-// explainIdlePort returns why a healthy node with these results may refuse connections on a port, or "" if it may not.
+// explainIdlePort returns why it is normal that the node refuses connections on the given port, or "" if it is not
+// normal.
 func (r portResults) explainIdlePort(number int) string {
 	soap := r.find(transportPort{adminSOAPPort, tcp})
 	mailstoreRuns := soap != nil && soap.State == peer.Open

@@ -19,7 +19,7 @@ type transportPort struct {
 	protocol string
 }
 
-// portOfEdge returns the port that an edge of the platform's port matrix connects to.
+// portOfEdge returns the destination port of a connection that the platform requires between two nodes.
 func portOfEdge(edge platform.Edge) transportPort {
 	return transportPort{edge.Number, edge.Port.Protocol}
 }

@@ -23,7 +23,7 @@ func unreachableNodeRemedy(node, address string) checks.Remedy {
 	return checks.RunOn(node, "ip -br addr; ip route").Repeatable().Then(tracePathRemedy(address))
 }
 
-// tracePathRemedy returns commands that show the path from the vantage to address.
+// tracePathRemedy returns commands that show the path from the probing node to address.
 func tracePathRemedy(address string) checks.Remedy {
 	return checks.RunHere(fmt.Sprintf("ip route get %s; tracepath -n %[1]s", address)).Repeatable()
 }
@@ -55,8 +55,8 @@ func (p *platformIndex) adviseICMPSender(sender netip.Addr, advice string) check
 	return checks.Advise(advice)
 }
 
-// unblockRemedy returns a remedy that lets the traffic of edges through, at the place where each is blocked.
-// Where a person has to investigate, the remedy shows only the first of the edges that are blocked alike.
+// unblockRemedy returns a remedy that lets the given failed traffic through, at each place where it is blocked.
+// If several pairs of nodes are blocked in the same way and a person has to investigate, it shows only the first pair.
 func (d *networkDiagnosis) unblockRemedy(edges []trafficEdge) checks.Remedy {
 	var bySender, byRouter, deadBothWays, byTargetFirewall []trafficEdge
 	for _, edge := range edges {
@@ -86,8 +86,8 @@ func (d *networkDiagnosis) unblockRemedy(edges []trafficEdge) checks.Remedy {
 	return remedy.Then(d.openFirewallsRemedy(byTargetFirewall))
 }
 
-// inspectPathRemedy returns the remedy for a fault in the network equipment and not on a node.
-// endpoints names both sides in the advice, and the remedy traces the path of the example edge.
+// inspectPathRemedy returns the remedy for a fault in the network equipment and not on a node. The text endpoints names
+// both sides in the advice. The remedy traces the path between the example pair of nodes.
 func (d *networkDiagnosis) inspectPathRemedy(endpoints string, example trafficEdge) checks.Remedy {
 	remedy := checks.Advise("look at what is between " + endpoints + ": a switch, a VLAN, a router or its firewall")
 	if address := nodeAddress(d.nodes[example.to].Node); checks.IsShellSafe(address) {
@@ -107,8 +107,8 @@ func (d *networkDiagnosis) deadLinkRemedy(edge trafficEdge) checks.Remedy {
 	return checks.RunOn(to.Name, showNetworkCommand).Then(checks.RunOn(from.Name, showNetworkCommand)).Repeatable()
 }
 
-// openFirewallsRemedy returns the commands that open the firewall of each destination of edges for the sources.
-// Destinations that need the same commands share one step.
+// openFirewallsRemedy returns the commands that open each destination node's firewall for the nodes whose traffic it
+// blocks. Destinations that need the same commands share one step.
 func (d *networkDiagnosis) openFirewallsRemedy(edges []trafficEdge) checks.Remedy {
 	var sources []string
 	for _, node := range sourceNodes(edges) {
@@ -149,7 +149,8 @@ func (d *networkDiagnosis) runOnEachRemedy(nodes []int, commands string) checks.
 	return checks.Advise("on each of " + d.formatNodes(safeToName, len(safeToName))).Then(checks.Run(commands))
 }
 
-// maxRangesPerFirewallRule limits the ports in one command. A ufw rule takes 15, and the sidecars' range counts as two.
+// maxRangesPerFirewallRule limits the ports and port ranges in one firewall command.
+// A ufw rule takes 15 ports, and the one range, which is that of the Consul sidecars, counts as two.
 const maxRangesPerFirewallRule = 14
 
 // firewallCommands returns the firewalld or ufw commands that let the blocked traffic in from the source addresses.
@@ -183,8 +184,8 @@ func allowPortsCommand(osFamily string, sources []string, protocol string, range
 	return fmt.Sprintf("ufw allow proto %s from %s to any port %s", protocol, source, ports)
 }
 
-// firewallRanges returns the ports and ranges of protocol to open for the set, such as "8301" and "20000-21255".
-// A UDP port is opened together with its TCP twin, because a blocked UDP port can seldom be detected.
+// firewallRanges returns the ports and ranges of protocol to open for the set, such as "8301" and "20000-21255". A UDP
+// port is opened together with the TCP port of the same number, because a blocked UDP port can seldom be detected.
 func (s trafficSet) firewallRanges(protocol string) []string {
 	var ranges []string
 	for _, port := range requiredPorts {

@@ -7,15 +7,15 @@ import (
 	"slices"
 )
 
-// A faultKind is a class of network fault. The solver tries the kinds in this order.
+// A faultKind is a type of network fault. The diagnosis looks for the kinds in the order of their constants.
 type faultKind int
 
 const (
 	faultDuplicateAddress faultKind = iota // Another machine has a node's address.
 	faultNodeDown                          // Nothing gets through to a node or from it.
 	faultPartition                         // Groups of nodes do not reach each other.
-	faultPlatformWide                      // Some traffic gets through between no two nodes.
-	faultAtNode                            // The failed traffic has one node in common, such as one with a firewall.
+	faultPlatformWide                      // Some kind of traffic is blocked between all nodes.
+	faultAtNode                            // One node, or its firewall, is involved in all the failures.
 )
 
 // A networkFault is one explanation for failed traffic.
@@ -25,10 +25,11 @@ type networkFault struct {
 	node int
 }
 
-// A faultAssignment attributes all failed traffic to faults, each bit of it to exactly one.
+// A faultAssignment records which fault explains which failed traffic. Each failure is attributed to exactly one fault.
 type faultAssignment struct {
 	faults map[networkFault][]trafficEdge
-	// partitionOf holds the group number of each node, if there is a partition.
+	// partitionOf holds, for each node, the number of the side of a network partition that it is on, if the network is
+	// split.
 	partitionOf []int
 	// unexplained is the failed traffic that is not yet attributed to a fault.
 	unexplained []trafficEdge
@@ -68,8 +69,8 @@ func (a *faultAssignment) sortedFaults() []networkFault {
 	})
 }
 
-// blameEdges calls explain for each unexplained edge. explain returns a fault and the traffic that this fault can
-// explain, which then moves from the edge to the fault.
+// blameEdges calls explain for each pair of nodes that still has unexplained failed traffic. The callback returns a
+// fault and the traffic that the fault can explain, and that traffic is then attributed to the fault.
 func (a *faultAssignment) blameEdges(explain func(trafficEdge) (networkFault, trafficSet)) {
 	remaining := a.unexplained[:0]
 	for _, edge := range a.unexplained {
@@ -84,8 +85,8 @@ func (a *faultAssignment) blameEdges(explain func(trafficEdge) (networkFault, tr
 	a.unexplained = remaining
 }
 
-// blameEndpoints attributes all failed traffic to the faulty nodes, and then all failed traffic from them, to a fault
-// of that node.
+// blameEndpoints attributes failed traffic to the nodes that isFaulty marks.
+// Traffic is attributed to its destination if that node is faulty, and otherwise to its source if that node is faulty.
 func (a *faultAssignment) blameEndpoints(kind faultKind, isFaulty []bool) {
 	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
 		return networkFault{kind, edge.to}, allTraffic.onlyIf(isFaulty[edge.to])
@@ -95,8 +96,9 @@ func (a *faultAssignment) blameEndpoints(kind faultKind, isFaulty []bool) {
 	})
 }
 
-// blameDuplicateAddresses attributes the failures around each node that has an impostor to its duplicate address.
-// ARP tables change during a run, so this covers every link of the node, unless the other end is known to block it.
+// blameDuplicateAddresses finds the nodes whose IP address another machine also uses, and attributes their failed
+// traffic to that fault. ARP tables change during a run, so this covers all traffic to and from such a node, except
+// traffic that the node at the other end is known to block.
 func (a *faultAssignment) blameDuplicateAddresses(m linkMatrix) {
 	hasImpostor := make([]bool, len(m))
 	for edge, link := range m.allLinks() {
@@ -116,8 +118,8 @@ func (a *faultAssignment) blameDuplicateAddresses(m linkMatrix) {
 	})
 }
 
-// isolatedNodes returns, for each node, whether it has no contact with any other.
-// If no two nodes have contact, none counts as isolated, because the fault is then platform-wide.
+// isolatedNodes returns, for each node, whether it cannot communicate with any other node.
+// If no two nodes can communicate, none counts as isolated, because the fault is then platform-wide.
 func (m linkMatrix) isolatedNodes() []bool {
 	isolated := slices.Repeat([]bool{true}, len(m))
 	for edge, link := range m.allLinks() {
@@ -170,8 +172,8 @@ func (a *faultAssignment) blamePartition(m linkMatrix) {
 	}
 }
 
-// connectedGroups returns a group number for each node, such that traffic passes only within a group.
-// The numbers start at 1. A node that has no such link to any other gets 0.
+// connectedGroups divides the nodes into groups such that the given traffic passes only within a group, and returns
+// each node's group number. The numbers start at 1. A node that exchanges this traffic with no other node gets 0.
 func (m linkMatrix) connectedGroups(traffic trafficSet) []int {
 	groups := make([]int, len(m))
 
@@ -193,14 +195,15 @@ func (m linkMatrix) connectedGroups(traffic trafficSet) []int {
 	return groups
 }
 
-// crossesGroups reports whether the edge connects two different groups. A node with the number 0 is in no group.
+// crossesGroups reports whether the source and the destination are on different sides of a network partition.
+// The argument holds the side of each node, where 0 means no side.
 func (e trafficEdge) crossesGroups(groups []int) bool {
 	return groups[e.from] != groups[e.to] && groups[e.from] != 0 && groups[e.to] != 0
 }
 
-// platformWideCandidates returns the sets of traffic that a platform-wide fault might block, smallest first.
-// They are the empty set, the traffic that passes nowhere and fails towards several nodes, and all traffic that
-// passes nowhere.
+// platformWideCandidates returns the sets of traffic that a platform-wide fault might block, smallest first. The first
+// set is empty. The second holds the traffic that never gets through and fails towards several nodes. The third holds
+// all traffic that never gets through.
 func (m linkMatrix) platformWideCandidates(unexplained []trafficEdge) []trafficSet {
 	passesNowhere := combinedTraffic(unexplained) &^ trafficEveryPing
 	for _, link := range m.allLinks() {
@@ -219,8 +222,9 @@ func (m linkMatrix) platformWideCandidates(unexplained []trafficEdge) []trafficS
 	return slices.Compact([]trafficSet{0, widespread, passesNowhere.onlyIf(widespread != 0)})
 }
 
-// blameCoveringNodes attributes all remaining traffic to the nodes of a vertex cover. Traffic between two such nodes
-// goes to the one that is known to block it, or else to the one with which that traffic never passes.
+// blameCoveringNodes picks a small set of nodes that touches every failed link (a vertex cover), and attributes all
+// remaining failed traffic to them. If both ends of a link are in the set, it blames the node that is known to block
+// the traffic, or else the node for which that traffic always fails.
 func (a *faultAssignment) blameCoveringNodes(m linkMatrix) {
 	isFaulty := m.greedyVertexCover(a.unexplained)
 	passesTo := make([]trafficSet, len(m))
@@ -243,24 +247,26 @@ func (a *faultAssignment) blameCoveringNodes(m linkMatrix) {
 	a.blameEndpoints(faultAtNode, isFaulty)
 }
 
-// A coverCandidate counts the uncovered edges of one node while a vertex cover is built.
+// A coverCandidate is a node that may be blamed for failed traffic.
+// It counts the node's failed links that are not yet blamed on another node.
 type coverCandidate struct {
 	node  int
 	edges int
-	// blockedEdges counts the uncovered edges that this node is known to block.
+	// blockedEdges counts the unexplained failed links that this node is known to block.
 	blockedEdges int
-	// incomingEdges counts the uncovered edges that end at this node.
+	// incomingEdges counts the unexplained failed links whose destination is this node.
 	incomingEdges int
 }
 
-// compareCandidates orders nodes by how likely they are to be at fault. The number of edges counts most. In a tie, a
-// node that is known to block traffic is more likely, and then a destination is more likely than a source.
+// compareCandidates orders nodes by how likely they are to be at fault.
+// The number of a node's failed links counts most.
+// In a tie, a node that is known to block traffic is more likely, and then a destination is more likely than a source.
 func compareCandidates(a, b coverCandidate) int {
 	return cmp.Or(a.edges-b.edges, a.blockedEdges-b.blockedEdges, a.incomingEdges-b.incomingEdges)
 }
 
-// greedyVertexCover returns, for each node, whether it is in a small set of nodes that touches every edge.
-// It starts with the nodes that are certainly at fault, and then keeps adding the most likely remaining node.
+// greedyVertexCover returns, for each node, whether it is in a small set of nodes that includes one end of every failed
+// link. It starts with the nodes that are certainly at fault, and then keeps adding the most likely remaining node.
 func (m linkMatrix) greedyVertexCover(edges []trafficEdge) []bool {
 	chosen := make([]bool, len(m))
 	candidates := make([]coverCandidate, len(m))

@@ -18,7 +18,7 @@ const (
 	trafficEveryPing                          // This traffic passes if no ping is lost.
 	trafficTrace                              // This traffic passes if a trace reaches the node.
 	trafficLargePacket                        // This traffic passes unless large packets are dropped silently.
-	trafficFirstPort                          // This is the bit of requiredPorts[0].
+	trafficFirstPort                          // This is the first of the bits for ports, one per required port.
 
 	allTraffic     = ^trafficSet(0)
 	allPortTraffic = ^(trafficFirstPort - 1)
@@ -43,7 +43,7 @@ var allTCPTraffic = func() trafficSet {
 	return set
 }()
 
-// traffic returns the set that holds only this port. The set is empty if the port is not in requiredPorts.
+// traffic returns a trafficSet that contains only this port. The set is empty if no node requires the port.
 func (p transportPort) traffic() trafficSet {
 	i, found := slices.BinarySearchFunc(requiredPorts, p, comparePorts)
 	return (trafficFirstPort << i).onlyIf(found)
@@ -107,7 +107,7 @@ func combinedTraffic(edges []trafficEdge) trafficSet {
 	return set
 }
 
-// withoutTraffic returns the edges with traffic removed from each. An edge that has no traffic left is dropped.
+// withoutTraffic removes the given kinds of traffic from each edge and returns the edges that still have traffic.
 func withoutTraffic(edges []trafficEdge, traffic trafficSet) []trafficEdge {
 	var remaining []trafficEdge
 	for _, edge := range edges {
